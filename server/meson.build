@@ -1,6 +1,7 @@
 # The rules, the RAM and the state file, layer by layer: each may use only those
 # before it.
 subdir('core')
+subdir('file')
 subdir('store')
 subdir('state')
 subdir('spool')

@@ -5,10 +5,10 @@ parameters = static_library('twinlog-parameters',
   'typed.c',
   'typed_path.c',
   'values.c',
-  dependencies: [core_dep], include_directories: inc, pic: true)
+  dependencies: [core_dep, file_dep], include_directories: inc, pic: true)
 parameters_dep = declare_dependency(link_with: parameters,
   include_directories: include_directories('.'),
-  dependencies: [core_dep])
+  dependencies: [core_dep, file_dep])
 
 # Only plugin_init and the debug flags are seen from outside.
 plugin = shared_module('nbdkit-twinlog-plugin',

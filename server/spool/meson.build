@@ -7,6 +7,6 @@ spool = static_library('twinlog-spool',
   'read.c',
   'spool.c',
   'table.c',
-  dependencies: [core_dep, xxhash], include_directories: inc, pic: true)
+  dependencies: [core_dep, file_dep, xxhash], include_directories: inc, pic: true)
 spool_dep = declare_dependency(link_with: spool, dependencies: core_dep,
   include_directories: inc)

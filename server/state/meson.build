@@ -2,7 +2,7 @@ state = static_library('twinlog-state',
   'record.c',
   'state.c',
   'text.c',
-  dependencies: [core_dep, jansson, xxhash],
+  dependencies: [core_dep, file_dep, jansson, xxhash],
   include_directories: inc, pic: true)
 state_dep = declare_dependency(link_with: state, dependencies: core_dep,
   include_directories: inc)

@@ -11,6 +11,7 @@ store = static_library('twinlog-store',
   'memory.c',
   'open.c',
   'store.c',
-  dependencies: [core_dep, threads], include_directories: inc, pic: true)
-store_dep = declare_dependency(link_with: store, dependencies: [core_dep, threads],
+  dependencies: [core_dep, file_dep, threads], include_directories: inc, pic: true)
+store_dep = declare_dependency(link_with: store,
+  dependencies: [core_dep, file_dep, threads],
   include_directories: inc)

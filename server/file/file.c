@@ -1,0 +1,167 @@
+#include "file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <unistd.h>
+
+/* Root may check, or start by hand, what the unit ran before. */
+static bool
+is_ours (uid_t user)
+{
+  struct passwd entry, *found = NULL;
+  char space[1024];
+
+  if (tl_user_trusted (user))
+    return true;
+  getpwnam_r (TL_USER, &entry, space, sizeof space, &found);
+  return found && found->pw_uid == user;
+}
+
+static bool
+is_planted (const struct tl_place *place, const struct stat *file)
+{
+  const mode_t public = S_ISVTX | S_IWOTH;
+
+  return (place->directory.st_mode & public) == public && !place->hidden &&
+         file->st_uid != place->directory.st_uid && !is_ours (file->st_uid);
+}
+
+/* What speaks against FILE, or NULL. */
+static const char *
+objection (const struct tl_place *place, const struct stat *file,
+           enum tl_file_kind kind)
+{
+  const struct stat *directory = &place->directory;
+
+  if (!S_ISDIR (file->st_mode) && file->st_nlink > 1 && !place->hidden &&
+      tl_others_write (directory) &&
+      (tl_user_trusted (file->st_uid) || file->st_uid != directory->st_uid))
+    return "it is a hard link that another user could have made; remove it, or "
+           "its other names";
+  if (kind != TL_FILE_ANY && is_planted (place, file))
+    return "it belongs to another user, and everybody may make files there; "
+           "remove it, or move it to a directory of its own";
+  if (kind == TL_FILE_SETTINGS && S_ISREG (file->st_mode) &&
+      (file->st_mode & S_IWOTH) && !place->hidden && !place->in_proc)
+    return "everybody may write it; look at what it says, then chmod o-w";
+  if (kind == TL_FILE_SECRET && !is_ours (file->st_uid))
+    return "it is a secret, and belongs to another user; chown it to root";
+  if (kind == TL_FILE_SECRET && (file->st_mode & (S_IWGRP | S_IROTH | S_IWOTH)))
+    return "it is a secret, and others may read or write it; chmod 600, or 640 "
+           "with the node's group";
+  if (kind == TL_FILE_OWN && !tl_user_trusted (file->st_uid))
+    return "it belongs to another user; remove it";
+  if (kind == TL_FILE_COMMANDS &&
+      (tl_others_write (file) || place->shared ||
+       tl_others_replace (directory)))
+    return "root acts on it, and another user could change it; chown root and "
+           "chmod go-w the file and the directories above it";
+  return NULL;
+}
+
+static int
+judge (const struct tl_place *place, const struct stat *file,
+       enum tl_file_kind kind, char why[TL_WHY])
+{
+  const char *text = S_ISLNK (file->st_mode) ? "it has just become a link"
+                                             : objection (place, file, kind);
+
+  if (!text)
+    return 0;
+  snprintf (why, TL_WHY, "%s (owner %u, mode %03o)", text,
+            (unsigned)file->st_uid, (unsigned)file->st_mode & 0777);
+  errno = ELOOP;
+  return -1;
+}
+
+static int
+open_at (const struct tl_place *place, int flags, enum tl_file_kind kind,
+         char why[TL_WHY])
+{
+  struct stat file;
+  int fd, number;
+
+  /* Before, too: to open a stranger's FIFO would be to wait for him. */
+  if (fstatat (place->dir, place->name, &file, AT_SYMLINK_NOFOLLOW) == 0 &&
+      !S_ISLNK (file.st_mode) && judge (place, &file, kind, why) == -1)
+    return -1;
+  fd = openat (place->dir, place->name,
+               flags | O_CLOEXEC | O_NOCTTY | (place->in_proc ? 0 : O_NOFOLLOW),
+               kind == TL_FILE_ANY ? 0666 : 0600);
+  if (fd == -1)
+    return tl_why_errno (why);
+  if (fstat (fd, &file) == -1)
+    tl_why_errno (why);
+  else if (judge (place, &file, kind, why) == 0)
+    return fd;
+  number = errno;
+  close (fd);
+  errno = number;
+  return -1;
+}
+
+int
+tl_file_open (const char *path, int flags, enum tl_file_kind kind,
+              char why[TL_WHY])
+{
+  bool fresh = (flags & O_CREAT) && (flags & O_EXCL);
+  struct tl_place place;
+  int fd;
+
+  if (tl_place_find (&place, path, !fresh, why) == -1)
+    return -1;
+  fd = open_at (&place, flags, kind, why);
+  tl_place_close (&place);
+  return fd;
+}
+
+int
+tl_file_read (const char *key, const char *path, bool secret, char *error,
+              size_t error_size)
+{
+  char why[TL_WHY] = "not a regular file";
+  int fd = tl_file_open (path, O_RDONLY | O_NONBLOCK,
+                         secret ? TL_FILE_SECRET : TL_FILE_SETTINGS, why);
+  int number = fd == -1 ? errno : EINVAL;
+  struct stat file;
+
+  if (fd != -1 && fstat (fd, &file) == 0 && S_ISREG (file.st_mode))
+    return fd;
+  if (fd != -1)
+    close (fd);
+  snprintf (error, error_size, "%s=%s: cannot read the file: %s%s", key, path,
+            why,
+            number == EACCES ? "; the node's user must be able to read it"
+                             : "");
+  errno = number;
+  return -1;
+}
+
+int
+tl_file_directory (const char *path, char why[TL_WHY])
+{
+  struct tl_place place;
+  int fd;
+
+  if (tl_place_find (&place, path, false, why) == -1)
+    return -1;
+  fd = openat (place.dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  tl_place_close (&place);
+  return fd == -1 ? tl_why_errno (why) : fd;
+}
+
+int
+tl_file_remove (const char *path, int flags)
+{
+  struct tl_place place;
+  char why[TL_WHY];
+  int r;
+
+  if (tl_place_find (&place, path, false, why) == -1)
+    return -1;
+  r = unlinkat (place.dir, place.name, flags);
+  tl_place_close (&place);
+  return r;
+}

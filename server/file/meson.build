@@ -1,0 +1,5 @@
+file = static_library('twinlog-file',
+  'file.c',
+  'place.c',
+  include_directories: inc, pic: true)
+file_dep = declare_dependency(link_with: file, include_directories: inc)
