@@ -1,4 +1,5 @@
 /* `twinlog check`. */
+#include "check.h"
 #include "arguments.h"
 #include "commands.h"
 #include "control.h"
@@ -9,6 +10,7 @@
 #include "control/status_json.h"
 #include "parameters.h"
 #include "spool/format.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -104,9 +106,8 @@ take (const struct tl_parameters *parameters, bool json)
 #define SPOOL_BEGIN                                                            \
   (1u << 20) /* bytes: where these are zero, nothing is there */
 
-/* Why what FD holds is not that of this node; NULL: it is, or is blank. */
-static const char *
-spool_content (const struct tl_node_config *config, int fd)
+const char *
+check_spool_content (const struct tl_node_config *config, int fd)
 {
   static unsigned char begin[SPOOL_BEGIN];
   struct tl_spool_super super;
@@ -133,12 +134,12 @@ spool_content (const struct tl_node_config *config, int fd)
   return newer ? "a newer release has written it" : "it holds something else";
 }
 
-/* The same of the file or partition at PATH, which is there; ROOM is what it
+/* That of the file or partition at PATH, which is there; ROOM is what it
  * has, in bytes.
  */
 static const char *
 spool_there (const struct tl_node_config *config, const struct stat *st,
-             uint64_t *room)
+             uint64_t *room, char space[TL_WHY])
 {
   bool device = S_ISBLK (st->st_mode);
   const char *why;
@@ -147,10 +148,12 @@ spool_there (const struct tl_node_config *config, const struct stat *st,
   if (!device && !S_ISREG (st->st_mode))
     return "it is neither a file nor a partition";
   /* Of a partition that is in use the kernel says so, with O_EXCL. */
-  fd = open (config->spool, O_RDONLY | O_CLOEXEC | (device ? O_EXCL : 0));
+  fd = tl_file_open (config->spool,
+                     O_RDONLY | O_NONBLOCK | (device ? O_EXCL : 0),
+                     TL_FILE_DATA, space);
   if (fd == -1)
-    return strerror (errno);
-  why = spool_content (config, fd);
+    return space;
+  why = check_spool_content (config, fd);
   *room = device ? (uint64_t)lseek (fd, 0, SEEK_END)
                  : (uint64_t)st->st_blocks * 512;
   close (fd);
@@ -160,15 +163,19 @@ spool_there (const struct tl_node_config *config, const struct stat *st,
 static void
 check_spool (const struct tl_node_config *config, struct report *report)
 {
-  char *copy = strdup (config->spool), text[1024];
+  char *copy = strdup (config->spool), text[1024], space[TL_WHY];
   uint64_t needed = tl_spool_space (config->size), room = 0;
   const char *directory = copy ? dirname (copy) : "", *why = NULL;
+  struct tl_place place;
   struct statvfs fs;
   struct stat st;
   bool there = stat (config->spool, &st) == 0;
 
-  if (there)
-    why = spool_there (config, &st, &room);
+  if (tl_place_find (&place, config->spool, true, space) == -1)
+    why = space;
+  else if (there)
+    why = spool_there (config, &st, &room, space);
+  tl_place_close (&place);
   if (!why && access (there ? config->spool : directory, R_OK | W_OK) == -1)
     why = strerror (errno);
   if (!(there && S_ISBLK (st.st_mode)) && statvfs (directory, &fs) == 0)

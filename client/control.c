@@ -3,6 +3,7 @@
 #include "commands.h"
 
 #include "core/core.h"
+#include "file/file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -111,18 +112,36 @@ ready (int fd, short events, int64_t until)
   return 0;
 }
 
+/* 0, or -1 with errno and WHY.  PATH is not too long. */
+static int
+connect_once (int fd, const char *path, char why[TL_WHY])
+{
+  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  struct tl_held held;
+  int r, number;
+
+  if (tl_file_socket (&held, path, why) == -1)
+    return -1;
+  strcpy (address.sun_path, held.path);
+  r = connect (fd, (struct sockaddr *)&address, sizeof address);
+  number = errno;
+  close (held.fd);
+  errno = number;
+  return r == -1 ? tl_why_errno (why) : 0;
+}
+
 static int
 connect_to (int fd, const char *path, int64_t until, char *error,
             size_t error_size)
 {
-  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  const size_t limit = sizeof ((struct sockaddr_un *)0)->sun_path;
+  char why[TL_WHY];
 
-  if (strlen (path) >= sizeof address.sun_path)
+  if (strlen (path) >= limit)
     return command_explain (TL_USAGE, error, error_size,
                             "%s: the path of a socket has at most %zu bytes",
-                            path, sizeof address.sun_path - 1);
-  strcpy (address.sun_path, path);
-  while (connect (fd, (struct sockaddr *)&address, sizeof address) == -1) {
+                            path, limit - 1);
+  while (connect_once (fd, path, why) == -1) {
     if (errno == ENOENT)
       return command_explain (TL_UNREACHABLE, error, error_size,
                               "no node at %s; is nbdkit running?", path);
@@ -133,8 +152,7 @@ connect_to (int fd, const char *path, int64_t until, char *error,
     /* EAGAIN: others are waiting to be let in. */
     if (errno != EAGAIN && errno != EINTR)
       return command_explain (TL_UNREACHABLE, error, error_size,
-                              "cannot reach the node at %s: %s", path,
-                              strerror (errno));
+                              "cannot reach the node at %s: %s", path, why);
     if (clock_milliseconds () >= until)
       return command_explain (TL_TIMED_OUT, error, error_size,
                               "the node at %s lets nobody in", path);

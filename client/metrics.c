@@ -4,6 +4,7 @@
 #include "control.h"
 
 #include "core/core.h"
+#include "file/file.h"
 
 #include <fcntl.h>
 #include <stdbool.h>
@@ -76,9 +77,9 @@ ask_all (const struct arguments *arguments, json_t *nodes)
   return status;
 }
 
-/* Write to a file beside PATH, and put it in its place. */
+/* Write to a file beside PATH, and put it in its place.  WAY leads there. */
 static int
-replace (const char *path, const json_t *nodes)
+replace_at (const char *path, const char *way, const json_t *nodes)
 {
   char beside[CONTROL_PATH_SIZE];
   struct stat file;
@@ -86,11 +87,11 @@ replace (const char *path, const json_t *nodes)
   bool written;
   int fd;
 
-  if (lstat (path, &file) == 0 && !S_ISREG (file.st_mode))
+  if (lstat (way, &file) == 0 && !S_ISREG (file.st_mode))
     return command_complain (
         TL_USAGE, "--output %s: it is there already, and no regular file",
         path);
-  snprintf (beside, sizeof beside, "%s.XXXXXX", path);
+  snprintf (beside, sizeof beside, "%s.XXXXXX", way);
   fd = mkostemp (beside, O_CLOEXEC);
   stream = fd == -1 ? NULL : fdopen (fd, "w");
   if (!stream)
@@ -98,12 +99,27 @@ replace (const char *path, const json_t *nodes)
   metrics_write (nodes, stream);
   /* Who reads it is no root. */
   written = fchmod (fd, 0644) == 0 && !ferror (stream);
-  written = fclose (stream) == 0 && written && rename (beside, path) == 0;
+  written = fclose (stream) == 0 && written && rename (beside, way) == 0;
   if (!written) {
     command_complain (TL_FAILED, "cannot write %s: %m", path);
     unlink (beside);
   }
   return written ? TL_DONE : TL_FAILED;
+}
+
+static int
+replace (const char *path, const json_t *nodes)
+{
+  char why[TL_WHY], space[TL_PLACE_PATH];
+  struct tl_place place;
+  int status;
+
+  if (tl_place_find (&place, path, false, why) == -1)
+    return command_complain (TL_FAILED, "cannot write beside %s: %s", path,
+                             why);
+  status = replace_at (path, tl_place_path (&place, path, space), nodes);
+  tl_place_close (&place);
+  return status;
 }
 
 int

@@ -234,12 +234,13 @@ connect_again (struct watch *watch, const json_t *node)
   struct agent *agent = watch->agent;
   char why[512], socket[CONTROL_PATH_SIZE];
   struct export fresh;
+  bool own;
 
   if (!watch->noticed && clock_milliseconds () - watch->since < KERNEL_NOTICES)
     return;
-  control_nbd_socket (node, agent->socket, socket);
-  if (export_open (&fresh, socket, agent->volume, agent->handshake, why,
-                   sizeof why) != TL_DONE) {
+  own = control_nbd_socket (node, agent->socket, socket);
+  if (export_open (&fresh, socket, own ? agent->control : NULL, agent->volume,
+                   agent->handshake, why, sizeof why) != TL_DONE) {
     wait_because (watch, why);
     return;
   }

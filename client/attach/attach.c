@@ -8,6 +8,7 @@
 
 #include "core/core.h"
 #include "node/manager.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -223,8 +224,13 @@ attach (struct attaching *a)
 static void
 make_absolute (char path[CONTROL_PATH_SIZE])
 {
-  char *absolute = realpath (path, NULL);
+  char why[TL_WHY], *absolute = NULL;
+  struct tl_held held;
 
+  if (tl_file_socket (&held, path, why) == 0) {
+    absolute = realpath (held.path, NULL);
+    close (held.fd);
+  }
   if (absolute)
     snprintf (path, CONTROL_PATH_SIZE, "%s", absolute);
   free (absolute);

@@ -121,8 +121,8 @@ open_export (struct attaching *a, struct export *export, bool *own)
   /* Before the answer: of another process than this one it proves nothing. */
   a->agent.content.process = control_process (a->control);
   *own = control_nbd_socket (a->node, a->agent.socket, socket);
-  status = export_open (export, socket, a->volume, a->agent.handshake, error,
-                        sizeof error);
+  status = export_open (export, socket, *own ? a->control : NULL, a->volume,
+                        a->agent.handshake, error, sizeof error);
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
   status = ask_again (a);

@@ -2,6 +2,7 @@
 #include "clock.h"
 
 #include "core/core.h"
+#include "file/file.h"
 
 #include <fcntl.h>
 #include <libnbd.h>
@@ -17,10 +18,8 @@
 #define SEND_BUFFER (1 << 20) /* bytes */
 
 static int
-fail (const char *path, char *error, size_t error_size)
+fail_for (const char *path, const char *text, char *error, size_t error_size)
 {
-  const char *text = nbd_get_error ();
-
   snprintf (error, error_size,
             "cannot connect to the export at %s: %s; is this the socket of "
             "nbd=, or of nbdkit's --unix?",
@@ -28,16 +27,40 @@ fail (const char *path, char *error, size_t error_size)
   return TL_FAILED;
 }
 
+static int
+fail (const char *path, char *error, size_t error_size)
+{
+  return fail_for (path, nbd_get_error (), error, error_size);
+}
+
+/* A node is not to lead root to the export of somebody else. */
+static int
+hold (struct tl_held *held, const char *path, const char *control, char *error,
+      size_t error_size)
+{
+  char why[TL_WHY] = "it does not belong to the node's user";
+  struct stat node;
+
+  if (tl_file_socket (held, path, why) == 0) {
+    if (!control || (lstat (control, &node) == 0 &&
+                     (node.st_uid == 0 || node.st_uid == held->owner)))
+      return TL_DONE;
+    close (held->fd);
+  }
+  return fail_for (path, why, error, error_size);
+}
+
 /* The kernel knows neither structured replies nor any other extension. */
 static int
-shake_hands (struct nbd_handle *nbd, const char *path, const char *name,
-             unsigned timeout, char *error, size_t error_size)
+shake_hands (struct nbd_handle *nbd, const struct tl_held *held,
+             const char *path, const char *name, unsigned timeout, char *error,
+             size_t error_size)
 {
   int64_t until = clock_milliseconds () + timeout, left;
 
   if (nbd_set_export_name (nbd, name) == -1 ||
       nbd_set_request_structured_replies (nbd, false) == -1 ||
-      nbd_aio_connect_unix (nbd, path) == -1)
+      nbd_aio_connect_unix (nbd, held->path) == -1)
     return fail (path, error, error_size);
   while (!nbd_aio_is_ready (nbd)) {
     left = until - clock_milliseconds ();
@@ -101,16 +124,21 @@ enlarge_buffer (int fd)
 }
 
 int
-export_open (struct export *export, const char *path, const char *name,
-             unsigned timeout, char *error, size_t error_size)
+export_open (struct export *export, const char *path, const char *control,
+             const char *name, unsigned timeout, char *error, size_t error_size)
 {
   struct nbd_handle *nbd = nbd_create ();
+  struct tl_held held;
   int64_t size;
   int status;
 
   if (!nbd)
     return fail (path, error, error_size);
-  status = shake_hands (nbd, path, name, timeout, error, error_size);
+  status = hold (&held, path, control, error, error_size);
+  if (status == TL_DONE) {
+    status = shake_hands (nbd, &held, path, name, timeout, error, error_size);
+    close (held.fd);
+  }
   if (status == TL_DONE) {
     size = nbd_get_size (nbd);
     export->size = size > 0 ? (uint64_t)size : 0;

@@ -75,8 +75,10 @@ struct export
 
 /* Connect to the export NAME at the Unix socket PATH and shake hands, at most
  * TIMEOUT milliseconds.  An exit status; where not 0, one line is in ERROR.
+ * CONTROL: the socket of the node that has named PATH, or NULL.
  */
-int export_open (struct export *export, const char *path, const char *name,
-                 unsigned timeout, char *error, size_t error_size);
+int export_open (struct export *export, const char *path, const char *control,
+                 const char *name, unsigned timeout, char *error,
+                 size_t error_size);
 
 #endif

@@ -3,6 +3,7 @@
 #include "control.h"
 
 #include "core/core.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -29,14 +30,15 @@ int
 lock_take (struct lock *lock, const char *volume, char *error,
            size_t error_size)
 {
+  char why[TL_WHY];
   struct stat st;
 
   mkdir (CONTROL_DIRECTORY, 0755);
   path_of (volume, lock->path, sizeof lock->path);
   for (;;) {
-    lock->fd = open (lock->path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    lock->fd = tl_file_open (lock->path, O_RDWR | O_CREAT, TL_FILE_OWN, why);
     if (lock->fd == -1) {
-      snprintf (error, error_size, "cannot open %s: %m", lock->path);
+      snprintf (error, error_size, "cannot open %s: %s", lock->path, why);
       return TL_FAILED;
     }
     if (flock (lock->fd, LOCK_EX | LOCK_NB) == -1) {
@@ -138,12 +140,12 @@ lock_read (const char *volume, struct lock_content *content)
 {
   struct rules_known *known = &content->known;
   long long size, view, promotions;
-  char path[256];
+  char path[256], why[TL_WHY];
   FILE *file;
   int pid, n;
 
   path_of (volume, path, sizeof path);
-  file = fopen (path, "re");
+  file = tl_file_stream (path, TL_FILE_OWN, why);
   if (!file)
     return false;
   n = fscanf (file,

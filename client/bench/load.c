@@ -4,6 +4,7 @@
 #include "commands.h"
 
 #include "core/core.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -59,14 +60,15 @@ static char *arena;
 static size_t
 read_content (const char *path, char *error, size_t error_size)
 {
-  FILE *file = fopen (path, "re");
+  char why[TL_WHY] = "the file is empty";
+  FILE *file = tl_file_stream (path, TL_FILE_ANY, why);
   size_t n = file ? fread (arena, 1, ARENA, file) : 0;
 
   if (!file || ferror (file))
     n = 0;
   if (n == 0)
     snprintf (error, error_size, "cannot read %s: %s", path,
-              !file || ferror (file) ? strerror (errno) : "the file is empty");
+              file && ferror (file) ? strerror (errno) : why);
   if (file)
     fclose (file);
   return n;

@@ -2,6 +2,7 @@
 #include "bench/report.h"
 
 #include "core/core.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -34,6 +35,7 @@ is_in_path (const char *program)
 int
 plot_check (const char *path, char *error, size_t error_size)
 {
+  char why[TL_WHY];
   bool is_new;
   int fd;
 
@@ -42,17 +44,17 @@ plot_check (const char *path, char *error, size_t error_size)
               "--plot needs gnuplot, which is not installed (gnuplot-nox)");
     return TL_FAILED;
   }
-  fd = open (path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+  fd = tl_file_open (path, O_WRONLY | O_CREAT | O_EXCL, TL_FILE_ANY, why);
   is_new = fd != -1;
   if (!is_new && errno == EEXIST)
-    fd = open (path, O_WRONLY | O_CLOEXEC);
+    fd = tl_file_open (path, O_WRONLY, TL_FILE_ANY, why);
   if (fd == -1) {
-    snprintf (error, error_size, "cannot write %s: %m", path);
+    snprintf (error, error_size, "cannot write %s: %s", path, why);
     return TL_FAILED;
   }
   close (fd);
   if (is_new)
-    unlink (path); /* there may be nothing to draw */
+    tl_file_remove (path, 0); /* there may be nothing to draw */
   return TL_DONE;
 }
 
@@ -126,17 +128,21 @@ put_script (const struct bench_result *result, FILE *script)
 static pid_t
 start_gnuplot (int fd, const char *path)
 {
-  char *arguments[] = {"gnuplot", "-", NULL};
+  char *arguments[] = {"gnuplot", "-", NULL}, why[TL_WHY];
+  int picture = tl_file_open (path, O_WRONLY | O_CREAT, TL_FILE_ANY, why);
   posix_spawn_file_actions_t actions;
   pid_t pid = -1;
 
+  if (picture == -1)
+    return -1;
   posix_spawn_file_actions_init (&actions);
-  if (posix_spawn_file_actions_adddup2 (&actions, fd, 0) != 0 ||
-      posix_spawn_file_actions_addopen (
-          &actions, 1, path, O_WRONLY | O_CREAT | O_TRUNC, 0666) != 0 ||
+  if ((ftruncate (picture, 0) == -1 && errno != EINVAL) || /* a pipe */
+      posix_spawn_file_actions_adddup2 (&actions, fd, 0) != 0 ||
+      posix_spawn_file_actions_adddup2 (&actions, picture, 1) != 0 ||
       posix_spawnp (&pid, "gnuplot", &actions, NULL, arguments, environ) != 0)
     pid = -1;
   posix_spawn_file_actions_destroy (&actions);
+  close (picture);
   return pid;
 }
 

@@ -6,11 +6,13 @@
 #include "wait.h"
 
 #include "core/core.h"
+#include "file/file.h"
 
 #include <libnbd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #define TIMEOUT 10000 /* milliseconds */
 
@@ -80,14 +82,26 @@ fail (const struct bench_target *target, char *error, size_t error_size)
   return TL_UNREACHABLE;
 }
 
+/* An exit status. */
 static int
-begin (struct nbd_handle *nbd, const struct bench_target *target)
+begin (struct nbd_handle *nbd, const struct bench_target *target, char *error,
+       size_t error_size)
 {
-  if (target->socket)
-    return nbd_aio_connect_unix (nbd, target->socket);
-  if (nbd_set_uri_allow_local_file (nbd, true) == -1)
-    return -1;
-  return nbd_aio_connect_uri (nbd, target->uri);
+  struct tl_held held;
+  char why[TL_WHY];
+  int r;
+
+  if (!target->socket) {
+    r = nbd_set_uri_allow_local_file (nbd, true);
+    if (r == 0)
+      r = nbd_aio_connect_uri (nbd, target->uri);
+  } else if (tl_file_socket (&held, target->socket, why) == 0) {
+    r = nbd_aio_connect_unix (nbd, held.path);
+    close (held.fd);
+  } else
+    return command_explain (TL_UNREACHABLE, error, error_size,
+                            "cannot connect to %s: %s", target->socket, why);
+  return r == -1 ? fail (target, error, error_size) : TL_DONE;
 }
 
 int
@@ -99,8 +113,10 @@ target_connect (const struct bench_target *target, struct nbd_handle **nbd,
   *nbd = nbd_create ();
   if (!*nbd)
     return fail (target, error, error_size);
-  if (begin (*nbd, target) == -1)
-    goto out;
+  if (begin (*nbd, target, error, error_size) != TL_DONE) {
+    nbd_close (*nbd);
+    return TL_UNREACHABLE;
+  }
   while (!nbd_aio_is_ready (*nbd)) {
     left = until - clock_milliseconds ();
     if (left <= 0) {

@@ -1,6 +1,7 @@
 /* The file that config= names: KEY = VALUE on each line. */
 #include "parameters.h"
 #include "typed.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <iconv.h>
@@ -10,14 +11,16 @@
 
 #define FILE_MAX (1 << 20) /* bytes */
 
-/* All of the file and a NUL; NULL with errno, EFBIG where it is too long. */
+/* All of the file and a NUL; or NULL, and WHY. */
 static char *
-load (const char *path, size_t *length)
+load (const char *path, size_t *length, char why[TL_WHY])
 {
-  FILE *stream = fopen (path, "re");
+  FILE *stream = tl_file_stream (path, TL_FILE_SETTINGS, why);
   char *text = stream ? malloc (FILE_MAX + 1) : NULL;
   int error = errno;
 
+  if (!stream)
+    return NULL;
   if (text) {
     errno = 0;
     *length = fread (text, 1, FILE_MAX + 1, stream);
@@ -25,12 +28,12 @@ load (const char *path, size_t *length)
     if (!error)
       text[*length] = '\0';
   }
-  if (stream)
-    fclose (stream);
+  fclose (stream);
   if (!error)
     return text;
   free (text);
   errno = error;
+  tl_why_errno (why);
   return NULL;
 }
 
@@ -97,16 +100,16 @@ tl_ini_read (const char *path,
                          unsigned line, char *error, size_t error_size),
              void *opaque, char *error, size_t error_size)
 {
-  char space[160], *key, *value, *line, *next;
+  char space[160], why[TL_WHY], *key, *value, *line, *next;
   const char *bad = NULL;
   unsigned number = 0;
   size_t length;
-  char *text = load (path, &length);
+  char *text = load (path, &length, why);
   int r = 0;
 
   if (!text) {
     snprintf (error, error_size, "config=%s: cannot read the file: %s", path,
-              strerror (errno));
+              why);
     return -1;
   }
   text = from_utf16 (text, &length);

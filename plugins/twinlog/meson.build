@@ -3,6 +3,7 @@ parameters = static_library('twinlog-parameters',
   'parameters.c',
   'taken.c',
   'typed.c',
+  'typed_group.c',
   'typed_path.c',
   'values.c',
   dependencies: [core_dep, file_dep], include_directories: inc, pic: true)

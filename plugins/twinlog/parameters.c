@@ -49,7 +49,7 @@ find (const char *key)
 static int
 refuse_key (const char *where, const char *key, char *error, size_t error_size)
 {
-  char known[256] = "", space[160];
+  char known[512] = "", space[160];
   const char *odd = tl_typed_odd (key, space, sizeof space);
   size_t used = 0;
 
@@ -199,7 +199,7 @@ tl_parameters_set (struct tl_parameters *p, const char *key, const char *value,
   if (bad)
     fail (error, error_size, "config=%s: %s", cleaned, bad);
   else if (!p->path) {
-    p->path = path;
+    p->config.file = p->path = path;
     path = NULL;
     r = tl_ini_read (p->path, take_from_file, p, error, error_size);
   } else if (strcmp (p->path, path) == 0)

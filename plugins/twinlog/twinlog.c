@@ -81,6 +81,7 @@ twinlog_config_complete (void)
   "command\n"                                                                  \
   "                   line win.\n"                                             \
   "control=PATH       Control socket (/run/twinlog/VOLUME.ctl).\n"             \
+  "status-group=GROUP Its members may ask for status and metrics.\n"           \
   "nbd=PATH|off       Socket where the node serves NBD itself\n"               \
   "                   (/run/twinlog/VOLUME.nbd).\n"                            \
   "state=PATH         State file (/var/lib/twinlog/VOLUME.state).\n"           \

@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 /* Take from TEXT, the value of a parameter, what is not part of it: white space
  * at its ends, quotes around it, and a comment behind it, which begins with
@@ -29,5 +30,8 @@ const char *tl_typed_path (const char *text, char **path, char *space,
 int tl_typed_compare (const char *text, const char *word);
 
 bool tl_typed_blank (char c);
+
+/* The GROUP of that name or number.  What is wrong with TEXT, or NULL. */
+const char *tl_typed_group (const char *text, gid_t *group);
 
 #endif

@@ -185,6 +185,14 @@ parse_control (struct tl_parameters *p, const char *text, char *space,
 }
 
 static const char *
+parse_status_group (struct tl_parameters *p, const char *text, char *space,
+                    size_t space_size)
+{
+  p->config.status_group = text;
+  return tl_typed_group (text, &p->config.status_gid);
+}
+
+static const char *
 parse_state (struct tl_parameters *p, const char *text, char *space,
              size_t space_size)
 {
@@ -417,6 +425,7 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_LISTEN] = {"listen", parse_listen, true, .several = true},
     [TL_KEY_PEER] = {"peer", parse_peer, true, .several = true},
     [TL_KEY_CONTROL] = {"control", parse_control, false},
+    [TL_KEY_STATUS_GROUP] = {"status-group", parse_status_group, false},
     [TL_KEY_NBD] = {"nbd", parse_nbd, false},
     [TL_KEY_STATE] = {"state", parse_state, false},
     [TL_KEY_STORE] = {"store", parse_store, false},

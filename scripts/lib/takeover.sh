@@ -156,12 +156,24 @@ step() {
   "$@" >/dev/null
 }
 
+# own_directory: where the files of these scripts are. A shell follows every
+# link, so that it must be one in which no other user can make any.
+own_directory() {
+  own=${TMPDIR:-/run}
+  case $(id -u):$(stat -L -c %u:%A "$own" 2>/dev/null) in
+    0:0:d????-??-?) ;;
+    0:?*) own=/run ;;
+  esac
+  printf '%s' "$own"
+}
+
 # one_at_a_time: for the volume, until this process ends. What another one does
 # meanwhile need not be done again. What is started and may stay has to be
 # without descriptor 9.
 one_at_a_time() {
-  lock=${TMPDIR:-/run}/twinlog-$volume.lock
-  true 2>/dev/null >>"$lock" || stop "$FAILED" "cannot open $lock"
+  lock=$(own_directory)/twinlog-$volume.lock
+  # Who may read it could hold it.
+  (umask 077 && true >>"$lock") 2>/dev/null || stop "$FAILED" "cannot open $lock"
   exec 9>>"$lock"
   flock -w "$PATIENCE" 9 || stop "$FAILED" "another twinlog-failover," \
     "twinlog-move or twinlog-pools of $volume is under way"

@@ -7,6 +7,7 @@
 #include "node/shared.h"
 #include "control/command.h"
 #include "control/status_json.h"
+#include "control/who.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -157,6 +158,12 @@ take_line (struct tl_control_client *client, const char *line, size_t length)
     send_line (client, tl_answer_json (TL_USAGE, error));
   else if (command.status)
     send_status (client, command.flags & TL_HISTOGRAMS);
+  else if (client->looks)
+    send_line (
+        client,
+        tl_answer_json (
+            TL_REFUSED,
+            "the group of status-group= may only look; run this as root"));
   else
     start_command (client, &command);
 }
@@ -295,16 +302,16 @@ static void
 accept_client (struct tl_node *node, int fd)
 {
   struct tl_control_client *client = NULL;
-  struct ucred who;
-  socklen_t length = sizeof who;
+  enum tl_may may = tl_who_may (fd, &node->config);
+  unsigned places = may == TL_MAY_ACT ? TL_CONTROL_CLIENTS : TL_CONTROL_LOOKERS;
 
-  if (getsockopt (fd, SOL_SOCKET, SO_PEERCRED, &who, &length) == -1 ||
-      (who.uid != 0 && who.uid != geteuid ())) {
+  if (may == TL_MAY_NOTHING) {
     turn_away (fd, TL_REFUSED,
-               "only root and the node's own user may use the control socket");
+               "only root, the node's own user and the group of status-group= "
+               "may use the control socket");
     return;
   }
-  for (unsigned i = 0; i < TL_CONTROL_CLIENTS && !client; i++)
+  for (unsigned i = 0; i < places && !client; i++)
     if (!node->control_clients[i].used)
       client = &node->control_clients[i];
   if (!client || uv_poll_init (&node->loop, &client->poll, fd) != 0) {
@@ -317,6 +324,7 @@ accept_client (struct tl_node *node, int fd)
   client->fd = fd;
   client->filled = 0;
   client->used = true;
+  client->looks = may == TL_MAY_LOOK;
   client->closing = client->over = false;
   uv_poll_start (&client->poll, UV_READABLE, on_poll);
 }

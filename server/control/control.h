@@ -17,6 +17,7 @@
 struct tl_node;
 
 #define TL_CONTROL_CLIENTS 32
+#define TL_CONTROL_LOOKERS 16 /* of these: they keep no operator out */
 #define TL_CONTROL_LINE 4096
 #define TL_CONTROL_TEXT 1024
 
@@ -24,7 +25,8 @@ struct tl_control_client {
   struct tl_node *node;
   bool used; /* (loop) until its handle is closed */
   bool closing;
-  bool over; /* it will say nothing more */
+  bool looks; /* and may not act */
+  bool over;  /* it will say nothing more */
   int fd;
   uv_poll_t poll;
   size_t filled;

@@ -2,4 +2,5 @@ rooms += files(
   'command.c',
   'control.c',
   'status_json.c',
+  'who.c',
 )

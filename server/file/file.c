@@ -53,9 +53,8 @@ objection (const struct tl_place *place, const struct stat *file,
            "with the node's group";
   if (kind == TL_FILE_OWN && !tl_user_trusted (file->st_uid))
     return "it belongs to another user; remove it";
-  if (kind == TL_FILE_COMMANDS &&
-      (tl_others_write (file) || place->shared ||
-       tl_others_replace (directory)))
+  if (kind == TL_FILE_COMMANDS && (tl_others_write (file) || place->shared ||
+                                   tl_others_replace (directory)))
     return "root acts on it, and another user could change it; chown root and "
            "chmod go-w the file and the directories above it";
   return NULL;
@@ -117,6 +116,19 @@ tl_file_open (const char *path, int flags, enum tl_file_kind kind,
   return fd;
 }
 
+FILE *
+tl_file_stream (const char *path, enum tl_file_kind kind, char why[TL_WHY])
+{
+  int fd = tl_file_open (path, O_RDONLY, kind, why);
+  FILE *stream = fd == -1 ? NULL : fdopen (fd, "r");
+
+  if (fd != -1 && !stream) {
+    tl_why_errno (why);
+    close (fd);
+  }
+  return stream;
+}
+
 int
 tl_file_read (const char *key, const char *path, bool secret, char *error,
               size_t error_size)
@@ -131,10 +143,9 @@ tl_file_read (const char *key, const char *path, bool secret, char *error,
     return fd;
   if (fd != -1)
     close (fd);
-  snprintf (error, error_size, "%s=%s: cannot read the file: %s%s", key, path,
-            why,
-            number == EACCES ? "; the node's user must be able to read it"
-                             : "");
+  snprintf (
+      error, error_size, "%s=%s: cannot read the file: %s%s", key, path, why,
+      number == EACCES ? "; the node's user must be able to read it" : "");
   errno = number;
   return -1;
 }
@@ -150,6 +161,49 @@ tl_file_directory (const char *path, char why[TL_WHY])
   fd = openat (place.dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   tl_place_close (&place);
   return fd == -1 ? tl_why_errno (why) : fd;
+}
+
+/* A node puts a link in the place of nbdkit's socket where that was removed.
+ * Who leads to a socket of his own could as well have bound it there.
+ */
+static int
+behind_own_link (const char *path)
+{
+  struct stat link, file;
+  struct tl_place place;
+  char why[TL_WHY];
+  int fd = -1;
+
+  if (tl_place_find (&place, path, false, why) == -1)
+    return -1;
+  if (fstatat (place.dir, place.name, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
+      S_ISLNK (link.st_mode) && !tl_user_trusted (link.st_uid))
+    fd = openat (place.dir, place.name, O_PATH | O_CLOEXEC);
+  tl_place_close (&place);
+  if (fd != -1 && fstat (fd, &file) == 0 && S_ISSOCK (file.st_mode) &&
+      file.st_uid == link.st_uid)
+    return fd;
+  if (fd != -1)
+    close (fd);
+  errno = ELOOP;
+  return -1;
+}
+
+int
+tl_file_socket (struct tl_held *held, const char *path, char why[TL_WHY])
+{
+  struct stat file;
+
+  held->fd = tl_file_open (path, O_PATH, TL_FILE_ANY, why);
+  if (held->fd == -1 && errno == ELOOP)
+    held->fd = behind_own_link (path);
+  if (held->fd == -1)
+    return -1;
+  held->owner = fstat (held->fd, &file) == 0 ? file.st_uid : (uid_t)-1;
+  held->path = tl_fd_path (held->fd, held->space);
+  if (access (held->path, F_OK) == -1) /* there is no /proc */
+    held->path = path;
+  return 0;
 }
 
 int

@@ -7,7 +7,7 @@
 
 #include "file/place.h"
 
-#include <stddef.h>
+#include <stdio.h>
 
 /* Whom the unit of systemd runs a node as. */
 #define TL_USER "twinlog"
@@ -31,6 +31,10 @@ enum tl_file_kind {
 int tl_file_open (const char *path, int flags, enum tl_file_kind kind,
                   char why[TL_WHY]);
 
+/* The same as a stream to read, or NULL. */
+FILE *tl_file_stream (const char *path, enum tl_file_kind kind,
+                      char why[TL_WHY]);
+
 /* Open the regular file PATH, which the parameter KEY names, for reading: as a
  * SECRET, else as settings.  The descriptor, or -1 with errno and one line in
  * ERROR, which begins with KEY=PATH.
@@ -42,6 +46,17 @@ int tl_file_read (const char *key, const char *path, bool secret, char *error,
  * As tl_file_open.
  */
 int tl_file_directory (const char *path, char why[TL_WHY]);
+
+/* A socket that is held, so that it stays the one that was looked at. */
+struct tl_held {
+  int fd; /* the caller closes it, once it has connected */
+  uid_t owner;
+  const char *path; /* to connect to */
+  char space[TL_FD_PATH];
+};
+
+/* Hold the socket at PATH.  0, or -1 with errno and WHY. */
+int tl_file_socket (struct tl_held *held, const char *path, char why[TL_WHY]);
 
 /* As unlinkat(2), with its FLAGS. */
 int tl_file_remove (const char *path, int flags);

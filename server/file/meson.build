@@ -1,5 +1,6 @@
 file = static_library('twinlog-file',
   'file.c',
   'place.c',
-  include_directories: inc, pic: true)
+  'rights.c',
+  dependencies: dependency('libacl'), include_directories: inc, pic: true)
 file_dep = declare_dependency(link_with: file, include_directories: inc)

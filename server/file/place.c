@@ -74,6 +74,18 @@ tl_fd_path (int fd, char path[TL_FD_PATH])
   return path;
 }
 
+const char *
+tl_place_path (const struct tl_place *place, const char *path,
+               char space[TL_PLACE_PATH])
+{
+  char directory[TL_FD_PATH];
+
+  if (!place->shared || access (tl_fd_path (place->dir, directory), F_OK) == -1)
+    return path;
+  snprintf (space, TL_PLACE_PATH, "%s/%s", directory, place->name);
+  return space;
+}
+
 void
 tl_place_close (struct tl_place *place)
 {

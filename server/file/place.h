@@ -10,6 +10,7 @@
 
 #define TL_WHY 320    /* bytes of a reason; it does not repeat the path */
 #define TL_FD_PATH 32 /* bytes of a descriptor's path in /proc */
+#define TL_PLACE_PATH (TL_FD_PATH + NAME_MAX + 1)
 
 /* A name in a directory.  There need not be a file of that name. */
 struct tl_place {
@@ -41,6 +42,12 @@ void tl_place_close (struct tl_place *place);
 
 /* For calls that take no descriptor: a path that leads to the file of FD. */
 const char *tl_fd_path (int fd, char path[TL_FD_PATH]);
+
+/* ... and one to PLACE, which was found for PATH without FOLLOW: PATH itself
+ * where nobody can turn that aside.  It is good while the place is open.
+ */
+const char *tl_place_path (const struct tl_place *place, const char *path,
+                           char space[TL_PLACE_PATH]);
 
 /* Put the text of errno, which stays, into WHY.  Returns -1. */
 int tl_why_errno (char why[TL_WHY]);

@@ -10,6 +10,7 @@
  */
 #include "node/shared.h"
 #include "mirror/tcp.h"
+#include "file/file.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,8 +68,8 @@ tl_joined_load (struct tl_node *node)
   char given[TL_ADDRESSES_TEXT], none[TL_ADDRESSES_TEXT];
   char lines[2][TL_ADDRESSES_TEXT + 2], error[256];
   struct tl_addresses joined;
-  char *path = path_of (node);
-  FILE *file = path ? fopen (path, "re") : NULL;
+  char *path = path_of (node), why[TL_WHY];
+  FILE *file = path ? tl_file_stream (path, TL_FILE_DATA, why) : NULL;
 
   free (path);
   if (!file)
@@ -91,19 +92,10 @@ static void
 save (uv_work_t *work)
 {
   const struct saving *saving = work->data;
-  char *new;
-  FILE *file;
-  bool good;
+  char text[2 * TL_ADDRESSES_TEXT], error[256];
 
-  if (asprintf (&new, "%s.new", saving->path) == -1)
-    return;
-  file = fopen (new, "we");
-  if (file) {
-    good = fprintf (file, "%s\n%s\n", saving->given, saving->joined) > 0;
-    if (fclose (file) != 0 || !good || rename (new, saving->path) == -1)
-      remove (new);
-  }
-  free (new);
+  snprintf (text, sizeof text, "%s\n%s", saving->given, saving->joined);
+  tl_state_write (saving->path, text, error, sizeof error);
 }
 
 static void

@@ -2,6 +2,7 @@
  * and changes nothing.
  */
 #include "node/shared.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,14 +26,20 @@ static int
 check_place (const char *key, const char *path, char *error, size_t error_size)
 {
   char *copy = strdup (path), *directory = copy ? dirname (copy) : NULL;
+  struct tl_place place;
+  char why[TL_WHY];
   int r = 0;
 
-  if (!copy || (!writable (directory) &&
-                (errno != ENOENT || !writable (dirname (directory))))) {
+  if (tl_place_find (&place, path, false, why) == -1 && errno == ELOOP) {
+    snprintf (error, error_size, "%s=%s: %s", key, path, why);
+    r = -1;
+  } else if (!copy || (!writable (directory) &&
+                       (errno != ENOENT || !writable (dirname (directory))))) {
     snprintf (error, error_size, "%s=%s: cannot write files there: %s", key,
               path, strerror (errno));
     r = -1;
   }
+  tl_place_close (&place);
   free (copy);
   return r;
 }

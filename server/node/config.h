@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 struct tl_node_config {
   /* The strings come first: tl_config_copy copies all that are before `size`.
@@ -15,6 +16,9 @@ struct tl_node_config {
    */
   const char *volume;
   const char *node;
+  const char *file;         /* that config= named */
+  const char *status_group; /* may ask for the status */
+
   const char *listen;  /* ADDRESS:PORT, numeric; IPv6 as [ADDRESS]:PORT; more
                         * than one with commas between them */
   const char *peer;    /* the same */
@@ -29,6 +33,7 @@ struct tl_node_config {
   uint64_t size;     /* bytes */
   bool nbd_standard; /* nbd was not given: the node starts without it, too */
   bool lock;
+  gid_t status_gid; /* of status_group */
   enum tl_policy policy;
   uint64_t deadline;  /* microseconds */
   uint64_t spool_lag; /* microseconds */

@@ -9,7 +9,7 @@
 /* Documentation/power/pm_qos_interface.rst of the kernel: an open descriptor is
  * a request, for the 32-bit number of microseconds that was written to it last.
  */
-#define PATH "/dev/cpu_dma_latency"
+#define PATH TL_CPU_LATENCY_PATH
 
 /* No limit, as long as nothing is written. */
 #define ANY 2000000000
@@ -23,8 +23,8 @@ tl_cpu_latency_open (struct tl_cpu_latency *latency, int32_t limit, char *error,
   if (latency->fd != -1)
     return 0;
   snprintf (error, error_size,
-            "cpu-latency=%d: cannot open " PATH ": %s; run nbdkit as root, or "
-            "leave it out",
+            "cpu-latency=%d: cannot open " PATH ": %s; run nbdkit as root or "
+            "from twinlog@.service, or leave it out",
             limit, strerror (errno));
   return -1;
 }

@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define TL_CPU_LATENCY_PATH "/dev/cpu_dma_latency"
+
 struct tl_cpu_latency {
   int fd;        /* -1: not asked for */
   int32_t limit; /* microseconds */

@@ -108,4 +108,11 @@ void tl_look_free (struct tl_node *node);
 /* Begin one, unless one is under way. */
 void tl_look_begin (struct tl_node *node);
 
+/* ---- Owners and modes ---- */
+
+/* Close the node's files to everybody else, and log what stays open.  Once,
+ * after tl_look_start.
+ */
+void tl_review (struct tl_node *node);
+
 #endif

@@ -4,6 +4,7 @@
  */
 #include "node/shared.h"
 #include "node/paths.h"
+#include "file/file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -71,7 +72,8 @@ static void
 look_at_socket (struct tl_look *look)
 {
   const struct tl_seen *seen = &look->seen[TL_SEEN_SOCKET];
-  char target[TL_LINK], waste[200];
+  char target[TL_LINK], waste[TL_WHY];
+  struct tl_place place;
   struct stat file;
 
   look->linked = false;
@@ -79,9 +81,11 @@ look_at_socket (struct tl_look *look)
       lstat (seen->path, &file) == 0)
     return;
   link_to (look, target);
-  look->linked =
-      tl_path_make_parent ("unix", seen->path, waste, sizeof waste) != -1 &&
-      symlink (target, seen->path) == 0;
+  if (tl_path_make_parent ("unix", seen->path, waste, sizeof waste) == -1 ||
+      tl_place_find (&place, seen->path, false, waste) == -1)
+    return;
+  look->linked = symlinkat (target, place.dir, place.name) == 0;
+  tl_place_close (&place);
 }
 
 static void
@@ -252,6 +256,7 @@ tl_look_start (struct tl_node *node)
   struct tl_seen *seen = &node->look.seen[TL_SEEN_SOCKET];
   DIR *all = node->config.in_nbdkit ? opendir ("/proc/self/fd") : NULL;
   struct dirent *entry;
+  char why[TL_WHY];
 
   /* nbdkit does not say where it listens. */
   while (all && !seen->path && (entry = readdir (all)) != NULL) {
@@ -264,7 +269,7 @@ tl_look_start (struct tl_node *node)
   if (all)
     closedir (all);
   if (seen->path)
-    node->look.socket = open (seen->path, O_PATH | O_CLOEXEC);
+    node->look.socket = tl_file_open (seen->path, O_PATH, TL_FILE_ANY, why);
   look_at_addresses (node);
 }
 
@@ -277,7 +282,7 @@ tl_look_free (struct tl_node *node)
   link_to (&node->look, target);
   if (socket->path && readlink (socket->path, is, sizeof is - 1) > 0 &&
       strcmp (is, target) == 0)
-    unlink (socket->path);
+    tl_file_remove (socket->path, 0);
   if (node->look.socket > 0)
     close (node->look.socket);
   for (unsigned i = 0; i < TL_SEEN; i++)

@@ -15,6 +15,7 @@ rooms += files(
   'paths.c',
   'persist.c',
   'request.c',
+  'review.c',
   'socket.c',
   'trace.c',
   'trouble.c',

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -147,6 +148,8 @@ make_node (const struct tl_node_config *config)
   node->state_lock = node->listen_fd = -1;
   node->control_file = (struct tl_bound){
       .key = "control", .path = node->config.control, .fd = -1};
+  if (config->status_group)
+    node->control_file.group = &node->config.status_gid;
   node->nbd_file =
       (struct tl_bound){.key = "nbd", .path = node->config.nbd, .fd = -1};
   node->cpu_latency.fd = -1;
@@ -262,6 +265,8 @@ ask_for_privileges (struct tl_node *node)
 
   if (fd != -1)
     close (fd);
+  /* The unit gives it to the node, not to the commands that this runs. */
+  prctl (PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER, CAP_SYS_RESOURCE, 0, 0);
   if (flusher && spared)
     return;
   tl_lock (node);
@@ -356,6 +361,7 @@ tl_node_start (struct tl_node *node, char *error, size_t error_size)
   restore_sigchld ();
   ask_for_privileges (node);
   tl_look_start (node);
+  tl_review (node);
   tl_lock (node);
   node->started = true;
   tl_core_status (node->core, tl_now (), &node->notify.told);

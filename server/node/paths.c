@@ -1,4 +1,5 @@
 #include "node/paths.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,29 +32,42 @@ parent_of (const char *path)
 {
   const char *slash = strrchr (path, '/');
 
+  while (slash && slash > path && slash[-1] == '/')
+    slash--;
   if (!slash || slash == path)
     return strdup ("/");
   return strndup (path, (size_t)(slash - path));
+}
+
+static int
+make_directory (const char *path, char why[TL_WHY])
+{
+  struct tl_place place;
+  int r = 1;
+
+  if (tl_place_find (&place, path, false, why) == -1)
+    return -1;
+  if (mkdirat (place.dir, place.name, 0700) == -1)
+    r = errno == EEXIST ? 0 : tl_why_errno (why);
+  tl_place_close (&place);
+  return r;
 }
 
 int
 tl_path_make_parent (const char *key, const char *path, char *error,
                      size_t error_size)
 {
-  char *directory = parent_of (path);
-  int r = -1;
+  char *directory = parent_of (path), why[TL_WHY];
+  int r;
 
   if (!directory) {
     snprintf (error, error_size, "%s=%s: no memory", key, path);
     return -1;
   }
-  if (mkdir (directory, 0700) == 0)
-    r = 1;
-  else if (errno == EEXIST)
-    r = 0;
-  else
+  r = make_directory (directory, why);
+  if (r == -1)
     snprintf (error, error_size, "%s=%s: cannot make the directory %s: %s", key,
-              path, directory, strerror (errno));
+              path, directory, why);
   free (directory);
   return r;
 }
@@ -64,7 +78,7 @@ tl_path_remove_parent (const char *path)
   char *directory = parent_of (path);
 
   if (directory)
-    rmdir (directory);
+    tl_file_remove (directory, AT_REMOVEDIR);
   free (directory);
 }
 
@@ -83,29 +97,37 @@ write_trial (int fd)
   return fsync (fd);
 }
 
-int
-tl_path_check_writable (const char *key, const char *path, char *error,
-                        size_t error_size)
+static int
+try_beside (const char *path, char why[TL_WHY])
 {
-  char *trial;
-  int fd, failed = 0;
+  char trial[PATH_MAX + 8], space[TL_PLACE_PATH];
+  struct tl_place place;
+  int fd, r = 0;
 
-  if (asprintf (&trial, "%s.XXXXXX", path) == -1) {
-    snprintf (error, error_size, "%s=%s: no memory", key, path);
+  if (tl_place_find (&place, path, false, why) == -1)
     return -1;
-  }
+  snprintf (trial, sizeof trial, "%s.XXXXXX",
+            tl_place_path (&place, path, space));
   fd = mkostemp (trial, O_CLOEXEC);
   if (fd == -1 || write_trial (fd) == -1)
-    failed = errno;
+    r = tl_why_errno (why);
   if (fd != -1) {
     close (fd);
     unlink (trial);
   }
-  free (trial);
-  if (!failed)
+  tl_place_close (&place);
+  return r;
+}
+
+int
+tl_path_check_writable (const char *key, const char *path, char *error,
+                        size_t error_size)
+{
+  char why[TL_WHY];
+
+  if (try_beside (path, why) == 0)
     return 0;
   snprintf (error, error_size,
-            "%s=%s: cannot write files in that directory: %s", key, path,
-            strerror (failed));
+            "%s=%s: cannot write files in that directory: %s", key, path, why);
   return -1;
 }

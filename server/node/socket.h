@@ -9,9 +9,10 @@
 
 /* A socket that was bound, and which file it is. */
 struct tl_bound {
-  const char *key;  /* the parameter that names it */
-  const char *path; /* NULL: the node has no such socket */
-  int fd;           /* -1: none */
+  const char *key;    /* the parameter that names it */
+  const char *path;   /* NULL: the node has no such socket */
+  const gid_t *group; /* that may connect, too; or NULL */
+  int fd;             /* -1: none */
   dev_t dev;
   ino_t ino;
   bool made; /* its directory, too */
@@ -21,6 +22,9 @@ struct tl_bound {
  * 0, or -1 with one line in ERROR.  Any thread.
  */
 int tl_socket_bind (struct tl_bound *bound, char *error, size_t error_size);
+
+/* Remove the socket at PATH, if it is one and nobody listens there. */
+void tl_socket_clear (const char *path);
 
 /* Listen no more, if it does. */
 void tl_socket_close (struct tl_bound *bound);

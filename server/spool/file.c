@@ -1,11 +1,10 @@
 /* The file or partition that a spool is in. */
 #include "internal.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -41,7 +40,8 @@ tl_spool_open_file (struct tl_spool *spool, char *error, size_t error_size)
 {
   struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
   /* The kernel gives a partition to one user only who asks with O_EXCL. */
-  int flags = O_RDWR | O_CLOEXEC | O_NONBLOCK | O_NOCTTY, how = O_CREAT;
+  int flags = O_RDWR | O_NONBLOCK, how = O_CREAT;
+  char why[TL_WHY];
   struct stat st;
   off_t size;
 
@@ -55,7 +55,7 @@ tl_spool_open_file (struct tl_spool *spool, char *error, size_t error_size)
       return -1;
     }
   }
-  spool->disk.fd = open (spool->path, flags | how, 0600);
+  spool->disk.fd = tl_file_open (spool->path, flags | how, TL_FILE_DATA, why);
   if (spool->disk.fd == -1 && errno == EBUSY)
     return refuse_used (spool, error, error_size);
   if (spool->disk.fd != -1 &&
@@ -64,8 +64,8 @@ tl_spool_open_file (struct tl_spool *spool, char *error, size_t error_size)
     return refuse_used (spool, error, error_size);
   size = spool->disk.fd == -1 ? -1 : lseek (spool->disk.fd, 0, SEEK_END);
   if (size == -1) {
-    snprintf (error, error_size, "%s: cannot open the spool: %m%s", spool->path,
-              what_helps ());
+    snprintf (error, error_size, "%s: cannot open the spool: %s%s", spool->path,
+              spool->disk.fd == -1 ? why : strerror (errno), what_helps ());
     return -1;
   }
   spool->size = (uint64_t)size;
@@ -76,11 +76,10 @@ tl_spool_open_file (struct tl_spool *spool, char *error, size_t error_size)
 static int
 flush_directory (const char *path)
 {
-  char copy[PATH_MAX];
+  char why[TL_WHY];
   int dir, r, number;
 
-  snprintf (copy, sizeof copy, "%s", path);
-  dir = open (dirname (copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  dir = tl_file_directory (path, why);
   if (dir == -1)
     return -1;
   r = fsync (dir);

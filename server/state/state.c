@@ -10,6 +10,7 @@
 #include "state.h"
 
 #include "record.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -48,13 +49,23 @@ what_helps (void)
   }
 }
 
-/* Report errno; DOING says what failed.  Returns -1. */
+/* Report errno, and WHY; DOING says what failed.  Returns -1. */
+static int
+fail_for (const char *path, const char *doing, const char *why, char *error,
+          size_t error_size)
+{
+  snprintf (error, error_size, "%s: cannot %s: %s%s", path, doing, why,
+            what_helps ());
+  return -1;
+}
+
 static int
 fail (const char *path, const char *doing, char *error, size_t error_size)
 {
-  snprintf (error, error_size, "%s: cannot %s: %m%s", path, doing,
-            what_helps ());
-  return -1;
+  char why[TL_WHY];
+
+  tl_why_errno (why);
+  return fail_for (path, doing, why, error, error_size);
 }
 
 /* ---- Load ---- */
@@ -115,14 +126,14 @@ int
 tl_state_load (const char *path, struct tl_record *record, char *error,
                size_t error_size)
 {
-  char *text;
+  char *text, why[TL_WHY];
   int fd, r;
 
-  fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+  fd = tl_file_open (path, O_RDONLY | O_NONBLOCK, TL_FILE_DATA, why);
   if (fd == -1 && errno == ENOENT)
     return 1;
   if (fd == -1)
-    return fail (path, "read the state file", error, error_size);
+    return fail_for (path, "read the state file", why, error, error_size);
   text = malloc (FILE_MAX + 1);
   if (text == NULL)
     r = fail (path, "read the state file", error, error_size);
@@ -218,18 +229,17 @@ int
 tl_state_write (const char *path, const char *text, char *error,
                 size_t error_size)
 {
-  char for_dir[PATH_MAX], for_base[PATH_MAX];
+  char for_base[PATH_MAX], why[TL_WHY];
   int dir, r;
 
   if (strlen (path) >= PATH_MAX) {
     errno = ENAMETOOLONG;
     return fail (path, "write the state file", error, error_size);
   }
-  strcpy (for_dir, path);
   strcpy (for_base, path);
-  dir = open (dirname (for_dir), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  dir = tl_file_directory (path, why);
   if (dir == -1)
-    return fail (path, "write the state file", error, error_size);
+    return fail_for (path, "write the state file", why, error, error_size);
   r = save_in (dir, path, basename (for_base), text, error, error_size);
   close (dir);
   return r;
@@ -267,22 +277,26 @@ is_file (int fd, const char *name)
          open.st_dev == there.st_dev && open.st_ino == there.st_ino;
 }
 
-/* A descriptor, or -1 and errno: EWOULDBLOCK where another process has it. */
+/* A descriptor, or -1 with errno and WHY: EWOULDBLOCK where another process has
+ * it.
+ */
 static int
-take_lock (const char *name)
+take_lock (const char *path, char why[TL_WHY])
 {
+  char name[PATH_MAX];
   int fd, number;
 
+  if (lock_name (path, name) == -1)
+    return tl_why_errno (why);
   for (;;) {
-    fd =
-        open (name, O_RDWR | O_CREAT | O_CLOEXEC | O_NONBLOCK | O_NOCTTY, 0600);
+    fd = tl_file_open (name, O_RDWR | O_CREAT | O_NONBLOCK, TL_FILE_DATA, why);
     if (fd == -1)
       return -1;
     if (flock (fd, LOCK_EX | LOCK_NB) == -1) {
       number = errno;
       close (fd);
       errno = number;
-      return -1;
+      return tl_why_errno (why);
     }
     if (is_file (fd, name))
       return fd;
@@ -291,10 +305,10 @@ take_lock (const char *name)
 }
 
 static int
-fail_lock (const char *path, char *error, size_t error_size)
+fail_lock (const char *path, const char *why, char *error, size_t error_size)
 {
   if (errno != EWOULDBLOCK)
-    return fail (path, "lock the state file", error, error_size);
+    return fail_for (path, "lock the state file", why, error, error_size);
   snprintf (error, error_size,
             "%s: the state file is in use by another node, or the disk has not "
             "answered a write of one that has ended; stop that, or give each "
@@ -306,17 +320,16 @@ fail_lock (const char *path, char *error, size_t error_size)
 int
 tl_state_lock (const char *path, char *error, size_t error_size)
 {
-  char name[PATH_MAX];
+  char why[TL_WHY];
   int fd = -1;
 
-  if (lock_name (path, name) == 0)
-    for (int i = 0; i < LOCK_TRIES; i++) {
-      fd = take_lock (name);
-      if (fd != -1 || errno != EWOULDBLOCK)
-        break;
-      usleep (LOCK_PAUSE);
-    }
-  return fd != -1 ? fd : fail_lock (path, error, error_size);
+  for (int i = 0; i < LOCK_TRIES; i++) {
+    fd = take_lock (path, why);
+    if (fd != -1 || errno != EWOULDBLOCK)
+      break;
+    usleep (LOCK_PAUSE);
+  }
+  return fd != -1 ? fd : fail_lock (path, why, error, error_size);
 }
 
 bool
@@ -330,17 +343,17 @@ tl_state_locked (const char *path, int lock)
 int
 tl_state_lock_again (const char *path, int lock, char *error, size_t error_size)
 {
-  char name[PATH_MAX];
-  int fd = -1;
+  char why[TL_WHY];
+  int fd;
 
   if (tl_state_locked (path, lock))
     return 0;
-  if (lock_name (path, name) == 0)
-    fd = take_lock (name);
-  if (fd == -1 || dup3 (fd, lock, O_CLOEXEC) == -1) {
-    fail_lock (path, error, error_size);
-    if (fd != -1)
-      close (fd);
+  fd = take_lock (path, why);
+  if (fd == -1)
+    return fail_lock (path, why, error, error_size);
+  if (dup3 (fd, lock, O_CLOEXEC) == -1) {
+    fail (path, "lock the state file", error, error_size);
+    close (fd);
     return -1;
   }
   close (fd);

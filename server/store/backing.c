@@ -10,6 +10,7 @@
 #include "backing.h"
 
 #include "core/map.h"
+#include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -125,18 +126,20 @@ open_file_once (struct tl_backing *backing, struct stat *st, char *error,
                 size_t error_size)
 {
   const char *path = backing->path;
-  const int flags = O_RDWR | O_CLOEXEC | O_NONBLOCK | O_NOCTTY;
+  const int flags = O_RDWR | O_NONBLOCK;
+  char why[TL_WHY];
 
   backing->created = true;
-  backing->fd = open (path, flags | O_CREAT | O_EXCL, 0600);
+  backing->fd =
+      tl_file_open (path, flags | O_CREAT | O_EXCL, TL_FILE_DATA, why);
   if (backing->fd == -1 && errno == EEXIST) {
     backing->created = false;
-    backing->fd = open (path, flags);
+    backing->fd = tl_file_open (path, flags, TL_FILE_DATA, why);
     if (backing->fd == -1 && errno == ENOENT)
       return 0;
   }
   if (backing->fd == -1) {
-    snprintf (error, error_size, "%s: cannot open the store: %m%s", path,
+    snprintf (error, error_size, "%s: cannot open the store: %s%s", path, why,
               errno == ENOENT ? "; create its directory first" : "");
     return -1;
   }
@@ -249,7 +252,7 @@ int
 tl_backing_look (struct tl_backing *backing, const char *path, uint64_t size,
                  char *error, size_t error_size)
 {
-  char copy[PATH_MAX];
+  char copy[PATH_MAX], why[TL_WHY];
   struct stat st;
   bool there;
 
@@ -257,15 +260,17 @@ tl_backing_look (struct tl_backing *backing, const char *path, uint64_t size,
       .fd = -1, .path = path, .size = size, .from_memory = path == NULL};
   if (path == NULL)
     return 0;
-  backing->fd = open (path, O_RDWR | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+  backing->fd = tl_file_open (path, O_RDWR | O_NONBLOCK, TL_FILE_DATA, why);
   there = backing->fd != -1;
   if (!there && errno == ENOENT) {
     snprintf (copy, sizeof copy, "%s", path);
-    if (access (dirname (copy), W_OK | X_OK) == 0)
-      backing->fd = open (copy, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    backing->fd = access (dirname (copy), W_OK | X_OK) == 0
+                      ? tl_file_directory (path, why)
+                      : tl_why_errno (why);
   }
   if (backing->fd == -1 || fstat (backing->fd, &st) == -1) {
-    snprintf (error, error_size, "%s: cannot open the store: %m%s", path,
+    snprintf (error, error_size, "%s: cannot open the store: %s%s", path,
+              backing->fd == -1 ? why : strerror (errno),
               errno == ENOENT ? "; create its directory first" : "");
     return -1;
   }
@@ -303,7 +308,7 @@ tl_backing_close (struct tl_backing *backing, bool undo)
    * brought us here is the one to report.
    */
   if (undo && backing->created)
-    unlink (backing->path);
+    tl_file_remove (backing->path, 0);
   else if (undo && backing->grown && ftruncate (backing->fd, 0) == -1)
     backing->grown = false;
   close (backing->fd);

@@ -1,6 +1,7 @@
 # Each test_NAME.c is one program of Check; what it links stands beside it.
 unit_tests = {
   'copies': [store_dep, threads],
+  'file': [file_dep],
   'frame': [core_dep],
   'hello': [core_dep],
   'kept': [store_dep],
