@@ -53,3 +53,11 @@ twinlog = executable('twinlog', 'main.c',
   dependencies: client_dep,
   link_depends: arbiter,
   install: true)
+
+twinlog_unit = executable('twinlog-unit',
+  'unit/failover.c',
+  'unit/main.c',
+  'unit/partition.c',
+  'unit/prepare.c',
+  dependencies: client_dep,
+  install: true)

@@ -19,6 +19,7 @@ manual_pages = {
   'twinlog-state': '5',
   'twinlog-status': '5',
   'twinlog-systemd': '7',
+  'twinlog-unit': '1',
   'twinlog-views': '7',
   'twinlog-zfs': '7',
 }
@@ -59,6 +60,6 @@ test('manual', python,
 test('installed', python,
   args: files('../tests/man/check-installed'),
   env: manual_environment,
-  depends: [plugin, twinlog, pages],
+  depends: [plugin, twinlog, twinlog_unit, pages],
   suite: 'integration',
   timeout: 120)

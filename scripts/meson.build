@@ -31,6 +31,13 @@ install_subdir('systemd', install_dir: lib / 'systemd/system',
 install_data('modules-load.conf', rename: 'twinlog.conf',
   install_dir: lib / 'modules-load.d')
 
+# The user of the nodes.  A package makes it when it is installed.
+install_data('sysusers.conf', rename: 'twinlog.conf',
+  install_dir: lib / 'sysusers.d')
+meson.add_install_script('sh', '-c',
+  '[ -n "$DESTDIR" ] || [ "$(id -u)" != 0 ] || [ ! -d /run/systemd/system ] || '
+  + 'systemd-sysusers')
+
 # What is configured is in /etc, for a prefix of /usr/local too.
 etc = get_option('sysconfdir')
 if get_option('prefix') == '/usr/local'

@@ -3,6 +3,6 @@
 test('package', python,
   args: files('test_package.py'),
   env: bench_environment,
-  depends: bench_depends,
+  depends: [bench_depends, twinlog_unit],
   suite: 'integration',
   timeout: 1200)

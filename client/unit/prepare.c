@@ -1,0 +1,247 @@
+/* The node's own files become its user's; what stays root's is lent.  A file is
+ * given away only if the node would take it as its own: not one that was named
+ * by mistake.  Of directories that are there none is given away.
+ */
+#include "unit/unit.h"
+#include "check.h"
+#include "commands.h"
+#include "control.h"
+
+#include "file/file.h"
+#include "file/rights.h"
+#include "node/cpu_latency.h"
+#include "node/paths.h"
+#include "node/socket.h"
+#include "state/state.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+/* After the first failure nothing more is done. */
+struct job {
+  const struct tl_node_config *config;
+  const struct passwd *user;
+  int status;
+};
+
+/* Why the file FD is not the node's; NULL: it is. */
+typedef const char *objection (const struct tl_node_config *config, int fd);
+
+static void
+fail (struct job *job, const char *path, const char *why)
+{
+  job->status = command_complain (TL_FAILED, "%s: not given to the user %s: %s",
+                                  path, job->user->pw_name, why);
+}
+
+/* ---- What stays root's ---- */
+
+/* Does the mode of FILE give them already? */
+static bool
+has (const struct job *job, const struct stat *file, int rights)
+{
+  int shift = file->st_uid == job->user->pw_uid   ? 6
+              : file->st_gid == job->user->pw_gid ? 3
+                                                  : 0;
+
+  return job->user->pw_uid == 0 ||
+         ((int)(file->st_mode >> shift) & rights) == rights;
+}
+
+/* Of what is missing the node tells. */
+static void
+lend (struct job *job, const char *path, int rights)
+{
+  char why[TL_WHY];
+  struct stat file;
+  int fd;
+
+  if (job->status != TL_DONE)
+    return;
+  fd = tl_file_open (path, O_PATH, TL_FILE_ANY, why);
+  if (fd == -1) {
+    if (errno != ENOENT)
+      fail (job, path, why);
+    return;
+  }
+  if (fstat (fd, &file) == -1 ||
+      (!has (job, &file, rights) &&
+       tl_rights_user (fd, job->user->pw_uid, job->user->pw_gid, rights) == -1))
+    fail (job, path, strerror (errno));
+  close (fd);
+}
+
+/* The sticky bit keeps the nodes from what root has there: the files that tell
+ * which process is the agent of a device.  Two units may do this at once.
+ */
+static void
+open_run (struct job *job)
+{
+  char why[TL_WHY];
+  struct stat run;
+  int fd;
+
+  mkdir (CONTROL_DIRECTORY, 0755);
+  fd = tl_file_open (CONTROL_DIRECTORY, O_RDONLY | O_DIRECTORY, TL_FILE_ANY,
+                     why);
+  if (fd == -1) {
+    fail (job, CONTROL_DIRECTORY, why);
+    return;
+  }
+  if (fstat (fd, &run) == -1 ||
+      ((run.st_mode & 01005) != 01005 && fchmod (fd, 01775) == -1))
+    fail (job, CONTROL_DIRECTORY, strerror (errno));
+  close (fd);
+  lend (job, CONTROL_DIRECTORY, R_OK | W_OK | X_OK);
+}
+
+/* ---- What becomes the node's ---- */
+
+/* The node would make the directory of PATH, but may not. */
+static void
+make_directory (struct job *job, const char *key, const char *path)
+{
+  char error[1024];
+  int fd;
+
+  if (job->status != TL_DONE ||
+      tl_path_make_parent (key, path, error, sizeof error) != 1)
+    return;
+  fd = tl_file_directory (path, error);
+  if (fd == -1) {
+    fail (job, path, error);
+    return;
+  }
+  if (fchown (fd, job->user->pw_uid, job->user->pw_gid) == -1 ||
+      (path == job->config->control && fchmod (fd, 0755) == -1))
+    fail (job, path, strerror (errno));
+  close (fd);
+}
+
+static void
+give_open (struct job *job, const char *path, int fd, objection *against)
+{
+  const struct passwd *user = job->user;
+  const char *why = NULL;
+  struct stat file;
+
+  if (fstat (fd, &file) == -1)
+    why = strerror (errno);
+  else if (!S_ISREG (file.st_mode) &&
+           !(S_ISBLK (file.st_mode) && against == check_spool_content))
+    why = "it is not a regular file";
+  else if (against)
+    why = against (job->config, fd);
+  if (why)
+    fail (job, path, why);
+  else if (S_ISBLK (file.st_mode))
+    job->status = unit_lend_partition (job->config->file, path, fd, user);
+  else if (fchown (fd, user->pw_uid,
+                   file.st_gid ? file.st_gid : user->pw_gid) == -1)
+    fail (job, path, strerror (errno));
+}
+
+/* Is PATH in /dev?  Then it is a partition that has not come yet. */
+static bool
+is_among_devices (const char *path)
+{
+  struct tl_place place;
+  char why[TL_WHY];
+  struct stat dev;
+
+  if (tl_place_find (&place, path, true, why) == -1)
+    return false;
+  tl_place_close (&place);
+  return stat ("/dev", &dev) == 0 && dev.st_dev == place.directory.st_dev &&
+         strncmp (path, "/dev/", 5) == 0;
+}
+
+/* The file BASE with END behind it.  With MAKE, one that is missing is made:
+ * its directory may be root's.
+ */
+static void
+give (struct job *job, const char *base, const char *end, bool make,
+      objection *against)
+{
+  char path[PATH_MAX + 16], why[TL_WHY];
+  int fd, flags = O_RDONLY | O_NONBLOCK;
+  struct stat file;
+
+  if (job->status != TL_DONE)
+    return;
+  snprintf (path, sizeof path, "%s%s", base, end);
+  if (stat (path, &file) == -1)
+    flags |= make && !is_among_devices (path) ? O_CREAT : 0;
+  else if (file.st_uid == job->user->pw_uid)
+    return;
+  else if (S_ISBLK (file.st_mode))
+    flags |= O_EXCL; /* not one that is in use */
+  fd = tl_file_open (path, flags, TL_FILE_DATA, why);
+  if (fd != -1) {
+    give_open (job, path, fd, against);
+    close (fd);
+  } else if (make || errno != ENOENT)
+    fail (job, path, why);
+}
+
+static const char *
+state_content (const struct tl_node_config *config, int fd)
+{
+  static char why[1024];
+  struct tl_record record;
+  char path[TL_FD_PATH];
+
+  if (tl_state_load (tl_fd_path (fd, path), &record, why, sizeof why) != 0)
+    return "it is no state file, or a damaged one; see twinlog check";
+  return tl_record_check (&record, config->volume, config->node, config->size,
+                          why, sizeof why)
+             ? NULL
+             : why;
+}
+
+static const char *
+store_content (const struct tl_node_config *config, int fd)
+{
+  off_t size = lseek (fd, 0, SEEK_END);
+
+  return size == 0 || (uint64_t)size == config->size
+             ? NULL
+             : "it has not the size of the volume; give that size=, or remove "
+               "the file if its content is not needed";
+}
+
+static void
+make_room (struct job *job, const char *key, const char *socket)
+{
+  make_directory (job, key, socket);
+  if (job->status == TL_DONE)
+    tl_socket_clear (socket);
+}
+
+int
+unit_prepare (const struct tl_node_config *config, const struct passwd *user)
+{
+  struct job job = {config, user, unit_release (config->file)};
+
+  if (job.status == TL_DONE)
+    open_run (&job);
+  if (config->spool)
+    give (&job, config->spool, "", true, check_spool_content);
+  if (config->store) {
+    give (&job, config->store, "", true, store_content);
+    give (&job, config->store, ".header", true, NULL);
+  }
+  make_room (&job, "control", config->control);
+  if (config->nbd)
+    make_room (&job, "nbd", config->nbd);
+  make_directory (&job, "state", config->state);
+  give (&job, config->state, "", false, state_content);
+  give (&job, config->state, ".lock", false, NULL);
+  give (&job, config->state, ".peer", false, NULL);
+  lend (&job, config->file, R_OK);
+  if (config->limits_latency)
+    lend (&job, TL_CPU_LATENCY_PATH, W_OK);
+  return job.status;
+}

@@ -1,0 +1,30 @@
+/* twinlog-unit(1): what root does for a node that runs as a user of its own.
+ * All of it is decided by the configuration file, which only root can change.
+ *
+ * Each function returns an exit status; where that is not 0, one line is on
+ * standard error.  One thread.
+ */
+#ifndef TWINLOG_CLIENT_UNIT_H
+#define TWINLOG_CLIENT_UNIT_H
+
+#include "node/config.h"
+
+#include <pwd.h>
+
+/* Give USER what the node of CONFIG has to open. */
+int unit_prepare (const struct tl_node_config *config,
+                  const struct passwd *user);
+
+/* Let USER use the partition FD, which the configuration FILE names as PATH. */
+int unit_lend_partition (const char *file, const char *path, int fd,
+                         const struct passwd *user);
+
+/* Take that back, whatever FILE says by now. */
+int unit_release (const char *file);
+
+/* Become the command of notify=, if it is one for a failover.  TOLD is what the
+ * node sent; it is changed.
+ */
+int unit_failover (const struct tl_node_config *config, char *told);
+
+#endif
