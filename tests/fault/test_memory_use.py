@@ -12,7 +12,7 @@ import struct
 
 import pair
 
-LIBRARY = os.path.join(pair.BUILD, 'tests/fault/libtwinlog-allocations.so')
+LIBRARY = pair.built('tests/fault/libtwinlog-allocations.so')
 SIZE = 256 * pair.MIB
 BOUND = 16 * pair.MIB + SIZE // 1000
 CONNECTIONS, THREADS, LARGE = 4, 16, pair.MIB

@@ -10,7 +10,7 @@ import os
 
 import pair
 
-LIBRARY = os.path.join(pair.BUILD, 'tests/fault/libtwinlog-memory.so')
+LIBRARY = pair.built('tests/fault/libtwinlog-memory.so')
 MIB = pair.MIB
 WORDS = 'node b has no memory left for a write'
 

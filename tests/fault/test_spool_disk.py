@@ -15,7 +15,7 @@ from ordered import Writers
 from rounds import Longest, check_history, work_for, work_until
 from test_state_file import fill
 
-LIBRARY = os.path.join(pair.BUILD, 'tests/fault/libtwinlog-disk.so')
+LIBRARY = pair.built('tests/fault/libtwinlog-disk.so')
 BLOCKS = 1024
 DEADLINE = pair.patient(2.0)
 LAG = 0.3

@@ -12,7 +12,7 @@ from duration import Duration
 from test_sigterm import BOUND, gone
 from test_state_file import inside_mounts
 
-LIBRARY = os.path.join(pair.BUILD, 'tests/fault/libtwinlog-memory.so')
+LIBRARY = pair.built('tests/fault/libtwinlog-memory.so')
 SIZE = 96  # MiB
 
 

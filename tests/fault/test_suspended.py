@@ -21,7 +21,7 @@ from rounds import check_history, serving, work_for, work_until
 
 BLOCKS = 256
 DEADLINE = pair.patient(1.0)
-LIBRARY = os.path.join(pair.BUILD, 'tests/fault/libtwinlog-stop.so')
+LIBRARY = pair.built('tests/fault/libtwinlog-stop.so')
 PLACES = ('asked', 'frame', 'sent', 'heard', 'answer')
 SEED = int(os.environ.get('TWINLOG_SEED', str(random.randrange(1 << 32))))
 

@@ -12,6 +12,7 @@ integration_tests = {
   'dump': 30,
   'equal': 120,
   'failover': 600,
+  'files': 60,
   'fio': 120,
   'hints': 60,
   'metrics': 60,
@@ -39,6 +40,7 @@ integration_tests = {
   'trace': 60,
   'trim': 90,
   'units': 90,
+  'user': 60,
   'zero': 120,
 }
 
@@ -48,7 +50,12 @@ integration_environment = environment({
   'PYTHONDONTWRITEBYTECODE': '1',
 })
 integration_depends = []
-foreach name : ['plugin', 'twinlog']
+seccomp = dependency('libseccomp', required: false)
+if seccomp.found()
+  integration_depends += executable('twinlog-filter', 'filter.c',
+    dependencies: seccomp)
+endif
+foreach name : ['plugin', 'twinlog', 'twinlog_unit']
   if is_variable(name)
     integration_depends += get_variable(name)
   endif

@@ -3,7 +3,8 @@
 A test makes a Pair (or several), starts its nodes, and talks to them through
 the `twinlog` command, the control socket and libnbd.  Everything lives in one
 directory of its own, on loopback ports of its own; at the end of the test,
-however it ends, the processes are gone and the directory too.
+however it ends, the processes are gone and the directory too.  The nodes are
+confined as by their unit: confine.py.
 
 From the environment: TWINLOG_BUILD and TWINLOG_SOURCE, the two trees;
 TWINLOG_PRELOAD, libraries that nbdkit preloads (a sanitizer's runtime);
@@ -27,6 +28,8 @@ import tempfile
 import time
 import traceback
 
+import confine
+
 try:
     import nbd
 except ImportError:
@@ -35,9 +38,17 @@ except ImportError:
 
 BUILD = os.environ.get('TWINLOG_BUILD', '')
 SOURCE = os.environ.get('TWINLOG_SOURCE', '')
-PLUGIN = os.path.join(BUILD, 'plugins/twinlog/nbdkit-twinlog-plugin.so')
+
+
+def built(path):
+    """Where a node finds this file of the build; to be asked before `main`."""
+    return confine.public(os.path.join(BUILD, path))
+
+
+PLUGIN = built('plugins/twinlog/nbdkit-twinlog-plugin.so')
 TWINLOG = os.path.join(BUILD, 'client/twinlog')
-ARBITER = os.path.join(SOURCE, 'scripts/twinlog-arbiter-file')
+ARBITER_SOURCE = os.path.join(SOURCE, 'scripts/twinlog-arbiter-file')
+ARBITER = confine.public(ARBITER_SOURCE)
 BLOCK = 4096
 KIB, MIB, GIB = 1 << 10, 1 << 20, 1 << 30
 
@@ -198,7 +209,7 @@ def patient(seconds):
     with tempfile.TemporaryDirectory(prefix='twinlog-test-') as directory:
         began = time.monotonic()
         for old, new in (('none', 'first'), ('first', 'second')):
-            run([ARBITER, directory, 'cas', 'slog0', old, new])
+            run([ARBITER_SOURCE, directory, 'cas', 'slog0', old, new])
         took = (time.monotonic() - began) / 2
     longer = round(4 * took, 1)
     if longer <= seconds:
@@ -247,6 +258,7 @@ class Node:
             'state': self.state,
             **parameters,
         }
+        self.confined = confine.ON
         self.process = None
         self.ends = set()  # the exit statuses that it may have by now
         self.extra_pids = set()
@@ -261,9 +273,15 @@ class Node:
     def arguments(self, options=('-f',), **changes):
         """The command line; a parameter changed to None is left out."""
         parameters = {**self.parameters, **changes}
-        return ['nbdkit', *options, '--unix', self.socket, PLUGIN,
-                *(f'{key.replace("_", "-")}={value}'
-                  for key, value in parameters.items() if value is not None)]
+        words = ['nbdkit', *options, '--unix', self.socket, PLUGIN,
+                 *(f'{key.replace("_", "-")}={value}'
+                   for key, value in parameters.items() if value is not None)]
+        if not self.confined:
+            return words
+        for directory in set(_directories) - {confine.COPIES}:
+            if any(directory in word for word in words):
+                confine.give(directory)
+        return [*confine.words(), *words]
 
     def spawn(self, arguments=None, **changes):
         """Start the process, without waiting for it to be up."""
@@ -594,6 +612,7 @@ _directories = []
 
 def make_directory(parent=None):
     """A directory that is removed at the end of the test."""
+    _directories.extend(confine.make_copies())
     directory = tempfile.mkdtemp(prefix='twinlog-test-', dir=parent)
     _directories.append(directory)
     return directory
@@ -651,11 +670,10 @@ def main(*tests):
     """
     wanted = sys.argv[1:]
     passed = failed = skipped = 0
-    for path in (PLUGIN, TWINLOG):
-        if not os.path.exists(path):
-            print(f'{path} is missing: set TWINLOG_BUILD and TWINLOG_SOURCE,'
-                  ' or run this through meson test', file=sys.stderr)
-            sys.exit(1)
+    if not os.path.exists(TWINLOG):
+        print(f'{TWINLOG} is missing: set TWINLOG_BUILD and TWINLOG_SOURCE,'
+              ' or run this through meson test', file=sys.stderr)
+        sys.exit(1)
     requires_program('nbdkit')
     atexit.register(clean_up)
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
@@ -663,6 +681,7 @@ def main(*tests):
     for test in tests:
         if wanted and test.__name__ not in wanted:
             continue
+        _directories.extend(confine.make_copies())
         began = time.monotonic()
         errors, ran = [], True
         for step in (test, clean_up):

@@ -1,0 +1,196 @@
+"""A node as a user of its own, and what twinlog-unit does for it.  The program
+has a /run of its own, and devices only under names of its own.
+"""
+
+import os
+import pwd
+import shutil
+import stat
+import sys
+
+import confine
+import pair
+from test_files import PRECIOUS, directory, fails, link, read, write
+
+UNIT = os.path.join(pair.BUILD, 'client/twinlog-unit')
+USER = pwd.getpwnam('nobody').pw_uid
+DATA = b'x' * pair.BLOCK
+
+
+def configure(node, **changes):
+    """A file that only root can read; the sockets are where they usually are.
+    """
+    node.confined = False
+    node.socket, node.control, node.nbd = (
+        f'/run/twinlog/slog0.{kind}' for kind in ('sock', 'ctl', 'nbd'))
+    given = {**node.parameters, 'control': node.control, 'nbd': node.nbd,
+             'state': f'{directory(0o700, USER)}/state', **changes}
+    path = write('/run/slog0.conf',
+                 ''.join(f'{key} = {value}\n' for key, value in given.items()))
+    node.parameters = {'config': path}
+    return path
+
+
+def new_node():
+    return pair.Pair(size='1M', arbiter=False, lock='off').a
+
+
+def prepare(path, status=0, says=()):
+    fails([UNIT, 'prepare', path, 'nobody'], status, says)
+
+
+def start(node):
+    prepare(node.parameters['config'])
+    node.spawn([*confine.as_user(USER), *node.arguments()]).wait_up()
+
+
+def may(*words):
+    return pair.run([*confine.as_user(USER), *words]).returncode == 0
+
+
+def twin_of(device):
+    """Another file for it: the machine's own stays as it is."""
+    path, real = f'{pair.make_directory("/run")}/device', os.stat(device)
+    os.chmod(os.path.dirname(path), 0o755)
+    os.mknod(path, stat.S_IFMT(real.st_mode) | 0o600, real.st_rdev)
+    return path
+
+
+def test_confined():
+    """The nodes of the suites are what confine.py says."""
+    node = pair.Pair().a.start()
+    status = dict(line.split(':', 1)
+                  for line in read(f'/proc/{node.pid()}/status').splitlines())
+    pair.equal(status['Uid'].split(), [str(confine.USER)] * 4, 'users')
+    pair.equal(int(status['NoNewPrivs']), 1, 'NoNewPrivs')
+    for key in ('CapEff', 'CapBnd'):
+        pair.equal(int(status[key], 16),
+                   sum(1 << confine.CAPABILITIES[name]
+                       for name in confine.capabilities()), key)
+    if confine.system_calls():
+        pair.equal(int(status['Seccomp']), 2, 'Seccomp')
+        fails([*confine.words(), 'nice', 'true'], 0, ['not permitted'])
+
+
+def test_after_root():
+    """What a node of root has left is served by that of the user."""
+    for key, mode in (('store', 0o1777), ('spool', 0o755)):
+        node = new_node()
+        configure(node, **{key: f'{directory(mode)}/file'})
+        node.start().twinlog('create', '--alone', expect=pair.DONE)
+        node.connect().pwrite(DATA, 0)
+        (node.kill if key == 'store' else node.terminate)()
+        agent = write('/run/twinlog/slog0.attach')
+        start(node)
+        node.wait(role='Primary')
+        pair.equal(node.connect(own=True).pread(len(DATA), 0), DATA, 'content')
+        pair.check(not may('rm', '-f', agent), 'it removed a file of root')
+        pair.check(not may('test', '-w', '/run/slog0.conf'), 'it configures')
+        node.terminate()
+
+
+def test_first_start():
+    """In directories that are root's, and stay so."""
+    for key in ('store', 'spool'):
+        node, place = new_node(), directory(0o755)
+        configure(node, **{key: f'{place}/file'}, state=f'{place}/new/state')
+        start(node)
+        node.twinlog('create', '--alone', expect=pair.DONE)
+        pair.check(not may('test', '-w', place), 'the directory was given')
+        node.terminate()
+
+
+def test_not_given():
+    place = directory(0o755)
+    other, empty = write(f'{place}/other', PRECIOUS), write(f'{place}/empty')
+    for key in ('state', 'store', 'spool'):
+        prepare(configure(new_node(), **{key: other}), 1, [other, 'not given'])
+        led = link(empty, f'{directory(0o700, USER)}/file', USER)
+        prepare(configure(new_node(), **{key: led}), 1, ['link'])
+    for path in (other, empty):
+        pair.check(not may('test', '-r', path), f'{path} was given')
+    path = configure(new_node())
+    fails([UNIT, 'prepare', path, 'no-such'], 1, ['no user'])
+    fails([UNIT, 'prepare', path], pair.USAGE, ['--help'])
+    prepare(shutil.copy(path, directory(0o755, USER)), 1, ['another user'])
+    os.chown(path, USER, 0)
+    prepare(path, 1, ['another user'])
+
+
+def test_partition():
+    image = write(f'{pair.make_directory()}/image', PRECIOUS)
+    os.truncate(image, 64 * pair.MIB)
+    loop = pair.run(['losetup', '--find', '--show', image]).stdout.strip()
+    if not loop:
+        pair.skip('no loop device')
+    with open(loop, 'r+b', buffering=0) as held:
+        pair.run(['losetup', '--detach', loop])  # once it is closed
+        node, device = new_node(), twin_of(loop)
+        path = configure(node, spool=link(device, f'{device}-by-id', 0))
+        prepare(path, 1, ['holds something else'])
+        pair.check(not may('test', '-r', device), 'it was lent')
+        held.write(bytes(pair.BLOCK))
+        start(node)
+        node.twinlog('create', '--alone', expect=pair.DONE)
+        pair.wait_for(lambda: node.get('spool')['state'] == 'follows', 'spool')
+        node.terminate()
+        os.unlink(path)
+        fails([UNIT, 'release', path], 0, [])
+        pair.check(not may('test', '-r', device), 'it was not taken back')
+        pair.equal(os.stat(device).st_mode & 0o777, 0o600, 'mode')
+
+
+def test_cpu_latency():
+    device = '/dev/cpu_dma_latency'
+    if not os.path.exists(device):
+        pair.skip(f'there is no {device}')
+    fails(['mount', '--bind', twin_of(device), device], 0, [])
+    node = new_node()
+    configure(node, **{'cpu-latency': 1000})
+    start(node)
+
+
+def test_failover():
+    """The node says when, and root's file says what."""
+    both = pair.Pair()
+    scripts = f'{directory(0o755, confine.USER)}/scripts'
+    shutil.copytree(f'{pair.SOURCE}/scripts', scripts)
+    os.mkfifo('/run/fifo')
+    confine.give('/run/fifo')
+    fifo = os.open('/run/fifo', os.O_RDWR)
+    both.b.parameters['notify'] = (
+        f'env TWINLOG_FAILOVER=/run/fifo TWINLOG_COMMAND=theirs {scripts}/'
+        'twinlog-failover --notify --fence theirs;'
+        ' echo told of $TWINLOG_PEER_ROLE')
+    both.create()
+    both.b.says('told of Primary')
+    both.a.kill()
+    both.b.says('root goes on')
+    os.write(fifo, b'PATH=theirs\nTWINLOG_CONTROL=theirs\n'
+             b'TWINLOG_VIEW=$(theirs)\n')
+    shutil.copytree(f'{pair.SOURCE}/scripts', '/run/scripts')
+    own = write('/run/wrapper', '#!/bin/sh\nenv\n/run/scripts/twinlog-failover'
+                ' --notify --dry-run --fence roots\n', 0o755)
+    path = configure(new_node(), notify=own, control=both.b.control)
+    result = pair.run([UNIT, 'failover', path], stdin=fifo, env={
+        'PATH': f'{os.path.dirname(pair.TWINLOG)}:/usr/bin:/bin'})
+    pair.contains(result.stderr, ['other machine: roots'], 'the failover')
+    pair.contains(result.stdout, ['TWINLOG_PEER_NODE=a'], 'its environment')
+    pair.check('theirs' not in result.stdout, f'passed on: {result.stdout}')
+    os.chown(own, USER, 0)
+    fails([UNIT, 'failover', path], 1, [own, 'another user'])
+    fails([UNIT, 'failover', configure(new_node(), notify='echo mail')], 1,
+          ['only for a failover'])
+
+
+if __name__ == '__main__':
+    if not confine.ON:
+        pair.skip('the nodes are not confined')
+    if 'TWINLOG_OWN_RUN' not in os.environ:
+        os.environ['TWINLOG_OWN_RUN'] = 'yes'
+        os.execvp('unshare', [
+            'unshare', '-m', '--propagation', 'private', 'sh', '-c',
+            'mount -t tmpfs -o mode=755 none /run && exec "$@"', 'sh',
+            sys.executable, *sys.argv])
+    pair.main(test_confined, test_after_root, test_first_start, test_not_given,
+              test_partition, test_cpu_latency, test_failover)
