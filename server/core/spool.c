@@ -294,4 +294,6 @@ spool_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
   memcpy (s->spool_trouble, c->spool.trouble, sizeof s->spool_trouble);
   s->restored = c->spool.found;
   s->restored_counts = restored_counts (c);
+  /* The mark of an older state says nothing of what came later. */
+  s->restored.closed = s->restored.closed && s->restored_counts;
 }

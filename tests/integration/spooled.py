@@ -46,9 +46,10 @@ def catch_up(both):
 
 
 def crash(both):
-    """Both at once, as when their power fails."""
+    """Both at once, as when their power fails: neither sees the other go."""
     for node in both.nodes:
-        node.signal(pair.signal.SIGKILL)
+        if node.running():
+            node.pause()
     for node in both.nodes:
         node.kill()
 

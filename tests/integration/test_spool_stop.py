@@ -1,5 +1,7 @@
 """Both nodes are stopped in order, and start again: nothing is missing."""
 
+import shutil
+
 import pair
 import spooled
 
@@ -64,7 +66,27 @@ def test_used_again():
     both.start()
     for node in both.nodes:
         pair.equal(spooled.read_back(node)['complete'], False, 'complete')
-    spooled.refuses(both.a, words=['--restored'])
+    both.b.wait(peer_disk_state='Restored')
+    pair.wait_for(lambda: any(node.get('may-promote-restored')
+                              for node in both.nodes), 'one may go on')
+    for node in both.nodes:
+        spooled.refuses(node)
+
+
+def test_complete_long_ago():
+    """A spool that was complete once, and has missed what came then."""
+    both = spooled.create()
+    stop(both.b)
+    shutil.copyfile(both.b.path('spool'), both.b.path('old'))
+    both.a.wait(copies=1, suspended=False)
+    spooled.write(both.a, b'2')
+    both.b.start()
+    both.wait_complete(both.a)
+    spooled.crash(both)
+    shutil.copyfile(both.b.path('old'), both.b.path('spool'))
+    restored = spooled.read_back(both.b.start())
+    pair.equal((restored['complete'], restored['counts']), (False, False),
+               'complete and counts')
 
 
 def test_one_node_restarts():
@@ -84,4 +106,4 @@ def test_one_node_restarts():
 
 if __name__ == '__main__':
     pair.main(test_both_back, test_one_back, test_last_one_back,
-              test_used_again, test_one_node_restarts)
+              test_used_again, test_complete_long_ago, test_one_node_restarts)
