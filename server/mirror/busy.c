@@ -12,6 +12,12 @@
 #define SHARED 100
 #define REST 32
 
+/* Time without a rest counts for the next ones, up to so much.  A spool, or the
+ * host of a virtual machine, takes the CPU now and then and is done: to rest
+ * afterwards would help nobody.
+ */
+#define CREDIT 1000000
+
 void
 tl_busy_wait (struct tl_busy *busy)
 {
@@ -25,6 +31,16 @@ tl_busy_came (struct tl_busy *busy)
 
   busy->soon = now < busy->since + busy->most;
   return now;
+}
+
+void
+tl_busy_away (struct tl_busy *busy, uint64_t from, uint64_t to)
+{
+  if (to <= from + SHARED)
+    return;
+  if (busy->rest + CREDIT < to)
+    busy->rest = to - CREDIT;
+  busy->rest += (to - from - SHARED) * REST;
 }
 
 int
@@ -44,7 +60,6 @@ tl_busy_look (struct tl_busy *busy, const int *fds, unsigned n)
     sched_yield ();
     now = tl_now ();
   } while (now < until && now <= before + SHARED);
-  if (now > before + SHARED)
-    busy->rest = now + (now - before - SHARED) * REST;
+  tl_busy_away (busy, before, now);
   return -1;
 }

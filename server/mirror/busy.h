@@ -23,6 +23,9 @@ void tl_busy_wait (struct tl_busy *busy);
 /* Something has come.  Returns the time. */
 uint64_t tl_busy_came (struct tl_busy *busy);
 
+/* The thread gave its CPU away at the time FROM, and had it back at TO. */
+void tl_busy_away (struct tl_busy *busy, uint64_t from, uint64_t to);
+
 /* Look for input on N sockets, if it is likely to come soon; no longer than
  * `most`, and only until another thread wants this CPU.  Which of FDS has some,
  * or -1.  Nothing is taken from it.

@@ -71,7 +71,7 @@ START_TEST (gives_up_in_time)
   busy.soon = true;
   began = tl_now ();
   ck_assert_int_eq (tl_busy_look (&busy, ends, 1), -1);
-  ck_assert (tl_now () >= began + busy.most || busy.rest > began);
+  ck_assert (tl_now () >= began + busy.most || busy.rest > 0);
 }
 END_TEST
 
@@ -102,6 +102,37 @@ START_TEST (does_not_look_while_another_has_the_cpu)
 }
 END_TEST
 
+/* The share of a minute in which it rests, where another thread takes the CPU
+ * for 3 ms whenever it has looked for PAUSE microseconds.
+ */
+static double
+rests (uint64_t pause)
+{
+  uint64_t now = MOST, rested = 0;
+
+  while (now < 2 * (uint64_t)MOST) {
+    now += pause + 3000;
+    tl_busy_away (&busy, now - 3000, now);
+    if (busy.rest > now) {
+      rested += busy.rest - now;
+      now = busy.rest;
+    }
+  }
+  return (double)rested / MOST;
+}
+
+START_TEST (rests_beside_who_computes)
+{
+  ck_assert (rests (100) > 0.9);
+}
+END_TEST
+
+START_TEST (does_not_rest_for_short_work)
+{
+  ck_assert (rests (100000) == 0);
+}
+END_TEST
+
 START_TEST (does_not_look_at_all)
 {
   start (0);
@@ -112,4 +143,5 @@ END_TEST
 
 UNIT_MAIN ("busy", finds_what_comes, tells_which, finds_the_end,
            gives_up_in_time, does_not_look_after_a_long_wait,
-           does_not_look_while_another_has_the_cpu, does_not_look_at_all)
+           does_not_look_while_another_has_the_cpu, rests_beside_who_computes,
+           does_not_rest_for_short_work, does_not_look_at_all)
