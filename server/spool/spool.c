@@ -305,19 +305,3 @@ tl_spool_commit (struct tl_spool *spool, const struct tl_spool_moment *moment,
   spool->moment = *moment;
   return 0;
 }
-
-void
-tl_spool_drop (struct tl_spool *spool)
-{
-  uint64_t epoch = spool->epoch;
-
-  if (spool->failed)
-    return;
-  if (spool->changed.count <= TL_SPOOL_CHANGES) {
-    tl_spool_undo (spool);
-    return;
-  }
-  /* More than memory has: the disk knows them. */
-  tl_map_clear (&spool->changed, 0, spool->changed.blocks);
-  spool->failed = load (spool) == -1 || spool->epoch != epoch;
-}

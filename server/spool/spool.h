@@ -80,9 +80,4 @@ int tl_spool_commit (struct tl_spool *spool,
                      const struct tl_spool_moment *moment, char *error,
                      size_t error_size);
 
-/* Forget the blocks that were put since the last commit.  Many of them take a
- * read of the disk; where that fails, the next call says so.
- */
-void tl_spool_drop (struct tl_spool *spool);
-
 #endif

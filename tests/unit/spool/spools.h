@@ -145,7 +145,6 @@ fails (struct tl_spool *spool, const char *words)
   assert_says (error, words);
   assert_says (error, unit_path ("use"));
   memory_disk.fail_write = memory_disk.fail_flush = false;
-  tl_spool_drop (spool);
   ck_assert_int_eq (commit (spool, false), -1);
   assert_says (error, "since it failed");
   ck_assert_int_eq (try_put (spool, 0, 1, content), -1);

@@ -144,10 +144,6 @@ use (struct tl_spool *spool)
 
   while (r == 0)
     switch (unit_random (&seed) % 8) {
-    case 0:
-      tl_spool_drop (spool);
-      next = last;
-      break;
     case 1:
     case 2:
     case 3:

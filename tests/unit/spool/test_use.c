@@ -76,7 +76,7 @@ START_TEST (again_and_again)
   put_and_commit (spool, 0, 768, 'a');
   for (int i = 0; i < 5; i++)
     put (spool, 0, 768, 'b' + i);
-  tl_spool_drop (spool);
+  spool = open_again (spool, 3 * MIB);
   memset (content, 'a', sizeof content);
   check_content (spool, 1);
   for (int i = 0; i < 5; i++)
@@ -146,7 +146,7 @@ START_TEST (dropped)
   memcpy (before, content, sizeof content);
   put (spool, 50, 100, 'b');
   put (spool, 20, 3, 0);
-  tl_spool_drop (spool);
+  spool = open_again (spool, 3 * MIB);
   memcpy (content, before, sizeof content);
   check_content (spool, 1);
   put_and_commit (spool, 99, 2, 'c');
@@ -165,7 +165,7 @@ START_TEST (many_changes)
   put_and_commit (spool, 0, 5, 'a');
   put_and_commit (spool, 3, 1, 'b');
   ck_assert_int_eq (try_put (spool, 0, blocks, NULL), 0);
-  tl_spool_drop (spool);
+  spool = open_again (spool, blocks * TL_BLOCK);
   check_content (spool, 2);
   ck_assert_int_eq (try_put (spool, 0, blocks, NULL), 0);
   put_and_commit (spool, 700, 1, 'c');
