@@ -1,6 +1,6 @@
 /* The node's own files become its user's; what stays root's is lent.  A file is
  * given away only if the node would take it as its own: not one that was named
- * by mistake.  Of directories that are there none is given away.
+ * by mistake.  Directories that are there stay root's.
  */
 #include "unit/unit.h"
 #include "check.h"
@@ -14,10 +14,15 @@
 #include "node/socket.h"
 #include "state/state.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/file.h>
 #include <string.h>
 #include <unistd.h>
+
+#define STATE_DIRECTORY "/var/lib/twinlog"
+#define ALL (R_OK | W_OK | X_OK)
 
 /* After the first failure nothing more is done. */
 struct job {
@@ -50,51 +55,91 @@ has (const struct job *job, const struct stat *file, int rights)
          ((int)(file->st_mode >> shift) & rights) == rights;
 }
 
+/* In a directory, the sticky bit keeps the node from what root has there: the
+ * state of other nodes, and the file that tells which process is an agent.
+ */
+static void
+lend_open (struct job *job, const char *path, int fd, int rights)
+{
+  char way[TL_FD_PATH];
+  struct stat file;
+  int r = fstat (fd, &file);
+
+  if (r == 0 && has (job, &file, rights))
+    return;
+  if (r == 0 && rights == ALL && !(file.st_mode & S_ISVTX))
+    r = chmod (tl_fd_path (fd, way), (file.st_mode & 07777) | S_ISVTX);
+  if (r == -1 ||
+      tl_rights_user (fd, job->user->pw_uid, job->user->pw_gid, rights) == -1)
+    fail (job, path, strerror (errno));
+}
+
 /* Of what is missing the node tells. */
 static void
 lend (struct job *job, const char *path, int rights)
 {
   char why[TL_WHY];
-  struct stat file;
   int fd;
 
   if (job->status != TL_DONE)
     return;
   fd = tl_file_open (path, O_PATH, TL_FILE_ANY, why);
-  if (fd == -1) {
-    if (errno != ENOENT)
-      fail (job, path, why);
-    return;
-  }
-  if (fstat (fd, &file) == -1 ||
-      (!has (job, &file, rights) &&
-       tl_rights_user (fd, job->user->pw_uid, job->user->pw_gid, rights) == -1))
-    fail (job, path, strerror (errno));
-  close (fd);
+  if (fd != -1) {
+    lend_open (job, path, fd, rights);
+    close (fd);
+  } else if (errno != ENOENT)
+    fail (job, path, why);
 }
 
-/* The sticky bit keeps the nodes from what root has there: the files that tell
- * which process is the agent of a device.  Two units may do this at once.
- */
+/* Those of all nodes.  The group of status-group= has to find the sockets. */
 static void
-open_run (struct job *job)
+lend_usual (struct job *job)
+{
+  struct stat run;
+
+  mkdir (STATE_DIRECTORY, 0700);
+  mkdir (CONTROL_DIRECTORY, 0755);
+  if (stat (CONTROL_DIRECTORY, &run) == 0 && (run.st_mode & 05) != 05)
+    chmod (CONTROL_DIRECTORY, (run.st_mode & 07777) | 055);
+  lend (job, CONTROL_DIRECTORY, ALL);
+  lend (job, STATE_DIRECTORY, ALL);
+  if (strncmp (job->config->file, "/etc/twinlog/", 13) == 0)
+    lend (job, "/etc/twinlog", X_OK);
+}
+
+static bool
+is_of_node (const struct tl_node_config *config, const char *name)
+{
+  const char *const paths[] = {config->state,   config->store, config->spool,
+                               config->control, config->nbd,   "lost+found"};
+
+  for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
+    const char *base = paths[i] ? basename (paths[i]) : NULL;
+
+    if (base && strncmp (name, base, strlen (base)) == 0 &&
+        strchr (".", name[strlen (base)])) /* or the end */
+      return true;
+  }
+  return strcmp (name, ".") == 0 || strcmp (name, "..") == 0;
+}
+
+/* The directory of PATH, if it has nothing but files of this node. */
+static void
+lend_directory (struct job *job, const char *path, int rights)
 {
   char why[TL_WHY];
-  struct stat run;
-  int fd;
+  int fd = path && job->status == TL_DONE ? tl_file_directory (path, why) : -1;
+  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  const struct dirent *entry;
 
-  mkdir (CONTROL_DIRECTORY, 0755);
-  fd = tl_file_open (CONTROL_DIRECTORY, O_RDONLY | O_DIRECTORY, TL_FILE_ANY,
-                     why);
-  if (fd == -1) {
-    fail (job, CONTROL_DIRECTORY, why);
+  if (!all)
     return;
-  }
-  if (fstat (fd, &run) == -1 ||
-      ((run.st_mode & 01005) != 01005 && fchmod (fd, 01775) == -1))
-    fail (job, CONTROL_DIRECTORY, strerror (errno));
-  close (fd);
-  lend (job, CONTROL_DIRECTORY, R_OK | W_OK | X_OK);
+  do
+    entry = readdir (all);
+  while (entry && is_of_node (job->config, entry->d_name));
+  if (!entry)
+    lend_open (job, path, fd, rights);
+  closedir (all);
 }
 
 /* ---- What becomes the node's ---- */
@@ -224,9 +269,17 @@ int
 unit_prepare (const struct tl_node_config *config, const struct passwd *user)
 {
   struct job job = {config, user, unit_release (config->file)};
+  /* Two units may start at once, and an ACL is read, changed and written. */
+  int turn = open ("/run/twinlog.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
-  if (job.status == TL_DONE)
-    open_run (&job);
+  if (turn == -1)
+    return command_complain (
+        TL_FAILED, "cannot open /run/twinlog.lock: %m; run this as root");
+  flock (turn, LOCK_EX);
+  lend_usual (&job);
+  if (config->limits_latency)
+    lend (&job, TL_CPU_LATENCY_PATH, W_OK);
+  close (turn);
   if (config->spool)
     give (&job, config->spool, "", true, check_spool_content);
   if (config->store) {
@@ -240,8 +293,13 @@ unit_prepare (const struct tl_node_config *config, const struct passwd *user)
   give (&job, config->state, "", false, state_content);
   give (&job, config->state, ".lock", false, NULL);
   give (&job, config->state, ".peer", false, NULL);
+  give (&job, config->state, ".new", false, NULL);
+  give (&job, config->state, ".peer.new", false, NULL);
+  lend_directory (&job, config->spool, R_OK | X_OK);
+  lend_directory (&job, config->store, R_OK | X_OK);
+  lend_directory (&job, config->control, ALL);
+  lend_directory (&job, config->nbd, ALL);
+  lend_directory (&job, config->state, ALL);
   lend (&job, config->file, R_OK);
-  if (config->limits_latency)
-    lend (&job, TL_CPU_LATENCY_PATH, W_OK);
   return job.status;
 }

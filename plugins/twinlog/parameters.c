@@ -49,7 +49,7 @@ find (const char *key)
 static int
 refuse_key (const char *where, const char *key, char *error, size_t error_size)
 {
-  char known[512] = "", space[160];
+  char known[TL_KEYS * 32] = "", space[160];
   const char *odd = tl_typed_odd (key, space, sizeof space);
   size_t used = 0;
 

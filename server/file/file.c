@@ -80,14 +80,19 @@ open_at (const struct tl_place *place, int flags, enum tl_file_kind kind,
          char why[TL_WHY])
 {
   struct stat file;
+  bool there =
+      fstatat (place->dir, place->name, &file, AT_SYMLINK_NOFOLLOW) == 0;
   int fd, number;
 
-  /* Before, too: to open a stranger's FIFO would be to wait for him. */
-  if (fstatat (place->dir, place->name, &file, AT_SYMLINK_NOFOLLOW) == 0 &&
-      !S_ISLNK (file.st_mode) && judge (place, &file, kind, why) == -1)
+  /* Before, too: the open of a stranger's FIFO would wait for a writer. */
+  if (there && !S_ISLNK (file.st_mode) && judge (place, &file, kind, why) == -1)
     return -1;
-  fd = openat (place->dir, place->name,
-               flags | O_CLOEXEC | O_NOCTTY | (place->in_proc ? 0 : O_NOFOLLOW),
+  flags |= O_CLOEXEC | O_NOCTTY | (place->in_proc ? 0 : O_NOFOLLOW);
+  /* With fs.protected_regular root could not open what the unit's node made. */
+  if (there && kind == TL_FILE_DATA && !(flags & O_EXCL) &&
+      file.st_uid != geteuid () && is_ours (file.st_uid))
+    flags &= ~O_CREAT;
+  fd = openat (place->dir, place->name, flags,
                kind == TL_FILE_ANY ? 0666 : 0600);
   if (fd == -1)
     return tl_why_errno (why);
@@ -164,7 +169,7 @@ tl_file_directory (const char *path, char why[TL_WHY])
 }
 
 /* A node puts a link in the place of nbdkit's socket where that was removed.
- * Who leads to a socket of his own could as well have bound it there.
+ * Whoever owns both could as well have bound the socket there.
  */
 static int
 behind_own_link (const char *path)

@@ -101,7 +101,8 @@ give (int fd, acl_tag_t kind, id_t who, gid_t group, int rights)
   number = errno;
   acl_free (acl);
   errno = number;
-  return r;
+  return r == -1 && errno == ENOTSUP ? by_group (path, &file, group, rights)
+                                     : r;
 }
 
 int
