@@ -618,6 +618,23 @@ def make_directory(parent=None):
     return directory
 
 
+def nodes_directory(parent=None):
+    """One for nodes that none of their parameters names."""
+    directory = make_directory(parent)
+    confine.give(directory)
+    return directory
+
+
+def twin_of(device):
+    """Another file for DEVICE, which may be given to a node: the machine's own
+    stays as it is.
+    """
+    path, real = f'{make_directory("/dev")}/device', os.stat(device)
+    os.chmod(os.path.dirname(path), 0o755)
+    os.mknod(path, real.st_mode & ~0o077, real.st_rdev)
+    return path
+
+
 def stop_at_end(pair):
     """PAIR has `stop` and `nodes`, whose logs tell of a failure."""
     _pairs.append(pair)

@@ -5,6 +5,7 @@ on both nodes, and no longer.
 import os
 import struct
 
+import confine
 import pair
 
 DEVICE = '/dev/cpu_dma_latency'
@@ -26,11 +27,21 @@ def while_written(node, client):
     pair.wait_for(lambda: now() != ASKED, f'{node.name} asks no more', 10)
 
 
+def lend(node):
+    """NODE may use the device, as it may in its unit."""
+    twin, arguments = pair.twin_of(DEVICE), node.arguments
+    confine.give(twin)
+    node.arguments = lambda: [
+        'unshare', '--mount', 'sh', '-c',
+        f'mount --bind "$0" {DEVICE} && exec "$@"', twin, *arguments()]
+
+
 def test_asked_for_while_written():
     for i in range(2):
         both = pair.Pair(arbiter=False)
         node = both.nodes[i]
         node.parameters['cpu-latency'] = ASKED
+        lend(node)
         both.create()
         while_written(node, both.a.connect())
         both.stop()

@@ -5,6 +5,7 @@ one knows what is.
 import os
 import resource
 
+import confine
 import pair
 
 WORDS = ('VOLUME', 'NODE', 'PEER_NODE', 'CONTROL', 'VIEW', 'ROLE',
@@ -75,7 +76,7 @@ def test_told():
 def test_one_at_a_time():
     """A slow one misses what comes and goes, and not what is."""
     both = pair.Pair()
-    gate = os.path.join(pair.make_directory(), 'gate')
+    gate = os.path.join(pair.nodes_directory(), 'gate')
     os.mkfifo(gate)
     ended = gate + '-passed'
     told = Told(after=f'timeout 20 sh -c "read line <{gate}"; echo >>{ended}')
@@ -98,7 +99,7 @@ def test_one_at_a_time():
 def test_hangs():
     """One that does not end is named, and nothing else waits for it."""
     both = pair.Pair(deadline=pair.patient(1))
-    gate = os.path.join(pair.make_directory(), 'gate')
+    gate = os.path.join(pair.nodes_directory(), 'gate')
     os.mkfifo(gate)
     told = Told(after=f'timeout 60 sh -c "read line <{gate}"')
     node = both.b
@@ -134,6 +135,13 @@ def test_failure():
     both.wait_complete(both.b)
 
 
+def limit_stack(node, size):
+    """As its user: root may lack the capability to do it for another one."""
+    pair.run([*(confine.as_user() if node.confined else []), 'prlimit',
+              f'--pid={node.pid()}',
+              f'--stack={size if size > 0 else "unlimited"}:'], check=True)
+
+
 def test_cannot_be_started():
     """What it was to be told it is told once it can be started."""
     both = pair.Pair()
@@ -149,9 +157,7 @@ def test_cannot_be_started():
     both.wait_complete(both.a)
     pair.wait_for(lambda: told.last(COPIES='2', PEER_ROLE='Primary'),
                   'told of the volume')
-    stack = resource.prlimit(node.pid(), resource.RLIMIT_STACK)
-    resource.prlimit(node.pid(), resource.RLIMIT_STACK,
-                     (pair.MIB, stack[1]))
+    limit_stack(node, pair.MIB)
     both.a.kill()
     cannot = 'cannot run the command of notify='
     node.says(cannot)
@@ -159,7 +165,7 @@ def test_cannot_be_started():
                'it is said at every try')
     before = told.lines()[-1]
     pair.equal(before['CONNECTION_STATE'], 'Connected', 'what it was told')
-    resource.prlimit(node.pid(), resource.RLIMIT_STACK, stack)
+    limit_stack(node, resource.getrlimit(resource.RLIMIT_STACK)[0])
     pair.wait_for(lambda: told.last(
         CONNECTION_STATE='Connecting', OLD_CONNECTION_STATE='Connected'),
         'told of the loss')

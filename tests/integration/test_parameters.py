@@ -76,6 +76,7 @@ def test_lock_limit():
     pair.requires_root()
     both = pair.Pair(size='64M')
     node = both.a
+    node.confined = False
     os.chmod(both.directory, 0o711)
     os.chown(node.directory, 65534, 65534)
     plugin = pair.PLUGIN
@@ -288,7 +289,7 @@ def test_nbd_by_default():
     """Nobody asked for that socket: a node starts without it, too."""
     pair.requires_root()
     both = pair.Pair()
-    run = pair.make_directory('/tmp')
+    run = pair.nodes_directory('/tmp')
     in_run = 'mount -t tmpfs none /run && mkdir /run/twinlog && ' \
              'mount --bind "$0" /run/twinlog && exec "$@"'
 

@@ -117,7 +117,7 @@ def partition(size):
         pair.skip('there is no loop device here')
     device = made.stdout.strip()
     try:
-        yield device
+        yield pair.twin_of(device)
     finally:
         pair.run(['losetup', '--detach', device])
 

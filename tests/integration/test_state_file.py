@@ -128,6 +128,7 @@ def test_another_user():
     pair.requires_root()
     both = pair.Pair(arbiter=False, lock='off')
     node = both.a
+    node.confined = False
     free = node.path('free')
     os.mkdir(free)
     os.chmod(free, 0o777)

@@ -1,11 +1,10 @@
 """A node as a user of its own, and what twinlog-unit does for it.  The program
-has a /run of its own, and devices only under names of its own.
+has a /run and a /var/lib of its own, and devices only under names of its own.
 """
 
 import os
 import pwd
 import shutil
-import stat
 import sys
 
 import confine
@@ -24,7 +23,7 @@ def configure(node, **changes):
     node.socket, node.control, node.nbd = (
         f'/run/twinlog/slog0.{kind}' for kind in ('sock', 'ctl', 'nbd'))
     given = {**node.parameters, 'control': node.control, 'nbd': node.nbd,
-             'state': f'{directory(0o700, USER)}/state', **changes}
+             'state': f'{directory(0o700)}/state', **changes}
     path = write('/run/slog0.conf',
                  ''.join(f'{key} = {value}\n' for key, value in given.items()))
     node.parameters = {'config': path}
@@ -48,14 +47,6 @@ def may(*words):
     return pair.run([*confine.as_user(USER), *words]).returncode == 0
 
 
-def twin_of(device):
-    """Another file for it: the machine's own stays as it is."""
-    path, real = f'{pair.make_directory("/run")}/device', os.stat(device)
-    os.chmod(os.path.dirname(path), 0o755)
-    os.mknod(path, stat.S_IFMT(real.st_mode) | 0o600, real.st_rdev)
-    return path
-
-
 def test_confined():
     """The nodes of the suites are what confine.py says."""
     node = pair.Pair().a.start()
@@ -74,7 +65,7 @@ def test_confined():
 
 def test_after_root():
     """What a node of root has left is served by that of the user."""
-    for key, mode in (('store', 0o1777), ('spool', 0o755)):
+    for key, mode in (('store', 0o1777), ('spool', 0o700)):
         node = new_node()
         configure(node, **{key: f'{directory(mode)}/file'})
         node.start().twinlog('create', '--alone', expect=pair.DONE)
@@ -100,6 +91,21 @@ def test_first_start():
         node.terminate()
 
 
+def test_beside_root():
+    """A node of root keeps its state in the usual place while another starts.
+    """
+    old = new_node()
+    old.confined = False
+    old.spawn(['setpriv', '--bounding-set=-all',
+               *old.arguments(state='/var/lib/twinlog/old.state')]).wait_up()
+    node = new_node()
+    configure(node, state='/var/lib/twinlog/slog0.state')
+    start(node)
+    for each in (old, node):
+        each.twinlog('create', '--alone', expect=pair.DONE)
+    pair.check(not may('rm', '-f', '/var/lib/twinlog/old.state'), 'removed')
+
+
 def test_not_given():
     place = directory(0o755)
     other, empty = write(f'{place}/other', PRECIOUS), write(f'{place}/empty')
@@ -107,6 +113,8 @@ def test_not_given():
         prepare(configure(new_node(), **{key: other}), 1, [other, 'not given'])
         led = link(empty, f'{directory(0o700, USER)}/file', USER)
         prepare(configure(new_node(), **{key: led}), 1, ['link'])
+    prepare(configure(new_node(), state=f'{place}/state'))
+    pair.check(not may('test', '-w', place), 'a directory of others was lent')
     for path in (other, empty):
         pair.check(not may('test', '-r', path), f'{path} was given')
     path = configure(new_node())
@@ -125,7 +133,7 @@ def test_partition():
         pair.skip('no loop device')
     with open(loop, 'r+b', buffering=0) as held:
         pair.run(['losetup', '--detach', loop])  # once it is closed
-        node, device = new_node(), twin_of(loop)
+        node, device = new_node(), pair.twin_of(loop)
         path = configure(node, spool=link(device, f'{device}-by-id', 0))
         prepare(path, 1, ['holds something else'])
         pair.check(not may('test', '-r', device), 'it was lent')
@@ -144,7 +152,7 @@ def test_cpu_latency():
     device = '/dev/cpu_dma_latency'
     if not os.path.exists(device):
         pair.skip(f'there is no {device}')
-    fails(['mount', '--bind', twin_of(device), device], 0, [])
+    fails(['mount', '--bind', pair.twin_of(device), device], 0, [])
     node = new_node()
     configure(node, **{'cpu-latency': 1000})
     start(node)
@@ -190,7 +198,8 @@ if __name__ == '__main__':
         os.environ['TWINLOG_OWN_RUN'] = 'yes'
         os.execvp('unshare', [
             'unshare', '-m', '--propagation', 'private', 'sh', '-c',
-            'mount -t tmpfs -o mode=755 none /run && exec "$@"', 'sh',
+            'mount -t tmpfs -o mode=755 none /run && '
+            'mount -t tmpfs -o mode=755 none /var/lib && exec "$@"', 'sh',
             sys.executable, *sys.argv])
     pair.main(test_confined, test_after_root, test_first_start, test_not_given,
-              test_partition, test_cpu_latency, test_failover)
+              test_beside_root, test_partition, test_cpu_latency, test_failover)

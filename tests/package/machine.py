@@ -91,7 +91,13 @@ class Node(pair.Node):
             f'state = /var/lib/twinlog/{self.file}.state']) + '\n')
 
     def arguments(self, options=('-f',), **changes):
+        """As its user, and after what the unit has root do."""
+        self.machine.run('twinlog-unit', 'prepare',
+                         f'/etc/twinlog/{self.file}.conf', 'twinlog')
         return self.machine.inside(
+            'setpriv', '--reuid=twinlog', '--regid=twinlog', '--clear-groups',
+            '--pdeathsig=keep', '--inh-caps=+ipc_lock',
+            '--ambient-caps=+ipc_lock',
             'nbdkit', *options, '--unix', f'/run/twinlog/{self.file}.sock',
             'twinlog', f'config=/etc/twinlog/{self.file}.conf')
 

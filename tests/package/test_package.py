@@ -102,6 +102,7 @@ def removed(debian, both):
 def test_installed():
     package = build()
     debian = machine.Machine()
+    debian.run('apt-get', 'install', '-y', 'systemd-standalone-sysusers')
     install(debian, package)
     both = machine.Pair(debian).create()
     upgraded(debian, both, package)
