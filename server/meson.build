@@ -5,6 +5,7 @@ subdir('file')
 subdir('store')
 subdir('state')
 subdir('spool')
+subdir('tls')
 
 # The rooms around them: what a node speaks with, and the node itself.  Each has
 # a header of its name, which says what it is for and what it may call.

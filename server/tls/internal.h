@@ -1,0 +1,69 @@
+/* What the files of this room share. */
+#ifndef TWINLOG_TLS_INTERNAL_H
+#define TWINLOG_TLS_INTERNAL_H
+
+#include "tls/psk.h"
+#include "tls/tls.h"
+
+#include <gnutls/gnutls.h>
+#include <pthread.h>
+
+struct tl_keys {
+  unsigned holders;
+  enum tl_tls_mode mode;
+  bool kernel;
+  char node[TL_NAME_SIZE], peer[TL_NAME_SIZE];
+
+  /* Of tls-psk=. */
+  struct tl_psks psks;
+  const struct tl_psk *own[TL_PSK_KEYS]; /* the newest first */
+  unsigned n_own;
+  gnutls_psk_client_credentials_t psk_client;
+  gnutls_psk_server_credentials_t psk_server;
+
+  /* Of tls-certificates=. */
+  gnutls_certificate_credentials_t client, server;
+  time_t expiry;
+};
+
+struct tl_tls {
+  struct tl_tls_facts facts;
+  gnutls_session_t session; /* NULL before the first step */
+  int fd;
+  bool dialled;
+  unsigned own;     /* the key that it dials with */
+  unsigned steps;   /* of the handshake that are done */
+  size_t taken;     /* bytes that were read in it */
+  int error;        /* errno of the socket in it */
+  bool may_kernel;  /* the socket is ready for keys */
+  char reason[200]; /* room for facts.failure */
+
+  pthread_mutex_t lock; /* guards the session and `records`; the last lock */
+  struct tl_records *records; /* once the peer has proved itself */
+};
+
+/* All of the file PATH of the parameter KEY, for tl_keys_wipe.  0, or -1 with
+ * errno and one line in ERROR.
+ */
+int tl_keys_read (const char *key, const char *path, bool secret,
+                  gnutls_datum_t *content, char *error, size_t error_size);
+void tl_keys_wipe (gnutls_datum_t *content);
+
+int tl_certificates_load (struct tl_keys *keys, const char *directory,
+                          char *error, size_t error_size);
+
+/* What is wrong with the certificate of the other side, or NULL. */
+const char *tl_certificates_verify (const struct tl_tls *tls);
+
+/* Could the kernel do the records of FD?  It is made ready for that. */
+bool tl_kernel_offer (int fd);
+
+/* Give it the keys.  1: it does the records; 0: it does not; -1: the socket is
+ * of no use any more.
+ */
+int tl_kernel_take (struct tl_tls *tls);
+
+/* Have GnuTLS do them.  False where memory is short. */
+bool tl_records_begin (struct tl_tls *tls);
+
+#endif

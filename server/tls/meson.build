@@ -1,0 +1,11 @@
+tls_needs = [core_dep, file_dep, gnutls, threads]
+tls = static_library('twinlog-tls',
+  'certificates.c',
+  'handshake.c',
+  'kernel.c',
+  'keys.c',
+  'psk.c',
+  'records.c',
+  dependencies: tls_needs, include_directories: inc, pic: true)
+tls_dep = declare_dependency(link_with: tls, dependencies: tls_needs,
+  include_directories: inc)

@@ -1,0 +1,122 @@
+/* TLS 1.3 for the mirror, by GnuTLS: the keys of a node, the handshake in which
+ * both nodes prove who they are, and the records.  twinlog-security(7).
+ *
+ * It knows one socket and no node, and may call file/file.h.
+ */
+#ifndef TWINLOG_TLS_H
+#define TWINLOG_TLS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/socket.h>
+#include <time.h>
+
+enum tl_tls_mode {
+  TL_TLS_OFF,
+  TL_TLS_ON, /* a peer without it is let in, too */
+  TL_TLS_REQUIRE
+};
+
+static inline const char *
+tl_tls_mode_name (enum tl_tls_mode mode)
+{
+  return mode == TL_TLS_OFF ? "off" : mode == TL_TLS_ON ? "on" : "require";
+}
+
+/* The parameters whose names begin with tls. */
+struct tl_tls_config {
+  enum tl_tls_mode mode;
+  const char *psk;          /* absolute path of a file, or */
+  const char *certificates; /* of a directory */
+  const char *peer;         /* NULL: the other node in the file of psk */
+  bool kernel;              /* it may do the records */
+};
+
+/* ---- Keys ---- */
+
+/* They never change.  Each connection holds those that it began with. */
+struct tl_keys;
+
+/* Read those of NODE; NULL with TL_TLS_OFF.  0, or -1 with one line in ERROR.
+ */
+int tl_keys_load (struct tl_keys **keys, const struct tl_tls_config *config,
+                  const char *node, char *error, size_t error_size);
+
+/* These three take NULL.  What was loaded is let go by one thread, the same
+ * that makes and frees connections.
+ */
+void tl_keys_release (struct tl_keys *keys);
+enum tl_tls_mode tl_keys_mode (const struct tl_keys *keys);
+
+/* When a certificate of this node ends; 0: never. */
+time_t tl_keys_expiry (const struct tl_keys *keys);
+
+/* How many this node has to dial with. */
+unsigned tl_keys_own (const struct tl_keys *keys);
+
+/* ---- The handshake ---- */
+
+/* The first byte that a dialler sends; no frame begins with it. */
+#define TL_TLS_FIRST 0x16
+
+/* What the dialler wants: its first byte after the handshake.  The other node
+ * sends it back, so that both know that they were let in.
+ */
+enum tl_tls_wish {
+  TL_WISH_NONE,        /* of who has accepted, until it is told */
+  TL_WISH_TALK = 'T',  /* frames follow */
+  TL_WISH_RENEW = 'R', /* nothing follows: the other is to connect anew */
+};
+
+enum tl_tls_step { TL_TLS_DONE, TL_TLS_READS, TL_TLS_WRITES, TL_TLS_FAILED };
+
+struct tl_tls;
+
+/* On the socket FD, which stays the caller's.  A dialler has a WISH, and takes
+ * the key OWN, 0 being the newest.  NULL where memory is short.
+ */
+struct tl_tls *tl_tls_new (struct tl_keys *keys, int fd, enum tl_tls_wish wish,
+                           unsigned own);
+void tl_tls_free (struct tl_tls *tls);
+
+/* Go on as far as that goes without waiting.  It may compute for as long as a
+ * stranger likes.  Any one thread.
+ */
+enum tl_tls_step tl_tls_shake (struct tl_tls *tls);
+
+/* What came of it; fixed after TL_TLS_DONE or TL_TLS_FAILED. */
+struct tl_tls_facts {
+  const char *failure; /* no byte of it is the other side's */
+  struct tl_keys *keys;
+  const char *peer;   /* the node that has proved itself */
+  const char *user;   /* whose key of tls-psk= is in use, or NULL */
+  const char *cipher; /* its name */
+  enum tl_tls_wish wish;
+  bool kernel; /* the socket takes and gives plain bytes */
+};
+
+const struct tl_tls_facts *tl_tls_facts (const struct tl_tls *tls);
+
+/* ---- Records, where the kernel does not do them ---- */
+
+/* One thread may send while another one receives. */
+
+#define TL_TLS_RECORD 16384u /* plain bytes of one, at most */
+#define TL_TLS_INPUT 262144u /* bytes of tl_tls_input */
+#define TL_TLS_DAMAGED "a TLS record was changed or sent again on its way"
+
+/* As sendmsg that does not wait.  The next MESSAGE begins with the first byte
+ * that was not taken.
+ */
+ssize_t tl_tls_send (struct tl_tls *tls, const struct msghdr *message);
+
+/* Where to read from the socket. */
+void *tl_tls_input (struct tl_tls *tls);
+
+/* *N bytes were read there.  All that they complete goes TO a place with room
+ * for *N + TL_TLS_RECORD bytes, and *N says how much.  Returns why the
+ * connection must go, or NULL.
+ */
+const char *tl_tls_decrypt (struct tl_tls *tls, void *to, size_t *n);
+
+#endif
