@@ -112,6 +112,7 @@ static const struct command commands[] = {
      command_plain},
     {"forget-peer", "", "let another machine take the partner's place", 0, 0,
      command_plain},
+    {"reload", "", "read the keys of the mirror again", 0, 0, command_plain},
     {"verify", "", "compare both copies, under load", 0, 0, command_verify},
     {"wait", "--for STATE --timeout S", "wait until the node is in a state",
      BIT (FOR) | BIT (TIMEOUT), BIT (FOR) | BIT (TIMEOUT), command_wait},

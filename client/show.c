@@ -144,6 +144,27 @@ show_addresses (const json_t *node, FILE *stream)
 }
 
 static void
+show_transport (const json_t *node, FILE *stream)
+{
+  const json_t *tls = json_object_get (node, "tls");
+  const json_t *strangers = json_object_get (node, "strangers");
+  char text[512];
+
+  if (!text_at (node, "transport", text, sizeof text))
+    return;
+  fprintf (stream, "    transport:%s", text);
+  if (text_at (tls, "cipher", text, sizeof text))
+    fprintf (stream, " cipher:%s%s", text,
+             json_is_true (json_object_get (tls, "kernel")) ? " (kernel)" : "");
+  if (text_at (tls, "key", text, sizeof text))
+    fprintf (stream, " key:%s", text);
+  fputc ('\n', stream);
+  if (text_at (strangers, "last", text, sizeof text))
+    fprintf (stream, "    strangers:%.0f (the last %s)\n",
+             number_at (strangers, "count"), text);
+}
+
+static void
 show_latency (const json_t *node, const char *what, FILE *stream)
 {
   const json_t *latency =
@@ -258,6 +279,7 @@ show_status (const json_t *node, FILE *stream)
   show_copies (node, stream);
   show_peer (node, stream);
   show_addresses (node, stream);
+  show_transport (node, stream);
   if (primary)
     show_clients (node, stream);
   show_spool (node, stream);

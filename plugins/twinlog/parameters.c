@@ -212,6 +212,29 @@ tl_parameters_set (struct tl_parameters *p, const char *key, const char *value,
   return r;
 }
 
+int
+tl_parameters_again (struct tl_parameters *p,
+                     const struct tl_parameters *started, char *error,
+                     size_t error_size)
+{
+  for (unsigned k = 0; k < TL_KEYS; k++)
+    if (started->command[k].text && !started->command[k].standard) {
+      p->command[k].text = strdup (started->command[k].text);
+      if (!p->command[k].text)
+        return fail (error, error_size, "out of memory");
+    }
+  if (started->path) {
+    p->path = p->host.absolute_path (started->path);
+    if (!p->path)
+      return fail (error, error_size,
+                   "config=%s: the path cannot be made absolute",
+                   started->path);
+    if (tl_ini_read (p->path, take_from_file, p, error, error_size) == -1)
+      return -1;
+  }
+  return tl_parameters_check (p, error, error_size);
+}
+
 /* ---- All of them together ---- */
 
 static const struct tl_given *
@@ -324,6 +347,37 @@ check_contradictions (const struct tl_parameters *p, char *error,
   return 0;
 }
 
+static int
+check_tls (struct tl_parameters *p, char *error, size_t error_size)
+{
+  const struct tl_tls_config *tls = &p->config.tls;
+  bool keys = tls->psk || tls->certificates;
+  char one[512], two[512];
+
+  if (fill_default (p, TL_KEY_TLS, "%s", keys ? "require" : "off", error,
+                    error_size) == -1 ||
+      fill_default (p, TL_KEY_TLS_KERNEL, "%s", "on", error, error_size) == -1)
+    return -1;
+  if (tls->psk && tls->certificates)
+    return fail (error, error_size, "%s contradicts %s; leave one of them out",
+                 show (p, TL_KEY_TLS_PSK, one, sizeof one),
+                 show (p, TL_KEY_TLS_CERTIFICATES, two, sizeof two));
+  if (!keys && (tls->mode != TL_TLS_OFF || tls->peer))
+    return fail (
+        error, error_size,
+        "%s needs keys; give tls-psk=FILE or tls-certificates=DIR",
+        show (p, tls->peer ? TL_KEY_TLS_PEER : TL_KEY_TLS, one, sizeof one));
+  if (tls->certificates && !tls->peer)
+    return fail (error, error_size,
+                 "%s needs the name of the other node; give tls-peer=NODE",
+                 show (p, TL_KEY_TLS_CERTIFICATES, one, sizeof one));
+  if (tls->peer && strcasecmp (tls->peer, p->config.node) == 0)
+    return fail (error, error_size,
+                 "%s is this node's own name; give that of the other node",
+                 show (p, TL_KEY_TLS_PEER, one, sizeof one));
+  return 0;
+}
+
 int
 tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
 {
@@ -366,6 +420,8 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
   p->config.nbd_standard = p->command[TL_KEY_NBD].standard;
   if (p->config.nbd_standard && is_taken (p, p->config.nbd))
     p->config.nbd = NULL;
+  if (check_tls (p, error, error_size) == -1)
+    return -1;
   return check_contradictions (p, error, error_size);
 }
 

@@ -37,6 +37,11 @@ enum tl_key {
   TL_KEY_BUSY_POLL,
   TL_KEY_CPU_LATENCY,
   TL_KEY_NOTIFY,
+  TL_KEY_TLS, /* twinlog reload changes this one, and those behind it */
+  TL_KEY_TLS_PSK,
+  TL_KEY_TLS_CERTIFICATES,
+  TL_KEY_TLS_PEER,
+  TL_KEY_TLS_KERNEL,
   TL_KEYS
 };
 
@@ -84,6 +89,13 @@ int tl_parameters_set (struct tl_parameters *parameters, const char *key,
  * defaults.  0, or -1 with one line in ERROR.
  */
 int tl_parameters_check (struct tl_parameters *parameters, char *error,
+                         size_t error_size);
+
+/* Take the command line of STARTED, and its file as that is now; then as
+ * tl_parameters_check.
+ */
+int tl_parameters_again (struct tl_parameters *parameters,
+                         const struct tl_parameters *started, char *error,
                          size_t error_size);
 
 #define TL_TAKEN_TEXT 32

@@ -81,6 +81,14 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
     return p->config.limits_latency
                ? print (text, (uint64_t)p->config.cpu_latency)
                : "off";
+  case TL_KEY_TLS:
+    return tl_tls_mode_name (p->config.tls.mode);
+  case TL_KEY_TLS_PSK:
+    return p->config.tls.psk;
+  case TL_KEY_TLS_CERTIFICATES:
+    return p->config.tls.certificates;
+  case TL_KEY_TLS_KERNEL:
+    return on_or_off (p->config.tls.kernel);
   default: /* what was given is what is taken */
     return given->text;
   }

@@ -5,6 +5,7 @@
 #include "parameters.h"
 #include "progress.h"
 #include "quit.h"
+#include "reload.h"
 
 #include "core/frame.h"
 #include "node/manager.h"
@@ -36,6 +37,7 @@ twinlog_load (void)
                                       .check_address = tl_address_check};
 
   tl_parameters_init (&parameters, &host);
+  tl_reload_init ();
 }
 
 static void
@@ -111,6 +113,13 @@ twinlog_config_complete (void)
   "cpu-latency=off|TIME\n"                                                     \
   "                   Microseconds that a CPU may take to wake while there\n"  \
   "                   is work, 0 to 1000 (off).\n"                             \
+  "tls-psk=FILE       Keys of both nodes, by psktool: the mirror has TLS.\n"   \
+  "tls-certificates=DIR\n"                                                     \
+  "                   The same with certificates, named as for nbdkit.\n"      \
+  "tls-peer=NODE      Who the other node must prove to be.\n"                  \
+  "tls=off|on|require With on, a peer without TLS gets in, too (require\n"     \
+  "                   where there are keys).\n"                                \
+  "tls-kernel=on|off  Let the kernel encrypt, where it can (on).\n"            \
   "notify=COMMAND     Run at each change of role, data state or link."
 
 static void
@@ -131,6 +140,12 @@ on_progress (void *opaque, uint64_t done, uint64_t total)
   return !forked || !tl_quit_wanted ();
 }
 
+static int
+on_reload (void *opaque, struct tl_keys **keys, char *text, size_t text_size)
+{
+  return tl_reload (&parameters, keys, text, text_size);
+}
+
 /* Errors are still seen here and the directory is still the user's; but no
  * thread that is started here would live on in the background.
  */
@@ -142,6 +157,7 @@ twinlog_get_ready (void)
 
   config.log = tl_log_line;
   config.progress = on_progress;
+  config.reload = on_reload;
   config.in_nbdkit = true;
   config.flush = parameters.flush != TL_FLUSH_OFF;
   tl_log_init (parameters.config.volume);

@@ -418,6 +418,48 @@ parse_spool_lag (struct tl_parameters *p, const char *text, char *space,
              : "expected seconds from 0 to 60";
 }
 
+static const char *
+parse_tls (struct tl_parameters *p, const char *text, char *space,
+           size_t space_size)
+{
+  static const char *const words[] = {"off", "on", "require"};
+  unsigned i = choose (text, words, 3);
+
+  if (i == 3)
+    return "expected off, on or require";
+  p->config.tls.mode = (enum tl_tls_mode)i;
+  return NULL;
+}
+
+static const char *
+parse_tls_psk (struct tl_parameters *p, const char *text, char *space,
+               size_t space_size)
+{
+  return path (p, TL_KEY_TLS_PSK, &p->config.tls.psk, text, space, space_size);
+}
+
+static const char *
+parse_tls_certificates (struct tl_parameters *p, const char *text, char *space,
+                        size_t space_size)
+{
+  return path (p, TL_KEY_TLS_CERTIFICATES, &p->config.tls.certificates, text,
+               space, space_size);
+}
+
+static const char *
+parse_tls_peer (struct tl_parameters *p, const char *text, char *space,
+                size_t space_size)
+{
+  return name (&p->config.tls.peer, text);
+}
+
+static const char *
+parse_tls_kernel (struct tl_parameters *p, const char *text, char *space,
+                  size_t space_size)
+{
+  return on_or_off (&p->config.tls.kernel, text);
+}
+
 const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_SIZE] = {"size", parse_size, true},
     [TL_KEY_NAME] = {"name", parse_name, true},
@@ -444,4 +486,10 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_BUSY_POLL] = {"busy-poll", parse_busy_poll, false},
     [TL_KEY_CPU_LATENCY] = {"cpu-latency", parse_cpu_latency, false},
     [TL_KEY_NOTIFY] = {"notify", parse_notify, false, .command = true},
+    [TL_KEY_TLS] = {"tls", parse_tls, false},
+    [TL_KEY_TLS_PSK] = {"tls-psk", parse_tls_psk, false},
+    [TL_KEY_TLS_CERTIFICATES] = {"tls-certificates", parse_tls_certificates,
+                                 false},
+    [TL_KEY_TLS_PEER] = {"tls-peer", parse_tls_peer, false},
+    [TL_KEY_TLS_KERNEL] = {"tls-kernel", parse_tls_kernel, false},
 };

@@ -8,13 +8,14 @@
 
 static const struct {
   const char *name;
-  int command; /* -1: status */
+  int command; /* -1: status, -2: reload */
   struct {
     const char *name;
     unsigned flag;
   } options[OPTIONS];
 } commands[] = {
     {"status", -1, {{"histograms", TL_HISTOGRAMS}}},
+    {"reload", -2, {{NULL, 0}}},
     {"create", TL_CMD_CREATE, {{"alone", TL_ALONE}}},
     {"promote",
      TL_CMD_PROMOTE,
@@ -76,8 +77,10 @@ read_object (const json_t *object, struct tl_command_line *command, char *error,
   for (size_t i = 0; i < COMMANDS; i++)
     if (strcmp (name, commands[i].name) == 0) {
       command->status = commands[i].command == -1;
-      command->command = command->status ? TL_CMD_CREATE
-                                         : (enum tl_command)commands[i].command;
+      command->reload = commands[i].command == -2;
+      command->command = commands[i].command < 0
+                             ? TL_CMD_CREATE
+                             : (enum tl_command)commands[i].command;
       command->flags = 0;
       return read_options (object, i, &command->flags, error, error_size);
     }

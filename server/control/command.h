@@ -9,7 +9,8 @@
 #define TL_HISTOGRAMS 1u /* status: with those of the latencies */
 
 struct tl_command_line {
-  bool status; /* the request is for the status; else: */
+  bool status; /* the request is for the status, */
+  bool reload; /* or to read the keys again; else: */
   enum tl_command command;
   unsigned flags;
 };

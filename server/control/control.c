@@ -104,6 +104,10 @@ send_status (struct tl_control_client *client, bool histograms)
   conn = tl_conn_session (node);
   if (conn)
     tl_address_format (&node->peer.at[conn->peer], connected);
+  more.tls_mode = tl_keys_mode (node->gate.keys);
+  more.tls = conn && conn->tls ? tl_tls_facts (conn->tls) : NULL;
+  more.strangers = node->gate.strangers.count;
+  more.last_stranger = node->gate.strangers.last;
   more.compress = conn && conn->compresses;
   more.compressed_from = node->compressed_from;
   more.compressed_to = node->compressed_to;
@@ -140,7 +144,10 @@ start_command (struct tl_control_client *client,
     client->replied = false;
     event.command.token = client->token;
     event.command.clients = node->clients;
-    tl_step (node, &event);
+    if (command->reload)
+      tl_reload_begin (node, client->token);
+    else
+      tl_step (node, &event);
   }
   tl_send_and_unlock (node);
   if (over)
@@ -374,5 +381,5 @@ tl_control_idle (const struct tl_node *node)
   for (unsigned i = 0; i < TL_CONTROL_CLIENTS; i++)
     if (node->control_clients[i].used)
       return false;
-  return true;
+  return !node->reload.token;
 }

@@ -1,6 +1,7 @@
 rooms += files(
   'command.c',
   'control.c',
+  'reload.c',
   'status_json.c',
   'who.c',
 )

@@ -283,6 +283,28 @@ spool_json (const struct tl_status *status, const struct tl_status_more *more)
   return spool;
 }
 
+/* Without a connection it is what the next one will be at least. */
+static void
+set_tls (json_t *node, const struct tl_status_more *more)
+{
+  const struct tl_tls_facts *tls = more->tls;
+  bool connected = more->connected && more->connected[0];
+  bool plain = connected ? !tls : more->tls_mode != TL_TLS_REQUIRE;
+
+  json_object_set_new (node, "transport",
+                       json_string (plain ? "plain" : "tls"));
+  json_object_set_new (node, "tls",
+                       json_pack ("{s:s, s:s?, s:s?, s:b}", "mode",
+                                  tl_tls_mode_name (more->tls_mode), "cipher",
+                                  tls ? tls->cipher : NULL, "key",
+                                  tls ? tls->user : NULL, "kernel",
+                                  tls && tls->kernel));
+  json_object_set_new (
+      node, "strangers",
+      json_pack ("{s:I, s:o}", "count", (json_int_t)more->strangers, "last",
+                 tl_json_string (more->strangers ? more->last_stranger : "")));
+}
+
 char *
 tl_status_json (const struct tl_status *status,
                 const struct tl_status_more *more)
@@ -310,6 +332,7 @@ tl_status_json (const struct tl_status *status,
   json_object_set_new (node, "listen", tl_json_string (more->listen));
   json_object_set_new (node, "peer", tl_json_string (more->peer));
   json_object_set_new (node, "peer-address", tl_json_string (more->connected));
+  set_tls (node, more);
   json_object_set_new (node, "compress", compress_json (more));
   json_object_set_new (node, "latency-us",
                        json_pack ("{s:o, s:o}", "write",

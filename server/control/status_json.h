@@ -20,6 +20,10 @@ struct tl_status_more {
   const char *connected;     /* the one of peer that is connected, or "" */
   bool compress;             /* in use with the peer */
   uint64_t compressed_from, compressed_to; /* bytes */
+  enum tl_tls_mode tls_mode;
+  const struct tl_tls_facts *tls; /* of the connection, or NULL */
+  uint64_t strangers;
+  const char *last_stranger;
   uint64_t now;
   const struct tl_latency *write, *read;
   bool histograms; /* of these, too */

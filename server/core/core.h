@@ -189,7 +189,9 @@ struct tl_event {
     struct {
       uint32_t id;
       const struct tl_frame *frame;
-      const void *payload; /* of frame->payload bytes */
+      const void *payload;  /* of frame->payload bytes */
+      const char *identity; /* the node that has proved to be at the other end;
+                               NULL: none had to */
       uint64_t came; /* time; only what is told of requests depends on it */
       const char *no_room; /* why the store cannot take what it writes, NULL: it
                             * can */

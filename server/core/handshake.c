@@ -113,7 +113,7 @@ ours_stays (const struct tl_core *c, const struct tl_hello *hello)
 
 void
 conn_hello (struct tl_core *c, uint32_t id, const struct tl_frame *f,
-            const void *payload)
+            const void *payload, const char *identity)
 {
   struct tl_hello hello;
   const char *why;
@@ -126,6 +126,10 @@ conn_hello (struct tl_core *c, uint32_t id, const struct tl_frame *f,
   c->peer_ended = false;
   if (tl_hello_decode (&hello, payload, f->payload) == -1) {
     conn_refuse (c, id, "malformed hello");
+    return;
+  }
+  if (identity != NULL && strcmp (identity, hello.node) != 0) {
+    conn_refuse (c, id, "the hello is of another node than the key");
     return;
   }
   why = meet_refuse (c, &hello);

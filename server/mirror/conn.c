@@ -1,13 +1,13 @@
 /* Connections to the peer: made, watched and ended by the loop thread.
  *
- * The way of a connection: dialled or accepted, then up: the core is told and
- * its frames come and go.  It ends in one of two ways.  The core asks for it:
- * what is queued is sent as far as that goes without waiting, the stream is
- * ended, and the descriptor lingers until the peer has read it, so that the
- * last words are not lost.  Or it fails: the core is told why, once.
- * `core_done` is set, under the lock, by whoever comes first; nothing is read
- * for the core afterwards.  The descriptor is closed and the memory freed once
- * the handles are closed and no worker sends or reads.
+ * The way of a connection: dialled or accepted, through the gate (gate.h), then
+ * up: the core is told and its frames come and go.  It ends in one of two ways.
+ * The core asks for it: what is queued is sent as far as that goes without
+ * waiting, the stream is ended, and the descriptor lingers until the peer has
+ * read it, so that the last words are not lost.  Or it fails: the core is told
+ * why, once. `core_done` is set, under the lock, by whoever comes first;
+ * nothing is read for the core afterwards.  The descriptor is closed and the
+ * memory freed once the handles are closed and no worker sends or reads.
  */
 #include "mirror/tcp.h"
 #include "node/shared.h"
@@ -20,8 +20,6 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <unistd.h>
-
-#define LINGER_MS 200
 
 /* How often a worker that reads looks at whether its request has ended. */
 #define READ_MS 20
@@ -64,14 +62,14 @@ static void
 set_options (int fd, uint64_t deadline)
 {
   struct timeval wait = {.tv_usec = READ_MS * 1000};
-  int one = 1, ms = (int)(deadline / 1000);
+  int ms = (int)(deadline / 1000);
   int timeout = 2 * ms > USER_TIMEOUT_MS ? 2 * ms : USER_TIMEOUT_MS;
   int again = ms / 5 > RTO_MAX_LEAST_MS ? ms / 5 : RTO_MAX_LEAST_MS;
 
   /* Only a worker that reads waits in a call on it. */
   fcntl (fd, F_SETFL, fcntl (fd, F_GETFL) & ~O_NONBLOCK);
   setsockopt (fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
-  setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+  tl_tcp_no_delay (fd);
   setsockopt (fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof timeout);
   setsockopt (fd, IPPROTO_TCP, TCP_RTO_MAX_MS, &again, sizeof again);
   tl_tcp_stamp (fd);
@@ -99,70 +97,13 @@ tl_conn_watch (struct tl_conn *conn, uint32_t events)
   tl_unlock (conn->node);
 }
 
-/* ---- The end ---- */
-
-static void
-free_conn (struct tl_conn *conn)
-{
-  struct tl_node *node = conn->node;
-  struct tl_conn **link;
-
-  tl_lock (node);
-  for (link = &node->conns; *link != conn; link = &(*link)->next)
-    ;
-  *link = conn->next;
-  tl_unlock (node);
-  close (conn->watcher);
-  close (conn->fd);
-  tl_compress_free (conn->compress);
-  free (conn->buffer);
-  free (conn);
-}
-
-static void
-on_closed (uv_handle_t *handle)
-{
-  struct tl_conn *conn = handle->data;
-
-  conn->handles--;
-  tl_turn (conn->node);
-}
-
-/* End it at once.  Nothing but tl_conn_turn uses it afterwards. */
 void
-tl_conn_end (struct tl_conn *conn)
+tl_conn_mind (struct tl_conn *conn, bool on)
 {
-  struct tl_node *node = conn->node;
-
-  if (conn->phase == TL_PHASE_GONE)
-    return;
-  if (conn->phase != TL_PHASE_DIALLING)
-    tl_dial_learn (conn);
-  conn->phase = TL_PHASE_GONE;
-  tl_lock (node);
-  conn->core_done = true;
-  tl_queue_drop (node, conn);
-  tl_send_and_unlock (node);
-  uv_close ((uv_handle_t *)&conn->poll, on_closed);
-  uv_close ((uv_handle_t *)&conn->timer, on_closed);
-}
-
-void
-tl_conn_fail (struct tl_conn *conn, const char *reason)
-{
-  struct tl_node *node = conn->node;
-  struct tl_event event = {.type = TL_EV_CLOSED};
-
-  tl_lock (node);
-  if (!conn->core_done) {
-    conn->core_done = true;
-    event.closed.id = conn->id;
-    event.closed.reason = reason;
-    tl_queue_drop (node, conn);
-    tl_step (node, &event);
-  }
-  tl_send_and_unlock (node);
-  tl_conn_end (conn);
+  if (on)
+    uv_poll_start (&conn->poll, UV_READABLE, on_poll);
+  else
+    uv_poll_stop (&conn->poll);
 }
 
 /* ---- The beginning ---- */
@@ -174,26 +115,18 @@ tl_conn_make (struct tl_node *node, int fd, bool dialled)
   struct tl_conn *conn = calloc (1, sizeof *conn);
   struct epoll_event event = {.events = 0};
 
-  if (conn) {
-    conn->buffer = malloc (TL_RECEIVE_SIZE);
-    conn->compress = node->config.compress ? tl_compress_new () : NULL;
+  if (conn)
     conn->watcher = epoll_create1 (EPOLL_CLOEXEC);
-  }
-  if (!conn || !conn->buffer || (node->config.compress && !conn->compress) ||
-      conn->watcher == -1 ||
+  if (!conn || conn->watcher == -1 ||
       epoll_ctl (conn->watcher, EPOLL_CTL_ADD, fd, &event) == -1 ||
       uv_poll_init (&node->loop, &conn->poll, conn->watcher) != 0) {
-    if (conn) {
-      tl_compress_free (conn->compress);
-      free (conn->buffer);
-      if (conn->watcher != -1)
-        close (conn->watcher);
-    }
+    if (conn && conn->watcher != -1)
+      close (conn->watcher);
     free (conn);
     close (fd);
     return NULL;
   }
-  uv_poll_start (&conn->poll, UV_READABLE, on_poll);
+  tl_conn_mind (conn, true);
   uv_timer_init (&node->loop, &conn->timer);
   conn->poll.data = conn->timer.data = conn;
   conn->handles = 2;
@@ -216,6 +149,14 @@ tl_conn_up (struct tl_conn *conn)
   struct tl_node *node = conn->node;
   struct tl_event event = {.type = TL_EV_CONNECTED};
 
+  conn->buffer = malloc (TL_RECEIVE_SIZE + TL_TLS_RECORD);
+  conn->compress = node->config.compress ? tl_compress_new () : NULL;
+  if (!conn->buffer || (node->config.compress && !conn->compress)) {
+    tl_conn_end (conn);
+    if (conn->dialled)
+      tl_dial_failed (node, strerror (ENOMEM));
+    return;
+  }
   uv_timer_stop (&conn->timer);
   set_options (conn->fd, node->config.deadline);
   conn->phase = TL_PHASE_UP;
@@ -232,39 +173,6 @@ tl_conn_up (struct tl_conn *conn)
 }
 
 /* ---- In between ---- */
-
-static void
-on_linger_timer (uv_timer_t *timer)
-{
-  tl_conn_end (timer->data);
-}
-
-/* The core is done with it and the stream was ended.  Closing now could make
- * the kernel throw away what is under way, our last word included.
- */
-static void
-linger (struct tl_conn *conn)
-{
-  conn->phase = TL_PHASE_LINGER;
-  tl_conn_watch (conn, EPOLLIN);
-  uv_timer_start (&conn->timer, on_linger_timer, LINGER_MS, 0);
-}
-
-static void
-discard (struct tl_conn *conn)
-{
-  ssize_t n;
-
-  for (unsigned i = 0; i < 4; i++) {
-    n = recv (conn->fd, conn->buffer, TL_RECEIVE_SIZE, MSG_DONTWAIT);
-    if (n == 0 || (n == -1 && errno != EAGAIN && errno != EINTR)) {
-      tl_conn_end (conn);
-      return;
-    }
-    if (n == -1)
-      return;
-  }
-}
 
 void
 tl_conn_input (struct tl_conn *conn, bool all)
@@ -324,12 +232,15 @@ on_poll (uv_poll_t *poll, int status, int events)
   case TL_PHASE_DIALLING:
     tl_conn_dialled (conn);
     break;
+  case TL_PHASE_PROVING:
+    tl_gate_ready (conn);
+    return;
   case TL_PHASE_UP:
     /* Where a step leaves something to the loop it is poked. */
     up (conn);
     return;
   case TL_PHASE_LINGER:
-    discard (conn);
+    tl_conn_discard (conn);
     break;
   case TL_PHASE_GONE:
     break;
@@ -350,7 +261,7 @@ turn (struct tl_conn *conn)
   dropped = conn->dropped;
   blocked = conn->blocked;
   reading = conn->reading;
-  busy = conn->sending || reading;
+  busy = conn->sending || reading || conn == node->gate.working;
   bad = conn->read_error;
   if (!bad && conn->send_error)
     bad = strerror (conn->send_error);
@@ -363,13 +274,13 @@ turn (struct tl_conn *conn)
     if (conn->phase == TL_PHASE_UP)
       tl_conn_fail (conn, bad);
   } else if (conn->phase == TL_PHASE_UP && done && dropped && !reading)
-    linger (conn);
+    tl_conn_linger (conn);
   else if (conn->phase == TL_PHASE_UP && !done)
     tl_conn_watch (conn, blocked ? EPOLLIN | EPOLLOUT : EPOLLIN);
   else if (conn->phase == TL_PHASE_LINGER)
     tl_conn_watch (conn, EPOLLIN);
   if (conn->phase == TL_PHASE_GONE && !conn->handles && !busy)
-    free_conn (conn);
+    tl_conn_free (conn);
 }
 
 void
@@ -392,21 +303,4 @@ tl_conn_turn (struct tl_node *node)
   tl_unlock (node);
   if (dial)
     tl_conn_dial (node);
-}
-
-void
-tl_conn_end_all (struct tl_node *node)
-{
-  struct tl_conn *conn;
-
-  for (conn = node->conns; conn; conn = conn->next) {
-    bool done;
-
-    tl_lock (node);
-    done = conn->core_done;
-    tl_unlock (node);
-    if (conn->phase == TL_PHASE_DIALLING ||
-        (conn->phase == TL_PHASE_UP && !done))
-      tl_conn_end (conn);
-  }
 }

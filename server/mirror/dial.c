@@ -73,19 +73,26 @@ end_round (struct tl_node *node)
   uv_timer_stop (&node->dial.timer);
 }
 
-static void
-fail (struct tl_node *node)
+void
+tl_dial_failed (struct tl_node *node, const char *why)
 {
   struct tl_event event = {.type = TL_EV_CLOSED};
-  char why[TL_ADDRESSES * 160];
 
-  end_round (node);
-  explain (node, why, sizeof why);
   tl_lock (node);
   event.closed.id = 0;
   event.closed.reason = why;
   tl_step (node, &event);
   tl_send_and_unlock (node);
+}
+
+static void
+fail (struct tl_node *node)
+{
+  char why[TL_ADDRESSES * 160];
+
+  end_round (node);
+  explain (node, why, sizeof why);
+  tl_dial_failed (node, why);
 }
 
 /* End all attempts but that of CONN, or all. */
@@ -115,7 +122,7 @@ win (struct tl_conn *conn)
   }
   end_round (node);
   end_others (node, conn);
-  tl_conn_up (conn);
+  tl_gate_enter (conn);
 }
 
 /* ---- Attempts ---- */
@@ -163,9 +170,10 @@ choose_source (const struct tl_node *node, const struct tl_address *peer,
   return true;
 }
 
-/* Begin to connect; 0, or why that is not possible. */
+/* Begin to connect; 0, or why that is not possible.  RENEWS: outside of a
+ * round. */
 static int
-attempt (struct tl_node *node, unsigned i, bool mptcp)
+attempt (struct tl_node *node, unsigned i, bool mptcp, enum tl_tls_wish renews)
 {
   const struct tl_address *peer = &node->peer.at[i];
   struct tl_address from;
@@ -195,9 +203,28 @@ attempt (struct tl_node *node, unsigned i, bool mptcp)
     return ENOMEM;
   conn->peer = i;
   conn->plain = node->config.mptcp && !mptcp;
+  conn->renews = renews;
+  if (renews) {
+    tl_gate_enter (conn);
+    return 0;
+  }
   uv_timer_start (&conn->timer, on_dial_timer, DIAL_MS, 0);
   tl_conn_watch (conn, EPOLLOUT);
   return 0;
+}
+
+static bool
+wants_mptcp (const struct tl_node *node)
+{
+  return node->config.mptcp && tl_now () >= node->dial.plain_until;
+}
+
+void
+tl_dial_beside (const struct tl_conn *session, enum tl_tls_wish wish)
+{
+  struct tl_node *node = session->node;
+
+  attempt (node, session->peer, wants_mptcp (node), wish);
 }
 
 static bool
@@ -226,7 +253,7 @@ go_on (struct tl_node *node)
 {
   struct tl_dial *dial = &node->dial;
   unsigned n = node->peer.n;
-  bool mptcp = node->config.mptcp && tl_now () >= dial->plain_until;
+  bool mptcp = wants_mptcp (node);
   unsigned steps = mptcp ? 2 * n : n;
 
   while (dial->step < steps) {
@@ -239,7 +266,7 @@ go_on (struct tl_node *node)
       return;
     }
     dial->step++;
-    dial->errors[i] = attempt (node, i, mptcp && !plain);
+    dial->errors[i] = attempt (node, i, mptcp && !plain, TL_WISH_NONE);
     if (!dial->errors[i]) {
       dial->errors[i] = NO_ANSWER;
       uv_timer_start (&dial->timer, on_next, NEXT_MS, 0);
@@ -344,7 +371,7 @@ tl_conn_dialled (struct tl_conn *conn)
   end_others (node, conn);
   uv_timer_stop (&dial->timer);
   dial->held = conn;
-  if (attempt (node, conn->peer, true) != 0) {
+  if (attempt (node, conn->peer, true, TL_WISH_NONE) != 0) {
     win (conn);
     return;
   }

@@ -9,8 +9,8 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* Connections at once: the session's, one dialled and one accepted while they
- * are sorted out, and those that linger.
+/* Connections behind the gate: the session's, one dialled and one accepted
+ * while they are sorted out, and those that linger.
  */
 #define CONNS_MOST 8
 
@@ -54,7 +54,7 @@ listen_at (const struct tl_address *address, bool mptcp, char *error,
   set_options (fd, address->storage.ss_family);
   if (bind (fd, (const struct sockaddr *)&address->storage, address->length) ==
           0 &&
-      listen (fd, 16) == 0)
+      listen (fd, 128) == 0)
     return fd;
 
   if (errno == EADDRINUSE)
@@ -144,28 +144,15 @@ tl_listen_missing (const struct tl_node *node, char *text, size_t text_size)
 
 /* ---- Accepting ---- */
 
-/* Log it once per change, and then at most once in ten seconds: a scanner must
- * not fill the log.
- */
 static void
 turned_away (struct tl_node *node, const struct tl_address *from)
 {
-  char from_text[TL_ADDRESS_TEXT], peer_text[TL_ADDRESSES_TEXT];
-  uint64_t now = tl_now ();
+  char peer[TL_ADDRESSES_TEXT], reason[TL_ADDRESSES_TEXT + 64];
 
-  if (node->refused.length && (tl_address_same_host (from, &node->refused) ||
-                               now < node->refused_logged + 10000000))
-    return;
-  node->refused = *from;
-  node->refused_logged = now;
-  tl_address_format (from, from_text);
-  tl_addresses_format (&node->peer, peer_text);
-  tl_lock (node);
-  tl_log_add (node, true,
-              "closed a mirror connection from %s: only the host of peer=%s "
-              "may connect",
-              from_text, peer_text);
-  tl_unlock (node);
+  tl_addresses_format (&node->peer, peer);
+  snprintf (reason, sizeof reason, "only the host of peer=%s may connect",
+            peer);
+  tl_gate_stranger (node, from, false, reason);
 }
 
 static void
@@ -180,9 +167,8 @@ take (struct tl_node *node, int fd, const struct tl_address *from)
     close (fd);
     return;
   }
-  node->refused.length = 0;
   for (conn = node->conns; conn; conn = conn->next)
-    n += conn->phase != TL_PHASE_DIALLING;
+    n += conn->id != 0;
   if (n >= CONNS_MOST) {
     close (fd);
     return;
@@ -190,7 +176,8 @@ take (struct tl_node *node, int fd, const struct tl_address *from)
   conn = tl_conn_make (node, fd, false);
   if (conn) {
     conn->peer = (unsigned)peer;
-    tl_conn_up (conn);
+    conn->from = *from;
+    tl_gate_enter (conn);
   }
 }
 

@@ -2,8 +2,8 @@
  * on them.  It listens, dials, reads, checks, queues and sends; what a frame
  * means is for the core to say.
  *
- * It may call the store (store/store.h) and what the rooms share
- * (node/shared.h), which also tells what (lock) and (loop) mean.
+ * It may call the store (store/store.h), TLS (tls/tls.h) and what the rooms
+ * share (node/shared.h), which also tells what (lock) and (loop) mean.
  */
 #ifndef TWINLOG_MIRROR_H
 #define TWINLOG_MIRROR_H
@@ -11,6 +11,7 @@
 #include "mirror/addresses.h"
 #include "mirror/busy.h"
 #include "mirror/compress.h"
+#include "mirror/gate.h"
 #include "mirror/queue.h"
 
 #include <uv.h>
@@ -22,6 +23,7 @@ struct tl_node;
 
 enum tl_phase {
   TL_PHASE_DIALLING,
+  TL_PHASE_PROVING, /* at the gate */
   TL_PHASE_UP,
   TL_PHASE_LINGER, /* the core is done with it; the peer still reads */
   TL_PHASE_GONE    /* its handles are being closed */
@@ -45,6 +47,7 @@ struct tl_conn {
   bool session;      /* a frame of a session was sent on it */
   bool core_done;    /* the core knows that it is gone, or asked for it */
   bool dropped;      /* the queue was dropped; nothing more is sent */
+  bool replaced;     /* by another one: the peer is to end the stream */
   int send_error;    /* errno of a send that failed, 0: none */
   bool reading;      /* somebody is the reader */
   bool worker_reads; /* and that is a worker: the loop leaves input to it */
@@ -65,6 +68,14 @@ struct tl_conn {
   uv_poll_t poll;
   uv_timer_t timer;
 
+  /* (loop) at the gate; fixed once it is up */
+  struct tl_address from;  /* of one that was accepted */
+  enum tl_tls_wish renews; /* why it was dialled beside the session's */
+  bool due;             /* the next step of its handshake waits for its turn */
+  struct tl_tls *tls;   /* NULL: plain */
+  bool encrypts;        /* the records are ours to do, not the kernel's */
+  const char *identity; /* the node that has proved itself, or NULL */
+
   struct tl_compress *compress; /* NULL: this node does without */
   bool compresses;              /* the peer does too; the reader sets it, with
                                  * the lock held */
@@ -76,7 +87,7 @@ struct tl_conn {
   bool looks_first;     /* a worker reads, and as requests come one by one, it
                          * looks for input before it sleeps */
   struct tl_busy busy;
-  unsigned char *buffer; /* TL_RECEIVE_SIZE bytes */
+  unsigned char *buffer; /* TL_RECEIVE_SIZE bytes, and a record of TLS */
   size_t begin, end;
   uint64_t came;   /* time when the last of it reached this machine */
   uint64_t waited; /* how long that had been there, when the kernel was asked */
@@ -97,6 +108,9 @@ struct tl_conn *tl_conn_session (const struct tl_node *node);
 struct tl_conn *tl_conn_make (struct tl_node *node, int fd, bool dialled);
 void tl_conn_watch (struct tl_conn *conn, uint32_t events);
 
+/* Whether the loop looks at it at all. */
+void tl_conn_mind (struct tl_conn *conn, bool on);
+
 /* Tell the watcher what is wanted now.  Lock held, any thread. */
 void tl_conn_rewatch (struct tl_conn *conn);
 
@@ -109,12 +123,33 @@ void tl_conn_up (struct tl_conn *conn);
 /* End it at once, without a word to the core. */
 void tl_conn_end (struct tl_conn *conn);
 
+/* Tell the core that OLD has ended for REASON, and give it CONN, which was
+ * dialled.  The peer hears of nothing but CONN.
+ */
+void tl_conn_replace (struct tl_conn *old, struct tl_conn *conn,
+                      const char *reason);
+
+/* The core is done with it and its queue is dropped: wait for the peer's end.
+ * What comes meanwhile is discarded.
+ */
+void tl_conn_linger (struct tl_conn *conn);
+void tl_conn_discard (struct tl_conn *conn);
+
+/* Its handles are closed, and nobody uses it. */
+void tl_conn_free (struct tl_conn *conn);
+
 /* Begin to dial: the core is told what becomes of it, once. */
 void tl_conn_dial (struct tl_node *node);
 void tl_conn_dialled (struct tl_conn *conn); /* it can be written to */
 void tl_conn_accept (struct tl_node *node);
 void tl_conn_turn (struct tl_node *node);
 void tl_conn_end_all (struct tl_node *node);
+
+/* Tell the core WHY nothing came of its dial. */
+void tl_dial_failed (struct tl_node *node, const char *why);
+
+/* Dial the address of SESSION once more, unasked by the core. */
+void tl_dial_beside (const struct tl_conn *session, enum tl_tls_wish wish);
 
 /* A connection that was up has ended.  Where it did not last, its cable may
  * carry too little, and the next round begins with another address.

@@ -152,7 +152,8 @@ tl_queue_drop (struct tl_node *node, struct tl_conn *conn)
     /* A sendmsg under way does not wait, so that ending the stream is enough;
      * the descriptor is closed by the loop once nobody sends.
      */
-    shutdown (conn->fd, SHUT_WR);
+    if (!conn->replaced)
+      shutdown (conn->fd, SHUT_WR);
     tl_poke (node);
   }
   /* What flies is in use until its sendmsg has returned; it comes first. */
@@ -325,7 +326,9 @@ send_batch (struct tl_node *node, struct tl_conn *conn, bool unlock,
   if (batch.compress)
     compress_batch (&batch);
   message.msg_iovlen = (size_t)fill_iovecs (&batch, iovecs);
-  n = sendmsg (conn->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
+  n = conn->encrypts
+          ? tl_tls_send (conn->tls, &message)
+          : sendmsg (conn->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
   error = errno;
   if (batch.compress)
     tl_compress_look (batch.compress, conn->fd, n == -1 && error == EAGAIN);

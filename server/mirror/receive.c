@@ -50,6 +50,9 @@ decode (const struct tl_conn *conn, struct tl_frame *frame, uint32_t *travels,
     return tl_expand_decode (frame, travels, header, conn->node->config.size);
   bad = tl_frame_decode (frame, header, conn->node->config.size);
   *travels = frame->payload;
+  if (bad && !conn->tls && memcmp (header, "\x16\x03", 2) == 0)
+    return "not a twinlog frame, but TLS: give this node tls-psk= or "
+           "tls-certificates=, too";
   return bad;
 }
 
@@ -155,6 +158,7 @@ deliver (struct tl_conn *conn, const struct batch *batch)
     if (!conn->owed && batch->frames[i].type == TL_WRITE)
       conn->owed = conn->came;
     event.frame.id = conn->id;
+    event.frame.identity = conn->identity;
     event.frame.came = conn->came;
     event.frame.frame = &batch->frames[i];
     event.frame.payload = batch->payloads[i];
@@ -200,12 +204,34 @@ parse (struct tl_conn *conn)
   /* Keep room for a maximal frame behind what has come of the next. */
   if (conn->begin == conn->end)
     conn->begin = conn->end = 0;
-  else if (TL_RECEIVE_SIZE - conn->begin < TL_RECEIVE_SIZE / 2) {
+  else if (conn->begin > TL_RECEIVE_SIZE / 2) {
     memmove (conn->buffer, conn->buffer + conn->begin, conn->end - conn->begin);
     conn->end -= conn->begin;
     conn->begin = 0;
   }
   return NULL;
+}
+
+/* Bytes that the next read asks for. */
+static size_t
+room_of (const struct tl_conn *conn)
+{
+  size_t room = TL_RECEIVE_SIZE - conn->end;
+
+  return conn->encrypts && room > TL_TLS_INPUT ? TL_TLS_INPUT : room;
+}
+
+/* N bytes were read.  Why the connection must go, or NULL. */
+static const char *
+take (struct tl_conn *conn, size_t n)
+{
+  const char *damaged = NULL, *bad;
+
+  if (conn->encrypts)
+    damaged = tl_tls_decrypt (conn->tls, conn->buffer + conn->end, &n);
+  conn->end += n;
+  bad = parse (conn);
+  return bad ? bad : damaged;
 }
 
 /* One read; where WAIT it waits for as long as the socket was told.  How many
@@ -214,8 +240,9 @@ parse (struct tl_conn *conn)
 static size_t
 read_once (struct tl_conn *conn, bool wait, const char **bad)
 {
-  void *to = conn->buffer + conn->end;
-  size_t room = TL_RECEIVE_SIZE - conn->end;
+  void *to =
+      conn->encrypts ? tl_tls_input (conn->tls) : conn->buffer + conn->end;
+  size_t room = room_of (conn);
   int flags = wait ? 0 : MSG_DONTWAIT;
   uint64_t now = wait ? conn->busy.since : tl_now (), waited;
   bool asks = now >= conn->ask_at;
@@ -233,12 +260,13 @@ read_once (struct tl_conn *conn, bool wait, const char **bad)
     conn->came = now - conn->waited;
     if (!asks && conn->came < conn->busy.since)
       conn->came = conn->busy.since;
-    conn->end += (size_t)n;
-    *bad = parse (conn);
+    *bad = take (conn, (size_t)n);
     return (size_t)n;
   }
   if (n == 0)
     *bad = "connection closed by peer";
+  else if (errno == EBADMSG)
+    *bad = TL_TLS_DAMAGED; /* says the kernel */
   else if (errno != EAGAIN && errno != EINTR)
     *bad = strerror (errno);
   return 0;
@@ -259,7 +287,7 @@ tl_receive (struct tl_conn *conn, bool all)
   const char *bad;
 
   for (unsigned i = 0; i < READS; i++) {
-    size_t room = TL_RECEIVE_SIZE - conn->end;
+    size_t room = room_of (conn);
     size_t n = read_once (conn, false, &bad);
 
     if (bad)

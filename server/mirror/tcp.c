@@ -42,6 +42,14 @@ tl_tcp_no_mptcp (int error)
 }
 
 void
+tl_tcp_no_delay (int fd)
+{
+  int one = 1;
+
+  setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+}
+
+void
 tl_tcp_stamp (int fd)
 {
   int one = 1;

@@ -18,6 +18,9 @@ int tl_tcp_socket (int family, bool mptcp);
 /* Does ERROR of tl_tcp_socket say that the kernel has no multipath TCP? */
 bool tl_tcp_no_mptcp (int error);
 
+/* Have it send what is small at once. */
+void tl_tcp_no_delay (int fd);
+
 /* Have the kernel note when what comes on FD has come. */
 void tl_tcp_stamp (int fd);
 

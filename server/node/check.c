@@ -100,6 +100,16 @@ check_store (const struct tl_node_config *config, char *error,
   return tl_store_check (&store, error, error_size);
 }
 
+static int
+check_keys (const struct tl_node_config *config, char *error, size_t error_size)
+{
+  struct tl_keys *keys;
+  int r = tl_keys_load (&keys, &config->tls, config->node, error, error_size);
+
+  tl_keys_release (keys);
+  return r;
+}
+
 void
 tl_node_check (const struct tl_node_config *config, bool runs,
                void (*wrong) (void *opaque, const char *what), void *opaque)
@@ -107,6 +117,8 @@ tl_node_check (const struct tl_node_config *config, bool runs,
   char error[1024];
 
   if (tl_node_check_addresses (config, runs, error, sizeof error) == -1)
+    wrong (opaque, error);
+  if (check_keys (config, error, sizeof error) == -1)
     wrong (opaque, error);
   if (check_cpu_latency (config, error, sizeof error) == -1)
     wrong (opaque, error);

@@ -5,6 +5,7 @@
 #define TWINLOG_NODE_CONFIG_H
 
 #include "core/core.h"
+#include "tls/tls.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -46,6 +47,7 @@ struct tl_node_config {
   uint64_t busy_poll;   /* microseconds to look for a frame before sleeping */
   bool limits_latency;
   int32_t cpu_latency; /* if so, microseconds that a CPU may take to wake */
+  struct tl_tls_config tls; /* its strings are used by tl_node_open only */
 
   /* No parameters, but what the process around the node supplies. */
   bool in_nbdkit; /* it listens on sockets for NBD clients */
@@ -55,6 +57,11 @@ struct tl_node_config {
   void (*log) (void *opaque, bool error, const char *line);
   /* As that of struct tl_store_config, in tl_node_open and tl_node_start. */
   bool (*progress) (void *opaque, uint64_t done, uint64_t total);
+  /* Read the parameters again, and the KEYS that they name.  0 or -1, either
+   * with one line in TEXT.  Any one thread.  May be NULL.
+   */
+  int (*reload) (void *opaque, struct tl_keys **keys, char *text,
+                 size_t text_size);
   void *opaque;
 };
 

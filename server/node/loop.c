@@ -62,6 +62,7 @@ on_second (uv_timer_t *timer)
   if (!node->arbiter.busy)
     tl_arbiter_tidy (&node->arbiter);
   tl_reap_others ();
+  tl_renew_look (node);
 
   if (node->config.mptcp) {
     tl_mptcp_look (node);
@@ -206,6 +207,7 @@ tl_turn (struct tl_node *node)
   if (node->closing)
     return;
   tl_control_turn (node);
+  tl_gate_turn (node);
   tl_conn_turn (node);
   tl_persist_turn (node);
   tl_arbiter_turn (node);

@@ -183,6 +183,7 @@ free_node (struct tl_node *node)
   tl_persist_free (node);
   tl_look_free (node);
   tl_pools_free (node);
+  tl_gate_close (node);
   tl_config_clear (&node->config);
   pthread_cond_destroy (&node->changed);
   pthread_cond_destroy (&node->follow.work);
@@ -205,6 +206,8 @@ tl_node_open (struct tl_node **result, const struct tl_node_config *config,
     return -1;
   }
   r = open_addresses (node, error, error_size);
+  if (r == 0)
+    r = tl_gate_open (node, error, error_size);
   if (r == 0 && config->limits_latency)
     r = tl_cpu_latency_open (&node->cpu_latency, config->cpu_latency, error,
                              error_size);
@@ -360,6 +363,7 @@ tl_node_start (struct tl_node *node, char *error, size_t error_size)
   tl_store_keep (node->store);
   restore_sigchld ();
   ask_for_privileges (node);
+  tl_gate_warn (node);
   tl_look_start (node);
   tl_review (node);
   tl_lock (node);

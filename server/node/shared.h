@@ -3,9 +3,9 @@
  * One lock, the volume's (node->lock), guards the core, the store, the out
  * queues of the connections, the list of requests that are inside, and every
  * field below that is marked (lock).  No other lock is taken while it is held,
- * save the arbiter's own; but who holds it may wait for the copy of a write,
- * which is made without any (store.h).  What is marked (loop) belongs to the
- * loop thread.
+ * save the arbiter's own and that of a connection's TLS; but who holds it may
+ * wait for the copy of a write, which is made without any (store.h).  What is
+ * marked (loop) belongs to the loop thread.
  */
 #ifndef TWINLOG_NODE_SHARED_H
 #define TWINLOG_NODE_SHARED_H
@@ -115,11 +115,11 @@ struct tl_node {
   bool loop_ready, thread_running; /* start and close only */
   bool ending, closing;
   uint32_t last_id;
-  struct tl_address refused; /* the last address that was turned away */
-  uint64_t refused_logged;   /* when */
-  struct tl_addresses peer;  /* those of peer=, then those that have joined */
-  unsigned n_given;          /* how many of them are of peer= */
+  struct tl_addresses peer; /* those of peer=, then those that have joined */
+  unsigned n_given;         /* how many of them are of peer= */
   struct tl_dial dial;
+  struct tl_gate gate;
+  struct tl_reload reload;
   struct tl_paths paths;
   struct tl_cpu_latency cpu_latency;
 };

@@ -307,7 +307,8 @@ tl_notify_turn (struct tl_node *node)
   if (!node->config.notify || notify->busy)
     return;
   tl_lock (node);
-  start = notify->wanted && !node->over;
+  /* A command that fences is not to hear of a renewal that goes well. */
+  start = notify->wanted && !node->over && !tl_renew_under_way (node);
   if (start) {
     notify->wanted = false;
     tl_core_status (node->core, tl_now (), status);

@@ -4,12 +4,11 @@ of the mirror protocol what becomes of it.
 A rule is a function of a Frame.  It answers PASS, DROP, CUT (the connection
 ends instead of the frame), CUT_AFTER, or the bytes that go on instead.  It may
 sleep: then whatever follows in that direction is late too, as on a network.
-Rules run in threads of the proxy, one at a time.
+Rules run in threads of the proxy, one at a time.  With TLS they get its records.
 """
 
 import collections
 import socket
-import struct
 import threading
 import time
 
@@ -25,7 +24,22 @@ NAMES = ('', 'hello', 'welcome', 'write', 'zero', 'ack', 'bitmap',
 Frame = collections.namedtuple('Frame', 'kind source data')
 
 
+def is_record(data):
+    return b'\x14' <= data[:1] <= b'\x17'
+
+
+def size(data):
+    """Of the frame that DATA begins with; more than DATA has, where its header
+    is not whole.
+    """
+    if is_record(data):
+        return 5 + int.from_bytes(data[3:5], 'big')
+    return frames.SIZE + int.from_bytes(data[44:48], 'big')
+
+
 def kind(frame):
+    if is_record(frame):
+        return 'record'
     number = frame[4]
     return NAMES[number] if number < len(NAMES) else f'type {number}'
 
@@ -63,10 +77,7 @@ class Connection:
                 if not more:
                     break
                 data += more
-                while len(data) >= frames.SIZE:
-                    length = frames.SIZE + struct.unpack('>I', data[44:48])[0]
-                    if len(data) < length:
-                        break
+                while len(data) >= (length := size(data)):
                     frame, data = data[:length], data[length:]
                     verdict = proxy.judge(Frame(kind(frame), name, frame))
                     if verdict in (PASS, CUT_AFTER):

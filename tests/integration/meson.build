@@ -37,6 +37,7 @@ integration_tests = {
   'status_waits': 60,
   'status_watch': 60,
   'takeover': 120,
+  'tls': 120,
   'trace': 60,
   'trim': 90,
   'units': 90,

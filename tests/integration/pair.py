@@ -8,7 +8,8 @@ confined as by their unit: confine.py.
 
 From the environment: TWINLOG_BUILD and TWINLOG_SOURCE, the two trees;
 TWINLOG_PRELOAD, libraries that nbdkit preloads (a sanitizer's runtime);
-TWINLOG_SOCKET=own, where clients are to use the node's own NBD socket.
+TWINLOG_SOCKET=own, where clients are to use the node's own NBD socket;
+TWINLOG_TLS=psk, where all pairs are to have TLS.
 """
 
 import atexit
@@ -227,6 +228,16 @@ def failed_with(result, messages):
 def either_socket(chance):
     """Is it to be the node's own one, or nbdkit's?"""
     return chance.random() < 0.5 or own_socket
+
+
+def make_psk(directory, *users):
+    """Add a key for each of USERS to the file there, as the manual says."""
+    path = os.path.join(directory, 'keys.psk')
+    for user in users:
+        equal(run(['psktool', '-p', path, '-u', user]).returncode, 0, 'psktool')
+    os.chmod(path, 0o600)
+    confine.give(directory)
+    return path
 
 
 def new_client():
@@ -547,6 +558,8 @@ class Pair:
                       f'{shlex.quote(self.arbiter_directory)}'
         if arbiter:
             parameters['arbiter'] = arbiter
+        if os.environ.get('TWINLOG_TLS') == 'psk':
+            parameters.setdefault('tls_psk', make_psk(self.directory, *names))
         self.ports = [free_port(host), free_port(host)]
         self.addresses = [address(host, port) for port in self.ports]
         self.nodes = []

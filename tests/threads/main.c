@@ -2,20 +2,7 @@
  * removed.
  *
  * Bugs that it must find are in mutations/, planted one at a time by
- * tests/threads/mutate:
- *   two-senders          two workers are in sendmsg for one connection
- *   frames-out-of-order  a frame overtakes those that wait
- *   copy-outside         nobody waits for a copy that is made without the lock
- *   copy-wakes-nobody    who waits for a copy is not woken when it is made
- *   copy-after-the-lock  a worker takes the lock before it has made its copy
- *   partial-send         what a sendmsg took of a frame is sent once more
- *   lost-wake-up         one acknowledgement wakes only one of its workers
- *   two-readers          the loop reads while a worker does
- *   reading-kept         a worker that has read leaves nobody reading
- *   compressed-reused    what was compressed is overwritten before it has left
- *   answer-given-back    the memory of an answer is reused before it has left
- *   answered-in-queue    a request is answered while its frame is being sent
- *   dead-forgotten       nobody waits for the requests of a client that died
+ * tests/threads/mutate.
  */
 #include "threads.h"
 
@@ -36,7 +23,8 @@
 static void
 usage (FILE *to)
 {
-  fputs ("usage: twinlog-threads [--seconds N] [--seed S] [--keep] ARBITER\n"
+  fputs ("usage: twinlog-threads [--seconds N] [--seed S] [--tls] [--keep] "
+         "ARBITER\n"
          "\n"
          "Runs two nodes in one process, with their real threads and sockets,\n"
          "stops, starts, promotes and cuts them while clients read and write,\n"
@@ -47,6 +35,7 @@ usage (FILE *to)
          "\n"
          "  --seconds N  disturb for so long (5)\n"
          "  --seed S     what is done (1); threads never repeat exactly\n"
+         "  --tls        the mirror has TLS\n"
          "  --keep       leave the directory of the nodes behind\n"
          "\n"
          "Exit status: 0 nothing found, 1 violations, 2 wrong arguments,\n"
@@ -164,6 +153,8 @@ prepare (struct test *test, const char *arbiter)
   rng_seed (&rng, test->seed ^ ((uint64_t)getpid () << 32) ^ now_us ());
   snprintf (test->arbiter_command, sizeof test->arbiter_command, "'%s' '%s'",
             arbiter, test->directory);
+  if (test->tls.mode != TL_TLS_OFF)
+    slot_make_keys (test);
   for (unsigned i = 0; i < 2; i++) {
     struct slot *slot = &test->slots[i];
 
@@ -374,6 +365,7 @@ main (int argc, char *argv[])
   static const struct option options[] = {
       {"seconds", required_argument, NULL, 's'},
       {"seed", required_argument, NULL, 'e'},
+      {"tls", no_argument, NULL, 't'},
       {"keep", no_argument, NULL, 'k'},
       {"help", no_argument, NULL, 'h'},
       {NULL, 0, NULL, 0}};
@@ -390,6 +382,9 @@ main (int argc, char *argv[])
     case 'e':
       test.seed = (uint64_t)number (optarg, 1e15);
       ok = test.seed > 0;
+      break;
+    case 't':
+      test.tls.mode = TL_TLS_REQUIRE;
       break;
     case 'k':
       keep = true;

@@ -1,5 +1,5 @@
 # Two real nodes in one process, with all their threads.  Seed 1: without an
-# arbiter, 2: with one.
+# arbiter, 2: with one, 4: with TLS, too.
 twinlog_threads = executable('twinlog-threads',
   'blocks.c',
   'clients.c',
@@ -23,9 +23,9 @@ test('threads-judge',
     include_directories: include_directories('..')),
   suite: 'threads', timeout: 60)
 
-foreach seed : ['1', '2']
+foreach seed, more : {'1': [], '2': [], '4': ['--tls']}
   test('threads-' + seed, twinlog_threads,
-    args: ['--seed', seed, '--seconds', '5',
+    args: more + ['--seed', seed, '--seconds', '5',
       meson.project_source_root() / 'scripts/twinlog-arbiter-file'],
     suite: 'threads', timeout: 90)
 endforeach

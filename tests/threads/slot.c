@@ -2,6 +2,7 @@
 #include "threads.h"
 #include "state/state.h"
 
+#include <fcntl.h>
 #include <jansson.h>
 #include <poll.h>
 #include <stdio.h>
@@ -20,7 +21,21 @@ static const char *const impossible[] = {
     "compressed payload", "unknown frame type",
     "too large",          "was due",
     "what was not sent",  "beyond the end",
-    "where none belongs", "sync-done without a resync"};
+    "where none belongs", "sync-done without a resync",
+    "TLS record"};
+
+void
+slot_make_keys (struct test *test)
+{
+  static char path[200];
+  int fd;
+
+  snprintf (path, sizeof path, "%s/keys.psk", test->directory);
+  fd = open (path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  if (dprintf (fd, "a:%032d\nb:%032d\n", 1, 2) < 0 || close (fd) == -1)
+    violation (test, "cannot write %s", path);
+  test->tls.psk = path;
+}
 
 static void
 on_log (void *opaque, bool error, const char *line)
@@ -54,6 +69,7 @@ slot_open (struct slot *slot, bool kept)
       .deadline = DEADLINE,
       .compress = slot->opened++ % 4 != 3, /* now and then only one */
       .busy_poll = kept ? 0 : 200,
+      .tls = test->tls,
       .log = on_log,
       .opaque = slot};
   uint64_t until = now_us () + 1000000 * SLOW;

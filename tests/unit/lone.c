@@ -80,9 +80,11 @@ lone_step (struct lone *l, struct tl_event *event)
 void
 lone_give (struct lone *l, struct tl_frame frame, const void *payload)
 {
-  struct tl_event event = {
-      .type = TL_EV_FRAME,
-      .frame = {.id = l->conn, .frame = &frame, .payload = payload}};
+  struct tl_event event = {.type = TL_EV_FRAME,
+                           .frame = {.id = l->conn,
+                                     .frame = &frame,
+                                     .payload = payload,
+                                     .identity = l->identity}};
 
   lone_step (l, &event);
 }

@@ -18,6 +18,7 @@ struct lone {
   struct tl_map allocated;
   struct tl_update update; /* of the last step */
   uint32_t conn;           /* that the peer speaks on: 1, or what a test says */
+  const char *identity;    /* who the peer has proved to be, or NULL */
   uint64_t now;
 };
 

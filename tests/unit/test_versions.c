@@ -200,7 +200,20 @@ START_TEST (again_without_the_data)
 }
 END_TEST
 
-UNIT_MAIN ("versions", welcome_is_checked, welcome_tells_what_is_waived,
-           no_room_for_what_is_waived, again_without_the_data,
-           answer_is_of_the_peers_version, first_hello_is_of_version_1,
-           waived_views_take_version_2)
+START_TEST (hello_is_of_who_has_the_key)
+{
+  for (unsigned right = 0; right < 2; right++) {
+    lone_init (&l);
+    l.identity = right ? "b" : "c";
+    lone_start (&l);
+    lone_hello (&l);
+    ck_assert_ptr_nonnull (lone_sent (&l, right ? TL_HELLO : TL_BYE));
+    lone_free (&l);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("versions", hello_is_of_who_has_the_key, welcome_is_checked,
+           welcome_tells_what_is_waived, no_room_for_what_is_waived,
+           again_without_the_data, answer_is_of_the_peers_version,
+           first_hello_is_of_version_1, waived_views_take_version_2)

@@ -1,0 +1,117 @@
+/* New keys for a pair that runs.  A primary that loses its connection may go on
+ * alone at once, so the new one is made first, and by the secondary.  Once both
+ * have proved themselves on it, the secondary tells its core that the old one
+ * has ended, and says hello.  The old socket stays open meanwhile: the primary
+ * sees only a partner that connects anew, and keeps it as a member.
+ *
+ * To the cores that is a link that one side has lost; no rule knows of it.  A
+ * primary with new keys asks the secondary to begin.
+ */
+#include "node/shared.h"
+
+/* Microseconds.  The core takes a hello in a younger session for one that has
+ * crossed its own.
+ */
+#define SETTLED 3000000
+#define AGAIN 3500000 /* the last try has ended by then */
+
+#define WARN_DAYS 30
+
+/* The connection of the session, if it may be replaced now; and the STATUS. */
+static struct tl_conn *
+settled (struct tl_node *node, struct tl_status *status)
+{
+  uint64_t now = tl_now ();
+  struct tl_conn *conn;
+
+  tl_lock (node);
+  conn = tl_conn_session (node);
+  tl_core_status (node->core, now, status);
+  tl_unlock (node);
+  return conn && now >= conn->began + SETTLED && !node->dial.under_way &&
+                 status->link == TL_LINK_CONNECTED && !status->verify_active
+             ? conn
+             : NULL;
+}
+
+void
+tl_renew_proved (struct tl_conn *conn)
+{
+  struct tl_node *node = conn->node;
+  struct tl_status status;
+  struct tl_conn *old = settled (node, &status);
+
+  if (old && status.role != TL_PRIMARY && conn->renews == TL_WISH_TALK) {
+    node->gate.renewed = tl_now ();
+    tl_conn_replace (old, conn, "it is renewed with the present keys");
+    return;
+  }
+  if (old && status.role != TL_PRIMARY && !conn->dialled)
+    node->gate.asked = old->id;
+  tl_conn_end (conn);
+}
+
+bool
+tl_renew_under_way (const struct tl_node *node)
+{
+  return node->gate.renewed && tl_now () < node->gate.renewed + SETTLED &&
+         !tl_conn_session (node);
+}
+
+static void
+look_at_expiry (struct tl_node *node)
+{
+  time_t end = tl_keys_expiry (node->gate.keys);
+  char day[32];
+  struct tm utc;
+
+  if (!end || end - time (NULL) > WARN_DAYS * (time_t)86400) {
+    tl_trouble_over (node, TL_AT_EXPIRY, "no certificate is about to end");
+    return;
+  }
+  strftime (day, sizeof day, "%Y-%m-%d", gmtime_r (&end, &utc));
+  tl_trouble (node, TL_AT_EXPIRY,
+              "tls-certificates=: this node cannot connect after %s: renew its "
+              "certificate, then run twinlog reload",
+              day);
+}
+
+void
+tl_renew_look (struct tl_node *node)
+{
+  struct tl_gate *gate = &node->gate;
+  struct tl_status status;
+  struct tl_conn *conn;
+  bool stale;
+
+  look_at_expiry (node);
+  tl_lock (node);
+  conn = gate->keys ? tl_conn_session (node) : NULL;
+  tl_unlock (node);
+  stale = conn && !(conn->tls && tl_tls_facts (conn->tls)->keys == gate->keys);
+  if (stale)
+    tl_trouble (node, TL_AT_KEYS,
+                "the connection %s until the other node takes the keys of this "
+                "one: run twinlog reload there",
+                conn->tls ? "keeps its earlier keys" : "stays plain");
+  else
+    tl_trouble_over (node, TL_AT_KEYS, "no connection has earlier keys");
+  if (!conn || !(stale || gate->asked == conn->id) ||
+      tl_now () < gate->renew_at || !settled (node, &status))
+    return;
+  gate->renew_at = tl_now () + AGAIN;
+  tl_dial_beside (conn,
+                  status.role == TL_PRIMARY ? TL_WISH_RENEW : TL_WISH_TALK);
+}
+
+void
+tl_renew_keys (struct tl_node *node, struct tl_keys *keys)
+{
+  tl_keys_release (node->gate.keys);
+  node->gate.keys = keys;
+  node->gate.attempt = 0;
+  node->gate.renew_at = 0;
+  tl_gate_warn (node);
+  if (!node->ending)
+    tl_renew_look (node);
+}
