@@ -3,6 +3,17 @@
 # the sources and the packages of this machine stay as they are. To be sourced;
 # the caller sets -eu, HERE (tests/vm) and has say and fail.
 
+# Which OpenZFS, and what tells apt so behind the name of a package.
+ZFS=${TWINLOG_ZFS:-bookworm}
+case $ZFS in
+  bookworm) ZFS_FROM= ;;
+  backports) ZFS_FROM=/bookworm-backports ;;
+  *)
+    echo "${0##*/}: TWINLOG_ZFS is bookworm or backports, not \"$ZFS\"" >&2
+    exit 2
+    ;;
+esac
+
 # own_apt DIR COMMAND...: an apt command with the configuration in DIR.
 own_apt() {
   local dir=$1
@@ -16,6 +27,9 @@ configure_apt() {
   mkdir -p "$dir/lists" "$dir/cache" "$dir/debs"
   while read -r site release; do
     echo "deb $site $release main contrib"
+    if [ -n "$ZFS_FROM" ] && [ "$release" = bookworm ]; then
+      echo "deb $site ${ZFS_FROM#/} main contrib"
+    fi
   done >"$dir/sources.list" < <(
     # shellcheck disable=SC2016  # these are apt's variables
     apt-get indextargets --format '$(REPO_URI) $(RELEASE)' \
@@ -37,8 +51,15 @@ newest_kernel() {
     sed -n 's/^ *Depends: linux-image-\(6\.1\..*\)$/\1/p' | head -n 1
 }
 
-# fetch DIR: into DIR/debs what tests/vm/packages lists; sets KERNEL, and
-# COMMON, the same without its flavour.
+# zfs_packages DIR: the names of its libraries change with the version.
+zfs_packages() {
+  printf '%s\n' {zfs-dkms,zfsutils-linux}"$ZFS_FROM"
+  own_apt "$1" apt-cache depends "zfsutils-linux$ZFS_FROM" |
+    sed -n "s|^ *Depends: \(lib.*[0-9]linux\)\$|\1$ZFS_FROM|p"
+}
+
+# fetch DIR: into DIR/debs what tests/vm/packages lists, and OpenZFS; sets
+# KERNEL, and COMMON, the same without its flavour.
 fetch() {
   local dir=$1 names=()
   configure_apt "$dir" && own_apt "$dir" apt-get update -q || return
@@ -46,6 +67,6 @@ fetch() {
   [ -n "$KERNEL" ] || fail "Debian has no kernel 6.1 here"
   COMMON=${KERNEL%-*}
   mapfile -t names < <(sed -e '/^#/d' -e '/^$/d' -e "s/KERNEL/$KERNEL/" \
-    -e "s/COMMON/$COMMON/" "$HERE/packages")
+    -e "s/COMMON/$COMMON/" "$HERE/packages" && zfs_packages "$dir")
   (cd "$dir/debs" && own_apt "$dir" apt-get download -q "${names[@]}")
 }

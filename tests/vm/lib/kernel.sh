@@ -10,6 +10,7 @@ compile_zfs() {
   sed -i "s|/usr/src|$sources|" "$sources/linux-headers-$KERNEL/Makefile" &&
     mv "$sources"/zfs-* "$2/zfs" &&
     (cd "$2/zfs" && ./configure --with-config=kernel \
+      --disable-dependency-tracking \
       --with-linux="$sources/linux-headers-$COMMON-common" \
       --with-linux-obj="$sources/linux-headers-$KERNEL") &&
     make -C "$2/zfs" -j "$(nproc)" &&
