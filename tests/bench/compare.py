@@ -10,11 +10,13 @@ import time
 
 import pair
 import peers
+import secured
 import shaped
 import spools
 from figures import Figures, Report, around_marks, progress
 
 KIB = 1 << 10
+PARTS = {'peers': None, 'spools': spools, 'tls': secured}
 # Through qemu-img: (size, depth)
 POINTS = ((4 * KIB, 1), (4 * KIB, 16), (128 * KIB, 4))
 # Measured on more than one connection, too.
@@ -178,54 +180,63 @@ def show_qemu(found, figures, report):
         f';\n{figures.of("link") / 1e6:.0f} MB/s')
 
 
+def beside_peers(arguments, figures, report):
+    found = start_all(arguments)
+    measure(found, arguments, figures)
+    awake = os.access('/dev/cpu_dma_latency', os.W_OK) and \
+        measure_awake(arguments, figures)
+    progress('')
+    show_nbd('Through libnbd', [peer for peer in found if peer.uri and
+                                peer.name != peers.NBDKIT], figures, report)
+    show_nbd("The pair on its own socket, and on nbdkit's", found[:2],
+             figures, report)
+    if awake:
+        show_nbd('Another pair, and one with cpu-latency=0', awake, figures,
+                 report)
+    show_qemu(found, figures, report)
+    linked = shaped.measure(arguments, figures)
+    progress('')
+    if linked:
+        shaped.show(figures, report)
+    else:
+        report.say('\nThe link of 1 Gbit/s was left out: it takes root '
+                   'and network namespaces')
+
+
 def main():
     parser = argparse.ArgumentParser(usage='see scripts/bench --help')
     parser.add_argument('--full', action='store_true')
     parser.add_argument('--pairs', type=int, default=5)
     parser.add_argument('--seconds', type=float, default=0.4)
+    parser.add_argument('--only', choices=PARTS)
     parser.add_argument('--tgt')
     parser.add_argument('--pod')
     arguments = parser.parse_args()
     command = 'scripts/bench' + ''.join(
         f' --{name} {getattr(arguments, name)}' for name in
-        ('pairs', 'seconds') if getattr(arguments, name) !=
+        ('only', 'pairs', 'seconds') if getattr(arguments, name) !=
         parser.get_default(name)) + ' --full' * arguments.full
     sys.argv[1:] = []
     # All alike: two CPUs for everything, as where there are no more.
     os.sched_setaffinity(0, set(sorted(os.sched_getaffinity(0))[:2]))
 
     def run():
-        figures, report = Figures(), Report()
-        if arguments.pod:
-            around_marks(arguments.pod)  # before all the work
-        show_machine(arguments, report)
-        before = cpu_times()
-        found = start_all(arguments)
-        measure(found, arguments, figures)
-        awake = os.access('/dev/cpu_dma_latency', os.W_OK) and \
-            measure_awake(arguments, figures)
-        progress('')
-        show_nbd('Through libnbd', [peer for peer in found if peer.uri and
-                                    peer.name != peers.NBDKIT], figures, report)
-        show_nbd("The pair on its own socket, and on nbdkit's", found[:2],
-                 figures, report)
-        if awake:
-            show_nbd('Another pair, and one with cpu-latency=0', awake, figures,
-                     report)
-        show_qemu(found, figures, report)
-        linked = shaped.measure(arguments, figures)
-        progress('')
-        if linked:
-            shaped.show(figures, report)
-        else:
-            report.say('\nThe link of 1 Gbit/s was left out: it takes root '
-                       'and network namespaces')
-        spools.measure(arguments, figures)
-        progress('')
-        spools.show(figures, report)
-        show_stolen(before, report)
-        if arguments.pod:
-            report.write_pod(arguments.pod, command)
+        parts = [arguments.only] if arguments.only else PARTS
+        for part in parts if arguments.pod else ():
+            around_marks(arguments.pod, part)  # before all the work
+        for part in parts:
+            figures, report = Figures(), Report()
+            show_machine(arguments, report)
+            before = cpu_times()
+            if PARTS[part]:
+                PARTS[part].measure(arguments, figures)
+                progress('')
+                PARTS[part].show(figures, report)
+            else:
+                beside_peers(arguments, figures, report)
+            show_stolen(before, report)
+            if arguments.pod:
+                report.write_pod(arguments.pod, part, command)
     pair.main(run)
 
 

@@ -7,8 +7,8 @@ import sys
 
 import pair
 
-MARKS = ('=for comment scripts/bench --pod writes from here',
-         '=for comment to here')
+BEGIN = '=for comment scripts/bench --pod writes {} from here'
+END = '=for comment to here'
 
 
 def progress(text):
@@ -43,22 +43,22 @@ class Report:
         print(text, flush=True)
         self.lines += text.split('\n')
 
-    def write_pod(self, path, command):
-        """Put it all between the two marks in the page at PATH."""
-        before, after = around_marks(path)
+    def write_pod(self, path, part, command):
+        """Put it all between the marks of PART in the page at PATH."""
+        before, after = around_marks(path, part)
         text = '\n'.join(f' {line}'.rstrip() for line in self.lines)
         fresh = f'{path}.new'
         with open(fresh, 'w', encoding='utf-8') as file:
-            file.write(f'{before}{MARKS[0]}\n\nOn '
+            file.write(f'{before}{BEGIN.format(part)}\n\nOn '
                        f'{datetime.date.today():%Y-%m-%d}, by '
-                       f'C<{command}>:\n\n{text}\n\n{MARKS[1]}{after}')
+                       f'C<{command}>:\n\n{text}\n\n{END}{after}')
         os.replace(fresh, path)
 
 
-def around_marks(path):
-    """What is before the marks in the page at PATH, and what behind them."""
+def around_marks(path, part):
+    """What the page at PATH has before the marks of PART, and behind them."""
     with open(path, encoding='utf-8') as file:
-        before, begin, rest = file.read().partition(MARKS[0])
-    _, end, after = rest.partition(MARKS[1])
-    pair.check(begin and end, f'{path} lacks the lines {MARKS}')
+        before, begin, rest = file.read().partition(BEGIN.format(part))
+    _, end, after = rest.partition(END)
+    pair.check(begin and end, f'{path} lacks "{BEGIN.format(part)}"')
     return before, after

@@ -14,6 +14,7 @@ from spooled import has_all
 SIZE = 256 * pair.MIB
 DEPTHS = (1, 16)
 LONGER = 5  # times the seconds of other figures: many moments
+FEW = 5  # rounds beside fio, at most: they wear the disk
 SLOW = 120  # seconds that the disk may take
 PAIRS = {'without a spool': (), 'one node has a spool': 'a',
          'both nodes have one': 'ab'}
@@ -69,7 +70,7 @@ def measure_alone(arguments, figures, directory, file):
     both = make('a', directory)
     both.a.start()
     both.a.twinlog('create', '--alone', expect=pair.DONE)
-    for number in range(arguments.pairs):
+    for number in range(min(arguments.pairs, FEW)):
         for depth in DEPTHS:
             progress(f'round {number + 1}: durable writes')
             seconds = LONGER * arguments.seconds
@@ -85,7 +86,7 @@ def measure_alone(arguments, figures, directory, file):
 def measure_bulk(arguments, figures, directory, file):
     """Bytes a second, until the spool has a full volume, and back."""
     size = int(2560 * arguments.seconds) * pair.MIB
-    for number in range(arguments.pairs):
+    for number in range(min(arguments.pairs, FEW)):
         progress(f'round {number + 1}: filling and reading back')
         both = make('a', directory, size)
         both.a.start()

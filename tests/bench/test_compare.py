@@ -52,11 +52,13 @@ def test_short():
     for row in SPOOLS:
         pair.check(re.search(rf'^ +{row} +[1-9].* x\b', result.stdout, re.M),
                    f'{row} in {result.stdout}')
+    pair.check(re.search(r'^128K +4 +[1-9].* x\)$.*^  at this pair +[1-9]',
+                         result.stdout, re.M | re.S), f'TLS in {result.stdout}')
     if links:  # measured, or a line says that it is left out
         pair.contains(result.stdout, ['compress=lz4', 'mptcp=on'],
                       'scripts/bench')
     with open(page) as file:
-        between = file.read().split('=for comment')[1]
+        between = ''.join(file.read().split('=for comment')[1::2])
     for line in result.stdout.splitlines():
         pair.check(line.startswith(('ok ', 'skipped: '))
                    or f' {line}'.rstrip() in between, f'{line!r} in {page}')
@@ -65,7 +67,7 @@ def test_short():
 
 def test_usage():
     for words in (('--pairs', '0'), ('--seconds', 'x'), ('--built',),
-                  ('--pod', '/none'), ('--fast',)):
+                  ('--pod', '/none'), ('--only', 'x'), ('--fast',)):
         script(*words, expect=pair.USAGE)
 
 
