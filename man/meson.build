@@ -15,6 +15,7 @@ manual_pages = {
   'twinlog-pools': '1',
   'twinlog-protocol': '7',
   'twinlog-results': '7',
+  'twinlog-security': '7',
   'twinlog-spool': '7',
   'twinlog-state': '5',
   'twinlog-status': '5',
