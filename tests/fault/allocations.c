@@ -37,11 +37,14 @@ void *__libc_calloc (size_t, size_t);
 void *__libc_realloc (void *, size_t);
 void *__libc_memalign (size_t, size_t);
 
-/* The commands that the node runs are no business of this library. */
+/* The commands that the node runs are no business of this library, nor those
+ * that lead up to it.
+ */
 __attribute__ ((constructor)) static void
 begin (void)
 {
-  const char *path = getenv ("TWINLOG_ALLOCATIONS");
+  bool is_node = strcmp (program_invocation_short_name, "nbdkit") == 0;
+  const char *path = is_node ? getenv ("TWINLOG_ALLOCATIONS") : NULL;
   int fd = path ? open (path, O_RDWR | O_CLOEXEC) : -1;
   void *at;
 

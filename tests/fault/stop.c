@@ -20,6 +20,7 @@
  * machine does.
  */
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -53,15 +54,19 @@ on_continue (int number)
   shared->continued++;
 }
 
-/* The commands that the node runs are no business of this library. */
+/* The commands that the node runs are no business of this library, nor those
+ * that lead up to it.
+ */
 __attribute__ ((constructor)) static void
 begin (void)
 {
-  const char *path = getenv ("TWINLOG_STOP");
+  bool is_node = strcmp (program_invocation_short_name, "nbdkit") == 0;
+  const char *path = is_node ? getenv ("TWINLOG_STOP") : NULL;
 
   stop_file = path ? strdup (path) : NULL;
   stop_clock = getenv ("TWINLOG_STOP_CLOCK") != NULL;
-  unsetenv ("TWINLOG_STOP");
+  if (is_node)
+    unsetenv ("TWINLOG_STOP");
   node = getpid ();
   shared = mmap (NULL, sizeof *shared, PROT_READ | PROT_WRITE,
                  MAP_SHARED | MAP_ANONYMOUS, -1, 0);

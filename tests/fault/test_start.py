@@ -82,7 +82,9 @@ def test_large_pages():
     pair.requires_root()
     if not os.path.exists('/sys/kernel/mm/transparent_hugepage'):
         pair.skip('this kernel has no large pages')
-    node = pair.Pair(size=f'{SIZE}M', lock='off').a.start()
+    node = pair.Pair(size=f'{SIZE}M', lock='off').a
+    node.confined = False
+    node.start()
     with open(f'/proc/{node.pid()}/smaps_rollup') as file:
         large = [int(line.split()[1]) for line in file
                  if line.startswith('ShmemPmdMapped:')]

@@ -364,8 +364,6 @@ def test_switchover():
 
 
 if __name__ == '__main__':
-    if not os.path.exists(LIBRARY):
-        pair.skip('libtwinlog-stop.so was not built')
     print(f'  seed {SEED}', flush=True)
     pair.main(test_at_each_place, test_under_load, test_partner,
               test_primary_goes_on, test_promotion, test_switchover)

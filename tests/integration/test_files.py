@@ -197,7 +197,8 @@ def test_group_looks():
         for words in ('status', 'metrics', 'wait --for Secondary --timeout 60'):
             fails([*who, *twinlog, *words.split()], pair.DONE, [])
     for words in ('create --alone', 'promote --force slog0', 'demote', 'verify',
-                  'degrade --fenced', 'switchover', 'discard', 'forget-peer'):
+                  'degrade --fenced', 'switchover', 'discard', 'forget-peer',
+                  'reload'):
         fails([*member, *twinlog, *words.split()], pair.REFUSED, ['only look'])
     fails([*member, command, 'bench', '--overwrite', '--socket', f'{run}/nbd'],
           pair.UNREACHABLE, ['Permission denied'])
