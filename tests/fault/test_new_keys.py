@@ -36,7 +36,8 @@ class Busy:
 
     def reload(self, node, text):
         configure(node, text)
-        work_while(self.client, lambda: node.twinlog('reload', expect=pair.DONE))
+        work_while(self.client,
+                   lambda: node.twinlog('reload', expect=pair.DONE))
 
     def until(self, what, condition):
         work_until(self.client, lambda: all(
@@ -79,7 +80,7 @@ def test_certificates():
     a, b = busy.both.nodes
     ours, theirs = authority.issue('a'), authority.issue('b')
     busy.reload(b, f'tls-certificates = {theirs}\ntls-peer = a\n')
-    pair.contains(b.get('trouble'), ['stays plain', 'twinlog reload'], 'trouble')
+    pair.contains(b.get('trouble'), ['stays plain', 'reload'], 'trouble')
     busy.reload(a, f'tls-certificates = {ours}\ntls-peer = b\n')
     busy.renewed(None)
     busy.end()

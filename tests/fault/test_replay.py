@@ -1,4 +1,4 @@
-"""Somebody on the link sees what the nodes send, changes it, and sends it again.
+"""Somebody on the link sees what the nodes send, changes it, and repeats it.
 No byte of that gets into the volume.
 """
 
@@ -49,7 +49,8 @@ class Tapped:
         self.both.a.kill()
         self.both.b.wait(connection_state='Connecting')
         self.both.b.twinlog('promote', '--fenced', expect=pair.DONE)
-        equal(self.both.b.connect().pread(2 * pair.BLOCK, 0), 2 * NEW, 'content')
+        equal(self.both.b.connect().pread(2 * pair.BLOCK, 0), 2 * NEW,
+              'content')
 
 
 def test_records():

@@ -50,8 +50,8 @@ def test_beside_the_session():
     check_history(both.a, history)
     for host in crowd.HOSTS:
         both.a.says('closed a mirror connection', f' {host}:')
-        lines = [line for line in both.a.log_lines() if 'closed a mirror' in line
-                 and f' {host}:' in line]
+        lines = [line for line in both.a.log_lines()
+                 if 'closed a mirror' in line and f' {host}:' in line]
         check(len(lines) <= 1 + (time.monotonic() - began) // 60, lines)
 
 
@@ -87,7 +87,7 @@ def test_memory():
         for _ in range(STRANGERS // 5 * 9 // 10 // 60):
             keys.to_end(crowd.come(both, 60)[-4])  # one that is closed at once
         for _ in range(STRANGERS // 5 // 10):
-            pair.wait_for(lambda: keys.call(both, right), 'it is let in').close()
+            pair.wait_for(lambda: keys.call(both, right), 'b is in').close()
         pair.wait_for(lambda: sockets(both) <= 1, 'all are closed')
         sizes.append(memory(both.a))
     print(f'  KiB after each fifth of {STRANGERS}: {sizes}', flush=True)

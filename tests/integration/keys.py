@@ -26,8 +26,10 @@ def certtool(directory, template, *words):
     pair.equal(result.returncode, 0, f'certtool: {result.stderr}')
 
 
-def make_key(directory, name, kind='ecdsa'):
-    certtool(directory, '', '--generate-privkey', f'--key-type={kind}',
+def make_key(directory, name, rsa=None):
+    """RSA: its bits."""
+    certtool(directory, '', '--generate-privkey',
+             f'--bits={rsa}' if rsa else '--key-type=ecdsa',
              '--outfile', f'{name}-key.pem')
     os.chmod(f'{directory}/{name}-key.pem', 0o600)
 
@@ -39,16 +41,17 @@ class Authority:
         self.signs = ['--load-ca-certificate', self.certificate,
                       '--load-ca-privkey', f'{directory}/ca-key.pem']
         make_key(directory, 'ca')
-        certtool(directory, 'cn = test\nca\ncert_signing_key\ncrl_signing_key\n',
+        certtool(directory,
+                 'cn = test\nca\ncert_signing_key\ncrl_signing_key\n',
                  '--generate-self-signed', '--load-privkey', 'ca-key.pem',
                  '--outfile', self.certificate)
 
     def issue(self, name, more=BOTH_USES, role='server', directory=None,
-              kind='ecdsa'):
+              rsa=None):
         """A directory for tls-certificates=; MORE goes into the template."""
         directory = directory or pair.make_directory()
         shutil.copy(self.certificate, directory)
-        make_key(directory, role, kind)
+        make_key(directory, role, rsa)
         certtool(directory, f'cn = "{name}"\nsigning_key\n{more}',
                  '--generate-certificate', *self.signs, '--load-privkey',
                  f'{role}-key.pem', '--outfile', f'{role}-cert.pem')
@@ -77,6 +80,7 @@ def context(directory=None, side=ssl.PROTOCOL_TLS_CLIENT):
     made = ssl.SSLContext(side)
     made.check_hostname = False
     made.verify_mode = ssl.CERT_NONE
+    made.set_ciphers('DEFAULT:@SECLEVEL=0')
     if directory:
         made.load_cert_chain(os.path.join(directory, 'server-cert.pem'),
                              os.path.join(directory, 'server-key.pem'))
@@ -112,7 +116,7 @@ def to_end(mirror, said=b''):
 
 
 def turns_away(node, words, act=lambda: None):
-    """The node's own dials are among the strangers: ACT until it is the last."""
+    """The node's own dials count as strangers: ACT until it is the last."""
     def seen():
         act()
         return words in node.get('strangers')['last']

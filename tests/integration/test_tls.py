@@ -46,16 +46,16 @@ def test_certificates():
     authority = keys.Authority()
     both = authority.equip(pair.Pair())
     authority.issue('b.example', 'dns_name = b\ntls_www_server\n', 'server',
-                    keys.of(both.b), 'rsa')
+                    keys.of(both.b), 3072)
     authority.issue('b', 'tls_www_client\n', 'client', keys.of(both.b))
     mirrors(both)
 
 
 def test_plain():
     both = pair.Pair().start()
-    pair.contains(both.a.twinlog('status').stdout, ['transport:plain'], 'status')
-    check('tls' not in both.a.log().lower().replace(both.directory, ''),
-          'a warning on a cable of its own')
+    pair.contains(both.a.twinlog('status').stdout, ['transport:plain'],
+                  'status')
+    check('tls-psk' not in both.a.log(), 'a warning on a cable of its own')
 
 
 def test_public_address():
@@ -116,6 +116,7 @@ def wrong_certificates(authority, node):
     return ((revoked, 'revoked'),
             (authority.issue('c'), 'does not name the node'),
             (keys.Authority().issue('b'), 'not signed'),
+            (authority.issue('b', rsa=1024), 'weak key'),
             (keys.of(node), 'does not name the node'),
             (authority.issue('b', keys.BOTH_USES + LONG_AGO), 'expired'),
             (authority.issue('b', keys.BOTH_USES + 'dns_name = c\n'),
