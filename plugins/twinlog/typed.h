@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 /* Take from TEXT, the value of a parameter, what is not part of it: white space
@@ -33,5 +34,14 @@ bool tl_typed_blank (char c);
 
 /* The GROUP of that name or number.  What is wrong with TEXT, or NULL. */
 const char *tl_typed_group (const char *text, gid_t *group);
+
+/* A number with the suffixes that nbdkit knows, the sector one included. */
+const char *tl_typed_size (uint64_t *result, const char *text);
+
+bool tl_typed_microseconds (uint64_t *result, const char *text, uint64_t most);
+
+/* Seconds with up to six decimals; by hand, so that no locale changes it. */
+bool tl_typed_seconds (uint64_t *result, const char *text, uint64_t least,
+                       uint64_t most);
 
 #endif

@@ -2,7 +2,6 @@
 #include "typed.h"
 #include "values.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,61 +14,11 @@
 #define BUSY_POLL_MAX 10000
 #define CPU_LATENCY_MAX 1000
 
-/* The factor of a unit, where *TEXT moves to behind it; 0: there is none.
- * Units of 1024 whatever they are called: 8G, 8GB and 8GiB are one size.
- */
-static uint64_t
-unit (const char **text)
-{
-  static const char letters[] = "bkmgtpe";
-  const char *c = *text, *letter = strchr (letters, tolower (*c));
-
-  if (!*c)
-    return 1;
-  *text = c + 1;
-  if (!letter)
-    return tolower (*c) == 's' ? 512 : 0;
-  if (letter == letters)
-    return 1;
-  if (tolower (c[1]) == 'i')
-    c++;
-  if (tolower (c[1]) == 'b')
-    c++;
-  *text = c + 1;
-  return UINT64_C (1) << (10 * (letter - letters));
-}
-
-/* A number with the suffixes that nbdkit knows, the sector one included. */
-static const char *
-number (uint64_t *result, const char *text)
-{
-  static const char allowed[] =
-      "expected a size in bytes, with K, M, G or T for larger units";
-  const char *c = text;
-  uint64_t size = 0, factor;
-
-  if (*c < '0' || *c > '9')
-    return allowed;
-  for (; *c >= '0' && *c <= '9'; c++)
-    if (__builtin_mul_overflow (size, 10, &size) ||
-        __builtin_add_overflow (size, *c - '0', &size))
-      return "the size is out of range";
-  while (tl_typed_blank (*c))
-    c++;
-  factor = unit (&c);
-  if (factor == 0 || *c)
-    return allowed;
-  if (__builtin_mul_overflow (size, factor, &size) || size > INT64_MAX)
-    return "the size is out of range";
-  *result = size;
-  return NULL;
-}
-
 static const char *
 parse_size (struct tl_parameters *p, const char *text, char *space,
             size_t space_size)
 {
-  const char *bad = number (&p->config.size, text);
+  const char *bad = tl_typed_size (&p->config.size, text);
 
   if (bad)
     return bad;
@@ -87,7 +36,7 @@ static const char *
 parse_resync_rate (struct tl_parameters *p, const char *text, char *space,
                    size_t space_size)
 {
-  const char *bad = number (&p->config.resync_rate, text);
+  const char *bad = tl_typed_size (&p->config.resync_rate, text);
 
   if (bad)
     return bad;
@@ -271,30 +220,11 @@ parse_mptcp (struct tl_parameters *p, const char *text, char *space,
   return on_or_off (&p->config.mptcp, text);
 }
 
-/* Is TEXT, behind a number, nothing more than its unit? */
-static bool
-only_unit (const char *text, const char *word)
-{
-  while (tl_typed_blank (*text))
-    text++;
-  return !*text || strcmp (text, word) == 0;
-}
-
-static bool
-microseconds (uint64_t *result, const char *text, uint64_t most)
-{
-  char *end;
-
-  *result = strtoull (text, &end, 10);
-  return *text >= '0' && *text <= '9' && only_unit (end, "us") &&
-         *result <= most;
-}
-
 static const char *
 parse_busy_poll (struct tl_parameters *p, const char *text, char *space,
                  size_t space_size)
 {
-  return microseconds (&p->config.busy_poll, text, BUSY_POLL_MAX)
+  return tl_typed_microseconds (&p->config.busy_poll, text, BUSY_POLL_MAX)
              ? NULL
              : "expected microseconds from 0 to 10000";
 }
@@ -306,7 +236,8 @@ parse_cpu_latency (struct tl_parameters *p, const char *text, char *space,
   uint64_t limit = 0;
 
   p->config.limits_latency = tl_typed_compare (text, "off") != 0;
-  if (p->config.limits_latency && !microseconds (&limit, text, CPU_LATENCY_MAX))
+  if (p->config.limits_latency &&
+      !tl_typed_microseconds (&limit, text, CPU_LATENCY_MAX))
     return "expected off, or microseconds from 0 to 1000";
   p->config.cpu_latency = (int32_t)limit;
   return NULL;
@@ -372,39 +303,12 @@ parse_notify (struct tl_parameters *p, const char *text, char *space,
   return NULL;
 }
 
-/* Seconds with up to six decimals; by hand, so that no locale changes it. */
-static bool
-seconds (uint64_t *result, const char *text, uint64_t least, uint64_t most)
-{
-  uint64_t time = 0, unit = 1000000;
-  const char *c = text;
-
-  if (*c < '0' || *c > '9')
-    return false;
-  for (; *c >= '0' && *c <= '9'; c++) {
-    time = time * 10 + (unsigned)(*c - '0') * UINT64_C (1000000);
-    if (time > most)
-      return false;
-  }
-  if (*c == '.') {
-    if (c[1] < '0' || c[1] > '9')
-      return false;
-    for (c++; *c >= '0' && *c <= '9' && unit > 1; c++) {
-      unit /= 10;
-      time += (unsigned)(*c - '0') * unit;
-    }
-  }
-  if (!only_unit (c, "s") || time < least || time > most)
-    return false;
-  *result = time;
-  return true;
-}
-
 static const char *
 parse_deadline (struct tl_parameters *p, const char *text, char *space,
                 size_t space_size)
 {
-  return seconds (&p->config.deadline, text, DEADLINE_MIN, DEADLINE_MAX)
+  return tl_typed_seconds (&p->config.deadline, text, DEADLINE_MIN,
+                           DEADLINE_MAX)
              ? NULL
              : "expected seconds from 0.2 to 300";
 }
@@ -413,7 +317,7 @@ static const char *
 parse_spool_lag (struct tl_parameters *p, const char *text, char *space,
                  size_t space_size)
 {
-  return seconds (&p->config.spool_lag, text, 0, SPOOL_LAG_MAX)
+  return tl_typed_seconds (&p->config.spool_lag, text, 0, SPOOL_LAG_MAX)
              ? NULL
              : "expected seconds from 0 to 60";
 }

@@ -21,4 +21,8 @@ struct tl_parameter {
 
 extern const struct tl_parameter tl_parameter_table[TL_KEYS];
 
+/* Put one line into ERROR.  Returns -1. */
+int tl_refuse (char *error, size_t error_size, const char *format, ...)
+    __attribute__ ((format (printf, 3, 4)));
+
 #endif

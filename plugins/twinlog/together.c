@@ -1,0 +1,203 @@
+/* All parameters together: their defaults and their contradictions. */
+#include "values.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define DEADLINE_DEFAULT "5"    /* seconds */
+#define SPOOL_LAG_DEFAULT "1"   /* seconds */
+#define BUSY_POLL_DEFAULT "200" /* microseconds */
+
+static const struct tl_given *
+effective (const struct tl_parameters *p, enum tl_key key)
+{
+  return p->command[key].text ? &p->command[key] : &p->file[key];
+}
+
+/* KEY=VALUE, with where it stands if that is the file. */
+static const char *
+show (const struct tl_parameters *p, enum tl_key key, char *space, size_t size)
+{
+  const struct tl_given *given = effective (p, key);
+
+  if (given->line)
+    snprintf (space, size, "%s=%s (%s:%u)", tl_parameter_table[key].key,
+              given->text, p->path, given->line);
+  else
+    snprintf (space, size, "%s=%s", tl_parameter_table[key].key, given->text);
+  return space;
+}
+
+static int
+fill_default (struct tl_parameters *p, enum tl_key key, const char *format,
+              const char *argument, char *error, size_t error_size)
+{
+  char text[256], space[256];
+  const char *bad;
+
+  if (effective (p, key)->text)
+    return 0;
+  snprintf (text, sizeof text, format, argument);
+  p->command[key] = (struct tl_given){.text = strdup (text), .standard = true};
+  if (!p->command[key].text)
+    return tl_refuse (error, error_size, "out of memory");
+  bad = tl_parameter_table[key].parse (p, p->command[key].text, space,
+                                       sizeof space);
+  if (bad)
+    return tl_refuse (error, error_size, "%s=%s: %s",
+                      tl_parameter_table[key].key, text, bad);
+  return 0;
+}
+
+/* Has another parameter this PATH? */
+static bool
+is_taken (const struct tl_parameters *p, const char *path)
+{
+  return strcmp (path, p->config.control) == 0 ||
+         strcmp (path, p->config.state) == 0 ||
+         (p->config.store && strcmp (path, p->config.store) == 0) ||
+         (p->config.spool && strcmp (path, p->config.spool) == 0);
+}
+
+static int
+check_files (const struct tl_parameters *p, char *error, size_t error_size)
+{
+  static const enum tl_key paths[] = {TL_KEY_CONTROL, TL_KEY_NBD, TL_KEY_STATE,
+                                      TL_KEY_STORE, TL_KEY_SPOOL};
+  const char *const values[] = {p->config.control, p->config.nbd,
+                                p->config.state, p->config.store,
+                                p->config.spool};
+  const unsigned n = sizeof paths / sizeof paths[0];
+  char one[512], two[512];
+
+  for (unsigned i = 0; i < n; i++)
+    for (unsigned j = i + 1; j < n; j++)
+      if (values[i] && values[j] && strcmp (values[i], values[j]) == 0)
+        return tl_refuse (error, error_size,
+                          "%s and %s are one file; each needs its own",
+                          show (p, paths[i], one, sizeof one),
+                          show (p, paths[j], two, sizeof two));
+  return 0;
+}
+
+static int
+check_contradictions (const struct tl_parameters *p, char *error,
+                      size_t error_size)
+{
+  char one[512], two[512];
+
+  if (p->config.policy == TL_POLICY_ARBITER && !p->config.arbiter)
+    return tl_refuse (error, error_size,
+                      "%s needs an arbiter; give arbiter=COMMAND",
+                      show (p, TL_KEY_POLICY, one, sizeof one));
+  if (p->config.policy == TL_POLICY_CONTINUE && p->config.arbiter)
+    return tl_refuse (error, error_size,
+                      "%s contradicts %s: a node that goes on unasked makes an "
+                      "arbiter useless; leave one of them out",
+                      show (p, TL_KEY_POLICY, one, sizeof one),
+                      show (p, TL_KEY_ARBITER, two, sizeof two));
+  if (p->config.auto_promote && !p->config.arbiter)
+    return tl_refuse (error, error_size,
+                      "%s needs an arbiter; give arbiter=COMMAND",
+                      show (p, TL_KEY_AUTO_PROMOTE, one, sizeof one));
+  if (strcmp (p->config.listen, p->config.peer) == 0)
+    return tl_refuse (
+        error, error_size,
+        "%s is this node's own address, %s; give that of the other "
+        "node",
+        show (p, TL_KEY_PEER, one, sizeof one),
+        show (p, TL_KEY_LISTEN, two, sizeof two));
+  if (check_files (p, error, error_size) == -1)
+    return -1;
+  if (p->config.store && p->config.spool)
+    return tl_refuse (
+        error, error_size,
+        "%s contradicts %s: what the one keeps and what the other "
+        "restores would be two different pasts; leave one of them out",
+        show (p, TL_KEY_SPOOL, one, sizeof one),
+        show (p, TL_KEY_STORE, two, sizeof two));
+  if (!p->config.spool && effective (p, TL_KEY_SPOOL_LAG)->text)
+    return tl_refuse (error, error_size, "%s needs a spool; give spool=PATH",
+                      show (p, TL_KEY_SPOOL_LAG, one, sizeof one));
+  return 0;
+}
+
+static int
+check_tls (struct tl_parameters *p, char *error, size_t error_size)
+{
+  const struct tl_tls_config *tls = &p->config.tls;
+  bool keys = tls->psk || tls->certificates;
+  char one[512], two[512];
+
+  if (fill_default (p, TL_KEY_TLS, "%s", keys ? "require" : "off", error,
+                    error_size) == -1 ||
+      fill_default (p, TL_KEY_TLS_KERNEL, "%s", "on", error, error_size) == -1)
+    return -1;
+  if (tls->psk && tls->certificates)
+    return tl_refuse (error, error_size,
+                      "%s contradicts %s; leave one of them out",
+                      show (p, TL_KEY_TLS_PSK, one, sizeof one),
+                      show (p, TL_KEY_TLS_CERTIFICATES, two, sizeof two));
+  if (!keys && (tls->mode != TL_TLS_OFF || tls->peer))
+    return tl_refuse (
+        error, error_size,
+        "%s needs keys; give tls-psk=FILE or tls-certificates=DIR",
+        show (p, tls->peer ? TL_KEY_TLS_PEER : TL_KEY_TLS, one, sizeof one));
+  if (tls->certificates && !tls->peer)
+    return tl_refuse (error, error_size,
+                      "%s needs the name of the other node; give tls-peer=NODE",
+                      show (p, TL_KEY_TLS_CERTIFICATES, one, sizeof one));
+  if (tls->peer && strcasecmp (tls->peer, p->config.node) == 0)
+    return tl_refuse (error, error_size,
+                      "%s is this node's own name; give that of the other node",
+                      show (p, TL_KEY_TLS_PEER, one, sizeof one));
+  return 0;
+}
+
+int
+tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
+{
+  char space[256];
+
+  for (unsigned k = 0; k < TL_KEYS; k++)
+    if (tl_parameter_table[k].required && !effective (p, k)->text)
+      return tl_refuse (
+          error, error_size,
+          "%s= is missing; size, name, node, listen and peer must be "
+          "given",
+          tl_parameter_table[k].key);
+
+  /* Values were parsed as they came; those that count are parsed last. */
+  for (unsigned k = 0; k < TL_KEYS; k++) {
+    const char *text = effective (p, k)->text;
+
+    if (text && tl_parameter_table[k].parse (p, text, space, sizeof space))
+      return tl_refuse (error, error_size, "%s=%s: cannot be used",
+                        tl_parameter_table[k].key, text);
+  }
+  if (fill_default (p, TL_KEY_CONTROL, "/run/twinlog/%s.ctl", p->config.volume,
+                    error, error_size) == -1 ||
+      fill_default (p, TL_KEY_NBD, "/run/twinlog/%s.nbd", p->config.volume,
+                    error, error_size) == -1 ||
+      fill_default (p, TL_KEY_STATE, "/var/lib/twinlog/%s.state",
+                    p->config.volume, error, error_size) == -1 ||
+      fill_default (p, TL_KEY_LOCK, "%s", "on", error, error_size) == -1 ||
+      fill_default (p, TL_KEY_FLUSH, "%s", "auto", error, error_size) == -1 ||
+      fill_default (p, TL_KEY_POLICY, "%s",
+                    p->config.arbiter ? "arbiter" : "error", error,
+                    error_size) == -1 ||
+      fill_default (p, TL_KEY_DEADLINE, "%s", DEADLINE_DEFAULT, error,
+                    error_size) == -1 ||
+      (p->config.spool &&
+       fill_default (p, TL_KEY_SPOOL_LAG, "%s", SPOOL_LAG_DEFAULT, error,
+                     error_size) == -1) ||
+      fill_default (p, TL_KEY_BUSY_POLL, "%s", BUSY_POLL_DEFAULT, error,
+                    error_size) == -1)
+    return -1;
+  p->config.nbd_standard = p->command[TL_KEY_NBD].standard;
+  if (p->config.nbd_standard && is_taken (p, p->config.nbd))
+    p->config.nbd = NULL;
+  if (check_tls (p, error, error_size) == -1)
+    return -1;
+  return check_contradictions (p, error, error_size);
+}
