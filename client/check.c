@@ -1,5 +1,5 @@
 /* `twinlog check`. */
-#include "check.h"
+#include "check_spool.h"
 #include "arguments.h"
 #include "commands.h"
 #include "control.h"

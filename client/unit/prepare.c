@@ -3,7 +3,7 @@
  * by mistake.  Directories that are there stay root's.
  */
 #include "unit/unit.h"
-#include "check.h"
+#include "check_spool.h"
 #include "commands.h"
 #include "control.h"
 

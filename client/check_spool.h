@@ -1,6 +1,6 @@
 /* What others need of `twinlog check`.  One thread. */
-#ifndef TWINLOG_CLIENT_CHECK_H
-#define TWINLOG_CLIENT_CHECK_H
+#ifndef TWINLOG_CLIENT_CHECK_SPOOL_H
+#define TWINLOG_CLIENT_CHECK_SPOOL_H
 
 #include "node/config.h"
 
