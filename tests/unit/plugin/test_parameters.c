@@ -539,12 +539,14 @@ static const struct {
 } bad_files[] = {
     {"size = 1M\ncolour = red\n",
      "%s:2: unknown parameter \"colour\"; there are size, name, node, listen, "
-     "peer, control, nbd, state, store, spool, spool-lag, lock, flush, "
+     "peer, control, status-group, nbd, state, store, spool, spool-lag, lock, "
+     "flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify"},
     {"config = /x\n",
      "%s:1: unknown parameter \"config\"; there are size, name, node, listen, "
-     "peer, control, nbd, state, store, spool, spool-lag, lock, flush, "
+     "peer, control, status-group, nbd, state, store, spool, spool-lag, lock, "
+     "flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify"},
     {"node = a\n\nnode = b\n", "%s:3: node=b: given twice, line 1 says node=a"},
@@ -559,7 +561,8 @@ static const struct {
     /* An indented line is a line of its own. */
     {"name = v1\n  colour = red\n",
      "%s:2: unknown parameter \"colour\"; there are size, name, node, listen, "
-     "peer, control, nbd, state, store, spool, spool-lag, lock, flush, "
+     "peer, control, status-group, nbd, state, store, spool, spool-lag, lock, "
+     "flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify"},
     {"name = a\001b\n", "%s:1: name=: the value holds a control character"},
