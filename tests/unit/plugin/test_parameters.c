@@ -337,7 +337,7 @@ static const struct {
      "units"},
     {"colour", "red",
      "unknown parameter \"colour\"; there are size, name, node, listen, peer, "
-     "control, nbd, state, store, spool, spool-lag, lock, flush, "
+     "control, status-group, nbd, state, store, spool, spool-lag, lock, flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify, config"},
     {"spool", "/x/", "spool=/x/: " FILE_ALLOWED},
