@@ -339,7 +339,8 @@ static const struct {
      "unknown parameter \"colour\"; there are size, name, node, listen, peer, "
      "control, status-group, nbd, state, store, spool, spool-lag, lock, flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify, config"},
+     "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
+     "tls-certificates, tls-peer, tls-kernel, config"},
     {"spool", "/x/", "spool=/x/: " FILE_ALLOWED},
     {"spool-lag", "60.000001", "spool-lag=60.000001: " LAG_ALLOWED},
     {"spool-lag", "-1", "spool-lag=-1: " LAG_ALLOWED},
@@ -542,13 +543,15 @@ static const struct {
      "peer, control, status-group, nbd, state, store, spool, spool-lag, lock, "
      "flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify"},
+     "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
+     "tls-certificates, tls-peer, tls-kernel"},
     {"config = /x\n",
      "%s:1: unknown parameter \"config\"; there are size, name, node, listen, "
      "peer, control, status-group, nbd, state, store, spool, spool-lag, lock, "
      "flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify"},
+     "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
+     "tls-certificates, tls-peer, tls-kernel"},
     {"node = a\n\nnode = b\n", "%s:3: node=b: given twice, line 1 says node=a"},
     {"node = a\nnonsense\n", "%s:2: expected KEY = VALUE"},
     {"[open\n", "%s:1: expected KEY = VALUE"},
@@ -564,7 +567,8 @@ static const struct {
      "peer, control, status-group, nbd, state, store, spool, spool-lag, lock, "
      "flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify"},
+     "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
+     "tls-certificates, tls-peer, tls-kernel"},
     {"name = a\001b\n", "%s:1: name=: the value holds a control character"},
 };
 
