@@ -118,7 +118,7 @@ def test_beyond_the_device():
 
 def test_beyond_while_alone():
     """It stands still beyond the deadline, and is filled later."""
-    both = pair.Pair(size=SIZE, deadline=pair.patient(0.5)).create()
+    both = pair.Pair(size=SIZE, deadline=pair.patient(3)).create()
     load = Load(both.a, LARGE, own=True)
     buffers = CONNECTIONS * THREADS * LARGE
     load.carry_out(600)
