@@ -1,4 +1,5 @@
 #include "control/command.h"
+#include "core/line.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -92,18 +93,16 @@ tl_command_parse (const char *line, size_t length,
 {
   json_error_t why;
   json_t *object = json_loadb (line, length, JSON_REJECT_DUPLICATES, &why);
-  int r;
+  int r = -1;
 
-  if (!object) {
+  if (!object)
     snprintf (error, error_size, "the request is not JSON: %s", why.text);
-    return -1;
-  }
-  if (!json_is_object (object)) {
+  else if (!json_is_object (object))
     snprintf (error, error_size, "the request is not a JSON object");
-    json_decref (object);
-    return -1;
-  }
-  r = read_object (object, command, error, error_size);
+  else
+    r = read_object (object, command, error, error_size);
   json_decref (object);
+  if (r == -1)
+    tl_one_line (error);
   return r;
 }
