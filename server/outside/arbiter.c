@@ -3,6 +3,7 @@
  * arbiter that cannot be read is then known long before it is needed.
  * arbiter_command.c runs the command.
  */
+#include "core/line.h"
 #include "node/shared.h"
 
 #include <ctype.h>
@@ -25,14 +26,15 @@ unknown (struct tl_arbiter *arbiter, const char *format, ...)
   va_start (arguments, format);
   vsnprintf (arbiter->reason, sizeof arbiter->reason, format, arguments);
   va_end (arguments);
+  tl_one_line (arbiter->reason);
 }
 
-static bool
-blank (const char *text)
+static const char *
+skip_blanks (const char *text)
 {
   while (isspace ((unsigned char)*text))
     text++;
-  return !*text;
+  return text;
 }
 
 /* What stands is on the standard output. */
@@ -41,7 +43,7 @@ read_record (struct tl_arbiter *arbiter, const struct tl_output *out)
 {
   if (strlen (out->text) != out->filled || out->overflow)
     unknown (arbiter, "the arbiter printed what is no record");
-  else if (blank (out->text)) {
+  else if (!*skip_blanks (out->text)) {
     arbiter->result = TL_ANSWER_LOST;
     arbiter->known = false;
   } else if (tl_view_parse (out->text, &arbiter->uuid, &arbiter->view) == 0) {
@@ -54,15 +56,15 @@ read_record (struct tl_arbiter *arbiter, const struct tl_output *out)
 static void
 judge (struct tl_arbiter *arbiter, const struct tl_said *said)
 {
-  const char *err = said->err.text;
+  const char *err = skip_blanks (said->err.text);
   int status = said->status;
 
   if (WIFEXITED (status) && WEXITSTATUS (status) == (arbiter->reading ? 0 : 1))
     read_record (arbiter, &said->out);
   else if (WIFEXITED (status) && WEXITSTATUS (status) == 0)
     arbiter->result = TL_ANSWER_DONE;
-  else if (!blank (err))
-    unknown (arbiter, "%.*s", (int)strcspn (err, "\n"), err);
+  else if (*err)
+    unknown (arbiter, "%.*s", (int)strcspn (err, "\r\n"), err);
   else if (WIFEXITED (status))
     unknown (arbiter, "the arbiter ended with status %d", WEXITSTATUS (status));
   else

@@ -115,6 +115,10 @@ START_TEST (other_ends_are_unknown_with_a_reason)
   run ("echo 'no quorum' >&2\necho more >&2\nexit 2\n");
   ck_assert_int_eq (arbiter.result, TL_ANSWER_UNKNOWN);
   ck_assert_str_eq (arbiter.reason, "no quorum");
+  run ("printf '\\nno quorum\\r\\n' >&2\nexit 2\n");
+  ck_assert_str_eq (arbiter.reason, "no quorum");
+  run ("printf '\\033[2Jno quorum' >&2\nexit 2\n");
+  ck_assert_str_eq (arbiter.reason, "?[2Jno quorum");
   run ("kill -TERM $$\n");
   ck_assert_int_eq (arbiter.result, TL_ANSWER_UNKNOWN);
   assert_says (arbiter.reason, "signal 15");
