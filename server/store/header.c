@@ -96,6 +96,20 @@ make_new (struct tl_header *header, const struct superblock *super, bool fresh)
   memcpy (to->magic, MAGIC, sizeof to->magic);
 }
 
+/* Are all blocks that it names among the BLOCKS of the store? */
+static bool
+is_within (const struct tl_header *header, uint64_t blocks)
+{
+  const struct tl_kept *kept = header->kept;
+  uint64_t last = tl_map_words (blocks) - 1;
+
+  for (unsigned i = 0; i < TL_KEPT_WRITES; i++)
+    if (kept->writes[i].first > blocks ||
+        kept->writes[i].count > blocks - kept->writes[i].first)
+      return false;
+  return (header->dirty[last] | header->allocated[last]) >> blocks % 64 == 0;
+}
+
 static bool
 is_valid (const struct tl_header *header, const struct superblock *super)
 {
@@ -105,6 +119,7 @@ is_valid (const struct tl_header *header, const struct superblock *super)
          super->boot[0] != '\0' &&
          memcmp (is->boot, super->boot, sizeof is->boot) == 0 &&
          is->size == super->size && is->inode == super->inode &&
+         is_within (header, is->size / TL_BLOCK) &&
          header->kept->incarnation != 0 && header->kept->data <= 2 &&
          header->journal->kind <= 2 && header->journal->offset <= is->size &&
          header->journal->length <= is->size - header->journal->offset &&

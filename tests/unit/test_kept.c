@@ -274,7 +274,39 @@ START_TEST (killed_start_takes_no_content_for_blank)
 }
 END_TEST
 
+/* A core would end at the write, and count the bits for ever. */
+START_TEST (blocks_beyond_the_end_are_not_believed)
+{
+  static const struct {
+    uint64_t first, count, dirty, allocated;
+    enum tl_data data;
+  } cases[] = {{BLOCKS - 1, 1, 0, 0, TL_COMPLETE},
+               {BLOCKS - 1, 2, 0, 0, TL_EMPTY},
+               {BLOCKS + 1, 0, 0, 0, TL_EMPTY},
+               {1, UINT64_MAX, 0, 0, TL_EMPTY},
+               {0, 0, 1, 0, TL_EMPTY},
+               {0, 0, 0, 1, TL_EMPTY}};
+
+  for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    struct tl_store *store = open_kept ("beyond");
+    uint64_t *dirty;
+    struct tl_kept *kept = tl_store_kept (store, &dirty);
+
+    kept->data = TL_COMPLETE;
+    kept->writes[TL_KEPT_WRITES - 1].first = cases[i].first;
+    kept->writes[TL_KEPT_WRITES - 1].count = cases[i].count;
+    dirty[BLOCKS / 64] = cases[i].dirty;
+    tl_store_allocated (store)->words[BLOCKS / 64] = cases[i].allocated;
+    tl_store_close (store);
+    store = open_kept ("beyond");
+    ck_assert_uint_eq (tl_store_kept (store, &dirty)->data, cases[i].data);
+    tl_store_close (store);
+  }
+}
+END_TEST
+
 UNIT_MAIN ("kept", memory_keeps_nothing, all_is_there_again,
+           blocks_beyond_the_end_are_not_believed,
            only_what_is_its_own_is_believed, no_end_leaves_a_block_torn,
            killed_start_keeps_what_is_complete,
            killed_start_vouches_for_no_blank_store,
