@@ -126,7 +126,10 @@ tl_spool_decode_super (struct tl_spool_super *super,
   tl_get_name (&in, super->node);
   if (version != VERSION)
     return TL_SPOOL_NEWER;
-  return in.failed || super->table > 1 ? TL_SPOOL_BROKEN : TL_SPOOL_GOOD;
+  if (in.failed || super->table > 1 || !tl_name_valid (super->volume) ||
+      !tl_name_valid (super->node))
+    return TL_SPOOL_BROKEN;
+  return TL_SPOOL_GOOD;
 }
 
 uint64_t

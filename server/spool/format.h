@@ -50,7 +50,7 @@ struct tl_spool_super {
 enum tl_spool_found {
   TL_SPOOL_BLANK,   /* zeroes */
   TL_SPOOL_FOREIGN, /* no superblock */
-  TL_SPOOL_BROKEN,  /* one whose checksum does not hold */
+  TL_SPOOL_BROKEN,  /* one whose checksum does not hold, or of no sense */
   TL_SPOOL_NEWER,   /* one of a later format */
   TL_SPOOL_GOOD
 };

@@ -82,7 +82,7 @@ uint64_t tl_spool_room (struct tl_spool *spool, uint64_t most, uint64_t *at);
 
 /* The block changes; the change is part of the last moment once it is accepted,
  * and can be undone before, if there are TL_SPOOL_CHANGES at most.  EBADMSG:
- * there is no such block or entry.
+ * there is no such block or entry, or its place on the disk is taken.
  */
 int tl_spool_change (struct tl_spool *spool, uint64_t block,
                      const struct tl_spool_entry *entry);

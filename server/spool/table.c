@@ -48,7 +48,8 @@ set_used (struct tl_spool *spool, const struct tl_spool_entry *entry)
 
   if (entry->at == 0)
     return 0;
-  if (at >= spool->at.content_blocks) {
+  /* Of two entries for one block, only one would be read back. */
+  if (at >= spool->at.content_blocks || !tl_map_test (&spool->free, at)) {
     errno = EBADMSG;
     return -1;
   }

@@ -182,6 +182,49 @@ START_TEST (newer_format)
 }
 END_TEST
 
+/* ---- Checksums that hold, of what makes no sense ---- */
+
+/* One of the two would be missing from what is read back. */
+START_TEST (two_blocks_in_one_place)
+{
+  const size_t entry = TL_SPOOL_RECORD + 8;
+  struct tl_spool_record record;
+  struct tl_spool_layout at;
+  unsigned char *first, *second;
+
+  make_three (&at);
+  first = memory_disk.seen + at.log * TL_BLOCK;
+  second = first + TL_BLOCK;
+  ck_assert (tl_spool_decode_record (&record, second));
+  memcpy (second + entry, first + entry, TL_SPOOL_ENTRY);
+  tl_spool_encode_record (&record, second);
+  refuse (3 * MIB, "damaged");
+}
+END_TEST
+
+START_TEST (senseless_superblock)
+{
+  unsigned char bytes[2 * TL_BLOCK];
+  struct tl_spool_super supers[2];
+  struct tl_spool_layout at;
+  const size_t n = sizeof supers / sizeof supers[0];
+
+  make_three (&at);
+  for (size_t i = 0; i < n; i++)
+    ck_assert_int_eq (tl_spool_decode_super (&supers[i], memory_disk.seen),
+                      TL_SPOOL_GOOD);
+  strcpy (supers[0].volume, "v\n");
+  strcpy (supers[1].node, "\033[2J");
+  for (size_t i = 0; i < n; i++) {
+    tl_spool_encode_super (&supers[i], bytes);
+    tl_spool_encode_super (&supers[i], bytes + TL_BLOCK);
+    replace_supers (bytes);
+    refuse (3 * MIB, "both its superblocks are damaged");
+  }
+}
+END_TEST
+
 UNIT_MAIN ("spool-damage", damaged_superblock, damaged_table, damaged_record,
            torn_record_stays_dropped, closed_moment_stays, old_superblock,
-           damaged_content, newer_format)
+           damaged_content, newer_format, two_blocks_in_one_place,
+           senseless_superblock)
