@@ -1,4 +1,4 @@
-twinlog_sim = executable('twinlog-sim',
+sim_sources = files(
   'arbiter.c',
   'blackout.c',
   'clients.c',
@@ -9,7 +9,6 @@ twinlog_sim = executable('twinlog-sim',
   'faults.c',
   'heal.c',
   'history.c',
-  'main.c',
   'network.c',
   'node.c',
   'operators.c',
@@ -28,6 +27,8 @@ twinlog_sim = executable('twinlog-sim',
   'totals.c',
   'trace.c',
   'wire.c',
+)
+twinlog_sim = executable('twinlog-sim', 'main.c', sim_sources,
   dependencies: [core_dep, store_dep],
   override_options: ['optimization=3'])
 

@@ -9,13 +9,22 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* A fuzzer steers: it leaves so many choices to chance, and makes the next. */
+struct rng_turn {
+  unsigned after, choice;
+};
+
 struct rng {
   uint64_t s[4];
+  const struct rng_turn *turns; /* that are still to come */
+  unsigned n_turns;
+  unsigned since; /* choices since the last one */
 };
 
 static inline void
 rng_seed (struct rng *rng, uint64_t seed)
 {
+  *rng = (struct rng){.n_turns = 0};
   for (unsigned i = 0; i < 4; i++) {
     seed += 0x9e3779b97f4a7c15u;
     uint64_t z = seed;
@@ -47,8 +56,16 @@ rng_next (struct rng *rng)
 static inline uint64_t
 rng_below (struct rng *rng, uint64_t n)
 {
+  uint64_t choice = rng_next (rng);
+
   assert (n > 0);
-  return rng_next (rng) % n;
+  if (rng->n_turns > 0 && rng->since++ == rng->turns->after) {
+    choice = rng->turns->choice;
+    rng->turns++;
+    rng->n_turns--;
+    rng->since = 0;
+  }
+  return choice % n;
 }
 
 /* A number from LOW to HIGH, both included. */

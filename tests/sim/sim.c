@@ -184,6 +184,8 @@ sim_run (struct sim *sim, uint64_t seed)
 
   sim->seed = seed;
   rng_seed (&sim->rng, seed);
+  sim->rng.turns = sim->turns;
+  sim->rng.n_turns = sim->n_turns;
   sim->now = sim->events = sim->steps = 0;
   sim->resyncs = sim->resyncs_full = 0;
   sim->violated = false;
