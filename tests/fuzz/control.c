@@ -1,0 +1,222 @@
+/* Requests on the control socket.  Each line gets one answer, which is one line
+ * of JSON; the core is given what the line says, and nothing else.
+ *
+ * Input: bytes of a piece 1, what the client sends.
+ */
+#include "fuzz.h"
+
+#include "node/shared.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define LINES 16 /* at most, so that the socket has room for all answers */
+
+/* As twinlog-status(5) has them. */
+static const struct {
+  const char *name;
+  unsigned flags;
+} commands[] = {[TL_CMD_CREATE] = {"create", TL_ALONE},
+                [TL_CMD_PROMOTE] = {"promote",
+                                    TL_FENCED | TL_FORCE | TL_RESTORED},
+                [TL_CMD_DEMOTE] = {"demote", TL_DISCONNECT},
+                [TL_CMD_DEGRADE] = {"degrade", TL_FENCED},
+                [TL_CMD_SWITCHOVER] = {"switchover", TL_DISCONNECT},
+                [TL_CMD_DISCARD] = {"discard", TL_DISCONNECT},
+                [TL_CMD_FORGET_PEER] = {"forget-peer", 0},
+                [TL_CMD_VERIFY] = {"verify", 0}},
+  options[] = {{"alone", TL_ALONE},
+               {"fenced", TL_FENCED},
+               {"force", TL_FORCE},
+               {"disconnect", TL_DISCONNECT},
+               {"restored", TL_RESTORED}};
+
+static struct tl_node node = {
+    .config = {.volume = "v", .node = "a", .size = TL_BLOCK},
+    .lock = PTHREAD_MUTEX_INITIALIZER};
+static int caller = -1; /* the node's end of the socket, until it is accepted */
+
+/* The request for this, to be freed. */
+static char *
+print (enum tl_command command, unsigned flags)
+{
+  json_t *request = json_pack ("{s:s}", "command", commands[command].name);
+  char *text;
+
+  for (size_t i = 0; i < COUNT (options); i++)
+    if (flags & options[i].flags)
+      json_object_set_new (request, options[i].name, json_true ());
+  text = json_dumps (request, JSON_COMPACT);
+  json_decref (request);
+  return text;
+}
+
+/* ---- In the place of the node ---- */
+
+int
+__wrap_accept4 (int fd, struct sockaddr *address, socklen_t *length, int flags)
+{
+  fd = caller;
+  caller = -1;
+  errno = EAGAIN;
+  return fd;
+}
+
+/* The reply to a command is what the core was given. */
+void
+__wrap_tl_step (struct tl_node *unused, struct tl_event *event)
+{
+  const struct tl_operation *given = &event->command;
+  char *text = print (given->command, given->flags);
+
+  HOLDS (!(given->flags & ~commands[given->command].flags));
+  tl_control_reply (&node, given->token, TL_DONE, text);
+  free (text);
+}
+
+void
+__wrap_tl_turn (struct tl_node *unused)
+{
+}
+
+static void
+turn (void)
+{
+  uint64_t token;
+
+  uv_run (&node.loop, UV_RUN_NOWAIT);
+  do {
+    token = node.token;
+    tl_control_turn (&node);
+  } while (token != node.token);
+}
+
+static void
+set_up (void)
+{
+  struct tl_store_config store = {.size = TL_BLOCK};
+  struct tl_core_config core = {
+      .volume = "v", .node = "a", .size = TL_BLOCK, .incarnation = 1};
+  char error[256];
+
+  HOLDS (tl_store_open (&node.store, &store, error, sizeof error) == 0);
+  core.allocated = tl_store_allocated (node.store);
+  node.core = tl_core_new (&core, NULL);
+  HOLDS (node.core && uv_loop_init (&node.loop) == 0);
+}
+
+/* ---- The client ---- */
+
+/* With its end, if it has one. */
+static struct tl_reader
+next_line (struct tl_reader *in)
+{
+  const unsigned char *end = memchr (in->at, '\n', in->left);
+
+  return fuzz_part (in, end ? (size_t)(end - in->at) + 1 : in->left);
+}
+
+static json_t *
+load (struct tl_reader line)
+{
+  return json_loadb ((const char *)line.at, line.left, 0, NULL);
+}
+
+static void
+check_answer (struct tl_reader line, struct tl_reader answered)
+{
+  json_t *request = load (line), *answer = load (answered), *given;
+  const char *text = NULL;
+  int status;
+
+  HOLDS (json_unpack (answer, "{s:i, s?s}", "status", &status, "text", &text) ==
+         0);
+  if (status != TL_DONE) {
+    HOLDS (status == TL_USAGE && text);
+    fuzz_one_line (text);
+  } else if (!text) {
+    HOLDS (json_unpack (request, "{s:s}", "command", &text) == 0);
+    HOLDS (strcmp (text, "status") == 0 && json_object_get (answer, "node"));
+  } else {
+    for (size_t i = 0; i < COUNT (options); i++)
+      if (json_is_false (json_object_get (request, options[i].name)))
+        json_object_del (request, options[i].name);
+    given = json_loads (text, 0, NULL);
+    HOLDS (json_equal (request, given));
+    json_decref (given);
+  }
+  json_decref (request);
+  json_decref (answer);
+}
+
+/* Send ALL and hang up: the answers. */
+static struct tl_reader
+converse (struct tl_reader all, size_t piece)
+{
+  static unsigned char answers[LINES * 8192];
+  int fds[2];
+  ssize_t n;
+
+  HOLDS (socketpair (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds) == 0);
+  caller = fds[0];
+  tl_control_accept (&node);
+  while (all.left) {
+    struct tl_reader part = fuzz_part (&all, piece);
+
+    send (fds[1], part.at, part.left, MSG_NOSIGNAL);
+    turn ();
+  }
+  shutdown (fds[1], SHUT_WR);
+  for (unsigned i = 0; !tl_control_idle (&node); i++) {
+    HOLDS (i < 100);
+    turn ();
+  }
+  n = recv (fds[1], answers, sizeof answers, 0);
+  HOLDS (n >= 0);
+  close (fds[1]);
+  return (struct tl_reader){.at = answers, .left = (size_t)n};
+}
+
+void
+fuzz_one (struct tl_reader *in)
+{
+  size_t piece = tl_get (in, 1) + 1;
+  struct tl_reader all = *in, answers;
+
+  if (!node.core)
+    set_up ();
+  for (unsigned i = 0; i < LINES; i++)
+    next_line (in);
+  all.left -= in->left;
+  answers = converse (all, piece + all.left / 16);
+  while (all.left) {
+    struct tl_reader line = next_line (&all);
+
+    check_answer (line, next_line (&answers));
+    if (line.left > TL_CONTROL_LINE)
+      break;
+  }
+  HOLDS (!answers.left);
+}
+
+void
+fuzz_seeds (void)
+{
+  for (unsigned i = 0; i < COUNT (commands); i++) {
+    char *text = print (i, commands[i].flags);
+
+    seed_number (20, 1);
+    seed_text (text);
+    seed_end ();
+    free (text);
+  }
+  seed_number (255, 1);
+  seed_text ("{\"command\":\"promote\",\"\\u0066orce\":false}\n"
+             "{\"command\":\"status\",\"histograms\":true}\n");
+  seed_end ();
+  for (unsigned i = 0; i <= TL_CONTROL_LINE; i++)
+    seed_text (" ");
+  seed_end ();
+}

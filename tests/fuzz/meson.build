@@ -1,0 +1,37 @@
+# The targets of scripts/fuzz: the functions that each one stands in for, and
+# what else it is made of.
+fuzz_targets = {
+  'arbiter': {'wraps': ['tl_arbiter_command']},
+  'config': {'wraps': ['access', 'getpwnam', 'if_nametoindex']},
+  'control': {'wraps': ['accept4', 'tl_step', 'tl_turn']},
+  'frames': {'wraps': ['tl_send_and_unlock', 'tl_step', 'tl_store_reserve']},
+  'hello': {},
+  'nbd_options': {},
+  'nbd_requests': {'wraps': ['tl_nbd_take']},
+  'peer': {'sources': files('../unit/lone.c', '../unit/strange/peer.c',
+    '../unit/strange/shell.c')},
+  'sim': {'sources': sim_sources},
+  'spool': {'wraps': ['getrandom']},
+  'state': {},
+  'store': {},
+}
+
+fuzz_needs = declare_dependency(dependencies: [parameters_dep, node_dep],
+  include_directories: include_directories('..'))
+fuzz_common = static_library('fuzz', 'fuzz.c', dependencies: fuzz_needs)
+
+foreach name, target : fuzz_targets
+  # Every build compiles them; only that of scripts/fuzz has libFuzzer.
+  compiled = static_library('fuzz-' + name, name + '.c',
+    dependencies: fuzz_needs)
+  if '-fsanitize=fuzzer-no-link' in get_option('c_args')
+    arguments = ['-fsanitize=fuzzer']
+    foreach function : ['tl_now'] + target.get('wraps', [])
+      arguments += '-Wl,--wrap=' + function
+    endforeach
+    # What only drives the code under test does not guide the search.
+    executable(name, target.get('sources', []),
+      c_args: '-fno-sanitize=fuzzer-no-link', link_args: arguments,
+      link_whole: [compiled, fuzz_common], dependencies: fuzz_needs)
+  endif
+endforeach

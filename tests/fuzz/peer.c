@@ -1,0 +1,281 @@
+/* One core, and a peer that says anything that is well formed.  The checks are
+ * those of unit/strange: what the core does is within the volume, what it says
+ * and stores is well formed, and every client and operator gets an answer.
+ *
+ * Input: `enum how` 1, then events: `enum what` 1, and what that reads.
+ */
+#include "fuzz.h"
+
+#include "unit/strange/strange.h"
+
+#define EVENTS 400
+
+enum how { ARBITER = 1, AUTOMATIC = 2, PRIMARY = 4, EMPTY = 8, NEW = 16 };
+
+enum what {
+  CONNECT,
+  CLOSE,
+  FRAME,
+  ANSWER, /* as the protocol has it */
+  SPEAK,  /* the same */
+  REQUEST,
+  COMMAND,
+  OUTSIDE, /* state file and arbiter answer */
+  WAIT,
+  WHATS
+};
+
+struct life life;
+static struct conn *conn; /* the newest */
+static uint32_t ids;
+
+/* ---- In the place of Check, which works only under its own main ---- */
+
+void
+_mark_point (const char *file, int line)
+{
+}
+
+void
+_ck_assert_failed (const char *file, int line, const char *expression,
+                   const char *message, ...)
+{
+  fuzz_fail ("%s:%d: %s", file, line, expression);
+}
+
+/* ---- Events ---- */
+
+static void
+closes (void)
+{
+  uint32_t id = conn->id;
+
+  conn->id = 0;
+  if (id)
+    happens ((struct tl_event){.type = TL_EV_CLOSED, .closed = {id, "reset"}});
+}
+
+static void
+connects (bool dialled)
+{
+  conn = &life.conns[++ids % CONNS];
+  closes ();
+  *conn = (struct conn){.id = ids, .dialled = dialled};
+  life.dialling &= !dialled;
+  happens (
+      (struct tl_event){.type = TL_EV_CONNECTED, .connected = {ids, dialled}});
+}
+
+/* Session, view and sequence are given as how far they are from the present. */
+static void
+says (struct tl_reader *in)
+{
+  struct tl_event event = {.type = TL_EV_FRAME};
+  unsigned char header[TL_FRAME_SIZE], *payload;
+  struct tl_frame frame = {0};
+  struct tl_status status;
+  struct tl_reader bytes;
+
+  tl_core_status (life.lone.core, life.lone.now, &status);
+  frame.type = (uint8_t)tl_get (in, 1);
+  frame.flags = (uint8_t)tl_get (in, 1);
+  frame.session = conn->session + tl_get (in, 1);
+  frame.view = status.view.number + (int8_t)tl_get (in, 1);
+  frame.sequence = conn->sequence += (int8_t)tl_get (in, 1);
+  frame.offset = tl_get (in, 4);
+  frame.length = (uint32_t)tl_get (in, 4);
+  bytes = fuzz_part (in, tl_get (in, 2));
+  frame.payload = (uint32_t)bytes.left;
+  frame.checksum = tl_payload_checksum (bytes.at, bytes.left);
+  tl_frame_encode (&frame, header);
+  if (!conn->id || tl_frame_decode (&frame, header, life.lone.config.size))
+    return;
+  payload = malloc (bytes.left); /* so that its end is guarded */
+  HOLDS (payload);
+  memcpy (payload, bytes.at, bytes.left);
+  event.frame.id = conn->id;
+  event.frame.frame = &frame;
+  event.frame.payload = payload;
+  happens (event);
+  free (payload);
+}
+
+static void
+asks (unsigned number)
+{
+  struct client *client = &life.clients[number];
+  struct tl_request *request = &client->request;
+
+  if (client->waits)
+    return;
+  client->waits = true;
+  *request = (struct tl_request){.op = number % (TL_OP_FLUSH + 1),
+                                 .offset = number * 1024,
+                                 .length = TL_BLOCK,
+                                 .epoch = tl_core_epoch (life.lone.core)};
+  if (request->op == TL_OP_WRITE)
+    tl_map_set (&life.lone.allocated, tl_block_first (request->offset),
+                tl_block_count (request->offset, request->length));
+  happens ((struct tl_event){.type = TL_EV_REQUEST, .request = request});
+}
+
+static void
+operates (unsigned number)
+{
+  struct tl_operation command = {.command = number % (TL_CMD_VERIFY + 1),
+                                 .flags = number / (TL_CMD_VERIFY + 1),
+                                 .token = 1 + number % 63,
+                                 .uuid = life.lone.record.uuid};
+
+  if (life.commands >> command.token & 1)
+    return;
+  life.commands |= UINT64_C (1) << command.token;
+  happens ((struct tl_event){.type = TL_EV_COMMAND, .command = command});
+}
+
+static void
+outside (enum tl_answer result)
+{
+  struct tl_event event = {.type = TL_EV_STORED,
+                           .stored = {result == TL_ANSWER_DONE, "no space"}};
+
+  if (life.storing) {
+    life.storing = false;
+    happens (event);
+  } else if (life.asking) {
+    life.asking = false;
+    event = (struct tl_event){.type = TL_EV_ANSWER,
+                              .answer = {.result = result,
+                                         .uuid = life.lone.record.uuid,
+                                         .view = some_view (),
+                                         .reason = "no answer"}};
+    event.answer.known =
+        event.answer.view.number > 0 && tl_view_valid (&event.answer.view);
+    happens (event);
+  }
+}
+
+static void
+next (struct tl_reader *in)
+{
+  switch (tl_get (in, 1) % WHATS) {
+  case CONNECT:
+    connects (tl_get (in, 1) & 1 && life.dialling);
+    break;
+  case CLOSE:
+    closes ();
+    break;
+  case FRAME:
+    says (in);
+    break;
+  case ANSWER:
+    peer_answers ();
+    break;
+  case SPEAK:
+    if (conn->id)
+      peer_speaks (conn);
+    break;
+  case REQUEST:
+    asks ((unsigned)tl_get (in, 1));
+    break;
+  case COMMAND:
+    operates ((unsigned)tl_get (in, 1));
+    break;
+  case OUTSIDE:
+    outside (tl_get (in, 1) % (TL_ANSWER_UNKNOWN + 1));
+    break;
+  default:
+    life.lone.now += tl_get (in, 1) * 10000;
+    happens ((struct tl_event){.type = TL_EV_BATCH_END});
+    break;
+  }
+}
+
+static void
+set_up (unsigned how)
+{
+  struct lone *l = &life.lone;
+
+  memset (&life, 0, sizeof life);
+  rng_seed (&life.rng, how);
+  conn = life.conns;
+  ids = 0;
+  lone_init (l);
+  l->hello.arbiter = l->config.arbiter = how & ARBITER;
+  l->config.auto_promote = how & ARBITER && how & AUTOMATIC;
+  if (how & (ARBITER | AUTOMATIC))
+    l->config.policy = how & ARBITER ? TL_POLICY_ARBITER : TL_POLICY_CONTINUE;
+  if (how & (EMPTY | NEW))
+    l->kept.data = TL_EMPTY;
+  if (how & PRIMARY) {
+    strcpy (l->record.view.primary, "a");
+    l->hello.view = l->record.view;
+    l->hello.role = TL_SECONDARY;
+  }
+  l->core = tl_core_new (&l->config, how & NEW ? NULL : &l->record);
+  HOLDS (l->core);
+}
+
+void
+fuzz_one (struct tl_reader *in)
+{
+  set_up ((unsigned)tl_get (in, 1));
+  happens ((struct tl_event){.type = TL_EV_START});
+  for (unsigned i = 0; i < EVENTS && in->left; i++)
+    next (in);
+  happens ((struct tl_event){.type = TL_EV_STOP});
+  for (unsigned i = 0; i < REQUESTS; i++)
+    HOLDS (!life.clients[i].waits);
+  HOLDS (life.commands == 0);
+  lone_free (&life.lone);
+}
+
+/* ---- Seeds ---- */
+
+/* A frame, and all that follows from it. */
+static void
+seed_frame (unsigned type, const void *payload, size_t length)
+{
+  static const unsigned char then[] = {ANSWER, OUTSIDE, 0,       SPEAK,
+                                       SPEAK,  ANSWER,  REQUEST, TL_OP_WRITE,
+                                       WAIT,   1,       ANSWER};
+
+  seed_number (FRAME, 1);
+  seed_number (type, 1);
+  seed_number (0, 3);
+  seed_number (type == TL_WRITE, 1);
+  seed_number (0, 4);
+  seed_number (type == TL_WRITE ? length : 0, 4);
+  seed_number (length, 2);
+  seed_bytes (payload, length);
+  seed_bytes (then, sizeof then);
+}
+
+void
+fuzz_seeds (void)
+{
+  unsigned char bytes[TL_SMALL_MAX];
+  struct lone *l = &life.lone;
+
+  for (unsigned how = 0; how <= (NEW | ARBITER); how++) {
+    struct tl_view view = seed_view (2);
+
+    set_up (how);
+    l->hello.version_min = 1 + how % TL_PROTOCOL_MAX;
+    seed_number (how, 1);
+    seed_number (CONNECT, 1);
+    seed_number (0, 1);
+    seed_frame (TL_HELLO, bytes, tl_hello_encode (&l->hello, bytes));
+    if (how & PRIMARY)
+      seed_frame (TL_BITMAP, bytes,
+                  tl_runs_encode (&(struct tl_run){1, 2}, 1, bytes));
+    else
+      seed_frame (TL_WRITE, "content", 7);
+    seed_number (COMMAND, 1);
+    seed_number (how, 1);
+    seed_frame (TL_VIEW, bytes, tl_view_encode (&l->hello.uuid, &view, bytes));
+    seed_frame (TL_BYE, "why", 3);
+    seed_end ();
+    lone_free (l);
+  }
+}

@@ -1,0 +1,184 @@
+"""The targets of scripts/fuzz: build them, run one, measure what it reached."""
+
+import collections
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import tempfile
+import time
+
+from planted import ROOT, Failed, look, run
+
+BUILD = ROOT / "build/fuzz"
+PROGRAMS = BUILD / "tests/fuzz"
+RESULTS = BUILD / "results"
+
+# runs: of a short search; longest: input, bytes; files: whose lines count.
+Target = collections.namedtuple("Target", "what runs longest files")
+TARGETS = {
+    "frames": Target("frames of the mirror, compressed ones too", 4000, 4096,
+                     "server/core/frame.c server/mirror/receive.c"),
+    "hello": Target("payloads: hello, view, bitmap", 40000, 8300,
+                    "server/core/hello.c server/core/byte.h"),
+    "nbd_options": Target("the handshake of NBD", 15000, 17000,
+                          "server/nbd/handshake.c"),
+    "nbd_requests": Target("requests of NBD", 4000, 4096,
+                           "server/nbd/input.c server/nbd/memory.c"),
+    "control": Target("requests on the control socket", 8000, 9000,
+                      "server/control/command.c server/control/control.c"),
+    "state": Target("the state file", 5000, 8192, "server/state/record.c"),
+    "store": Target("the header of store=", 3000, 256,
+                    "server/store/header.c"),
+    "spool": Target("superblocks, tables and log of spool=", 800, 1300,
+                    "server/spool/find.c server/spool/format.c "
+                    "server/spool/log.c server/spool/read.c "
+                    "server/spool/table.c"),
+    "config": Target("config=, parameters, addresses", 10000, 2048,
+                     "plugins/twinlog/*.c"),
+    "arbiter": Target("answers of the arbiter", 40000, 4400,
+                      "server/state/text.c"),
+    "peer": Target("any frames and events into one core", 5000, 4096,
+                   "server/core/*.c"),
+    "sim": Target("a steered simulator, with its checks", 60, 773,
+                  "server/core/*.c"),
+}
+
+Result = collections.namedtuple("Result",
+                                "executions seconds finding log again")
+
+# How deep the stack is depends on where the kernel has put it.
+FLAGS = ("-fsanitize=fuzzer-no-link -fno-sanitize-coverage=stack-depth "
+         "-fno-sanitize-recover=all -fprofile-instr-generate "
+         "-fcoverage-mapping -gline-tables-only")
+
+# Nothing that differs between two runs may guide a short search: addresses
+# among the values that were compared, the clock, what another thread
+# allocates. Leaks are still found, at the end.
+SAME = ["-seed=1", "-use_cmp=0", "-reload=0", "-detect_leaks=0"]
+
+FINDING = re.compile(r"^violation: (.*)|(\S+ runtime error: .*)|"
+                     r"(\S+:\d+: .*: Assertion .*)|^SUMMARY: (.*)", re.MULTILINE)
+
+
+def build(names):
+    for program in ("meson", "clang-14", "llvm-cov-14"):
+        if not shutil.which(program):
+            raise Failed(f"there is no {program}; install it with "
+                         "scripts/install-packages run test")
+    if not (BUILD / "build.ninja").exists():
+        # Optimized, it takes three times as long to compile.
+        run(["env", "CC=clang-14", "meson", "setup", BUILD, "-Doptimization=0",
+             "-Db_sanitize=address,undefined", "-Db_lundef=false",
+             "-Dwerror=false",  # warnings are for the build with gcc to judge
+             f"-Dc_args={FLAGS}", "-Dc_link_args=-fprofile-instr-generate"],
+            ROOT, "meson setup")
+    run(["ninja", *(f"tests/fuzz/{name}" for name in names)], BUILD,
+        "compiling")
+    RESULTS.mkdir(exist_ok=True)
+
+
+def in_order():
+    """What starts a program with its address space in the usual order: where
+    the kernel shuffles 32 bits of it, the sanitizers of clang-14 may crash.
+    """
+    words = ["setarch", "-R"]
+    return words if look([*words, "true"], ROOT)[0] == 0 else []
+
+
+def fuzz(name, program, results, options):
+    """Run a program from its seeds on; all that it leaves goes to results."""
+    log = results / f"{name}.log"
+    began = time.monotonic()
+    with tempfile.TemporaryDirectory(prefix="twinlog-fuzz-",
+                                     dir="/dev/shm") as work:
+        seeds = pathlib.Path(work, "seeds")
+        seeds.mkdir()
+        command = ["env", f"TMPDIR={work}", "UBSAN_OPTIONS=print_stacktrace=1",
+                   "ASAN_OPTIONS=quarantine_size_mb=16",
+                   f"LLVM_PROFILE_FILE={results / name}.profraw",
+                   *in_order(), program]
+        run([*command, "--seeds", seeds], work, f"making the seeds of {name}")
+        with log.open("w") as file:
+            status = subprocess.call(
+                [*command, f"-max_len={TARGETS[name].longest}",
+                 "-seed_inputs=" + ",".join(sorted(map(str, seeds.iterdir()))),
+                 f"-artifact_prefix={results / name}-", "-print_final_stats=1",
+                 *options], cwd=work, stdout=file, stderr=file)
+    text = log.read_text(errors="replace")
+    executions = re.search(r"number_of_executed_units: (\d+)", text)
+    found = FINDING.search(text)
+    if not executions or (status != 0 and not found):
+        raise Failed(f"{name} ended with status {status}:\n{text[-1000:]}")
+    kept = re.search(r"Test unit written to (.*)", text)
+    return Result(int(executions[1]), time.monotonic() - began,
+                  found and found[found.lastindex], os.path.relpath(log),
+                  shlex.join(map(os.path.relpath, (program, kept[1])))
+                  if kept else f"scripts/fuzz {name}")
+
+
+def search(name, seconds):
+    """For so long; None: the short search."""
+    options = [*SAME, f"-runs={TARGETS[name].runs}"]
+    if seconds:
+        corpus = BUILD / "corpus" / name
+        corpus.mkdir(parents=True, exist_ok=True)
+        options = [f"-max_total_time={seconds}", "-timeout=120",
+                   "-entropic_scale_per_exec_time=1", corpus]
+    return fuzz(name, PROGRAMS / name, RESULTS, options)
+
+
+def coverage(name):
+    """Lines that the last search has reached, and how many there are. Each of
+    them, with its count, goes to NAME.lines.
+    """
+    run(["llvm-profdata-14", "merge", "-o", f"{name}.profdata",
+         f"{name}.profraw"], RESULTS, "llvm-profdata")
+    words = [PROGRAMS / name, f"-instr-profile={RESULTS / name}.profdata",
+             f"-path-equivalence={ROOT},{ROOT}",  # resolves the ../..
+             *(file for pattern in TARGETS[name].files.split()
+               for file in sorted(ROOT.glob(pattern)))]
+    (RESULTS / f"{name}.lines").write_text(
+        output(["llvm-cov-14", "show", *words]))
+    summary = output(["llvm-cov-14", "export", "-summary-only", *words])
+    lines = json.loads(summary)["data"][0]["totals"]["lines"]
+    return lines["covered"], lines["count"]
+
+
+def output(command):
+    done = subprocess.run(command, cwd=BUILD, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise Failed(f"{command[0]} failed:\n{done.stderr}")
+    return done.stdout
+
+
+def plant(name, work):
+    """Make work/NAME, with the bug of mutations/NAME.patch. Only the file that
+    it changes is compiled; the linker takes it before that of a library.
+    """
+    patch = ROOT / f"tests/fuzz/mutations/{name}.patch"
+    source = re.search(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)[1]
+    run(["patch", "--force", "--fuzz=0", "-o", work / "bug.c", source, patch],
+        ROOT, f"applying {patch.name} to the source as it is now")
+    lines = output(["ninja", "-t", "commands",
+                    f"tests/fuzz/{name}"]).splitlines()
+    words = shlex.split(next(line for line in lines if line.endswith(source)))
+    run([*words[:words.index("-MD")], "-w", "-c", work / "bug.c",
+         "-o", work / "bug.o"], BUILD, "compiling")
+    linker, *words = shlex.split(lines[-1])
+    words[words.index("-o") + 1] = work / name
+    run([linker, work / "bug.o", *words], BUILD, "linking")
+
+
+def search_planted(name):
+    """The short search with a bug. It may go on for longer: each change of the
+    code gives it another course.
+    """
+    with tempfile.TemporaryDirectory(prefix="planted-", dir=BUILD) as folder:
+        work = pathlib.Path(folder)
+        plant(name, work)
+        return fuzz(name, work / name, work,
+                    [*SAME, f"-runs={50 * TARGETS[name].runs}"])
