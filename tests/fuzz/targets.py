@@ -13,9 +13,11 @@ import time
 
 from planted import ROOT, Failed, look, run
 
-BUILD = ROOT / "build/fuzz"
-PROGRAMS = BUILD / "tests/fuzz"
-RESULTS = BUILD / "results"
+# A long search has a build that runs fast, a short one a build that is soon
+# made.
+LONG = ROOT / "build/fuzz"
+SHORT = ROOT / "build/fuzz-short"
+SPEED = {LONG: "-O2", SHORT: "-O0 -fno-sanitize-coverage=trace-cmp"}
 
 # runs: of a short search; longest: input, bytes; files: whose lines count.
 Target = collections.namedtuple("Target", "what runs longest files")
@@ -64,21 +66,20 @@ FINDING = re.compile(r"^violation: (.*)|(\S+ runtime error: .*)|"
                      r"(\S+:\d+: .*: Assertion .*)|^SUMMARY: (.*)", re.MULTILINE)
 
 
-def build(names):
+def build(folder, names):
     for program in ("meson", "clang-14", "llvm-cov-14"):
         if not shutil.which(program):
             raise Failed(f"there is no {program}; install it with "
                          "scripts/install-packages run test")
-    if not (BUILD / "build.ninja").exists():
-        # Optimized, it takes three times as long to compile.
-        run(["env", "CC=clang-14", "meson", "setup", BUILD, "-Doptimization=0",
+    if not (folder / "build.ninja").exists():
+        # Warnings are for the build with gcc to judge.
+        run(["env", "CC=clang-14", "meson", "setup", folder, "-Dwerror=false",
              "-Db_sanitize=address,undefined", "-Db_lundef=false",
-             "-Dwerror=false",  # warnings are for the build with gcc to judge
-             f"-Dc_args={FLAGS}", "-Dc_link_args=-fprofile-instr-generate"],
-            ROOT, "meson setup")
-    run(["ninja", *(f"tests/fuzz/{name}" for name in names)], BUILD,
+             f"-Dc_args={FLAGS} {SPEED[folder]}",
+             "-Dc_link_args=-fprofile-instr-generate"], ROOT, "meson setup")
+    run(["ninja", *(f"tests/fuzz/{name}" for name in names)], folder,
         "compiling")
-    RESULTS.mkdir(exist_ok=True)
+    (folder / "results").mkdir(exist_ok=True)
 
 
 def in_order():
@@ -120,28 +121,30 @@ def fuzz(name, program, results, options):
                   if kept else f"scripts/fuzz {name}")
 
 
-def search(name, seconds):
+def search(folder, name, seconds):
     """For so long; None: the short search."""
     options = [*SAME, f"-runs={TARGETS[name].runs}"]
     if seconds:
-        corpus = BUILD / "corpus" / name
+        corpus = folder / "corpus" / name
         corpus.mkdir(parents=True, exist_ok=True)
         options = [f"-max_total_time={seconds}", "-timeout=120",
                    "-entropic_scale_per_exec_time=1", corpus]
-    return fuzz(name, PROGRAMS / name, RESULTS, options)
+    return fuzz(name, folder / "tests/fuzz" / name, folder / "results", options)
 
 
-def coverage(name):
+def coverage(folder, name):
     """Lines that the last search has reached, and how many there are. Each of
     them, with its count, goes to NAME.lines.
     """
+    results = folder / "results"
     run(["llvm-profdata-14", "merge", "-o", f"{name}.profdata",
-         f"{name}.profraw"], RESULTS, "llvm-profdata")
-    words = [PROGRAMS / name, f"-instr-profile={RESULTS / name}.profdata",
+         f"{name}.profraw"], results, "llvm-profdata")
+    words = [folder / "tests/fuzz" / name,
+             f"-instr-profile={results / name}.profdata",
              f"-path-equivalence={ROOT},{ROOT}",  # resolves the ../..
              *(file for pattern in TARGETS[name].files.split()
                for file in sorted(ROOT.glob(pattern)))]
-    (RESULTS / f"{name}.lines").write_text(
+    (results / f"{name}.lines").write_text(
         output(["llvm-cov-14", "show", *words]))
     summary = output(["llvm-cov-14", "export", "-summary-only", *words])
     lines = json.loads(summary)["data"][0]["totals"]["lines"]
@@ -149,7 +152,7 @@ def coverage(name):
 
 
 def output(command):
-    done = subprocess.run(command, cwd=BUILD, capture_output=True, text=True)
+    done = subprocess.run(command, capture_output=True, text=True)
     if done.returncode != 0:
         raise Failed(f"{command[0]} failed:\n{done.stderr}")
     return done.stdout
@@ -163,21 +166,21 @@ def plant(name, work):
     source = re.search(r"^\+\+\+ b/(\S+)", patch.read_text(), re.MULTILINE)[1]
     run(["patch", "--force", "--fuzz=0", "-o", work / "bug.c", source, patch],
         ROOT, f"applying {patch.name} to the source as it is now")
-    lines = output(["ninja", "-t", "commands",
+    lines = output(["ninja", "-C", SHORT, "-t", "commands",
                     f"tests/fuzz/{name}"]).splitlines()
     words = shlex.split(next(line for line in lines if line.endswith(source)))
     run([*words[:words.index("-MD")], "-w", "-c", work / "bug.c",
-         "-o", work / "bug.o"], BUILD, "compiling")
+         "-o", work / "bug.o"], SHORT, "compiling")
     linker, *words = shlex.split(lines[-1])
     words[words.index("-o") + 1] = work / name
-    run([linker, work / "bug.o", *words], BUILD, "linking")
+    run([linker, work / "bug.o", *words], SHORT, "linking")
 
 
 def search_planted(name):
     """The short search with a bug. It may go on for longer: each change of the
     code gives it another course.
     """
-    with tempfile.TemporaryDirectory(prefix="planted-", dir=BUILD) as folder:
+    with tempfile.TemporaryDirectory(prefix="planted-", dir=SHORT) as folder:
         work = pathlib.Path(folder)
         plant(name, work)
         return fuzz(name, work / name, work,
