@@ -19,7 +19,7 @@ tl_spool_fail (struct tl_spool *spool, const char *doing, char *error,
   spool->failed = true;
   if (errno == EBADMSG)
     snprintf (error, error_size,
-              "%s: the spool is damaged: its checksums do not hold; if the "
+              "%s: the spool is damaged: it is not what was written; if the "
               "other node has the data, remove it, and it is made anew",
               spool->path);
   else if (errno == ENOENT)
@@ -297,6 +297,11 @@ tl_spool_commit (struct tl_spool *spool, const struct tl_spool_moment *moment,
 
   if (check_usable (spool, error, error_size) == -1)
     return -1;
+  /* No spool comes so far by counting, and 0 says that there is no moment. */
+  if (spool->epoch >= INT64_MAX) {
+    errno = EBADMSG;
+    return tl_spool_fail (spool, "write", error, error_size);
+  }
   if ((by_log ? tl_spool_log_write (spool, spool->epoch + 1, moment)
               : tl_spool_write_table (spool, spool->epoch + 1, moment)) == -1)
     return tl_spool_fail (spool, "write", error, error_size);

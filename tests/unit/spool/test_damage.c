@@ -224,7 +224,27 @@ START_TEST (senseless_superblock)
 }
 END_TEST
 
+/* The moment behind the last number would be gone after a restart. */
+START_TEST (no_number_left)
+{
+  unsigned char bytes[2 * TL_BLOCK] = {0};
+  struct tl_spool_super super;
+  struct tl_spool *spool;
+
+  tl_spool_close (new_spool (3 * MIB));
+  ck_assert_int_eq (tl_spool_decode_super (&super, memory_disk.seen),
+                    TL_SPOOL_GOOD);
+  super.epoch = UINT64_MAX;
+  tl_spool_encode_super (&super, bytes);
+  spool = open_spool (3 * MIB); /* which flushes */
+  replace_supers (bytes);
+  spool = open_again (spool, 3 * MIB);
+  ck_assert_int_eq (commit (spool, false), -1);
+  tl_spool_close (fails (spool, "damaged"));
+}
+END_TEST
+
 UNIT_MAIN ("spool-damage", damaged_superblock, damaged_table, damaged_record,
            torn_record_stays_dropped, closed_moment_stays, old_superblock,
            damaged_content, newer_format, two_blocks_in_one_place,
-           senseless_superblock)
+           senseless_superblock, no_number_left)
