@@ -10,11 +10,12 @@
 #include "parameters.h"
 
 #include <errno.h>
+#include <grp.h>
 #include <pwd.h>
 
 static char error[1024];
 
-/* ---- The same machine everywhere: no files, one home, one interface ---- */
+/* ---- The same machine everywhere: no files, one user, one interface ---- */
 
 int
 __wrap_access (const char *path, int mode)
@@ -29,6 +30,14 @@ __wrap_getpwnam (const char *name)
   static struct passwd user = {.pw_dir = "/home/u"};
 
   return strcmp (name, "u") == 0 ? &user : NULL;
+}
+
+struct group *
+__wrap_getgrnam (const char *name)
+{
+  static struct group group = {.gr_gid = 7};
+
+  return strcmp (name, "u") == 0 ? &group : NULL;
 }
 
 unsigned
@@ -204,6 +213,7 @@ fuzz_seeds (void)
       "[node]\r\n; a comment\r\nspool : 'a b' # why\r\nSpool_Lag = 0.25 s\r\n",
       "arbiter=\"run \\\"a\\\" 'b'\"\nauto-promote=yes\nresync-rate=1 MiB\n",
       "peer=[fe80::1%lo]:3, [::ffff:127.0.0.2]:4\ncpu-latency=10us\n",
+      "tls=on\ntls-certificates=/pki/\ntls-peer=b\nstatus-group=u\n",
       "on-partner-loss=continue\nstore=\u201cfile\u00a0\n"};
 
   seed_each ();

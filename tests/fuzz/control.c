@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #define LINES 16 /* at most, so that the socket has room for all answers */
+#define RELOAD "{\"command\":\"reload\"}"
 
 /* As twinlog-status(5) has them. */
 static const struct {
@@ -74,6 +75,12 @@ __wrap_tl_step (struct tl_node *unused, struct tl_event *event)
   HOLDS (!(given->flags & ~commands[given->command].flags));
   tl_control_reply (&node, given->token, TL_DONE, text);
   free (text);
+}
+
+void
+__wrap_tl_reload_begin (struct tl_node *unused, uint64_t token)
+{
+  tl_control_reply (&node, token, TL_DONE, RELOAD);
 }
 
 void
@@ -213,6 +220,7 @@ fuzz_seeds (void)
     free (text);
   }
   seed_number (255, 1);
+  seed_text (RELOAD "\n[]\n");
   seed_text ("{\"command\":\"promote\",\"\\u0066orce\":false}\n"
              "{\"command\":\"status\",\"histograms\":true}\n");
   seed_end ();

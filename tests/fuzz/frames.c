@@ -197,7 +197,7 @@ fuzz_one (struct tl_reader *in)
 
 /* ---- Seeds ---- */
 
-/* One of TIMES such frames. */
+/* A seed of TIMES such frames. */
 static void
 seed (struct tl_frame frame, unsigned times, unsigned how, const void *pattern,
       size_t length)
@@ -232,6 +232,11 @@ fuzz_seeds (void)
     seed (frame, 3, 0, "content", 7);
     seed (frame, 3, PACKED, "content", 7);
   }
+  /* The third of these goes beyond the end of the reader's buffer. */
+  frame.payload = frame.length = TL_PAYLOAD_MAX / 4 * 3;
+  seed (frame, 3, 0, "content", 7);
+  frame.payload = frame.length = 7;
+  seed (frame, 1, BAD_PAYLOAD, "content", 7);
   /* Here the search changes what is compressed already. */
   frame.flags = TL_COMPRESSED;
   frame.length = TL_BLOCK;

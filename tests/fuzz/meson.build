@@ -2,14 +2,15 @@
 # what else it is made of.
 fuzz_targets = {
   'arbiter': {'wraps': ['tl_arbiter_command']},
-  'config': {'wraps': ['access', 'getpwnam', 'if_nametoindex']},
-  'control': {'wraps': ['accept4', 'tl_step', 'tl_turn']},
+  'config': {'wraps': ['access', 'getgrnam', 'getpwnam', 'if_nametoindex']},
+  'control': {'wraps': ['accept4', 'tl_reload_begin', 'tl_step', 'tl_turn']},
   'frames': {'wraps': ['tl_send_and_unlock', 'tl_step', 'tl_store_reserve']},
   'hello': {},
   'nbd_options': {},
   'nbd_requests': {'wraps': ['tl_nbd_take']},
   'peer': {'sources': files('../unit/lone.c', '../unit/strange/peer.c',
     '../unit/strange/shell.c')},
+  'psk': {},
   'sim': {'sources': sim_sources},
   'spool': {'wraps': ['getrandom']},
   'state': {},

@@ -9,8 +9,7 @@
 #include "fuzz.h"
 
 #include "core/frame.h"
-#include "spool/disk.h"
-#include "spool/format.h"
+#include "spool/internal.h"
 
 #define BLOCKS 6
 #define SIZE (BLOCKS * TL_BLOCK)
@@ -18,7 +17,14 @@
 #define RECORDS 4
 
 /* Places in a superblock. */
-enum { SUM = 8, SUMMED = 16, TABLE = 88, TABLE_SUM = 96, NAMES = 104 };
+enum {
+  SUM = 8,
+  SUMMED = 16,
+  EPOCH = 32,
+  TABLE = 88,
+  TABLE_SUM = 96,
+  NAMES = 104
+};
 
 struct volume {
   unsigned char blocks[BLOCKS][TL_BLOCK];
@@ -190,20 +196,24 @@ read_spool (struct tl_spool *spool, struct volume *volume)
   return true;
 }
 
-/* The moment 77, in which RUN has changed. */
-static void
+/* The moment 77, in which RUN has changed.  False: no number is left for it. */
+static bool
 commit (struct tl_spool *spool, struct tl_spool_run run, const void *bytes,
         bool closed)
 {
   const struct tl_spool_moment moment = {.id = 77, .closed = closed};
 
   HOLDS (tl_spool_put (spool, &run, 1, bytes, error, sizeof error) == 0);
-  HOLDS (tl_spool_commit (spool, &moment, error, sizeof error) == 0);
+  if (tl_spool_commit (spool, &moment, error, sizeof error) == 0)
+    return true;
+  HOLDS (spool->epoch >= INT64_MAX);
+  return false;
 }
 
 void
 fuzz_one (struct tl_reader *in)
 {
+  static const unsigned char content[TL_BLOCK] = "new";
   static struct volume first, second;
   unsigned left = (unsigned)tl_get (in, 1);
   struct tl_spool_run run = {tl_get (in, 1) % BLOCKS, 1, true};
@@ -215,9 +225,9 @@ fuzz_one (struct tl_reader *in)
   if (!spool) {
     fuzz_one_line (error);
     HOLDS (!written);
-  } else if (read_spool (spool, &first)) {
-    memset (first.blocks[run.block], 'n', TL_BLOCK);
-    commit (spool, run, first.blocks[run.block], false);
+  } else if (read_spool (spool, &first) &&
+             commit (spool, run, content, false)) {
+    memcpy (first.blocks[run.block], content, TL_BLOCK);
     tl_spool_close (spool);
     spool = open_spool ();
     HOLDS (spool && read_spool (spool, &second));
@@ -235,6 +245,16 @@ __wrap_getrandom (void *bytes, size_t length, unsigned flags)
   return (ssize_t)length;
 }
 
+static void
+seed (unsigned left, unsigned changed)
+{
+  seed_number (left, 1);
+  seed_number (changed, 1);
+  for (uint64_t block = 0; block < at.log + RECORDS; block++)
+    seed_bytes (disk[block], given (block));
+  seed_end ();
+}
+
 /* After each moment of a short life, with both tables and a log. */
 void
 fuzz_seeds (void)
@@ -246,13 +266,13 @@ fuzz_seeds (void)
   spool = open_spool ();
   HOLDS (spool);
   for (unsigned i = 0; i < 4 + RECORDS; i++) {
-    seed_number (0, 1);
-    seed_number (i, 1);
-    for (uint64_t block = 0; block < at.log + RECORDS; block++)
-      seed_bytes (disk[block], given (block));
-    seed_end ();
+    seed (0, i);
     commit (spool, (struct tl_spool_run){i % 4, CHANGES, i != 5}, content,
             i == 1);
   }
+  seed (1u << (at.log + RECORDS - 1), 0); /* the last record is torn */
+  memset (disk[at.log], 0, RECORDS * TL_BLOCK);
+  memset (disk[0] + EPOCH, 0xff, 8); /* no moment can follow */
+  seed (0, 0);
   tl_spool_close (spool);
 }
