@@ -14,7 +14,7 @@ fuzz_targets = {
   'sim': {'sources': sim_sources},
   'spool': {'wraps': ['getrandom']},
   'state': {},
-  'store': {},
+  'store': {'wraps': ['tl_store_fill']},
 }
 
 fuzz_needs = declare_dependency(dependencies: [parameters_dep, node_dep],

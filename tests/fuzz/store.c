@@ -37,6 +37,15 @@ parts (const struct tl_header *header, struct part part[PARTS])
       (struct part){header->journal, offsetof (struct tl_journal, bytes[8])};
 }
 
+/* The real one starts a thread, with which no two runs are the same. */
+int
+__wrap_tl_store_fill (struct tl_store *store, struct tl_claims *claims,
+                      char *error, size_t error_size)
+{
+  tl_map_set (&store->backed, 0, BLOCKS);
+  return 0;
+}
+
 static struct tl_store *
 open_store (void)
 {

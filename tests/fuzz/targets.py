@@ -64,7 +64,8 @@ FLAGS = ("-fsanitize=fuzzer-no-link -fno-sanitize-coverage=stack-depth "
 SAME = ["-seed=1", "-use_cmp=0", "-reload=0", "-detect_leaks=0"]
 
 FINDING = re.compile(r"^violation: (.*)|(\S+ runtime error: .*)|"
-                     r"(\S+:\d+: .*: Assertion .*)|^SUMMARY: (.*)", re.MULTILINE)
+                     r"(\S+:\d+: .*: Assertion .*)|^SUMMARY: (.*)",
+                     re.MULTILINE)
 
 
 def build(folder, names):
