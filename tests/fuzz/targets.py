@@ -55,8 +55,7 @@ Result = collections.namedtuple("Result",
 
 # How deep the stack is depends on where the kernel has put it.
 FLAGS = ("-fsanitize=fuzzer-no-link -fno-sanitize-coverage=stack-depth "
-         "-fno-sanitize-recover=all -fprofile-instr-generate "
-         "-fcoverage-mapping -gline-tables-only")
+         "-fno-sanitize-recover=all -fcoverage-mapping -gline-tables-only")
 
 # Nothing that differs between two runs may guide a short search: addresses
 # among the values that were compared, the clock, what another thread
@@ -74,11 +73,13 @@ def build(folder, names):
             raise Failed(f"there is no {program}; install it with "
                          "scripts/install-packages run test")
     if not (folder / "build.ninja").exists():
+        # Without a path, each program leaves its counts where it was started.
+        counts = shlex.quote(f"-fprofile-instr-generate={folder}/last.profraw")
         # Warnings are for the build with gcc to judge.
         run(["env", "CC=clang-14", "meson", "setup", folder, "-Dwerror=false",
              "-Db_sanitize=address,undefined", "-Db_lundef=false",
-             f"-Dc_args={FLAGS} {SPEED[folder]}",
-             "-Dc_link_args=-fprofile-instr-generate"], ROOT, "meson setup")
+             f"-Dc_args={FLAGS} {SPEED[folder]} {counts}",
+             f"-Dc_link_args={counts}"], ROOT, "meson setup")
     run(["ninja", *(f"tests/fuzz/{name}" for name in names)], folder,
         "compiling")
     (folder / "results").mkdir(exist_ok=True)
