@@ -34,6 +34,7 @@
   (8192 * MIB)       /* zfs_wrlog_data_max at most, unless it is set */
 #define SECONDS 10.0 /* to watch a log; two groups, if it has little to do */
 #define BLOCKS_ENOUGH 10000 /* to tell what the machine writes */
+#define RATIO_MOST 8.0      /* 512 bytes in a block of 4 KiB */
 
 /* ---- The rules ---- */
 
@@ -71,7 +72,7 @@ size_for_room (uint64_t room)
 
 /* ZFS chooses the size of a block of the log before it knows what comes into
  * it, by those before.  Until 2.2.3 it takes the largest of 16, and small
- * writes between large ones take up to 6.5 times their size.  Since then it
+ * writes between large ones take about 6.5 times their size.  Since then it
  * takes what 7 of 8 commits need: 4 KiB with their header take twice their
  * size, and 3 leaves room for what several writers make of that.
  */
@@ -83,13 +84,23 @@ size_ratio (const struct size_zfs *zfs, bool *measured)
   *measured = zfs->blocks >= BLOCKS_ENOUGH && zfs->data > 0;
   if (!*measured)
     return most;
-  if (zfs->allocated)
-    ratio = (double)zfs->allocated / (double)zfs->data;
-  else /* no block is larger than 128 KiB */
-    ratio = (double)zfs->blocks * 131072 / (double)zfs->data;
-  if (!zfs->allocated && ratio > most) {
+  ratio = (double)zfs->allocated / (double)zfs->data;
+  if (!zfs->allocated) { /* a block has 4 KiB at least, and 128 at most */
+    double least = (double)zfs->blocks * 4096 / (double)zfs->data;
+
+    ratio = least > most ? least : 32 * least;
+    if (least <= most && ratio > most) {
+      *measured = false;
+      return most;
+    }
+  }
+  /* Beyond that, most blocks had no data in them: names, attributes, or where
+   * in a pool without a log the data is.  No limit of ZFS counts these, and one
+   * that is made smaller for them only stalls the writers.
+   */
+  if (ratio > RATIO_MOST) {
     *measured = false;
-    return most;
+    return RATIO_MOST;
   }
   return ratio < 1.1 ? 1.1 : ratio;
 }
