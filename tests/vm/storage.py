@@ -4,6 +4,7 @@
 These are the commands that an administrator would give.
 """
 
+import re
 import shlex
 import time
 
@@ -75,6 +76,15 @@ def create_pair(lab, **parameters):
     await_pair(lab.a)
 
 
+def lone_node(lab, **parameters):
+    """Only `a` is started, with a volume without a partner: where ZFS is the
+    subject."""
+    lab.a.start()
+    start_node(lab.a, **PATIENT, **parameters)
+    twinlog(lab.a, f'create {VOLUME} --alone')
+    return lab.a
+
+
 def attach(machine, options='', expect=DONE):
     """The volume as a block device; what the command said."""
     return twinlog(machine, f'attach {VOLUME} {options}', expect)
@@ -105,6 +115,19 @@ def fail_over(survivor):
     return survivor.text(
         f'twinlog-failover {VOLUME} --fenced --pool tank --share ""'
         f' --search "{SEARCH}" 2>&1')
+
+
+def zfs_version(machine):
+    """Such as (2, 1, 11)."""
+    said = machine.text('cat /sys/module/zfs/version')
+    return tuple(int(part) for part in said.split('-')[0].split('.'))
+
+
+def zfs_counters(machine):
+    """Of the logs and the transactions, since ZFS was loaded."""
+    said = machine.text('cd /proc/spl/kstat/zfs && cat zil dmu_tx')
+    return {name: int(value) for name, value
+            in re.findall(r'^(\w+) +4 +(\d+)$', said, re.M)}
 
 
 def pool_is_healthy(machine):

@@ -15,11 +15,14 @@ from pair import check, equal, wait_for
 from storage import PARAMETERS
 
 SECONDS = int(os.environ.get('TWINLOG_LOG_SECONDS', '20'))
-IOPS = 150  # of the disk of the main pool
+IOPS = 40  # of the disk of the main pool: the writer is faster
 SIZE = storage.SIZE  # MiB
-# Small writes among large ones take the most of the log for what they write.
+# Small writes among large ones take the most of the log for what they write,
+# and of one writer more than of several, which share blocks.  The file is
+# small, or zfs_dirty_data_max would hold the writer back long before the log
+# has much in it.
 FIO = 'fio --name=load --directory=/tank/data --rw=randwrite --sync=1' \
-    ' --numjobs=4 --bssplit=4k/95:64k/5 --size=32m'
+    ' --bssplit=4k/95:64k/5 --norandommap --size=1m'
 
 
 def set_limits(machine, factor=1):
@@ -40,9 +43,9 @@ def keep_groups_open(machine):
 
 def blocks(machine):
     """Blocks of the log so far: in the main pool, and on the log device."""
-    said = machine.text('cat /proc/spl/kstat/zfs/zil')
-    return [int(re.search(rf'^zil_itx_metaslab_{kind}_count +4 +(\d+)$', said,
-                          re.M)[1]) for kind in ('normal', 'slog')]
+    counters = storage.zfs_counters(machine)
+    return [counters[f'zil_itx_metaslab_{kind}_count']
+            for kind in ('normal', 'slog')]
 
 
 def start_load(machine, seconds):
@@ -51,22 +54,23 @@ def start_load(machine, seconds):
 
 
 def test_recommended():
-    lab = Lab(iops=IOPS).start()
+    lab = Lab(iops=IOPS)
+    storage.lone_node(lab)
     set_limits(lab.a)
     keep_groups_open(lab.a)
-    storage.create_pair(lab, **storage.PATIENT)
     storage.attach(lab.a)
     storage.create_pool(lab.a)
     before = blocks(lab.a)
     start_load(lab.a, SECONDS)
-    said = lab.a.text(f'twinlog size tank --seconds {min(SECONDS, 3600)}',
-                      10 * SECONDS + SLOW)
-    lab.a.wait('tail -n 1 /var/log/load | grep ended', 10 * SECONDS + SLOW)
+    said = lab.a.text('twinlog size tank')
+    wait_for(lambda: 'ended' in lab.a.text('tail -n 1 /var/log/load'),
+             'the load has ended', 10 * SECONDS + SLOW, SECONDS / 100)
     equal(lab.a.text('tail -n 1 /var/log/load'), 'ended 0',
           lab.a.text('cat /var/log/load'))
     to_pool, to_log = (b - a for a, b in zip(before, blocks(lab.a)))
+    held = storage.zfs_counters(lab.a)['dmu_tx_wrlog_delay']
     print(f'{SECONDS} s on {SIZE} MiB: {to_log} blocks to the log, {to_pool}'
-          f' to the pool\n{said}')
+          f' to the pool; {held} writes were held back\n{said}', flush=True)
     check(to_log > 0, 'the load wrote to the log')
     equal(to_pool, 0, 'blocks that fell back to the pool')
     check(' blocks that found no room in a log: 0\n' in said, said)
