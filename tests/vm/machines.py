@@ -57,6 +57,8 @@ class Machine:
 
     initrd = 'initrd'
     disk_format = 'raw'
+    cpu = 'max'
+    kernel_options = ''
 
     def __init__(self, lab, name):
         self.lab = lab
@@ -87,13 +89,14 @@ class Machine:
             shared += f',throttling.iops-total={lab.iops}'
         return [
             QEMU, '-name', f'twinlog-{name}', '-machine', 'pc',
-            '-accel', 'tcg,thread=multi', '-cpu', 'max', '-smp', '1',
+            '-accel', 'tcg,thread=multi', '-cpu', self.cpu, '-smp', '1',
             '-m', str(lab.memory), '-nodefaults', '-no-user-config',
             '-no-reboot', '-display', 'none',
             '-kernel', lab.path('vmlinuz'), '-initrd', lab.path(self.initrd),
             '-append', 'console=ttyS0 quiet panic=-1 tsc=reliable'
                        ' clocksource=tsc no_timer_check net.ifnames=0'
-                       f' ipv6.disable=1{lab.clock} twinlog.node={name}',
+                       f' ipv6.disable=1{lab.clock} twinlog.node={name}'
+                       f' {self.kernel_options}',
             '-chardev', f'socket,id=console,path={self.console},server=on,'
                         f'wait=off,logfile={self.log_path},logappend=on',
             '-serial', 'chardev:console',
@@ -165,7 +168,9 @@ class Machine:
 
     def run(self, command, seconds=SLOW, data=b'', may_fail=False):
         """Run a shell command inside, which reads DATA; its status and all
-        that it wrote.  A status but 0 is a failure unless it may fail."""
+        that it wrote.  A status but 0 is a failure unless it may fail.
+        The connection does not outlast ten minutes of silence: `spawn` what
+        takes longer."""
         script = command.encode()
         request = b'%d %d\n' % (seconds, len(script)) + script + data
         output = b''

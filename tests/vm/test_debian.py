@@ -1,6 +1,6 @@
-"""A pair at home on Debian: units are enabled once, and from then on a reboot
-under load, a power cut or a stop of the other machine loses nothing that was
-acknowledged and waits for nobody.
+"""A pair at home on Debian: the package is installed and units are enabled
+once, and from then on a reboot under load, a power cut or a stop of the other
+machine loses nothing that was acknowledged and waits for nobody.
 
 TWINLOG_REBOOTS: how many of the active machine (2).
 """
@@ -11,36 +11,20 @@ import time
 import debian
 import pair
 import storage
-from pair import check, equal
 
 REBOOTS = int(os.environ.get('TWINLOG_REBOOTS', '2'))
-
-
-def reboot(lab, active, number):
-    """The active machine; who serves then."""
-    taker = lab.other(active)
-    active.write_files(f'reboot{number}')
-    began = time.monotonic()
-    off = active.turn_off('systemctl reboot')
-    taker.await_pool()
-    served = time.monotonic() - began
-    count = storage.nothing_is_lost(taker)
-    storage.log_is_whole(taker)
-    active.start()
-    storage.await_pair(taker)
-    equal(active.run('systemctl --failed --quiet --no-legend').output, b'',
-          'failed units')
-    print(f'reboot {number}: {active.name} was off after {off:.1f} s,'
-          f' {taker.name} served after {served:.1f} s; {count} files'
-          ' acknowledged so far, 0 lost', flush=True)
-    return taker
 
 
 def test_reboots():
     lab = debian.new_pool()
     active = lab.a
     for number in range(1, REBOOTS + 1):
-        active = reboot(lab, active, number)
+        active = debian.reboot(lab, active, number)
+
+
+def test_without_package():
+    lab = debian.new_pool(install=debian.by_meson)
+    debian.reboot(lab, lab.a, 1)
 
 
 def test_stops():
@@ -69,18 +53,9 @@ def test_stops():
 
 def test_power_cut():
     """The node that stays has the rest done, outside of its own unit."""
-    lab = debian.new_pool('notify = twinlog-failover --notify --pool tank'
-                          ' --fence true\n')
+    lab = debian.new_pool(debian.NOTIFY)
     lab.a.write_files('cut')
-    lab.a.power_cut()
-    began = time.monotonic()
-    lab.b.await_pool()
-    print(f'b served after {time.monotonic() - began:.1f} s')
-    storage.nothing_is_lost(lab.b)
-    lab.a.start()
-    storage.await_pair(lab.b)
-    check(lab.a.run('zpool list tank', may_fail=True).status != 0,
-          'the pool is on one machine only')
+    debian.power_cut(lab)
 
 
 def test_alone():
@@ -111,5 +86,5 @@ def test_by_hand():
 
 
 if __name__ == '__main__':
-    pair.main(test_reboots, test_stops, test_power_cut, test_alone,
-              test_by_hand)
+    pair.main(test_reboots, test_without_package, test_stops, test_power_cut,
+              test_alone, test_by_hand)
