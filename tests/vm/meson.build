@@ -11,6 +11,7 @@ vm_tests = {
   'bench': 2400,
   'boot': 1200,
   'debian': 3600,
+  'debian_upgrade': 3600,
   'double_crash': 1800,
   'lab': 1800,
   'log_gone': 1800,
@@ -26,6 +27,7 @@ vm_tests = {
   'spool': 2400,
   'stale': 1200,
   'throughput': 1800,
+  'zfs_manual': 3600,
 }
 
 vm_short = ['boot', 'log_size', 'memory', 'nbd_client', 'power_cut']
