@@ -64,14 +64,18 @@ def check_table(machine):
     equal(wrong, [], 'loads that are not as in the table')
 
 
-def add_log(machine, differs):
+def add_log(machine, pool, log):
+    """LOG is the ashift that it would get by itself; the one that it has."""
     machine.run(f'zpool labelclear -f {DEVICE}', may_fail=True)
     options = ''
-    if differs and is_new(machine):
+    if is_new(machine) and pool == 0:
         said = machine.text(f'! zpool add tank log {DEVICE}')
         check('different physical sector sizes is not allowed' in said, said)
-        options = '--allow-ashift-mismatch -o ashift=12'
+    # With 9 on sectors of 4096 bytes OpenZFS 2.3 panics.
+    if is_new(machine) and pool < 12:
+        options, log = '--allow-ashift-mismatch -o ashift=12', 12
     machine.run(f'zpool add {options} tank log {DEVICE}')
+    return log
 
 
 def change_client(machine, sectors):
@@ -99,7 +103,7 @@ def check_sectors(machine):
     """A log that one client has written is replayed through the other."""
     for pool, sectors, log in SECTORS:
         machine.run(f'zpool create -f -o ashift={pool} tank /dev/vda1')
-        add_log(machine, log != (pool or 9))
+        log = add_log(machine, pool, log)
         machine.run(f'zdb -l {DEVICE} | grep "ashift: {log}$"')
         write_to_log_only(machine)
         change_client(machine, sectors)
