@@ -10,6 +10,7 @@ vm_tests = {
   'attach_restart': 2400,
   'bench': 2400,
   'boot': 1200,
+  'confined': 3600,
   'debian': 3600,
   'debian_upgrade': 3600,
   'double_crash': 1800,
@@ -27,6 +28,7 @@ vm_tests = {
   'spool': 2400,
   'stale': 1200,
   'throughput': 1800,
+  'tls': 1800,
   'zfs_manual': 3600,
 }
 
