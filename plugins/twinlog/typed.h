@@ -27,6 +27,10 @@ const char *tl_typed_odd (const char *text, char *space, size_t space_size);
 const char *tl_typed_path (const char *text, char **path, char *space,
                            size_t space_size);
 
+/* The same of a directory, which may end with a slash.  TEXT is not empty. */
+const char *tl_typed_directory (const char *text, char **path, char *space,
+                                size_t space_size);
+
 /* Like strcmp, for words that may be in upper case, with '_' for '-'. */
 int tl_typed_compare (const char *text, const char *word);
 

@@ -33,12 +33,21 @@ home (const char *text, const char **rest)
 const char *
 tl_typed_path (const char *text, char **path, char *space, size_t space_size)
 {
-  const char *name = strrchr (text, '/'), *begin = "", *rest = text;
+  const char *name = strrchr (text, '/');
 
   name = name ? name + 1 : text;
   if (!*name || strcmp (name, ".") == 0 || strcmp (name, "..") == 0 ||
       strcmp (text, "~") == 0)
     return "expected the path of a file, not of a directory";
+  return tl_typed_directory (text, path, space, space_size);
+}
+
+const char *
+tl_typed_directory (const char *text, char **path, char *space,
+                    size_t space_size)
+{
+  const char *begin = "", *rest = text;
+
   if (text[0] == '$')
     return "variables are not replaced; write the path itself";
   if (strstr (text, "://"))

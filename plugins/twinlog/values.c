@@ -97,7 +97,9 @@ path (struct tl_parameters *p, enum tl_key key, const char **field,
   const char *bad;
   char *typed;
 
-  bad = tl_typed_path (text, &typed, space, space_size);
+  bad = key == TL_KEY_TLS_CERTIFICATES
+            ? tl_typed_directory (text, &typed, space, space_size)
+            : tl_typed_path (text, &typed, space, space_size);
   if (bad)
     return bad;
   free (p->paths[key]);

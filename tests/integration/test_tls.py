@@ -45,6 +45,7 @@ def test_certificates():
     """Node b has two of them, as nbdkit-tls(1) makes them."""
     authority = keys.Authority()
     both = authority.equip(pair.Pair())
+    both.a.parameters['tls_certificates'] += '/'  # as a shell completes it
     authority.issue('b.example', 'dns_name = b\ntls_www_server\n', 'server',
                     keys.of(both.b), 3072)
     authority.issue('b', 'tls_www_client\n', 'client', keys.of(both.b))
