@@ -27,7 +27,7 @@ STATUS = {
     'latency-us': dict, 'verify': dict, 'compress': dict, 'paths': int,
     'mptcp': bool, 'listen': str, 'peer': str, 'peer-address': str,
     'nbd-socket': (str, type(None)), 'spool': (dict, type(None)),
-    'write-waits-us': dict,
+    'write-waits-us': dict, 'transport': str, 'tls': dict, 'strangers': dict,
 }
 VIEW = {'number': int, 'id': (str, int, type(None)),
         'primary': (str, type(None)), 'members': list}
