@@ -35,18 +35,41 @@ find (struct oracle *oracle, uint64_t id)
   return NULL;
 }
 
-/* What NODE has now is what HISTORY begins with. */
+/* BYTES are what HISTORY begins with. */
 static void
-from_store (struct sim *sim, struct node *node, struct history *history)
+from_bytes (struct sim *sim, const unsigned char *bytes,
+            struct history *history)
 {
   struct seen seen[SECTORS_MAX];
 
-  tl_store_read (node->store, 0, sim->size, sim->scratch[0]);
-  if (!content_see (sim, sim->scratch[0], 0, sim->oracle.n_sectors, NULL, seen,
+  if (!content_see (sim, bytes, 0, sim->oracle.n_sectors, NULL, seen,
                     "store that a history begins with"))
     return;
   for (unsigned i = 0; i < sim->oracle.n_sectors; i++)
     history->begun[i] = seen[i].version;
+}
+
+static void
+from_store (struct sim *sim, struct node *node, struct history *history)
+{
+  tl_store_read (node->store, 0, sim->size, sim->scratch[0]);
+  from_bytes (sim, sim->scratch[0], history);
+}
+
+/* NODE begins HISTORY.  It may have lost its RAM since it proposed the view,
+ * and then goes on with what its spool has.
+ */
+static void
+from_node (struct sim *sim, struct node *node, struct history *history)
+{
+  const struct spool *spool = &sim->spools.of[node->index];
+  const struct copy *copy = &spool->copies[spool->durable];
+
+  if (spool->there && copy->moment.id != 0 &&
+      (!node->alive || node_status (sim, node)->spool == TL_SPOOL_READING))
+    from_bytes (sim, copy->bytes, history);
+  else if (node->store)
+    from_store (sim, node, history);
 }
 
 /* Whose data is that of VIEW, whose primary is NODE?  Its own, unless the other
@@ -145,8 +168,7 @@ history_learn (struct sim *sim, const struct tl_view *view)
   sim_count (sim, T_FORKS);
   TRACE (sim, "oracle: %s begins history %d%s", sim_view_text (view),
          known->history, forced ? ", by force" : "");
-  if (beginner->store)
-    from_store (sim, beginner, history);
+  from_node (sim, beginner, history);
 }
 
 /* The history that NODE is in. */
