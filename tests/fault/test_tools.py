@@ -81,6 +81,7 @@ INNER = (inner_passes, inner_skips, inner_fails, inner_crashes,
 def run_inner(*names, status, says):
     """Run these; the exit status, and whole lines or their beginnings."""
     directory = pair.make_directory()
+    os.chmod(directory, 0o755)  # or confined nodes go elsewhere
     result = pair.run([sys.executable, __file__,
                        *(f'inner_{name}' for name in names)],
                       env={**os.environ, 'TMPDIR': directory})
@@ -178,8 +179,10 @@ def test_duration():
             time.sleep(3)
             os.killpg(process.pid, signal.SIGCONT)
             own = float(process.stdout.readline())
+            process.wait(60)  # it cleans up
         finally:
-            os.killpg(process.pid, signal.SIGKILL)
+            if process.returncode is None:
+                os.killpg(process.pid, signal.SIGKILL)
     pair.check(own < 1.5, f'{own} s, with a standstill of 3 s')
 
 
