@@ -240,7 +240,7 @@ connect_again (struct watch *watch, const json_t *node)
     return;
   own = control_nbd_socket (node, agent->socket, socket);
   if (export_open (&fresh, socket, own ? agent->control : NULL, agent->volume,
-                   agent->handshake, why, sizeof why) != TL_DONE) {
+                   agent->handshake, false, why, sizeof why) != TL_DONE) {
     wait_because (watch, why);
     return;
   }

@@ -103,6 +103,11 @@ connect_device (struct attaching *a, struct kernel *kernel,
                    own ? REQUESTS_OWN : REQUESTS_NBDKIT))
     command_complain (
         TL_DONE, "warning: cannot limit the requests of /dev/nbd%d: %m", index);
+  if (!export->looked)
+    command_complain (TL_DONE,
+                      "warning: %s cannot be read now; if it is a log with "
+                      "ashift=9, attach it again before you import the pool",
+                      a->volume);
   a->agent.fd = export->fd;
   a->agent.content.index = index;
   a->agent.content.flags = export->flags;
@@ -116,13 +121,14 @@ static int
 open_export (struct attaching *a, struct export *export, bool *own)
 {
   char error[1024], socket[CONTROL_PATH_SIZE];
+  bool look = !json_is_true (json_object_get (a->node, "suspended"));
   int status;
 
   /* Before the answer: of another process than this one it proves nothing. */
   a->agent.content.process = control_process (a->control);
   *own = control_nbd_socket (a->node, a->agent.socket, socket);
   status = export_open (export, socket, *own ? a->control : NULL, a->volume,
-                        a->agent.handshake, error, sizeof error);
+                        a->agent.handshake, look, error, sizeof error);
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
   status = ask_again (a);

@@ -1,4 +1,5 @@
 #include "attach/kernel.h"
+#include "attach/sectors.h"
 #include "clock.h"
 
 #include "core/core.h"
@@ -111,6 +112,37 @@ block_size_of (struct nbd_handle *nbd)
   return size < BLOCK_MOST ? (uint64_t)size : BLOCK_MOST;
 }
 
+/* A read may fail, but the kernel must not get its answer. */
+static int
+fit_to_content (struct export *export, struct nbd_handle *nbd, const char *path,
+                unsigned timeout, char *error, size_t error_size)
+{
+  static unsigned char head[SECTORS_HEAD]; /* outlives a read without an end */
+  int64_t until = clock_milliseconds () + timeout, cookie;
+  int done;
+
+  export->looked = nbd_get_size (nbd) < SECTORS_HEAD; /* no room for a label */
+  if (export->looked)
+    return TL_DONE;
+  cookie = nbd_aio_pread (nbd, head, sizeof head, 0, NBD_NULL_COMPLETION, 0);
+  if (cookie == -1)
+    return fail (path, error, error_size);
+  while ((done = nbd_aio_command_completed (nbd, cookie)) == 0) {
+    if (clock_milliseconds () >= until) {
+      snprintf (error, error_size,
+                "the export at %s does not answer a read; see twinlog status",
+                path);
+      return TL_TIMED_OUT;
+    }
+    if (nbd_poll (nbd, 1000) == -1)
+      return fail (path, error, error_size);
+  }
+  export->looked = done == 1;
+  if (export->looked)
+    export->block_size = sectors_needed (head, export->block_size);
+  return nbd_aio_is_ready (nbd) ? TL_DONE : fail (path, error, error_size);
+}
+
 /* Large writes go out one behind the other, and need not wait until the node
  * has read the one before.  Only root may exceed the limit of the system.
  */
@@ -125,7 +157,8 @@ enlarge_buffer (int fd)
 
 int
 export_open (struct export *export, const char *path, const char *control,
-             const char *name, unsigned timeout, char *error, size_t error_size)
+             const char *name, unsigned timeout, bool look, char *error,
+             size_t error_size)
 {
   struct nbd_handle *nbd = nbd_create ();
   struct tl_held held;
@@ -140,9 +173,13 @@ export_open (struct export *export, const char *path, const char *control,
     close (held.fd);
   }
   if (status == TL_DONE) {
+    *export = (struct export){.block_size = block_size_of (nbd)};
+    if (look)
+      status = fit_to_content (export, nbd, path, timeout, error, error_size);
+  }
+  if (status == TL_DONE) {
     size = nbd_get_size (nbd);
     export->size = size > 0 ? (uint64_t)size : 0;
-    export->block_size = block_size_of (nbd);
     export->flags = flags_of (nbd);
     export->fd = fcntl (nbd_aio_get_fd (nbd), F_DUPFD_CLOEXEC, 3);
     if (export->fd == -1) {

@@ -71,14 +71,16 @@ struct export
   uint64_t size;
   uint64_t block_size; /* that the kernel can use */
   uint64_t flags;      /* as the NBD protocol has them, without flush */
+  bool looked;         /* the content was read, and the block size fits it */
 };
 
 /* Connect to the export NAME at the Unix socket PATH and shake hands, at most
  * TIMEOUT milliseconds.  An exit status; where not 0, one line is in ERROR.
- * CONTROL: the socket of the node that has named PATH, or NULL.
+ * CONTROL: the socket of the node that has named PATH, or NULL.  With LOOK it
+ * reads which sectors the content needs, which may take as long again.
  */
 int export_open (struct export *export, const char *path, const char *control,
-                 const char *name, unsigned timeout, char *error,
+                 const char *name, unsigned timeout, bool look, char *error,
                  size_t error_size);
 
 #endif

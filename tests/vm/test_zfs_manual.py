@@ -1,6 +1,8 @@
 """What twinlog-zfs(7) says of ZFS itself, for the version in the machine
 (TWINLOG_ZFS): what a written byte takes of the log, sector sizes, import -m."""
 
+import contextlib
+
 import pair
 import storage
 from machines import Lab
@@ -19,11 +21,10 @@ LOADS = (
     ('--bssplit=4k/80:96k/20', 6.5, 3),
 )
 ROUNDING = 1.05
-# ashift= of a pool on sectors of 512 bytes (0: not given), the sectors of the
-# device, and the ashift that the log gets.  The sectors alternate: each case
-# ends with the other client.
-SECTORS = ((0, 4096, 12), (9, 512, 9), (9, 4096, 9), (12, 512, 12),
-           (13, 4096, 13))
+# ashift= of a pool on sectors of 512 bytes (0: not given), the client, and the
+# ashift that the log gets.
+SECTORS = ((0, 'attach', 12), (9, 'nbd-client', 9), (9, 'attach', 9),
+           (12, 'nbd-client', 12), (13, 'attach', 13))
 
 
 def is_new(machine):
@@ -60,34 +61,41 @@ def check_table(machine):
             wrong.append(load)
     said = machine.text('twinlog size tank --seconds 0.05')
     check('a log with room for 80 MiB' in said, said)
-    machine.run('zpool destroy tank')
+    destroy_pool(machine)
     equal(wrong, [], 'loads that are not as in the table')
 
 
-def add_log(machine, pool, log):
+def add_log(machine, pool, client, log):
     """LOG is the ashift that it would get by itself; the one that it has."""
-    machine.run(f'zpool labelclear -f {DEVICE}', may_fail=True)
     options = ''
     if is_new(machine) and pool == 0:
         said = machine.text(f'! zpool add tank log {DEVICE}')
         check('different physical sector sizes is not allowed' in said, said)
-    # With 9 on sectors of 4096 bytes OpenZFS 2.3 panics.
-    if is_new(machine) and pool < 12:
+    if is_new(machine) and pool < 12 and client == 'attach':
         options, log = '--allow-ashift-mismatch -o ashift=12', 12
     machine.run(f'zpool add {options} tank log {DEVICE}')
     return log
 
 
-def change_client(machine, sectors):
-    """From that with these sectors to the other one."""
-    equal(machine.text(f'blockdev --getss {DEVICE}'), str(sectors), 'sectors')
-    machine.run('udevadm settle')
-    if sectors == 4096:
-        storage.detach(machine)
+@contextlib.contextmanager
+def connected(machine, client, log=12):
+    """The volume has a log with this ashift, or none."""
+    if client == 'attach':
+        storage.attach(machine)
+    else:
         machine.run(f'nbd-client -unix {SOCKET} {DEVICE}')
+    equal(int(machine.text(f'blockdev --getss {DEVICE}')),
+          4096 if client == 'attach' and log >= 12 else 512, 'sectors')
+    yield
+    machine.run('udevadm settle')
+    if client == 'attach':
+        storage.detach(machine)
     else:
         machine.run(f'nbd-client -d {DEVICE}')
-        storage.attach(machine)
+
+
+def destroy_pool(machine):
+    machine.run(f'zpool destroy tank && zpool labelclear -f {DEVICE}')
 
 
 def write_to_log_only(machine):
@@ -101,17 +109,19 @@ def write_to_log_only(machine):
 
 def check_sectors(machine):
     """A log that one client has written is replayed through the other."""
-    for pool, sectors, log in SECTORS:
-        machine.run(f'zpool create -f -o ashift={pool} tank /dev/vda1')
-        log = add_log(machine, pool, log)
-        machine.run(f'zdb -l {DEVICE} | grep "ashift: {log}$"')
-        write_to_log_only(machine)
-        change_client(machine, sectors)
-        storage.import_pool(machine, DEVICE)
-        machine.run('cmp /tmp/file /tank/file')
-        machine.run('zpool status tank | grep -E "nbd0 +ONLINE +0 +0 +0"')
-        machine.run('zpool destroy tank')
-        print(f'ashift={pool}, sectors of {sectors}: replayed', flush=True)
+    for pool, client, log in SECTORS:
+        with connected(machine, client):
+            machine.run(f'zpool create -f -o ashift={pool} tank /dev/vda1')
+            log = add_log(machine, pool, client, log)
+            machine.run(f'zdb -l {DEVICE} | grep "ashift: {log}$"')
+            write_to_log_only(machine)
+        other = 'nbd-client' if client == 'attach' else 'attach'
+        with connected(machine, other, log):
+            storage.import_pool(machine, DEVICE)
+            machine.run('cmp /tmp/file /tank/file')
+            machine.run('zpool status tank | grep -E "nbd0 +ONLINE +0 +0 +0"')
+            destroy_pool(machine)
+        print(f'ashift={log} by {client}: replayed', flush=True)
 
 
 def check_missing_log(machine):
@@ -131,9 +141,10 @@ def check_missing_log(machine):
 
 def test_manual():
     machine = storage.lone_node(Lab())
-    storage.attach(machine)
-    check_table(machine)
+    with connected(machine, 'attach'):
+        check_table(machine)
     check_sectors(machine)
+    storage.attach(machine)
     check_missing_log(machine)
 
 

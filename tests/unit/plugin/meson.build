@@ -15,11 +15,13 @@ test('client',
     dependencies: [client_dep, check, threads],
     include_directories: include_directories('..')),
   suite: 'unit')
-test('attach-rules',
-  executable('test_attach_rules', 'test_attach_rules.c',
-    dependencies: [client_dep, check],
-    include_directories: include_directories('..')),
-  suite: 'unit')
+foreach name : ['rules', 'sectors']
+  test('attach-' + name,
+    executable('test_attach_' + name, 'test_attach_' + name + '.c',
+      dependencies: [client_dep, check],
+      include_directories: include_directories('..')),
+    suite: 'unit')
+endforeach
 test('size',
   executable('test_size', 'test_size.c',
     dependencies: [client_dep, check],
