@@ -4,15 +4,25 @@
 #ifndef TWINLOG_SPOOL_DISK_H
 #define TWINLOG_SPOOL_DISK_H
 
+#include <linux/aio_abi.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 struct tl_disk {
   int fd;
-  bool direct;     /* the page cache is passed by */
-  bool never;      /* it cannot be */
-  uint64_t cached; /* bytes that went through it of late */
+  bool direct;         /* the page cache is passed by */
+  bool never;          /* it cannot be */
+  uint64_t cached;     /* bytes that went through it of late */
+  aio_context_t queue; /* for writes side by side; 0: none yet */
+};
+
+#define TL_DISK_PIECES 64
+
+struct tl_disk_piece {
+  uint64_t offset;
+  size_t length;
+  const void *bytes;
 };
 
 /* Make the file as long as this, so that no write lacks space later. */
@@ -24,6 +34,10 @@ int tl_disk_read (struct tl_disk *disk, uint64_t offset, size_t length,
 int tl_disk_write (struct tl_disk *disk, uint64_t offset, size_t length,
                    const void *bytes);
 
+/* N writes, TL_DISK_PIECES at most, in any order: they must not overlap. */
+int tl_disk_write_pieces (struct tl_disk *disk,
+                          const struct tl_disk_piece *pieces, unsigned n);
+
 /* Make all that was written durable.  If it fails, some of it is lost and the
  * kernel has forgotten which: a second call may succeed without writing it, so
  * there must be none.  ENOENT: the file was removed.
@@ -32,5 +46,7 @@ int tl_disk_flush (struct tl_disk *disk);
 
 /* Have the next reads come from the disk. */
 void tl_disk_forget (struct tl_disk *disk);
+
+void tl_disk_close (struct tl_disk *disk);
 
 #endif

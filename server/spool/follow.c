@@ -4,9 +4,13 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <time.h>
 
-#define BUFFER (1u << 20)      /* bytes between two writes to the disk */
+/* Bytes between two writes to the disk.  As one huge page, the kernel and the
+ * disk handle them in one piece.
+ */
+#define BUFFER (2u << 20)
 #define UNDER_LOCK (16u << 10) /* bytes that are copied while others wait */
 
 /* An orderly end waits so long, at most: seconds. */
@@ -36,11 +40,12 @@ tl_follow_open (struct tl_node *node, char *error, size_t error_size)
 {
   if (!node->config.spool)
     return 0;
-  node->follow.buffer = aligned_alloc (TL_BLOCK, BUFFER);
+  node->follow.buffer = aligned_alloc (BUFFER, BUFFER);
   if (!node->follow.buffer || tl_store_watch (node->store) == -1) {
     snprintf (error, error_size, "no memory for the spool");
     return -1;
   }
+  madvise (node->follow.buffer, BUFFER, MADV_HUGEPAGE);
   return open_spool (node, error, error_size);
 }
 
@@ -121,13 +126,14 @@ collect (struct tl_node *node, struct tl_spool_run *runs, unsigned most,
   tl_lock (node);
   while (n < most && left > 0) {
     struct tl_spool_run *run = &runs[n];
+    uint64_t part = left < UNDER_LOCK ? left : UNDER_LOCK;
 
     if (under_lock >= UNDER_LOCK) {
       tl_unlock (node);
       under_lock = 0;
       tl_lock (node);
     }
-    run->count = tl_store_changed (node->store, left / TL_BLOCK, &run->block,
+    run->count = tl_store_changed (node->store, part / TL_BLOCK, &run->block,
                                    &run->content);
     if (run->count == 0) {
       if (!tl_core_moment (node->core, tl_now (), moment))
@@ -149,7 +155,7 @@ collect (struct tl_node *node, struct tl_spool_run *runs, unsigned most,
   return n;
 }
 
-#define RUNS 256
+#define RUNS (BUFFER / TL_BLOCK)
 
 /* 0, or -1 with one line in ERROR. */
 static int

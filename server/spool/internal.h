@@ -76,9 +76,10 @@ int tl_spool_find (struct tl_spool *spool, const struct tl_spool_config *config,
 
 /* Blocks of the disk for MOST new blocks of content, or for some of them: the
  * first, and how many there are in a row.  They are free until an entry names
- * them.
+ * them.  FEW: no more than TL_SPOOL_FEW are written together.
  */
-uint64_t tl_spool_room (struct tl_spool *spool, uint64_t most, uint64_t *at);
+uint64_t tl_spool_room (struct tl_spool *spool, uint64_t most, bool few,
+                        uint64_t *at);
 
 /* The block changes; the change is part of the last moment once it is accepted,
  * and can be undone before, if there are TL_SPOOL_CHANGES at most.  EBADMSG:

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/random.h>
-#include <unistd.h>
 #include <xxhash.h>
 
 int
@@ -188,7 +187,7 @@ tl_spool_close (struct tl_spool *spool)
   if (spool == NULL)
     return;
   if (spool->disk.fd != -1)
-    close (spool->disk.fd);
+    tl_disk_close (&spool->disk);
   tl_map_free (&spool->changed);
   tl_map_free (&spool->free);
   tl_map_free (&spool->stale[0]);
@@ -237,10 +236,37 @@ tl_spool_read (struct tl_spool *spool, tl_spool_take *take, void *opaque,
   return 0;
 }
 
+/* Writes that go to the disk together. */
+struct batch {
+  struct tl_disk_piece pieces[TL_DISK_PIECES];
+  unsigned n;
+  uint64_t end; /* the block behind the last piece */
+};
+
+/* A block that changes twice frees its first place, which may still be in the
+ * batch: so the places of one batch only go up.
+ */
+static int
+add_piece (struct tl_spool *spool, struct batch *batch, uint64_t at,
+           uint64_t blocks, const void *bytes)
+{
+  if (batch->n == TL_DISK_PIECES || at < batch->end) {
+    if (tl_disk_write_pieces (&spool->disk, batch->pieces, batch->n) == -1)
+      return -1;
+    batch->n = 0;
+  }
+  batch->pieces[batch->n++] =
+      (struct tl_disk_piece){at * TL_BLOCK, blocks * TL_BLOCK, bytes};
+  batch->end = at + blocks;
+  return 0;
+}
+
 static int
 put_content (struct tl_spool *spool, const struct tl_spool_run *runs,
              unsigned n, const unsigned char *bytes, uint64_t left)
 {
+  struct batch batch = {.n = 0};
+  bool few = left <= TL_SPOOL_FEW;
   uint64_t at = 0, room = 0;
 
   for (unsigned i = 0; i < n; i++)
@@ -249,13 +275,11 @@ put_content (struct tl_spool *spool, const struct tl_spool_run *runs,
 
       if (runs[i].content) {
         if (room == 0) {
-          room = tl_spool_room (spool, left, &at);
-          if (left <= TL_SPOOL_FEW &&
-              at + room > spool->at.content + spool->fresh &&
+          room = tl_spool_room (spool, left, few, &at);
+          if (few && at + room > spool->at.content + spool->fresh &&
               write_ahead (spool) == -1)
             return -1;
-          if (tl_disk_write (&spool->disk, at * TL_BLOCK, room * TL_BLOCK,
-                             bytes) == -1)
+          if (add_piece (spool, &batch, at, room, bytes) == -1)
             return -1;
           left -= room;
         }
@@ -267,7 +291,7 @@ put_content (struct tl_spool *spool, const struct tl_spool_run *runs,
       if (tl_spool_change (spool, runs[i].block + k, &entry) == -1)
         return -1;
     }
-  return 0;
+  return tl_disk_write_pieces (&spool->disk, batch.pieces, batch.n);
 }
 
 int

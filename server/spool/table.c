@@ -12,17 +12,17 @@
 #include <xxhash.h>
 
 uint64_t
-tl_spool_room (struct tl_spool *spool, uint64_t most, uint64_t *at)
+tl_spool_room (struct tl_spool *spool, uint64_t most, bool few, uint64_t *at)
 {
   const struct tl_map *map = &spool->free;
   uint64_t first = map->blocks, n;
 
-  if (most > TL_SPOOL_FEW)
+  if (!few)
     first = tl_map_next (map, spool->next, true);
   if (first == map->blocks)
     first = spool->lowest = tl_map_next (map, spool->lowest, true);
   n = tl_map_run (map, first, most);
-  if (most > TL_SPOOL_FEW)
+  if (!few)
     spool->next = first + n;
   *at = spool->at.content + first;
   return n;

@@ -12,7 +12,8 @@ fuzz_targets = {
     '../unit/strange/shell.c')},
   'psk': {},
   'sim': {'sources': sim_sources},
-  'spool': {'wraps': ['getrandom']},
+  'spool': {'wraps': ['getrandom'],
+    'sources': files('../unit/spool/pieces.c')},
   'state': {},
   'store': {'wraps': ['tl_store_fill']},
 }

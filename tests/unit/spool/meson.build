@@ -2,6 +2,7 @@
 foreach name : ['crash', 'damage', 'use']
   test('spool-' + name,
     executable('test_spool_' + name, 'test_' + name + '.c', 'memory_disk.c',
+      'pieces.c',
       dependencies: [check, spool_dep],
       include_directories: include_directories('..')),
     suite: 'unit', timeout: 120)
@@ -13,4 +14,10 @@ test('spool-file', find_program('../with-tmpfs.sh'),
     executable('test_spool_file', 'test_file.c',
       dependencies: [check, spool_dep],
       include_directories: include_directories('..'))],
+  suite: 'unit', timeout: 120)
+
+test('spool-disk',
+  executable('test_spool_disk', 'test_disk.c',
+    dependencies: [check, spool_dep],
+    include_directories: include_directories('..')),
   suite: 'unit', timeout: 120)

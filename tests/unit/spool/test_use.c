@@ -177,6 +177,32 @@ START_TEST (many_changes)
 }
 END_TEST
 
+/* The free places are scattered, and a block changes twice in one call. */
+START_TEST (scattered)
+{
+  enum { BLOCKS = 3 * MIB / TL_BLOCK, MOST = 500 };
+  static unsigned char bytes[MOST][TL_BLOCK];
+  struct tl_spool *spool = new_spool (3 * MIB);
+  struct tl_spool_run runs[MOST];
+  uint64_t seed = 1;
+
+  for (unsigned round = 1; round <= 40; round++) {
+    unsigned n = round % 2 ? MOST : 8, among = round % 2 ? BLOCKS : 3;
+
+    for (unsigned i = 0; i < n; i++) {
+      runs[i] = (struct tl_spool_run){unit_random (&seed) % among, 1, true};
+      snprintf ((char *)bytes[i], TL_BLOCK, "%u %u", round, i);
+      memcpy (content + runs[i].block * TL_BLOCK, bytes[i], TL_BLOCK);
+    }
+    ck_assert_int_eq (tl_spool_put (spool, runs, n, bytes, error, sizeof error),
+                      0);
+    ck_assert_int_eq (commit (spool, false), 0);
+    check_content (spool, round);
+  }
+  tl_spool_close (spool);
+}
+END_TEST
+
 START_TEST (failed_write)
 {
   struct tl_spool *spool = new_spool (3 * MIB);
@@ -214,5 +240,5 @@ END_TEST
 
 UNIT_MAIN ("spool-use", nothing_yet, changes_in_any_order, zeroes, full_volume,
            again_and_again, small_moment_is_cheap, log_begins_anew,
-           reading_ends_early, dropped, many_changes, failed_write,
+           reading_ends_early, dropped, many_changes, scattered, failed_write,
            failed_flush)
