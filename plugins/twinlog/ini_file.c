@@ -4,37 +4,22 @@
 #include "file/file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <iconv.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define FILE_MAX (1 << 20) /* bytes */
-
 /* All of the file and a NUL; or NULL, and WHY. */
 static char *
 load (const char *path, size_t *length, char why[TL_WHY])
 {
-  FILE *stream = tl_file_stream (path, TL_FILE_SETTINGS, why);
-  char *text = stream ? malloc (FILE_MAX + 1) : NULL;
-  int error = errno;
+  int fd = tl_file_open (path, O_RDONLY, TL_FILE_SETTINGS, why);
+  char *text = fd == -1 ? NULL : tl_file_load (fd, length);
 
-  if (!stream)
-    return NULL;
-  if (text) {
-    errno = 0;
-    *length = fread (text, 1, FILE_MAX + 1, stream);
-    error = ferror (stream) ? errno : *length > FILE_MAX ? EFBIG : 0;
-    if (!error)
-      text[*length] = '\0';
-  }
-  fclose (stream);
-  if (!error)
-    return text;
-  free (text);
-  errno = error;
-  tl_why_errno (why);
-  return NULL;
+  if (fd != -1 && !text)
+    tl_why_errno (why);
+  return text;
 }
 
 /* Editors of Windows write UTF-16, and say so in the first two bytes. */

@@ -4,7 +4,11 @@
 #include <fcntl.h>
 #include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
+
+#define LOAD_MOST (1u << 20) /* bytes */
 
 /* Root may check, or start by hand, what the unit ran before. */
 static bool
@@ -153,6 +157,30 @@ tl_file_read (const char *key, const char *path, bool secret, char *error,
       number == EACCES ? "; the node's user must be able to read it" : "");
   errno = number;
   return -1;
+}
+
+char *
+tl_file_load (int fd, size_t *length)
+{
+  char *text = malloc (LOAD_MOST + 1);
+  ssize_t n = -1;
+  int error;
+
+  *length = 0;
+  while (text && *length <= LOAD_MOST &&
+         (n = read (fd, text + *length, LOAD_MOST + 1 - *length)) > 0)
+    *length += (size_t)n;
+  error = n > 0 ? EFBIG : errno;
+  close (fd);
+  if (n == 0) {
+    text[*length] = '\0';
+    return text;
+  }
+  if (text)
+    explicit_bzero (text, *length);
+  free (text);
+  errno = error;
+  return NULL;
 }
 
 int

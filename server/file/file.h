@@ -42,6 +42,11 @@ FILE *tl_file_stream (const char *path, enum tl_file_kind kind,
 int tl_file_read (const char *key, const char *path, bool secret, char *error,
                   size_t error_size);
 
+/* All that FD has, 1 MiB at most, and a NUL, for the caller to free; or NULL
+ * with errno.  It closes FD, and leaves no other copy in memory.
+ */
+char *tl_file_load (int fd, size_t *length);
+
 /* Open the directory that has the name PATH in it, so that it can be flushed.
  * As tl_file_open.
  */

@@ -6,30 +6,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
-
-#define FILE_MOST (1u << 20) /* bytes */
 
 int
 tl_keys_read (const char *key, const char *path, bool secret,
               gnutls_datum_t *content, char *error, size_t error_size)
 {
   int fd = tl_file_read (key, path, secret, error, error_size), why;
-  ssize_t n = -1;
+  size_t length;
 
   *content = (gnutls_datum_t){NULL, 0};
   if (fd == -1)
     return -1;
-  content->data = malloc (FILE_MOST);
-  while (content->data && content->size < FILE_MOST &&
-         (n = read (fd, content->data + content->size,
-                    FILE_MOST - content->size)) > 0)
-    content->size += (unsigned)n;
-  why = n > 0 ? EFBIG : errno;
-  close (fd);
-  if (n == 0)
+  content->data = (unsigned char *)tl_file_load (fd, &length);
+  if (content->data) {
+    content->size = (unsigned)length;
     return 0;
-  tl_keys_wipe (content);
+  }
+  why = errno;
   snprintf (error, error_size, "%s=%s: cannot read the file: %s", key, path,
             strerror (why));
   errno = why;
