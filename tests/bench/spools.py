@@ -9,7 +9,7 @@ import time
 import pair
 import peers
 from figures import progress
-from spooled import has_all
+from spooled import catch_up, has_all
 
 SIZE = 256 * pair.MIB
 DEPTHS = (1, 16)
@@ -61,6 +61,7 @@ def measure_pairs(arguments, figures, directory):
                     both.a, LONGER * arguments.seconds, depth)
                 figures.add(('rate', name, depth), rate)
                 figures.add(('p50', name, depth), p50)
+                catch_up(both)  # or they would slow the next figure
     for both in started.values():
         both.stop()
 
