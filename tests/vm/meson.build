@@ -6,6 +6,7 @@ agent = executable('twinlog-agent', 'agent.c')
 tsc = executable('tsc', 'tsc.c')
 
 vm_tests = {
+  'arc': 1800,
   'attach_device': 1800,
   'attach_restart': 2400,
   'bench': 2400,

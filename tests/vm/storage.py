@@ -234,3 +234,10 @@ def nothing_is_lost(machine):
     count, lost = judge(machine)
     equal(lost, 0, 'lost files')
     return count
+
+
+def memory(machine):
+    """Total and available, in KiB."""
+    lines = machine.text("awk '/^Mem(Total|Available):/ { print $2 }'"
+                         ' /proc/meminfo').split()
+    return int(lines[0]), int(lines[1])

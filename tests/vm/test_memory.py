@@ -1,6 +1,5 @@
-"""A machine whose memory is nearly used up.  By fsync load on the pool: the log
-device, whose node lives in that memory, answers in time.  By the ARC: a node
-can be started all the same."""
+"""Fsync load on the pool of a machine whose memory is nearly used up: the log
+device, whose node lives in that memory, answers in time."""
 
 import json
 
@@ -13,20 +12,12 @@ from storage import more_files
 DEADLINE = 20
 TIME_OUT = DEADLINE + 5  # of the kernel
 USED = 95                # percent
-NODE = 400               # MiB, of one that starts beside a full ARC
-
-
-def memory(machine):
-    """Total and available, in KiB."""
-    lines = machine.text("awk '/^Mem(Total|Available):/ { print $2 }'"
-                         ' /proc/meminfo').split()
-    return int(lines[0]), int(lines[1])
 
 
 def fill(machine):
     """Nothing can push these pages out: there is no swap."""
     machine.run('mkdir /tmp/fill && mount -t tmpfs -o size=100% fill /tmp/fill')
-    total, available = memory(machine)
+    total, available = storage.memory(machine)
     pieces = 0
     while available > total * (100 - USED) // 100:
         pieces += 1
@@ -34,7 +25,7 @@ def fill(machine):
         megabytes = max(1, (available - total * (100 - USED) // 100) // 2048)
         machine.run(f'dd if=/dev/zero of=/tmp/fill/{pieces} bs=1M'
                     f' count={megabytes}')
-        total, available = memory(machine)
+        total, available = storage.memory(machine)
     print(f'{available // 1024} MiB of {total // 1024} MiB are available')
 
 
@@ -60,22 +51,5 @@ def test_pressure():
     storage.nothing_is_lost(lab.b)
 
 
-def test_arc():
-    """It took the memory of a node that was away, and gives it back."""
-    lab = Lab(memory=1024).start()
-    a = lab.a
-    a.run(f'echo {800 << 20} >{storage.PARAMETERS}/zfs_arc_max')
-    a.run('zpool create -o cachefile=none -O compression=off tank /dev/vda1')
-    a.run('dd if=/dev/urandom of=/tmp/piece bs=1M count=16')
-    a.run('for i in $(seq 50); do cat /tmp/piece; done >/tank/large')
-    a.run('cat /tank/large >/dev/null')
-    _, available = memory(a)
-    print(f'{available // 1024} MiB are available without the ARC')
-    check(available < NODE << 10, 'the ARC did not fill')
-    storage.start_node(a, size=f'{NODE}M')
-    equal(a.text("awk '/^oom_kill / { print $2 }' /proc/vmstat"), '0',
-          'processes that were killed for their memory')
-
-
 if __name__ == '__main__':
-    pair.main(test_pressure, test_arc)
+    pair.main(test_pressure)
