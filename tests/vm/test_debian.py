@@ -48,7 +48,7 @@ def test_stops():
         active.run('systemctl isolate multi-user.target')
         active = lab.other(active)
         storage.await_pair(active)
-        active.write_files('more')
+        active.write_files(f'more-{active.name}')
 
 
 def test_power_cut():
