@@ -2,6 +2,7 @@
 node that is left beside what fio makes durable on the same disk.
 """
 
+import collections
 import json
 import os
 import time
@@ -52,16 +53,22 @@ def make(spools, directory, size=SIZE):
 def measure_pairs(arguments, figures, directory):
     started = {name: make(spools, directory).create()
                for name, spools in PAIRS.items()}
+    behind = collections.Counter()
     for number in range(arguments.pairs):
         order = list(started.items())[::-1 if number % 2 else 1]
         for name, both in order:
             progress(f'round {number + 1}: {name}')
             for depth in DEPTHS:
+                before = both.a.get('write-waits-us')['spool']
                 rate, p50 = small_writes(
                     both.a, LONGER * arguments.seconds, depth)
                 figures.add(('rate', name, depth), rate)
                 figures.add(('p50', name, depth), p50)
+                waited = both.a.get('write-waits-us')['spool'] > before
+                behind[name, depth] += waited
                 catch_up(both)  # or they would slow the next figure
+    for key, rounds in behind.items():
+        figures.add(('behind', *key), rounds)
     for both in started.values():
         both.stop()
 
@@ -122,15 +129,17 @@ def measure(arguments, figures, directory='/var/tmp'):
 
 def show(figures, report):
     report.say('\nWith a spool on the disk of this machine: random writes of 4 '
-               'KiB a second\n(p50 in us), and the share of those without\n')
+               'KiB a second\n(p50 in us), and the share of those without;'
+               ' rounds in which the disk\ndid not keep up\n')
     base = list(PAIRS)[0]
     for depth in DEPTHS:
         for name in PAIRS:
             rate = figures.of('rate', name, depth)
             p50 = figures.of('p50', name, depth)
-            report.say(f'{depth:5} {name:>22} {rate:8.0f} ({p50:.0f})'
+            report.say(f'{depth:5} {name:>22} {rate:8.0f} ({p50:3.0f})'
                        f'{rate / figures.of("rate", base, depth):7.2f} x'
-                       f' ({p50 / figures.of("p50", base, depth):.2f} x)')
+                       f' ({p50 / figures.of("p50", base, depth):.2f} x)'
+                       f'{figures.of("behind", name, depth):5.0f}')
     report.say('\nThe only member, and fio on the same disk\n')
 
     def row(what, ours, theirs, unit, scale=1):
