@@ -3,7 +3,6 @@
 #include "typed.h"
 #include "file/file.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <iconv.h>
 #include <stdio.h>
