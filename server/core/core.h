@@ -310,6 +310,9 @@ const struct tl_record *tl_core_pending (const struct tl_core *core);
 bool tl_core_moment (struct tl_core *core, uint64_t now,
                      struct tl_moment *moment);
 
+/* May other work go before the spool's, since nothing waits for that yet? */
+bool tl_core_spool_has_time (const struct tl_core *core, uint64_t now);
+
 /* May an NBD client be let in?  0, or EIO-like refusal: -1 with one line in
  * WHY (size at least 256).
  */

@@ -212,6 +212,27 @@ spooled (struct tl_core *c, const struct tl_event *event)
   say (c, "the spool has everything, and follows");
 }
 
+/* Of two members.  The disk rests until then, and has what is left of the lag
+ * before a write waits for it.
+ */
+static uint64_t
+due_at (const struct tl_core *c)
+{
+  return c->spool.since + c->config.spool_lag / 4;
+}
+
+/* Half of the lag stays for the disk, and most of the time that answer_by would
+ * give it if the partner failed now.
+ */
+bool
+tl_core_spool_has_time (const struct tl_core *c, uint64_t now)
+{
+  return follows (c) && !c->stopped && !is_quiet (c) &&
+         !c->spool.maybe_closed && c->agree.stage != STAGE_SPOOL &&
+         now < earlier (c->spool.since + c->config.spool_lag / 2,
+                        c->spool.asked + c->config.deadline / 12);
+}
+
 /* Is it to be brought up to date now? */
 static bool
 is_due (const struct tl_core *c)
@@ -225,7 +246,7 @@ is_due (const struct tl_core *c)
     return is_behind (c) || !c->spool.last.closed;
   if (c->spool.maybe_closed && !is_quiet (c))
     return true;
-  return is_behind (c) && c->now >= c->spool.since + c->config.spool_lag / 2;
+  return is_behind (c) && c->now >= due_at (c);
 }
 
 void
@@ -267,7 +288,7 @@ spool_wake (const struct tl_core *c)
   if (c->spool.failed && c->now < c->spool.retry_at)
     return earlier (at, c->spool.retry_at);
   if (is_behind (c))
-    at = earlier (at, c->spool.since + c->config.spool_lag / 2);
+    at = earlier (at, due_at (c));
   return at;
 }
 

@@ -34,11 +34,11 @@ spool_timers (const struct node *n, uint64_t *at)
             c->spool.resume_at);
   at[1] = when (c->spool.failed, c->spool.retry_at);
   at[2] = when (follows, c->spool.asked + most);
-  at[3] = when (lag != 0 && behind, c->spool.since + lag / 2);
+  at[3] = when (lag != 0 && behind, c->spool.since + lag / 4);
   at[4] = when (lag != 0 && behind, c->spool.since + lag);
   at[5] = when (lag != 0 && follows, c->spool.since + lag + most);
   /* What is being written counts from when it was taken. */
-  at[6] = when (lag != 0 && c->spool.next.id != 0, c->spool.cut + lag / 2);
+  at[6] = when (lag != 0 && c->spool.next.id != 0, c->spool.cut + lag / 4);
   at[7] = when (lag != 0 && c->spool.next.id != 0, c->spool.cut + lag);
 }
 

@@ -27,6 +27,49 @@ START_TEST (behind_by_the_lag)
 }
 END_TEST
 
+/* A disk that takes more than half of the lag for a moment holds up no write.
+ */
+START_TEST (disk_has_most_of_the_lag)
+{
+  spooling_pair (TL_POLICY_ERROR, DEADLINE);
+  ck_assert (writes (0, 'x'));
+  cluster_pass (&c, DEADLINE / 8);
+  ck_assert_int_eq (c.nodes[0].spool.bytes[0], 0);
+  cluster_pass (&c, DEADLINE / 8);
+  ck_assert_int_eq (c.nodes[0].spool.bytes[0], 'x');
+  cluster_free (&c);
+}
+END_TEST
+
+static bool
+has_time (unsigned i, uint64_t later)
+{
+  return tl_core_spool_has_time (c.nodes[i].core, c.now + later);
+}
+
+/* Not for long, whatever the lag is, and not once the partner is away. */
+START_TEST (gives_way_while_nothing_waits)
+{
+  static const uint64_t lags[] = {0, DEADLINE / 10, 4 * DEADLINE};
+  static const uint64_t times[] = {0, DEADLINE / 40, DEADLINE / 12};
+
+  for (unsigned k = 0; k < 3; k++) {
+    spooling_pair (TL_POLICY_ERROR, lags[k]);
+    c.hold_spools = 3;
+    ck_assert_int_eq (writes (0, 'x'), lags[k] > 0);
+    cluster_pass (&c, lags[k] / 4);
+    for (unsigned i = 0; i < 2; i++) {
+      ck_assert_int_eq (has_time (i, times[k] / 2), lags[k] > 0);
+      ck_assert (!has_time (i, times[k]));
+    }
+    cluster_crash (&c, 1);
+    cluster_run (&c);
+    ck_assert (!has_time (0, 0));
+    cluster_free (&c);
+  }
+}
+END_TEST
+
 START_TEST (no_lag)
 {
   for (unsigned i = 0; i < 2; i++) {
@@ -281,7 +324,8 @@ START_TEST (promotion_that_was_not_agreed)
 }
 END_TEST
 
-UNIT_MAIN ("spool", behind_by_the_lag, no_lag, only_a_member_closes_a_moment,
+UNIT_MAIN ("spool", behind_by_the_lag, disk_has_most_of_the_lag,
+           gives_way_while_nothing_waits, no_lag, only_a_member_closes_a_moment,
            closed_moment_is_taken_back, alone_everything_waits, degrade_waits,
            spool_that_fails_costs_no_write, spool_that_hangs_costs_no_write,
            spool_that_hangs_when_the_partner_dies, first_moment_is_not_closed,
