@@ -65,4 +65,10 @@ tl_block_count (uint64_t offset, uint64_t length)
   return (offset + length - 1) / TL_BLOCK - offset / TL_BLOCK + 1;
 }
 
+/* Blocks of a volume in a row, all with content or all without. */
+struct tl_blocks {
+  uint64_t block, count;
+  bool content;
+};
+
 #endif

@@ -2,8 +2,10 @@
 #include "spool/spool.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <time.h>
 
@@ -110,52 +112,45 @@ read_back (struct tl_node *node)
 
 /* ---- The next moment ---- */
 
-/* Copy what has changed, as far as the buffer goes: a little at a time, since
- * whoever writes waits meanwhile.  The number of RUNS; MOMENT is filled in once
- * nothing is left, which is when the store and what was copied are the same.
+/* As many as the buffer has blocks. */
+#define RUNS (BUFFER / TL_BLOCK)
+
+/* Copy what has changed, as far as the buffer goes.  The number of RUNS; MOMENT
+ * is filled in once nothing is left, which is when the store and what was taken
+ * are the same.
+ *
+ * The copies are made without the lock: who releases a mutex and takes it again
+ * at once lets nobody in.  Between them the threads that serve get the CPU, so
+ * that a write waits for one copy, not for a time slice.
  */
 static unsigned
-collect (struct tl_node *node, struct tl_spool_run *runs, unsigned most,
+collect (struct tl_node *node, struct tl_blocks runs[RUNS],
          struct tl_moment *moment, bool *all)
 {
-  unsigned char *to = node->follow.buffer;
-  uint64_t left = BUFFER, under_lock = 0;
-  unsigned n = 0;
+  unsigned n = 0, blocks = 0;
 
-  *all = false;
-  tl_lock (node);
-  while (n < most && left > 0) {
-    struct tl_spool_run *run = &runs[n];
-    uint64_t part = left < UNDER_LOCK ? left : UNDER_LOCK;
+  while (!*all && n < RUNS && blocks < RUNS) {
+    struct tl_changes changes;
+    bool has_time;
 
-    if (under_lock >= UNDER_LOCK) {
-      tl_unlock (node);
-      under_lock = 0;
-      tl_lock (node);
-    }
-    run->count = tl_store_changed (node->store, part / TL_BLOCK, &run->block,
-                                   &run->content);
-    if (run->count == 0) {
-      if (!tl_core_moment (node->core, tl_now (), moment))
-        moment->id = 0;
-      *all = true;
-      break;
-    }
-    if (run->content) {
-      uint64_t bytes = run->count * TL_BLOCK;
-
-      tl_store_read (node->store, run->block * TL_BLOCK, bytes, to);
-      to += bytes;
-      left -= bytes;
-      under_lock += bytes;
-    }
-    n++;
+    tl_lock (node);
+    tl_store_take_changes (node->store, RUNS - (n > blocks ? n : blocks),
+                           node->follow.buffer + (size_t)blocks * TL_BLOCK,
+                           &changes);
+    *all = tl_store_changed_bytes (node->store) == 0;
+    if (*all && !tl_core_moment (node->core, tl_now (), moment))
+      moment->id = 0;
+    has_time = tl_core_spool_has_time (node->core, tl_now ());
+    tl_unlock (node);
+    tl_store_copy_changes (node->store, &changes);
+    memcpy (runs + n, changes.runs, changes.n * sizeof *runs);
+    n += changes.n;
+    blocks += (unsigned)changes.blocks;
+    if (has_time)
+      sched_yield ();
   }
-  tl_unlock (node);
   return n;
 }
-
-#define RUNS (BUFFER / TL_BLOCK)
 
 /* 0, or -1 with one line in ERROR. */
 static int
@@ -163,11 +158,11 @@ write_moment (struct tl_node *node, struct tl_moment *moment, char *error,
               size_t error_size)
 {
   struct tl_spool *spool = node->follow.spool;
-  struct tl_spool_run runs[RUNS];
+  struct tl_blocks runs[RUNS];
   bool all = false;
 
   while (!all) {
-    unsigned n = collect (node, runs, RUNS, moment, &all);
+    unsigned n = collect (node, runs, moment, &all);
 
     if (tl_spool_put (spool, runs, n, node->follow.buffer, error, error_size) ==
         -1)

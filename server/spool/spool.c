@@ -262,8 +262,8 @@ add_piece (struct tl_spool *spool, struct batch *batch, uint64_t at,
 }
 
 static int
-put_content (struct tl_spool *spool, const struct tl_spool_run *runs,
-             unsigned n, const unsigned char *bytes, uint64_t left)
+put_content (struct tl_spool *spool, const struct tl_blocks *runs, unsigned n,
+             const unsigned char *bytes, uint64_t left)
 {
   struct batch batch = {.n = 0};
   bool few = left <= TL_SPOOL_FEW;
@@ -295,8 +295,8 @@ put_content (struct tl_spool *spool, const struct tl_spool_run *runs,
 }
 
 int
-tl_spool_put (struct tl_spool *spool, const struct tl_spool_run *runs,
-              unsigned n, const void *bytes, char *error, size_t error_size)
+tl_spool_put (struct tl_spool *spool, const struct tl_blocks *runs, unsigned n,
+              const void *bytes, char *error, size_t error_size)
 {
   uint64_t blocks = 0;
 

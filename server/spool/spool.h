@@ -12,6 +12,8 @@
 #ifndef TWINLOG_SPOOL_SPOOL_H
 #define TWINLOG_SPOOL_SPOOL_H
 
+#include "core/map.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -62,16 +64,11 @@ typedef bool tl_spool_take (void *opaque, uint64_t offset, uint64_t length,
 int tl_spool_read (struct tl_spool *spool, tl_spool_take *take, void *opaque,
                    char *error, size_t error_size);
 
-struct tl_spool_run {
-  uint64_t block, count;
-  bool content; /* false: they have none any more */
-};
-
 /* N runs of blocks have changed since the last moment.  BYTES has the content,
  * one behind the other; best where it begins a page.  In any order, and again
  * where a block changed again: the last one counts.
  */
-int tl_spool_put (struct tl_spool *spool, const struct tl_spool_run *runs,
+int tl_spool_put (struct tl_spool *spool, const struct tl_blocks *runs,
                   unsigned n, const void *bytes, char *error,
                   size_t error_size);
 

@@ -1,4 +1,4 @@
-/* Copies into a store that are made without the volume's lock.
+/* Copies into a store, or out of it, that are made without the volume's lock.
  *
  * Each has a range.  Whoever holds the lock and is about to touch one of the
  * ranges waits until that copy is made; a copy itself waits for nothing and
@@ -21,7 +21,7 @@ struct tl_copies {
   } ranges[TL_COPIES];
 };
 
-/* With the lock held: a number for a copy to that range, which no other
+/* With the lock held: a number for a copy of that range, which no other
  * overlaps, or -1: there are too many.
  */
 int tl_copies_begin (struct tl_copies *copies, uint64_t offset,

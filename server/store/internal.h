@@ -29,6 +29,12 @@ struct tl_store {
   void *opaque;
 };
 
+/* The caller is about to touch the bytes of a range: what was written there
+ * must be there.  A copy that the caller itself has still to make is made now,
+ * since it would wait for itself.
+ */
+void tl_store_enter (struct tl_store *store, uint64_t offset, uint64_t length);
+
 /* Does it have all its memory from the start?  Not where it is small and not
  * locked.
  */

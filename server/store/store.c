@@ -29,12 +29,8 @@ copy_now (struct tl_store *store, struct tl_copy *copy)
   copy->length = 0;
 }
 
-/* The caller is about to touch the bytes of a range: what was written there
- * must be there.  A copy that the caller itself has still to make is made now,
- * since it would wait for itself.
- */
-static void
-enter_range (struct tl_store *store, uint64_t offset, uint64_t length)
+void
+tl_store_enter (struct tl_store *store, uint64_t offset, uint64_t length)
 {
   check_range (store, offset, length);
   if (store->later.length > 0)
@@ -46,7 +42,7 @@ enter_range (struct tl_store *store, uint64_t offset, uint64_t length)
 static void
 enter_to_change (struct tl_store *store, uint64_t offset, uint64_t length)
 {
-  enter_range (store, offset, length);
+  tl_store_enter (store, offset, length);
   if (store->changed.blocks > 0 && length > 0)
     tl_map_set (&store->changed, tl_block_first (offset),
                 tl_block_count (offset, length));
@@ -172,7 +168,7 @@ tl_store_read (struct tl_store *store, uint64_t offset, uint64_t length,
   unsigned char *to = bytes;
   uint64_t block, run, part;
 
-  enter_range (store, offset, length);
+  tl_store_enter (store, offset, length);
   while (length > 0) {
     block = tl_block_first (offset);
     run = run_from (&store->allocated, block, tl_block_count (offset, length));

@@ -5,8 +5,8 @@
  * holes even while the memory is locked, and so that nbdkit may fork into the
  * background after the store was filled.
  *
- * Not thread safe: all calls but open, discard, close and tl_store_copy hold
- * the volume's lock.
+ * Not thread safe: all calls but open, discard, close, tl_store_copy and
+ * tl_store_copy_changes hold the volume's lock.
  */
 #ifndef TWINLOG_STORE_STORE_H
 #define TWINLOG_STORE_STORE_H
@@ -110,12 +110,26 @@ void tl_store_clear (struct tl_store *store);
 /* From now on note which blocks change.  0, or -1 where memory is short. */
 int tl_store_watch (struct tl_store *store);
 
-/* The next run of blocks that have changed: where it begins, whether it has
- * CONTENT, and, returned, how many blocks, at most MOST.  0: there is none.
- * They count as unchanged from now on.
+/* Some of the blocks that have changed, in the order of the volume. */
+#define TL_CHANGES 16
+
+struct tl_changes {
+  struct tl_blocks runs[TL_CHANGES];
+  unsigned n;
+  uint64_t blocks;   /* those of them that have content */
+  unsigned char *to; /* gets that, one run behind the other */
+  int number;        /* of the copy; -1: none is left to make */
+};
+
+/* Take the next of them, which count as unchanged from now on: MOST runs and
+ * MOST blocks with content, or fewer.  The caller releases the lock, and calls
+ * tl_store_copy_changes before it takes it again.  Then TO has what they held
+ * when they were taken: who touches them, or those between, waits meanwhile.
  */
-uint64_t tl_store_changed (struct tl_store *store, uint64_t most,
-                           uint64_t *block, bool *content);
+void tl_store_take_changes (struct tl_store *store, unsigned most, void *to,
+                            struct tl_changes *changes);
+void tl_store_copy_changes (struct tl_store *store,
+                            const struct tl_changes *changes);
 
 /* None has, or all have. */
 void tl_store_unchanged (struct tl_store *store);

@@ -198,7 +198,7 @@ read_spool (struct tl_spool *spool, struct volume *volume)
 
 /* The moment 77, in which RUN has changed.  False: no number is left for it. */
 static bool
-commit (struct tl_spool *spool, struct tl_spool_run run, const void *bytes,
+commit (struct tl_spool *spool, struct tl_blocks run, const void *bytes,
         bool closed)
 {
   const struct tl_spool_moment moment = {.id = 77, .closed = closed};
@@ -216,7 +216,7 @@ fuzz_one (struct tl_reader *in)
   static const unsigned char content[TL_BLOCK] = "new";
   static struct volume first, second;
   unsigned left = (unsigned)tl_get (in, 1);
-  struct tl_spool_run run = {tl_get (in, 1) % BLOCKS, 1, true};
+  struct tl_blocks run = {tl_get (in, 1) % BLOCKS, 1, true};
   struct tl_spool_moment moment;
   struct tl_spool *spool;
 
@@ -267,8 +267,7 @@ fuzz_seeds (void)
   HOLDS (spool);
   for (unsigned i = 0; i < 4 + RECORDS; i++) {
     seed (0, i);
-    commit (spool, (struct tl_spool_run){i % 4, CHANGES, i != 5}, content,
-            i == 1);
+    commit (spool, (struct tl_blocks){i % 4, CHANGES, i != 5}, content, i == 1);
   }
   seed (1u << (at.log + RECORDS - 1), 0); /* the last record is torn */
   memset (disk[at.log], 0, RECORDS * TL_BLOCK);

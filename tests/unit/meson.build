@@ -1,5 +1,6 @@
 # Each test_NAME.c is one program of Check; what it links stands beside it.
 unit_tests = {
+  'changes': [store_dep, threads],
   'copies': [store_dep, threads],
   'file': [file_dep],
   'frame': [core_dep],

@@ -59,7 +59,7 @@ static inline int
 try_put (struct tl_spool *spool, uint64_t block, uint64_t count,
          const void *bytes)
 {
-  const struct tl_spool_run run = {block, count, bytes != NULL};
+  const struct tl_blocks run = {block, count, bytes != NULL};
 
   return tl_spool_put (spool, &run, 1, bytes, error, sizeof error);
 }

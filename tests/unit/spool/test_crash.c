@@ -90,7 +90,7 @@ compare (struct tl_spool *spool)
 }
 
 /* A run of up to 8 blocks, whose content goes to BYTES. */
-static struct tl_spool_run
+static struct tl_blocks
 change (unsigned char *bytes)
 {
   uint64_t first = unit_random (&seed) % BLOCKS;
@@ -103,14 +103,14 @@ change (unsigned char *bytes)
     if (version != 0)
       fill (bytes + i * TL_BLOCK, first + i, version);
   }
-  return (struct tl_spool_run){first, count, version != 0};
+  return (struct tl_blocks){first, count, version != 0};
 }
 
 static int
 put (struct tl_spool *spool)
 {
   unsigned char bytes[3 * 8 * TL_BLOCK], *at = bytes;
-  struct tl_spool_run runs[3];
+  struct tl_blocks runs[3];
   unsigned n = (unsigned)(unit_random (&seed) % 3 + 1);
 
   for (unsigned i = 0; i < n; i++) {

@@ -68,7 +68,7 @@ use (const char *path)
 {
   const struct tl_spool_moment moment = {.id = 5, .closed = true};
   struct tl_spool *spool = open_spool (path);
-  const struct tl_spool_run run = {7, 1, true};
+  const struct tl_blocks run = {7, 1, true};
   unsigned char bytes[TL_BLOCK] = "hello";
   struct tl_spool_moment found;
   int taken = 0;

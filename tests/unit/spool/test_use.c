@@ -183,14 +183,14 @@ START_TEST (scattered)
   enum { BLOCKS = 3 * MIB / TL_BLOCK, MOST = 500 };
   static unsigned char bytes[MOST][TL_BLOCK];
   struct tl_spool *spool = new_spool (3 * MIB);
-  struct tl_spool_run runs[MOST];
+  struct tl_blocks runs[MOST];
   uint64_t seed = 1;
 
   for (unsigned round = 1; round <= 40; round++) {
     unsigned n = round % 2 ? MOST : 8, among = round % 2 ? BLOCKS : 3;
 
     for (unsigned i = 0; i < n; i++) {
-      runs[i] = (struct tl_spool_run){unit_random (&seed) % among, 1, true};
+      runs[i] = (struct tl_blocks){unit_random (&seed) % among, 1, true};
       snprintf ((char *)bytes[i], TL_BLOCK, "%u %u", round, i);
       memcpy (content + runs[i].block * TL_BLOCK, bytes[i], TL_BLOCK);
     }
