@@ -1,6 +1,7 @@
 """What was measured, and what is shown of it: see scripts/bench."""
 
 import datetime
+import math
 import os
 import statistics
 import sys
@@ -28,6 +29,15 @@ class Figures:
 
     def of(self, *key):
         return statistics.median(self.lists[key])
+
+    def share(self, key, base):
+        """The median of KEY over BASE, round by round, and its 95 % interval
+        by ranks.  Of few rounds that is the least and the greatest.
+        """
+        shares = sorted(ours / theirs for ours, theirs
+                        in zip(self.lists[key], self.lists[base]))
+        rank = max(1, int(len(shares) / 2 - 0.98 * math.sqrt(len(shares))))
+        return statistics.median(shares), shares[rank - 1], shares[-rank]
 
     def has(self, *key):
         return key in self.lists

@@ -2,7 +2,6 @@
 node that is left beside what fio makes durable on the same disk.
 """
 
-import collections
 import json
 import os
 import time
@@ -10,10 +9,12 @@ import time
 import pair
 import peers
 from figures import progress
-from spooled import catch_up, has_all
+from spooled import catch_up, crash
 
 SIZE = 256 * pair.MIB
 DEPTHS = (1, 16)
+LOADS = ((1, 'randwrite'), (16, 'write'), (16, 'randwrite'))
+ORDERS = {'write': 'in a row, as a log', 'randwrite': 'all over the volume'}
 LONGER = 5  # times the seconds of other figures: many moments
 FEW = 5  # rounds beside fio, at most: they wear the disk
 SLOW = 120  # seconds that the disk may take
@@ -26,17 +27,18 @@ def fio(seconds, direction, *words):
     times = [f'--ramp_time={1000 * seconds / 2:.0f}ms',
              f'--runtime={1000 * seconds:.0f}ms', '--time_based'] \
         if seconds else []
-    result = pair.run(['fio', '--name=spools', '--norandommap', *times, *words,
+    result = pair.run(['fio', '--name=spools', '--norandommap',
+                       '--randrepeat=0', *times, *words,
                        '--output-format=json'], timeout=SLOW)
     pair.equal(result.returncode, 0, f'fio: {result.stderr}')
     return json.loads(result.stdout[result.stdout.index('{'):])['jobs'][0][
         direction]
 
 
-def small_writes(node, seconds, depth):
-    """Writes of 4 KiB a second all over the volume, and their p50 in us."""
+def small_writes(node, seconds, depth, order='randwrite'):
+    """Writes of 4 KiB a second, and their p50 in us."""
     said = fio(seconds, 'write', '--ioengine=nbd', f'--size={SIZE}',
-               f'--uri={peers.unix_uri(node.nbd)}', '--rw=randwrite',
+               f'--uri={peers.unix_uri(node.nbd)}', f'--rw={order}',
                '--bs=4k', f'--iodepth={depth}')
     return said['iops'], said['clat_ns']['percentile']['50.000000'] / 1000
 
@@ -50,27 +52,29 @@ def make(spools, directory, size=SIZE):
     return both
 
 
-def measure_pairs(arguments, figures, directory):
+def remove(both):
+    both.stop()
+    for node in both.nodes:
+        if 'spool' in node.parameters:
+            os.unlink(node.parameters['spool'])
+
+
+def measure_pairs(arguments, figures, directory, load):
+    """Each load has new pairs: the last one would have scattered the spools."""
     started = {name: make(spools, directory).create()
                for name, spools in PAIRS.items()}
-    behind = collections.Counter()
     for number in range(arguments.pairs):
-        order = list(started.items())[::-1 if number % 2 else 1]
-        for name, both in order:
+        for name, both in list(started.items())[::-1 if number % 2 else 1]:
             progress(f'round {number + 1}: {name}')
-            for depth in DEPTHS:
-                before = both.a.get('write-waits-us')['spool']
-                rate, p50 = small_writes(
-                    both.a, LONGER * arguments.seconds, depth)
-                figures.add(('rate', name, depth), rate)
-                figures.add(('p50', name, depth), p50)
-                waited = both.a.get('write-waits-us')['spool'] > before
-                behind[name, depth] += waited
-                catch_up(both)  # or they would slow the next figure
-    for key, rounds in behind.items():
-        figures.add(('behind', *key), rounds)
+            before = both.a.get('write-waits-us')['spool']
+            rate, p50 = small_writes(both.a, LONGER * arguments.seconds, *load)
+            figures.add(('rate', name, load), rate)
+            figures.add(('p50', name, load), p50)
+            figures.add(('behind', name, load),
+                        both.a.get('write-waits-us')['spool'] > before)
+            catch_up(both)  # or they would slow the next figure
     for both in started.values():
-        both.stop()
+        remove(both)
 
 
 def measure_alone(arguments, figures, directory, file):
@@ -91,55 +95,72 @@ def measure_alone(arguments, figures, directory, file):
     both.stop()
 
 
+def when(node, what, holds):
+    """Wait until that holds of its spool; the time then."""
+    pair.wait_for(lambda: holds(node.get('spool')), f'the spool {what}', SLOW,
+                  0.01)
+    return time.monotonic()
+
+
 def measure_bulk(arguments, figures, directory, file):
-    """Bytes a second, until the spool has a full volume, and back."""
+    """Bytes a second, until the spool of a new member has a full volume, and
+    back.  Like the spool, the file of fio is new each time.
+    """
     size = int(2560 * arguments.seconds) * pair.MIB
     for number in range(min(arguments.pairs, FEW)):
         progress(f'round {number + 1}: filling and reading back')
-        both = make('a', directory, size)
+        both = make('b', directory, size)
         both.a.start()
         both.a.twinlog('create', '--alone', expect=pair.DONE)
         client, content = both.a.connect(), os.urandom(pair.MIB)
-        began = time.monotonic()
         for offset in range(0, size, pair.MIB):
             client.pwrite(content, offset)
-        pair.wait_for(lambda: has_all(both.a), 'the spool has all', SLOW, 0.01)
-        figures.add(('fill',), size / (time.monotonic() - began))
-        both.a.kill()
-        both.a.start()
+        both.b.start()
+        began = when(both.b, 'is begun',
+                     lambda spool: spool['state'] in ('filling', 'follows'))
+        ended = when(both.b, 'has all',
+                     lambda spool: spool['state'] == 'follows')
+        figures.add(('fill',), size / (ended - began))
+        crash(both)
+        both.b.start()
         began = time.monotonic()
-        pair.wait_for(lambda: both.a.get('spool')['restored'], 'it is read',
-                      SLOW, 0.01)
-        figures.add(('read',), size / (time.monotonic() - began))
-        both.stop()
+        ended = when(both.b, 'is read', lambda spool: spool['restored'])
+        figures.add(('read',), size / (ended - began))
+        remove(both)
+        if number > 0:  # the last one stays, for writes in place
+            os.unlink(file)
         for key, direction in (('fio-fill', 'write'), ('fio-read', 'read')):
             said = fio(0, direction, f'--filename={file}', f'--rw={direction}',
                        f'--size={size}', '--bs=1m', '--direct=1',
                        '--end_fsync=1')
             figures.add((key,), said['bw_bytes'])
-        os.unlink(both.a.parameters['spool'])
 
 
 def measure(arguments, figures, directory='/var/tmp'):
     file = os.path.join(pair.make_directory(directory), 'fio')
-    measure_pairs(arguments, figures, directory)
+    for load in LOADS:
+        measure_pairs(arguments, figures, directory, load)
     measure_bulk(arguments, figures, directory, file)
     measure_alone(arguments, figures, directory, file)
 
 
 def show(figures, report):
-    report.say('\nWith a spool on the disk of this machine: random writes of 4 '
-               'KiB a second\n(p50 in us), and the share of those without;'
-               ' rounds in which the disk\ndid not keep up\n')
+    report.say('\nWith a spool on the disk of this machine: writes of 4 KiB a '
+               'second and\ntheir p50 in us, each with its share of the pair '
+               'without in the same\nround (95 % interval); rounds in which '
+               'the primary waited for its disk')
     base = list(PAIRS)[0]
-    for depth in DEPTHS:
+
+    def cell(what, name, load):
+        share, low, high = figures.share((what, name, load), (what, base, load))
+        text = '' if name == base else f'{share:.2f} ({low:.2f}-{high:.2f})'
+        return f'{figures.of(what, name, load):7.0f} {text:16}'
+    for load in LOADS:
+        report.say(f'\nDepth {load[0]}, {ORDERS[load[1]]}')
         for name in PAIRS:
-            rate = figures.of('rate', name, depth)
-            p50 = figures.of('p50', name, depth)
-            report.say(f'{depth:5} {name:>22} {rate:8.0f} ({p50:3.0f})'
-                       f'{rate / figures.of("rate", base, depth):7.2f} x'
-                       f' ({p50 / figures.of("p50", base, depth):.2f} x)'
-                       f'{figures.of("behind", name, depth):5.0f}')
+            report.say(f'  {name:20}{cell("rate", name, load)}'
+                       f'{cell("p50", name, load)}'
+                       f'{sum(figures.lists["behind", name, load]):4}')
     report.say('\nThe only member, and fio on the same disk\n')
 
     def row(what, ours, theirs, unit, scale=1):

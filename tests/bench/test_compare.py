@@ -5,14 +5,14 @@ import re
 import shutil
 
 import pair
+from figures import Figures
 
 PEERS = ('the pair', 'the pair, through nbdkit', 'memory, Unix socket',
          'bare mirror', 'memory, TCP', 'quorum, through its daemon',
          'quorum, direct')
 LINK = ('raw TCP', 'the pair, 128 KiB, depth 4', 'the pair, 128 KiB, depth 16',
         'resync', 'resync under writes of 4 KiB, depth 1')
-SPOOLS = ('16 +both nodes have one', 'durable writes, depth 16',
-          'filling the spool', 'reading it back')
+SPOOLS = ('durable writes, depth 16', 'filling the spool', 'reading it back')
 
 
 def script(*words, expect, environment=None):
@@ -49,6 +49,9 @@ def test_short():
         pair.equal(len(re.findall(rf'^  {row} +[0-9.]+ +[0-9.]+ x$',
                                   result.stdout, re.M)), links,
                    f'{row} in {result.stdout}')
+    pair.equal(len(re.findall(
+        r'^  both nodes have one( +[1-9]\d* [0-9.]+ \([-0-9.]+\)){2} +[01]$',
+        result.stdout, re.M)), 3, f'loads with spools in {result.stdout}')
     for row in SPOOLS:
         pair.check(re.search(rf'^ +{row} +[1-9].* x\b', result.stdout, re.M),
                    f'{row} in {result.stdout}')
@@ -65,6 +68,15 @@ def test_short():
     pair.equal(os.listdir(directory), [], 'left behind')
 
 
+def test_share():
+    """Of 100 values, the 40th and the 61st enclose the median to 95 %."""
+    figures = Figures()
+    for number in range(1, 101):
+        figures.add('base', 200 - number)
+        figures.add('ours', (200 - number) * number)
+    pair.equal(figures.share('ours', 'base'), (50.5, 40, 61), 'the share')
+
+
 def test_usage():
     for words in (('--pairs', '0'), ('--seconds', 'x'), ('--built',),
                   ('--pod', '/none'), ('--only', 'x'), ('--fast',)):
@@ -72,4 +84,4 @@ def test_usage():
 
 
 if __name__ == '__main__':
-    pair.main(test_short, test_usage)
+    pair.main(test_short, test_share, test_usage)
