@@ -167,6 +167,9 @@ tl_disk_flush (struct tl_disk *disk)
 
   if (fdatasync (disk->fd) == -1)
     return -1;
+  /* While one page is cached, each direct write has to search the cache. */
+  if (disk->direct && disk->cached > 0)
+    tl_disk_forget (disk);
   /* Without a name it ends with this process, or its device is gone. */
   if (fstat (disk->fd, &st) == 0 && st.st_nlink == 0) {
     errno = ENOENT;

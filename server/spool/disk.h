@@ -17,7 +17,7 @@ struct tl_disk {
   aio_context_t queue; /* for writes side by side; 0: none yet */
 };
 
-#define TL_DISK_PIECES 64
+#define TL_DISK_PIECES 128
 
 struct tl_disk_piece {
   uint64_t offset;

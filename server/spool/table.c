@@ -11,21 +11,45 @@
 #include <string.h>
 #include <xxhash.h>
 
+/* Each gap between used blocks takes a write of its own.  One of fewer blocks
+ * than WORTH is left to grow, unless LOOKS of them follow each other.  With a
+ * larger WORTH the gaps would be used up faster than they grow.
+ */
+#define WORTH 4
+#define LOOKS 16
+
+static uint64_t
+lowest_free (struct tl_spool *spool)
+{
+  spool->lowest = tl_map_next (&spool->free, spool->lowest, true);
+  return spool->lowest;
+}
+
+/* Go on in a circle, so that the gaps have had the most time to grow. */
+static uint64_t
+next_gap (struct tl_spool *spool, uint64_t most)
+{
+  const struct tl_map *map = &spool->free;
+
+  for (unsigned looks = 1;; looks++) {
+    uint64_t first = tl_map_next (map, spool->next, true), n;
+
+    if (first == map->blocks)
+      first = lowest_free (spool);
+    n = tl_map_run (map, first, most);
+    spool->next = first + n;
+    if (n == most || n >= WORTH || looks == LOOKS)
+      return first;
+  }
+}
+
 uint64_t
 tl_spool_room (struct tl_spool *spool, uint64_t most, bool few, uint64_t *at)
 {
-  const struct tl_map *map = &spool->free;
-  uint64_t first = map->blocks, n;
+  uint64_t first = few ? lowest_free (spool) : next_gap (spool, most);
 
-  if (!few)
-    first = tl_map_next (map, spool->next, true);
-  if (first == map->blocks)
-    first = spool->lowest = tl_map_next (map, spool->lowest, true);
-  n = tl_map_run (map, first, most);
-  if (!few)
-    spool->next = first + n;
   *at = spool->at.content + first;
-  return n;
+  return tl_map_run (&spool->free, first, most);
 }
 
 /* Nothing names the content of this entry any more. */

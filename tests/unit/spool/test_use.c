@@ -177,6 +177,36 @@ START_TEST (many_changes)
 }
 END_TEST
 
+/* Writes that 32 blocks take where GAPS of one block come before much room. */
+static unsigned
+writes_behind_gaps (uint64_t gaps)
+{
+  enum { BLOCKS = 3 * MIB / TL_BLOCK };
+  struct tl_spool *spool = new_spool (3 * MIB);
+  unsigned writes;
+
+  put_and_commit (spool, 0, BLOCKS, 1);
+  for (uint64_t i = 0; i < gaps; i++)
+    put (spool, 2 * i, 1, 0);
+  ck_assert_int_eq (commit (spool, false), 0);
+  spool = open_again (spool, 3 * MIB);
+  writes = memory_disk.writes;
+  put (spool, BLOCKS - 32, 32, 2);
+  writes = memory_disk.writes - writes;
+  ck_assert_int_eq (commit (spool, false), 0);
+  check_content (spool, 3);
+  tl_spool_close (spool);
+  return writes;
+}
+
+/* But the search ends: there may be nothing else. */
+START_TEST (small_gaps_are_left)
+{
+  ck_assert_uint_eq (writes_behind_gaps (15), 1);
+  ck_assert_uint_eq (writes_behind_gaps (32), 3);
+}
+END_TEST
+
 /* The free places are scattered, and a block changes twice in one call. */
 START_TEST (scattered)
 {
@@ -240,5 +270,5 @@ END_TEST
 
 UNIT_MAIN ("spool-use", nothing_yet, changes_in_any_order, zeroes, full_volume,
            again_and_again, small_moment_is_cheap, log_begins_anew,
-           reading_ends_early, dropped, many_changes, scattered, failed_write,
-           failed_flush)
+           reading_ends_early, dropped, many_changes, small_gaps_are_left,
+           scattered, failed_write, failed_flush)
