@@ -6,6 +6,7 @@
 # end up in UNPACKED. Neither headers nor sources are installed here.
 compile_zfs() {
   local sources=$1/usr/src extra=$1/lib/modules/$KERNEL/extra
+  local -x KCFLAGS=-g0 # what is stripped at the end need not be made
   # Debian's headers name each other by the path they would be installed at.
   sed -i "s|/usr/src|$sources|" "$sources/linux-headers-$KERNEL/Makefile" &&
     mv "$sources"/zfs-* "$2/zfs" &&
