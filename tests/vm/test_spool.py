@@ -39,11 +39,18 @@ def restored(*machines):
         storage.await_states(machine, 'Restored')
 
 
-def acknowledged_last(machine, seconds):
-    """How many files were, in the last SECONDS before the power cut."""
-    times = [int(line.split()[3]) for line in storage.received(machine)
-             if line.startswith(b'done ')]
-    return sum(time > times[-1] - seconds * 1e6 for time in times)
+def ages_of_files(machine):
+    """Seconds between each acknowledgement and the last one, least first."""
+    times = sorted(int(line.split()[3]) for line in storage.received(machine)
+                   if line.startswith(b'done '))
+    return [(times[-1] - time) / 1e6 for time in reversed(times)]
+
+
+def check_loss(lost, ages):
+    seconds = ages[lost - 1] if lost else 0
+    said = f'{lost} files lost, as many as of the last {seconds:.2f} s'
+    print(said)
+    check(seconds < LAG + SLACK, said)
 
 
 def import_and_judge(machine):
@@ -65,7 +72,7 @@ def test_power_cuts():
         storage.more_files(active, 'with both spools')
         for machine in lab.nodes:
             machine.power_cut()
-        most = acknowledged_last(active, LAG + SLACK)
+        ages = ages_of_files(active)
         lab.start()
         restored(*lab.nodes)
         storage.await_states(lab.a, 'Connected')
@@ -77,8 +84,7 @@ def test_power_cuts():
         storage.await_pair(active)
         lost = import_and_judge(active) - before
         before += lost
-        print(f'power cut {number + 1}: {lost} files of the last second lost')
-        check(lost <= most, f'{lost} lost, {most} acknowledged so late')
+        check_loss(lost, ages)
         storage.write_files(active, f'after{number}')
 
 
@@ -91,16 +97,14 @@ def test_one_comes_back():
     storage.more_files(lab.a, 'with both spools')
     for machine in lab.nodes:
         machine.power_cut()
-    most = acknowledged_last(lab.a, LAG + SLACK)
+    ages = ages_of_files(lab.a)
     lab.b.start()
     storage.start_node(lab.b, **parameters)
     storage.await_states(lab.b, 'Restored')
     contains(storage.twinlog(lab.b, f'promote {VOLUME} --restored', REFUSED),
              ['--fenced'], 'promote')
     storage.twinlog(lab.b, f'promote {VOLUME} --restored --fenced')
-    lost = import_and_judge(lab.b)
-    print(f'{lost} files of the last second lost')
-    check(lost <= most, f'{lost} lost, {most} acknowledged so late')
+    check_loss(import_and_judge(lab.b), ages)
     storage.write_files(lab.b, 'after')
 
 
