@@ -1,6 +1,6 @@
 /* What happens to the nodes while clients are at work.  One thread does it, so
  * that it alone decides who is promoted and whose RAM is lost: never that of
- * the only node that has all acknowledged writes.
+ * the only node that has all acknowledged writes, unless its spool has them.
  */
 #include "threads.h"
 
@@ -135,10 +135,26 @@ overtake (struct test *test, struct rng *rng, unsigned i)
   proxy_set (test->proxy, WIRE_OPEN);
 }
 
+/* Both machines are shut down, and only their spools have the volume. */
+static void
+shut_down (struct test *test, struct rng *rng)
+{
+  unsigned first = (unsigned)rng_below (rng, 2);
+
+  for (unsigned i = 0; i < 2; i++) {
+    slot_close (&test->slots[first ^ i], false);
+    pause_ms ((unsigned)rng_between (rng, 0, 30));
+  }
+  first = (unsigned)rng_below (rng, 2);
+  for (unsigned i = 0; i < 2; i++)
+    slot_open (&test->slots[first ^ i], true);
+}
+
 static void
 disturb (struct test *test, struct rng *rng)
 {
-  unsigned what = (unsigned)rng_below (rng, 7);
+  unsigned what =
+      test->spool && rng_percent (rng, 40) ? 7 : (unsigned)rng_below (rng, 7);
   struct look look;
   unsigned p, s;
 
@@ -158,7 +174,7 @@ disturb (struct test *test, struct rng *rng)
     restart (test, rng, s, false);
     break;
   case 3:
-    if (!test->slots[p].kept)
+    if (!test->slots[p].kept && !test->spool)
       return;
     restart (test, rng, p, true);
     break;
@@ -175,6 +191,9 @@ disturb (struct test *test, struct rng *rng)
   case 6:
     slot_command (&test->slots[p],
                   "{\"command\":\"demote\",\"disconnect\":true}\n", NULL, 0);
+    break;
+  case 7:
+    shut_down (test, rng);
     break;
   }
   test->counts[what]++;

@@ -23,8 +23,7 @@
 static void
 usage (FILE *to)
 {
-  fputs ("usage: twinlog-threads [--seconds N] [--seed S] [--tls] [--keep] "
-         "ARBITER\n"
+  fputs ("usage: twinlog-threads [OPTION...] ARBITER\n"
          "\n"
          "Runs two nodes in one process, with their real threads and sockets,\n"
          "stops, starts, promotes and cuts them while clients read and write,\n"
@@ -36,6 +35,7 @@ usage (FILE *to)
          "  --seconds N  disturb for so long (5)\n"
          "  --seed S     what is done (1); threads never repeat exactly\n"
          "  --tls        the mirror has TLS\n"
+         "  --spool      the nodes have spools, and at times both are stopped\n"
          "  --keep       leave the directory of the nodes behind\n"
          "\n"
          "Exit status: 0 nothing found, 1 violations, 2 wrong arguments,\n"
@@ -173,6 +173,8 @@ prepare (struct test *test, const char *arbiter)
               slot->name);
     snprintf (slot->store, sizeof slot->store, "%s/%s.ram", test->directory,
               slot->name);
+    snprintf (slot->spool, sizeof slot->spool, "%s/%s.spool", test->directory,
+              slot->name);
     snprintf (slot->listen, sizeof slot->listen, "127.0.0.1:%u", slot->port);
   }
   for (unsigned i = 0; i < 2; i++)
@@ -234,7 +236,7 @@ run (struct test *test, const char *arbiter)
 {
   static const char *const names[] = {"cuts",      "stalls",      "secondaries",
                                       "primaries", "switchovers", "overtakings",
-                                      "demotions", "RAMs lost"};
+                                      "demotions", "shutdowns",   "RAMs lost"};
   pthread_t watch, callers;
 
   prctl (PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
@@ -265,7 +267,7 @@ run (struct test *test, const char *arbiter)
   judge_histories (test);
   for (unsigned i = 0; i < CLIENTS; i++)
     history_free (&test->clients[i].history);
-  for (unsigned i = 0; i < 8; i++)
+  for (unsigned i = 0; i < sizeof names / sizeof *names; i++)
     printf ("%s%s %u", i ? ", " : "", names[i], test->counts[i]);
   printf ("\nviolations %u\n", atomic_load (&test->violations));
   fflush (stdout);
@@ -366,6 +368,7 @@ main (int argc, char *argv[])
       {"seconds", required_argument, NULL, 's'},
       {"seed", required_argument, NULL, 'e'},
       {"tls", no_argument, NULL, 't'},
+      {"spool", no_argument, NULL, 'p'},
       {"keep", no_argument, NULL, 'k'},
       {"help", no_argument, NULL, 'h'},
       {NULL, 0, NULL, 0}};
@@ -385,6 +388,9 @@ main (int argc, char *argv[])
       break;
     case 't':
       test.tls.mode = TL_TLS_REQUIRE;
+      break;
+    case 'p':
+      test.spool = true;
       break;
     case 'k':
       keep = true;

@@ -1,5 +1,6 @@
 # Two real nodes in one process, with all their threads.  Seed 1: without an
-# arbiter, 2: with one, 4: with TLS, too.
+# arbiter, 2: with one, 4: with TLS, too; 3 and 8 have spools, without a lag
+# and with one.
 twinlog_threads = executable('twinlog-threads',
   'blocks.c',
   'clients.c',
@@ -23,7 +24,8 @@ test('threads-judge',
     include_directories: include_directories('..')),
   suite: 'threads', timeout: 60)
 
-foreach seed, more : {'1': [], '2': [], '4': ['--tls']}
+foreach seed, more : {'1': [], '2': [], '3': ['--spool'], '4': ['--tls'],
+    '8': ['--spool']}
   test('threads-' + seed, twinlog_threads,
     args: more + ['--seed', seed, '--seconds', '5',
       meson.project_source_root() / 'scripts/twinlog-arbiter-file'],

@@ -63,7 +63,9 @@ slot_open (struct slot *slot, bool kept)
       .control = slot->control,
       .nbd = slot->nbd,
       .state = slot->state,
-      .store = kept ? slot->store : NULL,
+      .store = kept && !test->spool ? slot->store : NULL,
+      .spool = test->spool ? slot->spool : NULL,
+      .spool_lag = test->seed % 3 * 4000, /* many moments; 0: written through */
       .policy = test->arbiter ? TL_POLICY_ARBITER : TL_POLICY_ERROR,
       .arbiter = test->arbiter ? test->arbiter_command : NULL,
       .deadline = DEADLINE,
@@ -93,7 +95,7 @@ slot_open (struct slot *slot, bool kept)
     tl_node_close (node);
     return false;
   }
-  slot->kept = kept;
+  slot->kept = config.store != NULL;
   pthread_mutex_lock (&slot->lock);
   slot->node = node;
   slot->ending = false;
@@ -153,7 +155,7 @@ slot_close (struct slot *slot, bool lose)
     snprintf (header, sizeof header, "%s.header", slot->store);
     unlink (slot->store);
     unlink (header);
-    slot->test->counts[7]++;
+    slot->test->counts[8]++;
   }
 }
 

@@ -97,7 +97,7 @@ struct slot {
   struct test *test;
   unsigned index;
   char name[2];
-  char state[160], control[108], nbd[108], store[160];
+  char state[160], control[108], nbd[108], store[160], spool[160];
   char listen[32], peer[32];
   unsigned port, proxy_port; /* of its own, and where the other dials it */
   bool kept;                 /* the RAM is a file (controller only) */
@@ -209,6 +209,7 @@ struct test {
   uint64_t seed;
   double seconds;
   bool arbiter; /* policy arbiter, else error */
+  bool spool;   /* each node has one, and no RAM that outlives it */
   const char *directory;
   char arbiter_command[400];
   struct tl_tls_config tls;
@@ -219,7 +220,7 @@ struct test {
   _Atomic bool stop; /* the clients are to end */
   _Atomic bool over; /* so is the watch */
   _Atomic unsigned violations;
-  unsigned counts[8]; /* what the controller did */
+  unsigned counts[9]; /* what the controller did */
 };
 
 /* How long a request may take, microseconds.  The last part is for a machine
