@@ -2,24 +2,30 @@
 node that is left beside what fio makes durable on the same disk.
 """
 
+import contextlib
 import json
 import os
 import time
 
 import pair
 import peers
+from disk_writer import DiskWriter
 from figures import progress
 from spooled import catch_up, crash
 
 SIZE = 256 * pair.MIB
 DEPTHS = (1, 16)
-LOADS = ((1, 'randwrite'), (16, 'write'), (16, 'randwrite'))
+LOG = (16, 'write')  # no block twice in a moment: a spool writes all of it
+LOADS = ((1, 'randwrite'), LOG, (16, 'randwrite'))
 ORDERS = {'write': 'in a row, as a log', 'randwrite': 'all over the volume'}
 LONGER = 5  # times the seconds of other figures: many moments
 FEW = 5  # rounds beside fio, at most: they wear the disk
 SLOW = 120  # seconds that the disk may take
-PAIRS = {'without a spool': (), 'one node has a spool': 'a',
-         'both nodes have one': 'ab'}
+BASE = 'without a spool'
+PAIRS = {BASE: (), 'one node has a spool': 'a', 'both nodes have one': 'ab'}
+# The pair without, while the disk gets the bytes of the spools of another one.
+CONTROLS = {'the disk alone, one': 'one node has a spool',
+            'the disk alone, both': 'both nodes have one'}
 
 
 def fio(seconds, direction, *words):
@@ -59,20 +65,43 @@ def remove(both):
             os.unlink(node.parameters['spool'])
 
 
+def bulk_size(arguments):
+    return int(2560 * arguments.seconds) * pair.MIB
+
+
+def rows(load):
+    return [*PAIRS, *(CONTROLS if load == LOG else ())]
+
+
+def measure_row(arguments, figures, name, load, both, writers):
+    """WRITERS write as much as the pair of this control did last."""
+    before = both.a.get('write-waits-us')['spool']
+    with contextlib.ExitStack() as stack:
+        for writer in writers:
+            stack.enter_context(writer.writing(
+                figures.lists['rate', CONTROLS[name], load][-1] * pair.BLOCK))
+        rate, p50 = small_writes(both.a, LONGER * arguments.seconds, *load)
+    figures.add(('rate', name, load), rate)
+    figures.add(('p50', name, load), p50)
+    figures.add(('behind', name, load),
+                both.a.get('write-waits-us')['spool'] > before)
+    catch_up(both)  # or they would slow the next figure
+
+
 def measure_pairs(arguments, figures, directory, load):
     """Each load has new pairs: the last one would have scattered the spools."""
     started = {name: make(spools, directory).create()
                for name, spools in PAIRS.items()}
+    writers = [DiskWriter(node.path('disk-alone'), bulk_size(arguments))
+               for node in started[BASE].nodes if load == LOG]
     for number in range(arguments.pairs):
-        for name, both in list(started.items())[::-1 if number % 2 else 1]:
+        for name in rows(load)[::-1 if number % 2 else 1]:
             progress(f'round {number + 1}: {name}')
-            before = both.a.get('write-waits-us')['spool']
-            rate, p50 = small_writes(both.a, LONGER * arguments.seconds, *load)
-            figures.add(('rate', name, load), rate)
-            figures.add(('p50', name, load), p50)
-            figures.add(('behind', name, load),
-                        both.a.get('write-waits-us')['spool'] > before)
-            catch_up(both)  # or they would slow the next figure
+            count = len(PAIRS[CONTROLS.get(name, BASE)])
+            measure_row(arguments, figures, name, load,
+                        started.get(name, started[BASE]), writers[:count])
+    for writer in writers:
+        writer.close()
     for both in started.values():
         remove(both)
 
@@ -106,7 +135,7 @@ def measure_bulk(arguments, figures, directory, file):
     """Bytes a second, until the spool of a new member has a full volume, and
     back.  Like the spool, the file of fio is new each time.
     """
-    size = int(2560 * arguments.seconds) * pair.MIB
+    size = bulk_size(arguments)
     for number in range(min(arguments.pairs, FEW)):
         progress(f'round {number + 1}: filling and reading back')
         both = make('b', directory, size)
@@ -149,15 +178,14 @@ def show(figures, report):
                'second and\ntheir p50 in us, each with its share of the pair '
                'without in the same\nround (95 % interval); rounds in which '
                'the primary waited for its disk')
-    base = list(PAIRS)[0]
 
     def cell(what, name, load):
-        share, low, high = figures.share((what, name, load), (what, base, load))
-        text = '' if name == base else f'{share:.2f} ({low:.2f}-{high:.2f})'
+        share, low, high = figures.share((what, name, load), (what, BASE, load))
+        text = '' if name == BASE else f'{share:.2f} ({low:.2f}-{high:.2f})'
         return f'{figures.of(what, name, load):7.0f} {text:16}'
     for load in LOADS:
         report.say(f'\nDepth {load[0]}, {ORDERS[load[1]]}')
-        for name in PAIRS:
+        for name in rows(load):
             report.say(f'  {name:20}{cell("rate", name, load)}'
                        f'{cell("p50", name, load)}'
                        f'{sum(figures.lists["behind", name, load]):4}')

@@ -52,6 +52,9 @@ def test_short():
     pair.equal(len(re.findall(
         r'^  both nodes have one( +[1-9]\d* [0-9.]+ \([-0-9.]+\)){2} +[01]$',
         result.stdout, re.M)), 3, f'loads with spools in {result.stdout}')
+    pair.equal(len(re.findall(r'^  the disk alone, (?:one|both) +[1-9]',
+                              result.stdout, re.M)), 2,
+               f'controls in {result.stdout}')
     for row in SPOOLS:
         pair.check(re.search(rf'^ +{row} +[1-9].* x\b', result.stdout, re.M),
                    f'{row} in {result.stdout}')
