@@ -190,16 +190,22 @@ def test_reads_go_on():
 
 
 def test_large_and_small():
-    """Large writes go to the partner whole, and piece by piece as soon as
+    """Large writes go to the partner whole, and piece by piece as long as
     another client has small ones; each counts once.
     """
     both = ProxiedPair().create()
     large, small = raw.Raw(both.a), raw.Raw(both.a)
-    lengths, written = set(), both.a.get('counters')['writes']
+    seen, written = set(), both.a.get('counters')['writes']
+    starts = range(0, LARGE, PIECE)
+    whole = {(0, LARGE)}
+    pieces = {(LARGE, 4096), *((start, PIECE) for start in starts)}
+    # Whenever the small ones pause, what is left of a write goes at once.
+    rests = {(start, LARGE - start) for start in starts}
 
     def look(frame):
         if frame.kind == 'write':
-            lengths.add(len(frame.data) - SIZE)
+            seen.add((int.from_bytes(frame.data[32:40], 'big'),
+                      len(frame.data) - SIZE))
         return PASS
 
     def write(others=()):
@@ -210,12 +216,17 @@ def test_large_and_small():
         for client in (*others, *8 * [large]):
             pair.equal(client.answer()[1], 0, 'a write')
             written += 1
+        pair.equal(seen - pieces - rests, set(), 'other frames')
+
+    def alone():
+        seen.clear()
+        write()
+        return seen
 
     both.proxy.rule = look
-    write()
-    pair.equal(lengths, {LARGE}, 'frames without another client')
-    pair.wait_for(lambda: write([small]) or PIECE in lengths, 'pieces')
-    pair.equal(lengths, {LARGE, PIECE, 4096}, 'frames beside small writes')
+    pair.equal(alone(), whole, 'frames without another client')
+    pair.wait_for(lambda: write([small]) or pieces <= seen, 'each piece')
+    pair.wait_for(lambda: alone() == whole, 'whole writes again')
     pair.equal(both.a.get('counters')['writes'], written, 'writes')
     small.send(raw.request(raw.READ, 0, LARGE))
     pair.check(small.answer(LARGE)[2] == b'l' * LARGE, 'content')
