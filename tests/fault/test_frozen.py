@@ -4,6 +4,7 @@ that wakes up after the other was promoted acknowledges nothing and shows
 nothing old.
 """
 
+import errno
 import threading
 import time
 
@@ -14,7 +15,7 @@ from rounds import Longest, check_history, work_for, work_until
 BLOCKS = 2048
 DEADLINE = pair.patient(1.0)
 LONGER = 4.0  # where a pause must end before it, however busy this machine is
-EIO = pair.errno.EIO
+EIO = errno.EIO
 
 
 def busy_pair(deadline=DEADLINE, **parameters):

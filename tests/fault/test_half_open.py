@@ -5,6 +5,7 @@ request waits beyond the deadline and a second, nothing that was acknowledged is
 lost, and the pair finds together again by itself.
 """
 
+import errno
 import time
 
 import pair
@@ -235,7 +236,7 @@ def test_large_request():
         try:
             client.pwrite(bytes(range(256)) * (16 * pair.MIB // 256), 0)
         except pair.nbd.Error as error:
-            pair.equal(error.errnum, pair.errno.EIO, 'error')
+            pair.equal(error.errnum, errno.EIO, 'error')
         request.end()
         print(f'  16 MiB, {policy}: ended after {request.seconds:.2f} s',
               flush=True)

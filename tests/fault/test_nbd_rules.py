@@ -4,9 +4,11 @@ own: who is let in and when, and what they are told.
 
 import errno
 import select
+import signal
 
 import nbd
 
+import nodes
 import pair
 import raw
 import test_policies
@@ -240,7 +242,7 @@ def test_ends():
     for i in range(40):
         client.send(raw.request(raw.WRITE, i * 4096, 4096, i) + bytes(4096))
     both.a.wait(ap_in_flight=40)
-    both.a.signal(pair.signal.SIGTERM)
+    both.a.signal(signal.SIGTERM)
     end = Duration()
     pair.equal(sorted(client.answer()[:2] for _ in range(40)),
                [(i, ESHUTDOWN) for i in range(40)], 'answers')
@@ -251,7 +253,7 @@ def test_ends():
 
 
 if __name__ == '__main__':
-    pair.own_socket = True
+    nodes.own_socket = True
     pair.main(test_demoted, test_switchover, test_left_behind,
               test_left_behind_for_good, test_sent_and_gone, test_counts,
               test_extents_end, test_reads_go_on, test_large_and_small,

@@ -4,6 +4,7 @@ That a write did not wait for the partner is seen by the session: it is still
 the same one afterwards, in which nothing was acknowledged.
 """
 
+import errno
 import os
 import shlex
 
@@ -78,9 +79,9 @@ def test_member():
     def fails():
         for block in range(50):
             pair.expect_error(lambda: client.pwrite(bytes(4096), block * 4096),
-                              pair.errno.EIO, 'a write')
+                              errno.EIO, 'a write')
     large_packets(both, '-A')
-    pair.expect_error(lambda: client.pwrite(b'1' * 4096, 0), pair.errno.EIO,
+    pair.expect_error(lambda: client.pwrite(b'1' * 4096, 0), errno.EIO,
                       'the first write')
     within_a_session(both.a, fails, 'writes that fail at once')
     both.a.wait(suspended=True)

@@ -2,6 +2,7 @@
 node that is alone serves alone.
 """
 
+import errno
 import os
 import random
 import time
@@ -139,7 +140,7 @@ def test_cut_before_flush():
             try:
                 client.flush()
             except pair.nbd.Error as error:
-                pair.equal(error.errnum, pair.errno.EIO, 'error of a flush')
+                pair.equal(error.errnum, errno.EIO, 'error of a flush')
             flush.end().at_most(2, 'a flush')
             with open(both.b.parameters['store'], 'rb') as store:
                 store.seek(4096 * number)

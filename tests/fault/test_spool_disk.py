@@ -7,6 +7,7 @@ machines crash meanwhile, the other node goes on.
 import contextlib
 import os
 import random
+import signal
 import sys
 
 import pair
@@ -172,7 +173,7 @@ def test_crash_meanwhile():
                        'trouble')
             work_for(writers, 2 * LAG)
             for node in both.nodes:
-                node.signal(pair.signal.SIGKILL)
+                node.signal(signal.SIGKILL)
         for node in both.nodes:
             node.kill()
             node.spawn()

@@ -6,6 +6,7 @@ import errno
 import json
 import os
 import random
+import shutil
 
 import nbd
 
@@ -270,7 +271,7 @@ def test_images():
                    for name in ('image', 'back'))
     chance = random.Random(4)
     copies = [('nbdcopy', '--flush'), ('nbdcopy', '--connections=4')]
-    if pair.shutil.which('qemu-img'):
+    if shutil.which('qemu-img'):
         copies.append(('qemu-img', 'convert', '-n', '-f', 'raw', '-O', 'raw'))
     for words in copies:
         with open(image, 'wb') as out:  # content and holes

@@ -2,6 +2,7 @@
 line, a nonzero status or a refusal, nothing changed.
 """
 
+import errno
 import os
 import shutil
 
@@ -249,7 +250,7 @@ def test_full_disk_of_primary():
     filler = fill(tiny)
     view = both.a.get('view')
     both.b.kill()
-    pair.expect_error(lambda: client.pwrite(b'y' * 4096, 0), pair.errno.EIO,
+    pair.expect_error(lambda: client.pwrite(b'y' * 4096, 0), errno.EIO,
                       'a write that could not be recorded')
     pair.equal(both.a.get('view'), view, 'view')
     os.unlink(filler)
