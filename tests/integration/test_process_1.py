@@ -41,9 +41,10 @@ def test_orphans():
     both.a.wait(connection_state='Connected')
     orphans = pair.wait_for(lambda: len(children(server)) >= 2
                             and children(server), 'orphans')
-    open(gate, 'w').close()
-    pair.wait_for(lambda: not orphans.keys() & children(server).keys(),
-                  'the orphans are reaped')
+    with open(gate, 'r+b', 0) as lines:  # also for those that come to it late
+        lines.write(b'\n' * 100)
+        pair.wait_for(lambda: not orphans.keys() & children(server).keys(),
+                      'the orphans are reaped')
     # The status of its own commands is not lost to it.
     both.a.twinlog('create', expect=pair.DONE)
     both.wait_complete(both.a)
