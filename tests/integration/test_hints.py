@@ -81,7 +81,8 @@ def test_both_lost_their_ram():
         for node in both.nodes:
             node.kill()
         both.b.start()
-        pair.contains(said(both.b), ['start the other node'], 'status of b')
+        pair.wait_for(lambda: 'start the other node' in said(both.b),
+                      'b says what to do')
         both.a.start()
         answer = both.b.twinlog('create', expect=pair.REFUSED)
         pair.contains(answer.stderr, ['twinlog promote slog0 --force'],
