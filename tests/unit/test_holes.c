@@ -124,7 +124,7 @@ START_TEST (relock_without_memory)
 
   tl_store_zero (store, MIB, MIB);
   run_out (true);
-  child = fork ();
+  child = unit_fork ();
   if (child == 0) {
     if (tl_store_relock (store, error, sizeof error) != -1 ||
         strstr (error, "no memory is left") == NULL)
@@ -132,7 +132,6 @@ START_TEST (relock_without_memory)
     run_out (false);
     _exit (tl_store_relock (store, error, sizeof error) == 0 ? 0 : 2);
   }
-  ck_assert_int_gt (child, 0);
   ck_assert_int_eq (waitpid (child, &status, 0), child);
   ck_assert_int_eq (status, 0);
   tl_store_close (store);

@@ -109,27 +109,11 @@ START_TEST (only_what_is_its_own_is_believed)
 }
 END_TEST
 
-/* For a child that will be killed, and so asserts nothing.  Check writes a note
- * of each assertion to a file, and half a note ends the whole suite.
- */
-static struct tl_store *
-open_in_child (const char *path)
-{
-  const struct tl_store_config config = {.size = SIZE, .path = path};
-  struct tl_store *store;
-
-  if (tl_store_open (&store, &config, error, sizeof error) == -1) {
-    fprintf (stderr, "%s\n", error);
-    _exit (1);
-  }
-  return store;
-}
-
 /* Write and zero for ever, whole blocks of one byte each. */
 static void
-scribble (const char *path, uint64_t seed)
+scribble (const char *name, uint64_t seed)
 {
-  struct tl_store *store = open_in_child (path);
+  struct tl_store *store = open_kept (name);
   static unsigned char bytes[BLOCKS * TL_BLOCK];
 
   for (;;) {
@@ -154,14 +138,12 @@ START_TEST (no_end_leaves_a_block_torn)
   for (unsigned round = 0; round < 300; round++) {
     struct timespec wait = {.tv_nsec = 200000};
     unsigned char bytes[TL_BLOCK];
-    const char *path = unit_path ("torn");
     struct tl_store *store;
-    pid_t child = fork ();
+    pid_t child = unit_fork ();
     int status;
 
-    ck_assert_int_ne (child, -1);
     if (child == 0)
-      scribble (path, seed + round);
+      scribble ("torn", seed + round);
     wait.tv_nsec += (long)(unit_random (&seed) % 1500000);
     nanosleep (&wait, NULL);
     kill (child, SIGKILL);
@@ -185,16 +167,14 @@ END_TEST
 static bool
 start_killed_at (const char *name, unsigned n)
 {
-  const char *path = unit_path (name);
-  pid_t child = fork ();
+  pid_t child = unit_fork ();
   int status;
 
-  ck_assert_int_ne (child, -1);
   if (child == 0) {
     if (ptrace (PTRACE_TRACEME, 0, NULL, NULL) == -1)
       _exit (1);
     raise (SIGSTOP);
-    open_in_child (path);
+    open_kept (name);
     raise (SIGTERM);
   }
   ck_assert_int_eq (waitpid (child, &status, 0), child);

@@ -252,13 +252,12 @@ START_TEST (a_claim_ends_with_its_process)
   pid_t child;
 
   put ("dies/meminfo", "MemAvailable: %u kB\n", 100 << 10);
-  child = fork ();
+  child = unit_fork ();
   if (child == 0) {
     if (begin ("dies", 90 * MIB, &claims) == 0 && check ("dies", 20 * MIB) < 0)
       raise (SIGKILL);
     _exit (1);
   }
-  ck_assert_int_gt (child, 0);
   ck_assert_int_eq (waitpid (child, &status, 0), child);
   ck_assert (WIFSIGNALED (status));
   ck_assert_int_eq (check ("dies", 100 * MIB), 0);

@@ -498,12 +498,11 @@ START_TEST (one_lock)
   assert_says (error, path);
   assert_says (error, "in use by another node");
   /* A fork inherits it: it stays when the parent's goes. */
-  child = fork ();
+  child = unit_fork ();
   if (child == 0) {
     pause ();
     _exit (0);
   }
-  ck_assert_int_gt (child, 0);
   close (first);
   ck_assert_int_eq (tl_state_lock (path, error, sizeof error), -1);
   ck_assert_int_eq (kill (child, SIGKILL), 0);
@@ -550,26 +549,28 @@ START_TEST (readers_see_whole_records)
 {
   const char *path = unit_path ("replaced");
   struct tl_record one = make_record (1), two = make_record (30), out;
-  unsigned seen = 0;
+  const struct tl_record *last = &one;
   pid_t child;
-  int status;
 
   save (path, &one);
-  child = fork ();
-  if (child == 0) {
-    for (int i = 0; i < 50; i++)
-      if (tl_state_save (path, i % 2 ? &one : &two, error, sizeof error) != 0)
-        _exit (1);
-    _exit (0);
-  }
-  ck_assert_int_gt (child, 0);
-  while (waitpid (child, &status, WNOHANG) == 0) {
+  child = unit_fork ();
+  if (child == 0)
+    for (;;) {
+      save (path, &two);
+      save (path, &one);
+    }
+  for (unsigned changes = 0; changes < 50;) {
+    const struct tl_record *now;
+
+    ck_assert_int_eq (waitpid (child, NULL, WNOHANG), 0);
     load (path, &out);
-    check_equal (out.n_history == 1 ? &one : &two, &out);
-    seen++;
+    now = out.n_history == 1 ? &one : &two;
+    check_equal (now, &out);
+    changes += now != last;
+    last = now;
   }
-  ck_assert_int_eq (status, 0);
-  ck_assert_uint_gt (seen, 0);
+  ck_assert_int_eq (kill (child, SIGKILL), 0);
+  ck_assert_int_eq (waitpid (child, NULL, 0), child);
 }
 END_TEST
 

@@ -357,7 +357,7 @@ START_TEST (lock_and_relock)
   ck_assert_uint_eq (locked (), before + size);
   ck_assert_int_eq (tl_store_relock (store, error, sizeof error), 0);
   ck_assert_uint_eq (locked (), before + size);
-  child = fork ();
+  child = unit_fork ();
   if (child == 0) {
     if (locked () != 0)
       _exit (1);
@@ -370,7 +370,6 @@ START_TEST (lock_and_relock)
     tl_store_write (store, 0, 5, "child");
     _exit (0);
   }
-  ck_assert_int_gt (child, 0);
   ck_assert_int_eq (waitpid (child, &status, 0), child);
   ck_assert_int_eq (status, 0);
   tl_store_close (store);
@@ -425,12 +424,11 @@ START_TEST (the_header_is_locked_too)
 
   limit_locks (64 << 10, 4 * MIB);
   store = open_store (MIB, path, true);
-  child = fork ();
+  child = unit_fork ();
   if (child == 0) {
     limit_locks (64 << 10, 4 * MIB);
     _exit (tl_store_relock (store, error, sizeof error) == 0 ? 0 : 1);
   }
-  ck_assert_int_gt (child, 0);
   ck_assert_int_eq (waitpid (child, &status, 0), child);
   ck_assert_int_eq (status, 0);
   tl_store_close (store);

@@ -5,7 +5,8 @@
  *
  * or, for a suite that it made itself, calls unit_run_suite.  Each test runs
  * in a process of its own.  They share the directory unit_scratch, which is
- * removed at the end, however they end.
+ * removed at the end, however they end.  A test that needs a child of its own
+ * calls unit_fork, never fork.
  */
 #ifndef TWINLOG_UNIT_H
 #define TWINLOG_UNIT_H
@@ -13,6 +14,7 @@
 #include <check.h>
 #include <ftw.h>
 #include <limits.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -31,11 +33,41 @@
   }
 
 static char unit_scratch[PATH_MAX / 2];
+static pid_t unit_runner;  /* the process that made unit_scratch */
+static bool unit_in_child; /* of unit_fork */
+
+/* Check writes a note of each assertion that holds to a file, which a test
+ * shares with its children.  A kill in the middle of that write leaves half a
+ * note, and the whole suite ends with "Bad message type arg".  So a child
+ * writes only the note of an assertion that fails.
+ */
+#define _mark_point(file, line)                                                \
+  (unit_in_child ? (void)0 : _mark_point (file, line))
+
+/* A fork that succeeds, and whose child may be killed at any moment. */
+static inline pid_t
+unit_fork (void)
+{
+  pid_t child = fork ();
+
+  if (child == 0)
+    unit_in_child = true;
+  ck_assert_int_ne (child, -1);
+  return child;
+}
 
 static inline int
 unit_remove (const char *path, const struct stat *st, int type, struct FTW *ftw)
 {
   return remove (path);
+}
+
+/* At exit: that is how Check ends the runner after an error of its own. */
+static inline void
+unit_remove_scratch (void)
+{
+  if (getpid () == unit_runner)
+    nftw (unit_scratch, unit_remove, 16, FTW_DEPTH | FTW_PHYS);
 }
 
 /* The path of NAME in the scratch directory, valid until the fourth call from
@@ -69,10 +101,11 @@ unit_run_suite (Suite *suite)
     perror (unit_scratch);
     return EXIT_FAILURE;
   }
+  unit_runner = getpid ();
+  atexit (unit_remove_scratch);
   srunner_run_all (runner, CK_ENV);
   failed = srunner_ntests_failed (runner);
   srunner_free (runner);
-  nftw (unit_scratch, unit_remove, 16, FTW_DEPTH | FTW_PHYS);
   return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
