@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #define UNIT_TIMEOUT 60 /* seconds, each test */
+#define UNIT_COUNT(array) (int)(sizeof (array) / sizeof (array)[0])
 
 #define UNIT_MAIN(name, ...)                                                   \
   int main (void)                                                              \

@@ -1,0 +1,196 @@
+/* The arguments of the `twinlog` command. */
+#include "arguments.h"
+#include "commands.h"
+
+#include "unit.h"
+
+static struct arguments arguments;
+static char error[1024];
+
+/* LINE is split at blanks; its words live until the next call. */
+static int
+parse (const char *line)
+{
+  static char words[512];
+  char *argv[32] = {"twinlog"}, *save = NULL;
+  int argc = 1;
+
+  snprintf (words, sizeof words, "%s", line);
+  for (char *word = strtok_r (words, " ", &save); word;
+       word = strtok_r (NULL, " ", &save))
+    argv[argc++] = word;
+  argv[argc] = NULL;
+  error[0] = '\0';
+  return arguments_parse (&arguments, argc, argv, error, sizeof error);
+}
+
+static const struct {
+  const char *line, *error;
+} wrong[] = {
+    {"", "a command is missing; see twinlog --help"},
+    {"--control /x", "a command is missing; see twinlog --help"},
+    {"explode", "unknown command \"explode\"; see twinlog --help"},
+    {"Status", "unknown command \"Status\"; see twinlog --help"},
+    {"status --jsonx", "unknown option --jsonx; see twinlog --help"},
+    {"status --js", "unknown option --js; see twinlog --help"},
+    {"status -j", "unknown option -j; see twinlog --help"},
+    {"status -", "unknown option -; see twinlog --help"},
+    {"status --=x", "unknown option --=x; see twinlog --help"},
+    {"status --json=1", "--json takes no value"},
+    {"check", "expected: twinlog check FILE [PARAMETER=VALUE ...] [--json], "
+              "without --control"},
+    {"check x --control y", "expected: twinlog check FILE [PARAMETER=VALUE "
+                            "...] [--json], without --control"},
+    {"check x --force", "check takes no --force; see twinlog check --help"},
+    {"status a --all", "--all lists every volume: name none, and leave out "
+                       "--control and --watch"},
+    {"status --all --watch", "--all lists every volume: name none, and leave "
+                             "out --control and --watch"},
+    {"status --force", "status takes no --force; see twinlog status --help"},
+    {"create --fenced", "create takes no --fenced; see twinlog create --help"},
+    {"demote --alone", "demote takes no --alone; see twinlog demote --help"},
+    {"promote --timeout 3",
+     "promote takes no --timeout; see twinlog promote --help"},
+    {"status a b", "one volume, not two: \"a\" and \"b\""},
+    {"status ../a", "\"../a\" is not the name of a volume"},
+    {"status -- --json", "\"--json\" is not the name of a volume"},
+    {"status --control", "--control needs a value: --control PATH"},
+    {"status --control=", "--control needs a value: --control PATH"},
+    {"status --control --json", "--control needs a value: --control PATH"},
+    {"status --control a --control b", "--control is given twice: a and b"},
+    {"promote --force", "--force demands that the volume is named: twinlog "
+                        "promote VOLUME --force"},
+    {"promote --force --control /x", "--force demands that the volume is "
+                                     "named: twinlog promote VOLUME --force"},
+    {"degrade", "degrade needs --fenced: twinlog degrade [VOLUME] --fenced"},
+    {"attach --alone", "attach takes no --alone; see twinlog attach --help"},
+    {"attach --device sda", "--device sda: expected /dev/nbdN"},
+    {"attach --device /dev/nbd", "--device /dev/nbd: expected /dev/nbdN"},
+    {"attach --device /dev/nbd1p1", "--device /dev/nbd1p1: expected /dev/nbdN"},
+    {"detach --device /dev/nbd9999999",
+     "--device /dev/nbd9999999: expected /dev/nbdN"},
+    {"attach --reconnect 0", "--reconnect 0: expected seconds from 1 to 86400"},
+    {"attach --reconnect 1.5",
+     "--reconnect 1.5: expected seconds from 1 to 86400"},
+    {"attach --reconnect 86401",
+     "--reconnect 86401: expected seconds from 1 to 86400"},
+    {"detach --reconnect 5",
+     "detach takes no --reconnect; see twinlog detach --help"},
+    {"wait --timeout 1",
+     "wait needs --for: twinlog wait [VOLUME] --for STATE --timeout S"},
+    {"wait --for Primary",
+     "wait needs --timeout: twinlog wait [VOLUME] --for STATE --timeout S"},
+    {"wait --for Primary --timeout -1",
+     "--timeout -1: expected seconds from 0 to 1000000"},
+    {"wait --for Primary --timeout 1s",
+     "--timeout 1s: expected seconds from 0 to 1000000"},
+    {"wait --for Primary --timeout .",
+     "--timeout .: expected seconds from 0 to 1000000"},
+    {"wait --for Primary --timeout 1.2.3",
+     "--timeout 1.2.3: expected seconds from 0 to 1000000"},
+    {"wait --for Primary --timeout 1000001",
+     "--timeout 1000001: expected seconds from 0 to 1000000"},
+    {"wait --for Primary --timeout nan",
+     "--timeout nan: expected seconds from 0 to 1000000"},
+    {"wait --for primary --timeout 1",
+     "--for primary: expected Primary Secondary UpToDate Consistent Outdated "
+     "Inconsistent Empty Restored StandAlone Connecting Connected SyncSource "
+     "SyncTarget, or peer: with a role or disk-state"},
+    {"wait --for peer:Connected --timeout 1",
+     "--for peer:Connected: expected Primary Secondary UpToDate Consistent "
+     "Outdated Inconsistent Empty Restored StandAlone Connecting Connected "
+     "SyncSource SyncTarget, or peer: with a role or disk-state"},
+};
+
+START_TEST (test_wrong_arguments)
+{
+  ck_assert_int_eq (parse (wrong[_i].line), -1);
+  ck_assert_str_eq (error, wrong[_i].error);
+}
+END_TEST
+
+START_TEST (test_options_anywhere)
+{
+  static const char *const lines[] = {
+      "--control /x promote slog0 --fenced --force",
+      "--fenced --force promote --control=/x slog0",
+      "promote --force slog0 --control /x --fenced --fenced",
+      "--force --control /x --control /x --fenced promote -- slog0",
+  };
+
+  for (int i = 0; i < UNIT_COUNT (lines); i++) {
+    ck_assert_int_eq (parse (lines[i]), 0);
+    ck_assert_str_eq (arguments.command->name, "promote");
+    ck_assert_str_eq (arguments.volume, "slog0");
+    ck_assert_str_eq (arguments.value[OPTION_CONTROL], "/x");
+    ck_assert (arguments.given[OPTION_FENCED]);
+    ck_assert (arguments.given[OPTION_FORCE]);
+    ck_assert (!arguments.given[OPTION_JSON]);
+  }
+}
+END_TEST
+
+START_TEST (test_every_command)
+{
+  static const struct {
+    const char *line, *name;
+  } lines[] = {{"status", "status"},
+               {"status --json", "status"},
+               {"create", "create"},
+               {"create --alone v", "create"},
+               {"promote", "promote"},
+               {"demote --disconnect", "demote"},
+               {"degrade --fenced", "degrade"},
+               {"wait --for Primary --timeout 0", "wait"}};
+
+  for (int i = 0; i < UNIT_COUNT (lines); i++) {
+    ck_assert_int_eq (parse (lines[i].line), 0);
+    ck_assert_str_eq (arguments.command->name, lines[i].name);
+  }
+}
+END_TEST
+
+START_TEST (test_timeout)
+{
+  static const struct {
+    const char *line;
+    unsigned timeout;
+  } lines[] = {{"wait --for Primary --timeout 0", 0},
+               {"wait --for Primary --timeout 0.25", 250},
+               {"wait --for Primary --timeout=30", 30000},
+               {"wait --for Primary --timeout 1000000", 1000000000}};
+
+  for (int i = 0; i < UNIT_COUNT (lines); i++) {
+    ck_assert_int_eq (parse (lines[i].line), 0);
+    ck_assert_uint_eq (arguments.timeout, lines[i].timeout);
+  }
+}
+END_TEST
+
+START_TEST (test_help_wins)
+{
+  ck_assert_int_eq (parse ("--help"), 0);
+  ck_assert_ptr_null (arguments.command);
+  ck_assert (arguments.given[OPTION_HELP]);
+  ck_assert_int_eq (parse ("wait -h"), 0);
+  ck_assert_str_eq (arguments.command->name, "wait");
+  ck_assert (arguments.given[OPTION_HELP]);
+  ck_assert_int_eq (parse ("--version"), 0);
+  ck_assert (arguments.given[OPTION_VERSION]);
+}
+END_TEST
+
+int
+main (void)
+{
+  Suite *suite = suite_create ("arguments");
+  TCase *tcase = tcase_create ("arguments");
+
+  tcase_add_loop_test (tcase, test_wrong_arguments, 0, UNIT_COUNT (wrong));
+  tcase_add_test (tcase, test_options_anywhere);
+  tcase_add_test (tcase, test_every_command);
+  tcase_add_test (tcase, test_timeout);
+  tcase_add_test (tcase, test_help_wins);
+  suite_add_tcase (suite, tcase);
+  return unit_run_suite (suite);
+}
