@@ -24,8 +24,8 @@ struct tl_nbd_client;
 struct tl_nbd_request;
 struct tl_node;
 
-/* What freed requests leave for the next ones, by size. */
-#define TL_NBD_SIZES 9
+/* What freed requests leave for the next ones, by size: 4 KiB to 16 MiB. */
+#define TL_NBD_SIZES 13
 struct tl_nbd_memory {
   struct tl_nbd_request *free[TL_NBD_SIZES];
   size_t kept; /* bytes */

@@ -16,6 +16,7 @@ LIBRARY = pair.built('tests/fault/libtwinlog-allocations.so')
 SIZE = 256 * pair.MIB
 BOUND = 16 * pair.MIB + SIZE // 1000
 CONNECTIONS, THREADS, LARGE = 4, 16, pair.MIB
+KEPT = 32 * pair.MIB  # of requests on the own socket that have ended
 WRITES = 3000
 
 
@@ -130,7 +131,7 @@ def test_beyond_while_alone():
     both.b.resume()
     load.carry_out(600)
     both.wait_complete(both.a)
-    bounded(both, 'filled again', buffers)
+    bounded(both, 'filled again', KEPT)
     load.close()
 
 

@@ -1,4 +1,4 @@
-foreach name : ['handshake', 'input']
+foreach name : ['handshake', 'input', 'memory']
   test('nbd-' + name,
     executable('test_nbd_' + name, 'test_' + name + '.c',
       dependencies: [check, node_dep],
