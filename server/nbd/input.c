@@ -113,7 +113,8 @@ set_up (struct tl_nbd_request *request, uint64_t offset, uint32_t length)
     call->keep = request->flags & TL_NBD_CMD_FLAG_NO_HOLE;
     break;
   case TL_NBD_CMD_BLOCK_STATUS:
-    tl_nbd_extents_begin (request);
+    if (!request->error) /* or it may have no room for them */
+      tl_nbd_extents_begin (request);
     break;
   default:
     call->op = TL_OP_FLUSH;

@@ -235,13 +235,14 @@ seed_request (unsigned type, uint32_t length)
 void
 fuzz_seeds (void)
 {
-  for (unsigned type = 0; type <= TL_NBD_CMD_BLOCK_STATUS; type++) {
-    seed_number (STRUCTURED | ALLOCATION, 1);
-    seed_number (1000, 2);
-    seed_request (type, 512);
-    seed_request (type, 65536);
-    seed_end ();
-  }
+  for (unsigned type = 0; type <= TL_NBD_CMD_BLOCK_STATUS; type++)
+    for (unsigned memory = 0; memory < 2; memory++) {
+      seed_number (STRUCTURED | ALLOCATION | (memory ? 0 : NO_MEMORY), 1);
+      seed_number (1000, 2);
+      seed_request (type, 512);
+      seed_request (type, 65536);
+      seed_end ();
+    }
   /* Each piece ends within a header, up to the end of the buffer. */
   seed_number (0, 1);
   seed_number (4096 - TL_NBD_INPUT / 64 - 1, 2);
