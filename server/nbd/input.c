@@ -113,8 +113,7 @@ set_up (struct tl_nbd_request *request, uint64_t offset, uint32_t length)
     call->keep = request->flags & TL_NBD_CMD_FLAG_NO_HOLE;
     break;
   case TL_NBD_CMD_BLOCK_STATUS:
-    if (!request->error) /* or it may have no room for them */
-      tl_nbd_extents_begin (request);
+    tl_nbd_extents_begin (request);
     break;
   default:
     call->op = TL_OP_FLUSH;
@@ -181,7 +180,8 @@ take (struct tl_nbd_client *client)
   request->flags = flags;
   request->offset = offset;
   request->error = error ? error : check (request, offset, length);
-  set_up (request, offset, length);
+  if (!request->error) /* one that is refused may have no data */
+    set_up (request, offset, length);
   client->large = type == TL_NBD_CMD_WRITE && length >= LARGE;
   if (type != TL_NBD_CMD_WRITE || !length)
     finish (request);
