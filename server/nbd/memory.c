@@ -68,6 +68,18 @@ pop (struct tl_nbd_memory *memory, unsigned i)
   return request;
 }
 
+/* Release the largest kept piece that is not of the Ith size, if any. */
+static bool
+release_other (struct tl_nbd_memory *memory, unsigned i)
+{
+  for (unsigned other = TL_NBD_SIZES; other-- > 0;)
+    if (other != i && memory->free[other]) {
+      release (pop (memory, other));
+      return true;
+    }
+  return false;
+}
+
 struct tl_nbd_request *
 tl_nbd_take (struct tl_nbd_client *client, uint32_t length)
 {
@@ -103,14 +115,11 @@ tl_nbd_give (struct tl_nbd_request *request)
     return;
   }
   /* Other sizes make room, or an earlier load would slow every later one. */
-  for (unsigned other = TL_NBD_SIZES; other-- > 0;)
-    while (memory->kept + request->size > KEPT && other != i &&
-           memory->free[other])
-      release (pop (memory, other));
-  if (memory->kept + request->size > KEPT) {
-    release (request);
-    return;
-  }
+  while (memory->kept + request->size > KEPT)
+    if (!release_other (memory, i)) {
+      release (request);
+      return;
+    }
   request->next = memory->free[i];
   memory->free[i] = request;
   memory->kept += request->size;
