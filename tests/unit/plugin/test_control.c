@@ -365,7 +365,7 @@ main (void)
   TCase *tcase = tcase_create ("control");
 
   tcase_add_checked_fixture (tcase, setup, NULL);
-  tcase_set_timeout (tcase, UNIT_TIMEOUT);
+  tcase_set_timeout (tcase, 20);
   tcase_add_test (tcase, test_find);
   tcase_add_test (tcase, test_list_wanted);
   tcase_add_loop_test (tcase, test_list, 0, 2);
