@@ -320,7 +320,7 @@ def test_off():
     both = pair.Pair(nbd='off').create()
     pair.equal(both.a.get('nbd-socket'), None, 'nbd-socket')
     pair.check(not os.path.exists(both.a.nbd), 'there is a socket')
-    both.a.connect().pwrite(b'x', 0)
+    both.a.connect(own=False).pwrite(b'x', 0)
 
 
 if __name__ == '__main__':
