@@ -6,8 +6,6 @@
 
 #include "unit.h"
 
-#define MIB (UINT64_C (1) << 20)
-
 static char error[512];
 
 static inline struct tl_store *

@@ -11,8 +11,6 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#define MIB (UINT64_C (1) << 20)
-
 static char error[512];
 
 /* A file of the scratch directory, with the directories on its way. */

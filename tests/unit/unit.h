@@ -22,6 +22,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#define MIB (UINT64_C (1) << 20)
+
 #define UNIT_TIMEOUT 60 /* seconds, each test */
 #define UNIT_COUNT(array) (int)(sizeof (array) / sizeof (array)[0])
 

@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <sys/mman.h>
 
-#define MIB (1u << 20)
 #define BURST 64u
 
 static struct tl_node node;

@@ -10,7 +10,6 @@
 #include <errno.h>
 #include <sys/stat.h>
 
-#define MIB (UINT64_C (1) << 20)
 #define GIB (UINT64_C (1) << 30)
 
 /* ---- The rules ---- */

@@ -7,8 +7,6 @@
 #include "memory_disk.h"
 #include "unit.h"
 
-#define MIB (UINT64_C (1) << 20)
-
 static char error[512];
 static unsigned char content[3 * MIB]; /* as it is to be, and was read back */
 static unsigned char read_back[3 * MIB];

@@ -11,8 +11,6 @@
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 
-#define MIB (UINT64_C (1) << 20)
-
 static char error[512];
 
 static struct tl_spool_config
