@@ -96,12 +96,15 @@ class Stay:
         self.changes += node is not self.primary
         self.primary = node
 
-    def promote(self, node):
-        """As an operator does who has fenced the other node, or who leaves
-        that to the arbiter.
+    def fenced(self):
+        """The options of an operator who has fenced the other node, or who
+        leaves that to the arbiter.
         """
-        return node.twinlog('promote', *(
-            [] if self.arbitrated else ['--fenced'])).returncode
+        return [] if self.arbitrated else ['--fenced']
+
+    def promote(self, node):
+        """One attempt; the caller watches the status for its outcome."""
+        node.twinlog('promote', *self.fenced())
 
     def stop_primary(self, stop=pair.Node.pause, go_on=pair.Node.resume):
         """Stop it while both are members.  One that has gone on alone, as
@@ -273,7 +276,8 @@ class Stay:
     def kill_source(self):
         """Its RAM is kept, and it comes back where the other cannot serve."""
         self.primary.kill()
-        if self.promote(self.other) != pair.DONE:
+        answer = self.other.outcome('promote', *self.fenced())
+        if answer.returncode != pair.DONE:
             self.counts['refused'] += 1
             self.primary.start()
         self.one_is_primary()

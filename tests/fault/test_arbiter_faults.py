@@ -243,7 +243,7 @@ def test_overtaken_while_late():
         # Where a's swap is to come first, it has to be there.
         if wins == 'a':
             pair.wait_for(lambda: record(both) != before, 'a has swapped')
-        answer = both.b.twinlog('promote')
+        answer = both.b.outcome('promote')
         if wins == 'b':
             pair.equal(answer.returncode, pair.DONE, 'promote')
             new = Client(both.b, history, seed=1)

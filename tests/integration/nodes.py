@@ -40,6 +40,7 @@ TOO_SLOW = ('no answer of the arbiter', 'within the deadline')
 GOES_ON = {
     'create': {'role': 'Primary'},
     'degrade': None,
+    'discard': {'connection_state': ('Connecting', 'SyncTarget', 'Connected')},
     'forget-peer': None,
     'promote': None,
     'switchover': {'role': 'Secondary', 'peer_role': 'Primary'},

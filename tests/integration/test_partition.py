@@ -3,7 +3,6 @@ nothing that was acknowledged is lost, and they find together again.
 """
 
 import os
-import random
 import shlex
 import threading
 import time
@@ -28,11 +27,13 @@ def linked(**parameters):
 
 def handicap(both):
     """Each node's way to the arbiter is slow while a file of its name is
-    there: so that now this one, now the other wins.
+    there, and blocked while NAME.held is: so that now this one, now the other
+    wins.
     """
     script = os.path.join(both.directory, 'way-to-arbiter')
     with open(script, 'w') as file:
-        file.write('#!/bin/sh\n[ ! -e "$0.$1" ] || sleep 0.5\nshift\n'
+        file.write('#!/bin/sh\n[ ! -e "$0.$1" ] || sleep 0.5\n'
+                   'while [ -e "$0.$1.held" ]; do sleep 0.02; done\nshift\n'
                    f'exec {shlex.quote(pair.ARBITER)} "$@"\n')
     os.chmod(script, 0o755)
     for node in both.nodes:
@@ -54,60 +55,75 @@ def primaries(both):
     return [node for node in both.nodes if node.get('role') == 'Primary']
 
 
+def serves_alone(both):
+    """The node whose view without its peer was agreed; None until then."""
+    for node in both.nodes:
+        status = node.status()
+        if status['role'] == 'Primary' and not status['suspended'] \
+                and status['view']['members'] == [node.name]:
+            return node
+    return None
+
+
+def race(both, primary, history, number, held):
+    """Cut the link and promote the secondary.  The file HELD is removed once
+    a node has won.  The winner, and the client of the old primary.
+    """
+    other = both.other(primary)
+    old = Client(primary, history, seed=number)
+    work_for(old, 0.1)
+    both.dark(towards=(None, primary, other)[number % 3])
+    answers = []
+
+    def take_over():
+        while not answers or not serves_alone(both):
+            answers.append(other.twinlog('promote').returncode)
+    thread = threading.Thread(target=take_over, daemon=True)
+    thread.start()
+    give_up = time.monotonic() + 60
+    old.work(lambda: not thread.is_alive() or not old.alive()
+             or time.monotonic() > give_up)
+    # A promote that timed out may still win: only the view tells.
+    winner = pair.wait_for(lambda: serves_alone(both), 'one node wins')
+    os.unlink(held)
+    thread.join()
+    print(f'  round {number}: {"kept" if winner is primary else "taken over"},'
+          f' promote ended with {sorted(set(answers))}', flush=True)
+    if winner is other:
+        new = Client(other, history, seed=-number)
+        work_for(new, 0.1)
+        # The one that was overtaken may not know it yet.
+        completed = history.acknowledged
+        work_for(old, 0.3)
+        pair.equal(history.acknowledged, completed,
+                   'acknowledged by the old primary')
+        new.close()
+    else:
+        pair.check(pair.DONE not in answers, 'the loser was promoted')
+        work_for(old, 0.1)
+    return winner, old
+
+
 def test_race_for_the_arbiter():
     """Both want to go on alone; whoever wins, the other acknowledges nothing
     more, whichever way the link is cut.
     """
-    both = LinkedPair(size=BLOCKS * pair.BLOCK, deadline=0.5)
+    both = LinkedPair(size=BLOCKS * pair.BLOCK, deadline=pair.patient(0.5))
     script = handicap(both)
     both.create()
     history = History(BLOCKS)
-    chance = random.Random()
-    outcomes = set()
     primary = both.a
     for number in range(ROUNDS):
-        other = both.other(primary)
-        old = Client(primary, history, seed=number)
-        work_for(old, 0.1)
-        slow = f'{script}.{(primary, other)[number % 2].name}'
-        open(slow, 'w').close()
-        both.dark(towards=(None, primary, other)[number % 3])
-        took_over = threading.Event()
-        give_up = time.monotonic() + chance.uniform(1.0, 1.5)
-
-        def take_over():
-            while time.monotonic() < give_up:
-                if other.twinlog('promote').returncode == pair.DONE:
-                    took_over.set()
-                    return
-        thread = threading.Thread(target=take_over)
-        thread.start()
-        old.work(lambda: not thread.is_alive() or not old.alive())
-        thread.join()
-        if took_over.is_set():
-            new = Client(other, history, seed=-number)
-            work_for(new, 0.1)
-            # The one that was overtaken may not know it yet.
-            completed = history.acknowledged
-            work_for(old, 0.3)
-            pair.equal(history.acknowledged, completed,
-                       'acknowledged by the old primary')
-            new.close()
-        else:
-            primary.wait(role='Primary', suspended=False, copies=1)
-            work_for(old, 0.1)
-        print(f'  round {number}: '
-              f'{"taken over" if took_over.is_set() else "kept"}', flush=True)
-        outcomes.add(took_over.is_set())
-        os.unlink(slow)
+        loser = (primary, both.other(primary))[number % 2]
+        held = f'{script}.{loser.name}.held'
+        open(held, 'w').close()
+        primary, old = race(both, primary, history, number, held)
+        pair.check(primary is not loser, 'a node won without the arbiter')
         both.light()
-        if took_over.is_set():
-            primary = other
         pair.wait_for(lambda: primaries(both) == [primary],
                       'one primary is left', 10)
         old.close()
         healed(both, primary, history)
-    pair.equal(len(outcomes), 2, 'both outcomes were seen')
 
 
 def test_no_stale_read():

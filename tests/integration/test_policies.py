@@ -175,10 +175,8 @@ def test_degrade():
 def test_degrade_while_connected():
     """Nobody is declared dead who is there to answer."""
     both = pair.Pair(arbiter=False).create()
-    answer = both.a.twinlog('degrade', '--fenced')
-    pair.equal(answer.returncode, pair.REFUSED, 'degrade while connected')
-    answer = both.b.twinlog('degrade', '--fenced')
-    pair.equal(answer.returncode, pair.REFUSED, 'degrade on a secondary')
+    for node in both.nodes:
+        node.twinlog('degrade', '--fenced', expect=pair.REFUSED)
     pair.equal(both.a.get('copies'), 2, 'copies')
 
 
@@ -311,12 +309,8 @@ def test_killed_while_alone():
     both.a.kill()
     both.start()
     for node in both.nodes:
-        answer = node.twinlog('promote')
-        pair.equal(answer.returncode, pair.REFUSED,
-                   f'promote on {node.name} after a double crash')
-        answer = node.twinlog('promote', '--fenced')
-        pair.equal(answer.returncode, pair.REFUSED,
-                   f'promote --fenced on {node.name} after a double crash')
+        node.twinlog('promote', expect=pair.REFUSED)
+        node.twinlog('promote', '--fenced', expect=pair.REFUSED)
         pair.equal(node.get('disk-state'), 'Empty', 'disk-state')
 
 

@@ -71,8 +71,7 @@ def test_gone_on_alone():
     both.a.kill()  # at once: its spool had the write before the client knew
     both.b.start()
     spooled.read_back(both.b)
-    result = both.b.twinlog('promote', '--restored', '--fenced')
-    pair.check(result.returncode != pair.DONE, 'promoted with an older state')
+    both.b.twinlog('promote', '--restored', '--fenced', expect=pair.REFUSED)
     both.a.start()
     both.wait_complete(both.a)
     spooled.holds(both.a, b'2')
@@ -206,7 +205,7 @@ def test_order():
         spooled.read_back(node)
     better = both.a
     better.wait(peer_disk_state='Restored')
-    if better.twinlog('promote', '--restored').returncode != pair.DONE:
+    if better.outcome('promote', '--restored').returncode != pair.DONE:
         better = both.b
         better.twinlog('promote', '--restored', expect=pair.DONE)
     content = better.connect().pread(999 * pair.BLOCK, pair.BLOCK)

@@ -83,7 +83,7 @@ def test_missing():
     for options in ((), ('--alone',)):
         answer = both.a.twinlog('create', *options, expect=pair.REFUSED)
         pair.contains(answer.stderr + answer.stdout, ['arbiter'], 'create')
-    pair.equal(both.a.twinlog('promote').returncode, pair.REFUSED, 'promote')
+    both.a.twinlog('promote', expect=pair.REFUSED)
 
 
 def test_missing_on_one():

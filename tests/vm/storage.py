@@ -10,7 +10,7 @@ import time
 
 import pair
 from machines import SLOW
-from pair import DONE, check, equal, wait_for
+from pair import DONE, TIMED_OUT, check, equal, wait_for
 
 VOLUME = 'slog0'
 SOCKET = f'/run/twinlog/{VOLUME}.nbd'          # of the node
@@ -23,6 +23,8 @@ RECORDS = '/dev/virtio-ports/records'
 ADDRESSES = {'a': '10.0.0.1:10810', 'b': '10.0.0.2:10810'}
 # Of nodes with which nothing is to fail, however slow this machine is.
 PATIENT = {'deadline': 30}
+# The state that a command may still reach after it has timed out.
+LATE = {'create': 'Primary', 'promote': 'Primary', 'switchover': 'peer:Primary'}
 NODE_LOG = '/var/log/nbdkit'
 SIZE = 96  # MiB; a log device has 64 at least
 PARAMETERS = '/sys/module/zfs/parameters'  # of ZFS
@@ -50,6 +52,10 @@ def twinlog(machine, command, expect=DONE, seconds=SLOW):
     """The command twinlog on MACHINE; its output."""
     result = machine.run(f'twinlog {command}', seconds, may_fail=True)
     output = result.output.decode(errors='replace')
+    late = LATE.get(command.split()[0])
+    if late and expect == DONE and result.status == TIMED_OUT:
+        await_states(machine, late)
+        return output
     equal(result.status, expect,
           f'exit status of twinlog {command} on {machine.name}, which said'
           f' {output.strip()!r}')
