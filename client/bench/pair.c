@@ -185,6 +185,8 @@ create (const struct bench_pair *pair, char *error, size_t error_size)
   if (status != TL_DONE)
     return status;
   status = (int)json_integer_value (json_object_get (answer, "status"));
+  if (status == TL_TIMED_OUT)
+    status = TL_DONE; /* the node keeps trying, and the caller waits for it */
   if (status != TL_DONE)
     command_explain (TL_FAILED, error, error_size,
                      "the pair was not created: %s",

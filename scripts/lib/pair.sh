@@ -30,6 +30,16 @@ await() {
     fail "node $1 did not become $2 in ${3:-60} s" "$WORKDIR/node-$1.log"
 }
 
+# make_primary NODE COMMAND [OPTION...]: create or promote. After a timeout
+# (status 5) the node keeps trying.
+make_primary() {
+  local status=0
+  on_node "$1" "$2" "$VOLUME" "${@:3}" >"$WORKDIR/$2.log" 2>&1 || status=$?
+  [ "$status" -eq 0 ] || [ "$status" -eq 5 ] ||
+    fail "twinlog $2 failed on node $1" "$WORKDIR/$2.log"
+  await "$1" Primary
+}
+
 port_is_taken() {
   (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null
 }
@@ -91,8 +101,7 @@ start_pair() {
   start_node a
   start_node b
   await a Connected
-  on_node "$1" create "$VOLUME" >"$WORKDIR/create.log" 2>&1 ||
-    fail "twinlog create failed" "$WORKDIR/create.log"
+  make_primary "$1" create
   await_pair "$1"
 }
 
@@ -139,6 +148,5 @@ one_is_named() {
 promote_restored() {
   wait_until 60 one_is_named ||
     fail "status names no node to go on with" "$WORKDIR/node-a.log"
-  on_node "$NAMED" promote "$VOLUME" --restored >"$WORKDIR/promote.log" 2>&1 ||
-    fail "node $NAMED was not promoted" "$WORKDIR/promote.log"
+  make_primary "$NAMED" promote --restored
 }

@@ -211,3 +211,23 @@ attach_device() {
     stop "$FAILED" "the volume could not be attached; see above. Nothing was" \
       "imported; run this again once that is mended"
 }
+
+# give_role: to the peer. False if this node keeps it, with an exit status in
+# $status. A switchover that failed or timed out may still take effect: nobody
+# serves until the arbiter or the peer has answered.
+give_role() {
+  step "giving the primary role away" on_node switchover && return
+  status=$?
+  [ "$status" -eq "$REFUSED" ] || status=$FAILED
+  say "looking where the role is"
+  for _ in $(seq "$PATIENCE"); do
+    ! node_is peer:Primary || return 0
+    state=$(on_node status --json) || state=
+    case $state in
+      *'"role": "Primary"'*'"suspended": false'*) return 1 ;;
+    esac
+    sleep 1
+  done
+  stop "$FAILED" "neither machine serves the volume: see twinlog status for" \
+    "the reason, and run this again"
+}

@@ -32,6 +32,13 @@ case ${{0##*/}}\\ $1 in
   share\\ *) ;;
 esac
 '''
+# The command, called as `twinlog --control PATH COMMAND`.  A file
+# twinlog-COMMAND is run first.
+TWINLOG = '''#!/bin/sh
+[ ! -e "{directory}/twinlog-$3" ] || . "{directory}/twinlog-$3"
+case $3 in attach | detach) exit 0 ;; esac
+exec {twinlog} "$@"
+'''
 # What `zfs list` has of a file system that is not mounted, and of others.
 DATASETS = '''no	on	-	off	-	/tank/full	tank/full
 no	on	-	off	-	none	tank
@@ -52,9 +59,8 @@ class Machine:
         self.directory = pair.make_directory()
         for name in ('zpool', 'zfs', 'share'):
             self.write(f'bin/{name}', PROGRAM.format(directory=self.directory))
-        self.write('bin/twinlog', '#!/bin/sh\ncase " $* " in\n'
-                   '  *" attach "* | *" detach "*) exit 0 ;;\nesac\n'
-                   f'exec {pair.TWINLOG} "$@"\n')
+        self.write('bin/twinlog', TWINLOG.format(directory=self.directory,
+                                                 twinlog=pair.TWINLOG))
 
     def write(self, name, text):
         path = os.path.join(self.directory, name)
@@ -189,6 +195,19 @@ def test_no_answer():
     pair.equal(both.b.get('role'), 'Secondary', 'role')
 
 
+def test_late_promotion():
+    """The primary hangs, and the promotion that finds this out times out."""
+    both = pair.Pair(deadline=60).create()
+    both.a.pause()
+    b = Machine(both.b)
+    # It takes effect later; until then another promote fails.
+    b.write('twinlog-promote', f'cd {b.directory}; mkdir asked || exit 1\n'
+            f'(sleep 1; rm twinlog-promote; {pair.TWINLOG} "$@")'
+            f' >/dev/null 2>&1 9>&- &\nexit {pair.TIMED_OUT}\n')
+    b.fail_over('--pool', 'tank', expect=DONE)
+    pair.check(b.has('tank'), 'the pool is imported')
+
+
 def test_names():
     """As people type them."""
     a = Machine(lone_primary())
@@ -247,5 +266,5 @@ def test_move_back():
 
 if __name__ == '__main__':
     pair.main(test_not_mounted, test_imported_meanwhile, test_one_of_several,
-              test_suspended_before, test_share, test_no_answer, test_names,
-              test_move, test_move_back)
+              test_suspended_before, test_share, test_no_answer,
+              test_late_promotion, test_names, test_move, test_move_back)

@@ -127,6 +127,15 @@ def test_busy():
     pair.equal(both.a.get('role'), 'Primary', 'role')
 
 
+def test_late_switchover():
+    """A switchover that timed out has moved the role all the same."""
+    both = pair.Pair().create()
+    a = Follower(both.a)
+    a.write('twinlog-switchover', f'{pair.TWINLOG} "$@"; exit {pair.TIMED_OUT}')
+    a.run('twinlog-pools', '--leave', expect=DONE)
+    pair.equal(both.b.get('role'), 'Primary', 'role')
+
+
 def test_dry_run():
     both = pair.Pair().create()
     a = Follower(both.a)
@@ -151,5 +160,5 @@ def test_units():
 
 
 if __name__ == '__main__':
-    pair.main(test_reboot, test_not_exported, test_busy, test_dry_run,
-              test_units)
+    pair.main(test_reboot, test_not_exported, test_busy, test_late_switchover,
+              test_dry_run, test_units)
