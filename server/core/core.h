@@ -73,6 +73,10 @@ struct tl_core_config {
   bool spool;           /* there is one; never together with `kept` */
   uint64_t spool_lag;   /* microseconds by which it may be behind */
   uint64_t incarnation; /* of the RAM, random, not 0; unused with `kept` */
+  /* A checkpoint that the spool had made durable before this start, by id and
+   * number; id 0: none is known.
+   */
+  struct tl_past checkpoint;
   /* Where the RAM outlives the process: what is kept with it, and the words of
    * the dirty map, tl_map_words (size / TL_BLOCK) of them.  NULL where not.
    */

@@ -56,7 +56,8 @@ known_data (const struct tl_core *c)
 bool
 stays_member (const struct tl_core *c, const struct tl_view *view)
 {
-  return (is_member (c) || restored_member (c)) &&
+  return (is_member (c) ||
+          (restored_member (c) && !rolled_back_before (c, view))) &&
          view->parent == c->record.view.id && tl_view_has (view, c->node);
 }
 

@@ -37,6 +37,14 @@ restored (struct tl_core *c, const struct tl_moment *moment)
     return; /* it was given up meanwhile */
   c->spool.reading = false;
   c->spool.found = *moment;
+  if (rolled_back (c, moment)) {
+    c->spool.found.id = ~moment->id;
+    snprintf (c->spool.trouble, sizeof c->spool.trouble,
+              "it was rolled back, as from a backup or a snapshot: it has "
+              "checkpoint %" PRIu64 ", and had %" PRIu64 " before",
+              moment->number, c->config.checkpoint.number);
+    say (c, "the spool is not valid: %s", c->spool.trouble);
+  }
   c->spool.unsettled = true;
   changed (c);
 }
@@ -111,7 +119,22 @@ restored_yields (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
 
 /* ---- Who goes on ---- */
 
-/* Has the connected peer, too, read its spool, and a later moment? */
+/* Does the peer's checkpoint differ in age from ours, as both nodes see it?  A
+ * release before protocol 4 looks no further if either one is clean.
+ */
+static bool
+ages_differ (const struct tl_core *c)
+{
+  const struct tl_moment *ours = &c->spool.found, *theirs = &c->peer.restored;
+
+  if (c->peer.version_min < 4 && (ours->closed || theirs->closed))
+    return false;
+  return theirs->view != ours->view || theirs->position != ours->position;
+}
+
+/* Has the connected peer, too, read its spool, and a later moment?  A clean one
+ * wins only a tie: it may have been rolled back (S10).
+ */
 static bool
 peer_is_later (const struct tl_core *c)
 {
@@ -121,12 +144,11 @@ peer_is_later (const struct tl_core *c)
     return false;
   if (!restored_counts (c))
     return true;
+  if (ages_differ (c))
+    return theirs->view != ours->view ? theirs->view > ours->view
+                                      : theirs->position > ours->position;
   if (ours->closed || theirs->closed)
     return !ours->closed;
-  if (theirs->view != ours->view)
-    return theirs->view > ours->view;
-  if (theirs->position != ours->position)
-    return theirs->position > ours->position;
   return strcmp (c->record.view.primary, c->peer.node) == 0;
 }
 
@@ -207,7 +229,7 @@ restored_resume (struct tl_core *c)
     return;
   if (c->phase == PHASE_NONE
           ? !is_only_member (c) || c->now < c->spool.resume_at
-          : c->peer.restored.closed &&
+          : c->peer.restored.closed && !ages_differ (c) &&
                 strcmp (c->record.view.primary, c->node) != 0)
     return;
   if (promote_check (c, 0, why, sizeof why) == TL_DONE)

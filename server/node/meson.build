@@ -1,6 +1,7 @@
 rooms += files(
   'call.c',
   'check.c',
+  'checkpoint.c',
   'client.c',
   'config.c',
   'cpu_latency.c',

@@ -121,6 +121,7 @@ open_core (struct tl_node *node, const struct tl_record *record, char *error,
   while (!core_config.incarnation)
     tl_random_bytes (&core_config.incarnation, sizeof core_config.incarnation);
   core_config.allocated = tl_store_allocated (node->store);
+  core_config.checkpoint = tl_checkpoint_load (node);
   core_config.sum = block_sum;
   core_config.sum_opaque = node->store;
   node->core = tl_core_new (&core_config, record);
@@ -160,6 +161,7 @@ make_node (const struct tl_node_config *config)
   pthread_condattr_setclock (&attributes, CLOCK_MONOTONIC);
   pthread_cond_init (&node->changed, &attributes);
   pthread_cond_init (&node->follow.work, &attributes);
+  pthread_cond_init (&node->checkpoint.work, &attributes);
   pthread_condattr_destroy (&attributes);
   return node;
 }
@@ -173,6 +175,7 @@ free_node (struct tl_node *node)
   tl_socket_close (&node->control_file);
   tl_socket_close (&node->nbd_file);
   tl_follow_close (node);
+  tl_checkpoint_close (node);
   tl_core_free (node->core);
   if (node->store)
     tl_store_close (node->store);
@@ -187,6 +190,7 @@ free_node (struct tl_node *node)
   tl_config_clear (&node->config);
   pthread_cond_destroy (&node->changed);
   pthread_cond_destroy (&node->follow.work);
+  pthread_cond_destroy (&node->checkpoint.work);
   pthread_mutex_destroy (&node->arbiter.child_lock);
   pthread_mutex_destroy (&node->lock);
   free (node);
@@ -303,7 +307,9 @@ start_thread (struct tl_node *node, char *error, size_t error_size)
   /* Signals are nbdkit's affair; libuv's pool inherits this too. */
   sigfillset (&all);
   pthread_sigmask (SIG_SETMASK, &all, &before);
-  r = tl_follow_start (node);
+  r = tl_checkpoint_start (node);
+  if (r == 0)
+    r = tl_follow_start (node);
   if (r == 0)
     r = pthread_create (&node->thread, NULL, tl_loop_main, node);
   pthread_sigmask (SIG_SETMASK, &before, NULL);
@@ -407,7 +413,7 @@ tl_node_stop (struct tl_node *node)
   ended = !node->thread_running || node->loop_ended;
   hangs = !ended && node->trouble[TL_AT_DISK][0];
   tl_unlock (node);
-  if (!tl_follow_end (node))
+  if (!tl_follow_end (node) || !tl_checkpoint_end (node))
     return false;
   /* Of many GiB this takes longest.  It need not wait for the clients to go. */
   if (ended)

@@ -14,6 +14,7 @@
 #include "mirror/mirror.h"
 #include "nbd/nbd.h"
 #include "node/call.h"
+#include "node/checkpoint.h"
 #include "node/cpu_latency.h"
 #include "node/files.h"
 #include "node/latency.h"
@@ -103,6 +104,7 @@ struct tl_node {
   struct tl_look look;
   struct tl_nbd nbd;
   struct tl_follow follow;
+  struct tl_checkpoint checkpoint;
   struct tl_waits waits;
   struct tl_latency write_latency, read_latency; /* atomic */
 

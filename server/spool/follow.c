@@ -104,6 +104,7 @@ read_back (struct tl_node *node)
                                       .view = found.view,
                                       .position = found.position,
                                       .closed = found.closed};
+    event.moment.number = tl_spool_number (node->follow.spool);
   }
   node->follow.reading = false;
   tl_step (node, &event);
@@ -202,6 +203,10 @@ bring_up_to_date (struct tl_node *node)
   if (event.spooled.ok && event.spooled.moment.id != 0)
     tl_trouble_over (node, TL_AT_SPOOL, "the spool holds the volume again");
   tl_lock (node);
+  if (event.spooled.ok && event.spooled.moment.id != 0) {
+    event.spooled.moment.number = tl_spool_number (node->follow.spool);
+    tl_checkpoint_durable (node, &event.spooled.moment);
+  }
   tl_step (node, &event);
   tl_send_and_unlock (node);
 }

@@ -219,6 +219,12 @@ tl_spool_moment (const struct tl_spool *spool, struct tl_spool_moment *moment)
 }
 
 uint64_t
+tl_spool_number (const struct tl_spool *spool)
+{
+  return spool->epoch;
+}
+
+uint64_t
 tl_spool_bytes (const struct tl_spool *spool)
 {
   return (spool->free.blocks - spool->free.count) * TL_BLOCK;

@@ -51,6 +51,9 @@ void tl_spool_close (struct tl_spool *spool);
 bool tl_spool_moment (const struct tl_spool *spool,
                       struct tl_spool_moment *moment);
 
+/* The number of that moment: each has a higher one than the one before. */
+uint64_t tl_spool_number (const struct tl_spool *spool);
+
 /* Bytes of content that it has. */
 uint64_t tl_spool_bytes (const struct tl_spool *spool);
 

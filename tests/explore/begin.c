@@ -52,6 +52,34 @@ begin_left (void)
   write_to (0, 0);
 }
 
+static void
+begin_down (void)
+{
+  begin_pair ();
+  for (unsigned i = 0; i < 2; i++) {
+    spools_stop (i);
+    world_crash (i, 0);
+    settle (false);
+  }
+}
+
+static void
+begin_again (void)
+{
+  begin_down ();
+  for (unsigned i = 0; i < 2; i++) {
+    world.nodes[i].spool.backup = world.nodes[i].spool.durable;
+    world_start (i);
+  }
+  for (unsigned i = 0; i < 100; i++) {
+    settle (true);
+    if (world.nodes[0].core->peer_stored)
+      return;
+    move_apply ((struct move){MOVE_TIME, (uint8_t)(i % 2), 0});
+  }
+  assert (!"the pair serves again");
+}
+
 void
 scenario_begin (const struct scenario *s)
 {
@@ -84,12 +112,10 @@ scenario_begin (const struct scenario *s)
     write_to (0, 0);
     break;
   case DOWN:
-    begin_pair ();
-    for (unsigned i = 0; i < 2; i++) {
-      spools_stop (i);
-      world_crash (i, 0);
-      settle (false);
-    }
+    begin_down ();
+    break;
+  case AGAIN:
+    begin_again ();
     break;
   case SPLIT:
     begin_left ();

@@ -67,8 +67,10 @@ spools_cut (unsigned node)
 static void
 made (struct node *n)
 {
-  if (n->spool.next.moment.id != 0)
-    n->spool.durable = n->spool.next;
+  if (n->spool.next.moment.id == 0)
+    return;
+  n->spool.durable = n->spool.next;
+  n->spool.put_back = n->spool.hidden = false;
 }
 
 void
@@ -110,6 +112,30 @@ spools_crash (unsigned node, bool written)
   n->spool.reading = n->consent = n->counted = false;
   n->spool.stage = SPOOL_RESTS;
   memset (&n->spool.next, 0, sizeof n->spool.next);
+}
+
+/* The node is off, and its spool is replaced by the backup. */
+void
+spools_roll_back (unsigned node, bool hidden)
+{
+  struct spool *spool = &world.nodes[node].spool;
+
+  touched |= 1u << node;
+  spool->durable = spool->backup;
+  spool->put_back = true;
+  spool->hidden = hidden;
+}
+
+/* The checkpoint file.  Only the order of numbers matters: each checkpoint has
+ * 0, and the file 1 if it knows of a later one.
+ */
+struct tl_past
+spools_checkpoint (unsigned node)
+{
+  const struct spool *spool = &world.nodes[node].spool;
+
+  return (struct tl_past){.number = spool->put_back && !spool->hidden,
+                          .id = spool->durable.moment.id};
 }
 
 /* ---- What must hold ---- */
@@ -226,7 +252,7 @@ spools_hold (void)
         r->view.number >= records[!i].view.number &&
         tl_view_has (&r->view, name) && r->incarnation != 0 &&
         world.nodes[i].spool.durable.moment.id == r->spool &&
-        !has_yielded (world.nodes[i].core))
+        !world.nodes[i].spool.put_back && !has_yielded (world.nodes[i].core))
       return true;
   }
   return false;

@@ -32,6 +32,7 @@ integration_tests = {
   'spool': 90,
   'spool_crash': 180,
   'spool_fails': 90,
+  'spool_rollback': 90,
   'spool_stop': 150,
   'state_file': 90,
   'status_waits': 60,

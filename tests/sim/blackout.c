@@ -132,7 +132,7 @@ blackout_survived (const struct sim *sim, const struct node *node,
     return false;
   /* Both may have gone on by force, each alone. */
   return !sim->forks && told && node->alive && spool->restored &&
-         record->spool != 0 &&
+         record->spool != 0 && !spool->copies[spool->durable].put_back &&
          spool->copies[spool->durable].moment.id == record->spool &&
          record->incarnation != 0 && record->incarnation != TL_NO_RECORD &&
          tl_view_has (newest, node->name) &&

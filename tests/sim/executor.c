@@ -107,6 +107,8 @@ send_frame (struct sim *sim, struct node *node, struct tl_action *action,
   check_pace (sim, node, frame, event->now);
   if (frame->type == TL_ACK)
     restored_relied (sim, node);
+  if (frame->type == TL_VIEW && (frame->flags & TL_PROPOSE))
+    rollback_chosen (sim, node);
   wire_send (sim, node, action->conn, frame, payload);
   if ((frame->type >= TL_BITMAP && frame->type <= TL_HANDOVER &&
        frame->type != TL_SYNC_CHUNK) ||

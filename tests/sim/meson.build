@@ -18,6 +18,7 @@ sim_sources = files(
   'ram.c',
   'reconcile.c',
   'restored.c',
+  'rollback.c',
   'schedule.c',
   'setup.c',
   'sim.c',

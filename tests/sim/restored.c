@@ -20,6 +20,7 @@ fits (const struct tl_record *record, const struct copy *copy,
       const struct tl_view *view)
 {
   return copy->moment.id != 0 && copy->moment.id == record->spool &&
+         !copy->put_back &&
          (record->view.id == view->id || record->view.id == view->parent);
 }
 
@@ -133,6 +134,10 @@ restored_parts (struct sim *sim, struct node *node)
       next->proposal.number != 0 ? &next->proposal : &next->view;
   const struct tl_view *view;
 
+  if (next->proposal.number != node->record.proposal.number
+          ? next->proposal.number != 0
+          : next->incarnation == node->incarnation)
+    rollback_chosen (sim, node);
   if (!spool->there || spool->restored || !node_member (node))
     return;
   view = &node_status (sim, node)->view;

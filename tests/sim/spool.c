@@ -31,6 +31,9 @@ spool_reset (struct sim *sim)
 
     spool->there = spools->wanted;
     spool->copies[0].moment.id = spool->copies[1].moment.id = 0;
+    spool->copies[spool->durable].moment.number = 0;
+    spool->copies[spool->durable].put_back = false;
+    spool->backup.moment.id = spool->checkpoint.id = 0;
     spool->work = SPOOL_IDLE;
     spool->reading = spool->restored = spool->consent = spool->away = false;
     spool->answered = 0;
@@ -41,6 +44,7 @@ spool_reset (struct sim *sim)
   spools->lag = lags[rng_below (rng, 4)];
   spools->delay = delays[rng_below (rng, 3)];
   spools->failing = rng_percent (rng, 40) ? 5 : 0;
+  spools->backups = !sim->forks && rng_percent (rng, 50);
   if (rng_percent (rng, 15))
     spools->of[rng_below (rng, NODES)].there = false;
 }
@@ -57,8 +61,13 @@ next_copy (struct spool *spool)
 static void
 land (struct sim *sim, struct spool *spool)
 {
+  struct copy *copy = next_copy (spool);
+
+  copy->moment.number = spool->copies[spool->durable].moment.number + 1;
+  copy->put_back = false;
   spool->durable = !spool->durable;
   sim_count (sim, T_MOMENTS);
+  rollback_landed (sim, spool);
 }
 
 /* Is there a moment in what is being written? */
@@ -193,6 +202,7 @@ spool_crash (struct sim *sim, struct node *node, bool orderly)
   }
   spool->work = SPOOL_IDLE;
   spool->reading = spool->restored = spool->consent = false;
+  rollback_strikes (sim, node);
 }
 
 /* ---- Reading ---- */

@@ -10,6 +10,7 @@
 struct copy {
   struct tl_moment moment;
   uint64_t lacks; /* time of the first change that came after it; 0: none */
+  bool put_back;  /* it has taken the place of a later one */
   bool allocated[BLOCKS_MAX];
   unsigned char bytes[BLOCKS_MAX * TL_BLOCK];
 };
@@ -25,6 +26,8 @@ struct spool {
   bool there; /* the node has one */
   struct copy copies[2];
   unsigned durable; /* this one is; the other one is being written */
+  struct copy backup;
+  struct tl_past checkpoint; /* the checkpoint file */
 
   /* Of this life of the node: */
   enum spool_work work;
@@ -45,6 +48,7 @@ struct spools {
   uint64_t lag;
   uint64_t delay;   /* of a write, most */
   unsigned failing; /* of 1,000 writes, each way to go wrong */
+  bool backups;     /* are made, and put back */
   struct spool of[NODES];
   /* Of each sector, the versions that were given up: those above `from`, up to
    * `to`.

@@ -312,6 +312,15 @@ cut (struct cluster *c, unsigned i)
   return true;
 }
 
+/* The moment that was taken is durable. */
+static void
+commit (struct node *n)
+{
+  n->cut.moment.number = n->spool.moment.number + 1;
+  n->spool = n->cut;
+  n->checkpoint = (struct tl_past){n->cut.moment.number, n->cut.moment.id};
+}
+
 /* First the moment is taken, and later it is durable. */
 static bool
 carry_spool (struct cluster *c, unsigned i)
@@ -330,7 +339,7 @@ carry_spool (struct cluster *c, unsigned i)
     event.spooled.ok = false;
     event.spooled.reason = "the disk of the spool is full";
   } else if (n->cut.moment.id != 0) {
-    n->spool = n->cut;
+    commit (n);
     event.spooled.moment = n->cut.moment;
   }
   n->cut.moment.id = 0;
@@ -439,6 +448,7 @@ cluster_start (struct cluster *c, unsigned i)
   config.resync_rate = c->extra.resync_rate;
   config.spool = n->reading = c->extra.spool;
   config.spool_lag = c->extra.spool_lag;
+  config.checkpoint = n->checkpoint;
   if (c->keep) {
     config.kept = &n->kept;
     config.kept_map = n->kept_map;
@@ -484,7 +494,7 @@ cluster_stop (struct cluster *c, unsigned i)
 
   cluster_step (c, i, &event);
   if (cut (c, i))
-    n->spool = n->cut;
+    commit (n);
   cluster_crash (c, i);
 }
 

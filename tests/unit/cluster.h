@@ -42,9 +42,10 @@ struct node {
   uint64_t incarnation;
   struct tl_kept kept; /* with the cluster's `keep` */
   uint64_t kept_map[BLOCKS / 64 + 1];
-  bool killed;            /* its RAM is there still */
-  struct copy spool, cut; /* durable; and being written */
-  bool reading;           /* it, at the start */
+  bool killed;               /* its RAM is there still */
+  struct copy spool, cut;    /* durable; and being written */
+  bool reading;              /* it, at the start */
+  struct tl_past checkpoint; /* the checkpoint file */
   struct tl_update update;
   uint64_t wake;
   bool store_wanted, ask_wanted, dial_wanted, spool_wanted;

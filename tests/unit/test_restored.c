@@ -4,28 +4,6 @@
 
 #include "lone.h"
 
-/* A node that goes on has TEXT, and fills the other one. */
-static void
-goes_on_with (unsigned i, char text)
-{
-  cluster_pass (&c, 4 * DEADLINE);
-  ck_assert_int_eq (status_of (i)->role, TL_PRIMARY);
-  ck_assert_uint_eq (s.copies, 2);
-  ck_assert_int_eq (status_of (!i)->disk, TL_DISK_UPTODATE);
-  ck_assert_int_eq (c.nodes[i].bytes[0], text);
-  ck_assert_mem_eq (c.nodes[0].bytes, c.nodes[1].bytes, SIZE);
-  ck_assert (writes (i, 'n'));
-}
-
-/* Nobody goes on unasked, nor does node I at the word of FLAGS. */
-static void
-refuses (unsigned i, unsigned flags, const char *why)
-{
-  ck_assert_int_eq (cluster_command (&c, i, TL_CMD_PROMOTE, flags), TL_REFUSED);
-  assert_says (cluster_reply (&c, i), why);
-  ck_assert_int_eq (status_of (i)->role, TL_SECONDARY);
-}
-
 /* Both machines lose power, and the spool of LATER alone has the last write:
  * that one goes on, at an operator's word.
  */
