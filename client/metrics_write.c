@@ -116,6 +116,11 @@ static const struct value {
      "spool",
      NULL,
      {{"bytes-behind", NULL}}},
+    {{"spool_ram_only", "gauge",
+      "Whether the only member has data that its spool lacks."},
+     "spool",
+     NULL,
+     {{"ram-only", NULL}}},
 };
 
 /* A word of the status: 1 for the one that it is, 0 for the others. */

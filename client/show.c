@@ -101,6 +101,7 @@ show_peer (const json_t *node, FILE *stream)
   char name[64], one[32], two[32], three[32];
   const char *peer = text_at (node, "peer-node", name, sizeof name);
   const char *connection = command_word (node, "connection-state");
+  const char *spool = command_word (node, "peer-spool-state");
   double paths = number_at (node, "paths");
 
   fprintf (stream, "  %s connection:%s", peer ? peer : "peer",
@@ -110,6 +111,8 @@ show_peer (const json_t *node, FILE *stream)
              control_clean (command_word (node, "peer-role"), two, sizeof two),
              control_clean (command_word (node, "peer-disk-state"), three,
                             sizeof three));
+  if (strcmp (spool, "filling") == 0 || strcmp (spool, "failed") == 0)
+    fprintf (stream, " peer-spool:%s", spool);
   if (json_is_true (json_object_get (node, "mptcp")) && paths > 0)
     fprintf (stream, " paths:%.0f", paths);
   fputc ('\n', stream);

@@ -11,6 +11,12 @@
 
 #define INTERVAL 100     /* milliseconds between questions */
 #define ONE_ANSWER 10000 /* milliseconds for one answer */
+#define SPOOL_WAIT                                                             \
+  600000 /* milliseconds of a switchover, without --timeout                    \
+          */
+
+/* UpToDate, and the spool is in sync too if there is one. */
+#define SPOOLED "Spooled"
 
 static const struct {
   const char *word;
@@ -21,6 +27,7 @@ static const struct {
     {"Secondary", "role", "peer-role"},
     {"Unknown", NULL, "peer-role"},
     {"UpToDate", "disk-state", "peer-disk-state"},
+    {SPOOLED, "disk-state", "peer-disk-state"},
     {"Consistent", "disk-state", "peer-disk-state"},
     {"Outdated", "disk-state", "peer-disk-state"},
     {"Inconsistent", "disk-state", "peer-disk-state"},
@@ -68,13 +75,50 @@ wait_check_state (const char *state, char *error, size_t error_size)
   return -1;
 }
 
+/* The state of the node's spool, or of its PEER's. */
+static const char *
+spool_of (const json_t *node, bool peer)
+{
+  const json_t *spool = json_object_get (node, "spool");
+
+  if (peer)
+    return json_object_get (node, "peer-spool-state")
+               ? command_word (node, "peer-spool-state")
+               : "unknown";
+  return json_is_object (spool) ? command_word (spool, "state") : "none";
+}
+
 bool
 wait_matches (const json_t *node, const char *state)
 {
   const char *word, *key = find (state, &word), *value;
 
   value = key ? json_string_value (json_object_get (node, key)) : NULL;
+  if (strcmp (word, SPOOLED) == 0) {
+    const char *spool = spool_of (node, word != state);
+
+    if (strcmp (spool, "follows") != 0 && strcmp (spool, "none") != 0)
+      return false;
+    word = "UpToDate";
+  }
   return value && strcmp (value, word) == 0;
+}
+
+/* Say in TEXT what the node is, as far as that bears on STATE. */
+static void
+describe (const json_t *node, const char *state, char *text, size_t size)
+{
+  const char *word;
+  size_t used = (size_t)snprintf (
+      text, size, "it is %s, %s, %s; the other node is %s, %s",
+      command_word (node, "role"), command_word (node, "disk-state"),
+      command_word (node, "connection-state"), command_word (node, "peer-role"),
+      command_word (node, "peer-disk-state"));
+
+  find (state, &word);
+  if (strcmp (word, SPOOLED) == 0 && used < size)
+    snprintf (text + used, size - used, "; %sspool:%s",
+              word != state ? "peer-" : "", spool_of (node, word != state));
 }
 
 /* Ask until the state is there; a node that cannot be reached is not there
@@ -102,11 +146,7 @@ command_wait (const struct arguments *arguments)
     if (status == TL_DONE) {
       bool there = wait_matches (node, state);
 
-      snprintf (last, sizeof last, "it is %s, %s, %s; the other node is %s, %s",
-                command_word (node, "role"), command_word (node, "disk-state"),
-                command_word (node, "connection-state"),
-                command_word (node, "peer-role"),
-                command_word (node, "peer-disk-state"));
+      describe (node, state, last, sizeof last);
       json_decref (node);
       if (there)
         return TL_DONE;
@@ -119,4 +159,45 @@ command_wait (const struct arguments *arguments)
   }
   return command_complain (TL_TIMED_OUT, "not %s after %s s: %s", state,
                            arguments->value[OPTION_TIMEOUT], last);
+}
+
+/* Would a switchover be refused now, and only until the peer's spool is in
+ * sync?  If the node does not answer, the command itself reports that.
+ */
+static bool
+peer_spool_fills (const struct arguments *arguments)
+{
+  char error[512];
+  const char *spool;
+  json_t *node;
+  bool fills;
+
+  if (command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node, error,
+                          sizeof error) != TL_DONE)
+    return false;
+  spool = spool_of (node, true);
+  fills = wait_matches (node, "Primary") &&
+          wait_matches (node, "peer:UpToDate") &&
+          (strcmp (spool, "waiting") == 0 || strcmp (spool, "filling") == 0);
+  json_decref (node);
+  return fills;
+}
+
+int
+command_switchover (const struct arguments *arguments)
+{
+  int64_t began = clock_milliseconds (), waited = 0;
+  int64_t most =
+      arguments->given[OPTION_TIMEOUT] ? arguments->timeout : SPOOL_WAIT;
+  bool said = false;
+
+  while (waited < most && peer_spool_fills (arguments)) {
+    if (waited >= 1000 && !said) {
+      command_complain (0, "waiting until the peer's spool is in sync");
+      said = true;
+    }
+    poll (NULL, 0, INTERVAL);
+    waited = clock_milliseconds () - began;
+  }
+  return command_plain (arguments);
 }

@@ -16,4 +16,7 @@ bool wait_matches (const json_t *node, const char *state);
 
 int command_wait (const struct arguments *arguments);
 
+/* Wait for the peer's spool, which the node insists on, then ask the node. */
+int command_switchover (const struct arguments *arguments);
+
 #endif

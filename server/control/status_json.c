@@ -155,6 +155,11 @@ set_node (json_t *node, const struct tl_status *status,
                        tl_json_string (status->peer_known
                                            ? tl_disk_name (status->peer_disk)
                                            : "DUnknown"));
+  json_object_set_new (
+      node, "peer-spool-state",
+      tl_json_string (status->peer_spool == TL_SPOOL_NONE
+                          ? "none"
+                          : tl_spool_word (status->peer_spool)));
   json_object_set_new (node, "view", view_json (&status->view));
 }
 
@@ -229,6 +234,7 @@ tl_spool_word (enum tl_spool_state state)
       [TL_SPOOL_NONE] = "",           [TL_SPOOL_READING] = "reading",
       [TL_SPOOL_WAITS] = "waiting",   [TL_SPOOL_FILLING] = "filling",
       [TL_SPOOL_FOLLOWS] = "follows", [TL_SPOOL_FAILED] = "failed",
+      [TL_SPOOL_UNKNOWN] = "unknown",
   };
 
   return words[state];
@@ -279,6 +285,8 @@ spool_json (const struct tl_status *status, const struct tl_status_more *more)
                              : json_null ());
   json_object_set_new (spool, "trouble",
                        tl_json_string (status->spool_trouble));
+  json_object_set_new (spool, "ram-only",
+                       json_boolean (status->spool_ram_only));
   json_object_set_new (spool, "restored", restored_json (status, more));
   return spool;
 }

@@ -205,6 +205,7 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
   restored_resume (c);
   spool_pump (c);
   agree_spooled (c);
+  spool_report (c);
   if (c->recheck)
     requests_recheck (c);
   if (event->type == TL_EV_SPOOLED || event->type == TL_EV_STORED)

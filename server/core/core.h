@@ -329,15 +329,6 @@ uint64_t tl_core_epoch (const struct tl_core *core);
 
 /* ---- What status shows ---- */
 
-enum tl_spool_state {
-  TL_SPOOL_NONE,
-  TL_SPOOL_READING, /* what it held at the start */
-  TL_SPOOL_WAITS,   /* this node has nothing to keep */
-  TL_SPOOL_FILLING, /* it counts once it has everything */
-  TL_SPOOL_FOLLOWS,
-  TL_SPOOL_FAILED
-};
-
 struct tl_status {
   enum tl_role role;
   enum tl_disk disk;
@@ -372,6 +363,8 @@ struct tl_status {
   uint64_t connections; /* sessions with the peer that began */
   uint64_t sent_bytes_resync;
   enum tl_spool_state spool;
+  enum tl_spool_state peer_spool;
+  bool spool_ram_only;       /* the only member has data that no spool has */
   uint64_t spool_behind;     /* microseconds */
   char spool_trouble[256];   /* how it failed last; empty: it has not since */
   struct tl_moment restored; /* what was read back, until it is given up */

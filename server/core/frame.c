@@ -41,6 +41,7 @@ static const struct {
     [TL_BYE] = {"bye", SHAPE_SMALL},
     [TL_VERIFY] = {"verify", SHAPE_SUMS},
     [TL_VERIFIED] = {"verified", SHAPE_SMALL},
+    [TL_SPOOL] = {"spool", SHAPE_PLAIN},
 };
 
 #define TYPES (sizeof types / sizeof types[0])

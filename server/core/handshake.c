@@ -33,6 +33,7 @@ introduce (struct tl_core *c, struct tl_action *action, uint32_t version,
       .seen = position_of (c, incarnation),
       .n_waived = c->record.n_waived,
       .reads = c->spool.reading || c->spool.unsettled,
+      .spool = spool_state (c),
   };
   void *bytes = small (c);
 

@@ -89,6 +89,9 @@ frame_received (struct tl_core *c, const struct tl_event *event)
     else
       view_told (c, f->flags, f->type == TL_HANDOVER, &uuid, &view);
     break;
+  case TL_SPOOL:
+    spool_reported (c, f->flags);
+    break;
   case TL_PING:
     c->carried_data = c->carried_data || !c->resync.active;
     send_frame (c, TL_PONG, 0);

@@ -292,8 +292,8 @@ spool_wake (const struct tl_core *c)
   return at;
 }
 
-static enum tl_spool_state
-state (const struct tl_core *c)
+enum tl_spool_state
+spool_state (const struct tl_core *c)
 {
   if (!c->config.spool)
     return TL_SPOOL_NONE;
@@ -304,17 +304,4 @@ state (const struct tl_core *c)
   if (c->spool.failed || c->spool.left_out || c->spool.stuck)
     return TL_SPOOL_FAILED;
   return follows (c) ? TL_SPOOL_FOLLOWS : TL_SPOOL_FILLING;
-}
-
-void
-spool_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
-{
-  s->spool = state (c);
-  if (s->spool == TL_SPOOL_FOLLOWS && is_behind (c) && now > c->spool.since)
-    s->spool_behind = now - c->spool.since;
-  memcpy (s->spool_trouble, c->spool.trouble, sizeof s->spool_trouble);
-  s->restored = c->spool.found;
-  s->restored_counts = restored_counts (c);
-  /* The mark of an older state says nothing of what came later. */
-  s->restored.closed = s->restored.closed && s->restored_counts;
 }

@@ -291,6 +291,8 @@ struct tl_core {
     bool failed;            /* and is tried again at `retry_at` */
     bool left_out;          /* ... which the record does not say yet */
     uint64_t retry_at;
+    enum tl_spool_state reported; /* to the peer, in this session */
+    bool warned; /* the log says that the data is in RAM only */
     char trouble[256];
   } spool;
 

@@ -191,7 +191,6 @@ tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
                          : 0;
     s->resync_started = c->resync.started;
   }
-  spool_status (c, now, s);
   s->verify_active = c->verify.active;
   s->verify_interrupted = c->verify.interrupted;
   s->verify_checked = c->verify.checked * TL_BLOCK;
@@ -203,6 +202,7 @@ tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
   memcpy (s->disconnect_reason, c->disconnect_reason,
           sizeof s->disconnect_reason);
   memcpy (s->trouble, c->trouble, sizeof s->trouble);
+  spool_status (c, now, s);
 }
 
 /* May an NBD client be let in? */

@@ -83,6 +83,13 @@ run_switchover (struct tl_core *c)
            "with the data");
     return;
   }
+  if (spool_awaits_peer (c)) {
+    reply (c, WAIT_RUN, TL_REFUSED,
+           "the spool of node %s is not in sync yet: run twinlog wait %s --for "
+           "peer:Spooled --timeout 600 first",
+           c->peer.node, c->volume);
+    return;
+  }
   if (c->verify.active) {
     reply (c, WAIT_RUN, TL_REFUSED,
            "a verify is under way: a copy that it finds damaged must not "

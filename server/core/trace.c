@@ -71,13 +71,15 @@ tl_trace_command (struct tl_trace *trace, enum tl_command command,
 static void
 add_flags (struct tl_trace *trace, const struct tl_frame *frame)
 {
-  static const char *const names[TL_VERIFIED + 1][3] = {
+  static const char *const names[TL_LAST_FRAME + 1][3] = {
       [TL_ZERO] = {" keep"},
       [TL_BITMAP] = {" gone"},
       [TL_SYNC_BEGIN] = {" full"},
       [TL_SYNC_CHUNK] = {" zeroes"},
       [TL_VIEW] = {" propose", " create", " again"}};
 
+  if (frame->type == TL_SPOOL)
+    tl_trace_add (trace, " state %u", frame->flags);
   for (unsigned i = 0; i < 3; i++)
     if (frame->flags & 1u << i && names[frame->type][i])
       tl_trace_add (trace, "%s", names[frame->type][i]);

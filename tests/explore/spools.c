@@ -215,6 +215,12 @@ spools_serve (unsigned node)
 void
 spools_check (unsigned node)
 {
+  const struct tl_core *c = world.nodes[node].core;
+
+  if (scenario->budget[SWITCHOVERS] > 0 && c->config.spool &&
+      world.nodes[node].spool.durable.moment.id != c->record.spool)
+    violate ("node %c gets the role before its spool is in sync",
+             node_name (node));
   for (unsigned b = 0; b < scenario->blocks; b++) {
     uint8_t tag = content (node, b);
 

@@ -91,6 +91,8 @@ wire_send (unsigned node, const struct tl_action *a)
   /* Pings are answered in time_pass: they carry nothing. */
   if (a->frame.type == TL_PING || a->frame.type == TL_PONG)
     return;
+  if (a->frame.type == TL_SPOOL && !scenario->reports)
+    return; /* nothing in this scenario depends on it */
   if (c == NULL || c->cut || !c->open[node])
     return;
   p = put (conn, !node);

@@ -14,27 +14,12 @@ import pair
 from history import Client, History
 from ordered import Writers
 from rounds import Longest, check_history, work_for, work_until
+from spool_faults import faulty, preload
 from test_state_file import fill
 
-LIBRARY = pair.built('tests/fault/libtwinlog-disk.so')
 BLOCKS = 1024
 DEADLINE = pair.patient(2.0)
 LAG = 0.3
-
-
-@contextlib.contextmanager
-def faulty(*nodes, word):
-    """The disks with the spools of NODES are, with an error or `hang`."""
-    faults = [node.parameters['spool'] + '.fault' for node in nodes]
-    for fault in faults:
-        with open(fault + '.new', 'w') as file:
-            file.write(word)
-        os.rename(fault + '.new', fault)
-    try:
-        yield
-    finally:
-        for fault in faults:
-            os.unlink(fault)
 
 
 @contextlib.contextmanager
@@ -198,6 +183,5 @@ if __name__ == '__main__':
         os.environ['TWINLOG_OWN_MOUNTS'] = 'yes'  # they end with the test
         os.execvp('unshare', ['unshare', '-m', '--propagation', 'private',
                               sys.executable, *sys.argv])
-    os.environ['TWINLOG_PRELOAD'] = ':'.join(filter(None, (
-        os.environ.get('TWINLOG_PRELOAD'), LIBRARY)))
+    preload()
     pair.main(test_error, test_hang, test_removed, test_crash_meanwhile)

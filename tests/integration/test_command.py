@@ -13,6 +13,7 @@ STATUS = {
     'name': str, 'node': str, 'role': str, 'disk-state': str,
     'connection-state': str, 'peer-node': (str, type(None)),
     'peer-role': str, 'peer-disk-state': str, 'view': dict, 'copies': int,
+    'peer-spool-state': str,
     'suspended': bool, 'suspended-reason': (str, type(None)),
     'may-promote': bool, 'may-promote-reason': (str, type(None)),
     'may-promote-restored': bool, 'may-promote-fenced': bool,

@@ -94,6 +94,8 @@ check_reply (struct sim *sim, struct node *node, const struct command *command)
       sim_count (sim, T_DISCARDS);
     if (command->command == TL_CMD_DEMOTE)
       node->demoted = node->life;
+    if (command->command == TL_CMD_SWITCHOVER)
+      restored_switched (sim, node_other (sim, node));
     if (primary)
       sim_violate (sim, "%s says that %s is done, and is primary", node->name,
                    sim_command_text (command->command, command->flags));

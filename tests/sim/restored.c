@@ -119,6 +119,24 @@ restored_answered (struct sim *sim, struct node *node, const struct op *op,
       ((alone && !copy->moment.closed) || !holds (sim, copy, op, read)))
     sim_violate (sim, "S5: %s answers %s%s, which its spool has not",
                  node->name, sim_op_text (op), alone ? " alone" : "");
+  node->status_valid = false; /* the store may have changed since */
+  if (alone && spool->there && op->request.op == TL_OP_WRITE &&
+      !counts (node, copy, view) && !node_status (sim, node)->spool_ram_only &&
+      tl_store_allocated (node->store)->count > 0)
+    sim_violate (sim, "S11: %s answers %s from RAM alone, and does not say so",
+                 node->name, sim_op_text (op));
+}
+
+/* S11: a switchover has made NODE primary. */
+void
+restored_switched (struct sim *sim, struct node *node)
+{
+  const struct spool *spool = &sim->spools.of[node->index];
+
+  if (node->alive && spool->there && !spool->has_failed &&
+      node_status (sim, node)->spool == TL_SPOOL_FILLING)
+    sim_violate (sim, "S11: %s gets the role before its spool is in sync",
+                 node->name);
 }
 
 /* S5: NODE stores what makes it the only member, or asks for that.  Its spool

@@ -43,6 +43,7 @@ spool_reset (struct sim *sim)
   sim_count (sim, T_WITH_SPOOL);
   spools->lag = lags[rng_below (rng, 4)];
   spools->delay = delays[rng_below (rng, 3)];
+  spools->fill = rng_percent (rng, 30) ? sim->deadline : 0;
   spools->failing = rng_percent (rng, 40) ? 5 : 0;
   spools->backups = !sim->forks && rng_percent (rng, 50);
   if (rng_percent (rng, 15))
@@ -148,6 +149,8 @@ write_out (struct sim *sim, struct node *node)
 
   cut (sim, node);
   spool->work = SPOOL_WRITES;
+  if (next_copy (spool)->moment.id != node->record.spool)
+    time += rng_below (rng, sim->spools.fill + 1);
   if (ill >= sim->spools.failing && ill < 3 * sim->spools.failing) {
     time += rng_below (rng, 2 * sim->deadline);
     sim_count (sim, T_MOMENTS_SLOW);
@@ -218,6 +221,7 @@ spool_start (struct sim *sim, struct node *node)
   if (!spool->there)
     return;
   spool->reading = true;
+  spool->has_failed = false;
   if (rng_percent (rng, 10))
     time = 3 * sim->deadline;
   time = rng_between (rng, 50, time);

@@ -35,6 +35,7 @@ struct spool {
   bool restored;        /* what the store holds came from it, and nobody served
                          * that yet ... */
   uint64_t restored_in; /* ... id of the view that the node had then */
+  bool has_failed;      /* it has told its peer so */
   bool consent;   /* an operator accepts that the last writes are missing */
   bool connected; /* ... who saw both nodes */
 
@@ -47,6 +48,7 @@ struct spools {
   bool wanted; /* in this seed */
   uint64_t lag;
   uint64_t delay;   /* of a write, most */
+  uint64_t fill;    /* ... and so much more for all that there is */
   unsigned failing; /* of 1,000 writes, each way to go wrong */
   bool backups;     /* are made, and put back */
   struct spool of[NODES];

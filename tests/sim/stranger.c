@@ -357,7 +357,7 @@ break_header (struct sim *sim, struct strange *given)
   given->refused = true;
   switch (rng_below (&sim->rng, 5)) {
   case 0:
-    frame->type = rng_percent (&sim->rng, 50) ? 0 : TL_VERIFIED + 1;
+    frame->type = rng_percent (&sim->rng, 50) ? 0 : TL_LAST_FRAME + 1;
     break;
   case 1:
     frame->offset = sim->size + 1;
@@ -434,6 +434,10 @@ stranger_change (struct sim *sim, struct node *to, struct strange *given)
     break;
   case TL_ACK:
     change_ack (sim, given);
+    break;
+  case TL_SPOOL:
+    given->frame.flags = TL_SPOOL_UNKNOWN;
+    given->refused = true;
     break;
   case TL_BYE:
     memcpy (changed, given->payload, given->frame.payload);

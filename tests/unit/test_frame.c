@@ -125,7 +125,7 @@ START_TEST (unknown_types)
   struct tl_frame frame = {0};
 
   for (unsigned type = 0; type < 256; type++) {
-    if (type >= TL_HELLO && type <= TL_VERIFIED) {
+    if (type >= TL_HELLO && type <= TL_LAST_FRAME) {
       ck_assert_str_ne (tl_frame_name (type), "unknown");
       continue;
     }

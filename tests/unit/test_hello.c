@@ -136,6 +136,24 @@ START_TEST (hello_of_version_3)
 }
 END_TEST
 
+START_TEST (hello_of_version_4)
+{
+  struct tl_hello in = good (1), out;
+  unsigned char buffer[TL_SMALL_MAX];
+  size_t length;
+
+  in.version_min = 4;
+  in.spool = TL_SPOOL_FAILED;
+  length = tl_hello_encode (&in, buffer);
+  ck_assert_int_eq (tl_hello_decode (&out, buffer, length), 0);
+  ck_assert_uint_eq (out.spool, TL_SPOOL_FAILED);
+  for (size_t l = 0; l < length; l++)
+    ck_assert_int_eq (tl_hello_decode (&out, buffer, l), -1);
+  in.spool = TL_SPOOL_UNKNOWN;
+  ck_assert (!passes (&in));
+}
+END_TEST
+
 START_TEST (hello_of_another_length)
 {
   struct tl_hello in = good (3), out;
@@ -330,6 +348,6 @@ START_TEST (runs_stay_within_the_volume)
 END_TEST
 
 UNIT_MAIN ("hello", hello_round_trip, hello_of_version_2, hello_of_version_3,
-           hello_of_another_length, hello_flipped, hello_not_well_formed,
-           hello_of_another_version, view_round_trip, view_must_be_one,
-           runs_round_trip, runs_stay_within_the_volume)
+           hello_of_version_4, hello_of_another_length, hello_flipped,
+           hello_not_well_formed, hello_of_another_version, view_round_trip,
+           view_must_be_one, runs_round_trip, runs_stay_within_the_volume)

@@ -209,7 +209,7 @@ some_type (struct conn *conn)
   struct tl_status s = status ();
 
   if (percent (life.errors))
-    return (uint8_t)(1 + below (TL_VERIFIED));
+    return (uint8_t)(1 + below (TL_LAST_FRAME));
   if (!conn->ready) {
     conn->ready = s.role == TL_PRIMARY && s.link != TL_LINK_CONNECTING;
     return conn->ready ? TL_BITMAP : TL_PING;

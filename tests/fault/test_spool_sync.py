@@ -1,0 +1,78 @@
+"""A spool that is not in sync: what waits for it, and what the node says."""
+
+import subprocess
+
+import pair
+import spooled
+from spool_faults import faulty, preload
+
+
+def restart_b(both):
+    """Node b is a member again, and its spool has not been written since."""
+    both.b.terminate()
+    both.a.pause()
+    spooled.read_back(both.b.start())
+
+
+def wait(node, state, expect):
+    seconds = '30' if expect == pair.DONE else '0'
+    return node.twinlog('wait', '--for', state, '--timeout', seconds,
+                        expect=expect)
+
+
+def test_rolling_restart():
+    both = spooled.create(deadline=60, arbiter=False)
+    restart_b(both)
+    with faulty(both.b, word='hang'):
+        both.a.resume()
+        both.wait_complete(both.a)
+        both.a.wait(peer_spool_state='filling')
+        wait(both.a, 'Spooled', pair.DONE)
+        pair.contains(wait(both.a, 'peer:Spooled', pair.TIMED_OUT).stderr,
+                      ['peer-spool:filling'], 'wait')
+        wait(both.b, 'Spooled', pair.TIMED_OUT)
+        both.a.twinlog('switchover', '--timeout', '0.2', expect=pair.REFUSED)
+        waiting = subprocess.Popen(
+            [pair.TWINLOG, '--control', both.a.control, 'switchover'],
+            stderr=subprocess.PIPE, text=True)
+        pair.contains(waiting.stderr.readline(), ['waiting'], 'switchover')
+    pair.equal(waiting.wait(60), pair.DONE, 'switchover')
+    wait(both.b, 'Spooled', pair.DONE)
+    both.a.terminate()
+    both.b.twinlog('degrade', '--fenced', expect=pair.DONE)
+    spooled.write(both.b, b'2')
+    both.b.kill()
+    both.start()
+    both.wait_complete(both.b)
+    spooled.holds(both.b, b'2')
+
+
+def test_ram_only():
+    """The primary dies first."""
+    both = spooled.create(deadline=60, arbiter=False)
+    restart_b(both)
+    with faulty(both.b, word='hang'):
+        both.a.resume()
+        both.wait_complete(both.a)
+        both.a.kill()
+        both.b.twinlog('promote', '--fenced', expect=pair.DONE)
+        spooled.write(both.b, b'2')
+        pair.contains(both.b.get('trouble'), ['not in sync'], 'trouble')
+        both.b.says('not in sync')
+        pair.contains(both.b.twinlog('metrics', expect=pair.DONE).stdout,
+                      ['twinlog_spool_ram_only{volume="slog0",node="b"} 1'],
+                      'metrics')
+    wait(both.b, 'Spooled', pair.DONE)
+    pair.equal((both.b.get('trouble'), both.b.get('spool')['ram-only']),
+               ('', False), 'trouble and ram-only')
+
+
+def test_without_a_spool():
+    both = pair.Pair().create()
+    for state in ('Spooled', 'peer:Spooled'):
+        wait(both.a, state, pair.DONE)
+
+
+if __name__ == '__main__':
+    preload()
+    pair.main(test_rolling_restart, test_ram_only, test_without_a_spool)

@@ -1,0 +1,107 @@
+/* A spool that is not in sync: rule S11. */
+#include "spools.h"
+
+#include "lone.h"
+
+/* Node b was restarted and is a member again; its spool is still written. */
+static void
+restarted (enum tl_policy policy)
+{
+  spooling_pair (policy, 0);
+  ck_assert (writes (0, 'x'));
+  cluster_stop (&c, 1);
+  cluster_run (&c);
+  c.hold_spools = 2;
+  cluster_start (&c, 1);
+  cluster_pass (&c, DEADLINE / 2);
+  ck_assert_uint_eq (status_of (0)->copies, 2);
+  ck_assert_int_eq (s.peer_spool, TL_SPOOL_FILLING);
+}
+
+static void
+logs (unsigned i, const char *words)
+{
+  ck_assert_msg (strstr (c.nodes[i].log, words), "%s", c.nodes[i].log);
+}
+
+START_TEST (switchover_needs_it)
+{
+  restarted (TL_POLICY_ERROR);
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_SWITCHOVER, 0), TL_REFUSED);
+  assert_says (cluster_reply (&c, 0), "twinlog wait v --for peer:Spooled");
+  c.hold_spools = 0;
+  cluster_run (&c);
+  ck_assert_int_eq (status_of (0)->peer_spool, TL_SPOOL_FOLLOWS);
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_SWITCHOVER, 0), TL_DONE);
+  cluster_free (&c);
+}
+END_TEST
+
+/* Nobody knows when it will work again. */
+START_TEST (switchover_to_a_failed_spool)
+{
+  restarted (TL_POLICY_ERROR);
+  c.fail_spools = 2;
+  c.hold_spools = 0;
+  cluster_run (&c);
+  ck_assert_int_eq (status_of (0)->peer_spool, TL_SPOOL_FAILED);
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_SWITCHOVER, 0), TL_DONE);
+  cluster_free (&c);
+}
+END_TEST
+
+/* The primary dies meanwhile: the node serves from RAM, and says so. */
+START_TEST (only_member_says_so)
+{
+  restarted (TL_POLICY_ARBITER);
+  ck_assert (!status_of (1)->spool_ram_only);
+  ck_assert_str_eq (s.trouble, "");
+  cluster_crash (&c, 0);
+  ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, 0), TL_DONE);
+  ck_assert (writes (1, 'y'));
+  ck_assert (status_of (1)->spool_ram_only);
+  ck_assert_int_eq (s.peer_spool, TL_SPOOL_UNKNOWN);
+  assert_says (s.trouble, "spool is not in sync yet");
+  logs (1, "spool is not in sync yet");
+  c.hold_spools = 0;
+  cluster_run (&c);
+  ck_assert (!status_of (1)->spool_ram_only);
+  ck_assert_str_eq (s.trouble, "");
+  ck_assert_int_eq (c.nodes[1].spool.bytes[0], 'y');
+  cluster_free (&c);
+}
+END_TEST
+
+/* A peer of protocol 3 would end the session at a frame that it does not know,
+ * and does not say whether it has a spool.
+ */
+START_TEST (peer_of_an_earlier_release)
+{
+  static struct lone l;
+
+  for (uint32_t version = 2; version <= 4; version++) {
+    bool reported = false;
+
+    lone_init (&l);
+    l.config.kept = NULL;
+    l.config.kept_map = NULL;
+    l.config.incarnation = 9;
+    l.config.spool = true;
+    l.hello.version_min = l.hello.version_max = version;
+    lone_start (&l);
+    lone_hello (&l);
+    lone_welcome (&l);
+    for (unsigned i = 0; i < l.update.n; i++)
+      reported = reported || l.update.actions[i].frame.type == TL_SPOOL;
+    ck_assert_int_eq (reported, version == 4);
+    tl_core_status (l.core, l.now, &s);
+    ck_assert (s.peer_known);
+    ck_assert_int_eq (s.peer_spool,
+                      version == 3 ? TL_SPOOL_UNKNOWN : TL_SPOOL_NONE);
+    lone_free (&l);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("spool_sync", switchover_needs_it, switchover_to_a_failed_spool,
+           only_member_says_so, peer_of_an_earlier_release)
