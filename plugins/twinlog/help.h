@@ -23,6 +23,9 @@
   "spool=PATH         Keep a copy in a file or partition, for when both\n"     \
   "                   machines fail.\n"                                        \
   "spool-lag=SECONDS  By how much it may be behind, 0 to 60 (1).\n"            \
+  "on-spool-failure=continue|error\n"                                          \
+  "                   Whether writes fail while a spool has failed "           \
+  "(continue).\n"                                                              \
   "lock=on|off        Lock the memory (on).\n"                                 \
   "flush=auto|on|off  Offer flush to clients (auto: yes).\n"                   \
   "on-partner-loss=error|arbiter|freeze|continue\n"                            \

@@ -56,6 +56,10 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
     return p->config.spool;
   case TL_KEY_SPOOL_LAG:
     return p->config.spool ? print_seconds (text, p->config.spool_lag) : NULL;
+  case TL_KEY_SPOOL_FAILURE:
+    if (!p->config.spool)
+      return NULL;
+    return p->config.spool_required ? "error" : "continue";
   case TL_KEY_LOCK:
     return on_or_off (p->config.lock);
   case TL_KEY_FLUSH:

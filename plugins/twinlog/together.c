@@ -116,9 +116,10 @@ check_contradictions (const struct tl_parameters *p, char *error,
         "restores would be two different pasts; leave one of them out",
         show (p, TL_KEY_SPOOL, one, sizeof one),
         show (p, TL_KEY_STORE, two, sizeof two));
-  if (!p->config.spool && effective (p, TL_KEY_SPOOL_LAG)->text)
-    return tl_refuse (error, error_size, "%s needs a spool; give spool=PATH",
-                      show (p, TL_KEY_SPOOL_LAG, one, sizeof one));
+  for (enum tl_key key = TL_KEY_SPOOL_LAG; key <= TL_KEY_SPOOL_FAILURE; key++)
+    if (!p->config.spool && effective (p, key)->text)
+      return tl_refuse (error, error_size, "%s needs a spool; give spool=PATH",
+                        show (p, key, one, sizeof one));
   return 0;
 }
 

@@ -325,6 +325,17 @@ parse_spool_lag (struct tl_parameters *p, const char *text, char *space,
 }
 
 static const char *
+parse_spool_failure (struct tl_parameters *p, const char *text, char *space,
+                     size_t space_size)
+{
+  static const char *const words[] = {"continue", "error"};
+  unsigned i = choose (text, words, 2);
+
+  p->config.spool_required = i == 1;
+  return i < 2 ? NULL : "expected continue or error";
+}
+
+static const char *
 parse_tls (struct tl_parameters *p, const char *text, char *space,
            size_t space_size)
 {
@@ -379,6 +390,7 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_STORE] = {"store", parse_store, false},
     [TL_KEY_SPOOL] = {"spool", parse_spool, false},
     [TL_KEY_SPOOL_LAG] = {"spool-lag", parse_spool_lag, false},
+    [TL_KEY_SPOOL_FAILURE] = {"on-spool-failure", parse_spool_failure, false},
     [TL_KEY_LOCK] = {"lock", parse_lock, false},
     [TL_KEY_FLUSH] = {"flush", parse_flush, false},
     [TL_KEY_POLICY] = {"on-partner-loss", parse_policy, false},

@@ -72,6 +72,7 @@ struct tl_core_config {
   uint64_t deadline;    /* microseconds */
   bool spool;           /* there is one; never together with `kept` */
   uint64_t spool_lag;   /* microseconds by which it may be behind */
+  bool spool_required;  /* writes fail rather than do without a spool */
   uint64_t incarnation; /* of the RAM, random, not 0; unused with `kept` */
   /* A checkpoint that the spool had made durable before this start, by id and
    * number; id 0: none is known.

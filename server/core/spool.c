@@ -93,6 +93,26 @@ spool_lets (const struct tl_core *c, uint64_t change)
          c->now < since + c->config.spool_lag;
 }
 
+/* S12: do writes fail, since the spool of a member has failed? */
+bool
+spool_refuses (const struct tl_core *c)
+{
+  return c->config.spool_required &&
+         (spool_state (c) == TL_SPOOL_FAILED ||
+          (c->peer_member && spool_of_peer (c) == TL_SPOOL_FAILED));
+}
+
+/* As spool_lets, for the answer to R.  S12: a write may need a spool that is in
+ * sync.
+ */
+bool
+spool_answers (const struct tl_core *c, const struct tl_request *r)
+{
+  return spool_lets (c, r->change) &&
+         (!c->config.spool_required || r->op == TL_OP_READ ||
+          (follows (c) && !spool_refuses (c)));
+}
+
 /* Has it all that this node had when it began to agree to be alone, and will it
  * still say so when what is being written is durable?
  */
@@ -115,10 +135,10 @@ leave_out (struct tl_core *c, const char *why)
 {
   if (counted (c) != NULL && !c->spool.left_out) {
     c->spool.left_out = true;
-    say (c,
-         "the spool is left out: %s; a crash of both machines would lose all "
-         "that is written from now on",
-         why);
+    say (c, "the spool is left out: %s; %s", why,
+         c->config.spool_required ? "writes fail until it is in sync again"
+                                  : "a crash of both machines would lose all "
+                                    "that is written from now on");
   }
   snprintf (c->spool.trouble, sizeof c->spool.trouble, "%s", why);
   c->recheck = true;

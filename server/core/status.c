@@ -123,6 +123,14 @@ out_of_sync (const struct tl_core *c)
 static void
 suspended (const struct tl_core *c, struct tl_status *s)
 {
+  if (c->role == TL_PRIMARY && spool_refuses (c)) {
+    s->suspended = true;
+    snprintf (s->suspended_reason, sizeof s->suspended_reason,
+              "the spool of node %s has failed: with on-spool-failure=error, "
+              "writes fail until it works again",
+              spool_state (c) == TL_SPOOL_FAILED ? c->node : c->peer.node);
+    return;
+  }
   s->suspended = c->role == TL_PRIMARY &&
                  (c->draining ||
                   (!decides_alone (c) &&

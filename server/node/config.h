@@ -36,8 +36,9 @@ struct tl_node_config {
   bool lock;
   gid_t status_gid; /* of status_group */
   enum tl_policy policy;
-  uint64_t deadline;  /* microseconds */
-  uint64_t spool_lag; /* microseconds */
+  uint64_t deadline;   /* microseconds */
+  uint64_t spool_lag;  /* microseconds */
+  bool spool_required; /* on-spool-failure=error */
   bool reads_local;
   bool auto_promote;
   uint64_t resync_rate; /* bytes a second, 0: no limit */

@@ -113,6 +113,7 @@ open_core (struct tl_node *node, const struct tl_record *record, char *error,
                                        .resync_rate = config->resync_rate,
                                        .spool = config->spool != NULL,
                                        .spool_lag = config->spool_lag,
+                                       .spool_required = config->spool_required,
                                        .deadline = config->deadline};
 
   if (tl_store_open (&node->store, &store_config, error, error_size) == -1)

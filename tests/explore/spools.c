@@ -140,6 +140,17 @@ spools_checkpoint (unsigned node)
 
 /* ---- What must hold ---- */
 
+/* With on-spool-failure=error and no lag, the node's spool has the write. */
+void
+spools_acknowledged (unsigned node, const struct client *r)
+{
+  const struct image *held = &world.nodes[node].spool.durable;
+
+  if (held->moment.id != records[node].spool || held->tags[r->block] < r->tag)
+    violate ("write %u is acknowledged without the spool of node %c", r->tag,
+             node_name (node));
+}
+
 /* Has the other node all that NODE has, and something that NODE would give up?
  */
 static bool

@@ -276,6 +276,7 @@ world_start (unsigned node)
                                   .deadline = DEADLINE,
                                   .spool = scenario->spools >> node & 1,
                                   .spool_lag = scenario->spool_lag,
+                                  .spool_required = scenario->spool_required,
                                   .checkpoint = spools_checkpoint (node),
                                   .kept = &kept[node],
                                   .kept_map = n->dirty_words,

@@ -1,5 +1,6 @@
 """A spool that is not in sync: what waits for it, and what the node says."""
 
+import errno
 import subprocess
 
 import pair
@@ -67,6 +68,21 @@ def test_ram_only():
                ('', False), 'trouble and ram-only')
 
 
+def test_required():
+    """With on-spool-failure=error, writes fail while either disk hangs."""
+    both = spooled.create(spool_lag=0, on_spool_failure='error')
+    for node in both.nodes:
+        with faulty(node, word='hang'):
+            pair.expect_error(lambda: spooled.write(both.a, b'2'), errno.EIO,
+                              f'a write while the spool of {node.name} hangs')
+            pair.contains(both.a.get('suspended-reason'),
+                          [f'the spool of node {node.name}'], 'the reason')
+        spooled.catch_up(both)
+        both.a.wait(suspended=False)
+        spooled.write(both.a, b'3')
+        spooled.holds(both.a, b'3')
+
+
 def test_without_a_spool():
     both = pair.Pair().create()
     for state in ('Spooled', 'peer:Spooled'):
@@ -75,4 +91,5 @@ def test_without_a_spool():
 
 if __name__ == '__main__':
     preload()
-    pair.main(test_rolling_restart, test_ram_only, test_without_a_spool)
+    pair.main(test_rolling_restart, test_ram_only, test_required,
+              test_without_a_spool)

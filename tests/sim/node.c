@@ -70,6 +70,8 @@ node_start (struct sim *sim, struct node *node)
       .allocated = tl_store_allocated (node->store),
       .spool = sim->spools.of[node->index].there,
       .spool_lag = sim->spools.lag,
+      .spool_required =
+          sim->spools.of[node->index].there && sim->spools.required,
       .checkpoint = sim->spools.of[node->index].checkpoint,
       .sum = sum,
       .sum_opaque = node,

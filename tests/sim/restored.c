@@ -101,6 +101,8 @@ restored_answered (struct sim *sim, struct node *node, const struct op *op,
   const struct copy *copy = &spool->copies[spool->durable];
   const struct tl_view *view = &node_status (sim, node)->view;
   bool alone = view->n_members < 2, away = !node_connected (sim, node);
+  bool valid = copy->moment.id != 0 && (copy->moment.id == node->record.spool ||
+                                        copy->moment.id == node->durable.spool);
 
   if (!sim->spools.wanted)
     return;
@@ -119,9 +121,13 @@ restored_answered (struct sim *sim, struct node *node, const struct op *op,
       ((alone && !copy->moment.closed) || !holds (sim, copy, op, read)))
     sim_violate (sim, "S5: %s answers %s%s, which its spool has not",
                  node->name, sim_op_text (op), alone ? " alone" : "");
+  if (!read && spool->there && sim->spools.required &&
+      (!valid || (sim->spools.lag == 0 && !holds (sim, copy, op, read))))
+    sim_violate (sim, "S12: %s answers %s without its spool", node->name,
+                 sim_op_text (op));
   node->status_valid = false; /* the store may have changed since */
-  if (alone && spool->there && op->request.op == TL_OP_WRITE &&
-      !counts (node, copy, view) && !node_status (sim, node)->spool_ram_only &&
+  if (alone && spool->there && op->request.op == TL_OP_WRITE && !valid &&
+      !node_status (sim, node)->spool_ram_only &&
       tl_store_allocated (node->store)->count > 0)
     sim_violate (sim, "S11: %s answers %s from RAM alone, and does not say so",
                  node->name, sim_op_text (op));

@@ -45,6 +45,11 @@ spool_reset (struct sim *sim)
   spools->delay = delays[rng_below (rng, 3)];
   spools->fill = rng_percent (rng, 30) ? sim->deadline : 0;
   spools->failing = rng_percent (rng, 40) ? 5 : 0;
+  spools->required = rng_percent (rng, 25);
+  if (spools->required) {
+    sim_count (sim, T_WITH_REQUIRED);
+    spools->failing = 5;
+  }
   spools->backups = !sim->forks && rng_percent (rng, 50);
   if (rng_percent (rng, 15))
     spools->of[rng_below (rng, NODES)].there = false;
@@ -154,7 +159,8 @@ write_out (struct sim *sim, struct node *node)
   if (ill >= sim->spools.failing && ill < 3 * sim->spools.failing) {
     time += rng_below (rng, 2 * sim->deadline);
     sim_count (sim, T_MOMENTS_SLOW);
-  } else if (ill >= sim->spools.failing && ill < 4 * sim->spools.failing) {
+  } else if (ill >= sim->spools.failing && ill < 4 * sim->spools.failing &&
+             !sim->spools.required /* it would never heal */) {
     TRACE (sim, "fault: the spool of %s hangs", node->name);
     sim_count (sim, T_SPOOLS_HANG);
     spool->work = SPOOL_HANGS;

@@ -47,6 +47,7 @@ struct spools {
   struct rng rng;
   bool wanted; /* in this seed */
   uint64_t lag;
+  bool required;    /* on-spool-failure=error */
   uint64_t delay;   /* of a write, most */
   uint64_t fill;    /* ... and so much more for all that there is */
   unsigned failing; /* of 1,000 writes, each way to go wrong */

@@ -100,6 +100,7 @@ static const struct {
     {T_WITH_CONTINUE, "seeds with the policy continue", false},
     {T_WITH_FORCE, "seeds whose operators use --force", false},
     {T_WITH_SPOOL, "seeds with a spool", false},
+    {T_WITH_REQUIRED, "of these with on-spool-failure=error", false},
     {T_WITH_PROMOTION, "seeds with a promotion", false},
     {T_WITH_RESYNC, "seeds with a resync", false},
     {T_WITH_BOTH, "seeds with both", false},

@@ -448,6 +448,7 @@ cluster_start (struct cluster *c, unsigned i)
   config.resync_rate = c->extra.resync_rate;
   config.spool = n->reading = c->extra.spool;
   config.spool_lag = c->extra.spool_lag;
+  config.spool_required = c->extra.spool_required;
   config.checkpoint = n->checkpoint;
   if (c->keep) {
     config.kept = &n->kept;

@@ -1,7 +1,9 @@
-/* A spool that is not in sync: rule S11. */
+/* A spool that is not in sync: rules S11 and S12. */
 #include "spools.h"
 
 #include "lone.h"
+
+#include <errno.h>
 
 /* Node b was restarted and is a member again; its spool is still written. */
 static void
@@ -103,5 +105,70 @@ START_TEST (peer_of_an_earlier_release)
 }
 END_TEST
 
+static void
+requiring_pair (enum tl_policy policy)
+{
+  cluster_init (&c, policy);
+  c.extra.spool = c.extra.spool_required = true;
+  cluster_create (&c);
+  ck_assert (writes (0, 'x'));
+}
+
+/* Either disk fails or hangs.  Writes fail, reads do not, and both work once
+ * the disk does.
+ */
+START_TEST (required_spool_fails)
+{
+  for (unsigned i = 0; i < 4; i++) {
+    unsigned bad = i % 2;
+
+    requiring_pair (TL_POLICY_FREEZE);
+    *(i < 2 ? &c.fail_spools : &c.hold_spools) = 1u << bad;
+    ck_assert (!writes (0, 'y'));
+    cluster_pass (&c, DEADLINE / 2);
+    ck_assert (r.done && r.core.error == EIO);
+    ck_assert (!writes (0, 'z'));
+    ck_assert (r.done && r.core.error == EIO);
+    ck_assert_int_eq (c.nodes[0].bytes[0], 'y');
+    ck_assert (status_of (0)->suspended);
+    assert_says (s.suspended_reason, bad ? "node b has" : "node a has");
+    cluster_read (&c, 0, &r, 0, TL_BLOCK);
+    cluster_run (&c);
+    ck_assert (r.done && r.core.error == 0);
+    c.fail_spools = c.hold_spools = 0;
+    cluster_pass (&c, 11 * DEADLINE);
+    ck_assert (!status_of (0)->suspended);
+    ck_assert (writes (0, 'z'));
+    ck_assert_int_eq (c.nodes[bad].spool.bytes[0], 'z');
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+/* A restart of the secondary fails no write: the primary's spool has each.  But
+ * that node, once promoted, acknowledges nothing from RAM alone.
+ */
+START_TEST (required_spool_fills)
+{
+  requiring_pair (TL_POLICY_ARBITER);
+  cluster_stop (&c, 1);
+  c.hold_spools = 2;
+  cluster_start (&c, 1);
+  cluster_pass (&c, DEADLINE / 2);
+  ck_assert_int_eq (status_of (0)->peer_spool, TL_SPOOL_FILLING);
+  ck_assert (writes (0, 'y'));
+  ck_assert_int_eq (c.nodes[0].spool.bytes[0], 'y');
+  cluster_crash (&c, 0);
+  ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, 0), TL_DONE);
+  ck_assert (!writes (1, 'z'));
+  c.hold_spools = 0;
+  cluster_run (&c);
+  ck_assert (r.done && r.core.error == 0);
+  ck_assert_int_eq (c.nodes[1].spool.bytes[0], 'z');
+  cluster_free (&c);
+}
+END_TEST
+
 UNIT_MAIN ("spool_sync", switchover_needs_it, switchover_to_a_failed_spool,
-           only_member_says_so, peer_of_an_earlier_release)
+           only_member_says_so, peer_of_an_earlier_release,
+           required_spool_fails, required_spool_fills)

@@ -61,15 +61,15 @@ static const struct {
 } bad_files[] = {
     {"size = 1M\ncolour = red\n",
      "%s:2: unknown parameter \"colour\"; there are size, name, node, listen, "
-     "peer, control, status-group, nbd, state, store, spool, spool-lag, lock, "
-     "flush, "
+     "peer, control, status-group, nbd, state, store, spool, spool-lag, "
+     "on-spool-failure, lock, flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
     {"config = /x\n",
      "%s:1: unknown parameter \"config\"; there are size, name, node, listen, "
-     "peer, control, status-group, nbd, state, store, spool, spool-lag, lock, "
-     "flush, "
+     "peer, control, status-group, nbd, state, store, spool, spool-lag, "
+     "on-spool-failure, lock, flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
@@ -85,8 +85,8 @@ static const struct {
     /* An indented line is a line of its own. */
     {"name = v1\n  colour = red\n",
      "%s:2: unknown parameter \"colour\"; there are size, name, node, listen, "
-     "peer, control, status-group, nbd, state, store, spool, spool-lag, lock, "
-     "flush, "
+     "peer, control, status-group, nbd, state, store, spool, spool-lag, "
+     "on-spool-failure, lock, flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},

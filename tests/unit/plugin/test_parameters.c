@@ -94,6 +94,8 @@ static const struct {
     {"store = /x\n", "spool", "/y",
      "spool=/y contradicts store=/x (%s:1): what the one keeps and what the "
      "other restores would be two different pasts; leave one of them out"},
+    {"on-spool-failure = error\n", "lock", "on",
+     "on-spool-failure=error (%s:1) needs a spool; give spool=PATH"},
     {"spool-lag = 2\n", "lock", "on",
      "spool-lag=2 (%s:1) needs a spool; give spool=PATH"},
 };

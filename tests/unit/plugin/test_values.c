@@ -233,12 +233,15 @@ static const struct {
      "units"},
     {"colour", "red",
      "unknown parameter \"colour\"; there are size, name, node, listen, peer, "
-     "control, status-group, nbd, state, store, spool, spool-lag, lock, flush, "
+     "control, status-group, nbd, state, store, spool, spool-lag, "
+     "on-spool-failure, lock, flush, "
      "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel, config"},
     {"spool", "/x/", "spool=/x/: " FILE_ALLOWED},
     {"spool-lag", "60.000001", "spool-lag=60.000001: " LAG_ALLOWED},
+    {"on-spool-failure", "fail",
+     "on-spool-failure=fail: expected continue or error"},
     {"spool-lag", "-1", "spool-lag=-1: " LAG_ALLOWED},
     {"spool-lag", "1m", "spool-lag=1m: " LAG_ALLOWED},
     {"state", "..", "state=..: " FILE_ALLOWED},
