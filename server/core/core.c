@@ -145,6 +145,7 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
     c->started = true;
     c->changed = c->dial_at = c->now;
     c->spool.reading = c->config.spool;
+    c->spool.progress = c->now;
     c->spool.resume_at = c->now + (c->config.arbiter ? 0 : c->config.deadline);
     if (c->config.auto_promote)
       c->promote_at = c->now + c->config.deadline;

@@ -139,11 +139,12 @@ enum tl_event_type {
   TL_EV_STORED,    /* the record of TL_DO_STORE is durable, or failed */
   TL_EV_RESTORED,  /* moment: the store has what the spool held; once, where
                     * there is a spool */
-  TL_EV_SPOOLED,   /* what TL_DO_SPOOL asked for is durable, or failed */
-  TL_EV_ANSWER,    /* of the arbiter */
-  TL_EV_COMMAND,   /* of an operator */
-  TL_EV_TIME,      /* the time of tl_update.wake has come */
-  TL_EV_STOP       /* the process ends: fail what waits, say bye */
+  TL_EV_SPOOLED, /* what TL_DO_SPOOL asked for is durable, or failed; a failure
+                    may also come unasked */
+  TL_EV_ANSWER,  /* of the arbiter */
+  TL_EV_COMMAND, /* of an operator */
+  TL_EV_TIME,    /* the time of tl_update.wake has come */
+  TL_EV_STOP     /* the process ends: fail what waits, say bye */
 };
 
 enum tl_answer {
@@ -314,6 +315,9 @@ const struct tl_record *tl_core_pending (const struct tl_core *core);
  */
 bool tl_core_moment (struct tl_core *core, uint64_t now,
                      struct tl_moment *moment);
+
+/* The spool's disk has just completed a part of a long read or write. */
+void tl_core_spool_progress (struct tl_core *core, uint64_t now);
 
 /* May other work go before the spool's, since nothing waits for that yet? */
 bool tl_core_spool_has_time (const struct tl_core *core, uint64_t now);

@@ -37,6 +37,7 @@ restored (struct tl_core *c, const struct tl_moment *moment)
     return; /* it was given up meanwhile */
   c->spool.reading = false;
   c->spool.found = *moment;
+  c->spool.trouble[0] = '\0'; /* its disk has answered */
   if (rolled_back (c, moment)) {
     c->spool.found.id = ~moment->id;
     snprintf (c->spool.trouble, sizeof c->spool.trouble,
@@ -243,6 +244,7 @@ restored_serves (struct tl_core *c)
   c->spool.last = c->spool.found;
   c->spool.last.changes = c->spool.changes;
   c->spool.maybe_closed = c->spool.found.closed;
+  c->spool.left_out = c->spool.failed; /* since it was read */
   if (c->kept->position < c->spool.found.position)
     c->kept->position = c->spool.found.position;
   restored_gone (c);

@@ -8,6 +8,8 @@
 
 /* One that failed is tried again after that. */
 #define RETRY (10 * SECOND)
+/* A disk that makes no progress for the deadline, and at least this, hangs. */
+#define HANG (2 * SECOND)
 
 /* Would this node, if it crashed now, go on with what the spool holds? */
 static bool
@@ -57,6 +59,27 @@ answer_by (const struct tl_core *c)
   if (!is_quiet (c) && !c->spool.maybe_closed && since < late)
     since = late;
   return since + c->config.deadline / 3;
+}
+
+/* Reading it back, or writing all of it, may take any time, and no request
+ * waits for that.  When does it count as hanging?  NEVER: not now.
+ */
+static uint64_t
+hangs_at (const struct tl_core *c)
+{
+  bool watched = c->spool.reading
+                     ? c->spool.trouble[0] == '\0'
+                     : c->spool.busy && !c->spool.stuck && counted (c) == NULL;
+
+  return watched ? c->spool.progress +
+                       (c->config.deadline > HANG ? c->config.deadline : HANG)
+                 : NEVER;
+}
+
+void
+tl_core_spool_progress (struct tl_core *c, uint64_t now)
+{
+  c->spool.progress = now;
 }
 
 /* ---- Who waits for it ---- */
@@ -139,6 +162,9 @@ leave_out (struct tl_core *c, const char *why)
          c->config.spool_required ? "writes fail until it is in sync again"
                                   : "a crash of both machines would lose all "
                                     "that is written from now on");
+  } else if (strncmp (c->spool.trouble, why, sizeof c->spool.trouble - 1) !=
+             0) {
+    say (c, "the spool has failed: %s", why);
   }
   snprintf (c->spool.trouble, sizeof c->spool.trouble, "%s", why);
   c->recheck = true;
@@ -279,6 +305,10 @@ spool_pump (struct tl_core *c)
     c->spool.stuck = true;
     leave_out (c, "it takes too long");
   }
+  if (c->now >= hangs_at (c)) {
+    c->spool.stuck = !c->spool.reading;
+    leave_out (c, "its disk does not answer");
+  }
   if (!is_member (c))
     return;
   renew (c);
@@ -286,19 +316,20 @@ spool_pump (struct tl_core *c)
       !is_due (c))
     return;
   c->spool.busy = true;
-  c->spool.asked = c->now;
+  c->spool.asked = c->spool.progress = c->now;
   act (c, TL_DO_SPOOL);
 }
 
 uint64_t
 spool_wake (const struct tl_core *c)
 {
-  uint64_t at = NEVER;
+  uint64_t at;
 
   if (!c->config.spool)
     return NEVER;
+  at = hangs_at (c);
   if (c->spool.found.id != 0 && c->now < c->spool.resume_at)
-    at = c->spool.resume_at;
+    at = earlier (at, c->spool.resume_at);
   if (!is_member (c))
     return at;
   if (c->spool.busy)

@@ -287,9 +287,10 @@ struct tl_core {
     uint64_t since, cut;    /* time of the first that it lacks; of a moment */
     bool busy;              /* TL_DO_SPOOL is under way ... */
     uint64_t asked;         /* ... since then */
-    bool stuck;             /* ... and takes too long */
-    bool failed;            /* and is tried again at `retry_at` */
-    bool left_out;          /* ... which the record does not say yet */
+    uint64_t progress; /* when its disk last did something, or was asked to */
+    bool stuck;        /* ... and takes too long */
+    bool failed;       /* and is tried again at `retry_at` */
+    bool left_out;     /* ... which the record does not say yet */
     uint64_t retry_at;
     enum tl_spool_state reported; /* to the peer, in this session */
     bool warned; /* the log says that the data is in RAM only */

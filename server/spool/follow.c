@@ -76,6 +76,7 @@ take (void *opaque, uint64_t offset, uint64_t length, const void *bytes)
       tl_store_write (node->store, offset + at, part, from + at);
       node->follow.done += part;
       node->follow.left -= part;
+      tl_core_spool_progress (node->core, tl_now ());
     }
     tl_unlock (node);
   }
@@ -141,6 +142,7 @@ collect (struct tl_node *node, struct tl_blocks runs[RUNS],
     *all = tl_store_changed_bytes (node->store) == 0;
     if (*all && !tl_core_moment (node->core, tl_now (), moment))
       moment->id = 0;
+    tl_core_spool_progress (node->core, tl_now ());
     has_time = tl_core_spool_has_time (node->core, tl_now ());
     tl_unlock (node);
     tl_store_copy_changes (node->store, &changes);

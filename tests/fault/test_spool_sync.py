@@ -68,6 +68,16 @@ def test_ram_only():
                ('', False), 'trouble and ram-only')
 
 
+def test_hangs_while_filling():
+    both = spooled.create(arbiter=False)
+    restart_b(both)
+    with faulty(both.b, word='hang'):
+        both.a.resume()
+        both.a.wait(seconds=60, peer_spool_state='failed')
+        both.b.says('the spool has failed', 'does not answer')
+    spooled.catch_up(both)
+
+
 def test_required():
     """With on-spool-failure=error, writes fail while either disk hangs."""
     both = spooled.create(spool_lag=0, on_spool_failure='error')
@@ -91,5 +101,5 @@ def test_without_a_spool():
 
 if __name__ == '__main__':
     preload()
-    pair.main(test_rolling_restart, test_ram_only, test_required,
-              test_without_a_spool)
+    pair.main(test_rolling_restart, test_ram_only, test_hangs_while_filling,
+              test_required, test_without_a_spool)

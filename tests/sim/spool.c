@@ -11,7 +11,7 @@
 #include <string.h>
 
 /* What comes next for a node's spool; see spool_goes_on. */
-enum next { MOMENT, WRITTEN, FAILED, READ_PART, READ };
+enum next { MOMENT, WRITTEN, FAILED, READ_PART, READ, IDLE_FAILURE };
 
 void
 spool_reset (struct sim *sim)
@@ -187,6 +187,33 @@ written (struct sim *sim, struct node *node, bool ok)
   node_step (sim, node, &event);
 }
 
+/* Now and then a spool fails while nothing is written to it. */
+void
+spool_turn (struct sim *sim)
+{
+  struct rng *rng = &sim->spools.rng;
+  struct node *node;
+
+  if (!sim->spools.wanted || sim->spools.failing == 0 || !rng_percent (rng, 3))
+    return;
+  node = &sim->nodes[rng_below (rng, NODES)];
+  sim_at (sim, sim->now, K_SPOOL, node, IDLE_FAILURE, 0);
+}
+
+static void
+fails_idle (struct sim *sim, struct node *node)
+{
+  const struct spool *spool = &sim->spools.of[node->index];
+  struct tl_event event = {.type = TL_EV_SPOOLED,
+                           .spooled.reason = "it was removed"};
+
+  if (!spool->there || spool->reading || spool->work != SPOOL_IDLE ||
+      sim->schedule.stage != HEAL_NO)
+    return;
+  sim_count (sim, T_MOMENTS_FAILED);
+  node_step (sim, node, &event);
+}
+
 /* The node has died.  What was under way was written, or not; where it was told
  * to stop, that is waited for, and mostly one more moment made.
  */
@@ -283,6 +310,10 @@ spool_goes_on (struct sim *sim, struct node *node, uint64_t next)
     break;
   case READ_PART:
     read_blocks (sim, node, sim->blocks / 2);
+    tl_core_spool_progress (node->core, sim->now + node->clock);
+    break;
+  case IDLE_FAILURE:
+    fails_idle (sim, node);
     break;
   case READ:
     read_back (sim, node);

@@ -74,6 +74,67 @@ START_TEST (only_member_says_so)
 }
 END_TEST
 
+/* Writing all of it may take any time, but not without progress. */
+START_TEST (hangs_while_filling)
+{
+  restarted (TL_POLICY_ERROR);
+  for (unsigned i = 0; i < 10; i++) {
+    tl_core_spool_progress (c.nodes[1].core, c.now);
+    cluster_pass (&c, DEADLINE);
+  }
+  ck_assert_int_eq (status_of (1)->spool, TL_SPOOL_FILLING);
+  cluster_pass (&c, DEADLINE);
+  ck_assert_int_eq (status_of (1)->spool, TL_SPOOL_FAILED);
+  assert_says (s.spool_trouble, "does not answer");
+  logs (1, "the spool has failed: its disk does not answer");
+  ck_assert_int_eq (status_of (0)->peer_spool, TL_SPOOL_FAILED);
+  c.hold_spools = 0;
+  cluster_run (&c);
+  ck_assert_int_eq (status_of (1)->spool, TL_SPOOL_FOLLOWS);
+  ck_assert_str_eq (s.spool_trouble, "");
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (hangs_while_reading)
+{
+  spooling_pair (TL_POLICY_ERROR, 0);
+  crash_both ();
+  c.hold_reads = 1;
+  cluster_start (&c, 0);
+  cluster_pass (&c, 3 * DEADLINE);
+  ck_assert_int_eq (status_of (0)->spool, TL_SPOOL_READING);
+  assert_says (s.spool_trouble, "does not answer");
+  c.hold_reads = 0;
+  cluster_run (&c);
+  ck_assert (status_of (0)->restored_counts);
+  ck_assert_str_eq (s.spool_trouble, "");
+  cluster_free (&c);
+}
+END_TEST
+
+/* It fails after it was read back, and before the node serves. */
+START_TEST (fails_while_restored)
+{
+  struct tl_event failed = {.type = TL_EV_SPOOLED,
+                            .spooled.reason = "it was removed"};
+
+  spooling_pair (TL_POLICY_ERROR, 0);
+  ck_assert (writes (0, 'x'));
+  crash_both ();
+  start_both ();
+  cluster_pass (&c, DEADLINE);
+  cluster_step (&c, 0, &failed);
+  logs (0, "the spool has failed: it was removed");
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_PROMOTE, TL_RESTORED),
+                    TL_DONE);
+  goes_on_with (0, 'x');
+  ck_assert_int_eq (status_of (0)->spool, TL_SPOOL_FAILED);
+  ck_assert_uint_ne (c.nodes[0].record.spool, c.nodes[0].spool.moment.id);
+  cluster_free (&c);
+}
+END_TEST
+
 /* A peer of protocol 3 would end the session at a frame that it does not know,
  * and does not say whether it has a spool.
  */
@@ -170,5 +231,6 @@ START_TEST (required_spool_fills)
 END_TEST
 
 UNIT_MAIN ("spool_sync", switchover_needs_it, switchover_to_a_failed_spool,
-           only_member_says_so, peer_of_an_earlier_release,
+           only_member_says_so, hangs_while_filling, hangs_while_reading,
+           fails_while_restored, peer_of_an_earlier_release,
            required_spool_fails, required_spool_fills)
