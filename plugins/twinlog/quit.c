@@ -56,7 +56,10 @@ watch (void *opaque)
   while (nbdkit_nanosleep (3600, 0) == 0)
     continue;
   then = after (1000);
-  if (!tl_node_stop (watched))
+  ended = tl_node_stop (watched);
+  if (tl_node_unclean (watched))
+    _exit (1);
+  if (!ended)
     _exit (0);
   soon = after (200); /* where the memory was large, the second is over */
 
@@ -93,18 +96,20 @@ tl_quit_watch (struct tl_node *node)
 void
 tl_quit_finish (void)
 {
-  struct timespec then = after (1000);
+  struct timespec then;
   bool ok;
 
   if (!watched)
     return;
+  then = after (tl_node_has_spool (watched) ? (TL_LAST_CHECKPOINT + 2) * 1000
+                                            : 1000);
   /* With -s nbdkit ends when its client does, and nothing has quit yet. */
   nbdkit_shutdown ();
   pthread_mutex_lock (&lock);
   ok = wait_until (&then, &stopped);
   pthread_mutex_unlock (&lock);
   if (!ok)
-    _exit (0);
+    _exit (tl_node_unclean (watched));
   tl_node_close (watched);
   watched = NULL;
   pthread_mutex_lock (&lock);

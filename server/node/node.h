@@ -39,12 +39,21 @@ void tl_node_trace (struct tl_node *node, bool (*print) (const char *line));
  */
 int tl_node_start (struct tl_node *node, char *error, size_t error_size);
 
+/* Seconds that tl_node_stop waits for the spool's last checkpoint, at most. */
+#define TL_LAST_CHECKPOINT 60
+
 /* Fail all waiting requests with ESHUTDOWN and every later one at once, say
  * bye to the peer, remove the sockets, give the memory back.  Returns within a
  * second, and one more for each 8 GiB.  False where a disk hangs: tl_node_close
  * would wait for it.  Called from a thread of the plugin's own; harmless twice.
  */
 bool tl_node_stop (struct tl_node *node);
+
+/* Does tl_node_stop have a spool to wait for? */
+bool tl_node_has_spool (const struct tl_node *node);
+
+/* After tl_node_stop: did the last checkpoint fail or time out? */
+bool tl_node_unclean (struct tl_node *node);
 
 /* Join the loop thread and free everything.  tl_node_stop came before it, if
  * tl_node_start did; no request is inside.

@@ -15,9 +15,6 @@
 #define BUFFER (2u << 20)
 #define UNDER_LOCK (16u << 10) /* bytes that are copied while others wait */
 
-/* An orderly end waits so long, at most: seconds. */
-#define LAST_MOMENT 60
-
 /* ---- Open ---- */
 
 static int
@@ -183,8 +180,29 @@ write_moment (struct tl_node *node, struct tl_moment *moment, char *error,
   return tl_spool_commit (spool, &next, error, error_size);
 }
 
+/* The last checkpoint of a clean shutdown is not durable.  That matters only on
+ * a member.  The loop has ended, so this thread writes the log itself.
+ */
 static void
-bring_up_to_date (struct tl_node *node)
+report_unclean (struct tl_node *node, const char *why)
+{
+  struct tl_status status;
+
+  tl_lock (node);
+  tl_core_status (node->core, tl_now (), &status);
+  if (status.spool != TL_SPOOL_WAITS && status.spool != TL_SPOOL_READING) {
+    node->follow.unclean = true;
+    tl_log_add (node, true,
+                "the last checkpoint failed, so the spool may lack the latest "
+                "writes; keep the peer running: %s",
+                why);
+  }
+  tl_unlock (node);
+  tl_log_flush (node);
+}
+
+static void
+bring_up_to_date (struct tl_node *node, bool last)
 {
   struct tl_event event = {.type = TL_EV_SPOOLED, .spooled.ok = true};
   char why[900];
@@ -201,6 +219,8 @@ bring_up_to_date (struct tl_node *node)
     event.spooled.reason = why;
     tl_spool_close (node->follow.spool);
     node->follow.spool = NULL;
+    if (last)
+      report_unclean (node, why);
   }
   if (event.spooled.ok && event.spooled.moment.id != 0)
     tl_trouble_over (node, TL_AT_SPOOL, "the spool holds the volume again");
@@ -229,7 +249,7 @@ follow (void *opaque)
     ending = node->follow.ending;
     node->follow.wanted = false;
     tl_unlock (node);
-    bring_up_to_date (node);
+    bring_up_to_date (node, ending);
   }
   tl_lock (node);
   node->follow.running = false;
@@ -259,7 +279,7 @@ tl_follow_start (struct tl_node *node)
 bool
 tl_follow_end (struct tl_node *node)
 {
-  uint64_t until = tl_now () + LAST_MOMENT * UINT64_C (1000000);
+  uint64_t until = tl_now () + TL_LAST_CHECKPOINT * UINT64_C (1000000);
   struct timespec end = {.tv_sec = (time_t)(until / 1000000)};
   bool ended;
 
@@ -273,6 +293,8 @@ tl_follow_end (struct tl_node *node)
     ;
   ended = !node->follow.running;
   tl_unlock (node);
+  if (!ended)
+    report_unclean (node, "the disk did not finish in time");
   return ended;
 }
 
@@ -285,4 +307,21 @@ tl_follow_close (struct tl_node *node)
     pthread_join (f->thread, NULL);
   tl_spool_close (f->spool);
   free (f->buffer);
+}
+
+bool
+tl_node_has_spool (const struct tl_node *node)
+{
+  return node->config.spool != NULL;
+}
+
+bool
+tl_node_unclean (struct tl_node *node)
+{
+  bool unclean;
+
+  tl_lock (node);
+  unclean = node->follow.unclean;
+  tl_unlock (node);
+  return unclean;
 }

@@ -24,6 +24,7 @@ struct tl_follow {
   bool running;
   bool wanted;   /* by the core */
   bool ending;   /* once more, and then no more */
+  bool unclean;  /* the last checkpoint failed */
   bool reading;  /* back, at the start */
   uint64_t done; /* bytes that were read back */
   uint64_t left; /* bytes that are still to be */

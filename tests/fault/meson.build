@@ -34,6 +34,7 @@ fault_tests = {
   'replay': 90,
   'split_brain': 90,
   'spool_disk': 180,
+  'spool_last': 90,
   'spool_sync': 120,
   'start': 60,
   'state_lost': 90,
