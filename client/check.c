@@ -1,5 +1,4 @@
 /* `twinlog check`. */
-#include "check_spool.h"
 #include "arguments.h"
 #include "commands.h"
 #include "control.h"
@@ -9,20 +8,11 @@
 #include "node/paths.h"
 #include "control/status_json.h"
 #include "parameters.h"
-#include "spool/format.h"
-#include "file/file.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
 #include <jansson.h>
-#include <libgen.h>
+#include <limits.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
-#include <unistd.h>
 
 /* Take the words as nbdkit does: KEY=VALUE, or the file alone. */
 static int
@@ -64,9 +54,12 @@ add_problem (void *opaque, const char *what)
                       control_clean (what, clean, sizeof clean));
 }
 
-/* Does the node run already?  One that does not answer in time does. */
+/* Does the node run already?  One that does not answer in time does.  SPOOL
+ * is the path that it has open as its spool, or empty.
+ */
 static bool
-runs (const struct tl_parameters *parameters, struct report *report)
+runs (const struct tl_parameters *parameters, char spool[PATH_MAX],
+      struct report *report)
 {
   struct arguments one = {.value[OPTION_CONTROL] = parameters->config.control,
                           .given[OPTION_CONTROL] = true,
@@ -75,7 +68,12 @@ runs (const struct tl_parameters *parameters, struct report *report)
   json_t *node;
   int status = command_ask_status (&one, CONTROL_ASK_TIMEOUT, &node, error,
                                    sizeof error);
+  const char *path = status == TL_TIMED_OUT
+                         ? parameters->config.spool
+                         : json_string_value (json_object_get (
+                               json_object_get (node, "spool"), "path"));
 
+  snprintf (spool, PATH_MAX, "%s", path ? path : "");
   json_decref (node);
   if (status != TL_DONE && status != TL_TIMED_OUT && status != TL_UNREACHABLE)
     add_problem (report, error);
@@ -101,98 +99,6 @@ take (const struct tl_parameters *parameters, bool json)
   return all;
 }
 
-/* ---- The spool: could the node open it?  Nothing is made or written. ---- */
-
-#define SPOOL_BEGIN                                                            \
-  (1u << 20) /* bytes: where these are zero, nothing is there */
-
-const char *
-check_spool_content (const struct tl_node_config *config, int fd)
-{
-  static unsigned char begin[SPOOL_BEGIN];
-  struct tl_spool_super super;
-  bool newer = false;
-
-  if (pread (fd, begin, sizeof begin, 0) == -1)
-    return strerror (errno);
-  if (begin[0] == 0 && memcmp (begin, begin + 1, sizeof begin - 1) == 0)
-    return NULL;
-  for (unsigned i = 0; i < 2; i++)
-    switch (tl_spool_decode_super (&super, begin + i * TL_BLOCK)) {
-    case TL_SPOOL_GOOD:
-      return strcmp (super.volume, config->volume) == 0 &&
-                     strcmp (super.node, config->node) == 0 &&
-                     super.size == config->size
-                 ? NULL
-                 : "it is the spool of another volume, node or size";
-    case TL_SPOOL_NEWER:
-      newer = true;
-      break;
-    default:
-      break;
-    }
-  return newer ? "a newer release has written it" : "it holds something else";
-}
-
-/* That of the file or partition at PATH, which is there; ROOM is what it
- * has, in bytes.
- */
-static const char *
-spool_there (const struct tl_node_config *config, const struct stat *st,
-             uint64_t *room, char space[TL_WHY])
-{
-  bool device = S_ISBLK (st->st_mode);
-  const char *why;
-  int fd;
-
-  if (!device && !S_ISREG (st->st_mode))
-    return "it is neither a file nor a partition";
-  /* Of a partition that is in use the kernel says so, with O_EXCL. */
-  fd = tl_file_open (config->spool,
-                     O_RDONLY | O_NONBLOCK | (device ? O_EXCL : 0),
-                     TL_FILE_DATA, space);
-  if (fd == -1)
-    return space;
-  why = check_spool_content (config, fd);
-  *room = device ? (uint64_t)lseek (fd, 0, SEEK_END)
-                 : (uint64_t)st->st_blocks * 512;
-  close (fd);
-  return why;
-}
-
-static void
-check_spool (const struct tl_node_config *config, struct report *report)
-{
-  char *copy = strdup (config->spool), text[1024], space[TL_WHY];
-  uint64_t needed = tl_spool_space (config->size), room = 0;
-  const char *directory = copy ? dirname (copy) : "", *why = NULL;
-  struct tl_place place;
-  struct statvfs fs;
-  struct stat st;
-  bool there = stat (config->spool, &st) == 0;
-
-  if (tl_place_find (&place, config->spool, true, space) == -1)
-    why = space;
-  else if (there)
-    why = spool_there (config, &st, &room, space);
-  tl_place_close (&place);
-  if (!why && access (there ? config->spool : directory, R_OK | W_OK) == -1)
-    why = strerror (errno);
-  if (!(there && S_ISBLK (st.st_mode)) && statvfs (directory, &fs) == 0)
-    room += (uint64_t)fs.f_bavail * fs.f_frsize;
-  if (why)
-    snprintf (text, sizeof text, "spool=%s: cannot be the spool: %s",
-              config->spool, why);
-  else
-    snprintf (text, sizeof text,
-              "spool=%s: too small: it needs %" PRIu64 " bytes, and there are "
-              "%" PRIu64,
-              config->spool, needed, room);
-  if (why || room < needed)
-    add_problem (report, text);
-  free (copy);
-}
-
 int
 command_check (const struct arguments *arguments)
 {
@@ -203,7 +109,7 @@ command_check (const struct arguments *arguments)
   struct tl_parameters parameters;
   json_t *values = NULL;
   bool running = false;
-  char error[1024];
+  char error[1024], spool[PATH_MAX];
 
   signal (SIGCHLD, SIG_DFL); /* else the arbiter's exit status may be lost */
   tl_parameters_init (&parameters, &host);
@@ -211,10 +117,9 @@ command_check (const struct arguments *arguments)
     add_problem (&report, error);
   else {
     values = take (&parameters, report.json);
-    running = runs (&parameters, &report);
-    tl_node_check (&parameters.config, running, add_problem, &report);
-    if (parameters.config.spool && !running)
-      check_spool (&parameters.config, &report);
+    running = runs (&parameters, spool, &report);
+    tl_node_check (&parameters.config, running, spool[0] ? spool : NULL,
+                   add_problem, &report);
   }
   if (report.json) {
     json_t *answer =
@@ -227,8 +132,7 @@ command_check (const struct arguments *arguments)
   } else {
     json_decref (values);
     if (running)
-      puts ("# The node runs: its addresses, memory and spool were not "
-            "looked at.");
+      puts ("# The node runs: its addresses and memory were not looked at.");
     else if (report.status == TL_DONE)
       puts ("# The node would start.");
   }

@@ -3,7 +3,6 @@
  * by mistake.  Directories that are there stay root's.
  */
 #include "unit/unit.h"
-#include "check_spool.h"
 #include "commands.h"
 #include "control.h"
 
@@ -12,6 +11,8 @@
 #include "node/cpu_latency.h"
 #include "node/paths.h"
 #include "node/socket.h"
+#include "spool/site.h"
+#include "spool/spool.h"
 #include "state/state.h"
 
 #include <dirent.h>
@@ -165,6 +166,20 @@ make_directory (struct job *job, const char *key, const char *path)
   close (fd);
 }
 
+static const char *
+spool_content (const struct tl_node_config *config, int fd)
+{
+  const struct tl_spool_config spool = {.path = "spool=",
+                                        .size = config->size,
+                                        .volume = config->volume,
+                                        .node = config->node};
+  static char why[1024];
+
+  return tl_spool_identify (&spool, fd, why, sizeof why) == 0
+             ? NULL
+             : why + strlen ("spool=: ");
+}
+
 static void
 give_open (struct job *job, const char *path, int fd, objection *against)
 {
@@ -175,7 +190,7 @@ give_open (struct job *job, const char *path, int fd, objection *against)
   if (fstat (fd, &file) == -1)
     why = strerror (errno);
   else if (!S_ISREG (file.st_mode) &&
-           !(S_ISBLK (file.st_mode) && against == check_spool_content))
+           !(S_ISBLK (file.st_mode) && against == spool_content))
     why = "it is not a regular file";
   else if (against)
     why = against (job->config, fd);
@@ -186,21 +201,6 @@ give_open (struct job *job, const char *path, int fd, objection *against)
   else if (fchown (fd, user->pw_uid,
                    file.st_gid ? file.st_gid : user->pw_gid) == -1)
     fail (job, path, strerror (errno));
-}
-
-/* Is PATH in /dev?  Then it is a partition that has not come yet. */
-static bool
-is_among_devices (const char *path)
-{
-  struct tl_place place;
-  char why[TL_WHY];
-  struct stat dev;
-
-  if (tl_place_find (&place, path, true, why) == -1)
-    return false;
-  tl_place_close (&place);
-  return stat ("/dev", &dev) == 0 && dev.st_dev == place.directory.st_dev &&
-         strncmp (path, "/dev/", 5) == 0;
 }
 
 /* The file BASE with END behind it.  With MAKE, one that is missing is made:
@@ -218,7 +218,7 @@ give (struct job *job, const char *base, const char *end, bool make,
     return;
   snprintf (path, sizeof path, "%s%s", base, end);
   if (stat (path, &file) == -1)
-    flags |= make && !is_among_devices (path) ? O_CREAT : 0;
+    flags |= make && tl_site_of (path).kind != TL_SITE_NO_DEVICE ? O_CREAT : 0;
   else if (file.st_uid == job->user->pw_uid)
     return;
   else if (S_ISBLK (file.st_mode))
@@ -257,6 +257,25 @@ store_content (const struct tl_node_config *config, int fd)
                "the file if its content is not needed";
 }
 
+/* No new spool goes under a mount point.  The unit fails instead, and starts
+ * again until the file system is there.
+ */
+static void
+give_spool (struct job *job)
+{
+  const struct tl_node_config *config = job->config;
+  struct tl_record record;
+  char why[1024];
+
+  if (job->status == TL_DONE &&
+      tl_site_of (config->spool).kind == TL_SITE_BARE &&
+      tl_state_load (config->state, &record, why, sizeof why) == 0 &&
+      record.spool != 0)
+    job->status = command_complain (TL_FAILED, "spool=%s: " TL_SITE_UNMOUNTED,
+                                    config->spool);
+  give (job, config->spool, "", true, spool_content);
+}
+
 static void
 make_room (struct job *job, const char *key, const char *socket)
 {
@@ -281,7 +300,7 @@ unit_prepare (const struct tl_node_config *config, const struct passwd *user)
     lend (&job, TL_CPU_LATENCY_PATH, W_OK);
   close (turn);
   if (config->spool)
-    give (&job, config->spool, "", true, check_spool_content);
+    give_spool (&job);
   if (config->store) {
     give (&job, config->store, "", true, store_content);
     give (&job, config->store, ".header", true, NULL);

@@ -110,8 +110,20 @@ check_keys (const struct tl_node_config *config, char *error, size_t error_size)
   return r;
 }
 
+static int
+check_spool (const struct tl_node_config *config, const char *in_use,
+             char *error, size_t error_size)
+{
+  struct tl_record record;
+  bool loaded = tl_state_load (config->state, &record, error, error_size) == 0;
+
+  return tl_spooling_check (config, loaded ? &record : NULL, in_use, error,
+                            error_size);
+}
+
 void
 tl_node_check (const struct tl_node_config *config, bool runs,
+               const char *spool,
                void (*wrong) (void *opaque, const char *what), void *opaque)
 {
   char error[1024];
@@ -130,6 +142,8 @@ tl_node_check (const struct tl_node_config *config, bool runs,
       check_socket ("nbd", config->nbd, error, sizeof error) == -1)
     wrong (opaque, error);
   if (!runs && check_store (config, error, sizeof error) == -1)
+    wrong (opaque, error);
+  if (config->spool && check_spool (config, spool, error, sizeof error) == -1)
     wrong (opaque, error);
   if (config->arbiter && tl_arbiter_check (config, error, sizeof error) == -1)
     wrong (opaque, error);

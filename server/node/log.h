@@ -41,7 +41,8 @@ enum tl_matter {
   TL_AT_DISK,    /* of the state file: it does not answer */
   TL_AT_STATE,   /* the state file: it is gone */
   TL_AT_STORE,   /* the file of store=: it is gone */
-  TL_AT_SPOOL,   /* spool=: what it held cannot be read */
+  TL_AT_SPOOL,   /* spool=: it is missing or damaged */
+  TL_AT_MEDIUM,  /* spool=: it is in RAM */
   TL_AT_CONTROL, /* the control socket: it is gone */
   TL_AT_NBD,     /* the node's own NBD socket: it is gone */
   TL_AT_SOCKET,  /* nbdkit's NBD socket: it is gone */

@@ -18,6 +18,7 @@ rooms += files(
   'request.c',
   'review.c',
   'socket.c',
+  'spooling.c',
   'trace.c',
   'trouble.c',
 )

@@ -131,7 +131,7 @@ open_core (struct tl_node *node, const struct tl_record *record, char *error,
     snprintf (error, error_size, "no memory for the node");
     return -1;
   }
-  return tl_follow_open (node, error, error_size);
+  return tl_follow_open (node, record, error, error_size);
 }
 
 static struct tl_node *

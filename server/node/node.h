@@ -23,9 +23,11 @@ int tl_node_open (struct tl_node **node, const struct tl_node_config *config,
 
 /* Would tl_node_open succeed, and does the arbiter answer?  WRONG is called
  * with one line for each thing that is in the way.  Where the node RUNS
- * already, what it has taken is not looked at.  Changes nothing.
+ * already, what it has taken is not looked at; SPOOL is the spool= that it runs
+ * with, or NULL.  Changes nothing.
  */
 void tl_node_check (const struct tl_node_config *config, bool runs,
+                    const char *spool,
                     void (*wrong) (void *opaque, const char *what),
                     void *opaque);
 

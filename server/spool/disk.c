@@ -9,15 +9,10 @@
 /* The page cache is for others: it keeps little more than this of a spool. */
 #define CACHED (8u << 20)
 
-/* Pieces as large as this pass it by.  Smaller ones are quicker through it: the
- * flush writes several of them side by side.
- */
-#define DIRECT (64u << 10)
-
 static void
 choose_way (struct tl_disk *disk, size_t length)
 {
-  bool direct = length >= DIRECT && !disk->never;
+  bool direct = length >= TL_DISK_DIRECT && !disk->never;
 
   if (direct != disk->direct) {
     disk->never = fcntl (disk->fd, F_SETFL, direct ? O_DIRECT : 0) == -1;
@@ -44,6 +39,8 @@ can_go_on (struct tl_disk *disk, size_t left)
 int
 tl_disk_reserve (struct tl_disk *disk, uint64_t length)
 {
+  /* Without fallocate(2) the C library writes single bytes: no O_DIRECT. */
+  choose_way (disk, 0);
   do
     errno = posix_fallocate (disk->fd, 0, (off_t)length);
   while (errno == EINTR);
@@ -114,7 +111,7 @@ write_side_by_side (struct tl_disk *disk, const struct tl_disk_piece *pieces,
   struct io_event ends[TL_DISK_PIECES];
   long left, ended;
 
-  choose_way (disk, DIRECT);
+  choose_way (disk, TL_DISK_DIRECT);
   /* Not at the start: nbdkit forks after that, and a child has no queue. */
   if (!disk->direct ||
       (!disk->queue &&
@@ -151,7 +148,7 @@ tl_disk_write_pieces (struct tl_disk *disk, const struct tl_disk_piece *pieces,
 
   for (unsigned i = 0; i < n; i++)
     length += pieces[i].length;
-  if (n > 1 && length >= DIRECT && !disk->never)
+  if (n > 1 && length >= TL_DISK_DIRECT && !disk->never)
     write_side_by_side (disk, pieces, n, written);
   for (unsigned i = 0; i < n; i++)
     if (!written[i] && tl_disk_write (disk, pieces[i].offset, pieces[i].length,

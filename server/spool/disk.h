@@ -17,6 +17,11 @@ struct tl_disk {
   aio_context_t queue; /* for writes side by side; 0: none yet */
 };
 
+/* Requests of this size bypass the page cache.  Smaller ones are quicker
+ * through it: the flush writes several of them side by side.
+ */
+#define TL_DISK_DIRECT (64u << 10)
+
 #define TL_DISK_PIECES 128
 
 struct tl_disk_piece {

@@ -7,13 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BLANK                                                                  \
-  (1u << 20) /* so many zeroes at its beginning: nothing is there              \
-              */
+/* So many zeroes at its beginning: nothing is there. */
+#define BLANK (1u << 20)
 
 _Static_assert(BLANK <= TL_SPOOL_RUN, "it is read at once");
 
-static int
+static enum tl_spool_content
 refuse (const struct tl_spool *spool, const char *why, char *error,
         size_t error_size)
 {
@@ -21,61 +20,95 @@ refuse (const struct tl_spool *spool, const char *why, char *error,
             "%s: cannot be the spool: %s; name another file or partition, or "
             "remove what is there if nobody needs it",
             spool->path, why);
-  return -1;
+  return TL_HOLDS_OTHER;
 }
 
-/* Take over the newer one of the two superblocks. */
-static int
-choose (struct tl_spool *spool, char *error, size_t error_size)
+static enum tl_spool_content
+damaged (const struct tl_spool *spool, const char *why, char *error,
+         size_t error_size)
 {
-  enum tl_spool_found found[2];
-  struct tl_spool_super super[2];
-  unsigned newer;
-
-  for (unsigned i = 0; i < 2; i++)
-    found[i] =
-        tl_spool_decode_super (&super[i], spool->buffer[0] + i * TL_BLOCK);
-  if (found[0] == TL_SPOOL_FOREIGN || found[1] == TL_SPOOL_FOREIGN ||
-      (found[0] == TL_SPOOL_BLANK && found[1] == TL_SPOOL_BLANK))
-    return refuse (spool, "it holds something else", error, error_size);
-  if (found[0] == TL_SPOOL_NEWER || found[1] == TL_SPOOL_NEWER)
-    return refuse (spool, "a newer release has written it", error, error_size);
-  if (found[0] != TL_SPOOL_GOOD && found[1] != TL_SPOOL_GOOD)
-    return refuse (spool, "both its superblocks are damaged", error,
-                   error_size);
-  newer = found[0] != TL_SPOOL_GOOD ||
-          (found[1] == TL_SPOOL_GOOD && super[1].epoch > super[0].epoch);
-  spool->slot = newer;
-  spool->super = super[newer];
-  return 1;
+  snprintf (error, error_size,
+            "%s: the spool is damaged: %s; " TL_SPOOL_REWRITTEN, spool->path,
+            why);
+  return TL_HOLDS_DAMAGE;
 }
 
-int
-tl_spool_find (struct tl_spool *spool, const struct tl_spool_config *config,
-               char *error, size_t error_size)
+/* Is the superblock that of this node's volume?  If not, WHY. */
+static bool
+is_ours (const struct tl_spool_super *super,
+         const struct tl_spool_config *config, char *why, size_t why_size)
 {
-  const struct tl_spool_super *super = &spool->super;
-  const unsigned char *bytes = spool->buffer[0];
-  size_t length = spool->size < BLANK ? spool->size : BLANK;
-  char why[512];
-
-  memset (spool->buffer[0], 0, BLANK);
-  if (tl_disk_read (&spool->disk, 0, length, spool->buffer[0]) == -1)
-    return tl_spool_fail (spool, "read", error, error_size);
-  if (bytes[0] == 0 && memcmp (bytes, bytes + 1, BLANK - 1) == 0)
-    return 0;
-  if (choose (spool, error, error_size) == -1)
-    return -1;
   if (strcmp (super->volume, config->volume) != 0 ||
       strcmp (super->node, config->node) != 0 || super->size != config->size) {
-    snprintf (why, sizeof why,
+    snprintf (why, why_size,
               "it is that of node %s and volume %s, of %" PRIu64 " bytes, not "
               "of node %s and volume %s, of %" PRIu64 " bytes",
               super->node, super->volume, super->size, config->node,
               config->volume, config->size);
+    return false;
+  }
+  snprintf (why, why_size,
+            "it belongs to another volume that is also named %s (the state "
+            "file has a different UUID)",
+            super->volume);
+  return tl_uuid_zero (&super->uuid) || tl_uuid_zero (&config->uuid) ||
+         tl_uuid_equal (&super->uuid, &config->uuid) ||
+         (config->known != 0 && super->id == config->known);
+}
+
+/* Take over the newer one of the two superblocks. */
+static enum tl_spool_content
+choose (struct tl_spool *spool, const struct tl_spool_config *config,
+        char *error, size_t error_size)
+{
+  unsigned n[TL_SPOOL_GOOD + 1] = {0}; /* superblocks of each kind */
+  enum tl_spool_found found[2];
+  struct tl_spool_super super[2];
+  char why[512];
+
+  for (unsigned i = 0; i < 2; i++) {
+    found[i] =
+        tl_spool_decode_super (&super[i], spool->buffer[0] + i * TL_BLOCK);
+    n[found[i]]++;
+  }
+  if (n[TL_SPOOL_NEWER] > 0)
+    return refuse (spool, "a newer release has written it", error, error_size);
+  if (n[TL_SPOOL_GOOD] == 0)
+    return n[TL_SPOOL_BROKEN] == 0 || n[TL_SPOOL_FOREIGN] > 0
+               ? refuse (spool, "it holds something else", error, error_size)
+               : damaged (spool, "neither superblock is valid", error,
+                          error_size);
+  spool->slot = found[0] != TL_SPOOL_GOOD ||
+                (found[1] == TL_SPOOL_GOOD && super[1].epoch > super[0].epoch);
+  spool->super = super[spool->slot];
+  if (!is_ours (&spool->super, config, why, sizeof why))
     return refuse (spool, why, error, error_size);
+  /* A bad sector looks like the label of a new owner. */
+  if (n[TL_SPOOL_FOREIGN] > 0) {
+    tl_spool_fail_with (spool,
+                        "the spool is damaged: other data has overwritten a "
+                        "superblock; if nobody needs that data, blank it",
+                        error, error_size);
+    return TL_HOLDS_UNKNOWN;
   }
   if (spool->size < tl_spool_space (config->size))
-    return refuse (spool, "its end is missing", error, error_size);
-  return 1;
+    return damaged (spool, "its end is missing", error, error_size);
+  return TL_HOLDS_SPOOL;
+}
+
+enum tl_spool_content
+tl_spool_find (struct tl_spool *spool, const struct tl_spool_config *config,
+               char *error, size_t error_size)
+{
+  const unsigned char *bytes = spool->buffer[0];
+  size_t length = spool->size < BLANK ? spool->size : BLANK;
+
+  memset (spool->buffer[0], 0, BLANK);
+  if (tl_disk_read (&spool->disk, 0, length, spool->buffer[0]) == -1) {
+    tl_spool_fail (spool, "read", error, error_size);
+    return TL_HOLDS_UNKNOWN;
+  }
+  if (bytes[0] == 0 && memcmp (bytes, bytes + 1, BLANK - 1) == 0)
+    return TL_HOLDS_NOTHING;
+  return choose (spool, config, error, error_size);
 }

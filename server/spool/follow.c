@@ -17,25 +17,9 @@
 
 /* ---- Open ---- */
 
-static int
-open_spool (struct tl_node *node, char *error, size_t error_size)
-{
-  const struct tl_node_config *config = &node->config;
-  const struct tl_spool_config spool = {.path = config->spool,
-                                        .size = config->size,
-                                        .volume = config->volume,
-                                        .node = config->node};
-  char why[900];
-
-  if (tl_spool_open (&node->follow.spool, &spool, why, sizeof why) == 0)
-    return 0;
-  node->follow.spool = NULL;
-  snprintf (error, error_size, "spool=%s", why); /* it begins with the path */
-  return -1;
-}
-
 int
-tl_follow_open (struct tl_node *node, char *error, size_t error_size)
+tl_follow_open (struct tl_node *node, const struct tl_record *record,
+                char *error, size_t error_size)
 {
   if (!node->config.spool)
     return 0;
@@ -45,7 +29,7 @@ tl_follow_open (struct tl_node *node, char *error, size_t error_size)
     return -1;
   }
   madvise (node->follow.buffer, BUFFER, MADV_HUGEPAGE);
-  return open_spool (node, error, error_size);
+  return tl_spooling_open (node, record, error, error_size);
 }
 
 /* ---- Back into the RAM ---- */
@@ -85,13 +69,14 @@ read_back (struct tl_node *node)
 {
   struct tl_event event = {.type = TL_EV_RESTORED};
   struct tl_spool_moment found;
-  bool any = tl_spool_moment (node->follow.spool, &found);
+  bool any = node->follow.spool && tl_spool_moment (node->follow.spool, &found);
   char why[900];
 
   if (any &&
       tl_spool_read (node->follow.spool, take, node, why, sizeof why) == -1) {
     any = false;
     tl_trouble (node, TL_AT_SPOOL, "spool=%s", why);
+    tl_spooling_drop (node);
   }
   tl_lock (node);
   any = any && node->follow.reading;
@@ -180,23 +165,29 @@ write_moment (struct tl_node *node, struct tl_moment *moment, char *error,
   return tl_spool_commit (spool, &next, error, error_size);
 }
 
-/* The last checkpoint of a clean shutdown is not durable.  That matters only on
- * a member.  The loop has ended, so this thread writes the log itself.
- */
-static void
-report_unclean (struct tl_node *node, const char *why)
+static bool
+is_member (struct tl_node *node)
 {
   struct tl_status status;
 
   tl_lock (node);
   tl_core_status (node->core, tl_now (), &status);
-  if (status.spool != TL_SPOOL_WAITS && status.spool != TL_SPOOL_READING) {
-    node->follow.unclean = true;
-    tl_log_add (node, true,
-                "the last checkpoint failed, so the spool may lack the latest "
-                "writes; keep the peer running: %s",
-                why);
-  }
+  tl_unlock (node);
+  return status.spool != TL_SPOOL_WAITS && status.spool != TL_SPOOL_READING;
+}
+
+/* The last checkpoint of a clean shutdown is not durable.  The loop has ended,
+ * so this thread writes the log itself.
+ */
+static void
+report_unclean (struct tl_node *node, const char *why)
+{
+  tl_lock (node);
+  node->follow.unclean = true;
+  tl_log_add (node, true,
+              "the last checkpoint failed, so the spool may lack the latest "
+              "writes; keep the peer running: %s",
+              why);
   tl_unlock (node);
   tl_log_flush (node);
 }
@@ -207,18 +198,11 @@ bring_up_to_date (struct tl_node *node, bool last)
   struct tl_event event = {.type = TL_EV_SPOOLED, .spooled.ok = true};
   char why[900];
 
-  if (!node->follow.spool) {
-    /* Nobody knows what the last writes have left there. */
-    tl_lock (node);
-    tl_store_changed_all (node->store);
-    tl_unlock (node);
-  }
-  if ((!node->follow.spool && open_spool (node, why, sizeof why) == -1) ||
+  if (tl_spooling_prepare (node, why, sizeof why) == -1 ||
       write_moment (node, &event.spooled.moment, why, sizeof why) == -1) {
     event.spooled.ok = false;
     event.spooled.reason = why;
-    tl_spool_close (node->follow.spool);
-    node->follow.spool = NULL;
+    tl_spooling_drop (node);
     if (last)
       report_unclean (node, why);
   }
@@ -245,11 +229,12 @@ follow (void *opaque)
   while (!ending) {
     tl_lock (node);
     while (!node->follow.wanted && !node->follow.ending)
-      pthread_cond_wait (&node->follow.work, &node->lock);
+      tl_spooling_idle (node);
     ending = node->follow.ending;
     node->follow.wanted = false;
     tl_unlock (node);
-    bring_up_to_date (node, ending);
+    if (!ending || is_member (node))
+      bring_up_to_date (node, ending);
   }
   tl_lock (node);
   node->follow.running = false;
@@ -267,7 +252,7 @@ tl_follow_start (struct tl_node *node)
   if (!node->config.spool)
     return 0;
   f->reading = f->running = true;
-  f->left = tl_spool_bytes (f->spool);
+  f->left = f->spool ? tl_spool_bytes (f->spool) : 0;
   r = pthread_create (&f->thread, NULL, follow, node);
   if (r)
     f->reading = f->running = false;
@@ -293,7 +278,7 @@ tl_follow_end (struct tl_node *node)
     ;
   ended = !node->follow.running;
   tl_unlock (node);
-  if (!ended)
+  if (!ended && is_member (node))
     report_unclean (node, "the disk did not finish in time");
   return ended;
 }

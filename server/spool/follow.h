@@ -5,6 +5,8 @@
 #ifndef TWINLOG_SPOOL_FOLLOW_H
 #define TWINLOG_SPOOL_FOLLOW_H
 
+#include "node/spooling.h"
+
 #include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -16,6 +18,7 @@ struct tl_spool;
 struct tl_follow {
   /* The thread's, while it runs. */
   struct tl_spool *spool; /* NULL: it failed, and is opened anew */
+  struct tl_spooling place;
   unsigned char *buffer;
   pthread_t thread;
 
@@ -31,8 +34,11 @@ struct tl_follow {
   uint64_t time; /* of what was read back, wall clock; 0: nothing was */
 };
 
-/* Before nbdkit forks.  0, or -1 with one line in ERROR. */
-int tl_follow_open (struct tl_node *node, char *error, size_t error_size);
+/* Before nbdkit forks.  RECORD: of the state file, or NULL.  0, or -1 with one
+ * line in ERROR.
+ */
+int tl_follow_open (struct tl_node *node, const struct tl_record *record,
+                    char *error, size_t error_size);
 
 /* Start the thread: 0, or an errno value. */
 int tl_follow_start (struct tl_node *node);

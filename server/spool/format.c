@@ -6,7 +6,7 @@
 
 #define SUPER_MAGIC UINT64_C (0x746c2d73706f6f6c)  /* tl-spool */
 #define RECORD_MAGIC UINT64_C (0x746c2d6d6f6d656e) /* tl-momen */
-#define VERSION 1
+#define VERSION 2
 
 #define SUMMED 16 /* the checksum is of what follows from here */
 
@@ -89,7 +89,7 @@ tl_spool_encode_super (const struct tl_spool_super *super,
   unsigned char *at = block + SUMMED;
 
   memset (block, 0, TL_BLOCK);
-  tl_put (&at, VERSION, 8);
+  tl_put (&at, tl_uuid_zero (&super->uuid) ? 1 : VERSION, 8);
   tl_put (&at, super->id, 8);
   tl_put (&at, super->epoch, 8);
   put_moment (&at, &super->moment);
@@ -98,6 +98,7 @@ tl_spool_encode_super (const struct tl_spool_super *super,
   tl_put (&at, super->table_sum, 8);
   tl_put_name (&at, super->volume);
   tl_put_name (&at, super->node);
+  memcpy (at, super->uuid.bytes, sizeof super->uuid.bytes);
   seal (block, SUPER_MAGIC, TL_BLOCK);
 }
 
@@ -110,8 +111,8 @@ tl_spool_decode_super (struct tl_spool_super *super,
 
   if (block[0] == 0 && memcmp (block, block + 1, TL_BLOCK - 1) == 0)
     return TL_SPOOL_BLANK;
-  if (tl_get (&in, 8) != SUPER_MAGIC)
-    return TL_SPOOL_FOREIGN;
+  if (tl_get (&in, 8) != SUPER_MAGIC) /* only the magic may be damaged */
+    return holds (block, TL_BLOCK) ? TL_SPOOL_BROKEN : TL_SPOOL_FOREIGN;
   if (!holds (block, TL_BLOCK))
     return TL_SPOOL_BROKEN;
   tl_get (&in, 8); /* the checksum */
@@ -124,7 +125,9 @@ tl_spool_decode_super (struct tl_spool_super *super,
   super->table_sum = tl_get (&in, 8);
   tl_get_name (&in, super->volume);
   tl_get_name (&in, super->node);
-  if (version != VERSION)
+  for (size_t i = 0; i < sizeof super->uuid.bytes; i++)
+    super->uuid.bytes[i] = version == 1 ? 0 : (uint8_t)tl_get (&in, 1);
+  if (version != 1 && version != VERSION)
     return TL_SPOOL_NEWER;
   if (in.failed || super->table > 1 || !tl_name_valid (super->volume) ||
       !tl_name_valid (super->node))

@@ -1,4 +1,4 @@
-/* A spool on the disk, version 1.  All is in blocks of TL_BLOCK bytes, numbers
+/* A spool on the disk, version 2.  All is in blocks of TL_BLOCK bytes, numbers
  * are big endian.
  *
  *   2 superblocks    the same, but while they are being written
@@ -8,6 +8,9 @@
  *
  * An entry is the block of the disk that has the content, and its XXH3-64.  Two
  * zeroes stand for a block without content.
+ *
+ * Version 2 adds the volume's UUID at the end of the superblock.  A superblock
+ * without a UUID is written as version 1.
  *
  * Superblocks and records begin with their magic and the XXH3-64 of all that
  * follows.  This and the version behind it stay in every later format.
@@ -45,6 +48,7 @@ struct tl_spool_super {
   uint64_t table;     /* which one counts */
   uint64_t table_sum; /* its checksum */
   char volume[TL_NAME_SIZE], node[TL_NAME_SIZE];
+  struct tl_uuid uuid; /* of the volume; zero: unknown */
 };
 
 enum tl_spool_found {

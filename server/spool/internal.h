@@ -7,15 +7,22 @@
 #include "disk.h"
 #include "format.h"
 
+#include <sys/types.h>
+#include <time.h>
+
 /* Bytes that are read or written at once, at most. */
 #define TL_SPOOL_RUN (1u << 20)
 
 /* A moment with more changes gets no record, but a table. */
 #define TL_SPOOL_CHANGES ((TL_SPOOL_RUN - TL_SPOOL_RECORD) / TL_SPOOL_CHANGE)
 
+/* What becomes of a damaged spool. */
+#define TL_SPOOL_REWRITTEN "the node rewrites it once it has the data"
+
 struct tl_spool {
   char *path;
   struct tl_disk disk;
+  uid_t user;    /* who opened it */
   uint64_t size; /* of that file or partition */
   struct tl_spool_layout at;
   struct tl_spool_super super; /* as it is on the disk */
@@ -23,7 +30,14 @@ struct tl_spool {
   uint64_t epoch;              /* the last moment's */
   struct tl_spool_moment moment;
   uint64_t log_used; /* blocks */
+  uint64_t log_last; /* the block at which the last record begins */
   bool failed;
+  bool was_blank;
+  struct tl_uuid label; /* for the next superblock */
+
+  struct timespec written; /* the file's mtime after our last write */
+  bool suspect;            /* another program may have written to it */
+  uint64_t unverified;     /* the first block that was not checked since */
 
   /* The last moment's entries, and those of the blocks that changed since. */
   struct tl_spool_entry *table;
@@ -51,21 +65,64 @@ struct tl_spool {
 int tl_spool_fail (struct tl_spool *spool, const char *doing, char *error,
                    size_t error_size);
 
+/* The same with a PROBLEM and its remedy. */
+int tl_spool_fail_with (struct tl_spool *spool, const char *problem,
+                        char *error, size_t error_size);
+
+/* ---- open.c ---- */
+
+/* Read table and log: go to the last checkpoint behind the superblock. */
+int tl_spool_load (struct tl_spool *spool);
+
+/* Give the next blocks of the content their first write. */
+int tl_spool_write_ahead (struct tl_spool *spool);
+
 /* ---- file.c: the file or partition ---- */
 
-/* Open and lock it; it keeps its size.  -1 with one line in ERROR. */
-int tl_spool_open_file (struct tl_spool *spool, char *error, size_t error_size);
+enum tl_spool_use {
+  TL_SPOOL_TAKE,   /* write to it */
+  TL_SPOOL_CREATE, /* the same, and make a file that is missing */
+  TL_SPOOL_LOOK,   /* read it, and test whether it could be taken */
+  TL_SPOOL_PEEK    /* read it while a node has taken it */
+};
 
-/* Give it the space that it needs, or leave it as it was.  Same errors. */
+/* Open it, and lock it for writing; it keeps its size.  -1 with one line in
+ * ERROR.  A missing file that is only read has the descriptor -1.
+ */
+int tl_spool_open_file (struct tl_spool *spool, enum tl_spool_use use,
+                        char *error, size_t error_size);
+
+/* Is there the space that it needs?  Same errors. */
+int tl_spool_fits (const struct tl_spool *spool, char *error,
+                   size_t error_size);
+
+/* Give it that space, or leave it as it was.  Same errors. */
 int tl_spool_reserve (struct tl_spool *spool, char *error, size_t error_size);
 
 /* ---- find.c: what is there ---- */
 
-/* 1: the spool of CONFIG, whose superblock is read; 0: nothing yet; -1 with one
- * line in ERROR: something else, which must stay.
+/* All but the first two come with one line in ERROR. */
+enum tl_spool_content {
+  TL_HOLDS_NOTHING,
+  TL_HOLDS_SPOOL,   /* that of CONFIG, whose superblock is read */
+  TL_HOLDS_DAMAGE,  /* a damaged spool, which may be overwritten */
+  TL_HOLDS_UNKNOWN, /* unreadable or partly overwritten: it must stay */
+  TL_HOLDS_OTHER    /* something else, which must stay */
+};
+
+enum tl_spool_content tl_spool_find (struct tl_spool *spool,
+                                     const struct tl_spool_config *config,
+                                     char *error, size_t error_size);
+
+/* ---- probe.c: is it still there, and ours ---- */
+
+/* Before we write: note whether another program has written since we did. */
+void tl_spool_note_writers (struct tl_spool *spool);
+
+/* After we wrote: does the path still lead to all of it?  -1 with one line in
+ * ERROR.
  */
-int tl_spool_find (struct tl_spool *spool, const struct tl_spool_config *config,
-                   char *error, size_t error_size);
+int tl_spool_written (struct tl_spool *spool, char *error, size_t error_size);
 
 /* ---- table.c ---- */
 

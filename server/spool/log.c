@@ -50,6 +50,7 @@ tl_spool_log_write (struct tl_spool *spool, uint64_t epoch,
                      blocks * TL_BLOCK, spool->buffer[0]) == -1 ||
       tl_disk_flush (&spool->disk) == -1)
     return -1;
+  spool->log_last = spool->log_used;
   spool->log_used += blocks;
   return 0;
 }
@@ -163,6 +164,7 @@ tl_spool_log_read (struct tl_spool *spool)
     tl_spool_accept (spool);
     spool->epoch = record.epoch;
     spool->moment = record.moment;
+    spool->log_last = spool->log_used;
     spool->log_used = end;
   }
   return r == -1 ? -1 : check_end (spool);

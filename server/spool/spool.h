@@ -13,6 +13,7 @@
 #define TWINLOG_SPOOL_SPOOL_H
 
 #include "core/map.h"
+#include "core/view.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -31,6 +32,16 @@ struct tl_spool_config {
   const char *path; /* a file, made where there is none, or a partition */
   uint64_t size;    /* of the volume, a multiple of TL_BLOCK */
   const char *volume, *node;
+  struct tl_uuid uuid; /* of the volume; zero: any will do */
+  uint64_t known;      /* a tl_spool_id that is accepted with any UUID */
+  bool existing;       /* make no file */
+  bool replace;        /* format a damaged spool again */
+};
+
+/* Why a spool was not opened. */
+enum {
+  TL_SPOOL_REFUSED = -1, /* the place will not do, or holds something else */
+  TL_SPOOL_UNUSABLE = -2 /* it is damaged or unreadable */
 };
 
 /* Bytes that the spool of a volume of SIZE bytes needs. */
@@ -39,10 +50,46 @@ uint64_t tl_spool_space (uint64_t size);
 /* Open it, lock it against a second user, and make it where there is nothing
  * yet.  What is there and is no spool, or another one's, is refused and stays
  * as it is.  All memory is taken here: 0.4 % of the volume, and some MiB.
+ * 0, TL_SPOOL_REFUSED or TL_SPOOL_UNUSABLE.
  */
 int tl_spool_open (struct tl_spool **spool,
                    const struct tl_spool_config *config, char *error,
                    size_t error_size);
+
+/* What would tl_spool_open and tl_spool_read say?  Nothing is made, written or
+ * locked.  HELD: a node has it open, so that only its superblocks are read.
+ */
+int tl_spool_inspect (const struct tl_spool_config *config, bool held,
+                      char *error, size_t error_size);
+
+/* Is the file or partition FD blank, or this node's spool, damaged or not? */
+int tl_spool_identify (const struct tl_spool_config *config, int fd,
+                       char *error, size_t error_size);
+
+/* The random number that it got when it was formatted. */
+uint64_t tl_spool_id (const struct tl_spool *spool);
+
+/* Did tl_spool_open find the place blank? */
+bool tl_spool_was_blank (const struct tl_spool *spool);
+
+/* The next checkpoints are of the volume UUID.  A zero UUID changes nothing. */
+void tl_spool_label (struct tl_spool *spool, const struct tl_uuid *uuid);
+
+/* Is its checkpoint of another volume than the label names? */
+bool tl_spool_mislabelled (const struct tl_spool *spool);
+
+/* Drop its content, and format it again. */
+int tl_spool_format (struct tl_spool *spool, char *error, size_t error_size);
+
+/* Does the path still lead to it, and does the disk still hold its superblocks
+ * and its last record?  Two reads.
+ */
+int tl_spool_probe (struct tl_spool *spool, char *error, size_t error_size);
+
+/* If another program may have written to it, read the next part back and check
+ * it.  1: there are more parts.
+ */
+int tl_spool_verify (struct tl_spool *spool, char *error, size_t error_size);
 
 /* What was put since the last commit is lost.  NULL may be given too. */
 void tl_spool_close (struct tl_spool *spool);

@@ -241,6 +241,7 @@ tl_spool_write_table (struct tl_spool *spool, uint64_t epoch,
     return -1;
   spool->super.epoch = epoch;
   spool->super.moment = *moment;
+  spool->super.uuid = spool->label;
   spool->super.table = which;
   spool->super.table_sum = sum_of_sums (spool);
   if (tl_spool_write_super (spool, 0) == -1 ||

@@ -97,7 +97,7 @@ static size_t
 given (uint64_t block)
 {
   if (block < at.table[0])
-    return NAMES + 2 * TL_NAME_SIZE;
+    return NAMES + 2 * TL_NAME_SIZE + sizeof (struct tl_uuid);
   if (block < at.log)
     return (BLOCKS + 1) * TL_SPOOL_ENTRY;
   return TL_SPOOL_RECORD + CHANGES * TL_SPOOL_CHANGE;
@@ -161,7 +161,8 @@ make_disk (struct tl_reader *in, unsigned left)
 static struct tl_spool *
 open_spool (void)
 {
-  const struct tl_spool_config config = {fuzz_path ("spool"), SIZE, "v", "a"};
+  const struct tl_spool_config config = {
+      .path = fuzz_path ("spool"), .size = SIZE, .volume = "v", .node = "a"};
   struct tl_spool *spool;
 
   return tl_spool_open (&spool, &config, error, sizeof error) == 0 ? spool

@@ -91,6 +91,20 @@ def test_first_start():
         node.terminate()
 
 
+def test_not_mounted():
+    """The unit makes no blank spool in what may be a mount point."""
+    node, place = new_node(), directory(0o755)
+    path = configure(node, spool=f'{place}/spool')
+    start(node)
+    node.twinlog('create', '--alone', expect=pair.DONE)
+    node.terminate()
+    os.unlink(f'{place}/spool')
+    prepare(path, 1, ['mount its file system', 'empty file'])
+    pair.equal(os.listdir(place), [], 'files')
+    write(f'{place}/spool')
+    prepare(path)
+
+
 def test_beside_root():
     """A node of root keeps its state in the usual place while another starts.
     """
@@ -202,4 +216,5 @@ if __name__ == '__main__':
             'mount -t tmpfs -o mode=755 none /var/lib && exec "$@"', 'sh',
             sys.executable, *sys.argv])
     pair.main(test_confined, test_after_root, test_first_start, test_not_given,
-              test_beside_root, test_partition, test_cpu_latency, test_failover)
+              test_not_mounted, test_beside_root, test_partition,
+              test_cpu_latency, test_failover)

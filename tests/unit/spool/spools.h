@@ -42,11 +42,11 @@ new_spool (uint64_t size)
 }
 
 static inline void
-refuse (uint64_t size, const char *words)
+refuse (uint64_t size, int why, const char *words)
 {
   struct tl_spool *spool;
 
-  ck_assert_int_eq (try_open (&spool, size), -1);
+  ck_assert_int_eq (try_open (&spool, size), why);
   ck_assert_ptr_null (spool);
   assert_says (error, words);
   assert_says (error, unit_path ("use"));

@@ -40,6 +40,132 @@ make_three (struct tl_spool_layout *at)
   tl_spool_lay_out (at, 3 * MIB);
 }
 
+static int
+try_replace (struct tl_spool **spool)
+{
+  const struct tl_spool_config config = {.path = unit_path ("use"),
+                                         .size = 3 * MIB,
+                                         .volume = "v",
+                                         .node = "a",
+                                         .replace = true};
+
+  return tl_spool_open (spool, &config, error, sizeof error);
+}
+
+/* It stays as it is until the caller allows more; then nothing of it is left.
+ */
+static void
+is_replaced (const char *words)
+{
+  unsigned writes = memory_disk.writes;
+  struct tl_spool_moment moment;
+  struct tl_spool *spool;
+
+  refuse (3 * MIB, TL_SPOOL_UNUSABLE, words);
+  ck_assert_uint_eq (memory_disk.writes, writes);
+  ck_assert_msg (try_replace (&spool) == 0, "%s", error);
+  ck_assert (!tl_spool_moment (spool, &moment));
+  memset (content, 0, sizeof content);
+  put_and_commit (spool, 40, 2, 'n');
+  spool = open_again (spool, 3 * MIB);
+  check_content (spool, ids);
+  tl_spool_close (spool);
+}
+
+START_TEST (damaged_magic)
+{
+  struct tl_spool_layout at;
+  struct tl_spool *spool;
+
+  make_three (&at);
+  memory_disk_damage (0);
+  spool = open_spool (3 * MIB);
+  check_content (spool, 3);
+  tl_spool_close (spool);
+}
+END_TEST
+
+/* That may be the label of whoever has the partition now. */
+START_TEST (overwritten_superblock)
+{
+  struct tl_spool_layout at;
+  struct tl_spool *spool;
+  unsigned writes;
+
+  make_three (&at);
+  memory_disk_damage (0);
+  memory_disk_damage (510);
+  writes = memory_disk.writes;
+  ck_assert_int_eq (try_replace (&spool), TL_SPOOL_UNUSABLE);
+  assert_says (error, "other data");
+  ck_assert_uint_eq (memory_disk.writes, writes);
+}
+END_TEST
+
+/* A new superblock must not vouch for content that was blanked. */
+START_TEST (blanked_while_open)
+{
+  struct tl_spool *spool = new_spool (3 * MIB);
+
+  put_and_commit (spool, 0, 1, 'a');
+  memset (memory_disk.seen, 0, memory_disk.size);
+  ck_assert_int_eq (commit (spool, true), -1);
+  assert_says (error, "overwritten");
+  tl_spool_close (spool);
+}
+END_TEST
+
+/* The superblocks are the same, and the log is shorter. */
+START_TEST (rolled_back_while_open)
+{
+  struct tl_spool *spool = new_spool (3 * MIB);
+  struct tl_spool_layout at;
+
+  tl_spool_lay_out (&at, 3 * MIB);
+  put_and_commit (spool, 0, 1, 'a');
+  put_and_commit (spool, 1, 1, 'b');
+  ck_assert_int_eq (tl_spool_probe (spool, error, sizeof error), 0);
+  memset (memory_disk.seen + (at.log + 1) * TL_BLOCK, 0, TL_BLOCK);
+  ck_assert_int_eq (tl_spool_probe (spool, error, sizeof error), -1);
+  assert_says (error, "overwritten");
+  tl_spool_close (spool);
+}
+END_TEST
+
+/* Version 1 has no UUID, and gets it with the next checkpoint. */
+START_TEST (volume_uuid)
+{
+  struct tl_spool_config config = {.path = unit_path ("use"),
+                                   .size = 3 * MIB,
+                                   .volume = "v",
+                                   .node = "a",
+                                   .uuid = {{1}},
+                                   .replace = true};
+  struct tl_spool_layout at;
+  struct tl_spool *spool;
+  uint64_t id;
+
+  make_three (&at);
+  ck_assert_int_eq (tl_spool_open (&spool, &config, error, sizeof error), 0);
+  check_content (spool, 3);
+  ck_assert_uint_eq (memory_disk.durable[23], 1);
+  tl_spool_label (spool, &config.uuid);
+  put_and_commit (spool, 9, 1, 'd');
+  ck_assert_uint_eq (memory_disk.durable[23], 2);
+  spool = open_again (spool, 3 * MIB); /* without a state file */
+  check_content (spool, 4);
+  id = tl_spool_id (spool);
+  tl_spool_close (spool);
+  config.uuid.bytes[15] = 2;
+  ck_assert_int_eq (tl_spool_open (&spool, &config, error, sizeof error),
+                    TL_SPOOL_REFUSED);
+  assert_says (error, "another volume");
+  config.known = id;
+  ck_assert_int_eq (tl_spool_open (&spool, &config, error, sizeof error), 0);
+  tl_spool_close (spool);
+}
+END_TEST
+
 START_TEST (damaged_superblock)
 {
   struct tl_spool_layout at;
@@ -54,7 +180,7 @@ START_TEST (damaged_superblock)
   }
   memory_disk_damage (100);
   memory_disk_damage (TL_BLOCK + 100);
-  refuse (3 * MIB, "both its superblocks are damaged");
+  is_replaced ("neither superblock");
 }
 END_TEST
 
@@ -65,7 +191,7 @@ START_TEST (damaged_table)
   make_three (&at);
   memory_disk_damage (at.table[0] * TL_BLOCK + 100);
   memory_disk_damage (at.table[1] * TL_BLOCK + 100);
-  refuse (3 * MIB, "damaged");
+  is_replaced ("damaged");
 }
 END_TEST
 
@@ -80,7 +206,7 @@ START_TEST (damaged_record)
     for (unsigned record = 0; record < 2; record++) {
       make_three (&at);
       memory_disk_damage ((at.log + record) * TL_BLOCK + places[i]);
-      refuse (3 * MIB, "damaged");
+      is_replaced ("damaged");
     }
     make_three (&at);
     memory_disk_damage ((at.log + 2) * TL_BLOCK + places[i]);
@@ -150,7 +276,7 @@ START_TEST (old_superblock)
     put_and_commit (spool, i, 1, 'x');
   tl_spool_close (spool);
   replace_supers (old);
-  refuse (3 * MIB, "damaged");
+  is_replaced ("damaged");
 }
 END_TEST
 
@@ -175,10 +301,10 @@ START_TEST (newer_format)
 
   make_three (&layout);
   memcpy (bytes, memory_disk.durable, sizeof bytes);
-  super[23]++;
+  super[23] = 3;
   tl_put (&at, tl_payload_checksum (super + 16, TL_BLOCK - 16), 8);
   replace_supers (bytes);
-  refuse (3 * MIB, "a newer release has written it");
+  refuse (3 * MIB, TL_SPOOL_REFUSED, "a newer release has written it");
 }
 END_TEST
 
@@ -198,7 +324,7 @@ START_TEST (two_blocks_in_one_place)
   ck_assert (tl_spool_decode_record (&record, second));
   memcpy (second + entry, first + entry, TL_SPOOL_ENTRY);
   tl_spool_encode_record (&record, second);
-  refuse (3 * MIB, "damaged");
+  is_replaced ("damaged");
 }
 END_TEST
 
@@ -219,7 +345,7 @@ START_TEST (senseless_superblock)
     tl_spool_encode_super (&supers[i], bytes);
     tl_spool_encode_super (&supers[i], bytes + TL_BLOCK);
     replace_supers (bytes);
-    refuse (3 * MIB, "both its superblocks are damaged");
+    is_replaced ("neither superblock");
   }
 }
 END_TEST
@@ -247,4 +373,6 @@ END_TEST
 UNIT_MAIN ("spool-damage", damaged_superblock, damaged_table, damaged_record,
            torn_record_stays_dropped, closed_moment_stays, old_superblock,
            damaged_content, newer_format, two_blocks_in_one_place,
-           senseless_superblock, no_number_left)
+           senseless_superblock, no_number_left, damaged_magic,
+           overwritten_superblock, blanked_while_open, rolled_back_while_open,
+           volume_uuid)

@@ -143,7 +143,10 @@ START_TEST (another_spool)
   refuse_config (&config, "of 2097152 bytes");
   use (path);
   ck_assert_int_eq (truncate (path, 2 * MIB), 0);
-  refuse (path, "its end is missing");
+  config.size = MIB;
+  ck_assert_int_eq (tl_spool_inspect (&config, false, error, sizeof error),
+                    TL_SPOOL_UNUSABLE);
+  assert_says (error, "its end is missing");
   ck_assert_int_eq (unlink (path), 0);
 }
 END_TEST

@@ -1,0 +1,332 @@
+#include "node/shared.h"
+#include "file/file.h"
+#include "spool/spool.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Between two probes, microseconds. */
+#define PROBE 500000
+
+#define WHY 900 /* bytes of a line of the spool; it begins with the path */
+
+#define IN_RAM                                                                 \
+  "the spool is in RAM (%s) and will not survive a power failure; put it on "  \
+  "a disk"
+
+static int
+fail (const char *path, const char *problem, char *error, size_t error_size)
+{
+  snprintf (error, error_size, "spool=%s: %s", path, problem);
+  return -1;
+}
+
+static struct tl_spool_config
+spool_config (const struct tl_node_config *config)
+{
+  return (struct tl_spool_config){.path = config->spool,
+                                  .size = config->size,
+                                  .volume = config->volume,
+                                  .node = config->node};
+}
+
+/* ---- The node's other files ---- */
+
+/* Does PATH, with END behind it, have the name of SPOOL? */
+static bool
+has_name (const struct tl_place *spool, const char *path, const char *end)
+{
+  char whole[PATH_MAX + 16], why[TL_WHY];
+  struct tl_place place;
+
+  if (!path)
+    return false;
+  snprintf (whole, sizeof whole, "%s%s", path, end);
+  if (tl_place_find (&place, whole, true, why) == -1)
+    return false;
+  tl_place_close (&place);
+  return place.directory.st_dev == spool->directory.st_dev &&
+         place.directory.st_ino == spool->directory.st_ino &&
+         strcmp (place.name, spool->name) == 0;
+}
+
+/* The node would replace the spool by one of these, which may not exist yet. */
+static int
+check_own_name (const struct tl_node_config *config, char *error,
+                size_t error_size)
+{
+  static const char *const ends[] = {"", ".new", ".lock", ".peer", ".peer.new"};
+  struct tl_place spool;
+  char why[TL_WHY];
+  bool taken;
+
+  if (tl_place_find (&spool, config->spool, true, why) == -1)
+    return 0; /* the open says why */
+  tl_place_close (&spool);
+  taken = has_name (&spool, config->control, "") ||
+          has_name (&spool, config->nbd, "");
+  for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)
+    taken = taken || has_name (&spool, config->state, ends[i]);
+  return taken ? fail (config->spool,
+                       "the node uses this file for state=, control= or nbd=; "
+                       "give the spool a file of its own",
+                       error, error_size)
+               : 0;
+}
+
+/* ---- Open ---- */
+
+static void
+judge_medium (struct tl_node *node)
+{
+  const char *path = node->config.spool;
+  bool loop;
+  const char *ram = tl_site_ram (path, &loop);
+
+  if (ram && !loop) {
+    tl_trouble (node, TL_AT_MEDIUM, "spool=%s: " IN_RAM, path, ram);
+    return;
+  }
+  tl_trouble_over (node, TL_AT_MEDIUM, "the spool has moved");
+  if (!ram)
+    return;
+  tl_lock (node);
+  tl_log_add (node, false, "warning: spool=%s: behind a loop device, " IN_RAM,
+              path, ram);
+  tl_unlock (node);
+}
+
+/* As tl_spool_open.  MEMBER: the node has the data, so damage may go. */
+static int
+open_spool (struct tl_node *node, bool member, bool create, char *error,
+            size_t error_size)
+{
+  struct tl_spool_config config = spool_config (&node->config);
+  struct tl_spooling *place = &node->follow.place;
+  char why[WHY];
+  int r;
+
+  config.uuid = place->uuid;
+  config.known = place->known;
+  config.existing = !create;
+  config.replace = member;
+  r = tl_spool_open (&node->follow.spool, &config, why, sizeof why);
+  if (r != 0) {
+    snprintf (error, error_size, "spool=%s", why);
+    return r;
+  }
+  place->site = tl_site_of (config.path);
+  place->known = tl_spool_id (node->follow.spool);
+  place->probe_at = tl_now () + PROBE;
+  judge_medium (node);
+  return 0;
+}
+
+int
+tl_spooling_open (struct tl_node *node, const struct tl_record *record,
+                  char *error, size_t error_size)
+{
+  struct tl_spooling *place = &node->follow.place;
+  const char *path = node->config.spool;
+  bool had = record && record->spool != 0;
+  int r;
+
+  if (check_own_name (&node->config, error, error_size) == -1)
+    return -1;
+  if (record)
+    place->uuid = record->uuid;
+  place->site = tl_site_of (path);
+  if (had && tl_site_vacant (&place->site)) {
+    tl_trouble (node, TL_AT_SPOOL, "spool=%s: %s", path,
+                place->site.kind == TL_SITE_BARE
+                    ? TL_SITE_UNMOUNTED
+                    : "the spool is missing; if it still exists, put it back "
+                      "and restart the node; otherwise the node makes a new "
+                      "one once it has the data");
+    return 0;
+  }
+  r = open_spool (node, false, !had, error, error_size);
+  if (r == TL_SPOOL_UNUSABLE)
+    tl_trouble (node, TL_AT_SPOOL, "%s", error);
+  else if (r == 0 && had && tl_spool_was_blank (node->follow.spool))
+    tl_trouble (node, TL_AT_SPOOL,
+                "spool=%s: the spool was blank, although this node had one; if "
+                "that still exists, put it back and restart the node",
+                path);
+  return r == TL_SPOOL_REFUSED ? -1 : 0;
+}
+
+/* A new file goes only to the file system of the old one. */
+static int
+reopen (struct tl_node *node, char *error, size_t error_size)
+{
+  const struct tl_site *was = &node->follow.place.site;
+  const char *path = node->config.spool;
+  struct tl_site site = tl_site_of (path);
+  bool vacant = tl_site_vacant (&site);
+
+  if (vacant && was->kind == TL_SITE_DEVICE)
+    return fail (path, "the partition of the spool is missing; attach its disk",
+                 error, error_size);
+  if (vacant && (was->kind == TL_SITE_BARE || was->directory != site.directory))
+    return fail (path, TL_SITE_UNMOUNTED, error, error_size);
+  /* Nobody knows what the last writes have left there. */
+  tl_lock (node);
+  tl_store_changed_all (node->store);
+  tl_unlock (node);
+  return open_spool (node, true, vacant, error, error_size) == 0 ? 0 : -1;
+}
+
+void
+tl_spooling_drop (struct tl_node *node)
+{
+  tl_spool_close (node->follow.spool);
+  node->follow.spool = NULL;
+}
+
+/* ---- While it is open ---- */
+
+static int
+probe_if_due (struct tl_node *node, char *error, size_t error_size)
+{
+  struct tl_spooling *place = &node->follow.place;
+
+  if (tl_now () < place->probe_at)
+    return 0;
+  if (tl_spool_probe (node->follow.spool, error, error_size) == -1)
+    return -1;
+  place->probe_at = tl_now () + PROBE;
+  return 0;
+}
+
+int
+tl_spooling_prepare (struct tl_node *node, char *error, size_t error_size)
+{
+  struct tl_spooling *place = &node->follow.place;
+
+  /* A member has stored its record since it started. */
+  tl_lock (node);
+  place->uuid = node->persist.record.uuid;
+  if (node->follow.ending)
+    place->probe_at = 0;
+  tl_unlock (node);
+  if ((node->follow.spool ? probe_if_due (node, error, error_size)
+                          : reopen (node, error, error_size)) == -1)
+    return -1;
+  tl_spool_label (node->follow.spool, &place->uuid);
+  return 0;
+}
+
+/* After a discard, or without its state file, a node may join a volume with
+ * another UUID.  Once it has given up the old content, the spool does too: with
+ * that content the next start would be refused.
+ */
+static int
+drop_old_volume (struct tl_node *node, char *error, size_t error_size)
+{
+  struct tl_spool *spool = node->follow.spool;
+  struct tl_status status;
+
+  tl_lock (node);
+  tl_core_status (node->core, tl_now (), &status);
+  tl_unlock (node);
+  tl_spool_label (spool, &status.uuid);
+  if (status.restored.id != 0 || !tl_spool_mislabelled (spool))
+    return 0;
+  tl_lock (node);
+  tl_store_changed_all (node->store);
+  tl_unlock (node);
+  if (tl_spool_format (spool, error, error_size) == -1)
+    return -1;
+  node->follow.place.known = tl_spool_id (spool);
+  return 0;
+}
+
+static int
+check_idle (struct tl_node *node, char *error, size_t error_size)
+{
+  int r;
+
+  if (probe_if_due (node, error, error_size) == -1 ||
+      drop_old_volume (node, error, error_size) == -1)
+    return -1;
+  r = tl_spool_verify (node->follow.spool, error, error_size);
+  node->follow.place.verifies = r == 1;
+  return r == -1 ? -1 : 0;
+}
+
+void
+tl_spooling_idle (struct tl_node *node)
+{
+  struct tl_follow *f = &node->follow;
+  const struct timespec due = {.tv_sec = (time_t)(f->place.probe_at / 1000000),
+                               .tv_nsec =
+                                   (long)(f->place.probe_at % 1000000) * 1000};
+  char why[WHY];
+  struct tl_event event = {.type = TL_EV_SPOOLED, .spooled.reason = why};
+  int r;
+
+  if (!f->spool) {
+    pthread_cond_wait (&f->work, &node->lock);
+    return;
+  }
+  if (!f->place.verifies && tl_now () < f->place.probe_at) {
+    pthread_cond_timedwait (&f->work, &node->lock, &due);
+    return;
+  }
+  tl_unlock (node);
+  r = check_idle (node, why, sizeof why);
+  if (r == -1) {
+    tl_spooling_drop (node);
+    tl_trouble (node, TL_AT_SPOOL, "spool=%s", why);
+  }
+  tl_lock (node);
+  if (r == 0)
+    return;
+  f->wanted = false; /* this also answers a request that came meanwhile */
+  tl_step (node, &event);
+  tl_send_and_unlock (node);
+  tl_lock (node);
+}
+
+/* ---- twinlog check ---- */
+
+static bool
+is_same_file (const char *one, const char *other)
+{
+  struct stat a, b;
+
+  return stat (one, &a) == 0 && stat (other, &b) == 0 &&
+         (S_ISBLK (a.st_mode) && S_ISBLK (b.st_mode)
+              ? a.st_rdev == b.st_rdev
+              : a.st_dev == b.st_dev && a.st_ino == b.st_ino);
+}
+
+int
+tl_spooling_check (const struct tl_node_config *config,
+                   const struct tl_record *record, const char *in_use,
+                   char *error, size_t error_size)
+{
+  struct tl_spool_config spool = spool_config (config);
+  const char *ram;
+  char why[WHY];
+  bool loop;
+
+  if (check_own_name (config, error, error_size) == -1)
+    return -1;
+  if (record)
+    spool.uuid = record->uuid;
+  if (record && record->spool != 0 &&
+      tl_site_of (spool.path).kind == TL_SITE_BARE)
+    return fail (spool.path, TL_SITE_UNMOUNTED, error, error_size);
+  if (tl_spool_inspect (&spool, in_use && is_same_file (in_use, spool.path),
+                        why, sizeof why) != 0) {
+    snprintf (error, error_size, "spool=%s", why);
+    return -1;
+  }
+  ram = tl_site_ram (spool.path, &loop);
+  if (!ram || loop)
+    return 0;
+  snprintf (error, error_size, "spool=%s: " IN_RAM, spool.path, ram);
+  return -1;
+}
