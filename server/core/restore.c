@@ -50,6 +50,19 @@ restored (struct tl_core *c, const struct tl_moment *moment)
   changed (c);
 }
 
+/* Was no checkpoint read, although the record says that one is valid?  Its disk
+ * may only be unmounted.  So the view is not waived before a peer has the data:
+ * the spool is still valid at the next start.
+ */
+static bool
+spool_may_return (const struct tl_core *c)
+{
+  return c->config.spool && c->record.spool != 0 && c->spool.found.id == 0 &&
+         c->record.proposal.number == 0 && c->record.incarnation != 0 &&
+         c->record.incarnation != TL_NO_RECORD &&
+         c->record.incarnation != c->kept->incarnation;
+}
+
 /* What it is worth.  What this node had asked the arbiter for is waived first,
  * since nobody knows whether it was granted; but where the partner may act in
  * it, the moment is of no use.
@@ -85,7 +98,8 @@ restored_settle (struct tl_core *c)
   }
   if (c->spool.found.id != 0)
     say (c, "restored from the spool: an older state of the volume");
-  waive_lost (c);
+  if (!spool_may_return (c))
+    waive_lost (c);
 }
 
 /* The store gets other content. */
@@ -103,7 +117,8 @@ restored_gone (struct tl_core *c)
 bool
 restored_yields (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
 {
-  if ((!c->spool.reading && !c->spool.unsettled && c->spool.found.id == 0) ||
+  if ((!c->spool.reading && !c->spool.unsettled && c->spool.found.id == 0 &&
+       !spool_may_return (c)) ||
       !(hello->member || hello->role == TL_PRIMARY) ||
       meet_order (c, hello) == TL_AHEAD)
     return false;
