@@ -192,6 +192,25 @@ show_clients (const json_t *node, FILE *stream)
   fputc ('\n', stream);
 }
 
+/* A node of an earlier release has no `confirmed`, and its `complete` does not
+ * say whether the peer has served since.
+ */
+static const char *
+missing (const json_t *restored)
+{
+  if (!json_is_true (json_object_get (restored, "counts")))
+    return "this node missed what came later";
+  if (!json_is_true (json_object_get (restored, "confirmed")))
+    return json_is_true (json_object_get (restored, "clean")) ||
+                   json_is_true (json_object_get (restored, "complete"))
+               ? "the other node may have served since"
+               : "the last writes before the crash may be missing, and the "
+                 "other node may have served since";
+  return json_is_true (json_object_get (restored, "complete"))
+             ? "nothing is missing"
+             : "the last writes before the crash may be missing";
+}
+
 /* What a crash of both machines has left. */
 static void
 show_restored (const json_t *restored, FILE *stream)
@@ -202,11 +221,7 @@ show_restored (const json_t *restored, FILE *stream)
   if (!when)
     return;
   fprintf (stream, "  restored: the volume as it was at %s; %s\n", when,
-           !json_is_true (json_object_get (restored, "counts"))
-               ? "this node missed what came later"
-           : json_is_true (json_object_get (restored, "complete"))
-               ? "nothing is missing"
-               : "the last writes before the crash may be missing");
+           missing (restored));
 }
 
 static void
@@ -249,9 +264,13 @@ show_reasons (const json_t *node, bool primary, FILE *stream)
   }
   if (!primary) {
     bool may = json_is_true (json_object_get (node, "may-promote"));
+    bool unknown = json_is_true (json_object_get (node, "may-promote-unknown"));
 
     reason = text_at (node, "may-promote-reason", buffer, sizeof buffer);
-    fprintf (stream, "  may-promote:%s", may ? "yes" : "no");
+    fprintf (stream, "  may-promote:%s",
+             may       ? "yes"
+             : unknown ? "unknown"
+                       : "no");
     if (reason)
       fprintf (stream, " (%s)", reason);
     fputc ('\n', stream);

@@ -178,6 +178,8 @@ set_health (json_t *node, const struct tl_status *status,
                        json_boolean (status->may_promote_restored));
   json_object_set_new (node, "may-promote-fenced",
                        json_boolean (status->may_promote_fenced));
+  json_object_set_new (node, "may-promote-unknown",
+                       json_boolean (status->may_promote_unknown));
   json_object_set_new (node, "out-of-sync",
                        json_integer ((json_int_t)status->out_of_sync));
   json_object_set_new (
@@ -252,9 +254,11 @@ restored_json (const struct tl_status *status,
     return json_null ();
   gmtime_r (&then, &utc);
   strftime (text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &utc);
-  return json_pack ("{s:s, s:b, s:b}", "time", text, "complete",
-                    (int)status->restored.closed, "counts",
-                    (int)status->restored_counts);
+  return json_pack ("{s:s, s:b, s:b, s:b, s:b}", "time", text, "complete",
+                    (int)status->restored_complete, "counts",
+                    (int)status->restored_counts, "clean",
+                    (int)status->restored.closed, "confirmed",
+                    (int)status->restored_confirmed);
 }
 
 static json_t *

@@ -20,6 +20,13 @@ agree_adopt (struct tl_core *c, const struct tl_uuid *uuid,
   agree_store_view (c);
 }
 
+/* Is a newer view known than the stored one? */
+bool
+is_adopting (const struct tl_core *c)
+{
+  return c->agree.stage != STAGE_IDLE && c->agree.kind == KIND_ADOPT;
+}
+
 /* The peer, as primary, tells a view; or asks, with TL_PROPOSE, to store the
  * one that will make it primary.
  */

@@ -9,35 +9,85 @@
 static const char standalone[] =
     "it is StandAlone: the last disconnect says how to end that first";
 
-/* The peer is connected: has it, too, no data to go on with? */
+/* Would a promotion that this node allows still depend on what the arbiter
+ * says?  The peer may have continued alone, unless it is there to deny that.
+ */
 static bool
-peer_lost (const struct tl_core *c)
+arbiter_decides (const struct tl_core *c)
 {
-  return c->peer.data != TL_COMPLETE;
+  if (!c->config.arbiter || c->role == TL_PRIMARY ||
+      (is_member (c) && is_only_member (c)))
+    return false;
+  return c->arbiter_away || !(peer_confirms (c) || is_only_member (c));
+}
+
+/* A1: what status says of a promotion. */
+void
+advise_promotion (const struct tl_core *c, struct tl_status *s)
+{
+  char *reason = s->may_promote_reason, why[256];
+  bool may = promote_check (c, 0, reason, sizeof why) == TL_DONE;
+  bool knows = !arbiter_decides (c);
+
+  s->may_promote = knows && may;
+  s->may_promote_restored =
+      knows && promote_check (c, TL_RESTORED, why, sizeof why) == TL_DONE;
+  s->may_promote_fenced =
+      knows && promote_check (c, TL_FENCED, why, sizeof why) == TL_DONE;
+  s->may_promote_unknown = !knows && may;
+  if (s->may_promote_unknown)
+    snprintf (reason, sizeof why,
+              "%s: twinlog promote %s asks it; leave the other machine on "
+              "until that succeeds",
+              c->arbiter_away
+                  ? "the arbiter does not answer"
+                  : "only the arbiter knows whether the other node continued "
+                    "alone",
+              c->volume);
+}
+
+/* The connected peer has the volume, and this node has no record of it. */
+static void
+advise_peer (const struct tl_core *c, char *why, size_t size)
+{
+  size_t used = (size_t)snprintf (why, size,
+                                  "node %.32s has the volume, at view %" PRIu64,
+                                  c->peer.node, c->peer.view.number);
+
+  why += used;
+  size -= used;
+  if (c->peer.role == TL_PRIMARY)
+    snprintf (why, size, ", and fills this node");
+  else if (c->peer.member || c->peer.restored.id != 0)
+    snprintf (why, size,
+              ": promote it there, as its status says, which fills this node");
+  else if (c->peer.reads || peer_may_have_more (c))
+    snprintf (why, size, ": see twinlog status there");
+  else
+    snprintf (why, size,
+              ", %s: run twinlog promote %s --force there, which fills this "
+              "node",
+              peer_extent (c) == TL_COMPLETE ? "but only an older state"
+                                             : "and has lost its data",
+              c->volume);
 }
 
 /* This node has no record of the volume. */
 void
 advise_create (const struct tl_core *c, char *why, size_t size)
 {
-  if (c->phase != PHASE_NONE && c->peer.role == TL_PRIMARY)
+  bool has_copy = own_spare (c) == TL_SPARE_UNUSABLE;
+
+  if (c->phase != PHASE_NONE && c->peer.view.number != 0 &&
+      (!has_copy || c->peer.member || c->peer.restored.id != 0))
+    advise_peer (c, why, size);
+  else if (has_copy)
     snprintf (why, size,
-              "node %.32s has the volume, at view %" PRIu64
-              ", and fills this node",
-              c->peer.node, c->peer.view.number);
-  else if (c->phase != PHASE_NONE && c->peer.view.number != 0)
-    snprintf (why, size,
-              "node %.32s has the volume, at view %" PRIu64
-              "%s: run twinlog promote %s%s there, which fills this node",
-              c->peer.node, c->peer.view.number,
-              peer_lost (c) ? ", and has lost its data" : "", c->volume,
-              peer_lost (c) ? " --force" : "");
-  else if (c->kept->data != TL_EMPTY)
-    snprintf (
-        why, size,
-        "its RAM holds data, but its state file is missing: stop the node "
-        "and put that back; or remove the files of store=, which gives "
-        "the data up");
+              "its %s holds data, but its state file is missing: stop the node "
+              "and put that back; or %s, which gives the data up",
+              c->config.spool ? "spool" : "RAM",
+              c->config.spool ? "blank the spool"
+                              : "remove the files of store=");
   else
     snprintf (why, size, "the volume was not created: use create");
 }
@@ -51,43 +101,84 @@ advise_primary (const struct tl_core *c)
              : "run it on the Primary";
 }
 
+/* A2: neither node is known to have everything.  Which is to be forced?  LEFT
+ * is what this one would serve.
+ */
+static void
+advise_force (const struct tl_core *c, const char *left, char *why, size_t size)
+{
+  const char *volume = c->volume, *node = c->peer.node;
+  enum better better = better_copy (c);
+
+  if (peer_may_have_more (c))
+    snprintf (why, size,
+              "node %.32s may have more: see twinlog status there first; if it "
+              "has not, twinlog promote %s --force goes on with %s",
+              node, volume, left);
+  else if (better == BETTER_UNKNOWN)
+    snprintf (why, size,
+              "nobody knows whether node %.32s has more: twinlog promote %s "
+              "--force goes on with the copy of the node that it is run on",
+              node, volume);
+  else if (better == BETTER_OURS)
+    snprintf (why, size,
+              "node %.32s has nothing better: twinlog promote %s --force goes "
+              "on with %s; see first \"Both machines crashed\" in "
+              "twinlog-guide(7)",
+              node, volume, left);
+  else if (c->peer.restored.id != 0)
+    snprintf (why, size,
+              "node %.32s has more, from its spool: promote it there, as its "
+              "status says",
+              node);
+  else
+    snprintf (why, size,
+              "node %.32s has more, though not everything: to go on with that, "
+              "run twinlog promote %s --force there",
+              node, volume);
+}
+
 /* This node has not all that was acknowledged, nor is the peer known to. */
 void
 advise_data (const struct tl_core *c, char *why, size_t size)
 {
-  const char *volume = c->volume, *node = c->peer.node;
-  bool complete = c->kept->data == TL_COMPLETE || c->spool.found.id != 0;
-  bool empty = c->kept->data == TL_EMPTY && !complete;
-  const char *disk = complete ? "Outdated" : empty ? "Empty" : "Inconsistent";
-  const char *left = complete ? "this older state"
-                     : empty  ? "a blank volume"
-                              : "what was copied of it";
+  static const char *const disks[] = {[TL_EMPTY] = "Empty",
+                                      [TL_INCONSISTENT] = "Inconsistent",
+                                      [TL_COMPLETE] = "Outdated"};
+  static const char *const lefts[] = {[TL_EMPTY] = "a blank volume",
+                                      [TL_INCONSISTENT] =
+                                          "what was copied of it",
+                                      [TL_COMPLETE] = "this older state"};
+  const char *left = lefts[own_extent (c)];
+  size_t used = (size_t)snprintf (
+      why, size, "its data is %s%s", disks[own_extent (c)],
+      c->standalone || c->phase != PHASE_NONE ? ", and " : ": ");
 
+  why += used;
+  size -= used;
   if (c->standalone)
-    snprintf (why, size, "its data is %s, and %s", disk, standalone);
+    snprintf (why, size, "%s", standalone);
+  else if (own_spare (c) == TL_SPARE_UNUSABLE)
+    snprintf (
+        why, size,
+        "%sits spool may hold an older state: restart this node to read it",
+        c->phase == PHASE_NONE ? "start the other node, which may have the "
+                                 "data; if that lost it too, "
+                               : "");
   else if (c->phase == PHASE_NONE)
     snprintf (why, size,
-              "its data is %s: start the other node, which may have the data; "
-              "if that lost it too, twinlog promote %s --force goes on with %s",
-              disk, volume, left);
-  else if (!peer_lost (c) && !complete)
-    snprintf (why, size,
-              "its data is %s, and node %.32s has an older state: to go on "
-              "with that, run twinlog promote %s --force there",
-              disk, node, volume);
+              "start the other node, which may have the data; if that lost it "
+              "too, twinlog promote %s --force goes on with %s",
+              c->volume, left);
   else
-    snprintf (why, size,
-              "its data is %s, and node %.32s has nothing better: twinlog "
-              "promote %s --force goes on with %s; see first \"Both machines "
-              "crashed\" in twinlog-guide(7)",
-              disk, node, volume, left);
+    advise_force (c, left, why, size);
 }
 
 /* This node has a complete copy, and nobody confirms that it is the newest. */
 void
 advise_word (const struct tl_core *c, char *why, size_t size)
 {
-  bool knows = c->connected_view == c->record.view.id;
+  bool knows = is_member (c) && c->connected_view == c->record.view.id;
 
   if (c->standalone)
     snprintf (why, size, "%s", standalone);
@@ -97,6 +188,11 @@ advise_word (const struct tl_core *c, char *why, size_t size)
               "whether newer data existed: twinlog promote %s --%s goes on "
               "with this copy",
               c->peer.node, c->volume, knows ? "fenced" : "force");
+  else if (knows && c->config.policy == TL_POLICY_CONTINUE)
+    snprintf (why, size,
+              "its data is Consistent, but with on-partner-loss=continue the "
+              "other node may have continued alone: promote --fenced, once it "
+              "is off, gives up what it acknowledged since");
   else if (knows)
     snprintf (why, size,
               "its data is Consistent, but the other node may be alive and "

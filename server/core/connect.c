@@ -46,6 +46,10 @@ reconnect (struct tl_core *c, const char *why)
   c->pause =
       earlier (c->pause == 0 ? c->config.deadline : 2 * c->pause, PAUSE_MAX);
   c->dial_at = c->now + c->pause;
+  /* A peer that is silent altogether is frozen or gone, whatever the MTU. */
+  if (c->tx_acked == c->tx_sequence ||
+      c->heard < c->progress + c->config.deadline / 2)
+    return why;
   return text (c,
                "%s: the nodes connect, but no data got through; does the link "
                "lose large packets (MTU)?",

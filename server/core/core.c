@@ -144,7 +144,7 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
   case TL_EV_START:
     c->started = true;
     c->changed = c->dial_at = c->now;
-    c->spool.reading = c->config.spool;
+    c->spool.reading = c->spool.holds_any = c->config.spool;
     c->spool.progress = c->now;
     c->spool.resume_at = c->now + (c->config.arbiter ? 0 : c->config.deadline);
     if (c->config.auto_promote)

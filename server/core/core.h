@@ -350,9 +350,10 @@ struct tl_status {
   char suspended_reason[256];
   bool may_promote;
   char may_promote_reason[256];
-  bool may_promote_restored;          /* with what the spool held */
-  bool may_promote_fenced;            /* once the other machine is off */
-  uint64_t out_of_sync;               /* bytes */
+  bool may_promote_restored; /* with what the spool held */
+  bool may_promote_fenced;   /* once the other machine is off */
+  bool may_promote_unknown;  /* only the arbiter can say: the three are false */
+  uint64_t out_of_sync;      /* bytes */
   uint64_t resync_done, resync_total; /* bytes of the resync under way */
   uint64_t resync_started;            /* time; 0: none under way */
   unsigned in_flight;                 /* requests that wait */
@@ -374,6 +375,8 @@ struct tl_status {
   char spool_trouble[256];   /* how it failed last; empty: it has not since */
   struct tl_moment restored; /* what was read back, until it is given up */
   bool restored_counts;      /* this node was a member from then on */
+  bool restored_confirmed;   /* ... and no other node has served since */
+  bool restored_complete;    /* ... and nothing was acknowledged after it */
   bool verify_active;
   bool verify_interrupted;   /* the last one did not come to its end */
   uint64_t verify_checked;   /* bytes that the last verify compared */

@@ -12,6 +12,8 @@ void
 make_blank (struct tl_core *c, enum tl_data data)
 {
   restored_gone (c);
+  c->spool.holds_any = false;
+  c->member_of = 0;
   act (c, TL_DO_CLEAR);
   tl_map_clear (&c->dirty, 0, c->dirty.blocks);
   c->kept->map_incarnation = 0;

@@ -34,6 +34,8 @@ introduce (struct tl_core *c, struct tl_action *action, uint32_t version,
       .n_waived = c->record.n_waived,
       .reads = c->spool.reading || c->spool.unsettled,
       .spool = spool_state (c),
+      .spare = own_spare (c),
+      .age = own_age (c),
   };
   void *bytes = small (c);
 

@@ -61,6 +61,15 @@ stays_member (const struct tl_core *c, const struct tl_view *view)
          view->parent == c->record.view.id && tl_view_has (view, c->node);
 }
 
+/* A peer that knows a view of this volume confirms that there is none beyond
+ * ours; one that was on its own way confirms nothing.
+ */
+bool
+peer_confirms (const struct tl_core *c)
+{
+  return c->phase != PHASE_NONE && c->peer.view.number != 0 && !c->diverged;
+}
+
 /* ---- Changes ---- */
 
 /* The partner's name, as far as the view has one. */

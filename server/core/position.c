@@ -142,7 +142,7 @@ position_settle (struct tl_core *c, const struct tl_hello *hello)
   step_down (c, "its memory was put back to an earlier state");
   handshake_abort (c);
   kept->incarnation = random_id (c);
-  c->connected_view = c->view_without_peer = 0;
+  c->connected_view = c->view_without_peer = c->member_of = 0;
   changed (c);
   waive_lost (c);
 }

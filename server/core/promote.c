@@ -52,10 +52,7 @@ promote_check (const struct tl_core *c, unsigned flags, char *why,
   why[0] = '\0';
   if (c->config.arbiter || is_only_member (c))
     return TL_DONE;
-  /* A peer that knows a view of this volume confirms that there is none
-   * beyond ours; one that was on its own way confirms nothing.
-   */
-  if (session && c->peer.view.number != 0 && !c->diverged)
+  if (peer_confirms (c))
     return TL_DONE;
   if (c->connected_view == c->record.view.id && (flags & TL_FENCED))
     return TL_DONE;

@@ -37,6 +37,7 @@ restored (struct tl_core *c, const struct tl_moment *moment)
     return; /* it was given up meanwhile */
   c->spool.reading = false;
   c->spool.found = *moment;
+  c->spool.holds_any = moment->id != 0;
   c->spool.trouble[0] = '\0'; /* its disk has answered */
   if (rolled_back (c, moment)) {
     c->spool.found.id = ~moment->id;
@@ -92,7 +93,7 @@ restored_settle (struct tl_core *c)
   handshake_abort (c);
   if (restored_counts (c)) {
     say (c, "restored from the spool, %s",
-         c->spool.found.closed ? "complete"
+         c->spool.found.closed ? "at a clean checkpoint"
                                : "as it was shortly before the crash");
     return;
   }
@@ -200,22 +201,24 @@ restored_check (const struct tl_core *c, unsigned flags, char *why,
     advise_data (c, why, why_size);
     return TL_REFUSED;
   }
-  if (!closed && !(flags & TL_RESTORED) && (confirmed || c->config.arbiter)) {
+  if (!closed && !(flags & TL_RESTORED) && confirmed) {
     snprintf (why, why_size,
               "it was restored from its spool, and the last writes before the "
-              "crash may be missing: twinlog promote %s --restored%s accepts "
+              "crash may be missing: twinlog promote %s --restored accepts "
               "that",
-              c->volume, confirmed ? "" : " --fenced");
+              c->volume);
     return TL_REFUSED;
   }
   if (confirmed)
     return TL_DONE;
-  if (c->config.arbiter && (closed || fenced))
+  if (c->config.arbiter && (closed || (fenced && (flags & TL_RESTORED))))
     return TL_DONE;
   if (c->config.arbiter) {
     snprintf (why, why_size,
-              "the other node may have all in its RAM: start it, or power it "
-              "off, then promote --restored --fenced");
+              "the last writes before the crash may be missing, and the other "
+              "node may have them: start it; if it is off for good, twinlog "
+              "promote %s --restored --fenced accepts that",
+              c->volume);
     return TL_REFUSED;
   }
   if (closed && is_only_member (c) && !session) {
@@ -224,12 +227,33 @@ restored_check (const struct tl_core *c, unsigned flags, char *why,
     snprintf (why, why_size, "it looks for its partner first");
     return TL_FAILED;
   }
+  if (session) {
+    advise_word (c, why, why_size);
+    return TL_REFUSED;
+  }
   snprintf (why, why_size,
             "it cannot know whether the other node went on alone: start that; "
             "if it never comes back, run twinlog promote %s --force, and keep "
             "it off until both can connect",
             c->volume);
   return TL_REFUSED;
+}
+
+/* A1: a clean checkpoint lacks nothing only if no other node has served since.
+ */
+void
+restored_status (const struct tl_core *c, struct tl_status *s)
+{
+  bool session = c->phase != PHASE_NONE;
+
+  s->restored = c->spool.found;
+  s->restored_counts = restored_counts (c);
+  s->restored_confirmed =
+      s->restored_counts && !c->spool.unsettled && !c->standalone &&
+      !is_adopting (c) &&
+      (peer_confirms (c) || (is_only_member (c) && !(session && c->diverged)));
+  s->restored_complete = s->restored_confirmed && c->spool.found.closed &&
+                         !(session && peer_is_later (c));
 }
 
 /* Where nothing is missing, nobody has to be asked. */

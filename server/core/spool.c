@@ -247,6 +247,7 @@ spooled (struct tl_core *c, const struct tl_event *event)
   if (moment->id == 0)
     return;
   c->spool.last = *moment;
+  c->spool.holds_any = true;
   memset (&c->spool.next, 0, sizeof c->spool.next);
   c->spool.maybe_closed = moment->closed;
   c->spool.since = c->spool.cut;

@@ -83,8 +83,4 @@ spool_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
   if (s->spool_ram_only && s->spool == TL_SPOOL_FILLING)
     snprintf (s->trouble + used, sizeof s->trouble - used, "%s" RAM_ONLY,
               used > 0 ? "; " : "");
-  s->restored = c->spool.found;
-  s->restored_counts = restored_counts (c);
-  /* The mark of an older state says nothing of what came later. */
-  s->restored.closed = s->restored.closed && s->restored_counts;
 }

@@ -134,6 +134,8 @@ struct tl_core {
   bool demoted;            /* by an operator: it does not resume by itself */
   uint64_t connected_view; /* id of the last view that this incarnation began,
                             * or shared with the peer */
+  uint64_t member_of; /* number of the last view that this RAM was a member of,
+                       * before the stored one; 0: not known */
   char trouble[256];
 
   /* The view that is being agreed. */
@@ -277,6 +279,7 @@ struct tl_core {
 
   struct {
     bool reading;           /* what it held at the start */
+    bool holds_any;         /* a checkpoint may be on its disk, valid or not */
     bool unsettled;         /* it was read, and nothing follows from it yet */
     struct tl_moment found; /* that is in the store; id 0: nothing is */
     uint64_t resume_at;     /* when to go on with it without the partner */

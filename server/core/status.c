@@ -71,7 +71,7 @@ peer_disk (const struct tl_core *c)
     return TL_DISK_UNKNOWN;
   if (c->peer.data == TL_EMPTY)
     return c->resync.active && c->phase == PHASE_SOURCE ? TL_DISK_INCONSISTENT
-           : c->peer.restored.id != 0                   ? TL_DISK_RESTORED
+           : peer_extent (c) == TL_COMPLETE             ? TL_DISK_RESTORED
                                                         : TL_DISK_EMPTY;
   if (c->peer.data == TL_INCONSISTENT)
     return TL_DISK_INCONSISTENT;
@@ -158,21 +158,21 @@ suspended (const struct tl_core *c, struct tl_status *s)
   else if (c->phase != PHASE_NONE)
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
               "node %s is connecting", c->peer.node);
-  else if (c->config.policy == TL_POLICY_FREEZE)
-    snprintf (s->suspended_reason, sizeof s->suspended_reason,
-              "the partner is away: requests wait until it is back, or until "
-              "degrade --fenced");
   else
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
-              "the partner is away: writes fail after the deadline until it "
-              "is back, or until degrade --fenced");
+              "the partner is away: %s until it is back, or until degrade "
+              "--fenced%s",
+              c->config.policy == TL_POLICY_FREEZE
+                  ? "requests wait"
+                  : "writes fail after the deadline",
+              c->config.arbiter ? "; it may have been promoted, so check its "
+                                  "status before you power it off"
+                                : "");
 }
 
 void
 tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
 {
-  char why[256];
-
   *s = c->counters;
   s->role = c->role;
   s->disk = disk (c);
@@ -185,12 +185,7 @@ tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
   s->view = c->record.view;
   s->copies = copies (c);
   suspended (c, s);
-  s->may_promote = promote_check (c, 0, s->may_promote_reason,
-                                  sizeof s->may_promote_reason) == TL_DONE;
-  s->may_promote_restored =
-      promote_check (c, TL_RESTORED, why, sizeof why) == TL_DONE;
-  s->may_promote_fenced =
-      promote_check (c, TL_FENCED, why, sizeof why) == TL_DONE;
+  advise_promotion (c, s);
   s->out_of_sync = out_of_sync (c) * TL_BLOCK;
   if (c->resync.active && c->phase == PHASE_SOURCE) {
     s->resync_total = c->resync.total * TL_BLOCK;
@@ -211,6 +206,7 @@ tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
           sizeof s->disconnect_reason);
   memcpy (s->trouble, c->trouble, sizeof s->trouble);
   spool_status (c, now, s);
+  restored_status (c, s);
 }
 
 /* May an NBD client be let in? */

@@ -61,6 +61,7 @@ sync_begin (struct tl_core *c, bool full, uint64_t bytes)
 {
   if (full || !is_member (c)) {
     c->kept->data = TL_INCONSISTENT;
+    c->member_of = 0;
     restored_gone (c);
   }
   if (full) {

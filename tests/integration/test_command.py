@@ -17,6 +17,7 @@ STATUS = {
     'suspended': bool, 'suspended-reason': (str, type(None)),
     'may-promote': bool, 'may-promote-reason': (str, type(None)),
     'may-promote-restored': bool, 'may-promote-fenced': bool,
+    'may-promote-unknown': bool,
     'out-of-sync': int, 'percent-in-sync': (int, float),
     'estimated-seconds-to-finish': (int, float, type(None)),
     'ap-in-flight': int, 'size': int, 'uuid': (str, type(None)),

@@ -31,7 +31,13 @@ def test_one_back():
         spooled.write(both.a, b'2')
         stop(both.a, both.b)
         both.a.start()
-        pair.equal(spooled.read_back(both.a)['complete'], True, 'complete')
+        restored = spooled.read_back(both.a)
+        pair.equal((restored['clean'], restored['complete']), (True, False),
+                   'clean and complete')
+        pair.contains(both.a.twinlog('status', expect=pair.DONE).stdout,
+                      ['the other node may have served since',
+                       'may-promote:unknown' if arbiter else 'may-promote:no'],
+                      'status')
         if arbiter:
             both.a.twinlog('promote', expect=pair.DONE)
         else:

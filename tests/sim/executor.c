@@ -107,6 +107,8 @@ send_frame (struct sim *sim, struct node *node, struct tl_action *action,
   check_pace (sim, node, frame, event->now);
   if (frame->type == TL_ACK)
     restored_relied (sim, node);
+  if (frame->session != 0)
+    node->session = frame->session;
   if (frame->type == TL_SPOOL && frame->flags == TL_SPOOL_FAILED)
     sim->spools.of[node->index].has_failed = true;
   if (frame->type == TL_VIEW && (frame->flags & TL_PROPOSE))

@@ -1,4 +1,5 @@
 sim_sources = files(
+  'advice.c',
   'arbiter.c',
   'blackout.c',
   'clients.c',

@@ -181,8 +181,8 @@ operators_node_died (struct sim *sim, struct node *node)
 }
 
 /* Power the other machine off, for real, and say so to NODE. */
-static void
-fence_and_send (struct sim *sim, struct node *node, enum tl_command command)
+void
+operators_fence (struct sim *sim, struct node *node, enum tl_command command)
 {
   struct node *other = node_other (sim, node);
 
@@ -224,10 +224,10 @@ promote (struct sim *sim, struct node *node)
     operators_send (sim, node, TL_CMD_PROMOTE, 0, 0);
   } else if (!other->alive &&
              (!other->store || schedule_entitled (sim, node))) {
-    fence_and_send (sim, node, TL_CMD_PROMOTE);
+    operators_fence (sim, node, TL_CMD_PROMOTE);
   } else if (schedule_entitled (sim, node) &&
              (sure || rng_percent (&sim->rng, 30))) {
-    fence_and_send (sim, node, TL_CMD_PROMOTE);
+    operators_fence (sim, node, TL_CMD_PROMOTE);
   }
 }
 
@@ -243,14 +243,14 @@ relieve (struct sim *sim, struct node *primary)
     return; /* it should get well by itself */
   if (!other->alive) {
     if (rng_percent (&sim->rng, 50))
-      fence_and_send (sim, primary, TL_CMD_DEGRADE);
+      operators_fence (sim, primary, TL_CMD_DEGRADE);
   } else if (sim->with_arbiter) {
     if (rng_percent (&sim->rng, 15) && schedule_entitled (sim, other))
       operators_send (sim, other, TL_CMD_PROMOTE, 0, 0);
   } else if (rng_percent (&sim->rng, 10)) {
-    fence_and_send (sim, primary, TL_CMD_DEGRADE);
+    operators_fence (sim, primary, TL_CMD_DEGRADE);
   } else if (rng_percent (&sim->rng, 10) && schedule_entitled (sim, other)) {
-    fence_and_send (sim, other, TL_CMD_PROMOTE);
+    operators_fence (sim, other, TL_CMD_PROMOTE);
   }
 }
 
@@ -264,7 +264,7 @@ move (struct sim *sim, struct node *primary)
   /* Who knows no better pulls the plug, and does not wait until that is seen.
    */
   if (schedule_entitled (sim, other) && rng_percent (&sim->rng, 5)) {
-    fence_and_send (sim, other, TL_CMD_PROMOTE);
+    operators_fence (sim, other, TL_CMD_PROMOTE);
     return;
   }
   /* At times what the move depends on fails meanwhile. */
@@ -299,7 +299,7 @@ fence_the_wrong_one (struct sim *sim)
   struct node *node = &sim->nodes[rng_below (&sim->rng, NODES)];
 
   if (node->alive && !node_connected (sim, node))
-    fence_and_send (sim, node, TL_CMD_PROMOTE);
+    operators_fence (sim, node, TL_CMD_PROMOTE);
 }
 
 /* Is it for the nodes to find a primary?  Not where an operator demoted one. */

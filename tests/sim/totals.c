@@ -66,6 +66,8 @@ static const struct {
     {T_CONSENTS_LOST, "of these with acknowledged writes missing", false},
     {T_COMMANDS, "commands", false},
     {T_REFUSED, "of these refused", false},
+    {T_ADVICE_CHECKED, "advice checked", false},
+    {T_ADVICE_FOLLOWED, "advice followed", false},
     {T_TAKEOVERS, "takeovers tried from a primary that lives", false},
     {T_PROMOTIONS, "promotions", false},
     {T_FORCED, "of these by force", false},

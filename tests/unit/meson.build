@@ -58,7 +58,7 @@ foreach name : ['crossed', 'meet', 'versions']
     suite: 'unit', timeout: 300)
 endforeach
 
-foreach name : ['position', 'restored', 'rollback', 'spool_sync']
+foreach name : ['advice', 'position', 'restored', 'rollback', 'spool_sync']
   test(name,
     executable('test_' + name, 'test_' + name + '.c', 'cluster.c', 'lone.c',
       dependencies: [check, core_dep]),

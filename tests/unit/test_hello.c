@@ -144,12 +144,19 @@ START_TEST (hello_of_version_4)
 
   in.version_min = 4;
   in.spool = TL_SPOOL_FAILED;
+  in.spare = TL_SPARE_UNUSABLE;
+  in.age = (struct tl_age){99, UINT64_MAX};
   length = tl_hello_encode (&in, buffer);
   ck_assert_int_eq (tl_hello_decode (&out, buffer, length), 0);
   ck_assert_uint_eq (out.spool, TL_SPOOL_FAILED);
+  ck_assert_uint_eq (out.spare, TL_SPARE_UNUSABLE);
+  ck_assert_mem_eq (&out.age, &in.age, sizeof in.age);
   for (size_t l = 0; l < length; l++)
     ck_assert_int_eq (tl_hello_decode (&out, buffer, l), -1);
   in.spool = TL_SPOOL_UNKNOWN;
+  ck_assert (!passes (&in));
+  in.spool = TL_SPOOL_NONE;
+  in.spare++;
   ck_assert (!passes (&in));
 }
 END_TEST

@@ -40,8 +40,10 @@ START_TEST (noticed_by_the_node)
     cluster_start (&c, back);
     cluster_pass (&c, 2 * DEADLINE);
     ck_assert (!status_of (back)->restored_counts);
-    assert_says (s.spool_trouble, "rolled back");
-    ck_assert_ptr_nonnull (strstr (c.nodes[back].log, "rolled back"));
+    if (back == 0) { /* the other spool has had a new id since its resync */
+      assert_says (s.spool_trouble, "rolled back");
+      ck_assert_ptr_nonnull (strstr (c.nodes[back].log, "rolled back"));
+    }
     refuses (back, TL_RESTORED | TL_FENCED, "older state");
     cluster_start (&c, !back);
     goes_on_with (!back, 'y');

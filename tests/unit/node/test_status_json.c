@@ -242,7 +242,7 @@ START_TEST (what_the_spool_has)
   status.spool_behind = 250000;
   node = answer ();
   spool = json_object_get (node, "spool");
-  ck_assert_uint_eq (json_object_size (spool), 8);
+  ck_assert_uint_eq (json_object_size (spool), 9);
   ck_assert_str_eq (text_of (spool, "path"), "/x");
   ck_assert_str_eq (text_of (spool, "state"), "follows");
   ck_assert_str_eq (text_of (spool, "trouble"), "");
@@ -260,7 +260,9 @@ START_TEST (what_the_spool_has)
   node = answer ();
   restored = json_object_get (json_object_get (node, "spool"), "restored");
   ck_assert_str_eq (text_of (restored, "time"), "2026-12-23T16:20:03Z");
-  ck_assert (json_is_true (json_object_get (restored, "complete")));
+  ck_assert (json_is_true (json_object_get (restored, "clean")));
+  ck_assert (json_is_false (json_object_get (restored, "confirmed")));
+  ck_assert (json_is_false (json_object_get (restored, "complete")));
   ck_assert (json_is_false (json_object_get (restored, "counts")));
   json_decref (node);
 }

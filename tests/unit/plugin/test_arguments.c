@@ -93,11 +93,13 @@ static const struct {
     {"wait --for Primary --timeout nan",
      "--timeout nan: expected seconds from 0 to 1000000"},
     {"wait --for primary --timeout 1",
-     "--for primary: expected Primary Secondary UpToDate Consistent Outdated "
+     "--for primary: expected Primary Secondary UpToDate Spooled Consistent "
+     "Outdated "
      "Inconsistent Empty Restored StandAlone Connecting Connected SyncSource "
      "SyncTarget, or peer: with a role or disk-state"},
     {"wait --for peer:Connected --timeout 1",
-     "--for peer:Connected: expected Primary Secondary UpToDate Consistent "
+     "--for peer:Connected: expected Primary Secondary UpToDate Spooled "
+     "Consistent "
      "Outdated Inconsistent Empty Restored StandAlone Connecting Connected "
      "SyncSource SyncTarget, or peer: with a role or disk-state"},
 };

@@ -175,10 +175,23 @@ static const struct {
     {NODE "\"failed\",\"bytes-behind\":0,\"trouble\":\"disk\\nfull\"}}",
      SHOWN "  spool:failed (disk?full)\n" REST},
     {NODE "\"waiting\",\"restored\":{\"time\":\"2026-12-22T16:20:03Z\","
-          "\"complete\":false,\"counts\":true}}}",
+          "\"complete\":false,\"counts\":true,\"confirmed\":true}}}",
      SHOWN "  spool:waiting\n"
            "  restored: the volume as it was at 2026-12-22T16:20:03Z; the last "
            "writes before the crash may be missing\n" REST},
+    /* Of an earlier release, which says so whatever the peer did. */
+    {NODE "\"waiting\",\"restored\":{\"time\":\"2026-12-22T16:20:03Z\","
+          "\"complete\":true,\"counts\":true}}}",
+     SHOWN
+     "  spool:waiting\n"
+     "  restored: the volume as it was at 2026-12-22T16:20:03Z; the other "
+     "node may have served since\n" REST},
+    {NODE "\"waiting\",\"restored\":{\"time\":\"2026-12-22T16:20:03Z\","
+          "\"complete\":true,\"counts\":true,\"confirmed\":true}}}",
+     SHOWN
+     "  spool:waiting\n"
+     "  restored: the volume as it was at 2026-12-22T16:20:03Z; nothing is "
+     "missing\n" REST},
 #undef NODE
 #undef SHOWN
 #undef REST

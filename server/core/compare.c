@@ -1,0 +1,79 @@
+/* Neither node has a valid copy: which has the better one to force?  Rule A2 of
+ * twinlog-views(7).  Only advice depends on it.
+ */
+#include "internal.h"
+
+enum tl_spare
+own_spare (const struct tl_core *c)
+{
+  if (c->record.view.number == 0)
+    return c->spool.found.id != 0 || c->kept->data != TL_EMPTY
+               ? TL_SPARE_UNUSABLE
+               : TL_SPARE_NONE;
+  if (c->spool.found.id != 0)
+    return restored_counts (c) ? TL_SPARE_NONE : TL_SPARE_RESTORED;
+  return c->kept->data != TL_COMPLETE && c->spool.holds_any ? TL_SPARE_UNUSABLE
+                                                            : TL_SPARE_NONE;
+}
+
+/* The RAM of a member has all that was acknowledged in its view.  A checkpoint
+ * of a later view than the record's is of a history that was given up.
+ */
+struct tl_age
+own_age (const struct tl_core *c)
+{
+  const struct tl_moment *found = &c->spool.found;
+
+  if (found->id != 0 && found->view <= c->record.view.number)
+    return (struct tl_age){found->view, found->position};
+  return (struct tl_age){is_member (c) ? c->record.view.number : c->member_of,
+                         UINT64_MAX};
+}
+
+/* How much of a volume a store holds: a restored one holds all of it. */
+static enum tl_data
+extent (uint8_t data, bool restored)
+{
+  return restored ? TL_COMPLETE : (enum tl_data)data;
+}
+
+enum tl_data
+own_extent (const struct tl_core *c)
+{
+  return extent ((uint8_t)c->kept->data, c->spool.found.id != 0);
+}
+
+enum tl_data
+peer_extent (const struct tl_core *c)
+{
+  return extent (c->peer.data, c->peer.restored.id != 0 ||
+                                   c->peer.spare == TL_SPARE_RESTORED);
+}
+
+/* May the peer have more than it has said?  Protocol 3 leaves out a spool that
+ * is not valid.
+ */
+bool
+peer_may_have_more (const struct tl_core *c)
+{
+  return c->peer.spare == TL_SPARE_UNUSABLE ||
+         (c->peer.version_min == 3 && peer_extent (c) != TL_COMPLETE);
+}
+
+/* The peer is connected. */
+enum better
+better_copy (const struct tl_core *c)
+{
+  struct tl_age ours = own_age (c), theirs = c->peer.age;
+
+  if (own_extent (c) != peer_extent (c))
+    return own_extent (c) > peer_extent (c) ? BETTER_OURS : BETTER_THEIRS;
+  if (own_extent (c) == TL_EMPTY)
+    return BETTER_OURS;
+  if (own_extent (c) == TL_INCONSISTENT || c->diverged || ours.view == 0 ||
+      theirs.view == 0)
+    return BETTER_UNKNOWN;
+  if (ours.view != theirs.view)
+    return ours.view > theirs.view ? BETTER_OURS : BETTER_THEIRS;
+  return ours.position >= theirs.position ? BETTER_OURS : BETTER_THEIRS;
+}

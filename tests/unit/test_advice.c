@@ -1,0 +1,251 @@
+/* What status claims and advises: rules A1 and A2. */
+#include "spools.h"
+
+#include "lone.h"
+
+static const char *
+advice (unsigned i)
+{
+  return status_of (i)->may_promote_reason;
+}
+
+/* Node b has nothing of its own after its next start. */
+static void
+lose_spool_of_b (void)
+{
+  cluster_crash (&c, 1);
+  c.nodes[1].spool.moment.id = 0;
+  cluster_run (&c);
+}
+
+/* Node a is the only member; its spool has `x`, and fails at `y`. */
+static void
+spool_of_a_fails (void)
+{
+  ck_assert (writes (0, 'x'));
+  c.fail_spools = 1;
+  ck_assert (writes (0, 'y'));
+  cluster_crash (&c, 0);
+  c.fail_spools = 0;
+}
+
+/* The primary went on alone, or not: the secondary sees the same. */
+START_TEST (only_the_arbiter_knows)
+{
+  for (unsigned alone = 0; alone < 2; alone++) {
+    cluster_pair (&c, TL_POLICY_ARBITER);
+    if (alone)
+      cluster_cut (&c, false);
+    cluster_run (&c);
+    cluster_crash (&c, 0);
+    cluster_pass (&c, DEADLINE);
+    assert_says (advice (1), "twinlog promote v asks it");
+    ck_assert (s.may_promote_unknown);
+    ck_assert (!s.may_promote && !s.may_promote_fenced &&
+               !s.may_promote_restored);
+    ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, 0),
+                      alone ? TL_REFUSED : TL_DONE);
+    ck_assert (!status_of (1)->may_promote_unknown);
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+/* The peer is back without its RAM, and confirms the view. */
+START_TEST (the_peer_knows)
+{
+  cluster_pair (&c, TL_POLICY_ARBITER);
+  cluster_crash (&c, 0);
+  cluster_start (&c, 0);
+  cluster_pass (&c, DEADLINE);
+  ck_assert (status_of (1)->may_promote && !s.may_promote_unknown);
+  ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, 0), TL_DONE);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (policy_continue)
+{
+  cluster_pair (&c, TL_POLICY_CONTINUE);
+  cluster_cut (&c, false);
+  cluster_run (&c);
+  assert_says (advice (1), "gives up what it acknowledged since");
+  cluster_free (&c);
+}
+END_TEST
+
+/* A clean checkpoint is complete once the peer has said that it did not serve.
+ */
+START_TEST (nothing_is_missing)
+{
+  for (unsigned served = 0; served < 2; served++) {
+    spooling_pair (TL_POLICY_ERROR, 0);
+    cluster_stop (&c, 1);
+    if (served) {
+      cluster_command (&c, 0, TL_CMD_DEGRADE, TL_FENCED);
+      ck_assert (writes (0, 'y'));
+    }
+    cluster_stop (&c, 0);
+    cluster_start (&c, 1);
+    cluster_pass (&c, DEADLINE);
+    ck_assert (status_of (1)->restored_counts && s.restored.closed);
+    ck_assert (!s.restored_confirmed && !s.restored_complete);
+    c.hold_reads = 1; /* nobody is promoted meanwhile */
+    cluster_start (&c, 0);
+    cluster_pass (&c, DEADLINE / 2);
+    ck_assert (status_of (1)->peer_known);
+    ck_assert_int_eq (s.restored_complete, !served);
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+START_TEST (empty_beside_an_older_state)
+{
+  for (unsigned has_record = 0; has_record < 2; has_record++) {
+    spooling_pair (TL_POLICY_ARBITER, 0);
+    lose_spool_of_b ();
+    c.nodes[1].has_record = has_record;
+    spool_of_a_fails ();
+    start_both ();
+    cluster_pass (&c, 2 * DEADLINE);
+    assert_says (advice (1), "promote v --force there");
+    assert_says (advice (1), has_record ? "has more" : "only an older state");
+    ck_assert_int_eq (s.peer_disk, TL_DISK_RESTORED);
+    assert_says (advice (0), "--force goes on with this older state");
+    ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_PROMOTE, TL_FORCE),
+                      TL_DONE);
+    goes_on_with (0, 'x');
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+/* Node b has what it had before a went on alone: in its spool, or in RAM. */
+START_TEST (two_older_states)
+{
+  for (unsigned in_ram = 0; in_ram < 2; in_ram++) {
+    spooling_pair (TL_POLICY_ARBITER, 0);
+    ck_assert (writes (0, 'w'));
+    cluster_cut (&c, false);
+    cluster_run (&c);
+    spool_of_a_fails ();
+    c.link = true;
+    if (!in_ram) {
+      cluster_crash (&c, 1);
+      cluster_start (&c, 1);
+    }
+    cluster_start (&c, 0);
+    cluster_pass (&c, 2 * DEADLINE);
+    assert_says (advice (1), "promote v --force there");
+    assert_says (advice (0), "node b has nothing better");
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+/* The spool of a failed early, and the RAM of b has all of that view. */
+START_TEST (ram_is_newer)
+{
+  spooling_pair (TL_POLICY_ARBITER, 0);
+  c.fail_spools = 1;
+  ck_assert (writes (0, 'x'));
+  cluster_cut (&c, false);
+  cluster_run (&c);
+  cluster_crash (&c, 0);
+  c.link = true;
+  cluster_start (&c, 0);
+  cluster_pass (&c, 2 * DEADLINE);
+  assert_says (advice (0), "promote v --force there");
+  assert_says (advice (1), "node a has nothing better");
+  cluster_free (&c);
+}
+END_TEST
+
+/* The node without a state file meets one that has everything in its spool. */
+START_TEST (peer_has_not_lost_its_data)
+{
+  spooling_pair (TL_POLICY_ERROR, 0);
+  ck_assert (writes (0, 'x'));
+  cluster_crash (&c, 0);
+  lose_spool_of_b ();
+  c.nodes[1].has_record = false;
+  start_both ();
+  cluster_pass (&c, 2 * DEADLINE);
+  assert_says (advice (1), "promote it there, as its status says");
+  assert_says (advice (0), "--force goes on with this copy");
+  cluster_free (&c);
+}
+END_TEST
+
+/* Node a gave up what it had read for the RAM of b, which was then lost. */
+START_TEST (spool_that_was_given_up)
+{
+  spooling_pair (TL_POLICY_ARBITER, 0);
+  ck_assert (writes (0, 'x'));
+  cluster_crash (&c, 0);
+  cluster_start (&c, 0);
+  cluster_pass (&c, DEADLINE);
+  lose_spool_of_b ();
+  cluster_start (&c, 1);
+  cluster_pass (&c, 2 * DEADLINE);
+  assert_says (advice (1), "see twinlog status there first");
+  assert_says (advice (0), "restart this node");
+  cluster_stop (&c, 0);
+  cluster_start (&c, 0);
+  cluster_pass (&c, 2 * DEADLINE);
+  assert_says (advice (1), "promote v --force there");
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_PROMOTE, TL_FORCE), TL_DONE);
+  goes_on_with (0, 'x');
+  cluster_free (&c);
+}
+END_TEST
+
+/* A peer of protocol 3 does not tell of a spool that is not valid. */
+START_TEST (peer_of_version_3)
+{
+  static struct lone l;
+
+  lone_init (&l);
+  l.kept.data = TL_EMPTY;
+  l.hello.version_min = l.hello.version_max = 3;
+  l.hello.role = TL_SECONDARY;
+  l.hello.data = TL_EMPTY;
+  l.hello.member = 0;
+  lone_start (&l);
+  lone_hello (&l);
+  lone_welcome (&l);
+  tl_core_status (l.core, l.now, &s);
+  assert_says (s.may_promote_reason, "see twinlog status there first");
+  lone_free (&l);
+}
+END_TEST
+
+/* A resync gets no acknowledgement.  The MTU is suspected only while small
+ * frames of the peer still arrive.
+ */
+START_TEST (frozen_is_not_the_mtu)
+{
+  for (unsigned frozen = 0; frozen < 2; frozen++) {
+    cluster_pair (&c, TL_POLICY_ARBITER);
+    ck_assert (writes (0, 'x'));
+    cluster_crash (&c, 1);
+    cluster_run (&c);
+    c.hold_large = true;
+    cluster_start (&c, 1);
+    while (status_of (0)->link != TL_LINK_SYNCSOURCE)
+      cluster_pass (&c, DEADLINE / 100);
+    c.hold_frames = frozen;
+    cluster_pass (&c, DEADLINE + DEADLINE / 10);
+    ck_assert_int_eq (status_of (0)->link, TL_LINK_CONNECTING);
+    ck_assert_int_eq (strstr (s.disconnect_reason, "MTU") != NULL, !frozen);
+    ck_assert (!frozen || !strstr (c.nodes[1].log, "MTU"));
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("advice", only_the_arbiter_knows, the_peer_knows, policy_continue,
+           nothing_is_missing, empty_beside_an_older_state, two_older_states,
+           ram_is_newer, peer_has_not_lost_its_data, spool_that_was_given_up,
+           peer_of_version_3, frozen_is_not_the_mtu)
