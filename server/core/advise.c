@@ -138,6 +138,19 @@ advise_force (const struct tl_core *c, const char *left, char *why, size_t size)
               node, volume);
 }
 
+/* The record says that the spool is valid, and no checkpoint was read. */
+static void
+advise_spool (const struct tl_core *c, char *why, size_t size)
+{
+  bool there = c->phase != PHASE_NONE && better_copy (c) == BETTER_THEIRS;
+
+  snprintf (why, size,
+            "its spool could not be read: bring that back and restart this "
+            "node; if it is lost%s twinlog promote %s --force %s",
+            there ? ", run" : " and the other node has nothing either,",
+            c->volume, there ? "there" : "goes on with a blank volume");
+}
+
 /* This node has not all that was acknowledged, nor is the peer known to. */
 void
 advise_data (const struct tl_core *c, char *why, size_t size)
@@ -158,6 +171,8 @@ advise_data (const struct tl_core *c, char *why, size_t size)
   size -= used;
   if (c->standalone)
     snprintf (why, size, "%s", standalone);
+  else if (spool_may_return (c) && !c->spool.holds_any)
+    advise_spool (c, why, size);
   else if (own_spare (c) == TL_SPARE_UNUSABLE)
     snprintf (
         why, size,

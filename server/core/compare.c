@@ -12,8 +12,10 @@ own_spare (const struct tl_core *c)
                : TL_SPARE_NONE;
   if (c->spool.found.id != 0)
     return restored_counts (c) ? TL_SPARE_NONE : TL_SPARE_RESTORED;
-  return c->kept->data != TL_COMPLETE && c->spool.holds_any ? TL_SPARE_UNUSABLE
-                                                            : TL_SPARE_NONE;
+  return c->kept->data != TL_COMPLETE &&
+                 (c->spool.holds_any || spool_may_return (c))
+             ? TL_SPARE_UNUSABLE
+             : TL_SPARE_NONE;
 }
 
 /* The RAM of a member has all that was acknowledged in its view.  A checkpoint

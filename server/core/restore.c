@@ -55,7 +55,7 @@ restored (struct tl_core *c, const struct tl_moment *moment)
  * may only be unmounted.  So the view is not waived before a peer has the data:
  * the spool is still valid at the next start.
  */
-static bool
+bool
 spool_may_return (const struct tl_core *c)
 {
   return c->config.spool && c->record.spool != 0 && c->spool.found.id == 0 &&

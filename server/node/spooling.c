@@ -55,7 +55,9 @@ static int
 check_own_name (const struct tl_node_config *config, char *error,
                 size_t error_size)
 {
-  static const char *const ends[] = {"", ".new", ".lock", ".peer", ".peer.new"};
+  static const char *const ends[] = {
+      "",          ".new",        ".lock",          ".peer",
+      ".peer.new", ".checkpoint", ".checkpoint.new"};
   struct tl_place spool;
   char why[TL_WHY];
   bool taken;

@@ -1,13 +1,12 @@
 """The last checkpoint of a clean shutdown is slow, or fails."""
 
 import contextlib
-import os
 import signal
 import time
 
 import pair
 import spooled
-from test_spool_disk import LIBRARY, faulty
+from spool_faults import faulty, preload
 
 
 def test_fails():
@@ -36,10 +35,9 @@ def test_slow():
         pair.check(both.a.running(), 'it exited without its last checkpoint')
     pair.equal(both.a.wait_end(30), 0, 'exit status')
     both.b.kill()
-    pair.equal(spooled.read_back(both.a.start())['complete'], True, 'complete')
+    pair.equal(spooled.read_back(both.a.start())['clean'], True, 'clean')
 
 
 if __name__ == '__main__':
-    os.environ['TWINLOG_PRELOAD'] = ':'.join(filter(None, (
-        os.environ.get('TWINLOG_PRELOAD'), LIBRARY)))
+    preload()
     pair.main(test_fails, test_slow)

@@ -284,9 +284,15 @@ read_back (struct sim *sim, struct node *node)
 
   if (!spool->reading && rng_percent (&sim->spools.rng, 50))
     return; /* nobody is interested any more */
-  read_blocks (sim, node, sim->blocks);
-  event.moment = copy->moment;
-  if (spool->reading && copy->moment.id != 0) {
+  if (sim->spools.failing != 0 && sim->schedule.stage == HEAL_NO &&
+      rng_percent (&sim->spools.rng, 10)) {
+    TRACE (sim, "fault: the spool of %s cannot be read", node->name);
+    sim_count (sim, T_UNREADABLE);
+  } else {
+    read_blocks (sim, node, sim->blocks);
+    event.moment = copy->moment;
+  }
+  if (spool->reading && event.moment.id != 0) {
     sim_count (sim, T_READ_BACK);
     copy->lacks = 0;
     spool->restored = true;

@@ -201,6 +201,29 @@ START_TEST (spool_that_was_given_up)
 }
 END_TEST
 
+/* S7: the disk of the spool is not mounted at one start, and is at the next. */
+START_TEST (spool_that_comes_back)
+{
+  static struct copy real;
+
+  spooling_pair (TL_POLICY_ARBITER, 0);
+  lose_spool_of_b ();
+  ck_assert (writes (0, 'x'));
+  cluster_stop (&c, 0);
+  real = c.nodes[0].spool;
+  c.nodes[0].spool.moment.id = 0;
+  start_both ();
+  cluster_pass (&c, 2 * DEADLINE);
+  assert_says (advice (0), "bring that back and restart this node");
+  assert_says (advice (1), "see twinlog status there first");
+  cluster_stop (&c, 0);
+  c.nodes[0].spool = real;
+  cluster_start (&c, 0);
+  goes_on_with (0, 'x');
+  cluster_free (&c);
+}
+END_TEST
+
 /* A peer of protocol 3 does not tell of a spool that is not valid. */
 START_TEST (peer_of_version_3)
 {
@@ -248,4 +271,4 @@ END_TEST
 UNIT_MAIN ("advice", only_the_arbiter_knows, the_peer_knows, policy_continue,
            nothing_is_missing, empty_beside_an_older_state, two_older_states,
            ram_is_newer, peer_has_not_lost_its_data, spool_that_was_given_up,
-           peer_of_version_3, frozen_is_not_the_mtu)
+           spool_that_comes_back, peer_of_version_3, frozen_is_not_the_mtu)
