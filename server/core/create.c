@@ -20,15 +20,19 @@ make_blank (struct tl_core *c, enum tl_data data)
   c->kept->data = data;
 }
 
-/* The connection may just be made, or replaced by another. */
+/* The connection may just be made, or replaced by another; or a spool that is
+ * being read may turn out to hold the volume.
+ */
 bool
 create_needs_peer (const struct tl_core *c)
 {
   const struct tl_operation *operation = &c->command.operation;
 
-  return operation->command == TL_CMD_CREATE &&
-         !(operation->flags & TL_ALONE) && c->phase == PHASE_NONE &&
-         c->record.view.number == 0 && c->kept->data == TL_EMPTY;
+  return operation->command == TL_CMD_CREATE && c->record.view.number == 0 &&
+         c->kept->data == TL_EMPTY &&
+         (c->spool.reading ||
+          (c->phase == PHASE_NONE ? !(operation->flags & TL_ALONE)
+                                  : c->peer.reads));
 }
 
 /* Why this node has no room for a new volume; NULL: it has. */
@@ -40,6 +44,8 @@ create_blocked (struct tl_core *c)
                  "volume %s exists already, at view %" PRIu64
                  ": creating it anew would drop its data",
                  c->volume, c->record.view.number);
+  if (c->spool.reading)
+    return text (c, "node %s is still reading its spool: try again", c->node);
   if (c->spool.found.id != 0)
     return text (c,
                  "the spool of node %s holds data of a volume whose state file "

@@ -69,7 +69,8 @@ split_found (struct tl_core *c, const struct tl_hello *hello)
     return "split brain: both nodes have data that the other never had; "
            "nothing is overwritten. Run twinlog discard on the node whose "
            "data is to be given up";
-  if (ours && theirs)
+  /* A spool may hold data that the hello does not show. */
+  if ((ours && theirs) || c->config.spool)
     return "split brain: each node created the volume by itself (its UUID "
            "differs); nothing is overwritten. Run twinlog discard on the node "
            "whose data is to be given up";

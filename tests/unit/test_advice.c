@@ -189,8 +189,8 @@ START_TEST (spool_that_was_given_up)
   lose_spool_of_b ();
   cluster_start (&c, 1);
   cluster_pass (&c, 2 * DEADLINE);
-  assert_says (advice (1), "see twinlog status there first");
-  assert_says (advice (0), "restart this node");
+  assert_says (advice (1), "and the other node has nothing either");
+  assert_says (advice (0), "restart this node to read it");
   cluster_stop (&c, 0);
   cluster_start (&c, 0);
   cluster_pass (&c, 2 * DEADLINE);
@@ -220,6 +220,54 @@ START_TEST (spool_that_comes_back)
   c.nodes[0].spool = real;
   cluster_start (&c, 0);
   goes_on_with (0, 'x');
+  cluster_free (&c);
+}
+END_TEST
+
+/* Both state files are lost, and a spool still has the volume. */
+START_TEST (create_waits_for_the_spool)
+{
+  for (unsigned reader = 0; reader < 2; reader++) {
+    spooling_pair (TL_POLICY_ERROR, 0);
+    ck_assert (writes (0, 'x'));
+    crash_both ();
+    c.nodes[0].has_record = c.nodes[1].has_record = false;
+    c.nodes[!reader].spool.moment.id = 0;
+    c.hold_reads = 1u << reader;
+    start_both ();
+    cluster_pass (&c, DEADLINE / 2);
+    ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_CREATE, 0), -1);
+    cluster_pass (&c, 3 * DEADLINE);
+    assert_says (cluster_reply (&c, 0), "still reading its spool");
+    c.hold_reads = 0;
+    cluster_pass (&c, DEADLINE);
+    assert_says (advice (reader), "its spool holds data");
+    ck_assert_uint_eq (s.view.number, 0);
+    ck_assert_int_eq (c.nodes[reader].spool.bytes[0], 'x');
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+/* Each node created a volume, and has it in its spool only. */
+START_TEST (two_volumes_in_spools)
+{
+  cluster_init (&c, TL_POLICY_ERROR);
+  c.extra.spool = true;
+  c.link = false;
+  start_both ();
+  for (unsigned i = 0; i < 2; i++) {
+    ck_assert_int_eq (cluster_command (&c, i, TL_CMD_CREATE, TL_ALONE),
+                      TL_DONE);
+    ck_assert (writes (i, 'x'));
+  }
+  crash_both ();
+  c.link = true;
+  start_both ();
+  cluster_pass (&c, DEADLINE / 2);
+  for (unsigned i = 0; i < 2; i++)
+    assert_says (status_of (i)->disconnect_reason,
+                 "whose data is to be given up");
   cluster_free (&c);
 }
 END_TEST
@@ -271,4 +319,5 @@ END_TEST
 UNIT_MAIN ("advice", only_the_arbiter_knows, the_peer_knows, policy_continue,
            nothing_is_missing, empty_beside_an_older_state, two_older_states,
            ram_is_newer, peer_has_not_lost_its_data, spool_that_was_given_up,
-           spool_that_comes_back, peer_of_version_3, frozen_is_not_the_mtu)
+           spool_that_comes_back, create_waits_for_the_spool,
+           two_volumes_in_spools, peer_of_version_3, frozen_is_not_the_mtu)
