@@ -107,3 +107,11 @@ unmount_file_systems() {
   unmount "$WORKDIR/xfs"
   unmount "$WORKDIR/ext4"
 }
+
+# check_file_systems: unmounted ones, without changing them.
+check_file_systems() {
+  xfs_repair -n -l "${LOG[xfs]}" "${DATA[xfs]}" >"$WORKDIR/check.log" 2>&1 ||
+    fail "xfs_repair -n finds damage" "$WORKDIR/check.log"
+  e2fsck -fn -j "${LOG[ext4]}" "${DATA[ext4]}" >"$WORKDIR/check.log" 2>&1 ||
+    fail "e2fsck -fn finds damage" "$WORKDIR/check.log"
+}

@@ -129,6 +129,15 @@ shows() {
   on_node "$1" status "$VOLUME" --json 2>/dev/null | grep -q "\"$2\": *$3"
 }
 
+# await_spools: until both are in sync. A spool is filled after its node is.
+await_spools() {
+  local node
+  for node in a b; do
+    wait_until 60 shows "$node" state '"follows"' ||
+      fail "the spool of node $node is not in sync" "$WORKDIR/node-$node.log"
+  done
+}
+
 # After a crash of both: is there a node that status names, or that has gone on
 # by itself? Leaves it in $NAMED.
 one_is_named() {

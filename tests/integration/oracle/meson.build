@@ -20,8 +20,8 @@ foreach name : ['plugin', 'twinlog']
   endif
 endforeach
 
-foreach name, seconds : {'compare': 60, 'interrupt': 180, 'stale': 180,
-    'usage': 60}
+foreach name, seconds : {'compare': 60, 'double_crash': 240, 'interrupt': 180,
+    'stale': 180, 'usage': 60}
   test('oracle-' + name, find_program('bash'),
     args: files('test_@0@.sh'.format(name)),
     env: oracle_environment,
