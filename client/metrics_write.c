@@ -121,6 +121,11 @@ static const struct value {
      "spool",
      NULL,
      {{"ram-only", NULL}}},
+    {{"spool_lag_unsafe", "gauge",
+      "Whether the volume holds XFS or ext4 while spool-lag is not 0."},
+     "spool",
+     NULL,
+     {{"lag-warning", NULL}}},
 };
 
 /* A word of the status: 1 for the one that it is, 0 for the others. */

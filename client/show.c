@@ -248,6 +248,9 @@ show_spool (const json_t *node, FILE *stream)
   if (text)
     fprintf (stream, " (%s)", text);
   fputc ('\n', stream);
+  text = text_at (spool, "lag-warning", one, sizeof one);
+  if (text)
+    fprintf (stream, "  warning: %s\n", text);
   show_restored (json_object_get (spool, "restored"), stream);
 }
 
@@ -275,6 +278,10 @@ show_reasons (const json_t *node, bool primary, FILE *stream)
       fprintf (stream, " (%s)", reason);
     fputc ('\n', stream);
   }
+  reason = text_at (json_object_get (node, "spool"), "repair", buffer,
+                    sizeof buffer);
+  if (reason)
+    fprintf (stream, "  repair: %s\n", reason);
   reason = text_at (node, "trouble", buffer, sizeof buffer);
   if (reason)
     fprintf (stream, "  trouble: %s\n", reason);

@@ -40,6 +40,8 @@ watch_facts (const json_t *node)
                                   json_object_get (spool, "state"),
                                   json_object_get (spool, "trouble"),
                                   json_object_get (spool, "restored")));
+  json_object_set (facts, "lag-warning",
+                   json_object_get (spool, "lag-warning"));
   /* A resync is told in steps of ten per cent. */
   json_object_set_new (
       facts, "tenth",

@@ -54,6 +54,14 @@ groups:
           summary: "{{ $labels.volume }}: something is wrong around the node on {{ $labels.instance }}"
           description: "twinlog status {{ $labels.volume }} says what."
 
+      - alert: TwinlogUnsafeSpoolLag
+        expr: twinlog_spool_lag_unsafe == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.volume }}: a crash of both machines can damage the XFS or ext4 that uses it"
+          description: "Set spool-lag=0 on {{ $labels.instance }}. See twinlog-spool(7), WITH OTHER FILE SYSTEMS."
+
       - alert: TwinlogStalls
         expr: increase(twinlog_stalls_total[10m]) > 3
         labels: {severity: warning}

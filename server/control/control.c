@@ -113,6 +113,8 @@ send_status (struct tl_control_client *client, bool histograms)
   more.compressed_to = node->compressed_to;
   tl_trouble_all (node, status.trouble, trouble);
   more.trouble = trouble;
+  tl_fs_warning_update (node);
+  more.fs_warning = node->fs_warning;
   tl_unlock (node);
   send_line (client, tl_status_json (&status, &more));
 }
@@ -144,6 +146,12 @@ start_command (struct tl_control_client *client,
     client->replied = false;
     event.command.token = client->token;
     event.command.clients = node->clients;
+    client->warning[0] = '\0';
+    if (!command->reload && command->command == TL_CMD_PROMOTE) {
+      /* Once it is promoted, the node is no longer Restored. */
+      tl_fs_warning_update (node);
+      strcpy (client->warning, node->fs_warning.repair);
+    }
     if (command->reload)
       tl_reload_begin (node, client->token);
     else
@@ -222,7 +230,7 @@ static void
 take_reply (struct tl_control_client *client)
 {
   struct tl_node *node = client->node;
-  char text[TL_CONTROL_TEXT];
+  char text[TL_CONTROL_TEXT + TL_FS_TEXT + 16];
   int status = 0;
   bool replied;
 
@@ -230,7 +238,8 @@ take_reply (struct tl_control_client *client)
   replied = client->replied;
   if (replied) {
     status = client->status;
-    strcpy (text, client->text);
+    snprintf (text, sizeof text, "%s%s%s", client->text,
+              client->warning[0] ? "; warning: " : "", client->warning);
     client->replied = false;
     client->token = 0;
   }

@@ -9,6 +9,8 @@
 #ifndef TWINLOG_CONTROL_H
 #define TWINLOG_CONTROL_H
 
+#include "node/fs_warning.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -37,6 +39,7 @@ struct tl_control_client {
   bool replied;
   int status;
   char text[TL_CONTROL_TEXT];
+  char warning[TL_FS_TEXT]; /* is added to the reply; may be empty */
 };
 
 void tl_control_accept (struct tl_node *node);

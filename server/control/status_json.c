@@ -291,6 +291,10 @@ spool_json (const struct tl_status *status, const struct tl_status_more *more)
                        tl_json_string (status->spool_trouble));
   json_object_set_new (spool, "ram-only",
                        json_boolean (status->spool_ram_only));
+  json_object_set_new (spool, "lag-warning",
+                       tl_json_string (more->fs_warning.lag));
+  json_object_set_new (spool, "repair",
+                       tl_json_string (more->fs_warning.repair));
   json_object_set_new (spool, "restored", restored_json (status, more));
   return spool;
 }

@@ -4,6 +4,7 @@
 
 #include "core/core.h"
 #include "node/config.h"
+#include "node/fs_warning.h"
 #include "node/latency.h"
 
 #include <jansson.h>
@@ -33,6 +34,7 @@ struct tl_status_more {
   /* Bytes that were read back of it, and that are still to be. */
   uint64_t spool_read, spool_unread;
   uint64_t spool_time; /* of what was restored, seconds since 1970 */
+  struct tl_fs_warning fs_warning;
 };
 
 /* The word for it, "" where there is no spool. */

@@ -63,6 +63,11 @@ on_second (uv_timer_t *timer)
     tl_arbiter_tidy (&node->arbiter);
   tl_reap_others ();
   tl_renew_look (node);
+  if (node->config.spool) {
+    tl_lock (node);
+    tl_fs_warning_update (node);
+    tl_unlock (node);
+  }
 
   if (node->config.mptcp) {
     tl_mptcp_look (node);

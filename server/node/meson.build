@@ -6,6 +6,8 @@ rooms += files(
   'config.c',
   'cpu_latency.c',
   'execute.c',
+  'fs_probe.c',
+  'fs_warning.c',
   'latency.c',
   'lock.c',
   'log.c',

@@ -17,6 +17,7 @@
 #include "node/checkpoint.h"
 #include "node/cpu_latency.h"
 #include "node/files.h"
+#include "node/fs_warning.h"
 #include "node/latency.h"
 #include "node/log.h"
 #include "node/node.h"
@@ -102,6 +103,7 @@ struct tl_node {
   struct tl_arbiter arbiter;
   struct tl_notify notify;
   struct tl_look look;
+  struct tl_fs_warning fs_warning;
   struct tl_nbd nbd;
   struct tl_follow follow;
   struct tl_checkpoint checkpoint;

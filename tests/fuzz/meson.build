@@ -5,6 +5,7 @@ fuzz_targets = {
   'config': {'wraps': ['access', 'getgrnam', 'getpwnam', 'if_nametoindex']},
   'control': {'wraps': ['accept4', 'tl_reload_begin', 'tl_step', 'tl_turn']},
   'frames': {'wraps': ['tl_send_and_unlock', 'tl_step', 'tl_store_reserve']},
+  'fs_probe': {},
   'hello': {},
   'nbd_options': {},
   'nbd_requests': {'wraps': ['tl_nbd_take']},

@@ -39,6 +39,8 @@ TARGETS = {
                     "server/spool/find.c server/spool/format.c "
                     "server/spool/log.c server/spool/read.c "
                     "server/spool/table.c"),
+    "fs_probe": Target("partition tables and file systems on the volume", 3000,
+                       4096, "server/node/fs_probe.c"),
     "config": Target("config=, parameters, addresses", 10000, 2048,
                      "plugins/twinlog/*.c"),
     "psk": Target("the key file of tls-psk=", 10000, 4096, "server/tls/psk.c"),

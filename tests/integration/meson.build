@@ -14,6 +14,7 @@ integration_tests = {
   'failover': 600,
   'files': 60,
   'fio': 120,
+  'fs_warning': 60,
   'hints': 60,
   'metrics': 60,
   'nbd_own': 90,

@@ -147,7 +147,7 @@ WELL = {
     'connections_total{}': '1x80', 'role{state="Primary"}': '1x80',
     'role{state="Secondary"}': '0x80', 'peer_role{state="Primary"}': '0x80',
     'connection_state{state="StandAlone"}': '0x80',
-    'spool_state{state="failed"}': '0x80',
+    'spool_state{state="failed"}': '0x80', 'spool_lag_unsafe{}': '0x80',
     'request_duration_seconds_bucket{kind="write",le="0.001024"}': '0+100x80',
     'request_duration_seconds_bucket{kind="write",le="0.131072"}': '0+100x80',
     'request_duration_seconds_bucket{kind="write",le="+Inf"}': '0+100x80',
@@ -165,6 +165,7 @@ WRONG = (
     ('TwinlogDown', {'up{}': '0x80'}),
     ('TwinlogTrouble', {'trouble{}': '1x80'}),
     ('TwinlogTrouble', {'spool_state{state="failed"}': '1x80'}),
+    ('TwinlogUnsafeSpoolLag', {'spool_lag_unsafe{}': '1x80'}),
     ('TwinlogStalls', {'stalls_total{}': '0+1x80'}),
     ('TwinlogReconnects', {'connections_total{}': '0+1x80'}),
     ('TwinlogSlowWrites', {'request_duration_seconds_bucket{kind="write",'

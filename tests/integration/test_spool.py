@@ -188,7 +188,7 @@ def test_status():
         'path': both.a.path('spool'), 'state': 'follows', 'seconds-behind': 0,
         'ram-only': False,
         'bytes-behind': 0, 'read-bytes': None, 'unread-bytes': None,
-        'trouble': '', 'restored': None,
+        'trouble': '', 'lag-warning': '', 'repair': '', 'restored': None,
     }, 'spool')
     for node in both.nodes:
         text = node.twinlog('status', expect=pair.DONE).stdout

@@ -1,6 +1,6 @@
 # The parts of a node's rooms that stand without a core.
 node_tests = ['address', 'addresses', 'arbiter', 'busy', 'command', 'compress',
-  'latency', 'paths', 'status_json', 'strangers', 'tcp']
+  'fs_warning', 'latency', 'paths', 'status_json', 'strangers', 'tcp']
 
 foreach name : node_tests
   test('node-' + name,
