@@ -151,6 +151,8 @@ execute (struct tl_node *node, const struct tl_event *event,
   case TL_DO_CLEAR:
     node->follow.reading = false;
     tl_store_clear (node->store);
+    node->scrubbed = false;
+    tl_poke (node);
     break;
   case TL_DO_SEND:
     send_frame (node, action);

@@ -4,8 +4,21 @@
 #include "node/shared.h"
 
 #include <linux/futex.h>
+#include <sched.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#define GIVE_WAY 1000 /* microseconds */
+
+void
+tl_give_way (struct tl_node *node)
+{
+  uint32_t waits = node->lock_waits;
+  uint64_t until = tl_now () + GIVE_WAY;
+
+  while ((int32_t)(waits - node->lock_grants) > 0 && tl_now () < until)
+    sched_yield ();
+}
 
 void
 tl_wake_later (struct tl_node *node, _Atomic uint32_t *state)

@@ -82,6 +82,22 @@ on_second (uv_timer_t *timer)
   tl_turn (node);
 }
 
+/* ---- A cleared store ---- */
+
+/* Zero its memory, one piece in each iteration of the loop. */
+static void
+on_scrub (uv_idle_t *idle)
+{
+  struct tl_node *node = idle->data;
+
+  tl_give_way (node);
+  tl_lock (node);
+  node->scrubbed = node->over || !tl_store_scrub (node->store);
+  if (node->scrubbed)
+    uv_idle_stop (idle);
+  tl_unlock (node);
+}
+
 /* ---- Listening ---- */
 
 static void
@@ -165,6 +181,7 @@ close_handles (struct tl_node *node)
   tl_unlock (node);
   tl_nbd_free (node);
   uv_close ((uv_handle_t *)&node->async, NULL);
+  uv_close ((uv_handle_t *)&node->scrub, NULL);
   uv_close ((uv_handle_t *)&node->timer, NULL);
   uv_close ((uv_handle_t *)&node->persist.late, NULL);
   uv_close ((uv_handle_t *)&node->notify.late, NULL);
@@ -221,6 +238,8 @@ tl_turn (struct tl_node *node)
   tl_nbd_turn (node); /* the others may have ended requests */
   tl_lock (node);
   over = node->over;
+  if (!node->scrubbed)
+    uv_idle_start (&node->scrub, on_scrub);
   tl_unlock (node);
   if (over)
     end (node);
@@ -249,6 +268,8 @@ tl_loop_init (struct tl_node *node, char *error, size_t error_size)
               uv_strerror (r));
     return -1;
   }
+  uv_idle_init (&node->loop, &node->scrub);
+  node->scrub.data = node;
   uv_timer_init (&node->loop, &node->timer);
   uv_timer_init (&node->loop, &node->resume);
   uv_timer_init (&node->loop, &node->second);

@@ -65,6 +65,7 @@ struct tl_node {
   struct tl_store *store;
 
   pthread_mutex_t lock;
+  _Atomic uint32_t lock_waits, lock_grants; /* waits in tl_lock: begun, ended */
   pthread_cond_t changed; /* a request left while somebody waits for that, or
                            * the loop has ended */
 
@@ -77,6 +78,7 @@ struct tl_node {
   uint64_t armed; /* for when the loop's timer is set */
   bool poke_open; /* the async handle may be used */
   bool dial_wanted;
+  bool scrubbed; /* the store holds no bytes from before it was cleared */
   uint64_t random[TL_RANDOM];
   unsigned n_random;
   _Atomic uint32_t *wakes[TL_WAKES]; /* workers to be woken after unlock */
@@ -113,6 +115,7 @@ struct tl_node {
   /* (loop) */
   uv_loop_t loop;
   uv_async_t async;
+  uv_idle_t scrub;
   uv_timer_t timer, resume, second;
   uv_poll_t listen_poll, control_poll, nbd_poll;
   pthread_t thread;
@@ -136,8 +139,18 @@ void tl_random_bytes (void *bytes, size_t length);
 static inline void
 tl_lock (struct tl_node *node)
 {
+  if (pthread_mutex_trylock (&node->lock) == 0)
+    return;
+  node->lock_waits++;
   pthread_mutex_lock (&node->lock);
+  node->lock_grants++;
 }
+
+/* Let the threads that wait for the lock have it, for 1 ms at most.  A mutex is
+ * not fair: call this between the pieces of a long job, which would otherwise
+ * take the lock again before a waiter has woken up.  Lock not held.
+ */
+void tl_give_way (struct tl_node *node);
 
 /* Release the lock, then wake the workers whose requests have ended. */
 void tl_unlock (struct tl_node *node);

@@ -12,7 +12,12 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+/* In version 1, blocks without content hold zeroes.  A header has version 2
+ * only while they may not, so that an older release, which would expose their
+ * bytes, starts Empty instead.  The two differ in one byte.
+ */
 #define MAGIC "twinlog store 1"
+#define MAGIC_STALE "twinlog store 2"
 #define PAGE 4096u
 
 struct superblock {
@@ -115,7 +120,8 @@ is_valid (const struct tl_header *header, const struct superblock *super)
 {
   const struct superblock *is = header->base;
 
-  return memcmp (is->magic, MAGIC, sizeof is->magic) == 0 &&
+  return (memcmp (is->magic, MAGIC, sizeof is->magic) == 0 ||
+          tl_header_is_stale (header)) &&
          super->boot[0] != '\0' &&
          memcmp (is->boot, super->boot, sizeof is->boot) == 0 &&
          is->size == super->size && is->inode == super->inode &&
@@ -187,6 +193,26 @@ tl_header_open (struct tl_header *header, const char *path, uint64_t size,
   if (!*valid)
     make_new (header, &super, fresh);
   return 0;
+}
+
+bool
+tl_header_is_stale (const struct tl_header *header)
+{
+  const struct superblock *is = header->base;
+
+  return is && memcmp (is->magic, MAGIC_STALE, sizeof is->magic) == 0;
+}
+
+void
+tl_header_set_stale (struct tl_header *header, bool stale)
+{
+  struct superblock *to = header->base;
+
+  if (to == NULL)
+    return;
+  TL_KEPT_FENCE ();
+  memcpy (to->magic, stale ? MAGIC_STALE : MAGIC, sizeof to->magic);
+  TL_KEPT_FENCE ();
 }
 
 int

@@ -40,6 +40,12 @@ int tl_header_open (struct tl_header *header, const char *path, uint64_t size,
 /* The bytes of the header of a store of SIZE bytes. */
 uint64_t tl_header_size (uint64_t size);
 
+/* May blocks without content hold other bytes than zeroes?  Never, and setting
+ * it does nothing, if no header is open.
+ */
+bool tl_header_is_stale (const struct tl_header *header);
+void tl_header_set_stale (struct tl_header *header, bool stale);
+
 /* UNDO: take back a file that tl_header_open made. */
 void tl_header_close (struct tl_header *header, bool undo);
 

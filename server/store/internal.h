@@ -21,6 +21,8 @@ struct tl_store {
   bool cannot_punch;       /* the file system has no holes to punch */
   struct tl_map allocated; /* blocks with content */
   struct tl_map backed;    /* blocks with memory */
+  struct tl_map stale;     /* cleared blocks whose memory is not zeroed yet */
+  uint64_t scrubbed;       /* no block before this one is stale */
   struct tl_map changed;   /* since somebody looked; without one, no blocks */
   uint64_t cursor;         /* where to look for the next of them */
   struct tl_copy later;    /* begun since the lock was taken, not copied yet */
@@ -34,6 +36,20 @@ struct tl_store {
  * since it would wait for itself.
  */
 void tl_store_enter (struct tl_store *store, uint64_t offset, uint64_t length);
+
+/* After a start: if the last process left stale blocks, any block without
+ * content may be one.
+ */
+void tl_stale_recover (struct tl_store *store);
+
+/* Zero the stale blocks among COUNT blocks from FIRST on. */
+void tl_stale_zero (struct tl_store *store, uint64_t first, uint64_t count);
+
+/* The caller is about to write these bytes: zero the stale blocks that it
+ * covers only in part.
+ */
+void tl_stale_overwrite (struct tl_store *store, uint64_t offset,
+                         uint64_t length);
 
 /* Does it have all its memory from the start?  Not where it is small and not
  * locked.

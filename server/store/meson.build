@@ -10,6 +10,7 @@ store = static_library('twinlog-store',
   'limit.c',
   'memory.c',
   'open.c',
+  'stale.c',
   'store.c',
   dependencies: [core_dep, file_dep, threads], include_directories: inc, pic: true)
 store_dep = declare_dependency(link_with: store,

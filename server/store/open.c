@@ -113,9 +113,10 @@ replay (struct tl_store *store)
     if (journal->length > 0)
       tl_map_set (&store->allocated, tl_block_first (journal->offset),
                   tl_block_count (journal->offset, journal->length));
-  } else if (journal->kind == 2) {
-    tl_store_zero (store, journal->offset, journal->length);
   }
+  tl_stale_recover (store);
+  if (journal->kind == 2)
+    tl_store_zero (store, journal->offset, journal->length);
   tl_journal_done (journal);
 }
 
@@ -132,7 +133,8 @@ set_up (struct tl_store *store, struct tl_claims *claims, char *error,
       check_limits (store, claims, error, error_size) == -1)
     return -1;
   if ((store->path == NULL && tl_map_init (&store->allocated, blocks) == -1) ||
-      tl_map_init (&store->backed, blocks) == -1) {
+      tl_map_init (&store->backed, blocks) == -1 ||
+      tl_map_init (&store->stale, blocks) == -1) {
     snprintf (error, error_size, "not enough memory for the store's maps");
     return -1;
   }
@@ -171,6 +173,7 @@ tear_down (struct tl_store *store, bool undo)
   tl_backing_close (&store->backing, undo);
   tl_map_free (&store->allocated);
   tl_map_free (&store->backed);
+  tl_map_free (&store->stale);
   tl_map_free (&store->changed);
   free (store->path);
   free (store);

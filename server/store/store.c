@@ -1,9 +1,10 @@
 /* The RAM of a node.
  *
  * Two maps describe it.  `allocated` has the blocks with content: every other
- * block reads as zeroes and does hold zeroes, so that the first write into a
- * part of one is right.  `backed` has the blocks for which memory is known to
- * be there: all of them after a prefault, less those given back since.
+ * block reads as zeroes and, unless it is stale (stale.c), holds zeroes, so
+ * that the first write into a part of one is right.  `backed` has the blocks
+ * for which memory is known to be there: all of them after a prefault, less
+ * those given back since.
  */
 #include "internal.h"
 
@@ -109,6 +110,7 @@ tl_store_write (struct tl_store *store, uint64_t offset, uint64_t length,
   uint64_t part;
 
   enter_to_change (store, offset, length);
+  tl_stale_overwrite (store, offset, length);
   for (; length > 0; length -= part, offset += part, from += part) {
     /* What the journal holds, up to the end of a block. */
     part = TL_JOURNAL_MAX - offset % TL_BLOCK;
@@ -131,6 +133,7 @@ tl_store_write_later (struct tl_store *store, uint64_t offset, uint64_t length,
     return;
   }
   enter_to_change (store, offset, length);
+  tl_stale_overwrite (store, offset, length);
   tl_map_set (&store->allocated, first, count);
   if (store->backed.count != store->backed.blocks)
     tl_map_set (&store->backed, first, count);
@@ -194,11 +197,10 @@ wipe (struct tl_store *store, uint64_t first, uint64_t count)
 {
   uint64_t block, end = first + count, run;
 
-  for (block = first;
-       (block = tl_map_next (&store->allocated, block, true)) < end;
-       block += run) {
+  for (block = first; block < end; block += run) {
     run = tl_map_run (&store->allocated, block, end - block);
-    memset (store->base + block * TL_BLOCK, 0, run * TL_BLOCK);
+    if (tl_map_test (&store->allocated, block))
+      memset (store->base + block * TL_BLOCK, 0, run * TL_BLOCK);
   }
   tl_map_clear (&store->allocated, first, count);
 }
@@ -215,6 +217,7 @@ punch (struct tl_store *store, uint64_t first, uint64_t count)
                       first * TL_BLOCK, count * TL_BLOCK) == 0) {
       tl_map_clear (&store->allocated, first, count);
       tl_map_clear (&store->backed, first, count);
+      tl_map_clear (&store->stale, first, count);
       return;
     }
     store->cannot_punch = errno == EOPNOTSUPP || errno == ENOSYS;
@@ -258,6 +261,8 @@ tl_store_blank (struct tl_store *store, uint64_t offset, uint64_t length)
   enter_to_change (store, offset, length);
   if (length == 0)
     return;
+  tl_stale_zero (store, tl_block_first (offset),
+                 tl_block_count (offset, length));
   tl_journal_zero (store->header.journal, offset, length);
   for (; left > 0; at += part, left -= part) {
     block = tl_block_first (at);
@@ -273,16 +278,6 @@ tl_store_blank (struct tl_store *store, uint64_t offset, uint64_t length)
   tl_map_set (&store->allocated, tl_block_first (offset),
               tl_block_count (offset, length));
   tl_journal_done (store->header.journal);
-}
-
-void
-tl_store_clear (struct tl_store *store)
-{
-  enter_to_change (store, 0, store->size);
-  /* The volume has its memory from the start, and others might take what is
-   * given back.  This is also the quicker way, by far.
-   */
-  wipe (store, 0, store->allocated.blocks);
 }
 
 struct tl_kept *

@@ -102,10 +102,16 @@ void tl_store_zero (struct tl_store *store, uint64_t offset, uint64_t length);
  */
 void tl_store_blank (struct tl_store *store, uint64_t offset, uint64_t length);
 
-/* Zero everything; nothing is allocated afterwards, but no memory is given
- * back.
+/* Everything reads as zeroes from now on and nothing is allocated, but no
+ * memory is given back.  Only the maps change: the old bytes stay in memory,
+ * where no call exposes them, until tl_store_scrub has zeroed them.
  */
 void tl_store_clear (struct tl_store *store);
+
+/* Zero up to 1 MiB of the old bytes.  True: call again, more are left.  A store
+ * that was just opened may have some from the previous process.
+ */
+bool tl_store_scrub (struct tl_store *store);
 
 /* From now on note which blocks change.  0, or -1 where memory is short. */
 int tl_store_watch (struct tl_store *store);

@@ -98,7 +98,7 @@ def none_failed(primary, client):
 
 def same_stores(both):
     """The files of both stores hold the same bytes."""
-    paths = [node.parameters['store'] for node in both.nodes]
+    paths = both.store_files()
     result = pair.run(['cmp', *paths])
     pair.equal((result.returncode, result.stdout + result.stderr), (0, ''),
                'cmp of the two stores')

@@ -12,8 +12,9 @@
 
 #define BLOCKS 10
 #define SIZE (BLOCKS * TL_BLOCK)
-#define SUPER 72 /* bytes of the superblock */
-#define OLD 'o'  /* what the store is full of */
+#define SUPER 72   /* bytes of the superblock */
+#define VERSION 14 /* its byte that holds the version */
+#define OLD 'o'    /* what the store is full of */
 
 enum { PARTS = 5 };
 
@@ -116,7 +117,7 @@ fuzz_one (struct tl_reader *in)
     unsigned char flip = (unsigned char)tl_get (in, 1);
 
     ((unsigned char *)store->header.base)[i] ^= flip;
-    may_count &= !flip;
+    may_count &= !flip || (i == VERSION && flip == ('1' ^ '2'));
   }
   parts (&store->header, part);
   for (unsigned i = 0; i < PARTS; i++)

@@ -127,6 +127,15 @@ class Pair:
             connection_state='Connected', peer_role='Primary',
             peer_disk_state='UpToDate')
 
+    def store_files(self):
+        """The files of store=, once the nodes have zeroed what they cleared."""
+        def scrubbed(path):
+            with open(path + '.header', 'rb') as header:
+                return header.read(16) == b'twinlog store 1\0'
+        paths = [node.parameters['store'] for node in self.nodes]
+        wait_for(lambda: all(map(scrubbed, paths)), 'the stores are scrubbed')
+        return paths
+
     def fail_over(self, dead):
         """Promote the other node of DEAD, whose process was killed."""
         other = self.other(dead)

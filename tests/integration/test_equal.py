@@ -14,7 +14,7 @@ ROUNDS = 3
 
 
 def compare(both, what):
-    paths = [node.parameters['store'] for node in both.nodes]
+    paths = both.store_files()
     for path in paths:
         pair.equal(os.path.getsize(path), BLOCKS * pair.BLOCK, 'size of store')
     result = pair.run(['cmp', *paths])

@@ -8,6 +8,7 @@ unit_tests = {
   'kept': [store_dep],
   'limit': [store_dep],
   'map': [core_dep],
+  'stale': [store_dep],
   'state': [state_dep],
   'store': [store_dep],
   'store_file': [store_dep],
