@@ -91,9 +91,9 @@ static size_t
 fill_iovecs (const struct tl_nbd_client *client, struct iovec *into)
 {
   const struct tl_nbd_request *request = client->answers.first;
-  size_t n = 0;
+  size_t n = 0, room = TL_NBD_TRANSFER;
 
-  for (; request && n < 2 * ANSWERS - 1; request = request->next) {
+  for (; request && room && n < 2 * ANSWERS - 1; request = request->next) {
     uint64_t sent = request->sent;
 
     if (sent < request->header_length) {
@@ -103,8 +103,11 @@ fill_iovecs (const struct tl_nbd_client *client, struct iovec *into)
     } else
       sent -= request->header_length;
     if (sent < request->data_length) {
+      size_t rest = request->data_length - sent;
+
       into[n].iov_base = request->data + sent;
-      into[n++].iov_len = request->data_length - sent;
+      into[n].iov_len = rest < room ? rest : room;
+      room -= into[n++].iov_len;
     }
   }
   return n;
@@ -132,14 +135,16 @@ tl_nbd_send (struct tl_nbd_client *client)
 {
   struct iovec iovecs[2 * ANSWERS];
   struct msghdr message = {.msg_iov = iovecs};
+  size_t sent = 0;
   ssize_t n;
 
-  while (client->answers.first) {
+  while (client->answers.first && sent < TL_NBD_TRANSFER) {
     message.msg_iovlen = fill_iovecs (client, iovecs);
     n = sendmsg (client->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (n >= 0)
+    if (n >= 0) {
       advance (client, (uint64_t)n);
-    else if (errno == EAGAIN)
+      sent += (size_t)n;
+    } else if (errno == EAGAIN)
       return;
     else if (errno != EINTR) {
       client->deaf = true;

@@ -194,7 +194,7 @@ may_read (const struct tl_nbd_client *client)
 {
   return client->phase == TL_NBD_SHAKES ||
          (client->phase == TL_NBD_SERVED &&
-          (client->filling || client->skip || tl_nbd_has_room (client)));
+          (client->filling || tl_nbd_has_room (client)));
 }
 
 void

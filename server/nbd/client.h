@@ -14,6 +14,9 @@
 /* A request is refused from this size on, as nbdkit does. */
 #define TL_NBD_LONGEST (64u << 20)
 
+/* Bytes that a client sends or receives before others get their turn. */
+#define TL_NBD_TRANSFER (1u << 20)
+
 /* Where clients compete, a request is carried out so many bytes at a time. */
 #define TL_NBD_PIECE (16u << 10)
 
@@ -78,9 +81,8 @@ struct tl_nbd_client {
   unsigned char *input; /* TL_NBD_INPUT bytes */
   size_t begin, end;
   struct tl_nbd_request *filling; /* its payload is still coming */
-  uint32_t filled;
-  bool large;    /* the last request was */
-  uint64_t skip; /* bytes of a payload that nobody takes */
+  uint32_t missing;               /* bytes of that payload */
+  bool large;                     /* the last request was */
 
   uint64_t asked;        /* when it had its last request */
   uint64_t asked_little; /* ... of less than TL_NBD_PIECE */
@@ -183,7 +185,7 @@ bool tl_nbd_finish (struct tl_node *node);
 /* REQUEST has ended: put its answer in order. */
 void tl_nbd_answer (struct tl_nbd_request *request);
 
-/* Send what can be sent without waiting. */
+/* Send what can be sent without waiting, about TL_NBD_TRANSFER at most. */
 void tl_nbd_send (struct tl_nbd_client *client);
 
 #endif

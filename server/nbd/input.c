@@ -1,6 +1,7 @@
 /* What clients ask for: read much at once, cut it into requests, and check each
  * one.  A payload is whole before its request goes on, so that a client that
- * stops in the middle of one holds up nobody.
+ * stops in the middle of one holds up nobody.  A refused write is answered
+ * after its payload, too: libnbd drops the connection if the reply comes first.
  */
 #include "nbd/client.h"
 
@@ -182,45 +183,49 @@ take (struct tl_nbd_client *client)
   request->error = error ? error : check (request, offset, length);
   if (!request->error) /* one that is refused may have no data */
     set_up (request, offset, length);
-  client->large = type == TL_NBD_CMD_WRITE && length >= LARGE;
+  client->large =
+      type == TL_NBD_CMD_WRITE && length >= LARGE && !request->error;
   if (type != TL_NBD_CMD_WRITE || !length)
     finish (request);
-  else if (request->error) {
-    client->skip = length;
-    finish (request);
-  } else {
+  else {
     client->filling = request;
-    client->filled = 0;
+    client->missing = length;
   }
   return true;
 }
 
-/* Move what has come of a payload from the buffer to its place. */
+static unsigned char *
+next_of_payload (const struct tl_nbd_client *client)
+{
+  return client->filling->data + client->filling->length - client->missing;
+}
+
+/* N more bytes of the payload have arrived. */
+static void
+arrived (struct tl_nbd_client *client, size_t n)
+{
+  struct tl_nbd_request *request = client->filling;
+
+  client->missing -= (uint32_t)n;
+  if (client->missing)
+    return;
+  client->filling = NULL;
+  finish (request);
+}
+
+/* Move the buffered part of a payload to its place; drop it if the write is
+ * refused.
+ */
 static void
 fill (struct tl_nbd_client *client)
 {
-  struct tl_nbd_request *request = client->filling;
-  uint32_t left = request->length - client->filled;
   size_t there = client->end - client->begin;
-  uint32_t n = there < left ? (uint32_t)there : left;
+  size_t n = there < client->missing ? there : client->missing;
 
-  memcpy (request->data + client->filled, client->input + client->begin, n);
+  if (!client->filling->error)
+    memcpy (next_of_payload (client), client->input + client->begin, n);
   client->begin += n;
-  client->filled += n;
-  if (n == left) {
-    client->filling = NULL;
-    finish (request);
-  }
-}
-
-static void
-skip (struct tl_nbd_client *client)
-{
-  size_t there = client->end - client->begin;
-  size_t n = there < client->skip ? there : client->skip;
-
-  client->begin += n;
-  client->skip -= n;
+  arrived (client, n);
 }
 
 bool
@@ -229,8 +234,6 @@ tl_nbd_parse (struct tl_nbd_client *client)
   while (client->phase == TL_NBD_SERVED) {
     if (client->filling && client->begin < client->end)
       fill (client);
-    if (client->skip)
-      skip (client);
     if (client->filling || client->end - client->begin < TL_NBD_REQUEST_SIZE ||
         !tl_nbd_has_room (client))
       break;
@@ -251,7 +254,7 @@ tl_nbd_parse (struct tl_nbd_client *client)
 bool
 tl_nbd_read (struct tl_nbd_client *client)
 {
-  struct tl_nbd_request *filling = client->filling;
+  const struct tl_nbd_request *filling = client->filling;
   size_t room = TL_NBD_INPUT - client->end;
   struct iovec into[2];
   int n_into = 0;
@@ -259,9 +262,12 @@ tl_nbd_read (struct tl_nbd_client *client)
   ssize_t n;
 
   /* Nothing of a payload is in the buffer any more when it is filled. */
-  if (filling) {
-    most = filling->length - client->filled;
-    into[n_into++] = (struct iovec){filling->data + client->filled, most};
+  if (filling && !filling->error) {
+    most =
+        client->missing < TL_NBD_TRANSFER ? client->missing : TL_NBD_TRANSFER;
+    into[n_into++] = (struct iovec){next_of_payload (client), most};
+    if (most < client->missing)
+      room = 0;
   }
   if (room) {
     into[n_into].iov_base = client->input + client->end;
@@ -275,14 +281,10 @@ tl_nbd_read (struct tl_nbd_client *client)
     return false;
   if (n == -1)
     return errno == EAGAIN || errno == EINTR;
-  if (filling && (size_t)n < most) {
-    client->filled += (uint32_t)n;
-    return true;
-  }
-  if (filling) {
-    client->filling = NULL;
-    finish (filling);
-  }
+  if (most > (size_t)n)
+    most = (size_t)n;
+  if (most)
+    arrived (client, most);
   client->end += (size_t)n - most;
   return client->phase != TL_NBD_SERVED || tl_nbd_parse (client);
 }

@@ -138,6 +138,7 @@ check_answer (const struct tl_nbd_request *request)
   struct header h = settle (request);
   uint64_t magic = tl_get (&out, 4), error = tl_get (&out, 4);
 
+  HOLDS (is_whole (&h));
   HOLDS (request->error || !h.length || h.type == TL_NBD_CMD_CACHE);
   HOLDS (request->error != ENOSPC || (__uint128_t)h.offset + h.length > SIZE);
   HOLDS (tl_get (&out, 8) == h.cookie && !request->data_length);

@@ -6,6 +6,7 @@ import errno
 import json
 import os
 import random
+import select
 import shutil
 
 import nbd
@@ -145,6 +146,24 @@ def test_odd_requests():
     pair.equal(client.answer()[:2], (1, 0), 'a write before the end')
     pair.equal(client.take(1), b'', 'what follows the last answer')
     client.close()
+
+
+def test_refused_writes():
+    """The reply to each kind comes only after the last byte of its payload."""
+    node = pair.Pair(size=SIZE).create().a
+    client, other = raw.Raw(node), connect(node)
+    for offset, length, flags, error in (
+            (SIZE, 1, 0, ENOSPC), (SIZE - 1, 8 * pair.MIB, 0, ENOSPC),
+            (0, 4096, 1 << 9, EINVAL), (0, LONGEST + 1, 0, EINVAL)):
+        client.send(raw.request(raw.WRITE, offset, length, 1, flags)
+                    + b'x' * (length - 1))
+        for _ in range(10):  # the node reads the rest meanwhile
+            other.flush()
+        pair.check(not select.select([client.socket], [], [], 0)[0],
+                   f'an early reply to a write of {length} at {offset}')
+        client.send(b'x' + raw.request(raw.READ, 0, 1, 2))
+        pair.equal(client.answer()[:2], (1, error), 'the refusal')
+        pair.equal(client.answer(1), (2, 0, b'\0'), 'the next request')
 
 
 def test_longest_request():
@@ -325,6 +344,7 @@ def test_off():
 
 if __name__ == '__main__':
     pair.main(test_each_command, test_bad_requests, test_odd_requests,
-              test_longest_request, test_names, test_secondary,
+              test_refused_writes, test_longest_request, test_names,
+              test_secondary,
               test_block_status, test_nbdinfo, test_images, test_qemu_io,
               test_fio_verify, test_off)
