@@ -190,6 +190,8 @@ tl_conn_input (struct tl_conn *conn, bool all)
   bad = tl_receive (conn, all);
   tl_lock (node);
   conn->reading = false;
+  if (conn->backlog)
+    tl_poke (node);
   tl_unlock (node);
   if (bad)
     tl_conn_fail (conn, bad);
@@ -253,8 +255,14 @@ static void
 turn (struct tl_conn *conn)
 {
   struct tl_node *node = conn->node;
-  bool done, dropped, blocked, busy, reading;
+  bool done, dropped, blocked, busy, reading, backlog;
   const char *bad;
+
+  tl_lock (node);
+  backlog = !conn->reading && conn->backlog;
+  tl_unlock (node);
+  if (backlog && conn->phase == TL_PHASE_UP)
+    tl_conn_input (conn, false);
 
   tl_lock (node);
   done = conn->core_done;
@@ -271,7 +279,7 @@ turn (struct tl_conn *conn)
     /* The peer may have said why before it went. */
     if (!conn->read_error)
       tl_conn_input (conn, true);
-    if (conn->phase == TL_PHASE_UP)
+    if (conn->phase == TL_PHASE_UP && !conn->backlog)
       tl_conn_fail (conn, bad);
   } else if (conn->phase == TL_PHASE_UP && done && dropped && !reading)
     tl_conn_linger (conn);

@@ -81,8 +81,9 @@ struct tl_conn {
                                  * the lock held */
 
   /* (reader) */
-  bool batch_open;      /* frames were given to the core since the last batch
-                         * end */
+  bool batch_open; /* frames were given to the core since the last batch
+                    * end */
+  bool backlog;    /* the loop has left whole frames in the buffer, for later */
   unsigned lone_writes; /* that came one by one until now */
   bool looks_first;     /* a worker reads, and as requests come one by one, it
                          * looks for input before it sleeps */
@@ -171,7 +172,8 @@ struct tl_dial {
 };
 
 /* Read what has come on CONN and give it to the core; until the socket is
- * empty where ALL.  Returns why the connection must go, or NULL.
+ * empty where ALL.  Returns why the connection must go, or NULL.  If the frames
+ * take long it sets `backlog` and returns early: call it again, input or not.
  *
  * Frames, acknowledgements included, come in through the reader alone: the
  * thread that has set `reading`.  That is the loop, in this function; or, where

@@ -97,7 +97,9 @@ collect (struct tl_conn *conn, struct batch *batch)
       }
     }
     batch->payloads[batch->n++] = at;
-    bytes += TL_FRAME_SIZE + frame->payload;
+    /* A zero has no payload, and takes as long as its length demands. */
+    bytes += TL_FRAME_SIZE +
+             (frame->length > frame->payload ? frame->length : frame->payload);
     conn->begin += TL_FRAME_SIZE + travels;
   }
 }
@@ -187,14 +189,29 @@ is_core_done (struct tl_conn *conn)
   return done;
 }
 
-/* Why the connection must go, or NULL. */
+/* Why the connection must go, or NULL.  A few bytes of input may be seconds of
+ * work: after its turn the loop acknowledges what it has applied, and leaves
+ * the rest as backlog.
+ */
 static const char *
 parse (struct tl_conn *conn)
 {
+  uint64_t until = 0;
   struct batch batch;
 
+  conn->backlog = false;
   do {
     collect (conn, &batch);
+    if (batch.full && !conn->worker_reads) {
+      uint64_t now = tl_now ();
+
+      if (until)
+        tl_give_way (conn->node);
+      else
+        until = now + TURN;
+      conn->backlog = now >= until;
+      batch.full = !conn->backlog;
+    }
     if (batch.n || conn->batch_open)
       deliver (conn, &batch);
     if (batch.bad)
@@ -286,13 +303,15 @@ tl_receive (struct tl_conn *conn, bool all)
   uint64_t until = tl_now () + TURN;
   const char *bad;
 
-  for (unsigned i = 0; i < READS; i++) {
+  if (conn->backlog && ((bad = parse (conn)) || !all))
+    return bad;
+  for (unsigned i = 0; i < READS && !conn->backlog; i++) {
     size_t room = room_of (conn);
     size_t n = read_once (conn, false, &bad);
 
     if (bad)
       return bad;
-    if (n == 0 || is_core_done (conn))
+    if (n == 0 || conn->backlog || is_core_done (conn))
       break;
     tl_busy_wait (&conn->busy);
     if (all)
@@ -316,7 +335,8 @@ tl_read_begin (struct tl_node *node, const struct tl_call *call)
   if (!node->lone_calls)
     return NULL;
   conn = tl_conn_session (node);
-  if (!conn || conn->send_error || conn->read_error || conn->reading)
+  if (!conn || conn->send_error || conn->read_error || conn->reading ||
+      conn->backlog)
     return NULL;
   conn->reading = conn->worker_reads = true;
   conn->looks_first = node->lone_calls >= LONE_ENOUGH;

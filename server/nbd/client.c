@@ -67,6 +67,7 @@ tl_nbd_end (struct tl_nbd_client *client)
     tl_nbd_give (client->filling);
   client->filling = NULL;
   tl_nbd_drop (&client->ready);
+  tl_nbd_drop (&client->zeroes);
   tl_nbd_drop (&client->answers);
   uv_close ((uv_handle_t *)&client->poll, on_closed);
 }
@@ -85,7 +86,8 @@ is_behind (const struct tl_node *node)
   for (unsigned n = node->nbd.n_clients; n; n--, client = client->next) {
     struct pollfd end = {.fd = client->fd, .events = POLLRDHUP};
 
-    if ((client->phase == TL_NBD_LEAVES && client->ready.first) ||
+    if ((client->phase == TL_NBD_LEAVES &&
+         (client->ready.first || client->zeroes.first)) ||
         (client->phase == TL_NBD_SERVED && poll (&end, 1, 0) == 1))
       return true;
   }
@@ -283,6 +285,8 @@ tl_nbd_take_in (struct tl_node *node, int fd)
   client->node = node;
   client->fd = fd;
   client->ready.end = &client->ready.first;
+  client->zeroes.end = &client->zeroes.first;
+  client->resumed.end = &client->resumed.first;
   client->answers.end = &client->answers.first;
   client->next = nbd->clients ? nbd->clients : client;
   client->prev = nbd->clients ? nbd->clients->prev : client;

@@ -35,6 +35,7 @@ struct tl_nbd_request {
   uint64_t cookie;
   uint64_t began;
   uint64_t offset;
+  uint32_t zeroing; /* bytes that it covers if it is a zero; else 0 */
   uint16_t type, flags;
   int error; /* errno value */
 
@@ -89,9 +90,12 @@ struct tl_nbd_client {
   unsigned requests;     /* that it has, answers that were not sent included */
   uint64_t held;         /* bytes of their memory */
   struct tl_nbd_list ready;   /* the core does not have them yet */
+  struct tl_nbd_list zeroes;  /* ready, but waiting for earlier zeroes */
+  struct tl_nbd_list resumed; /* under way, and their next piece is due */
   struct tl_nbd_list answers; /* to be sent */
   unsigned under_way;
-  uint64_t weight; /* of those */
+  uint64_t weight;  /* of those */
+  uint64_t zeroing; /* bytes that the zeroes among them cover */
 };
 
 /* ---- memory.c ---- */
@@ -174,7 +178,9 @@ void tl_nbd_extents_end (struct tl_nbd_request *request);
 
 /* ---- schedule.c ---- */
 
-/* Give the core what is ready, of each client in turn. */
+/* Give the core one batch of what is ready, of each client in turn, unless the
+ * time slice is over.  Sets `postponed` if more may be ready.
+ */
 void tl_nbd_schedule (struct tl_node *node);
 
 /* Answer what has ended.  False: nothing has. */

@@ -99,6 +99,7 @@ set_up (struct tl_nbd_request *request, uint64_t offset, uint32_t length)
   call->client = &request->client->client;
   call->offset = offset;
   call->length = length;
+  request->zeroing = 0;
   switch (request->type) {
   case TL_NBD_CMD_READ:
     call->op = TL_OP_READ;
@@ -111,6 +112,7 @@ set_up (struct tl_nbd_request *request, uint64_t offset, uint32_t length)
   case TL_NBD_CMD_TRIM:
   case TL_NBD_CMD_WRITE_ZEROES:
     call->op = TL_OP_ZERO;
+    request->zeroing = length;
     call->keep = request->flags & TL_NBD_CMD_FLAG_NO_HOLE;
     break;
   case TL_NBD_CMD_BLOCK_STATUS:

@@ -37,10 +37,14 @@ struct tl_nbd {
   /* (loop) */
   uv_check_t check;
   uv_prepare_t prepare;
+  uv_idle_t awake; /* active while `postponed`: the loop does not sleep */
   struct tl_busy busy;
   struct tl_nbd_client *clients; /* a ring: the one whose turn it is */
   unsigned n_clients;
-  unsigned under_way; /* requests that the core has */
+  unsigned under_way; /* requests that have begun, and not ended */
+  uint64_t slice_end; /* time after which no piece begins in this iteration of
+                       * the loop; 0: none has begun yet */
+  bool postponed;     /* pieces may be waiting for the next iteration */
   struct tl_nbd_memory memory;
 };
 

@@ -2,6 +2,9 @@
  * writes, so that a small one waits for every large one before it.  Where
  * several clients want something, the core is given no more at once than keeps
  * the link busy, of each client in turn, and large requests piece by piece.
+ *
+ * Pieces begin in batches, and for one time slice in each iteration of the
+ * loop, so that no amount of work keeps it from its other sockets and timers.
  */
 #include "nbd/client.h"
 
@@ -13,6 +16,21 @@
  */
 #define ALWAYS 16u       /* requests */
 #define TURN (64u << 10) /* bytes */
+
+#define SLICE 1000       /* microseconds */
+#define BATCH (1u << 20) /* bytes, with OVERHEAD for each piece */
+#define OVERHEAD 1024u
+
+/* A zero is short on the link and long at the peer, where every write queues
+ * behind it.  A client's next one waits while so many bytes are being zeroed.
+ */
+#define ZEROING (1u << 20)
+
+struct batch {
+  struct tl_nbd_list pieces;
+  uint64_t cost; /* bytes */
+  bool shared;   /* several clients compete */
+};
 
 void
 tl_nbd_ended (struct tl_node *node, struct tl_call *call)
@@ -32,10 +50,9 @@ tl_nbd_ended (struct tl_node *node, struct tl_call *call)
  * just now?
  */
 static bool
-is_shared (const struct tl_nbd *nbd)
+is_shared (const struct tl_nbd *nbd, uint64_t now)
 {
   const struct tl_nbd_client *client = nbd->clients;
-  uint64_t now = tl_now ();
   unsigned busy = 0;
   bool little = false;
 
@@ -56,44 +73,77 @@ weight (const struct tl_nbd_request *request)
   return request->length < TL_NBD_PIECE ? request->length : TURN;
 }
 
-/* Take one client's turn.  False: it has nothing that may begin. */
-static bool
-take_turn (struct tl_nbd *nbd, struct tl_nbd_client *client, bool shared,
-           struct tl_nbd_list *batch)
+/* Add the next piece of REQUEST to BATCH. */
+static void
+add_piece (struct batch *batch, struct tl_nbd_request *request)
 {
-  uint64_t taken = 0;
-  bool any = false;
+  struct tl_call *call = &request->call;
 
-  while (client->ready.first && taken < TURN &&
-         ((client->under_way < ALWAYS && client->weight < TURN) ||
-          (!shared && nbd->under_way < REQUESTS))) {
-    struct tl_nbd_request *request = tl_nbd_pop (&client->ready);
-
-    any = true;
-    taken += weight (request);
-    nbd->under_way++;
-    client->under_way++;
-    client->weight += weight (request);
-    tl_nbd_add (batch, request);
-  }
-  return any;
+  call->most = batch->shared && !call->snapshot ? TL_NBD_PIECE : 0;
+  tl_call_cut (call);
+  batch->cost += OVERHEAD + (call->snapshot ? TL_BLOCK : call->request.length);
+  tl_nbd_add (&batch->pieces, request);
 }
 
-/* Tell the core of BATCH, in one critical section.  SHARED: several clients
- * compete.
- */
+static bool
+may_start (const struct tl_nbd_client *client, const struct batch *batch)
+{
+  return (client->under_way < ALWAYS && client->weight < TURN) ||
+         (!batch->shared && client->node->nbd.under_way < REQUESTS);
+}
+
 static void
-begin (struct tl_node *node, struct tl_nbd_list *batch, bool shared)
+start (struct batch *batch, struct tl_nbd_request *request)
+{
+  struct tl_nbd_client *client = request->client;
+
+  client->node->nbd.under_way++;
+  client->under_way++;
+  client->weight += weight (request);
+  client->zeroing += request->zeroing;
+  add_piece (batch, request);
+}
+
+/* Take one client's turn.  Each of its queues gets a share, so that its own
+ * writes do not wait for its long zeroes either.  False: it has nothing that
+ * may begin.
+ */
+static bool
+take_turn (struct tl_nbd_client *client, struct batch *batch)
+{
+  uint64_t before = batch->cost, until = before + TURN;
+
+  while (client->zeroes.first && batch->cost < until &&
+         client->zeroing < ZEROING && may_start (client, batch))
+    start (batch, tl_nbd_pop (&client->zeroes));
+  until = batch->cost + TURN;
+  while (client->ready.first && batch->cost < until &&
+         may_start (client, batch)) {
+    struct tl_nbd_request *request = tl_nbd_pop (&client->ready);
+
+    if (request->zeroing &&
+        (client->zeroing >= ZEROING || client->zeroes.first))
+      tl_nbd_add (&client->zeroes, request);
+    else
+      start (batch, request);
+  }
+  until = batch->cost + TURN;
+  while (client->resumed.first && batch->cost < until)
+    add_piece (batch, tl_nbd_pop (&client->resumed));
+  return batch->cost > before;
+}
+
+/* Tell the core of BATCH, in one critical section. */
+static void
+begin (struct tl_node *node, struct batch *batch)
 {
   struct tl_nbd_request *request;
   struct tl_copy copy;
 
-  for (request = batch->first; request; request = request->next) {
-    request->call.most = shared && !request->call.snapshot ? TL_NBD_PIECE : 0;
-    tl_call_cut (&request->call);
-  }
+  if (batch->cost >= BATCH)
+    tl_give_way (node);
   tl_lock (node);
-  while ((request = tl_nbd_pop (batch))) {
+  while ((request = tl_nbd_pop (&batch->pieces))) {
     if (tl_call_begin (node, &request->call, TL_CALL_LOOPS))
       tl_nbd_ended (node, &request->call);
     tl_store_take (node->store, &copy);
@@ -114,18 +164,23 @@ void
 tl_nbd_schedule (struct tl_node *node)
 {
   struct tl_nbd *nbd = &node->nbd;
-  struct tl_nbd_list batch = {.end = &batch.first};
-  bool shared = is_shared (nbd);
+  struct batch batch = {.pieces.end = &batch.pieces.first};
+  uint64_t now = tl_now ();
   unsigned idle = 0;
 
-  while (idle < nbd->n_clients) {
+  if (!nbd->slice_end)
+    nbd->slice_end = now + SLICE;
+  nbd->postponed = now >= nbd->slice_end;
+  batch.shared = is_shared (nbd, now);
+  while (idle < nbd->n_clients && !nbd->postponed) {
     struct tl_nbd_client *client = nbd->clients;
 
     nbd->clients = client->next;
-    idle = take_turn (nbd, client, shared, &batch) ? 0 : idle + 1;
+    idle = take_turn (client, &batch) ? 0 : idle + 1;
+    nbd->postponed = batch.cost >= BATCH;
   }
-  if (batch.first)
-    begin (node, &batch, shared);
+  if (batch.pieces.first)
+    begin (node, &batch);
 }
 
 /* ---- End ---- */
@@ -148,6 +203,7 @@ end (struct tl_nbd_request *request)
   nbd->under_way--;
   request->client->under_way--;
   request->client->weight -= weight (request);
+  request->client->zeroing -= request->zeroing;
   tl_nbd_answer (request);
 }
 
@@ -155,7 +211,6 @@ bool
 tl_nbd_finish (struct tl_node *node)
 {
   struct tl_nbd *nbd = &node->nbd;
-  struct tl_nbd_list more = {.end = &more.first};
   struct tl_call *call, *next;
 
   tl_lock (node);
@@ -170,11 +225,9 @@ tl_nbd_finish (struct tl_node *node)
 
     next = call->next;
     if (goes_on (request))
-      tl_nbd_add (&more, request);
+      tl_nbd_add (&request->client->resumed, request);
     else
       end (request);
   }
-  if (more.first)
-    begin (node, &more, is_shared (nbd));
   return true;
 }

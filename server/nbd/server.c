@@ -36,7 +36,8 @@ tl_nbd_turn (struct tl_node *node)
         tl_nbd_serve (client);
     }
     tl_nbd_schedule (node);
-  } while (tl_nbd_finish (node));
+  } while (tl_nbd_finish (node) ||
+           (node->nbd.postponed && tl_now () < node->nbd.slice_end));
 }
 
 void
@@ -65,7 +66,7 @@ on_check (uv_check_t *check)
   struct tl_node *node = check->data;
 
   tl_busy_came (&node->nbd.busy);
-  if (node->nbd.under_way)
+  if (node->nbd.under_way || node->nbd.postponed)
     tl_nbd_turn (node);
 }
 
@@ -96,13 +97,12 @@ look_at (struct tl_node *node, struct look look[LOOKS])
   return n;
 }
 
-/* The loop is about to sleep.  Where a client waits for the end of each
- * request, look for what comes next instead.
+/* Where a client waits for the end of each request, look for what comes next
+ * instead of sleeping.
  */
 static void
-on_prepare (uv_prepare_t *prepare)
+busy_poll (struct tl_node *node)
 {
-  struct tl_node *node = prepare->data;
   struct tl_nbd *nbd = &node->nbd;
   uint64_t until = tl_now () + TURN;
   struct look looks[LOOKS];
@@ -110,13 +110,15 @@ on_prepare (uv_prepare_t *prepare)
   unsigned n;
 
   tl_busy_wait (&nbd->busy);
-  while (nbd->busy.since < until && (n = look_at (node, looks))) {
+  while (!nbd->postponed && nbd->busy.since < until &&
+         (n = look_at (node, looks))) {
     for (unsigned i = 0; i < n; i++)
       fds[i] = looks[i].fd;
     came = tl_busy_look (&nbd->busy, fds, n);
     if (came == -1)
       return;
     tl_busy_came (&nbd->busy);
+    nbd->slice_end = 0;
     if (looks[came].conn)
       tl_conn_input (looks[came].conn, false);
     else
@@ -124,6 +126,27 @@ on_prepare (uv_prepare_t *prepare)
     tl_nbd_turn (node);
     tl_busy_wait (&nbd->busy);
   }
+}
+
+/* libuv polls without sleeping while an idle handle is active. */
+static void
+on_awake (uv_idle_t *idle)
+{
+}
+
+/* The loop is about to poll its sockets; a new time slice follows. */
+static void
+on_prepare (uv_prepare_t *prepare)
+{
+  struct tl_node *node = prepare->data;
+  struct tl_nbd *nbd = &node->nbd;
+
+  busy_poll (node);
+  nbd->slice_end = 0;
+  if (nbd->postponed)
+    uv_idle_start (&nbd->awake, on_awake);
+  else
+    uv_idle_stop (&nbd->awake);
 }
 
 void
@@ -138,6 +161,7 @@ tl_nbd_init (struct tl_node *node)
   uv_prepare_init (&node->loop, &nbd->prepare);
   nbd->prepare.data = node;
   uv_prepare_start (&nbd->prepare, on_prepare);
+  uv_idle_init (&node->loop, &nbd->awake);
   nbd->busy.most = node->config.busy_poll;
 }
 
@@ -147,13 +171,18 @@ tl_nbd_free (struct tl_node *node)
   tl_nbd_memory_free (&node->nbd.memory);
   uv_close ((uv_handle_t *)&node->nbd.check, NULL);
   uv_close ((uv_handle_t *)&node->nbd.prepare, NULL);
+  uv_close ((uv_handle_t *)&node->nbd.awake, NULL);
 }
 
 void
 tl_nbd_end_all (struct tl_node *node)
 {
-  struct tl_nbd_client *client = node->nbd.clients;
+  struct tl_nbd_client *client;
 
+  /* Every request fails at once now: none is left without its reply. */
+  node->nbd.slice_end = UINT64_MAX;
+  tl_nbd_turn (node);
+  client = node->nbd.clients;
   for (unsigned n = node->nbd.n_clients; n; n--, client = client->next)
     tl_nbd_end (client);
 }

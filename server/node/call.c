@@ -7,10 +7,11 @@
 #include <errno.h>
 #include <string.h>
 
-/* Memory that stays is zeroed byte by byte, with the lock held: so much of it,
- * so that others get their turn.
+/* A zero holds the lock, on both nodes, while memory is zeroed, allocated or
+ * released.  A piece of these sizes takes a millisecond or two.
  */
-#define KEEP_MAX (4u << 20)
+#define KEEP_MAX (1u << 20)
+#define PUNCH_MAX (4u << 20)
 
 /* ---- Who is inside ---- */
 
@@ -110,7 +111,7 @@ tl_call_cut (struct tl_call *call)
   uint32_t most = call->op != TL_OP_ZERO
                       ? (call->most ? call->most : TL_PAYLOAD_MAX)
                   : call->keep ? KEEP_MAX
-                               : TL_ZERO_MAX;
+                               : PUNCH_MAX;
   uint32_t before = call->request.length;
 
   call->offset += before;
@@ -154,7 +155,10 @@ tl_call_begin (struct tl_node *node, struct tl_call *call, uint32_t state)
     remove_inside (node, &call->inside);
     return error;
   }
-  request->began = call->inside.began; /* 0 before the first piece */
+  /* The deadline counts from the first piece.  A zero of 4 GiB takes seconds on
+   * a healthy pair, so each of its pieces has a deadline of its own.
+   */
+  request->began = call->op == TL_OP_ZERO ? 0 : call->inside.began;
   if (!call->inside.linked)
     enter (node, &call->inside);
   node->waiting++;

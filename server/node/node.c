@@ -157,6 +157,7 @@ make_node (const struct tl_node_config *config)
   node->cpu_latency.fd = -1;
   node->wake = node->armed = UINT64_MAX;
   pthread_mutex_init (&node->lock, NULL);
+  pthread_mutex_init (&node->zero_lock, NULL);
   pthread_mutex_init (&node->arbiter.child_lock, NULL);
   pthread_condattr_init (&attributes);
   pthread_condattr_setclock (&attributes, CLOCK_MONOTONIC);
@@ -193,6 +194,7 @@ free_node (struct tl_node *node)
   pthread_cond_destroy (&node->follow.work);
   pthread_cond_destroy (&node->checkpoint.work);
   pthread_mutex_destroy (&node->arbiter.child_lock);
+  pthread_mutex_destroy (&node->zero_lock);
   pthread_mutex_destroy (&node->lock);
   free (node);
 }

@@ -9,6 +9,9 @@
 #include <time.h>
 #include <unistd.h>
 
+/* Bytes from which a piece holds the lock long enough for others to notice. */
+#define LONG_PIECE (256u << 10)
+
 /* Wait for the end of CALL.  The core bounds the wait, by the deadline; should
  * the loop be held up, the worker itself tells the core the time.
  */
@@ -41,11 +44,20 @@ run (struct tl_node *node, struct tl_call *call)
 {
   struct tl_conn *conn;
   struct tl_copy copy;
+  bool is_long, zeroes;
   int error;
 
   tl_call_cut (call);
+  is_long = call->request.length >= LONG_PIECE;
+  zeroes = is_long && call->op == TL_OP_ZERO;
+  if (zeroes)
+    pthread_mutex_lock (&node->zero_lock);
+  if (is_long)
+    tl_give_way (node);
   tl_lock (node);
   error = tl_call_begin (node, call, TL_CALL_WAITS);
+  if (zeroes)
+    pthread_mutex_unlock (&node->zero_lock);
   if (error) {
     tl_unlock (node);
     return error;

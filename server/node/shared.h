@@ -64,6 +64,10 @@ struct tl_node {
   int listen_fd; /* an epoll descriptor that watches the listening sockets */
   struct tl_store *store;
 
+  /* Taken before `lock` by a worker with a long zero, so that other threads
+   * queue behind one of those, not behind one for each worker.
+   */
+  pthread_mutex_t zero_lock;
   pthread_mutex_t lock;
   _Atomic uint32_t lock_waits, lock_grants; /* waits in tl_lock: begun, ended */
   pthread_cond_t changed; /* a request left while somebody waits for that, or
