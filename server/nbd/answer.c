@@ -144,6 +144,7 @@ tl_nbd_send (struct tl_nbd_client *client)
     if (n >= 0) {
       advance (client, (uint64_t)n);
       sent += (size_t)n;
+      client->stalled = 0;
     } else if (errno == EAGAIN)
       return;
     else if (errno != EINTR) {

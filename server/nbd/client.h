@@ -69,11 +69,15 @@ struct tl_nbd_client {
   enum tl_nbd_phase phase;
   int fd;
   uv_poll_t poll;
-  int watched; /* events */
-  bool closed; /* the handle is */
+  int watched;      /* events */
+  bool closed;      /* the handle is */
+  uint64_t number;  /* in the order of connecting */
+  uint64_t stalled; /* ticks: of its handshake, or since it made progress */
 
   struct tl_nbd_handshake handshake;
+  enum tl_nbd_step step; /* follows once its reply is sent */
   struct tl_admission admission;
+  bool refused;            /* the log has told of it */
   struct tl_client client; /* once it was let in */
   bool admitted;
   bool deaf; /* it takes no answers any more */
@@ -122,6 +126,32 @@ void tl_nbd_end (struct tl_nbd_client *client);
 
 /* Free it, if it is over and nothing uses it any more. */
 void tl_nbd_let_go (struct tl_nbd_client *client);
+
+/* ---- admit.c ---- */
+
+/* Answer some of its options.  False: the client must go. */
+bool tl_nbd_negotiate (struct tl_nbd_client *client);
+
+/* Has it closed its sending side, with requests possibly still unread? */
+bool tl_nbd_half_closed (const struct tl_nbd_client *client);
+
+/* Has a closed connection left requests that have not ended?  A new client may
+ * be the old one, which repeats them, so it waits until they have.
+ */
+bool tl_nbd_behind (const struct tl_node *node);
+
+/* Ask the node to admit it.  BEHIND is a result of tl_nbd_behind from after its
+ * option was read.  False: it has to wait, as TL_NBD_KNOCKS.
+ */
+bool tl_nbd_knock (struct tl_nbd_client *client, bool behind);
+
+/* ---- stall.c ---- */
+
+/* Start the timer that disconnects stalled clients, unless it runs. */
+void tl_nbd_time_clients (struct tl_node *node);
+
+/* Make room for one more connection.  False: admitted clients have it all. */
+bool tl_nbd_make_room (struct tl_node *node);
 
 /* ---- Lists ---- */
 

@@ -173,10 +173,10 @@ inform (struct tl_nbd_handshake *h, const struct tl_nbd_export *export,
   return accept_option (h);
 }
 
-/* INFO is answered by every node, GO only by one that lets the client in. */
+/* The protocol demands that INFO and GO have the same outcome. */
 static enum tl_nbd_step
 info_or_go (struct tl_nbd_handshake *h, const struct tl_nbd_export *export,
-            const char *description, struct tl_reader *in)
+            struct tl_reader *in)
 {
   struct text name = get_text (in);
   uint64_t n = tl_get (in, 2);
@@ -193,8 +193,7 @@ info_or_go (struct tl_nbd_handshake *h, const struct tl_nbd_export *export,
     h->name |= info == TL_NBD_INFO_NAME;
     h->description |= info == TL_NBD_INFO_DESCRIPTION;
   }
-  return h->option == TL_NBD_OPT_GO ? TL_NBD_ADMIT
-                                    : inform (h, export, description);
+  return TL_NBD_ADMIT;
 }
 
 /* To LIST_META_CONTEXT "base:" means every context, and so does no query at
@@ -242,7 +241,7 @@ answer (struct tl_nbd_handshake *h, const struct tl_nbd_export *export,
     return in->left ? refuse_data (h) : list (h, description);
   case TL_NBD_OPT_INFO:
   case TL_NBD_OPT_GO:
-    return info_or_go (h, export, description, in);
+    return info_or_go (h, export, in);
   case TL_NBD_OPT_STRUCTURED_REPLY:
     if (in->left)
       return refuse_data (h);
@@ -350,5 +349,5 @@ tl_nbd_admit (struct tl_nbd_handshake *h, const struct tl_nbd_export *export,
   if (why)
     return refuse (h, TL_NBD_REP_ERR_UNKNOWN, why);
   inform (h, export, description);
-  return TL_NBD_READY;
+  return h->option == TL_NBD_OPT_GO ? TL_NBD_READY : TL_NBD_MORE;
 }

@@ -38,6 +38,8 @@ struct tl_nbd_handshake {
   bool structured; /* replies */
   bool allocation; /* the client may ask for base:allocation */
 
+  uint32_t option; /* the last one */
+
   /* What is to be sent.  Before each call the caller has sent it, and has set
    * the length to 0.
    */
@@ -48,7 +50,6 @@ struct tl_nbd_handshake {
   bool begun;             /* the client has sent its flags */
   bool fixed;             /* it expects replies to options */
   bool zeroes;            /* it expects TL_NBD_ZEROES */
-  uint32_t option;        /* the last one */
   uint32_t skip;          /* bytes to come of one that is too long */
   bool by_volume;         /* INFO, GO: the name was not "" */
   bool name, description; /* INFO, GO: the client asked for them */
@@ -70,6 +71,7 @@ enum tl_nbd_step tl_nbd_shake (struct tl_nbd_handshake *h,
 
 /* The answer to TL_NBD_ADMIT: the node lets the client in, or says WHY not.
  * A refused client may go on with TL_NBD_MORE, unless its option cannot fail.
+ * After TL_NBD_OPT_INFO the handshake continues in either case.
  */
 enum tl_nbd_step tl_nbd_admit (struct tl_nbd_handshake *h,
                                const struct tl_nbd_export *export,

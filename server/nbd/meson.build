@@ -1,4 +1,5 @@
 rooms += files(
+  'admit.c',
   'answer.c',
   'client.c',
   'extents.c',
@@ -7,4 +8,5 @@ rooms += files(
   'memory.c',
   'schedule.c',
   'server.c',
+  'stall.c',
 )

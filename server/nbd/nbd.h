@@ -2,10 +2,11 @@
  * thread sleeps for a request, so that none has to be woken.  The rules are the
  * same as for clients of nbdkit, and so is the code: node/call.h.
  *
- * server.c has the turns of the loop.  client.c lets clients in and out, and
- * handshake.c is what they agree on; input.c reads requests, schedule.c has
- * them carried out, and answer.c answers them.  All of it runs on the loop,
- * save tl_nbd_ended.
+ * server.c has the turns of the loop, and client.c the connections.  admit.c
+ * runs the handshake that handshake.c defines; input.c reads requests,
+ * schedule.c has them carried out, and answer.c answers them.  stall.c
+ * disconnects clients that stall.  All of it runs on the loop, save
+ * tl_nbd_ended.
  *
  * It may call what the rooms share (node/shared.h), which also tells what
  * (lock) and (loop) mean.
@@ -38,14 +39,18 @@ struct tl_nbd {
   uv_check_t check;
   uv_prepare_t prepare;
   uv_idle_t awake; /* active while `postponed`: the loop does not sleep */
+  uv_timer_t tick; /* runs while there are clients */
   struct tl_busy busy;
   struct tl_nbd_client *clients; /* a ring: the one whose turn it is */
   unsigned n_clients;
+  uint64_t accepted;  /* connections so far */
   unsigned under_way; /* requests that have begun, and not ended */
   uint64_t slice_end; /* time after which no piece begins in this iteration of
                        * the loop; 0: none has begun yet */
   bool postponed;     /* pieces may be waiting for the next iteration */
   struct tl_nbd_memory memory;
+  /* Times until which stall.c does not repeat these lines of the log. */
+  uint64_t quiet_slow, quiet_crowded, quiet_full;
 };
 
 /* Before the loop runs; and when it ends, with nobody left. */

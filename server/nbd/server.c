@@ -19,22 +19,34 @@ struct look {
   struct tl_conn *conn;
 };
 
+static void
+serve_all (struct tl_node *node)
+{
+  struct tl_nbd_client *client = node->nbd.clients, *next;
+  bool asked = false, behind = false;
+
+  for (unsigned n = node->nbd.n_clients; n; n--, client = next) {
+    next = client->next;
+    if (client->phase == TL_NBD_GONE)
+      tl_nbd_let_go (client);
+    else if (client->phase == TL_NBD_KNOCKS) {
+      if (!asked)
+        behind = tl_nbd_behind (node);
+      asked = true;
+      if (tl_nbd_knock (client, behind))
+        tl_nbd_serve (client);
+    } else if (client->answers.first || client->deaf ||
+               client->phase == TL_NBD_LEAVES)
+      tl_nbd_serve (client);
+  }
+}
+
 void
 tl_nbd_turn (struct tl_node *node)
 {
-  struct tl_nbd_client *client, *next;
-
   tl_nbd_finish (node);
   do {
-    client = node->nbd.clients;
-    for (unsigned n = node->nbd.n_clients; n; n--, client = next) {
-      next = client->next;
-      if (client->phase == TL_NBD_GONE)
-        tl_nbd_let_go (client);
-      else if (client->answers.first || client->deaf ||
-               client->phase == TL_NBD_KNOCKS || client->phase == TL_NBD_LEAVES)
-        tl_nbd_serve (client);
-    }
+    serve_all (node);
     tl_nbd_schedule (node);
   } while (tl_nbd_finish (node) ||
            (node->nbd.postponed && tl_now () < node->nbd.slice_end));
@@ -162,6 +174,8 @@ tl_nbd_init (struct tl_node *node)
   nbd->prepare.data = node;
   uv_prepare_start (&nbd->prepare, on_prepare);
   uv_idle_init (&node->loop, &nbd->awake);
+  uv_timer_init (&node->loop, &nbd->tick);
+  nbd->tick.data = node;
   nbd->busy.most = node->config.busy_poll;
 }
 
@@ -172,6 +186,7 @@ tl_nbd_free (struct tl_node *node)
   uv_close ((uv_handle_t *)&node->nbd.check, NULL);
   uv_close ((uv_handle_t *)&node->nbd.prepare, NULL);
   uv_close ((uv_handle_t *)&node->nbd.awake, NULL);
+  uv_close ((uv_handle_t *)&node->nbd.tick, NULL);
 }
 
 void

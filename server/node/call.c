@@ -159,6 +159,7 @@ tl_call_begin (struct tl_node *node, struct tl_call *call, uint32_t state)
    * a healthy pair, so each of its pieces has a deadline of its own.
    */
   request->began = call->op == TL_OP_ZERO ? 0 : call->inside.began;
+  call->inside.own_zero = state == TL_CALL_LOOPS && call->op == TL_OP_ZERO;
   if (!call->inside.linked)
     enter (node, &call->inside);
   node->waiting++;

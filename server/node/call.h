@@ -15,6 +15,7 @@ struct tl_inside {
   uint64_t began; /* time */
   struct tl_inside *next, *prev;
   bool linked;
+  bool own_zero; /* a zero from a client of the built-in server */
 };
 
 struct tl_extent {

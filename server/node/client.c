@@ -6,6 +6,20 @@
 #include <stdlib.h>
 #include <time.h>
 
+/* Are requests from before ADMISSION in flight, which it must not overtake?  A
+ * zero may take longer than the deadline, and is waited for only if its client
+ * may be gone: the built-in server knows that of its own, and says `behind`.
+ */
+static bool
+must_wait (const struct tl_node *node, const struct tl_admission *admission)
+{
+  for (const struct tl_inside *inside = node->inside_first;
+       inside && inside->number <= admission->number; inside = inside->next)
+    if (!admission->own || !inside->own_zero)
+      return true;
+  return admission->behind;
+}
+
 int
 tl_admit_try (struct tl_node *node, struct tl_admission *admission, char *why,
               size_t why_size)
@@ -21,8 +35,7 @@ tl_admit_try (struct tl_node *node, struct tl_admission *admission, char *why,
     admission->number = node->entered;
     admission->until = tl_now () + node->config.deadline;
   }
-  if (!node->inside_first || node->inside_first->number > admission->number) {
-    node->clients++;
+  if (!must_wait (node, admission)) {
     admission->epoch = tl_core_epoch (node->core);
     return 1;
   }
@@ -54,6 +67,7 @@ tl_node_admit (struct tl_node *node, char *why, size_t why_size)
     pthread_cond_timedwait (&node->changed, &node->lock, &end);
     node->admitting--;
   }
+  node->clients += in == 1;
   tl_unlock (node);
   client->epoch = admission.epoch;
   if (in == -1) {

@@ -39,10 +39,13 @@ struct tl_admission {
   uint64_t number; /* of the newest request that was inside when it came */
   uint64_t until;  /* when it is refused */
   uint64_t epoch;  /* once it is in */
+  bool own;        /* it is a client of the built-in server */
+  bool behind;     /* that server has requests of a closed connection */
 };
 
-/* Let it in, as tl_node_admit does, but without a wait: 1; 0, try again once a
- * request has left, and at `until`; -1 with one line in WHY.  Lock held.
+/* May it be let in now?  1: yes, and the caller counts it in node->clients; 0:
+ * try again once a request has left, and at `until`; -1: no, with one line in
+ * WHY.  Lock held.
  */
 int tl_admit_try (struct tl_node *node, struct tl_admission *admission,
                   char *why, size_t why_size);
@@ -136,6 +139,16 @@ struct tl_node {
 };
 
 uint64_t tl_now (void); /* monotonic, microseconds */
+
+/* How long a client may keep the node waiting, in microseconds.  The wait
+ * delays no other client, and a machine under load is not to lose its device
+ * over it.
+ */
+static inline uint64_t
+tl_patience (const struct tl_node *node)
+{
+  return 10 * node->config.deadline;
+}
 
 /* Fresh random bytes; waits where the system has none yet. */
 void tl_random_bytes (void *bytes, size_t length);

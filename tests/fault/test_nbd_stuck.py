@@ -168,14 +168,15 @@ def test_too_many():
 
     def full():
         try:
-            idle.append(raw.Raw(served.node, greeted=True))
+            idle.append(raw.Raw(served.node))
         except (pair.Failure, OSError):  # it hung up
             return True
         return False
     pair.wait_for(full, 'the node lets nobody in', pause=0)
     print(f'  {len(idle)} idle clients', flush=True)
     served.goes_on()
-    pair.equal(served.node.get('clients'), 1, 'clients that were let in')
+    pair.equal(served.node.get('clients'), 256, 'clients that were let in')
+    served.node.says('client refused', '256 clients')
     for one in idle:
         one.close()
     pair.wait_for(lambda: not full(), 'the node lets somebody in')

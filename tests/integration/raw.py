@@ -8,8 +8,8 @@ import struct
 import pair
 
 READ, WRITE, DISC, FLUSH, TRIM, CACHE, ZERO, STATUS = range(8)
-OPT_GO = 7
-REP_ACK, REP_INFO, ERR_UNKNOWN = 1, 3, 0x80000006
+OPT_LIST, OPT_INFO, OPT_GO = 3, 6, 7
+REP_ACK, REP_INFO, ERR_UNSUP, ERR_UNKNOWN = 1, 3, 0x80000001, 0x80000006
 
 OPTION = struct.Struct('>8sII')
 OPTION_REPLY = struct.Struct('>QIII')
@@ -26,6 +26,10 @@ def option(number, data=b''):
 
 def go(name=b''):
     return option(OPT_GO, struct.pack('>I', len(name)) + name + bytes(2))
+
+
+def info():
+    return option(OPT_INFO, bytes(6))
 
 
 def request(command, offset=0, length=0, cookie=0, flags=0):

@@ -213,10 +213,13 @@ def test_secondary():
     pair.equal(kind, raw.ERR_UNKNOWN, 'reply of a secondary')
     pair.contains(text.decode(), ['secondary', 'node a is primary'],
                   'refusal')
+    pair.equal(client.ask(raw.info()), (kind, text), 'reply to INFO')
     pair.equal(both.b.get('clients'), 0, 'clients of the secondary')
     both.b.says('client refused', 'secondary')
     both.a.kill()
     both.fail_over(both.a)
+    pair.equal(client.ask(raw.info())[0], raw.REP_ACK, 'INFO of the primary')
+    pair.equal(both.b.get('clients'), 0, 'clients after INFO')
     pair.equal(client.ask(raw.go())[0], raw.REP_ACK, 'reply of the primary')
 
 

@@ -53,7 +53,7 @@ inside_since (struct slot *slot, uint64_t time)
     return;
   tl_lock (node);
   for (inside = node->inside_first; inside; inside = inside->next)
-    if (inside->began < time) {
+    if (inside->began < time && !inside->own_zero) {
       violation (slot->test, "a client is inside with a request from before");
       break;
     }

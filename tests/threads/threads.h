@@ -137,7 +137,7 @@ void inside_squeeze (struct slot *slot);
 void inside_watched (struct test *test, struct slot *slot);
 
 /* Whoever is let in finds no request inside that began before TIME, when it
- * came.
+ * came, except zeroes of the built-in server's other clients.
  */
 void inside_since (struct slot *slot, uint64_t time);
 

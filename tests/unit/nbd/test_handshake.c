@@ -43,17 +43,20 @@ START_TEST (go_refused_by_the_node)
 }
 END_TEST
 
-/* A secondary answers as well: it is not asked to let the client in. */
+/* It has the outcome of GO, and the handshake continues. */
 START_TEST (info)
 {
   connect_with (3);
   why = "this node is secondary";
+  ck_assert_int_eq (option (TL_NBD_OPT_INFO, B ("\0\0\0\0\0\0")), TL_NBD_MORE);
+  assert_refused (B (UNKNOWN ("\6")), "this node is secondary");
+  why = NULL;
   ck_assert_int_eq (option (TL_NBD_OPT_INFO, B ("\0\0\0\0\0\1\0\1")),
                     TL_NBD_MORE);
   assert_got (B (INFO ("\6", "\x0c") "\0\0" EXPORT /* */
                      INFO ("\6", "\2") "\0\1"      /* */
                  INFO ("\6", "\x0e") SIZES ACK ("\6")));
-  ck_assert_uint_eq (asked, 0);
+  ck_assert_uint_eq (asked, 2);
 }
 END_TEST
 
