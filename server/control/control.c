@@ -2,12 +2,13 @@
  * answered by one.  Served by the loop thread.
  *
  * A client has at most one command under way; what it sends meanwhile waits.
- * Anybody who asks too long a line, or does not take its answers, is closed.
+ * Anybody who asks too long a line, stalls within one, or does not take its
+ * answers, is closed.
  */
 #include "node/shared.h"
+#include "control/client.h"
 #include "control/command.h"
 #include "control/status_json.h"
-#include "control/who.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -15,6 +16,9 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+/* Lines of one client that are answered before others get their turn. */
+#define LINES 4
 
 static void take_lines (struct tl_control_client *client);
 static void on_poll (uv_poll_t *poll, int status, int events);
@@ -28,6 +32,8 @@ on_closed (uv_handle_t *handle)
 
   close (client->fd);
   client->used = false;
+  if (client->heir != -1)
+    tl_control_seat (client, client->heir, client->heir_looks);
   tl_turn (client->node);
 }
 
@@ -183,8 +189,8 @@ take_line (struct tl_control_client *client, const char *line, size_t length)
     start_command (client, &command);
 }
 
-static bool
-waits (struct tl_control_client *client)
+bool
+tl_control_waits (struct tl_control_client *client)
 {
   bool w;
 
@@ -197,10 +203,18 @@ waits (struct tl_control_client *client)
 static void
 take_lines (struct tl_control_client *client)
 {
-  while (!client->closing && !waits (client)) {
+  client->backlog = false;
+  for (unsigned n = 0; !client->closing && !tl_control_waits (client); n++) {
     char *end = memchr (client->line, '\n', client->filled);
     size_t length;
 
+    if (end && n == LINES) {
+      client->backlog = true;
+      tl_lock (client->node);
+      tl_poke (client->node);
+      tl_unlock (client->node);
+      return;
+    }
     if (!end) {
       if (client->filled == TL_CONTROL_LINE) {
         send_line (
@@ -218,6 +232,8 @@ take_lines (struct tl_control_client *client)
       /* The last line may lack its end. */
       end = client->line + client->filled++;
     }
+    client->served = true;
+    client->since = tl_now ();
     length = (size_t)(end - client->line);
     take_line (client, client->line, length);
     client->filled -= length + 1;
@@ -246,6 +262,7 @@ take_reply (struct tl_control_client *client)
   tl_unlock (node);
   if (!replied)
     return;
+  client->since = tl_now ();
   send_line (client, tl_answer_json (status, text));
   take_lines (client);
 }
@@ -258,6 +275,10 @@ on_poll (uv_poll_t *poll, int status, int events)
   size_t room = TL_CONTROL_LINE - client->filled;
   ssize_t n = 0;
 
+  if (client->backlog && status >= 0)
+    return;
+  if (!client->filled)
+    client->since = tl_now ();
   if (room) {
     n = recv (client->fd, client->line + client->filled, room, MSG_DONTWAIT);
     if (n == -1 && (errno == EAGAIN || errno == EINTR) && status >= 0)
@@ -298,76 +319,63 @@ tl_control_reply (struct tl_node *node, uint64_t token, int status,
   }
 }
 
-/* ---- Accepting ---- */
+/* ---- The life of a client ---- */
 
-/* Turn the owner of FD away with one line. */
-static void
-turn_away (int fd, int status, const char *text)
+int
+tl_control_open (struct tl_control_client *client, int fd, bool looks)
 {
-  char *line = tl_answer_json (status, text);
-
-  if (line) {
-    send (fd, line, strlen (line), MSG_DONTWAIT | MSG_NOSIGNAL);
-    send (fd, "\n", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
-  }
-  free (line);
-  close (fd);
-}
-
-static void
-accept_client (struct tl_node *node, int fd)
-{
-  struct tl_control_client *client = NULL;
-  enum tl_may may = tl_who_may (fd, &node->config);
-  unsigned places = may == TL_MAY_ACT ? TL_CONTROL_CLIENTS : TL_CONTROL_LOOKERS;
-
-  if (may == TL_MAY_NOTHING) {
-    turn_away (fd, TL_REFUSED,
-               "only root, the node's own user and the group of status-group= "
-               "may use the control socket");
-    return;
-  }
-  for (unsigned i = 0; i < places && !client; i++)
-    if (!node->control_clients[i].used)
-      client = &node->control_clients[i];
-  if (!client || uv_poll_init (&node->loop, &client->poll, fd) != 0) {
-    turn_away (fd, TL_FAILED,
-               "too many clients on the control socket; try again later");
-    return;
-  }
-  client->node = node;
+  if (uv_poll_init (&client->node->loop, &client->poll, fd) != 0)
+    return -1;
   client->poll.data = client;
   client->fd = fd;
+  client->heir = -1;
   client->filled = 0;
+  client->since = tl_now ();
   client->used = true;
-  client->looks = may == TL_MAY_LOOK;
-  client->closing = client->over = false;
+  client->looks = looks;
+  client->closing = client->over = client->backlog = client->served = false;
   uv_poll_start (&client->poll, UV_READABLE, on_poll);
+  return 0;
 }
 
 void
-tl_control_accept (struct tl_node *node)
+tl_control_dismiss (struct tl_control_client *client, int status,
+                    const char *text)
 {
-  for (unsigned i = 0; i < 16; i++) {
-    int fd = accept4 (node->control_file.fd, NULL, NULL,
-                      SOCK_CLOEXEC | SOCK_NONBLOCK);
+  if (!client->closing)
+    send_line (client, tl_answer_json (status, text));
+  close_client (client);
+}
 
-    if (fd == -1) {
-      if (errno == EMFILE || errno == ENFILE || errno == ENOMEM ||
-          errno == ENOBUFS)
-        tl_loop_pause (node);
-      return;
-    }
-    accept_client (node, fd);
-  }
+/* Has it kept the node waiting too long, for its first line or the rest of one?
+ */
+static bool
+has_stalled (struct tl_control_client *client)
+{
+  char byte;
+
+  /* Input is waiting if it is the node that was stopped. */
+  return (client->filled || !client->served) &&
+         tl_now () > client->since + tl_patience (client->node) &&
+         !tl_control_waits (client) &&
+         recv (client->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) != 1;
 }
 
 void
 tl_control_turn (struct tl_node *node)
 {
-  for (unsigned i = 0; i < TL_CONTROL_CLIENTS; i++)
-    if (node->control_clients[i].used && !node->control_clients[i].closing)
-      take_reply (&node->control_clients[i]);
+  for (unsigned i = 0; i < TL_CONTROL_CLIENTS; i++) {
+    struct tl_control_client *client = &node->control_clients[i];
+
+    if (!client->used || client->closing)
+      continue;
+    take_reply (client);
+    if (client->backlog)
+      take_lines (client);
+    else if (has_stalled (client))
+      tl_control_dismiss (client, TL_TIMED_OUT,
+                          "no whole request arrived in time; connect again");
+  }
 }
 
 void
@@ -378,7 +386,7 @@ tl_control_end_all (struct tl_node *node)
 
     if (!client->used || client->closing)
       continue;
-    if (waits (client))
+    if (tl_control_waits (client))
       send_line (client, tl_answer_json (TL_FAILED, "the node is ending"));
     close_client (client);
   }

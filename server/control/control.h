@@ -29,7 +29,13 @@ struct tl_control_client {
   bool closing;
   bool looks; /* and may not act */
   bool over;  /* it will say nothing more */
+  bool
+      backlog; /* it has sent more lines than one turn takes; nothing is read */
+  bool served; /* it has sent a whole line */
+  uint64_t since; /* time when it connected, or began or ended a line */
   int fd;
+  int heir;        /* a connection that waits for this place, or -1 */
+  bool heir_looks; /* and may not act */
   uv_poll_t poll;
   size_t filled;
   char line[TL_CONTROL_LINE + 1];

@@ -1,4 +1,5 @@
 rooms += files(
+  'accept.c',
   'command.c',
   'control.c',
   'reload.c',

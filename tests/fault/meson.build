@@ -37,6 +37,7 @@ fault_tests = {
   'spool_disk': 180,
   'spool_last': 90,
   'spool_sync': 120,
+  'stalled_clients': 60,
   'start': 60,
   'state_lost': 90,
   'strangers': 120,

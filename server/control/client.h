@@ -1,0 +1,20 @@
+/* What control.c and accept.c share.  Loop thread, lock not held. */
+#ifndef TWINLOG_CONTROL_CLIENT_H
+#define TWINLOG_CONTROL_CLIENT_H
+
+#include "control/control.h"
+
+/* Serve the connection FD as CLIENT, which is unused.  0, or -1. */
+int tl_control_open (struct tl_control_client *client, int fd, bool looks);
+
+/* The same, but FD is turned away if it cannot be served. */
+void tl_control_seat (struct tl_control_client *client, int fd, bool looks);
+
+/* Is a command of CLIENT under way? */
+bool tl_control_waits (struct tl_control_client *client);
+
+/* Close CLIENT with one line. */
+void tl_control_dismiss (struct tl_control_client *client, int status,
+                         const char *text);
+
+#endif
