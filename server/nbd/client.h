@@ -100,6 +100,7 @@ struct tl_nbd_client {
   unsigned under_way;
   uint64_t weight;  /* of those */
   uint64_t zeroing; /* bytes that the zeroes among them cover */
+  uint64_t reading; /* bytes of one piece of each read among them */
 };
 
 /* ---- memory.c ---- */

@@ -26,6 +26,11 @@
  */
 #define ZEROING (1u << 20)
 
+/* Reads that wait, for the peer or the spool, are all copied in the step that
+ * ends the wait.  A client's next one waits while they have so many bytes.
+ */
+#define READING (8u << 20)
+
 struct batch {
   struct tl_nbd_list pieces;
   uint64_t cost; /* bytes */
@@ -85,6 +90,15 @@ add_piece (struct batch *batch, struct tl_nbd_request *request)
   tl_nbd_add (&batch->pieces, request);
 }
 
+/* Bytes of a read that the core may have at a time: those of one piece. */
+static uint32_t
+reading (const struct tl_nbd_request *request)
+{
+  if (request->type != TL_NBD_CMD_READ)
+    return 0;
+  return request->length < TL_PAYLOAD_MAX ? request->length : TL_PAYLOAD_MAX;
+}
+
 static bool
 may_start (const struct tl_nbd_client *client, const struct batch *batch)
 {
@@ -101,6 +115,7 @@ start (struct batch *batch, struct tl_nbd_request *request)
   client->under_way++;
   client->weight += weight (request);
   client->zeroing += request->zeroing;
+  client->reading += reading (request);
   add_piece (batch, request);
 }
 
@@ -118,7 +133,8 @@ take_turn (struct tl_nbd_client *client, struct batch *batch)
     start (batch, tl_nbd_pop (&client->zeroes));
   until = batch->cost + TURN;
   while (client->ready.first && batch->cost < until &&
-         may_start (client, batch)) {
+         may_start (client, batch) &&
+         (client->reading < READING || !reading (client->ready.first))) {
     struct tl_nbd_request *request = tl_nbd_pop (&client->ready);
 
     if (request->zeroing &&
@@ -204,6 +220,7 @@ end (struct tl_nbd_request *request)
   request->client->under_way--;
   request->client->weight -= weight (request);
   request->client->zeroing -= request->zeroing;
+  request->client->reading -= reading (request);
   tl_nbd_answer (request);
 }
 

@@ -93,6 +93,23 @@ def test_pieces():
         pair.equal(lengths, [piece] * (4 * SIZE // piece), 'pieces')
 
 
+def test_waiting_reads():
+    """Only a few are copied at once when the peer returns."""
+    both = pair.Pair(arbiter=False, on_partner_loss='freeze').create()
+    client = raw.Raw(both.a)
+    both.b.kill()
+    both.a.wait(connection_state='Connecting')
+    client.send(raw.request(raw.WRITE, 0, 1) + b'x'
+                + raw.request(raw.READ, 0, MIB, 1) * 40)
+    both.a.wait(ap_in_flight=9)
+    pair.stays(lambda: both.a.get('ap-in-flight') == 9, 0.2, 'no more begin')
+    both.b.start()
+    for _ in range(41):
+        cookie, error, _ = client.answer()
+        pair.equal(error, 0, 'a request')
+        pair.equal(client.take(cookie * MIB)[:1], b'x' * cookie, 'content')
+
+
 def test_backlog_of_the_secondary():
     """Many zeroes arrive at once, as an older primary sends them.  The
     secondary acknowledges some before it has applied all.
@@ -135,5 +152,5 @@ def test_longer_than_the_deadline():
 
 if __name__ == '__main__':
     pair.main(test_zeroes_alone, test_zeroes_on_a_pair,
-              test_zeroes_through_nbdkit, test_pieces,
+              test_zeroes_through_nbdkit, test_pieces, test_waiting_reads,
               test_backlog_of_the_secondary, test_longer_than_the_deadline)
