@@ -4,6 +4,7 @@ that runs them.
 """
 
 import os
+import re
 import signal
 import subprocess
 
@@ -159,6 +160,53 @@ def test_units():
     print('  ' + result.stdout.splitlines()[-1], flush=True)
 
 
+def cycles(units):
+    """What systemd says of ordering cycles when it starts twinlog-pools@ and
+    UNITS, each of which is the lines of its section [Unit].
+    """
+    directory = pair.make_directory()
+    texts = {}
+    for name in os.listdir(UNITS):
+        with open(os.path.join(UNITS, name)) as file:  # no program is installed
+            texts[name] = re.sub(r'(?m)^(Exec\w+)=[^\\\n]*', r'\1=/bin/true ',
+                                 file.read())
+    for name, lines in {**units, 'all.target': (
+            f'Wants=twinlog-pools@slog0.service {" ".join(units)}')}.items():
+        texts[name] = f'[Unit]\n{lines}\n' + (
+            '[Service]\nExecStart=/bin/true\n' if '.service' in name else '')
+    for name, text in texts.items():
+        with open(os.path.join(directory, name), 'w') as file:
+            file.write(text)
+    result = pair.run(
+        ['systemd-analyze', 'verify', '--man=no', 'all.target'],
+        env={**os.environ,
+             'SYSTEMD_UNIT_PATH': f'{directory}:/lib/systemd/system'})
+    return [line for line in (result.stdout + result.stderr).splitlines()
+            if 'ordering cycle' in line]
+
+
+def test_servers_after_pools():
+    """The drop-in of twinlog-systemd(7), with the order of OpenZFS's units."""
+    pair.requires_program('systemd-analyze')
+    early = 'DefaultDependencies=no\nAfter=zfs-import.target\n'
+    units = {
+        'zfs-import.target': '',
+        'zfs-mount.service': early + 'Before=local-fs.target',
+        'zfs-zed.service': '',
+        'zfs.target': 'Wants=zfs-import.target zfs-mount.service'
+                      ' zfs-share.service zfs-zed.service',
+        'nfs-server.service': 'After=twinlog-pools@slog0.service',
+        'smb.service': 'After=twinlog-pools@slog0.service',
+    }
+    # OpenZFS 2.1 shares after the NFS server starts, later releases before.
+    for order in ('After', 'Before'):
+        units['zfs-share.service'] = 'After=zfs-mount.service smb.service\n' \
+                                     f'{order}=nfs-server.service'
+        pair.equal(cycles(units), [], f'cycles with {order}')
+    units['zfs.target'] += '\nBefore=twinlog-pools@slog0.service'
+    pair.check(cycles(units), 'a cycle is not noticed')
+
+
 if __name__ == '__main__':
     pair.main(test_reboot, test_not_exported, test_busy, test_late_switchover,
-              test_dry_run, test_units)
+              test_dry_run, test_units, test_servers_after_pools)
