@@ -5,6 +5,7 @@
 
 served=     # the pools that are in use here
 shared=true # unless that failed
+mounted=    # the datasets that were mounted before an export, one a line
 
 # lack TEXT: for the last line.
 lack() {
@@ -74,7 +75,8 @@ is_stuck() {
   return 1
 }
 
-# mount_rest POOL: what an import mounts, where it is not mounted.
+# mount_rest POOL: what an import mounts or an export has unmounted, where it is
+# not mounted.
 mount_rest() {
   command -v zfs >/dev/null || return 0
   if ! ask zfs list -H -r -t filesystem -o \
@@ -83,11 +85,17 @@ mount_rest() {
     lack "zfs does not say what of pool $1 is mounted"
     return
   fi
-  list=$(printf '%s\n' "$said" | awk -F '\t' '$1 == "no" && $2 == "on" &&
-    $3 != "unavailable" && $4 != "on" && $5 == "-" && $6 ~ "^/" { print $7 }')
-  [ -z "$list" ] || while read -r dataset; do
-    try "mounting $dataset" zfs mount "$dataset" ||
-      lack "$(one_line)"
+  list=$(printf '%s\n' "$said" | MOUNTED=$mounted awk -F '\t' '$1 == "no" {
+    before = index(ENVIRON["MOUNTED"] "\n", "\n" $7 "\n")
+    if ($3 != "unavailable" && $4 != "on" && $5 == "-" &&
+      (before || ($2 == "on" && $6 ~ "^/")))
+      print ($6 == "legacy" ? "fstab" : "zfs"), $7 }')
+  [ -z "$list" ] || while read -r how dataset; do
+    if [ "$how" = zfs ]; then
+      try "mounting $dataset" zfs mount "$dataset"
+    else
+      try "mounting $dataset" mount --source "$dataset"
+    fi || lack "$(one_line)"
   done <<END
 $list
 END
@@ -127,11 +135,24 @@ can_export() {
   done
 }
 
-# export_pool POOL: true only where it is imported no more.
+# export_pool POOL: true only where it is imported no more. An export first
+# unshares all datasets, then unmounts them, and undoes neither if it fails: the
+# caller then runs serve_again.
 export_pool() {
   ! is_gone "$1" || return 0
-  try "exporting pool $1" zpool export "$1" && return
+  if ! $dry_run && command -v zfs >/dev/null &&
+    ask zfs list -H -r -t filesystem -o mounted,name "$1"; then
+    mounted="$mounted
+$(printf '%s\n' "$said" | sed -n 's/^yes\t//p')"
+  fi
+  try "exporting pool $1" zpool export "$1" || export_failed "$1"
+}
+
+# export_failed POOL: after a zpool export that failed, with its message in
+# $refusal. True if the pool is exported all the same.
+export_failed() {
   ended=$result
+  refusal=$(one_line)
   ! is_gone "$1" || return 0
   [ "$ended" -eq "$HUNG" ] || return 1
   # Whoever takes the others back into use leaves this one alone.
@@ -162,7 +183,7 @@ import_pools() {
     fi
     served="$served $pool"
     # What was named is not named again.
-    if ! $dry_run && [ "$ended" -eq 0 ] && [ -n "$complaint" ]; then
+    if ! $dry_run && [ "$ended" -eq 0 ] && [ -n "$complaint$mounted" ]; then
       mount_rest "$pool"
     fi
   done
@@ -173,6 +194,24 @@ share_pools() {
   try "sharing: $share" sh -c "$share" && return
   shared=false
   lack "the pools are imported but not shared, or not as a whole: $(one_line)"
+}
+
+# serve_again [--import]: after a failed export, mount and share the pools that
+# are still imported; with --import also those that were exported before it.
+serve_again() {
+  if [ "${1:-}" != --import ]; then
+    list=$pools
+    pools=
+    for pool in $list; do
+      ! is_imported "$pool" || pools="$pools $pool"
+    done
+  fi
+  import_pools ""
+  # The command of --share may only start a service, which still runs.
+  if [ -n "$served" ] && [ -n "$share" ] && [ "$share" != "$ZFS_SHARE" ]; then
+    try "sharing: $ZFS_SHARE" sh -c "$ZFS_SHARE" || lack "$(one_line)"
+  fi
+  share_pools
 }
 
 # finish: the end of what served the pools here.

@@ -13,6 +13,7 @@ TIMED_OUT=5
 PARTLY=6
 
 PATIENCE=60 # seconds for an arbiter that does not answer
+ZFS_SHARE='zfs share -a'
 
 dry_run=false
 volume=
@@ -21,7 +22,7 @@ socket=
 device=
 twinlog=${TWINLOG_COMMAND:-twinlog}
 search=/dev/disk/by-id
-share='zfs share -a'
+share=$ZFS_SHARE
 timeout=30 # seconds in which a command of ZFS does nothing
 pools=
 missing= # what is not as it should be, of what was to be served

@@ -11,6 +11,7 @@ integration_tests = {
   'cpu_latency': 60,
   'dump': 30,
   'equal': 120,
+  'failed_export': 90,
   'failover': 600,
   'files': 60,
   'fio': 120,
