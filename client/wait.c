@@ -191,7 +191,8 @@ command_switchover (const struct arguments *arguments)
       arguments->given[OPTION_TIMEOUT] ? arguments->timeout : SPOOL_WAIT;
   bool said = false;
 
-  while (waited < most && peer_spool_fills (arguments)) {
+  while (!arguments->given[OPTION_FORCE] && waited < most &&
+         peer_spool_fills (arguments)) {
     if (waited >= 1000 && !said) {
       command_complain (0, "waiting until the peer's spool is in sync");
       said = true;

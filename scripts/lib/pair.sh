@@ -131,11 +131,8 @@ shows() {
 
 # await_spools: until both are in sync. A spool is filled after its node is.
 await_spools() {
-  local node
-  for node in a b; do
-    wait_until 60 shows "$node" state '"follows"' ||
-      fail "the spool of node $node is not in sync" "$WORKDIR/node-$node.log"
-  done
+  await a Spooled
+  await b Spooled
 }
 
 # After a crash of both: is there a node that status names, or that has gone on

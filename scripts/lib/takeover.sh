@@ -213,11 +213,29 @@ attach_device() {
       "imported; run this again once that is mended"
 }
 
-# give_role: to the peer. False if this node keeps it, with an exit status in
-# $status. A switchover that failed or timed out may still take effect: nobody
-# serves until the arbiter or the peer has answered.
+spool_fills() {
+  node_is peer:UpToDate && on_node status --json |
+    grep -Eq '"peer-spool-state": "(waiting|filling)"'
+}
+
+# await_spool SECONDS: after a resync the peer has the volume in RAM only, until
+# its spool is in sync. False if it still is not.
+await_spool() {
+  spool_fills || return 0
+  step "waiting up to $1 s until the peer's spool is in sync" true
+  ! $dry_run || return 0
+  for _ in $(seq "$1"); do
+    sleep 1
+    spool_fills || return 0
+  done
+  return 1
+}
+
+# give_role [--force]: to the peer. False if this node keeps it, with an exit
+# status in $status. A switchover that failed or timed out may still take effect:
+# nobody serves until the arbiter or the peer has answered.
 give_role() {
-  step "giving the primary role away" on_node switchover && return
+  step "giving the primary role away" on_node switchover "$@" && return
   status=$?
   [ "$status" -eq "$REFUSED" ] || status=$FAILED
   say "looking where the role is"

@@ -166,7 +166,7 @@ enum tl_command {
 
 #define TL_ALONE 1u      /* create */
 #define TL_FENCED 2u     /* promote, degrade */
-#define TL_FORCE 4u      /* promote */
+#define TL_FORCE 4u      /* promote, switchover */
 #define TL_DISCONNECT 8u /* demote, switchover, discard */
 #define TL_RESTORED 16u  /* promote */
 

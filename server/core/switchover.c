@@ -83,7 +83,7 @@ run_switchover (struct tl_core *c)
            "with the data");
     return;
   }
-  if (spool_awaits_peer (c)) {
+  if (spool_awaits_peer (c) && !(c->command.operation.flags & TL_FORCE)) {
     reply (c, WAIT_RUN, TL_REFUSED,
            "the spool of node %s is not in sync yet: run twinlog wait %s --for "
            "peer:Spooled --timeout 600 first",

@@ -1,6 +1,7 @@
 """A spool that is not in sync: what waits for it, and what the node says."""
 
 import errno
+import os
 import subprocess
 
 import pair
@@ -46,6 +47,25 @@ def test_rolling_restart():
     both.start()
     both.wait_complete(both.b)
     spooled.holds(both.b, b'2')
+
+
+def test_scripts_wait():
+    """They wait before they take anything out of use."""
+    for words in (['twinlog-move'], ['twinlog-pools', '--leave']):
+        both = spooled.create(deadline=60, arbiter=False)
+        restart_b(both)
+        with faulty(both.b, word='hang'):
+            both.a.resume()
+            both.wait_complete(both.a)
+            said = pair.run(
+                [os.path.join(pair.SOURCE, 'scripts', words[0]), 'slog0',
+                 '--control', both.a.control, '--dry-run', *words[1:]],
+                env=dict(pair.environment(), TWINLOG_COMMAND=pair.TWINLOG,
+                         TMPDIR=pair.make_directory())).stderr
+            pair.check(0 <= said.find('spool is in sync')
+                       < said.find('detaching'), said)
+            both.a.twinlog('switchover', 'slog0', '--force', expect=pair.DONE)
+        both.stop()
 
 
 def test_ram_only():
@@ -101,5 +121,5 @@ def test_without_a_spool():
 
 if __name__ == '__main__':
     preload()
-    pair.main(test_rolling_restart, test_ram_only, test_hangs_while_filling,
-              test_required, test_without_a_spool)
+    pair.main(test_rolling_restart, test_scripts_wait, test_ram_only,
+              test_hangs_while_filling, test_required, test_without_a_spool)

@@ -39,6 +39,16 @@ START_TEST (switchover_needs_it)
 }
 END_TEST
 
+START_TEST (switchover_by_force)
+{
+  restarted (TL_POLICY_ERROR);
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_SWITCHOVER, TL_FORCE),
+                    TL_DONE);
+  ck_assert_int_eq (status_of (1)->role, TL_PRIMARY);
+  cluster_free (&c);
+}
+END_TEST
+
 /* Nobody knows when it will work again. */
 START_TEST (switchover_to_a_failed_spool)
 {
@@ -230,7 +240,8 @@ START_TEST (required_spool_fills)
 }
 END_TEST
 
-UNIT_MAIN ("spool_sync", switchover_needs_it, switchover_to_a_failed_spool,
-           only_member_says_so, hangs_while_filling, hangs_while_reading,
-           fails_while_restored, peer_of_an_earlier_release,
-           required_spool_fails, required_spool_fills)
+UNIT_MAIN ("spool_sync", switchover_needs_it, switchover_by_force,
+           switchover_to_a_failed_spool, only_member_says_so,
+           hangs_while_filling, hangs_while_reading, fails_while_restored,
+           peer_of_an_earlier_release, required_spool_fails,
+           required_spool_fills)
