@@ -178,8 +178,11 @@ def test_node_dies():
         directory, process = start_long()
         pair.wait_for(lambda: clients_of(directory) > 0, 'load', 20)
         for pid in processes_of(directory):
-            with open(f'/proc/{pid}/cmdline', 'rb') as file:
-                words = file.read().split(b'\0')
+            try:
+                with open(f'/proc/{pid}/cmdline', 'rb') as file:
+                    words = file.read().split(b'\0')
+            except OSError:  # a short-lived child of a node
+                continue
             if name.encode() in words:
                 os.kill(pid, signal.SIGKILL)
         if name == 'node=b':  # the arbiter lets the primary go on alone
