@@ -77,5 +77,11 @@ better_copy (const struct tl_core *c)
     return BETTER_UNKNOWN;
   if (ours.view != theirs.view)
     return ours.view > theirs.view ? BETTER_OURS : BETTER_THEIRS;
-  return ours.position >= theirs.position ? BETTER_OURS : BETTER_THEIRS;
+  if (ours.position != theirs.position)
+    return ours.position > theirs.position ? BETTER_OURS : BETTER_THEIRS;
+  /* A write that was never sent has no position, and may have been acknowledged
+   * once its node was the only member.
+   */
+  return strcmp (c->record.view.primary, c->node) == 0 ? BETTER_OURS
+                                                       : BETTER_THEIRS;
 }

@@ -187,17 +187,23 @@ written (struct sim *sim, struct node *node, bool ok)
   node_step (sim, node, &event);
 }
 
-/* Now and then a spool fails while nothing is written to it. */
+/* Now and then a spool fails while nothing is written to it, or an operator
+ * moves the role as soon as the peer is UpToDate.
+ */
 void
 spool_turn (struct sim *sim)
 {
   struct rng *rng = &sim->spools.rng;
   struct node *node;
 
-  if (!sim->spools.wanted || sim->spools.failing == 0 || !rng_percent (rng, 3))
+  if (!sim->spools.wanted)
     return;
   node = &sim->nodes[rng_below (rng, NODES)];
-  sim_at (sim, sim->now, K_SPOOL, node, IDLE_FAILURE, 0);
+  if (sim->spools.failing != 0 && rng_percent (rng, 3))
+    sim_at (sim, sim->now, K_SPOOL, node, IDLE_FAILURE, 0);
+  if (node_primary (sim, node) && node->status.peer_spool == TL_SPOOL_FILLING &&
+      rng_percent (rng, 30))
+    operators_send (sim, node, TL_CMD_SWITCHOVER, TL_DISCONNECT, 0);
 }
 
 static void

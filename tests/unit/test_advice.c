@@ -144,6 +144,31 @@ START_TEST (two_older_states)
 }
 END_TEST
 
+/* Both checkpoints have one view and position, but that of a also has a write
+ * that was never sent.
+ */
+START_TEST (same_position)
+{
+  spooling_pair (TL_POLICY_ERROR, 0);
+  cluster_stop (&c, 1);
+  cluster_run (&c);
+  ck_assert (!writes (0, 'x'));
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_DEGRADE, TL_FENCED),
+                    TL_DONE);
+  ck_assert (r.done && r.core.error == 0);
+  c.fail_spools = 1;
+  ck_assert (writes (0, 'y'));
+  cluster_crash (&c, 0);
+  ck_assert_uint_eq (c.nodes[0].spool.moment.view,
+                     c.nodes[1].spool.moment.view);
+  start_both ();
+  cluster_pass (&c, 2 * DEADLINE);
+  assert_says (advice (1), "promote v --force there");
+  assert_says (advice (0), "node b has nothing better");
+  cluster_free (&c);
+}
+END_TEST
+
 /* The spool of a failed early, and the RAM of b has all of that view. */
 START_TEST (ram_is_newer)
 {
@@ -318,6 +343,7 @@ END_TEST
 
 UNIT_MAIN ("advice", only_the_arbiter_knows, the_peer_knows, policy_continue,
            nothing_is_missing, empty_beside_an_older_state, two_older_states,
-           ram_is_newer, peer_has_not_lost_its_data, spool_that_was_given_up,
-           spool_that_comes_back, create_waits_for_the_spool,
-           two_volumes_in_spools, peer_of_version_3, frozen_is_not_the_mtu)
+           same_position, ram_is_newer, peer_has_not_lost_its_data,
+           spool_that_was_given_up, spool_that_comes_back,
+           create_waits_for_the_spool, two_volumes_in_spools, peer_of_version_3,
+           frozen_is_not_the_mtu)
