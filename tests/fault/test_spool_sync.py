@@ -51,6 +51,9 @@ def test_rolling_restart():
 
 def test_scripts_wait():
     """They wait before they take anything out of use."""
+    tools = pair.make_directory()
+    for name in ('zpool', 'zfs', 'zdb'):
+        os.symlink('/bin/true', os.path.join(tools, name))
     for words in (['twinlog-move'], ['twinlog-pools', '--leave']):
         both = spooled.create(deadline=60, arbiter=False)
         restart_b(both)
@@ -61,6 +64,7 @@ def test_scripts_wait():
                 [os.path.join(pair.SOURCE, 'scripts', words[0]), 'slog0',
                  '--control', both.a.control, '--dry-run', *words[1:]],
                 env=dict(pair.environment(), TWINLOG_COMMAND=pair.TWINLOG,
+                         PATH=f'{tools}:{os.environ["PATH"]}',
                          TMPDIR=pair.make_directory())).stderr
             pair.check(0 <= said.find('spool is in sync')
                        < said.find('detaching'), said)
