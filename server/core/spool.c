@@ -148,6 +148,16 @@ spool_ready (const struct tl_core *c)
           c->spool.last.changes >= c->agree.change);
 }
 
+/* S2: may the peer take over what the store held when the handover began?  It
+ * answers reads without asking, also of writes that have failed here.
+ */
+bool
+spool_hands_over (const struct tl_core *c)
+{
+  return c->spool.left_out || spool_lets (c, c->agree.change) ||
+         (follows (c) && c->spool.last.changes >= c->agree.change);
+}
+
 /* ---- Left out ---- */
 
 /* The spool is of no use for now.  Nobody waits for it once the record says so;

@@ -100,6 +100,29 @@ START_TEST (nothing_is_missing)
 }
 END_TEST
 
+/* The peer serves, and this node has not heard of its next view yet. */
+START_TEST (peer_is_primary)
+{
+  static struct lone l;
+  struct tl_event read = {.type = TL_EV_RESTORED,
+                          .moment = {.id = 5, .view = 1, .closed = true}};
+
+  lone_init (&l);
+  l.config.kept = NULL;
+  l.config.kept_map = NULL;
+  l.config.incarnation = 9;
+  l.config.spool = true;
+  l.record.spool = 5;
+  lone_start (&l);
+  lone_step (&l, &read);
+  lone_hello (&l);
+  lone_welcome (&l);
+  tl_core_status (l.core, l.now, &s);
+  ck_assert (s.peer_known && s.restored_counts && !s.restored_complete);
+  lone_free (&l);
+}
+END_TEST
+
 START_TEST (empty_beside_an_older_state)
 {
   for (unsigned has_record = 0; has_record < 2; has_record++) {
@@ -341,9 +364,9 @@ START_TEST (frozen_is_not_the_mtu)
 }
 END_TEST
 
-UNIT_MAIN ("advice", only_the_arbiter_knows, the_peer_knows, policy_continue,
-           nothing_is_missing, empty_beside_an_older_state, two_older_states,
-           same_position, ram_is_newer, peer_has_not_lost_its_data,
-           spool_that_was_given_up, spool_that_comes_back,
-           create_waits_for_the_spool, two_volumes_in_spools, peer_of_version_3,
-           frozen_is_not_the_mtu)
+UNIT_MAIN ("advice", peer_is_primary, only_the_arbiter_knows, the_peer_knows,
+           policy_continue, nothing_is_missing, empty_beside_an_older_state,
+           two_older_states, same_position, ram_is_newer,
+           peer_has_not_lost_its_data, spool_that_was_given_up,
+           spool_that_comes_back, create_waits_for_the_spool,
+           two_volumes_in_spools, peer_of_version_3, frozen_is_not_the_mtu)

@@ -49,6 +49,31 @@ START_TEST (switchover_by_force)
 }
 END_TEST
 
+/* S2: a write reached both RAMs and failed, since the clean checkpoint of the
+ * primary was not taken back.  The next primary could return it to a client.
+ */
+START_TEST (handover_waits_for_the_giver)
+{
+  spooling_pair (TL_POLICY_ERROR, NEVER_BEHIND);
+  cluster_cut (&c, false);
+  cluster_run (&c);
+  ck_assert (c.nodes[0].spool.moment.closed);
+  c.hold_spools = 1;
+  c.link = true;
+  cluster_pass (&c, DEADLINE / 10);
+  ck_assert (!writes (0, 'x'));
+  ck_assert_int_eq (c.nodes[1].bytes[0], 'x');
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_DEMOTE, 0), TL_DONE);
+  cluster_pass (&c, DEADLINE / 10);
+  ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, 0), -1);
+  c.hold_spools = 0;
+  cluster_run (&c);
+  ck_assert_int_eq (status_of (1)->role, TL_PRIMARY);
+  ck_assert_int_eq (c.nodes[0].spool.bytes[0], 'x');
+  cluster_free (&c);
+}
+END_TEST
+
 /* Nobody knows when it will work again. */
 START_TEST (switchover_to_a_failed_spool)
 {
@@ -241,7 +266,7 @@ START_TEST (required_spool_fills)
 END_TEST
 
 UNIT_MAIN ("spool_sync", switchover_needs_it, switchover_by_force,
-           switchover_to_a_failed_spool, only_member_says_so,
-           hangs_while_filling, hangs_while_reading, fails_while_restored,
-           peer_of_an_earlier_release, required_spool_fails,
-           required_spool_fills)
+           handover_waits_for_the_giver, switchover_to_a_failed_spool,
+           only_member_says_so, hangs_while_filling, hangs_while_reading,
+           fails_while_restored, peer_of_an_earlier_release,
+           required_spool_fails, required_spool_fills)
