@@ -46,7 +46,8 @@ lacks_a_write (struct sim *sim, struct node *node)
 }
 
 /* Has NODE an acknowledged write that its peer lacks, and lacks none of the
- * peer's?  A part of a volume is not better than a whole one.
+ * peer's?  A part of a volume is not better than a whole one.  Positions do not
+ * order a checkpoint that was taken during a resync (S9).
  */
 static bool
 has_more (struct sim *sim, struct node *node)
@@ -54,8 +55,11 @@ has_more (struct sim *sim, struct node *node)
   struct node *other = node_other (sim, node);
   struct seen ours[SECTORS_MAX], theirs[SECTORS_MAX];
   enum tl_disk disk = node_status (sim, node)->disk;
+  const struct spool *spool = &sim->spools.of[other->index];
   bool more = false;
 
+  if (spool->restored && spool->copies[spool->durable].resyncing)
+    return false;
   if (disk == TL_DISK_EMPTY ||
       (disk == TL_DISK_INCONSISTENT &&
        node_status (sim, other)->disk != TL_DISK_EMPTY) ||

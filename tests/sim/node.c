@@ -239,6 +239,7 @@ node_step (struct sim *sim, struct node *node, struct tl_event *event)
     sim_trace_event (sim, node, event);
   node->status_valid = false;
   tl_core_step (node->core, event, &sim->update);
+  spool_notices (sim, node, event);
   snapshot_after_step (sim, node);
   if (sim->forks)
     history_enter (sim, node);

@@ -88,7 +88,8 @@ spool_is_cut (const struct spool *spool)
 static void
 cut (struct sim *sim, struct node *node)
 {
-  struct copy *copy = next_copy (&sim->spools.of[node->index]);
+  struct spool *spool = &sim->spools.of[node->index];
+  struct copy *copy = next_copy (spool);
   const struct tl_map *allocated = tl_store_allocated (node->store);
 
   copy->moment.id = 0;
@@ -97,12 +98,23 @@ cut (struct sim *sim, struct node *node)
     copy->moment.id = 0;
     return;
   }
+  copy->resyncing = spool->resyncing;
   tl_store_read (node->store, 0, sim->size, copy->bytes);
   for (uint64_t b = 0; b < sim->blocks; b++)
     copy->allocated[b] = tl_map_test (allocated, b);
   TRACE (sim, "%s: a moment%s, change %llu", node->name,
          copy->moment.closed ? ", closed" : "",
          (unsigned long long)copy->moment.changes);
+}
+
+/* NODE was told of EVENT: has a resync to it begun or ended? */
+void
+spool_notices (struct sim *sim, struct node *node, const struct tl_event *event)
+{
+  uint8_t type = event->type == TL_EV_FRAME ? event->frame.frame->type : 0;
+
+  if (type == TL_SYNC_BEGIN || type == TL_SYNC_DONE)
+    sim->spools.of[node->index].resyncing = type == TL_SYNC_BEGIN;
 }
 
 /* The store is about to change. */
@@ -260,7 +272,7 @@ spool_start (struct sim *sim, struct node *node)
   if (!spool->there)
     return;
   spool->reading = true;
-  spool->has_failed = false;
+  spool->has_failed = spool->resyncing = false;
   if (rng_percent (rng, 10))
     time = 3 * sim->deadline;
   time = rng_between (rng, 50, time);

@@ -11,6 +11,7 @@ struct copy {
   struct tl_moment moment;
   uint64_t lacks; /* time of the first change that came after it; 0: none */
   bool put_back;  /* it has taken the place of a later one */
+  bool resyncing; /* it was taken before a resync to its node had ended */
   bool allocated[BLOCKS_MAX];
   unsigned char bytes[BLOCKS_MAX * TL_BLOCK];
 };
@@ -35,6 +36,7 @@ struct spool {
   bool restored;        /* what the store holds came from it, and nobody served
                          * that yet ... */
   uint64_t restored_in; /* ... id of the view that the node had then */
+  bool resyncing;       /* a resync to its node has begun, and not ended */
   bool has_failed;      /* it has told its peer so */
   bool consent;   /* an operator accepts that the last writes are missing */
   bool connected; /* ... who saw both nodes */
