@@ -86,17 +86,6 @@ tl_checkpoint_durable (struct tl_node *node, const struct tl_moment *moment)
   c->urgent = c->urgent || urgent;
 }
 
-/* False once it is UNTIL.  Lock held. */
-static bool
-wait_until (struct tl_node *node, uint64_t until)
-{
-  struct timespec end = {.tv_sec = (time_t)(until / 1000000),
-                         .tv_nsec = (long)(until % 1000000) * 1000};
-
-  return pthread_cond_timedwait (&node->checkpoint.work, &node->lock, &end) ==
-         0;
-}
-
 static void *
 run (void *opaque)
 {
@@ -113,7 +102,7 @@ run (void *opaque)
       pthread_cond_wait (&c->work, &node->lock);
     if (!c->wanted)
       break;
-    while (!c->urgent && !c->ending && wait_until (node, next))
+    while (!c->urgent && !c->ending && tl_wait_until (node, &c->work, next))
       ;
     format (line, c->durable.id, c->durable.number);
     c->wanted = c->urgent = false;
@@ -163,7 +152,7 @@ tl_checkpoint_end (struct tl_node *node)
   tl_lock (node);
   c->ending = true;
   pthread_cond_broadcast (&c->work);
-  while (c->running && wait_until (node, until))
+  while (c->running && tl_wait_until (node, &c->work, until))
     ;
   ended = !c->running;
   tl_unlock (node);

@@ -52,7 +52,6 @@ tl_node_admit (struct tl_node *node, char *why, size_t why_size)
 {
   struct tl_client *client = malloc (sizeof *client);
   struct tl_admission admission = {.until = 0};
-  struct timespec end;
   int in;
 
   if (!client) {
@@ -61,10 +60,8 @@ tl_node_admit (struct tl_node *node, char *why, size_t why_size)
   }
   tl_lock (node);
   while ((in = tl_admit_try (node, &admission, why, why_size)) == 0) {
-    end.tv_sec = (time_t)(admission.until / 1000000);
-    end.tv_nsec = (long)(admission.until % 1000000) * 1000;
     node->admitting++;
-    pthread_cond_timedwait (&node->changed, &node->lock, &end);
+    tl_wait_until (node, &node->changed, admission.until);
     node->admitting--;
   }
   node->clients += in == 1;

@@ -20,6 +20,15 @@ tl_give_way (struct tl_node *node)
     sched_yield ();
 }
 
+bool
+tl_wait_until (struct tl_node *node, pthread_cond_t *cond, uint64_t until)
+{
+  struct timespec end = {.tv_sec = (time_t)(until / 1000000),
+                         .tv_nsec = (long)(until % 1000000) * 1000};
+
+  return pthread_cond_timedwait (cond, &node->lock, &end) == 0;
+}
+
 void
 tl_wake_later (struct tl_node *node, _Atomic uint32_t *state)
 {

@@ -390,8 +390,6 @@ tl_node_stop (struct tl_node *node)
 {
   struct tl_event event = {.type = TL_EV_STOP};
   uint64_t until = tl_now () + STOP_WAIT;
-  struct timespec end = {.tv_sec = (time_t)(until / 1000000),
-                         .tv_nsec = (long)(until % 1000000) * 1000};
   bool ended, hangs;
 
   tl_lock (node);
@@ -411,7 +409,7 @@ tl_node_stop (struct tl_node *node)
 
   tl_lock (node);
   while (node->thread_running && !node->loop_ended &&
-         pthread_cond_timedwait (&node->changed, &node->lock, &end) == 0)
+         tl_wait_until (node, &node->changed, until))
     ;
   ended = !node->thread_running || node->loop_ended;
   hangs = !ended && node->trouble[TL_AT_DISK][0];

@@ -169,6 +169,11 @@ tl_lock (struct tl_node *node)
  */
 void tl_give_way (struct tl_node *node);
 
+/* Wait for COND, which has the monotonic clock, until the time UNTIL of tl_now.
+ * False once that has passed.  Lock held; it is released meanwhile.
+ */
+bool tl_wait_until (struct tl_node *node, pthread_cond_t *cond, uint64_t until);
+
 /* Release the lock, then wake the workers whose requests have ended. */
 void tl_unlock (struct tl_node *node);
 

@@ -261,9 +261,6 @@ void
 tl_spooling_idle (struct tl_node *node)
 {
   struct tl_follow *f = &node->follow;
-  const struct timespec due = {.tv_sec = (time_t)(f->place.probe_at / 1000000),
-                               .tv_nsec =
-                                   (long)(f->place.probe_at % 1000000) * 1000};
   char why[WHY];
   struct tl_event event = {.type = TL_EV_SPOOLED, .spooled.reason = why};
   int r;
@@ -273,7 +270,7 @@ tl_spooling_idle (struct tl_node *node)
     return;
   }
   if (!f->place.verifies && tl_now () < f->place.probe_at) {
-    pthread_cond_timedwait (&f->work, &node->lock, &due);
+    tl_wait_until (node, &f->work, f->place.probe_at);
     return;
   }
   tl_unlock (node);

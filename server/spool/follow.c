@@ -265,7 +265,6 @@ bool
 tl_follow_end (struct tl_node *node)
 {
   uint64_t until = tl_now () + TL_LAST_CHECKPOINT * UINT64_C (1000000);
-  struct timespec end = {.tv_sec = (time_t)(until / 1000000)};
   bool ended;
 
   if (!node->config.spool)
@@ -274,7 +273,7 @@ tl_follow_end (struct tl_node *node)
   node->follow.ending = true;
   pthread_cond_broadcast (&node->follow.work);
   while (node->follow.running &&
-         pthread_cond_timedwait (&node->follow.work, &node->lock, &end) == 0)
+         tl_wait_until (node, &node->follow.work, until))
     ;
   ended = !node->follow.running;
   tl_unlock (node);
