@@ -11,9 +11,9 @@
 
 #define INTERVAL 100     /* milliseconds between questions */
 #define ONE_ANSWER 10000 /* milliseconds for one answer */
-#define SPOOL_WAIT                                                             \
-  600000 /* milliseconds of a switchover, without --timeout                    \
-          */
+
+/* Milliseconds that a switchover waits for the spool, without --timeout. */
+#define SPOOL_WAIT 600000
 
 /* UpToDate, and the spool is in sync too if there is one. */
 #define SPOOLED "Spooled"
