@@ -25,6 +25,11 @@ manual_pages = {
   'twinlog-zfs': '7',
 }
 
+# Names that lead to one of those pages, each as 'NAME.SECTION': 'PAGE'.  A
+# link is installed as a page with a single .so request.
+manual_links = {
+}
+
 pod2man = find_program('pod2man')
 pages = []
 foreach name, section : manual_pages
@@ -37,6 +42,17 @@ foreach name, section : manual_pages
     build_by_default: true,
     install: true,
     install_dir: get_option('mandir') / 'man' + section)
+endforeach
+
+echo = find_program('echo')
+foreach link, name : manual_links
+  pages += custom_target('man-' + link,
+    command: [echo, '.so man@1@/@0@.@1@'.format(name, manual_pages[name])],
+    capture: true,
+    output: link,
+    build_by_default: true,
+    install: true,
+    install_dir: get_option('mandir') / 'man' + link.split('.')[1])
 endforeach
 
 manual_environment = environment({

@@ -1,5 +1,6 @@
 """The manual as its tests see it: pages, sections and marked words."""
 
+import collections
 import os
 import re
 import subprocess
@@ -9,6 +10,8 @@ SOURCE = os.environ.get('TWINLOG_SOURCE') or os.path.dirname(
 BUILD = os.environ.get('TWINLOG_BUILD') or os.path.join(SOURCE, 'build')
 ENVIRONMENT = {**os.environ, 'LC_ALL': 'C',
                'LD_PRELOAD': os.environ.get('TWINLOG_PRELOAD', '')}
+
+Link = collections.namedtuple('Link', 'section page')
 
 
 def source(path):
@@ -31,6 +34,24 @@ def sections():
     """The section of the manual that each page is installed in."""
     return dict(re.findall(r"^  '([a-z-]+)': '(\d)'", source('man/meson.build'),
                            re.MULTILINE))
+
+
+def links():
+    """The section of each name that is a link, and the page it leads to."""
+    lines = re.findall(r"^  '([a-z-]+)\.(\d)': '([a-z-]+)'",
+                       source('man/meson.build'), re.MULTILINE)
+    return {name: Link(section, page) for name, section, page in lines}
+
+
+def page_of(name):
+    """The page that `man NAME` shows."""
+    link = links().get(name)
+    return link.page if link else name
+
+
+def all_sections():
+    """The section of each name that `man` knows: pages and links."""
+    return sections() | {name: link.section for name, link in links().items()}
 
 
 def below(text, heading):
