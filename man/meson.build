@@ -9,6 +9,8 @@ manual_pages = {
   'twinlog-bench': '1',
   'twinlog-code': '7',
   'twinlog-failover': '1',
+  'twinlog-glossary': '7',
+  'twinlog-guarantees': '7',
   'twinlog-guide': '7',
   'twinlog-metrics': '1',
   'twinlog-move': '1',
