@@ -7,7 +7,7 @@
 #include "node/node.h"
 #include "node/paths.h"
 #include "control/status_json.h"
-#include "parameters.h"
+#include "config/parameters.h"
 
 #include <jansson.h>
 #include <limits.h>

@@ -12,9 +12,9 @@
 #include "clock.h"
 #include "commands.h"
 
+#include "config/parameters.h"
 #include "core/core.h"
 #include "node/config.h"
-#include "parameters.h"
 #include "store/limit.h"
 
 #include <ctype.h>

@@ -1,15 +1,16 @@
-# The rules, the RAM and the state file, layer by layer: each may use only those
-# before it.
+# The rules, the RAM, the state file and the parameters, layer by layer: each may
+# use only those before it.
 subdir('core')
 subdir('file')
 subdir('store')
 subdir('state')
 subdir('spool')
 subdir('tls')
+subdir('config')
 
 # The rooms around them: what a node speaks with, and the node itself.  Each has
 # a header of its name, which says what it is for and what it may call.
-rooms = files('spool/follow.c')
+rooms = []
 subdir('nbd')
 subdir('mirror')
 subdir('control')

@@ -5,7 +5,7 @@
 #include "file/file.h"
 #include "node/node.h"
 #include "node/paths.h"
-#include "parameters.h"
+#include "config/parameters.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -1,18 +1,3 @@
-parameters = static_library('twinlog-parameters',
-  'ini_file.c',
-  'parameters.c',
-  'taken.c',
-  'together.c',
-  'typed.c',
-  'typed_group.c',
-  'typed_number.c',
-  'typed_path.c',
-  'values.c',
-  dependencies: [core_dep, file_dep], include_directories: inc, pic: true)
-parameters_dep = declare_dependency(link_with: parameters,
-  include_directories: include_directories('.'),
-  dependencies: [core_dep, file_dep])
-
 # Only plugin_init and the debug flags are seen from outside.
 plugin = shared_module('nbdkit-twinlog-plugin',
   'log.c',

@@ -2,7 +2,7 @@
 #ifndef TWINLOG_RELOAD_H
 #define TWINLOG_RELOAD_H
 
-#include "parameters.h"
+#include "config/parameters.h"
 
 /* Note the directory that relative paths begin in, before nbdkit leaves it. */
 void tl_reload_init (void);

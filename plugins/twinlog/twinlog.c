@@ -3,11 +3,11 @@
  */
 #include "help.h"
 #include "log.h"
-#include "parameters.h"
 #include "progress.h"
 #include "quit.h"
 #include "reload.h"
 
+#include "config/parameters.h"
 #include "core/frame.h"
 #include "node/manager.h"
 #include "node/node.h"

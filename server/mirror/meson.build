@@ -1,7 +1,6 @@
 rooms += files(
   'address.c',
   'addresses.c',
-  'busy.c',
   'compress.c',
   'conn.c',
   'dial.c',

@@ -9,10 +9,10 @@
 #define TWINLOG_MIRROR_H
 
 #include "mirror/addresses.h"
-#include "mirror/busy.h"
 #include "mirror/compress.h"
 #include "mirror/gate.h"
 #include "mirror/queue.h"
+#include "node/busy.h"
 
 #include <uv.h>
 

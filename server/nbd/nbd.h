@@ -14,7 +14,7 @@
 #ifndef TWINLOG_NBD_H
 #define TWINLOG_NBD_H
 
-#include "mirror/busy.h"
+#include "node/busy.h"
 
 #include <stdbool.h>
 #include <stdint.h>

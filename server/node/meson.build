@@ -1,4 +1,5 @@
 rooms += files(
+  'busy.c',
   'call.c',
   'check.c',
   'checkpoint.c',
@@ -6,6 +7,7 @@ rooms += files(
   'config.c',
   'cpu_latency.c',
   'execute.c',
+  'follow.c',
   'fs_probe.c',
   'fs_warning.c',
   'latency.c',

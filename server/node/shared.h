@@ -17,13 +17,13 @@
 #include "node/checkpoint.h"
 #include "node/cpu_latency.h"
 #include "node/files.h"
+#include "node/follow.h"
 #include "node/fs_warning.h"
 #include "node/latency.h"
 #include "node/log.h"
 #include "node/node.h"
 #include "node/socket.h"
 #include "outside/outside.h"
-#include "spool/follow.h"
 #include "store/store.h"
 
 #include <pthread.h>

@@ -7,7 +7,7 @@
 
 #include "mirror/addresses.h"
 #include "node/node.h"
-#include "parameters.h"
+#include "config/parameters.h"
 
 #include <errno.h>
 #include <grp.h>

@@ -42,7 +42,7 @@ TARGETS = {
     "fs_probe": Target("partition tables and file systems on the volume", 3000,
                        4096, "server/node/fs_probe.c"),
     "config": Target("config=, parameters, addresses", 10000, 2048,
-                     "plugins/twinlog/*.c"),
+                     "server/config/*.c"),
     "psk": Target("the key file of tls-psk=", 10000, 4096, "server/tls/psk.c"),
     "arbiter": Target("answers of the arbiter", 40000, 4400,
                       "server/state/text.c"),

@@ -1,4 +1,4 @@
-#include "mirror/busy.h"
+#include "node/busy.h"
 #include "node/shared.h"
 
 #include "unit.h"

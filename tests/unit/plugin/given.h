@@ -4,7 +4,7 @@
 #ifndef TWINLOG_UNIT_GIVEN_H
 #define TWINLOG_UNIT_GIVEN_H
 
-#include "parameters.h"
+#include "config/parameters.h"
 
 #include "unit.h"
 

@@ -1,5 +1,5 @@
 /* The parameters as the node takes them. */
-#include "values.h"
+#include "config/values.h"
 
 #include <inttypes.h>
 #include <stdio.h>

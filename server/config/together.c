@@ -1,5 +1,5 @@
 /* All parameters together: their defaults and their contradictions. */
-#include "values.h"
+#include "config/values.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Text as people type it.  Nothing here depends on what it is for. */
-#ifndef TWINLOG_TYPED_H
-#define TWINLOG_TYPED_H
+#ifndef TWINLOG_CONFIG_TYPED_H
+#define TWINLOG_CONFIG_TYPED_H
 
 #include <stdbool.h>
 #include <stddef.h>

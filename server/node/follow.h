@@ -1,9 +1,9 @@
 /* Reads the spool of spool= back when the node starts, and brings it up to date
- * when the core asks for that, in a thread of its own.  spool.h has the disk's
- * side; (lock) is explained in node/shared.h.
+ * when the core asks for that, in a thread of its own.  spool/spool.h has the
+ * disk's side; (lock) is explained in node/shared.h.
  */
-#ifndef TWINLOG_SPOOL_FOLLOW_H
-#define TWINLOG_SPOOL_FOLLOW_H
+#ifndef TWINLOG_NODE_FOLLOW_H
+#define TWINLOG_NODE_FOLLOW_H
 
 #include "node/spooling.h"
 

@@ -1,4 +1,4 @@
-#include "typed.h"
+#include "config/typed.h"
 
 #include <ctype.h>
 #include <stdint.h>

@@ -1,9 +1,9 @@
-/* The parameters of the plugin: the words of the command line and of the file
+/* The parameters of a node: the words of the command line and of the file
  * that config= names.  Pure but for reading that file; nothing here depends on
  * nbdkit, what is needed of it is handed in.  One thread at a time.
  */
-#ifndef TWINLOG_PARAMETERS_H
-#define TWINLOG_PARAMETERS_H
+#ifndef TWINLOG_CONFIG_PARAMETERS_H
+#define TWINLOG_CONFIG_PARAMETERS_H
 
 #include "node/config.h"
 

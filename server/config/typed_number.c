@@ -1,5 +1,5 @@
 /* Sizes and times as people type them. */
-#include "typed.h"
+#include "config/typed.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "typed.h"
+#include "config/typed.h"
 
 #include <grp.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* The table of parameters: their words, and what each takes for a value.
  * Internal to the parameters.
  */
-#ifndef TWINLOG_VALUES_H
-#define TWINLOG_VALUES_H
+#ifndef TWINLOG_CONFIG_VALUES_H
+#define TWINLOG_CONFIG_VALUES_H
 
-#include "parameters.h"
+#include "config/parameters.h"
 
 struct tl_parameter {
   const char *key;

@@ -1,6 +1,6 @@
 /* The values of the parameters, each by itself. */
-#include "typed.h"
-#include "values.h"
+#include "config/typed.h"
+#include "config/values.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* The file that config= names: KEY = VALUE on each line. */
-#include "parameters.h"
-#include "typed.h"
+#include "config/parameters.h"
+#include "config/typed.h"
 #include "file/file.h"
 
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "typed.h"
+#include "config/typed.h"
 
 #include <pwd.h>
 #include <stdio.h>

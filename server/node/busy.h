@@ -4,8 +4,8 @@
  *
  * Used by the one thread that would sleep.
  */
-#ifndef TWINLOG_MIRROR_BUSY_H
-#define TWINLOG_MIRROR_BUSY_H
+#ifndef TWINLOG_NODE_BUSY_H
+#define TWINLOG_NODE_BUSY_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* The parameters as they are given, one by one. */
-#include "typed.h"
-#include "values.h"
+#include "config/typed.h"
+#include "config/values.h"
 
 #include <stdarg.h>
 #include <stdio.h>
