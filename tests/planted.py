@@ -21,6 +21,17 @@ threads = dependency('threads')
 xxhash = dependency('libxxhash')
 """
 
+# The unit tests of the core, for such a project: what to copy, and to add.
+CORE_TESTS = "tests/unit/core"
+CORE_TESTS_FILES = ["tests/unit/unit.h"] + sorted(
+    str(file.relative_to(ROOT)) for file in (ROOT / CORE_TESTS).rglob("*")
+    if file.is_file())
+CORE_TESTS_BUILD = f"""unit_programs = {{}}
+unit_dep = declare_dependency(dependencies: dependency('check'),
+  include_directories: include_directories('tests/unit'))
+subdir('{CORE_TESTS}')
+"""
+
 
 class Failed(Exception):
     pass

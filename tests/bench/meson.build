@@ -1,10 +1,4 @@
-# `twinlog bench` and its parts, and scripts/bench.
-foreach name : ['histogram', 'limit', 'options']
-  test('bench_' + name,
-    executable('test_bench_' + name, 'test_bench_' + name + '.c',
-      dependencies: [check, client_dep, libm]),
-    suite: 'unit', timeout: 60)
-endforeach
+# `twinlog bench` and scripts/bench.
 
 # What scripts/bench shows beside nbdkit's own memory plugin.
 bench_depends = integration_depends

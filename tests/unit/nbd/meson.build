@@ -1,7 +1,4 @@
 foreach name : ['handshake', 'input', 'memory']
-  test('nbd-' + name,
-    executable('test_nbd_' + name, 'test_' + name + '.c',
-      dependencies: [check, node_dep],
-      include_directories: include_directories('..')),
-    suite: 'unit')
+  unit_programs += {'nbd-' + name: executable('test_' + name,
+    'test_' + name + '.c', dependencies: [unit_dep, node_dep])}
 endforeach

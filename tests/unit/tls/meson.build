@@ -1,7 +1,4 @@
 foreach name : ['psk', 'records']
-  test('tls-' + name,
-    executable('test_tls_' + name, 'test_' + name + '.c',
-      dependencies: [check, tls_dep],
-      include_directories: include_directories('..')),
-    suite: 'unit', timeout: 120)
+  unit_programs += {'tls-' + name: executable('test_' + name,
+    'test_' + name + '.c', dependencies: [unit_dep, tls_dep])}
 endforeach

@@ -1,7 +1,7 @@
 /* The percentiles against those of the sorted values themselves. */
 #include "bench/histogram.h"
 
-#include "../unit/unit.h"
+#include "unit.h"
 
 #include <math.h>
 

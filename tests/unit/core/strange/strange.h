@@ -1,6 +1,6 @@
 /* The life of one core among others that do as they please: a peer that errs,
  * clients, operators, state file and arbiter.  shell.c is what carries out its
- * updates, peer.c what the peer says, and test_strange.c all the rest.
+ * updates, peer.c what the peer says, and ../test_strange.c all the rest.
  */
 #ifndef TWINLOG_UNIT_STRANGE_H
 #define TWINLOG_UNIT_STRANGE_H

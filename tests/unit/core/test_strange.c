@@ -7,9 +7,9 @@
  * A failure names the number of the life, which is its seed.  Others than usual
  * begin with TWINLOG_FIRST_SEED.
  */
-#include "strange.h"
+#include "strange/strange.h"
 
-#include "../unit.h"
+#include "unit.h"
 
 enum { LIVES = 100, STEPS = 2000 };
 

@@ -1,7 +1,7 @@
 /* What limits a row, and what it would be over another link. */
 #include "bench/limit.h"
 
-#include "../unit/unit.h"
+#include "unit.h"
 
 static struct bench_options options;
 static struct bench_target target;

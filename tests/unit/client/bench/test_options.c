@@ -2,7 +2,7 @@
 #include "arguments.h"
 #include "bench/options.h"
 
-#include "../unit/unit.h"
+#include "unit.h"
 
 static struct bench_options options;
 static char error[1024];

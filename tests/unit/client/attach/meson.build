@@ -1,0 +1,4 @@
+foreach name : ['rules', 'sectors']
+  unit_programs += {'client-attach-' + name: executable('test_' + name,
+    'test_' + name + '.c', dependencies: [unit_dep, client_dep])}
+endforeach
