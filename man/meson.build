@@ -22,7 +22,6 @@ manual_pages = {
   'twinlog-state': '5',
   'twinlog-status': '5',
   'twinlog-systemd': '7',
-  'twinlog-unit': '1',
   'twinlog-views': '7',
   'twinlog-zfs': '7',
 }
@@ -30,6 +29,7 @@ manual_pages = {
 # Names that lead to one of those pages, each as 'NAME.SECTION': 'PAGE'.  A
 # link is installed as a page with a single .so request.
 manual_links = {
+  'twinlog-unit.1': 'twinlog-systemd',
 }
 
 pod2man = find_program('pod2man')
