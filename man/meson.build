@@ -16,6 +16,7 @@ manual_pages = {
   'twinlog-move': '1',
   'twinlog-pools': '1',
   'twinlog-protocol': '7',
+  'twinlog-recovery': '7',
   'twinlog-results': '7',
   'twinlog-security': '7',
   'twinlog-spool': '7',

@@ -124,7 +124,7 @@ advise_force (const struct tl_core *c, const char *left, char *why, size_t size)
     snprintf (why, size,
               "node %.32s has nothing better: twinlog promote %s --force goes "
               "on with %s; see first \"Both machines crashed\" in "
-              "twinlog-guide(7)",
+              "twinlog-recovery(7)",
               node, volume, left);
   else if (c->peer.restored.id != 0)
     snprintf (why, size,
