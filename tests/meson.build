@@ -1,3 +1,18 @@
+# A test is in the suite of its folder.  With the suite `quick` beside that, it
+# is part of `scripts/run-tests --quick`; with `long`, only of `--all`.  A name
+# is unique across all suites.
+add_test_setup('default', is_default: true,
+  exclude_suites: ['long', 'vm'])
+
+python = find_program('/usr/bin/python3')
+test_variables = {
+  'TWINLOG_BUILD': meson.project_build_root(),
+  'TWINLOG_SOURCE': meson.project_source_root(),
+  'PYTHONDONTWRITEBYTECODE': '1',
+  'PYTHONPATH': meson.current_source_dir(),
+}
+test_environment = environment(test_variables)
+
 subdir('unit')
 subdir('sim')
 subdir('explore')
@@ -6,7 +21,7 @@ subdir('fuzz')
 subdir('threads')
 subdir('integration')
 subdir('integration/oracle')
-subdir('bench')
-subdir('package')
 subdir('fault')
 subdir('vm')
+subdir('bench')
+subdir('package')

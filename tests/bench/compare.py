@@ -8,12 +8,12 @@ import subprocess
 import sys
 import time
 
-import pair
 import peers
 import secured
 import shaped
 import spools
 from figures import Figures, Report, around_marks, progress
+from lib import pair
 
 KIB = 1 << 10
 PARTS = {'peers': None, 'spools': spools, 'tls': secured}

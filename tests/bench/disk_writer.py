@@ -9,7 +9,7 @@ import os
 import threading
 import time
 
-import pair
+from lib import pair
 
 PIECE = 2 * pair.MIB
 MOMENT = 0.25  # seconds, as with spool-lag=1

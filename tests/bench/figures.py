@@ -6,7 +6,7 @@ import os
 import statistics
 import sys
 
-import pair
+from lib import pair
 
 BEGIN = '=for comment scripts/bench --pod writes {} from here'
 END = '=for comment to here'

@@ -10,18 +10,20 @@ bench_depends += shared_module('nbdkit-bare-plugin', 'bare.c',
     threads,
   ])
 
-bench_environment = environment({
-  'TWINLOG_BUILD': meson.project_build_root(),
-  'TWINLOG_SOURCE': meson.project_source_root(),
-  'PYTHONDONTWRITEBYTECODE': '1',
-  'PYTHONPATH': meson.current_source_dir() / '..' / 'integration',
-})
 foreach name, seconds : {'bench_command': 120,
-  'bench_installed': 120, 'compare': 240}
+  'bench_installed': 120, 'compare': 240, 'zfs_report': 60}
   test(name, python,
     args: files('test_@0@.py'.format(name)),
-    env: bench_environment,
+    env: test_environment,
     depends: bench_depends,
     suite: 'integration',
     timeout: seconds)
 endforeach
+
+# scripts/bench-zfs, in virtual machines.
+test('vm-bench', python,
+  args: files('test_zfs.py'),
+  env: test_environment,
+  depends: vm_depends,
+  suite: ['vm', 'long'],
+  timeout: 2400)

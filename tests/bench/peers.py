@@ -9,7 +9,7 @@ import re
 import socket
 import subprocess
 
-import pair
+from lib import pair
 
 SIZE = '128M'
 BARE = os.path.join(pair.BUILD, 'tests/bench/nbdkit-bare-plugin.so')

@@ -2,11 +2,9 @@
 
 import threading
 
-import crowd
-import keys
-import pair
 import peers
 from figures import progress
+from lib import crowd, keys, pair
 
 POINTS = (('4K', 1), ('4K', 16), ('128K', 4))
 RATE = 1000  # strangers a second

@@ -8,10 +8,10 @@ import os
 import subprocess
 import time
 
-import pair
 import peers
 from figures import progress
-from network import NetworkPair, has_mptcp, requires_network
+from lib import pair
+from lib.network import NetworkPair, has_mptcp, requires_network
 
 MTUS = (1500, 9000)
 PLACE = '192.0.2.2:10900'  # where raw TCP is answered, beside node b

@@ -7,11 +7,11 @@ import json
 import os
 import time
 
-import pair
 import peers
 from disk_writer import DiskWriter
 from figures import progress
-from spooled import catch_up, crash
+from lib import pair
+from lib.spooled import catch_up, crash
 
 SIZE = 256 * pair.MIB
 DEPTHS = (1, 16)

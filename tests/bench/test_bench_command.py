@@ -9,7 +9,7 @@ import threading
 import time
 import xml.etree.ElementTree
 
-import pair
+from lib import pair
 
 SMALL = ('--size', '4K,128K', '--depth', '1,8', '--connections', '1,2',
          '--seconds', '0.05')

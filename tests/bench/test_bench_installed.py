@@ -3,7 +3,7 @@
 import os
 import re
 
-import pair
+from lib import pair
 
 # Hide the checkout and the build tree, and let nbdkit find the plugin.
 RUN = '''

@@ -4,8 +4,8 @@ import os
 import re
 import shutil
 
-import pair
 from figures import Figures
+from lib import pair
 
 PEERS = ('the pair', 'the pair, through nbdkit', 'memory, Unix socket',
          'bare mirror', 'memory, TCP', 'quorum, through its daemon',

@@ -1,4 +1,4 @@
 # Planted bugs, each of which the simulator, the exploration or a unit test
 # must catch.
-test('core-mutations', find_program('mutate'), suite: 'mutation',
-  timeout: 1800, is_parallel: false)
+test('core-mutations', find_program('mutate'), suite: ['mutation', 'long'],
+  timeout: 1800)

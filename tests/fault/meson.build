@@ -1,7 +1,6 @@
-# Real nbdkit processes to which bad things are done.  Like the integration
-# tests, whose modules they use, each script has one subject and a bound in
-# seconds, which is multiplied: it ends a test that hangs, and none that this
-# machine has no time for.
+# Real nbdkit processes to which bad things are done.  Each script has one
+# subject and a bound in seconds, which is multiplied: it ends a test that
+# hangs, and none that this machine has no time for.
 fault_tests = {
   'arbiter_faults': 120,
   'cables': 180,
@@ -62,19 +61,29 @@ if queue.found()
     dependencies: queue)
 endif
 
-fault_environment = environment({
-  'TWINLOG_BUILD': meson.project_build_root(),
-  'TWINLOG_SOURCE': meson.project_source_root(),
-  'PYTHONDONTWRITEBYTECODE': '1',
-  'PYTHONPATH': meson.current_source_dir() / '..' / 'integration',
-})
 foreach name, seconds : fault_tests
   test(name, python,
     args: files('test_@0@.py'.format(name)),
-    env: fault_environment,
+    env: test_environment,
     depends: fault_depends,
     suite: 'fault',
     timeout: 4 * seconds)
+endforeach
+
+# These functions again, with all clients on the built-in NBD server.
+foreach script, functions : {
+  'integration/test_policies.py': ['test_error_partner_killed',
+    'test_error_reads', 'test_arbiter_goes_on', 'test_arbiter_refuses'],
+  'integration/test_sigterm.py': ['test_idle_primary_with_clients',
+    'test_busy_primary'],
+  'fault/test_split_brain.py': ['test_discard'],
+}
+  test('own-' + script.split('test_')[1].split('.')[0], python,
+    args: [files('..' / script), functions],
+    env: test_variables + {'TWINLOG_SOCKET': 'own'},
+    depends: fault_depends,
+    suite: 'fault',
+    timeout: 360)
 endforeach
 
 # What users of neighbouring systems ran into is tested here.

@@ -9,9 +9,9 @@ import os
 
 import nbd
 
-import pair
-from duration import Duration
-from network import PORT, SECOND, NetworkPair, has_mptcp, requires_network
+from lib import pair
+from lib.duration import Duration
+from lib.network import PORT, SECOND, NetworkPair, has_mptcp, requires_network
 
 SOON = 3.0  # s, to be connected once both nodes can be
 

@@ -5,10 +5,9 @@ client leaves, one comes and goes, and one comes and stays.
 
 import threading
 
-import pair
-from proxy import PASS, ProxiedPair
-from rounds import all_equal, same_stores
-from test_proxy import RESYNC, forget_ram
+from lib import pair
+from lib.proxy import PASS, RESYNC, ProxiedPair
+from lib.rounds import all_equal, forget_ram, same_stores
 
 BLOCKS = 1024
 

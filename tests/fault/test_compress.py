@@ -5,8 +5,8 @@ not shrink is left alone.
 
 import os
 
-import pair
-from network import NetworkPair, requires_network
+from lib import pair
+from lib.network import NetworkPair, requires_network
 
 MIB = pair.MIB
 SIZE = 64 * MIB

@@ -14,9 +14,9 @@ import signal
 import threading
 import time
 
-import pair
-from ordered import Writers
-from rounds import work_for, work_until
+from lib import pair
+from lib.ordered import Writers
+from lib.rounds import work_for, work_until
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '10'))
 SEED = int(os.environ.get('TWINLOG_SEED', str(random.randrange(1 << 32))))

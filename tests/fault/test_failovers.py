@@ -10,8 +10,8 @@ import collections
 import os
 import random
 
-import pair
-from stay import Stay
+from lib import pair
+from lib.stay import Stay
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '12'))
 SEED = int(os.environ.get('TWINLOG_SEED', str(random.randrange(1 << 32))))

@@ -8,9 +8,9 @@ import errno
 import threading
 import time
 
-import pair
-from history import Client, History
-from rounds import Longest, check_history, work_for, work_until
+from lib import pair
+from lib.history import Client, History
+from lib.rounds import Longest, check_history, work_for, work_until
 
 BLOCKS = 2048
 DEADLINE = pair.patient(1.0)

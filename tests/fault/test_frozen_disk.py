@@ -3,50 +3,14 @@ status names it within the deadline, SIGTERM ends the node all the same, and all
 goes on once the disk answers.
 """
 
-import contextlib
 import os
-import subprocess
-import sys
 
-import pair
-from duration import Duration
+from lib import pair
+from lib.disks import frozen, new_disk, own_mounts
+from lib.duration import Duration
 
 DEADLINE = pair.patient(2.0)
 BOUND = 2.0  # for the end of a node
-
-
-@contextlib.contextmanager
-def new_disk():
-    """The directory of a file system of its own."""
-    place = pair.make_directory()
-    image = os.path.join(pair.make_directory(), 'image')
-    with open(image, 'w') as file:
-        file.truncate(32 * pair.MIB)
-    made = pair.run(['mkfs.ext4', '-q', image])
-    pair.equal(made.returncode, 0, made.stderr)
-    if pair.run(['mount', '-o', 'loop', image, place]).returncode != 0:
-        pair.skip('no loop device can be mounted here')
-    try:
-        yield place
-    finally:
-        pair.run(['umount', '--lazy', place])
-
-
-@contextlib.contextmanager
-def frozen(disk):
-    """It would stay frozen for good, whoever ends: a process of its own thaws
-    it where this one does not.
-    """
-    guard = subprocess.Popen(
-        ['sh', '-c', 'read line; exec fsfreeze -u "$0"', disk],
-        stdin=subprocess.PIPE)
-    try:
-        result = pair.run(['fsfreeze', '-f', disk])
-        pair.equal(result.returncode, 0, result.stderr)
-        yield
-    finally:
-        guard.stdin.close()
-        guard.wait()
 
 
 def tells(node, *words):
@@ -114,8 +78,5 @@ def test_arbiter():
 if __name__ == '__main__':
     pair.requires_root()
     pair.requires_program('mkfs.ext4')
-    if 'TWINLOG_OWN_MOUNTS' not in os.environ:  # they end with the test
-        os.environ['TWINLOG_OWN_MOUNTS'] = 'yes'
-        os.execvp('unshare', ['unshare', '-m', '--propagation', 'private',
-                              sys.executable, *sys.argv])
+    own_mounts()
     pair.main(test_state, test_arbiter)

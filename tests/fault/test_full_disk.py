@@ -5,11 +5,10 @@ deadline and a second, and with room again the pair goes on by itself.
 
 import os
 
-import pair
-from history import Client, History
-from rounds import (Longest, check_history, serving, work_for,
-                    work_until)
-from test_state_file import fill, on_tiny_disk
+from lib import pair
+from lib.disks import fill, on_tiny_disk
+from lib.history import Client, History
+from lib.rounds import Longest, check_history, serving, work_for, work_until
 
 BLOCKS = 1024
 DEADLINE = pair.patient(1.0)

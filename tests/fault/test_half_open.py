@@ -8,38 +8,17 @@ lost, and the pair finds together again by itself.
 import errno
 import time
 
-import pair
-from duration import Duration
-from history import Client
-from load import DEADLINE, Load
-from network import PORT, NetworkPair, requires_network
-from rounds import check_history, work_for, work_until
+from lib import pair
+from lib.duration import Duration
+from lib.history import Client
+from lib.load import DEADLINE, Load
+from lib.network import ALL, PORT, Filter, NetworkPair, requires_network, some
+from lib.rounds import check_history, work_for, work_until
 
 POLICIES = ((True, 'arbiter'), (False, 'error'))
-ALL = 'meta l4proto tcp'
 RESETS = 'tcp flags & rst == rst'
 LARGE = f'{ALL} meta length > 1000'
 DIALS = f'tcp dport {PORT} tcp flags & (syn | ack) == syn'
-
-
-def some(percent):
-    return f'{ALL} numgen random mod 100 < {percent}'
-
-
-class Filter:
-    """What arrives at NODE of a NetworkPair and is dropped on the way."""
-
-    def __init__(self, both, node):
-        self.space = both.space(node)
-        self.space.run('nft', 'add table netdev fault; add chain netdev fault'
-                       ' arrives { type filter hook ingress device cable'
-                       ' priority 0; }')
-
-    def drop(self, *rules):
-        """This, and nothing else, from now on."""
-        self.space.run('nft', 'flush chain netdev fault arrives; ' + ''.join(
-            f'add rule netdev fault arrives {rule} counter drop; '
-            for rule in rules))
 
 
 class FilteredLoad(Load):

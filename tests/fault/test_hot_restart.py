@@ -10,9 +10,10 @@ import signal
 import statistics
 import time
 
-import pair
-from history import Client, History
-from rounds import all_equal, check_history, same_stores, work_for, work_until
+from lib import pair
+from lib.history import Client, History
+from lib.rounds import (all_equal, check_history, same_stores, work_for,
+                        work_until)
 
 BLOCKS = 1024
 RESTARTS = int(os.environ.get('TWINLOG_RESTARTS', '20'))

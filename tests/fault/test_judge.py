@@ -1,9 +1,9 @@
 """The judgement of what clients saw: what may be passes, what may not is seen.
 """
 
-import pair
-from history import pattern
-from judge import Record
+from lib import pair
+from lib.history import pattern
+from lib.judge import Record
 
 
 class Script:

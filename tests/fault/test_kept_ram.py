@@ -13,9 +13,9 @@ import signal
 import threading
 import time
 
-import pair
-from history import Client, History
-from rounds import all_equal, check_history, same_stores, work_until
+from lib import pair
+from lib.history import Client, History
+from lib.rounds import all_equal, check_history, same_stores, work_until
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '20'))
 SEED = int(os.environ.get('TWINLOG_SEED', str(random.randrange(1 << 32))))

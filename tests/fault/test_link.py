@@ -9,11 +9,11 @@ TWINLOG_BLIPS: how many connections are killed (50).
 import os
 import socket
 
-import pair
-from history import Client
-from load import DEADLINE, Load
-from network import NetworkPair, requires_network
-from rounds import check_history, work_for, work_until
+from lib import pair
+from lib.history import Client
+from lib.load import DEADLINE, Load
+from lib.network import NetworkPair, requires_network
+from lib.rounds import check_history, work_for, work_until
 
 TCP_RTO_MAX_MS = 44
 BLIPS = int(os.environ.get('TWINLOG_BLIPS', '50'))

@@ -4,9 +4,8 @@ control socket, and not the peer.  The checks count work, and measure no time.
 
 import time
 
-import pair
-import raw
-from proxy import PASS, ProxiedPair
+from lib import pair, raw
+from lib.proxy import PASS, ProxiedPair
 
 MIB = pair.MIB
 SIZE = 64 * MIB

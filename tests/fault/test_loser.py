@@ -2,11 +2,12 @@
 its peer tells it: it asks nobody else for that, and nobody has to help.
 """
 
-import pair
-from history import Client, History
-from link import LinkedPair
-from rounds import all_equal, check_history, same_stores, work_for, work_until
-from test_arbiter_faults import faulty_pair
+from lib import pair
+from lib.arbiters import faulty_pair
+from lib.history import Client, History
+from lib.link import LinkedPair
+from lib.rounds import (all_equal, check_history, same_stores, work_for,
+                        work_until)
 
 BLOCKS = 1024
 

@@ -10,7 +10,7 @@ import mmap
 import os
 import struct
 
-import pair
+from lib import pair
 
 LIBRARY = pair.built('tests/fault/libtwinlog-allocations.so')
 SIZE = 256 * pair.MIB

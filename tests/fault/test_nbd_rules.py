@@ -8,17 +8,12 @@ import signal
 
 import nbd
 
-import nodes
-import pair
-import raw
-import test_policies
-import test_sigterm
-import test_split_brain
-from duration import Duration
-from frames import SIZE
-from history import Client, History
-from proxy import PASS, ProxiedPair
-from rounds import check_history, work_for, work_while
+from lib import nodes, pair, raw, shutdown
+from lib.duration import Duration
+from lib.frames import SIZE
+from lib.history import Client, History
+from lib.proxy import PASS, ProxiedPair
+from lib.rounds import check_history, work_for, work_while
 
 EIO, ESHUTDOWN = errno.EIO, errno.ESHUTDOWN
 LARGE, PIECE = 128 * pair.KIB, 16 * pair.KIB
@@ -249,7 +244,7 @@ def test_ends():
     for one in (idle, client):
         one.gone()
     pair.wait_for(lambda: not both.a.running(), 'the node is gone')
-    end.end().at_most(test_sigterm.BOUND, 'the end')
+    end.end().at_most(shutdown.BOUND, 'the end')
 
 
 if __name__ == '__main__':
@@ -257,11 +252,4 @@ if __name__ == '__main__':
     pair.main(test_demoted, test_switchover, test_left_behind,
               test_left_behind_for_good, test_sent_and_gone, test_counts,
               test_extents_end, test_reads_go_on, test_large_and_small,
-              test_ends,
-              test_policies.test_error_partner_killed,
-              test_policies.test_error_reads,
-              test_policies.test_arbiter_goes_on,
-              test_policies.test_arbiter_refuses,
-              test_split_brain.test_discard,
-              test_sigterm.test_idle_primary_with_clients,
-              test_sigterm.test_busy_primary)
+              test_ends)

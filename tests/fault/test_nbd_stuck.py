@@ -8,8 +8,7 @@ import os
 import random
 import select
 
-import pair
-import raw
+from lib import pair, raw
 
 SIZE = 16 * pair.MIB
 CLIENTS = int(os.environ.get('TWINLOG_CLIENTS', '1000'))

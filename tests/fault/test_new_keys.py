@@ -4,11 +4,10 @@ has two copies all the time.
 
 import os
 
-import keys
-import pair
-from history import Client, History
-from pair import equal
-from rounds import check_history, work_until, work_while
+from lib import keys, pair
+from lib.history import Client, History
+from lib.pair import equal
+from lib.rounds import check_history, work_until, work_while
 
 BLOCKS = 1024
 

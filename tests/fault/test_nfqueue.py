@@ -9,11 +9,11 @@ TWINLOG_SEED: of the random numbers.
 import os
 import random
 
-import pair
-from load import DEADLINE, Load
-from network import requires_network
-from packets import BadNetwork, requires_packets
-from rounds import work_for, work_until
+from lib import pair
+from lib.load import DEADLINE, Load
+from lib.network import requires_network
+from lib.packets import BadNetwork, requires_packets
+from lib.rounds import work_for, work_until
 
 SEED = int(os.environ.get('TWINLOG_SEED', str(random.randrange(1 << 31))))
 MS = DEADLINE * 1000  # the deadline in milliseconds

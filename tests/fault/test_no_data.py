@@ -8,8 +8,8 @@ import errno
 import os
 import shlex
 
-import pair
-from network import NetworkPair, requires_network
+from lib import pair
+from lib.network import NetworkPair, requires_network
 
 DEADLINE = 3
 CONNECTED = 'connected to node b'

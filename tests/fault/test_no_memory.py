@@ -8,7 +8,7 @@ import contextlib
 import errno
 import os
 
-import pair
+from lib import pair
 
 LIBRARY = pair.built('tests/fault/libtwinlog-memory.so')
 MIB = pair.MIB

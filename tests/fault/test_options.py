@@ -2,7 +2,7 @@
 together or say, both of them, what must be the same.
 """
 
-import pair
+from lib import pair
 
 
 def test_may_differ():

@@ -9,11 +9,11 @@ import statistics
 import struct
 import time
 
-import pair
-from judge import Record
-from proxy import PASS, ProxiedPair
-from roaming import Roamer
-from rounds import all_equal, check_history, fill, same_stores
+from lib import pair
+from lib.judge import Record
+from lib.proxy import PASS, ProxiedPair
+from lib.roaming import Roamer
+from lib.rounds import all_equal, check_history, fill, same_stores
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '3'))
 BLOCKS = 32 * pair.MIB // pair.BLOCK

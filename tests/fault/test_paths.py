@@ -4,10 +4,10 @@ comes back as the manual says.  Where one node, one kernel or one cable only
 takes part there is one path, as with plain TCP.
 """
 
-import pair
-from load import Load
-from network import NetworkPair, has_mptcp, requires_network
-from rounds import work_for, work_until
+from lib import pair
+from lib.load import Load
+from lib.network import NetworkPair, has_mptcp, requires_network
+from lib.rounds import work_for, work_until
 
 SOON = 20.0  # s
 

@@ -9,8 +9,8 @@ TWINLOG_PROMOTIONS: how many (100).
 import os
 import statistics
 
-import pair
-from duration import Duration
+from lib import pair
+from lib.duration import Duration
 
 PROMOTIONS = int(os.environ.get('TWINLOG_PROMOTIONS', '100'))
 

@@ -4,21 +4,18 @@ request waits beyond the deadline and a second, and after the next connection
 the resync finishes by itself.
 """
 
-import os
 import random
 import time
 
-import pair
-from frames import SIZE
-from history import Client, History
-from proxy import CUT, CUT_AFTER, DROP, PASS, ProxiedPair, pass_all
-from rounds import (Longest, all_equal, check_history, none_failed,
-                    same_stores, work_for, work_until)
+from lib import pair
+from lib.frames import SIZE
+from lib.history import Client, History
+from lib.proxy import CUT, CUT_AFTER, DROP, PASS, RESYNC, ProxiedPair, pass_all
+from lib.rounds import (Longest, all_equal, check_history, forget_ram,
+                        none_failed, same_stores, work_for, work_until)
 
 BLOCKS = 1024
 DEADLINE = 1.0
-RESYNC = ('hello', 'welcome', 'bitmap', 'sync-begin', 'sync-chunk',
-          'sync-done', 'ack', 'view', 'view-ack')
 
 
 def proxied(**parameters):
@@ -155,11 +152,6 @@ def test_handshake_is_lossy():
 
 
 # ---- Cut ----
-
-def forget_ram(node):
-    """Of one that was killed."""
-    for suffix in ('', '.header'):
-        os.unlink(node.parameters['store'] + suffix)
 
 
 class CutAt:

@@ -7,9 +7,9 @@ import os
 import random
 import time
 
-import pair
-from duration import Duration
-from rounds import all_equal, same_stores
+from lib import pair
+from lib.duration import Duration
+from lib.rounds import all_equal, same_stores
 
 SECTOR = 512
 SIZE = 16 * pair.MIB

@@ -2,10 +2,8 @@
 No byte of that gets into the volume.
 """
 
-import keys
-import pair
-import proxy
-from pair import check, equal
+from lib import keys, pair, proxy
+from lib.pair import check, equal
 
 OLD, NEW = b'old content 0123' * 256, b'new content 4567' * 256
 

@@ -3,8 +3,8 @@ and a wrong assertion allow: nothing is overwritten until an operator says
 whose data is lost.  And a machine that is replaced by another.
 """
 
-import pair
-from proxy import ProxiedPair
+from lib import pair
+from lib.proxy import ProxiedPair
 
 
 def stand_alone(both):

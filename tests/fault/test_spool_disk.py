@@ -8,14 +8,13 @@ import contextlib
 import os
 import random
 import signal
-import sys
 
-import pair
-from history import Client, History
-from ordered import Writers
-from rounds import Longest, check_history, work_for, work_until
-from spool_faults import faulty, preload
-from test_state_file import fill
+from lib import pair
+from lib.disks import fill, own_mounts
+from lib.history import Client, History
+from lib.ordered import Writers
+from lib.rounds import Longest, check_history, work_for, work_until
+from lib.spool_faults import faulty, preload
 
 BLOCKS = 1024
 DEADLINE = pair.patient(2.0)
@@ -179,9 +178,7 @@ def test_crash_meanwhile():
 
 
 if __name__ == '__main__':
-    if os.geteuid() == 0 and 'TWINLOG_OWN_MOUNTS' not in os.environ:
-        os.environ['TWINLOG_OWN_MOUNTS'] = 'yes'  # they end with the test
-        os.execvp('unshare', ['unshare', '-m', '--propagation', 'private',
-                              sys.executable, *sys.argv])
+    if os.geteuid() == 0:
+        own_mounts()
     preload()
     pair.main(test_error, test_hang, test_removed, test_crash_meanwhile)

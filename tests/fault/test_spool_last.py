@@ -4,9 +4,8 @@ import contextlib
 import signal
 import time
 
-import pair
-import spooled
-from spool_faults import faulty, preload
+from lib import pair, spooled
+from lib.spool_faults import faulty, preload
 
 
 def test_fails():

@@ -4,9 +4,8 @@ import errno
 import os
 import subprocess
 
-import pair
-import spooled
-from spool_faults import faulty, preload
+from lib import pair, spooled
+from lib.spool_faults import faulty, preload
 
 
 def restart_b(both):

@@ -5,8 +5,7 @@ one out, and the node waits for none of them for ever.
 import json
 import socket
 
-import pair
-import raw
+from lib import pair, raw
 
 MIB = pair.MIB
 SHORT = 0.2  # the deadline, in seconds; a client has ten of them

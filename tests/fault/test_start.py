@@ -7,10 +7,10 @@ import os
 import signal
 import socket
 
-import pair
-from duration import Duration
-from test_sigterm import BOUND, gone
-from test_state_file import inside_mounts
+from lib import pair
+from lib.disks import inside_mounts
+from lib.duration import Duration
+from lib.shutdown import BOUND, gone
 
 LIBRARY = pair.built('tests/fault/libtwinlog-memory.so')
 SIZE = 96  # MiB

@@ -6,10 +6,10 @@ so the node is filled anew and confirms nothing meanwhile.
 import os
 import shutil
 
-import pair
-from history import Client, History
-from rounds import (all_equal, check_history, same_stores, work_for,
-                    work_until)
+from lib import pair
+from lib.history import Client, History
+from lib.rounds import (all_equal, check_history, same_stores, work_for,
+                        work_until)
 
 BLOCKS = 1024
 

@@ -7,12 +7,10 @@ TWINLOG_STRANGERS: how many come to test_memory (3000).
 import os
 import time
 
-import crowd
-import keys
-import pair
-from history import Client, History
-from pair import check, equal
-from rounds import check_history, work_while
+from lib import crowd, keys, pair
+from lib.history import Client, History
+from lib.pair import check, equal
+from lib.rounds import check_history, work_while
 
 STRANGERS = int(os.environ.get('TWINLOG_STRANGERS', '3000'))
 GUESTS = 16

@@ -14,10 +14,10 @@ import random
 import threading
 import time
 
-import pair
-from history import Client, History
-from link import LinkedPair
-from rounds import check_history, serving, work_for, work_until
+from lib import pair
+from lib.history import Client, History
+from lib.link import LinkedPair
+from lib.rounds import check_history, serving, work_for, work_until
 
 BLOCKS = 256
 DEADLINE = pair.patient(1.0)

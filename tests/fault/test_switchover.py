@@ -8,10 +8,10 @@ import os
 import re
 import statistics
 
-import pair
-from duration import Duration
-from history import Client, History
-from rounds import check_history, work_for, work_while
+from lib import pair
+from lib.duration import Duration
+from lib.history import Client, History
+from lib.rounds import check_history, work_for, work_while
 
 BLOCKS = 1024
 SWITCHOVERS = int(os.environ.get('TWINLOG_SWITCHOVERS', '20'))

@@ -15,15 +15,13 @@ import random
 import threading
 import time
 
-import pair
-from history import Client
-from load import DEADLINE, Load
-from network import requires_network
-from packets import BadNetwork, requires_packets
-from rounds import check_history, serving
-from test_half_open import ALL, Filter, some
-from test_partition import handicap
-from test_proxy import forget_ram
+from lib import pair
+from lib.arbiters import handicap
+from lib.history import Client
+from lib.load import DEADLINE, Load
+from lib.network import ALL, Filter, requires_network, some
+from lib.packets import BadNetwork, requires_packets
+from lib.rounds import check_history, forget_ram, serving
 
 ROUNDS = int(os.environ.get('TWINLOG_SWIZZLES', '9'))
 SEED = int(os.environ.get('TWINLOG_SEED', str(random.randrange(1 << 31))))

@@ -11,11 +11,11 @@ import signal
 import statistics
 import threading
 
-import pair
-from duration import Duration
-from judge import Record
-from roaming import Roamer
-from rounds import check_history, fill
+from lib import pair
+from lib.duration import Duration
+from lib.judge import Record
+from lib.roaming import Roamer
+from lib.rounds import check_history, fill
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '5'))
 BLOCKS = 2048

@@ -12,11 +12,11 @@ import subprocess
 import sys
 import time
 
-import pair
-from duration import Duration
-from history import Client, History
-from network import NetworkPair, requires_network
-from rounds import work_until
+from lib import pair
+from lib.duration import Duration
+from lib.history import Client, History
+from lib.network import NetworkPair, requires_network
+from lib.rounds import work_until
 
 CRASH = signal.SIGUSR2  # as good as SIGSEGV, and leaves no core
 

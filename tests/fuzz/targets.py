@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 import time
 
-from planted import ROOT, Failed, look, run
+from lib.planted import ROOT, Failed, look, run
 
 # A long search has a build that runs fast, a short one a build that is soon
 # made.

@@ -50,28 +50,17 @@ integration_tests = {
   'zero': 120,
 }
 
-integration_environment = environment({
-  'TWINLOG_BUILD': meson.project_build_root(),
-  'TWINLOG_SOURCE': meson.project_source_root(),
-  'PYTHONDONTWRITEBYTECODE': '1',
-})
-integration_depends = []
+integration_depends = [plugin, twinlog, twinlog_unit]
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()
   integration_depends += executable('twinlog-filter', 'filter.c',
     dependencies: seccomp)
 endif
-foreach name : ['plugin', 'twinlog', 'twinlog_unit']
-  if is_variable(name)
-    integration_depends += get_variable(name)
-  endif
-endforeach
 
-python = find_program('/usr/bin/python3')
 foreach name, seconds : integration_tests
   test(name, python,
     args: files('test_@0@.py'.format(name)),
-    env: integration_environment,
+    env: test_environment,
     depends: integration_depends,
     suite: 'integration',
     timeout: 4 * seconds)

@@ -3,8 +3,7 @@
 import os
 import socket
 
-import frames
-import pair
+from lib import frames, pair
 
 
 def say(source, host, port, data):

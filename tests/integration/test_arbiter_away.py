@@ -2,8 +2,8 @@
 
 import os
 
-import pair
-from duration import Duration
+from lib import pair
+from lib.duration import Duration
 
 DEADLINE = 0.5
 

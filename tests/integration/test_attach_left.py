@@ -8,7 +8,7 @@ import os
 import signal
 import subprocess
 
-import pair
+from lib import pair
 
 RUN = '/run/twinlog'
 UNIT = os.path.join(pair.SOURCE, 'scripts/systemd/twinlog-attach@.service')

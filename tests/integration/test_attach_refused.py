@@ -4,7 +4,7 @@ tests/vm has the rest.  Nothing is left behind by a refusal."""
 import os
 import subprocess
 
-import pair
+from lib import pair
 
 RUN = '/run/twinlog'
 

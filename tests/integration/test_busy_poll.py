@@ -4,7 +4,7 @@ them looks for the next one rather than to sleep.
 
 import os
 
-import pair
+from lib import pair
 
 WRITES = 200
 

@@ -6,8 +6,8 @@ import re
 import subprocess
 import threading
 
-import pair
-from duration import Duration
+from lib import pair
+from lib.duration import Duration
 
 STATUS = {
     'name': str, 'node': str, 'role': str, 'disk-state': str,

@@ -5,7 +5,7 @@ import os
 import socket
 import stat
 
-import pair
+from lib import pair
 
 
 def as_nobody(function):

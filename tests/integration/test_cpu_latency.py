@@ -5,8 +5,7 @@ on both nodes, and no longer.
 import os
 import struct
 
-import confine
-import pair
+from lib import confine, pair
 
 DEVICE = '/dev/cpu_dma_latency'
 ASKED = 7  # microseconds; nobody else asks for just that

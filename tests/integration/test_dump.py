@@ -1,6 +1,6 @@
 """What `nbdkit --dump-plugin` and `--help` tell of the plugin."""
 
-import pair
+from lib import pair
 
 
 def dump():

@@ -6,8 +6,8 @@ import filecmp
 import os
 import time
 
-import pair
-from history import Client, History, nothing_lost, settle
+from lib import pair
+from lib.history import Client, History, nothing_lost, settle
 
 BLOCKS = 4096
 ROUNDS = 3

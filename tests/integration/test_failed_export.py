@@ -3,10 +3,9 @@ zpool_disable_datasets of OpenZFS does.  twinlog-pools and twinlog-move serve
 them again.
 """
 
-import pair
-from pair import DONE, FAILED
-from test_pools import Machine
-from test_units import NAME
+from lib import pair
+from lib.pair import DONE, FAILED
+from lib.pools import NAME, Machine
 
 # canmount, mountpoint, and whether it is mounted at first.
 DATASETS = {

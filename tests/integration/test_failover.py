@@ -14,9 +14,9 @@ import signal
 import threading
 import time
 
-import pair
-from history import Client, History, nothing_lost, pattern, settle
-from link import LinkedPair
+from lib import pair
+from lib.history import Client, History, nothing_lost, pattern, settle
+from lib.link import LinkedPair
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '10'))
 SEED = int(os.environ.get('TWINLOG_SEED', str(random.randrange(1 << 32))))

@@ -7,38 +7,10 @@ import shutil
 import socket
 import stat
 
-import confine
-import pair
-from test_parameters import refused
-
-STRANGER, GROUP = confine.USER + 1, confine.USER + 2
-PRECIOUS = 'precious\n'
-
-
-def directory(mode, owner=0):
-    path = pair.make_directory()
-    os.chown(path, owner, owner)
-    os.chmod(path, mode)
-    return path
-
-
-def write(path, text='', mode=0o600, owner=0):
-    with open(path, 'w') as file:
-        file.write(text)
-    os.chown(path, owner, owner)
-    os.chmod(path, mode)
-    return path
-
-
-def read(path):
-    with open(path) as file:
-        return file.read()
-
-
-def link(target, path, owner=STRANGER):
-    os.symlink(target, path)
-    os.lchown(path, owner, owner)
-    return path
+from lib import confine, pair
+from lib.files import (GROUP, PRECIOUS, STRANGER, directory, fails, link, read,
+                       write)
+from lib.refusals import refused
 
 
 def mode_of(path):
@@ -50,12 +22,6 @@ def node_of_root():
     node = pair.Pair(size='1M', arbiter=False).a
     node.confined = False
     return node
-
-
-def fails(words, status, says, **keywords):
-    result = pair.run(words, **keywords)
-    pair.equal(result.returncode, status, f'{words}: {result.stderr}')
-    pair.contains(result.stderr, says, f'{words}')
 
 
 def test_links_of_others():

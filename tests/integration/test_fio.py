@@ -7,7 +7,7 @@ import json
 import os
 import random
 
-import pair
+from lib import pair
 
 
 def test_fio_verify():

@@ -6,9 +6,8 @@ and sfdisk, made in files.
 import os
 import struct
 
-import pair
-import spooled
-from pair import KIB, MIB
+from lib import pair, spooled
+from lib.pair import KIB, MIB
 
 SIZE = 320 * MIB  # mkfs.xfs makes no smaller file system
 HEAD = 256 * KIB  # of a device: it has all signatures

@@ -5,7 +5,7 @@ complete in the end, with nothing left in its status of what was wrong.
 import os
 import re
 
-import pair
+from lib import pair
 
 MANUAL = os.path.join(pair.SOURCE, 'man/twinlog-arbiter.pod')
 

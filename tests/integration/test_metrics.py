@@ -6,7 +6,7 @@ import re
 import shutil
 import stat
 
-import pair
+from lib import pair
 
 ALERTS = os.path.join(pair.SOURCE, 'scripts/prometheus/alerts.yml')
 SAMPLE = re.compile(r'(\w+)\{(.*)\} (\S+)')

@@ -11,8 +11,7 @@ import shutil
 
 import nbd
 
-import pair
-import raw
+from lib import pair, raw
 
 EINVAL, ENOSPC = errno.EINVAL, errno.ENOSPC
 SIZE = 16 * pair.MIB

@@ -5,8 +5,7 @@ one knows what is.
 import os
 import resource
 
-import confine
-import pair
+from lib import confine, pair
 
 WORDS = ('VOLUME', 'NODE', 'PEER_NODE', 'CONTROL', 'VIEW', 'ROLE',
          'DISK_STATE', 'CONNECTION_STATE', 'PEER_ROLE', 'PEER_DISK_STATE',

@@ -4,38 +4,8 @@ import json
 import os
 import socket
 
-import pair
-
-
-def refused(at, words, arguments=None, **changes):
-    """Start a node with CHANGES: it must refuse, with WORDS in its one line."""
-    before = snapshot(at)
-    if os.path.exists(at.socket) and not at.running():
-        os.unlink(at.socket)  # nbdkit leaves it behind
-    result = pair.run(arguments or at.arguments(**changes), timeout=20,
-                      env=pair.environment())
-    lines = [line for line in result.stderr.splitlines() if line]
-    pair.check(result.returncode > 0,
-               f'{changes}: exit status {result.returncode}: {lines}')
-    pair.check(len(lines) == 1, f'{changes}: not one line: {lines}')
-    pair.contains(lines[0], words, f'{changes}')
-    pair.equal(snapshot(at), before, f'{changes}: left behind')
-    return lines[0]
-
-
-def snapshot(node):
-    """What is on disk of a node, names and contents, and its NBD socket."""
-    found = {}
-    for name in sorted(os.listdir(node.directory)):
-        path = node.path(name)
-        if name in ('log', 'nbd.sock', 'node.state.lock'):
-            continue
-        if os.path.isfile(path):
-            with open(path, 'rb') as file:
-                found[name] = file.read()
-        else:
-            found[name] = None
-    return found
+from lib import pair
+from lib.refusals import refused, snapshot
 
 
 def test_size():

@@ -3,13 +3,13 @@ nothing that was acknowledged is lost, and they find together again.
 """
 
 import os
-import shlex
 import threading
 import time
 
-import pair
-from history import Client, History, nothing_lost, settle
-from link import LinkedPair
+from lib import pair
+from lib.arbiters import handicap
+from lib.history import Client, History, nothing_lost, settle
+from lib.link import LinkedPair
 
 BLOCKS = 2048
 ROUNDS = 4
@@ -23,23 +23,6 @@ def work_for(client, seconds):
 def linked(**parameters):
     return LinkedPair(size=BLOCKS * pair.BLOCK, **parameters).create(), \
         History(BLOCKS)
-
-
-def handicap(both):
-    """Each node's way to the arbiter is slow while a file of its name is
-    there, and blocked while NAME.held is: so that now this one, now the other
-    wins.
-    """
-    script = os.path.join(both.directory, 'way-to-arbiter')
-    with open(script, 'w') as file:
-        file.write('#!/bin/sh\n[ ! -e "$0.$1" ] || sleep 0.5\n'
-                   'while [ -e "$0.$1.held" ]; do sleep 0.02; done\nshift\n'
-                   f'exec {shlex.quote(pair.ARBITER)} "$@"\n')
-    os.chmod(script, 0o755)
-    for node in both.nodes:
-        node.parameters['arbiter'] = \
-            f'{script} {node.name} {both.arbiter_directory}'
-    return script
 
 
 def healed(both, primary, history):

@@ -7,8 +7,7 @@ import socket
 import statistics
 import time
 
-import frames
-import pair
+from lib import frames, pair
 
 
 def connect(both):

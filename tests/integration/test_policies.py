@@ -6,8 +6,8 @@ import errno
 import os
 import time
 
-import pair
-from duration import Duration
+from lib import pair
+from lib.duration import Duration
 
 EIO = errno.EIO
 FAR = 60  # a deadline: what ends long before it has not waited for it

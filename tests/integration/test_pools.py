@@ -3,42 +3,14 @@ hang.  The programs of ZFS are stand-ins that answer as OpenZFS does, and so is
 `twinlog attach`, which takes a kernel with NBD.  tests/vm has the real ones.
 """
 
-import os
 
-import pair
-from pair import DONE, FAILED, USAGE
+from lib import pair
+from lib.pair import DONE, FAILED, USAGE
+from lib.pools import Machine
 
-SCRIPTS = os.path.join(pair.SOURCE, 'scripts')
 PARTLY = 6
 SOON = ('--timeout', '2')  # where something hangs
 
-# Of a pool POOL the file POOL has its health while it is imported.  A file
-# COMMAND-POOL is run first, as what goes wrong.
-PROGRAM = '''#!/bin/sh
-cd {directory} || exit
-for pool; do :; done
-echo "${{0##*/}} $*" >>told
-hang () {{ while [ -e told ]; do sleep 0.2; done; exit 1; }}
-[ ! -e "$1-$pool" ] || . "./$1-$pool"
-case ${{0##*/}}\\ $1 in
-  zpool\\ import)
-    if [ -e "$pool" ]; then
-      echo "cannot import '$pool': a pool with that name already exists" >&2
-      exit 1
-    fi
-    echo ONLINE >"$pool" ;;
-  zpool\\ export) rm "$pool" ;;
-  zpool\\ list) cat "$pool" ;;
-  share\\ *) ;;
-esac
-'''
-# The command, called as `twinlog --control PATH COMMAND`.  A file
-# twinlog-COMMAND is run first.
-TWINLOG = '''#!/bin/sh
-[ ! -e "{directory}/twinlog-$3" ] || . "{directory}/twinlog-$3"
-case $3 in attach | detach) exit 0 ;; esac
-exec {twinlog} "$@"
-'''
 # What `zfs list` has of a file system that is not mounted, and of others.
 DATASETS = '''no	on	-	off	-	/tank/full	tank/full
 no	on	-	off	-	none	tank
@@ -49,60 +21,6 @@ no	on	-	off	1-e604	/tank/d	tank/d
 yes	on	-	off	-	/tank/e	tank/e
 '''
 NOT_MOUNTED = "echo \"cannot mount '/tank/full': directory is not empty\" >&2\n"
-
-
-class Machine:
-    """A node, and the stand-ins beside it."""
-
-    def __init__(self, node):
-        self.node = node
-        self.directory = pair.make_directory()
-        for name in ('zpool', 'zfs', 'share'):
-            self.write(f'bin/{name}', PROGRAM.format(directory=self.directory))
-        self.write('bin/twinlog', TWINLOG.format(directory=self.directory,
-                                                 twinlog=pair.TWINLOG))
-
-    def write(self, name, text):
-        path = os.path.join(self.directory, name)
-        os.makedirs(os.path.dirname(path), exist_ok=True)
-        with open(path, 'w', encoding='utf-8') as file:
-            file.write(text)
-            os.fchmod(file.fileno(), 0o755)
-
-    def imported(self, *pools):
-        for pool in pools:
-            self.write(pool, 'ONLINE\n')
-        return self
-
-    def has(self, name):
-        return os.path.exists(os.path.join(self.directory, name))
-
-    def told(self, what):
-        """How often the programs were told so."""
-        with open(os.path.join(self.directory, 'told'),
-                  encoding='utf-8') as file:
-            return file.read().count(what)
-
-    def environment(self):
-        programs = os.path.join(self.directory, 'bin')
-        return dict(pair.environment(), TMPDIR=self.directory,
-                    TWINLOG_COMMAND=os.path.join(programs, 'twinlog'),
-                    PATH=f'{programs}:{os.environ["PATH"]}')
-
-    def run(self, script, *options, expect, says=()):
-        """... and the last line that it says."""
-        result = pair.run(
-            [os.path.join(SCRIPTS, script), self.node.volume, '--control',
-             self.node.control, '--share', 'share', *options],
-            env=self.environment())
-        pair.equal(result.returncode, expect,
-                   f'exit status of {script} {options}, {result.stderr}')
-        last = result.stderr.splitlines()[-1]
-        pair.contains(last, says, f'the last line of {result.stderr}')
-        return last
-
-    def fail_over(self, *options, **expected):
-        return self.run('twinlog-failover', '--fenced', *options, **expected)
 
 
 def lone_primary():

@@ -4,7 +4,7 @@ reaped, and so is all that the node starts.
 
 import os
 
-import pair
+from lib import pair
 
 
 def stat_of(process):

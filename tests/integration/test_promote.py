@@ -4,8 +4,8 @@ and nothing changed; those that are safe are done, again and again.
 
 import time
 
-import pair
-from duration import Duration
+from lib import pair
+from lib.duration import Duration
 
 
 def is_refused(node, command, *options, words=()):

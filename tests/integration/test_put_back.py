@@ -2,7 +2,7 @@
 lacks is copied, though both have the same incarnation and no map tells of it.
 """
 
-import pair
+from lib import pair
 
 MIB = pair.MIB
 

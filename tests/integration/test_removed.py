@@ -7,7 +7,7 @@ import os
 import shutil
 import socket
 
-import pair
+from lib import pair
 
 AGAIN = 'is there again'
 

@@ -5,9 +5,9 @@ death of either side in the middle.
 import os
 import time
 
-import pair
-from duration import waited
-from history import Client, History, nothing_lost, settle
+from lib import pair
+from lib.duration import waited
+from lib.history import Client, History, nothing_lost, settle
 
 MIB = pair.MIB
 SIZE = 256 * MIB

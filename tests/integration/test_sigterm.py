@@ -8,12 +8,11 @@ import socket
 import threading
 import time
 
-import pair
-from duration import Duration
-from history import Client, History
-from test_state_file import inside_mounts
-
-BOUND = 2.0
+from lib import pair
+from lib.disks import inside_mounts
+from lib.duration import Duration
+from lib.history import Client, History
+from lib.shutdown import BOUND, gone
 
 
 def ends(node, bound=BOUND):
@@ -221,15 +220,6 @@ def test_daemonised():
     pair.check(not os.path.exists(both.b.control), 'control socket')
     both.b.extra_pids.discard(pid)
     both.a.wait(copies=1, suspended=False)
-
-
-def gone(pid):
-    """Is there no such process, or only what waits to be reaped of it?"""
-    try:
-        with open(f'/proc/{pid}/stat') as file:
-            return file.read().rpartition(')')[2].split()[0] in 'ZX'
-    except (FileNotFoundError, ProcessLookupError):
-        return True
 
 
 def children(pid):

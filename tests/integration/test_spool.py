@@ -1,49 +1,13 @@
 """The parameters of the spool, `twinlog check`, and what status says of it."""
 
-import contextlib
 import json
 import os
 import socket
 import threading
 
-import pair
-import spooled
-
-
-def is_refused(node, *words, **changes):
-    """The node does not start, says why in one line, and leaves the place of
-    the spool as it was.
-    """
-    path = changes.get('spool') or node.parameters['spool']
-    before = content(path)
-    if os.path.exists(node.socket):
-        os.unlink(node.socket)  # nbdkit leaves it behind
-    result = pair.run(node.arguments(**changes), env=pair.environment())
-    pair.equal(result.returncode, 1, f'exit status with {changes}')
-    pair.equal(len(result.stderr.splitlines()), 1, f'lines: {result.stderr}')
-    pair.contains(result.stderr, words, f'{changes}')
-    pair.equal(content(path), before, f'{path} with {changes}')
-
-
-def content(path):
-    if not os.path.isfile(path):
-        return None
-    with open(path, 'rb') as file:
-        return file.read()
-
-
-def check(node, expect, **changes):
-    """The problems that `twinlog check` finds."""
-    words = [f'{key.replace("_", "-")}={value}' for key, value in
-             {**node.parameters, **changes}.items() if value is not None]
-    path = changes.get('spool') or node.parameters['spool']
-    before = content(path)
-    result = pair.run([pair.TWINLOG, 'check', '--json', *words])
-    pair.equal(result.returncode, expect, f'check with {changes}: '
-               f'{result.stdout}')
-    pair.equal(content(path), before, f'{path} after a check')
-    answer = json.loads(result.stdout)
-    return answer['parameters'], '\n'.join(answer['problems'])
+from lib import pair, spooled
+from lib.disks import content, partition
+from lib.refusals import check, is_refused
 
 
 def test_values():
@@ -104,22 +68,6 @@ def test_no_room():
     result = pair.run([*own, pair.TWINLOG, 'check', *words])
     pair.equal(result.returncode, pair.FAILED, 'exit status of check')
     pair.contains(result.stderr, [path, 'too small', 'bytes'], 'check')
-
-
-@contextlib.contextmanager
-def partition(size):
-    """A block device of SIZE bytes, all zeroes."""
-    image = os.path.join(pair.make_directory(), 'image')
-    with open(image, 'w') as file:
-        file.truncate(size)
-    made = pair.run(['losetup', '--find', '--show', image])
-    if made.returncode != 0:
-        pair.skip('there is no loop device here')
-    device = made.stdout.strip()
-    try:
-        yield pair.twin_of(device)
-    finally:
-        pair.run(['losetup', '--detach', device])
 
 
 def test_partition():

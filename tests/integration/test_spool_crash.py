@@ -5,8 +5,7 @@ and only once somebody has accepted what is missing.
 import os
 import shutil
 
-import pair
-import spooled
+from lib import pair, spooled
 
 RECORD = b'tl-momen'  # a moment in the log of a spool begins with it
 

@@ -3,14 +3,10 @@ counts again once the disk answers.
 """
 
 import os
-import sys
 
-import pair
-import spooled
-from duration import Duration
-
-sys.path.insert(0, os.path.join(pair.SOURCE, 'tests/fault'))
-from test_frozen_disk import frozen, new_disk  # noqa: E402
+from lib import pair, spooled
+from lib.disks import frozen, new_disk, own_mounts
+from lib.duration import Duration
 
 
 def test_hangs():
@@ -50,8 +46,5 @@ def test_hangs():
 if __name__ == '__main__':
     pair.requires_root()
     pair.requires_program('mkfs.ext4')
-    if 'TWINLOG_OWN_MOUNTS' not in os.environ:  # they end with the test
-        os.environ['TWINLOG_OWN_MOUNTS'] = 'yes'
-        os.execvp('unshare', ['unshare', '-m', '--propagation', 'private',
-                              sys.executable, *sys.argv])
+    own_mounts()
     pair.main(test_hangs)

@@ -2,56 +2,14 @@
 starts, and what `twinlog check` says of it.
 """
 
-import contextlib
 import os
 import shutil
-import sys
 
-import pair
-import spooled
-from test_spool import check, content, is_refused, partition
-
-
-def run(*words):
-    result = pair.run(list(words))
-    pair.equal(result.returncode, 0, f'{words}: {result.stderr}')
-
-
-@contextlib.contextmanager
-def mounted(place, *words):
-    if pair.run(['mount', *words, place]).returncode != 0:
-        pair.skip(f'cannot mount {words} here')
-    try:
-        yield place
-    finally:
-        pair.run(['umount', '--lazy', place])
-
-
-def image_of(kind):
-    """The words that mount a new file system of that KIND."""
-    pair.requires_program(f'mkfs.{kind}')
-    image = os.path.join(pair.make_directory(), 'image')
-    with open(image, 'w') as file:
-        file.truncate(32 * pair.MIB)
-    run(f'mkfs.{kind}', '-q', image)
-    return '-o', 'loop', image
-
-
-def overwrite(path, offset, data=b'U'):
-    with open(path, 'r+b') as file:
-        file.seek(offset)
-        file.write(data)
-
-
-def alone(path=None, **parameters):
-    """The only member, whose spool has the block `1`."""
-    node = spooled.make(**parameters).a
-    if path:
-        node.parameters['spool'] = path
-    node.start().twinlog('create', '--alone', expect=pair.DONE)
-    spooled.write(node, b'1')
-    pair.wait_for(lambda: spooled.has_all(node), 'the spool is in sync')
-    return node
+from lib import pair, spooled
+from lib.disks import (content, image_of, mounted, overwrite, own_mounts,
+                       partition, run)
+from lib.refusals import check, is_refused
+from lib.spooled import alone
 
 
 def starts_empty(node, *words):
@@ -239,15 +197,6 @@ def test_check_while_running():
         finally:
             run('blockdev', '--setrw', device)
         pair.contains(problems, ['read-only'], 'check')
-
-
-def own_mounts():
-    """Run this program again, with mounts that end with it."""
-    pair.requires_root()
-    if 'TWINLOG_OWN_MOUNTS' not in os.environ:
-        os.environ['TWINLOG_OWN_MOUNTS'] = 'yes'
-        os.execvp('unshare', ['unshare', '-m', '--propagation', 'private',
-                              sys.executable, *sys.argv])
 
 
 if __name__ == '__main__':

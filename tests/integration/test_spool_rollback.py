@@ -3,8 +3,7 @@
 import os
 import shutil
 
-import pair
-import spooled
+from lib import pair, spooled
 
 
 def back_up_and_write(**parameters):

@@ -2,8 +2,7 @@
 
 import shutil
 
-import pair
-import spooled
+from lib import pair, spooled
 
 
 def stop(*nodes):

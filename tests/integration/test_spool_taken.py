@@ -2,11 +2,10 @@
 
 import os
 
-import pair
-import spooled
-from test_spool import content, partition
-from test_spool_place import (alone, image_of, mounted, overwrite, own_mounts,
-                              run)
+from lib import pair, spooled
+from lib.disks import (content, image_of, mounted, overwrite, own_mounts,
+                       partition, run)
+from lib.spooled import alone
 
 
 def fails(node, words):

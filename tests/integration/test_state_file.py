@@ -6,8 +6,9 @@ import errno
 import os
 import shutil
 
-import pair
-from test_parameters import refused
+from lib import pair
+from lib.disks import fill, inside_mounts, on_tiny_disk
+from lib.refusals import refused
 
 FRESH = {'role': 'Secondary', 'disk-state': 'Empty'}
 
@@ -99,12 +100,6 @@ def test_missing_on_one():
     pair.equal(both.b.connect().pread(8192, 4096), b'x' * 8192, 'content')
 
 
-def inside_mounts(node, script, **changes):
-    """NODE, after SCRIPT in a mount namespace of its own."""
-    return ['unshare', '-m', '--propagation', 'private', 'sh', '-c',
-            f'set -e\n{script}\nexec "$@"', 'sh', *node.arguments(**changes)]
-
-
 def test_read_only():
     """A file system that is read-only: root's permissions do not bind."""
     pair.requires_root()
@@ -148,32 +143,6 @@ def test_another_user():
     node.wait(connection_state='Connected')
     node.twinlog('create', expect=pair.DONE)
     both.wait_complete(node)
-
-
-def fill(directory):
-    """Leave no byte in the file system of DIRECTORY."""
-    path = os.path.join(directory, 'filler')
-    with open(path, 'ab', buffering=0) as filler:
-        for chunk in (pair.BLOCK, 512, 1):
-            try:
-                while True:
-                    filler.write(bytes(chunk))
-            except OSError:
-                pass
-    return path
-
-
-def on_tiny_disk(node):
-    """Start NODE with its state on a file system of 64 KiB.  The directory
-    as this process reaches it.
-    """
-    tiny = node.path('tiny')
-    os.mkdir(tiny)
-    script = f'mount -t tmpfs -o size=64k none {tiny}'
-    state = os.path.join(tiny, 'state')
-    node.spawn(arguments=inside_mounts(node, script, state=state))
-    node.wait_up()
-    return f'/proc/{node.pid()}/root{tiny}'
 
 
 def test_disk_full_at_create():

@@ -5,9 +5,7 @@ import signal
 import threading
 import time
 
-import link
-import pair
-import spooled
+from lib import link, pair, spooled
 
 SLOW = 0.5  # seconds
 PARTS = ('node', 'link', 'partner', 'spool')

@@ -8,7 +8,7 @@ import pty
 import select
 import subprocess
 
-import pair
+from lib import pair
 
 
 class Watching:

@@ -5,9 +5,8 @@ NBD and a pool are needed: what they refuse, and that they change nothing then.
 import os
 import signal
 
-import link
-import pair
-from pair import FAILED, REFUSED, UNREACHABLE, USAGE
+from lib import link, pair
+from lib.pair import FAILED, REFUSED, UNREACHABLE, USAGE
 
 SCRIPTS = os.path.join(os.environ['TWINLOG_SOURCE'], 'scripts')
 

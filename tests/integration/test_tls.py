@@ -6,10 +6,8 @@ import shutil
 import socket
 import ssl
 
-import frames
-import keys
-import pair
-from pair import check, equal
+from lib import frames, keys, pair
+from lib.pair import check, equal
 
 LONG_AGO = 'activation_date = "2020-01-01"\nexpiration_date = "2021-01-01"\n'
 

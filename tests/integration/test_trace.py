@@ -4,7 +4,7 @@ import functools
 import os
 import re
 
-import pair
+from lib import pair
 
 
 def write(*options):

@@ -5,32 +5,15 @@ copies only what exists.
 import errno
 import os
 
-import pair
-from duration import Duration
+from lib import pair
+from lib.duration import Duration
+from lib.history import extents
 
 MIB = pair.MIB
 
 
 def resident(node):
     return node.get('resident-bytes')
-
-
-def extents(client, length, offset=0):
-    """Runs as (length, is a hole)."""
-    found = []
-
-    def extent(context, start, entries, error):
-        for i in range(0, len(entries), 2):
-            found.append((entries[i], bool(entries[i + 1] & 1)))
-        return 0
-    client.block_status(length, offset, extent)
-    merged = []
-    for run, hole in found:
-        if merged and merged[-1][1] == hole:
-            merged[-1] = (merged[-1][0] + run, hole)
-        else:
-            merged.append((run, hole))
-    return merged
 
 
 def test_memory_is_given_back():

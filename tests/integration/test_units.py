@@ -8,13 +8,12 @@ import re
 import signal
 import subprocess
 
-import pair
-from pair import DONE, FAILED
-from test_pools import Machine
+from lib import pair
+from lib.pair import DONE, FAILED
+from lib.pools import NAME, Machine
 
 UNITS = os.path.join(pair.SOURCE, 'scripts/systemd')
 EXPOSURE = 20  # tenths
-NAME = '/dev/disk/by-id/twinlog-slog0'
 LABEL = '''#!/bin/sh
 [ "$2" = {name} ] && [ -e {directory}/label ] && cat {directory}/label
 '''

@@ -7,9 +7,8 @@ import pwd
 import shutil
 import sys
 
-import confine
-import pair
-from test_files import PRECIOUS, directory, fails, link, read, write
+from lib import confine, pair
+from lib.files import PRECIOUS, directory, fails, link, read, write
 
 UNIT = os.path.join(pair.BUILD, 'client/twinlog-unit')
 USER = pwd.getpwnam('nobody').pw_uid

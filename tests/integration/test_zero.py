@@ -5,8 +5,8 @@ sends them for blkdiscard -z, and without.
 import os
 import threading
 
-import pair
-from test_trim import extents
+from lib import pair
+from lib.history import extents
 
 MIB = pair.MIB
 SIZE = 72 * MIB  # more than nbdkit writes at once

@@ -8,7 +8,7 @@ a mount namespace of its own, and /dev is a plain folder with a few nodes.
 
 import os
 
-import pair
+from lib import pair
 
 SIZE = '16M'
 INSIDE = 'mount -t proc proc "$0/proc" && exec chroot "$0" "$@"'

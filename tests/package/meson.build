@@ -2,7 +2,7 @@
 # that.
 test('package', python,
   args: files('test_package.py'),
-  env: bench_environment,
+  env: test_environment,
   depends: [bench_depends, twinlog_unit],
   suite: 'integration',
   timeout: 1200)

@@ -8,7 +8,7 @@ import os
 import re
 
 import machine
-import pair
+from lib import pair
 
 BLOCK = bytes(range(256)) * 16
 PATH = '/tmp/twinlog.deb'

@@ -36,11 +36,11 @@ twinlog_sim = executable('twinlog-sim', 'main.c', sim_sources,
 
 test('sim', twinlog_sim, args: ['--seeds', '2000'], suite: 'sim',
   timeout: 300)
-test('unrest', twinlog_sim, args: ['--seeds', '2000', '--unrest'], suite: 'sim',
-  timeout: 300)
-test('seeds', twinlog_sim, args: ['--seeds-from', files('seeds')], suite: 'sim',
-  timeout: 120)
+test('sim-unrest', twinlog_sim, args: ['--seeds', '2000', '--unrest'],
+  suite: 'sim', timeout: 300)
+test('sim-seeds', twinlog_sim, args: ['--seeds-from', files('seeds')],
+  suite: 'sim', timeout: 120)
 
 # Is every line of server/core taken by some seed?
-test('coverage', find_program('coverage'), suite: 'coverage', timeout: 900,
-  is_parallel: false)
+test('coverage', find_program('coverage'), suite: ['coverage', 'long'],
+  timeout: 900)

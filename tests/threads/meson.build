@@ -33,5 +33,5 @@ foreach seed, more : {'1': [], '2': [], '3': ['--spool'], '4': ['--tls'],
 endforeach
 
 # Planted bugs, each of which this test must find.
-test('threads-mutations', find_program('mutate'), suite: 'mutation',
-  timeout: 900, is_parallel: false)
+test('threads-mutations', find_program('mutate'),
+  suite: ['mutation', 'long'], timeout: 900)

@@ -16,9 +16,9 @@ import termios
 import time
 import tty
 
-import pair
-import storage
-from machines import Lab
+from lib import pair
+from lib.vm import storage
+from lib.vm.machines import Lab
 
 CACHE = os.environ['TWINLOG_VM_CACHE']
 CURRENT = os.path.join(CACHE, 'lab')  # leads to the directory of the lab

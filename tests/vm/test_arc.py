@@ -1,10 +1,10 @@
 """The ARC has taken the memory of a node that was away: the node can be started
 all the same."""
 
-import pair
-import storage
-from machines import Lab
-from pair import check, equal
+from lib import pair
+from lib.pair import check, equal
+from lib.vm import storage
+from lib.vm.machines import Lab
 
 NODE = 400  # MiB
 

@@ -4,15 +4,15 @@ primary role goes."""
 
 import json
 
-import pair
-import storage
-from attached import (agent, clients, create_kept_pair, kernel_is_quiet,
-                      kill_node, log_of, start_log, write_block)
-from machines import Lab
-from pair import FAILED, MIB, REFUSED, TIMED_OUT, UNREACHABLE, USAGE, check, \
-    contains, equal, wait_for
-from storage import (NAME, NBDKIT_SOCKET, SOCKET, VOLUME, attach, detach,
-                     twinlog)
+from lib import pair
+from lib.pair import (FAILED, MIB, REFUSED, TIMED_OUT, UNREACHABLE, USAGE,
+                      check, contains, equal, wait_for)
+from lib.vm import storage
+from lib.vm.attached import (agent, clients, create_kept_pair, kernel_is_quiet,
+                             kill_node, log_of, start_log, write_block)
+from lib.vm.machines import Lab
+from lib.vm.storage import (NAME, NBDKIT_SOCKET, SOCKET, VOLUME, attach, detach,
+                            twinlog)
 
 
 def queue(machine, index, key):

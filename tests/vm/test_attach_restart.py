@@ -9,14 +9,14 @@ import os
 import random
 import time
 
-import pair
-import storage
-from attached import (KEPT, clients, create_kept_alone, create_kept_pair,
-                      end_load, kernel_is_quiet, kill_node, load_goes_on,
-                      log_of, start_load, start_log, write_block)
-from machines import SLOW, Lab
-from pair import check, equal, stays, wait_for
-from storage import NAME, VOLUME, attach, detach
+from lib import pair
+from lib.pair import check, equal, stays, wait_for
+from lib.vm import storage
+from lib.vm.attached import (KEPT, clients, create_kept_alone, create_kept_pair,
+                             end_load, kernel_is_quiet, kill_node, load_goes_on,
+                             log_of, start_load, start_log, write_block)
+from lib.vm.machines import SLOW, Lab
+from lib.vm.storage import NAME, VOLUME, attach, detach
 
 KILLS = int(os.environ.get('TWINLOG_NODE_KILLS', '20'))
 FREEZES = 3

@@ -3,9 +3,9 @@
 import os
 import time
 
-import pair
-from machines import Lab
-from pair import check, contains, equal
+from lib import pair
+from lib.pair import check, contains, equal
+from lib.vm.machines import Lab
 
 
 def commands(machine, number):

@@ -1,9 +1,8 @@
 """What a node has needed root for, from its unit in a Debian with systemd."""
 
-import debian
-import pair
-import storage
-from pair import equal
+from lib import pair
+from lib.pair import equal
+from lib.vm import debian, storage
 
 UNIT = 'twinlog@slog0'
 PARTITION = debian.DATA_DISK

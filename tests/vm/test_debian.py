@@ -8,9 +8,8 @@ TWINLOG_REBOOTS: how many of the active machine (2).
 import os
 import time
 
-import debian
-import pair
-import storage
+from lib import pair
+from lib.vm import debian, storage
 
 REBOOTS = int(os.environ.get('TWINLOG_REBOOTS', '2'))
 

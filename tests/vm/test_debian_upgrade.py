@@ -10,11 +10,10 @@ import re
 import time
 from pathlib import Path
 
-import debian
-import pair
-import storage
-from pair import check, equal
-from storage import NAME, VOLUME
+from lib import pair
+from lib.pair import check, equal
+from lib.vm import debian, storage
+from lib.vm.storage import NAME, VOLUME
 
 KEPT = (f'/etc/twinlog/{VOLUME}.conf', f'/var/lib/twinlog/{VOLUME}.state')
 

@@ -2,11 +2,11 @@
 lost and is not served, and ZFS imports the pool only where it is told, with
 -m, to do without the log."""
 
-import pair
-import storage
-from machines import Lab
-from pair import REFUSED, check, contains, equal
-from storage import PATIENT, VOLUME
+from lib import pair
+from lib.pair import REFUSED, check, contains, equal
+from lib.vm import storage
+from lib.vm.machines import Lab
+from lib.vm.storage import PATIENT, VOLUME
 
 IMPORT = 'zpool import -f -o cachefile=none -d /dev/vda1'
 

@@ -4,9 +4,9 @@ import os
 import subprocess
 import sys
 
-import pair
-from machines import BUILDER, SLOW
-from pair import check, contains, equal, wait_for
+from lib import pair
+from lib.pair import check, contains, equal, wait_for
+from lib.vm.machines import BUILDER, SLOW
 
 LAB = os.path.join(pair.SOURCE, 'scripts/zfs-lab')
 STEPS = os.path.join(pair.SOURCE, 'scripts/lib/steps.sh')

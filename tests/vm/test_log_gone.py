@@ -2,12 +2,12 @@
 requests as long as it was told, ZFS answers all the time and goes on through
 its main pool, and takes the log back once the node is there again."""
 
-import pair
-import storage
-from attached import KEPT, kill_node, write_block
-from machines import SLOW, Lab
-from pair import check, wait_for
-from storage import NAME, more_files
+from lib import pair
+from lib.pair import check, wait_for
+from lib.vm import storage
+from lib.vm.attached import KEPT, kill_node, write_block
+from lib.vm.machines import SLOW, Lab
+from lib.vm.storage import NAME, more_files
 
 RECONNECT = 10  # seconds
 

@@ -7,12 +7,12 @@ TWINLOG_LOG_SECONDS: how long (20).
 import os
 import re
 
-import pair
-import storage
-from attached import kernel_is_quiet
-from machines import SLOW, Lab
-from pair import check, equal, wait_for
-from storage import PARAMETERS
+from lib import pair
+from lib.pair import check, equal, wait_for
+from lib.vm import storage
+from lib.vm.attached import kernel_is_quiet
+from lib.vm.machines import SLOW, Lab
+from lib.vm.storage import PARAMETERS
 
 SECONDS = int(os.environ.get('TWINLOG_LOG_SECONDS', '20'))
 IOPS = 40  # of the disk of the main pool: the writer is faster

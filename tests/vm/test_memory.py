@@ -3,11 +3,11 @@ device, whose node lives in that memory, answers in time."""
 
 import json
 
-import pair
-import storage
-from machines import Lab
-from pair import check, equal
-from storage import more_files
+from lib import pair
+from lib.pair import check, equal
+from lib.vm import storage
+from lib.vm.machines import Lab
+from lib.vm.storage import more_files
 
 DEADLINE = 20
 TIME_OUT = DEADLINE + 5  # of the kernel

@@ -7,10 +7,10 @@ TWINLOG_MOVES: how many (2).
 import os
 import time
 
-import pair
-import storage
-from machines import Lab
-from pair import check
+from lib import pair
+from lib.pair import check
+from lib.vm import storage
+from lib.vm.machines import Lab
 
 MOVES = int(os.environ.get('TWINLOG_MOVES', '2'))
 MOVE = f'twinlog-move {storage.VOLUME} --pool tank --share ""' \

@@ -1,11 +1,11 @@
 """Plain nbd-client on the export, as the manual has it: the volume is a log
 device of ZFS, which is in use, and comes away in order."""
 
-import pair
-import storage
-from machines import Lab
-from pair import check, equal
-from storage import DEVICE, SOCKET
+from lib import pair
+from lib.pair import check, equal
+from lib.vm import storage
+from lib.vm.machines import Lab
+from lib.vm.storage import DEVICE, SOCKET
 
 TOLD = '/tmp/told'
 NO_WRITES = 0x80000  # PF_MEMALLOC_NOIO of the kernel, by PR_SET_IO_FLUSHER

@@ -2,12 +2,12 @@
 fenced: when the old primary goes on, its writes fail, and those of the new one
 are what stays."""
 
-import pair
-import storage
-from attached import create_kept_pair
-from machines import SLOW, Lab
-from pair import check, equal
-from storage import NAME
+from lib import pair
+from lib.pair import check, equal
+from lib.vm import storage
+from lib.vm.attached import create_kept_pair
+from lib.vm.machines import SLOW, Lab
+from lib.vm.storage import NAME
 
 BLOCK = 4096
 

@@ -4,11 +4,11 @@ lost; the partner comes back and is filled under the same load."""
 
 import time
 
-import pair
-import storage
-from machines import SLOW, Lab
-from pair import check, contains, stays, wait_for
-from storage import more_files
+from lib import pair
+from lib.pair import check, contains, stays, wait_for
+from lib.vm import storage
+from lib.vm.machines import SLOW, Lab
+from lib.vm.storage import more_files
 
 DEADLINE = 5
 FROZEN = 10  # seconds

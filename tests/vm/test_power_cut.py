@@ -9,10 +9,10 @@ import os
 import random
 import time
 
-import pair
-import storage
-from machines import Lab
-from pair import check
+from lib import pair
+from lib.pair import check
+from lib.vm import storage
+from lib.vm.machines import Lab
 
 # A takeover waits so long for the next word of the machine that was cut.
 DEADLINE = {'deadline': 10}

@@ -4,12 +4,11 @@ are stopped in their order as well as where nothing is stopped at all."""
 
 import re
 
-import pair
-import storage
-from machines import SLOW, Lab
-from pair import check, equal, wait_for
-from storage import PATIENT, VOLUME
-
+from lib import pair
+from lib.pair import check, equal, wait_for
+from lib.vm import storage
+from lib.vm.machines import SLOW, Lab
+from lib.vm.storage import PATIENT, VOLUME
 
 ERROR = 3  # and what is worse has lower numbers; the console shows no others
 TROUBLE = re.compile(r'nbd\d|I/O error|blocked for more than')

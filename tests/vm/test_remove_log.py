@@ -5,11 +5,11 @@ With the device dead, the kernel may wait for ever for the blocks of the log of
 a dataset that is not mounted: these tests go the ways of twinlog-zfs(7).
 """
 
-import pair
-import storage
-from machines import Lab
-from pair import check
-from storage import NAME, PATIENT, more_files
+from lib import pair
+from lib.pair import check
+from lib.vm import storage
+from lib.vm.machines import Lab
+from lib.vm.storage import NAME, PATIENT, more_files
 
 DEADLINE = 5
 

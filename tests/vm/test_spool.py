@@ -8,11 +8,11 @@ TWINLOG_ROUNDS: how many power cuts (1).
 import json
 import os
 
-import pair
-import storage
-from machines import Lab
-from pair import REFUSED, check, contains, equal
-from storage import PATIENT, VOLUME
+from lib import pair
+from lib.pair import REFUSED, check, contains, equal
+from lib.vm import storage
+from lib.vm.machines import Lab
+from lib.vm.storage import PATIENT, VOLUME
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '1'))
 SPOOL = f'/var/lib/twinlog/{VOLUME}.spool'

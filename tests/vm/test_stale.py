@@ -2,10 +2,10 @@
 its power, also not by --fenced.  Forced, it serves a log that imports cleanly
 and has lost files: the check of the power cuts can fail."""
 
-import pair
-import storage
-from machines import Lab
-from pair import REFUSED, check, contains
+from lib import pair
+from lib.pair import REFUSED, check, contains
+from lib.vm import storage
+from lib.vm.machines import Lab
 
 STORE = '/run/slog0.ram'
 

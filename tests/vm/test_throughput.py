@@ -4,12 +4,12 @@ has to hold is that every write ends well and that status shows the times."""
 
 import json
 
-import pair
-import storage
-from attached import kernel_is_quiet
-from machines import SLOW, Lab
-from pair import MIB, check, equal, wait_for
-from storage import NAME, PATIENT, VOLUME, twinlog
+from lib import pair
+from lib.pair import MIB, check, equal, wait_for
+from lib.vm import storage
+from lib.vm.attached import kernel_is_quiet
+from lib.vm.machines import SLOW, Lab
+from lib.vm.storage import NAME, PATIENT, VOLUME, twinlog
 
 SECONDS = 5
 IOPS = 150  # of the disk of the main pool

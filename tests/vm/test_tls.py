@@ -8,11 +8,10 @@ import json
 import os
 import statistics
 
-import keys
-import pair
-import storage
-from machines import SLOW, Lab
-from pair import equal
+from lib import keys, pair
+from lib.pair import equal
+from lib.vm import storage
+from lib.vm.machines import SLOW, Lab
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '1'))
 KEYS = '/etc/keys.psk'

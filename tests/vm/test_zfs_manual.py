@@ -3,11 +3,11 @@
 
 import contextlib
 
-import pair
-import storage
-from machines import Lab
-from pair import MIB, check, equal
-from storage import DATA, DEVICE, PARAMETERS, SOCKET
+from lib import pair
+from lib.pair import MIB, check, equal
+from lib.vm import storage
+from lib.vm.machines import Lab
+from lib.vm.storage import DATA, DEVICE, PARAMETERS, SOCKET
 
 # Of fio; K until OpenZFS 2.2.3, and from 2.2.4 on.
 LOADS = (

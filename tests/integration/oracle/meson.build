@@ -9,23 +9,12 @@ foreach name : ['fsync-writer', 'record-writer', 'kill-and-promote']
     dependencies: [libnbd, threads, xxhash])
 endforeach
 
-oracle_environment = environment({
-  'TWINLOG_BUILD': meson.project_build_root(),
-  'TWINLOG_SOURCE': meson.project_source_root(),
-})
-oracle_depends = oracle_tools
-foreach name : ['plugin', 'twinlog']
-  if is_variable(name)
-    oracle_depends += get_variable(name)
-  endif
-endforeach
-
 foreach name, seconds : {'compare': 60, 'double_crash': 240, 'interrupt': 180,
     'stale': 180, 'usage': 60}
   test('oracle-' + name, find_program('bash'),
     args: files('test_@0@.sh'.format(name)),
-    env: oracle_environment,
-    depends: oracle_depends,
+    env: test_environment,
+    depends: [oracle_tools, plugin, twinlog],
     suite: 'integration',
     timeout: seconds)
 endforeach

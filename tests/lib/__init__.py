@@ -1,0 +1,1 @@
+"""The harnesses that the tests share.  No test imports another test."""

@@ -1,0 +1,1 @@
+"""The harnesses of the tests in virtual machines."""
