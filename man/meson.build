@@ -58,28 +58,15 @@ foreach link, name : manual_links
     install_dir: get_option('mandir') / 'man' + link.split('.')[1])
 endforeach
 
-manual_environment = environment({
-  'TWINLOG_BUILD': meson.project_build_root(),
-  'TWINLOG_SOURCE': meson.project_source_root(),
-  'PYTHONDONTWRITEBYTECODE': '1',
-})
-manual_depends = []
-foreach name : ['plugin', 'twinlog', 'twinlog_explore', 'twinlog_sim',
-  'twinlog_threads']
-  if is_variable(name)
-    manual_depends += get_variable(name)
-  endif
-endforeach
-python = find_program('/usr/bin/python3')
 test('manual', python,
   args: files('../tests/man/check-man'),
-  env: manual_environment,
-  depends: manual_depends,
+  env: test_environment,
+  depends: [plugin, twinlog, twinlog_explore, twinlog_sim, twinlog_threads],
   suite: 'integration',
   timeout: 120)
 test('installed', python,
   args: files('../tests/man/check-installed'),
-  env: manual_environment,
+  env: test_environment,
   depends: [plugin, twinlog, twinlog_unit, pages],
   suite: 'integration',
   timeout: 120)

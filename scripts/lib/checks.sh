@@ -2,13 +2,18 @@
 # The checks of scripts/run-tests that are not tests of a suite. To be sourced;
 # the caller sets ROOT.
 
-# build DIR [MESON OPTION...]: configures where needed, then builds all.
-build() {
+# configure DIR [MESON OPTION...]: afterwards meson's list of tests is current.
+configure() {
   local dir=$1
   shift
   { [ -f "$dir/build.ninja" ] || meson setup "$dir" "$ROOT" "$@"; } &&
     meson configure "$dir" -Dwerror=true &&
-    ninja -C "$dir"
+    ninja -C "$dir" build.ninja
+}
+
+# build DIR [MESON OPTION...]: configures where needed, then builds all.
+build() {
+  configure "$@" && ninja -C "$1"
 }
 
 # Files of the checkout, with or without git.
@@ -16,6 +21,11 @@ sources() {
   cd "$ROOT" &&
     { git ls-files -co --exclude-standard 2>/dev/null ||
       find . \( -path ./build -o -path ./.git \) -prune -o -type f -print; }
+}
+
+digest_of_sources() {
+  cd "$ROOT" || return
+  sources | sort | xargs -d '\n' sha256sum 2>/dev/null | sha256sum | cut -c 1-16
 }
 
 check_format() {
@@ -63,6 +73,19 @@ check_manual() {
   done < <(sources | grep '\.pod$')
   echo "$count pages"
   [ "$count" -gt 0 ]
+}
+
+# Each mutant still applies to the sources, as a long run needs it to.
+check_mutants() {
+  local file status=0
+  cd "$ROOT" || return
+  for file in tests/*/mutations/*.patch; do
+    if ! patch -p1 --force --fuzz=0 --dry-run --silent -i "$file"; then
+      echo "FAILED $file does not apply"
+      status=1
+    fi
+  done
+  return "$status"
 }
 
 # What would be left behind: loop devices, mounts, servers, machines, the

@@ -5,7 +5,6 @@ for, and nothing stays in any case.
 
 import contextlib
 import io
-import json
 import os
 import signal
 import subprocess
@@ -110,19 +109,6 @@ def test_skip():
     run_inner('skips', status=77, says=[skipped])
     run_inner('skips', 'fails', status=1,
               says=[skipped, 'FAILED inner_fails: it does'])
-
-
-def test_summary():
-    """scripts/run-tests shows what was skipped in a file that passed."""
-    path = os.path.join(pair.make_directory(), 'log.json')
-    with open(path, 'w') as file:
-        json.dump({'name': 'twinlog:some', 'result': 'OK', 'duration': 1.0,
-                   'stdout': 'skipped: no reason\nok test_other\n'}, file)
-    script = os.path.join(pair.SOURCE, 'scripts/lib/suite-results.py')
-    lines = pair.run([sys.executable, script, path, 'build'])
-    pair.equal(lines.stdout.splitlines(),
-               ['OK    build some (1.0 s)', '      | skipped: no reason',
-                '1 0 0'], 'the summary')
 
 
 def test_server_gone():
@@ -248,6 +234,6 @@ def test_left_overs():
 if __name__ == '__main__':
     if sys.argv[1:] and sys.argv[1].startswith('inner_'):
         pair.main(*INNER)
-    pair.main(test_crash, test_skip, test_summary, test_server_gone,
+    pair.main(test_crash, test_skip, test_server_gone,
               test_no_namespace, test_duration, test_busy, test_outcome,
               test_left_overs)

@@ -17,12 +17,12 @@ twinlog_threads = executable('twinlog-threads',
   dependencies: [node_dep],
   include_directories: include_directories('..'))
 
-test('threads-judge',
-  executable('test_judge', 'test_judge.c', 'blocks.c', 'history.c', 'judge.c',
-    'times.c',
-    dependencies: [check, node_dep],
-    include_directories: include_directories('..')),
-  suite: 'threads', timeout: 60)
+test_judge = executable('test_judge', 'test_judge.c', 'blocks.c', 'history.c',
+  'judge.c', 'times.c',
+  dependencies: [check, node_dep],
+  include_directories: include_directories('..'))
+test('threads-judge', test_judge, suite: 'threads', timeout: 60)
+alias_target('threads-tests', twinlog_threads, test_judge)
 
 foreach seed, more : {'1': [], '2': [], '3': ['--spool'], '4': ['--tls'],
     '8': ['--spool']}
@@ -34,4 +34,4 @@ endforeach
 
 # Planted bugs, each of which this test must find.
 test('threads-mutations', find_program('mutate'),
-  suite: ['mutation', 'long'], timeout: 900)
+  suite: ['mutation', 'long'], timeout: 900, is_parallel: false)

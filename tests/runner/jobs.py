@@ -1,0 +1,162 @@
+"""Runs jobs side by side, in two lanes.
+
+Tests with real nodes mostly wait, so their lane has two slots for each CPU.
+Jobs that only compute have one slot for each CPU, at idle priority: they use
+the time that the tests leave, and do not delay a node.
+"""
+
+import contextlib
+import os
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+SKIP_STATUS = 77
+GRACE = 60.0  # seconds for a job to clean up after SIGTERM
+POLL = 0.02  # seconds
+ALONE = 1000  # slots: the whole lane
+PASSED, FAILED, SKIPPED = 'OK', 'FAIL', 'SKIP'
+
+
+@dataclass
+class Job:
+    name: str
+    group: str  # its row in the table of times
+    command: Sequence[str]
+    timeout: float  # seconds; it ends a hang, and is no measure of speed
+    computes: bool = False  # it reads no clock, and can wait for a CPU
+    slots: int = 1
+    needs: Sequence[str] = ()  # the jobs that must pass first
+    environment: dict[str, str] = field(default_factory=dict)
+    directory: str | None = None
+
+    def log(self, folder: Path) -> Path:
+        return folder / f'{self.name}.log'
+
+
+@dataclass
+class Result:
+    job: Job
+    outcome: str
+    why: str = ''  # of a failure
+    seconds: float = 0.0
+    cpu_seconds: float = 0.0
+
+
+class Process:
+    """A running job, in a process group of its own."""
+
+    def __init__(self, job: Job, logs: Path) -> None:
+        self.job = job
+        self.began = time.monotonic()
+        self.terminated: float | None = None
+        idle = ['chrt', '--idle', '0'] if job.computes else []
+        with open(job.log(logs), 'wb') as log:
+            # Through env, a missing program is a failed job with a log.
+            self.child = subprocess.Popen(
+                [*idle, 'env', '--default-signal', *job.command],
+                cwd=job.directory, env={**os.environ, **job.environment},
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                process_group=0)
+
+    def send(self, number: int) -> None:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.child.pid, number)
+
+    def terminate(self) -> None:
+        if self.terminated is None:
+            self.terminated = time.monotonic()
+            self.send(signal.SIGTERM)
+
+    def poll(self) -> Result | None:
+        """The result, if the job has exited.  Enforces the timeout."""
+        now = time.monotonic()
+        pid, status, usage = os.wait4(self.child.pid, os.WNOHANG)
+        if not pid:
+            if self.terminated is not None and now > self.terminated + GRACE:
+                self.send(signal.SIGKILL)
+            elif now > self.began + self.job.timeout:
+                self.terminate()
+            return None
+        status = self.child.returncode = os.waitstatus_to_exitcode(status)
+        if self.terminated is not None:
+            outcome, why = FAILED, 'timed out'
+        elif status == 0:
+            outcome, why = PASSED, ''
+        elif status == SKIP_STATUS:
+            outcome, why = SKIPPED, ''
+        else:
+            outcome = FAILED
+            why = f'status {status}' if status > 0 else f'signal {-status}'
+        return Result(self.job, outcome, why, now - self.began,
+                      usage.ru_utime + usage.ru_stime)
+
+
+class Lanes:
+    """Starts jobs in the order given, as their needs and the slots allow."""
+
+    def __init__(self, jobs: Sequence[Job], cpus: int, logs: Path) -> None:
+        self.waiting = list(jobs)
+        self.running: list[Process] = []
+        self.failed: set[str] = set()
+        self.slots = {True: cpus, False: 2 * cpus}
+        self.logs = logs
+
+    def is_ready(self, job: Job) -> bool:
+        jobs = self.waiting + [process.job for process in self.running]
+        return not any(other.name in job.needs for other in jobs)
+
+    def fits(self, job: Job) -> bool:
+        taken = sum(process.job.slots for process in self.running
+                    if process.job.computes == job.computes)
+        return not taken or taken + job.slots <= self.slots[job.computes]
+
+    def start_some(self) -> Iterator[Result]:
+        """Yields the jobs that fail without a start."""
+        full = set()  # no job overtakes one that waits for several slots
+        for job in list(self.waiting):
+            if broken := self.failed.intersection(job.needs):
+                self.waiting.remove(job)
+                job.log(self.logs).write_text('')
+                yield Result(job, FAILED, f'it needs {min(broken)}')
+            elif job.computes not in full and self.is_ready(job):
+                if self.fits(job):
+                    self.waiting.remove(job)
+                    self.running.append(Process(job, self.logs))
+                else:
+                    full.add(job.computes)
+
+    def reap(self) -> Iterator[Result]:
+        for process in list(self.running):
+            if result := process.poll():
+                self.running.remove(process)
+                yield result
+
+    def run(self, report: Callable[[Result], None],
+            tick: Callable[[list[Job]], None]) -> None:
+        """Until all jobs are done, or an exception has ended those that ran.
+
+        TICK is called often, with the running jobs.
+        """
+        changed = True
+        try:
+            while self.waiting or self.running:
+                results = list(self.start_some()) if changed else []
+                results += self.reap()
+                for result in results:
+                    if result.outcome == FAILED:
+                        self.failed.add(result.job.name)
+                    report(result)
+                changed = bool(results)
+                if not changed:
+                    tick([process.job for process in self.running])
+                    time.sleep(POLL)
+        finally:
+            for process in self.running:
+                process.terminate()
+            while self.running:
+                list(self.reap())
+                time.sleep(POLL)

@@ -1,0 +1,100 @@
+"""What a run prints, and the journal from which an interrupted run resumes."""
+
+import json
+import time
+from collections import Counter
+from pathlib import Path
+
+from runner.jobs import FAILED, PASSED, SKIPPED, Job, Result
+
+TAIL = 40  # lines of a failed job
+QUIET = 120.0  # seconds without a result, until the running jobs are named
+FINDINGS = ('FAILED ', 'violation: ')  # they may precede long logs of nodes
+
+
+def clock(seconds: float) -> str:
+    return f'{int(seconds) // 60}:{int(seconds) % 60:02}'
+
+
+class Journal:
+    """The jobs that have passed, each with a digest of the sources of then."""
+
+    def __init__(self, path: Path, sources: str, resume: bool) -> None:
+        self.path, self.sources = path, sources
+        self.passed: dict[str, str] = {}
+        if resume and path.exists():
+            self.passed = json.loads(path.read_text())
+        self.save()
+
+    def save(self) -> None:
+        new = self.path.with_suffix('.new')
+        new.write_text(json.dumps(self.passed, indent=0))
+        new.replace(self.path)
+
+    def note(self, result: Result) -> None:
+        self.passed.pop(result.job.name, None)
+        if result.outcome == PASSED:
+            self.passed[result.job.name] = self.sources
+        self.save()
+
+
+class Report:
+    def __init__(self, logs: Path, journal: Journal) -> None:
+        self.logs, self.journal = logs, journal
+        self.results: list[Result] = []
+        self.earlier: list[str] = []  # passed before the run was resumed
+        self.total = 0  # of jobs; 0 while unknown
+        self.began = self.spoke = time.monotonic()
+
+    def say(self, text: str) -> None:
+        self.spoke = time.monotonic()
+        done = len(self.results) + len(self.earlier)
+        print(f'[{done}/{self.total or "?"} {clock(self.spoke - self.began)}]',
+              text, flush=True)
+
+    def tick(self, running: list[Job]) -> None:
+        if time.monotonic() - self.spoke > QUIET:
+            self.say('running: ' + ', '.join(job.name for job in running))
+
+    def add(self, result: Result) -> None:
+        self.results.append(result)
+        self.journal.note(result)
+        log = result.job.log(self.logs)
+        lines = log.read_text(errors='replace').strip().splitlines()
+        note = f'{result.seconds:.1f} s, CPU {result.cpu_seconds:.1f} s'
+        shown = []
+        if result.outcome == FAILED:
+            note = f'{result.why}; {note}; {log}'
+            shown = [line for line in lines[:-TAIL]
+                     if line.startswith(FINDINGS)][:TAIL] + lines[-TAIL:]
+        elif result.outcome == SKIPPED:
+            note = lines[-1] if lines else 'it gives no reason'
+        else:  # some functions of a file that passed may have been skipped
+            shown = [line for line in lines if line.startswith('skipped: ')]
+        self.say(f'{result.outcome:4} {result.job.name} ({note})' +
+                 ''.join(f'\n      | {line}' for line in shown))
+
+    def print_times(self) -> None:
+        print(f'{"":12} {"jobs":>5} {"elapsed":>8} {"CPU":>8}')
+        for group in sorted({result.job.group for result in self.results}):
+            some = [one for one in self.results if one.job.group == group]
+            print(f'{group:12} {len(some):5}'
+                  f' {clock(sum(one.seconds for one in some)):>8}'
+                  f' {clock(sum(one.cpu_seconds for one in some)):>8}')
+        print(f'The run took {clock(time.monotonic() - self.began)}.')
+
+    def finish(self) -> bool:
+        """Prints the summary.  True if no job failed."""
+        self.print_times()
+        if self.earlier:
+            stale = sum(self.journal.passed[name] != self.journal.sources
+                        for name in self.earlier)
+            print(f'{len(self.earlier)} passed before this run was resumed,'
+                  f' {stale} of them with other sources.')
+        for result in self.results:
+            if result.outcome == FAILED:
+                print(f'failed: {result.job.name} ({result.why})')
+        count = Counter(result.outcome for result in self.results)
+        print(f'{count[PASSED] + len(self.earlier)} passed,'
+              f' {count[FAILED]} failed, {count[SKIPPED]} skipped')
+        return not count[FAILED]
