@@ -6,9 +6,9 @@
 #include "verify.h"
 #include "wait.h"
 
+#include "config/typed.h"
 #include "core/view.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define TIMEOUT_MAX 1000000 /* seconds */
@@ -171,19 +171,18 @@ option_is_flag (enum option option)
   return options[option].flag;
 }
 
-/* Seconds; no locale is set, so the point is a point. */
 static int
-parse_timeout (const char *text, unsigned *milliseconds)
+check_timeout (struct arguments *arguments, char *error, size_t error_size)
 {
-  char *end;
-  double seconds;
+  const char *text = arguments->value[OPTION_TIMEOUT];
+  uint64_t time = 0;
 
-  if (text[strspn (text, "0123456789.")])
-    return -1;
-  seconds = strtod (text, &end);
-  if (end == text || *end || seconds > TIMEOUT_MAX)
-    return -1;
-  *milliseconds = (unsigned)(seconds * 1000);
+  if (text && !tl_typed_seconds (&time, text, 0, TIMEOUT_MAX * TL_TYPED_SECOND))
+    return command_explain (-1, error, error_size,
+                            "--timeout %s: expected seconds from 0 to %d, such "
+                            "as 30, 0.5 or 500ms",
+                            text, TIMEOUT_MAX);
+  arguments->timeout = (unsigned)(time / 1000);
   return 0;
 }
 
@@ -303,12 +302,8 @@ check (struct arguments *arguments, char *error, size_t error_size)
     return command_explain (-1, error, error_size,
                             "--all lists every volume: name none, and leave "
                             "out --control and --watch");
-  if (arguments->given[OPTION_TIMEOUT] &&
-      parse_timeout (arguments->value[OPTION_TIMEOUT], &arguments->timeout) ==
-          -1)
-    return command_explain (-1, error, error_size,
-                            "--timeout %s: expected seconds from 0 to %d",
-                            arguments->value[OPTION_TIMEOUT], TIMEOUT_MAX);
+  if (check_timeout (arguments, error, error_size) == -1)
+    return -1;
   if (arguments->given[OPTION_FOR] &&
       wait_check_state (arguments->value[OPTION_FOR], error, error_size) == -1)
     return -1;

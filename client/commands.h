@@ -11,8 +11,8 @@
  * metrics.c has them for Prometheus.
  *
  * The files here take the names of volumes and the exit statuses from
- * server/core.  Only check.c calls more of the node: its parameters, and what
- * it checks when it starts.
+ * server/core.  Sizes, times and parameters are parsed by server/config.  Only
+ * check.c calls more of the node: what it checks when it starts.
  */
 #ifndef TWINLOG_CLIENT_COMMANDS_H
 #define TWINLOG_CLIENT_COMMANDS_H

@@ -13,6 +13,7 @@
 #include "commands.h"
 
 #include "config/parameters.h"
+#include "config/typed.h"
 #include "core/core.h"
 #include "node/config.h"
 #include "store/limit.h"
@@ -31,8 +32,9 @@
 #define LEAST (64 * MIB)     /* that ZFS takes for a log */
 #define EXAMPLE (8192 * MIB) /* where no log is named */
 #define UNWRITTEN                                                              \
-  (8192 * MIB)       /* zfs_wrlog_data_max at most, unless it is set */
-#define SECONDS 10.0 /* to watch a log; two groups, if it has little to do */
+  (8192 * MIB)     /* zfs_wrlog_data_max at most, unless it is set */
+#define SECONDS 10 /* to watch a log; two groups, if it has little to do */
+#define SECONDS_MAX 1000000000
 #define BLOCKS_ENOUGH 10000 /* to tell what the machine writes */
 #define RATIO_MOST 8.0      /* 512 bytes in a block of 4 KiB */
 
@@ -155,8 +157,15 @@ size_parse (const struct arguments *arguments, struct size_wanted *wanted,
             char *error, size_t error_size)
 {
   const char *seconds = arguments->value[OPTION_SECONDS];
+  uint64_t time = SECONDS * TL_TYPED_SECOND;
 
-  *wanted = (struct size_wanted){.seconds = seconds ? atof (seconds) : SECONDS};
+  if (seconds &&
+      !tl_typed_seconds (&time, seconds, 0, SECONDS_MAX * TL_TYPED_SECOND))
+    return command_explain (-1, error, error_size,
+                            "--seconds %s: expected seconds from 0 to %d, such "
+                            "as 30, 0.5 or 500ms",
+                            seconds, SECONDS_MAX);
+  *wanted = (struct size_wanted){.seconds = (double)time / TL_TYPED_SECOND};
   for (unsigned i = 0; i < arguments->n_words; i++) {
     const char *word = arguments->words[i];
     bool is_size;

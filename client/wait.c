@@ -157,8 +157,8 @@ command_wait (const struct arguments *arguments)
       break;
     poll (NULL, 0, left < INTERVAL ? (int)left : INTERVAL);
   }
-  return command_complain (TL_TIMED_OUT, "not %s after %s s: %s", state,
-                           arguments->value[OPTION_TIMEOUT], last);
+  return command_complain (TL_TIMED_OUT, "not %s after %.10g s: %s", state,
+                           arguments->timeout / 1000.0, last);
 }
 
 /* Would a switchover be refused now, and only until the peer's spool is in

@@ -6,11 +6,11 @@
 #include "commands.h"
 #include "control.h"
 
+#include "config/typed.h"
 #include "core/core.h"
 #include "node/manager.h"
 #include "file/file.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,13 +30,12 @@
 static unsigned
 parse_reconnect (const char *text)
 {
-  unsigned long seconds;
+  uint64_t time;
 
-  if (!text[0] || text[strspn (text, "0123456789")])
+  if (!tl_typed_seconds (&time, text, 0, RECONNECT_MAX * TL_TYPED_SECOND) ||
+      time % TL_TYPED_SECOND)
     return 0;
-  errno = 0;
-  seconds = strtoul (text, NULL, 10);
-  return errno || seconds > RECONNECT_MAX ? 0 : (unsigned)seconds;
+  return (unsigned)(time / TL_TYPED_SECOND);
 }
 
 int
@@ -52,7 +51,7 @@ attach_check_options (const struct arguments *arguments, char *error,
   }
   if (reconnect && !parse_reconnect (reconnect)) {
     snprintf (error, error_size,
-              "--reconnect %s: expected seconds from 1 to %d", reconnect,
+              "--reconnect %s: expected whole seconds from 1 to %d", reconnect,
               RECONNECT_MAX);
     return -1;
   }

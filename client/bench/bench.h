@@ -7,13 +7,16 @@
  * mean, report.c and plot.c show them.
  *
  * This room may call the files directly in client, but not attach.  From
- * server/core it takes the exit statuses and the size of a frame.  Other rooms
+ * server/core it takes the exit statuses and the size of a frame, and from
+ * the rest of server the parsers and the histogram.  Other rooms
  * call only command_bench and bench_check_options.
  */
 #ifndef BENCH_H
 #define BENCH_H
 
 #include "bench/options.h"
+
+#include "node/histogram.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -32,6 +35,10 @@ int bench_check_options (const struct arguments *arguments, char *error,
                          size_t error_size);
 
 /* ---- What the parts hand to each other ---- */
+
+/* Histograms of nanoseconds: within 1/64, up to nearly 10 hours. */
+#define BENCH_BUCKETS (64 * 40)
+#define BENCH_SCALE ((struct tl_scale){6, BENCH_BUCKETS})
 
 enum bench_side { BENCH_CLIENT, BENCH_PRIMARY, BENCH_SECONDARY, BENCH_SIDES };
 

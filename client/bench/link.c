@@ -1,13 +1,12 @@
 #include "bench/bench.h"
-#include "bench/histogram.h"
 #include "clock.h"
 #include "commands.h"
 
 #include "core/core.h"
+#include "mirror/address.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
@@ -102,19 +101,6 @@ serve (void *opaque)
 }
 
 static int
-resolve (const char *address, struct addrinfo **found)
-{
-  struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
-                           .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
-  const char *port;
-  char host[64];
-
-  if (!bench_split_address (address, host, sizeof host, &port))
-    return -1;
-  return getaddrinfo (host, port, &hints, found) == 0 ? 0 : -1;
-}
-
-static int
 listen_at (const struct sockaddr *address, socklen_t length)
 {
   int fd = socket (address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
@@ -131,14 +117,12 @@ listen_at (const struct sockaddr *address, socklen_t length)
 int
 link_answer (const char *address, char *error, size_t error_size)
 {
-  struct addrinfo *found;
+  struct tl_address here;
   int listener;
 
-  if (resolve (address, &found) == -1)
-    return command_explain (TL_FAILED, error, error_size,
-                            "%s is not a numeric address", address);
-  listener = listen_at (found->ai_addr, found->ai_addrlen);
-  freeaddrinfo (found);
+  if (tl_address_parse_loosely (address, &here, error, error_size) == -1)
+    return TL_FAILED;
+  listener = listen_at ((struct sockaddr *)&here.storage, here.length);
   if (listener == -1)
     return command_explain (TL_FAILED, error, error_size,
                             "cannot listen at %s: %m", address);
@@ -174,7 +158,7 @@ ask (const struct sockaddr *address, socklen_t length, uint32_t size)
 static bool
 ping (int fd, const char *payload, int64_t duration, struct bench_ping *result)
 {
-  struct histogram histogram = {0};
+  _Atomic uint64_t histogram[BENCH_BUCKETS] = {0};
   int64_t began = clock_nanoseconds (), end = began + duration, now;
   char bytes[ANSWER];
 
@@ -186,10 +170,10 @@ ping (int fd, const char *payload, int64_t duration, struct bench_ping *result)
       return false;
     now = clock_nanoseconds ();
     if (sent - began >= duration / 10 || now >= end)
-      histogram_add (&histogram, (uint64_t)(now - sent));
+      tl_histogram_add (BENCH_SCALE, histogram, (uint64_t)(now - sent));
   } while (now < end);
-  result->p50 = histogram_part (&histogram, 0.5);
-  result->p99 = histogram_part (&histogram, 0.99);
+  result->p50 = tl_histogram_percentile (BENCH_SCALE, histogram, 500);
+  result->p99 = tl_histogram_percentile (BENCH_SCALE, histogram, 990);
   return true;
 }
 
@@ -290,7 +274,7 @@ link_measure (const char *address, const struct bench_list *sizes,
               size_t error_size)
 {
   char *payload = calloc (1, BENCH_SIZE_MAX);
-  struct addrinfo *found;
+  struct tl_address peer;
   int status = TL_DONE;
 
   if (!payload)
@@ -298,21 +282,15 @@ link_measure (const char *address, const struct bench_list *sizes,
   if (!address)
     status =
         measure_loopback (sizes, duration, payload, link, error, error_size);
-  else if (resolve (address, &found) == -1)
-    status = command_explain (TL_FAILED, error, error_size,
-                              "%s is not a numeric address", address);
-  else {
-    if (!measure (found->ai_addr, found->ai_addrlen, sizes, duration, payload,
-                  link)) {
-      command_explain (
-          TL_FAILED, error, error_size,
-          "cannot measure the link to %s: %m; does twinlog bench --answer "
-          "run there?",
-          address);
-      status = TL_UNREACHABLE;
-    }
-    freeaddrinfo (found);
-  }
+  else if (tl_address_parse_loosely (address, &peer, error, error_size) == -1)
+    status = TL_FAILED;
+  else if (!measure ((struct sockaddr *)&peer.storage, peer.length, sizes,
+                     duration, payload, link))
+    status = command_explain (
+        TL_UNREACHABLE, error, error_size,
+        "cannot measure the link to %s: %m; does twinlog bench --answer "
+        "run there?",
+        address);
   free (payload);
   return status;
 }

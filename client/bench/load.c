@@ -104,20 +104,20 @@ conclude (struct load *load, const struct worker *workers,
           const int64_t before[], const int64_t after[], struct bench_row *row)
 {
   double seconds = (double)(load->end - load->begin) / 1e9;
-  struct histogram all = {0};
+  _Atomic uint64_t all[BENCH_BUCKETS] = {0};
   uint64_t bytes = 0;
 
   row->done = 0;
   for (unsigned i = 0; i < row->connections; i++) {
     row->done += workers[i].done;
     bytes += workers[i].bytes;
-    histogram_merge (&all, &workers[i].histogram);
+    tl_histogram_merge (BENCH_SCALE, all, workers[i].histogram);
   }
   row->per_second = (double)row->done / seconds;
   row->bytes_per_second = (double)bytes / seconds;
-  row->p50 = histogram_part (&all, 0.5);
-  row->p99 = histogram_part (&all, 0.99);
-  row->p999 = histogram_part (&all, 0.999);
+  row->p50 = tl_histogram_percentile (BENCH_SCALE, all, 500);
+  row->p99 = tl_histogram_percentile (BENCH_SCALE, all, 990);
+  row->p999 = tl_histogram_percentile (BENCH_SCALE, all, 999);
   for (unsigned i = 0; i < BENCH_SIDES; i++)
     row->cpu[i] =
         before[i] < 0 || after[i] < 0 || row->done == 0

@@ -1,70 +1,67 @@
 #include "bench/options.h"
 #include "arguments.h"
 
-#include <errno.h>
+#include "config/typed.h"
+#include "mirror/address.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define SECTOR 512
-#define RTT_MAX 10000000.0 /* microseconds */
-#define RATE_MAX 10000.0   /* Gbit a second */
+#define RTT_MAX UINT64_C (10000000000) /* nanoseconds */
+#define RATE_MAX 10000.0               /* Gbit a second */
+#define SECONDS_DEFAULT 800000         /* microseconds */
+#define SECONDS_MIN 50000
+#define ITEM 64 /* bytes of one value of a list */
 
-/* A whole number with, where SUFFIX, K or M behind it; 0: it is none. */
-static uint64_t
-parse_number (const char *text, size_t length, bool suffix)
+/* Copy TEXT up to its first comma, or its end.  Returns that place, or NULL if
+ * the item is too long.
+ */
+static const char *
+take_item (const char *text, char item[ITEM])
 {
-  uint64_t number = 0, unit = 1;
+  size_t length = strcspn (text, ",");
 
-  if (suffix && length > 1) {
-    char last = text[length - 1];
-
-    unit = last == 'K' || last == 'k'   ? 1u << 10
-           : last == 'M' || last == 'm' ? 1u << 20
-                                        : 1;
-    length -= unit > 1;
-  }
-  if (length == 0 || length > 9)
-    return 0;
-  for (size_t i = 0; i < length; i++) {
-    if (text[i] < '0' || text[i] > '9')
-      return 0;
-    number = number * 10 + (uint64_t)(text[i] - '0');
-  }
-  return number * unit;
+  if (length >= ITEM)
+    return NULL;
+  memcpy (item, text, length);
+  item[length] = '\0';
+  return text + length;
 }
 
-/* A list with commas; true if all of it is from 1 to MOST in steps of STEP. */
+/* A list with commas, of SIZES or else of plain numbers; true if all of it is
+ * from 1 to MOST in steps of STEP.
+ */
 static bool
-parse_list (const char *text, bool suffix, uint64_t step, uint64_t most,
+parse_list (const char *text, bool sizes, uint64_t step, uint64_t most,
             struct bench_list *list)
 {
   list->n = 0;
-  for (;;) {
-    size_t length = strcspn (text, ",");
-    uint64_t number = parse_number (text, length, suffix);
+  do {
+    char item[ITEM];
+    uint64_t number;
 
-    if (number == 0 || number > most || number % step ||
-        list->n == BENCH_VALUES)
+    text = take_item (text, item);
+    if (!text || (!sizes && item[strspn (item, "0123456789")]) ||
+        tl_typed_size (&number, item) || number == 0 || number > most ||
+        number % step || list->n == BENCH_VALUES)
       return false;
     list->value[list->n++] = (uint32_t)number;
-    if (!text[length])
-      return true;
-    text += length + 1;
-  }
+  } while (*text++);
+  return true;
 }
 
-/* A number with a point, above 0 up to MOST; *END is behind it. */
+/* Gbit a second: digits, perhaps with a point. */
 static bool
-parse_real (const char *text, double most, double *number, char **end)
+parse_rate (const char *text, double *rate)
 {
-  if (text[0] < '0' || text[0] > '9')
+  char *end;
+
+  if (text[0] == '.' || text[strspn (text, "0123456789.")])
     return false;
-  for (const char *c = text; *c && *c != ','; c++)
-    if ((*c < '0' || *c > '9') && *c != '.')
-      return false;
-  *number = strtod (text, end);
-  return *number > 0 && *number <= most;
+  *rate = strtod (text, &end);
+  return !*end && *rate > 0 && *rate <= RATE_MAX;
 }
 
 static int
@@ -79,11 +76,15 @@ bad (char *error, size_t error_size, enum option option, const char *value,
 static int
 parse_link (const char *text, struct bench_options *options)
 {
-  char *end;
+  char item[ITEM];
+  const char *comma = take_item (text, item);
+  uint64_t time;
 
-  if (!parse_real (text, RTT_MAX, &options->round_trip, &end) || *end != ',')
+  if (!comma || !*comma || !tl_typed_time (&time, item, "us") || time == 0 ||
+      time > RTT_MAX)
     return -1;
-  return parse_real (end + 1, RATE_MAX, &options->rate, &end) && !*end ? 0 : -1;
+  options->round_trip = (double)time / 1000;
+  return parse_rate (comma + 1, &options->rate) ? 0 : -1;
 }
 
 /* Options that exclude each other, or need one another. */
@@ -123,13 +124,12 @@ check_addresses (const struct arguments *arguments, char *error,
                  size_t error_size)
 {
   static const enum option taken[] = {OPTION_PING, OPTION_ANSWER};
-  const char *port;
-  char host[64];
+  struct tl_address address;
 
   for (unsigned i = 0; i < 2; i++)
     if (arguments->given[taken[i]] &&
-        !bench_split_address (arguments->value[taken[i]], host, sizeof host,
-                              &port))
+        tl_address_parse_loosely (arguments->value[taken[i]], &address, error,
+                                  error_size) == -1)
       return bad (error, error_size, taken[i], arguments->value[taken[i]],
                   "ADDRESS:PORT, such as 10.0.0.2:10900");
   return 0;
@@ -141,8 +141,7 @@ bench_options_parse (const struct arguments *arguments,
                      size_t error_size)
 {
   const char *const *value = arguments->value;
-  double seconds = 0.8;
-  char *end;
+  uint64_t time = SECONDS_DEFAULT;
 
   *options = (struct bench_options){
       .sizes = {5, {4 << 10, 8 << 10, 32 << 10, 128 << 10, 1 << 20}},
@@ -163,41 +162,15 @@ bench_options_parse (const struct arguments *arguments,
     return bad (error, error_size, OPTION_CONNECTIONS,
                 value[OPTION_CONNECTIONS], "numbers from 1 to 64, such as 1,4");
   if (value[OPTION_SECONDS] &&
-      (!parse_real (value[OPTION_SECONDS], BENCH_SECONDS_MAX, &seconds, &end) ||
-       *end || seconds < 0.05))
+      !tl_typed_seconds (&time, value[OPTION_SECONDS], SECONDS_MIN,
+                         BENCH_SECONDS_MAX * TL_TYPED_SECOND))
     return bad (error, error_size, OPTION_SECONDS, value[OPTION_SECONDS],
-                "seconds from 0.05 to 3600");
-  options->duration = (int64_t)(seconds * 1e9);
+                "seconds from 0.05 to 3600, such as 2 or 500ms");
+  options->duration = (int64_t)time * 1000;
   if (value[OPTION_LINK] && parse_link (value[OPTION_LINK], options) == -1)
     return bad (error, error_size, OPTION_LINK, value[OPTION_LINK],
                 "microseconds,Gbit/s such as 12,25");
   if (check_addresses (arguments, error, error_size) == -1)
     return -1;
   return check_together (arguments, error, error_size);
-}
-
-bool
-bench_split_address (const char *text, char *host, size_t host_size,
-                     const char **port)
-{
-  const char *colon = strrchr (text, ':');
-  size_t length = colon ? (size_t)(colon - text) : 0;
-  uint64_t number;
-
-  if (!colon)
-    return false;
-  number = parse_number (colon + 1, strlen (colon + 1), false);
-  if (number == 0 || number > 65535)
-    return false;
-  if (text[0] == '[' && length > 2 && text[length - 1] == ']') {
-    text++;
-    length -= 2;
-  } else if (memchr (text, ':', length))
-    return false;
-  if (length == 0 || length >= host_size)
-    return false;
-  memcpy (host, text, length);
-  host[length] = '\0';
-  *port = colon + 1;
-  return host[strspn (host, "0123456789abcdefABCDEF.:")] == '\0';
 }

@@ -33,10 +33,4 @@ int bench_options_parse (const struct arguments *arguments,
                          struct bench_options *options, char *error,
                          size_t error_size);
 
-/* Is TEXT ADDRESS:PORT, numeric, IPv6 in brackets?  Then in HOST, of HOST_SIZE
- * bytes, and *PORT, which points into TEXT.
- */
-bool bench_split_address (const char *text, char *host, size_t host_size,
-                          const char **port);
-
 #endif

@@ -125,7 +125,8 @@ count (struct worker *worker, const struct slot *slot)
     return;
   worker->done++;
   worker->bytes += slot->bytes;
-  histogram_add (&worker->histogram, (uint64_t)(slot->end - slot->begin));
+  tl_histogram_add (BENCH_SCALE, worker->histogram,
+                    (uint64_t)(slot->end - slot->begin));
 }
 
 /* A slot whose requests are all answered: what comes next for it.  False: it

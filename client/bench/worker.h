@@ -5,7 +5,6 @@
 #define BENCH_WORKER_H
 
 #include "bench/bench.h"
-#include "bench/histogram.h"
 
 #include <libnbd.h>
 #include <pthread.h>
@@ -46,7 +45,7 @@ struct worker {
   uint32_t payload;      /* offset in the arena of the next one */
   bool failed;
   uint64_t done, bytes;
-  struct histogram histogram;
+  _Atomic uint64_t histogram[BENCH_BUCKETS];
   char error[512];
 };
 

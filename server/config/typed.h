@@ -7,6 +7,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#define TL_TYPED_SECOND UINT64_C (1000000) /* microseconds */
+
 /* Take from TEXT, the value of a parameter, what is not part of it: white space
  * at its ends, quotes around it, and a comment behind it, which begins with
  * '#', and with ';' too where IN_FILE.  A COMMAND keeps the quotes that are for
@@ -39,13 +41,24 @@ bool tl_typed_blank (char c);
 /* The GROUP of that name or number.  What is wrong with TEXT, or NULL. */
 const char *tl_typed_group (const char *text, gid_t *group);
 
-/* A number with the suffixes that nbdkit knows, the sector one included. */
+/* Bytes: a whole number with the suffixes that nbdkit knows, the sector one
+ * included.  4K, 4KB and 4KiB are one size.  NULL, or what is wrong with TEXT.
+ */
 const char *tl_typed_size (uint64_t *result, const char *text);
 
-bool tl_typed_microseconds (uint64_t *result, const char *text, uint64_t most);
+/* A time: a decimal number and a unit (s, ms or us), such as 30, 0.5s or 500ms.
+ * A number without a unit is in the unit BARE.  Digits beyond nanoseconds are
+ * dropped.  No locale changes the syntax.  False: TEXT is not a time.
+ */
+bool tl_typed_time (uint64_t *nanoseconds, const char *text, const char *bare);
 
-/* Seconds with up to six decimals; by hand, so that no locale changes it. */
+/* A time whose default unit is seconds.  RESULT, LEAST and MOST are in
+ * microseconds.
+ */
 bool tl_typed_seconds (uint64_t *result, const char *text, uint64_t least,
                        uint64_t most);
+
+/* A time in whole microseconds, which are also its default unit. */
+bool tl_typed_microseconds (uint64_t *result, const char *text, uint64_t most);
 
 #endif

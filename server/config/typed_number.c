@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* ---- Sizes ---- */
+
 /* The factor of a unit, where *TEXT moves to behind it; 0: there is none.
  * Units of 1024 whatever they are called: 8G, 8GB and 8GiB are one size.
  */
@@ -54,49 +56,106 @@ tl_typed_size (uint64_t *result, const char *text)
   return NULL;
 }
 
-/* Is TEXT, behind a number, nothing more than its unit? */
+/* ---- Times ---- */
+
+#define DIGITS "0123456789"
+#define POWER_MAX 1000 /* of an exponent; far beyond 64 bits */
+
+/* A decimal number: its digits, which may have a point among them. */
+struct decimal {
+  const char *begin, *end;
+  long power; /* of ten, that the first digit is worth */
+};
+
+/* Read 5, 0.5, .5, 5. or 5e-1, and move *TEXT past it. */
 static bool
-only_unit (const char *text, const char *word)
+read_decimal (const char **text, struct decimal *number)
 {
-  while (tl_typed_blank (*text))
-    text++;
-  return !*text || strcmp (text, word) == 0;
+  const char *c = *text + (**text == '+');
+  size_t whole = strspn (c, DIGITS);
+  bool point = c[whole] == '.';
+  size_t fraction = point ? strspn (c + whole + 1, DIGITS) : 0;
+
+  if (whole + fraction == 0)
+    return false;
+  *number = (struct decimal){c, c + whole + point + fraction, (long)whole - 1};
+  *text = c = number->end;
+  if ((*c == 'e' || *c == 'E') &&
+      strspn (c + 1 + (c[1] == '+' || c[1] == '-'), DIGITS)) {
+    char *end;
+    long power = strtol (c + 1, &end, 10);
+
+    if (power < -POWER_MAX || power > POWER_MAX)
+      return false;
+    number->power += power;
+    *text = end;
+  }
+  return true;
+}
+
+/* The whole part of NUMBER.  False: it does not fit. */
+static bool
+whole_part (const struct decimal *number, uint64_t *result)
+{
+  const char *c = number->begin;
+
+  *result = 0;
+  for (long power = number->power; power >= 0; power--) {
+    c += c < number->end && *c == '.';
+    if (__builtin_mul_overflow (*result, 10, result) ||
+        __builtin_add_overflow (*result, c < number->end ? *c++ - '0' : 0,
+                                result))
+      return false;
+  }
+  return true;
 }
 
 bool
+tl_typed_time (uint64_t *nanoseconds, const char *text, const char *bare)
+{
+  static const struct {
+    const char *name;
+    int power; /* of ten, in nanoseconds */
+  } units[] = {{"us", 3},  {"ms", 6},     {"s", 9},
+               {"sec", 9}, {"second", 9}, {"seconds", 9}};
+  struct decimal number;
+
+  while (tl_typed_blank (*text))
+    text++;
+  if (!read_decimal (&text, &number))
+    return false;
+  while (tl_typed_blank (*text))
+    text++;
+  for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+    if (strcmp (*text ? text : bare, units[i].name) == 0) {
+      number.power += units[i].power;
+      return whole_part (&number, nanoseconds);
+    }
+  return false;
+}
+
+/* A fraction is refused: 0.5 would become 0, which turns a feature off. */
+bool
 tl_typed_microseconds (uint64_t *result, const char *text, uint64_t most)
 {
-  char *end;
+  uint64_t time;
 
-  *result = strtoull (text, &end, 10);
-  return *text >= '0' && *text <= '9' && only_unit (end, "us") &&
-         *result <= most;
+  if (!tl_typed_time (&time, text, "us") || time % 1000 || time / 1000 > most ||
+      (time == 0 && strpbrk (text, "123456789")))
+    return false;
+  *result = time / 1000;
+  return true;
 }
 
 bool
 tl_typed_seconds (uint64_t *result, const char *text, uint64_t least,
                   uint64_t most)
 {
-  uint64_t time = 0, unit = 1000000;
-  const char *c = text;
+  uint64_t time;
 
-  if (*c < '0' || *c > '9')
+  if (!tl_typed_time (&time, text, "s") || time < least * 1000 ||
+      time > most * 1000)
     return false;
-  for (; *c >= '0' && *c <= '9'; c++) {
-    time = time * 10 + (unsigned)(*c - '0') * UINT64_C (1000000);
-    if (time > most)
-      return false;
-  }
-  if (*c == '.') {
-    if (c[1] < '0' || c[1] > '9')
-      return false;
-    for (c++; *c >= '0' && *c <= '9' && unit > 1; c++) {
-      unit /= 10;
-      time += (unsigned)(*c - '0') * unit;
-    }
-  }
-  if (!only_unit (c, "s") || time < least || time > most)
-    return false;
-  *result = time;
+  *result = time / 1000;
   return true;
 }

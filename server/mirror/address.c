@@ -53,13 +53,13 @@ tl_address_simplify (struct tl_address *address)
   address->length = sizeof *in;
 }
 
-/* HOST as IPv6; 0, or -1.  Unlike inet_pton, getaddrinfo knows the zone of a
- * link-local address.
+/* HOST as an address of FAMILY; 0, or -1.  Unlike inet_pton, getaddrinfo knows
+ * the zone of a link-local address.
  */
 static int
-parse_six (const char *host, struct tl_address *address)
+parse_host (const char *host, int family, struct tl_address *address)
 {
-  struct addrinfo hints = {.ai_family = AF_INET6, .ai_flags = AI_NUMERICHOST};
+  struct addrinfo hints = {.ai_family = family, .ai_flags = AI_NUMERICHOST};
   struct addrinfo *found;
 
   if (getaddrinfo (host, NULL, &hints, &found) != 0)
@@ -71,9 +71,9 @@ parse_six (const char *host, struct tl_address *address)
   return 0;
 }
 
-int
-tl_address_parse (const char *text, struct tl_address *address, char *error,
-                  size_t error_size)
+static int
+parse (const char *text, bool loosely, struct tl_address *address, char *error,
+       size_t error_size)
 {
   char host[64];
   bool six = text[0] == '[';
@@ -85,13 +85,13 @@ tl_address_parse (const char *text, struct tl_address *address, char *error,
   memset (address, 0, sizeof *address);
   if (!end || *colon != ':' || (size_t)(end - begin) >= sizeof host)
     return bad (text, error, error_size);
-  port = parse_port (colon + 1);
+  port = parse_port (colon + 1 + (loosely ? strspn (colon + 1, "0") : 0));
   if (!port)
     return bad (text, error, error_size);
   memcpy (host, begin, (size_t)(end - begin));
   host[end - begin] = 0;
 
-  if (six) {
+  if (six || loosely) {
     const char *zone = strchr (host, '%');
 
     if (zone && !if_nametoindex (zone + 1)) {
@@ -99,7 +99,7 @@ tl_address_parse (const char *text, struct tl_address *address, char *error,
                 text, zone + 1);
       return -1;
     }
-    if (parse_six (host, address) == -1)
+    if (parse_host (host, loosely ? AF_UNSPEC : AF_INET6, address) == -1)
       return bad (text, error, error_size);
   } else {
     struct sockaddr_in *in = (struct sockaddr_in *)&address->storage;
@@ -112,6 +112,20 @@ tl_address_parse (const char *text, struct tl_address *address, char *error,
   }
   tl_address_set_port (address, port);
   return 0;
+}
+
+int
+tl_address_parse (const char *text, struct tl_address *address, char *error,
+                  size_t error_size)
+{
+  return parse (text, false, address, error, error_size);
+}
+
+int
+tl_address_parse_loosely (const char *text, struct tl_address *address,
+                          char *error, size_t error_size)
+{
+  return parse (text, true, address, error, error_size);
 }
 
 /* As an IPv6 address, IPv4 in its mapped form. */

@@ -19,6 +19,13 @@ struct tl_address {
 int tl_address_parse (const char *text, struct tl_address *address, char *error,
                       size_t error_size);
 
+/* The same for `twinlog bench`, which also takes the short forms of IPv4 (0:80,
+ * 127.1:80), IPv4 in brackets, and a port with leading zeroes.  In a node's
+ * parameters these are more likely to be typing errors.
+ */
+int tl_address_parse_loosely (const char *text, struct tl_address *address,
+                              char *error, size_t error_size);
+
 /* An IPv4 address in the form of IPv6 becomes what it is. */
 void tl_address_simplify (struct tl_address *address);
 

@@ -10,6 +10,7 @@ rooms += files(
   'follow.c',
   'fs_probe.c',
   'fs_warning.c',
+  'histogram.c',
   'latency.c',
   'lock.c',
   'log.c',

@@ -24,6 +24,9 @@ parse (const char *line)
   return arguments_parse (&arguments, argc, argv, error, sizeof error);
 }
 
+#define TIMEOUT_ALLOWED                                                        \
+  "expected seconds from 0 to 1000000, such as 30, 0.5 or 500ms"
+
 static const struct {
   const char *line, *error;
 } wrong[] = {
@@ -69,29 +72,27 @@ static const struct {
     {"attach --device /dev/nbd1p1", "--device /dev/nbd1p1: expected /dev/nbdN"},
     {"detach --device /dev/nbd9999999",
      "--device /dev/nbd9999999: expected /dev/nbdN"},
-    {"attach --reconnect 0", "--reconnect 0: expected seconds from 1 to 86400"},
+    {"attach --reconnect 0",
+     "--reconnect 0: expected whole seconds from 1 to 86400"},
     {"attach --reconnect 1.5",
-     "--reconnect 1.5: expected seconds from 1 to 86400"},
+     "--reconnect 1.5: expected whole seconds from 1 to 86400"},
     {"attach --reconnect 86401",
-     "--reconnect 86401: expected seconds from 1 to 86400"},
+     "--reconnect 86401: expected whole seconds from 1 to 86400"},
+    {"attach --reconnect 500ms",
+     "--reconnect 500ms: expected whole seconds from 1 to 86400"},
     {"detach --reconnect 5",
      "detach takes no --reconnect; see twinlog detach --help"},
     {"wait --timeout 1",
      "wait needs --for: twinlog wait [VOLUME] --for STATE --timeout S"},
     {"wait --for Primary",
      "wait needs --timeout: twinlog wait [VOLUME] --for STATE --timeout S"},
-    {"wait --for Primary --timeout -1",
-     "--timeout -1: expected seconds from 0 to 1000000"},
-    {"wait --for Primary --timeout 1s",
-     "--timeout 1s: expected seconds from 0 to 1000000"},
-    {"wait --for Primary --timeout .",
-     "--timeout .: expected seconds from 0 to 1000000"},
-    {"wait --for Primary --timeout 1.2.3",
-     "--timeout 1.2.3: expected seconds from 0 to 1000000"},
+    {"wait --for Primary --timeout -1", "--timeout -1: " TIMEOUT_ALLOWED},
+    {"wait --for Primary --timeout 1m", "--timeout 1m: " TIMEOUT_ALLOWED},
+    {"wait --for Primary --timeout .", "--timeout .: " TIMEOUT_ALLOWED},
+    {"wait --for Primary --timeout 1.2.3", "--timeout 1.2.3: " TIMEOUT_ALLOWED},
     {"wait --for Primary --timeout 1000001",
-     "--timeout 1000001: expected seconds from 0 to 1000000"},
-    {"wait --for Primary --timeout nan",
-     "--timeout nan: expected seconds from 0 to 1000000"},
+     "--timeout 1000001: " TIMEOUT_ALLOWED},
+    {"wait --for Primary --timeout nan", "--timeout nan: " TIMEOUT_ALLOWED},
     {"wait --for primary --timeout 1",
      "--for primary: expected Primary Secondary UpToDate Spooled Consistent "
      "Outdated "
@@ -143,6 +144,8 @@ START_TEST (test_every_command)
                {"promote", "promote"},
                {"demote --disconnect", "demote"},
                {"degrade --fenced", "degrade"},
+               {"attach --reconnect 86400", "attach"},
+               {"attach --reconnect 30s", "attach"},
                {"wait --for Primary --timeout 0", "wait"}};
 
   for (int i = 0; i < UNIT_COUNT (lines); i++) {
@@ -160,6 +163,11 @@ START_TEST (test_timeout)
   } lines[] = {{"wait --for Primary --timeout 0", 0},
                {"wait --for Primary --timeout 0.25", 250},
                {"wait --for Primary --timeout=30", 30000},
+               {"wait --for Primary --timeout .5", 500},
+               {"wait --for Primary --timeout 5.", 5000},
+               {"wait --for Primary --timeout 0.3333333333", 333},
+               {"wait --for Primary --timeout 1s", 1000},
+               {"switchover --timeout 500ms", 500},
                {"wait --for Primary --timeout 1000000", 1000000000}};
 
   for (int i = 0; i < UNIT_COUNT (lines); i++) {

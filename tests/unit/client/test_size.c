@@ -135,6 +135,29 @@ START_TEST (test_words)
 }
 END_TEST
 
+START_TEST (test_seconds)
+{
+  static const struct {
+    const char *text;
+    double seconds;
+  } good[] = {{NULL, 10},
+              {"--seconds=0", 0},
+              {"--seconds=2.5", 2.5},
+              {"--seconds=30s", 30},
+              {"--seconds=1e2", 100},
+              {"--seconds=500ms", 0.5}};
+  struct size_wanted wanted;
+  char error[1024];
+
+  for (int i = 0; i < UNIT_COUNT (good); i++) {
+    ck_assert_int_eq (parse ("tank", good[i].text, &wanted, error), 0);
+    ck_assert_double_eq (wanted.seconds, good[i].seconds);
+  }
+  ck_assert_int_eq (parse ("tank", "--seconds=5m", &wanted, error), -1);
+  assert_says (error, "--seconds 5m: expected seconds from 0 to");
+}
+END_TEST
+
 /* ---- The answer ---- */
 
 static void
@@ -264,5 +287,5 @@ START_TEST (test_zpool_fails)
 }
 END_TEST
 
-UNIT_MAIN ("size", test_room, test_ratio, test_words, test_no_zfs, test_pool,
-           test_zpool_fails)
+UNIT_MAIN ("size", test_room, test_ratio, test_words, test_seconds, test_no_zfs,
+           test_pool, test_zpool_fails)

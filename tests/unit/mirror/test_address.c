@@ -40,6 +40,28 @@ START_TEST (mapped_ones_become_what_they_are)
 }
 END_TEST
 
+START_TEST (short_forms_are_only_for_bench)
+{
+  static const char *const forms[][2] = {{"0:10900", "0.0.0.0:10900"},
+                                         {"127.1:5", "127.0.0.1:5"},
+                                         {"[10.0.0.1]:5", "10.0.0.1:5"},
+                                         {"10.0.0.1:080", "10.0.0.1:80"},
+                                         {"[::1]:080", "[::1]:80"}};
+  struct tl_address address;
+  char text[TL_ADDRESS_TEXT], error[256];
+
+  for (int i = 0; i < UNIT_COUNT (forms); i++) {
+    ck_assert_int_eq (
+        tl_address_parse (forms[i][0], &address, error, sizeof error), -1);
+    ck_assert_int_eq (
+        tl_address_parse_loosely (forms[i][0], &address, error, sizeof error),
+        0);
+    tl_address_format (&address, text);
+    ck_assert_str_eq (text, forms[i][1]);
+  }
+}
+END_TEST
+
 START_TEST (a_missing_interface_is_named)
 {
   struct tl_address address;
@@ -179,7 +201,7 @@ START_TEST (port_can_be_changed)
 END_TEST
 
 UNIT_MAIN ("address", good_ones_come_back_as_they_were,
-           mapped_ones_become_what_they_are, a_missing_interface_is_named,
-           bad_ones_are_named, hosts_are_compared_across_families,
-           wildcards_are_known, kinds_are_known, missing_ones_are_known,
-           port_can_be_changed)
+           mapped_ones_become_what_they_are, short_forms_are_only_for_bench,
+           a_missing_interface_is_named, bad_ones_are_named,
+           hosts_are_compared_across_families, wildcards_are_known,
+           kinds_are_known, missing_ones_are_known, port_can_be_changed)

@@ -60,6 +60,15 @@ START_TEST (values)
   ck_assert_int_eq (options.duration, 50000000);
   ck_assert_double_eq (options.round_trip, 12.5);
   ck_assert_double_eq (options.rate, 25);
+  ck_assert_int_eq (parse ("--size=4KiB,1MB", "--seconds=500ms"), 0);
+  ck_assert_uint_eq (options.sizes.n, 2);
+  ck_assert_uint_eq (options.sizes.value[0], 4096);
+  ck_assert_uint_eq (options.sizes.value[1], 1048576);
+  ck_assert_int_eq (options.duration, 500000000);
+  ck_assert_int_eq (parse ("--seconds=2s", "--link=0.1ms,2.5"), 0);
+  ck_assert_int_eq (options.duration, 2000000000);
+  ck_assert_double_eq (options.round_trip, 100);
+  ck_assert_double_eq (options.rate, 2.5);
 }
 END_TEST
 
@@ -85,9 +94,9 @@ END_TEST
 
 START_TEST (bad_numbers)
 {
-  static const char *const links[] = {"12",     "12,",   ",25",    "0,25",
-                                      "12,0",   "1e3,1", "12,25,", "inf,1",
-                                      "12,nan", "-1,1"};
+  static const char *const links[] = {"12",    "12,",    ",25",   "0,25",
+                                      "12,0",  "1,1e3",  "11s,1", "12,25,",
+                                      "inf,1", "12,nan", "-1,1"};
   char text[64];
 
   refuses ("--seconds=0", NULL, "--seconds");
@@ -107,15 +116,11 @@ START_TEST (addresses)
   static const char *const bad[] = {
       "host:1", "1.2.3.4", "1.2.3.4:", "1.2.3.4:0", "1.2.3.4:65536",
       "::1:5",  "[]:5",    "[::1]",    ":5"};
-  const char *port;
-  char host[64], text[64];
+  char text[64];
 
-  ck_assert (bench_split_address ("[::1]:65535", host, sizeof host, &port));
-  ck_assert_str_eq (host, "::1");
-  ck_assert_str_eq (port, "65535");
-  ck_assert (bench_split_address ("10.0.0.1:1", host, sizeof host, &port));
-  ck_assert_str_eq (host, "10.0.0.1");
-  ck_assert (!bench_split_address ("10.0.0.1:1", host, 8, &port));
+  ck_assert_int_eq (parse ("--ping=[::1]:65535", NULL), 0);
+  ck_assert_int_eq (parse ("--ping=10.0.0.1:1", NULL), 0);
+  ck_assert_int_eq (parse ("--answer=0:10900", NULL), 0);
   for (unsigned i = 0; i < sizeof bad / sizeof bad[0]; i++) {
     snprintf (text, sizeof text, "--ping=%s", bad[i]);
     refuses (text, NULL, "ADDRESS:PORT");
