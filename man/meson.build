@@ -4,16 +4,13 @@ manual_pages = {
   'nbdkit-twinlog-plugin': '1',
   'twinlog': '1',
   'twinlog-arbiter': '7',
-  'twinlog-arbiter-file': '1',
   'twinlog-attach': '1',
   'twinlog-bench': '1',
   'twinlog-code': '7',
-  'twinlog-failover': '1',
   'twinlog-glossary': '7',
   'twinlog-guarantees': '7',
   'twinlog-guide': '7',
   'twinlog-metrics': '1',
-  'twinlog-move': '1',
   'twinlog-pools': '1',
   'twinlog-protocol': '7',
   'twinlog-recovery': '7',
@@ -30,6 +27,9 @@ manual_pages = {
 # Names that lead to one of those pages, each as 'NAME.SECTION': 'PAGE'.  A
 # link is installed as a page with a single .so request.
 manual_links = {
+  'twinlog-arbiter-file.1': 'twinlog-arbiter',
+  'twinlog-failover.1': 'twinlog-pools',
+  'twinlog-move.1': 'twinlog-pools',
   'twinlog-unit.1': 'twinlog-systemd',
 }
 

@@ -144,7 +144,6 @@ def test_arbiter_without_its_record():
     """It lost that, and the partner is gone: nothing can be agreed, until the
     record is made anew as the manual says.
     """
-    pair.requires_program('jq')
     both = pair.Pair(deadline=pair.patient(1)).create()
     record = os.path.join(both.arbiter_directory, 'slog0.record')
     os.unlink(record)
