@@ -1,5 +1,5 @@
-# Alert rules for the metrics of twinlog, to be adapted: twinlog-metrics(1).
-# Name this file in rule_files of /etc/prometheus/prometheus.yml.
+# Example alert rules for the metrics of twinlog-metrics(1); adapt them.
+# List this file under rule_files of /etc/prometheus/prometheus.yml.
 groups:
   - name: twinlog
     rules:
@@ -8,16 +8,22 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.volume }}: requests wait or fail"
-          description: "twinlog status {{ $labels.volume }} says why, on {{ $labels.instance }}."
+          summary: "{{ $labels.volume }}: I/O is suspended on {{ $labels.instance }}"
+          description: >-
+            Requests wait or fail; twinlog status {{ $labels.volume }} says
+            why.
+            See twinlog-recovery(7), "The secondary is lost".
 
       - alert: TwinlogSplitBrain
         expr: twinlog_connection_state{state="StandAlone"} == 1
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.volume }}: the nodes have different data and do not connect"
-          description: "See twinlog-guide(7), Split brain. Nothing is overwritten before you choose."
+          summary: "{{ $labels.volume }}: split brain"
+          description: >-
+            Each node has data that its peer lacks. Neither copy is
+            overwritten.
+            See twinlog-recovery(7), "Split brain".
 
       - alert: TwinlogNoPrimary
         expr: >-
@@ -28,16 +34,22 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.volume }}: {{ $labels.instance }} sees no primary"
-          description: "twinlog status {{ $labels.volume }} says on each machine whether it may be promoted."
+          description: >-
+            Run twinlog status {{ $labels.volume }} on both machines before you
+            power either off.
+            See twinlog-recovery(7), "No node is primary".
 
-      # Also while the partner is filled again after a restart.
+      # This also fires during a long resync.
       - alert: TwinlogOneCopy
         expr: twinlog_copies < 2 and on (instance, volume) twinlog_view_number > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.volume }}: {{ $labels.instance }} does not see two copies"
-          description: "Is the other machine up, and the cable? A failure of the last copy now loses what is acknowledged."
+          summary: "{{ $labels.volume }}: {{ $labels.instance }} sees fewer than two copies"
+          description: >-
+            Check the peer and the replication link. Do not restart the node
+            that has the only copy.
+            See twinlog-recovery(7), "A node comes back".
 
       - alert: TwinlogDown
         expr: twinlog_up == 0
@@ -45,34 +57,45 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.volume }}: the node on {{ $labels.instance }} does not answer"
+          description: >-
+            See twinlog-recovery(7), "The node does not answer".
 
       - alert: TwinlogTrouble
         expr: twinlog_trouble == 1 or on (instance, volume) twinlog_spool_state{state="failed"} == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.volume }}: something is wrong around the node on {{ $labels.instance }}"
-          description: "twinlog status {{ $labels.volume }} says what."
+          summary: "{{ $labels.volume }}: health warning or failed spool on {{ $labels.instance }}"
+          description: >-
+            Read the trouble: and spool: lines of twinlog status
+            {{ $labels.volume }}.
+            See twinlog-recovery(7), "FROM SYMPTOM TO RECIPE".
 
       - alert: TwinlogUnsafeSpoolLag
         expr: twinlog_spool_lag_unsafe == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.volume }}: a crash of both machines can damage the XFS or ext4 that uses it"
-          description: "Set spool-lag=0 on {{ $labels.instance }}. See twinlog-spool(7), WITH OTHER FILE SYSTEMS."
+          summary: "{{ $labels.volume }}: a crash of both machines can corrupt the XFS or ext4 that uses it"
+          description: >-
+            Set spool-lag=0 on {{ $labels.instance }}.
+            See twinlog-recovery(7), "XFS or ext4 is at risk".
 
       - alert: TwinlogStalls
         expr: increase(twinlog_stalls_total[10m]) > 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.volume }}: requests were not answered for 0.1 s, several times"
+          summary: "{{ $labels.volume }}: I/O has repeatedly stalled for 0.1 s or longer"
+          description: >-
+            See twinlog-recovery(7), "Writes are slow".
 
       - alert: TwinlogReconnects
         expr: increase(twinlog_connections_total[15m]) > 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.volume }}: the connection between the nodes breaks again and again"
+          summary: "{{ $labels.volume }}: the replication link keeps reconnecting"
+          description: >-
+            See twinlog-recovery(7), "The nodes do not connect".
 
       - alert: TwinlogSlowWrites
         expr: >-
@@ -81,11 +104,17 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.volume }}: one write in a hundred takes {{ $value | humanizeDuration }} or longer"
-          description: "twinlog status --watch {{ $labels.volume }} shows what writes wait for."
+          summary: "{{ $labels.volume }}: p99 write latency is {{ $value | humanizeDuration }}"
+          description: >-
+            twinlog status --watch {{ $labels.volume }} shows what writes wait
+            for.
+            See twinlog-recovery(7), "Writes are slow".
 
       - alert: TwinlogMetricsOld
         expr: time() - node_textfile_mtime_seconds{file=~".*/twinlog.prom"} > 180
         labels: {severity: warning}
         annotations:
-          summary: "the metrics of twinlog on {{ $labels.instance }} are old: does twinlog-metrics.timer run?"
+          summary: "the twinlog metrics of {{ $labels.instance }} are stale"
+          description: >-
+            Check twinlog-metrics.timer.
+            See twinlog-recovery(7), "The metrics are old".
