@@ -2,7 +2,7 @@
 the partner is away, or the device dead; nothing that was acknowledged is lost.
 
 With the device dead, the kernel may wait for ever for the blocks of the log of
-a dataset that is not mounted: these tests go the ways of twinlog-zfs(7).
+a dataset that is not mounted: these tests follow twinlog-recovery(7).
 """
 
 from lib import pair
