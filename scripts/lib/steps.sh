@@ -84,13 +84,15 @@ is_mounted() {
   grep -qs " $1 " /proc/self/mounts
 }
 
-loop_is_free() {
-  ! losetup "$1" >/dev/null 2>&1
+# Once a loop device is detached, another program may take it at any time.
+loop_is_released() {
+  ! our_loops | grep -qxF "$1"
 }
 
 detach_loop() {
+  ! loop_is_released "$1" || return 0
   losetup -d "$1" 2>/dev/null || true
-  wait_until 10 loop_is_free "$1"
+  wait_until 10 loop_is_released "$1"
 }
 
 # Mount points in $WORKDIR, the newest first: `our_mounts fuse` those of
@@ -106,11 +108,12 @@ our_loops() {
     awk -v dir="$WORKDIR/" 'index($2, dir) == 1 { print $1 }'
 }
 
-# Processes that `background` started: `our_processes server` what serves
-# devices, `our_processes user` what uses them.
+# The children of this script: `our_processes server` those that serve devices,
+# `our_processes user` all others. That includes a child of `background` that
+# has no session of its own yet, and may have missed the interrupt.
 our_processes() {
-  ps -o pid=,sid=,comm= --ppid $$ | awk -v kind="$1" '$1 == $2 &&
-    (kind == "server") == ($3 ~ /^nbd(kit|fuse)/) { print $1 }'
+  ps -o pid=,comm= --ppid $$ | awk -v kind="$1" \
+    '(kind == "server") == ($2 ~ /^nbd(kit|fuse)/) { print $1 }'
 }
 
 # Takes everything down, whatever state it is in, and may be called twice.

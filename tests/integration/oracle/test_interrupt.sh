@@ -32,7 +32,7 @@ interrupt() {
   done
   # To the whole group, as from a terminal; and again, as a person would: bash
   # loses an INT that comes just as a child of it ends well.
-  kill -s "$1" -- "-$pid"
+  kill -s "$1" -- "-$pid" || true # its status and output follow
   for ((i = 0; i < 600; i++)); do
     if ! kill -0 "$pid" 2>/dev/null; then
       break
