@@ -122,14 +122,14 @@ def measure_awake(arguments, figures):
 
 # ---- What is shown ----
 
-def show_machine(arguments, report):
+def stamp(arguments):
+    """The machine and the date of a measurement."""
     with open('/proc/cpuinfo') as file:
         model = next((line.split(':')[1].strip() for line in file
                       if line.startswith('model name')), 'unknown')
-    report.say(f'{datetime.datetime.now():%Y-%m-%d %H:%M}, {model},\n'
-               f'{len(os.sched_getaffinity(0))} CPUs, Linux '
-               f'{platform.release()}; load {os.getloadavg()[0]:.1f}; medians '
-               f'of {arguments.pairs}')
+    return (f'{len(os.sched_getaffinity(0))} CPUs, {model}, Linux '
+            f'{platform.release()}; medians of {arguments.pairs} rounds; '
+            f'{datetime.date.today()}')
 
 
 def cpu_times():
@@ -141,11 +141,11 @@ def cpu_times():
     return sum(times), times[7]
 
 
-def show_stolen(before, report):
+def show_stolen(before):
     """What makes figures small, and is seen nowhere else."""
     whole, stolen = (now - then for now, then in zip(cpu_times(), before))
-    report.say(f'\nMeanwhile other machines of this host took '
-               f'{100 * stolen / whole:.0f} % of the CPUs')
+    print(f'\nMeanwhile other machines of this host took '
+          f'{100 * stolen / whole:.0f} % of the CPUs')
 
 
 def show_nbd(head, columns, figures, report):
@@ -226,7 +226,9 @@ def main():
             around_marks(arguments.pod, part)  # before all the work
         for part in parts:
             figures, report = Figures(), Report()
-            show_machine(arguments, report)
+            machine = stamp(arguments)
+            print(f'{machine}\nLoad average {os.getloadavg()[0]:.1f}',
+                  flush=True)
             before = cpu_times()
             if PARTS[part]:
                 PARTS[part].measure(arguments, figures)
@@ -234,9 +236,9 @@ def main():
                 PARTS[part].show(figures, report)
             else:
                 beside_peers(arguments, figures, report)
-            show_stolen(before, report)
+            show_stolen(before)
             if arguments.pod:
-                report.write_pod(arguments.pod, part, command)
+                report.write_pod(arguments.pod, part, command, machine)
     pair.main(run)
 
 

@@ -1,6 +1,5 @@
 """What was measured, and what is shown of it: see scripts/bench."""
 
-import datetime
 import math
 import os
 import statistics
@@ -53,15 +52,15 @@ class Report:
         print(text, flush=True)
         self.lines += text.split('\n')
 
-    def write_pod(self, path, part, command):
-        """Put it all between the marks of PART in the page at PATH."""
+    def write_pod(self, path, part, command, stamp):
+        """Put the lines between the marks of PART in the page at PATH."""
         before, after = around_marks(path, part)
-        text = '\n'.join(f' {line}'.rstrip() for line in self.lines)
+        text = '\n'.join(f' {line}'.rstrip()
+                         for line in (command, *self.lines, '', stamp))
         fresh = f'{path}.new'
         with open(fresh, 'w', encoding='utf-8') as file:
-            file.write(f'{before}{BEGIN.format(part)}\n\nOn '
-                       f'{datetime.date.today():%Y-%m-%d}, by '
-                       f'C<{command}>:\n\n{text}\n\n{END}{after}')
+            file.write(f'{before}{BEGIN.format(part)}\n\n{text}\n\n'
+                       f'{END}{after}')
         os.replace(fresh, path)
 
 

@@ -66,8 +66,10 @@ def test_short():
     with open(page) as file:
         between = ''.join(file.read().split('=for comment')[1::2])
     for line in result.stdout.splitlines():
-        pair.check(line.startswith(('ok ', 'skipped: '))
-                   or f' {line}'.rstrip() in between, f'{line!r} in {page}')
+        if line.startswith(('Load average', 'Meanwhile')):
+            pair.check(line not in between, f'{line!r} is in {page}')
+        elif not line.startswith(('ok ', 'skipped: ')):
+            pair.check(f' {line}'.rstrip() in between, f'{line!r} in {page}')
     pair.equal(os.listdir(directory), [], 'left behind')
 
 
