@@ -62,7 +62,7 @@ test('manual', python,
   args: files('../tests/man/check-man'),
   env: test_environment,
   depends: [plugin, twinlog, twinlog_explore, twinlog_sim, twinlog_threads],
-  suite: 'integration',
+  suite: ['integration', 'quick'],
   timeout: 120)
 test('installed', python,
   args: files('../tests/man/check-installed'),

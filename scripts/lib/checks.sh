@@ -63,6 +63,12 @@ check_tidy() {
   return 1
 }
 
+# What tests share is in tests/lib: no file imports a test.
+check_imports() {
+  cd "$ROOT" || return
+  ! grep -rnE '^\s*(from|import) +(\w+\.)*test_|^\s*from .* import test_' tests
+}
+
 check_manual() {
   local file count=0
   cd "$ROOT" || return

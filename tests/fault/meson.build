@@ -46,6 +46,9 @@ fault_tests = {
   'times': 900,
   'tools': 60,
 }
+fault_quick = ['clients', 'hot_restart', 'judge', 'kept_ram', 'loser',
+  'nbd_rules', 'no_memory', 'options', 'rejoin', 'replay', 'split_brain',
+  'spool_last']
 
 # What stops a node at one place, what counts its allocations or refuses it
 # memory, disks that fail, and what the packets of a bad network go through.
@@ -66,7 +69,7 @@ foreach name, seconds : fault_tests
     args: files('test_@0@.py'.format(name)),
     env: test_environment,
     depends: fault_depends,
-    suite: 'fault',
+    suite: name in fault_quick ? ['fault', 'quick'] : 'fault',
     timeout: 4 * seconds)
 endforeach
 
@@ -89,5 +92,5 @@ endforeach
 # What users of neighbouring systems ran into is tested here.
 test('cases', python,
   args: [files('../check-cases'), '--prove'],
-  suite: 'fault',
+  suite: ['fault', 'quick'],
   timeout: 30)

@@ -30,6 +30,7 @@ integration_tests = {
   'put_back': 60,
   'removed': 60,
   'resync': 120,
+  'runner': 60,
   'sigterm': 120,
   'spool': 90,
   'spool_crash': 180,
@@ -49,6 +50,12 @@ integration_tests = {
   'user': 60,
   'zero': 120,
 }
+integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',
+  'equal', 'failover', 'files', 'fio', 'fs_warning', 'hints', 'nbd_own',
+  'notify', 'parameters', 'partition', 'peers', 'policies', 'promote',
+  'put_back', 'runner', 'spool', 'spool_crash', 'spool_rollback', 'spool_stop',
+  'state_file', 'status_waits', 'status_watch', 'tls', 'trace', 'units', 'user',
+  'zero']
 
 integration_depends = [plugin, twinlog, twinlog_unit]
 seccomp = dependency('libseccomp', required: false)
@@ -62,6 +69,8 @@ foreach name, seconds : integration_tests
     args: files('test_@0@.py'.format(name)),
     env: test_environment,
     depends: integration_depends,
-    suite: 'integration',
+    suite: name in integration_quick ? ['integration', 'quick'] : 'integration',
+    # It reads a value that any process of the machine can lower.
+    is_parallel: name != 'cpu_latency',
     timeout: 4 * seconds)
 endforeach

@@ -41,13 +41,13 @@ def built(path):
 def free_port(host='127.0.0.1'):
     """A port that no other test takes while this process lives.
 
-    Below the range that outgoing connections get theirs from.  An abstract
-    socket named for the port keeps other tests off it, also while the node
-    that listens there is being restarted.
+    Below the ranges of scripts/quickstart and of outgoing connections.  An
+    abstract socket named for the port keeps other tests off it, also while the
+    node that listens there is being restarted.
     """
     family = socket.AF_INET6 if ':' in host else socket.AF_INET
     for _ in range(1000):
-        port = random.randrange(12000, 32000)
+        port = random.randrange(12000, 20000)
         claim = socket.socket(socket.AF_UNIX)
         try:
             claim.bind(f'\0twinlog-test-port-{port}')

@@ -66,11 +66,10 @@ def run(words: Sequence[str], report: Report) -> None:
     ] if os.environ.get('CI') == 'true' else []
     (LOGS / 'before').write_text(plan.output(plan.shell('left_overs')))
     report.total = 1 + len(jobs) + len(last)
-    report.earlier = [job.name for job in jobs if job.group != 'build'
-                      and job.name in report.journal.passed]
+    jobs = report.remaining(jobs)
     run_jobs(plan.main_build())
     if report.results[-1].outcome != FAILED:
-        run_jobs(*(job for job in jobs if job.name not in report.earlier))
+        run_jobs(*jobs)
         run_jobs(*last)
 
 

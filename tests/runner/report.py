@@ -3,6 +3,7 @@
 import json
 import time
 from collections import Counter
+from collections.abc import Sequence
 from pathlib import Path
 
 from runner.jobs import FAILED, PASSED, SKIPPED, Job, Result
@@ -45,6 +46,12 @@ class Report:
         self.earlier: list[str] = []  # passed before the run was resumed
         self.total = 0  # of jobs; 0 while unknown
         self.began = self.spoke = time.monotonic()
+
+    def remaining(self, jobs: Sequence[Job]) -> list[Job]:
+        """JOBS without those that passed earlier.  A build always runs."""
+        self.earlier = [job.name for job in jobs if job.group != 'build'
+                        and job.name in self.journal.passed]
+        return [job for job in jobs if job.name not in self.earlier]
 
     def say(self, text: str) -> None:
         self.spoke = time.monotonic()

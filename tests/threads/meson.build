@@ -21,7 +21,7 @@ test_judge = executable('test_judge', 'test_judge.c', 'blocks.c', 'history.c',
   'judge.c', 'times.c',
   dependencies: [check, node_dep],
   include_directories: include_directories('..'))
-test('threads-judge', test_judge, suite: 'threads', timeout: 60)
+test('threads-judge', test_judge, suite: ['threads', 'quick'], timeout: 60)
 alias_target('threads-tests', twinlog_threads, test_judge)
 
 foreach seed, more : {'1': [], '2': [], '3': ['--spool'], '4': ['--tls'],
@@ -29,7 +29,7 @@ foreach seed, more : {'1': [], '2': [], '3': ['--spool'], '4': ['--tls'],
   test('threads-' + seed, twinlog_threads,
     args: more + ['--seed', seed, '--seconds', '5',
       meson.project_source_root() / 'scripts/twinlog-arbiter-file'],
-    suite: 'threads', timeout: 90)
+    suite: ['threads', 'quick'], timeout: 90)
 endforeach
 
 # Planted bugs, each of which this test must find.

@@ -1,0 +1,108 @@
+"""The program behind scripts/run-tests: it counts every failure, keeps to its
+slots, ends what hangs, and resumes an interrupted run.
+"""
+
+import contextlib
+import io
+import os
+import pathlib
+import subprocess
+
+from lib import pair
+from lib.shutdown import gone
+from runner.jobs import ALONE, Job, Lanes
+from runner.report import Journal, Report
+
+
+def job(name, script, timeout=60, **more):
+    return Job(name, 'some', ['sh', '-c', script], timeout, **more)
+
+
+def run(logs, *jobs, resume=False, sources='first', tick=None):
+    """As on one CPU.  The lines that it prints, and whether all went well."""
+    report = Report(logs, Journal(logs / 'journal', sources, resume))
+    for one in jobs:
+        one.directory = str(logs)
+    with contextlib.redirect_stdout(io.StringIO()) as text:
+        Lanes(report.remaining(jobs), 1, logs).run(report.add,
+                                                   tick or report.tick)
+        good = report.finish()
+    return text.getvalue().splitlines(), good
+
+
+def new_logs():
+    return pathlib.Path(pair.make_directory())
+
+
+def test_outcomes():
+    lines, good = run(
+        new_logs(),
+        job('passes', 'echo skipped: one function; echo chatter'),
+        job('skips', 'echo no loop device; exit 77'),
+        job('fails', 'echo FAILED early; seq 100; exit 3'),
+        job('crashes', 'kill -KILL $$', computes=True),
+        job('hangs', 'trap "exit 0" TERM; sleep 600 & wait', timeout=0.5),
+        Job('missing', 'some', ['/no/such/program'], 60),
+        job('depends', 'true', needs=['fails']))
+    pair.check(not good, 'the run counts as passed')
+    pair.equal(lines[-1], '1 passed, 5 failed, 1 skipped', 'the last line')
+    pair.equal(sorted(lines[-6:-1]), [
+        'failed: crashes (signal 9)', 'failed: depends (it needs fails)',
+        'failed: fails (status 3)', 'failed: hangs (timed out)',
+        'failed: missing (status 127)'], 'the failures')
+    text = '\n'.join(lines)
+    pair.contains(text, ['| skipped: one function', '| FAILED early', '| 100',
+                         'SKIP skips (no loop device)'], 'the report')
+    pair.check('chatter' not in text, 'the output of a passed test is shown')
+
+
+def test_slots():
+    """Two jobs that wait for each other run together; a third waits for a
+    slot, and one that wants the lane runs alone.
+    """
+    def meets(name, other):
+        return job(name, f'touch {name}; until [ -e {other} ]; do sleep 0.02;'
+                         f' done; sleep 0.2; touch {name}.done')
+    lines, good = run(
+        new_logs(), meets('a', 'b'), meets('b', 'a'),
+        job('third', '[ -e a.done ] || [ -e b.done ] && touch third.done'),
+        job('alone', 'ls a.done b.done third.done && sleep 0.2 && ! ls last',
+            slots=ALONE),
+        job('last', 'touch last'),
+        job('idle', 'chrt -p $$ | grep SCHED_IDLE && ls last', computes=True,
+            needs=['last']))
+    pair.check(good, '\n'.join(lines))
+
+
+def test_resume():
+    logs = new_logs()
+    jobs = [job('passes', 'echo >>passes'),
+            job('slow', '[ -e pid ] || { echo $$ >new; mv new pid; sleep 600;'
+                        ' }', needs=['passes'])]
+
+    def interrupt(running):
+        if (logs / 'pid').exists():
+            raise KeyboardInterrupt
+    with contextlib.suppress(KeyboardInterrupt):
+        run(logs, *jobs, tick=interrupt)
+    pair.check(gone(int((logs / 'pid').read_text())), 'the job still runs')
+    lines, _ = run(logs, *jobs, resume=True, sources='second')
+    pair.equal(lines[-2:], [
+        '1 passed before this run was resumed, 1 of them with other sources.',
+        '2 passed, 0 failed, 0 skipped'], 'the summary')
+    pair.equal((logs / 'passes').read_text(), '\n', 'runs of the first job')
+    run(logs, *jobs)
+    pair.equal((logs / 'passes').read_text(), '\n\n', 'runs without --resume')
+
+
+def test_usage():
+    for words in (['--quick', '--all'], ['--fast']):
+        done = subprocess.run(
+            [os.path.join(pair.SOURCE, 'scripts/run-tests'), *words], text=True,
+            capture_output=True, timeout=60, check=False)
+        pair.equal((done.returncode, done.stderr.count('\n')), (pair.USAGE, 1),
+                   f'status and lines for {words}')
+
+
+if __name__ == '__main__':
+    pair.main(test_outcomes, test_slots, test_resume, test_usage)
