@@ -20,12 +20,12 @@ def job(name, script, timeout=60, **more):
 
 def run(logs, *jobs, resume=False, sources='first', tick=None):
     """As on one CPU.  The lines that it prints, and whether all went well."""
-    report = Report(logs, Journal(logs / 'journal', sources, resume))
+    report = Report(logs, Journal(logs / 'journal', sources))
     for one in jobs:
         one.directory = str(logs)
     with contextlib.redirect_stdout(io.StringIO()) as text:
-        Lanes(report.remaining(jobs), 1, logs).run(report.add,
-                                                   tick or report.tick)
+        Lanes(report.remaining(jobs, resume), 1, logs).run(
+            report.add, tick or report.tick)
         good = report.finish()
     return text.getvalue().splitlines(), good
 

@@ -37,12 +37,18 @@ def matches(job: Job, pattern: str) -> bool:
     return job.group == pattern or fnmatch.fnmatchcase(job.name, pattern)
 
 
+def size_of(words: Sequence[str]) -> int:
+    """Names choose among all tests, unless --quick is given."""
+    if '--quick' in words:
+        return plan.QUICK
+    named = any(not word.startswith('-') for word in words)
+    return plan.ALL if named or '--all' in words else plan.DEFAULT
+
+
 def choose(words: Sequence[str]) -> list[Job]:
     """The jobs that the arguments ask for, with the builds that they need."""
     patterns = [word for word in words if not word.startswith('-')]
-    size = plan.ALL if '--all' in words else \
-        plan.QUICK if '--quick' in words else plan.DEFAULT
-    jobs = plan.jobs(size)
+    jobs = plan.jobs(size_of(words))
     for pattern in patterns:
         if not any(matches(job, pattern) for job in jobs):
             refuse(f'this run has no test or suite {pattern};'
@@ -66,7 +72,7 @@ def run(words: Sequence[str], report: Report) -> None:
     ] if os.environ.get('CI') == 'true' else []
     (LOGS / 'before').write_text(plan.output(plan.shell('left_overs')))
     report.total = 1 + len(jobs) + len(last)
-    jobs = report.remaining(jobs)
+    jobs = report.remaining(jobs, '--resume' in words)
     run_jobs(plan.main_build())
     if report.results[-1].outcome != FAILED:
         run_jobs(*jobs)
@@ -87,11 +93,9 @@ def main(words: Sequence[str]) -> int:
         refuse(f'another run is using {LOGS}; wait for it, or stop it')
     # Each size has its own journal: a quick run between two parts of a long
     # one loses nothing.
-    size = next((word[2:] for word in words if word in ('--all', '--quick')),
-                'default')
     report = Report(LOGS, Journal(
-        LOGS / f'{size}.json', plan.output(plan.shell('digest_of_sources')),
-        '--resume' in words))
+        LOGS / f'journal-{size_of(words)}.json',
+        plan.output(plan.shell('digest_of_sources'))))
     for number in ENDING:
         signal.signal(number, interrupt)
     try:

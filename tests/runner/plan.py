@@ -115,7 +115,7 @@ def seeds(size: int) -> Iterator[Job]:
                          f' numbers: {error}') from error
     for name, more in (('seeds', []), ('seeds-unrest', ['--unrest'])):
         if count > 0:
-            yield computing(name, 'sim', [
+            yield computing(name, 'seeds', [
                 str(BUILD / 'tests/sim/twinlog-sim'), '--first', str(first),
                 '--seeds', str((count + 1) // 2), '--jobs', '1', *more])
 

@@ -20,23 +20,26 @@ def clock(seconds: float) -> str:
 class Journal:
     """The jobs that have passed, each with a digest of the sources of then."""
 
-    def __init__(self, path: Path, sources: str, resume: bool) -> None:
+    def __init__(self, path: Path, sources: str) -> None:
         self.path, self.sources = path, sources
         self.passed: dict[str, str] = {}
-        if resume and path.exists():
+        if path.exists():
             self.passed = json.loads(path.read_text())
-        self.save()
 
     def save(self) -> None:
         new = self.path.with_suffix('.new')
         new.write_text(json.dumps(self.passed, indent=0))
         new.replace(self.path)
 
+    def forget(self, jobs: Sequence[Job]) -> None:
+        for job in jobs:
+            self.passed.pop(job.name, None)
+        self.save()
+
     def note(self, result: Result) -> None:
-        self.passed.pop(result.job.name, None)
         if result.outcome == PASSED:
             self.passed[result.job.name] = self.sources
-        self.save()
+            self.save()
 
 
 class Report:
@@ -47,8 +50,10 @@ class Report:
         self.total = 0  # of jobs; 0 while unknown
         self.began = self.spoke = time.monotonic()
 
-    def remaining(self, jobs: Sequence[Job]) -> list[Job]:
-        """JOBS without those that passed earlier.  A build always runs."""
+    def remaining(self, jobs: Sequence[Job], resume: bool) -> list[Job]:
+        """Those of JOBS that have to run.  A build always does."""
+        if not resume:
+            self.journal.forget(jobs)
         self.earlier = [job.name for job in jobs if job.group != 'build'
                         and job.name in self.journal.passed]
         return [job for job in jobs if job.name not in self.earlier]
