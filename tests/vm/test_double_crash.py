@@ -11,7 +11,7 @@ from lib.vm.storage import PATIENT, VOLUME
 IMPORT = 'zpool import -f -o cachefile=none -d /dev/vda1'
 
 
-def test_both():
+def after_crash():
     lab = Lab().start()
     storage.pool_under_load(lab, 'double', **PATIENT)
     for machine in lab.nodes:
@@ -20,6 +20,26 @@ def test_both():
     for machine in lab.nodes:
         storage.start_node(machine, **PATIENT)
     storage.await_states(lab.a, 'Connected')
+    return lab
+
+
+def remove_missing_log(machine):
+    missing = machine.text('zpool status -P tank')
+    contains(missing, ['UNAVAIL'], 'zpool status')
+    guid = next(line.split()[0] for line in missing.splitlines()
+                if 'UNAVAIL' in line and 'was' in line)
+    machine.run(f'zpool remove tank {guid}')
+
+
+def serves_again(machine):
+    check(storage.pool_is_healthy(machine), 'the pool is healthy')
+    storage.log_is_whole(machine)
+    storage.write_files(machine, 'again')
+    equal(storage.pool_is_healthy(machine), True, 'the pool is healthy')
+
+
+def test_both():
+    lab = after_crash()
     for machine in lab.nodes:
         said = storage.twinlog(machine, 'status')
         contains(said, ['disk:Empty', 'NO COPY IN REACH'], 'status')
@@ -42,17 +62,24 @@ def test_both():
     lab.a.run(f'{IMPORT} -m tank')
     count, lost = storage.judge(lab.a)
     print(f'with -m: {count} acknowledged, {lost} lost')
-    missing = lab.a.text('zpool status -P tank')
-    contains(missing, ['UNAVAIL'], 'zpool status')
-    guid = next(line.split()[0] for line in missing.splitlines()
-                if 'UNAVAIL' in line and 'was' in line)
-    lab.a.run(f'zpool remove tank {guid}')
+    remove_missing_log(lab.a)
     lab.a.run(f'zpool add -f tank log {storage.NAME}')
-    check(storage.pool_is_healthy(lab.a), 'the pool is healthy')
-    storage.log_is_whole(lab.a)
-    storage.write_files(lab.a, 'again')
-    equal(storage.pool_is_healthy(lab.a), True, 'the pool is healthy')
+    serves_again(lab.a)
+
+
+def test_recipe():
+    """In the order of twinlog-recovery(7), "Both machines crashed, without a
+    spool", on the machine that did not have the pool.
+    """
+    machine = after_crash().b
+    machine.run(f'{IMPORT} -m tank')
+    remove_missing_log(machine)
+    storage.twinlog(machine, f'promote {VOLUME} --force')
+    storage.await_states(machine, 'peer:UpToDate')
+    storage.attach(machine)
+    machine.run(f'zpool add -o ashift=12 tank log {storage.NAME}')
+    serves_again(machine)
 
 
 if __name__ == '__main__':
-    pair.main(test_both)
+    pair.main(test_both, test_recipe)
