@@ -6,7 +6,6 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdio.h>
 
 #define WORDS_MAX 64
 
@@ -55,22 +54,42 @@ struct arguments {
   unsigned timeout;           /* of wait, milliseconds */
 };
 
+struct option_form {
+  const char *name;
+  const char *argument; /* NULL: takes none */
+  const char *general;  /* its help, if it does not belong to one command */
+  bool flag;            /* of a request to the node */
+};
+
+/* An option, and what it means to one command. */
+struct command_option {
+  enum option option;
+  const char *help; /* NULL: the end of the list */
+  bool required;
+};
+
+#define COMMAND_OPTIONS 16 /* of one command, with the end of the list */
+
 struct command {
   const char *name;
-  const char *synopsis; /* behind the volume, if it takes one */
-  const char *help;
-  unsigned options;  /* bits: that it takes */
-  unsigned required; /* bits: that it must get */
+  const char *operands;
+  const char *help;    /* one line */
+  const char *example; /* the words after the name */
   /* Does it and returns the exit status. */
   int (*run) (const struct arguments *arguments);
+  struct command_option options[COMMAND_OPTIONS];
 };
+
+/* command_table.c.  The commands end with an entry that has no name. */
+extern const struct option_form option_table[OPTIONS];
+extern const struct command command_table[];
+
+/* Does COMMAND take words of its own, and neither a volume nor --control? */
+bool command_takes_words (const struct command *command);
 
 /* Parse.  0, or -1 with one line in ERROR.  The strings stay those of ARGV. */
 int arguments_parse (struct arguments *arguments, int argc, char **argv,
                      char *error, size_t error_size);
-
-/* The text of --help: of one command, or of all where it is NULL. */
-void arguments_help (const struct command *command, FILE *stream);
 
 /* The word of an option without its dashes. */
 const char *option_name (enum option option);

@@ -1,6 +1,7 @@
 /* The command `twinlog`: what its commands do, and what they have in common.
  *
- * arguments.c has the table of all commands, and takes the command line.
+ * command_table.c lists the commands and their options; arguments.c parses the
+ * command line by that table, and help.c prints it.
  * control.c speaks with a node.  commands.c has `status` and all that a node
  * carries out by itself.  check.c, size.c, verify.c and wait.c have the command
  * of their name; attach/attach.h and bench/bench.h are the headers of two

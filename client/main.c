@@ -1,6 +1,7 @@
 /* The `twinlog` command. */
 #include "arguments.h"
 #include "commands.h"
+#include "help.h"
 
 #include "core/core.h"
 
@@ -32,7 +33,7 @@ main (int argc, char **argv)
   if (arguments_parse (&arguments, argc, argv, error, sizeof error) == -1)
     return command_complain (TL_USAGE, "%s", error);
   if (arguments.given[OPTION_HELP])
-    arguments_help (arguments.command, stdout);
+    help_show (arguments.command, stdout);
   else if (arguments.given[OPTION_VERSION])
     puts ("twinlog " TWINLOG_VERSION);
   else

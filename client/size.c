@@ -159,13 +159,14 @@ size_parse (const struct arguments *arguments, struct size_wanted *wanted,
   const char *seconds = arguments->value[OPTION_SECONDS];
   uint64_t time = SECONDS * TL_TYPED_SECOND;
 
+  *wanted = (struct size_wanted){0};
   if (seconds &&
       !tl_typed_seconds (&time, seconds, 0, SECONDS_MAX * TL_TYPED_SECOND))
     return command_explain (-1, error, error_size,
                             "--seconds %s: expected seconds from 0 to %d, such "
                             "as 30, 0.5 or 500ms",
                             seconds, SECONDS_MAX);
-  *wanted = (struct size_wanted){.seconds = (double)time / TL_TYPED_SECOND};
+  wanted->seconds = (double)time / TL_TYPED_SECOND;
   for (unsigned i = 0; i < arguments->n_words; i++) {
     const char *word = arguments->words[i];
     bool is_size;

@@ -3,58 +3,62 @@
 #define TWINLOG_HELP_H
 
 #define twinlog_config_help                                                    \
-  "[size=]SIZE        (required) Size of the volume, a multiple of 4096.\n"    \
-  "name=VOLUME        (required) Name of the volume, the same on both "        \
-  "nodes.\n"                                                                   \
+  "[size=]SIZE        (required) Volume size, a multiple of 4096 bytes.\n"     \
+  "name=VOLUME        (required) Volume name, the same on both nodes.\n"       \
   "node=NODE          (required) Name of this node.\n"                         \
   "listen=ADDRESS:PORT\n"                                                      \
-  "                   (required) Where the other node connects to.\n"          \
-  "peer=ADDRESS:PORT  (required) Where the other node listens.  Both take\n"   \
-  "                   several, one for each cable, with commas.\n"             \
-  "config=FILE        Read parameters from an INI file; those of the "         \
-  "command\n"                                                                  \
-  "                   line win.\n"                                             \
+  "                   (required) Address at which this node accepts the\n"     \
+  "                   replication link.\n"                                     \
+  "peer=ADDRESS:PORT  (required) Address at which the peer listens.  Both\n"   \
+  "                   take a comma-separated list, one for each network\n"     \
+  "                   path.\n"                                                 \
+  "config=FILE        Read parameters from an INI file; the command line\n"    \
+  "                   overrides the file.\n"                                   \
   "control=PATH       Control socket (/run/twinlog/VOLUME.ctl).\n"             \
-  "status-group=GROUP Its members may ask for status and metrics.\n"           \
-  "nbd=PATH|off       Socket where the node serves NBD itself\n"               \
+  "status-group=GROUP Group that may read the status and metrics.\n"           \
+  "nbd=PATH|off       Socket of the built-in NBD server\n"                     \
   "                   (/run/twinlog/VOLUME.nbd).\n"                            \
   "state=PATH         State file (/var/lib/twinlog/VOLUME.state).\n"           \
-  "store=PATH         Keep the RAM in a file, on tmpfs for example.\n"         \
-  "spool=PATH         Keep a copy in a file or partition, for when both\n"     \
-  "                   machines fail.\n"                                        \
-  "spool-lag=SECONDS  By how much it may be behind, 0 to 60 (1).\n"            \
+  "store=PATH         Backing file for the RAM, on tmpfs for example.\n"       \
+  "spool=PATH         File or partition for a write-behind copy, which\n"      \
+  "                   survives the failure of both machines.\n"                \
+  "spool-lag=SECONDS  Maximum lag of the spool, 0 to 60 (1).\n"                \
   "on-spool-failure=continue|error\n"                                          \
-  "                   Whether writes fail while a spool has failed "           \
-  "(continue).\n"                                                              \
-  "lock=on|off        Lock the memory (on).\n"                                 \
-  "flush=auto|on|off  Offer flush to clients (auto: yes).\n"                   \
+  "                   Whether writes continue or fail when a spool has\n"      \
+  "                   failed (continue).\n"                                    \
+  "lock=on|off        Lock the volume's memory in RAM (on).\n"                 \
+  "flush=auto|on|off  Advertise flush to NBD clients (auto, which means\n"     \
+  "                   on).\n"                                                  \
   "on-partner-loss=error|arbiter|freeze|continue\n"                            \
-  "                   What a primary does without its partner (arbiter\n"      \
-  "                   where there is one, else error).\n"                      \
-  "arbiter=COMMAND    The outside authority that orders views.\n"              \
-  "deadline=SECONDS   When a waiting request fails, 0.2 to 300 (5).\n"         \
+  "                   What the primary does when it loses its peer (arbiter\n" \
+  "                   if one is configured, otherwise error).\n"               \
+  "arbiter=COMMAND    External tiebreaker that decides which view is\n"        \
+  "                   current.\n"                                              \
+  "deadline=SECONDS   I/O and peer timeout, 0.2 to 300 (5).\n"                 \
   "reads=confirmed|local\n"                                                    \
-  "                   Whether a read of two members with an arbiter waits\n"   \
-  "                   for the partner's word (confirmed).\n"                   \
+  "                   With an arbiter and two members, whether a read waits\n" \
+  "                   for the peer's confirmation (confirmed).\n"              \
   "auto-promote=on|off\n"                                                      \
   "                   Ask the arbiter for the primary role when the primary\n" \
-  "                   has been away for the deadline (off).\n"                 \
-  "resync-rate=RATE   Bytes a second that a resync sends at most (0: all).\n"  \
-  "compress=none|lz4  Compress what the mirror sends where that pays "         \
-  "(none).\n"                                                                  \
-  "mptcp=on|off       Connect to the other node by several paths (off).\n"     \
-  "busy-poll=TIME     Microseconds to look for the next frame before the\n"    \
-  "                   thread sleeps, 0 to 10000 (200).\n"                      \
+  "                   has been unreachable for the deadline (off).\n"          \
+  "resync-rate=RATE   Resync limit in bytes per second (0: no limit).\n"       \
+  "compress=none|lz4  Compress data on the replication link when that is\n"    \
+  "                   faster (none).\n"                                        \
+  "mptcp=on|off       Use multipath TCP for the replication link (off).\n"     \
+  "busy-poll=TIME     Microseconds to busy-poll for the next frame before\n"   \
+  "                   sleeping, 0 to 10000 (200).\n"                           \
   "cpu-latency=off|TIME\n"                                                     \
-  "                   Microseconds that a CPU may take to wake while there\n"  \
-  "                   is work, 0 to 1000 (off).\n"                             \
-  "tls-psk=FILE       Keys of both nodes, by psktool: the mirror has TLS.\n"   \
+  "                   Limit on CPU wake-up latency while the node is busy,\n"  \
+  "                   in microseconds, 0 to 1000 (off).\n"                     \
+  "tls-psk=FILE       Pre-shared keys of both nodes, from psktool; enables\n"  \
+  "                   TLS on the replication link.\n"                          \
   "tls-certificates=DIR\n"                                                     \
-  "                   The same with certificates, named as for nbdkit.\n"      \
-  "tls-peer=NODE      Who the other node must prove to be.\n"                  \
-  "tls=off|on|require With on, a peer without TLS gets in, too (require\n"     \
-  "                   where there are keys).\n"                                \
-  "tls-kernel=on|off  Let the kernel encrypt, where it can (on).\n"            \
-  "notify=COMMAND     Run at each change of role, data state or link."
+  "                   Enable TLS with certificates, named as for nbdkit.\n"    \
+  "tls-peer=NODE      Name that the peer must authenticate as.\n"              \
+  "tls=off|on|require With on, also accept a peer without TLS (require if\n"   \
+  "                   keys are configured).\n"                                 \
+  "tls-kernel=on|off  Use kernel TLS if it is available (on).\n"               \
+  "notify=COMMAND     Run COMMAND when the role, data state or link\n"         \
+  "                   changes."
 
 #endif

@@ -24,7 +24,7 @@ tl_histogram_add (struct tl_scale scale, _Atomic uint64_t *counts,
 {
   unsigned bucket = (unsigned)value;
 
-  if (value >> scale.bits) {
+  if (value >= 1u << scale.bits) {
     unsigned shift = 63 - scale.bits - (unsigned)__builtin_clzll (value);
 
     bucket = (shift << scale.bits) + (unsigned)(value >> shift);

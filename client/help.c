@@ -1,0 +1,115 @@
+#include "help.h"
+#include "arguments.h"
+
+#include <string.h>
+
+#define WIDTH 79
+#define HELP_COLUMN 25 /* of the text beside an option */
+#define FORM 64        /* bytes of "--option ARGUMENT" */
+
+static const char *
+form (enum option option, char text[FORM])
+{
+  const char *argument = option_table[option].argument;
+
+  snprintf (text, FORM, "--%s%s%s", option_name (option), argument ? " " : "",
+            argument ? argument : "");
+  return text;
+}
+
+const char *
+help_synopsis (const struct command *command, char text[HELP_SYNOPSIS])
+{
+  char option[FORM];
+
+  snprintf (text, HELP_SYNOPSIS, "%s", command->operands);
+  for (const struct command_option *o = command->options; o->help; o++) {
+    size_t used = strlen (text);
+
+    snprintf (text + used, HELP_SYNOPSIS - used, o->required ? " %s" : " [%s]",
+              form (o->option, option));
+  }
+  return text;
+}
+
+/* Print TEXT from the column INDENT on, where the line is now, and continue in
+ * that column on further lines.  Words in brackets stay together.
+ */
+static void
+wrap (const char *text, int indent, FILE *stream)
+{
+  int column = indent;
+
+  while (*text) {
+    int length = (int)strcspn (text, *text == '[' ? "]" : " ");
+
+    length += text[length] == ']';
+    if (column > indent && column + 1 + length > WIDTH) {
+      fprintf (stream, "\n%*s", indent, "");
+      column = indent;
+    }
+    fprintf (stream, "%s%.*s", column > indent ? " " : "", length, text);
+    column += (column > indent) + length;
+    text += length + (text[length] == ' ');
+  }
+  fputc ('\n', stream);
+}
+
+static void
+show_option (enum option option, const char *help, FILE *stream)
+{
+  char text[FORM];
+
+  fprintf (stream, "  %-*s  ", HELP_COLUMN - 4, form (option, text));
+  wrap (help, HELP_COLUMN, stream);
+}
+
+static void
+show_command (const struct command *command, FILE *stream)
+{
+  static const char usage[] = "usage: twinlog ";
+  char text[HELP_SYNOPSIS];
+
+  fprintf (stream, "%s%s ", usage, command->name);
+  wrap (help_synopsis (command, text),
+        (int)(strlen (usage) + strlen (command->name) + 1), stream);
+  fprintf (stream, "\n%s.\n\nOptions:\n", command->help);
+  for (const struct command_option *o = command->options; o->help; o++)
+    show_option (o->option, o->help, stream);
+  if (!command_takes_words (command))
+    show_option (OPTION_CONTROL, option_table[OPTION_CONTROL].general, stream);
+  fprintf (stream, "\nExample:\n  twinlog %s %s\n", command->name,
+           command->example);
+}
+
+static void
+show_all (FILE *stream)
+{
+  fputs ("usage: twinlog COMMAND [VOLUME] [options]\n\nCommands:\n", stream);
+  for (const struct command *c = command_table; c->name; c++)
+    fprintf (stream, "  %-12s %s\n", c->name, c->help);
+  fputs ("\nOptions:\n", stream);
+  for (unsigned i = 0; i < OPTIONS; i++)
+    if (option_table[i].general)
+      show_option (i, option_table[i].general, stream);
+  fputs ("\n"
+         "\"twinlog COMMAND --help\" shows the options of a command and an "
+         "example.\n"
+         "Options may appear anywhere on the line.  VOLUME may be omitted if "
+         "only one\n"
+         "node runs on this machine.  The manual is twinlog(1).\n"
+         "\n"
+         "Exit status: 0 done, 1 failed, 2 wrong usage, 3 refused to protect "
+         "data,\n"
+         "4 node unreachable, 5 timed out.\n",
+         stream);
+}
+
+void
+help_show (const struct command *command, FILE *stream)
+{
+  if (command)
+    show_command (command, stream);
+  else
+    show_all (stream);
+}
