@@ -123,7 +123,7 @@ advise_force (const struct tl_core *c, const char *left, char *why, size_t size)
   else if (better == BETTER_OURS)
     snprintf (why, size,
               "node %.32s has nothing better: twinlog promote %s --force goes "
-              "on with %s; see first \"Both machines crashed\" in "
+              "on with %s; see first \"No node has all the data\" in "
               "twinlog-recovery(7)",
               node, volume, left);
   else if (c->peer.restored.id != 0)

@@ -8,6 +8,10 @@
 /* Between two probes, microseconds. */
 #define PROBE 500000
 
+/* A node that has received data since its start may hold the only copy. */
+#define READ_AT_START                                                          \
+  "only if this node is still Empty, restart it to read the spool"
+
 #define WHY 900 /* bytes of a line of the spool; it begins with the path */
 
 #define IN_RAM                                                                 \
@@ -139,12 +143,11 @@ tl_spooling_open (struct tl_node *node, const struct tl_record *record,
     place->uuid = record->uuid;
   place->site = tl_site_of (path);
   if (had && tl_site_vacant (&place->site)) {
-    tl_trouble (node, TL_AT_SPOOL, "spool=%s: %s", path,
+    tl_trouble (node, TL_AT_SPOOL, "spool=%s: %s; " READ_AT_START, path,
                 place->site.kind == TL_SITE_BARE
                     ? TL_SITE_UNMOUNTED
-                    : "the spool is missing; if it still exists, put it back "
-                      "and restart the node; otherwise the node makes a new "
-                      "one once it has the data");
+                    : "the spool is missing; put it back if it still exists, "
+                      "or the node makes a new one once it has the data");
     return 0;
   }
   r = open_spool (node, false, !had, error, error_size);
@@ -153,7 +156,7 @@ tl_spooling_open (struct tl_node *node, const struct tl_record *record,
   else if (r == 0 && had && tl_spool_was_blank (node->follow.spool))
     tl_trouble (node, TL_AT_SPOOL,
                 "spool=%s: the spool was blank, although this node had one; if "
-                "that still exists, put it back and restart the node",
+                "that still exists, put it back; " READ_AT_START,
                 path);
   return r == TL_SPOOL_REFUSED ? -1 : 0;
 }

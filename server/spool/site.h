@@ -32,10 +32,12 @@ tl_site_vacant (const struct tl_site *site)
   return site->kind == TL_SITE_BARE || site->kind == TL_SITE_VACANT;
 }
 
-/* What to do about a spool that is missing from a bare directory. */
+/* What to do about a spool that is missing from a bare directory.  It advises
+ * no restart: a running node retries, and its RAM may be the only copy.
+ */
 #define TL_SITE_UNMOUNTED                                                      \
-  "the spool is missing; mount its file system and restart the node, or "      \
-  "create an empty file there for a new spool"
+  "the spool is missing; mount its file system, or create an empty file "      \
+  "there for a new spool"
 
 /* The kind of RAM that PATH is stored in, such as "tmpfs"; NULL: none is known.
  * LOOP: by way of a loop device.  The kernel gives only the name of its backing

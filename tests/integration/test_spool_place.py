@@ -28,7 +28,7 @@ def test_not_mounted():
             node = alone(f'{place}/spool', arbiter=arbiter)
             node.terminate()
         pair.contains(check(node, pair.FAILED)[1], ['mount'], 'check')
-        starts_empty(node, f'{place}/spool', 'mount')
+        starts_empty(node, f'{place}/spool', 'mount', 'still Empty')
         node.terminate()
         pair.equal(os.listdir(place), [], 'files under the mount point')
         with mounted(place, *disk):

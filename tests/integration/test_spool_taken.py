@@ -11,6 +11,8 @@ from lib.spooled import alone
 def fails(node, words):
     pair.wait_for(lambda: words in node.get('spool')['trouble'], words, 40)
     pair.equal(node.get('spool')['state'], 'failed', 'state')
+    trouble = node.get('spool')['trouble']
+    pair.check('restart' not in trouble, f'advice for the only copy: {trouble}')
 
 
 def replace(path):
@@ -76,6 +78,21 @@ def test_gone():
         pair.check(not os.path.exists(device), 'a file was made in /dev')
 
 
+def test_mounted_again():
+    """The advice works as it is: the only copy stays in RAM."""
+    disk, place = image_of('ext4'), pair.nodes_directory()
+    with mounted(place, *disk):
+        node = alone(f'{place}/spool')
+    fails(node, 'mount its file system')
+    spooled.write(node, b'2')
+    with mounted(place, *disk):
+        pair.wait_for(lambda: spooled.has_all(node), 'in sync', 40)
+        node.kill()
+        node.start().wait(role='Primary')
+        spooled.holds(node, b'2')
+        node.terminate()
+
+
 def test_shared_disk():
     """Two machines see one partition, each through its own cache."""
     with partition(16 * pair.MIB) as here:
@@ -97,4 +114,5 @@ def test_shared_disk():
 
 if __name__ == '__main__':
     own_mounts()
-    pair.main(test_idle, test_touched, test_gone, test_shared_disk)
+    pair.main(test_idle, test_touched, test_gone, test_mounted_again,
+              test_shared_disk)
