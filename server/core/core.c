@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+void (*core_checker) (const struct tl_core *c);
+
 /* Find or make what is kept with the RAM.  What was under way when an earlier
  * process ended may be missing at the peer.
  */
@@ -221,4 +223,6 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
   probe (c);
   consider_dial (c);
   update->wake = wake (c);
+  if (core_checker != NULL)
+    core_checker (c);
 }

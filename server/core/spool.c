@@ -237,6 +237,8 @@ tl_core_moment (struct tl_core *c, uint64_t now, struct tl_moment *moment)
   c->spool.next = *moment;
   c->spool.cut = now;
   c->spool.maybe_closed = c->spool.maybe_closed || moment->closed;
+  if (core_checker != NULL)
+    core_checker (c);
   return true;
 }
 

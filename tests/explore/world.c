@@ -7,6 +7,8 @@
  */
 #include "explore.h"
 
+#include "core/invariants.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
@@ -36,9 +38,16 @@ violate (const char *format, ...)
   va_end (args);
 }
 
+static void
+invariant_broken (const struct tl_core *core, const char *invariant)
+{
+  violate ("node %c breaks invariant %s", core->node[0], invariant);
+}
+
 void
 world_init (const struct scenario *s)
 {
+  tl_invariants_enable (invariant_broken);
   memset (&world, 0, sizeof world);
   memset (records, 0, sizeof records);
   memset (kept, 0, sizeof kept);

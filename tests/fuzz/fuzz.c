@@ -3,6 +3,8 @@
  */
 #include "fuzz.h"
 
+#include "core/invariants.h"
+
 #include <fcntl.h>
 #include <ftw.h>
 #include <jansson.h>
@@ -160,9 +162,16 @@ seed_view (uint64_t number)
 
 /* ---- libFuzzer ---- */
 
+static void
+invariant_broken (const struct tl_core *core, const char *invariant)
+{
+  fuzz_fail ("invariant %s", invariant);
+}
+
 int
 LLVMFuzzerInitialize (int *argc, char ***argv)
 {
+  tl_invariants_enable (invariant_broken);
   json_object_seed (1);
   if (*argc == 3 && strcmp ((*argv)[1], "--seeds") == 0) {
     seeds = (*argv)[2];

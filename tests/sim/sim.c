@@ -1,9 +1,13 @@
 /* One run: set up, take what happens next, until the end or a violation. */
 #include "sim.h"
 
+#include "core/invariants.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+static struct sim *running;
 
 void
 sim_violate (struct sim *sim, const char *format, ...)
@@ -17,6 +21,14 @@ sim_violate (struct sim *sim, const char *format, ...)
   vsnprintf (sim->violation, sizeof sim->violation, format, args);
   va_end (args);
   TRACE (sim, "VIOLATION: %s", sim->violation);
+}
+
+static void
+invariant_broken (const struct tl_core *core, const char *invariant)
+{
+  const struct node *node = &running->nodes[running->nodes[0].core != core];
+
+  sim_violate (running, "node %s breaks invariant %s", node->name, invariant);
 }
 
 /* Something for a node: is the process that it is meant for still there, and
@@ -182,6 +194,8 @@ sim_run (struct sim *sim, uint64_t seed)
 {
   struct entry entry;
 
+  running = sim;
+  tl_invariants_enable (invariant_broken);
   sim->seed = seed;
   rng_seed (&sim->rng, seed);
   sim->rng.turns = sim->turns;

@@ -6,6 +6,8 @@
  */
 #include "threads.h"
 
+#include "core/invariants.h"
+
 #include <errno.h>
 #include <getopt.h>
 #include <signal.h>
@@ -361,6 +363,14 @@ number (const char *text, double most)
   return *text && !*rest && value >= 1 && value <= most ? value : 0;
 }
 
+static struct test the_test = {.seed = 1, .seconds = 5};
+
+static void
+invariant_broken (const struct tl_core *core, const char *invariant)
+{
+  violation (&the_test, "a node breaks invariant %s", invariant);
+}
+
 int
 main (int argc, char *argv[])
 {
@@ -372,25 +382,24 @@ main (int argc, char *argv[])
       {"keep", no_argument, NULL, 'k'},
       {"help", no_argument, NULL, 'h'},
       {NULL, 0, NULL, 0}};
-  static struct test test = {.seed = 1, .seconds = 5};
   bool keep = false, ok = true;
   int option;
 
   while (ok && (option = getopt_long (argc, argv, "", options, NULL)) != -1)
     switch (option) {
     case 's':
-      test.seconds = number (optarg, 86400);
-      ok = test.seconds > 0;
+      the_test.seconds = number (optarg, 86400);
+      ok = the_test.seconds > 0;
       break;
     case 'e':
-      test.seed = (uint64_t)number (optarg, 1e15);
-      ok = test.seed > 0;
+      the_test.seed = (uint64_t)number (optarg, 1e15);
+      ok = the_test.seed > 0;
       break;
     case 't':
-      test.tls.mode = TL_TLS_REQUIRE;
+      the_test.tls.mode = TL_TLS_REQUIRE;
       break;
     case 'p':
-      test.spool = true;
+      the_test.spool = true;
       break;
     case 'k':
       keep = true;
@@ -405,6 +414,7 @@ main (int argc, char *argv[])
     usage (stderr);
     return 2;
   }
-  test.arbiter = test.seed % 2 == 0;
-  return run_in_child (&test, argv[optind], keep);
+  tl_invariants_enable (invariant_broken);
+  the_test.arbiter = the_test.seed % 2 == 0;
+  return run_in_child (&the_test, argv[optind], keep);
 }

@@ -1,5 +1,7 @@
 #include "cluster.h"
 
+#include "checked.h"
+
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -395,6 +397,7 @@ cluster_pass (struct cluster *c, uint64_t microseconds)
 void
 cluster_init (struct cluster *c, enum tl_policy policy)
 {
+  tl_invariants_enable (invariant_broken);
   memset (c, 0, sizeof *c);
   c->policy = policy;
   c->arbiter = policy == TL_POLICY_ARBITER;

@@ -1,5 +1,7 @@
 #include "lone.h"
 
+#include "checked.h"
+
 #include <check.h>
 #include <string.h>
 
@@ -18,6 +20,7 @@ lone_init (struct lone *l)
                          .n_members = 2,
                          .members = {"a", "b"}};
 
+  tl_invariants_enable (invariant_broken);
   memset (l, 0, sizeof *l);
   l->now = 1000000;
   l->conn = 1;

@@ -8,9 +8,9 @@ cores_dep = declare_dependency(dependencies: core_dep,
     dependencies: [unit_dep, core_dep], include_directories: tests_inc))
 
 foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
-  'handover', 'hello', 'kept_ram', 'map', 'meet', 'moves', 'position',
-  'presence', 'reserve', 'restored', 'rollback', 'split', 'spool', 'spool_sync',
-  'strange', 'versions', 'view', 'views', 'waive']
+  'handover', 'hello', 'invariants', 'kept_ram', 'map', 'meet', 'moves',
+  'position', 'presence', 'reserve', 'restored', 'rollback', 'split', 'spool',
+  'spool_sync', 'strange', 'versions', 'view', 'views', 'waive']
   unit_programs += {'core-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, cores_dep])}
 endforeach
