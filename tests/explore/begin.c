@@ -95,7 +95,7 @@ scenario_begin (const struct scenario *s)
   case LONE:
     world_command (0, TL_CMD_CREATE, TL_ALONE);
     settle (false);
-    for (unsigned b = 0; b < s->blocks; b += 2)
+    for (unsigned b = 0; b < blocks_of (s); b += 2)
       write_to (0, b);
     world_start (1);
     break;

@@ -232,14 +232,14 @@ spools_check (unsigned node)
       world.nodes[node].spool.durable.moment.id != c->record.spool)
     violate ("node %c gets the role before its spool is in sync",
              node_name (node));
-  for (unsigned b = 0; b < scenario->blocks; b++) {
+  for (unsigned b = 0; b < blocks_of (scenario); b++) {
     uint8_t tag = content (node, b);
 
     if (world.given_up[b] >> tag & 1)
       violate (
           "node %c becomes Primary with %u in block %u, which was given up",
           node_name (node), tag, b);
-    for (unsigned k = 0; k < scenario->blocks; k++)
+    for (unsigned k = 0; k < blocks_of (scenario); k++)
       if (content (node, k) < world.before[tag][k])
         violate ("node %c becomes Primary with %u in block %u, and lacks %u in "
                  "block %u, which was there before",
