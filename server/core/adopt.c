@@ -62,6 +62,7 @@ view_told (struct tl_core *c, uint8_t flags, bool handover,
   }
   if (c->role == TL_PRIMARY ||
       strcmp (view->primary, handover ? c->node : c->peer.node) != 0 ||
+      !tl_view_has (view, c->peer.node) ||
       (!tl_uuid_zero (&c->record.uuid) &&
        !tl_uuid_equal (uuid, &c->record.uuid)) ||
       (create && (c->record.view.number != 0 || c->kept->data != TL_EMPTY))) {
@@ -118,6 +119,7 @@ view_told (struct tl_core *c, uint8_t flags, bool handover,
   c->agree.acknowledge = true;
   c->agree.create = create;
   c->agree.propose = flags & TL_PROPOSE;
+  target_removed (c);
 }
 
 /* A view came in while another was being stored. */

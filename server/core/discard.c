@@ -37,6 +37,8 @@ run_discard (struct tl_core *c)
       command_blocked (c, "discard",
                        ", and all that they have written here would be lost"))
     return;
+  /* The split brain may have been found beside a session. */
+  session_end (c, true, "its data is discarded");
   agree_without_view (c, KIND_DISCARD);
   command_awaits_agreed (c);
 }

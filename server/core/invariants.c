@@ -203,9 +203,8 @@ check_waiting (const struct tl_core *c, const char **broken)
   expect (broken, c->command.wait != WAIT_CREATED || c->creating,
           "G4: create waits only for a peer that has yet to store view 1");
   expect (broken,
-          !c->stopped ||
-              (c->session == 0 && c->dial == 0 && c->accept == 0 &&
-               count == 0 && c->command.wait == WAIT_NONE),
+          !c->stopped || (c->session == 0 && c->dial == 0 && c->accept == 0 &&
+                          count == 0 && c->command.wait == WAIT_NONE),
           "G4: a stopped node has no connection, request or command");
 }
 
@@ -223,8 +222,7 @@ check_spool (const struct tl_core *c, const char **broken)
   }
   expect (broken, !c->spool.reading || !read_back,
           "S3: no checkpoint is restored while the spool is being read");
-  expect (broken,
-          !(c->spool.reading || read_back) || c->kept->data == TL_EMPTY,
+  expect (broken, !(c->spool.reading || read_back) || c->kept->data == TL_EMPTY,
           "S3: a node that holds what it has restored counts as Empty");
   expect (broken,
           c->spool.last.changes <= c->spool.changes &&

@@ -37,6 +37,7 @@ source_wait (struct tl_core *c)
 {
   c->phase = PHASE_SOURCE_WAIT;
   c->unready = c->now;
+  c->resync.active = false; /* if this node was the target of one */
 }
 
 /* The peer has got data, or needs none. */

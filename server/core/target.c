@@ -56,6 +56,18 @@ target_ready (struct tl_core *c)
   changed (c);
 }
 
+/* V5: a member that is resynced stays complete, but only as long as it stays a
+ * member.  The view that removes it may come before or after sync-begin.
+ */
+void
+target_removed (struct tl_core *c)
+{
+  if (c->resync.active && is_adopting (c) && !c->agree.member) {
+    c->kept->data = TL_INCONSISTENT;
+    c->member_of = 0;
+  }
+}
+
 static void
 sync_begin (struct tl_core *c, bool full, uint64_t bytes)
 {
@@ -71,6 +83,7 @@ sync_begin (struct tl_core *c, bool full, uint64_t bytes)
   }
   c->resync.active = true;
   c->resync.left = bytes / TL_BLOCK;
+  target_removed (c);
   changed (c);
 }
 

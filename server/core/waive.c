@@ -176,11 +176,13 @@ has_waived_view (const struct tl_core *c)
 }
 
 /* The peer has stored the view that this node has; GONE: and that it is no
- * member of it.  Then this node is the only one that can act in it.
+ * member of it.  Then this node is the only one that can act in it.  A peer
+ * that also claims to be a member, or is just becoming one, is not believed.
  */
 void
 waive_confirm (struct tl_core *c, bool gone)
 {
+  gone = gone && !c->peer_member && !c->creating;
   c->view_without_peer =
       gone && is_member (c) && strcmp (c->record.view.primary, c->node) == 0
           ? c->record.view.id

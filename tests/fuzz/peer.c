@@ -8,6 +8,9 @@
 
 #include "unit/core/strange/strange.h"
 
+#include <stdarg.h>
+#include <stdio.h>
+
 #define EVENTS 400
 
 enum how { ARBITER = 1, AUTOMATIC = 2, PRIMARY = 4, EMPTY = 8, NEW = 16 };
@@ -40,7 +43,14 @@ void
 _ck_assert_failed (const char *file, int line, const char *expression,
                    const char *message, ...)
 {
-  fuzz_fail ("%s:%d: %s", file, line, expression);
+  char text[512] = "";
+  va_list arguments;
+
+  va_start (arguments, message);
+  if (message != NULL)
+    vsnprintf (text, sizeof text, message, arguments);
+  va_end (arguments);
+  fuzz_fail ("%s:%d: %s", file, line, message != NULL ? text : expression);
 }
 
 /* ---- Events ---- */

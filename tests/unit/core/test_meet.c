@@ -235,7 +235,150 @@ START_TEST (stranger_beside_a_session)
 }
 END_TEST
 
-UNIT_MAIN ("meet", stranger_beside_a_session, view_waits_for_what_was_sent,
+/* ---- Views that come in the middle of something else ---- */
+
+static uint64_t session;
+
+static void
+meet_peer (void)
+{
+  lone_start (&l);
+  lone_hello (&l);
+  session = lone_welcome (&l);
+}
+
+/* The peer sends VIEW in a frame of TYPE, behind SENT other frames. */
+static void
+tell (uint8_t type, const struct tl_view *view, uint64_t sent)
+{
+  struct tl_frame frame = {.type = type, .session = session, .sequence = sent};
+  unsigned char bytes[TL_SMALL_MAX];
+
+  frame.payload = (uint32_t)tl_view_encode (&l.record.uuid, view, bytes);
+  lone_give (&l, frame, bytes);
+}
+
+static void
+begin_resync (uint64_t view)
+{
+  struct tl_frame frame = {
+      .type = TL_SYNC_BEGIN, .session = session, .sequence = 1, .view = view};
+
+  lone_give (&l, frame, NULL);
+}
+
+static void
+store (void)
+{
+  lone_step (&l, &(struct tl_event){.type = TL_EV_STORED, .stored.ok = true});
+}
+
+/* V5: the primary removes a member from the view while it resyncs it. */
+START_TEST (removed_target_is_inconsistent)
+{
+  struct tl_view alone;
+
+  make_view (&alone, 2, 6, 5, "b", false);
+  for (unsigned view_first = 0; view_first < 2; view_first++) {
+    lone_init (&l);
+    meet_peer ();
+    if (view_first) {
+      tell (TL_VIEW, &alone, 0);
+      begin_resync (2);
+    } else {
+      begin_resync (1);
+      ck_assert_uint_eq (l.kept.data, TL_COMPLETE);
+      tell (TL_VIEW, &alone, 1);
+    }
+    ck_assert_uint_eq (l.kept.data, TL_INCONSISTENT);
+    store ();
+    lone_free (&l);
+  }
+}
+END_TEST
+
+START_TEST (handover_names_the_giver)
+{
+  struct tl_view alone;
+
+  lone_init (&l);
+  meet_peer ();
+  make_view (&alone, 2, 6, 5, "a", false);
+  tell (TL_HANDOVER, &alone, 0);
+  ck_assert_ptr_nonnull (lone_sent (&l, TL_BYE));
+  lone_free (&l);
+}
+END_TEST
+
+START_TEST (handover_ends_a_resync)
+{
+  struct tl_status s;
+  struct tl_view view;
+
+  lone_init (&l);
+  meet_peer ();
+  begin_resync (1);
+  make_view (&view, 2, 6, 5, "a", true);
+  tell (TL_HANDOVER, &view, 1);
+  store ();
+  tl_core_status (l.core, l.now, &s);
+  ck_assert_int_eq (s.role, TL_PRIMARY);
+  ck_assert_int_eq (s.link, TL_LINK_CONNECTED);
+  lone_free (&l);
+}
+END_TEST
+
+/* V3a: the hello says that the peer is a member, its bitmap that it is none. */
+START_TEST (member_is_not_gone)
+{
+  struct tl_frame frame = {.type = TL_BITMAP, .flags = TL_GONE, .view = 1};
+  unsigned char bytes[TL_SMALL_MAX];
+  struct tl_status s;
+
+  lone_init (&l);
+  strcpy (l.record.view.primary, "a");
+  l.hello.view = l.record.view;
+  l.hello.role = TL_SECONDARY;
+  meet_peer ();
+  frame.session = session;
+  frame.payload = (uint32_t)tl_runs_encode (NULL, 0, bytes);
+  lone_give (&l, frame, bytes);
+  tl_core_status (l.core, l.now, &s);
+  ck_assert_uint_eq (s.copies, 2);
+  lone_free (&l);
+}
+END_TEST
+
+/* The peer has gone on by force and calls again, while its old session stands.
+ */
+START_TEST (discard_ends_the_session)
+{
+  struct tl_event discard = {
+      .type = TL_EV_COMMAND,
+      .command = {.command = TL_CMD_DISCARD, .token = 1}};
+  struct tl_status s;
+
+  lone_init (&l);
+  make_view (&l.record.view, 2, 6, 5, "a", false);
+  l.hello.role = TL_SECONDARY;
+  meet_peer ();
+  make_view (&l.hello.view, 2, 7, 5, "b", false);
+  l.hello.role = TL_PRIMARY;
+  l.conn = 2;
+  lone_hello (&l);
+  lone_step (&l, &discard);
+  ck_assert_uint_eq (lone_sent (&l, TL_BYE)->conn, 1);
+  store ();
+  tl_core_status (l.core, l.now, &s);
+  ck_assert_int_eq (s.disk, TL_DISK_EMPTY);
+  ck_assert_int_eq (s.link, TL_LINK_CONNECTING);
+  lone_free (&l);
+}
+END_TEST
+
+UNIT_MAIN ("meet", discard_ends_the_session, removed_target_is_inconsistent,
+           handover_names_the_giver, handover_ends_a_resync, member_is_not_gone,
+           stranger_beside_a_session, view_waits_for_what_was_sent,
            create_is_not_answered, own_handover_counts_for_nothing,
            handover_of_the_peer_counts_for_nothing,
            handover_from_elsewhere_is_a_split, data_of_no_member_is_no_split)
