@@ -3,7 +3,7 @@
 #include "commands.h"
 #include "control.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 #include "node/node.h"
 #include "node/paths.h"
 #include "control/status_json.h"

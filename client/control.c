@@ -2,7 +2,7 @@
 #include "clock.h"
 #include "commands.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 #include "file/file.h"
 
 #include <dirent.h>

@@ -4,7 +4,7 @@
 #include "control.h"
 #include "show.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 bool
 list_wanted (const struct arguments *arguments, const char *directory)

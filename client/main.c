@@ -3,7 +3,7 @@
 #include "commands.h"
 #include "help.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 #include <fcntl.h>
 #include <stdio.h>

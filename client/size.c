@@ -14,7 +14,7 @@
 
 #include "config/parameters.h"
 #include "config/typed.h"
-#include "core/core.h"
+#include "core/exit.h"
 #include "node/config.h"
 #include "store/limit.h"
 

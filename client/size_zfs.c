@@ -2,7 +2,7 @@
 #include "size.h"
 #include "commands.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 #include "store/limit.h"
 
 #include <fcntl.h>

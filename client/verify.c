@@ -3,7 +3,7 @@
 #include "commands.h"
 #include "control.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 #include <jansson.h>
 #include <poll.h>

@@ -4,7 +4,7 @@
 #include "commands.h"
 #include "control.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 #include <poll.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "live.h"
 #include "show.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 #include <poll.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #include "clock.h"
 #include "control.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 #include "node/manager.h"
 
 #include <errno.h>

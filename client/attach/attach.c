@@ -7,7 +7,7 @@
 #include "control.h"
 
 #include "config/typed.h"
-#include "core/core.h"
+#include "core/exit.h"
 #include "node/manager.h"
 #include "file/file.h"
 

@@ -3,7 +3,7 @@
 #include "attach/kernel.h"
 #include "commands.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 #include <poll.h>
 #include <stdio.h>

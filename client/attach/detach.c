@@ -5,7 +5,7 @@
 #include "attach/lock.h"
 #include "commands.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 #include <poll.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "attach/sectors.h"
 #include "clock.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 #include "file/file.h"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #include "attach/kernel.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 #include <linux/nbd-netlink.h>
 #include <netlink/genl/ctrl.h>

@@ -2,7 +2,7 @@
 #include "attach/device.h"
 #include "control.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 #include "file/file.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
 #include "commands.h"
 #include "control.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 #include <sched.h>
 #include <stdio.h>

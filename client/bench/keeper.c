@@ -1,7 +1,7 @@
 #include "bench/pair.h"
 #include "commands.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 #include "clock.h"
 #include "commands.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 #include "file/file.h"
 
 #include <errno.h>

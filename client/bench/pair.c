@@ -4,7 +4,7 @@
 #include "control.h"
 #include "wait.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

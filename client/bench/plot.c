@@ -1,7 +1,7 @@
 /* The picture, drawn by gnuplot. */
 #include "bench/report.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 #include "file/file.h"
 
 #include <errno.h>

@@ -5,7 +5,7 @@
 #include "control.h"
 #include "wait.h"
 
-#include "core/core.h"
+#include "core/exit.h"
 #include "file/file.h"
 
 #include <libnbd.h>

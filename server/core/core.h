@@ -12,6 +12,7 @@
 #ifndef TWINLOG_CORE_CORE_H
 #define TWINLOG_CORE_CORE_H
 
+#include "exit.h"
 #include "frame.h"
 #include "kept.h"
 #include "map.h"
@@ -48,16 +49,6 @@ enum tl_policy {
   TL_POLICY_ARBITER,
   TL_POLICY_FREEZE,
   TL_POLICY_CONTINUE
-};
-
-/* Exit status of a command, as the manual has them. */
-enum tl_status_code {
-  TL_DONE = 0,
-  TL_FAILED = 1,
-  TL_USAGE = 2,
-  TL_REFUSED = 3, /* to protect data */
-  TL_UNREACHABLE = 4,
-  TL_TIMED_OUT = 5
 };
 
 struct tl_core_config {
