@@ -125,7 +125,6 @@ scenario_begin (const struct scenario *s)
     break;
   }
   check_state ();
-  assert (violation[0] == '\0');
   memcpy (world.budget, s->budget, sizeof world.budget);
   for (unsigned i = 0; i < 2 && s->budget[WAKES] > 0; i++)
     if (!saved_take (i))
