@@ -257,5 +257,7 @@ void
 tl_invariants_enable (void (*report) (const struct tl_core *, const char *))
 {
   reporter = report;
+#ifndef TL_WITHOUT_INVARIANTS /* tests/core/mutate */
   core_checker = check;
+#endif
 }
