@@ -6,6 +6,7 @@ A bug is a patch; its first line says what it breaks.
 
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -35,6 +36,12 @@ subdir('{CORE_TESTS}')
 
 class Failed(Exception):
     pass
+
+
+def work_directory(prefix):
+    """A temporary directory that is also removed after SIGTERM."""
+    signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
+    return tempfile.TemporaryDirectory(prefix=prefix)
 
 
 def run(command, cwd, what):
@@ -118,7 +125,7 @@ class Subject:
     def prove(self, patches):
         """The exit status: 0 if every bug was caught."""
         good = 0
-        with tempfile.TemporaryDirectory(prefix="twinlog-mutate-") as name:
+        with work_directory("twinlog-mutate-") as name:
             work = pathlib.Path(name)
             try:
                 copy(work, self.folders, self.files, self.before, self.after)

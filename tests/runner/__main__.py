@@ -105,8 +105,8 @@ def main(words: Sequence[str]) -> int:
         job.log(LOGS).write_text(str(error))
         report.add(Result(job, FAILED, 'no test was run'))
     except Interrupted as interruption:
-        print('Interrupted.  To continue, add --resume to the same command.')
         report.finish()
+        print('Interrupted.  To continue, add --resume to the same command.')
         return 128 + int(interruption.args[0])
     return 0 if report.finish() else 1
 
