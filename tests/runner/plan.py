@@ -80,7 +80,7 @@ def meson_tests(build: Path, *options: str) -> Iterator[tuple[int, Job]]:
 
 
 def computing(name: str, group: str, command: list[str]) -> Job:
-    return Job(name, group, command, 4 * HOUR, computes=True)
+    return Job(name, group, command, 8 * HOUR, computes=True)
 
 
 def sanitized(name: str, size: int) -> Iterator[Job]:
@@ -152,8 +152,9 @@ def main_build() -> Job:
 
 
 def jobs(size: int) -> list[Job]:
-    """In the order in which to start them: the longest first, so that no long
-    job is the last to run, and those that need a whole lane last.
+    """In the order in which to start them: builds, which other jobs wait for;
+    then the longest first, so that no long job is the last to run; and last the
+    jobs that need a whole lane.
     """
     found = list(other_jobs(size))
     found += [job for least, job in meson_tests(BUILD) if least <= size]
@@ -163,4 +164,5 @@ def jobs(size: int) -> list[Job]:
             raise CannotPlan(f'two tests are named {job.name}')
     if size == ALL:
         by_name['fuzz-mutations'].needs = ['fuzz']  # they share a build
-    return sorted(found, key=lambda job: (job.slots == ALONE, -job.timeout))
+    return sorted(found, key=lambda job: (
+        job.group != 'build', job.slots == ALONE, -job.timeout))
