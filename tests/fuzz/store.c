@@ -7,7 +7,7 @@
  */
 #include "fuzz.h"
 
-#include "core/core.h"
+#include "core/invariants.h"
 #include "store/internal.h"
 
 #define BLOCKS 10
@@ -81,6 +81,14 @@ fill (struct tl_store *store, unsigned char after[SIZE])
   return true;
 }
 
+/* The invariants hold for what a core has kept, not for positions that the
+ * input makes up.  The header has no checksum, since a write changes them.
+ */
+static void
+allow (const struct tl_core *core, const char *invariant)
+{
+}
+
 static void
 start_core (struct tl_store *store)
 {
@@ -94,6 +102,7 @@ start_core (struct tl_store *store)
 
   config.kept = tl_store_kept (store, &config.kept_map);
   HOLDS (config.kept->incarnation != 0 && config.kept->data <= TL_COMPLETE);
+  tl_invariants_enable (allow);
   core = tl_core_new (&config, NULL);
   HOLDS (core);
   tl_core_step (core, &(struct tl_event){.type = TL_EV_START}, &update);
