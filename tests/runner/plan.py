@@ -96,7 +96,7 @@ def sanitized(name: str, size: int) -> Iterator[Job]:
     yield computing(f'build-{name}', 'build', [
         'ninja', '-C', str(BUILD / name), *map(TARGETS.__getitem__, suites)])
     for _, job in meson_tests(BUILD / name, f'-Db_sanitize={option}',
-                              '-Db_lundef=false'):
+                              '-Db_lundef=false', '-Doptimization=1'):
         if job.group in suites:
             job.name, job.group = f'{name}-{job.name}', name
             job.command = [*prefix, *job.command]
