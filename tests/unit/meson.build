@@ -14,7 +14,7 @@ foreach folder : ['core', 'file', 'store', 'state', 'spool', 'tls', 'nbd',
   subdir(folder)
 endforeach
 
-unit_targets = []
+unit_targets = [twinlog]  # for scripts-completion
 foreach name, program : unit_programs
   unit_targets += program
   if name in on_tmpfs
