@@ -178,8 +178,9 @@ def test_option_dropped():
         took = Duration()
         connected(both)
         took.end().at_most(2 * SOON, f'{target[0]}: connecting')
-        pair.check(any('option 30' in node.log() for node in both.nodes),
-                   'no node says why there is one path')
+        pair.wait_for(
+            lambda: any('option 30' in node.log() for node in both.nodes),
+            'a node says why there is one path')
         both.stop()
 
 

@@ -325,8 +325,9 @@ def test_crossed():
         both.wait_complete(both.a)
         time.sleep(0.06)  # in which nothing is to happen
     for node in both.nodes:
-        pair.equal(sum('connected to node' in line
-                       for line in node.log_lines()), cuts + 1,
+        pair.wait_for(lambda: node.log().count('connected to node') > cuts,
+                      'the log has caught up')
+        pair.equal(node.log().count('connected to node'), cuts + 1,
                    f'sessions of {node.name}')
     both.stop()
 

@@ -34,7 +34,7 @@ def test_start():
     script = os.path.join(directory, 'late')
     node = pair.Pair(arbiter=f'{script} x').a.start()
     node.wait(trouble=f'arbiter: sh: 1: exec: {script}: not found')
-    pair.contains(node.log(), [f'arbiter: sh: 1: exec: {script}'], 'log')
+    node.says(f'arbiter: sh: 1: exec: {script}')
     for answer, expected in (('echo hello', 'no record'),
                              ('echo no quorum >&2; exit 2', 'no quorum')):
         with open(script + '.new', 'w') as file:
@@ -46,7 +46,7 @@ def test_start():
     os.symlink('/bin/true', script + '.new')
     os.rename(script + '.new', script)
     node.wait(trouble='')
-    pair.contains(node.log(), ['the arbiter answers'], 'log')
+    node.says('the arbiter answers')
 
 
 def test_asked_while_it_hangs():

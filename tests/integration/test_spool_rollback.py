@@ -42,6 +42,8 @@ def test_peer_serves():
         both.start()
         both.wait_complete(both.b)
         spooled.holds(both.b, b'2')
+        if file == 'damaged':
+            both.a.says('it is damaged')
         pair.equal('it is damaged' in both.a.log(), file == 'damaged',
                    f'a warning of the file that is {file}')
         both.stop()
