@@ -333,6 +333,8 @@ struct tl_status {
   bool peer_known;         /* connected: the two below are valid */
   enum tl_role peer_role;
   enum tl_disk peer_disk;
+  bool peer_stopped; /* the last disconnect was the peer's clean shutdown */
+  bool handed_over;  /* it is Primary because the peer gave it the role */
   struct tl_uuid uuid;
   struct tl_view view;
   unsigned copies; /* RAMs that hold every acknowledged write, as far as this

@@ -1,0 +1,88 @@
+/* The shared disks: their ZFS labels (labels.c, scan.c) and their persistent
+ * reservations (reservation.c).  Nothing here decides; server/core/takeover.h
+ * does.  No function waits longer than its LIMIT, in milliseconds, for disks
+ * that hang.  One thread.
+ */
+#ifndef TWINLOG_CLIENT_TAKEOVER_DISKS_H
+#define TWINLOG_CLIENT_TAKEOVER_DISKS_H
+
+#include "core/takeover.h"
+
+#define POOL_NAME_SIZE 256
+#define DISK_PATH_SIZE 512
+#define DISK_WHY 256
+
+/* One leaf vdev of a pool. */
+struct disk {
+  uint64_t guid;
+  char path[DISK_PATH_SIZE];  /* has the label; in the search path; or empty */
+  char whole[DISK_PATH_SIZE]; /* the disk or multipath device that PATH is on */
+  char why[DISK_WHY];         /* how the last command failed, for people */
+};
+
+/* A pool, as the labels describe it. */
+struct labelled {
+  uint64_t guid;
+  char name[POOL_NAME_SIZE];
+  uint64_t txg; /* of the newest label, which the next three are from */
+  enum tl_label label;
+  uint64_t hostid;
+  char hostname[POOL_NAME_SIZE];
+  /* Two arrays in the same order, without leaves on a twinlog volume.  The scan
+   * sets VDEV, CHILD, NEEDED and FOUND.
+   */
+  struct disk *disks;
+  struct tl_leaf *leaves;
+  unsigned n;
+};
+
+struct scan {
+  struct labelled *pools;
+  unsigned n;
+};
+
+/* The pools that have their log on DEVICE or one of its partitions, without
+ * their disks.  A log that was removed, or a destroyed pool, is none.  False if
+ * the device or zdb did not answer, with WHY.
+ */
+bool scan_log (const char *device, int64_t limit, struct scan *scan,
+               char why[DISK_WHY]);
+
+/* All pools with a label on a device in SEARCH: directories or devices, with
+ * blanks between them.  A disk counts once, however many names and paths it
+ * has.  With REREAD the kernel first reads the partition tables of idle disks
+ * again, which the other machine may have written.  Spares and caches, whose
+ * labels name no pool, are in an entry with GUID 0.
+ */
+void scan_disks (const char *search, bool reread, int64_t limit,
+                 struct scan *scan);
+
+void scan_clear (struct scan *scan);
+
+enum reservation_command {
+  RESERVATION_READ,     /* sets READ and KEYS of the leaf */
+  RESERVATION_REGISTER, /* with APTPL if the disk has it; then a rescan */
+  RESERVATION_PREEMPT,  /* the peer's key; and abort, if the disk can */
+  RESERVATION_RESERVE,  /* type 5; done if the reservation is ours already */
+  RESERVATION_CLEAR,
+};
+
+struct reservation_keys {
+  uint64_t own, peer;
+};
+
+/* Send COMMAND to all disks of POOL for which USE is true, at once, and again
+ * after a unit attention.  Leaves on one disk share one command.  Sets their
+ * RESULTS; TL_RESULT_REFUSED is a reservation conflict.
+ */
+void reservation_send (enum reservation_command command,
+                       struct reservation_keys keys, struct labelled *pool,
+                       const bool *use, int64_t limit, enum tl_result *results);
+
+/* Could each disk of POOL that was found be fenced?  Changes nothing.  If not,
+ * WHY names the first disk and the cause: no program, or no type 5.
+ */
+bool reservation_supported (struct labelled *pool, int64_t limit,
+                            char why[DISK_WHY]);
+
+#endif

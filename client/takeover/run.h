@@ -1,0 +1,43 @@
+/* Runs the programs that the agent needs.  Any of them may hang in the kernel,
+ * so each has a time limit, a session of its own, and none of the caller's
+ * descriptors.  One thread.
+ */
+#ifndef TWINLOG_CLIENT_TAKEOVER_RUN_H
+#define TWINLOG_CLIENT_TAKEOVER_RUN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#define RUN_HUNG 124    /* the status of a program that has not ended */
+#define RUN_MISSING 127 /* ... and of one that could not be started */
+
+struct run {
+  /* Set by the caller; 0 is the default of each. */
+  const char *const *argv; /* found in PATH; NULL: run_all passes it over */
+  int64_t limit;           /* milliseconds; 0: none */
+  /* With PATIENT, LIMIT is for doing nothing, and a program that computes or
+   * waits for a disk gets ten times as long.  It is then left running, since a
+   * late import is better than half of one.  Any other program is killed.
+   */
+  bool patient;
+  bool stderr_apart; /* standard error goes to ERRORS, not to OUTPUT */
+  int keep_fd;       /* above 2: the program inherits this descriptor */
+  uid_t user;        /* it runs as this user, with the user's groups */
+  const char *env;   /* one more NAME=VALUE */
+
+  /* The result.  run_clear frees the texts, which are never NULL. */
+  int status; /* its exit status, 128 + a signal, RUN_HUNG or RUN_MISSING */
+  char *output, *errors;
+  int64_t took; /* milliseconds */
+};
+
+/* Run all at once, until each has ended or reached its limit. */
+void run_all (struct run *runs, unsigned n);
+
+/* The same for one; its status. */
+int run_one (struct run *run);
+
+void run_clear (struct run *run);
+
+#endif

@@ -1,0 +1,304 @@
+/* What a machine does next for a volume and the pools that have their log on
+ * it: the rules F1 to F6 and T1 to T9 of twinlog-takeover(7).  Pure: the agent
+ * in client/takeover and the simulator gather the facts, ask for a decision,
+ * carry out its step, and report the result with tl_takeover_done.
+ */
+#ifndef TWINLOG_CORE_TAKEOVER_H
+#define TWINLOG_CORE_TAKEOVER_H
+
+#include "core/core.h"
+
+#define TL_SECOND_US UINT64_C (1000000)
+#define TL_LOST_FOR (30 * TL_SECOND_US)      /* T4 and T6 wait this long */
+#define TL_RESET_EVERY (3600 * TL_SECOND_US) /* T4 resets at most this often   \
+                                              */
+
+/* ---- The facts ---- */
+
+/* Who asks. */
+enum tl_goal {
+  TL_GOAL_WATCH,    /* twinlog-pools --follow: each second, without the lock */
+  TL_GOAL_FOLLOW,   /* ... and its worker, which serves the pools */
+  TL_GOAL_FAILOVER, /* twinlog-failover */
+  TL_GOAL_TAKE,     /* twinlog-move --take */
+  TL_GOAL_MOVE,     /* twinlog-move */
+  TL_GOAL_LEAVE,    /* twinlog-pools --leave */
+};
+
+/* takeover= */
+enum tl_fence { TL_FENCE_OFF, TL_FENCE_RESERVATION, TL_FENCE_COMMAND };
+
+/* What twinlog-failover was told of the other machine's power. */
+enum tl_power {
+  TL_POWER_UNTOLD,
+  TL_POWER_OFF,     /* --fenced */
+  TL_POWER_COMMAND, /* --fence */
+};
+
+enum tl_presence {
+  TL_NODE_ABSENT, /* no process */
+  TL_NODE_SILENT, /* a process that does not answer */
+  TL_NODE_ANSWERS,
+};
+
+/* A node, as its status describes it.  All false unless it answers. */
+struct tl_node_facts {
+  enum tl_presence presence;
+  uint64_t view; /* its number; 0: the volume was not created */
+  unsigned members;
+  bool named_primary; /* the view names this node as its primary */
+  enum tl_role role;
+  enum tl_disk disk;
+  unsigned copies;
+  bool suspended;
+  bool handed_over; /* it is Primary because the peer gave it the role */
+  enum tl_policy policy;
+  bool arbiter;
+  bool may_promote, may_promote_fenced, may_promote_restored;
+  bool may_promote_unknown;
+  bool restored_confirmed; /* its checkpoint is valid, and none is newer */
+  bool spool_in_sync;      /* its spool has all that its RAM has */
+
+  bool connected;
+  enum tl_role peer_role;
+  enum tl_disk peer_disk;
+  bool peer_spool_fills;
+  bool peer_stopped; /* the last disconnect was the peer's clean shutdown */
+};
+
+enum tl_holder {
+  TL_HOLDER_NONE,
+  TL_HOLDER_SELF,
+  TL_HOLDER_PEER,
+  TL_HOLDER_STRANGER,
+};
+
+/* The persistent reservation of a disk, when it was last read. */
+struct tl_keys_facts {
+  enum tl_holder holder;
+  bool own, peer, stranger; /* which keys are registered */
+};
+
+/* A disk of a pool, also one that the labels name and this machine lacks. */
+struct tl_leaf {
+  /* It is (a part of) child CHILD of the top-level vdev VDEV.  Nobody can write
+   * to that vdev once NEEDED children refuse writes: all of a mirror, parity +
+   * 1 of a raidz.  NEEDED is 0 if the pool can continue without the vdev.
+   */
+  uint32_t vdev, child, needed;
+  bool found; /* this machine has a device for it */
+  bool read;  /* KEYS is the answer to the last question */
+  struct tl_keys_facts keys;
+  bool in_fence; /* progress: each command of this fence has succeeded on it */
+};
+
+enum tl_pool_place { TL_POOL_AWAY, TL_POOL_IMPORTING, TL_POOL_HERE };
+
+/* By the labels on the pool's own disks (T8). */
+enum tl_label { TL_LABEL_UNKNOWN, TL_LABEL_EXPORTED, TL_LABEL_ACTIVE };
+
+/* F1 to F3: the last step that succeeded. */
+enum tl_fence_stage {
+  TL_FENCE_BEGINS,
+  TL_FENCE_REGISTERED,
+  TL_FENCE_CONFIRMED,
+  TL_FENCE_READ,
+  TL_FENCE_PREEMPTED,
+  TL_FENCE_RESERVED,
+  TL_FENCE_VERIFIED,
+};
+
+struct tl_pool_facts {
+  enum tl_pool_place place;
+  bool suspended; /* it is here, serves nobody, and cannot be exported */
+  bool scanned;   /* LABEL and LEAVES were read in this attempt */
+  enum tl_label label;
+  uint64_t claim; /* the last view in which this machine had it; 0: none */
+  struct tl_leaf *leaves;
+  unsigned n_leaves;
+
+  /* Progress. */
+  enum tl_fence_stage stage;
+  unsigned fences; /* that failed */
+  bool settled;    /* this attempt is done with it, for better or worse */
+};
+
+/* What one attempt has done.  All 0 at first; tl_takeover_done changes it. */
+struct tl_progress {
+  bool probed, peer_awaited, grace_awaited, spool_awaited, report_awaited;
+  bool promote_refused;
+  bool confirmed, powered_off;
+  bool attached, log_read, served;
+  bool withdrawn, detached, given;
+};
+
+struct tl_takeover {
+  enum tl_goal goal;
+  enum tl_fence fence;
+  enum tl_power power;
+  bool dry_run;
+  bool grace;    /* --grace was given */
+  bool lossless; /* spool-lag=0 and on-spool-failure=error */
+
+  struct tl_node_facts node;
+  const struct tl_node_facts *others; /* of this machine's other volumes */
+  unsigned n_others;
+  struct tl_pool_facts *pools;
+  unsigned n_pools;
+  bool device; /* the volume is attached */
+
+  /* From the peer machine's report, if that is of the node's present view. */
+  bool peer_reports;
+  bool peer_idle;      /* it neither has a pool nor is importing one */
+  bool peer_link_down; /* its watch-link= */
+
+  /* TL_GOAL_WATCH only. */
+  bool busy;            /* another process holds the volume's lock */
+  bool due;             /* the worker has not served everything, and may try */
+  bool serving;         /* the services were started, and not withdrawn */
+  uint64_t lost_for;    /* a pool has been suspended, or its disks silent */
+  uint64_t since_reset; /* by T4; UINT64_MAX: never */
+  uint64_t link_down_for; /* watch-link=, after it was up here; 0 once moved */
+
+  struct tl_progress progress;
+};
+
+/* ---- The decision ---- */
+
+enum tl_step {
+  /* The attempt ends. */
+  TL_STEP_NOTHING,
+  TL_STEP_WAIT, /* only time can help */
+  TL_STEP_REFUSE,
+  TL_STEP_SKIP, /* only for one pool: it stays as it is */
+
+  /* The node. */
+  TL_STEP_DEGRADE,
+  TL_STEP_PROBE, /* a promotion, which asks a primary that seems connected */
+  TL_STEP_AWAIT_SILENCE,
+  TL_STEP_AWAIT_GRACE,
+  TL_STEP_AWAIT_SPOOL,
+  TL_STEP_AWAIT_REPORT,
+  TL_STEP_PROMOTE,
+  TL_STEP_PROMOTE_FENCED,
+  TL_STEP_PROMOTE_RESTORED,
+
+  /* The fence.  Commands for disks go to those of tl_takeover_uses. */
+  TL_STEP_REGISTER,
+  TL_STEP_CONFIRM,
+  TL_STEP_READ_KEYS,
+  TL_STEP_PREEMPT,
+  TL_STEP_RESERVE,
+  TL_STEP_POWER_OFF,
+
+  /* Towards this machine. */
+  TL_STEP_TAKE_OVER, /* start the worker, with TL_GOAL_FOLLOW */
+  TL_STEP_ATTACH,
+  TL_STEP_READ_LOG, /* its labels name the pools */
+  TL_STEP_SCAN,     /* the labels on the disks of one pool */
+  TL_STEP_IMPORT,
+  TL_STEP_IMPORT_FORCED,
+  TL_STEP_MOUNT, /* the pool is here already */
+  TL_STEP_SERVE,
+
+  /* Away from this machine. */
+  TL_STEP_MOVE, /* start a worker, with TL_GOAL_LEAVE */
+  TL_STEP_WITHDRAW,
+  TL_STEP_EXPORT,
+  TL_STEP_DETACH,
+  TL_STEP_SWITCHOVER,
+  TL_STEP_SWITCHOVER_FORCED,
+
+  /* After a takeover. */
+  TL_STEP_GIVE_BACK, /* F5: register, under the lock and without the pool */
+  TL_STEP_RELEASE,   /* F5: clear the reservation */
+  TL_STEP_RESET,
+  TL_STEPS
+};
+
+enum tl_reason {
+  TL_BECAUSE_NONE,
+  TL_BECAUSE_SERVES,
+  TL_BECAUSE_PEER_SERVES,
+  TL_BECAUSE_NOT_CREATED,
+  TL_BECAUSE_NO_NODE,
+  TL_BECAUSE_NO_PRIMARY,
+  TL_BECAUSE_NOT_PRIMARY,
+  TL_BECAUSE_PRIMARY_LIVES,
+  TL_BECAUSE_PRIMARY_LOST,
+  TL_BECAUSE_PRIMARY_AWAY, /* ... and the arbiter decides */
+  TL_BECAUSE_LACKS_WRITES,
+  TL_BECAUSE_SUSPENDED,
+  TL_BECAUSE_BUSY,
+  TL_BECAUSE_PEER_STOPPED,
+  TL_BECAUSE_PEER_BEHIND,
+  TL_BECAUSE_PEER_SPOOL_FILLS,
+  TL_BECAUSE_PEER_HAS_ONLY_COPY,
+  TL_BECAUSE_OTHER_UNDECIDED,
+  TL_BECAUSE_NOT_EXPORTED,
+  TL_BECAUSE_IMPORTING,
+  TL_BECAUSE_POOL_SUSPENDED,
+  TL_BECAUSE_STRANGER_KEY,
+  TL_BECAUSE_TOO_FEW_DISKS,
+  TL_BECAUSE_FENCE_FAILS,
+  TL_BECAUSE_FENCED,
+  TL_BECAUSE_DISKS_LOST,
+  TL_BECAUSE_ONLY_COPY,
+  TL_BECAUSE_RESET_RECENTLY,
+  TL_BECAUSE_LINK_DOWN,
+  TL_BECAUSE_BOTH_LINKS_DOWN,
+  TL_BECAUSE_RESTORED,
+  TL_REASONS
+};
+
+struct tl_decision {
+  enum tl_step step;
+  enum tl_reason reason;
+  unsigned pool; /* the index, for a step that concerns one pool */
+};
+
+enum tl_result {
+  TL_RESULT_DONE,
+  TL_RESULT_REFUSED, /* by the node, the arbiter, or a disk (a conflict) */
+  TL_RESULT_FAILED,  /* or no answer */
+};
+
+/* The next step.  Except with TL_GOAL_WATCH the caller holds the volume's lock,
+ * and reads NODE and each pool's PLACE again before each call.
+ */
+struct tl_decision tl_takeover_next (const struct tl_takeover *takeover);
+
+/* Does the decision's command, or its import, use this disk of its pool? */
+bool tl_takeover_uses (const struct tl_takeover *takeover,
+                       struct tl_decision decision, const struct tl_leaf *leaf);
+
+/* The decision's step has ended.  For a command to disks, RESULTS has an entry
+ * for each leaf of the pool and RESULT is ignored; TL_STEP_READ_KEYS has set
+ * KEYS first.  False: the attempt has failed, and ends.
+ */
+bool tl_takeover_done (struct tl_takeover *takeover,
+                       struct tl_decision decision, enum tl_result result,
+                       const enum tl_result *results);
+
+/* What a machine records as the pool's CLAIM now; 0: it must forget it. */
+uint64_t tl_takeover_claim (const struct tl_node_facts *node,
+                            const struct tl_pool_facts *pool);
+
+/* The reservation key of side 0 or 1 of a volume; never 0. */
+uint64_t tl_takeover_key (const struct tl_uuid *uuid, unsigned side);
+
+/* What an operator or a cluster manager should do, by the node alone. */
+struct tl_decision tl_takeover_advice (const struct tl_node_facts *node,
+                                       enum tl_fence fence);
+
+void tl_core_facts (const struct tl_core *core, uint64_t now,
+                    struct tl_node_facts *facts);
+
+/* The word of `next:`, which several steps share; the reason's own word; and
+ * the reason as a clause for people.
+ */
+const char *tl_step_word (enum tl_step step);
+const char *tl_reason_word (enum tl_reason reason);
+const char *tl_reason_text (enum tl_reason reason);
+
+#endif
