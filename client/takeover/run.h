@@ -11,6 +11,7 @@
 
 #define RUN_HUNG 124    /* the status of a program that has not ended */
 #define RUN_MISSING 127 /* ... and of one that could not be started */
+#define RUN_PILE 4      /* see SUBJECT */
 
 struct run {
   /* Set by the caller; 0 is the default of each. */
@@ -25,6 +26,14 @@ struct run {
   int keep_fd;       /* above 2: the program inherits this descriptor */
   uid_t user;        /* it runs as this user, with the user's groups */
   const char *env;   /* one more NAME=VALUE */
+  /* The child calls this instead of starting ARGV, and exits with the result.
+   * It must write with dprintf, not through the buffers of stdio.
+   */
+  int (*function) (const char *const *argv);
+  /* While RUN_PILE programs of this subject, such as a disk, have reached their
+   * limit and still exist, no further one starts: its status is RUN_HUNG.
+   */
+  const char *subject;
 
   /* The result.  run_clear frees the texts, which are never NULL. */
   int status; /* its exit status, 128 + a signal, RUN_HUNG or RUN_MISSING */
@@ -32,7 +41,10 @@ struct run {
   int64_t took; /* milliseconds */
 };
 
-/* Run all at once, until each has ended or reached its limit. */
+/* Run all at once, until each has ended or reached its limit.  A later call
+ * reaps the programs that did not end.  The caller must neither ignore SIGCHLD
+ * nor reap children that it did not fork.
+ */
 void run_all (struct run *runs, unsigned n);
 
 /* The same for one; its status. */

@@ -1,5 +1,5 @@
-foreach name : ['arguments', 'control', 'help', 'live', 'metrics', 'show',
-  'size']
+foreach name : ['arguments', 'control', 'help', 'live', 'metrics', 'run',
+  'show', 'size']
   unit_programs += {'client-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, client_dep])}
 endforeach

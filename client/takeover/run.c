@@ -1,0 +1,377 @@
+#include "takeover/run.h"
+
+#include "clock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <grp.h>
+#include <poll.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define PATIENCE 10           /* times the limit, for a program at work */
+#define LOOK_EVERY 1000       /* milliseconds between two calls of at_work */
+#define WITHOUT_PIDFD 10      /* milliseconds between two calls of waitpid */
+#define MOST_TEXT (16L << 20) /* bytes of output that are kept */
+
+/* Output goes to files in memory.  Unlike a pipe, a file neither blocks nor
+ * kills a program that outlives its reader.
+ */
+struct child {
+  pid_t pid; /* 0: it is not running */
+  int output, errors;
+  int64_t started, active, looked;
+};
+
+/* A child that reached its limit, and has not been reaped. */
+struct abandoned {
+  struct abandoned *next;
+  pid_t pid, parent;
+  char subject[];
+};
+
+static struct abandoned *abandoned;
+
+static void *
+allocate (size_t n, size_t size)
+{
+  void *memory = calloc (n, size);
+
+  if (memory == NULL) {
+    perror ("twinlog");
+    exit (EXIT_FAILURE);
+  }
+  return memory;
+}
+
+static void
+abandon (pid_t pid, const char *subject)
+{
+  size_t length = subject ? strlen (subject) : 0;
+  struct abandoned *entry = allocate (1, sizeof *entry + length + 1);
+
+  *entry = (struct abandoned){abandoned, pid, getpid ()};
+  if (subject)
+    memcpy (entry->subject, subject, length);
+  abandoned = entry;
+}
+
+/* A fork of the caller inherits the list, but not the children. */
+static void
+reap (void)
+{
+  for (struct abandoned **link = &abandoned, *entry; (entry = *link);)
+    if (entry->parent == getpid () && waitpid (entry->pid, NULL, WNOHANG) == 0)
+      link = &entry->next;
+    else {
+      *link = entry->next;
+      free (entry);
+    }
+}
+
+static bool
+piled_up (const char *subject)
+{
+  unsigned n = 0;
+
+  for (struct abandoned *entry = abandoned; entry; entry = entry->next)
+    n += strcmp (entry->subject, subject) == 0;
+  return n >= RUN_PILE;
+}
+
+static bool
+read_start (const char *path, char *text, size_t size)
+{
+  int fd = open (path, O_RDONLY | O_CLOEXEC);
+  ssize_t n = fd < 0 ? -1 : read (fd, text, size - 1);
+
+  if (fd >= 0)
+    close (fd);
+  text[n < 0 ? 0 : n] = '\0';
+  return n > 0;
+}
+
+/* Is a thread of SESSION computing, or waiting for a disk?  An import also
+ * sleeps, to see whether another machine uses the pool.  ZFS then lists it
+ * under the heading of import_progress.
+ */
+static bool
+at_work (pid_t session)
+{
+  char text[1024], *at;
+  bool found = false;
+  glob_t threads;
+
+  if (read_start ("/proc/spl/kstat/zfs/import_progress", text, sizeof text) &&
+      (at = strchr (text, '\n')) != NULL && at[strspn (at, "\n")] != '\0')
+    return true;
+  if (glob ("/proc/[0-9]*/task/[0-9]*", GLOB_NOSORT, NULL, &threads) != 0)
+    return false;
+  for (size_t i = 0; i < threads.gl_pathc && !found; i++) {
+    const char *thread = threads.gl_pathv[i];
+    char path[64];
+
+    if (getsid ((pid_t)strtol (thread + strlen ("/proc/"), NULL, 10)) !=
+        session)
+      continue;
+    snprintf (path, sizeof path, "%s/stat", thread);
+    found = read_start (path, text, sizeof text) &&
+            (at = strrchr (text, ')')) != NULL &&
+            (strncmp (at, ") R", 3) == 0 || strncmp (at, ") D", 3) == 0);
+  }
+  globfree (&threads);
+  return found;
+}
+
+/* Above 2, also if the caller has closed a standard descriptor. */
+static int
+new_output (void)
+{
+  int low = memfd_create ("twinlog-output", MFD_CLOEXEC);
+  int fd = low < 0 ? -1 : fcntl (low, F_DUPFD_CLOEXEC, 3);
+
+  if (low >= 0)
+    close (low);
+  if (fd >= 0)
+    fcntl (fd, F_SETFL, O_APPEND);
+  return fd;
+}
+
+/* The text in FD, which is closed. */
+static char *
+take_text (int fd)
+{
+  struct stat st;
+  size_t size = 0;
+  char *text;
+
+  if (fd >= 0 && fstat (fd, &st) == 0)
+    size = st.st_size < MOST_TEXT ? st.st_size : MOST_TEXT;
+  text = allocate (1, size + 1);
+  if (size > 0 && pread (fd, text, size, 0) < 0)
+    text[0] = '\0';
+  if (fd >= 0)
+    close (fd);
+  return text;
+}
+
+static bool
+become (uid_t user)
+{
+  const struct passwd *entry;
+
+  if (user == 0 || user == geteuid ())
+    return true;
+  errno = ENOENT;
+  entry = getpwuid (user);
+  return entry && initgroups (entry->pw_name, entry->pw_gid) == 0 &&
+         setgid (entry->pw_gid) == 0 && setuid (user) == 0;
+}
+
+static void
+close_others (int keep)
+{
+  if (keep > 2) {
+    fcntl (keep, F_SETFD, 0);
+    if (keep > 3 && close_range (3, keep - 1, 0) != 0)
+      for (int fd = 3; fd < keep; fd++)
+        close (fd);
+  }
+  closefrom (keep > 2 ? keep + 1 : 3);
+}
+
+static _Noreturn void
+be_child (const struct run *run, const struct child *child,
+          const struct rlimit *files)
+{
+  sigset_t none;
+
+  setsid ();
+  dup2 (child->output, STDOUT_FILENO);
+  dup2 (run->stderr_apart ? child->errors : child->output, STDERR_FILENO);
+  close_others (run->keep_fd);
+  close (STDIN_FILENO);
+  setrlimit (RLIMIT_NOFILE, files);
+  for (int number = 1; number < NSIG; number++)
+    signal (number, SIG_DFL);
+  sigemptyset (&none);
+  sigprocmask (SIG_SETMASK, &none, NULL);
+
+  if (open ("/dev/null", O_RDONLY) != STDIN_FILENO)
+    dprintf (STDERR_FILENO, "/dev/null: %m\n");
+  else if (!become (run->user))
+    dprintf (STDERR_FILENO, "%s: cannot run as user %u: %m\n", run->argv[0],
+             (unsigned)run->user);
+  else {
+    if (run->env)
+      putenv ((char *)run->env);
+    if (run->function)
+      _exit (run->function (run->argv));
+    execvp (run->argv[0], (char *const *)run->argv);
+    dprintf (STDERR_FILENO, "%s: %m\n", run->argv[0]);
+  }
+  _exit (RUN_MISSING);
+}
+
+static void
+finish (struct run *run, struct child *child, int status)
+{
+  run->status = status;
+  run->output = take_text (child->output);
+  run->errors = take_text (child->errors);
+  run->took = clock_milliseconds () - child->started;
+  child->pid = 0;
+}
+
+/* The result is a descriptor that is readable once the child has exited, or -1.
+ */
+static int
+start (struct run *run, struct child *child, const struct rlimit *files)
+{
+  int64_t now = clock_milliseconds ();
+  sigset_t all, before;
+  char **text;
+  int error;
+
+  *child = (struct child){-1, -1, -1, now, now, now};
+  if (run->argv == NULL || (run->subject && piled_up (run->subject))) {
+    finish (run, child, run->argv ? RUN_HUNG : RUN_MISSING);
+    return -1;
+  }
+  /* No handler of the caller may run in the child. */
+  sigfillset (&all);
+  sigprocmask (SIG_SETMASK, &all, &before);
+  if ((child->output = new_output ()) >= 0 &&
+      (!run->stderr_apart || (child->errors = new_output ()) >= 0))
+    child->pid = fork ();
+  if (child->pid == 0)
+    be_child (run, child, files);
+  error = errno;
+  sigprocmask (SIG_SETMASK, &before, NULL);
+  if (child->pid > 0)
+    return (int)syscall (SYS_pidfd_open, child->pid, 0);
+
+  finish (run, child, RUN_MISSING);
+  text = run->stderr_apart ? &run->errors : &run->output;
+  free (*text);
+  *text = allocate (1, 256);
+  snprintf (*text, 256, "%s: %s\n", run->argv[0], strerror (error));
+  return -1;
+}
+
+static int64_t
+earlier (int64_t a, int64_t b)
+{
+  return a < b ? a : b;
+}
+
+/* Finish CHILD if it has exited or reached its limit.  Otherwise the result is
+ * the time of its next check.
+ */
+static int64_t
+check (struct run *run, struct child *child)
+{
+  /* The clock is read first: if this process stands still in between, a program
+   * that has ended in time is not taken for hung.
+   */
+  int64_t now = clock_milliseconds (), end = child->started + run->limit;
+  int64_t next = end;
+  int status;
+  pid_t reaped = waitpid (child->pid, &status, WNOHANG);
+
+  if (reaped != 0) {
+    finish (run, child,
+            reaped < 0           ? RUN_MISSING
+            : WIFEXITED (status) ? WEXITSTATUS (status)
+                                 : 128 + WTERMSIG (status));
+    return INT64_MAX;
+  }
+  if (run->limit == 0)
+    return INT64_MAX;
+  if (run->patient) {
+    int64_t every = earlier (LOOK_EVERY, run->limit / 4 + 1);
+
+    if (now >= earlier (child->looked + every, child->active + run->limit)) {
+      child->looked = now;
+      if (at_work (child->pid))
+        child->active = now;
+    }
+    end = earlier (child->active + run->limit,
+                   child->started + PATIENCE * run->limit);
+    next = earlier (end, child->looked + every);
+  }
+  if (now < end)
+    return next;
+  if (!run->patient) {
+    kill (child->pid, SIGKILL); /* it may not have its session yet */
+    kill (-child->pid, SIGKILL);
+  }
+  abandon (child->pid, run->subject);
+  finish (run, child, RUN_HUNG);
+  return INT64_MAX;
+}
+
+void
+run_all (struct run *runs, unsigned n)
+{
+  struct child *children = allocate (n + 1, sizeof *children);
+  struct pollfd *exits = allocate (n + 1, sizeof *exits);
+  struct rlimit files;
+
+  /* Each child takes up to three descriptors, and there may be hundreds. */
+  getrlimit (RLIMIT_NOFILE, &files);
+  setrlimit (RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
+  reap ();
+  for (unsigned i = 0; i < n; i++)
+    exits[i] =
+        (struct pollfd){start (&runs[i], &children[i], &files), POLLIN, 0};
+  for (;;) {
+    int64_t next = INT64_MAX, wait;
+    bool running = false;
+
+    for (unsigned i = 0; i < n; i++) {
+      if (children[i].pid == 0)
+        continue;
+      next = earlier (next, check (&runs[i], &children[i]));
+      running |= children[i].pid != 0;
+      if (children[i].pid != 0 && exits[i].fd < 0)
+        next = earlier (next, clock_milliseconds () + WITHOUT_PIDFD);
+      if (children[i].pid == 0 && exits[i].fd >= 0) {
+        close (exits[i].fd);
+        exits[i].fd = -1;
+      }
+    }
+    if (!running)
+      break;
+    wait = earlier (next - clock_milliseconds (), INT32_MAX);
+    poll (exits, n, wait < 0 ? 0 : (int)wait);
+  }
+  setrlimit (RLIMIT_NOFILE, &files);
+  free (children);
+  free (exits);
+}
+
+int
+run_one (struct run *run)
+{
+  run_all (run, 1);
+  return run->status;
+}
+
+void
+run_clear (struct run *run)
+{
+  free (run->output);
+  free (run->errors);
+  run->output = run->errors = NULL;
+}
