@@ -18,6 +18,7 @@ make_disk() {
     fail "could not install Debian into a folder" "$WORK/log"
   cp -r "$HERE/debian-guest/." "$WORK/root"
   chroot "$WORK/root" systemctl --quiet enable twinlog-agent systemd-networkd
+  chroot "$WORK/root" systemctl --quiet disable multipathd.{service,socket}
   rm -rf "$WORK/root"/var/cache/apt/* "$WORK/root"/var/lib/apt/lists/*
   truncate -s 3G "$WORK/disk"
   mke2fs -q -F -t ext4 -d "$WORK/root" "$WORK/disk" >"$WORK/log" 2>&1 ||

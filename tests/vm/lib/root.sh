@@ -7,7 +7,7 @@ LIBRARIES=/usr/lib/x86_64-linux-gnu
 # find_program UNPACKED NAME: its path, there or on this machine.
 find_program() {
   local dir
-  for dir in sbin bin; do
+  for dir in {,usr/}{sbin,bin}; do
     if [ -f "$1/$dir/$2" ]; then
       echo "$1/$dir/$2"
       return
@@ -19,11 +19,11 @@ find_program() {
 
 # copy_libraries UNPACKED OUT FILE...: all that these are linked with.
 copy_libraries() {
-  local unpacked=$1 out=$2 list
+  local unpacked=$1 out=$2 list path
   shift 2
-  list=$(LD_LIBRARY_PATH=$unpacked/lib/x86_64-linux-gnu:$unpacked$LIBRARIES \
-    ldd "$@" | sed -n -e 's/.* => \(.*\) (0x.*/\1/p' -e '/not found/p' |
-    sort -u)
+  path=$unpacked/lib:$unpacked/lib/x86_64-linux-gnu:$unpacked$LIBRARIES
+  list=$(LD_LIBRARY_PATH=$path ldd "$@" |
+    sed -n -e 's/.* => \(.*\) (0x.*/\1/p' -e '/not found/p' | sort -u)
   if [[ $list = *"not found"* ]]; then
     fail "a library is missing: $(grep 'not found' <<<"$list" | head -n 1)"
   fi
@@ -60,7 +60,9 @@ make_root() {
   cp -t "$out/lib/udev/rules.d" \
     "$unpacked/lib/udev/rules.d"/60-{block,persistent-storage}.rules
   ln -s /bin/udevadm "$out/lib/systemd/systemd-udevd"
-  cp /etc/mke2fs.conf "$out/etc"
+  cp -r "$unpacked/lib/multipath" "$out/lib"
+  cp -t "$out/etc" /etc/mke2fs.conf \
+    "$unpacked"/etc/{netconfig,protocols,rpc,services}
   for name in l/linux v/vt100 x/xterm x/xterm-256color; do
     install -D -m 644 "/lib/terminfo/$name" "$out/lib/terminfo/$name"
   done
