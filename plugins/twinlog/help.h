@@ -34,6 +34,8 @@
   "                   if one is configured, otherwise error).\n"               \
   "arbiter=COMMAND    External tiebreaker that decides which view is\n"        \
   "                   current.\n"                                              \
+  "arbiter-disks=PARTITIONS\n"                                                 \
+  "                   Keep the arbiter on one or three shared partitions.\n"   \
   "deadline=SECONDS   I/O and peer timeout, 0.2 to 300 (5).\n"                 \
   "reads=confirmed|local\n"                                                    \
   "                   With an arbiter and two members, whether a read waits\n" \
@@ -41,6 +43,14 @@
   "auto-promote=on|off\n"                                                      \
   "                   Ask the arbiter for the primary role when the primary\n" \
   "                   has been unreachable for the deadline (off).\n"          \
+  "takeover=off|on|COMMAND\n"                                                  \
+  "                   Import the pools of a failed machine, after fencing\n"   \
+  "                   it by disk reservations or by COMMAND (off).\n"          \
+  "watch-link=INTERFACE\n"                                                     \
+  "                   Move the pools away when this link stays down.\n"        \
+  "serve-address='ADDRESS/PREFIX INTERFACE'\n"                                 \
+  "                   Floating address, which moves with the pools.\n"         \
+  "serve-nfs=DIR      Directory on the pool for the NFS server's state.\n"     \
   "resync-rate=RATE   Resync limit in bytes per second (0: no limit).\n"       \
   "compress=none|lz4  Compress data on the replication link when that is\n"    \
   "                   faster (none).\n"                                        \

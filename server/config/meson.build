@@ -1,5 +1,6 @@
 parameters = static_library('twinlog-parameters',
   'ini_file.c',
+  'machine.c',
   'parameters.c',
   'taken.c',
   'together.c',

@@ -29,6 +29,7 @@ enum tl_key {
   TL_KEY_FLUSH,
   TL_KEY_POLICY,
   TL_KEY_ARBITER,
+  TL_KEY_ARBITER_DISKS,
   TL_KEY_DEADLINE,
   TL_KEY_READS,
   TL_KEY_AUTO_PROMOTE,
@@ -38,6 +39,10 @@ enum tl_key {
   TL_KEY_BUSY_POLL,
   TL_KEY_CPU_LATENCY,
   TL_KEY_NOTIFY,
+  TL_KEY_TAKEOVER,
+  TL_KEY_WATCH_LINK,
+  TL_KEY_SERVE_ADDRESS,
+  TL_KEY_SERVE_NFS,
   TL_KEY_TLS, /* twinlog reload changes this one, and those behind it */
   TL_KEY_TLS_PSK,
   TL_KEY_TLS_CERTIFICATES,
@@ -73,7 +78,7 @@ struct tl_parameters {
   struct tl_given command[TL_KEYS]; /* command line; wins over ... */
   struct tl_given file[TL_KEYS];    /* ... the file */
   char *path;                       /* that config= named, or NULL */
-  char *paths[TL_KEYS];             /* those that were made absolute */
+  char *paths[TL_KEYS];             /* made absolute, or otherwise rewritten */
 };
 
 void tl_parameters_init (struct tl_parameters *parameters,

@@ -67,6 +67,8 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
                                      : on_or_off (p->flush == TL_FLUSH_ON);
   case TL_KEY_POLICY:
     return tl_policy_name (p->config.policy);
+  case TL_KEY_ARBITER_DISKS:
+    return p->config.arbiter_disks;
   case TL_KEY_DEADLINE:
     return print_seconds (text, p->config.deadline);
   case TL_KEY_READS:
@@ -85,6 +87,14 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
     return p->config.limits_latency
                ? print (text, (uint64_t)p->config.cpu_latency)
                : "off";
+  case TL_KEY_TAKEOVER:
+    return p->config.fence == TL_FENCE_COMMAND
+               ? p->config.fence_command
+               : on_or_off (p->config.fence == TL_FENCE_RESERVATION);
+  case TL_KEY_SERVE_ADDRESS:
+    return p->config.serve_address;
+  case TL_KEY_SERVE_NFS:
+    return p->config.serve_nfs;
   case TL_KEY_TLS:
     return tl_tls_mode_name (p->config.tls.mode);
   case TL_KEY_TLS_PSK:

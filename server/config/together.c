@@ -2,6 +2,7 @@
 #include "config/values.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define DEADLINE_DEFAULT "5"    /* seconds */
@@ -81,25 +82,85 @@ check_files (const struct tl_parameters *p, char *error, size_t error_size)
 }
 
 static int
+needs_arbiter (const struct tl_parameters *p, enum tl_key key, char *error,
+               size_t error_size)
+{
+  char one[512];
+
+  return tl_refuse (error, error_size,
+                    "%s needs an arbiter; give arbiter=COMMAND or "
+                    "arbiter-disks=PARTITIONS",
+                    show (p, key, one, sizeof one));
+}
+
+/* arbiter-disks= stands for an arbiter=. */
+static int
+fill_arbiter (struct tl_parameters *p, char *error, size_t error_size)
+{
+  char **command = &p->paths[TL_KEY_ARBITER];
+  char one[512], two[512];
+
+  if (!p->config.arbiter_disks)
+    return 0;
+  if (effective (p, TL_KEY_ARBITER)->text)
+    return tl_refuse (error, error_size,
+                      "%s contradicts %s: a volume has one arbiter; leave one "
+                      "of them out",
+                      show (p, TL_KEY_ARBITER_DISKS, one, sizeof one),
+                      show (p, TL_KEY_ARBITER, two, sizeof two));
+  free (*command);
+  p->config.arbiter = *command =
+      tl_arbiter_disks_command (p->config.arbiter_disks);
+  return *command ? 0 : tl_refuse (error, error_size, "out of memory");
+}
+
+static int
+check_takeover (struct tl_parameters *p, char *error, size_t error_size)
+{
+  char one[512], two[512];
+
+  if (p->config.fence == TL_FENCE_OFF)
+    return 0;
+  if (!p->config.arbiter)
+    return needs_arbiter (p, TL_KEY_TAKEOVER, error, error_size);
+  if (p->config.policy != TL_POLICY_ARBITER)
+    return tl_refuse (error, error_size,
+                      "%s contradicts %s: a primary that does not ask the "
+                      "arbiter loses against its partner; leave "
+                      "on-partner-loss out",
+                      show (p, TL_KEY_TAKEOVER, one, sizeof one),
+                      show (p, TL_KEY_POLICY, two, sizeof two));
+  if (fill_default (p, TL_KEY_AUTO_PROMOTE, "%s", "on", error, error_size) ==
+      -1)
+    return -1;
+  if (!p->config.auto_promote)
+    return tl_refuse (error, error_size,
+                      "%s contradicts %s: a takeover begins with a promotion; "
+                      "leave auto-promote out",
+                      show (p, TL_KEY_TAKEOVER, one, sizeof one),
+                      show (p, TL_KEY_AUTO_PROMOTE, two, sizeof two));
+  return 0;
+}
+
+static int
 check_contradictions (const struct tl_parameters *p, char *error,
                       size_t error_size)
 {
   char one[512], two[512];
 
   if (p->config.policy == TL_POLICY_ARBITER && !p->config.arbiter)
-    return tl_refuse (error, error_size,
-                      "%s needs an arbiter; give arbiter=COMMAND",
-                      show (p, TL_KEY_POLICY, one, sizeof one));
+    return needs_arbiter (p, TL_KEY_POLICY, error, error_size);
   if (p->config.policy == TL_POLICY_CONTINUE && p->config.arbiter)
-    return tl_refuse (error, error_size,
-                      "%s contradicts %s: a node that goes on unasked makes an "
-                      "arbiter useless; leave one of them out",
-                      show (p, TL_KEY_POLICY, one, sizeof one),
-                      show (p, TL_KEY_ARBITER, two, sizeof two));
+    return tl_refuse (
+        error, error_size,
+        "%s contradicts %s: a node that goes on unasked makes an "
+        "arbiter useless; leave one of them out",
+        show (p, TL_KEY_POLICY, one, sizeof one),
+        show (p,
+              p->config.arbiter_disks ? TL_KEY_ARBITER_DISKS : TL_KEY_ARBITER,
+              two, sizeof two));
   if (p->config.auto_promote && !p->config.arbiter)
-    return tl_refuse (error, error_size,
-                      "%s needs an arbiter; give arbiter=COMMAND",
-                      show (p, TL_KEY_AUTO_PROMOTE, one, sizeof one));
+    return needs_arbiter (p, TL_KEY_AUTO_PROMOTE, error, error_size);
   if (strcmp (p->config.listen, p->config.peer) == 0)
     return tl_refuse (
         error, error_size,
@@ -176,7 +237,8 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
       return tl_refuse (error, error_size, "%s=%s: cannot be used",
                         tl_parameter_table[k].key, text);
   }
-  if (fill_default (p, TL_KEY_CONTROL, "/run/twinlog/%s.ctl", p->config.volume,
+  if (fill_arbiter (p, error, error_size) == -1 ||
+      fill_default (p, TL_KEY_CONTROL, "/run/twinlog/%s.ctl", p->config.volume,
                     error, error_size) == -1 ||
       fill_default (p, TL_KEY_NBD, "/run/twinlog/%s.nbd", p->config.volume,
                     error, error_size) == -1 ||
@@ -198,7 +260,8 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
   p->config.nbd_standard = p->command[TL_KEY_NBD].standard;
   if (p->config.nbd_standard && is_taken (p, p->config.nbd))
     p->config.nbd = NULL;
-  if (check_tls (p, error, error_size) == -1)
+  if (check_tls (p, error, error_size) == -1 ||
+      check_takeover (p, error, error_size) == -1)
     return -1;
   return check_contradictions (p, error, error_size);
 }

@@ -175,8 +175,8 @@ choose (const char *text, const char *const words[], unsigned n)
   return i;
 }
 
-static const char *
-on_or_off (bool *field, const char *text)
+const char *
+tl_on_or_off (bool *field, const char *text)
 {
   static const char *const words[] = {"off",   "on",   "no", "yes",
                                       "false", "true", "0",  "1"};
@@ -192,7 +192,7 @@ parse_nbd (struct tl_parameters *p, const char *text, char *space,
 {
   bool on;
 
-  if (on_or_off (&on, text))
+  if (tl_on_or_off (&on, text))
     return socket_path (p, TL_KEY_NBD, &p->config.nbd, text, space, space_size);
   p->config.nbd = NULL;
   return on ? "expected off, or the path of the socket" : NULL;
@@ -202,7 +202,7 @@ static const char *
 parse_auto_promote (struct tl_parameters *p, const char *text, char *space,
                     size_t space_size)
 {
-  return on_or_off (&p->config.auto_promote, text);
+  return tl_on_or_off (&p->config.auto_promote, text);
 }
 
 static const char *
@@ -219,7 +219,7 @@ static const char *
 parse_mptcp (struct tl_parameters *p, const char *text, char *space,
              size_t space_size)
 {
-  return on_or_off (&p->config.mptcp, text);
+  return tl_on_or_off (&p->config.mptcp, text);
 }
 
 static const char *
@@ -259,7 +259,7 @@ static const char *
 parse_lock (struct tl_parameters *p, const char *text, char *space,
             size_t space_size)
 {
-  return on_or_off (&p->config.lock, text);
+  return tl_on_or_off (&p->config.lock, text);
 }
 
 static const char *
@@ -374,7 +374,7 @@ static const char *
 parse_tls_kernel (struct tl_parameters *p, const char *text, char *space,
                   size_t space_size)
 {
-  return on_or_off (&p->config.tls.kernel, text);
+  return tl_on_or_off (&p->config.tls.kernel, text);
 }
 
 const struct tl_parameter tl_parameter_table[TL_KEYS] = {
@@ -395,6 +395,7 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_FLUSH] = {"flush", parse_flush, false},
     [TL_KEY_POLICY] = {"on-partner-loss", parse_policy, false},
     [TL_KEY_ARBITER] = {"arbiter", parse_arbiter, false, .command = true},
+    [TL_KEY_ARBITER_DISKS] = {"arbiter-disks", tl_parse_arbiter_disks, false},
     [TL_KEY_DEADLINE] = {"deadline", parse_deadline, false},
     [TL_KEY_READS] = {"reads", parse_reads, false},
     [TL_KEY_AUTO_PROMOTE] = {"auto-promote", parse_auto_promote, false},
@@ -404,6 +405,10 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_BUSY_POLL] = {"busy-poll", parse_busy_poll, false},
     [TL_KEY_CPU_LATENCY] = {"cpu-latency", parse_cpu_latency, false},
     [TL_KEY_NOTIFY] = {"notify", parse_notify, false, .command = true},
+    [TL_KEY_TAKEOVER] = {"takeover", tl_parse_takeover, false, .command = true},
+    [TL_KEY_WATCH_LINK] = {"watch-link", tl_parse_watch_link, false},
+    [TL_KEY_SERVE_ADDRESS] = {"serve-address", tl_parse_serve_address, false},
+    [TL_KEY_SERVE_NFS] = {"serve-nfs", tl_parse_serve_nfs, false},
     [TL_KEY_TLS] = {"tls", parse_tls, false},
     [TL_KEY_TLS_PSK] = {"tls-psk", parse_tls_psk, false},
     [TL_KEY_TLS_CERTIFICATES] = {"tls-certificates", parse_tls_certificates,

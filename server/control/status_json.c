@@ -160,6 +160,9 @@ set_node (json_t *node, const struct tl_status *status,
       tl_json_string (status->peer_spool == TL_SPOOL_NONE
                           ? "none"
                           : tl_spool_word (status->peer_spool)));
+  json_object_set_new (node, "peer-stopped",
+                       json_boolean (status->peer_stopped));
+  json_object_set_new (node, "handed-over", json_boolean (status->handed_over));
   json_object_set_new (node, "view", view_json (&status->view));
 }
 
@@ -321,6 +324,16 @@ set_tls (json_t *node, const struct tl_status_more *more)
                  tl_json_string (more->strangers ? more->last_stranger : "")));
 }
 
+const char *
+tl_fence_word (enum tl_fence fence)
+{
+  static const char *const words[] = {[TL_FENCE_OFF] = "off",
+                                      [TL_FENCE_RESERVATION] = "reservation",
+                                      [TL_FENCE_COMMAND] = "command"};
+
+  return words[fence];
+}
+
 char *
 tl_status_json (const struct tl_status *status,
                 const struct tl_status_more *more)
@@ -335,6 +348,8 @@ tl_status_json (const struct tl_status *status,
                        tl_json_string (tl_policy_name (more->config->policy)));
   json_object_set_new (node, "arbiter",
                        json_boolean (more->config->arbiter != NULL));
+  json_object_set_new (node, "takeover",
+                       json_string (tl_fence_word (more->config->fence)));
   json_object_set_new (node, "deadline-seconds",
                        json_real ((double)more->config->deadline / 1e6));
   json_object_set_new (node, "clients", json_integer (more->clients));

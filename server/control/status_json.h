@@ -40,6 +40,8 @@ struct tl_status_more {
 /* The word for it, "" where there is no spool. */
 const char *tl_spool_word (enum tl_spool_state state);
 
+const char *tl_fence_word (enum tl_fence fence);
+
 /* The answer to a status request, {"status":0,"node":{...}}: one line without
  * its end, to be freed.  NULL where memory is short.
  */

@@ -141,6 +141,11 @@ adopted_stored (struct tl_core *c)
   }
   if (is_member (c))
     c->connected_view = c->record.view.id; /* who told it had it */
+  /* Only a handover makes another node agree a view with this one as primary.
+   */
+  if (c->role != TL_PRIMARY)
+    c->handed_over = is_member (c) && c->record.view.n_members == 2 &&
+                     strcmp (c->record.view.primary, c->node) == 0;
   if (c->phase == PHASE_NONE) {
     /* Found at the arbiter: the child of our own view that names us. */
     if (is_member (c) && strcmp (c->record.view.primary, c->node) == 0 &&

@@ -141,6 +141,7 @@ create_stored (struct tl_core *c)
 {
   make_blank (c, TL_COMPLETE);
   c->role = TL_PRIMARY;
+  c->handed_over = true;
   c->connected_view = c->record.view.id;
   c->epoch++;
   c->demoted = false;

@@ -126,7 +126,7 @@ conn_hello (struct tl_core *c, uint32_t id, const struct tl_frame *f,
       session_end (c, true, "hello in the middle of a session");
     return;
   }
-  c->peer_ended = false;
+  c->peer_ended = c->peer_stopped = false;
   if (tl_hello_decode (&hello, payload, f->payload) == -1) {
     conn_refuse (c, id, "malformed hello");
     return;

@@ -19,6 +19,7 @@ frame_received (struct tl_core *c, const struct tl_event *event)
   if (f->type == TL_BYE) {
     /* Only printable text reaches the log. */
     char why[200];
+    bool in_session = c->phase != PHASE_NONE && id == c->session;
     size_t n = f->payload < sizeof why - 1 ? f->payload : sizeof why - 1;
 
     memcpy (why, payload, n);
@@ -30,6 +31,8 @@ frame_received (struct tl_core *c, const struct tl_event *event)
     c->peer_ended = false;
     conn_down (c, id, text (c, "the peer says: %s", why));
     c->peer_ended = strcmp (why, PROCESS_ENDS) == 0;
+    if (in_session)
+      c->peer_stopped = c->peer_ended;
     return;
   }
   if (f->type == TL_WELCOME) {

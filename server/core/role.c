@@ -35,7 +35,7 @@ step_down (struct tl_core *c, const char *why)
     return;
   c->role = TL_SECONDARY;
   c->lost_at = 0;
-  c->draining = false;
+  c->draining = c->handed_over = false;
   verify_interrupted (c);
   changed (c);
   if (c->phase == PHASE_NONE)

@@ -132,6 +132,7 @@ struct tl_core {
   bool started, stopped;
   bool standalone;         /* split brain: an operator decides */
   bool demoted;            /* by an operator: it does not resume by itself */
+  bool handed_over;        /* the role came from the peer, or by create */
   uint64_t connected_view; /* id of the last view that this incarnation began,
                             * or shared with the peer */
   uint64_t member_of; /* number of the last view that this RAM was a member of,
@@ -212,9 +213,10 @@ struct tl_core {
   uint64_t lost_at;  /* primary: since when a member is away, or is back and
                       * has taken no data yet; 0: it is not */
   char disconnect_reason[256];
-  bool dial_reason; /* it is of a connection that was never made */
-  bool past_reason; /* ... of one that was, or of a put-back */
-  bool peer_ended;  /* its process said so, and was not heard since */
+  bool dial_reason;  /* it is of a connection that was never made */
+  bool past_reason;  /* ... of one that was, or of a put-back */
+  bool peer_ended;   /* its process said so, and was not heard since */
+  bool peer_stopped; /* ... and said so in the session, which ended by it */
   uint64_t reasons_logged[REASONS]; /* hashes of the reasons logged since the
                                      * last session began */
 

@@ -181,6 +181,8 @@ tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
   s->peer_known = c->phase != PHASE_NONE;
   s->peer_role = (enum tl_role)c->peer.role;
   s->peer_disk = peer_disk (c);
+  s->peer_stopped = c->peer_stopped;
+  s->handed_over = c->role == TL_PRIMARY && c->handed_over;
   s->uuid = c->record.uuid;
   s->view = c->record.view;
   s->copies = copies (c);

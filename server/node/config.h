@@ -5,6 +5,7 @@
 #define TWINLOG_NODE_CONFIG_H
 
 #include "core/core.h"
+#include "core/takeover.h"
 #include "tls/tls.h"
 
 #include <stdbool.h>
@@ -30,6 +31,16 @@ struct tl_node_config {
   const char *spool;   /* absolute path of a file or partition, or NULL */
   const char *arbiter; /* command line, split by a shell, or NULL */
   const char *notify;  /* command line for a shell, told of changes; or NULL */
+  /* One or three paths with one space between them.  ARBITER is then the
+   * command line of twinlog-arbiter-disk for these.
+   */
+  const char *arbiter_disks;
+
+  /* For the programs around the node, which only shows them. */
+  const char *fence_command; /* for a shell; only with TL_FENCE_COMMAND */
+  const char *watch_link;    /* name of a network interface */
+  const char *serve_address; /* ADDRESS/PREFIX, one space, INTERFACE */
+  const char *serve_nfs;     /* absolute path, without a slash at its end */
 
   uint64_t size;     /* bytes */
   bool nbd_standard; /* nbd was not given: the node starts without it, too */
@@ -41,6 +52,7 @@ struct tl_node_config {
   bool spool_required; /* on-spool-failure=error */
   bool reads_local;
   bool auto_promote;
+  enum tl_fence fence;  /* takeover= */
   uint64_t resync_rate; /* bytes a second, 0: no limit */
   bool compress;        /* lz4, with a peer that has it too, where it pays */
   bool flush;           /* offer it to NBD clients */

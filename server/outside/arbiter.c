@@ -98,6 +98,7 @@ tl_arbiter_run (struct tl_arbiter *arbiter, const char *command,
 static void
 ask (struct tl_arbiter *arbiter, const struct tl_node_config *config)
 {
+  arbiter->node = config->node;
   tl_arbiter_run (arbiter, config->arbiter, config->volume,
                   config->deadline < LIMIT_MOST ? config->deadline
                                                 : LIMIT_MOST);
@@ -208,7 +209,9 @@ tl_arbiter_check (const struct tl_node_config *config, char *error,
   pthread_mutex_destroy (&arbiter.child_lock);
   if (arbiter.result != TL_ANSWER_UNKNOWN)
     return 0;
-  snprintf (error, error_size, "arbiter=%s: %s", config->arbiter,
+  snprintf (error, error_size, "%s=%s: %s",
+            config->arbiter_disks ? "arbiter-disks" : "arbiter",
+            config->arbiter_disks ? config->arbiter_disks : config->arbiter,
             arbiter.reason);
   return -1;
 }

@@ -99,14 +99,22 @@ static int
 start (struct tl_arbiter *arbiter, char *const arguments[], int out, int err,
        pid_t *child)
 {
+  char node[sizeof "TWINLOG_NODE=" + TL_NAME_SIZE], *words[] = {node};
   int error = ECANCELED;
+  char **environment;
   bool ended;
 
+  snprintf (node, sizeof node, "TWINLOG_NODE=%s",
+            arbiter->node ? arbiter->node : "");
+  environment = tl_environment (words, arbiter->node ? 1 : 0);
+  if (!environment)
+    return ENOMEM;
   pthread_mutex_lock (&arbiter->child_lock);
   ended = arbiter->ended;
   pthread_mutex_unlock (&arbiter->child_lock);
   if (!ended)
-    error = tl_spawn (arguments, environ, out, err, child);
+    error = tl_spawn (arguments, environment, out, err, child);
+  free (environment);
   if (error)
     return error;
   pthread_mutex_lock (&arbiter->child_lock);

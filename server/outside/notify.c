@@ -84,35 +84,15 @@ put_state (struct tl_notify *notify, const char *prefix,
 #undef PUT
 }
 
-/* Is WORD, NAME=VALUE, one of those that are put anew? */
-static bool
-replaced (const struct tl_notify *notify, const char *word)
-{
-  for (unsigned i = 0; i < notify->n_text; i++)
-    if (strncmp (word, notify->text[i], strcspn (word, "=") + 1) == 0)
-      return true;
-  return false;
-}
-
 /* The environment of the process, and those; NULL where memory is short. */
 static char **
 make_environment (struct tl_notify *notify)
 {
-  size_t n = 0;
-  char **all;
+  char *words[TL_NOTIFY_WORDS];
 
-  while (environ[n])
-    n++;
-  all = calloc (n + notify->n_text + 1, sizeof *all);
-  if (!all)
-    return NULL;
-  n = 0;
-  for (char **word = environ; *word; word++)
-    if (!replaced (notify, *word))
-      all[n++] = *word;
   for (unsigned i = 0; i < notify->n_text; i++)
-    all[n++] = notify->text[i];
-  return all;
+    words[i] = notify->text[i];
+  return tl_environment (words, notify->n_text);
 }
 
 /* ---- Its life ---- */

@@ -42,8 +42,9 @@ struct tl_arbiter {
   bool ended;                 /* start no more */
 
   /* The work's; the loop's while none runs. */
-  pid_t left;    /* a process group that was killed and may hang, 0: none */
-  bool unreaped; /* its first process is still a child */
+  const char *node; /* for TWINLOG_NODE; NULL: it is not set */
+  pid_t left;       /* a process group that was killed and may hang, 0: none */
+  bool unreaped;    /* its first process is still a child */
   struct tl_ask asking;
   enum tl_answer result;
   bool known;
@@ -111,6 +112,12 @@ void tl_arbiter_end (struct tl_node *node);
  */
 int tl_spawn (char *const arguments[], char *const environment[], int out,
               int err, pid_t *child);
+
+/* The environment of this process with the N WORDS, each NAME=VALUE, in place
+ * of what it has of these names.  The caller frees the array, not its strings.
+ * NULL where memory is short.
+ */
+char **tl_environment (char *const words[], unsigned n);
 
 /* fork(2) */
 pid_t tl_fork (void);

@@ -14,6 +14,8 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -75,6 +77,34 @@ tl_spawn (char *const arguments[], char *const environment[], int out, int err,
   posix_spawnattr_destroy (&attributes);
   posix_spawn_file_actions_destroy (&actions);
   return error;
+}
+
+static bool
+replaced (const char *word, char *const words[], unsigned n)
+{
+  for (unsigned i = 0; i < n; i++)
+    if (strncmp (word, words[i], strcspn (word, "=") + 1) == 0)
+      return true;
+  return false;
+}
+
+char **
+tl_environment (char *const words[], unsigned n)
+{
+  size_t used = 0;
+  char **all;
+
+  while (environ[used])
+    used++;
+  all = calloc (used + n + 1, sizeof *all);
+  if (!all)
+    return NULL;
+  used = 0;
+  for (char **word = environ; *word; word++)
+    if (!replaced (*word, words, n))
+      all[used++] = *word;
+  memcpy (all + used, words, n * sizeof *all);
+  return all;
 }
 
 pid_t

@@ -63,15 +63,19 @@ static const struct {
      "%s:2: unknown parameter \"colour\"; there are size, name, node, listen, "
      "peer, control, status-group, nbd, state, store, spool, spool-lag, "
      "on-spool-failure, lock, flush, "
-     "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
+     "on-partner-loss, arbiter, arbiter-disks, "
+     "deadline, reads, auto-promote, resync-rate, "
+     "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
+     "serve-address, serve-nfs, tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
     {"config = /x\n",
      "%s:1: unknown parameter \"config\"; there are size, name, node, listen, "
      "peer, control, status-group, nbd, state, store, spool, spool-lag, "
      "on-spool-failure, lock, flush, "
-     "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
+     "on-partner-loss, arbiter, arbiter-disks, "
+     "deadline, reads, auto-promote, resync-rate, "
+     "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
+     "serve-address, serve-nfs, tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
     {"node = a\n\nnode = b\n", "%s:3: node=b: given twice, line 1 says node=a"},
     {"node = a\nnonsense\n", "%s:2: expected KEY = VALUE"},
@@ -87,8 +91,10 @@ static const struct {
      "%s:2: unknown parameter \"colour\"; there are size, name, node, listen, "
      "peer, control, status-group, nbd, state, store, spool, spool-lag, "
      "on-spool-failure, lock, flush, "
-     "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
+     "on-partner-loss, arbiter, arbiter-disks, "
+     "deadline, reads, auto-promote, resync-rate, "
+     "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
+     "serve-address, serve-nfs, tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
     {"name = a\001b\n", "%s:1: name=: the value holds a control character"},
 };

@@ -74,9 +74,11 @@ static const struct {
   const char *text, *key, *value, *error;
 } contradictions[] = {
     {"", "on-partner-loss", "arbiter",
-     "on-partner-loss=arbiter needs an arbiter; give arbiter=COMMAND"},
+     "on-partner-loss=arbiter needs an arbiter; give arbiter=COMMAND or "
+     "arbiter-disks=PARTITIONS"},
     {"on-partner-loss = arbiter\n", "lock", "on",
-     "on-partner-loss=arbiter (%s:1) needs an arbiter; give arbiter=COMMAND"},
+     "on-partner-loss=arbiter (%s:1) needs an arbiter; give arbiter=COMMAND or "
+     "arbiter-disks=PARTITIONS"},
     {"\narbiter = /x y\n", "on-partner-loss", "continue",
      "on-partner-loss=continue contradicts arbiter=/x y (%s:2): a node that "
      "goes "

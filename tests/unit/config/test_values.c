@@ -235,8 +235,10 @@ static const struct {
      "unknown parameter \"colour\"; there are size, name, node, listen, peer, "
      "control, status-group, nbd, state, store, spool, spool-lag, "
      "on-spool-failure, lock, flush, "
-     "on-partner-loss, arbiter, deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify, tls, tls-psk, "
+     "on-partner-loss, arbiter, arbiter-disks, "
+     "deadline, reads, auto-promote, resync-rate, "
+     "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
+     "serve-address, serve-nfs, tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel, config"},
     {"spool", "/x/", "spool=/x/: " FILE_ALLOWED},
     {"spool-lag", "60.000001", "spool-lag=60.000001: " LAG_ALLOWED},
