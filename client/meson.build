@@ -64,3 +64,19 @@ twinlog_unit = executable('twinlog-unit',
   'unit/prepare.c',
   dependencies: client_dep,
   install: true)
+
+# The node runs it for every view, so it links few libraries.
+twinlog_arbiter_disk = executable('twinlog-arbiter-disk',
+  'arbiter/common.c',
+  'arbiter/device.c',
+  'arbiter/lock.c',
+  'arbiter/main.c',
+  'arbiter/prepare.c',
+  'arbiter/report.c',
+  'arbiter/settings.c',
+  'arbiter/steps.c',
+  'arbiter/worker.c',
+  c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
+  dependencies: [ballot_dep, parameters_dep, state_dep, jansson, xxhash,
+    dependency('blkid')],
+  install: true)

@@ -1,0 +1,46 @@
+/* Failure, time and random numbers of the arbiter's programs. */
+#include "arbiter.h"
+
+#include "core/line.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <time.h>
+
+void
+arbiter_fail (const char *format, ...)
+{
+  char line[2 * ARBITER_LINE];
+  va_list arguments;
+
+  va_start (arguments, format);
+  vsnprintf (line, sizeof line, format, arguments);
+  va_end (arguments);
+  tl_one_line (line);
+  fflush (stdout);
+  fprintf (stderr, "%s: %s\n", program_invocation_short_name, line);
+  exit (ARBITER_UNKNOWN);
+}
+
+int64_t
+arbiter_now (void)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_BOOTTIME, &now);
+  return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/* Never 0. */
+uint64_t
+arbiter_random (void)
+{
+  uint64_t number;
+
+  if (getrandom (&number, sizeof number, 0) != sizeof number)
+    arbiter_fail ("cannot get random numbers: %m");
+  return number ? number : 1;
+}

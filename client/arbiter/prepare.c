@@ -1,0 +1,153 @@
+/* `init` and `add`, the only commands that write a header: rules A1 and A9. */
+#include "arbiter.h"
+
+#include <blkid.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define SPOOL_MAGIC "tl-spool" /* libblkid does not know it */
+
+static void
+refuse_signature (const char *disk, int fd)
+{
+  const unsigned char *block = device_read (fd, 0, 1);
+  const char *type = "unknown";
+  blkid_probe probe;
+  int found;
+
+  if (!block)
+    arbiter_fail ("cannot read %s: %m; check the disk", disk);
+  if (tl_ballot_has_magic (block))
+    arbiter_fail ("%s is an arbiter disk already; init is needed once, on one "
+                  "machine only; to erase the disk, see \"Starting over\" in "
+                  "twinlog-arbiter-disk(1)",
+                  disk);
+  if (memcmp (block, SPOOL_MAGIC, strlen (SPOOL_MAGIC)) == 0)
+    arbiter_fail ("%s holds a twinlog spool; use another partition", disk);
+  /* libblkid reads through the page cache, which may be out of date. */
+  posix_fadvise (fd, 0, 0, POSIX_FADV_DONTNEED);
+  probe = blkid_new_probe_from_filename (disk);
+  if (!probe)
+    arbiter_fail ("cannot probe %s: %m; check the disk", disk);
+  blkid_probe_enable_superblocks (probe, 1);
+  blkid_probe_set_superblocks_flags (probe,
+                                     BLKID_SUBLKS_TYPE | BLKID_SUBLKS_BADCSUM);
+  blkid_probe_enable_partitions (probe, 1);
+  found = blkid_do_fullprobe (probe);
+  if (found < 0)
+    arbiter_fail ("cannot probe %s for signatures; check the disk", disk);
+  if (blkid_probe_lookup_value (probe, "TYPE", &type, NULL) == 0 ||
+      blkid_probe_lookup_value (probe, "PTTYPE", &type, NULL) == 0)
+    arbiter_fail ("%s has a signature of type %s; use another partition, or "
+                  "erase an unused one with wipefs -a",
+                  disk, type);
+  blkid_free_probe (probe);
+}
+
+/* O_EXCL fails on a block device that this machine uses. */
+static int
+open_blank (const char *disk)
+{
+  int fd = device_open (disk, O_RDWR | O_EXCL);
+
+  if (fd == -1)
+    arbiter_fail ("cannot open %s: %m; name an unused partition, and run this "
+                  "as root",
+                  disk);
+  if (lseek (fd, 0, SEEK_END) < TL_BALLOT_SPACE)
+    arbiter_fail ("%s is smaller than 3 MiB; use a larger partition", disk);
+  refuse_signature (disk, fd);
+  return fd;
+}
+
+static bool
+has_header (int fd, const struct tl_ballot_header *header, unsigned index)
+{
+  const unsigned char *block = device_read (fd, 0, 1);
+  struct tl_ballot_header found;
+
+  return block && tl_ballot_decode_header (&found, block) &&
+         found.set == header->set && found.index == index;
+}
+
+static void
+undo (const struct setup *setup, const int fds[],
+      const struct tl_ballot_header *header)
+{
+  for (unsigned i = 0; i < setup->count; i++)
+    for (unsigned index = 0; index < setup->count; index++)
+      if (has_header (fds[i], header, index))
+        device_write_header (fds[i], NULL);
+}
+
+/* The rings stay as they are: no leftover has the new set's id. */
+void
+prepare_init (const struct setup *setup)
+{
+  struct tl_ballot_header header = {.set = arbiter_random (),
+                                    .count = setup->count};
+  int fds[TL_BALLOT_DISKS] = {0};
+
+  snprintf (header.volume, sizeof header.volume, "%s", setup->volume);
+  snprintf (header.node, sizeof header.node, "%s", setup->node);
+  for (unsigned i = 0; i < setup->count; i++)
+    fds[i] = open_blank (setup->disks[i]);
+  for (; header.index < setup->count; header.index++)
+    if (device_write_header (fds[header.index], &header) == -1) {
+      int error = errno;
+
+      undo (setup, fds, &header);
+      arbiter_fail ("cannot write %s: %s; check the disk, and run init again",
+                    setup->disks[header.index], strerror (error));
+    }
+  /* Only this shows that two paths lead to one disk. */
+  for (unsigned i = 0; i < setup->count; i++)
+    if (!has_header (fds[i], &header, i)) {
+      undo (setup, fds, &header);
+      arbiter_fail ("%s did not keep its header; name three different disks, "
+                    "and run init on one machine only",
+                    setup->disks[i]);
+    }
+  printf ("The arbiter of %s is ready on %u disk%s, without a record.\n",
+          setup->volume, setup->count, setup->count == 1 ? "" : "s");
+}
+
+void
+prepare_add (const struct setup *setup, const char *disk)
+{
+  struct tl_ballot_entry bid, value;
+  const char *listed = NULL;
+  char line[ARBITER_LINE];
+  enum tl_ballot_next end;
+  struct run run;
+  int fd;
+
+  if (setup->count == 1)
+    arbiter_fail ("add needs an arbiter of three disks; see \"Starting over\" "
+                  "in twinlog-arbiter-disk(1)");
+  for (unsigned i = 0; i < setup->count; i++)
+    if (strcmp (setup->disks[i], disk) == 0)
+      listed = setup->disks[i];
+  if (!listed)
+    arbiter_fail ("%s is not one of the arbiter disks; first put it into "
+                  "arbiter-disks= in place of the failed disk",
+                  disk);
+  fd = open_blank (disk);
+  end = run_task (&run, setup, (struct tl_ballot_task){.verb = TL_BALLOT_ADD},
+                  listed);
+  if (end != TL_BALLOT_DONE) {
+    report_failure (&run, end, line);
+    arbiter_fail ("add needs both other disks: %s", line);
+  }
+  tl_ballot_copies (&run.ballot, &bid, &value);
+  if (device_write_entry (fd, &bid) == -1 ||
+      device_write_entry (fd, &value) == -1 ||
+      device_write_header (fd, &run.ballot.header) == -1)
+    arbiter_fail ("cannot write %s: %m; check the disk, and run add again",
+                  disk);
+  printf ("%s is now an arbiter disk of %s.\n", disk, setup->volume);
+}

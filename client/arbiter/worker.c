@@ -1,0 +1,155 @@
+/* The process that serves one disk for one command: rule A4.  It has its own
+ * session, and none of the command's files or locks, so it holds up nothing if
+ * its disk hangs.  It finishes its orders even after the command has exited,
+ * so that the slowest disk also gets the value.
+ */
+#include "arbiter.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define SOCKET_FD 3
+#define LOCK_FD 4
+
+struct worker {
+  const char *disk;
+  int fd;
+  bool writable;
+  struct tl_visit visit;
+};
+
+static int
+read_ring (struct worker *w, enum tl_ballot_kind kind)
+{
+  unsigned first = tl_ballot_ring (kind);
+  const unsigned char *block = device_read (w->fd, first, TL_BALLOT_RING);
+  struct tl_ballot_entry entry;
+
+  if (!block)
+    return -1;
+  for (unsigned i = 0; i < TL_BALLOT_RING; i++, block += TL_BALLOT_BLOCK)
+    if (tl_ballot_decode_entry (&entry, first + i, block))
+      tl_visit_entry (&w->visit, &entry);
+  tl_visit_next (&w->visit);
+  return 0;
+}
+
+/* A look opens the disk read-only: udev probes a disk that a writer closes. */
+static int
+read_header (struct worker *w)
+{
+  bool writes = w->visit.step.kind != TL_BALLOT_LOOK;
+  struct tl_ballot_header header;
+  const unsigned char *block;
+
+  if (w->fd == -1 || (writes && !w->writable)) {
+    if (w->fd != -1)
+      close (w->fd);
+    w->fd = device_open (w->disk, writes ? O_RDWR : O_RDONLY);
+    w->writable = writes;
+  }
+  block = w->fd == -1 ? NULL : device_read (w->fd, 0, 1);
+  if (!block)
+    return -1;
+  tl_visit_header (&w->visit,
+                   tl_ballot_decode_header (&header, block) ? &header : NULL);
+  return 0;
+}
+
+static int
+do_io (struct worker *w, int64_t until)
+{
+  if (w->visit.io == TL_VISIT_HEADER)
+    return read_header (w);
+  if (w->visit.io == TL_VISIT_VALUES)
+    return read_ring (w, TL_BALLOT_VALUE);
+  if (w->visit.io == TL_VISIT_BIDS)
+    return read_ring (w, TL_BALLOT_BID);
+  errno = ETIME;
+  if (arbiter_now () > until || device_write_entry (w->fd, &w->visit.step) != 0)
+    return -1;
+  tl_visit_next (&w->visit);
+  return 0;
+}
+
+static void
+serve (const char *disk)
+{
+  struct worker w = {.disk = disk, .fd = -1, .visit.ring = TL_BALLOT_RING};
+  struct order order;
+
+  for (;;) {
+    struct reply reply = {0};
+    ssize_t n = recv (SOCKET_FD, &order, sizeof order, 0);
+
+    /* The command has exited with replies unread; its orders are still here. */
+    if (n == -1 && errno == ECONNRESET)
+      continue;
+    if (n != sizeof order || arbiter_now () > order.until)
+      return;
+    tl_visit_begin (&w.visit, &order.step);
+    while (w.visit.io != TL_VISIT_OVER)
+      if (do_io (&w, order.until) == -1) {
+        reply.error = errno;
+        tl_visit_failed (&w.visit);
+      }
+    reply.number = order.number;
+    reply.sight = w.visit.sight;
+    send (SOCKET_FD, &reply, sizeof reply, MSG_NOSIGNAL);
+  }
+}
+
+/* Keep only these two descriptors. */
+static bool
+detach (int socket, int lock)
+{
+  int null;
+
+  setsid ();
+  socket = fcntl (socket, F_DUPFD, LOCK_FD + 1);
+  lock = fcntl (lock, F_DUPFD, LOCK_FD + 1);
+  null = open ("/dev/null", O_RDWR);
+  for (int fd = 0; fd < SOCKET_FD; fd++)
+    if (dup2 (null, fd) == -1)
+      close (fd);
+  if (dup2 (socket, SOCKET_FD) == -1 || dup2 (lock, LOCK_FD) == -1)
+    return false;
+  closefrom (LOCK_FD + 1);
+  return true;
+}
+
+/* False: the command has exited before a place was free. */
+static bool
+wait_for_place (const char *disk)
+{
+  const struct lock lock = {.fd = LOCK_FD};
+  struct pollfd end = {.fd = SOCKET_FD};
+
+  while (!lock_place (&lock, disk))
+    if (poll (&end, 1, 5) > 0)
+      return false;
+  return true;
+}
+
+int
+worker_start (const struct lock *lock, const char *disk)
+{
+  int ends[2];
+  pid_t child;
+
+  if (socketpair (AF_UNIX, SOCK_SEQPACKET, 0, ends) == -1)
+    arbiter_fail ("cannot make a socket for %s: %m", disk);
+  child = fork ();
+  if (child == -1)
+    arbiter_fail ("cannot start a process for %s: %m", disk);
+  if (child == 0) {
+    if (detach (ends[1], lock->fd) && wait_for_place (disk))
+      serve (disk);
+    _exit (0);
+  }
+  close (ends[1]);
+  return ends[0];
+}
