@@ -9,9 +9,10 @@
 #include "core/core.h"
 
 #define TL_SECOND_US UINT64_C (1000000)
-#define TL_LOST_FOR (30 * TL_SECOND_US)      /* T4 and T6 wait this long */
-#define TL_RESET_EVERY (3600 * TL_SECOND_US) /* T4 resets at most this often   \
-                                              */
+#define TL_LOST_FOR (30 * TL_SECOND_US) /* T4 and T6 wait this long */
+#define TL_RESET_EVERY                                                         \
+  (3600 * TL_SECOND_US) /* T4 resets at most this often                        \
+                         */
 
 /* ---- The facts ---- */
 
@@ -120,13 +121,15 @@ struct tl_pool_facts {
   /* Progress. */
   enum tl_fence_stage stage;
   unsigned fences; /* that failed */
+  bool keys_read;  /* of a pool that is here */
+  bool usable;     /* it was imported or mounted, and is to be served */
   bool settled;    /* this attempt is done with it, for better or worse */
 };
 
 /* What one attempt has done.  All 0 at first; tl_takeover_done changes it. */
 struct tl_progress {
   bool probed, peer_awaited, grace_awaited, spool_awaited, report_awaited;
-  bool promote_refused;
+  bool promoted, promote_refused;
   bool confirmed, powered_off;
   bool attached, log_read, served;
   bool withdrawn, detached, given;

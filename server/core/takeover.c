@@ -1,0 +1,361 @@
+/* One attempt to bring the pools to this machine, or to give them away: rules
+ * F6, T7 and T8 of twinlog-takeover(7).
+ */
+#include "takeover_rules.h"
+
+/* ---- Proofs that the other machine does not have a pool ---- */
+
+/* Has no other node been Primary since view CLAIM?  A promotion makes a view of
+ * one member, and the peer's return a second view.  The peer's own turn as
+ * Primary would have taken more.
+ */
+static bool
+claim_holds (const struct tl_node_facts *node, uint64_t claim)
+{
+  return claim != 0 && node->named_primary && node->view >= claim &&
+         node->view - claim <= node->members;
+}
+
+uint64_t
+tl_takeover_claim (const struct tl_node_facts *node,
+                   const struct tl_pool_facts *pool)
+{
+  if (node->presence != TL_NODE_ANSWERS)
+    return pool->claim;
+  if (claim_holds (node, pool->claim) ||
+      (pool->place == TL_POOL_HERE && node->role == TL_PRIMARY))
+    return node->view;
+  return 0;
+}
+
+/* G9: the other machine may have the only copy of another volume. */
+static struct tl_decision
+power_off (const struct tl_takeover *t)
+{
+  bool undecided = false;
+
+  if (t->node.role == TL_PRIMARY && t->node.suspended && t->node.arbiter)
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_SUSPENDED);
+  for (unsigned i = 0; i < t->n_others; i++) {
+    const struct tl_node_facts *other = &t->others[i];
+
+    if (other->presence != TL_NODE_ANSWERS || other->may_promote_unknown ||
+        (other->suspended && other->arbiter))
+      undecided = true;
+    else if (other->view != 0 && other->disk != TL_DISK_UPTODATE &&
+             other->disk != TL_DISK_CONSISTENT)
+      return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_HAS_ONLY_COPY);
+  }
+  /* Whoever gives --fence may have no auto-promote= that would decide. */
+  if (undecided && t->power == TL_POWER_UNTOLD)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_OTHER_UNDECIDED);
+  return decide (TL_STEP_POWER_OFF, TL_BECAUSE_NONE);
+}
+
+/* F6.  A label that says "exported" is not enough after a promotion: the other
+ * machine may stand still in the middle of an import.
+ */
+static struct tl_decision
+import_by_command (const struct tl_takeover *t,
+                   const struct tl_pool_facts *pool)
+{
+  if (pool->label == TL_LABEL_EXPORTED && t->node.handed_over)
+    return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
+  if (t->peer_reports && t->peer_idle)
+    return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
+  if (t->node.connected && !t->peer_reports && !t->progress.report_awaited)
+    return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
+  if (!t->progress.confirmed)
+    return decide (TL_STEP_CONFIRM, TL_BECAUSE_NONE);
+  return power_off (t);
+}
+
+/* ---- Towards this machine ---- */
+
+/* A machine that was fenced has an old state of the pool in its memory, even if
+ * its node has become Primary again.
+ */
+static struct tl_decision
+keep_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  if (pool->suspended)
+    return decide (TL_STEP_SKIP, TL_BECAUSE_POOL_SUSPENDED);
+  if (t->fence == TL_FENCE_RESERVATION) {
+    if (!pool->scanned)
+      return decide (TL_STEP_SCAN, TL_BECAUSE_NONE);
+    if (!pool->keys_read)
+      return decide (TL_STEP_READ_KEYS, TL_BECAUSE_NONE);
+    if (takeover_fenced_out (pool))
+      return decide (TL_STEP_SKIP, TL_BECAUSE_FENCED);
+  }
+  return decide (TL_STEP_MOUNT, TL_BECAUSE_NONE);
+}
+
+static struct tl_decision
+get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  bool off = t->power == TL_POWER_OFF || t->progress.powered_off;
+
+  if (pool->place == TL_POOL_IMPORTING)
+    return decide (TL_STEP_SKIP, TL_BECAUSE_IMPORTING);
+  if (pool->place == TL_POOL_HERE)
+    return keep_pool (t, pool);
+  if (off && t->fence != TL_FENCE_RESERVATION)
+    return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
+  if (!pool->scanned)
+    return decide (TL_STEP_SCAN, TL_BECAUSE_NONE);
+  if (t->fence == TL_FENCE_RESERVATION)
+    return t->dry_run && pool->stage != TL_FENCE_BEGINS
+               ? decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE)
+               : takeover_fence_next (pool);
+  if (claim_holds (&t->node, pool->claim))
+    return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
+  if (t->fence == TL_FENCE_COMMAND)
+    return import_by_command (t, pool);
+  /* Without any label the import fails, and zpool says why. */
+  if (pool->label != TL_LABEL_ACTIVE || (t->dry_run && t->goal == TL_GOAL_TAKE))
+    return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
+  return decide (TL_STEP_SKIP, TL_BECAUSE_NOT_EXPORTED);
+}
+
+static struct tl_decision
+serve (const struct tl_takeover *t)
+{
+  bool any_served = false;
+
+  if (!t->progress.attached)
+    return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
+  if (!t->progress.log_read)
+    return decide (TL_STEP_READ_LOG, TL_BECAUSE_NONE);
+  for (unsigned p = 0; p < t->n_pools; p++) {
+    struct tl_decision next;
+
+    any_served = any_served || t->pools[p].usable;
+    if (t->pools[p].settled)
+      continue;
+    next = get_pool (t, &t->pools[p]);
+    next.pool = p;
+    return next;
+  }
+  if (any_served && !t->progress.served)
+    return decide (TL_STEP_SERVE, TL_BECAUSE_NONE);
+  return decide (TL_STEP_NOTHING, TL_BECAUSE_SERVES);
+}
+
+/* Was all that follows the fence done before?  Without pools, a peer that is
+ * connected again needs no fence either.
+ */
+static bool
+is_served (const struct tl_takeover *t)
+{
+  if (t->progress.promoted)
+    return false;
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (t->pools[p].place != TL_POOL_HERE)
+      return false;
+  return t->n_pools > 0 || t->node.connected || t->device;
+}
+
+/* If only the link is cut, the other machine may serve on with the only copy of
+ * its latest writes.  So the role comes before the power whenever the arbiter
+ * or the peer can tell.
+ */
+static struct tl_decision
+get_role (const struct tl_takeover *t)
+{
+  const struct tl_node_facts *node = &t->node;
+  const struct tl_progress *done = &t->progress;
+
+  if (peer_serves (node)) {
+    if (done->grace_awaited)
+      return decide (TL_STEP_NOTHING, TL_BECAUSE_PEER_SERVES);
+    if (!t->dry_run && !t->grace && !done->probed)
+      return decide (TL_STEP_PROBE, TL_BECAUSE_NONE);
+    if (!done->peer_awaited)
+      return decide (TL_STEP_AWAIT_SILENCE, TL_BECAUSE_NONE);
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_PRIMARY_LIVES);
+  }
+  if (t->grace && !t->dry_run && !done->grace_awaited)
+    return decide (TL_STEP_AWAIT_GRACE, TL_BECAUSE_NONE);
+  if (done->promote_refused ||
+      (t->dry_run && !node->may_promote_unknown && !node->may_promote_fenced))
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
+  if (done->promoted)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_NOT_PRIMARY);
+  if (t->power == TL_POWER_OFF || done->powered_off)
+    return decide (TL_STEP_PROMOTE_FENCED, TL_BECAUSE_PRIMARY_LOST);
+  if (t->power == TL_POWER_COMMAND && !node->may_promote &&
+      node->may_promote_fenced)
+    return power_off (t);
+  return decide (TL_STEP_PROMOTE, node->may_promote_unknown
+                                      ? TL_BECAUSE_PRIMARY_AWAY
+                                      : TL_BECAUSE_PRIMARY_LOST);
+}
+
+static struct tl_decision
+take (const struct tl_takeover *t)
+{
+  bool pretends =
+      t->dry_run && (t->goal == TL_GOAL_TAKE || t->progress.promoted);
+
+  if (t->node.presence != TL_NODE_ANSWERS)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_NO_NODE);
+  if (t->node.role != TL_PRIMARY && !pretends)
+    return t->goal == TL_GOAL_FAILOVER && !t->progress.attached
+               ? get_role (t)
+               : decide (TL_STEP_REFUSE, TL_BECAUSE_NOT_PRIMARY);
+  if (t->power == TL_POWER_COMMAND && !t->progress.powered_off &&
+      !is_served (t))
+    return power_off (t);
+  return serve (t);
+}
+
+/* ---- Away from this machine ---- */
+
+/* What is checked while everything is still served. */
+static struct tl_decision
+begin_giving (const struct tl_takeover *t)
+{
+  const struct tl_node_facts *node = &t->node;
+  bool moves = t->goal == TL_GOAL_MOVE, primary = node->role == TL_PRIMARY;
+
+  if (moves && !primary && !peer_serves (node))
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_NO_PRIMARY);
+  if (moves && primary && !peer_has_all (node))
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_BEHIND);
+  if (peer_has_all (node) && node->peer_spool_fills && (primary || !moves)) {
+    if (!t->progress.spool_awaited)
+      return decide (TL_STEP_AWAIT_SPOOL, TL_BECAUSE_PEER_SPOOL_FILLS);
+    if (moves && !t->dry_run)
+      return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_SPOOL_FILLS);
+  }
+  for (unsigned p = 0; p < t->n_pools; p++) {
+    if (t->pools[p].suspended)
+      return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_POOL_SUSPENDED, p};
+    if (t->pools[p].place == TL_POOL_IMPORTING)
+      return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_IMPORTING, p};
+  }
+  return decide (TL_STEP_WITHDRAW, TL_BECAUSE_NONE);
+}
+
+/* The role leaves only after the pools: the peer imports them at once. */
+static struct tl_decision
+give (const struct tl_takeover *t)
+{
+  const struct tl_node_facts *node = &t->node;
+
+  if (!t->progress.withdrawn)
+    return begin_giving (t);
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (t->pools[p].place != TL_POOL_AWAY && !t->pools[p].settled)
+      return (struct tl_decision){TL_STEP_EXPORT, TL_BECAUSE_NONE, p};
+  if (!t->progress.detached)
+    return decide (TL_STEP_DETACH, TL_BECAUSE_NONE);
+  if (node->role != TL_PRIMARY || t->progress.given)
+    return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
+  if (t->goal == TL_GOAL_MOVE)
+    return decide (TL_STEP_SWITCHOVER, TL_BECAUSE_NONE);
+  if (!peer_has_all (node))
+    return decide (TL_STEP_NOTHING, TL_BECAUSE_PEER_BEHIND);
+  /* This machine may be about to stop: RAM alone is better than no service. */
+  return decide (node->peer_spool_fills ? TL_STEP_SWITCHOVER_FORCED
+                                        : TL_STEP_SWITCHOVER,
+                 TL_BECAUSE_NONE);
+}
+
+struct tl_decision
+tl_takeover_next (const struct tl_takeover *t)
+{
+  switch (t->goal) {
+  case TL_GOAL_WATCH:
+    return takeover_watch (t);
+  case TL_GOAL_MOVE:
+  case TL_GOAL_LEAVE:
+    return give (t);
+  default:
+    return take (t);
+  }
+}
+
+/* ---- Progress ---- */
+
+/* The flag that the step sets, where it has one. */
+static bool *
+flag_of (struct tl_takeover *t, struct tl_decision decision)
+{
+  struct tl_progress *done = &t->progress;
+  bool *const flags[TL_STEPS] = {
+      [TL_STEP_PROBE] = &done->probed,
+      [TL_STEP_AWAIT_SILENCE] = &done->peer_awaited,
+      [TL_STEP_AWAIT_GRACE] = &done->grace_awaited,
+      [TL_STEP_AWAIT_SPOOL] = &done->spool_awaited,
+      [TL_STEP_AWAIT_REPORT] = &done->report_awaited,
+      [TL_STEP_PROMOTE] = &done->promoted,
+      [TL_STEP_PROMOTE_FENCED] = &done->promoted,
+      [TL_STEP_CONFIRM] = &done->confirmed,
+      [TL_STEP_POWER_OFF] = &done->powered_off,
+      [TL_STEP_ATTACH] = &done->attached,
+      [TL_STEP_READ_LOG] = &done->log_read,
+      [TL_STEP_SERVE] = &done->served,
+      [TL_STEP_WITHDRAW] = &done->withdrawn,
+      [TL_STEP_DETACH] = &done->detached,
+      [TL_STEP_SWITCHOVER] = &done->given,
+      [TL_STEP_SWITCHOVER_FORCED] = &done->given,
+  };
+
+  return flags[decision.step];
+}
+
+/* A step for one pool.  What fails with it keeps no other from being served. */
+static bool
+pool_done (struct tl_takeover *t, struct tl_decision decision,
+           enum tl_result result, const enum tl_result *results)
+{
+  struct tl_pool_facts *pool = &t->pools[decision.pool];
+
+  switch (decision.step) {
+  case TL_STEP_SCAN:
+    pool->scanned = true;
+    return true;
+  case TL_STEP_EXPORT:
+    pool->settled = result == TL_RESULT_DONE;
+    return pool->settled;
+  case TL_STEP_SKIP:
+  case TL_STEP_IMPORT:
+  case TL_STEP_IMPORT_FORCED:
+  case TL_STEP_MOUNT:
+    pool->settled = true;
+    pool->usable = decision.step != TL_STEP_SKIP && result == TL_RESULT_DONE;
+    return true;
+  default:
+    if (pool->place == TL_POOL_HERE)
+      pool->keys_read = true;
+    else
+      takeover_fence_done (t, decision, result, results);
+    return true;
+  }
+}
+
+bool
+tl_takeover_done (struct tl_takeover *t, struct tl_decision decision,
+                  enum tl_result result, const enum tl_result *results)
+{
+  bool *flag = flag_of (t, decision), done = result == TL_RESULT_DONE;
+
+  if (t->goal == TL_GOAL_WATCH)
+    return done;
+  if (!flag ||
+      (decision.step == TL_STEP_CONFIRM && t->fence == TL_FENCE_RESERVATION))
+    return pool_done (t, decision, result, results);
+  if (decision.step == TL_STEP_PROBE) {
+    t->progress.promoted = done;
+    done = true;
+  }
+  if (flag == &t->progress.promoted && result == TL_RESULT_REFUSED &&
+      !t->progress.powered_off) {
+    t->progress.promote_refused = true;
+    return true;
+  }
+  *flag = done;
+  return done;
+}

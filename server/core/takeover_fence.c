@@ -1,0 +1,203 @@
+/* The fence by persistent reservations: rules F1 to F5 of twinlog-takeover(7).
+ */
+#include "takeover_rules.h"
+
+#include <xxhash.h>
+
+#define FENCES 3 /* in one attempt */
+
+typedef bool leaf_test (const struct tl_leaf *leaf);
+
+static bool
+is_found (const struct tl_leaf *leaf)
+{
+  return leaf->found;
+}
+
+static bool
+is_in_fence (const struct tl_leaf *leaf)
+{
+  return leaf->in_fence;
+}
+
+static bool
+is_free (const struct tl_leaf *leaf)
+{
+  return leaf->in_fence && leaf->keys.holder == TL_HOLDER_NONE;
+}
+
+static bool
+has_peer_key (const struct tl_leaf *leaf)
+{
+  return leaf->in_fence && leaf->keys.peer;
+}
+
+static bool
+has_stranger (const struct tl_leaf *leaf)
+{
+  return leaf->in_fence &&
+         (leaf->keys.stranger || leaf->keys.holder == TL_HOLDER_STRANGER);
+}
+
+static bool
+is_held_by_peer (const struct tl_leaf *leaf)
+{
+  return leaf->read && leaf->keys.holder == TL_HOLDER_PEER;
+}
+
+static bool
+any (const struct tl_pool_facts *pool, leaf_test *test)
+{
+  for (unsigned i = 0; i < pool->n_leaves; i++)
+    if (test (&pool->leaves[i]))
+      return true;
+  return false;
+}
+
+/* Is leaf I the first of its child, and do all leaves of that child pass? */
+static bool
+leads_child (const struct tl_pool_facts *pool, unsigned i, leaf_test *test)
+{
+  const struct tl_leaf *leaves = pool->leaves;
+
+  for (unsigned k = 0; k < pool->n_leaves; k++)
+    if (leaves[k].needed > 0 && leaves[k].vdev == leaves[i].vdev &&
+        leaves[k].child == leaves[i].child && (k < i || !test (&leaves[k])))
+      return false;
+  return true;
+}
+
+/* F4: without the disks that pass TEST, is one top-level vdev unwritable? */
+static bool
+cover_a_vdev (const struct tl_pool_facts *pool, leaf_test *test)
+{
+  const struct tl_leaf *leaves = pool->leaves;
+
+  for (unsigned i = 0; i < pool->n_leaves; i++) {
+    unsigned children = 0;
+
+    if (leaves[i].needed == 0 || !test (&leaves[i]))
+      continue;
+    for (unsigned k = i; k < pool->n_leaves; k++)
+      if (leaves[k].needed > 0 && leaves[k].vdev == leaves[i].vdev &&
+          leads_child (pool, k, test))
+        children++;
+    if (children >= leaves[i].needed)
+      return true;
+  }
+  return false;
+}
+
+bool
+takeover_fenced_out (const struct tl_pool_facts *pool)
+{
+  return cover_a_vdev (pool, is_held_by_peer);
+}
+
+struct tl_decision
+takeover_fence_next (const struct tl_pool_facts *pool)
+{
+  enum tl_fence_stage stage = pool->stage;
+
+  if (pool->fences >= FENCES)
+    return decide (TL_STEP_SKIP, TL_BECAUSE_FENCE_FAILS);
+  if (!cover_a_vdev (pool, stage == TL_FENCE_BEGINS ? is_found : is_in_fence))
+    return decide (TL_STEP_SKIP, TL_BECAUSE_TOO_FEW_DISKS);
+  if (stage == TL_FENCE_BEGINS)
+    return decide (TL_STEP_REGISTER, TL_BECAUSE_NONE);
+  if (stage == TL_FENCE_REGISTERED)
+    return decide (TL_STEP_CONFIRM, TL_BECAUSE_NONE);
+  if (stage == TL_FENCE_CONFIRMED)
+    return decide (TL_STEP_READ_KEYS, TL_BECAUSE_NONE);
+  if (any (pool, has_stranger))
+    return decide (TL_STEP_SKIP, TL_BECAUSE_STRANGER_KEY);
+  if (stage == TL_FENCE_READ && any (pool, has_peer_key))
+    return decide (TL_STEP_PREEMPT, TL_BECAUSE_NONE);
+  if (stage < TL_FENCE_RESERVED && any (pool, is_free))
+    return decide (TL_STEP_RESERVE, TL_BECAUSE_NONE);
+  if (stage < TL_FENCE_VERIFIED)
+    return decide (TL_STEP_READ_KEYS, TL_BECAUSE_NONE);
+  return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
+}
+
+bool
+tl_takeover_uses (const struct tl_takeover *t, struct tl_decision decision,
+                  const struct tl_leaf *leaf)
+{
+  switch (decision.step) {
+  case TL_STEP_READ_KEYS:
+    return t->pools[decision.pool].stage == TL_FENCE_BEGINS ? leaf->found
+                                                            : leaf->in_fence;
+  case TL_STEP_PREEMPT:
+    return has_peer_key (leaf);
+  case TL_STEP_RESERVE:
+    return is_free (leaf);
+  case TL_STEP_IMPORT_FORCED:
+    return t->fence == TL_FENCE_RESERVATION ? leaf->in_fence : leaf->found;
+  case TL_STEP_GIVE_BACK:
+    return is_held_by_peer (leaf) && !leaf->keys.own;
+  case TL_STEP_RELEASE:
+    /* The fence removed the peer's key, so the peer has registered since. */
+    return leaf->read && leaf->keys.holder == TL_HOLDER_SELF && leaf->keys.peer;
+  default:
+    return leaf->found;
+  }
+}
+
+static enum tl_fence_stage
+stage_after (enum tl_fence_stage stage, enum tl_step step)
+{
+  switch (step) {
+  case TL_STEP_REGISTER:
+    return TL_FENCE_REGISTERED;
+  case TL_STEP_CONFIRM:
+    return TL_FENCE_CONFIRMED;
+  case TL_STEP_PREEMPT:
+    return TL_FENCE_PREEMPTED;
+  case TL_STEP_RESERVE:
+    return TL_FENCE_RESERVED;
+  default:
+    return stage <= TL_FENCE_CONFIRMED ? TL_FENCE_READ : TL_FENCE_VERIFIED;
+  }
+}
+
+/* Do the keys that were just read show that somebody has interfered? */
+static bool
+was_overtaken (const struct tl_leaf *leaf, enum tl_fence_stage stage)
+{
+  if (stage == TL_FENCE_READ)
+    return !leaf->keys.own;
+  return stage == TL_FENCE_VERIFIED && leaf->keys.holder != TL_HOLDER_SELF;
+}
+
+/* A disk that does not answer leaves the fence.  After a conflict, or without
+ * the arbiter's confirmation, the fence starts over at F1.
+ */
+void
+takeover_fence_done (struct tl_takeover *t, struct tl_decision decision,
+                     enum tl_result result, const enum tl_result *results)
+{
+  struct tl_pool_facts *pool = &t->pools[decision.pool];
+  enum tl_fence_stage stage = stage_after (pool->stage, decision.step);
+  bool confirms = decision.step == TL_STEP_CONFIRM;
+  bool fails = confirms && result != TL_RESULT_DONE;
+
+  for (unsigned i = 0; !confirms && i < pool->n_leaves; i++) {
+    struct tl_leaf *leaf = &pool->leaves[i];
+
+    if (!tl_takeover_uses (t, decision, leaf))
+      continue;
+    leaf->in_fence = results[i] == TL_RESULT_DONE;
+    if (results[i] == TL_RESULT_REFUSED ||
+        (leaf->in_fence && was_overtaken (leaf, stage)))
+      fails = true;
+  }
+  pool->stage = fails ? TL_FENCE_BEGINS : stage;
+  pool->fences += fails;
+}
+
+uint64_t
+tl_takeover_key (const struct tl_uuid *uuid, unsigned side)
+{
+  return (XXH64 (uuid, sizeof *uuid, 0) & ~UINT64_C (3)) | (side ? 2 : 1);
+}

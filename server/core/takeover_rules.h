@@ -1,0 +1,41 @@
+/* What the files of the takeover decision share. */
+#ifndef TWINLOG_CORE_TAKEOVER_RULES_H
+#define TWINLOG_CORE_TAKEOVER_RULES_H
+
+#include "core/takeover.h"
+
+static inline struct tl_decision
+decide (enum tl_step step, enum tl_reason reason)
+{
+  return (struct tl_decision){.step = step, .reason = reason};
+}
+
+static inline bool
+peer_serves (const struct tl_node_facts *node)
+{
+  return node->connected && node->peer_role == TL_PRIMARY;
+}
+
+static inline bool
+peer_has_all (const struct tl_node_facts *node)
+{
+  return node->connected && node->peer_disk == TL_DISK_UPTODATE;
+}
+
+/* takeover_fence.c */
+
+/* F1 to F4: the next step towards the import of POOL. */
+struct tl_decision takeover_fence_next (const struct tl_pool_facts *pool);
+
+/* A step of that fence has ended. */
+void takeover_fence_done (struct tl_takeover *takeover,
+                          struct tl_decision decision, enum tl_result result,
+                          const enum tl_result *results);
+
+/* Do the peer's reservations leave this machine unable to write to POOL? */
+bool takeover_fenced_out (const struct tl_pool_facts *pool);
+
+/* takeover_watch.c */
+struct tl_decision takeover_watch (const struct tl_takeover *takeover);
+
+#endif

@@ -1,0 +1,180 @@
+/* What a machine does on its own, each second: rules F5 and T2 to T6 of
+ * twinlog-takeover(7).
+ */
+#include "takeover_rules.h"
+
+/* T5: would this node's data be lost with the machine's RAM? */
+static bool
+may_be_only_copy (const struct tl_node_facts *node)
+{
+  if (node->presence != TL_NODE_ANSWERS)
+    return node->presence == TL_NODE_SILENT;
+  return (node->disk == TL_DISK_UPTODATE || node->disk == TL_DISK_CONSISTENT) &&
+         node->copies < 2 && !node->spool_in_sync;
+}
+
+static bool
+has_only_copy (const struct tl_takeover *t)
+{
+  for (unsigned i = 0; i < t->n_others; i++)
+    if (may_be_only_copy (&t->others[i]))
+      return true;
+  return may_be_only_copy (&t->node);
+}
+
+/* T3.  A Primary can find the peer's old reservation on a disk that did not
+ * answer during its own fence; that is no takeover.
+ */
+static bool
+is_fenced (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  if (pool->place == TL_POOL_AWAY)
+    return false;
+  if (t->node.role == TL_PRIMARY)
+    return takeover_fenced_out (pool);
+  for (unsigned i = 0; i < pool->n_leaves; i++)
+    if (pool->leaves[i].read && pool->leaves[i].keys.holder == TL_HOLDER_PEER)
+      return true;
+  return false;
+}
+
+/* A machine that must not reset at least gives up the clients' address. */
+static struct tl_decision
+stay_up (const struct tl_takeover *t, enum tl_reason reason)
+{
+  return decide (t->serving ? TL_STEP_WITHDRAW : TL_STEP_WAIT, reason);
+}
+
+/* T4. */
+static struct tl_decision
+disks_lost (const struct tl_takeover *t)
+{
+  if (!peer_has_all (&t->node)) {
+    if (t->node.role != TL_PRIMARY || t->node.suspended)
+      return stay_up (t, TL_BECAUSE_POOL_SUSPENDED);
+    return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
+  }
+  if (has_only_copy (t))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
+  if (t->since_reset < TL_RESET_EVERY)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
+  return decide (TL_STEP_RESET, TL_BECAUSE_DISKS_LOST);
+}
+
+/* F5.  TL_STEP_NOTHING if no disk needs it. */
+static struct tl_decision
+free_disks (const struct tl_takeover *t)
+{
+  for (unsigned p = 0; p < t->n_pools && !t->busy; p++) {
+    const struct tl_pool_facts *pool = &t->pools[p];
+    struct tl_decision release = {TL_STEP_RELEASE, TL_BECAUSE_NONE, p};
+    struct tl_decision give = {TL_STEP_GIVE_BACK, TL_BECAUSE_NONE, p};
+
+    for (unsigned i = 0; i < pool->n_leaves; i++) {
+      if (tl_takeover_uses (t, release, &pool->leaves[i]))
+        return release;
+      if (pool->place == TL_POOL_AWAY &&
+          tl_takeover_uses (t, give, &pool->leaves[i]))
+        return give;
+    }
+  }
+  return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
+}
+
+/* The peer has said that it stops, and cannot serve when it returns. */
+static bool
+may_degrade (const struct tl_node_facts *node)
+{
+  return node->role == TL_PRIMARY && node->suspended && !node->connected &&
+         node->peer_stopped && node->policy == TL_POLICY_ERROR;
+}
+
+/* After a crash of both machines: no acknowledged write was ever missing from a
+ * valid spool, and the peer has no newer one.
+ */
+static bool
+may_restore (const struct tl_takeover *t)
+{
+  const struct tl_node_facts *node = &t->node;
+
+  return t->fence != TL_FENCE_OFF && t->lossless && node->connected &&
+         node->restored_confirmed && node->may_promote_restored &&
+         !node->may_promote;
+}
+
+static struct tl_decision
+watch_primary (const struct tl_takeover *t)
+{
+  if (t->node.suspended)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_SUSPENDED);
+  if (t->busy)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_BUSY);
+  if (t->serving && t->link_down_for >= TL_LOST_FOR) {
+    if (!peer_has_all (&t->node) || !t->peer_reports)
+      return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_BEHIND);
+    if (t->peer_link_down)
+      return decide (TL_STEP_WAIT, TL_BECAUSE_BOTH_LINKS_DOWN);
+    return decide (TL_STEP_MOVE, TL_BECAUSE_LINK_DOWN);
+  }
+  if (t->due)
+    return decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE);
+  return decide (TL_STEP_NOTHING, TL_BECAUSE_SERVES);
+}
+
+static struct tl_decision
+watch_role (const struct tl_takeover *t)
+{
+  if (t->node.presence != TL_NODE_ANSWERS)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_NO_NODE);
+  if (t->node.role == TL_PRIMARY)
+    return watch_primary (t);
+  if (peer_serves (&t->node))
+    return decide (TL_STEP_NOTHING, TL_BECAUSE_PEER_SERVES);
+  if (t->node.view == 0)
+    return decide (TL_STEP_NOTHING, TL_BECAUSE_NOT_CREATED);
+  if (may_restore (t))
+    return decide (TL_STEP_PROMOTE_RESTORED, TL_BECAUSE_NO_PRIMARY);
+  return decide (TL_STEP_WAIT, TL_BECAUSE_NO_PRIMARY);
+}
+
+struct tl_decision
+takeover_watch (const struct tl_takeover *t)
+{
+  struct tl_decision disks, next = watch_role (t);
+
+  if (may_degrade (&t->node))
+    return decide (TL_STEP_DEGRADE, TL_BECAUSE_PEER_STOPPED);
+  if (t->fence == TL_FENCE_OFF)
+    return next;
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (is_fenced (t, &t->pools[p]))
+      return has_only_copy (t) ? stay_up (t, TL_BECAUSE_ONLY_COPY)
+                               : decide (TL_STEP_RESET, TL_BECAUSE_FENCED);
+  if (t->lost_for >= TL_LOST_FOR)
+    next = disks_lost (t);
+  if (next.step != TL_STEP_NOTHING && next.step != TL_STEP_WAIT)
+    return next;
+  disks = free_disks (t);
+  return disks.step == TL_STEP_NOTHING ? next : disks;
+}
+
+struct tl_decision
+tl_takeover_advice (const struct tl_node_facts *node, enum tl_fence fence)
+{
+  struct tl_takeover alone = {.node = *node};
+  struct tl_decision next = takeover_watch (&alone);
+
+  if (next.reason != TL_BECAUSE_NO_PRIMARY)
+    return next;
+  if (node->may_promote)
+    return decide (TL_STEP_PROMOTE, TL_BECAUSE_PRIMARY_LOST);
+  if (node->may_promote_unknown)
+    return decide (fence == TL_FENCE_OFF ? TL_STEP_PROMOTE : TL_STEP_WAIT,
+                   TL_BECAUSE_PRIMARY_AWAY);
+  /* With `continue` the peer may have newer writes. */
+  if (node->may_promote_fenced && node->policy != TL_POLICY_CONTINUE)
+    return decide (TL_STEP_POWER_OFF, TL_BECAUSE_PRIMARY_LOST);
+  if (node->disk == TL_DISK_RESTORED)
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_RESTORED);
+  return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
+}

@@ -1,0 +1,164 @@
+/* The words of `next:`, and the facts that a node has itself. */
+#include "core/takeover.h"
+
+#include "internal.h"
+
+const char *
+tl_step_word (enum tl_step step)
+{
+  static const char *const words[TL_STEPS] = {
+      [TL_STEP_NOTHING] = "nothing",
+      [TL_STEP_WAIT] = "wait",
+      [TL_STEP_REFUSE] = "refuse",
+      [TL_STEP_SKIP] = "refuse",
+      [TL_STEP_DEGRADE] = "degrade",
+      [TL_STEP_PROBE] = "promote",
+      [TL_STEP_AWAIT_SILENCE] = "wait",
+      [TL_STEP_AWAIT_GRACE] = "wait",
+      [TL_STEP_AWAIT_SPOOL] = "wait",
+      [TL_STEP_AWAIT_REPORT] = "wait",
+      [TL_STEP_PROMOTE] = "promote",
+      [TL_STEP_PROMOTE_FENCED] = "promote",
+      [TL_STEP_PROMOTE_RESTORED] = "promote",
+      [TL_STEP_REGISTER] = "fence",
+      [TL_STEP_CONFIRM] = "fence",
+      [TL_STEP_READ_KEYS] = "fence",
+      [TL_STEP_PREEMPT] = "fence",
+      [TL_STEP_RESERVE] = "fence",
+      [TL_STEP_POWER_OFF] = "fence",
+      [TL_STEP_TAKE_OVER] = "import",
+      [TL_STEP_ATTACH] = "import",
+      [TL_STEP_READ_LOG] = "import",
+      [TL_STEP_SCAN] = "import",
+      [TL_STEP_IMPORT] = "import",
+      [TL_STEP_IMPORT_FORCED] = "import",
+      [TL_STEP_MOUNT] = "import",
+      [TL_STEP_SERVE] = "import",
+      [TL_STEP_MOVE] = "move",
+      [TL_STEP_WITHDRAW] = "move",
+      [TL_STEP_EXPORT] = "move",
+      [TL_STEP_DETACH] = "move",
+      [TL_STEP_SWITCHOVER] = "move",
+      [TL_STEP_SWITCHOVER_FORCED] = "move",
+      [TL_STEP_GIVE_BACK] = "give-back",
+      [TL_STEP_RELEASE] = "give-back",
+      [TL_STEP_RESET] = "reset",
+  };
+
+  return words[step];
+}
+
+static const struct {
+  const char *word, *text;
+} reasons[TL_REASONS] = {
+    [TL_BECAUSE_NONE] = {"none", ""},
+    [TL_BECAUSE_SERVES] = {"serves", "this node is Primary"},
+    [TL_BECAUSE_PEER_SERVES] = {"peer-serves", "the peer is Primary"},
+    [TL_BECAUSE_NOT_CREATED] = {"not-created",
+                                "this node has no record of the volume"},
+    [TL_BECAUSE_NO_NODE] = {"no-node", "the node does not answer"},
+    [TL_BECAUSE_NO_PRIMARY] = {"no-primary", "neither node is Primary"},
+    [TL_BECAUSE_NOT_PRIMARY] = {"not-primary", "this node is not Primary"},
+    [TL_BECAUSE_PRIMARY_LIVES] = {"primary-lives",
+                                  "the peer is Primary and connected"},
+    [TL_BECAUSE_PRIMARY_LOST] = {"primary-lost",
+                                 "no Primary is connected, and this node has "
+                                 "every acknowledged write"},
+    [TL_BECAUSE_PRIMARY_AWAY] = {"arbiter-decides",
+                                 "no Primary is connected, and the arbiter "
+                                 "decides whether this node takes over"},
+    [TL_BECAUSE_LACKS_WRITES] = {"lacks-writes",
+                                 "this node may lack acknowledged writes"},
+    [TL_BECAUSE_SUSPENDED] = {"suspended", "the volume is suspended"},
+    [TL_BECAUSE_BUSY] = {"busy", "a failover or a move is in progress"},
+    [TL_BECAUSE_PEER_STOPPED] = {"peer-stopped",
+                                 "the peer has shut down cleanly"},
+    [TL_BECAUSE_PEER_BEHIND] = {"peer-behind",
+                                "the peer is not ready to take over"},
+    [TL_BECAUSE_PEER_SPOOL_FILLS] = {"peer-spool-fills",
+                                     "the peer's spool is not in sync yet"},
+    [TL_BECAUSE_PEER_HAS_ONLY_COPY] = {"peer-has-only-copy",
+                                       "the other machine may have the only "
+                                       "copy of another volume"},
+    [TL_BECAUSE_OTHER_UNDECIDED] = {"other-undecided",
+                                    "another volume of this machine has no "
+                                    "Primary yet"},
+    [TL_BECAUSE_NOT_EXPORTED] = {"not-exported",
+                                 "the other machine has not exported the pool"},
+    [TL_BECAUSE_IMPORTING] = {"importing", "an earlier import has not ended"},
+    [TL_BECAUSE_POOL_SUSPENDED] = {"pool-suspended",
+                                   "the pool cannot reach its disks"},
+    [TL_BECAUSE_STRANGER_KEY] = {"foreign-key",
+                                 "a disk has a reservation key of neither "
+                                 "machine"},
+    [TL_BECAUSE_TOO_FEW_DISKS] = {"too-few-disks",
+                                  "too few disks answer to fence the other "
+                                  "machine"},
+    [TL_BECAUSE_FENCE_FAILS] = {"fence-fails",
+                                "the arbiter or a disk has refused the fence"},
+    [TL_BECAUSE_FENCED] = {"fenced",
+                           "the other machine has reserved the pool's disks"},
+    [TL_BECAUSE_DISKS_LOST] = {"disks-lost",
+                               "the pool has lost its disks, and the peer has "
+                               "every write"},
+    [TL_BECAUSE_ONLY_COPY] = {"only-copy",
+                              "the pool is unusable here, but a reset could "
+                              "lose the only copy of a volume"},
+    [TL_BECAUSE_RESET_RECENTLY] = {"reset-recently",
+                                   "the pool has lost its disks again within "
+                                   "an hour of the last reset"},
+    [TL_BECAUSE_LINK_DOWN] = {"link-down", "the link to the clients is down"},
+    [TL_BECAUSE_BOTH_LINKS_DOWN] = {"both-links-down",
+                                    "the link to the clients is down on both "
+                                    "machines"},
+    [TL_BECAUSE_RESTORED] = {"restored",
+                             "this node was restored from its spool, and the "
+                             "last writes may be missing"},
+};
+
+const char *
+tl_reason_word (enum tl_reason reason)
+{
+  return reasons[reason].word;
+}
+
+const char *
+tl_reason_text (enum tl_reason reason)
+{
+  return reasons[reason].text;
+}
+
+void
+tl_core_facts (const struct tl_core *c, uint64_t now,
+               struct tl_node_facts *facts)
+{
+  struct tl_status s;
+
+  tl_core_status (c, now, &s);
+  *facts = (struct tl_node_facts){
+      .presence = TL_NODE_ANSWERS,
+      .view = s.view.number,
+      .members = s.view.n_members,
+      .named_primary = strcmp (s.view.primary, c->node) == 0,
+      .role = s.role,
+      .disk = s.disk,
+      .copies = s.copies,
+      .suspended = s.suspended,
+      .handed_over = s.handed_over,
+      .policy = c->config.policy,
+      .arbiter = c->config.arbiter,
+      .may_promote = s.may_promote,
+      .may_promote_fenced = s.may_promote_fenced,
+      .may_promote_restored = s.may_promote_restored,
+      .may_promote_unknown = s.may_promote_unknown,
+      .restored_confirmed = s.restored_counts && s.restored_confirmed,
+      .spool_in_sync = s.spool == TL_SPOOL_FOLLOWS && !s.spool_ram_only &&
+                       s.spool_behind == 0,
+      .connected = s.peer_known,
+      .peer_role = s.peer_known ? s.peer_role : TL_SECONDARY,
+      .peer_disk = s.peer_disk,
+      .peer_spool_fills =
+          s.peer_spool == TL_SPOOL_WAITS || s.peer_spool == TL_SPOOL_FILLING,
+      .peer_stopped = s.peer_stopped,
+  };
+}
