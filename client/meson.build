@@ -58,6 +58,7 @@ twinlog = executable('twinlog', 'main.c',
   install: true)
 
 twinlog_unit = executable('twinlog-unit',
+  'unit/arbiter_disks.c',
   'unit/failover.c',
   'unit/main.c',
   'unit/partition.c',

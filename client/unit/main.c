@@ -18,7 +18,7 @@ static const char usage[] =
     "configures.\n"
     "\n"
     "  prepare   give USER the files and devices that the node has to open\n"
-    "  release   take back the partition of its spool\n"
+    "  release   take back the partitions of its spool and its arbiter\n"
     "  failover  run the command of notify=, if that runs twinlog-failover\n";
 
 static int

@@ -44,8 +44,8 @@ unit_lend_partition (const char *file, const char *path, int fd,
   return status;
 }
 
-int
-unit_release (const char *file)
+static int
+release_spool (const char *file)
 {
   char name[PATH_MAX], device[4096], why[TL_WHY];
   FILE *note = tl_file_stream (note_of (file, name), TL_FILE_OWN, why);
@@ -66,4 +66,12 @@ unit_release (const char *file)
   if (fd != -1)
     close (fd);
   return status;
+}
+
+int
+unit_release (const char *file)
+{
+  int spool = release_spool (file), arbiter = unit_release_arbiter (file);
+
+  return spool != TL_DONE ? spool : arbiter;
 }

@@ -322,5 +322,7 @@ unit_prepare (const struct tl_node_config *config, const struct passwd *user)
   lend_directory (&job, config->nbd, ALL);
   lend_directory (&job, config->state, ALL);
   lend (&job, config->file, R_OK);
+  if (config->arbiter_disks && job.status == TL_DONE)
+    unit_lend_arbiter (config, user);
   return job.status;
 }

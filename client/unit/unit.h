@@ -19,8 +19,17 @@ int unit_prepare (const struct tl_node_config *config,
 int unit_lend_partition (const char *file, const char *path, int fd,
                          const struct passwd *user);
 
-/* Take that back, whatever FILE says by now. */
+/* Let USER use the partitions of arbiter-disks=, also those that appear later.
+ * It only warns of a partition that it cannot lend.
+ */
+void unit_lend_arbiter (const struct tl_node_config *config,
+                        const struct passwd *user);
+
+/* Take back what was lent, whatever FILE says by now: all partitions, or those
+ * of the arbiter.
+ */
 int unit_release (const char *file);
+int unit_release_arbiter (const char *file);
 
 /* Become the command of notify=, if it is one for a failover.  TOLD is what the
  * node sent; it is changed.

@@ -2,9 +2,11 @@
 has a /run and a /var/lib of its own, and devices only under names of its own.
 """
 
+import contextlib
 import os
 import pwd
 import shutil
+import struct
 import sys
 
 from lib import confine, pair
@@ -12,6 +14,7 @@ from lib.files import PRECIOUS, directory, fails, link, read, write
 
 UNIT = os.path.join(pair.BUILD, 'client/twinlog-unit')
 USER = pwd.getpwnam('nobody').pw_uid
+RULE = '/run/udev/rules.d/99-twinlog-slog0.conf.rules'
 DATA = b'x' * pair.BLOCK
 
 
@@ -44,6 +47,20 @@ def start(node):
 
 def may(*words):
     return pair.run([*confine.as_user(USER), *words]).returncode == 0
+
+
+@contextlib.contextmanager
+def own_disk(*options):
+    """A blank loop device."""
+    image = write(f'{pair.make_directory()}/image')
+    os.truncate(image, 16 * pair.MIB)
+    loop = pair.run(['losetup', '--find', '--show', *options,
+                     image]).stdout.strip()
+    if not loop:
+        pair.skip('no loop device')
+    with open(loop, 'rb'):
+        pair.run(['losetup', '--detach', loop])  # once it is closed
+        yield loop
 
 
 def test_confined():
@@ -161,6 +178,47 @@ def test_partition():
         pair.equal(os.stat(device).st_mode & 0o777, 0o600, 'mode')
 
 
+def test_arbiter_disks():
+    """One partition exists, one is missing, and one is held by another use."""
+    with own_disk() as free, own_disk() as held:
+        there, busy = pair.twin_of(free), pair.twin_of(held)
+        named, gone = link(there, f'{there}-by-id', 0), f'{there}-gone-part9'
+        path = configure(new_node(),
+                         **{'arbiter-disks': f'{named}, {gone}, {busy}'})
+        holder = os.open(held, os.O_RDONLY | os.O_EXCL)
+        for _ in range(2):  # also after a node that was never released
+            said = pair.run([UNIT, 'prepare', path, 'nobody'])
+            pair.equal(said.returncode, 0, said.stderr)
+            pair.contains(said.stderr, [f'{gone}: not lent', 'in use'], 'it')
+            pair.check(may('test', '-r', named, '-a', '-w', named), 'not lent')
+        os.close(holder)
+        pair.check(not may('test', '-r', busy), 'one that is in use was lent')
+        pair.contains(read(RULE), [f'SYMLINK=="{each[5:]}", OWNER="{USER}"'
+                                   for each in (named, gone)], 'the rule')
+        pair.check(busy[5:] not in read(RULE), 'the rule lends one in use')
+        os.unlink(path)
+        fails([UNIT, 'release', path], 0, [])
+        pair.check(not may('test', '-r', named), 'it was not taken back')
+        pair.check(not os.path.exists(RULE), 'the rule is left')
+
+
+def test_arbiter_table():
+    """The other machine has partitioned the disk since this one read it."""
+    with own_disk('--partscan') as loop:
+        disk, name = pair.twin_of(loop), os.path.basename(loop)
+        with open(loop, 'r+b', buffering=0) as device:
+            device.seek(446)
+            device.write(struct.pack('<4xB3xII48xH', 0x83, 2048, 8192, 0xaa55))
+            os.fsync(device.fileno())
+            found = f'/sys/block/{name}/{name}p1'
+            pair.check(not os.path.exists(found), 'it was read too early')
+            path = configure(new_node(), **{'arbiter-disks': f'{disk}-part1'})
+            pair.equal(pair.run([UNIT, 'prepare', path, 'nobody']).returncode,
+                       0, 'status')
+            pair.check(os.path.exists(found), 'the table was not read')
+        fails([UNIT, 'release', path], 0, [])
+
+
 def test_cpu_latency():
     device = '/dev/cpu_dma_latency'
     if not os.path.exists(device):
@@ -216,4 +274,5 @@ if __name__ == '__main__':
             sys.executable, *sys.argv])
     pair.main(test_confined, test_after_root, test_first_start, test_not_given,
               test_not_mounted, test_beside_root, test_partition,
-              test_cpu_latency, test_failover)
+              test_arbiter_disks, test_arbiter_table, test_cpu_latency,
+              test_failover)
