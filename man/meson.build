@@ -67,6 +67,6 @@ test('manual', python,
 test('installed', python,
   args: files('../tests/man/check-installed'),
   env: test_environment,
-  depends: [plugin, twinlog, twinlog_unit, pages],
+  depends: [plugin, twinlog, twinlog_serve, twinlog_unit, pages],
   suite: 'integration',
   timeout: 120)

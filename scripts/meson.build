@@ -27,6 +27,10 @@ install_subdir('udev', install_dir: lib / 'udev/rules.d',
 install_subdir('systemd', install_dir: lib / 'systemd/system',
   strip_directory: true)
 
+install_symlink('twinlog-generator',
+  install_dir: lib / 'systemd/system-generators',
+  pointing_to: get_option('prefix') / get_option('bindir') / 'twinlog-serve')
+
 # `twinlog attach` needs this module of the kernel.
 install_data('modules-load.conf', rename: 'twinlog.conf',
   install_dir: lib / 'modules-load.d')

@@ -31,6 +31,7 @@ integration_tests = {
   'removed': 60,
   'resync': 120,
   'runner': 60,
+  'serve': 120,
   'sigterm': 120,
   'spool': 90,
   'spool_crash': 180,
@@ -57,7 +58,7 @@ integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',
   'state_file', 'status_waits', 'status_watch', 'tls', 'trace', 'units', 'user',
   'zero']
 
-integration_depends = [plugin, twinlog, twinlog_unit]
+integration_depends = [plugin, twinlog, twinlog_serve, twinlog_unit]
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()
   integration_depends += executable('twinlog-filter', 'filter.c',

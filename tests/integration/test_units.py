@@ -5,6 +5,7 @@ that runs them.
 
 import os
 import re
+import shlex
 import signal
 import subprocess
 
@@ -159,18 +160,51 @@ def test_units():
     print('  ' + result.stdout.splitlines()[-1], flush=True)
 
 
+def setting(unit, key):
+    with open(os.path.join(UNITS, unit)) as file:
+        text = file.read().replace('\\\n', ' ')
+    return re.findall(f'(?m)^{key}=(.*)', text)[-1]
+
+
+def test_stop_outlasts_move():
+    """The stop of the node waits for the stop job of the pools."""
+    pair.contains(setting('twinlog@.service', 'ExecStop'),
+                  ['systemctl stop twinlog-pools@'], 'the stop of the node')
+    node, pools = (int(setting(unit, 'TimeoutStopSec'))
+                   for unit in ('twinlog@.service', 'twinlog-pools@.service'))
+    pair.check(node >= pools + 10, f'{node} s for a job of {pools} s')
+    # Otherwise the job takes that time once more, after a SIGTERM.
+    pair.equal(setting('twinlog-pools@.service', 'TimeoutStopFailureMode'),
+               'kill', 'after a timeout')
+
+
+def test_agent_exits():
+    """The pools leave only if the agent is stopped, not if it has exited."""
+    pair.equal(setting('twinlog-pools@.service', 'Restart'), 'always', 'policy')
+    line = setting('twinlog-pools@.service', 'ExecStop')
+    for old, new in (('$OPTIONS', '--share "a b"'), ('$$', '$'),
+                     ('twinlog-pools', 'printf [%s]')):
+        line = line.replace(old, new)
+    for main, expected in (({}, ''),
+                           ({'MAINPID': '7'}, '[%i][--leave][--share][a b]')):
+        result = pair.run(shlex.split(line),
+                          env={'PATH': os.environ['PATH'], **main})
+        pair.equal((result.returncode, result.stdout), (0, expected), str(main))
+
+
 def cycles(units):
-    """What systemd says of ordering cycles when it starts twinlog-pools@ and
-    UNITS, each of which is the lines of its section [Unit].
+    """What systemd says of ordering cycles when it starts twinlog-pools@, the
+    services and UNITS, each of which is the lines of its section [Unit].
     """
     directory = pair.make_directory()
     texts = {}
     for name in os.listdir(UNITS):
         with open(os.path.join(UNITS, name)) as file:  # no program is installed
-            texts[name] = re.sub(r'(?m)^(Exec\w+)=[^\\\n]*', r'\1=/bin/true ',
+            texts[name] = re.sub(r'(?m)^(Exec\w+)=\+?', r'\1=/bin/true ',
                                  file.read())
     for name, lines in {**units, 'all.target': (
-            f'Wants=twinlog-pools@slog0.service {" ".join(units)}')}.items():
+            'Wants=twinlog-pools@slog0.service twinlog-serving@slog0.target '
+            + ' '.join(units))}.items():
         texts[name] = f'[Unit]\n{lines}\n' + (
             '[Service]\nExecStart=/bin/true\n' if '.service' in name else '')
     for name, text in texts.items():
@@ -181,7 +215,7 @@ def cycles(units):
         env={**os.environ,
              'SYSTEMD_UNIT_PATH': f'{directory}:/lib/systemd/system'})
     return [line for line in (result.stdout + result.stderr).splitlines()
-            if 'ordering cycle' in line]
+            if 'ordering cycle' in line or f'{directory}/twinlog' in line]
 
 
 def test_servers_after_pools():
@@ -194,18 +228,29 @@ def test_servers_after_pools():
         'zfs-zed.service': '',
         'zfs.target': 'Wants=zfs-import.target zfs-mount.service'
                       ' zfs-share.service zfs-zed.service',
-        'nfs-server.service': 'After=twinlog-pools@slog0.service',
-        'smb.service': 'After=twinlog-pools@slog0.service',
+        'network.target': '',
+        'network-online.target': 'After=network.target',
+        'rpcbind.service': 'DefaultDependencies=no',
+        'rpc_pipefs.target': '',
+        'nfs-server.service': 'DefaultDependencies=no\n'
+                              'After=network-online.target local-fs.target'
+                              ' rpcbind.service twinlog-pools@slog0.service',
+        'rpc-statd-notify.service': 'After=nfs-server.service',
+        'smb.service': 'After=twinlog-pools@slog0.service'
+                       ' twinlog-address@slog0.service',
     }
     # OpenZFS 2.1 shares after the NFS server starts, later releases before.
     for order in ('After', 'Before'):
         units['zfs-share.service'] = 'After=zfs-mount.service smb.service\n' \
                                      f'{order}=nfs-server.service'
         pair.equal(cycles(units), [], f'cycles with {order}')
-    units['zfs.target'] += '\nBefore=twinlog-pools@slog0.service'
-    pair.check(cycles(units), 'a cycle is not noticed')
+    for unit, line in (('zfs.target', 'Before=twinlog-pools@slog0.service'),
+                       ('smb.service', 'Before=twinlog-nfs@slog0.service')):
+        pair.check(cycles({**units, unit: f'{units[unit]}\n{line}'}),
+                   f'a cycle with {line} is not noticed')
 
 
 if __name__ == '__main__':
     pair.main(test_reboot, test_not_exported, test_busy, test_late_switchover,
-              test_dry_run, test_units, test_servers_after_pools)
+              test_dry_run, test_units, test_stop_outlasts_move,
+              test_agent_exits, test_servers_after_pools)

@@ -3,6 +3,6 @@
 test('package', python,
   args: files('test_package.py'),
   env: test_environment,
-  depends: [bench_depends, twinlog_unit],
+  depends: [bench_depends, twinlog_serve, twinlog_unit],
   suite: 'integration',
   timeout: 1200)

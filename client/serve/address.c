@@ -1,0 +1,180 @@
+/* The floating address.  A note in /run says what was added, since the
+ * configuration may have changed by the time of the stop.
+ */
+#include "serve/serve.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <linux/rtnetlink.h>
+#include <netlink/attr.h>
+#include <netlink/msg.h>
+#include <netlink/netlink.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define REPEATS 4 /* of the announcement, one a second */
+
+static const char *
+note_of (const struct serve_config *config, char path[PATH_MAX])
+{
+  snprintf (path, PATH_MAX, "/run/twinlog-%s.address", config->volume);
+  return path;
+}
+
+static int
+describe (struct nl_msg *message, const struct serve_address *address)
+{
+  /* Deprecated, so that this machine's own connections do not use it. */
+  const struct ifa_cacheinfo life = {.ifa_prefered = 0, .ifa_valid = ~0U};
+  bool v6 = address->ip.any.sa_family == AF_INET6;
+  struct ifaddrmsg head = {.ifa_family = address->ip.any.sa_family,
+                           .ifa_prefixlen = address->prefix,
+                           .ifa_flags = v6 ? IFA_F_NODAD : 0,
+                           .ifa_index = if_nametoindex (address->interface)};
+  int r = nlmsg_append (message, &head, sizeof head, NLMSG_ALIGNTO);
+
+  if (r < 0)
+    return r;
+  if (!v6)
+    return nla_put (message, IFA_LOCAL, 4, &address->ip.v4.sin_addr);
+  r = nla_put (message, IFA_LOCAL, 16, &address->ip.v6.sin6_addr);
+  return r < 0 ? r : nla_put (message, IFA_CACHEINFO, sizeof life, &life);
+}
+
+/* 0, or an error of libnl. */
+static int
+change (const struct serve_address *address, int type, int flags)
+{
+  struct nl_msg *message = nlmsg_alloc_simple (type, flags);
+  struct nl_sock *kernel = nl_socket_alloc ();
+  int r = message && kernel ? describe (message, address) : -NLE_NOMEM;
+
+  if (r >= 0)
+    r = nl_connect (kernel, NETLINK_ROUTE);
+  if (r >= 0)
+    r = nl_send_auto (kernel, message);
+  if (r >= 0)
+    r = nl_wait_for_ack (kernel);
+  nlmsg_free (message);
+  nl_socket_free (kernel);
+  return r;
+}
+
+bool
+serve_address_is_here (const struct serve_address *address)
+{
+  const union serve_socket *ours = &address->ip;
+  struct ifaddrs *all;
+  bool found = false;
+
+  if (getifaddrs (&all) == -1)
+    return false;
+  for (const struct ifaddrs *one = all; one && !found; one = one->ifa_next) {
+    const union serve_socket *ip = (const void *)one->ifa_addr;
+
+    if (ip && ip->any.sa_family == ours->any.sa_family)
+      found = ip->any.sa_family == AF_INET
+                  ? ip->v4.sin_addr.s_addr == ours->v4.sin_addr.s_addr
+                  : IN6_ARE_ADDR_EQUAL (&ip->v6.sin6_addr, &ours->v6.sin6_addr);
+  }
+  freeifaddrs (all);
+  return found;
+}
+
+/* The stop of the unit kills this process. */
+static void
+repeat_announcement (const struct serve_address *address)
+{
+  if (fork () != 0)
+    return;
+  for (int i = 0; i < REPEATS; i++) {
+    sleep (1);
+    if (serve_address_is_here (address))
+      serve_announce (address);
+  }
+  _exit (0);
+}
+
+int
+serve_address_start (const struct serve_config *config)
+{
+  const struct serve_address *address = &config->address;
+  char note[PATH_MAX];
+  int r;
+
+  if (!address->text[0])
+    return TL_DONE;
+  r = serve_can_start (config);
+  if (r == TL_DONE)
+    r = serve_address_stop (config);
+  if (r != TL_DONE)
+    return r;
+  /* The stop would remove an address that this machine needs. */
+  if (serve_address_is_here (address))
+    return serve_complain (TL_FAILED,
+                           "%s: serve-address: this machine already has %s; "
+                           "choose an unused address, or remove it from the "
+                           "network configuration",
+                           config->file, address->text);
+  if (!serve_write (note_of (config, note), "%s/%u %s\n", address->text,
+                    address->prefix, address->interface))
+    return serve_complain (TL_FAILED, "cannot write %s: %m; run this as root",
+                           note);
+  r = change (address, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL);
+  if (r < 0) {
+    unlink (note);
+    return serve_complain (
+        TL_FAILED, "cannot add %s to %s: %s; run twinlog-serve check %s",
+        address->text, address->interface, nl_geterror (r), config->file);
+  }
+  if (!serve_announce (address))
+    serve_complain (TL_DONE,
+                    "cannot announce %s on %s: %m; clients will find it when "
+                    "their neighbour caches expire",
+                    address->text, address->interface);
+  repeat_announcement (address);
+  return TL_DONE;
+}
+
+/* By default, the removal of the first IPv4 address of a subnet also removes
+ * the others, such as the address of another volume.
+ */
+static int
+remove_alone (const struct serve_address *address)
+{
+  char path[PATH_MAX], before[8];
+  bool changed;
+  int r;
+
+  snprintf (path, sizeof path, "/proc/sys/net/ipv4/conf/%s/promote_secondaries",
+            address->interface);
+  changed = serve_read (path, before, sizeof before) &&
+            strcmp (before, "0") == 0 && serve_write (path, "1");
+  r = change (address, RTM_DELADDR, 0);
+  if (changed)
+    serve_write (path, "0");
+  return r;
+}
+
+int
+serve_address_stop (const struct serve_config *config)
+{
+  struct serve_address address;
+  char note[PATH_MAX], text[128];
+
+  if (!serve_read (note_of (config, note), text, sizeof text))
+    return errno == ENOENT
+               ? TL_DONE
+               : serve_complain (TL_FAILED, "cannot read %s: %m", note);
+  if (serve_parse_address (&address, text)) {
+    int r = remove_alone (&address);
+
+    if (r < 0 && serve_address_is_here (&address))
+      return serve_complain (TL_FAILED,
+                             "cannot remove %s from %s: %s; use ip address del",
+                             address.text, address.interface, nl_geterror (r));
+  }
+  unlink (note);
+  return TL_DONE;
+}

@@ -1,0 +1,166 @@
+/* The two parameters of the services, and the small files that they keep. */
+#include "serve/serve.h"
+
+#include "config/parameters.h"
+#include "config/typed.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SUFFIX ".conf"
+
+struct reading {
+  const char *file;
+  struct tl_parameters parameters;
+};
+
+static int
+take (void *opaque, const char *key, const char *value, unsigned line,
+      char *error, size_t error_size)
+{
+  struct reading *reading = opaque;
+  char text[PATH_MAX], why[SERVE_WHY];
+  const char *bad;
+
+  if (tl_typed_compare (key, "serve-address") != 0 &&
+      tl_typed_compare (key, "serve-nfs") != 0)
+    return 0;
+  snprintf (text, sizeof text, "%s", value);
+  bad = tl_typed_clean (text, false, true, why, sizeof why);
+  if (!bad &&
+      tl_parameters_set (&reading->parameters, key, text, why, sizeof why) == 0)
+    return 0;
+  snprintf (error, error_size, "%s:%u: %s", reading->file, line,
+            bad ? bad : why);
+  return -1;
+}
+
+bool
+serve_parse_address (struct serve_address *address, const char *text)
+{
+  char ip[INET6_ADDRSTRLEN], prefix[4];
+  void *bytes = &address->ip.v4.sin_addr;
+
+  memset (address, 0, sizeof *address);
+  if (sscanf (text, "%45[^/]/%3[0-9] %15s", ip, prefix, address->interface) !=
+      3)
+    return false;
+  address->prefix = (unsigned)strtoul (prefix, NULL, 10);
+  address->ip.any.sa_family = strchr (ip, ':') ? AF_INET6 : AF_INET;
+  if (address->ip.any.sa_family == AF_INET6)
+    bytes = &address->ip.v6.sin6_addr;
+  return inet_pton (address->ip.any.sa_family, ip, bytes) == 1 &&
+         inet_ntop (address->ip.any.sa_family, bytes, address->text,
+                    sizeof address->text);
+}
+
+static void
+name_volume (struct serve_config *config)
+{
+  const char *name = basename (config->file);
+  size_t length = strlen (name);
+
+  if (length > strlen (SUFFIX) &&
+      strcmp (name + length - strlen (SUFFIX), SUFFIX) == 0)
+    length -= strlen (SUFFIX);
+  snprintf (config->volume, sizeof config->volume, "%.*s", (int)length, name);
+}
+
+bool
+serve_configure (struct serve_config *config, const char *file,
+                 char why[SERVE_WHY])
+{
+  static const struct tl_host host; /* neither parameter needs it */
+  struct reading reading = {.file = file};
+  const struct tl_node_config *given = &reading.parameters.config;
+  bool good;
+
+  *config = (struct serve_config){.file = file};
+  name_volume (config);
+  tl_parameters_init (&reading.parameters, &host);
+  good = tl_ini_read (file, take, &reading, why, SERVE_WHY) == 0;
+  if (good && given->serve_nfs)
+    snprintf (config->nfs, sizeof config->nfs, "%s", given->serve_nfs);
+  if (good && given->serve_address &&
+      !serve_parse_address (&config->address, given->serve_address)) {
+    snprintf (why, SERVE_WHY,
+              "%s: serve-address=%s: expected ADDRESS/PREFIX INTERFACE", file,
+              given->serve_address);
+    good = false;
+  }
+  tl_parameters_clear (&reading.parameters);
+  return good;
+}
+
+bool
+serve_find_nfs (const char *directory, const char *except, char file[PATH_MAX])
+{
+  struct serve_config config;
+  char why[SERVE_WHY];
+  bool found = false;
+  glob_t files;
+
+  snprintf (file, PATH_MAX, "%s/*" SUFFIX, directory);
+  if (glob (file, 0, NULL, &files) != 0)
+    return false;
+  for (size_t i = 0; i < files.gl_pathc && !found; i++) {
+    snprintf (file, PATH_MAX, "%s", files.gl_pathv[i]);
+    found = serve_configure (&config, file, why) && config.nfs[0] &&
+            !(except && strcmp (config.volume, except) == 0);
+  }
+  globfree (&files);
+  return found;
+}
+
+int
+serve_complain (int status, const char *format, ...)
+{
+  char line[2 * PATH_MAX];
+  va_list arguments;
+
+  va_start (arguments, format);
+  vsnprintf (line, sizeof line, format, arguments);
+  va_end (arguments);
+  fprintf (stderr, "twinlog-serve: %s\n", line);
+  return status;
+}
+
+bool
+serve_write (const char *path, const char *format, ...)
+{
+  int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  va_list arguments;
+  int written, error;
+
+  if (fd == -1)
+    return false;
+  va_start (arguments, format);
+  written = vdprintf (fd, format, arguments);
+  va_end (arguments);
+  error = errno;
+  close (fd);
+  errno = error;
+  return written >= 0;
+}
+
+bool
+serve_read (const char *path, char *line, size_t size)
+{
+  int fd = open (path, O_RDONLY | O_CLOEXEC);
+  ssize_t n;
+
+  if (fd == -1)
+    return false;
+  n = read (fd, line, size - 1);
+  close (fd);
+  line[n > 0 ? n : 0] = '\0';
+  line[strcspn (line, "\n")] = '\0';
+  return n != -1;
+}

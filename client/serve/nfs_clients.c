@@ -1,0 +1,191 @@
+/* Calls the NFS clients back after a move.  This belongs to the start of the
+ * server, not to that of the address: a client that is notified outside of the
+ * grace period loses its locks.
+ */
+#include "serve/serve.h"
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <netinet/tcp.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define LIST "connections" /* lines of SERVER-PORT CLIENT CLIENT-PORT */
+#define TICKLES 3          /* one a second */
+#define RECORD_SECONDS 5
+#define HOSTS SERVE_NFS_RUN "/hosts"
+#define EMPTY SERVE_NFS_RUN "/empty"
+#define STATD SERVE_NFS_RUN "/statd"
+
+/* sm-notify sends from an address only if the address has a name.  Unless
+ * /etc/hosts has one, the name is the address itself, which needs no DNS.
+ */
+static bool
+name_address (const struct serve_address *address)
+{
+  FILE *from = fopen ("/etc/hosts", "re"), *to = fopen (HOSTS, "we");
+  int c;
+
+  while (from && to && (c = getc (from)) != EOF)
+    putc (c, to);
+  if (from)
+    fclose (from);
+  if (!to)
+    return false;
+  fprintf (to, "\n%s %s\n", address->text, address->text);
+  return fclose (to) == 0 &&
+         mount (HOSTS, "/etc/hosts", NULL, MS_BIND, NULL) == 0;
+}
+
+/* sm-notify first moves all records from sm to sm.bak, and deletes each after
+ * the notification.  The old records are in sm.bak already.  A record in sm is
+ * from a client that has reached the new server, and must stay for the next
+ * move.  The owner of sm is the user that sm-notify runs as.
+ */
+static bool
+hide_new_records (void)
+{
+  struct stat real;
+
+  mkdir (EMPTY, 0700);
+  return stat (STATD "/sm", &real) == 0 &&
+         chown (EMPTY, real.st_uid, real.st_gid) == 0 &&
+         mount (EMPTY, STATD "/sm", NULL, MS_BIND, NULL) == 0;
+}
+
+static void
+notify_lock_holders (const struct serve_address *address)
+{
+  pid_t child = fork ();
+
+  if (child > 0)
+    return;
+  if (child == 0 && unshare (CLONE_NEWNS) == 0 && name_address (address) &&
+      hide_new_records ())
+    execlp ("sm-notify", "sm-notify", "-f", "-P", STATD, "-v", address->text,
+            (char *)NULL);
+  serve_complain (TL_FAILED, "cannot run sm-notify: %m; NFSv3 clients lose "
+                             "their locks");
+  if (child == 0)
+    _exit (TL_FAILED);
+}
+
+static void *
+bytes_of (union serve_socket *ip)
+{
+  return ip->any.sa_family == AF_INET ? (void *)&ip->v4.sin_addr
+                                      : (void *)&ip->v6.sin6_addr;
+}
+
+static void
+tickle_all (const struct serve_address *address, int directory)
+{
+  int fd = openat (directory, LIST, O_RDONLY | O_CLOEXEC);
+  FILE *list = fd == -1 ? NULL : fdopen (fd, "r");
+  union serve_socket server = address->ip, client = address->ip;
+  char ours[6], ip[INET6_ADDRSTRLEN], theirs[6];
+
+  if (!list)
+    return;
+  while (fscanf (list, "%5s %45s %5s", ours, ip, theirs) == 3) {
+    server.v4.sin_port = htons ((uint16_t)strtoul (ours, NULL, 10));
+    client.v4.sin_port = htons ((uint16_t)strtoul (theirs, NULL, 10));
+    if (inet_pton (client.any.sa_family, ip, bytes_of (&client)) == 1)
+      serve_tickle (&server, &client);
+  }
+  fclose (list);
+}
+
+/* The kernel prints an address as words of 32 bits in the machine's order. */
+static void
+parse_words (const char *hex, uint32_t words[4])
+{
+  memset (words, 0, 4 * sizeof *words);
+  for (size_t i = 0; i < strlen (hex) / 8; i++) {
+    char word[9] = "";
+
+    memcpy (word, hex + 8 * i, 8);
+    words[i] = (uint32_t)strtoul (word, NULL, 16);
+  }
+}
+
+/* The established connections to ADDRESS, to be freed; or NULL. */
+static char *
+list_connections (const struct serve_address *address)
+{
+  union serve_socket server = address->ip;
+  int family = server.any.sa_family;
+  FILE *table =
+      fopen (family == AF_INET ? "/proc/net/tcp" : "/proc/net/tcp6", "re");
+  char line[256], local[33], ours[5], remote[33], theirs[5], state[3];
+  char ip[INET6_ADDRSTRLEN], *text = NULL;
+  uint32_t words[4];
+  size_t size;
+  FILE *list = table ? open_memstream (&text, &size) : NULL;
+
+  while (list && fgets (line, sizeof line, table)) {
+    if (sscanf (line, "%*s %32[^:]:%4s %32[^:]:%4s %2s", local, ours, remote,
+                theirs, state) != 5 ||
+        strtoul (state, NULL, 16) != TCP_ESTABLISHED)
+      continue;
+    parse_words (local, words);
+    if (memcmp (words, bytes_of (&server), family == AF_INET ? 4 : 16) != 0)
+      continue;
+    parse_words (remote, words);
+    fprintf (list, "%lu %s %lu\n", strtoul (ours, NULL, 16),
+             inet_ntop (family, words, ip, sizeof ip),
+             strtoul (theirs, NULL, 16));
+  }
+  if (list)
+    fclose (list);
+  if (table)
+    fclose (table);
+  return text;
+}
+
+static bool
+store (int directory, const char *text)
+{
+  int fd = openat (directory, LIST ".new",
+                   O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  bool good = fd != -1 && dprintf (fd, "%s", text) >= 0 &&
+              renameat (directory, LIST ".new", directory, LIST) == 0 &&
+              fsync (fd) == 0;
+
+  if (fd != -1)
+    close (fd);
+  return good;
+}
+
+void
+serve_clients (const struct serve_address *address, int directory)
+{
+  char *stored = NULL;
+
+  signal (SIGCHLD, SIG_IGN);
+  while (!serve_address_is_here (address))
+    usleep (50 * 1000);
+  serve_announce (address); /* the answers must not go to the old machine */
+  notify_lock_holders (address);
+  for (int i = 0; i < TICKLES; i++) {
+    tickle_all (address, directory);
+    sleep (1);
+  }
+  for (;; sleep (RECORD_SECONDS)) {
+    char *text = list_connections (address);
+
+    /* The removal of the address closes the connections, but only here. */
+    if (text && (!stored || strcmp (text, stored) != 0) &&
+        serve_address_is_here (address) && store (directory, text)) {
+      free (stored);
+      stored = text;
+    } else
+      free (text);
+  }
+}

@@ -1,0 +1,171 @@
+/* The directory of serve-nfs=: cld has the database of nfsdcld, and statd the
+ * records of rpc.statd.
+ */
+#include "serve/serve.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <pwd.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#define ZFS_MAGIC 0x2fc12fc1
+#define DIRECTORY (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+
+/* Open the deepest directory of PATH that exists; *REST is the remainder. */
+static int
+open_existing (char *path, char **rest)
+{
+  int fd = open ("/", DIRECTORY);
+
+  for (*rest = path; fd != -1 && *(*rest += strspn (*rest, "/"));) {
+    size_t length = strcspn (*rest, "/");
+    char name[NAME_MAX + 2];
+    int next;
+
+    snprintf (name, sizeof name, "%.*s", (int)length, *rest);
+    next = openat (fd, name, DIRECTORY);
+    if (next == -1 && errno == ENOENT)
+      break;
+    close (fd);
+    fd = next;
+    *rest += length;
+  }
+  return fd;
+}
+
+/* The root file system may be ZFS too, but it does not move. */
+static bool
+is_on_pool (int fd)
+{
+  struct stat here, root;
+  struct statfs system;
+
+  return fstatfs (fd, &system) == 0 && system.f_type == ZFS_MAGIC &&
+         fstat (fd, &here) == 0 && stat ("/", &root) == 0 &&
+         here.st_dev != root.st_dev;
+}
+
+static int
+make_directory (int parent, const char *name, mode_t mode)
+{
+  if (parent == -1 || (mkdirat (parent, name, mode) == -1 && errno != EEXIST))
+    return -1;
+  return openat (parent, name, DIRECTORY | O_NOFOLLOW);
+}
+
+/* Give the directory FD and its files to USER, and move the files to the
+ * directory TO unless that is -1.  Closes FD.
+ */
+static bool
+hand_over (int fd, const struct passwd *user, int to)
+{
+  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  const struct dirent *entry;
+  bool good;
+
+  if (!all)
+    return false;
+  good = fchown (fd, user->pw_uid, user->pw_gid) == 0;
+  while (good && (entry = readdir (all)))
+    good = entry->d_name[0] == '.' ||
+           (fchownat (fd, entry->d_name, user->pw_uid, user->pw_gid,
+                      AT_SYMLINK_NOFOLLOW) == 0 &&
+            (to == -1 || renameat (fd, entry->d_name, to, entry->d_name) == 0));
+  closedir (all);
+  return good;
+}
+
+/* rpc.statd runs as the owner of sm, whose id may differ between the machines.
+ * sm-notify notifies the hosts in sm.bak.
+ */
+static bool
+fill (int directory)
+{
+  static const struct passwd root;
+  const struct passwd *found = getpwnam ("statd");
+  const struct passwd *user = found ? found : &root;
+  int statd = make_directory (directory, "statd", 0755);
+  int queue = make_directory (statd, "sm.bak", 0700);
+  bool good = queue != -1 &&
+              hand_over (make_directory (statd, "sm", 0700), user, queue) &&
+              hand_over (dup (queue), user, -1) &&
+              (mkdirat (directory, "cld", 0700) == 0 || errno == EEXIST);
+  int error = errno;
+
+  if (queue != -1)
+    close (queue);
+  if (statd != -1)
+    close (statd);
+  errno = error;
+  return good;
+}
+
+int
+serve_state_prepare (const struct serve_config *config, int *directory)
+{
+  char path[PATH_MAX], *rest;
+  const char *name;
+  struct stat found;
+  int fd;
+
+  memcpy (path, config->nfs, sizeof path);
+  fd = open_existing (path, &rest);
+  if (fd != -1 && !is_on_pool (fd))
+    return serve_complain (TL_FAILED,
+                           "%s: serve-nfs=%s is not on a mounted ZFS dataset "
+                           "of a shared pool; mount the dataset, or correct "
+                           "the path",
+                           config->file, config->nfs);
+  while (fd != -1 && (name = strsep (&rest, "/")))
+    if (name[0]) {
+      int parent = fd;
+
+      fd = make_directory (parent, name, rest ? 0755 : 0700);
+      close (parent);
+    }
+  if (fd != -1 && fstat (fd, &found) == 0 &&
+      (found.st_uid != 0 || found.st_mode & (S_IWGRP | S_IWOTH)))
+    return serve_complain (TL_FAILED,
+                           "%s: serve-nfs=%s can be changed by users other "
+                           "than root; name a new directory",
+                           config->file, config->nfs);
+  if (fd == -1 || !fill (fd))
+    return serve_complain (
+        TL_FAILED,
+        "%s: serve-nfs=%s: cannot prepare the directory: %m; it must be on a "
+        "writable dataset",
+        config->file, config->nfs);
+  *directory = fd;
+  return TL_DONE;
+}
+
+static bool
+bind_directory (const char *base, const char *name)
+{
+  char from[PATH_MAX + 16], to[PATH_MAX];
+
+  snprintf (from, sizeof from, "%s/%s", base, name);
+  snprintf (to, sizeof to, SERVE_NFS_RUN "/%s", name);
+  return (mkdir (to, 0755) == 0 || errno == EEXIST) &&
+         mount (from, to, NULL, MS_BIND, NULL) == 0;
+}
+
+/* The daemons drop their privileges, and may then be unable to reach the
+ * directory by its own path.  A slave namespace holds no dataset that the
+ * machine unmounts, and vanishes with the daemons.
+ */
+bool
+serve_state_mount (const struct serve_config *config)
+{
+  return unshare (CLONE_NEWNS) == 0 &&
+         mount (NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0 &&
+         bind_directory (config->nfs, "cld") &&
+         bind_directory (config->nfs, "statd");
+}

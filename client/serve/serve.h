@@ -1,0 +1,139 @@
+/* The services that move with the pools: the floating address and the NFS
+ * server.  The units that twinlog-serving@.target wants run these functions
+ * through twinlog-serve.  An int is an exit status; after a failure, one line
+ * is on standard error.
+ */
+#ifndef TWINLOG_CLIENT_SERVE_H
+#define TWINLOG_CLIENT_SERVE_H
+
+#include "core/exit.h"
+
+#include <limits.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+#define SERVE_WHY 1024
+
+/* Exists while an NFS server of ours may run. */
+#define SERVE_NFS_RUN "/run/twinlog-nfs"
+
+union serve_socket {
+  struct sockaddr any;
+  struct sockaddr_in v4;
+  struct sockaddr_in6 v6;
+};
+
+struct serve_address {
+  union serve_socket ip;
+  unsigned prefix;
+  char text[INET6_ADDRSTRLEN]; /* empty: there is no address */
+  char interface[IF_NAMESIZE];
+};
+
+struct serve_config {
+  const char *file;
+  char volume[NAME_MAX + 1]; /* the name of FILE, without .conf */
+  struct serve_address address;
+  char nfs[PATH_MAX]; /* empty: NFS is not served */
+};
+
+/* ---- config.c ---- */
+
+/* Read serve-address= and serve-nfs= only, so that a mistake in another line
+ * does not stop a takeover.  False: WHY says what is wrong.
+ */
+bool serve_configure (struct serve_config *config, const char *file,
+                      char why[SERVE_WHY]);
+
+/* TEXT is "ADDRESS/PREFIX INTERFACE". */
+bool serve_parse_address (struct serve_address *address, const char *text);
+
+/* Find a file in DIRECTORY, other than that of the volume EXCEPT, that has
+ * serve-nfs=.  EXCEPT may be NULL.
+ */
+bool serve_find_nfs (const char *directory, const char *except,
+                     char file[PATH_MAX]);
+
+/* Print one line on standard error, and return STATUS. */
+int serve_complain (int status, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+
+/* Replace the contents of PATH, or create it.  False with errno. */
+bool serve_write (const char *path, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+
+/* The first line of PATH, without its newline.  False with errno. */
+bool serve_read (const char *path, char *line, size_t size);
+
+/* ---- check.c ---- */
+
+/* Call PROBLEM with one line for each reason why the services that FILE
+ * configures could not start on this machine.  Changes nothing, and does not
+ * touch the pool.  Returns the number of problems.
+ */
+unsigned serve_check (const char *file,
+                      void (*problem) (void *opaque, const char *line),
+                      void *opaque);
+
+/* The part of these checks that a start needs.  Complains about the first
+ * problem.
+ */
+int serve_can_start (const struct serve_config *config);
+
+/* ---- address.c, packets.c ---- */
+
+int serve_address_start (const struct serve_config *config);
+
+/* Remove the address that the start added, whatever the file says by now. */
+int serve_address_stop (const struct serve_config *config);
+
+/* Does an interface of this machine have ADDRESS? */
+bool serve_address_is_here (const struct serve_address *address);
+
+/* Tell the neighbours that ADDRESS is on this machine.  False with errno. */
+bool serve_announce (const struct serve_address *address);
+
+/* Make CLIENT notice that its TCP connection to SERVER is gone.  False with
+ * errno.
+ */
+bool serve_tickle (const union serve_socket *server,
+                   const union serve_socket *client);
+
+/* ---- nfs.c, nfs_state.c, nfs_clients.c, stock.c ---- */
+
+int serve_nfs_start (const struct serve_config *config);
+
+/* Run after the service manager has ended the daemons of the start. */
+int serve_nfs_stop (const struct serve_config *config);
+
+/* Create the directories of serve-nfs=, and queue the NFSv3 lock holders for
+ * their notification.  *DIRECTORY is then open.
+ */
+int serve_state_prepare (const struct serve_config *config, int *directory);
+
+/* Enter a mount namespace that has the state in SERVE_NFS_RUN/cld and
+ * SERVE_NFS_RUN/statd.  False with errno.
+ */
+bool serve_state_mount (const struct serve_config *config);
+
+/* Wait for ADDRESS, call the clients back, and then keep a list of their
+ * connections in DIRECTORY.  Runs until it is killed.
+ */
+void serve_clients (const struct serve_address *address, int directory)
+    __attribute__ ((noreturn));
+
+/* The distribution's units that run the same daemons. */
+#define SERVE_STOCK_UNITS                                                      \
+  "nfs-server.service", "nfs-mountd.service", "nfs-idmapd.service",            \
+      "nfsdcld.service", "rpc-statd.service", "rpc-statd-notify.service"
+#define SERVE_STOCK_DROP_IN "twinlog.conf"
+
+/* If a file in CONFIGURATION has serve-nfs=, write drop-ins into OUTPUT that
+ * keep those units from starting.
+ */
+int serve_generate (const char *configuration, const char *output);
+
+#endif

@@ -1,0 +1,241 @@
+"""twinlog-serve, in network and mount namespaces: the floating address, the
+refusals, and the generator.  The NFS server itself needs the machines of
+tests/vm.
+"""
+
+import json
+import os
+import subprocess
+import time
+
+from lib import network, pair
+from lib.pair import DONE, FAILED, USAGE
+
+SERVE = os.path.join(pair.BUILD, 'client/twinlog-serve')
+FLOATING = {4: '192.0.2.10', 6: 'fd00::10'}
+NFS_PROGRAMS = ('rpc.nfsd', 'rpc.mountd', 'exportfs', 'nfsdcld', 'rpc.statd',
+                'sm-notify', 'rpcbind', 'systemctl')
+# A /run and an /etc/twinlog of its own, and no NFS server in sight.
+PRIVATE = '''mount -t tmpfs -o mode=755 none /run && cd /run &&
+mkdir etc work bin &&
+mount -t overlay -o lowerdir=/etc,upperdir=etc,workdir=work none /etc &&
+mkdir -p /etc/twinlog && mount -t tmpfs -o mode=755 none /etc/twinlog &&
+for name in /sbin/rpc.nfsd /usr/sbin/rpc.nfsd; do
+  [ ! -e $name ] || mount --bind /dev/null $name || exit
+done && echo ready && exec sleep infinity'''
+
+
+class Machine:
+    nodes = ()  # whose logs are shown
+
+    def __init__(self):
+        network.requires_network()
+        self.holder = subprocess.Popen(
+            ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child',
+             'sh', '-c', PRIVATE], stdout=subprocess.PIPE, text=True,
+            preexec_fn=pair.die_with_parent)
+        pair.stop_at_end(self)
+        if not self.holder.stdout.readline():
+            pair.skip('no namespaces')
+        self.pid = self.holder.pid
+        self.run('ip', 'link', 'set', 'lo', 'up')
+
+    def stop(self):
+        self.holder.kill()
+        self.holder.wait()
+        self.holder.stdout.close()
+
+    def inside(self, *words):
+        """What WORDS leave running is killed with the machine."""
+        return ['nsenter', '-t', str(self.pid), '-n', '-m',
+                f'--pid=/proc/{self.pid}/ns/pid_for_children', 'env',
+                'PATH=/run/bin:/usr/sbin:/usr/bin:/sbin:/bin', *words]
+
+    def run(self, *words, expect=DONE):
+        """The output of WORDS.  A pipe would wait for their children."""
+        with open(self.path('/run/output'), 'w+') as output:
+            status = subprocess.call(self.inside(*words), stdout=output,
+                                     stderr=output, timeout=60)
+            output.seek(0)
+            text = output.read()
+        pair.equal(status, expect, f'{" ".join(words)}: {text}')
+        return text
+
+    def path(self, path):
+        return f'/proc/{self.pid}/root{path}'
+
+    def write(self, path, text, mode=0o644):
+        with open(self.path(path), 'w') as file:
+            file.write(text)
+        os.chmod(self.path(path), mode)
+
+    def configure(self, *lines, volume='slog0'):
+        self.write(f'/etc/twinlog/{volume}.conf',
+                   '\n'.join((f'name = {volume}', *lines, '')))
+
+    def serve(self, command, volume='slog0', expect=DONE):
+        return self.run(SERVE, command, f'/etc/twinlog/{volume}.conf',
+                        expect=expect)
+
+    def refuses(self, command, text, volume='slog0'):
+        output = self.serve(command, volume, FAILED)
+        pair.contains(output, [text], command)
+        pair.equal(output.count('\n'), 1, f'lines of {output!r}')
+
+    def install_nfs(self):
+        for name in NFS_PROGRAMS:
+            self.write(f'/run/bin/{name}',
+                       '#!/bin/sh\necho "$0 $*" >>/run/ran; exit 1\n', 0o755)
+
+    def ip(self, *words):
+        return json.loads(self.run('ip', '-j', *words))
+
+    def addresses(self):
+        return {one['local']: one
+                for one in self.ip('address', 'show', 'eth0')[0]['addr_info']
+                if one['scope'] == 'global'}
+
+
+def connected(family=4):
+    """A server, which has no address, and its client."""
+    server, client = Machine(), Machine()
+    pair.equal(pair.run(
+        ['nsenter', '-t', server.pid, '-n', 'ip', 'link', 'add', 'eth0', 'type',
+         'veth', 'peer', 'eth0', 'netns', client.pid]).returncode, 0, 'veth')
+    for machine in (server, client):
+        machine.run('sysctl', '-q', 'net.ipv6.conf.eth0.accept_dad=0')
+        machine.run('ip', 'link', 'set', 'eth0', 'up')
+    client.run('ip', 'address', 'add', 'dev', 'eth0',
+               f'{network.ADDRESSES[family][0]}/{network.LENGTH[family]}')
+    pair.wait_for(lambda: all(
+        machine.ip('link', 'show', 'eth0')[0]['operstate'] == 'UP'
+        for machine in (server, client)), 'the link', 20)
+    server.run('sysctl', '-q', 'net.ipv6.conf.eth0.accept_dad=1')
+    server.configure(
+        f'serve-address = {FLOATING[family]}/{network.LENGTH[family]} eth0')
+    return server, client
+
+
+def test_announced():
+    """A neighbour that knows the old machine learns of the new one, also if it
+    misses the first announcement."""
+    for family, floating in FLOATING.items():
+        server, client = connected(family)
+        hardware = server.ip('link', 'show', 'eth0')[0]['address']
+
+        def mislead():
+            client.run('ip', 'neighbour', 'replace', floating, 'dev', 'eth0',
+                       'lladdr', network.NOBODY, 'nud', 'stale')
+
+        def corrected():
+            entry, = client.ip('neighbour', 'show', floating)
+            return entry['lladdr'] == hardware
+        mislead()
+        began = time.monotonic()
+        pair.equal(server.serve('start-address'), '', 'output')
+        pair.check('tentative' not in server.addresses()[floating],
+                   'the address is not usable at once')
+        pair.wait_for(corrected, 'the announcement', 20)
+        mislead()
+        if time.monotonic() - began < 3:  # else the last one may be gone
+            pair.wait_for(corrected, 'its repetition', 20)
+        server.configure('serve-address = nonsense')
+        for _ in range(2):
+            pair.equal(server.serve('stop-address'), '', 'output')
+            pair.equal(server.addresses(), {}, 'addresses after the stop')
+
+
+def test_two_volumes():
+    """The address that came first leaves without the second."""
+    server, _ = connected()
+    server.configure('serve-address = 192.0.2.11/24 eth0', volume='slog1')
+    server.run('sysctl', '-q', 'net.ipv4.conf.all.promote_secondaries=0',
+               'net.ipv4.conf.eth0.promote_secondaries=0')
+    server.serve('start-address')
+    server.serve('start-address', 'slog1')
+    server.serve('stop-address')
+    pair.equal(list(server.addresses()), ['192.0.2.11'], 'addresses')
+    pair.equal(server.run('sysctl', '-n',
+                          'net.ipv4.conf.eth0.promote_secondaries'), '0\n',
+               'the setting of the interface')
+
+
+def test_not_configured():
+    server, _ = connected()
+    server.configure('size = a mistake in another line')
+    server.install_nfs()
+    for command in ('check', 'start-nfs', 'start-address', 'stop-address',
+                    'stop-nfs'):
+        pair.equal(server.serve(command), '', command)
+    pair.equal(server.addresses(), {}, 'addresses')
+    pair.check(not os.path.exists(server.path('/run/ran')), 'a program ran')
+    server.run(SERVE, 'start', expect=USAGE)
+
+
+def test_address_refused():
+    server, _ = connected()
+    server.run('ip', 'address', 'add', '192.0.2.10/24', 'dev', 'eth0')
+    server.refuses('start-address', 'already has 192.0.2.10')
+    server.serve('stop-address')
+    pair.equal(list(server.addresses()), ['192.0.2.10'], "the machine's own")
+    for value, text in (('192.0.2.11/24 eth7', 'no interface eth7'),
+                        ('192.0.2.11 eth0', 'slog0.conf:2: serve-address=')):
+        server.configure(f'serve-address = {value}')
+        server.refuses('check', text)
+        server.refuses('start-address', text)
+    server.configure('serve-address = fd00::10/64 eth0')
+    server.run('sysctl', '-q', 'net.ipv6.conf.eth0.disable_ipv6=1')
+    server.refuses('check', 'IPv6 is off on eth0')
+    server.refuses('start-address', 'cannot add fd00::10')
+    server.configure('serve-address = 192.0.2.11/24 eth0')
+    server.run('ip', 'link', 'set', 'eth0', 'down')
+    server.refuses('check', 'the link of eth0 is down')
+    os.chmod(server.path('/etc/twinlog/slog0.conf'), 0o666)
+    server.refuses('start-address', 'slog0.conf')
+
+
+def test_nfs_refused():
+    server, _ = connected()
+    lines = ('serve-nfs = /run/tank/state',
+             'serve-address = 192.0.2.10/24 eth0')
+    server.configure(*lines)
+    for command in ('check', 'start-nfs'):
+        server.refuses(command, 'install nfs-kernel-server')
+    server.install_nfs()
+    server.configure(lines[0])
+    for command in ('check', 'start-nfs'):
+        server.refuses(command, 'add serve-address=')
+    server.configure(*lines)
+    pair.equal(server.serve('check'), '', 'problems')
+    server.refuses('start-nfs', 'not on a mounted ZFS dataset')
+    pair.check(not os.path.exists(server.path('/run/tank')), 'it was created')
+
+    # Until its stop, the first volume has the server.
+    server.configure(*lines, volume='slog1')
+    server.refuses('check', 'also in /etc/twinlog/slog1.conf')
+    for _ in range(2):
+        server.refuses('start-nfs', 'already serves NFS for slog0', 'slog1')
+        server.serve('stop-nfs', 'slog1')
+    pair.check(not os.path.exists(server.path('/run/ran')), 'a program ran')
+
+
+def test_generator():
+    """The stock server is kept from starting, but only with serve-nfs=."""
+    server = Machine()
+    server.run('ln', '-s', SERVE, '/run/bin/twinlog-generator')
+    server.run('mkdir', '/run/units')
+    server.configure('#serve-nfs = /tank/state')
+    server.run('twinlog-generator', '/run/units', '/run/early', '/run/late')
+    pair.equal(os.listdir(server.path('/run/units')), [], 'drop-ins')
+    server.configure('serve-nfs = /tank/state', volume='slog1')
+    server.run('twinlog-generator', '/run/units', '/run/early', '/run/late')
+    for unit in ('nfs-server', 'nfs-mountd', 'nfsdcld', 'rpc-statd',
+                 'rpc-statd-notify'):
+        pair.contains(
+            server.run('cat', f'/run/units/{unit}.service.d/twinlog.conf'),
+            ['\nConditionPathExists=!/etc/twinlog/slog1.conf\n'], unit)
+
+
+if __name__ == '__main__':
+    pair.main(test_announced, test_two_volumes, test_not_configured,
+              test_address_refused, test_nfs_refused, test_generator)
