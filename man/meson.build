@@ -11,6 +11,7 @@ manual_pages = {
   'twinlog-guarantees': '7',
   'twinlog-guide': '7',
   'twinlog-metrics': '1',
+  'twinlog-nfs': '7',
   'twinlog-pools': '1',
   'twinlog-protocol': '7',
   'twinlog-recovery': '7',
@@ -30,6 +31,7 @@ manual_links = {
   'twinlog-arbiter-file.1': 'twinlog-arbiter',
   'twinlog-failover.1': 'twinlog-pools',
   'twinlog-move.1': 'twinlog-pools',
+  'twinlog-serve.1': 'twinlog-nfs',
   'twinlog-unit.1': 'twinlog-systemd',
 }
 
