@@ -3,6 +3,7 @@
 # machine where tests/vm/build still has to compile ZFS. They run with
 # `meson test --suite vm`; `scripts/run-tests` without `--all` runs power_cut.
 agent = executable('twinlog-agent', 'agent.c')
+nfs_writer = executable('nfs-writer', 'nfs-writer.c')
 tsc = executable('tsc', 'tsc.c')
 
 vm_tests = {
@@ -32,7 +33,7 @@ vm_tests = {
   'zfs_manual': 3600,
 }
 
-vm_depends = integration_depends + oracle_tools + [agent, tsc]
+vm_depends = integration_depends + oracle_tools + [agent, nfs_writer, tsc]
 foreach name, seconds : vm_tests
   test('vm-' + name, python,
     args: files('test_@0@.py'.format(name)),

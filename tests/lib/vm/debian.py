@@ -69,7 +69,9 @@ class Machine(machines.Machine):
     # What is cheap to emulate: these machines start often, and much in them.
     cpu = 'qemu64,+rdrand'
     kernel_options = 'mitigations=off norandmaps init_on_alloc=0' \
-        ' cryptomgr.notests'
+        ' cryptomgr.notests nokaslr preempt=none audit=0 apparmor=0' \
+        ' randomize_kstack_offset=off hardened_usercopy=off' \
+        ' transparent_hugepage=never'
 
     def make_disk(self):
         """What is written goes into a file of its own."""

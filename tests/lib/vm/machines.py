@@ -28,7 +28,7 @@ TSC = os.path.join(pair.BUILD, 'tests/vm/tsc')
 BUILDER = os.path.join(pair.SOURCE, 'tests/vm/build')
 QEMU = 'qemu-system-x86_64'
 AGENT_PORT = 1          # in each machine
-WAYS_IN = {'a': 1001, 'b': 1002}  # to it, in the namespace
+WAYS_IN = {'a': 1001, 'b': 1002, 'c': 1003}  # to it, in the namespace
 READY = b'twinlog-agent: ready'
 SECTOR = 512
 SLOW = 600  # seconds for what takes a few where nothing else runs
@@ -58,6 +58,8 @@ class Machine:
     disk_format = 'raw'
     cpu = 'max'
     kernel_options = ''
+    ipv6 = False
+    network = 'cable'  # the bridge of eth0
 
     def __init__(self, lab, name):
         self.lab = lab
@@ -80,29 +82,25 @@ class Machine:
                          self.disk])
         check(made.returncode == 0, f'mke2fs: {made.stderr.strip()}')
 
+    def memory(self):
+        return self.lab.memory
+
     def arguments(self):
         lab, name = self.lab, self.name
-        shared = f'file={lab.shared},format=raw,if=none,id=shared,' \
-                 'cache=writeback,file.locking=off'
-        if lab.iops:
-            shared += f',throttling.iops-total={lab.iops}'
         return [
             QEMU, '-name', f'twinlog-{name}', '-machine', 'pc',
             '-accel', 'tcg,thread=multi', '-cpu', self.cpu, '-smp', '1',
-            '-m', str(lab.memory), '-nodefaults', '-no-user-config',
+            '-m', str(self.memory()), '-nodefaults', '-no-user-config',
             '-no-reboot', '-display', 'none',
             '-kernel', lab.path('vmlinuz'), '-initrd', lab.path(self.initrd),
             '-append', 'console=ttyS0 quiet panic=-1 tsc=reliable'
                        ' clocksource=tsc no_timer_check net.ifnames=0'
-                       f' ipv6.disable=1{lab.clock} twinlog.node={name}'
-                       f' {self.kernel_options}',
+                       f' ipv6.disable={int(not self.ipv6)}{lab.clock}'
+                       f' twinlog.node={name} {self.kernel_options}',
             '-chardev', f'socket,id=console,path={self.console},server=on,'
                         f'wait=off,logfile={self.log_path},logappend=on',
             '-serial', 'chardev:console',
-            '-netdev', f'tap,id=link,ifname=link-{name},script=no,'
-                       'downscript=no',
-            '-device', f'virtio-net-pci,netdev=link,romfile=,'
-                       f'mac=02:00:00:00:00:0{name}',
+            *self.interface(self.network, 0),
             '-netdev', 'user,id=agent,restrict=on,hostfwd='
                        f'tcp:127.0.0.1:{WAYS_IN[name]}-10.0.2.15:{AGENT_PORT},'
                        'guestfwd=tcp:10.0.2.100:1-cmd:'
@@ -111,6 +109,23 @@ class Machine:
             '-device', 'virtio-serial-pci',
             '-chardev', f'file,id=records,path={self.records},append=on',
             '-device', 'virtserialport,chardev=records,name=records',
+            *self.devices(),
+        ]
+
+    def interface(self, bridge, number):
+        """The arguments for a network interface on one of the lab's bridges."""
+        return ['-netdev', f'tap,id={bridge},ifname={bridge}-{self.name},'
+                           'script=no,downscript=no',
+                '-device', f'virtio-net-pci,netdev={bridge},romfile=,'
+                           f'mac=02:00:00:00:0{number}:0{self.name}']
+
+    def devices(self):
+        """The arguments for the disks."""
+        shared = f'file={self.lab.shared},format=raw,if=none,id=shared,' \
+                 'cache=writeback,file.locking=off'
+        if self.lab.iops:
+            shared += f',throttling.iops-total={self.lab.iops}'
+        return [
             '-drive', shared,
             '-device', 'virtio-blk-pci,drive=shared,share-rw=on,serial=shared',
             '-drive', f'file={self.disk},format={self.disk_format},if=none,'
@@ -120,14 +135,16 @@ class Machine:
 
     # ---- Power ----
 
-    def switch_on(self):
-        """Start it; `wait_ready` waits until it takes commands."""
+    def switch_on(self, **options):
+        """Start it; `wait_ready` waits until it takes commands.  OPTIONS are
+        for subprocess.Popen."""
         self.started_at = os.path.getsize(self.log_path)
         with open(self.lab.path(f'{self.name}.qemu'), 'ab') as log:
             self.process = subprocess.Popen(
                 self.lab.space.inside(self.arguments()),
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                start_new_session=True, preexec_fn=pair.die_with_parent)
+                start_new_session=True, preexec_fn=pair.die_with_parent,
+                **options)
 
     def wait_ready(self, seconds=SLOW):
         def ready():
@@ -255,12 +272,15 @@ class Lab:
         self.a, self.b = self.nodes
         self.space = network.Namespace()
         self.space.run('ip', 'link', 'set', 'lo', 'up')
-        self.space.run('ip', 'link', 'add', 'cable', 'type', 'bridge')
-        self.space.run('ip', 'link', 'set', 'cable', 'up')
-        for machine in self.nodes:
-            tap = f'link-{machine.name}'
+        self.add_bridge('cable', self.nodes)
+
+    def add_bridge(self, name, machines):
+        self.space.run('ip', 'link', 'add', name, 'type', 'bridge')
+        self.space.run('ip', 'link', 'set', name, 'up')
+        for machine in machines:
+            tap = f'{name}-{machine.name}'
             self.space.run('ip', 'tuntap', 'add', 'dev', tap, 'mode', 'tap')
-            self.space.run('ip', 'link', 'set', tap, 'master', 'cable', 'up')
+            self.space.run('ip', 'link', 'set', tap, 'master', name, 'up')
 
     def build(self, builder=BUILDER):
         """What the machines boot with, in the directory."""

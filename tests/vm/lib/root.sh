@@ -70,10 +70,10 @@ make_root() {
 }
 
 # add_ours BASE OUT: the plugin, the command, the scripts and udev's rules, the
-# agent and the writer that knows what was acknowledged to it.
+# agent and the writers that know what was acknowledged to them.
 add_ours() {
   local plugin=$BUILD/plugins/twinlog/nbdkit-twinlog-plugin.so out=$2 files
-  files=("$BUILD/client/twinlog" "$BUILD/tests/vm/twinlog-agent"
+  files=("$BUILD/client/twinlog" "$BUILD"/tests/vm/{twinlog-agent,nfs-writer}
     "$BUILD/tests/integration/oracle/fsync-writer")
   [ -f "$plugin" ] || fail "$plugin is missing; build first"
   cp -t "$out/bin" "${files[@]}" "$ROOT"/scripts/twinlog-*

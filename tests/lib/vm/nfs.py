@@ -1,0 +1,141 @@
+"""The NFS client of a site, and the judge of what was acknowledged to it.
+
+The client mounts the floating address hard, with NFSv3 and NFSv4.2.  On each
+mount three writers (tests/vm/nfs-writer.c) report every fsync to a file outside
+of all machines.
+"""
+
+from collections import namedtuple
+
+from lib.pair import check, equal, wait_for
+from lib.vm import debian, machines, storage
+from lib.vm.machines import SLOW
+
+ADDRESS = '192.0.2.100'
+NETWORK = '192.0.2.0/24'
+VERSIONS = ('3', '4.2')
+MODES = ('append', 'locked', 'create')
+GRACE = 90  # seconds in which a client may reclaim its locks
+
+Note = namedtuple('Note', 'number result seconds')
+Verdict = namedtuple('Verdict', 'acknowledged lost errors unlocked')
+
+
+class Client(machines.Machine):
+
+    cpu = debian.Machine.cpu
+    kernel_options = debian.Machine.kernel_options
+    network = 'clients'
+
+    def make_disk(self):
+        """It has none."""
+
+    def devices(self):
+        return []
+
+    def memory(self):
+        return 512
+
+
+class Load:
+    """The writers in the exported DIRECTORY, each of which rests for PAUSE
+    seconds after a record."""
+
+    def __init__(self, client, directory=storage.DATA, address=ADDRESS,
+                 pause=1.0):
+        self.client = client
+        self.directory = directory
+        self.address = address
+        self.pause = pause
+        self.streams = {f'v{version}-{mode}': (version, mode)
+                        for version in VERSIONS for mode in MODES}
+
+    def start(self):
+        """Until each writer has had a record acknowledged."""
+        script = []
+        for version in VERSIONS:
+            script += [f'mkdir -p /mnt/{version}',
+                       f'mount.nfs {self.address}:{self.directory}'
+                       f' /mnt/{version} -o hard,vers={version}',
+                       f'mkdir -p /mnt/{version}/v{version}-create']
+        self.client.run(' && '.join(script))
+        writers = ' '.join(
+            f'nfs-writer write {mode} /mnt/{version}/{name}'
+            f' {int(self.pause * 1000)} &'
+            for name, (version, mode) in self.streams.items())
+        self.client.spawn(writers, storage.RECORDS)
+        self.await_progress()
+        return self
+
+    def notes(self):
+        """For each stream, all that its writer has reported."""
+        notes = {name: [] for name in self.streams}
+        for line in storage.received(self.client):
+            name, number, result, milliseconds = line.decode().split()
+            notes[name].append(Note(int(number), result,
+                                    int(milliseconds) / 1000))
+        return notes
+
+    def counts(self):
+        return {name: sum(note.result == 'ack' for note in notes)
+                for name, notes in self.notes().items()}
+
+    def errors(self):
+        """Such as 'v3-append ESTALE'."""
+        return sorted({f'{name} {note.result}'
+                       for name, notes in self.notes().items()
+                       for note in notes if note.result != 'ack'})
+
+    def await_progress(self, records=2, seconds=SLOW / 4):
+        """Until each writer has had so many more records acknowledged.  The
+        first one may have been on its way before."""
+        before = self.counts()
+
+        def progressed():
+            equal(self.errors(), [], 'errors of the NFS client')
+            return all(count >= before[name] + records
+                       for name, count in self.counts().items())
+        wait_for(progressed, 'each NFS writer continues', seconds, 0.5)
+
+    def pauses(self, since):
+        """For each version, the longest time that a record took, in seconds.
+        SINCE is an earlier result of `counts`."""
+        longest = dict.fromkeys(VERSIONS, 0.0)
+        for name, notes in self.notes().items():
+            version = self.streams[name][0]
+            times = [note.seconds for note in notes if note.result == 'ack']
+            times = times[max(since[name] - 1, 0):]
+            for earlier, later in zip(times, times[1:]):
+                longest[version] = max(longest[version],
+                                       later - earlier - self.pause)
+        return longest
+
+    def unlocked(self, server, seconds):
+        """The files whose lock SERVER does not hold, even after SECONDS: an
+        NFSv3 client writes before it has reclaimed its locks."""
+        return server.text(
+            f'cd {self.directory} && end=$(($(date +%s) + {seconds})) &&'
+            ' for name in ' + ' '.join(f'v{v}-locked' for v in VERSIONS) + ';'
+            ' do until nfs-writer held $name 2>/dev/null; do'
+            '  [ $(date +%s) -lt $end ] || { echo $name; break; }; sleep 1;'
+            ' done; done').split()
+
+    def judge(self, server, seconds=GRACE):
+        """Compare the client's notes with the files on SERVER."""
+        counts = self.counts()
+        lost = server.text(' && '.join(
+            f'nfs-writer verify {self.streams[name][1]}'
+            f' {self.directory}/{name} {count}'
+            for name, count in counts.items())).split()
+        equal(len(lost), len(counts), f'answers of nfs-writer in {lost}')
+        return Verdict(sum(counts.values()), sum(map(int, lost)),
+                       self.errors(), self.unlocked(server, seconds))
+
+    def is_unharmed(self, server):
+        """The writers continue on SERVER, with nothing lost, no error and their
+        locks; how many records were acknowledged."""
+        self.await_progress()
+        verdict = self.judge(server)
+        check(not (verdict.lost or verdict.errors or verdict.unlocked),
+              f'the NFS client was harmed: {verdict}')
+        return verdict.acknowledged
