@@ -28,6 +28,10 @@ struct labelled {
   enum tl_label label;
   uint64_t hostid;
   char hostname[POOL_NAME_SIZE];
+  /* From scan_log, LABEL is unknown, and TXG, HOSTID, HOSTNAME and this are
+   * from the log's label.
+   */
+  enum tl_label log_label;
   /* Two arrays in the same order, without leaves on a twinlog volume.  The scan
    * sets VDEV, CHILD, NEEDED and FOUND.
    */
@@ -52,7 +56,8 @@ bool scan_log (const char *device, int64_t limit, struct scan *scan,
  * blanks between them.  A disk counts once, however many names and paths it
  * has.  With REREAD the kernel first reads the partition tables of idle disks
  * again, which the other machine may have written.  Spares and caches, whose
- * labels name no pool, are in an entry with GUID 0.
+ * labels name no pool, are in an entry with GUID 0.  A disk that hangs takes
+ * half of LIMIT, or three quarters with REREAD, and is not found.
  */
 void scan_disks (const char *search, bool reread, int64_t limit,
                  struct scan *scan);
@@ -73,7 +78,7 @@ struct reservation_keys {
 
 /* Send COMMAND to all disks of POOL for which USE is true, at once, and again
  * after a unit attention.  Leaves on one disk share one command.  Sets their
- * RESULTS; TL_RESULT_REFUSED is a reservation conflict.
+ * RESULTS, and no others; TL_RESULT_REFUSED is a reservation conflict.
  */
 void reservation_send (enum reservation_command command,
                        struct reservation_keys keys, struct labelled *pool,

@@ -1,6 +1,7 @@
 #include "takeover/run.h"
 
 #include "clock.h"
+#include "takeover/allocate.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -41,18 +42,6 @@ struct abandoned {
 };
 
 static struct abandoned *abandoned;
-
-static void *
-allocate (size_t n, size_t size)
-{
-  void *memory = calloc (n, size);
-
-  if (memory == NULL) {
-    perror ("twinlog");
-    exit (EXIT_FAILURE);
-  }
-  return memory;
-}
 
 static void
 abandon (pid_t pid, const char *subject)
@@ -149,7 +138,7 @@ new_output (void)
 
 /* The text in FD, which is closed. */
 static char *
-take_text (int fd)
+take_text (int fd, size_t *length)
 {
   struct stat st;
   size_t size = 0;
@@ -158,8 +147,8 @@ take_text (int fd)
   if (fd >= 0 && fstat (fd, &st) == 0)
     size = st.st_size < MOST_TEXT ? st.st_size : MOST_TEXT;
   text = allocate (1, size + 1);
-  if (size > 0 && pread (fd, text, size, 0) < 0)
-    text[0] = '\0';
+  *length = size > 0 && pread (fd, text, size, 0) == (ssize_t)size ? size : 0;
+  text[*length] = '\0';
   if (fd >= 0)
     close (fd);
   return text;
@@ -227,8 +216,8 @@ static void
 finish (struct run *run, struct child *child, int status)
 {
   run->status = status;
-  run->output = take_text (child->output);
-  run->errors = take_text (child->errors);
+  run->output = take_text (child->output, &run->length);
+  run->errors = take_text (child->errors, &(size_t){0});
   run->took = clock_milliseconds () - child->started;
   child->pid = 0;
 }
@@ -239,12 +228,14 @@ static int
 start (struct run *run, struct child *child, const struct rlimit *files)
 {
   int64_t now = clock_milliseconds ();
+  bool late =
+      run->limit > 0 && !run->patient && now > child->started + run->limit;
   sigset_t all, before;
   char **text;
   int error;
 
-  *child = (struct child){-1, -1, -1, now, now, now};
-  if (run->argv == NULL || (run->subject && piled_up (run->subject))) {
+  *child = (struct child){-1, -1, -1, child->started, now, now};
+  if (run->argv == NULL || late || (run->subject && piled_up (run->subject))) {
     finish (run, child, run->argv ? RUN_HUNG : RUN_MISSING);
     return -1;
   }
@@ -321,44 +312,67 @@ check (struct run *run, struct child *child)
   return INT64_MAX;
 }
 
-void
-run_all (struct run *runs, unsigned n)
+/* The same, and start the next program of its sequence. */
+static int64_t
+advance (struct run *run, struct child *child, int *pidfd,
+         const struct rlimit *files)
 {
-  struct child *children = allocate (n + 1, sizeof *children);
-  struct pollfd *exits = allocate (n + 1, sizeof *exits);
+  int64_t next = check (run, child);
+
+  if (child->pid != 0)
+    return *pidfd >= 0 ? next
+                       : earlier (next, clock_milliseconds () + WITHOUT_PIDFD);
+  if (*pidfd >= 0)
+    close (*pidfd);
+  *pidfd = -1;
+  if (run->status == RUN_HUNG || run->then == NULL || !run->then (run))
+    return INT64_MAX;
+  run_clear (run);
+  *pidfd = start (run, child, files);
+  return 0;
+}
+
+void
+run_some (struct run *runs, unsigned n, unsigned most)
+{
+  struct child *children = allocate (n, sizeof *children);
+  struct pollfd *exits = allocate (n, sizeof *exits);
+  int64_t began = clock_milliseconds ();
+  unsigned begun = 0, running = 0;
   struct rlimit files;
 
   /* Each child takes up to three descriptors, and there may be hundreds. */
   getrlimit (RLIMIT_NOFILE, &files);
   setrlimit (RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
   reap ();
-  for (unsigned i = 0; i < n; i++)
-    exits[i] =
-        (struct pollfd){start (&runs[i], &children[i], &files), POLLIN, 0};
-  for (;;) {
+  while (begun < n || running > 0) {
     int64_t next = INT64_MAX, wait;
-    bool running = false;
 
-    for (unsigned i = 0; i < n; i++) {
-      if (children[i].pid == 0)
-        continue;
-      next = earlier (next, check (&runs[i], &children[i]));
-      running |= children[i].pid != 0;
-      if (children[i].pid != 0 && exits[i].fd < 0)
-        next = earlier (next, clock_milliseconds () + WITHOUT_PIDFD);
-      if (children[i].pid == 0 && exits[i].fd >= 0) {
-        close (exits[i].fd);
-        exits[i].fd = -1;
-      }
+    for (; begun < n && running < most; begun++) {
+      children[begun].started = began;
+      exits[begun] = (struct pollfd){
+          start (&runs[begun], &children[begun], &files), POLLIN, 0};
+      running += children[begun].pid != 0;
     }
-    if (!running)
-      break;
+    for (unsigned i = 0; i < begun; i++)
+      if (children[i].pid != 0) {
+        next = earlier (next,
+                        advance (&runs[i], &children[i], &exits[i].fd, &files));
+        running -= children[i].pid == 0;
+      }
     wait = earlier (next - clock_milliseconds (), INT32_MAX);
-    poll (exits, n, wait < 0 ? 0 : (int)wait);
+    if (wait > 0 && running > 0 && (begun == n || running == most))
+      poll (exits, begun, (int)wait);
   }
   setrlimit (RLIMIT_NOFILE, &files);
   free (children);
   free (exits);
+}
+
+void
+run_all (struct run *runs, unsigned n)
+{
+  run_some (runs, n, n);
 }
 
 int

@@ -34,11 +34,18 @@ struct run {
    * limit and still exist, no further one starts: its status is RUN_HUNG.
    */
   const char *subject;
+  /* Called with the result of a program that has ended.  If it returns true,
+   * the result is cleared and ARGV, which it may have changed, starts next.
+   * LIMIT is for the whole sequence, and a slow one delays no other.
+   */
+  bool (*then) (struct run *run);
+  void *context; /* for THEN */
 
   /* The result.  run_clear frees the texts, which are never NULL. */
   int status; /* its exit status, 128 + a signal, RUN_HUNG or RUN_MISSING */
   char *output, *errors;
-  int64_t took; /* milliseconds */
+  size_t length; /* of OUTPUT, which may be binary */
+  int64_t took;  /* milliseconds */
 };
 
 /* Run all at once, until each has ended or reached its limit.  A later call
@@ -46,6 +53,9 @@ struct run {
  * nor reap children that it did not fork.
  */
 void run_all (struct run *runs, unsigned n);
+
+/* The same, but at most MOST at a time.  Each LIMIT begins with the call. */
+void run_some (struct run *runs, unsigned n, unsigned most);
 
 /* The same for one; its status. */
 int run_one (struct run *run);

@@ -29,9 +29,11 @@ integration_tests = {
   'promote': 120,
   'put_back': 60,
   'removed': 60,
+  'reservations': 60,
   'resync': 120,
   'runner': 60,
   'serve': 120,
+  'scan': 60,
   'sigterm': 120,
   'spool': 90,
   'spool_crash': 180,
@@ -59,6 +61,9 @@ integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',
   'zero']
 
 integration_depends = [plugin, twinlog, twinlog_serve, twinlog_unit]
+integration_depends = [plugin, twinlog, twinlog_unit]
+integration_depends += executable('twinlog-disks', 'disks.c',
+  link_args: '-Wl,--wrap=block_kind', dependencies: client_dep)
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()
   integration_depends += executable('twinlog-filter', 'filter.c',

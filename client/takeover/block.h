@@ -1,0 +1,77 @@
+/* Block devices, by their names in the kernel, such as sda1.  block.c reads
+ * only sysfs and never waits for a disk.  The functions of peek.c and
+ * write_cache.c do wait, and are for FUNCTION of struct run.
+ */
+#ifndef TWINLOG_CLIENT_TAKEOVER_BLOCK_H
+#define TWINLOG_CLIENT_TAKEOVER_BLOCK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define BLOCK_NAME_SIZE 64
+
+struct block {
+  char name[BLOCK_NAME_SIZE];
+};
+
+/* Free AT. */
+struct blocks {
+  struct block *at;
+  unsigned n;
+};
+
+enum block_kind {
+  BLOCK_SCSI,
+  BLOCK_MULTIPATH, /* of SCSI disks */
+  BLOCK_NVME,      /* also a multipath device of NVMe namespaces */
+  BLOCK_OTHER,
+};
+
+/* False unless PATH is a block device. */
+bool block_find (const char *path, struct block *block);
+
+/* Its node in /dev. */
+void block_node (struct block block, char *path, size_t size);
+
+/* The first line of a file in its sysfs directory; false and empty if none. */
+bool block_text (struct block block, const char *file, char *text, size_t size);
+
+uint64_t block_number (struct block block, const char *file);
+
+/* The devices in "holders" or "slaves". */
+struct blocks block_list (struct block block, const char *directory);
+
+/* These two know the partitions of the kernel and of kpartx. */
+struct blocks block_partitions (struct block block);
+struct block block_whole (struct block block);
+
+bool block_same (struct block a, struct block b);
+
+/* Is it a path of a multipath device, part of another device, or a partition of
+ * either?  ZFS cannot use it then.
+ */
+bool block_is_claimed (struct block block);
+
+/* Is it a network block device, a zvol or a drive for removable media?  Opening
+ * one can wait for ever, or for the pool itself.
+ */
+bool block_is_unsafe (struct block block);
+
+/* Of the whole disk PATH.  A regular file counts as SCSI, for tests. */
+enum block_kind block_kind (const char *path);
+
+/* ARGV[1] is a device.  0: it may have a ZFS label; 1: no; 2: no answer. */
+int peek_label (const char *const *argv);
+
+/* ARGV[1] is a whole disk.  If its partition table differs from the kernel's,
+ * the kernel reads it again, and the result is 0.
+ */
+int peek_partitions (const char *const *argv);
+
+/* ARGV[1] is a whole disk.  The kernel asks again whether it has a write cache.
+ * 0, or 1 and a message.
+ */
+int write_cache_refresh (const char *const *argv);
+
+#endif

@@ -1,0 +1,416 @@
+/* Finds the devices that may have a ZFS label, and has zdb read them. */
+#include "takeover/disks.h"
+
+#include "clock.h"
+#include "takeover/allocate.h"
+#include "takeover/block.h"
+#include "takeover/labels.h"
+#include "takeover/run.h"
+
+#include <glob.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define ZDB_AT_ONCE 8            /* each starts hundreds of threads */
+#define LEAST_SECTORS (63 << 11) /* ZFS rejects devices below 64 MiB */
+#define UDEV "/run/udev/control" /* exists while udev runs */
+#define UDEV_TIME 2000           /* milliseconds for the links of partitions */
+#define UDEV_INTERVAL 50
+
+struct name {
+  char path[DISK_PATH_SIZE];
+  struct block block; /* empty for a regular file */
+  dev_t device;       /* with INODE, the identity of a regular file */
+  ino_t inode;
+  unsigned rank; /* the lowest is the best name of its device */
+};
+
+#define UNLINKED                                                               \
+  UINT32_MAX /* the rank of a node that the search path lacks                  \
+              */
+
+struct names {
+  struct name *at;
+  unsigned n;
+};
+
+/* One program for one device. */
+struct job {
+  const struct name *name;
+  const char *argv[4];
+};
+
+/* Names that follow a disk wherever it is plugged in come first. */
+static unsigned
+rank_in_directory (const char *path)
+{
+  static const char *const best[] = {"/dm-uuid-", "/wwn-", "/nvme-eui."};
+  unsigned rank = 0;
+
+  while (rank < 3 && strstr (path, best[rank]) == NULL)
+    rank++;
+  return rank;
+}
+
+static void
+add_name (struct names *names, const char *path, unsigned rank)
+{
+  struct name name = {.rank = rank};
+  struct stat st;
+
+  if (strlen (path) >= sizeof name.path)
+    return;
+  memcpy (name.path, path, strlen (path));
+  if (!block_find (path, &name.block)) {
+    if (stat (path, &st) != 0 || !S_ISREG (st.st_mode))
+      return;
+    name.device = st.st_dev;
+    name.inode = st.st_ino;
+  }
+  *APPEND (names->at, names->n) = name;
+}
+
+/* Add each path that is PREFIX, then STAR, then anything. */
+static void
+add_matches (struct names *names, const char *prefix, const char *star,
+             unsigned rank)
+{
+  char *pattern = allocate (2 * strlen (prefix) + strlen (star) + 1, 1);
+  char *end = pattern;
+  glob_t matches;
+
+  for (; *prefix; *end++ = *prefix++)
+    if (strchr ("*?[\\", *prefix))
+      *end++ = '\\';
+  memcpy (end, star, strlen (star) + 1);
+  if (glob (pattern, 0, NULL, &matches) == 0) {
+    for (size_t i = 0; i < matches.gl_pathc; i++)
+      add_name (names, matches.gl_pathv[i],
+                rank + rank_in_directory (matches.gl_pathv[i]));
+    globfree (&matches);
+  }
+  free (pattern);
+}
+
+static bool
+same_device (const struct name *a, const struct name *b)
+{
+  return block_same (a->block, b->block) && a->device == b->device &&
+         a->inode == b->inode;
+}
+
+/* The best name of DEVICE, or PREFERRED if that is one; NULL if it has none. */
+static const struct name *
+best_name (const struct names *names, const struct name *device,
+           const char *preferred)
+{
+  const struct name *best = NULL;
+
+  for (const struct name *at = names->at; at < names->at + names->n; at++)
+    if (!same_device (at, device))
+      continue;
+    else if (strcmp (at->path, preferred) == 0)
+      return at;
+    else if (best == NULL || at->rank < best->rank)
+      best = at;
+  return best;
+}
+
+static bool
+is_best (const struct names *names, const struct name *name)
+{
+  return best_name (names, name, "") == name;
+}
+
+static bool
+is_file (const struct name *name)
+{
+  return name->block.name[0] == '\0';
+}
+
+/* Add the partitions that udev has not linked yet; the result is how many. */
+static unsigned
+add_unlinked (struct names *names)
+{
+  unsigned linked = names->n;
+
+  for (unsigned i = 0; i < linked; i++) {
+    struct blocks parts = {0};
+    char path[DISK_PATH_SIZE];
+
+    if (!is_file (&names->at[i]) && is_best (names, &names->at[i]))
+      parts = block_partitions (names->at[i].block);
+    for (unsigned j = 0; j < parts.n; j++)
+      if (!best_name (names, &(struct name){.block = parts.at[j]}, "")) {
+        block_node (parts.at[j], path, sizeof path);
+        add_name (names, path, UNLINKED);
+      }
+    free (parts.at);
+  }
+  return names->n - linked;
+}
+
+/* The result is the number of partitions without a name in SEARCH. */
+static unsigned
+list (const char *search, struct names *names)
+{
+  char *words = allocated (strdup (search)), *rest = words, *word;
+  unsigned rank = 0;
+  struct stat st;
+
+  names->n = 0;
+  while ((word = strsep (&rest, " \t\n")) != NULL) {
+    size_t length = strlen (word);
+
+    if (stat (word, &st) == 0 && S_ISDIR (st.st_mode))
+      add_matches (names, word, word[length - 1] == '/' ? "*" : "/*", rank);
+    else
+      add_name (names, word, rank);
+    rank += 4;
+  }
+  free (words);
+  return add_unlinked (names);
+}
+
+/* One job for each device that may hold a leaf. */
+static unsigned
+choose (const struct names *names, struct job *jobs)
+{
+  unsigned n = 0;
+
+  for (const struct name *at = names->at; at < names->at + names->n; at++)
+    if (is_best (names, at) &&
+        (is_file (at) ||
+         (block_number (at->block, "size") >= LEAST_SECTORS &&
+          !block_is_unsafe (at->block) && !block_is_claimed (at->block))))
+      jobs[n++].name = at;
+  return n;
+}
+
+/* The caller clears each result, and frees the array. */
+static struct run *
+run_zdb (struct job *jobs, unsigned n, int64_t limit)
+{
+  struct run *runs = allocate (n, sizeof *runs);
+
+  for (unsigned i = 0; i < n; i++) {
+    const struct name *name = jobs[i].name;
+
+    jobs[i] = (struct job){name, {"zdb", "-l", name->path, NULL}};
+    runs[i] = (struct run){.argv = jobs[i].argv,
+                           .limit = limit > 0 ? limit : 1,
+                           .stderr_apart = true,
+                           .subject = name->path};
+  }
+  run_some (runs, n, ZDB_AT_ONCE);
+  return runs;
+}
+
+/* Keep the regular files, and the block devices for which FUNCTION gives 0.
+ * The result is their number.
+ */
+static unsigned
+sieve (struct job *jobs, unsigned n, int (*function) (const char *const *),
+       int64_t limit)
+{
+  struct run *runs = allocate (n, sizeof *runs);
+  unsigned kept = 0;
+
+  for (unsigned i = 0; i < n; i++) {
+    const struct name *name = jobs[i].name;
+
+    jobs[i] = (struct job){name, {"peek", name->path, NULL, NULL}};
+    runs[i] = (struct run){.argv = is_file (name) ? NULL : jobs[i].argv,
+                           .function = function,
+                           .limit = limit > 0 ? limit : 1,
+                           .subject = name->path};
+  }
+  run_all (runs, n);
+  for (unsigned i = 0; i < n; i++) {
+    if (is_file (jobs[i].name) || runs[i].status == 0)
+      jobs[kept++] = jobs[i];
+    run_clear (&runs[i]);
+  }
+  free (runs);
+  return kept;
+}
+
+static void
+reread_tables (const char *search, struct names *names, unsigned unlinked,
+               int64_t limit)
+{
+  struct job *jobs = allocate (names->n, sizeof *jobs);
+  unsigned all = choose (names, jobs), n = 0;
+  int64_t end = clock_milliseconds () + limit, now;
+
+  for (unsigned i = 0; i < all; i++)
+    if (!is_file (jobs[i].name) && /* and the kernel partitions it */
+        block_number (jobs[i].name->block, "ext_range") > 1)
+      jobs[n++] = jobs[i];
+  n = sieve (jobs, n, peek_partitions, limit);
+  free (jobs);
+  now = clock_milliseconds ();
+  end = end < now + UDEV_TIME ? end : now + UDEV_TIME;
+  while (n > 0 && list (search, names) > unlinked && access (UDEV, F_OK) == 0 &&
+         clock_milliseconds () < end)
+    poll (NULL, 0, UDEV_INTERVAL);
+}
+
+/* The name that ZFS used last keeps the names in `zpool status` as they were.
+ */
+static void
+name_disk (const struct names *names, const struct name *device,
+           struct sighting *seen)
+{
+  const struct name *best = best_name (names, device, seen->label.path);
+  struct name whole = *device;
+
+  memcpy (seen->disk.path, best->path, sizeof best->path);
+  if (!is_file (device))
+    whole.block = block_whole (device->block);
+  if ((best = best_name (names, &whole, "")) != NULL)
+    memcpy (seen->disk.whole, best->path, sizeof best->path);
+  else
+    block_node (whole.block, seen->disk.whole, sizeof seen->disk.whole);
+}
+
+/* zdb exits with 1 if it could not read all four labels, and with 2 if none. */
+static bool
+answered (const struct run *zdb)
+{
+  return zdb->status <= 2;
+}
+
+void
+scan_disks (const char *search, bool reread, int64_t limit, struct scan *scan)
+{
+  int64_t end = clock_milliseconds () + limit;
+  struct names names = {0};
+  unsigned unlinked = list (search, &names), n, found = 0;
+  struct sighting *seen;
+  struct job *jobs;
+  struct run *runs;
+
+  if (reread)
+    reread_tables (search, &names, unlinked, limit / 4);
+  jobs = allocate (names.n, sizeof *jobs);
+  n = sieve (jobs, choose (&names, jobs), peek_label, limit / 2);
+  runs = run_zdb (jobs, n, end - clock_milliseconds ());
+  seen = allocate (n, sizeof *seen);
+  for (unsigned i = 0; i < n; i++) {
+    if (answered (&runs[i]) &&
+        label_parse (runs[i].output, &seen[found].label) == LABEL_FOUND)
+      name_disk (&names, jobs[i].name, &seen[found++]);
+    run_clear (&runs[i]);
+  }
+  labels_assemble (seen, found, scan);
+  for (unsigned i = 0; i < found; i++)
+    label_clear (&seen[i].label);
+  free (seen);
+  free (runs);
+  free (jobs);
+  free (names.at);
+}
+
+static void
+add_log (const struct label *label, struct scan *scan)
+{
+  struct labelled *pool = scan->pools;
+
+  if (label_is_auxiliary (label) || label->txg == 0 ||
+      label->state == LABEL_DESTROYED)
+    return;
+  while (pool < scan->pools + scan->n && pool->guid != label->pool_guid)
+    pool++;
+  if (pool == scan->pools + scan->n)
+    pool = APPEND (scan->pools, scan->n);
+  else if (pool->txg >= label->txg)
+    return;
+  label_describe (label, pool);
+  pool->log_label = label_says (label);
+}
+
+/* zdb's status is the same for a device without a label and for one that fails
+ * each read.  A peek tells them apart.
+ */
+static bool
+is_readable (const struct name *name, int64_t limit)
+{
+  struct run peek = {.argv = (const char *[]){"peek", name->path, NULL},
+                     .function = peek_label,
+                     .limit = limit > 0 ? limit : 1};
+  int status = is_file (name) ? 0 : run_one (&peek);
+
+  run_clear (&peek);
+  return status <= 1;
+}
+
+static bool
+read_log (const struct name *name, const struct run *zdb, int64_t limit,
+          struct scan *scan, char why[DISK_WHY])
+{
+  struct label label;
+  enum label_parsed parsed =
+      answered (zdb) ? label_parse (zdb->output, &label) : LABEL_NONE;
+
+  if (zdb->status == RUN_HUNG)
+    snprintf (why, DISK_WHY, "zdb -l %.150s did not answer", name->path);
+  else if (zdb->status == RUN_MISSING)
+    snprintf (why, DISK_WHY, "zdb cannot be run; install zfsutils-linux");
+  else if (!answered (zdb))
+    snprintf (why, DISK_WHY, "zdb -l %.150s failed with status %d", name->path,
+              zdb->status);
+  else if (parsed == LABEL_MALFORMED)
+    snprintf (why, DISK_WHY, "zdb -l %.150s shows an incomplete label",
+              name->path);
+  else if (parsed == LABEL_FOUND) {
+    add_log (&label, scan);
+    label_clear (&label);
+    return true;
+  } else if (is_readable (name, limit))
+    return true;
+  else
+    snprintf (why, DISK_WHY, "%.150s cannot be read", name->path);
+  return false;
+}
+
+bool
+scan_log (const char *device, int64_t limit, struct scan *scan,
+          char why[DISK_WHY])
+{
+  int64_t end = clock_milliseconds () + limit;
+  struct names names = {0};
+  struct job *jobs;
+  struct run *runs;
+  unsigned n = 0;
+  bool ok = true;
+
+  add_name (&names, device, 0);
+  if (names.n == 0) { /* zdb has the last word on whether it exists */
+    *APPEND (names.at, names.n) = (struct name){.rank = 0};
+    snprintf (names.at->path, sizeof names.at->path, "%s", device);
+  }
+  add_matches (&names, device, "-part*", 1);
+  add_unlinked (&names);
+  jobs = allocate (names.n, sizeof *jobs);
+  for (const struct name *at = names.at; at < names.at + names.n; at++)
+    if (is_best (&names, at) &&
+        (at == names.at || is_file (at) ||
+         block_number (at->block, "size") >= LEAST_SECTORS))
+      jobs[n++].name = at;
+  runs = run_zdb (jobs, n, limit);
+  *scan = (struct scan){0};
+  for (unsigned i = 0; i < n; i++) {
+    ok = ok && read_log (jobs[i].name, &runs[i], end - clock_milliseconds (),
+                         scan, why);
+    run_clear (&runs[i]);
+  }
+  if (!ok)
+    scan_clear (scan);
+  free (runs);
+  free (jobs);
+  free (names.at);
+  return ok;
+}

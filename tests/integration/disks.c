@@ -1,0 +1,142 @@
+/* Calls one function of client/takeover/disks.h, and prints its result as JSON.
+ *
+ *   twinlog-disks LIMIT log DEVICE
+ *   twinlog-disks LIMIT scan|reread SEARCH
+ *   twinlog-disks LIMIT supported|read|register|preempt|reserve|clear
+ *                 OWN PEER DISK...
+ *
+ * A DISK that begins with "-" is not used.  TWINLOG_KIND=multipath or nvme
+ * overrides what sysfs says about a disk.
+ */
+#include "takeover/disks.h"
+#include "clock.h"
+#include "takeover/allocate.h"
+#include "takeover/block.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <string.h>
+
+/* NOLINTBEGIN(*-reserved-identifier,cert-dcl*) */
+enum block_kind __real_block_kind (const char *path);
+enum block_kind __wrap_block_kind (const char *path);
+
+enum block_kind
+__wrap_block_kind (const char *path)
+{
+  const char *kind = getenv ("TWINLOG_KIND");
+
+  return kind == NULL                 ? __real_block_kind (path)
+         : strcmp (kind, "nvme") == 0 ? BLOCK_NVME
+                                      : BLOCK_MULTIPATH;
+}
+/* NOLINTEND(*-reserved-identifier,cert-dcl*) */
+
+static json_t *
+pools_json (struct scan *scan)
+{
+  static const char *const labels[] = {"unknown", "exported", "active"};
+  json_t *pools = json_array ();
+
+  for (struct labelled *p = scan->pools; p < scan->pools + scan->n; p++) {
+    json_t *leaves = json_array ();
+
+    for (unsigned i = 0; i < p->n; i++)
+      json_array_append_new (
+          leaves,
+          json_pack ("{ss ss si si si sb}", "path", p->disks[i].path, "whole",
+                     p->disks[i].whole, "vdev", p->leaves[i].vdev, "child",
+                     p->leaves[i].child, "needed", p->leaves[i].needed, "found",
+                     p->leaves[i].found));
+    json_array_append_new (pools, json_pack ("{so ss ss ss ss so}", "guid",
+                                             json_sprintf ("%" PRIu64, p->guid),
+                                             "name", p->name, "label",
+                                             labels[p->label], "log",
+                                             labels[p->log_label], "hostname",
+                                             p->hostname, "leaves", leaves));
+  }
+  scan_clear (scan);
+  return pools;
+}
+
+static json_t *
+disk_json (const struct labelled *pool, unsigned i, enum tl_result result)
+{
+  static const char *const results[] = {"done", "refused", "failed", "unused"};
+  static const char *const holders[] = {"none", "self", "peer", "stranger"};
+  const struct tl_keys_facts *keys = &pool->leaves[i].keys;
+
+  return json_pack ("{ss ss so*}", "result", results[result], "why",
+                    pool->disks[i].why, "keys",
+                    !pool->leaves[i].read
+                        ? NULL
+                        : json_sprintf ("%s:%s%s%s", holders[keys->holder],
+                                        keys->own ? " own" : "",
+                                        keys->peer ? " peer" : "",
+                                        keys->stranger ? " stranger" : ""));
+}
+
+static json_t *
+reserve (int64_t limit, unsigned n, char **argv)
+{
+  static const char *const commands[] = {"read", "register", "preempt",
+                                         "reserve", "clear"};
+  struct reservation_keys keys = {strtoull (argv[1], NULL, 16),
+                                  strtoull (argv[2], NULL, 16)};
+  struct labelled pool = {.disks = allocate (n, sizeof *pool.disks),
+                          .leaves = allocate (n, sizeof *pool.leaves),
+                          .n = n};
+  enum tl_result *results = allocate (n, sizeof *results);
+  bool *use = allocate (n, sizeof *use);
+  json_t *out = json_array ();
+  char why[DISK_WHY];
+
+  for (unsigned i = 0; i < n; i++) {
+    pool.leaves[i].found = use[i] = argv[3 + i][0] != '-';
+    snprintf (pool.disks[i].whole, DISK_PATH_SIZE, "%s", argv[3 + i] + !use[i]);
+    results[i] = TL_RESULT_FAILED + 1;
+  }
+  for (unsigned command = 0; command < 5; command++)
+    if (strcmp (argv[0], commands[command]) == 0) {
+      reservation_send (command, keys, &pool, use, limit, results);
+      for (unsigned i = 0; i < n; i++)
+        json_array_append_new (out, disk_json (&pool, i, results[i]));
+    }
+  if (strcmp (argv[0], "supported") == 0 &&
+      !reservation_supported (&pool, limit, why))
+    json_array_append_new (out, json_string (why));
+  free (pool.disks);
+  free (pool.leaves);
+  free (results);
+  free (use);
+  return out;
+}
+
+int
+main (int argc, char **argv)
+{
+  int64_t began = clock_milliseconds (), limit;
+  char why[DISK_WHY];
+  struct scan scan;
+  json_t *out;
+
+  if (argc < 4 || argc == 5) {
+    fprintf (stderr, "twinlog-disks: see the head of " __FILE__ "\n");
+    return 2;
+  }
+  limit = strtoll (argv[1], NULL, 10);
+  if (argc > 4)
+    out = reserve (limit, argc - 5, argv + 2);
+  else if (strcmp (argv[2], "log") == 0)
+    out = scan_log (argv[3], limit, &scan, why) ? pools_json (&scan)
+                                                : json_string (why);
+  else {
+    scan_disks (argv[3], strcmp (argv[2], "reread") == 0, limit, &scan);
+    out = pools_json (&scan);
+  }
+  out = json_pack ("{so sI}", "result", out, "milliseconds",
+                   (json_int_t)(clock_milliseconds () - began));
+  json_dumpf (out, stdout, 0);
+  json_decref (out);
+  return 0;
+}
