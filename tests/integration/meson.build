@@ -32,8 +32,8 @@ integration_tests = {
   'reservations': 60,
   'resync': 120,
   'runner': 60,
-  'serve': 120,
   'scan': 60,
+  'serve': 120,
   'sigterm': 120,
   'spool': 90,
   'spool_crash': 180,
@@ -61,7 +61,6 @@ integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',
   'zero']
 
 integration_depends = [plugin, twinlog, twinlog_serve, twinlog_unit]
-integration_depends = [plugin, twinlog, twinlog_unit]
 integration_depends += executable('twinlog-disks', 'disks.c',
   link_args: '-Wl,--wrap=block_kind', dependencies: client_dep)
 seccomp = dependency('libseccomp', required: false)
