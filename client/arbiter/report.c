@@ -17,7 +17,7 @@ static const struct {
     [TL_DISK_MISCOUNT] = {"foreign", "initialized for another number of disks"},
     [TL_DISK_DUPLICATE] = {"duplicate", "the same disk as another in the list"},
     [TL_DISK_REPLACED] = {"replaced", "was replaced by another disk"},
-    [TL_DISK_REFUSED] = {"failed", "cannot take this ballot"},
+    [TL_DISK_REFUSED] = {"failed", "cannot take this ballot; the next may work"},
     [TL_DISK_FORGETFUL] = {"failed", "lost a write that it had confirmed"},
 };
 

@@ -95,6 +95,7 @@ run_task (struct run *run, const struct setup *setup,
                           ? -1
                           : worker_start (&run->lock, setup->disks[i]);
   task.count = setup->count;
+  task.ring = TL_BALLOT_RING;
   task.volume = setup->volume;
   task.node = setup->node;
   task.writer = run->lock.writer;

@@ -206,6 +206,19 @@ find_settled (struct tl_ballot *b)
   return false;
 }
 
+/* A8: would a disk of the look refuse a bid of BALLOT? */
+static bool
+is_refused (const struct tl_ballot *b, uint64_t ballot)
+{
+  for (unsigned i = 0; i < b->task.count; i++) {
+    uint64_t newest = tl_sight_ballot (&b->sights[i]);
+
+    if (is_good (b, i) && newest != 0 && (ballot - newest) % b->task.ring == 0)
+      return true;
+  }
+  return false;
+}
+
 /* A6 */
 static enum tl_ballot_next
 bid (struct tl_ballot *b)
@@ -214,6 +227,8 @@ bid (struct tl_ballot *b)
 
   if ((ballot & 1) != b->side)
     ballot++;
+  for (unsigned i = 0; i < b->task.count && is_refused (b, ballot); i++)
+    ballot += 2;
   b->value = highest_value (b)->value;
   b->step.set = b->header.set;
   b->step.ballot = ballot;

@@ -47,7 +47,7 @@ enum tl_disk_state {
   TL_DISK_MISCOUNT,  /* its set has another number of disks */
   TL_DISK_DUPLICATE, /* another path has the same index */
   TL_DISK_REPLACED,  /* A9 */
-  TL_DISK_REFUSED,   /* A7 */
+  TL_DISK_REFUSED,   /* A8 */
   TL_DISK_FORGETFUL  /* it does not show the bid that it has confirmed */
 };
 
@@ -79,8 +79,9 @@ struct tl_visit {
   enum tl_visit_io io;
   struct tl_ballot_entry step;
   struct tl_sight sight;
-  bool knows;      /* the last step has read the values */
-  uint64_t newest; /* ... and this was the highest */
+  /* From the last step. */
+  bool knows;      /* it has read both rings */
+  uint64_t newest; /* the highest ballot of the kind that comes next */
 };
 
 void tl_visit_begin (struct tl_visit *visit,
@@ -109,6 +110,7 @@ enum tl_ballot_verb {
 struct tl_ballot_task {
   enum tl_ballot_verb verb;
   unsigned count; /* of disks: 1 or 3 */
+  unsigned ring;  /* as in struct tl_visit */
   const char *volume, *node;
   uint64_t writer;
   const char *old, *wanted;   /* of a cas; an empty OLD: none */
@@ -128,7 +130,7 @@ enum tl_ballot_next {
   /* No answer. */
   TL_BALLOT_UNREADABLE, /* no majority */
   TL_BALLOT_UNWRITABLE,
-  TL_BALLOT_OUTBID,   /* A7 */
+  TL_BALLOT_OUTBID,   /* A8 */
   TL_BALLOT_STRANGER, /* A3: both sides belong to other nodes */
   TL_BALLOT_UNPAIRED, /* A3: `view` has other nodes than the sides */
   TL_BALLOT_TWIN      /* A3: another machine uses this side */

@@ -9,7 +9,9 @@ end (struct tl_visit *visit, enum tl_disk_state state)
   visit->sight.state = state;
   visit->io = TL_VISIT_OVER;
   visit->knows = state == TL_DISK_GOOD && visit->step.kind != TL_BALLOT_VALUE;
-  visit->newest = visit->sight.value.ballot;
+  visit->newest = visit->step.kind == TL_BALLOT_LOOK
+                      ? tl_sight_ballot (&visit->sight)
+                      : visit->sight.value.ballot;
 }
 
 void
@@ -20,13 +22,14 @@ tl_visit_begin (struct tl_visit *visit, const struct tl_ballot_entry *step)
   memset (&visit->sight, 0, sizeof visit->sight);
 }
 
-/* A7: a torn write must not destroy the newest value of this disk. */
+/* A8: a torn write must not destroy the newest entry of this disk. */
 static bool
-may_write_value (const struct tl_visit *visit)
+may_write (const struct tl_visit *visit)
 {
-  return visit->knows &&
-         (visit->newest == 0 ||
-          visit->newest % visit->ring != visit->step.ballot % visit->ring);
+  uint64_t ballot = visit->step.ballot;
+
+  return visit->knows && (visit->newest == 0 || visit->newest == ballot ||
+                          visit->newest % visit->ring != ballot % visit->ring);
 }
 
 void
@@ -41,7 +44,7 @@ tl_visit_header (struct tl_visit *visit, const struct tl_ballot_header *header)
     visit->io = TL_VISIT_VALUES;
   else if (header->set != visit->step.set)
     end (visit, TL_DISK_FOREIGN);
-  else if (visit->step.kind == TL_BALLOT_VALUE && !may_write_value (visit))
+  else if (!may_write (visit))
     end (visit, TL_DISK_REFUSED);
   else
     visit->io = TL_VISIT_WRITE;
