@@ -61,7 +61,11 @@ bool block_is_unsafe (struct block block);
 /* Of the whole disk PATH.  A regular file counts as SCSI, for tests. */
 enum block_kind block_kind (const char *path);
 
-/* ARGV[1] is a device.  0: it may have a ZFS label; 1: no; 2: no answer. */
+#define PEEK_FAILED 3
+
+/* ARGV[1] is a device.  Print its intact ZFS labels as `zdb -l` does.  The
+ * result is 0, or PEEK_FAILED if none was found and a read failed.
+ */
 int peek_label (const char *const *argv);
 
 /* ARGV[1] is a whole disk.  If its partition table differs from the kernel's,

@@ -57,7 +57,7 @@ bool scan_log (const char *device, int64_t limit, struct scan *scan,
  * has.  With REREAD the kernel first reads the partition tables of idle disks
  * again, which the other machine may have written.  Spares and caches, whose
  * labels name no pool, are in an entry with GUID 0.  A disk that hangs takes
- * half of LIMIT, or three quarters with REREAD, and is not found.
+ * all of LIMIT, and is not found.
  */
 void scan_disks (const char *search, bool reread, int64_t limit,
                  struct scan *scan);

@@ -1,10 +1,30 @@
-/* The ZFS label of one device (labels.c), and the pools that the labels of many
- * devices describe (leaves.c).  Pure.
+/* The ZFS label of one device, as bytes (label_bytes.c) and as text (labels.c),
+ * and the pools that the labels of many devices describe (leaves.c).  Pure.
  */
 #ifndef TWINLOG_CLIENT_TAKEOVER_LABELS_H
 #define TWINLOG_CLIENT_TAKEOVER_LABELS_H
 
 #include "takeover/disks.h"
+
+#include <stdio.h>
+
+/* A device has two labels at its start and two at its end.  These bytes of each
+ * are its pairs and their checksum.
+ */
+#define LABEL_SIZE (UINT64_C (256) << 10)
+#define LABEL_SKIP (UINT64_C (16) << 10)
+#define LABEL_BYTES (UINT64_C (112) << 10)
+#define LABEL_CHECKSUM 40
+
+/* May 8 BYTES be the first of LABEL_BYTES? */
+bool label_begins (const unsigned char *bytes);
+
+/* Did ZFS write these LABEL_BYTES at OFFSET?  They change only for a moment. */
+bool label_is_intact (unsigned char *bytes, uint64_t offset);
+
+/* Print the numbers, strings and lists as `zdb -l` does.  False if malformed.
+ */
+bool label_print (const unsigned char *bytes, size_t length, FILE *out);
 
 /* pool_state_t of OpenZFS. */
 enum label_state {

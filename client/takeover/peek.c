@@ -1,9 +1,10 @@
-/* Small reads that decide whether a device deserves more.  They bypass the page
- * cache, since the other machine writes to the same disks.  Each runs in a
- * process that then exits, and so frees nothing.
+/* The reads of a scan.  They bypass the page cache, since the other machine
+ * writes to the same disks.  Each runs in a process that then exits, and so
+ * frees nothing.
  */
 #include "takeover/block.h"
 
+#include "takeover/labels.h"
 #include "takeover/run.h"
 
 #include <blkid.h>
@@ -15,15 +16,7 @@
 
 #define PAGE 4096
 
-/* A ZFS device has two labels at its start and two at its end.  The list of
- * pairs in a label begins with the byte for XDR, a byte for the byte order, two
- * reserved bytes, the list's version 0, and its flag for unique names.
- */
-#define LABEL_SIZE (UINT64_C (256) << 10)
-#define LABEL_PAIRS (UINT64_C (16) << 10)
-static const unsigned char pairs_rest[] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
-
-static _Alignas(PAGE) unsigned char buffer[PAGE];
+static _Alignas(PAGE) unsigned char buffer[LABEL_BYTES];
 
 /* A process that waits for a dead disk cannot be killed, and the next scan may
  * come from another parent.  So each process marks one of RUN_PILE bytes of the
@@ -50,36 +43,54 @@ open_unless_piled_up (const char *path)
 }
 
 static bool
-fill (int fd, uint64_t offset)
+fill (int fd, uint64_t offset, size_t length)
 {
-  return pread (fd, buffer, PAGE, (off_t)offset) == PAGE;
+  return pread (fd, buffer, length, (off_t)offset) == (ssize_t)length;
 }
 
+static bool
+print_label (unsigned number)
+{
+  char *text;
+  size_t length;
+  FILE *out = open_memstream (&text, &length);
+
+  return out && label_print (buffer, LABEL_BYTES, out) && fclose (out) == 0 &&
+         dprintf (STDOUT_FILENO, "LABEL %u\n%s", number, text) > 0;
+}
+
+/* The checksum includes the offset.  So the last labels of a partition are not
+ * taken for those of its disk, which may end at the same place.
+ */
 int
 peek_label (const char *const *argv)
 {
+  static unsigned char
+      printed[LABEL_BYTES - LABEL_CHECKSUM]; /* most recently */
   int fd = open_unless_piled_up (argv[1]);
-  struct block block;
+  bool failed = false;
   uint64_t size;
-  int result = 1;
 
-  if (fd < 0 || ioctl (fd, BLKGETSIZE64, &size) != 0 ||
-      !block_find (argv[1], &block))
-    return 2;
+  if (fd < 0 || ioctl (fd, BLKGETSIZE64, &size) != 0 || size == 0)
+    return PEEK_FAILED;
   size -= size % LABEL_SIZE;
-  for (unsigned i = 0; i < 4; i++) {
-    uint64_t label = i < 2 ? i * LABEL_SIZE : size - (4 - i) * LABEL_SIZE;
+  for (unsigned i = 0; i < 4 && size >= 4 * LABEL_SIZE; i++) {
+    uint64_t at =
+        LABEL_SKIP + (i < 2 ? i * LABEL_SIZE : size - (4 - i) * LABEL_SIZE);
 
-    /* The end of a disk may be the end of its last partition. */
-    if (i == 2 && block_partitions (block).n > 0)
-      break;
-    if (!fill (fd, label + LABEL_PAIRS))
-      result = 2;
-    else if (buffer[0] == 1 &&
-             memcmp (buffer + 2, pairs_rest, sizeof pairs_rest) == 0)
-      return 0;
+    if (!fill (fd, at, PAGE) ||
+        (label_begins (buffer) && !fill (fd, at, LABEL_BYTES)))
+      failed = true;
+    else if (label_begins (buffer) &&
+             memcmp (buffer, printed, sizeof printed) != 0 &&
+             label_is_intact (buffer, at)) {
+      if (print_label (i))
+        memcpy (printed, buffer, sizeof printed);
+      else
+        failed = true;
+    }
   }
-  return result;
+  return failed && !label_begins (printed) ? PEEK_FAILED : 0;
 }
 
 /* sysfs and libblkid count in sectors of 512 bytes.  The kernel gives an
@@ -105,7 +116,7 @@ table_differs (int fd, struct blocks known)
   blkid_partlist list;
   int n;
 
-  if (probe == NULL || !fill (fd, 0) || fcntl (fd, F_SETFL, 0) != 0 ||
+  if (probe == NULL || !fill (fd, 0, PAGE) || fcntl (fd, F_SETFL, 0) != 0 ||
       posix_fadvise (fd, 0, 0, POSIX_FADV_DONTNEED) != 0 ||
       blkid_probe_set_device (probe, fd, 0, 0) != 0)
     return false;
@@ -128,7 +139,7 @@ peek_partitions (const char *const *argv)
   struct block block;
 
   if (fd < 0 || !block_find (argv[1], &block))
-    return 2;
+    return PEEK_FAILED;
   return !table_differs (fd, block_partitions (block)) ||
          ioctl (fd, BLKRRPART) != 0;
 }

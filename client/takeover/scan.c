@@ -1,4 +1,6 @@
-/* Finds the devices that may have a ZFS label, and has zdb read them. */
+/* Finds the devices that may have a ZFS label, and reads the labels: those of a
+ * block device with peek.c, and those of anything else with zdb.
+ */
 #include "takeover/disks.h"
 
 #include "clock.h"
@@ -189,52 +191,30 @@ choose (const struct names *names, struct job *jobs)
   return n;
 }
 
-/* The caller clears each result, and frees the array. */
+/* Run FUNCTION for each block device, and zdb for each other job.  The caller
+ * clears each result, and frees the array.
+ */
 static struct run *
-run_zdb (struct job *jobs, unsigned n, int64_t limit)
+run_jobs (struct job *jobs, unsigned n, int (*function) (const char *const *),
+          int64_t limit)
 {
   struct run *runs = allocate (n, sizeof *runs);
+  unsigned most = ZDB_AT_ONCE;
 
   for (unsigned i = 0; i < n; i++) {
     const struct name *name = jobs[i].name;
 
-    jobs[i] = (struct job){name, {"zdb", "-l", name->path, NULL}};
+    jobs[i] = is_file (name) ? (struct job){name, {"zdb", "-l", name->path}}
+                             : (struct job){name, {"peek", name->path}};
     runs[i] = (struct run){.argv = jobs[i].argv,
+                           .function = is_file (name) ? NULL : function,
                            .limit = limit > 0 ? limit : 1,
                            .stderr_apart = true,
                            .subject = name->path};
+    most += !is_file (name);
   }
-  run_some (runs, n, ZDB_AT_ONCE);
+  run_some (runs, n, most);
   return runs;
-}
-
-/* Keep the regular files, and the block devices for which FUNCTION gives 0.
- * The result is their number.
- */
-static unsigned
-sieve (struct job *jobs, unsigned n, int (*function) (const char *const *),
-       int64_t limit)
-{
-  struct run *runs = allocate (n, sizeof *runs);
-  unsigned kept = 0;
-
-  for (unsigned i = 0; i < n; i++) {
-    const struct name *name = jobs[i].name;
-
-    jobs[i] = (struct job){name, {"peek", name->path, NULL, NULL}};
-    runs[i] = (struct run){.argv = is_file (name) ? NULL : jobs[i].argv,
-                           .function = function,
-                           .limit = limit > 0 ? limit : 1,
-                           .subject = name->path};
-  }
-  run_all (runs, n);
-  for (unsigned i = 0; i < n; i++) {
-    if (is_file (jobs[i].name) || runs[i].status == 0)
-      jobs[kept++] = jobs[i];
-    run_clear (&runs[i]);
-  }
-  free (runs);
-  return kept;
 }
 
 static void
@@ -244,17 +224,24 @@ reread_tables (const char *search, struct names *names, unsigned unlinked,
   struct job *jobs = allocate (names->n, sizeof *jobs);
   unsigned all = choose (names, jobs), n = 0;
   int64_t end = clock_milliseconds () + limit, now;
+  bool changed = false;
+  struct run *runs;
 
   for (unsigned i = 0; i < all; i++)
     if (!is_file (jobs[i].name) && /* and the kernel partitions it */
         block_number (jobs[i].name->block, "ext_range") > 1)
       jobs[n++] = jobs[i];
-  n = sieve (jobs, n, peek_partitions, limit);
+  runs = run_jobs (jobs, n, peek_partitions, limit);
+  for (unsigned i = 0; i < n; i++) {
+    changed |= runs[i].status == 0;
+    run_clear (&runs[i]);
+  }
+  free (runs);
   free (jobs);
   now = clock_milliseconds ();
   end = end < now + UDEV_TIME ? end : now + UDEV_TIME;
-  while (n > 0 && list (search, names) > unlinked && access (UDEV, F_OK) == 0 &&
-         clock_milliseconds () < end)
+  while (changed && list (search, names) > unlinked &&
+         access (UDEV, F_OK) == 0 && clock_milliseconds () < end)
     poll (NULL, 0, UDEV_INTERVAL);
 }
 
@@ -278,9 +265,9 @@ name_disk (const struct names *names, const struct name *device,
 
 /* zdb exits with 1 if it could not read all four labels, and with 2 if none. */
 static bool
-answered (const struct run *zdb)
+answered (const struct run *run)
 {
-  return zdb->status <= 2;
+  return run->status < PEEK_FAILED;
 }
 
 void
@@ -296,8 +283,8 @@ scan_disks (const char *search, bool reread, int64_t limit, struct scan *scan)
   if (reread)
     reread_tables (search, &names, unlinked, limit / 4);
   jobs = allocate (names.n, sizeof *jobs);
-  n = sieve (jobs, choose (&names, jobs), peek_label, limit / 2);
-  runs = run_zdb (jobs, n, end - clock_milliseconds ());
+  n = choose (&names, jobs);
+  runs = run_jobs (jobs, n, peek_label, end - clock_milliseconds ());
   seen = allocate (n, sizeof *seen);
   for (unsigned i = 0; i < n; i++) {
     if (answered (&runs[i]) &&
@@ -332,55 +319,32 @@ add_log (const struct label *label, struct scan *scan)
   pool->log_label = label_says (label);
 }
 
-/* zdb's status is the same for a device without a label and for one that fails
- * each read.  A peek tells them apart.
- */
 static bool
-is_readable (const struct name *name, int64_t limit)
-{
-  struct run peek = {.argv = (const char *[]){"peek", name->path, NULL},
-                     .function = peek_label,
-                     .limit = limit > 0 ? limit : 1};
-  int status = is_file (name) ? 0 : run_one (&peek);
-
-  run_clear (&peek);
-  return status <= 1;
-}
-
-static bool
-read_log (const struct name *name, const struct run *zdb, int64_t limit,
-          struct scan *scan, char why[DISK_WHY])
+read_log (const char *path, const struct run *run, struct scan *scan,
+          char why[DISK_WHY])
 {
   struct label label;
   enum label_parsed parsed =
-      answered (zdb) ? label_parse (zdb->output, &label) : LABEL_NONE;
+      answered (run) ? label_parse (run->output, &label) : LABEL_NONE;
 
-  if (zdb->status == RUN_HUNG)
-    snprintf (why, DISK_WHY, "zdb -l %.150s did not answer", name->path);
-  else if (zdb->status == RUN_MISSING)
-    snprintf (why, DISK_WHY, "zdb cannot be run; install zfsutils-linux");
-  else if (!answered (zdb))
-    snprintf (why, DISK_WHY, "zdb -l %.150s failed with status %d", name->path,
-              zdb->status);
-  else if (parsed == LABEL_MALFORMED)
-    snprintf (why, DISK_WHY, "zdb -l %.150s shows an incomplete label",
-              name->path);
-  else if (parsed == LABEL_FOUND) {
+  if (parsed == LABEL_FOUND) {
     add_log (&label, scan);
     label_clear (&label);
-    return true;
-  } else if (is_readable (name, limit))
-    return true;
-  else
-    snprintf (why, DISK_WHY, "%.150s cannot be read", name->path);
-  return false;
+  } else if (parsed == LABEL_MALFORMED)
+    snprintf (why, DISK_WHY, "%.150s has an incomplete label", path);
+  else if (run->status == RUN_HUNG)
+    snprintf (why, DISK_WHY, "%.150s did not answer", path);
+  else if (run->status == RUN_MISSING && run->function == NULL)
+    snprintf (why, DISK_WHY, "zdb cannot be run; install zfsutils-linux");
+  else if (!answered (run))
+    snprintf (why, DISK_WHY, "the label of %.150s cannot be read", path);
+  return answered (run) && parsed != LABEL_MALFORMED;
 }
 
 bool
 scan_log (const char *device, int64_t limit, struct scan *scan,
           char why[DISK_WHY])
 {
-  int64_t end = clock_milliseconds () + limit;
   struct names names = {0};
   struct job *jobs;
   struct run *runs;
@@ -400,11 +364,10 @@ scan_log (const char *device, int64_t limit, struct scan *scan,
         (at == names.at || is_file (at) ||
          block_number (at->block, "size") >= LEAST_SECTORS))
       jobs[n++].name = at;
-  runs = run_zdb (jobs, n, limit);
+  runs = run_jobs (jobs, n, peek_label, limit);
   *scan = (struct scan){0};
   for (unsigned i = 0; i < n; i++) {
-    ok = ok && read_log (jobs[i].name, &runs[i], end - clock_milliseconds (),
-                         scan, why);
+    ok = ok && read_log (jobs[i].name->path, &runs[i], scan, why);
     run_clear (&runs[i]);
   }
   if (!ok)
