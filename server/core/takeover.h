@@ -45,6 +45,7 @@ enum tl_presence {
 /* A node, as its status describes it.  All false unless it answers. */
 struct tl_node_facts {
   enum tl_presence presence;
+  bool kept;     /* except this: it is absent, and its store= file exists */
   uint64_t view; /* its number; 0: the volume was not created */
   unsigned members;
   bool named_primary; /* the view names this node as its primary */
