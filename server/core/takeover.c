@@ -7,13 +7,13 @@
 
 /* Has no other node been Primary since view CLAIM?  A promotion makes a view of
  * one member, and the peer's return a second view.  The peer's own turn as
- * Primary would have taken more.
+ * Primary would have taken more, except for a handover there and back.
  */
 static bool
 claim_holds (const struct tl_node_facts *node, uint64_t claim)
 {
   return claim != 0 && node->named_primary && node->view >= claim &&
-         node->view - claim <= node->members;
+         node->view - claim <= (node->handed_over ? 1 : node->members);
 }
 
 uint64_t
