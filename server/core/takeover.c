@@ -67,6 +67,10 @@ import_by_command (const struct tl_takeover *t,
     return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
   if (!t->progress.confirmed)
     return decide (TL_STEP_CONFIRM, TL_BECAUSE_NONE);
+  /* An import that keeps failing must not keep the other machine from booting.
+   */
+  if (t->powered_off_in == t->node.view)
+    return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
   return power_off (t);
 }
 
@@ -356,6 +360,8 @@ tl_takeover_done (struct tl_takeover *t, struct tl_decision decision,
     t->progress.promote_refused = true;
     return true;
   }
+  if (decision.step == TL_STEP_POWER_OFF && done && t->node.role == TL_PRIMARY)
+    t->powered_off_in = t->node.view;
   *flag = done;
   return done;
 }

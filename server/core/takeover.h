@@ -150,6 +150,10 @@ struct tl_takeover {
   struct tl_pool_facts *pools;
   unsigned n_pools;
   bool device; /* the volume is attached */
+  /* The view in which this machine last powered the other one off; 0: none.
+   * tl_takeover_done sets it, and the caller passes it on to the next attempt.
+   */
+  uint64_t powered_off_in;
 
   /* From the peer machine's report, if that is of the node's present view. */
   bool peer_reports;
