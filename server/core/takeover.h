@@ -157,7 +157,7 @@ struct tl_takeover {
 
   /* From the peer machine's report, if that is of the node's present view. */
   bool peer_reports;
-  bool peer_idle;      /* it neither has a pool nor is importing one */
+  bool peer_idle;      /* no pool, no import, and nobody holds the lock */
   bool peer_link_down; /* its watch-link= */
 
   /* TL_GOAL_WATCH only. */
@@ -217,9 +217,11 @@ enum tl_step {
   TL_STEP_SWITCHOVER,
   TL_STEP_SWITCHOVER_FORCED,
 
-  /* After a takeover. */
-  TL_STEP_GIVE_BACK, /* F5: register, under the lock and without the pool */
-  TL_STEP_RELEASE,   /* F5: clear the reservation */
+  /* After a takeover.  For the two steps of F5 the watcher takes the lock,
+   * reads the places and keys again, and acts only on the same decision.
+   */
+  TL_STEP_GIVE_BACK, /* register */
+  TL_STEP_RELEASE,   /* clear the reservation */
   TL_STEP_RESET,
   TL_STEPS
 };

@@ -46,6 +46,12 @@ is_held_by_peer (const struct tl_leaf *leaf)
 }
 
 static bool
+may_be_held (const struct tl_leaf *leaf)
+{
+  return !leaf->read || leaf->keys.holder == TL_HOLDER_SELF;
+}
+
+static bool
 any (const struct tl_pool_facts *pool, leaf_test *test)
 {
   for (unsigned i = 0; i < pool->n_leaves; i++)
@@ -120,6 +126,19 @@ takeover_fence_next (const struct tl_pool_facts *pool)
   return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
 }
 
+/* F5.  The fence removed the peer's key, so a peer with a key has no pool.  And
+ * reservations that cover no vdev fence nobody: they remain of a fence that was
+ * not finished, or on disks that did not answer during the peer's fence.
+ */
+static bool
+is_needless (const struct tl_pool_facts *pool, const struct tl_leaf *leaf)
+{
+  if (!leaf->read || leaf->keys.holder != TL_HOLDER_SELF)
+    return false;
+  return leaf->keys.peer ||
+         (pool->place == TL_POOL_AWAY && !cover_a_vdev (pool, may_be_held));
+}
+
 bool
 tl_takeover_uses (const struct tl_takeover *t, struct tl_decision decision,
                   const struct tl_leaf *leaf)
@@ -137,8 +156,7 @@ tl_takeover_uses (const struct tl_takeover *t, struct tl_decision decision,
   case TL_STEP_GIVE_BACK:
     return is_held_by_peer (leaf) && !leaf->keys.own;
   case TL_STEP_RELEASE:
-    /* The fence removed the peer's key, so the peer has registered since. */
-    return leaf->read && leaf->keys.holder == TL_HOLDER_SELF && leaf->keys.peer;
+    return is_needless (&t->pools[decision.pool], leaf);
   default:
     return leaf->found;
   }
