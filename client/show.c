@@ -282,6 +282,9 @@ show_reasons (const json_t *node, bool primary, FILE *stream)
                     sizeof buffer);
   if (reason)
     fprintf (stream, "  repair: %s\n", reason);
+  reason = text_at (node, "arbiter-reason", buffer, sizeof buffer);
+  if (reason && !strstr (command_word (node, "trouble"), reason))
+    fprintf (stream, "  arbiter: %s\n", reason);
   reason = text_at (node, "trouble", buffer, sizeof buffer);
   if (reason)
     fprintf (stream, "  trouble: %s\n", reason);

@@ -23,7 +23,7 @@ static const char *const watched[] = {
     "peer-node",   "peer-role",        "peer-disk-state",
     "view",        "copies",           "suspended",
     "may-promote", "suspended-reason", "disconnect-reason",
-    "trouble",     "clients",
+    "trouble",     "clients",          "arbiter-reason",
 };
 
 json_t *

@@ -19,8 +19,8 @@
 
 #define RECONNECT_DEFAULT 60 /* seconds */
 #define RECONNECT_MAX 86400
-/* Seconds that the kernel waits beyond the node's deadline: the node's own
- * answer comes first.
+/* Seconds that the kernel waits beyond the node's deadline and its time for the
+ * arbiter: the node's own answer comes first.
  */
 #define GRACE 5
 
@@ -101,7 +101,8 @@ set_times (struct attaching *a)
 {
   const char *reconnect = a->arguments->value[OPTION_RECONNECT];
   double deadline =
-      json_number_value (json_object_get (a->node, "deadline-seconds"));
+      json_number_value (json_object_get (a->node, "deadline-seconds")) +
+      json_number_value (json_object_get (a->node, "arbiter-timeout-seconds"));
 
   a->agent.reconnect =
       reconnect ? parse_reconnect (reconnect) : RECONNECT_DEFAULT;

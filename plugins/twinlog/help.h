@@ -36,6 +36,9 @@
   "                   current.\n"                                              \
   "arbiter-disks=PARTITIONS\n"                                                 \
   "                   Keep the arbiter on one or three shared partitions.\n"   \
+  "arbiter-timeout=SECONDS\n"                                                  \
+  "                   Time for the arbiter's answer, in addition to the\n"     \
+  "                   deadline, 0.2 to 20 (10 with arbiter-disks).\n"          \
   "deadline=SECONDS   I/O and peer timeout, 0.2 to 300 (5).\n"                 \
   "reads=confirmed|local\n"                                                    \
   "                   With an arbiter and two members, whether a read waits\n" \

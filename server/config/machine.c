@@ -54,7 +54,7 @@ join (struct tl_parameters *p, enum tl_key key, const char **field,
   return NULL;
 }
 
-/* ---- arbiter-disks= ---- */
+/* ---- The arbiter ---- */
 
 static const char *
 check_disks (const struct words *disks, char *space, size_t space_size)
@@ -116,6 +116,18 @@ tl_arbiter_disks_command (const char *disks)
       *end++ = *disks;
   stpcpy (end, "'");
   return command;
+}
+
+/* With the default deadline, `twinlog` still waits for the answer to a command.
+ */
+const char *
+tl_parse_arbiter_timeout (struct tl_parameters *p, const char *text,
+                          char *space, size_t space_size)
+{
+  return tl_typed_seconds (&p->config.arbiter_timeout, text,
+                           TL_TYPED_SECOND / 5, 20 * TL_TYPED_SECOND)
+             ? NULL
+             : "expected seconds from 0.2 to 20";
 }
 
 /* ---- takeover= ---- */

@@ -69,6 +69,8 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
     return tl_policy_name (p->config.policy);
   case TL_KEY_ARBITER_DISKS:
     return p->config.arbiter_disks;
+  case TL_KEY_ARBITER_TIMEOUT:
+    return given->text ? print_seconds (text, p->config.arbiter_timeout) : NULL;
   case TL_KEY_DEADLINE:
     return print_seconds (text, p->config.deadline);
   case TL_KEY_READS:

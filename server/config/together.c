@@ -5,9 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define DEADLINE_DEFAULT "5"    /* seconds */
-#define SPOOL_LAG_DEFAULT "1"   /* seconds */
-#define BUSY_POLL_DEFAULT "200" /* microseconds */
+#define DEADLINE_DEFAULT "5"       /* seconds */
+#define ARBITER_DISKS_TIMEOUT "10" /* seconds; they may be busy */
+#define SPOOL_LAG_DEFAULT "1"      /* seconds */
+#define BUSY_POLL_DEFAULT "200"    /* microseconds */
 
 static const struct tl_given *
 effective (const struct tl_parameters *p, enum tl_key key)
@@ -111,7 +112,10 @@ fill_arbiter (struct tl_parameters *p, char *error, size_t error_size)
   free (*command);
   p->config.arbiter = *command =
       tl_arbiter_disks_command (p->config.arbiter_disks);
-  return *command ? 0 : tl_refuse (error, error_size, "out of memory");
+  if (!*command)
+    return tl_refuse (error, error_size, "out of memory");
+  return fill_default (p, TL_KEY_ARBITER_TIMEOUT, "%s", ARBITER_DISKS_TIMEOUT,
+                       error, error_size);
 }
 
 static int
@@ -161,6 +165,8 @@ check_contradictions (const struct tl_parameters *p, char *error,
               two, sizeof two));
   if (p->config.auto_promote && !p->config.arbiter)
     return needs_arbiter (p, TL_KEY_AUTO_PROMOTE, error, error_size);
+  if (p->config.arbiter_timeout && !p->config.arbiter)
+    return needs_arbiter (p, TL_KEY_ARBITER_TIMEOUT, error, error_size);
   if (strcmp (p->config.listen, p->config.peer) == 0)
     return tl_refuse (
         error, error_size,

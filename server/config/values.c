@@ -396,6 +396,8 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_POLICY] = {"on-partner-loss", parse_policy, false},
     [TL_KEY_ARBITER] = {"arbiter", parse_arbiter, false, .command = true},
     [TL_KEY_ARBITER_DISKS] = {"arbiter-disks", tl_parse_arbiter_disks, false},
+    [TL_KEY_ARBITER_TIMEOUT] = {"arbiter-timeout", tl_parse_arbiter_timeout,
+                                false},
     [TL_KEY_DEADLINE] = {"deadline", parse_deadline, false},
     [TL_KEY_READS] = {"reads", parse_reads, false},
     [TL_KEY_AUTO_PROMOTE] = {"auto-promote", parse_auto_promote, false},

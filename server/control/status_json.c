@@ -348,10 +348,19 @@ tl_status_json (const struct tl_status *status,
                        tl_json_string (tl_policy_name (more->config->policy)));
   json_object_set_new (node, "arbiter",
                        json_boolean (more->config->arbiter != NULL));
+  json_object_set_new (node, "arbiter-answers",
+                       more->arbiter_failure
+                           ? json_boolean (!more->arbiter_failure[0])
+                           : json_null ());
+  json_object_set_new (
+      node, "arbiter-reason",
+      tl_json_string (more->arbiter_failure ? more->arbiter_failure : ""));
   json_object_set_new (node, "takeover",
                        json_string (tl_fence_word (more->config->fence)));
   json_object_set_new (node, "deadline-seconds",
                        json_real ((double)more->config->deadline / 1e6));
+  json_object_set_new (node, "arbiter-timeout-seconds",
+                       json_real ((double)more->config->arbiter_timeout / 1e6));
   json_object_set_new (node, "clients", json_integer (more->clients));
   json_object_set_new (node, "nbd-socket",
                        more->nbd ? tl_json_string (more->nbd) : json_null ());

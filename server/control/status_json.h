@@ -29,8 +29,9 @@ struct tl_status_more {
   const struct tl_latency *write, *read;
   bool histograms; /* of these, too */
   struct tl_waits waits;
-  const char *trouble; /* all of it; NULL: the core's is */
-  uint64_t spool_left; /* bytes that the spool has not got yet */
+  const char *arbiter_failure; /* empty: it answered; NULL: not known */
+  const char *trouble;         /* all of it; NULL: the core's is */
+  uint64_t spool_left;         /* bytes that the spool has not got yet */
   /* Bytes that were read back of it, and that are still to be. */
   uint64_t spool_read, spool_unread;
   uint64_t spool_time; /* of what was restored, seconds since 1970 */

@@ -9,7 +9,7 @@ command_limit (const struct tl_core *c)
 {
   if (c->presence.times != 0)
     return c->presence.limit; /* it has waited for the peer's answer */
-  return c->now + c->config.deadline + ARBITER_GRACE;
+  return c->now + arbitrated_limit (c);
 }
 
 /* The command is answered once what was begun to be agreed is stored. */

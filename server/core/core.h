@@ -61,10 +61,11 @@ struct tl_core_config {
   bool auto_promote;    /* a secondary that lost its primary asks the arbiter */
   uint64_t resync_rate; /* bytes a second at most, 0: no limit */
   uint64_t deadline;    /* microseconds */
-  bool spool;           /* there is one; never together with `kept` */
-  uint64_t spool_lag;   /* microseconds by which it may be behind */
-  bool spool_required;  /* writes fail rather than do without a spool */
-  uint64_t incarnation; /* of the RAM, random, not 0; unused with `kept` */
+  uint64_t arbiter_timeout; /* microseconds for the arbiter, beyond that */
+  bool spool;               /* there is one; never together with `kept` */
+  uint64_t spool_lag;       /* microseconds by which it may be behind */
+  bool spool_required;      /* writes fail rather than do without a spool */
+  uint64_t incarnation;     /* of the RAM, random, not 0; unused with `kept` */
   /* A checkpoint that the spool had made durable before this start, by id and
    * number; id 0: none is known.
    */

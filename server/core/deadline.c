@@ -3,6 +3,15 @@
  */
 #include "internal.h"
 
+/* How long something may take that waits for the partner, and then for a new
+ * view.
+ */
+uint64_t
+arbitrated_limit (const struct tl_core *c)
+{
+  return c->config.deadline + c->config.arbiter_timeout + ARBITER_GRACE;
+}
+
 /* How long a request may take; NEVER for freeze. */
 uint64_t
 request_limit (const struct tl_core *c)
@@ -12,7 +21,7 @@ request_limit (const struct tl_core *c)
     return NEVER;
   case TL_POLICY_ARBITER:
   case TL_POLICY_CONTINUE:
-    return c->config.deadline + ARBITER_GRACE;
+    return arbitrated_limit (c);
   default:
     return c->config.deadline;
   }

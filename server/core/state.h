@@ -12,9 +12,9 @@
 #define HANDSHAKE (2 * SECOND)
 #define BACKOFF_MIN (SECOND / 50)
 #define BACKOFF_MAX SECOND
-/* An answer of the arbiter may take this much longer than the deadline: the
- * partner is left behind only when its own deadline is over.  The client hears
- * within the deadline and a second: the rest is for the answer's way.
+/* A new view may take this much longer than the deadline and the arbiter's own
+ * time, which may be 0: the partner is left behind only when its deadline is
+ * over.  The client hears within a second: the rest is for the answer's way.
  */
 #define ARBITER_GRACE (SECOND * 9 / 10)
 /* The later part of a request, whose time is nearly over as it is sent, leaves

@@ -82,8 +82,15 @@ waive_proposal (struct tl_core *c)
 void
 waive_early (struct tl_core *c)
 {
+  uint64_t patience = c->config.deadline / ARBITER_PART;
+
+  /* A call does not prove that the link carries data.  If each one ended the
+   * wait, a slow arbiter could never let the primary go on.
+   */
+  if (c->role == TL_PRIMARY)
+    patience += c->config.arbiter_timeout / 2;
   if (c->agree.stage != STAGE_ASK || c->agree.retry_at != NEVER || c->probing ||
-      c->now < c->agree.since + c->config.deadline / ARBITER_PART)
+      c->now < c->agree.since + patience)
     return;
   if (!waive_proposal (c))
     return;

@@ -47,9 +47,10 @@ struct tl_node_config {
   bool lock;
   gid_t status_gid; /* of status_group */
   enum tl_policy policy;
-  uint64_t deadline;   /* microseconds */
-  uint64_t spool_lag;  /* microseconds */
-  bool spool_required; /* on-spool-failure=error */
+  uint64_t deadline;        /* microseconds */
+  uint64_t arbiter_timeout; /* microseconds; 0: not given */
+  uint64_t spool_lag;       /* microseconds */
+  bool spool_required;      /* on-spool-failure=error */
   bool reads_local;
   bool auto_promote;
   enum tl_fence fence;  /* takeover= */

@@ -114,6 +114,8 @@ open_core (struct tl_node *node, const struct tl_record *record, char *error,
                                        .spool = config->spool != NULL,
                                        .spool_lag = config->spool_lag,
                                        .spool_required = config->spool_required,
+                                       .arbiter_timeout =
+                                           config->arbiter_timeout,
                                        .deadline = config->deadline};
 
   if (tl_store_open (&node->store, &store_config, error, error_size) == -1)

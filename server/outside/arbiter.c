@@ -1,7 +1,7 @@
 /* When the node asks the arbiter, and what the answer means.  It asks for each
- * compare-and-swap that the core wants, and once at its start, to read: an
- * arbiter that cannot be read is then known long before it is needed.
- * arbiter_command.c runs the command.
+ * compare-and-swap that the core wants; and to read, at its start and about
+ * once a minute: an arbiter that cannot be read is then known long before it is
+ * needed.  arbiter_command.c runs the command.
  */
 #include "core/line.h"
 #include "node/shared.h"
@@ -98,10 +98,12 @@ tl_arbiter_run (struct tl_arbiter *arbiter, const char *command,
 static void
 ask (struct tl_arbiter *arbiter, const struct tl_node_config *config)
 {
+  uint64_t limit = config->arbiter_timeout;
+
+  if (limit == 0)
+    limit = config->deadline < LIMIT_MOST ? config->deadline : LIMIT_MOST;
   arbiter->node = config->node;
-  tl_arbiter_run (arbiter, config->arbiter, config->volume,
-                  config->deadline < LIMIT_MOST ? config->deadline
-                                                : LIMIT_MOST);
+  tl_arbiter_run (arbiter, config->arbiter, config->volume, limit);
 }
 
 static void
@@ -114,6 +116,43 @@ run (uv_work_t *work)
 
 /* When to see again whether it can be read: the loop looks every second. */
 #define NEXT_TRY 900000 /* microseconds */
+
+/* ... and when, if it could be. */
+static uint64_t
+next_look (const struct tl_node_config *config)
+{
+  uint64_t timeout = config->arbiter_timeout;
+
+  return tl_now () +
+         6 * (timeout && timeout < LIMIT_MOST ? timeout : LIMIT_MOST);
+}
+
+/* Why the answer shows an arbiter that is of no use to this node; or "". */
+static const char *
+failure (const struct tl_arbiter *arbiter)
+{
+  const struct tl_ask *ask = &arbiter->asking;
+
+  if (arbiter->result == TL_ANSWER_UNKNOWN)
+    return arbiter->reason;
+  if (arbiter->result == TL_ANSWER_DONE || ask->create)
+    return "";
+  if (!arbiter->known)
+    return "it has no record of this volume";
+  if (!tl_uuid_equal (&arbiter->uuid, &ask->uuid))
+    return "its record is of another volume";
+  return arbiter->view.number < ask->before.number
+             ? "its record is older than the view of this node"
+             : "";
+}
+
+/* For the status only. */
+static void
+remember (struct tl_arbiter *arbiter)
+{
+  arbiter->asked = true;
+  snprintf (arbiter->failure, sizeof arbiter->failure, "%s", failure (arbiter));
+}
 
 /* The record was read, only to see whether it can be.  The core knows nothing
  * of it: where it asks itself, what it hears counts.
@@ -136,7 +175,9 @@ tried (struct tl_node *node)
       tl_log_add (node, true, "%s", trouble);
     else if (!fails && failed)
       tl_log_add (node, false, "the arbiter answers");
-    arbiter->try_at = fails ? tl_now () + NEXT_TRY : UINT64_MAX;
+    remember (arbiter);
+    arbiter->try_at =
+        arbiter->failure[0] ? tl_now () + NEXT_TRY : next_look (&node->config);
   }
   tl_unlock (node);
 }
@@ -154,6 +195,8 @@ after (uv_work_t *work, int status)
     tl_turn (node);
     return;
   }
+  remember (arbiter);
+  arbiter->try_at = next_look (&node->config);
   event.answer.result = arbiter->result;
   event.answer.known = arbiter->known;
   event.answer.uuid = arbiter->uuid;
@@ -184,15 +227,24 @@ tl_arbiter_turn (struct tl_node *node)
     arbiter->wanted--;
     arbiter->asking = arbiter->ask;
     node->trouble[TL_AT_ARBITER][0] = 0;
-    arbiter->try_at = UINT64_MAX;
     start_one = true;
-  } else if (node->config.arbiter && !node->over)
-    start_one = tl_now () >= arbiter->try_at;
+  } else if (node->config.arbiter && !node->over &&
+             tl_now () >= arbiter->try_at) {
+    struct tl_status status;
+
+    /* The record must not be behind the view that was stored before. */
+    tl_core_status (node->core, tl_now (), &status);
+    arbiter->asking = (struct tl_ask){.create = status.view.number == 0,
+                                      .uuid = status.uuid,
+                                      .before = status.view};
+    start_one = true;
+  }
   tl_unlock (node);
   if (!start_one)
     return;
   arbiter->reading = !wanted;
   arbiter->known = false;
+  arbiter->unwanted = false; /* no work runs */
   arbiter->reason[0] = 0;
   arbiter->work.data = node;
   arbiter->busy = uv_queue_work (&node->loop, &arbiter->work, run, after) == 0;

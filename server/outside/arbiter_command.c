@@ -119,7 +119,7 @@ start (struct tl_arbiter *arbiter, char *const arguments[], int out, int err,
     return error;
   pthread_mutex_lock (&arbiter->child_lock);
   arbiter->child = *child;
-  if (arbiter->ended) /* meanwhile */
+  if (arbiter->ended || arbiter->unwanted) /* meanwhile */
     kill (-*child, SIGKILL);
   pthread_mutex_unlock (&arbiter->child_lock);
   return 0;
@@ -286,6 +286,7 @@ void
 tl_arbiter_kill (struct tl_arbiter *arbiter)
 {
   pthread_mutex_lock (&arbiter->child_lock);
+  arbiter->unwanted = true;
   if (arbiter->child)
     kill (-arbiter->child, SIGKILL);
   pthread_mutex_unlock (&arbiter->child_lock);

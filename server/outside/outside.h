@@ -33,13 +33,16 @@ struct tl_arbiter {
   bool busy;         /* (loop) */
   uv_work_t work;
 
-  bool reading;    /* (loop) the work reads, and does not swap; that is
-                    * answered as a swap that was lost */
-  uint64_t try_at; /* (loop) when to see whether it can be read */
+  bool reading;            /* (loop) the work reads, and does not swap; that is
+                            * answered as a swap that was lost */
+  uint64_t try_at;         /* (loop) when to see whether it can be read */
+  bool asked;              /* (loop) a command has ended, and ... */
+  char failure[TL_REASON]; /* (loop) ... this was wrong; empty: nothing */
 
-  pthread_mutex_t child_lock; /* guards the next two; innermost */
+  pthread_mutex_t child_lock; /* guards the next three; innermost */
   pid_t child;                /* that runs and is not reaped, 0: none */
   bool ended;                 /* start no more */
+  bool unwanted;              /* kill the one that is being started */
 
   /* The work's; the loop's while none runs. */
   const char *node; /* for TWINLOG_NODE; NULL: it is not set */
@@ -96,7 +99,7 @@ int tl_arbiter_command (struct tl_arbiter *arbiter, const char *command,
 /* Reap a command that could not be killed, if it has ended meanwhile. */
 void tl_arbiter_tidy (struct tl_arbiter *arbiter);
 
-/* Kill the command that runs.  Any thread. */
+/* Kill the command that runs, or is about to.  Any thread. */
 void tl_arbiter_kill (struct tl_arbiter *arbiter);
 
 /* Kill the command that runs, and start none any more.  Any thread. */

@@ -3,6 +3,7 @@
 integration_tests = {
   'addresses': 60,
   'arbiter_away': 120,
+  'arbiter_takeover': 90,
   'attach_left': 60,
   'attach_refused': 60,
   'busy_poll': 90,

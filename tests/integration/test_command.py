@@ -30,6 +30,9 @@ STATUS = {
     'mptcp': bool, 'listen': str, 'peer': str, 'peer-address': str,
     'nbd-socket': (str, type(None)), 'spool': (dict, type(None)),
     'write-waits-us': dict, 'transport': str, 'tls': dict, 'strangers': dict,
+    'arbiter-timeout-seconds': (int, float), 'takeover': str,
+    'arbiter-answers': (bool, type(None)), 'arbiter-reason': str,
+    'peer-stopped': bool, 'handed-over': bool,
 }
 VIEW = {'number': int, 'id': (str, int, type(None)),
         'primary': (str, type(None)), 'members': list}

@@ -61,6 +61,7 @@ node_start (struct sim *sim, struct node *node)
       .arbiter = sim->with_arbiter,
       .policy = sim->policy,
       .deadline = sim->deadline,
+      .arbiter_timeout = sim->arbiter_timeout,
       .auto_promote = sim->auto_promote,
       .reads_local = sim->reads_local,
       .resync_rate = sim->resync_rate,

@@ -156,7 +156,8 @@ operators_check (struct sim *sim)
       continue;
     if (node->frozen_until > command->sent)
       command->sent = node->frozen_until;
-    if (sim->now > command->sent + 2 * sim->deadline + 2100 * MS)
+    if (sim->now >
+        command->sent + 2 * (sim->deadline + sim->arbiter_timeout) + 2100 * MS)
       sim_violate (sim, "G4: %s has not answered %s", node->name,
                    sim_command_text (command->command, command->flags));
   }

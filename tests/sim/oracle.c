@@ -289,8 +289,9 @@ oracle_check_claims (struct sim *sim)
 }
 
 /* G4: no request may be overdue.  Where the arbiter is asked what to do about a
- * lost partner, its answer may take 0.9 s more.  The later part of a request
- * has what is left of the time of the whole, and 50 ms at least.
+ * lost partner, its answer may take its own time and 0.9 s more.  The later
+ * part of a request has what is left of the time of the whole, and 50 ms at
+ * least.
  */
 static void
 check_deadline (struct sim *sim, struct node *node)
@@ -300,7 +301,7 @@ check_deadline (struct sim *sim, struct node *node)
   if (sim->policy == TL_POLICY_FREEZE)
     return;
   if (sim->policy == TL_POLICY_ARBITER || sim->policy == TL_POLICY_CONTINUE)
-    limit += 900 * MS;
+    limit += sim->arbiter_timeout + 900 * MS;
   for (struct op *op = node->first; op; op = op->next) {
     uint64_t from = op->invoked, by = op->began + limit;
 

@@ -45,6 +45,8 @@ configure (struct sim *sim)
   sim->size = (uint64_t)sim->blocks * TL_BLOCK;
   protect (sim);
   sim->deadline = deadlines[rng_below (rng, 4)];
+  sim->arbiter_timeout =
+      sim->with_arbiter && sim->blocks % 4 == 0 ? 2 * sim->deadline : 0;
   sim->network.delay_min = 20;
   sim->network.delay_max = delays[rng_below (rng, 4)];
   sim->network.corrupt = rng_percent (rng, 15) ? 40 : 0;

@@ -235,7 +235,7 @@ static const struct {
      "unknown parameter \"colour\"; there are size, name, node, listen, peer, "
      "control, status-group, nbd, state, store, spool, spool-lag, "
      "on-spool-failure, lock, flush, "
-     "on-partner-loss, arbiter, arbiter-disks, "
+     "on-partner-loss, arbiter, arbiter-disks, arbiter-timeout, "
      "deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
      "serve-address, serve-nfs, tls, tls-psk, "

@@ -347,11 +347,9 @@ START_TEST (secondary_takes_over_from_an_empty_one)
   cluster_create (&c);
   cluster_crash (&c, 0);
   cluster_start (&c, 0);
-  cluster_pass (&c, DEADLINE - 50000);
+  cluster_pass (&c, DEADLINE / 2); /* it does not wait for the deadline */
   ck_assert_int_eq (status_of (0)->link, TL_LINK_CONNECTED);
   ck_assert_int_eq (s.role, TL_SECONDARY);
-  ck_assert_int_eq (status_of (1)->role, TL_SECONDARY);
-  cluster_pass (&c, DEADLINE);
   ck_assert_int_eq (status_of (1)->role, TL_PRIMARY);
   ck_assert_uint_eq (s.copies, 2);
   cluster_free (&c);
