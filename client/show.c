@@ -290,6 +290,20 @@ show_reasons (const json_t *node, bool primary, FILE *stream)
     fprintf (stream, "  trouble: %s\n", reason);
 }
 
+/* A node of an earlier release does not say. */
+static void
+show_next (const json_t *node, FILE *stream)
+{
+  char buffer[512];
+
+  if (!text_at (node, "next", buffer, sizeof buffer))
+    return;
+  fprintf (stream, "  next: %s", buffer);
+  if (text_at (node, "next-text", buffer, sizeof buffer))
+    fprintf (stream, " (%s)", buffer);
+  fputc ('\n', stream);
+}
+
 void
 show_status (const json_t *node, FILE *stream)
 {
@@ -316,6 +330,7 @@ show_status (const json_t *node, FILE *stream)
     show_clients (node, stream);
   show_spool (node, stream);
   show_reasons (node, primary, stream);
+  show_next (node, stream);
   fprintf (stream, "  last change %s ago",
            duration (number_at (node, "seconds-since-change"), one, 64));
   if (json_is_number (json_object_get (node, "seconds-since-peer")))

@@ -1,4 +1,5 @@
 #include "control/command.h"
+#include "control/report_json.h"
 #include "core/line.h"
 
 #include <jansson.h>
@@ -67,6 +68,23 @@ read_options (const json_t *object, size_t i, unsigned *flags, char *error,
 }
 
 static int
+read_report (const json_t *object, struct tl_command_line *command, char *error,
+             size_t error_size)
+{
+  json_t *report = json_object_get (object, "report");
+  const char *bad = tl_machine_check (report);
+
+  if (!bad && json_object_size (object) != 2)
+    bad = "report has no option but \"report\"";
+  if (bad) {
+    snprintf (error, error_size, "%s", bad);
+    return -1;
+  }
+  command->report = json_incref (report);
+  return 0;
+}
+
+static int
 read_object (const json_t *object, struct tl_command_line *command, char *error,
              size_t error_size)
 {
@@ -77,6 +95,9 @@ read_object (const json_t *object, struct tl_command_line *command, char *error,
     snprintf (error, error_size, "the request has no \"command\"");
     return -1;
   }
+  *command = (struct tl_command_line){.report = NULL};
+  if (strcmp (name, "report") == 0)
+    return read_report (object, command, error, error_size);
   for (size_t i = 0; i < COMMANDS; i++)
     if (strcmp (name, commands[i].name) == 0) {
       command->status = commands[i].command == -1;
@@ -84,7 +105,6 @@ read_object (const json_t *object, struct tl_command_line *command, char *error,
       command->command = commands[i].command < 0
                              ? TL_CMD_CREATE
                              : (enum tl_command)commands[i].command;
-      command->flags = 0;
       return read_options (object, i, &command->flags, error, error_size);
     }
   snprintf (error, error_size, "unknown command \"%.64s\"", name);

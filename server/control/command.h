@@ -4,13 +4,15 @@
 
 #include "core/core.h"
 
+#include <jansson.h>
 #include <stddef.h>
 
 #define TL_HISTOGRAMS 1u /* status: with those of the latencies */
 
 struct tl_command_line {
-  bool status; /* the request is for the status, */
-  bool reload; /* or to read the keys again; else: */
+  bool status;    /* the request is for the status, */
+  bool reload;    /* or to read the keys again, */
+  json_t *report; /* or it has this report, which the caller drops; else: */
   enum tl_command command;
   unsigned flags;
 };

@@ -87,7 +87,9 @@ send_status (struct tl_control_client *client, bool histograms)
   char connected[TL_ADDRESS_TEXT] = "", trouble[TL_TROUBLE_ALL];
   struct tl_addresses given = node->peer;
   const struct tl_conn *conn;
+  struct tl_node_facts facts;
   struct tl_status status;
+  uint32_t session;
 
   tl_addresses_format (&node->listen, listen);
   given.n = node->n_given;
@@ -100,6 +102,8 @@ send_status (struct tl_control_client *client, bool histograms)
   more.now = tl_now ();
   more.nbd = node->nbd_file.path;
   tl_core_status (node->core, more.now, &status);
+  tl_core_facts (node->core, more.now, &facts);
+  more.advice = tl_takeover_advice (&facts, node->config.fence);
   more.clients = node->clients;
   more.waits = node->waits;
   more.resident = tl_store_resident (node->store);
@@ -109,6 +113,7 @@ send_status (struct tl_control_client *client, bool histograms)
   more.spool_time = node->follow.time;
   more.paths = tl_mptcp_paths (node);
   conn = tl_conn_session (node);
+  session = conn && status.peer_known ? conn->id : 0;
   if (conn)
     tl_address_format (&node->peer.at[conn->peer], connected);
   more.tls_mode = tl_keys_mode (node->gate.keys);
@@ -123,6 +128,7 @@ send_status (struct tl_control_client *client, bool histograms)
   tl_fs_warning_update (node);
   more.fs_warning = node->fs_warning;
   tl_unlock (node);
+  tl_reports_show (node, session, &more);
   send_line (client, tl_status_json (&status, &more));
 }
 
@@ -173,7 +179,7 @@ start_command (struct tl_control_client *client,
 static void
 take_line (struct tl_control_client *client, const char *line, size_t length)
 {
-  struct tl_command_line command;
+  struct tl_command_line command = {.report = NULL};
   char error[256];
 
   if (tl_command_parse (line, length, &command, error, sizeof error) == -1)
@@ -186,8 +192,12 @@ take_line (struct tl_control_client *client, const char *line, size_t length)
         tl_answer_json (
             TL_REFUSED,
             "the group of status-group= may only look; run this as root"));
-  else
+  else if (command.report) {
+    tl_reports_put (client->node, json_incref (command.report));
+    send_line (client, tl_answer_json (TL_DONE, "reported"));
+  } else
     start_command (client, &command);
+  json_decref (command.report);
 }
 
 bool
@@ -218,9 +228,9 @@ take_lines (struct tl_control_client *client)
     }
     if (!end) {
       if (client->filled == TL_CONTROL_LINE) {
-        send_line (
-            client,
-            tl_answer_json (TL_USAGE, "the request is longer than 4096 bytes"));
+        send_line (client,
+                   tl_answer_json (TL_USAGE,
+                                   "the request is longer than 20480 bytes"));
         close_client (client);
         return;
       }

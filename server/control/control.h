@@ -20,7 +20,7 @@ struct tl_node;
 
 #define TL_CONTROL_CLIENTS 32
 #define TL_CONTROL_LOOKERS 16 /* of these: they keep no operator out */
-#define TL_CONTROL_LINE 4096
+#define TL_CONTROL_LINE 20480 /* a report, and some white space */
 #define TL_CONTROL_TEXT 1024
 
 struct tl_control_client {

@@ -3,6 +3,9 @@ rooms += files(
   'command.c',
   'control.c',
   'reload.c',
+  'report_json.c',
+  'reports.c',
   'status_json.c',
+  'status_reports.c',
   'who.c',
 )

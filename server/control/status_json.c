@@ -382,8 +382,9 @@ tl_status_json (const struct tl_status *status,
   json_object_set_new (node, "write-waits-us", waits_json (more));
   json_object_set_new (node, "verify", verify_json (status, more->now));
   json_object_set_new (node, "spool", spool_json (status, more));
+  tl_status_reports (node, more);
   answer = json_pack ("{s:i, s:o}", "status", TL_DONE, "node", node);
-  line = json_dumps (answer, JSON_COMPACT | JSON_REAL_PRECISION (6));
+  line = json_dumps (answer, TL_JSON_FORM);
   json_decref (answer);
   return line;
 }

@@ -2,6 +2,7 @@
 #ifndef TWINLOG_CONTROL_STATUS_JSON_H
 #define TWINLOG_CONTROL_STATUS_JSON_H
 
+#include "control/report_json.h"
 #include "core/core.h"
 #include "node/config.h"
 #include "node/fs_warning.h"
@@ -36,6 +37,11 @@ struct tl_status_more {
   uint64_t spool_read, spool_unread;
   uint64_t spool_time; /* of what was restored, seconds since 1970 */
   struct tl_fs_warning fs_warning;
+  struct tl_decision advice;    /* of the node alone */
+  json_t *machine;              /* its last report, or NULL */
+  uint64_t machine_age;         /* microseconds */
+  struct tl_report peer_report; /* either object may be NULL */
+  bool peer_current;            /* its machine came on the present connection */
 };
 
 /* The word for it, "" where there is no spool. */
@@ -48,6 +54,9 @@ const char *tl_fence_word (enum tl_fence fence);
  */
 char *tl_status_json (const struct tl_status *status,
                       const struct tl_status_more *more);
+
+/* Add to NODE, the object of that answer, what comes from reports. */
+void tl_status_reports (json_t *node, const struct tl_status_more *more);
 
 /* {"status":STATUS,"text":TEXT}, the same. */
 char *tl_answer_json (int status, const char *text);

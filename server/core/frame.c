@@ -42,6 +42,7 @@ static const struct {
     [TL_VERIFY] = {"verify", SHAPE_SUMS},
     [TL_VERIFIED] = {"verified", SHAPE_SMALL},
     [TL_SPOOL] = {"spool", SHAPE_PLAIN},
+    [TL_REPORT] = {"report", SHAPE_SMALL},
 };
 
 #define TYPES (sizeof types / sizeof types[0])
@@ -104,7 +105,8 @@ check_limits (const struct tl_frame *frame, uint64_t size)
                ? NULL
                : "payload of wrong length";
   case SHAPE_SMALL:
-    if (frame->payload > TL_SMALL_MAX)
+    if (frame->payload >
+        (frame->type == TL_REPORT ? TL_REPORT_MAX : TL_SMALL_MAX))
       return "payload too large";
     return frame->length == 0 ? NULL : "range where none belongs";
   default:

@@ -44,6 +44,8 @@ frame_received (struct tl_core *c, const struct tl_event *event)
     session_end (c, true, "frame of another session");
   if (id != c->session || c->phase == PHASE_NONE)
     return; /* of a connection or session that is over */
+  if (f->type == TL_REPORT)
+    return; /* it is the shell's, and no sign that the peer's core lives */
   c->heard = c->now;
   if (event->frame.no_room != NULL) {
     target_ack (c); /* what came before it is stored */

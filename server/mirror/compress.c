@@ -90,30 +90,6 @@ tl_compress_free (struct tl_compress *compress)
   free (compress);
 }
 
-/* ---- Negotiation ---- */
-
-const void *
-tl_compress_offer (struct tl_frame *frame, const void *payload, void *bytes)
-{
-  struct tl_hello hello;
-
-  if (tl_hello_decode (&hello, payload, frame->payload) == -1)
-    return payload; /* never: it is our own */
-  hello.features |= TL_FEATURE_LZ4;
-  frame->payload = (uint32_t)tl_hello_encode (&hello, bytes);
-  frame->checksum = tl_payload_checksum (bytes, frame->payload);
-  return bytes;
-}
-
-bool
-tl_compress_offered (const void *payload, size_t length)
-{
-  struct tl_hello hello;
-
-  return tl_hello_decode (&hello, payload, length) == 0 &&
-         hello.features & TL_FEATURE_LZ4;
-}
-
 /* ---- The header ---- */
 
 static uint64_t

@@ -14,7 +14,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define TL_FEATURE_LZ4 1u    /* of hello: takes such frames */
 #define TL_COMPRESSED 128u   /* flag of write and sync-chunk */
 #define TL_COMPRESS_MIN 4096 /* smaller payloads are sent as they are */
 
@@ -25,17 +24,6 @@ struct tl_compress;
  */
 struct tl_compress *tl_compress_new (void);
 void tl_compress_free (struct tl_compress *compress);
-
-/* ---- Negotiation ---- */
-
-/* Put the offer into the hello FRAME with PAYLOAD: returns what is to be sent
- * instead of that, in BYTES, of TL_SMALL_MAX bytes.
- */
-const void *tl_compress_offer (struct tl_frame *frame, const void *payload,
-                               void *bytes);
-
-/* Does this hello offer it? */
-bool tl_compress_offered (const void *payload, size_t length);
 
 /* ---- Sending ---- */
 

@@ -5,6 +5,7 @@ rooms += files(
   'conn.c',
   'dial.c',
   'end.c',
+  'features.c',
   'gate.c',
   'joined.c',
   'listen.c',

@@ -10,6 +10,7 @@
 
 #include "mirror/addresses.h"
 #include "mirror/compress.h"
+#include "mirror/features.h"
 #include "mirror/gate.h"
 #include "mirror/queue.h"
 #include "node/busy.h"
@@ -42,17 +43,19 @@ struct tl_conn {
 
   /* (lock) */
   struct tl_entry *head, **tail;
-  bool sending;      /* somebody is in tl_queue_pump */
-  bool blocked;      /* the loop waits until the socket takes more */
-  bool session;      /* a frame of a session was sent on it */
-  bool core_done;    /* the core knows that it is gone, or asked for it */
-  bool dropped;      /* the queue was dropped; nothing more is sent */
-  bool replaced;     /* by another one: the peer is to end the stream */
-  int send_error;    /* errno of a send that failed, 0: none */
-  bool reading;      /* somebody is the reader */
-  bool worker_reads; /* and that is a worker: the loop leaves input to it */
-  uint64_t owed;     /* time when the oldest write that is not
-                      * acknowledged came, 0: there is none */
+  bool sending;        /* somebody is in tl_queue_pump */
+  bool blocked;        /* the loop waits until the socket takes more */
+  bool session;        /* a frame of a session was sent on it */
+  uint64_t session_id; /* ... of this one */
+  bool reports;        /* the peer takes them */
+  bool core_done;      /* the core knows that it is gone, or asked for it */
+  bool dropped;        /* the queue was dropped; nothing more is sent */
+  bool replaced;       /* by another one: the peer is to end the stream */
+  int send_error;      /* errno of a send that failed, 0: none */
+  bool reading;        /* somebody is the reader */
+  bool worker_reads;   /* and that is a worker: the loop leaves input to it */
+  uint64_t owed;       /* time when the oldest write that is not
+                        * acknowledged came, 0: there is none */
   const char *read_error; /* why a worker could not read on, or NULL */
   uint32_t wanted;        /* EPOLLIN, EPOLLOUT: what the loop waits for; (loop)
                            * changes it */

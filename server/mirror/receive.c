@@ -153,10 +153,13 @@ deliver (struct tl_conn *conn, const struct batch *batch)
   for (unsigned i = 0; i < batch->n && !conn->core_done; i++) {
     struct tl_event event = {.type = TL_EV_FRAME};
 
-    if (batch->frames[i].type == TL_HELLO)
-      conn->compresses =
-          conn->compress &&
-          tl_compress_offered (batch->payloads[i], batch->frames[i].payload);
+    if (batch->frames[i].type == TL_HELLO) {
+      uint64_t features =
+          tl_features_offered (batch->payloads[i], batch->frames[i].payload);
+
+      conn->compresses = conn->compress && (features & TL_FEATURE_LZ4);
+      conn->reports = features & TL_FEATURE_REPORTS;
+    }
     if (!conn->owed && batch->frames[i].type == TL_WRITE)
       conn->owed = conn->came;
     event.frame.id = conn->id;
@@ -167,6 +170,7 @@ deliver (struct tl_conn *conn, const struct batch *batch)
     event.frame.no_room = reserve (node, &batch->frames[i], why);
     conn->batch_open = true;
     tl_step (node, &event);
+    tl_reports_frame (conn, &batch->frames[i], batch->payloads[i]);
   }
   if (conn->batch_open && !batch->full && !conn->core_done) {
     struct tl_event event = {.type = TL_EV_BATCH_END};

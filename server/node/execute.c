@@ -57,8 +57,10 @@ send_small (struct tl_node *node, struct tl_conn *conn,
   struct tl_frame frame = action->frame;
   const void *payload = action->small;
 
-  if (conn->compress && frame.type == TL_HELLO)
-    payload = tl_compress_offer (&frame, payload, bytes);
+  if (frame.type == TL_HELLO)
+    payload = tl_features_offer (&frame, payload, bytes,
+                                 TL_FEATURE_REPORTS |
+                                     (conn->compress ? TL_FEATURE_LZ4 : 0));
   tl_queue_add (node, conn, &frame, NULL, payload);
 }
 
@@ -88,8 +90,10 @@ send_frame (struct tl_node *node, const struct tl_action *action)
 
   if (!conn)
     return;
-  if (action->frame.session)
+  if (action->frame.session) {
     conn->session = true;
+    conn->session_id = action->frame.session;
+  }
   switch (action->payload) {
   case TL_PAYLOAD_NONE:
     send_plain (node, conn, &action->frame);

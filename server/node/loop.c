@@ -63,6 +63,7 @@ on_second (uv_timer_t *timer)
     tl_arbiter_tidy (&node->arbiter);
   tl_reap_others ();
   tl_renew_look (node);
+  tl_reports_look (node);
   if (node->config.spool) {
     tl_lock (node);
     tl_fs_warning_update (node);
@@ -229,6 +230,7 @@ tl_turn (struct tl_node *node)
   if (node->closing)
     return;
   tl_control_turn (node);
+  tl_reports_turn (node);
   tl_gate_turn (node);
   tl_conn_turn (node);
   tl_persist_turn (node);

@@ -189,6 +189,7 @@ free_node (struct tl_node *node)
     close (node->cpu_latency.fd);
   tl_persist_free (node);
   tl_look_free (node);
+  tl_reports_free (&node->reports);
   tl_pools_free (node);
   tl_gate_close (node);
   tl_config_clear (&node->config);

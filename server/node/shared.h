@@ -11,6 +11,7 @@
 #define TWINLOG_NODE_SHARED_H
 
 #include "control/control.h"
+#include "control/reports.h"
 #include "mirror/mirror.h"
 #include "nbd/nbd.h"
 #include "node/call.h"
@@ -111,6 +112,7 @@ struct tl_node {
   struct tl_persist persist;
   struct tl_arbiter arbiter;
   struct tl_notify notify;
+  struct tl_reports reports;
   struct tl_look look;
   struct tl_fs_warning fs_warning;
   struct tl_nbd nbd;

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define LINES 16 /* at most, so that the socket has room for all answers */
+#define LINES 8 /* at most, so that the socket has room for all answers */
 #define RELOAD "{\"command\":\"reload\"}"
 
 /* As twinlog-status(5) has them. */
@@ -146,6 +146,8 @@ check_answer (struct tl_reader line, struct tl_reader answered)
   } else if (!text) {
     HOLDS (json_unpack (request, "{s:s}", "command", &text) == 0);
     HOLDS (strcmp (text, "status") == 0 && json_object_get (answer, "node"));
+  } else if (strcmp (text, "reported") == 0) {
+    HOLDS (json_is_object (json_object_get (request, "report")));
   } else {
     for (size_t i = 0; i < COUNT (options); i++)
       if (json_is_false (json_object_get (request, options[i].name)))
@@ -162,7 +164,7 @@ check_answer (struct tl_reader line, struct tl_reader answered)
 static struct tl_reader
 converse (struct tl_reader all, size_t piece)
 {
-  static unsigned char answers[LINES * 8192];
+  static unsigned char answers[LINES * 32768];
   int fds[2];
   ssize_t n;
 
@@ -194,6 +196,7 @@ fuzz_one (struct tl_reader *in)
 
   if (!node.core)
     set_up ();
+  tl_reports_put (&node, NULL); /* that of the input before */
   for (unsigned i = 0; i < LINES; i++)
     next_line (in);
   all.left -= in->left;
@@ -221,6 +224,8 @@ fuzz_seeds (void)
   }
   seed_number (255, 1);
   seed_text (RELOAD "\n[]\n");
+  seed_text (
+      "{\"command\":\"report\",\"report\":{\"next\":\"wait\",\"a\":[1.5]}}\n");
   seed_text ("{\"command\":\"promote\",\"\\u0066orce\":false}\n"
              "{\"command\":\"status\",\"histograms\":true}\n");
   seed_end ();

@@ -48,7 +48,9 @@ check_limits (const struct tl_frame *frame)
   HOLDS (strcmp (tl_frame_name (frame->type), "unknown") != 0);
   HOLDS ((__uint128_t)frame->offset + frame->length <= SIZE);
   HOLDS (frame->length <= TL_ZERO_MAX);
-  HOLDS (frame->payload <= (writes ? TL_PAYLOAD_MAX : TL_SMALL_MAX));
+  HOLDS (frame->payload <= (writes                     ? TL_PAYLOAD_MAX
+                            : frame->type == TL_REPORT ? TL_REPORT_MAX
+                                                       : TL_SMALL_MAX));
   HOLDS (!writes || frame->payload == frame->length);
   HOLDS (frame->type != TL_VERIFY ||
          frame->payload * (TL_BLOCK / 8) == frame->length);
@@ -159,8 +161,12 @@ fuzz_one (struct tl_reader *in)
 {
   static unsigned char buffer[TL_RECEIVE_SIZE];
   static struct tl_compress *compress;
-  struct tl_conn conn = {
-      .node = &node, .id = 1, .buffer = buffer, .ask_at = UINT64_MAX};
+  struct tl_conn conn = {.node = &node,
+                         .id = 1,
+                         .buffer = buffer,
+                         .ask_at = UINT64_MAX,
+                         .session = true,
+                         .reports = true};
   bool compresses = tl_get (in, 1) & 1, well = true;
   size_t piece = tl_get (in, 2) + 1, length = 0;
   const char *bad;
@@ -226,6 +232,8 @@ fuzz_seeds (void)
     seed (frame, frame.type == TL_ACK ? 40 : 1, 0, "", 0);
   seed ((struct tl_frame){.type = TL_VERIFY, .length = TL_BLOCK, .payload = 8},
         1, 0, "sum", 3);
+  seed ((struct tl_frame){.type = TL_REPORT, .payload = TL_REPORT_MAX}, 2, 0,
+        "[", 1);
   frame.type = TL_WRITE;
   for (frame.length = 16; frame.length <= TL_PAYLOAD_MAX; frame.length *= 256) {
     frame.payload = frame.length;

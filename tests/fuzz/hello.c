@@ -4,7 +4,7 @@
 #include "fuzz.h"
 
 #include "core/core.h"
-#include "mirror/compress.h"
+#include "mirror/features.h"
 
 #define BLOCKS 100000
 
@@ -30,7 +30,7 @@ try_hello (const struct tl_reader *in)
   if (tl_hello_decode (&hello, in->at, in->left) == -1 ||
       hello.version_min > TL_PROTOCOL_MAX ||
       hello.version_max < TL_PROTOCOL_MIN) {
-    HOLDS (!tl_compress_offered (in->at, in->left));
+    HOLDS (!tl_features_offered (in->at, in->left));
     return;
   }
   HOLDS (tl_name_valid (hello.volume) && tl_name_valid (hello.node));
@@ -39,8 +39,9 @@ try_hello (const struct tl_reader *in)
   HOLDS ((hello.member | hello.arbiter | hello.gone | hello.reads) <= 1);
   HOLDS (hello.n_past <= TL_HISTORY && hello.n_waived <= TL_WAIVED);
   compare (in, tl_hello_encode (&hello, again));
-  HOLDS (tl_compress_offer (&frame, in->at, again) == again);
-  HOLDS (tl_compress_offered (again, frame.payload));
+  HOLDS (tl_features_offer (&frame, in->at, again, TL_FEATURE_LZ4) == again);
+  HOLDS (tl_features_offered (again, frame.payload) ==
+         (hello.features | TL_FEATURE_LZ4));
 }
 
 static void

@@ -12,6 +12,7 @@ fuzz_targets = {
   'peer': {'sources': files('../unit/core/lone.c',
     '../unit/core/strange/peer.c', '../unit/core/strange/shell.c')},
   'psk': {},
+  'report': {},
   'sim': {'sources': sim_sources},
   'spool': {'wraps': ['getrandom'],
     'sources': files('../unit/spool/pieces.c')},

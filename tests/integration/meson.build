@@ -31,6 +31,7 @@ integration_tests = {
   'put_back': 60,
   'removed': 60,
   'reservations': 60,
+  'reports': 60,
   'resync': 120,
   'runner': 60,
   'scan': 60,

@@ -33,6 +33,9 @@ STATUS = {
     'arbiter-timeout-seconds': (int, float), 'takeover': str,
     'arbiter-answers': (bool, type(None)), 'arbiter-reason': str,
     'peer-stopped': bool, 'handed-over': bool,
+    'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,
+    'machine': (dict, type(None)), 'peer-machine': (dict, type(None)),
+    'peer-parameters': (dict, type(None)),
 }
 VIEW = {'number': int, 'id': (str, int, type(None)),
         'primary': (str, type(None)), 'members': list}

@@ -18,7 +18,8 @@ PASS, DROP, CUT, CUT_AFTER = 'pass', 'drop', 'cut', 'cut after'
 
 NAMES = ('', 'hello', 'welcome', 'write', 'zero', 'ack', 'bitmap',
          'sync-begin', 'sync-chunk', 'sync-done', 'view', 'view-ack',
-         'handover', 'ping', 'pong', 'bye')
+         'handover', 'ping', 'pong', 'bye', 'verify', 'verified', 'spool',
+         'report')
 
 Frame = collections.namedtuple('Frame', 'kind source data')
 RESYNC = ('hello', 'welcome', 'bitmap', 'sync-begin', 'sync-chunk',

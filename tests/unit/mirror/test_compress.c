@@ -1,4 +1,5 @@
 #include "mirror/compress.h"
+#include "mirror/features.h"
 
 #include "unit.h"
 
@@ -442,12 +443,13 @@ START_TEST (the_offer)
   struct tl_hello out;
 
   frame.payload = (uint32_t)tl_hello_encode (&hello, plain);
-  ck_assert (!tl_compress_offered (plain, frame.payload));
-  ck_assert_ptr_eq (tl_compress_offer (&frame, plain, bytes), bytes);
+  ck_assert_uint_eq (tl_features_offered (plain, frame.payload), 0);
+  ck_assert_ptr_eq (tl_features_offer (&frame, plain, bytes, TL_FEATURE_LZ4),
+                    bytes);
   ck_assert_uint_eq (frame.checksum,
                      tl_payload_checksum (bytes, frame.payload));
-  ck_assert (tl_compress_offered (bytes, frame.payload));
-  ck_assert (!tl_compress_offered (bytes, frame.payload - 1));
+  ck_assert (tl_features_offered (bytes, frame.payload));
+  ck_assert (!tl_features_offered (bytes, frame.payload - 1));
   ck_assert_int_eq (tl_hello_decode (&out, bytes, frame.payload), 0);
   ck_assert_uint_eq (out.features, TL_FEATURE_LZ4);
   ck_assert_str_eq (out.volume, "slog0");
