@@ -162,7 +162,8 @@ def show_logs():
 def show_log(node):
     lines = node.log_lines()
     print(f'---- log of {node.volume}, node {node.name} ({len(lines)} lines)',
-          *lines[-40:], sep='\n', file=sys.stderr, flush=True)
+          *lines[-getattr(node, 'shown', 40):], sep='\n', file=sys.stderr,
+          flush=True)
 
 
 def main(*tests):

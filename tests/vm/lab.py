@@ -1,8 +1,9 @@
 """What scripts/zfs-lab does once everything is built.
 
-  lab.py run IOPS SHELL  start the machines, the pair and the pool, and take
-                         commands; SHELL is a, b or empty
-  lab.py attach NODE     a shell in the machine of the lab that is running
+  lab.py run KIND IOPS SHELL  start the machines, the pair and the pool, and
+                              take commands; KIND is plain or takeover, and
+                              SHELL is a, b or empty
+  lab.py attach NODE          a shell in a machine of the lab that is running
 """
 
 import fcntl
@@ -15,9 +16,10 @@ import sys
 import termios
 import time
 import tty
+from functools import partial
 
 from lib import pair
-from lib.vm import storage
+from lib.vm import show, storage
 from lib.vm.machines import Lab
 
 CACHE = os.environ['TWINLOG_VM_CACHE']
@@ -41,6 +43,7 @@ The pool tank is on machine a, with its log on the volume {storage.VOLUME}.
   exit, or Ctrl-D      end both machines
 
 Another terminal: scripts/zfs-lab --shell b
+To watch an automatic takeover: scripts/zfs-lab --takeover
 Worth trying in a: zpool status; zpool iostat -v tank 1; twinlog status
   fio --name=log --directory=/tank/data --rw=randwrite --bs=4k --size=16m \\
       --fsync=1 --runtime=10 --time_based
@@ -114,32 +117,47 @@ def shell(directory, name):
     return how
 
 
-def switch_on(machine):
-    if machine.is_on():
-        print(f'machine {machine.name} is on')
-    else:
+class Plain:
+    """The lab in which the user takes over by hand."""
+
+    welcome = WELCOME
+
+    def __init__(self, iops):
+        self.lab = Lab(iops=iops)
+
+    def set_up(self, say):
+        self.lab.start()
+        say(f'Both are up; the volume {storage.VOLUME}')
+        storage.create_pair(self.lab)
+        say('Attaching it to the kernel of a; the pool tank')
+        storage.attach(self.lab.a)
+        storage.create_pool(self.lab.a)
+
+    def start(self, machine):
         machine.start()
         storage.start_node(machine)
 
+    def commands(self):
+        return {}
 
-def switch_off(machine):
-    machine.power_cut()
 
+def commands_of(kind):
+    """For each line that may be typed, a function."""
+    def start(machine):
+        if machine.is_on():
+            print(f'machine {machine.name} is on')
+        else:
+            kind.start(machine)
 
-def command(lab, words):
-    """One line that was typed."""
-    machines = {machine.name: machine for machine in lab.nodes}
-    on_machine = {
-        'shell': lambda machine: shell(lab.directory, machine.name),
-        'cut': switch_off,
-        'start': switch_on,
-    }
-    if len(words) == 2 and words[0] in on_machine and words[1] in machines:
-        on_machine[words[0]](machines[words[1]])
-    elif words in (['cable', 'up'], ['cable', 'down']):
-        lab.cable(words[1])
-    elif words:
-        print(WELCOME)
+    lab, commands = kind.lab, kind.commands()
+    for machine in lab.nodes:
+        name = machine.name
+        commands[f'shell {name}'] = partial(shell, lab.directory, name)
+        commands[f'cut {name}'] = machine.power_cut
+        commands[f'start {name}'] = partial(start, machine)
+    for state in ('up', 'down'):
+        commands[f'cable {state}'] = partial(lab.cable, state)
+    return commands
 
 
 def read_line(prompt):
@@ -160,51 +178,51 @@ def read_line(prompt):
     return line.decode(errors='replace')
 
 
-def take_commands(lab):
+def take_commands(kind):
+    commands = commands_of(kind)
+    print(kind.welcome)
     while True:
         line = read_line('lab> ')
         if not line:
             print()
             return
-        if line.strip() == 'exit':
+        line = ' '.join(line.split())
+        if line == 'exit':
             return
         try:
-            command(lab, line.split())
+            if line in commands:
+                commands[line]()
+            elif line:
+                print(kind.welcome)
         except pair.Failure as failure:
             print(failure)
 
 
-def set_up(iops):
+def set_up(name, iops):
     def say(text):
         print(f'[{time.monotonic() - began:5.1f} s] {text}', flush=True)
     began = time.monotonic()
-    say('Booting two machines')
-    lab = Lab(iops=iops)
+    say('Booting the machines')
+    kind = show.Show() if name == 'takeover' else Plain(iops)
     if os.path.lexists(CURRENT):
         os.unlink(CURRENT)
-    os.symlink(lab.directory, CURRENT)
-    lab.start()
-    say(f'Both are up; the volume {storage.VOLUME}')
-    storage.create_pair(lab)
-    say('Attaching it to the kernel of a; the pool tank')
-    storage.attach(lab.a)
-    storage.create_pool(lab.a)
+    os.symlink(kind.lab.directory, CURRENT)
+    kind.set_up(say)
     say('Ready')
-    return lab
+    return kind
 
 
-def run(iops, name):
+def run(kind, iops, name):
     with open(os.path.join(CACHE, 'lab.lock'), 'w') as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             sys.exit('zfs-lab: another one has just been started')
         try:
-            lab = set_up(iops)
-            if name and shell(lab.directory, name) == ENDED:
+            ready = set_up(kind, iops)
+            if name and shell(ready.lab.directory, name) == ENDED:
                 return
-            print(WELCOME)
-            take_commands(lab)
+            take_commands(ready)
         except pair.Failure:
             pair.show_logs()
             raise
@@ -220,7 +238,7 @@ def main():
     try:
         if sys.argv[1] == 'attach':
             sys.exit(shell(CURRENT, sys.argv[2]) == DIED)
-        run(int(sys.argv[2]), sys.argv[3])
+        run(sys.argv[2], int(sys.argv[3]), sys.argv[4])
     except pair.Failure as failure:
         sys.exit(f'zfs-lab: {failure}')
     except SystemExit as end:

@@ -1,7 +1,7 @@
 # Two virtual machines with real OpenZFS and the kernel's NBD client. Each
 # script has one subject and a bound in seconds, beside the first one's on a
 # machine where tests/vm/build still has to compile ZFS. They run with
-# `meson test --suite vm`; `scripts/run-tests` without `--all` runs power_cut.
+# `meson test --suite vm`; `scripts/run-tests` without `--all` runs plug.
 agent = executable('twinlog-agent', 'agent.c')
 nfs_writer = executable('nfs-writer', 'nfs-writer.c')
 tsc = executable('tsc', 'tsc.c')
@@ -15,7 +15,7 @@ vm_tests = {
   'debian': 3600,
   'debian_upgrade': 3600,
   'double_crash': 1800,
-  'lab': 1800,
+  'lab': 3600,
   'log_gone': 1800,
   'log_size': 1800,
   'memory': 1800,
@@ -39,6 +39,32 @@ foreach name, seconds : vm_tests
     args: files('test_@0@.py'.format(name)),
     env: test_environment,
     depends: vm_depends,
-    suite: name == 'power_cut' ? ['vm'] : ['vm', 'long'],
+    suite: ['vm', 'long'],
     timeout: seconds)
+endforeach
+
+# Automatic takeover under an NFS client. Each function of these scripts is a
+# test of its own, so that an interrupted run has little to repeat.
+site_tests = {
+  'plug': ['plug', 'plug'],
+  'plug_series_1': ['plug', 'series'],
+  'plug_series_2': ['plug', 'series'],
+  'plug_judge': ['plug', 'judge'],
+}
+foreach script, functions : {
+  'failures': ['alone', 'arbiter', 'disks', 'fenced', 'links'],
+  'pools': ['names', 'without_fence'],
+  'serving': ['command', 'load', 'moves', 'spools', 'volumes'],
+}
+  foreach function : functions
+    site_tests += {script + '_' + function: [script, function]}
+  endforeach
+endforeach
+foreach name, what : site_tests
+  test('vm-' + name, python,
+    args: [files('test_@0@.py'.format(what[0])), 'test_' + what[1]],
+    env: test_environment,
+    depends: vm_depends,
+    suite: name == 'plug' ? ['vm'] : ['vm', 'long'],
+    timeout: 3600)
 endforeach

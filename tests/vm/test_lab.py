@@ -68,19 +68,23 @@ def machines_of(directory):
             if 'qemu-system' in line and directory in line]
 
 
-def test_lab():
-    pair.requires_root()
-    directory = pair.make_directory()
-    # What is built is taken from the usual place; another lab may be running.
+def own_cache(directory):
+    """What is built is taken from the usual one; another lab may be running."""
     built = pair.run([BUILDER], timeout=3600)
     check(built.returncode == 0, f'tests/vm/build: {built.stderr}')
     usual = pair.run(['bash', '-euc', f'. "{STEPS}"; vm_cache']).stdout.strip()
     cache = os.path.join(directory, 'cache')
     os.mkdir(cache)
     for name in os.listdir(usual):
-        if name.startswith('base-'):
+        if name.startswith('base-') or name.endswith('.disk'):
             os.symlink(os.path.join(usual, name), os.path.join(cache, name))
+    return cache
 
+
+def test_lab():
+    pair.requires_root()
+    directory = pair.make_directory()
+    cache = own_cache(directory)
     first = Terminal(directory, cache, 'first')
     first.wait_prompt(1, 600)
     second = Terminal(directory, cache, 'second', '--shell', 'b')
@@ -104,5 +108,25 @@ def test_lab():
           'what is left')
 
 
+def test_takeover():
+    pair.requires_root()
+    directory = pair.make_directory()
+    terminal = Terminal(directory, own_cache(directory), 'first', '--takeover')
+    terminal.wait_prompt(1)
+    terminal.type('cut a')
+    terminal.wait_shown('the NFS client waits')
+    terminal.wait_shown('took over in')
+    terminal.wait_shown('the NFS client continues')
+    terminal.type('judge')
+    terminal.wait_shown(', 0 lost; errors: none; locks lost: none')
+    terminal.type('shell b')
+    terminal.type('zpool status tank')
+    terminal.wait_shown('errors: No known data errors')
+    terminal.type('exit')
+    equal(terminal.end(), 0, 'exit status of zfs-lab')
+    print(terminal.shown())
+    equal(sorted(os.listdir(directory)), ['cache', 'first'], 'what is left')
+
+
 if __name__ == '__main__':
-    pair.main(test_lab)
+    pair.main(test_lab, test_takeover)

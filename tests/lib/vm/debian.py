@@ -51,6 +51,12 @@ def by_apt(machine, deb=None):
     return machine.text('apt-get install -y /tmp/twinlog.deb')
 
 
+def by_dpkg(machine):
+    """Install the package, without the time that apt needs for its lists."""
+    machine.run('cat >/tmp/twinlog.deb && dpkg -i /tmp/twinlog.deb',
+                data=package())
+
+
 def by_meson(machine):
     """Install what meson does.  The machine has no compiler."""
     out = Path(pair.make_directory())
@@ -104,10 +110,10 @@ class Machine(machines.Machine):
     def units(self, *units):
         return ' '.join(f'twinlog{unit}@{VOLUME}' for unit in units)
 
-    def write_files(self, prefix, count=30):
+    def write_files(self, prefix, count=30, directory=storage.DATA):
         """A service that makes files durable, until the machine stops it."""
         self.run(f'systemd-run --quiet --collect --unit=load fsync-writer'
-                 f' write {storage.DATA} {prefix} {RECORDS} 2')
+                 f' write {directory} {prefix} {RECORDS} 2')
         storage.more_files(self, f'of {prefix}', count)
 
     def turn_off(self, command):

@@ -16,8 +16,12 @@ UPTIME = re.compile(r'^\[ *\d+\.\d+\] ')
 
 
 class Journal:
+    """After a failure it is shown like the log of a node."""
+
+    volume, name, shown = 'the site', 'a and b', 400
 
     def __init__(self):
+        self.nodes = [self]
         self.lines = []
         self.began = time.monotonic()
         self.copy = os.environ.get('TWINLOG_JOURNAL')
@@ -48,3 +52,9 @@ class Journal:
         return next((line for line in self.lines
                      if line.time >= since and line.source == source
                      and re.search(pattern, line.text)), None)
+
+    def log_lines(self):
+        return [self.format(line) for line in self.lines]
+
+    def stop(self):
+        """Its threads end with the machines."""

@@ -11,9 +11,9 @@ import threading
 
 from lib import pair
 from lib.pair import MIB
-from lib.vm import debian, machines, nfs, scsi
+from lib.vm import debian, nfs, scsi
 from lib.vm.journal import Journal
-from lib.vm.machines import SLOW
+from lib.vm.machines import READY, SLOW
 from lib.vm.monitor import Monitor
 
 
@@ -93,6 +93,18 @@ class Server(debian.Machine):
         with self.power:
             return super().is_on()
 
+    def is_up(self):
+        """Does it take commands?"""
+        return self.is_on() and READY in self.console_since(self.started_at)
+
+    def pause(self):
+        self.note('stands still')
+        super().pause()
+
+    def resume(self):
+        self.note('wakes')
+        super().resume()
+
     def power_cut(self):
         with self.power:
             if self.process is not None:
@@ -130,8 +142,12 @@ class Server(debian.Machine):
         if self.is_on():
             self.monitor.command('set_link', {'name': 'clients', 'up': up})
 
-    def log_lines(self):
-        return super().log_lines()[-20:]
+    def wait(self, command, seconds=SLOW):
+        """The loop runs inside, which costs less than a command for each try.
+        """
+        self.run(f'until ({command}) >/tmp/wait 2>&1; do'
+                 f' [ $((tries += 1)) -lt {seconds // 2} ] ||'
+                 ' { cat /tmp/wait; exit 1; }; sleep 1; done', seconds)
 
 
 class Site(debian.Lab):
@@ -147,6 +163,13 @@ class Site(debian.Lab):
         self.add_bridge('clients', [*self.nodes, self.client])
         self.target = scsi.Target(self, disks)
         self.target.export()
+        pair.stop_at_end(self.journal)
+
+    def start(self):
+        self.client.switch_on()
+        super().start()
+        self.client.wait_ready()
+        return self
 
     def note(self, text):
         """What the test does, for the journal; the time."""

@@ -220,13 +220,13 @@ def end_writer(machine):
                 'while pidof fsync-writer; do usleep 10000; done')
 
 
-def judge(machine):
+def judge(machine, directory=DATA):
     """Compare what is on MACHINE with the notes of both; how many files were
     acknowledged, and how many of them are lost."""
     notes = b''.join(line for each in machine.lab.nodes
                      for line in received(each))
     machine.run('cat >/tmp/notes', data=notes)
-    result = machine.run(f'fsync-writer verify {DATA} /tmp/notes',
+    result = machine.run(f'fsync-writer verify {directory} /tmp/notes',
                          may_fail=True)
     output = result.output.decode(errors='replace').strip()
     check(result.status in (0, 1), f'fsync-writer verify: {output}')
@@ -235,9 +235,9 @@ def judge(machine):
     return int(count), int(lost)
 
 
-def nothing_is_lost(machine):
+def nothing_is_lost(machine, directory=DATA):
     """Every acknowledged file is on MACHINE; how many these are."""
-    count, lost = judge(machine)
+    count, lost = judge(machine, directory)
     equal(lost, 0, 'lost files')
     return count
 

@@ -1,0 +1,248 @@
+"""A pair that takes over by itself, set up on a site with the commands of the
+manual, and what must hold after each failure.
+
+TWINLOG_DEADLINE: deadline= of the nodes (15, which a busy machine can keep).
+"""
+
+import json
+import os
+import re
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from lib.pair import check, equal, stays, wait_for
+from lib.vm import debian, nfs, scsi, storage
+from lib.vm.machines import SLOW
+from lib.vm.site import Site
+from lib.vm.storage import VOLUME
+
+DEADLINE = float(os.environ.get('TWINLOG_DEADLINE', '15'))
+LOST_FOR = 30  # seconds of the rules T4 and T6
+LUNS = (1, 2, 3)
+SERVICES = {'serve-address': f'{nfs.ADDRESS}/24 eth2',
+            'serve-nfs': '/tank/nfs-state'}
+SHARE = f'sharenfs=rw=@{nfs.NETWORK},no_root_squash'
+
+# Lines of the journal.
+ASKS = r'asking to be promoted'
+PROMOTED = r': Primary in view'
+TOOK_OVER = r'took over in \d+ ms: (.*)'
+
+
+def each(machines, function):
+    """On all of them at once; the results."""
+    with ThreadPoolExecutor() as threads:
+        return list(threads.map(function, machines))
+
+
+def disks(luns=LUNS, suffix=''):
+    return ' '.join(scsi.by_id(lun) + suffix for lun in luns)
+
+
+def configure(machine, volume=VOLUME, port=10810, luns=LUNS, **changes):
+    """Write the volume's file.  A parameter that is None is left out."""
+    addresses = {'a': f'10.0.0.1:{port}', 'b': f'10.0.0.2:{port}'}
+    parameters = {
+        'name': volume, 'size': f'{storage.SIZE}M', 'node': machine.name,
+        'listen': addresses[machine.name],
+        'peer': addresses[machine.lab.other(machine).name],
+        'arbiter-disks': disks(luns, '-part9'), 'takeover': 'on',
+        'deadline': f'{DEADLINE:g}', 'busy-poll': 0,
+        **(SERVICES if volume == VOLUME else {}),
+        **{key.replace('_', '-'): value for key, value in changes.items()}}
+    machine.run(f'cat >/etc/twinlog/{volume}.conf', data=''.join(
+        f'{key} = {value}\n' for key, value in parameters.items()
+        if value is not None).encode())
+
+
+def create_pool(machine, name='tank', luns=LUNS):
+    """Of whole disks, without a log."""
+    kind = 'raidz1' if len(luns) > 2 else ''
+    machine.run(f'zpool create -o ashift=12 -o cachefile=none "{name}" {kind}'
+                f' {disks(luns)}')
+
+
+def create_volume(machine, volume=VOLUME):
+    """With MACHINE as its primary, until it is a block device there."""
+    machine.run(f'twinlog-arbiter-disk init {volume}')
+    each(machine.lab.nodes, lambda node: node.run(
+        f'systemctl enable --now twinlog@{volume} twinlog-pools@{volume}'))
+    machine.run(f'twinlog wait {volume} --for Connected --timeout {SLOW // 2}'
+                f' && twinlog create {volume}')
+    machine.wait(f'test -b /dev/disk/by-id/twinlog-{volume}')
+
+
+def install(site):
+    debian.package()  # before the machines compete for the CPUs
+    site.start()
+    each(site.nodes, debian.by_dpkg)
+    return site
+
+
+def set_up(site, **changes):
+    """The pool tank on `a`, with its log on the volume and shared by NFS."""
+    for machine in site.nodes:
+        configure(machine, **changes)
+    create_pool(site.a)
+    site.a.run(f'zfs create -o {SHARE} tank/data')
+    create_volume(site.a)
+    site.a.run(f'zpool add tank log {storage.NAME}')
+    await_service(site.a)
+    await_pair(site.a)
+
+
+def status(machine, volume=VOLUME):
+    return json.loads(machine.text(f'twinlog status {volume} --json'))
+
+
+def pools(machine):
+    """Their names and states, without a command that a pool could block."""
+    said = machine.text('cd /proc/spl/kstat/zfs && grep -s . */state; true')
+    return dict(line.split('/state:') for line in said.splitlines())
+
+
+def has_address(machine):
+    return nfs.ADDRESS in machine.text('ip -o address show dev eth2')
+
+
+def await_service(machine):
+    machine.wait(f'ip -o address show dev eth2 | grep -F {nfs.ADDRESS}')
+
+
+def await_pair(primary, volume=VOLUME):
+    """Until both copies are complete."""
+    primary.run(' && '.join(
+        f'twinlog wait {volume} --for {state} --timeout {SLOW // 2}'
+        for state in ('Primary', 'Connected', 'peer:UpToDate')))
+
+
+def is_reserved(machine, luns=LUNS):
+    """For each disk: has it a reservation?"""
+    # The first command may only fetch a unit attention.
+    said = machine.text(
+        f'for disk in {disks(luns)}; do sg_turs $disk >/dev/null 2>&1;'
+        ' sg_persist -n -r $disk; done')
+    found = re.findall(r'NO reservation held|Reservation follows', said)
+    equal(len(found), len(luns), f'answers of sg_persist in {said!r}')
+    return [answer == 'Reservation follows' for answer in found]
+
+
+def await_free_disks(machine, luns=LUNS):
+    wait_for(lambda: not any(is_reserved(machine, luns)),
+             'no disk has a reservation', SLOW / 8, 3)
+
+
+class Service:
+    """The pair of a site under the client's load; `active` has the pool."""
+
+    def __init__(self, site, pause=1.0):
+        self.site = site
+        self.active = site.a
+        self.load = nfs.Load(site.client, pause=pause).start()
+        self.begin('the client writes')
+
+    @property
+    def standby(self):
+        return self.site.other(self.active)
+
+    def begin(self, name):
+        """A scenario, to which the following checks refer."""
+        self.name = name
+        self.counts = self.load.counts()
+        self.resets = {node: node.resets for node in self.site.nodes}
+        self.began = self.site.note(f'---- {name}')
+
+    def logged(self, machine, pattern):
+        return self.site.journal.find(machine.name, pattern, self.began)
+
+    def await_logged(self, machine, pattern):
+        return wait_for(lambda: self.logged(machine, pattern),
+                        f'{machine.name} logs {pattern!r}', SLOW / 4, 0.5)
+
+    def new_resets(self, machine):
+        return machine.resets - self.resets[machine]
+
+    def await_reset(self, machine):
+        """Until it has reset itself and is up again."""
+        machine.await_reset(self.resets[machine] + 1)
+        machine.wait_up()
+
+    def report(self):
+        """The client is unharmed by the scenario; print its pause."""
+        count = self.load.is_unharmed(self.active)
+        pauses = self.load.pauses(self.counts)
+        print(f'{self.name}: {self.active.name} serves; {count} records'
+              ' acknowledged so far, 0 lost, no errors, locks kept; pause of '
+              + ', '.join(f'NFSv{version} {seconds:.1f} s'
+                          for version, seconds in pauses.items()), flush=True)
+
+    def moves(self):
+        """The standby takes over; the line that it logs."""
+        line = self.await_logged(self.standby, TOOK_OVER)
+        self.active = self.standby
+        self.report()
+        storage.log_is_whole(self.active)
+        return line
+
+    def stays(self):
+        """The active machine serves on, and nobody has been fenced."""
+        self.report()
+        storage.log_is_whole(self.active)
+        check(not self.logged(self.standby, PROMOTED), 'the standby promoted')
+        equal(self.new_resets(self.active), 0, 'resets of the active machine')
+
+    def rejoins(self, resets=0, luns=LUNS):
+        """The pair is whole again; the standby has reset itself so often."""
+        await_pair(self.active)
+        await_free_disks(self.standby, luns)
+        equal(pools(self.standby), {}, 'pools of the standby')
+        check(not has_address(self.standby), 'the standby has the address')
+        equal([self.new_resets(self.active), self.new_resets(self.standby)],
+              [0, resets], 'resets of the active machine and the standby')
+        self.load.await_progress()
+
+    def nobody_serves(self, machine, seconds=4 * DEADLINE):
+        """MACHINE, which is the only one that runs, does not take over."""
+        stays(lambda: not self.logged(machine, PROMOTED), seconds,
+              f'{machine.name} has become Primary', 1)
+        said = status(machine)
+        equal(said['role'], 'Secondary', f'role of {machine.name}')
+        equal(pools(machine), {}, f'pools of {machine.name}')
+        check(not has_address(machine), f'{machine.name} has the address')
+        equal(self.new_resets(machine), 0, f'resets of {machine.name}')
+        print(f'{self.name}: no takeover; next: {said["next"]},'
+              f' {said["next-text"]}', flush=True)
+        return said
+
+    def pull_the_plug(self, name):
+        """Of the active machine; print the parts of the pause."""
+        self.begin(name)
+        self.active.power_cut()
+        done = self.moves()
+        asked = self.logged(self.active, ASKS)
+        promoted = self.logged(self.active, PROMOTED)
+        check(asked and promoted, 'the journal lacks the promotion')
+        parts = {'detection': asked.time - self.began,
+                 'arbiter': promoted.time - asked.time}
+        for part, ms in re.findall(r'(\w+) (\d+)',
+                                   re.search(TOOK_OVER, done.text)[1]):
+            parts[part] = int(ms) / 1000
+        total = done.time - self.began
+        parts['other'] = total - sum(parts.values())
+        print(f'{name}: served after {total:.1f} s with deadline={DEADLINE:g}: '
+              + ', '.join(f'{part} {seconds:.1f}'
+                          for part, seconds in parts.items()), flush=True)
+
+    def restart_standby(self, **keywords):
+        began = time.monotonic()
+        self.standby.start()
+        self.rejoins(**keywords)
+        print(f'{self.name}: {self.standby.name} has rejoined after'
+              f' {time.monotonic() - began:.1f} s', flush=True)
+
+
+def new_service(**changes):
+    """From nothing to a pair under load; CHANGES are parameters."""
+    site = install(Site())
+    set_up(site, **changes)
+    return Service(site)

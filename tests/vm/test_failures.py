@@ -1,0 +1,233 @@
+"""The table of failures in twinlog-takeover(7), under NFS load; vm-plug has its
+first row.  Each test has one lab for several rows.
+"""
+
+import time
+
+from lib import pair
+from lib.pair import check, equal, stays, wait_for
+from lib.vm import scsi, storage, takeover
+from lib.vm.machines import SLOW
+from lib.vm.storage import VOLUME
+from lib.vm.takeover import DEADLINE, LOST_FOR, PROMOTED
+
+ALONE = r'view \d+: .* ONLY copy'
+
+
+# ---- The active machine lives, and is fenced ----
+
+def stands_still(service):
+    service.begin('the active machine stands still, and wakes')
+    service.active.pause()
+    service.moves()
+    service.standby.resume()
+    service.await_reset(service.standby)
+    service.rejoins(resets=1)
+    service.report()
+
+
+def nbdkit_dies(service):
+    service.begin('its nbdkit is killed')
+    service.active.run('systemctl kill --kill-whom=main --signal=KILL'
+                       f' twinlog@{VOLUME}')
+    service.moves()
+    service.await_reset(service.standby)
+    service.rejoins(resets=1)
+
+
+def primary_is_too_slow(service):
+    """It learns of the takeover only from the disks."""
+    service.begin('the cable is cut, and the primary is too slow to ask')
+    service.active.pause()
+    service.site.cable('down')
+    service.moves()
+    service.standby.resume()
+    service.await_reset(service.standby)
+    service.site.cable('up')
+    service.rejoins(resets=1)
+    service.report()
+
+
+def test_fenced():
+    service = takeover.new_service()
+    stands_still(service)
+    nbdkit_dies(service)
+    primary_is_too_slow(service)
+
+
+# ---- The active machine continues alone ----
+
+def standby_dies(service):
+    service.begin('the standby loses its power')
+    service.standby.power_cut()
+    service.await_logged(service.active, ALONE)
+    service.stays()
+    service.restart_standby()
+
+
+def cut_cable(service):
+    service.site.cable('down')
+    service.await_logged(service.active, ALONE)
+    wait_for(lambda: takeover.status(service.standby)['disk-state'] ==
+             'Outdated', 'the standby learns that it has lost', SLOW / 4, 3)
+    service.stays()
+    check(not any(takeover.is_reserved(service.active)), 'a disk is reserved')
+
+
+def cable_fails(service):
+    service.begin('the cable is cut')
+    cut_cable(service)
+    service.site.cable('up')
+    service.rejoins()
+
+
+def unwatched_link_fails(service):
+    service.begin('the link to the clients fails, without watch-link')
+    service.active.link(False)
+    time.sleep(LOST_FOR + 10)
+    service.active.link(True)
+    service.stays()
+
+
+def only_copy_dies(service):
+    service.begin('the active machine dies with the only copy')
+    cut_cable(service)
+    service.active.power_cut()
+    service.site.cable('up')
+    service.nobody_serves(service.standby)
+
+
+def test_alone():
+    service = takeover.new_service()
+    standby_dies(service)
+    cable_fails(service)
+    unwatched_link_fails(service)
+    only_copy_dies(service)
+
+
+# ---- The disks ----
+
+def active_loses_disks(service):
+    service.begin('the active machine loses its disks')
+    old = service.active
+    old.unplug()
+    service.moves()
+    service.await_reset(old)
+    old.plug()
+    service.rejoins(resets=1)
+
+
+def both_lose_disks(service):
+    service.begin('both machines lose all disks')
+    old, other = service.active, service.standby
+    for machine in (other, old):
+        machine.unplug()
+    service.await_reset(old)
+    stays(lambda: (service.new_resets(old), service.new_resets(other)) ==
+          (1, 0), 2 * LOST_FOR, 'a second reset', 1)
+    for machine in (old, other):
+        machine.plug()
+    service.moves()
+    service.rejoins(resets=1)
+
+
+def test_disks():
+    service = takeover.new_service()
+    active_loses_disks(service)
+    both_lose_disks(service)
+
+
+# ---- The clients' network ----
+
+def both_links_fail(service):
+    service.begin('both links to the clients fail')
+    for machine in (service.standby, service.active):
+        machine.link(False)
+    wait_for(lambda: takeover.status(service.active)['next-reason'] ==
+             'both-links-down', 'the machine knows of both', SLOW / 4, 5)
+    for machine in (service.active, service.standby):
+        machine.link(True)
+    service.stays()
+
+
+def watched_link_fails(service):
+    service.begin('the link to the clients fails')
+    service.active.link(False)
+    service.moves()
+    service.standby.link(True)
+    service.rejoins()
+
+
+def winner_dies(service):
+    service.pull_the_plug('the active machine dies')
+    service.begin('the winner dies before its peer has resynced')
+    service.active.power_cut()
+    service.standby.start()
+    service.nobody_serves(service.standby)
+
+
+def test_links():
+    service = takeover.new_service(watch_link='eth2')
+    watched_link_fails(service)
+    both_links_fail(service)
+    winner_dies(service)
+
+
+# ---- The arbiter's disks ----
+
+def arbiter_status(machine):
+    return machine.run(f'twinlog-arbiter-disk status {VOLUME}',
+                       may_fail=True).status
+
+
+def one_disk_fails(service):
+    """A takeover works without it."""
+    service.begin('one of three disks fails')
+    for machine in service.site.nodes:
+        machine.unplug(3)
+    service.stays()
+    equal(arbiter_status(service.active), 1, 'status of the arbiter')
+    service.pull_the_plug('a power cut with two of three disks')
+    service.restart_standby(luns=(1, 2))
+
+
+def disk_is_replaced(service):
+    service.begin('the disk is replaced')
+    service.site.target.erase(3)
+    for machine in service.site.nodes:
+        machine.plug(3)
+    active, new = service.active, scsi.by_id(3)
+    active.wait(f'test -b {new}')
+    active.run(f'zpool replace -w tank {new}-part1 {new} &&'
+               f' twinlog-arbiter-disk add {VOLUME}')
+    service.standby.run(f'blockdev --rereadpt {new} && udevadm settle')
+    for machine in service.site.nodes:
+        equal(arbiter_status(machine), 0, 'status of the arbiter')
+    active.wait('zpool list -H -o health tank | grep ONLINE')
+    service.stays()
+
+
+def two_partitions_fail(service):
+    service.begin('two of three arbiter partitions are erased')
+    for lun in (1, 2):
+        service.active.run(f'dd if=/dev/zero of={scsi.by_id(lun)}-part9 bs=1M'
+                           ' count=3 oflag=direct')
+    equal(arbiter_status(service.active), 2, 'status of the arbiter')
+    stays(lambda: not service.logged(service.standby, PROMOTED), 2 * DEADLINE,
+          'the standby has become Primary', 1)
+    service.stays()
+    check(storage.pool_is_healthy(service.active), 'the pool is healthy')
+    service.begin('a power cut without an arbiter')
+    service.active.power_cut()
+    service.nobody_serves(service.standby)
+
+
+def test_arbiter():
+    service = takeover.new_service()
+    one_disk_fails(service)
+    disk_is_replaced(service)
+    two_partitions_fail(service)
+
+
+if __name__ == '__main__':
+    pair.main(test_fenced, test_alone, test_disks, test_links, test_arbiter)

@@ -1,0 +1,73 @@
+"""Pull the plug of the machine that serves NFS.  Nobody types anything: the
+other machine takes over, the client loses no acknowledged write and no lock and
+gets no error, and the first machine rejoins when it has power again.
+
+TWINLOG_POWER_CUTS: how many, alternating (1 in test_plug, 5 in test_series).
+"""
+
+import os
+import random
+import time
+
+from lib import pair
+from lib.pair import check, equal, wait_for
+from lib.vm import nfs, storage, takeover
+from lib.vm.machines import SLOW
+
+
+def cut(default):
+    service = takeover.new_service()
+    seed = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
+    print(f'seed {seed}', flush=True)
+    moments = random.Random(seed)
+    for number in range(int(os.environ.get('TWINLOG_POWER_CUTS', default))):
+        service.active.run(f'twinlog check /etc/twinlog/{storage.VOLUME}.conf')
+        time.sleep(moments.uniform(0, 5))  # a transaction group of ZFS
+        service.pull_the_plug(f'cut {number + 1}')
+        check(all(takeover.is_reserved(service.active)), 'the disks are fenced')
+        service.restart_standby()
+        check(storage.pool_is_healthy(service.active), 'the pool is healthy')
+    service.load.is_unharmed(service.active)
+
+
+def test_plug():
+    cut(1)
+
+
+def test_series():
+    cut(5)
+
+
+def test_judge():
+    """The judge finds each kind of harm."""
+    service = takeover.new_service()
+    load, a, b = service.load, service.site.a, service.site.b
+    load.is_unharmed(a)
+
+    # ZFS now acknowledges without the log, and commits only once an hour.
+    a.run(f'echo 3600 >{storage.PARAMETERS}/zfs_txg_timeout &&'
+          ' zfs set sync=disabled tank/data')
+    load.await_progress(5)
+    # Without rpc.statd the client never learns that it must reclaim.
+    service.site.client.run('kill -KILL $(pidof rpc.statd)')
+    service.begin('a power cut with sync=disabled')
+    a.power_cut()
+    service.await_logged(b, takeover.TOOK_OVER)
+    load.await_progress()
+    verdict = load.judge(b, 10)
+    print(verdict, flush=True)
+    check(verdict.lost > 0, 'the judge misses lost records')
+    equal(verdict.unlocked, ['v3-locked'], 'locks that the judge misses')
+
+    b.run(f'rm {storage.DATA}/v3-append')
+    wait_for(lambda: 'v3-append ESTALE' in load.errors(), 'ESTALE', SLOW / 8, 1)
+    b.run(f'zfs unshare {storage.DATA}')
+    wait_for(lambda: all(any(error.startswith(f'v{version}-create')
+                             for error in load.errors())
+                         for version in nfs.VERSIONS),
+             'errors on both mounts', SLOW / 8, 1)
+    print(load.errors(), flush=True)
+
+
+if __name__ == '__main__':
+    pair.main(test_plug, test_series, test_judge)

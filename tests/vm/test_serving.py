@@ -1,0 +1,217 @@
+"""A pair that takes over by itself, under NFS load: planned moves, a fence by
+power, two volumes, a power cut of both machines, and full load.
+
+TWINLOG_LOAD_SECONDS: of test_load (600).
+"""
+
+import os
+import socket
+import threading
+import time
+
+from lib import pair
+from lib.pair import check, equal, stays
+from lib.vm import storage, takeover
+from lib.vm.machines import SLOW
+from lib.vm.site import Site
+from lib.vm.storage import VOLUME
+from lib.vm.takeover import DEADLINE, PROMOTED, TOOK_OVER
+
+LOAD_SECONDS = int(os.environ.get('TWINLOG_LOAD_SECONDS', '600'))
+SPOOL = {'spool': f'/var/lib/twinlog/{VOLUME}.spool'}
+LOSSLESS = {**SPOOL, 'spool_lag': 0, 'on_spool_failure': 'error'}
+
+
+def move(service, command):
+    service.begin(command)
+    service.active.run(command)
+    service.moves()
+
+
+def test_moves():
+    service = takeover.new_service()
+    move(service, f'twinlog-move {VOLUME}')
+    service.rejoins()
+
+    move(service, f'systemctl stop twinlog-pools@{VOLUME}')
+    service.standby.run(f'systemctl start twinlog-pools@{VOLUME}')
+    service.rejoins()
+
+    for machine, outcome in ((service.active, service.moves),
+                             (service.active, service.stays)):
+        service.begin('a reboot of the ' + (
+            'active machine' if machine is service.active else 'standby'))
+        machine.spawn('systemctl reboot', '/dev/null')
+        service.await_reset(machine)
+        outcome()
+        service.rejoins(resets=1)
+        machine.no_unit_failed()
+
+
+class PowerSwitch:
+    """Cuts the power of the machine whose name it is sent, and then confirms.
+    """
+
+    ADDRESS, PORT = '192.0.2.254', 623
+    PROGRAM = '/usr/local/sbin/power-off'
+    nodes = ()
+
+    def __init__(self, site):
+        self.site = site
+        self.cuts = []
+        site.space.run('ip', 'address', 'add', f'{self.ADDRESS}/24', 'dev',
+                       'clients')
+        self.listener = site.socket_inside()
+        self.listener.bind((self.ADDRESS, self.PORT))
+        self.listener.listen()
+        pair.stop_at_end(self)
+        threading.Thread(target=self.serve, daemon=True).start()
+        for machine in site.nodes:
+            machine.run(f'cat >{self.PROGRAM} && chmod 755 {self.PROGRAM}',
+                        data=f'''#!/bin/bash -e
+exec 3<>/dev/tcp/{self.ADDRESS}/{self.PORT}
+echo {site.other(machine).name} >&3
+read -r _ <&3
+'''.encode())
+
+    def serve(self):
+        while True:
+            try:
+                connection = self.listener.accept()[0]
+            except OSError:
+                return
+            with connection:
+                name = connection.recv(1).decode()
+                self.cuts.append(name)
+                getattr(self.site, name).power_cut()
+                connection.sendall(b'off\n')
+
+    def stop(self):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.listener.close()
+
+
+def test_command():
+    """takeover = COMMAND powers off a machine that stands still, and no other.
+    """
+    site = takeover.install(Site())
+    switch = PowerSwitch(site)
+    takeover.set_up(site, takeover=switch.PROGRAM)
+    service = takeover.Service(site)
+    service.begin('the active machine stands still')
+    site.a.pause()
+    service.moves()
+    equal(switch.cuts, ['a'], 'power cuts')
+    check(not any(takeover.is_reserved(site.b)), 'a disk is reserved')
+    service.restart_standby()
+    move(service, f'twinlog-move {VOLUME}')
+    service.rejoins()
+    equal(switch.cuts, ['a'], 'power cuts')
+
+
+def test_volumes():
+    """Each machine has a pool; the survivor gets both, and gives one back."""
+    luns = (4, 5, 6)
+    site = takeover.install(Site(disks=6))
+    a, b = site.nodes
+    takeover.set_up(site)
+    for machine in site.nodes:
+        takeover.configure(machine, 'slog1', 10811, luns)
+    takeover.create_pool(b, 'second', luns)
+    takeover.create_volume(b, 'slog1')
+    b.run('zpool add second log /dev/disk/by-id/twinlog-slog1')
+    takeover.await_pair(b, 'slog1')
+    service = takeover.Service(site)
+
+    b.write_files('second', directory='/second')
+    service.begin('a power cut of the machine with the second pool')
+    b.power_cut()
+    service.await_logged(a, TOOK_OVER)
+    storage.nothing_is_lost(a, '/second')
+    equal(takeover.pools(a), {'tank': 'ONLINE', 'second': 'ONLINE'}, 'pools')
+    service.stays()
+    service.restart_standby(luns=takeover.LUNS + luns)
+    takeover.await_pair(a, 'slog1')
+
+    service.begin('the second pool moves back')
+    a.run('twinlog-move slog1')
+    service.await_logged(b, TOOK_OVER)
+    equal([takeover.pools(a), takeover.pools(b)],
+          [{'tank': 'ONLINE'}, {'second': 'ONLINE'}], 'pools of a and b')
+    service.report()
+
+    service.pull_the_plug('a power cut of the machine with the first pool')
+    equal(takeover.pools(b), {'tank': 'ONLINE', 'second': 'ONLINE'}, 'pools')
+    storage.nothing_is_lost(b, '/second')
+
+
+def cut_both(service, name):
+    for machine in service.site.nodes:
+        machine.run(f'twinlog wait {VOLUME} --for peer:Spooled'
+                    f' --timeout {SLOW // 2}')
+    service.load.await_progress()
+    service.begin(name)
+    for machine in service.site.nodes:
+        machine.power_cut()
+
+
+def start_both(site):
+    for machine in site.nodes:
+        machine.switch_on()
+    for machine in site.nodes:
+        machine.wait_up()
+
+
+def test_spools():
+    """After a power cut of both machines the pool returns by itself only if the
+    spools cannot have missed a write."""
+    service = takeover.new_service(**LOSSLESS)
+    site = service.site
+    cut_both(service, 'both machines lose power, with spool-lag=0')
+    start_both(site)
+    service.active = pair.wait_for(
+        lambda: next((machine for machine in site.nodes
+                      if service.logged(machine, TOOK_OVER)), None),
+        'a machine serves', SLOW / 4, 1)
+    service.report()
+    service.rejoins()
+
+    # The standby first; the active machine then moves the pool to it.
+    for machine in (service.standby, service.active):
+        service.begin(f'{machine.name} restarts with the default spool-lag')
+        takeover.configure(machine, **SPOOL)
+        machine.run(f'systemctl restart twinlog@{VOLUME}')
+        if machine is service.active:
+            service.moves()
+        service.rejoins()
+    cut_both(service, 'both machines lose power, with the default spool-lag')
+    start_both(site)
+    storage.await_states(site.a, 'Restored', 'Connected')
+    service.nobody_serves(site.a, 3 * DEADLINE)
+    service.nobody_serves(site.b, 0)
+
+
+def test_load():
+    """Unthrottled writers on the client and on the server cause no takeover."""
+    site = takeover.install(Site())
+    takeover.set_up(site)
+    service = takeover.Service(site, pause=0)
+    view = takeover.status(site.a)['view']
+    service.begin(f'{LOAD_SECONDS} s of full load')
+    site.a.run('head -c 16M /dev/urandom >/run/random && systemd-run --quiet'
+               ' --unit=load sh -ec "while :; do dd if=/run/random'
+               ' of=/tank/bulk bs=128k oflag=dsync status=none; done"')
+    began = time.monotonic(), storage.log_writes(site.a)
+    stays(lambda: not service.logged(site.b, PROMOTED), LOAD_SECONDS,
+          'the standby has become Primary', 1)
+    rate = (storage.log_writes(site.a) - began[1]) / \
+        (time.monotonic() - began[0])
+    print(f'{rate:.0f} writes to the log each second', flush=True)
+    site.a.run('systemctl is-active load && systemctl stop load')
+    service.stays()
+    equal(takeover.status(site.a)['view'], view, 'the view')
+    service.rejoins()
+
+
+if __name__ == '__main__':
+    pair.main(test_moves, test_command, test_volumes, test_spools, test_load)
