@@ -22,7 +22,8 @@ class Server(debian.Machine):
     its disks or links outlasts a reset and a power cut."""
 
     ipv6 = True
-    kernel_options = debian.Machine.kernel_options + ' twinlog.server'
+    kernel_options = debian.Machine.kernel_options + ' twinlog.server' \
+        ' noreplace-smp systemd.show_status=0'
 
     def __init__(self, lab, name):
         super().__init__(lab, name)
