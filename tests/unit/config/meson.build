@@ -1,4 +1,4 @@
-foreach name : ['config_file', 'numbers', 'parameters', 'values']
+foreach name : ['config_file', 'machine', 'numbers', 'parameters', 'values']
   unit_programs += {'config-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, parameters_dep])}
 endforeach

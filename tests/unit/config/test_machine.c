@@ -1,0 +1,128 @@
+/* The parameters of a takeover, as people type them into the file. */
+#include "given.h"
+
+#define DISK "arbiter-disks = /dev/a\n"
+
+/* 0, or -1 with the first error. */
+static int
+read_file (const char *text)
+{
+  write_file (text);
+  if (set ("config", file) == -1)
+    return -1;
+  set_required ();
+  return check ();
+}
+
+static const struct {
+  const char *text;
+  enum tl_key key;
+  const char *taken;
+} good[] = {
+    {"arbiter-disks = /a,/b ,\t/c, # three\n", TL_KEY_ARBITER_DISKS,
+     "/a /b /c"},
+    {"arbiter_disks = \"/a /b /c\"\n", TL_KEY_POLICY, "arbiter"},
+    {DISK, TL_KEY_ARBITER_TIMEOUT, "10"},
+    {DISK "arbiter-timeout = 2500ms\n", TL_KEY_ARBITER_TIMEOUT, "2.5"},
+    {"arbiter = /x\n", TL_KEY_ARBITER_TIMEOUT, NULL},
+    {DISK, TL_KEY_AUTO_PROMOTE, "off"},
+    {DISK "takeover = on\n", TL_KEY_AUTO_PROMOTE, "on"},
+    {DISK "takeover = /bin/true\n", TL_KEY_AUTO_PROMOTE, "on"},
+    {DISK "takeover = Yes\nauto-promote = on\n", TL_KEY_TAKEOVER, "on"},
+    {DISK "takeover = \"true\"\n", TL_KEY_TAKEOVER, "on"},
+    {"takeover = false\n", TL_KEY_TAKEOVER, "off"},
+    {DISK "takeover = fence 'a b' # c\n", TL_KEY_TAKEOVER, "fence 'a b'"},
+    {"watch-link = bond0.100\n", TL_KEY_WATCH_LINK, "bond0.100"},
+    {"serve-address = 192.0.2.1/24  dev eth0\n", TL_KEY_SERVE_ADDRESS,
+     "192.0.2.1/24 eth0"},
+    {"serve-address = 2001:db8::1/128 eth0\n", TL_KEY_SERVE_ADDRESS,
+     "2001:db8::1/128 eth0"},
+    {"serve-nfs = /tank/nfs//\n", TL_KEY_SERVE_NFS, "/tank/nfs"},
+};
+
+START_TEST (test_good)
+{
+  char text[TL_TAKEN_TEXT];
+  const char *name;
+  bool standard;
+
+  ck_assert_msg (read_file (good[_i].text) == 0, "%s", error);
+  ck_assert_pstr_eq (
+      tl_parameters_taken (&p, good[_i].key, &name, &standard, text),
+      good[_i].taken);
+}
+END_TEST
+
+static const struct {
+  const char *text, *words;
+} bad[] = {
+    {"arbiter-disks = /a /b\n", "one or three"},
+    {"arbiter-disks = /a /b /c /d /e\n", "one or three"},
+    {"arbiter-disks = ,\n", "one or three"},
+    {"arbiter-disks = /a /b /a\n", "/a is named twice"},
+    {"arbiter-disks = sda9\n", "sda9 is not the absolute path"},
+    {"arbiter-disks = /dev/*-part9\n", "write it in full"},
+    {DISK "arbiter = /x\n", "a volume has one arbiter"},
+    {DISK "on-partner-loss = continue\n", "contradicts arbiter-disks=/dev/a"},
+    {DISK "arbiter-timeout = 0\n", "from 0.2 to 20"},
+    {"arbiter-timeout = 3\n", "needs an arbiter"},
+    {"takeover = on\n", "needs an arbiter"},
+    {DISK "takeover = on\nauto-promote = off\n", "leave auto-promote out"},
+    {DISK "takeover = on\non-partner-loss = error\n", "leave on-partner-loss"},
+    {DISK "takeover = enabled\n", "expected on, off, or a command"},
+    {DISK "takeover = on/off\n", "expected on, off, or a command"},
+    {DISK "takeover = yes please\n", "expected on, off, or a command"},
+    {DISK "takeover = ''\n", "expected on, off, or a command"},
+    {"watch-link = eth0,eth1\n", "one network interface"},
+    {"watch-link = ../eth0\n", "one network interface"},
+    {"watch-link = sixteen-letters0\n", "at most 15"},
+    {"serve-address = 192.0.2.1 eth0\n", "prefix length is missing"},
+    {"serve-address = 192.0.2.1/33 eth0\n", "from 1 to 32"},
+    {"serve-address = 192.0.2.1/ eth0\n", "from 1 to 32"},
+    {"serve-address = 192.0.2.1/24\n", "interface behind the address"},
+    {"serve-address = nfs.example/24 eth0\n", "numeric"},
+    {"serve-address = 224.0.0.1/24 eth0\n", "address of a host"},
+    {"serve-nfs = tank/nfs\n", "absolute path"},
+    {"serve-nfs = /\n", "absolute path"},
+};
+
+START_TEST (test_bad)
+{
+  ck_assert_int_eq (read_file (bad[_i].text), -1);
+  ck_assert_msg (strstr (error, bad[_i].words) && strstr (error, file), "%s",
+                 error);
+}
+END_TEST
+
+/* A shell gets the paths as one word, whatever their characters. */
+START_TEST (test_quoted)
+{
+  static const char disks[] = "/a'b /c\\x20$HOME /d`e`";
+  char script[256], said[256] = "";
+  FILE *shell;
+
+  set_required ();
+  ck_assert_int_eq (set ("arbiter-disks", disks), 0);
+  ck_assert_int_eq (check (), 0);
+  snprintf (script, sizeof script, "set -- %s; printf %%s \"$3\"",
+            p.config.arbiter);
+  shell = popen (script, "r");
+  ck_assert_ptr_nonnull (fgets (said, sizeof said, shell));
+  ck_assert_int_eq (pclose (shell), 0);
+  ck_assert_str_eq (said, disks);
+}
+END_TEST
+
+int
+main (void)
+{
+  Suite *suite = suite_create ("machine");
+  TCase *tcase = tcase_create ("machine");
+
+  tcase_add_checked_fixture (tcase, setup, teardown);
+  tcase_add_loop_test (tcase, test_good, 0, UNIT_COUNT (good));
+  tcase_add_loop_test (tcase, test_bad, 0, UNIT_COUNT (bad));
+  tcase_add_test (tcase, test_quoted);
+  suite_add_tcase (suite, tcase);
+  return unit_run_suite (suite);
+}
