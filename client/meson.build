@@ -94,6 +94,18 @@ twinlog_arbiter_disk = executable('twinlog-arbiter-disk',
   dependencies: [ballot_dep, parameters_dep, state_dep, jansson, xxhash,
     dependency('blkid')],
   install: true)
+twinlog_arbiter_seed = executable('twinlog-arbiter-seed',
+  'arbiter/common.c',
+  'arbiter/seed.c',
+  'arbiter/settings.c',
+  dependencies: [ballot_dep, client_dep],
+  install: true)
+twinlog_arbiter_test = executable('twinlog-arbiter-test',
+  'arbiter/common.c',
+  'arbiter/trial.c',
+  'arbiter/trial_call.c',
+  dependencies: parameters_dep,
+  install: true)
 
 # Its start is part of the clients' pause, so it links few libraries.
 twinlog_serve = executable('twinlog-serve',

@@ -22,8 +22,8 @@ refuse_signature (const char *disk, int fd)
   if (!block)
     arbiter_fail ("cannot read %s: %m; check the disk", disk);
   if (tl_ballot_has_magic (block))
-    arbiter_fail ("%s is an arbiter disk already; init is needed once, on one "
-                  "machine only; to erase the disk, see \"Starting over\" in "
+    arbiter_fail ("%s is an arbiter disk already, so nothing was written; "
+                  "to erase the disk, see \"Starting over\" in "
                   "twinlog-arbiter-disk(1)",
                   disk);
   if (memcmp (block, SPOOL_MAGIC, strlen (SPOOL_MAGIC)) == 0)
@@ -54,6 +54,10 @@ open_blank (const char *disk)
 {
   int fd = device_open (disk, O_RDWR | O_EXCL);
 
+  if (fd == -1 && errno == ENOENT)
+    arbiter_fail ("%s does not exist; check the path; for a new partition, run "
+                  "blockdev --rereadpt on its disk",
+                  disk);
   if (fd == -1)
     arbiter_fail ("cannot open %s: %m; name an unused partition, and run this "
                   "as root",
@@ -149,5 +153,7 @@ prepare_add (const struct setup *setup, const char *disk)
       device_write_header (fd, &run.ballot.header) == -1)
     arbiter_fail ("cannot write %s: %m; check the disk, and run add again",
                   disk);
-  printf ("%s is now an arbiter disk of %s.\n", disk, setup->volume);
+  printf ("%s is now an arbiter disk of %s.\nIf this path is new in "
+          "arbiter-disks=, restart the nodes, one at a time.\n",
+          disk, setup->volume);
 }

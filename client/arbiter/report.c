@@ -17,7 +17,8 @@ static const struct {
     [TL_DISK_MISCOUNT] = {"foreign", "initialized for another number of disks"},
     [TL_DISK_DUPLICATE] = {"duplicate", "the same disk as another in the list"},
     [TL_DISK_REPLACED] = {"replaced", "was replaced by another disk"},
-    [TL_DISK_REFUSED] = {"failed", "cannot take this ballot; the next may work"},
+    [TL_DISK_REFUSED] = {"failed",
+                         "cannot take this ballot; the next may work"},
     [TL_DISK_FORGETFUL] = {"failed", "lost a write that it had confirmed"},
 };
 
@@ -38,6 +39,8 @@ text_of (const struct run *run, unsigned disk)
   switch (run->errors[disk]) {
   case EBADE:
     return "reserved by another machine";
+  case ENOENT:
+    return "missing; for a new partition, run blockdev --rereadpt on its disk";
   case ENODATA:
     return "smaller than 3 MiB";
   case ESRCH:

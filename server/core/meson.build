@@ -48,11 +48,12 @@ core = static_library('twinlog-core',
   dependencies: xxhash, include_directories: inc, pic: true)
 core_dep = declare_dependency(link_with: core, include_directories: inc)
 
-# The rules of the disk arbiter.  No node links them, and tests/ballot explores
-# them instead of the simulator.
+# The rules of the arbiter's programs.  Neither a node nor the simulator links
+# them: tests/ballot and the unit tests check them.
 ballot = static_library('twinlog-ballot',
   'ballot.c',
   'ballot_format.c',
   'ballot_visit.c',
+  'seed.c',
   dependencies: xxhash, include_directories: inc)
 ballot_dep = declare_dependency(link_with: ballot, dependencies: core_dep)

@@ -3,6 +3,10 @@
 integration_tests = {
   'addresses': 60,
   'arbiter_away': 120,
+  'arbiter_disk': 120,
+  'arbiter_input': 60,
+  'arbiter_nodes': 120,
+  'arbiter_test': 120,
   'arbiter_takeover': 90,
   'attach_left': 60,
   'attach_refused': 60,
@@ -65,6 +69,9 @@ integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',
 integration_depends = [plugin, twinlog, twinlog_serve, twinlog_unit]
 integration_depends += executable('twinlog-disks', 'disks.c',
   link_args: '-Wl,--wrap=block_kind', dependencies: client_dep)
+integration_depends += [twinlog_arbiter_disk, twinlog_arbiter_seed,
+  twinlog_arbiter_test, shared_module('faulty-disk', 'faulty_disk.c',
+    override_options: 'b_sanitize=none')]
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()
   integration_depends += executable('twinlog-filter', 'filter.c',

@@ -6,8 +6,7 @@ import os
 import re
 
 from lib import pair
-
-MANUAL = os.path.join(pair.SOURCE, 'man/twinlog-arbiter.pod')
+from lib.arbiter_disks import seed
 
 
 def said(node):
@@ -133,13 +132,6 @@ def test_partner_of_another_name():
     healthy(both, both.a)
 
 
-def recipe():
-    """The commands of twinlog-arbiter(7)."""
-    with open(MANUAL) as file:
-        text = file.read().split('=head2 When its record is wrong')[1]
-    return re.search(r'(?m)^ record=(.*\n )*.*$', text).group()
-
-
 def test_arbiter_without_its_record():
     """It lost that, and the partner is gone: nothing can be agreed, until the
     record is made anew as the manual says.
@@ -150,10 +142,9 @@ def test_arbiter_without_its_record():
     both.b.kill()
     pair.wait_for(lambda: 'When its record is wrong' in said(both.a),
                   'a says where to look')
-    script = recipe().replace('/var/lib/twinlog/slog0.state', both.a.state)
-    done = pair.run(['sh', '-euc', f'arbiter () {{ {pair.ARBITER}'
-                     f' {both.arbiter_directory} "$@"; }}\n{script}'])
-    pair.equal((done.returncode, done.stderr), (0, ''), 'the recipe')
+    pair.equal(seed(both.a).returncode, pair.REFUSED, 'seed without the peer')
+    done = seed(both.a, '--force')
+    pair.equal((done.returncode, done.stderr), (0, ''), 'seed --force')
     both.a.wait(suspended=False, copies=1)
     both.b.start()
     healthy(both, both.a)

@@ -16,6 +16,11 @@ foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
     'test_' + name + '.c', dependencies: [unit_dep, cores_dep])}
 endforeach
 
+foreach name : ['ballot', 'seed']
+  unit_programs += {'core-' + name: executable('test_' + name,
+    'test_' + name + '.c', dependencies: [unit_dep, ballot_dep])}
+endforeach
+
 # It lets allocations fail.
 unit_programs += {'core-room': executable('test_room',
   'test_room.c', dependencies: [unit_dep, cores_dep],

@@ -1,0 +1,182 @@
+/* twinlog-arbiter-seed(1): give an arbiter of any kind the view of this node.
+ * core/seed.c decides whether that is safe.
+ */
+#include "arbiter.h"
+#include "control.h"
+#include "settings.h"
+
+#include "core/exit.h"
+#include "core/line.h"
+#include "core/seed.h"
+#include "outside/outside.h"
+#include "state/state.h"
+
+#include <getopt.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define LIMIT 40000000 /* microseconds for the arbiter */
+#define HELP "; see twinlog-arbiter-seed --help"
+#define FORCE "if you know that the peer has no newer view, use --force"
+
+static const char usage[] =
+    "usage: twinlog-arbiter-seed [--config FILE] [--force] VOLUME\n"
+    "\n"
+    "Make the view of this node the record of a new or damaged arbiter.\n"
+    "\n"
+    "  --config FILE  instead of /etc/twinlog/VOLUME.conf\n"
+    "  --force        even if the nodes are not connected\n"
+    "  --help\n"
+    "\n"
+    "See twinlog-arbiter-seed(1).\n";
+
+static const char *const refusals[] = {
+    [TL_SEED_NO_VIEW] = "this node has no view; run this on the peer, or run "
+                        "twinlog create for a new volume",
+    [TL_SEED_SUPERSEDED] = "the arbiter has a view that this node lacks; "
+                           "connect the nodes, or run this on the peer",
+    [TL_SEED_SECONDARY] = "the peer is primary; run this on the peer",
+    [TL_SEED_OTHER_VOLUME] =
+        "the arbiter's record is of another volume with this name; if no "
+        "other pair uses it, use --force",
+    [TL_SEED_STOPPED] = "the node does not answer, or is changing its view; "
+                        "start it and try again; " FORCE,
+    [TL_SEED_RECONFIGURED] =
+        "the configuration has changed since the node started, so it may use "
+        "another arbiter; see \"Changing the arbiter\" in twinlog-arbiter(7)",
+    [TL_SEED_ALONE] = "the nodes are not connected; connect them; " FORCE,
+};
+
+static int
+complain (int status, const char *volume, const char *text)
+{
+  char line[ARBITER_LINE];
+
+  snprintf (line, sizeof line, "%s: %s", volume, text);
+  tl_one_line (line);
+  fprintf (stderr, "twinlog-arbiter-seed: %s\n", line);
+  return status;
+}
+
+static bool
+says (const json_t *object, const char *key, const char *word)
+{
+  const char *text = json_string_value (json_object_get (object, key));
+
+  return text && strcmp (text, word) == 0;
+}
+
+static void
+ask_node (const struct tl_node_config *config, struct tl_seed_facts *facts)
+{
+  json_t *request = json_pack ("{s:s}", "command", "status"), *answer = NULL;
+  const json_t *node;
+  char error[1024], id[17];
+  struct stat file;
+
+  if (control_ask (config->control, request, CONTROL_ASK_TIMEOUT, &answer,
+                   error, sizeof error) != TL_DONE)
+    answer = NULL;
+  node = json_object_get (answer, "node");
+  snprintf (id, sizeof id, "%016llx",
+            (unsigned long long)facts->state->view.id);
+  facts->running = says (json_object_get (node, "view"), "id", id);
+  facts->connected = says (node, "connection-state", "Connected") ||
+                     says (node, "connection-state", "SyncSource");
+  facts->peer_primary = says (node, "peer-role", "Primary");
+  facts->reconfigured =
+      stat (config->file, &file) == 0 &&
+      file.st_mtim.tv_sec * INT64_C (1000000000) + file.st_mtim.tv_nsec >
+          control_process (config->control);
+  json_decref (answer);
+  json_decref (request);
+}
+
+static int
+seed (const struct tl_node_config *config, bool forced)
+{
+  static struct tl_record state;
+  struct tl_arbiter arbiter = {.reading = true,
+                               .node = config->node,
+                               .child_lock = PTHREAD_MUTEX_INITIALIZER};
+  struct tl_seed_facts facts = {
+      .state = &state, .uuid = &arbiter.uuid, .forced = forced};
+  const char *volume = config->volume;
+  char error[1024];
+  int loaded;
+  enum tl_seed verdict;
+
+  /* The record first: the swap then fails if a view is agreed meanwhile. */
+  tl_arbiter_run (&arbiter, config->arbiter, volume, LIMIT);
+  if (arbiter.result == TL_ANSWER_UNKNOWN)
+    return complain (TL_FAILED, volume, arbiter.reason);
+  facts.view = arbiter.known ? &arbiter.view : NULL;
+  loaded = tl_state_load (config->state, &state, error, sizeof error);
+  if (loaded == -1 ||
+      (loaded == 0 && !tl_record_check (&state, volume, config->node,
+                                        config->size, error, sizeof error)))
+    return complain (TL_FAILED, volume, error);
+  ask_node (config, &facts);
+  verdict = tl_seed_decide (&facts);
+  if (verdict == TL_SEED_WRITE) {
+    /* OLD has the UUID of the record, and NEW that of this node. */
+    char verb[] = "cas", name[TL_NAME_SIZE], old[TL_VIEW_TEXT] = "none";
+    char wanted[TL_VIEW_TEXT];
+    char *words[4] = {verb, name, old, wanted};
+    struct tl_said said = {0};
+
+    snprintf (name, sizeof name, "%s", volume);
+    if (facts.view)
+      tl_view_format (&arbiter.uuid, &arbiter.view, old);
+    tl_view_format (&state.uuid, &state.view, wanted);
+    if (tl_arbiter_command (&arbiter, config->arbiter, words, LIMIT, &said))
+      return complain (TL_FAILED, volume, arbiter.reason);
+    said.err.text[strcspn (said.err.text, "\n")] = '\0';
+    if (said.status != 0)
+      return complain (TL_FAILED, volume,
+                       said.err.text[0]
+                           ? said.err.text
+                           : "the arbiter did not take the view; try again");
+  } else if (verdict != TL_SEED_PRESENT)
+    return complain (TL_REFUSED, volume, refusals[verdict]);
+  printf ("The arbiter of %s %s view %llu.\n", volume,
+          verdict == TL_SEED_WRITE ? "now has" : "already has",
+          (unsigned long long)state.view.number);
+  return TL_DONE;
+}
+
+int
+main (int argc, char **argv)
+{
+  static const struct option options[] = {{"config", 1, NULL, 'c'},
+                                          {"force", 0, NULL, 'f'},
+                                          {"help", 0, NULL, 'h'},
+                                          {0}};
+  const struct tl_node_config *config;
+  const char *file = NULL;
+  bool forced = false;
+  int option;
+
+  opterr = 0;
+  while ((option = getopt_long (argc, argv, "", options, NULL)) != -1)
+    if (option == 'c')
+      file = optarg;
+    else if (option == 'f')
+      forced = true;
+    else if (option == 'h')
+      return fputs (usage, stdout) < 0;
+    else
+      arbiter_fail ("unknown or incomplete option %.80s" HELP,
+                    argv[optind - 1]);
+  if (optind != argc - 1)
+    arbiter_fail ("name one volume" HELP);
+  settings_check_name (argv[optind], "volume");
+  config = settings_read (file, argv[optind], "give --config FILE");
+  if (!config->arbiter)
+    arbiter_fail ("%s has no arbiter; add arbiter-disks= or arbiter=",
+                  config->file);
+  signal (SIGCHLD, SIG_DFL); /* else the arbiter's exit status is lost */
+  return seed (config, forced);
+}

@@ -1,0 +1,38 @@
+/* May a node's view become the arbiter's record?  twinlog-arbiter-seed(1).
+ * Pure, any thread.
+ */
+#ifndef TWINLOG_CORE_SEED_H
+#define TWINLOG_CORE_SEED_H
+
+#include "view.h"
+
+struct tl_seed_facts {
+  const struct tl_record *state; /* of this node */
+  /* The arbiter's record; NULL: it has none. */
+  const struct tl_view *view;
+  const struct tl_uuid *uuid;
+
+  bool running;      /* the node answers, and is in the view of `state` */
+  bool reconfigured; /* its file has changed since it started */
+  bool connected;
+  bool peer_primary;
+  bool forced;
+};
+
+enum tl_seed {
+  TL_SEED_WRITE,
+  TL_SEED_PRESENT, /* the record is right already */
+  /* Always refused. */
+  TL_SEED_NO_VIEW,
+  TL_SEED_SUPERSEDED,
+  TL_SEED_SECONDARY,
+  /* Refused unless forced. */
+  TL_SEED_OTHER_VOLUME,
+  TL_SEED_STOPPED,
+  TL_SEED_RECONFIGURED,
+  TL_SEED_ALONE
+};
+
+enum tl_seed tl_seed_decide (const struct tl_seed_facts *facts);
+
+#endif
