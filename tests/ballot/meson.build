@@ -15,7 +15,7 @@ foreach name : ['one-long', 'reboots', 'three', 'wrap']
 endforeach
 
 foreach name : ['walk-lost', 'walk-one', 'walk-places', 'walk-replaced',
-  'walk-three']
+  'walk-small', 'walk-three']
   test('ballot-' + name, explore_ballot, args: [name, '500'],
     suite: ['explore', 'quick'], timeout: 300)
   test('ballot-' + name + '-long', explore_ballot, args: [name, '30000', '501'],

@@ -72,7 +72,9 @@ may_serve (const struct machine *m, unsigned position)
 static void
 list_busy (const struct machine *m, unsigned machine, struct list *list)
 {
-  add (list, KILL, machine, 0, 0);
+  /* To kill a machine's only command is the same as to leave it waiting. */
+  if (!scenario->once)
+    add (list, KILL, machine, 0, 0);
   if (m->copies)
     add (list, COPY, machine, 0, 0);
   for (unsigned i = 0; i < scenario->disks; i++) {
@@ -120,7 +122,7 @@ moves_list (const struct world *w, struct move moves[MOVES])
   for (unsigned i = 0; i < MACHINES; i++) {
     if (w->machines[i].busy)
       list_busy (&w->machines[i], i, &list);
-    else
+    else if (!w->machines[i].used)
       list_idle (w, i, &list);
     if (scenario->failures && w->machines[i].boots < (scenario->random ? 9 : 1))
       add (&list, REBOOT, i, 0, 0);

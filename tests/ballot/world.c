@@ -32,11 +32,12 @@ static void
 end_command (struct machine *m)
 {
   uint8_t boots = m->boots;
-  bool has_spare = m->has_spare;
+  bool has_spare = m->has_spare, used = m->used;
 
   memset (m, 0, sizeof *m);
   m->boots = boots;
   m->has_spare = has_spare;
+  m->used = used;
 }
 
 /* ---- Answers ---- */
@@ -158,6 +159,7 @@ begin_command (struct world *w, unsigned machine, enum tl_ballot_verb verb,
                                       .locked = verb != TL_BALLOT_READ};
 
   m->busy = true;
+  m->used = scenario->once;
   m->floor = w->told;
   tl_ballot_begin (&m->ballot, &task);
   begin_step (w, m);
@@ -379,6 +381,8 @@ world_try_alone (const struct world *w)
   static struct world trial;
   struct totals before = totals;
   bool weak = w->lost || scenario->replaces;
+  /* Else the disks may refuse every place of a side (A8). */
+  bool has_places = scenario->ring >= 2 * scenario->disks;
 
   limit = BALLOTS - 1;
   for (unsigned i = 0; i < MACHINES * scenario->disks && !violation; i++) {
@@ -391,7 +395,7 @@ world_try_alone (const struct world *w)
     trial = *w;
     for (unsigned n = 0; n < ALONE_TRIES && !answered; n++)
       answered = read_alone (&trial, i % MACHINES, silent);
-    if (!answered && !violation && (!weak || silent == WEAK))
+    if (!answered && !violation && has_places && (!weak || silent == WEAK))
       violation = "a machine that is left alone gets no answer";
   }
   limit = scenario->ballots;

@@ -33,6 +33,7 @@ struct scenario {
     BY_PLACE
   } grain;
   bool rounds;   /* every command is a cas of the newest record that it knows */
+  bool once;     /* each machine runs only one command */
   bool failures; /* I/O errors, and reboots */
   bool loses;    /* the weak disk becomes blank, and is added again */
   bool replaces; /* the spare takes its place, but it still answers */
@@ -66,6 +67,7 @@ struct machine {
   uint8_t copies; /* of add: the next of its three writes, from 1 */
   uint8_t floor;  /* the newest answer when the command began */
   uint8_t boots;
+  bool used;      /* its one command */
   bool has_spare; /* in its list, instead of the weak disk */
 };
 

@@ -2,6 +2,7 @@
 # what else it is made of.
 fuzz_targets = {
   'arbiter': {'wraps': ['tl_arbiter_command']},
+  'ballot': {},
   'config': {'wraps': ['access', 'getgrnam', 'getpwnam', 'if_nametoindex']},
   'control': {'wraps': ['accept4', 'tl_reload_begin', 'tl_step', 'tl_turn']},
   'frames': {'wraps': ['tl_send_and_unlock', 'tl_step', 'tl_store_reserve']},
@@ -20,7 +21,8 @@ fuzz_targets = {
   'store': {'wraps': ['tl_store_fill']},
 }
 
-fuzz_needs = declare_dependency(dependencies: [parameters_dep, node_dep],
+fuzz_needs = declare_dependency(dependencies: [ballot_dep, parameters_dep,
+    node_dep],
   include_directories: include_directories('..'))
 fuzz_common = static_library('fuzz', 'fuzz.c', dependencies: fuzz_needs)
 

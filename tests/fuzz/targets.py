@@ -48,6 +48,8 @@ TARGETS = {
     "psk": Target("the key file of tls-psk=", 10000, 4096, "server/tls/psk.c"),
     "arbiter": Target("answers of the arbiter", 40000, 4400,
                       "server/state/text.c"),
+    "ballot": Target("blocks of the arbiter disks, and a command on them",
+                     10000, 8192, "server/core/ballot*.c"),
     "peer": Target("any frames and events into one core", 3000, 4096,
                    "server/core/*.c"),
     "sim": Target("a steered simulator, with its checks", 60, 773,
