@@ -107,16 +107,16 @@ twinlog_arbiter_test = executable('twinlog-arbiter-test',
   dependencies: parameters_dep,
   install: true)
 
-# Its start is part of the clients' pause, so it links few libraries.
-twinlog_serve = executable('twinlog-serve',
+serve_sources = files(
   'serve/address.c',
   'serve/check.c',
   'serve/config.c',
-  'serve/main.c',
   'serve/nfs.c',
   'serve/nfs_clients.c',
   'serve/nfs_state.c',
   'serve/packets.c',
-  'serve/stock.c',
+  'serve/stock.c')
+# Its start is part of the clients' pause, so it links few libraries.
+twinlog_serve = executable('twinlog-serve', 'serve/main.c', serve_sources,
   dependencies: [parameters_dep, netlink],
   install: true)

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #define OWNER SERVE_NFS_RUN "/volume" /* a link whose text is the volume */
+#define SLICE "/sys/fs/cgroup/system.slice"
 #define THREADS "/proc/fs/nfsd/threads"
 
 /* Seconds, unless nfs.conf says otherwise.  An idle client notices the move at
@@ -88,6 +89,24 @@ claim (const struct serve_config *config)
                          config->file, read_owner (owner));
 }
 
+/* Cheaper than asking systemd.  Without the unified hierarchy of control groups
+ * the answer is always yes.
+ */
+static bool
+stock_server_may_run (void)
+{
+  static const char *const units[] = {SERVE_STOCK_UNITS};
+  char path[PATH_MAX], threads[16];
+
+  for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
+    snprintf (path, sizeof path, SLICE "/%s", units[i]);
+    if (exists (path))
+      return true;
+  }
+  return !exists (SLICE) || (serve_read (THREADS, threads, sizeof threads) &&
+                             strcmp (threads, "0") != 0);
+}
+
 /* It runs only if serve-nfs= was added after the boot. */
 static int
 replace_stock_server (const struct serve_config *config)
@@ -96,7 +115,8 @@ replace_stock_server (const struct serve_config *config)
           "/run/systemd/generator/nfs-server.service.d/" SERVE_STOCK_DROP_IN) &&
       !succeeds (start (WORDS ("systemctl", "daemon-reload"))))
     return failed (config, "systemctl daemon-reload");
-  if (!succeeds (start (WORDS ("systemctl", "stop", SERVE_STOCK_UNITS))))
+  if (stock_server_may_run () &&
+      !succeeds (start (WORDS ("systemctl", "stop", SERVE_STOCK_UNITS))))
     return failed (config, "stopping nfs-server");
   return TL_DONE;
 }
@@ -154,6 +174,8 @@ becomes_ready (pid_t nfsdcld)
 static int
 start_daemons (const struct serve_config *config)
 {
+  static const char cld_state[] = SERVE_NFS_RUN "/cld";
+  static const char statd_state[] = SERVE_NFS_RUN "/statd";
   pid_t exportfs = start (WORDS ("exportfs", "-r"));
   pid_t mountd = start (WORDS ("rpc.mountd"));
   pid_t statd, nfsdcld;
@@ -161,8 +183,8 @@ start_daemons (const struct serve_config *config)
   if (!serve_state_mount (config))
     return serve_complain (
         TL_FAILED, "cannot mount %s in " SERVE_NFS_RUN ": %m", config->nfs);
-  nfsdcld = start (WORDS ("nfsdcld", "-F", "-s", SERVE_NFS_RUN "/cld"));
-  statd = start (WORDS ("rpc.statd", "-L", "-P", SERVE_NFS_RUN "/statd"));
+  nfsdcld = start (WORDS ("nfsdcld", "-F", "-s", cld_state));
+  statd = start (WORDS ("rpc.statd", "-L", "-P", statd_state));
   /* One bad line must not stop the other exports. */
   if (!succeeds (exportfs))
     serve_complain (TL_DONE, "some exports are missing; run exportfs -r");

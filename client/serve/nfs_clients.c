@@ -19,6 +19,7 @@
 #define LIST "connections" /* lines of SERVER-PORT CLIENT CLIENT-PORT */
 #define TICKLES 3          /* one a second */
 #define RECORD_SECONDS 5
+#define RECLAIM_SECONDS 300
 #define HOSTS SERVE_NFS_RUN "/hosts"
 #define EMPTY SERVE_NFS_RUN "/empty"
 #define STATD SERVE_NFS_RUN "/statd"
@@ -177,9 +178,11 @@ serve_clients (const struct serve_address *address, int directory)
     tickle_all (address, directory);
     sleep (1);
   }
-  for (;; sleep (RECORD_SECONDS)) {
+  for (unsigned round = 0;; round++, sleep (RECORD_SECONDS)) {
     char *text = list_connections (address);
 
+    if (round == RECLAIM_SECONDS / RECORD_SECONDS)
+      serve_state_forget (directory);
     /* The removal of the address closes the connections, but only here. */
     if (text && (!stored || strcmp (text, stored) != 0) &&
         serve_address_is_here (address) && store (directory, text)) {

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #define ZFS_MAGIC 0x2fc12fc1
+#define RECENT "recent"
 #define DIRECTORY (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
 
 /* Open the deepest directory of PATH that exists; *REST is the remainder. */
@@ -60,30 +61,48 @@ make_directory (int parent, const char *name, mode_t mode)
   return openat (parent, name, DIRECTORY | O_NOFOLLOW);
 }
 
-/* Give the directory FD and its files to USER, and move the files to the
- * directory TO unless that is -1.  Closes FD.
- */
-static bool
-hand_over (int fd, const struct passwd *user, int to)
+/* Make the directory NAME of statd, for USER. */
+static int
+make_records (int statd, const char *name, const struct passwd *user)
 {
+  int fd = make_directory (statd, name, 0700);
+
+  if (fd == -1 || fchown (fd, user->pw_uid, user->pw_gid) == 0)
+    return fd;
+  close (fd);
+  return -1;
+}
+
+enum transfer { MOVE, LINK };
+
+static bool
+transfer (int from, int to, enum transfer how, const struct passwd *user)
+{
+  int fd = openat (from, ".", DIRECTORY);
   DIR *all = fd == -1 ? NULL : fdopendir (fd);
   const struct dirent *entry;
-  bool good;
+  bool good = true;
 
   if (!all)
     return false;
-  good = fchown (fd, user->pw_uid, user->pw_gid) == 0;
-  while (good && (entry = readdir (all)))
-    good = entry->d_name[0] == '.' ||
-           (fchownat (fd, entry->d_name, user->pw_uid, user->pw_gid,
-                      AT_SYMLINK_NOFOLLOW) == 0 &&
-            (to == -1 || renameat (fd, entry->d_name, to, entry->d_name) == 0));
+  while (good && (entry = readdir (all))) {
+    const char *name = entry->d_name;
+
+    if (name[0] == '.')
+      continue;
+    good = fchownat (from, name, user->pw_uid, user->pw_gid,
+                     AT_SYMLINK_NOFOLLOW) == 0 &&
+           (how == MOVE
+                ? renameat (from, name, to, name) == 0
+                : linkat (from, name, to, name, 0) == 0 || errno == EEXIST);
+  }
   closedir (all);
   return good;
 }
 
 /* rpc.statd runs as the owner of sm, whose id may differ between the machines.
- * sm-notify notifies the hosts in sm.bak.
+ * sm-notify notifies the hosts in sm.bak, and deletes each record before its
+ * host has reclaimed.  RECENT keeps the records in case of another move.
  */
 static bool
 fill (int directory)
@@ -92,19 +111,37 @@ fill (int directory)
   const struct passwd *found = getpwnam ("statd");
   const struct passwd *user = found ? found : &root;
   int statd = make_directory (directory, "statd", 0755);
-  int queue = make_directory (statd, "sm.bak", 0700);
-  bool good = queue != -1 &&
-              hand_over (make_directory (statd, "sm", 0700), user, queue) &&
-              hand_over (dup (queue), user, -1) &&
+  int recent = make_directory (statd, RECENT, 0700);
+  int queue = make_records (statd, "sm.bak", user);
+  int holders = make_records (statd, "sm", user);
+  const int all[] = {statd, recent, queue, holders};
+  bool good = recent != -1 && queue != -1 && holders != -1 &&
+              transfer (recent, queue, MOVE, user) &&
+              transfer (holders, queue, MOVE, user) &&
+              transfer (queue, recent, LINK, user) &&
               (mkdirat (directory, "cld", 0700) == 0 || errno == EEXIST);
   int error = errno;
 
-  if (queue != -1)
-    close (queue);
-  if (statd != -1)
-    close (statd);
+  for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+    if (all[i] != -1)
+      close (all[i]);
   errno = error;
   return good;
+}
+
+void
+serve_state_forget (int directory)
+{
+  int fd = openat (directory, "statd/" RECENT, DIRECTORY | O_NOFOLLOW);
+  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  const struct dirent *entry;
+
+  if (!all)
+    return;
+  while ((entry = readdir (all)))
+    if (entry->d_name[0] != '.')
+      unlinkat (fd, entry->d_name, 0);
+  closedir (all);
 }
 
 int

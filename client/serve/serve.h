@@ -114,6 +114,9 @@ int serve_nfs_stop (const struct serve_config *config);
  */
 int serve_state_prepare (const struct serve_config *config, int *directory);
 
+/* The hosts that were queued have had their time to reclaim. */
+void serve_state_forget (int directory);
+
 /* Enter a mount namespace that has the state in SERVE_NFS_RUN/cld and
  * SERVE_NFS_RUN/statd.  False with errno.
  */

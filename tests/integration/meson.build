@@ -72,6 +72,10 @@ integration_depends += executable('twinlog-disks', 'disks.c',
 integration_depends += [twinlog_arbiter_disk, twinlog_arbiter_seed,
   twinlog_arbiter_test, shared_module('faulty-disk', 'faulty_disk.c',
     override_options: 'b_sanitize=none')]
+integration_depends += executable('twinlog-serve-clients', 'serve_clients.c',
+  objects: twinlog_serve.extract_objects(serve_sources),
+  include_directories: include_directories('../../client'),
+  dependencies: [parameters_dep, netlink])
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()
   integration_depends += executable('twinlog-filter', 'filter.c',

@@ -12,9 +12,28 @@ from lib import network, pair
 from lib.pair import DONE, FAILED, USAGE
 
 SERVE = os.path.join(pair.BUILD, 'client/twinlog-serve')
+CLIENTS = os.path.join(pair.BUILD, 'tests/integration/twinlog-serve-clients')
 FLOATING = {4: '192.0.2.10', 6: 'fd00::10'}
 NFS_PROGRAMS = ('rpc.nfsd', 'rpc.mountd', 'exportfs', 'nfsdcld', 'rpc.statd',
                 'sm-notify', 'rpcbind', 'systemctl')
+STATE = '/run/tank/nfs/state'
+LISTEN = '''import socket, time
+listeners = [socket.create_server(('', 2049), family=family)
+             for family in (socket.AF_INET, socket.AF_INET6)]
+print(flush=True)
+time.sleep(600)'''
+# An idle client, which would never notice a move.
+CONNECT = '''import socket, sys
+connection = socket.create_connection((sys.argv[1], 2049))
+print(flush=True)
+try:
+    connection.recv(1)
+except ConnectionResetError:
+    open('/run/reset', 'w')'''
+SM_NOTIFY = '''#!/bin/sh
+cd "$3" && echo "$5 $(getent hosts "$5" | wc -l)" sm/* sm.bak/* >/run/new &&
+  rm sm.bak/* && mv /run/new /run/notified
+'''
 # A /run and an /etc/twinlog of its own, and no NFS server in sight.
 PRIVATE = '''mount -t tmpfs -o mode=755 none /run && cd /run &&
 mkdir etc work bin &&
@@ -30,6 +49,7 @@ class Machine:
 
     def __init__(self):
         network.requires_network()
+        self.started = []
         self.holder = subprocess.Popen(
             ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child',
              'sh', '-c', PRIVATE], stdout=subprocess.PIPE, text=True,
@@ -42,8 +62,9 @@ class Machine:
 
     def stop(self):
         self.holder.kill()
-        self.holder.wait()
-        self.holder.stdout.close()
+        for process in (self.holder, *self.started):
+            process.wait()
+            process.stdout.close()
 
     def inside(self, *words):
         """What WORDS leave running is killed with the machine."""
@@ -60,6 +81,17 @@ class Machine:
             text = output.read()
         pair.equal(status, expect, f'{" ".join(words)}: {text}')
         return text
+
+    def start(self, program, *words):
+        """A Python program, until it has printed a line."""
+        process = subprocess.Popen(
+            self.inside('python3', '-c', program, *words),
+            stdout=subprocess.PIPE)
+        self.started.append(process)
+        pair.check(process.stdout.readline(), f'it has ended: {program}')
+
+    def has(self, path):
+        return os.path.exists(self.path(path))
 
     def path(self, path):
         return f'/proc/{self.pid}/root{path}'
@@ -96,6 +128,12 @@ class Machine:
                 if one['scope'] == 'global'}
 
 
+def await_link(*machines):
+    pair.wait_for(lambda: all(
+        machine.ip('link', 'show', 'eth0')[0]['operstate'] == 'UP'
+        for machine in machines), 'the link', 20)
+
+
 def connected(family=4):
     """A server, which has no address, and its client."""
     server, client = Machine(), Machine()
@@ -107,9 +145,7 @@ def connected(family=4):
         machine.run('ip', 'link', 'set', 'eth0', 'up')
     client.run('ip', 'address', 'add', 'dev', 'eth0',
                f'{network.ADDRESSES[family][0]}/{network.LENGTH[family]}')
-    pair.wait_for(lambda: all(
-        machine.ip('link', 'show', 'eth0')[0]['operstate'] == 'UP'
-        for machine in (server, client)), 'the link', 20)
+    await_link(server, client)
     server.run('sysctl', '-q', 'net.ipv6.conf.eth0.accept_dad=1')
     server.configure(
         f'serve-address = {FLOATING[family]}/{network.LENGTH[family]} eth0')
@@ -168,7 +204,7 @@ def test_not_configured():
                     'stop-nfs'):
         pair.equal(server.serve(command), '', command)
     pair.equal(server.addresses(), {}, 'addresses')
-    pair.check(not os.path.exists(server.path('/run/ran')), 'a program ran')
+    pair.check(not server.has('/run/ran'), 'a program ran')
     server.run(SERVE, 'start', expect=USAGE)
 
 
@@ -208,7 +244,7 @@ def test_nfs_refused():
     server.configure(*lines)
     pair.equal(server.serve('check'), '', 'problems')
     server.refuses('start-nfs', 'not on a mounted ZFS dataset')
-    pair.check(not os.path.exists(server.path('/run/tank')), 'it was created')
+    pair.check(not server.has('/run/tank'), 'it was created')
 
     # Until its stop, the first volume has the server.
     server.configure(*lines, volume='slog1')
@@ -216,7 +252,66 @@ def test_nfs_refused():
     for _ in range(2):
         server.refuses('start-nfs', 'already serves NFS for slog0', 'slog1')
         server.serve('stop-nfs', 'slog1')
-    pair.check(not os.path.exists(server.path('/run/ran')), 'a program ran')
+    pair.check(not server.has('/run/ran'), 'a program ran')
+
+
+def nfs_server(family):
+    server, client = connected(family)
+    server.configure(
+        f'serve-address = {FLOATING[family]}/{network.LENGTH[family]} eth0',
+        f'serve-nfs = {STATE}')
+    server.install_nfs()
+    server.write('/run/bin/sm-notify', SM_NOTIFY, 0o755)
+    server.start(LISTEN)
+    return server, client
+
+
+def test_clients():
+    """The connections are recorded, and reset after a move."""
+    sites = {family: nfs_server(family) for family in FLOATING}
+    for family, (server, client) in sites.items():
+        server.serve('start-address')
+        client.start(CONNECT, FLOATING[family])
+        server.run(CLIENTS, '/etc/twinlog/slog0.conf')
+    for family, (server, client) in sites.items():
+        pair.wait_for(lambda: server.has(f'{STATE}/connections'), 'a list', 30)
+        pair.contains(server.run('cat', f'{STATE}/connections'),
+                      [f'2049 {network.ADDRESSES[family][0]} '], 'the list')
+        # A new machine at the same cable, with the same pool.
+        new = Machine()
+        new.run('mkdir', '/run/tank')
+        for path in ('/run/tank', '/run/bin', '/etc/twinlog'):
+            pair.run(['cp', '-aT', server.path(path), new.path(path)])
+        pair.run(['nsenter', '-t', server.pid, '-n', 'ip', 'link', 'set',
+                  'eth0', 'netns', new.pid])
+        new.run('sysctl', '-q', 'net.ipv6.conf.eth0.accept_dad=0')
+        new.run('ip', 'link', 'set', 'eth0', 'up')
+        await_link(new, client)
+        new.run(CLIENTS, '/etc/twinlog/slog0.conf')
+        pair.check(not client.has('/run/reset'), 'a reset before the move')
+        new.serve('start-address')
+        pair.wait_for(lambda: client.has('/run/reset'), 'the reset', 30)
+
+
+def test_lock_holders():
+    """They are notified once the address is there, and again after a second
+    move.  The record of a client that is quicker than sm-notify stays."""
+    server, _ = nfs_server(4)
+    server.run('mkdir', '-p', f'{STATE}/statd/sm')
+    server.write(f'{STATE}/statd/sm/old', '')
+    for queued in ('sm.bak/old', 'sm.bak/old sm.bak/quick'):
+        server.run(CLIENTS, '/etc/twinlog/slog0.conf')
+        server.write(f'{STATE}/statd/sm/quick', '')
+        pair.check(not server.has('/run/notified'), 'without the address')
+        server.serve('start-address')
+        pair.wait_for(lambda: server.has('/run/notified'), 'sm-notify', 30)
+        pair.equal(server.run('cat', '/run/notified'),
+                   f'192.0.2.10 1 sm/* {queued}\n', 'what sm-notify saw')
+        server.run('rm', '/run/notified')
+        server.serve('stop-address')
+    server.run('chmod', 'o+w', STATE)
+    pair.contains(server.run(CLIENTS, '/etc/twinlog/slog0.conf', expect=FAILED),
+                  ['users other than root'], 'the refusal')
 
 
 def test_generator():
@@ -238,4 +333,5 @@ def test_generator():
 
 if __name__ == '__main__':
     pair.main(test_announced, test_two_volumes, test_not_configured,
-              test_address_refused, test_nfs_refused, test_generator)
+              test_address_refused, test_nfs_refused, test_clients,
+              test_lock_holders, test_generator)
