@@ -112,7 +112,9 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
     return t->dry_run && pool->stage != TL_FENCE_BEGINS
                ? decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE)
                : takeover_fence_next (pool);
-  if (claim_holds (&t->node, pool->claim))
+  /* With F6 an old winner that woke may have had the pool despite the claim. */
+  if (claim_holds (&t->node, pool->claim) &&
+      (t->fence == TL_FENCE_OFF || !t->peer_reports))
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   if (t->fence == TL_FENCE_COMMAND)
     return import_by_command (t, pool);

@@ -76,6 +76,18 @@ START_TEST (idle_peer_stays_on)
 }
 END_TEST
 
+START_TEST (report_overrules_the_claim)
+{
+  begin_command (primary_of_two);
+  pools[0].claim = t.node.view;
+  next_is (IMPORT);
+  t.peer_reports = true;
+  next_is (CONFIRM);
+  t.peer_idle = true;
+  next_is (IMPORT_FORCED);
+}
+END_TEST
+
 START_TEST (spares_the_copy_of_another_volume)
 {
   begin_command (primary_alone ());
@@ -319,7 +331,8 @@ END_TEST
 
 UNIT_MAIN ("takeover", confirm_then_power_then_import,
            failed_fence_ends_the_attempt, powers_off_once_in_a_view,
-           idle_peer_stays_on, spares_the_copy_of_another_volume, label_decides,
+           idle_peer_stays_on, report_overrules_the_claim,
+           spares_the_copy_of_another_volume, label_decides,
            claim_ends_with_the_peers_turn, one_pool_fails, primary_that_lives,
            primary_returns_in_the_grace, arbiter_before_power,
            power_before_promotion_without_arbiter, served_already, dry_runs,

@@ -117,6 +117,18 @@ START_TEST (preempts_and_reserves)
 }
 END_TEST
 
+/* The key would let the peer write once the disk is reserved. */
+START_TEST (preempts_on_free_disks)
+{
+  begin_fence ();
+  does (REGISTER);
+  does (CONFIRM);
+  reads (TL_HOLDER_NONE, true, true);
+  does (PREEMPT);
+  next_is (RESERVE);
+}
+END_TEST
+
 /* An old winner finds out in one of three ways. */
 START_TEST (overtaken_starts_over)
 {
@@ -252,7 +264,8 @@ END_TEST
 
 UNIT_MAIN ("takeover_fence", before_every_import, never_registers_with_the_pool,
            fenced_pool_is_not_served, unconfirmed_starts_over,
-           role_lost_in_the_fence, preempts_and_reserves, overtaken_starts_over,
-           foreign_key_stops, imports_from_fenced_disks_only,
-           one_vdev_must_be_covered, disk_being_replaced, too_few_disks_found,
-           disk_lost_in_the_fence, dry_run_names_fence_and_import, keys)
+           role_lost_in_the_fence, preempts_and_reserves,
+           preempts_on_free_disks, overtaken_starts_over, foreign_key_stops,
+           imports_from_fenced_disks_only, one_vdev_must_be_covered,
+           disk_being_replaced, too_few_disks_found, disk_lost_in_the_fence,
+           dry_run_names_fence_and_import, keys)
