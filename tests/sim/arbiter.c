@@ -99,18 +99,23 @@ look_astray (struct sim *sim, struct question *question)
          sim_view_text (&question->after));
 }
 
+static bool
+matches (const struct arbiter *arbiter, const struct question *question)
+{
+  return question->create
+             ? !arbiter->exists
+             : arbiter->exists &&
+                   tl_uuid_equal (&arbiter->uuid, &question->uuid) &&
+                   tl_view_equal (&arbiter->view, &question->before);
+}
+
 static void
 compare_and_swap (struct sim *sim, struct question *question, bool lost_track)
 {
   struct arbiter *arbiter = &sim->arbiter;
-  bool matches = question->create
-                     ? !arbiter->exists
-                     : arbiter->exists &&
-                           tl_uuid_equal (&arbiter->uuid, &question->uuid) &&
-                           tl_view_equal (&arbiter->view, &question->before);
 
   question->landed = true;
-  if (matches) {
+  if (matches (arbiter, question)) {
     sim_count (sim, T_SWAPS);
     if (lost_track || question->answered)
       sim_count (sim, T_SWAPS_LATE);
@@ -142,7 +147,9 @@ arbiter_question (struct sim *sim, uint64_t id)
   bool lost_track = !node->alive || node->life != question->life;
 
   if (arbiter->down_until > sim->now ||
-      arbiter->cut_until[question->node] > sim->now) {
+      arbiter->cut_until[question->node] > sim->now ||
+      !machines_reach_arbiter (sim, question->node,
+                               matches (arbiter, question))) {
     if (!lost_track && !question->silent)
       sim_at (sim, sim->now + rng_between (&sim->rng, MS, 100 * MS), K_ANSWER,
               node, id, 1);

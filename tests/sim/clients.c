@@ -35,7 +35,9 @@ clients_reset (struct sim *sim)
     clients->zeroes = 25;
     clients->think /= 4;
   }
-  if (sim->unrest)
+  if (sim->machines.wanted)
+    clients->think = 2 * SECOND;
+  else if (sim->unrest)
     clients->think *= 10;
   for (unsigned i = 0; i < CLIENTS; i++) {
     clients->client[i].node = -1;
@@ -162,6 +164,7 @@ attach (struct sim *sim, struct client *client)
     struct node *node = &sim->nodes[(from + i) % NODES];
 
     if (!node->alive || node->frozen_until > sim->now ||
+        (sim->machines.wanted && !sim->machines.of[node->index].device) ||
         tl_core_admit (node->core, why, sizeof why) < 0)
       continue;
     client->node = node->index;
@@ -209,6 +212,15 @@ clients_avoid (struct sim *sim, const struct node *node, uint64_t until)
     if (client->node == node->index && !client->reader)
       turn_away (sim, i);
   }
+}
+
+/* The device of NODE's machine is detached. */
+void
+clients_leave (struct sim *sim, const struct node *node)
+{
+  for (int i = 0; i < CLIENTS; i++)
+    if (sim->clients.client[i].node == node->index)
+      turn_away (sim, i);
 }
 
 static void

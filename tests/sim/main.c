@@ -48,8 +48,8 @@ static void
 usage (FILE *to)
 {
   fputs ("usage: twinlog-sim [--seeds N] [--first SEED] [--seeds-from FILE]\n"
-         "                   [--unrest] [--seconds S] [--jobs N] [--trace]\n"
-         "                   [--stop]\n"
+         "                   [--unrest] [--machines] [--seconds S] [--jobs N]\n"
+         "                   [--trace] [--stop]\n"
          "\n"
          "Simulate pairs of nodes under faults and check the guarantees.\n"
          "  --seeds N     how many seeds to run (1000)\n"
@@ -57,6 +57,7 @@ usage (FILE *to)
          "  --seeds-from FILE\n"
          "                the seeds to run, one a line; # begins a comment\n"
          "  --unrest      clients ask for little, and more goes wrong\n"
+         "  --machines    with machines, shared disks, pools and agents\n"
          "  --seconds S   begin no seed after so many seconds\n"
          "  --jobs N      worker processes (1)\n"
          "  --trace       print every event and action\n"
@@ -87,8 +88,9 @@ rerun (uint64_t seed, struct trace_ring *ring)
 static void
 print_again (uint64_t seed)
 {
-  printf ("again: twinlog-sim --first %" PRIu64 " --seeds 1%s --trace\n", seed,
-          sim.unrest ? " --unrest" : "");
+  printf ("again: twinlog-sim --first %" PRIu64 " --seeds 1%s%s --trace\n",
+          seed, sim.unrest ? " --unrest" : "",
+          sim.machines.wanted ? " --machines" : "");
 }
 
 static void
@@ -278,6 +280,7 @@ parse (int argc, char **argv)
       {"seconds", required_argument, NULL, 'u'},
       {"jobs", required_argument, NULL, 'j'},
       {"unrest", no_argument, NULL, 'r'},
+      {"machines", no_argument, NULL, 'm'},
       {"trace", no_argument, NULL, 't'},
       {"stop", no_argument, NULL, 's'},
       {"help", no_argument, NULL, 'h'},
@@ -306,6 +309,9 @@ parse (int argc, char **argv)
       break;
     case 'r':
       sim.unrest = true;
+      break;
+    case 'm':
+      sim.machines.wanted = true;
       break;
     case 't':
       options.trace = true;
@@ -359,7 +365,7 @@ main (int argc, char **argv)
     for (unsigned i = 0; i < TOTALS; i++)
       totals[i] += workers[w].totals[i];
   }
-  totals_print (totals);
+  totals_print (totals, sim.machines.wanted);
   if (!*stop && !over () && totals[T_SEEDS] + deaths != options.seeds) {
     fprintf (stderr, "twinlog-sim: only %" PRIu64 " seeds were run\n",
              totals[T_SEEDS]);

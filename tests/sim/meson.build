@@ -10,6 +10,17 @@ sim_sources = files(
   'faults.c',
   'heal.c',
   'history.c',
+  'machines/agent.c',
+  'machines/commands.c',
+  'machines/guard.c',
+  'machines/machine.c',
+  'machines/rounds.c',
+  'machines/rows.c',
+  'machines/second.c',
+  'machines/shelf.c',
+  'machines/steps.c',
+  'machines/storm.c',
+  'machines/zfs.c',
   'network.c',
   'node.c',
   'operators.c',
@@ -40,6 +51,12 @@ test('sim-unrest', twinlog_sim, args: ['--seeds', '2000', '--unrest'],
   suite: 'sim', timeout: 300)
 test('sim-seeds', twinlog_sim, args: ['--seeds-from', files('seeds')],
   suite: 'sim', timeout: 120)
+
+test('sim-machines', twinlog_sim, args: ['--seeds', '1500', '--machines'],
+  suite: 'sim', timeout: 300)
+test('sim-machines-long', twinlog_sim,
+  args: ['--first', '1501', '--seeds', '30000', '--machines'],
+  suite: ['sim', 'long'], timeout: 3600)
 
 # Is every line of server/core taken by some seed?
 test('coverage', find_program('coverage'), suite: ['coverage', 'long'],

@@ -21,7 +21,6 @@ operators_command (struct sim *sim, struct node *node, enum tl_command command,
                    unsigned flags)
 {
   struct node *other = node_other (sim, node);
-  unsigned token = 0;
 
   if ((command == TL_CMD_DEMOTE || command == TL_CMD_SWITCHOVER) &&
       sim->schedule.stage != HEAL_NO)
@@ -39,6 +38,16 @@ operators_command (struct sim *sim, struct node *node, enum tl_command command,
   else if ((flags & TL_FENCED) && other->alive &&
            node_status (sim, other)->disk != TL_DISK_EMPTY)
     return;
+  operators_submit (sim, node, command, flags, 0);
+}
+
+/* The same without asking whether its flags tell the truth. */
+void
+operators_submit (struct sim *sim, struct node *node, enum tl_command command,
+                  unsigned flags, uint64_t agent)
+{
+  unsigned token = 0;
+
   while (token < COMMANDS && sim->schedule.commands[token].used)
     token++;
   if (token == COMMANDS)
@@ -50,6 +59,7 @@ operators_command (struct sim *sim, struct node *node, enum tl_command command,
       .node = node->index,
       .life = node->life,
       .sent = sim->now,
+      .agent = agent,
   };
   sim_count (sim, T_COMMANDS);
   if (flags & TL_RESTORED) {
@@ -94,7 +104,7 @@ check_reply (struct sim *sim, struct node *node, const struct command *command)
       sim_count (sim, T_DISCARDS);
     if (command->command == TL_CMD_DEMOTE)
       node->demoted = node->life;
-    if (command->command == TL_CMD_SWITCHOVER)
+    if (command->command == TL_CMD_SWITCHOVER && !(command->flags & TL_FORCE))
       restored_switched (sim, node_other (sim, node));
     if (primary)
       sim_violate (sim, "%s says that %s is done, and is primary", node->name,
@@ -119,6 +129,8 @@ operators_reply (struct sim *sim, struct node *node, uint64_t token, int status,
     return;
   }
   command->used = false;
+  if (command->agent != 0)
+    machines_reply (sim, node, command->agent, status);
   if (status == TL_DONE)
     check_reply (sim, node, command);
   else if (!text || !*text)

@@ -44,7 +44,8 @@ enum kind {
   K_GONE,     /* node: told to stop before, its process ends */
   K_SPOOL,    /* node; a: see spool.c */
   K_BLACKOUT, /* a: node, b: 1 if it is told to stop */
-  K_HEAL
+  K_HEAL,
+  K_MACHINE /* see machines/machine.c */
 };
 
 struct entry {
@@ -355,6 +356,7 @@ struct command {
   int node;
   uint32_t life;
   uint64_t sent;
+  uint64_t agent; /* the serial of the agent's process that waits, or 0 */
 };
 
 #define COMMANDS 16

@@ -132,4 +132,6 @@ schedule_reset (struct sim *sim)
     sim_at (sim, rng_below (rng, 30 * MS), K_RESTART, NULL, (uint64_t)i, 0);
   }
   sim_at (sim, 20 * MS, K_SCHEDULE, NULL, 0, 0);
+  if (sim->machines.wanted)
+    machines_configure (sim);
 }

@@ -110,7 +110,8 @@ dispatch (struct sim *sim, const struct entry *entry)
     break;
   case K_RESTART:
     node = &sim->nodes[entry->a];
-    if (!node->alive && node->life == entry->b) {
+    if (!node->alive && node->life == entry->b &&
+        machines_let_start (sim, node)) {
       if (!disk_load (sim, node)) {
         sim_at (sim, sim->now + rng_below (&sim->rng, sim->deadline), K_RESTART,
                 NULL, (uint64_t)node->index, node->life);
@@ -122,7 +123,10 @@ dispatch (struct sim *sim, const struct entry *entry)
     }
     break;
   case K_SCHEDULE:
-    schedule_tick (sim);
+    if (sim->machines.wanted)
+      machines_tick (sim);
+    else
+      schedule_tick (sim);
     break;
   case K_TAKEOVER:
     schedule_takeover (sim, node);
@@ -149,6 +153,9 @@ dispatch (struct sim *sim, const struct entry *entry)
     break;
   case K_HEAL:
     heal_tick (sim);
+    break;
+  case K_MACHINE:
+    machines_event (sim, entry);
     break;
   }
 }
@@ -227,6 +234,8 @@ sim_run (struct sim *sim, uint64_t seed)
         entry.a == sim->nodes[entry.node].wake_generation)
       sim->events++;
     dispatch (sim, &entry);
+    if (sim->machines.wanted)
+      machines_check (sim);
   }
   end (sim);
 }

@@ -51,7 +51,11 @@ spool_reset (struct sim *sim)
     spools->failing = 5;
   }
   spools->backups = !sim->forks && rng_percent (rng, 50);
-  if (rng_percent (rng, 15))
+  if (sim->machines.wanted) {
+    spools->backups = false;
+    if (spools->required && rng_percent (rng, 70))
+      spools->lag = 0;
+  } else if (rng_percent (rng, 15))
     spools->of[rng_below (rng, NODES)].there = false;
 }
 

@@ -107,14 +107,50 @@ static const struct {
     {T_WITH_PROMOTION, "seeds with a promotion", false},
     {T_WITH_RESYNC, "seeds with a resync", false},
     {T_WITH_BOTH, "seeds with both", false},
+    {T_STANDSTILLS, "machines that stood still", true},
+    {T_SILENCES, "shared disks that stopped answering", false},
+    {T_SUSPENSIONS, "pools suspended", false},
+    {T_ORPHAN_IMPORTS, "imports that outlived their agent", false},
+    {T_ATTEMPTS, "attempts of an agent", false},
+    {T_CONFIRMS_REFUSED, "fences that node or arbiter did not confirm", false},
+    {T_PREEMPTIONS, "keys preempted", false},
+    {T_CONFLICTS, "reservation conflicts", false},
+    {T_IMPORTS, "imports", false},
+    {T_IMPORTS_DEGRADED, "of these without some disks", false},
+    {T_IMPORTS_FAILED, "imports that failed", false},
+    {T_OLD_IMPORTS, "imports of an old winner that the disks refused", false},
+    {T_EXPORTS, "exports", false},
+    {T_LINK_MOVES, "moves because the clients' link was down", false},
+    {T_GIVE_BACKS, "registrations to give disks back", false},
+    {T_RELEASES, "reservations cleared", false},
+    {T_RESETS_FENCED, "resets of a fenced machine", false},
+    {T_RESETS_LOST, "resets of a machine that lost its disks", false},
+    {T_RESETS_WITHHELD, "decisions against a reset, for the only copy", false},
+    {T_POWER_OFFS, "machines powered off by an agent", false},
+    {T_POWER_OFFS_WITHHELD, "decisions against that, for another volume",
+     false},
+    {T_SPOOLED_RESETS, "only copies reset with their spool in sync", false},
+    {T_SECOND_FAILURES, "only copies reset after an unnoticed failure", false},
+    {T_ORDERED_POWER_OFFS, "only copies powered off by --fence", false},
+    {T_ROWS, "single failures survived as the table says", false},
+    {T_SETTLED, "times that the pair settled", false},
+    {T_SERVED, "seeds that settled after every round", false},
+    {T_LEFT_TO_OPERATOR, "seeds without takeover= that did not settle", false},
+    {T_TRAPPED, "seeds given up, the only copy is fenced", false},
+    {T_UNFENCED, "seeds given up, two imports without a fence", false},
+    {T_WITH_RESERVATIONS, "seeds with takeover=on", false},
+    {T_WITH_COMMAND, "seeds with takeover=COMMAND", false},
+    {T_WITH_FAILOVER, "seeds with takeover=off", false},
 };
 
 void
-totals_print (const uint64_t totals[TOTALS])
+totals_print (const uint64_t totals[TOTALS], bool machines)
 {
   for (unsigned i = 0; i < sizeof lines / sizeof *lines; i++) {
     uint64_t n = totals[lines[i].total];
 
+    if (lines[i].total >= T_STANDSTILLS && !machines)
+      break;
     if (lines[i].total == T_TIME)
       n /= 1000 * MS;
     printf ("%s%12llu  %s\n", lines[i].section ? "\n" : "",

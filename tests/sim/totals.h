@@ -1,6 +1,7 @@
 #ifndef TWINLOG_SIM_TOTALS_H
 #define TWINLOG_SIM_TOTALS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* What is counted over all seeds; names in totals.c. */
@@ -104,9 +105,43 @@ enum total {
   T_WITH_PROMOTION,
   T_WITH_RESYNC,
   T_WITH_BOTH,
+  /* Only with --machines. */
+  T_STANDSTILLS,
+  T_SILENCES,
+  T_SUSPENSIONS,
+  T_ORPHAN_IMPORTS,
+  T_ATTEMPTS,
+  T_CONFIRMS_REFUSED,
+  T_PREEMPTIONS,
+  T_CONFLICTS,
+  T_IMPORTS,
+  T_IMPORTS_DEGRADED,
+  T_IMPORTS_FAILED,
+  T_OLD_IMPORTS,
+  T_EXPORTS,
+  T_LINK_MOVES,
+  T_GIVE_BACKS,
+  T_RELEASES,
+  T_RESETS_FENCED,
+  T_RESETS_LOST,
+  T_RESETS_WITHHELD,
+  T_POWER_OFFS,
+  T_POWER_OFFS_WITHHELD,
+  T_SPOOLED_RESETS,
+  T_SECOND_FAILURES,
+  T_ORDERED_POWER_OFFS,
+  T_ROWS,
+  T_SETTLED,
+  T_SERVED,
+  T_LEFT_TO_OPERATOR,
+  T_TRAPPED,
+  T_UNFENCED,
+  T_WITH_RESERVATIONS,
+  T_WITH_COMMAND,
+  T_WITH_FAILOVER,
   TOTALS
 };
 
-void totals_print (const uint64_t totals[TOTALS]);
+void totals_print (const uint64_t totals[TOTALS], bool machines);
 
 #endif

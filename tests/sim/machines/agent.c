@@ -1,0 +1,330 @@
+/* The agent of a machine, the counterpart of client/takeover: a watcher, and
+ * one attempt at a time under the volume's lock.  Each reads the facts, asks
+ * tl_takeover_next, and has steps.c carry the step out some time later.
+ */
+#include "machines.h"
+
+#include <string.h>
+
+#define STEPS_MAX 200 /* of one attempt */
+#define RETRY (5 * SECOND)
+
+static bool
+is_watcher (const struct process *process)
+{
+  return process->facts.goal == TL_GOAL_WATCH;
+}
+
+void
+agent_await (struct sim *sim, struct machine *machine, struct process *process,
+             uint64_t delay, enum happening what, unsigned detail)
+{
+  process->serial = ++sim->machines.serial;
+  machine_at (sim, machine, delay, what,
+              (unsigned)(process - machine->processes), detail,
+              process->serial);
+}
+
+static void
+begin (struct sim *sim, struct machine *machine, struct process *process,
+       enum tl_goal goal, uint64_t delay)
+{
+  memset (process, 0, sizeof *process);
+  process->runs = true;
+  process->facts = (struct tl_takeover){
+      .goal = goal,
+      .fence = sim->machines.fence,
+      .lossless = machines_lossless (sim),
+      .powered_off_in = machine->powered_off_in,
+      .others = &process->other,
+      .n_others = sim->machines.second.there,
+      .pools = process->pools,
+      .n_pools = sim->machines.n_pools,
+  };
+  for (unsigned p = 0; p < POOLS; p++)
+    process->pools[p].leaves = process->leaves[p];
+  agent_await (sim, machine, process, delay, H_LOOK, 0);
+}
+
+void
+agent_start (struct sim *sim, struct machine *machine)
+{
+  if (machine->processes[WATCHER].runs || machine->processes[ATTEMPT].then_off)
+    return;
+  machine->served = false;
+  machine->retry_at = machine->powered_off_in = 0;
+  machine->lost_since = machine->link_up_at = NEVER;
+  begin (sim, machine, &machine->processes[WATCHER], TL_GOAL_WATCH, 0);
+}
+
+struct process *
+agent_attempt (struct sim *sim, struct machine *machine, enum tl_goal goal)
+{
+  struct process *process = &machine->processes[ATTEMPT];
+
+  if (machine->lock || process->then_off || !machine_runs (sim, machine))
+    return NULL;
+  TRACE (sim, "%s: an attempt with goal %d begins", machine->name, goal);
+  sim_count (sim, T_ATTEMPTS);
+  machine->lock = process;
+  begin (sim, machine, process, goal, rng_below (&sim->rng, SECOND / 10));
+  /* Only the log can name the pools to a machine that has none. */
+  if (!machine_has_pool (sim, machine))
+    process->facts.n_pools = 0;
+  return process;
+}
+
+/* Its commands to disks die with it.  An import continues. */
+void
+agent_kill (struct sim *sim, struct machine *machine, struct process *process)
+{
+  if (process->runs && process->facts.power == TL_POWER_OFF)
+    machine_repair (sim, machine_peer (sim, machine));
+  if (machine->lock == process)
+    machine->lock = NULL;
+  process->runs = process->then_off = false;
+  process->serial = 0;
+}
+
+static void
+end_attempt (struct sim *sim, struct machine *machine, struct process *process,
+             bool ok)
+{
+  enum tl_goal goal = process->facts.goal;
+  bool then_off = process->then_off;
+  bool gives = goal == TL_GOAL_MOVE || goal == TL_GOAL_LEAVE;
+
+  TRACE (sim, "%s: the attempt %s", machine->name, ok ? "ends" : "fails");
+  machine->served = ok && !gives && process->facts.progress.served;
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    machine->served = machine->served && process->pools[p].usable;
+  machine->powered_off_in = process->facts.powered_off_in;
+  machine->retry_at = sim->now + (machine->served ? 0 : RETRY);
+  agent_kill (sim, machine, process);
+  process->then_off = then_off;
+  if (then_off)
+    machine_shut_down (sim, machine);
+}
+
+/* ---- The facts ---- */
+
+void
+agent_node_facts (struct sim *sim, const struct machine *machine,
+                  struct tl_node_facts *facts)
+{
+  const struct node *node = machine_node (sim, machine);
+
+  if (!node->alive)
+    *facts = (struct tl_node_facts){.presence = TL_NODE_ABSENT,
+                                    .kept = node->store != NULL};
+  else if (node->frozen_until > sim->now || node->halted)
+    *facts = (struct tl_node_facts){.presence = TL_NODE_SILENT};
+  else
+    tl_core_facts (node->core, sim->now + node->clock, facts);
+}
+
+bool
+agent_has_report (struct sim *sim, const struct machine *machine)
+{
+  struct node *node = machine_node (sim, machine);
+
+  return node->alive && node->life == machine->report_life &&
+         machine->report.view != 0 &&
+         machine->report.view == node_status (sim, node)->view.number;
+}
+
+static void
+read_facts (struct sim *sim, struct machine *machine, struct process *process)
+{
+  struct tl_takeover *facts = &process->facts;
+
+  process->looked = sim->now;
+  agent_node_facts (sim, machine, &facts->node);
+  second_facts (sim, machine->index, &process->other);
+  facts->device = machine->device;
+  facts->peer_reports = facts->node.presence == TL_NODE_ANSWERS &&
+                        agent_has_report (sim, machine);
+  facts->peer_idle = facts->peer_reports && machine->report.idle;
+  facts->peer_link_down = facts->peer_reports && machine->report.link_down;
+  for (unsigned p = 0; p < facts->n_pools; p++) {
+    struct tl_pool_facts *pool = &process->pools[p];
+
+    /* The watcher has read the keys since it read the place. */
+    if (is_watcher (process) && pool->place != machine->imports[p].place)
+      for (unsigned d = 0; d < pool->n_leaves; d++)
+        pool->leaves[d].read = false;
+    pool->place = machine->imports[p].place;
+    pool->suspended = machine->imports[p].suspended;
+    pool->claim = machine->claims[p];
+    pool->claim = machine->claims[p] = tl_takeover_claim (&facts->node, pool);
+  }
+}
+
+/* A time since START, on the agent's clock. */
+static uint64_t
+since (uint64_t now, uint64_t start)
+{
+  return start == NEVER ? 0 : (now - start) * (TL_SECOND_US / SECOND);
+}
+
+static bool
+is_lost (const struct sim *sim, const struct tl_pool_facts *pool)
+{
+  bool silent = sim->machines.fence == TL_FENCE_RESERVATION;
+
+  for (unsigned d = 0; d < pool->n_leaves; d++)
+    silent = silent && !pool->leaves[d].read;
+  return pool->place != TL_POOL_AWAY && (pool->suspended || silent);
+}
+
+static void
+read_watchers_facts (struct sim *sim, struct machine *machine,
+                     struct process *process)
+{
+  struct tl_takeover *facts = &process->facts;
+  bool lost = false;
+
+  for (unsigned p = 0; p < facts->n_pools; p++)
+    lost = lost || is_lost (sim, &process->pools[p]);
+  if (!lost)
+    machine->lost_since = NEVER;
+  else if (machine->lost_since == NEVER)
+    machine->lost_since = sim->now;
+  if (!machine->serving || !sim->machines.watch_link)
+    machine->link_up_at = NEVER;
+  else if (machine->link_down_until <= sim->now)
+    machine->link_up_at = sim->now;
+  if (facts->node.role != TL_PRIMARY || !machine->serving)
+    machine->served = false;
+
+  facts->busy = machine->lock && machine->lock != process;
+  facts->due = !machine->served && machine->retry_at <= sim->now;
+  facts->serving = machine->serving;
+  facts->lost_for = since (sim->now, machine->lost_since);
+  facts->link_down_for = since (sim->now, machine->link_up_at);
+  facts->since_reset =
+      machine->reset_at == NEVER
+          ? UINT64_MAX
+          : since (sim->now + sim->machines.hours, machine->reset_at);
+}
+
+static void
+send_report (struct sim *sim, struct machine *machine,
+             const struct tl_node_facts *node)
+{
+  struct machine *peer = machine_peer (sim, machine);
+  bool idle = !machine_has_pool (sim, machine) && !machine->lock;
+  bool down = sim->machines.watch_link && machine->link_down_until > sim->now;
+
+  if (node->connected && sim->network.down_until[machine->index] <= sim->now)
+    machine_at (sim, peer, network_delay (sim), H_REPORT, 0,
+                (unsigned)node->view << 2 | (unsigned)down << 1 | idle,
+                peer->boots);
+}
+
+/* ---- The loop ---- */
+
+/* The watcher first reads the keys of all disks, and decides when the last one
+ * has answered.
+ */
+void
+agent_look (struct sim *sim, struct machine *machine, struct process *process)
+{
+  if (is_watcher (process) && sim->machines.fence == TL_FENCE_RESERVATION) {
+    process->decision = (struct tl_decision){.step = TL_STEP_READ_KEYS};
+    for (unsigned p = 0; p < sim->machines.n_pools; p++) {
+      process->pools[p].place = machine->imports[p].place;
+      step_scan (sim, machine, process, p);
+      process->decision.pool = p;
+      step_send (sim, machine, process, p);
+    }
+  }
+  if (process->waiting == 0)
+    agent_decide (sim, machine, process);
+}
+
+void
+agent_decide (struct sim *sim, struct machine *machine, struct process *process)
+{
+  struct tl_decision next;
+  struct machine *victim;
+
+  read_facts (sim, machine, process);
+  if (is_watcher (process)) {
+    read_watchers_facts (sim, machine, process);
+    send_report (sim, machine, &process->facts.node);
+  }
+  next = process->decision = tl_takeover_next (&process->facts);
+  if (is_watcher (process))
+    machine->reason = next.reason;
+  if (is_watcher (process) && machine->lock == process &&
+      next.step != TL_STEP_GIVE_BACK && next.step != TL_STEP_RELEASE)
+    machine->lock = NULL;
+  if (next.step != TL_STEP_NOTHING || !is_watcher (process))
+    TRACE (sim, "%s: %s: %s (%s), pool %u: %s", machine->name,
+           is_watcher (process) ? "watcher" : "attempt", step_name (next.step),
+           tl_reason_word (next.reason), next.pool,
+           tl_reason_text (next.reason));
+  if (next.reason == TL_BECAUSE_ONLY_COPY)
+    sim_count (sim, T_RESETS_WITHHELD);
+  if (next.reason == TL_BECAUSE_PEER_HAS_ONLY_COPY ||
+      next.reason == TL_BECAUSE_OTHER_UNDECIDED)
+    sim_count (sim, T_POWER_OFFS_WITHHELD);
+  if (next.step == TL_STEP_RESET || next.step == TL_STEP_POWER_OFF) {
+    victim = next.step == TL_STEP_RESET ? machine : machine_peer (sim, machine);
+    process->unaware = second_is_unaware (sim, machine->index);
+    process->spooled = guard_spooled (sim, machine_node (sim, victim));
+  }
+
+  if (++process->steps > STEPS_MAX) {
+    sim_violate (sim, "an attempt of %s does not end: %s", machine->name,
+                 step_name (next.step));
+  } else if (next.step <= TL_STEP_REFUSE) {
+    if (is_watcher (process))
+      agent_done (sim, machine, process, TL_RESULT_DONE);
+    else
+      end_attempt (sim, machine, process, next.step == TL_STEP_NOTHING);
+  } else {
+    uint64_t serial = process->serial;
+    uint64_t delay = storm_aim (sim, machine, process);
+
+    if (process->serial == serial) /* the fault may have ended it */
+      agent_await (sim, machine, process,
+                   delay + rng_below (&sim->rng, SECOND / 10), H_ACT, 0);
+  }
+}
+
+void
+agent_done (struct sim *sim, struct machine *machine, struct process *process,
+            enum tl_result result)
+{
+  bool continues = tl_takeover_done (&process->facts, process->decision, result,
+                                     process->results);
+
+  if (is_watcher (process)) {
+    if (machine->lock == process)
+      machine->lock = NULL;
+    begin (sim, machine, process, TL_GOAL_WATCH, SECOND);
+  } else if (continues) {
+    process->until = 0;
+    agent_await (sim, machine, process, rng_below (&sim->rng, SECOND / 10),
+                 H_LOOK, 0);
+  } else {
+    end_attempt (sim, machine, process, false);
+  }
+}
+
+/* The node has answered the command of a process. */
+void
+machines_reply (struct sim *sim, const struct node *node, uint64_t serial,
+                int status)
+{
+  struct machine *machine = &sim->machines.of[node->index];
+  enum tl_result result = status == TL_DONE      ? TL_RESULT_DONE
+                          : status == TL_REFUSED ? TL_RESULT_REFUSED
+                                                 : TL_RESULT_FAILED;
+
+  for (unsigned i = 0; i < PROCESSES; i++)
+    if (machine->processes[i].serial == serial)
+      agent_await (sim, machine, &machine->processes[i], 0, H_ENDS, result);
+}

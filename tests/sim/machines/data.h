@@ -1,0 +1,158 @@
+/* The data of twinlog-sim --machines: two machines around the nodes, their
+ * shared disks, their pools and their agents.  machines.h has the functions.
+ */
+#ifndef TWINLOG_SIM_MACHINES_DATA_H
+#define TWINLOG_SIM_MACHINES_DATA_H
+
+#include "../parts.h"
+#include "core/takeover.h"
+
+#define POOLS 2
+#define LEAVES 5
+#define NO_HOLDER (-1)
+#define STRANGER NODES /* the index of a third host's key */
+#define NEVER UINT64_MAX
+
+/* The agents' clocks run five times as fast as the nodes' clocks, so that their
+ * times relate to the deadline as they do to the default of 5 seconds.
+ */
+#define DEADLINE (1000 * MS)
+#define SECOND (DEADLINE / 5)
+#define HOUR (3600 * SECOND)
+
+/* shelf.c */
+struct shared_disk {
+  uint32_t vdev, child, needed; /* as in struct tl_leaf */
+  bool keys[NODES + 1];
+  int holder;
+  uint64_t silent_until[NODES];
+
+  /* Its label. */
+  uint64_t txg;
+  int host; /* that has the pool; NO_HOLDER: the pool was exported */
+};
+
+struct pool {
+  struct shared_disk disks[LEAVES];
+  unsigned n;
+};
+
+/* A pool in the kernel of one machine: zfs.c */
+struct import {
+  enum tl_pool_place place;
+  uint64_t serial;
+  unsigned disks; /* a bit for each disk that it was imported from */
+  uint64_t view;  /* that its fence confirmed */
+  uint64_t txg;
+  bool suspended, mounted;
+  bool stale;    /* the other machine has written since this one read */
+  bool trusting; /* it relies on the labels alone: see guard.c */
+};
+
+/* What a machine tells its peer each second. */
+struct report {
+  uint64_t view; /* 0: there is no report */
+  bool idle, link_down;
+};
+
+/* The watcher, or an attempt: agent.c and steps.c */
+struct process {
+  bool runs;
+  uint64_t serial; /* of the event that it waits for; others are void */
+  struct tl_takeover facts;
+  struct tl_node_facts other;
+  struct tl_pool_facts pools[POOLS];
+  struct tl_leaf leaves[POOLS][LEAVES];
+  struct tl_decision decision;
+  enum tl_result results[LEAVES];
+  unsigned waiting; /* commands to disks that have not ended */
+  unsigned steps;
+  uint64_t until;      /* the end of a step that waits */
+  uint64_t looked;     /* when the facts of DECISION were read */
+  uint64_t confirmed;  /* when the node was read for F2; 0: not yet */
+  struct tl_view view; /* ... and its view */
+  bool spooled;        /* at LOOKED the victim's spool had every write */
+  bool unaware;  /* ... and the second volume's node was silent or deluded */
+  bool then_off; /* the machine shuts down afterwards */
+};
+
+enum { WATCHER, ATTEMPT, PROCESSES };
+
+struct machine {
+  int index;
+  const char *name;
+  bool on;
+  uint64_t boots;
+  uint64_t still_until;
+  bool held_off;  /* it does not boot ... */
+  bool node_held; /* ... or its node does not start, until it is repaired */
+  uint64_t link_down_until; /* its link to the clients */
+
+  /* On its own disk. */
+  uint64_t claims[POOLS];
+  uint64_t reset_at; /* by T4, on the wall clock; NEVER */
+
+  /* In its RAM. */
+  struct import imports[POOLS];
+  bool device, serving;
+  struct report report; /* the peer's, which the node keeps ... */
+  uint32_t report_life; /* ... in this life */
+  struct process processes[PROCESSES];
+  struct process *lock;
+
+  /* In the RAM of its watcher. */
+  enum tl_reason reason; /* of its last decision */
+  bool served;           /* the worker has served everything */
+  uint64_t retry_at, lost_since, powered_off_in;
+  uint64_t link_up_at; /* last seen up while serving; NEVER */
+};
+
+/* A second volume, without a core: second.c */
+struct second {
+  bool there;
+  int primary;
+  uint64_t filled_at; /* a resync ends; 0: none runs */
+  struct {
+    bool copy;   /* its RAM has every write */
+    bool member; /* it believes so */
+    bool alone;  /* it has won at the arbiter */
+    bool paired; /* it believes that its peer has a copy */
+    uint64_t heard, silent_until;
+  } of[NODES];
+};
+
+enum volume { FIRST, SECOND_VOLUME, VOLUMES };
+
+enum phase { PHASE_CREATE, PHASE_SETTLE, PHASE_STORM, PHASE_ROW };
+
+#define MISHAPS 24
+
+struct machines {
+  bool wanted; /* --machines */
+  enum tl_fence fence;
+  bool watch_link;
+  unsigned arbiter_disks; /* the first so many of pool 0; 0: it is elsewhere */
+  struct pool pools[POOLS];
+  unsigned n_pools;
+  struct machine of[NODES];
+  struct second second;
+  uint64_t serial;
+  uint64_t hours; /* by which the wall clock is ahead */
+
+  /* guard.c: since when a machine's RAM has the only copy; NEVER */
+  uint64_t only_since[VOLUMES][NODES];
+
+  /* rounds.c, storm.c and rows.c */
+  enum phase phase;
+  uint64_t phase_until, settled_since;
+  unsigned rounds;         /* that are still to come */
+  unsigned resets;         /* in this phase, power-offs included */
+  unsigned aim;            /* percent of an attempt's steps that are struck */
+  unsigned pace;           /* percent of the ticks that bring a fault */
+  unsigned taste[MISHAPS]; /* the weight of each fault */
+  unsigned row;
+  bool switched; /* by hand in this round, and some label was not current */
+  int active;    /* the machine that served when the round began */
+};
+
+#endif

@@ -1,0 +1,209 @@
+/* A machine's life: it boots, stands still, shuts down and loses its power.
+ * Its events are delivered here.
+ */
+#include "machines.h"
+
+#include <string.h>
+
+void
+machine_at (struct sim *sim, const struct machine *machine, uint64_t delay,
+            enum happening what, unsigned who, unsigned detail, uint64_t serial)
+{
+  struct entry entry = {
+      .time = sim->now + delay,
+      .kind = K_MACHINE,
+      .node = -1,
+      .a = (uint64_t)machine->index | who << 8 | what << 16,
+      .b = serial,
+      .c = detail,
+  };
+
+  queue_push (&sim->queue, &entry);
+}
+
+static void
+start_node (struct sim *sim, const struct machine *machine)
+{
+  sim_at (sim, sim->now + rng_below (&sim->rng, 2 * SECOND), K_RESTART, NULL,
+          (uint64_t)machine->index, machine_node (sim, machine)->life);
+}
+
+static void
+boot (struct sim *sim, struct machine *machine)
+{
+  if (machine->on || machine->held_off)
+    return;
+  TRACE (sim, "%s: boots", machine->name);
+  machine->on = true;
+  machine->boots++;
+  start_node (sim, machine);
+  machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0, 0,
+              machine->boots);
+  machine_at (sim, machine, SECOND, H_SYNC, 0, 0, machine->boots);
+}
+
+/* The machine loses its RAM, and boots again unless it is held off. */
+void
+machine_off (struct sim *sim, struct machine *machine, const char *how)
+{
+  struct node *node = machine_node (sim, machine);
+  uint64_t most = rng_percent (&sim->rng, 30) ? DEADLINE : 6 * DEADLINE;
+
+  if (!machine->on)
+    return;
+  TRACE (sim, "%s: the machine %s", machine->name, how);
+  if (node->alive)
+    node_kill (sim, node, how, true);
+  else if (node->store)
+    disk_power_cut (sim, node);
+  ram_lose (sim, node);
+  second_lose (sim, machine->index);
+  machine->on = machine->device = machine->serving = false;
+  machine->boots++;
+  machine->still_until = 0;
+  memset (machine->imports, 0, sizeof machine->imports);
+  for (unsigned i = 0; i < PROCESSES; i++)
+    agent_kill (sim, machine, &machine->processes[i]);
+  machine_at (sim, machine, rng_between (&sim->rng, SECOND, most), H_BOOT, 0, 0,
+              machine->boots);
+}
+
+/* The pools have left, or could not: the node stops, and then the machine. */
+void
+machine_shut_down (struct sim *sim, struct machine *machine)
+{
+  struct node *node = machine_node (sim, machine);
+
+  if (node->alive && !node->stopping && !node->halted &&
+      node->frozen_until <= sim->now) {
+    sim_count (sim, T_STOPS);
+    node_stop (sim, node);
+  }
+  machine_at (sim, machine, SECOND, H_OFF, 0, 0, machine->boots);
+}
+
+void
+machine_stand_still (struct sim *sim, struct machine *machine, uint64_t time)
+{
+  struct node *node = machine_node (sim, machine);
+
+  if (!machine_runs (sim, machine))
+    return;
+  TRACE (sim, "fault: machine %s stands still for %.0f ms", machine->name,
+         (double)time / 1000);
+  sim_count (sim, T_STANDSTILLS);
+  machine->still_until = sim->now + time;
+  if (node->alive && node->frozen_until < machine->still_until)
+    node->frozen_until = machine->still_until;
+}
+
+/* Whatever was kept from starting starts. */
+void
+machine_repair (struct sim *sim, struct machine *machine)
+{
+  if (machine->held_off)
+    machine_at (sim, machine, rng_below (&sim->rng, DEADLINE), H_BOOT, 0, 0,
+                machine->boots);
+  if (machine->node_held)
+    start_node (sim, machine);
+  machine->held_off = machine->node_held = false;
+}
+
+bool
+machine_has_pool (const struct sim *sim, const struct machine *machine)
+{
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (machine->imports[p].place != TL_POOL_AWAY)
+      return true;
+  return false;
+}
+
+bool
+machines_let_start (struct sim *sim, const struct node *node)
+{
+  const struct machine *machine = &sim->machines.of[node->index];
+
+  if (!sim->machines.wanted)
+    return true;
+  if (machine->still_until > sim->now)
+    sim_at (sim, machine->still_until, K_RESTART, NULL, (uint64_t)node->index,
+            node->life);
+  return machine_runs (sim, machine) && !machine->node_held;
+}
+
+static void
+to_machine (struct sim *sim, struct machine *machine, enum happening what,
+            uint64_t detail)
+{
+  switch (what) {
+  case H_BOOT:
+    boot (sim, machine);
+    break;
+  case H_AGENT:
+    agent_start (sim, machine);
+    break;
+  case H_SYNC:
+    zfs_sync (sim, machine);
+    break;
+  case H_REPORT:
+    if (!node_connected (sim, machine_node (sim, machine)))
+      break;
+    machine->report = (struct report){detail >> 2, detail & 1, detail & 2};
+    machine->report_life = machine_node (sim, machine)->life;
+    break;
+  default:
+    machine_off (sim, machine, "has shut down");
+    break;
+  }
+}
+
+static void
+to_process (struct sim *sim, struct machine *machine, struct process *process,
+            enum happening what, unsigned detail)
+{
+  switch (what) {
+  case H_LOOK:
+    agent_look (sim, machine, process);
+    break;
+  case H_ACT:
+    step_act (sim, machine, process);
+    break;
+  case H_DISK:
+    step_disk (sim, machine, process, detail);
+    break;
+  case H_ARBITER:
+    step_arbiter (sim, machine, process);
+    break;
+  default:
+    agent_done (sim, machine, process, (enum tl_result)detail);
+    break;
+  }
+}
+
+void
+machines_event (struct sim *sim, const struct entry *entry)
+{
+  struct machine *machine = &sim->machines.of[entry->a & 0xff];
+  unsigned who = entry->a >> 8 & 0xff;
+  enum happening what = (enum happening) (entry->a >> 16);
+
+  if (machine->still_until > sim->now) {
+    struct entry again = *entry;
+
+    /* Any process may be the first to run when the machine wakes. */
+    again.time = machine->still_until + rng_below (&sim->rng, SECOND / 4);
+    queue_push (&sim->queue, &again);
+  } else if (what < H_IMPORT_READS) {
+    if (entry->b == machine->boots)
+      to_machine (sim, machine, what, entry->c);
+  } else if (what >= H_LOOK) {
+    if (entry->b == machine->processes[who].serial)
+      to_process (sim, machine, &machine->processes[who], what,
+                  (unsigned)entry->c);
+  } else if (entry->b == machine->imports[who].serial) {
+    if (what == H_IMPORT_READS)
+      zfs_import_reads (sim, machine, who, entry->c != 0);
+    else
+      zfs_import_writes (sim, machine, who);
+  }
+}

@@ -1,0 +1,305 @@
+/* The course of a run with machines: the set-up, and then some rounds.  A round
+ * is a storm or one row of the table of failures.  After each, everything is
+ * repaired, and with takeover= the pair must settle while nobody types: one
+ * machine serves all pools, both nodes have a copy, and no disk is reserved.
+ */
+#include "machines.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define TICK (SECOND / 2)
+#define SETTLES_IN (60 * DEADLINE)
+#define RESETS_MAX 4 /* while the pair settles */
+
+/* Called by schedule_reset.  Whatever gives a guarantee up is left out. */
+void
+machines_configure (struct sim *sim)
+{
+  struct machines *all = &sim->machines;
+  uint64_t draw = rng_below (&sim->rng, 100);
+
+  memset (all, 0, sizeof *all);
+  all->wanted = true;
+  all->fence = draw < 55   ? TL_FENCE_RESERVATION
+               : draw < 80 ? TL_FENCE_COMMAND
+                           : TL_FENCE_OFF;
+  if (all->fence != TL_FENCE_OFF)
+    sim->with_arbiter = sim->auto_promote = true;
+  sim->policy = sim->with_arbiter ? TL_POLICY_ARBITER : TL_POLICY_ERROR;
+  sim->deadline = DEADLINE;
+  sim->forceful = sim->forks = sim->reads_local = false;
+  sim->forgetful = sim->network.strange = sim->network.corrupt = 0;
+  sim->schedule.aim = 0;
+  sim->schedule.alone = false;
+  sim_count (sim, all->fence == TL_FENCE_RESERVATION ? T_WITH_RESERVATIONS
+                  : all->fence == TL_FENCE_COMMAND   ? T_WITH_COMMAND
+                                                     : T_WITH_FAILOVER);
+  all->watch_link = rng_percent (&sim->rng, 50);
+  all->rounds = (unsigned)rng_between (&sim->rng, 1, 4);
+  shelf_reset (sim);
+  sim->arbiter_timeout =
+      sim->with_arbiter && all->arbiter_disks > 0 ? 2 * DEADLINE : 0;
+  second_reset (sim);
+  storm_reset (sim);
+  for (int m = 0; m < NODES; m++) {
+    all->of[m].index = m;
+    all->of[m].name = sim->nodes[m].name;
+    all->of[m].reset_at = NEVER;
+    machine_at (sim, &all->of[m], 0, H_BOOT, 0, 0, 0);
+  }
+}
+
+static bool
+serves (struct sim *sim, const struct machine *machine)
+{
+  struct node *node = machine_node (sim, machine);
+
+  if (!machine_runs (sim, machine) || !machine->serving || !machine->device ||
+      !node_primary (sim, node) || node_status (sim, node)->suspended)
+    return false;
+  for (unsigned p = 0; p < sim->machines.n_pools; p++) {
+    const struct pool *pool = &sim->machines.pools[p];
+    const struct import *import = &machine->imports[p];
+
+    if (!import->mounted || import->suspended ||
+        !shelf_suffice (pool, import->disks &
+                                  shelf_accepting (pool, machine->index) &
+                                  shelf_answering (sim, pool, machine->index)))
+      return false;
+  }
+  return true;
+}
+
+struct machine *
+rounds_server (struct sim *sim)
+{
+  for (unsigned m = 0; m < NODES; m++) {
+    struct machine *machine = &sim->machines.of[m];
+    const struct machine *peer = machine_peer (sim, machine);
+
+    if (serves (sim, machine) && !(machine_runs (sim, peer) && peer->serving))
+      return machine;
+  }
+  return NULL;
+}
+
+void
+rounds_violate (struct sim *sim, const char *what)
+{
+  char text[NODES][200];
+
+  for (unsigned m = 0; m < NODES; m++) {
+    const struct machine *machine = &sim->machines.of[m];
+    struct tl_node_facts node;
+
+    agent_node_facts (sim, machine, &node);
+    snprintf (text[m], sizeof text[m], "%s: %s %s%s%s%s, next: %s",
+              machine->name, tl_role_name (node.role), tl_disk_name (node.disk),
+              machine_has_pool (sim, machine) ? ", has a pool" : "",
+              machine->serving ? ", serves" : "",
+              guard_locked_out (sim, machine, 0) ? ", locked out" : "",
+              tl_reason_word (machine->reason));
+  }
+  sim_violate (sim, "%s: takeover %d; %s; %s%s", what, sim->machines.fence,
+               text[0], text[1],
+               shelf_reserved (sim) ? "; a disk is reserved" : "");
+}
+
+/* ---- Settling ---- */
+
+static void
+repair (struct sim *sim)
+{
+  struct machines *all = &sim->machines;
+
+  heal_cease (sim);
+  all->phase = PHASE_SETTLE;
+  all->phase_until = sim->now + SETTLES_IN;
+  all->settled_since = sim->now;
+  all->resets = 0;
+  for (int m = 0; m < NODES; m++) {
+    machine_repair (sim, &all->of[m]);
+    all->of[m].link_down_until = sim->now;
+    for (unsigned p = 0; p < all->n_pools; p++)
+      for (unsigned d = 0; d < all->pools[p].n; d++) {
+        all->pools[p].disks[d].silent_until[m] = sim->now;
+        all->pools[p].disks[d].keys[STRANGER] = false;
+      }
+  }
+}
+
+static bool
+is_quiet (struct sim *sim, const struct machine *machine)
+{
+  struct node *node = machine_node (sim, machine);
+  const struct process *watcher = &machine->processes[WATCHER];
+  const struct second *second = &sim->machines.second;
+
+  return machine_runs (sim, machine) && !machine->lock && watcher->runs &&
+         (watcher->decision.step == TL_STEP_NOTHING ||
+          watcher->decision.step == TL_STEP_READ_KEYS) &&
+         machine->reason != TL_BECAUSE_BUSY && node->alive && !node->halted &&
+         node->frozen_until <= sim->now &&
+         sim->network.down_until[machine->index] <= sim->now &&
+         node_status (sim, node)->copies == 2 &&
+         node->status.spool != TL_SPOOL_FILLING &&
+         (!second->there ||
+          (second->of[machine->index].paired &&
+           second->of[machine->index].silent_until <= sim->now));
+}
+
+static bool
+is_settled (struct sim *sim)
+{
+  struct machine *server = rounds_server (sim);
+
+  return server && !machine_has_pool (sim, machine_peer (sim, server)) &&
+         !shelf_reserved (sim) && is_quiet (sim, &sim->machines.of[0]) &&
+         is_quiet (sim, &sim->machines.of[1]);
+}
+
+static void
+end_run (struct sim *sim, enum total why)
+{
+  sim_count (sim, why);
+  sim->schedule.stage = HEAL_DONE;
+}
+
+static void
+next_round (struct sim *sim)
+{
+  struct machines *all = &sim->machines;
+
+  sim_count (sim, T_SETTLED);
+  if (all->rounds-- == 0) {
+    end_run (sim, T_SERVED);
+    return;
+  }
+  all->switched = false;
+  all->active = rounds_server (sim)->index;
+  all->resets = 0;
+  all->phase = PHASE_ROW;
+  if (rng_percent (&sim->rng, 30) && row_begin (sim))
+    return;
+  TRACE (sim, "---- a storm begins ----");
+  all->phase = PHASE_STORM;
+  all->phase_until = sim->now + rng_between (&sim->rng, 2, 40) * DEADLINE;
+  sim->schedule.stage = HEAL_NO;
+  sim->arbiter.unknown = 2;
+}
+
+/* Without takeover= an operator is needed.  The status tells where. */
+static void
+operate (struct sim *sim)
+{
+  struct machine *machine = &sim->machines.of[rng_below (&sim->rng, NODES)];
+  struct machine *peer = machine_peer (sim, machine);
+  struct tl_node_facts node;
+  struct tl_decision advice;
+
+  agent_node_facts (sim, machine, &node);
+  advice = tl_takeover_advice (&node, sim->machines.fence);
+  if (sim->machines.fence != TL_FENCE_OFF || !rng_percent (&sim->rng, 10))
+    return;
+  if (advice.step == TL_STEP_PROMOTE || advice.step == TL_STEP_POWER_OFF ||
+      (node.role == TL_PRIMARY && !rounds_server (sim)))
+    storm_failover (sim, machine, TL_POWER_COMMAND);
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (peer->imports[p].suspended && node.copies == 2)
+      machine_off (sim, peer, "is reset by the operator");
+}
+
+/* In RAM, or in a spool that can lack no acknowledged write. */
+static bool
+any_copy (struct sim *sim)
+{
+  for (unsigned m = 0; m < NODES && machines_lossless (sim); m++)
+    if (blackout_survived (sim, &sim->nodes[m],
+                           schedule_newest_for (sim, &sim->nodes[m])))
+      return true;
+  return guard_has_copy (sim, &sim->nodes[0]) ||
+         guard_has_copy (sim, &sim->nodes[1]);
+}
+
+/* The machine with the only copy is fenced, and so is its way to the arbiter.
+ * It may neither reset nor register, so its node cannot agree on a view.
+ */
+static bool
+is_trapped (struct sim *sim)
+{
+  for (int m = 0; m < NODES; m++)
+    if (sim->machines.only_since[FIRST][m] != NEVER &&
+        sim->machines.of[m].imports[0].place != TL_POOL_AWAY &&
+        guard_locked_out (sim, &sim->machines.of[m], 0) &&
+        !machines_reach_arbiter (sim, m, true))
+      return true;
+  return false;
+}
+
+static void
+settle (struct sim *sim)
+{
+  struct machines *all = &sim->machines;
+
+  if (!is_settled (sim))
+    all->settled_since = sim->now;
+  if (sim->now - all->settled_since > DEADLINE) {
+    next_round (sim);
+    return;
+  }
+  operate (sim);
+  for (unsigned m = 0; m < NODES; m++)
+    if (all->of[m].reason == TL_BECAUSE_RESET_RECENTLY)
+      all->hours += HOUR;
+  if (all->resets > RESETS_MAX && all->fence != TL_FENCE_OFF)
+    rounds_violate (sim, "resets without end");
+  else if (!any_copy (sim) && !sim->spools.wanted)
+    end_run (sim, T_LOST);
+  else if (sim->now < all->phase_until)
+    return;
+  else if (!any_copy (sim))
+    end_run (sim, T_LOST);
+  else if (all->fence == TL_FENCE_OFF)
+    end_run (sim, T_LEFT_TO_OPERATOR);
+  else if (is_trapped (sim))
+    end_run (sim, T_TRAPPED);
+  else
+    rounds_violate (sim, "does not settle");
+}
+
+void
+machines_tick (struct sim *sim)
+{
+  struct machines *all = &sim->machines;
+
+  sim_at (sim, sim->now + TICK, K_SCHEDULE, NULL, 0, 0);
+  operators_check (sim);
+  oracle_check_claims (sim);
+  second_tick (sim);
+  switch (all->phase) {
+  case PHASE_CREATE:
+    if (sim->schedule.stage == HEAL_NO)
+      heal_cease (sim);
+    if (sim->schedule.created)
+      repair (sim);
+    else if (!operators_wait (sim))
+      create_volume (sim);
+    break;
+  case PHASE_SETTLE:
+    settle (sim);
+    break;
+  case PHASE_STORM:
+    if (sim->now < all->phase_until)
+      storm_tick (sim);
+    else
+      repair (sim);
+    break;
+  case PHASE_ROW:
+    if (sim->now < all->phase_until)
+      break;
+    row_check (sim);
+    repair (sim);
+    break;
+  }
+}

@@ -1,0 +1,398 @@
+/* A storm: faults of machines, disks, agents and nodes at random times, and
+ * operators who move the pools meanwhile.  Most faults spare the last copy,
+ * because a run without one shows little.
+ */
+#include "machines.h"
+
+typedef void mishap (struct sim *sim, struct machine *machine);
+
+static uint64_t
+span (struct sim *sim)
+{
+  return rng_below (&sim->rng,
+                    (rng_percent (&sim->rng, 50) ? 3 : 12) * DEADLINE);
+}
+
+static bool
+may_lose (struct sim *sim, const struct machine *machine)
+{
+  struct node *node = machine_node (sim, machine);
+
+  return machine_runs (sim, machine) &&
+         (guard_has_copy (sim, node_other (sim, node)) ||
+          rng_percent (&sim->rng, sim->spools.wanted ? 30 : 2));
+}
+
+/* ---- Machines and processes ---- */
+
+static void
+crash (struct sim *sim, struct machine *machine)
+{
+  if (!may_lose (sim, machine))
+    return;
+  sim_count (sim, T_CRASHES);
+  machine_off (sim, machine, "crashes");
+}
+
+static void
+crash_both (struct sim *sim, struct machine *machine)
+{
+  if (!sim->spools.wanted)
+    return;
+  sim_count (sim, T_BLACKOUTS);
+  machine_off (sim, machine, "loses its power");
+  machine_off (sim, machine_peer (sim, machine), "loses its power");
+}
+
+static void
+stand_still (struct sim *sim, struct machine *machine)
+{
+  machine_stand_still (sim, machine, span (sim));
+}
+
+static void
+kill_node (struct sim *sim, struct machine *machine)
+{
+  struct node *node = machine_node (sim, machine);
+
+  if (!node->alive || node->stopping ||
+      !(sim->ram_kept ? machine_runs (sim, machine) : may_lose (sim, machine)))
+    return;
+  schedule_crash (sim, node, "dies alone", false);
+  machine->node_held = rng_percent (&sim->rng, 10);
+}
+
+static void
+freeze_node (struct sim *sim, struct machine *machine)
+{
+  if (rng_percent (&sim->rng, 30))
+    sim->machines.second.of[machine->index].silent_until =
+        sim->now + span (sim);
+  else if (rng_percent (&sim->rng, 30))
+    fault_halt (sim, machine_node (sim, machine));
+  else
+    fault_freeze (sim, machine_node (sim, machine));
+}
+
+static void
+kill_agent (struct sim *sim, struct machine *machine)
+{
+  struct process *attempt = &machine->processes[ATTEMPT];
+
+  if (!machine_runs (sim, machine) || attempt->then_off)
+    return;
+  TRACE (sim, "fault: the agent of %s dies", machine->name);
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (machine->imports[p].place == TL_POOL_IMPORTING)
+      sim_count (sim, T_ORPHAN_IMPORTS);
+  agent_kill (sim, machine, attempt);
+  agent_kill (sim, machine, &machine->processes[WATCHER]);
+  machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0, 0,
+              machine->boots);
+}
+
+/* ---- Links and disks ---- */
+
+static void
+cut_cable (struct sim *sim, struct machine *machine)
+{
+  uint64_t until = sim->now + span (sim);
+
+  if (rng_percent (&sim->rng, 30)) {
+    fault_link (sim, (unsigned)rng_between (&sim->rng, 1, 3));
+    return;
+  }
+  TRACE (sim, "fault: the cable is cut until %.0f", (double)until / 1000);
+  sim_count (sim, T_LINK_DOWN);
+  network_down (sim, 3, until);
+  /* This machine is too slow to ask. */
+  if (rng_percent (&sim->rng, 50))
+    sim->arbiter.cut_until[machine->index] = sim->now + 3 * DEADLINE;
+}
+
+static void
+cut_connection (struct sim *sim, struct machine *machine)
+{
+  network_cut (sim, rng_percent (&sim->rng, 50) ? machine->index : -1);
+}
+
+static void
+lose_arbiter (struct sim *sim, struct machine *machine)
+{
+  fault_arbiter (sim);
+}
+
+static void
+lose_state_disk (struct sim *sim, struct machine *machine)
+{
+  fault_disk (sim, machine_node (sim, machine));
+}
+
+static void
+lose_clients (struct sim *sim, struct machine *machine)
+{
+  machine->link_down_until = sim->now + 2 * span (sim);
+}
+
+void
+storm_silence (struct sim *sim, int machine, uint64_t until)
+{
+  TRACE (sim, "fault: no disk answers %s until %.0f", sim->nodes[machine].name,
+         (double)until / 1000);
+  sim_count (sim, T_SILENCES);
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    for (unsigned d = 0; d < sim->machines.pools[p].n; d++)
+      sim->machines.pools[p].disks[d].silent_until[machine] = until;
+}
+
+static void
+lose_disks (struct sim *sim, struct machine *machine)
+{
+  uint64_t until = sim->now + span (sim);
+
+  storm_silence (sim, machine->index, until);
+  if (rng_percent (&sim->rng, 30))
+    storm_silence (sim, !machine->index, until);
+}
+
+static struct shared_disk *
+any_disk (struct sim *sim)
+{
+  struct pool *pool =
+      &sim->machines.pools[rng_below (&sim->rng, sim->machines.n_pools)];
+
+  return &pool->disks[rng_below (&sim->rng, pool->n)];
+}
+
+static void
+lose_disk (struct sim *sim, struct machine *machine)
+{
+  struct shared_disk *disk = any_disk (sim);
+  uint64_t until = sim->now + span (sim);
+
+  TRACE (sim, "fault: child %u of a vdev %u is silent until %.0f", disk->child,
+         disk->vdev, (double)until / 1000);
+  sim_count (sim, T_SILENCES);
+  disk->silent_until[machine->index] = until;
+  if (rng_percent (&sim->rng, 30))
+    disk->silent_until[!machine->index] = until;
+}
+
+static void
+register_stranger (struct sim *sim, struct machine *machine)
+{
+  any_disk (sim)->keys[STRANGER] = true;
+}
+
+static void
+pass_an_hour (struct sim *sim, struct machine *machine)
+{
+  sim->machines.hours += HOUR;
+}
+
+/* ---- Operators ---- */
+
+static void
+move (struct sim *sim, struct machine *machine)
+{
+  agent_attempt (sim, machine, TL_GOAL_MOVE);
+}
+
+static void
+take (struct sim *sim, struct machine *machine)
+{
+  agent_attempt (sim, machine, TL_GOAL_TAKE);
+}
+
+static void
+reboot (struct sim *sim, struct machine *machine)
+{
+  struct process *process = may_lose (sim, machine)
+                                ? agent_attempt (sim, machine, TL_GOAL_LEAVE)
+                                : NULL;
+
+  if (!process)
+    return;
+  process->then_off = true;
+  agent_kill (sim, machine, &machine->processes[WATCHER]);
+}
+
+/* One operator runs one failover at a time.  What --fenced asserts is true: the
+ * other machine stays off until the command has ended.
+ */
+void
+storm_failover (struct sim *sim, struct machine *machine, enum tl_power power)
+{
+  struct machine *peer = machine_peer (sim, machine);
+  const struct process *theirs = &peer->processes[ATTEMPT];
+  struct process *process;
+
+  if (theirs->runs && theirs->facts.goal == TL_GOAL_FAILOVER)
+    return;
+  if (power == TL_POWER_OFF && peer->on &&
+      !guard_has_copy (sim, machine_node (sim, machine)))
+    return;
+  process = agent_attempt (sim, machine, TL_GOAL_FAILOVER);
+  if (!process)
+    return;
+  TRACE (sim, "%s: twinlog-failover, power %d", machine->name, power);
+  process->facts.power = power;
+  process->facts.grace = rng_percent (&sim->rng, 20);
+  if (power == TL_POWER_OFF) {
+    sim_count (sim, T_FENCED);
+    machine_off (sim, peer, "is switched off by the operator");
+    peer->held_off = true;
+  }
+}
+
+static void
+failover (struct sim *sim, struct machine *machine)
+{
+  bool plain =
+      sim->machines.fence != TL_FENCE_OFF && rng_percent (&sim->rng, 70);
+
+  storm_failover (sim, machine,
+                  plain ? TL_POWER_UNTOLD
+                        : (enum tl_power)rng_below (&sim->rng, 3));
+}
+
+/* The role moves by hand, and the pools stay where they are. */
+static void
+switch_over (struct sim *sim, struct machine *machine)
+{
+  struct node *node = machine_node (sim, machine);
+
+  if (!node->alive)
+    return;
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (machine->imports[p].place != TL_POOL_HERE ||
+        machine->imports[p].disks != (1u << sim->machines.pools[p].n) - 1)
+      sim->machines.switched = true;
+  operators_send (sim, node, TL_CMD_SWITCHOVER, TL_DISCONNECT, 0);
+}
+
+/* ---- When they strike ---- */
+
+static const struct {
+  mishap *strike;
+  unsigned weight;
+} mishaps[] = {
+    {crash, 12},
+    {stand_still, 14},
+    {kill_node, 6},
+    {freeze_node, 5},
+    {kill_agent, 4},
+    {cut_cable, 10},
+    {cut_connection, 3},
+    {lose_arbiter, 3},
+    {lose_state_disk, 2},
+    {lose_clients, 4},
+    {lose_disks, 5},
+    {lose_disk, 10},
+    {register_stranger, 1},
+    {pass_an_hour, 2},
+    {move, 8},
+    {take, 4},
+    {reboot, 4},
+    {failover, 6},
+    {switch_over, 3},
+    {crash_both, 2},
+};
+
+#define N_MISHAPS (sizeof mishaps / sizeof *mishaps)
+
+_Static_assert(N_MISHAPS <= MISHAPS, "struct machines has a weight for each");
+
+/* Each seed has its own taste: some faults often, some never. */
+void
+storm_reset (struct sim *sim)
+{
+  struct machines *all = &sim->machines;
+
+  all->aim = (unsigned)rng_between (&sim->rng, 0, 20);
+  all->pace = (unsigned)rng_between (&sim->rng, 3, 12);
+  for (unsigned i = 0; i < N_MISHAPS; i++) {
+    all->taste[i] = mishaps[i].weight;
+    if (rng_percent (&sim->rng, 20))
+      all->taste[i] *= 4;
+    else if (i > 0 && rng_percent (&sim->rng, 25))
+      all->taste[i] = 0;
+  }
+}
+
+static void
+strike (struct sim *sim, struct machine *machine)
+{
+  const unsigned *taste = sim->machines.taste;
+  uint64_t sum = 0, pick;
+  unsigned i = 0;
+
+  for (unsigned k = 0; k < N_MISHAPS; k++)
+    sum += taste[k];
+  for (pick = rng_below (&sim->rng, sum); pick >= taste[i]; i++)
+    pick -= taste[i];
+  mishaps[i].strike (sim, machine);
+}
+
+void
+storm_tick (struct sim *sim)
+{
+  struct machine *machine = &sim->machines.of[rng_below (&sim->rng, NODES)];
+
+  if (!rng_percent (&sim->rng, sim->machines.pace))
+    return;
+  if (!node_primary (sim, machine_node (sim, machine)) &&
+      rng_percent (&sim->rng, 40))
+    machine = machine_peer (sim, machine);
+  if (sim->machines.fence == TL_FENCE_OFF && rng_percent (&sim->rng, 15))
+    failover (sim, machine_peer (sim, machine));
+  else
+    strike (sim, machine);
+}
+
+/* Faults are most telling between a decision and its step.  The machine stands
+ * still, or only the process does, long enough for the peer to take over.
+ */
+uint64_t
+storm_aim (struct sim *sim, struct machine *machine, struct process *process)
+{
+  struct machine *peer = machine_peer (sim, machine);
+  enum tl_step step = process->decision.step;
+  bool telling = step == TL_STEP_IMPORT_FORCED || step == TL_STEP_PREEMPT ||
+                 step == TL_STEP_RESERVE || step == TL_STEP_POWER_OFF;
+  uint64_t time;
+
+  if (!in_storm (sim) ||
+      !rng_percent (&sim->rng, sim->machines.aim * (telling ? 3 : 1)))
+    return 0;
+  sim_count (sim, T_AIMED);
+  time = rng_between (&sim->rng, 2 * DEADLINE, 10 * DEADLINE);
+  switch (rng_below (&sim->rng, 9)) {
+  case 0:
+  case 1:
+    machine_stand_still (sim, machine, time);
+    return 0;
+  case 2:
+    if (rng_percent (&sim->rng, 50))
+      kill_node (sim, machine);
+    else
+      cut_cable (sim, machine);
+    return time;
+  case 3:
+    return time;
+  case 4:
+    lose_disk (sim, machine);
+    return 0;
+  case 5:
+    if (process->runs && rng_percent (&sim->rng, 50))
+      kill_agent (sim, machine);
+    return 0;
+  case 6: /* its node cannot learn that it has lost */
+    network_down (sim, 3, sim->now + time + 2 * DEADLINE);
+    sim->arbiter.cut_until[machine->index] = sim->now + time + 2 * DEADLINE;
+    return time;
+  default:
+    strike (sim, rng_percent (&sim->rng, 50) ? peer : machine);
+    return rng_percent (&sim->rng, 50) ? time : 0;
+  }
+}

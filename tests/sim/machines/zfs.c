@@ -1,0 +1,156 @@
+/* ZFS, as far as a takeover depends on it: labels, imports that take time,
+ * exports, and failmode=wait.  There is no multihost protection.
+ */
+#include "machines.h"
+
+/* The one of DISKS with the newest label; NULL if there are none. */
+const struct shared_disk *
+zfs_newest (const struct pool *pool, unsigned disks)
+{
+  const struct shared_disk *newest = NULL;
+
+  for (unsigned d = 0; d < pool->n; d++)
+    if ((disks >> d & 1) && (!newest || pool->disks[d].txg > newest->txg))
+      newest = &pool->disks[d];
+  return newest;
+}
+
+/* Write a transaction group, whose labels name HOST.  False if a top-level vdev
+ * fails; the other disks are written all the same.
+ */
+static bool
+write_group (struct sim *sim, struct machine *machine, unsigned p, int host)
+{
+  struct pool *pool = &sim->machines.pools[p];
+  struct import *import = &machine->imports[p];
+  struct import *rival = &machine_peer (sim, machine)->imports[p];
+  unsigned disks = import->disks & shelf_accepting (pool, machine->index) &
+                   shelf_answering (sim, pool, machine->index);
+
+  import->txg++;
+  for (unsigned d = 0; d < pool->n; d++)
+    if (disks >> d & 1) {
+      pool->disks[d].txg = import->txg;
+      pool->disks[d].host = host;
+    }
+  if (!shelf_suffice (pool, disks))
+    return false;
+  if (rival->place != TL_POOL_AWAY && rival->txg != 0)
+    rival->stale = true;
+  return true;
+}
+
+static void
+suspend (struct sim *sim, struct machine *machine, unsigned p)
+{
+  TRACE (sim, "%s: pool %u is suspended", machine->name, p);
+  sim_count (sim, T_SUSPENSIONS);
+  machine->imports[p].suspended = true;
+}
+
+/* zpool import starts.  It continues if the process that started it dies. */
+void
+zfs_import (struct sim *sim, struct machine *machine, unsigned p,
+            unsigned disks, bool forced, bool trusting)
+{
+  struct import *import = &machine->imports[p];
+
+  *import = (struct import){
+      .place = TL_POOL_IMPORTING,
+      .serial = ++sim->machines.serial,
+      .disks = disks,
+      .trusting = trusting,
+  };
+  machine_at (sim, machine, rng_below (&sim->rng, SECOND), H_IMPORT_READS, p,
+              forced, import->serial);
+}
+
+static void
+import_fails (struct sim *sim, struct machine *machine, unsigned p)
+{
+  TRACE (sim, "%s: the import of pool %u fails", machine->name, p);
+  sim_count (sim, T_IMPORTS_FAILED);
+  machine->imports[p] = (struct import){.place = TL_POOL_AWAY};
+  step_import_ended (sim, machine, p, false);
+}
+
+void
+zfs_import_reads (struct sim *sim, struct machine *machine, unsigned p,
+                  bool forced)
+{
+  const struct pool *pool = &sim->machines.pools[p];
+  struct import *import = &machine->imports[p];
+  const struct shared_disk *newest;
+
+  import->disks &= shelf_answering (sim, pool, machine->index);
+  newest = zfs_newest (pool, import->disks);
+  if (!shelf_suffice (pool, import->disks) ||
+      (!forced && newest->host == !machine->index)) {
+    import_fails (sim, machine, p);
+    return;
+  }
+  TRACE (sim, "%s: the import has read the labels of pool %u, disks %#x",
+         machine->name, p, import->disks);
+  import->txg = newest->txg + 1;
+  /* Only the later of two imports can be misled. */
+  import->trusting &= machine_peer (sim, machine)->imports[p].txg != 0;
+  machine_at (sim, machine,
+              rng_below (&sim->rng, 3 * SECOND) +
+                  storm_aim (sim, machine, &machine->processes[ATTEMPT]),
+              H_IMPORT_WRITES, p, 0, import->serial);
+}
+
+/* If the first writes fail, the import fails or leaves a suspended pool. */
+void
+zfs_import_writes (struct sim *sim, struct machine *machine, unsigned p)
+{
+  struct import *import = &machine->imports[p];
+  bool ok = write_group (sim, machine, p, machine->index);
+
+  if (!ok && guard_locked_out (sim, machine, p))
+    sim_count (sim, T_OLD_IMPORTS);
+  if (!ok && rng_percent (&sim->rng, 50)) {
+    import_fails (sim, machine, p);
+    return;
+  }
+  TRACE (sim, "%s: has pool %u", machine->name, p);
+  import->place = TL_POOL_HERE;
+  if (ok)
+    sim_count (sim, T_IMPORTS);
+  else
+    suspend (sim, machine, p);
+  if (ok && import->disks != (1u << sim->machines.pools[p].n) - 1)
+    sim_count (sim, T_IMPORTS_DEGRADED);
+  step_import_ended (sim, machine, p, ok);
+}
+
+bool
+zfs_export (struct sim *sim, struct machine *machine, unsigned p)
+{
+  struct import *import = &machine->imports[p];
+
+  if (import->place != TL_POOL_HERE || import->suspended ||
+      (in_storm (sim) && rng_percent (&sim->rng, 5))) /* a dataset is busy */
+    return false;
+  if (!write_group (sim, machine, p, machine->index) ||
+      !write_group (sim, machine, p, NO_HOLDER)) {
+    suspend (sim, machine, p);
+    return false;
+  }
+  sim_count (sim, T_EXPORTS);
+  *import = (struct import){.place = TL_POOL_AWAY};
+  return true;
+}
+
+/* A suspended pool stays so: nobody runs zpool clear. */
+void
+zfs_sync (struct sim *sim, struct machine *machine)
+{
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (machine->imports[p].place == TL_POOL_HERE &&
+        !machine->imports[p].suspended &&
+        !write_group (sim, machine, p, machine->index))
+      suspend (sim, machine, p);
+  machine_at (sim, machine, rng_between (&sim->rng, SECOND, 5 * SECOND), H_SYNC,
+              0, 0, machine->boots);
+}
