@@ -43,7 +43,8 @@ def test_slow_arbiter():
         client.pwrite(DATA, block * pair.BLOCK)
     both.a.wait(role='Primary', copies=1, suspended=False)
     pair.equal(both.a.get('counters')['failed'], 0, 'failed requests')
-    both.b.wait(role='Secondary', disk_state='Outdated')
+    both.proxy.close()  # a secondary stops asking whenever its peer connects
+    both.b.wait(40, role='Secondary', disk_state='Outdated')
     pair.equal(both.a.get('handed-over'), True, 'handed-over in a later view')
 
 
@@ -54,6 +55,19 @@ def test_slower_than_its_time():
     pair.expect_error(lambda: client.pwrite(DATA, 0), errno.EIO, 'the write')
     pair.equal(both.a.get('arbiter-reason'),
                'no answer of the arbiter in 1.0 s', 'the reason')
+
+
+def test_it_hangs_and_the_link_returns():
+    """The primary gives up on the arbiter while its requests still wait."""
+    both, arbiter, client = written(proxy.ProxiedPair, 5, arbiter_timeout=4,
+                                    auto_promote='on')
+    for node in both.nodes:
+        arbiter.fault(node, arbiters.FAULTS['hangs'])
+    both.proxy.close()
+    pair.wait_for(arbiter.met, 'the arbiter is asked')
+    both.proxy.open = True
+    client.pwrite(DATA, 0)
+    both.wait_complete(both.a)
 
 
 def test_reset_while_it_is_away():
@@ -139,5 +153,6 @@ def test_how_the_role_came():
 
 if __name__ == '__main__':
     pair.main(test_slow_arbiter, test_slower_than_its_time,
-              test_reset_while_it_is_away, test_restarted_at_once, test_fenced,
-              test_noticed, test_how_the_role_came)
+              test_it_hangs_and_the_link_returns, test_reset_while_it_is_away,
+              test_restarted_at_once, test_fenced, test_noticed,
+              test_how_the_role_came)
