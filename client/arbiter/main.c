@@ -211,7 +211,7 @@ ask (const struct setup *setup, const struct words *words)
 int
 main (int argc, char **argv)
 {
-  struct words words = {0};
+  struct words words = {.word = {"", "", "", ""}};
   struct setup setup = {0};
 
   /* If standard output is closed, no disk must get its descriptor. */

@@ -68,13 +68,26 @@ says (const json_t *object, const char *key, const char *word)
   return text && strcmp (text, word) == 0;
 }
 
+/* A node reports its arbiter disks, but never the text of a command. */
+static bool
+is_reconfigured (const struct tl_node_config *config, const json_t *node)
+{
+  struct stat file;
+
+  if (config->arbiter_disks)
+    return !says (json_object_get (node, "parameters"), "arbiter-disks",
+                  config->arbiter_disks);
+  return stat (config->file, &file) == -1 ||
+         file.st_mtim.tv_sec * INT64_C (1000000000) + file.st_mtim.tv_nsec >
+             control_process (config->control);
+}
+
 static void
 ask_node (const struct tl_node_config *config, struct tl_seed_facts *facts)
 {
   json_t *request = json_pack ("{s:s}", "command", "status"), *answer = NULL;
   const json_t *node;
   char error[1024], id[17];
-  struct stat file;
 
   if (control_ask (config->control, request, CONTROL_ASK_TIMEOUT, &answer,
                    error, sizeof error) != TL_DONE)
@@ -86,10 +99,7 @@ ask_node (const struct tl_node_config *config, struct tl_seed_facts *facts)
   facts->connected = says (node, "connection-state", "Connected") ||
                      says (node, "connection-state", "SyncSource");
   facts->peer_primary = says (node, "peer-role", "Primary");
-  facts->reconfigured =
-      stat (config->file, &file) == 0 &&
-      file.st_mtim.tv_sec * INT64_C (1000000000) + file.st_mtim.tv_nsec >
-          control_process (config->control);
+  facts->reconfigured = is_reconfigured (config, node);
   json_decref (answer);
   json_decref (request);
 }

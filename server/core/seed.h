@@ -13,7 +13,7 @@ struct tl_seed_facts {
   const struct tl_uuid *uuid;
 
   bool running;      /* the node answers, and is in the view of `state` */
-  bool reconfigured; /* its file has changed since it started */
+  bool reconfigured; /* it may use another arbiter than its file names */
   bool connected;
   bool peer_primary;
   bool forced;

@@ -98,7 +98,7 @@ replay (struct move *path, unsigned *length)
 static void
 explain (struct move *path, unsigned length)
 {
-  struct move *shorter = need (calloc (length + 1, sizeof *shorter));
+  struct move *shorter = need (calloc ((size_t)length + 1, sizeof *shorter));
 
   for (unsigned skip = length; skip-- > 0;) {
     unsigned n = 0;

@@ -68,13 +68,15 @@ def test_from_the_file_arbiter():
     """One node after the other, and without a spool."""
     both = pair.Pair().create()
     write(both.a)
-    disks = Disks().init()
-    for node in both.nodes:
-        node.parameters.update(arbiter=None, arbiter_disks=disks.list())
+    both.a.parameters.update(arbiter=f'{pair.ARBITER} {pair.make_directory()}')
     edited = write_config(both.a)
     os.utime(edited)
     one_line(pair.run([SEED, '--config', edited, 'slog0']), pair.REFUSED,
              'Changing the arbiter')
+    disks = Disks().init()
+    for node in both.nodes:
+        node.parameters.update(arbiter=None, arbiter_disks=disks.list())
+    one_line(seed(both.a), pair.REFUSED, 'Changing the arbiter')
     both.b.terminate()
     both.b.start()
     both.wait_complete(both.a)

@@ -60,8 +60,10 @@ def test_sound_arbiters():
     disks = Disks(volume='arbiter-test')
     pair.equal(disks.run('test-a', 'init').returncode, pair.DONE, 'init')
     passes('--rounds', '20', disks.command())
-    passes('--rounds', '1', disks.command(),
-           f'env TWINLOG_NODE=test-b {disks.command()}')
+    # Like ssh, it gives a shell its arguments as one line.
+    remote = 'env -u TWINLOG_NODE sh -c \'exec sh -c "$*"\' ssh'
+    passes('--rounds', '2', disks.command(),
+           f'{remote} "TWINLOG_NODE=test-b {disks.command()}"')
     passes('--rounds', '3', f'{pair.ARBITER_SOURCE} {pair.make_directory()}')
     passes('--rounds', '5', script())
 
