@@ -284,6 +284,20 @@ make_room (struct job *job, const char *key, const char *socket)
     tl_socket_clear (socket);
 }
 
+/* Root may have run twinlog-arbiter-disk first, which makes the lock file.  JOB
+ * is a copy: the node starts without its arbiter, too.
+ */
+static void
+give_arbiter (struct job job)
+{
+  char lock[PATH_MAX];
+
+  snprintf (lock, sizeof lock, CONTROL_DIRECTORY "/%s@%s", job.config->volume,
+            job.config->node);
+  give (&job, lock, ".arbiter", false, NULL);
+  unit_lend_arbiter (job.config, job.user);
+}
+
 int
 unit_prepare (const struct tl_node_config *config, const struct passwd *user)
 {
@@ -323,6 +337,6 @@ unit_prepare (const struct tl_node_config *config, const struct passwd *user)
   lend_directory (&job, config->state, ALL);
   lend (&job, config->file, R_OK);
   if (config->arbiter_disks && job.status == TL_DONE)
-    unit_lend_arbiter (config, user);
+    give_arbiter (job);
   return job.status;
 }

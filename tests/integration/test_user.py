@@ -185,6 +185,8 @@ def test_arbiter_disks():
         named, gone = link(there, f'{there}-by-id', 0), f'{there}-gone-part9'
         path = configure(new_node(),
                          **{'arbiter-disks': f'{named}, {gone}, {busy}'})
+        os.makedirs('/run/twinlog', exist_ok=True)
+        lock = write('/run/twinlog/slog0@a.arbiter')
         holder = os.open(held, os.O_RDONLY | os.O_EXCL)
         for _ in range(2):  # also after a node that was never released
             said = pair.run([UNIT, 'prepare', path, 'nobody'])
@@ -192,6 +194,7 @@ def test_arbiter_disks():
             pair.contains(said.stderr, [f'{gone}: not lent', 'in use'], 'it')
             pair.check(may('test', '-r', named, '-a', '-w', named), 'not lent')
         os.close(holder)
+        pair.check(may('test', '-w', lock), 'the lock file was not given')
         pair.check(not may('test', '-r', busy), 'one that is in use was lent')
         pair.contains(read(RULE), [f'SYMLINK=="{each[5:]}", OWNER="{USER}"'
                                    for each in (named, gone)], 'the rule')
