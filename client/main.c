@@ -2,6 +2,7 @@
 #include "arguments.h"
 #include "commands.h"
 #include "help.h"
+#include "takeover/command.h"
 
 #include "core/exit.h"
 
@@ -27,9 +28,13 @@ main (int argc, char **argv)
 {
   struct arguments arguments;
   char error[1024];
+  int status;
 
   if (!fill_streams ())
     return command_complain (TL_FAILED, "cannot open /dev/null: %m");
+  status = takeover_command (argv);
+  if (status != -1)
+    return status;
   if (arguments_parse (&arguments, argc, argv, error, sizeof error) == -1)
     return command_complain (TL_USAGE, "%s", error);
   if (arguments.given[OPTION_HELP])

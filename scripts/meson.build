@@ -6,10 +6,9 @@ install_data('prometheus/alerts.yml',
 install_data('systemd/twinlog-metrics.service', 'systemd/twinlog-metrics.timer',
   install_dir: get_option('prefix') / 'lib/systemd/system')
 
-# These look for what they share beside themselves, where their links lead.
+# twinlog-move runs itself on the other machine by this path, which is the same
+# in every release.
 shared = get_option('datadir') / 'twinlog'
-install_data('lib/attempt.sh', 'lib/pools.sh', 'lib/takeover.sh',
-  install_dir: shared / 'lib')
 completions = get_option('datadir') / 'bash-completion/completions'
 install_data('completion/twinlog', install_dir: completions)
 foreach script : ['twinlog-failover', 'twinlog-move', 'twinlog-pools']

@@ -32,8 +32,7 @@ is_deeper (json_t *value, unsigned levels)
     if (is_deeper (inner, levels - 1))
       return true;
   }
-  json_array_foreach (value, i, inner)
-  {
+  json_array_foreach (value, i, inner) {
     if (is_deeper (inner, levels - 1))
       return true;
   }

@@ -258,6 +258,7 @@ enum tl_reason {
   TL_BECAUSE_LINK_DOWN,
   TL_BECAUSE_BOTH_LINKS_DOWN,
   TL_BECAUSE_RESTORED,
+  TL_BECAUSE_NOT_SERVED,
   TL_REASONS
 };
 
@@ -294,8 +295,8 @@ bool tl_takeover_done (struct tl_takeover *takeover,
 uint64_t tl_takeover_claim (const struct tl_node_facts *node,
                             const struct tl_pool_facts *pool);
 
-/* The reservation key of side 0 or 1 of a volume; never 0. */
-uint64_t tl_takeover_key (const struct tl_uuid *uuid, unsigned side);
+/* The reservation key of a volume's node; never 0. */
+uint64_t tl_takeover_key (const struct tl_uuid *uuid, const char *node);
 
 /* What an operator or a cluster manager should do, by the node alone. */
 struct tl_decision tl_takeover_advice (const struct tl_node_facts *node,

@@ -2,6 +2,7 @@
  */
 #include "takeover_rules.h"
 
+#include <string.h>
 #include <xxhash.h>
 
 #define FENCES 3 /* in one attempt */
@@ -215,7 +216,7 @@ takeover_fence_done (struct tl_takeover *t, struct tl_decision decision,
 }
 
 uint64_t
-tl_takeover_key (const struct tl_uuid *uuid, unsigned side)
+tl_takeover_key (const struct tl_uuid *uuid, const char *node)
 {
-  return (XXH64 (uuid, sizeof *uuid, 0) & ~UINT64_C (3)) | (side ? 2 : 1);
+  return XXH64 (node, strlen (node), XXH64 (uuid, sizeof *uuid, 0)) | 1;
 }

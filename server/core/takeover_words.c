@@ -111,6 +111,9 @@ static const struct {
     [TL_BECAUSE_BOTH_LINKS_DOWN] = {"both-links-down",
                                     "the link to the clients is down on both "
                                     "machines"},
+    [TL_BECAUSE_NOT_SERVED] =
+        {"not-served", "this node is Primary, but a pool, dataset or service "
+                       "is not served: see the log of twinlog-pools"},
     [TL_BECAUSE_RESTORED] = {"restored",
                              "this node was restored from its spool, and the "
                              "last writes may be missing"},

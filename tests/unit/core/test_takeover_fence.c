@@ -253,12 +253,13 @@ START_TEST (keys)
 {
   struct tl_uuid zero = {{0}}, one = {{1}};
 
-  ck_assert_uint_ne (tl_takeover_key (&zero, 0), 0);
-  ck_assert_uint_ne (tl_takeover_key (&zero, 0), tl_takeover_key (&zero, 1));
-  ck_assert_uint_ne (tl_takeover_key (&zero, 0), tl_takeover_key (&one, 0));
+  ck_assert_uint_ne (tl_takeover_key (&zero, "a"), 0);
+  ck_assert_uint_ne (tl_takeover_key (&zero, "a"),
+                     tl_takeover_key (&zero, "b"));
+  ck_assert_uint_ne (tl_takeover_key (&zero, "a"), tl_takeover_key (&one, "a"));
   /* Keys stay on the disks across an upgrade. */
-  ck_assert_uint_eq (tl_takeover_key (&zero, 0), UINT64_C (0xaf09f71516247c31));
-  ck_assert_uint_eq (tl_takeover_key (&zero, 1), UINT64_C (0xaf09f71516247c32));
+  ck_assert_uint_eq (tl_takeover_key (&zero, "b"),
+                     UINT64_C (0x110c3cd185dc4e5f));
 }
 END_TEST
 

@@ -1,0 +1,262 @@
+/* `twinlog takeover`: what twinlog-failover, twinlog-move and twinlog-pools do
+ * around their attempt.
+ */
+#include "takeover/command.h"
+#include "takeover/machine.h"
+#include "clock.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define OWN_PREFIX "TWINLOG_"
+
+static bool
+variable_is (const char *name, const char *value)
+{
+  const char *text = getenv (name);
+
+  return text && strcmp (text, value) == 0;
+}
+
+static bool
+is_own_variable (const char *assignment)
+{
+  return strncmp (assignment, OWN_PREFIX, strlen (OWN_PREFIX)) == 0;
+}
+
+/* The node's unit has no root, but a FIFO at which root listens and runs
+ * notify= again: twinlog-unit(1).
+ */
+static int
+ask_root (const struct machine *m, const char *fifo)
+{
+  int fd = open (fifo, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+  char told[PIPE_BUF] = "";
+  struct stat st;
+
+  for (char **variable = environ; *variable; variable++)
+    if (is_own_variable (*variable))
+      snprintf (told + strlen (told), sizeof told - strlen (told), "%s\n",
+                *variable);
+  if (fd != -1 && fstat (fd, &st) == 0 && S_ISFIFO (st.st_mode) &&
+      write (fd, told, strlen (told)) > 0)
+    return stop (TL_DONE,
+                 "the primary is lost: root goes on, in twinlog-failover@%s",
+                 m->options.volume);
+  return stop (TL_FAILED,
+               "cannot write to %s: run this as root, and see systemctl status "
+               "twinlog-failover@%s.socket",
+               fifo, m->options.volume);
+}
+
+/* Continue in a unit of our own.  The agent of the device would otherwise end
+ * with the unit that called, and a node's unit may neither attach nor mount.
+ * Returns if there is no systemd.
+ */
+static void
+leave_unit (const struct machine *m)
+{
+  const char *argv[512] = {"systemd-run", "--quiet", "--collect",
+                           "--property=ExitType=cgroup", "true"};
+  struct run run = {.argv = argv, .limit = PATIENCE};
+  unsigned n = 4;
+
+  if (getenv ("TWINLOG_UNIT") || !host_has_systemd ())
+    return;
+  run_one (&run);
+  run_clear (&run);
+  if (run.status != 0 || setenv ("TWINLOG_UNIT", "own", 1) == -1)
+    return;
+  for (char **variable = environ; *variable && n < 250; variable++)
+    if (is_own_variable (*variable) || strncmp (*variable, "PATH=", 5) == 0) {
+      argv[n++] = "--setenv";
+      argv[n++] = *variable;
+    }
+  argv[n++] = realpath ("/proc/self/exe", NULL) ?: "twinlog";
+  argv[n++] = "takeover";
+  argv[n++] = "failover";
+  for (char **word = m->options.words; *word && n < 511; word++)
+    argv[n++] = *word;
+  execvp (argv[0], (char *const *)(void *)argv);
+}
+
+static int
+failover (struct machine *m)
+{
+  const struct options *o = &m->options;
+  const char *fifo = getenv ("TWINLOG_FAILOVER");
+  int status;
+
+  if (!o->fenced && !o->fence) {
+    node_configure (m);
+    if (m->facts.fence == TL_FENCE_OFF)
+      return options_refuse (o, "--fence COMMAND or --fenced is required "
+                                "without takeover=: two machines that import "
+                                "a pool destroy it");
+  }
+  if (o->notify) {
+    if (!variable_is ("TWINLOG_OLD_ROLE", "Secondary") ||
+        !variable_is ("TWINLOG_OLD_PEER_ROLE", "Primary") ||
+        !variable_is ("TWINLOG_PEER_ROLE", "Unknown"))
+      return TL_DONE;
+    if (fifo && fifo[0] && getuid () != 0)
+      return ask_root (m, fifo);
+    leave_unit (m);
+  }
+  status = goal_begin (m);
+  if (status != TL_DONE)
+    return status;
+  m->facts.grace = o->grace > 0;
+  m->facts.power = o->fenced  ? TL_POWER_OFF
+                   : o->fence ? TL_POWER_COMMAND
+                              : TL_POWER_UNTOLD;
+  if (m->facts.node.role == TL_PRIMARY)
+    inform ("this node is Primary already");
+  if (o->fenced)
+    inform ("the other machine is off, as --fenced says");
+  return goal_take (m, TL_GOAL_FAILOVER);
+}
+
+/* WORD as a shell reads it, after PREFIX. */
+static void
+quote (FILE *line, const char *prefix, const char *word)
+{
+  fprintf (line, "%s'", prefix);
+  for (; *word; word++)
+    if (*word == '\'')
+      fputs ("'\\''", line);
+    else
+      fputc (*word, line);
+  fputc ('\'', line);
+}
+
+/* The command line for the other machine, to be freed. */
+static char *
+second_half (const struct options *o, const char *more)
+{
+  const char *command = getenv ("TWINLOG_COMMAND");
+  const char *script = getenv ("TWINLOG_SCRIPT");
+  char *text = NULL;
+  size_t size;
+  FILE *line = allocated (open_memstream (&text, &size));
+
+  if (command && command[0]) {
+    quote (line, "TWINLOG_COMMAND=", command);
+    fputc (' ', line);
+  }
+  quote (line, "", script ? script : "twinlog-move");
+  fputs (" --take", line);
+  for (char **word = o->words; *word; word++)
+    if (strcmp (*word, "--other") == 0)
+      word++;
+    else if (strcmp (*word, "--dry-run") != 0 &&
+             strncmp (*word, "--other=", 8) != 0)
+      quote (line, " ", *word);
+  fputs (more, line);
+  fclose (line);
+  return text;
+}
+
+/* The command of --other, with the second half as one more word.  It keeps the
+ * terminal, since ssh may ask for a password.  Its exit status.
+ */
+static int
+run_there (const struct options *o, const char *more, const char *redirect)
+{
+  char *there = second_half (o, more), script[64];
+  int status = TL_FAILED << 8;
+  pid_t child = fork ();
+
+  snprintf (script, sizeof script, "$1 \"$2\" %s", redirect);
+  if (child == 0) {
+    execl ("/bin/sh", "sh", "-c", script, "sh", o->other, there, (char *)NULL);
+    _exit (RUN_MISSING);
+  }
+  if (child != -1)
+    waitpid (child, &status, 0);
+  free (there);
+  return WIFEXITED (status) ? WEXITSTATUS (status) : TL_FAILED;
+}
+
+static int
+move (struct machine *m)
+{
+  const struct options *o = &m->options;
+  int64_t began = clock_milliseconds ();
+  int status = goal_begin (m), took;
+
+  if (status != TL_DONE || o->take)
+    return status == TL_DONE ? goal_take (m, TL_GOAL_TAKE) : status;
+  if (o->other && !o->dry_run && run_there (o, " --dry-run", ">&2") != 0)
+    return stop (TL_FAILED,
+                 "the other machine could not take over, or \"%s\" cannot run "
+                 "a command there: see above. Nothing was changed",
+                 o->other);
+  if (m->facts.node.peer_role == TL_PRIMARY)
+    inform ("the other node is Primary already");
+  status = goal_give (m, TL_GOAL_MOVE);
+  if (status != TL_DONE)
+    return status;
+  close (m->lock); /* the other machine's fence waits for F5 here */
+  if (!o->other) {
+    char *there = second_half (o, "");
+
+    inform ("now, on the other machine: %s", there);
+    free (there);
+    return TL_DONE;
+  }
+  if (announce (m, "on the other machine: --take"))
+    status = run_there (o, "", ">/dev/null");
+  took = (int)(clock_milliseconds () - began);
+  if (status == TL_DONE)
+    return stop (status, "done, in %d ms", took);
+  if (status == PARTLY)
+    return stop (status, "moved in %d ms, except for what is named above",
+                 took);
+  return stop (TL_FAILED, "the other node has the role, but does not serve "
+                          "yet; see above, and run this again");
+}
+
+static int
+pools (struct machine *m)
+{
+  if (!host_has_program ("zpool"))
+    return stop (TL_FAILED, "zpool is not installed here");
+  if (m->options.follow)
+    return goal_follow (m);
+  return goal_begin (m) == TL_DONE && goal_give (m, TL_GOAL_LEAVE) == TL_DONE
+             ? TL_DONE
+             : TL_FAILED;
+}
+
+int
+takeover_command (char **argv)
+{
+  static struct machine machine;
+  struct machine *m = &machine;
+  int status;
+
+  if (argv[1] && argv[2] && strcmp (argv[1], "--control") == 0) {
+    m->options.control = argv[2];
+    argv += 2;
+  }
+  if (!argv[1] || strcmp (argv[1], "takeover") != 0)
+    return -1;
+  status = options_parse (&m->options, argv + 2);
+  if (status != -1)
+    return status;
+  say_begin (&m->options);
+  m->facts.dry_run = m->options.dry_run;
+  switch (m->options.program) {
+  case PROGRAM_FAILOVER:
+    return failover (m);
+  case PROGRAM_MOVE:
+    return move (m);
+  default:
+    return pools (m);
+  }
+}

@@ -1,0 +1,153 @@
+/* The steps of the fence: F1 to F6 of twinlog-takeover(7). */
+#include "takeover/machine.h"
+#include "commands.h"
+
+#include "state/state.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define POWER_LIMIT 300000 /* milliseconds for the command of takeover= */
+
+enum tl_result
+fence_scan (struct machine *m, unsigned p)
+{
+  bool complete = m->pools[p].fresh;
+
+  /* The other machine may have partitioned a disk since this one booted. */
+  for (int reread = 0; reread <= 1 && !complete; reread++) {
+    struct scan scan = {0};
+
+    scan_disks (m->options.search, reread && !m->options.dry_run, SCAN_LIMIT,
+                &scan);
+    complete =
+        pool_take_disks (m, p, &scan) || m->pool_facts[p].place == TL_POOL_HERE;
+    scan_clear (&scan);
+  }
+  m->pools[p].fresh = false;
+  return TL_RESULT_DONE;
+}
+
+/* Is RECORD the view that the node has now? */
+static bool
+is_own_view (struct machine *m, const char *record)
+{
+  struct tl_view view;
+  struct tl_uuid uuid;
+  char id[17], text[37];
+
+  if (tl_view_parse (record, &uuid, &view) == -1)
+    return false;
+  node_look (m);
+  tl_uuid_format (&uuid, text);
+  snprintf (id, sizeof id, "%016" PRIx64, view.id);
+  return m->facts.node.role == TL_PRIMARY &&
+         m->facts.node.view == view.number &&
+         strcmp (command_word (m->status, "uuid"), text) == 0 &&
+         strcmp (command_word (json_object_get (m->status, "view"), "id"),
+                 id) == 0;
+}
+
+/* F2.  The arbiter runs as the node's user, who owns the state file. */
+enum tl_result
+fence_confirm (struct machine *m)
+{
+  const struct tl_node_config *config = m->config;
+  char script[PATH_MAX * 4], node[128];
+  struct run run = {.argv = (const char *[]){"sh", "-c", script, "sh", "read",
+                                             m->options.volume, NULL},
+                    .limit = PATIENCE,
+                    .stderr_apart = true,
+                    .env = node};
+  enum tl_result result = TL_RESULT_DONE;
+  struct stat st;
+
+  if (!announce (m, "asking the arbiter to confirm this node"))
+    return result;
+  if (!config || !config->arbiter)
+    return fail (m, TL_FAILED, "the node's configuration names no arbiter");
+  if (geteuid () == 0 && stat (config->state, &st) == 0)
+    run.user = st.st_uid;
+  snprintf (script, sizeof script, "exec %s \"$@\"", config->arbiter);
+  snprintf (node, sizeof node, "TWINLOG_NODE=%s", config->node);
+  if (run_aloud (&run) != 0)
+    result = fail (m, TL_FAILED, "the arbiter does not answer");
+  else if (!is_own_view (m, run.output))
+    result = fail (m, TL_FAILED, "the arbiter has another view than this node");
+  if (result != TL_RESULT_DONE && m->facts.fence == TL_FENCE_RESERVATION)
+    inform ("%s", m->failure);
+  run_clear (&run);
+  return result;
+}
+
+/* --fence has no time limit: no other step is safe until it exits. */
+enum tl_result
+fence_power_off (struct machine *m)
+{
+  const char *command = m->options.fence;
+  struct run run = {.limit = command ? 0 : POWER_LIMIT};
+
+  if (!command && m->config)
+    command = m->config->fence_command;
+  if (!command)
+    return fail (m, TL_FAILED,
+                 "the node runs with takeover=COMMAND, but its file has no "
+                 "such line any more: restore that line");
+  /* The command of takeover= may contain a password. */
+  if (!announce (m, "fencing the other machine: %s",
+                 m->options.fence ? command : "the command of takeover="))
+    return TL_RESULT_DONE;
+  run.argv = (const char *[]){"sh", "-c", command, NULL};
+  run_aloud (&run);
+  run_clear (&run);
+  if (run.status != 0)
+    return fail (m, TL_FAILED,
+                 "fencing failed with exit status %d, and no pool was imported "
+                 "after it; correct that, and run this again",
+                 run.status);
+  return TL_RESULT_DONE;
+}
+
+void
+fence_disks (struct machine *m, struct tl_decision decision)
+{
+  static const struct {
+    enum reservation_command command;
+    const char *doing;
+  } steps[TL_STEPS] = {
+      [TL_STEP_READ_KEYS] = {RESERVATION_READ, NULL},
+      [TL_STEP_REGISTER] = {RESERVATION_REGISTER, "fencing: registering on"},
+      [TL_STEP_PREEMPT] = {RESERVATION_PREEMPT,
+                           "fencing: removing the peer's key from"},
+      [TL_STEP_RESERVE] = {RESERVATION_RESERVE, "fencing: reserving"},
+      [TL_STEP_GIVE_BACK] = {RESERVATION_REGISTER,
+                             "this machine has no pool: registering on"},
+      [TL_STEP_RELEASE] = {RESERVATION_CLEAR,
+                           "the peer has no pool: clearing the reservation of"},
+  };
+  const char *doing = steps[decision.step].doing;
+  struct labelled *pool = &m->pools[decision.pool].is;
+  enum tl_result *results = allocate (pool->n, sizeof *results);
+  bool *use = allocate (pool->n, sizeof *use);
+  bool watches = m->facts.goal == TL_GOAL_WATCH;
+  unsigned n = 0;
+
+  for (unsigned i = 0; i < pool->n; i++) {
+    use[i] = tl_takeover_uses (&m->facts, decision, &pool->leaves[i]);
+    n += use[i];
+  }
+  if (doing ? announce (m, "%s %u of the %u disks of pool %s", doing, n,
+                        pool->n, pool->name)
+            : true)
+    reservation_send (steps[decision.step].command, m->keys, pool, use,
+                      watches ? DISK_LIMIT / 3 : DISK_LIMIT, results);
+  for (unsigned i = 0; i < pool->n; i++)
+    if (use[i] && results[i] != TL_RESULT_DONE && (doing || !watches))
+      inform ("  %s: %s", pool->disks[i].whole, pool->disks[i].why);
+  tl_takeover_done (&m->facts, decision, TL_RESULT_DONE, results);
+  free (results);
+  free (use);
+}

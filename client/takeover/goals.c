@@ -1,0 +1,215 @@
+/* The attempts of twinlog-failover, twinlog-move and twinlog-pools, and how
+ * their ends become a last line and an exit status.
+ */
+#include "takeover/machine.h"
+
+#include <errno.h>
+#include <string.h>
+
+int
+goal_begin (struct machine *m)
+{
+  struct run run = {
+      .argv = (const char *[]){"zpool", "list", "-H", "-o", "name", NULL},
+      .limit = m->options.timeout,
+      .patient = true};
+  bool by_hand = m->options.program != PROGRAM_POOLS;
+
+  m->lock = host_lock (m->options.volume, "lock", PATIENCE);
+  if (m->lock == -1)
+    return errno == EWOULDBLOCK
+               ? stop (
+                     TL_FAILED,
+                     "another twinlog-failover, twinlog-move or twinlog-pools "
+                     "of %s is in progress",
+                     m->options.volume)
+               : stop (TL_FAILED, "cannot lock /run/twinlog-%s.lock: %m",
+                       m->options.volume);
+  if (by_hand && m->options.n_pools > 0) {
+    run_one (&run);
+    run_clear (&run);
+    if (run.status == RUN_MISSING)
+      return stop (TL_FAILED,
+                   "zpool is not installed here, and --pool asks for it");
+    if (run.status == RUN_HUNG)
+      return stop (TL_FAILED, "zpool does not answer, so this machine cannot "
+                              "import a pool: see the kernel's log. Nothing "
+                              "was changed");
+  }
+  /* The file may have changed since twinlog-pools --follow read it. */
+  if (!node_configure (m) && !m->options.leave)
+    return stop (TL_FAILED, "%s", m->failure);
+  if (by_hand && !m->status)
+    return stop (m->unreachable == TL_UNREACHABLE ? TL_UNREACHABLE : TL_FAILED,
+                 "%s", m->trouble);
+  m->all_pools =
+      !by_hand || (m->options.n_pools == 0 && m->facts.fence != TL_FENCE_OFF);
+  pools_add_typed (m);
+  return TL_DONE;
+}
+
+/* The attempt ended without reaching its goal. */
+static int
+explain (struct machine *m, struct tl_decision end)
+{
+  const struct tl_progress *done = &m->facts.progress;
+  const struct pool *pool = &m->pools[end.pool];
+  bool unchanged = !done->promoted && !done->attached && !done->powered_off;
+
+  if (end.step != TL_STEP_REFUSE && end.step != TL_STEP_WAIT)
+    return stop (m->failure_status, "%s", m->failure);
+  switch (end.reason) {
+  case TL_BECAUSE_PRIMARY_LIVES:
+    return stop (TL_REFUSED, "the other node is Primary and connected: for a "
+                             "planned move use twinlog-move");
+  case TL_BECAUSE_LACKS_WRITES:
+    if (m->options.dry_run)
+      inform ("%s", json_string_value (
+                        json_object_get (m->status, "may-promote-reason"))
+                        ?: "");
+    return stop (TL_REFUSED,
+                 "this node must not take over: nothing was changed");
+  case TL_BECAUSE_NO_PRIMARY:
+    return stop (TL_REFUSED, "neither node is Primary: use twinlog promote, or "
+                             "twinlog-failover if the other machine is dead");
+  case TL_BECAUSE_PEER_BEHIND:
+    return stop (TL_REFUSED, "the peer is not connected and UpToDate, so it "
+                             "cannot take over: nothing was changed");
+  case TL_BECAUSE_PEER_SPOOL_FILLS:
+    return stop (TL_REFUSED, "the peer's spool is not in sync yet: nothing was "
+                             "changed; run this again");
+  case TL_BECAUSE_POOL_SUSPENDED:
+    return stop (TL_FAILED,
+                 "pool %s is %s, and cannot be exported: see zpool status. "
+                 "Nothing was changed",
+                 pool->is.name, pool->health);
+  case TL_BECAUSE_IMPORTING:
+    return stop (TL_FAILED,
+                 "the import of pool %s has not ended. Nothing was changed",
+                 pool->is.name);
+  case TL_BECAUSE_PEER_HAS_ONLY_COPY:
+    return stop (unchanged ? TL_REFUSED : TL_FAILED,
+                 "%s, so it is not powered off: see twinlog status; if it is "
+                 "off already, run twinlog-failover with --fenced",
+                 tl_reason_text (end.reason));
+  case TL_BECAUSE_NOT_PRIMARY:
+    if (unchanged && m->options.take)
+      return stop (TL_REFUSED, "this node is not Primary: first run "
+                               "twinlog-move on the primary's machine");
+    /* fall through */
+  default:
+    return stop (unchanged && end.step == TL_STEP_REFUSE ? TL_REFUSED
+                                                         : TL_FAILED,
+                 "%s: see twinlog status", tl_reason_text (end.reason));
+  }
+}
+
+static unsigned
+count_usable (const struct machine *m)
+{
+  unsigned n = 0;
+
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    n += m->pool_facts[p].usable;
+  return n;
+}
+
+int
+goal_take (struct machine *m, enum tl_goal goal)
+{
+  struct tl_decision end = attempt (m, goal);
+
+  if (end.step != TL_STEP_NOTHING)
+    return explain (m, end);
+  if (end.reason == TL_BECAUSE_PEER_SERVES)
+    return stop (TL_DONE, "the other node is Primary and connected: nothing to "
+                          "do");
+  attempt_say_times (m);
+  if (!m->missing[0])
+    return stop (TL_DONE, "done");
+  if (count_usable (m) > 0 && !m->share_failed)
+    return stop (PARTLY, "the pools are served, except for this: %s",
+                 m->missing);
+  return stop (TL_FAILED, "correct this, and run the command again: %s",
+               m->missing);
+}
+
+/* PARTLY: another attempt would not serve more. */
+int
+goal_serve (struct machine *m)
+{
+  char names[2048] = "";
+  struct tl_decision end = attempt (m, TL_GOAL_FOLLOW);
+
+  if (end.step != TL_STEP_NOTHING) {
+    explain (m, end);
+    return TL_FAILED;
+  }
+  attempt_say_times (m);
+  if (m->missing[0])
+    return stop (count_usable (m) == m->facts.n_pools && !m->share_failed
+                     ? PARTLY
+                     : TL_FAILED,
+                 "%s", m->missing);
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    snprintf (names + strlen (names), sizeof names - strlen (names), "%s %s",
+              p ? "," : " the pools", m->pools[p].is.name);
+  if (!m->options.dry_run)
+    inform ("this machine serves%s", names);
+  return TL_DONE;
+}
+
+/* Nothing was given away, so serve everything here again.  A machine that stops
+ * or is not Primary imports nothing: the peer may take what was exported.
+ */
+static void
+take_back (struct machine *m)
+{
+  m->serves_again = true;
+  for (unsigned p = m->facts.n_pools; p-- > 0;)
+    if (m->pools[p].export_hangs)
+      pools_remove (m, p);
+  if (m->facts.node.role == TL_PRIMARY && !host_is_stopping ()) {
+    m->facts.progress =
+        (struct tl_progress){.attached = !m->detach_tried, .log_read = true};
+    if (attempt (m, TL_GOAL_TAKE).step != TL_STEP_NOTHING && m->failure_status)
+      lack (m, "%s", m->failure);
+  } else {
+    bool any = false;
+
+    for (unsigned p = 0; p < m->facts.n_pools; p++) {
+      pool_look (m, p, false);
+      if (m->pool_facts[p].place == TL_POOL_HERE)
+        any = zfs_mount (m, p) == TL_RESULT_DONE;
+    }
+    if (any)
+      services_start (m);
+  }
+}
+
+int
+goal_give (struct machine *m, enum tl_goal goal)
+{
+  char failure[sizeof m->failure];
+  struct tl_decision end;
+  int status;
+
+  if (m->all_pools && !pools_add_imported (m, NULL) && m->facts.device)
+    inform ("zpool does not list the pools that use the volume");
+  end = attempt (m, goal);
+  if (end.step == TL_STEP_NOTHING)
+    return end.reason == TL_BECAUSE_PEER_BEHIND
+               ? stop (TL_DONE,
+                       "the other node cannot take over: the role stays here")
+               : TL_DONE;
+  if (end.step == TL_STEP_REFUSE ||
+      (m->facts.progress.detached && m->facts.node.role != TL_PRIMARY))
+    return explain (m, end);
+  status = m->failure_status;
+  memcpy (failure, m->failure, sizeof failure);
+  inform ("the role was not given away; serving everything here again");
+  take_back (m);
+  return stop (status, "%s%s%s%s",
+               goal == TL_GOAL_MOVE ? "nothing has moved: " : "", failure,
+               m->missing[0] ? "; this is not served again: " : "", m->missing);
+}

@@ -1,0 +1,148 @@
+/* The machine itself: its kernel's files, its locks, and its reset. */
+#include "takeover/machine.h"
+#include "clock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/reboot.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static const char *
+system_root (void)
+{
+  const char *root = getenv ("TWINLOG_SYSROOT");
+
+  return root ? root : "";
+}
+
+const char *
+host_path (const char *format, ...)
+{
+  static char paths[4][PATH_MAX];
+  static unsigned next;
+  char *path = paths[next++ % 4];
+  size_t used;
+  va_list list;
+
+  snprintf (path, PATH_MAX / 2, "%s", system_root ());
+  used = strlen (path);
+  va_start (list, format);
+  vsnprintf (path + used, PATH_MAX - used, format, list);
+  va_end (list);
+  return path;
+}
+
+bool
+host_line (const char *path, char *line, size_t size)
+{
+  FILE *file = fopen (path, "re");
+  bool read = file && fgets (line, (int)size, file);
+
+  if (file)
+    fclose (file);
+  line[read ? strcspn (line, "\n") : 0] = '\0';
+  return read;
+}
+
+bool
+host_has_program (const char *name)
+{
+  const char *list = getenv ("PATH");
+  char path[PATH_MAX];
+
+  while (list && *list) {
+    size_t length = strcspn (list, ":");
+
+    snprintf (path, sizeof path, "%.*s/%s", (int)length, list, name);
+    if (access (path, X_OK) == 0)
+      return true;
+    list += length + (list[length] == ':');
+  }
+  return false;
+}
+
+bool
+host_has_systemd (void)
+{
+  return access (host_path ("/run/systemd/system"), F_OK) == 0;
+}
+
+bool
+host_is_stopping (void)
+{
+  struct run run = {
+      .argv = (const char *[]){"systemctl", "is-system-running", NULL},
+      .limit = PATIENCE};
+  bool stopping;
+
+  run_one (&run);
+  stopping = strcmp (run.output, "stopping\n") == 0;
+  run_clear (&run);
+  return stopping;
+}
+
+/* Root uses TMPDIR only if no other user can make a file or link there. */
+static int
+open_lock (const char *volume, const char *suffix, int flags)
+{
+  const char *directory = getenv ("TMPDIR");
+  char path[PATH_MAX];
+  struct stat st;
+
+  if (!directory || !directory[0] ||
+      (geteuid () == 0 && (stat (directory, &st) == -1 || st.st_uid != 0 ||
+                           (st.st_mode & (S_IWGRP | S_IWOTH)))))
+    directory = "/run";
+  snprintf (path, sizeof path, "%s/twinlog-%s.%s", directory, volume, suffix);
+  return open (path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | flags, 0600);
+}
+
+int
+host_lock (const char *volume, const char *suffix, int64_t wait)
+{
+  int64_t until = clock_milliseconds () + wait;
+  int fd = open_lock (volume, suffix, O_CREAT);
+
+  while (fd != -1 && flock (fd, LOCK_EX | LOCK_NB) == -1) {
+    int error = errno;
+
+    if (error != EWOULDBLOCK || clock_milliseconds () >= until) {
+      close (fd);
+      errno = error;
+      return -1;
+    }
+    poll (NULL, 0, 20);
+  }
+  return fd;
+}
+
+bool
+host_is_locked (const char *volume, const char *suffix)
+{
+  int fd = open_lock (volume, suffix, 0);
+  bool locked = fd != -1 && flock (fd, LOCK_SH | LOCK_NB) == -1;
+
+  if (fd != -1)
+    close (fd);
+  return locked;
+}
+
+/* Unlike reboot(2), the SysRq key waits for no driver to shut down. */
+void
+host_reset (void)
+{
+  int fd = open (host_path ("/proc/sysrq-trigger"), O_WRONLY | O_CLOEXEC);
+
+  if (fd == -1 || write (fd, "b", 1) != 1)
+    inform ("cannot write to /proc/sysrq-trigger: %m");
+  if (fd != -1)
+    close (fd);
+  if (!system_root ()[0] && reboot (RB_AUTOBOOT) == -1)
+    inform ("cannot reset this machine: %m");
+}

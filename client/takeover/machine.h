@@ -1,0 +1,242 @@
+/* The agent behind twinlog-failover, twinlog-move and twinlog-pools.  It
+ * gathers facts, asks server/core/takeover.h for the next step, and carries it
+ * out.
+ *
+ * command.c has the three programs, and goals.c their attempts.  attempt.c is
+ * the loop of one attempt, with the facts of node.c and pools.c, and the steps
+ * of role.c, fence.c, zfs.c and services.c.  For twinlog-pools --follow see
+ * watcher.h.  One thread.
+ */
+#ifndef TWINLOG_CLIENT_TAKEOVER_MACHINE_H
+#define TWINLOG_CLIENT_TAKEOVER_MACHINE_H
+
+#include "takeover/allocate.h"
+#include "takeover/disks.h"
+#include "takeover/run.h"
+
+#include "config/parameters.h"
+#include "core/exit.h"
+
+#include <jansson.h>
+#include <limits.h>
+
+#define PARTLY 6 /* exit status: the pools are served, but not as a whole */
+
+#define POOLS_MAX 64
+#define SPARES_MAX 64
+#define VOLUMES_MAX 64
+#define PATIENCE 60000   /* milliseconds for the lock, and for the arbiter */
+#define SCAN_LIMIT 8000  /* ... for the labels of all disks */
+#define DISK_LIMIT 15000 /* ... for a command to a disk */
+#define ZFS_SHARE "zfs share -a"
+
+enum program { PROGRAM_FAILOVER, PROGRAM_MOVE, PROGRAM_POOLS };
+
+struct options {
+  enum program program;
+  const char *name; /* of the program */
+  char **words;     /* after the name */
+  const char *volume, *control, *config, *socket, *device;
+  const char *search, *share, *fence, *other;
+  const char *pools[POOLS_MAX]; /* as typed */
+  unsigned n_pools;
+  int64_t timeout, grace; /* milliseconds */
+  bool control_given; /* to the script, and not by the file or to `twinlog` */
+  bool dry_run, fenced, notify, take, follow, leave;
+};
+
+struct pool {
+  struct labelled is; /* its GUID is 0 if only the name is known */
+  char health[32];
+  ino_t checked; /* the kstat directory for which NAMESAKE is known */
+  bool namesake; /* another pool of this name is imported */
+  bool listed;   /* by zpool, as imported with its log on the volume */
+  bool served;   /* by a worker of twinlog-pools --follow */
+  bool export_hangs;
+  uint64_t spares[SPARES_MAX]; /* and caches: their labels name no pool */
+  unsigned n_spares;
+  uint64_t
+      layout; /* changes with its set of disks, by the machine that has it */
+  uint64_t scanned_layout;
+  bool fresh;    /* the disks were scanned after the peer was lost */
+  char *mounted; /* before an export: the datasets, each between newlines */
+};
+
+struct machine {
+  struct options options;
+  struct tl_parameters parameters;
+  const struct tl_node_config *config; /* NULL: the node has no such file */
+  char log_device[DISK_PATH_SIZE];
+
+  json_t *status;               /* of the node; NULL: it does not answer */
+  int unreachable;              /* then the exit status ... */
+  char trouble[1024];           /* ... and the reason */
+  struct reservation_keys keys; /* 0 until the node has named the volume */
+
+  struct tl_takeover facts;
+  struct tl_node_facts others[VOLUMES_MAX];
+  struct pool pools[POOLS_MAX];
+  struct tl_pool_facts pool_facts[POOLS_MAX];
+
+  /* Of one attempt. */
+  int lock;
+  bool all_pools; /* those that the log names, and not those of --pool */
+  bool serves_again, share_failed, detach_tried;
+  char missing[4096]; /* what is not served, for the last line */
+  char failure[2048]; /* why a step failed */
+  int failure_status;
+  int64_t spent[TL_STEPS]; /* milliseconds */
+};
+
+/* ---- options.c ---- */
+
+/* -1: continue.  Else the exit status; the help or one line was printed. */
+int options_parse (struct options *options, char **argv);
+int options_refuse (const struct options *options, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+
+/* Split the value of --pool at commas and blanks: the next name, or NULL. */
+const char *options_next_pool (const char **text, char name[POOL_NAME_SIZE]);
+
+/* ---- say.c ---- */
+
+void say_begin (const struct options *options);
+
+/* A line for the operator and the system's log. */
+void inform (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
+
+/* The same; STATUS is returned. */
+int stop (int status, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+
+/* Announce a step.  False in a dry run, which must not take it. */
+bool announce (const struct machine *m, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+
+/* Add to what is MISSING. */
+void lack (struct machine *m, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+
+/* Record the FAILURE of a step; TL_RESULT_FAILED. */
+enum tl_result fail (struct machine *m, int status, const char *format, ...)
+    __attribute__ ((format (printf, 3, 4)));
+
+/* Run a program and repeat its output, which then becomes one line. */
+int run_aloud (struct run *run);
+
+/* ---- host.c ---- */
+
+/* A path below /proc, /sys or /run/systemd.  Valid for the next few calls. */
+const char *host_path (const char *format, ...)
+    __attribute__ ((format (printf, 1, 2)));
+
+/* The first line of a file; false if there is none. */
+bool host_line (const char *path, char *line, size_t size);
+bool host_has_program (const char *name);
+bool host_has_systemd (void);
+bool host_is_stopping (void);
+
+/* Lock the file twinlog-VOLUME.SUFFIX within WAIT milliseconds.  A descriptor,
+ * or -1 with errno; EWOULDBLOCK: another process has the lock.
+ */
+int host_lock (const char *volume, const char *suffix, int64_t wait);
+bool host_is_locked (const char *volume, const char *suffix);
+
+/* Restart the machine at once.  Returns only if that fails, or in a test. */
+void host_reset (void);
+
+/* ---- node.c ---- */
+
+/* Read the node's file and its status.  False, with FAILURE, if the file is
+ * needed and unusable.
+ */
+bool node_configure (struct machine *m);
+
+/* Read the facts of the node; of the machine's other nodes. */
+void node_look (struct machine *m);
+void node_look_at_others (struct machine *m);
+
+/* The peer machine's report, if it came on this connection; or NULL. */
+json_t *node_peer_report (const struct machine *m);
+
+/* ---- role.c ---- */
+
+/* A step that concerns the node or its device. */
+enum tl_result role_step (struct machine *m, enum tl_step step);
+
+/* ---- pools.c ---- */
+
+/* The index of the pool with this GUID, or else name; it is added if it is new.
+ * -1: there are too many.
+ */
+int pools_add (struct machine *m, uint64_t guid, const char *name);
+void pools_remove (struct machine *m, unsigned p);
+
+/* Add the pools of --pool. */
+void pools_add_typed (struct machine *m);
+
+/* Add the imported pools that have their log on the volume.  False if zpool
+ * does not tell.  *LISTING, if given, gets its answer, to be freed.
+ */
+bool pools_add_imported (struct machine *m, char **listing);
+
+/* TL_STEP_READ_LOG. */
+enum tl_result pools_read_log (struct machine *m);
+
+/* Read the PLACE of pool P.  With QUICK no program is run if the kernel tells.
+ */
+void pool_look (struct machine *m, unsigned p, bool quick);
+
+/* Take the disks of pool P out of SCAN; false if some are missing. */
+bool pool_take_disks (struct machine *m, unsigned p, const struct scan *scan);
+
+void pool_add_disk (struct machine *m, unsigned p, const struct disk *disk,
+                    const struct tl_leaf *leaf);
+
+/* Of the imported pool NAME; 0 if zpool does not tell. */
+uint64_t pool_guid (const struct machine *m, const char *name);
+
+/* The suffix of the lock that an import of pool P holds. */
+const char *pool_import_lock (const struct machine *m, unsigned p);
+
+/* ---- zfs.c: each returns the result of its step ---- */
+
+enum tl_result zfs_import (struct machine *m, struct tl_decision decision);
+enum tl_result zfs_mount (struct machine *m, unsigned p);
+enum tl_result zfs_export (struct machine *m, unsigned p);
+
+/* ---- services.c ---- */
+
+enum tl_result services_start (struct machine *m);
+enum tl_result services_stop (struct machine *m, bool wait);
+
+/* ---- fence.c ---- */
+
+enum tl_result fence_scan (struct machine *m, unsigned p);
+enum tl_result fence_confirm (struct machine *m);
+enum tl_result fence_power_off (struct machine *m);
+
+/* Send the decision's command to its disks, and tell the core the results. */
+void fence_disks (struct machine *m, struct tl_decision decision);
+
+/* ---- attempt.c ---- */
+
+/* Take steps until GOAL is reached or cannot be.  The caller holds the lock.
+ * The last decision; if its step failed, FAILURE says why.
+ */
+struct tl_decision attempt (struct machine *m, enum tl_goal goal);
+
+/* If the attempt has imported a pool, how long each part took. */
+void attempt_say_times (const struct machine *m);
+
+/* ---- goals.c: each says its last line, and returns an exit status ---- */
+
+/* Take the lock, and check what every attempt needs. */
+int goal_begin (struct machine *m);
+
+int goal_take (struct machine *m, enum tl_goal goal);
+int goal_serve (struct machine *m);
+int goal_give (struct machine *m, enum tl_goal goal);
+int goal_follow (struct machine *m); /* follow.c */
+
+#endif

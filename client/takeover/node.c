@@ -1,0 +1,273 @@
+/* The facts of this machine's nodes, from their status and configuration. */
+#include "takeover/machine.h"
+#include "arguments.h"
+#include "attach/device.h"
+#include "commands.h"
+#include "control.h"
+
+#include "file/file.h"
+#include "node/node.h"
+#include "node/paths.h"
+#include "state/state.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <string.h>
+#include <unistd.h>
+
+static bool
+is_true (const json_t *object, const char *key)
+{
+  return json_is_true (json_object_get (object, key));
+}
+
+static bool
+says (const json_t *object, const char *key, const char *word)
+{
+  return strcmp (command_word (object, key), word) == 0;
+}
+
+static enum tl_disk
+disk_of (const json_t *node, const char *key)
+{
+  for (enum tl_disk disk = TL_DISK_EMPTY; disk <= TL_DISK_UPTODATE; disk++)
+    if (says (node, key, tl_disk_name (disk)))
+      return disk;
+  return TL_DISK_UNKNOWN;
+}
+
+/* A node of an earlier release runs until it is restarted, and says less. */
+static void
+add_earlier_facts (const json_t *node, struct tl_node_facts *facts)
+{
+  if (!json_object_get (node, "may-promote-fenced"))
+    facts->may_promote_fenced =
+        facts->disk == TL_DISK_CONSISTENT || facts->disk == TL_DISK_UPTODATE;
+  if (!json_object_get (node, "peer-stopped"))
+    facts->peer_stopped = strstr (command_word (node, "disconnect-reason"),
+                                  "the node is shutting down") != NULL;
+}
+
+static void
+facts_of (const json_t *node, struct tl_node_facts *facts)
+{
+  const json_t *view = json_object_get (node, "view");
+  const json_t *spool = json_object_get (node, "spool");
+  const json_t *restored = json_object_get (spool, "restored");
+
+  *facts = (struct tl_node_facts){
+      .presence = TL_NODE_ANSWERS,
+      .view = (uint64_t)json_integer_value (json_object_get (view, "number")),
+      .members = (unsigned)json_array_size (json_object_get (view, "members")),
+      .named_primary = says (view, "primary", command_word (node, "node")),
+      .role = says (node, "role", "Primary") ? TL_PRIMARY : TL_SECONDARY,
+      .disk = disk_of (node, "disk-state"),
+      .copies = (unsigned)json_integer_value (json_object_get (node, "copies")),
+      .suspended = is_true (node, "suspended"),
+      .handed_over = is_true (node, "handed-over"),
+      .arbiter = is_true (node, "arbiter"),
+      .may_promote = is_true (node, "may-promote"),
+      .may_promote_fenced = is_true (node, "may-promote-fenced"),
+      .may_promote_restored = is_true (node, "may-promote-restored"),
+      .may_promote_unknown = is_true (node, "may-promote-unknown"),
+      .restored_confirmed =
+          is_true (restored, "counts") && is_true (restored, "confirmed"),
+      .spool_in_sync =
+          says (spool, "state", "follows") && !is_true (spool, "ram-only") &&
+          json_number_value (json_object_get (spool, "seconds-behind")) == 0,
+      .connected = !says (node, "peer-role", "Unknown"),
+      .peer_role =
+          says (node, "peer-role", "Primary") ? TL_PRIMARY : TL_SECONDARY,
+      .peer_disk = disk_of (node, "peer-disk-state"),
+      .peer_spool_fills = says (node, "peer-spool-state", "waiting") ||
+                          says (node, "peer-spool-state", "filling"),
+      .peer_stopped = is_true (node, "peer-stopped"),
+  };
+  for (enum tl_policy p = TL_POLICY_ERROR; p <= TL_POLICY_CONTINUE; p++)
+    if (says (node, "policy", tl_policy_name (p)))
+      facts->policy = p;
+  add_earlier_facts (node, facts);
+}
+
+/* An exit status; *NODE is the caller's. */
+static int
+ask (const char *volume, const char *control, json_t **node,
+     struct tl_node_facts *facts, char error[1024])
+{
+  struct arguments one = {.value[OPTION_CONTROL] = control,
+                          .given[OPTION_CONTROL] = control != NULL,
+                          .volume = volume};
+  int status =
+      command_ask_status (&one, CONTROL_ASK_TIMEOUT, node, error, 1024);
+
+  if (status == TL_DONE)
+    facts_of (*node, facts);
+  else
+    *facts = (struct tl_node_facts){
+        .presence = status == TL_UNREACHABLE ? TL_NODE_ABSENT : TL_NODE_SILENT};
+  return status;
+}
+
+json_t *
+node_peer_report (const struct machine *m)
+{
+  json_t *report = json_object_get (m->status, "peer-machine");
+
+  return is_true (report, "current") && json_object_get (report, "next")
+             ? report
+             : NULL;
+}
+
+/* takeover= counts once the node runs with it: only then is the arbiter of the
+ * file the one that the node asks.
+ */
+static enum tl_fence
+fence_of (const struct machine *m)
+{
+  if (says (m->status, "takeover", "reservation"))
+    return TL_FENCE_RESERVATION;
+  return says (m->status, "takeover", "command") ? TL_FENCE_COMMAND
+                                                 : TL_FENCE_OFF;
+}
+
+static bool
+is_kept (const struct tl_node_config *config)
+{
+  return config && config->store && access (config->store, F_OK) == 0;
+}
+
+void
+node_look (struct machine *m)
+{
+  struct tl_takeover *t = &m->facts;
+  const json_t *report;
+  struct tl_uuid uuid;
+
+  json_decref (m->status);
+  m->unreachable = ask (m->options.volume, m->options.control, &m->status,
+                        &t->node, m->trouble);
+  t->node.kept = t->node.presence == TL_NODE_ABSENT && is_kept (m->config);
+  report = node_peer_report (m);
+  t->peer_reports =
+      report && (json_int_t)t->node.view ==
+                    json_integer_value (json_object_get (report, "view"));
+  t->peer_idle = t->peer_reports && is_true (report, "idle");
+  t->peer_link_down = t->peer_reports && is_true (report, "link-down");
+  t->device = access (m->log_device, F_OK) == 0;
+  if (!m->status)
+    return;
+  t->fence = fence_of (m);
+  if (t->node.view != 0 &&
+      tl_uuid_parse (command_word (m->status, "uuid"), &uuid) == 0) {
+    m->keys.own = tl_takeover_key (&uuid, command_word (m->status, "node"));
+    m->keys.peer =
+        tl_takeover_key (&uuid, command_word (m->status, "peer-node"));
+  }
+}
+
+/* Root runs the file's commands, so nobody else may be able to change it. */
+static bool
+read_file (struct tl_parameters *parameters, const char *file, char *error,
+           size_t size)
+{
+  static const struct tl_host host = {.absolute_path = tl_path_absolute,
+                                      .check_address = tl_address_check};
+  char why[TL_WHY];
+  int fd = tl_file_open (file, O_PATH, TL_FILE_COMMANDS, why);
+
+  tl_parameters_init (parameters, &host);
+  if (fd == -1)
+    return command_explain (false, error, size, "%s: %s", file, why);
+  close (fd);
+  return tl_parameters_set (parameters, "config", file, error, size) == 0 &&
+         tl_parameters_check (parameters, error, size) == 0;
+}
+
+/* The volume of FILE, if it has no process but still has its RAM. */
+static void
+add_if_kept (struct machine *m, const char *file)
+{
+  struct tl_node_facts *facts = &m->others[m->facts.n_others];
+  struct tl_parameters other;
+  json_t *node = NULL;
+  char error[1024];
+
+  if (read_file (&other, file, error, sizeof error) &&
+      is_kept (&other.config) &&
+      strcmp (other.config.volume, m->options.volume) != 0 &&
+      ask (NULL, other.config.control, &node, facts, error) == TL_UNREACHABLE) {
+    facts->kept = true;
+    m->facts.n_others++;
+  }
+  json_decref (node);
+  tl_parameters_clear (&other);
+}
+
+void
+node_look_at_others (struct machine *m)
+{
+  const char *directory = host_path ("%s", CONTROL_DIRECTORY);
+  char error[1024], path[CONTROL_PATH_SIZE];
+  json_t *volumes = NULL, *name, *node;
+  glob_t files = {0};
+  unsigned n = 0;
+  size_t i;
+
+  control_volumes (directory, &volumes, error, sizeof error);
+  json_array_foreach (volumes, i, name) {
+    const char *volume = json_string_value (name);
+
+    if (n == VOLUMES_MAX || strcmp (volume, m->options.volume) == 0 ||
+        control_find (directory, NULL, volume, path, error, sizeof error) !=
+            TL_DONE)
+      continue;
+    ask (NULL, path, &node, &m->others[n++], error);
+    json_decref (node);
+  }
+  json_decref (volumes);
+  m->facts.others = m->others;
+  m->facts.n_others = n;
+  glob (host_path ("/etc/twinlog/*.conf"), 0, NULL, &files);
+  for (i = 0; i < files.gl_pathc && m->facts.n_others < VOLUMES_MAX; i++)
+    add_if_kept (m, files.gl_pathv[i]);
+  globfree (&files);
+}
+
+bool
+node_configure (struct machine *m)
+{
+  const struct tl_node_config *config = &m->parameters.config;
+  const char *volume = m->options.volume;
+  const char *file =
+      m->options.config ?: host_path ("/etc/twinlog/%s.conf", volume);
+  char error[1024];
+
+  tl_parameters_clear (&m->parameters);
+  m->config = NULL;
+  if (read_file (&m->parameters, file, error, sizeof error)) {
+    if (strcmp (config->volume, volume) == 0)
+      m->config = config;
+    else
+      command_explain (0, error, sizeof error,
+                       "%s configures the volume %s, not %s", file,
+                       config->volume, volume);
+  }
+  if (m->config && !m->options.control) {
+    static char control[CONTROL_PATH_SIZE];
+
+    snprintf (control, sizeof control, "%s", config->control);
+    m->options.control = control;
+  }
+  device_name_path (m->options.volume, m->log_device);
+  node_look (m);
+  m->facts.lossless =
+      m->config && config->spool_lag == 0 && config->spool_required;
+  if (!m->config && (m->options.config || m->facts.fence != TL_FENCE_OFF)) {
+    fail (m, TL_FAILED, "%s%s", error,
+          m->options.config ? ""
+                            : "; the node runs with takeover=, so correct that "
+                              "file, or name the node's with --config");
+    return false;
+  }
+  return true;
+}

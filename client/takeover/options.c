@@ -1,0 +1,278 @@
+/* The command lines of twinlog-failover, twinlog-move and twinlog-pools. */
+#include "takeover/machine.h"
+#include "commands.h"
+
+#include "config/typed.h"
+
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define FAILOVER (1U << PROGRAM_FAILOVER)
+#define MOVE (1U << PROGRAM_MOVE)
+#define POOLS (1U << PROGRAM_POOLS)
+#define ALL (FAILOVER | MOVE | POOLS)
+#define AT(field) offsetof (struct options, field)
+#define NO_BREAK_SPACE "\xc2\xa0"
+
+enum kind { FLAG, TEXT, TEXT_OR_EMPTY, SECONDS, SOME_SECONDS, POOL };
+
+static const struct form {
+  const char *name, *argument;
+  unsigned programs;
+  enum kind kind;
+  size_t at;
+  const char *help;
+} forms[] = {
+    {"--follow", "", POOLS, FLAG, AT (follow),
+     "keep running, and serve the pools whenever this node is Primary"},
+    {"--leave", "", POOLS, FLAG, AT (leave),
+     "export the pools, and give the role to the peer if it is ready"},
+    {"--fence", "COMMAND", FAILOVER, TEXT, AT (fence),
+     "powers the other machine off; succeeds only if it is off"},
+    {"--fenced", "", FAILOVER, FLAG, AT (fenced),
+     "assert that the other machine is off"},
+    {"--grace", "S", FAILOVER, SECONDS, AT (grace),
+     "first wait up to S seconds for the peer to return"},
+    {"--notify", "", FAILOVER, FLAG, AT (notify),
+     "for notify=: act only if this node has just lost its primary"},
+    {"--other", "COMMAND", MOVE, TEXT, AT (other),
+     "runs a command on the other machine, such as \"ssh b\""},
+    {"--take", "", MOVE, FLAG, AT (take),
+     "the second half, on the machine that is to serve"},
+    {"--pool", "POOL", FAILOVER | MOVE, POOL, 0,
+     "a pool to serve; may be repeated"},
+    {"--device", "DEVICE", FAILOVER | MOVE, TEXT, AT (device),
+     "the NBD device (default: the first free /dev/nbdN)"},
+    {"--socket", "PATH", FAILOVER | MOVE, TEXT, AT (socket),
+     "NBD socket of the node"},
+    {"--dry-run", "", ALL, FLAG, AT (dry_run),
+     "print the steps, and change nothing"},
+    {"--config", "FILE", ALL, TEXT, AT (config),
+     "the node's file (default: /etc/twinlog/VOLUME.conf)"},
+    {"--control", "PATH", ALL, TEXT, AT (control),
+     "control socket of the node"},
+    {"--search", "\"DIR...\"", ALL, TEXT, AT (search),
+     "where the pools' devices are (default: /dev/disk/by-id)"},
+    {"--share", "COMMAND", ALL, TEXT_OR_EMPTY, AT (share),
+     "shares the pools (default: " ZFS_SHARE "); \"\" for nothing"},
+    {"--timeout", "S", ALL, SOME_SECONDS, AT (timeout),
+     "how long a ZFS command may be idle (default: 30)"},
+};
+#define FORMS (sizeof forms / sizeof *forms)
+
+static const struct {
+  const char *word, *name, *usage, *statuses;
+} programs[] = {
+    [PROGRAM_FAILOVER] =
+        {"failover", "twinlog-failover",
+         "VOLUME [--fence COMMAND | --fenced] [options]\n\n"
+         "Run on the surviving machine.  Promotes this node if it has every\n"
+         "acknowledged write, fences the other machine, and serves the pools.",
+         "; 3 refused to protect data;\n4 node unreachable; 6 served, except "
+         "for what the last line names"},
+    [PROGRAM_MOVE] =
+        {"move", "twinlog-move",
+         "VOLUME [--other COMMAND | --take] [options]\n\n"
+         "Run on the machine that serves.  Exports the pools, gives the "
+         "primary "
+         "role\nto the peer, and serves the pools there.",
+         "; 3 refused to protect data;\n4 node unreachable; 6 moved, except "
+         "for what the last line names"},
+    [PROGRAM_POOLS] = {"pools", "twinlog-pools",
+                       "VOLUME (--follow | --leave) [options]\n\n"
+                       "Keeps the ZFS pools that have their log on VOLUME on "
+                       "the machine whose node\nis Primary.  The unit "
+                       "twinlog-pools@VOLUME runs it on both machines.",
+                       ""},
+};
+
+int
+options_refuse (const struct options *o, const char *format, ...)
+{
+  va_list list;
+
+  fprintf (stderr, "%s: ", o->name);
+  va_start (list, format);
+  vfprintf (stderr, format, list);
+  va_end (list);
+  fputs ("; see --help\n", stderr);
+  return TL_USAGE;
+}
+
+static int
+help (const struct options *o)
+{
+  printf ("usage: %s %s\nSteps that are already done are skipped, so it can "
+          "be run again.\n\n",
+          o->name, programs[o->program].usage);
+  for (const struct form *f = forms; f < forms + FORMS; f++)
+    if (f->programs & 1U << o->program)
+      printf ("  %s %-*s %s\n", f->name, 16 - (int)strlen (f->name),
+              f->argument, f->help);
+  printf ("\nExit status: 0 done; 1 a step failed; 2 wrong usage%s.\n",
+          programs[o->program].statuses);
+  return command_written ();
+}
+
+static size_t
+separator (const char *text)
+{
+  if (strncmp (text, NO_BREAK_SPACE, 2) == 0)
+    return 2;
+  return *text && strchr (", \t\r\n", *text) ? 1 : 0;
+}
+
+/* A dataset or its directory stands for its pool. */
+const char *
+options_next_pool (const char **text, char name[POOL_NAME_SIZE])
+{
+  const char *word;
+
+  while (separator (*text))
+    *text += separator (*text);
+  if (!**text)
+    return NULL;
+  word = *text + (**text == '/');
+  while (**text && !separator (*text))
+    ++*text;
+  snprintf (name, POOL_NAME_SIZE, "%.*s", (int)(*text - word), word);
+  name[strcspn (name, "/")] = '\0';
+  return name;
+}
+
+static bool
+is_name (const char *word)
+{
+  static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+                                "abcdefghijklmnopqrstuvwxyz._:-";
+
+  return word[0] && !strchr ("-.", word[0]) && !word[strspn (word, allowed)];
+}
+
+static int
+take_pools (struct options *o, const char *value)
+{
+  char name[POOL_NAME_SIZE];
+  const char *rest = value;
+
+  if (!options_next_pool (&rest, name))
+    return options_refuse (o, "--pool takes the name of a pool");
+  do
+    if (!is_name (name))
+      return options_refuse (o, "--pool takes the name of a pool, not \"%s\"",
+                             name);
+  while (options_next_pool (&rest, name));
+  if (o->n_pools == POOLS_MAX)
+    return options_refuse (o, "--pool is given more than %d times", POOLS_MAX);
+  o->pools[o->n_pools++] = value;
+  return -1;
+}
+
+static int
+take_value (struct options *o, const struct form *form, const char *value)
+{
+  void *field = (char *)o + form->at;
+  uint64_t time;
+
+  if (!value || (!value[0] && form->kind != TEXT_OR_EMPTY))
+    return options_refuse (o, "%s takes a value", form->name);
+  if (form->kind == POOL)
+    return take_pools (o, value);
+  if (form->kind == TEXT || form->kind == TEXT_OR_EMPTY)
+    *(const char **)field = value;
+  else if (tl_typed_seconds (&time, value,
+                             form->kind == SECONDS ? 0 : TL_TYPED_SECOND,
+                             999999 * TL_TYPED_SECOND))
+    *(int64_t *)field = (int64_t)(time / 1000);
+  else
+    return options_refuse (o, "%s %s: expected seconds from %d to 999999",
+                           form->name, value, form->kind != SECONDS);
+  return -1;
+}
+
+/* **WORD begins with a dash.  Advances *WORD over a value. */
+static int
+take_option (struct options *o, char ***word)
+{
+  const char *text = **word;
+  size_t length = strcspn (text, "=");
+
+  if (strcmp (text, "-h") == 0 || strcmp (text, "--help") == 0)
+    return help (o);
+  for (const struct form *f = forms; f < forms + FORMS; f++) {
+    if (!(f->programs & 1U << o->program) || strlen (f->name) != length ||
+        strncmp (f->name, text, length) != 0)
+      continue;
+    if (f->kind != FLAG)
+      return take_value (o, f, text[length] ? text + length + 1 : *++*word);
+    if (text[length])
+      return options_refuse (o, "%s takes no value", f->name);
+    *((bool *)o + f->at) = true;
+    return -1;
+  }
+  return options_refuse (o, "there is no option %.*s", (int)length, text);
+}
+
+static const char *
+from_environment (const char *given, const char *name)
+{
+  const char *value = getenv (name);
+
+  return given || !value || !value[0] ? given : value;
+}
+
+static int
+check (struct options *o)
+{
+  if (o->notify) {
+    o->volume = from_environment (o->volume, "TWINLOG_VOLUME");
+    o->control = from_environment (o->control, "TWINLOG_CONTROL");
+  }
+  if (!o->volume)
+    return options_refuse (o, "which volume?");
+  if (!tl_name_valid (o->volume))
+    return options_refuse (o, "\"%s\" is not the name of a volume", o->volume);
+  if (o->fenced && o->fence)
+    return options_refuse (o, "--fence and --fenced exclude each other");
+  if (o->take && o->other)
+    return options_refuse (o, "--take and --other exclude each other");
+  if (o->follow && o->leave)
+    return options_refuse (o, "--follow and --leave exclude each other");
+  if (o->program == PROGRAM_POOLS && !o->follow && !o->leave)
+    return options_refuse (o, "--follow or --leave?");
+  return -1;
+}
+
+int
+options_parse (struct options *o, char **argv)
+{
+  const char *control = o->control;
+  int status = -1;
+
+  o->program = PROGRAM_FAILOVER;
+  while (!argv[0] || strcmp (argv[0], programs[o->program].word) != 0)
+    if (o->program++ == PROGRAM_POOLS)
+      return command_complain (TL_USAGE, "takeover is run by twinlog-failover, "
+                                         "twinlog-move and twinlog-pools; see "
+                                         "twinlog-pools(1)");
+  o->name = programs[o->program].name;
+  o->words = argv + 1;
+  o->search = "/dev/disk/by-id";
+  o->share = ZFS_SHARE;
+  o->timeout = 30000;
+  o->control = NULL;
+  for (char **word = o->words; status == -1 && *word; word++)
+    if (**word == '-')
+      status = take_option (o, &word);
+    else if (o->volume)
+      status = options_refuse (o, "there is one volume, not %s and %s",
+                               o->volume, *word);
+    else
+      o->volume = *word;
+  status = status == -1 ? check (o) : status;
+  o->control_given = o->control != NULL;
+  o->control = o->control ?: control;
+  return status;
+}

@@ -1,0 +1,328 @@
+/* Which pools have their log on the volume, and where they are (T8). */
+#include "takeover/machine.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define KSTAT "/proc/spl/kstat/zfs"
+
+int
+pools_add (struct machine *m, uint64_t guid, const char *name)
+{
+  unsigned p = 0, *n = &m->facts.n_pools;
+
+  while (p < *n && (guid && m->pools[p].is.guid
+                        ? m->pools[p].is.guid != guid
+                        : strcmp (m->pools[p].is.name, name) != 0))
+    p++;
+  if (p == POOLS_MAX)
+    return -1;
+  if (p == *n) {
+    m->pools[p] = (struct pool){0};
+    m->pool_facts[(*n)++] = (struct tl_pool_facts){0};
+  }
+  if (guid)
+    m->pools[p].is.guid = guid;
+  snprintf (m->pools[p].is.name, POOL_NAME_SIZE, "%s", name);
+  m->facts.pools = m->pool_facts;
+  return (int)p;
+}
+
+void
+pools_remove (struct machine *m, unsigned p)
+{
+  unsigned after = --m->facts.n_pools - p;
+
+  free (m->pools[p].is.disks);
+  free (m->pools[p].is.leaves);
+  free (m->pools[p].mounted);
+  memmove (&m->pools[p], &m->pools[p + 1], after * sizeof *m->pools);
+  memmove (&m->pool_facts[p], &m->pool_facts[p + 1],
+           after * sizeof *m->pool_facts);
+}
+
+static void
+remove_all (struct machine *m)
+{
+  while (m->facts.n_pools > 0)
+    pools_remove (m, 0);
+}
+
+/* zpool list -H -o PROPERTY NAME, into VALUE; its exit status. */
+static int
+ask (const struct machine *m, const char *property, const char *name,
+     char value[32])
+{
+  struct run run = {.argv = (const char *[]){"zpool", "list", "-H", "-o",
+                                             property, name, NULL},
+                    .limit = m->options.timeout,
+                    .patient = true,
+                    .stderr_apart = true};
+
+  run_one (&run);
+  snprintf (value, 32, "%.*s",
+            run.status == 0 ? (int)strcspn (run.output, "\n") : 0, run.output);
+  run_clear (&run);
+  return run.status;
+}
+
+uint64_t
+pool_guid (const struct machine *m, const char *name)
+{
+  char value[32];
+
+  ask (m, "guid", name, value);
+  return strtoull (value, NULL, 10);
+}
+
+static bool
+is_named (const struct scan *scan, const char *name)
+{
+  for (unsigned i = 0; scan && i < scan->n; i++)
+    if (strcmp (scan->pools[i].name, name) == 0)
+      return true;
+  return false;
+}
+
+/* Blanks separate names, unless the whole value is the name of a pool that is
+ * imported, or that the labels of the LOG name.
+ */
+static void
+add_typed (struct machine *m, const struct scan *log)
+{
+  char name[POOL_NAME_SIZE], value[32];
+
+  for (unsigned i = 0; i < m->options.n_pools; i++) {
+    const char *text = m->options.pools[i];
+
+    if (strchr (text, ' ') && isalpha ((unsigned char)text[0]) &&
+        (is_named (log, text) || ask (m, "health", text, value) == 0))
+      pools_add (m, 0, text);
+    else
+      while (options_next_pool (&text, name))
+        pools_add (m, 0, name);
+  }
+}
+
+void
+pools_add_typed (struct machine *m)
+{
+  add_typed (m, NULL);
+}
+
+/* Does LINE name DEVICE, or a partition: DEVICE, then PART and a number? */
+static bool
+names_device (const char *line, const char *device, const char *part)
+{
+  const char *end = strstr (line, device);
+
+  if (!end)
+    return false;
+  end += strlen (device);
+  if (strncmp (end, part, strlen (part)) == 0)
+    end += strlen (part) + strspn (end + strlen (part), "0123456789");
+  return !*end || isspace ((unsigned char)*end);
+}
+
+/* The kernel knows the pools even if the device is dead. */
+bool
+pools_add_imported (struct machine *m, char **listing)
+{
+  struct run run = {.argv = (const char *[]){"zpool", "status", "-LP", NULL},
+                    .limit = m->options.timeout,
+                    .patient = true,
+                    .stderr_apart = true};
+  char *real = realpath (m->log_device, NULL), *rest, *line;
+  const char *name = NULL;
+  bool told = run_one (&run) == 0;
+
+  if (listing)
+    *listing = strdup (run.output);
+  for (rest = run.output; told && (line = strsep (&rest, "\n"));) {
+    line += strspn (line, " \t");
+    if (strncmp (line, "pool: ", 6) == 0)
+      name = line + 6;
+    else if (name && (names_device (line, m->log_device, "-part") ||
+                      (real && names_device (line, real, "p"))))
+      pools_add (m, 0, name);
+  }
+  free (real);
+  run_clear (&run);
+  return told;
+}
+
+/* Drop the pools that the LOG does not name. */
+static void
+keep_labelled (struct machine *m, const struct scan *log)
+{
+  for (unsigned p = m->facts.n_pools; p-- > 0;) {
+    unsigned i = 0;
+
+    while (i < log->n && log->pools[i].guid != m->pools[p].is.guid)
+      i++;
+    if (i == log->n)
+      pools_remove (m, p);
+  }
+}
+
+/* With --pool the labels only tell two pools of one name apart. */
+enum tl_result
+pools_read_log (struct machine *m)
+{
+  struct scan log = {0};
+  char why[DISK_WHY];
+
+  if (!m->all_pools && m->facts.n_pools == 0)
+    return TL_RESULT_DONE;
+  if (!scan_log (m->log_device, m->options.timeout, &log, why) && m->all_pools)
+    return fail (m, TL_FAILED, "cannot read the ZFS labels of the volume: %s",
+                 why);
+  if (m->all_pools)
+    keep_labelled (m, &log);
+  else {
+    remove_all (m);
+    add_typed (m, &log);
+  }
+  for (unsigned i = 0; i < log.n; i++) {
+    bool wanted = m->all_pools;
+    int p;
+
+    for (unsigned k = 0; k < m->facts.n_pools; k++)
+      wanted = wanted || strcmp (m->pools[k].is.name, log.pools[i].name) == 0;
+    p = wanted ? pools_add (m, log.pools[i].guid, log.pools[i].name) : -1;
+    if (p != -1) {
+      m->pools[p].is.log_label = log.pools[i].log_label;
+      m->pools[p].is.txg = log.pools[i].txg;
+      memcpy (m->pools[p].is.hostname, log.pools[i].hostname, POOL_NAME_SIZE);
+    }
+  }
+  scan_clear (&log);
+  return TL_RESULT_DONE;
+}
+
+const char *
+pool_import_lock (const struct machine *m, unsigned p)
+{
+  static char suffix[POOL_NAME_SIZE];
+
+  snprintf (suffix, sizeof suffix, "import.%.128s", m->pools[p].is.name);
+  for (char *c = suffix; *c; c++)
+    if (*c == '/')
+      *c = '_';
+  return suffix;
+}
+
+/* Another pool may have its name.  If zpool cannot tell, assume none has. */
+static bool
+is_this_pool (const struct machine *m, const struct pool *pool)
+{
+  uint64_t guid = pool->is.guid ? pool_guid (m, pool->is.name) : 0;
+
+  return guid == 0 || guid == pool->is.guid;
+}
+
+/* The kernel's statistics answer while zpool hangs, but have no GUID. */
+static bool
+is_imported (const struct machine *m, struct pool *pool, bool quick)
+{
+  const char *name = pool->is.name;
+  struct stat st;
+
+  if (access (host_path (KSTAT), F_OK) == -1) {
+    int status = quick ? !pool->listed : ask (m, "health", name, pool->health);
+
+    return status != 1 && status != RUN_MISSING &&
+           (quick || is_this_pool (m, pool));
+  }
+  if (stat (host_path (KSTAT "/%s", name), &st) == -1) {
+    pool->checked = 0;
+    return false;
+  }
+  if (!quick && pool->checked != st.st_ino) {
+    pool->namesake = !is_this_pool (m, pool);
+    pool->checked = st.st_ino;
+  }
+  host_line (host_path (KSTAT "/%s/state", name), pool->health,
+             sizeof pool->health);
+  return pool->checked != st.st_ino || !pool->namesake;
+}
+
+void
+pool_look (struct machine *m, unsigned p, bool quick)
+{
+  struct tl_pool_facts *facts = &m->pool_facts[p];
+  struct pool *pool = &m->pools[p];
+  /* First: an import that ends in between is then seen as imported. */
+  bool importing = host_is_locked (m->options.volume, pool_import_lock (m, p));
+
+  if (is_imported (m, pool, quick) && !(importing && quick))
+    facts->place = TL_POOL_HERE;
+  else
+    facts->place = importing ? TL_POOL_IMPORTING : TL_POOL_AWAY;
+  facts->suspended = facts->place == TL_POOL_HERE &&
+                     (strcmp (pool->health, "SUSPENDED") == 0 ||
+                      strcmp (pool->health, "FAULTED") == 0 ||
+                      strcmp (pool->health, "UNAVAIL") == 0);
+  facts->claim = tl_takeover_claim (&m->facts.node, facts);
+}
+
+void
+pool_add_disk (struct machine *m, unsigned p, const struct disk *disk,
+               const struct tl_leaf *leaf)
+{
+  struct labelled *is = &m->pools[p].is;
+  unsigned n = is->n;
+
+  *APPEND (is->disks, n) = *disk;
+  *APPEND (is->leaves, is->n) = *leaf;
+  m->pool_facts[p].leaves = is->leaves;
+  m->pool_facts[p].n_leaves = is->n;
+}
+
+/* By its GUID; else by its name, if only one pool has that. */
+static const struct labelled *
+find (const struct scan *scan, const struct labelled *wanted)
+{
+  const struct labelled *found = NULL;
+
+  for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
+    if (l->guid && (wanted->guid ? l->guid == wanted->guid
+                                 : strcmp (l->name, wanted->name) == 0)) {
+      if (found)
+        return NULL;
+      found = l;
+    }
+  return found;
+}
+
+bool
+pool_take_disks (struct machine *m, unsigned p, const struct scan *scan)
+{
+  struct pool *pool = &m->pools[p];
+  const struct labelled *found = find (scan, &pool->is);
+  bool complete = found != NULL;
+
+  m->pool_facts[p].n_leaves = pool->is.n = 0;
+  /* The log's label counts if this machine sees no disk with a newer one. */
+  m->pool_facts[p].label =
+      found && found->txg >= pool->is.txg ? found->label : pool->is.log_label;
+  if (!found)
+    return false;
+  pool->is.guid = found->guid;
+  memcpy (pool->is.hostname, found->hostname, sizeof found->hostname);
+  for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
+    for (unsigned i = 0; i < l->n; i++) {
+      bool own = l == found;
+
+      for (unsigned k = 0; l->guid == 0 && k < pool->n_spares; k++)
+        own = own || pool->spares[k] == l->disks[i].guid;
+      if (own)
+        pool_add_disk (m, p, &l->disks[i], &l->leaves[i]);
+      complete = complete && (!own || l->leaves[i].found);
+    }
+  return complete;
+}

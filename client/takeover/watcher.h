@@ -1,0 +1,73 @@
+/* The watcher of twinlog-pools --follow.  It never waits for zpool: workers and
+ * the survey are processes of their own.
+ */
+#ifndef TWINLOG_CLIENT_TAKEOVER_WATCHER_H
+#define TWINLOG_CLIENT_TAKEOVER_WATCHER_H
+
+#include "takeover/machine.h"
+
+/* Times are those of clock_milliseconds; 0: never, or not now. */
+struct watcher {
+  struct machine *m;
+  int64_t now;
+
+  pid_t worker;
+  enum tl_goal worker_goal;
+  int worker_fd;
+  bool primary, tried; /* the node is Primary; a worker has ended since then */
+  bool unserved;       /* the last worker has left something for another */
+  bool incomplete;     /* ... or something that only an operator can add */
+  bool withdrawn;      /* the services were stopped */
+  int64_t retry_at, retry_pause;
+  int64_t primary_lost_at;
+
+  pid_t surveyor;
+  int survey_fd;
+  bool surveyed; /* at least once */
+  bool scan_wanted;
+  bool survey_stale; /* an attempt ran beside it */
+  int64_t survey_at, survey_began, scanned_at;
+  uint64_t surroundings; /* changes when a pool or a user of the log comes */
+  json_t *survey;        /* the last one */
+
+  int64_t keys_at, silent_since, suspended_since;
+  int64_t link_down_since;
+  bool link_was_up, link_down;
+
+  int64_t reset_at; /* seconds of the calendar: the last reset by T4 */
+  char *stored;     /* the content of the claims file */
+  int64_t report_at;
+};
+
+/* ---- survey.c ---- */
+
+/* Start a survey if one is due, and take its result if one has ended. */
+void survey_turn (struct watcher *w);
+
+/* ---- claims.c: the pools that the machine knows, across a reboot ---- */
+
+void claims_load (struct watcher *w);
+
+/* If they have changed; durably.  False if that failed. */
+bool claims_store (struct watcher *w);
+
+/* ---- report.c ---- */
+
+/* Learn the pools from the machine that serves them. */
+void report_read (struct watcher *w);
+
+/* Tell the node, and through it the peer machine, what comes NEXT. */
+void report_send (struct watcher *w, struct tl_decision next);
+
+/* GUIDs are text in JSON, whose numbers have 53 bits. */
+json_t *report_number (uint64_t number);
+uint64_t report_number_of (const json_t *text);
+
+/* A pool's GUID, name, layout and spares; and the reverse: its index, or -1. */
+json_t *report_pool (const struct pool *pool);
+int report_take_pool (struct machine *m, const json_t *entry);
+
+/* Forget the pools that are not in LIST, unless they are on this machine. */
+void report_keep_pools (struct machine *m, const json_t *list);
+
+#endif
