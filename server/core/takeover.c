@@ -112,12 +112,12 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
     return t->dry_run && pool->stage != TL_FENCE_BEGINS
                ? decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE)
                : takeover_fence_next (pool);
-  /* With F6 an old winner that woke may have had the pool despite the claim. */
-  if (claim_holds (&t->node, pool->claim) &&
-      (t->fence == TL_FENCE_OFF || !t->peer_reports))
-    return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
+  /* No claim counts with F6: an old winner that wakes imports without a view.
+   */
   if (t->fence == TL_FENCE_COMMAND)
     return import_by_command (t, pool);
+  if (claim_holds (&t->node, pool->claim))
+    return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   /* Without any label the import fails, and zpool says why. */
   if (pool->label != TL_LABEL_ACTIVE || (t->dry_run && t->goal == TL_GOAL_TAKE))
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);

@@ -76,15 +76,13 @@ START_TEST (idle_peer_stays_on)
 }
 END_TEST
 
-START_TEST (report_overrules_the_claim)
+/* An old winner may have powered this machine off, and be importing. */
+START_TEST (claim_is_no_fence)
 {
-  begin_command (primary_of_two);
+  begin_command (primary_alone ());
   pools[0].claim = t.node.view;
-  next_is (IMPORT);
-  t.peer_reports = true;
-  next_is (CONFIRM);
-  t.peer_idle = true;
-  next_is (IMPORT_FORCED);
+  does (CONFIRM);
+  next_is (POWER_OFF);
 }
 END_TEST
 
@@ -331,7 +329,7 @@ END_TEST
 
 UNIT_MAIN ("takeover", confirm_then_power_then_import,
            failed_fence_ends_the_attempt, powers_off_once_in_a_view,
-           idle_peer_stays_on, report_overrules_the_claim,
+           idle_peer_stays_on, claim_is_no_fence,
            spares_the_copy_of_another_volume, label_decides,
            claim_ends_with_the_peers_turn, one_pool_fails, primary_that_lives,
            primary_returns_in_the_grace, arbiter_before_power,
