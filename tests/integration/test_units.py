@@ -181,6 +181,8 @@ def test_stop_outlasts_move():
 def test_agent_exits():
     """The pools leave only if the agent is stopped, not if it has exited."""
     pair.equal(setting('twinlog-pools@.service', 'Restart'), 'always', 'policy')
+    pair.equal(setting('twinlog-pools@.service', 'KillMode'), 'process',
+               'a restart must not wait for a zpool that hangs')
     line = setting('twinlog-pools@.service', 'ExecStop')
     for old, new in (('$OPTIONS', '--share "a b"'), ('$$', '$'),
                      ('twinlog-pools', 'printf [%s]')):
