@@ -199,7 +199,7 @@ def disk_is_replaced(service):
     active, new = service.active, scsi.by_id(3)
     active.wait(f'test -b {new}')
     active.run(f'zpool replace -w tank {new}-part1 {new} &&'
-               f' twinlog-arbiter-disk add {VOLUME}')
+               f' twinlog-arbiter-disk add {VOLUME} {new}-part9')
     service.standby.run(f'blockdev --rereadpt {new} && udevadm settle')
     for machine in service.site.nodes:
         equal(arbiter_status(machine), 0, 'status of the arbiter')

@@ -56,10 +56,12 @@ def configure(machine, volume=VOLUME, port=10810, luns=LUNS, **changes):
 
 
 def create_pool(machine, name='tank', luns=LUNS):
-    """Of whole disks, without a log."""
+    """Of whole disks, without a log.  A slow zed would see the partitions
+    disappear during their creation, and remove a disk from the new pool."""
     kind = 'raidz1' if len(luns) > 2 else ''
-    machine.run(f'zpool create -o ashift=12 -o cachefile=none "{name}" {kind}'
-                f' {disks(luns)}')
+    machine.run('systemctl stop zfs-zed && zpool create -o ashift=12'
+                f' -o cachefile=none "{name}" {kind} {disks(luns)} &&'
+                ' udevadm settle && zpool events -c && systemctl start zfs-zed')
 
 
 def create_volume(machine, volume=VOLUME):
@@ -89,6 +91,7 @@ def set_up(site, **changes):
     site.a.run(f'zpool add tank log {storage.NAME}')
     await_service(site.a)
     await_pair(site.a)
+    check(storage.pool_is_healthy(site.a), 'the pool is healthy')
 
 
 def status(machine, volume=VOLUME):
