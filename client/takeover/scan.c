@@ -254,7 +254,7 @@ name_disk (const struct names *names, const struct name *device,
   const struct name *best = best_name (names, device, seen->label.path);
   struct name whole = *device;
 
-  memcpy (seen->disk.path, best->path, sizeof best->path);
+  memcpy (seen->disk.path, (best ? best : device)->path, sizeof best->path);
   if (!is_file (device))
     whole.block = block_whole (device->block);
   if ((best = best_name (names, &whole, "")) != NULL)

@@ -5,6 +5,7 @@ fuzz_targets = {
   'ballot': {},
   'config': {'wraps': ['access', 'getgrnam', 'getpwnam', 'if_nametoindex']},
   'control': {'wraps': ['accept4', 'tl_reload_begin', 'tl_step', 'tl_turn']},
+  'disks': {'needs': [client_dep, labels_dep]},
   'frames': {'wraps': ['tl_send_and_unlock', 'tl_step', 'tl_store_reserve']},
   'fs_probe': {},
   'hello': {},
@@ -27,9 +28,9 @@ fuzz_needs = declare_dependency(dependencies: [ballot_dep, parameters_dep,
 fuzz_common = static_library('fuzz', 'fuzz.c', dependencies: fuzz_needs)
 
 foreach name, target : fuzz_targets
+  needs = [fuzz_needs] + target.get('needs', [])
   # Every build compiles them; only that of scripts/fuzz has libFuzzer.
-  compiled = static_library('fuzz-' + name, name + '.c',
-    dependencies: fuzz_needs)
+  compiled = static_library('fuzz-' + name, name + '.c', dependencies: needs)
   if '-fsanitize=fuzzer-no-link' in get_option('c_args')
     arguments = ['-fsanitize=fuzzer']
     foreach function : ['tl_now'] + target.get('wraps', [])
@@ -38,6 +39,6 @@ foreach name, target : fuzz_targets
     # What only drives the code under test does not guide the search.
     executable(name, target.get('sources', []),
       c_args: '-fno-sanitize=fuzzer-no-link', link_args: arguments,
-      link_whole: [compiled, fuzz_common], dependencies: fuzz_needs)
+      link_whole: [compiled, fuzz_common], dependencies: needs)
   endif
 endforeach

@@ -5,32 +5,15 @@
  *   twinlog-disks LIMIT supported|read|register|preempt|reserve|clear
  *                 OWN PEER DISK...
  *
- * A DISK that begins with "-" is not used.  TWINLOG_KIND=multipath or nvme
- * overrides what sysfs says about a disk.
+ * A DISK that begins with "-" is not used.
  */
 #include "takeover/disks.h"
 #include "clock.h"
 #include "takeover/allocate.h"
-#include "takeover/block.h"
 
 #include <inttypes.h>
 #include <jansson.h>
 #include <string.h>
-
-/* NOLINTBEGIN(*-reserved-identifier,cert-dcl*) */
-enum block_kind __real_block_kind (const char *path);
-enum block_kind __wrap_block_kind (const char *path);
-
-enum block_kind
-__wrap_block_kind (const char *path)
-{
-  const char *kind = getenv ("TWINLOG_KIND");
-
-  return kind == NULL                 ? __real_block_kind (path)
-         : strcmp (kind, "nvme") == 0 ? BLOCK_NVME
-                                      : BLOCK_MULTIPATH;
-}
-/* NOLINTEND(*-reserved-identifier,cert-dcl*) */
 
 static json_t *
 pools_json (struct scan *scan)

@@ -68,7 +68,7 @@ integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',
 
 integration_depends = [plugin, twinlog, twinlog_serve, twinlog_unit]
 integration_depends += executable('twinlog-disks', 'disks.c',
-  link_args: '-Wl,--wrap=block_kind', dependencies: client_dep)
+  dependencies: client_dep)
 integration_depends += [twinlog_arbiter_disk, twinlog_arbiter_seed,
   twinlog_arbiter_test, shared_module('faulty-disk', 'faulty_disk.c',
     override_options: 'b_sanitize=none')]

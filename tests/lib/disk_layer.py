@@ -37,10 +37,11 @@ class Side:
         return self.call(command, f'{KEYS[self.name]:x}', f'{KEYS[peer]:x}',
                          *self.disks, limit=limit)
 
-    def expect(self, command, result='done'):
+    def expect(self, command, *results):
         answers = self.send(command)
-        equal([answer['result'] for answer in answers],
-              [result] * len(self.disks), f'{self.name}: {command}: {answers}')
+        equal([answer['result'] in (results or ('done',))
+               for answer in answers],
+              [True] * len(self.disks), f'{self.name}: {command}: {answers}')
 
     def sees(self, keys):
         """KEYS is "HOLDER: KEY...", such as "self: own peer"."""
@@ -49,12 +50,14 @@ class Side:
               [keys] * len(self.disks), f'{self.name} reads {answers}')
 
 
-def take_and_give_back(a, b, writes):
-    """F1, F3 and F5, for every kind of disk.  WRITES(SIDE) tries the disks."""
+def take_and_give_back(a, b, writes, keyless=('refused',)):
+    """F1, F3 and F5, for every kind of disk.  WRITES(SIDE) tries the disks.
+    KEYLESS has the results that a side without a key may get.
+    """
     equal(a.send('supported'), [], 'what the disks lack')
     a.sees('none:')
-    for command in ('reserve', 'preempt', 'clear'):
-        a.expect(command, 'refused')
+    for command in ('preempt', 'reserve', 'clear'):
+        a.expect(command, *keyless)
     for command in ('register', 'register', 'reserve', 'reserve'):
         a.expect(command)
     a.expect('preempt', 'refused')
@@ -70,7 +73,7 @@ def take_and_give_back(a, b, writes):
     b.sees('self: own')
     a.sees('peer: peer')
     for command in ('preempt', 'reserve', 'clear'):
-        a.expect(command, 'refused')
+        a.expect(command, *keyless)
     check(writes(b) and not writes(a), 'only b can write')
 
     a.expect('register')

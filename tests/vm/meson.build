@@ -4,6 +4,7 @@
 # `meson test --suite vm`; `scripts/run-tests` without `--all` runs plug.
 agent = executable('twinlog-agent', 'agent.c')
 nfs_writer = executable('nfs-writer', 'nfs-writer.c')
+nvme_mock = shared_module('nvme-mock', 'nvme_mock.c', name_prefix: '')
 tsc = executable('tsc', 'tsc.c')
 
 vm_tests = {
@@ -14,6 +15,7 @@ vm_tests = {
   'confined': 3600,
   'debian': 3600,
   'debian_upgrade': 3600,
+  'disks': 2400,
   'double_crash': 1800,
   'lab': 3600,
   'log_gone': 1800,

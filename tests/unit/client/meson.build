@@ -1,5 +1,8 @@
-foreach name : ['arguments', 'control', 'help', 'live', 'metrics', 'run',
-  'show', 'size']
+labels_dep = declare_dependency(compile_args: '-DLABELS="@0@/labels"'.format(
+  meson.current_source_dir()))
+
+foreach name : ['answers', 'arguments', 'control', 'help', 'labels', 'live',
+  'metrics', 'run', 'show', 'size']
   unit_programs += {'client-' + name: executable('test_' + name,
-    'test_' + name + '.c', dependencies: [unit_dep, client_dep])}
+    'test_' + name + '.c', dependencies: [unit_dep, client_dep, labels_dep])}
 endforeach

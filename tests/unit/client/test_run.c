@@ -186,5 +186,38 @@ START_TEST (patience_for_work)
 }
 END_TEST
 
-UNIT_MAIN ("run", results, inherits_nothing, user, daemon_does_not_delay,
-           all_at_once, killed_and_reaped, left_running, patience_for_work)
+static bool
+count_down (struct run *run)
+{
+  int *left = run->context;
+
+  ck_assert_uint_eq (run->length, 3); /* only this program's */
+  return --*left > 0;
+}
+
+/* With one at a time, no program finds the directory of another. */
+START_TEST (sequences)
+{
+  const char *const *argv =
+      SHELL ("mkdir \"$0\" && rmdir \"$0\" && printf 'a\\0b'", unit_path ("d"));
+  int left[] = {3, 1, 2};
+  struct run runs[3];
+
+  for (int i = 0; i < 3; i++)
+    runs[i] =
+        (struct run){.argv = argv, .then = count_down, .context = &left[i]};
+  run_some (runs, 3, 1);
+  for (int i = 0; i < 3; i++) {
+    ck_assert (left[i] == 0 && runs[i].status == 0);
+    run_clear (&runs[i]);
+  }
+  left[0] = INT_MAX; /* the limit is for all of them */
+  runs[0].limit = 100;
+  ck_assert_int_eq (run_one (&runs[0]), RUN_HUNG);
+  run_clear (&runs[0]);
+}
+END_TEST
+
+UNIT_MAIN ("run", results, sequences, inherits_nothing, user,
+           daemon_does_not_delay, all_at_once, killed_and_reaped, left_running,
+           patience_for_work)

@@ -1,0 +1,179 @@
+/* What the takeover reads from disks and their programs.  The first byte of an
+ * input chooses: the bytes of a ZFS label; the labels of several devices, as
+ * zdb prints them, each ended by a NUL; or an answer about reservations.
+ */
+#include "fuzz.h"
+
+#include "takeover/answers.h"
+#include "takeover/labels.h"
+
+enum kind { BYTES, TEXTS, ANSWER, KINDS };
+
+#define DEVICES 8
+
+static void
+check_pool (const struct labelled *pool, const struct sighting *seen,
+            unsigned n)
+{
+  bool exported = false;
+
+  for (unsigned i = 0; i < pool->n; i++) {
+    HOLDS (pool->leaves[i].found == (pool->disks[i].path[0] != '\0'));
+    HOLDS (pool->guid != 0 || pool->leaves[i].needed == 0);
+    for (unsigned j = 0; j < i; j++)
+      HOLDS (pool->disks[i].guid != pool->disks[j].guid);
+  }
+  for (const char *at = pool->name; *at; at++)
+    HOLDS ((unsigned char)*at >= ' ');
+  if (pool->label != TL_LABEL_EXPORTED)
+    return;
+  /* One of its own disks says so, and no label that is as new disagrees. */
+  for (const struct sighting *at = seen; at < seen + n; at++)
+    if (at->label.pool_guid == pool->guid && at->label.txg >= pool->txg) {
+      exported |= at->label.state == LABEL_EXPORTED && !at->label.log;
+      HOLDS (at->label.state != LABEL_ACTIVE || at->label.log);
+    }
+  HOLDS (exported);
+}
+
+static void
+try_texts (const char *text, size_t length)
+{
+  static struct sighting seen[DEVICES];
+  struct scan scan;
+  unsigned n = 0;
+
+  for (const char *at = text; at < text + length && n < DEVICES;
+       at += strlen (at) + 1)
+    if (label_parse (at, &seen[n].label) == LABEL_FOUND) {
+      HOLDS (!seen[n].label.log || seen[n].label.needed == 0);
+      seen[n++].disk = (struct disk){.path = "disk"};
+    }
+  labels_assemble (seen, n, &scan);
+  for (unsigned i = 0; i < scan.n; i++)
+    check_pool (&scan.pools[i], seen, n);
+  scan_clear (&scan);
+  while (n > 0)
+    label_clear (&seen[--n].label);
+}
+
+static void
+try_bytes (const struct tl_reader *in)
+{
+  char *text;
+  size_t length;
+  FILE *out = open_memstream (&text, &length);
+  bool printed = label_print (in->at, in->left, out);
+
+  HOLDS (fclose (out) == 0 && strlen (text) == length);
+  /* No string can forge a heading. */
+  HOLDS (strstr (text, "\nLABEL") == NULL);
+  if (printed)
+    try_texts (text, length);
+  free (text);
+}
+
+static bool
+same (struct tl_keys_facts a, struct tl_keys_facts b)
+{
+  return a.holder == b.holder && a.own == b.own && a.peer == b.peer &&
+         a.stranger == b.stranger;
+}
+
+/* A refused answer changes nothing; the two machines read it as mirror images.
+ */
+static void
+try_answer (const char *text, const struct tl_reader *in)
+{
+  static answer_parser *const parsers[] = {
+      answer_sg_keys, answer_sg_holder, answer_mpath_keys, answer_mpath_holder};
+  static const struct reservation_keys keys[] = {{0xa, 0xb}, {0xb, 0xa}};
+  const struct tl_keys_facts before = {TL_HOLDER_STRANGER, true, true, true};
+  uint32_t generation;
+  bool capable;
+
+  for (size_t i = 0; i < COUNT (parsers) + 2; i++) {
+    struct tl_keys_facts facts[] = {before, before};
+
+    for (int side = 0; side < 2; side++)
+      if (i < COUNT (parsers)
+              ? !parsers[i](text, keys[side], &facts[side], &generation)
+              : !answer_nvme_report (in->at, in->left, i % 2, keys[side],
+                                     &facts[side]))
+        HOLDS (same (facts[side], before));
+    HOLDS (facts[0].own == facts[1].peer &&
+           facts[0].stranger == facts[1].stranger);
+    HOLDS ((facts[0].holder == TL_HOLDER_SELF) ==
+           (facts[1].holder == TL_HOLDER_PEER));
+  }
+  answer_sg_capable (text, &capable);
+  answer_nvme_capable (in->at, in->left, &capable);
+  answer_mpath_key_file (text);
+}
+
+void
+fuzz_one (struct tl_reader *in)
+{
+  enum kind kind = tl_get (in, 1) % KINDS;
+  char *text = calloc (1, in->left + 1);
+
+  HOLDS (text);
+  memcpy (text, in->at, in->left);
+  if (kind == BYTES)
+    try_bytes (in);
+  else if (kind == TEXTS)
+    try_texts (text, in->left);
+  else
+    try_answer (text, in);
+  free (text);
+}
+
+static void
+seed_label (const char *name)
+{
+  char path[4096], bytes[4096];
+  FILE *file;
+
+  snprintf (path, sizeof path, LABELS "/%s", name);
+  HOLDS ((file = fopen (path, "r")) != NULL);
+  seed_bytes (bytes, fread (bytes, 1, sizeof bytes, file));
+  seed_number (0, 1);
+  fclose (file);
+}
+
+void
+fuzz_seeds (void)
+{
+  static const char *const labels[] = {
+      "raidz2.txt", "draid.txt",   "log.txt",          "spare.txt",
+      "cache.txt",  "removed.txt", "differing-2.3.txt"};
+  static const char *const answers[] = {
+      "00 00 00 05 00 00 00 10  00 00 00 00 00 00 00 0b\n"
+      "00 00 00 00 00 05 00 00\n",
+      " 00     00 08 00 80 ea 01 00 00\n",
+      "  PR generation=0x5, \t2 registered keys follow:\n    0xb\n    0xa\n",
+      "  PR generation=0x5, Reservation follows:\n   Key = 0xb\n"
+      "  scope = LU_SCOPE, type = Write Exclusive, registrants only\n",
+      "  PR generation=0x5, there is NO reservation held \n",
+      "\treservation_key \"file\"\n"};
+  static const unsigned char report[128] = {
+      [4] = 3, [5] = 1, [26] = 1, [40] = 0xa, [66] = 1, [72] = 0xb};
+
+  seed_number (BYTES, 1);
+  seed_label ("raidz2.bytes");
+  seed_end ();
+  for (size_t i = 0; i < COUNT (labels); i++) {
+    seed_number (TEXTS, 1);
+    seed_label (labels[i]);
+    seed_label ("special.txt");
+    seed_end ();
+  }
+  for (size_t i = 0; i <= COUNT (answers); i++) {
+    seed_number (ANSWER, 1);
+    if (i < COUNT (answers))
+      seed_text (answers[i]);
+    else
+      seed_bytes (report, sizeof report);
+    seed_end ();
+  }
+}
