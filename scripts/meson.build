@@ -17,6 +17,10 @@ foreach script : ['twinlog-failover', 'twinlog-move', 'twinlog-pools']
     pointing_to: '..' / shared / script)
   install_symlink(script, install_dir: completions, pointing_to: 'twinlog')
 endforeach
+foreach program : ['disk', 'seed', 'test']
+  install_symlink('twinlog-arbiter-' + program, install_dir: completions,
+    pointing_to: 'twinlog')
+endforeach
 
 # udev and systemd look here where the prefix is /usr or /usr/local: all that
 # is in these folders.

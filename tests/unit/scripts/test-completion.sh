@@ -1,13 +1,13 @@
 #!/bin/bash
-# The bash completion offers what `twinlog --help` and the help of each command
-# say.
+# The bash completion offers what the --help of each program and command says.
 #
 # usage: test-completion.sh COMPLETION TWINLOG
 set -eu
 
 # shellcheck source=/dev/null
 . "$1"
-PATH=$(dirname "$2"):$PATH
+PATH=$(dirname "$2"):$PATH:$(dirname "$1")/..
+program=twinlog
 
 # compopt works only while bash itself completes.
 compopt() { :; }
@@ -16,13 +16,13 @@ compopt() { :; }
 offers() {
   local wanted=$1
   shift
-  COMP_WORDS=(twinlog "$@")
+  COMP_WORDS=("$program" "$@")
   COMP_CWORD=$#
   COMPREPLY=()
-  _twinlog twinlog "${COMP_WORDS[COMP_CWORD]}" "${COMP_WORDS[COMP_CWORD - 1]}" ||
-    true
+  _twinlog "$program" "${COMP_WORDS[COMP_CWORD]}" \
+    "${COMP_WORDS[COMP_CWORD - 1]}" || true
   [ "${COMPREPLY[*]}" = "$wanted" ] && return
-  echo "twinlog $*: offered \"${COMPREPLY[*]}\", not \"$wanted\"" >&2
+  echo "$program $*: offered \"${COMPREPLY[*]}\", not \"$wanted\"" >&2
   exit 1
 }
 
@@ -38,3 +38,20 @@ offers "$1" check "$1"
 offers "$1" bench --content "$1"
 offers "$1" status --control "$1"
 offers '' status "$1"
+
+program=twinlog-move
+offers '--config --control' --con
+offers "$1" --config "$1"
+
+program=twinlog-arbiter-disk
+offers 'init status add read cas' ''
+offers 'add' --timeout 5 a
+offers '--json' status --j
+offers "$1" --config "$1"
+offers "$1" init --config "$1"
+_twinlog_words() { echo "$1"; }
+offers 'VOLUME' init ''
+offers 'VOLUME DEV' add ''
+
+program=twinlog-arbiter-seed
+offers 'VOLUME' --force ''
