@@ -29,6 +29,7 @@ take_step (struct machine *m, struct tl_decision decision)
 {
   switch (decision.step) {
   case TL_STEP_SKIP:
+    m->obstacle = decision.reason;
     skip (m, decision);
     return TL_RESULT_DONE;
   case TL_STEP_CONFIRM:
@@ -124,6 +125,8 @@ attempt (struct machine *m, enum tl_goal goal)
     bool done;
 
     m->failure_status = TL_DONE;
+    if (decision.step == TL_STEP_WAIT || decision.step == TL_STEP_REFUSE)
+      m->obstacle = decision.reason;
     if (decision.step == TL_STEP_NOTHING || decision.step == TL_STEP_WAIT ||
         decision.step == TL_STEP_REFUSE)
       return decision;

@@ -69,8 +69,10 @@ fence_confirm (struct machine *m)
     return result;
   if (!config || !config->arbiter)
     return fail (m, TL_FAILED, "the node's configuration names no arbiter");
-  if (geteuid () == 0 && stat (config->state, &st) == 0)
+  if (geteuid () == 0 && stat (config->state, &st) == 0) {
     run.user = st.st_uid;
+    run.group = st.st_gid;
+  }
   snprintf (script, sizeof script, "exec %s \"$@\"", config->arbiter);
   snprintf (node, sizeof node, "TWINLOG_NODE=%s", config->node);
   if (run_aloud (&run) != 0)

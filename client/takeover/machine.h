@@ -85,6 +85,7 @@ struct machine {
   char missing[4096]; /* what is not served, for the last line */
   char failure[2048]; /* why a step failed */
   int failure_status;
+  enum tl_reason obstacle; /* why the core last refused a pool or an attempt */
   int64_t spent[TL_STEPS]; /* milliseconds */
 };
 

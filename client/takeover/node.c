@@ -240,7 +240,7 @@ node_configure (struct machine *m)
   const char *volume = m->options.volume;
   const char *file =
       m->options.config ?: host_path ("/etc/twinlog/%s.conf", volume);
-  char error[1024];
+  char error[1024], name[DEVICE_NAME_SIZE];
 
   tl_parameters_clear (&m->parameters);
   m->config = NULL;
@@ -258,7 +258,8 @@ node_configure (struct machine *m)
     snprintf (control, sizeof control, "%s", config->control);
     m->options.control = control;
   }
-  device_name_path (m->options.volume, m->log_device);
+  device_name_path (volume, name);
+  snprintf (m->log_device, sizeof m->log_device, "%s", host_path ("%s", name));
   node_look (m);
   m->facts.lossless =
       m->config && config->spool_lag == 0 && config->spool_required;

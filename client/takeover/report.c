@@ -136,7 +136,8 @@ report_send (struct watcher *w, struct tl_decision next)
     next = tl_takeover_advice (&m->facts.node, m->facts.fence);
   text = tl_reason_text (next.reason);
   if (next.reason == TL_BECAUSE_SERVES && (w->unserved || w->incomplete)) {
-    next = (struct tl_decision){TL_STEP_WAIT, TL_BECAUSE_NOT_SERVED, 0};
+    next = (struct tl_decision){TL_STEP_WAIT,
+                                w->obstacle ?: TL_BECAUSE_NOT_SERVED, 0};
     text = tl_reason_text (next.reason);
   }
   request =

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -155,16 +156,18 @@ take_text (int fd, size_t *length)
 }
 
 static bool
-become (uid_t user)
+become (uid_t user, gid_t group)
 {
   const struct passwd *entry;
 
   if (user == 0 || user == geteuid ())
     return true;
-  errno = ENOENT;
   entry = getpwuid (user);
-  return entry && initgroups (entry->pw_name, entry->pw_gid) == 0 &&
-         setgid (entry->pw_gid) == 0 && setuid (user) == 0;
+  if (entry)
+    group = entry->pw_gid;
+  return (entry ? initgroups (entry->pw_name, group) : setgroups (0, NULL)) ==
+             0 &&
+         setgid (group) == 0 && setuid (user) == 0;
 }
 
 static void
@@ -181,7 +184,7 @@ close_others (int keep)
 
 static _Noreturn void
 be_child (const struct run *run, const struct child *child,
-          const struct rlimit *files)
+          const struct rlimit *files, pid_t parent)
 {
   sigset_t none;
 
@@ -198,10 +201,14 @@ be_child (const struct run *run, const struct child *child,
 
   if (open ("/dev/null", O_RDONLY) != STDIN_FILENO)
     dprintf (STDERR_FILENO, "/dev/null: %m\n");
-  else if (!become (run->user))
+  else if (!become (run->user, run->group))
     dprintf (STDERR_FILENO, "%s: cannot run as user %u: %m\n", run->argv[0],
              (unsigned)run->user);
   else {
+    /* A reservation command must not outlive the lock of its caller. */
+    if (!run->patient &&
+        (prctl (PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid () != parent))
+      _exit (RUN_MISSING);
     if (run->env)
       putenv ((char *)run->env);
     if (run->function)
@@ -230,6 +237,7 @@ start (struct run *run, struct child *child, const struct rlimit *files)
   int64_t now = clock_milliseconds ();
   bool late =
       run->limit > 0 && !run->patient && now > child->started + run->limit;
+  pid_t parent = getpid ();
   sigset_t all, before;
   char **text;
   int error;
@@ -246,7 +254,7 @@ start (struct run *run, struct child *child, const struct rlimit *files)
       (!run->stderr_apart || (child->errors = new_output ()) >= 0))
     child->pid = fork ();
   if (child->pid == 0)
-    be_child (run, child, files);
+    be_child (run, child, files, parent);
   error = errno;
   sigprocmask (SIG_SETMASK, &before, NULL);
   if (child->pid > 0)

@@ -19,12 +19,14 @@ struct run {
   int64_t limit;           /* milliseconds; 0: none */
   /* With PATIENT, LIMIT is for doing nothing, and a program that computes or
    * waits for a disk gets ten times as long.  It is then left running, since a
-   * late import is better than half of one.  Any other program is killed.
+   * late import is better than half of one.  Any other program is killed, also
+   * when the caller dies.
    */
   bool patient;
   bool stderr_apart; /* standard error goes to ERRORS, not to OUTPUT */
   int keep_fd;       /* above 2: the program inherits this descriptor */
   uid_t user;        /* it runs as this user, with the user's groups */
+  gid_t group;       /* ... or this group, if the user has no name */
   const char *env;   /* one more NAME=VALUE */
   /* The child calls this instead of starting ARGV, and exits with the result.
    * It must write with dprintf, not through the buffers of stdio.

@@ -50,7 +50,10 @@ inform (const char *format, ...)
 
   FORMAT_INTO (text, format);
   control_clean (text, clean, sizeof clean);
-  fprintf (stderr, "%s: %s\n", speaker->name, clean);
+  if (in_journal && speaker->program == PROGRAM_POOLS)
+    fprintf (stderr, "%s\n", clean); /* the journal adds the name */
+  else
+    fprintf (stderr, "%s: %s\n", speaker->name, clean);
   if (!in_journal)
     syslog (LOG_NOTICE, "%s: %s", speaker->volume, clean);
 }

@@ -6,6 +6,10 @@
 
 #include "takeover/machine.h"
 
+/* Milliseconds. */
+#define KEYS_ALERT 1000 /* between two looks at the disks around a takeover */
+#define RETRY_FIRST 1000
+
 /* Times are those of clock_milliseconds; 0: never, or not now. */
 struct watcher {
   struct machine *m;
@@ -17,7 +21,10 @@ struct watcher {
   bool primary, tried; /* the node is Primary; a worker has ended since then */
   bool unserved;       /* the last worker has left something for another */
   bool incomplete;     /* ... or something that only an operator can add */
-  bool withdrawn;      /* the services were stopped */
+  bool exported;       /* a pool, by the attempt that holds the lock */
+  bool by_hand;        /* that attempt is not a worker */
+  enum tl_reason obstacle; /* ... and why */
+  bool withdrawn;          /* the services were stopped */
   int64_t retry_at, retry_pause;
   int64_t primary_lost_at;
 
@@ -38,6 +45,23 @@ struct watcher {
   char *stored;     /* the content of the claims file */
   int64_t report_at;
 };
+
+/* ---- look.c ---- */
+
+void look_all (struct watcher *w);
+void look_at_pools (struct watcher *w);
+
+/* Read the keys of the pools' disks, if that is due. */
+void look_at_disks (struct watcher *w);
+void forget_keys (struct tl_pool_facts *pool);
+
+/* ---- worker.c ---- */
+
+void start_worker (struct watcher *w, enum tl_goal goal);
+void reap_worker (struct watcher *w);
+
+/* What a worker does; its exit status. */
+int run_worker (struct machine *m, enum tl_goal goal);
 
 /* ---- survey.c ---- */
 

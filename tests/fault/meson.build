@@ -32,6 +32,7 @@ fault_tests = {
   'proxy': 240,
   'rejoin': 60,
   'replay': 90,
+  'reserving': 180,
   'split_brain': 90,
   'spool_disk': 180,
   'spool_last': 90,
@@ -45,6 +46,7 @@ fault_tests = {
   'swizzle': 600,
   'times': 900,
   'tools': 60,
+  'watching': 240,
 }
 fault_quick = ['clients', 'hot_restart', 'judge', 'kept_ram', 'loser',
   'nbd_rules', 'no_memory', 'options', 'rejoin', 'replay', 'split_brain',

@@ -20,6 +20,7 @@ integration_tests = {
   'failover': 600,
   'files': 60,
   'fio': 120,
+  'following': 180,
   'fs_warning': 60,
   'hints': 60,
   'metrics': 60,

@@ -1,0 +1,202 @@
+/* The facts of the watcher, gathered at each turn. */
+#include "takeover/watcher.h"
+#include "clock.h"
+
+#include <string.h>
+#include <time.h>
+
+/* Milliseconds. */
+#define KEYS_QUIET                                                             \
+  10000 /* between two looks at the disks of a healthy pair                    \
+         */
+#define RETRY_AFTER_MOVE 5000
+
+static uint64_t
+microseconds_since (const struct watcher *w, int64_t since)
+{
+  return since ? (uint64_t)(w->now - since) * 1000 : 0;
+}
+
+/* *SINCE is when the condition began to hold, or 0. */
+static void
+track (const struct watcher *w, int64_t *since, bool holds)
+{
+  if (!holds || !*since)
+    *since = holds ? w->now : 0;
+}
+
+static void
+look_at_node (struct watcher *w)
+{
+  struct machine *m = w->m;
+  const struct tl_node_facts was = m->facts.node, *is = &m->facts.node;
+  enum tl_fence fence = m->facts.fence;
+
+  node_look (m);
+  if (m->facts.fence != fence && !node_configure (m))
+    inform ("%s", m->failure);
+  if (!w->stored && m->keys.own)
+    claims_load (w);
+  if (is->presence == TL_NODE_SILENT)
+    return;
+  if (is->role == was.role && is->view == was.view &&
+      is->suspended == was.suspended && is->connected == was.connected)
+    return;
+  w->keys_at = 0;
+  if (is->role == TL_PRIMARY && (!w->primary || w->unserved)) {
+    w->retry_at = w->now;
+    w->retry_pause = RETRY_FIRST;
+  }
+  w->primary = is->role == TL_PRIMARY;
+  w->tried = w->tried && w->primary;
+  /* Scan the disks now, while the node waits for its turn to ask the arbiter.
+   */
+  if (is->connected)
+    w->primary_lost_at = 0;
+  else if (was.peer_role == TL_PRIMARY) {
+    w->primary_lost_at = w->now;
+    w->scan_wanted = true;
+    w->survey_at = 0;
+  }
+}
+
+void
+forget_keys (struct tl_pool_facts *pool)
+{
+  for (unsigned i = 0; i < pool->n_leaves; i++)
+    pool->leaves[i].read = false;
+}
+
+/* Keys that were read while the pool was elsewhere say nothing about now. */
+void
+look_at_pools (struct watcher *w)
+{
+  struct machine *m = w->m;
+  bool here = false, suspended = false;
+
+  for (unsigned p = 0; p < m->facts.n_pools; p++) {
+    struct tl_pool_facts *pool = &m->pool_facts[p];
+    enum tl_pool_place place = pool->place;
+
+    pool_look (m, p, true);
+    if (pool->place != place) {
+      forget_keys (pool);
+      w->keys_at = 0;
+    }
+    if (place == TL_POOL_HERE && pool->place == TL_POOL_AWAY && m->facts.busy &&
+        m->facts.fence != TL_FENCE_OFF)
+      w->exported = true;
+    /* A pool that got its log on the volume, or was imported by hand. */
+    if (pool->place != TL_POOL_HERE)
+      m->pools[p].served = false;
+    else if (m->pools[p].listed && !m->pools[p].served && !m->facts.busy) {
+      m->pools[p].served = true;
+      w->retry_at = w->now;
+    }
+    here = here || pool->place == TL_POOL_HERE;
+    suspended = suspended || pool->suspended;
+  }
+  track (w, &w->suspended_since, suspended);
+  m->facts.serving = here && !w->withdrawn;
+}
+
+/* A worker's fence changes the keys, and is not to be slowed down. */
+void
+look_at_disks (struct watcher *w)
+{
+  struct machine *m = w->m;
+  const struct tl_node_facts *node = &m->facts.node;
+  bool silent = false, alert = !node->connected && node->role != TL_PRIMARY;
+
+  if (m->facts.fence != TL_FENCE_RESERVATION || !m->keys.own ||
+      w->now < w->keys_at)
+    return;
+  for (unsigned p = 0; p < m->facts.n_pools; p++) {
+    struct tl_pool_facts *pool = &m->pool_facts[p];
+    bool away = pool->place == TL_POOL_AWAY, answers = pool->n_leaves == 0;
+
+    forget_keys (pool);
+    if (m->facts.busy && (away || node->role == TL_PRIMARY) && !node->suspended)
+      continue;
+    fence_disks (m,
+                 (struct tl_decision){TL_STEP_READ_KEYS, TL_BECAUSE_NONE, p});
+    for (unsigned i = 0; i < pool->n_leaves; i++) {
+      const struct tl_leaf *leaf = &pool->leaves[i];
+
+      answers = answers || leaf->read;
+      alert = alert || (leaf->read && leaf->keys.holder != TL_HOLDER_NONE &&
+                        node->connected);
+    }
+    silent = silent || (!away && !answers);
+    alert = alert || (!away && (node->role != TL_PRIMARY || node->suspended));
+  }
+  w->now = clock_milliseconds ();
+  track (w, &w->silent_since, silent);
+  w->keys_at = w->now + (alert || silent ? KEYS_ALERT : KEYS_QUIET);
+  look_at_pools (w);
+}
+
+/* T6.  The link must have been up while this machine served. */
+static void
+look_at_link (struct watcher *w)
+{
+  const struct machine *m = w->m;
+  char carrier[8];
+
+  w->link_down = false;
+  if (m->config && m->config->watch_link) {
+    host_line (host_path ("/sys/class/net/%s/carrier", m->config->watch_link),
+               carrier, sizeof carrier);
+    w->link_down = carrier[0] != '1';
+  }
+  w->link_was_up = m->facts.serving && (w->link_was_up || !w->link_down);
+  track (w, &w->link_down_since, w->link_was_up && w->link_down);
+}
+
+/* Serve again after an attempt has released the lock.  An operator may have
+ * added what was missing; or a move ended after its export, and this node stays
+ * Primary.  A unit that stops has ended before the retry.
+ */
+static void
+look_after_attempt (struct watcher *w)
+{
+  if (w->m->facts.busy) {
+    w->by_hand = !w->worker;
+    return;
+  }
+  if (w->exported ||
+      (w->by_hand && w->m->facts.serving && (w->incomplete || w->unserved)))
+    w->retry_at = w->now + RETRY_AFTER_MOVE;
+  w->exported = w->by_hand = false;
+}
+
+void
+look_all (struct watcher *w)
+{
+  struct tl_takeover *t = &w->m->facts;
+  uint64_t silent, suspended;
+  int64_t since_reset;
+
+  w->now = clock_milliseconds ();
+  reap_worker (w);
+  look_at_node (w);
+  /* After the node and before the pools: see "idle" in report.c. */
+  t->busy = w->worker || host_is_locked (w->m->options.volume, "lock");
+  report_read (w);
+  survey_turn (w);
+  look_at_pools (w);
+  look_after_attempt (w);
+  t->due = w->retry_at != 0 && w->now >= w->retry_at;
+  if (!t->due || t->node.role != TL_PRIMARY || t->serving || t->node.suspended)
+    look_at_disks (w);
+  look_at_link (w);
+  silent = microseconds_since (w, w->silent_since);
+  suspended = microseconds_since (w, w->suspended_since);
+  t->lost_for = silent > suspended ? silent : suspended;
+  t->link_down_for = microseconds_since (w, w->link_down_since);
+  /* A clock that was set back by more than an hour does not block T4. */
+  since_reset = time (NULL) - w->reset_at;
+  t->since_reset =
+      (uint64_t)(since_reset < 0 ? -since_reset : since_reset) * TL_SECOND_US;
+  claims_store (w);
+}

@@ -1,0 +1,108 @@
+/* The watcher's attempts, each in a process of its own. */
+#include "takeover/watcher.h"
+
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define RETRY_MOST 30000 /* milliseconds */
+
+int
+run_worker (struct machine *m, enum tl_goal goal)
+{
+  if (goal_begin (m) != TL_DONE)
+    return TL_FAILED;
+  if (goal == TL_GOAL_FOLLOW)
+    return goal_serve (m);
+  inform ("%s: moving the pools", tl_reason_text (TL_BECAUSE_LINK_DOWN));
+  return goal_give (m, goal);
+}
+
+/* The worker tells the watcher of the pools that the log names, and of its
+ * obstacle. */
+static void
+write_served (const struct watcher *w)
+{
+  json_t *list = json_array ();
+
+  for (unsigned p = 0; p < w->m->facts.n_pools; p++)
+    json_array_append_new (list,
+                           json_pack ("[o, b]", report_pool (&w->m->pools[p]),
+                                      w->m->pool_facts[p].usable));
+  list = json_pack ("[o, i]", list, (int)w->m->obstacle);
+  json_dumpfd (list, w->worker_fd, 0);
+  json_decref (list);
+}
+
+static void
+read_served (struct watcher *w)
+{
+  json_t *list, *entry;
+  size_t i;
+
+  lseek (w->worker_fd, 0, SEEK_SET);
+  list = json_loadfd (w->worker_fd, 0, NULL);
+  close (w->worker_fd);
+  w->obstacle = (enum tl_reason)json_integer_value (json_array_get (list, 1));
+  json_array_foreach (json_array_get (list, 0), i, entry) {
+    int p = report_take_pool (w->m, json_array_get (entry, 0));
+
+    if (p != -1 && json_is_true (json_array_get (entry, 1)))
+      w->m->pools[p].served = w->m->pools[p].listed = true;
+  }
+  json_decref (list);
+}
+
+void
+start_worker (struct watcher *w, enum tl_goal goal)
+{
+  struct machine *m = w->m;
+  bool recent = w->now < w->scanned_at + PATIENCE &&
+                m->facts.fence == TL_FENCE_RESERVATION;
+  int status;
+
+  w->worker_goal = goal;
+  w->withdrawn = false;
+  w->retry_at = 0;
+  w->worker_fd = memfd_create ("worker", MFD_CLOEXEC);
+  w->worker = w->worker_fd == -1 ? -1 : fork ();
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    m->pools[p].fresh = m->pools[p].fresh && recent && w->worker == 0;
+  if (w->worker == 0) {
+    prctl (PR_SET_PDEATHSIG, SIGTERM);
+    status = run_worker (m, goal);
+    write_served (w);
+    _exit (status);
+  }
+  if (w->worker == -1) {
+    inform ("cannot start a process: %m");
+    close (w->worker_fd);
+    w->worker = 0;
+    w->retry_at = w->now + RETRY_FIRST;
+  }
+}
+
+/* Without takeover= only a change of the node makes another attempt useful. */
+void
+reap_worker (struct watcher *w)
+{
+  int status;
+
+  if (!w->worker || waitpid (w->worker, &status, WNOHANG) <= 0)
+    return;
+  w->worker = 0;
+  read_served (w);
+  w->survey_at = w->keys_at = 0;
+  if (w->worker_goal != TL_GOAL_FOLLOW)
+    return;
+  w->tried = true;
+  w->incomplete = WIFEXITED (status) && WEXITSTATUS (status) == PARTLY;
+  w->unserved = status != 0 && !w->incomplete;
+  if (!w->unserved || w->m->facts.fence == TL_FENCE_OFF)
+    return;
+  w->retry_at = w->now + w->retry_pause;
+  w->retry_pause =
+      w->retry_pause * 2 > RETRY_MOST ? RETRY_MOST : w->retry_pause * 2;
+}

@@ -1,0 +1,208 @@
+"""Two machines with real nodes and `twinlog-pools --follow`, and stand-ins for
+ZFS, the disks, systemd and the kernel.
+
+Each machine has a directory that stands for its root (TWINLOG_SYSROOT), so a
+reset only writes to a file there.  The site starts with the pool imported on a.
+"""
+
+import os
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+from lib import file_disks, link, pair
+
+GUID = 1111
+LOG = 'dev/disk/by-id/twinlog-slog0'
+KSTAT = 'proc/spl/kstat/zfs'
+WAIT = 20  # seconds
+TELLS = '#!/bin/sh\necho "${0##*/} $*" >>"$TWINLOG_SYSROOT/told"\n'
+TWINLOG = f'''#!/bin/sh
+case " $* " in *" attach "* | *" detach "*) exit 0 ;; esac
+exec {pair.TWINLOG} "$@"
+'''
+
+
+class Machine:
+    """A node and its agent."""
+
+    def __init__(self, site, node):
+        self.site = site
+        self.node = node
+        self.name = node.name
+        self.root = Path(pair.make_directory())
+        self.agent = None
+        for path in (KSTAT, 'var/lib/twinlog', 'run/systemd/system',
+                     'run/twinlog', 'tmp', os.path.dirname(LOG)):
+            (self.root / path).mkdir(parents=True)
+        (self.root / LOG).symlink_to(site.log)
+        for name in ('proc/sysrq-trigger', 'told', 'said'):
+            self.write(name, '')
+        self.write('sys/class/net/eth0/carrier', '1\n')
+        for name in ('zfs', 'systemctl', 'journalctl'):
+            self.write(f'bin/{name}', TELLS)
+        self.write('bin/twinlog', TWINLOG)
+        self.config = self.write('etc/twinlog/slog0.conf', ''.join(
+            f'{key.replace("_", "-")} = {value}\n'
+            for key, value in node.parameters.items()))
+
+    def write(self, name, text):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        fresh = self.root / 'fresh'
+        fresh.write_text(text)
+        fresh.chmod(0o755)
+        fresh.replace(path)
+        return str(path)
+
+    def read(self, name):
+        return (self.root / name).read_text()
+
+    def environment(self):
+        stand_ins = file_disks.stand_ins(self.name)
+        return {**pair.environment(), **stand_ins,
+                'PATH': f'{self.root}/bin:{stand_ins["PATH"]}',
+                'TWINLOG_SYSROOT': str(self.root), 'TMPDIR': f'{self.root}/tmp',
+                'TWINLOG_COMMAND': f'{self.root}/bin/twinlog'}
+
+    def words(self, script, *options):
+        return [f'{pair.SOURCE}/scripts/twinlog-{script}', 'slog0', '--search',
+                self.site.shelf, *options]
+
+    def run(self, script, *options, expect=pair.DONE):
+        """What the script says."""
+        result = pair.run(self.words(script, *options), env=self.environment(),
+                          timeout=2 * WAIT)
+        pair.equal(result.returncode, expect,
+                   f'exit status of {script} {options}, {result.stderr}')
+        return result.stderr
+
+    def zpool(self, *words):
+        result = pair.run([f'{file_disks.STAND_INS}/zpool', *words],
+                          env=self.environment())
+        pair.equal(result.returncode, 0, f'zpool {words}: {result.stderr}')
+
+    # ---- Power ----
+
+    def follow(self):
+        with open(self.root / 'said', 'a') as said:
+            self.agent = subprocess.Popen(
+                self.words('pools', '--follow'), env=self.environment(),
+                stderr=said, start_new_session=True,
+                preexec_fn=pair.die_with_parent)
+
+    def stop_agent(self):
+        if self.agent:
+            os.killpg(self.agent.pid, signal.SIGKILL)
+            self.agent.wait()
+            self.agent = None
+
+    def power_cut(self):
+        self.stop_agent()
+        if self.node.running():
+            self.node.kill()
+        for directory in (KSTAT, 'tmp'):
+            shutil.rmtree(self.root / directory)
+            (self.root / directory).mkdir()
+        self.write('proc/sysrq-trigger', '')
+
+    def boot(self):
+        self.node.start()
+        self.follow()
+
+    def pause(self):
+        os.killpg(self.agent.pid, signal.SIGSTOP)
+        self.node.pause()
+
+    def resume(self):
+        self.node.resume()
+        os.killpg(self.agent.pid, signal.SIGCONT)
+
+    # ---- What it does ----
+
+    def has(self, name=None):
+        return (self.root / KSTAT / (name or self.site.name)).exists()
+
+    def told(self, text):
+        """How often the stand-ins were told so."""
+        return self.read('told').count(text)
+
+    def was_reset(self):
+        return self.read('proc/sysrq-trigger') != ''
+
+    def says(self, text, times=1):
+        pair.wait_for(lambda: self.read('said').count(text) >= times,
+                      f'machine {self.name} says {text!r}', WAIT)
+
+    def serves(self):
+        pair.wait_for(lambda: self.has()
+                      and self.node.get('next-reason') == 'serves'
+                      and self.node.get('machine'),
+                      f'machine {self.name} serves', WAIT)
+
+    def knows_the_disks(self):
+        def knows():
+            pools = (self.node.get('machine') or {}).get('pools')
+            return pools and pools[0]['disks']
+        pair.wait_for(knows, f'machine {self.name} knows the disks', WAIT)
+
+    # For those who show the logs of a test that failed.
+    volume = 'twinlog-pools'
+
+    def log_lines(self):
+        return self.read('said').splitlines()
+
+
+class Site:
+    """Machines a and b, and the three DISKS of the pool NAME.
+
+    The other keywords are those of a Pair.  Its link can go dark.
+    """
+
+    def __init__(self, name='tank', deadline=1, **parameters):
+        pair.requires_root()
+        self.name = name
+        self.shelf = pair.make_directory()
+        self.disks = file_disks.make_pool(self.shelf, name, GUID, 'raidz', 3,
+                                          state=file_disks.EXPORTED)
+        self.log = Path(pair.make_directory(), 'log')
+        self.log.write_text(file_disks.log_label(name, GUID,
+                                                 state=file_disks.EXPORTED))
+        self.pair = link.LinkedPair(size='1M', deadline=pair.patient(deadline),
+                                    **{'takeover': 'on', **parameters})
+        self.nodes = [Machine(self, node) for node in self.pair.nodes]
+        self.a, self.b = self.nodes
+        pair.stop_at_end(self)
+
+    def start(self):
+        self.pair.create()
+        for machine in self.nodes:
+            machine.follow()
+        self.settle(self.a)
+        return self
+
+    def other(self, machine):
+        return self.nodes[1 - self.nodes.index(machine)]
+
+    def holders(self):
+        return {disk.state()['holder'] for disk in self.disks}
+
+    def settle(self, active):
+        """ACTIVE serves, the other machine could take over, and no reservation
+        is left.
+        """
+        active.serves()
+        self.pair.wait_complete(active.node, WAIT)
+        pair.check(not self.other(active).has(), 'both machines have the pool')
+        if active.node.get('takeover') != 'off':
+            for machine in self.nodes:
+                machine.knows_the_disks()
+        pair.wait_for(lambda: self.holders() == {None}, 'the disks are free',
+                      WAIT)
+
+    def stop(self):
+        for machine in self.nodes:
+            for path in machine.root.glob('hang-*'):
+                path.unlink()
+            machine.stop_agent()
