@@ -17,6 +17,7 @@ manual_pages = {
   'twinlog-nfs': '7',
   'twinlog-pools': '1',
   'twinlog-protocol': '7',
+  'twinlog-readiness': '7',
   'twinlog-recovery': '7',
   'twinlog-results': '7',
   'twinlog-security': '7',

@@ -57,3 +57,11 @@ ballot = static_library('twinlog-ballot',
   'seed.c',
   dependencies: xxhash, include_directories: inc)
 ballot_dep = declare_dependency(link_with: ballot, dependencies: core_dep)
+
+# The verdict in the status.  It decides nothing, so the simulator does not link
+# it: the unit tests check it.
+readiness = static_library('twinlog-readiness',
+  'readiness.c',
+  'readiness_words.c',
+  dependencies: core_dep, include_directories: inc, pic: true)
+readiness_dep = declare_dependency(link_with: readiness, dependencies: core_dep)

@@ -21,6 +21,9 @@ foreach name : ['ballot', 'seed']
     'test_' + name + '.c', dependencies: [unit_dep, ballot_dep])}
 endforeach
 
+unit_programs += {'core-readiness': executable('test_readiness',
+  'test_readiness.c', dependencies: [unit_dep, readiness_dep])}
+
 # It lets allocations fail.
 unit_programs += {'core-room': executable('test_room',
   'test_room.c', dependencies: [unit_dep, cores_dep],

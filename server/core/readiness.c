@@ -1,0 +1,174 @@
+#include "core/readiness.h"
+
+#include "takeover_rules.h"
+
+_Static_assert(TL_FINDINGS <= 64, "a set of findings has 64 bits");
+
+/* Most faults of the serving machine do not matter once it has crashed. */
+static enum tl_weight
+weight_of (enum tl_finding finding, bool serves)
+{
+  switch (finding) {
+  case TL_FINDING_OLD_PEER:
+  case TL_FINDING_BUSY:
+  case TL_FINDING_NOT_INSPECTED:
+  case TL_FINDING_NEWER_AGENT:
+  case TL_FINDING_SUSPENDED:
+  case TL_FINDING_POOL_AWAY:
+  case TL_FINDING_DISKS_DIFFER:
+    return TL_WEIGHT_UNKNOWN;
+  case TL_FINDING_NO_AGENT:
+  case TL_FINDING_NO_ZFS:
+    return serves ? TL_WEIGHT_UNKNOWN : TL_WEIGHT_PREVENTS;
+  case TL_FINDING_NO_RECORD:
+  case TL_FINDING_ARBITER_LOST:
+  case TL_FINDING_NO_POOL:
+  case TL_FINDING_NFS_OFF_POOL:
+    return TL_WEIGHT_PREVENTS;
+  default:
+    return serves || finding >= TL_FINDING_NOT_SERVED ? TL_WEIGHT_WARNING
+                                                      : TL_WEIGHT_PREVENTS;
+  }
+}
+
+static bool
+reports (const struct tl_machine_facts *machine)
+{
+  return !machine->distant && machine->reports &&
+         machine->report_age < TL_REPORT_VALID;
+}
+
+static bool
+is_inspected (const struct tl_machine_facts *machine)
+{
+  return reports (machine) && machine->inspected &&
+         machine->inspection_age < TL_INSPECTION_VALID;
+}
+
+/* The standby may see more disks than a serving machine that has lost one. */
+static bool
+sees_the_disks (const struct tl_machine_facts *standby,
+                const struct tl_machine_facts *serving)
+{
+  if (standby->disks == serving->disks)
+    return standby->disks_digest == serving->disks_digest;
+  return standby->disks > serving->disks &&
+         !(standby->findings & TL_FOUND (TL_FINDING_DISK_MISSING));
+}
+
+static uint64_t
+of_machine (const struct tl_machine_facts *machine,
+            const struct tl_machine_facts *other)
+{
+  uint64_t found = machine->state;
+
+  if (machine->distant)
+    return 0;
+  if (!reports (machine))
+    return TL_FOUND (TL_FINDING_NO_AGENT);
+  if (!is_inspected (machine))
+    return found & TL_FOUND (TL_FINDING_BUSY)
+               ? found
+               : found | TL_FOUND (TL_FINDING_NOT_INSPECTED);
+  found |= machine->findings;
+  if (machine->host_id == 0)
+    found |= TL_FOUND (TL_FINDING_NO_HOST_ID);
+  if (!other->primary || !is_inspected (other))
+    return found;
+  if (!sees_the_disks (machine, other))
+    found |= TL_FOUND (TL_FINDING_DISKS_DIFFER);
+  if (other->multihost && machine->host_id == 0)
+    found |= TL_FOUND (TL_FINDING_MULTIHOST_NEEDS_ID);
+  return found;
+}
+
+static uint64_t
+of_pair (const struct tl_pair_facts *pair)
+{
+  const struct tl_machine_facts *a = &pair->machines[0], *b = a + 1;
+  uint64_t found = 0;
+
+  if (!pair->connected)
+    return TL_FOUND (TL_FINDING_DISCONNECTED);
+  if (!pair->created)
+    found = TL_FOUND (TL_FINDING_NOT_CREATED);
+  else if (a->primary == b->primary)
+    found = TL_FOUND (TL_FINDING_NO_PRIMARY);
+  else if (!pair->two_copies)
+    found = TL_FOUND (TL_FINDING_ONE_COPY);
+  if (!pair->peer_parameters)
+    return found | TL_FOUND (TL_FINDING_OLD_PEER);
+  if (pair->parameters_conflict)
+    found |= TL_FOUND (TL_FINDING_PARAMETERS_CONFLICT);
+  if (pair->parameters_differ)
+    found |= TL_FOUND (TL_FINDING_PARAMETERS_DIFFER);
+  if (is_inspected (a) && is_inspected (b) && a->host_id != 0 &&
+      a->host_id == b->host_id)
+    found |= TL_FOUND (TL_FINDING_SAME_HOST_ID);
+  return found;
+}
+
+void
+tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
+{
+  const struct tl_machine_facts *machines = pair->machines;
+  uint64_t found[] = {
+      of_machine (&machines[0], &machines[1]),
+      of_machine (&machines[1], &machines[0]), [TL_PAIR] = of_pair (pair)};
+
+  /* A peer of an earlier release passes no report on. */
+  for (unsigned i = 0; i < TL_PAIR; i++) {
+    if (found[TL_PAIR] & TL_FOUND (TL_FINDING_OLD_PEER))
+      found[i] &= ~TL_FOUND (TL_FINDING_NO_AGENT);
+    found[i] &= ~found[TL_PAIR];
+  }
+  *verdict = (struct tl_verdict){0};
+  for (enum tl_weight w = TL_WEIGHT_PREVENTS; w > TL_WEIGHT_NONE; w--)
+    for (enum tl_finding f = 0; f < TL_FINDINGS; f++)
+      for (unsigned i = 0; i <= TL_PAIR; i++)
+        if (found[i] & TL_FOUND (f) &&
+            weight_of (f, i != TL_PAIR && machines[i].primary) == w)
+          verdict->entries[verdict->n++] = (struct tl_verdict_entry){f, i, w};
+}
+
+/* ---- Rehearsals: these ask the rules of the takeover itself ---- */
+
+uint64_t
+tl_readiness_of_disks (enum tl_fence fence, const struct tl_pool_facts *pool)
+{
+  struct tl_pool_facts fresh = {.leaves = pool->leaves,
+                                .n_leaves = pool->n_leaves};
+  bool enough = false;
+  uint64_t found = 0;
+
+  for (unsigned i = 0; i < pool->n_leaves; i++) {
+    const struct tl_leaf *leaf = &pool->leaves[i];
+
+    if (!leaf->found)
+      found |= TL_FOUND (TL_FINDING_DISK_MISSING);
+    else if (leaf->read &&
+             (leaf->keys.stranger || leaf->keys.holder == TL_HOLDER_STRANGER))
+      found |= TL_FOUND (TL_FINDING_STRANGER_KEY);
+    enough = enough || leaf->found;
+  }
+  if (fence == TL_FENCE_RESERVATION)
+    enough = takeover_fence_next (&fresh).step == TL_STEP_REGISTER;
+  return enough ? found : found | TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
+}
+
+bool
+tl_readiness_may_power_off (const struct tl_node_facts *others, unsigned n)
+{
+  struct tl_pool_facts pool = {.scanned = true, .label = TL_LABEL_ACTIVE};
+  const struct tl_takeover promoted = {
+      .goal = TL_GOAL_FOLLOW,
+      .fence = TL_FENCE_COMMAND,
+      .node = {.presence = TL_NODE_ANSWERS, .view = 1, .role = TL_PRIMARY},
+      .others = others,
+      .n_others = n,
+      .pools = &pool,
+      .n_pools = 1,
+      .progress = {.attached = true, .log_read = true, .confirmed = true}};
+
+  return tl_takeover_next (&promoted).step == TL_STEP_POWER_OFF;
+}

@@ -1,0 +1,256 @@
+/* The verdict of twinlog-readiness(7). */
+#include "unit.h"
+
+#include "core/readiness.h"
+
+#include <string.h>
+
+static struct tl_pair_facts pair;
+static struct tl_machine_facts *serving, *standby;
+
+/* A pair that is ready, on which machine SERVES serves. */
+static void
+begin (unsigned serves)
+{
+  pair = (struct tl_pair_facts){.created = true,
+                                .connected = true,
+                                .two_copies = true,
+                                .peer_parameters = true};
+  for (unsigned i = 0; i < 2; i++)
+    pair.machines[i] = (struct tl_machine_facts){.primary = i == serves,
+                                                 .reports = true,
+                                                 .inspected = true,
+                                                 .host_id = 1 + i,
+                                                 .disks = 3,
+                                                 .disks_digest = 77};
+  serving = &pair.machines[serves];
+  standby = &pair.machines[!serves];
+}
+
+/* The verdict as "WEIGHT REASON@PLACE, ...". */
+static const char *
+verdict (void)
+{
+  static const char *const weights[] = {"", "warning", "unknown", "no"};
+  static char text[8192];
+  struct tl_verdict v;
+  size_t used = 0;
+
+  tl_readiness (&pair, &v);
+  text[0] = '\0';
+  for (const struct tl_verdict_entry *e = v.entries; e < v.entries + v.n; e++)
+    used += (size_t)snprintf (
+        text + used, sizeof text - used, "%s%s %s%s", used ? ", " : "",
+        weights[e->weight], tl_finding_word (e->finding),
+        e->machine == TL_PAIR                   ? ""
+        : &pair.machines[e->machine] == serving ? "@serving"
+                                                : "@standby");
+  if (v.n == 0)
+    ck_assert_int_eq (v.entries[0].weight, TL_WEIGHT_NONE);
+  return text;
+}
+
+/* Whichever machine serves. */
+#define after(change, expected)                                                \
+  for (unsigned serves = 0; serves < 2; serves++) {                            \
+    begin (serves);                                                            \
+    change;                                                                    \
+    ck_assert_str_eq (verdict (), expected);                                   \
+  }
+
+START_TEST (the_nodes)
+{
+  after ((void)0, "");
+  after (pair.created = false, "no not-created");
+  after (serving->primary = false, "no no-primary");
+  after (standby->primary = true, "no no-primary");
+  after (pair.two_copies = false, "no one-copy");
+  after (pair.parameters_conflict = true, "no parameters-conflict");
+  after (pair.parameters_differ = true, "warning parameters-differ");
+  after ((pair.peer_parameters = standby->reports = false), "unknown old-peer");
+}
+END_TEST
+
+/* The peer's last report says nothing about now. */
+START_TEST (disconnected)
+{
+  after ((pair.connected = false, standby->distant = true,
+          standby->findings = TL_FOUND (TL_FINDING_NO_ZFS),
+          serving->findings = TL_FOUND (TL_FINDING_ARBITER_DISK)),
+         "no disconnected, warning arbiter-disk@serving");
+}
+END_TEST
+
+START_TEST (old_reports)
+{
+  after (standby->reports = false, "no no-agent@standby");
+  after (serving->reports = false, "unknown no-agent@serving");
+  after (standby->report_age = TL_REPORT_VALID - 1, "");
+  after ((standby->report_age = TL_REPORT_VALID,
+          standby->state = TL_FOUND (TL_FINDING_LINK_DOWN)),
+         "no no-agent@standby");
+  after (standby->inspection_age = TL_INSPECTION_VALID - 1, "");
+  after (standby->inspection_age = TL_INSPECTION_VALID,
+         "unknown not-inspected@standby");
+  after ((serving->inspected = false, serving->disks = 9, serving->host_id = 0,
+          serving->findings = TL_FOUND (TL_FINDING_NO_RECORD)),
+         "unknown not-inspected@serving");
+  after ((standby->inspected = false,
+          standby->state = TL_FOUND (TL_FINDING_LINK_DOWN)),
+         "no link-down@standby, unknown not-inspected@standby");
+  after (
+      (serving->inspected = false, serving->state = TL_FOUND (TL_FINDING_BUSY)),
+      "unknown busy@serving");
+}
+END_TEST
+
+START_TEST (comparisons)
+{
+  after (standby->disks = 2, "unknown disks-differ@standby");
+  after (standby->disks_digest = 78, "unknown disks-differ@standby");
+  after (standby->disks = 4, "");
+  after ((standby->disks = 4,
+          standby->findings = TL_FOUND (TL_FINDING_DISK_MISSING)),
+         "unknown disks-differ@standby, warning disk-missing@standby");
+  after (standby->host_id = serving->host_id, "warning same-host-id");
+  after (standby->host_id = 0, "warning no-host-id@standby");
+  after (serving->multihost = true, "");
+  after ((serving->multihost = true, standby->host_id = 0),
+         "no multihost-needs-id@standby, warning no-host-id@standby");
+  begin (0);
+  serving->host_id = standby->host_id = 0;
+  ck_assert_str_eq (verdict (),
+                    "warning no-host-id@serving, warning no-host-id@standby");
+}
+END_TEST
+
+/* The effect of each finding that a machine can report; NULL: it has none. */
+static const struct {
+  const char *word, *serving, *standby;
+} effects[] = {
+    {"busy", "unknown", "unknown"},
+    {"not-inspected", "unknown", "unknown"},
+    {"newer-agent", "unknown", "unknown"},
+    {"suspended", "unknown", NULL},
+    {"bad-file", "warning", "no"},
+    {"no-zfs", "unknown", "no"},
+    {"no-nbd", "warning", "no"},
+    {"no-power-command", "warning", "no"},
+    {"other-volume", "warning", "no"},
+    {"services", "warning", "no"},
+    {"link-down", "warning", "no"},
+    {"not-served", "warning", NULL},
+    {"not-enabled", "warning", "warning"},
+    {"import-scan", "warning", "warning"},
+    {"file-differs", "warning", "warning"},
+    {"arbiter-lost", "no", "no"},
+    {"no-record", "no", "no"},
+    {"arbiter-disk", "warning", "warning"},
+    {"arbiter-place", "warning", "warning"},
+    {"no-pool", "no", NULL},
+    {"pool-away", "unknown", NULL},
+    {"pool-on-standby", NULL, "no"},
+    {"no-reservations", "warning", "no"},
+    {"too-few-disks", "warning", "no"},
+    {"foreign-key", "warning", "no"},
+    {"disk-missing", "warning", "warning"},
+    {"nfs-off-pool", "no", NULL},
+    {"cachefile", "warning", "warning"},
+    {"failmode", "warning", NULL},
+    {"multihost-on", "warning", NULL},
+    {"multihost-off", "warning", NULL},
+};
+
+START_TEST (each_finding)
+{
+  for (size_t i = 0; i < sizeof effects / sizeof *effects; i++) {
+    const char *word = effects[i].word;
+    uint64_t found = TL_FOUND (tl_finding_of_word (word));
+    char text[128];
+
+    if (effects[i].serving) {
+      snprintf (text, sizeof text, "%s %s@serving", effects[i].serving, word);
+      after (serving->findings = found, text);
+    }
+    if (effects[i].standby) {
+      snprintf (text, sizeof text, "%s %s@standby", effects[i].standby, word);
+      after (standby->findings = found, text);
+    }
+  }
+}
+END_TEST
+
+/* A peer can report anything. */
+START_TEST (all_findings_at_once)
+{
+  begin (0);
+  serving->findings = standby->findings = UINT64_MAX;
+  pair.two_copies = false;
+  pair.parameters_conflict = pair.parameters_differ = true;
+  ck_assert_ptr_nonnull (strstr (verdict (), "no one-copy, "));
+}
+END_TEST
+
+START_TEST (disks)
+{
+  struct tl_leaf leaves[3];
+  const struct tl_pool_facts pool = {.leaves = leaves, .n_leaves = 3},
+                             none = {0};
+  const uint64_t missing = TL_FOUND (TL_FINDING_DISK_MISSING);
+  const uint64_t few = TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
+  const enum tl_fence on = TL_FENCE_RESERVATION, command = TL_FENCE_COMMAND;
+
+  for (uint32_t i = 0; i < 3; i++) /* a raidz1 */
+    leaves[i] =
+        (struct tl_leaf){.child = i, .needed = 2, .found = true, .read = true};
+  ck_assert_uint_eq (tl_readiness_of_disks (on, &pool), 0);
+  leaves[1].keys = (struct tl_keys_facts){TL_HOLDER_PEER, .peer = true};
+  ck_assert_uint_eq (tl_readiness_of_disks (on, &pool), 0);
+  leaves[0].keys.stranger = true;
+  ck_assert_uint_eq (tl_readiness_of_disks (on, &pool),
+                     TL_FOUND (TL_FINDING_STRANGER_KEY));
+  leaves[0].found = false;
+  ck_assert_uint_eq (tl_readiness_of_disks (on, &pool), missing);
+  leaves[1].found = false;
+  ck_assert_uint_eq (tl_readiness_of_disks (on, &pool), missing | few);
+  ck_assert_uint_eq (tl_readiness_of_disks (command, &pool), missing);
+  leaves[2].found = false;
+  ck_assert_uint_eq (tl_readiness_of_disks (command, &pool), missing | few);
+  ck_assert_uint_eq (tl_readiness_of_disks (on, &none), few);
+}
+END_TEST
+
+START_TEST (other_volumes)
+{
+  struct tl_node_facts other = {
+      .presence = TL_NODE_ANSWERS, .view = 2, .disk = TL_DISK_UPTODATE};
+
+  ck_assert (tl_readiness_may_power_off (NULL, 0));
+  ck_assert (tl_readiness_may_power_off (&other, 1));
+  other.disk = TL_DISK_INCONSISTENT;
+  ck_assert (!tl_readiness_may_power_off (&other, 1));
+  other = (struct tl_node_facts){.presence = TL_NODE_SILENT};
+  ck_assert (!tl_readiness_may_power_off (&other, 1));
+}
+END_TEST
+
+START_TEST (words)
+{
+  char line[256];
+
+  for (enum tl_finding f = 0; f < TL_FINDINGS; f++) {
+    ck_assert_int_eq (tl_finding_of_word (tl_finding_word (f)), f);
+    tl_finding_line (f, "v", NULL, "", line, sizeof line);
+    ck_assert_ptr_null (strstr (line, "VOLUME"));
+  }
+  ck_assert_int_eq (tl_finding_of_word ("later"), TL_FINDINGS);
+  tl_finding_line (TL_FINDING_NOT_ENABLED, "v", "b", "u", line, sizeof line);
+  ck_assert_str_eq (line, "on b, a unit would not start after a reboot: u; run "
+                          "systemctl enable twinlog@v twinlog-pools@v");
+  tl_finding_line (TL_FINDING_NOT_ENABLED, "v", "b", "u", line, 8);
+  ck_assert_str_eq (line, "on b, a");
+}
+END_TEST
+
+UNIT_MAIN ("readiness", the_nodes, disconnected, old_reports, comparisons,
+           each_finding, all_findings_at_once, disks, other_volumes, words)
