@@ -6,6 +6,7 @@ rooms += files(
   'report_json.c',
   'reports.c',
   'status_json.c',
+  'status_readiness.c',
   'status_reports.c',
   'who.c',
 )

@@ -383,6 +383,7 @@ tl_status_json (const struct tl_status *status,
   json_object_set_new (node, "verify", verify_json (status, more->now));
   json_object_set_new (node, "spool", spool_json (status, more));
   tl_status_reports (node, more);
+  tl_status_readiness (node);
   answer = json_pack ("{s:i, s:o}", "status", TL_DONE, "node", node);
   line = json_dumps (answer, TL_JSON_FORM);
   json_decref (answer);

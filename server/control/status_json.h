@@ -58,6 +58,12 @@ char *tl_status_json (const struct tl_status *status,
 /* Add to NODE, the object of that answer, what comes from reports. */
 void tl_status_reports (json_t *node, const struct tl_status_more *more);
 
+/* ... and then whether a crash would be taken over. */
+void tl_status_readiness (json_t *node);
+
+/* Are two values of "parameters" the same? */
+bool tl_parameter_equal (const json_t *one, const json_t *other);
+
 /* {"status":STATUS,"text":TEXT}, the same. */
 char *tl_answer_json (int status, const char *text);
 

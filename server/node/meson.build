@@ -29,7 +29,7 @@ rooms += files(
 )
 
 # The rooms call each other, so that they are one library.
-node_needs = [core_dep, store_dep, state_dep, spool_dep, tls_dep,
+node_needs = [core_dep, readiness_dep, store_dep, state_dep, spool_dep, tls_dep,
   uv, jansson, lz4, threads]
 node = static_library('twinlog-node', rooms,
   dependencies: node_needs, include_directories: inc, pic: true)

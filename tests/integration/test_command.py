@@ -36,6 +36,9 @@ STATUS = {
     'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,
     'machine': (dict, type(None)), 'peer-machine': (dict, type(None)),
     'peer-parameters': (dict, type(None)),
+    'takeover-ready': (bool, type(None)), 'takeover-verdict': str,
+    'takeover-reason': str, 'takeover-text': str, 'takeover-problems': list,
+    'takeover-warnings': list, 'arbiter-disks': (dict, type(None)),
 }
 VIEW = {'number': int, 'id': (str, int, type(None)),
         'primary': (str, type(None)), 'members': list}

@@ -1,0 +1,295 @@
+/* The keys of the status that say whether a crash would be taken over.  The
+ * facts come from the keys that the status has already, and both nodes have the
+ * same facts.
+ */
+#include "control/status_json.h"
+
+#include "core/readiness.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define LINE 1024
+
+struct judging {
+  const json_t *node;
+  const char *names[2];
+  const json_t *reports[2];
+  char conflicting[LINE / 2], differing[LINE / 2]; /* parameters */
+  struct tl_pair_facts facts;
+};
+
+static const char *
+text_at (const json_t *object, const char *key)
+{
+  const char *text = json_string_value (json_object_get (object, key));
+
+  return text ? text : "";
+}
+
+static bool
+says (const json_t *object, const char *key, const char *word)
+{
+  return strcmp (text_at (object, key), word) == 0;
+}
+
+/* Microseconds.  An age that is missing or absurd is too old. */
+static uint64_t
+age_of (const json_t *object)
+{
+  const json_t *age = json_object_get (object, "seconds-old");
+  double seconds = json_number_value (age);
+
+  return json_is_number (age) && seconds >= 0 && seconds < 1e9
+             ? (uint64_t)(seconds * 1e6)
+             : UINT64_MAX / 2;
+}
+
+/* ---- Parameters ---- */
+
+/* A number has lost digits on its way from the peer. */
+bool
+tl_parameter_equal (const json_t *one, const json_t *other)
+{
+  char *a = json_dumps (one, TL_JSON_FORM | JSON_ENCODE_ANY);
+  char *b = json_dumps (other, TL_JSON_FORM | JSON_ENCODE_ANY);
+  bool equal = a && b && strcmp (a, b) == 0;
+
+  free (a);
+  free (b);
+  return equal;
+}
+
+/* Each machine has its own names for its interfaces. */
+static bool
+is_alike (const char *key, const json_t *ours, const json_t *theirs)
+{
+  const char *a = json_string_value (ours), *b = json_string_value (theirs);
+
+  if (a && b && strcmp (key, "watch-link") == 0)
+    return true;
+  if (a && b && strcmp (key, "serve-address") == 0)
+    return strncmp (a, b, strcspn (a, " ") + 1) == 0;
+  return tl_parameter_equal (ours, theirs);
+}
+
+static bool
+is_needed (const char *key)
+{
+  return strcmp (key, "takeover") == 0 || strcmp (key, "arbiter") == 0 ||
+         strcmp (key, "serve-address") == 0 || strcmp (key, "serve-nfs") == 0;
+}
+
+static void
+compare_parameters (struct judging *j)
+{
+  json_t *theirs = json_object_get (j->node, "peer-parameters"), *value;
+  const char *key;
+
+  j->facts.peer_parameters = json_is_object (theirs);
+  json_object_foreach (json_object_get (j->node, "parameters"), key, value)
+  {
+    char *list = is_needed (key) ? j->conflicting : j->differing;
+    size_t used = strlen (list);
+
+    if (!is_alike (key, value, json_object_get (theirs, key)))
+      snprintf (list + used, sizeof j->differing - used, "%s%s",
+                used ? ", " : "", key);
+  }
+  j->facts.parameters_conflict = j->conflicting[0];
+  j->facts.parameters_differ = j->differing[0];
+}
+
+/* ---- Reports ---- */
+
+static uint64_t
+findings_of (const json_t *object)
+{
+  uint64_t found = 0;
+  const char *word;
+  json_t *detail;
+
+  json_object_foreach (json_object_get (object, "findings"), word, detail)
+  {
+    enum tl_finding finding = tl_finding_of_word (word);
+
+    found |=
+        TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding);
+  }
+  return found;
+}
+
+static void
+read_report (const json_t *node, const json_t *report,
+             struct tl_machine_facts *facts)
+{
+  const json_t *inspection = json_object_get (report, "inspection");
+
+  facts->report_age = age_of (report);
+  facts->state = findings_of (report);
+  facts->inspected =
+      json_is_true (json_object_get (inspection, "valid")) &&
+      json_equal (json_object_get (report, "view"),
+                  json_object_get (json_object_get (node, "view"), "number"));
+  facts->inspection_age = facts->report_age + age_of (inspection);
+  facts->findings = findings_of (inspection);
+  facts->host_id =
+      (uint32_t)json_integer_value (json_object_get (inspection, "host-id"));
+  facts->disks =
+      (unsigned)json_integer_value (json_object_get (inspection, "disks"));
+  facts->disks_digest =
+      strtoull (text_at (inspection, "disks-digest"), NULL, 10);
+  facts->multihost = json_is_true (json_object_get (inspection, "multihost"));
+}
+
+/* The machines are in the order of their names, so both nodes list the same. */
+static void
+gather (struct judging *j)
+{
+  const json_t *node = j->node;
+  struct tl_pair_facts *facts = &j->facts;
+  unsigned own =
+      strcmp (text_at (node, "node"), text_at (node, "peer-node")) > 0;
+  unsigned peer = !own;
+
+  facts->created = json_integer_value (json_object_get (
+                       json_object_get (node, "view"), "number")) != 0;
+  facts->connected = !says (node, "peer-role", "Unknown");
+  facts->two_copies =
+      json_integer_value (json_object_get (node, "copies")) == 2 &&
+      says (node, "disk-state", "UpToDate") &&
+      says (node, "peer-disk-state", "UpToDate");
+  compare_parameters (j);
+  j->names[own] = text_at (node, "node");
+  j->names[peer] = text_at (node, "peer-node");
+  j->reports[own] = json_object_get (node, "machine");
+  j->reports[peer] = json_object_get (node, "peer-machine");
+  facts->machines[own] =
+      (struct tl_machine_facts){.primary = says (node, "role", "Primary"),
+                                .reports = json_is_object (j->reports[own])};
+  facts->machines[peer] = (struct tl_machine_facts){
+      .primary = says (node, "peer-role", "Primary"),
+      .distant = !facts->connected,
+      .reports = json_is_true (json_object_get (j->reports[peer], "current"))};
+  for (unsigned i = 0; i < 2; i++)
+    read_report (node, j->reports[i], &facts->machines[i]);
+}
+
+/* ---- The verdict ---- */
+
+static const char *
+detail_of (const struct judging *j, const struct tl_verdict_entry *entry,
+           char counts[64])
+{
+  const char *word = tl_finding_word (entry->finding), *detail;
+  const json_t *report;
+
+  if (entry->finding == TL_FINDING_PARAMETERS_CONFLICT)
+    return j->conflicting;
+  if (entry->finding == TL_FINDING_PARAMETERS_DIFFER)
+    return j->differing;
+  if (entry->machine == TL_PAIR)
+    return "";
+  if (entry->finding == TL_FINDING_DISKS_DIFFER) {
+    snprintf (counts, 64, "%u disks instead of %u",
+              j->facts.machines[entry->machine].disks,
+              j->facts.machines[!entry->machine].disks);
+    return counts;
+  }
+  report = j->reports[entry->machine];
+  detail = text_at (json_object_get (report, "findings"), word);
+  if (detail[0])
+    return detail;
+  return text_at (
+      json_object_get (json_object_get (report, "inspection"), "findings"),
+      word);
+}
+
+static json_t *
+entry_json (const struct judging *j, const struct tl_verdict_entry *entry)
+{
+  const char *name =
+      entry->machine == TL_PAIR ? NULL : j->names[entry->machine];
+  char line[LINE], counts[64];
+
+  tl_finding_line (entry->finding, text_at (j->node, "name"), name,
+                   detail_of (j, entry, counts), line, sizeof line);
+  return json_pack ("{s:s, s:o, s:o}", "reason",
+                    tl_finding_word (entry->finding), "node",
+                    name ? tl_json_string (name) : json_null (), "text",
+                    tl_json_string (line));
+}
+
+static void
+set_verdict (json_t *node, json_t *ready, const char *verdict,
+             const char *reason, const char *text)
+{
+  json_object_set_new (node, "takeover-ready", ready);
+  json_object_set_new (node, "takeover-verdict", json_string (verdict));
+  json_object_set_new (node, "takeover-reason", json_string (reason));
+  json_object_set_new (node, "takeover-text", tl_json_string (text));
+}
+
+static void
+judge (struct judging *j, json_t *node, json_t *problems, json_t *warnings)
+{
+  const json_t *first;
+  unsigned serving = j->facts.machines[1].primary;
+  struct tl_verdict verdict;
+  char text[LINE];
+
+  tl_readiness (&j->facts, &verdict);
+  for (unsigned i = 0; i < verdict.n; i++)
+    json_array_append_new (
+        verdict.entries[i].weight == TL_WEIGHT_WARNING ? warnings : problems,
+        entry_json (j, &verdict.entries[i]));
+  if (verdict.entries[0].weight >= TL_WEIGHT_UNKNOWN) {
+    first = json_array_get (problems, 0);
+    set_verdict (node, json_false (),
+                 verdict.entries[0].weight == TL_WEIGHT_UNKNOWN ? "unknown"
+                                                                : "not-ready",
+                 text_at (first, "reason"), text_at (first, "text"));
+    return;
+  }
+  snprintf (text, sizeof text, "%s serves, and %s can take over%s",
+            j->names[serving], j->names[!serving],
+            says (node, "takeover", "command")
+                ? " if its power command works, which no check tries"
+                : "");
+  set_verdict (node, json_true (), "ready", "", text);
+}
+
+/* The numbers of this machine's last inspection, unless that is too old. */
+static json_t *
+arbiter_disks (const json_t *node)
+{
+  const json_t *report = json_object_get (node, "machine");
+  const json_t *inspection = json_object_get (report, "inspection");
+  json_t *disks = json_object_get (inspection, "arbiter-disks");
+
+  return json_is_object (disks) &&
+                 age_of (report) + age_of (inspection) < TL_INSPECTION_VALID
+             ? json_incref (disks)
+             : json_null ();
+}
+
+void
+tl_status_readiness (json_t *node)
+{
+  const json_t *theirs = json_object_get (node, "peer-parameters");
+  json_t *problems = json_array (), *warnings = json_array ();
+  struct judging j = {.node = node};
+
+  if (says (node, "takeover", "off") &&
+      (!json_is_object (theirs) || says (theirs, "takeover", "off")))
+    set_verdict (node, json_null (), "off", "",
+                 "the node runs without takeover=");
+  else {
+    gather (&j);
+    judge (&j, node, problems, warnings);
+  }
+  json_object_set_new (node, "takeover-problems", problems);
+  json_object_set_new (node, "takeover-warnings", warnings);
+  json_object_set_new (node, "arbiter-disks", arbiter_disks (node));
+}
