@@ -1,5 +1,6 @@
 /* `twinlog check`. */
 #include "arguments.h"
+#include "check_takeover.h"
 #include "commands.h"
 #include "control.h"
 
@@ -107,7 +108,7 @@ command_check (const struct arguments *arguments)
   struct report report = {.json = arguments->given[OPTION_JSON],
                           .problems = json_array ()};
   struct tl_parameters parameters;
-  json_t *values = NULL;
+  json_t *values = NULL, *takeover = NULL;
   bool running = false;
   char error[1024], spool[PATH_MAX];
 
@@ -120,11 +121,14 @@ command_check (const struct arguments *arguments)
     running = runs (&parameters, spool, &report);
     tl_node_check (&parameters.config, running, spool[0] ? spool : NULL,
                    add_problem, &report);
+    takeover = check_takeover (&parameters.config, running);
+    if (running && json_is_false (json_object_get (takeover, "ready")))
+      report.status = TL_FAILED;
   }
   if (report.json) {
     json_t *answer =
-        json_pack ("{s:o?, s:b, s:O}", "parameters", values, "running", running,
-                   "problems", report.problems);
+        json_pack ("{s:o?, s:b, s:O, s:O*}", "parameters", values, "running",
+                   running, "problems", report.problems, "takeover", takeover);
 
     json_dumpf (answer, stdout, JSON_INDENT (2));
     putchar ('\n');
@@ -135,7 +139,9 @@ command_check (const struct arguments *arguments)
       puts ("# The node runs: its addresses and memory were not looked at.");
     else if (report.status == TL_DONE)
       puts ("# The node would start.");
+    check_takeover_show (takeover);
   }
+  json_decref (takeover);
   json_decref (report.problems);
   tl_parameters_clear (&parameters);
   return command_written () == TL_DONE ? report.status : TL_FAILED;

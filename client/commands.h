@@ -14,6 +14,7 @@
  * The files here take the names of volumes and the exit statuses from
  * server/core.  Sizes, times and parameters are parsed by server/config.  Only
  * check.c calls more of the node: what it checks when it starts.
+ * check_takeover.c adds whether a crash would be taken over.
  */
 #ifndef TWINLOG_CLIENT_COMMANDS_H
 #define TWINLOG_CLIENT_COMMANDS_H

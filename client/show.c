@@ -304,6 +304,26 @@ show_next (const json_t *node, FILE *stream)
   fputc ('\n', stream);
 }
 
+/* Nothing without takeover=. */
+static void
+show_takeover (const json_t *node, FILE *stream)
+{
+  const json_t *warning;
+  char buffer[1024];
+  size_t i;
+
+  if (!json_is_boolean (json_object_get (node, "takeover-ready")) ||
+      !text_at (node, "takeover-verdict", buffer, sizeof buffer))
+    return;
+  fprintf (stream, "  takeover: %s", buffer);
+  if (text_at (node, "takeover-text", buffer, sizeof buffer))
+    fprintf (stream, " (%s)", buffer);
+  fputc ('\n', stream);
+  json_array_foreach (json_object_get (node, "takeover-warnings"), i, warning)
+    if (text_at (warning, "text", buffer, sizeof buffer))
+      fprintf (stream, "  takeover-warning: %s\n", buffer);
+}
+
 void
 show_status (const json_t *node, FILE *stream)
 {
@@ -331,6 +351,7 @@ show_status (const json_t *node, FILE *stream)
   show_spool (node, stream);
   show_reasons (node, primary, stream);
   show_next (node, stream);
+  show_takeover (node, stream);
   fprintf (stream, "  last change %s ago",
            duration (number_at (node, "seconds-since-change"), one, 64));
   if (json_is_number (json_object_get (node, "seconds-since-peer")))

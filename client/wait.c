@@ -18,6 +18,9 @@
 /* UpToDate, and the spool is in sync too if there is one. */
 #define SPOOLED "Spooled"
 
+/* A crash of the serving machine would be taken over. */
+#define READY "TakeoverReady"
+
 static const struct {
   const char *word;
   const char *key;      /* of the node's object that holds it */
@@ -39,6 +42,7 @@ static const struct {
     {"Connected", "connection-state", NULL},
     {"SyncSource", "connection-state", NULL},
     {"SyncTarget", "connection-state", NULL},
+    {READY, "takeover-verdict", NULL},
 };
 
 #define N_STATES (sizeof states / sizeof states[0])
@@ -101,6 +105,8 @@ wait_matches (const json_t *node, const char *state)
       return false;
     word = "UpToDate";
   }
+  if (strcmp (word, READY) == 0)
+    word = "ready";
   return value && strcmp (value, word) == 0;
 }
 
@@ -119,6 +125,10 @@ describe (const json_t *node, const char *state, char *text, size_t size)
   if (strcmp (word, SPOOLED) == 0 && used < size)
     snprintf (text + used, size - used, "; %sspool:%s",
               word != state ? "peer-" : "", spool_of (node, word != state));
+  if (strcmp (word, READY) == 0)
+    control_clean (json_string_value (json_object_get (node, "takeover-text"))
+                       ?: "the node runs an earlier release",
+                   text, size);
 }
 
 /* Ask until the state is there; a node that cannot be reached is not there

@@ -24,7 +24,7 @@ static const char *const watched[] = {
     "view",        "copies",           "suspended",
     "may-promote", "suspended-reason", "disconnect-reason",
     "trouble",     "clients",          "arbiter-reason",
-    "next",        "next-reason",
+    "next",        "next-reason",      "takeover-reason",
 };
 
 json_t *

@@ -190,6 +190,7 @@ look_all (struct watcher *w)
   if (!t->due || t->node.role != TL_PRIMARY || t->serving || t->node.suspended)
     look_at_disks (w);
   look_at_link (w);
+  inspector_turn (w);
   silent = microseconds_since (w, w->silent_since);
   suspended = microseconds_since (w, w->suspended_since);
   t->lost_for = silent > suspended ? silent : suspended;

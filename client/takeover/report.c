@@ -146,6 +146,7 @@ report_send (struct watcher *w, struct tl_decision next)
                  tl_reason_word (next.reason), "text", text, "view",
                  (json_int_t)m->facts.node.view, "idle", is_idle (w),
                  "link-down", w->link_down, "pools", pools_json (m));
+  inspector_report (w, json_object_get (request, "report"));
   if (control_find (CONTROL_DIRECTORY, m->options.control, m->options.volume,
                     path, error, sizeof error) == TL_DONE)
     control_ask (path, request, CONTROL_ASK_TIMEOUT, &answer, error,

@@ -10,6 +10,21 @@
 #define KEYS_ALERT 1000 /* between two looks at the disks around a takeover */
 #define RETRY_FIRST 1000
 
+/* The inspections of inspect.h. */
+struct inspector {
+  pid_t child;
+  int fd;
+  int64_t child_began, due_at;
+  bool overtaken; /* the circumstances have changed since the child began */
+  bool requested; /* by twinlog check, on either machine */
+  int64_t requests, peer_requests;
+  uint64_t circumstances, symptoms;
+
+  json_t *result; /* of the last one that ended */
+  int64_t began;
+  bool valid;
+};
+
 /* Times are those of clock_milliseconds; 0: never, or not now. */
 struct watcher {
   struct machine *m;
@@ -44,6 +59,8 @@ struct watcher {
   int64_t reset_at; /* seconds of the calendar: the last reset by T4 */
   char *stored;     /* the content of the claims file */
   int64_t report_at;
+
+  struct inspector inspector;
 };
 
 /* ---- look.c ---- */
@@ -67,6 +84,14 @@ int run_worker (struct machine *m, enum tl_goal goal);
 
 /* Start a survey if one is due, and take its result if one has ended. */
 void survey_turn (struct watcher *w);
+
+/* ---- inspector.c ---- */
+
+/* Start an inspection if one is due, and take its result if one has ended. */
+void inspector_turn (struct watcher *w);
+
+/* Add the machine's findings to its REPORT. */
+void inspector_report (const struct watcher *w, json_t *report);
 
 /* ---- claims.c: the pools that the machine knows, across a reboot ---- */
 

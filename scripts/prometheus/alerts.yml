@@ -51,6 +51,38 @@ groups:
             that has the only copy.
             See twinlog-recovery(7), "A node comes back".
 
+      # This also fires during a long resync.
+      - alert: TwinlogTakeoverNotReady
+        expr: twinlog_takeover_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.volume }}: a crash might not be taken over"
+          description: >-
+            The takeover: line of twinlog status {{ $labels.volume }} says why.
+            See twinlog-readiness(7), "FINDINGS".
+
+      - alert: TwinlogArbiterLost
+        expr: twinlog_arbiter_answers == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.volume }}: the arbiter is unusable on {{ $labels.instance }}"
+          description: >-
+            If either node fails now, the volume may stop. twinlog status
+            {{ $labels.volume }} says why.
+            See twinlog-readiness(7), "The arbiter".
+
+      - alert: TwinlogArbiterDiskLost
+        expr: twinlog_arbiter_disks_answering < twinlog_arbiter_disks
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.volume }}: an arbiter disk does not answer on {{ $labels.instance }}"
+          description: >-
+            twinlog-arbiter-disk status {{ $labels.volume }} names the disk.
+            See twinlog-readiness(7), "The arbiter".
+
       - alert: TwinlogDown
         expr: twinlog_up == 0
         for: 1m

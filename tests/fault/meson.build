@@ -30,6 +30,7 @@ fault_tests = {
   'paths': 180,
   'promotions': 180,
   'proxy': 240,
+  'readiness': 240,
   'rejoin': 60,
   'replay': 90,
   'reserving': 180,

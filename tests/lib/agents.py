@@ -34,7 +34,8 @@ class Machine:
         self.root = Path(pair.make_directory())
         self.agent = None
         for path in (KSTAT, 'var/lib/twinlog', 'run/systemd/system',
-                     'run/twinlog', 'tmp', os.path.dirname(LOG)):
+                     'run/twinlog', 'sys/module/nbd', 'tmp',
+                     os.path.dirname(LOG)):
             (self.root / path).mkdir(parents=True)
         (self.root / LOG).symlink_to(site.log)
         for name in ('proc/sysrq-trigger', 'told', 'said'):

@@ -97,12 +97,13 @@ static const struct {
      "--for primary: expected Primary Secondary UpToDate Spooled Consistent "
      "Outdated "
      "Inconsistent Empty Restored StandAlone Connecting Connected SyncSource "
-     "SyncTarget, or peer: with a role or disk-state"},
+     "SyncTarget TakeoverReady, or peer: with a role or disk-state"},
     {"wait --for peer:Connected --timeout 1",
      "--for peer:Connected: expected Primary Secondary UpToDate Spooled "
      "Consistent "
      "Outdated Inconsistent Empty Restored StandAlone Connecting Connected "
-     "SyncSource SyncTarget, or peer: with a role or disk-state"},
+     "SyncSource SyncTarget TakeoverReady, or peer: with a role or "
+     "disk-state"},
 };
 
 START_TEST (test_wrong_arguments)

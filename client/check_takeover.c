@@ -1,0 +1,222 @@
+#include "check_takeover.h"
+#include "arguments.h"
+#include "clock.h"
+#include "commands.h"
+#include "control.h"
+#include "takeover/inspect.h"
+
+#include "control/status_json.h"
+
+#include <poll.h>
+#include <string.h>
+
+/* Milliseconds. */
+#define INTERVAL 100
+#define MOST 60000  /* for the inspections */
+#define SETTLE 5000 /* ... and for those that their results cause */
+
+static bool
+says (const json_t *object, const char *key, const char *word)
+{
+  return strcmp (command_word (object, key), word) == 0;
+}
+
+static json_t *
+ask (const struct tl_node_config *config)
+{
+  struct arguments one = {.value[OPTION_CONTROL] = config->control,
+                          .given[OPTION_CONTROL] = true,
+                          .volume = config->volume};
+  json_t *node = NULL;
+  char error[1024];
+
+  command_ask_status (&one, CONTROL_ASK_TIMEOUT, &node, error, sizeof error);
+  return node;
+}
+
+static int64_t
+age (const json_t *object)
+{
+  return (int64_t)(1000 *
+                   json_number_value (json_object_get (object, "seconds-old")));
+}
+
+static bool
+reports (const json_t *report)
+{
+  return json_object_get (report, "requests") &&
+         !json_is_false (json_object_get (report, "current")) &&
+         age (report) < (int64_t)(TL_REPORT_VALID / 1000);
+}
+
+/* Does its agent owe an inspection that began in the last WAITED milliseconds?
+ */
+static bool
+is_awaited (const json_t *report, int64_t waited)
+{
+  const json_t *inspection = json_object_get (report, "inspection");
+
+  return reports (report) &&
+         (!json_is_true (json_object_get (inspection, "valid")) ||
+          age (report) + age (inspection) > waited);
+}
+
+/* The status of the node after new inspections; *FRESH: they have ended. */
+static json_t *
+await_inspections (const struct tl_node_config *config, bool *fresh)
+{
+  int64_t began = clock_milliseconds (), end = began + MOST;
+
+  for (;; poll (NULL, 0, INTERVAL)) {
+    int64_t now = clock_milliseconds ();
+    json_t *node = ask (config);
+    const json_t *own = json_object_get (node, "machine");
+    const json_t *peer = json_object_get (node, "peer-machine");
+    bool both =
+        reports (own) && says (json_object_get (node, "peer-parameters"),
+                               "takeover", command_word (node, "takeover"));
+
+    *fresh = !is_awaited (own, now - began) &&
+             !(both && is_awaited (peer, now - began));
+    if (now >= end || (*fresh && !says (node, "takeover-verdict", "unknown")))
+      return node;
+    if (*fresh && end > now + SETTLE)
+      end = now + SETTLE;
+    json_decref (node);
+  }
+}
+
+static void
+set_verdict (json_t *takeover, const char *verdict, const char *reason,
+             const char *text)
+{
+  json_object_set_new (takeover, "ready",
+                       json_boolean (strcmp (verdict, "ready") == 0));
+  json_object_set_new (takeover, "verdict", json_string (verdict));
+  json_object_set_new (takeover, "reason", json_string (reason));
+  json_object_set_new (takeover, "text", json_string (text));
+}
+
+/* Without an agent, this process inspects what it can. */
+static void
+add_own_warnings (const struct tl_node_config *config, json_t *takeover)
+{
+  json_t *found = json_pack ("{s:{}}", "findings"), *detail;
+  const char *word;
+  char line[1024];
+
+  if (config->arbiter_disks)
+    inspect_arbiter (config, false, found);
+  if (config->fence != TL_FENCE_OFF) {
+    inspect_host (config, found);
+    if (json_integer_value (json_object_get (found, "host-id")) == 0)
+      inspect_found (found, TL_FINDING_NO_HOST_ID, "%s", "");
+  }
+  json_object_foreach (json_object_get (found, "findings"), word, detail)
+  {
+    enum tl_finding finding = tl_finding_of_word (word);
+
+    if (finding == TL_FINDING_ARBITER_LOST)
+      continue; /* the check of the node's start has said so */
+    tl_finding_line (finding, config->volume, config->node,
+                     json_string_value (detail), line, sizeof line);
+    json_array_append_new (json_object_get (takeover, "warnings"),
+                           json_pack ("{s:s, s:s, s:o}", "reason", word, "node",
+                                      config->node, "text",
+                                      tl_json_string (line)));
+  }
+  json_decref (found);
+}
+
+static void
+take_verdict (const json_t *node, bool fresh, json_t *takeover)
+{
+  json_array_extend (json_object_get (takeover, "problems"),
+                     json_object_get (node, "takeover-problems"));
+  json_array_extend (json_object_get (takeover, "warnings"),
+                     json_object_get (node, "takeover-warnings"));
+  json_object_set_new (takeover, "fresh", json_boolean (fresh));
+  if (!node)
+    set_verdict (takeover, "unknown", "no-node",
+                 "the node does not answer; see twinlog-recovery(7)");
+  else if (!json_object_get (node, "takeover-verdict") ||
+           says (node, "takeover-verdict", "off"))
+    set_verdict (takeover, "not-ready", "off",
+                 "the node runs without takeover=; restart each node while it "
+                 "is the standby");
+  else
+    set_verdict (takeover, command_word (node, "takeover-verdict"),
+                 command_word (node, "takeover-reason"),
+                 command_word (node, "takeover-text"));
+}
+
+static void
+check_pair (const struct tl_node_config *config, json_t *takeover)
+{
+  json_t *node = ask (config);
+  bool fresh = false, on = node && json_object_get (node, "takeover") &&
+                           !says (node, "takeover", "off");
+
+  if (on && reports (json_object_get (node, "machine")) &&
+      inspect_request (config->volume)) {
+    json_decref (node);
+    node = await_inspections (config, &fresh);
+  }
+  take_verdict (node, fresh, takeover);
+  if (!on || !reports (json_object_get (node, "machine")))
+    add_own_warnings (config, takeover);
+  else if (!fresh)
+    json_array_append_new (
+        json_object_get (takeover, "warnings"),
+        json_pack ("{s:s, s:n, s:s}", "reason", "not-fresh", "node", "text",
+                   "the machines were not inspected again, so a finding may be "
+                   "minutes old; run this as root, and not during a takeover"));
+  json_decref (node);
+}
+
+json_t *
+check_takeover (const struct tl_node_config *config, bool runs)
+{
+  json_t *takeover;
+
+  if (config->fence == TL_FENCE_OFF && !config->arbiter_disks)
+    return NULL;
+  takeover = json_pack ("{s:n, s:s, s:s, s:s, s:b, s:[], s:[]}", "ready",
+                        "verdict", "off", "reason", "", "text", "", "fresh",
+                        true, "problems", "warnings");
+  if (config->fence != TL_FENCE_OFF && runs) {
+    check_pair (config, takeover);
+    return takeover;
+  }
+  add_own_warnings (config, takeover);
+  if (config->fence != TL_FENCE_OFF)
+    set_verdict (takeover, "not-ready", "no-node",
+                 "the node does not run; start it, and run this again");
+  return takeover;
+}
+
+void
+check_takeover_show (const json_t *takeover)
+{
+  const char *answer = "A crash now would NOT be taken over";
+  const json_t *entry;
+  char clean[1024];
+  size_t i;
+
+  fflush (stdout);
+  json_array_foreach (json_object_get (takeover, "problems"), i, entry)
+    command_complain (
+        TL_FAILED, "%s",
+        control_clean (command_word (entry, "text"), clean, sizeof clean));
+  json_array_foreach (json_object_get (takeover, "warnings"), i, entry)
+    printf ("# warning: %s\n",
+            control_clean (command_word (entry, "text"), clean, sizeof clean));
+  if (!takeover || says (takeover, "verdict", "off"))
+    return;
+  if (says (takeover, "verdict", "ready"))
+    answer = "A crash now would be taken over";
+  else if (says (takeover, "verdict", "unknown"))
+    answer = "It is not known whether a crash now would be taken over";
+  printf ("# %s: %s\n", answer,
+          control_clean (command_word (takeover, "text"), clean, sizeof clean));
+}

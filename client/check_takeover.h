@@ -1,0 +1,18 @@
+/* The part of `twinlog check` that says whether a crash would be taken over. */
+#ifndef TWINLOG_CLIENT_CHECK_TAKEOVER_H
+#define TWINLOG_CLIENT_CHECK_TAKEOVER_H
+
+#include "node/config.h"
+
+#include <jansson.h>
+
+/* The object "takeover" of twinlog check --json; NULL if CONFIG has neither
+ * takeover= nor arbiter-disks=.  If the node RUNS, this waits until the agents
+ * have inspected both machines again.
+ */
+json_t *check_takeover (const struct tl_node_config *config, bool runs);
+
+/* Print its problems, its warnings, and last its verdict. */
+void check_takeover_show (const json_t *takeover);
+
+#endif

@@ -1,0 +1,309 @@
+#include "takeover/inspect.h"
+#include "arguments.h"
+#include "commands.h"
+#include "control.h"
+#include "serve/serve.h"
+
+#include "control/status_json.h"
+
+#include <stdarg.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define DETAIL 300 /* bytes; all findings must fit into one report */
+
+void
+inspect_found (json_t *into, enum tl_finding finding, const char *format, ...)
+{
+  json_t *findings = json_object_get (into, "findings");
+  char detail[DETAIL];
+  va_list list;
+
+  if (json_object_get (findings, tl_finding_word (finding)))
+    return;
+  va_start (list, format);
+  vsnprintf (detail, sizeof detail, format, list);
+  va_end (list);
+  detail[strcspn (detail, "\n")] = '\0';
+  json_object_set_new (findings, tl_finding_word (finding),
+                       tl_json_string (detail));
+}
+
+static bool
+succeeds (const char *const *argv)
+{
+  struct run run = {.argv = argv, .limit = INSPECT_LIMIT};
+
+  run_one (&run);
+  run_clear (&run);
+  return run.status == 0;
+}
+
+/* ---- The machine ---- */
+
+/* As ZFS reads it.  gethostid(3) would invent one. */
+static uint32_t
+host_id (void)
+{
+  char line[32];
+  uint32_t id;
+  FILE *file;
+
+  host_line (host_path ("/sys/module/spl/parameters/spl_hostid"), line,
+             sizeof line);
+  id = (uint32_t)strtoull (line, NULL, 0);
+  file = id == 0 ? fopen (host_path ("/etc/hostid"), "re") : NULL;
+  if (!file)
+    return id;
+  if (fread (&id, sizeof id, 1, file) != 1)
+    id = 0;
+  fclose (file);
+  return id;
+}
+
+/* `enabled-runtime` does not last beyond a reboot. */
+static bool
+is_enabled (const char *unit)
+{
+  struct run run = {.argv =
+                        (const char *[]){"systemctl", "is-enabled", unit, NULL},
+                    .limit = INSPECT_LIMIT,
+                    .stderr_apart = true};
+  bool enabled = run_one (&run) == 0 && strcmp (run.output, "enabled\n") == 0;
+
+  run_clear (&run);
+  return enabled;
+}
+
+static void
+inspect_units (const struct tl_node_config *config, json_t *into)
+{
+  static const char *const templates[] = {"twinlog", "twinlog-pools"};
+  char unit[128];
+
+  if (!host_has_systemd ()) {
+    if (config->serve_address || config->serve_nfs)
+      inspect_found (into, TL_FINDING_SERVICES,
+                     "serve-address= and serve-nfs= need systemd; remove them");
+    return;
+  }
+  for (size_t i = 0; i < sizeof templates / sizeof *templates; i++) {
+    snprintf (unit, sizeof unit, "%s@%s.service", templates[i], config->volume);
+    if (!is_enabled (unit))
+      inspect_found (into, TL_FINDING_NOT_ENABLED, "%s", unit);
+  }
+  if (is_enabled ("zfs-import-scan.service"))
+    inspect_found (into, TL_FINDING_IMPORT_SCAN, "%s", "");
+}
+
+/* Only a first word without the shell's syntax is known to be a program. */
+static void
+inspect_power_command (const char *command, json_t *into)
+{
+  size_t length = strcspn (command, " \t;&|<>");
+  char *program = allocated (strndup (command, length));
+
+  if (length > 0 && !strpbrk (program, "=$`'\"\\(){}~*?[!") &&
+      !succeeds ((const char *[]){
+          "sh", "-c",
+          "case $1 in */*) test -x \"$1\" ;; *) command -v \"$1\" ;; esac",
+          "sh", program, NULL}))
+    inspect_found (into, TL_FINDING_NO_POWER_COMMAND, "%s", program);
+  free (program);
+}
+
+static void
+add_service_problem (void *into, const char *line)
+{
+  inspect_found (into, TL_FINDING_SERVICES, "%s", line);
+}
+
+void
+inspect_host (const struct tl_node_config *config, json_t *into)
+{
+  json_object_set_new (into, "host-id", json_integer (host_id ()));
+  if (!succeeds ((const char *[]){"zpool", "list", "-H", "-o", "name", NULL}))
+    inspect_found (into, TL_FINDING_NO_ZFS, "%s", "");
+  if (access (host_path ("/sys/module/nbd"), F_OK) == -1 &&
+      !succeeds ((const char *[]){"modprobe", "--dry-run", "nbd", NULL}))
+    inspect_found (into, TL_FINDING_NO_NBD, "%s", "");
+  if (config->fence_command)
+    inspect_power_command (config->fence_command, into);
+  if (config->file && (config->serve_address || config->serve_nfs))
+    serve_check (config->file, add_service_problem, into);
+  inspect_units (config, into);
+}
+
+/* ---- The arbiter ---- */
+
+/* As F2 runs it: with the command line of the file, as the node's user. */
+static struct run
+ask_arbiter (const struct tl_node_config *config, const char *verb,
+             const char *option)
+{
+  char script[PATH_MAX * 4], node[128];
+  struct run run = {.argv = (const char *[]){"sh", "-c", script, "sh", verb,
+                                             config->volume, option, NULL},
+                    .limit = INSPECT_LIMIT,
+                    .stderr_apart = true,
+                    .env = node};
+  struct stat st;
+
+  if (geteuid () == 0 && stat (config->state, &st) == 0)
+    run.user = st.st_uid;
+  snprintf (script, sizeof script, "exec %s \"$@\"", config->arbiter);
+  snprintf (node, sizeof node, "TWINLOG_NODE=%s", config->node);
+  run_one (&run);
+  run.argv = NULL;
+  run.env = NULL;
+  return run;
+}
+
+/* Is it usable?  STATUS is the answer of twinlog-arbiter-disk, or NULL. */
+static bool
+read_arbiter_disks (const json_t *status, json_t *into)
+{
+  bool usable = json_is_true (json_object_get (status, "usable"));
+  const json_t *disk;
+  size_t i;
+
+  json_object_set_new (
+      into, "arbiter-disks",
+      json_pack ("{s:O, s:O}", "total", json_object_get (status, "total"),
+                 "answering", json_object_get (status, "answering")));
+  json_array_foreach (json_object_get (status, "disks"), i, disk)
+    if (usable && !json_is_true (json_object_get (disk, "answers")))
+      inspect_found (into, TL_FINDING_ARBITER_DISK, "%s: %s",
+                     command_word (disk, "path"),
+                     command_word (disk, "problem"));
+  return usable;
+}
+
+void
+inspect_arbiter (const struct tl_node_config *config, bool created,
+                 json_t *into)
+{
+  struct run run = config->arbiter_disks
+                       ? ask_arbiter (config, "status", "--json")
+                       : ask_arbiter (config, "read", NULL);
+  bool usable = run.status == 0;
+  bool record = run.output[strspn (run.output, " \t\r\n")];
+
+  if (config->arbiter_disks) {
+    json_t *status = json_loads (run.output, 0, NULL);
+
+    usable = read_arbiter_disks (status, into);
+    record = json_is_string (json_object_get (status, "record"));
+    json_decref (status);
+  }
+  if (!usable)
+    inspect_found (into, TL_FINDING_ARBITER_LOST, "%s",
+                   run.status == RUN_HUNG ? "no answer in time" : run.errors);
+  else if (created && !record)
+    inspect_found (into, TL_FINDING_NO_RECORD, "%s", "");
+  run_clear (&run);
+}
+
+/* ---- The node's file, and the other volumes ---- */
+
+/* A takeover reads the file again, for the arbiter and the power command. */
+static void
+inspect_file (const struct machine *m, json_t *into)
+{
+  const json_t *running = json_object_get (m->status, "parameters");
+  json_t *written = tl_parameters_json (m->config), *value;
+  char list[DETAIL] = "";
+  const char *key;
+
+  json_object_foreach (written, key, value)
+  {
+    size_t used = strlen (list);
+
+    if (!tl_parameter_equal (value, json_object_get (running, key)))
+      snprintf (list + used, sizeof list - used, "%s%s", used ? ", " : "", key);
+  }
+  json_decref (written);
+  if (list[0])
+    inspect_found (into, TL_FINDING_FILE_DIFFERS, "%s", list);
+  if (!m->config->arbiter)
+    inspect_found (into, TL_FINDING_BAD_FILE, "it names no arbiter");
+  if (m->facts.fence == TL_FENCE_COMMAND && !m->config->fence_command)
+    inspect_found (into, TL_FINDING_BAD_FILE, "it has no takeover=COMMAND");
+}
+
+/* Would this node stay undecided after a crash of its peer? */
+static bool
+would_wait (const json_t *node)
+{
+  const json_t *parameters = json_object_get (node, "parameters");
+
+  return json_is_true (json_object_get (node, "arbiter")) &&
+         (json_is_false (json_object_get (node, "arbiter-answers")) ||
+          (strcmp (command_word (node, "role"), "Primary") != 0 &&
+           !json_is_true (json_object_get (parameters, "auto-promote"))));
+}
+
+static void
+inspect_volume (struct machine *m, const char *directory, const char *volume,
+                json_t *into)
+{
+  char path[CONTROL_PATH_SIZE], error[1024];
+  struct arguments one = {.value[OPTION_CONTROL] = path,
+                          .given[OPTION_CONTROL] = true};
+  json_t *node = NULL;
+
+  if (control_find (directory, NULL, volume, path, error, sizeof error) ==
+      TL_DONE)
+    command_ask_status (&one, CONTROL_ASK_TIMEOUT, &node, error, sizeof error);
+  if (m->facts.fence == TL_FENCE_COMMAND && would_wait (node))
+    inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s", volume);
+  if (m->config->arbiter_disks &&
+      strcmp (command_word (node, "takeover"), "reservation") == 0)
+    inspect_arbiter_place (
+        m, json_object_get (json_object_get (node, "machine"), "pools"), into);
+  json_decref (node);
+}
+
+static void
+inspect_other_volumes (struct machine *m, json_t *into)
+{
+  char *directory = allocated (strdup (host_path ("%s", CONTROL_DIRECTORY)));
+  json_t *volumes = NULL, *name;
+  char error[1024];
+  size_t i;
+
+  control_volumes (directory, &volumes, error, sizeof error);
+  json_array_foreach (volumes, i, name)
+    if (strcmp (json_string_value (name), m->options.volume) != 0)
+      inspect_volume (m, directory, json_string_value (name), into);
+  json_decref (volumes);
+  free (directory);
+  if (m->facts.fence != TL_FENCE_COMMAND)
+    return;
+  node_look_at_others (m);
+  if (!tl_readiness_may_power_off (m->facts.others, m->facts.n_others))
+    inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s", "");
+}
+
+json_t *
+inspect_all (struct machine *m)
+{
+  json_t *into = json_pack ("{s:{}}", "findings");
+
+  /* The parser's message may quote a password. */
+  if (!node_configure (m) || !m->config) {
+    inspect_found (into, TL_FINDING_BAD_FILE, "see twinlog check FILE");
+    json_object_set_new (into, "host-id", json_integer (host_id ()));
+  } else {
+    if (m->config->arbiter)
+      inspect_arbiter (m->config, m->facts.node.view != 0, into);
+    if (m->facts.fence == TL_FENCE_OFF)
+      return into;
+    inspect_file (m, into);
+    inspect_host (m->config, into);
+    inspect_other_volumes (m, into);
+  }
+  inspect_pools (m, into);
+  return into;
+}

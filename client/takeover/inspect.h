@@ -1,0 +1,47 @@
+/* What a machine finds out about itself, for the verdict of
+ * server/core/readiness.h.  Nothing here changes the machine or its disks.
+ *
+ * inspect.c checks the machine, and inspect_pools.c its pools and their disks.
+ * inspector.c runs these checks beside the watcher, and reports them.
+ */
+#ifndef TWINLOG_CLIENT_TAKEOVER_INSPECT_H
+#define TWINLOG_CLIENT_TAKEOVER_INSPECT_H
+
+#include "takeover/machine.h"
+
+#include "core/readiness.h"
+
+#define INSPECT_LIMIT 20000 /* milliseconds for a program */
+
+/* Add a finding to the object "findings" of INTO, unless that has it already.
+ * The format is that of its detail.
+ */
+void inspect_found (json_t *into, enum tl_finding finding, const char *format,
+                    ...) __attribute__ ((format (printf, 3, 4)));
+
+/* Everything, as the object "inspection" of twinlog-status(5).  It takes
+ * seconds, and changes M, so the watcher calls it in a child.
+ */
+json_t *inspect_all (struct machine *m);
+
+/* The checks that need neither a node nor the pools. */
+void inspect_host (const struct tl_node_config *config, json_t *into);
+void inspect_arbiter (const struct tl_node_config *config, bool created,
+                      json_t *into);
+
+/* ---- inspect_pools.c ---- */
+
+void inspect_pools (struct machine *m, json_t *into);
+
+/* A1.  POOLS lists the pools that another volume reserves. */
+void inspect_arbiter_place (const struct machine *m, const json_t *pools,
+                            json_t *into);
+
+/* ---- inspector.c ---- */
+
+/* Ask the agent of VOLUME, and through it the peer's, for a new inspection.
+ * False with errno.
+ */
+bool inspect_request (const char *volume);
+
+#endif

@@ -1,0 +1,260 @@
+/* Inspects the machine in a process of its own, so that a slow answer delays
+ * neither the watcher nor its survey, and puts the findings into the report.
+ */
+#include "takeover/inspect.h"
+#include "takeover/watcher.h"
+#include "commands.h"
+
+#include <signal.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+/* Milliseconds. */
+#define EVERY 60000
+#define SOON 15000       /* ... while there is a finding */
+#define MOST 120000      /* for one inspection */
+#define FOR_SURVEY 10000 /* an inspection waits for a survey that runs */
+#define QUIET 60000      /* after the peer was lost, when a takeover may run */
+
+#define REQUEST "inspect" /* the suffix of a file beside the volume's lock */
+
+/* ---- Requests: the file grows by a byte, and the report has its size ---- */
+
+bool
+inspect_request (const char *volume)
+{
+  int fd = host_lock (volume, REQUEST, 1000);
+  struct stat st;
+  bool done = fd != -1 && fstat (fd, &st) == 0 &&
+              ftruncate (fd, (st.st_size + 1) % 4096) == 0;
+
+  if (fd != -1)
+    close (fd);
+  return done;
+}
+
+static bool
+is_requested (struct watcher *w)
+{
+  struct inspector *in = &w->inspector;
+  const json_t *peer = json_object_get (node_peer_report (w->m), "requests");
+  int64_t own = in->requests, theirs = in->peer_requests;
+  int fd = host_lock (w->m->options.volume, REQUEST, 0);
+  struct stat st;
+
+  if (fd != -1 && fstat (fd, &st) == 0)
+    in->requests = st.st_size;
+  if (fd != -1)
+    close (fd);
+  if (peer)
+    in->peer_requests = json_integer_value (peer);
+  return own != in->requests || theirs != in->peer_requests;
+}
+
+/* ---- The process ---- */
+
+/* An inspection is valid for as long as this stays the same. */
+static uint64_t
+circumstances (const struct watcher *w)
+{
+  const struct machine *m = w->m;
+  const struct tl_takeover *t = &m->facts;
+  const uint64_t node[] = {t->node.presence,  t->node.view, t->node.role,
+                           t->node.connected, t->fence,     t->busy};
+  uint64_t sum = XXH64 (node, sizeof node, 0);
+
+  for (unsigned p = 0; p < t->n_pools; p++) {
+    const struct pool *pool = &m->pools[p];
+    const uint64_t facts[] = {pool->is.guid, pool->layout, pool->scanned_layout,
+                              t->pools[p].place, t->pools[p].suspended};
+
+    sum = XXH64 (facts, sizeof facts, sum);
+    for (unsigned i = 0; i < pool->is.n; i++)
+      sum += pool->is.leaves[i].found ? pool->is.disks[i].guid : 0;
+  }
+  return sum;
+}
+
+/* What the watcher's own look at the keys says of the disks. */
+static uint64_t
+symptoms (const struct machine *m)
+{
+  uint64_t sum = 0;
+
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    for (unsigned i = 0; i < m->pool_facts[p].n_leaves; i++) {
+      const struct tl_leaf *leaf = &m->pool_facts[p].leaves[i];
+
+      sum += leaf->read + ((uint64_t)(leaf->read && leaf->keys.stranger) << 32);
+    }
+  return sum;
+}
+
+static void
+start (struct watcher *w)
+{
+  struct inspector *in = &w->inspector;
+
+  in->due_at = w->now + SOON;
+  in->requested = in->overtaken = false;
+  in->fd = memfd_create ("inspection", MFD_CLOEXEC);
+  in->child = in->fd == -1 ? -1 : fork ();
+  if (in->child == 0) {
+    json_t *result;
+
+    prctl (PR_SET_PDEATHSIG, SIGKILL);
+    result = inspect_all (w->m);
+    /* Without the node's status it has compared nothing. */
+    _exit (w->m->status && json_dumpfd (result, in->fd, 0) == 0 ? TL_DONE
+                                                                : TL_FAILED);
+  }
+  in->child_began = w->now;
+  if (in->child != -1)
+    return;
+  in->child = 0;
+  if (in->fd != -1)
+    close (in->fd);
+}
+
+static void
+reap (struct watcher *w)
+{
+  struct inspector *in = &w->inspector;
+  json_t *result = NULL;
+  int status = -1;
+
+  if (in->overtaken || w->now > in->child_began + MOST)
+    kill (in->child, SIGKILL);
+  if (waitpid (in->child, &status, WNOHANG) == 0)
+    return;
+  in->child = 0;
+  if (status == 0 && !in->overtaken && lseek (in->fd, 0, SEEK_SET) == 0)
+    result = json_loadfd (in->fd, 0, NULL);
+  close (in->fd);
+  if (!result)
+    return;
+  json_decref (in->result);
+  in->result = result;
+  in->began = in->child_began;
+  in->valid = true;
+  if (!in->requested &&
+      json_object_size (json_object_get (result, "findings")) == 0)
+    in->due_at = in->began + EVERY;
+  w->report_at = 0;
+}
+
+static bool
+may_start (const struct watcher *w)
+{
+  const struct inspector *in = &w->inspector;
+  const struct machine *m = w->m;
+
+  if (in->child || m->facts.busy || !m->status || w->now <= in->due_at)
+    return false;
+  if (w->surveyor && w->now < in->due_at + FOR_SURVEY)
+    return false;
+  if (!in->requested && w->primary_lost_at && !w->primary &&
+      w->now < w->primary_lost_at + QUIET)
+    return false;
+  return m->facts.fence != TL_FENCE_OFF ||
+         (m->config && m->config->arbiter_disks);
+}
+
+void
+inspector_turn (struct watcher *w)
+{
+  struct inspector *in = &w->inspector;
+  uint64_t now = circumstances (w), seen = symptoms (w->m);
+
+  if (now != in->circumstances) {
+    in->circumstances = now;
+    in->valid = false;
+    in->overtaken = true;
+    in->due_at = w->now;
+    w->report_at = 0;
+  }
+  if (w->m->facts.fence != TL_FENCE_OFF && is_requested (w)) {
+    in->requested = true;
+    in->due_at = w->now;
+    w->scan_wanted = true;
+    w->survey_at = w->report_at = 0;
+  }
+  if (in->child)
+    reap (w);
+  if (!in->child && seen != in->symptoms) {
+    in->symptoms = seen;
+    in->due_at = in->due_at < w->now ? in->due_at : w->now;
+  }
+  if (may_start (w))
+    start (w);
+}
+
+/* ---- The report ---- */
+
+static void
+add_pool_state (const struct watcher *w, json_t *report)
+{
+  const struct machine *m = w->m;
+  bool primary = m->facts.node.role == TL_PRIMARY;
+
+  if (primary && m->facts.n_pools == 0)
+    inspect_found (report, TL_FINDING_NO_POOL, "%s", "");
+  for (unsigned p = 0; p < m->facts.n_pools; p++) {
+    const struct tl_pool_facts *pool = &m->pool_facts[p];
+    const char *name = m->pools[p].is.name;
+
+    if (primary && (pool->place != TL_POOL_HERE || pool->suspended))
+      inspect_found (report, TL_FINDING_POOL_AWAY, "%s", name);
+    else if (primary && (w->unserved || w->incomplete))
+      inspect_found (report, TL_FINDING_NOT_SERVED, "%s", "");
+    else if (!primary && pool->place != TL_POOL_AWAY)
+      inspect_found (report, TL_FINDING_POOL_ON_STANDBY, "%s", name);
+  }
+}
+
+/* The findings that the watcher has anyway. */
+static void
+add_state (const struct watcher *w, json_t *report)
+{
+  const struct machine *m = w->m;
+  const json_t *inspected = json_object_get (w->inspector.result, "findings");
+
+  if (m->facts.busy)
+    inspect_found (report, TL_FINDING_BUSY, "%s", "");
+  else if (w->surveyed)
+    add_pool_state (w, report);
+  if (m->facts.node.role == TL_PRIMARY && m->facts.node.suspended)
+    inspect_found (report, TL_FINDING_SUSPENDED, "%s", "");
+  if (json_is_false (json_object_get (m->status, "arbiter-answers")) &&
+      !(w->inspector.valid &&
+        json_object_get (inspected, tl_finding_word (TL_FINDING_NO_RECORD))))
+    inspect_found (report, TL_FINDING_ARBITER_LOST, "%s",
+                   command_word (m->status, "arbiter-reason"));
+  if (w->link_down && m->config)
+    inspect_found (report, TL_FINDING_LINK_DOWN, "%s", m->config->watch_link);
+}
+
+void
+inspector_report (const struct watcher *w, json_t *report)
+{
+  const struct inspector *in = &w->inspector;
+  json_t *inspection = json_copy (in->result);
+
+  json_object_set_new (report, "requests", json_integer (in->requests));
+  json_object_set_new (report, "findings", json_object ());
+  if (w->m->facts.fence != TL_FENCE_OFF)
+    add_state (w, report);
+  if (!w->surveyed)
+    inspect_found (report, TL_FINDING_NOT_INSPECTED, "%s", "");
+  if (!inspection)
+    return;
+  json_object_set_new (inspection, "valid", json_boolean (in->valid));
+  json_object_set_new (inspection, "seconds-old",
+                       json_real ((double)(w->now - in->began) / 1000));
+  json_object_set_new (report, "inspection", inspection);
+}

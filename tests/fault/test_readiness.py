@@ -1,0 +1,195 @@
+"""Whether a crash would be taken over: twinlog check, status, wait and metrics,
+with real nodes and agents.
+"""
+
+import json
+import os
+import shutil
+import sys
+
+from lib import agents, file_disks, pair
+from lib.agents import GUID, KSTAT, Site
+from lib.pair import DONE, FAILED, check, contains, equal
+
+WAIT = 60  # seconds
+SYSTEMCTL = agents.TELLS + '''[ "$1" = is-enabled ] || exit 0
+[ -e "$TWINLOG_SYSROOT/enabled/$2" ] && echo enabled
+'''
+LINES = {'ready': '# A crash now would be taken over: ',
+         'not-ready': '# A crash now would NOT be taken over: ',
+         'unknown':
+         '# It is not known whether a crash now would be taken over: '}
+KEYS = ('ready', 'verdict', 'reason', 'text', 'problems', 'warnings')
+
+
+def prepared(**parameters):
+    """A site about which there is nothing to say."""
+    site = Site(deadline=5, **parameters)
+    for machine in site.nodes:
+        machine.write('bin/systemctl', SYSTEMCTL)
+        machine.write('etc/hostid', machine.name * 4)
+        for unit in ('twinlog', 'twinlog-pools'):
+            machine.write(f'enabled/{unit}@slog0.service', '')
+    return site
+
+
+def run_check(machine, *options):
+    return pair.run([pair.TWINLOG, 'check', machine.config, *options],
+                    env=machine.environment(), timeout=2 * WAIT)
+
+
+def names(findings):
+    return [f'{finding["reason"]}@{finding["node"] or "pair"}'
+            for finding in findings]
+
+
+def verdict(machine, word, problems=(), warnings=()):
+    """What one twinlog check says, at once."""
+    result = run_check(machine, '--json')
+    answer = json.loads(result.stdout)['takeover']
+    equal((answer['verdict'], names(answer['problems']),
+           names(answer['warnings'])), (word, list(problems), list(warnings)),
+          f'the verdict of {answer}')
+    equal(result.returncode, DONE if word == 'ready' else FAILED,
+          f'exit status with {result.stdout}')
+    return answer
+
+
+def all_agree(site, answer):
+    """Each output of each machine says the same."""
+    for machine in site.nodes:
+        node = machine.node
+        node.wait(WAIT, **{f'takeover_{key}': answer[key] for key in KEYS})
+        contains(node.twinlog('status').stdout,
+                 [f'  takeover: {answer["verdict"]} ({answer["text"]})\n',
+                  *(f'  takeover-warning: {warning["text"]}\n'
+                    for warning in answer['warnings'])], 'status')
+        contains(node.twinlog('metrics').stdout,
+                 [f'twinlog_takeover_ready{{volume="slog0",node="{node.name}"}}'
+                  f' {int(answer["ready"])}\n'], 'metrics')
+        waited = node.twinlog('wait', '--for', 'TakeoverReady', '--timeout', '0',
+                              expect=DONE if answer['ready'] else pair.TIMED_OUT)
+        check(answer['ready'] or answer['text'] in waited.stderr, waited.stderr)
+    result = run_check(site.b)
+    equal(result.stdout.splitlines()[-1],
+          LINES[answer['verdict']] + answer['text'], 'the last line')
+    equal(result.stderr.splitlines(),
+          [f'twinlog: {problem["text"]}' for problem in answer['problems']],
+          'standard error')
+
+
+def becomes(machine, reason):
+    machine.node.wait(WAIT, takeover_reason=reason, takeover_ready=not reason)
+
+
+def test_life():
+    """From the file to a takeover; an agent dies, and a peer."""
+    site = prepared()
+    a, b = site.nodes
+    (a.root / 'enabled/twinlog@slog0.service').unlink()
+    result = run_check(a)
+    equal((result.returncode, result.stderr), (DONE, ''), 'before the start')
+    contains(result.stdout, ['# The node would start.\n# warning: on a, a unit',
+                             f'{LINES["not-ready"]}the node does not run'],
+             'before the start')
+    a.write('enabled/twinlog@slog0.service', '')
+
+    site.pair.create()
+    verdict(a, 'not-ready', ['no-agent@b', 'no-agent@a'])
+    for machine in site.nodes:
+        machine.follow()
+    site.settle(a)
+    becomes(b, '')
+    answer = verdict(a, 'ready')
+    equal(answer['text'], 'a serves, and b can take over', 'the text')
+    all_agree(site, answer)
+
+    a.power_cut()
+    b.serves()
+    verdict(b, 'not-ready', ['disconnected@pair'])
+    a.boot()
+    site.settle(b)
+    becomes(a, '')
+    a.stop_agent()
+    all_agree(site, verdict(b, 'not-ready', ['no-agent@a']))
+
+
+def test_disks():
+    """Each fault is on the standby alone, and each check sees the present."""
+    site = prepared(watch_link='eth0').start()
+    a, b = site.nodes
+    first, second, _ = site.disks
+    becomes(a, '')
+    first.change(faults={'b': 2})
+    verdict(a, 'not-ready', ['no-reservations@b', 'disks-differ@b'],
+            ['disk-missing@b'])
+    first.change(faults={}, keys={'c': 99})
+    answer = verdict(a, 'not-ready', ['foreign-key@b'], ['foreign-key@a'])
+    contains(answer['text'], [first.path], 'the text')
+    first.change(keys={}, types=[1, 3])
+    answer = verdict(a, 'not-ready', ['no-reservations@b'],
+                     ['no-reservations@a'])
+    contains(answer['text'], [first.path, 'takeover=COMMAND'], 'the text')
+    all_agree(site, answer)
+    first.change(types=file_disks.NEW['types'])
+
+    # Both machines lose one disk of the raidz, and then a second one.
+    os.rename(first.path, f'{a.root}/first')
+    verdict(b, 'ready', [], ['disk-missing@a', 'disk-missing@b'])
+    os.rename(second.path, f'{a.root}/second')
+    verdict(b, 'not-ready', ['too-few-disks@b'], ['too-few-disks@a'])
+    os.rename(f'{a.root}/first', first.path)
+    os.rename(f'{a.root}/second', second.path)
+    verdict(b, 'ready')
+
+    # Without a check.
+    b.write('sys/class/net/eth0/carrier', '0\n')
+    becomes(a, 'link-down')
+    b.write('sys/class/net/eth0/carrier', '1\n')
+    becomes(a, '')
+
+
+def test_machines():
+    site = prepared().start()
+    a, b = site.nodes
+    becomes(a, '')
+    file = b.read('etc/twinlog/slog0.conf')
+    a.write(f'{KSTAT}/tank/failmode', 'panic\n')
+    a.write(f'{KSTAT}/tank/multihost', 'on\n')
+    a.write('enabled/zfs-import-scan.service', '')
+    b.write('etc/twinlog/slog0.conf', file + 'reads = local\n')
+    b.write('sys/module/spl/parameters/spl_hostid', f'{0x61616161}\n')
+    cache = b.root / 'etc/zfs/zpool.cache'
+    cache.parent.mkdir()
+    cache.write_bytes(b'pool_guid' + GUID.to_bytes(8, sys.byteorder) + b'more')
+    (b.root / 'enabled/twinlog-pools@slog0.service').unlink()
+    all_agree(site, verdict(a, 'ready', [], [
+        'cachefile@b', 'import-scan@a', 'not-enabled@b', 'same-host-id@pair',
+        'failmode@a', 'multihost-on@a', 'file-differs@b']))
+
+    a.write(f'{KSTAT}/tank/failmode', 'wait\n')
+    (a.root / 'enabled/zfs-import-scan.service').unlink()
+    cache.write_bytes(b'pool_guid' + (GUID + 1).to_bytes(8, sys.byteorder))
+    b.write('enabled/twinlog-pools@slog0.service', '')
+    b.write('etc/twinlog/slog0.conf', file)
+    b.write('bin/modprobe', '#!/bin/sh\nexit 1\n')
+    b.write('bin/zpool', '#!/bin/sh\nexit 1\n')
+    shutil.rmtree(b.root / 'sys/module')
+    (b.root / 'etc/hostid').unlink()
+    verdict(a, 'not-ready', ['no-zfs@b', 'no-nbd@b', 'multihost-needs-id@b'],
+            ['no-host-id@b', 'multihost-on@a'])
+
+    a.write(f'{KSTAT}/tank/multihost', 'off\n')
+    b.write('bin/modprobe', '#!/bin/sh\n')
+    b.write('etc/hostid', 'bbbb')
+    (b.root / 'bin/zpool').unlink()
+    b.write('etc/twinlog/slog0.conf', file + 'nonsense\n')
+    verdict(a, 'not-ready', ['bad-file@b'])
+
+    b.write('etc/twinlog/slog0.conf', file)
+    site.log.write_text(file_disks.log_label('other', GUID + 1))
+    verdict(a, 'not-ready', ['no-pool@a'])
+
+
+if __name__ == '__main__':
+    pair.main(test_life, test_disks, test_machines)
