@@ -80,6 +80,7 @@ zfs_import_reads (struct sim *sim, struct machine *machine, unsigned p,
 {
   const struct pool *pool = &sim->machines.pools[p];
   struct import *import = &machine->imports[p];
+  const struct machine *peer = machine_peer (sim, machine);
   const struct shared_disk *newest;
 
   import->disks &= shelf_answering (sim, pool, machine->index);
@@ -92,8 +93,8 @@ zfs_import_reads (struct sim *sim, struct machine *machine, unsigned p,
   TRACE (sim, "%s: the import has read the labels of pool %u, disks %#x",
          machine->name, p, import->disks);
   import->txg = newest->txg + 1;
-  /* Only the later of two imports can be misled. */
-  import->trusting &= machine_peer (sim, machine)->imports[p].txg != 0;
+  /* Labels can mislead only if the other machine has begun to take the pool. */
+  import->trusting &= peer->imports[p].place != TL_POOL_AWAY || peer->lock;
   machine_at (sim, machine,
               rng_below (&sim->rng, 3 * SECOND) +
                   storm_aim (sim, machine, &machine->processes[ATTEMPT]),
