@@ -213,7 +213,28 @@ START_TEST (hello_is_of_who_has_the_key)
 }
 END_TEST
 
-UNIT_MAIN ("versions", hello_is_of_who_has_the_key, welcome_is_checked,
-           welcome_tells_what_is_waived, no_room_for_what_is_waived,
-           again_without_the_data, answer_is_of_the_peers_version,
-           first_hello_is_of_version_1, waived_views_take_version_2)
+/* The shell sends reports also while its core is stuck. */
+START_TEST (report_is_no_sign_of_life)
+{
+  struct tl_frame report = {.type = TL_REPORT, .payload = 2};
+  struct tl_status before, after;
+
+  lone_init (&l);
+  lone_start (&l);
+  lone_hello (&l);
+  report.session = lone_welcome (&l);
+  tl_core_status (l.core, l.now, &before);
+  l.now += 1000;
+  lone_give (&l, report, "{}");
+  tl_core_status (l.core, l.now, &after);
+  ck_assert (after.peer_known);
+  ck_assert_uint_eq (after.heard, before.heard);
+  lone_free (&l);
+}
+END_TEST
+
+UNIT_MAIN ("versions", report_is_no_sign_of_life, hello_is_of_who_has_the_key,
+           welcome_is_checked, welcome_tells_what_is_waived,
+           no_room_for_what_is_waived, again_without_the_data,
+           answer_is_of_the_peers_version, first_hello_is_of_version_1,
+           waived_views_take_version_2)
