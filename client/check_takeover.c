@@ -61,11 +61,14 @@ is_awaited (const json_t *report, int64_t waited)
           age (report) + age (inspection) > waited);
 }
 
-/* The status of the node after new inspections; *FRESH: they have ended. */
+/* The status of the node after inspections that are newer than BEGAN; *FRESH:
+ * they have ended.
+ */
 static json_t *
-await_inspections (const struct tl_node_config *config, bool *fresh)
+await_inspections (const struct tl_node_config *config, int64_t began,
+                   bool *fresh)
 {
-  int64_t began = clock_milliseconds (), end = began + MOST;
+  int64_t end = began + MOST;
 
   for (;; poll (NULL, 0, INTERVAL)) {
     int64_t now = clock_milliseconds ();
@@ -153,6 +156,7 @@ take_verdict (const json_t *node, bool fresh, json_t *takeover)
 static void
 check_pair (const struct tl_node_config *config, json_t *takeover)
 {
+  int64_t began = clock_milliseconds ();
   json_t *node = ask (config);
   bool fresh = false, on = node && json_object_get (node, "takeover") &&
                            !says (node, "takeover", "off");
@@ -160,7 +164,7 @@ check_pair (const struct tl_node_config *config, json_t *takeover)
   if (on && reports (json_object_get (node, "machine")) &&
       inspect_request (config->volume)) {
     json_decref (node);
-    node = await_inspections (config, &fresh);
+    node = await_inspections (config, began, &fresh);
   }
   take_verdict (node, fresh, takeover);
   if (!on || !reports (json_object_get (node, "machine")))

@@ -62,18 +62,20 @@ host_id (void)
   return id;
 }
 
-/* `enabled-runtime` does not last beyond a reboot. */
+/* Is UNIT known to be, or not to be, ENABLED?  `enabled-runtime` does not last
+ * beyond a reboot.
+ */
 static bool
-is_enabled (const char *unit)
+is_unit (const char *unit, bool enabled)
 {
   struct run run = {.argv =
                         (const char *[]){"systemctl", "is-enabled", unit, NULL},
                     .limit = INSPECT_LIMIT,
                     .stderr_apart = true};
-  bool enabled = run_one (&run) == 0 && strcmp (run.output, "enabled\n") == 0;
+  bool is = run_one (&run) == 0 && strcmp (run.output, "enabled\n") == 0;
 
   run_clear (&run);
-  return enabled;
+  return run.status != RUN_HUNG && is == enabled;
 }
 
 static void
@@ -90,10 +92,10 @@ inspect_units (const struct tl_node_config *config, json_t *into)
   }
   for (size_t i = 0; i < sizeof templates / sizeof *templates; i++) {
     snprintf (unit, sizeof unit, "%s@%s.service", templates[i], config->volume);
-    if (!is_enabled (unit))
+    if (is_unit (unit, false))
       inspect_found (into, TL_FINDING_NOT_ENABLED, "%s", unit);
   }
-  if (is_enabled ("zfs-import-scan.service"))
+  if (is_unit ("zfs-import-scan.service", true))
     inspect_found (into, TL_FINDING_IMPORT_SCAN, "%s", "");
 }
 

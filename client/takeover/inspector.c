@@ -5,6 +5,7 @@
 #include "takeover/watcher.h"
 #include "commands.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -16,19 +17,21 @@
 
 /* Milliseconds. */
 #define EVERY 60000
-#define SOON 15000       /* ... while there is a finding */
+#define SOON 15000       /* ... after the findings have changed */
+#define ALERT 600000     /* ... for this long, unless there is none */
 #define MOST 120000      /* for one inspection */
 #define FOR_SURVEY 10000 /* an inspection waits for a survey that runs */
 #define QUIET 60000      /* after the peer was lost, when a takeover may run */
 
-#define REQUEST "inspect" /* the suffix of a file beside the volume's lock */
+#define REQUEST "/run/twinlog-%s.inspect"
 
 /* ---- Requests: the file grows by a byte, and the report has its size ---- */
 
 bool
 inspect_request (const char *volume)
 {
-  int fd = host_lock (volume, REQUEST, 1000);
+  int fd = open (host_path (REQUEST, volume),
+                 O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
   struct stat st;
   bool done = fd != -1 && fstat (fd, &st) == 0 &&
               ftruncate (fd, (st.st_size + 1) % 4096) == 0;
@@ -44,13 +47,10 @@ is_requested (struct watcher *w)
   struct inspector *in = &w->inspector;
   const json_t *peer = json_object_get (node_peer_report (w->m), "requests");
   int64_t own = in->requests, theirs = in->peer_requests;
-  int fd = host_lock (w->m->options.volume, REQUEST, 0);
   struct stat st;
 
-  if (fd != -1 && fstat (fd, &st) == 0)
+  if (stat (host_path (REQUEST, w->m->options.volume), &st) == 0)
     in->requests = st.st_size;
-  if (fd != -1)
-    close (fd);
   if (peer)
     in->peer_requests = json_integer_value (peer);
   return own != in->requests || theirs != in->peer_requests;
@@ -125,7 +125,7 @@ static void
 reap (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
-  json_t *result = NULL;
+  json_t *result = NULL, *findings;
   int status = -1;
 
   if (in->overtaken || w->now > in->child_began + MOST)
@@ -138,14 +138,27 @@ reap (struct watcher *w)
   close (in->fd);
   if (!result)
     return;
+  findings = json_object_get (result, "findings");
+  if (!json_equal (findings, json_object_get (in->result, "findings")))
+    in->changed_at = w->now;
   json_decref (in->result);
   in->result = result;
   in->began = in->child_began;
   in->valid = true;
   if (!in->requested &&
-      json_object_size (json_object_get (result, "findings")) == 0)
+      (json_object_size (findings) == 0 || w->now > in->changed_at + ALERT))
     in->due_at = in->began + EVERY;
   w->report_at = 0;
+}
+
+/* Is a takeover, or the primary's own question to the arbiter, to be expected?
+ */
+static bool
+must_be_quiet (const struct watcher *w)
+{
+  if (w->primary)
+    return w->m->facts.node.suspended;
+  return w->primary_lost_at && w->now < w->primary_lost_at + QUIET;
 }
 
 static bool
@@ -158,11 +171,15 @@ may_start (const struct watcher *w)
     return false;
   if (w->surveyor && w->now < in->due_at + FOR_SURVEY)
     return false;
-  if (!in->requested && w->primary_lost_at && !w->primary &&
-      w->now < w->primary_lost_at + QUIET)
+  if (!in->requested && must_be_quiet (w))
     return false;
-  return m->facts.fence != TL_FENCE_OFF ||
-         (m->config && m->config->arbiter_disks);
+  if (m->facts.fence == TL_FENCE_OFF)
+    return m->config && m->config->arbiter_disks;
+  /* Before the survey's scan, a pool would seem to have no disks. */
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    if (m->pools[p].layout != m->pools[p].scanned_layout)
+      return false;
+  return true;
 }
 
 void

@@ -20,8 +20,8 @@ struct inspector {
   int64_t requests, peer_requests;
   uint64_t circumstances, symptoms;
 
-  json_t *result; /* of the last one that ended */
-  int64_t began;
+  json_t *result;            /* of the last one that ended */
+  int64_t began, changed_at; /* the latter: its findings */
   bool valid;
 };
 

@@ -9,6 +9,7 @@ import sys
 
 from lib import agents, file_disks, pair
 from lib.agents import GUID, KSTAT, Site
+from lib.arbiter_disks import Disks, blank, write_config
 from lib.pair import DONE, FAILED, check, contains, equal
 
 WAIT = 60  # seconds
@@ -191,5 +192,140 @@ def test_machines():
     verdict(a, 'not-ready', ['no-pool@a'])
 
 
+def test_arbiter_disks():
+    disks = Disks().init()
+    site = prepared(arbiter=False, arbiter_disks=disks.list()).start()
+    a, b = site.nodes
+    becomes(a, '')
+    blank(disks.paths[2])
+    answer = verdict(b, 'ready', [], ['arbiter-disk@a', 'arbiter-disk@b'])
+    contains(answer['warnings'][0]['text'], [disks.paths[2]], 'the text')
+    contains(a.node.twinlog('metrics').stdout,
+             [f'twinlog_arbiter_{name}{{volume="slog0",node="a"}} {value}\n'
+              for name, value in (('answers', 1), ('disks', 3),
+                                  ('disks_answering', 2))], 'metrics')
+    blank(disks.paths[1])
+    verdict(b, 'not-ready', ['arbiter-lost@a', 'arbiter-lost@b'])
+    blank(disks.paths[0])
+    disks.init()
+    verdict(b, 'not-ready', ['no-record@a', 'no-record@b'])
+
+
+def test_command():
+    """A power command needs no reservations, but the other volumes matter."""
+    power = f'{pair.make_directory()}/power'
+    site = prepared(takeover=f'{power} --password secret')
+    for disk in site.disks:
+        disk.change(types=[])
+    a, b = site.nodes
+    site.pair.create()
+    a.zpool('import', '-d', site.shelf, 'tank')
+    for machine in site.nodes:
+        machine.follow()
+    site.settle(a)
+    answer = verdict(a, 'not-ready', ['no-power-command@b'],
+                     ['no-power-command@a', 'multihost-off@a'])
+    check('secret' not in json.dumps(answer), 'the password is shown')
+    os.symlink('/bin/true', power)
+    a.write(f'{KSTAT}/tank/multihost', 'on\n')
+    contains(verdict(a, 'ready')['text'], ['if its power command works'], 'text')
+
+    other = pair.Pair(size='1M', volume='slog1').create()
+    link = b.root / 'run/twinlog/slog1.ctl'
+    link.symlink_to(other.b.control)
+    answer = verdict(a, 'not-ready', ['other-volume@b'])  # no auto-promote=on
+    contains(answer['text'], ['slog1'], 'the text')
+    link.unlink()
+    link.symlink_to(other.a.control)
+    verdict(a, 'ready')
+    other.a.kill()
+    verdict(a, 'not-ready', ['other-volume@b'])
+
+
+def test_services():
+    site = prepared(serve_address='192.0.2.10/24 nosuch0',
+                    serve_nfs='/nosuch/data/.nfs').start()
+    a = site.a
+    mounts = 'rpool / zfs rw 0 0\ntank /nosuch zfs rw 0 0\n'
+    a.write('proc/self/mounts', mounts + 'tank2/x /nosuch/data zfs rw 0 0\n')
+    answer = verdict(a, 'not-ready', ['services@b', 'nfs-off-pool@a'],
+                     ['services@a'])
+    contains(answer['text'], ['no interface nosuch0'], 'the text')
+    a.write('proc/self/mounts', mounts + 'tank2/x /nosuch/dat zfs rw 0 0\n')
+    verdict(a, 'not-ready', ['services@b'], ['services@a'])
+
+
+def test_parameters():
+    """Without agents.  Only the names of interfaces may differ."""
+    def findings(ours, theirs):
+        both = pair.Pair(size='1M', takeover='on', **ours)
+        both.b.parameters.update(theirs)
+        both.create()
+        found = []
+        for node in both.nodes:
+            pair.wait_for(lambda: node.get('peer-parameters'), 'parameters')
+            status = node.status()
+            found.append([finding['text'] for finding in
+                          status['takeover-problems']
+                          + status['takeover-warnings']
+                          if finding['reason'] != 'no-agent'])
+        equal(found[0], found[1], 'the findings of the peer')
+        return [text.partition(': ')[2].partition(';')[0] for text in found[0]]
+
+    equal(findings({'watch_link': 'eth0', 'serve_address': '192.0.2.1/24 eth0',
+                    'deadline': '100.000001'},
+                   {'watch_link': 'eno1', 'serve_address': '192.0.2.1/24 eno1'}),
+          [], 'with other interfaces')
+    equal(findings({'serve_address': '192.0.2.1/2 eth0'},
+                   {'serve_address': '192.0.2.1/24 eth0', 'takeover': 'off',
+                    'auto_promote': 'on', 'watch_link': None, 'deadline': 77}),
+          ['takeover, serve-address', 'deadline'], 'the differences')
+
+
+def test_strange_reports():
+    """Only an inspection that is complete, recent and understood counts."""
+    both = pair.Pair(size='1M', takeover='on').create()
+    view = both.a.get('view')['number']
+    well = {'valid': True, 'seconds-old': 0, 'findings': {}}
+
+    def shows(reason, report):
+        def is_shown():
+            for node, content in ((both.a, {'view': view, 'inspection': well}),
+                                  (both.b, {'view': view, **report})):
+                node.ask({'command': 'report', 'report': content})
+            return all(node.get('takeover-reason') == reason
+                       for node in both.nodes)
+        pair.wait_for(is_shown, f'the reason is {reason!r} for {report}', WAIT)
+
+    for reason, report in (
+            ('not-inspected', {}),
+            ('not-inspected', {'inspection': well, 'view': view + 1}),
+            ('not-inspected', {'inspection': {**well, 'valid': 'yes'}}),
+            ('not-inspected', {'inspection': {**well, 'seconds-old': 181}}),
+            ('not-inspected', {'inspection': {**well, 'seconds-old': -1e300}}),
+            ('newer-agent', {'inspection': {**well, 'findings': {'new': 1}}})):
+        shows('', {'inspection': well})
+        shows(reason, report)
+
+
+def test_off():
+    """Without takeover= no output mentions it."""
+    node = pair.Pair(size='1M').create().a
+    equal([node.get(f'takeover-{key}') for key in ('ready', 'verdict')],
+          [None, 'off'], 'the verdict')
+    for command in ('status', 'metrics'):
+        check('takeover' not in node.twinlog(command).stdout, command)
+    file = write_config(node)
+    result = pair.run([pair.TWINLOG, 'check', file, '--json'])
+    equal((result.returncode, sorted(json.loads(result.stdout))),
+          (DONE, ['parameters', 'problems', 'running']), 'twinlog check')
+    result = pair.run([pair.TWINLOG, 'check', file, 'takeover=on'])
+    equal(result.returncode, FAILED, 'exit status with takeover= in the file')
+    contains(result.stdout.splitlines()[-1],
+             [LINES['not-ready'], 'runs without takeover='], 'the last line')
+
+
 if __name__ == '__main__':
-    pair.main(test_life, test_disks, test_machines)
+    pair.main(test_life, test_disks, test_machines, test_arbiter_disks,
+              test_command, test_services, test_parameters,
+              test_strange_reports, test_off)
