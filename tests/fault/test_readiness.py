@@ -68,8 +68,9 @@ def all_agree(site, answer):
         contains(node.twinlog('metrics').stdout,
                  [f'twinlog_takeover_ready{{volume="slog0",node="{node.name}"}}'
                   f' {int(answer["ready"])}\n'], 'metrics')
-        waited = node.twinlog('wait', '--for', 'TakeoverReady', '--timeout', '0',
-                              expect=DONE if answer['ready'] else pair.TIMED_OUT)
+        waited = node.twinlog(
+            'wait', '--for', 'TakeoverReady', '--timeout', '0',
+            expect=DONE if answer['ready'] else pair.TIMED_OUT)
         check(answer['ready'] or answer['text'] in waited.stderr, waited.stderr)
     result = run_check(site.b)
     equal(result.stdout.splitlines()[-1],
@@ -228,7 +229,8 @@ def test_command():
     check('secret' not in json.dumps(answer), 'the password is shown')
     os.symlink('/bin/true', power)
     a.write(f'{KSTAT}/tank/multihost', 'on\n')
-    contains(verdict(a, 'ready')['text'], ['if its power command works'], 'text')
+    contains(verdict(a, 'ready')['text'], ['if its power command works'],
+             'the text')
 
     other = pair.Pair(size='1M', volume='slog1').create()
     link = b.root / 'run/twinlog/slog1.ctl'
@@ -274,7 +276,7 @@ def test_parameters():
 
     equal(findings({'watch_link': 'eth0', 'serve_address': '192.0.2.1/24 eth0',
                     'deadline': '100.000001'},
-                   {'watch_link': 'eno1', 'serve_address': '192.0.2.1/24 eno1'}),
+                   {'watch_link': 'en1', 'serve_address': '192.0.2.1/24 en1'}),
           [], 'with other interfaces')
     equal(findings({'serve_address': '192.0.2.1/2 eth0'},
                    {'serve_address': '192.0.2.1/24 eth0', 'takeover': 'off',

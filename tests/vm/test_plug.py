@@ -15,13 +15,26 @@ from lib.vm import nfs, storage, takeover
 from lib.vm.machines import SLOW
 
 
+def is_ready(service):
+    """The pair predicts the takeover that follows."""
+    service.standby.run(f'twinlog wait {storage.VOLUME} --for TakeoverReady'
+                        f' --timeout {SLOW // 2}')
+    lines = service.active.text(
+        f'twinlog check /etc/twinlog/{storage.VOLUME}.conf').splitlines()
+    print(*(line for line in lines if line.startswith('#')), sep='\n',
+          flush=True)
+    equal(lines[-1], '# A crash now would be taken over: '
+          f'{service.active.name} serves, and {service.standby.name} can take'
+          ' over', 'the last line of twinlog check')
+
+
 def cut(default):
     service = takeover.new_service()
     seed = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
     print(f'seed {seed}', flush=True)
     moments = random.Random(seed)
     for number in range(int(os.environ.get('TWINLOG_POWER_CUTS', default))):
-        service.active.run(f'twinlog check /etc/twinlog/{storage.VOLUME}.conf')
+        is_ready(service)
         time.sleep(moments.uniform(0, 5))  # a transaction group of ZFS
         service.pull_the_plug(f'cut {number + 1}')
         check(all(takeover.is_reserved(service.active)), 'the disks are fenced')
