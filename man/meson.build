@@ -25,6 +25,7 @@ manual_pages = {
   'twinlog-state': '5',
   'twinlog-status': '5',
   'twinlog-systemd': '7',
+  'twinlog-takeover': '7',
   'twinlog-views': '7',
   'twinlog-zfs': '7',
 }

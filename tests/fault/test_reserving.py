@@ -143,7 +143,8 @@ def test_by_hand():
     site.a.power_cut()
     site.b.node.wait(WAIT, role='Primary')
     pair.contains(site.b.run('failover', '--dry-run'),
-                  ['would: fencing', 'would: importing pool tank'], 'the dry run')
+                  ['would: fencing', 'would: importing pool tank'],
+                  'the dry run')
     equal(site.holders(), {None}, 'reservations of a dry run')
     config = site.b.read('etc/twinlog/slog0.conf')
     site.b.write('etc/twinlog/slog0.conf', config + 'bogus = 1\n')

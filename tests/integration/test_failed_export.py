@@ -5,7 +5,7 @@ them again.
 
 from lib import pair
 from lib.pair import DONE, FAILED
-from lib.pools import NAME, Machine
+from lib.pools import Machine
 
 # canmount, mountpoint, and whether it is mounted at first.
 DATASETS = {
@@ -35,7 +35,7 @@ esac
 '''
 BUSY = '''rm -f shared; find mounted -name yes -delete
 echo "cannot unmount '/tank': pool or dataset is busy"; exit 1'''
-STATUS = f'for pool in home tank; do echo "pool: $pool\n{NAME}"; done; exit'
+STATUS = 'for pool in home tank; do echo "pool: $pool\n{}"; done; exit'
 
 
 class Server(Machine):
@@ -55,7 +55,7 @@ class Server(Machine):
             self.write(f'mounted/{name}/{"yes" if name in MOUNTED else "no"}',
                        '')
         self.write('shared', '')
-        self.write('status--LP', STATUS)
+        self.write('status--LP', STATUS.format(self.device))
         self.write('export-tank', BUSY)
 
     def serves_again(self, home):

@@ -15,7 +15,7 @@ SOON = ('--timeout', '2')  # where something hangs
 DATASETS = '''no	on	-	off	-	/tank/full	tank/full
 no	on	-	off	-	none	tank
 no	off	-	off	-	/tank/a	tank/a
-no	on	unavailable	off	-	/tank/b	tank/b
+no	noauto	unavailable	off	-	/tank/b	tank/b
 no	on	-	off	-	legacy	tank/c
 no	on	-	off	1-e604	/tank/d	tank/d
 yes	on	-	off	-	/tank/e	tank/e
@@ -30,16 +30,45 @@ def lone_primary():
     return node
 
 
+def list_as(machine, script):
+    """What `zfs list` runs for the pool tank."""
+    machine.write('list-tank',
+                  f'[ "${{0##*/}}" = zpool ] || {{ {script}; exit; }}')
+
+
+def not_mounting(machine, status):
+    """The import of tank ends with STATUS, and without tank/full."""
+    machine.write('import-tank',
+                  f'{NOT_MOUNTED}echo ONLINE >tank; exit {status}')
+    list_as(machine, 'cat datasets')
+    machine.write('datasets', DATASETS)
+    machine.write('mount-tank/full', f'{NOT_MOUNTED}exit 1')
+
+
+def test_encrypted():
+    """A key in a file is loaded.  A dataset that needs a prompt is named."""
+    a = Machine(lone_primary())
+    list_as(a, 'case $* in *keylocation*) cat keys ;; *) cat datasets ;; esac')
+    a.write('keys', 'unavailable\tfile:///key\ttank/file\n'
+                    'unavailable\tprompt\ttank/typed\n')
+    a.write('datasets', ''.join(
+        f'no\ton\tunavailable\toff\t-\t/tank/{name}\ttank/{name}\n'
+        for name in ('file', 'typed')))
+    a.write('load-key-tank/file', 'sed -i 1s/unavailable/available/ datasets')
+    last = a.fail_over('--pool', 'tank', expect=PARTLY,
+                       says=['tank/typed', 'key'])
+    pair.check('tank/file' not in last, last)
+    pair.equal([a.told(f'zfs {step}') for step in (
+        'load-key', 'load-key tank/file', 'mount', 'mount tank/file')], [1] * 4,
+        'keys and mounts')
+
+
 def test_not_mounted():
     """The rest is served, whichever status zpool ends with for that."""
     node = lone_primary()
     for status in (1, 0):
         a = Machine(node)
-        a.write('import-tank', f'{NOT_MOUNTED}echo ONLINE >tank; exit {status}')
-        a.write('list-tank',
-                '[ "${0##*/}" = zpool ] || { cat datasets; exit; }')
-        a.write('datasets', DATASETS)
-        a.write('mount-tank/full', f'{NOT_MOUNTED}exit 1')
+        not_mounting(a, status)
         a.fail_over('--pool', 'tank', expect=PARTLY, says=['/tank/full'])
         pair.equal(a.told('share'), 1, 'shared')
         if status == 0:
@@ -48,7 +77,7 @@ def test_not_mounted():
         a.fail_over('--pool', 'tank', expect=PARTLY, says=['tank/full'])
         a.write('mount-tank/full', 'exit 0')
         a.fail_over('--pool', 'tank', expect=DONE)
-        pair.equal(a.told('zfs mount'), 2, 'what was to be mounted')
+        pair.equal(a.told('zfs mount'), 3, 'what was to be mounted')
 
 
 def test_imported_meanwhile():
@@ -136,7 +165,8 @@ def test_names():
                'imports')
     for name in (',', '*', '/', '-m'):
         a.fail_over('--pool', name, expect=USAGE, says=['name of a pool'])
-    for seconds in ('0', '1.5', '08', '-1'):
+    a.fail_over('--timeout', '90s', expect=DONE)
+    for seconds in ('0', '1,5', '1000000', '-1'):
         a.fail_over('--timeout', seconds, expect=USAGE, says=['seconds'])
 
 
@@ -144,11 +174,12 @@ def test_move():
     """Both halves; and what the second one lacks is known to the first."""
     both = pair.Pair().create()
     a, b = Machine(both.a).imported('tank', 'home'), Machine(both.b)
-    b.write('import-tank', f'{NOT_MOUNTED}echo ONLINE >tank; exit 1')
+    not_mounting(b, 1)
     # The options hold on both machines; here they would have one node.
     variables = ' '.join(f'{key}="{value}"' for key, value
                          in b.environment().items()
-                         if key in ('TMPDIR', 'PATH', 'TWINLOG_COMMAND'))
+                         if key in ('TMPDIR', 'PATH', 'TWINLOG_COMMAND',
+                                    'TWINLOG_SYSROOT'))
     a.write('other', '#!/bin/sh\necho "$1" | sed "s,^TWINLOG_COMMAND=[^ ]* ,,;'
             f's,{both.a.control},{both.b.control}," >{a.directory}/there\n'
             f'{variables} exec sh {a.directory}/there\n')
@@ -183,6 +214,7 @@ def test_move_back():
 
 
 if __name__ == '__main__':
-    pair.main(test_not_mounted, test_imported_meanwhile, test_one_of_several,
+    pair.main(test_encrypted, test_not_mounted, test_imported_meanwhile,
+              test_one_of_several,
               test_suspended_before, test_share, test_no_answer,
               test_late_promotion, test_names, test_move, test_move_back)

@@ -6,6 +6,7 @@ import os
 import signal
 
 from lib import link, pair
+from lib.earlier import Earlier
 from lib.pair import FAILED, REFUSED, UNREACHABLE, USAGE
 
 SCRIPTS = os.path.join(os.environ['TWINLOG_SOURCE'], 'scripts')
@@ -14,7 +15,8 @@ SCRIPTS = os.path.join(os.environ['TWINLOG_SOURCE'], 'scripts')
 def call(script, node, *options):
     """Words and environment."""
     environment = dict(pair.environment(), TWINLOG_COMMAND=pair.TWINLOG,
-                       TMPDIR=pair.make_directory())
+                       TMPDIR=pair.make_directory(),
+                       TWINLOG_SYSROOT=pair.make_directory())
     return ([os.path.join(SCRIPTS, script), node.volume, '--control',
              node.control, *options], environment)
 
@@ -36,7 +38,8 @@ def test_usage():
     for options, text in (((), '--fence COMMAND or --fenced'),
                           (('--fence',), 'takes a value'),
                           (('--fence', 'x', '--fenced'), 'exclude'),
-                          (('--fenced', '--grace', '1s'), 'whole seconds'),
+                          (('--fenced', '--grace', '1x'), 'expected seconds'),
+                          (('--fenced=no',), 'takes no value'),
                           (('--fenced', '--pool', '-m'), 'name of a pool'),
                           (('--fenced', 'other'), 'one volume'),
                           (('--bogus',), 'no option --bogus')):
@@ -145,15 +148,9 @@ def test_nothing_to_wait_for():
 def test_earlier_node():
     """Its status tells less: it runs on until it is started again."""
     both = pair.Pair(deadline=1, arbiter=False).create()
-    earlier = os.path.join(pair.make_directory(), 'twinlog')
-    with open(earlier, 'w', encoding='utf-8') as file:
-        file.write(f'#!/bin/sh\nsaid=$({pair.TWINLOG} "$@")\nstatus=$?\n'
-                   'echo "$said" | grep -v may-promote-fenced\nexit $status\n')
-        os.fchmod(file.fileno(), 0o755)
     both.a.signal(signal.SIGSTOP)
-    words, environment = call('twinlog-failover', both.b, '--fence', 'true',
-                              '--socket', '/nonexistent')
-    result = pair.run(words, env={**environment, 'TWINLOG_COMMAND': earlier})
+    result = run('twinlog-failover', Earlier(both.b, 'may-promote-fenced'),
+                 '--fence', 'true', '--socket', '/nonexistent')
     pair.equal(both.b.get('role'), 'Primary', f'role, {result.stderr}')
     both.a.signal(signal.SIGCONT)
 

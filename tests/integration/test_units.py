@@ -10,8 +10,9 @@ import signal
 import subprocess
 
 from lib import pair
+from lib.earlier import Earlier
 from lib.pair import DONE, FAILED
-from lib.pools import NAME, Machine
+from lib.pools import Machine
 
 UNITS = os.path.join(pair.SOURCE, 'scripts/systemd')
 EXPOSURE = 20  # tenths
@@ -26,6 +27,7 @@ LABEL 0
     name: 'tank'
     state: {state}
     txg: {txg}
+    pool_guid: 1111
     hostid: 1
     hostname: '{host}'
     vdev_tree:
@@ -33,11 +35,11 @@ LABEL 0
         state: 7
         txg: 9
 '''
-STATUS = f'''echo '  pool: home
+STATUS = '''echo '  pool: home
         /dev/sda1  ONLINE       0     0     0
   pool: tank
         /dev/sdb1  ONLINE       0     0     0
-        {NAME}  ONLINE       0     0     0'
+        {}  ONLINE       0     0     0'
 exit 0
 '''
 
@@ -49,7 +51,7 @@ class Follower(Machine):
 
     def __init__(self, node, state=1, txg=4, host='other'):
         super().__init__(node)
-        self.write('bin/zdb', LABEL.format(name=NAME,
+        self.write('bin/zdb', LABEL.format(name=self.device,
                                            directory=self.directory))
         self.write('label', FIELDS.format(state=state, txg=txg, host=host))
         self.write('told', '')
@@ -79,11 +81,15 @@ def test_reboot():
     """The pool goes with the role, if not at once then when writes go on; and
     the node that stays goes on alone once the other one was stopped, not where
     it has died."""
-    both = pair.Pair(arbiter=False, deadline=1).create()
-    a, b = (Follower(node).follow() for node in both.nodes)
+    for release in (lambda node: node, Earlier):
+        both = pair.Pair(arbiter=False, deadline=1).create()
+        reboot(both, *(Follower(release(node)).follow() for node in both.nodes))
+
+
+def reboot(both, a, b):
     a.says('serves the pools tank')
     pair.check(not b.has('tank'), 'the other machine has the pool, too')
-    a.write('status--LP', STATUS)
+    a.write('status--LP', STATUS.format(a.device))
     b.write('import-tank', 'exit 1')
     a.run('twinlog-pools', '--leave', expect=DONE, says=['giving the primary'])
     b.says('pool tank is not imported')
@@ -112,17 +118,17 @@ def test_not_exported():
     a = Follower(node, txg=0).follow()
     a.says('this machine serves')
     pair.equal(a.told('import'), 0, 'imports')
-    # Its own, from before a crash.
+    # Two machines may have one host name.
     a = Follower(node, state=0, host=os.uname().nodename).follow()
-    a.says('serves the pools tank')
-    pair.equal(a.told('import -f'), 0, 'imports by force')
+    a.says('was not exported')
+    pair.equal(a.told('import'), 0, 'imports')
 
 
 def test_busy():
     """A pool in use keeps the volume and the role."""
     both = pair.Pair().create()
     a = Follower(both.a).imported('tank')
-    a.write('status--LP', STATUS)
+    a.write('status--LP', STATUS.format(a.device))
     a.write('export-tank', 'echo "pool is busy"; exit 1')
     a.run('twinlog-pools', '--leave', expect=FAILED, says=['pool is busy'])
     pair.equal(both.a.get('role'), 'Primary', 'role')
@@ -143,7 +149,7 @@ def test_dry_run():
     a.run('twinlog-pools', '--follow', '--dry-run', expect=DONE,
           says=['would', 'share'])
     pair.check(not a.has('tank'), 'nothing is imported')
-    a.imported('tank').write('status--LP', STATUS)
+    a.imported('tank').write('status--LP', STATUS.format(a.device))
     a.run('twinlog-pools', '--leave', '--dry-run', expect=DONE,
           says=['would', 'role'])
     pair.check(a.has('tank'), 'nothing is exported')

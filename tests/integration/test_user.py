@@ -240,8 +240,9 @@ def test_failover():
     os.mkfifo('/run/fifo')
     confine.give('/run/fifo')
     fifo = os.open('/run/fifo', os.O_RDWR)
+    theirs = shutil.copy(pair.TWINLOG, f'{scripts}/theirs')
     both.b.parameters['notify'] = (
-        f'env TWINLOG_FAILOVER=/run/fifo TWINLOG_COMMAND=theirs {scripts}/'
+        f'env TWINLOG_FAILOVER=/run/fifo TWINLOG_COMMAND={theirs} {scripts}/'
         'twinlog-failover --notify --fence theirs;'
         ' echo told of $TWINLOG_PEER_ROLE')
     both.create()

@@ -6,13 +6,13 @@ import os
 
 from lib import pair
 
-NAME = '/dev/disk/by-id/twinlog-slog0'
 SCRIPTS = os.path.join(pair.SOURCE, 'scripts')
 # Of a pool POOL the file POOL has its health while it is imported.  A file
 # COMMAND-POOL is run first, as what goes wrong.
 PROGRAM = '''#!/bin/sh
 cd {directory} || exit
 for pool; do :; done
+[ "$pool" != 1111 ] || pool=tank # its GUID
 echo "${{0##*/}} $*" >>told
 hang () {{ while [ -e told ]; do sleep 0.2; done; exit 1; }}
 [ ! -e "$1-$pool" ] || . "./$1-$pool"
@@ -43,6 +43,7 @@ class Machine:
     def __init__(self, node):
         self.node = node
         self.directory = pair.make_directory()
+        self.device = f'{self.directory}/dev/disk/by-id/twinlog-slog0'
         for name in ('zpool', 'zfs', 'share'):
             self.write(f'bin/{name}', PROGRAM.format(directory=self.directory))
         self.write('bin/twinlog', TWINLOG.format(directory=self.directory,
@@ -72,6 +73,7 @@ class Machine:
     def environment(self):
         programs = os.path.join(self.directory, 'bin')
         return dict(pair.environment(), TMPDIR=self.directory,
+                    TWINLOG_SYSROOT=self.directory,
                     TWINLOG_COMMAND=os.path.join(programs, 'twinlog'),
                     PATH=f'{programs}:{os.environ["PATH"]}')
 
