@@ -188,6 +188,7 @@ move (struct machine *m)
   const struct options *o = &m->options;
   int64_t began = clock_milliseconds ();
   int status = goal_begin (m), took;
+  bool followed = m->facts.fence != TL_FENCE_OFF && m->facts.peer_reports;
 
   if (status != TL_DONE || o->take)
     return status == TL_DONE ? goal_take (m, TL_GOAL_TAKE) : status;
@@ -201,15 +202,17 @@ move (struct machine *m)
   status = goal_give (m, TL_GOAL_MOVE);
   if (status != TL_DONE)
     return status;
-  close (m->lock); /* the other machine's fence waits for F5 here */
-  if (!o->other) {
+  close (m->lock); /* for F5 */
+  if (!o->other && !followed) {
     char *there = second_half (o, "");
 
     inform ("now, on the other machine: %s", there);
     free (there);
     return TL_DONE;
   }
-  if (announce (m, "on the other machine: --take"))
+  if (!o->other)
+    status = o->dry_run || role_await_service (m) ? TL_DONE : TL_FAILED;
+  else if (announce (m, "on the other machine: --take"))
     status = run_there (o, "", ">/dev/null");
   took = (int)(clock_milliseconds () - began);
   if (status == TL_DONE)
@@ -217,8 +220,11 @@ move (struct machine *m)
   if (status == PARTLY)
     return stop (status, "moved in %d ms, except for what is named above",
                  took);
-  return stop (TL_FAILED, "the other node has the role, but does not serve "
-                          "yet; see above, and run this again");
+  return stop (TL_FAILED,
+               "the other node has the role, but its machine does not serve "
+               "everything yet; see %s",
+               o->other ? "above, and run this again"
+                        : "the log of twinlog-pools there");
 }
 
 static int

@@ -203,7 +203,8 @@ goal_give (struct machine *m, enum tl_goal goal)
                        "the other node cannot take over: the role stays here")
                : TL_DONE;
   if (end.step == TL_STEP_REFUSE ||
-      (m->facts.progress.detached && m->facts.node.role != TL_PRIMARY))
+      (m->facts.progress.detached &&
+       (m->facts.node.role != TL_PRIMARY || m->facts.node.suspended)))
     return explain (m, end);
   status = m->failure_status;
   memcpy (failure, m->failure, sizeof failure);

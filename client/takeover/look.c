@@ -43,6 +43,7 @@ look_at_node (struct watcher *w)
       is->suspended == was.suspended && is->connected == was.connected)
     return;
   w->keys_at = 0;
+  w->node_changed = true;
   if (is->role == TL_PRIMARY && (!w->primary || w->unserved)) {
     w->retry_at = w->now;
     w->retry_pause = RETRY_FIRST;

@@ -165,6 +165,10 @@ json_t *node_peer_report (const struct machine *m);
 /* A step that concerns the node or its device. */
 enum tl_result role_step (struct machine *m, enum tl_step step);
 
+/* After a move: wait for the peer machine's agent.  Does it serve everything?
+ */
+bool role_await_service (struct machine *m);
+
 /* ---- pools.c ---- */
 
 /* The index of the pool with this GUID, or else name; it is added if it is new.
@@ -180,6 +184,9 @@ void pools_add_typed (struct machine *m);
  * does not tell.  *LISTING, if given, gets its answer, to be freed.
  */
 bool pools_add_imported (struct machine *m, char **listing);
+
+/* Remove the pools that are elsewhere, and that the LOG does not name. */
+void pools_keep_labelled (struct machine *m, const struct scan *log);
 
 /* TL_STEP_READ_LOG. */
 enum tl_result pools_read_log (struct machine *m);

@@ -241,16 +241,23 @@ node_configure (struct machine *m)
   const char *file =
       m->options.config ?: host_path ("/etc/twinlog/%s.conf", volume);
   char error[1024], name[DEVICE_NAME_SIZE];
+  struct tl_parameters fresh;
+  bool usable;
 
-  tl_parameters_clear (&m->parameters);
-  m->config = NULL;
-  if (read_file (&m->parameters, file, error, sizeof error)) {
-    if (strcmp (config->volume, volume) == 0)
-      m->config = config;
-    else
-      command_explain (0, error, sizeof error,
-                       "%s configures the volume %s, not %s", file,
-                       config->volume, volume);
+  usable = read_file (&fresh, file, error, sizeof error);
+  if (usable && strcmp (fresh.config.volume, volume) != 0)
+    usable = command_explain (false, error, sizeof error,
+                              "%s configures the volume %s, not %s", file,
+                              fresh.config.volume, volume);
+  if (usable) {
+    tl_parameters_clear (&m->parameters);
+    m->parameters = fresh;
+    m->config = config;
+  } else {
+    /* A mistake in an edit must not stop a takeover. */
+    if (m->config)
+      inform ("%s; using the file as it was before", error);
+    tl_parameters_clear (&fresh);
   }
   if (m->config && !m->options.control) {
     static char control[CONTROL_PATH_SIZE];

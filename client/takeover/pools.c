@@ -155,16 +155,15 @@ pools_add_imported (struct machine *m, char **listing)
   return told;
 }
 
-/* Drop the pools that the LOG does not name. */
-static void
-keep_labelled (struct machine *m, const struct scan *log)
+void
+pools_keep_labelled (struct machine *m, const struct scan *log)
 {
   for (unsigned p = m->facts.n_pools; p-- > 0;) {
     unsigned i = 0;
 
     while (i < log->n && log->pools[i].guid != m->pools[p].is.guid)
       i++;
-    if (i == log->n)
+    if (i == log->n && m->pool_facts[p].place == TL_POOL_AWAY)
       pools_remove (m, p);
   }
 }
@@ -182,7 +181,7 @@ pools_read_log (struct machine *m)
     return fail (m, TL_FAILED, "cannot read the ZFS labels of the volume: %s",
                  why);
   if (m->all_pools)
-    keep_labelled (m, &log);
+    pools_keep_labelled (m, &log);
   else {
     remove_all (m);
     add_typed (m, &log);

@@ -81,7 +81,7 @@ report_read (struct watcher *w)
   const json_t *list = json_object_get (node_peer_report (m), "pools"), *entry;
   size_t i;
 
-  if (m->facts.node.peer_role != TL_PRIMARY || json_array_size (list) == 0)
+  if (m->facts.node.peer_role != TL_PRIMARY || !json_is_array (list))
     return;
   json_array_foreach (list, i, entry)
     report_take_pool (m, entry);
@@ -127,7 +127,7 @@ report_send (struct watcher *w, struct tl_decision next)
 {
   const struct machine *m = w->m;
   char path[CONTROL_PATH_SIZE], error[1024];
-  json_t *request, *answer = NULL;
+  json_t *request, *report, *answer = NULL;
   const char *text;
 
   if (!json_object_get (m->status, "machine"))
@@ -147,6 +147,11 @@ report_send (struct watcher *w, struct tl_decision next)
                  (json_int_t)m->facts.node.view, "idle", is_idle (w),
                  "link-down", w->link_down, "pools", pools_json (m));
   inspector_report (w, json_object_get (request, "report"));
+  report = json_object_get (request, "report");
+  json_object_set_new (report, "tried", json_boolean (w->tried));
+  json_object_set_new (
+      report, "served",
+      json_boolean (w->tried && !w->unserved && !w->incomplete));
   if (control_find (CONTROL_DIRECTORY, m->options.control, m->options.volume,
                     path, error, sizeof error) == TL_DONE)
     control_ask (path, request, CONTROL_ASK_TIMEOUT, &answer, error,

@@ -97,6 +97,27 @@ peer_has_reported (const struct tl_takeover *t)
   return t->peer_reports || !t->node.connected;
 }
 
+bool
+role_await_service (struct machine *m)
+{
+  int64_t until = clock_milliseconds () + COMMAND_LIMIT;
+
+  inform ("waiting until the other machine serves");
+  for (; clock_milliseconds () < until; poll (NULL, 0, 100)) {
+    const json_t *report;
+    node_look (m);
+    report = node_peer_report (m);
+    if (!report || json_number_value (json_object_get (report, "seconds-old")) >
+                       PATIENCE / 1000)
+      break;
+    if (!m->facts.peer_reports ||
+        !json_is_true (json_object_get (report, "tried")))
+      continue;
+    return json_is_true (json_object_get (report, "served"));
+  }
+  return false;
+}
+
 /* After a promote that timed out, the node keeps trying. */
 static enum tl_result
 promote (struct machine *m, const char *flag, bool aloud)

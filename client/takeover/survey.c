@@ -140,6 +140,23 @@ scan_pools (struct machine *m, const char *listing)
   }
 }
 
+/* Forget a pool that was destroyed, or has lost its log and was exported. */
+static void
+drop_unlabelled (struct machine *m)
+{
+  struct scan log = {0};
+  char why[DISK_WHY];
+  bool away = false;
+
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    away = away || m->pool_facts[p].place == TL_POOL_AWAY;
+  if (!away || m->facts.node.role != TL_PRIMARY || !m->facts.device ||
+      !scan_log (m->log_device, SCAN_LIMIT, &log, why))
+    return;
+  pools_keep_labelled (m, &log);
+  scan_clear (&log);
+}
+
 static json_t *
 disks_json (const struct labelled *pool)
 {
@@ -166,6 +183,7 @@ survey (struct watcher *w)
   char *listing = list_pools (m, &scans);
   json_t *pools = json_array ();
 
+  drop_unlabelled (m);
   scans = scans && m->facts.fence != TL_FENCE_OFF && m->facts.n_pools > 0;
   if (scans)
     scan_pools (m, listing ? listing : "");
@@ -270,6 +288,8 @@ take_survey (struct watcher *w)
   }
   json_array_foreach (json_object_get (result, "pools"), i, entry)
     take_pool (w, entry);
+  if (result && m->facts.node.role == TL_PRIMARY)
+    report_keep_pools (m, json_object_get (result, "pools"));
   if (json_is_true (json_object_get (result, "scanned")))
     w->scanned_at = w->now;
   if (json_is_true (json_object_get (result, "listed"))) {
@@ -347,6 +367,8 @@ survey_turn (struct watcher *w)
   w->surveyor = fork ();
   if (w->surveyor == 0) {
     prctl (PR_SET_PDEATHSIG, SIGKILL);
+    w->m->options.timeout =
+        0; /* or each survey would leave a zpool that hangs */
     _exit (survey (w));
   }
   w->scan_wanted = false;

@@ -33,6 +33,7 @@ struct watcher {
   pid_t worker;
   enum tl_goal worker_goal;
   int worker_fd;
+  bool node_changed;   /* since the worker started */
   bool primary, tried; /* the node is Primary; a worker has ended since then */
   bool unserved;       /* the last worker has left something for another */
   bool incomplete;     /* ... or something that only an operator can add */

@@ -64,7 +64,7 @@ start_worker (struct watcher *w, enum tl_goal goal)
   int status;
 
   w->worker_goal = goal;
-  w->withdrawn = false;
+  w->withdrawn = w->node_changed = false;
   w->retry_at = 0;
   w->worker_fd = memfd_create ("worker", MFD_CLOEXEC);
   w->worker = w->worker_fd == -1 ? -1 : fork ();
@@ -100,7 +100,7 @@ reap_worker (struct watcher *w)
   w->tried = true;
   w->incomplete = WIFEXITED (status) && WEXITSTATUS (status) == PARTLY;
   w->unserved = status != 0 && !w->incomplete;
-  if (!w->unserved || w->m->facts.fence == TL_FENCE_OFF)
+  if (!w->unserved || (w->m->facts.fence == TL_FENCE_OFF && !w->node_changed))
     return;
   w->retry_at = w->now + w->retry_pause;
   w->retry_pause =

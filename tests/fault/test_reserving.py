@@ -118,9 +118,21 @@ def test_move():
     """The services stop before the export.  The script needs no --pool."""
     site = Site().start()
     site.a.run('move')
+    check(site.b.has() and site.b.told(START), 'b serves at the end')
     told = site.a.read('told')
     check(0 <= told.find(STOP) < told.find('zpool export tank'), told)
     site.settle(site.b)
+    site.a.write('bin/zfs', '#!/bin/sh\n[ $1 != share ]\n')
+    pair.contains(site.b.run('move', expect=FAILED), ['does not serve'],
+                  'the end of a move that is not shared')
+
+
+def test_mistake_in_the_file():
+    site = Site().start()
+    site.b.write('etc/twinlog/slog0.conf', 'bogus = 1\n')
+    site.a.power_cut()
+    site.b.serves()
+    site.b.says('using the file as it was before')
 
 
 def test_killed_move():
@@ -159,4 +171,5 @@ def test_by_hand():
 if __name__ == '__main__':
     pair.main(test_power_cuts, test_stands_still, test_cable, test_only_copy,
               test_dead_disks, test_foreign_key, test_import_outlives_the_agent,
-              test_move, test_killed_move, test_by_hand)
+              test_move, test_mistake_in_the_file, test_killed_move,
+              test_by_hand)

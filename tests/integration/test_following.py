@@ -101,6 +101,13 @@ def test_log_is_added():
     site.a.says('this machine serves the pools tank')
     site.settle(site.a)
     equal(site.a.read(f'{KSTAT}/tank/cachefile'), 'none\n', 'cachefile')
+    # Both machines forget a pool that is gone.
+    site.log.write_text('')
+    site.a.write('dead-log', '')
+    site.a.zpool('export', 'tank')
+    for machine in site.nodes:
+        pair.wait_for(lambda: not machine.node.get('machine')['pools'],
+                      f'{machine.name} has forgotten the pool', WAIT)
 
 
 def test_power_command():

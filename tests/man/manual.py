@@ -9,6 +9,7 @@ SOURCE = os.environ.get('TWINLOG_SOURCE') or os.path.dirname(
     os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.environ.get('TWINLOG_BUILD') or os.path.join(SOURCE, 'build')
 ENVIRONMENT = {**os.environ, 'LC_ALL': 'C',
+               'TWINLOG_COMMAND': os.path.join(BUILD, 'client/twinlog'),
                'LD_PRELOAD': os.environ.get('TWINLOG_PRELOAD', '')}
 
 Link = collections.namedtuple('Link', 'section page')
