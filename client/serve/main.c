@@ -22,6 +22,7 @@ static const char usage[] =
     "  check          print why the services could not start on this machine\n"
     "  start-address  add the floating address, and announce it\n"
     "  stop-address   remove it\n"
+    "  prepare-nfs    stop the distribution's NFS server\n"
     "  start-nfs      start the NFS server, with its state on the pool\n"
     "  stop-nfs       stop it, once its daemons have exited\n";
 
@@ -93,6 +94,8 @@ main (int argc, char **argv)
     return start (serve_address_start, argv[2]);
   if (strcmp (command, "stop-address") == 0)
     return stop (serve_address_stop, argv[2]);
+  if (strcmp (command, "prepare-nfs") == 0)
+    return start (serve_nfs_prepare, argv[2]);
   if (strcmp (command, "start-nfs") == 0)
     return start (serve_nfs_start, argv[2]);
   if (strcmp (command, "stop-nfs") == 0)

@@ -115,10 +115,24 @@ replace_stock_server (const struct serve_config *config)
           "/run/systemd/generator/nfs-server.service.d/" SERVE_STOCK_DROP_IN) &&
       !succeeds (start (WORDS ("systemctl", "daemon-reload"))))
     return failed (config, "systemctl daemon-reload");
+  /* nfsdcld floods the journal if the kernel's server stops before it. */
   if (stock_server_may_run () &&
-      !succeeds (start (WORDS ("systemctl", "stop", SERVE_STOCK_UNITS))))
+      !(succeeds (start (WORDS ("systemctl", "stop", "nfsdcld.service"))) &&
+        succeeds (start (WORDS ("systemctl", "stop", SERVE_STOCK_UNITS)))))
     return failed (config, "stopping nfs-server");
   return TL_DONE;
+}
+
+int
+serve_nfs_prepare (const struct serve_config *config)
+{
+  char owner[NAME_MAX + 1];
+  int status;
+
+  if (!config->nfs[0] || read_owner (owner)[0])
+    return TL_DONE;
+  status = serve_can_start (config);
+  return status == TL_DONE ? replace_stock_server (config) : status;
 }
 
 static int

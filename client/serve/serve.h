@@ -104,6 +104,9 @@ bool serve_tickle (const union serve_socket *server,
 
 /* ---- nfs.c, nfs_state.c, nfs_clients.c, stock.c ---- */
 
+/* Stop the distribution's server now, instead of during a takeover. */
+int serve_nfs_prepare (const struct serve_config *config);
+
 int serve_nfs_start (const struct serve_config *config);
 
 /* Run after the service manager has ended the daemons of the start. */

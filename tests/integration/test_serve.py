@@ -200,8 +200,8 @@ def test_not_configured():
     server, _ = connected()
     server.configure('size = a mistake in another line')
     server.install_nfs()
-    for command in ('check', 'start-nfs', 'start-address', 'stop-address',
-                    'stop-nfs'):
+    for command in ('check', 'prepare-nfs', 'start-nfs', 'start-address',
+                    'stop-address', 'stop-nfs'):
         pair.equal(server.serve(command), '', command)
     pair.equal(server.addresses(), {}, 'addresses')
     pair.check(not server.has('/run/ran'), 'a program ran')
@@ -253,6 +253,25 @@ def test_nfs_refused():
         server.refuses('start-nfs', 'already serves NFS for slog0', 'slog1')
         server.serve('stop-nfs', 'slog1')
     pair.check(not server.has('/run/ran'), 'a program ran')
+
+
+def test_stock_server():
+    """It is stopped ahead of a takeover, unless it is not running."""
+    server, _ = nfs_server(4)
+    groups = '/sys/fs/cgroup/system.slice'
+    server.write('/run/bin/systemctl', '#!/bin/sh\necho $1 $2\n', 0o755)
+    server.run('mount', '-t', 'tmpfs', 'none', '/sys/fs/cgroup')
+    server.run('sh', '-c', '[ ! -d /proc/fs/nfsd ] ||'
+               ' mount -t tmpfs none /proc/fs/nfsd')
+    server.run('mkdir', '-p', f'{groups}/nfs-mountd.service')
+    pair.equal(server.serve('prepare-nfs').splitlines(),
+               ['daemon-reload', 'stop nfsdcld.service',
+                'stop nfs-server.service'], 'commands')
+    server.run('rmdir', f'{groups}/nfs-mountd.service')
+    server.run('mkdir', '-p', '/run/systemd/generator')
+    server.run('ln', '-s', SERVE, '/run/bin/twinlog-generator')
+    server.run('twinlog-generator', '/run/systemd/generator')
+    pair.equal(server.serve('prepare-nfs'), '', 'commands after a boot')
 
 
 def nfs_server(family):
@@ -334,4 +353,4 @@ def test_generator():
 if __name__ == '__main__':
     pair.main(test_announced, test_two_volumes, test_not_configured,
               test_address_refused, test_nfs_refused, test_clients,
-              test_lock_holders, test_generator)
+              test_lock_holders, test_stock_server, test_generator)
