@@ -133,6 +133,7 @@ serve_sources = files(
   'serve/address.c',
   'serve/check.c',
   'serve/config.c',
+  'serve/keeper.c',
   'serve/nfs.c',
   'serve/nfs_clients.c',
   'serve/nfs_state.c',

@@ -13,8 +13,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define REPEATS 4 /* of the announcement, one a second */
-
 static const char *
 note_of (const struct serve_config *config, char path[PATH_MAX])
 {
@@ -82,18 +80,10 @@ serve_address_is_here (const struct serve_address *address)
   return found;
 }
 
-/* The stop of the unit kills this process. */
-static void
-repeat_announcement (const struct serve_address *address)
+int
+serve_address_add (const struct serve_address *address)
 {
-  if (fork () != 0)
-    return;
-  for (int i = 0; i < REPEATS; i++) {
-    sleep (1);
-    if (serve_address_is_here (address))
-      serve_announce (address);
-  }
-  _exit (0);
+  return change (address, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE);
 }
 
 int
@@ -121,7 +111,7 @@ serve_address_start (const struct serve_config *config)
                     address->prefix, address->interface))
     return serve_complain (TL_FAILED, "cannot write %s: %m; run this as root",
                            note);
-  r = change (address, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL);
+  r = serve_address_add (address);
   if (r < 0) {
     unlink (note);
     return serve_complain (
@@ -133,15 +123,16 @@ serve_address_start (const struct serve_config *config)
                     "cannot announce %s on %s: %m; clients will find it when "
                     "their neighbour caches expire",
                     address->text, address->interface);
-  repeat_announcement (address);
+  if (fork () == 0)
+    serve_keep (address, note);
   return TL_DONE;
 }
 
 /* By default, the removal of the first IPv4 address of a subnet also removes
  * the others, such as the address of another volume.
  */
-static int
-remove_alone (const struct serve_address *address)
+int
+serve_address_remove (const struct serve_address *address)
 {
   char path[PATH_MAX], before[8];
   bool changed;
@@ -168,7 +159,7 @@ serve_address_stop (const struct serve_config *config)
                ? TL_DONE
                : serve_complain (TL_FAILED, "cannot read %s: %m", note);
   if (serve_parse_address (&address, text)) {
-    int r = remove_alone (&address);
+    int r = serve_address_remove (&address);
 
     if (r < 0 && serve_address_is_here (&address))
       return serve_complain (TL_FAILED,

@@ -1,4 +1,4 @@
-/* The packets that tell other machines about a move. */
+/* The packets by which machines learn of a move. */
 #include "serve/serve.h"
 
 #include <arpa/inet.h>
@@ -22,9 +22,9 @@ finish (int fd, bool result)
   return result;
 }
 
-/* An ARP request for the address itself: RFC 5227, section 2.3. */
+/* An ARP request for the address itself: RFC 5227, sections 2.1.1 and 2.3. */
 static bool
-announce_v4 (const struct serve_address *address, const char *hardware)
+send_v4 (const struct serve_address *address, const char *hardware, bool probe)
 {
   struct ether_arp arp = {.ea_hdr = {.ar_hrd = htons (ARPHRD_ETHER),
                                      .ar_pro = htons (ETHERTYPE_IP),
@@ -40,7 +40,8 @@ announce_v4 (const struct serve_address *address, const char *hardware)
 
   memset (all.sll_addr, 0xff, ETH_ALEN);
   memcpy (arp.arp_sha, hardware, ETH_ALEN);
-  memcpy (arp.arp_spa, &address->ip.v4.sin_addr, sizeof arp.arp_spa);
+  if (!probe)
+    memcpy (arp.arp_spa, &address->ip.v4.sin_addr, sizeof arp.arp_spa);
   memcpy (arp.arp_tpa, &address->ip.v4.sin_addr, sizeof arp.arp_tpa);
   return fd != -1 &&
          finish (fd, sendto (fd, &arp, sizeof arp, 0, (struct sockaddr *)&all,
@@ -48,10 +49,11 @@ announce_v4 (const struct serve_address *address, const char *hardware)
 }
 
 /* An unsolicited neighbour advertisement: RFC 4861, section 7.2.6.  The kernel
- * adds the checksum, and chooses the source address.
+ * adds the checksum, and chooses the source address.  A probe is a solicitation
+ * without options, which has the same layout.
  */
 static bool
-announce_v6 (const struct serve_address *address, const char *hardware)
+send_v6 (const struct serve_address *address, const char *hardware, bool probe)
 {
   struct {
     struct nd_neighbor_advert advert;
@@ -62,22 +64,26 @@ announce_v6 (const struct serve_address *address, const char *hardware)
                              .sin6_scope_id =
                                  if_nametoindex (address->interface)};
   int fd = socket (AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
-  const int hops = 255;
+  const int hops = 255, loop = 0;
+  size_t size = probe ? sizeof packet.advert : sizeof packet;
 
   inet_pton (AF_INET6, "ff02::1", &all.sin6_addr);
-  packet.advert.nd_na_type = ND_NEIGHBOR_ADVERT;
-  packet.advert.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE;
+  packet.advert.nd_na_type = probe ? ND_NEIGHBOR_SOLICIT : ND_NEIGHBOR_ADVERT;
+  packet.advert.nd_na_flags_reserved = probe ? 0 : ND_NA_FLAG_OVERRIDE;
   packet.advert.nd_na_target = address->ip.v6.sin6_addr;
   memcpy (packet.hardware, hardware, ETH_ALEN);
   return fd != -1 &&
          finish (fd, setsockopt (fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops,
                                  sizeof hops) == 0 &&
-                         sendto (fd, &packet, sizeof packet, 0,
-                                 (struct sockaddr *)&all, sizeof all) != -1);
+                         setsockopt (fd, IPPROTO_IPV6, IPV6_MULTICAST_LOOP,
+                                     &loop, sizeof loop) == 0 &&
+                         sendto (fd, &packet, size, 0, (struct sockaddr *)&all,
+                                 sizeof all) != -1);
 }
 
-bool
-serve_announce (const struct serve_address *address)
+/* The Ethernet address of the interface.  False with errno. */
+static bool
+find_hardware (const struct serve_address *address, char hardware[ETH_ALEN])
 {
   int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   struct ifreq request = {0};
@@ -89,9 +95,114 @@ serve_announce (const struct serve_address *address)
     errno = EOPNOTSUPP;
     return false;
   }
-  return address->ip.any.sa_family == AF_INET
-             ? announce_v4 (address, request.ifr_hwaddr.sa_data)
-             : announce_v6 (address, request.ifr_hwaddr.sa_data);
+  memcpy (hardware, request.ifr_hwaddr.sa_data, ETH_ALEN);
+  return true;
+}
+
+static bool
+send_to_all (const struct serve_address *address, bool probe)
+{
+  char hardware[ETH_ALEN];
+
+  return find_hardware (address, hardware) &&
+         (address->ip.any.sa_family == AF_INET
+              ? send_v4 (address, hardware, probe)
+              : send_v6 (address, hardware, probe));
+}
+
+bool
+serve_announce (const struct serve_address *address)
+{
+  return send_to_all (address, false);
+}
+
+bool
+serve_probe (const struct serve_address *address)
+{
+  return send_to_all (address, true);
+}
+
+static bool
+bind_v4 (const struct serve_address *address, int fd)
+{
+  const struct sockaddr_ll link = {
+      .sll_family = AF_PACKET,
+      .sll_protocol = htons (ETH_P_ARP),
+      .sll_ifindex = (int)if_nametoindex (address->interface)};
+
+  return bind (fd, (const struct sockaddr *)&link, sizeof link) == 0;
+}
+
+static bool
+bind_v6 (const struct serve_address *address, int fd)
+{
+  struct icmp6_filter filter;
+
+  ICMP6_FILTER_SETBLOCKALL (&filter);
+  ICMP6_FILTER_SETPASS (ND_NEIGHBOR_SOLICIT, &filter);
+  ICMP6_FILTER_SETPASS (ND_NEIGHBOR_ADVERT, &filter);
+  return setsockopt (fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter,
+                     sizeof filter) == 0 &&
+         setsockopt (fd, SOL_SOCKET, SO_BINDTODEVICE, address->interface,
+                     sizeof address->interface) == 0;
+}
+
+int
+serve_listen (const struct serve_address *address)
+{
+  bool v4 = address->ip.any.sa_family == AF_INET;
+  char hardware[ETH_ALEN];
+  int fd;
+
+  if (!find_hardware (address, hardware))
+    return -1;
+  fd = v4 ? socket (AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)
+          : socket (AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
+  if (fd == -1 || (v4 ? bind_v4 (address, fd) : bind_v6 (address, fd)))
+    return fd;
+  close (fd);
+  return -1;
+}
+
+static enum serve_heard
+hear_v4 (const struct serve_address *address, int listener)
+{
+  static const char nobody[4];
+  const void *ip = &address->ip.v4.sin_addr;
+  char hardware[ETH_ALEN];
+  struct ether_arp arp;
+
+  if (recv (listener, &arp, sizeof arp, MSG_DONTWAIT) != sizeof arp)
+    return SERVE_HEARD_NOTHING;
+  if (memcmp (arp.arp_spa, nobody, 4) == 0 && memcmp (arp.arp_tpa, ip, 4) == 0)
+    return SERVE_HEARD_PROBE;
+  return memcmp (arp.arp_spa, ip, 4) == 0 &&
+                 find_hardware (address, hardware) &&
+                 memcmp (arp.arp_sha, hardware, ETH_ALEN) != 0
+             ? SERVE_HEARD_CLAIM
+             : SERVE_HEARD_NOTHING;
+}
+
+static enum serve_heard
+hear_v6 (const struct serve_address *address, int listener)
+{
+  struct nd_neighbor_advert packet;
+  ssize_t size =
+      recv (listener, &packet, sizeof packet, MSG_DONTWAIT | MSG_TRUNC);
+
+  if (size < (ssize_t)sizeof packet ||
+      !IN6_ARE_ADDR_EQUAL (&packet.nd_na_target, &address->ip.v6.sin6_addr))
+    return SERVE_HEARD_NOTHING;
+  if (packet.nd_na_type == ND_NEIGHBOR_ADVERT)
+    return SERVE_HEARD_CLAIM;
+  return size == sizeof packet ? SERVE_HEARD_PROBE : SERVE_HEARD_NOTHING;
+}
+
+enum serve_heard
+serve_hear (const struct serve_address *address, int listener)
+{
+  return address->ip.any.sa_family == AF_INET ? hear_v4 (address, listener)
+                                              : hear_v6 (address, listener);
 }
 
 static uint32_t

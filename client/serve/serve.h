@@ -83,18 +83,40 @@ unsigned serve_check (const char *file,
  */
 int serve_can_start (const struct serve_config *config);
 
-/* ---- address.c, packets.c ---- */
+/* ---- address.c, keeper.c, packets.c ---- */
 
 int serve_address_start (const struct serve_config *config);
 
 /* Remove the address that the start added, whatever the file says by now. */
 int serve_address_stop (const struct serve_config *config);
 
+/* 0, or an error of libnl. */
+int serve_address_add (const struct serve_address *address);
+int serve_address_remove (const struct serve_address *address);
+
+/* Repeat the announcement, and give way to another machine after a standstill.
+ * Runs until it is killed or the file NOTE is gone.
+ */
+void serve_keep (const struct serve_address *address, const char *note)
+    __attribute__ ((noreturn));
+
 /* Does an interface of this machine have ADDRESS? */
 bool serve_address_is_here (const struct serve_address *address);
 
 /* Tell the neighbours that ADDRESS is on this machine.  False with errno. */
 bool serve_announce (const struct serve_address *address);
+
+/* Ask whether another machine has ADDRESS.  False with errno. */
+bool serve_probe (const struct serve_address *address);
+
+/* A socket for serve_hear; -1 if the interface cannot announce or probe. */
+int serve_listen (const struct serve_address *address);
+
+/* What another machine has said about an address. */
+enum serve_heard { SERVE_HEARD_NOTHING, SERVE_HEARD_PROBE, SERVE_HEARD_CLAIM };
+
+/* Read one packet. */
+enum serve_heard serve_hear (const struct serve_address *address, int listener);
 
 /* Make CLIENT notice that its TCP connection to SERVER is gone.  False with
  * errno.

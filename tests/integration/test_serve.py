@@ -5,6 +5,7 @@ tests/vm.
 
 import json
 import os
+import signal
 import subprocess
 import time
 
@@ -74,13 +75,19 @@ class Machine:
 
     def run(self, *words, expect=DONE):
         """The output of WORDS.  A pipe would wait for their children."""
-        with open(self.path('/run/output'), 'w+') as output:
+        with open(self.path('/run/output'), 'a+') as output:
+            start = output.tell()
             status = subprocess.call(self.inside(*words), stdout=output,
                                      stderr=output, timeout=60)
-            output.seek(0)
+            output.seek(start)
             text = output.read()
         pair.equal(status, expect, f'{" ".join(words)}: {text}')
         return text
+
+    def said(self):
+        """All that its programs have written."""
+        with open(self.path('/run/output')) as output:
+            return output.read()
 
     def start(self, program, *words):
         """A Python program, until it has printed a line."""
@@ -120,12 +127,16 @@ class Machine:
                        '#!/bin/sh\necho "$0 $*" >>/run/ran; exit 1\n', 0o755)
 
     def ip(self, *words):
-        return json.loads(self.run('ip', '-j', *words))
+        return json.loads(pair.run(self.inside('ip', '-j', *words)).stdout)
 
     def addresses(self):
         return {one['local']: one
                 for one in self.ip('address', 'show', 'eth0')[0]['addr_info']
                 if one['scope'] == 'global'}
+
+
+def address_line(family):
+    return f'serve-address = {FLOATING[family]}/{network.LENGTH[family]} eth0'
 
 
 def await_link(*machines):
@@ -147,8 +158,7 @@ def connected(family=4):
                f'{network.ADDRESSES[family][0]}/{network.LENGTH[family]}')
     await_link(server, client)
     server.run('sysctl', '-q', 'net.ipv6.conf.eth0.accept_dad=1')
-    server.configure(
-        f'serve-address = {FLOATING[family]}/{network.LENGTH[family]} eth0')
+    server.configure(address_line(family))
     return server, client
 
 
@@ -179,6 +189,43 @@ def test_announced():
         for _ in range(2):
             pair.equal(server.serve('stop-address'), '', 'output')
             pair.equal(server.addresses(), {}, 'addresses after the stop')
+
+
+def keeper_of(machine):
+    pid, = pair.run(['pgrep', '--ns', machine.pid, '--nslist', 'net', '-x',
+                     'twinlog-serve']).stdout.split()
+    return int(pid)
+
+
+def test_standstill():
+    """A machine that wakes gives way to a peer that has the address, or that
+    adds it later."""
+    sites = [(*connected(family), family, replaced)
+             for family in FLOATING for replaced in (True, False)]
+    for old, new, family, replaced in sites:
+        new.configure(address_line(family))
+        old.serve('start-address')
+        # It has read the clock once it sleeps.
+        pair.wait_for(lambda: 'S' in pair.run(
+            ['ps', '-o', 'state=', '-p', keeper_of(old)]).stdout, 'sleep', 20)
+        os.kill(keeper_of(old), signal.SIGSTOP)
+        if replaced:
+            new.serve('start-address')
+    time.sleep(4.5)
+    for old, *_ in sites:
+        os.kill(keeper_of(old), signal.SIGCONT)
+    for old, new, family, replaced in sites:
+        if not replaced:
+            pair.wait_for(lambda: 'added it again' in old.said(),
+                          'the address returns', 30)
+            pair.equal(list(old.addresses()), [FLOATING[family]], 'addresses')
+            new.serve('start-address')
+        pair.wait_for(lambda: not old.addresses(), 'it gives way', 20)
+    pair.stays(lambda: not any(old.addresses() for old, _, _, replaced in sites
+                               if replaced), 1.5, 'the address stays away')
+    for old, new, family, replaced in sites:
+        pair.check(FLOATING[family] in new.addresses(), 'the peer gave way')
+        pair.equal('added it again' in old.said(), not replaced, old.said())
 
 
 def test_two_volumes():
@@ -276,9 +323,7 @@ def test_stock_server():
 
 def nfs_server(family):
     server, client = connected(family)
-    server.configure(
-        f'serve-address = {FLOATING[family]}/{network.LENGTH[family]} eth0',
-        f'serve-nfs = {STATE}')
+    server.configure(address_line(family), f'serve-nfs = {STATE}')
     server.install_nfs()
     server.write('/run/bin/sm-notify', SM_NOTIFY, 0o755)
     server.start(LISTEN)
@@ -351,6 +396,7 @@ def test_generator():
 
 
 if __name__ == '__main__':
-    pair.main(test_announced, test_two_volumes, test_not_configured,
-              test_address_refused, test_nfs_refused, test_clients,
-              test_lock_holders, test_stock_server, test_generator)
+    pair.main(test_announced, test_standstill, test_two_volumes,
+              test_not_configured, test_address_refused, test_nfs_refused,
+              test_clients, test_lock_holders, test_stock_server,
+              test_generator)
