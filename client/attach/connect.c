@@ -47,6 +47,23 @@ check_primary (const struct attaching *a)
       command_word (a->node, "node"), a->volume);
 }
 
+/* A suspended volume cannot be read, and its content decides the sector size.
+ * So wait if the node is about to continue without its peer.
+ */
+static int
+wait_until_readable (struct attaching *a)
+{
+  int status = TL_DONE;
+
+  for (unsigned waited = 0; status == TL_DONE && waited < a->agent.handshake &&
+                            rules_resumes_soon (a->node);
+       waited += INTERVAL) {
+    poll (NULL, 0, INTERVAL);
+    status = ask_again (a);
+  }
+  return status;
+}
+
 /* Nobody else may be writing, nor anything of an earlier client be on its
  * way.
  */
@@ -166,6 +183,8 @@ attach_connect (struct attaching *a)
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
   status = wait_until_alone (a);
+  if (status == TL_DONE)
+    status = wait_until_readable (a);
   if (status == TL_DONE)
     status = open_export (a, &export, &own);
   if (status == TL_DONE) {

@@ -150,3 +150,15 @@ rules_disconnected (const struct rules_known *known, const json_t *node,
                     known->node);
   return rules_alone (node, own, why, size);
 }
+
+bool
+rules_resumes_soon (const json_t *node)
+{
+  const char *policy = command_word (node, "policy");
+
+  return json_is_true (json_object_get (node, "suspended")) &&
+         strcmp (command_word (node, "peer-role"), "Unknown") == 0 &&
+         (strcmp (policy, "arbiter") == 0 || strcmp (policy, "continue") == 0 ||
+          (strcmp (policy, "error") == 0 &&
+           json_is_true (json_object_get (node, "peer-stopped"))));
+}

@@ -58,4 +58,9 @@ enum rules_verdict rules_disconnected (const struct rules_known *known,
 enum rules_verdict rules_alone (const json_t *node, unsigned own, char *why,
                                 size_t size);
 
+/* Is the volume suspended only until the node has a view without its peer?
+ * The arbiter gives that, or twinlog-pools after the peer's clean shutdown.
+ */
+bool rules_resumes_soon (const json_t *node);
+
 #endif

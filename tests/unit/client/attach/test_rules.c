@@ -170,5 +170,32 @@ START_TEST (incomplete)
 }
 END_TEST
 
-UNIT_MAIN ("attach_rules", goes_on, another_volume, another_primary,
-           primary_role, lost_ram, without_agent, clients, incomplete)
+START_TEST (resumes_soon)
+{
+  static const struct {
+    const char *policy, *peer;
+    bool suspended, stopped, soon;
+  } cases[] = {
+      {"arbiter", "Unknown", true, false, true},
+      {"arbiter", "Unknown", false, false, false},
+      {"arbiter", "Secondary", true, false, false},
+      {"error", "Unknown", true, true, true},
+      {"error", "Unknown", true, false, false},
+      {"freeze", "Unknown", true, true, false},
+  };
+
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    json_t *node =
+        json_pack ("{s:s, s:s, s:b, s:b}", "policy", cases[i].policy,
+                   "peer-role", cases[i].peer, "suspended", cases[i].suspended,
+                   "peer-stopped", cases[i].stopped);
+
+    ck_assert_int_eq (rules_resumes_soon (node), cases[i].soon);
+    json_decref (node);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("attach_rules", resumes_soon, goes_on, another_volume,
+           another_primary, primary_role, lost_ram, without_agent, clients,
+           incomplete)
