@@ -14,6 +14,17 @@
 #define TURN 200
 #define READY_AFTER 60000 /* a start waits this long for a Primary */
 
+static void
+run_briefly (const char *const *argv)
+{
+  struct run run = {.argv = argv, .limit = 1000};
+
+  if (!host_has_systemd ())
+    return;
+  run_one (&run);
+  run_clear (&run);
+}
+
 /* The line goes to the kernel's log too: the journal may not reach its disk. */
 static void
 reset (struct watcher *w, enum tl_reason reason)
@@ -35,20 +46,19 @@ reset (struct watcher *w, enum tl_reason reason)
              tl_reason_text (reason));
     close (fd);
   }
-  if (host_has_systemd ()) {
-    struct run run = {.argv = (const char *[]){"journalctl", "--sync", NULL},
-                      .limit = 1000};
-
-    run_one (&run);
-    run_clear (&run);
-  }
+  run_briefly ((const char *[]){"journalctl", "--sync", NULL});
   /* That took time, and T5 must hold now. */
   node_look (w->m);
   node_look_at_others (w->m);
-  if (tl_takeover_next (&w->m->facts).step == TL_STEP_RESET)
-    host_reset ();
-  else
+  if (tl_takeover_next (&w->m->facts).step != TL_STEP_RESET) {
     inform ("not resetting this machine: the state of a node has changed");
+    return;
+  }
+  /* A closed connection saves each peer the wait for its deadline. */
+  run_briefly ((const char *[]){"systemctl", "kill", "--signal=KILL",
+                                "twinlog@*.service", NULL});
+  poll (NULL, 0, TURN);
+  host_reset ();
 }
 
 /* F5, under the lock: no import may begin between the look and the command. */

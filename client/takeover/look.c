@@ -101,6 +101,18 @@ look_at_pools (struct watcher *w)
   m->facts.serving = here && !w->withdrawn;
 }
 
+/* A machine that resumes after a pause may have been fenced.  Its node needs a
+ * whole deadline to notice.
+ */
+static bool
+peer_is_late (const struct machine *m)
+{
+  return m->facts.node.connected && 2 * json_number_value (json_object_get (
+                                            m->status, "seconds-since-peer")) >
+                                        json_number_value (json_object_get (
+                                            m->status, "deadline-seconds"));
+}
+
 /* A worker's fence changes the keys, and is not to be slowed down. */
 void
 look_at_disks (struct watcher *w)
@@ -109,6 +121,9 @@ look_at_disks (struct watcher *w)
   const struct tl_node_facts *node = &m->facts.node;
   bool silent = false, alert = !node->connected && node->role != TL_PRIMARY;
 
+  if ((w->suspended_since || peer_is_late (m)) &&
+      w->keys_at > w->keys_read_at + KEYS_ALERT)
+    w->keys_at = w->keys_read_at + KEYS_ALERT;
   if (m->facts.fence != TL_FENCE_RESERVATION || !m->keys.own ||
       w->now < w->keys_at)
     return;
@@ -131,7 +146,7 @@ look_at_disks (struct watcher *w)
     silent = silent || (!away && !answers);
     alert = alert || (!away && (node->role != TL_PRIMARY || node->suspended));
   }
-  w->now = clock_milliseconds ();
+  w->keys_read_at = w->now = clock_milliseconds ();
   track (w, &w->silent_since, silent);
   w->keys_at = w->now + (alert || silent ? KEYS_ALERT : KEYS_QUIET);
   look_at_pools (w);

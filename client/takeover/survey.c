@@ -19,6 +19,7 @@
 
 #define SURVEY_EVERY 60000 /* milliseconds */
 #define SURVEY_SOON 15000  /* ... while disks are missing */
+#define SURVEY_LIMIT 30000 /* for the labels: nobody waits for them */
 #define SCAN_EVERY 600000
 
 /* ---- In the child ---- */
@@ -124,7 +125,7 @@ scan_pools (struct machine *m, const char *listing)
   for (int reread = 0; reread <= 1 && !complete; reread++) {
     struct scan scan = {0};
 
-    scan_disks (m->options.search, reread, SCAN_LIMIT, &scan);
+    scan_disks (m->options.search, reread, SURVEY_LIMIT, &scan);
     complete = true;
     for (unsigned p = 0; p < m->facts.n_pools; p++) {
       struct spares spares = {&m->pools[p], &scan};

@@ -10,7 +10,7 @@ may_be_only_copy (const struct tl_node_facts *node)
   if (node->presence != TL_NODE_ANSWERS)
     return node->presence == TL_NODE_SILENT || node->kept;
   return (node->disk == TL_DISK_UPTODATE || node->disk == TL_DISK_CONSISTENT) &&
-         node->copies < 2 && !node->spool_in_sync;
+         node->copies < 2 && !node->spool_in_sync && !peer_serves (node);
 }
 
 static bool

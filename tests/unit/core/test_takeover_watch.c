@@ -191,6 +191,10 @@ START_TEST (only_copy_stays)
     next_is (RESET);
     *node = secondary_alone ();
     because (WAIT, ONLY_COPY);
+    node->connected = true; /* the end of a resync */
+    node->peer_role = TL_PRIMARY;
+    next_is (RESET);
+    *node = secondary_alone ();
     node->disk = TL_DISK_OUTDATED;
     next_is (RESET);
     *node = (struct tl_node_facts){.presence = TL_NODE_SILENT};
