@@ -51,37 +51,55 @@ is_own_view (struct machine *m, const char *record)
                  id) == 0;
 }
 
-/* F2.  The arbiter runs as the node's user, who owns the state file. */
-enum tl_result
-fence_confirm (struct machine *m)
+struct run
+fence_ask_arbiter (const struct tl_node_config *config, const char *verb,
+                   const char *option, int64_t limit)
 {
-  const struct tl_node_config *config = m->config;
   char script[PATH_MAX * 4], node[128];
-  struct run run = {.argv = (const char *[]){"sh", "-c", script, "sh", "read",
-                                             m->options.volume, NULL},
-                    .limit = PATIENCE,
+  struct run run = {.argv = (const char *[]){"sh", "-c", script, "sh", verb,
+                                             config->volume, option, NULL},
+                    .limit = limit,
                     .stderr_apart = true,
                     .env = node};
-  enum tl_result result = TL_RESULT_DONE;
   struct stat st;
 
-  if (!announce (m, "asking the arbiter to confirm this node"))
-    return result;
-  if (!config || !config->arbiter)
-    return fail (m, TL_FAILED, "the node's configuration names no arbiter");
   if (geteuid () == 0 && stat (config->state, &st) == 0) {
     run.user = st.st_uid;
     run.group = st.st_gid;
   }
   snprintf (script, sizeof script, "exec %s \"$@\"", config->arbiter);
   snprintf (node, sizeof node, "TWINLOG_NODE=%s", config->node);
-  if (run_aloud (&run) != 0)
-    result = fail (m, TL_FAILED, "the arbiter does not answer");
-  else if (!is_own_view (m, run.output))
-    result = fail (m, TL_FAILED, "the arbiter has another view than this node");
+  run_one (&run);
+  run.argv = NULL;
+  run.env = NULL;
+  return run;
+}
+
+/* F2. */
+enum tl_result
+fence_confirm (struct machine *m)
+{
+  enum tl_result result = TL_RESULT_DONE;
+  struct run run;
+
+  if (!announce (m, "asking the arbiter to confirm this node"))
+    return result;
+  if (!m->config || !m->config->arbiter)
+    result = fail (m, TL_FAILED, "the node's configuration names no arbiter");
+  else {
+    run = fence_ask_arbiter (m->config, "read", NULL, PATIENCE);
+    if (run.status != 0)
+      result = fail (m, TL_FAILED, "the arbiter does not answer%s%.*s",
+                     run.errors[0] ? ": " : "", (int)strcspn (run.errors, "\n"),
+                     run.errors);
+    else if (!is_own_view (m, run.output))
+      result =
+          fail (m, TL_FAILED, "the arbiter has another view than this node");
+    run_clear (&run);
+  }
+  /* A fence by reservations starts over, and the attempt continues. */
   if (result != TL_RESULT_DONE && m->facts.fence == TL_FENCE_RESERVATION)
     inform ("%s", m->failure);
-  run_clear (&run);
   return result;
 }
 

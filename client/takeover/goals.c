@@ -36,9 +36,13 @@ goal_begin (struct machine *m)
                               "import a pool: see the kernel's log. Nothing "
                               "was changed");
   }
-  /* The file may have changed since twinlog-pools --follow read it. */
-  if (!node_configure (m) && !m->options.leave)
-    return stop (TL_FAILED, "%s", m->failure);
+  /* A mistake in an edit must not stop the takeover of an agent that runs. */
+  if (!node_configure (m)) {
+    if (!m->config && !m->options.leave)
+      return stop (TL_FAILED, "%s", m->failure);
+    inform ("%s%s", m->failure,
+            m->config ? "; using the file as it was before" : "");
+  }
   if (by_hand && !m->status)
     return stop (m->unreachable == TL_UNREACHABLE ? TL_UNREACHABLE : TL_FAILED,
                  "%s", m->trouble);

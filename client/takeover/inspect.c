@@ -8,7 +8,6 @@
 
 #include <stdarg.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define DETAIL 300 /* bytes; all findings must fit into one report */
@@ -139,29 +138,6 @@ inspect_host (const struct tl_node_config *config, json_t *into)
 
 /* ---- The arbiter ---- */
 
-/* As F2 runs it: with the command line of the file, as the node's user. */
-static struct run
-ask_arbiter (const struct tl_node_config *config, const char *verb,
-             const char *option)
-{
-  char script[PATH_MAX * 4], node[128];
-  struct run run = {.argv = (const char *[]){"sh", "-c", script, "sh", verb,
-                                             config->volume, option, NULL},
-                    .limit = INSPECT_LIMIT,
-                    .stderr_apart = true,
-                    .env = node};
-  struct stat st;
-
-  if (geteuid () == 0 && stat (config->state, &st) == 0)
-    run.user = st.st_uid;
-  snprintf (script, sizeof script, "exec %s \"$@\"", config->arbiter);
-  snprintf (node, sizeof node, "TWINLOG_NODE=%s", config->node);
-  run_one (&run);
-  run.argv = NULL;
-  run.env = NULL;
-  return run;
-}
-
 /* Is it usable?  STATUS is the answer of twinlog-arbiter-disk, or NULL. */
 static bool
 read_arbiter_disks (const json_t *status, json_t *into)
@@ -186,9 +162,10 @@ void
 inspect_arbiter (const struct tl_node_config *config, bool created,
                  json_t *into)
 {
-  struct run run = config->arbiter_disks
-                       ? ask_arbiter (config, "status", "--json")
-                       : ask_arbiter (config, "read", NULL);
+  struct run run =
+      config->arbiter_disks
+          ? fence_ask_arbiter (config, "status", "--json", INSPECT_LIMIT)
+          : fence_ask_arbiter (config, "read", NULL, INSPECT_LIMIT);
   bool usable = run.status == 0;
   bool record = run.output[strspn (run.output, " \t\r\n")];
 

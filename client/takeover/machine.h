@@ -149,7 +149,7 @@ void host_reset (void);
 /* ---- node.c ---- */
 
 /* Read the node's file and its status.  False, with FAILURE, if the file is
- * needed and unusable.
+ * needed and unusable; CONFIG then stays as it was.
  */
 bool node_configure (struct machine *m);
 
@@ -223,6 +223,13 @@ enum tl_result services_stop (struct machine *m, bool wait);
 enum tl_result fence_scan (struct machine *m, unsigned p);
 enum tl_result fence_confirm (struct machine *m);
 enum tl_result fence_power_off (struct machine *m);
+
+/* Run the arbiter's command as the node's user, who owns the state file.  The
+ * caller clears the result.
+ */
+struct run fence_ask_arbiter (const struct tl_node_config *config,
+                              const char *verb, const char *option,
+                              int64_t limit);
 
 /* Send the decision's command to its disks, and tell the core the results. */
 void fence_disks (struct machine *m, struct tl_decision decision);

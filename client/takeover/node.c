@@ -253,12 +253,8 @@ node_configure (struct machine *m)
     tl_parameters_clear (&m->parameters);
     m->parameters = fresh;
     m->config = config;
-  } else {
-    /* A mistake in an edit must not stop a takeover. */
-    if (m->config)
-      inform ("%s; using the file as it was before", error);
+  } else
     tl_parameters_clear (&fresh);
-  }
   if (m->config && !m->options.control) {
     static char control[CONTROL_PATH_SIZE];
 
@@ -270,7 +266,7 @@ node_configure (struct machine *m)
   node_look (m);
   m->facts.lossless =
       m->config && config->spool_lag == 0 && config->spool_required;
-  if (!m->config && (m->options.config || m->facts.fence != TL_FENCE_OFF)) {
+  if (!usable && (m->options.config || m->facts.fence != TL_FENCE_OFF)) {
     fail (m, TL_FAILED, "%s%s", error,
           m->options.config ? ""
                             : "; the node runs with takeover=, so correct that "
