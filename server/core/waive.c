@@ -109,6 +109,12 @@ waive_told (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
   struct tl_past fresh[TL_WAIVED];
   unsigned n = 0;
 
+  /* They count as the peer's view.  If that view has left this node behind, it
+   * must not take them for its own, older one.
+   */
+  if (hello->view.number > c->record.view.number &&
+      !tl_view_has (&hello->view, c->node))
+    return false;
   for (unsigned i = 0; i < hello->n_waived; i++)
     if (hello->waived[i].number > c->record.view.number &&
         !tl_record_waived (&c->record, hello->waived[i].number,

@@ -469,7 +469,43 @@ START_TEST (word_that_is_not_stored)
 }
 END_TEST
 
-UNIT_MAIN ("waive", switchover_behind_a_late_swap, arbiter_hangs,
+/* Node 0 went on alone in view 2, and waived a view 3 that the arbiter has.
+ * It crashes as soon as node 1 has stored something from its hello.  For node
+ * 1, view 3 must not count as view 1.
+ */
+START_TEST (waived_after_a_view_without_this_node)
+{
+  struct tl_record *record = &c.nodes[0].record, *theirs = &c.nodes[1].record;
+
+  cluster_init (&c, TL_POLICY_ARBITER);
+  c.keep = true;
+  cluster_create (&c);
+  cluster_cut (&c, false);
+  cluster_pass (&c, 2 * DEADLINE);
+  ck_assert (writes ('x'));
+  cluster_kill (&c, 0);
+  tl_view_next (&c.arbiter_view, &record->view, 33, c.nodes[0].name, NULL);
+  record->waived[record->n_waived++] = (struct tl_past){3, 33};
+  c.link = c.hold_frames = true;
+  c.arbiter_up = false;
+  cluster_start (&c, 0);
+  for (unsigned i = 0; theirs->n_waived == 0 && theirs->view.number == 1; i++) {
+    ck_assert_uint_lt (i, 100);
+    if (c.pipes[i % 2].n > 0)
+      cluster_frame (&c, i % 2);
+    cluster_pass (&c, DEADLINE / 50);
+  }
+  c.link = c.hold_frames = false;
+  cluster_crash (&c, 0);
+  c.arbiter_up = true;
+  cluster_pass (&c, 2 * DEADLINE);
+  ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, 0), TL_REFUSED);
+  cluster_free (&c);
+}
+END_TEST
+
+UNIT_MAIN ("waive", waived_after_a_view_without_this_node,
+           switchover_behind_a_late_swap, arbiter_hangs,
            blip_without_the_arbiter, late_swap_counts_for_nothing, many_blips,
            no_room_for_more, partner_without_room,
            partner_restarts_without_the_arbiter, partner_that_has_nothing,
