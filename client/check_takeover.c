@@ -111,6 +111,7 @@ add_own_warnings (const struct tl_node_config *config, json_t *takeover)
   if (config->arbiter_disks)
     inspect_arbiter (config, false, found);
   if (config->fence != TL_FENCE_OFF) {
+    inspect_zfs (found);
     inspect_host (config, found);
     if (json_integer_value (json_object_get (found, "host-id")) == 0)
       inspect_found (found, TL_FINDING_NO_HOST_ID, "%s", "");

@@ -121,11 +121,16 @@ add_service_problem (void *into, const char *line)
 }
 
 void
+inspect_zfs (json_t *into)
+{
+  if (!succeeds ((const char *[]){"zpool", "list", "-H", "-o", "name", NULL}))
+    inspect_found (into, TL_FINDING_NO_ZFS, "%s", "");
+}
+
+void
 inspect_host (const struct tl_node_config *config, json_t *into)
 {
   json_object_set_new (into, "host-id", json_integer (host_id ()));
-  if (!succeeds ((const char *[]){"zpool", "list", "-H", "-o", "name", NULL}))
-    inspect_found (into, TL_FINDING_NO_ZFS, "%s", "");
   if (access (host_path ("/sys/module/nbd"), F_OK) == -1 &&
       !succeeds ((const char *[]){"modprobe", "--dry-run", "nbd", NULL}))
     inspect_found (into, TL_FINDING_NO_NBD, "%s", "");

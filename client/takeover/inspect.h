@@ -25,6 +25,7 @@ void inspect_found (json_t *into, enum tl_finding finding, const char *format,
 json_t *inspect_all (struct machine *m);
 
 /* The checks that need neither a node nor the pools. */
+void inspect_zfs (json_t *into);
 void inspect_host (const struct tl_node_config *config, json_t *into);
 void inspect_arbiter (const struct tl_node_config *config, bool created,
                       json_t *into);

@@ -204,17 +204,22 @@ is_on_pools (const struct machine *m, const char *directory)
 void
 inspect_pools (struct machine *m, json_t *into)
 {
-  bool serves = m->facts.n_pools > 0;
+  bool serves = m->facts.n_pools > 0, suspended = false;
 
   if (m->facts.fence == TL_FENCE_OFF)
     return;
+  /* Beside a suspended pool, each zpool may hang where it cannot be killed. */
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    suspended = suspended || m->pool_facts[p].suspended;
+  if (!suspended)
+    inspect_zfs (into);
   inspect_disks (m, into);
   for (unsigned p = 0; p < m->facts.n_pools; p++) {
     const struct labelled *pool = &m->pools[p].is;
 
     if (pool->guid && is_cached (pool->guid))
       inspect_found (into, TL_FINDING_CACHEFILE, "%s", pool->name);
-    if (m->pool_facts[p].place == TL_POOL_HERE && !m->pool_facts[p].suspended)
+    if (m->pool_facts[p].place == TL_POOL_HERE && !suspended)
       inspect_properties (m, pool->name, into);
     else
       serves = false;

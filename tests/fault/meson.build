@@ -30,7 +30,6 @@ fault_tests = {
   'paths': 180,
   'promotions': 180,
   'proxy': 240,
-  'readiness': 240,
   'rejoin': 60,
   'replay': 90,
   'reserving': 180,
@@ -74,6 +73,21 @@ foreach name, seconds : fault_tests
     depends: fault_depends,
     suite: name in fault_quick ? ['fault', 'quick'] : 'fault',
     timeout: 4 * seconds)
+endforeach
+
+# The verdict on a takeover; and each kind of finding, which takes a minute.
+foreach name, functions : {
+  'readiness': ['test_life', 'test_parameters', 'test_strange_reports',
+    'test_off'],
+  'readiness-findings': ['test_unknown', 'test_disks', 'test_machines',
+    'test_arbiter_disks', 'test_command', 'test_services'],
+}
+  test(name, python,
+    args: [files('test_readiness.py'), functions],
+    env: test_environment,
+    depends: fault_depends,
+    suite: name == 'readiness' ? 'fault' : ['fault', 'long'],
+    timeout: 960)
 endforeach
 
 # These functions again, with all clients on the built-in NBD server.

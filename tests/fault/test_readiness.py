@@ -116,6 +116,15 @@ def test_life():
     all_agree(site, verdict(b, 'not-ready', ['no-agent@a']))
 
 
+def test_unknown():
+    """The serving machine's agent dies."""
+    site = prepared().start()
+    becomes(site.b, '')
+    site.a.stop_agent()
+    site.b.node.wait(WAIT, takeover_verdict='unknown')
+    all_agree(site, verdict(site.b, 'unknown', ['no-agent@a']))
+
+
 def test_disks():
     """Each fault is on the standby alone, and each check sees the present."""
     site = prepared(watch_link='eth0').start()
@@ -189,6 +198,10 @@ def test_machines():
     verdict(a, 'not-ready', ['bad-file@b'])
 
     b.write('etc/twinlog/slog0.conf', file)
+    a.write(f'{KSTAT}/tank/state', 'SUSPENDED\n')
+    becomes(b, 'pool-away')
+    a.write(f'{KSTAT}/tank/state', 'ONLINE\n')
+    becomes(b, '')
     site.log.write_text(file_disks.log_label('other', GUID + 1))
     verdict(a, 'not-ready', ['no-pool@a'])
 
@@ -328,6 +341,6 @@ def test_off():
 
 
 if __name__ == '__main__':
-    pair.main(test_life, test_disks, test_machines, test_arbiter_disks,
-              test_command, test_services, test_parameters,
+    pair.main(test_life, test_unknown, test_disks, test_machines,
+              test_arbiter_disks, test_command, test_services, test_parameters,
               test_strange_reports, test_off)
