@@ -34,41 +34,32 @@ ask (const struct tl_node_config *config)
   return node;
 }
 
-static int64_t
-age (const json_t *object)
-{
-  return (int64_t)(1000 *
-                   json_number_value (json_object_get (object, "seconds-old")));
-}
-
 static bool
 reports (const json_t *report)
 {
   return json_object_get (report, "requests") &&
          !json_is_false (json_object_get (report, "current")) &&
-         age (report) < (int64_t)(TL_REPORT_VALID / 1000);
+         json_number_value (json_object_get (report, "seconds-old")) * 1e6 <
+             (double)TL_REPORT_VALID;
 }
 
-/* Does its agent owe an inspection that began in the last WAITED milliseconds?
- */
+/* Does its agent owe an inspection for REQUEST, which is counted in KEY? */
 static bool
-is_awaited (const json_t *report, int64_t waited)
+is_awaited (const json_t *report, const char *key, int64_t request)
 {
   const json_t *inspection = json_object_get (report, "inspection");
 
   return reports (report) &&
          (!json_is_true (json_object_get (inspection, "valid")) ||
-          age (report) + age (inspection) > waited);
+          json_integer_value (json_object_get (inspection, key)) < request);
 }
 
-/* The status of the node after inspections that are newer than BEGAN; *FRESH:
- * they have ended.
- */
+/* The status of the node after the inspections; *FRESH: they have ended. */
 static json_t *
-await_inspections (const struct tl_node_config *config, int64_t began,
+await_inspections (const struct tl_node_config *config, int64_t request,
                    bool *fresh)
 {
-  int64_t end = began + MOST;
+  int64_t end = clock_milliseconds () + MOST;
 
   for (;; poll (NULL, 0, INTERVAL)) {
     int64_t now = clock_milliseconds ();
@@ -79,8 +70,8 @@ await_inspections (const struct tl_node_config *config, int64_t began,
         reports (own) && says (json_object_get (node, "peer-parameters"),
                                "takeover", command_word (node, "takeover"));
 
-    *fresh = !is_awaited (own, now - began) &&
-             !(both && is_awaited (peer, now - began));
+    *fresh = !is_awaited (own, "requests", request) &&
+             !(both && is_awaited (peer, "peer-requests", request));
     if (now >= end || (*fresh && !says (node, "takeover-verdict", "unknown")))
       return node;
     if (*fresh && end > now + SETTLE)
@@ -157,15 +148,16 @@ take_verdict (const json_t *node, bool fresh, json_t *takeover)
 static void
 check_pair (const struct tl_node_config *config, json_t *takeover)
 {
-  int64_t began = clock_milliseconds ();
   json_t *node = ask (config);
   bool fresh = false, on = node && json_object_get (node, "takeover") &&
                            !says (node, "takeover", "off");
+  int64_t request = on && reports (json_object_get (node, "machine"))
+                        ? inspect_request (config->volume)
+                        : -1;
 
-  if (on && reports (json_object_get (node, "machine")) &&
-      inspect_request (config->volume)) {
+  if (request != -1) {
     json_decref (node);
-    node = await_inspections (config, began, &fresh);
+    node = await_inspections (config, request, &fresh);
   }
   take_verdict (node, fresh, takeover);
   if (!on || !reports (json_object_get (node, "machine")))

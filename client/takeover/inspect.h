@@ -41,8 +41,9 @@ void inspect_arbiter_place (const struct machine *m, const json_t *pools,
 /* ---- inspector.c ---- */
 
 /* Ask the agent of VOLUME, and through it the peer's, for a new inspection.
- * False with errno.
+ * The number of this request, or -1.  An inspection that began later has at
+ * least that number in "requests", or on the peer in "peer-requests".
  */
-bool inspect_request (const char *volume);
+int64_t inspect_request (const char *volume);
 
 #endif

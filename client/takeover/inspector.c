@@ -25,20 +25,19 @@
 
 #define REQUEST "/run/twinlog-%s.inspect"
 
-/* ---- Requests: the file grows by a byte, and the report has its size ---- */
+/* ---- Requests: each adds a byte to a file, whose size is its number ---- */
 
-bool
+int64_t
 inspect_request (const char *volume)
 {
   int fd = open (host_path (REQUEST, volume),
-                 O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-  struct stat st;
-  bool done = fd != -1 && fstat (fd, &st) == 0 &&
-              ftruncate (fd, (st.st_size + 1) % 4096) == 0;
+                 O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+  off_t number =
+      fd != -1 && write (fd, "\n", 1) == 1 ? lseek (fd, 0, SEEK_CUR) : -1;
 
   if (fd != -1)
     close (fd);
-  return done;
+  return number;
 }
 
 static bool
@@ -49,8 +48,9 @@ is_requested (struct watcher *w)
   int64_t own = in->requests, theirs = in->peer_requests;
   struct stat st;
 
-  if (stat (host_path (REQUEST, w->m->options.volume), &st) == 0)
-    in->requests = st.st_size;
+  in->requests = stat (host_path (REQUEST, w->m->options.volume), &st) == 0
+                     ? st.st_size
+                     : 0;
   if (peer)
     in->peer_requests = json_integer_value (peer);
   return own != in->requests || theirs != in->peer_requests;
@@ -109,6 +109,9 @@ start (struct watcher *w)
 
     prctl (PR_SET_PDEATHSIG, SIGKILL);
     result = inspect_all (w->m);
+    json_object_set_new (result, "requests", json_integer (in->requests));
+    json_object_set_new (result, "peer-requests",
+                         json_integer (in->peer_requests));
     /* Without the node's status it has compared nothing. */
     _exit (w->m->status && json_dumpfd (result, in->fd, 0) == 0 ? TL_DONE
                                                                 : TL_FAILED);
