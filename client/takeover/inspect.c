@@ -275,8 +275,10 @@ inspect_all (struct machine *m)
 {
   json_t *into = json_pack ("{s:{}}", "findings");
 
+  if (!node_configure (m) && m->config)
+    inspect_found (into, TL_FINDING_FILE_INVALID, "%s", "");
   /* The parser's message may quote a password. */
-  if (!node_configure (m) || !m->config) {
+  if (!m->config) {
     inspect_found (into, TL_FINDING_BAD_FILE, "see twinlog check FILE");
     json_object_set_new (into, "host-id", json_integer (host_id ()));
   } else {

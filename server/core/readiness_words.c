@@ -133,6 +133,10 @@ static const struct {
         {"multihost-off",
          "only the power command protects a pool from a second import",
          "consider zpool set multihost=on POOL"},
+    [TL_FINDING_FILE_INVALID] =
+        {"file-invalid",
+         "the configuration file has become unusable, so a restart would fail",
+         "see twinlog check FILE on that machine"},
     [TL_FINDING_FILE_DIFFERS] =
         {"file-differs",
          "the node runs with other parameters than its file has",

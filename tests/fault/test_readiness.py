@@ -195,7 +195,11 @@ def test_machines():
     b.write('etc/hostid', 'bbbb')
     (b.root / 'bin/zpool').unlink()
     b.write('etc/twinlog/slog0.conf', file + 'nonsense\n')
-    verdict(a, 'not-ready', ['bad-file@b'])
+    verdict(a, 'ready', [], ['file-invalid@b'])
+    b.write('etc/twinlog/slog0.conf', ''.join(
+        line for line in file.splitlines(True)
+        if not line.startswith(('arbiter', 'takeover'))))
+    verdict(a, 'not-ready', ['bad-file@b'], ['file-differs@b'])
 
     b.write('etc/twinlog/slog0.conf', file)
     a.write(f'{KSTAT}/tank/state', 'SUSPENDED\n')
