@@ -42,7 +42,7 @@ class Load:
     seconds after a record."""
 
     def __init__(self, client, directory=storage.DATA, address=ADDRESS,
-                 pause=1.0):
+                 pause=2.0):
         self.client = client
         self.directory = directory
         self.address = address

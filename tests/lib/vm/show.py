@@ -10,7 +10,7 @@ from lib.vm import debian, nfs, takeover
 from lib.vm.site import Site
 
 SHOWN = re.compile(r'(nbdkit|twinlog[\w-]*)\[\d+\]: (?:twinlog: )?(.*)')
-STALL = 5  # seconds without an acknowledgement in which the client "waits"
+STALL = 8  # seconds without an acknowledgement in which the client "waits"
 
 WELCOME = f'''
 Machine a serves the pool tank at {nfs.ADDRESS}. An NFS client writes to it with

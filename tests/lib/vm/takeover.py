@@ -92,6 +92,8 @@ def set_up(site, **changes):
     await_service(site.a)
     await_pair(site.a)
     check(storage.pool_is_healthy(site.a), 'the pool is healthy')
+    if changes.get('takeover') != 'off':
+        await_ready(site.a)
 
 
 def status(machine, volume=VOLUME):
@@ -119,12 +121,19 @@ def await_pair(primary, volume=VOLUME):
         for state in ('Primary', 'Connected', 'peer:UpToDate')))
 
 
+def await_ready(machine, volume=VOLUME):
+    """Until twinlog says that a crash would be taken over."""
+    machine.run(f'twinlog wait {volume} --for TakeoverReady'
+                f' --timeout {SLOW // 2} || {{ twinlog status; exit 1; }}')
+
+
 def is_reserved(machine, luns=LUNS):
     """For each disk: has it a reservation?"""
-    # The first command may only fetch a unit attention.
+    # The first command may only fetch a unit attention.  Without -y, udev would
+    # remove the partitions for a moment.
     said = machine.text(
         f'for disk in {disks(luns)}; do sg_turs $disk >/dev/null 2>&1;'
-        ' sg_persist -n -r $disk; done')
+        ' sg_persist -n -y -r $disk; done')
     found = re.findall(r'NO reservation held|Reservation follows', said)
     equal(len(found), len(luns), f'answers of sg_persist in {said!r}')
     return [answer == 'Reservation follows' for answer in found]
@@ -138,7 +147,7 @@ def await_free_disks(machine, luns=LUNS):
 class Service:
     """The pair of a site under the client's load; `active` has the pool."""
 
-    def __init__(self, site, pause=1.0):
+    def __init__(self, site, pause=2.0):
         self.site = site
         self.active = site.a
         self.load = nfs.Load(site.client, pause=pause).start()
@@ -197,6 +206,7 @@ class Service:
     def rejoins(self, resets=0, luns=LUNS):
         """The pair is whole again; the standby has reset itself so often."""
         await_pair(self.active)
+        self.standby.wait(f'ls {disks(luns)}')
         await_free_disks(self.standby, luns)
         equal(pools(self.standby), {}, 'pools of the standby')
         check(not has_address(self.standby), 'the standby has the address')
