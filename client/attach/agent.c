@@ -1,8 +1,10 @@
 #include "attach/agent.h"
 #include "attach/device.h"
+#include "attach/hold.h"
 #include "attach/kernel.h"
 #include "clock.h"
 #include "control.h"
+#include "facts.h"
 
 #include "core/exit.h"
 #include "node/manager.h"
@@ -41,6 +43,7 @@ struct watch {
   bool noticed;   /* the kernel took the link for dead */
   bool late;      /* requests fail by now */
   bool unlocked;  /* its file is gone, which was logged */
+  char lost[512]; /* why the device cannot continue; its requests still wait */
   int64_t since;  /* when the link ended */
   char told[512]; /* the last reason that was logged */
 };
@@ -129,8 +132,12 @@ link_ended (struct watch *watch)
   watch->since = clock_milliseconds ();
   watch->late = false;
   watch->told[0] = '\0';
-  say (agent, "the connection ended; requests wait up to %u s for another one",
-       agent->reconnect);
+  if (agent->reconnect == HOLD_SECONDS)
+    say (agent, "the connection ended; requests wait");
+  else
+    say (agent,
+         "the connection ended; requests wait up to %u s for another one",
+         agent->reconnect);
 }
 
 /* ---- What is done ---- */
@@ -169,6 +176,22 @@ give_up (struct watch *watch, const char *why)
     say (agent, "%s", error);
   device_name_remove (agent->volume, agent->content.index);
   return TL_REFUSED;
+}
+
+/* An exit status, or -1: the requests wait. */
+static int
+hold_or_give_up (struct watch *watch, const json_t *node, const char *why)
+{
+  bool holds = hold_continues (node, watch->agent->content.index);
+
+  if (!watch->lost[0]) {
+    snprintf (watch->lost, sizeof watch->lost, "%s", why);
+    if (holds)
+      say (watch->agent,
+           "holding: %s. Requests wait, since the other machine may take over",
+           why);
+  }
+  return holds ? -1 : give_up (watch, watch->lost);
 }
 
 /* What was judged and not lost is known from now on: the next view is compared
@@ -287,12 +310,15 @@ look (struct watch *watch)
         rules_disconnected (&agent->content.known, node, 0, why, sizeof why);
   else
     verdict = rules_connected (&agent->content.known, node, why, sizeof why);
-  if (verdict != RULES_LOST)
+  if (verdict != RULES_LOST && !watch->lost[0])
     learn (watch, node, agent->content.process);
-  if (verdict == RULES_LOST)
-    status = give_up (watch, why);
+  if (verdict == RULES_LOST || watch->lost[0])
+    status = hold_or_give_up (watch, node, why);
   else if (verdict == RULES_WAIT)
     wait_because (watch, why);
+  else if (watch->link == LINK_DOWN && hold_applies (node) &&
+           status_is_true (node, "suspended"))
+    wait_because (watch, "the volume is suspended");
   else if (watch->link == LINK_DOWN)
     connect_again (watch, node);
   json_decref (node);

@@ -2,6 +2,7 @@
 #include "arguments.h"
 #include "attach/connect.h"
 #include "attach/device.h"
+#include "attach/hold.h"
 #include "attach/agent.h"
 #include "commands.h"
 #include "control.h"
@@ -106,6 +107,8 @@ set_times (struct attaching *a)
 
   a->agent.reconnect =
       reconnect ? parse_reconnect (reconnect) : RECONNECT_DEFAULT;
+  if (hold_applies (a->node))
+    a->agent.reconnect = HOLD_SECONDS;
   a->timeout = (unsigned)(deadline + 0.999) + GRACE;
   a->agent.handshake = a->timeout * 1000;
   if (strcmp (command_word (a->node, "policy"), "freeze") == 0)

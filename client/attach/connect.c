@@ -1,5 +1,6 @@
 #include "attach/connect.h"
 #include "arguments.h"
+#include "attach/hold.h"
 #include "attach/kernel.h"
 #include "commands.h"
 
@@ -120,6 +121,10 @@ connect_device (struct attaching *a, struct kernel *kernel,
                    own ? REQUESTS_OWN : REQUESTS_NBDKIT))
     command_complain (
         TL_DONE, "warning: cannot limit the requests of /dev/nbd%d: %m", index);
+  if (hold_applies (a->node) && !own)
+    command_complain (TL_DONE,
+                      "warning: a takeover can lose writes of a pool whose log "
+                      "is on nbdkit's socket; attach it without --socket");
   if (!export->looked)
     command_complain (TL_DONE,
                       "warning: %s cannot be read now; if it is a log with "

@@ -4,6 +4,7 @@
 #include "attach/device.h"
 #include "commands.h"
 #include "control.h"
+#include "facts.h"
 
 #include "file/file.h"
 #include "node/node.h"
@@ -14,80 +15,6 @@
 #include <glob.h>
 #include <string.h>
 #include <unistd.h>
-
-static bool
-is_true (const json_t *object, const char *key)
-{
-  return json_is_true (json_object_get (object, key));
-}
-
-static bool
-says (const json_t *object, const char *key, const char *word)
-{
-  return strcmp (command_word (object, key), word) == 0;
-}
-
-static enum tl_disk
-disk_of (const json_t *node, const char *key)
-{
-  for (enum tl_disk disk = TL_DISK_EMPTY; disk <= TL_DISK_UPTODATE; disk++)
-    if (says (node, key, tl_disk_name (disk)))
-      return disk;
-  return TL_DISK_UNKNOWN;
-}
-
-/* A node of an earlier release runs until it is restarted, and says less. */
-static void
-add_earlier_facts (const json_t *node, struct tl_node_facts *facts)
-{
-  if (!json_object_get (node, "may-promote-fenced"))
-    facts->may_promote_fenced =
-        facts->disk == TL_DISK_CONSISTENT || facts->disk == TL_DISK_UPTODATE;
-  if (!json_object_get (node, "peer-stopped"))
-    facts->peer_stopped = strstr (command_word (node, "disconnect-reason"),
-                                  "the node is shutting down") != NULL;
-}
-
-static void
-facts_of (const json_t *node, struct tl_node_facts *facts)
-{
-  const json_t *view = json_object_get (node, "view");
-  const json_t *spool = json_object_get (node, "spool");
-  const json_t *restored = json_object_get (spool, "restored");
-
-  *facts = (struct tl_node_facts){
-      .presence = TL_NODE_ANSWERS,
-      .view = (uint64_t)json_integer_value (json_object_get (view, "number")),
-      .members = (unsigned)json_array_size (json_object_get (view, "members")),
-      .named_primary = says (view, "primary", command_word (node, "node")),
-      .role = says (node, "role", "Primary") ? TL_PRIMARY : TL_SECONDARY,
-      .disk = disk_of (node, "disk-state"),
-      .copies = (unsigned)json_integer_value (json_object_get (node, "copies")),
-      .suspended = is_true (node, "suspended"),
-      .handed_over = is_true (node, "handed-over"),
-      .arbiter = is_true (node, "arbiter"),
-      .may_promote = is_true (node, "may-promote"),
-      .may_promote_fenced = is_true (node, "may-promote-fenced"),
-      .may_promote_restored = is_true (node, "may-promote-restored"),
-      .may_promote_unknown = is_true (node, "may-promote-unknown"),
-      .restored_confirmed =
-          is_true (restored, "counts") && is_true (restored, "confirmed"),
-      .spool_in_sync =
-          says (spool, "state", "follows") && !is_true (spool, "ram-only") &&
-          json_number_value (json_object_get (spool, "seconds-behind")) == 0,
-      .connected = !says (node, "peer-role", "Unknown"),
-      .peer_role =
-          says (node, "peer-role", "Primary") ? TL_PRIMARY : TL_SECONDARY,
-      .peer_disk = disk_of (node, "peer-disk-state"),
-      .peer_spool_fills = says (node, "peer-spool-state", "waiting") ||
-                          says (node, "peer-spool-state", "filling"),
-      .peer_stopped = is_true (node, "peer-stopped"),
-  };
-  for (enum tl_policy p = TL_POLICY_ERROR; p <= TL_POLICY_CONTINUE; p++)
-    if (says (node, "policy", tl_policy_name (p)))
-      facts->policy = p;
-  add_earlier_facts (node, facts);
-}
 
 /* An exit status; *NODE is the caller's. */
 static int
@@ -101,7 +28,7 @@ ask (const char *volume, const char *control, json_t **node,
       command_ask_status (&one, CONTROL_ASK_TIMEOUT, node, error, 1024);
 
   if (status == TL_DONE)
-    facts_of (*node, facts);
+    facts_of_status (*node, facts);
   else
     *facts = (struct tl_node_facts){
         .presence = status == TL_UNREACHABLE ? TL_NODE_ABSENT : TL_NODE_SILENT};
@@ -113,7 +40,7 @@ node_peer_report (const struct machine *m)
 {
   json_t *report = json_object_get (m->status, "peer-machine");
 
-  return is_true (report, "current") && json_object_get (report, "next")
+  return status_is_true (report, "current") && json_object_get (report, "next")
              ? report
              : NULL;
 }
@@ -124,10 +51,10 @@ node_peer_report (const struct machine *m)
 static enum tl_fence
 fence_of (const struct machine *m)
 {
-  if (says (m->status, "takeover", "reservation"))
+  if (status_says (m->status, "takeover", "reservation"))
     return TL_FENCE_RESERVATION;
-  return says (m->status, "takeover", "command") ? TL_FENCE_COMMAND
-                                                 : TL_FENCE_OFF;
+  return status_says (m->status, "takeover", "command") ? TL_FENCE_COMMAND
+                                                        : TL_FENCE_OFF;
 }
 
 static bool
@@ -151,8 +78,8 @@ node_look (struct machine *m)
   t->peer_reports =
       report && (json_int_t)t->node.view ==
                     json_integer_value (json_object_get (report, "view"));
-  t->peer_idle = t->peer_reports && is_true (report, "idle");
-  t->peer_link_down = t->peer_reports && is_true (report, "link-down");
+  t->peer_idle = t->peer_reports && status_is_true (report, "idle");
+  t->peer_link_down = t->peer_reports && status_is_true (report, "link-down");
   t->device = access (m->log_device, F_OK) == 0;
   if (!m->status)
     return;

@@ -127,6 +127,10 @@ check_takeover (struct tl_parameters *p, char *error, size_t error_size)
     return 0;
   if (!p->config.arbiter)
     return needs_arbiter (p, TL_KEY_TAKEOVER, error, error_size);
+  if (!p->config.nbd)
+    return tl_refuse (error, error_size,
+                      "%s needs the node's own NBD socket: leave nbd=off out",
+                      show (p, TL_KEY_TAKEOVER, one, sizeof one));
   if (p->config.policy != TL_POLICY_ARBITER)
     return tl_refuse (error, error_size,
                       "%s contradicts %s: a primary that does not ask the "

@@ -295,6 +295,11 @@ bool tl_takeover_done (struct tl_takeover *takeover,
 uint64_t tl_takeover_claim (const struct tl_node_facts *node,
                             const struct tl_pool_facts *pool);
 
+/* T11: this machine has a pool, and has lost the pool's log.  Must the log's
+ * requests wait, because the peer may take over with its copy?
+ */
+bool tl_takeover_holds_log (const struct tl_node_facts *node);
+
 /* The reservation key of a volume's node; never 0. */
 uint64_t tl_takeover_key (const struct tl_uuid *uuid, const char *node);
 

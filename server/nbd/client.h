@@ -148,6 +148,11 @@ bool tl_nbd_knock (struct tl_nbd_client *client, bool behind);
 
 /* ---- stall.c ---- */
 
+/* End the connection.  What has arrived whole is still read and carried out,
+ * and the replies are dropped.  The caller does not hold the lock.
+ */
+void tl_nbd_cut_off (struct tl_nbd_client *client, const char *why);
+
 /* Start the timer that disconnects stalled clients, unless it runs. */
 void tl_nbd_time_clients (struct tl_node *node);
 

@@ -8,6 +8,8 @@
  */
 #include "nbd/client.h"
 
+#include <errno.h>
+
 #define LATELY 10000   /* microseconds */
 #define REQUESTS 1024u /* under way */
 
@@ -211,6 +213,28 @@ goes_on (struct tl_nbd_request *request)
   return !request->error && !request->call.last;
 }
 
+/* T11: the client must not learn of an error after which the peer may take
+ * over.  A failed spool leads to no takeover.
+ */
+static bool
+is_withheld (const struct tl_nbd_request *request)
+{
+  struct tl_node *node = request->client->node;
+  struct tl_status status;
+
+  if (node->config.fence == TL_FENCE_OFF || request->client->deaf ||
+      request->client->phase == TL_NBD_GONE ||
+      (request->error != EIO && request->error != ESHUTDOWN))
+    return false;
+  if (request->error == ESHUTDOWN || !node->config.spool_required)
+    return true;
+  tl_lock (node);
+  tl_core_status (node->core, tl_now (), &status);
+  tl_unlock (node);
+  return status.spool != TL_SPOOL_FAILED &&
+         status.peer_spool != TL_SPOOL_FAILED;
+}
+
 static void
 end (struct tl_nbd_request *request)
 {
@@ -221,6 +245,10 @@ end (struct tl_nbd_request *request)
   request->client->weight -= weight (request);
   request->client->zeroing -= request->zeroing;
   request->client->reading -= reading (request);
+  if (is_withheld (request))
+    tl_nbd_cut_off (
+        request->client,
+        "a request cannot be completed, and with takeover= it must not fail");
   tl_nbd_answer (request);
 }
 

@@ -30,11 +30,8 @@ complain (struct tl_node *node, uint64_t *quiet_until, const char *text)
   tl_unlock (node);
 }
 
-/* End the connection.  What has arrived whole is still read and carried out,
- * and the replies are dropped.
- */
-static void
-cut_off (struct tl_nbd_client *client, const char *why)
+void
+tl_nbd_cut_off (struct tl_nbd_client *client, const char *why)
 {
   shutdown (client->fd, SHUT_RDWR);
   client->deaf = true;
@@ -94,10 +91,11 @@ on_tick (uv_timer_t *timer)
     } else if (client->phase == TL_NBD_GONE || !owes (client))
       client->stalled = 0;
     else if (++client->stalled > most)
-      cut_off (client, owes (client));
+      tl_nbd_cut_off (client, owes (client));
     else if (urgent && client->answers.first && tl_nbd_half_closed (client))
-      cut_off (client, "it has closed its side and does not read its replies, "
-                       "and a new client is waiting");
+      tl_nbd_cut_off (client,
+                      "it has closed its side and does not read its replies, "
+                      "and a new client is waiting");
   }
   tl_nbd_turn (node);
 }

@@ -57,6 +57,32 @@ def test_slower_than_its_time():
                'no answer of the arbiter in 1.0 s', 'the reason')
 
 
+def is_cut_off(client, what):
+    """A write gets no answer, but loses its connection."""
+    try:
+        client.pwrite(DATA, 0)
+    except pair.nbd.Error:
+        pair.check(client.aio_is_dead() or client.aio_is_closed(),
+                   f'{what}: the write was answered with an error')
+        return
+    raise pair.Failure(f'{what}: the write succeeded')
+
+
+def test_no_error_before_a_takeover():
+    """With takeover=, neither a late write nor a lost role is an error."""
+    both, arbiter, _ = written(proxy.ProxiedPair, takeover='on',
+                               arbiter_timeout=1)
+    late, superseded = both.a.connect(own=True), both.a.connect(own=True)
+    arbiter.fault(both.a, 'exit 2')
+    both.proxy.rule = lambda frame: proxy.DROP
+    is_cut_off(late, 'after the deadline')
+    both.proxy.close()
+    both.b.wait(40, role='Primary')
+    arbiter.fault(both.a, '')
+    both.a.wait(40, role='Secondary')
+    is_cut_off(superseded, 'on a secondary')
+
+
 def test_it_hangs_and_the_link_returns():
     """The primary gives up on the arbiter while its requests still wait."""
     both, arbiter, client = written(proxy.ProxiedPair, 5, arbiter_timeout=4,
@@ -152,7 +178,8 @@ def test_how_the_role_came():
 
 
 if __name__ == '__main__':
-    pair.main(test_slow_arbiter, test_slower_than_its_time,
+    pair.main(test_no_error_before_a_takeover,
+              test_slow_arbiter, test_slower_than_its_time,
               test_it_hangs_and_the_link_returns, test_reset_while_it_is_away,
               test_restarted_at_once, test_fenced, test_noticed,
               test_how_the_role_came)

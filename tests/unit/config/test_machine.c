@@ -67,6 +67,7 @@ static const struct {
     {DISK "arbiter-timeout = 0\n", "from 0.2 to 20"},
     {"arbiter-timeout = 3\n", "needs an arbiter"},
     {"takeover = on\n", "needs an arbiter"},
+    {DISK "takeover = on\nnbd = off\n", "leave nbd=off out"},
     {DISK "takeover = on\nauto-promote = off\n", "leave auto-promote out"},
     {DISK "takeover = on\non-partner-loss = error\n", "leave on-partner-loss"},
     {DISK "takeover = enabled\n", "expected on, off, or a command"},

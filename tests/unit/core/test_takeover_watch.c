@@ -207,6 +207,35 @@ START_TEST (only_copy_stays)
 }
 END_TEST
 
+/* T11. */
+START_TEST (log_waits_for_a_takeover)
+{
+  struct tl_node_facts node = {.presence = TL_NODE_ABSENT};
+
+  ck_assert (tl_takeover_holds_log (&node));
+  node = secondary_of_two ();
+  ck_assert (tl_takeover_holds_log (&node));
+  /* The node has restarted without its RAM. */
+  node.named_primary = true;
+  node.disk = TL_DISK_EMPTY;
+  node.peer_role = TL_SECONDARY;
+  node.peer_disk = TL_DISK_CONSISTENT;
+  ck_assert (tl_takeover_holds_log (&node));
+  node.peer_disk = TL_DISK_RESTORED;
+  ck_assert (tl_takeover_holds_log (&node));
+  node.peer_disk = TL_DISK_EMPTY;
+  ck_assert (!tl_takeover_holds_log (&node));
+  node.connected = false;
+  ck_assert (tl_takeover_holds_log (&node));
+  node.members = 1;
+  ck_assert (!tl_takeover_holds_log (&node));
+  node = primary_of_two;
+  ck_assert (!tl_takeover_holds_log (&node));
+  node.suspended = true;
+  ck_assert (tl_takeover_holds_log (&node));
+}
+END_TEST
+
 START_TEST (link_down_moves)
 {
   watch (primary_of_two, TL_POOL_HERE);
@@ -280,5 +309,5 @@ UNIT_MAIN ("takeover_watch", takes_over_as_primary,
            degrades_after_a_clean_shutdown, restores_only_without_loss,
            gives_back_without_the_pool, releases_for_the_peers_key,
            releases_what_fences_nobody, fenced_resets, lost_disks_reset,
-           lost_disks_need_a_peer, only_copy_stays, link_down_moves, advice,
-           words)
+           lost_disks_need_a_peer, only_copy_stays, log_waits_for_a_takeover,
+           link_down_moves, advice, words)

@@ -1,0 +1,80 @@
+#include "facts.h"
+#include "commands.h"
+
+#include <string.h>
+
+bool
+status_is_true (const json_t *object, const char *key)
+{
+  return json_is_true (json_object_get (object, key));
+}
+
+bool
+status_says (const json_t *object, const char *key, const char *word)
+{
+  return strcmp (command_word (object, key), word) == 0;
+}
+
+static enum tl_disk
+disk_of (const json_t *node, const char *key)
+{
+  for (enum tl_disk disk = TL_DISK_EMPTY; disk <= TL_DISK_UPTODATE; disk++)
+    if (status_says (node, key, tl_disk_name (disk)))
+      return disk;
+  return TL_DISK_UNKNOWN;
+}
+
+/* A node of an earlier release runs until it is restarted, and says less. */
+static void
+add_earlier_facts (const json_t *node, struct tl_node_facts *facts)
+{
+  if (!json_object_get (node, "may-promote-fenced"))
+    facts->may_promote_fenced =
+        facts->disk == TL_DISK_CONSISTENT || facts->disk == TL_DISK_UPTODATE;
+  if (!json_object_get (node, "peer-stopped"))
+    facts->peer_stopped = strstr (command_word (node, "disconnect-reason"),
+                                  "the node is shutting down") != NULL;
+}
+
+void
+facts_of_status (const json_t *node, struct tl_node_facts *facts)
+{
+  const json_t *view = json_object_get (node, "view");
+  const json_t *spool = json_object_get (node, "spool");
+  const json_t *restored = json_object_get (spool, "restored");
+
+  *facts = (struct tl_node_facts){
+      .presence = TL_NODE_ANSWERS,
+      .view = (uint64_t)json_integer_value (json_object_get (view, "number")),
+      .members = (unsigned)json_array_size (json_object_get (view, "members")),
+      .named_primary =
+          status_says (view, "primary", command_word (node, "node")),
+      .role = status_says (node, "role", "Primary") ? TL_PRIMARY : TL_SECONDARY,
+      .disk = disk_of (node, "disk-state"),
+      .copies = (unsigned)json_integer_value (json_object_get (node, "copies")),
+      .suspended = status_is_true (node, "suspended"),
+      .handed_over = status_is_true (node, "handed-over"),
+      .arbiter = status_is_true (node, "arbiter"),
+      .may_promote = status_is_true (node, "may-promote"),
+      .may_promote_fenced = status_is_true (node, "may-promote-fenced"),
+      .may_promote_restored = status_is_true (node, "may-promote-restored"),
+      .may_promote_unknown = status_is_true (node, "may-promote-unknown"),
+      .restored_confirmed = status_is_true (restored, "counts") &&
+                            status_is_true (restored, "confirmed"),
+      .spool_in_sync =
+          status_says (spool, "state", "follows") &&
+          !status_is_true (spool, "ram-only") &&
+          json_number_value (json_object_get (spool, "seconds-behind")) == 0,
+      .connected = !status_says (node, "peer-role", "Unknown"),
+      .peer_role = status_says (node, "peer-role", "Primary") ? TL_PRIMARY
+                                                              : TL_SECONDARY,
+      .peer_disk = disk_of (node, "peer-disk-state"),
+      .peer_spool_fills = status_says (node, "peer-spool-state", "waiting") ||
+                          status_says (node, "peer-spool-state", "filling"),
+      .peer_stopped = status_is_true (node, "peer-stopped"),
+  };
+  for (enum tl_policy p = TL_POLICY_ERROR; p <= TL_POLICY_CONTINUE; p++)
+    if (status_says (node, "policy", tl_policy_name (p)))
+      facts->policy = p;
+  add_earlier_facts (node, facts);
+}

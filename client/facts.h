@@ -1,0 +1,16 @@
+/* The typed facts of the core, from the JSON status of a node of any release.
+ */
+#ifndef TWINLOG_CLIENT_FACTS_H
+#define TWINLOG_CLIENT_FACTS_H
+
+#include "core/takeover.h"
+
+#include <jansson.h>
+
+void facts_of_status (const json_t *node, struct tl_node_facts *facts);
+
+/* Is the member KEY of OBJECT true; is it the text WORD? */
+bool status_is_true (const json_t *object, const char *key);
+bool status_says (const json_t *object, const char *key, const char *word);
+
+#endif
