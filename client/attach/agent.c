@@ -10,22 +10,13 @@
 #include "node/manager.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <malloc.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <syslog.h>
 #include <unistd.h>
-
-#ifndef PR_SET_IO_FLUSHER
-#define PR_SET_IO_FLUSHER 57
-#endif
 
 /* Milliseconds. */
 #define LOOK_CONNECTED 1000 /* between looks at the node */
@@ -63,33 +54,6 @@ say (const struct agent *agent, const char *format, ...)
   else
     syslog (LOG_DAEMON | LOG_NOTICE, "%s: /dev/nbd%d: %s", agent->volume,
             agent->content.index, text);
-}
-
-/* Under memory pressure the kernel may be waiting for this very device, and
- * the device for us: all memory is ours beforehand, what the heap has had is
- * not given back, and nobody ends us to find some.
- */
-static void
-protect (const struct agent *agent)
-{
-  int fd = open ("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-  bool spared = fd != -1 && write (fd, "-1000", 5) == 5;
-  bool flusher = prctl (PR_SET_IO_FLUSHER, 1, 0, 0, 0) == 0;
-  struct rlimit limit;
-  bool locked;
-
-  if (fd != -1)
-    close (fd);
-  mallopt (M_TRIM_THRESHOLD, 64 << 20);
-  mallopt (M_MMAP_MAX, 0);
-  if (getrlimit (RLIMIT_MEMLOCK, &limit) == 0) {
-    limit.rlim_cur = limit.rlim_max;
-    setrlimit (RLIMIT_MEMLOCK, &limit);
-  }
-  locked = mlockall (MCL_CURRENT | MCL_FUTURE) == 0;
-  if (!spared || !flusher || !locked)
-    say (agent, "warning: the system refused to protect the agent from memory "
-                "pressure: the device may stall when its connection ends");
 }
 
 /* ---- What is seen ---- */
@@ -380,7 +344,9 @@ agent_run (struct agent *agent)
   agent->content.pid = getpid ();
   if (!agent->foreground)
     openlog ("twinlog", LOG_PID, LOG_DAEMON);
-  protect (agent);
+  if (!agent_protect ())
+    say (agent, "warning: the system refused to protect the agent from memory "
+                "pressure: the device may stall when its connection ends");
   status = kernel_open (&watch.kernel, true, error, sizeof error);
   if (status != TL_DONE) {
     say (agent, "%s", error);

@@ -27,4 +27,7 @@ struct agent {
  */
 int agent_run (struct agent *agent);
 
+/* protect.c: shield this process from memory pressure; false if refused. */
+bool agent_protect (void);
+
 #endif
