@@ -26,10 +26,15 @@ def stands_still(service):
     service.report()
 
 
+def kill_nbdkit(machine):
+    machine.run(f'systemctl kill --kill-whom=main -s KILL twinlog@{VOLUME}')
+
+
 def nbdkit_dies(service):
+    """If its log returned errors, ZFS would acknowledge writes that no replay
+    can reach."""
     service.begin('its nbdkit is killed')
-    service.active.run('systemctl kill --kill-whom=main --signal=KILL'
-                       f' twinlog@{VOLUME}')
+    kill_nbdkit(service.active)
     service.moves()
     service.await_reset(service.standby)
     service.rejoins(resets=1)
@@ -48,11 +53,24 @@ def primary_is_too_slow(service):
     service.report()
 
 
+def only_nbdkit_dies(service):
+    """Nobody can take over, so ZFS must continue without its log."""
+    service.begin('nbdkit is killed while it has the only copy')
+    cut_cable(service)
+    kill_nbdkit(service.active)
+    service.site.cable('up')
+    service.await_logged(service.active, 'given up')
+    service.report()
+    check(not service.logged(service.standby, PROMOTED), 'the standby promoted')
+    equal(service.new_resets(service.active), 0, 'resets of the active machine')
+
+
 def test_fenced():
     service = takeover.new_service()
     stands_still(service)
     nbdkit_dies(service)
     primary_is_too_slow(service)
+    only_nbdkit_dies(service)
 
 
 # ---- The active machine continues alone ----
