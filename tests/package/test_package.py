@@ -61,6 +61,16 @@ def mirrors(both):
     client.shutdown()
 
 
+def generates(debian):
+    """The installed generator reads the installed example."""
+    generator = '/usr/lib/systemd/system-generators/twinlog-generator'
+    debian.run('sh', '-ec', f'''cd /etc/twinlog; mkdir /tmp/units
+        {generator} /tmp/units; rmdir /tmp/units; mkdir /tmp/units
+        sed s/^#serve-/serve-/ example.conf >nfs.conf
+        {generator} /tmp/units; rm nfs.conf
+        test -s /tmp/units/nfs-server.service.d/twinlog.conf''')
+
+
 def upgraded(debian, both, package):
     """The nodes go on, as the processes that they were."""
     output = install(debian, later(package))
@@ -104,6 +114,7 @@ def test_installed():
     debian = machine.Machine()
     debian.run('apt-get', 'install', '-y', 'systemd-standalone-sysusers')
     install(debian, package)
+    generates(debian)
     both = machine.Pair(debian).create()
     upgraded(debian, both, package)
     mirrors(both)
