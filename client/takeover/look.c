@@ -148,6 +148,7 @@ look_at_disks (struct watcher *w)
   }
   w->keys_read_at = w->now = clock_milliseconds ();
   track (w, &w->silent_since, silent);
+  m->disks_silent = silent;
   w->keys_at = w->now + (alert || silent ? KEYS_ALERT : KEYS_QUIET);
   look_at_pools (w);
 }

@@ -78,6 +78,8 @@ struct machine {
   struct pool pools[POOLS_MAX];
   struct tl_pool_facts pool_facts[POOLS_MAX];
 
+  bool disks_silent; /* so they get more time: slow disks are not lost (T4) */
+
   /* Of one attempt. */
   int lock;
   bool all_pools; /* those that the log names, and not those of --pool */

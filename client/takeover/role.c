@@ -107,8 +107,9 @@ role_await_service (struct machine *m)
     const json_t *report;
     node_look (m);
     report = node_peer_report (m);
-    if (!report || json_number_value (json_object_get (report, "seconds-old")) >
-                       PATIENCE / 1000)
+    if (!report ||
+        1000 * json_number_value (json_object_get (report, "seconds-old")) >
+            PATIENCE)
       break;
     if (!m->facts.peer_reports ||
         !json_is_true (json_object_get (report, "tried")))

@@ -46,7 +46,6 @@ fault_tests = {
   'swizzle': 600,
   'times': 900,
   'tools': 60,
-  'watching': 240,
 }
 fault_quick = ['clients', 'hot_restart', 'judge', 'kept_ram', 'loser',
   'nbd_rules', 'no_memory', 'options', 'rejoin', 'replay', 'split_brain',
@@ -74,6 +73,14 @@ foreach name, seconds : fault_tests
     suite: name in fault_quick ? ['fault', 'quick'] : 'fault',
     timeout: 4 * seconds)
 endforeach
+
+# Rules that wait for 30 seconds.
+test('watching', python,
+  args: files('test_watching.py'),
+  env: test_environment,
+  depends: fault_depends,
+  suite: ['fault', 'long'],
+  timeout: 960)
 
 # The verdict on a takeover; and each kind of finding, which takes a minute.
 foreach name, functions : {

@@ -4,6 +4,7 @@ lib/agents.py.  Several sites wait side by side.
 
 from lib import pair
 from lib.agents import KSTAT, Site
+from lib.file_disks import STAND_INS
 from lib.pair import check
 
 WAIT = 120  # seconds
@@ -15,8 +16,11 @@ def suspend(machine):
 
 
 def test_lost():
-    silent, twice, alone, one_link, both_links = (
-        Site(deadline=10, watch_link='eth0').start() for _ in range(5))
+    silent, slow, twice, alone, one_link, both_links = (
+        Site(deadline=10, watch_link='eth0').start() for _ in range(6))
+    slow.a.write('bin/sg_persist',
+                 '#!/bin/sh\ncase $* in *-k*) sleep 6 ;; esac\n'
+                 f'exec {STAND_INS}/sg_persist "$@"\n')
     for disk in silent.disks:
         disk.change(faults={'a': 2})
     suspend(twice.a)
@@ -38,7 +42,7 @@ def test_lost():
     one_link.settle(one_link.b)
     both_links.a.node.wait(WAIT, next_reason='both-links-down')
     twice.a.node.wait(WAIT, next_reason='reset-recently')
-    for site in (twice, alone, one_link, both_links):
+    for site in (slow, twice, alone, one_link, both_links):
         check(not site.a.was_reset() and not site.b.was_reset(), 'a reset')
     check(both_links.a.has(), 'the pool has moved to a machine without a link')
 
