@@ -26,15 +26,23 @@ def stands_still(service):
     service.report()
 
 
-def kill_nbdkit(machine):
-    machine.run(f'systemctl kill --kill-whom=main -s KILL twinlog@{VOLUME}')
+def send(machine, signal, unit):
+    machine.run(f'systemctl kill --kill-whom=main -s {signal} {unit}@{VOLUME}')
 
 
 def nbdkit_dies(service):
     """If its log returned errors, ZFS would acknowledge writes that no replay
-    can reach."""
+    can reach.  The fence is delayed until the empty node is back, as on a
+    machine that restarts nbdkit quickly."""
     service.begin('its nbdkit is killed')
-    kill_nbdkit(service.active)
+    send(service.standby, 'STOP', 'twinlog-pools')
+    send(service.active, 'KILL', 'twinlog')
+    service.await_logged(service.active, 'holding|given up')
+    counts = service.load.counts()
+    stays(lambda: service.load.counts() == counts, 20,
+          'ZFS acknowledges writes without its log', 1)
+    check(not service.logged(service.active, 'given up'), 'the log has failed')
+    send(service.standby, 'CONT', 'twinlog-pools')
     service.moves()
     service.await_reset(service.standby)
     service.rejoins(resets=1)
@@ -57,7 +65,7 @@ def only_nbdkit_dies(service):
     """Nobody can take over, so ZFS must continue without its log."""
     service.begin('nbdkit is killed while it has the only copy')
     cut_cable(service)
-    kill_nbdkit(service.active)
+    send(service.active, 'KILL', 'twinlog')
     service.site.cable('up')
     service.await_logged(service.active, 'given up')
     service.report()
