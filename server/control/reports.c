@@ -59,6 +59,7 @@ send_report (struct tl_node *node, uint64_t now)
     frame.session = conn->session_id;
     tl_queue_add (node, conn, &frame, NULL, text);
     reports->sent = now;
+    reports->owed = false;
   }
   tl_send_and_unlock (node);
   free (text);
@@ -101,7 +102,7 @@ tl_reports_frame (struct tl_conn *conn, const struct tl_frame *frame,
   if (!conn->reports || !conn->session || conn->core_done)
     return;
   if (frame->type == TL_HELLO || frame->type == TL_WELCOME) {
-    reports->due = true; /* a session may have begun */
+    reports->due = reports->owed = true; /* a session may have begun */
     tl_poke (conn->node);
   } else if (frame->type == TL_REPORT && frame->session == conn->session_id) {
     memcpy (reports->payload, payload, frame->payload);
@@ -146,12 +147,16 @@ read_peer (struct tl_node *node)
 
 /* ---- Time, and the status ---- */
 
+/* Parameters do not change, so a pair without reports allocates nothing. */
 void
 tl_reports_look (struct tl_node *node)
 {
+  struct tl_reports *reports = &node->reports;
+
   read_peer (node);
-  if (tl_now () >= node->reports.sent + REPEAT)
-    node->reports.due = true;
+  if ((reports->machine || reports->owed) &&
+      tl_now () >= reports->sent + REPEAT)
+    reports->due = true;
 }
 
 static uint64_t

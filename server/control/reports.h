@@ -15,7 +15,8 @@ struct tl_node;
 struct tl_status_more;
 
 struct tl_reports {
-  atomic_bool due; /* the peer is to get one soon */
+  atomic_bool due;  /* the peer is to get one soon */
+  atomic_bool owed; /* ... and has had none in this session */
 
   /* (lock) The peer's last frame, until the loop reads it. */
   uint32_t length; /* 0: there is none */

@@ -9,6 +9,7 @@ seen, and as many on the node's own NBD socket.
 import mmap
 import os
 import struct
+import time
 
 from lib import pair
 
@@ -168,6 +169,14 @@ def start_counted(**parameters):
     both = pair.Pair(size=SIZE, **parameters)
     counts = [Counts(node) for node in both.nodes]
     both.create()
+
+    def quiet():
+        """The nodes read each other's parameters soon after they connect."""
+        for count in counts:
+            count.begin()
+        time.sleep(2)
+        return not any(count.look()[0] for count in counts)
+    pair.wait_for(quiet, 'an idle pair allocates nothing')
     return both, counts
 
 
