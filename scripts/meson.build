@@ -32,7 +32,7 @@ install_subdir('systemd', install_dir: lib / 'systemd/system',
 
 install_symlink('twinlog-generator',
   install_dir: lib / 'systemd/system-generators',
-  pointing_to: get_option('prefix') / get_option('bindir') / 'twinlog-serve')
+  pointing_to: '../../..' / get_option('bindir') / 'twinlog-serve')
 
 # `twinlog attach` needs this module of the kernel.
 install_data('modules-load.conf', rename: 'twinlog.conf',

@@ -23,4 +23,6 @@ foreach name, program : unit_programs
     test(name, program, suite: 'unit', timeout: 300)
   endif
 endforeach
-alias_target('unit-tests', unit_targets)
+# The test of the completion asks these for their commands.
+alias_target('unit-tests', unit_targets, twinlog_arbiter_disk,
+  twinlog_arbiter_seed)

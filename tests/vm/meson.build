@@ -68,5 +68,7 @@ foreach name, what : site_tests
     env: test_environment,
     depends: vm_depends,
     suite: name == 'plug' ? ['vm'] : ['vm', 'long'],
+    # Two sites on two CPUs miss their deadlines.
+    is_parallel: name == 'plug',
     timeout: 3600)
 endforeach
