@@ -129,11 +129,11 @@ def await_ready(machine, volume=VOLUME):
 
 def is_reserved(machine, luns=LUNS):
     """For each disk: has it a reservation?"""
-    # The first command may only fetch a unit attention.  Without -y, udev would
-    # remove the partitions for a moment.
+    # Each change of a reservation costs one command a unit attention.  Without
+    # -y, udev would remove the partitions for a moment.
     said = machine.text(
-        f'for disk in {disks(luns)}; do sg_turs $disk >/dev/null 2>&1;'
-        ' sg_persist -n -y -r $disk; done')
+        f'for disk in {disks(luns)}; do for try in 1 2 3 4 5; do'
+        ' sg_persist -n -y -r $disk && break; done; done')
     found = re.findall(r'NO reservation held|Reservation follows', said)
     equal(len(found), len(luns), f'answers of sg_persist in {said!r}')
     return [answer == 'Reservation follows' for answer in found]
