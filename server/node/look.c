@@ -161,6 +161,14 @@ take_own (struct tl_node *node, struct tl_looked *own, struct tl_bound *bound,
   tl_unlock (node);
 }
 
+/* The stop has removed the socket, and the look may have made it again. */
+static void
+drop_own (struct tl_looked *own)
+{
+  tl_socket_unlink (&own->bound);
+  tl_socket_close (&own->bound);
+}
+
 static void
 after (uv_work_t *work, int status)
 {
@@ -169,8 +177,8 @@ after (uv_work_t *work, int status)
 
   look->busy = false;
   if (node->ending) {
-    tl_socket_unlink (&look->control.bound);
-    tl_socket_unlink (&look->nbd.bound);
+    drop_own (&look->control);
+    drop_own (&look->nbd);
   } else {
     /* What was saved meanwhile is seen by the next look. */
     if (look->state_gone && !node->persist.busy)
