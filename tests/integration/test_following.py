@@ -37,8 +37,10 @@ def test_own_pool():
     site.b.power_cut()
     site.a.node.wait(WAIT, copies=1, suspended=False)
     view = site.a.node.get('view')['number']
-    pair.wait_for(lambda: f'"claim": "{view}"' in site.a.read(
-        'var/lib/twinlog/slog0.pools'), 'the claim is stored', WAIT)
+    claims = site.a.root / 'var/lib/twinlog/slog0.pools'
+    pair.wait_for(
+        lambda: claims.exists() and f'"claim": "{view}"' in claims.read_text(),
+        'the claim is stored', WAIT)
     site.a.power_cut()
     site.a.boot()
     site.a.serves()
