@@ -149,8 +149,10 @@ drop_unlabelled (struct machine *m)
   char why[DISK_WHY];
   bool away = false;
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
+  for (unsigned p = 0; p < m->facts.n_pools; p++) {
+    pool_look (m, p, true); /* the watcher may not have seen the export yet */
     away = away || m->pool_facts[p].place == TL_POOL_AWAY;
+  }
   if (!away || m->facts.node.role != TL_PRIMARY || !m->facts.device ||
       !scan_log (m->log_device, SCAN_LIMIT, &log, why))
     return;
@@ -301,8 +303,7 @@ take_survey (struct watcher *w)
           m->facts.node.role == TL_PRIMARY && !m->pool_facts[p].suspended)
         pools_remove (m, p);
   }
-  json_decref (w->survey);
-  w->survey = result;
+  json_decref (result);
 }
 
 /* The imported pools, and whether the volume is in use, without any program. */

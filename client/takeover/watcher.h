@@ -51,7 +51,6 @@ struct watcher {
   bool survey_stale; /* an attempt ran beside it */
   int64_t survey_at, survey_began, scanned_at;
   uint64_t surroundings; /* changes when a pool or a user of the log comes */
-  json_t *survey;        /* the last one */
 
   int64_t keys_at, keys_read_at, silent_since, suspended_since;
   int64_t link_down_since;
