@@ -2,6 +2,7 @@
 #include "arguments.h"
 #include "check_takeover.h"
 #include "commands.h"
+#include "configuration.h"
 #include "control.h"
 
 #include "core/exit.h"
@@ -103,8 +104,6 @@ take (const struct tl_parameters *parameters, bool json)
 int
 command_check (const struct arguments *arguments)
 {
-  static const struct tl_host host = {.absolute_path = tl_path_absolute,
-                                      .check_address = tl_address_check};
   struct report report = {.json = arguments->given[OPTION_JSON],
                           .problems = json_array ()};
   struct tl_parameters parameters;
@@ -113,7 +112,7 @@ command_check (const struct arguments *arguments)
   char error[1024], spool[PATH_MAX];
 
   signal (SIGCHLD, SIG_DFL); /* else the arbiter's exit status may be lost */
-  tl_parameters_init (&parameters, &host);
+  tl_parameters_init (&parameters, &configuration_host);
   if (read_words (&parameters, arguments, error, sizeof error) == -1)
     add_problem (&report, error);
   else {

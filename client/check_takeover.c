@@ -3,6 +3,7 @@
 #include "clock.h"
 #include "commands.h"
 #include "control.h"
+#include "facts.h"
 #include "takeover/inspect.h"
 
 #include "control/status_json.h"
@@ -14,12 +15,6 @@
 #define INTERVAL 100
 #define MOST 60000  /* for the inspections */
 #define SETTLE 5000 /* ... and for those that their results cause */
-
-static bool
-says (const json_t *object, const char *key, const char *word)
-{
-  return strcmp (command_word (object, key), word) == 0;
-}
 
 static json_t *
 ask (const struct tl_node_config *config)
@@ -66,13 +61,14 @@ await_inspections (const struct tl_node_config *config, int64_t request,
     json_t *node = ask (config);
     const json_t *own = json_object_get (node, "machine");
     const json_t *peer = json_object_get (node, "peer-machine");
-    bool both =
-        reports (own) && says (json_object_get (node, "peer-parameters"),
-                               "takeover", command_word (node, "takeover"));
+    bool both = reports (own) &&
+                status_says (json_object_get (node, "peer-parameters"),
+                             "takeover", command_word (node, "takeover"));
 
     *fresh = !is_awaited (own, "requests", request) &&
              !(both && is_awaited (peer, "peer-requests", request));
-    if (now >= end || (*fresh && !says (node, "takeover-verdict", "unknown")))
+    if (now >= end ||
+        (*fresh && !status_says (node, "takeover-verdict", "unknown")))
       return node;
     if (*fresh && end > now + SETTLE)
       end = now + SETTLE;
@@ -135,7 +131,7 @@ take_verdict (const json_t *node, bool fresh, json_t *takeover)
     set_verdict (takeover, "unknown", "no-node",
                  "the node does not answer; see twinlog-recovery(7)");
   else if (!json_object_get (node, "takeover-verdict") ||
-           says (node, "takeover-verdict", "off"))
+           status_says (node, "takeover-verdict", "off"))
     set_verdict (takeover, "not-ready", "off",
                  "the node runs without takeover=; restart each node while it "
                  "is the standby");
@@ -149,8 +145,7 @@ static void
 check_pair (const struct tl_node_config *config, json_t *takeover)
 {
   json_t *node = ask (config);
-  bool fresh = false, on = node && json_object_get (node, "takeover") &&
-                           !says (node, "takeover", "off");
+  bool fresh = false, on = fence_of_status (node) != TL_FENCE_OFF;
   int64_t request = on && reports (json_object_get (node, "machine"))
                         ? inspect_request (config->volume)
                         : -1;
@@ -208,11 +203,11 @@ check_takeover_show (const json_t *takeover)
   json_array_foreach (json_object_get (takeover, "warnings"), i, entry)
     printf ("# warning: %s\n",
             control_clean (command_word (entry, "text"), clean, sizeof clean));
-  if (!takeover || says (takeover, "verdict", "off"))
+  if (!takeover || status_says (takeover, "verdict", "off"))
     return;
-  if (says (takeover, "verdict", "ready"))
+  if (status_says (takeover, "verdict", "ready"))
     answer = "A crash now would be taken over";
-  else if (says (takeover, "verdict", "unknown"))
+  else if (status_says (takeover, "verdict", "unknown"))
     answer = "It is not known whether a crash now would be taken over";
   printf ("# %s: %s\n", answer,
           control_clean (command_word (takeover, "text"), clean, sizeof clean));

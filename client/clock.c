@@ -16,3 +16,12 @@ clock_milliseconds (void)
 {
   return clock_nanoseconds () / 1000000;
 }
+
+int64_t
+clock_since_boot (void)
+{
+  struct timespec ts;
+
+  clock_gettime (CLOCK_BOOTTIME, &ts);
+  return (int64_t)ts.tv_sec * 1000 + ts.tv_nsec / 1000000;
+}

@@ -1,4 +1,4 @@
-/* The monotonic clock. */
+/* The monotonic clocks. */
 #ifndef TWINLOG_CLIENT_CLOCK_H
 #define TWINLOG_CLIENT_CLOCK_H
 
@@ -6,5 +6,8 @@
 
 int64_t clock_milliseconds (void);
 int64_t clock_nanoseconds (void);
+
+/* Milliseconds, including those for which the machine was suspended. */
+int64_t clock_since_boot (void);
 
 #endif

@@ -15,6 +15,15 @@ status_says (const json_t *object, const char *key, const char *word)
   return strcmp (command_word (object, key), word) == 0;
 }
 
+enum tl_fence
+fence_of_status (const json_t *node)
+{
+  if (status_says (node, "takeover", "reservation"))
+    return TL_FENCE_RESERVATION;
+  return status_says (node, "takeover", "command") ? TL_FENCE_COMMAND
+                                                   : TL_FENCE_OFF;
+}
+
 static enum tl_disk
 disk_of (const json_t *node, const char *key)
 {

@@ -9,6 +9,9 @@
 
 void facts_of_status (const json_t *node, struct tl_node_facts *facts);
 
+/* The takeover= that the node runs with.  NODE may be NULL. */
+enum tl_fence fence_of_status (const json_t *node);
+
 /* Is the member KEY of OBJECT true; is it the text WORD? */
 bool status_is_true (const json_t *object, const char *key);
 bool status_says (const json_t *object, const char *key, const char *word);

@@ -4,6 +4,8 @@
 #ifndef TWINLOG_CLIENT_ARBITER_H
 #define TWINLOG_CLIENT_ARBITER_H
 
+#include "clock.h"
+
 #include "core/ballot_format.h"
 
 #include <limits.h>
@@ -22,7 +24,7 @@ struct setup {
   const char *disks[TL_BALLOT_DISKS];
   unsigned count;
   const char *locks; /* the directory of the lock file; NULL: the default */
-  int64_t until;     /* by arbiter_now */
+  int64_t until;     /* by clock_since_boot */
 };
 
 /* common.c */
@@ -30,7 +32,6 @@ struct setup {
 /* Print one line, and exit with ARBITER_UNKNOWN. */
 void arbiter_fail (const char *format, ...)
     __attribute__ ((noreturn, format (printf, 1, 2)));
-int64_t arbiter_now (void); /* milliseconds */
 uint64_t arbiter_random (void);
 
 /* lock.c: rule A3, and the bound of A4.  A fork inherits no lock. */

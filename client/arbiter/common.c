@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
-#include <time.h>
 
 void
 arbiter_fail (const char *format, ...)
@@ -23,15 +22,6 @@ arbiter_fail (const char *format, ...)
   fflush (stdout);
   fprintf (stderr, "%s: %s\n", program_invocation_short_name, line);
   exit (ARBITER_UNKNOWN);
-}
-
-int64_t
-arbiter_now (void)
-{
-  struct timespec now;
-
-  clock_gettime (CLOCK_BOOTTIME, &now);
-  return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
 /* Never 0. */

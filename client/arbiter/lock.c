@@ -133,7 +133,7 @@ lock_take (const struct lock *lock, const struct setup *setup)
   while (!try_byte (lock, 0)) {
     if (errno != EAGAIN && errno != EACCES)
       arbiter_fail ("cannot lock %s: %m", lock->path);
-    if (arbiter_now () >= setup->until)
+    if (clock_since_boot () >= setup->until)
       arbiter_fail ("another command still holds the lock %s; try again",
                     lock->path);
     poll (NULL, 0, 5);

@@ -178,7 +178,7 @@ make_setup (struct setup *setup, const struct words *words)
   }
   settings_check_name (setup->node, "node");
   take_disks (setup, disks);
-  setup->until = arbiter_now () + (int64_t)(timeout / 1000);
+  setup->until = clock_since_boot () + (int64_t)(timeout / 1000);
 }
 
 static int

@@ -3,6 +3,7 @@
  */
 #include "arbiter.h"
 #include "control.h"
+#include "facts.h"
 #include "settings.h"
 
 #include "core/exit.h"
@@ -60,14 +61,6 @@ complain (int status, const char *volume, const char *text)
   return status;
 }
 
-static bool
-says (const json_t *object, const char *key, const char *word)
-{
-  const char *text = json_string_value (json_object_get (object, key));
-
-  return text && strcmp (text, word) == 0;
-}
-
 /* A node reports its arbiter disks, but never the text of a command. */
 static bool
 is_reconfigured (const struct tl_node_config *config, const json_t *node)
@@ -75,8 +68,8 @@ is_reconfigured (const struct tl_node_config *config, const json_t *node)
   struct stat file;
 
   if (config->arbiter_disks)
-    return !says (json_object_get (node, "parameters"), "arbiter-disks",
-                  config->arbiter_disks);
+    return !status_says (json_object_get (node, "parameters"), "arbiter-disks",
+                         config->arbiter_disks);
   return stat (config->file, &file) == -1 ||
          file.st_mtim.tv_sec * INT64_C (1000000000) + file.st_mtim.tv_nsec >
              control_process (config->control);
@@ -95,10 +88,10 @@ ask_node (const struct tl_node_config *config, struct tl_seed_facts *facts)
   node = json_object_get (answer, "node");
   snprintf (id, sizeof id, "%016llx",
             (unsigned long long)facts->state->view.id);
-  facts->running = says (json_object_get (node, "view"), "id", id);
-  facts->connected = says (node, "connection-state", "Connected") ||
-                     says (node, "connection-state", "SyncSource");
-  facts->peer_primary = says (node, "peer-role", "Primary");
+  facts->running = status_says (json_object_get (node, "view"), "id", id);
+  facts->connected = status_says (node, "connection-state", "Connected") ||
+                     status_says (node, "connection-state", "SyncSource");
+  facts->peer_primary = status_says (node, "peer-role", "Primary");
   facts->reconfigured = is_reconfigured (config, node);
   json_decref (answer);
   json_decref (request);

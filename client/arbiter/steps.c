@@ -42,7 +42,7 @@ receive (struct run *run, unsigned disk)
          sizeof reply)
     if (reply.number == run->number)
       return take (run, disk, &reply);
-  if (arbiter_now () >= run->setup->until)
+  if (clock_since_boot () >= run->setup->until)
     return give_up (run, disk, ETIME);
   return n == -1 && errno == EAGAIN ? TL_BALLOT_WAIT
                                     : give_up (run, disk, ESRCH);
@@ -74,7 +74,7 @@ make_step (struct run *run)
       if (run->ballot.sights[i].state == TL_DISK_SILENT)
         silent[n++] = (struct pollfd){.fd = run->sockets[i], .events = POLLIN};
     }
-    left = run->setup->until - arbiter_now ();
+    left = run->setup->until - clock_since_boot ();
     poll (silent, n, left > 0 ? (int)left : 0);
   }
 }
@@ -111,7 +111,7 @@ run_task (struct run *run, const struct setup *setup,
     if (next == TL_BALLOT_AGAIN) {
       poll (NULL, 0, (int)(arbiter_random () % pause));
       pause = pause < LONGEST_PAUSE_MS ? 2 * pause : pause;
-      if (arbiter_now () >= setup->until)
+      if (clock_since_boot () >= setup->until)
         return TL_BALLOT_OUTBID;
     } else if (next != TL_BALLOT_LOCK)
       return next;

@@ -75,11 +75,11 @@ expect_win (unsigned side, const char *old, const char *wanted,
             const char *what)
 {
   struct call call = {.side = side, .old = old, .wanted = wanted};
-  int64_t began = arbiter_now ();
+  int64_t began = clock_since_boot ();
 
   call_until_answered (&call);
-  if (arbiter_now () - began > slowest[side])
-    slowest[side] = arbiter_now () - began;
+  if (clock_since_boot () - began > slowest[side])
+    slowest[side] = clock_since_boot () - began;
   if (!has_won (&call))
     trial_fail ("%s loses, and prints %.80s", what, shown (call.record));
   memmove (current, wanted, strlen (wanted) + 1);

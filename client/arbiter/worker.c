@@ -69,7 +69,8 @@ do_io (struct worker *w, int64_t until)
   if (w->visit.io == TL_VISIT_BIDS)
     return read_ring (w, TL_BALLOT_BID);
   errno = ETIME;
-  if (arbiter_now () > until || device_write_entry (w->fd, &w->visit.step) != 0)
+  if (clock_since_boot () > until ||
+      device_write_entry (w->fd, &w->visit.step) != 0)
     return -1;
   tl_visit_next (&w->visit);
   return 0;
@@ -88,7 +89,7 @@ serve (const char *disk)
     /* The command has exited with replies unread; its orders are still here. */
     if (n == -1 && errno == ECONNRESET)
       continue;
-    if (n != sizeof order || arbiter_now () > order.until)
+    if (n != sizeof order || clock_since_boot () > order.until)
       return;
     tl_visit_begin (&w.visit, &order.step);
     while (w.visit.io != TL_VISIT_OVER)

@@ -5,8 +5,7 @@
 bool
 hold_applies (const json_t *node)
 {
-  return status_says (node, "takeover", "reservation") ||
-         status_says (node, "takeover", "command");
+  return fence_of_status (node) != TL_FENCE_OFF;
 }
 
 bool

@@ -1,5 +1,6 @@
 #include "attach/rules.h"
 #include "commands.h"
+#include "facts.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -154,11 +155,11 @@ rules_disconnected (const struct rules_known *known, const json_t *node,
 bool
 rules_resumes_soon (const json_t *node)
 {
-  const char *policy = command_word (node, "policy");
+  struct tl_node_facts facts;
 
-  return json_is_true (json_object_get (node, "suspended")) &&
-         strcmp (command_word (node, "peer-role"), "Unknown") == 0 &&
-         (strcmp (policy, "arbiter") == 0 || strcmp (policy, "continue") == 0 ||
-          (strcmp (policy, "error") == 0 &&
-           json_is_true (json_object_get (node, "peer-stopped"))));
+  facts_of_status (node, &facts);
+  return facts.suspended && !facts.connected &&
+         (facts.policy == TL_POLICY_ARBITER ||
+          facts.policy == TL_POLICY_CONTINUE ||
+          (facts.policy == TL_POLICY_ERROR && facts.peer_stopped));
 }

@@ -4,11 +4,11 @@
  * and adds it again only if no other machine answers for it.
  */
 #include "serve/serve.h"
+#include "clock.h"
 
 #include <poll.h>
 #include <sched.h>
 #include <sys/mman.h>
-#include <time.h>
 #include <unistd.h>
 
 /* Milliseconds. */
@@ -26,15 +26,6 @@ struct keeper {
   unsigned repeats; /* still to be sent */
   unsigned probes;  /* sent since the last answer */
 };
-
-static int64_t
-milliseconds (void)
-{
-  struct timespec now;
-
-  clock_gettime (CLOCK_BOOTTIME, &now);
-  return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static void
 drop (struct keeper *keeper, const char *why)
@@ -91,7 +82,7 @@ serve_keep (const struct serve_address *address, const char *note)
   const struct sched_param first = {.sched_priority = 1};
   struct pollfd listener = {.fd = serve_listen (address), .events = POLLIN};
   struct keeper keeper = {.address = address, .repeats = REPEATS};
-  int64_t last = milliseconds (), now = last;
+  int64_t last = clock_since_boot (), now = last;
 
   /* It must run before the NFS server does, and load is no standstill. */
   sched_setscheduler (0, SCHED_FIFO, &first);
@@ -99,7 +90,7 @@ serve_keep (const struct serve_address *address, const char *note)
   while (listener.fd != -1) {
     bool readable = poll (&listener, 1, (int)(last + TURN - now)) == 1;
 
-    now = milliseconds ();
+    now = clock_since_boot ();
     if (access (note, F_OK) == -1)
       break;
     if (now - last > STANDSTILL) {

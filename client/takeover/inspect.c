@@ -2,6 +2,7 @@
 #include "arguments.h"
 #include "commands.h"
 #include "control.h"
+#include "facts.h"
 #include "serve/serve.h"
 
 #include "control/status_json.h"
@@ -243,7 +244,7 @@ inspect_volume (struct machine *m, const char *directory, const char *volume,
   if (m->facts.fence == TL_FENCE_COMMAND && would_wait (node))
     inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s", volume);
   if (m->config->arbiter_disks &&
-      strcmp (command_word (node, "takeover"), "reservation") == 0)
+      fence_of_status (node) == TL_FENCE_RESERVATION)
     inspect_arbiter_place (
         m, json_object_get (json_object_get (node, "machine"), "pools"), into);
   json_decref (node);

@@ -3,15 +3,12 @@
 #include "arguments.h"
 #include "attach/device.h"
 #include "commands.h"
+#include "configuration.h"
 #include "control.h"
 #include "facts.h"
 
-#include "file/file.h"
-#include "node/node.h"
-#include "node/paths.h"
 #include "state/state.h"
 
-#include <fcntl.h>
 #include <glob.h>
 #include <string.h>
 #include <unistd.h>
@@ -45,18 +42,6 @@ node_peer_report (const struct machine *m)
              : NULL;
 }
 
-/* takeover= counts once the node runs with it: only then is the arbiter of the
- * file the one that the node asks.
- */
-static enum tl_fence
-fence_of (const struct machine *m)
-{
-  if (status_says (m->status, "takeover", "reservation"))
-    return TL_FENCE_RESERVATION;
-  return status_says (m->status, "takeover", "command") ? TL_FENCE_COMMAND
-                                                        : TL_FENCE_OFF;
-}
-
 static bool
 is_kept (const struct tl_node_config *config)
 {
@@ -83,7 +68,10 @@ node_look (struct machine *m)
   t->device = access (m->log_device, F_OK) == 0;
   if (!m->status)
     return;
-  t->fence = fence_of (m);
+  /* takeover= counts once the node runs with it: only then is the arbiter of
+   * the file the one that the node asks.
+   */
+  t->fence = fence_of_status (m->status);
   if (t->node.view != 0 &&
       tl_uuid_parse (command_word (m->status, "uuid"), &uuid) == 0) {
     m->keys.own = tl_takeover_key (&uuid, command_word (m->status, "node"));
@@ -92,22 +80,12 @@ node_look (struct machine *m)
   }
 }
 
-/* Root runs the file's commands, so nobody else may be able to change it. */
 static bool
 read_file (struct tl_parameters *parameters, const char *file, char *error,
            size_t size)
 {
-  static const struct tl_host host = {.absolute_path = tl_path_absolute,
-                                      .check_address = tl_address_check};
-  char why[TL_WHY];
-  int fd = tl_file_open (file, O_PATH, TL_FILE_COMMANDS, why);
-
-  tl_parameters_init (parameters, &host);
-  if (fd == -1)
-    return command_explain (false, error, size, "%s: %s", file, why);
-  close (fd);
-  return tl_parameters_set (parameters, "config", file, error, size) == 0 &&
-         tl_parameters_check (parameters, error, size) == 0;
+  tl_parameters_init (parameters, &configuration_host);
+  return configuration_read (parameters, file, error, size);
 }
 
 /* The volume of FILE, if it has no process but still has its RAM. */

@@ -1,13 +1,8 @@
 /* The `twinlog-unit` command. */
 #include "unit/unit.h"
 #include "commands.h"
+#include "configuration.h"
 
-#include "file/file.h"
-#include "node/node.h"
-#include "node/paths.h"
-#include "config/parameters.h"
-
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -25,14 +20,8 @@ static int
 configure (struct tl_parameters *parameters, const char *file)
 {
   char error[1024];
-  int fd = tl_file_open (file, O_PATH, TL_FILE_COMMANDS, error);
 
-  if (fd == -1)
-    return command_complain (TL_FAILED, "%s: %s", file, error);
-  close (fd);
-  if (tl_parameters_set (parameters, "config", file, error, sizeof error) ==
-          -1 ||
-      tl_parameters_check (parameters, error, sizeof error) == -1)
+  if (!configuration_read (parameters, file, error, sizeof error))
     return command_complain (TL_FAILED, "%s", error);
   return TL_DONE;
 }
@@ -68,12 +57,10 @@ failover (struct tl_parameters *parameters, const char *file)
 int
 main (int argc, char **argv)
 {
-  static const struct tl_host host = {.absolute_path = tl_path_absolute,
-                                      .check_address = tl_address_check};
   struct tl_parameters parameters;
   int status;
 
-  tl_parameters_init (&parameters, &host);
+  tl_parameters_init (&parameters, &configuration_host);
   if (argc == 2 && strcmp (argv[1], "--help") == 0) {
     fputs (usage, stdout);
     status = command_written ();
