@@ -1,23 +1,16 @@
 /* What ZFS says of its logs: parameters, counters, and zpool list. */
 #include "size.h"
 #include "commands.h"
+#include "takeover/run.h"
 
 #include "core/exit.h"
 #include "store/limit.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
-#include <poll.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #define ZPOOL_TIME 30000 /* milliseconds for an answer of zpool */
-
-extern char **environ;
 
 /* ---- Files ---- */
 
@@ -107,55 +100,6 @@ size_read_zfs (const char *root, struct size_zfs *zfs)
 
 /* ---- zpool ---- */
 
-/* `zpool list -Hpv POOL`; its output and what it complains of come from *FD. */
-static pid_t
-start_zpool (const char *pool, int *fd)
-{
-  char name[256];
-  char *arguments[] = {"zpool", "list", "-Hpv", name, NULL};
-  posix_spawn_file_actions_t actions;
-  pid_t pid = -1;
-  int ends[2];
-
-  snprintf (name, sizeof name, "%s", pool);
-  if (pipe2 (ends, O_CLOEXEC) == -1)
-    return -1;
-  posix_spawn_file_actions_init (&actions);
-  if (posix_spawn_file_actions_adddup2 (&actions, ends[1], 1) != 0 ||
-      posix_spawn_file_actions_adddup2 (&actions, ends[1], 2) != 0 ||
-      posix_spawnp (&pid, "zpool", &actions, NULL, arguments, environ) != 0)
-    pid = -1;
-  posix_spawn_file_actions_destroy (&actions);
-  close (ends[1]);
-  *fd = ends[0];
-  if (pid == -1)
-    close (ends[0]);
-  return pid;
-}
-
-/* All that comes from FD, as text; false: it has not ended in time. */
-static bool
-read_all (int fd, char *text, size_t size)
-{
-  struct pollfd wait = {.fd = fd, .events = POLLIN};
-  char rest[256];
-  size_t used = 0;
-  ssize_t n = 1;
-
-  while (n > 0) {
-    bool full = used == size - 1;
-
-    if (poll (&wait, 1, ZPOOL_TIME) <= 0)
-      return false;
-    n = read (fd, full ? rest : text + used,
-              full ? sizeof rest : size - 1 - used);
-    if (n > 0 && !full)
-      used += (size_t)n;
-  }
-  text[used] = '\0';
-  return true;
-}
-
 /* Behind the line "logs" each log device has one that begins with a tab, as
  * its parts have, whose figures are dashes.  Another heading ends them.
  */
@@ -184,28 +128,23 @@ int
 size_read_log (const char *pool, struct size_log *log, char *error,
                size_t error_size)
 {
-  char text[65536];
-  int fd, status = 0;
-  pid_t pid = start_zpool (pool, &fd);
-  bool ended;
+  struct run run = {.argv =
+                        (const char *[]){"zpool", "list", "-Hpv", pool, NULL},
+                    .limit = ZPOOL_TIME};
+  int status = run_one (&run), line = (int)strcspn (run.output, "\n");
 
-  if (pid == -1)
-    return command_explain (TL_FAILED, error, error_size,
-                            "cannot start zpool, which knows the pool %s: %m",
-                            pool);
-  ended = read_all (fd, text, sizeof text);
-  close (fd);
-  if (!ended) {
-    /* One that the kernel holds cannot be waited for. */
-    kill (pid, SIGTERM);
-    return command_explain (TL_TIMED_OUT, error, error_size,
-                            "zpool does not answer: see the kernel's log");
-  }
-  waitpid (pid, &status, 0);
-  if (status != 0) {
-    text[strcspn (text, "\n")] = '\0';
-    return command_explain (TL_FAILED, error, error_size, "zpool: %s", text);
-  }
-  parse_list (text, log);
-  return TL_DONE;
+  if (status == 0)
+    parse_list (run.output, log);
+  else if (status == RUN_HUNG)
+    status = command_explain (TL_TIMED_OUT, error, error_size,
+                              "zpool does not answer: see the kernel's log");
+  else if (status == RUN_MISSING)
+    status = command_explain (TL_FAILED, error, error_size,
+                              "cannot read the pool %s: %.*s", pool, line,
+                              run.output);
+  else
+    status = command_explain (TL_FAILED, error, error_size, "zpool: %.*s", line,
+                              run.output);
+  run_clear (&run);
+  return status;
 }

@@ -283,7 +283,7 @@ START_TEST (test_zpool_fails)
   ck_assert_int_eq (setenv ("PATH", "/nowhere", 1), 0);
   ck_assert_int_eq (size_read_log ("tank", &log, error, sizeof error),
                     TL_FAILED);
-  assert_says (error, "cannot start zpool, which knows the pool tank: No such");
+  assert_says (error, "cannot read the pool tank: zpool: No such");
 }
 END_TEST
 
