@@ -102,7 +102,7 @@ def status(machine, volume=VOLUME):
 
 def pools(machine):
     """Their names and states, without a command that a pool could block."""
-    said = machine.text('cd /proc/spl/kstat/zfs && grep -s . */state; true')
+    said = machine.text('cd /proc/spl/kstat/zfs && grep -Hs . */state; true')
     return dict(line.split('/state:') for line in said.splitlines())
 
 
