@@ -79,25 +79,6 @@ violation (struct test *test, const char *format, ...)
            line);
 }
 
-#ifdef __SANITIZE_THREAD__
-/* The sanitizer follows descriptors by the calls that it knows.  libuv closes
- * those of a loop that has ended with a bare system call, and it does not know
- * openat, memfd_create, fsopen and pidfd_open: where these get the same number,
- * it takes their close for that of the loop's descriptor.
- */
-const char *__tsan_default_suppressions (void);
-
-__attribute__ ((visibility ("default"))) const char *
-__tsan_default_suppressions (void)
-{
-  return "race:^write_new$\n"
-         "race:^open_with_large_pages$\n"
-         "race:^tl_backing_close$\n"
-         "race:^on_closed$\n"
-         "race:^attend$\n";
-}
-#endif
-
 /* End it all where a request hangs: nothing else would. */
 static void *
 watch_main (void *opaque)

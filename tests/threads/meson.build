@@ -4,6 +4,7 @@
 twinlog_threads = executable('twinlog-threads',
   'blocks.c',
   'clients.c',
+  'closes.c',
   'faults.c',
   'history.c',
   'inside.c',
