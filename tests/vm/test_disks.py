@@ -12,6 +12,7 @@ from lib import disk_layer, pair
 from lib.disk_layer import take_and_give_back
 from lib.pair import check, contains, equal
 from lib.vm import machines, scsi
+from lib.vm.storage import on_whole_disks
 
 LINKS = '/dev/disk/by-path'
 MORE_PATHS = (11, 21)  # the SCSI ids of two more paths to the first disk
@@ -109,8 +110,8 @@ def labels(machine):
     nodes = [machine.node(disk) for disk in disks]
     raidz = [(f'{disk}-part1', disk, child, 2)
              for child, disk in enumerate(disks)]
-    machine.run("zpool create -o cachefile=none -m none 'tank two' raidz"
-                f' {" ".join(disks)} && udevadm settle')
+    on_whole_disks(machine, "zpool create -o cachefile=none -m none 'tank two'"
+                   f' raidz {" ".join(disks)}')
     pool = a.pool()
     print(f'  a scan takes {a.milliseconds} ms')
     equal((pool['name'], pool['label'], pool['hostname'], places(pool)),
@@ -142,8 +143,8 @@ def labels(machine):
 
     # The other machine partitions a disk: here, through another path.
     other, same = machine.link(21), machine.link(1)
-    machine.run(f'zpool create -o cachefile=none -m none new {other} &&'
-                ' zpool export new && udevadm settle')
+    on_whole_disks(machine, 'zpool create -o cachefile=none -m none new'
+                   f' {other} && zpool export new')
     equal(a.call('scan', same), [], 'the kernel knows no partition')
     identity = f'stat -c %i /sys/block/{nodes[1]}/{nodes[1]}9'
     before = machine.text(identity)
@@ -224,8 +225,8 @@ def start_multipathd(machine, nodes, defaults):
 
 def multipath(machine):
     a, b = Side(machine, 'a', '/dev/dm-0'), Side(machine, 'b', machine.link(21))
-    machine.run(f'zpool create -f -o cachefile=none -m none many {b.disks[0]}'
-                ' && zpool export many')
+    on_whole_disks(machine, 'zpool create -f -o cachefile=none -m none many'
+                   f' {b.disks[0]} && zpool export many')
     b.expect('register')
     b.expect('reserve')
     paths = [machine.replug(scsi_id) for scsi_id in (1, 11)]

@@ -100,6 +100,14 @@ def detach(machine, options='', expect=DONE):
     return twinlog(machine, f'detach {VOLUME} {options}', expect)
 
 
+def on_whole_disks(machine, command):
+    """Run a zpool COMMAND that partitions disks.  udev then removes the links
+    of the partitions for longer than the second that ZFS waits for them."""
+    limit = f'{PARAMETERS}/zfs_vdev_open_timeout_ms'
+    machine.run(f'usual=$(cat {limit}) && echo 60000 >{limit} && {command} &&'
+                f' echo $usual >{limit} && udevadm settle')
+
+
 def create_pool(machine, log=NAME):
     """The pool, with the volume as its log device, and a file system."""
     machine.run('zpool create -o cachefile=none -o ashift=12 tank /dev/vda1'

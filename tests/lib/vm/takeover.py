@@ -59,9 +59,10 @@ def create_pool(machine, name='tank', luns=LUNS):
     """Of whole disks, without a log.  A slow zed would see the partitions
     disappear during their creation, and remove a disk from the new pool."""
     kind = 'raidz1' if len(luns) > 2 else ''
-    machine.run('systemctl stop zfs-zed && zpool create -o ashift=12'
-                f' -o cachefile=none "{name}" {kind} {disks(luns)} &&'
-                ' udevadm settle && zpool events -c && systemctl start zfs-zed')
+    storage.on_whole_disks(
+        machine, 'systemctl stop zfs-zed && zpool create -o ashift=12'
+        f' -o cachefile=none "{name}" {kind} {disks(luns)}')
+    machine.run('zpool events -c && systemctl start zfs-zed')
 
 
 def create_volume(machine, volume=VOLUME):
