@@ -224,7 +224,7 @@ def disk_is_replaced(service):
         machine.plug(3)
     active, new = service.active, scsi.by_id(3)
     active.wait(f'test -b {new}')
-    storage.on_whole_disks(active, f'zpool replace -w tank {new}-part1 {new}')
+    takeover.without_zed(active, f'zpool replace -w tank {new}-part1 {new}')
     active.run(f'twinlog-arbiter-disk add {VOLUME} {new}-part9')
     service.standby.run(f'blockdev --rereadpt {new} && udevadm settle')
     for machine in service.site.nodes:

@@ -55,14 +55,18 @@ def configure(machine, volume=VOLUME, port=10810, luns=LUNS, **changes):
         if value is not None).encode())
 
 
-def create_pool(machine, name='tank', luns=LUNS):
-    """Of whole disks, without a log.  A slow zed would see the partitions
-    disappear during their creation, and remove a disk from the new pool."""
-    kind = 'raidz1' if len(luns) > 2 else ''
-    storage.on_whole_disks(
-        machine, 'systemctl stop zfs-zed && zpool create -o ashift=12'
-        f' -o cachefile=none "{name}" {kind} {disks(luns)}')
+def without_zed(machine, command):
+    """Run a zpool COMMAND that partitions disks.  A slow zed would open the new
+    partitions meanwhile, or see them disappear and remove a disk."""
+    storage.on_whole_disks(machine, f'systemctl stop zfs-zed && {command}')
     machine.run('zpool events -c && systemctl start zfs-zed')
+
+
+def create_pool(machine, name='tank', luns=LUNS):
+    """Of whole disks, without a log."""
+    kind = 'raidz1' if len(luns) > 2 else ''
+    without_zed(machine, 'zpool create -o ashift=12 -o cachefile=none'
+                f' "{name}" {kind} {disks(luns)}')
 
 
 def create_volume(machine, volume=VOLUME):
