@@ -136,6 +136,21 @@ zfs_mount (struct machine *m, unsigned p)
   return TL_RESULT_DONE;
 }
 
+/* After an export with a dead log, the log's label still says "active".  zpool
+ * takes the pool's state from the first top-level vdev that it finds, and would
+ * demand -f.  If it is given only the disks, it opens the log by the path in
+ * the pool's configuration.
+ */
+static bool
+hides_log (const struct machine *m, struct tl_decision decision)
+{
+  const struct labelled *pool = &m->pools[decision.pool].is;
+
+  return decision.step == TL_STEP_IMPORT && pool->n > 0 &&
+         pool->log_label == TL_LABEL_ACTIVE &&
+         m->pool_facts[decision.pool].label == TL_LABEL_EXPORTED;
+}
+
 /* Never with -m, which would drop the writes that are only in the log.  After a
  * fence by reservations, only from the disks of that fence (F4).
  */
@@ -144,6 +159,7 @@ run_import (struct machine *m, struct tl_decision decision, int lock)
 {
   const struct labelled *pool = &m->pools[decision.pool].is;
   bool fenced = m->facts.fence == TL_FENCE_RESERVATION;
+  bool searches = !fenced && !hides_log (m, decision);
   char *search = allocated (strdup (m->options.search)), *rest = search,
        guid[24];
   struct run run = patient (m, NULL);
@@ -166,12 +182,13 @@ run_import (struct machine *m, struct tl_decision decision, int lock)
     argv[n++] = "-d";
     argv[n++] = logs.gl_pathv[i];
   }
-  for (unsigned i = 0; fenced && i < pool->n; i++)
-    if (tl_takeover_uses (&m->facts, decision, &pool->leaves[i])) {
+  for (unsigned i = 0; !searches && i < pool->n; i++)
+    if (fenced ? tl_takeover_uses (&m->facts, decision, &pool->leaves[i])
+               : pool->leaves[i].found) {
       argv[n++] = "-d";
       argv[n++] = pool->disks[i].path;
     }
-  for (const char *path; !fenced && (path = strsep (&rest, " \t\n"));)
+  for (const char *path; searches && (path = strsep (&rest, " \t\n"));)
     if (path[0]) {
       argv[n++] = "-d";
       argv[n++] = path;

@@ -13,6 +13,7 @@ from lib.vm.takeover import TOOK_OVER
 KEY = '/etc/zfs/secret.key'
 SECRET = '/tank/secret/file'
 BLANK = 'tank two'
+DROP_IN = f'/run/systemd/system/twinlog-attach@{VOLUME}.service.d'
 
 
 def namesakes(disks):
@@ -72,9 +73,12 @@ def test_without_fence():
     service = takeover.Service(site)
 
     service.begin('an export with a dead log')
+    # The unit would attach the volume again.
+    a.run(f'mkdir {DROP_IN} && printf "[Service]\\nRestart=no\\n"'
+          f' >{DROP_IN}/once.conf && systemctl daemon-reload')
     a.run(f'twinlog detach {VOLUME} --disconnect')
     a.wait(f'zpool status tank | grep twinlog-{VOLUME} | grep -v ONLINE')
-    a.run(f'twinlog-move {VOLUME}')
+    a.run(f'twinlog-move {VOLUME} --pool tank')
     service.await_logged(b, TOOK_OVER)
     service.active = b
     service.report()
@@ -88,7 +92,7 @@ def test_without_fence():
     wait_for(lambda: takeover.status(a)['next-reason'] == 'not-exported',
              'the machine refuses the pool', SLOW / 4, 3)
     equal(takeover.pools(a), {}, 'pools of a')
-    a.run(f'twinlog-failover {VOLUME} --fenced')
+    a.run(f'twinlog-failover {VOLUME} --fenced --pool tank')
     service.active = a
     service.report()
     check(storage.pool_is_healthy(a), 'the pool is healthy')
