@@ -69,6 +69,18 @@ def test_dead_log():
     equal(site.b.told('import -f'), 0, 'imports by force')
 
 
+def test_import_fails():
+    """The log claims no takeover until the pool is imported."""
+    site = Site().start()
+    site.b.write('fail-import', '')
+    site.a.run('pools', '--leave')
+    site.b.says('pool tank is not imported')
+    check('took over' not in site.b.read('said'), 'the log claims a takeover')
+    (site.b.root / 'fail-import').unlink()
+    site.b.says('took over')
+    site.b.serves()
+
+
 def test_two_of_one_name():
     site = plain()
     file_disks.make_pool(site.shelf, 'tank', 2222, state=file_disks.EXPORTED)
@@ -187,6 +199,6 @@ def test_both_crash():
 
 
 if __name__ == '__main__':
-    pair.main(test_not_exported, test_own_pool, test_dead_log,
+    pair.main(test_not_exported, test_own_pool, test_dead_log, test_import_fails,
               test_two_of_one_name, test_log_is_added, test_power_command,
               test_power_command_fails, test_other_volume, test_both_crash)
