@@ -100,12 +100,16 @@ class Machine(machines.Machine):
         self.switch_on()
         self.wait_up()
 
+    def write(self, path, text):
+        """Durably, with all earlier files: a power cut may follow soon."""
+        self.run(f'cat >{path} && sync -f {path}', data=text.encode())
+
     def configure(self, more=''):
         """As the manual says."""
         other = self.lab.other(self)
         text = CONFIGURATION.format(self.name, storage.ADDRESSES[self.name],
                                     storage.ADDRESSES[other.name]) + more
-        self.run(f'cat >/etc/twinlog/{VOLUME}.conf', data=text.encode())
+        self.write(f'/etc/twinlog/{VOLUME}.conf', text)
 
     def units(self, *units):
         return ' '.join(f'twinlog{unit}@{VOLUME}' for unit in units)

@@ -50,9 +50,9 @@ def configure(machine, volume=VOLUME, port=10810, luns=LUNS, **changes):
         'deadline': f'{DEADLINE:g}', 'busy-poll': 0,
         **(SERVICES if volume == VOLUME else {}),
         **{key.replace('_', '-'): value for key, value in changes.items()}}
-    machine.run(f'cat >/etc/twinlog/{volume}.conf', data=''.join(
+    machine.write(f'/etc/twinlog/{volume}.conf', ''.join(
         f'{key} = {value}\n' for key, value in parameters.items()
-        if value is not None).encode())
+        if value is not None))
 
 
 def without_zed(machine, command):
