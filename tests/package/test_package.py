@@ -100,8 +100,11 @@ def removed(debian, both):
     pair.check(not debian.has('/usr/bin/twinlog'), 'twinlog is still there')
     with open(debian.path(kept[1]), 'a') as file:
         file.write('spool = /srv/spool\n')
+    claims = '/var/lib/twinlog/slog0-alpha.pools'
+    with open(debian.path(claims), 'w') as file:
+        file.write('{}')
     output = debian.run('apt-get', 'purge', '-y', 'twinlog')
-    for path in kept[::2]:
+    for path in [*kept[::2], claims]:
         pair.contains(output, [f'deleted {path}'], 'apt-get purge')
         pair.check(not debian.has(path), f'{path} is still there')
     for path in kept[1::2]:
