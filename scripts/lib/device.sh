@@ -103,9 +103,15 @@ mount_file_systems() {
       "$WORKDIR/ext4" 2>>"$WORKDIR/mount.log"
 }
 
+# A mount namespace that another program has created meanwhile has a copy of
+# each mount, which keeps its devices busy. Removing the mount point ends those.
 unmount_file_systems() {
-  unmount "$WORKDIR/xfs"
-  unmount "$WORKDIR/ext4"
+  local fs
+  for fs in xfs ext4; do
+    unmount "$WORKDIR/$fs"
+    rmdir "$WORKDIR/$fs"
+    mkdir "$WORKDIR/$fs"
+  done
 }
 
 # check_file_systems: unmounted ones, without changing them.
