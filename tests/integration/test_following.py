@@ -199,6 +199,7 @@ def test_both_crash():
 
 
 if __name__ == '__main__':
-    pair.main(test_not_exported, test_own_pool, test_dead_log, test_import_fails,
-              test_two_of_one_name, test_log_is_added, test_power_command,
-              test_power_command_fails, test_other_volume, test_both_crash)
+    pair.main(test_not_exported, test_own_pool, test_dead_log,
+              test_import_fails, test_two_of_one_name, test_log_is_added,
+              test_power_command, test_power_command_fails, test_other_volume,
+              test_both_crash)
