@@ -148,6 +148,9 @@ attempt_say_times (const struct machine *m)
   if (spent[TL_STEP_IMPORT] + spent[TL_STEP_IMPORT_FORCED] == 0 ||
       m->options.dry_run)
     return;
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    if (!m->pool_facts[p].usable)
+      return;
   for (enum tl_step s = 0; s < TL_STEPS; s++) {
     all += spent[s];
     fence += s >= TL_STEP_REGISTER && s <= TL_STEP_POWER_OFF ? spent[s] : 0;

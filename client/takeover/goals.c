@@ -128,8 +128,7 @@ goal_take (struct machine *m, enum tl_goal goal)
   if (end.reason == TL_BECAUSE_PEER_SERVES)
     return stop (TL_DONE, "the other node is Primary and connected: nothing to "
                           "do");
-  if (count_usable (m) == m->facts.n_pools)
-    attempt_say_times (m);
+  attempt_say_times (m);
   if (!m->missing[0])
     return stop (TL_DONE, "done");
   if (count_usable (m) > 0 && !m->share_failed)
@@ -150,8 +149,7 @@ goal_serve (struct machine *m)
     explain (m, end);
     return TL_FAILED;
   }
-  if (count_usable (m) == m->facts.n_pools)
-    attempt_say_times (m);
+  attempt_say_times (m);
   if (m->missing[0])
     return stop (count_usable (m) == m->facts.n_pools && !m->share_failed
                      ? PARTLY
