@@ -3,13 +3,23 @@
 # the sources and the packages of this machine stay as they are. To be sourced;
 # the caller sets -eu, HERE (tests/vm) and has say and fail.
 
-# Which OpenZFS, and what tells apt so behind the name of a package.
-ZFS=${TWINLOG_ZFS:-bookworm}
-case $ZFS in
-  bookworm) ZFS_FROM= ;;
-  backports) ZFS_FROM=/bookworm-backports ;;
+# Which kernel and which OpenZFS, and what tells apt so behind the name of a
+# package.
+LINUX=${TWINLOG_LINUX:-6.1}
+case $LINUX in
+  6.1) LINUX_FROM='' ZFS=${TWINLOG_ZFS:-bookworm} ;;
+  6.12) LINUX_FROM=/bookworm-backports ZFS=${TWINLOG_ZFS:-backports} ;;
   *)
-    echo "${0##*/}: TWINLOG_ZFS is bookworm or backports, not \"$ZFS\"" >&2
+    echo "${0##*/}: TWINLOG_LINUX is 6.1 or 6.12, not \"$LINUX\"" >&2
+    exit 2
+    ;;
+esac
+case $LINUX:$ZFS in
+  6.1:bookworm | *:none) ZFS_FROM= ;;
+  *:backports) ZFS_FROM=/bookworm-backports ;;
+  *)
+    echo "${0##*/}: TWINLOG_ZFS is backports, none, or with Linux 6.1" \
+      "bookworm, not \"$ZFS\"" >&2
     exit 2
     ;;
 esac
@@ -27,8 +37,8 @@ configure_apt() {
   mkdir -p "$dir/lists" "$dir/cache" "$dir/debs"
   while read -r site release; do
     echo "deb $site $release main contrib"
-    if [ -n "$ZFS_FROM" ] && [ "$release" = bookworm ]; then
-      echo "deb $site ${ZFS_FROM#/} main contrib"
+    if [ -n "$LINUX_FROM$ZFS_FROM" ] && [ "$release" = bookworm ]; then
+      echo "deb $site bookworm-backports main contrib"
     fi
   done >"$dir/sources.list" < <(
     # shellcheck disable=SC2016  # these are apt's variables
@@ -47,8 +57,17 @@ END
 
 # newest_kernel DIR: such as 6.1.0-57-amd64.
 newest_kernel() {
-  own_apt "$1" apt-cache depends linux-image-amd64 |
-    sed -n 's/^ *Depends: linux-image-\(6\.1\..*\)$/\1/p' | head -n 1
+  own_apt "$1" apt-cache depends "linux-image-amd64$LINUX_FROM" |
+    sed -n "s/^ *Depends: linux-image-\(${LINUX/./\\.}\..*\)\$/\1/p" | head -n 1
+}
+
+# kernel_packages DIR: the kernel, and what compiles modules for it.
+kernel_packages() {
+  echo "linux-image-$KERNEL$LINUX_FROM"
+  [ "$ZFS" != none ] || return 0
+  echo "linux-headers-$KERNEL$LINUX_FROM"
+  own_apt "$1" apt-cache depends "linux-headers-$KERNEL$LINUX_FROM" |
+    sed -n "s,^ *Depends: \(linux-\(headers\|kbuild\)-.*\),\1$LINUX_FROM,p"
 }
 
 # zfs_packages DIR: the names of its libraries change with the version.
@@ -58,15 +77,15 @@ zfs_packages() {
     sed -n "s|^ *Depends: \(lib.*[0-9]linux\)\$|\1$ZFS_FROM|p"
 }
 
-# fetch DIR: into DIR/debs what tests/vm/packages lists, and OpenZFS; sets
-# KERNEL, and COMMON, the same without its flavour.
+# fetch DIR: into DIR/debs what tests/vm/packages lists, the kernel and
+# OpenZFS; sets KERNEL, and COMMON, the same without its flavour.
 fetch() {
   local dir=$1 names=()
   configure_apt "$dir" && own_apt "$dir" apt-get update -q || return
   KERNEL=$(newest_kernel "$dir")
-  [ -n "$KERNEL" ] || fail "Debian has no kernel 6.1 here"
+  [ -n "$KERNEL" ] || fail "Debian has no kernel $LINUX here"
   COMMON=${KERNEL%-*}
-  mapfile -t names < <(sed -e '/^#/d' -e '/^$/d' -e "s/KERNEL/$KERNEL/" \
-    -e "s/COMMON/$COMMON/" "$HERE/packages" && zfs_packages "$dir")
+  mapfile -t names < <(sed -e '/^#/d' -e '/^$/d' "$HERE/packages" &&
+    kernel_packages "$dir" && zfs_packages "$dir")
   (cd "$dir/debs" && own_apt "$dir" apt-get download -q "${names[@]}")
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The kernel of the machines: ZFS compiled for it, and the modules they use.
-# To be sourced; the caller sets -eu, HERE, and KERNEL and COMMON (fetch.sh).
+# To be sourced; the caller sets -eu, HERE, and what fetch.sh does.
 
 # compile_zfs UNPACKED WORK: from the packages in UNPACKED, in WORK; the modules
 # end up in UNPACKED. Neither headers nor sources are installed here.
@@ -8,7 +8,10 @@ compile_zfs() {
   local sources=$1/usr/src extra=$1/lib/modules/$KERNEL/extra
   local -x KCFLAGS=-g0 # what is stripped at the end need not be made
   # Debian's headers name each other by the path they would be installed at.
+  # Type information for the modules would need pahole.
   sed -i "s|/usr/src|$sources|" "$sources/linux-headers-$KERNEL/Makefile" &&
+    sed -i /CONFIG_DEBUG_INFO_BTF_MODULES/d \
+      "$sources/linux-headers-$KERNEL/include/config/auto.conf" &&
     mv "$sources"/zfs-* "$2/zfs" &&
     (cd "$2/zfs" && ./configure --with-config=kernel \
       --disable-dependency-tracking \
@@ -29,9 +32,12 @@ pack_modules() {
   while read -r name; do
     more=$(modprobe -d "$from" -S "$KERNEL" --show-depends "$name") || return
     list+=$more$'\n'
-  done < <(sed -e '/^#/d' -e '/^$/d' "$HERE/modules" && echo zfs)
+  done < <(sed -e '/^#/d' -e '/^$/d' "$HERE/modules"
+    [ "$ZFS" = none ] || echo zfs
+    [ "$LINUX" = 6.1 ] || echo ublk_drv)
   sed -n 's/^insmod \([^ ]*\).*/\1/p' <<<"$list" | sort -u |
     xargs cp -t "$out" &&
+    find "$out" -name '*.xz' -exec unxz {} + &&
     cp -t "$out" "$from/lib/modules/$KERNEL"/modules.{builtin{,.modinfo},order} &&
     depmod -b "$2" "$KERNEL"
 }

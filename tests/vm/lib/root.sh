@@ -7,7 +7,7 @@ LIBRARIES=/usr/lib/x86_64-linux-gnu
 # find_program UNPACKED NAME: its path, there or on this machine.
 find_program() {
   local dir
-  for dir in {,usr/}{sbin,bin}; do
+  for dir in {,usr/}{sbin,bin} lib/drbd; do
     if [ -f "$1/$dir/$2" ]; then
       echo "$1/$dir/$2"
       return
