@@ -26,7 +26,8 @@ const struct option_form option_table[OPTIONS] = {
     [OPTION_DISCONNECT] = {.name = "disconnect", .flag = true},
     [OPTION_FOR] = {.name = "for", .argument = "STATE"},
     [OPTION_TIMEOUT] = {.name = "timeout", .argument = "S"},
-    [OPTION_DEVICE] = {.name = "device", .argument = "/dev/nbdN"},
+    [OPTION_DEVICE] = {.name = "device", .argument = "DEVICE"},
+    [OPTION_DRIVER] = {.name = "driver", .argument = "DRIVER"},
     [OPTION_SOCKET] = {.name = "socket", .argument = "PATH"},
     [OPTION_RECONNECT] = {.name = "reconnect", .argument = "S"},
     [OPTION_FOREGROUND] = {.name = "foreground"},
@@ -183,7 +184,10 @@ const struct command command_table[] = {
         .run = command_attach,
         .options =
             {{OPTION_DEVICE,
-              .help = "the device to use (default: the first free device)"},
+              .help = "the device to use, /dev/nbdN or /dev/ublkbN (default: "
+                      "the first free device)"},
+             {OPTION_DRIVER, .help = "ublk, nbd, or auto (the default): ublk "
+                                     "where the kernel has it"},
              {OPTION_SOCKET,
               .help =
                   "the NBD socket (default: the node's built-in NBD server)"},

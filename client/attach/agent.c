@@ -2,7 +2,9 @@
 #include "attach/device.h"
 #include "attach/hold.h"
 #include "attach/kernel.h"
+#include "attach/ublk.h"
 #include "clock.h"
+#include "commands.h"
 #include "control.h"
 #include "facts.h"
 
@@ -29,7 +31,9 @@ enum link { LINK_UP, LINK_UNKNOWN, LINK_DOWN };
 /* What the loop keeps. */
 struct watch {
   struct agent *agent;
-  struct kernel kernel;
+  bool ublk;
+  struct kernel kernel; /* unless it is a ublk device */
+  pid_t stand_in;       /* fails the requests of a ublk device; or 0 */
   enum link link;
   bool noticed;   /* the kernel took the link for dead */
   bool late;      /* requests fail by now */
@@ -49,11 +53,11 @@ say (const struct agent *agent, const char *format, ...)
   vsnprintf (text, sizeof text, format, list);
   va_end (list);
   if (agent->foreground)
-    fprintf (stderr, "twinlog: %s: /dev/nbd%d: %s\n", agent->volume,
-             agent->content.index, text);
+    fprintf (stderr, "twinlog: %s: /dev/%s: %s\n", agent->volume,
+             device_word (agent->content.index).text, text);
   else
-    syslog (LOG_DAEMON | LOG_NOTICE, "%s: /dev/nbd%d: %s", agent->volume,
-            agent->content.index, text);
+    syslog (LOG_DAEMON | LOG_NOTICE, "%s: /dev/%s: %s", agent->volume,
+            device_word (agent->content.index).text, text);
 }
 
 /* ---- What is seen ---- */
@@ -122,6 +126,8 @@ wait_because (struct watch *watch, const char *why)
          "no connection for %u s: requests fail until there is one",
          watch->agent->reconnect);
   }
+  if (watch->late && watch->ublk && !watch->stand_in)
+    watch->stand_in = ublk_fail_requests (watch->agent->content.index);
 }
 
 static int
@@ -135,8 +141,7 @@ give_up (struct watch *watch, const char *why)
        "detach it",
        why);
   if (device_has (agent->content.index, agent->identifier) &&
-      kernel_disconnect (&watch->kernel, agent->content.index, error,
-                         sizeof error) != TL_DONE)
+      attach_disconnect (agent->content.index, error, sizeof error) != TL_DONE)
     say (agent, "%s", error);
   device_name_remove (agent->volume, agent->content.index);
   return TL_REFUSED;
@@ -214,6 +219,22 @@ may_have (struct watch *watch, const struct export *fresh, const char *socket,
   return ok;
 }
 
+/* Give the device the connection FD to the node with the status NODE. */
+static int
+give (struct watch *watch, const json_t *node, int fd, char *why, size_t size)
+{
+  const struct agent *agent = watch->agent;
+
+  if (!watch->ublk)
+    return kernel_reconfigure (&watch->kernel, agent->content.index, fd,
+                               agent->identifier, why, size);
+  stand_in_stop (watch->stand_in);
+  watch->stand_in = 0;
+  return ublk_reconnect (agent->content.index, fd,
+                         strcmp (command_word (node, "ublk"), "holding") == 0,
+                         why, size);
+}
+
 /* NODE is its status: it may have another socket than before. */
 static void
 connect_again (struct watch *watch, const json_t *node)
@@ -223,17 +244,22 @@ connect_again (struct watch *watch, const json_t *node)
   struct export fresh;
   bool own;
 
-  if (!watch->noticed && clock_milliseconds () - watch->since < KERNEL_NOTICES)
+  if (!watch->ublk && !watch->noticed &&
+      clock_milliseconds () - watch->since < KERNEL_NOTICES)
     return;
   own = control_nbd_socket (node, agent->socket, socket);
+  if (watch->ublk && (!own || !json_object_get (node, "ublk"))) {
+    wait_because (watch, "the node cannot serve a ublk device: it runs with "
+                         "nbd=off, or an older release");
+    return;
+  }
   if (export_open (&fresh, socket, own ? agent->control : NULL, agent->volume,
                    agent->handshake, false, why, sizeof why) != TL_DONE) {
     wait_because (watch, why);
     return;
   }
   if (!may_have (watch, &fresh, socket, why, sizeof why) ||
-      kernel_reconfigure (&watch->kernel, agent->content.index, fresh.fd,
-                          agent->identifier, why, sizeof why) != TL_DONE) {
+      give (watch, node, fresh.fd, why, sizeof why) != TL_DONE) {
     close (fresh.fd);
     wait_because (watch, why);
     return;
@@ -263,8 +289,9 @@ look (struct watch *watch)
     return -1;
   }
   if (watch->link == LINK_UNKNOWN &&
-      !rules_may_be_connected (node, control_process (agent->control) ==
-                                         agent->content.process))
+      (!rules_may_be_connected (node, control_process (agent->control) ==
+                                          agent->content.process) ||
+       (watch->ublk && strcmp (command_word (node, "ublk"), "serving") != 0)))
     link_ended (watch);
   /* An answer that came after the end may be that of the next process. */
   if (watch->link == LINK_UP && hung_up (agent->fd))
@@ -315,11 +342,15 @@ wait_for_news (struct watch *watch)
 {
   struct agent *agent = watch->agent;
   struct pollfd fds[2] = {
-      {.fd = kernel_events_fd (&watch->kernel), .events = POLLIN},
+      {.fd = watch->ublk ? -1 : kernel_events_fd (&watch->kernel),
+       .events = POLLIN},
       {.fd = agent->fd, .events = POLLRDHUP}};
 
   poll (fds, 2, watch->link == LINK_DOWN ? LOOK_DEAD : LOOK_CONNECTED);
-  if (kernel_link_dead (&watch->kernel, agent->content.index)) {
+  if (watch->ublk) {
+    if (watch->link == LINK_UNKNOWN && ublk_is_orphaned (agent->content.index))
+      link_ended (watch);
+  } else if (kernel_link_dead (&watch->kernel, agent->content.index)) {
     /* Of a socket that we have replaced already, or of ours: the kernel shuts
      * down what it takes for dead.
      */
@@ -336,6 +367,7 @@ int
 agent_run (struct agent *agent)
 {
   struct watch watch = {.agent = agent,
+                        .ublk = device_is_ublk (agent->content.index),
                         .link = agent->fd == -1 ? LINK_UNKNOWN : LINK_UP};
   char error[512];
   int status;
@@ -347,7 +379,8 @@ agent_run (struct agent *agent)
   if (!agent_protect ())
     say (agent, "warning: the system refused to protect the agent from memory "
                 "pressure: the device may stall when its connection ends");
-  status = kernel_open (&watch.kernel, true, error, sizeof error);
+  status = watch.ublk ? TL_DONE
+                      : kernel_open (&watch.kernel, true, error, sizeof error);
   if (status != TL_DONE) {
     say (agent, "%s", error);
     return status;
@@ -369,6 +402,7 @@ agent_run (struct agent *agent)
         status = look (&watch);
     }
   }
+  stand_in_stop (watch.stand_in);
   kernel_close (&watch.kernel);
   if (agent->fd != -1)
     close (agent->fd);

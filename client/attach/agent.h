@@ -27,6 +27,9 @@ struct agent {
  */
 int agent_run (struct agent *agent);
 
+/* detach.c: as kernel_disconnect, for a device of either kind. */
+int attach_disconnect (int index, char *error, size_t error_size);
+
 /* protect.c: shield this process from memory pressure; false if refused. */
 bool agent_protect (void);
 

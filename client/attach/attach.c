@@ -39,17 +39,45 @@ parse_reconnect (const char *text)
   return (unsigned)(time / TL_TYPED_SECOND);
 }
 
+enum driver
+attach_driver (const struct arguments *arguments)
+{
+  const char *device = arguments->value[OPTION_DEVICE];
+  const char *driver = arguments->value[OPTION_DRIVER];
+
+  if (driver && strcasecmp (driver, "nbd") == 0)
+    return DRIVER_NBD;
+  if (driver && strcasecmp (driver, "ublk") == 0)
+    return DRIVER_UBLK;
+  if (driver && strcasecmp (driver, "auto") != 0)
+    return DRIVER_UNKNOWN;
+  if (!device)
+    return DRIVER_AUTO;
+  return device_is_ublk (device_parse (device)) ? DRIVER_UBLK : DRIVER_NBD;
+}
+
 int
 attach_check_options (const struct arguments *arguments, char *error,
                       size_t error_size)
 {
   const char *device = arguments->value[OPTION_DEVICE];
   const char *reconnect = arguments->value[OPTION_RECONNECT];
+  const char *word = arguments->value[OPTION_DRIVER];
+  enum driver driver = attach_driver (arguments);
 
   if (device && device_parse (device) == DEVICE_NONE) {
-    snprintf (error, error_size, "--device %s: expected /dev/nbdN", device);
+    snprintf (error, error_size,
+              "--device %s: expected /dev/nbdN or /dev/ublkbN", device);
     return -1;
   }
+  if (driver == DRIVER_UNKNOWN)
+    return command_explain (-1, error, error_size,
+                            "--driver %s: expected auto, nbd or ublk", word);
+  if (device &&
+      device_is_ublk (device_parse (device)) != (driver == DRIVER_UBLK))
+    return command_explain (-1, error, error_size,
+                            "--device %s is not a device of --driver %s",
+                            device, word);
   if (reconnect && !parse_reconnect (reconnect)) {
     snprintf (error, error_size,
               "--reconnect %s: expected whole seconds from 1 to %d", reconnect,
@@ -67,30 +95,40 @@ show_attached (const char *volume, int index)
   char name[DEVICE_NAME_SIZE];
 
   device_name_path (volume, name);
-  printf ("%s is attached as /dev/nbd%d, %s\n", volume, index, name);
+  printf ("%s is attached as /dev/%s, %s\n", volume, device_word (index).text,
+          name);
   return command_written ();
+}
+
+static bool
+is_wanted (const struct attaching *a, int index)
+{
+  const char *device = a->arguments->value[OPTION_DEVICE];
+  enum driver driver = attach_driver (a->arguments);
+
+  return (!device || device_parse (device) == index) &&
+         driver != (device_is_ublk (index) ? DRIVER_NBD : DRIVER_UBLK);
 }
 
 /* Another process holds the lock: an agent, or one that is about to be. */
 static int
 attached_already (const struct attaching *a, const char *error)
 {
-  const char *device = a->arguments->value[OPTION_DEVICE];
   struct lock_content content;
 
   if (!lock_read (a->volume, &content) ||
       !device_has (content.index, a->identifier))
     return command_complain (TL_FAILED, "%s; try again in a moment", error);
-  if (device && device_parse (device) != content.index)
+  if (!is_wanted (a, content.index))
     return command_complain (
-        TL_REFUSED, "%s is attached as /dev/nbd%d already; detach it first",
-        a->volume, content.index);
+        TL_REFUSED, "%s is attached as /dev/%s already; detach it first",
+        a->volume, device_word (content.index).text);
   if (a->arguments->given[OPTION_FOREGROUND])
     return command_complain (
         TL_REFUSED,
-        "%s is attached as /dev/nbd%d already, and process %d is its agent: "
+        "%s is attached as /dev/%s already, and process %d is its agent: "
         "end that first, which leaves the device as it is",
-        a->volume, content.index, (int)content.pid);
+        a->volume, device_word (content.index).text, (int)content.pid);
   return show_attached (a->volume, content.index);
 }
 
@@ -119,17 +157,16 @@ set_times (struct attaching *a)
 static int
 adopt (struct attaching *a, int index)
 {
-  const char *device = a->arguments->value[OPTION_DEVICE];
   struct lock_content *content = &a->agent.content;
   struct rules_known known;
   char why[512] = "it was disconnected and stays until its last user has "
                   "closed it, or its agent left no word of it";
   enum rules_verdict verdict = RULES_LOST;
 
-  if (device && device_parse (device) != index)
+  if (!is_wanted (a, index))
     return command_complain (
-        TL_REFUSED, "%s is attached as /dev/nbd%d already; detach it first",
-        a->volume, index);
+        TL_REFUSED, "%s is attached as /dev/%s already; detach it first",
+        a->volume, device_word (index).text);
   if (device_has (index, a->identifier) && lock_read (a->volume, content) &&
       content->index == index) {
     if (rules_may_be_connected (a->node, control_process (a->control) ==
@@ -142,10 +179,10 @@ adopt (struct attaching *a, int index)
   if (verdict == RULES_LOST)
     return command_complain (
         TL_REFUSED,
-        "/dev/nbd%d is left from before and cannot go on: %s. "
+        "/dev/%s is left from before and cannot go on: %s. "
         "End what uses it and detach it: twinlog detach %s. If that is a pool, "
         "zpool export it; zpool remove of a dead log may hang",
-        index, why, a->volume);
+        device_word (index).text, why, a->volume);
   if (rules_learn (&known, a->node))
     content->known = known;
   a->agent.fd = -1;

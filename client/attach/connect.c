@@ -2,6 +2,7 @@
 #include "arguments.h"
 #include "attach/hold.h"
 #include "attach/kernel.h"
+#include "attach/ublk.h"
 #include "commands.h"
 
 #include "core/exit.h"
@@ -92,8 +93,79 @@ wait_until_alone (struct attaching *a)
 /* ---- The device ---- */
 
 static int
-connect_device (struct attaching *a, struct kernel *kernel,
-                const struct export *export, bool own)
+connect_nbd (struct attaching *a, const struct kernel_device *wanted, bool own)
+{
+  int *index = &a->agent.content.index;
+  struct kernel kernel;
+  char error[512];
+  int status = kernel_open (&kernel, false, error, sizeof error);
+
+  if (status == TL_DONE) {
+    status = kernel_connect (&kernel, wanted, index, error, sizeof error);
+    kernel_close (&kernel);
+  }
+  if (status != TL_DONE)
+    return command_complain (status, "%s", error);
+  if (!device_has (*index, a->identifier)) {
+    attach_disconnect (*index, error, sizeof error);
+    return command_complain (TL_FAILED, "the kernel does not keep the "
+                                        "identifier of a device: Linux 5.14 "
+                                        "or newer is needed");
+  }
+  /* RAM gains nothing from sorted requests. */
+  device_set (*index, "queue/scheduler", "none");
+  if (!device_set (*index, "queue/nr_requests",
+                   own ? REQUESTS_OWN : REQUESTS_NBDKIT))
+    command_complain (TL_DONE,
+                      "warning: cannot limit the requests of /dev/nbd%d: %m",
+                      *index);
+  if (hold_applies (a->node) && !own)
+    command_complain (TL_DONE,
+                      "warning: a takeover can lose writes of a pool whose log "
+                      "is on nbdkit's socket; attach it without --socket");
+  return TL_DONE;
+}
+
+/* Can the volume be a ublk device?  If not, WHY says so in a few words. */
+static bool
+has_ublk (const struct attaching *a, bool own, char *why, size_t size)
+{
+  if (!own)
+    return command_explain (false, why, size,
+                            "ublk needs the node's built-in NBD server");
+  if (!json_object_get (a->node, "ublk"))
+    return command_explain (false, why, size,
+                            "the node runs a release without ublk");
+  return ublk_probe (why, size) == TL_DONE;
+}
+
+/* An exit status, or -1: NBD is to be used. */
+static int
+connect_ublk (struct attaching *a, const struct kernel_device *wanted,
+              const struct export *export, bool own)
+{
+  enum driver driver = attach_driver (a->arguments);
+  struct pollfd end = {.fd = export->fd, .events = POLLIN};
+  char error[512];
+  int status;
+
+  if (driver == DRIVER_NBD)
+    return -1;
+  if (!has_ublk (a, own, error, sizeof error))
+    return driver == DRIVER_AUTO
+               ? -1
+               : command_complain (TL_FAILED, "%s; use --driver nbd", error);
+  status = ublk_connect (wanted, export->looked ? a->agent.handshake : 0,
+                         &a->agent.content.index, error, sizeof error);
+  if (status == TL_DONE)
+    return TL_DONE;
+  if (driver == DRIVER_UBLK || poll (&end, 1, 0) != 0)
+    return command_complain (status, "%s", error);
+  return command_complain (-1, "warning: %s; using NBD", error);
+}
+
+static int
+connect_device (struct attaching *a, const struct export *export, bool own)
 {
   const char *device = a->arguments->value[OPTION_DEVICE];
   const struct kernel_device wanted = {.index = device ? device_parse (device)
@@ -105,33 +177,18 @@ connect_device (struct attaching *a, struct kernel *kernel,
                                        .request_timeout = a->timeout,
                                        .reconnect = a->agent.reconnect,
                                        .identifier = a->identifier};
-  char error[512];
-  int index, status;
+  int status = connect_ublk (a, &wanted, export, own);
 
-  status = kernel_connect (kernel, &wanted, &index, error, sizeof error);
+  if (status == -1)
+    status = connect_nbd (a, &wanted, own);
   if (status != TL_DONE)
-    return command_complain (status, "%s", error);
-  if (!device_has (index, a->identifier)) {
-    kernel_disconnect (kernel, index, error, sizeof error);
-    return command_complain (TL_FAILED, "the kernel does not keep the "
-                                        "identifier of a device: Linux 5.14 "
-                                        "or newer is needed");
-  }
-  if (!device_set (index, "queue/nr_requests",
-                   own ? REQUESTS_OWN : REQUESTS_NBDKIT))
-    command_complain (
-        TL_DONE, "warning: cannot limit the requests of /dev/nbd%d: %m", index);
-  if (hold_applies (a->node) && !own)
-    command_complain (TL_DONE,
-                      "warning: a takeover can lose writes of a pool whose log "
-                      "is on nbdkit's socket; attach it without --socket");
+    return status;
   if (!export->looked)
     command_complain (TL_DONE,
                       "warning: %s cannot be read now; if it is a log with "
                       "ashift=9, attach it again before you import the pool",
                       a->volume);
   a->agent.fd = export->fd;
-  a->agent.content.index = index;
   a->agent.content.flags = export->flags;
   return TL_DONE;
 }
@@ -175,28 +232,21 @@ open_export (struct attaching *a, struct export *export, bool *own)
 int
 attach_connect (struct attaching *a)
 {
-  struct kernel kernel;
   struct export export;
-  char error[512];
   bool own;
   int status;
 
   status = check_primary (a);
-  if (status != TL_DONE)
-    return status;
-  status = kernel_open (&kernel, false, error, sizeof error);
-  if (status != TL_DONE)
-    return command_complain (status, "%s", error);
-  status = wait_until_alone (a);
+  if (status == TL_DONE)
+    status = wait_until_alone (a);
   if (status == TL_DONE)
     status = wait_until_readable (a);
   if (status == TL_DONE)
     status = open_export (a, &export, &own);
   if (status == TL_DONE) {
-    status = connect_device (a, &kernel, &export, own);
+    status = connect_device (a, &export, own);
     if (status != TL_DONE)
       close (export.fd);
   }
-  kernel_close (&kernel);
   return status;
 }

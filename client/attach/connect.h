@@ -22,6 +22,11 @@ struct attaching {
   struct agent agent;
 };
 
+enum driver { DRIVER_AUTO, DRIVER_NBD, DRIVER_UBLK, DRIVER_UNKNOWN };
+
+/* The one that --driver or --device asks for. */
+enum driver attach_driver (const struct arguments *arguments);
+
 /* Connect the volume to the kernel, if the node is primary and nobody else is
  * attached to it; fills the agent's descriptor and what is known.  An exit
  * status; where not 0 it was said why.

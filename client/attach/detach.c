@@ -1,8 +1,10 @@
 #include "arguments.h"
+#include "attach/agent.h"
 #include "attach/attach.h"
 #include "attach/device.h"
 #include "attach/kernel.h"
 #include "attach/lock.h"
+#include "attach/ublk.h"
 #include "commands.h"
 
 #include "core/exit.h"
@@ -55,33 +57,45 @@ find (const struct arguments *arguments, int *index, char *volume, size_t size)
   return TL_DONE;
 }
 
+int
+attach_disconnect (int index, char *error, size_t error_size)
+{
+  struct kernel kernel;
+  int status;
+
+  if (device_is_ublk (index))
+    return ublk_disconnect (index, error, error_size);
+  status = kernel_open (&kernel, false, error, error_size);
+  if (status == TL_DONE) {
+    status = kernel_disconnect (&kernel, index, error, error_size);
+    kernel_close (&kernel);
+  }
+  return status;
+}
+
 /* The device is dead at once, and with its name and what the agent knew nobody
  * takes it for attached; it is gone once its last user has closed it.
  */
 static int
 disconnect (const char *volume, int index, struct lock *lock)
 {
-  struct kernel kernel;
   char error[512];
-  int status;
+  int status = attach_disconnect (index, error, sizeof error);
 
-  status = kernel_open (&kernel, false, error, sizeof error);
-  if (status == TL_DONE) {
-    status = kernel_disconnect (&kernel, index, error, sizeof error);
-    kernel_close (&kernel);
-  }
-  if (status != TL_DONE)
+  if (status != TL_DONE && status != TL_TIMED_OUT)
     return command_complain (status, "%s", error);
   if (!lock_forget (lock))
     command_complain (TL_DONE, "warning: cannot empty %s: %m", lock->path);
   device_name_remove (volume, index);
+  if (status == TL_TIMED_OUT)
+    return command_complain (status, "%s", error);
   for (int waited = 0; device_is_of (index, volume); waited += INTERVAL) {
     if (waited >= WAIT)
       return command_complain (
           TL_TIMED_OUT,
-          "/dev/nbd%d is disconnected and fails every request, "
+          "/dev/%s is disconnected and fails every request, "
           "but stays until its last user has closed it",
-          index);
+          device_word (index).text);
     poll (NULL, 0, INTERVAL);
   }
   device_name_remove (volume, index); /* udev hears of it now */
@@ -118,10 +132,10 @@ command_detach (const struct arguments *arguments)
       device_in_use (index, who, sizeof who))
     return command_complain (
         TL_REFUSED,
-        "/dev/nbd%d is in use: %s. End that first: umount, zpool "
+        "/dev/%s is in use: %s. End that first: umount, zpool "
         "export or zpool remove; --disconnect fails its requests, and then "
         "zpool remove may hang",
-        index, who);
+        device_word (index).text, who);
   /* Its agent would connect the device again. */
   status = lock_take_over (&lock, volume, index, error, sizeof error);
   if (status != TL_DONE)

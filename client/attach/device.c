@@ -1,4 +1,5 @@
 #include "attach/device.h"
+#include "attach/ublk.h"
 
 #include "core/view.h"
 
@@ -20,28 +21,45 @@ int
 device_parse (const char *name)
 {
   unsigned long index;
+  bool ublk;
   char *end;
 
   if (strncmp (name, "/dev/", 5) == 0)
     name += 5;
-  if (strncmp (name, "nbd", 3) != 0 || name[3] < '0' || name[3] > '9')
+  ublk = strncmp (name, "ublkb", 5) == 0;
+  if (!ublk && strncmp (name, "nbd", 3) != 0)
+    return DEVICE_NONE;
+  name += ublk ? 5 : 3;
+  if (*name < '0' || *name > '9')
     return DEVICE_NONE;
   errno = 0;
-  index = strtoul (name + 3, &end, 10);
-  return errno || *end || index > INDEX_MOST ? DEVICE_NONE : (int)index;
+  index = strtoul (name, &end, 10);
+  if (errno || *end || index > INDEX_MOST)
+    return DEVICE_NONE;
+  return ublk ? device_ublk ((uint32_t)index) : (int)index;
+}
+
+struct device_word
+device_word (int index)
+{
+  struct device_word word;
+
+  snprintf (word.text, sizeof word.text, "%s%u",
+            device_is_ublk (index) ? "ublkb" : "nbd", device_number (index));
+  return word;
 }
 
 /* ---- sysfs ---- */
 
-/* The first line of a file of the device; false: there is none. */
-static bool
-read_line (int index, const char *name, char *text, size_t size)
+bool
+device_get (int index, const char *file, char *text, size_t size)
 {
   char path[PATH_MAX];
   ssize_t n;
   int fd;
 
-  snprintf (path, sizeof path, BLOCK_DIRECTORY "/nbd%d/%s", index, name);
+  snprintf (path, sizeof path, BLOCK_DIRECTORY "/%s/%s",
+            device_word (index).text, file);
   fd = open (path, O_RDONLY | O_CLOEXEC);
   if (fd == -1)
     return false;
@@ -61,7 +79,8 @@ device_set (int index, const char *file, const char *text)
   int fd, error;
   bool ok;
 
-  snprintf (path, sizeof path, BLOCK_DIRECTORY "/nbd%d/%s", index, file);
+  snprintf (path, sizeof path, BLOCK_DIRECTORY "/%s/%s",
+            device_word (index).text, file);
   fd = open (path, O_WRONLY | O_CLOEXEC);
   if (fd == -1)
     return false;
@@ -77,7 +96,7 @@ device_size (int index)
 {
   char text[32];
 
-  return read_line (index, "size", text, sizeof text)
+  return device_get (index, "size", text, sizeof text)
              ? strtoull (text, NULL, 10) * 512
              : 0;
 }
@@ -90,13 +109,25 @@ device_identifier (const char *uuid, const char *volume, char *text)
   snprintf (text, DEVICE_IDENTIFIER_SIZE, MARK " %s %s", uuid, volume);
 }
 
+static bool
+read_identifier (int index, char text[DEVICE_IDENTIFIER_SIZE])
+{
+  char sequence[32];
+  bool started;
+
+  if (!device_is_ublk (index))
+    return device_get (index, "backend", text, DEVICE_IDENTIFIER_SIZE);
+  started = device_get (index, "diskseq", sequence, sizeof sequence);
+  return ublk_record_read (device_number (index), started ? sequence : NULL,
+                           text, DEVICE_IDENTIFIER_SIZE);
+}
+
 bool
 device_has (int index, const char *identifier)
 {
   char text[DEVICE_IDENTIFIER_SIZE];
 
-  return read_line (index, "backend", text, sizeof text) &&
-         strcmp (text, identifier) == 0;
+  return read_identifier (index, text) && strcmp (text, identifier) == 0;
 }
 
 bool
@@ -105,7 +136,7 @@ device_volume (int index, char *volume, size_t size)
   char text[DEVICE_IDENTIFIER_SIZE];
   const char *last;
 
-  if (!read_line (index, "backend", text, sizeof text) ||
+  if (!read_identifier (index, text) ||
       strncmp (text, MARK " ", strlen (MARK " ")) != 0)
     return false;
   last = strrchr (text, ' ') + 1;
@@ -121,23 +152,38 @@ device_is_of (int index, const char *volume)
   return device_volume (index, name, sizeof name) && strcmp (name, volume) == 0;
 }
 
+struct search {
+  const char *volume;
+  int found;
+};
+
+static void
+consider (int index, void *opaque)
+{
+  struct search *search = opaque;
+
+  if (index != search->found && device_is_of (index, search->volume))
+    search->found = search->found == DEVICE_NONE ? index : DEVICE_SEVERAL;
+}
+
+/* A ublk device leaves sysfs before its last user has closed it. */
 int
 device_find (const char *volume)
 {
   DIR *directory = opendir (BLOCK_DIRECTORY);
+  struct search search = {volume, DEVICE_NONE};
   const struct dirent *entry;
-  int found = DEVICE_NONE;
 
-  if (!directory)
-    return DEVICE_NONE;
-  while ((entry = readdir (directory))) {
+  while (directory && (entry = readdir (directory))) {
     int index = device_parse (entry->d_name);
 
-    if (index != DEVICE_NONE && device_is_of (index, volume))
-      found = found == DEVICE_NONE ? index : DEVICE_SEVERAL;
+    if (index != DEVICE_NONE && !device_is_ublk (index))
+      consider (index, &search);
   }
-  closedir (directory);
-  return found;
+  if (directory)
+    closedir (directory);
+  ublk_record_each (consider, &search);
+  return search.found;
 }
 
 /* ---- Who uses it ---- */
@@ -150,7 +196,7 @@ is_device (const char *path, int index)
   ssize_t n = readlink (path, link, sizeof link - 1);
   size_t length;
 
-  snprintf (name, sizeof name, "/dev/nbd%d", index);
+  snprintf (name, sizeof name, "/dev/%s", device_word (index).text);
   length = strlen (name);
   if (n <= 0)
     return false;
@@ -231,7 +277,7 @@ device_in_use (int index, char *who, size_t size)
 
   if (find_process (index, who, size))
     return true;
-  snprintf (path, sizeof path, "/dev/nbd%d", index);
+  snprintf (path, sizeof path, "/dev/%s", device_word (index).text);
   fd = open (path, O_RDONLY | O_EXCL | O_CLOEXEC | O_NONBLOCK);
   if (fd == -1 && errno == EBUSY) {
     snprintf (who, size,

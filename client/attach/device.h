@@ -1,4 +1,6 @@
-/* The kernel's nbd devices, as sysfs and /proc show them.  One thread. */
+/* The kernel's nbd and ublk devices, as sysfs and /proc show them.  An index
+ * names one device of either kind.  One thread.
+ */
 #ifndef ATTACH_DEVICE_H
 #define ATTACH_DEVICE_H
 
@@ -10,8 +12,35 @@
 #define DEVICE_SEVERAL (-2)
 #define DEVICE_IDENTIFIER_SIZE 128
 
-/* N of «/dev/nbdN» or «nbdN», DEVICE_NONE: it is not that. */
+#define DEVICE_UBLK (1 << 24) /* in an index; that of /dev/nbdN is N */
+
+static inline bool
+device_is_ublk (int index)
+{
+  return index >= DEVICE_UBLK;
+}
+
+/* The index of /dev/ublkbNUMBER, and back. */
+static inline int
+device_ublk (uint32_t number)
+{
+  return DEVICE_UBLK + (int)number;
+}
+
+static inline uint32_t
+device_number (int index)
+{
+  return (uint32_t)index % DEVICE_UBLK;
+}
+
+/* The index of nbdN or ublkbN, with or without /dev/; or DEVICE_NONE. */
 int device_parse (const char *name);
+
+/* The kernel's name of it, without /dev/. */
+struct device_word {
+  char text[24];
+};
+struct device_word device_word (int index);
 
 /* What the kernel keeps with a device of ours: which volume it is. */
 void device_identifier (const char *uuid, const char *volume, char *text);
@@ -31,6 +60,11 @@ uint64_t device_size (int index);
 
 /* Who uses the device or a partition of it?  False: nobody. */
 bool device_in_use (int index, char *who, size_t size);
+
+/* The first line of a file of the device's directory in sysfs; false: there is
+ * none.
+ */
+bool device_get (int index, const char *file, char *text, size_t size);
 
 /* Write TEXT into a file of the device's directory in sysfs; false with errno
  * set.

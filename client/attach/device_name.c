@@ -1,5 +1,7 @@
 #include "attach/device.h"
+#include "attach/ublk.h"
 
+#include <glob.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdio.h>
@@ -22,7 +24,7 @@ device_name_path (const char *volume, char *path)
 static bool
 leads_to (const char *path, int index)
 {
-  char target[PATH_MAX], device[32];
+  char target[PATH_MAX];
   ssize_t n = readlink (path, target, sizeof target - 1);
   const char *base;
 
@@ -30,8 +32,7 @@ leads_to (const char *path, int index)
     return false;
   target[n] = '\0';
   base = strrchr (target, '/');
-  snprintf (device, sizeof device, "nbd%d", index);
-  return strcmp (base ? base + 1 : target, device) == 0;
+  return strcmp (base ? base + 1 : target, device_word (index).text) == 0;
 }
 
 static bool
@@ -47,6 +48,24 @@ udev_makes (const char *path, int index)
   return false;
 }
 
+/* Have udev look at the device and its partitions again. */
+static void
+announce (int index)
+{
+  const struct device_word word = device_word (index);
+  char pattern[96];
+  glob_t files = {0};
+  int prefix = snprintf (pattern, sizeof pattern, "/sys/block/%s/", word.text);
+
+  device_set (index, "uevent", "change");
+  snprintf (pattern + prefix, sizeof pattern - (size_t)prefix, "%sp*/uevent",
+            word.text);
+  glob (pattern, 0, NULL, &files);
+  for (size_t i = 0; i < files.gl_pathc; i++)
+    device_set (index, files.gl_pathv[i] + prefix, "change");
+  globfree (&files);
+}
+
 /* The event of the connection came before the kernel had the identifier that
  * the rule looks at: hence another one.
  */
@@ -56,12 +75,12 @@ device_name_make (const char *volume, int index)
   char path[DEVICE_NAME_SIZE], fresh[DEVICE_NAME_SIZE + 32], target[32];
 
   device_name_path (volume, path);
-  device_set (index, "uevent", "change");
+  announce (index);
   if (udev_makes (path, index))
     return true;
   mkdir ("/dev/disk", 0755);
   mkdir (DIRECTORY, 0755);
-  snprintf (target, sizeof target, "../../nbd%d", index);
+  snprintf (target, sizeof target, "../../%s", device_word (index).text);
   snprintf (fresh, sizeof fresh, "%s.%d", path, (int)getpid ());
   unlink (fresh);
   if (symlink (target, fresh) == -1)
@@ -83,4 +102,6 @@ device_name_remove (const char *volume, int index)
     device_set (index, "uevent", "change");
   if (leads_to (path, index))
     unlink (path);
+  if (device_is_ublk (index))
+    ublk_record_tidy ();
 }

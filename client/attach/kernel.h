@@ -83,4 +83,20 @@ int export_open (struct export *export, const char *path, const char *control,
                  const char *name, unsigned timeout, bool look, char *error,
                  size_t error_size);
 
+/* ---- A request of our own on that connection: export_ask.c ---- */
+
+struct export_request {
+  uint16_t type;
+  uint32_t length;
+  uint64_t cookie, offset;
+  unsigned char *data; /* gets the LENGTH bytes of the reply; NULL: has none */
+  int passed;          /* a descriptor that goes with it, or -1 */
+};
+
+/* Send REQUEST on FD, and wait while the reply pauses for less than TIMEOUT
+ * milliseconds, as in poll(2).  The server's error, 0, or -1: the connection is
+ * of no more use.
+ */
+int export_ask (int fd, const struct export_request *request, int timeout);
+
 #endif

@@ -121,10 +121,10 @@ lock_write (struct lock *lock, const struct lock_content *content)
 
   length = snprintf (
       text, sizeof text,
-      "%d\nnbd%d\n%" PRIu64 "\n%s %s %lld\n%lld %s %lld\n%" PRId64 "\n",
-      (int)content->pid, content->index, content->flags, known->uuid,
-      known->node, (long long)known->size, (long long)known->view, known->id,
-      (long long)known->promotions, content->process);
+      "%d\n%s\n%" PRIu64 "\n%s %s %lld\n%lld %s %lld\n%" PRId64 "\n",
+      (int)content->pid, device_word (content->index).text, content->flags,
+      known->uuid, known->node, (long long)known->size, (long long)known->view,
+      known->id, (long long)known->promotions, content->process);
   return pwrite (lock->fd, text, (size_t)length, 0) == length &&
          ftruncate (lock->fd, length) == 0;
 }
@@ -141,6 +141,7 @@ lock_read (const char *volume, struct lock_content *content)
   struct rules_known *known = &content->known;
   long long size, view, promotions;
   char path[256], why[TL_WHY];
+  struct device_word device;
   FILE *file;
   int pid, n;
 
@@ -149,8 +150,8 @@ lock_read (const char *volume, struct lock_content *content)
   if (!file)
     return false;
   n = fscanf (file,
-              "%d nbd%d %" SCNu64 " %36s %63s %lld %lld %16s %lld %" SCNd64,
-              &pid, &content->index, &content->flags, known->uuid, known->node,
+              "%d %23s %" SCNu64 " %36s %63s %lld %lld %16s %lld %" SCNd64,
+              &pid, device.text, &content->flags, known->uuid, known->node,
               &size, &view, known->id, &promotions, &content->process);
   fclose (file);
   /* Earlier agents did not know of the process. */
@@ -158,6 +159,7 @@ lock_read (const char *volume, struct lock_content *content)
     content->process = 0;
   else if (n != 10)
     return false;
+  content->index = device_parse (device.text);
   if (pid <= 0 || content->index < 0)
     return false;
   content->pid = pid;

@@ -195,8 +195,9 @@ block_is_claimed (struct block block)
 bool
 block_is_unsafe (struct block block) /* NOLINT(*-no-recursion) */
 {
-  bool unsafe = begins (block.name, "nbd") || begins (block.name, "zd") ||
-                begins (block.name, "sr") || begins (block.name, "fd");
+  bool unsafe = begins (block.name, "nbd") || begins (block.name, "ublkb") ||
+                begins (block.name, "zd") || begins (block.name, "sr") ||
+                begins (block.name, "fd");
   struct blocks slaves = block_list (block, "slaves");
 
   for (unsigned i = 0; i < slaves.n && !unsafe; i++)

@@ -108,7 +108,8 @@ is_volume (const char *path)
   const char *base = strrchr (path, '/');
 
   return base && (strncmp (base, "/twinlog-", strlen ("/twinlog-")) == 0 ||
-                  strncmp (path, "/dev/nbd", strlen ("/dev/nbd")) == 0);
+                  strncmp (path, "/dev/nbd", strlen ("/dev/nbd")) == 0 ||
+                  strncmp (path, "/dev/ublkb", strlen ("/dev/ublkb")) == 0);
 }
 
 /* The vdev whose pairs have DEPTH.  Its leaves are part of CHILD, unless it is

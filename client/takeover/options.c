@@ -44,7 +44,7 @@ static const struct form {
     {"--pool", "POOL", FAILOVER | MOVE, POOL, 0,
      "a pool to serve; may be repeated"},
     {"--device", "DEVICE", FAILOVER | MOVE, TEXT, AT (device),
-     "the NBD device (default: the first free /dev/nbdN)"},
+     "/dev/nbdN or /dev/ublkbN (default: the first free device)"},
     {"--socket", "PATH", FAILOVER | MOVE, TEXT, AT (socket),
      "NBD socket of the node"},
     {"--dry-run", "", ALL, FLAG, AT (dry_run),

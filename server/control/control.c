@@ -97,6 +97,7 @@ send_status (struct tl_control_client *client, bool histograms)
   more.listen = listen;
   more.peer = peer;
   more.connected = connected;
+  more.ublk = tl_ublk_state (node);
   more.arbiter_failure = node->arbiter.asked ? node->arbiter.failure : NULL;
   tl_lock (node);
   more.now = tl_now ();

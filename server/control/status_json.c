@@ -364,6 +364,7 @@ tl_status_json (const struct tl_status *status,
   json_object_set_new (node, "clients", json_integer (more->clients));
   json_object_set_new (node, "nbd-socket",
                        more->nbd ? tl_json_string (more->nbd) : json_null ());
+  json_object_set_new (node, "ublk", json_string (more->ublk ?: "none"));
   json_object_set_new (node, "resident-bytes",
                        json_integer ((json_int_t)more->resident));
   json_object_set_new (node, "counters", counters_json (status, more));

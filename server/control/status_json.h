@@ -19,6 +19,7 @@ struct tl_status_more {
   unsigned paths;            /* to the peer that work */
   const char *listen, *peer; /* addresses, as the parameters */
   const char *nbd;           /* path of the node's own NBD socket, or NULL */
+  const char *ublk;          /* the state of its ublk device */
   const char *connected;     /* the one of peer that is connected, or "" */
   bool compress;             /* in use with the peer */
   uint64_t compressed_from, compressed_to; /* bytes */

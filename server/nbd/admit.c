@@ -16,7 +16,8 @@ tl_nbd_half_closed (const struct tl_nbd_client *client)
 {
   struct pollfd end = {.fd = client->fd, .events = POLLRDHUP};
 
-  return client->phase == TL_NBD_SERVED && poll (&end, 1, 0) == 1;
+  return client->phase == TL_NBD_SERVED && !client->ublk &&
+         poll (&end, 1, 0) == 1;
 }
 
 bool

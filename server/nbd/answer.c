@@ -82,7 +82,7 @@ tl_nbd_answer (struct tl_nbd_request *request)
   if (client->handshake.structured &&
       (reads || request->type == TL_NBD_CMD_BLOCK_STATUS))
     structured (request);
-  else
+  else if (!client->ublk)
     simple (request);
   tl_nbd_add (&client->answers, request);
 }

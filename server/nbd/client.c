@@ -31,6 +31,10 @@ tl_nbd_let_go (struct tl_nbd_client *client)
   if (nbd->clients == client)
     nbd->clients = client->next == client ? NULL : client->next;
   nbd->n_clients--;
+  if (client->ublk)
+    tl_ublk_let_go (client->ublk);
+  if (client->passed != -1)
+    close (client->passed);
   close (client->fd);
   free (client->input);
   free (client);
@@ -87,7 +91,7 @@ static bool
 may_read (const struct tl_nbd_client *client)
 {
   return (client->phase == TL_NBD_SHAKES && !client->handshake.out_length) ||
-         (client->phase == TL_NBD_SERVED &&
+         (client->phase == TL_NBD_SERVED && !client->ublk &&
           (client->filling || tl_nbd_has_room (client)));
 }
 
@@ -144,7 +148,10 @@ tl_nbd_serve (struct tl_nbd_client *client)
     return;
   if (client->phase == TL_NBD_SHAKES && !tl_nbd_negotiate (client))
     hang_up (client);
-  tl_nbd_send (client);
+  if (client->ublk)
+    tl_ublk_send (client->ublk);
+  else
+    tl_nbd_send (client);
   /* There may be room now for what it had sent already. */
   if (client->phase == TL_NBD_SERVED && !tl_nbd_parse (client))
     hang_up (client);
@@ -178,6 +185,7 @@ tl_nbd_take_in (struct tl_node *node, int fd)
   client->poll.data = client;
   client->node = node;
   client->fd = fd;
+  client->passed = -1;
   client->ready.end = &client->ready.first;
   client->zeroes.end = &client->zeroes.first;
   client->resumed.end = &client->resumed.first;

@@ -80,7 +80,9 @@ struct tl_nbd_client {
   bool refused;            /* the log has told of it */
   struct tl_client client; /* once it was let in */
   bool admitted;
-  bool deaf; /* it takes no answers any more */
+  bool deaf;            /* it takes no answers any more */
+  int passed;           /* a descriptor that came on the socket, or -1 */
+  struct tl_ublk *ublk; /* its requests come from there; or NULL */
 
   /* input.c */
   unsigned char *input; /* TL_NBD_INPUT bytes */
@@ -201,6 +203,32 @@ bool tl_nbd_parse (struct tl_nbd_client *client);
 
 /* Is there room for more of its requests? */
 bool tl_nbd_has_room (const struct tl_nbd_client *client);
+
+/* Check REQUEST, unless it has an error, and make its call.  It has all but its
+ * LENGTH and, if it is a write, its payload.
+ */
+void tl_nbd_prepare (struct tl_nbd_request *request, uint32_t length);
+
+/* It is complete: have it carried out, or answer at once. */
+void tl_nbd_enter (struct tl_nbd_request *request);
+
+/* ---- ublk.c ---- */
+
+/* Carry out and answer a TL_NBD_CMD_UBLK of this LENGTH. */
+void tl_ublk_offered (struct tl_nbd_request *request, uint32_t length);
+
+/* Have requests come to UBLK, a struct tl_ublk?  Then take them. */
+bool tl_ublk_has_come (void *ublk);
+void tl_ublk_come (struct tl_ublk *ublk);
+
+/* Give the kernel the answers of its client. */
+void tl_ublk_send (struct tl_ublk *ublk);
+
+/* Its client is freed. */
+void tl_ublk_let_go (struct tl_ublk *ublk);
+
+/* Stop serving the node's device, if it has one. */
+void tl_ublk_end (struct tl_node *node);
 
 /* ---- extents.c ---- */
 

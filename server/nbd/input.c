@@ -132,9 +132,22 @@ is_question (uint16_t type)
   return type == TL_NBD_CMD_READ || type == TL_NBD_CMD_BLOCK_STATUS;
 }
 
-/* It is complete: have it carried out, or answer at once. */
-static void
-finish (struct tl_nbd_request *request)
+void
+tl_nbd_prepare (struct tl_nbd_request *request, uint32_t length)
+{
+  struct tl_nbd_client *client = request->client;
+
+  request->began = client->asked = tl_now ();
+  if (length < TL_NBD_PIECE)
+    client->asked_little = request->began;
+  if (!request->error)
+    request->error = check (request, request->offset, length);
+  if (!request->error) /* one that is refused may have no data */
+    set_up (request, request->offset, length);
+}
+
+void
+tl_nbd_enter (struct tl_nbd_request *request)
 {
   struct tl_nbd_client *client = request->client;
 
@@ -175,20 +188,20 @@ take (struct tl_nbd_client *client)
   }
   if (!request)
     return false;
-  request->began = client->asked = tl_now ();
-  if (length < TL_NBD_PIECE)
-    client->asked_little = request->began;
   request->cookie = cookie;
   request->type = type;
   request->flags = flags;
   request->offset = offset;
-  request->error = error ? error : check (request, offset, length);
-  if (!request->error) /* one that is refused may have no data */
-    set_up (request, offset, length);
+  request->error = error;
+  if (type == TL_NBD_CMD_UBLK) {
+    tl_ublk_offered (request, length);
+    return true;
+  }
+  tl_nbd_prepare (request, length);
   client->large =
       type == TL_NBD_CMD_WRITE && length >= LARGE && !request->error;
   if (type != TL_NBD_CMD_WRITE || !length)
-    finish (request);
+    tl_nbd_enter (request);
   else {
     client->filling = request;
     client->missing = length;
@@ -212,7 +225,7 @@ arrived (struct tl_nbd_client *client, size_t n)
   if (client->missing)
     return;
   client->filling = NULL;
-  finish (request);
+  tl_nbd_enter (request);
 }
 
 /* Move the buffered part of a payload to its place; drop it if the write is
@@ -253,6 +266,28 @@ tl_nbd_parse (struct tl_nbd_client *client)
   return true;
 }
 
+/* As readv(2).  The kernel closes the descriptors for which there is no room.
+ */
+static ssize_t
+receive (struct tl_nbd_client *client, struct iovec *into, int n_into)
+{
+  union {
+    struct cmsghdr header;
+    char bytes[CMSG_SPACE (sizeof (int))];
+  } control;
+  struct msghdr message = {
+      .msg_iov = into, .msg_iovlen = (size_t)n_into, .msg_control = &control};
+  ssize_t n;
+
+  if (client->passed == -1)
+    message.msg_controllen = CMSG_LEN (sizeof (int));
+  n = recvmsg (client->fd, &message, MSG_CMSG_CLOEXEC);
+  if (n > 0 && message.msg_controllen >= CMSG_LEN (sizeof (int)) &&
+      control.header.cmsg_type == SCM_RIGHTS)
+    memcpy (&client->passed, CMSG_DATA (&control.header), sizeof (int));
+  return n;
+}
+
 bool
 tl_nbd_read (struct tl_nbd_client *client)
 {
@@ -278,7 +313,7 @@ tl_nbd_read (struct tl_nbd_client *client)
   }
   if (!n_into)
     return true;
-  n = readv (client->fd, into, n_into);
+  n = receive (client, into, n_into);
   if (n == 0)
     return false;
   if (n == -1)

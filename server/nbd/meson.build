@@ -9,4 +9,6 @@ rooms += files(
   'schedule.c',
   'server.c',
   'stall.c',
+  'ublk.c',
+  'ublk_queue.c',
 )

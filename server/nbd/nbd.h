@@ -5,8 +5,8 @@
  * server.c has the turns of the loop, and client.c the connections.  admit.c
  * runs the handshake that handshake.c defines; input.c reads requests,
  * schedule.c has them carried out, and answer.c answers them.  stall.c
- * disconnects clients that stall.  All of it runs on the loop, save
- * tl_nbd_ended.
+ * disconnects clients that stall.  ublk.c takes a client's requests from a ublk
+ * device instead of its socket.  All of it runs on the loop, save tl_nbd_ended.
  *
  * It may call what the rooms share (node/shared.h), which also tells what
  * (lock) and (loop) mean.
@@ -24,6 +24,7 @@ struct tl_call;
 struct tl_nbd_client;
 struct tl_nbd_request;
 struct tl_node;
+struct tl_ublk;
 
 /* What freed requests leave for the next ones, by size: 4 KiB to 16 MiB. */
 #define TL_NBD_SIZES 13
@@ -43,11 +44,12 @@ struct tl_nbd {
   struct tl_busy busy;
   struct tl_nbd_client *clients; /* a ring: the one whose turn it is */
   unsigned n_clients;
-  uint64_t accepted;  /* connections so far */
-  unsigned under_way; /* requests that have begun, and not ended */
-  uint64_t slice_end; /* time after which no piece begins in this iteration of
-                       * the loop; 0: none has begun yet */
-  bool postponed;     /* pieces may be waiting for the next iteration */
+  struct tl_ublk *ublk; /* or NULL */
+  uint64_t accepted;    /* connections so far */
+  unsigned under_way;   /* requests that have begun, and not ended */
+  uint64_t slice_end;   /* time after which no piece begins in this iteration of
+                         * the loop; 0: none has begun yet */
+  bool postponed;       /* pieces may be waiting for the next iteration */
   struct tl_nbd_memory memory;
   /* Times until which stall.c does not repeat these lines of the log. */
   uint64_t quiet_slow, quiet_crowded, quiet_full;
@@ -66,6 +68,9 @@ void tl_nbd_turn (struct tl_node *node);
 /* The node ends: let everybody go.  Then: is nobody left? */
 void tl_nbd_end_all (struct tl_node *node);
 bool tl_nbd_idle (const struct tl_node *node);
+
+/* The word of the status for the node's ublk device. */
+const char *tl_ublk_state (const struct tl_node *node);
 
 /* A piece of CALL has ended.  Lock held, any thread. */
 void tl_nbd_ended (struct tl_node *node, struct tl_call *call);

@@ -91,6 +91,13 @@ enum tl_nbd_cmd {
   TL_NBD_CMD_BLOCK_STATUS
 };
 
+/* Not of the protocol: serve a ublk device from now on; see ublk.c.  The cookie
+ * is the number of the device, the offset its queue depth, and the length that
+ * of its longest request.  The character device is passed as SCM_RIGHTS, unless
+ * the node holds it already.
+ */
+#define TL_NBD_CMD_UBLK 0x5455u
+
 /* Flags of a request. */
 #define TL_NBD_CMD_FLAG_FUA 1u
 #define TL_NBD_CMD_FLAG_NO_HOLE 2u    /* write zeroes: keep the memory */

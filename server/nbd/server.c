@@ -84,7 +84,7 @@ on_check (uv_check_t *check)
 
 /* The sockets on which something may come soon: of the peer, where it owes an
  * answer, and of clients that may send the next request.  How many; none where
- * there are many clients.
+ * there are many clients.  A ublk device becomes `other` of the busy poll.
  */
 static unsigned
 look_at (struct tl_node *node, struct look look[LOOKS])
@@ -94,12 +94,15 @@ look_at (struct tl_node *node, struct look look[LOOKS])
   struct tl_conn *conn = NULL;
   unsigned n = 0;
 
+  nbd->busy.other = NULL;
   if (nbd->n_clients >= LOOKS)
     return 0;
   for (unsigned i = 0; i < nbd->n_clients; i++, client = client->next)
-    if (client->phase == TL_NBD_SERVED && (client->watched & UV_READABLE))
+    if (client->phase == TL_NBD_SERVED && client->ublk)
+      nbd->busy.other = client->ublk;
+    else if (client->phase == TL_NBD_SERVED && (client->watched & UV_READABLE))
       look[n++] = (struct look){client->fd, client, NULL};
-  if (!n || !nbd->under_way)
+  if ((!n && !nbd->busy.other) || !nbd->under_way)
     return n;
   tl_lock (node);
   conn = tl_conn_session (node);
@@ -123,7 +126,7 @@ busy_poll (struct tl_node *node)
 
   tl_busy_wait (&nbd->busy);
   while (!nbd->postponed && nbd->busy.since < until &&
-         (n = look_at (node, looks))) {
+         ((n = look_at (node, looks)) || nbd->busy.other)) {
     for (unsigned i = 0; i < n; i++)
       fds[i] = looks[i].fd;
     came = tl_busy_look (&nbd->busy, fds, n);
@@ -131,7 +134,9 @@ busy_poll (struct tl_node *node)
       return;
     tl_busy_came (&nbd->busy);
     nbd->slice_end = 0;
-    if (looks[came].conn)
+    if (came == (int)n)
+      tl_ublk_come (nbd->ublk);
+    else if (looks[came].conn)
       tl_conn_input (looks[came].conn, false);
     else
       tl_nbd_come (looks[came].client);
@@ -177,6 +182,7 @@ tl_nbd_init (struct tl_node *node)
   uv_timer_init (&node->loop, &nbd->tick);
   nbd->tick.data = node;
   nbd->busy.most = node->config.busy_poll;
+  nbd->busy.has_input = tl_ublk_has_come;
 }
 
 void
@@ -200,6 +206,7 @@ tl_nbd_end_all (struct tl_node *node)
   client = node->nbd.clients;
   for (unsigned n = node->nbd.n_clients; n; n--, client = client->next)
     tl_nbd_end (client);
+  tl_ublk_end (node);
 }
 
 bool

@@ -35,6 +35,8 @@ tl_nbd_cut_off (struct tl_nbd_client *client, const char *why)
 {
   shutdown (client->fd, SHUT_RDWR);
   client->deaf = true;
+  if (client->ublk && client->phase == TL_NBD_SERVED)
+    client->phase = TL_NBD_LEAVES;
   tl_nbd_drop (&client->answers);
   tl_lock (client->node);
   tl_log_add (client->node, true, "disconnected an NBD client: %s", why);

@@ -52,6 +52,8 @@ tl_busy_look (struct tl_busy *busy, const int *fds, unsigned n)
   if (!busy->soon || now < busy->rest)
     return -1;
   do {
+    if (busy->other && busy->has_input (busy->other))
+      return (int)n;
     for (unsigned i = 0; i < n; i++)
       if (recv (fds[i], &byte, 1, MSG_PEEK | MSG_DONTWAIT) != -1 ||
           errno != EAGAIN)

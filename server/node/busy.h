@@ -15,6 +15,8 @@ struct tl_busy {
   uint64_t since; /* when the wait for what comes next began */
   uint64_t rest;  /* until then another thread has the CPU */
   bool soon;      /* what came last took less than `most` */
+  void *other;    /* a source of input that is no socket, or NULL */
+  bool (*has_input) (void *other);
 };
 
 /* The wait for what comes next begins. */
@@ -28,7 +30,7 @@ void tl_busy_away (struct tl_busy *busy, uint64_t from, uint64_t to);
 
 /* Look for input on N sockets, if it is likely to come soon; no longer than
  * `most`, and only until another thread wants this CPU.  Which of FDS has some,
- * or -1.  Nothing is taken from it.
+ * N for `other`, or -1.  Nothing is taken from it.
  */
 int tl_busy_look (struct tl_busy *busy, const int *fds, unsigned n);
 

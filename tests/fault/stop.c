@@ -203,14 +203,14 @@ read (int fd, void *bytes, size_t n)
 
 /* ... and this is how the node does so on its own NBD socket. */
 EXPORT ssize_t
-readv (int fd, const struct iovec *into, int n)
+recvmsg (int fd, struct msghdr *message, int flags)
 {
-  static ssize_t (*real) (int, const struct iovec *, int);
+  static ssize_t (*real) (int, struct msghdr *, int);
   ssize_t result;
 
   if (!real)
-    real = dlsym (RTLD_NEXT, "readv");
-  result = real (fd, into, n);
+    real = dlsym (RTLD_NEXT, "recvmsg");
+  result = real (fd, message, flags);
   if (result > 0 && family (fd) == AF_UNIX)
     come_to ("asked");
   return result;

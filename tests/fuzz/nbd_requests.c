@@ -189,6 +189,7 @@ fuzz_one (struct tl_reader *in)
   struct tl_nbd_client client = {.node = &node,
                                  .phase = TL_NBD_SERVED,
                                  .input = input,
+                                 .passed = -1,
                                  .ready.end = &client.ready.first,
                                  .answers.end = &client.answers.first};
   bool may_stay, stays = true;

@@ -32,7 +32,7 @@ STATUS = {
     'write-waits-us': dict, 'transport': str, 'tls': dict, 'strangers': dict,
     'arbiter-timeout-seconds': (int, float), 'takeover': str,
     'arbiter-answers': (bool, type(None)), 'arbiter-reason': str,
-    'peer-stopped': bool, 'handed-over': bool,
+    'ublk': str, 'peer-stopped': bool, 'handed-over': bool,
     'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,
     'machine': (dict, type(None)), 'peer-machine': (dict, type(None)),
     'peer-parameters': (dict, type(None)),
