@@ -79,6 +79,14 @@ tl_frame_encode (const struct tl_frame *frame, void *header)
   tl_put (&at, XXH3_64bits (header, SUMMED), 8);
 }
 
+static bool
+is_padded (const struct tl_frame *frame)
+{
+  return frame->type == TL_WRITE && (frame->flags & TL_PADDED) &&
+         frame->payload > 0 && frame->payload < frame->length &&
+         frame->length <= TL_PAYLOAD_MAX;
+}
+
 static const char *
 check_limits (const struct tl_frame *frame, uint64_t size)
 {
@@ -92,7 +100,9 @@ check_limits (const struct tl_frame *frame, uint64_t size)
   case SHAPE_WRITE:
     if (frame->payload > TL_PAYLOAD_MAX)
       return "payload too large";
-    return frame->payload == frame->length ? NULL : "payload of wrong length";
+    return frame->payload == frame->length || is_padded (frame)
+               ? NULL
+               : "payload of wrong length";
   case SHAPE_ZERO:
     if (frame->length > TL_ZERO_MAX)
       return "range too large";

@@ -315,10 +315,13 @@ tl_expand (struct tl_compress *compress, const struct tl_frame *frame,
            const void *bytes, uint32_t travels)
 {
   unsigned char *to = compress->in + compress->expanded;
+  int n = LZ4_decompress_safe (bytes, (char *)to, (int)travels,
+                               (int)frame->payload);
+  bool padded = frame->type == TL_WRITE && (frame->flags & TL_PADDED);
 
-  if (LZ4_decompress_safe (bytes, (char *)to, (int)travels,
-                           (int)frame->payload) != (int)frame->payload)
+  if (n < 0 || (!padded && n != (int)frame->payload))
     return NULL;
+  memset (to + n, 0, frame->payload - (uint32_t)n);
   compress->expanded += frame->payload;
   return to;
 }

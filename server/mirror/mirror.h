@@ -48,6 +48,7 @@ struct tl_conn {
   bool session;        /* a frame of a session was sent on it */
   uint64_t session_id; /* ... of this one */
   bool reports;        /* the peer takes them */
+  bool pads;           /* the peer adds the zeroes at the end of a write */
   bool core_done;      /* the core knows that it is gone, or asked for it */
   bool dropped;        /* the queue was dropped; nothing more is sent */
   bool replaced;       /* by another one: the peer is to end the stream */

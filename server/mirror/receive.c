@@ -159,6 +159,7 @@ deliver (struct tl_conn *conn, const struct batch *batch)
 
       conn->compresses = conn->compress && (features & TL_FEATURE_LZ4);
       conn->reports = features & TL_FEATURE_REPORTS;
+      conn->pads = features & TL_FEATURE_PADDING;
     }
     if (!conn->owed && batch->frames[i].type == TL_WRITE)
       conn->owed = conn->came;

@@ -58,6 +58,7 @@ struct tl_call {
   struct tl_snapshot *snapshot;
   uint32_t most; /* bytes of a piece that is read or written; 0: a frame's */
 
+  uint32_t unpadded;       /* bytes of the piece before the zeroes at its end */
   bool last;               /* the piece is the last one */
   struct tl_inside inside; /* (lock) */
   struct tl_entry entry;

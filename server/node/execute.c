@@ -59,7 +59,7 @@ send_small (struct tl_node *node, struct tl_conn *conn,
 
   if (frame.type == TL_HELLO)
     payload = tl_features_offer (&frame, payload, bytes,
-                                 TL_FEATURE_REPORTS |
+                                 TL_FEATURE_REPORTS | TL_FEATURE_PADDING |
                                      (conn->compress ? TL_FEATURE_LZ4 : 0));
   tl_queue_add (node, conn, &frame, NULL, payload);
 }
@@ -82,6 +82,21 @@ send_plain (struct tl_node *node, struct tl_conn *conn,
   tl_queue_add (node, conn, &frame, NULL, NULL);
 }
 
+/* The checksum of the request is that of its bytes without the padding. */
+static void
+send_write (struct tl_node *node, struct tl_conn *conn,
+            const struct tl_frame *whole, struct tl_call *call)
+{
+  struct tl_frame frame = *whole;
+
+  if (call->unpadded < frame.payload && conn->pads) {
+    frame.flags |= TL_PADDED;
+    frame.payload = call->unpadded;
+  } else if (call->unpadded < frame.payload)
+    frame.checksum = tl_payload_checksum (call->payload, frame.payload);
+  tl_queue_add (node, conn, &frame, call, call->payload);
+}
+
 static void
 send_frame (struct tl_node *node, const struct tl_action *action)
 {
@@ -99,7 +114,7 @@ send_frame (struct tl_node *node, const struct tl_action *action)
     send_plain (node, conn, &action->frame);
     break;
   case TL_PAYLOAD_REQUEST:
-    tl_queue_add (node, conn, &action->frame, call, call->payload);
+    send_write (node, conn, &action->frame, call);
     break;
   case TL_PAYLOAD_STORE:
     tl_queue_store (node, conn, &action->frame);
@@ -148,8 +163,8 @@ execute (struct tl_node *node, const struct tl_event *event,
       tl_store_zero (node->store, action->offset, action->length);
     break;
   case TL_DO_APPLY:
-    tl_store_write (node->store, action->offset, action->length,
-                    event->frame.payload);
+    tl_store_write_padded (node->store, action->offset, action->length,
+                           event->frame.payload, event->frame.frame->payload);
     node->applied++;
     break;
   case TL_DO_CLEAR:

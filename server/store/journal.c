@@ -21,12 +21,12 @@ begin (struct tl_journal *journal, uint64_t kind, uint64_t offset,
 
 void
 tl_journal_write (struct tl_journal *journal, uint64_t offset, uint64_t length,
-                  const void *bytes)
+                  const void *bytes, uint64_t given)
 {
   if (journal == NULL)
     return;
   assert (length <= TL_JOURNAL_MAX);
-  memcpy (journal->bytes, bytes, length);
+  tl_copy_padded (journal->bytes, length, bytes, given);
   TL_KEPT_FENCE ();
   begin (journal, 1, offset, length);
 }

@@ -89,14 +89,14 @@ tl_store_reserve (struct tl_store *store, uint64_t offset, uint64_t length)
 
 static void
 write_piece (struct tl_store *store, uint64_t offset, uint64_t length,
-             const void *bytes)
+             const void *bytes, uint64_t given)
 {
   uint64_t first = tl_block_first (offset);
   uint64_t count = tl_block_count (offset, length);
 
-  tl_journal_write (store->header.journal, offset, length, bytes);
+  tl_journal_write (store->header.journal, offset, length, bytes, given);
   tl_map_set (&store->allocated, first, count);
-  memcpy (store->base + offset, bytes, length);
+  tl_copy_padded (store->base + offset, length, bytes, given);
   tl_journal_done (store->header.journal);
   if (store->backed.count != store->backed.blocks)
     tl_map_set (&store->backed, first, count);
@@ -106,17 +106,26 @@ void
 tl_store_write (struct tl_store *store, uint64_t offset, uint64_t length,
                 const void *bytes)
 {
+  tl_store_write_padded (store, offset, length, bytes, length);
+}
+
+void
+tl_store_write_padded (struct tl_store *store, uint64_t offset, uint64_t length,
+                       const void *bytes, uint64_t given)
+{
   const unsigned char *from = bytes;
-  uint64_t part;
+  uint64_t part, taken;
 
   enter_to_change (store, offset, length);
   tl_stale_overwrite (store, offset, length);
-  for (; length > 0; length -= part, offset += part, from += part) {
+  for (; length > 0; length -= part, offset += part, from += taken) {
     /* What the journal holds, up to the end of a block. */
     part = TL_JOURNAL_MAX - offset % TL_BLOCK;
     if (part > length)
       part = length;
-    write_piece (store, offset, part, from);
+    taken = given < part ? given : part;
+    write_piece (store, offset, part, from, taken);
+    given -= taken;
   }
 }
 

@@ -76,6 +76,10 @@ void tl_store_write (struct tl_store *store, uint64_t offset, uint64_t length,
 void tl_store_read (struct tl_store *store, uint64_t offset, uint64_t length,
                     void *bytes);
 
+/* Write the GIVEN bytes and zeroes up to LENGTH, as one write. */
+void tl_store_write_padded (struct tl_store *store, uint64_t offset,
+                            uint64_t length, const void *bytes, uint64_t given);
+
 /* A part of a write that is still to be copied. */
 struct tl_copy {
   uint64_t offset, length; /* 0: nothing is */

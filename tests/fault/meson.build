@@ -29,6 +29,7 @@ fault_tests = {
   'partial_resync': 300,
   'paths': 180,
   'promotions': 180,
+  'padding': 120,
   'proxy': 240,
   'rejoin': 60,
   'replay': 90,

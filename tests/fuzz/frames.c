@@ -39,6 +39,12 @@ static bool batch_open;
 
 /* ---- In the place of the node ---- */
 
+static bool
+is_padded (const struct tl_frame *frame)
+{
+  return frame->type == TL_WRITE && (frame->flags & TL_PADDED);
+}
+
 static void
 check_limits (const struct tl_frame *frame)
 {
@@ -51,7 +57,9 @@ check_limits (const struct tl_frame *frame)
   HOLDS (frame->payload <= (writes                     ? TL_PAYLOAD_MAX
                             : frame->type == TL_REPORT ? TL_REPORT_MAX
                                                        : TL_SMALL_MAX));
-  HOLDS (!writes || frame->payload == frame->length);
+  HOLDS (!writes || frame->payload == frame->length ||
+         (is_padded (frame) && frame->payload > 0 &&
+          frame->payload < frame->length));
   HOLDS (frame->type != TL_VERIFY ||
          frame->payload * (TL_BLOCK / 8) == frame->length);
 }
@@ -128,9 +136,12 @@ expect (const unsigned char *header, uint32_t length, bool compresses)
   HOLDS (travels == length && length <= frame.payload);
   memcpy (good[n_good].header, header, PAYLOAD);
   if (length < frame.payload) {
-    if (LZ4_decompress_safe ((const char *)payload, (char *)plain, (int)length,
-                             (int)frame.payload) != (int)frame.payload)
+    int n = LZ4_decompress_safe ((const char *)payload, (char *)plain,
+                                 (int)length, (int)frame.payload);
+
+    if (n < 0 || (n != (int)frame.payload && !is_padded (&frame)))
       return false;
+    memset (plain + n, 0, frame.payload - (uint32_t)n);
     payload = plain;
     good[n_good].header[FLAGS] ^= TL_COMPRESSED;
   }

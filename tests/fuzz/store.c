@@ -172,7 +172,7 @@ fuzz_seeds (void)
   header->kept->data = TL_COMPLETE;
   header->kept->writes[0].count = 2;
   tl_store_blank (store, 0, SIZE / 2);
-  tl_journal_write (header->journal, TL_BLOCK - 3, 7, "content");
+  tl_journal_write (header->journal, TL_BLOCK - 3, 7, "content", 7);
   seed (header);
   tl_journal_zero (header->journal, 100, 3 * TL_BLOCK);
   seed (header);
