@@ -27,3 +27,12 @@ test('vm-bench', python,
   depends: vm_depends,
   suite: ['vm', 'long'],
   timeout: 2400)
+
+# scripts/bench-mirrors, in virtual machines.
+bench_writer = executable('bench-writer', 'writer.c')
+test('vm-mirrors', python,
+  args: files('test_mirrors.py'),
+  env: test_environment,
+  depends: vm_depends + [bench_writer],
+  suite: ['vm', 'long'],
+  timeout: 3600)

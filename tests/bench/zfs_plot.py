@@ -60,9 +60,12 @@ plot $untar using 2:xtic(1) notitle lc rgb "#c2703d"
 
 
 def draw(results, path):
-    panels = [panel for panel in (
+    draw_panels([panel for panel in (
         writes_panel(results, '4k'), writes_panel(results, '128k'),
-        untar_panel(results)) if panel]
+        untar_panel(results)) if panel], path)
+
+
+def draw_panels(panels, path):
     script = LOOK.format(path=path.replace("'", "''"), panels=len(panels),
                          height=450 * len(panels)) \
         + ''.join(panels) + 'unset multiplot\n'
