@@ -5,6 +5,8 @@
 agent = executable('twinlog-agent', 'agent.c')
 nfs_writer = executable('nfs-writer', 'nfs-writer.c')
 nvme_mock = shared_module('nvme-mock', 'nvme_mock.c', name_prefix: '')
+direct = shared_module('direct', 'direct.c', name_prefix: '',
+  dependencies: nbdkit.partial_dependency(compile_args: true, includes: true))
 tsc = executable('tsc', 'tsc.c')
 
 vm_tests = {
@@ -70,5 +72,29 @@ foreach name, what : site_tests
     suite: name == 'plug' ? ['vm'] : ['vm', 'long'],
     # Two sites on two CPUs miss their deadlines.
     is_parallel: name == 'plug',
+    timeout: 3600)
+endforeach
+
+# Linux 6.12, where `twinlog attach` takes ublk: its own tests, which need no
+# ZFS, and others once more. Each is a script, a function, and more environment.
+no_zfs = 'TWINLOG_ZFS=none'
+foreach name, what : {
+  'device': ['ublk', 'device', no_zfs],
+  'frozen': ['ublk', 'role_lost_and_frozen', no_zfs],
+  'held': ['ublk', 'held', no_zfs],
+  'history': ['ublk', 'history', no_zfs],
+  'confined': ['confined', 'unit', []],
+  'plug': ['plug', 'plug', []],
+  'power_cut': ['power_cut', 'power_cut', []],
+  'replay': ['power_cut', 'power_cut', 'TWINLOG_DEVICES=ublkb0 nbd0'],
+  'restart': ['attach_restart', 'pool', []],
+}
+  test('vm-ublk_' + name, find_program('env'),
+    args: ['TWINLOG_LINUX=6.12', what[2], python.full_path(),
+      files('test_@0@.py'.format(what[0])), 'test_' + what[1]],
+    env: test_environment,
+    depends: vm_depends + [direct],
+    suite: name == 'device' ? ['vm'] : ['vm', 'long'],
+    is_parallel: name != 'plug',
     timeout: 3600)
 endforeach

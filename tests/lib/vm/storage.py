@@ -30,7 +30,7 @@ SIZE = 96  # MiB; a log device has 64 at least
 PARAMETERS = '/sys/module/zfs/parameters'  # of ZFS
 
 
-def start_node(machine, size=f'{SIZE}M', **parameters):
+def start_node(machine, size=f'{SIZE}M', prefix='', **parameters):
     """Start nbdkit on MACHINE, and wait until the node answers."""
     other = machine.lab.other(machine)
     words = ['nbdkit', '-f', '--unix', NBDKIT_SOCKET, 'twinlog', size,
@@ -40,7 +40,7 @@ def start_node(machine, size=f'{SIZE}M', **parameters):
     words += [f'{key.replace("_", "-")}={value}'
               for key, value in parameters.items()]
     machine.run(f'rm -f {NBDKIT_SOCKET}')
-    machine.spawn(shlex.join(words), NODE_LOG)
+    machine.spawn(f'{prefix} {shlex.join(words)}', NODE_LOG)
     try:
         machine.wait(f'test -S {NBDKIT_SOCKET} && twinlog status')
     except pair.Failure as failure:
@@ -122,13 +122,13 @@ def import_pool(machine, log=NAME):
                 f' -d {log} tank')
 
 
-def fail_over(survivor):
+def fail_over(survivor, options=''):
     """SURVIVOR serves the pool after the other one's power cut: as an
     administrator, or a cluster manager that has fenced, would do it.  What the
     script said."""
     return survivor.text(
         f'twinlog-failover {VOLUME} --fenced --pool tank --share ""'
-        f' --search "{SEARCH}" 2>&1')
+        f' --search "{SEARCH}" {options} 2>&1')
 
 
 def zfs_version(machine):
@@ -172,7 +172,8 @@ def time_of_status(machine, seconds=SLOW):
 
 def log_writes(machine):
     """How many writes the kernel has sent to the volume so far."""
-    return int(machine.text('cat /sys/block/nbd0/stat').split()[4])
+    device = f'$(basename $(readlink {NAME} || echo {DEVICE}))'
+    return int(machine.text(f'cat /sys/block/{device}/stat').split()[4])
 
 
 # ---- Records ----

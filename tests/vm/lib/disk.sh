@@ -10,7 +10,9 @@ make_disk() {
   trap 'exit 1' INT TERM HUP
   configure_apt "$WORK/apt"
   list=$(sed -e '/^#/d' -e '/^$/d' "$HERE/debian-packages" | paste -sd ,)
-  list+=,zfsutils-linux$ZFS_FROM,zfs-zed$ZFS_FROM
+  list+=$(printf ",%s$ZFS_FROM" zfsutils-linux lib{nvpair,uutil}3linux)
+  # The zed of backports cannot be installed without compiling the module.
+  [ -n "$ZFS_FROM" ] || list+=,zfs-zed
   # What it mounts there is seen by nobody else, above all not by rm.
   unshare --mount --propagation private mmdebstrap --quiet --mode=root \
     --variant=apt --include="$list" bookworm "$WORK/root" \
