@@ -4,13 +4,17 @@
 
 #include "view.h"
 
+#include <endian.h>
 #include <string.h>
 
+/* BYTES is 1 to 8, here and in tl_get. */
 static inline void
 tl_put (unsigned char **at, uint64_t value, unsigned bytes)
 {
-  while (bytes-- > 0)
-    *(*at)++ = (unsigned char)(value >> (8 * bytes));
+  uint64_t big = htobe64 (value << (64 - 8 * bytes));
+
+  memcpy (*at, &big, bytes);
+  *at += bytes;
 }
 
 static inline void
@@ -38,9 +42,9 @@ tl_get (struct tl_reader *reader, unsigned bytes)
     return 0;
   }
   reader->left -= bytes;
-  while (bytes-- > 0)
-    value = value << 8 | *reader->at++;
-  return value;
+  memcpy (&value, reader->at, bytes);
+  reader->at += bytes;
+  return be64toh (value) >> (64 - 8 * bytes);
 }
 
 static inline void

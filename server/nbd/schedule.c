@@ -178,14 +178,29 @@ begin (struct tl_node *node, struct batch *batch)
   tl_send_and_unlock (node);
 }
 
+static bool
+is_anything_due (const struct tl_nbd *nbd)
+{
+  const struct tl_nbd_client *client = nbd->clients;
+
+  for (unsigned n = nbd->n_clients; n; n--, client = client->next)
+    if (client->ready.first || client->zeroes.first || client->resumed.first)
+      return true;
+  return false;
+}
+
 void
 tl_nbd_schedule (struct tl_node *node)
 {
   struct tl_nbd *nbd = &node->nbd;
   struct batch batch = {.pieces.end = &batch.pieces.first};
-  uint64_t now = tl_now ();
   unsigned idle = 0;
+  uint64_t now;
 
+  nbd->postponed = false;
+  if (!is_anything_due (nbd))
+    return;
+  now = tl_now ();
   if (!nbd->slice_end)
     nbd->slice_end = now + SLICE;
   nbd->postponed = now >= nbd->slice_end;
@@ -258,6 +273,8 @@ tl_nbd_finish (struct tl_node *node)
   struct tl_nbd *nbd = &node->nbd;
   struct tl_call *call, *next;
 
+  if (!nbd->under_way)
+    return false;
   tl_lock (node);
   call = nbd->ended;
   nbd->ended = NULL;

@@ -71,13 +71,21 @@ tl_nbd_accept (struct tl_node *node)
 
 /* ---- Each turn of the loop ---- */
 
+/* If not, nobody needs the times that the busy poll keeps. */
+static bool
+may_poll (const struct tl_nbd *nbd)
+{
+  return nbd->busy.most && nbd->n_clients;
+}
+
 /* What came in it may have ended requests. */
 static void
 on_check (uv_check_t *check)
 {
   struct tl_node *node = check->data;
 
-  tl_busy_came (&node->nbd.busy);
+  if (may_poll (&node->nbd))
+    tl_busy_came (&node->nbd.busy);
   if (node->nbd.under_way || node->nbd.postponed)
     tl_nbd_turn (node);
 }
@@ -158,7 +166,8 @@ on_prepare (uv_prepare_t *prepare)
   struct tl_node *node = prepare->data;
   struct tl_nbd *nbd = &node->nbd;
 
-  busy_poll (node);
+  if (may_poll (nbd))
+    busy_poll (node);
   nbd->slice_end = 0;
   if (nbd->postponed)
     uv_idle_start (&nbd->awake, on_awake);

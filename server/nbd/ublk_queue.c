@@ -99,6 +99,8 @@ tl_ublk_queue_open (struct tl_ublk_queue *queue, int fd)
 void
 tl_ublk_queue_lock (struct tl_ublk_queue *queue)
 {
+  /* The kernel looks up the pages of a buffer for each request. */
+  madvise (queue->buffers, BUFFERS, MADV_HUGEPAGE);
   if (mlock (queue->buffers, BUFFERS) == -1)
     madvise (queue->buffers, BUFFERS, MADV_POPULATE_WRITE);
 }
