@@ -62,14 +62,6 @@ say (const struct agent *agent, const char *format, ...)
 
 /* ---- What is seen ---- */
 
-static bool
-hung_up (int fd)
-{
-  struct pollfd pollfd = {.fd = fd, .events = POLLRDHUP};
-
-  return poll (&pollfd, 1, 0) == 1;
-}
-
 /* The node's object, NULL with one line in WHY. */
 static json_t *
 ask_node (const struct agent *agent, char *why, size_t size)
@@ -212,7 +204,7 @@ may_have (struct watch *watch, const struct export *fresh, const char *socket,
               socket);
     return false;
   }
-  if (ok && hung_up (fresh->fd)) {
+  if (ok && export_has_ended (fresh->fd)) {
     snprintf (why, size, "the new connection ended at once");
     return false;
   }
@@ -294,7 +286,7 @@ look (struct watch *watch)
        (watch->ublk && strcmp (command_word (node, "ublk"), "serving") != 0)))
     link_ended (watch);
   /* An answer that came after the end may be that of the next process. */
-  if (watch->link == LINK_UP && hung_up (agent->fd))
+  if (watch->link == LINK_UP && export_has_ended (agent->fd))
     link_ended (watch);
   if (watch->link == LINK_DOWN)
     verdict =
@@ -354,12 +346,12 @@ wait_for_news (struct watch *watch)
     /* Of a socket that we have replaced already, or of ours: the kernel shuts
      * down what it takes for dead.
      */
-    if (agent->fd == -1 || hung_up (agent->fd))
+    if (agent->fd == -1 || export_has_ended (agent->fd))
       watch->noticed = true;
     if (watch->link == LINK_UNKNOWN)
       link_ended (watch);
   }
-  if (watch->link == LINK_UP && hung_up (agent->fd))
+  if (watch->link == LINK_UP && export_has_ended (agent->fd))
     link_ended (watch);
 }
 

@@ -145,7 +145,6 @@ connect_ublk (struct attaching *a, const struct kernel_device *wanted,
               const struct export *export, bool own)
 {
   enum driver driver = attach_driver (a->arguments);
-  struct pollfd end = {.fd = export->fd, .events = POLLIN};
   char error[512];
   int status;
 
@@ -159,7 +158,7 @@ connect_ublk (struct attaching *a, const struct kernel_device *wanted,
                          &a->agent.content.index, error, sizeof error);
   if (status == TL_DONE)
     return TL_DONE;
-  if (driver == DRIVER_UBLK || poll (&end, 1, 0) != 0)
+  if (driver == DRIVER_UBLK || export_has_ended (export->fd))
     return command_complain (status, "%s", error);
   return command_complain (-1, "warning: %s; using NBD", error);
 }

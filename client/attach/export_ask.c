@@ -72,3 +72,11 @@ export_ask (int fd, const struct export_request *request, int timeout)
     return -1;
   return error;
 }
+
+bool
+export_has_ended (int fd)
+{
+  struct pollfd end = {.fd = fd, .events = POLLRDHUP};
+
+  return poll (&end, 1, 0) == 1;
+}

@@ -99,4 +99,6 @@ struct export_request {
  */
 int export_ask (int fd, const struct export_request *request, int timeout);
 
+bool export_has_ended (int fd);
+
 #endif

@@ -82,15 +82,17 @@ tl_frame_encode (const struct tl_frame *frame, void *header)
 static bool
 is_padded (const struct tl_frame *frame)
 {
-  return frame->type == TL_WRITE && (frame->flags & TL_PADDED) &&
-         frame->payload > 0 && frame->payload < frame->length &&
-         frame->length <= TL_PAYLOAD_MAX;
+  bool flagged = frame->type == TL_WRITE && (frame->flags & TL_PADDED);
+  bool shorter = frame->payload > 0 && frame->payload < frame->length;
+
+  return flagged && shorter && frame->length <= TL_PAYLOAD_MAX;
 }
 
 static const char *
 check_limits (const struct tl_frame *frame, uint64_t size)
 {
   enum shape shape = types[frame->type].shape;
+  bool whole;
 
   if (frame->offset > size || frame->length > size - frame->offset)
     return "range beyond the end of the volume";
@@ -100,9 +102,8 @@ check_limits (const struct tl_frame *frame, uint64_t size)
   case SHAPE_WRITE:
     if (frame->payload > TL_PAYLOAD_MAX)
       return "payload too large";
-    return frame->payload == frame->length || is_padded (frame)
-               ? NULL
-               : "payload of wrong length";
+    whole = is_padded (frame) || frame->payload == frame->length;
+    return whole ? NULL : "payload of wrong length";
   case SHAPE_ZERO:
     if (frame->length > TL_ZERO_MAX)
       return "range too large";

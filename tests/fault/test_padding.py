@@ -40,7 +40,8 @@ def run(change, **parameters):
     chance = random.Random(1)
     for given, length in WRITES:
         client.pwrite(b'\xff' * (length + 2), 4095)
-        data = bytes(chance.choices(range(1, 256), k=given)).ljust(length, b'\0')
+        data = bytes(chance.choices(range(1, 256), k=given))
+        data = data.ljust(length, b'\0')
         sent.clear()
         client.pwrite(data, 4096)
         counts.append(sum(sent))

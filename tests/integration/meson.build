@@ -25,6 +25,7 @@ integration_tests = {
   'hints': 60,
   'metrics': 60,
   'nbd_own': 90,
+  'ublk_offer': 60,
   'notify': 60,
   'parameters': 90,
   'partition': 120,

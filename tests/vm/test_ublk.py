@@ -219,7 +219,7 @@ class Device:
                         data=plugin.read())
 
     def connect(self, own=None):
-        script = f'/tmp/bridge -s /tmp/direct.so device={NAME} 2>/tmp/bridge.log'
+        script = f'/tmp/bridge -s /tmp/direct.so device={NAME} 2>/tmp/log'
         connection = self.machine.lab.socket_inside()
         connection.connect(('127.0.0.1', WAYS_IN[self.machine.name]))
         connection.sendall(f'3600 {len(script)}\n{script}'.encode())
