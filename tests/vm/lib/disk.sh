@@ -4,18 +4,22 @@
 
 # make_disk FILE: what is finished gets its name.
 make_disk() {
-  local list
+  local list hooks=()
   WORK=$(mktemp -d "$CACHE/debian-$ZFS-new.XXXXXX")
   trap 'rm -rf --one-file-system "$WORK"' EXIT
   trap 'exit 1' INT TERM HUP
   configure_apt "$WORK/apt"
   list=$(sed -e '/^#/d' -e '/^$/d' "$HERE/debian-packages" | paste -sd ,)
-  list+=$(printf ",%s$ZFS_FROM" zfsutils-linux lib{nvpair,uutil}3linux)
-  # The zed of backports cannot be installed without compiling the module.
-  [ -n "$ZFS_FROM" ] || list+=,zfs-zed
+  list+=$(printf ",%s$ZFS_FROM" zfsutils-linux zfs-zed lib{nvpair,uutil}3linux)
+  # The zed of backports depends on the module, which tests/vm/build compiles.
+  printf '%s\n' 'Package: zfs-modules' 'Status: install ok installed' \
+    'Version: 1' 'Architecture: all' 'Maintainer: none' 'Description: none' '' \
+    >"$WORK/status"
+  [ -z "$ZFS_FROM" ] ||
+    hooks=("--essential-hook=cat '$WORK/status' >>\"\$1/var/lib/dpkg/status\"")
   # What it mounts there is seen by nobody else, above all not by rm.
   unshare --mount --propagation private mmdebstrap --quiet --mode=root \
-    --variant=apt --include="$list" bookworm "$WORK/root" \
+    --variant=apt "${hooks[@]}" --include="$list" bookworm "$WORK/root" \
     "$WORK/apt/sources.list" >"$WORK/log" 2>&1 ||
     fail "could not install Debian into a folder" "$WORK/log"
   cp -r "$HERE/debian-guest/." "$WORK/root"
