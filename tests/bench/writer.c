@@ -102,7 +102,8 @@ several (const struct load *load)
 int
 main (int argc, char **argv)
 {
-  struct load load = {.context = 0};
+  aio_context_t context = 0;
+  struct load load;
   bool direct;
 
   if (argc != 6)
@@ -118,8 +119,9 @@ main (int argc, char **argv)
   load.fd = open (argv[2], O_WRONLY | (direct ? O_DIRECT : O_SYNC));
   load.data = aligned_alloc (4096, load.bytes);
   if (load.fd == -1 || !load.data ||
-      syscall (SYS_io_setup, DEPTH_MOST, &load.context) == -1)
+      syscall (SYS_io_setup, DEPTH_MOST, &context) == -1)
     err (1, "%s", argv[2]);
+  load.context = context;
   for (unsigned i = 0; i < load.bytes; i++)
     load.data[i] = (unsigned char)random ();
   for (unsigned round = 0; round <= ROUNDS; round++) {

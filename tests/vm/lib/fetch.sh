@@ -78,13 +78,12 @@ zfs_packages() {
 }
 
 # fetch DIR: into DIR/debs what tests/vm/packages lists, the kernel and
-# OpenZFS; sets KERNEL, and COMMON, the same without its flavour.
+# OpenZFS; sets KERNEL.
 fetch() {
   local dir=$1 names=()
   configure_apt "$dir" && own_apt "$dir" apt-get update -q || return
   KERNEL=$(newest_kernel "$dir")
   [ -n "$KERNEL" ] || fail "Debian has no kernel $LINUX here"
-  COMMON=${KERNEL%-*}
   mapfile -t names < <(sed -e '/^#/d' -e '/^$/d' "$HERE/packages" &&
     kernel_packages "$dir" && zfs_packages "$dir")
   (cd "$dir/debs" && own_apt "$dir" apt-get download -q "${names[@]}")

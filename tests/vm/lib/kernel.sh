@@ -15,7 +15,7 @@ compile_zfs() {
     mv "$sources"/zfs-* "$2/zfs" &&
     (cd "$2/zfs" && ./configure --with-config=kernel \
       --disable-dependency-tracking \
-      --with-linux="$sources/linux-headers-$COMMON-common" \
+      --with-linux="$sources/linux-headers-${KERNEL%-*}-common" \
       --with-linux-obj="$sources/linux-headers-$KERNEL") &&
     make -C "$2/zfs" -j "$(nproc)" &&
     mkdir "$extra" &&
