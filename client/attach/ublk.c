@@ -50,10 +50,12 @@ ublk_probe (char *error, size_t error_size)
   result = ublk_info (0, &info);
   if (result == 0 || result == -ENODEV)
     return TL_DONE;
-  return command_explain (TL_FAILED, error, error_size, "%s%s",
-                          result == -ENOENT ? "the module ublk_drv is missing"
-                                            : "cannot use " UBLK_CONTROL ": ",
-                          result == -ENOENT ? "" : strerror (-result));
+  if (result == -ENOENT)
+    return command_explain (TL_FAILED, error, error_size,
+                            "the module ublk_drv is missing");
+  return command_explain (TL_FAILED, error, error_size,
+                          "cannot use " UBLK_CONTROL ": %s",
+                          strerror (-result));
 }
 
 /* ---- Servers ---- */

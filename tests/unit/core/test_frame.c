@@ -263,7 +263,35 @@ START_TEST (payload_checksum)
 }
 END_TEST
 
+START_TEST (padding_has_limits)
+{
+  static const struct {
+    uint8_t type, flags;
+    uint32_t payload, length;
+    bool good;
+  } cases[] = {{TL_WRITE, TL_PADDED, 1, TL_PAYLOAD_MAX, true},
+               {TL_WRITE, TL_PADDED, 1, TL_PAYLOAD_MAX + 1, false},
+               {TL_WRITE, TL_PADDED, 0, 4096, false},
+               {TL_WRITE, TL_PADDED, 4097, 4096, false},
+               {TL_WRITE, 0, 1, 4096, false},
+               {TL_SYNC_CHUNK, TL_PADDED, 1, 4096, false}};
+
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    struct tl_frame frame = {.type = cases[i].type,
+                             .flags = cases[i].flags,
+                             .length = cases[i].length,
+                             .payload = cases[i].payload};
+    unsigned char header[TL_FRAME_SIZE];
+
+    tl_frame_encode (&frame, header);
+    ck_assert_msg (!tl_frame_decode (&frame, header, 1u << 30) == cases[i].good,
+                   "case %zu", i);
+  }
+}
+END_TEST
+
 UNIT_MAIN ("frame", round_trip, bytes_on_the_wire, every_flipped_bit_is_refused,
            garbage_is_refused, unknown_types, ranges_stay_within_the_volume,
-           lengths_have_limits, payload_and_range_belong_together,
-           barrier_and_chunk_of_zeroes, checksum_values, payload_checksum)
+           lengths_have_limits, padding_has_limits,
+           payload_and_range_belong_together, barrier_and_chunk_of_zeroes,
+           checksum_values, payload_checksum)

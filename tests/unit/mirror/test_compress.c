@@ -314,31 +314,6 @@ START_TEST (a_full_buffer_is_not_overrun)
 }
 END_TEST
 
-START_TEST (padding_has_limits)
-{
-  static const struct {
-    uint8_t type, flags;
-    uint32_t payload, length;
-    bool good;
-  } cases[] = {{TL_WRITE, TL_PADDED, 1, TL_PAYLOAD_MAX, true},
-               {TL_WRITE, TL_PADDED, 1, TL_PAYLOAD_MAX + 1, false},
-               {TL_WRITE, TL_PADDED, 0, 4096, false},
-               {TL_WRITE, TL_PADDED, 4097, 4096, false},
-               {TL_WRITE, 0, 1, 4096, false},
-               {TL_SYNC_CHUNK, TL_PADDED, 1, 4096, false}};
-
-  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-    struct tl_frame frame = frame_of (cases[i].type, cases[i].payload);
-
-    frame.flags = cases[i].flags;
-    frame.length = cases[i].length;
-    tl_frame_encode (&frame, header);
-    ck_assert_msg (!tl_frame_decode (&frame, header, SIZE) == cases[i].good,
-                   "case %zu", i);
-  }
-}
-END_TEST
-
 START_TEST (padding_is_added_to_what_was_compressed)
 {
   static const unsigned char zeroes[4096];
@@ -517,5 +492,4 @@ UNIT_MAIN ("compress", round_trip, not_a_plain_frame, plain_frames_pass,
            expanded_payloads_stay_beside_each_other, wrong_lengths,
            zeroes_are_not_compressed,
            every_flipped_bit_of_the_header_is_refused, damaged_payloads,
-           padding_has_limits, padding_is_added_to_what_was_compressed,
-           the_offer)
+           padding_is_added_to_what_was_compressed, the_offer)
