@@ -31,7 +31,7 @@ fail (int result, const char *what, int index, char *error, size_t error_size)
 }
 
 int
-ublk_probe (char *error, size_t error_size)
+ublk_probe (bool load, char *error, size_t error_size)
 {
   struct run modprobe = {
       .argv = (const char *[]){"modprobe", "-bq", "ublk_drv", NULL},
@@ -43,7 +43,7 @@ ublk_probe (char *error, size_t error_size)
   if (uname (&system) == -1 || strverscmp (system.release, "6.12") < 0)
     return command_explain (TL_FAILED, error, error_size,
                             "ublk needs Linux 6.12 or later");
-  if (access (UBLK_CONTROL, F_OK) == -1) {
+  if (load && access (UBLK_CONTROL, F_OK) == -1) {
     run_one (&modprobe);
     run_clear (&modprobe);
   }

@@ -14,8 +14,8 @@
 
 struct kernel_device;
 
-/* Can this machine make one?  Loads the module if necessary. */
-int ublk_probe (char *error, size_t error_size);
+/* Can this machine make one?  With LOAD, loads the module if necessary. */
+int ublk_probe (bool load, char *error, size_t error_size);
 
 /* As kernel_connect.  READ_TIMEOUT: milliseconds for a read of the partition
  * table; 0 if the volume cannot be read now.

@@ -81,6 +81,7 @@ no_zfs = 'TWINLOG_ZFS=none'
 foreach name, what : {
   'device': ['ublk', 'device', no_zfs],
   'frozen': ['ublk', 'role_lost_and_frozen', no_zfs],
+  'full_queue': ['ublk', 'full_queue', no_zfs],
   'held': ['ublk', 'held', no_zfs],
   'history': ['ublk', 'history', no_zfs],
   'confined': ['confined', 'unit', []],

@@ -57,6 +57,10 @@ def await_line(machine, text, count=1):
 
 
 def check_device(machine):
+    machine.run('rmmod ublk_drv')
+    contains(attach(machine), ['/dev/nbd0'], 'attach without the module')
+    detach(machine)
+    machine.run('modprobe ublk_drv')
     contains(attach(machine), ['/dev/ublkb0', NAME], 'attach')
     equal(machine.text(f'readlink -f {NAME}; blockdev --getsize64 {NAME};'
                        f' cd {QUEUE} && cat logical_block_size write_cache'),
@@ -105,13 +109,13 @@ def check_partitions(machine):
 
 
 def check_restarts(machine, start):
-    """With every tag in use, and without an agent."""
+    """Also without an agent.  test_full_queue kills the node under requests."""
     attach(machine, '--reconnect 600')  # however slow this machine is
-    machine.run('kill -STOP $(pidof nbdkit)')
-    begin_writes(machine, 128)
     kill_node(machine)
+    machine.spawn(f'dd if=/dev/zero of={NAME} bs=4k count=1 oflag=direct;'
+                  ' echo ended $?', '/tmp/writes')
     start()
-    equal(end_writes(machine), 0, 'writes over a restart')
+    equal(end_writes(machine), 0, 'a write over a restart')
     machine.run(f'kill -9 {agent(machine)}')
     write_block(machine)
     attach(machine, '--reconnect 600')
@@ -157,6 +161,22 @@ def test_device():
     check_partitions(machine)
     check_restarts(machine, start)
     check_stopped_node(machine)
+    no_kernel_warning(machine)
+
+
+def test_full_queue():
+    """A stopped node is killed with a request on every tag.  Linux 6.12.95
+    sometimes crashes here: see twinlog-attach(1)."""
+    machine = Lab().a
+    machine.start()
+    storage.start_node(machine, **KEPT)
+    twinlog(machine, f'create {VOLUME} --alone')
+    attach(machine, '--driver ublk --reconnect 600')
+    machine.run('kill -STOP $(pidof nbdkit)')
+    begin_writes(machine, 128)
+    kill_node(machine)
+    storage.start_node(machine, **KEPT)
+    equal(end_writes(machine), 0, 'writes over a restart')
     no_kernel_warning(machine)
 
 
@@ -263,4 +283,5 @@ def test_history():
 
 
 if __name__ == '__main__':
-    pair.main(test_device, test_role_lost_and_frozen, test_held, test_history)
+    pair.main(test_device, test_role_lost_and_frozen, test_held, test_history,
+              test_full_queue)
