@@ -208,7 +208,7 @@ def test_standstill():
         # It has read the clock once it sleeps.
         pair.wait_for(lambda: 'S' in pair.run(
             ['ps', '-o', 'state=', '-p', keeper_of(old)]).stdout, 'sleep', 20)
-        os.kill(keeper_of(old), signal.SIGSTOP)
+        pair.pause(keeper_of(old))
         if replaced:
             new.serve('start-address')
     time.sleep(4.5)

@@ -26,7 +26,7 @@ def write(node, frozen=()):
     """
     client, before = node.connect(), node.status()
     for pid in frozen:
-        os.kill(pid, signal.SIGSTOP)
+        pair.pause(pid)
     thread = threading.Thread(target=go_on, args=[node, frozen])
     thread.start()
     client.pwrite(bytes(pair.BLOCK), 0)

@@ -66,7 +66,7 @@ def test_no_data():
     fenced = os.path.join(pair.make_directory(), 'fenced')
     both.b.kill()
     both.a.wait(copies=1)
-    both.a.signal(signal.SIGSTOP)
+    both.a.pause()
     both.b.spawn()
     both.b.wait(disk_state='Empty')
     for options in ((), ('--dry-run',)):
@@ -96,7 +96,7 @@ def test_restarted():
     both = pair.Pair(deadline=1, arbiter=False,
                      store=pair.make_directory('/dev/shm')).create()
     fenced = os.path.join(pair.make_directory(), 'fenced')
-    both.a.signal(signal.SIGSTOP)
+    both.a.pause()
     both.b.kill()
     both.b.spawn()
     both.b.wait(disk_state='Consistent')
@@ -111,7 +111,7 @@ def test_fencing():
     done until it is off.
     """
     both = pair.Pair(deadline=1, arbiter=False).create()
-    both.a.signal(signal.SIGSTOP)
+    both.a.pause()
     expect(FAILED, 'fencing failed', 'twinlog-failover', both.b, '--fence',
            'false')
     pair.equal(both.b.get('role'), 'Secondary', 'role')
@@ -148,7 +148,7 @@ def test_nothing_to_wait_for():
 def test_earlier_node():
     """Its status tells less: it runs on until it is started again."""
     both = pair.Pair(deadline=1, arbiter=False).create()
-    both.a.signal(signal.SIGSTOP)
+    both.a.pause()
     result = run('twinlog-failover', Earlier(both.b, 'may-promote-fenced'),
                  '--fence', 'true', '--socket', '/nonexistent')
     pair.equal(both.b.get('role'), 'Primary', f'role, {result.stderr}')
@@ -162,7 +162,7 @@ def test_fencing_comes_second():
     """
     both = pair.Pair(deadline=1).create()
     fenced = os.path.join(pair.make_directory(), 'fenced')
-    both.a.signal(signal.SIGSTOP)
+    both.a.pause()
     expect(FAILED, 'fencing failed', 'twinlog-failover', both.b, '--fence',
            'false')
     pair.equal(both.b.get('role'), 'Primary', 'role')

@@ -19,7 +19,8 @@ import time
 import traceback
 
 from lib import confine
-from lib.checks import SKIPPED, Failure, Skipped, check, requires_program
+from lib.checks import (SKIPPED, Failure, Skipped, check, requires_program,
+                        wait_for)
 
 BUILD = os.environ.get('TWINLOG_BUILD', '')
 SOURCE = os.environ.get('TWINLOG_SOURCE', '')
@@ -72,6 +73,21 @@ def address(host, port):
 def die_with_parent():
     """Between fork and exec: this process does not outlive the test."""
     _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0)
+
+
+def pause(pid):
+    """SIGSTOP, and wait until every thread has stopped: one that has not seen
+    the signal yet still works.
+    """
+    def stopped(task):
+        try:
+            with open(f'/proc/{pid}/task/{task}/stat') as stat:
+                return stat.read().rpartition(')')[2].split()[0] == 'T'
+        except (FileNotFoundError, ProcessLookupError):
+            return True  # it has ended
+    os.kill(pid, signal.SIGSTOP)
+    wait_for(lambda: all(map(stopped, os.listdir(f'/proc/{pid}/task'))),
+             f'process {pid} has stopped', 10, 0.001)
 
 
 def run(arguments, **keywords):

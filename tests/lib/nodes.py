@@ -20,7 +20,7 @@ import time
 from lib import confine
 from lib.checks import SKIPPED, Failure, check, equal, wait_for
 from lib.harness import (TWINLOG, built, die_with_parent, ended_badly,
-                         give_directories, run)
+                         give_directories, pause, run)
 
 try:
     import nbd
@@ -211,15 +211,7 @@ class Node:
         return status
 
     def pause(self):
-        """SIGSTOP, and wait until every thread has stopped."""
-        self.signal(signal.SIGSTOP)
-        tasks = f'/proc/{self.pid()}/task'
-
-        def stopped(task):
-            with open(f'{tasks}/{task}/stat') as stat:
-                return stat.read().rpartition(')')[2].split()[0] == 'T'
-        wait_for(lambda: all(stopped(task) for task in os.listdir(tasks)),
-                 f'{self.name} has stopped', 5, 0.001)
+        pause(self.pid())
 
     def resume(self):
         self.signal(signal.SIGCONT)

@@ -21,7 +21,7 @@ from lib.checks import (  # noqa: F401
     requires_root, skip, stays, wait_for)
 from lib.harness import (  # noqa: F401
     BUILD, SOURCE, TWINLOG, address, built, clean_up, die_with_parent,
-    free_port, main, make_directory, nodes_directory, run, show_logs,
+    free_port, main, make_directory, nodes_directory, pause, run, show_logs,
     stop_at_end, twin_of)
 from lib.nodes import (  # noqa: F401
     DONE, FAILED, PLUGIN, REFUSED, TIMED_OUT, UNREACHABLE, USAGE, Node,
