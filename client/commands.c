@@ -3,6 +3,7 @@
 #include "control.h"
 #include "list.h"
 #include "show.h"
+#include "takeover/machine.h"
 #include "watch.h"
 
 #include "core/core.h"
@@ -96,13 +97,16 @@ command_ask_status (const struct arguments *arguments, unsigned timeout,
 }
 
 int
-command_ask_histograms (const struct arguments *arguments, unsigned timeout,
-                        json_t **node, char *error, size_t error_size)
+command_ask_with (const struct arguments *arguments, const char *option,
+                  unsigned timeout, json_t **node, char *error,
+                  size_t error_size)
 {
-  int status = ask_node (
-      arguments, json_pack ("{s:s, s:b}", "command", "status", "histograms", 1),
-      timeout, node, error, error_size);
+  int status = TL_USAGE;
 
+  if (option)
+    status = ask_node (arguments,
+                       json_pack ("{s:s, s:b}", "command", "status", option, 1),
+                       timeout, node, error, error_size);
   return status == TL_USAGE
              ? command_ask_status (arguments, timeout, node, error, error_size)
              : status;
@@ -151,8 +155,9 @@ command_status (const struct arguments *arguments)
 
   if (arguments->given[OPTION_WATCH])
     return watch_status (arguments);
-  if (list_wanted (arguments, CONTROL_DIRECTORY)) {
-    status = list_status (arguments, CONTROL_DIRECTORY, stdout);
+  if (list_wanted (arguments, host_path (CONTROL_DIRECTORY))) {
+    status = list_status (arguments, host_path (CONTROL_DIRECTORY),
+                          host_path ("/etc"), stdout);
     return command_written () == TL_DONE ? status : TL_FAILED;
   }
   status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node, error,

@@ -9,7 +9,7 @@
  *
  * show.c writes a status for people, list.c that of all volumes, and watch.c
  * (--watch) each one that differs from the last, with live.c below it.
- * metrics.c has them for Prometheus.
+ * metrics.c has them for Prometheus.  volumes.c finds and asks all volumes.
  *
  * The files here take the names of volumes and the exit statuses from
  * server/core.  Sizes, times and parameters are parsed by server/config.  Only
@@ -49,11 +49,12 @@ int command_size (const struct arguments *arguments);
 int command_ask_status (const struct arguments *arguments, unsigned timeout,
                         json_t **node, char *error, size_t error_size);
 
-/* The same, with the histograms of the latencies, unless the node is of a
- * release that has none.
+/* The same, with this OPTION of the request, such as "histograms", unless it is
+ * NULL or the node's release does not have it.
  */
-int command_ask_histograms (const struct arguments *arguments, unsigned timeout,
-                            json_t **node, char *error, size_t error_size);
+int command_ask_with (const struct arguments *arguments, const char *option,
+                      unsigned timeout, json_t **node, char *error,
+                      size_t error_size);
 
 /* Say on standard error what went wrong, in one line; STATUS is returned. */
 int command_complain (int status, const char *format, ...)

@@ -1,5 +1,5 @@
 /* Talking with a node over its control socket: one request line, one answer
- * line, both JSON objects.  One thread.
+ * line, both JSON objects.  Any thread may call these.
  */
 #ifndef TWINLOG_CLIENT_CONTROL_H
 #define TWINLOG_CLIENT_CONTROL_H

@@ -12,10 +12,10 @@ struct arguments;
  */
 bool list_wanted (const struct arguments *arguments, const char *directory);
 
-/* Write them to STREAM.  Returns the exit status: 0 where all have answered,
- * else that of the first that has not.
+/* Write the volumes of volumes_find to STREAM.  Returns the exit status: 0 if
+ * all have answered, else that of the first that has not.
  */
 int list_status (const struct arguments *arguments, const char *directory,
-                 FILE *stream);
+                 const char *etc, FILE *stream);
 
 #endif

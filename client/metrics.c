@@ -2,6 +2,8 @@
 #include "arguments.h"
 #include "commands.h"
 #include "control.h"
+#include "takeover/machine.h"
+#include "volumes.h"
 
 #include "core/exit.h"
 #include "file/file.h"
@@ -13,27 +15,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Ask the node of VOLUME, NULL: the one of --control.  What it says, or just
- * its name, is appended to NODES.  An exit status.
- */
+static const struct volumes_question question = {
+    .option = "histograms", .timeout = CONTROL_ASK_TIMEOUT, .same_name = true};
+
+/* The node of --control, whose volume is unknown if it does not answer. */
 static int
-ask (const struct arguments *arguments, const char *volume, json_t *nodes)
+ask_one (const struct arguments *arguments, json_t *nodes)
 {
-  struct arguments one = *arguments;
   char error[1024];
   json_t *node;
-  int status;
+  int status = command_ask_with (arguments, question.option, question.timeout,
+                                 &node, error, sizeof error);
 
-  one.volume = volume;
-  status = command_ask_histograms (&one, CONTROL_ASK_TIMEOUT, &node, error,
-                                   sizeof error);
-  if (status != TL_DONE) {
-    command_complain (status, "%s", error);
-    if (volume)
-      node = json_pack ("{s:s}", "name", volume);
-  }
-  if (node)
-    json_array_append_new (nodes, node);
+  if (status != TL_DONE)
+    return command_complain (status, "%s", error);
+  json_array_append_new (nodes, node);
   return status;
 }
 
@@ -51,28 +47,31 @@ again (const struct arguments *arguments, unsigned i)
 static int
 ask_all (const struct arguments *arguments, json_t *nodes)
 {
-  int status = TL_DONE, answer;
-  json_t *volumes;
+  int status = TL_DONE;
+  json_t *volumes, *node;
   char error[1024];
+  size_t i;
 
   if (arguments->given[OPTION_CONTROL] && !arguments->n_words)
-    return ask (arguments, NULL, nodes);
+    return ask_one (arguments, nodes);
   if (arguments->n_words) {
     volumes = json_array ();
-    for (unsigned i = 0; i < arguments->n_words; i++)
-      if (!again (arguments, i))
-        json_array_append_new (volumes, json_string (arguments->words[i]));
+    for (unsigned k = 0; k < arguments->n_words; k++)
+      if (!again (arguments, k))
+        json_array_append_new (
+            volumes, json_pack ("{s:s, s:s*}", "name", arguments->words[k],
+                                "control", arguments->value[OPTION_CONTROL]));
   } else {
-    status = control_volumes (CONTROL_DIRECTORY, &volumes, error, sizeof error);
-    if (status != TL_DONE)
-      command_complain (status, "%s", error);
+    status = volumes_find (host_path (CONTROL_DIRECTORY), host_path ("/etc"),
+                           &volumes, error, sizeof error);
   }
-  for (size_t i = 0; i < json_array_size (volumes); i++) {
-    answer =
-        ask (arguments, json_string_value (json_array_get (volumes, i)), nodes);
-    if (status == TL_DONE)
-      status = answer;
-  }
+  if (status == TL_DONE)
+    status = volumes_ask (volumes, &question, nodes);
+  else
+    command_complain (status, "%s", error);
+  json_array_foreach (nodes, i, node)
+    if (json_object_get (node, "error"))
+      command_complain (status, "%s", command_word (node, "error"));
   json_decref (volumes);
   return status;
 }

@@ -71,7 +71,7 @@ groups:
           description: >-
             If either node fails now, the volume may stop. twinlog status
             {{ $labels.volume }} says why.
-            See twinlog-readiness(7), "The arbiter".
+            See twinlog-recovery(7), "The arbiter fails".
 
       - alert: TwinlogArbiterDiskLost
         expr: twinlog_arbiter_disks_answering < twinlog_arbiter_disks
@@ -81,7 +81,7 @@ groups:
           summary: "{{ $labels.volume }}: an arbiter disk does not answer on {{ $labels.instance }}"
           description: >-
             twinlog-arbiter-disk status {{ $labels.volume }} names the disk.
-            See twinlog-readiness(7), "The arbiter".
+            See twinlog-recovery(7), "The arbiter fails".
 
       - alert: TwinlogDown
         expr: twinlog_up == 0
@@ -90,7 +90,20 @@ groups:
         annotations:
           summary: "{{ $labels.volume }}: the node on {{ $labels.instance }} does not answer"
           description: >-
+            The node is stopped, does not start, or hangs.
             See twinlog-recovery(7), "The node does not answer".
+
+      # This fires for a day.  Silence it after you have removed a volume.
+      - alert: TwinlogGone
+        expr: max_over_time(twinlog_up[1d]) unless twinlog_up
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.volume }}: {{ $labels.instance }} no longer reports this volume"
+          description: >-
+            The machine or its node exporter is down, or the volume is no
+            longer configured there.
+            See twinlog-recovery(7), "The metrics are gone".
 
       - alert: TwinlogTrouble
         expr: twinlog_trouble == 1 or on (instance, volume) twinlog_spool_state{state="failed"} == 1
@@ -101,7 +114,7 @@ groups:
           description: >-
             Read the trouble: and spool: lines of twinlog status
             {{ $labels.volume }}.
-            See twinlog-recovery(7), "FROM SYMPTOM TO RECIPE".
+            See twinlog-recovery(7), "Texts after trouble:".
 
       - alert: TwinlogUnsafeSpoolLag
         expr: twinlog_spool_lag_unsafe == 1

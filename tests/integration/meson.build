@@ -33,6 +33,7 @@ integration_tests = {
   'policies': 120,
   'pools': 120,
   'process_1': 60,
+  'prometheus': 120,
   'promote': 120,
   'put_back': 60,
   'removed': 60,

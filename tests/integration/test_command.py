@@ -145,7 +145,8 @@ def test_status_of_all():
     pair.requires_root()
     run = pair.make_directory('/tmp')
     in_run = 'mount -t tmpfs none /run && mkdir /run/twinlog && ' \
-             'mount --bind "$0" /run/twinlog && exec "$@"'
+             'mount --bind "$0" /run/twinlog && ' \
+             'mount -t tmpfs none /etc && exec "$@"'
 
     def status(*options):
         return pair.run(['unshare', '-m', '--propagation', 'private', 'sh',

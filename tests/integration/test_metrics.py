@@ -1,34 +1,14 @@
-"""`twinlog metrics`, and what Prometheus makes of it and of the alert rules."""
+"""`twinlog metrics`."""
 
+import contextlib
 import json
 import os
-import re
-import shutil
+import socket
 import stat
+from pathlib import Path
 
 from lib import pair
-
-ALERTS = os.path.join(pair.SOURCE, 'scripts/prometheus/alerts.yml')
-SAMPLE = re.compile(r'(\w+)\{(.*)\} (\S+)')
-
-
-def parse(text):
-    """The value of each sample; those of a family follow each other, behind
-    its HELP and TYPE.
-    """
-    samples, families = {}, []
-    for line in text.splitlines():
-        if line.startswith('# HELP '):
-            families.append(line.split()[2])
-        elif line.startswith('# TYPE '):
-            pair.equal(line.split()[2], families[-1], 'family of a TYPE')
-        else:
-            name, labels, value = SAMPLE.fullmatch(line).groups()
-            pair.equal(re.sub('_(bucket|sum|count)$', '', name), families[-1],
-                       'family of a sample')
-            samples[name, labels] = float(value)
-    pair.equal(len(set(families)), len(families), 'families')
-    return samples
+from lib.prometheus import parse
 
 
 def test_values():
@@ -64,37 +44,94 @@ def test_values():
     pair.equal(buckets, sorted(buckets), 'buckets, which add up')
 
 
+class Machine:
+    """A directory that stands for the root of a machine."""
+
+    def __init__(self):
+        self.root = Path(pair.make_directory('/tmp'))
+        for path in ('run/twinlog', 'etc/twinlog',
+                     'etc/systemd/system/multi-user.target.wants'):
+            (self.root / path).mkdir(parents=True)
+
+    def start(self, volume):
+        node = pair.Pair(volume=volume).a
+        node.control = str(self.root / f'run/twinlog/{volume}.ctl')
+        return node.start(control=node.control)
+
+    def twinlog(self, *words):
+        return pair.run([pair.TWINLOG, *words],
+                        env={**os.environ, 'TWINLOG_SYSROOT': self.root})
+
+    def expect(self, status, **up):
+        """Both the metrics and the status have these volumes, in this order."""
+        answer = self.twinlog('metrics')
+        pair.equal((answer.returncode, up_of(answer)),
+                   (status, list(up.items())), f'metrics: {answer.stderr}')
+        answer = self.twinlog('status', '--all', '--json')
+        pair.equal((answer.returncode, [(node['name'], 'error' not in node)
+                                        for node in json.loads(answer.stdout)]),
+                   (status, list(up.items())), 'status')
+        return answer
+
+
+def up_of(answer):
+    return [(labels.split('"')[1], value) for (name, labels), value in
+            parse(answer.stdout).items() if name == 'twinlog_up']
+
+
 def test_several():
     """Two volumes, of which one node has died, and one that never ran."""
-    pair.requires_root()
-    run = pair.make_directory('/tmp')
-    in_run = 'mount -t tmpfs none /run && mkdir /run/twinlog && ' \
-             'mount --bind "$0" /run/twinlog && exec "$@"'
-
-    def metrics(*words):
-        return pair.run(['unshare', '-m', '--propagation', 'private', 'sh',
-                         '-c', in_run, run, pair.TWINLOG, 'metrics', *words])
-
-    def up(answer):
-        return {labels: value for (name, labels), value in
-                parse(answer.stdout).items() if name == 'twinlog_up'}
-    answer = metrics()
-    pair.equal((answer.returncode, answer.stdout), (pair.UNREACHABLE, ''),
-               'no node')
-    pair.contains(answer.stderr, ['no node runs here'], 'no node')
-    nodes = [pair.Pair(volume=volume).a for volume in ('slog0', 'slog1')]
-    for node in nodes:
-        node.control = os.path.join(run, f'{node.parameters["name"]}.ctl')
-        node.start(control=node.control)
-    answer = metrics()
-    pair.equal((answer.returncode, up(answer)),
-               (pair.DONE, {'volume="slog0"': 1, 'volume="slog1"': 1}), 'two')
+    machine = Machine()
+    pair.contains(machine.expect(pair.UNREACHABLE).stderr,
+                  ['no node runs here'], 'no node')
+    nodes = [machine.start(volume) for volume in ('slog0', 'slog1')]
+    machine.expect(pair.DONE, slog0=1, slog1=1)
     nodes[0].kill()
-    answer = metrics('slog0', 'slog1', 'slog0', 'other')
-    pair.equal((answer.returncode, up(answer)), (pair.UNREACHABLE, {
-        'volume="slog0"': 0, 'volume="slog1"': 1, 'volume="other"': 0}),
-               'one of three')
+    machine.expect(pair.UNREACHABLE, slog0=0, slog1=1)
+    answer = nodes[1].twinlog('metrics', 'slog0', 'slog1', 'slog0', 'other')
+    pair.equal(up_of(answer), [('slog0', 0), ('slog1', 1), ('other', 0)],
+               'named volumes')
     pair.equal(len(answer.stderr.splitlines()), 2, 'lines: one for each')
+
+
+def test_stopped():
+    """A node that was stopped, or cannot start, is down instead of absent."""
+    machine = Machine()
+    files = machine.root / 'etc/twinlog'
+    (files / 'example.conf').write_text(
+        Path(pair.SOURCE, 'scripts/example.conf').read_text())
+    machine.expect(pair.UNREACHABLE)
+    node = machine.start('slog0')
+    for name in ('slog0.conf', 'slog0-backup.conf'):
+        (files / name).write_text('name = slog0\n')
+    (files / 'old.conf.bak').write_text('name = old\n')
+    machine.expect(pair.DONE, slog0=1)
+    node.terminate()
+    machine.expect(pair.UNREACHABLE, slog0=0)
+
+    moved = pair.Pair(volume='moved').a.start()
+    (files / 'moved.conf').write_text(
+        f'\ufeffname = "moved"\r\ncontrol = {moved.control}\r\n')
+    (files / 'broken.conf').write_text('nmae = broken\n')
+    (files / 'no name.conf').write_text('')
+    (files / '../systemd/system/multi-user.target.wants'
+     / 'twinlog@enabled.service').symlink_to('../twinlog@.service')
+    machine.expect(pair.UNREACHABLE, broken=0, enabled=0, moved=1, slog0=0)
+
+
+def test_hung():
+    """All nodes are asked at once, so the timer's unit does not time out."""
+    machine = Machine()
+    machine.start('well')
+    hung = [f'hung{number:02}' for number in range(30)]  # 5 seconds each
+    with contextlib.ExitStack() as sockets:
+        for volume in hung:
+            mute = sockets.enter_context(socket.socket(socket.AF_UNIX))
+            mute.bind(f'{machine.root}/run/twinlog/{volume}.ctl')
+            mute.listen()
+        answer = machine.twinlog('metrics')
+    pair.equal((answer.returncode, dict(up_of(answer))),
+               (pair.TIMED_OUT, {**dict.fromkeys(hung, 0), 'well': 1}), 'up')
 
 
 def test_output():
@@ -125,96 +162,5 @@ def test_output():
     pair.equal(sorted(os.listdir(directory)), ['link', 'twinlog.prom'], 'files')
 
 
-# ---- Prometheus ----
-
-def promtool():
-    """The program; its package would start a daemon, so that it is unpacked."""
-    if shutil.which('promtool'):
-        return 'promtool'
-    directory = pair.make_directory()
-    os.chmod(directory, 0o755)
-    result = pair.run(['sh', '-c', 'apt-get download -q prometheus && '
-                       'dpkg -x prometheus_*.deb .'], cwd=directory)
-    if result.returncode != 0:
-        pair.skip('no promtool: Debian\'s package prometheus cannot be had')
-    return os.path.join(directory, 'usr/bin/promtool')
-
-
-# One node that is well, and for each alert what is wrong where it fires.
-WELL = {
-    'up{}': '1x80', 'view_number{}': '3x80', 'copies{}': '2x80',
-    'suspended{}': '0x80', 'trouble{}': '0x80', 'stalls_total{}': '2x80',
-    'connections_total{}': '1x80', 'role{state="Primary"}': '1x80',
-    'role{state="Secondary"}': '0x80', 'peer_role{state="Primary"}': '0x80',
-    'connection_state{state="StandAlone"}': '0x80',
-    'spool_state{state="failed"}': '0x80', 'spool_lag_unsafe{}': '0x80',
-    'takeover_ready{}': '1x80', 'arbiter_answers{}': '1x80',
-    'arbiter_disks{}': '3x80', 'arbiter_disks_answering{}': '3x80',
-    'request_duration_seconds_bucket{kind="write",le="0.001024"}': '0+100x80',
-    'request_duration_seconds_bucket{kind="write",le="0.131072"}': '0+100x80',
-    'request_duration_seconds_bucket{kind="write",le="+Inf"}': '0+100x80',
-}
-FILE = 'node_textfile_mtime_seconds{file="/x/twinlog.prom",instance="m"}'
-SECONDARY = {'role{state="Primary"}': '0x80', 'role{state="Secondary"}': '1x80'}
-WRONG = (
-    (None, {}),
-    (None, {**SECONDARY, 'peer_role{state="Primary"}': '1x80'}),
-    (None, {**SECONDARY, 'view_number{}': '0x80', 'copies{}': '0x80'}),
-    ('TwinlogSuspended', {'suspended{}': '1x80'}),
-    ('TwinlogSplitBrain', {'connection_state{state="StandAlone"}': '1x80'}),
-    ('TwinlogNoPrimary', SECONDARY),
-    ('TwinlogOneCopy', {'copies{}': '1x80'}),
-    ('TwinlogTakeoverNotReady', {'takeover_ready{}': '0x80'}),
-    (None, {'takeover_ready{}': '1x70 0x9'}),
-    ('TwinlogArbiterLost', {'arbiter_answers{}': '0x80'}),
-    ('TwinlogArbiterDiskLost', {'arbiter_disks_answering{}': '2x80'}),
-    ('TwinlogDown', {'up{}': '0x80'}),
-    ('TwinlogTrouble', {'trouble{}': '1x80'}),
-    ('TwinlogTrouble', {'spool_state{state="failed"}': '1x80'}),
-    ('TwinlogUnsafeSpoolLag', {'spool_lag_unsafe{}': '1x80'}),
-    ('TwinlogStalls', {'stalls_total{}': '0+1x80'}),
-    ('TwinlogReconnects', {'connections_total{}': '0+1x80'}),
-    ('TwinlogSlowWrites', {'request_duration_seconds_bucket{kind="write",'
-                           'le="0.001024"}': '0+90x80'}),
-    ('TwinlogMetricsOld', {FILE: '0x80'}),
-)
-
-
-def series(name):
-    return name if name == FILE else 'twinlog_' + name.replace(
-        '{', '{instance="m",volume="slog0",').replace(',}', '}')
-
-
-def test_prometheus():
-    tool = promtool()
-    both = pair.Pair(spool=True).create()
-    both.a.connect().pwrite(bytes(pair.BLOCK), 0)
-    for node in both.nodes:
-        text = node.twinlog('metrics', expect=pair.DONE).stdout
-        result = pair.run([tool, 'check', 'metrics'], stdin=None, input=text)
-        pair.equal((result.returncode, result.stdout + result.stderr), (0, ''),
-                   f'metrics of {node.name}')
-    firing = 'count by (alertname) (ALERTS{alertstate="firing"})'
-    tests = [{
-        'interval': '15s',
-        'input_series': [
-            {'series': series(name), 'values': values} for name, values in
-            {**WELL, FILE: '0+15x80', **wrong}.items()],
-        'promql_expr_test': [{
-            'expr': firing, 'eval_time': '20m',
-            'exp_samples': [{'labels': f'{{alertname="{alert}"}}', 'value': 1}]
-            if alert else []}],
-    } for alert, wrong in WRONG]
-    path = os.path.join(pair.make_directory(), 'tests.yml')
-    with open(path, 'w') as file:  # JSON is YAML
-        json.dump({'rule_files': [ALERTS], 'evaluation_interval': '15s',
-                   'tests': tests}, file)
-    result = pair.run([tool, 'test', 'rules', path])
-    pair.equal(result.returncode, 0, result.stdout + result.stderr)
-    with open(ALERTS) as file:
-        pair.equal(set(re.findall(r'alert: (\w+)', file.read())),
-                   {alert for alert, _ in WRONG if alert}, 'alerts')
-
-
 if __name__ == '__main__':
-    pair.main(test_values, test_several, test_output, test_prometheus)
+    pair.main(test_values, test_several, test_stopped, test_hung, test_output)

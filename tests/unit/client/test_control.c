@@ -240,7 +240,7 @@ START_TEST (test_list)
 
   start (&node);
   touch ("b.ctl");
-  ck_assert_int_eq (list_status (&arguments, ".", stream), TL_UNREACHABLE);
+  ck_assert_int_eq (list_status (&arguments, ".", ".", stream), TL_UNREACHABLE);
   fclose (stream);
   stop (&node);
   if (_i == 1) {

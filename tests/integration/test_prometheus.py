@@ -1,0 +1,108 @@
+"""The alert rules, evaluated by promtool on the metrics of a real node."""
+
+import os
+import re
+from pathlib import Path
+
+import yaml
+
+from lib import pair, prometheus
+
+ALERTS = os.path.join(prometheus.FILES, 'alerts.yml')
+RULES = {rule['alert']: rule for rule in
+         yaml.safe_load(Path(ALERTS).read_text())['groups'][0]['rules']}
+FILE = 'node_textfile_mtime_seconds{instance="a",file="/x/twinlog.prom"}'
+GONE = object()  # the series is healthy until minute 10, and then disappears
+BUCKETS = r'seconds_bucket.*"write",le="'
+
+
+def becomes(before, after):
+    """A value for each of 40 minutes.  It changes at minute 10."""
+    return f'{before}x9 {after}x30'
+
+
+SECONDARY = {'_role.*Primary': '0x40', '_role.*Secondary': '1x40',
+             'peer_role.*Secondary': '0x40', 'peer_role.*Primary': '1x40'}
+# The alert, the minute at which it fires, and the series that differ from those
+# of a healthy primary.
+CASES = (
+    (None, 40, {}),
+    (None, 40, SECONDARY),
+    (None, 40, {**SECONDARY, 'peer_role.*Primary': '0x40',
+                'view_number': '0x40', 'copies': '0x40'}),
+    (None, 40, {'takeover_ready': '1x9 0x3 1x30'}),
+    (None, 40, {'_up{': '1x9 0 1x30'}),
+    ('TwinlogSuspended', 11, {'suspended': becomes(0, 1)}),
+    ('TwinlogSplitBrain', 11, {'StandAlone': becomes(0, 1)}),
+    ('TwinlogNoPrimary', 11,
+     {**SECONDARY, 'peer_role.*Primary': becomes(1, 0)}),
+    ('TwinlogOneCopy', 15, {'copies': becomes(2, 1)}),
+    ('TwinlogTakeoverNotReady', 15, {'takeover_ready': becomes(1, 0)}),
+    ('TwinlogArbiterLost', 12, {'arbiter_answers': becomes(1, 0)}),
+    ('TwinlogArbiterDiskLost', 15, {'disks_answering': becomes(3, 2)}),
+    ('TwinlogDown', 11, {'^twinlog': GONE, '_up{': becomes(1, 0)}),
+    ('TwinlogGone', 12, {'^twinlog': GONE}),
+    ('TwinlogTrouble', 15, {'trouble': becomes(0, 1)}),
+    ('TwinlogTrouble', 15, {'spool_state.*failed': becomes(0, 1)}),
+    ('TwinlogUnsafeSpoolLag', 15, {'lag_unsafe': becomes(0, 1)}),
+    ('TwinlogStalls', 11, {'stalls': '0x9 2+2x30'}),
+    ('TwinlogReconnects', 11, {'connections': '1x9 3+2x30'}),
+    ('TwinlogSlowWrites', 20, {BUCKETS: '0+100x40', BUCKETS + r'0\.0':
+                               '0+100x9 950+50x30'}),
+    ('TwinlogMetricsOld', 13, {'mtime': '0+60x9 540x30'}),
+)
+
+
+def changed(healthy, changes):
+    series = dict(healthy)
+    for pattern, values in changes.items():
+        names = [name for name in series if re.search(pattern, name)]
+        pair.check(names, f'the node has no metric like {pattern}')
+        for name in names:
+            series[name] = healthy[name].replace('x40', 'x9 stale') \
+                if values is GONE else values
+    return series
+
+
+def firing(minute, alert):
+    """Only ALERT fires, and it says where."""
+    labels = f'{{alertname="{alert}",instance="a"' \
+        + (',volume="slog0"}' if alert != 'TwinlogMetricsOld' else '}')
+    return {'expr': 'count by (alertname, instance, volume) '
+            '(last_over_time(ALERTS{alertstate="firing"}[1h]))',
+            'eval_time': f'{minute}m',
+            'exp_samples': [{'labels': labels, 'value': 1}] if alert else []}
+
+
+def test_alerts():
+    pair.equal(set(RULES), {alert for alert, _, _ in CASES if alert}, 'alerts')
+    promtool = prometheus.Promtool()
+    samples = promtool.scrape(prometheus.with_all_metrics().a)
+    healthy = {name: f'{value:f}x40' for name, value in samples.items()}
+    healthy[FILE] = '0+60x40'
+    promtool.test([
+        (changed(healthy, changes), {'promql_expr_test': [
+            firing(minute - 1, None), firing(minute, alert)]})
+        for alert, minute, changes in CASES], [ALERTS])
+
+
+def test_recipes():
+    """Each alert names a section, and the manual's table names the same one.
+    tests/man/check-man finds the sections.
+    """
+    text = Path(pair.SOURCE, 'man/twinlog-recovery.pod').read_text()
+    table = text.partition('=head2 Alerts')[2].partition('=head2')[0]
+    rows = dict(re.findall(r'^ (Twinlog\w+)  .*  (\S.*)', table, re.M))
+    recipes = {}
+    for alert, rule in RULES.items():
+        named = re.search(r'See (twinlog-\w+\(7\)), "(.+)"\.$',
+                          rule['annotations']['description'])
+        pair.check(named, f'{alert} names no recipe')
+        page, section = named.groups()
+        recipes[alert] = section if page == 'twinlog-recovery(7)' \
+            else f'see {page}'
+    pair.equal(rows, recipes, 'the recipes of the manual')
+
+
+if __name__ == '__main__':
+    pair.main(test_alerts, test_recipes)
