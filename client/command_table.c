@@ -186,9 +186,8 @@ const struct command command_table[] = {
             {{OPTION_DEVICE,
               .help = "the device to use, /dev/nbdN or /dev/ublkbN (default: "
                       "the first free device)"},
-             {OPTION_DRIVER, .help =
-                                 "ublk, nbd, or auto (the default): ublk if "
-                                 "its module is loaded"},
+             {OPTION_DRIVER, .help = "ublk, nbd, or auto (the default): ublk "
+                                     "where the kernel has it"},
              {OPTION_SOCKET,
               .help =
                   "the NBD socket (default: the node's built-in NBD server)"},

@@ -136,11 +136,7 @@ has_ublk (const struct attaching *a, bool own, char *why, size_t size)
   if (!json_object_get (a->node, "ublk"))
     return command_explain (false, why, size,
                             "the node runs a release without ublk");
-  /* Linux 6.12 can crash when a ublk server is killed, so loading the module is
-   * the administrator's choice.
-   */
-  return ublk_probe (attach_driver (a->arguments) == DRIVER_UBLK, why, size) ==
-         TL_DONE;
+  return ublk_probe (why, size) == TL_DONE;
 }
 
 /* An exit status, or -1: NBD is to be used. */

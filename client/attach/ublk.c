@@ -30,8 +30,19 @@ fail (int result, const char *what, int index, char *error, size_t error_size)
                           what, device_word (index).text, strerror (-result));
 }
 
+/* Older kernels cancel the command of a request that is on its way to a dying
+ * server, and then crash (CVE-2025-37906).  A server cannot prevent that.
+ */
+bool
+ublk_is_safe_on (const char *release)
+{
+  return strverscmp (release, "6.15") >= 0 ||
+         (strverscmp (release, "6.12.114") >= 0 &&
+          strverscmp (release, "6.13") < 0);
+}
+
 int
-ublk_probe (bool load, char *error, size_t error_size)
+ublk_probe (char *error, size_t error_size)
 {
   struct run modprobe = {
       .argv = (const char *[]){"modprobe", "-bq", "ublk_drv", NULL},
@@ -40,10 +51,11 @@ ublk_probe (bool load, char *error, size_t error_size)
   struct utsname system;
   int result;
 
-  if (uname (&system) == -1 || strverscmp (system.release, "6.12") < 0)
+  if (uname (&system) == -1 || !ublk_is_safe_on (system.release))
     return command_explain (TL_FAILED, error, error_size,
-                            "ublk needs Linux 6.12 or later");
-  if (load && access (UBLK_CONTROL, F_OK) == -1) {
+                            "ublk needs Linux 6.12.114 or a later 6.12, or "
+                            "Linux 6.15 or later");
+  if (access (UBLK_CONTROL, F_OK) == -1) {
     run_one (&modprobe);
     run_clear (&modprobe);
   }

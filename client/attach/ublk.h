@@ -14,8 +14,11 @@
 
 struct kernel_device;
 
-/* Can this machine make one?  With LOAD, loads the module if necessary. */
-int ublk_probe (bool load, char *error, size_t error_size);
+/* Does Linux of this RELEASE (uname -r) survive the death of a ublk server? */
+bool ublk_is_safe_on (const char *release);
+
+/* Can this machine make one?  Loads the module if necessary. */
+int ublk_probe (char *error, size_t error_size);
 
 /* As kernel_connect.  READ_TIMEOUT: milliseconds for a read of the partition
  * table; 0 if the volume cannot be read now.

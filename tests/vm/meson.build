@@ -81,9 +81,9 @@ no_zfs = 'TWINLOG_ZFS=none'
 foreach name, what : {
   'device': ['ublk', 'device', no_zfs],
   'frozen': ['ublk', 'role_lost_and_frozen', no_zfs],
-  'full_queue': ['ublk', 'full_queue', no_zfs],
   'held': ['ublk', 'held', no_zfs],
   'history': ['ublk', 'history', no_zfs],
+  'kills': ['ublk', 'kills', no_zfs],
   'confined': ['confined', 'unit', []],
   'plug': ['plug', 'plug', []],
   'power_cut': ['power_cut', 'power_cut', []],

@@ -2,7 +2,7 @@
 requests of such a device are linearizable through faults.  Needs
 TWINLOG_LINUX=6.12, and no ZFS.
 
-TWINLOG_ROUNDS: rounds of faults under the history (1).
+TWINLOG_ROUNDS: rounds of faults under the history, and of 40 kills (1).
 """
 
 import json
@@ -57,10 +57,6 @@ def await_line(machine, text, count=1):
 
 
 def check_device(machine):
-    machine.run('rmmod ublk_drv')
-    contains(attach(machine), ['/dev/nbd0'], 'attach without the module')
-    detach(machine)
-    machine.run('modprobe ublk_drv')
     contains(attach(machine), ['/dev/ublkb0', NAME], 'attach')
     equal(machine.text(f'readlink -f {NAME}; blockdev --getsize64 {NAME};'
                        f' cd {QUEUE} && cat logical_block_size write_cache'),
@@ -109,13 +105,13 @@ def check_partitions(machine):
 
 
 def check_restarts(machine, start):
-    """Also without an agent.  test_full_queue kills the node under requests."""
+    """With every tag in use, and without an agent."""
     attach(machine, '--reconnect 600')  # however slow this machine is
+    machine.run('kill -STOP $(pidof nbdkit)')
+    begin_writes(machine, 128)
     kill_node(machine)
-    machine.spawn(f'dd if=/dev/zero of={NAME} bs=4k count=1 oflag=direct;'
-                  ' echo ended $?', '/tmp/writes')
     start()
-    equal(end_writes(machine), 0, 'a write over a restart')
+    equal(end_writes(machine), 0, 'writes over a restart')
     machine.run(f'kill -9 {agent(machine)}')
     write_block(machine)
     attach(machine, '--reconnect 600')
@@ -164,19 +160,32 @@ def test_device():
     no_kernel_warning(machine)
 
 
-def test_full_queue():
-    """A stopped node is killed with a request on every tag.  Linux 6.12.95
-    sometimes crashes here: see twinlog-attach(1)."""
+def test_kills():
+    """The node dies with requests on their way to it: stopped with a full
+    queue, and running.  This crashes the kernels that attach refuses."""
     machine = Lab().a
     machine.start()
     storage.start_node(machine, **KEPT)
     twinlog(machine, f'create {VOLUME} --alone')
     attach(machine, '--driver ublk --reconnect 600')
-    machine.run('kill -STOP $(pidof nbdkit)')
-    begin_writes(machine, 128)
-    kill_node(machine)
-    storage.start_node(machine, **KEPT)
-    equal(end_writes(machine), 0, 'writes over a restart')
+
+    def restart():
+        kill_node(machine)
+        storage.start_node(machine, **KEPT)
+    for _ in range(20 * ROUNDS):
+        machine.run('kill -STOP $(pidof nbdkit)')
+        begin_writes(machine, 128)
+        restart()
+        equal(end_writes(machine), 0, 'writes over a restart')
+    machine.spawn(f'fio --name=w --filename={NAME} --direct=1 --rw=randwrite'
+                  ' --ioengine=libaio --iodepth=64 --iodepth_low=32'
+                  ' --time_based --runtime=1d; echo ended $?', '/tmp/writes')
+    for _ in range(20 * ROUNDS):
+        wait_for(lambda: status(machine)['counters']['writes'] > 100,
+                 'the writer goes on', SLOW, 0.2)
+        restart()
+    machine.run('! grep -i error /tmp/writes && kill $(pidof fio)')
+    end_writes(machine)
     no_kernel_warning(machine)
 
 
@@ -284,4 +293,4 @@ def test_history():
 
 if __name__ == '__main__':
     pair.main(test_device, test_role_lost_and_frozen, test_held, test_history,
-              test_full_queue)
+              test_kills)

@@ -3,12 +3,11 @@
 # the sources and the packages of this machine stay as they are. To be sourced;
 # the caller sets -eu, HERE (tests/vm) and has say and fail.
 
-# Which kernel and which OpenZFS, and what tells apt so behind the name of a
-# package.
+# Which kernel and which OpenZFS. ZFS_FROM follows the name of a package for apt.
 LINUX=${TWINLOG_LINUX:-6.1}
 case $LINUX in
-  6.1) LINUX_FROM='' ZFS=${TWINLOG_ZFS:-bookworm} ;;
-  6.12) LINUX_FROM=/bookworm-backports ZFS=${TWINLOG_ZFS:-backports} ;;
+  6.1) IMAGE=linux-image-amd64 ZFS=${TWINLOG_ZFS:-bookworm} ;;
+  6.12) IMAGE=linux-image-6.12-amd64 ZFS=${TWINLOG_ZFS:-backports} ;;
   *)
     echo "${0##*/}: TWINLOG_LINUX is 6.1 or 6.12, not \"$LINUX\"" >&2
     exit 2
@@ -37,7 +36,7 @@ configure_apt() {
   mkdir -p "$dir/lists" "$dir/cache" "$dir/debs"
   while read -r site release; do
     echo "deb $site $release main contrib"
-    if [ -n "$LINUX_FROM$ZFS_FROM" ] && [ "$release" = bookworm ]; then
+    if [ -n "$ZFS_FROM" ] && [ "$release" = bookworm ]; then
       echo "deb $site bookworm-backports main contrib"
     fi
   done >"$dir/sources.list" < <(
@@ -57,17 +56,17 @@ END
 
 # newest_kernel DIR: such as 6.1.0-57-amd64.
 newest_kernel() {
-  own_apt "$1" apt-cache depends "linux-image-amd64$LINUX_FROM" |
+  own_apt "$1" apt-cache depends "$IMAGE" |
     sed -n "s/^ *Depends: linux-image-\(${LINUX/./\\.}\..*\)\$/\1/p" | head -n 1
 }
 
 # kernel_packages DIR: the kernel, and what compiles modules for it.
 kernel_packages() {
-  echo "linux-image-$KERNEL$LINUX_FROM"
+  echo "linux-image-$KERNEL"
   [ "$ZFS" != none ] || return 0
-  echo "linux-headers-$KERNEL$LINUX_FROM"
-  own_apt "$1" apt-cache depends "linux-headers-$KERNEL$LINUX_FROM" |
-    sed -n "s,^ *Depends: \(linux-\(headers\|kbuild\)-.*\),\1$LINUX_FROM,p"
+  echo "linux-headers-$KERNEL"
+  own_apt "$1" apt-cache depends "linux-headers-$KERNEL" |
+    sed -n "s,^ *Depends: \(linux-\(headers\|kbuild\)-.*\),\1,p"
 }
 
 # zfs_packages DIR: the names of its libraries change with the version.
