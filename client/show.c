@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <string.h>
+#include <time.h>
 
 /* The text at KEY as it may be printed; NULL where there is none. */
 static const char *
@@ -151,7 +152,9 @@ show_transport (const json_t *node, FILE *stream)
 {
   const json_t *tls = json_object_get (node, "tls");
   const json_t *strangers = json_object_get (node, "strangers");
+  time_t expires = (time_t)number_at (tls, "expires");
   char text[512];
+  struct tm utc;
 
   if (!text_at (node, "transport", text, sizeof text))
     return;
@@ -161,6 +164,9 @@ show_transport (const json_t *node, FILE *stream)
              json_is_true (json_object_get (tls, "kernel")) ? " (kernel)" : "");
   if (text_at (tls, "key", text, sizeof text))
     fprintf (stream, " key:%s", text);
+  if (expires > 0 && gmtime_r (&expires, &utc) &&
+      strftime (text, sizeof text, "%Y-%m-%d", &utc))
+    fprintf (stream, " expires:%s", text);
   fputc ('\n', stream);
   if (text_at (strangers, "last", text, sizeof text))
     fprintf (stream, "    strangers:%.0f (the last %s)\n",

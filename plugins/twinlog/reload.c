@@ -64,8 +64,8 @@ tl_reload (const struct tl_parameters *started, struct tl_keys **keys,
   tl_parameters_init (&now, &host);
   r = tl_parameters_again (&now, started, text, text_size);
   if (r == 0)
-    r = tl_keys_load (keys, &now.config.tls, started->config.node, text,
-                      text_size);
+    r = tl_keys_load_valid (keys, &now.config.tls, started->config.node, text,
+                            text_size);
   if (r == 0)
     report (started, &now, text, text_size);
   tl_parameters_clear (&now);

@@ -118,6 +118,7 @@ send_status (struct tl_control_client *client, bool histograms)
   if (conn)
     tl_address_format (&node->peer.at[conn->peer], connected);
   more.tls_mode = tl_keys_mode (node->gate.keys);
+  more.tls_expiry = tl_keys_expiry (node->gate.keys);
   more.tls = conn && conn->tls ? tl_tls_facts (conn->tls) : NULL;
   more.strangers = node->gate.strangers.count;
   more.last_stranger = node->gate.strangers.last;

@@ -309,15 +309,16 @@ set_tls (json_t *node, const struct tl_status_more *more)
   const struct tl_tls_facts *tls = more->tls;
   bool connected = more->connected && more->connected[0];
   bool plain = connected ? !tls : more->tls_mode != TL_TLS_REQUIRE;
+  json_t *expires = more->tls_expiry ? json_integer (more->tls_expiry) : NULL;
 
   json_object_set_new (node, "transport",
                        json_string (plain ? "plain" : "tls"));
   json_object_set_new (node, "tls",
-                       json_pack ("{s:s, s:s?, s:s?, s:b}", "mode",
+                       json_pack ("{s:s, s:s?, s:s?, s:b, s:o?}", "mode",
                                   tl_tls_mode_name (more->tls_mode), "cipher",
                                   tls ? tls->cipher : NULL, "key",
                                   tls ? tls->user : NULL, "kernel",
-                                  tls && tls->kernel));
+                                  tls && tls->kernel, "expires", expires));
   json_object_set_new (
       node, "strangers",
       json_pack ("{s:I, s:o}", "count", (json_int_t)more->strangers, "last",

@@ -24,6 +24,7 @@ struct tl_status_more {
   bool compress;             /* in use with the peer */
   uint64_t compressed_from, compressed_to; /* bytes */
   enum tl_tls_mode tls_mode;
+  time_t tls_expiry; /* of the node's chain of certificates; 0: none */
   const struct tl_tls_facts *tls; /* of the connection, or NULL */
   uint64_t strangers;
   const char *last_stranger;

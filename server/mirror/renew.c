@@ -15,8 +15,6 @@
 #define SETTLED 3000000
 #define AGAIN 3500000 /* the last try has ended by then */
 
-#define WARN_DAYS 30
-
 /* The connection of the session, if it may be replaced now; and the STATUS. */
 static struct tl_conn *
 settled (struct tl_node *node, struct tl_status *status)
@@ -61,19 +59,13 @@ tl_renew_under_way (const struct tl_node *node)
 static void
 look_at_expiry (struct tl_node *node)
 {
-  time_t end = tl_keys_expiry (node->gate.keys);
-  char day[32];
-  struct tm utc;
+  char text[TL_TROUBLE];
 
-  if (!end || end - time (NULL) > WARN_DAYS * (time_t)86400) {
-    tl_trouble_over (node, TL_AT_EXPIRY, "no certificate is about to end");
-    return;
-  }
-  strftime (day, sizeof day, "%Y-%m-%d", gmtime_r (&end, &utc));
-  tl_trouble (node, TL_AT_EXPIRY,
-              "tls-certificates=: this node cannot connect after %s: renew its "
-              "certificate, then run twinlog reload",
-              day);
+  if (tl_keys_validity (node->gate.keys, time (NULL), text, sizeof text) ==
+      TL_KEYS_VALID)
+    tl_trouble_over (node, TL_AT_EXPIRY, "no certificate needs attention");
+  else
+    tl_trouble (node, TL_AT_EXPIRY, "%s, then run twinlog reload", text);
 }
 
 void

@@ -104,7 +104,8 @@ static int
 check_keys (const struct tl_node_config *config, char *error, size_t error_size)
 {
   struct tl_keys *keys;
-  int r = tl_keys_load (&keys, &config->tls, config->node, error, error_size);
+  int r =
+      tl_keys_load_valid (&keys, &config->tls, config->node, error, error_size);
 
   tl_keys_release (keys);
   return r;

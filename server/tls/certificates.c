@@ -37,9 +37,9 @@ names_node (gnutls_x509_crt_t certificate, const char *node)
          size == strlen (node) && strcasecmp (name, node) == 0;
 }
 
-/* Is DER a certificate of NODE?  Then *END is when it expires. */
+/* Is DER a certificate of NODE? */
 static bool
-is_of (const gnutls_datum_t *der, const char *node, time_t *end)
+is_of (const gnutls_datum_t *der, const char *node)
 {
   gnutls_x509_crt_t certificate;
   bool is;
@@ -48,8 +48,6 @@ is_of (const gnutls_datum_t *der, const char *node, time_t *end)
     return false;
   is = gnutls_x509_crt_import (certificate, der, GNUTLS_X509_FMT_DER) == 0 &&
        names_node (certificate, node);
-  if (is)
-    *end = gnutls_x509_crt_get_expiration_time (certificate);
   gnutls_x509_crt_deinit (certificate);
   return is;
 }
@@ -63,7 +61,6 @@ tl_certificates_verify (const struct tl_tls *tls)
                                    .data = tls->dialled ? server : client};
   unsigned status, n;
   const gnutls_datum_t *chain = gnutls_certificate_get_peers (tls->session, &n);
-  time_t end;
 
   if (!chain ||
       gnutls_certificate_verify_peers (tls->session, &purpose, 1, &status) < 0)
@@ -79,7 +76,7 @@ tl_certificates_verify (const struct tl_tls *tls)
     return "its certificate has a weak key or signature";
   if (status)
     return "its certificate is not signed by an authority of ca-cert.pem";
-  if (!is_of (chain, tls->facts.keys->peer, &end))
+  if (!is_of (chain, tls->facts.keys->peer))
     return "its certificate does not name the node of tls-peer=";
   return NULL;
 }
@@ -114,7 +111,6 @@ take (struct tl_keys *keys, gnutls_certificate_credentials_t *credentials,
 {
   const gnutls_x509_crt_fmt_t pem = GNUTLS_X509_FMT_PEM;
   gnutls_datum_t der;
-  time_t end;
   int r;
 
   *where = CA;
@@ -134,11 +130,12 @@ take (struct tl_keys *keys, gnutls_certificate_credentials_t *credentials,
   if (r < 0 || gnutls_certificate_get_crt_raw (*credentials, 0, 0, &der) < 0)
     return "expected a certificate, and beside it a key without a password, "
            "both in PEM";
-  if (!is_of (&der, keys->node, &end))
+  if (!is_of (&der, keys->node))
     return "it does not name this node; make one whose dns_name is that of "
            "node=";
-  if (end > 0 && (!keys->expiry || end < keys->expiry))
-    keys->expiry = end;
+  if (!tl_chain_judge (keys, credentials == &keys->client, names[ours],
+                       &files[CA]))
+    return "no memory is left for it";
   return NULL;
 }
 
@@ -151,6 +148,7 @@ tl_certificates_load (struct tl_keys *keys, const char *directory, char *error,
   const char *bad = NULL;
   enum file where = CA;
 
+  snprintf (keys->directory, sizeof keys->directory, "%s", directory);
   if (r == 0)
     bad = take (keys, &keys->server, files, SERVER, &where);
   if (r == 0 && !bad)

@@ -8,6 +8,13 @@
 #include <gnutls/gnutls.h>
 #include <pthread.h>
 
+/* When a certificate of a chain begins or ends. */
+struct tl_date {
+  time_t time;      /* 0: there is no such limit */
+  const char *file; /* that has the certificate */
+  bool authority;   /* it is not the node's own */
+};
+
 struct tl_keys {
   unsigned holders;
   enum tl_tls_mode mode;
@@ -23,7 +30,9 @@ struct tl_keys {
 
   /* Of tls-certificates=. */
   gnutls_certificate_credentials_t client, server;
-  time_t expiry;
+  char directory[256];            /* for messages */
+  struct tl_date from, until;     /* all of the node's chains are valid */
+  const char *fault, *fault_file; /* whatever the time; NULL: there is none */
 };
 
 struct tl_tls {
@@ -51,6 +60,12 @@ void tl_keys_wipe (gnutls_datum_t *content);
 
 int tl_certificates_load (struct tl_keys *keys, const char *directory,
                           char *error, size_t error_size);
+
+/* Note the dates and the fault of the chain in FILE, with which KEYS dial as a
+ * CLIENT, or accept.  AUTHORITIES: ca-cert.pem.  False where memory is short.
+ */
+bool tl_chain_judge (struct tl_keys *keys, bool client, const char *file,
+                     const gnutls_datum_t *authorities);
 
 /* What is wrong with the certificate of the other side, or NULL. */
 const char *tl_certificates_verify (const struct tl_tls *tls);

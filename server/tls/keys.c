@@ -200,12 +200,6 @@ tl_keys_mode (const struct tl_keys *keys)
   return keys ? keys->mode : TL_TLS_OFF;
 }
 
-time_t
-tl_keys_expiry (const struct tl_keys *keys)
-{
-  return keys ? keys->expiry : 0;
-}
-
 unsigned
 tl_keys_own (const struct tl_keys *keys)
 {

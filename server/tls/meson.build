@@ -1,6 +1,7 @@
 tls_needs = [core_dep, file_dep, gnutls, threads]
 tls = static_library('twinlog-tls',
   'certificates.c',
+  'chain.c',
   'handshake.c',
   'kernel.c',
   'keys.c',

@@ -42,14 +42,30 @@ struct tl_keys;
 int tl_keys_load (struct tl_keys **keys, const struct tl_tls_config *config,
                   const char *node, char *error, size_t error_size);
 
-/* These three take NULL.  What was loaded is let go by one thread, the same
+/* The same, but keys that are TL_KEYS_INVALID now are refused.  A node that
+ * starts takes those too: its clock may not be set yet, and its spool may have
+ * the only copy.
+ */
+int tl_keys_load_valid (struct tl_keys **keys,
+                        const struct tl_tls_config *config, const char *node,
+                        char *error, size_t error_size);
+
+/* These four take NULL.  What was loaded is let go by one thread, the same
  * that makes and frees connections.
  */
 void tl_keys_release (struct tl_keys *keys);
 enum tl_tls_mode tl_keys_mode (const struct tl_keys *keys);
 
-/* When a certificate of this node ends; 0: never. */
+/* When the first certificate of this node's chain expires; 0: never. */
 time_t tl_keys_expiry (const struct tl_keys *keys);
+
+enum tl_validity { TL_KEYS_VALID, TL_KEYS_EXPIRING, TL_KEYS_INVALID };
+
+/* Would a peer with the same ca-cert.pem accept them at NOW, and for 30 days
+ * more?  If not, TEXT has one line.
+ */
+enum tl_validity tl_keys_validity (const struct tl_keys *keys, time_t now,
+                                   char *text, size_t text_size);
 
 /* How many this node has to dial with. */
 unsigned tl_keys_own (const struct tl_keys *keys);

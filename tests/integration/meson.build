@@ -11,6 +11,7 @@ integration_tests = {
   'attach_left': 60,
   'attach_refused': 60,
   'busy_poll': 90,
+  'certificates': 90,
   'command': 60,
   'control': 60,
   'cpu_latency': 60,

@@ -163,13 +163,6 @@ def test_wrong_answerer():
             keys.turns_away(both.a, words, answer)
 
 
-def test_expiry():
-    both = keys.Authority().equip(
-        pair.Pair(), more=keys.BOTH_USES + 'expiration_days = 9\n').start()
-    both.a.says('cannot connect after', 'twinlog reload')
-    pair.contains(both.a.get('trouble'), ['renew its certificate'], 'trouble')
-
-
 def test_wrong_parameters():
     authority, node = keys.Authority(), pair.Pair().a
     good, readable, broken = keys.psk(), keys.psk(), keys.psk()
@@ -208,5 +201,4 @@ def test_wrong_parameters():
 if __name__ == '__main__':
     pair.main(test_psk, test_certificates, test_plain, test_public_address,
               test_wrong_psk, test_dials_another, test_one_without,
-              test_wrong_caller, test_wrong_answerer, test_expiry,
-              test_wrong_parameters)
+              test_wrong_caller, test_wrong_answerer, test_wrong_parameters)

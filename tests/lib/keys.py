@@ -7,6 +7,7 @@ import os
 import shutil
 import socket
 import ssl
+import time
 
 from lib import confine, pair
 
@@ -33,27 +34,50 @@ def make_key(directory, name, rsa=None):
     os.chmod(f'{directory}/{name}-key.pem', 0o600)
 
 
+def append(source, target):
+    with open(source) as more, open(target, 'a') as file:
+        file.write(more.read())
+
+
+def valid(first, last):
+    """Lines of a template: from day FIRST to day LAST, with today as 0."""
+    def date(day):
+        return time.strftime('%F %T', time.gmtime(time.time() + day * 86400))
+    return (f'activation_date = "{date(first)}"\n'
+            f'expiration_date = "{date(last)}"\n')
+
+
 class Authority:
-    def __init__(self):
-        directory = pair.make_directory()
-        self.certificate = f'{directory}/ca-cert.pem'
+    """MORE goes into the template.  With a PARENT it is an intermediate one."""
+
+    def __init__(self, more='', parent=None):
+        self.directory = pair.make_directory()
+        self.parent = parent
+        self.certificate = f'{self.directory}/ca-cert.pem'
         self.signs = ['--load-ca-certificate', self.certificate,
-                      '--load-ca-privkey', f'{directory}/ca-key.pem']
-        make_key(directory, 'ca')
-        certtool(directory,
-                 'cn = test\nca\ncert_signing_key\ncrl_signing_key\n',
-                 '--generate-self-signed', '--load-privkey', 'ca-key.pem',
-                 '--outfile', self.certificate)
+                      '--load-ca-privkey', f'{self.directory}/ca-key.pem']
+        make_key(self.directory, 'ca')
+        self.renew(more)
+
+    def renew(self, more):
+        """Make its certificate again, with the same key."""
+        how = ['--generate-certificate', *self.parent.signs] if self.parent \
+            else ['--generate-self-signed']
+        certtool(self.directory, f'cn = {"middle" if self.parent else "test"}\n'
+                 f'ca\ncert_signing_key\ncrl_signing_key\n{more}', *how,
+                 '--load-privkey', 'ca-key.pem', '--outfile', self.certificate)
 
     def issue(self, name, more=BOTH_USES, role='server', directory=None,
               rsa=None):
         """A directory for tls-certificates=; MORE goes into the template."""
         directory = directory or pair.make_directory()
-        shutil.copy(self.certificate, directory)
+        shutil.copy((self.parent or self).certificate, directory)
         make_key(directory, role, rsa)
         certtool(directory, f'cn = "{name}"\nsigning_key\n{more}',
                  '--generate-certificate', *self.signs, '--load-privkey',
                  f'{role}-key.pem', '--outfile', f'{role}-cert.pem')
+        if self.parent:
+            append(self.certificate, f'{directory}/{role}-cert.pem')
         confine.give(directory)
         return directory
 
