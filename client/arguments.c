@@ -182,6 +182,10 @@ check (struct arguments *arguments, char *error, size_t error_size)
     return command_explain (-1, error, error_size,
                             "--all lists every volume: name none, and leave "
                             "out --control and --watch");
+  if (arguments->given[OPTION_HISTORY] &&
+      (!arguments->given[OPTION_JSON] || arguments->given[OPTION_WATCH]))
+    return command_explain (-1, error, error_size,
+                            "--history needs --json, without --watch");
   if (check_timeout (arguments, error, error_size) == -1)
     return -1;
   if (arguments->given[OPTION_FOR] &&

@@ -19,6 +19,7 @@ const struct option_form option_table[OPTIONS] = {
     [OPTION_JSON] = {.name = "json"},
     [OPTION_ALL] = {.name = "all"},
     [OPTION_WATCH] = {.name = "watch"},
+    [OPTION_HISTORY] = {.name = "history"},
     [OPTION_ALONE] = {.name = "alone", .flag = true},
     [OPTION_RESTORED] = {.name = "restored", .flag = true},
     [OPTION_FENCED] = {.name = "fenced", .flag = true},
@@ -61,7 +62,12 @@ const struct command command_table[] = {
                      .help = "list every volume of this machine; the JSON "
                              "is an array even if there is only one"},
                     {OPTION_WATCH,
-                     .help = "print the status again whenever it changes"}},
+                     .help = "print the status again whenever it changes"},
+                    {OPTION_HISTORY,
+                     .help =
+                         "add the writes of the last 5 minutes to the JSON"},
+                    {OPTION_TIMEOUT,
+                     .help = "seconds to wait for an answer (default: 5)"}},
     },
     {
         .name = "create",

@@ -146,9 +146,19 @@ command_written (void)
              : command_complain (TL_FAILED, "cannot write: %m");
 }
 
+struct status_question
+command_status_question (const struct arguments *arguments)
+{
+  return (struct status_question){
+      .option = arguments->given[OPTION_HISTORY] ? "history" : NULL,
+      .timeout = arguments->given[OPTION_TIMEOUT] ? arguments->timeout
+                                                  : CONTROL_ASK_TIMEOUT};
+}
+
 int
 command_status (const struct arguments *arguments)
 {
+  const struct status_question question = command_status_question (arguments);
   char error[1024];
   json_t *node;
   int status;
@@ -160,8 +170,8 @@ command_status (const struct arguments *arguments)
                           host_path ("/etc"), stdout);
     return command_written () == TL_DONE ? status : TL_FAILED;
   }
-  status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node, error,
-                               sizeof error);
+  status = command_ask_with (arguments, question.option, question.timeout,
+                             &node, error, sizeof error);
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
   if (arguments->given[OPTION_JSON]) {

@@ -20,6 +20,7 @@
 #define TWINLOG_CLIENT_COMMANDS_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 struct arguments;
@@ -55,6 +56,16 @@ int command_ask_status (const struct arguments *arguments, unsigned timeout,
 int command_ask_with (const struct arguments *arguments, const char *option,
                       unsigned timeout, json_t **node, char *error,
                       size_t error_size);
+
+struct status_question {
+  const char *option; /* of the request, or NULL */
+  unsigned timeout;   /* milliseconds */
+  bool same_name;     /* a node of another volume is an error */
+};
+
+/* What the options of `twinlog status` ask for. */
+struct status_question
+command_status_question (const struct arguments *arguments);
 
 /* Say on standard error what went wrong, in one line; STATUS is returned. */
 int command_complain (int status, const char *format, ...)

@@ -40,7 +40,7 @@ int
 list_status (const struct arguments *arguments, const char *directory,
              const char *etc, FILE *stream)
 {
-  const struct volumes_question question = {.timeout = CONTROL_ASK_TIMEOUT};
+  const struct status_question question = command_status_question (arguments);
   json_t *volumes, *nodes = json_array ();
   bool json = arguments->given[OPTION_JSON];
   char error[1024];

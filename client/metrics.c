@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static const struct volumes_question question = {
+static const struct status_question question = {
     .option = "histograms", .timeout = CONTROL_ASK_TIMEOUT, .same_name = true};
 
 /* The node of --control, whose volume is unknown if it does not answer. */

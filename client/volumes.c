@@ -124,7 +124,7 @@ volumes_find (const char *directory, const char *etc, json_t **volumes,
 
 /* Belongs to its thread until that is joined. */
 struct asking {
-  const struct volumes_question *question;
+  const struct status_question *question;
   const json_t *volume;
   pthread_t thread;
   bool started;
@@ -136,7 +136,7 @@ static void *
 ask (void *opaque)
 {
   struct asking *asking = opaque;
-  const struct volumes_question *question = asking->question;
+  const struct status_question *question = asking->question;
   const char *name = command_word (asking->volume, "name");
   const char *control =
       json_string_value (json_object_get (asking->volume, "control"));
@@ -155,7 +155,7 @@ ask (void *opaque)
 }
 
 int
-volumes_ask (const json_t *volumes, const struct volumes_question *question,
+volumes_ask (const json_t *volumes, const struct status_question *question,
              json_t *nodes)
 {
   size_t n = json_array_size (volumes);

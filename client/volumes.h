@@ -3,8 +3,9 @@
 #define TWINLOG_CLIENT_VOLUMES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
+
+struct status_question;
 
 /* The volumes that have a socket in DIRECTORY, or a configuration file or an
  * enabled unit below ETC.  *VOLUMES gets an object for each, with its "name"
@@ -15,18 +16,12 @@
 int volumes_find (const char *directory, const char *etc, json_t **volumes,
                   char *error, size_t error_size);
 
-struct volumes_question {
-  const char *option; /* of the status request, or NULL */
-  unsigned timeout;   /* milliseconds */
-  bool same_name;     /* a node of another volume is an error */
-};
-
 /* Ask all nodes at the same time, so that a hung node delays no other answer.
  * A volume without "control" has the default socket.  Appends each status to
  * NODES, or else an object with "name" and "error".  Returns the exit status
  * for the first node that did not answer, or 0.
  */
-int volumes_ask (const json_t *volumes, const struct volumes_question *question,
+int volumes_ask (const json_t *volumes, const struct status_question *question,
                  json_t *nodes);
 
 #endif

@@ -102,7 +102,8 @@ watch_status (const struct arguments *arguments)
   for (;;) {
     width = arguments->given[OPTION_JSON] ? 0 : terminal ();
     status = command_ask_with (arguments, width ? "histograms" : NULL,
-                               CONTROL_ASK_TIMEOUT, &node, error, sizeof error);
+                               command_status_question (arguments).timeout,
+                               &node, error, sizeof error);
     if (status == TL_USAGE) {
       /* Another node, or none is named: that does not mend itself. */
       command_complain (status, "%s", error);

@@ -16,7 +16,9 @@ static const struct {
     unsigned flag;
   } options[OPTIONS];
 } commands[] = {
-    {"status", -1, {{"histograms", TL_HISTOGRAMS}}},
+    {"status",
+     -1,
+     {{"histograms", TL_HISTOGRAMS}, {"history", TL_WITH_HISTORY}}},
     {"reload", -2, {{NULL, 0}}},
     {"create", TL_CMD_CREATE, {{"alone", TL_ALONE}}},
     {"promote",

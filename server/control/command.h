@@ -7,7 +7,8 @@
 #include <jansson.h>
 #include <stddef.h>
 
-#define TL_HISTOGRAMS 1u /* status: with those of the latencies */
+#define TL_HISTOGRAMS 1u   /* status: with those of the latencies */
+#define TL_WITH_HISTORY 2u /* status: with the writes of the last minutes */
 
 struct tl_command_line {
   bool status;    /* the request is for the status, */

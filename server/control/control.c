@@ -76,13 +76,15 @@ send_line (struct tl_control_client *client, char *line)
 }
 
 static void
-send_status (struct tl_control_client *client, bool histograms)
+send_status (struct tl_control_client *client, unsigned flags)
 {
   struct tl_node *node = client->node;
-  struct tl_status_more more = {.config = &node->config,
-                                .write = &node->write_latency,
-                                .read = &node->read_latency,
-                                .histograms = histograms};
+  struct tl_status_more more = {
+      .config = &node->config,
+      .write = &node->write_latency,
+      .read = &node->read_latency,
+      .histograms = flags & TL_HISTOGRAMS,
+      .history = flags & TL_WITH_HISTORY ? &node->history : NULL};
   char listen[TL_ADDRESSES_TEXT], peer[TL_ADDRESSES_TEXT];
   char connected[TL_ADDRESS_TEXT] = "", trouble[TL_TROUBLE_ALL];
   struct tl_addresses given = node->peer;
@@ -187,7 +189,7 @@ take_line (struct tl_control_client *client, const char *line, size_t length)
   if (tl_command_parse (line, length, &command, error, sizeof error) == -1)
     send_line (client, tl_answer_json (TL_USAGE, error));
   else if (command.status)
-    send_status (client, command.flags & TL_HISTOGRAMS);
+    send_status (client, command.flags);
   else if (client->looks)
     send_line (
         client,

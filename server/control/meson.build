@@ -5,6 +5,7 @@ rooms += files(
   'reload.c',
   'report_json.c',
   'reports.c',
+  'status_history.c',
   'status_json.c',
   'status_readiness.c',
   'status_reports.c',

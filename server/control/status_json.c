@@ -71,20 +71,6 @@ latency_json (const struct tl_latency *latency, bool histogram)
   return json;
 }
 
-/* The node has what is left of the latencies. */
-static json_t *
-waits_json (const struct tl_status_more *more)
-{
-  const struct tl_waits *waits = &more->waits;
-  uint64_t away = waits->link + waits->partner + waits->spool;
-  uint64_t all = atomic_load_explicit (&more->write->sum, memory_order_relaxed);
-
-  return json_pack (
-      "{s:I, s:I, s:I, s:I}", "node", (json_int_t)(all > away ? all - away : 0),
-      "link", (json_int_t)waits->link, "partner", (json_int_t)waits->partner,
-      "spool", (json_int_t)waits->spool);
-}
-
 static json_t *
 counters_json (const struct tl_status *status,
                const struct tl_status_more *more)
@@ -381,10 +367,16 @@ tl_status_json (const struct tl_status *status,
                                   latency_json (more->write, more->histograms),
                                   "read",
                                   latency_json (more->read, more->histograms)));
-  json_object_set_new (node, "write-waits-us", waits_json (more));
+  json_object_set_new (node, "write-waits-us",
+                       tl_waits_json (more->write->sum, more->waits.link,
+                                      more->waits.partner, more->waits.spool));
+  if (more->history)
+    json_object_set_new (node, "history",
+                         tl_history_json (more->history, more->now));
   json_object_set_new (node, "verify", verify_json (status, more->now));
   json_object_set_new (node, "spool", spool_json (status, more));
   tl_status_reports (node, more);
+  tl_status_survival (node, status, more->config->node);
   tl_status_readiness (node);
   answer = json_pack ("{s:i, s:o}", "status", TL_DONE, "node", node);
   line = json_dumps (answer, TL_JSON_FORM);

@@ -6,6 +6,7 @@
 #include "core/core.h"
 #include "node/config.h"
 #include "node/fs_warning.h"
+#include "node/history.h"
 #include "node/latency.h"
 
 #include <jansson.h>
@@ -32,9 +33,10 @@ struct tl_status_more {
   const struct tl_latency *write, *read;
   bool histograms; /* of these, too */
   struct tl_waits waits;
-  const char *arbiter_failure; /* empty: it answered; NULL: not known */
-  const char *trouble;         /* all of it; NULL: the core's is */
-  uint64_t spool_left;         /* bytes that the spool has not got yet */
+  const struct tl_history *history; /* NULL: not asked for */
+  const char *arbiter_failure;      /* empty: it answered; NULL: not known */
+  const char *trouble;              /* all of it; NULL: the core's is */
+  uint64_t spool_left;              /* bytes that the spool has not got yet */
   /* Bytes that were read back of it, and that are still to be. */
   uint64_t spool_read, spool_unread;
   uint64_t spool_time; /* of what was restored, seconds since 1970 */
@@ -60,8 +62,18 @@ char *tl_status_json (const struct tl_status *status,
 /* Add to NODE, the object of that answer, what comes from reports. */
 void tl_status_reports (json_t *node, const struct tl_status_more *more);
 
+/* ... whether the data would survive a crash, as the node NAME knows it, */
+void tl_status_survival (json_t *node, const struct tl_status *status,
+                         const char *name);
+
 /* ... and then whether a crash would be taken over. */
 void tl_status_readiness (json_t *node);
+
+/* The value of "write-waits-us".  The node has what is left of ALL. */
+json_t *tl_waits_json (uint64_t all, uint64_t link, uint64_t partner,
+                       uint64_t spool);
+
+json_t *tl_history_json (const struct tl_history *history, uint64_t now);
 
 /* Are two values of "parameters" the same? */
 bool tl_parameter_equal (const json_t *one, const json_t *other);

@@ -1,10 +1,11 @@
-/* The keys of the status that say whether a crash would be taken over.  The
- * facts come from the keys that the status has already, and both nodes have the
- * same facts.
+/* The keys of the status that say whether a crash would be survived and taken
+ * over.  The facts for the takeover come from the keys that the status has
+ * already, and both nodes have the same facts.
  */
 #include "control/status_json.h"
 
 #include "core/readiness.h"
+#include "core/survival.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -272,6 +273,17 @@ arbiter_disks (const json_t *node)
                  age_of (report) + age_of (inspection) < TL_INSPECTION_VALID
              ? json_incref (disks)
              : json_null ();
+}
+
+void
+tl_status_survival (json_t *node, const struct tl_status *status,
+                    const char *name)
+{
+  struct tl_survival is = tl_survival (status, name);
+
+  json_object_set_new (node, "survival-verdict", json_string (is.verdict));
+  json_object_set_new (node, "survival-reason", json_string (is.reason));
+  json_object_set_new (node, "survival-text", tl_json_string (is.text));
 }
 
 void

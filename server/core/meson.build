@@ -58,10 +58,11 @@ ballot = static_library('twinlog-ballot',
   dependencies: xxhash, include_directories: inc)
 ballot_dep = declare_dependency(link_with: ballot, dependencies: core_dep)
 
-# The verdict in the status.  It decides nothing, so the simulator does not link
-# it: the unit tests check it.
+# The verdicts in the status.  They decide nothing, so the simulator does not
+# link them: the unit tests check them.
 readiness = static_library('twinlog-readiness',
   'readiness.c',
   'readiness_words.c',
+  'survival.c',
   dependencies: core_dep, include_directories: inc, pic: true)
 readiness_dep = declare_dependency(link_with: readiness, dependencies: core_dep)

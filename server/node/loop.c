@@ -53,6 +53,23 @@ on_timer (uv_timer_t *timer)
 }
 
 static void
+add_to_history (struct tl_node *node)
+{
+  uint64_t now = tl_now ();
+  struct tl_status status;
+  struct tl_waits waits;
+
+  if (!tl_history_due (&node->history, now))
+    return;
+  tl_lock (node);
+  tl_core_status (node->core, now, &status);
+  waits = node->waits;
+  tl_unlock (node);
+  tl_history_add (&node->history, now, status.bytes_written,
+                  &node->write_latency, &waits);
+}
+
+static void
 on_second (uv_timer_t *timer)
 {
   struct tl_node *node = timer->data;
@@ -64,6 +81,7 @@ on_second (uv_timer_t *timer)
   tl_reap_others ();
   tl_renew_look (node);
   tl_reports_look (node);
+  add_to_history (node);
   if (node->config.spool) {
     tl_lock (node);
     tl_fs_warning_update (node);
@@ -290,6 +308,8 @@ tl_loop_init (struct tl_node *node, char *error, size_t error_size)
                   node->nbd_poll.data = node;
   tl_nbd_init (node);
   watch_listeners (node);
+  tl_history_add (&node->history, tl_now (), 0, &node->write_latency,
+                  &node->waits);
   uv_timer_start (&node->second, on_second, SECOND_MS, SECOND_MS);
   tl_lock (node);
   node->poke_open = true;

@@ -11,6 +11,7 @@ rooms += files(
   'fs_probe.c',
   'fs_warning.c',
   'histogram.c',
+  'history.c',
   'latency.c',
   'lock.c',
   'log.c',

@@ -20,6 +20,7 @@
 #include "node/files.h"
 #include "node/follow.h"
 #include "node/fs_warning.h"
+#include "node/history.h"
 #include "node/latency.h"
 #include "node/log.h"
 #include "node/node.h"
@@ -138,6 +139,7 @@ struct tl_node {
   struct tl_reload reload;
   struct tl_paths paths;
   struct tl_cpu_latency cpu_latency;
+  struct tl_history history;
 };
 
 uint64_t tl_now (void); /* monotonic, microseconds */

@@ -36,6 +36,7 @@ STATUS = {
     'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,
     'machine': (dict, type(None)), 'peer-machine': (dict, type(None)),
     'peer-parameters': (dict, type(None)),
+    'survival-verdict': str, 'survival-reason': str, 'survival-text': str,
     'takeover-ready': (bool, type(None)), 'takeover-verdict': str,
     'takeover-reason': str, 'takeover-text': str, 'takeover-problems': list,
     'takeover-warnings': list, 'arbiter-disks': (dict, type(None)),

@@ -1,5 +1,6 @@
 """What a write waits for, as status tells: each in turn is made slow."""
 
+import json
 import os
 import signal
 import threading
@@ -60,6 +61,28 @@ def test_partner_and_link():
                'counters')
 
 
+def test_history():
+    """The intervals add up to the totals, and a hung node is given up."""
+    both = pair.Pair().create()
+    write(both.a, [both.b.pid()])
+    write(both.a)
+
+    def complete():
+        node = json.loads(both.a.twinlog('status', '--json', '--history',
+                                         expect=pair.DONE).stdout)
+        return sum(each['writes'] for each in node['history']) == 2 and node
+    node = pair.wait_for(complete, 'the history has both writes', 30, 0.5)
+    history = node['history']
+    pair.equal(sum(each['bytes-written'] for each in history), 2 * pair.BLOCK,
+               'bytes')
+    pair.equal({part: sum(each['write-waits-us'][part] for each in history)
+                for part in PARTS}, node['write-waits-us'], 'waits')
+    pair.equal(max(each['p99'] for each in history),
+               node['latency-us']['write']['p99'], 'p99')
+    both.a.pause()
+    both.a.twinlog('status', '--timeout', '100ms', expect=pair.TIMED_OUT)
+
+
 def test_reconnect():
     both = link.LinkedPair().create()
     before = both.a.get('counters')['connections']
@@ -80,4 +103,4 @@ def test_spool():
 
 
 if __name__ == '__main__':
-    pair.main(test_partner_and_link, test_reconnect, test_spool)
+    pair.main(test_partner_and_link, test_history, test_reconnect, test_spool)

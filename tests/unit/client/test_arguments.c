@@ -49,6 +49,9 @@ static const struct {
                        "--control and --watch"},
     {"status --all --watch", "--all lists every volume: name none, and leave "
                              "out --control and --watch"},
+    {"status --history", "--history needs --json, without --watch"},
+    {"status --history --json --watch",
+     "--history needs --json, without --watch"},
     {"status --force", "status takes no --force; see twinlog status --help"},
     {"create --fenced", "create takes no --fenced; see twinlog create --help"},
     {"demote --alone", "demote takes no --alone; see twinlog demote --help"},

@@ -21,8 +21,10 @@ foreach name : ['ballot', 'seed']
     'test_' + name + '.c', dependencies: [unit_dep, ballot_dep])}
 endforeach
 
-unit_programs += {'core-readiness': executable('test_readiness',
-  'test_readiness.c', dependencies: [unit_dep, readiness_dep])}
+foreach name : ['readiness', 'survival']
+  unit_programs += {'core-' + name: executable('test_' + name,
+    'test_' + name + '.c', dependencies: [unit_dep, readiness_dep])}
+endforeach
 
 # It lets allocations fail.
 unit_programs += {'core-room': executable('test_room',

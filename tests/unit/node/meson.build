@@ -1,4 +1,5 @@
-foreach name : ['busy', 'fs_warning', 'histogram', 'latency', 'paths']
+foreach name : ['busy', 'fs_warning', 'histogram', 'history', 'latency',
+  'paths']
   unit_programs += {'node-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, node_dep])}
 endforeach
