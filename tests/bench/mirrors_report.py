@@ -33,6 +33,17 @@ def latencies(costs):
             f'{cost["4k-1-" + link].microseconds:7.0f}' for link in LINKS)
 
 
+def mixed(costs):
+    yield f'{"4K, 1 beside 128K, 4":20}' + ''.join(
+        f'{link:>{width}}' for link, width in zip(LINKS.values(), (22, 26)))
+    yield ' ' * 16 + f'{"4K: us":>14}{"128K: MB/s":>12}' * len(LINKS)
+    for name, cost in costs.items():
+        yield f'{NAMES[name]:16}' + ''.join(
+            f'{cost["mixed-4k-" + link].microseconds:14.0f}'
+            f'{(128 << 10) / cost["mixed-128k-" + link].microseconds:12.0f}'
+            for link in LINKS)
+
+
 def instructions(costs):
     yield f'{"Thousands of instructions":28}' + ''.join(
         f'{title:>10}' for title in LOADS.values())
@@ -44,7 +55,8 @@ def instructions(costs):
 def tables(results):
     lines = []
     for versions, costs in results.items():
-        lines += ['', versions, '', *latencies(costs), '', *instructions(costs)]
+        lines += ['', versions, '', *latencies(costs), '', *mixed(costs),
+                  '', *instructions(costs)]
     return lines[1:]
 
 

@@ -25,7 +25,7 @@
 struct load {
   int fd;
   unsigned bytes, depth, count;
-  unsigned area; /* bytes that the writes spread over */
+  unsigned first, area; /* bytes: where the writes spread */
   unsigned char *data;
   aio_context_t context;
 };
@@ -56,11 +56,14 @@ idle (void)
   return sum;
 }
 
-/* No two writes in a row are neighbours, which the kernel would merge. */
+/* No two writes in a row are neighbours, which the kernel would merge.  On a
+ * device, large writes have an area of their own: DRBD orders writes that meet.
+ */
 static off_t
 place (const struct load *load, unsigned i)
 {
-  return (off_t)(i * 37 % (load->area / load->bytes)) * load->bytes;
+  return load->first +
+         (off_t)(i * 37 % (load->area / load->bytes)) * load->bytes;
 }
 
 static void
@@ -111,6 +114,7 @@ main (int argc, char **argv)
   direct = strcmp (argv[1], "direct") == 0;
   load.area = direct ? 8u << 20 : 1u << 20;
   load.bytes = (unsigned)strtoul (argv[3], NULL, 10);
+  load.first = direct && load.bytes > 4096 ? load.area : 0;
   load.depth = (unsigned)strtoul (argv[4], NULL, 10);
   load.count = (unsigned)strtoul (argv[5], NULL, 10);
   if (!load.bytes || load.bytes > load.area || load.depth > DEPTH_MOST ||
