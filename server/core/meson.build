@@ -66,3 +66,9 @@ readiness = static_library('twinlog-readiness',
   'survival.c',
   dependencies: core_dep, include_directories: inc, pic: true)
 readiness_dep = declare_dependency(link_with: readiness, dependencies: core_dep)
+
+# The rules of the resource agent.  No node links them: a unit test runs them
+# on two cores, under random faults.
+pacemaker = static_library('twinlog-pacemaker', 'pacemaker.c',
+  include_directories: inc)
+pacemaker_dep = declare_dependency(link_with: pacemaker, dependencies: core_dep)

@@ -26,6 +26,11 @@ foreach name : ['readiness', 'survival']
     'test_' + name + '.c', dependencies: [unit_dep, readiness_dep])}
 endforeach
 
+foreach name : ['pacemaker', 'pacemaker_faults']
+  unit_programs += {'core-' + name: executable('test_' + name,
+    'test_' + name + '.c', dependencies: [unit_dep, cores_dep, pacemaker_dep])}
+endforeach
+
 # It lets allocations fail.
 unit_programs += {'core-room': executable('test_room',
   'test_room.c', dependencies: [unit_dep, cores_dep],

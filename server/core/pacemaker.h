@@ -1,0 +1,84 @@
+/* What the resource agent does for a node that Pacemaker manages: the rules C1
+ * to C5 of twinlog-pacemaker(7).  Pure: the agent in client/ocf gathers the
+ * facts, asks for a step, carries it out, and asks again.
+ */
+#ifndef TWINLOG_CORE_PACEMAKER_H
+#define TWINLOG_CORE_PACEMAKER_H
+
+#include "core/takeover.h"
+
+/* What Pacemaker's fencer says of the peer's machine.  Times are seconds of the
+ * wall clock, and 0 if there is no such operation.
+ */
+struct tl_fencing {
+  bool known;    /* the fencer has answered */
+  bool pending;  /* an operation has not ended */
+  int64_t off;   /* when the last successful power-off or reboot ended */
+  int64_t ended; /* when the last operation of any kind ended */
+};
+
+/* C2: every operation that ends after TIME was requested after SESSION began.
+ */
+struct tl_fence_mark {
+  bool set;
+  uint64_t session;
+  int64_t time;
+};
+
+struct tl_managed {
+  struct tl_node_facts node;
+  uint64_t session; /* identifies the node's present or last session */
+  unsigned clients;
+  bool lossless;   /* both have spool-lag=0 and on-spool-failure=error */
+  bool peer_waits; /* the peer does not continue alone by its own decision */
+
+  bool promoted; /* by Pacemaker */
+  /* The node was connected at some time since Pacemaker started here. */
+  bool watched;
+  bool overdue; /* the peer has had its time to reconnect */
+  struct tl_fencing fencing;
+  struct tl_fence_mark mark;
+};
+
+enum tl_managed_step {
+  TL_MANAGED_NOTHING,
+  TL_MANAGED_WAIT,
+  TL_MANAGED_REFUSE,
+  TL_MANAGED_FENCE, /* ask Pacemaker to fence the peer */
+  TL_MANAGED_DEGRADE,
+  TL_MANAGED_DEMOTE,
+  TL_MANAGED_PROMOTE,
+  TL_MANAGED_PROMOTE_FENCED,
+  TL_MANAGED_PROMOTE_RESTORED,
+};
+
+/* Promotion scores.  A node with none must not be promoted. */
+enum {
+  TL_SCORE_NONE = 0,
+  TL_SCORE_UNKNOWN = 100, /* the arbiter decides */
+  TL_SCORE_COMPLETE = 1000,
+  TL_SCORE_UPTODATE = 5000,
+  TL_SCORE_PRIMARY = 10000,
+};
+
+/* Must the caller read FENCING before it calls tl_managed_note?  PROMOTING: the
+ * action is a promotion.
+ */
+bool tl_managed_needs_fencing (const struct tl_managed *m, bool promoting);
+
+/* Update WATCHED and MARK, which the caller keeps for the next action.  SESSION
+ * was read before FENCING, and NOW is the wall clock.  If FENCING was read,
+ * read the node again before asking for a step.
+ */
+void tl_managed_note (struct tl_managed *m, int64_t now);
+
+/* The next step of a monitor action, and of a promote action. */
+enum tl_managed_step tl_managed_monitor (const struct tl_managed *m);
+enum tl_managed_step tl_managed_promote (const struct tl_managed *m);
+
+/* Is the resource Promoted, as Pacemaker means it? */
+bool tl_managed_is_promoted (const struct tl_managed *m);
+
+int tl_managed_score (const struct tl_managed *m);
+
+#endif
