@@ -4,6 +4,7 @@
 #include "commands.h"
 #include "configuration.h"
 #include "control.h"
+#include "pacemaker.h"
 
 #include "core/exit.h"
 #include "node/node.h"
@@ -101,6 +102,21 @@ take (const struct tl_parameters *parameters, bool json)
   return all;
 }
 
+/* Does Pacemaker manage the volume?  Then nothing else may. */
+static bool
+check_pacemaker (const struct tl_node_config *config, struct report *report)
+{
+  struct pacemaker_rivals rivals = {.volume = config->volume,
+                                    .policy = tl_policy_name (config->policy),
+                                    .takeover = config->fence != TL_FENCE_OFF,
+                                    .auto_promote = config->auto_promote};
+
+  if (!pacemaker_manages (config->volume))
+    return false;
+  pacemaker_conflicts (&rivals, add_problem, report);
+  return true;
+}
+
 int
 command_check (const struct arguments *arguments)
 {
@@ -108,7 +124,7 @@ command_check (const struct arguments *arguments)
                           .problems = json_array ()};
   struct tl_parameters parameters;
   json_t *values = NULL, *takeover = NULL;
-  bool running = false;
+  bool running = false, managed = false;
   char error[1024], spool[PATH_MAX];
 
   signal (SIGCHLD, SIG_DFL); /* else the arbiter's exit status may be lost */
@@ -120,20 +136,24 @@ command_check (const struct arguments *arguments)
     running = runs (&parameters, spool, &report);
     tl_node_check (&parameters.config, running, spool[0] ? spool : NULL,
                    add_problem, &report);
+    managed = check_pacemaker (&parameters.config, &report);
     takeover = check_takeover (&parameters.config, running);
     if (running && json_is_false (json_object_get (takeover, "ready")))
       report.status = TL_FAILED;
   }
   if (report.json) {
     json_t *answer =
-        json_pack ("{s:o?, s:b, s:O, s:O*}", "parameters", values, "running",
-                   running, "problems", report.problems, "takeover", takeover);
+        json_pack ("{s:o?, s:b, s:O, s:O*, s:o*}", "parameters", values,
+                   "running", running, "problems", report.problems, "takeover",
+                   takeover, "pacemaker", managed ? json_true () : NULL);
 
     json_dumpf (answer, stdout, JSON_INDENT (2));
     putchar ('\n');
     json_decref (answer);
   } else {
     json_decref (values);
+    if (managed)
+      puts ("# Pacemaker manages this volume.");
     if (running)
       puts ("# The node runs: its addresses and memory were not looked at.");
     else if (report.status == TL_DONE)

@@ -45,6 +45,7 @@ client = static_library('twinlog-client',
   'live.c',
   'metrics.c',
   'metrics_write.c',
+  'pacemaker.c',
   'serve/check.c',
   'serve/config.c',
   'show.c',
@@ -156,3 +157,5 @@ serve_sources = files(
 twinlog_serve = executable('twinlog-serve', 'serve/main.c', serve_sources,
   dependencies: [parameters_dep, netlink],
   install: true)
+
+subdir('ocf')

@@ -15,6 +15,7 @@ manual_pages = {
   'twinlog-guide': '7',
   'twinlog-metrics': '1',
   'twinlog-nfs': '7',
+  'twinlog-pacemaker': '7',
   'twinlog-pools': '1',
   'twinlog-protocol': '7',
   'twinlog-readiness': '7',

@@ -4,6 +4,7 @@
 #include "takeover/command.h"
 #include "takeover/machine.h"
 #include "clock.h"
+#include "pacemaker.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -256,6 +257,11 @@ takeover_command (char **argv)
   if (status != -1)
     return status;
   say_begin (&m->options);
+  if (pacemaker_has_started (m->options.volume))
+    return stop (TL_REFUSED,
+                 "Pacemaker manages %s: move the pools with pcs or crm, and "
+                 "keep twinlog-pools@%s disabled; see twinlog-pacemaker(7)",
+                 m->options.volume, m->options.volume);
   m->facts.dry_run = m->options.dry_run;
   switch (m->options.program) {
   case PROGRAM_FAILOVER:

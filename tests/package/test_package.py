@@ -118,6 +118,8 @@ def test_installed():
     debian.run('apt-get', 'install', '-y', 'systemd-standalone-sysusers')
     install(debian, package)
     generates(debian)
+    for agent in ('twinlog', 'device'):
+        debian.run(f'/usr/lib/ocf/resource.d/twinlog/{agent}', 'meta-data')
     both = machine.Pair(debian).create()
     upgraded(debian, both, package)
     mirrors(both)

@@ -6,3 +6,6 @@ foreach name : ['answers', 'arguments', 'control', 'help', 'labels', 'live',
   unit_programs += {'client-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, client_dep, labels_dep])}
 endforeach
+
+unit_programs += {'client-fencing': executable('test_fencing', 'test_fencing.c',
+  dependencies: [unit_dep, ocf_dep])}

@@ -1,0 +1,194 @@
+/* The resource agent ocf:twinlog:device: `twinlog attach` and `twinlog detach`.
+ */
+#include "ocf/resource.h"
+#include "arguments.h"
+#include "attach/attach.h"
+#include "attach/device.h"
+#include "attach/lock.h"
+#include "takeover/disks.h"
+
+#include "core/exit.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define SCAN_LIMIT 20000 /* milliseconds */
+
+static const char meta_data[] =
+    "<?xml version='1.0'?>\n"
+    "<resource-agent name='device' version='" TWINLOG_VERSION "'>\n"
+    "<version>1.1</version>\n"
+    "<longdesc lang='en'>\n"
+    "Attaches a twinlog volume as /dev/disk/by-id/twinlog-VOLUME. Run it with\n"
+    "the Promoted instance of ocf:twinlog:twinlog, and after its promotion.\n"
+    "See twinlog-pacemaker(7).\n"
+    "</longdesc>\n"
+    "<shortdesc lang='en'>Block device of a twinlog volume</shortdesc>\n"
+    "<parameters>\n"
+    "<parameter name='volume' required='1' unique='1'>\n"
+    "<longdesc lang='en'>The name of the volume.</longdesc>\n"
+    "<shortdesc lang='en'>Volume</shortdesc>\n"
+    "<content type='string'/>\n"
+    "</parameter>\n"
+    "<parameter name='driver'>\n"
+    "<longdesc lang='en'>auto, nbd or ublk: twinlog-attach(1).</longdesc>\n"
+    "<shortdesc lang='en'>Kernel driver</shortdesc>\n"
+    "<content type='string' default='auto'/>\n"
+    "</parameter>\n"
+    "<parameter name='reconnect'>\n"
+    "<longdesc lang='en'>\n"
+    "How many seconds requests wait for a node that has exited.\n"
+    "</longdesc>\n"
+    "<shortdesc lang='en'>Time for the node to restart</shortdesc>\n"
+    "<content type='string' default='60'/>\n"
+    "</parameter>\n"
+    "<parameter name='control'>\n"
+    "<longdesc lang='en'>The node's control=, if that is set.</longdesc>\n"
+    "<shortdesc lang='en'>Control socket</shortdesc>\n"
+    "<content type='string'/>\n"
+    "</parameter>\n"
+    "</parameters>\n"
+    "<actions>\n"
+    "<action name='start' timeout='90s'/>\n"
+    "<action name='stop' timeout='60s'/>\n"
+    "<action name='monitor' interval='10s' timeout='60s'/>\n"
+    "<action name='validate-all' timeout='20s'/>\n"
+    "<action name='meta-data' timeout='5s'/>\n"
+    "</actions>\n"
+    "</resource-agent>\n";
+
+static int
+validate (const char *volume)
+{
+  struct arguments options = {.value[OPTION_DRIVER] = ocf_parameter ("driver"),
+                              .value[OPTION_RECONNECT] =
+                                  ocf_parameter ("reconnect")};
+  char error[OCF_LINE];
+
+  if (attach_check_options (&options, error, sizeof error) == -1)
+    return ocf_exit (OCF_ERR_CONFIGURED, "%s", error + 2); /* without -- */
+  return OCF_SUCCESS;
+}
+
+/* It also gives an attached device a new agent, if the device can continue. */
+static int
+attach (const char *volume, char said[OCF_LINE])
+{
+  static const char *const options[] = {"--driver", "--reconnect", "--control"};
+  const char *argv[10] = {"twinlog", "attach", volume};
+  unsigned n = 3;
+
+  for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+    const char *value = ocf_parameter (options[i] + 2);
+
+    if (value) {
+      argv[n++] = options[i];
+      argv[n++] = value;
+    }
+  }
+  return ocf_run (argv, 0, said);
+}
+
+/* ZFS partitions each disk that it is given.  If the other machine did that
+ * after this one had booted, the import would fail here with an I/O error.
+ */
+static void
+reread_partitions (void)
+{
+  int64_t half = ocf_time_left () / 2;
+  struct scan scan = {0};
+
+  scan_disks ("/dev/disk/by-id", true, half < SCAN_LIMIT ? half : SCAN_LIMIT,
+              &scan);
+  scan_clear (&scan);
+}
+
+static int
+start (const char *volume)
+{
+  int status = validate (volume);
+  char said[OCF_LINE];
+
+  if (status != OCF_SUCCESS)
+    return status;
+  reread_partitions ();
+  /* Some kernels lack the module, or need only ublk: attach says so. */
+  if (access ("/sys/module/nbd", F_OK) != 0)
+    ocf_run ((const char *[]){"modprobe", "nbd", NULL}, 0, said);
+  status = attach (volume, said);
+  if (status == TL_DONE)
+    return OCF_SUCCESS;
+  return ocf_exit (status == RUN_MISSING ? OCF_ERR_INSTALLED : OCF_ERR_GENERIC,
+                   "%s", said);
+}
+
+/* A device that stays in use is not disconnected: a pool may have it, and then
+ * only a fence lets the other machine import that pool.
+ */
+static int
+stop (const char *volume)
+{
+  char said[OCF_LINE] = "the device is still there";
+
+  while (device_find (volume) != DEVICE_NONE)
+    if (ocf_run ((const char *[]){"twinlog", "detach", volume, NULL}, 0,
+                 said) != TL_DONE &&
+        !ocf_retry ())
+      return ocf_exit (OCF_ERR_GENERIC, "%s", said);
+  return OCF_SUCCESS;
+}
+
+/* C1.  Pacemaker cancels the volume's monitor when a move begins, and the pool
+ * may still need its log for the export.  Both monitors can run at once, so
+ * this one leaves the resource's file alone.
+ */
+static void
+keep_serving (const char *volume)
+{
+  struct resource r;
+
+  resource_open (&r, volume);
+  while (r.started && resource_ask (&r) && tl_managed_is_promoted (&r.facts) &&
+         r.facts.node.suspended && resource_look (&r, false)) {
+    enum tl_managed_step step = tl_managed_monitor (&r.facts);
+
+    if (step == TL_MANAGED_NOTHING ||
+        (step != TL_MANAGED_WAIT && !resource_take (&r, step)) || !ocf_retry ())
+      break;
+  }
+  resource_close (&r);
+}
+
+static int
+monitor (const char *volume)
+{
+  struct lock_content agent;
+  char said[OCF_LINE];
+  int index;
+
+  if (!ocf_is_probe ())
+    keep_serving (volume);
+  index = device_find (volume);
+  if (index == DEVICE_NONE)
+    return OCF_NOT_RUNNING;
+  if (lock_read (volume, &agent) && agent.index == index && agent.pid > 0 &&
+      kill (agent.pid, 0) == 0)
+    return OCF_SUCCESS;
+  if (attach (volume, said) != TL_DONE)
+    return ocf_exit (OCF_ERR_GENERIC, "%s", said);
+  ocf_log ("the device had no agent, and has a new one");
+  return OCF_SUCCESS;
+}
+
+int
+main (int argc, char **argv)
+{
+  static const struct ocf_action actions[] = {{"start", start},
+                                              {"stop", stop},
+                                              {"monitor", monitor},
+                                              {"validate-all", validate},
+                                              {NULL, NULL}};
+
+  return ocf_main (argc, argv, meta_data, actions);
+}

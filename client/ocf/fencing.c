@@ -1,0 +1,139 @@
+#include "ocf/fencing.h"
+
+#include <expat.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#define SEPARATORS ";, \t"
+
+bool
+fencing_host (const char *map, const char *node, char host[FENCING_HOST_SIZE])
+{
+  snprintf (host, FENCING_HOST_SIZE, "%s", node);
+  while (map && *(map += strspn (map, SEPARATORS))) {
+    size_t length = strcspn (map, SEPARATORS), name = strcspn (map, ":=");
+
+    if (name == 0 || name + 1 >= length || length - name > FENCING_HOST_SIZE)
+      return false;
+    if (strlen (node) == name && strncmp (map, node, name) == 0)
+      snprintf (host, FENCING_HOST_SIZE, "%.*s", (int)(length - name - 1),
+                map + name + 1);
+    map += length;
+  }
+  return true;
+}
+
+struct history {
+  const char *host;
+  struct tl_fencing fencing;
+  bool strange; /* an entry was not understood */
+};
+
+static const char *
+attribute (const char **attributes, const char *name)
+{
+  for (; *attributes; attributes += 2)
+    if (strcmp (attributes[0], name) == 0)
+      return attributes[1];
+  return "";
+}
+
+/* Such as "2026-01-31 12:00:00Z"; later releases add microseconds. */
+static bool
+parse_time (const char *text, int64_t *seconds)
+{
+  struct tm parts = {0};
+  const char *rest = strptime (text, "%Y-%m-%d %H:%M:%S", &parts);
+
+  if (!rest)
+    return false;
+  if (*rest == '.')
+    rest += 1 + strspn (rest + 1, "0123456789");
+  rest += strspn (rest, " ");
+  *seconds = timegm (&parts);
+  return strcmp (rest, "Z") == 0 || strcmp (rest, "+00:00") == 0;
+}
+
+static void
+element (void *opaque, const char *name, const char **attributes)
+{
+  struct history *history = opaque;
+  struct tl_fencing *fencing = &history->fencing;
+  const char *status = attribute (attributes, "status");
+  const char *action = attribute (attributes, "action");
+  int64_t ended;
+
+  if (strcmp (name, "status") == 0)
+    fencing->known = strcmp (attribute (attributes, "code"), "0") == 0;
+  if (strcmp (name, "fence_event") != 0 ||
+      strcasecmp (attribute (attributes, "target"), history->host) != 0)
+    return;
+  if (strcmp (status, "pending") == 0) {
+    fencing->pending = true;
+    return;
+  }
+  if (!parse_time (attribute (attributes, "completed"), &ended)) {
+    history->strange = true;
+    return;
+  }
+  if (ended > fencing->ended)
+    fencing->ended = ended;
+  if (ended > fencing->off && strcmp (status, "success") == 0 &&
+      (strcmp (action, "reboot") == 0 || strcmp (action, "off") == 0))
+    fencing->off = ended;
+}
+
+struct tl_fencing
+fencing_parse (const char *xml, const char *host)
+{
+  struct history history = {.host = host};
+  XML_Parser parser = XML_ParserCreate (NULL);
+  bool parsed = false;
+
+  if (parser) {
+    XML_SetUserData (parser, &history);
+    XML_SetStartElementHandler (parser, element);
+    parsed = XML_Parse (parser, xml, (int)strlen (xml), true) == XML_STATUS_OK;
+    XML_ParserFree (parser);
+  }
+  return parsed && !history.strange && history.fencing.known
+             ? history.fencing
+             : (struct tl_fencing){0};
+}
+
+struct tl_fencing
+fencing_read (const char *host)
+{
+  struct run run = {.argv =
+                        (const char *[]){"stonith_admin", "--history", "*",
+                                         "--verbose", "--output-as=xml", NULL},
+                    .env = "TZ=UTC0",
+                    .stderr_apart = true,
+                    .limit = ocf_time_left ()};
+  struct tl_fencing fencing = {0};
+
+  if (run_one (&run) == 0)
+    fencing = fencing_parse (run.output, host);
+  run_clear (&run);
+  return fencing;
+}
+
+bool
+fencing_request (const char *host, char why[OCF_LINE])
+{
+  const char *query[] = {"crm_attribute",
+                         "--type=crm_config",
+                         "--query",
+                         "--name=stonith-action",
+                         "--default=reboot",
+                         "--quiet",
+                         NULL};
+  bool off = ocf_run (query, 0, why) == 0 &&
+             (strcmp (why, "off") == 0 || strcmp (why, "poweroff") == 0);
+
+  return ocf_run ((const char *[]){"stonith_admin",
+                                   off ? "--fence" : "--reboot", host,
+                                   "--tag=twinlog", NULL},
+                  0, why) == 0;
+}

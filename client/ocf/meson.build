@@ -1,0 +1,14 @@
+# The resource agents.  Pacemaker looks for them in one place, whatever the
+# prefix is.
+ocf_needs = [client_dep, pacemaker_dep, dependency('expat')]
+ocf_dep = declare_dependency(dependencies: ocf_needs,
+  link_with: static_library('twinlog-ocf', 'fencing.c', 'ocf.c', 'resource.c',
+    dependencies: ocf_needs))
+ocf_agents = []
+foreach name, source : {'twinlog': 'volume.c', 'device': 'device.c'}
+  ocf_agents += executable(name, source,
+    c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
+    dependencies: ocf_dep,
+    install: true,
+    install_dir: '/usr/lib/ocf/resource.d/twinlog')
+endforeach
