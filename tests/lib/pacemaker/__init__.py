@@ -1,0 +1,1 @@
+"""Clusters of real corosync and Pacemaker, for the tests of the agents."""

@@ -1,0 +1,21 @@
+# Real corosync and Pacemaker in namespaces.  Each function of test_cluster.py
+# is a test of its own.
+pacemaker_depends = integration_depends + ocf_agents
+foreach name : ['power_cut', 'series', 'cables', 'frozen', 'moves',
+  'lost_in_move', 'fence_fails', 'cold_start', 'lossless', 'stale', 'survivor',
+  'arbiter', 'rivals']
+  test('pacemaker-' + name, python,
+    args: [files('test_cluster.py'), 'test_' + name],
+    env: test_environment,
+    depends: pacemaker_depends,
+    suite: name == 'power_cut' ? 'pacemaker' : ['pacemaker', 'long'],
+    timeout: 1800)
+endforeach
+
+# Without a cluster.
+test('pacemaker-agents', python,
+  args: files('test_agents.py'),
+  env: test_environment,
+  depends: pacemaker_depends,
+  suite: ['pacemaker', 'quick'],
+  timeout: 120)
