@@ -216,6 +216,8 @@ move (struct machine *m)
   else if (announce (m, "on the other machine: --take"))
     status = run_there (o, "", ">/dev/null");
   took = (int)(clock_milliseconds () - began);
+  if (status == TL_DONE && o->dry_run)
+    return stop (status, "this was a dry run: nothing was changed");
   if (status == TL_DONE)
     return stop (status, "done, in %d ms", took);
   if (status == PARTLY)
