@@ -1,5 +1,8 @@
-"""The alert rules, evaluated by promtool on the metrics of a real node."""
+"""The alert rules and the queries of the dashboard, evaluated by promtool on
+the metrics of a real node.
+"""
 
+import json
 import os
 import re
 from pathlib import Path
@@ -104,5 +107,46 @@ def test_recipes():
     pair.equal(rows, recipes, 'the recipes of the manual')
 
 
+def gives(query, value, volume='slog0'):
+    """A check of QUERY, with the dashboard's variables as Grafana sets them."""
+    query = query.replace('$volume', volume).replace('$__rate_interval', '5m')
+    samples = [] if value is None else [{'labels': '{}', 'value': value}]
+    return {'expr': query, 'eval_time': '10m', 'exp_samples': samples}
+
+
+def test_dashboard():
+    """The node's 60 writes are repeated every minute."""
+    promtool, node = prometheus.Promtool(), prometheus.with_all_metrics().a
+    before, client = promtool.scrape(node), node.connect()
+    for _ in range(60):
+        client.pwrite(b'x' * pair.BLOCK, 0)
+    series = {}
+    for name, value in promtool.scrape(node).items():
+        counts = re.match(r'\w+_(total|bucket|sum|count)\{', name)
+        series[name] = f'{value:f}+{value - before[name] if counts else 0:f}x10'
+    board = json.loads(Path(prometheus.FILES, 'dashboard.json').read_text())
+    panels = {panel['title']: panel['targets'] for panel in board['panels']}
+
+    checks = []
+    for target in sum(panels.values(), []):
+        query, legend = target['expr'], target['legendFormat']
+        checks.append(gives(f'count({query})', None, volume='another'))
+        # The result is a number, and has each label of the legend.
+        checks += [gives(f'count(({query}) >= 0 unless on ({label}) vector(0)) '
+                         '> bool 0', 1)
+                   for label in re.findall(r'{{(\w+)}}', legend)]
+    for title, value in (('Nodes', 1), ('Copies', 2), ('Role', 1),
+                         ('Writes per second', 1), ('Writes wait for', 1),
+                         ('Write throughput', pair.BLOCK)):
+        query = panels[title][0]['expr']
+        checks.append(gives(f'round(sum({query}), 1 / 1024)', value))
+    p50, p99 = (target['expr'] for target in panels['Write latency'])
+    checks.append(gives(f'count({p50} < {p99})', 1))
+    metric, label = re.fullmatch(r'label_values\((\w+), (\w+)\)', board[
+        'templating']['list'][-1]['query']).groups()
+    checks.append(gives(f'count({metric}{{{label}="slog0"}})', 1))
+    promtool.test([(series, {'promql_expr_test': checks})])
+
+
 if __name__ == '__main__':
-    pair.main(test_alerts, test_recipes)
+    pair.main(test_alerts, test_recipes, test_dashboard)
