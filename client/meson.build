@@ -94,6 +94,8 @@ client_dep = declare_dependency(link_with: client,
   include_directories: include_directories('.'),
   dependencies: client_needs)
 
+subdir('cockpit')
+
 # `twinlog bench` looks for its arbiter beside itself, also in a build tree.
 arbiter = import('fs').copyfile('../scripts/twinlog-arbiter-file')
 

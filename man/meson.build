@@ -9,6 +9,7 @@ manual_pages = {
   'twinlog-arbiter-test': '1',
   'twinlog-attach': '1',
   'twinlog-bench': '1',
+  'twinlog-cockpit': '7',
   'twinlog-code': '7',
   'twinlog-glossary': '7',
   'twinlog-guarantees': '7',

@@ -52,6 +52,13 @@ check_python() {
     grep -E '\.py$|/[^./]*$' | xargs -d '\n' /usr/bin/python3 -m flake8
 }
 
+# The page's types are in its comments, so tsc only checks them.  A Node.js
+# that is not Debian's does not look in /usr/share/nodejs.
+check_javascript() {
+  cd "$ROOT/client/cockpit" &&
+    NODE_PATH=/usr/share/nodejs /usr/bin/eslint --format unix . && /usr/bin/tsc
+}
+
 # check_tidy BUILD: clang-tidy on every C file that is compiled there.
 check_tidy() {
   local log=$1/meson-logs/clang-tidy.txt

@@ -30,6 +30,7 @@ fault_tests = {
   'paths': 180,
   'promotions': 180,
   'padding': 120,
+  'page': 300,
   'proxy': 240,
   'rejoin': 60,
   'replay': 90,

@@ -120,6 +120,8 @@ def test_installed():
     generates(debian)
     for agent in ('twinlog', 'device'):
         debian.run(f'/usr/lib/ocf/resource.d/twinlog/{agent}', 'meta-data')
+    pair.check(debian.has('/usr/share/cockpit/twinlog/manifest.json'),
+               'the package lacks the Cockpit page')
     both = machine.Pair(debian).create()
     upgraded(debian, both, package)
     mirrors(both)

@@ -128,6 +128,7 @@ def other_jobs(size: int) -> Iterator[Job]:
     for name, function in (('clang-format', 'check_format'),
                            ('shellcheck', 'check_shell'),
                            ('flake8', 'check_python'),
+                           ('javascript', 'check_javascript'),
                            ('imports', 'check_imports'),
                            ('podchecker', 'check_manual'),
                            ('mutants-apply', 'check_mutants')):

@@ -1,0 +1,109 @@
+// The parts of twinlog-status(5) and of cockpit.js that the page uses.  An
+// optional key is missing if the node runs an earlier release.
+
+type Tone = 'good' | 'warning' | 'danger' | 'info' | 'plain';
+type Child = Node | string | false | null | undefined;
+type Cause = 'node' | 'link' | 'partner' | 'spool';
+
+interface Interval {
+  'seconds-ago': number;
+  seconds: number;
+  writes: number;
+  'bytes-written': number;
+  p50: number;
+  p99: number;
+  'write-waits-us': Record<Cause, number>;
+}
+
+interface Spool {
+  path: string;
+  state: string;
+  'seconds-behind': number | null;
+  'bytes-behind': number | null;
+  'read-bytes': number | null;
+  'unread-bytes': number | null;
+  trouble: string;
+  'lag-warning'?: string;
+  repair?: string;
+  restored: {time: string} | null;
+}
+
+interface Status {
+  name: string;
+  node: string;
+  size: number;
+  role: string;
+  'disk-state': string;
+  'connection-state': string;
+  'peer-node': string;
+  'peer-role': string;
+  'peer-disk-state': string;
+  'peer-spool-state'?: string;
+  view: {number: number};
+  clients: number;
+  suspended: boolean;
+  'suspended-reason': string;
+  trouble: string;
+  'may-promote-reason': string;
+  'disconnect-reason': string;
+  'out-of-sync': number;
+  'percent-in-sync': number;
+  'estimated-seconds-to-finish': number | null;
+  listen?: string;
+  peer?: string;
+  transport?: string;
+  tls?: {expires?: number | null};
+  arbiter: boolean;
+  'arbiter-answers'?: boolean | null;
+  'arbiter-reason'?: string;
+  next?: string;
+  'next-text'?: string;
+  'survival-verdict'?: string;
+  'survival-text'?: string;
+  takeover?: string;
+  'takeover-verdict'?: string;
+  'takeover-text'?: string;
+  'takeover-problems'?: {text: string}[];
+  'takeover-warnings'?: {text: string}[];
+  machine?: {pools?: {name: string, place: string}[]} | null;
+  spool?: Spool | null;
+  history?: Interval[];
+}
+
+type Volume = Status | {name: string, error: string};
+
+interface Entry {
+  time: Date;
+  cursor: string;
+  program: string;
+  unit: string;
+  text: string;
+  urgent: boolean;
+}
+
+interface Failure {
+  problem: string | null;
+  exit_status: number | null;
+  message: string;
+}
+
+interface Process {
+  then(done: (output: string) => void,
+       failed: (failure: Failure, output?: string) => void): void;
+  stream(callback: (output: string) => void): Process;
+  close(problem: string): void;
+}
+
+interface Emitter {
+  addEventListener(name: string, listener: () => void): void;
+}
+
+declare const cockpit: Emitter & {
+  hidden: boolean;
+  location: {path: string[]};
+  jump(path: string): void;
+  spawn(words: string[], options: object): Process;
+  dbus(name: null, options: object): {
+    proxy(name: string, path: string): Emitter & {Current?: string};
+  };
+};

@@ -1,0 +1,72 @@
+// The details of one volume.
+import {h} from './dom.js';
+import {bytes} from './format.js';
+import {pairCard, peerName} from './pair.js';
+import {spoolCard} from './spool.js';
+import {crashCard} from './verdicts.js';
+import {notice} from './widgets.js';
+import {writesCard} from './writes.js';
+
+/**
+ * The warnings of the status, the most urgent first.
+ * @param {Status} status
+ */
+export function warnings(status) {
+  const spool = status.spool;
+  /** @type {[string, Tone, string, string | false | null | undefined][]} */
+  const all = [
+    ['suspended', 'danger', 'Requests wait or fail',
+     status.suspended && (status['suspended-reason'] || 'suspended')],
+    ['spool-failed', 'danger', 'The spool has failed',
+     spool && spool.state === 'failed' && (spool.trouble || spool.path)],
+    ['trouble', 'warning', 'The node needs attention', status.trouble],
+    ['restored', 'warning', 'The data was restored from the spool',
+     spool && spool.restored && status['may-promote-reason']],
+    ['repair', 'warning', 'The file system may need repair',
+     spool && spool.repair],
+    ['lag', 'warning', 'The spool’s lag is unsafe',
+     spool && spool['lag-warning']],
+  ];
+
+  return all.flatMap(([id, tone, title, text]) =>
+    text ? [{id, tone, title, text}] : []);
+}
+
+/**
+ * @param {Volume} volume
+ * @param {string} obstacle why the page cannot start a move, or empty
+ */
+export function volumeTitle(volume, obstacle) {
+  const title = h('h1', {}, volume.name);
+
+  if ('error' in volume)
+    return [title];
+  const view = volume.view.number;
+  const reason = obstacle ||
+    (volume.role === 'Primary' ? '' : 'A move starts on the primary');
+
+  return [
+    title,
+    h('span.note', {},
+      `${bytes(volume.size)}, ${view ? `view ${view}` : 'not created'}`),
+    h('div.actions', {}, h('span.note', {id: 'obstacle'}, reason),
+      h('button', {'id': 'ask-to-move', 'data-action': 'move',
+                   'disabled': reason !== '', 'aria-describedby': 'obstacle'},
+        `Move to ${peerName(volume)}…`))];
+}
+
+/**
+ * @param {Volume} volume
+ * @param {boolean} stale
+ */
+export function volumeCards(volume, stale) {
+  if ('error' in volume)
+    return [notice('down', 'danger', 'The node gives no status', volume.error,
+                   'The peer may be serving the volume. See ' +
+                   'twinlog-recovery(7), "The node does not answer".')];
+  return [
+    ...warnings(volume).map(({id, tone, title, text}) =>
+      notice(id, tone, title, text)),
+    pairCard(volume), crashCard(volume, stale), writesCard(volume),
+    spoolCard(volume)];
+}

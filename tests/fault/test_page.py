@@ -1,0 +1,230 @@
+"""The page, in a real Cockpit and Chromium, with real nodes."""
+
+import os
+import re
+import shutil
+import signal
+
+from selenium.webdriver import Keys
+
+from lib import agents, cockpit, keys, pair, spool_faults, spooled
+from lib.cockpit import WAIT
+from lib.pair import check, equal
+
+MARKUP = '<img src=x onerror=alert(1)> & <b>'
+MOVE = '''#!/bin/sh
+case $* in *--dry-run) ;; *)
+  touch "$TWINLOG_SYSROOT/held"
+  while [ -e "$TWINLOG_SYSROOT/hold" ]; do sleep 0.1; done ;;
+esac
+exec {scripts}/twinlog-move "$@" --search {shelf}
+'''
+
+
+def console(files, machine):
+    """Its Cockpit has the machine's stand-ins, but a real journal."""
+    environment = machine.environment()
+    environment['PATH'] = f'{machine.root}/console:{environment["PATH"]}'
+    machine.write('console/twinlog-move', MOVE.format(
+        scripts=f'{pair.SOURCE}/scripts', shelf=machine.site.shelf))
+    (machine.root / 'console/journalctl').symlink_to(shutil.which('journalctl'))
+    return cockpit.Session(files, environment, nbdkit=machine.node.log_path,
+                           twinlog_pools=machine.root / 'said')
+
+
+def shows_writes(page, node):
+    """The figures are those of the node."""
+    client = node.connect()
+
+    def agree():
+        for _ in range(20):
+            client.pwrite(bytes(pair.BLOCK), 0)
+        shown = re.search(r'p50 ([\d.]+) (µs|ms|s)', page.text('#writes'))
+        history = node.ask({'command': 'status', 'history': True})
+        unit = shown and {'µs': 1, 'ms': 1e3, 's': 1e6}[shown[2]]
+        return shown and any(
+            abs(float(shown[1]) * unit / interval['p50'] - 1) <= 0.05
+            for interval in history['node']['history'] if interval['writes'])
+    pair.wait_for(agree, 'the page shows the p50 of the node', WAIT, 0.2)
+    client.shutdown()
+    shares = re.findall(r'(\d+)%', page.text('#waits'))
+    check(len(shares) == 4 and 98 <= sum(map(int, shares)) <= 102, shares)
+    page.find('#rate .curve')
+
+
+def ask_to_move(page):
+    """With the keyboard.  A slow status disables the button for a while."""
+    def is_open():
+        page.press(Keys.ENTER if page.focus() == 'ask-to-move' else Keys.TAB)
+        return page.text('dialog[open]')
+    pair.wait_for(is_open, 'the dialog is open', WAIT, 0.1)
+
+
+def moves(page, site):
+    """From b to a.  The move outlives the page."""
+    ask_to_move(page)
+    page.shows('dialog', 'Move slog0 to a?', 'checks have passed', 'tank',
+               'nothing was changed')
+    page.screenshot('move')
+    equal(page.focus(), 'close', 'the focus of the dialog')
+    page.press(Keys.ESCAPE)
+    page.find('dialog:not([open])')
+    equal((site.b.told('zpool export'), site.b.node.get('role')),
+          (0, 'Primary'), 'without a confirmation')
+
+    hold = site.b.write('hold', '')
+    ask_to_move(page)
+    page.find('#confirm:enabled').send_keys(Keys.ENTER)
+    page.shows('dialog', 'Moving')
+    pair.wait_for((site.b.root / 'held').exists, 'the move has begun', WAIT)
+    page.check_console()
+    page.close()
+    pair.wait_for(lambda: pair.run(['pgrep', '-f', 'wait twinlog-move slog0',
+                                    '--ns', os.getpid(), '--nslist', 'net'])
+                  .returncode == 1, 'Cockpit has ended its child', WAIT, 0.2)
+    os.unlink(hold)
+    site.settle(site.a)
+
+
+def test_failover():
+    with cockpit.cockpit_files() as files:
+        site = agents.Site(deadline=5, spool=True).start()
+        a, b = site.nodes
+        session, page = console(files, b), cockpit.Browser()
+        page.open(session)
+        page.shows('#own', 'b Secondary UpToDate')
+        page.shows('#peer', 'a Primary UpToDate')
+        page.shows('#survival', 'The data would survive',
+                   b.node.get('survival-text'))
+        page.shows('#takeover', 'machine would take over a serves')
+        page.find('#ask-to-move:disabled')
+        page.screenshot('standby')
+
+        a.power_cut()
+        b.serves()
+        page.shows('#own', 'b Primary UpToDate')
+        page.shows('#link', 'Disconnected')
+        page.shows('#survival', 'not redundant', 'b has the only copy')
+        page.shows('#takeover', 'would not take over', 'are not connected')
+        page.shows('#events', 'import')
+        shows_writes(page, b.node)
+        page.screenshot('taken-over')
+        ask_to_move(page)
+        page.shows('dialog', 'not possible now', 'not connected')
+        page.find('#confirm:disabled')
+        page.find('#close').click()
+
+        a.boot()
+        site.settle(b)
+        page.shows('#takeover', 'machine would take over b serves')
+        page.shows('#spool', 'b In sync', 'a In sync')
+        moves(page, site)
+        page.open(session)
+        page.shows('#own', 'b Secondary UpToDate')
+        page.shows('#events', 'done, in')
+
+
+def fits(page, name):
+    """In a narrow window nothing needs a horizontal scroll bar."""
+    page.resize(375, 1900)
+    pair.wait_for(lambda: page.script(
+        'const all = document.documentElement;'
+        'return all.clientWidth < 400 && all.scrollWidth <= all.clientWidth'),
+        f'the {name} fits', pause=0.2)
+    page.screenshot(f'narrow-{name}')
+    page.resize(1400, 1200)
+
+
+def goes_stale(page, machine):
+    """The command hangs, and then fails: no verdict is shown as current."""
+    machine.twinlog('exec sleep 600')
+    page.shows('#stale', 'out of date')
+    page.shows('#survival', 'unknown')
+    page.find('#ask-to-move:disabled')
+    page.screenshot('stale')
+    machine.twinlog(f'echo "{MARKUP}" >&2; exit 1')
+    page.shows('#stale', MARKUP)
+    machine.twinlog(f'exec {pair.TWINLOG} "$@"')
+    page.shows('#survival', 'The data would survive')
+    page.find('.cards:not(.stale):not(:has(#stale))')
+
+
+def shows_spool(page, machine):
+    """The disk of the spool hangs while the spool fills."""
+    both = machine.add(spooled.make(['b'], volume='filling', deadline=300))
+    both.b.start().twinlog('create', '--alone', expect=pair.DONE)
+    client = both.b.connect()
+    both.b.pause()
+    both.a.start()
+    page.find('nav a').click()
+    page.find('#volume-filling a').click()
+    with spool_faults.faulty(both.a, word='hang'):
+        both.b.resume()
+        page.shows('#spool', 'a Filling')
+
+        def lacks_a_quarter():
+            client.pwrite(b'x' * pair.MIB, 0)
+            return 'Copying to the spool 75% 1 MiB left' in page.text('#spool')
+        pair.wait_for(lacks_a_quarter, 'the progress of the spool', WAIT, 0.5)
+        page.screenshot('filling')
+
+
+def test_volumes():
+    with cockpit.cockpit_files() as files:
+        machine, page = cockpit.Machine(files), cockpit.Browser()
+        page.open(machine.session)
+        page.shows('#empty', 'No volume', 'no node runs here')
+
+        well = pair.Pair(volume='well', deadline=60)
+        well.a.parameters['spool'] = well.a.path('<i>&amp;.spool')
+        machine.add(keys.Authority(keys.valid(-1, 9)).equip(well)).create()
+        slow = machine.add(pair.Pair('64M', 'slow', resync_rate='64K'))
+        slow.a.start().twinlog('create', '--alone', expect=pair.DONE)
+        client = slow.a.connect()
+        for offset in range(48):
+            client.pwrite(b'x' * pair.MIB, offset * pair.MIB)
+        slow.b.start()
+        machine.add(pair.Pair(volume='stopped')).a.start().terminate()
+        machine.add(pair.Pair(volume='hung')).a.start().signal(signal.SIGSTOP)
+        machine.log.write_bytes(
+            f'twinlog: well: {MARKUP}\ntwinlog: slow: odd \x1b'.encode()
+            + b'\xff bytes\nof another nbdkit\ntwinlog: slow: the last\n')
+
+        page.shows('#volume-well', 'Primary b: Connected Yes Off', 'attention')
+        page.shows('#volume-slow', 'b: Resyncing', 'No Off')
+        page.shows('#volume-stopped', 'No status', 'is nbdkit running?')
+        page.shows('#volume-hung', 'No status')
+        page.shows('#events', MARKUP, 'bytes', 'the last')
+        check('another nbdkit' not in page.text('#events'), 'a foreign event')
+        page.screenshot('list')
+        fits(page, 'list')
+
+        page.find('#volume-slow a').send_keys(Keys.ENTER)
+        page.shows('#pair', 'Resync to b', 'MiB left')
+        done = page.script('return document.querySelector("progress").value')
+        check(25 <= done <= slow.a.get('percent-in-sync'), f'progress: {done}')
+        check(MARKUP not in page.text('#events'), 'an event of another volume')
+        page.set_style('dark')
+        page.screenshot('resync-dark')
+        page.set_style('light')
+        shows_spool(page, machine)
+
+        page.find('nav a').click()
+        page.find('#volume-well a').click()
+        page.shows('#trouble', well.a.get('trouble'), 'cannot connect after')
+        page.shows('#pair', 'TLS', 'Valid until')
+        page.shows('#spool', well.a.parameters['spool'])
+        fits(page, 'volume')
+        goes_stale(page, machine)
+        equal(page.text('img, b, i'), None, 'elements from text')
+
+        ask_to_move(page)
+        page.find('#confirm:enabled').click()
+        page.shows('dialog', 'has finished', 'on the other machine')
+        equal(well.b.get('role'), 'Primary', 'the role of the peer')
+        page.check_console()
+
+
+if __name__ == '__main__':
+    spool_faults.preload()
+    pair.main(test_failover, test_volumes)
