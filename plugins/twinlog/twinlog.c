@@ -6,6 +6,7 @@
 #include "progress.h"
 #include "quit.h"
 #include "reload.h"
+#include "stale.h"
 
 #include "config/parameters.h"
 #include "core/frame.h"
@@ -115,6 +116,7 @@ twinlog_get_ready (void)
     nbdkit_error ("%s", error);
     return -1;
   }
+  tl_stale_clear ();
   if (twinlog_debug_core)
     tl_node_trace (node, tl_log_trace);
   return 0;

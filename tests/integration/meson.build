@@ -52,6 +52,7 @@ integration_tests = {
   'spool_rollback': 90,
   'spool_stop': 150,
   'spool_taken': 180,
+  'start_again': 60,
   'state_file': 90,
   'status_waits': 60,
   'status_watch': 60,
