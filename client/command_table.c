@@ -144,7 +144,7 @@ const struct command command_table[] = {
     {
         .name = "reload",
         .operands = "[VOLUME]",
-        .help = "Reload the TLS parameters and key files",
+        .help = "Apply the configuration file and the keys to a running node",
         .example = "slog0",
         .run = command_plain,
     },

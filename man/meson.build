@@ -21,6 +21,7 @@ manual_pages = {
   'twinlog-protocol': '7',
   'twinlog-readiness': '7',
   'twinlog-recovery': '7',
+  'twinlog-reload': '7',
   'twinlog-results': '7',
   'twinlog-security': '7',
   'twinlog-spool': '7',

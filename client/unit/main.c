@@ -7,12 +7,14 @@
 #include <unistd.h>
 
 static const char usage[] =
-    "usage: twinlog-unit prepare FILE USER | release FILE | failover FILE\n"
+    "usage: twinlog-unit prepare FILE USER | reload FILE USER |\n"
+    "                    release FILE | failover FILE\n"
     "\n"
     "What the units of systemd have root do for the node that FILE "
     "configures.\n"
     "\n"
     "  prepare   give USER the files and devices that the node has to open\n"
+    "  reload    the same for a node that runs, and takes nothing back\n"
     "  release   take back the partitions of its spool and its arbiter\n"
     "  failover  run the command of notify=, if that runs twinlog-failover\n";
 
@@ -27,7 +29,8 @@ configure (struct tl_parameters *parameters, const char *file)
 }
 
 static int
-prepare (struct tl_parameters *parameters, const char *file, const char *name)
+prepare (struct tl_parameters *parameters, const char *file, const char *name,
+         bool runs)
 {
   int status = configure (parameters, file);
   const struct passwd *user;
@@ -38,7 +41,8 @@ prepare (struct tl_parameters *parameters, const char *file, const char *name)
   if (!user)
     return command_complain (TL_FAILED,
                              "there is no user %s; run systemd-sysusers", name);
-  return unit_prepare (&parameters->config, user);
+  return runs ? unit_reload (&parameters->config, user)
+              : unit_prepare (&parameters->config, user);
 }
 
 /* Read first: what stayed in the FIFO would start this again. */
@@ -65,7 +69,9 @@ main (int argc, char **argv)
     fputs (usage, stdout);
     status = command_written ();
   } else if (argc == 4 && strcmp (argv[1], "prepare") == 0)
-    status = prepare (&parameters, argv[2], argv[3]);
+    status = prepare (&parameters, argv[2], argv[3], false);
+  else if (argc == 4 && strcmp (argv[1], "reload") == 0)
+    status = prepare (&parameters, argv[2], argv[3], true);
   else if (argc == 3 && strcmp (argv[1], "release") == 0)
     status = unit_release (argv[2]);
   else if (argc == 3 && strcmp (argv[1], "failover") == 0)

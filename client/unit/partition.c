@@ -1,6 +1,7 @@
 /* The partition of a spool is the node's for as long as that runs: the group
  * disk would give it every other one as well.  A note in /run says what was
- * lent to whom, since the configuration may be another one at the end.
+ * lent to whom, a line for each partition, since the configuration may be
+ * another one at the end.
  */
 #include "unit/unit.h"
 #include "commands.h"
@@ -10,6 +11,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -25,46 +27,80 @@ unit_lend_partition (const char *file, const char *path, int fd,
                      const struct passwd *user)
 {
   char name[PATH_MAX], device[PATH_MAX] = "", link[TL_FD_PATH], why[TL_WHY];
-  int note = tl_file_open (note_of (file, name), O_WRONLY | O_CREAT | O_EXCL,
+  int note = tl_file_open (note_of (file, name), O_WRONLY | O_CREAT | O_APPEND,
                            TL_FILE_OWN, why);
   int status = TL_DONE;
 
   if (note == -1)
     return command_complain (TL_FAILED, "cannot write %s: %s", name, why);
   if (readlink (tl_fd_path (fd, link), device, sizeof device - 1) == -1 ||
-      dprintf (note, "%u %u %s\n", user->pw_uid, user->pw_gid, device) < 0 ||
-      tl_rights_user (fd, user->pw_uid, user->pw_gid, R_OK | W_OK) == -1) {
+      tl_rights_user (fd, user->pw_uid, user->pw_gid, R_OK | W_OK) == -1 ||
+      dprintf (note, "%u %u %s\n", user->pw_uid, user->pw_gid, device) < 0) {
     status = command_complain (TL_FAILED,
                                "%s: not lent to the user %s: %m; make that its "
                                "owner, with a rule of udev",
                                path, user->pw_name);
-    unlink (name);
+    tl_rights_user (fd, user->pw_uid, user->pw_gid, 0);
   }
   close (note);
   return status;
 }
 
+struct loan {
+  unsigned user, group;
+  char device[4096];
+};
+
+static bool
+read_loan (FILE *note, struct loan *loan)
+{
+  return fscanf (note, "%u %u %4095[^\n]", &loan->user, &loan->group,
+                 loan->device) == 3;
+}
+
+bool
+unit_has_lent (const char *file, const char *path)
+{
+  char name[PATH_MAX], device[PATH_MAX], why[TL_WHY];
+  FILE *note = realpath (path, device)
+                   ? tl_file_stream (note_of (file, name), TL_FILE_OWN, why)
+                   : NULL;
+  struct loan loan;
+  bool lent = false;
+
+  if (!note)
+    return false;
+  while (!lent && read_loan (note, &loan))
+    lent = strcmp (loan.device, device) == 0;
+  fclose (note);
+  return lent;
+}
+
 static int
 release_spool (const char *file)
 {
-  char name[PATH_MAX], device[4096], why[TL_WHY];
+  char name[PATH_MAX], why[TL_WHY];
   FILE *note = tl_file_stream (note_of (file, name), TL_FILE_OWN, why);
-  int fd = -1, status = TL_DONE;
-  unsigned user, group;
+  int status = TL_DONE;
+  struct loan loan;
 
   if (!note)
     return errno == ENOENT
                ? TL_DONE
                : command_complain (TL_FAILED, "cannot read %s: %s", name, why);
-  if (fscanf (note, "%u %u %4095[^\n]", &user, &group, device) == 3)
-    fd = tl_file_open (device, O_PATH, TL_FILE_ANY, why); /* it may be gone */
-  fclose (note);
-  if (fd != -1 && tl_rights_user (fd, user, group, 0) == -1)
-    status = command_complain (TL_FAILED, "cannot take %s back: %m", device);
-  else
-    unlink (name);
-  if (fd != -1)
+  while (read_loan (note, &loan)) {
+    int fd = tl_file_open (loan.device, O_PATH, TL_FILE_ANY, why);
+
+    if (fd == -1)
+      continue; /* it may be gone */
+    if (tl_rights_user (fd, loan.user, loan.group, 0) == -1)
+      status =
+          command_complain (TL_FAILED, "cannot take %s back: %m", loan.device);
     close (fd);
+  }
+  fclose (note);
+  if (status == TL_DONE)
+    unlink (name);
   return status;
 }
 

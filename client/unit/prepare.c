@@ -340,3 +340,15 @@ unit_prepare (const struct tl_node_config *config, const struct passwd *user)
     give_arbiter (job);
   return job.status;
 }
+
+int
+unit_reload (const struct tl_node_config *config, const struct passwd *user)
+{
+  struct job job = {config, user, TL_DONE};
+
+  if (config->spool && !unit_has_lent (config->file, config->spool))
+    give_spool (&job);
+  lend_directory (&job, config->spool, R_OK | X_OK);
+  lend (&job, config->file, R_OK); /* an editor may have replaced it */
+  return job.status;
+}

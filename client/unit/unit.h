@@ -15,6 +15,13 @@
 int unit_prepare (const struct tl_node_config *config,
                   const struct passwd *user);
 
+/* Add what a reload of the node, which runs, may have to open. */
+int unit_reload (const struct tl_node_config *config,
+                 const struct passwd *user);
+
+/* Was the partition PATH lent for the configuration FILE? */
+bool unit_has_lent (const char *file, const char *path);
+
 /* Let USER use the partition FD, which the configuration FILE names as PATH. */
 int unit_lend_partition (const char *file, const char *path, int fd,
                          const struct passwd *user);

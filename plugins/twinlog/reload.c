@@ -1,5 +1,7 @@
 #include "reload.h"
 
+#include "config/values.h"
+
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,47 +29,95 @@ as_at_start (const char *path)
              : NULL;
 }
 
-/* Say what was taken, and what was not. */
+/* Append to TEXT the keys for which SELECTED holds, behind LEAD. */
 static void
-report (const struct tl_parameters *started, const struct tl_parameters *now,
-        char *text, size_t text_size)
+list (const char *lead,
+      bool (*selected) (const struct tl_parameters *started,
+                        const struct tl_parameters *now, enum tl_key key),
+      const struct tl_parameters *started, const struct tl_parameters *now,
+      char *text, size_t text_size)
 {
-  const char *lead = "; only a restart changes ";
+  for (enum tl_key key = 0; key < TL_KEYS; key++)
+    if (selected (started, now, key)) {
+      size_t used = strlen (text);
 
-  snprintf (text, text_size, "tls=%s%s",
-            tl_tls_mode_name (now->config.tls.mode),
-            now->config.tls.mode == TL_TLS_OFF ? "" : ", the keys were read");
-  for (enum tl_key key = 0; key < TL_KEY_TLS; key++) {
-    char one[TL_TAKEN_TEXT], two[TL_TAKEN_TEXT];
-    size_t used = strlen (text);
-    const char *name;
-    bool standard;
-    const char *was = tl_parameters_taken (started, key, &name, &standard, one);
-    const char *is = tl_parameters_taken (now, key, &name, &standard, two);
-
-    if (strcmp (was ? was : "", is ? is : "") != 0) {
-      snprintf (text + used, text_size - used, "%s%s=", lead, name);
+      snprintf (text + used, text_size - used, "%s%s=", lead,
+                tl_parameter_table[key].key);
       lead = ", ";
     }
-  }
+}
+
+static bool
+needs_restart (const struct tl_parameters *started,
+               const struct tl_parameters *now, enum tl_key key)
+{
+  char one[TL_TAKEN_TEXT], two[TL_TAKEN_TEXT];
+  const char *name;
+  bool standard;
+
+  return !tl_config_reloads (tl_parameter_table[key].key) &&
+         tl_text_differs (
+             tl_parameters_taken (started, key, &name, &standard, one),
+             tl_parameters_taken (now, key, &name, &standard, two));
+}
+
+/* It was edited in the file, but the command line has another value. */
+static bool
+is_overridden (const struct tl_parameters *started,
+               const struct tl_parameters *now, enum tl_key key)
+{
+  const struct tl_given *word = &started->command[key];
+  const char *line = now->file[key].text;
+
+  return word->text && !word->standard && line &&
+         tl_text_differs (line, started->file[key].text) &&
+         tl_text_differs (line, word->text);
+}
+
+/* The file must do for the next start, and also together with the parameters
+ * that stay until then.
+ */
+static int
+read_twice (const struct tl_parameters *started, struct tl_parameters *next,
+            struct tl_parameters *now, char *text, size_t text_size)
+{
+  if (tl_parameters_again (next, started, NULL, text, text_size) == -1)
+    return -1;
+  if (tl_parameters_again (now, started, tl_config_reloads, text, text_size) ==
+      0)
+    return 0;
+  list ("; only a restart changes ", needs_restart, started, next, text,
+        text_size);
+  return -1;
 }
 
 int
-tl_reload (const struct tl_parameters *started, struct tl_keys **keys,
-           char *text, size_t text_size)
+tl_reload (const struct tl_parameters *started, struct tl_node_config *config,
+           struct tl_keys **keys, char *text, size_t text_size)
 {
   struct tl_host host = started->host;
-  struct tl_parameters now;
+  struct tl_parameters next, now;
   int r;
 
   host.absolute_path = as_at_start;
+  tl_parameters_init (&next, &host);
   tl_parameters_init (&now, &host);
-  r = tl_parameters_again (&now, started, text, text_size);
+  r = read_twice (started, &next, &now, text, text_size);
   if (r == 0)
     r = tl_keys_load_valid (keys, &now.config.tls, started->config.node, text,
                             text_size);
-  if (r == 0)
-    report (started, &now, text, text_size);
+  if (r == 0 && tl_config_copy (config, &now.config) == -1) {
+    snprintf (text, text_size, "no memory for the parameters");
+    r = -1;
+  }
+  if (r == 0) {
+    text[0] = '\0';
+    list ("; only a restart changes ", needs_restart, started, &next, text,
+          text_size);
+    list ("; the command line of nbdkit overrides ", is_overridden, started,
+          &next, text, text_size);
+  }
+  tl_parameters_clear (&next);
   tl_parameters_clear (&now);
   return r;
 }

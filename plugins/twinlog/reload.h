@@ -8,7 +8,8 @@
 void tl_reload_init (void);
 
 /* As `reload` of struct tl_node_config, for a node that began with STARTED. */
-int tl_reload (const struct tl_parameters *started, struct tl_keys **keys,
-               char *text, size_t text_size);
+int tl_reload (const struct tl_parameters *started,
+               struct tl_node_config *config, struct tl_keys **keys, char *text,
+               size_t text_size);
 
 #endif

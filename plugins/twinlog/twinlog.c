@@ -91,9 +91,10 @@ on_progress (void *opaque, uint64_t done, uint64_t total)
 }
 
 static int
-on_reload (void *opaque, struct tl_keys **keys, char *text, size_t text_size)
+on_reload (void *opaque, struct tl_node_config *config, struct tl_keys **keys,
+           char *text, size_t text_size)
 {
-  return tl_reload (&parameters, keys, text, text_size);
+  return tl_reload (&parameters, config, keys, text, text_size);
 }
 
 /* Errors are still seen here and the directory is still the user's; but no

@@ -210,9 +210,19 @@ tl_parameters_set (struct tl_parameters *p, const char *key, const char *value,
   return r;
 }
 
+static int
+put_back (struct tl_given *given, const struct tl_given *old)
+{
+  free (given->text);
+  *given = *old;
+  given->text = old->text ? strdup (old->text) : NULL;
+  return old->text && !given->text ? -1 : 0;
+}
+
 int
 tl_parameters_again (struct tl_parameters *p,
-                     const struct tl_parameters *started, char *error,
+                     const struct tl_parameters *started,
+                     bool (*changes) (const char *key), char *error,
                      size_t error_size)
 {
   for (unsigned k = 0; k < TL_KEYS; k++)
@@ -230,6 +240,12 @@ tl_parameters_again (struct tl_parameters *p,
     if (tl_ini_read (p->path, take_from_file, p, error, error_size) == -1)
       return -1;
   }
+  for (unsigned k = 0; changes && k < TL_KEYS; k++)
+    if (!changes (tl_parameter_table[k].key) &&
+        put_back (&p->file[k], &started->file[k]) == -1)
+      return tl_refuse (error, error_size, "out of memory");
+  /* Values were parsed as they came, also those that are gone now. */
+  p->config = (struct tl_node_config){.file = p->path};
   return tl_parameters_check (p, error, error_size);
 }
 

@@ -44,7 +44,7 @@ enum tl_key {
   TL_KEY_WATCH_LINK,
   TL_KEY_SERVE_ADDRESS,
   TL_KEY_SERVE_NFS,
-  TL_KEY_TLS, /* twinlog reload changes this one, and those behind it */
+  TL_KEY_TLS,
   TL_KEY_TLS_PSK,
   TL_KEY_TLS_CERTIFICATES,
   TL_KEY_TLS_PEER,
@@ -99,10 +99,12 @@ int tl_parameters_check (struct tl_parameters *parameters, char *error,
                          size_t error_size);
 
 /* Take the command line of STARTED, and its file as that is now; then as
- * tl_parameters_check.
+ * tl_parameters_check.  Unless CHANGES is NULL, the keys for which it is false
+ * stay as STARTED has them.
  */
 int tl_parameters_again (struct tl_parameters *parameters,
-                         const struct tl_parameters *started, char *error,
+                         const struct tl_parameters *started,
+                         bool (*changes) (const char *key), char *error,
                          size_t error_size);
 
 #define TL_TAKEN_TEXT 32

@@ -102,6 +102,7 @@ send_status (struct tl_control_client *client, unsigned flags)
   more.ublk = tl_ublk_state (node);
   more.arbiter_failure = node->arbiter.asked ? node->arbiter.failure : NULL;
   tl_lock (node);
+  tl_reload_settle (node);
   more.now = tl_now ();
   more.nbd = node->nbd_file.path;
   tl_core_status (node->core, more.now, &status);
@@ -118,7 +119,7 @@ send_status (struct tl_control_client *client, unsigned flags)
   conn = tl_conn_session (node);
   session = conn && status.peer_known ? conn->id : 0;
   if (conn)
-    tl_address_format (&node->peer.at[conn->peer], connected);
+    tl_address_format (&conn->listed, connected);
   more.tls_mode = tl_keys_mode (node->gate.keys);
   more.tls_expiry = tl_keys_expiry (node->gate.keys);
   more.tls = conn && conn->tls ? tl_tls_facts (conn->tls) : NULL;

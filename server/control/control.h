@@ -55,16 +55,4 @@ bool tl_control_idle (const struct tl_node *node);
 void tl_control_reply (struct tl_node *node, uint64_t token, int status,
                        const char *text); /* lock held */
 
-/* (loop), and the work's while that runs */
-struct tl_reload {
-  uint64_t token; /* of who waits for it; 0: none is under way */
-  uv_work_t work;
-  int result;
-  struct tl_keys *keys;
-  char text[TL_CONTROL_TEXT];
-};
-
-/* Read the keys again, and reply to TOKEN.  Loop thread, lock held. */
-void tl_reload_begin (struct tl_node *node, uint64_t token);
-
 #endif

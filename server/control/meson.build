@@ -3,6 +3,7 @@ rooms += files(
   'command.c',
   'control.c',
   'reload.c',
+  'reload_apply.c',
   'report_json.c',
   'reports.c',
   'status_history.c',

@@ -147,7 +147,7 @@ read_peer (struct tl_node *node)
 
 /* ---- Time, and the status ---- */
 
-/* Parameters do not change, so a pair without reports allocates nothing. */
+/* Parameters seldom change, so a pair without reports allocates nothing. */
 void
 tl_reports_look (struct tl_node *node)
 {

@@ -43,7 +43,8 @@ view_told (struct tl_core *c, uint8_t flags, bool handover,
 
   if (c->agree.stage != STAGE_IDLE) {
     bool soon = c->agree.kind == KIND_ADOPT || c->agree.kind == KIND_PROVE ||
-                c->agree.kind == KIND_DROP || c->agree.kind == KIND_SPOOL;
+                c->agree.kind == KIND_DROP || c->agree.kind == KIND_SPOOL ||
+                c->agree.kind == KIND_RESPOOL;
 
     if (c->agree.kind == KIND_PROVE && (flags & TL_PROPOSE) &&
         tl_view_equal (view, &c->record.view))

@@ -85,7 +85,9 @@ agree_not_stored (struct tl_core *c)
                               kind == KIND_HANDOVER || kind == KIND_JOIN));
   bool view = c->agree.stage == STAGE_STORE_VIEW;
 
-  if (kind == KIND_DROP || kind == KIND_SPOOL ||
+  if (kind == KIND_RESPOOL)
+    respool_not_stored (c);
+  if (kind == KIND_DROP || kind == KIND_SPOOL || kind == KIND_RESPOOL ||
       (kind == KIND_WAIVE && !is_member (c) && !restored_counts (c))) {
     agree_put_off_again (c);
     agree_idle (c);

@@ -37,11 +37,20 @@ command_blocked (struct tl_core *c, const char *command, const char *loss)
   return true;
 }
 
+/* Does the command have to wait for an agreement that is under way? */
+static bool
+is_behind_agreement (const struct tl_core *c)
+{
+  return c->command.operation.command == TL_CMD_RELOAD
+             ? reload_waits (c, c->command.operation.change)
+             : c->agree.stage != STAGE_IDLE;
+}
+
 static void
 run (struct tl_core *c)
 {
   c->command.wait = WAIT_RUN;
-  if (c->agree.stage != STAGE_IDLE) {
+  if (is_behind_agreement (c)) {
     reply (c, WAIT_RUN, TL_FAILED, "a view is just being agreed%s%s: try again",
            c->trouble[0] != '\0' ? ": " : "", c->trouble);
     return;
@@ -71,6 +80,9 @@ run (struct tl_core *c)
   case TL_CMD_VERIFY:
     run_verify (c);
     break;
+  case TL_CMD_RELOAD:
+    run_reload (c);
+    break;
   }
 }
 
@@ -90,7 +102,7 @@ command (struct tl_core *c, const struct tl_event *event)
   }
   c->command.operation = *operation;
   c->presence.times = 0;
-  if (c->agree.stage != STAGE_IDLE || create_needs_peer (c)) {
+  if (is_behind_agreement (c) || create_needs_peer (c)) {
     c->command.wait = WAIT_TURN;
     c->command.by = command_limit (c);
     return;
@@ -107,7 +119,7 @@ command_waiting (struct tl_core *c)
   if (c->command.wait != WAIT_TURN || presence_awaited (c))
     return;
   if (c->now < c->command.by &&
-      (c->agree.stage != STAGE_IDLE || create_needs_peer (c)))
+      (is_behind_agreement (c) || create_needs_peer (c)))
     return;
   run (c);
 }
@@ -157,6 +169,9 @@ command_timers (struct tl_core *c)
     break;
   case WAIT_AGREED:
     agreed_too_late (c);
+    break;
+  case WAIT_RELOAD:
+    reload_too_late (c);
     break;
   case WAIT_SWITCHOVER:
     switchover_too_late (c);

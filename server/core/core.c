@@ -220,6 +220,7 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
     source_pump (c);
     verify_pump (c);
   }
+  reload_answer (c);
   probe (c);
   consider_dial (c);
   update->wake = wake (c);

@@ -12,6 +12,7 @@
 #ifndef TWINLOG_CORE_CORE_H
 #define TWINLOG_CORE_CORE_H
 
+#include "change.h"
 #include "exit.h"
 #include "frame.h"
 #include "kept.h"
@@ -42,13 +43,6 @@ enum tl_link {
   TL_LINK_CONNECTED,
   TL_LINK_SYNCSOURCE,
   TL_LINK_SYNCTARGET
-};
-
-enum tl_policy {
-  TL_POLICY_ERROR,
-  TL_POLICY_ARBITER,
-  TL_POLICY_FREEZE,
-  TL_POLICY_CONTINUE
 };
 
 struct tl_core_config {
@@ -153,7 +147,8 @@ enum tl_command {
   TL_CMD_SWITCHOVER,
   TL_CMD_DISCARD,
   TL_CMD_FORGET_PEER,
-  TL_CMD_VERIFY
+  TL_CMD_VERIFY,
+  TL_CMD_RELOAD
 };
 
 #define TL_ALONE 1u      /* create */
@@ -165,9 +160,10 @@ enum tl_command {
 struct tl_operation {
   enum tl_command command;
   unsigned flags;
-  unsigned clients;    /* NBD clients that are attached now */
-  uint64_t token;      /* comes back with TL_DO_REPLY, not 0 */
-  struct tl_uuid uuid; /* create: fresh and random */
+  unsigned clients;               /* NBD clients that are attached now */
+  uint64_t token;                 /* comes back with TL_DO_REPLY, not 0 */
+  struct tl_uuid uuid;            /* create: fresh and random */
+  const struct tl_change *change; /* reload: valid until the reply */
 };
 
 struct tl_event {
@@ -238,6 +234,11 @@ enum tl_action_type {
   TL_DO_STORE, /* tl_core_pending: make that record durable (TL_EV_STORED) */
   TL_DO_ASK,   /* compare-and-swap at the arbiter (TL_EV_ANSWER) */
   TL_DO_SPOOL, /* bring the spool up to date (TL_EV_SPOOLED) */
+
+  /* The reload under way applies, before the next action.  Nothing more is told
+   * of a spool that it ends.
+   */
+  TL_DO_RELOAD,
 
   TL_DO_REPLY, /* to a command */
   TL_DO_LOG    /* text for the operator; also: something has changed that
@@ -313,6 +314,10 @@ void tl_core_spool_progress (struct tl_core *core, uint64_t now);
 
 /* May other work go before the spool's, since nothing waits for that yet? */
 bool tl_core_spool_has_time (const struct tl_core *core, uint64_t now);
+
+/* Why a reload with CHANGE would be refused now, or NULL. */
+const char *tl_core_refuses (const struct tl_core *core,
+                             const struct tl_change *change);
 
 /* May an NBD client be let in?  0, or EIO-like refusal: -1 with one line in
  * WHY (size at least 256).

@@ -70,6 +70,17 @@ peer_confirms (const struct tl_core *c)
   return c->phase != PHASE_NONE && c->peer.view.number != 0 && !c->diverged;
 }
 
+/* Are both members connected, and is neither being resynced? */
+bool
+has_two_copies (const struct tl_core *c)
+{
+  if (!is_member (c) || c->record.view.n_members < 2 || c->resync.active)
+    return false;
+  if (c->role == TL_PRIMARY)
+    return c->peer_stored && mirroring (c);
+  return c->phase == PHASE_TARGET || c->peer_member;
+}
+
 /* ---- Changes ---- */
 
 /* The partner's name, as far as the view has one. */

@@ -140,7 +140,8 @@ static const struct {
     [TL_FINDING_FILE_DIFFERS] =
         {"file-differs",
          "the node runs with other parameters than its file has",
-         "restart the node while it is the standby"},
+         "reload the node; if that asks for a restart, restart the node while "
+         "it is the standby"},
     [TL_FINDING_PARAMETERS_DIFFER] = {"parameters-differ",
                                       "the nodes have different parameters",
                                       "use the same file on both machines"},

@@ -367,5 +367,7 @@ spool_state (const struct tl_core *c)
     return TL_SPOOL_WAITS;
   if (c->spool.failed || c->spool.left_out || c->spool.stuck)
     return TL_SPOOL_FAILED;
+  if (c->agree.stage != STAGE_IDLE && c->agree.kind == KIND_RESPOOL)
+    return TL_SPOOL_FILLING; /* the state file may count on another by now */
   return follows (c) ? TL_SPOOL_FOLLOWS : TL_SPOOL_FILLING;
 }

@@ -17,6 +17,19 @@ is_ram_only (const struct tl_core *c, enum tl_spool_state state)
          is_only_member (c) && c->config.allocated->count > 0;
 }
 
+/* Tell the peer the state of the spool, if that is news. */
+void
+spool_tell (struct tl_core *c)
+{
+  enum tl_spool_state state = spool_state (c);
+
+  if (c->phase != PHASE_NONE && c->peer.version_min >= 4 &&
+      state != c->spool.reported) {
+    send_frame (c, TL_SPOOL, (uint8_t)state);
+    c->spool.reported = state;
+  }
+}
+
 /* After each step, and before the acknowledgements that it lets go. */
 void
 spool_report (struct tl_core *c)
@@ -27,11 +40,7 @@ spool_report (struct tl_core *c)
   if (!c->config.spool)
     return;
   state = spool_state (c);
-  if (c->phase != PHASE_NONE && c->peer.version_min >= 4 &&
-      state != c->spool.reported) {
-    send_frame (c, TL_SPOOL, (uint8_t)state);
-    c->spool.reported = state;
-  }
+  spool_tell (c);
   /* A failure has its own line. */
   warns = state == TL_SPOOL_FILLING && is_ram_only (c, state);
   if (warns && !c->spool.warned)

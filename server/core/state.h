@@ -70,6 +70,7 @@ enum kind {
   KIND_DISCARD,  /* no view: a record as of a fresh node */
   KIND_PROVE,    /* no view: the record as it is, before a handover */
   KIND_SPOOL,    /* no view: what the spool holds does not count any more */
+  KIND_RESPOOL,  /* no view: the same, since the node gets another spool */
   KIND_DROP,     /* no view: the record without a proposal that is over */
   KIND_WAIVE,    /* no view: ... or that nobody will act in */
   KIND_UNDO      /* no view: the record as it is, after another failed */
@@ -101,6 +102,7 @@ enum wait {
   WAIT_AGREED,    /* for a view or a record to be stored */
   WAIT_CREATED,   /* create: for the peer to store the view too */
   WAIT_HANDOVER,  /* promote: for the peer to hand the role over */
+  WAIT_RELOAD,    /* reload: for its change to be in effect */
   WAIT_SWITCHOVER /* switchover: for the peer to act as primary */
 };
 
@@ -238,6 +240,14 @@ struct tl_core {
     uint64_t at;    /* last */
     uint64_t limit; /* when to answer the command at the latest */
   } presence;
+
+  /* The last reload. */
+  struct {
+    struct tl_change change;
+    bool applied;
+    uint64_t spooled; /* the change that the spool needs before the reply */
+    uint64_t hear_by; /* the peer's silence ends no session before */
+  } reload;
 
   /* Blocks in which the peer's store may differ. */
   struct tl_map dirty;

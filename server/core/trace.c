@@ -59,7 +59,7 @@ tl_trace_command (struct tl_trace *trace, enum tl_command command,
 {
   static const char *const names[] = {"create",      "promote",    "demote",
                                       "degrade",     "switchover", "discard",
-                                      "forget-peer", "verify"};
+                                      "forget-peer", "verify",     "reload"};
 
   tl_trace_add (
       trace, "%s%s%s%s%s%s", names[command], flags & TL_ALONE ? " --alone" : "",
@@ -276,6 +276,9 @@ tl_trace_action (struct tl_trace *trace, const struct tl_core *core,
     break;
   case TL_DO_SPOOL:
     tl_trace_add (trace, "bring the spool up to date");
+    break;
+  case TL_DO_RELOAD:
+    tl_trace_add (trace, "take the new parameters");
     break;
   case TL_DO_REPLY:
     tl_trace_add (trace, "reply, status %d: %s", action->status, action->text);

@@ -6,8 +6,8 @@
 
 #define BETWEEN ", \t"
 
-static bool
-same (const struct tl_address *a, const struct tl_address *b)
+bool
+tl_addresses_same (const struct tl_address *a, const struct tl_address *b)
 {
   return tl_address_same_host (a, b) &&
          tl_address_port (a) == tl_address_port (b);
@@ -19,7 +19,7 @@ add (struct tl_addresses *addresses, const struct tl_address *address,
      char *error, size_t error_size)
 {
   for (unsigned i = 0; i < addresses->n; i++)
-    if (same (&addresses->at[i], address))
+    if (tl_addresses_same (&addresses->at[i], address))
       return 0;
   if (addresses->n == TL_ADDRESSES) {
     snprintf (error, error_size, "more than %u addresses", TL_ADDRESSES);
@@ -105,7 +105,7 @@ out_of_reach (const struct tl_address *here, const struct tl_address *there)
 static bool
 listens_itself (const struct tl_address *here, const struct tl_address *there)
 {
-  return same (here, there) ||
+  return tl_addresses_same (here, there) ||
          (tl_address_wildcard (here) && same_family (here, there) &&
           tl_address_port (here) == tl_address_port (there) &&
           tl_address_local (there));

@@ -22,6 +22,9 @@ int tl_addresses_parse (const char *text, struct tl_addresses *addresses,
 void tl_addresses_format (const struct tl_addresses *addresses,
                           char text[TL_ADDRESSES_TEXT]);
 
+/* The same host and the same port? */
+bool tl_addresses_same (const struct tl_address *a, const struct tl_address *b);
+
 /* Which one is on the host of ADDRESS, or -1. */
 int tl_addresses_find (const struct tl_addresses *addresses,
                        const struct tl_address *address);

@@ -59,19 +59,34 @@ tl_conn_session (const struct tl_node *node)
 }
 
 static void
-set_options (int fd, uint64_t deadline)
+set_times (int fd, uint64_t deadline)
 {
-  struct timeval wait = {.tv_usec = READ_MS * 1000};
   int ms = (int)(deadline / 1000);
   int timeout = 2 * ms > USER_TIMEOUT_MS ? 2 * ms : USER_TIMEOUT_MS;
   int again = ms / 5 > RTO_MAX_LEAST_MS ? ms / 5 : RTO_MAX_LEAST_MS;
+
+  setsockopt (fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof timeout);
+  setsockopt (fd, IPPROTO_TCP, TCP_RTO_MAX_MS, &again, sizeof again);
+}
+
+void
+tl_conn_retime (struct tl_node *node)
+{
+  for (struct tl_conn *conn = node->conns; conn; conn = conn->next)
+    if (conn->phase == TL_PHASE_UP)
+      set_times (conn->fd, node->config.deadline);
+}
+
+static void
+set_options (int fd, uint64_t deadline)
+{
+  struct timeval wait = {.tv_usec = READ_MS * 1000};
 
   /* Only a worker that reads waits in a call on it. */
   fcntl (fd, F_SETFL, fcntl (fd, F_GETFL) & ~O_NONBLOCK);
   setsockopt (fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
   tl_tcp_no_delay (fd);
-  setsockopt (fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout, sizeof timeout);
-  setsockopt (fd, IPPROTO_TCP, TCP_RTO_MAX_MS, &again, sizeof again);
+  set_times (fd, deadline);
   tl_tcp_stamp (fd);
 }
 
@@ -132,7 +147,6 @@ tl_conn_make (struct tl_node *node, int fd, bool dialled)
   conn->handles = 2;
   conn->node = node;
   conn->fd = fd;
-  conn->busy.most = node->config.busy_poll;
   conn->dialled = dialled;
   conn->tail = &conn->head;
   conn->phase = TL_PHASE_DIALLING;
@@ -184,6 +198,8 @@ tl_conn_input (struct tl_conn *conn, bool all)
   tl_lock (node);
   ours = !conn->reading && !conn->core_done;
   conn->reading |= ours;
+  if (ours)
+    conn->busy.most = node->config.busy_poll;
   tl_unlock (node);
   if (!ours)
     return;

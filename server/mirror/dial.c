@@ -56,7 +56,7 @@ explain (const struct tl_node *node, char *why, size_t why_size)
     if (error == NO_ANSWER)
       what = "no answer to the attempt to connect";
     else if (error == EADDRNOTAVAIL &&
-             tl_listen_missing (node, missing, sizeof missing))
+             tl_listen_missing (&node->listen, missing, sizeof missing))
       what = missing;
     tl_address_format (&node->peer.at[i], address);
     if (error)
@@ -202,6 +202,7 @@ attempt (struct tl_node *node, unsigned i, bool mptcp, enum tl_tls_wish renews)
   if (!conn)
     return ENOMEM;
   conn->peer = i;
+  conn->listed = *peer;
   conn->plain = node->config.mptcp && !mptcp;
   conn->renews = renews;
   if (renews) {
@@ -223,8 +224,10 @@ void
 tl_dial_beside (const struct tl_conn *session, enum tl_tls_wish wish)
 {
   struct tl_node *node = session->node;
+  unsigned i =
+      session->moved ? node->dial.besides++ % node->peer.n : session->peer;
 
-  attempt (node, session->peer, wants_mptcp (node), wish);
+  attempt (node, i, wants_mptcp (node), wish);
 }
 
 static bool

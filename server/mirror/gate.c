@@ -14,7 +14,8 @@
 #include <sys/epoll.h>
 
 #define PROOF_MS 3000
-#define GUESTS 16 /* accepted connections that wait here, at most */
+#define PLAIN_MS 500 /* in which a peer turns a plain connection away */
+#define GUESTS 16    /* accepted connections that wait here, at most */
 
 /* Handshakes that fail: 20 at once, then 20 a second.  Microseconds. */
 #define HANDSHAKE_COSTS 50000
@@ -87,8 +88,7 @@ refuse (struct tl_conn *conn, const char *reason)
 {
   struct tl_node *node = conn->node;
 
-  tl_gate_stranger (node,
-                    conn->dialled ? &node->peer.at[conn->peer] : &conn->from,
+  tl_gate_stranger (node, conn->dialled ? &conn->listed : &conn->from,
                     conn->dialled, reason);
   tl_conn_end (conn);
   node->gate.attempt += conn->dialled;
@@ -254,9 +254,30 @@ hear (struct tl_conn *conn)
   return false;
 }
 
+/* A plain connection beside the session's has no proof but that the peer has
+ * accepted it, and has not closed it again.
+ */
+static void
+on_kept (uv_timer_t *timer)
+{
+  struct tl_conn *conn = timer->data;
+  struct tl_address peer = {.length = sizeof peer.storage};
+
+  if (getpeername (conn->fd, (struct sockaddr *)&peer.storage, &peer.length) ==
+          0 &&
+      !conn->node->gate.keys)
+    tl_renew_proved (conn);
+  else
+    tl_conn_end (conn);
+}
+
 void
 tl_gate_ready (struct tl_conn *conn)
 {
+  if (conn->renews && !conn->tls) {
+    tl_conn_end (conn); /* turned away */
+    return;
+  }
   if (!conn->tls && !hear (conn))
     return;
   tl_conn_mind (conn, false);
@@ -273,6 +294,12 @@ tl_gate_enter (struct tl_conn *conn)
   /* Each key in turn, and then, with tls=on, none. */
   unsigned own = keys && conn->dialled ? gate->attempt % (keys + plain) : 0;
 
+  if (conn->renews && !keys) {
+    conn->phase = TL_PHASE_PROVING;
+    uv_timer_start (&conn->timer, on_kept, PLAIN_MS, 0);
+    tl_conn_watch (conn, EPOLLIN);
+    return;
+  }
   if (own == keys) {
     gate->attempt = 0;
     tl_conn_up (conn);

@@ -7,6 +7,7 @@
 #ifndef TWINLOG_MIRROR_GATE_H
 #define TWINLOG_MIRROR_GATE_H
 
+#include "mirror/addresses.h"
 #include "mirror/strangers.h"
 #include "tls/tls.h"
 
@@ -60,12 +61,18 @@ void tl_gate_ready (struct tl_conn *conn);
 void tl_gate_stranger (struct tl_node *node, const struct tl_address *address,
                        bool dialled, const char *reason);
 
-/* ---- New keys for a pair that runs: renew.c ---- */
+/* ---- New keys or addresses for a pair that runs: renew.c ---- */
 
 /* KEYS, which are taken over, count from now on. */
 void tl_renew_keys (struct tl_node *node, struct tl_keys *keys);
 
-/* Every second: has the session the keys that count, and do they last? */
+/* listen= may have changed, and PEER is peer= from now on, unless it is NULL.
+ */
+void tl_renew_addresses (struct tl_node *node, const struct tl_addresses *peer);
+
+/* Every second: has the session the keys and the addresses that count, and do
+ * the keys last?
+ */
 void tl_renew_look (struct tl_node *node);
 
 /* Is there no session just because it is being renewed?  Lock held. */

@@ -32,9 +32,20 @@ set_options (int fd, int family)
     setsockopt (fd, IPPROTO_IP, IP_FREEBIND, &one, sizeof one);
 }
 
+/* While this is on for both, an address can be listened at beside a wildcard of
+ * the same port.  The sockets of other nodes and programs still refuse it.
+ */
+static void
+share_port (int fd, bool on)
+{
+  int value = on;
+
+  setsockopt (fd, SOL_SOCKET, SO_REUSEPORT, &value, sizeof value);
+}
+
 static int
-listen_at (const struct tl_address *address, bool mptcp, char *error,
-           size_t error_size)
+listen_at (const struct tl_address *address, bool mptcp, bool shares,
+           char *error, size_t error_size)
 {
   char text[TL_ADDRESS_TEXT];
   int fd = tl_tcp_socket (address->storage.ss_family, mptcp);
@@ -52,6 +63,8 @@ listen_at (const struct tl_address *address, bool mptcp, char *error,
     return -1;
   }
   set_options (fd, address->storage.ss_family);
+  if (shares)
+    share_port (fd, true);
   if (bind (fd, (const struct sockaddr *)&address->storage, address->length) ==
           0 &&
       listen (fd, 128) == 0)
@@ -88,51 +101,122 @@ covered (const struct tl_addresses *listen, unsigned i)
   return false;
 }
 
+static int
+find (const struct tl_listeners *listeners, const struct tl_address *address)
+{
+  for (unsigned i = 0; i < listeners->n; i++)
+    if (tl_addresses_same (&listeners->at[i], address))
+      return listeners->fds[i];
+  return -1;
+}
+
+/* A new socket for ADDRESS, which the loop does not hear of yet; or -1. */
+static int
+add (struct tl_node *node, const struct tl_address *address, char *error,
+     size_t error_size)
+{
+  const struct tl_listeners *old = &node->listeners;
+  struct epoll_event event = {.events = 0};
+  int fd;
+
+  for (unsigned i = 0; i < old->n; i++)
+    share_port (old->fds[i], true);
+  fd = listen_at (address, node->config.mptcp, old->n > 0, error, error_size);
+  for (unsigned i = 0; i < old->n; i++)
+    share_port (old->fds[i], false);
+  if (fd == -1)
+    return -1;
+  if (old->n > 0)
+    share_port (fd, false);
+  if (epoll_ctl (node->listen_fd, EPOLL_CTL_ADD, fd, &event) == 0)
+    return fd;
+  snprintf (error, error_size, "listen=: %s", strerror (errno));
+  close (fd);
+  return -1;
+}
+
+int
+tl_listen_prepare (struct tl_node *node, const struct tl_addresses *listen,
+                   struct tl_listeners *next, char *error, size_t error_size)
+{
+  for (unsigned i = 0; i < listen->n; i++) {
+    int fd = find (&node->listeners, &listen->at[i]);
+
+    if (covered (listen, i))
+      continue;
+    if (fd == -1)
+      fd = add (node, &listen->at[i], error, error_size);
+    if (fd == -1)
+      return -1;
+    next->at[next->n] = listen->at[i];
+    next->fds[next->n++] = fd;
+  }
+  return 0;
+}
+
+void
+tl_listen_take (struct tl_node *node, const struct tl_addresses *listen,
+                struct tl_listeners *next)
+{
+  struct tl_listeners old = node->listeners;
+  struct epoll_event event = {.events = EPOLLIN};
+
+  node->listen = *listen;
+  node->listeners = *next;
+  *next = old;
+  for (unsigned i = 0; i < node->listeners.n; i++)
+    epoll_ctl (node->listen_fd, EPOLL_CTL_MOD, node->listeners.fds[i], &event);
+  tl_listen_drop (node, next);
+}
+
+void
+tl_listen_drop (struct tl_node *node, struct tl_listeners *others)
+{
+  for (unsigned i = 0; i < others->n; i++)
+    if (find (&node->listeners, &others->at[i]) == -1) {
+      /* A child may have it, too. */
+      epoll_ctl (node->listen_fd, EPOLL_CTL_DEL, others->fds[i], NULL);
+      close (others->fds[i]);
+    }
+  others->n = 0;
+}
+
 int
 tl_listen_open (struct tl_node *node, char *error, size_t error_size)
 {
-  struct epoll_event event = {.events = EPOLLIN};
+  struct tl_listeners first = {.n = 0};
+  int r;
 
   node->listen_fd = epoll_create1 (EPOLL_CLOEXEC);
   if (node->listen_fd == -1) {
     snprintf (error, error_size, "listen=: %s", strerror (errno));
     return -1;
   }
-  for (unsigned i = 0; i < node->listen.n; i++) {
-    int fd;
-
-    if (covered (&node->listen, i))
-      continue;
-    fd = listen_at (&node->listen.at[i], node->config.mptcp, error, error_size);
-    if (fd == -1)
-      return -1;
-    node->listen_fds[node->n_listen_fds++] = fd;
-    if (epoll_ctl (node->listen_fd, EPOLL_CTL_ADD, fd, &event) == -1) {
-      snprintf (error, error_size, "listen=: %s", strerror (errno));
-      return -1;
-    }
-  }
-  return 0;
+  r = tl_listen_prepare (node, &node->listen, &first, error, error_size);
+  tl_listen_take (node, &node->listen, &first);
+  return r;
 }
 
 void
 tl_listen_close (struct tl_node *node)
 {
-  while (node->n_listen_fds)
-    close (node->listen_fds[--node->n_listen_fds]);
+  tl_listen_drop (node, &node->reload.listeners);
+  while (node->listeners.n)
+    close (node->listeners.fds[--node->listeners.n]);
   if (node->listen_fd != -1)
     close (node->listen_fd);
   node->listen_fd = -1;
 }
 
 bool
-tl_listen_missing (const struct tl_node *node, char *text, size_t text_size)
+tl_listen_missing (const struct tl_addresses *listen, char *text,
+                   size_t text_size)
 {
   char address[TL_ADDRESS_TEXT];
 
-  for (unsigned i = 0; i < node->listen.n; i++)
-    if (tl_address_missing (&node->listen.at[i])) {
-      tl_address_format (&node->listen.at[i], address);
+  for (unsigned i = 0; i < listen->n; i++)
+    if (tl_address_missing (&listen->at[i])) {
+      tl_address_format (&listen->at[i], address);
       snprintf (text, text_size,
                 "listen=%s: this machine does not have the address yet (see "
                 "'ip address')",
@@ -176,6 +260,7 @@ take (struct tl_node *node, int fd, const struct tl_address *from)
   conn = tl_conn_make (node, fd, false);
   if (conn) {
     conn->peer = (unsigned)peer;
+    conn->listed = node->peer.at[peer];
     conn->from = *from;
     tl_gate_enter (conn);
   }
@@ -184,11 +269,12 @@ take (struct tl_node *node, int fd, const struct tl_address *from)
 void
 tl_conn_accept (struct tl_node *node)
 {
-  for (unsigned i = 0; i < node->n_listen_fds; i++)
+  for (unsigned i = 0; i < node->listeners.n; i++)
     for (unsigned n = 0; n < 16; n++) {
       struct tl_address from = {.length = sizeof from.storage};
-      int fd = accept4 (node->listen_fds[i], (struct sockaddr *)&from.storage,
-                        &from.length, SOCK_CLOEXEC | SOCK_NONBLOCK);
+      int fd =
+          accept4 (node->listeners.fds[i], (struct sockaddr *)&from.storage,
+                   &from.length, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
       tl_address_simplify (&from);
       if (fd != -1)

@@ -65,8 +65,10 @@ struct tl_conn {
   /* (loop) */
   enum tl_phase phase;
   bool dialled;
-  bool plain;     /* dialled without multipath TCP, though mptcp= is on */
-  unsigned peer;  /* which address of peer= is at the other end */
+  bool plain;    /* dialled without multipath TCP, though mptcp= is on */
+  unsigned peer; /* which address of peer= is at the other end */
+  struct tl_address listed; /* that address: a reload may change peer= */
+  bool moved;     /* a reload has dropped the address of one of its ends */
   uint64_t began; /* time when it was up */
   unsigned handles;
   uv_poll_t poll;
@@ -149,11 +151,14 @@ void tl_conn_dialled (struct tl_conn *conn); /* it can be written to */
 void tl_conn_accept (struct tl_node *node);
 void tl_conn_turn (struct tl_node *node);
 void tl_conn_end_all (struct tl_node *node);
+void tl_conn_retime (struct tl_node *node); /* the deadline has changed */
 
 /* Tell the core WHY nothing came of its dial. */
 void tl_dial_failed (struct tl_node *node, const char *why);
 
-/* Dial the address of SESSION once more, unasked by the core. */
+/* Dial the address of SESSION once more, unasked by the core; or, if it has
+ * moved, the next one of peer=.
+ */
 void tl_dial_beside (const struct tl_conn *session, enum tl_tls_wish wish);
 
 /* A connection that was up has ended.  Where it did not last, its cable may
@@ -166,6 +171,7 @@ struct tl_dial {
   bool under_way;
   uint64_t began;
   unsigned step;            /* attempts that were begun in turn */
+  unsigned besides;         /* attempts beside a session that has moved */
   unsigned first;           /* address that a round begins with */
   int errors[TL_ADDRESSES]; /* what came of each: errno */
   struct tl_conn *held; /* plain TCP that answered, while multipath TCP has its
@@ -226,16 +232,38 @@ void tl_joined_look (struct tl_node *node);
 
 /* ---- Listening ---- */
 
+/* The listening sockets. */
+struct tl_listeners {
+  unsigned n;
+  int fds[TL_ADDRESSES];
+  struct tl_address at[TL_ADDRESSES];
+};
+
 /* Listen at all addresses of listen=.  0, or -1 with one line in ERROR; what
  * was opened is closed by tl_listen_close in any case.
  */
 int tl_listen_open (struct tl_node *node, char *error, size_t error_size);
 void tl_listen_close (struct tl_node *node);
 
-/* Does this machine lack an address of listen=?  Then TEXT says which.  Any
+/* Have sockets for LISTEN in NEXT, and accept nothing on the new ones yet.  0,
+ * or -1 with one line in ERROR; tl_listen_drop follows in any case.  These
+ * three: loop thread.
+ */
+int tl_listen_prepare (struct tl_node *node, const struct tl_addresses *listen,
+                       struct tl_listeners *next, char *error,
+                       size_t error_size);
+
+/* Listen with NEXT, which gets the earlier sockets. */
+void tl_listen_take (struct tl_node *node, const struct tl_addresses *listen,
+                     struct tl_listeners *next);
+
+/* Close those of OTHERS with which the node does not listen. */
+void tl_listen_drop (struct tl_node *node, struct tl_listeners *others);
+
+/* Does this machine lack an address of LISTEN?  Then TEXT says which.  Any
  * thread.
  */
-bool tl_listen_missing (const struct tl_node *node, char *text,
+bool tl_listen_missing (const struct tl_addresses *listen, char *text,
                         size_t text_size);
 
 #endif

@@ -344,6 +344,7 @@ tl_read_begin (struct tl_node *node, const struct tl_call *call)
       conn->backlog)
     return NULL;
   conn->reading = conn->worker_reads = true;
+  conn->busy.most = node->config.busy_poll;
   conn->looks_first = node->lone_calls >= LONE_ENOUGH;
   tl_conn_rewatch (conn);
   return conn;

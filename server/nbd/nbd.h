@@ -64,6 +64,7 @@ void tl_nbd_accept (struct tl_node *node);
 
 /* Answer what has ended, let in who may come, give the core what is next. */
 void tl_nbd_turn (struct tl_node *node);
+void tl_nbd_retime (struct tl_node *node); /* the deadline has changed */
 
 /* The node ends: let everybody go.  Then: is nobody left? */
 void tl_nbd_end_all (struct tl_node *node);

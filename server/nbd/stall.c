@@ -112,6 +112,13 @@ tl_nbd_time_clients (struct tl_node *node)
     uv_timer_start (&node->nbd.tick, on_tick, ms, ms);
 }
 
+void
+tl_nbd_retime (struct tl_node *node)
+{
+  uv_timer_stop (&node->nbd.tick);
+  tl_nbd_time_clients (node);
+}
+
 bool
 tl_nbd_make_room (struct tl_node *node)
 {

@@ -130,7 +130,7 @@ tl_checkpoint_start (struct tl_node *node)
   struct tl_checkpoint *c = &node->checkpoint;
   int r;
 
-  if (!node->config.spool)
+  if (c->started)
     return 0;
   c->running = true;
   r = pthread_create (&c->thread, NULL, run, node);

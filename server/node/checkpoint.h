@@ -16,7 +16,7 @@ struct tl_node;
 
 struct tl_checkpoint {
   pthread_t thread;
-  bool started; /* start and close only */
+  bool started; /* start, (lock), and close */
 
   /* (lock) */
   pthread_cond_t work;      /* there is some, or the thread has ended */
@@ -29,7 +29,7 @@ struct tl_checkpoint {
 /* What the file names; id 0 if there is none, or it cannot be read. */
 struct tl_past tl_checkpoint_load (struct tl_node *node);
 
-/* Start the thread if the node has a spool: 0, or an errno value. */
+/* Start the thread, unless it runs: 0, or an errno value.  Lock held. */
 int tl_checkpoint_start (struct tl_node *node);
 
 /* The spool has made MOMENT durable.  Lock held. */

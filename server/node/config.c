@@ -1,6 +1,7 @@
 #include "node/config.h"
 
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,4 +32,97 @@ tl_config_clear (struct tl_node_config *config)
     free ((void *)(uintptr_t)strings[i]);
     strings[i] = NULL;
   }
+}
+
+/* ---- What a reload changes ---- */
+
+#define FIELD(field)                                                           \
+  offsetof (struct tl_node_config, field),                                     \
+      sizeof ((struct tl_node_config *)0)->field
+
+/* NOLINTBEGIN(bugprone-sizeof-expression): some of the fields are pointers. */
+static const struct field {
+  const char *key;
+  size_t offset, size;
+} fields[] = {
+    {"listen", FIELD (listen)},
+    {"peer", FIELD (peer)},
+    {"spool", FIELD (spool)},
+    {"spool-lag", FIELD (spool_lag)},
+    {"on-spool-failure", FIELD (spool_required)},
+    {"on-partner-loss", FIELD (policy)},
+    {"arbiter-timeout", FIELD (arbiter_timeout)},
+    {"deadline", FIELD (deadline)},
+    {"reads", FIELD (reads_local)},
+    {"auto-promote", FIELD (auto_promote)},
+    {"resync-rate", FIELD (resync_rate)},
+    {"compress", FIELD (compress)},
+    {"busy-poll", FIELD (busy_poll)},
+    {"notify", FIELD (notify)},
+};
+/* NOLINTEND(bugprone-sizeof-expression) */
+
+#define FIELDS (sizeof fields / sizeof *fields)
+
+bool
+tl_config_reloads (const char *key)
+{
+  for (size_t i = 0; i < FIELDS; i++)
+    if (strcmp (fields[i].key, key) == 0)
+      return true;
+  return strncmp (key, "tls", 3) == 0;
+}
+
+bool
+tl_text_differs (const char *one, const char *other)
+{
+  return one && other ? strcmp (one, other) != 0 : one != other;
+}
+
+static bool
+differs (const struct tl_node_config *a, const struct tl_node_config *b,
+         const struct field *field)
+{
+  size_t i = field->offset / sizeof (char *);
+
+  if (i < STRINGS)
+    return tl_text_differs (((const char *const *)a)[i],
+                            ((const char *const *)b)[i]);
+  return memcmp ((const char *)a + field->offset,
+                 (const char *)b + field->offset, field->size) != 0;
+}
+
+void
+tl_config_take (struct tl_node_config *to, const struct tl_node_config *from)
+{
+  for (const struct field *at = fields; at < fields + FIELDS; at++)
+    if (differs (to, from, at))
+      memcpy ((char *)to + at->offset, (const char *)from + at->offset,
+              at->size);
+}
+
+bool
+tl_config_shares (const struct tl_node_config *a,
+                  const struct tl_node_config *b)
+{
+  const char *const *ours = (const char *const *)a;
+
+  for (size_t i = 0; i < STRINGS; i++)
+    if (ours[i] && ours[i] == ((const char *const *)b)[i])
+      return true;
+  return false;
+}
+
+void
+tl_config_differences (const struct tl_node_config *a,
+                       const struct tl_node_config *b,
+                       char text[TL_CONFIG_NAMES])
+{
+  size_t used = 0;
+
+  text[0] = '\0';
+  for (const struct field *at = fields; at < fields + FIELDS; at++)
+    if (differs (a, b, at))
+      used += (size_t)snprintf (text + used, TL_CONFIG_NAMES - used,
+                                "%s%s=", used ? ", " : "", at->key);
 }

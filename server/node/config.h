@@ -71,11 +71,12 @@ struct tl_node_config {
   void (*log) (void *opaque, bool error, const char *line);
   /* As that of struct tl_store_config, in tl_node_open and tl_node_start. */
   bool (*progress) (void *opaque, uint64_t done, uint64_t total);
-  /* Read the parameters again, and the KEYS that they name.  0 or -1, either
-   * with one line in TEXT.  Any one thread.  May be NULL.
+  /* Read the parameters again into CONFIG, as by tl_config_copy, and the KEYS
+   * that they name.  0, with remarks for the end of the reply in TEXT; or -1
+   * with one line there.  Any one thread.  May be NULL.
    */
-  int (*reload) (void *opaque, struct tl_keys **keys, char *text,
-                 size_t text_size);
+  int (*reload) (void *opaque, struct tl_node_config *config,
+                 struct tl_keys **keys, char *text, size_t text_size);
   void *opaque;
 };
 
@@ -85,5 +86,27 @@ struct tl_node_config {
 int tl_config_copy (struct tl_node_config *to,
                     const struct tl_node_config *from);
 void tl_config_clear (struct tl_node_config *config);
+
+/* ---- What a reload changes ---- */
+
+/* Is the parameter KEY one of these? */
+bool tl_config_reloads (const char *key);
+
+/* Give TO those in which FROM differs.  Strings are shared, not copied. */
+void tl_config_take (struct tl_node_config *to,
+                     const struct tl_node_config *from);
+
+/* Do both point to one string? */
+bool tl_config_shares (const struct tl_node_config *a,
+                       const struct tl_node_config *b);
+
+/* The keys in which A and B differ, as "peer=, deadline="; not those of TLS. */
+#define TL_CONFIG_NAMES 256
+void tl_config_differences (const struct tl_node_config *a,
+                            const struct tl_node_config *b,
+                            char text[TL_CONFIG_NAMES]);
+
+/* Either may be NULL. */
+bool tl_text_differs (const char *one, const char *other);
 
 #endif

@@ -200,8 +200,14 @@ execute (struct tl_node *node, const struct tl_event *event,
     node->follow.wanted = true;
     pthread_cond_broadcast (&node->follow.work);
     break;
+  case TL_DO_RELOAD:
+    tl_reload_execute (node, action);
+    break;
   case TL_DO_REPLY:
-    tl_control_reply (node, action->token, action->status, action->text);
+    if (action->token == node->reload.command)
+      tl_reload_execute (node, action);
+    else
+      tl_control_reply (node, action->token, action->status, action->text);
     break;
   case TL_DO_LOG:
     tl_log_add (node, false, "%s", action->text);

@@ -4,6 +4,7 @@
 #ifndef TWINLOG_NODE_FILES_H
 #define TWINLOG_NODE_FILES_H
 
+#include "mirror/addresses.h"
 #include "node/log.h"
 #include "node/socket.h"
 #include "state/state.h"
@@ -87,6 +88,7 @@ struct tl_look {
   struct tl_seen seen[TL_SEEN];
   bool busy;
   uv_work_t work;
+  struct tl_addresses listen;
   bool state_gone;
   bool state_expected; /* there has to be a state file */
   int socket;          /* that of TL_SEEN_SOCKET, as a file; -1 or 0: none */
@@ -114,5 +116,8 @@ void tl_look_begin (struct tl_node *node);
  * after tl_look_start.
  */
 void tl_review (struct tl_node *node);
+
+/* The same for a file that a reload has opened.  Any thread. */
+void tl_review_private (struct tl_node *node, const char *path);
 
 #endif

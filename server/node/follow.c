@@ -17,18 +17,35 @@
 
 /* ---- Open ---- */
 
+/* Lock held, if the node runs. */
+static int
+allocate (struct tl_node *node, char *error, size_t error_size)
+{
+  struct tl_follow *f = &node->follow;
+
+  if (f->buffer)
+    return 0;
+  f->buffer = aligned_alloc (BUFFER, BUFFER);
+  if (!f->buffer || tl_store_watch (node->store) == -1) {
+    free (f->buffer);
+    f->buffer = NULL;
+    snprintf (error, error_size, "no memory for the spool");
+    return -1;
+  }
+  madvise (f->buffer, BUFFER, MADV_HUGEPAGE);
+  return 0;
+}
+
 int
 tl_follow_open (struct tl_node *node, const struct tl_record *record,
                 char *error, size_t error_size)
 {
   if (!node->config.spool)
     return 0;
-  node->follow.buffer = aligned_alloc (BUFFER, BUFFER);
-  if (!node->follow.buffer || tl_store_watch (node->store) == -1) {
-    snprintf (error, error_size, "no memory for the spool");
+  node->follow.path = node->config.spool;
+  node->follow.restores = true;
+  if (allocate (node, error, error_size) == -1)
     return -1;
-  }
-  madvise (node->follow.buffer, BUFFER, MADV_HUGEPAGE);
   return tl_spooling_open (node, record, error, error_size);
 }
 
@@ -118,6 +135,11 @@ collect (struct tl_node *node, struct tl_blocks runs[RUNS],
     bool has_time;
 
     tl_lock (node);
+    if (node->follow.next.due) {
+      tl_unlock (node);
+      *all = true; /* of a spool that is no longer wanted */
+      break;
+    }
     tl_store_take_changes (node->store, RUNS - (n > blocks ? n : blocks),
                            node->follow.buffer + (size_t)blocks * TL_BLOCK,
                            &changes);
@@ -173,7 +195,8 @@ is_member (struct tl_node *node)
   tl_lock (node);
   tl_core_status (node->core, tl_now (), &status);
   tl_unlock (node);
-  return status.spool != TL_SPOOL_WAITS && status.spool != TL_SPOOL_READING;
+  return status.spool != TL_SPOOL_NONE && status.spool != TL_SPOOL_WAITS &&
+         status.spool != TL_SPOOL_READING;
 }
 
 /* The last checkpoint of a clean shutdown is not durable.  The loop has ended,
@@ -209,6 +232,10 @@ bring_up_to_date (struct tl_node *node, bool last)
   if (event.spooled.ok && event.spooled.moment.id != 0)
     tl_trouble_over (node, TL_AT_SPOOL, "the spool holds the volume again");
   tl_lock (node);
+  if (node->follow.next.due) {
+    tl_unlock (node);
+    return;
+  }
   if (event.spooled.ok && event.spooled.moment.id != 0) {
     event.spooled.moment.number = tl_spool_number (node->follow.spool);
     tl_checkpoint_durable (node, &event.spooled.moment);
@@ -225,11 +252,17 @@ follow (void *opaque)
   struct tl_node *node = opaque;
   bool ending = false;
 
-  read_back (node);
+  if (node->follow.restores)
+    read_back (node);
   while (!ending) {
     tl_lock (node);
-    while (!node->follow.wanted && !node->follow.ending)
-      tl_spooling_idle (node);
+    for (;;)
+      if (node->follow.next.due)
+        tl_spooling_change (node);
+      else if (node->follow.wanted || node->follow.ending)
+        break;
+      else
+        tl_spooling_idle (node);
     ending = node->follow.ending;
     node->follow.wanted = false;
     tl_unlock (node);
@@ -243,22 +276,62 @@ follow (void *opaque)
   return NULL;
 }
 
+/* Lock held. */
+static int
+start (struct tl_node *node)
+{
+  struct tl_follow *f = &node->follow;
+  int r = tl_checkpoint_start (node);
+
+  if (r != 0)
+    return r;
+  f->left = f->spool ? tl_spool_bytes (f->spool) : 0;
+  r = pthread_create (&f->thread, NULL, follow, node);
+  f->running = r == 0;
+  f->reading = f->running && f->restores;
+  if (r == 0)
+    pthread_setname_np (f->thread, "twinlog-spool");
+  return r;
+}
+
 int
 tl_follow_start (struct tl_node *node)
 {
-  struct tl_follow *f = &node->follow;
   int r;
 
-  if (!node->config.spool)
-    return 0;
-  f->reading = f->running = true;
-  f->left = f->spool ? tl_spool_bytes (f->spool) : 0;
-  r = pthread_create (&f->thread, NULL, follow, node);
-  if (r)
-    f->reading = f->running = false;
-  else
-    pthread_setname_np (f->thread, "twinlog-spool");
+  tl_lock (node);
+  r = start (node);
+  tl_unlock (node);
   return r;
+}
+
+int
+tl_follow_ready (struct tl_node *node, char *error, size_t error_size)
+{
+  int r, number;
+
+  tl_lock (node);
+  r = allocate (node, error, error_size);
+  number = r == 0 && !node->over && !node->follow.running ? start (node) : 0;
+  tl_unlock (node);
+  if (number == 0)
+    return r;
+  snprintf (error, error_size, "cannot start a thread: %s", strerror (number));
+  return -1;
+}
+
+void
+tl_follow_change (struct tl_node *node, struct tl_next_spool *next)
+{
+  struct tl_follow *f = &node->follow;
+  /* One that the thread has not taken yet goes back, to be closed. */
+  struct tl_next_spool untaken = f->next;
+
+  f->next = *next;
+  *next = untaken;
+  f->next.due = true;
+  f->wanted = false;
+  pthread_cond_broadcast (&f->work);
 }
 
 bool
@@ -267,8 +340,6 @@ tl_follow_end (struct tl_node *node)
   uint64_t until = tl_now () + TL_LAST_CHECKPOINT * UINT64_C (1000000);
   bool ended;
 
-  if (!node->config.spool)
-    return true;
   tl_lock (node);
   node->follow.ending = true;
   pthread_cond_broadcast (&node->follow.work);
@@ -290,13 +361,19 @@ tl_follow_close (struct tl_node *node)
   if (f->thread)
     pthread_join (f->thread, NULL);
   tl_spool_close (f->spool);
+  tl_spooling_unmake (&f->next);
   free (f->buffer);
 }
 
 bool
-tl_node_has_spool (const struct tl_node *node)
+tl_node_has_spool (struct tl_node *node)
 {
-  return node->config.spool != NULL;
+  bool has;
+
+  tl_lock (node);
+  has = node->config.spool != NULL;
+  tl_unlock (node);
+  return has;
 }
 
 bool

@@ -13,17 +13,19 @@
 #include <stdint.h>
 
 struct tl_node;
-struct tl_spool;
 
 struct tl_follow {
   /* The thread's, while it runs. */
+  const char *path;       /* NULL: the node has no spool now */
   struct tl_spool *spool; /* NULL: it failed, and is opened anew */
   struct tl_spooling place;
   unsigned char *buffer;
   pthread_t thread;
+  bool restores; /* it begins with the node, and reads the spool back */
 
   /* (lock) */
   pthread_cond_t work; /* there is some, or the thread has ended */
+  struct tl_next_spool next;
   bool running;
   bool wanted;   /* by the core */
   bool ending;   /* once more, and then no more */
@@ -40,8 +42,18 @@ struct tl_follow {
 int tl_follow_open (struct tl_node *node, const struct tl_record *record,
                     char *error, size_t error_size);
 
-/* Start the thread: 0, or an errno value. */
+/* Start the thread, and that of the checkpoint file: 0, or an errno value. */
 int tl_follow_start (struct tl_node *node);
+
+/* Have both, and their memory, for a node that may have begun without a spool.
+ * 0, or -1 with one line in ERROR.  Loop thread, lock not held.
+ */
+int tl_follow_ready (struct tl_node *node, char *error, size_t error_size);
+
+/* From now on NEXT, which is taken over, is the spool; the core hears no more
+ * of the last one.  Lock held.
+ */
+void tl_follow_change (struct tl_node *node, struct tl_next_spool *next);
 
 /* The node has stopped: bring the spool up to date for the last time, and wait
  * for it.  False: it takes too long, and tl_follow_close would wait for it.

@@ -50,6 +50,7 @@ enum tl_matter {
   TL_AT_ARBITER, /* the arbiter cannot be read */
   TL_AT_LISTEN,  /* this machine lacks an address of listen= */
   TL_AT_KEYS,    /* the connection has other ones than those that count */
+  TL_AT_MOVED,   /* ... or other addresses */
   TL_AT_EXPIRY,  /* a certificate is not valid, or expires soon */
   TL_MATTERS
 };

@@ -52,7 +52,7 @@ look_at_addresses (struct tl_node *node)
 {
   char text[TL_TROUBLE];
 
-  if (tl_listen_missing (node, text, sizeof text))
+  if (tl_listen_missing (&node->look.listen, text, sizeof text))
     tl_trouble (node, TL_AT_LISTEN, "%s", text);
   else
     tl_trouble_over (node, TL_AT_LISTEN,
@@ -198,6 +198,7 @@ tl_look_begin (struct tl_node *node)
 
   if (look->busy || node->ending)
     return;
+  look->listen = node->listen;
   look->state_expected = node->persist.any_saved;
   tl_lock (node);
   look->control.bound = node->control_file;
@@ -278,6 +279,7 @@ tl_look_start (struct tl_node *node)
     closedir (all);
   if (seen->path)
     node->look.socket = tl_file_open (seen->path, O_PATH, TL_FILE_ANY, why);
+  node->look.listen = node->listen;
   look_at_addresses (node);
 }
 

@@ -247,6 +247,7 @@ tl_turn (struct tl_node *node)
 
   if (node->closing)
     return;
+  tl_reload_turn (node);
   tl_control_turn (node);
   tl_reports_turn (node);
   tl_gate_turn (node);

@@ -144,11 +144,12 @@ make_node (const struct tl_node_config *config)
 
   if (!node)
     return NULL;
-  if (tl_config_copy (&node->config, config) == -1) {
-    tl_config_clear (&node->config);
+  if (tl_config_copy (&node->first_config, config) == -1) {
+    tl_config_clear (&node->first_config);
     free (node);
     return NULL;
   }
+  node->config = node->first_config;
   node->state_lock = node->listen_fd = -1;
   node->control_file = (struct tl_bound){
       .key = "control", .path = node->config.control, .fd = -1};
@@ -192,7 +193,8 @@ free_node (struct tl_node *node)
   tl_reports_free (&node->reports);
   tl_pools_free (node);
   tl_gate_close (node);
-  tl_config_clear (&node->config);
+  tl_reload_free (node);
+  tl_config_clear (&node->first_config);
   pthread_cond_destroy (&node->changed);
   pthread_cond_destroy (&node->follow.work);
   pthread_cond_destroy (&node->checkpoint.work);
@@ -313,9 +315,7 @@ start_thread (struct tl_node *node, char *error, size_t error_size)
   /* Signals are nbdkit's affair; libuv's pool inherits this too. */
   sigfillset (&all);
   pthread_sigmask (SIG_SETMASK, &all, &before);
-  r = tl_checkpoint_start (node);
-  if (r == 0)
-    r = tl_follow_start (node);
+  r = node->config.spool ? tl_follow_start (node) : 0;
   if (r == 0)
     r = pthread_create (&node->thread, NULL, tl_loop_main, node);
   pthread_sigmask (SIG_SETMASK, &before, NULL);

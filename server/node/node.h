@@ -52,7 +52,7 @@ int tl_node_start (struct tl_node *node, char *error, size_t error_size);
 bool tl_node_stop (struct tl_node *node);
 
 /* Does tl_node_stop have a spool to wait for? */
-bool tl_node_has_spool (const struct tl_node *node);
+bool tl_node_has_spool (struct tl_node *node);
 
 /* After tl_node_stop: did the last checkpoint fail or time out? */
 bool tl_node_unclean (struct tl_node *node);

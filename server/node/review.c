@@ -70,6 +70,12 @@ review (struct tl_node *node, const char *path, bool private)
 }
 
 void
+tl_review_private (struct tl_node *node, const char *path)
+{
+  review (node, path, true);
+}
+
+void
 tl_review (struct tl_node *node)
 {
   review (node, node->config.file, false);

@@ -11,6 +11,7 @@
 #define TWINLOG_NODE_SHARED_H
 
 #include "control/control.h"
+#include "control/reload.h"
 #include "control/reports.h"
 #include "mirror/mirror.h"
 #include "nbd/nbd.h"
@@ -60,11 +61,13 @@ int tl_admit_try (struct tl_node *node, struct tl_admission *admission,
 #define TL_RANDOM 64
 
 struct tl_node {
-  /* Fixed once tl_node_open has returned. */
+  /* The loop changes what a reload can change, with the lock held; the rest is
+   * fixed.  The strings last as long as the node.
+   */
   struct tl_node_config config;
-  struct tl_addresses listen;
-  int listen_fds[TL_ADDRESSES]; /* the listening sockets */
-  unsigned n_listen_fds;
+
+  /* Fixed once tl_node_open has returned. */
+  struct tl_node_config first_config; /* owns the strings of the start */
   int state_lock;
   int listen_fd; /* an epoll descriptor that watches the listening sockets */
   struct tl_store *store;
@@ -132,6 +135,8 @@ struct tl_node {
   bool loop_ready, thread_running; /* start and close only */
   bool ending, closing;
   uint32_t last_id;
+  struct tl_addresses listen;
+  struct tl_listeners listeners;
   struct tl_addresses peer; /* those of peer=, then those that have joined */
   unsigned n_given;         /* how many of them are of peer= */
   struct tl_dial dial;

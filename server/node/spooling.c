@@ -26,9 +26,9 @@ fail (const char *path, const char *problem, char *error, size_t error_size)
 }
 
 static struct tl_spool_config
-spool_config (const struct tl_node_config *config)
+spool_config (const struct tl_node_config *config, const char *path)
 {
-  return (struct tl_spool_config){.path = config->spool,
+  return (struct tl_spool_config){.path = path,
                                   .size = config->size,
                                   .volume = config->volume,
                                   .node = config->node};
@@ -85,7 +85,7 @@ check_own_name (const struct tl_node_config *config, char *error,
 static void
 judge_medium (struct tl_node *node)
 {
-  const char *path = node->config.spool;
+  const char *path = node->follow.path;
   bool loop;
   const char *ram = tl_site_ram (path, &loop);
 
@@ -107,7 +107,8 @@ static int
 open_spool (struct tl_node *node, bool member, bool create, char *error,
             size_t error_size)
 {
-  struct tl_spool_config config = spool_config (&node->config);
+  struct tl_spool_config config =
+      spool_config (&node->config, node->follow.path);
   struct tl_spooling *place = &node->follow.place;
   char why[WHY];
   int r;
@@ -133,7 +134,7 @@ tl_spooling_open (struct tl_node *node, const struct tl_record *record,
                   char *error, size_t error_size)
 {
   struct tl_spooling *place = &node->follow.place;
-  const char *path = node->config.spool;
+  const char *path = node->follow.path;
   bool had = record && record->spool != 0;
   int r;
 
@@ -166,7 +167,7 @@ static int
 reopen (struct tl_node *node, char *error, size_t error_size)
 {
   const struct tl_site *was = &node->follow.place.site;
-  const char *path = node->config.spool;
+  const char *path = node->follow.path;
   struct tl_site site = tl_site_of (path);
   bool vacant = tl_site_vacant (&site);
 
@@ -283,7 +284,7 @@ tl_spooling_idle (struct tl_node *node)
     tl_trouble (node, TL_AT_SPOOL, "spool=%s", why);
   }
   tl_lock (node);
-  if (r == 0)
+  if (r == 0 || f->next.due)
     return;
   f->wanted = false; /* this also answers a request that came meanwhile */
   tl_step (node, &event);
@@ -291,10 +292,60 @@ tl_spooling_idle (struct tl_node *node)
   tl_lock (node);
 }
 
+/* ---- twinlog reload ---- */
+
+int
+tl_spooling_make (struct tl_next_spool *next,
+                  const struct tl_node_config *config,
+                  const struct tl_uuid *uuid, char *error, size_t error_size)
+{
+  /* As a node that had a spool: none is made under a mount point. */
+  const struct tl_record record = {.uuid = *uuid, .spool = 1};
+  struct tl_spool_config spool = spool_config (config, config->spool);
+  char why[WHY];
+
+  if (tl_spooling_check (config, &record, NULL, error, error_size) == -1)
+    return -1;
+  spool.uuid = *uuid;
+  if (tl_spool_open (&next->spool, &spool, why, sizeof why) != 0) {
+    snprintf (error, error_size, "spool=%s", why);
+    return -1;
+  }
+  next->path = config->spool;
+  next->place = (struct tl_spooling){.site = tl_site_of (config->spool),
+                                     .uuid = *uuid,
+                                     .known = tl_spool_id (next->spool)};
+  return 0;
+}
+
+void
+tl_spooling_unmake (struct tl_next_spool *next)
+{
+  tl_spool_close (next->spool);
+  *next = (struct tl_next_spool){.due = false};
+}
+
+void
+tl_spooling_change (struct tl_node *node)
+{
+  struct tl_follow *f = &node->follow;
+  struct tl_spool *old = f->spool;
+
+  f->path = f->next.path;
+  f->spool = f->next.spool;
+  f->place = f->next.place;
+  f->next = (struct tl_next_spool){.due = false};
+  tl_store_changed_all (node->store);
+  node->trouble[TL_AT_SPOOL][0] = node->trouble[TL_AT_MEDIUM][0] = '\0';
+  tl_unlock (node);
+  tl_spool_close (old);
+  tl_lock (node);
+}
+
 /* ---- twinlog check ---- */
 
-static bool
-is_same_file (const char *one, const char *other)
+bool
+tl_is_same_file (const char *one, const char *other)
 {
   struct stat a, b;
 
@@ -309,7 +360,7 @@ tl_spooling_check (const struct tl_node_config *config,
                    const struct tl_record *record, const char *in_use,
                    char *error, size_t error_size)
 {
-  struct tl_spool_config spool = spool_config (config);
+  struct tl_spool_config spool = spool_config (config, config->spool);
   const char *ram;
   char why[WHY];
   bool loop;
@@ -321,7 +372,7 @@ tl_spooling_check (const struct tl_node_config *config,
   if (record && record->spool != 0 &&
       tl_site_of (spool.path).kind == TL_SITE_BARE)
     return fail (spool.path, TL_SITE_UNMOUNTED, error, error_size);
-  if (tl_spool_inspect (&spool, in_use && is_same_file (in_use, spool.path),
+  if (tl_spool_inspect (&spool, in_use && tl_is_same_file (in_use, spool.path),
                         why, sizeof why) != 0) {
     snprintf (error, error_size, "spool=%s", why);
     return -1;

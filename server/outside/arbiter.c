@@ -94,24 +94,26 @@ tl_arbiter_run (struct tl_arbiter *arbiter, const char *command,
     arbiter->result = TL_ANSWER_UNKNOWN;
 }
 
-/* Ask that of CONFIG. */
+/* The next command is that of CONFIG. */
 static void
-ask (struct tl_arbiter *arbiter, const struct tl_node_config *config)
+aim (struct tl_arbiter *arbiter, const struct tl_node_config *config)
 {
-  uint64_t limit = config->arbiter_timeout;
-
-  if (limit == 0)
-    limit = config->deadline < LIMIT_MOST ? config->deadline : LIMIT_MOST;
+  arbiter->limit = config->arbiter_timeout;
+  if (arbiter->limit == 0)
+    arbiter->limit =
+        config->deadline < LIMIT_MOST ? config->deadline : LIMIT_MOST;
   arbiter->node = config->node;
-  tl_arbiter_run (arbiter, config->arbiter, config->volume, limit);
+  arbiter->command = config->arbiter;
 }
 
 static void
 run (uv_work_t *work)
 {
   struct tl_node *node = work->data;
+  struct tl_arbiter *arbiter = &node->arbiter;
 
-  ask (&node->arbiter, &node->config);
+  tl_arbiter_run (arbiter, arbiter->command, node->config.volume,
+                  arbiter->limit);
 }
 
 /* When to see again whether it can be read: the loop looks every second. */
@@ -242,6 +244,7 @@ tl_arbiter_turn (struct tl_node *node)
   tl_unlock (node);
   if (!start_one)
     return;
+  aim (arbiter, &node->config);
   arbiter->reading = !wanted;
   arbiter->known = false;
   arbiter->unwanted = false; /* no work runs */
@@ -257,7 +260,8 @@ tl_arbiter_check (const struct tl_node_config *config, char *error,
   struct tl_arbiter arbiter = {.reading = true};
 
   pthread_mutex_init (&arbiter.child_lock, NULL);
-  ask (&arbiter, config);
+  aim (&arbiter, config);
+  tl_arbiter_run (&arbiter, arbiter.command, config->volume, arbiter.limit);
   pthread_mutex_destroy (&arbiter.child_lock);
   if (arbiter.result != TL_ANSWER_UNKNOWN)
     return 0;

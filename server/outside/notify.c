@@ -205,7 +205,7 @@ run (uv_work_t *work)
   struct tl_notify *notify = &node->notify;
   char shell[] = "sh", option[] = "-c", script[] = ORDINARY;
   /* Nobody writes to it. */
-  char *command = (char *)(uintptr_t)node->config.notify;
+  char *command = (char *)(uintptr_t)notify->command;
   char *arguments[] = {shell, option, script, shell, command, NULL};
   char **environment = make_environment (notify);
 
@@ -304,6 +304,7 @@ tl_notify_turn (struct tl_node *node)
   put (notify, "VIEW", "%" PRIu64, status->view.number);
   put_state (notify, "", status);
   put_state (notify, "OLD_", &notify->told);
+  notify->command = node->config.notify;
   notify->work.data = node;
   notify->busy = uv_queue_work (&node->loop, &notify->work, run, after) == 0;
   uv_timer_start (&notify->late, on_late, tl_late_ms (node), 0);

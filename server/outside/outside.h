@@ -45,6 +45,8 @@ struct tl_arbiter {
   bool unwanted;              /* kill the one that is being started */
 
   /* The work's; the loop's while none runs. */
+  const char *command;
+  uint64_t limit;   /* microseconds */
   const char *node; /* for TWINLOG_NODE; NULL: it is not set */
   pid_t left;       /* a process group that was killed and may hang, 0: none */
   bool unreaped;    /* its first process is still a child */
@@ -157,6 +159,7 @@ struct tl_notify {
   struct tl_status told;    /* to the last one, or what the node began as */
   unsigned n_text;
   char text[TL_NOTIFY_WORDS][TL_NOTIFY_TEXT];
+  const char *command;
   pid_t child;
   int pidfd;      /* -1: it has ended, or could not be started */
   int error;      /* errno value of the start */

@@ -196,6 +196,9 @@ execute (unsigned node)
         violate ("node %c writes two moments at once", node_name (node));
       n->spool.stage = SPOOL_ASKED;
       break;
+    case TL_DO_RELOAD:
+      violate ("node %c reloads unasked", node_name (node));
+      break;
     case TL_DO_REPLY:
       n->waits = false;
       n->status = a->status;

@@ -37,6 +37,7 @@ integration_tests = {
   'prometheus': 120,
   'promote': 120,
   'put_back': 60,
+  'reload': 180,
   'removed': 60,
   'reservations': 60,
   'reports': 60,

@@ -178,6 +178,30 @@ def test_partition():
         pair.equal(os.stat(device).st_mode & 0o777, 0o600, 'mode')
 
 
+def test_reload():
+    """A running node gets a partition for its spool, and then another."""
+    with own_disk() as first, own_disk() as second:
+        devices = [pair.twin_of(first), pair.twin_of(second)]
+        node = new_node()
+        path = configure(node)
+        start(node)
+        node.twinlog('create', '--alone', expect=pair.DONE)
+        text = read(path)
+        write(path, f'{text}spool = {devices[0]}\n')
+        pair.check(not may('test', '-r', devices[0]), 'it was lent')
+        for _ in range(2):  # also while the node holds it
+            fails([UNIT, 'reload', path, 'nobody'], 0, [])
+            node.twinlog('reload', expect=pair.DONE)
+        pair.wait_for(lambda: node.get('spool')['state'] == 'follows', 'spool')
+        write(path, f'{text}spool = {devices[1]}\n')
+        fails([UNIT, 'reload', path, 'nobody'], 0, [])
+        pair.check(all(may('test', '-w', each) for each in devices), 'not lent')
+        node.terminate()
+        fails([UNIT, 'release', path], 0, [])
+        pair.check(not any(may('test', '-r', each) for each in devices),
+                   'one was not taken back')
+
+
 def test_arbiter_disks():
     """One partition exists, one is missing, and one is held by another use."""
     with own_disk() as free, own_disk() as held:
@@ -277,6 +301,6 @@ if __name__ == '__main__':
             'mount -t tmpfs -o mode=755 none /var/lib && exec "$@"', 'sh',
             sys.executable, *sys.argv])
     pair.main(test_confined, test_after_root, test_first_start, test_not_given,
-              test_not_mounted, test_beside_root, test_partition,
+              test_not_mounted, test_beside_root, test_partition, test_reload,
               test_arbiter_disks, test_arbiter_table, test_cpu_latency,
               test_failover)

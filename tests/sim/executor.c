@@ -55,16 +55,18 @@ static void
 check_pace (struct sim *sim, struct node *node, const struct tl_frame *frame,
             uint64_t now)
 {
+  uint64_t rate = node->uses.core.resync_rate;
+
   if (frame->type == TL_SYNC_BEGIN)
     node->paced = 0;
-  if (frame->type != TL_SYNC_CHUNK || sim->resync_rate == 0)
+  if (frame->type != TL_SYNC_CHUNK || rate == 0)
     return;
   if (now < node->paced)
     sim_violate (sim, "%s sends a chunk faster than resync-rate allows",
                  node->name);
   if (now > node->paced)
     node->paced = now;
-  node->paced += frame->payload * 1000 * MS / sim->resync_rate;
+  node->paced += frame->payload * 1000 * MS / rate;
 }
 
 static void
@@ -152,6 +154,9 @@ run_one (struct sim *sim, struct node *node, struct tl_action *action,
     break;
   case TL_DO_SPOOL:
     spool_ask (sim, node);
+    break;
+  case TL_DO_RELOAD:
+    reload_applies (sim, node);
     break;
   case TL_DO_REPLY:
     operators_reply (sim, node, action->token, action->status, action->text);

@@ -29,6 +29,7 @@ sim_sources = files(
   'queue.c',
   'ram.c',
   'reconcile.c',
+  'reload.c',
   'restored.c',
   'rollback.c',
   'schedule.c',
@@ -49,6 +50,11 @@ test('sim', twinlog_sim, args: ['--seeds', '2000'], suite: 'sim',
   timeout: 300)
 test('sim-unrest', twinlog_sim, args: ['--seeds', '2000', '--unrest'],
   suite: 'sim', timeout: 300)
+test('sim-reloads', twinlog_sim, args: ['--seeds', '2000', '--reloads'],
+  suite: 'sim', timeout: 300)
+test('sim-reloads-long', twinlog_sim,
+  args: ['--seeds', '30000', '--reloads', '--unrest'],
+  suite: ['sim', 'long'], timeout: 3600)
 test('sim-seeds', twinlog_sim, args: ['--seeds-from', files('seeds')],
   suite: 'sim', timeout: 120)
 

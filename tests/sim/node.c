@@ -53,26 +53,27 @@ node_start (struct sim *sim, struct node *node)
   node->stopping = false;
   node->halting = 0;
   ram_open (sim, node);
+  reload_start (sim, node);
 
+  const struct tl_change *uses = &node->uses.core;
   struct tl_core_config config = {
       .volume = "slog0",
       .node = node->name,
       .size = sim->size,
       .arbiter = sim->with_arbiter,
-      .policy = sim->policy,
-      .deadline = sim->deadline,
-      .arbiter_timeout = sim->arbiter_timeout,
-      .auto_promote = sim->auto_promote,
-      .reads_local = sim->reads_local,
-      .resync_rate = sim->resync_rate,
+      .policy = uses->policy,
+      .deadline = uses->deadline,
+      .arbiter_timeout = uses->arbiter_timeout,
+      .auto_promote = uses->auto_promote,
+      .reads_local = uses->reads_local,
+      .resync_rate = uses->resync_rate,
       .incarnation = node->incarnation,
       .kept = sim->ram_kept ? &node->kept : NULL,
       .kept_map = sim->ram_kept ? node->kept_map : NULL,
       .allocated = tl_store_allocated (node->store),
-      .spool = sim->spools.of[node->index].there,
-      .spool_lag = sim->spools.lag,
-      .spool_required =
-          sim->spools.of[node->index].there && sim->spools.required,
+      .spool = uses->spool,
+      .spool_lag = uses->spool_lag,
+      .spool_required = uses->spool_required,
       .checkpoint = sim->spools.of[node->index].checkpoint,
       .sum = sum,
       .sum_opaque = node,

@@ -41,8 +41,10 @@ operators_command (struct sim *sim, struct node *node, enum tl_command command,
   operators_submit (sim, node, command, flags, 0);
 }
 
-/* The same without asking whether its flags tell the truth. */
-void
+/* The same without asking whether its flags tell the truth.  False: too many
+ * commands wait.
+ */
+bool
 operators_submit (struct sim *sim, struct node *node, enum tl_command command,
                   unsigned flags, uint64_t agent)
 {
@@ -51,7 +53,7 @@ operators_submit (struct sim *sim, struct node *node, enum tl_command command,
   while (token < COMMANDS && sim->schedule.commands[token].used)
     token++;
   if (token == COMMANDS)
-    return;
+    return false;
   sim->schedule.commands[token] = (struct command){
       .used = true,
       .command = command,
@@ -73,9 +75,11 @@ operators_submit (struct sim *sim, struct node *node, enum tl_command command,
   event.command.flags = flags;
   event.command.clients = clients_attached (sim, node);
   event.command.token = token + 1;
+  event.command.change = &node->reload.asked.core;
   for (unsigned i = 0; i < sizeof event.command.uuid.bytes; i++)
     event.command.uuid.bytes[i] = (uint8_t)rng_next (&sim->rng);
   node_step (sim, node, &event);
+  return true;
 }
 
 /* Did the node do what it says it did? */
@@ -131,6 +135,8 @@ operators_reply (struct sim *sim, struct node *node, uint64_t token, int status,
   command->used = false;
   if (command->agent != 0)
     machines_reply (sim, node, command->agent, status);
+  if (command->command == TL_CMD_RELOAD)
+    reload_replied (sim, node, status);
   if (status == TL_DONE)
     check_reply (sim, node, command);
   else if (!text || !*text)
@@ -322,7 +328,8 @@ automatic (const struct sim *sim)
   if (!sim->auto_promote || sim->schedule.stage == HEAL_NO)
     return false;
   for (unsigned i = 0; i < NODES; i++)
-    if (sim->nodes[i].alive && sim->nodes[i].demoted == sim->nodes[i].life)
+    if (!sim->nodes[i].uses.core.auto_promote ||
+        (sim->nodes[i].alive && sim->nodes[i].demoted == sim->nodes[i].life))
       return false;
   return true;
 }

@@ -42,7 +42,7 @@ enum kind {
   K_LINK,     /* a: of a swizzle, b: until when it is down */
   K_RESUME,   /* node: the rest of a step */
   K_GONE,     /* node: told to stop before, its process ends */
-  K_SPOOL,    /* node; a: see spool.c */
+  K_SPOOL,    /* node; a: see spool.c, b: generation */
   K_BLACKOUT, /* a: node, b: 1 if it is told to stop */
   K_HEAL,
   K_MACHINE /* see machines/machine.c */
@@ -86,6 +86,14 @@ struct halted {
   unsigned char payload[BLOCKS_MAX * TL_BLOCK];
 };
 
+/* What a reload can change: reload.c */
+#define DISKS 3u
+
+struct settings {
+  struct tl_change core;
+  unsigned disk; /* of the spool, below DISKS; 0: none */
+};
+
 struct node {
   int index;
   const char *name;
@@ -120,7 +128,15 @@ struct node {
   bool misplaced; /* what is there is the other node's */
   bool unacted;   /* no process has acted on it since it was written */
 
+  struct settings file;
+
   /* Of this life: */
+  struct settings uses;
+  struct {
+    bool waits, applied;
+    struct settings asked;
+    uint64_t lag_ended; /* when it made spool-lag 0; 0: it did not */
+  } reload;
   bool storing; /* a TL_DO_STORE is under way ... */
   struct tl_record writing;
   bool asking; /* a TL_DO_ASK */

@@ -80,13 +80,16 @@ restored_relied (struct sim *sim, struct node *node)
   struct spool *spool = &sim->spools.of[node->index];
   const struct copy *copy = &spool->copies[spool->durable];
   const struct tl_view *view = &node_status (sim, node)->view;
+  uint64_t lag = node->uses.core.spool_lag;
 
   if (!spool->there || !node_member (node) ||
       (copy->lacks != 0 && node->frozen_until > copy->lacks))
     return;
   spool->answered = sim->now;
-  if (sim->spools.lag != 0 && counts (node, copy, view) && copy->lacks != 0 &&
-      view->n_members == 2 && sim->now > copy->lacks + sim->spools.lag)
+  if (node->durable.incarnation == 0)
+    return; /* it has waived its view, and is only just joining again */
+  if (lag != 0 && counts (node, copy, view) && copy->lacks != 0 &&
+      view->n_members == 2 && sim->now > copy->lacks + lag)
     sim_violate (sim, "lag: %s answers, and its spool is %.1f ms behind",
                  node->name, (double)(sim->now - copy->lacks) / 1000);
 }
@@ -100,6 +103,7 @@ restored_answered (struct sim *sim, struct node *node, const struct op *op,
   struct spool *spool = &sim->spools.of[node->index];
   const struct copy *copy = &spool->copies[spool->durable];
   const struct tl_view *view = &node_status (sim, node)->view;
+  const struct tl_change *uses = &node->uses.core;
   bool alone = view->n_members < 2, away = !node_connected (sim, node);
   bool valid = copy->moment.id != 0 && (copy->moment.id == node->record.spool ||
                                         copy->moment.id == node->durable.spool);
@@ -117,12 +121,12 @@ restored_answered (struct sim *sim, struct node *node, const struct op *op,
   check_closed (sim, node, view, op, read);
   if (!alone && other->gone_view != view->id)
     check_closed (sim, other, view, op, read);
-  if ((alone || away || sim->spools.lag == 0) && counts (node, copy, view) &&
+  if ((alone || away || uses->spool_lag == 0) && counts (node, copy, view) &&
       ((alone && !copy->moment.closed) || !holds (sim, copy, op, read)))
     sim_violate (sim, "S5: %s answers %s%s, which its spool has not",
                  node->name, sim_op_text (op), alone ? " alone" : "");
-  if (!read && spool->there && sim->spools.required &&
-      (!valid || (sim->spools.lag == 0 && !holds (sim, copy, op, read))))
+  if (!read && uses->spool_required &&
+      (!valid || (uses->spool_lag == 0 && !holds (sim, copy, op, read))))
     sim_violate (sim, "S12: %s answers %s without its spool", node->name,
                  sim_op_text (op));
   node->status_valid = false; /* the store may have changed since */

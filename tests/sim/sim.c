@@ -146,7 +146,7 @@ dispatch (struct sim *sim, const struct entry *entry)
     node_gone (sim, node);
     break;
   case K_SPOOL:
-    spool_goes_on (sim, node, entry->a);
+    spool_goes_on (sim, node, entry->a, entry->b);
     break;
   case K_BLACKOUT:
     blackout_strikes (sim, &sim->nodes[entry->a], entry->b != 0);
@@ -216,6 +216,7 @@ sim_run (struct sim *sim, uint64_t seed)
   schedule_reset (sim);
   snapshot_reset (sim);
   spool_reset (sim);
+  reload_reset (sim);
   oracle_reset (sim);
   clients_reset (sim);
   TRACE (sim, "seed %llu: %u blocks, %s, policy %s, deadline %llu ms",

@@ -34,6 +34,11 @@ spool_reset (struct sim *sim)
     spool->copies[spool->durable].moment.number = 0;
     spool->copies[spool->durable].put_back = false;
     spool->backup.moment.id = spool->checkpoint.id = 0;
+    for (unsigned disk = 0; disk < DISKS; disk++) {
+      spool->shelf[disk].moment = (struct tl_moment){.id = 0};
+      spool->shelf[disk].put_back = false;
+    }
+    spool->generation = 0;
     spool->work = SPOOL_IDLE;
     spool->reading = spool->restored = spool->consent = spool->away = false;
     spool->answered = 0;
@@ -155,7 +160,7 @@ spool_ask (struct sim *sim, struct node *node)
   }
   spool->work = SPOOL_ASKED;
   sim_at (sim, sim->now + rng_between (rng, 20, sim->spools.delay), K_SPOOL,
-          node, MOMENT, 0);
+          node, MOMENT, spool->generation);
 }
 
 static void
@@ -182,7 +187,8 @@ write_out (struct sim *sim, struct node *node)
     spool->work = SPOOL_HANGS;
     return;
   }
-  sim_at (sim, sim->now + time, K_SPOOL, node, fails ? FAILED : WRITTEN, 0);
+  sim_at (sim, sim->now + time, K_SPOOL, node, fails ? FAILED : WRITTEN,
+          spool->generation);
 }
 
 /* A write has ended.  Where it failed, all of it may be there all the same. */
@@ -216,7 +222,8 @@ spool_turn (struct sim *sim)
     return;
   node = &sim->nodes[rng_below (rng, NODES)];
   if (sim->spools.failing != 0 && rng_percent (rng, 3))
-    sim_at (sim, sim->now, K_SPOOL, node, IDLE_FAILURE, 0);
+    sim_at (sim, sim->now, K_SPOOL, node, IDLE_FAILURE,
+            sim->spools.of[node->index].generation);
   if (node_primary (sim, node) && node->status.peer_spool == TL_SPOOL_FILLING &&
       rng_percent (rng, 30))
     operators_send (sim, node, TL_CMD_SWITCHOVER, TL_DISCONNECT, 0);
@@ -280,8 +287,9 @@ spool_start (struct sim *sim, struct node *node)
   if (rng_percent (rng, 10))
     time = 3 * sim->deadline;
   time = rng_between (rng, 50, time);
-  sim_at (sim, sim->now + time / 2, K_SPOOL, node, READ_PART, 0);
-  sim_at (sim, sim->now + time, K_SPOOL, node, READ, 0);
+  sim_at (sim, sim->now + time / 2, K_SPOOL, node, READ_PART,
+          spool->generation);
+  sim_at (sim, sim->now + time, K_SPOOL, node, READ, spool->generation);
 }
 
 /* The first blocks of it, or all, unless the store was cleared meanwhile. */
@@ -326,8 +334,11 @@ read_back (struct sim *sim, struct node *node)
 }
 
 void
-spool_goes_on (struct sim *sim, struct node *node, uint64_t next)
+spool_goes_on (struct sim *sim, struct node *node, uint64_t next,
+               uint64_t generation)
 {
+  if (generation != sim->spools.of[node->index].generation)
+    return;
   switch ((enum next)next) {
   case MOMENT:
     write_out (sim, node);

@@ -28,6 +28,8 @@ struct spool {
   struct copy copies[2];
   unsigned durable; /* this one is; the other one is being written */
   struct copy backup;
+  struct copy shelf[DISKS];  /* what the disks hold that are not in use */
+  uint64_t generation;       /* counts the changes of the disk */
   struct tl_past checkpoint; /* the checkpoint file */
 
   /* Of this life of the node: */

@@ -67,6 +67,8 @@ static const struct {
     {T_CONSENTS_LOST, "of these with acknowledged writes missing", false},
     {T_COMMANDS, "commands", false},
     {T_REFUSED, "of these refused", false},
+    {T_RELOADS, "reloads", false},
+    {T_RELOADS_SPOOL, "of these with another spool", false},
     {T_ADVICE_CHECKED, "advice checked", false},
     {T_ADVICE_FOLLOWED, "advice followed", false},
     {T_TAKEOVERS, "takeovers tried from a primary that lives", false},

@@ -148,6 +148,13 @@ execute (struct cluster *c, unsigned i)
       ck_assert (!n->spool_wanted);
       n->spool_wanted = true;
       break;
+    case TL_DO_RELOAD:
+      n->reloads++;
+      if (n->change.other_spool) {
+        n->spool_wanted = false;
+        n->spool.moment.id = n->cut.moment.id = 0;
+      }
+      break;
     case TL_DO_REPLY:
       ck_assert_uint_lt (n->n_replies, REPLIES);
       n->replies[n->n_replies].status = a->status;
@@ -536,6 +543,7 @@ cluster_command (struct cluster *c, unsigned i, enum tl_command command,
       .command = {.command = command, .flags = flags, .token = 1}};
   unsigned before = n->n_replies = 0;
 
+  event.command.change = &n->change;
   memset (event.command.uuid.bytes, 7 + (int)i,
           sizeof event.command.uuid.bytes);
   cluster_step (c, i, &event);

@@ -50,6 +50,8 @@ struct node {
   uint64_t wake;
   bool store_wanted, ask_wanted, dial_wanted, spool_wanted;
   struct tl_action ask;
+  struct tl_change change; /* of the next reload */
+  unsigned reloads;        /* that were applied */
   struct {
     int status;
     char text[256];

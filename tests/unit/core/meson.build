@@ -9,9 +9,9 @@ cores_dep = declare_dependency(dependencies: core_dep,
 
 foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
   'handover', 'hello', 'invariants', 'kept_ram', 'map', 'meet', 'moves',
-  'position', 'presence', 'reserve', 'restored', 'rollback', 'split', 'spool',
-  'spool_sync', 'strange', 'takeover', 'takeover_fence', 'takeover_watch',
-  'versions', 'view', 'views', 'waive']
+  'position', 'presence', 'reload', 'reserve', 'restored', 'rollback', 'split',
+  'spool', 'spool_sync', 'strange', 'takeover', 'takeover_fence',
+  'takeover_watch', 'versions', 'view', 'views', 'waive']
   unit_programs += {'core-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, cores_dep])}
 endforeach

@@ -146,6 +146,9 @@ carry_out (const struct tl_action *action, const struct tl_event *event)
     ck_assert (life.lone.config.spool && !life.spooling);
     life.spooling = true;
     break;
+  case TL_DO_RELOAD:
+    ck_abort_msg ("nobody has asked for a reload");
+    break;
   case TL_DO_REPLY:
     ck_assert (action->token < 64 && life.commands >> action->token & 1);
     life.commands &= ~(UINT64_C (1) << action->token);

@@ -1,0 +1,30 @@
+/* What twinlog reload asks of a core. */
+#ifndef TWINLOG_CORE_CHANGE_H
+#define TWINLOG_CORE_CHANGE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum tl_policy {
+  TL_POLICY_ERROR,
+  TL_POLICY_ARBITER,
+  TL_POLICY_FREEZE,
+  TL_POLICY_CONTINUE
+};
+
+struct tl_change {
+  /* As in struct tl_core_config, changed or not. */
+  enum tl_policy policy;
+  bool auto_promote;
+  uint64_t arbiter_timeout;
+  bool reads_local;
+  uint64_t resync_rate;
+  uint64_t deadline;
+  bool spool;
+  uint64_t spool_lag;
+  bool spool_required;
+
+  bool other_spool; /* it is added, removed or replaced */
+};
+
+#endif
