@@ -147,6 +147,9 @@ const struct command command_table[] = {
         .help = "Apply the configuration file and the keys to a running node",
         .example = "slog0",
         .run = command_plain,
+        .options = {{OPTION_FORCE,
+                     .help = "assert that the peer uses no other record than "
+                             "that of the new arbiter; requires VOLUME"}},
     },
     {
         .name = "verify",

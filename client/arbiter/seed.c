@@ -45,7 +45,7 @@ static const char *const refusals[] = {
     [TL_SEED_STOPPED] = "the node does not answer, or is changing its view; "
                         "start it and try again; " FORCE,
     [TL_SEED_RECONFIGURED] =
-        "the configuration has changed since the node started, so it may use "
+        "the configuration has changed since the node read it, so it may use "
         "another arbiter; see \"Changing the arbiter\" in twinlog-arbiter(7)",
     [TL_SEED_ALONE] = "the nodes are not connected; connect them; " FORCE,
 };
@@ -65,6 +65,8 @@ complain (int status, const char *volume, const char *text)
 static bool
 is_reconfigured (const struct tl_node_config *config, const json_t *node)
 {
+  int64_t read_at =
+      json_integer_value (json_object_get (node, "arbiter-reloaded-ns"));
   struct stat file;
 
   if (config->arbiter_disks)
@@ -72,7 +74,7 @@ is_reconfigured (const struct tl_node_config *config, const json_t *node)
                          config->arbiter_disks);
   return stat (config->file, &file) == -1 ||
          file.st_mtim.tv_sec * INT64_C (1000000000) + file.st_mtim.tv_nsec >
-             control_process (config->control);
+             (read_at ? read_at : control_process (config->control));
 }
 
 static void

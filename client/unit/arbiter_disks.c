@@ -66,6 +66,20 @@ write_rule (FILE *rule, const char *disk, uid_t user)
              keys[i], disk + 5, user);
 }
 
+/* A reload adds to the rules of the start.  RULE is at its end afterwards. */
+static bool
+has_rule (FILE *rule, const char *disk)
+{
+  char line[PATH_MAX + 256], lent[4096];
+  bool has = false;
+
+  rewind (rule);
+  while (fgets (line, sizeof line, rule))
+    has = has || (sscanf (line, NOTE "%*u: %4095[^\n]", lent) == 1 &&
+                  strcmp (lent, disk) == 0);
+  return has;
+}
+
 static bool
 write_rules (const char *file, char *const disks[], unsigned n, uid_t user)
 {
@@ -75,13 +89,14 @@ write_rules (const char *file, char *const disks[], unsigned n, uid_t user)
 
   mkdir ("/run/udev", 0755);
   mkdir (RULES, 0755);
-  fd = tl_file_open (rule_of (file, name), O_WRONLY | O_CREAT | O_EXCL,
+  fd = tl_file_open (rule_of (file, name), O_RDWR | O_CREAT | O_APPEND,
                      TL_FILE_OWN, why);
-  rule = fd == -1 ? NULL : fdopen (fd, "w");
+  rule = fd == -1 ? NULL : fdopen (fd, "a+");
   if (rule) {
     fchmod (fd, 0644);
     for (unsigned i = 0; i < n; i++)
-      write_rule (rule, disks[i], user);
+      if (!has_rule (rule, disks[i]))
+        write_rule (rule, disks[i], user);
     if (fclose (rule) == 0)
       return true;
   }
@@ -252,7 +267,7 @@ unit_lend_arbiter (const struct tl_node_config *config,
     if (bad)
       command_complain (TL_DONE,
                         "warning: arbiter-disks=%s: not lent to the user %s: "
-                        "%s; the node starts without this disk",
+                        "%s; the node runs without this disk",
                         disks[i], user->pw_name, bad);
   }
   free (text);

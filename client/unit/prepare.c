@@ -350,5 +350,7 @@ unit_reload (const struct tl_node_config *config, const struct passwd *user)
     give_spool (&job);
   lend_directory (&job, config->spool, R_OK | X_OK);
   lend (&job, config->file, R_OK); /* an editor may have replaced it */
+  if (config->arbiter_disks && job.status == TL_DONE)
+    give_arbiter (job);
   return job.status;
 }

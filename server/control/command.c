@@ -19,7 +19,7 @@ static const struct {
     {"status",
      -1,
      {{"histograms", TL_HISTOGRAMS}, {"history", TL_WITH_HISTORY}}},
-    {"reload", -2, {{NULL, 0}}},
+    {"reload", -2, {{"force", TL_FORCE}}},
     {"create", TL_CMD_CREATE, {{"alone", TL_ALONE}}},
     {"promote",
      TL_CMD_PROMOTE,

@@ -100,9 +100,10 @@ send_status (struct tl_control_client *client, unsigned flags)
   more.peer = peer;
   more.connected = connected;
   more.ublk = tl_ublk_state (node);
-  more.arbiter_failure = node->arbiter.asked ? node->arbiter.failure : NULL;
   tl_lock (node);
   tl_reload_settle (node);
+  more.arbiter_failure = node->arbiter.asked ? node->arbiter.failure : NULL;
+  more.arbiter_read_at = node->reload.arbiter_read_at;
   more.now = tl_now ();
   more.nbd = node->nbd_file.path;
   tl_core_status (node->core, more.now, &status);
@@ -171,7 +172,7 @@ start_command (struct tl_control_client *client,
       strcpy (client->warning, node->fs_warning.repair);
     }
     if (command->reload)
-      tl_reload_begin (node, client->token);
+      tl_reload_begin (node, client->token, command->flags);
     else
       tl_step (node, &event);
   }

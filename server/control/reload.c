@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 static void
@@ -40,6 +41,8 @@ describe (struct tl_node *node)
   const struct tl_node_config *config = &node->reload.reading->config;
   struct tl_change *change = &node->reload.change;
 
+  tl_reload_settle (node); /* a staged arbiter may be in use by now */
+  change->arbiter = config->arbiter != NULL;
   change->policy = config->policy;
   change->auto_promote = config->auto_promote;
   change->arbiter_timeout = config->arbiter_timeout;
@@ -50,6 +53,8 @@ describe (struct tl_node *node)
   change->spool_lag = config->spool_lag;
   change->spool_required = config->spool_required;
   change->other_spool = tl_text_differs (config->spool, node->config.spool);
+  change->other_arbiter =
+      tl_text_differs (config->arbiter, node->config.arbiter);
 }
 
 static void
@@ -203,13 +208,19 @@ read_all (uv_work_t *work)
   const struct tl_node_config *before = &reload->before;
   struct tl_node_config *config = &reload->reading->config;
   char error[sizeof reload->text];
+  struct timespec now;
 
+  clock_gettime (CLOCK_REALTIME, &now);
+  reload->read_at = now.tv_sec * INT64_C (1000000000) + now.tv_nsec;
   reload->failed = before->reload (before->opaque, config, &reload->keys,
                                    reload->text, sizeof reload->text) == -1;
   if (reload->failed)
     return;
-  reload->failed = read_addresses (reload, error, sizeof error) == -1 ||
-                   keep_spool_name (reload, error, sizeof error) == -1;
+  reload->failed =
+      read_addresses (reload, error, sizeof error) == -1 ||
+      keep_spool_name (reload, error, sizeof error) == -1 ||
+      (config->arbiter && tl_text_differs (config->arbiter, before->arbiter) &&
+       tl_arbiter_check (config, &reload->change, error, sizeof error) == -1);
   if (reload->failed)
     strcpy (reload->text, error);
 }
@@ -225,7 +236,7 @@ after_read (uv_work_t *work, int status)
 }
 
 void
-tl_reload_begin (struct tl_node *node, uint64_t token)
+tl_reload_begin (struct tl_node *node, uint64_t token, unsigned flags)
 {
   struct tl_reload *reload = &node->reload;
   struct tl_status status;
@@ -246,5 +257,6 @@ tl_reload_begin (struct tl_node *node, uint64_t token)
   reload->token = token;
   reload->uuid = status.uuid;
   reload->before = node->config;
+  reload->change = (struct tl_change){.forced = flags & TL_FORCE};
   queue (node, read_all, after_read);
 }

@@ -1,7 +1,7 @@
 /* twinlog reload: the node reads its parameters again, and takes all that can
  * change or none.  node/shared.h tells what (lock) and (loop) mean.
  *
- *   read     off the loop: the parameters and the keys
+ *   read     off the loop: the parameters, the keys, the new arbiter's record
  *   admit    the core says whether it would agree; listen at new addresses
  *   open     off the loop: the new spool
  *   command  the core decides, in any thread, with TL_DO_RELOAD or a refusal
@@ -32,6 +32,7 @@ struct tl_reload {
   struct tl_uuid uuid;          /* of the volume */
   struct tl_reading *reading;
   struct tl_reading *kept; /* of earlier reloads */
+  int64_t read_at;         /* wall clock, nanoseconds */
   bool failed;             /* the work did, and `text` says why */
   struct tl_change change;
   struct tl_keys *keys;
@@ -39,6 +40,7 @@ struct tl_reload {
   struct tl_listeners listeners;
   struct tl_next_spool spool;
   char text[TL_CONTROL_TEXT]; /* the end of the reply */
+  int64_t arbiter_read_at;    /* read_at of the arbiter in use; 0: the start */
 
   /* (lock) */
   uint64_t token;   /* of who waits for it; 0: none is under way */
@@ -49,12 +51,18 @@ struct tl_reload {
   bool replied;     /* by the core, with these: */
   int status;
   char reply[TL_CONTROL_TEXT / 2];
+  /* The arbiter's parameters: those that the core has staged, and those that it
+   * uses but node->config lacks.  NULL: none.
+   */
+  const struct tl_node_config *staged, *arbitration;
+  int64_t staged_at, arbitration_at; /* their read_at */
+  bool other_arbiter;                /* what is known of it is outdated */
 };
 
-/* Begin one, and reply to TOKEN.  Loop thread, lock held. */
-void tl_reload_begin (struct tl_node *node, uint64_t token);
+/* Begin one, and reply to TOKEN.  FLAGS: TL_FORCE.  Loop thread, lock held. */
+void tl_reload_begin (struct tl_node *node, uint64_t token, unsigned flags);
 
-/* Carry out TL_DO_RELOAD, or the reply to reload.command.  Any
+/* Carry out TL_DO_RELOAD, TL_DO_ARBITRATE, or the reply to reload.command.  Any
  * thread, lock held.
  */
 void tl_reload_execute (struct tl_node *node, const struct tl_action *action);

@@ -14,8 +14,17 @@ tl_reload_execute (struct tl_node *node, const struct tl_action *action)
 
   if (action->type == TL_DO_RELOAD) {
     reload->taken = reload->due = true;
+    reload->staged = &reload->reading->config;
+    reload->staged_at = reload->read_at;
     if (reload->change.other_spool)
       tl_follow_change (node, &reload->spool);
+  } else if (action->type == TL_DO_ARBITRATE) {
+    if (reload->staged) {
+      reload->arbitration = reload->staged;
+      reload->arbitration_at = reload->staged_at;
+    }
+    reload->staged = NULL;
+    reload->other_arbiter |= action->other;
   } else {
     reload->replied = true;
     reload->status = action->status;
@@ -29,11 +38,18 @@ tl_reload_settle (struct tl_node *node)
 {
   struct tl_reload *reload = &node->reload;
 
-  if (!reload->due)
-    return;
-  tl_config_take (&node->config, &reload->reading->config);
-  node->reports.due = node->reports.owed = true;
-  reload->due = false;
+  if (reload->due)
+    tl_config_take (&node->config, &reload->reading->config, false);
+  if (reload->arbitration) {
+    tl_config_take (&node->config, reload->arbitration, true);
+    reload->arbiter_read_at = reload->arbitration_at;
+  }
+  if (reload->other_arbiter)
+    tl_arbiter_forget (node);
+  if (reload->due || reload->arbitration)
+    node->reports.due = node->reports.owed = true;
+  reload->due = reload->other_arbiter = false;
+  reload->arbitration = NULL;
 }
 
 /* ---- On the loop ---- */
@@ -97,7 +113,8 @@ tl_reload_end (struct tl_node *node, int status, const char *text)
   reload->keys = NULL;
   tl_lock (node);
   tl_reload_settle (node);
-  used = tl_config_shares (&node->config, &reading->config);
+  used = reload->staged == &reading->config ||
+         tl_config_shares (&node->config, &reading->config);
   tl_log_add (node, status != TL_DONE, "reload: %s", text);
   tl_control_reply (node, reload->token, status, text);
   reload->token = reload->command = 0;

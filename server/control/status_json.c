@@ -342,6 +342,10 @@ tl_status_json (const struct tl_status *status,
   json_object_set_new (
       node, "arbiter-reason",
       tl_json_string (more->arbiter_failure ? more->arbiter_failure : ""));
+  json_object_set_new (node, "arbiter-reloaded-ns",
+                       more->arbiter_read_at
+                           ? json_integer (more->arbiter_read_at)
+                           : json_null ());
   json_object_set_new (node, "takeover",
                        json_string (tl_fence_word (more->config->fence)));
   json_object_set_new (node, "deadline-seconds",

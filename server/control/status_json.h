@@ -35,8 +35,9 @@ struct tl_status_more {
   struct tl_waits waits;
   const struct tl_history *history; /* NULL: not asked for */
   const char *arbiter_failure;      /* empty: it answered; NULL: not known */
-  const char *trouble;              /* all of it; NULL: the core's is */
-  uint64_t spool_left;              /* bytes that the spool has not got yet */
+  int64_t arbiter_read_at; /* by a reload, nanoseconds since 1970; 0: none */
+  const char *trouble;     /* all of it; NULL: the core's is */
+  uint64_t spool_left;     /* bytes that the spool has not got yet */
   /* Bytes that were read back of it, and that are still to be. */
   uint64_t spool_read, spool_unread;
   uint64_t spool_time; /* of what was restored, seconds since 1970 */

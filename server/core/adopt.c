@@ -31,10 +31,11 @@ is_adopting (const struct tl_core *c)
  * one that will make it primary.
  */
 void
-view_told (struct tl_core *c, uint8_t flags, bool handover,
+view_told (struct tl_core *c, uint8_t type, uint8_t flags,
            const struct tl_uuid *uuid, const struct tl_view *view)
 {
-  bool create = flags & TL_CREATE, member;
+  bool handover = type == TL_HANDOVER, migrates = type == TL_MIGRATE;
+  bool create = !migrates && (flags & TL_CREATE), member;
 
   if (create && (flags & TL_PROPOSE)) {
     create_asked (c, uuid, view);
@@ -54,11 +55,16 @@ view_told (struct tl_core *c, uint8_t flags, bool handover,
       return;
     }
     c->told.waiting = true;
-    c->told.handover = handover;
+    c->told.type = type;
     c->told.flags = flags;
     c->told.uuid = *uuid;
     c->told.view = *view;
-    c->session_view = view->number;
+    if (!migrates)
+      c->session_view = view->number;
+    return;
+  }
+  if (migrates) {
+    migrate_asked (c, flags, uuid, view);
     return;
   }
   if (c->role == TL_PRIMARY ||
@@ -130,7 +136,7 @@ next_told (struct tl_core *c)
   if (!c->told.waiting || c->agree.stage != STAGE_IDLE)
     return;
   c->told.waiting = false;
-  view_told (c, c->told.flags, c->told.handover, &c->told.uuid, &c->told.view);
+  view_told (c, c->told.type, c->told.flags, &c->told.uuid, &c->told.view);
 }
 
 void

@@ -29,6 +29,45 @@ probe_wake (const struct tl_core *c)
              : NEVER;
 }
 
+/* C4: a new arbiter is seeded by probes.  ASK is one.  Once one has shown the
+ * record, the next replaces it. */
+static void
+seed_ask (const struct tl_core *c, struct tl_action *ask)
+{
+  if (c->migrate.seed != c->record.view.id || !c->migrate.writes)
+    return;
+  ask->create = c->migrate.record.number == 0;
+  ask->before = c->migrate.record;
+}
+
+/* A probe was answered, and the record is WRONG or not.  True: that is all that
+ * follows from the answer.
+ */
+static bool
+seed_answered (struct tl_core *c, const struct tl_event *event, bool wrong)
+{
+  bool wrote = c->migrate.writes, old = c->migrate.old_answer;
+
+  c->migrate.writes = c->migrate.old_answer = false;
+  if (old)
+    return true;
+  if (c->migrate.seed != c->record.view.id ||
+      event->answer.result == TL_ANSWER_UNKNOWN)
+    return false;
+  if (!wrong) {
+    c->migrate.seed = 0;
+    return false;
+  }
+  if (wrote || (event->answer.known &&
+                !tl_uuid_equal (&event->answer.uuid, &c->record.uuid)))
+    return false;
+  memset (&c->migrate.record, 0, sizeof c->migrate.record);
+  if (event->answer.known)
+    c->migrate.record = event->answer.view;
+  c->migrate.writes = true;
+  return true;
+}
+
 /* Is it there?  The view is to take its own place, which leaves nothing in
  * doubt.
  */
@@ -43,6 +82,7 @@ probe (struct tl_core *c)
   action = act (c, TL_DO_ASK);
   action->uuid = c->record.uuid;
   action->before = action->after = c->record.view;
+  seed_ask (c, action);
 }
 
 /* The arbiter has no record that the view of this node could be replaced in, or
@@ -78,7 +118,9 @@ probe_answered (struct tl_core *c, const struct tl_event *event)
       tl_view_equal (&event->answer.view, &c->record.view))
     wrong = NULL; /* this node came to that view while it was asked */
   c->probing = false;
-  if (event->answer.result == TL_ANSWER_UNKNOWN || wrong != NULL) {
+  if (seed_answered (c, event, wrong != NULL)) {
+    c->probe_at = c->now;
+  } else if (event->answer.result == TL_ANSWER_UNKNOWN || wrong != NULL) {
     probe_later (c);
     if (wrong != NULL && c->agree.stage == STAGE_IDLE)
       agree_trouble (c, wrong);

@@ -2,8 +2,7 @@
 #ifndef TWINLOG_CORE_CHANGE_H
 #define TWINLOG_CORE_CHANGE_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "view.h"
 
 enum tl_policy {
   TL_POLICY_ERROR,
@@ -14,6 +13,7 @@ enum tl_policy {
 
 struct tl_change {
   /* As in struct tl_core_config, changed or not. */
+  bool arbiter;
   enum tl_policy policy;
   bool auto_promote;
   uint64_t arbiter_timeout;
@@ -24,7 +24,14 @@ struct tl_change {
   uint64_t spool_lag;
   bool spool_required;
 
-  bool other_spool; /* it is added, removed or replaced */
+  /* It is not the one in use: it is added, removed or replaced. */
+  bool other_spool, other_arbiter;
+  bool forced; /* the operator says that the peer uses no other record */
+
+  /* What the new arbiter has just answered. */
+  bool known; /* it has a record */
+  struct tl_uuid uuid;
+  struct tl_view view;
 };
 
 #endif

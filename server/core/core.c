@@ -63,7 +63,8 @@ tl_core_new (const struct tl_core_config *config,
   c->agree.retry_at = NEVER;
   c->backoff = BACKOFF_MIN;
   c->promote_at = NEVER;
-  c->arbiter_away = c->record.n_waived > 0; /* until it is seen */
+  /* Until it is seen.  It may have been removed since the views were waived. */
+  c->arbiter_away = c->config.arbiter && c->record.n_waived > 0;
   return c;
 }
 
@@ -108,6 +109,7 @@ wake (const struct tl_core *c)
   at = earlier (at, requests_wake (c));
   at = earlier (at, source_wake (c));
   at = earlier (at, spool_wake (c));
+  at = earlier (at, migrate_wake (c));
   if (c->agree.stage == STAGE_IDLE)
     at = earlier (at, c->promote_at);
   if (c->resync.paced)
@@ -204,6 +206,7 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
     switchover_drained (c);
   command_waiting (c);
 
+  migrate_pump (c);
   consider_members (c);
   restored_resume (c);
   spool_pump (c);

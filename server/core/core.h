@@ -153,7 +153,7 @@ enum tl_command {
 
 #define TL_ALONE 1u      /* create */
 #define TL_FENCED 2u     /* promote, degrade */
-#define TL_FORCE 4u      /* promote, switchover */
+#define TL_FORCE 4u      /* promote, switchover, reload */
 #define TL_DISCONNECT 8u /* demote, switchover, discard */
 #define TL_RESTORED 16u  /* promote */
 
@@ -235,10 +235,10 @@ enum tl_action_type {
   TL_DO_ASK,   /* compare-and-swap at the arbiter (TL_EV_ANSWER) */
   TL_DO_SPOOL, /* bring the spool up to date (TL_EV_SPOOLED) */
 
-  /* The reload under way applies, before the next action.  Nothing more is told
-   * of a spool that it ends.
-   */
-  TL_DO_RELOAD,
+  /* On the node's parameters, before the next action. */
+  TL_DO_RELOAD, /* the reload under way applies, except for what belongs to the
+                 * arbiter; nothing more is told of a spool that it ends */
+  TL_DO_ARBITRATE, /* that part of the last reload applies too */
 
   TL_DO_REPLY, /* to a command */
   TL_DO_LOG    /* text for the operator; also: something has changed that
@@ -267,6 +267,7 @@ struct tl_action {
   int status;            /* reply: enum tl_status_code */
   const char *text;      /* reply, log, close (the reason), valid until the next
                           * step */
+  bool other;            /* arbitrate: the arbiter's record may be another */
   bool create;           /* ask: the old record is «none» */
   struct tl_uuid uuid;   /* ask */
   struct tl_view before; /* ask: swap this ... */

@@ -43,6 +43,7 @@ static const struct {
     [TL_VERIFIED] = {"verified", SHAPE_SMALL},
     [TL_SPOOL] = {"spool", SHAPE_PLAIN},
     [TL_REPORT] = {"report", SHAPE_SMALL},
+    [TL_MIGRATE] = {"migrate", SHAPE_SMALL},
 };
 
 #define TYPES (sizeof types / sizeof types[0])

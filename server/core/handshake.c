@@ -19,6 +19,7 @@ introduce (struct tl_core *c, struct tl_action *action, uint32_t version,
   struct tl_hello hello = {
       .version_min = version,
       .version_max = TL_PROTOCOL_MAX,
+      .features = TL_FEATURE_MIGRATION,
       .uuid = c->record.uuid,
       .size = c->config.size,
       .incarnation = c->kept->incarnation,
@@ -135,6 +136,8 @@ conn_hello (struct tl_core *c, uint32_t id, const struct tl_frame *f,
     conn_refuse (c, id, "the hello is of another node than the key");
     return;
   }
+  if (migrate_resumes (c, id, &hello))
+    return; /* the next connection begins the session */
   why = meet_refuse (c, &hello);
   if (why != NULL) {
     conn_refuse (c, id, why);

@@ -66,6 +66,8 @@ check_agreement (const struct tl_core *c, const char **broken)
   enum kind kind = c->agree.kind;
   bool proposes = stage != STAGE_STORE_VIEW && kind != KIND_PROVE;
 
+  expect (broken, c->config.arbiter || !c->arbiter_away,
+          "C4: a node without an arbiter waits for none");
   if (stage == STAGE_IDLE) {
     expect (broken, c->agree.retry_at == NEVER,
             "V3: only an agreement that is under way is retried");
@@ -83,7 +85,8 @@ check_agreement (const struct tl_core *c, const char **broken)
           "V2: only a node with an arbiter makes a proposal to one");
   expect (broken,
           stage != STAGE_ASK_PEER ||
-              (!c->config.arbiter && c->phase != PHASE_NONE),
+              ((!c->config.arbiter || kind == KIND_MIGRATE) &&
+               c->phase != PHASE_NONE),
           "V2: the peer agrees a view only in a session, without an arbiter");
   expect (broken,
           !proposes || kind == KIND_CREATE || c->agree.forced ||

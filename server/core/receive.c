@@ -74,7 +74,12 @@ frame_received (struct tl_core *c, const struct tl_event *event)
       waive_confirm (c, f->flags & TL_GONE);
     source_bitmap (c, payload, f->payload);
     break;
+  case TL_MIGRATE:
   case TL_HANDOVER:
+    if (f->payload == 0 && f->type == TL_MIGRATE) {
+      c->migrate.peer_wish = f->flags;
+      break;
+    }
     if (f->payload == 0) {
       handover_asked (c, false);
       break;
@@ -92,7 +97,7 @@ frame_received (struct tl_core *c, const struct tl_event *event)
     else if (f->type == TL_VIEW_ACK)
       peer_stored_view (c, &view);
     else
-      view_told (c, f->flags, f->type == TL_HANDOVER, &uuid, &view);
+      view_told (c, f->type, f->flags, &uuid, &view);
     break;
   case TL_SPOOL:
     spool_reported (c, f->flags);

@@ -1,4 +1,5 @@
 /* Other parameters for a node that runs: rules C1 and C2 of twinlog-views(7).
+ * Another arbiter is in migrate.c.
  *
  * A reload is one command.  It is refused, or it applies as a whole with
  * TL_DO_RELOAD; nothing applies once the command was answered.
@@ -54,7 +55,11 @@ tl_core_refuses (const struct tl_core *c, const struct tl_change *change)
 {
   const char *why = change->other_spool ? spool_objection (c, change) : NULL;
 
-  return why != NULL ? why : required_objection (c, change);
+  if (why == NULL)
+    why = required_objection (c, change);
+  if (why == NULL && change->other_arbiter)
+    why = migrate_objection (c, change);
+  return why;
 }
 
 /* Does CHANGE have to wait for the agreement that is under way?  Most do not:
@@ -63,7 +68,8 @@ tl_core_refuses (const struct tl_core *c, const struct tl_change *change)
 bool
 reload_waits (const struct tl_core *c, const struct tl_change *change)
 {
-  return c->agree.stage != STAGE_IDLE && change->other_spool;
+  return c->agree.stage != STAGE_IDLE && !is_migrating (c) &&
+         (change->other_spool || (change->other_arbiter && !change->forced));
 }
 
 /* ---- Doing it ---- */
@@ -76,18 +82,6 @@ set_deadline (struct tl_core *c, uint64_t deadline)
 {
   c->reload.hear_by = earlier (silence_ends (c), c->now + deadline);
   c->config.deadline = deadline;
-}
-
-static void
-set_policy (struct tl_core *c, const struct tl_change *to)
-{
-  if (to->auto_promote && !c->config.auto_promote)
-    c->promote_at = c->now + c->config.deadline;
-  else if (!to->auto_promote && c->config.auto_promote && !c->promotion_wanted)
-    c->promote_at = NEVER;
-  c->config.policy = to->policy;
-  c->config.auto_promote = to->auto_promote;
-  c->config.arbiter_timeout = to->arbiter_timeout;
 }
 
 static void
@@ -106,7 +100,7 @@ apply (struct tl_core *c)
   c->config.resync_rate = change->resync_rate;
   c->config.spool_lag = change->spool_lag;
   c->config.spool_required = change->spool_required;
-  set_policy (c, change);
+  migrate_stage (c, change);
   c->recheck = true;
 }
 
@@ -116,6 +110,11 @@ run_reload (struct tl_core *c)
   const struct tl_change *change = c->command.operation.change;
   const char *why = tl_core_refuses (c, change);
 
+  /* Whether CHANGE has another arbiter is about to be outdated. */
+  if (is_migrating (c)) {
+    reply (c, WAIT_RUN, TL_FAILED, "a view is just being agreed: try again");
+    return;
+  }
   if (why != NULL) {
     reply (c, WAIT_RUN, TL_REFUSED, "%s", why);
     return;
@@ -187,8 +186,18 @@ spool_lags (const struct tl_core *c)
 void
 reload_answer (struct tl_core *c)
 {
-  if (c->reload.applied && !spool_lags (c))
+  if (c->command.wait != WAIT_RELOAD || !c->reload.applied || spool_lags (c))
+    return;
+  if (!c->reload.change.other_arbiter)
     reply (c, WAIT_RELOAD, TL_DONE, "%s", "");
+  else if (migrate_awaits_peer (c))
+    reply (c, WAIT_RELOAD, TL_DONE,
+           "the arbiter changes when the peer is reloaded too");
+  else if (!c->migrate.staged && c->migrate.seed == 0)
+    reply (c, WAIT_RELOAD, TL_DONE, "%s",
+           c->migrate.replaced
+               ? "the peer cannot be promoted until it has this arbiter too"
+               : "");
 }
 
 void

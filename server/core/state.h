@@ -65,6 +65,7 @@ enum kind {
   KIND_JOIN,     /* the resynced target becomes a member */
   KIND_REMOVE,   /* the partner is connected, but no member any more */
   KIND_HANDOVER, /* this node gives the primary role to its partner */
+  KIND_MIGRATE,  /* the same members, who change their arbiter */
   KIND_ADOPT,    /* somebody else's view, told by the peer or the arbiter */
   KIND_FORGET,   /* no view: the record without the peer */
   KIND_DISCARD,  /* no view: a record as of a fresh node */
@@ -113,6 +114,13 @@ struct chunk {
   bool data; /* not only zeroes */
 };
 
+/* The parameters that depend on whether there is an arbiter. */
+struct tl_arbitration {
+  bool arbiter, auto_promote;
+  enum tl_policy policy;
+  uint64_t timeout;
+};
+
 struct tl_core {
   struct tl_core_config config;
   char volume[TL_NAME_SIZE];
@@ -155,6 +163,7 @@ struct tl_core {
     bool doubtful;     /* an answer of the arbiter was lost */
     bool propose;      /* adopt: it will make the peer primary */
     bool peer_takes;   /* prove: the peer wants the role */
+    bool migrates;     /* migrate, adopt: the arbiter changes with it */
     bool takes;        /* prove: this node wants it */
     uint64_t change;   /* that the spool needs first */
     uint64_t retry_at; /* NEVER: an answer is outstanding */
@@ -176,7 +185,7 @@ struct tl_core {
   /* A view that the peer told while another was being stored. */
   struct {
     bool waiting;
-    bool handover;
+    uint8_t type; /* of the frame */
     uint8_t flags;
     struct tl_uuid uuid;
     struct tl_view view;
@@ -248,6 +257,20 @@ struct tl_core {
     uint64_t spooled; /* the change that the spool needs before the reply */
     uint64_t hear_by; /* the peer's silence ends no session before */
   } reload;
+
+  /* A change of the arbiter. */
+  struct {
+    bool staged; /* a reload has asked for `to`, which is not in use yet */
+    struct tl_arbitration to;
+    bool replaced;           /* it had not the record of the one in use */
+    uint8_t told, peer_wish; /* flags of migrate frames in this session */
+    uint64_t proposed;       /* id of the last view for it */
+    uint64_t by;             /* when the peer must have stored that */
+    bool old_answer;         /* the probe under way was put to the old one */
+    uint64_t seed; /* id of the view that the new one is to get; 0: none */
+    bool writes;   /* the next probe does that, in place of `record` */
+    struct tl_view record;
+  } migrate;
 
   /* Blocks in which the peer's store may differ. */
   struct tl_map dirty;

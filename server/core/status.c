@@ -208,6 +208,7 @@ tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
           sizeof s->disconnect_reason);
   memcpy (s->trouble, c->trouble, sizeof s->trouble);
   spool_status (c, now, s);
+  migrate_status (c, s);
   restored_status (c, s);
 }
 

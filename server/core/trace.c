@@ -76,7 +76,8 @@ add_flags (struct tl_trace *trace, const struct tl_frame *frame)
       [TL_BITMAP] = {" gone"},
       [TL_SYNC_BEGIN] = {" full"},
       [TL_SYNC_CHUNK] = {" zeroes"},
-      [TL_VIEW] = {" propose", " create", " again"}};
+      [TL_VIEW] = {" propose", " create", " again"},
+      [TL_MIGRATE] = {" arbiter", " none"}};
 
   if (frame->type == TL_SPOOL)
     tl_trace_add (trace, " state %u", frame->flags);
@@ -99,7 +100,7 @@ add_payload (struct tl_trace *trace, const struct tl_frame *frame,
     tl_trace_add (trace, ": node %s, ", hello.node);
     tl_trace_view (trace, &hello.view);
   } else if ((frame->type == TL_VIEW || frame->type == TL_VIEW_ACK ||
-              frame->type == TL_HANDOVER) &&
+              frame->type == TL_HANDOVER || frame->type == TL_MIGRATE) &&
              tl_view_decode (&uuid, &view, payload, frame->payload) == 0) {
     tl_trace_add (trace, ": ");
     tl_trace_view (trace, &view);
@@ -279,6 +280,9 @@ tl_trace_action (struct tl_trace *trace, const struct tl_core *core,
     break;
   case TL_DO_RELOAD:
     tl_trace_add (trace, "take the new parameters");
+    break;
+  case TL_DO_ARBITRATE:
+    tl_trace_add (trace, "take those of the arbiter");
     break;
   case TL_DO_REPLY:
     tl_trace_add (trace, "reply, status %d: %s", action->status, action->text);

@@ -44,21 +44,24 @@ tl_config_clear (struct tl_node_config *config)
 static const struct field {
   const char *key;
   size_t offset, size;
+  bool arbitration; /* it changes together with the arbiter */
 } fields[] = {
-    {"listen", FIELD (listen)},
-    {"peer", FIELD (peer)},
-    {"spool", FIELD (spool)},
-    {"spool-lag", FIELD (spool_lag)},
-    {"on-spool-failure", FIELD (spool_required)},
-    {"on-partner-loss", FIELD (policy)},
-    {"arbiter-timeout", FIELD (arbiter_timeout)},
-    {"deadline", FIELD (deadline)},
-    {"reads", FIELD (reads_local)},
-    {"auto-promote", FIELD (auto_promote)},
-    {"resync-rate", FIELD (resync_rate)},
-    {"compress", FIELD (compress)},
-    {"busy-poll", FIELD (busy_poll)},
-    {"notify", FIELD (notify)},
+    {"listen", FIELD (listen), false},
+    {"peer", FIELD (peer), false},
+    {"spool", FIELD (spool), false},
+    {"spool-lag", FIELD (spool_lag), false},
+    {"on-spool-failure", FIELD (spool_required), false},
+    {"on-partner-loss", FIELD (policy), true},
+    {"arbiter", FIELD (arbiter), true},
+    {"arbiter-disks", FIELD (arbiter_disks), true},
+    {"arbiter-timeout", FIELD (arbiter_timeout), true},
+    {"deadline", FIELD (deadline), false},
+    {"reads", FIELD (reads_local), false},
+    {"auto-promote", FIELD (auto_promote), true},
+    {"resync-rate", FIELD (resync_rate), false},
+    {"compress", FIELD (compress), false},
+    {"busy-poll", FIELD (busy_poll), false},
+    {"notify", FIELD (notify), false},
 };
 /* NOLINTEND(bugprone-sizeof-expression) */
 
@@ -93,10 +96,11 @@ differs (const struct tl_node_config *a, const struct tl_node_config *b,
 }
 
 void
-tl_config_take (struct tl_node_config *to, const struct tl_node_config *from)
+tl_config_take (struct tl_node_config *to, const struct tl_node_config *from,
+                bool arbitration)
 {
   for (const struct field *at = fields; at < fields + FIELDS; at++)
-    if (differs (to, from, at))
+    if (at->arbitration == arbitration && differs (to, from, at))
       memcpy ((char *)to + at->offset, (const char *)from + at->offset,
               at->size);
 }
@@ -118,11 +122,14 @@ tl_config_differences (const struct tl_node_config *a,
                        const struct tl_node_config *b,
                        char text[TL_CONFIG_NAMES])
 {
+  /* Then arbiter= is what the node has made of arbiter-disks=. */
+  bool disks =
+      (a->arbiter_disks || !a->arbiter) && (b->arbiter_disks || !b->arbiter);
   size_t used = 0;
 
   text[0] = '\0';
   for (const struct field *at = fields; at < fields + FIELDS; at++)
-    if (differs (a, b, at))
+    if (differs (a, b, at) && !(disks && strcmp (at->key, "arbiter") == 0))
       used += (size_t)snprintf (text + used, TL_CONFIG_NAMES - used,
                                 "%s%s=", used ? ", " : "", at->key);
 }

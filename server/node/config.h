@@ -92,9 +92,11 @@ void tl_config_clear (struct tl_node_config *config);
 /* Is the parameter KEY one of these? */
 bool tl_config_reloads (const char *key);
 
-/* Give TO those in which FROM differs.  Strings are shared, not copied. */
+/* Give TO those in which FROM differs: the ones that change together with the
+ * arbiter (ARBITRATION), or the others.  Strings are shared, not copied.
+ */
 void tl_config_take (struct tl_node_config *to,
-                     const struct tl_node_config *from);
+                     const struct tl_node_config *from, bool arbitration);
 
 /* Do both point to one string? */
 bool tl_config_shares (const struct tl_node_config *a,

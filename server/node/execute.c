@@ -201,6 +201,7 @@ execute (struct tl_node *node, const struct tl_event *event,
     pthread_cond_broadcast (&node->follow.work);
     break;
   case TL_DO_RELOAD:
+  case TL_DO_ARBITRATE:
     tl_reload_execute (node, action);
     break;
   case TL_DO_REPLY:

@@ -112,8 +112,11 @@ run (uv_work_t *work)
   struct tl_node *node = work->data;
   struct tl_arbiter *arbiter = &node->arbiter;
 
-  tl_arbiter_run (arbiter, arbiter->command, node->config.volume,
-                  arbiter->limit);
+  if (arbiter->command)
+    tl_arbiter_run (arbiter, arbiter->command, node->config.volume,
+                    arbiter->limit);
+  else
+    unknown (arbiter, "a reload has removed it");
 }
 
 /* When to see again whether it can be read: the loop looks every second. */
@@ -166,7 +169,8 @@ tried (struct tl_node *node)
   bool fails = arbiter->result == TL_ANSWER_UNKNOWN;
 
   tl_lock (node);
-  if (!arbiter->wanted && !node->over) {
+  tl_reload_settle (node);
+  if (!arbiter->wanted && !node->over && !arbiter->outdated) {
     char *trouble = node->trouble[TL_AT_ARBITER];
     bool failed = trouble[0];
 
@@ -197,14 +201,17 @@ after (uv_work_t *work, int status)
     tl_turn (node);
     return;
   }
-  remember (arbiter);
-  arbiter->try_at = next_look (&node->config);
   event.answer.result = arbiter->result;
   event.answer.known = arbiter->known;
   event.answer.uuid = arbiter->uuid;
   event.answer.view = arbiter->view;
   event.answer.reason = arbiter->reason;
   tl_lock (node);
+  tl_reload_settle (node);
+  if (!arbiter->outdated) {
+    remember (arbiter);
+    arbiter->try_at = next_look (&node->config);
+  }
   tl_step (node, &event);
   tl_send_and_unlock (node);
   tl_turn (node);
@@ -217,11 +224,12 @@ tl_arbiter_turn (struct tl_node *node)
   bool start_one = false, wanted;
 
   tl_lock (node);
+  tl_reload_settle (node); /* the core may ask a new one already */
   wanted = arbiter->wanted && !node->over;
   if (arbiter->busy) {
     tl_unlock (node);
     /* What the core asks does not wait for a trial. */
-    if (wanted && arbiter->reading)
+    if ((wanted && arbiter->reading) || arbiter->outdated)
       tl_arbiter_kill (arbiter);
     return;
   }
@@ -246,16 +254,27 @@ tl_arbiter_turn (struct tl_node *node)
     return;
   aim (arbiter, &node->config);
   arbiter->reading = !wanted;
-  arbiter->known = false;
+  arbiter->known = arbiter->outdated = false;
   arbiter->unwanted = false; /* no work runs */
   arbiter->reason[0] = 0;
   arbiter->work.data = node;
   arbiter->busy = uv_queue_work (&node->loop, &arbiter->work, run, after) == 0;
 }
 
+void
+tl_arbiter_forget (struct tl_node *node)
+{
+  struct tl_arbiter *arbiter = &node->arbiter;
+
+  arbiter->outdated = true;
+  arbiter->asked = false;
+  arbiter->try_at = 0;
+  node->trouble[TL_AT_ARBITER][0] = 0;
+}
+
 int
-tl_arbiter_check (const struct tl_node_config *config, char *error,
-                  size_t error_size)
+tl_arbiter_check (const struct tl_node_config *config, struct tl_change *change,
+                  char *error, size_t error_size)
 {
   struct tl_arbiter arbiter = {.reading = true};
 
@@ -263,6 +282,11 @@ tl_arbiter_check (const struct tl_node_config *config, char *error,
   aim (&arbiter, config);
   tl_arbiter_run (&arbiter, arbiter.command, config->volume, arbiter.limit);
   pthread_mutex_destroy (&arbiter.child_lock);
+  if (change) {
+    change->known = arbiter.known;
+    change->uuid = arbiter.uuid;
+    change->view = arbiter.view;
+  }
   if (arbiter.result != TL_ANSWER_UNKNOWN)
     return 0;
   snprintf (error, error_size, "%s=%s: %s",

@@ -36,6 +36,7 @@ struct tl_arbiter {
   bool reading;            /* (loop) the work reads, and does not swap; that is
                             * answered as a swap that was lost */
   uint64_t try_at;         /* (loop) when to see whether it can be read */
+  bool outdated;           /* (loop) the work asks an arbiter that is gone */
   bool asked;              /* (loop) a command has ended, and ... */
   char failure[TL_REASON]; /* (loop) ... this was wrong; empty: nothing */
 
@@ -60,6 +61,9 @@ struct tl_arbiter {
 
 void tl_arbiter_turn (struct tl_node *node);
 
+/* The arbiter or its record is another one now.  Loop thread, lock held. */
+void tl_arbiter_forget (struct tl_node *node);
+
 /* Run `COMMAND cas VOLUME OLD NEW`, or where it is reading `COMMAND read
  * VOLUME`, as the work does.  Blocks, at most for LIMIT microseconds and the
  * time a kill takes.
@@ -68,10 +72,11 @@ void tl_arbiter_run (struct tl_arbiter *arbiter, const char *command,
                      const char *volume, uint64_t limit);
 
 /* Can that of CONFIG be read?  As a node asks at its start, but without one,
- * and it waits for the answer.  0, or -1 with one line in ERROR.
+ * and it waits for the answer.  The record goes into CHANGE, unless that is
+ * NULL.  0, or -1 with one line in ERROR.
  */
-int tl_arbiter_check (const struct tl_node_config *config, char *error,
-                      size_t error_size);
+int tl_arbiter_check (const struct tl_node_config *config,
+                      struct tl_change *change, char *error, size_t error_size);
 
 /* ---- The command of the arbiter ---- */
 

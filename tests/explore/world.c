@@ -197,6 +197,7 @@ execute (unsigned node)
       n->spool.stage = SPOOL_ASKED;
       break;
     case TL_DO_RELOAD:
+    case TL_DO_ARBITRATE:
       violate ("node %c reloads unasked", node_name (node));
       break;
     case TL_DO_REPLY:

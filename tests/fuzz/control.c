@@ -78,7 +78,7 @@ __wrap_tl_step (struct tl_node *unused, struct tl_event *event)
 }
 
 void
-__wrap_tl_reload_begin (struct tl_node *unused, uint64_t token)
+__wrap_tl_reload_begin (struct tl_node *unused, uint64_t token, unsigned flags)
 {
   tl_control_reply (&node, token, TL_DONE, RELOAD);
 }

@@ -38,6 +38,7 @@ integration_tests = {
   'promote': 120,
   'put_back': 60,
   'reload': 180,
+  'reload_arbiter': 120,
   'removed': 60,
   'reservations': 60,
   'reports': 60,

@@ -223,9 +223,15 @@ def test_arbiter_disks():
         pair.contains(read(RULE), [f'SYMLINK=="{each[5:]}", OWNER="{USER}"'
                                    for each in (named, gone)], 'the rule')
         pair.check(busy[5:] not in read(RULE), 'the rule lends one in use')
+        write(path, read(path).replace(f'{named}, ', f'{gone}0, '))
+        pair.equal(pair.run([UNIT, 'reload', path, 'nobody']).returncode, 0,
+                   'reload')
+        pair.check(may('test', '-w', named, '-a', '-w', busy), 'not both lent')
+        pair.equal(read(RULE).count(f'{gone}\n'), 1, 'notes of one partition')
         os.unlink(path)
         fails([UNIT, 'release', path], 0, [])
-        pair.check(not may('test', '-r', named), 'it was not taken back')
+        pair.check(not may('test', '-r', named, '-o', '-r', busy),
+                   'it was not taken back')
         pair.check(not os.path.exists(RULE), 'the rule is left')
 
 

@@ -11,6 +11,8 @@ arbiter_reset (struct sim *sim)
   struct arbiter *arbiter = &sim->arbiter;
 
   arbiter->exists = false;
+  for (unsigned i = 0; i < PLACES; i++)
+    arbiter->places[i].exists = false;
   arbiter->down_until = arbiter->slow_until = arbiter->astray_until = 0;
   for (unsigned i = 0; i < NODES; i++)
     arbiter->cut_until[i] = 0;
@@ -26,7 +28,7 @@ arbiter_ask (struct sim *sim, struct node *node, const struct tl_action *action)
   struct arbiter *arbiter = &sim->arbiter;
   struct rng *rng = &sim->rng;
 
-  if (!sim->with_arbiter || node->asking) {
+  if (node->uses.place == 0 || node->asking) {
     sim_violate (sim, "%s asks the arbiter %s", node->name,
                  node->asking ? "while it asks" : "that it does not have");
     return;
@@ -43,6 +45,7 @@ arbiter_ask (struct sim *sim, struct node *node, const struct tl_action *action)
   struct question *question = &arbiter->questions[id];
 
   *question = (struct question){
+      .place = node->uses.place,
       .create = action->create,
       .uuid = action->uuid,
       .before = action->before,
@@ -102,38 +105,46 @@ look_astray (struct sim *sim, struct question *question)
 static bool
 matches (const struct arbiter *arbiter, const struct question *question)
 {
+  const struct place *place = &arbiter->places[question->place];
+
   return question->create
-             ? !arbiter->exists
-             : arbiter->exists &&
-                   tl_uuid_equal (&arbiter->uuid, &question->uuid) &&
-                   tl_view_equal (&arbiter->view, &question->before);
+             ? !place->exists
+             : place->exists && tl_uuid_equal (&place->uuid, &question->uuid) &&
+                   tl_view_equal (&place->view, &question->before);
 }
 
 static void
 compare_and_swap (struct sim *sim, struct question *question, bool lost_track)
 {
   struct arbiter *arbiter = &sim->arbiter;
+  struct place *place = &arbiter->places[question->place];
 
   question->landed = true;
   if (matches (arbiter, question)) {
     sim_count (sim, T_SWAPS);
     if (lost_track || question->answered)
       sim_count (sim, T_SWAPS_LATE);
-    arbiter->exists = true;
-    arbiter->uuid = question->uuid;
-    arbiter->view = question->after;
+    *place = (struct place){true, question->uuid, question->after};
+    if (!sim->reloads.migrates || !arbiter->exists ||
+        migrate_rank (sim, &place->view) >=
+            migrate_rank (sim, &arbiter->view)) {
+      arbiter->exists = true;
+      arbiter->uuid = question->uuid;
+      arbiter->view = question->after;
+    }
     history_learn (sim, &question->after);
     question->result = TL_ANSWER_DONE;
-    TRACE (sim, "arbiter: swapped to %s", sim_view_text (&question->after));
+    TRACE (sim, "arbiter %u: swapped to %s", question->place,
+           sim_view_text (&question->after));
   } else {
     sim_count (sim, T_SWAPS_LOST);
     question->result = TL_ANSWER_LOST;
-    question->known = arbiter->exists;
-    question->uuid_stands = arbiter->uuid;
-    question->stands = arbiter->view;
-    TRACE (sim, "arbiter: refused %s, %s stands",
+    question->known = place->exists;
+    question->uuid_stands = place->uuid;
+    question->stands = place->view;
+    TRACE (sim, "arbiter %u: refused %s, %s stands", question->place,
            sim_view_text (&question->after),
-           arbiter->exists ? sim_view_text (&arbiter->view) : "nothing");
+           place->exists ? sim_view_text (&place->view) : "nothing");
   }
 }
 

@@ -123,12 +123,18 @@ blackout_survived (const struct sim *sim, const struct node *node,
   const struct spool *spool = &sim->spools.of[node->index];
   const struct tl_record *record = &node->record;
   /* Without an arbiter only the other one knows whether it went on alone. */
-  bool told = sim->with_arbiter || record->view.n_members == 1 ||
+  bool told = node->uses.core.arbiter || record->view.n_members == 1 ||
               sim->nodes[!node->index].record.view.number != 0;
 
   /* What was asked of the arbiter is in doubt, and there is no room for that.
    */
   if (record->proposal.number != 0 && record->n_waived == TL_WAIVED)
+    return false;
+  /* An arbiter without the record has left so much in doubt that the nodes
+   * cannot connect.
+   */
+  if (sim->reloads.migrates &&
+      record->n_waived + sim->nodes[!node->index].record.n_waived > TL_WAIVED)
     return false;
   /* Both may have gone on by force, each alone. */
   return !sim->forks && told && node->alive && spool->restored &&

@@ -91,6 +91,7 @@ disk_stored (struct sim *sim, struct node *node, bool ok)
   if (ok) {
     /* A member has what the view begins with that it enters. */
     if (node->record.view.id != node->stored_id &&
+        node->record.view.id != sim->reloads.proposed &&
         node->record.incarnation == node->incarnation)
       node->connected_view = node->record.view.id;
     node->stored_number = node->record.view.number;

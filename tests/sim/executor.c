@@ -115,10 +115,12 @@ send_frame (struct sim *sim, struct node *node, struct tl_action *action,
     sim->spools.of[node->index].has_failed = true;
   if (frame->type == TL_VIEW && (frame->flags & TL_PROPOSE))
     rollback_chosen (sim, node);
+  if (frame->type == TL_MIGRATE && payload)
+    migrate_proposes (sim, node, payload, frame->payload);
   wire_send (sim, node, action->conn, frame, payload);
   if ((frame->type >= TL_BITMAP && frame->type <= TL_HANDOVER &&
        frame->type != TL_SYNC_CHUNK) ||
-      frame->type == TL_WELCOME)
+      frame->type == TL_WELCOME || frame->type == TL_MIGRATE)
     schedule_notice (sim, node);
 }
 
@@ -157,6 +159,9 @@ run_one (struct sim *sim, struct node *node, struct tl_action *action,
     break;
   case TL_DO_RELOAD:
     reload_applies (sim, node);
+    break;
+  case TL_DO_ARBITRATE:
+    reload_arbitrates (sim, node);
     break;
   case TL_DO_REPLY:
     operators_reply (sim, node, action->token, action->status, action->text);

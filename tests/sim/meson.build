@@ -21,6 +21,7 @@ sim_sources = files(
   'machines/steps.c',
   'machines/storm.c',
   'machines/zfs.c',
+  'migrate.c',
   'network.c',
   'node.c',
   'operators.c',

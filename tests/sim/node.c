@@ -60,7 +60,7 @@ node_start (struct sim *sim, struct node *node)
       .volume = "slog0",
       .node = node->name,
       .size = sim->size,
-      .arbiter = sim->with_arbiter,
+      .arbiter = uses->arbiter,
       .policy = uses->policy,
       .deadline = uses->deadline,
       .arbiter_timeout = uses->arbiter_timeout,

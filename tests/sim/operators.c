@@ -26,7 +26,7 @@ operators_command (struct sim *sim, struct node *node, enum tl_command command,
       sim->schedule.stage != HEAL_NO)
     return;
   if (command == TL_CMD_CREATE && sim->schedule.created &&
-      create_would_lose (sim, node))
+      (sim->reloads.migrates || create_would_lose (sim, node)))
     return;
 
   /* Time has passed: is the assertion still true?  Where the protection is
@@ -229,7 +229,7 @@ promote (struct sim *sim, struct node *node)
   struct node *other = node_other (sim, node);
   bool sure = sim->schedule.heal_tries > PATIENCE;
 
-  if (sim->with_arbiter) {
+  if (node->uses.core.arbiter) {
     operators_send (sim, node, TL_CMD_PROMOTE,
                     other->alive || rng_percent (&sim->rng, 80) ? 0 : TL_FENCED,
                     0);
@@ -263,7 +263,7 @@ relieve (struct sim *sim, struct node *primary)
   if (!other->alive) {
     if (rng_percent (&sim->rng, 50))
       operators_fence (sim, primary, TL_CMD_DEGRADE);
-  } else if (sim->with_arbiter) {
+  } else if (other->uses.core.arbiter) {
     if (rng_percent (&sim->rng, 15) && schedule_entitled (sim, other))
       operators_send (sim, other, TL_CMD_PROMOTE, 0, 0);
   } else if (rng_percent (&sim->rng, 10)) {

@@ -88,10 +88,13 @@ struct halted {
 
 /* What a reload can change: reload.c */
 #define DISKS 3u
+#define PLACES 4u
 
 struct settings {
   struct tl_change core;
-  unsigned disk; /* of the spool, below DISKS; 0: none */
+  unsigned disk;  /* of the spool, below DISKS; 0: none */
+  unsigned place; /* of the arbiter's record, below PLACES; 0: none */
+  bool route;     /* either of two commands that reach it */
 };
 
 struct node {
@@ -133,8 +136,8 @@ struct node {
   /* Of this life: */
   struct settings uses;
   struct {
-    bool waits, applied;
-    struct settings asked;
+    bool waits, applied, has_staged;
+    struct settings asked, staged;
     uint64_t lag_ended; /* when it made spool-lag 0; 0: it did not */
   } reload;
   bool storing; /* a TL_DO_STORE is under way ... */
@@ -233,6 +236,7 @@ struct network {
 
 /* Arbiter: arbiter.c */
 struct question {
+  unsigned place;
   bool create;
   struct tl_uuid uuid;
   struct tl_view before, after;
@@ -247,8 +251,15 @@ struct question {
   struct tl_view stands;
 };
 
-struct arbiter {
+struct place {
   bool exists; /* the record */
+  struct tl_uuid uuid;
+  struct tl_view view;
+};
+
+struct arbiter {
+  struct place places[PLACES];
+  bool exists; /* the newest record of them all */
   struct tl_uuid uuid;
   struct tl_view view;
   uint64_t down_until, slow_until;

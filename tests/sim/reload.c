@@ -11,11 +11,13 @@ void
 reload_reset (struct sim *sim)
 {
   rng_seed (&sim->reloads.rng, sim->seed ^ UINT64_C (0x4e10ad));
+  migrate_reset (sim);
   for (unsigned i = 0; i < NODES; i++) {
     bool spool = sim->spools.of[i].there;
 
     sim->nodes[i].file = (struct settings){
-        .core = {.policy = sim->policy,
+        .core = {.arbiter = sim->with_arbiter,
+                 .policy = sim->policy,
                  .auto_promote = sim->auto_promote,
                  .arbiter_timeout = sim->arbiter_timeout,
                  .reads_local = sim->reads_local,
@@ -24,7 +26,8 @@ reload_reset (struct sim *sim)
                  .spool = spool,
                  .spool_lag = sim->spools.lag,
                  .spool_required = spool && sim->spools.required},
-        .disk = spool};
+        .disk = spool,
+        .place = sim->with_arbiter};
     sim->nodes[i].uses = sim->nodes[i].file;
   }
 }
@@ -64,7 +67,8 @@ use (struct sim *sim, struct node *node, const struct settings *settings)
 void
 reload_start (struct sim *sim, struct node *node)
 {
-  node->reload.waits = false;
+  node->reload.waits = node->reload.has_staged = false;
+  migrate_restarts (sim, node);
   use (sim, node, &node->file);
 }
 
@@ -82,11 +86,13 @@ edit (struct sim *sim, struct settings *file, bool whole)
     core->deadline = on ? sim->deadline : sim->deadline / 2;
     break;
   case 1:
-    core->policy = on ? sim->policy : TL_POLICY_ERROR;
-    core->arbiter_timeout = on ? sim->arbiter_timeout : 0;
+    core->policy = on && (core->arbiter || !sim->with_arbiter)
+                       ? sim->policy
+                       : TL_POLICY_ERROR;
+    core->arbiter_timeout = on && core->arbiter ? sim->arbiter_timeout : 0;
     break;
   case 2:
-    core->auto_promote = on && sim->auto_promote;
+    core->auto_promote = on && core->arbiter && sim->auto_promote;
     core->reads_local = on && sim->reads_local;
     break;
   case 3:
@@ -119,39 +125,70 @@ submit (struct sim *sim, struct node *node)
     asked->core.spool = true;
   }
   asked->core.other_spool = asked->disk != node->uses.disk;
+  migrate_describe (sim, node, asked);
   node->reload.applied = false;
   node->reload.waits = true;
   if (!operators_submit (sim, node, TL_CMD_RELOAD, 0, 0))
     node->reload.waits = false;
 }
 
-static bool
-listens (const struct sim *sim, const struct node *node)
+/* Reload NODE with no other change than that of the arbiter. */
+void
+reload_arbiter (struct sim *sim, struct node *node)
+{
+  struct settings file = node->uses;
+
+  migrate_copy (&file, &node->file);
+  node->file = file;
+  submit (sim, node);
+}
+
+bool
+reload_listens (const struct sim *sim, const struct node *node)
 {
   return node->alive && !node->reload.waits && !node->halted &&
          node->frozen_until <= sim->now;
+}
+
+static void
+visit (struct sim *sim, struct node *node)
+{
+  struct rng *rng = &sim->reloads.rng;
+  bool whole;
+
+  if (sim->violated || !reload_listens (sim, node))
+    return;
+  whole = node_status (sim, node)->copies == 2;
+  /* Most changes need a healthy pair, which a storm of faults seldom leaves. */
+  if (!whole && node_primary (sim, node) &&
+      rng_percent (rng, node_connected (sim, node) ? 80 : 20))
+    sim->schedule.quiet_until = sim->now + sim->deadline;
+  if (!whole && !node_connected (sim, node) && rng_percent (rng, 80))
+    return;
+  if (sim->reloads.migrates && sim->schedule.created &&
+      rng_percent (rng, whole || migrate_unfinished (sim) ? 70 : 10))
+    migrate_edit (sim, node);
+  else
+    edit (sim, &node->file, whole);
+  if (rng_percent (rng, 15))
+    sim_at (sim,
+            sim->now +
+                rng_below (rng, 2 * (sim->disk_delay + sim->network.delay_max)),
+            K_STRIKE, NULL, (uint64_t)node->index, node->life);
+  submit (sim, node);
 }
 
 /* Now and then. */
 void
 reload_turn (struct sim *sim)
 {
-  struct rng *rng = &sim->reloads.rng;
-  struct node *node = &sim->nodes[rng_below (rng, NODES)];
-  bool whole;
+  struct node *node = &sim->nodes[rng_below (&sim->reloads.rng, NODES)];
 
-  if (!sim->reloads.wanted || sim->violated || !listens (sim, node))
+  if (!sim->reloads.wanted)
     return;
-  whole = node_status (sim, node)->copies == 2;
-  /* Most changes need a healthy pair, which a storm of faults seldom leaves. */
-  if (!whole && node_primary (sim, node) && node_connected (sim, node) &&
-      rng_percent (rng, 50))
-    sim->schedule.quiet_until = sim->now + sim->deadline;
-  edit (sim, &node->file, whole);
-  if (rng_percent (rng, 15))
-    sim_at (sim, sim->now + rng_below (rng, 2 * sim->disk_delay), K_STRIKE,
-            NULL, (uint64_t)node->index, node->life);
-  submit (sim, node);
+  visit (sim, node);
+  if (rng_percent (&sim->reloads.rng, 70))
+    visit (sim, node_other (sim, node));
 }
 
 /* ---- The node ---- */
@@ -160,6 +197,8 @@ reload_turn (struct sim *sim)
 void
 reload_applies (struct sim *sim, struct node *node)
 {
+  struct settings next = node->reload.asked;
+
   if (!node->reload.waits || node->reload.applied)
     sim_violate (sim, "C1: %s applies a reload that nobody waits for",
                  node->name);
@@ -172,7 +211,26 @@ reload_applies (struct sim *sim, struct node *node)
               node->reload.asked.core.spool_lag == 0
           ? sim->now
           : 0;
-  use (sim, node, &node->reload.asked);
+  node->reload.staged = next;
+  node->reload.has_staged = true;
+  migrate_copy (&next, &node->uses);
+  use (sim, node, &next);
+}
+
+/* TL_DO_ARBITRATE. */
+void
+reload_arbitrates (struct sim *sim, struct node *node)
+{
+  const struct settings *staged = &node->reload.staged;
+
+  if (!node->reload.has_staged)
+    return;
+  node->reload.has_staged = false;
+  if (staged->core.arbiter != node->uses.core.arbiter)
+    sim_count (sim, T_ARBITERS_ADDED);
+  else if (staged->place != node->uses.place)
+    sim_count (sim, T_ARBITERS_REPLACED);
+  migrate_copy (&node->uses, staged);
 }
 
 void
@@ -192,6 +250,10 @@ reload_replied (struct sim *sim, struct node *node, int status)
     sim_violate (sim, "C1: %s has taken spool-lag=0, and its spool is behind",
                  node->name);
   /* Most operators take back what the node did not take. */
-  if (!applied && rng_percent (&sim->reloads.rng, 80))
-    node->file = node->uses;
+  if (applied || sim->schedule.stage != HEAL_NO ||
+      rng_percent (&sim->reloads.rng, 20))
+    return;
+  node->file = node->uses;
+  if (node->reload.has_staged)
+    migrate_copy (&node->file, &node->reload.staged);
 }

@@ -107,7 +107,7 @@ change_hello (struct sim *sim, struct node *to, struct strange *given)
     hello.size += TL_BLOCK;
     break;
   case 6:
-    hello.arbiter = !hello.arbiter;
+    hello.arbiter = !to->uses.core.arbiter;
     break;
   case 7:
     hello.uuid.bytes[0] ^= 1;
@@ -424,6 +424,7 @@ stranger_change (struct sim *sim, struct node *to, struct strange *given)
   case TL_VIEW:
   case TL_VIEW_ACK:
   case TL_HANDOVER:
+  case TL_MIGRATE:
     change_view (sim, to, given);
     break;
   case TL_BITMAP:

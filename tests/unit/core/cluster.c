@@ -155,6 +155,10 @@ execute (struct cluster *c, unsigned i)
         n->spool.moment.id = n->cut.moment.id = 0;
       }
       break;
+    case TL_DO_ARBITRATE:
+      if (n->reloads > 0)
+        n->second = n->wants_second;
+      break;
     case TL_DO_REPLY:
       ck_assert_uint_lt (n->n_replies, REPLIES);
       n->replies[n->n_replies].status = a->status;
@@ -265,6 +269,7 @@ carry_ask (struct cluster *c, unsigned i)
 {
   struct node *n = &c->nodes[i];
   struct tl_event event = {.type = TL_EV_ANSWER};
+  struct tl_view *record = n->second ? &c->second_view : &c->arbiter_view;
   bool match;
 
   if (!n->ask_wanted || c->arbiter_hold)
@@ -273,15 +278,15 @@ carry_ask (struct cluster *c, unsigned i)
   event.answer.result = TL_ANSWER_UNKNOWN;
   event.answer.reason = "it is down";
   if (c->arbiter_up) {
-    match = n->ask.create ? c->arbiter_view.number == 0
-                          : tl_view_equal (&n->ask.before, &c->arbiter_view);
-    event.answer.known = c->arbiter_view.number != 0;
+    match = n->ask.create ? record->number == 0
+                          : tl_view_equal (&n->ask.before, record);
+    event.answer.known = record->number != 0;
     event.answer.uuid = c->arbiter_uuid;
-    event.answer.view = c->arbiter_view;
+    event.answer.view = *record;
     event.answer.result = match ? TL_ANSWER_DONE : TL_ANSWER_LOST;
     if (match) {
       c->arbiter_uuid = n->ask.uuid;
-      c->arbiter_view = n->ask.after;
+      *record = n->ask.after;
     }
     if (c->arbiter_mute)
       event.answer.result = TL_ANSWER_UNKNOWN;

@@ -50,8 +50,9 @@ struct node {
   uint64_t wake;
   bool store_wanted, ask_wanted, dial_wanted, spool_wanted;
   struct tl_action ask;
-  struct tl_change change; /* of the next reload */
-  unsigned reloads;        /* that were applied */
+  bool second, wants_second; /* it asks the second arbiter; after a reload */
+  struct tl_change change;   /* of the next reload */
+  unsigned reloads;          /* that were applied */
   struct {
     int status;
     char text[256];
@@ -82,7 +83,7 @@ struct cluster {
   bool arbiter_mute; /* it swaps, and its answer is lost */
   bool arbiter_hold; /* what it is asked stays on the way */
   struct tl_uuid arbiter_uuid;
-  struct tl_view arbiter_view;
+  struct tl_view arbiter_view, second_view;
   uint32_t conn;        /* of both, 0: none */
   struct pipe pipes[2]; /* by sender */
 };

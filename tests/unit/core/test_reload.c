@@ -5,7 +5,8 @@
 static struct tl_change *
 edit (unsigned i)
 {
-  c.nodes[i].change = (struct tl_change){.policy = c.policy,
+  c.nodes[i].change = (struct tl_change){.arbiter = c.arbiter,
+                                         .policy = c.policy,
                                          .deadline = DEADLINE,
                                          .resync_rate = c.extra.resync_rate,
                                          .spool = c.extra.spool,

@@ -149,6 +149,9 @@ carry_out (const struct tl_action *action, const struct tl_event *event)
   case TL_DO_RELOAD:
     ck_abort_msg ("nobody has asked for a reload");
     break;
+  case TL_DO_ARBITRATE:
+    ck_assert (action->other); /* the peer has changed its arbiter */
+    break;
   case TL_DO_REPLY:
     ck_assert (action->token < 64 && life.commands >> action->token & 1);
     life.commands &= ~(UINT64_C (1) << action->token);
