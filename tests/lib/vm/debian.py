@@ -91,9 +91,21 @@ class Machine(machines.Machine):
         return super().run(f'export PATH={PATH}; {command}', *arguments,
                            **keywords)
 
+    def answers(self):
+        """The agent listens before the interface has its address, and QEMU
+        resets a connection that has waited too long for that."""
+        try:
+            self.run('true')
+        except pair.Failure:
+            self.must_run()
+            return False
+        return True
+
     def wait_up(self):
         """Until all units of its start have done their work."""
         self.wait_ready()
+        pair.wait_for(self.answers, f'machine {self.name} answers',
+                      machines.SLOW, 0.1)
         self.run('systemctl is-system-running --wait', may_fail=True)
 
     def start(self):
