@@ -42,7 +42,7 @@ def test_run():
     equal(result.returncode, 0, f'exit status: {result.stderr}')
     rows = re.findall(r'^(?:twinlog, NBD|NVMe/TCP mirror) +(\d+) .*',
                       result.stdout, re.M)
-    equal(len(rows), 4, f'rows of {result.stdout}')
+    equal(len(rows), 6, f'rows of {result.stdout}')
     check(all(int(took) > 200 for took in rows[:2]),
           f'a commit took less than the round trip: {result.stdout}')
     with open(page) as file:
