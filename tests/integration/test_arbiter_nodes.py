@@ -1,5 +1,5 @@
-"""Real nodes with arbiter-disks=: a failover, and the procedures of the manual
-that give an existing volume this arbiter.
+"""Real nodes with arbiter-disks=: a failover, and restarts that give an
+existing volume this arbiter.
 """
 
 import os

@@ -1,9 +1,11 @@
 """twinlog reload adds, replaces and removes the arbiter of a pair under load.
 """
 
+import os
 import shutil
 
 from lib import confine, pair
+from lib.arbiter_disks import SEED, Disks, blank, one_line
 from lib.busy import Busy
 from lib.pair import contains, equal
 from lib.rounds import check_history, work_until
@@ -94,5 +96,41 @@ def test_removed():
     check_history(b, busy.history)
 
 
+def test_disks():
+    """From the file arbiter to three disks, and one of these is replaced."""
+    busy, disks = begin(), Disks().init()
+    confine.give(disks.directory)
+    for node in busy.both.nodes:
+        contains(busy.reload(node, arbiter=None, arbiter_disks=disks.list()),
+                 ['arbiter-disks='], 'reload')
+    settle(busy, arbiter_answers=True)
+    os.unlink(disks.paths[0])
+    disks.paths[0] = blank(disks.path('new'))
+    confine.give(disks.directory)
+    added = disks.run('a', 'add', disks.paths[0])
+    equal(added.returncode, pair.DONE, added.stderr)
+    for node in busy.both.nodes:
+        busy.reload(node, arbiter_disks=disks.list())
+    settle(busy, arbiter_answers=True)
+    disks.settle()
+    blank(disks.paths[1])  # the new disk is needed
+    busy.end()
+
+
+def test_seed_knows_of_a_reload():
+    busy = begin()
+    a = busy.both.a
+    path = a.parameters['config']
+    busy.lines[a].update(a.parameters, config=None)
+    busy.edit(a)
+    os.unlink(f'{busy.both.arbiter_directory}/slog0.record')
+    seed = [SEED, '--config', path, 'slog0']
+    one_line(pair.run(seed), pair.REFUSED, 'has changed since the node read')
+    a.twinlog('reload', expect=pair.DONE)
+    contains(pair.run(seed).stdout, ['now has view'], 'seed')
+    busy.end()
+
+
 if __name__ == '__main__':
-    pair.main(test_replaced, test_half_replaced, test_added, test_removed)
+    pair.main(test_replaced, test_half_replaced, test_added, test_removed,
+              test_disks, test_seed_knows_of_a_reload)
