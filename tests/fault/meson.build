@@ -84,6 +84,25 @@ test('watching', python,
   suite: ['fault', 'long'],
   timeout: 960)
 
+# etcd as the arbiter; the short test is integration/test_etcd.py.
+foreach name, functions : {
+  'conformance': ['test_follower_killed', 'test_leader_killed',
+    'test_leader_frozen', 'test_all_killed'],
+  'refusals': ['test_minority', 'test_refusals', 'test_system_authorities',
+    'test_two_clusters'],
+  'restored': ['test_restored', 'test_restored_with_its_id', 'test_wiped'],
+  'power_cuts': ['test_power_cuts'],
+  'many': ['test_many'],
+}
+  test('etcd-' + name, python,
+    args: [files('test_etcd_faults.py'), functions],
+    env: test_environment,
+    depends: fault_depends,
+    suite: ['fault', 'long'],
+    is_parallel: name != 'many',
+    timeout: 3600)
+endforeach
+
 # The verdict on a takeover; and each kind of finding, which takes a minute.
 foreach name, functions : {
   'readiness': ['test_life', 'test_parameters', 'test_strange_reports',

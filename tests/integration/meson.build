@@ -17,6 +17,7 @@ integration_tests = {
   'cpu_latency': 60,
   'dump': 30,
   'equal': 120,
+  'etcd': 120,
   'failed_export': 90,
   'failover': 600,
   'files': 60,
@@ -83,6 +84,7 @@ integration_depends += executable('twinlog-serve-clients', 'serve_clients.c',
   objects: twinlog_serve.extract_objects(serve_sources),
   include_directories: include_directories('../../client'),
   dependencies: [parameters_dep, netlink])
+integration_depends += twinlog_arbiter_etcd
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()
   integration_depends += executable('twinlog-filter', 'filter.c',

@@ -122,6 +122,7 @@ def test_installed():
         debian.run(f'/usr/lib/ocf/resource.d/twinlog/{agent}', 'meta-data')
     pair.check(debian.has('/usr/share/cockpit/twinlog/manifest.json'),
                'the package lacks the Cockpit page')
+    debian.run('twinlog-arbiter-etcd', '--version')
     both = machine.Pair(debian).create()
     upgraded(debian, both, package)
     mirrors(both)

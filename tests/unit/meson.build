@@ -25,4 +25,4 @@ foreach name, program : unit_programs
 endforeach
 # The test of the completion asks these for their commands.
 alias_target('unit-tests', unit_targets, twinlog_arbiter_disk,
-  twinlog_arbiter_seed)
+  twinlog_arbiter_etcd, twinlog_arbiter_seed)

@@ -54,6 +54,7 @@ site_tests = {
   'plug_series_1': ['plug', 'series'],
   'plug_series_2': ['plug', 'series'],
   'plug_judge': ['plug', 'judge'],
+  'plug_etcd': ['plug', 'etcd'],
 }
 foreach script, functions : {
   'failures': ['alone', 'arbiter', 'disks', 'fenced', 'links'],

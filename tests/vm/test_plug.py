@@ -2,17 +2,20 @@
 other machine takes over, the client loses no acknowledged write and no lock and
 gets no error, and the first machine rejoins when it has power again.
 
-TWINLOG_POWER_CUTS: how many, alternating (1 in test_plug, 5 in test_series).
+TWINLOG_POWER_CUTS: how many, alternating (5 in test_series, otherwise 1).
 """
 
 import os
 import random
 import time
 
-from lib import pair
+from lib import etcd, pair
 from lib.pair import check, equal, wait_for
 from lib.vm import nfs, storage, takeover
 from lib.vm.machines import SLOW
+from lib.vm.site import Site
+
+ETCD = '192.0.2.9'  # in the lab's namespace, on the clients' network
 
 
 def is_ready(service):
@@ -28,8 +31,7 @@ def is_ready(service):
           ' over', 'the last line of twinlog check')
 
 
-def cut(default):
-    service = takeover.new_service()
+def cut(service, default):
     seed = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
     print(f'seed {seed}', flush=True)
     moments = random.Random(seed)
@@ -44,11 +46,31 @@ def cut(default):
 
 
 def test_plug():
-    cut(1)
+    cut(takeover.new_service(), 1)
 
 
 def test_series():
-    cut(5)
+    cut(takeover.new_service(), 5)
+
+
+def test_etcd():
+    """The arbiter is etcd, with the files and lines of its manual page."""
+    site = takeover.install(Site())
+    site.space.run('ip', 'address', 'add', f'{ETCD}/24', 'dev', 'clients')
+    cluster = etcd.Cluster(cost=10, host=ETCD, inside=site.space.inside)
+    (cluster.client / 'config').write_text(cluster.settings())
+    for machine in site.nodes:
+        for name in etcd.FILES:
+            machine.run(f'cat >/root/{name}',
+                        data=(cluster.client / name).read_bytes())
+        said = machine.text('set -e; cd /root\n'
+                            + etcd.example('Install the files'))
+        check(said.endswith('record: none'), said)
+    lines = etcd.example('Configure the volume')
+    takeover.set_up(site, arbiter_disks=None,
+                    **dict(line.split(' = ') for line in lines.splitlines()))
+    cluster.leader().kill()
+    cut(takeover.Service(site), 1)
 
 
 def test_judge():
@@ -83,4 +105,4 @@ def test_judge():
 
 
 if __name__ == '__main__':
-    pair.main(test_plug, test_series, test_judge)
+    pair.main(test_plug, test_series, test_etcd, test_judge)

@@ -71,7 +71,8 @@ def create_pool(machine, name='tank', luns=LUNS):
 
 def create_volume(machine, volume=VOLUME):
     """With MACHINE as its primary, until it is a block device there."""
-    machine.run(f'twinlog-arbiter-disk init {volume}')
+    machine.run(f'! grep -q ^arbiter-disks /etc/twinlog/{volume}.conf ||'
+                f' twinlog-arbiter-disk init {volume}')
     each(machine.lab.nodes, lambda node: node.run(
         f'systemctl enable --now twinlog@{volume} twinlog-pools@{volume}'))
     machine.run(f'twinlog wait {volume} --for Connected --timeout {SLOW // 2}'

@@ -7,5 +7,6 @@ test('scripts-arbiter-file-full', with_tmpfs,
 test('scripts-completion', find_program('test-completion.sh'),
   args: [meson.project_source_root() / 'scripts/completion/twinlog',
     twinlog.full_path()],
-  depends: [twinlog, twinlog_arbiter_disk, twinlog_arbiter_seed],
+  depends: [twinlog, twinlog_arbiter_disk, twinlog_arbiter_etcd,
+    twinlog_arbiter_seed],
   suite: 'unit')

@@ -53,5 +53,9 @@ _twinlog_words() { echo "$1"; }
 offers 'VOLUME' init ''
 offers 'VOLUME DEV' add ''
 
+program=twinlog-arbiter-etcd
+offers 'status read cas' ''
+offers 'VOLUME' status ''
+
 program=twinlog-arbiter-seed
 offers 'VOLUME' --force ''

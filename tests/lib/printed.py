@@ -1,0 +1,17 @@
+"""The examples of the manual, for tests that follow it."""
+
+import os
+import re
+import textwrap
+
+from lib import pair
+
+
+def examples(page, heading):
+    """The verbatim paragraphs between HEADING of PAGE and the next heading."""
+    with open(os.path.join(pair.SOURCE, f'man/{page}.pod')) as file:
+        found = re.search(rf'^=head\d {re.escape(heading)}\n(.*?)^=head',
+                          file.read(), re.M | re.S)
+    pair.check(found, f'{page} has no heading {heading!r}')
+    return [textwrap.dedent(paragraph) + '\n'
+            for paragraph in found[1].split('\n\n') if paragraph[:1] == ' ']
