@@ -32,6 +32,7 @@ STATUS = {
     'write-waits-us': dict, 'transport': str, 'tls': dict, 'strangers': dict,
     'arbiter-timeout-seconds': (int, float), 'takeover': str,
     'arbiter-answers': (bool, type(None)), 'arbiter-reason': str,
+    'arbiter-reloaded-ns': (int, type(None)),
     'ublk': str, 'peer-stopped': bool, 'handed-over': bool,
     'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,
     'machine': (dict, type(None)), 'peer-machine': (dict, type(None)),
