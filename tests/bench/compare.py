@@ -8,6 +8,7 @@ import subprocess
 import sys
 import time
 
+import page
 import peers
 import secured
 import shaped
@@ -17,6 +18,7 @@ from lib import pair
 
 KIB = 1 << 10
 PARTS = {'peers': None, 'spools': spools, 'tls': secured}
+ONLY = {**PARTS, 'page': page}  # it needs root and a browser
 # Through qemu-img: (size, depth)
 POINTS = ((4 * KIB, 1), (4 * KIB, 16), (128 * KIB, 4))
 # Measured on more than one connection, too.
@@ -208,7 +210,7 @@ def main():
     parser.add_argument('--full', action='store_true')
     parser.add_argument('--pairs', type=int, default=5)
     parser.add_argument('--seconds', type=float, default=0.4)
-    parser.add_argument('--only', choices=PARTS)
+    parser.add_argument('--only', choices=ONLY)
     parser.add_argument('--tgt')
     parser.add_argument('--pod')
     arguments = parser.parse_args()
@@ -230,10 +232,10 @@ def main():
             print(f'{machine}\nLoad average {os.getloadavg()[0]:.1f}',
                   flush=True)
             before = cpu_times()
-            if PARTS[part]:
-                PARTS[part].measure(arguments, figures)
+            if ONLY[part]:
+                ONLY[part].measure(arguments, figures)
                 progress('')
-                PARTS[part].show(figures, report)
+                ONLY[part].show(figures, report)
             else:
                 beside_peers(arguments, figures, report)
             show_stolen(before)
