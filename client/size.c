@@ -83,7 +83,8 @@ size_ratio (const struct size_zfs *zfs, bool *measured)
 {
   double most = strverscmp (zfs->version, "2.2.4") < 0 ? 6.5 : 3, ratio;
 
-  *measured = zfs->blocks >= BLOCKS_ENOUGH && zfs->data > 0;
+  *measured =
+      zfs->scope != SIZE_MIXED && zfs->blocks >= BLOCKS_ENOUGH && zfs->data > 0;
   if (!*measured)
     return most;
   ratio = (double)zfs->allocated / (double)zfs->data;
@@ -198,6 +199,7 @@ struct watched {
   uint64_t room;
   uint64_t most;   /* bytes in use */
   uint64_t fallen; /* blocks that went to the disks of a pool */
+  bool mixed;      /* ... and some of them may be of other pools */
 };
 
 static int
@@ -210,7 +212,7 @@ watch (const char *root, const struct size_wanted *wanted,
   struct size_log log;
   int status;
 
-  size_read_zfs (root, &before);
+  size_read_zfs (root, wanted->pool, &before);
   for (;;) {
     uint64_t used;
 
@@ -221,13 +223,19 @@ watch (const char *root, const struct size_wanted *wanted,
     watched->room = log.room;
     if (watched->most < used)
       watched->most = used < log.room ? used : log.room;
+    /* The sum falls when a dataset is unmounted. */
+    size_read_zfs (root, wanted->pool, &after);
+    if (after.beside_logs > before.beside_logs &&
+        (after.scope == SIZE_POOL) == (before.scope == SIZE_POOL)) {
+      watched->fallen += after.beside_logs - before.beside_logs;
+      watched->mixed |= before.scope == SIZE_MIXED || after.scope == SIZE_MIXED;
+    }
+    before = after;
     now = clock_milliseconds ();
     if (log.room == 0 || now >= end)
       break;
     poll (NULL, 0, end - now < 500 ? (int)(end - now) : 500);
   }
-  size_read_zfs (root, &after);
-  watched->fallen = after.beside_logs - before.beside_logs;
   return TL_DONE;
 }
 
@@ -241,17 +249,42 @@ show_zfs (const struct size_zfs *zfs, double ratio, bool measured, FILE *stream)
     fprintf (stream, "OpenZFS %s", zfs->version);
   else
     fprintf (stream, "ZFS is not loaded here; its defaults");
-  fprintf (
-      stream,
-      ": up to %s of writes wait for the disks\n"
-      "  a log that never fills then: %s\n"
-      "  a written byte takes %.1f bytes of the log (%s)\n",
-      tl_amount (unwritten, one),
-      tl_amount (size_for_room ((uint64_t)((double)unwritten * GROUPS * ratio)),
-                 two),
-      ratio,
-      measured ? "as counted since ZFS was loaded"
-               : "the most that is to be expected");
+  if (zfs->unlimited)
+    fprintf (stream,
+             ": no limit on the writes that wait for the disks\n"
+             "  a log of any size can fill; a newer OpenZFS prevents that\n");
+  else
+    fprintf (stream,
+             ": up to %s of writes wait for the disks\n"
+             "  a log that never fills then: %s\n",
+             tl_amount (unwritten, one),
+             tl_amount (
+                 size_for_room ((uint64_t)((double)unwritten * GROUPS * ratio)),
+                 two));
+  fprintf (stream, "  a written byte takes %.1f bytes of the log (%s)\n", ratio,
+           !measured                 ? "the most that is to be expected"
+           : zfs->scope == SIZE_POOL ? "as counted for the pool's datasets"
+                                     : "as counted since ZFS was loaded");
+}
+
+static void
+show_watched (const struct size_wanted *wanted, const struct watched *watched,
+              FILE *stream)
+{
+  char one[TL_AMOUNT_TEXT], two[TL_AMOUNT_TEXT];
+
+  fprintf (stream,
+           "%s: a log with room for %s\n"
+           "  in use within %g s: at most %s\n"
+           "  blocks that found no room in a log: ",
+           wanted->pool, tl_amount (watched->room, one), wanted->seconds,
+           tl_amount (watched->most, two));
+  if (watched->mixed)
+    fprintf (stream,
+             "unknown\n    this ZFS counts all pools together: %" PRIu64 "\n",
+             watched->fallen);
+  else
+    fprintf (stream, "%" PRIu64 "\n", watched->fallen);
 }
 
 /* Half of the lines would do harm: ZFS writes to the disks with all its might
@@ -271,10 +304,9 @@ show_lines (const struct size_zfs *zfs, uint64_t room, double ratio,
     dirty = UNWRITTEN / 2;
   if (unwritten > 2 * dirty)
     unwritten = 2 * dirty;
-  fprintf (stream,
-           "\noptions zfs zfs_dirty_data_max=%" PRIu64
-           "\noptions zfs zfs_wrlog_data_max=%" PRIu64 "\n",
-           dirty, unwritten);
+  fprintf (stream, "\noptions zfs zfs_dirty_data_max=%" PRIu64 "\n", dirty);
+  if (!zfs->unlimited)
+    fprintf (stream, "options zfs zfs_wrlog_data_max=%" PRIu64 "\n", unwritten);
 }
 
 int
@@ -283,7 +315,7 @@ size_report (const char *root, const struct size_wanted *wanted, FILE *stream)
   uint64_t size = wanted->size ? wanted->size : EXAMPLE;
   uint64_t room = size_room (size);
   struct watched watched = {0};
-  char error[1024], one[TL_AMOUNT_TEXT], two[TL_AMOUNT_TEXT];
+  char error[1024], one[TL_AMOUNT_TEXT];
   struct size_zfs zfs;
   bool measured;
   double ratio;
@@ -294,16 +326,11 @@ size_report (const char *root, const struct size_wanted *wanted, FILE *stream)
     if (status != TL_DONE)
       return command_complain (status, "%s", error);
   }
-  size_read_zfs (root, &zfs);
+  size_read_zfs (root, wanted->pool, &zfs);
   ratio = size_ratio (&zfs, &measured);
   show_zfs (&zfs, ratio, measured, stream);
   if (watched.room)
-    fprintf (stream,
-             "%s: a log with room for %s\n"
-             "  in use within %g s: at most %s\n"
-             "  blocks that found no room in a log: %" PRIu64 "\n",
-             wanted->pool, tl_amount (watched.room, one), wanted->seconds,
-             tl_amount (watched.most, two), watched.fallen);
+    show_watched (wanted, &watched, stream);
   else if (wanted->pool[0])
     fprintf (stream, "%s: no log device\n", wanted->pool);
   if (watched.room && !wanted->size) {

@@ -29,17 +29,27 @@ int size_report (const char *root, const struct size_wanted *wanted,
 
 /* ---- What ZFS says: size_zfs.c ---- */
 
+/* Whose writes the counters count. */
+enum size_scope {
+  SIZE_MACHINE, /* no pool is named, or no other pool is imported */
+  SIZE_POOL,    /* the pool's datasets, since each was mounted */
+  SIZE_MIXED,   /* other pools too: ZFS has no counters by dataset before 2.2 */
+};
+
 struct size_zfs {
-  char version[64];     /* "": not loaded */
-  uint64_t memory;      /* bytes of this machine; 0: not known */
-  uint64_t unwritten;   /* zfs_wrlog_data_max, or 0 */
-  uint64_t blocks;      /* of all logs, since ZFS was loaded */
+  char version[64];   /* "": not loaded */
+  uint64_t memory;    /* bytes of this machine; 0: not known */
+  bool unlimited;     /* the loaded ZFS has no zfs_wrlog_data_max */
+  uint64_t unwritten; /* zfs_wrlog_data_max, or 0 */
+  enum size_scope scope;
+  uint64_t blocks;      /* of the logs */
   uint64_t data;        /* bytes of writes in them */
   uint64_t allocated;   /* bytes that they took; 0: not counted before 2.2 */
   uint64_t beside_logs; /* blocks that went to the disks of a pool */
 };
 
-void size_read_zfs (const char *root, struct size_zfs *zfs);
+/* POOL is "" for the counters of the whole machine. */
+void size_read_zfs (const char *root, const char *pool, struct size_zfs *zfs);
 
 /* What the log devices of a pool have, in bytes. */
 struct size_log {

@@ -6,11 +6,14 @@
 #include "core/exit.h"
 #include "store/limit.h"
 
+#include <dirent.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define ZPOOL_TIME 30000 /* milliseconds for an answer of zpool */
+#define KSTAT "proc/spl/kstat/zfs"
 
 /* ---- Files ---- */
 
@@ -26,15 +29,6 @@ read_line (const char *root, const char *name, char *text, size_t size)
     text[0] = '\0';
   fclose (file);
   text[strcspn (text, "\n")] = '\0';
-}
-
-static uint64_t
-read_number (const char *root, const char *name)
-{
-  char text[64];
-
-  read_line (root, name, text, sizeof text);
-  return strtoull (text, NULL, 10);
 }
 
 /* MemTotal, in kB there. */
@@ -54,9 +48,12 @@ read_memory (const char *root)
   return total;
 }
 
-/* Lines of a name, a type and a value. */
-static void
-read_counters (const char *root, struct size_zfs *zfs)
+/* Add the counters of a file, whose lines have a name, a type and a value.
+ * False if it has none.
+ */
+static bool
+add_counters (const char *directory, const char *file_name,
+              struct size_zfs *zfs)
 {
   const struct {
     const char *name;
@@ -70,11 +67,12 @@ read_counters (const char *root, struct size_zfs *zfs)
       {"zil_itx_metaslab_slog_alloc", &zfs->allocated},
       {"zil_itx_metaslab_normal_alloc", &zfs->allocated},
   };
-  FILE *file = tl_limit_open (root, "proc/spl/kstat/zfs/zil");
-  char line[256];
+  FILE *file = tl_limit_open (directory, file_name);
+  char line[512];
+  bool any = false;
 
   if (!file)
-    return;
+    return false;
   while (fgets (line, sizeof line, file)) {
     char *save = NULL;
     const char *name = strtok_r (line, " \n", &save);
@@ -82,20 +80,71 @@ read_counters (const char *root, struct size_zfs *zfs)
     const char *value = strtok_r (NULL, " \n", &save);
 
     for (size_t i = 0; i < sizeof counters / sizeof counters[0]; i++)
-      if (type && value && strcmp (name, counters[i].name) == 0)
+      if (type && value && strcmp (name, counters[i].name) == 0) {
         *counters[i].sum += strtoull (value, NULL, 10);
+        any = true;
+      }
   }
   fclose (file);
+  return any;
+}
+
+/* Each mounted dataset and each zvol has a file (dataset_kstats_create). */
+static bool
+add_datasets (const char *root, const char *pool, struct size_zfs *zfs)
+{
+  char path[PATH_MAX];
+  bool any = false;
+  DIR *directory;
+
+  snprintf (path, sizeof path, "%s/" KSTAT "/%s", root, pool);
+  directory = opendir (path);
+  if (!directory)
+    return false;
+  for (const struct dirent *entry; (entry = readdir (directory));)
+    if (strncmp (entry->d_name, "objset-", 7) == 0)
+      any |= add_counters (path, entry->d_name, zfs);
+  closedir (directory);
+  return any;
+}
+
+/* Each imported pool has a directory. */
+static bool
+has_other_pools (const char *root, const char *pool)
+{
+  char path[PATH_MAX];
+  bool found = false;
+  DIR *directory;
+
+  snprintf (path, sizeof path, "%s/" KSTAT, root);
+  directory = opendir (path);
+  if (!directory)
+    return false;
+  for (const struct dirent *entry; (entry = readdir (directory));)
+    found |= entry->d_type == DT_DIR && entry->d_name[0] != '.' &&
+             strcmp (entry->d_name, pool) != 0;
+  closedir (directory);
+  return found;
 }
 
 void
-size_read_zfs (const char *root, struct size_zfs *zfs)
+size_read_zfs (const char *root, const char *pool, struct size_zfs *zfs)
 {
+  char limit[64];
+
   *zfs = (struct size_zfs){.memory = read_memory (root)};
   read_line (root, "sys/module/zfs/version", zfs->version, sizeof zfs->version);
-  zfs->unwritten =
-      read_number (root, "sys/module/zfs/parameters/zfs_wrlog_data_max");
-  read_counters (root, zfs);
+  read_line (root, "sys/module/zfs/parameters/zfs_wrlog_data_max", limit,
+             sizeof limit);
+  zfs->unwritten = strtoull (limit, NULL, 10);
+  zfs->unlimited = zfs->version[0] && !limit[0];
+  if (pool[0] && add_datasets (root, pool, zfs)) {
+    zfs->scope = SIZE_POOL;
+    return;
+  }
+  add_counters (root, KSTAT "/zil", zfs);
+  if (pool[0] && has_other_pools (root, pool))
+    zfs->scope = SIZE_MIXED;
 }
 
 /* ---- zpool ---- */

@@ -1,5 +1,6 @@
 """Synchronous load on a log for which ZFS has the settings that `twinlog size`
 says: no write of the log falls back to the pool.  With larger ones some do.
+The writes of another pool are not counted.
 
 TWINLOG_LOG_SECONDS: how long (20).
 """
@@ -87,7 +88,28 @@ def test_recommended():
     start_load(lab.a, SLOW)
     wait_for(lambda: blocks(lab.a)[0] > before[0],
              'a log that is too small for the limits is full', SLOW, 1)
+    wait_for(lambda: re.search(r'no room in a log: [1-9]',
+                               lab.a.text('twinlog size tank')),
+             'twinlog size reports the full log', SLOW / 4, 1)
+
+
+def test_other_pool():
+    """A pool without a log takes synchronous writes while tank is idle."""
+    machine = storage.lone_node(Lab())
+    storage.attach(machine)
+    storage.create_pool(machine)
+    machine.run('truncate -s 128M /tmp/other &&'
+                ' zpool create -o cachefile=none other /tmp/other')
+    machine.spawn(f'{FIO.replace(storage.DATA, "/other")} --time_based'
+                  f' --runtime={SLOW}', '/var/log/load')
+    wait_for(lambda: blocks(machine)[0] > 9, 'the other pool writes', SLOW, 1)
+    before = blocks(machine)[0]
+    said = machine.text('twinlog size tank')
+    print(said, flush=True)
+    check(blocks(machine)[0] > before, 'the other pool has written meanwhile')
+    count = 0 if storage.zfs_version(machine) >= (2, 2) else 'unknown'
+    check(f' blocks that found no room in a log: {count}\n' in said, said)
 
 
 if __name__ == '__main__':
-    pair.main(test_recommended)
+    pair.main(test_recommended, test_other_pool)

@@ -8,7 +8,9 @@
 #include "unit.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define GIB (UINT64_C (1) << 30)
 
@@ -245,6 +247,119 @@ START_TEST (test_pool)
 }
 END_TEST
 
+/* The file NAME of a dataset, or of the machine, counts so many blocks of 4 KiB
+ * that went to the pool's disks, before and after zpool runs.  A byte of tank
+ * takes two bytes of the log, and any other byte five.
+ */
+static void
+count_blocks (const char *name, unsigned before, unsigned after)
+{
+  char path[256], text[512];
+
+  for (int later = 0; later <= 1; later++) {
+    uint64_t blocks = later ? after : before;
+
+    snprintf (path, sizeof path, "%s/zfs/%s",
+              later ? "later" : "proc/spl/kstat", name);
+    snprintf (text, sizeof text,
+              "zil_itx_copied_bytes 4 %" PRIu64 "\n"
+              "zil_itx_metaslab_normal_count 4 %" PRIu64 "\n"
+              "zil_itx_metaslab_normal_alloc 4 %" PRIu64 "\n",
+              blocks * 4096, blocks, blocks * (name[0] == 't' ? 8192 : 20480));
+    unit_file (path, text);
+  }
+}
+
+static void
+import_pool (const char *name)
+{
+  char path[256];
+
+  snprintf (path, sizeof path, "proc/spl/kstat/zfs/%s", name);
+  ck_assert_int_eq (mkdir (unit_path (path), 0777), 0);
+  snprintf (path, sizeof path, "later/zfs/%s", name);
+  ck_assert_int_eq (mkdir (unit_path (path), 0777), 0);
+}
+
+/* What `twinlog size tank` says, while the counters change. */
+static const char *
+watch_tank (void)
+{
+  const struct size_wanted wanted = {.pool = "tank"};
+  static char text[8192];
+
+  snprintf (text, sizeof text,
+            "#!/bin/sh\n/bin/cp -r '%s/later/zfs' '%s/proc/spl/kstat'\n"
+            "printf 'logs -\\n\\tlog\\t9000000000\\t0\\t8053063680\\n'\n",
+            unit_scratch, unit_scratch);
+  make_zpool ("", 0);
+  unit_file ("bin/zpool", text);
+  ck_assert_int_eq (report (unit_scratch, &wanted, text, sizeof text), TL_DONE);
+  return text;
+}
+
+static void
+assert_has (const char *text, const char *part)
+{
+  ck_assert_msg (strstr (text, part), "\"%s\" is not in: %s", part, text);
+}
+
+START_TEST (test_other_pools)
+{
+  const char *text;
+
+  make_tree ();
+  ck_assert_int_eq (mkdir (unit_path ("later"), 0777), 0);
+  ck_assert_int_eq (mkdir (unit_path ("later/zfs"), 0777), 0);
+
+  /* OpenZFS 2.1 counts only for the machine. */
+  import_pool ("tank");
+  unit_file ("proc/spl/kstat/zfs/tank/objset-0x36", "writes 4 9\n");
+  count_blocks ("zil", 20000, 20007);
+  text = watch_tank ();
+  assert_has (text, "takes 5.0 bytes of the log (as counted since");
+  assert_has (text, "no room in a log: 7\n");
+
+  import_pool ("rpool");
+  count_blocks ("zil", 20000, 20007);
+  text = watch_tank ();
+  assert_has (text, "takes 6.5 bytes of the log (the most");
+  assert_has (text, "no room in a log: unknown\n"
+                    "    this ZFS counts all pools together: 7\n");
+  assert_has (watch_tank (), "no room in a log: 0\n");
+
+  /* Later versions count for each dataset too. */
+  count_blocks ("zil", 90000, 90700);
+  count_blocks ("rpool/objset-0x36", 70000, 70697);
+  count_blocks ("tank/objset-0x36", 10000, 10001);
+  count_blocks ("tank/objset-0x105", 10000, 10002);
+  text = watch_tank ();
+  assert_has (text, "takes 2.0 bytes of the log (as counted for the pool's");
+  assert_has (text, "no room in a log: 3\n");
+
+  /* A dataset is unmounted and mounted again. */
+  count_blocks ("tank/objset-0x105", 10000, 0);
+  assert_has (watch_tank (), "no room in a log: 0\n");
+}
+END_TEST
+
+START_TEST (test_old_zfs)
+{
+  const struct size_wanted wanted = {.size = 8 * GIB};
+  char text[4096] = "";
+
+  make_tree ();
+  unit_file ("sys/module/zfs/version", "2.0.3-9\n");
+  ck_assert_int_eq (
+      unlink (unit_path ("sys/module/zfs/parameters/zfs_wrlog_data_max")), 0);
+  ck_assert_int_eq (report (unit_scratch, &wanted, text, sizeof text), TL_DONE);
+  assert_has (text, "a log of any size can fill");
+  assert_has (text, "\noptions zfs zfs_dirty_data_max=1717567488\n");
+  ck_assert_ptr_null (strstr (text, "wrlog"));
+  ck_assert_ptr_null (strstr (text, "never fills"));
+}
+END_TEST
+
 START_TEST (test_no_zfs)
 {
   const struct size_wanted wanted = {.size = 8 * GIB};
@@ -274,7 +389,7 @@ START_TEST (test_zpool_fails)
   char error[1024];
 
   make_tree ();
-  size_read_zfs (unit_scratch, &zfs);
+  size_read_zfs (unit_scratch, "", &zfs);
   ck_assert_uint_eq (zfs.memory, 16 * GIB);
   make_zpool ("cannot open: no such pool\\n", 1);
   ck_assert_int_eq (size_read_log ("tank", &log, error, sizeof error),
@@ -288,4 +403,4 @@ START_TEST (test_zpool_fails)
 END_TEST
 
 UNIT_MAIN ("size", test_room, test_ratio, test_words, test_seconds, test_no_zfs,
-           test_pool, test_zpool_fails)
+           test_pool, test_other_pools, test_old_zfs, test_zpool_fails)
