@@ -55,6 +55,7 @@ site_tests = {
   'plug_series_2': ['plug', 'series'],
   'plug_judge': ['plug', 'judge'],
   'plug_etcd': ['plug', 'etcd'],
+  'grow': ['grow', 'grow'],
 }
 foreach script, functions : {
   'failures': ['alone', 'arbiter', 'disks', 'fenced', 'links'],
