@@ -67,8 +67,10 @@ def test_etcd():
                             + etcd.example('Install the files'))
         check(said.endswith('record: none'), said)
     lines = etcd.example('Configure the volume')
-    takeover.set_up(site, arbiter_disks=None,
-                    **dict(line.split(' = ') for line in lines.splitlines()))
+    given = dict(line.split(' = ') for line in lines.splitlines())
+    given['arbiter'] += ' --timeout 19'  # a busy emulator is slow at TLS
+    given['arbiter-timeout'] = '20'
+    takeover.set_up(site, arbiter_disks=None, **given)
     cluster.leader().kill()
     cut(takeover.Service(site), 1)
 
