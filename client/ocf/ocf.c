@@ -21,7 +21,7 @@
 #define REASON_SIZE 127 /* bytes of an exit reason that Pacemaker keeps */
 #define MORE "; see the log"
 
-static int64_t end;
+static int64_t timeout, end;
 
 const char *
 ocf_parameter (const char *name)
@@ -57,6 +57,12 @@ ocf_time_left (void)
   int64_t left = end - clock_milliseconds ();
 
   return left > 1 ? left : 1;
+}
+
+int64_t
+ocf_time_to_finish (void)
+{
+  return timeout / 4;
 }
 
 bool
@@ -143,7 +149,6 @@ ocf_main (int argc, char **argv, const char *meta_data,
 {
   const char *word = argc == 2 ? argv[1] : "";
   const char *volume = ocf_parameter ("volume");
-  int64_t timeout = milliseconds ("CRM_meta_timeout") ?: DEFAULT_TIMEOUT;
   const struct ocf_action *action = actions;
 
   if (strcmp (word, "meta-data") == 0) {
@@ -167,6 +172,7 @@ ocf_main (int argc, char **argv, const char *meta_data,
   signal (SIGCHLD, SIG_DFL);
   signal (SIGPIPE, SIG_IGN);
   openlog ("twinlog-ocf", LOG_PID, LOG_DAEMON);
+  timeout = milliseconds ("CRM_meta_timeout") ?: DEFAULT_TIMEOUT;
   /* The last third is for the score and the answer. */
   end = clock_milliseconds () + timeout * 2 / 3;
   return action->run (volume);

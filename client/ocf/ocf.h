@@ -43,6 +43,9 @@ bool ocf_is_probe (void);
 /* Milliseconds until the action must be winding up, at least 1. */
 int64_t ocf_time_left (void);
 
+/* Milliseconds that a last step may take even then. */
+int64_t ocf_time_to_finish (void);
+
 /* Pause briefly before another try.  False: no time is left for one. */
 bool ocf_retry (void);
 

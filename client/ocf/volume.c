@@ -13,9 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Milliseconds. */
-#define SCORE_LIMIT 5000
-#define SETTLE 3000 /* a refusal that lasts this long is final */
+#define SETTLE 3000 /* milliseconds after which a refusal is final */
 
 static const char meta_data[] =
     "<?xml version='1.0'?>\n"
@@ -83,7 +81,7 @@ finish (struct resource *r, int status)
   if (!resource_save (r))
     status = ocf_exit (OCF_ERR_GENERIC, "%s", r->trouble);
   if (ocf_run ((const char *[]){"crm_attribute", "--promotion", change, NULL},
-               SCORE_LIMIT, said) != 0 &&
+               ocf_time_to_finish (), said) != 0 &&
       r->started)
     ocf_log ("cannot set the promotion score: %s", said);
   resource_close (r);
