@@ -182,8 +182,8 @@ def test_fence_fails():
 
 
 def crash_both(cluster):
-    """Under load; each machine starts again."""
-    for machine in cluster.under_load():
+    """At one instant; each machine starts again."""
+    for machine in cluster.nodes:
         machine.pause()
     for machine in cluster.nodes:
         machine.power_cut()
@@ -201,7 +201,6 @@ def test_cold_start():
     # The client rests, so that the spools have everything.
     cluster.wait(lambda: all(machine.get('spool')['seconds-behind'] == 0
                              for machine in cluster.nodes), 'spools in sync')
-    cluster.under_load = lambda: cluster.nodes
     crash_both(cluster)
     later, = cluster.wait(lambda: [machine for machine in cluster.nodes
                                    if machine.get('may-promote-restored')][:1],
@@ -219,6 +218,7 @@ def test_cold_start():
 
 def test_lossless():
     cluster = Cluster(spool_lag=0, on_spool_failure='error').set_up()
+    cluster.under_load()
     crash_both(cluster)
     cluster.settle()
     cluster.fenced()
