@@ -97,11 +97,14 @@ static void
 reread_partitions (void)
 {
   int64_t half = ocf_time_left () / 2;
+  int64_t limit = half < SCAN_LIMIT ? half : SCAN_LIMIT;
   struct scan scan = {0};
+  char said[OCF_LINE];
 
-  scan_disks ("/dev/disk/by-id", true, half < SCAN_LIMIT ? half : SCAN_LIMIT,
-              &scan);
+  scan_disks ("/dev/disk/by-id", true, limit, &scan);
   scan_clear (&scan);
+  /* The import finds the partitions only by their links. */
+  ocf_run ((const char *[]){"udevadm", "settle", NULL}, limit / 2 + 1, said);
 }
 
 static int
