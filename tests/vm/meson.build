@@ -47,6 +47,13 @@ foreach name, seconds : vm_tests
     timeout: seconds)
 endforeach
 
+test('vm-agent_partitions', python,
+  args: [files('test_device_agent.py'), 'test_partitions'],
+  env: test_environment,
+  depends: vm_depends + ocf_agents,
+  suite: ['vm', 'long'],
+  timeout: 1800)
+
 # Automatic takeover under an NFS client. Each function of these scripts is a
 # test of its own, so that an interrupted run has little to repeat.
 site_tests = {
@@ -87,6 +94,7 @@ foreach name, what : {
   'history': ['ublk', 'history', no_zfs],
   'kills': ['ublk', 'kills', no_zfs],
   'confined': ['confined', 'unit', []],
+  'agent': ['device_agent', 'actions', no_zfs],
   'plug': ['plug', 'plug', []],
   'power_cut': ['power_cut', 'power_cut', []],
   'replay': ['power_cut', 'power_cut', 'TWINLOG_DEVICES=ublkb0 nbd0'],
@@ -96,7 +104,7 @@ foreach name, what : {
     args: ['TWINLOG_LINUX=6.12', what[2], python.full_path(),
       files('test_@0@.py'.format(what[0])), 'test_' + what[1]],
     env: test_environment,
-    depends: vm_depends + [direct],
+    depends: vm_depends + [direct] + ocf_agents,
     suite: name == 'device' ? ['vm'] : ['vm', 'long'],
     is_parallel: name != 'plug',
     timeout: 3600)
