@@ -199,16 +199,15 @@ migrate_heal (struct sim *sim)
   other = node_other (sim, lead);
   migrate_copy (&lead->file, &lead->uses);
   migrate_copy (&other->file, &lead->uses);
-  if (lead->reload.has_staged) {
+  if (lead->reload.has_staged)
     reload_arbiter (sim, lead);
-  } else if (differs (&other->uses, &lead->uses) &&
-             tries % (4 * PATIENCE) == 0) {
+  if (differs (&other->uses, &lead->uses) && tries % (4 * PATIENCE) == 0) {
     sim_count (sim, T_MIGRATION_RESTARTS);
     schedule_crash (sim, other, "is restarted for its arbiter", false);
     heal_allow (sim);
   } else if (other->reload.has_staged || differs (&other->uses, &lead->uses)) {
     reload_arbiter (sim, other);
-  } else {
-    seed (sim, lead);
   }
+  if (!differs (&other->uses, &lead->uses))
+    seed (sim, lead);
 }
