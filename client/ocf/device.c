@@ -142,7 +142,7 @@ stop (const char *volume)
   return OCF_SUCCESS;
 }
 
-/* C1.  Pacemaker cancels the volume's monitor when a move begins, and the pool
+/* M1.  Pacemaker cancels the volume's monitor when a move begins, and the pool
  * may still need its log for the export.  Both monitors can run at once, so
  * this one leaves the resource's file alone.
  */

@@ -1,6 +1,6 @@
 #include "pacemaker.h"
 
-/* ---- C2: the proof that the peer's process has exited ---- */
+/* ---- M2: the proof that the peer's process has exited ---- */
 
 static bool
 is_marked (const struct tl_managed *m)
@@ -71,7 +71,7 @@ tl_managed_monitor (const struct tl_managed *m)
   if (tl_managed_is_promoted (m))
     return awaits_peer (&m->node) ? without_peer (m, TL_MANAGED_DEGRADE)
                                   : TL_MANAGED_NOTHING;
-  /* C5.  Until there are two copies the resync needs a primary. */
+  /* M5.  Until there are two copies the resync needs a primary. */
   return m->node.role == TL_PRIMARY && m->node.copies == 2 ? TL_MANAGED_DEMOTE
                                                            : TL_MANAGED_NOTHING;
 }
@@ -83,7 +83,7 @@ may_restore (const struct tl_managed *m)
          m->node.may_promote_restored;
 }
 
-/* C3: the peer cannot have continued alone, unless this process has survived a
+/* M3: the peer cannot have continued alone, unless this process has survived a
  * fence; and then Pacemaker was restarted here.
  */
 static bool

@@ -1,5 +1,5 @@
-/* What the resource agent does for a node that Pacemaker manages: the rules C1
- * to C5 of twinlog-pacemaker(7).  Pure: the agent in client/ocf gathers the
+/* What the resource agent does for a node that Pacemaker manages: the rules M1
+ * to M5 of twinlog-pacemaker(7).  Pure: the agent in client/ocf gathers the
  * facts, asks for a step, carries it out, and asks again.
  */
 #ifndef TWINLOG_CORE_PACEMAKER_H
@@ -17,7 +17,7 @@ struct tl_fencing {
   int64_t ended; /* when the last operation of any kind ended */
 };
 
-/* C2: every operation that ends after TIME was requested after SESSION began.
+/* M2: every operation that ends after TIME was requested after SESSION began.
  */
 struct tl_fence_mark {
   bool set;

@@ -1,4 +1,4 @@
-/* The rules C1 to C5 of twinlog-pacemaker(7), one at a time.
+/* The rules M1 to M5 of twinlog-pacemaker(7), one at a time.
  * test_pacemaker_faults.c runs them together on two cores.
  */
 #include "unit.h"
