@@ -63,6 +63,8 @@ site_tests = {
   'plug_judge': ['plug', 'judge'],
   'plug_etcd': ['plug', 'etcd'],
   'grow': ['grow', 'grow'],
+  'pacemaker_crm': ['pacemaker', 'crm'],
+  'pacemaker_pcs': ['pacemaker', 'pcs'],
 }
 foreach script, functions : {
   'failures': ['alone', 'arbiter', 'disks', 'fenced', 'links'],
@@ -77,7 +79,7 @@ foreach name, what : site_tests
   test('vm-' + name, python,
     args: [files('test_@0@.py'.format(what[0])), 'test_' + what[1]],
     env: test_environment,
-    depends: vm_depends,
+    depends: vm_depends + ocf_agents,
     suite: name == 'plug' ? ['vm'] : ['vm', 'long'],
     # Two sites on two CPUs miss their deadlines.
     is_parallel: name == 'plug',
