@@ -195,6 +195,15 @@ START_TEST (required_spool_has_to_be_in_sync)
 END_TEST
 
 /* The spool stays in use, and becomes valid again. */
+static void
+keeps_its_spool (void)
+{
+  cluster_pass (&c, DEADLINE);
+  ck_assert_uint_eq (c.nodes[0].reloads, 0);
+  ck_assert_int_eq (status_of (0)->spool, TL_SPOOL_FOLLOWS);
+  ck_assert_uint_eq (c.nodes[0].spool.moment.id, c.nodes[0].record.spool);
+}
+
 START_TEST (state_file_fails)
 {
   spooling_pair (TL_POLICY_ARBITER, 0);
@@ -202,10 +211,7 @@ START_TEST (state_file_fails)
   c.fail_stores = 1;
   ck_assert_int_eq (reload (0), TL_FAILED);
   c.fail_stores = 0;
-  cluster_pass (&c, DEADLINE);
-  ck_assert_uint_eq (c.nodes[0].reloads, 0);
-  ck_assert_int_eq (status_of (0)->spool, TL_SPOOL_FOLLOWS);
-  ck_assert_uint_eq (c.nodes[0].spool.moment.id, c.nodes[0].record.spool);
+  keeps_its_spool ();
   cluster_free (&c);
 }
 END_TEST
@@ -219,10 +225,7 @@ START_TEST (state_file_is_late)
   cluster_pass (&c, 3 * DEADLINE);
   ck_assert_int_eq (c.nodes[0].replies[0].status, TL_TIMED_OUT);
   c.hold_stores = 0;
-  cluster_pass (&c, DEADLINE);
-  ck_assert_uint_eq (c.nodes[0].reloads, 0);
-  ck_assert_int_eq (status_of (0)->spool, TL_SPOOL_FOLLOWS);
-  ck_assert_uint_eq (c.nodes[0].spool.moment.id, c.nodes[0].record.spool);
+  keeps_its_spool ();
   cluster_free (&c);
 }
 END_TEST
