@@ -10,4 +10,10 @@ int64_t clock_nanoseconds (void);
 /* Milliseconds, including those for which the machine was suspended. */
 int64_t clock_since_boot (void);
 
+static inline int64_t
+earlier (int64_t a, int64_t b)
+{
+  return a < b ? a : b;
+}
+
 #endif

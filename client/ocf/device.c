@@ -5,6 +5,7 @@
 #include "attach/attach.h"
 #include "attach/device.h"
 #include "attach/lock.h"
+#include "clock.h"
 #include "takeover/disks.h"
 
 #include "core/exit.h"
@@ -25,13 +26,7 @@ static const char meta_data[] =
     "See twinlog-pacemaker(7).\n"
     "</longdesc>\n"
     "<shortdesc lang='en'>Block device of a twinlog volume</shortdesc>\n"
-    "<parameters>\n"
-    "<parameter name='volume' required='1' unique='1'>\n"
-    "<longdesc lang='en'>The name of the volume.</longdesc>\n"
-    "<shortdesc lang='en'>Volume</shortdesc>\n"
-    "<content type='string'/>\n"
-    "</parameter>\n"
-    "<parameter name='driver'>\n"
+    "<parameters>\n" RESOURCE_VOLUME_XML "<parameter name='driver'>\n"
     "<longdesc lang='en'>auto, nbd or ublk: twinlog-attach(1).</longdesc>\n"
     "<shortdesc lang='en'>Kernel driver</shortdesc>\n"
     "<content type='string' default='auto'/>\n"
@@ -42,13 +37,7 @@ static const char meta_data[] =
     "</longdesc>\n"
     "<shortdesc lang='en'>Time for the node to restart</shortdesc>\n"
     "<content type='string' default='60'/>\n"
-    "</parameter>\n"
-    "<parameter name='control'>\n"
-    "<longdesc lang='en'>The node's control=, if that is set.</longdesc>\n"
-    "<shortdesc lang='en'>Control socket</shortdesc>\n"
-    "<content type='string'/>\n"
-    "</parameter>\n"
-    "</parameters>\n"
+    "</parameter>\n" RESOURCE_CONTROL_XML "</parameters>\n"
     "<actions>\n"
     "<action name='start' timeout='90s'/>\n"
     "<action name='stop' timeout='60s'/>\n"
@@ -96,8 +85,7 @@ attach (const char *volume, char said[OCF_LINE])
 static void
 reread_partitions (void)
 {
-  int64_t half = ocf_time_left () / 2;
-  int64_t limit = half < SCAN_LIMIT ? half : SCAN_LIMIT;
+  int64_t limit = earlier (ocf_time_left () / 2, SCAN_LIMIT);
   struct scan scan = {0};
   char said[OCF_LINE];
 

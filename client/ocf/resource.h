@@ -9,6 +9,20 @@
 
 #include <jansson.h>
 
+/* The meta-data of the parameters that both agents have. */
+#define RESOURCE_VOLUME_XML                                                    \
+  "<parameter name='volume' required='1' unique='1'>\n"                        \
+  "<longdesc lang='en'>The name of the volume.</longdesc>\n"                   \
+  "<shortdesc lang='en'>Volume</shortdesc>\n"                                  \
+  "<content type='string'/>\n"                                                 \
+  "</parameter>\n"
+#define RESOURCE_CONTROL_XML                                                   \
+  "<parameter name='control'>\n"                                               \
+  "<longdesc lang='en'>The node's control=, if that is set.</longdesc>\n"      \
+  "<shortdesc lang='en'>Control socket</shortdesc>\n"                          \
+  "<content type='string'/>\n"                                                 \
+  "</parameter>\n"
+
 struct resource {
   const char *volume;
   bool started;

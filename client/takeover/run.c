@@ -268,12 +268,6 @@ start (struct run *run, struct child *child, const struct rlimit *files)
   return -1;
 }
 
-static int64_t
-earlier (int64_t a, int64_t b)
-{
-  return a < b ? a : b;
-}
-
 /* Finish CHILD if it has exited or reached its limit.  Otherwise the result is
  * the time of its next check.
  */

@@ -22,12 +22,6 @@ struct asking {
   unsigned sends;   /* of the transaction */
 };
 
-static int64_t
-earlier (int64_t a, int64_t b)
-{
-  return a < b ? a : b;
-}
-
 static bool
 has_quorum (const struct etcd_member *member)
 {
