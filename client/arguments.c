@@ -3,6 +3,7 @@
 #include "bench/bench.h"
 #include "commands.h"
 #include "help.h"
+#include "lib/options.h"
 #include "metrics.h"
 #include "wait.h"
 
@@ -49,52 +50,6 @@ check_timeout (struct arguments *arguments, char *error, size_t error_size)
                             "as 30, 0.5 or 500ms",
                             text, TIMEOUT_MAX);
   arguments->timeout = (unsigned)(time / 1000);
-  return 0;
-}
-
-/* TEXT begins with a dash.  Takes the value from NEXT where it needs one and
- * says so in *USED.
- */
-static int
-parse_option (struct arguments *arguments, const char *text, const char *next,
-              bool *used, char *error, size_t error_size)
-{
-  const char *word = text + 2, *equals, *value = NULL;
-  size_t length;
-  unsigned i;
-
-  if (strcmp (text, "-h") == 0)
-    word = "help";
-  else if (strncmp (text, "--", 2) != 0)
-    return command_explain (-1, error, error_size,
-                            "unknown option %s; see twinlog --help", text);
-  equals = strchr (word, '=');
-  length = equals ? (size_t)(equals - word) : strlen (word);
-  for (i = 0; i < OPTIONS; i++)
-    if (strlen (option_table[i].name) == length &&
-        strncmp (option_table[i].name, word, length) == 0)
-      break;
-  if (i == OPTIONS)
-    return command_explain (-1, error, error_size,
-                            "unknown option %s; see twinlog --help", text);
-
-  *used = false;
-  if (option_table[i].argument) {
-    value = equals ? equals + 1 : next;
-    *used = !equals;
-    if (!value || !value[0] || (!equals && strncmp (value, "--", 2) == 0))
-      return command_explain (
-          -1, error, error_size, "--%s needs a value: --%s %s",
-          option_table[i].name, option_table[i].name, option_table[i].argument);
-    if (arguments->value[i] && strcmp (arguments->value[i], value) != 0)
-      return command_explain (-1, error, error_size,
-                              "--%s is given twice: %s and %s",
-                              option_table[i].name, arguments->value[i], value);
-  } else if (equals)
-    return command_explain (-1, error, error_size, "--%s takes no value",
-                            option_table[i].name);
-  arguments->given[i] = true;
-  arguments->value[i] = value;
   return 0;
 }
 
@@ -200,21 +155,26 @@ int
 arguments_parse (struct arguments *arguments, int argc, char **argv,
                  char *error, size_t error_size)
 {
-  bool words_only = false, used = false;
+  struct option_spec specs[OPTIONS + 1] = {0};
+  struct option_reader reader = {
+      .program = "twinlog", .options = specs, .rest = argv + (argc > 0)};
+  enum option_token token;
 
   *arguments = (struct arguments){0};
-  for (int i = 1; i < argc; i++) {
-    if (words_only || argv[i][0] != '-') {
-      if (parse_word (arguments, argv[i], error, error_size) == -1)
-        return -1;
-    } else if (strcmp (argv[i], "--") == 0)
-      words_only = true;
-    else {
-      if (parse_option (arguments, argv[i], argv[i + 1], &used, error,
-                        error_size) == -1)
-        return -1;
-      i += used;
-    }
+  for (unsigned i = 0; i < OPTIONS; i++)
+    specs[i] = (struct option_spec){.name = option_table[i].name,
+                                    .argument = option_table[i].argument,
+                                    .value = &arguments->value[i],
+                                    .given = &arguments->given[i],
+                                    .once = true};
+  while ((token = option_next (&reader)) != TOKEN_END) {
+    if (token == TOKEN_ERROR)
+      return command_explain (-1, error, error_size, "%s", reader.error);
+    if (token == TOKEN_OPERAND &&
+        parse_word (arguments, reader.text, error, error_size) == -1)
+      return -1;
+    arguments->given[OPTION_HELP] |= token == TOKEN_HELP;
+    arguments->given[OPTION_VERSION] |= token == TOKEN_VERSION;
   }
   return check (arguments, error, error_size);
 }

@@ -1,5 +1,7 @@
+subdir('lib')
+
 libm = meson.get_compiler('c').find_library('m')
-client_needs = [parameters_dep, node_dep, jansson, libm, libnbd, netlink,
+client_needs = [lib_dep, node_dep, jansson, libm, libnbd, netlink,
   threads, dependency('blkid')]
 client = static_library('twinlog-client',
   'arguments.c',
@@ -127,8 +129,7 @@ twinlog_arbiter_disk = executable('twinlog-arbiter-disk',
   'arbiter/words.c',
   'arbiter/worker.c',
   'clock.c',
-  c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
-  dependencies: [ballot_dep, parameters_dep, state_dep, jansson, xxhash,
+  dependencies: [ballot_dep, lib_dep, state_dep, jansson, xxhash,
     dependency('blkid')],
   install: true)
 twinlog_arbiter_etcd = executable('twinlog-arbiter-etcd',
@@ -141,8 +142,7 @@ twinlog_arbiter_etcd = executable('twinlog-arbiter-etcd',
   'arbiter/settings.c',
   'arbiter/words.c',
   'clock.c',
-  c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
-  dependencies: [ballot_dep, parameters_dep, jansson, gnutls,
+  dependencies: [ballot_dep, lib_dep, jansson, gnutls,
     dependency('libcurl', version: '>=7.87')],
   install: true)
 twinlog_arbiter_seed = executable('twinlog-arbiter-seed',
@@ -156,7 +156,7 @@ twinlog_arbiter_test = executable('twinlog-arbiter-test',
   'arbiter/trial.c',
   'arbiter/trial_call.c',
   'clock.c',
-  dependencies: parameters_dep,
+  dependencies: lib_dep,
   install: true)
 
 serve_sources = files(
@@ -172,7 +172,7 @@ serve_sources = files(
   'serve/stock.c')
 # Its start is part of the clients' pause, so it links few libraries.
 twinlog_serve = executable('twinlog-serve', 'serve/main.c', serve_sources,
-  dependencies: [parameters_dep, netlink],
+  dependencies: [lib_dep, netlink],
   install: true)
 
 subdir('ocf')

@@ -34,12 +34,12 @@ static struct {
   bool json;
 } given;
 
-static const struct words_option options[] = {
-    {.name = "--config", .value = &given.config},
-    {.name = "--disks", .value = &given.disks},
-    {.name = "--locks", .value = &given.locks},
-    {.name = "--timeout", .value = &given.timeout},
-    {.name = "--json", .given = &given.json},
+static const struct option_spec options[] = {
+    {"config", "FILE", .value = &given.config},
+    {"disks", "\"DEV DEV DEV\"", .value = &given.disks},
+    {"locks", "DIR", .value = &given.locks},
+    {"timeout", "SECONDS", .value = &given.timeout},
+    {"json", .given = &given.json},
     {0}};
 
 static const struct words_command commands[] = {

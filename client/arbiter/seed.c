@@ -4,6 +4,7 @@
 #include "arbiter.h"
 #include "control.h"
 #include "facts.h"
+#include "lib/options.h"
 #include "settings.h"
 
 #include "core/exit.h"
@@ -12,7 +13,6 @@
 #include "outside/outside.h"
 #include "state/state.h"
 
-#include <getopt.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -29,7 +29,7 @@ static const char usage[] =
     "\n"
     "  --config FILE  instead of /etc/twinlog/VOLUME.conf\n"
     "  --force        even if the nodes are not connected\n"
-    "  --help\n"
+    "  --help, --version\n"
     "\n"
     "See twinlog-arbiter-seed(1).\n";
 
@@ -155,30 +155,20 @@ seed (const struct tl_node_config *config, bool forced)
 int
 main (int argc, char **argv)
 {
-  static const struct option options[] = {{"config", 1, NULL, 'c'},
-                                          {"force", 0, NULL, 'f'},
-                                          {"help", 0, NULL, 'h'},
-                                          {0}};
   const struct tl_node_config *config;
-  const char *file = NULL;
+  const char *file = NULL, *volume;
   bool forced = false;
-  int option;
+  const struct option_spec options[] = {
+      {"config", "FILE", .value = &file}, {"force", .given = &forced}, {0}};
+  struct option_reader reader = {.program = "twinlog-arbiter-seed",
+                                 .usage = usage,
+                                 .options = options,
+                                 .rest = argv + 1};
 
-  opterr = 0;
-  while ((option = getopt_long (argc, argv, "", options, NULL)) != -1)
-    if (option == 'c')
-      file = optarg;
-    else if (option == 'f')
-      forced = true;
-    else if (option == 'h')
-      return fputs (usage, stdout) < 0;
-    else
-      arbiter_fail ("unknown or incomplete option %.80s" HELP,
-                    argv[optind - 1]);
-  if (optind != argc - 1)
+  if (option_read_all (&reader, &volume, 1) != 1)
     arbiter_fail ("name one volume" HELP);
-  settings_check_name (argv[optind], "volume");
-  config = settings_read (file, argv[optind], "give --config FILE");
+  settings_check_name (volume, "volume");
+  config = settings_read (file, volume, "give --config FILE");
   if (!config->arbiter)
     arbiter_fail ("%s has no arbiter; add arbiter-disks= or arbiter=",
                   config->file);

@@ -3,10 +3,10 @@
  * so that they pass through ssh.
  */
 #include "trial.h"
+#include "lib/options.h"
 
 #include "config/typed.h"
 
-#include <getopt.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,7 +28,7 @@ static const char usage[] =
     "  --rounds N         of races and of kills; 50\n"
     "  --timeout SECONDS  for each call; 10\n"
     "  --volume NAME      another name that begins with " SCRATCH "\n"
-    "  --help\n"
+    "  --help, --version\n"
     "\n"
     "See twinlog-arbiter-test(1).\n";
 
@@ -248,47 +248,40 @@ kill_one (unsigned side)
 }
 
 static unsigned
-take_options (int argc, char **argv)
+take_options (char **argv)
 {
-  static const struct option options[] = {{"rounds", 1, NULL, 'r'},
-                                          {"timeout", 1, NULL, 't'},
-                                          {"volume", 1, NULL, 'v'},
-                                          {"help", 0, NULL, 'h'},
-                                          {0}};
-  uint64_t timeout = 10 * TL_TYPED_SECOND;
-  unsigned long rounds = 50;
-  char *end = NULL;
-  int option;
+  const char *count = "50", *seconds = "10", *commands[2];
+  const struct option_spec options[] = {
+      {"rounds", "N", .value = &count},
+      {"timeout", "SECONDS", .value = &seconds},
+      {"volume", "NAME", .value = &trial.volume},
+      {0}};
+  struct option_reader reader = {.program = "twinlog-arbiter-test",
+                                 .usage = usage,
+                                 .options = options,
+                                 .rest = argv + 1};
+  unsigned long rounds;
+  uint64_t timeout;
+  unsigned n;
+  char *end;
 
   trial.volume = SCRATCH;
-  opterr = 0;
-  while ((option = getopt_long (argc, argv, "", options, NULL)) != -1) {
-    if (option == 'h')
-      exit (fputs (usage, stdout) < 0);
-    if (option == '?')
-      arbiter_fail ("unknown or incomplete option %.80s" HELP,
-                    argv[optind - 1]);
-    if (option == 'v')
-      trial.volume = optarg;
-    if (option == 'r')
-      rounds = strtoul (optarg, &end, 10);
-    if (option == 'r' && (*end || rounds < 1 || rounds > 1000000))
-      arbiter_fail ("--rounds %.80s is wrong; give 1 to 1000000", optarg);
-    if (option == 't' &&
-        !tl_typed_seconds (&timeout, optarg, 1000, 3600 * TL_TYPED_SECOND))
-      arbiter_fail ("--timeout %.80s is wrong; give 0.001 to 3600 seconds",
-                    optarg);
-  }
-  if (argc - optind < 1 || argc - optind > 2 || !*argv[optind] ||
-      !*argv[argc - 1])
+  n = option_read_all (&reader, commands, 2);
+  rounds = strtoul (count, &end, 10);
+  if (*end || rounds < 1 || rounds > 1000000)
+    arbiter_fail ("--rounds %.80s is wrong; give 1 to 1000000", count);
+  if (!tl_typed_seconds (&timeout, seconds, 1000, 3600 * TL_TYPED_SECOND))
+    arbiter_fail ("--timeout %.80s is wrong; give 0.001 to 3600 seconds",
+                  seconds);
+  if (n < 1 || n > 2 || !*commands[0] || !*commands[n - 1])
     arbiter_fail ("give one or two commands, each in quotes" HELP);
   if (!tl_name_valid (trial.volume) ||
       strncmp (trial.volume, SCRATCH, strlen (SCRATCH)) != 0)
     arbiter_fail ("--volume %.80s is no scratch volume; give a name that "
                   "begins with " SCRATCH,
                   trial.volume);
-  trial.commands[0] = argv[optind];
-  trial.commands[1] = argv[argc - 1];
+  trial.commands[0] = commands[0];
+  trial.commands[1] = commands[n - 1];
   trial.timeout = (int64_t)(timeout / 1000);
   return (unsigned)rounds;
 }
@@ -296,7 +289,7 @@ take_options (int argc, char **argv)
 int
 main (int argc, char **argv)
 {
-  unsigned rounds = take_options (argc, argv), killed = 0;
+  unsigned rounds = take_options (argv), killed = 0;
 
   signal (SIGCHLD, SIG_DFL); /* else the arbiter's exit status is lost */
   setvbuf (stdout, NULL, _IOLBF, 0);

@@ -28,38 +28,6 @@ words_command_is (const struct words *words, const char *command)
 }
 
 static void
-take_option (const struct words *words, char ***at)
-{
-  const char *word = **at;
-  size_t length = strcspn (word, "=");
-
-  if (strcmp (word, "--help") == 0) {
-    fputs (words->usage, stdout);
-    exit (words_finish (ARBITER_DONE));
-  }
-  if (strcmp (word, "--version") == 0) {
-    printf ("%s " TWINLOG_VERSION "\n", words->program);
-    exit (words_finish (ARBITER_DONE));
-  }
-  for (const struct words_option *o = words->options; o->name; o++) {
-    if (strlen (o->name) != length || strncmp (word, o->name, length) != 0)
-      continue;
-    if (o->value) {
-      *o->value = word[length] ? word + length + 1 : *++*at;
-      if (!*o->value || !**o->value)
-        arbiter_fail ("%s needs a value" HELP, o->name, words->program);
-    } else if (word[length])
-      arbiter_fail ("%s takes no value" HELP, o->name, words->program);
-    else
-      *o->given = true;
-    return;
-  }
-  /* Without its value, which may be a password. */
-  arbiter_fail ("unknown option %.*s" HELP, length < 80 ? (int)length : 80,
-                word, words->program);
-}
-
-static void
 check_command (const struct words *words)
 {
   const struct words_command *command = words->commands;
@@ -87,6 +55,12 @@ check_command (const struct words *words)
 void
 words_take (struct words *words, char **argv)
 {
+  struct option_reader reader = {.program = words->program,
+                                 .usage = words->usage,
+                                 .options = words->options,
+                                 .rest = argv + 1};
+  enum option_token token;
+
   /* If standard output is closed, no disk or socket must get its descriptor. */
   for (int fd = 0; fd <= 2; fd++)
     if (fcntl (fd, F_GETFD) == -1 && open ("/dev/null", O_RDONLY) != fd)
@@ -94,17 +68,17 @@ words_take (struct words *words, char **argv)
   signal (SIGPIPE, SIG_IGN);
   for (unsigned i = 0; i < 4; i++)
     words->word[i] = "";
-  for (char **at = argv + 1; *at; at++) {
-    /* The records of a cas may begin with a dash. */
-    bool record =
-        (words->n == 2 || words->n == 3) && words_command_is (words, "cas");
-
-    if (**at == '-' && !record)
-      take_option (words, &at);
-    else if (words->n < 4)
-      words->word[words->n++] = *at;
-    else
+  while ((token = option_next (&reader)) != TOKEN_END) {
+    if (token == TOKEN_OPTION)
+      continue;
+    if (token != TOKEN_OPERAND)
+      exit (option_answer (&reader, token) ? ARBITER_UNKNOWN : ARBITER_DONE);
+    if (words->n == 4)
       arbiter_fail ("too many arguments" HELP, words->program);
+    words->word[words->n++] = reader.text;
+    /* The records of a cas may begin with a dash. */
+    reader.literal =
+        (words->n == 2 || words->n == 3) && words_command_is (words, "cas");
   }
   check_command (words);
 }

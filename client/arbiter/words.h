@@ -2,14 +2,10 @@
 #ifndef TWINLOG_CLIENT_ARBITER_WORDS_H
 #define TWINLOG_CLIENT_ARBITER_WORDS_H
 
+#include "lib/options.h"
+
 #include <stdbool.h>
 #include <stdint.h>
-
-struct words_option {
-  const char *name;
-  const char **value; /* NULL: it has none, and sets *given */
-  bool *given;
-};
 
 struct words_command {
   const char *name;
@@ -20,7 +16,7 @@ struct words_command {
 struct words {
   /* From the caller.  Each list ends with a NULL name. */
   const char *program, *usage;
-  const struct words_option *options;
+  const struct option_spec *options;
   const struct words_command *commands;
 
   const char *word[4]; /* the command, VOLUME, and the other arguments */

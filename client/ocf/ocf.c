@@ -1,6 +1,7 @@
 #include "ocf/ocf.h"
 #include "clock.h"
 #include "commands.h"
+#include "lib/options.h"
 #include "control.h"
 
 #include "core/view.h"
@@ -150,12 +151,16 @@ ocf_main (int argc, char **argv, const char *meta_data,
   const char *word = argc == 2 ? argv[1] : "";
   const char *volume = ocf_parameter ("volume");
   const struct ocf_action *action = actions;
+  struct option_reader reader = {.program = "twinlog", .rest = argv + 1};
+  enum option_token token = option_next (&reader);
 
+  if (token == TOKEN_VERSION)
+    return option_answer (&reader, token);
   if (strcmp (word, "meta-data") == 0) {
     fputs (meta_data, stdout);
     return command_written ();
   }
-  if (strcmp (word, "usage") == 0 || strcmp (word, "--help") == 0)
+  if (strcmp (word, "usage") == 0 || token == TOKEN_HELP)
     return usage (stdout, argv[0], actions);
   while (action->name && strcmp (action->name, word) != 0)
     action++;

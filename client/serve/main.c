@@ -1,5 +1,6 @@
 /* The `twinlog-serve` command, which is also the generator for systemd. */
 #include "serve/serve.h"
+#include "lib/options.h"
 
 #include "file/file.h"
 
@@ -80,26 +81,26 @@ stop (int (*service) (const struct serve_config *), const char *file)
 int
 main (int argc, char **argv)
 {
-  const char *command = argc == 3 ? argv[1] : "";
+  struct option_reader reader = {
+      .program = "twinlog-serve", .usage = usage, .rest = argv + 1};
+  const char *words[2] = {"", ""};
+  unsigned n = option_read_all (&reader, words, 2);
+  const char *file = words[1], *command = n == 2 && file[0] ? words[0] : "";
 
-  if (argc > 1 && strcmp (basename (argv[0]), GENERATOR) == 0)
-    return serve_generate ("/etc/twinlog", argv[1]);
-  if (argc == 2 && strcmp (argv[1], "--help") == 0) {
-    fputs (usage, stdout);
-    return written ();
-  }
+  if (words[0][0] && strcmp (basename (argv[0]), GENERATOR) == 0)
+    return serve_generate ("/etc/twinlog", words[0]);
   if (strcmp (command, "check") == 0)
-    return check (argv[2]);
+    return check (file);
   if (strcmp (command, "start-address") == 0)
-    return start (serve_address_start, argv[2]);
+    return start (serve_address_start, file);
   if (strcmp (command, "stop-address") == 0)
-    return stop (serve_address_stop, argv[2]);
+    return stop (serve_address_stop, file);
   if (strcmp (command, "prepare-nfs") == 0)
-    return start (serve_nfs_prepare, argv[2]);
+    return start (serve_nfs_prepare, file);
   if (strcmp (command, "start-nfs") == 0)
-    return start (serve_nfs_start, argv[2]);
+    return start (serve_nfs_start, file);
   if (strcmp (command, "stop-nfs") == 0)
-    return stop (serve_nfs_stop, argv[2]);
+    return stop (serve_nfs_stop, file);
   return serve_complain (TL_USAGE, "expected a command and its FILE; see "
                                    "twinlog-serve --help");
 }

@@ -4,6 +4,7 @@
 #include "takeover/command.h"
 #include "takeover/machine.h"
 #include "clock.h"
+#include "lib/options.h"
 #include "pacemaker.h"
 
 #include <fcntl.h>
@@ -155,6 +156,7 @@ second_half (const struct options *o, const char *more)
     if (strcmp (*word, "--other") == 0)
       word++;
     else if (strcmp (*word, "--dry-run") != 0 &&
+             strcmp (*word, "--force") != 0 && strcmp (*word, "--") != 0 &&
              strncmp (*word, "--other=", 8) != 0)
       quote (line, " ", *word);
   fputs (more, line);
@@ -247,15 +249,18 @@ takeover_command (char **argv)
 {
   static struct machine machine;
   struct machine *m = &machine;
+  const struct option_spec before[] = {
+      {"control", "PATH", .value = &m->options.control}, {0}};
+  struct option_reader reader = {
+      .program = "twinlog", .options = before, .rest = argv + 1};
+  enum option_token token = option_next (&reader);
   int status;
 
-  if (argv[1] && argv[2] && strcmp (argv[1], "--control") == 0) {
-    m->options.control = argv[2];
-    argv += 2;
-  }
-  if (!argv[1] || strcmp (argv[1], "takeover") != 0)
+  if (token == TOKEN_OPTION)
+    token = option_next (&reader);
+  if (token != TOKEN_OPERAND || strcmp (reader.text, "takeover") != 0)
     return -1;
-  status = options_parse (&m->options, argv + 2);
+  status = options_parse (&m->options, reader.rest);
   if (status != -1)
     return status;
   say_begin (&m->options);

@@ -42,7 +42,7 @@ struct options {
   unsigned n_pools;
   int64_t timeout, grace; /* milliseconds */
   bool control_given; /* to the script, and not by the file or to `twinlog` */
-  bool dry_run, fenced, notify, take, follow, leave;
+  bool dry_run, fenced, notify, take, force, follow, leave;
 };
 
 struct pool {

@@ -1,6 +1,7 @@
 /* The command lines of twinlog-failover, twinlog-move and twinlog-pools. */
 #include "takeover/machine.h"
 #include "commands.h"
+#include "lib/options.h"
 
 #include "config/typed.h"
 
@@ -41,6 +42,8 @@ static const struct form {
      "runs a command on the other machine, such as \"ssh b\""},
     {"--take", "", MOVE, FLAG, AT (take),
      "the second half, on the machine that is to serve"},
+    {"--force", "", MOVE, FLAG, AT (force),
+     "move even if the other machine is known not to be ready"},
     {"--pool", "POOL", FAILOVER | MOVE, POOL, 0,
      "a pool to serve; may be repeated"},
     {"--device", "DEVICE", FAILOVER | MOVE, TEXT, AT (device),
@@ -111,6 +114,7 @@ help (const struct options *o)
     if (f->programs & 1U << o->program)
       printf ("  %s %-*s %s\n", f->name, 16 - (int)strlen (f->name),
               f->argument, f->help);
+  puts ("  -h, --help, --version");
   printf ("\nExit status: 0 done; 1 a step failed; 2 wrong usage%s.\n",
           programs[o->program].statuses);
   return command_written ();
@@ -176,11 +180,11 @@ take_value (struct options *o, const struct form *form, const char *value)
   void *field = (char *)o + form->at;
   uint64_t time;
 
-  if (!value || (!value[0] && form->kind != TEXT_OR_EMPTY))
-    return options_refuse (o, "%s takes a value", form->name);
   if (form->kind == POOL)
     return take_pools (o, value);
-  if (form->kind == TEXT || form->kind == TEXT_OR_EMPTY)
+  if (form->kind == FLAG)
+    *(bool *)field = true;
+  else if (form->kind == TEXT || form->kind == TEXT_OR_EMPTY)
     *(const char **)field = value;
   else if (tl_typed_seconds (&time, value,
                              form->kind == SECONDS ? 0 : TL_TYPED_SECOND,
@@ -192,27 +196,38 @@ take_value (struct options *o, const struct form *form, const char *value)
   return -1;
 }
 
-/* **WORD begins with a dash.  Advances *WORD over a value. */
 static int
-take_option (struct options *o, char ***word)
+take_words (struct options *o)
 {
-  const char *text = **word;
-  size_t length = strcspn (text, "=");
+  struct option_spec specs[FORMS + 1] = {0};
+  struct option_reader reader = {
+      .program = o->name, .options = specs, .rest = o->words};
+  const struct form *own[FORMS];
+  enum option_token token;
+  unsigned n = 0;
+  int status = -1;
 
-  if (strcmp (text, "-h") == 0 || strcmp (text, "--help") == 0)
-    return help (o);
-  for (const struct form *f = forms; f < forms + FORMS; f++) {
-    if (!(f->programs & 1U << o->program) || strlen (f->name) != length ||
-        strncmp (f->name, text, length) != 0)
-      continue;
-    if (f->kind != FLAG)
-      return take_value (o, f, text[length] ? text + length + 1 : *++*word);
-    if (text[length])
-      return options_refuse (o, "%s takes no value", f->name);
-    *((bool *)o + f->at) = true;
-    return -1;
-  }
-  return options_refuse (o, "there is no option %.*s", (int)length, text);
+  for (const struct form *f = forms; f < forms + FORMS; f++)
+    if (f->programs & 1U << o->program) {
+      own[n] = f;
+      specs[n++] =
+          (struct option_spec){.name = f->name + 2,
+                               .argument = f->kind == FLAG ? NULL : f->argument,
+                               .may_be_empty = f->kind == TEXT_OR_EMPTY};
+    }
+  while (status == -1 && (token = option_next (&reader)) != TOKEN_END)
+    if (token == TOKEN_OPTION)
+      status = take_value (o, own[reader.index], reader.text);
+    else if (token == TOKEN_HELP)
+      status = help (o);
+    else if (token != TOKEN_OPERAND)
+      status = option_answer (&reader, token);
+    else if (o->volume)
+      status = options_refuse (o, "there is one volume, not %s and %s",
+                               o->volume, reader.text);
+    else
+      o->volume = reader.text;
+  return status;
 }
 
 static const char *
@@ -249,7 +264,7 @@ int
 options_parse (struct options *o, char **argv)
 {
   const char *control = o->control;
-  int status = -1;
+  int status;
 
   o->program = PROGRAM_FAILOVER;
   while (!argv[0] || strcmp (argv[0], programs[o->program].word) != 0)
@@ -263,14 +278,7 @@ options_parse (struct options *o, char **argv)
   o->share = ZFS_SHARE;
   o->timeout = 30000;
   o->control = NULL;
-  for (char **word = o->words; status == -1 && *word; word++)
-    if (**word == '-')
-      status = take_option (o, &word);
-    else if (o->volume)
-      status = options_refuse (o, "there is one volume, not %s and %s",
-                               o->volume, *word);
-    else
-      o->volume = *word;
+  status = take_words (o);
   status = status == -1 ? check (o) : status;
   o->control_given = o->control != NULL;
   o->control = o->control ?: control;

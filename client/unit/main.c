@@ -2,6 +2,7 @@
 #include "unit/unit.h"
 #include "commands.h"
 #include "configuration.h"
+#include "lib/options.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -61,21 +62,23 @@ failover (struct tl_parameters *parameters, const char *file)
 int
 main (int argc, char **argv)
 {
+  struct option_reader reader = {
+      .program = "twinlog-unit", .usage = usage, .rest = argv + 1};
+  const char *words[3] = {"", "", ""};
+  unsigned n = option_read_all (&reader, words, 3);
+  const char *file = words[1], *command = file[0] ? words[0] : "";
   struct tl_parameters parameters;
   int status;
 
   tl_parameters_init (&parameters, &configuration_host);
-  if (argc == 2 && strcmp (argv[1], "--help") == 0) {
-    fputs (usage, stdout);
-    status = command_written ();
-  } else if (argc == 4 && strcmp (argv[1], "prepare") == 0)
-    status = prepare (&parameters, argv[2], argv[3], false);
-  else if (argc == 4 && strcmp (argv[1], "reload") == 0)
-    status = prepare (&parameters, argv[2], argv[3], true);
-  else if (argc == 3 && strcmp (argv[1], "release") == 0)
-    status = unit_release (argv[2]);
-  else if (argc == 3 && strcmp (argv[1], "failover") == 0)
-    status = failover (&parameters, argv[2]);
+  if (n == 3 && strcmp (command, "prepare") == 0)
+    status = prepare (&parameters, file, words[2], false);
+  else if (n == 3 && strcmp (command, "reload") == 0)
+    status = prepare (&parameters, file, words[2], true);
+  else if (n == 2 && strcmp (command, "release") == 0)
+    status = unit_release (file);
+  else if (n == 2 && strcmp (command, "failover") == 0)
+    status = failover (&parameters, file);
   else
     status = command_complain (TL_USAGE, "expected a command and its FILE; see "
                                          "twinlog-unit --help");

@@ -13,6 +13,7 @@ integration_tests = {
   'busy_poll': 90,
   'certificates': 90,
   'command': 60,
+  'command_lines': 60,
   'control': 60,
   'cpu_latency': 60,
   'dump': 30,
@@ -83,8 +84,8 @@ integration_depends += [twinlog_arbiter_disk, twinlog_arbiter_seed,
 integration_depends += executable('twinlog-serve-clients', 'serve_clients.c',
   objects: twinlog_serve.extract_objects(serve_sources),
   include_directories: include_directories('../../client'),
-  dependencies: [parameters_dep, netlink])
-integration_depends += twinlog_arbiter_etcd
+  dependencies: [lib_dep, netlink])
+integration_depends += [twinlog_arbiter_etcd, ocf_agents]
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()
   integration_depends += executable('twinlog-filter', 'filter.c',

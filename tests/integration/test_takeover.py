@@ -36,13 +36,13 @@ def expect(status, text, script, node, *options):
 def test_usage():
     node = pair.Pair().a
     for options, text in (((), '--fence COMMAND or --fenced'),
-                          (('--fence',), 'takes a value'),
+                          (('--fence',), 'needs a value'),
                           (('--fence', 'x', '--fenced'), 'exclude'),
                           (('--fenced', '--grace', '1x'), 'expected seconds'),
                           (('--fenced=no',), 'takes no value'),
                           (('--fenced', '--pool', '-m'), 'name of a pool'),
                           (('--fenced', 'other'), 'one volume'),
-                          (('--bogus',), 'no option --bogus')):
+                          (('--bogus',), 'unknown option --bogus')):
         expect(USAGE, text, 'twinlog-failover', node, *options)
     expect(USAGE, 'exclude', 'twinlog-move', node, '--take', '--other', 'x')
     for script in ('twinlog-failover', 'twinlog-move'):

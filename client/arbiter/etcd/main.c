@@ -24,9 +24,9 @@ static const char usage[] =
 
 static const char *file = CONFIG, *seconds;
 
-static const struct words_option options[] = {
-    {.name = "--config", .value = &file},
-    {.name = "--timeout", .value = &seconds},
+static const struct option_spec options[] = {
+    {"config", "FILE", .value = &file},
+    {"timeout", "SECONDS", .value = &seconds},
     {0}};
 
 static const struct words_command commands[] = {{"status", 1, "VOLUME only"},

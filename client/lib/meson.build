@@ -1,0 +1,7 @@
+# Shared by all programs.  It is compiled without client/ in its include path.
+client_lib = static_library('twinlog-client-lib',
+  'options.c',
+  c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
+  dependencies: parameters_dep)
+lib_dep = declare_dependency(link_with: client_lib,
+  dependencies: parameters_dep)

@@ -1,0 +1,63 @@
+"""Every program reads its command line by the same rules."""
+
+import os
+
+from lib import pair
+
+SCRIPTS = ('twinlog-failover', 'twinlog-move', 'twinlog-pools',
+           'twinlog-arbiter-file')
+# An option with a value, of each program that has any.
+VALUED = {'twinlog': '--control', 'twinlog-failover': '--fence',
+          'twinlog-move': '--other', 'twinlog-pools': '--search',
+          'twinlog-arbiter-disk': '--disks', 'twinlog-arbiter-etcd': '--config',
+          'twinlog-arbiter-seed': '--config',
+          'twinlog-arbiter-test': '--volume'}
+OTHERS = ('twinlog-unit', 'twinlog-serve', 'twinlog-arbiter-file',
+          'ocf/twinlog', 'ocf/device')
+
+
+def run(name, *words):
+    folder = f'{pair.SOURCE}/scripts' if name in SCRIPTS \
+        else f'{os.environ["TWINLOG_BUILD"]}/client'
+    return pair.run([f'{folder}/{name}', *words],
+                    env={**pair.environment(), 'TWINLOG_COMMAND': pair.TWINLOG})
+
+
+def refuses(text, name, *words):
+    result = run(name, *words)
+    pair.equal((result.returncode, result.stderr.count('\n')), (pair.USAGE, 1),
+               f'status and lines of {name} {words}')
+    pair.contains(result.stderr, [text], f'{name} {words}')
+
+
+def test_help_and_version():
+    version = run('twinlog', '--version').stdout.split()[1]
+    for name in (*VALUED, *OTHERS):
+        for option, text in (('-h', 'usage'), ('--help', 'usage'),
+                             ('--version', f' {version}\n')):
+            result = run(name, option)
+            pair.equal(result.returncode, 0, f'status of {name} {option}')
+            pair.contains(result.stdout, [text], f'{name} {option}')
+
+
+def test_missing_value():
+    for name, option in VALUED.items():
+        for rest in ((), ('',), (' ',), ('--dry-run',), ('-h',), ('--',)):
+            refuses(f'{option} needs a value', name, option, *rest)
+        refuses(f'{option} needs a value', name, f'{option}=')
+    refuses('needs a value', 'twinlog-move', '--share', '--dry-run')
+    refuses('needs a value', 'twinlog', '--control', '', 'takeover', 'move')
+    for words in (('--share', ''), ('--share=',), ('--other=--x',)):
+        refuses('which volume', 'twinlog-move', *words)
+
+
+def test_no_abbreviation():
+    for name, option in VALUED.items():
+        refuses('unknown option --f;', name, '--f')
+        refuses(f'unknown option {option[:-1]};', name, f'{option[:-1]}=secret')
+    refuses('unknown option', 'twinlog-serve', 'check', '--dry-run')
+    refuses('unknown option', 'twinlog-unit', 'release', '--dry-run')
+
+
+if __name__ == '__main__':
+    pair.main(test_help_and_version, test_missing_value, test_no_abbreviation)
