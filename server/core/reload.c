@@ -22,6 +22,9 @@ spool_objection (const struct tl_core *c, const struct tl_change *change)
   if (change->spool && c->spool.stuck)
     return "spool= cannot change while a write to the present spool hangs: "
            "wait until that write fails, or remove spool=";
+  if (change->spool && handover_expected (c))
+    return "spool= cannot change while a switchover to this node may be in "
+           "progress: try again when it is Primary, or in a minute";
   if (spool_state (c) != TL_SPOOL_FOLLOWS)
     return NULL; /* it protects nothing */
   if (!has_two_copies (c))

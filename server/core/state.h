@@ -236,6 +236,10 @@ struct tl_core {
    */
   bool draining;
   uint64_t draining_since;
+  /* A switchover to this node: the id of the view that it began in, and until
+   * when the role may come.
+   */
+  uint64_t offered_view, offered_until;
 
   /* The command of an operator: there is one at a time. */
   struct {

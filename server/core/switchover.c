@@ -7,6 +7,11 @@
 
 #include <inttypes.h>
 
+/* The target is not told if a switchover is abandoned.  It expects the role for
+ * this much longer than its own commands may take.
+ */
+#define OFFER_GRACE (10 * (uint64_t)SECOND)
+
 /* Before the role goes to this node, or from it: can it store anything?  ASKED:
  * the peer wants the role.
  */
@@ -38,8 +43,17 @@ proof_stored (struct tl_core *c)
   } else if (c->role == TL_PRIMARY) {
     send_view (c, TL_VIEW, TL_PROPOSE, &c->record.uuid, &c->record.view);
   } else {
+    c->offered_view = c->record.view.id;
+    c->offered_until = c->now + arbitrated_limit (c) + OFFER_GRACE;
     send_view (c, TL_VIEW_ACK, 0, &c->record.uuid, &c->record.view);
   }
+}
+
+/* S11: the primary relies on the spool that this node had at its proof. */
+bool
+handover_expected (const struct tl_core *c)
+{
+  return c->offered_view == c->record.view.id && c->now < c->offered_until;
 }
 
 /* ---- The role goes to the peer ---- */
@@ -66,6 +80,19 @@ handover_asked (struct tl_core *c, bool proved)
     agree_prove (c, true);
 }
 
+/* S11.  True: the switchover has been refused. */
+static bool
+refused_for_spool (struct tl_core *c)
+{
+  if (!spool_awaits_peer (c) || (c->command.operation.flags & TL_FORCE))
+    return false;
+  reply (c, c->command.wait, TL_REFUSED,
+         "the spool of node %s is not in sync yet: run twinlog wait %s --for "
+         "peer:Spooled --timeout 600 first",
+         c->peer.node, c->volume);
+  return true;
+}
+
 void
 run_switchover (struct tl_core *c)
 {
@@ -83,13 +110,8 @@ run_switchover (struct tl_core *c)
            "with the data");
     return;
   }
-  if (spool_awaits_peer (c) && !(c->command.operation.flags & TL_FORCE)) {
-    reply (c, WAIT_RUN, TL_REFUSED,
-           "the spool of node %s is not in sync yet: run twinlog wait %s --for "
-           "peer:Spooled --timeout 600 first",
-           c->peer.node, c->volume);
+  if (refused_for_spool (c))
     return;
-  }
   if (c->verify.active) {
     reply (c, WAIT_RUN, TL_REFUSED,
            "a verify is under way: a copy that it finds damaged must not "
@@ -108,6 +130,8 @@ switchover_proved (struct tl_core *c)
   if (c->command.wait != WAIT_SWITCHOVER || c->draining ||
       c->role != TL_PRIMARY || c->agree.stage != STAGE_IDLE)
     return; /* it is the answer to an earlier one */
+  if (refused_for_spool (c))
+    return; /* it was replaced before the peer's proof */
   c->draining = true;
   c->draining_since = c->now;
   /* The step ends with switchover_drained. */

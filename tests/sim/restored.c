@@ -143,8 +143,7 @@ restored_switched (struct sim *sim, struct node *node)
 {
   const struct spool *spool = &sim->spools.of[node->index];
 
-  if (node->alive && spool->there && !spool->has_failed &&
-      node_status (sim, node)->spool == TL_SPOOL_FILLING)
+  if (node->alive && spool->there && !spool->has_failed && spool->took_filling)
     sim_violate (sim, "S11: %s gets the role before its spool is in sync",
                  node->name);
 }
@@ -271,6 +270,7 @@ restored_promoted (struct sim *sim, struct node *node, struct history *history,
   struct seen theirs[SECTORS_MAX];
   bool rival;
 
+  spool->took_filling = node_status (sim, node)->spool == TL_SPOOL_FILLING;
   if (!spool->restored)
     return;
   spool->restored = false;

@@ -283,7 +283,7 @@ spool_start (struct sim *sim, struct node *node)
   if (!spool->there)
     return;
   spool->reading = true;
-  spool->has_failed = spool->resyncing = false;
+  spool->has_failed = spool->took_filling = spool->resyncing = false;
   if (rng_percent (rng, 10))
     time = 3 * sim->deadline;
   time = rng_between (rng, 50, time);

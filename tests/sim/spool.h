@@ -39,6 +39,7 @@ struct spool {
                          * that yet ... */
   uint64_t restored_in; /* ... id of the view that the node had then */
   bool resyncing;       /* a resync to its node has begun, and not ended */
+  bool took_filling;    /* it was filling when its node last became primary */
   bool has_failed;      /* it has told its peer so */
   bool consent;   /* an operator accepts that the last writes are missing */
   bool connected; /* ... who saw both nodes */

@@ -230,10 +230,48 @@ START_TEST (state_file_is_late)
 }
 END_TEST
 
+/* S11: the switchover has begun, and its target does not know that yet. */
+START_TEST (spool_changes_before_the_proof)
+{
+  spooling_pair (TL_POLICY_ARBITER, 0);
+  c.hold_stores = 1;
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_SWITCHOVER, 0), -1);
+  c.hold_spools = 2;
+  edit (1)->other_spool = true;
+  ck_assert_int_eq (reload (1), TL_DONE);
+  c.hold_stores = 0;
+  cluster_run (&c);
+  assert_says (cluster_reply (&c, 0), "is not in sync yet");
+  ck_assert (writes (0, 'x'));
+  c.hold_spools = 0;
+  cluster_pass (&c, 15 * DEADLINE);
+  ck_assert_int_eq (reload (1), TL_DONE);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (spool_stays_after_the_proof)
+{
+  spooling_pair (TL_POLICY_ARBITER, 0);
+  c.hold_stores = 2;
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_SWITCHOVER, 0), -1);
+  c.hold_stores = 1;
+  cluster_run (&c);
+  edit (1)->other_spool = true;
+  is_refused (1, "switchover");
+  c.hold_stores = 0;
+  cluster_run (&c);
+  ck_assert_int_eq (status_of (1)->role, TL_PRIMARY);
+  ck_assert_int_eq (reload (1), TL_DONE);
+  cluster_free (&c);
+}
+END_TEST
+
 UNIT_MAIN ("reload", shorter_deadline_keeps_the_session,
            policy_frees_a_waiting_write, auto_promote_on_and_off,
            higher_rate_applies_at_once, no_lag_waits_for_earlier_writes,
            other_spool_has_another_id, removed_spool_is_not_valid,
            only_copy_keeps_its_spool, one_spool_after_the_other,
            required_spool_has_to_be_in_sync, state_file_fails,
-           state_file_is_late)
+           state_file_is_late, spool_changes_before_the_proof,
+           spool_stays_after_the_proof)
