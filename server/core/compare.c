@@ -62,6 +62,22 @@ peer_may_have_more (const struct tl_core *c)
          (c->peer.version_min == 3 && peer_extent (c) != TL_COMPLETE);
 }
 
+/* Both copies have one position in the view NUMBER.  Its primary may also have
+ * a write that was never sent, and so has no position.  That write may have
+ * been acknowledged once the node was the only member.
+ */
+static enum better
+better_of_equals (const struct tl_core *c, uint64_t number)
+{
+  const struct tl_view *view = &c->record.view;
+
+  for (unsigned i = 0; i < c->record.n_history && view->number != number; i++)
+    view = &c->record.history[i];
+  return view->number != number                 ? BETTER_UNKNOWN
+         : strcmp (view->primary, c->node) == 0 ? BETTER_OURS
+                                                : BETTER_THEIRS;
+}
+
 /* The peer is connected. */
 enum better
 better_copy (const struct tl_core *c)
@@ -79,9 +95,5 @@ better_copy (const struct tl_core *c)
     return ours.view > theirs.view ? BETTER_OURS : BETTER_THEIRS;
   if (ours.position != theirs.position)
     return ours.position > theirs.position ? BETTER_OURS : BETTER_THEIRS;
-  /* A write that was never sent has no position, and may have been acknowledged
-   * once its node was the only member.
-   */
-  return strcmp (c->record.view.primary, c->node) == 0 ? BETTER_OURS
-                                                       : BETTER_THEIRS;
+  return better_of_equals (c, ours.view);
 }

@@ -188,6 +188,17 @@ START_TEST (same_position)
   cluster_pass (&c, 2 * DEADLINE);
   assert_says (advice (1), "promote v --force there");
   assert_says (advice (0), "node b has nothing better");
+
+  /* A later view with another primary changes neither checkpoint. */
+  c.fail_spools = 3;
+  ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, TL_FORCE), TL_DONE);
+  cluster_pass (&c, 2 * DEADLINE);
+  crash_both ();
+  start_both ();
+  cluster_pass (&c, 2 * DEADLINE);
+  ck_assert_str_eq (status_of (0)->view.primary, "b");
+  assert_says (advice (1), "promote v --force there");
+  assert_says (advice (0), "node b has nothing better");
   cluster_free (&c);
 }
 END_TEST
