@@ -286,8 +286,7 @@ arbiter_answered (struct tl_core *c, const struct tl_event *event)
       astray (c, wrong);
       return;
     }
-    if (!c->agree.forced &&
-        tl_record_waived (&c->record, winner->number, winner->id)) {
+    if (!c->agree.forced && is_waived (c, winner)) {
       if (c->agree.kind == KIND_PROVE)
         break; /* it answers */
       follow (c, winner);

@@ -178,6 +178,9 @@ struct tl_core {
    * nobody else can act in it; 0: none.
    */
   uint64_t view_without_peer;
+  /* Views that the peer has waived, and for which the record has no room. */
+  struct tl_past unstored[TL_WAIVED];
+  unsigned n_unstored;
 
   uint64_t promote_at; /* secondary: when to ask for the role, NEVER: not */
   uint64_t propose_at; /* nothing is proposed before */

@@ -99,9 +99,25 @@ waive_early (struct tl_core *c)
   agree_trouble (c, "arbiter: it has not answered yet");
 }
 
+/* The record has no room for the peer's waivers.  Two nodes without a current
+ * copy in RAM connect nevertheless: they have to compare their spools, and
+ * neither serves before the arbiter has granted a new view.
+ */
+static bool
+refused_for_room (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
+{
+  if (!is_member (c) && !hello->member)
+    return false;
+  session_end (c, false, "the peer connected anew");
+  conn_refuse (c, id,
+               "more views are in doubt than can be remembered: repair the "
+               "arbiter, and promote a node if neither is Primary");
+  return true;
+}
+
 /* The peer tells what was waived there.  Both know of all of it before they go
  * on together: else the one that is left could not follow the arbiter.  False:
- * it is known here.
+ * the session may begin.
  */
 bool
 waive_told (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
@@ -122,18 +138,27 @@ waive_told (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
       fresh[n++] = hello->waived[i];
   if (n == 0)
     return false;
-  session_end (c, false, "the peer connected anew");
   if (c->record.n_waived + n > TL_WAIVED) {
-    conn_refuse (c, id,
-                 "more views are in doubt than can be remembered: "
-                 "the arbiter has to answer the primary first");
-    return true;
+    memcpy (c->unstored, fresh, n * sizeof fresh[0]);
+    c->n_unstored = n;
+    return refused_for_room (c, id, hello);
   }
+  session_end (c, false, "the peer connected anew");
   agree_keep (c, KIND_WAIVE);
   for (unsigned i = 0; i < n; i++)
     add (&c->pending, fresh[i].number, fresh[i].id);
   agree_store (c);
   return true;
+}
+
+/* Does VIEW, the arbiter's record, count as the view of this node? */
+bool
+is_waived (const struct tl_core *c, const struct tl_view *view)
+{
+  for (unsigned i = 0; i < c->n_unstored; i++)
+    if (c->unstored[i].number == view->number && c->unstored[i].id == view->id)
+      return view->number > c->record.view.number;
+  return tl_record_waived (&c->record, view->number, view->id);
 }
 
 /* ---- A member without its data ---- */

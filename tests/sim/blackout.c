@@ -130,12 +130,6 @@ blackout_survived (const struct sim *sim, const struct node *node,
    */
   if (record->proposal.number != 0 && record->n_waived == TL_WAIVED)
     return false;
-  /* An arbiter without the record has left so much in doubt that the nodes
-   * cannot connect.
-   */
-  if (sim->reloads.migrates &&
-      record->n_waived + sim->nodes[!node->index].record.n_waived > TL_WAIVED)
-    return false;
   /* Both may have gone on by force, each alone. */
   return !sim->forks && told && node->alive && spool->restored &&
          record->spool != 0 && !spool->copies[spool->durable].put_back &&

@@ -414,8 +414,36 @@ START_TEST (peer_of_version_2)
 }
 END_TEST
 
+/* V3a: together the nodes have waived more views than a record holds.  The
+ * arbiter has granted none of them, or one of the other node's.
+ */
+START_TEST (no_room_for_the_waivers)
+{
+  for (unsigned granted = 0; granted < 2; granted++) {
+    spooling_pair (TL_POLICY_ARBITER, 0);
+    ck_assert (writes (0, 'x'));
+    crash_both ();
+    for (unsigned i = 0; i < 2 * TL_WAIVED; i++) {
+      struct tl_record *record = &c.nodes[i % 2].record;
+
+      record->waived[record->n_waived++] = (struct tl_past){2, 90 + i};
+    }
+    if (granted)
+      tl_view_next (&c.arbiter_view, &c.nodes[1].record.view, 91, "b", NULL);
+    start_both ();
+    cluster_pass (&c, 2 * DEADLINE);
+    ck_assert (status_of (0)->peer_known && s.may_promote_restored);
+    ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_PROMOTE, TL_RESTORED),
+                      TL_DONE);
+    goes_on_with (0, 'x');
+    cluster_free (&c);
+  }
+}
+END_TEST
+
 UNIT_MAIN ("restored", double_crash, moment_of_a_later_view, orderly_stop,
            closed_and_overtaken, closed_and_left_out, ram_first,
            ram_that_is_older, away_for_a_day, without_the_partner,
            proposal_under_way, handover_under_way, arbiter_is_away,
-           view_that_was_not_told, still_reading, peer_of_version_2)
+           view_that_was_not_told, still_reading, peer_of_version_2,
+           no_room_for_the_waivers)
