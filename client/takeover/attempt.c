@@ -8,10 +8,21 @@
 static void
 skip (struct machine *m, struct tl_decision decision)
 {
-  const struct pool *pool = &m->pools[decision.pool];
+  struct pool *pool = &m->pools[decision.pool];
   const char *name = pool->is.name, *quote = strchr (name, ' ') ? "'" : "";
 
-  if (decision.reason == TL_BECAUSE_POOL_SUSPENDED)
+  if (decision.reason == TL_BECAUSE_LOG_REMOVED) {
+    inform ("pool %s is left alone: %s", name,
+            tl_reason_text (decision.reason));
+    pool->log_removed = true;
+    return;
+  }
+  m->obstacle = decision.reason;
+  if (decision.reason == TL_BECAUSE_NO_DISKS ||
+      decision.reason == TL_BECAUSE_LOG_IN_DOUBT)
+    lack (m, "pool %s is not imported: %s", name,
+          tl_reason_text (decision.reason));
+  else if (decision.reason == TL_BECAUSE_POOL_SUSPENDED)
     lack (m, "pool %s is %s: see zpool status", name, pool->health);
   else if (decision.reason == TL_BECAUSE_NOT_EXPORTED)
     lack (m,
@@ -29,7 +40,6 @@ take_step (struct machine *m, struct tl_decision decision)
 {
   switch (decision.step) {
   case TL_STEP_SKIP:
-    m->obstacle = decision.reason;
     skip (m, decision);
     return TL_RESULT_DONE;
   case TL_STEP_CONFIRM:
@@ -82,6 +92,9 @@ decide (struct machine *m)
 {
   struct tl_takeover *t = &m->facts;
 
+  for (unsigned p = t->n_pools; p-- > 0;)
+    if (m->pools[p].log_removed)
+      pools_remove (m, p);
   node_look (m);
   if (t->power == TL_POWER_COMMAND || t->fence == TL_FENCE_COMMAND)
     node_look_at_others (m);
@@ -114,7 +127,10 @@ attempt (struct machine *m, enum tl_goal goal)
   for (unsigned p = 0; p < m->facts.n_pools; p++) {
     struct tl_pool_facts *pool = &m->pool_facts[p];
 
-    *pool = (struct tl_pool_facts){.label = pool->label,
+    *pool = (struct tl_pool_facts){.guid = pool->guid,
+                                   .label = pool->label,
+                                   .layout = pool->layout,
+                                   .log = pool->log,
                                    .claim = pool->claim,
                                    .leaves = pool->leaves,
                                    .n_leaves = pool->n_leaves};

@@ -191,7 +191,8 @@ move (struct machine *m)
   const struct options *o = &m->options;
   int64_t began = clock_milliseconds ();
   int status = goal_begin (m), took;
-  bool followed = m->facts.fence != TL_FENCE_OFF && m->facts.peer_reports;
+  bool followed =
+      m->facts.fence != TL_FENCE_OFF && tl_takeover_peer_reports (&m->facts);
 
   if (status != TL_DONE || o->take)
     return status == TL_DONE ? goal_take (m, TL_GOAL_TAKE) : status;

@@ -32,6 +32,8 @@ struct labelled {
    * from the log's label.
    */
   enum tl_label log_label;
+  struct tl_label_entry log; /* only from scan_log */
+  struct tl_layout layout;   /* only from scan_disks */
   /* Two arrays in the same order, without leaves on a twinlog volume.  The scan
    * sets VDEV, CHILD, NEEDED and FOUND.
    */

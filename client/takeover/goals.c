@@ -46,8 +46,8 @@ goal_begin (struct machine *m)
   if (by_hand && !m->status)
     return stop (m->unreachable == TL_UNREACHABLE ? TL_UNREACHABLE : TL_FAILED,
                  "%s", m->trouble);
-  m->all_pools =
-      !by_hand || (m->options.n_pools == 0 && m->facts.fence != TL_FENCE_OFF);
+  m->facts.named =
+      by_hand && (m->options.n_pools > 0 || m->facts.fence == TL_FENCE_OFF);
   pools_add_typed (m);
   return TL_DONE;
 }
@@ -91,6 +91,9 @@ explain (struct machine *m, struct tl_decision end)
     return stop (TL_FAILED,
                  "the import of pool %s has not ended. Nothing was changed",
                  pool->is.name);
+  case TL_BECAUSE_NOT_LISTED:
+    return stop (TL_FAILED, "%s: see the kernel's log. Nothing was changed",
+                 tl_reason_text (end.reason));
   case TL_BECAUSE_PEER_HAS_ONLY_COPY:
     return stop (unchanged ? TL_REFUSED : TL_FAILED,
                  "%s, so it is not powered off: see twinlog status; if it is "
@@ -169,7 +172,7 @@ goal_serve (struct machine *m)
 static void
 take_back (struct machine *m)
 {
-  m->serves_again = true;
+  m->serves_again = m->facts.named = true;
   for (unsigned p = m->facts.n_pools; p-- > 0;)
     if (m->pools[p].export_hangs)
       pools_remove (m, p);
@@ -191,15 +194,34 @@ take_back (struct machine *m)
   }
 }
 
+/* Without takeover=, --pool decides: nobody fences a machine that keeps a pool.
+ */
+static bool
+list_pools (struct machine *m)
+{
+  struct tl_kernel_pools kernel;
+
+  if ((m->facts.named && m->facts.fence == TL_FENCE_OFF) ||
+      pools_add_imported (m, NULL))
+    return true;
+  kernel = imports_of_kernel ();
+  return kernel.read && kernel.n == 0;
+}
+
 int
 goal_give (struct machine *m, enum tl_goal goal)
 {
   char failure[sizeof m->failure];
   struct tl_decision end;
+  unsigned named = m->facts.n_pools;
   int status;
 
-  if (m->all_pools && !pools_add_imported (m, NULL) && m->facts.device)
-    inform ("zpool does not list the pools that use the volume");
+  m->facts.listed = list_pools (m);
+  if (m->facts.named && m->facts.n_pools > named)
+    return stop (TL_FAILED,
+                 "pool %s also has its log on the volume: name it too, or omit "
+                 "--pool. Nothing was changed",
+                 m->pools[named].is.name);
   end = attempt (m, goal);
   if (end.step == TL_STEP_NOTHING)
     return end.reason == TL_BECAUSE_PEER_BEHIND

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -88,18 +89,22 @@ host_is_stopping (void)
 }
 
 /* Root uses TMPDIR only if no other user can make a file or link there. */
-static int
-open_lock (const char *volume, const char *suffix, int flags)
+static void
+lock_path (const char *volume, const char *suffix, char path[PATH_MAX])
 {
   const char *directory = getenv ("TMPDIR");
-  char path[PATH_MAX];
   struct stat st;
 
   if (!directory || !directory[0] ||
       (geteuid () == 0 && (stat (directory, &st) == -1 || st.st_uid != 0 ||
                            (st.st_mode & (S_IWGRP | S_IWOTH)))))
     directory = "/run";
-  snprintf (path, sizeof path, "%s/twinlog-%s.%s", directory, volume, suffix);
+  snprintf (path, PATH_MAX, "%s/twinlog-%s.%s", directory, volume, suffix);
+}
+
+static int
+open_lock (const char *path, int flags)
+{
   return open (path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | flags, 0600);
 }
 
@@ -107,8 +112,11 @@ int
 host_lock (const char *volume, const char *suffix, int64_t wait)
 {
   int64_t until = clock_milliseconds () + wait;
-  int fd = open_lock (volume, suffix, O_CREAT);
+  char path[PATH_MAX];
+  int fd;
 
+  lock_path (volume, suffix, path);
+  fd = open_lock (path, O_CREAT);
   while (fd != -1 && flock (fd, LOCK_EX | LOCK_NB) == -1) {
     int error = errno;
 
@@ -122,14 +130,41 @@ host_lock (const char *volume, const char *suffix, int64_t wait)
   return fd;
 }
 
-bool
-host_is_locked (const char *volume, const char *suffix)
+static bool
+is_locked (const char *path)
 {
-  int fd = open_lock (volume, suffix, 0);
-  bool locked = fd != -1 && flock (fd, LOCK_SH | LOCK_NB) == -1;
+  int fd = open_lock (path, 0);
+  bool locked =
+      fd == -1 ? errno != ENOENT : flock (fd, LOCK_SH | LOCK_NB) == -1;
 
   if (fd != -1)
     close (fd);
+  return locked;
+}
+
+bool
+host_is_locked (const char *volume, const char *suffix)
+{
+  char path[PATH_MAX];
+
+  lock_path (volume, suffix, path);
+  return is_locked (path);
+}
+
+bool
+host_is_importing (const char *volume)
+{
+  char pattern[PATH_MAX];
+  glob_t locks = {0};
+  bool locked;
+  int status;
+
+  lock_path (volume, "import.*", pattern);
+  status = glob (pattern, GLOB_ERR, NULL, &locks);
+  locked = status != 0 && status != GLOB_NOMATCH;
+  for (size_t i = 0; i < locks.gl_pathc && !locked; i++)
+    locked = is_locked (locks.gl_pathv[i]);
+  globfree (&locks);
   return locked;
 }
 

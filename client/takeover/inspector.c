@@ -255,7 +255,7 @@ add_state (const struct watcher *w, json_t *report)
         json_object_get (inspected, tl_finding_word (TL_FINDING_NO_RECORD))))
     inspect_found (report, TL_FINDING_ARBITER_LOST, "%s",
                    command_word (m->status, "arbiter-reason"));
-  if (w->link_down && m->config)
+  if (m->facts.link_down && m->config)
     inspect_found (report, TL_FINDING_LINK_DOWN, "%s", m->config->watch_link);
 }
 

@@ -109,6 +109,8 @@ add_vdev (struct sightings seen, const struct label *label,
   for (unsigned i = 0; i < label->n_leaves; i++) {
     const struct label_leaf *leaf = &label->leaves[i];
 
+    *APPEND (pool->layout.entries, pool->layout.n) =
+        (struct tl_label_entry){label->txg, label->vdev, leaf->guid};
     if (!leaf->volume && !is_listed (pool, leaf->guid))
       add_leaf (pool, leaf->guid,
                 (struct tl_leaf){.vdev = label->vdev,
@@ -136,6 +138,10 @@ add_pool (struct sightings seen, uint64_t guid, struct scan *scan)
     return;
   pool = APPEND (scan->pools, scan->n);
   label_describe (own ? own : newest, pool);
+  pool->layout = (struct tl_layout){.txg = newest->txg, .vdevs = newest->vdevs};
+  for (unsigned i = 0; i < newest->n_holes; i++)
+    *APPEND (pool->layout.entries, pool->layout.n) =
+        (struct tl_label_entry){newest->txg, newest->holes[i], 0};
   /* A log's label never proves an export, but a newer one disproves it. */
   if (own)
     pool->label =
@@ -190,6 +196,7 @@ scan_clear (struct scan *scan)
   for (unsigned i = 0; i < scan->n; i++) {
     free (scan->pools[i].disks);
     free (scan->pools[i].leaves);
+    free (scan->pools[i].layout.entries);
   }
   free (scan->pools);
   *scan = (struct scan){0};

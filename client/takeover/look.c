@@ -157,17 +157,17 @@ look_at_disks (struct watcher *w)
 static void
 look_at_link (struct watcher *w)
 {
-  const struct machine *m = w->m;
+  struct machine *m = w->m;
   char carrier[8];
 
-  w->link_down = false;
+  m->facts.link_down = false;
   if (m->config && m->config->watch_link) {
     host_line (host_path ("/sys/class/net/%s/carrier", m->config->watch_link),
                carrier, sizeof carrier);
-    w->link_down = carrier[0] != '1';
+    m->facts.link_down = carrier[0] != '1';
   }
-  w->link_was_up = m->facts.serving && (w->link_was_up || !w->link_down);
-  track (w, &w->link_down_since, w->link_was_up && w->link_down);
+  w->link_was_up = m->facts.serving && (w->link_was_up || !m->facts.link_down);
+  track (w, &w->link_down_since, w->link_was_up && m->facts.link_down);
 }
 
 /* Serve again after an attempt has released the lock.  An operator may have
@@ -197,10 +197,13 @@ look_all (struct watcher *w)
   w->now = clock_milliseconds ();
   reap_worker (w);
   look_at_node (w);
-  /* After the node and before the pools: see "idle" in report.c. */
+  /* After the node and before the pools, so that the report misses no import.
+   */
   t->busy = w->worker || host_is_locked (w->m->options.volume, "lock");
+  t->importing = host_is_importing (w->m->options.volume);
   report_read (w);
   survey_turn (w);
+  tl_takeover_imports (t, &w->listing, imports_of_kernel ());
   look_at_pools (w);
   look_after_attempt (w);
   t->due = w->retry_at != 0 && w->now >= w->retry_at;

@@ -22,12 +22,13 @@
 
 #define PARTLY 6 /* exit status: the pools are served, but not as a whole */
 
-#define POOLS_MAX 64
+#define POOLS_MAX TL_POOLS_MAX
 #define SPARES_MAX 64
 #define VOLUMES_MAX 64
 #define PATIENCE 60000   /* milliseconds for the lock, and for the arbiter */
 #define SCAN_LIMIT 8000  /* ... for the labels of all disks */
 #define DISK_LIMIT 15000 /* ... for a command to a disk */
+#define KSTAT "/proc/spl/kstat/zfs"
 #define ZFS_SHARE "zfs share -a"
 
 enum program { PROGRAM_FAILOVER, PROGRAM_MOVE, PROGRAM_POOLS };
@@ -53,6 +54,7 @@ struct pool {
   bool listed;   /* by zpool, as imported with its log on the volume */
   bool served;   /* by a worker of twinlog-pools --follow */
   bool export_hangs;
+  bool log_removed; /* an attempt has found that it is not the volume's */
   uint64_t spares[SPARES_MAX]; /* and caches: their labels name no pool */
   unsigned n_spares;
   uint64_t
@@ -82,7 +84,6 @@ struct machine {
 
   /* Of one attempt. */
   int lock;
-  bool all_pools; /* those that the log names, and not those of --pool */
   bool serves_again, share_failed, detach_tried;
   char missing[4096]; /* what is not served, for the last line */
   char failure[2048]; /* why a step failed */
@@ -143,7 +144,12 @@ bool host_is_stopping (void);
  * or -1 with errno; EWOULDBLOCK: another process has the lock.
  */
 int host_lock (const char *volume, const char *suffix, int64_t wait);
+
+/* True also if that cannot be found out. */
 bool host_is_locked (const char *volume, const char *suffix);
+
+/* The same, for the import lock of any pool. */
+bool host_is_importing (const char *volume);
 
 /* Restart the machine at once.  Returns only if that fails, or in a test. */
 void host_reset (void);
@@ -162,6 +168,15 @@ void node_look_at_others (struct machine *m);
 /* The peer machine's report, if it came on this connection; or NULL. */
 json_t *node_peer_report (const struct machine *m);
 
+/* ---- report.c ---- */
+
+/* Read PEER of the facts from the node's status. */
+void report_look (struct machine *m);
+
+/* ---- imports.c ---- */
+
+struct tl_kernel_pools imports_of_kernel (void);
+
 /* ---- role.c ---- */
 
 /* A step that concerns the node or its device. */
@@ -178,6 +193,9 @@ bool role_await_service (struct machine *m);
  */
 int pools_add (struct machine *m, uint64_t guid, const char *name);
 void pools_remove (struct machine *m, unsigned p);
+
+/* The index of the pool with this GUID, or -1. */
+int pools_find (const struct machine *m, uint64_t guid);
 
 /* Add the pools of --pool. */
 void pools_add_typed (struct machine *m);

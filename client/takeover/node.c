@@ -52,19 +52,13 @@ void
 node_look (struct machine *m)
 {
   struct tl_takeover *t = &m->facts;
-  const json_t *report;
   struct tl_uuid uuid;
 
   json_decref (m->status);
   m->unreachable = ask (m->options.volume, m->options.control, &m->status,
                         &t->node, m->trouble);
   t->node.kept = t->node.presence == TL_NODE_ABSENT && is_kept (m->config);
-  report = node_peer_report (m);
-  t->peer_reports =
-      report && (json_int_t)t->node.view ==
-                    json_integer_value (json_object_get (report, "view"));
-  t->peer_idle = t->peer_reports && status_is_true (report, "idle");
-  t->peer_link_down = t->peer_reports && status_is_true (report, "link-down");
+  report_look (m);
   t->device = access (m->log_device, F_OK) == 0;
   if (!m->status)
     return;

@@ -8,7 +8,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define KSTAT "/proc/spl/kstat/zfs"
+int
+pools_find (const struct machine *m, uint64_t guid)
+{
+  for (unsigned p = 0; p < m->facts.n_pools && guid != 0; p++)
+    if (m->pools[p].is.guid == guid)
+      return (int)p;
+  return -1;
+}
 
 int
 pools_add (struct machine *m, uint64_t guid, const char *name)
@@ -26,7 +33,7 @@ pools_add (struct machine *m, uint64_t guid, const char *name)
     m->pool_facts[(*n)++] = (struct tl_pool_facts){0};
   }
   if (guid)
-    m->pools[p].is.guid = guid;
+    m->pool_facts[p].guid = m->pools[p].is.guid = guid;
   snprintf (m->pools[p].is.name, POOL_NAME_SIZE, "%s", name);
   m->facts.pools = m->pool_facts;
   return (int)p;
@@ -40,6 +47,7 @@ pools_remove (struct machine *m, unsigned p)
   free (m->pools[p].is.disks);
   free (m->pools[p].is.leaves);
   free (m->pools[p].mounted);
+  free (m->pool_facts[p].layout.entries);
   memmove (&m->pools[p], &m->pools[p + 1], after * sizeof *m->pools);
   memmove (&m->pool_facts[p], &m->pool_facts[p + 1],
            after * sizeof *m->pool_facts);
@@ -175,19 +183,20 @@ pools_read_log (struct machine *m)
   struct scan log = {0};
   char why[DISK_WHY];
 
-  if (!m->all_pools && m->facts.n_pools == 0)
+  if (m->facts.named && m->facts.n_pools == 0)
     return TL_RESULT_DONE;
-  if (!scan_log (m->log_device, m->options.timeout, &log, why) && m->all_pools)
+  if (!scan_log (m->log_device, m->options.timeout, &log, why) &&
+      !m->facts.named)
     return fail (m, TL_FAILED, "cannot read the ZFS labels of the volume: %s",
                  why);
-  if (m->all_pools)
+  if (!m->facts.named)
     pools_keep_labelled (m, &log);
   else {
     remove_all (m);
     add_typed (m, &log);
   }
   for (unsigned i = 0; i < log.n; i++) {
-    bool wanted = m->all_pools;
+    bool wanted = !m->facts.named;
     int p;
 
     for (unsigned k = 0; k < m->facts.n_pools; k++)
@@ -195,6 +204,7 @@ pools_read_log (struct machine *m)
     p = wanted ? pools_add (m, log.pools[i].guid, log.pools[i].name) : -1;
     if (p != -1) {
       m->pools[p].is.log_label = log.pools[i].log_label;
+      m->pool_facts[p].log = log.pools[i].log;
       m->pools[p].is.txg = log.pools[i].txg;
       memcpy (m->pools[p].is.hostname, log.pools[i].hostname, POOL_NAME_SIZE);
     }
@@ -303,15 +313,21 @@ pool_take_disks (struct machine *m, unsigned p, const struct scan *scan)
 {
   struct pool *pool = &m->pools[p];
   const struct labelled *found = find (scan, &pool->is);
+  struct tl_layout *layout = &m->pool_facts[p].layout;
   bool complete = found != NULL;
 
+  *layout = (struct tl_layout){.entries = layout->entries};
   m->pool_facts[p].n_leaves = pool->is.n = 0;
   /* The log's label counts if this machine sees no disk with a newer one. */
   m->pool_facts[p].label =
       found && found->txg >= pool->is.txg ? found->label : pool->is.log_label;
   if (!found)
     return false;
-  pool->is.guid = found->guid;
+  m->pool_facts[p].guid = pool->is.guid = found->guid;
+  layout->txg = found->layout.txg;
+  layout->vdevs = found->layout.vdevs;
+  for (unsigned i = 0; i < found->layout.n; i++)
+    *APPEND (layout->entries, layout->n) = found->layout.entries[i];
   memcpy (pool->is.hostname, found->hostname, sizeof found->hostname);
   for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
     for (unsigned i = 0; i < l->n; i++) {

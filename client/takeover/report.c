@@ -1,6 +1,7 @@
 /* What the two machines tell each other, through their nodes. */
 #include "takeover/watcher.h"
 #include "control.h"
+#include "facts.h"
 
 #include "control/status_json.h"
 
@@ -75,6 +76,29 @@ report_keep_pools (struct machine *m, const json_t *list)
 }
 
 void
+report_look (struct machine *m)
+{
+  const json_t *theirs = json_object_get (m->status, "peer-machine"), *entry;
+  const json_t *imports = json_object_get (theirs, "imports");
+  struct tl_agent_report *report = &m->facts.peer.report;
+  size_t i;
+
+  m->facts.peer = (struct tl_peer_seen){.earlier = !imports,
+                                        .current = node_peer_report (m) != NULL,
+                                        .age = tl_json_age (theirs)};
+  report->view =
+      (uint64_t)json_integer_value (json_object_get (theirs, "view"));
+  report->quiet = status_is_true (theirs, imports ? "quiet" : "idle");
+  report->link_down = status_is_true (theirs, "link-down");
+  imports_of_json (imports, &report->imports);
+  json_array_foreach (json_object_get (theirs, "pools"), i, entry)
+    if (report->n_pools < TL_POOLS_MAX)
+      report->pools[report->n_pools++] = (struct tl_reported_pool){
+          .guid = report_number_of (json_object_get (entry, "guid")),
+          .away = status_says (entry, "place", "away")};
+}
+
+void
 report_read (struct watcher *w)
 {
   struct machine *m = w->m;
@@ -83,8 +107,13 @@ report_read (struct watcher *w)
 
   if (m->facts.node.peer_role != TL_PRIMARY || !json_is_array (list))
     return;
-  json_array_foreach (list, i, entry)
-    report_take_pool (m, entry);
+  json_array_foreach (list, i, entry) {
+    int p = pools_find (m, report_number_of (json_object_get (entry, "guid")));
+
+    /* A pool that is here keeps the name by which the kernel knows it. */
+    if (p == -1 || m->pool_facts[p].place == TL_POOL_AWAY)
+      report_take_pool (m, entry);
+  }
   report_keep_pools (m, list);
 }
 
@@ -110,16 +139,21 @@ pools_json (const struct machine *m)
   return list;
 }
 
-/* The peer imports without powering this machine off if it reads this (F6). */
-static bool
-is_idle (const struct watcher *w)
+/* An earlier release imports any pool without a fence if it reads "idle". */
+static void
+add_facts (const struct machine *m, json_t *into)
 {
-  const struct tl_takeover *t = &w->m->facts;
+  struct tl_agent_report report;
 
-  for (unsigned p = 0; p < t->n_pools; p++)
-    if (t->pools[p].place != TL_POOL_AWAY)
-      return false;
-  return w->surveyed && !t->busy && t->node.role != TL_PRIMARY;
+  tl_takeover_report (&m->facts, &report);
+  json_object_update_new (
+      into, json_pack ("{s:I, s:b, s:b, s:b, s:o, s:o}", "view",
+                       (json_int_t)report.view, "idle",
+                       report.quiet && report.imports.complete &&
+                           report.imports.n == 0,
+                       "quiet", report.quiet, "link-down", report.link_down,
+                       "imports", imports_json (&report.imports), "pools",
+                       pools_json (m)));
 }
 
 void
@@ -140,14 +174,12 @@ report_send (struct watcher *w, struct tl_decision next)
                                 w->obstacle ?: TL_BECAUSE_NOT_SERVED, 0};
     text = tl_reason_text (next.reason);
   }
-  request =
-      json_pack ("{s:s, s:{s:s, s:s, s:s, s:I, s:b, s:b, s:o}}", "command",
-                 "report", "report", "next", tl_step_word (next.step), "reason",
-                 tl_reason_word (next.reason), "text", text, "view",
-                 (json_int_t)m->facts.node.view, "idle", is_idle (w),
-                 "link-down", w->link_down, "pools", pools_json (m));
-  inspector_report (w, json_object_get (request, "report"));
+  request = json_pack ("{s:s, s:{s:s, s:s, s:s}}", "command", "report",
+                       "report", "next", tl_step_word (next.step), "reason",
+                       tl_reason_word (next.reason), "text", text);
   report = json_object_get (request, "report");
+  add_facts (m, report);
+  inspector_report (w, report);
   json_object_set_new (report, "tried", json_boolean (w->tried));
   json_object_set_new (
       report, "served",

@@ -94,7 +94,11 @@ spool_is_filled (const struct tl_takeover *t)
 static bool
 peer_has_reported (const struct tl_takeover *t)
 {
-  return t->peer_reports || !t->node.connected;
+  for (unsigned p = 0; p < t->n_pools && t->node.connected; p++)
+    if (!t->pools[p].settled &&
+        tl_takeover_peer_has (t, &t->pools[p]) == TL_UNKNOWN)
+      return false;
+  return true;
 }
 
 bool
@@ -111,7 +115,7 @@ role_await_service (struct machine *m)
         1000 * json_number_value (json_object_get (report, "seconds-old")) >
             PATIENCE)
       break;
-    if (!m->facts.peer_reports ||
+    if (!tl_takeover_peer_reports (&m->facts) ||
         !json_is_true (json_object_get (report, "tried")))
       continue;
     return json_is_true (json_object_get (report, "served"));

@@ -317,6 +317,8 @@ add_log (const struct label *label, struct scan *scan)
     return;
   label_describe (label, pool);
   pool->log_label = label_says (label);
+  if (label->n_leaves > 0)
+    pool->log = (struct tl_label_entry){label->txg, label->vdev, label->guid};
 }
 
 static bool

@@ -5,9 +5,6 @@
 #include "attach/device.h"
 #include "commands.h"
 
-#include "control/status_json.h"
-
-#include <dirent.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -160,32 +157,18 @@ drop_unlabelled (struct machine *m)
   scan_clear (&log);
 }
 
-static json_t *
-disks_json (const struct labelled *pool)
-{
-  json_t *list = json_array ();
-
-  for (unsigned i = 0; i < pool->n; i++) {
-    const struct tl_leaf *leaf = &pool->leaves[i];
-
-    json_array_append_new (
-        list,
-        json_pack ("[o, o, o, i, i, i, b]", report_number (pool->disks[i].guid),
-                   tl_json_string (pool->disks[i].path),
-                   tl_json_string (pool->disks[i].whole), (int)leaf->vdev,
-                   (int)leaf->child, (int)leaf->needed, leaf->found));
-  }
-  return list;
-}
-
 static int
 survey (struct watcher *w)
 {
   struct machine *m = w->m;
   bool scans = w->scan_wanted;
+  uint64_t stamp = imports_of_kernel ().stamp;
   char *listing = list_pools (m, &scans);
-  json_t *pools = json_array ();
+  json_t *pools = json_array (), *result;
+  struct tl_imports imports = {0};
 
+  if (listing)
+    imports_of_listing (m, listing, &imports);
   drop_unlabelled (m);
   scans = scans && m->facts.fence != TL_FENCE_OFF && m->facts.n_pools > 0;
   if (scans)
@@ -200,50 +183,25 @@ survey (struct watcher *w)
     json_object_set_new (entry, "namesake", json_boolean (pool->namesake));
     if (scans) {
       json_object_set_new (entry, "complete", json_boolean (pool->fresh));
-      json_object_set_new (entry, "disks", disks_json (&pool->is));
+      json_object_set_new (entry, "scan", survey_disks_json (m, p));
     }
     json_array_append_new (pools, entry);
   }
-  return json_dumpfd (json_pack ("{s:b, s:b, s:o}", "listed", listing != NULL,
-                                 "scanned", scans, "pools", pools),
-                      w->survey_fd, 0) == 0
-             ? TL_DONE
-             : TL_FAILED;
+  result = json_pack (
+      "{s:b, s:b, s:o, s:o, s:o, s:o}", "listed", listing != NULL, "scanned",
+      scans, "pools", pools, "imports", imports_json (&imports), "stamp",
+      report_number (stamp), "view", report_number (m->facts.node.view));
+  return json_dumpfd (result, w->survey_fd, 0) == 0 ? TL_DONE : TL_FAILED;
 }
 
 /* ---- In the watcher ---- */
 
 static void
-take_disks (struct machine *m, unsigned p, json_t *list)
-{
-  json_t *entry, *guid;
-  size_t i;
-
-  m->pool_facts[p].n_leaves = m->pools[p].is.n = 0;
-  json_array_foreach (list, i, entry) {
-    const char *path, *whole;
-    int vdev, child, needed, found;
-    struct disk disk = {0};
-
-    if (json_unpack (entry, "[o, s, s, i, i, i, b]", &guid, &path, &whole,
-                     &vdev, &child, &needed, &found) == -1)
-      continue;
-    disk.guid = report_number_of (guid);
-    snprintf (disk.path, sizeof disk.path, "%s", path);
-    snprintf (disk.whole, sizeof disk.whole, "%s", whole);
-    pool_add_disk (m, p, &disk,
-                   &(struct tl_leaf){.vdev = (uint32_t)vdev,
-                                     .child = (uint32_t)child,
-                                     .needed = (uint32_t)needed,
-                                     .found = found});
-  }
-}
-
-static void
 take_pool (struct watcher *w, const json_t *entry)
 {
   struct machine *m = w->m;
-  json_t *disks = json_object_get (entry, "disks");
+  json_t *scan = json_object_get (entry, "scan");
+  const json_t *disks = json_object_get (scan, "disks");
   bool complete = json_is_true (json_object_get (entry, "complete"));
   bool listed = json_is_true (json_object_get (entry, "listed"));
   int p = report_take_pool (m, entry);
@@ -260,7 +218,7 @@ take_pool (struct watcher *w, const json_t *entry)
   /* A machine that has lost its disks still has to ask them (T3, T4). */
   if (complete || !listed || pool->is.n == 0 ||
       (json_array_size (disks) > 0 && !m->pool_facts[p].suspended))
-    take_disks (m, (unsigned)p, disks);
+    survey_take_disks (m, (unsigned)p, scan);
   pool->scanned_layout = pool->layout;
   pool->fresh = complete && w->primary_lost_at != 0 &&
                 w->survey_began >= w->primary_lost_at;
@@ -297,6 +255,9 @@ take_survey (struct watcher *w)
     w->scanned_at = w->now;
   if (json_is_true (json_object_get (result, "listed"))) {
     w->surveyed = true;
+    imports_of_json (json_object_get (result, "imports"), &w->listing.imports);
+    w->listing.stamp = report_number_of (json_object_get (result, "stamp"));
+    w->listing.view = report_number_of (json_object_get (result, "view"));
     /* A pool that has given up its log is none of ours any more. */
     for (unsigned p = m->facts.n_pools; p-- > 0;)
       if (m->pool_facts[p].place == TL_POOL_HERE && !m->pools[p].listed &&
@@ -306,20 +267,15 @@ take_survey (struct watcher *w)
   json_decref (result);
 }
 
-/* The imported pools, and whether the volume is in use, without any program. */
+/* The imported pools, the view, and whether the volume is in use. */
 static uint64_t
 surroundings (const struct machine *m)
 {
-  DIR *directory = opendir (host_path ("/proc/spl/kstat/zfs"));
   int device = device_find (m->options.volume);
-  uint64_t sum = m->facts.fence;
+  uint64_t sum =
+      imports_of_kernel ().stamp + m->facts.fence + 8 * m->facts.node.view;
   char who[256];
 
-  for (const struct dirent *e; directory && (e = readdir (directory));)
-    if (e->d_type == DT_DIR)
-      sum += XXH64 (e->d_name, strlen (e->d_name), e->d_ino);
-  if (directory)
-    closedir (directory);
   if (device >= 0 && m->facts.n_pools == 0 &&
       device_in_use (device, who, sizeof who))
     sum += 4;
@@ -339,7 +295,8 @@ is_due (struct watcher *w)
       w->scan_wanted = true;
       w->survey_at = 0;
     }
-  if (now != w->surroundings)
+  if (now != w->surroundings ||
+      (!m->facts.imports.complete && w->now >= w->survey_began + SURVEY_SOON))
     w->survey_at = 0;
   w->surroundings = now;
   return w->now >= w->survey_at;
@@ -350,13 +307,15 @@ survey_turn (struct watcher *w)
 {
   const struct tl_takeover *t = &w->m->facts;
   bool awaits_pool = t->node.role == TL_PRIMARY && t->n_pools == 0;
+  bool takes_over = t->node.role == TL_PRIMARY && !t->node.suspended &&
+                    !w->tried && w->surveyed;
 
   w->survey_stale = w->survey_stale || t->busy;
   if (w->surveyor && waitpid (w->surveyor, NULL, WNOHANG) != 0) {
     w->surveyor = 0;
     take_survey (w);
   }
-  if (w->surveyor || t->busy || !is_due (w))
+  if (w->surveyor || t->busy || takes_over || !is_due (w))
     return;
   w->survey_began = w->now;
   w->survey_at =

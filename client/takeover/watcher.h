@@ -51,10 +51,11 @@ struct watcher {
   bool survey_stale; /* an attempt ran beside it */
   int64_t survey_at, survey_began, scanned_at;
   uint64_t surroundings; /* changes when a pool or a user of the log comes */
+  struct tl_listing listing;
 
   int64_t keys_at, keys_read_at, silent_since, suspended_since;
   int64_t link_down_since;
-  bool link_was_up, link_down;
+  bool link_was_up;
 
   int64_t reset_at; /* seconds of the calendar: the last reset by T4 */
   char *stored;     /* the content of the claims file */
@@ -84,6 +85,20 @@ int run_worker (struct machine *m, enum tl_goal goal);
 
 /* Start a survey if one is due, and take its result if one has ended. */
 void survey_turn (struct watcher *w);
+
+/* ---- imports.c ---- */
+
+/* From the LISTING of pools_add_imported, whose pools are marked LISTED. */
+void imports_of_listing (struct machine *m, const char *listing,
+                         struct tl_imports *imports);
+json_t *imports_json (const struct tl_imports *imports);
+void imports_of_json (const json_t *object, struct tl_imports *imports);
+
+/* ---- survey_disks.c: the scan of pool P, from the survey to the watcher ----
+ */
+
+json_t *survey_disks_json (const struct machine *m, unsigned p);
+void survey_take_disks (struct machine *m, unsigned p, json_t *scan);
 
 /* ---- inspector.c ---- */
 

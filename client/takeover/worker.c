@@ -27,10 +27,13 @@ write_served (const struct watcher *w)
 {
   json_t *list = json_array ();
 
-  for (unsigned p = 0; p < w->m->facts.n_pools; p++)
-    json_array_append_new (list,
-                           json_pack ("[o, b]", report_pool (&w->m->pools[p]),
-                                      w->m->pool_facts[p].usable));
+  for (unsigned p = 0; p < w->m->facts.n_pools; p++) {
+    json_t *entry = report_pool (&w->m->pools[p]);
+
+    json_object_set_new (entry, "usable",
+                         json_boolean (w->m->pool_facts[p].usable));
+    json_array_append_new (list, entry);
+  }
   list = json_pack ("[o, i]", list, (int)w->m->obstacle);
   json_dumpfd (list, w->worker_fd, 0);
   json_decref (list);
@@ -47,11 +50,13 @@ read_served (struct watcher *w)
   close (w->worker_fd);
   w->obstacle = (enum tl_reason)json_integer_value (json_array_get (list, 1));
   json_array_foreach (json_array_get (list, 0), i, entry) {
-    int p = report_take_pool (w->m, json_array_get (entry, 0));
+    int p = report_take_pool (w->m, entry);
 
-    if (p != -1 && json_is_true (json_array_get (entry, 1)))
+    if (p != -1 && json_is_true (json_object_get (entry, "usable")))
       w->m->pools[p].served = w->m->pools[p].listed = true;
   }
+  if (list && w->worker_goal == TL_GOAL_FOLLOW)
+    report_keep_pools (w->m, json_array_get (list, 0));
   json_decref (list);
 }
 
@@ -65,6 +70,7 @@ start_worker (struct watcher *w, enum tl_goal goal)
 
   w->worker_goal = goal;
   w->withdrawn = w->node_changed = false;
+  w->survey_stale = true;
   w->retry_at = 0;
   w->worker_fd = memfd_create ("worker", MFD_CLOEXEC);
   w->worker = w->worker_fd == -1 ? -1 : fork ();

@@ -87,4 +87,8 @@ char *tl_answer_json (int status, const char *text);
  */
 json_t *tl_json_string (const char *text);
 
+/* The "seconds-old" of OBJECT in microseconds; very old if missing or absurd.
+ */
+uint64_t tl_json_age (const json_t *object);
+
 #endif

@@ -35,9 +35,8 @@ says (const json_t *object, const char *key, const char *word)
   return strcmp (text_at (object, key), word) == 0;
 }
 
-/* Microseconds.  An age that is missing or absurd is too old. */
-static uint64_t
-age_of (const json_t *object)
+uint64_t
+tl_json_age (const json_t *object)
 {
   const json_t *age = json_object_get (object, "seconds-old");
   double seconds = json_number_value (age);
@@ -127,13 +126,13 @@ read_report (const json_t *node, const json_t *report,
 {
   const json_t *inspection = json_object_get (report, "inspection");
 
-  facts->report_age = age_of (report);
+  facts->report_age = tl_json_age (report);
   facts->state = findings_of (report);
   facts->inspected =
       json_is_true (json_object_get (inspection, "valid")) &&
       json_equal (json_object_get (report, "view"),
                   json_object_get (json_object_get (node, "view"), "number"));
-  facts->inspection_age = facts->report_age + age_of (inspection);
+  facts->inspection_age = facts->report_age + tl_json_age (inspection);
   facts->findings = findings_of (inspection);
   facts->host_id =
       (uint32_t)json_integer_value (json_object_get (inspection, "host-id"));
@@ -270,7 +269,8 @@ arbiter_disks (const json_t *node)
   json_t *disks = json_object_get (inspection, "arbiter-disks");
 
   return json_is_object (disks) &&
-                 age_of (report) + age_of (inspection) < TL_INSPECTION_VALID
+                 tl_json_age (report) + tl_json_age (inspection) <
+                     TL_INSPECTION_VALID
              ? json_incref (disks)
              : json_null ();
 }

@@ -159,7 +159,8 @@ tl_readiness_of_disks (enum tl_fence fence, const struct tl_pool_facts *pool)
 bool
 tl_readiness_may_power_off (const struct tl_node_facts *others, unsigned n)
 {
-  struct tl_pool_facts pool = {.scanned = true, .label = TL_LABEL_ACTIVE};
+  struct tl_pool_facts pool = {
+      .scanned = true, .label = TL_LABEL_ACTIVE, .layout.txg = 1};
   const struct tl_takeover promoted = {
       .goal = TL_GOAL_FOLLOW,
       .fence = TL_FENCE_COMMAND,

@@ -8,8 +8,6 @@
 
 #include "core/takeover.h"
 
-/* An agent reports each second, but waits up to 5 s for a disk that hangs. */
-#define TL_REPORT_VALID (15 * TL_SECOND_US)
 #define TL_INSPECTION_VALID (180 * TL_SECOND_US)
 
 /* In the order in which they are shown: causes before their effects. */

@@ -59,11 +59,14 @@ static struct tl_decision
 import_by_command (const struct tl_takeover *t,
                    const struct tl_pool_facts *pool)
 {
-  if (pool->label == TL_LABEL_EXPORTED && t->node.handed_over)
+  enum tl_fact there = tl_takeover_peer_has (t, pool);
+
+  if (pool->label == TL_LABEL_EXPORTED && t->node.handed_over &&
+      there != TL_YES)
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
-  if (t->peer_reports && t->peer_idle)
+  if (there == TL_NO)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
-  if (t->node.connected && !t->peer_reports && !t->progress.report_awaited)
+  if (t->node.connected && there == TL_UNKNOWN && !t->progress.report_awaited)
     return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
   if (!t->progress.confirmed)
     return decide (TL_STEP_CONFIRM, TL_BECAUSE_NONE);
@@ -95,19 +98,42 @@ keep_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   return decide (TL_STEP_MOUNT, TL_BECAUSE_NONE);
 }
 
+/* T8: why must a scanned pool be left alone?  The label on the volume is no
+ * reason to fence a machine, since it outlives the removal of a dead log.
+ */
+static enum tl_reason
+objection (const struct tl_takeover *t, const struct tl_pool_facts *pool,
+           bool off)
+{
+  enum tl_fact uses_log = t->named ? TL_YES : takeover_uses_log (t, pool);
+
+  if (uses_log == TL_NO)
+    return TL_BECAUSE_LOG_REMOVED;
+  if (t->fence == TL_FENCE_OFF || off)
+    return TL_BECAUSE_NONE;
+  if (pool->layout.txg == 0)
+    return t->fence == TL_FENCE_COMMAND ? TL_BECAUSE_NO_DISKS
+                                        : TL_BECAUSE_TOO_FEW_DISKS;
+  return uses_log == TL_YES ? TL_BECAUSE_NONE : TL_BECAUSE_LOG_IN_DOUBT;
+}
+
 static struct tl_decision
 get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
   bool off = t->power == TL_POWER_OFF || t->progress.powered_off;
+  enum tl_reason reason;
 
   if (pool->place == TL_POOL_IMPORTING)
     return decide (TL_STEP_SKIP, TL_BECAUSE_IMPORTING);
   if (pool->place == TL_POOL_HERE)
     return keep_pool (t, pool);
+  if (!pool->scanned && !(off && t->named && t->fence != TL_FENCE_RESERVATION))
+    return decide (TL_STEP_SCAN, TL_BECAUSE_NONE);
+  reason = objection (t, pool, off);
+  if (reason != TL_BECAUSE_NONE)
+    return decide (TL_STEP_SKIP, reason);
   if (off && t->fence != TL_FENCE_RESERVATION)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
-  if (!pool->scanned)
-    return decide (TL_STEP_SCAN, TL_BECAUSE_NONE);
   if (t->fence == TL_FENCE_RESERVATION)
     return t->dry_run && pool->stage != TL_FENCE_BEGINS
                ? decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE)
@@ -241,6 +267,9 @@ begin_giving (const struct tl_takeover *t)
     if (t->pools[p].place == TL_POOL_IMPORTING)
       return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_IMPORTING, p};
   }
+  /* The peer would fence a machine that keeps a pool. */
+  if (primary && !t->listed)
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_NOT_LISTED);
   return decide (TL_STEP_WITHDRAW, TL_BECAUSE_NONE);
 }
 

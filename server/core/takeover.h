@@ -7,12 +7,15 @@
 #define TWINLOG_CORE_TAKEOVER_H
 
 #include "core/core.h"
+#include "core/takeover_seen.h"
 
 #define TL_SECOND_US UINT64_C (1000000)
 #define TL_LOST_FOR (30 * TL_SECOND_US) /* T4 and T6 wait this long */
 #define TL_RESET_EVERY                                                         \
   (3600 * TL_SECOND_US) /* T4 resets at most this often                        \
                          */
+/* An agent reports each second, but waits up to 5 s for a disk that hangs. */
+#define TL_REPORT_VALID (15 * TL_SECOND_US)
 
 /* ---- The facts ---- */
 
@@ -111,10 +114,13 @@ enum tl_fence_stage {
 };
 
 struct tl_pool_facts {
+  uint64_t guid; /* 0: only its name is known */
   enum tl_pool_place place;
   bool suspended; /* it is here, serves nobody, and cannot be exported */
-  bool scanned;   /* LABEL and LEAVES were read in this attempt */
+  bool scanned;   /* LABEL, LAYOUT and LEAVES were read in this attempt */
   enum tl_label label;
+  struct tl_layout layout;
+  struct tl_label_entry log; /* by the label on the volume; all 0: none */
   uint64_t claim; /* the last view in which this machine had it; 0: none */
   struct tl_leaf *leaves;
   unsigned n_leaves;
@@ -149,18 +155,21 @@ struct tl_takeover {
   unsigned n_others;
   struct tl_pool_facts *pools;
   unsigned n_pools;
+  bool named; /* they are those of --pool, whatever their log is */
+  bool
+      listed; /* to give them away: no imported pool of the volume is missing */
   bool device; /* the volume is attached */
   /* The view in which this machine last powered the other one off; 0: none.
    * tl_takeover_done sets it, and the caller passes it on to the next attempt.
    */
   uint64_t powered_off_in;
 
-  /* From the peer machine's report, if that is of the node's present view. */
-  bool peer_reports;
-  bool peer_idle;      /* no pool, no import, and nobody holds the lock */
-  bool peer_link_down; /* its watch-link= */
+  struct tl_peer_seen peer;
 
   /* TL_GOAL_WATCH only. */
+  struct tl_imports imports; /* see tl_takeover_imports */
+  bool importing;       /* an import that an attempt has started still runs */
+  bool link_down;       /* watch-link= */
   bool busy;            /* another process holds the volume's lock */
   bool due;             /* the worker has not served everything, and may try */
   bool serving;         /* the services were started, and not withdrawn */
@@ -170,6 +179,26 @@ struct tl_takeover {
 
   struct tl_progress progress;
 };
+
+/* ---- From observations to facts: takeover_facts.c ---- */
+
+/* Set IMPORTS.  KERNEL was read after NODE, BUSY and IMPORTING. */
+void tl_takeover_imports (struct tl_takeover *takeover,
+                          const struct tl_listing *listing,
+                          struct tl_kernel_pools kernel);
+
+/* What the watcher tells the peer. */
+void tl_takeover_report (const struct tl_takeover *takeover,
+                         struct tl_agent_report *report);
+
+/* Is the peer's report recent, and of the present connection and view? */
+bool tl_takeover_peer_reports (const struct tl_takeover *takeover);
+
+/* Has the other machine imported POOL?  TL_NO also means that it will not
+ * import the pool in this view.
+ */
+enum tl_fact tl_takeover_peer_has (const struct tl_takeover *takeover,
+                                   const struct tl_pool_facts *pool);
 
 /* ---- The decision ---- */
 
@@ -259,6 +288,10 @@ enum tl_reason {
   TL_BECAUSE_BOTH_LINKS_DOWN,
   TL_BECAUSE_RESTORED,
   TL_BECAUSE_NOT_SERVED,
+  TL_BECAUSE_LOG_REMOVED,
+  TL_BECAUSE_LOG_IN_DOUBT,
+  TL_BECAUSE_NO_DISKS,
+  TL_BECAUSE_NOT_LISTED,
   TL_REASONS
 };
 

@@ -22,6 +22,13 @@ peer_has_all (const struct tl_node_facts *node)
   return node->connected && node->peer_disk == TL_DISK_UPTODATE;
 }
 
+/* takeover_facts.c */
+
+/* POOL was scanned, and is not here.  Does it still have its log on the volume?
+ */
+enum tl_fact takeover_uses_log (const struct tl_takeover *takeover,
+                                const struct tl_pool_facts *pool);
+
 /* takeover_fence.c */
 
 /* F1 to F4: the next step towards the import of POOL. */

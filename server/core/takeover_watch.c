@@ -110,9 +110,9 @@ watch_primary (const struct tl_takeover *t)
   if (t->busy)
     return decide (TL_STEP_WAIT, TL_BECAUSE_BUSY);
   if (t->serving && t->link_down_for >= TL_LOST_FOR) {
-    if (!peer_has_all (&t->node) || !t->peer_reports)
+    if (!peer_has_all (&t->node) || !tl_takeover_peer_reports (t))
       return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_BEHIND);
-    if (t->peer_link_down)
+    if (t->peer.report.link_down)
       return decide (TL_STEP_WAIT, TL_BECAUSE_BOTH_LINKS_DOWN);
     return decide (TL_STEP_MOVE, TL_BECAUSE_LINK_DOWN);
   }

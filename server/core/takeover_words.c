@@ -114,6 +114,16 @@ static const struct {
     [TL_BECAUSE_NOT_SERVED] =
         {"not-served", "this node is Primary, but a pool, dataset or service "
                        "is not served: see the log of twinlog-pools"},
+    [TL_BECAUSE_LOG_REMOVED] = {"log-removed",
+                                "the pool has given up its log on the volume"},
+    [TL_BECAUSE_LOG_IN_DOUBT] = {"log-in-doubt",
+                                 "the other machine last reported the pool "
+                                 "without a log on the volume"},
+    [TL_BECAUSE_NO_DISKS] = {"no-disks",
+                             "this machine finds no disk of the pool"},
+    [TL_BECAUSE_NOT_LISTED] =
+        {"not-listed",
+         "zpool status fails, so the pools of the volume are not known"},
     [TL_BECAUSE_RESTORED] = {"restored",
                              "this node was restored from its spool, and the "
                              "last writes may be missing"},

@@ -7,6 +7,7 @@ fault_tests = {
   'clients': 60,
   'compress': 180,
   'double_crash': 240,
+  'evidence': 180,
   'failovers': 900,
   'frozen': 90,
   'frozen_disk': 120,

@@ -6,10 +6,8 @@ lib/agents.py, whose two machines have one host name.
 import os
 
 from lib import file_disks, pair
-from lib.agents import GUID, KSTAT, WAIT, Site
+from lib.agents import GUID, KSTAT, POWER, WAIT, Site
 from lib.pair import REFUSED, check, equal
-
-POWER = 'sh -c \'echo power >>"$TWINLOG_SYSROOT/told"\''
 
 
 def plain(name='tank', **parameters):
@@ -133,9 +131,13 @@ def test_power_command():
     os.rename(site.shelf, site.shelf + '.away')
     try:
         site.b.power_cut()
-        site.a.says('pool tank is not imported', 2)
+        site.a.says('finds no disk of the pool')
+        equal(site.a.told('power'), 0, 'power commands for an unseen pool')
+        site.a.write('fail-import', '')
     finally:
         os.rename(site.shelf + '.away', site.shelf)
+    site.a.says('pool tank is not imported: cannot import')
+    (site.a.root / 'fail-import').unlink()
     site.a.serves()
     told = site.a.read('told')
     equal(told.count('power'), 1, 'power commands')

@@ -17,6 +17,7 @@ GUID = 1111
 LOG = 'dev/disk/by-id/twinlog-slog0'
 KSTAT = 'proc/spl/kstat/zfs'
 WAIT = 20  # seconds
+POWER = 'sh -c \'echo power >>"$TWINLOG_SYSROOT/told"\''
 TELLS = '#!/bin/sh\necho "${0##*/} $*" >>"$TWINLOG_SYSROOT/told"\n'
 TWINLOG = f'''#!/bin/sh
 case " $* " in *" attach "* | *" detach "*) exit 0 ;; esac
@@ -78,6 +79,11 @@ class Machine:
         pair.equal(result.returncode, expect,
                    f'exit status of {script} {options}, {result.stderr}')
         return result.stderr
+
+    def verdict(self):
+        """The last line of twinlog check, which inspects both machines."""
+        return pair.run([pair.TWINLOG, 'check', self.config], timeout=6 * WAIT,
+                        env=self.environment()).stdout.splitlines()[-1]
 
     def zpool(self, *words):
         result = pair.run([f'{file_disks.STAND_INS}/zpool', *words],

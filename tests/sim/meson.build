@@ -14,6 +14,8 @@ sim_sources = files(
   'machines/commands.c',
   'machines/guard.c',
   'machines/machine.c',
+  'machines/mislead.c',
+  'machines/observe.c',
   'machines/rounds.c',
   'machines/rows.c',
   'machines/second.c',

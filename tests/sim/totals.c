@@ -117,6 +117,7 @@ static const struct {
     {T_SILENCES, "shared disks that stopped answering", false},
     {T_SUSPENSIONS, "pools suspended", false},
     {T_ORPHAN_IMPORTS, "imports that outlived their agent", false},
+    {T_LOGS_REMOVED, "dead logs removed or replaced", false},
     {T_ATTEMPTS, "attempts of an agent", false},
     {T_CONFIRMS_REFUSED, "fences that node or arbiter did not confirm", false},
     {T_PREEMPTIONS, "keys preempted", false},

@@ -52,6 +52,7 @@ agent_start (struct sim *sim, struct machine *machine)
   if (machine->processes[WATCHER].runs || machine->processes[ATTEMPT].then_off)
     return;
   machine->served = false;
+  machine->listing = (struct tl_listing){0};
   machine->retry_at = machine->powered_off_in = 0;
   machine->lost_since = machine->link_up_at = NEVER;
   begin (sim, machine, &machine->processes[WATCHER], TL_GOAL_WATCH, 0);
@@ -71,6 +72,8 @@ agent_attempt (struct sim *sim, struct machine *machine, enum tl_goal goal)
   /* Only the log can name the pools to a machine that has none. */
   if (!machine_has_pool (sim, machine))
     process->facts.n_pools = 0;
+  if (goal == TL_GOAL_MOVE || goal == TL_GOAL_LEAVE)
+    observe_pools_to_give (sim, machine, process);
   return process;
 }
 
@@ -123,16 +126,6 @@ agent_node_facts (struct sim *sim, const struct machine *machine,
     tl_core_facts (node->core, sim->now + node->clock, facts);
 }
 
-bool
-agent_has_report (struct sim *sim, const struct machine *machine)
-{
-  struct node *node = machine_node (sim, machine);
-
-  return node->alive && node->life == machine->report_life &&
-         machine->report.view != 0 &&
-         machine->report.view == node_status (sim, node)->view.number;
-}
-
 static void
 read_facts (struct sim *sim, struct machine *machine, struct process *process)
 {
@@ -142,29 +135,19 @@ read_facts (struct sim *sim, struct machine *machine, struct process *process)
   agent_node_facts (sim, machine, &facts->node);
   second_facts (sim, machine->index, &process->other);
   facts->device = machine->device;
-  facts->peer_reports = facts->node.presence == TL_NODE_ANSWERS &&
-                        agent_has_report (sim, machine);
-  facts->peer_idle = facts->peer_reports && machine->report.idle;
-  facts->peer_link_down = facts->peer_reports && machine->report.link_down;
+  observe_peer (sim, machine, facts);
   for (unsigned p = 0; p < facts->n_pools; p++) {
     struct tl_pool_facts *pool = &process->pools[p];
+    enum tl_pool_place before = pool->place;
 
+    observe_pool (sim, machine, process, p);
     /* The watcher has read the keys since it read the place. */
-    if (is_watcher (process) && pool->place != machine->imports[p].place)
+    if (is_watcher (process) && pool->place != before)
       for (unsigned d = 0; d < pool->n_leaves; d++)
         pool->leaves[d].read = false;
-    pool->place = machine->imports[p].place;
-    pool->suspended = machine->imports[p].suspended;
     pool->claim = machine->claims[p];
     pool->claim = machine->claims[p] = tl_takeover_claim (&facts->node, pool);
   }
-}
-
-/* A time since START, on the agent's clock. */
-static uint64_t
-since (uint64_t now, uint64_t start)
-{
-  return start == NEVER ? 0 : (now - start) * (TL_SECOND_US / SECOND);
 }
 
 static bool
@@ -184,6 +167,7 @@ read_watchers_facts (struct sim *sim, struct machine *machine,
   struct tl_takeover *facts = &process->facts;
   bool lost = false;
 
+  observe_imports (sim, machine, facts);
   for (unsigned p = 0; p < facts->n_pools; p++)
     lost = lost || is_lost (sim, &process->pools[p]);
   if (!lost)
@@ -200,26 +184,14 @@ read_watchers_facts (struct sim *sim, struct machine *machine,
   facts->busy = machine->lock && machine->lock != process;
   facts->due = !machine->served && machine->retry_at <= sim->now;
   facts->serving = machine->serving;
-  facts->lost_for = since (sim->now, machine->lost_since);
-  facts->link_down_for = since (sim->now, machine->link_up_at);
+  facts->link_down =
+      sim->machines.watch_link && machine->link_down_until > sim->now;
+  facts->lost_for = observe_since (sim->now, machine->lost_since);
+  facts->link_down_for = observe_since (sim->now, machine->link_up_at);
   facts->since_reset =
       machine->reset_at == NEVER
           ? UINT64_MAX
-          : since (sim->now + sim->machines.hours, machine->reset_at);
-}
-
-static void
-send_report (struct sim *sim, struct machine *machine,
-             const struct tl_node_facts *node)
-{
-  struct machine *peer = machine_peer (sim, machine);
-  bool idle = !machine_has_pool (sim, machine) && !machine->lock;
-  bool down = sim->machines.watch_link && machine->link_down_until > sim->now;
-
-  if (node->connected && sim->network.down_until[machine->index] <= sim->now)
-    machine_at (sim, peer, network_delay (sim), H_REPORT, 0,
-                (unsigned)node->view << 2 | (unsigned)down << 1 | idle,
-                peer->boots);
+          : observe_since (sim->now + sim->machines.hours, machine->reset_at);
 }
 
 /* ---- The loop ---- */
@@ -233,7 +205,7 @@ agent_look (struct sim *sim, struct machine *machine, struct process *process)
   if (is_watcher (process) && sim->machines.fence == TL_FENCE_RESERVATION) {
     process->decision = (struct tl_decision){.step = TL_STEP_READ_KEYS};
     for (unsigned p = 0; p < sim->machines.n_pools; p++) {
-      process->pools[p].place = machine->imports[p].place;
+      observe_pool (sim, machine, process, p);
       step_scan (sim, machine, process, p);
       process->decision.pool = p;
       step_send (sim, machine, process, p);
@@ -252,7 +224,7 @@ agent_decide (struct sim *sim, struct machine *machine, struct process *process)
   read_facts (sim, machine, process);
   if (is_watcher (process)) {
     read_watchers_facts (sim, machine, process);
-    send_report (sim, machine, &process->facts.node);
+    observe_send_report (sim, machine, &process->facts);
   }
   next = process->decision = tl_takeover_next (&process->facts);
   if (is_watcher (process))
@@ -265,6 +237,7 @@ agent_decide (struct sim *sim, struct machine *machine, struct process *process)
            is_watcher (process) ? "watcher" : "attempt", step_name (next.step),
            tl_reason_word (next.reason), next.pool,
            tl_reason_text (next.reason));
+  guard_decision (sim, machine, process);
   if (next.reason == TL_BECAUSE_ONLY_COPY)
     sim_count (sim, T_RESETS_WITHHELD);
   if (next.reason == TL_BECAUSE_PEER_HAS_ONLY_COPY ||

@@ -15,6 +15,7 @@ step_scan (struct sim *sim, struct machine *machine, struct process *process,
   unsigned found = shelf_answering (sim, pool, machine->index);
   const struct shared_disk *newest = zfs_newest (pool, found);
 
+  observe_labels (sim, process, p, newest);
   facts->n_leaves = newest ? pool->n : 0;
   facts->label = !newest                     ? TL_LABEL_UNKNOWN
                  : newest->host == NO_HOLDER ? TL_LABEL_EXPORTED

@@ -9,6 +9,7 @@
 
 #define POOLS 2
 #define LEAVES 5
+#define FIRST_LOG LEAVES /* the top-level vdev of a pool's first log */
 #define NO_HOLDER (-1)
 #define STRANGER NODES /* the index of a third host's key */
 #define NEVER UINT64_MAX
@@ -29,10 +30,19 @@ struct shared_disk {
 
   /* Its label. */
   uint64_t txg;
-  int host; /* that has the pool; NO_HOLDER: the pool was exported */
+  uint64_t hole; /* the vdev that was removed last; 0: none */
+  int host;      /* that has the pool; NO_HOLDER: the pool was exported */
+};
+
+enum log_use {
+  LOG_USED,
+  LOG_REMOVED,
+  LOG_REPLACED, /* by a disk that is not shared, so no label shows it */
 };
 
 struct pool {
+  enum log_use log;
+  unsigned logs_added; /* after the first */
   struct shared_disk disks[LEAVES];
   unsigned n;
 };
@@ -49,11 +59,7 @@ struct import {
   bool trusting; /* it relies on the labels alone: see guard.c */
 };
 
-/* What a machine tells its peer each second. */
-struct report {
-  uint64_t view; /* 0: there is no report */
-  bool idle, link_down;
-};
+#define OUTBOX 8 /* reports of one machine in flight */
 
 /* The watcher, or an attempt: agent.c and steps.c */
 struct process {
@@ -63,6 +69,7 @@ struct process {
   struct tl_node_facts other;
   struct tl_pool_facts pools[POOLS];
   struct tl_leaf leaves[POOLS][LEAVES];
+  struct tl_label_entry holes[POOLS];
   struct tl_decision decision;
   enum tl_result results[LEAVES];
   unsigned waiting; /* commands to disks that have not ended */
@@ -87,6 +94,10 @@ struct machine {
   bool held_off;  /* it does not boot ... */
   bool node_held; /* ... or its node does not start, until it is repaired */
   uint64_t link_down_until; /* its link to the clients */
+  uint64_t zpool_fails_until;
+  bool earlier; /* it reports as an earlier release does */
+  struct tl_peer_seen outbox[OUTBOX];
+  unsigned reports_sent;
 
   /* On its own disk. */
   uint64_t claims[POOLS];
@@ -95,12 +106,14 @@ struct machine {
   /* In its RAM. */
   struct import imports[POOLS];
   bool device, serving;
-  struct report report; /* the peer's, which the node keeps ... */
-  uint32_t report_life; /* ... in this life */
+  struct tl_peer_seen report; /* the peer's, which the node keeps ... */
+  uint32_t report_life;       /* ... in this life */
+  uint64_t report_at;
   struct process processes[PROCESSES];
   struct process *lock;
 
   /* In the RAM of its watcher. */
+  struct tl_listing listing;
   enum tl_reason reason; /* of its last decision */
   bool served;           /* the worker has served everything */
   uint64_t retry_at, lost_since, powered_off_in;
@@ -125,12 +138,13 @@ enum volume { FIRST, SECOND_VOLUME, VOLUMES };
 
 enum phase { PHASE_CREATE, PHASE_SETTLE, PHASE_STORM, PHASE_ROW };
 
-#define MISHAPS 24
+#define MISHAPS 32
 
 struct machines {
   bool wanted; /* --machines */
   enum tl_fence fence;
   bool watch_link;
+  bool root_pools;        /* each machine also has a pool of its own */
   unsigned arbiter_disks; /* the first so many of pool 0; 0: it is elsewhere */
   struct pool pools[POOLS];
   unsigned n_pools;

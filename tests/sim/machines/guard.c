@@ -77,6 +77,22 @@ guard_preempted (struct sim *sim, const struct machine *actor,
                  (unsigned long long)import->view);
 }
 
+/* T8: a pool whose log was removed is neither fenced nor imported. */
+void
+guard_decision (struct sim *sim, const struct machine *actor,
+                const struct process *process)
+{
+  struct tl_decision next = process->decision;
+  bool takes =
+      next.step == TL_STEP_REGISTER || next.step == TL_STEP_CONFIRM ||
+      ((next.step == TL_STEP_IMPORT || next.step == TL_STEP_IMPORT_FORCED) &&
+       used_disks (process) != 0);
+
+  if (takes && sim->machines.pools[next.pool].log == LOG_REMOVED)
+    sim_violate (sim, "T8: %s takes pool %u, whose log was removed: %s",
+                 actor->name, next.pool, step_name (next.step));
+}
+
 /* ---- G9 ---- */
 
 /* Is the RAM of NODE a member of the newest view? */

@@ -146,10 +146,7 @@ to_machine (struct sim *sim, struct machine *machine, enum happening what,
     zfs_sync (sim, machine);
     break;
   case H_REPORT:
-    if (!node_connected (sim, machine_node (sim, machine)))
-      break;
-    machine->report = (struct report){detail >> 2, detail & 1, detail & 2};
-    machine->report_life = machine_node (sim, machine)->life;
+    observe_receive_report (sim, machine, (unsigned)detail);
     break;
   default:
     machine_off (sim, machine, "has shut down");

@@ -113,7 +113,28 @@ void agent_decide (struct sim *sim, struct machine *machine,
                    struct process *process);
 void agent_done (struct sim *sim, struct machine *machine,
                  struct process *process, enum tl_result result);
-bool agent_has_report (struct sim *sim, const struct machine *machine);
+
+/* observe.c */
+/* A time since START, on the agent's clock. */
+uint64_t observe_since (uint64_t now, uint64_t start);
+void observe_labels (struct sim *sim, struct process *process, unsigned pool,
+                     const struct shared_disk *newest);
+void observe_imports (struct sim *sim, struct machine *machine,
+                      struct tl_takeover *facts);
+void observe_pool (struct sim *sim, struct machine *machine,
+                   struct process *process, unsigned pool);
+void observe_pools_to_give (struct sim *sim, struct machine *machine,
+                            struct process *process);
+void observe_send_report (struct sim *sim, struct machine *machine,
+                          const struct tl_takeover *facts);
+void observe_receive_report (struct sim *sim, struct machine *machine,
+                             unsigned slot);
+void observe_peer (struct sim *sim, const struct machine *machine,
+                   struct tl_takeover *facts);
+
+/* mislead.c */
+void mislead (struct sim *sim, struct machine *machine);
+void mislead_repair (struct sim *sim);
 
 /* steps.c */
 void step_act (struct sim *sim, struct machine *machine,
@@ -147,6 +168,9 @@ bool guard_has_copy (struct sim *sim, const struct node *node);
 bool guard_spooled (struct sim *sim, struct node *node);
 bool guard_locked_out (const struct sim *sim, const struct machine *machine,
                        unsigned pool);
+/* PROCESS of ACTOR has made a decision. */
+void guard_decision (struct sim *sim, const struct machine *actor,
+                     const struct process *process);
 /* PROCESS of ACTOR has removed the peer's key from a disk. */
 void guard_preempted (struct sim *sim, const struct machine *actor,
                       const struct process *process, unsigned pool,

@@ -36,6 +36,7 @@ machines_configure (struct sim *sim)
                   : all->fence == TL_FENCE_COMMAND   ? T_WITH_COMMAND
                                                      : T_WITH_FAILOVER);
   all->watch_link = rng_percent (&sim->rng, 50);
+  all->root_pools = rng_percent (&sim->rng, 50);
   all->rounds = (unsigned)rng_between (&sim->rng, 1, 4);
   shelf_reset (sim);
   sim->arbiter_timeout =
@@ -45,6 +46,7 @@ machines_configure (struct sim *sim)
   for (int m = 0; m < NODES; m++) {
     all->of[m].index = m;
     all->of[m].name = sim->nodes[m].name;
+    all->of[m].earlier = rng_percent (&sim->rng, 15);
     all->of[m].reset_at = NEVER;
     machine_at (sim, &all->of[m], 0, H_BOOT, 0, 0, 0);
   }
@@ -114,6 +116,7 @@ repair (struct sim *sim)
   struct machines *all = &sim->machines;
 
   heal_cease (sim);
+  mislead_repair (sim);
   all->phase = PHASE_SETTLE;
   all->phase_until = sim->now + SETTLES_IN;
   all->settled_since = sim->now;

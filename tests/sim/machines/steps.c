@@ -70,15 +70,18 @@ await (struct sim *sim, struct machine *machine, struct process *process,
        uint64_t limit)
 {
   enum tl_step step = process->decision.step;
-  struct tl_node_facts node;
+  struct tl_takeover *facts = &process->facts;
 
-  agent_node_facts (sim, machine, &node);
+  agent_node_facts (sim, machine, &facts->node);
+  observe_peer (sim, machine, facts);
   if (process->until == 0)
     process->until = sim->now + limit;
   if (sim->now >= process->until ||
-      (step == TL_STEP_AWAIT_SILENCE && !node.connected) ||
-      (step == TL_STEP_AWAIT_SPOOL && !node.peer_spool_fills) ||
-      (step == TL_STEP_AWAIT_REPORT && agent_has_report (sim, machine)))
+      (step == TL_STEP_AWAIT_SILENCE && !facts->node.connected) ||
+      (step == TL_STEP_AWAIT_SPOOL && !facts->node.peer_spool_fills) ||
+      (step == TL_STEP_AWAIT_REPORT &&
+       tl_takeover_peer_has (facts, &process->pools[process->decision.pool]) !=
+           TL_UNKNOWN))
     ends (sim, machine, process, true);
   else
     agent_await (sim, machine, process, SECOND / 2, H_ACT, 0);

@@ -297,6 +297,7 @@ static const struct {
     {failover, 6},
     {switch_over, 3},
     {crash_both, 2},
+    {mislead, 10},
 };
 
 #define N_MISHAPS (sizeof mishaps / sizeof *mishaps)

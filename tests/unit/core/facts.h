@@ -8,6 +8,7 @@
 #include "unit.h"
 
 #define LEAVES 6
+#define GUID 1111 /* of the first pool */
 
 static struct tl_takeover t;
 static struct tl_pool_facts pools[2];
@@ -86,12 +87,28 @@ begin (enum tl_goal goal, enum tl_fence fence, struct tl_node_facts node)
                            .others = &other,
                            .pools = pools,
                            .n_pools = 1,
+                           .listed = true,
                            .since_reset = UINT64_MAX};
   for (unsigned p = 0; p < 2; p++) {
-    pools[p] =
-        (struct tl_pool_facts){.label = TL_LABEL_ACTIVE, .leaves = leaves[p]};
+    pools[p] = (struct tl_pool_facts){.guid = GUID + p,
+                                      .layout.txg = 4,
+                                      .label = TL_LABEL_ACTIVE,
+                                      .leaves = leaves[p]};
     add_vdev (p, 3, 2);
   }
+}
+
+/* The peer's agent knows the first pool, and has imported none. */
+static inline void
+peer_reports (void)
+{
+  t.peer = (struct tl_peer_seen){
+      .current = true,
+      .report = {.view = t.node.view,
+                 .quiet = true,
+                 .imports.complete = true,
+                 .n_pools = 1,
+                 .pools = {{.guid = GUID, .away = true}}}};
 }
 
 static inline void

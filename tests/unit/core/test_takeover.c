@@ -63,9 +63,10 @@ START_TEST (idle_peer_stays_on)
   begin_command (primary_of_two);
   does (AWAIT_REPORT);
   next_is (CONFIRM);
-  t.peer_reports = true;
+  peer_reports ();
+  t.peer.report.quiet = false;
   next_is (CONFIRM);
-  t.peer_idle = true;
+  t.peer.report.quiet = true;
   next_is (IMPORT_FORCED);
 
   begin_command (primary_of_two);
@@ -177,6 +178,7 @@ failover (enum tl_power power, struct tl_node_facts node)
 {
   begin (TL_GOAL_FAILOVER, TL_FENCE_OFF, node);
   t.power = power;
+  t.named = true;
 }
 
 START_TEST (primary_that_lives)

@@ -243,9 +243,9 @@ START_TEST (link_down_moves)
   next_is (NOTHING);
   t.link_down_for = TL_LOST_FOR;
   because (WAIT, PEER_BEHIND);
-  t.peer_reports = true;
+  peer_reports ();
   because (MOVE, LINK_DOWN);
-  t.peer_link_down = true;
+  t.peer.report.link_down = true;
   because (WAIT, BOTH_LINKS_DOWN);
   t.node = primary_alone ();
   because (WAIT, PEER_BEHIND);

@@ -1,0 +1,124 @@
+/* From observations to facts: "The evidence" in twinlog-takeover(7).  An empty
+ * list, a failed program and an old report prove nothing.
+ */
+#include "takeover_rules.h"
+
+/* ---- This machine ---- */
+
+static const struct tl_import *
+find_import (const struct tl_imports *imports, uint64_t guid)
+{
+  for (unsigned i = 0; i < imports->n && guid != 0; i++)
+    if (imports->pools[i].guid == guid)
+      return &imports->pools[i];
+  return NULL;
+}
+
+void
+tl_takeover_imports (struct tl_takeover *t, const struct tl_listing *listing,
+                     struct tl_kernel_pools kernel)
+{
+  struct tl_imports *imports = &t->imports;
+  bool unchanged = kernel.read && listing->stamp == kernel.stamp;
+
+  *imports = listing->imports;
+  imports->complete = imports->complete && unchanged &&
+                      listing->view == t->node.view && imports->n >= kernel.n;
+  for (unsigned i = 0; i < imports->n; i++)
+    imports->complete = imports->complete && imports->pools[i].guid != 0;
+  /* Without the statistics, as in a container, only zpool shows the pools. */
+  if (kernel.read && kernel.n == 0 && !(unchanged && imports->n > 0))
+    *imports = (struct tl_imports){.complete = true};
+}
+
+void
+tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
+{
+  *report = (struct tl_agent_report){.view = t->node.view,
+                                     .quiet = t->node.role != TL_PRIMARY &&
+                                              !t->busy && !t->importing,
+                                     .link_down = t->link_down,
+                                     .imports = t->imports,
+                                     .n_pools = t->n_pools};
+  for (unsigned p = 0; p < t->n_pools; p++)
+    report->pools[p] = (struct tl_reported_pool){
+        .guid = t->pools[p].guid, .away = t->pools[p].place == TL_POOL_AWAY};
+}
+
+/* ---- The other machine ---- */
+
+bool
+tl_takeover_peer_reports (const struct tl_takeover *t)
+{
+  return t->peer.current && t->peer.report.view == t->node.view &&
+         t->peer.age < TL_REPORT_VALID;
+}
+
+static const struct tl_reported_pool *
+find_reported (const struct tl_agent_report *report, uint64_t guid)
+{
+  for (unsigned p = 0; p < report->n_pools; p++)
+    if (report->pools[p].guid == guid)
+      return &report->pools[p];
+  return NULL;
+}
+
+enum tl_fact
+tl_takeover_peer_has (const struct tl_takeover *t,
+                      const struct tl_pool_facts *pool)
+{
+  const struct tl_agent_report *report = &t->peer.report;
+  const struct tl_reported_pool *known = find_reported (report, pool->guid);
+
+  if (!tl_takeover_peer_reports (t) || pool->guid == 0)
+    return TL_UNKNOWN;
+  if (t->peer.earlier && known)
+    return !known->away ? TL_YES : report->quiet ? TL_NO : TL_UNKNOWN;
+  if (!report->imports.complete)
+    return TL_UNKNOWN;
+  if (find_import (&report->imports, pool->guid))
+    return TL_YES;
+  return report->quiet ? TL_NO : TL_UNKNOWN;
+}
+
+/* ---- The log ---- */
+
+/* ZFS cannot erase the label of a log that is dead or offline when it leaves
+ * the pool.  Newer labels then have a hole, or other leaves, in its place.
+ */
+static enum tl_fact
+labels_have_log (const struct tl_layout *layout, struct tl_label_entry log)
+{
+  bool superseded =
+      layout->txg > log.txg && layout->vdevs != 0 && log.vdev >= layout->vdevs;
+  bool listed = false;
+
+  if (layout->txg == 0)
+    return TL_UNKNOWN;
+  for (unsigned i = 0; i < layout->n && log.leaf != 0; i++) {
+    const struct tl_label_entry *entry = &layout->entries[i];
+
+    listed = listed || entry->leaf == log.leaf;
+    superseded =
+        superseded || (entry->vdev == log.vdev && entry->txg > log.txg);
+  }
+  return superseded && !listed ? TL_NO : TL_YES;
+}
+
+/* The shared disks do not show that a local disk of the other machine has
+ * replaced the log; only that machine's report does.  A log may have been added
+ * since an old report.
+ */
+enum tl_fact
+takeover_uses_log (const struct tl_takeover *t,
+                   const struct tl_pool_facts *pool)
+{
+  const struct tl_import *there =
+      find_import (&t->peer.report.imports, pool->guid);
+  enum tl_fact labels = labels_have_log (&pool->layout, pool->log);
+
+  if (labels == TL_NO || !there || there->uses_log ||
+      pool->label == TL_LABEL_EXPORTED)
+    return labels;
+  return tl_takeover_peer_has (t, pool) == TL_YES ? TL_NO : TL_UNKNOWN;
+}

@@ -1,0 +1,82 @@
+/* What an agent observes, before any judgement.  An observation may be stale or
+ * missing; takeover_facts.c derives the facts for the rules from it.  Pools and
+ * leaves are named by their GUIDs, and 0 is a GUID that is not known.
+ */
+#ifndef TWINLOG_CORE_TAKEOVER_SEEN_H
+#define TWINLOG_CORE_TAKEOVER_SEEN_H
+
+#include "core/fact.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define TL_POOLS_MAX 64
+
+/* ---- Labels ---- */
+
+/* A label of transaction group TXG has LEAF in the top-level vdev VDEV.  LEAF
+ * is 0 if the vdev is a hole, which a removal leaves.
+ */
+struct tl_label_entry {
+  uint64_t txg, vdev, leaf;
+};
+
+/* What the labels on a pool's shared disks say about its vdevs. */
+struct tl_layout {
+  uint64_t txg;   /* of the newest label; 0: no label was read */
+  uint64_t vdevs; /* top-level, with holes, by that label; 0: not known */
+  struct tl_label_entry *entries; /* from the newest label of each vdev */
+  unsigned n;
+};
+
+/* ---- Imported pools ---- */
+
+/* The pools in the kernel's statistics, which answer while zpool hangs. */
+struct tl_kernel_pools {
+  bool read;
+  unsigned n;
+  uint64_t stamp; /* changes with each import and export */
+};
+
+/* The pools that a machine has imported, whatever their log is. */
+struct tl_imports {
+  bool complete; /* it has no other pool */
+  unsigned n;
+  struct tl_import {
+    uint64_t guid;
+    bool uses_log; /* on this volume */
+  } pools[TL_POOLS_MAX];
+};
+
+/* The last answer of zpool, and the circumstances in which it was asked. */
+struct tl_listing {
+  struct tl_imports imports;
+  uint64_t stamp, view;
+};
+
+/* ---- Reports ---- */
+
+/* What an agent tells the peer's agent each second. */
+struct tl_agent_report {
+  uint64_t view;
+  bool quiet;     /* it is not Primary, and no attempt or import runs */
+  bool link_down; /* its watch-link= */
+  struct tl_imports imports;
+
+  /* The volume's pools, as far as it knows them. */
+  unsigned n_pools;
+  struct tl_reported_pool {
+    uint64_t guid;
+    bool away;
+  } pools[TL_POOLS_MAX];
+};
+
+/* The peer's last report, which the node keeps after a disconnect. */
+struct tl_peer_seen {
+  struct tl_agent_report report;
+  bool earlier; /* of a release whose reports have no IMPORTS */
+  bool current; /* it came on the present connection */
+  uint64_t age; /* microseconds */
+};
+
+#endif

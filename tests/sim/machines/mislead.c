@@ -1,0 +1,59 @@
+/* Faults that leave the pools healthy, and mislead the agents. */
+#include "machines.h"
+
+/* The operator takes a dead log out of a healthy pool. */
+static bool
+lose_log (struct sim *sim, struct machine *machine, unsigned p,
+          enum log_use how)
+{
+  struct pool *pool = &sim->machines.pools[p];
+  const struct import *import = &machine->imports[p];
+
+  if (pool->log != LOG_USED || import->place != TL_POOL_HERE ||
+      import->suspended || machine->lock || machine_peer (sim, machine)->lock ||
+      (import->disks & shelf_accepting (pool, machine->index) &
+       shelf_answering (sim, pool, machine->index)) != (1u << pool->n) - 1)
+    return false;
+  TRACE (sim, "%s: pool %u gives up its log (%d)", machine->name, p, how);
+  sim_count (sim, T_LOGS_REMOVED);
+  pool->log = how;
+  for (unsigned d = 0; d < pool->n && how == LOG_REMOVED; d++) {
+    pool->disks[d].hole = FIRST_LOG + pool->logs_added;
+    pool->disks[d].txg = import->txg;
+  }
+  return true;
+}
+
+void
+mislead (struct sim *sim, struct machine *machine)
+{
+  uint64_t until = sim->now + rng_below (&sim->rng, 20 * DEADLINE);
+  unsigned p = (unsigned)rng_below (&sim->rng, sim->machines.n_pools);
+
+  switch (rng_below (&sim->rng, 2)) {
+  case 0:
+    if (lose_log (sim, machine, p,
+                  rng_percent (&sim->rng, 50) ? LOG_REMOVED : LOG_REPLACED) &&
+        rng_percent (&sim->rng, 50))
+      agent_attempt (sim, machine, TL_GOAL_LEAVE);
+    break;
+  default:
+    TRACE (sim, "fault: zpool fails on %s", machine->name);
+    machine->zpool_fails_until = until;
+    break;
+  }
+}
+
+/* The operator adds the logs again, and zpool works. */
+void
+mislead_repair (struct sim *sim)
+{
+  struct machines *all = &sim->machines;
+
+  for (unsigned p = 0; p < all->n_pools; p++) {
+    all->pools[p].logs_added += all->pools[p].log != LOG_USED;
+    all->pools[p].log = LOG_USED;
+  }
+  for (unsigned m = 0; m < NODES; m++)
+    all->of[m].zpool_fails_until = 0;
+}

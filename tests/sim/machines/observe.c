@@ -1,0 +1,176 @@
+/* What an agent observes of the model: the kernel's pools, the answers of
+ * zpool, the labels, and the peer's report.  Each can be stale, refused or
+ * missing, and core/takeover_facts.c derives the facts.
+ */
+#include "machines.h"
+
+#define ROOT_POOL                                                              \
+  99 /* the GUID of a pool that has nothing to do with the pair */
+#define LOG_TXG 1
+
+static uint64_t
+guid_of (unsigned p)
+{
+  return 1 + p;
+}
+
+uint64_t
+observe_since (uint64_t now, uint64_t start)
+{
+  return start == NEVER ? 0 : (now - start) * (TL_SECOND_US / SECOND);
+}
+
+static bool
+zpool_answers (const struct sim *sim, const struct machine *machine)
+{
+  return machine->zpool_fails_until <= sim->now;
+}
+
+/* ---- Labels ---- */
+
+/* The label on the volume is the same whether or not the pool still uses it. */
+void
+observe_labels (struct sim *sim, struct process *process, unsigned p,
+                const struct shared_disk *newest)
+{
+  struct tl_pool_facts *facts = &process->pools[p];
+  uint64_t log = FIRST_LOG + sim->machines.pools[p].logs_added;
+
+  facts->log = (struct tl_label_entry){LOG_TXG, log, 1000 + log};
+  facts->layout = (struct tl_layout){.entries = &process->holes[p]};
+  if (!newest)
+    return;
+  facts->layout.txg = LOG_TXG + newest->txg;
+  facts->layout.n = newest->hole != 0;
+  process->holes[p] =
+      (struct tl_label_entry){facts->layout.txg, newest->hole, 0};
+}
+
+/* ---- This machine ---- */
+
+static struct tl_kernel_pools
+kernel_pools (const struct sim *sim, const struct machine *machine)
+{
+  struct tl_kernel_pools kernel = {.read = true, .n = sim->machines.root_pools};
+
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (machine->imports[p].place == TL_POOL_HERE) {
+      kernel.n++;
+      kernel.stamp += machine->imports[p].serial << 32 * p;
+    }
+  return kernel;
+}
+
+/* In a storm the survey is slow, and zpool may withhold a GUID. */
+static void
+survey (struct sim *sim, struct machine *machine, uint64_t view)
+{
+  struct tl_imports *imports = &machine->listing.imports;
+
+  if (machine->lock || !zpool_answers (sim, machine) ||
+      (in_storm (sim) && rng_percent (&sim->rng, 70)))
+    return;
+  machine->listing =
+      (struct tl_listing){.imports.complete = true,
+                          .stamp = kernel_pools (sim, machine).stamp,
+                          .view = view};
+  if (sim->machines.root_pools)
+    imports->pools[imports->n++] = (struct tl_import){ROOT_POOL, false};
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (machine->imports[p].place == TL_POOL_HERE)
+      imports->pools[imports->n++] = (struct tl_import){
+          in_storm (sim) && rng_percent (&sim->rng, 10) ? 0 : guid_of (p),
+          sim->machines.pools[p].log == LOG_USED};
+}
+
+void
+observe_imports (struct sim *sim, struct machine *machine,
+                 struct tl_takeover *facts)
+{
+  facts->importing = false;
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    facts->importing |= machine->imports[p].place == TL_POOL_IMPORTING;
+  survey (sim, machine, facts->node.view);
+  tl_takeover_imports (facts, &machine->listing, kernel_pools (sim, machine));
+}
+
+void
+observe_pool (struct sim *sim, struct machine *machine, struct process *process,
+              unsigned p)
+{
+  struct tl_pool_facts *pool = &process->pools[p];
+
+  pool->guid = guid_of (p);
+  pool->place = machine->imports[p].place;
+  pool->suspended = machine->imports[p].suspended;
+}
+
+/* An attempt gives away only the pools that zpool lists with their log. */
+void
+observe_pools_to_give (struct sim *sim, struct machine *machine,
+                       struct process *process)
+{
+  bool answers = zpool_answers (sim, machine);
+
+  process->facts.listed = answers || kernel_pools (sim, machine).n == 0;
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    process->pools[p].settled =
+        !answers || sim->machines.pools[p].log != LOG_USED;
+}
+
+/* ---- Reports ---- */
+
+/* That release forgets a pool that has given up its log, and is then "idle". */
+static void
+as_earlier_release (const struct sim *sim, struct tl_agent_report *report)
+{
+  report->imports = (struct tl_imports){0};
+  report->n_pools = 0;
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (sim->machines.pools[p].log == LOG_USED) {
+      report->quiet = report->quiet && report->pools[p].away;
+      report->pools[report->n_pools++] = report->pools[p];
+    }
+}
+
+void
+observe_send_report (struct sim *sim, struct machine *machine,
+                     const struct tl_takeover *facts)
+{
+  struct machine *peer = machine_peer (sim, machine);
+  unsigned slot = machine->reports_sent++ % OUTBOX;
+  struct tl_peer_seen *sent = &machine->outbox[slot];
+
+  if (!facts->node.connected ||
+      sim->network.down_until[machine->index] > sim->now)
+    return;
+  tl_takeover_report (facts, &sent->report);
+  sent->earlier = machine->earlier;
+  if (machine->earlier)
+    as_earlier_release (sim, &sent->report);
+  machine_at (sim, peer, network_delay (sim), H_REPORT, 0, slot, peer->boots);
+}
+
+void
+observe_receive_report (struct sim *sim, struct machine *machine, unsigned slot)
+{
+  if (!node_connected (sim, machine_node (sim, machine)))
+    return;
+  machine->report = machine_peer (sim, machine)->outbox[slot];
+  machine->report_life = machine_node (sim, machine)->life;
+  machine->report_at = sim->now;
+}
+
+void
+observe_peer (struct sim *sim, const struct machine *machine,
+              struct tl_takeover *facts)
+{
+  if (facts->node.presence != TL_NODE_ANSWERS || machine->report_at == 0 ||
+      machine_node (sim, machine)->life != machine->report_life) {
+    facts->peer = (struct tl_peer_seen){0};
+    return;
+  }
+  facts->peer = machine->report;
+  facts->peer.current = facts->node.connected;
+  facts->peer.age = observe_since (sim->now, machine->report_at);
+}

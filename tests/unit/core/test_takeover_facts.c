@@ -1,0 +1,175 @@
+/* What counts as evidence: "The evidence" in twinlog-takeover(7). */
+#include "facts.h"
+
+#define ROOT_POOL 99
+
+/* ---- The imported pools ---- */
+
+static bool
+is_complete (struct tl_listing listing, struct tl_kernel_pools kernel)
+{
+  begin (TL_GOAL_WATCH, TL_FENCE_COMMAND, secondary_of_two ());
+  tl_takeover_imports (&t, &listing, kernel);
+  return t.imports.complete;
+}
+
+START_TEST (listing_must_be_current)
+{
+  struct tl_listing listing = {{true, 1, {{ROOT_POOL, false}}}, 5, 7};
+  const struct tl_kernel_pools kernel = {true, 1, 5};
+
+  ck_assert (is_complete (listing, kernel));
+  ck_assert (!is_complete (listing, (struct tl_kernel_pools){true, 1, 6}));
+  ck_assert (!is_complete (listing, (struct tl_kernel_pools){true, 2, 5}));
+  ck_assert (!is_complete (listing, (struct tl_kernel_pools){false, 0, 5}));
+  ck_assert (!is_complete ((struct tl_listing){0}, kernel));
+  listing.view--;
+  ck_assert (!is_complete (listing, kernel));
+  listing.view++;
+  listing.imports.pools[0].guid = 0;
+  ck_assert (!is_complete (listing, kernel));
+}
+END_TEST
+
+START_TEST (kernel_without_pools)
+{
+  struct tl_listing listing = {{true, 1, {{GUID, true}}}, 5, 7};
+  const struct tl_kernel_pools kernel = {.read = true};
+
+  ck_assert (is_complete (listing, kernel));
+  ck_assert_uint_eq (t.imports.n, 0);
+  listing.stamp = 0; /* the statistics never showed the pool */
+  ck_assert (is_complete (listing, kernel));
+  ck_assert_uint_eq (t.imports.n, 1);
+}
+END_TEST
+
+/* ---- The peer's report ---- */
+
+#define peer_has(FACT)                                                         \
+  ck_assert_int_eq (tl_takeover_peer_has (&t, &pools[0]), TL_##FACT)
+
+static void
+peer_imports (uint64_t guid, bool uses_log)
+{
+  struct tl_imports *imports = &t.peer.report.imports;
+
+  imports->pools[imports->n++] = (struct tl_import){guid, uses_log};
+}
+
+START_TEST (report_is_about_this_pool)
+{
+  bool *const conditions[] = {&t.peer.current, &t.peer.report.quiet,
+                              &t.peer.report.imports.complete};
+
+  begin (TL_GOAL_FOLLOW, TL_FENCE_COMMAND, primary_of_two);
+  peer_has (UNKNOWN);
+  peer_reports ();
+  peer_imports (ROOT_POOL, false);
+  for (int i = 0; i < UNIT_COUNT (conditions); i++) {
+    peer_has (NO);
+    *conditions[i] = false;
+    peer_has (UNKNOWN);
+    *conditions[i] = true;
+  }
+  peer_imports (GUID, false);
+  peer_has (YES);
+  peer_reports ();
+  t.peer.age = TL_REPORT_VALID;
+  peer_has (UNKNOWN);
+  peer_reports ();
+  t.node.view++;
+  peer_has (UNKNOWN);
+}
+END_TEST
+
+START_TEST (earlier_release_must_name_the_pool)
+{
+  begin (TL_GOAL_FOLLOW, TL_FENCE_COMMAND, primary_of_two);
+  peer_reports ();
+  t.peer.earlier = true;
+  t.peer.report.imports.complete = false;
+  peer_has (NO);
+  t.peer.report.pools[0].away = false;
+  peer_has (YES);
+  t.peer.report.n_pools = 0;
+  peer_has (UNKNOWN);
+}
+END_TEST
+
+/* ---- The label on the volume ---- */
+
+static void
+begin_with_log (enum tl_fence fence)
+{
+  begin (TL_GOAL_FOLLOW, fence, primary_of_two);
+  pools[0].log = (struct tl_label_entry){.txg = 4, .vdev = 1, .leaf = 77};
+  pools[0].label = fence == TL_FENCE_OFF ? TL_LABEL_EXPORTED : TL_LABEL_ACTIVE;
+  reaches_the_pool ();
+}
+
+START_TEST (log_has_left_the_pool)
+{
+  static struct {
+    struct tl_label_entry entries[2];
+    uint64_t vdevs;
+    bool left;
+  } cases[] = {
+      {{{9, 1, 0}}, 2, true},               /* removed */
+      {{{9, 1, 78}}, 2, true},              /* replaced, or detached */
+      {{{9, 0, 78}}, 1, true},              /* a checkpoint was rewound */
+      {{{9, 0, 78}}, 2, false},             /* offline */
+      {{{9, 1, 78}, {9, 1, 77}}, 2, false}, /* mirrored */
+      {{{3, 1, 78}}, 2, false},             /* it has replaced a dead SSD */
+      {{{9, 2, 0}}, 3, false},              /* another log was removed */
+  };
+
+  for (unsigned fence = TL_FENCE_OFF; fence <= TL_FENCE_COMMAND; fence++)
+    for (int i = 0; i < UNIT_COUNT (cases); i++) {
+      begin_with_log (fence);
+      pools[0].layout =
+          (struct tl_layout){9, cases[i].vdevs, cases[i].entries, 2};
+      if (cases[i].left)
+        because (SKIP, LOG_REMOVED);
+      t.named = cases[i].left;
+      ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_SKIP);
+    }
+}
+END_TEST
+
+START_TEST (log_was_replaced_by_a_local_disk)
+{
+  begin_with_log (TL_FENCE_RESERVATION);
+  peer_reports ();
+  peer_imports (GUID, false);
+  because (SKIP, LOG_REMOVED);
+  t.peer.current = false;
+  because (SKIP, LOG_IN_DOUBT);
+  t.power = TL_POWER_OFF;
+  next_is (REGISTER);
+}
+END_TEST
+
+START_TEST (no_power_off_for_an_unseen_pool)
+{
+  begin_with_log (TL_FENCE_COMMAND);
+  pools[0].layout.txg = 0;
+  because (SKIP, NO_DISKS);
+  t.named = true;
+  because (SKIP, NO_DISKS);
+}
+END_TEST
+
+START_TEST (role_stays_with_unknown_pools)
+{
+  begin (TL_GOAL_LEAVE, TL_FENCE_RESERVATION, primary_of_two);
+  t.n_pools = 0;
+  t.listed = false;
+  because (REFUSE, NOT_LISTED);
+}
+END_TEST
+
+UNIT_MAIN ("takeover_facts", listing_must_be_current, kernel_without_pools,
+           report_is_about_this_pool, earlier_release_must_name_the_pool,
+           log_has_left_the_pool, log_was_replaced_by_a_local_disk,
+           no_power_off_for_an_unseen_pool, role_stays_with_unknown_pools)
