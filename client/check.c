@@ -1,5 +1,6 @@
 /* `twinlog check`. */
 #include "arguments.h"
+#include "check_log.h"
 #include "check_takeover.h"
 #include "commands.h"
 #include "configuration.h"
@@ -40,6 +41,7 @@ read_words (struct tl_parameters *parameters, const struct arguments *arguments,
 struct report {
   bool json;
   json_t *problems; /* for JSON */
+  json_t *warnings;
   int status;
 };
 
@@ -77,6 +79,7 @@ runs (const struct tl_parameters *parameters, char spool[PATH_MAX],
                                json_object_get (node, "spool"), "path"));
 
   snprintf (spool, PATH_MAX, "%s", path ? path : "");
+  report->warnings = check_log (&parameters->config, node);
   json_decref (node);
   if (status != TL_DONE && status != TL_TIMED_OUT && status != TL_UNREACHABLE)
     add_problem (report, error);
@@ -147,11 +150,14 @@ command_check (const struct arguments *arguments)
                    "running", running, "problems", report.problems, "takeover",
                    takeover, "pacemaker", managed ? json_true () : NULL);
 
+    if (json_array_size (report.warnings))
+      json_object_set (answer, "warnings", report.warnings);
     json_dumpf (answer, stdout, JSON_INDENT (2));
     putchar ('\n');
     json_decref (answer);
   } else {
     json_decref (values);
+    check_log_show (report.warnings);
     if (managed)
       puts ("# Pacemaker manages this volume.");
     if (running)
@@ -162,6 +168,7 @@ command_check (const struct arguments *arguments)
   }
   json_decref (takeover);
   json_decref (report.problems);
+  json_decref (report.warnings);
   tl_parameters_clear (&parameters);
   return command_written () == TL_DONE ? report.status : TL_FAILED;
 }

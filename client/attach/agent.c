@@ -9,6 +9,7 @@
 #include "facts.h"
 
 #include "core/exit.h"
+#include "nbd/timeouts.h"
 #include "node/manager.h"
 
 #include <errno.h>
@@ -36,6 +37,7 @@ struct watch {
   pid_t stand_in;       /* fails the requests of a ublk device; or 0 */
   enum link link;
   bool noticed;   /* the kernel took the link for dead */
+  bool timed;     /* the kernel has the times of this agent */
   bool late;      /* requests fail by now */
   bool unlocked;  /* its file is gone, which was logged */
   char lost[512]; /* why the device cannot continue; its requests still wait */
@@ -92,7 +94,7 @@ link_ended (struct watch *watch)
   watch->since = clock_milliseconds ();
   watch->late = false;
   watch->told[0] = '\0';
-  if (agent->reconnect == HOLD_SECONDS)
+  if (agent->times.holds)
     say (agent, "the connection ended; requests wait");
   else
     say (agent,
@@ -112,7 +114,7 @@ wait_because (struct watch *watch, const char *why)
     snprintf (watch->told, sizeof watch->told, "%s", why);
     say (watch->agent, "waiting: %s", why);
   }
-  if (!watch->late && waited > (int64_t)watch->agent->reconnect * 1000) {
+  if (!watch->late && waited > (int64_t)watch->agent->times.reconnect * 1000) {
     watch->late = true;
     say (watch->agent,
          "no connection for %u s: requests fail until there is one",
@@ -143,7 +145,8 @@ give_up (struct watch *watch, const char *why)
 static int
 hold_or_give_up (struct watch *watch, const json_t *node, const char *why)
 {
-  bool holds = hold_continues (node, watch->agent->content.index);
+  bool holds = watch->agent->times.holds &&
+               hold_continues (node, watch->agent->content.index);
 
   if (!watch->lost[0]) {
     snprintf (watch->lost, sizeof watch->lost, "%s", why);
@@ -263,6 +266,27 @@ connect_again (struct watch *watch, const json_t *node)
        (double)(clock_milliseconds () - watch->since) / 1000);
 }
 
+/* The times change with a reload, with the peer, and with the content. */
+static void
+retime (struct watch *watch, const json_t *node)
+{
+  struct agent *agent = watch->agent;
+  struct hold_times times = hold_times (node, agent->reconnect);
+  bool changed = times.request != agent->times.request ||
+                 times.holds != agent->times.holds;
+  const char *failure;
+
+  agent->times = times;
+  agent->handshake = times.answer * 1000;
+  if (watch->ublk || (watch->timed && !changed))
+    return;
+  failure = tl_nbd_set_timeouts (agent->content.index, agent->identifier,
+                                 times.request, times.reconnect);
+  if (failure && changed)
+    say (agent, "cannot change the timeouts: %s; trying again", failure);
+  watch->timed = !failure;
+}
+
 /* ---- The loop ---- */
 
 /* Look at the node.  An exit status, or -1: go on. */
@@ -280,6 +304,8 @@ look (struct watch *watch)
       wait_because (watch, why);
     return -1;
   }
+  if (hold_is_known (node))
+    retime (watch, node);
   if (watch->link == LINK_UNKNOWN &&
       (!rules_may_be_connected (node, control_process (agent->control) ==
                                           agent->content.process) ||
@@ -299,7 +325,7 @@ look (struct watch *watch)
     status = hold_or_give_up (watch, node, why);
   else if (verdict == RULES_WAIT)
     wait_because (watch, why);
-  else if (watch->link == LINK_DOWN && hold_applies (node) &&
+  else if (watch->link == LINK_DOWN && agent->times.holds &&
            status_is_true (node, "suspended"))
     wait_because (watch, "the volume is suspended");
   else if (watch->link == LINK_DOWN)

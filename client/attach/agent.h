@@ -4,6 +4,7 @@
 #ifndef ATTACH_AGENT_H
 #define ATTACH_AGENT_H
 
+#include "attach/hold.h"
 #include "attach/kernel.h"
 #include "attach/lock.h"
 
@@ -14,11 +15,12 @@ struct agent {
   const char *control; /* path of the control socket */
   const char *socket;  /* of --socket, NULL: the one that the node names */
   const char *identifier;
-  unsigned handshake; /* milliseconds that one may take */
-  unsigned reconnect; /* seconds that requests wait */
-  bool foreground;    /* log to standard error */
-  int fd;             /* of the connection, -1: not ours, its state unknown */
-  struct lock lock;   /* held */
+  unsigned handshake;      /* milliseconds that one may take */
+  unsigned reconnect;      /* seconds of --reconnect */
+  struct hold_times times; /* in force */
+  bool foreground;         /* log to standard error */
+  int fd;           /* of the connection, -1: not ours, its state unknown */
+  struct lock lock; /* held */
   struct lock_content content; /* what is known; the pid is filled in */
 };
 

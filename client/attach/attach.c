@@ -20,10 +20,6 @@
 
 #define RECONNECT_DEFAULT 60 /* seconds */
 #define RECONNECT_MAX 86400
-/* Seconds that the kernel waits beyond the node's deadline and its time for the
- * arbiter: the node's own answer comes first.
- */
-#define GRACE 5
 
 /* ---- Options ---- */
 
@@ -132,25 +128,15 @@ attached_already (const struct attaching *a, const char *error)
   return show_attached (a->volume, content.index);
 }
 
-/* The request's time-out and what it stands on; a node with the policy freeze
- * keeps requests for as long as it takes.
- */
 static void
 set_times (struct attaching *a)
 {
   const char *reconnect = a->arguments->value[OPTION_RECONNECT];
-  double deadline =
-      json_number_value (json_object_get (a->node, "deadline-seconds")) +
-      json_number_value (json_object_get (a->node, "arbiter-timeout-seconds"));
 
   a->agent.reconnect =
       reconnect ? parse_reconnect (reconnect) : RECONNECT_DEFAULT;
-  if (hold_applies (a->node))
-    a->agent.reconnect = HOLD_SECONDS;
-  a->timeout = (unsigned)(deadline + 0.999) + GRACE;
-  a->agent.handshake = a->timeout * 1000;
-  if (strcmp (command_word (a->node, "policy"), "freeze") == 0)
-    a->timeout = 0;
+  a->agent.times = hold_times (a->node, a->agent.reconnect);
+  a->agent.handshake = a->agent.times.answer * 1000;
 }
 
 /* The kernel has a device of this volume, but no agent is with it. */

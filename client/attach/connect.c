@@ -119,10 +119,11 @@ connect_nbd (struct attaching *a, const struct kernel_device *wanted, bool own)
     command_complain (TL_DONE,
                       "warning: cannot limit the requests of /dev/nbd%d: %m",
                       *index);
-  if (hold_applies (a->node) && !own)
-    command_complain (TL_DONE,
-                      "warning: a takeover can lose writes of a pool whose log "
-                      "is on nbdkit's socket; attach it without --socket");
+  if (a->agent.times.holds && !own)
+    command_complain (
+        TL_DONE,
+        "warning: nbdkit's socket can fail requests while nbdkit stops, and a "
+        "takeover then loses writes of a pool; attach it without --socket");
   return TL_DONE;
 }
 
@@ -167,15 +168,15 @@ static int
 connect_device (struct attaching *a, const struct export *export, bool own)
 {
   const char *device = a->arguments->value[OPTION_DEVICE];
-  const struct kernel_device wanted = {.index = device ? device_parse (device)
-                                                       : KERNEL_ANY_DEVICE,
-                                       .fd = export->fd,
-                                       .size = export->size,
-                                       .block_size = export->block_size,
-                                       .flags = export->flags,
-                                       .request_timeout = a->timeout,
-                                       .reconnect = a->agent.reconnect,
-                                       .identifier = a->identifier};
+  const struct kernel_device wanted = {
+      .index = device ? device_parse (device) : KERNEL_ANY_DEVICE,
+      .fd = export->fd,
+      .size = export->size,
+      .block_size = export->block_size,
+      .flags = export->flags,
+      .request_timeout = a->agent.times.request,
+      .reconnect = a->agent.times.reconnect,
+      .identifier = a->identifier};
   int status = connect_ublk (a, &wanted, export, own);
 
   if (status == -1)

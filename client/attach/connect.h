@@ -17,8 +17,7 @@ struct attaching {
   char control[CONTROL_PATH_SIZE];
   char socket[CONTROL_PATH_SIZE]; /* of --socket */
   char identifier[DEVICE_IDENTIFIER_SIZE];
-  json_t *node;     /* its status */
-  unsigned timeout; /* of requests in the kernel, seconds, 0: none */
+  json_t *node; /* its status */
   struct agent agent;
 };
 

@@ -1,5 +1,5 @@
-/* With takeover=, the device's requests wait instead of failing while the other
- * machine may take the pool: rule T11 of twinlog-takeover(7).
+/* How long the device's requests wait.  The node's status has the verdict of
+ * rule T11 of twinlog-takeover(7).
  */
 #ifndef ATTACH_HOLD_H
 #define ATTACH_HOLD_H
@@ -7,12 +7,25 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#define HOLD_SECONDS 1000000000U /* for the kernel, which has no "for ever" */
+/* Seconds. */
+struct hold_times {
+  bool holds;         /* T11 applies */
+  unsigned answer;    /* that the node may take, unless it holds a request */
+  unsigned request;   /* the kernel's timeout; 0: none */
+  unsigned reconnect; /* that requests wait without a connection */
+};
 
-/* Does the node with the status NODE run with takeover=? */
-bool hold_applies (const json_t *node);
+/* For a node with the status NODE, and the time of --reconnect. */
+struct hold_times hold_times (const json_t *node, unsigned reconnect);
 
-/* The device INDEX cannot continue.  Must its requests still wait? */
+/* Does NODE's verdict apply to the device?  A node that has restarted no longer
+ * knows what the volume held.
+ */
+bool hold_is_known (const json_t *node);
+
+/* T11 applies, and the device INDEX cannot continue.  Must its requests still
+ * wait?
+ */
 bool hold_continues (const json_t *node, int index);
 
 #endif

@@ -34,6 +34,7 @@ static const char meta_data[] =
     "<parameter name='reconnect'>\n"
     "<longdesc lang='en'>\n"
     "How many seconds requests wait for a node that has exited.\n"
+    "The log of a ZFS pool waits without a limit.\n"
     "</longdesc>\n"
     "<shortdesc lang='en'>Time for the node to restart</shortdesc>\n"
     "<content type='string' default='60'/>\n"

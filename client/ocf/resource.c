@@ -85,7 +85,8 @@ resource_save (struct resource *r)
 static bool
 is_lossless (const json_t *parameters)
 {
-  return status_says (parameters, "on-spool-failure", "error") &&
+  return (status_says (parameters, "on-spool-failure", "error") ||
+          status_says (parameters, "on-spool-failure", "freeze")) &&
          json_number_value (json_object_get (parameters, "spool-lag")) == 0;
 }
 

@@ -23,9 +23,9 @@
   "spool=PATH         File or partition for a write-behind copy, which\n"      \
   "                   survives the failure of both machines.\n"                \
   "spool-lag=SECONDS  Maximum lag of the spool, 0 to 60 (1).\n"                \
-  "on-spool-failure=continue|error\n"                                          \
-  "                   Whether writes continue or fail when a spool has\n"      \
-  "                   failed (continue).\n"                                    \
+  "on-spool-failure=continue|error|freeze\n"                                   \
+  "                   Whether writes continue, fail or wait when a spool\n"    \
+  "                   has failed (continue).\n"                                \
   "lock=on|off        Lock the volume's memory in RAM (on).\n"                 \
   "flush=auto|on|off  Advertise flush to NBD clients (auto, which means\n"     \
   "                   on).\n"                                                  \

@@ -20,11 +20,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
 
 static struct tl_parameters parameters;
 static struct tl_node *node; /* from get_ready to cleanup */
+static bool listens;         /* nbdkit runs without -s */
 static bool forked;          /* or would be, in the background */
 
 /* nbdkit -D twinlog.core=1.  Its own nbdkit_debug would print only with -v. */
@@ -65,6 +68,7 @@ twinlog_config_complete (void)
 {
   char error[1024];
 
+  listens = nbdkit_stdio_safe ();
   if (tl_parameters_check (&parameters, error, sizeof error) == -1) {
     nbdkit_error ("%s", error);
     return -1;
@@ -184,6 +188,18 @@ twinlog_export_description (void *handle)
   return nbdkit_strdup_intern (text);
 }
 
+/* Is the client on a Unix socket?  With -s it may be on no socket at all. */
+static bool
+is_local (void)
+{
+  struct sockaddr_storage address;
+  socklen_t size = sizeof address;
+
+  return listens &&
+         nbdkit_peer_name ((struct sockaddr *)&address, &size) == 0 &&
+         address.ss_family == AF_UNIX;
+}
+
 /* A client that asks for another volume by name must not get this one. */
 static void *
 twinlog_open (int readonly)
@@ -201,6 +217,8 @@ twinlog_open (int readonly)
   client = tl_node_admit (node, why, sizeof why);
   if (!client)
     nbdkit_error ("client refused: %s", why);
+  else if (is_local ())
+    tl_node_identify (node, client, (pid_t)nbdkit_peer_pid ());
   return client;
 }
 
@@ -261,12 +279,36 @@ twinlog_can_flush (void *handle)
 
 /* ---- Requests ---- */
 
+/* T11: wait until the client may learn of a refusal, or has left.  If the node
+ * stops, quit.c ends the process without an answer.
+ */
+static void
+withhold (void)
+{
+  enum tl_withheld withheld;
+  bool left = false;
+
+  while ((withheld = tl_node_withholds (node)) != TL_WITHHELD_NOT) {
+    if (withheld == TL_WITHHELD_UNTIL_EXIT)
+      pause ();
+    else if (left)
+      return;
+    else if (nbdkit_nanosleep (0, 100000000) == -1) {
+      /* That also fails when nbdkit quits, just before the node stops. */
+      left = true;
+      sleep (1);
+    }
+  }
+}
+
 /* The log has a line for what made requests fail, once; not for each. */
 static int
 result (int code)
 {
   if (code == 0)
     return 0;
+  if (code == ESHUTDOWN)
+    withhold ();
   nbdkit_set_error (code);
   return -1;
 }

@@ -59,7 +59,7 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
   case TL_KEY_SPOOL_FAILURE:
     if (!p->config.spool)
       return NULL;
-    return p->config.spool_required ? "error" : "continue";
+    return tl_spool_failure_word (&p->config);
   case TL_KEY_LOCK:
     return on_or_off (p->config.lock);
   case TL_KEY_FLUSH:

@@ -267,6 +267,8 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
       fill_default (p, TL_KEY_BUSY_POLL, "%s", BUSY_POLL_DEFAULT, error,
                     error_size) == -1)
     return -1;
+  p->config.explicit_error = p->config.policy == TL_POLICY_ERROR &&
+                             !effective (p, TL_KEY_POLICY)->standard;
   p->config.nbd_standard = p->command[TL_KEY_NBD].standard;
   if (p->config.nbd_standard && is_taken (p, p->config.nbd))
     p->config.nbd = NULL;

@@ -328,11 +328,12 @@ static const char *
 parse_spool_failure (struct tl_parameters *p, const char *text, char *space,
                      size_t space_size)
 {
-  static const char *const words[] = {"continue", "error"};
-  unsigned i = choose (text, words, 2);
+  static const char *const words[] = {"continue", "error", "freeze"};
+  unsigned i = choose (text, words, 3);
 
-  p->config.spool_required = i == 1;
-  return i < 2 ? NULL : "expected continue or error";
+  p->config.spool_required = i == 1 || i == 2;
+  p->config.spool_freezes = i == 2;
+  return i < 3 ? NULL : "expected continue, error or freeze";
 }
 
 static const char *

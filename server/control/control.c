@@ -104,6 +104,9 @@ send_status (struct tl_control_client *client, unsigned flags)
   tl_reload_settle (node);
   more.arbiter_failure = node->arbiter.asked ? node->arbiter.failure : NULL;
   more.arbiter_read_at = node->reload.arbiter_read_at;
+  tl_hold_probe (node);
+  more.hold = tl_core_hold (node->core);
+  more.plain_device = tl_plain_device (node);
   more.now = tl_now ();
   more.nbd = node->nbd_file.path;
   tl_core_status (node->core, more.now, &status);

@@ -140,6 +140,8 @@ tl_reload_turn (struct tl_node *node)
   tl_lock (node);
   tl_reload_settle (node);
   taken = reload->taken;
+  if (taken)
+    tl_hold_update (node);
   replied = reload->replied;
   tl_unlock (node);
   if (taken && !reload->applied && !node->ending)

@@ -83,7 +83,7 @@ json_t *
 tl_parameters_json (const struct tl_node_config *c)
 {
   const char *arbiter = c->arbiter ? "command" : "none";
-  const char *failure = c->spool_required ? "error" : "continue";
+  const char *failure = tl_spool_failure_word (c);
   const struct {
     const char *key;
     json_t *value;
@@ -97,6 +97,7 @@ tl_parameters_json (const struct tl_node_config *c)
       {"auto-promote", json_boolean (c->auto_promote)},
       {"reads", json_string (c->reads_local ? "local" : "confirmed")},
       {"takeover", json_string (tl_fence_word (c->fence))},
+      {"notify", json_string (tl_notify_word (c->notify))},
       {"watch-link", text_or_null (c->watch_link)},
       {"serve-address", text_or_null (c->serve_address)},
       {"serve-nfs", text_or_null (c->serve_nfs)},

@@ -1,5 +1,5 @@
 /* The reader of a connection may be a worker with a write, so it only copies a
- * report.  The loop parses the newest one, once a second and for a status.
+ * report.  The loop parses the newest one.
  */
 #include "control/status_json.h"
 #include "node/shared.h"
@@ -10,6 +10,8 @@
 /* Microseconds between two frames: at least, and at most. */
 #define PAUSE 200000
 #define REPEAT 2500000
+
+static void read_peer (struct tl_node *node);
 
 /* ---- To the peer ---- */
 
@@ -71,6 +73,8 @@ tl_reports_turn (struct tl_node *node)
   struct tl_reports *reports = &node->reports;
   uint64_t now;
 
+  if (reports->unread)
+    read_peer (node);
   if (!reports->due)
     return;
   now = tl_now ();
@@ -99,8 +103,13 @@ tl_reports_frame (struct tl_conn *conn, const struct tl_frame *frame,
 {
   struct tl_reports *reports = &conn->node->reports;
 
-  if (!conn->reports || !conn->session || conn->core_done)
+  if (!conn->session || conn->core_done)
     return;
+  if (!conn->reports) {
+    if (frame->type == TL_HELLO || frame->type == TL_WELCOME)
+      tl_hold_peer (conn->node, NULL);
+    return;
+  }
   if (frame->type == TL_HELLO || frame->type == TL_WELCOME) {
     reports->due = reports->owed = true; /* a session may have begun */
     tl_poke (conn->node);
@@ -109,6 +118,7 @@ tl_reports_frame (struct tl_conn *conn, const struct tl_frame *frame,
     reports->length = frame->payload;
     reports->conn = conn->id;
     reports->came = tl_now ();
+    reports->unread = true;
   }
 }
 
@@ -130,12 +140,16 @@ read_peer (struct tl_node *node)
   came = reports->came;
   memcpy (payload, reports->payload, length);
   reports->length = 0;
+  reports->unread = false;
   tl_unlock (node);
   if (length == 0 || tl_report_decode (&report, payload, length) == -1)
     return;
   json_decref (reports->peer.parameters);
   reports->peer.parameters = report.parameters;
   reports->parameters_conn = conn;
+  tl_lock (node);
+  tl_hold_peer (node, report.parameters);
+  tl_unlock (node);
   if (!report.machine)
     return;
   json_decref (reports->peer.machine);

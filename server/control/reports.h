@@ -1,7 +1,7 @@
 /* Reports: the node keeps the last one of its machine, passes it to the peer
- * with its own parameters, and keeps the peer's.  They are only shown in the
- * status; the core learns nothing from them.  What (lock) and (loop) mean is in
- * node/shared.h.
+ * with its own parameters, and keeps the peer's.  They are shown in the
+ * status; the core learns only whether the peer may take over.  What (lock) and
+ * (loop) mean is in node/shared.h.
  */
 #ifndef TWINLOG_CONTROL_REPORTS_H
 #define TWINLOG_CONTROL_REPORTS_H
@@ -15,8 +15,9 @@ struct tl_node;
 struct tl_status_more;
 
 struct tl_reports {
-  atomic_bool due;  /* the peer is to get one soon */
-  atomic_bool owed; /* ... and has had none in this session */
+  atomic_bool due;    /* the peer is to get one soon */
+  atomic_bool unread; /* one has come from the peer */
+  atomic_bool owed;   /* ... and has had none in this session */
 
   /* (lock) The peer's last frame, until the loop reads it. */
   uint32_t length; /* 0: there is none */
@@ -38,7 +39,7 @@ struct tl_reports {
  */
 void tl_reports_put (struct tl_node *node, json_t *machine);
 
-/* Send one if it is due. */
+/* Read the peer's if it is new, and send one if it is due. */
 void tl_reports_turn (struct tl_node *node);
 
 /* Once a second. */

@@ -6,6 +6,7 @@
 #include "core/core.h"
 #include "node/config.h"
 #include "node/fs_warning.h"
+#include "node/hold.h"
 #include "node/history.h"
 #include "node/latency.h"
 
@@ -42,6 +43,8 @@ struct tl_status_more {
   uint64_t spool_read, spool_unread;
   uint64_t spool_time; /* of what was restored, seconds since 1970 */
   struct tl_fs_warning fs_warning;
+  enum tl_hold hold;
+  int plain_device;             /* N of nbd-client's /dev/nbdN, or -1 */
   struct tl_decision advice;    /* of the node alone */
   json_t *machine;              /* its last report, or NULL */
   uint64_t machine_age;         /* microseconds */

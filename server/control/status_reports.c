@@ -43,6 +43,19 @@ set_next (json_t *node, const struct tl_status_more *more)
   json_object_set_new (node, "next-text", tl_json_string (text));
 }
 
+static void
+set_hold (json_t *node, const struct tl_status_more *more)
+{
+  json_object_set_new (node, "log-waits",
+                       json_boolean (tl_hold_waits (more->hold)));
+  json_object_set_new (node, "log-reason",
+                       json_string (tl_hold_word (more->hold)));
+  json_object_set_new (node, "nbd-client-device",
+                       more->plain_device == -1
+                           ? json_null ()
+                           : json_integer (more->plain_device));
+}
+
 void
 tl_status_reports (json_t *node, const struct tl_status_more *more)
 {
@@ -50,6 +63,7 @@ tl_status_reports (json_t *node, const struct tl_status_more *more)
   json_t *theirs = aged (peer->machine, peer->age);
 
   set_next (node, more);
+  set_hold (node, more);
   json_object_set_new (node, "machine",
                        aged (more->machine, more->machine_age));
   if (json_is_object (theirs))

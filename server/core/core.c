@@ -107,6 +107,7 @@ wake (const struct tl_core *c)
     return c->now; /* the update was full */
   at = earlier (session_wake (c), c->agree.retry_at);
   at = earlier (at, requests_wake (c));
+  at = earlier (at, hold_wake (c));
   at = earlier (at, source_wake (c));
   at = earlier (at, spool_wake (c));
   at = earlier (at, migrate_wake (c));
@@ -212,6 +213,7 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
   spool_pump (c);
   agree_spooled (c);
   spool_report (c);
+  hold_pump (c);
   if (c->recheck)
     requests_recheck (c);
   if (event->type == TL_EV_SPOOLED || event->type == TL_EV_STORED)

@@ -12,10 +12,12 @@ arbitrated_limit (const struct tl_core *c)
   return c->config.deadline + c->config.arbiter_timeout + ARBITER_GRACE;
 }
 
-/* How long a request may take; NEVER for freeze. */
+/* How long a request may take; NEVER for freeze, and under T11. */
 uint64_t
 request_limit (const struct tl_core *c)
 {
+  if (hold_requests (c))
+    return NEVER;
   switch (c->config.policy) {
   case TL_POLICY_FREEZE:
     return NEVER;

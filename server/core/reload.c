@@ -44,12 +44,12 @@ required_objection (const struct tl_core *c, const struct tl_change *change)
       (c->config.spool_required && !change->other_spool))
     return NULL;
   if (change->other_spool)
-    return "with on-spool-failure=error, writes would fail until the new spool "
-           "is in sync: reload with on-spool-failure=continue first";
+    return "with on-spool-failure=error or freeze, writes would stop until the "
+           "new spool is in sync: reload with on-spool-failure=continue first";
   if (spool_state (c) != TL_SPOOL_FOLLOWS ||
       (c->peer_member && spool_of_peer (c) == TL_SPOOL_FAILED))
-    return "with on-spool-failure=error, writes would fail now: wait until the "
-           "spools are in sync";
+    return "with on-spool-failure=error or freeze, writes would stop now: wait "
+           "until the spools are in sync";
   return NULL;
 }
 

@@ -36,6 +36,7 @@ step_down (struct tl_core *c, const char *why)
   c->role = TL_SECONDARY;
   c->lost_at = 0;
   c->draining = c->handed_over = false;
+  hold_role_lost (c);
   verify_interrupted (c);
   changed (c);
   if (c->phase == PHASE_NONE)
@@ -49,6 +50,8 @@ run_demote (struct tl_core *c)
 {
   c->promotion_wanted = false;
   if (c->role != TL_PRIMARY) {
+    if (c->command.operation.flags & TL_DISCONNECT)
+      hold_role_lost (c);
     reply (c, WAIT_RUN, TL_DONE, "Secondary");
     return;
   }

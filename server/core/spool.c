@@ -116,7 +116,7 @@ spool_lets (const struct tl_core *c, uint64_t change)
          c->now < since + c->config.spool_lag;
 }
 
-/* S12: do writes fail, since the spool of a member has failed? */
+/* S12: is no write acknowledged, since the spool of a member has failed? */
 bool
 spool_refuses (const struct tl_core *c)
 {
@@ -169,9 +169,10 @@ leave_out (struct tl_core *c, const char *why)
   if (counted (c) != NULL && !c->spool.left_out) {
     c->spool.left_out = true;
     say (c, "the spool is left out: %s; %s", why,
-         c->config.spool_required ? "writes fail until it is in sync again"
-                                  : "a crash of both machines would lose all "
-                                    "that is written from now on");
+         c->hold.facts.spool_freezes ? "writes wait until it is in sync again"
+         : c->config.spool_required  ? "writes fail until it is in sync again"
+                                    : "a crash of both machines would lose all "
+                                      "that is written from now on");
   } else if (strncmp (c->spool.trouble, why, sizeof c->spool.trouble - 1) !=
              0) {
     say (c, "the spool has failed: %s", why);

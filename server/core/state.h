@@ -5,6 +5,7 @@
 #define TWINLOG_CORE_STATE_H
 
 #include "core.h"
+#include "hold.h"
 
 #include <string.h>
 
@@ -341,6 +342,12 @@ struct tl_core {
     bool warned; /* the log says that the data is in RAM only */
     char trouble[256];
   } spool;
+
+  struct {
+    struct tl_hold_facts facts;
+    bool disconnected;       /* it gave up the role with --disconnect */
+    uint64_t spool_fails_at; /* when a failed spool fails writes; 0: none has */
+  } hold;
 
   struct list in_flight; /* by sequence */
   uint32_t *slots;       /* free ones of kept->writes, NULL: not kept */

@@ -126,9 +126,12 @@ suspended (const struct tl_core *c, struct tl_status *s)
   if (c->role == TL_PRIMARY && spool_refuses (c)) {
     s->suspended = true;
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
-              "the spool of node %s has failed: with on-spool-failure=error, "
-              "writes fail until it works again",
-              spool_state (c) == TL_SPOOL_FAILED ? c->node : c->peer.node);
+              "the spool of node %s has failed: with on-spool-failure=%s "
+              "until it works again, or until a reload with "
+              "on-spool-failure=continue",
+              spool_state (c) == TL_SPOOL_FAILED ? c->node : c->peer.node,
+              c->hold.facts.spool_freezes ? "freeze, writes wait"
+                                          : "error, writes fail");
     return;
   }
   s->suspended = c->role == TL_PRIMARY &&
@@ -162,9 +165,8 @@ suspended (const struct tl_core *c, struct tl_status *s)
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
               "the partner is away: %s until it is back, or until degrade "
               "--fenced%s",
-              c->config.policy == TL_POLICY_FREEZE
-                  ? "requests wait"
-                  : "writes fail after the deadline",
+              request_limit (c) == NEVER ? "requests wait"
+                                         : "writes fail after the deadline",
               c->config.arbiter ? "; it may have been promoted, so check its "
                                   "status before you power it off"
                                 : "");

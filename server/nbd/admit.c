@@ -41,6 +41,17 @@ export_of (const struct tl_node *node)
                                 .flush = node->config.flush};
 }
 
+/* 0: it is not known. */
+static pid_t
+process_of (const struct tl_nbd_client *client)
+{
+  struct ucred peer = {0};
+  socklen_t size = sizeof peer;
+
+  getsockopt (client->fd, SOL_SOCKET, SO_PEERCRED, &peer, &size);
+  return peer.pid;
+}
+
 bool
 tl_nbd_knock (struct tl_nbd_client *client, bool behind)
 {
@@ -57,6 +68,7 @@ tl_nbd_knock (struct tl_nbd_client *client, bool behind)
     client->client.epoch = client->admission.epoch;
     client->admitted = true;
     node->clients++;
+    tl_plain_add (node, &client->client, process_of (client));
   } else if (in == -1 && !client->refused) {
     client->refused = true;
     tl_log_add (node, true, "client refused: %s", why);

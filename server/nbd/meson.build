@@ -6,9 +6,11 @@ rooms += files(
   'handshake.c',
   'input.c',
   'memory.c',
+  'plain.c',
   'schedule.c',
   'server.c',
   'stall.c',
+  'timeouts.c',
   'ublk.c',
   'ublk_queue.c',
 )

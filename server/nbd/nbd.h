@@ -44,12 +44,13 @@ struct tl_nbd {
   struct tl_busy busy;
   struct tl_nbd_client *clients; /* a ring: the one whose turn it is */
   unsigned n_clients;
-  struct tl_ublk *ublk; /* or NULL */
-  uint64_t accepted;    /* connections so far */
-  unsigned under_way;   /* requests that have begun, and not ended */
-  uint64_t slice_end;   /* time after which no piece begins in this iteration of
-                         * the loop; 0: none has begun yet */
-  bool postponed;       /* pieces may be waiting for the next iteration */
+  struct tl_nbd_request *withheld; /* T11: refused, and not answered yet */
+  struct tl_ublk *ublk;            /* or NULL */
+  uint64_t accepted;               /* connections so far */
+  unsigned under_way;              /* requests that have begun, and not ended */
+  uint64_t slice_end; /* time after which no piece begins in this iteration of
+                       * the loop; 0: none has begun yet */
+  bool postponed;     /* pieces may be waiting for the next iteration */
   struct tl_nbd_memory memory;
   /* Times until which stall.c does not repeat these lines of the log. */
   uint64_t quiet_slow, quiet_crowded, quiet_full;

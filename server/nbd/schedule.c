@@ -228,28 +228,6 @@ goes_on (struct tl_nbd_request *request)
   return !request->error && !request->call.last;
 }
 
-/* T11: the client must not learn of an error after which the peer may take
- * over.  A failed spool leads to no takeover.
- */
-static bool
-is_withheld (const struct tl_nbd_request *request)
-{
-  struct tl_node *node = request->client->node;
-  struct tl_status status;
-
-  if (node->config.fence == TL_FENCE_OFF || request->client->deaf ||
-      request->client->phase == TL_NBD_GONE ||
-      (request->error != EIO && request->error != ESHUTDOWN))
-    return false;
-  if (request->error == ESHUTDOWN || !node->config.spool_required)
-    return true;
-  tl_lock (node);
-  tl_core_status (node->core, tl_now (), &status);
-  tl_unlock (node);
-  return status.spool != TL_SPOOL_FAILED &&
-         status.peer_spool != TL_SPOOL_FAILED;
-}
-
 static void
 end (struct tl_nbd_request *request)
 {
@@ -260,11 +238,47 @@ end (struct tl_nbd_request *request)
   request->client->weight -= weight (request);
   request->client->zeroing -= request->zeroing;
   request->client->reading -= reading (request);
-  if (is_withheld (request))
-    tl_nbd_cut_off (
-        request->client,
-        "a request cannot be completed, and with takeover= it must not fail");
   tl_nbd_answer (request);
+}
+
+/* T11: keep a refused REQUEST unanswered.  The connection stays open, since its
+ * end would be an error to plain nbd-client.
+ */
+static bool
+withhold (struct tl_nbd_request *request)
+{
+  struct tl_node *node = request->client->node;
+
+  if (request->error != ESHUTDOWN || request->client->phase != TL_NBD_SERVED ||
+      !tl_node_withholds (node))
+    return false;
+  request->next = node->nbd.withheld;
+  node->nbd.withheld = request;
+  return true;
+}
+
+/* End the withheld requests of clients that have left, and submit the others
+ * again once the rule allows it.
+ */
+static void
+release (struct tl_node *node)
+{
+  struct tl_nbd_request **at = &node->nbd.withheld, *request;
+  bool withholds = tl_node_withholds (node);
+
+  while ((request = *at)) {
+    struct tl_nbd_client *client = request->client;
+
+    if (client->phase != TL_NBD_SERVED || client->deaf) {
+      *at = request->next;
+      end (request);
+    } else if (!withholds) {
+      *at = request->next;
+      request->call.request.length = 0; /* the same piece is cut again */
+      tl_nbd_add (&client->resumed, request);
+    } else
+      at = &request->next;
+  }
 }
 
 bool
@@ -275,6 +289,8 @@ tl_nbd_finish (struct tl_node *node)
 
   if (!nbd->under_way)
     return false;
+  if (nbd->withheld)
+    release (node);
   tl_lock (node);
   call = nbd->ended;
   nbd->ended = NULL;
@@ -288,7 +304,7 @@ tl_nbd_finish (struct tl_node *node)
     next = call->next;
     if (goes_on (request))
       tl_nbd_add (&request->client->resumed, request);
-    else
+    else if (!withhold (request))
       end (request);
   }
   return true;

@@ -209,7 +209,7 @@ tl_nbd_end_all (struct tl_node *node)
 {
   struct tl_nbd_client *client;
 
-  /* Every request fails at once now: none is left without its reply. */
+  /* Every request fails at once now: only T11 leaves one without a reply. */
   node->nbd.slice_end = UINT64_MAX;
   tl_nbd_turn (node);
   client = node->nbd.clients;

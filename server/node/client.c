@@ -75,10 +75,19 @@ tl_node_admit (struct tl_node *node, char *why, size_t why_size)
 }
 
 void
+tl_node_identify (struct tl_node *node, struct tl_client *client, pid_t pid)
+{
+  tl_lock (node);
+  tl_plain_add (node, client, pid);
+  tl_unlock (node);
+}
+
+void
 tl_node_leave (struct tl_node *node, struct tl_client *client)
 {
   tl_lock (node);
   node->clients--;
+  tl_plain_remove (node, client);
   tl_unlock (node);
   free (client);
 }

@@ -51,7 +51,9 @@ static const struct field {
     {"spool", FIELD (spool), false},
     {"spool-lag", FIELD (spool_lag), false},
     {"on-spool-failure", FIELD (spool_required), false},
+    {"on-spool-failure", FIELD (spool_freezes), false},
     {"on-partner-loss", FIELD (policy), true},
+    {"on-partner-loss", FIELD (explicit_error), true},
     {"arbiter", FIELD (arbiter), true},
     {"arbiter-disks", FIELD (arbiter_disks), true},
     {"arbiter-timeout", FIELD (arbiter_timeout), true},
@@ -125,11 +127,15 @@ tl_config_differences (const struct tl_node_config *a,
   /* Then arbiter= is what the node has made of arbiter-disks=. */
   bool disks =
       (a->arbiter_disks || !a->arbiter) && (b->arbiter_disks || !b->arbiter);
+  const char *last = ""; /* a key may have two fields */
   size_t used = 0;
 
   text[0] = '\0';
   for (const struct field *at = fields; at < fields + FIELDS; at++)
-    if (differs (a, b, at) && !(disks && strcmp (at->key, "arbiter") == 0))
+    if (differs (a, b, at) && strcmp (at->key, last) != 0 &&
+        !(disks && strcmp (at->key, "arbiter") == 0)) {
       used += (size_t)snprintf (text + used, TL_CONFIG_NAMES - used,
                                 "%s%s=", used ? ", " : "", at->key);
+      last = at->key;
+    }
 }

@@ -47,10 +47,12 @@ struct tl_node_config {
   bool lock;
   gid_t status_gid; /* of status_group */
   enum tl_policy policy;
+  bool explicit_error;      /* the policy is error, and not by default */
   uint64_t deadline;        /* microseconds */
   uint64_t arbiter_timeout; /* microseconds; 0: not given */
   uint64_t spool_lag;       /* microseconds */
-  bool spool_required;      /* on-spool-failure=error */
+  bool spool_required;      /* on-spool-failure=error or freeze */
+  bool spool_freezes;       /* ... freeze */
   bool reads_local;
   bool auto_promote;
   enum tl_fence fence;  /* takeover= */
@@ -79,6 +81,15 @@ struct tl_node_config {
                  struct tl_keys **keys, char *text, size_t text_size);
   void *opaque;
 };
+
+/* The value of on-spool-failure=. */
+static inline const char *
+tl_spool_failure_word (const struct tl_node_config *config)
+{
+  if (!config->spool_required)
+    return "continue";
+  return config->spool_freezes ? "freeze" : "error";
+}
 
 /* Copy FROM with its strings.  0, or -1 where memory is short; tl_config_clear
  * frees them in either case.

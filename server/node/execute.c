@@ -266,6 +266,8 @@ tl_tell_time (struct tl_node *node)
 {
   struct tl_event event = {.type = TL_EV_TIME};
 
-  if (node->wake <= tl_now ())
-    tl_step (node, &event);
+  if (node->wake > tl_now ())
+    return;
+  tl_hold_update (node);
+  tl_step (node, &event);
 }

@@ -217,20 +217,37 @@ check_mbr (struct probe *p, uint64_t unit)
   return any;
 }
 
-unsigned
-tl_fs_probe (tl_fs_read *read, void *opaque, uint64_t size)
+static struct probe
+probe (tl_fs_read *read, void *opaque, uint64_t size)
 {
   struct probe p = {.read = read, .opaque = opaque, .size = size};
 
-  if (is_zfs (&p, 0))
-    return 0;
+  p.zfs = is_zfs (&p, 0);
+  if (p.zfs)
+    return p;
   if (check_mbr (&p, SECTOR)) {
     if (!p.found && !p.zfs) /* a table does not tell the size of a sector */
       check_mbr (&p, 4 * KIB);
-    return p.found;
+    return p;
   }
   for (uint64_t start = 0; start < size && start <= SEARCHED; start += MIB)
     if (check_device (&p, start, size - start))
       break;
-  return p.found;
+  return p;
+}
+
+unsigned
+tl_fs_probe (tl_fs_read *read, void *opaque, uint64_t size)
+{
+  return probe (read, opaque, size).found;
+}
+
+enum tl_content
+tl_fs_content (tl_fs_read *read, void *opaque, uint64_t size)
+{
+  struct probe p = probe (read, opaque, size);
+
+  if (p.zfs)
+    return TL_CONTENT_ZFS;
+  return p.found ? TL_CONTENT_OTHER : TL_CONTENT_UNKNOWN;
 }

@@ -1,8 +1,10 @@
-/* Finds XFS and ext3 or ext4 on a volume by their on-disk signatures.  It knows
- * no node, and trusts no byte that it reads.
+/* Finds ZFS, XFS and ext3 or ext4 on a volume by their on-disk signatures.  It
+ * knows no node, and trusts no byte that it reads.
  */
 #ifndef TWINLOG_NODE_FS_PROBE_H
 #define TWINLOG_NODE_FS_PROBE_H
+
+#include "core/hold.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -30,5 +32,8 @@ typedef void tl_fs_read (void *opaque, uint64_t offset, size_t length,
  * It never looks inside a ZFS device, whose log may contain any data.
  */
 unsigned tl_fs_probe (tl_fs_read *read, void *opaque, uint64_t size);
+
+/* The same probe, for rule T11.  ZFS in any partition counts. */
+enum tl_content tl_fs_content (tl_fs_read *read, void *opaque, uint64_t size);
 
 #endif

@@ -52,6 +52,8 @@ enum tl_matter {
   TL_AT_KEYS,    /* the connection has other ones than those that count */
   TL_AT_MOVED,   /* ... or other addresses */
   TL_AT_EXPIRY,  /* a certificate is not valid, or expires soon */
+  TL_AT_HELD,    /* clients wait at a node that has lost the primary role */
+  TL_AT_TIMEOUT, /* the device of nbd-client would not wait */
   TL_MATTERS
 };
 

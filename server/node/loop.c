@@ -81,6 +81,7 @@ on_second (uv_timer_t *timer)
   tl_reap_others ();
   tl_renew_look (node);
   tl_reports_look (node);
+  tl_hold_look (node);
   add_to_history (node);
   if (node->config.spool) {
     tl_lock (node);
@@ -234,7 +235,8 @@ end (struct tl_node *node)
   tl_persist_end (node);
   if (!node->closing && !node->conns && tl_nbd_idle (node) &&
       tl_control_idle (node) && !node->persist.busy && !node->arbiter.busy &&
-      !node->notify.busy && !node->look.busy && !node->log_queue.busy) {
+      !node->notify.busy && !node->look.busy && !node->plain.busy &&
+      !node->log_queue.busy) {
     node->closing = true;
     close_handles (node);
   }

@@ -381,6 +381,7 @@ tl_node_start (struct tl_node *node, char *error, size_t error_size)
   tl_lock (node);
   node->started = true;
   tl_core_status (node->core, tl_now (), &node->notify.told);
+  tl_hold_peer (node, NULL);
   tl_step (node, &event);
   tl_send_and_unlock (node);
   return start_thread (node, error, error_size);
@@ -399,8 +400,10 @@ tl_node_stop (struct tl_node *node)
   if (!node->over) {
     /* It also explains the error about a sleep that nbdkit has just logged. */
     tl_log_add (node, false, "the process ends: the node stops");
-    if (node->started)
+    if (node->started) {
+      tl_hold_probe (node);
       tl_step (node, &event);
+    }
     node->over = true;
     tl_socket_unlink (&node->control_file);
     tl_socket_unlink (&node->nbd_file);

@@ -70,6 +70,18 @@ struct tl_client *tl_node_admit (struct tl_node *node, char *why,
                                  size_t why_size);
 void tl_node_leave (struct tl_node *node, struct tl_client *client);
 
+/* The process PID has connected CLIENT. */
+void tl_node_identify (struct tl_node *node, struct tl_client *client,
+                       pid_t pid);
+
+/* Rule T11: must a client be left without the ESHUTDOWN of its request? */
+enum tl_withheld {
+  TL_WITHHELD_NOT,
+  TL_WITHHELD_FOR_NOW,
+  TL_WITHHELD_UNTIL_EXIT
+};
+enum tl_withheld tl_node_withholds (struct tl_node *node);
+
 /* Serve one request; called by any number of nbdkit's workers at once; blocks
  * until the rules allow an answer.  Any length; split inside.  0 or an errno
  * value of EIO, ENOSPC, ESHUTDOWN.

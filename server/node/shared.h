@@ -15,6 +15,7 @@
 #include "control/reports.h"
 #include "mirror/mirror.h"
 #include "nbd/nbd.h"
+#include "nbd/plain.h"
 #include "node/call.h"
 #include "node/checkpoint.h"
 #include "node/cpu_latency.h"
@@ -22,6 +23,7 @@
 #include "node/follow.h"
 #include "node/fs_warning.h"
 #include "node/history.h"
+#include "node/hold.h"
 #include "node/latency.h"
 #include "node/log.h"
 #include "node/node.h"
@@ -119,6 +121,8 @@ struct tl_node {
   struct tl_reports reports;
   struct tl_look look;
   struct tl_fs_warning fs_warning;
+  struct tl_holding holding;
+  struct tl_plain plain;
   struct tl_nbd nbd;
   struct tl_follow follow;
   struct tl_checkpoint checkpoint;

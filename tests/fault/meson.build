@@ -17,6 +17,7 @@ fault_tests = {
   'judge': 30,
   'kept_ram': 900,
   'link': 180,
+  'log_waits': 180,
   'long_requests': 60,
   'loser': 60,
   'memory_use': 180,

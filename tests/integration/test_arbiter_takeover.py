@@ -57,15 +57,11 @@ def test_slower_than_its_time():
                'no answer of the arbiter in 1.0 s', 'the reason')
 
 
-def is_cut_off(client, what):
-    """A write gets no answer, but loses its connection."""
-    try:
-        client.pwrite(DATA, 0)
-    except pair.nbd.Error:
-        pair.check(client.aio_is_dead() or client.aio_is_closed(),
-                   f'{what}: the write was answered with an error')
-        return
-    raise pair.Failure(f'{what}: the write succeeded')
+def waits(client, seconds, what):
+    """A write gets no reply, and its connection stays open."""
+    client.aio_pwrite(pair.nbd.Buffer.from_bytearray(bytearray(pair.BLOCK)), 0)
+    pair.stays(lambda: client.poll(20) >= 0 and client.aio_in_flight() == 1,
+               seconds, f'a write waits {what}')
 
 
 def test_no_error_before_a_takeover():
@@ -75,12 +71,12 @@ def test_no_error_before_a_takeover():
     late, superseded = both.a.connect(own=True), both.a.connect(own=True)
     arbiter.fault(both.a, 'exit 2')
     both.proxy.rule = lambda frame: proxy.DROP
-    is_cut_off(late, 'after the deadline')
+    waits(late, both.a.get('deadline-seconds') + 3, 'after the deadline')
     both.proxy.close()
     both.b.wait(40, role='Primary')
     arbiter.fault(both.a, '')
     both.a.wait(40, role='Secondary')
-    is_cut_off(superseded, 'on a secondary')
+    waits(superseded, 1, 'on a secondary')
 
 
 def test_it_hangs_and_the_link_returns():

@@ -243,7 +243,7 @@ static const struct {
     {"spool", "/x/", "spool=/x/: " FILE_ALLOWED},
     {"spool-lag", "60.000001", "spool-lag=60.000001: " LAG_ALLOWED},
     {"on-spool-failure", "fail",
-     "on-spool-failure=fail: expected continue or error"},
+     "on-spool-failure=fail: expected continue, error or freeze"},
     {"spool-lag", "-1", "spool-lag=-1: " LAG_ALLOWED},
     {"spool-lag", "1m", "spool-lag=1m: " LAG_ALLOWED},
     {"state", "..", "state=..: " FILE_ALLOWED},

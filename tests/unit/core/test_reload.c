@@ -189,7 +189,7 @@ START_TEST (required_spool_has_to_be_in_sync)
   c.fail_spools = 2;
   ck_assert (writes (0, 'x'));
   edit (0)->spool_required = true;
-  is_refused (0, "writes would fail now");
+  is_refused (0, "writes would stop now");
   cluster_free (&c);
 }
 END_TEST

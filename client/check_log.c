@@ -1,0 +1,56 @@
+#include "check_log.h"
+#include "facts.h"
+
+#include "node/hold.h"
+
+#include <stdio.h>
+
+static void
+warn (json_t *warnings, const char *what, const char *when, const char *advice)
+{
+  json_array_append_new (
+      warnings,
+      json_sprintf ("%s fails a ZFS log %s. A takeover or crash before the "
+                    "next transaction group then loses acknowledged writes; %s",
+                    what, when, advice));
+}
+
+json_t *
+check_log (const struct tl_node_config *config, const json_t *node)
+{
+  struct tl_core_config core = {.policy = config->policy,
+                                .spool_lag = config->spool_lag,
+                                .spool_required = config->spool_required};
+  struct tl_hold_facts facts = tl_hold_facts_of (config);
+  const json_t *index = json_object_get (node, "nbd-client-device");
+  json_t *warnings = json_array ();
+  char client[64] = "plain nbd-client";
+
+  facts.content = TL_CONTENT_ZFS;
+  if (config->explicit_error)
+    warn (warnings, "on-partner-loss=error", "when the peer is lost",
+          "set on-partner-loss=freeze, or leave it out if the peer takes over "
+          "automatically");
+  if (config->spool_required && !config->spool_freezes)
+    warn (warnings, "on-spool-failure=error", "when a spool fails",
+          "set on-spool-failure=freeze");
+  if (json_is_integer (index))
+    snprintf (client, sizeof client, "plain nbd-client on /dev/nbd%d",
+              (int)json_integer_value (index));
+  /* With takeover=, the agent attaches the volume. */
+  if (json_is_integer (index) ||
+      (config->fence == TL_FENCE_OFF &&
+       (tl_hold_waits (tl_hold_rule (&facts, &core)) ||
+        status_is_true (node, "log-waits"))))
+    warn (warnings, client, "when nbdkit exits or its -timeout expires",
+          "use twinlog attach");
+  return warnings;
+}
+
+void
+check_log_show (const json_t *warnings)
+{
+  for (size_t i = 0; i < json_array_size (warnings); i++)
+    printf ("# warning: %s.\n",
+            json_string_value (json_array_get (warnings, i)));
+}

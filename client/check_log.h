@@ -1,0 +1,14 @@
+/* For `twinlog check`: how a ZFS log on the volume can still return errors. */
+#ifndef CHECK_LOG_H
+#define CHECK_LOG_H
+
+#include "node/config.h"
+
+#include <jansson.h>
+
+/* A new array of warnings.  NODE is the status of the running node, or NULL. */
+json_t *check_log (const struct tl_node_config *config, const json_t *node);
+
+void check_log_show (const json_t *warnings);
+
+#endif
