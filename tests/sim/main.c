@@ -49,7 +49,7 @@ usage (FILE *to)
 {
   fputs ("usage: twinlog-sim [--seeds N] [--first SEED] [--seeds-from FILE]\n"
          "                   [--unrest] [--machines] [--seconds S] [--jobs N]\n"
-         "                   [--reloads] [--trace] [--stop]\n"
+         "                   [--reloads] [--zil] [--trace] [--stop]\n"
          "\n"
          "Simulate pairs of nodes under faults and check the guarantees.\n"
          "  --seeds N     how many seeds to run (1000)\n"
@@ -59,6 +59,7 @@ usage (FILE *to)
          "  --unrest      clients ask for little, and more goes wrong\n"
          "  --machines    with machines, shared disks, pools and agents\n"
          "  --reloads     operators change the parameters of running nodes\n"
+         "  --zil         the clients are the log of a ZFS pool\n"
          "  --seconds S   begin no seed after so many seconds\n"
          "  --jobs N      worker processes (1)\n"
          "  --trace       print every event and action\n"
@@ -89,10 +90,11 @@ rerun (uint64_t seed, struct trace_ring *ring)
 static void
 print_again (uint64_t seed)
 {
-  printf ("again: twinlog-sim --first %" PRIu64 " --seeds 1%s%s%s --trace\n",
+  printf ("again: twinlog-sim --first %" PRIu64 " --seeds 1%s%s%s%s --trace\n",
           seed, sim.unrest ? " --unrest" : "",
           sim.machines.wanted ? " --machines" : "",
-          sim.reloads.wanted ? " --reloads" : "");
+          sim.reloads.wanted ? " --reloads" : "",
+          sim.zil.wanted ? " --zil" : "");
 }
 
 static void
@@ -284,6 +286,7 @@ parse (int argc, char **argv)
       {"unrest", no_argument, NULL, 'r'},
       {"machines", no_argument, NULL, 'm'},
       {"reloads", no_argument, NULL, 'c'},
+      {"zil", no_argument, NULL, 'z'},
       {"trace", no_argument, NULL, 't'},
       {"stop", no_argument, NULL, 's'},
       {"help", no_argument, NULL, 'h'},
@@ -318,6 +321,9 @@ parse (int argc, char **argv)
       break;
     case 'c':
       sim.reloads.wanted = true;
+      break;
+    case 'z':
+      sim.zil.wanted = true;
       break;
     case 't':
       options.trace = true;

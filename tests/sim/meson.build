@@ -44,6 +44,7 @@ sim_sources = files(
   'totals.c',
   'trace.c',
   'wire.c',
+  'zil.c',
 )
 twinlog_sim = executable('twinlog-sim', 'main.c', sim_sources,
   dependencies: [core_dep, store_dep],
@@ -58,6 +59,8 @@ test('sim-reloads', twinlog_sim, args: ['--seeds', '2000', '--reloads'],
 test('sim-reloads-long', twinlog_sim,
   args: ['--seeds', '30000', '--reloads', '--unrest'],
   suite: ['sim', 'long'], timeout: 3600)
+test('sim-zil', twinlog_sim, args: ['--seeds', '1500', '--zil'],
+  suite: 'sim', timeout: 300)
 test('sim-seeds', twinlog_sim, args: ['--seeds-from', files('seeds')],
   suite: 'sim', timeout: 120)
 

@@ -84,6 +84,7 @@ node_start (struct sim *sim, struct node *node)
     fputs ("twinlog-sim: out of memory\n", stderr);
     _exit (3);
   }
+  zil_start (sim, node);
   node->epoch = tl_core_epoch (node->core);
   TRACE (sim, "%s: starts, life %u, record %s", node->name, node->life,
          node->has_record ? sim_view_text (&node->record.view) : "none");
@@ -101,6 +102,7 @@ gone (struct sim *sim, struct node *node, bool orderly, bool ram_lost)
 {
   const struct tl_status *status = node_status (sim, node);
 
+  zil_node_died (sim, node, ram_lost);
   sim->resyncs += status->resyncs;
   sim->resyncs_full += status->resyncs_full;
 
@@ -241,6 +243,7 @@ node_step (struct sim *sim, struct node *node, struct tl_event *event)
     sim_trace_event (sim, node, event);
   node->status_valid = false;
   tl_core_step (node->core, event, &sim->update);
+  zil_after_step (sim, node, event);
   spool_notices (sim, node, event);
   snapshot_after_step (sim, node);
   if (sim->forks)

@@ -298,7 +298,7 @@ check_deadline (struct sim *sim, struct node *node)
 {
   uint64_t limit = sim->deadline;
 
-  if (sim->policy == TL_POLICY_FREEZE)
+  if (sim->policy == TL_POLICY_FREEZE || zil_may_wait (sim, node))
     return;
   if (sim->policy == TL_POLICY_ARBITER || sim->policy == TL_POLICY_CONTINUE)
     limit += sim->arbiter_timeout + 900 * MS;

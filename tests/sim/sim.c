@@ -217,6 +217,7 @@ sim_run (struct sim *sim, uint64_t seed)
   snapshot_reset (sim);
   spool_reset (sim);
   reload_reset (sim);
+  zil_reset (sim);
   oracle_reset (sim);
   clients_reset (sim);
   TRACE (sim, "seed %llu: %u blocks, %s, policy %s, deadline %llu ms",

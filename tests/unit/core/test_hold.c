@@ -1,0 +1,95 @@
+/* Does a request wait or fail?  Rule T11. */
+#include "spools.h"
+
+#include "core/hold.h"
+
+#include <errno.h>
+
+static void
+pair_with (struct tl_hold_facts facts, bool required)
+{
+  cluster_init (&c, TL_POLICY_ERROR);
+  c.extra.spool = c.extra.spool_required = required;
+  cluster_create (&c);
+  facts.content = TL_CONTENT_ZFS;
+  tl_core_hold_facts (c.nodes[0].core, &facts);
+  ck_assert (writes (0, 'x'));
+}
+
+START_TEST (other_file_systems_fail)
+{
+  struct tl_core_config config = {.spool_required = true};
+  struct tl_hold_facts facts = {.content = TL_CONTENT_OTHER,
+                                .own = TL_AUTOMATION_POOLS};
+
+  ck_assert_int_eq (tl_hold_rule (&facts, &config), TL_FAILS_NO_ZFS);
+  facts.own = TL_AUTOMATION_TAKEOVER;
+  ck_assert_int_eq (tl_hold_rule (&facts, &config), TL_WAITS_TAKEOVER);
+}
+END_TEST
+
+START_TEST (unknown_peer_may_take_over)
+{
+  pair_with ((struct tl_hold_facts){.peer = TL_AUTOMATION_UNKNOWN}, false);
+  cluster_crash (&c, 1);
+  ck_assert (!writes (0, 'y'));
+  cluster_pass (&c, 5 * DEADLINE);
+  ck_assert (!r.done);
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_DEGRADE, TL_FENCED),
+                    TL_DONE);
+  ck_assert (r.done && r.core.error == 0);
+  ck_assert_int_eq (tl_core_hold (c.nodes[0].core), TL_FAILS_NO_TAKEOVER);
+  cluster_free (&c);
+}
+END_TEST
+
+/* To the node, a pause looks like a spool that answers late. */
+START_TEST (late_spool_fails_nothing)
+{
+  pair_with ((struct tl_hold_facts){0}, true);
+  c.hold_spools = 1;
+  ck_assert (!writes (0, 'y'));
+  cluster_pass (&c, DEADLINE);
+  ck_assert_int_eq (status_of (0)->spool, TL_SPOOL_FAILED);
+  c.hold_spools = 0;
+  cluster_pass (&c, DEADLINE);
+  ck_assert (r.done && r.core.error == 0);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (failed_spool_needs_the_peer)
+{
+  pair_with ((struct tl_hold_facts){0}, true);
+  c.hold_spools = 1;
+  ck_assert (!writes (0, 'y'));
+  cluster_pass (&c, 2 * DEADLINE);
+  ck_assert (r.done && r.core.error == EIO);
+  cluster_cut (&c, false);
+  ck_assert (!writes (0, 'z'));
+  cluster_pass (&c, 5 * DEADLINE);
+  ck_assert (!r.done);
+  cluster_free (&c);
+}
+END_TEST
+
+/* Each parameter keeps its meaning. */
+START_TEST (freeze_beside_an_explicit_error)
+{
+  pair_with (
+      (struct tl_hold_facts){.explicit_error = true, .spool_freezes = true},
+      true);
+  c.hold_spools = 1;
+  ck_assert (!writes (0, 'y'));
+  cluster_pass (&c, 5 * DEADLINE);
+  ck_assert (!r.done);
+  cluster_cut (&c, false);
+  cluster_pass (&c, DEADLINE);
+  ck_assert (r.done && r.core.error == EIO);
+  cluster_free (&c);
+}
+END_TEST
+
+UNIT_MAIN ("hold", other_file_systems_fail, unknown_peer_may_take_over,
+           late_spool_fails_nothing, failed_spool_needs_the_peer,
+           freeze_beside_an_explicit_error)
