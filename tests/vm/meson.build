@@ -21,6 +21,7 @@ vm_tests = {
   'double_crash': 1800,
   'lab': 3600,
   'log_gone': 1800,
+  'log_hole': 3600,
   'log_size': 1800,
   'memory': 1800,
   'move': 1800,

@@ -225,8 +225,8 @@ def test_held():
             machine.run('touch /tmp/down')
         lab.cable('down')
         begin_writes(lab.a, 4)
-        wait_for(lambda: status(lab.a)['ublk'] == 'holding', 'holding', SLOW, 1)
-        lab.a.run('! grep ended /tmp/writes')
+        wait_for(lambda: status(lab.a)['suspended'], 'suspended', SLOW, 1)
+        lab.a.run('sleep 8; ! grep ended /tmp/writes')
         if detaches:
             lab.a.run(f'twinlog detach {VOLUME} --disconnect', may_fail=True)
         else:

@@ -20,6 +20,7 @@ NAME = f'/dev/disk/by-id/twinlog-{VOLUME}'
 SEARCH = f'/dev/vda1 {NAME}'  # where the devices of the pool are
 DATA = '/tank/data'
 RECORDS = '/dev/virtio-ports/records'
+RELAY = '/tmp/relay.fifo'  # to RECORDS, which only one process can open
 ADDRESSES = {'a': '10.0.0.1:10810', 'b': '10.0.0.2:10810'}
 # Of nodes with which nothing is to fail, however slow this machine is.
 PATIENT = {'deadline': 30}
@@ -201,6 +202,30 @@ def start_writer(machine, prefix, threads=2):
     begun, and again when its last fsync has returned."""
     machine.spawn(f'fsync-writer write {DATA} {prefix} {RECORDS} {threads}',
                   '/var/log/writer')
+
+
+def start_shared_writer(machine, prefix):
+    """The same, such that start_late_writers can follow."""
+    machine.run(f'mkfifo {RELAY}')
+    machine.spawn(f'dd bs=4096 <>{RELAY} >{RECORDS}', '/var/log/relay')
+    machine.spawn(f'fsync-writer write {DATA} {prefix} {RELAY} 2',
+                  '/var/log/writer')
+
+
+def start_late_writers(machine, prefix, count=60):
+    """Two more writers each second.  A writer that meets an error of the log
+    waits for the transaction group; only a later one can lose its files."""
+    machine.spawn(f'for n in $(seq {count}); do usleep 500000;'
+                  f' fsync-writer write {DATA} {prefix}$n {RELAY} 1 & done',
+                  '/var/log/late')
+
+
+def keep_pool_busy(machine):
+    """Give the next transaction group much to write, unless tank compresses.
+    """
+    machine.run(f'echo 131072 >{PARAMETERS}/zfs_vdev_aggregation_limit')
+    machine.spawn('dd if=/dev/zero of=/tank/ballast bs=1M count=100',
+                  '/var/log/ballast')
 
 
 def more_files(machine, what, count=30, seconds=SLOW):
