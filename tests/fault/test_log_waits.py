@@ -189,7 +189,7 @@ def test_check():
             ({'on_spool_failure': 'error'}, ['on-spool-failure=error']),
             ({'notify': 'true'}, ['plain nbd-client'])):
         words = [word for word in node.arguments(**settings)
-                 if '=' in word and word[0].isalpha()]
+                 if '=' in word and word[0].islower()]
         answer = json.loads(subprocess.run(
             [pair.TWINLOG, 'check', '--json', *words],
             stdout=subprocess.PIPE, check=False).stdout)
