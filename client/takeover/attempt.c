@@ -128,6 +128,7 @@ attempt (struct machine *m, enum tl_goal goal)
     struct tl_pool_facts *pool = &m->pool_facts[p];
 
     *pool = (struct tl_pool_facts){.guid = pool->guid,
+                                   .identified = pool->identified,
                                    .label = pool->label,
                                    .layout = pool->layout,
                                    .log = pool->log,

@@ -68,6 +68,11 @@ enum block_kind block_kind (const char *path);
  */
 int peek_label (const char *const *argv);
 
+/* ARGV[1] is a device.  Read one block.  The result is 0; PEEK_FAILED if the
+ * disk or the way to it has failed; or 1 after any other error.
+ */
+int peek_readable (const char *const *argv);
+
 /* ARGV[1] is a whole disk.  If its partition table differs from the kernel's,
  * the kernel reads it again, and the result is 0.
  */

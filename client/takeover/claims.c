@@ -62,9 +62,12 @@ claims_load (struct watcher *w)
     json_array_foreach (json_object_get (all, "pools"), i, entry) {
       int p = report_take_pool (m, entry);
 
-      if (p != -1)
-        m->pool_facts[p].claim =
-            report_number_of (json_object_get (entry, "claim"));
+      if (p == -1)
+        continue;
+      m->pool_facts[p].claim =
+          report_number_of (json_object_get (entry, "claim"));
+      /* An agent that restarts beside a suspended pool may get no GUID. */
+      m->pool_facts[p].identified |= m->pool_facts[p].claim != 0;
     }
   json_decref (all);
   w->stored = all ? strdup ("") : format (w);

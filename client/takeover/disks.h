@@ -66,6 +66,9 @@ void scan_disks (const char *search, bool reread, int64_t limit,
 
 void scan_clear (struct scan *scan);
 
+/* Read from each data disk of POOL, and set READABLE of all leaves. */
+void probe_disks (struct labelled *pool, int64_t limit);
+
 enum reservation_command {
   RESERVATION_READ,     /* sets READ and KEYS of the leaf */
   RESERVATION_REGISTER, /* with APTPL if the disk has it; then a rescan */

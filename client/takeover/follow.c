@@ -29,6 +29,7 @@ run_briefly (const char *const *argv)
 static void
 reset (struct watcher *w, enum tl_reason reason)
 {
+  int64_t last = w->reset_at;
   int fd;
 
   if (reason == TL_BECAUSE_DISKS_LOST) {
@@ -47,11 +48,17 @@ reset (struct watcher *w, enum tl_reason reason)
     close (fd);
   }
   run_briefly ((const char *[]){"journalctl", "--sync", NULL});
-  /* That took time, and T5 must hold now. */
+  /* That took time, and T4 and T5 must hold now. */
   node_look (w->m);
   node_look_at_others (w->m);
+  look_at_pools (w);
+  if (w->lost_since)
+    w->m->facts.lost_for =
+        (uint64_t)(clock_milliseconds () - w->lost_since) * 1000;
   if (tl_takeover_next (&w->m->facts).step != TL_STEP_RESET) {
-    inform ("not resetting this machine: the state of a node has changed");
+    inform (
+        "not resetting this machine: the state of a node or pool has changed");
+    w->reset_at = last;
     return;
   }
   /* A closed connection saves each peer the wait for its deadline. */

@@ -36,14 +36,17 @@ add (struct tl_imports *imports, struct tl_import pool)
     imports->complete = false;
 }
 
-/* A pool of the volume may have been imported under another name. */
+/* A pool of the volume may have been imported under another name.  One that is
+ * suspended cannot have given up its log meanwhile. */
 static struct tl_import
 identify (struct machine *m, const char *name)
 {
   uint64_t guid;
 
   for (unsigned p = 0; p < m->facts.n_pools; p++)
-    if (m->pools[p].listed && strcmp (m->pools[p].is.name, name) == 0)
+    if ((m->pools[p].listed ||
+         (m->pool_facts[p].suspended && m->pool_facts[p].identified)) &&
+        strcmp (m->pools[p].is.name, name) == 0)
       return (struct tl_import){m->pools[p].is.guid, true};
   guid = pool_guid (m, name);
   if (pools_find (m, guid) != -1)

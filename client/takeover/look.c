@@ -1,6 +1,7 @@
 /* The facts of the watcher, gathered at each turn. */
 #include "takeover/watcher.h"
 #include "clock.h"
+#include "takeover/inspect.h"
 
 #include <string.h>
 #include <time.h>
@@ -64,8 +65,10 @@ look_at_node (struct watcher *w)
 void
 forget_keys (struct tl_pool_facts *pool)
 {
-  for (unsigned i = 0; i < pool->n_leaves; i++)
+  for (unsigned i = 0; i < pool->n_leaves; i++) {
     pool->leaves[i].read = false;
+    pool->leaves[i].readable = TL_UNKNOWN;
+  }
 }
 
 /* Keys that were read while the pool was elsewhere say nothing about now. */
@@ -73,7 +76,7 @@ void
 look_at_pools (struct watcher *w)
 {
   struct machine *m = w->m;
-  bool here = false, suspended = false;
+  bool here = false;
 
   for (unsigned p = 0; p < m->facts.n_pools; p++) {
     struct tl_pool_facts *pool = &m->pool_facts[p];
@@ -95,9 +98,7 @@ look_at_pools (struct watcher *w)
       w->retry_at = w->now;
     }
     here = here || pool->place == TL_POOL_HERE;
-    suspended = suspended || pool->suspended;
   }
-  track (w, &w->suspended_since, suspended);
   m->facts.serving = here && !w->withdrawn;
 }
 
@@ -121,7 +122,7 @@ look_at_disks (struct watcher *w)
   const struct tl_node_facts *node = &m->facts.node;
   bool silent = false, alert = !node->connected && node->role != TL_PRIMARY;
 
-  if ((w->suspended_since || peer_is_late (m)) &&
+  if ((w->lost_since || peer_is_late (m)) &&
       w->keys_at > w->keys_read_at + KEYS_ALERT)
     w->keys_at = w->keys_read_at + KEYS_ALERT;
   if (m->facts.fence != TL_FENCE_RESERVATION || !m->keys.own ||
@@ -143,14 +144,29 @@ look_at_disks (struct watcher *w)
       alert = alert || (leaf->read && leaf->keys.holder != TL_HOLDER_NONE &&
                         node->connected);
     }
-    silent = silent || (!away && !answers);
+    if (!away && !answers) {
+      silent = true;
+      if (!pool->suspended)
+        probe_disks (&m->pools[p].is, DISK_LIMIT);
+    }
     alert = alert || (!away && (node->role != TL_PRIMARY || node->suspended));
   }
   w->keys_read_at = w->now = clock_milliseconds ();
-  track (w, &w->silent_since, silent);
   m->disks_silent = silent;
-  w->keys_at = w->now + (alert || silent ? KEYS_ALERT : KEYS_QUIET);
+  w->keys_at = w->now + (alert ? KEYS_ALERT : KEYS_QUIET);
   look_at_pools (w);
+}
+
+/* T4 needs an inspection of the other machine from after the loss. */
+static void
+look_for_loss (struct watcher *w)
+{
+  bool lost = tl_takeover_lost (&w->m->facts) != TL_NO;
+
+  if (lost && !w->lost_since && w->m->facts.fence != TL_FENCE_OFF)
+    inspect_request (w->m->options.volume);
+  track (w, &w->lost_since, lost);
+  w->m->facts.lost_for = microseconds_since (w, w->lost_since);
 }
 
 /* T6.  The link must have been up while this machine served. */
@@ -191,7 +207,6 @@ void
 look_all (struct watcher *w)
 {
   struct tl_takeover *t = &w->m->facts;
-  uint64_t silent, suspended;
   int64_t since_reset;
 
   w->now = clock_milliseconds ();
@@ -209,11 +224,9 @@ look_all (struct watcher *w)
   t->due = w->retry_at != 0 && w->now >= w->retry_at;
   if (!t->due || t->node.role != TL_PRIMARY || t->serving || t->node.suspended)
     look_at_disks (w);
+  look_for_loss (w);
   look_at_link (w);
   inspector_turn (w);
-  silent = microseconds_since (w, w->silent_since);
-  suspended = microseconds_since (w, w->suspended_since);
-  t->lost_for = silent > suspended ? silent : suspended;
   t->link_down_for = microseconds_since (w, w->link_down_since);
   /* A clock that was set back by more than an hour does not block T4. */
   since_reset = time (NULL) - w->reset_at;

@@ -49,10 +49,10 @@ struct options {
 struct pool {
   struct labelled is; /* its GUID is 0 if only the name is known */
   char health[32];
-  ino_t checked; /* the kstat directory for which NAMESAKE is known */
-  bool namesake; /* another pool of this name is imported */
-  bool listed;   /* by zpool, as imported with its log on the volume */
-  bool served;   /* by a worker of twinlog-pools --follow */
+  ino_t checked;         /* the kstat directory for which zpool was asked ... */
+  uint64_t checked_guid; /* ... and its answer, or 0 */
+  bool listed;           /* by zpool, as imported with its log on the volume */
+  bool served;           /* by a worker of twinlog-pools --follow */
   bool export_hangs;
   bool log_removed; /* an attempt has found that it is not the volume's */
   uint64_t spares[SPARES_MAX]; /* and caches: their labels name no pool */
@@ -80,7 +80,7 @@ struct machine {
   struct pool pools[POOLS_MAX];
   struct tl_pool_facts pool_facts[POOLS_MAX];
 
-  bool disks_silent; /* so they get more time: slow disks are not lost (T4) */
+  bool disks_silent; /* no keys were read, so the disks get more time */
 
   /* Of one attempt. */
   int lock;

@@ -8,6 +8,7 @@
 #include "takeover/run.h"
 
 #include <blkid.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <string.h>
@@ -38,6 +39,7 @@ open_unless_piled_up (const char *path)
       fcntl (fd, F_SETLK, &lock);
       return fd;
     }
+    errno = ETIMEDOUT;
   }
   return -1;
 }
@@ -46,6 +48,22 @@ static bool
 fill (int fd, uint64_t offset, size_t length)
 {
   return pread (fd, buffer, length, (off_t)offset) == (ssize_t)length;
+}
+
+int
+peek_readable (const char *const *argv)
+{
+  int fd = open_unless_piled_up (argv[1]);
+
+  if (fd >= 0) {
+    errno = ENXIO; /* for a short read: the disk has lost its capacity */
+    if (fill (fd, LABEL_SKIP, PAGE))
+      return 0;
+  }
+  return errno == EIO || errno == ENXIO || errno == ENODEV ||
+                 errno == ETIMEDOUT || errno == ENOLINK || errno == EREMOTEIO
+             ? PEEK_FAILED
+             : 1;
 }
 
 static bool

@@ -2,6 +2,7 @@
 #include "takeover/machine.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -225,39 +226,43 @@ pool_import_lock (const struct machine *m, unsigned p)
   return suffix;
 }
 
-/* Another pool may have its name.  If zpool cannot tell, assume none has. */
-static bool
-is_this_pool (const struct machine *m, const struct pool *pool)
+/* Without the kernel's statistics. */
+static struct tl_pool_seen
+ask_zpool (const struct machine *m, struct pool *pool, bool quick)
 {
-  uint64_t guid = pool->is.guid ? pool_guid (m, pool->is.name) : 0;
+  const char *name = pool->is.name;
+  int status = quick ? !pool->listed : ask (m, "health", name, pool->health);
 
-  return guid == 0 || guid == pool->is.guid;
+  if (status == 1 || status == RUN_MISSING)
+    return (struct tl_pool_seen){.named = TL_NO};
+  return (struct tl_pool_seen){
+      .named = status == 0 ? TL_YES : TL_UNKNOWN,
+      .guid = quick || !pool->is.guid ? pool->is.guid : pool_guid (m, name)};
 }
 
 /* The kernel's statistics answer while zpool hangs, but have no GUID. */
-static bool
-is_imported (const struct machine *m, struct pool *pool, bool quick)
+static struct tl_pool_seen
+look_for (const struct machine *m, struct pool *pool, bool quick)
 {
   const char *name = pool->is.name;
   struct stat st;
 
-  if (access (host_path (KSTAT), F_OK) == -1) {
-    int status = quick ? !pool->listed : ask (m, "health", name, pool->health);
-
-    return status != 1 && status != RUN_MISSING &&
-           (quick || is_this_pool (m, pool));
-  }
+  if (access (host_path (KSTAT), F_OK) == -1)
+    return ask_zpool (m, pool, quick);
   if (stat (host_path (KSTAT "/%s", name), &st) == -1) {
     pool->checked = 0;
-    return false;
+    pool->health[0] = '\0';
+    return (struct tl_pool_seen){.named = errno == ENOENT ? TL_NO : TL_UNKNOWN};
   }
-  if (!quick && pool->checked != st.st_ino) {
-    pool->namesake = !is_this_pool (m, pool);
+  if (!quick && pool->is.guid && pool->checked != st.st_ino) {
+    pool->checked_guid = pool_guid (m, name);
     pool->checked = st.st_ino;
   }
   host_line (host_path (KSTAT "/%s/state", name), pool->health,
              sizeof pool->health);
-  return pool->checked != st.st_ino || !pool->namesake;
+  return (struct tl_pool_seen){
+      .named = TL_YES,
+      .guid = pool->checked == st.st_ino ? pool->checked_guid : 0};
 }
 
 void
@@ -267,15 +272,13 @@ pool_look (struct machine *m, unsigned p, bool quick)
   struct pool *pool = &m->pools[p];
   /* First: an import that ends in between is then seen as imported. */
   bool importing = host_is_locked (m->options.volume, pool_import_lock (m, p));
+  struct tl_pool_seen seen = look_for (m, pool, quick);
 
-  if (is_imported (m, pool, quick) && !(importing && quick))
-    facts->place = TL_POOL_HERE;
-  else
-    facts->place = importing ? TL_POOL_IMPORTING : TL_POOL_AWAY;
-  facts->suspended = facts->place == TL_POOL_HERE &&
-                     (strcmp (pool->health, "SUSPENDED") == 0 ||
-                      strcmp (pool->health, "FAULTED") == 0 ||
-                      strcmp (pool->health, "UNAVAIL") == 0);
+  seen.importing = importing;
+  seen.ailing = strcmp (pool->health, "SUSPENDED") == 0 ||
+                strcmp (pool->health, "FAULTED") == 0 ||
+                strcmp (pool->health, "UNAVAIL") == 0;
+  tl_takeover_place (facts, seen, quick);
   facts->claim = tl_takeover_claim (&m->facts.node, facts);
 }
 

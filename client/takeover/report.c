@@ -1,9 +1,11 @@
 /* What the two machines tell each other, through their nodes. */
 #include "takeover/watcher.h"
+#include "commands.h"
 #include "control.h"
 #include "facts.h"
 
 #include "control/status_json.h"
+#include "core/readiness.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -75,6 +77,38 @@ report_keep_pools (struct machine *m, const json_t *list)
   }
 }
 
+/* The PROBLEM of the node's verdict as a set, if it is the other machine's. */
+static uint64_t
+finding_of_peer (const struct machine *m, const json_t *problem)
+{
+  enum tl_finding finding =
+      tl_finding_of_word (command_word (problem, "reason"));
+
+  if (!status_says (problem, "node", command_word (m->status, "peer-node")))
+    return 0;
+  return TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding);
+}
+
+static void
+look_at_readiness (struct machine *m, const json_t *theirs)
+{
+  const json_t *problems = json_object_get (m->status, "takeover-problems"),
+               *problem;
+  struct tl_peer_seen *peer = &m->facts.peer;
+  uint64_t findings = problems ? 0 : TL_FOUND (TL_FINDING_NOT_INSPECTED);
+  size_t i;
+
+  json_array_foreach (problems, i, problem)
+    findings |= finding_of_peer (m, problem);
+  peer->takes_over =
+      fence_of_status (json_object_get (m->status, "peer-parameters")) !=
+      TL_FENCE_OFF;
+  peer->ready_for_crash = tl_readiness_of_standby (findings, false);
+  peer->ready_for_move = tl_readiness_of_standby (findings, true);
+  peer->inspection_age =
+      peer->age + tl_json_age (json_object_get (theirs, "inspection"));
+}
+
 void
 report_look (struct machine *m)
 {
@@ -95,7 +129,10 @@ report_look (struct machine *m)
     if (report->n_pools < TL_POOLS_MAX)
       report->pools[report->n_pools++] = (struct tl_reported_pool){
           .guid = report_number_of (json_object_get (entry, "guid")),
-          .away = status_says (entry, "place", "away")};
+          .away = status_says (entry, "place", "away"),
+          .vdevs =
+              (unsigned)json_integer_value (json_object_get (entry, "vdevs"))};
+  look_at_readiness (m, theirs);
 }
 
 void
@@ -118,7 +155,7 @@ report_read (struct watcher *w)
 }
 
 static json_t *
-pools_json (const struct machine *m)
+pools_json (const struct machine *m, const struct tl_agent_report *report)
 {
   static const char *const places[] = {[TL_POOL_AWAY] = "away",
                                        [TL_POOL_IMPORTING] = "importing",
@@ -134,6 +171,7 @@ pools_json (const struct machine *m)
       found += facts->leaves[i].found;
     json_object_set_new (entry, "place", json_string (places[facts->place]));
     json_object_set_new (entry, "disks", json_integer (found));
+    json_object_set_new (entry, "vdevs", json_integer (report->pools[p].vdevs));
     json_array_append_new (list, entry);
   }
   return list;
@@ -153,7 +191,7 @@ add_facts (const struct machine *m, json_t *into)
                            report.imports.n == 0,
                        "quiet", report.quiet, "link-down", report.link_down,
                        "imports", imports_json (&report.imports), "pools",
-                       pools_json (m)));
+                       pools_json (m, &report)));
 }
 
 void

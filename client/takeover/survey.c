@@ -180,7 +180,8 @@ survey (struct watcher *w)
     pool_look (m, p, !listing);
     json_object_set_new (entry, "listed", json_boolean (pool->listed));
     json_object_set_new (entry, "checked", report_number (pool->checked));
-    json_object_set_new (entry, "namesake", json_boolean (pool->namesake));
+    json_object_set_new (entry, "checked-guid",
+                         report_number (pool->checked_guid));
     if (scans) {
       json_object_set_new (entry, "complete", json_boolean (pool->fresh));
       json_object_set_new (entry, "scan", survey_disks_json (m, p));
@@ -211,8 +212,12 @@ take_pool (struct watcher *w, const json_t *entry)
     return;
   pool = &m->pools[p];
   pool->listed = listed;
-  pool->checked = (ino_t)report_number_of (json_object_get (entry, "checked"));
-  pool->namesake = json_is_true (json_object_get (entry, "namesake"));
+  pool->checked_guid =
+      report_number_of (json_object_get (entry, "checked-guid"));
+  pool->checked =
+      pool->checked_guid
+          ? (ino_t)report_number_of (json_object_get (entry, "checked"))
+          : 0;
   if (!disks)
     return;
   /* A machine that has lost its disks still has to ask them (T3, T4). */

@@ -53,7 +53,7 @@ struct watcher {
   uint64_t surroundings; /* changes when a pool or a user of the log comes */
   struct tl_listing listing;
 
-  int64_t keys_at, keys_read_at, silent_since, suspended_since;
+  int64_t keys_at, keys_read_at, lost_since;
   int64_t link_down_since;
   bool link_was_up;
 

@@ -53,7 +53,8 @@ read_served (struct watcher *w)
     int p = report_take_pool (w->m, entry);
 
     if (p != -1 && json_is_true (json_object_get (entry, "usable")))
-      w->m->pools[p].served = w->m->pools[p].listed = true;
+      w->m->pools[p].served = w->m->pools[p].listed =
+          w->m->pool_facts[p].identified = true;
   }
   if (list && w->worker_goal == TL_GOAL_FOLLOW)
     report_keep_pools (w->m, json_array_get (list, 0));

@@ -131,7 +131,33 @@ tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
           verdict->entries[verdict->n++] = (struct tl_verdict_entry){f, i, w};
 }
 
+/* The disks also differ when the serving machine has lost its own.  A move
+ * powers nothing off.
+ */
+enum tl_fact
+tl_readiness_of_standby (uint64_t findings, bool planned)
+{
+  enum tl_weight most = TL_WEIGHT_NONE;
+
+  findings &= ~TL_FOUND (TL_FINDING_DISKS_DIFFER);
+  if (planned)
+    findings &= ~(TL_FOUND (TL_FINDING_NO_POWER_COMMAND) |
+                  TL_FOUND (TL_FINDING_OTHER_VOLUME));
+  for (enum tl_finding f = 0; f < TL_FINDINGS; f++)
+    if (findings & TL_FOUND (f) && weight_of (f, false) > most)
+      most = weight_of (f, false);
+  if (most == TL_WEIGHT_PREVENTS)
+    return TL_NO;
+  return most == TL_WEIGHT_UNKNOWN ? TL_UNKNOWN : TL_YES;
+}
+
 /* ---- Rehearsals: these ask the rules of the takeover itself ---- */
+
+static bool
+is_missing (const struct tl_leaf *leaf)
+{
+  return !leaf->found;
+}
 
 uint64_t
 tl_readiness_of_disks (enum tl_fence fence, const struct tl_pool_facts *pool)
@@ -153,6 +179,7 @@ tl_readiness_of_disks (enum tl_fence fence, const struct tl_pool_facts *pool)
   }
   if (fence == TL_FENCE_RESERVATION)
     enough = takeover_fence_next (&fresh).step == TL_STEP_REGISTER;
+  enough = enough && !cover_a_vdev (pool, is_missing);
   return enough ? found : found | TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
 }
 

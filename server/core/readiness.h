@@ -1,7 +1,8 @@
 /* Would a crash of the serving machine be taken over now?  The rules of
  * twinlog-readiness(7).  Pure: each machine's agent reports its findings, and
- * each node judges the two reports for its status.  The verdict only informs
- * people; no takeover depends on it.
+ * each node judges the two reports for its status.  No takeover depends on the
+ * verdict, but a machine does not give its pools to a standby that is not
+ * ready.
  */
 #ifndef TWINLOG_CORE_READINESS_H
 #define TWINLOG_CORE_READINESS_H
@@ -121,6 +122,9 @@ struct tl_verdict {
 /* For a pair of which at least one node has takeover=. */
 void tl_readiness (const struct tl_pair_facts *pair,
                    struct tl_verdict *verdict);
+
+/* Can a standby with these findings serve after a crash, or a PLANNED move? */
+enum tl_fact tl_readiness_of_standby (uint64_t findings, bool planned);
 
 /* The findings of a POOL whose leaves are FOUND only if their disks answer.
  * With reservations, their keys have been read.

@@ -23,7 +23,8 @@ tl_takeover_claim (const struct tl_node_facts *node,
   if (node->presence != TL_NODE_ANSWERS)
     return pool->claim;
   if (claim_holds (node, pool->claim) ||
-      (pool->place == TL_POOL_HERE && node->role == TL_PRIMARY))
+      (pool->place == TL_POOL_HERE && pool->identified &&
+       node->role == TL_PRIMARY))
     return node->view;
   return 0;
 }

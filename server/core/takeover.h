@@ -94,6 +94,7 @@ struct tl_leaf {
   bool found; /* this machine has a device for it */
   bool read;  /* KEYS is the answer to the last question */
   struct tl_keys_facts keys;
+  enum tl_fact readable; /* TL_NO: a direct read has failed, or hangs */
   bool in_fence; /* progress: each command of this fence has succeeded on it */
 };
 
@@ -116,8 +117,9 @@ enum tl_fence_stage {
 struct tl_pool_facts {
   uint64_t guid; /* 0: only its name is known */
   enum tl_pool_place place;
-  bool suspended; /* it is here, serves nobody, and cannot be exported */
-  bool scanned;   /* LABEL, LAYOUT and LEAVES were read in this attempt */
+  bool identified; /* the pool that is here is this one, and no namesake */
+  bool suspended;  /* it is here, serves nobody, and cannot be exported */
+  bool scanned;    /* LABEL, LAYOUT and LEAVES were read in this attempt */
   enum tl_label label;
   struct tl_layout layout;
   struct tl_label_entry log; /* by the label on the volume; all 0: none */
@@ -173,7 +175,7 @@ struct tl_takeover {
   bool busy;            /* another process holds the volume's lock */
   bool due;             /* the worker has not served everything, and may try */
   bool serving;         /* the services were started, and not withdrawn */
-  uint64_t lost_for;    /* a pool has been suspended, or its disks silent */
+  uint64_t lost_for;    /* tl_takeover_lost has not been TL_NO */
   uint64_t since_reset; /* by T4; UINT64_MAX: never */
   uint64_t link_down_for; /* watch-link=, after it was up here; 0 once moved */
 
@@ -181,6 +183,16 @@ struct tl_takeover {
 };
 
 /* ---- From observations to facts: takeover_facts.c ---- */
+
+/* Set PLACE, IDENTIFIED and SUSPENDED.  For one who WATCHES, a pool is here
+ * only when its import has ended.
+ */
+void tl_takeover_place (struct tl_pool_facts *pool, struct tl_pool_seen seen,
+                        bool watches);
+
+/* Has a pool of the volume lost its disks?  TL_UNKNOWN: a pool of its name has.
+ */
+enum tl_fact tl_takeover_lost (const struct tl_takeover *takeover);
 
 /* Set IMPORTS.  KERNEL was read after NODE, BUSY and IMPORTING. */
 void tl_takeover_imports (struct tl_takeover *takeover,
@@ -292,6 +304,8 @@ enum tl_reason {
   TL_BECAUSE_LOG_IN_DOUBT,
   TL_BECAUSE_NO_DISKS,
   TL_BECAUSE_NOT_LISTED,
+  TL_BECAUSE_UNIDENTIFIED,
+  TL_BECAUSE_PEER_CANNOT_HELP,
   TL_REASONS
 };
 

@@ -14,6 +14,78 @@ find_import (const struct tl_imports *imports, uint64_t guid)
   return NULL;
 }
 
+/* In doubt a pool is here, so that its machine neither registers nor imports.
+ */
+void
+tl_takeover_place (struct tl_pool_facts *pool, struct tl_pool_seen seen,
+                   bool watches)
+{
+  bool compared = seen.guid != 0 && pool->guid != 0;
+  bool here = seen.named != TL_NO && (!compared || seen.guid == pool->guid);
+
+  if (here && !(seen.importing && watches))
+    pool->place = TL_POOL_HERE;
+  else
+    pool->place = seen.importing ? TL_POOL_IMPORTING : TL_POOL_AWAY;
+  pool->identified = seen.importing || (here && (compared || pool->identified));
+  pool->suspended = pool->place == TL_POOL_HERE && seen.ailing;
+}
+
+static bool
+has_given_up_log (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  const struct tl_import *import = find_import (&t->imports, pool->guid);
+
+  return import && !import->uses_log;
+}
+
+static bool
+is_unreadable (const struct tl_leaf *leaf)
+{
+  return leaf->readable == TL_NO;
+}
+
+/* Keys that cannot be read prove nothing: the disk may have no reservations, or
+ * the program may be missing, or wait for a path that ZFS does not need.
+ */
+static bool
+has_lost_disks (const struct tl_pool_facts *pool)
+{
+  bool answers = false;
+
+  for (unsigned i = 0; i < pool->n_leaves; i++)
+    answers = answers || pool->leaves[i].readable == TL_YES;
+  return pool->suspended || (!answers && cover_a_vdev (pool, is_unreadable));
+}
+
+enum tl_fact
+tl_takeover_lost (const struct tl_takeover *t)
+{
+  enum tl_fact lost = TL_NO;
+
+  for (unsigned p = 0; p < t->n_pools && lost != TL_YES; p++) {
+    const struct tl_pool_facts *pool = &t->pools[p];
+
+    if (pool->place != TL_POOL_AWAY && !has_given_up_log (t, pool) &&
+        has_lost_disks (pool))
+      lost = pool->identified ? TL_YES : TL_UNKNOWN;
+  }
+  return lost;
+}
+
+/* The leaves of a vdev are adjacent. */
+static unsigned
+count_vdevs (const struct tl_pool_facts *pool)
+{
+  const struct tl_leaf *leaves = pool->leaves;
+  unsigned n = 0;
+
+  for (unsigned i = 0; i < pool->n_leaves; i++)
+    n += leaves[i].needed > 0 &&
+         (i == 0 || leaves[i].vdev != leaves[i - 1].vdev);
+  return n;
+}
+
 void
 tl_takeover_imports (struct tl_takeover *t, const struct tl_listing *listing,
                      struct tl_kernel_pools kernel)
@@ -41,8 +113,10 @@ tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
                                      .imports = t->imports,
                                      .n_pools = t->n_pools};
   for (unsigned p = 0; p < t->n_pools; p++)
-    report->pools[p] = (struct tl_reported_pool){
-        .guid = t->pools[p].guid, .away = t->pools[p].place == TL_POOL_AWAY};
+    report->pools[p] =
+        (struct tl_reported_pool){.guid = t->pools[p].guid,
+                                  .away = t->pools[p].place == TL_POOL_AWAY,
+                                  .vdevs = count_vdevs (&t->pools[p])};
 }
 
 /* ---- The other machine ---- */
@@ -79,6 +153,28 @@ tl_takeover_peer_has (const struct tl_takeover *t,
   if (find_import (&report->imports, pool->guid))
     return TL_YES;
   return report->quiet ? TL_NO : TL_UNKNOWN;
+}
+
+/* An inspection finds no fault with a pool or a vdev that it does not know. */
+enum tl_fact
+takeover_peer_ready (const struct tl_takeover *t, bool planned)
+{
+  enum tl_fact ready =
+      planned ? t->peer.ready_for_move : t->peer.ready_for_crash;
+
+  if (!t->peer.takes_over || !tl_takeover_peer_reports (t))
+    return TL_UNKNOWN;
+  for (unsigned p = 0; p < t->n_pools && ready == TL_YES; p++) {
+    const struct tl_pool_facts *pool = &t->pools[p];
+    const struct tl_reported_pool *known =
+        find_reported (&t->peer.report, pool->guid);
+    bool inspected =
+        known && (t->peer.earlier || known->vdevs >= count_vdevs (pool));
+
+    if (!inspected && !has_given_up_log (t, pool))
+      ready = TL_UNKNOWN;
+  }
+  return ready;
 }
 
 /* ---- The log ---- */

@@ -7,8 +7,6 @@
 
 #define FENCES 3 /* in one attempt */
 
-typedef bool leaf_test (const struct tl_leaf *leaf);
-
 static bool
 is_found (const struct tl_leaf *leaf)
 {
@@ -74,8 +72,7 @@ leads_child (const struct tl_pool_facts *pool, unsigned i, leaf_test *test)
   return true;
 }
 
-/* F4: without the disks that pass TEST, is one top-level vdev unwritable? */
-static bool
+bool
 cover_a_vdev (const struct tl_pool_facts *pool, leaf_test *test)
 {
   const struct tl_leaf *leaves = pool->leaves;

@@ -29,6 +29,10 @@ peer_has_all (const struct tl_node_facts *node)
 enum tl_fact takeover_uses_log (const struct tl_takeover *takeover,
                                 const struct tl_pool_facts *pool);
 
+/* Could the other machine serve the pools after a crash, or a PLANNED move? */
+enum tl_fact takeover_peer_ready (const struct tl_takeover *takeover,
+                                  bool planned);
+
 /* takeover_fence.c */
 
 /* F1 to F4: the next step towards the import of POOL. */
@@ -41,6 +45,11 @@ void takeover_fence_done (struct tl_takeover *takeover,
 
 /* Do the peer's reservations leave this machine unable to write to POOL? */
 bool takeover_fenced_out (const struct tl_pool_facts *pool);
+
+typedef bool leaf_test (const struct tl_leaf *leaf);
+
+/* F4: without the disks that pass TEST, is one top-level vdev unusable? */
+bool cover_a_vdev (const struct tl_pool_facts *pool, leaf_test *test);
 
 /* takeover_watch.c */
 struct tl_decision takeover_watch (const struct tl_takeover *takeover);

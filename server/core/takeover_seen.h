@@ -38,6 +38,14 @@ struct tl_kernel_pools {
   uint64_t stamp; /* changes with each import and export */
 };
 
+/* One look for a pool, by its name. */
+struct tl_pool_seen {
+  enum tl_fact named; /* the kernel has a pool of that name */
+  uint64_t guid;      /* of that pool, by zpool */
+  bool ailing;        /* that pool is SUSPENDED, FAULTED or UNAVAIL */
+  bool importing;     /* an attempt has started an import, which still runs */
+};
+
 /* The pools that a machine has imported, whatever their log is. */
 struct tl_imports {
   bool complete; /* it has no other pool */
@@ -68,6 +76,8 @@ struct tl_agent_report {
   struct tl_reported_pool {
     uint64_t guid;
     bool away;
+    unsigned
+        vdevs; /* top-level vdevs with data, of which it has found a disk */
   } pools[TL_POOLS_MAX];
 };
 
@@ -77,6 +87,11 @@ struct tl_peer_seen {
   bool earlier; /* of a release whose reports have no IMPORTS */
   bool current; /* it came on the present connection */
   uint64_t age; /* microseconds */
+
+  bool takes_over; /* its node runs with takeover= */
+  /* By the findings of its machine: see tl_readiness_of_standby. */
+  enum tl_fact ready_for_crash, ready_for_move;
+  uint64_t inspection_age;
 };
 
 #endif

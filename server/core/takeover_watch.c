@@ -23,14 +23,15 @@ has_only_copy (const struct tl_takeover *t)
 }
 
 /* T3.  A Primary can find the peer's old reservation on a disk that did not
- * answer during its own fence; that is no takeover.
+ * answer during its own fence; that is no takeover.  A silent node may be
+ * Primary.
  */
 static bool
 is_fenced (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
   if (pool->place == TL_POOL_AWAY)
     return false;
-  if (t->node.role == TL_PRIMARY)
+  if (t->node.role == TL_PRIMARY || t->node.presence == TL_NODE_SILENT)
     return takeover_fenced_out (pool);
   for (unsigned i = 0; i < pool->n_leaves; i++)
     if (pool->leaves[i].read && pool->leaves[i].keys.holder == TL_HOLDER_PEER)
@@ -45,6 +46,23 @@ stay_up (const struct tl_takeover *t, enum tl_reason reason)
   return decide (t->serving ? TL_STEP_WITHDRAW : TL_STEP_WAIT, reason);
 }
 
+static struct tl_decision
+fenced (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  if (!pool->identified)
+    return stay_up (t, TL_BECAUSE_UNIDENTIFIED);
+  return has_only_copy (t) ? stay_up (t, TL_BECAUSE_ONLY_COPY)
+                           : decide (TL_STEP_RESET, TL_BECAUSE_FENCED);
+}
+
+/* The other machine may have lost the disks at the same time. */
+static bool
+reset_hands_over (const struct tl_takeover *t)
+{
+  return takeover_peer_ready (t, false) == TL_YES &&
+         t->peer.inspection_age <= t->lost_for;
+}
+
 /* T4. */
 static struct tl_decision
 disks_lost (const struct tl_takeover *t)
@@ -54,6 +72,12 @@ disks_lost (const struct tl_takeover *t)
       return stay_up (t, TL_BECAUSE_POOL_SUSPENDED);
     return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
   }
+  if (tl_takeover_lost (t) != TL_YES)
+    return peer_serves (&t->node)
+               ? stay_up (t, TL_BECAUSE_UNIDENTIFIED)
+               : decide (TL_STEP_WAIT, TL_BECAUSE_UNIDENTIFIED);
+  if (!peer_serves (&t->node) && !reset_hands_over (t))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_CANNOT_HELP);
   if (has_only_copy (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
   if (t->since_reset < TL_RESET_EVERY)
@@ -148,8 +172,7 @@ takeover_watch (const struct tl_takeover *t)
     return next;
   for (unsigned p = 0; p < t->n_pools; p++)
     if (is_fenced (t, &t->pools[p]))
-      return has_only_copy (t) ? stay_up (t, TL_BECAUSE_ONLY_COPY)
-                               : decide (TL_STEP_RESET, TL_BECAUSE_FENCED);
+      return fenced (t, &t->pools[p]);
   if (t->lost_for >= TL_LOST_FOR)
     next = disks_lost (t);
   if (next.step != TL_STEP_NOTHING && next.step != TL_STEP_WAIT)

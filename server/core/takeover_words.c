@@ -124,6 +124,12 @@ static const struct {
     [TL_BECAUSE_NOT_LISTED] =
         {"not-listed",
          "zpool status fails, so the pools of the volume are not known"},
+    [TL_BECAUSE_UNIDENTIFIED] = {"pool-unidentified",
+                                 "a pool is unusable here, but zpool does not "
+                                 "confirm that it is this volume's"},
+    [TL_BECAUSE_PEER_CANNOT_HELP] =
+        {"no-standby", "the pool has lost its disks, and the other machine has "
+                       "not shown that it can take over: see twinlog check"},
     [TL_BECAUSE_RESTORED] = {"restored",
                              "this node was restored from its spool, and the "
                              "last writes may be missing"},

@@ -79,12 +79,14 @@ foreach name, seconds : fault_tests
 endforeach
 
 # Rules that wait for 30 seconds.
-test('watching', python,
-  args: files('test_watching.py'),
-  env: test_environment,
-  depends: fault_depends,
-  suite: ['fault', 'long'],
-  timeout: 960)
+foreach name, function : {'watching': 'test_lost', 'resets': 'test_no_evidence'}
+  test(name, python,
+    args: [files('test_watching.py'), function],
+    env: test_environment,
+    depends: fault_depends,
+    suite: name == 'resets' ? 'fault' : ['fault', 'long'],
+    timeout: 960)
+endforeach
 
 # etcd as the arbiter; the short test is integration/test_etcd.py.
 foreach name, functions : {

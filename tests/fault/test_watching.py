@@ -16,13 +16,11 @@ def suspend(machine):
 
 
 def test_lost():
-    silent, slow, twice, alone, one_link, both_links = (
-        Site(deadline=10, watch_link='eth0').start() for _ in range(6))
+    slow, twice, alone, one_link, both_links = (
+        Site(deadline=10, watch_link='eth0').start() for _ in range(5))
     slow.a.write('bin/sg_persist',
                  '#!/bin/sh\ncase $* in *-k*) sleep 6 ;; esac\n'
                  f'exec {STAND_INS}/sg_persist "$@"\n')
-    for disk in silent.disks:
-        disk.change(faults={'a': 2})
     suspend(twice.a)
     alone.b.power_cut()
     suspend(alone.a)
@@ -37,7 +35,6 @@ def test_lost():
     twice.settle(twice.a)
     suspend(twice.a)
 
-    pair.wait_for(silent.a.was_reset, 'silent disks reset a', WAIT)
     alone.a.node.wait(WAIT, next_reason='only-copy')
     one_link.settle(one_link.b)
     both_links.a.node.wait(WAIT, next_reason='both-links-down')
@@ -47,5 +44,32 @@ def test_lost():
     check(both_links.a.has(), 'the pool has moved to a machine without a link')
 
 
+def test_no_evidence():
+    """No reset while the pool can be read, or while the peer could not serve
+    it.  The last fault is the one that does reset a machine.
+    """
+    *sites, last = (Site(deadline=10).start() for _ in range(5))
+    sata, no_program, no_shelf, no_agent = sites
+    no_program.a.write('bin/sg_persist', '#!/bin/sh\nexit 127\n')
+    no_agent.b.stop_agent()
+    suspend(no_agent.a)
+    for site, change in ((sata, {'types': []}),
+                         (no_shelf, {'faults': {'a': 2, 'b': 2}}),
+                         (last, {'faults': {'a': 2}})):
+        for disk in site.disks:
+            disk.change(**change)
+
+    pair.wait_for(last.a.was_reset, 'unreadable disks reset a', WAIT)
+    last.stop()
+    for site in (no_shelf, no_agent):
+        site.a.node.wait(WAIT, next_reason='no-standby')
+    pair.stays(lambda: not any(site.a.was_reset() for site in sites), 10,
+               'no machine resets')
+    for site in (sata, no_program):
+        site.a.serves()
+    no_agent.b.follow()
+    pair.wait_for(no_agent.a.was_reset, 'a resets once b is ready', WAIT)
+
+
 if __name__ == '__main__':
-    pair.main(test_lost)
+    pair.main(test_lost, test_no_evidence)

@@ -26,7 +26,9 @@ NEW = {
     'aptpl': True,
     'abort': True,      # it has PREEMPT AND ABORT
     'attention': {},    # how many unit attentions each initiator gets
-    'faults': {},       # of each initiator: 'hang', or an exit status
+    # Of each initiator: 'hang', or an exit status of sg_persist.  Only with 2,
+    # not ready, do reads fail too.
+    'faults': {},
     'commands': [],     # [initiator, option, status] of each with -o
 }
 

@@ -148,12 +148,14 @@ def both_lose_disks(service):
     old, other = service.active, service.standby
     for machine in (other, old):
         machine.unplug()
-    service.await_reset(old)
+    wait_for(lambda: takeover.status(old)['next-reason'] == 'no-standby',
+             'the machine waits for its standby', SLOW / 4, 5)
     stays(lambda: (service.new_resets(old), service.new_resets(other)) ==
-          (1, 0), 2 * LOST_FOR, 'a second reset', 1)
+          (0, 0), LOST_FOR, 'a reset', 1)
     for machine in (old, other):
         machine.plug()
     service.moves()
+    service.await_reset(old)
     service.rejoins(resets=1)
 
 

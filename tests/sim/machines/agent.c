@@ -53,6 +53,11 @@ agent_start (struct sim *sim, struct machine *machine)
     return;
   machine->served = false;
   machine->listing = (struct tl_listing){0};
+  machine->ready = TL_UNKNOWN;
+  for (unsigned p = 0; p < POOLS; p++) {
+    machine->identified[p] = machine->claims[p] != 0;
+    machine->scanned[p] = 0;
+  }
   machine->retry_at = machine->powered_off_in = 0;
   machine->lost_since = machine->link_up_at = NEVER;
   begin (sim, machine, &machine->processes[WATCHER], TL_GOAL_WATCH, 0);
@@ -68,6 +73,7 @@ agent_attempt (struct sim *sim, struct machine *machine, enum tl_goal goal)
   TRACE (sim, "%s: an attempt with goal %d begins", machine->name, goal);
   sim_count (sim, T_ATTEMPTS);
   machine->lock = process;
+  machine->namesake_until = 0;
   begin (sim, machine, process, goal, rng_below (&sim->rng, SECOND / 10));
   /* Only the log can name the pools to a machine that has none. */
   if (!machine_has_pool (sim, machine))
@@ -150,27 +156,16 @@ read_facts (struct sim *sim, struct machine *machine, struct process *process)
   }
 }
 
-static bool
-is_lost (const struct sim *sim, const struct tl_pool_facts *pool)
-{
-  bool silent = sim->machines.fence == TL_FENCE_RESERVATION;
-
-  for (unsigned d = 0; d < pool->n_leaves; d++)
-    silent = silent && !pool->leaves[d].read;
-  return pool->place != TL_POOL_AWAY && (pool->suspended || silent);
-}
-
 static void
 read_watchers_facts (struct sim *sim, struct machine *machine,
                      struct process *process)
 {
   struct tl_takeover *facts = &process->facts;
-  bool lost = false;
 
   observe_imports (sim, machine, facts);
   for (unsigned p = 0; p < facts->n_pools; p++)
-    lost = lost || is_lost (sim, &process->pools[p]);
-  if (!lost)
+    observe_disks (sim, machine, process, p);
+  if (tl_takeover_lost (facts) == TL_NO)
     machine->lost_since = NEVER;
   else if (machine->lost_since == NEVER)
     machine->lost_since = sim->now;

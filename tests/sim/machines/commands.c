@@ -13,8 +13,12 @@ step_scan (struct sim *sim, struct machine *machine, struct process *process,
   const struct pool *pool = &sim->machines.pools[p];
   struct tl_pool_facts *facts = &process->pools[p];
   unsigned found = shelf_answering (sim, pool, machine->index);
-  const struct shared_disk *newest = zfs_newest (pool, found);
+  const struct shared_disk *newest;
 
+  /* A watcher that has lost all disks keeps asking those that it knew. */
+  if (process->facts.goal == TL_GOAL_WATCH)
+    found = machine->scanned[p] = found ?: machine->scanned[p];
+  newest = zfs_newest (pool, found);
   observe_labels (sim, process, p, newest);
   facts->n_leaves = newest ? pool->n : 0;
   facts->label = !newest                     ? TL_LABEL_UNKNOWN
@@ -74,7 +78,8 @@ step_disk (struct sim *sim, struct machine *machine, struct process *process,
 
   if (!(detail & TIMED_OUT)) {
     bool lost = in_storm (sim) && rng_percent (&sim->rng, 2);
-    bool answers = shelf_answers (sim, disk, machine->index);
+    bool answers = shelf_answers (sim, disk, machine->index) &&
+                   machine->no_keys_until <= sim->now;
     enum tl_result result = TL_RESULT_FAILED;
 
     if (answers && (!lost || rng_percent (&sim->rng, 50)))

@@ -95,7 +95,9 @@ struct machine {
   bool node_held; /* ... or its node does not start, until it is repaired */
   uint64_t link_down_until; /* its link to the clients */
   uint64_t zpool_fails_until;
-  bool earlier; /* it reports as an earlier release does */
+  uint64_t no_keys_until;  /* reservation commands fail, and the disks work */
+  uint64_t namesake_until; /* it has a broken pool with the name of pool 0 */
+  bool earlier;            /* it reports as an earlier release does */
   struct tl_peer_seen outbox[OUTBOX];
   unsigned reports_sent;
 
@@ -114,8 +116,12 @@ struct machine {
 
   /* In the RAM of its watcher. */
   struct tl_listing listing;
-  enum tl_reason reason; /* of its last decision */
-  bool served;           /* the worker has served everything */
+  bool identified[POOLS];
+  unsigned scanned[POOLS]; /* the disks that its last useful scan found */
+  enum tl_fact ready;      /* by its last inspection ... */
+  uint64_t inspected_at;   /* ... at this time */
+  enum tl_reason reason;   /* of its last decision */
+  bool served;             /* the worker has served everything */
   uint64_t retry_at, lost_since, powered_off_in;
   uint64_t link_up_at; /* last seen up while serving; NEVER */
 };

@@ -77,7 +77,23 @@ guard_preempted (struct sim *sim, const struct machine *actor,
                  (unsigned long long)import->view);
 }
 
-/* T8: a pool whose log was removed is neither fenced nor imported. */
+static bool
+has_ailing_pool (const struct sim *sim, const struct machine *machine)
+{
+  for (unsigned p = 0; p < sim->machines.n_pools; p++) {
+    const struct pool *pool = &sim->machines.pools[p];
+
+    if (machine->imports[p].place != TL_POOL_AWAY &&
+        (machine->imports[p].suspended ||
+         !shelf_suffice (pool, shelf_answering (sim, pool, machine->index))))
+      return true;
+  }
+  return false;
+}
+
+/* T3 and T4: a healthy machine does not reset itself.  T8: a pool whose log was
+ * removed is neither fenced nor imported.
+ */
 void
 guard_decision (struct sim *sim, const struct machine *actor,
                 const struct process *process)
@@ -88,6 +104,10 @@ guard_decision (struct sim *sim, const struct machine *actor,
       ((next.step == TL_STEP_IMPORT || next.step == TL_STEP_IMPORT_FORCED) &&
        used_disks (process) != 0);
 
+  if (next.step == TL_STEP_RESET &&
+      !(next.reason == TL_BECAUSE_FENCED ? machine_has_pool (sim, actor)
+                                         : has_ailing_pool (sim, actor)))
+    sim_violate (sim, "T4: %s is healthy, and resets itself", actor->name);
   if (takes && sim->machines.pools[next.pool].log == LOG_REMOVED)
     sim_violate (sim, "T8: %s takes pool %u, whose log was removed: %s",
                  actor->name, next.pool, step_name (next.step));

@@ -123,6 +123,8 @@ void observe_imports (struct sim *sim, struct machine *machine,
                       struct tl_takeover *facts);
 void observe_pool (struct sim *sim, struct machine *machine,
                    struct process *process, unsigned pool);
+void observe_disks (struct sim *sim, const struct machine *machine,
+                    struct process *process, unsigned pool);
 void observe_pools_to_give (struct sim *sim, struct machine *machine,
                             struct process *process);
 void observe_send_report (struct sim *sim, struct machine *machine,

@@ -30,13 +30,25 @@ mislead (struct sim *sim, struct machine *machine)
   uint64_t until = sim->now + rng_below (&sim->rng, 20 * DEADLINE);
   unsigned p = (unsigned)rng_below (&sim->rng, sim->machines.n_pools);
 
-  switch (rng_below (&sim->rng, 2)) {
+  switch (rng_below (&sim->rng, 4)) {
   case 0:
     if (lose_log (sim, machine, p,
                   rng_percent (&sim->rng, 50) ? LOG_REMOVED : LOG_REPLACED) &&
         rng_percent (&sim->rng, 50))
       agent_attempt (sim, machine, TL_GOAL_LEAVE);
     break;
+  case 1:
+    TRACE (sim, "fault: reservation commands fail on %s", machine->name);
+    machine->no_keys_until = until;
+    break;
+  case 2:
+    machine = machine_peer (sim, machine);
+    if (machine->lock || machine_has_pool (sim, machine) ||
+        machine->identified[0] || machine->claims[0])
+      break;
+    TRACE (sim, "fault: %s has a namesake of pool 0", machine->name);
+    machine->namesake_until = until;
+    /* fall through */
   default:
     TRACE (sim, "fault: zpool fails on %s", machine->name);
     machine->zpool_fails_until = until;
@@ -44,7 +56,7 @@ mislead (struct sim *sim, struct machine *machine)
   }
 }
 
-/* The operator adds the logs again, and zpool works. */
+/* The operator adds the logs again, and the programs work. */
 void
 mislead_repair (struct sim *sim)
 {
@@ -55,5 +67,6 @@ mislead_repair (struct sim *sim)
     all->pools[p].log = LOG_USED;
   }
   for (unsigned m = 0; m < NODES; m++)
-    all->of[m].zpool_fails_until = 0;
+    all->of[m].zpool_fails_until = all->of[m].no_keys_until =
+        all->of[m].namesake_until = 0;
 }

@@ -7,6 +7,7 @@
 #define ROOT_POOL                                                              \
   99 /* the GUID of a pool that has nothing to do with the pair */
 #define LOG_TXG 1
+#define INSPECT_EVERY (36 * SECOND) /* longer than T4 waits */
 
 static uint64_t
 guid_of (unsigned p)
@@ -99,10 +100,37 @@ observe_pool (struct sim *sim, struct machine *machine, struct process *process,
               unsigned p)
 {
   struct tl_pool_facts *pool = &process->pools[p];
+  const struct import *import = &machine->imports[p];
+  bool watches = process->facts.goal == TL_GOAL_WATCH;
+  bool namesake = p == 0 && machine->namesake_until > sim->now;
+  struct tl_pool_seen seen = {
+      .named = namesake || import->place == TL_POOL_HERE ? TL_YES : TL_NO,
+      .ailing = namesake || import->suspended,
+      .importing = import->place == TL_POOL_IMPORTING};
 
+  if (seen.named == TL_YES && zpool_answers (sim, machine))
+    seen.guid = namesake ? ROOT_POOL : guid_of (p);
   pool->guid = guid_of (p);
-  pool->place = machine->imports[p].place;
-  pool->suspended = machine->imports[p].suspended;
+  pool->identified = machine->identified[p];
+  tl_takeover_place (pool, seen, watches);
+  machine->identified[p] = pool->identified;
+}
+
+/* The watcher reads from the disks if none has told its keys. */
+void
+observe_disks (struct sim *sim, const struct machine *machine,
+               struct process *process, unsigned p)
+{
+  struct tl_pool_facts *pool = &process->pools[p];
+  unsigned answering =
+      shelf_answering (sim, &sim->machines.pools[p], machine->index);
+
+  for (unsigned d = 0; d < pool->n_leaves; d++)
+    if (pool->leaves[d].read)
+      return;
+  for (unsigned d = 0; d < pool->n_leaves; d++)
+    if (pool->leaves[d].found && pool->leaves[d].needed > 0)
+      pool->leaves[d].readable = answering >> d & 1 ? TL_YES : TL_NO;
 }
 
 /* An attempt gives away only the pools that zpool lists with their log. */
@@ -119,6 +147,30 @@ observe_pools_to_give (struct sim *sim, struct machine *machine,
 }
 
 /* ---- Reports ---- */
+
+/* A machine inspects itself now and then, and its result ages meanwhile. */
+static void
+inspect (struct sim *sim, struct machine *machine)
+{
+  const struct machines *all = &sim->machines;
+
+  if (machine->lock) {
+    machine->ready = TL_UNKNOWN;
+    return;
+  }
+  if (machine->ready != TL_UNKNOWN &&
+      sim->now < machine->inspected_at + INSPECT_EVERY)
+    return;
+  machine->inspected_at = sim->now;
+  machine->ready =
+      zpool_answers (sim, machine) && machine->no_keys_until <= sim->now
+          ? TL_YES
+          : TL_NO;
+  for (unsigned p = 0; p < all->n_pools; p++)
+    if (!shelf_suffice (&all->pools[p],
+                        shelf_answering (sim, &all->pools[p], machine->index)))
+      machine->ready = TL_NO;
+}
 
 /* That release forgets a pool that has given up its log, and is then "idle". */
 static void
@@ -145,6 +197,9 @@ observe_send_report (struct sim *sim, struct machine *machine,
       sim->network.down_until[machine->index] > sim->now)
     return;
   tl_takeover_report (facts, &sent->report);
+  inspect (sim, machine);
+  sent->ready_for_crash = sent->ready_for_move = machine->ready;
+  sent->inspection_age = observe_since (sim->now, machine->inspected_at);
   sent->earlier = machine->earlier;
   if (machine->earlier)
     as_earlier_release (sim, &sent->report);
@@ -173,4 +228,6 @@ observe_peer (struct sim *sim, const struct machine *machine,
   facts->peer = machine->report;
   facts->peer.current = facts->node.connected;
   facts->peer.age = observe_since (sim->now, machine->report_at);
+  facts->peer.inspection_age += facts->peer.age;
+  facts->peer.takes_over = facts->fence != TL_FENCE_OFF;
 }

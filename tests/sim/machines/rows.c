@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-#define LASTS (18 * DEADLINE)
+#define LASTS (20 * DEADLINE)
 
 enum row {
   ACTIVE_OFF,
@@ -19,6 +19,8 @@ enum row {
   ACTIVE_CLIENTS,
   BOTH_CLIENTS,
   ALL_DISKS,
+  ACTIVE_NO_KEYS,
+  ACTIVE_DISKS_NO_STANDBY,
   ONE_ARBITER_DISK,
   ROWS
 };
@@ -39,7 +41,10 @@ static const struct {
     [ACTIVE_DISKS] = {"the active machine loses the disks", STANDBY, 1, 2},
     [ACTIVE_CLIENTS] = {"the active machine loses the clients", STANDBY, 0, 0},
     [BOTH_CLIENTS] = {"both machines lose the clients", ACTIVE, 0, 0},
-    [ALL_DISKS] = {"both machines lose the disks", NEITHER, 1, 2},
+    [ALL_DISKS] = {"both machines lose the disks", NEITHER, 0, 0},
+    [ACTIVE_NO_KEYS] = {"the active machine reads no keys", ACTIVE, 0, 0},
+    [ACTIVE_DISKS_NO_STANDBY] = {"the disks are lost, the standby has no ZFS",
+                                 NEITHER, 0, 0},
     [ONE_ARBITER_DISK] = {"one of three arbiter disks fails", ACTIVE, 0, 0},
 };
 
@@ -91,6 +96,13 @@ row_begin (struct sim *sim)
     /* fall through */
   case CABLE:
     network_down (sim, 3, until);
+    break;
+  case ACTIVE_NO_KEYS:
+    active->no_keys_until = until;
+    break;
+  case ACTIVE_DISKS_NO_STANDBY:
+    standby->zpool_fails_until = until;
+    storm_silence (sim, active->index, until);
     break;
   case ALL_DISKS:
     storm_silence (sim, standby->index, until);

@@ -91,6 +91,7 @@ begin (enum tl_goal goal, enum tl_fence fence, struct tl_node_facts node)
                            .since_reset = UINT64_MAX};
   for (unsigned p = 0; p < 2; p++) {
     pools[p] = (struct tl_pool_facts){.guid = GUID + p,
+                                      .identified = true,
                                       .layout.txg = 4,
                                       .label = TL_LABEL_ACTIVE,
                                       .leaves = leaves[p]};
@@ -98,17 +99,20 @@ begin (enum tl_goal goal, enum tl_fence fence, struct tl_node_facts node)
   }
 }
 
-/* The peer's agent knows the first pool, and has imported none. */
+/* The peer's agent is ready for the first pool, and has imported none. */
 static inline void
 peer_reports (void)
 {
   t.peer = (struct tl_peer_seen){
       .current = true,
+      .takes_over = true,
+      .ready_for_crash = TL_YES,
+      .ready_for_move = TL_YES,
       .report = {.view = t.node.view,
                  .quiet = true,
                  .imports.complete = true,
                  .n_pools = 1,
-                 .pools = {{.guid = GUID, .away = true}}}};
+                 .pools = {{.guid = GUID, .away = true, .vdevs = 1}}}};
 }
 
 static inline void

@@ -212,12 +212,35 @@ START_TEST (disks)
                      TL_FOUND (TL_FINDING_STRANGER_KEY));
   leaves[0].found = false;
   ck_assert_uint_eq (tl_readiness_of_disks (on, &pool), missing);
+  ck_assert_uint_eq (tl_readiness_of_disks (command, &pool), missing);
   leaves[1].found = false;
   ck_assert_uint_eq (tl_readiness_of_disks (on, &pool), missing | few);
-  ck_assert_uint_eq (tl_readiness_of_disks (command, &pool), missing);
+  ck_assert_uint_eq (tl_readiness_of_disks (command, &pool), missing | few);
   leaves[2].found = false;
   ck_assert_uint_eq (tl_readiness_of_disks (command, &pool), missing | few);
   ck_assert_uint_eq (tl_readiness_of_disks (on, &none), few);
+}
+END_TEST
+
+START_TEST (standby_alone)
+{
+  static const struct {
+    enum tl_finding finding;
+    enum tl_fact crash, move;
+  } cases[] = {
+      {TL_FINDING_NO_ZFS, TL_NO, TL_NO},
+      {TL_FINDING_NO_POWER_COMMAND, TL_NO, TL_YES},
+      {TL_FINDING_NOT_INSPECTED, TL_UNKNOWN, TL_UNKNOWN},
+      {TL_FINDING_DISKS_DIFFER, TL_YES, TL_YES},
+      {TL_FINDING_NO_HOST_ID, TL_YES, TL_YES},
+  };
+
+  for (int i = 0; i < UNIT_COUNT (cases); i++) {
+    uint64_t found = TL_FOUND (cases[i].finding);
+
+    ck_assert_int_eq (tl_readiness_of_standby (found, false), cases[i].crash);
+    ck_assert_int_eq (tl_readiness_of_standby (found, true), cases[i].move);
+  }
 }
 END_TEST
 
@@ -254,4 +277,5 @@ START_TEST (words)
 END_TEST
 
 UNIT_MAIN ("readiness", the_nodes, disconnected, old_reports, comparisons,
-           each_finding, all_findings_at_once, disks, other_volumes, words)
+           each_finding, all_findings_at_once, disks, standby_alone,
+           other_volumes, words)

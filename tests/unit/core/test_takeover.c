@@ -138,6 +138,8 @@ START_TEST (claim_ends_with_the_peers_turn)
   struct tl_node_facts node = primary_of_two;
   struct tl_pool_facts pool = {.place = TL_POOL_HERE};
 
+  ck_assert_uint_eq (tl_takeover_claim (&node, &pool), 0);
+  pool.identified = true;
   ck_assert_uint_eq (tl_takeover_claim (&node, &pool), 7);
   ck_assert_uint_eq (claim_after (7, node), 0);
   ck_assert_uint_eq (claim_after (2, node), 7);

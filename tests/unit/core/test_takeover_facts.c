@@ -169,7 +169,84 @@ START_TEST (role_stays_with_unknown_pools)
 }
 END_TEST
 
-UNIT_MAIN ("takeover_facts", listing_must_be_current, kernel_without_pools,
-           report_is_about_this_pool, earlier_release_must_name_the_pool,
-           log_has_left_the_pool, log_was_replaced_by_a_local_disk,
-           no_power_off_for_an_unseen_pool, role_stays_with_unknown_pools)
+/* ---- Resets ---- */
+
+#define lost_is(FACT) ck_assert_int_eq (tl_takeover_lost (&t), TL_##FACT)
+
+static void
+watch_pool (struct tl_node_facts node)
+{
+  begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION, node);
+  pools[0].place = TL_POOL_HERE;
+  peer_reports ();
+}
+
+START_TEST (loss_needs_failed_reads)
+{
+  watch_pool (primary_of_two);
+  lost_is (NO); /* although no keys were read */
+  leaves[0][0].readable = TL_NO;
+  lost_is (NO);
+  leaves[0][1].readable = TL_NO;
+  lost_is (YES);
+  leaves[0][2].readable = TL_YES;
+  lost_is (NO);
+  pools[0].suspended = true;
+  lost_is (YES);
+  t.imports = (struct tl_imports){true, 1, {{GUID, false}}};
+  lost_is (NO); /* the peer would leave the pool alone */
+}
+END_TEST
+
+START_TEST (reset_needs_a_standby)
+{
+  for (unsigned fault = 0; fault < 7; fault++) {
+    watch_pool (primary_of_two);
+    pools[0].suspended = true;
+    t.lost_for = TL_LOST_FOR;
+    because (RESET, DISKS_LOST);
+    t.peer.ready_for_crash = fault == 0   ? TL_NO
+                             : fault == 1 ? TL_UNKNOWN
+                                          : TL_YES;
+    t.peer.inspection_age = TL_LOST_FOR + (fault == 2);
+    t.peer.age = fault == 3 ? TL_REPORT_VALID : 0;
+    t.peer.takes_over = fault != 4;
+    t.peer.report.n_pools = fault != 5;
+    t.peer.report.pools[0].vdevs = fault != 6;
+    because (WAIT, PEER_CANNOT_HELP);
+    t.node = secondary_of_two (); /* nothing is left to hand over */
+    because (RESET, DISKS_LOST);
+  }
+}
+END_TEST
+
+START_TEST (namesake_resets_nobody)
+{
+  struct tl_pool_seen seen = {.named = TL_YES, .ailing = true};
+
+  watch_pool (secondary_of_two ());
+  tl_takeover_place (&pools[0], (struct tl_pool_seen){.named = TL_NO}, true);
+  tl_takeover_place (&pools[0], seen, true);
+  t.lost_for = TL_LOST_FOR;
+  because (WAIT, UNIDENTIFIED);
+  t.lost_for = 0;
+  set_keys (7, TL_HOLDER_PEER, false, true);
+  because (WAIT, UNIDENTIFIED);
+  seen.guid = ROOT_POOL;
+  tl_takeover_place (&pools[0], seen, true);
+  next_is (GIVE_BACK);
+  seen.guid = GUID;
+  tl_takeover_place (&pools[0], seen, true);
+  because (RESET, FENCED);
+  seen.guid = 0; /* zpool hangs on the suspended pool */
+  tl_takeover_place (&pools[0], seen, true);
+  because (RESET, FENCED);
+}
+END_TEST
+
+UNIT_MAIN ("takeover_facts", loss_needs_failed_reads, reset_needs_a_standby,
+           namesake_resets_nobody, listing_must_be_current,
+           kernel_without_pools, report_is_about_this_pool,
+           earlier_release_must_name_the_pool, log_has_left_the_pool,
+           log_was_replaced_by_a_local_disk, no_power_off_for_an_unseen_pool,
+           role_stays_with_unknown_pools)

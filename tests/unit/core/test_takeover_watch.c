@@ -143,6 +143,8 @@ END_TEST
 START_TEST (lost_disks_reset)
 {
   watch (primary_of_two, TL_POOL_HERE);
+  peer_reports ();
+  pools[0].suspended = true;
   t.lost_for = TL_LOST_FOR - 1;
   next_is (NOTHING);
   t.lost_for = TL_LOST_FOR;
@@ -161,13 +163,14 @@ START_TEST (lost_disks_need_a_peer)
 {
   watch (primary_alone (), TL_POOL_HERE);
   t.lost_for = TL_LOST_FOR;
-  t.node.spool_in_sync = true;
+  pools[0].suspended = t.node.spool_in_sync = true;
   because (WAIT, ONLY_COPY);
   t.node = secondary_alone ();
   because (WITHDRAW, POOL_SUSPENDED);
   t.serving = false;
   because (WAIT, POOL_SUSPENDED);
   t.node = primary_of_two;
+  peer_reports ();
   add_volume (primary_alone ());
   because (WAIT, ONLY_COPY);
 }

@@ -1,0 +1,62 @@
+/* Can the disks of a pool be read?  The read takes the same way as the reads of
+ * ZFS, which a reservation command does not.
+ */
+#include "takeover/disks.h"
+
+#include "takeover/allocate.h"
+#include "takeover/block.h"
+#include "takeover/run.h"
+
+#include <unistd.h>
+
+#define ZDB_NO_LABEL 2 /* exit status */
+
+struct probe {
+  const char *argv[4];
+  char subject[DISK_PATH_SIZE + 8]; /* apart from the commands that hang */
+};
+
+/* A name that is missing says nothing about the disk. */
+static struct run
+begin (struct probe *probe, const char *path, int64_t limit)
+{
+  struct block block;
+  bool device = block_find (path, &block);
+
+  *probe = device ? (struct probe){.argv = {"peek", path}}
+                  : (struct probe){.argv = {"zdb", "-l", path}};
+  snprintf (probe->subject, sizeof probe->subject, "read %s", path);
+  return (struct run){.argv = access (path, F_OK) == 0 ? probe->argv : NULL,
+                      .function = device ? peek_readable : NULL,
+                      .limit = limit,
+                      .subject = probe->subject};
+}
+
+static enum tl_fact
+outcome (const struct run *run)
+{
+  if (!run->argv)
+    return TL_UNKNOWN;
+  if (run->status == RUN_HUNG ||
+      run->status == (run->function ? PEEK_FAILED : ZDB_NO_LABEL))
+    return TL_NO;
+  return run->status == 0 ? TL_YES : TL_UNKNOWN;
+}
+
+void
+probe_disks (struct labelled *pool, int64_t limit)
+{
+  struct probe *probes = allocate (pool->n, sizeof *probes);
+  struct run *runs = allocate (pool->n, sizeof *runs);
+
+  for (unsigned i = 0; i < pool->n; i++)
+    if (pool->leaves[i].found && pool->leaves[i].needed > 0)
+      runs[i] = begin (&probes[i], pool->disks[i].path, limit);
+  run_all (runs, pool->n);
+  for (unsigned i = 0; i < pool->n; i++) {
+    pool->leaves[i].readable = outcome (&runs[i]);
+    run_clear (&runs[i]);
+  }
+  free (runs);
+  free (probes);
+}
