@@ -3,13 +3,15 @@
 #include "check_log.h"
 #include "check_takeover.h"
 #include "commands.h"
-#include "configuration.h"
 #include "control.h"
+#include "in_force.h"
 #include "pacemaker.h"
+#include "takeover/run.h"
 
 #include "core/exit.h"
 #include "node/node.h"
 #include "node/paths.h"
+#include "outside/outside.h"
 #include "control/status_json.h"
 #include "config/parameters.h"
 
@@ -17,6 +19,7 @@
 #include <limits.h>
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Take the words as nbdkit does: KEY=VALUE, or the file alone. */
 static int
@@ -105,6 +108,40 @@ take (const struct tl_parameters *parameters, bool json)
   return all;
 }
 
+static const struct tl_node_config *checked; /* for the child below */
+
+static int
+read_arbiter (const char *const *argv)
+{
+  char error[1024];
+
+  if (tl_arbiter_check (checked, NULL, error, sizeof error) == 0)
+    return TL_DONE;
+  dprintf (STDOUT_FILENO, "%s", error);
+  return TL_FAILED;
+}
+
+/* Would the arbiter answer the node's user? */
+static void
+check_as_user (const struct tl_node_config *config, struct report *report)
+{
+  struct run run = {.argv = (const char *[]){"arbiter", NULL},
+                    .function = read_arbiter};
+  struct ucred who;
+  char error[1024];
+
+  if (!in_force_user (config, &who, error)) {
+    add_problem (report, error);
+    return;
+  }
+  checked = config;
+  run.user = who.uid;
+  run.group = who.gid;
+  if (run_one (&run) != TL_DONE)
+    add_problem (report, run.output);
+  run_clear (&run);
+}
+
 /* Does Pacemaker manage the volume?  Then nothing else may. */
 static bool
 check_pacemaker (const struct tl_node_config *config, struct report *report)
@@ -123,22 +160,30 @@ check_pacemaker (const struct tl_node_config *config, struct report *report)
 int
 command_check (const struct arguments *arguments)
 {
+  static const struct tl_host host = {.absolute_path = tl_path_absolute,
+                                      .check_address = tl_address_check};
   struct report report = {.json = arguments->given[OPTION_JSON],
                           .problems = json_array ()};
   struct tl_parameters parameters;
   json_t *values = NULL, *takeover = NULL;
   bool running = false, managed = false;
-  char error[1024], spool[PATH_MAX];
+  char error[1024], spool[PATH_MAX], control[PATH_MAX];
 
   signal (SIGCHLD, SIG_DFL); /* else the arbiter's exit status may be lost */
-  tl_parameters_init (&parameters, &configuration_host);
+  tl_parameters_init (&parameters, &host);
   if (read_words (&parameters, arguments, error, sizeof error) == -1)
     add_problem (&report, error);
   else {
+    const struct tl_node_config written = parameters.config;
+
     values = take (&parameters, report.json);
+    volume_socket_of (&written, control);
+    parameters.config.control = control;
     running = runs (&parameters, spool, &report);
-    tl_node_check (&parameters.config, running, spool[0] ? spool : NULL,
-                   add_problem, &report);
+    tl_node_check (&written, running, spool[0] ? spool : NULL, add_problem,
+                   &report);
+    if (written.arbiter)
+      check_as_user (&parameters.config, &report);
     managed = check_pacemaker (&parameters.config, &report);
     takeover = check_takeover (&parameters.config, running);
     if (running && json_is_false (json_object_get (takeover, "ready")))

@@ -93,13 +93,18 @@ add_own_warnings (const struct tl_node_config *config, json_t *takeover)
 {
   json_t *found = json_pack ("{s:{}}", "findings"), *detail;
   const char *word;
+  struct others others;
+  struct ucred who;
   char line[1024];
 
-  if (config->arbiter_disks)
-    inspect_arbiter (config, false, found);
+  if (config->arbiter_disks && in_force_user (config, &who, line))
+    inspect_arbiter (config, &who, false, found);
   if (config->fence != TL_FENCE_OFF) {
     inspect_zfs (found);
     inspect_host (config, found);
+    others_find (&others, config->volume, NULL);
+    if (others.unknown[0])
+      inspect_found (found, TL_FINDING_UNKNOWN_VOLUME, "%s", others.unknown);
     if (json_integer_value (json_object_get (found, "host-id")) == 0)
       inspect_found (found, TL_FINDING_NO_HOST_ID, "%s", "");
   }
@@ -169,14 +174,18 @@ check_pair (const struct tl_node_config *config, json_t *takeover)
 json_t *
 check_takeover (const struct tl_node_config *config, bool runs)
 {
-  json_t *takeover;
+  json_t *takeover,
+      *node = runs && config->fence == TL_FENCE_OFF ? ask (config) : NULL;
+  bool on =
+      config->fence != TL_FENCE_OFF || fence_of_status (node) != TL_FENCE_OFF;
 
-  if (config->fence == TL_FENCE_OFF && !config->arbiter_disks)
+  json_decref (node);
+  if (!on && !config->arbiter_disks)
     return NULL;
   takeover = json_pack ("{s:n, s:s, s:s, s:s, s:b, s:[], s:[]}", "ready",
                         "verdict", "off", "reason", "", "text", "", "fresh",
                         true, "problems", "warnings");
-  if (config->fence != TL_FENCE_OFF && runs) {
+  if (on && runs) {
     check_pair (config, takeover);
     return takeover;
   }

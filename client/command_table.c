@@ -10,10 +10,10 @@
 #include "wait.h"
 
 const struct option_form option_table[OPTIONS] = {
-    [OPTION_CONTROL] =
-        {.name = "control",
-         .argument = "PATH",
-         .general = "control socket (default: /run/twinlog/VOLUME.ctl)"},
+    [OPTION_CONTROL] = {.name = "control",
+                        .argument = "PATH",
+                        .general =
+                            "control socket (default: that of VOLUME's node)"},
     [OPTION_HELP] = {.name = "help", .general = "show this help"},
     [OPTION_VERSION] = {.name = "version", .general = "print the version"},
     [OPTION_JSON] = {.name = "json"},
@@ -146,7 +146,7 @@ const struct command command_table[] = {
         .operands = "[VOLUME]",
         .help = "Apply the configuration file and the keys to a running node",
         .example = "slog0",
-        .run = command_plain,
+        .run = command_reload,
         .options = {{OPTION_FORCE,
                      .help = "assert that the peer uses no other record than "
                              "that of the new arbiter; requires VOLUME"}},

@@ -1,9 +1,9 @@
 #include "commands.h"
 #include "arguments.h"
 #include "control.h"
+#include "in_force.h"
 #include "list.h"
 #include "show.h"
-#include "takeover/machine.h"
 #include "watch.h"
 
 #include "core/core.h"
@@ -32,8 +32,8 @@ ask (const struct arguments *arguments, json_t *request, unsigned timeout,
   int status;
 
   *answer = NULL;
-  status = control_find (CONTROL_DIRECTORY, arguments->value[OPTION_CONTROL],
-                         arguments->volume, path, error, error_size);
+  status = volume_socket (arguments->value[OPTION_CONTROL], arguments->volume,
+                          path, error, error_size);
   if (status == TL_DONE)
     status = control_ask (path, request, timeout, answer, error, error_size);
   json_decref (request);
@@ -165,9 +165,8 @@ command_status (const struct arguments *arguments)
 
   if (arguments->given[OPTION_WATCH])
     return watch_status (arguments);
-  if (list_wanted (arguments, host_path (CONTROL_DIRECTORY))) {
-    status = list_status (arguments, host_path (CONTROL_DIRECTORY),
-                          host_path ("/etc"), stdout);
+  if (list_wanted (arguments)) {
+    status = list_status (arguments, stdout);
     return command_written () == TL_DONE ? status : TL_FAILED;
   }
   status = command_ask_with (arguments, question.option, question.timeout,
@@ -227,4 +226,17 @@ command_plain (const struct arguments *arguments)
     puts (control_clean (text, error, sizeof error));
   json_decref (answer);
   return command_written ();
+}
+
+int
+command_reload (const struct arguments *arguments)
+{
+  int status = command_plain (arguments);
+  char path[PATH_MAX];
+
+  if (status == TL_DONE &&
+      volume_socket (arguments->value[OPTION_CONTROL], arguments->volume, path,
+                     NULL, 0) == TL_DONE)
+    in_force_reloaded (path);
+  return status;
 }

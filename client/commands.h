@@ -9,7 +9,7 @@
  *
  * show.c writes a status for people, list.c that of all volumes, and watch.c
  * (--watch) each one that differs from the last, with live.c below it.
- * metrics.c has them for Prometheus.  volumes.c finds and asks all volumes.
+ * metrics.c has them for Prometheus.  volumes.c asks all volumes.
  *
  * The files here take the names of volumes and the exit statuses from
  * server/core.  Sizes, times and parameters are parsed by server/config.  Only
@@ -33,6 +33,7 @@ int command_status (const struct arguments *arguments);
  * shown.
  */
 int command_plain (const struct arguments *arguments);
+int command_reload (const struct arguments *arguments);
 
 /* What a node would do, without one: 0 where it would start, and its arbiter
  * answers.

@@ -5,7 +5,6 @@
 #include "core/exit.h"
 #include "file/file.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -17,85 +16,6 @@
 #include <unistd.h>
 
 #define ANSWER_MAX (1 << 20) /* bytes */
-
-/* ---- Which node ---- */
-
-static int
-is_socket_name (const struct dirent *entry)
-{
-  size_t length = strlen (entry->d_name);
-
-  return length > 4 && strcmp (entry->d_name + length - 4, ".ctl") == 0;
-}
-
-int
-control_volumes (const char *directory, json_t **volumes, char *error,
-                 size_t error_size)
-{
-  struct dirent **entries;
-  int n;
-
-  *volumes = json_array ();
-  n = scandir (directory, &entries, is_socket_name, alphasort);
-  if (n == -1 && errno != ENOENT)
-    return command_explain (TL_UNREACHABLE, error, error_size,
-                            "cannot look into %s: %s", directory,
-                            strerror (errno));
-  for (int i = 0; i < n; i++) {
-    json_array_append_new (
-        *volumes,
-        json_stringn (entries[i]->d_name, strlen (entries[i]->d_name) - 4));
-    free (entries[i]);
-  }
-  if (n >= 0)
-    free (entries);
-  if (json_array_size (*volumes) > 0)
-    return TL_DONE;
-  return command_explain (
-      TL_UNREACHABLE, error, error_size,
-      "no node runs here: there is no %s/*.ctl; is nbdkit running, "
-      "or is --control needed?",
-      directory);
-}
-
-static int
-find_only_one (const char *directory, char *path, char *error,
-               size_t error_size)
-{
-  json_t *volumes;
-  int status = control_volumes (directory, &volumes, error, error_size);
-  size_t n = json_array_size (volumes), used = 0;
-  char names[512] = "";
-
-  if (n == 1)
-    snprintf (path, CONTROL_PATH_SIZE, "%s/%s.ctl", directory,
-              json_string_value (json_array_get (volumes, 0)));
-  for (size_t i = 0; i < n && used < sizeof names; i++)
-    used += (size_t)snprintf (names + used, sizeof names - used, "%s%s",
-                              i ? ", " : "",
-                              json_string_value (json_array_get (volumes, i)));
-  if (n > 1)
-    status =
-        command_explain (TL_USAGE, error, error_size,
-                         "there are several volumes here, name one: %s", names);
-  json_decref (volumes);
-  return status;
-}
-
-int
-control_find (const char *directory, const char *control, const char *volume,
-              char *path, char *error, size_t error_size)
-{
-  if (!control && !volume)
-    return find_only_one (directory, path, error, error_size);
-  if (control)
-    snprintf (path, CONTROL_PATH_SIZE, "%s", control);
-  else
-    snprintf (path, CONTROL_PATH_SIZE, "%s/%s.ctl", directory, volume);
-  return TL_DONE;
-}
-
-/* ---- The connection ---- */
 
 /* Wait until FD is ready for EVENTS; -1: not before UNTIL. */
 static int
@@ -112,24 +32,6 @@ ready (int fd, short events, int64_t until)
   return 0;
 }
 
-/* 0, or -1 with errno and WHY.  PATH is not too long. */
-static int
-connect_once (int fd, const char *path, char why[TL_WHY])
-{
-  struct sockaddr_un address = {.sun_family = AF_UNIX};
-  struct tl_held held;
-  int r, number;
-
-  if (tl_file_socket (&held, path, why) == -1)
-    return -1;
-  strcpy (address.sun_path, held.path);
-  r = connect (fd, (struct sockaddr *)&address, sizeof address);
-  number = errno;
-  close (held.fd);
-  errno = number;
-  return r == -1 ? tl_why_errno (why) : 0;
-}
-
 static int
 connect_to (int fd, const char *path, int64_t until, char *error,
             size_t error_size)
@@ -141,7 +43,7 @@ connect_to (int fd, const char *path, int64_t until, char *error,
     return command_explain (TL_USAGE, error, error_size,
                             "%s: the path of a socket has at most %zu bytes",
                             path, limit - 1);
-  while (connect_once (fd, path, why) == -1) {
+  while (volume_connect (fd, path, why) == -1) {
     if (errno == ENOENT)
       return command_explain (TL_UNREACHABLE, error, error_size,
                               "no node at %s; is nbdkit running?", path);

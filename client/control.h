@@ -4,36 +4,24 @@
 #ifndef TWINLOG_CLIENT_CONTROL_H
 #define TWINLOG_CLIENT_CONTROL_H
 
+#include "lib/volume.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define CONTROL_DIRECTORY "/run/twinlog"
+#define CONTROL_DIRECTORY TL_RUN_DIRECTORY
 /* Milliseconds for an answer: a command may wait for the arbiter, a question
  * is answered at once.
  */
 #define CONTROL_TIMEOUT 60000
 #define CONTROL_ASK_TIMEOUT 5000
-#define CONTROL_PATH_SIZE 4096
+#define CONTROL_PATH_SIZE PATH_MAX
 
 /* The results are exit statuses (enum tl_status_code); where not 0, one line
  * is in ERROR.
  */
-
-/* Which socket: CONTROL if it is given, else that of VOLUME in DIRECTORY, else
- * the only one there.  PATH has CONTROL_PATH_SIZE bytes.
- */
-int control_find (const char *directory, const char *control,
-                  const char *volume, char *path, char *error,
-                  size_t error_size);
-
-/* The names of all volumes that have a socket in DIRECTORY, in order; the
- * caller drops the reference, whatever the result.  Not TL_DONE where there is
- * none.
- */
-int control_volumes (const char *directory, json_t **volumes, char *error,
-                     size_t error_size);
 
 /* Send REQUEST to the node at PATH and wait at most TIMEOUT milliseconds for
  * its answer, which is an object with a valid "status"; the caller drops the

@@ -8,19 +8,18 @@
 #include "core/exit.h"
 
 bool
-list_wanted (const struct arguments *arguments, const char *directory)
+list_wanted (const struct arguments *arguments)
 {
-  json_t *volumes;
-  char error[1024];
+  struct volume_list list;
   size_t n;
 
   if (arguments->given[OPTION_ALL])
     return true;
   if (arguments->volume || arguments->given[OPTION_CONTROL])
     return false;
-  control_volumes (directory, &volumes, error, sizeof error);
-  n = json_array_size (volumes);
-  json_decref (volumes);
+  volume_list (&list, NULL);
+  n = volume_sockets (&list);
+  volume_list_clear (&list);
   return n > 1;
 }
 
@@ -37,14 +36,13 @@ show (const json_t *node, FILE *stream)
 }
 
 int
-list_status (const struct arguments *arguments, const char *directory,
-             const char *etc, FILE *stream)
+list_status (const struct arguments *arguments, FILE *stream)
 {
   const struct status_question question = command_status_question (arguments);
   json_t *volumes, *nodes = json_array ();
   bool json = arguments->given[OPTION_JSON];
   char error[1024];
-  int status = volumes_find (directory, etc, &volumes, error, sizeof error);
+  int status = volumes_find (&volumes, error, sizeof error);
 
   if (status == TL_DONE)
     status = volumes_ask (volumes, &question, nodes);

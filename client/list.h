@@ -7,15 +7,14 @@
 
 struct arguments;
 
-/* Are all volumes to be listed whose sockets are in DIRECTORY, and not the only
+/* Are all volumes to be listed, and not the only
  * one shown, or the one that is named?
  */
-bool list_wanted (const struct arguments *arguments, const char *directory);
+bool list_wanted (const struct arguments *arguments);
 
 /* Write the volumes of volumes_find to STREAM.  Returns the exit status: 0 if
  * all have answered, else that of the first that has not.
  */
-int list_status (const struct arguments *arguments, const char *directory,
-                 const char *etc, FILE *stream);
+int list_status (const struct arguments *arguments, FILE *stream);
 
 #endif

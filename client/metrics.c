@@ -2,7 +2,6 @@
 #include "arguments.h"
 #include "commands.h"
 #include "control.h"
-#include "takeover/machine.h"
 #include "volumes.h"
 
 #include "core/exit.h"
@@ -62,8 +61,7 @@ ask_all (const struct arguments *arguments, json_t *nodes)
             volumes, json_pack ("{s:s, s:s*}", "name", arguments->words[k],
                                 "control", arguments->value[OPTION_CONTROL]));
   } else {
-    status = volumes_find (host_path (CONTROL_DIRECTORY), host_path ("/etc"),
-                           &volumes, error, sizeof error);
+    status = volumes_find (&volumes, error, sizeof error);
   }
   if (status == TL_DONE)
     status = volumes_ask (volumes, &question, nodes);

@@ -70,15 +70,16 @@ pacemaker_conflicts (const struct pacemaker_rivals *rivals,
   if (rivals->takeover || rivals->auto_promote) {
     snprintf (line, sizeof line,
               "%s= is on, and Pacemaker also manages %s: remove that "
-              "parameter, and restart the node",
-              rivals->takeover ? "takeover" : "auto-promote", volume);
+              "parameter, and %s the node",
+              rivals->takeover ? "takeover" : "auto-promote", volume,
+              rivals->takeover ? "restart" : "reload");
     say (opaque, line);
     n++;
   }
   if (strcmp (rivals->policy, tl_policy_name (TL_POLICY_FREEZE)) != 0) {
     snprintf (line, sizeof line,
               "on-partner-loss=%s can lose writes, since Pacemaker manages %s: "
-              "set on-partner-loss=freeze, and restart the node",
+              "set on-partner-loss=freeze, and reload the node",
               rivals->policy, volume);
     say (opaque, line);
     n++;

@@ -3,124 +3,32 @@
 #include "commands.h"
 #include "control.h"
 
-#include "config/parameters.h"
 #include "control/status_json.h"
 #include "core/exit.h"
-#include "core/view.h"
 
-#include <glob.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define EXAMPLE "example" /* the file that is installed with twinlog */
-#define UNIT "twinlog@"
-
-/* ---- Which volumes ---- */
-
-struct search {
-  const char *directory;
-  json_t *volumes;
-};
-
-/* CONTROL NULL: the default socket.  A name or a socket is listed once. */
-static void
-add (struct search *search, const char *name, const char *control)
-{
-  char path[CONTROL_PATH_SIZE];
-  const json_t *volume;
-  size_t i, place = 0;
-
-  control_find (search->directory, control, name, path, NULL, 0);
-  json_array_foreach (search->volumes, i, volume) {
-    int order = strcmp (command_word (volume, "name"), name);
-
-    if (order == 0 || strcmp (command_word (volume, "control"), path) == 0)
-      return;
-    place += order < 0;
-  }
-  json_array_insert_new (
-      search->volumes, place,
-      json_pack ("{s:s, s:s}", "name", name, "control", path));
-}
-
-/* A name server that does not answer must not delay the list. */
-static int
-any_address (const char *text, char *error, size_t error_size)
-{
-  return 0;
-}
-
-/* A file with a mistake counts too, since its node does not start.  If the
- * mistake comes before name=, the volume is named after the file.
- */
-static void
-add_configured (struct search *search, const char *file, const char *stem)
-{
-  static const struct tl_host host = {.absolute_path = strdup,
-                                      .check_address = any_address};
-  struct tl_parameters parameters;
-  const char *name;
-  char error[1024];
-
-  tl_parameters_init (&parameters, &host);
-  tl_parameters_set (&parameters, "config", file, error, sizeof error);
-  name = parameters.config.volume;
-  if (strcmp (stem, EXAMPLE) != 0 || (name && strcmp (name, EXAMPLE) == 0)) {
-    if (!name || !tl_name_valid (name))
-      name = stem;
-    if (tl_name_valid (name))
-      add (search, name, parameters.config.control);
-  }
-  tl_parameters_clear (&parameters);
-}
-
-static void
-add_enabled (struct search *search, const char *file, const char *stem)
-{
-  if (tl_name_valid (stem + strlen (UNIT)))
-    add (search, stem + strlen (UNIT), NULL);
-}
-
-/* FOUND gets each file that matches, and its name without the extension. */
-static void
-each_file (struct search *search, const char *etc, const char *pattern,
-           void (*found) (struct search *, const char *, const char *))
-{
-  char text[CONTROL_PATH_SIZE];
-  glob_t files = {0};
-
-  snprintf (text, sizeof text, "%s/%s", etc, pattern);
-  glob (text, 0, NULL, &files);
-  for (size_t i = 0; i < files.gl_pathc; i++) {
-    snprintf (text, sizeof text, "%s", strrchr (files.gl_pathv[i], '/') + 1);
-    *strrchr (text, '.') = '\0';
-    found (search, files.gl_pathv[i], text);
-  }
-  globfree (&files);
-}
-
 int
-volumes_find (const char *directory, const char *etc, json_t **volumes,
-              char *error, size_t error_size)
+volumes_find (json_t **volumes, char *error, size_t error_size)
 {
-  struct search search = {directory, json_array ()};
-  json_t *running, *name;
-  int status = control_volumes (directory, &running, error, error_size);
-  size_t i;
+  struct volume_list list;
+  int status = TL_DONE;
 
-  json_array_foreach (running, i, name)
-    add (&search, json_string_value (name), NULL);
-  json_decref (running);
-  each_file (&search, etc, "twinlog/*.conf", add_configured);
-  each_file (&search, etc, "systemd/system/*.wants/" UNIT "*.service",
-             add_enabled);
-  *volumes = search.volumes;
-  return json_array_size (*volumes) > 0 ? TL_DONE : status;
+  volume_list (&list, NULL);
+  *volumes = json_array ();
+  for (size_t i = 0; i < list.n; i++)
+    if (list.all[i].chosen)
+      json_array_append_new (*volumes,
+                             json_pack ("{s:s, s:s}", "name", list.all[i].name,
+                                        "control", list.all[i].control));
+  if (json_array_size (*volumes) == 0)
+    status = volume_none (&list, error, error_size);
+  volume_list_clear (&list);
+  return status;
 }
-
-/* ---- Their status ---- */
 
 /* Belongs to its thread until that is joined. */
 struct asking {

@@ -4,6 +4,8 @@
 #include "arbiter.h"
 #include "control.h"
 #include "facts.h"
+#include "in_force.h"
+#include "lib/host.h"
 #include "lib/options.h"
 #include "settings.h"
 
@@ -15,6 +17,7 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -61,7 +64,9 @@ complain (int status, const char *volume, const char *text)
   return status;
 }
 
-/* A node reports its arbiter disks, but never the text of a command. */
+static struct in_force in_force;
+
+/* An earlier release reports its arbiter disks, but not a command. */
 static bool
 is_reconfigured (const struct tl_node_config *config, const json_t *node)
 {
@@ -69,6 +74,8 @@ is_reconfigured (const struct tl_node_config *config, const json_t *node)
       json_integer_value (json_object_get (node, "arbiter-reloaded-ns"));
   struct stat file;
 
+  if (!config->file) /* CONFIG is from root's record */
+    return !in_force.exact;
   if (config->arbiter_disks)
     return !status_says (json_object_get (node, "parameters"), "arbiter-disks",
                          config->arbiter_disks);
@@ -152,6 +159,46 @@ seed (const struct tl_node_config *config, bool forced)
   return TL_DONE;
 }
 
+/* The arbiter is that of the file, which may be new; the rest is the node's. */
+static const struct tl_node_config *
+configure (const char *file, const char *volume)
+{
+  static struct tl_parameters parameters;
+  struct tl_node_config *config = &parameters.config;
+  char error[1024], control[PATH_MAX];
+  bool usable = volume_read (&parameters, volume_file (file, volume), volume,
+                             false, error, sizeof error);
+
+  if (usable)
+    volume_socket_of (config, control);
+  else if (!file)
+    volume_socket (NULL, volume, control, NULL, 0);
+  if (usable || !file)
+    in_force_read (&in_force, volume, control, usable ? config : NULL);
+  if (!usable) {
+    if (!in_force.answers || !in_force.config.arbiter || !in_force.config.state)
+      arbiter_fail ("%s; give --config FILE", error);
+    return &in_force.config;
+  }
+  config->control = in_force.config.control;
+  config->node = in_force.config.node ?: config->node;
+  config->state = in_force.config.state ?: config->state;
+  config->size = in_force.config.size;
+  return config;
+}
+
+static void
+become_node_user (const struct tl_node_config *config)
+{
+  struct ucred who;
+  char error[1024];
+
+  if (!in_force_user (config, &who, error))
+    exit (complain (TL_FAILED, config->volume, error));
+  if (!host_become (who.uid, who.gid))
+    arbiter_fail ("cannot run as the node's user %u: %m", who.uid);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -168,10 +215,14 @@ main (int argc, char **argv)
   if (option_read_all (&reader, &volume, 1) != 1)
     arbiter_fail ("name one volume" HELP);
   settings_check_name (volume, "volume");
-  config = settings_read (file, volume, "give --config FILE");
+  config = configure (file, volume);
   if (!config->arbiter)
     arbiter_fail ("%s has no arbiter; add arbiter-disks= or arbiter=",
                   config->file);
+  if (!forced && in_force.exact &&
+      tl_text_differs (config->arbiter, in_force.config.arbiter))
+    return complain (TL_REFUSED, volume, refusals[TL_SEED_RECONFIGURED]);
+  become_node_user (config);
   signal (SIGCHLD, SIG_DFL); /* else the arbiter's exit status is lost */
   return seed (config, forced);
 }

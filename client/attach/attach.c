@@ -267,9 +267,8 @@ static int
 set_names (struct attaching *a, char *error, size_t error_size)
 {
   const char *socket = a->arguments->value[OPTION_SOCKET];
-  int status =
-      control_find (CONTROL_DIRECTORY, a->arguments->value[OPTION_CONTROL],
-                    a->volume, a->control, error, error_size);
+  int status = volume_socket (a->arguments->value[OPTION_CONTROL], a->volume,
+                              a->control, error, error_size);
 
   if (status != TL_DONE)
     return status;

@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -46,6 +47,7 @@ become_node (const struct pair_plan *plan, unsigned i)
   fd = open ("/dev/null", O_RDONLY);
   if (fd != -1)
     dup2 (fd, 0);
+  setenv ("TWINLOG_SCRATCH", "1", 1); /* it is no volume of this machine */
   execlp ("nbdkit", "nbdkit", "-f", "--unix", socket, plan->plugin, size,
           "name=bench", node, listen, peer, control, nbd, state, plan->arbiter,
           "flush=on", plan->lock ? "lock=on" : "lock=off", (char *)NULL);

@@ -42,8 +42,8 @@ resource_open (struct resource *r, const char *volume)
                                    .mark = {marked, (uint64_t)session, time}}};
   snprintf (r->host_map, sizeof r->host_map, "%s", map);
   json_decref (kept);
-  control_find (CONTROL_DIRECTORY, ocf_parameter ("control"), volume,
-                r->control, r->trouble, sizeof r->trouble);
+  volume_socket (ocf_parameter ("control"), volume, r->control, r->trouble,
+                 sizeof r->trouble);
 }
 
 void

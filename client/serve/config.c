@@ -1,5 +1,7 @@
 /* The two parameters of the services, and the small files that they keep. */
 #include "serve/serve.h"
+#include "lib/record.h"
+#include "lib/volume.h"
 
 #include "config/parameters.h"
 #include "config/typed.h"
@@ -7,14 +9,11 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#define SUFFIX ".conf"
 
 struct reading {
   const char *file;
@@ -61,18 +60,6 @@ serve_parse_address (struct serve_address *address, const char *text)
                     sizeof address->text);
 }
 
-static void
-name_volume (struct serve_config *config)
-{
-  const char *name = basename (config->file);
-  size_t length = strlen (name);
-
-  if (length > strlen (SUFFIX) &&
-      strcmp (name + length - strlen (SUFFIX), SUFFIX) == 0)
-    length -= strlen (SUFFIX);
-  snprintf (config->volume, sizeof config->volume, "%.*s", (int)length, name);
-}
-
 bool
 serve_configure (struct serve_config *config, const char *file,
                  char why[SERVE_WHY])
@@ -83,7 +70,7 @@ serve_configure (struct serve_config *config, const char *file,
   bool good;
 
   *config = (struct serve_config){.file = file};
-  name_volume (config);
+  volume_of_file (file, config->volume);
   tl_parameters_init (&reading.parameters, &host);
   good = tl_ini_read (file, take, &reading, why, SERVE_WHY) == 0;
   if (good && given->serve_nfs)
@@ -100,23 +87,49 @@ serve_configure (struct serve_config *config, const char *file,
 }
 
 bool
-serve_find_nfs (const char *directory, const char *except, char file[PATH_MAX])
+serve_recall (struct serve_config *config, const char *file)
 {
+  char text[PATH_MAX], *record;
+  bool good;
+
+  *config = (struct serve_config){.file = file};
+  volume_of_file (file, config->volume);
+  record = record_of_settings (config->volume);
+  good = record_value (record, "file", text, sizeof text) &&
+         strcmp (text, file) == 0;
+  record_value (record, "serve-nfs", config->nfs, sizeof config->nfs);
+  if (good && record_value (record, "serve-address", text, sizeof text))
+    good = serve_parse_address (&config->address, text);
+  free (record);
+  return good;
+}
+
+struct nfs_search {
+  const char *except;
+  char *file;
+};
+
+static void
+look_for_nfs (void *opaque, const char *path, const char *volume)
+{
+  const struct nfs_search *search = opaque;
   struct serve_config config;
   char why[SERVE_WHY];
-  bool found = false;
-  glob_t files;
 
-  snprintf (file, PATH_MAX, "%s/*" SUFFIX, directory);
-  if (glob (file, 0, NULL, &files) != 0)
-    return false;
-  for (size_t i = 0; i < files.gl_pathc && !found; i++) {
-    snprintf (file, PATH_MAX, "%s", files.gl_pathv[i]);
-    found = serve_configure (&config, file, why) && config.nfs[0] &&
-            !(except && strcmp (config.volume, except) == 0);
-  }
-  globfree (&files);
-  return found;
+  if (!search->file[0] && strcmp (volume, search->except) != 0 &&
+      (serve_configure (&config, path, why) || serve_recall (&config, path)) &&
+      config.nfs[0])
+    snprintf (search->file, PATH_MAX, "%s", path);
+}
+
+bool
+serve_find_nfs (const char *directory, const char *except, char file[PATH_MAX])
+{
+  struct nfs_search search = {except ?: "", file};
+
+  file[0] = '\0';
+  volume_each_file (directory, "", ".conf", look_for_nfs, &search);
+  return file[0];
 }
 
 int

@@ -1,6 +1,7 @@
 /* The `twinlog-serve` command, which is also the generator for systemd. */
 #include "serve/serve.h"
 #include "lib/options.h"
+#include "lib/volume.h"
 
 #include "file/file.h"
 
@@ -50,14 +51,34 @@ check (const char *file)
   return problems ? TL_FAILED : status;
 }
 
+/* An emptied file or a mistyped key would otherwise just start no service. */
+static bool
+recall_if_unusable (struct serve_config *config, const char *file)
+{
+  struct tl_parameters parameters;
+  char why[SERVE_WHY];
+  bool usable;
+
+  if (!serve_recall (config, file))
+    return false;
+  usable = volume_read (&parameters, file, NULL, true, why, sizeof why);
+  tl_parameters_clear (&parameters);
+  if (!usable)
+    serve_complain (TL_DONE, "%s; using the file as it was before", why);
+  return !usable;
+}
+
 /* A node that another unit runs may have no such file, and so no services. */
 static int
 start (int (*service) (const struct serve_config *), const char *file)
 {
   struct serve_config config;
   char why[SERVE_WHY];
-  int fd = tl_file_open (file, O_PATH, TL_FILE_COMMANDS, why);
+  int fd;
 
+  if (recall_if_unusable (&config, file))
+    return service (&config);
+  fd = tl_file_open (file, O_PATH, TL_FILE_COMMANDS, why);
   if (fd == -1)
     return serve_complain (errno == ENOENT ? TL_DONE : TL_FAILED, "%s: %s",
                            file, why);

@@ -48,6 +48,9 @@ struct serve_config {
 bool serve_configure (struct serve_config *config, const char *file,
                       char why[SERVE_WHY]);
 
+/* The same from root's record of the last usable FILE; false without one. */
+bool serve_recall (struct serve_config *config, const char *file);
+
 /* TEXT is "ADDRESS/PREFIX INTERFACE". */
 bool serve_parse_address (struct serve_address *address, const char *text);
 

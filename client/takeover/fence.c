@@ -7,7 +7,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define POWER_LIMIT 300000 /* milliseconds for the command of takeover= */
@@ -52,21 +51,18 @@ is_own_view (struct machine *m, const char *record)
 }
 
 struct run
-fence_ask_arbiter (const struct tl_node_config *config, const char *verb,
-                   const char *option, int64_t limit)
+fence_ask_arbiter (const struct tl_node_config *config, const struct ucred *who,
+                   const char *verb, const char *option, int64_t limit)
 {
-  char script[PATH_MAX * 4], node[128];
+  char script[IN_FORCE_VALUE + 16], node[128];
   struct run run = {.argv = (const char *[]){"sh", "-c", script, "sh", verb,
                                              config->volume, option, NULL},
                     .limit = limit,
                     .stderr_apart = true,
+                    .user = who->uid,
+                    .group = who->gid,
                     .env = node};
-  struct stat st;
 
-  if (geteuid () == 0 && stat (config->state, &st) == 0) {
-    run.user = st.st_uid;
-    run.group = st.st_gid;
-  }
   snprintf (script, sizeof script, "exec %s \"$@\"", config->arbiter);
   snprintf (node, sizeof node, "TWINLOG_NODE=%s", config->node);
   run_one (&run);
@@ -80,14 +76,20 @@ enum tl_result
 fence_confirm (struct machine *m)
 {
   enum tl_result result = TL_RESULT_DONE;
+  struct ucred who;
   struct run run;
 
   if (!announce (m, "asking the arbiter to confirm this node"))
     return result;
   if (!m->config || !m->config->arbiter)
-    result = fail (m, TL_FAILED, "the node's configuration names no arbiter");
+    result = fail (m, TL_FAILED,
+                   "the node's file lacks the arbiter with which the node "
+                   "runs: restore that line");
+  else if (!in_force_node_user (m->config->volume, m->config->control, &who))
+    result = fail (m, TL_FAILED,
+                   "the node does not answer, so the arbiter was not asked");
   else {
-    run = fence_ask_arbiter (m->config, "read", NULL, PATIENCE);
+    run = fence_ask_arbiter (m->config, &who, "read", NULL, PATIENCE);
     if (run.status != 0)
       result = fail (m, TL_FAILED, "the arbiter does not answer%s%.*s",
                      run.errors[0] ? ": " : "", (int)strcspn (run.errors, "\n"),
@@ -114,8 +116,8 @@ fence_power_off (struct machine *m)
     command = m->config->fence_command;
   if (!command)
     return fail (m, TL_FAILED,
-                 "the node runs with takeover=COMMAND, but its file has no "
-                 "such line any more: restore that line");
+                 "the node runs with takeover=COMMAND, but its file lacks that "
+                 "command: restore the line, or run twinlog-failover --fence");
   /* The command of takeover= may contain a password. */
   if (!announce (m, "fencing the other machine: %s",
                  m->options.fence ? command : "the command of takeover="))

@@ -191,7 +191,7 @@ goal_follow (struct machine *m)
   struct tl_decision last = {TL_STEP_NOTHING, TL_BECAUSE_NONE, 0};
   int64_t began = clock_milliseconds ();
 
-  if (!node_configure (m))
+  if (!node_configure (m) && !m->config)
     return stop (TL_FAILED, "%s", m->failure);
   if (m->options.dry_run)
     return dry_run (&w);

@@ -6,38 +6,12 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <poll.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/reboot.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-static const char *
-system_root (void)
-{
-  const char *root = getenv ("TWINLOG_SYSROOT");
-
-  return root ? root : "";
-}
-
-const char *
-host_path (const char *format, ...)
-{
-  static char paths[4][PATH_MAX];
-  static unsigned next;
-  char *path = paths[next++ % 4];
-  size_t used;
-  va_list list;
-
-  snprintf (path, PATH_MAX / 2, "%s", system_root ());
-  used = strlen (path);
-  va_start (list, format);
-  vsnprintf (path + used, PATH_MAX - used, format, list);
-  va_end (list);
-  return path;
-}
 
 bool
 host_line (const char *path, char *line, size_t size)
@@ -178,6 +152,6 @@ host_reset (void)
     inform ("cannot write to /proc/sysrq-trigger: %m");
   if (fd != -1)
     close (fd);
-  if (!system_root ()[0] && reboot (RB_AUTOBOOT) == -1)
+  if (!host_root ()[0] && reboot (RB_AUTOBOOT) == -1)
     inform ("cannot reset this machine: %m");
 }

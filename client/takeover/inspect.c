@@ -1,5 +1,4 @@
 #include "takeover/inspect.h"
-#include "arguments.h"
 #include "commands.h"
 #include "control.h"
 #include "facts.h"
@@ -165,13 +164,13 @@ read_arbiter_disks (const json_t *status, json_t *into)
 }
 
 void
-inspect_arbiter (const struct tl_node_config *config, bool created,
-                 json_t *into)
+inspect_arbiter (const struct tl_node_config *config, const struct ucred *who,
+                 bool created, json_t *into)
 {
   struct run run =
       config->arbiter_disks
-          ? fence_ask_arbiter (config, "status", "--json", INSPECT_LIMIT)
-          : fence_ask_arbiter (config, "read", NULL, INSPECT_LIMIT);
+          ? fence_ask_arbiter (config, who, "status", "--json", INSPECT_LIMIT)
+          : fence_ask_arbiter (config, who, "read", NULL, INSPECT_LIMIT);
   bool usable = run.status == 0;
   bool record = run.output[strspn (run.output, " \t\r\n")];
 
@@ -192,29 +191,49 @@ inspect_arbiter (const struct tl_node_config *config, bool created,
 
 /* ---- The node's file, and the other volumes ---- */
 
-/* A takeover reads the file again, for the arbiter and the power command. */
 static void
-inspect_file (const struct machine *m, json_t *into)
+add_key (char list[DETAIL], const char *key)
 {
+  size_t used = strlen (list);
+
+  snprintf (list + used, DETAIL - used, "%s%s", used ? ", " : "", key);
+}
+
+static void
+compare_file (const struct machine *m, json_t *into)
+{
+  const struct tl_node_config *file = &m->parameters.config;
   const json_t *running = json_object_get (m->status, "parameters");
-  json_t *written = tl_parameters_json (m->config), *value;
+  json_t *written = tl_parameters_json (file), *value;
   char list[DETAIL] = "";
   const char *key;
 
   json_object_foreach (written, key, value)
   {
-    size_t used = strlen (list);
-
-    if (!tl_parameter_equal (value, json_object_get (running, key)))
-      snprintf (list + used, sizeof list - used, "%s%s", used ? ", " : "", key);
+    /* The parameters have only the kind of a command. */
+    if (!tl_parameter_equal (value, json_object_get (running, key)) ||
+        (strcmp (key, "arbiter") == 0 && !file->arbiter_disks &&
+         tl_text_differs (file->arbiter, m->config->arbiter)) ||
+        (strcmp (key, "takeover") == 0 &&
+         tl_text_differs (file->fence_command, m->config->fence_command)))
+      add_key (list, key);
   }
   json_decref (written);
   if (list[0])
     inspect_found (into, TL_FINDING_FILE_DIFFERS, "%s", list);
+}
+
+static void
+inspect_file (const struct machine *m, json_t *into)
+{
+  if (m->file_usable)
+    compare_file (m, into);
   if (!m->config->arbiter)
-    inspect_found (into, TL_FINDING_BAD_FILE, "it names no arbiter");
+    inspect_found (into, TL_FINDING_BAD_FILE,
+                   "it lacks the arbiter with which the node runs");
   if (m->facts.fence == TL_FENCE_COMMAND && !m->config->fence_command)
-    inspect_found (into, TL_FINDING_BAD_FILE, "it has no takeover=COMMAND");
+    inspect_found (into, TL_FINDING_BAD_FILE,
+                   "it lacks the takeover=COMMAND with which the node runs");
 }
 
 /* Would this node stay undecided after a crash of its peer? */
@@ -230,45 +249,34 @@ would_wait (const json_t *node)
 }
 
 static void
-inspect_volume (struct machine *m, const char *directory, const char *volume,
-                json_t *into)
+inspect_volume (struct machine *m, const json_t *node, json_t *into)
 {
-  char path[CONTROL_PATH_SIZE], error[1024];
-  struct arguments one = {.value[OPTION_CONTROL] = path,
-                          .given[OPTION_CONTROL] = true};
-  json_t *node = NULL;
-
-  if (control_find (directory, NULL, volume, path, error, sizeof error) ==
-      TL_DONE)
-    command_ask_status (&one, CONTROL_ASK_TIMEOUT, &node, error, sizeof error);
   if (m->facts.fence == TL_FENCE_COMMAND && would_wait (node))
-    inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s", volume);
+    inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s",
+                   command_word (node, "name"));
   if (m->config->arbiter_disks &&
       fence_of_status (node) == TL_FENCE_RESERVATION)
     inspect_arbiter_place (
         m, json_object_get (json_object_get (node, "machine"), "pools"), into);
-  json_decref (node);
 }
 
 static void
 inspect_other_volumes (struct machine *m, json_t *into)
 {
-  char *directory = allocated (strdup (host_path ("%s", CONTROL_DIRECTORY)));
-  json_t *volumes = NULL, *name;
-  char error[1024];
+  json_t *nodes = json_array (), *node;
+  struct others others;
   size_t i;
 
-  control_volumes (directory, &volumes, error, sizeof error);
-  json_array_foreach (volumes, i, name)
-    if (strcmp (json_string_value (name), m->options.volume) != 0)
-      inspect_volume (m, directory, json_string_value (name), into);
-  json_decref (volumes);
-  free (directory);
-  if (m->facts.fence != TL_FENCE_COMMAND)
-    return;
-  node_look_at_others (m);
-  if (!tl_readiness_may_power_off (m->facts.others, m->facts.n_others))
-    inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s", "");
+  others_find (&others, m->options.volume, nodes);
+  json_array_foreach (nodes, i, node)
+    inspect_volume (m, node, into);
+  json_decref (nodes);
+  if (others.unknown[0])
+    inspect_found (into, TL_FINDING_UNKNOWN_VOLUME, "%s", others.unknown);
+  if (m->facts.fence == TL_FENCE_COMMAND &&
+      !tl_readiness_may_power_off (others.facts, others.n))
+    inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s",
+                   others.unknown[0] ? others.unknown : others.stopped);
 }
 
 json_t *
@@ -283,8 +291,11 @@ inspect_all (struct machine *m)
     inspect_found (into, TL_FINDING_BAD_FILE, "see twinlog check FILE");
     json_object_set_new (into, "host-id", json_integer (host_id ()));
   } else {
-    if (m->config->arbiter)
-      inspect_arbiter (m->config, m->facts.node.view != 0, into);
+    struct ucred who;
+
+    if (m->config->arbiter &&
+        in_force_node_user (m->config->volume, m->config->control, &who))
+      inspect_arbiter (m->config, &who, m->facts.node.view != 0, into);
     if (m->facts.fence == TL_FENCE_OFF)
       return into;
     inspect_file (m, into);

@@ -27,8 +27,8 @@ json_t *inspect_all (struct machine *m);
 /* The checks that need neither a node nor the pools. */
 void inspect_zfs (json_t *into);
 void inspect_host (const struct tl_node_config *config, json_t *into);
-void inspect_arbiter (const struct tl_node_config *config, bool created,
-                      json_t *into);
+void inspect_arbiter (const struct tl_node_config *config,
+                      const struct ucred *who, bool created, json_t *into);
 
 /* ---- inspect_pools.c ---- */
 

@@ -10,6 +10,8 @@
 #ifndef TWINLOG_CLIENT_TAKEOVER_MACHINE_H
 #define TWINLOG_CLIENT_TAKEOVER_MACHINE_H
 
+#include "in_force.h"
+#include "lib/host.h"
 #include "takeover/allocate.h"
 #include "takeover/disks.h"
 #include "takeover/run.h"
@@ -64,10 +66,20 @@ struct pool {
   char *mounted; /* before an export: the datasets, each between newlines */
 };
 
+struct others {
+  struct tl_node_facts facts[VOLUMES_MAX];
+  unsigned n;
+  char unknown[512];          /* the volumes that count as silent, and why */
+  char stopped[TL_NAME_SIZE]; /* a volume without a process */
+};
+
 struct machine {
   struct options options;
-  struct tl_parameters parameters;
-  const struct tl_node_config *config; /* NULL: the node has no such file */
+  struct tl_parameters parameters; /* the file as it is, if FILE_USABLE */
+  struct in_force settings;
+  const struct tl_node_config *config; /* in force; NULL: there is no file */
+  bool file_usable;
+  bool control_by_name; /* so a restarted node may have another socket */
   char log_device[DISK_PATH_SIZE];
 
   json_t *status;               /* of the node; NULL: it does not answer */
@@ -76,7 +88,7 @@ struct machine {
   struct reservation_keys keys; /* 0 until the node has named the volume */
 
   struct tl_takeover facts;
-  struct tl_node_facts others[VOLUMES_MAX];
+  struct others others;
   struct pool pools[POOLS_MAX];
   struct tl_pool_facts pool_facts[POOLS_MAX];
 
@@ -130,10 +142,6 @@ int run_aloud (struct run *run);
 
 /* ---- host.c ---- */
 
-/* A path below /proc, /sys or /run/systemd.  Valid for the next few calls. */
-const char *host_path (const char *format, ...)
-    __attribute__ ((format (printf, 1, 2)));
-
 /* The first line of a file; false if there is none. */
 bool host_line (const char *path, char *line, size_t size);
 bool host_has_program (const char *name);
@@ -157,13 +165,16 @@ void host_reset (void);
 /* ---- node.c ---- */
 
 /* Read the node's file and its status.  False, with FAILURE, if the file is
- * needed and unusable; CONFIG then stays as it was.
+ * needed and unusable; CONFIG may still be known from root's record.
  */
 bool node_configure (struct machine *m);
 
-/* Read the facts of the node; of the machine's other nodes. */
+/* Read the facts of the node. */
 void node_look (struct machine *m);
-void node_look_at_others (struct machine *m);
+
+/* The same of any node.  An exit status; *NODE is the caller's. */
+int node_ask (const char *volume, const char *control, json_t **node,
+              struct tl_node_facts *facts, char error[1024]);
 
 /* The peer machine's report, if it came on this connection; or NULL. */
 json_t *node_peer_report (const struct machine *m);
@@ -176,6 +187,16 @@ void report_look (struct machine *m);
 /* ---- imports.c ---- */
 
 struct tl_kernel_pools imports_of_kernel (void);
+
+/* ---- others.c ---- */
+
+/* Ask the nodes of all volumes but OWN.  Their answers are appended to the
+ * array STATUSES, unless that is NULL.
+ */
+void others_find (struct others *others, const char *own, json_t *statuses);
+
+/* The same into the facts; an unknown volume is logged. */
+void node_look_at_others (struct machine *m);
 
 /* ---- role.c ---- */
 
@@ -244,12 +265,10 @@ enum tl_result fence_scan (struct machine *m, unsigned p);
 enum tl_result fence_confirm (struct machine *m);
 enum tl_result fence_power_off (struct machine *m);
 
-/* Run the arbiter's command as the node's user, who owns the state file.  The
- * caller clears the result.
- */
+/* Run the arbiter's command as WHO.  The caller clears the result. */
 struct run fence_ask_arbiter (const struct tl_node_config *config,
-                              const char *verb, const char *option,
-                              int64_t limit);
+                              const struct ucred *who, const char *verb,
+                              const char *option, int64_t limit);
 
 /* Send the decision's command to its disks, and tell the core the results. */
 void fence_disks (struct machine *m, struct tl_decision decision);

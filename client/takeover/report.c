@@ -222,8 +222,8 @@ report_send (struct watcher *w, struct tl_decision next)
   json_object_set_new (
       report, "served",
       json_boolean (w->tried && !w->unserved && !w->incomplete));
-  if (control_find (CONTROL_DIRECTORY, m->options.control, m->options.volume,
-                    path, error, sizeof error) == TL_DONE)
+  if (volume_socket (m->options.control, m->options.volume, path, error,
+                     sizeof error) == TL_DONE)
     control_ask (path, request, CONTROL_ASK_TIMEOUT, &answer, error,
                  sizeof error);
   json_decref (answer);

@@ -1,14 +1,13 @@
 #include "takeover/run.h"
 
 #include "clock.h"
+#include "lib/host.h"
 #include "takeover/allocate.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
-#include <grp.h>
 #include <poll.h>
-#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -155,21 +154,6 @@ take_text (int fd, size_t *length)
   return text;
 }
 
-static bool
-become (uid_t user, gid_t group)
-{
-  const struct passwd *entry;
-
-  if (user == 0 || user == geteuid ())
-    return true;
-  entry = getpwuid (user);
-  if (entry)
-    group = entry->pw_gid;
-  return (entry ? initgroups (entry->pw_name, group) : setgroups (0, NULL)) ==
-             0 &&
-         setgid (group) == 0 && setuid (user) == 0;
-}
-
 static void
 close_others (int keep)
 {
@@ -201,7 +185,7 @@ be_child (const struct run *run, const struct child *child,
 
   if (open ("/dev/null", O_RDONLY) != STDIN_FILENO)
     dprintf (STDERR_FILENO, "/dev/null: %m\n");
-  else if (!become (run->user, run->group))
+  else if (!host_become (run->user, run->group))
     dprintf (STDERR_FILENO, "%s: cannot run as user %u: %m\n", run->argv[0],
              (unsigned)run->user);
   else {

@@ -1,21 +1,24 @@
 /* The `twinlog-unit` command. */
 #include "unit/unit.h"
 #include "commands.h"
-#include "configuration.h"
+#include "in_force.h"
+#include "lib/host.h"
 #include "lib/options.h"
+#include "lib/record.h"
 
 #include <string.h>
 #include <unistd.h>
 
 static const char usage[] =
     "usage: twinlog-unit prepare FILE USER | reload FILE USER |\n"
-    "                    release FILE | failover FILE\n"
+    "                    record FILE | release FILE | failover FILE\n"
     "\n"
     "What the units of systemd have root do for the node that FILE "
     "configures.\n"
     "\n"
     "  prepare   give USER the files and devices that the node has to open\n"
     "  reload    the same for a node that runs, and takes nothing back\n"
+    "  record    remember the settings with which the node runs\n"
     "  release   take back the partitions of its spool and its arbiter\n"
     "  failover  run the command of notify=, if that runs twinlog-failover\n";
 
@@ -24,7 +27,7 @@ configure (struct tl_parameters *parameters, const char *file)
 {
   char error[1024];
 
-  if (!configuration_read (parameters, file, error, sizeof error))
+  if (!volume_read (parameters, file, NULL, true, error, sizeof error))
     return command_complain (TL_FAILED, "%s", error);
   return TL_DONE;
 }
@@ -46,6 +49,42 @@ prepare (struct tl_parameters *parameters, const char *file, const char *name,
               : unit_prepare (&parameters->config, user);
 }
 
+static struct in_force settings;
+
+/* An unusable FILE stands for the volume that it is named after. */
+static int
+find_settings (struct tl_parameters *parameters, const char *file)
+{
+  char error[1024], volume[NAME_MAX + 1];
+
+  volume_of_file (file, volume);
+  if (volume_read (parameters, file, NULL, true, error, sizeof error) &&
+      access (host_path (RECORD_OF_SETTINGS, volume), F_OK) == -1)
+    snprintf (volume, sizeof volume, "%s", parameters->config.volume);
+  tl_parameters_clear (parameters);
+  if (!in_force_find (&settings, volume, NULL, file, parameters, error) &&
+      !settings.config.state)
+    return command_complain (TL_FAILED, "%s", error);
+  settings.config.file = file;
+  return TL_DONE;
+}
+
+static int
+record (struct tl_parameters *parameters, const char *file)
+{
+  int status = find_settings (parameters, file);
+
+  if (status != TL_DONE)
+    return status;
+  if (!settings.answers)
+    return command_complain (
+        TL_FAILED, "%s: the node does not answer; start it first", file);
+  if (!in_force_record (&settings))
+    return command_complain (TL_FAILED,
+                             "cannot record the settings in /run: %m");
+  return TL_DONE;
+}
+
 /* Read first: what stayed in the FIFO would start this again. */
 static int
 failover (struct tl_parameters *parameters, const char *file)
@@ -55,8 +94,17 @@ failover (struct tl_parameters *parameters, const char *file)
 
   if (read (STDIN_FILENO, told, sizeof told - 1) == -1)
     told[0] = '\0';
-  status = configure (parameters, file);
-  return status == TL_DONE ? unit_failover (&parameters->config, told) : status;
+  status = find_settings (parameters, file);
+  if (status != TL_DONE)
+    return status;
+  /* Without a record of the node's command, only the file's is root's. */
+  if (!settings.config.notify || !settings.config.node) {
+    tl_parameters_clear (parameters);
+    status = configure (parameters, file);
+    return status == TL_DONE ? unit_failover (&parameters->config, told)
+                             : status;
+  }
+  return unit_failover (&settings.config, told);
 }
 
 int
@@ -67,14 +115,15 @@ main (int argc, char **argv)
   const char *words[3] = {"", "", ""};
   unsigned n = option_read_all (&reader, words, 3);
   const char *file = words[1], *command = file[0] ? words[0] : "";
-  struct tl_parameters parameters;
+  struct tl_parameters parameters = {0};
   int status;
 
-  tl_parameters_init (&parameters, &configuration_host);
   if (n == 3 && strcmp (command, "prepare") == 0)
     status = prepare (&parameters, file, words[2], false);
   else if (n == 3 && strcmp (command, "reload") == 0)
     status = prepare (&parameters, file, words[2], true);
+  else if (n == 2 && strcmp (command, "record") == 0)
+    status = record (&parameters, file);
   else if (n == 2 && strcmp (command, "release") == 0)
     status = unit_release (file);
   else if (n == 2 && strcmp (command, "failover") == 0)

@@ -298,6 +298,16 @@ give_arbiter (struct job job)
   unit_lend_arbiter (job.config, job.user);
 }
 
+/* The user cannot replace a registration that another user's node has left. */
+static void
+give_registration (struct job job)
+{
+  struct tl_registration registration;
+
+  tl_registration_init (&registration, job.config);
+  give (&job, registration.path, "", false, NULL);
+}
+
 int
 unit_prepare (const struct tl_node_config *config, const struct passwd *user)
 {
@@ -319,6 +329,7 @@ unit_prepare (const struct tl_node_config *config, const struct passwd *user)
     give (&job, config->store, "", true, store_content);
     give (&job, config->store, ".header", true, NULL);
   }
+  give_registration (job);
   make_room (&job, "control", config->control);
   if (config->nbd)
     make_room (&job, "nbd", config->nbd);

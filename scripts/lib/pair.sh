@@ -5,6 +5,7 @@
 
 VOLUME=slog0
 SPOOL_LAG=1 # seconds that a crash of both nodes may cost
+export TWINLOG_SCRATCH=1 # the nodes do not register in /run/twinlog
 declare -A NODE_PID NODE_PORT
 
 other_node() {

@@ -18,7 +18,9 @@ static const struct {
 } commands[] = {
     {"status",
      -1,
-     {{"histograms", TL_HISTOGRAMS}, {"history", TL_WITH_HISTORY}}},
+     {{"histograms", TL_HISTOGRAMS},
+      {"history", TL_WITH_HISTORY},
+      {"settings", TL_WITH_SETTINGS}}},
     {"reload", -2, {{"force", TL_FORCE}}},
     {"create", TL_CMD_CREATE, {{"alone", TL_ALONE}}},
     {"promote",

@@ -7,8 +7,9 @@
 #include <jansson.h>
 #include <stddef.h>
 
-#define TL_HISTOGRAMS 1u   /* status: with those of the latencies */
-#define TL_WITH_HISTORY 2u /* status: with the writes of the last minutes */
+#define TL_HISTOGRAMS 1u    /* status: with those of the latencies */
+#define TL_WITH_HISTORY 2u  /* status: with the writes of the last minutes */
+#define TL_WITH_SETTINGS 8u /* status: with the commands and paths in force */
 
 struct tl_command_line {
   bool status;    /* the request is for the status, */

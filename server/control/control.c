@@ -83,6 +83,7 @@ send_status (struct tl_control_client *client, unsigned flags)
       .config = &node->config,
       .write = &node->write_latency,
       .read = &node->read_latency,
+      .settings = (flags & TL_WITH_SETTINGS) && !client->looks,
       .histograms = flags & TL_HISTOGRAMS,
       .history = flags & TL_WITH_HISTORY ? &node->history : NULL};
   char listen[TL_ADDRESSES_TEXT], peer[TL_ADDRESSES_TEXT];

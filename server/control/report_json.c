@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define PARAMETERS_MAX 8192u /* bytes, in compact form */
 #define VALUE_MAX 1024       /* bytes of one of them that are told */
@@ -112,6 +113,28 @@ tl_parameters_json (const struct tl_node_config *c)
 
   for (size_t i = 0; i < sizeof all / sizeof *all; i++)
     json_object_set_new (object, all[i].key, all[i].value);
+  return object;
+}
+
+json_t *
+tl_settings_json (const struct tl_node_config *c)
+{
+  const char *const all[][2] = {
+      {"node", c->node},
+      {"state", c->state},
+      {"store", c->store},
+      {"arbiter", c->arbiter},
+      {"arbiter-disks", c->arbiter_disks},
+      {"takeover", c->fence_command},
+      {"notify", c->notify},
+      {"watch-link", c->watch_link},
+  };
+  json_t *object = json_pack ("{s:I, s:I}", "user", (json_int_t)geteuid (),
+                              "group", (json_int_t)getegid ());
+
+  for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+    json_object_set_new (object, all[i][0],
+                         all[i][1] ? tl_json_string (all[i][1]) : json_null ());
   return object;
 }
 

@@ -41,4 +41,7 @@ char *tl_report_encode (const struct tl_report *report);
 int tl_report_decode (struct tl_report *report, const void *payload,
                       size_t length);
 
+/* The commands and paths in force, and the user.  Never for the peer. */
+json_t *tl_settings_json (const struct tl_node_config *config);
+
 #endif

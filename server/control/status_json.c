@@ -1,4 +1,5 @@
 #include "control/status_json.h"
+#include "control/report_json.h"
 #include "state/state.h"
 
 #include <jansson.h>
@@ -374,6 +375,8 @@ tl_status_json (const struct tl_status *status,
   json_object_set_new (node, "write-waits-us",
                        tl_waits_json (more->write->sum, more->waits.link,
                                       more->waits.partner, more->waits.spool));
+  if (more->settings)
+    json_object_set_new (node, "settings", tl_settings_json (more->config));
   if (more->history)
     json_object_set_new (node, "history",
                          tl_history_json (more->history, more->now));

@@ -35,6 +35,7 @@ struct tl_status_more {
   bool histograms; /* of these, too */
   struct tl_waits waits;
   const struct tl_history *history; /* NULL: not asked for */
+  bool settings;                    /* they may hold a password */
   const char *arbiter_failure;      /* empty: it answered; NULL: not known */
   int64_t arbiter_read_at; /* by a reload, nanoseconds since 1970; 0: none */
   const char *trouble;     /* all of it; NULL: the core's is */

@@ -133,6 +133,10 @@ static const struct {
         {"multihost-off",
          "only the power command protects a pool from a second import",
          "consider zpool set multihost=on POOL"},
+    [TL_FINDING_UNKNOWN_VOLUME] =
+        {"unknown-volume",
+         "a volume in an unknown state forbids a reset and a power-off",
+         "repair its node or file, or move a stray file out of /etc/twinlog"},
     [TL_FINDING_FILE_INVALID] =
         {"file-invalid",
          "the configuration file has become unusable, so a restart would fail",

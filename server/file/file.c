@@ -252,3 +252,26 @@ tl_file_remove (const char *path, int flags)
   tl_place_close (&place);
   return r;
 }
+
+char *
+tl_path_absolute (const char *path)
+{
+  char *directory, *absolute = NULL;
+
+  if (path[0] == '/')
+    return strdup (path);
+  directory = getcwd (NULL, 0);
+  if (directory && asprintf (&absolute, "%s/%s", directory, path) == -1)
+    absolute = NULL;
+  free (directory);
+  return absolute;
+}
+
+bool
+tl_file_same (const char *one, const char *other)
+{
+  struct stat a, b;
+
+  return stat (one, &a) == 0 && stat (other, &b) == 0 && a.st_dev == b.st_dev &&
+         a.st_ino == b.st_ino;
+}

@@ -66,4 +66,13 @@ int tl_file_socket (struct tl_held *held, const char *path, char why[TL_WHY]);
 /* As unlinkat(2), with its FLAGS. */
 int tl_file_remove (const char *path, int flags);
 
+/* PATH as an absolute path, to be freed: nbdkit changes its directory when it
+ * goes into the background.  NULL where memory is short or the directory is
+ * not known.
+ */
+char *tl_path_absolute (const char *path);
+
+/* Do both paths lead to one file? */
+bool tl_file_same (const char *one, const char *other);
+
 #endif

@@ -146,7 +146,4 @@ tl_node_check (const struct tl_node_config *config, bool runs,
     wrong (opaque, error);
   if (config->spool && check_spool (config, spool, error, sizeof error) == -1)
     wrong (opaque, error);
-  if (config->arbiter &&
-      tl_arbiter_check (config, NULL, error, sizeof error) == -1)
-    wrong (opaque, error);
 }

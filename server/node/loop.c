@@ -79,6 +79,7 @@ on_second (uv_timer_t *timer)
   if (!node->arbiter.busy)
     tl_arbiter_tidy (&node->arbiter);
   tl_reap_others ();
+  tl_registration_try (&node->registration, &node->config);
   tl_renew_look (node);
   tl_reports_look (node);
   tl_hold_look (node);

@@ -158,6 +158,7 @@ make_node (const struct tl_node_config *config)
   node->nbd_file =
       (struct tl_bound){.key = "nbd", .path = node->config.nbd, .fd = -1};
   node->cpu_latency.fd = -1;
+  tl_registration_init (&node->registration, config);
   node->wake = node->armed = UINT64_MAX;
   pthread_mutex_init (&node->lock, NULL);
   pthread_mutex_init (&node->zero_lock, NULL);
@@ -174,6 +175,7 @@ make_node (const struct tl_node_config *config)
 static void
 free_node (struct tl_node *node)
 {
+  tl_registration_end (&node->registration, &node->config);
   tl_socket_unlink (&node->control_file);
   tl_socket_unlink (&node->nbd_file);
   tl_listen_close (node);
@@ -372,6 +374,7 @@ tl_node_start (struct tl_node *node, char *error, size_t error_size)
       tl_loop_init (node, error, error_size) == -1)
     return -1;
   node->loop_ready = true;
+  tl_registration_try (&node->registration, &node->config);
   tl_store_keep (node->store);
   restore_sigchld ();
   ask_for_privileges (node);

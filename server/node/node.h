@@ -21,7 +21,7 @@ struct tl_client; /* one NBD connection */
 int tl_node_open (struct tl_node **node, const struct tl_node_config *config,
                   char *error, size_t error_size);
 
-/* Would tl_node_open succeed, and does the arbiter answer?  WRONG is called
+/* Would tl_node_open succeed?  The arbiter is not asked.  WRONG is called
  * with one line for each thing that is in the way.  Where the node RUNS
  * already, what it has taken is not looked at; SPOOL is the spool= that it runs
  * with, or NULL.  Changes nothing.

@@ -12,20 +12,6 @@
 /* As much as a state file may hold, and more. */
 #define TRIAL_BYTES 32768
 
-char *
-tl_path_absolute (const char *path)
-{
-  char *directory, *absolute = NULL;
-
-  if (path[0] == '/')
-    return strdup (path);
-  directory = getcwd (NULL, 0);
-  if (directory && asprintf (&absolute, "%s/%s", directory, path) == -1)
-    absolute = NULL;
-  free (directory);
-  return absolute;
-}
-
 /* The directory of an absolute PATH, to be freed. */
 static char *
 parent_of (const char *path)

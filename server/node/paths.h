@@ -2,13 +2,9 @@
 #ifndef TWINLOG_NODE_PATHS_H
 #define TWINLOG_NODE_PATHS_H
 
-#include <stddef.h>
+#include "file/file.h"
 
-/* PATH as an absolute path, to be freed: nbdkit changes its directory when it
- * goes into the background.  NULL where memory is short or the directory is
- * not known.
- */
-char *tl_path_absolute (const char *path);
+#include <stddef.h>
 
 /* Make the directory of PATH, mode 0700, where there is none; its parents must
  * exist.  KEY names the parameter in the error line.  1 if it was made, 0 if

@@ -10,6 +10,7 @@
 #ifndef TWINLOG_NODE_SHARED_H
 #define TWINLOG_NODE_SHARED_H
 
+#include "config/registration.h"
 #include "control/control.h"
 #include "control/reload.h"
 #include "control/reports.h"
@@ -107,7 +108,8 @@ struct tl_node {
   struct tl_conn *conns;
   uint64_t token;
   struct tl_log log_queue;
-  char trouble[TL_MATTERS][TL_TROUBLE];    /* empty: none */
+  char trouble[TL_MATTERS][TL_TROUBLE]; /* empty: none */
+  struct tl_registration registration;
   struct tl_bound control_file, nbd_file;  /* their descriptors stay the same */
   uint64_t compressed_from, compressed_to; /* payload bytes that were sent
                                             * compressed, before and after */

@@ -199,6 +199,11 @@ def test_machines():
     b.write('etc/twinlog/slog0.conf', ''.join(
         line for line in file.splitlines(True)
         if not line.startswith(('arbiter', 'takeover'))))
+    verdict(a, 'ready', [], ['file-differs@b'])
+    b.stop_agent()
+    (b.root / 'run/twinlog-slog0.settings').unlink()
+    b.follow()
+    becomes(a, 'bad-file')
     verdict(a, 'not-ready', ['bad-file@b'], ['file-differs@b'])
 
     b.write('etc/twinlog/slog0.conf', file)

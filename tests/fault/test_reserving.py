@@ -160,6 +160,7 @@ def test_by_hand():
     equal(site.holders(), {None}, 'reservations of a dry run')
     config = site.b.read('etc/twinlog/slog0.conf')
     site.b.write('etc/twinlog/slog0.conf', config + 'bogus = 1\n')
+    (site.b.root / 'run/twinlog-slog0.settings').unlink()
     pair.contains(site.b.run('failover', '--fenced', '--control',
                              site.b.node.control, expect=FAILED),
                   ['bogus', 'runs with takeover='], 'the refusal')

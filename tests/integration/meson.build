@@ -26,6 +26,7 @@ integration_tests = {
   'following': 180,
   'fs_warning': 60,
   'hints': 60,
+  'in_force': 180,
   'metrics': 60,
   'nbd_own': 90,
   'ublk_offer': 60,
@@ -66,6 +67,7 @@ integration_tests = {
   'trim': 90,
   'units': 90,
   'user': 60,
+  'volumes': 180,
   'zero': 120,
 }
 integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',

@@ -11,7 +11,7 @@ import signal
 import subprocess
 from pathlib import Path
 
-from lib import file_disks, link, pair
+from lib import confine, file_disks, link, pair
 
 GUID = 1111
 LOG = 'dev/disk/by-id/twinlog-slog0'
@@ -89,6 +89,28 @@ class Machine:
         result = pair.run([f'{file_disks.STAND_INS}/zpool', *words],
                           env=self.environment())
         pair.equal(result.returncode, 0, f'zpool {words}: {result.stderr}')
+
+    def start_node(self, node, from_file=True):
+        """Start NODE so that it registers on this machine; the file's name."""
+        name = f'etc/twinlog/{node.volume}.conf'
+        words = node.arguments()
+        if from_file:
+            first = words.index(pair.PLUGIN) + 1
+            file = self.write(name, '\n'.join([*words[first:], '']))
+            words[first:] = [f'config={file}']
+        self.root.chmod(0o755)
+        confine.give(str(self.root / 'run/twinlog'))
+        node.spawn(['env', f'TWINLOG_SYSROOT={self.root}', *words]).wait_up()
+        return name
+
+    def program(self, name, *words, expect=pair.DONE):
+        """What a compiled program prints on this machine."""
+        result = pair.run([f'{pair.BUILD}/client/{name}', *words],
+                          env=self.environment(), timeout=4 * WAIT)
+        if expect is not None:
+            pair.equal(result.returncode, expect,
+                       f'exit status of {name} {words}, {result.stderr}')
+        return result.stdout + result.stderr
 
     # ---- Power ----
 

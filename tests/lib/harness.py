@@ -25,6 +25,7 @@ from lib.checks import (SKIPPED, Failure, Skipped, check, requires_program,
 BUILD = os.environ.get('TWINLOG_BUILD', '')
 SOURCE = os.environ.get('TWINLOG_SOURCE', '')
 TWINLOG = os.path.join(BUILD, 'client/twinlog')
+os.environ['TWINLOG_SCRATCH'] = '1'  # no node registers in this machine's /run
 
 PR_SET_PDEATHSIG = 1
 _libc = ctypes.CDLL(None, use_errno=True)

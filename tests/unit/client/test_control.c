@@ -14,6 +14,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 
 static char error[1024];
@@ -31,6 +32,9 @@ setup (void)
   ck_assert_int_eq (chdir (unit_scratch), 0);
   ck_assert_ptr_nonnull (mkdtemp (directory));
   ck_assert_int_eq (chdir (directory), 0);
+  ck_assert_int_eq (mkdir ("run", 0700), 0);
+  ck_assert_int_eq (symlink ("..", "run/twinlog"), 0);
+  setenv ("TWINLOG_SYSROOT", ".", 1);
   error[0] = '\0';
 }
 
@@ -46,7 +50,7 @@ touch (const char *name)
 static int
 find (const char *control, const char *volume)
 {
-  return control_find (".", control, volume, path, error, sizeof error);
+  return volume_socket (control, volume, path, error, sizeof error);
 }
 
 START_TEST (test_find)
@@ -54,16 +58,17 @@ START_TEST (test_find)
   ck_assert_int_eq (find ("/x/y", "v"), TL_DONE);
   ck_assert_str_eq (path, "/x/y");
   ck_assert_int_eq (find (NULL, "v"), TL_DONE);
-  ck_assert_str_eq (path, "./v.ctl");
+  ck_assert_str_eq (path, "./run/twinlog/v.ctl");
 
   touch ("other");
   ck_assert_int_eq (find (NULL, NULL), TL_UNREACHABLE);
-  ck_assert_str_eq (error, "no node runs here: there is no ./*.ctl; is nbdkit "
-                           "running, or is --control needed?");
+  ck_assert_str_eq (
+      error, "no node runs here: there is no ./run/twinlog/*.ctl; is nbdkit "
+             "running, or is --control needed?");
 
   touch ("b.ctl");
   ck_assert_int_eq (find (NULL, NULL), TL_DONE);
-  ck_assert_str_eq (path, "./b.ctl");
+  ck_assert_str_eq (path, "./run/twinlog/b.ctl");
 
   touch ("a.ctl");
   ck_assert_int_eq (find (NULL, NULL), TL_USAGE);
@@ -80,14 +85,14 @@ START_TEST (test_list_wanted)
                    one = {.volume = "a"},
                    path_given = {.given[OPTION_CONTROL] = true};
 
-  ck_assert (!list_wanted (&none, "."));
+  ck_assert (!list_wanted (&none));
   touch ("a.ctl");
-  ck_assert (!list_wanted (&none, "."));
-  ck_assert (list_wanted (&all, "."));
+  ck_assert (!list_wanted (&none));
+  ck_assert (list_wanted (&all));
   touch ("b.ctl");
-  ck_assert (list_wanted (&none, "."));
-  ck_assert (!list_wanted (&one, "."));
-  ck_assert (!list_wanted (&path_given, "."));
+  ck_assert (list_wanted (&none));
+  ck_assert (!list_wanted (&one));
+  ck_assert (!list_wanted (&path_given));
 }
 END_TEST
 
@@ -240,19 +245,21 @@ START_TEST (test_list)
 
   start (&node);
   touch ("b.ctl");
-  ck_assert_int_eq (list_status (&arguments, ".", ".", stream), TL_UNREACHABLE);
+  ck_assert_int_eq (list_status (&arguments, stream), TL_UNREACHABLE);
   fclose (stream);
   stop (&node);
   if (_i == 1) {
     ck_assert_ptr_eq (strstr (text, "a node:? role:Primary "), text);
-    ck_assert_ptr_nonnull (
-        strstr (text, "\n\nb does not answer: the node at ./b.ctl has ended"));
+    ck_assert_ptr_nonnull (strstr (
+        text,
+        "\n\nb does not answer: the node at ./run/twinlog/b.ctl has ended"));
     return;
   }
   nodes = json_loads (text, 0, NULL);
-  expected = json_pack ("[{s:s, s:s}, {s:s, s:s}]", "name", "a", "role",
-                        "Primary", "name", "b", "error",
-                        "the node at ./b.ctl has ended; nobody listens there");
+  expected = json_pack (
+      "[{s:s, s:s}, {s:s, s:s}]", "name", "a", "role", "Primary", "name", "b",
+      "error",
+      "the node at ./run/twinlog/b.ctl has ended; nobody listens there");
   ck_assert (json_equal (nodes, expected));
   json_decref (nodes);
   json_decref (expected);

@@ -142,6 +142,7 @@ static const struct {
     {"not-served", "warning", NULL},
     {"not-enabled", "warning", "warning"},
     {"import-scan", "warning", "warning"},
+    {"unknown-volume", "warning", "warning"},
     {"file-invalid", "warning", "warning"},
     {"file-differs", "warning", "warning"},
     {"arbiter-lost", "no", "no"},
