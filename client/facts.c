@@ -70,6 +70,7 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
       .may_promote_unknown = status_is_true (node, "may-promote-unknown"),
       .restored_confirmed = status_is_true (restored, "counts") &&
                             status_is_true (restored, "confirmed"),
+      .restored_lossless = status_is_true (restored, "lossless"),
       .spool_in_sync =
           status_says (spool, "state", "follows") &&
           !status_is_true (spool, "ram-only") &&

@@ -212,7 +212,8 @@ missing (const json_t *restored)
                ? "the other node may have served since"
                : "the last writes before the crash may be missing, and the "
                  "other node may have served since";
-  return json_is_true (json_object_get (restored, "complete"))
+  return json_is_true (json_object_get (restored, "complete")) ||
+                 json_is_true (json_object_get (restored, "lossless"))
              ? "nothing is missing"
              : "the last writes before the crash may be missing";
 }

@@ -82,14 +82,6 @@ resource_save (struct resource *r)
 
 /* ---- The node ---- */
 
-static bool
-is_lossless (const json_t *parameters)
-{
-  return (status_says (parameters, "on-spool-failure", "error") ||
-          status_says (parameters, "on-spool-failure", "freeze")) &&
-         json_number_value (json_object_get (parameters, "spool-lag")) == 0;
-}
-
 static void
 take_facts (struct resource *r, int64_t process)
 {
@@ -103,8 +95,6 @@ take_facts (struct resource *r, int64_t process)
                                         counters, "connections")));
   m->clients =
       (unsigned)json_integer_value (json_object_get (r->status, "clients"));
-  m->lossless = is_lossless (json_object_get (r->status, "parameters")) &&
-                is_lossless (peer);
   m->peer_waits = !status_says (peer, "on-partner-loss", "continue");
   if (!fencing_host (r->host_map, command_word (r->status, "peer-node"),
                      r->peer))

@@ -136,8 +136,6 @@ node_configure (struct machine *m)
   device_name_path (m->options.volume, name);
   snprintf (m->log_device, sizeof m->log_device, "%s", host_path ("%s", name));
   node_look (m);
-  m->facts.lossless =
-      m->config && m->config->spool_lag == 0 && m->config->spool_required;
   if (!m->file_usable &&
       (m->options.config || m->facts.fence != TL_FENCE_OFF)) {
     fail (m, TL_FAILED, "%s%s", error,

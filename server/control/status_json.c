@@ -244,11 +244,12 @@ restored_json (const struct tl_status *status,
     return json_null ();
   gmtime_r (&then, &utc);
   strftime (text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &utc);
-  return json_pack ("{s:s, s:b, s:b, s:b, s:b}", "time", text, "complete",
+  return json_pack ("{s:s, s:b, s:b, s:b, s:b, s:b}", "time", text, "complete",
                     (int)status->restored_complete, "counts",
                     (int)status->restored_counts, "clean",
                     (int)status->restored.closed, "confirmed",
-                    (int)status->restored_confirmed);
+                    (int)status->restored_confirmed, "lossless",
+                    (int)status->restored_lossless);
 }
 
 static json_t *

@@ -377,6 +377,7 @@ struct tl_status {
   bool restored_counts;      /* this node was a member from then on */
   bool restored_confirmed;   /* ... and no other node has served since */
   bool restored_complete;    /* ... and nothing was acknowledged after it */
+  bool restored_lossless;    /* confirmed, and marked lossless (S13) */
   bool verify_active;
   bool verify_interrupted;   /* the last one did not come to its end */
   uint64_t verify_checked;   /* bytes that the last verify compared */

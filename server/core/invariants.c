@@ -235,6 +235,10 @@ check_spool (const struct tl_core *c, const char **broken)
           c->spool.maybe_closed ||
               (!c->spool.last.closed && !c->spool.next.closed),
           "S2: a node knows when its last or next checkpoint is clean");
+  expect (broken,
+          c->spool.maybe_lossless ||
+              (!c->spool.last.lossless && !c->spool.next.lossless),
+          "S13: a node knows when its last or next checkpoint is lossless");
   expect (broken, !c->spool.stuck || c->spool.busy,
           "S6: only a spool that is being written takes too long");
 }

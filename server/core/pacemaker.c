@@ -79,8 +79,8 @@ tl_managed_monitor (const struct tl_managed *m)
 static bool
 may_restore (const struct tl_managed *m)
 {
-  return m->lossless && m->node.connected && m->node.restored_confirmed &&
-         m->node.may_promote_restored;
+  return m->node.restored_lossless && m->node.connected &&
+         m->node.restored_confirmed && m->node.may_promote_restored;
 }
 
 /* M3: the peer cannot have continued alone, unless this process has survived a

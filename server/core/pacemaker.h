@@ -29,7 +29,6 @@ struct tl_managed {
   struct tl_node_facts node;
   uint64_t session; /* identifies the node's present or last session */
   unsigned clients;
-  bool lossless;   /* both have spool-lag=0 and on-spool-failure=error */
   bool peer_waits; /* the peer does not continue alone by its own decision */
 
   bool promoted; /* by Pacemaker */

@@ -105,7 +105,7 @@ run_promote (struct tl_core *c)
     return;
   }
   if (!is_member (c)) {
-    if (!c->spool.found.closed)
+    if (!c->spool.found.closed && !c->spool.found.lossless)
       say (c, "promoted with what the spool held: the last writes before the "
               "crash may be missing");
     promote_view (c, false);

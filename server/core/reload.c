@@ -176,13 +176,13 @@ respool_not_stored (struct tl_core *c)
 /* ---- The answer ---- */
 
 /* With spool-lag=0 the spool has every acknowledged write, the earlier ones
- * included.
+ * included.  Its checkpoint records the new settings (S13).
  */
 static bool
 spool_lags (const struct tl_core *c)
 {
   return spool_state (c) == TL_SPOOL_FOLLOWS &&
-         c->spool.last.changes < c->reload.spooled;
+         (c->spool.last.changes < c->reload.spooled || lossless_outdated (c));
 }
 
 /* After each step. */

@@ -203,9 +203,11 @@ restored_check (const struct tl_core *c, unsigned flags, char *why,
   }
   if (!closed && !(flags & TL_RESTORED) && confirmed) {
     snprintf (why, why_size,
-              "it was restored from its spool, and the last writes before the "
-              "crash may be missing: twinlog promote %s --restored accepts "
-              "that",
+              "it was restored from its spool, %s: twinlog promote %s "
+              "--restored accepts that",
+              c->spool.found.lossless
+                  ? "at a lossless checkpoint from a crash"
+                  : "and the last writes before the crash may be missing",
               c->volume);
     return TL_REFUSED;
   }
@@ -254,6 +256,8 @@ restored_status (const struct tl_core *c, struct tl_status *s)
       (peer_confirms (c) || (is_only_member (c) && !(session && c->diverged)));
   s->restored_complete = s->restored_confirmed && c->spool.found.closed &&
                          !(session && peer_is_later (c));
+  s->restored_lossless = s->restored_confirmed && c->spool.found.lossless &&
+                         !(session && (c->peer.reads || peer_is_later (c)));
 }
 
 /* Where nothing is missing, nobody has to be asked. */
@@ -283,6 +287,7 @@ restored_serves (struct tl_core *c)
   c->spool.last = c->spool.found;
   c->spool.last.changes = c->spool.changes;
   c->spool.maybe_closed = c->spool.found.closed;
+  c->spool.maybe_lossless = c->spool.found.lossless;
   c->spool.left_out = c->spool.failed; /* since it was read */
   if (c->kept->position < c->spool.found.position)
     c->kept->position = c->spool.found.position;

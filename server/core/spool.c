@@ -54,7 +54,7 @@ is_quiet (const struct tl_core *c)
 static uint64_t
 answer_by (const struct tl_core *c)
 {
-  uint64_t since = c->spool.asked, late = c->spool.since + c->config.spool_lag;
+  uint64_t since = c->spool.asked, late = c->spool.since + allowed_lag (c);
 
   if (!is_quiet (c) && !c->spool.maybe_closed && since < late)
     since = late;
@@ -110,7 +110,7 @@ spool_lets (const struct tl_core *c, uint64_t change)
     return spool_has (c, change);
   if (c->spool.maybe_closed)
     return false;
-  if (c->config.spool_lag == 0)
+  if (allowed_lag (c) == 0)
     return moment->changes >= change;
   return moment->changes == c->spool.changes ||
          c->now < since + c->config.spool_lag;
@@ -235,6 +235,8 @@ tl_core_moment (struct tl_core *c, uint64_t now, struct tl_moment *moment)
                                .position = c->kept->position,
                                .changes = c->spool.changes,
                                .closed = id == c->record.spool && is_quiet (c)};
+  moment->lossless = lossless_wanted (c);
+  c->spool.maybe_lossless = c->spool.maybe_lossless || moment->lossless;
   c->spool.next = *moment;
   c->spool.cut = now;
   c->spool.maybe_closed = c->spool.maybe_closed || moment->closed;
@@ -263,6 +265,7 @@ spooled (struct tl_core *c, const struct tl_event *event)
   c->spool.holds_any = true;
   memset (&c->spool.next, 0, sizeof c->spool.next);
   c->spool.maybe_closed = moment->closed;
+  c->spool.maybe_lossless = moment->lossless;
   c->spool.since = c->spool.cut;
   c->recheck = true;
   if (!follows (c) || followed)
@@ -289,7 +292,7 @@ tl_core_spool_has_time (const struct tl_core *c, uint64_t now)
 {
   return follows (c) && !c->stopped && !is_quiet (c) &&
          !c->spool.maybe_closed && c->agree.stage != STAGE_SPOOL &&
-         now < earlier (c->spool.since + c->config.spool_lag / 2,
+         now < earlier (c->spool.since + allowed_lag (c) / 2,
                         c->spool.asked + c->config.deadline / 12);
 }
 
@@ -300,7 +303,7 @@ is_due (const struct tl_core *c)
   bool alone = is_only_member (c) || c->agree.stage == STAGE_SPOOL ||
                (c->role == TL_PRIMARY && c->phase == PHASE_NONE);
 
-  if (!follows (c))
+  if (!follows (c) || lossless_outdated (c))
     return true;
   if (alone)
     return is_behind (c) || !c->spool.last.closed;

@@ -329,6 +329,7 @@ struct tl_core {
     struct tl_moment last;  /* durable, as far as this life has seen */
     struct tl_moment next;  /* may be durable at any time; id 0: none */
     bool maybe_closed;      /* a durable moment may say so */
+    bool maybe_lossless;    /* the same for that mark */
     uint64_t changes;       /* of the store */
     uint64_t since, cut;    /* time of the first that it lacks; of a moment */
     bool busy;              /* TL_DO_SPOOL is under way ... */

@@ -62,6 +62,7 @@ struct tl_node_facts {
   bool may_promote, may_promote_fenced, may_promote_restored;
   bool may_promote_unknown;
   bool restored_confirmed; /* its checkpoint is valid, and none is newer */
+  bool restored_lossless;  /* ... and records that it lacks no write (S13) */
   bool spool_in_sync;      /* its spool has all that its RAM has */
 
   bool connected;
@@ -149,8 +150,7 @@ struct tl_takeover {
   enum tl_fence fence;
   enum tl_power power;
   bool dry_run;
-  bool grace;    /* --grace was given */
-  bool lossless; /* spool-lag=0 and on-spool-failure=error */
+  bool grace; /* --grace was given */
 
   struct tl_node_facts node;
   const struct tl_node_facts *others; /* of this machine's other volumes */

@@ -113,17 +113,17 @@ may_degrade (const struct tl_node_facts *node)
          node->peer_stopped && node->policy == TL_POLICY_ERROR;
 }
 
-/* After a crash of both machines: no acknowledged write was ever missing from a
- * valid spool, and the peer has no newer one.
+/* After a crash of both machines: the checkpoint records that it lacks no
+ * acknowledged write, and the peer has no newer one.
  */
 static bool
 may_restore (const struct tl_takeover *t)
 {
   const struct tl_node_facts *node = &t->node;
 
-  return t->fence != TL_FENCE_OFF && t->lossless && node->connected &&
-         node->restored_confirmed && node->may_promote_restored &&
-         !node->may_promote;
+  return t->fence != TL_FENCE_OFF && node->restored_lossless &&
+         node->connected && node->restored_confirmed &&
+         node->may_promote_restored && !node->may_promote;
 }
 
 static struct tl_decision

@@ -77,7 +77,8 @@ tl_checkpoint_durable (struct tl_node *node, const struct tl_moment *moment)
   /* The first one of its kind outdates a copy that may be days old. */
   bool urgent = moment->id != c->durable.id ||
                 moment->view != c->durable.view ||
-                moment->closed != c->durable.closed;
+                moment->closed != c->durable.closed ||
+                moment->lossless != c->durable.lossless;
 
   if (urgent || !c->wanted)
     pthread_cond_broadcast (&c->work);

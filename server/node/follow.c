@@ -103,7 +103,8 @@ read_back (struct tl_node *node)
     event.moment = (struct tl_moment){.id = found.id,
                                       .view = found.view,
                                       .position = found.position,
-                                      .closed = found.closed};
+                                      .closed = found.closed,
+                                      .lossless = found.lossless};
     event.moment.number = tl_spool_number (node->follow.spool);
   }
   node->follow.reading = false;
@@ -182,6 +183,7 @@ write_moment (struct tl_node *node, struct tl_moment *moment, char *error,
                                        .view = moment->view,
                                        .position = moment->position,
                                        .closed = moment->closed,
+                                       .lossless = moment->lossless,
                                        .time = (uint64_t)time (NULL)};
 
   return tl_spool_commit (spool, &next, error, error_size);

@@ -40,7 +40,8 @@ static bool
 may_roll_back (const struct tl_status *s)
 {
   return s->disk == TL_DISK_RESTORED &&
-         !(s->restored.closed && s->restored_counts) &&
+         !((s->restored.closed || s->restored.lossless) &&
+           s->restored_counts) &&
          (!s->peer_known || s->peer_disk == TL_DISK_EMPTY ||
           s->peer_disk == TL_DISK_RESTORED);
 }
@@ -64,7 +65,7 @@ tl_fs_warning_make (struct tl_fs_warning *warning, unsigned found, uint64_t lag,
               "the volume holds %s, and spool-lag is not 0: a crash of both "
               "machines can %s; set spool-lag=0 on both nodes",
               names, harm);
-  /* The checkpoint does not record the lag with which it was written. */
+  /* A checkpoint without the lossless mark does not record its lag. */
   if (may_roll_back (status))
     snprintf (warning->repair, sizeof warning->repair,
               "the volume holds %s: a rollback to the restored checkpoint can "

@@ -6,7 +6,11 @@
 
 #define SUPER_MAGIC UINT64_C (0x746c2d73706f6f6c)  /* tl-spool */
 #define RECORD_MAGIC UINT64_C (0x746c2d6d6f6d656e) /* tl-momen */
-#define VERSION 2
+#define VERSION 3
+
+/* The marks of a moment. */
+#define CLOSED 1u
+#define LOSSLESS 2u
 
 #define SUMMED 16 /* the checksum is of what follows from here */
 
@@ -68,18 +72,32 @@ put_moment (unsigned char **at, const struct tl_spool_moment *moment)
   tl_put (at, moment->id, 8);
   tl_put (at, moment->view, 8);
   tl_put (at, moment->position, 8);
-  tl_put (at, moment->closed, 8);
+  tl_put (at, (moment->closed ? CLOSED : 0) | (moment->lossless ? LOSSLESS : 0),
+          8);
   tl_put (at, moment->time, 8);
 }
 
 static void
 get_moment (struct tl_reader *in, struct tl_spool_moment *moment)
 {
+  uint64_t marks;
+
   moment->id = tl_get (in, 8);
   moment->view = tl_get (in, 8);
   moment->position = tl_get (in, 8);
-  moment->closed = tl_get (in, 8) != 0;
+  marks = tl_get (in, 8);
+  moment->closed = marks & CLOSED;
+  moment->lossless = marks & LOSSLESS;
   moment->time = tl_get (in, 8);
+}
+
+/* The earliest version that has all that SUPER says. */
+static uint64_t
+version_of (const struct tl_spool_super *super)
+{
+  if (super->moment.lossless)
+    return VERSION;
+  return tl_uuid_zero (&super->uuid) ? 1 : 2;
 }
 
 void
@@ -89,7 +107,7 @@ tl_spool_encode_super (const struct tl_spool_super *super,
   unsigned char *at = block + SUMMED;
 
   memset (block, 0, TL_BLOCK);
-  tl_put (&at, tl_uuid_zero (&super->uuid) ? 1 : VERSION, 8);
+  tl_put (&at, version_of (super), 8);
   tl_put (&at, super->id, 8);
   tl_put (&at, super->epoch, 8);
   put_moment (&at, &super->moment);
@@ -127,7 +145,7 @@ tl_spool_decode_super (struct tl_spool_super *super,
   tl_get_name (&in, super->node);
   for (size_t i = 0; i < sizeof super->uuid.bytes; i++)
     super->uuid.bytes[i] = version == 1 ? 0 : (uint8_t)tl_get (&in, 1);
-  if (version != 1 && version != VERSION)
+  if (version < 1 || version > VERSION)
     return TL_SPOOL_NEWER;
   if (in.failed || super->table > 1 || !tl_name_valid (super->volume) ||
       !tl_name_valid (super->node))

@@ -1,4 +1,4 @@
-/* A spool on the disk, version 2.  All is in blocks of TL_BLOCK bytes, numbers
+/* A spool on the disk, version 3.  All is in blocks of TL_BLOCK bytes, numbers
  * are big endian.
  *
  *   2 superblocks    the same, but while they are being written
@@ -11,6 +11,10 @@
  *
  * Version 2 adds the volume's UUID at the end of the superblock.  A superblock
  * without a UUID is written as version 1.
+ *
+ * Version 3 adds the lossless mark, as bit 1 of the word whose bit 0 is the
+ * clean mark.  An earlier release would take it for that, so a superblock has
+ * version 3 while it has the mark.  A record has the marks of its superblock.
  *
  * Superblocks and records begin with their magic and the XXH3-64 of all that
  * follows.  This and the version behind it stay in every later format.

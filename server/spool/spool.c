@@ -188,6 +188,7 @@ tl_spool_commit (struct tl_spool *spool, const struct tl_spool_moment *moment,
    */
   bool by_log = tl_spool_log_fits (spool) &&
                 moment->closed == spool->moment.closed &&
+                moment->lossless == spool->moment.lossless &&
                 tl_uuid_equal (&spool->label, &spool->super.uuid);
 
   if (check_usable (spool, error, error_size) == -1)

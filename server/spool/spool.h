@@ -21,11 +21,13 @@
 
 struct tl_spool;
 
-/* The spool keeps it with the content, and reads nothing in it but `closed`. */
+/* The spool keeps it with the content, and reads nothing in it but the marks.
+ */
 struct tl_spool_moment {
   uint64_t id, view, position;
   bool closed;
   uint64_t time; /* wall clock, seconds since 1970 */
+  bool lossless;
 };
 
 struct tl_spool_config {

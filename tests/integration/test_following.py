@@ -171,7 +171,8 @@ def test_other_volume():
 
 
 def test_both_crash():
-    """They continue only if no acknowledged write can be missing."""
+    """They continue only if no acknowledged write can be missing, whatever the
+    settings of the new start are."""
     for lag, automatic in ((0, True), (1, False)):
         site = Site(spool=True, spool_lag=lag, on_spool_failure='error',
                     deadline=5).start()
@@ -183,6 +184,10 @@ def test_both_crash():
             machine.pause()
         for machine in site.nodes:
             machine.power_cut()
+            name = 'etc/twinlog/slog0.conf'
+            before, after = machine.read(name).split(f'spool-lag = {lag}')
+            machine.write(name, f'{before}spool-lag = {1 - lag}{after}')
+            machine.node.parameters = {'config': machine.config}
         for machine in site.nodes:
             machine.boot()
         if automatic:

@@ -104,6 +104,11 @@ judge (struct sim *sim, struct node *node)
                  node->name,
                  s->restored_complete ? "that nothing is missing"
                                       : "that it may be promoted");
+  if (s->restored_lossless && lacks_a_write (sim, node))
+    sim_violate (sim,
+                 "S13: %s says that its checkpoint is lossless, and lacks an "
+                 "acknowledged write",
+                 node->name);
   if (!node_connected (sim, node) || node_primary (sim, other))
     return;
   if (says (sim, node, "nothing better") && has_more (sim, other))

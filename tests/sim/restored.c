@@ -50,8 +50,8 @@ holds (struct sim *sim, const struct copy *copy, const struct op *op,
   return true;
 }
 
-/* S2: where a moment says that nothing came after it, that is so, be it durable
- * or just being written.
+/* S2 and S13: where a moment says that nothing came after it, that is so, be it
+ * durable or just being written.
  */
 static void
 check_closed (struct sim *sim, struct node *node, const struct tl_view *view,
@@ -62,12 +62,14 @@ check_closed (struct sim *sim, struct node *node, const struct tl_view *view,
   for (unsigned i = 0; i < 2; i++) {
     const struct copy *copy = &spool->copies[i];
 
-    if ((i == spool->durable || spool_is_cut (spool)) && copy->moment.closed &&
+    if ((i == spool->durable || spool_is_cut (spool)) &&
+        (copy->moment.closed || (copy->moment.lossless && !read)) &&
         counts (node, copy, view) && !holds (sim, copy, op, read))
       sim_violate (sim,
-                   "S2: %s is answered, and the spool of %s would be complete "
+                   "%s: %s is answered, and the spool of %s would be complete "
                    "without it",
-                   sim_op_text (op), node->name);
+                   copy->moment.closed ? "S2" : "S13", sim_op_text (op),
+                   node->name);
   }
 }
 

@@ -34,7 +34,6 @@ begin (struct sim *sim, struct machine *machine, struct process *process,
   process->facts = (struct tl_takeover){
       .goal = goal,
       .fence = sim->machines.fence,
-      .lossless = machines_lossless (sim),
       .powered_off_in = machine->powered_off_in,
       .others = &process->other,
       .n_others = sim->machines.second.there,

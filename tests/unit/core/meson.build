@@ -8,7 +8,8 @@ cores_dep = declare_dependency(dependencies: core_dep,
     dependencies: [unit_dep, core_dep], include_directories: tests_inc))
 
 foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
-  'handover', 'hello', 'hold', 'invariants', 'kept_ram', 'map', 'meet',
+  'handover', 'hello', 'hold', 'invariants', 'kept_ram', 'lossless', 'map',
+  'meet',
   'migrate', 'moves',
   'position', 'presence', 'reload', 'reserve', 'restored', 'rollback', 'split',
   'spool', 'spool_sync', 'strange', 'takeover', 'takeover_fence',

@@ -165,7 +165,7 @@ START_TEST (a_spool_is_accepted_only_without_loss)
   m.node.disk = TL_DISK_EMPTY;
   m.node.may_promote_restored = m.node.restored_confirmed = true;
   ck_assert_int_eq (tl_managed_promote (&m), TL_MANAGED_REFUSE);
-  m.lossless = true;
+  m.node.restored_lossless = true;
   ck_assert_int_eq (tl_managed_promote (&m), TL_MANAGED_PROMOTE_RESTORED);
   m.node.restored_confirmed = false;
   ck_assert_int_eq (tl_managed_promote (&m), TL_MANAGED_REFUSE);

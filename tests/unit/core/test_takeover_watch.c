@@ -54,7 +54,7 @@ END_TEST
 
 START_TEST (restores_only_without_loss)
 {
-  bool *const conditions[] = {&t.lossless, &t.node.connected,
+  bool *const conditions[] = {&t.node.restored_lossless, &t.node.connected,
                               &t.node.restored_confirmed,
                               &t.node.may_promote_restored};
 

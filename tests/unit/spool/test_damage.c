@@ -301,7 +301,7 @@ START_TEST (newer_format)
 
   make_three (&layout);
   memcpy (bytes, memory_disk.durable, sizeof bytes);
-  super[23] = 3;
+  super[23] = 4;
   tl_put (&at, tl_payload_checksum (super + 16, TL_BLOCK - 16), 8);
   replace_supers (bytes);
   refuse (3 * MIB, TL_SPOOL_REFUSED, "a newer release has written it");
@@ -370,9 +370,31 @@ START_TEST (no_number_left)
 }
 END_TEST
 
+/* An earlier release would take the mark for the clean one. */
+START_TEST (lossless_mark_takes_version_3)
+{
+  struct tl_spool_layout at;
+
+  make_three (&at);
+  for (unsigned i = 0; i < 4; i++) {
+    struct tl_spool_moment found, moment = {.id = 9, .lossless = i < 2};
+    struct tl_spool *spool = open_spool (3 * MIB);
+
+    put (spool, 9, 1, 'd');
+    ck_assert_int_eq (tl_spool_commit (spool, &moment, error, sizeof error), 0);
+    ck_assert_int_eq (memory_disk.durable[23] == 3, moment.lossless);
+    tl_spool_close (spool);
+    spool = open_spool (3 * MIB);
+    ck_assert (tl_spool_moment (spool, &found));
+    ck_assert (found.lossless == moment.lossless && !found.closed);
+    tl_spool_close (spool);
+  }
+}
+END_TEST
+
 UNIT_MAIN ("spool-damage", damaged_superblock, damaged_table, damaged_record,
            torn_record_stays_dropped, closed_moment_stays, old_superblock,
            damaged_content, newer_format, two_blocks_in_one_place,
            senseless_superblock, no_number_left, damaged_magic,
            overwritten_superblock, blanked_while_open, rolled_back_while_open,
-           volume_uuid)
+           volume_uuid, lossless_mark_takes_version_3)
