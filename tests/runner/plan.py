@@ -113,11 +113,14 @@ def seeds(size: int) -> Iterator[Job]:
     except ValueError as error:
         raise CannotPlan('TWINLOG_SEEDS and TWINLOG_FIRST_SEED must be whole'
                          f' numbers: {error}') from error
-    for name, more in (('seeds', []), ('seeds-unrest', ['--unrest'])):
+    for name, part, more in (
+            ('seeds', 2, []), ('seeds-unrest', 2, ['--unrest']),
+            ('seeds-machines-reloads', 8, ['--machines', '--reloads'])):
         if count > 0:
             yield computing(name, 'seeds', [
                 str(BUILD / 'tests/sim/twinlog-sim'), '--first', str(first),
-                '--seeds', str((count + 1) // 2), '--jobs', '1', *more])
+                '--seeds', str((count + part - 1) // part), '--jobs', '1',
+                *more])
 
 
 def other_jobs(size: int) -> Iterator[Job]:

@@ -15,6 +15,7 @@
 
 #define JOBS_MAX 64u
 #define REPORTS 3u /* per worker; later violations get one line */
+#define ENOUGH 20u /* seeds, of which some must have a reload */
 #define MANY (UINT64_C (1) << 40)
 #define SEED_SECONDS 60 /* a seed that takes longer hangs */
 
@@ -381,6 +382,11 @@ main (int argc, char **argv)
   if (!*stop && !over () && totals[T_SEEDS] + deaths != options.seeds) {
     fprintf (stderr, "twinlog-sim: only %" PRIu64 " seeds were run\n",
              totals[T_SEEDS]);
+    return 3;
+  }
+  if (sim.reloads.wanted && totals[T_SEEDS] >= ENOUGH &&
+      totals[T_RELOADS] == 0) {
+    fputs ("twinlog-sim: --reloads has reloaded no node\n", stderr);
     return 3;
   }
   printf ("seeds %" PRIu64 ", violations %" PRIu64 "\n",

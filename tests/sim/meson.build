@@ -16,6 +16,7 @@ sim_sources = files(
   'machines/machine.c',
   'machines/mislead.c',
   'machines/observe.c',
+  'machines/reloads.c',
   'machines/rounds.c',
   'machines/rows.c',
   'machines/second.c',
@@ -66,6 +67,9 @@ test('sim-seeds', twinlog_sim, args: ['--seeds-from', files('seeds')],
 
 test('sim-machines', twinlog_sim, args: ['--seeds', '1500', '--machines'],
   suite: 'sim', timeout: 300)
+test('sim-machines-reloads', twinlog_sim,
+  args: ['--seeds', '400', '--machines', '--reloads'], suite: 'sim',
+  timeout: 300)
 test('sim-machines-long', twinlog_sim,
   args: ['--first', '1501', '--seeds', '30000', '--machines'],
   suite: ['sim', 'long'], timeout: 3600)

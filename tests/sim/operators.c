@@ -64,7 +64,8 @@ operators_submit (struct sim *sim, struct node *node, enum tl_command command,
       .agent = agent,
   };
   sim_count (sim, T_COMMANDS);
-  if (flags & TL_RESTORED) {
+  /* Only an operator can accept a loss (T10). */
+  if ((flags & TL_RESTORED) && agent == 0) {
     sim->spools.of[node->index].consent = true;
     sim->spools.of[node->index].connected = node_connected (sim, node);
   }

@@ -12,6 +12,8 @@ reload_reset (struct sim *sim)
 {
   rng_seed (&sim->reloads.rng, sim->seed ^ UINT64_C (0x4e10ad));
   migrate_reset (sim);
+  if (sim->machines.wanted && sim->reloads.wanted)
+    machines_reloads_reset (sim);
   for (unsigned i = 0; i < NODES; i++) {
     bool spool = sim->spools.of[i].there;
 
@@ -114,8 +116,9 @@ edit (struct sim *sim, struct settings *file, bool whole)
   core->spool_required = core->spool_required && core->spool;
 }
 
-static void
-submit (struct sim *sim, struct node *node)
+/* Reload NODE from its file. */
+void
+reload_submit (struct sim *sim, struct node *node)
 {
   struct settings *asked = &node->reload.asked;
 
@@ -140,7 +143,7 @@ reload_arbiter (struct sim *sim, struct node *node)
 
   migrate_copy (&file, &node->file);
   node->file = file;
-  submit (sim, node);
+  reload_submit (sim, node);
 }
 
 bool
@@ -175,7 +178,7 @@ visit (struct sim *sim, struct node *node)
             sim->now +
                 rng_below (rng, 2 * (sim->disk_delay + sim->network.delay_max)),
             K_STRIKE, NULL, (uint64_t)node->index, node->life);
-  submit (sim, node);
+  reload_submit (sim, node);
 }
 
 /* Now and then. */

@@ -22,8 +22,9 @@ spool_reset (struct sim *sim)
   struct rng *rng = &spools->rng;
 
   rng_seed (rng, sim->seed ^ UINT64_C (0x5b001));
-  spools->wanted = !sim->ram_kept && sim->policy != TL_POLICY_CONTINUE &&
-                   rng_percent (rng, 35);
+  spools->wanted =
+      !sim->ram_kept && sim->policy != TL_POLICY_CONTINUE &&
+      rng_percent (rng, sim->machines.wanted && sim->reloads.wanted ? 90 : 35);
   memset (spools->from, 0, sizeof spools->from);
   memset (spools->to, 0, sizeof spools->to);
   for (unsigned i = 0; i < NODES; i++) {
@@ -108,6 +109,8 @@ cut (struct sim *sim, struct node *node)
     return;
   }
   copy->resyncing = spool->resyncing;
+  copy->strict =
+      node->uses.core.spool_lag == 0 && node->uses.core.spool_required;
   tl_store_read (node->store, 0, sim->size, copy->bytes);
   for (uint64_t b = 0; b < sim->blocks; b++)
     copy->allocated[b] = tl_map_test (allocated, b);

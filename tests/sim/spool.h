@@ -12,6 +12,7 @@ struct copy {
   uint64_t lacks; /* time of the first change that came after it; 0: none */
   bool put_back;  /* it has taken the place of a later one */
   bool resyncing; /* it was taken before a resync to its node had ended */
+  bool strict;    /* it was taken with no lag and a required spool */
   bool allocated[BLOCKS_MAX];
   unsigned char bytes[BLOCKS_MAX * TL_BLOCK];
 };

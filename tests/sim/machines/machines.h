@@ -50,12 +50,6 @@ in_storm (const struct sim *sim)
   return sim->machines.phase == PHASE_STORM;
 }
 
-static inline bool
-machines_lossless (const struct sim *sim)
-{
-  return sim->spools.wanted && sim->spools.required && sim->spools.lag == 0;
-}
-
 /* machine.c.  WHO is a process or a pool.  The event is void unless SERIAL is
  * still that of the machine's boot, the import or the process.
  */
@@ -190,6 +184,10 @@ uint64_t storm_aim (struct sim *sim, struct machine *machine,
 void storm_silence (struct sim *sim, int machine, uint64_t until);
 void storm_failover (struct sim *sim, struct machine *machine,
                      enum tl_power power);
+
+/* reloads.c */
+void machines_reloads_tick (struct sim *sim);
+bool machines_lossless (const struct sim *sim);
 
 /* rounds.c */
 /* The machine that serves all pools, if no other one that runs claims to. */

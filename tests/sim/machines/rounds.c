@@ -280,6 +280,7 @@ machines_tick (struct sim *sim)
   operators_check (sim);
   oracle_check_claims (sim);
   second_tick (sim);
+  machines_reloads_tick (sim);
   switch (all->phase) {
   case PHASE_CREATE:
     if (sim->schedule.stage == HEAL_NO)
