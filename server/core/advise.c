@@ -88,6 +88,11 @@ advise_create (const struct tl_core *c, char *why, size_t size)
               c->config.spool ? "spool" : "RAM",
               c->config.spool ? "blank the spool"
                               : "remove the files of store=");
+  else if (peer_may_hold_volume (c))
+    snprintf (why, size, "node %.32s %s: see twinlog status there",
+              c->peer.node,
+              c->peer.reads ? "is still reading its spool"
+                            : "holds data, but its state file is missing");
   else
     snprintf (why, size, "the volume was not created: use create");
 }

@@ -35,6 +35,14 @@ create_needs_peer (const struct tl_core *c)
                                   : c->peer.reads));
 }
 
+/* Could a new volume overwrite data of the peer, which has no state file? */
+bool
+peer_may_hold_volume (const struct tl_core *c)
+{
+  return c->phase != PHASE_NONE &&
+         (c->peer.reads || c->peer.spare != TL_SPARE_NONE);
+}
+
 /* Why this node has no room for a new volume; NULL: it has. */
 static const char *
 create_blocked (struct tl_core *c)
@@ -81,6 +89,12 @@ run_create (struct tl_core *c)
     return;
   }
   if (c->phase != PHASE_NONE && c->peer.view.number != 0) {
+    advise_create (c, help, sizeof help);
+    reply (c, WAIT_RUN, TL_REFUSED, "%s", help);
+    return;
+  }
+  /* Without an arbiter the peer is asked, and refuses (create_asked). */
+  if (c->config.arbiter && peer_may_hold_volume (c)) {
     advise_create (c, help, sizeof help);
     reply (c, WAIT_RUN, TL_REFUSED, "%s", help);
     return;

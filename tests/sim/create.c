@@ -1,17 +1,21 @@
 /* How a volume is born, and who tries that again when it should not be. */
 #include "sim.h"
 
-/* A create that would be foolish in earnest: every record of the volume is
- * lost.  It may be tried where the other node still has RAM that says so.
+/* A create that would be foolish in earnest: both state files are lost, and the
+ * arbiter of NODE has no record.  It may be tried where the other node is
+ * connected and still has the data, in its RAM or from its spool.
  */
 bool
 create_would_lose (struct sim *sim, struct node *node)
 {
   const struct node *other = node_other (sim, node);
+  bool has_data = sim->ram_kept ? other->kept.data == TL_COMPLETE
+                                : sim->spools.of[other->index].restored;
 
-  return schedule_newest (sim)->number == 0 &&
-         !(sim->ram_kept && other->alive && other->kept.data == TL_COMPLETE &&
-           node_connected (sim, node));
+  return node->record.view.number == 0 && other->record.view.number == 0 &&
+         !(node->uses.core.arbiter &&
+           sim->arbiter.places[node->uses.place].exists) &&
+         !(other->alive && has_data && node_connected (sim, node));
 }
 
 /* Does a create wait that would be carried out if NODE's record were lost too?

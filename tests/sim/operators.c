@@ -26,7 +26,7 @@ operators_command (struct sim *sim, struct node *node, enum tl_command command,
       sim->schedule.stage != HEAL_NO)
     return;
   if (command == TL_CMD_CREATE && sim->schedule.created &&
-      (sim->reloads.migrates || create_would_lose (sim, node)))
+      create_would_lose (sim, node))
     return;
 
   /* Time has passed: is the assertion still true?  Where the protection is

@@ -286,11 +286,14 @@ END_TEST
 /* Both state files are lost, and a spool still has the volume. */
 START_TEST (create_waits_for_the_spool)
 {
-  for (unsigned reader = 0; reader < 2; reader++) {
-    spooling_pair (TL_POLICY_ERROR, 0);
+  for (unsigned i = 0; i < 4; i++) {
+    unsigned reader = i % 2;
+
+    spooling_pair (i < 2 ? TL_POLICY_ERROR : TL_POLICY_ARBITER, 0);
     ck_assert (writes (0, 'x'));
     crash_both ();
     c.nodes[0].has_record = c.nodes[1].has_record = false;
+    c.arbiter_view = (struct tl_view){.number = 0};
     c.nodes[!reader].spool.moment.id = 0;
     c.hold_reads = 1u << reader;
     start_both ();
@@ -300,6 +303,9 @@ START_TEST (create_waits_for_the_spool)
     assert_says (cluster_reply (&c, 0), "still reading its spool");
     c.hold_reads = 0;
     cluster_pass (&c, DEADLINE);
+    assert_says (advice (!reader), "see twinlog status there");
+    ck_assert_int_gt (cluster_command (&c, 0, TL_CMD_CREATE, 0), TL_DONE);
+    assert_says (cluster_reply (&c, 0), "holds data");
     assert_says (advice (reader), "its spool holds data");
     ck_assert_uint_eq (s.view.number, 0);
     ck_assert_int_eq (c.nodes[reader].spool.bytes[0], 'x');
