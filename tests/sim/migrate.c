@@ -82,18 +82,6 @@ migrate_describe (struct sim *sim, struct node *node, struct settings *asked)
     asked->core.uuid.bytes[0] ^= 1; /* a typing error: it is another pair's */
 }
 
-/* A restart protects nothing, so the arbiter that a node comes to in that way
- * has no record, unless the peer uses it.
- */
-void
-migrate_restarts (struct sim *sim, struct node *node)
-{
-  unsigned place = node->file.place;
-
-  if (place != node->uses.place && place != node_other (sim, node)->uses.place)
-    sim->arbiter.places[place].exists = false;
-}
-
 /* ---- Which view is the newest? ---- */
 
 /* NODE proposes the view in PAYLOAD. */

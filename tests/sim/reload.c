@@ -70,7 +70,6 @@ void
 reload_start (struct sim *sim, struct node *node)
 {
   node->reload.waits = node->reload.has_staged = false;
-  migrate_restarts (sim, node);
   use (sim, node, &node->file);
 }
 

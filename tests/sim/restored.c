@@ -88,8 +88,6 @@ restored_relied (struct sim *sim, struct node *node)
       (copy->lacks != 0 && node->frozen_until > copy->lacks))
     return;
   spool->answered = sim->now;
-  if (node->durable.incarnation == 0)
-    return; /* it has waived its view, and is only just joining again */
   if (lag != 0 && counts (node, copy, view) && copy->lacks != 0 &&
       view->n_members == 2 && sim->now > copy->lacks + lag)
     sim_violate (sim, "lag: %s answers, and its spool is %.1f ms behind",
