@@ -82,7 +82,12 @@ show_copies (const json_t *node, FILE *stream)
 
   if (number_at (json_object_get (node, "view"), "number") == 0 || copies >= 2)
     return;
-  if (copies == 0)
+  if (copies == 0 &&
+      (strcmp (disk, "Restored") == 0 ||
+       strcmp (command_word (node, "peer-disk-state"), "Restored") == 0))
+    fprintf (stream, "  NO COPY IN REACH: a restored spool counts as a copy "
+                     "only after a promotion\n");
+  else if (copies == 0)
     fprintf (stream, "  NO COPY IN REACH: no node that this one can see holds "
                      "every acknowledged write\n");
   else if (strcmp (disk, "UpToDate") == 0)

@@ -131,8 +131,8 @@ static const struct {
         {"no-standby", "the pool has lost its disks, and the other machine has "
                        "not shown that it can take over: see twinlog check"},
     [TL_BECAUSE_RESTORED] = {"restored",
-                             "this node was restored from its spool, and the "
-                             "last writes may be missing"},
+                             "this node was restored from its spool: see "
+                             "restored: and may-promote:"},
 };
 
 const char *

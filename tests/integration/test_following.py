@@ -187,7 +187,7 @@ def test_both_crash():
             name = 'etc/twinlog/slog0.conf'
             before, after = machine.read(name).split(f'spool-lag = {lag}')
             machine.write(name, f'{before}spool-lag = {1 - lag}{after}')
-            machine.node.parameters = {'config': machine.config}
+            machine.node.parameters['spool_lag'] = 1 - lag
         for machine in site.nodes:
             machine.boot()
         if automatic:
