@@ -88,13 +88,9 @@ run_create (struct tl_core *c)
     reply (c, WAIT_RUN, TL_REFUSED, "%s", why);
     return;
   }
-  if (c->phase != PHASE_NONE && c->peer.view.number != 0) {
-    advise_create (c, help, sizeof help);
-    reply (c, WAIT_RUN, TL_REFUSED, "%s", help);
-    return;
-  }
   /* Without an arbiter the peer is asked, and refuses (create_asked). */
-  if (c->config.arbiter && peer_may_hold_volume (c)) {
+  if ((c->phase != PHASE_NONE && c->peer.view.number != 0) ||
+      (c->config.arbiter && peer_may_hold_volume (c))) {
     advise_create (c, help, sizeof help);
     reply (c, WAIT_RUN, TL_REFUSED, "%s", help);
     return;

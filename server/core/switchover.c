@@ -127,11 +127,11 @@ run_switchover (struct tl_core *c)
 void
 switchover_proved (struct tl_core *c)
 {
+  /* It may answer an earlier switchover, or have got another spool since. */
   if (c->command.wait != WAIT_SWITCHOVER || c->draining ||
-      c->role != TL_PRIMARY || c->agree.stage != STAGE_IDLE)
-    return; /* it is the answer to an earlier one */
-  if (refused_for_spool (c))
-    return; /* it was replaced before the peer's proof */
+      c->role != TL_PRIMARY || c->agree.stage != STAGE_IDLE ||
+      refused_for_spool (c))
+    return;
   c->draining = true;
   c->draining_since = c->now;
   /* The step ends with switchover_drained. */
