@@ -33,6 +33,8 @@ STATUS = {
     'arbiter-timeout-seconds': (int, float), 'takeover': str,
     'arbiter-answers': (bool, type(None)), 'arbiter-reason': str,
     'arbiter-reloaded-ns': (int, type(None)),
+    'log-waits': bool, 'log-reason': str,
+    'nbd-client-device': (int, type(None)),
     'ublk': str, 'peer-stopped': bool, 'handed-over': bool,
     'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,
     'machine': (dict, type(None)), 'peer-machine': (dict, type(None)),
