@@ -3,7 +3,6 @@
  */
 #include "takeover/command.h"
 #include "takeover/machine.h"
-#include "clock.h"
 #include "lib/options.h"
 #include "pacemaker.h"
 
@@ -11,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define OWN_PREFIX "TWINLOG_"
@@ -123,116 +121,6 @@ failover (struct machine *m)
   return goal_take (m, TL_GOAL_FAILOVER);
 }
 
-/* WORD as a shell reads it, after PREFIX. */
-static void
-quote (FILE *line, const char *prefix, const char *word)
-{
-  fprintf (line, "%s'", prefix);
-  for (; *word; word++)
-    if (*word == '\'')
-      fputs ("'\\''", line);
-    else
-      fputc (*word, line);
-  fputc ('\'', line);
-}
-
-/* The command line for the other machine, to be freed. */
-static char *
-second_half (const struct options *o, const char *more)
-{
-  const char *command = getenv ("TWINLOG_COMMAND");
-  const char *script = getenv ("TWINLOG_SCRIPT");
-  char *text = NULL;
-  size_t size;
-  FILE *line = allocated (open_memstream (&text, &size));
-
-  if (command && command[0]) {
-    quote (line, "TWINLOG_COMMAND=", command);
-    fputc (' ', line);
-  }
-  quote (line, "", script ? script : "twinlog-move");
-  fputs (" --take", line);
-  for (char **word = o->words; *word; word++)
-    if (strcmp (*word, "--other") == 0)
-      word++;
-    else if (strcmp (*word, "--dry-run") != 0 &&
-             strcmp (*word, "--force") != 0 && strcmp (*word, "--") != 0 &&
-             strncmp (*word, "--other=", 8) != 0)
-      quote (line, " ", *word);
-  fputs (more, line);
-  fclose (line);
-  return text;
-}
-
-/* The command of --other, with the second half as one more word.  It keeps the
- * terminal, since ssh may ask for a password.  Its exit status.
- */
-static int
-run_there (const struct options *o, const char *more, const char *redirect)
-{
-  char *there = second_half (o, more), script[64];
-  int status = TL_FAILED << 8;
-  pid_t child = fork ();
-
-  snprintf (script, sizeof script, "$1 \"$2\" %s", redirect);
-  if (child == 0) {
-    execl ("/bin/sh", "sh", "-c", script, "sh", o->other, there, (char *)NULL);
-    _exit (RUN_MISSING);
-  }
-  if (child != -1)
-    waitpid (child, &status, 0);
-  free (there);
-  return WIFEXITED (status) ? WEXITSTATUS (status) : TL_FAILED;
-}
-
-static int
-move (struct machine *m)
-{
-  const struct options *o = &m->options;
-  int64_t began = clock_milliseconds ();
-  int status = goal_begin (m), took;
-  bool followed =
-      m->facts.fence != TL_FENCE_OFF && tl_takeover_peer_reports (&m->facts);
-
-  if (status != TL_DONE || o->take)
-    return status == TL_DONE ? goal_take (m, TL_GOAL_TAKE) : status;
-  if (o->other && !o->dry_run && run_there (o, " --dry-run", ">&2") != 0)
-    return stop (TL_FAILED,
-                 "the other machine could not take over, or \"%s\" cannot run "
-                 "a command there: see above. Nothing was changed",
-                 o->other);
-  if (m->facts.node.peer_role == TL_PRIMARY)
-    inform ("the other node is Primary already");
-  status = goal_give (m, TL_GOAL_MOVE);
-  if (status != TL_DONE)
-    return status;
-  close (m->lock); /* for F5 */
-  if (!o->other && !followed) {
-    char *there = second_half (o, "");
-
-    inform ("now, on the other machine: %s", there);
-    free (there);
-    return TL_DONE;
-  }
-  if (!o->other)
-    status = o->dry_run || role_await_service (m) ? TL_DONE : TL_FAILED;
-  else if (announce (m, "on the other machine: --take"))
-    status = run_there (o, "", ">/dev/null");
-  took = (int)(clock_milliseconds () - began);
-  if (status == TL_DONE && o->dry_run)
-    return stop (status, "this was a dry run: nothing was changed");
-  if (status == TL_DONE)
-    return stop (status, "done, in %d ms", took);
-  if (status == PARTLY)
-    return stop (status, "moved in %d ms, except for what is named above",
-                 took);
-  return stop (TL_FAILED,
-               "the other node has the role, but its machine does not serve "
-               "everything yet; see %s",
-               o->other ? "above, and run this again"
-                        : "the log of twinlog-pools there");
-}
-
 static int
 pools (struct machine *m)
 {
@@ -275,7 +163,7 @@ takeover_command (char **argv)
   case PROGRAM_FAILOVER:
     return failover (m);
   case PROGRAM_MOVE:
-    return move (m);
+    return goal_move (m);
   default:
     return pools (m);
   }

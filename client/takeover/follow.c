@@ -1,4 +1,4 @@
-/* twinlog-pools --follow: rules T2 to T6 and F5 of twinlog-takeover(7). */
+/* twinlog-pools --follow: rules T2 to T6, T12 and F5 of twinlog-takeover(7). */
 #include "takeover/watcher.h"
 #include "clock.h"
 
@@ -100,7 +100,10 @@ act (struct watcher *w, struct tl_decision decision)
     start_worker (w, TL_GOAL_FOLLOW);
     return;
   case TL_STEP_MOVE:
+    inform ("%s: moving the pools", tl_reason_text (decision.reason));
     w->link_was_up = false;
+    w->m->facts.moved_in = 0;
+    w->failed_since = 0;
     start_worker (w, TL_GOAL_LEAVE);
     return;
   case TL_STEP_WITHDRAW:

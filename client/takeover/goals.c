@@ -2,6 +2,7 @@
  * their ends become a last line and an exit status.
  */
 #include "takeover/machine.h"
+#include "control.h"
 
 #include <errno.h>
 #include <string.h>
@@ -59,6 +60,7 @@ explain (struct machine *m, struct tl_decision end)
   const struct tl_progress *done = &m->facts.progress;
   const struct pool *pool = &m->pools[end.pool];
   bool unchanged = !done->promoted && !done->attached && !done->powered_off;
+  char clean[1024];
 
   if (end.step != TL_STEP_REFUSE && end.step != TL_STEP_WAIT)
     return stop (m->failure_status, "%s", m->failure);
@@ -91,6 +93,11 @@ explain (struct machine *m, struct tl_decision end)
     return stop (TL_FAILED,
                  "the import of pool %s has not ended. Nothing was changed",
                  pool->is.name);
+  case TL_BECAUSE_PEER_NOT_READY:
+    return stop (
+        TL_REFUSED, "%s: %s. Nothing was changed; --force moves anyway",
+        tl_reason_text (end.reason),
+        control_clean (report_obstacle_to_move (m), clean, sizeof clean));
   case TL_BECAUSE_NOT_LISTED:
     return stop (TL_FAILED, "%s: see the kernel's log. Nothing was changed",
                  tl_reason_text (end.reason));
@@ -166,11 +173,11 @@ goal_serve (struct machine *m)
   return TL_DONE;
 }
 
-/* Nothing was given away, so serve everything here again.  A machine that stops
- * or is not Primary imports nothing: the peer may take what was exported.
+/* A machine that stops or is not Primary imports nothing: the peer may take
+ * what was exported.
  */
-static void
-take_back (struct machine *m)
+void
+goal_take_back (struct machine *m)
 {
   m->serves_again = m->facts.named = true;
   for (unsigned p = m->facts.n_pools; p-- > 0;)
@@ -216,6 +223,8 @@ goal_give (struct machine *m, enum tl_goal goal)
   unsigned named = m->facts.n_pools;
   int status;
 
+  m->facts.forced = m->options.force;
+  m->facts.needs_agent = !m->options.other && report_of_own_agent (m);
   m->facts.listed = list_pools (m);
   if (m->facts.named && m->facts.n_pools > named)
     return stop (TL_FAILED,
@@ -235,7 +244,7 @@ goal_give (struct machine *m, enum tl_goal goal)
   status = m->failure_status;
   memcpy (failure, m->failure, sizeof failure);
   inform ("the role was not given away; serving everything here again");
-  take_back (m);
+  goal_take_back (m);
   return stop (status, "%s%s%s%s",
                goal == TL_GOAL_MOVE ? "nothing has moved: " : "", failure,
                m->missing[0] ? "; this is not served again: " : "", m->missing);

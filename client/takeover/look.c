@@ -1,6 +1,7 @@
 /* The facts of the watcher, gathered at each turn. */
 #include "takeover/watcher.h"
 #include "clock.h"
+#include "facts.h"
 #include "takeover/inspect.h"
 
 #include <string.h>
@@ -49,6 +50,10 @@ look_at_node (struct watcher *w)
     w->retry_at = w->now;
     w->retry_pause = RETRY_FIRST;
   }
+  /* View 1 is from twinlog create. */
+  if (is->handed_over && !w->primary && was.presence != TL_NODE_ABSENT &&
+      is->view > 1)
+    m->facts.moved_in = is->view;
   w->primary = is->role == TL_PRIMARY;
   w->tried = w->tried && w->primary;
   /* Scan the disks now, while the node waits for its turn to ask the arbiter.
@@ -169,6 +174,23 @@ look_for_loss (struct watcher *w)
   w->m->facts.lost_for = microseconds_since (w, w->lost_since);
 }
 
+/* T12. */
+static void
+look_for_failure (struct watcher *w)
+{
+  struct tl_takeover *t = &w->m->facts;
+
+  if (t->node.peer_role == TL_PRIMARY && tl_takeover_peer_reports (t) &&
+      status_is_true (node_peer_report (w->m), "tried") &&
+      !t->peer.report.failed)
+    w->unserved = false;
+  if (w->tried && !w->unserved)
+    t->moved_in = 0;
+  t->failed = w->unserved;
+  track (w, &w->failed_since, w->tried && w->unserved);
+  t->failed_for = microseconds_since (w, w->failed_since);
+}
+
 /* T6.  The link must have been up while this machine served. */
 static void
 look_at_link (struct watcher *w)
@@ -225,6 +247,7 @@ look_all (struct watcher *w)
   if (!t->due || t->node.role != TL_PRIMARY || t->serving || t->node.suspended)
     look_at_disks (w);
   look_for_loss (w);
+  look_for_failure (w);
   look_at_link (w);
   inspector_turn (w);
   t->link_down_for = microseconds_since (w, w->link_down_since);

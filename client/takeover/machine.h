@@ -184,6 +184,12 @@ json_t *node_peer_report (const struct machine *m);
 /* Read PEER of the facts from the node's status. */
 void report_look (struct machine *m);
 
+/* The report of twinlog-pools --follow on this machine; NULL if none runs. */
+const json_t *report_of_own_agent (const struct machine *m);
+
+/* The other machine's first finding that prevents a move, with its remedy. */
+const char *report_obstacle_to_move (const struct machine *m);
+
 /* ---- imports.c ---- */
 
 struct tl_kernel_pools imports_of_kernel (void);
@@ -202,10 +208,6 @@ void node_look_at_others (struct machine *m);
 
 /* A step that concerns the node or its device. */
 enum tl_result role_step (struct machine *m, enum tl_step step);
-
-/* After a move: wait for the peer machine's agent.  Does it serve everything?
- */
-bool role_await_service (struct machine *m);
 
 /* ---- pools.c ---- */
 
@@ -292,5 +294,9 @@ int goal_take (struct machine *m, enum tl_goal goal);
 int goal_serve (struct machine *m);
 int goal_give (struct machine *m, enum tl_goal goal);
 int goal_follow (struct machine *m); /* follow.c */
+int goal_move (struct machine *m);   /* move.c */
+
+/* After goal_give: serve here again.  MISSING says what is not served. */
+void goal_take_back (struct machine *m);
 
 #endif

@@ -89,6 +89,27 @@ finding_of_peer (const struct machine *m, const json_t *problem)
   return TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding);
 }
 
+const char *
+report_obstacle_to_move (const struct machine *m)
+{
+  const json_t *problem;
+  size_t i;
+
+  json_array_foreach (json_object_get (m->status, "takeover-problems"), i,
+                      problem)
+    if (tl_readiness_of_standby (finding_of_peer (m, problem), true) == TL_NO)
+      return command_word (problem, "text");
+  return "see twinlog check";
+}
+
+const json_t *
+report_of_own_agent (const struct machine *m)
+{
+  const json_t *report = json_object_get (m->status, "machine");
+
+  return tl_json_age (report) < TL_REPORT_VALID ? report : NULL;
+}
+
 static void
 look_at_readiness (struct machine *m, const json_t *theirs)
 {
@@ -124,6 +145,9 @@ report_look (struct machine *m)
       (uint64_t)json_integer_value (json_object_get (theirs, "view"));
   report->quiet = status_is_true (theirs, imports ? "quiet" : "idle");
   report->link_down = status_is_true (theirs, "link-down");
+  report->failed = imports ? status_is_true (theirs, "failed")
+                           : status_is_true (theirs, "tried") &&
+                                 !status_is_true (theirs, "served");
   imports_of_json (imports, &report->imports);
   json_array_foreach (json_object_get (theirs, "pools"), i, entry)
     if (report->n_pools < TL_POOLS_MAX)
@@ -184,14 +208,15 @@ add_facts (const struct machine *m, json_t *into)
   struct tl_agent_report report;
 
   tl_takeover_report (&m->facts, &report);
-  json_object_update_new (
-      into, json_pack ("{s:I, s:b, s:b, s:b, s:o, s:o}", "view",
-                       (json_int_t)report.view, "idle",
-                       report.quiet && report.imports.complete &&
-                           report.imports.n == 0,
-                       "quiet", report.quiet, "link-down", report.link_down,
-                       "imports", imports_json (&report.imports), "pools",
-                       pools_json (m, &report)));
+  json_object_update_new (into,
+                          json_pack ("{s:I, s:b, s:b, s:b, s:b, s:o, s:o}",
+                                     "view", (json_int_t)report.view, "idle",
+                                     report.quiet && report.imports.complete &&
+                                         report.imports.n == 0,
+                                     "quiet", report.quiet, "link-down",
+                                     report.link_down, "failed", report.failed,
+                                     "imports", imports_json (&report.imports),
+                                     "pools", pools_json (m, &report)));
 }
 
 void

@@ -3,12 +3,15 @@
  */
 #include "takeover/machine.h"
 #include "clock.h"
+#include "takeover/inspect.h"
 
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define COMMAND_LIMIT 900000 /* milliseconds; each has a limit of its own */
+#define INSPECTION_WAIT 30000
+#define REPORT_WAIT 5000
 
 /* twinlog VERB VOLUME [FLAG]; its exit status. */
 static int
@@ -101,26 +104,28 @@ peer_has_reported (const struct tl_takeover *t)
   return true;
 }
 
-bool
-role_await_service (struct machine *m)
+/* The request travels in the report of this machine's agent.  An agent reports
+ * each second, so a new connection does not have to wait long for one.
+ */
+static void
+await_inspection (struct machine *m)
 {
-  int64_t until = clock_milliseconds () + COMMAND_LIMIT;
+  const struct tl_peer_seen *peer = &m->facts.peer;
+  int64_t began = clock_milliseconds (), took = 0;
 
-  inform ("waiting until the other machine serves");
-  for (; clock_milliseconds () < until; poll (NULL, 0, 100)) {
-    const json_t *report;
+  if (!report_of_own_agent (m) || m->facts.fence == TL_FENCE_OFF ||
+      inspect_request (m->options.volume) == -1)
+    return;
+  inform ("checking that the other machine is ready");
+  for (; took < INSPECTION_WAIT; took = clock_milliseconds () - began) {
     node_look (m);
-    report = node_peer_report (m);
-    if (!report ||
-        1000 * json_number_value (json_object_get (report, "seconds-old")) >
-            PATIENCE)
-      break;
-    if (!tl_takeover_peer_reports (&m->facts) ||
-        !json_is_true (json_object_get (report, "tried")))
-      continue;
-    return json_is_true (json_object_get (report, "served"));
+    if (tl_takeover_peer_reports (&m->facts)
+            ? peer->ready_for_move != TL_UNKNOWN &&
+                  peer->inspection_age < (uint64_t)took * 1000
+            : took > REPORT_WAIT)
+      return;
+    poll (NULL, 0, 100);
   }
-  return false;
 }
 
 /* After a promote that timed out, the node keeps trying. */
@@ -217,6 +222,8 @@ await_step (struct machine *m, enum tl_step step)
   } else if (step == TL_STEP_AWAIT_GRACE) {
     inform ("the peer has %g s to come back", (double)m->options.grace / 1000);
     await (m, peer_is_primary, m->options.grace);
+  } else if (step == TL_STEP_AWAIT_INSPECTION) {
+    await_inspection (m);
   } else if (step == TL_STEP_AWAIT_REPORT) {
     if (announce (m, "waiting until the other machine reports its pools"))
       await (m, peer_has_reported, PATIENCE);

@@ -41,7 +41,7 @@ struct watcher {
   bool by_hand;        /* that attempt is not a worker */
   enum tl_reason obstacle; /* ... and why */
   bool withdrawn;          /* the services were stopped */
-  int64_t retry_at, retry_pause;
+  int64_t retry_at, retry_pause, failed_since;
   int64_t primary_lost_at;
 
   pid_t surveyor;

@@ -16,7 +16,6 @@ run_worker (struct machine *m, enum tl_goal goal)
     return TL_FAILED;
   if (goal == TL_GOAL_FOLLOW)
     return goal_serve (m);
-  inform ("%s: moving the pools", tl_reason_text (TL_BECAUSE_LINK_DOWN));
   return goal_give (m, goal);
 }
 
@@ -102,8 +101,11 @@ reap_worker (struct watcher *w)
   w->worker = 0;
   read_served (w);
   w->survey_at = w->keys_at = 0;
-  if (w->worker_goal != TL_GOAL_FOLLOW)
+  if (w->worker_goal != TL_GOAL_FOLLOW) {
+    if (w->unserved) /* the role may have stayed here */
+      w->retry_at = w->now + RETRY_FIRST;
     return;
+  }
   w->tried = true;
   w->incomplete = WIFEXITED (status) && WEXITSTATUS (status) == PARTLY;
   w->unserved = status != 0 && !w->incomplete;

@@ -1,5 +1,5 @@
-/* One attempt to bring the pools to this machine, or to give them away: rules
- * F6, T7 and T8 of twinlog-takeover(7).
+/* One attempt to bring the pools to this machine: rules F6, T7 and T8 of
+ * twinlog-takeover(7).
  */
 #include "takeover_rules.h"
 
@@ -243,62 +243,6 @@ take (const struct tl_takeover *t)
   return serve (t);
 }
 
-/* ---- Away from this machine ---- */
-
-/* What is checked while everything is still served. */
-static struct tl_decision
-begin_giving (const struct tl_takeover *t)
-{
-  const struct tl_node_facts *node = &t->node;
-  bool moves = t->goal == TL_GOAL_MOVE, primary = node->role == TL_PRIMARY;
-
-  if (moves && !primary && !peer_serves (node))
-    return decide (TL_STEP_REFUSE, TL_BECAUSE_NO_PRIMARY);
-  if (moves && primary && !peer_has_all (node))
-    return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_BEHIND);
-  if (peer_has_all (node) && node->peer_spool_fills && (primary || !moves)) {
-    if (!t->progress.spool_awaited)
-      return decide (TL_STEP_AWAIT_SPOOL, TL_BECAUSE_PEER_SPOOL_FILLS);
-    if (moves && !t->dry_run)
-      return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_SPOOL_FILLS);
-  }
-  for (unsigned p = 0; p < t->n_pools; p++) {
-    if (t->pools[p].suspended)
-      return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_POOL_SUSPENDED, p};
-    if (t->pools[p].place == TL_POOL_IMPORTING)
-      return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_IMPORTING, p};
-  }
-  /* The peer would fence a machine that keeps a pool. */
-  if (primary && !t->listed)
-    return decide (TL_STEP_REFUSE, TL_BECAUSE_NOT_LISTED);
-  return decide (TL_STEP_WITHDRAW, TL_BECAUSE_NONE);
-}
-
-/* The role leaves only after the pools: the peer imports them at once. */
-static struct tl_decision
-give (const struct tl_takeover *t)
-{
-  const struct tl_node_facts *node = &t->node;
-
-  if (!t->progress.withdrawn)
-    return begin_giving (t);
-  for (unsigned p = 0; p < t->n_pools; p++)
-    if (t->pools[p].place != TL_POOL_AWAY && !t->pools[p].settled)
-      return (struct tl_decision){TL_STEP_EXPORT, TL_BECAUSE_NONE, p};
-  if (!t->progress.detached)
-    return decide (TL_STEP_DETACH, TL_BECAUSE_NONE);
-  if (node->role != TL_PRIMARY || t->progress.given)
-    return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
-  if (t->goal == TL_GOAL_MOVE)
-    return decide (TL_STEP_SWITCHOVER, TL_BECAUSE_NONE);
-  if (!peer_has_all (node))
-    return decide (TL_STEP_NOTHING, TL_BECAUSE_PEER_BEHIND);
-  /* This machine may be about to stop: RAM alone is better than no service. */
-  return decide (node->peer_spool_fills ? TL_STEP_SWITCHOVER_FORCED
-                                        : TL_STEP_SWITCHOVER,
-                 TL_BECAUSE_NONE);
-}
-
 struct tl_decision
 tl_takeover_next (const struct tl_takeover *t)
 {
@@ -307,7 +251,7 @@ tl_takeover_next (const struct tl_takeover *t)
     return takeover_watch (t);
   case TL_GOAL_MOVE:
   case TL_GOAL_LEAVE:
-    return give (t);
+    return takeover_give (t);
   default:
     return take (t);
   }
@@ -326,6 +270,7 @@ flag_of (struct tl_takeover *t, struct tl_decision decision)
       [TL_STEP_AWAIT_GRACE] = &done->grace_awaited,
       [TL_STEP_AWAIT_SPOOL] = &done->spool_awaited,
       [TL_STEP_AWAIT_REPORT] = &done->report_awaited,
+      [TL_STEP_AWAIT_INSPECTION] = &done->inspection_awaited,
       [TL_STEP_PROMOTE] = &done->promoted,
       [TL_STEP_PROMOTE_FENCED] = &done->promoted,
       [TL_STEP_CONFIRM] = &done->confirmed,

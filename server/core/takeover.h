@@ -1,5 +1,5 @@
 /* What a machine does next for a volume and the pools that have their log on
- * it: the rules F1 to F6 and T1 to T9 of twinlog-takeover(7).  Pure: the agent
+ * it: the rules F1 to F6 and T1 to T12 of twinlog-takeover(7).  Pure: the agent
  * in client/takeover and the simulator gather the facts, ask for a decision,
  * carry out its step, and report the result with tl_takeover_done.
  */
@@ -12,8 +12,9 @@
 #define TL_SECOND_US UINT64_C (1000000)
 #define TL_LOST_FOR (30 * TL_SECOND_US) /* T4 and T6 wait this long */
 #define TL_RESET_EVERY                                                         \
-  (3600 * TL_SECOND_US) /* T4 resets at most this often                        \
-                         */
+  (3600 * TL_SECOND_US)                   /* T4 resets at most this often      \
+                                           */
+#define TL_FAILED_FOR (10 * TL_SECOND_US) /* T12 waits this long */
 /* An agent reports each second, but waits up to 5 s for a disk that hangs. */
 #define TL_REPORT_VALID (15 * TL_SECOND_US)
 
@@ -139,6 +140,7 @@ struct tl_pool_facts {
 /* What one attempt has done.  All 0 at first; tl_takeover_done changes it. */
 struct tl_progress {
   bool probed, peer_awaited, grace_awaited, spool_awaited, report_awaited;
+  bool inspection_awaited;
   bool promoted, promote_refused;
   bool confirmed, powered_off;
   bool attached, log_read, served;
@@ -150,7 +152,9 @@ struct tl_takeover {
   enum tl_fence fence;
   enum tl_power power;
   bool dry_run;
-  bool grace; /* --grace was given */
+  bool forced;      /* twinlog-move --force */
+  bool needs_agent; /* no operator will run twinlog-move --take on the peer */
+  bool grace;       /* --grace was given */
 
   struct tl_node_facts node;
   const struct tl_node_facts *others; /* of this machine's other volumes */
@@ -178,6 +182,9 @@ struct tl_takeover {
   uint64_t lost_for;    /* tl_takeover_lost has not been TL_NO */
   uint64_t since_reset; /* by T4; UINT64_MAX: never */
   uint64_t link_down_for; /* watch-link=, after it was up here; 0 once moved */
+  bool failed;            /* as in struct tl_agent_report ... */
+  uint64_t failed_for;    /* ... and for how long in this turn as Primary */
+  uint64_t moved_in; /* the view of a handover, until this machine has served */
 
   struct tl_progress progress;
 };
@@ -228,6 +235,7 @@ enum tl_step {
   TL_STEP_AWAIT_GRACE,
   TL_STEP_AWAIT_SPOOL,
   TL_STEP_AWAIT_REPORT,
+  TL_STEP_AWAIT_INSPECTION, /* a new one, of the other machine */
   TL_STEP_PROMOTE,
   TL_STEP_PROMOTE_FENCED,
   TL_STEP_PROMOTE_RESTORED,
@@ -306,6 +314,8 @@ enum tl_reason {
   TL_BECAUSE_NOT_LISTED,
   TL_BECAUSE_UNIDENTIFIED,
   TL_BECAUSE_PEER_CANNOT_HELP,
+  TL_BECAUSE_PEER_NOT_READY,
+  TL_BECAUSE_CANNOT_SERVE,
   TL_REASONS
 };
 

@@ -110,6 +110,7 @@ tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
                                      .quiet = t->node.role != TL_PRIMARY &&
                                               !t->busy && !t->importing,
                                      .link_down = t->link_down,
+                                     .failed = t->failed,
                                      .imports = t->imports,
                                      .n_pools = t->n_pools};
   for (unsigned p = 0; p < t->n_pools; p++)

@@ -51,6 +51,9 @@ typedef bool leaf_test (const struct tl_leaf *leaf);
 /* F4: without the disks that pass TEST, is one top-level vdev unusable? */
 bool cover_a_vdev (const struct tl_pool_facts *pool, leaf_test *test);
 
+/* takeover_give.c */
+struct tl_decision takeover_give (const struct tl_takeover *takeover);
+
 /* takeover_watch.c */
 struct tl_decision takeover_watch (const struct tl_takeover *takeover);
 

@@ -69,6 +69,7 @@ struct tl_agent_report {
   uint64_t view;
   bool quiet;     /* it is not Primary, and no attempt or import runs */
   bool link_down; /* its watch-link= */
+  bool failed; /* to serve when it was Primary, and nobody has served since */
   struct tl_imports imports;
 
   /* The volume's pools, as far as it knows them. */

@@ -1,4 +1,4 @@
-/* What a machine does on its own, each second: rules F5 and T2 to T6 of
+/* What a machine does on its own, each second: rules F5, T2 to T6 and T12 of
  * twinlog-takeover(7).
  */
 #include "takeover_rules.h"
@@ -126,6 +126,28 @@ may_restore (const struct tl_takeover *t)
          node->may_promote_restored && !node->may_promote;
 }
 
+/* T12.  The report must be newer than the failure, since an agent that hands
+ * the role over may be about to stop.
+ */
+static bool
+hands_back (const struct tl_takeover *t)
+{
+  bool any_here = false;
+
+  if (t->failed_for < TL_FAILED_FOR || !peer_has_all (&t->node) ||
+      !tl_takeover_peer_reports (t) || t->peer.age > TL_FAILED_FOR / 2 ||
+      t->peer.report.failed || t->importing)
+    return false;
+  for (unsigned p = 0; p < t->n_pools; p++) {
+    if (t->pools[p].suspended ||
+        tl_takeover_peer_has (t, &t->pools[p]) != TL_NO)
+      return false;
+    any_here = any_here || t->pools[p].place != TL_POOL_AWAY;
+  }
+  return t->moved_in == t->node.view ||
+         (!any_here && takeover_peer_ready (t, true) == TL_YES);
+}
+
 static struct tl_decision
 watch_primary (const struct tl_takeover *t)
 {
@@ -138,8 +160,12 @@ watch_primary (const struct tl_takeover *t)
       return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_BEHIND);
     if (t->peer.report.link_down)
       return decide (TL_STEP_WAIT, TL_BECAUSE_BOTH_LINKS_DOWN);
-    return decide (TL_STEP_MOVE, TL_BECAUSE_LINK_DOWN);
+    return takeover_peer_ready (t, true) == TL_NO
+               ? decide (TL_STEP_WAIT, TL_BECAUSE_PEER_NOT_READY)
+               : decide (TL_STEP_MOVE, TL_BECAUSE_LINK_DOWN);
   }
+  if (hands_back (t))
+    return decide (TL_STEP_MOVE, TL_BECAUSE_CANNOT_SERVE);
   if (t->due)
     return decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE);
   return decide (TL_STEP_NOTHING, TL_BECAUSE_SERVES);

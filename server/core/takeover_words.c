@@ -17,6 +17,7 @@ tl_step_word (enum tl_step step)
       [TL_STEP_AWAIT_GRACE] = "wait",
       [TL_STEP_AWAIT_SPOOL] = "wait",
       [TL_STEP_AWAIT_REPORT] = "wait",
+      [TL_STEP_AWAIT_INSPECTION] = "wait",
       [TL_STEP_PROMOTE] = "promote",
       [TL_STEP_PROMOTE_FENCED] = "promote",
       [TL_STEP_PROMOTE_RESTORED] = "promote",
@@ -130,6 +131,10 @@ static const struct {
     [TL_BECAUSE_PEER_CANNOT_HELP] =
         {"no-standby", "the pool has lost its disks, and the other machine has "
                        "not shown that it can take over: see twinlog check"},
+    [TL_BECAUSE_PEER_NOT_READY] =
+        {"peer-not-ready", "the other machine is not ready to serve the pools"},
+    [TL_BECAUSE_CANNOT_SERVE] = {"cannot-serve",
+                                 "this machine fails to serve the pools"},
     [TL_BECAUSE_RESTORED] = {"restored",
                              "this node was restored from its spool: see "
                              "restored: and may-promote:"},

@@ -125,6 +125,7 @@ def test_move():
     site.a.write('bin/zfs', '#!/bin/sh\n[ $1 != share ]\n')
     pair.contains(site.b.run('move', expect=FAILED), ['does not serve'],
                   'the end of a move that is not shared')
+    site.settle(site.b)
 
 
 def test_mistake_in_the_file():

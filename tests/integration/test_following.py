@@ -71,6 +71,7 @@ def test_import_fails():
     """The log claims no takeover until the pool is imported."""
     site = Site().start()
     site.b.write('fail-import', '')
+    site.a.stop_agent()  # so b keeps the role
     site.a.run('pools', '--leave')
     site.b.says('pool tank is not imported')
     check('took over' not in site.b.read('said'), 'the log claims a takeover')

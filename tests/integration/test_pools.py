@@ -174,7 +174,6 @@ def test_move():
     """Both halves; and what the second one lacks is known to the first."""
     both = pair.Pair().create()
     a, b = Machine(both.a).imported('tank', 'home'), Machine(both.b)
-    not_mounting(b, 1)
     # The options hold on both machines; here they would have one node.
     variables = ' '.join(f'{key}="{value}"' for key, value
                          in b.environment().items()
@@ -183,6 +182,14 @@ def test_move():
     a.write('other', '#!/bin/sh\necho "$1" | sed "s,^TWINLOG_COMMAND=[^ ]* ,,;'
             f's,{both.a.control},{both.b.control}," >{a.directory}/there\n'
             f'{variables} exec sh {a.directory}/there\n')
+    for pool in ('tank', 'home'):
+        b.write(f'import-{pool}', 'exit 1')
+    a.run('twinlog-move', '--pool', 'tank home', '--other',
+          f'{a.directory}/other', expect=FAILED, says=['serves them again'])
+    pair.equal((both.a.get('role'), a.has('tank'), a.has('home')),
+               ('Primary', True, True), 'what a has taken back')
+    b.write('import-home', '')
+    not_mounting(b, 1)
     a.run('twinlog-move', '--pool', 'tank home', '--other',
           f'{a.directory}/other', expect=PARTLY, says=['moved', 'named above'])
     pair.equal(both.b.get('role'), 'Primary', 'role')

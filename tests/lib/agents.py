@@ -75,7 +75,7 @@ class Machine:
     def run(self, script, *options, expect=pair.DONE):
         """What the script says."""
         result = pair.run(self.words(script, *options), env=self.environment(),
-                          timeout=2 * WAIT)
+                          timeout=4 * WAIT)
         pair.equal(result.returncode, expect,
                    f'exit status of {script} {options}, {result.stderr}')
         return result.stderr

@@ -95,6 +95,7 @@ struct machine {
   bool node_held; /* ... or its node does not start, until it is repaired */
   uint64_t link_down_until; /* its link to the clients */
   uint64_t zpool_fails_until;
+  uint64_t imports_fail_until; /* for a reason that no inspection finds */
   uint64_t no_keys_until;  /* reservation commands fail, and the disks work */
   uint64_t namesake_until; /* it has a broken pool with the name of pool 0 */
   bool earlier;            /* it reports as an earlier release does */
@@ -122,6 +123,8 @@ struct machine {
   uint64_t inspected_at;   /* ... at this time */
   enum tl_reason reason;   /* of its last decision */
   bool served;             /* the worker has served everything */
+  bool failed, primary;
+  uint64_t failed_since, moved_in;
   uint64_t retry_at, lost_since, powered_off_in;
   uint64_t link_up_at; /* last seen up while serving; NEVER */
 };

@@ -30,7 +30,7 @@ mislead (struct sim *sim, struct machine *machine)
   uint64_t until = sim->now + rng_below (&sim->rng, 20 * DEADLINE);
   unsigned p = (unsigned)rng_below (&sim->rng, sim->machines.n_pools);
 
-  switch (rng_below (&sim->rng, 4)) {
+  switch (rng_below (&sim->rng, 5)) {
   case 0:
     if (lose_log (sim, machine, p,
                   rng_percent (&sim->rng, 50) ? LOG_REMOVED : LOG_REPLACED) &&
@@ -42,6 +42,10 @@ mislead (struct sim *sim, struct machine *machine)
     machine->no_keys_until = until;
     break;
   case 2:
+    TRACE (sim, "fault: imports fail on the peer of %s", machine->name);
+    machine_peer (sim, machine)->imports_fail_until = until;
+    break;
+  case 3:
     machine = machine_peer (sim, machine);
     if (machine->lock || machine_has_pool (sim, machine) ||
         machine->identified[0] || machine->claims[0])
@@ -67,6 +71,6 @@ mislead_repair (struct sim *sim)
     all->pools[p].log = LOG_USED;
   }
   for (unsigned m = 0; m < NODES; m++)
-    all->of[m].zpool_fails_until = all->of[m].no_keys_until =
-        all->of[m].namesake_until = 0;
+    all->of[m].zpool_fails_until = all->of[m].imports_fail_until =
+        all->of[m].no_keys_until = all->of[m].namesake_until = 0;
 }

@@ -21,6 +21,8 @@ enum row {
   ALL_DISKS,
   ACTIVE_NO_KEYS,
   ACTIVE_DISKS_NO_STANDBY,
+  MOVE_NOT_READY,
+  MOVE_FAILS,
   ONE_ARBITER_DISK,
   ROWS
 };
@@ -45,6 +47,8 @@ static const struct {
     [ACTIVE_NO_KEYS] = {"the active machine reads no keys", ACTIVE, 0, 0},
     [ACTIVE_DISKS_NO_STANDBY] = {"the disks are lost, the standby has no ZFS",
                                  NEITHER, 0, 0},
+    [MOVE_NOT_READY] = {"a move to a standby that is not ready", ACTIVE, 0, 0},
+    [MOVE_FAILS] = {"a move to a standby that fails to import", ACTIVE, 0, 0},
     [ONE_ARBITER_DISK] = {"one of three arbiter disks fails", ACTIVE, 0, 0},
 };
 
@@ -103,6 +107,12 @@ row_begin (struct sim *sim)
   case ACTIVE_DISKS_NO_STANDBY:
     standby->zpool_fails_until = until;
     storm_silence (sim, active->index, until);
+    break;
+  case MOVE_NOT_READY:
+  case MOVE_FAILS:
+    *(row == MOVE_FAILS ? &standby->imports_fail_until
+                        : &standby->zpool_fails_until) = until;
+    agent_attempt (sim, active, TL_GOAL_MOVE);
     break;
   case ALL_DISKS:
     storm_silence (sim, standby->index, until);

@@ -239,8 +239,11 @@ at_once (struct sim *sim, struct machine *machine, struct process *process)
   case TL_STEP_TAKE_OVER:
     return agent_attempt (sim, machine, TL_GOAL_FOLLOW) != NULL;
   case TL_STEP_MOVE:
-    sim_count (sim, T_LINK_MOVES);
-    machine->link_up_at = NEVER;
+    sim_count (sim, process->decision.reason == TL_BECAUSE_LINK_DOWN
+                        ? T_LINK_MOVES
+                        : T_HAND_BACKS);
+    machine->link_up_at = machine->failed_since = NEVER;
+    machine->moved_in = 0;
     return agent_attempt (sim, machine, TL_GOAL_LEAVE) != NULL;
   case TL_STEP_ATTACH:
     return attach (sim, machine);
@@ -299,6 +302,11 @@ step_act (struct sim *sim, struct machine *machine, struct process *process)
   case TL_STEP_AWAIT_GRACE:
   case TL_STEP_AWAIT_REPORT:
     await (sim, machine, process, DEADLINE + SECOND);
+    break;
+  case TL_STEP_AWAIT_INSPECTION:
+    if (process->until == 0)
+      machine_peer (sim, machine)->ready = TL_UNKNOWN;
+    await (sim, machine, process, 3 * SECOND);
     break;
   case TL_STEP_AWAIT_SPOOL:
     await (sim, machine, process, rng_below (&sim->rng, DEADLINE));

@@ -86,6 +86,7 @@ zfs_import_reads (struct sim *sim, struct machine *machine, unsigned p,
   import->disks &= shelf_answering (sim, pool, machine->index);
   newest = zfs_newest (pool, import->disks);
   if (!shelf_suffice (pool, import->disks) ||
+      machine->imports_fail_until > sim->now ||
       (!forced && newest->host == !machine->index)) {
     import_fails (sim, machine, p);
     return;

@@ -13,7 +13,8 @@ foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
   'migrate', 'moves',
   'position', 'presence', 'reload', 'reserve', 'restored', 'rollback', 'split',
   'spool', 'spool_sync', 'strange', 'takeover', 'takeover_fence',
-  'takeover_facts', 'takeover_watch', 'versions', 'view', 'views', 'waive']
+  'takeover_facts', 'takeover_give',
+  'takeover_watch', 'versions', 'view', 'views', 'waive']
   unit_programs += {'core-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, cores_dep])}
 endforeach

@@ -1,0 +1,72 @@
+/* One attempt to give the pools away: rule T12 of twinlog-takeover(7). */
+#include "takeover_rules.h"
+
+/* Would nobody import the pools there? */
+static bool
+is_unattended (const struct tl_takeover *t)
+{
+  return t->needs_agent && t->peer.takes_over &&
+         !(t->peer.current && t->peer.age < TL_REPORT_VALID);
+}
+
+/* What is checked while everything is still served. */
+static struct tl_decision
+begin_giving (const struct tl_takeover *t)
+{
+  const struct tl_node_facts *node = &t->node;
+  bool moves = t->goal == TL_GOAL_MOVE, primary = node->role == TL_PRIMARY;
+
+  if (moves && !primary && !peer_serves (node))
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_NO_PRIMARY);
+  if (moves && primary && !peer_has_all (node))
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_BEHIND);
+  if (peer_has_all (node) && node->peer_spool_fills && (primary || !moves)) {
+    if (!t->progress.spool_awaited)
+      return decide (TL_STEP_AWAIT_SPOOL, TL_BECAUSE_PEER_SPOOL_FILLS);
+    if (moves && !t->dry_run)
+      return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_SPOOL_FILLS);
+  }
+  for (unsigned p = 0; p < t->n_pools; p++) {
+    if (t->pools[p].suspended)
+      return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_POOL_SUSPENDED, p};
+    if (t->pools[p].place == TL_POOL_IMPORTING)
+      return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_IMPORTING, p};
+  }
+  /* The peer would fence a machine that keeps a pool. */
+  if (primary && !t->listed)
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_NOT_LISTED);
+  if (moves && primary && !t->forced && t->peer.takes_over) {
+    if (!t->progress.inspection_awaited)
+      return decide (TL_STEP_AWAIT_INSPECTION, TL_BECAUSE_NONE);
+    if (is_unattended (t) || takeover_peer_ready (t, true) == TL_NO)
+      return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_NOT_READY);
+  }
+  return decide (TL_STEP_WITHDRAW, TL_BECAUSE_NONE);
+}
+
+/* The role leaves only after the pools: the peer imports them at once. */
+struct tl_decision
+takeover_give (const struct tl_takeover *t)
+{
+  const struct tl_node_facts *node = &t->node;
+
+  if (!t->progress.withdrawn)
+    return begin_giving (t);
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (t->pools[p].place != TL_POOL_AWAY && !t->pools[p].settled)
+      return (struct tl_decision){TL_STEP_EXPORT, TL_BECAUSE_NONE, p};
+  if (!t->progress.detached)
+    return decide (TL_STEP_DETACH, TL_BECAUSE_NONE);
+  if (node->role != TL_PRIMARY || t->progress.given)
+    return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
+  if (t->goal == TL_GOAL_MOVE)
+    return decide (TL_STEP_SWITCHOVER, TL_BECAUSE_NONE);
+  /* Without a handover, a power command would later hit this machine. */
+  if (!peer_has_all (node) ||
+      (is_unattended (t) && t->fence == TL_FENCE_RESERVATION))
+    return decide (TL_STEP_NOTHING, TL_BECAUSE_PEER_BEHIND);
+  /* This machine may be about to stop: RAM alone is better than no service. */
+  return decide (node->peer_spool_fills ? TL_STEP_SWITCHOVER_FORCED
+                                        : TL_STEP_SWITCHOVER,
+                 TL_BECAUSE_NONE);
+}

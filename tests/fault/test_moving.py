@@ -1,0 +1,54 @@
+"""A move to a machine that cannot serve: rule T12, with the stand-ins of
+lib/agents.py.
+"""
+
+from lib import pair
+from lib.agents import POWER, WAIT, Site
+from lib.pair import FAILED, REFUSED, equal
+
+
+def test_not_ready():
+    """The fault and its repair are both newer than the last inspection."""
+    site = Site(deadline=5).start()
+    site.b.write('fail-list', '')
+    for options in ((), ('--dry-run',)):
+        pair.contains(site.a.run('move', *options, expect=REFUSED),
+                      ['on b, zpool list fails', '--force'], 'the refusal')
+    equal(site.a.told('systemctl stop'), 0, 'stops of the services')
+    (site.b.root / 'fail-list').unlink()
+    site.a.run('move')
+    site.settle(site.b)
+
+    site.a.stop_agent()
+    pair.contains(site.b.run('move', expect=REFUSED),
+                  ['on a, twinlog-pools does not report'], 'the refusal')
+    pair.contains(site.b.run('pools', '--leave'), ['the role stays here'],
+                  'the end of --leave')
+
+
+def test_forced():
+    """No zpool command works there, and the pool returns."""
+    site = Site(deadline=5, takeover=POWER).start()
+    site.b.write('bin/zpool', '#!/bin/sh\nexit 1\n')
+    pair.contains(site.a.run('move', '--force', expect=FAILED),
+                  ['this machine serves them again'], 'the end of the move')
+    site.settle(site.a)
+    equal(site.a.told('power') + site.b.told('power'), 0, 'power commands')
+
+
+def test_both_fail():
+    """The role returns only once."""
+    site = Site(deadline=5).start()
+    for machine in site.nodes:
+        machine.write('fail-import', '')
+    pair.contains(site.a.run('move', expect=FAILED), ['the role is back here'],
+                  'the end of the move')
+    pair.stays(lambda: site.a.node.get('role') == 'Primary', 12, 'a is Primary')
+    (site.a.root / 'fail-import').unlink()
+    site.settle(site.a)
+    pair.wait_for(lambda: not site.b.node.get('machine')['failed'],
+                  'b forgets its failure', WAIT)
+
+
+if __name__ == '__main__':
+    pair.main(test_not_ready, test_forced, test_both_fail)

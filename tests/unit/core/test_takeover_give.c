@@ -1,0 +1,91 @@
+/* A move needs a standby, and is undone if it fails: rule T12 of
+ * twinlog-takeover(7).
+ */
+#include "facts.h"
+
+static void
+begin_serving (enum tl_goal goal)
+{
+  begin (goal, TL_FENCE_RESERVATION, primary_of_two);
+  pools[0].place = TL_POOL_HERE;
+  t.needs_agent = t.serving = true;
+  peer_reports ();
+}
+
+START_TEST (move_needs_a_standby)
+{
+  begin_serving (TL_GOAL_MOVE);
+  does (AWAIT_INSPECTION);
+  t.peer.ready_for_move = TL_UNKNOWN;
+  next_is (WITHDRAW);
+  t.peer.ready_for_move = TL_NO;
+  because (REFUSE, PEER_NOT_READY);
+  t.peer.age = TL_REPORT_VALID;
+  because (REFUSE, PEER_NOT_READY);
+  t.forced = true;
+  next_is (WITHDRAW);
+  t.forced = t.needs_agent = false;
+  next_is (WITHDRAW);
+
+  begin_serving (TL_GOAL_WATCH);
+  t.link_down_for = TL_LOST_FOR;
+  t.peer.ready_for_move = TL_NO;
+  because (WAIT, PEER_NOT_READY);
+}
+END_TEST
+
+START_TEST (role_stays_without_an_agent)
+{
+  begin_serving (TL_GOAL_LEAVE);
+  t.peer.current = false;
+  does (WITHDRAW);
+  does (EXPORT);
+  does (DETACH);
+  because (NOTHING, PEER_BEHIND);
+  t.fence = TL_FENCE_COMMAND;
+  next_is (SWITCHOVER);
+}
+END_TEST
+
+static void
+begin_failing (void)
+{
+  begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION, primary_of_two);
+  peer_reports ();
+  t.due = t.failed = true;
+  t.failed_for = TL_FAILED_FOR;
+  because (MOVE, CANNOT_SERVE);
+}
+
+START_TEST (failed_primary_hands_back)
+{
+  for (unsigned fault = 0; fault < 5; fault++) {
+    begin_failing ();
+    t.moved_in = t.node.view;
+    t.failed_for -= fault == 0;
+    t.peer.report.failed = fault == 1;
+    t.peer.age = fault == 2 ? TL_FAILED_FOR : 0;
+    t.peer.report.imports.complete = fault != 3;
+    t.importing = fault == 4;
+    next_is (TAKE_OVER);
+  }
+}
+END_TEST
+
+/* Only a move is undone although something is served, or the peer has findings.
+ */
+START_TEST (move_is_undone)
+{
+  for (unsigned partly = 0; partly < 2; partly++) {
+    begin_failing ();
+    pools[0].place = partly ? TL_POOL_HERE : TL_POOL_AWAY;
+    t.peer.ready_for_move = partly ? TL_YES : TL_NO;
+    next_is (TAKE_OVER);
+    t.moved_in = t.node.view;
+    because (MOVE, CANNOT_SERVE);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("takeover_give", move_needs_a_standby, role_stays_without_an_agent,
+           failed_primary_hands_back, move_is_undone)
