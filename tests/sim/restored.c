@@ -20,7 +20,7 @@ fits (const struct tl_record *record, const struct copy *copy,
       const struct tl_view *view)
 {
   return copy->moment.id != 0 && copy->moment.id == record->spool &&
-         !copy->put_back &&
+         !copy->put_back && record->incarnation != 0 &&
          (record->view.id == view->id || record->view.id == view->parent);
 }
 
