@@ -114,11 +114,13 @@ twinlog = executable('twinlog', 'main.c',
   install: true)
 
 twinlog_unit = executable('twinlog-unit',
+  'arbiter/table.c',
   'unit/arbiter_disks.c',
   'unit/failover.c',
   'unit/main.c',
   'unit/partition.c',
   'unit/prepare.c',
+  'unit/tables.c',
   dependencies: client_dep,
   install: true)
 
@@ -132,9 +134,11 @@ twinlog_arbiter_disk = executable('twinlog-arbiter-disk',
   'arbiter/report.c',
   'arbiter/settings.c',
   'arbiter/steps.c',
+  'arbiter/table.c',
   'arbiter/words.c',
   'arbiter/worker.c',
   'clock.c',
+  'takeover/block.c',
   dependencies: [ballot_dep, lib_dep, state_dep, jansson, xxhash,
     dependency('blkid')],
   install: true)

@@ -5,6 +5,7 @@
 #define TWINLOG_CLIENT_ARBITER_H
 
 #include "clock.h"
+#include "table.h"
 
 #include "core/ballot_format.h"
 
@@ -18,6 +19,9 @@
 #define ARBITER_UNKNOWN 2
 
 #define ARBITER_LINE 2048
+#define ARBITER_MOVED                                                          \
+  "moved; on this machine, rescan its disk and run blockdev --rereadpt "       \
+  "(multipath: kpartx -u)"
 
 struct setup {
   const char *volume, *node;
@@ -62,16 +66,19 @@ struct order {
   unsigned number;
   int64_t until; /* do not begin a write later */
   struct tl_ballot_entry step;
+  uint64_t since[TL_BALLOT_DISKS]; /* for struct tl_visit */
 };
 
 struct reply {
   unsigned number; /* of the order */
   int error;       /* errno, with TL_DISK_FAILED */
+  bool unchecked;  /* its partition table was out of reach */
   struct tl_sight sight;
 };
 
 /* The socket for orders and replies. */
-int worker_start (const struct lock *lock, const char *disk);
+int worker_start (const struct lock *lock, const char *volume,
+                  const char *disk);
 
 /* steps.c */
 
@@ -80,7 +87,8 @@ struct run {
   struct lock lock;
   int sockets[TL_BALLOT_DISKS]; /* -1: the disk takes no part */
   int errors[TL_BALLOT_DISKS];  /* of this step */
-  unsigned number;              /* of this step */
+  bool unchecked[TL_BALLOT_DISKS];
+  unsigned number; /* of this step */
   char unwritable[ARBITER_LINE];
   struct tl_ballot ballot;
 };

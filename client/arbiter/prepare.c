@@ -50,7 +50,7 @@ refuse_signature (const char *disk, int fd)
 
 /* O_EXCL fails on a block device that this machine uses. */
 static int
-open_blank (const char *disk)
+open_blank (const char *volume, const char *disk)
 {
   int fd = device_open (disk, O_RDWR | O_EXCL);
 
@@ -61,6 +61,13 @@ open_blank (const char *disk)
   if (fd == -1)
     arbiter_fail ("cannot open %s: %m; name an unused partition, and run this "
                   "as root",
+                  disk);
+  errno = table_check (fd, volume);
+  if (errno == TABLE_MOVED)
+    arbiter_fail ("%s has " ARBITER_MOVED, disk);
+  if (errno != 0 && errno != TABLE_UNCHECKED)
+    arbiter_fail ("cannot read the partition table for %s: %m; check the disk, "
+                  "and run this as root",
                   disk);
   if (lseek (fd, 0, SEEK_END) < TL_BALLOT_SPACE)
     arbiter_fail ("%s is smaller than 3 MiB; use a larger partition", disk);
@@ -99,7 +106,7 @@ prepare_init (const struct setup *setup)
   snprintf (header.volume, sizeof header.volume, "%s", setup->volume);
   snprintf (header.node, sizeof header.node, "%s", setup->node);
   for (unsigned i = 0; i < setup->count; i++)
-    fds[i] = open_blank (setup->disks[i]);
+    fds[i] = open_blank (setup->volume, setup->disks[i]);
   for (; header.index < setup->count; header.index++)
     if (device_write_header (fds[header.index], &header) == -1) {
       int error = errno;
@@ -140,7 +147,7 @@ prepare_add (const struct setup *setup, const char *disk)
     arbiter_fail ("%s is not one of the arbiter disks; first put it into "
                   "arbiter-disks= in place of the failed disk",
                   disk);
-  fd = open_blank (disk);
+  fd = open_blank (setup->volume, disk);
   end = run_task (&run, setup, (struct tl_ballot_task){.verb = TL_BALLOT_ADD},
                   listed);
   if (end != TL_BALLOT_DONE) {
@@ -154,6 +161,6 @@ prepare_add (const struct setup *setup, const char *disk)
     arbiter_fail ("cannot write %s: %m; check the disk, and run add again",
                   disk);
   printf ("%s is now an arbiter disk of %s.\nIf this path is new in "
-          "arbiter-disks=, restart the nodes, one at a time.\n",
+          "arbiter-disks=, reload the primary, and then the secondary.\n",
           disk, setup->volume);
 }

@@ -41,6 +41,11 @@ text_of (const struct run *run, unsigned disk)
     return "reserved by another machine";
   case ENOENT:
     return "missing; for a new partition, run blockdev --rereadpt on its disk";
+  case TABLE_MOVED:
+    return ARBITER_MOVED;
+  case TABLE_NO_HELPER:
+    return "twinlog-unit does not check its table; run systemctl reload on the "
+           "node's unit";
   case ENODATA:
     return "smaller than 3 MiB";
   case ESRCH:
@@ -48,6 +53,13 @@ text_of (const struct run *run, unsigned disk)
   default:
     return strerror (run->errors[disk]);
   }
+}
+
+static bool
+has_moved (const struct run *run, unsigned disk)
+{
+  return state_of (run, disk) == TL_DISK_FAILED &&
+         run->errors[disk] == TABLE_MOVED;
 }
 
 static unsigned
@@ -136,10 +148,13 @@ print_json (const struct run *run, bool usable, const char *problem)
     bool good = state_of (run, i) == TL_DISK_GOOD;
 
     json_array_append_new (
-        disks, json_pack ("{s:o, s:b, s:s, s:o}", "path",
-                          string (run->setup->disks[i]), "answers", good,
-                          "state", states[state_of (run, i)].word, "problem",
-                          string (good ? "" : text_of (run, i))));
+        disks,
+        json_pack ("{s:o, s:b, s:s, s:o, s:o*}", "path",
+                   string (run->setup->disks[i]), "answers", good, "state",
+                   has_moved (run, i) ? "moved"
+                                      : states[state_of (run, i)].word,
+                   "problem", string (good ? "" : text_of (run, i)),
+                   "unchecked", run->unchecked[i] ? json_true () : NULL));
   }
   all = json_pack (
       "{s:s, s:s, s:b, s:i, s:i, s:o, s:[o, o], s:o, s:I, s:b, "
@@ -160,7 +175,8 @@ print_text (const struct run *run)
   const struct tl_ballot *b = &run->ballot;
 
   for (unsigned i = 0; i < run->setup->count; i++)
-    printf ("disk:   %s: %s\n", run->setup->disks[i], text_of (run, i));
+    printf ("disk:   %s: %s%s\n", run->setup->disks[i], text_of (run, i),
+            run->unchecked[i] ? " (its partition table is not checked)" : "");
   if (b->header.set == 0)
     return;
   printf ("sides:  %s, %s\n", b->header.node,

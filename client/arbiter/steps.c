@@ -13,6 +13,7 @@ static enum tl_ballot_next
 take (struct run *run, unsigned disk, const struct reply *reply)
 {
   run->errors[disk] = reply->error;
+  run->unchecked[disk] = reply->unchecked;
   /* The rules forget a failed bid when they look again. */
   if (run->ballot.step.kind != TL_BALLOT_LOOK &&
       reply->sight.state != TL_DISK_GOOD) {
@@ -51,9 +52,11 @@ receive (struct run *run, unsigned disk)
 static enum tl_ballot_next
 make_step (struct run *run)
 {
-  const struct order order = {++run->number, run->setup->until,
-                              run->ballot.step};
+  struct order order = {.number = ++run->number,
+                        .until = run->setup->until,
+                        .step = run->ballot.step};
 
+  memcpy (order.since, run->ballot.value.since, sizeof order.since);
   /* A disk that is too far behind to take the order stays silent. */
   for (unsigned i = 0; i < run->setup->count; i++)
     if (run->sockets[i] != -1)
@@ -91,9 +94,10 @@ run_task (struct run *run, const struct setup *setup,
   run->setup = setup;
   lock_open (&run->lock, setup);
   for (unsigned i = 0; i < setup->count; i++)
-    run->sockets[i] = setup->disks[i] == spared
-                          ? -1
-                          : worker_start (&run->lock, setup->disks[i]);
+    run->sockets[i] =
+        setup->disks[i] == spared
+            ? -1
+            : worker_start (&run->lock, setup->volume, setup->disks[i]);
   task.count = setup->count;
   task.ring = TL_BALLOT_RING;
   task.volume = setup->volume;

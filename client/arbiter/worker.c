@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -15,9 +16,9 @@
 #define LOCK_FD 4
 
 struct worker {
-  const char *disk;
+  const char *volume, *disk;
   int fd;
-  bool writable;
+  bool writable, unchecked;
   struct tl_visit visit;
 };
 
@@ -37,6 +38,15 @@ read_ring (struct worker *w, enum tl_ballot_kind kind)
   return 0;
 }
 
+/* A10. */
+static bool
+is_in_place (struct worker *w)
+{
+  errno = table_check (w->fd, w->volume);
+  w->unchecked = errno == TABLE_UNCHECKED;
+  return errno == 0 || w->unchecked;
+}
+
 /* A look opens the disk read-only: udev probes a disk that a writer closes. */
 static int
 read_header (struct worker *w)
@@ -51,7 +61,7 @@ read_header (struct worker *w)
     w->fd = device_open (w->disk, writes ? O_RDWR : O_RDONLY);
     w->writable = writes;
   }
-  block = w->fd == -1 ? NULL : device_read (w->fd, 0, 1);
+  block = w->fd == -1 || !is_in_place (w) ? NULL : device_read (w->fd, 0, 1);
   if (!block)
     return -1;
   tl_visit_header (&w->visit,
@@ -77,9 +87,10 @@ do_io (struct worker *w, int64_t until)
 }
 
 static void
-serve (const char *disk)
+serve (const char *volume, const char *disk)
 {
-  struct worker w = {.disk = disk, .fd = -1, .visit.ring = TL_BALLOT_RING};
+  struct worker w = {
+      .volume = volume, .disk = disk, .fd = -1, .visit.ring = TL_BALLOT_RING};
   struct order order;
 
   for (;;) {
@@ -91,6 +102,7 @@ serve (const char *disk)
       continue;
     if (n != sizeof order || clock_since_boot () > order.until)
       return;
+    memcpy (w.visit.since, order.since, sizeof order.since);
     tl_visit_begin (&w.visit, &order.step);
     while (w.visit.io != TL_VISIT_OVER)
       if (do_io (&w, order.until) == -1) {
@@ -98,6 +110,7 @@ serve (const char *disk)
         tl_visit_failed (&w.visit);
       }
     reply.number = order.number;
+    reply.unchecked = w.unchecked;
     reply.sight = w.visit.sight;
     send (SOCKET_FD, &reply, sizeof reply, MSG_NOSIGNAL);
   }
@@ -136,7 +149,7 @@ wait_for_place (const char *disk)
 }
 
 int
-worker_start (const struct lock *lock, const char *disk)
+worker_start (const struct lock *lock, const char *volume, const char *disk)
 {
   int ends[2];
   pid_t child;
@@ -148,7 +161,7 @@ worker_start (const struct lock *lock, const char *disk)
     arbiter_fail ("cannot start a process for %s: %m", disk);
   if (child == 0) {
     if (detach (ends[1], lock->fd) && wait_for_place (disk))
-      serve (disk);
+      serve (volume, disk);
     _exit (0);
   }
   close (ends[1]);

@@ -52,16 +52,22 @@ follow (const char *path, bool parent, struct block *block)
 }
 
 bool
-block_find (const char *path, struct block *block)
+block_numbered (dev_t device, struct block *block)
 {
   char link[64];
+
+  snprintf (link, sizeof link, "/sys/dev/block/%u:%u", major (device),
+            minor (device));
+  return follow (link, false, block);
+}
+
+bool
+block_find (const char *path, struct block *block)
+{
   struct stat st;
 
-  if (stat (path, &st) != 0 || !S_ISBLK (st.st_mode))
-    return false;
-  snprintf (link, sizeof link, "/sys/dev/block/%u:%u", major (st.st_rdev),
-            minor (st.st_rdev));
-  return follow (link, false, block);
+  return stat (path, &st) == 0 && S_ISBLK (st.st_mode) &&
+         block_numbered (st.st_rdev, block);
 }
 
 void

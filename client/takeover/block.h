@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #define BLOCK_NAME_SIZE 64
 
@@ -30,6 +31,7 @@ enum block_kind {
 
 /* False unless PATH is a block device. */
 bool block_find (const char *path, struct block *block);
+bool block_numbered (dev_t device, struct block *block);
 
 /* Its node in /dev. */
 void block_node (struct block block, char *path, size_t size);

@@ -6,6 +6,7 @@
  * The node works without its arbiter, so nothing here stops its start.
  */
 #include "unit/unit.h"
+#include "arbiter/table.h"
 #include "commands.h"
 #include "takeover/run.h"
 
@@ -24,6 +25,7 @@
 #define UDEV "/run/udev/control" /* exists while udev runs */
 #define RULES "/run/udev/rules.d"
 #define NOTE "# Lent to user "
+#define SOCKET_NOTE "# Tables are checked at "
 #define LIMIT_MS 5000
 
 static const char *
@@ -81,7 +83,8 @@ has_rule (FILE *rule, const char *disk)
 }
 
 static bool
-write_rules (const char *file, char *const disks[], unsigned n, uid_t user)
+write_rules (const struct tl_node_config *config, char *const disks[],
+             unsigned n, uid_t user)
 {
   char name[PATH_MAX], why[TL_WHY];
   FILE *rule;
@@ -89,11 +92,12 @@ write_rules (const char *file, char *const disks[], unsigned n, uid_t user)
 
   mkdir ("/run/udev", 0755);
   mkdir (RULES, 0755);
-  fd = tl_file_open (rule_of (file, name), O_RDWR | O_CREAT | O_APPEND,
+  fd = tl_file_open (rule_of (config->file, name), O_RDWR | O_CREAT | O_APPEND,
                      TL_FILE_OWN, why);
   rule = fd == -1 ? NULL : fdopen (fd, "a+");
   if (rule) {
     fchmod (fd, 0644);
+    fprintf (rule, SOCKET_NOTE TABLE_SOCKET "\n", config->volume);
     for (unsigned i = 0; i < n; i++)
       if (!has_rule (rule, disks[i]))
         write_rule (rule, disks[i], user);
@@ -257,8 +261,10 @@ unit_lend_arbiter (const struct tl_node_config *config,
   while (rest && n < DISKS)
     disks[n++] = strsep (&rest, " ");
   n = drop_held (disks, n);
-  if (!write_rules (config->file, disks, n, user->pw_uid))
+  if (!write_rules (config, disks, n, user->pw_uid))
     n = 0;
+  else if (user->pw_uid != 0)
+    unit_start_tables (config->volume, user);
   udevadm ("control", "--reload");
   find_partitions (disks, n);
   for (unsigned i = 0; i < n; i++) {
@@ -290,6 +296,8 @@ unit_release_arbiter (const char *file)
   while (fgets (line, sizeof line, rule))
     if (sscanf (line, NOTE "%u: %4095[^\n]", &user, disk) == 2)
       pass_on (disk, user, 0, why); /* it may be gone */
+    else if (sscanf (line, SOCKET_NOTE "%4095s", disk) == 1)
+      unlink (disk);
   fclose (rule);
   return TL_DONE;
 }

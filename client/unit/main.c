@@ -11,7 +11,8 @@
 
 static const char usage[] =
     "usage: twinlog-unit prepare FILE USER | reload FILE USER |\n"
-    "                    record FILE | release FILE | failover FILE\n"
+    "                    record FILE | release FILE | failover FILE |\n"
+    "                    tables VOLUME USER\n"
     "\n"
     "What the units of systemd have root do for the node that FILE "
     "configures.\n"
@@ -20,7 +21,8 @@ static const char usage[] =
     "  reload    the same for a node that runs, and takes nothing back\n"
     "  record    remember the settings with which the node runs\n"
     "  release   take back the partitions of its spool and its arbiter\n"
-    "  failover  run the command of notify=, if that runs twinlog-failover\n";
+    "  failover  run the command of notify=, if that runs twinlog-failover\n"
+    "  tables    check partition tables for the arbiter; prepare starts this\n";
 
 static int
 configure (struct tl_parameters *parameters, const char *file)
@@ -124,6 +126,8 @@ main (int argc, char **argv)
     status = prepare (&parameters, file, words[2], true);
   else if (n == 2 && strcmp (command, "record") == 0)
     status = record (&parameters, file);
+  else if (n == 3 && strcmp (command, "tables") == 0)
+    status = unit_serve_tables (words[1], words[2]);
   else if (n == 2 && strcmp (command, "release") == 0)
     status = unit_release (file);
   else if (n == 2 && strcmp (command, "failover") == 0)

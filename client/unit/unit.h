@@ -32,6 +32,14 @@ int unit_lend_partition (const char *file, const char *path, int fd,
 void unit_lend_arbiter (const struct tl_node_config *config,
                         const struct passwd *user);
 
+/* Compare partition tables for the arbiter of VOLUME, which runs as the user
+ * NAME.  The process detaches once it listens.
+ */
+int unit_serve_tables (const char *volume, const char *name);
+
+/* Start that process, unless it runs.  It only warns of a failure. */
+void unit_start_tables (const char *volume, const struct passwd *user);
+
 /* Take back what was lent, whatever FILE says by now: all partitions, or those
  * of the arbiter.
  */

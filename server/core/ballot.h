@@ -75,7 +75,9 @@ enum tl_visit_io {
 
 /* It lives as long as its command.  Zero it, and set `ring`. */
 struct tl_visit {
-  unsigned ring; /* places; even */
+  unsigned ring;                   /* places; even */
+  uint64_t since[TL_BALLOT_DISKS]; /* of the command's `value`; set it before
+                                      each step */
   enum tl_visit_io io;
   struct tl_ballot_entry step;
   struct tl_sight sight;

@@ -42,6 +42,9 @@ tl_visit_header (struct tl_visit *visit, const struct tl_ballot_header *header)
   visit->sight.header = *header;
   if (visit->step.kind == TL_BALLOT_LOOK)
     visit->io = TL_VISIT_VALUES;
+  else if (header->set == visit->step.set &&
+           header->since < visit->since[header->index])
+    end (visit, TL_DISK_REPLACED);
   else if (header->set != visit->step.set)
     end (visit, TL_DISK_FOREIGN);
   else if (!may_write (visit))

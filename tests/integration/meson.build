@@ -5,6 +5,7 @@ integration_tests = {
   'arbiter_away': 120,
   'arbiter_disk': 120,
   'arbiter_input': 60,
+  'arbiter_moved': 120,
   'arbiter_nodes': 120,
   'arbiter_test': 120,
   'arbiter_takeover': 90,
