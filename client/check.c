@@ -1,5 +1,6 @@
 /* `twinlog check`. */
 #include "arguments.h"
+#include "check_arbiter.h"
 #include "check_log.h"
 #include "check_takeover.h"
 #include "commands.h"
@@ -157,6 +158,25 @@ check_pacemaker (const struct tl_node_config *config, struct report *report)
   return true;
 }
 
+/* Do the nodes use one arbiter?  With takeover=, its verdict says so. */
+static json_t *
+check_sharing (const struct tl_node_config *config, struct report *report)
+{
+  json_t *node = check_arbiter (config);
+  json_t *shared = json_incref (json_object_get (node, "arbiter-shared"));
+  char line[1024];
+
+  if (config->fence == TL_FENCE_OFF &&
+      check_arbiter_doubt (node, line, sizeof line)) {
+    if (json_is_false (shared))
+      add_problem (report, line);
+    else
+      json_array_append_new (report->warnings, tl_json_string (line));
+  }
+  json_decref (node);
+  return shared;
+}
+
 int
 command_check (const struct arguments *arguments)
 {
@@ -165,7 +185,7 @@ command_check (const struct arguments *arguments)
   struct report report = {.json = arguments->given[OPTION_JSON],
                           .problems = json_array ()};
   struct tl_parameters parameters;
-  json_t *values = NULL, *takeover = NULL;
+  json_t *values = NULL, *takeover = NULL, *shared = NULL;
   bool running = false, managed = false;
   char error[1024], spool[PATH_MAX], control[PATH_MAX];
 
@@ -185,15 +205,17 @@ command_check (const struct arguments *arguments)
     if (written.arbiter)
       check_as_user (&parameters.config, &report);
     managed = check_pacemaker (&parameters.config, &report);
+    if (running && parameters.config.arbiter)
+      shared = check_sharing (&parameters.config, &report);
     takeover = check_takeover (&parameters.config, running);
     if (running && json_is_false (json_object_get (takeover, "ready")))
       report.status = TL_FAILED;
   }
   if (report.json) {
-    json_t *answer =
-        json_pack ("{s:o?, s:b, s:O, s:O*, s:o*}", "parameters", values,
-                   "running", running, "problems", report.problems, "takeover",
-                   takeover, "pacemaker", managed ? json_true () : NULL);
+    json_t *answer = json_pack (
+        "{s:o?, s:b, s:O, s:O*, s:o*, s:O*}", "parameters", values, "running",
+        running, "problems", report.problems, "takeover", takeover, "pacemaker",
+        managed ? json_true () : NULL, "arbiter-shared", shared);
 
     if (json_array_size (report.warnings))
       json_object_set (answer, "warnings", report.warnings);
@@ -212,6 +234,7 @@ command_check (const struct arguments *arguments)
     check_takeover_show (takeover);
   }
   json_decref (takeover);
+  json_decref (shared);
   json_decref (report.problems);
   json_decref (report.warnings);
   tl_parameters_clear (&parameters);

@@ -2,6 +2,8 @@
  * core/seed.c decides whether that is safe.
  */
 #include "arbiter.h"
+#include "check_arbiter.h"
+#include "commands.h"
 #include "control.h"
 #include "facts.h"
 #include "in_force.h"
@@ -23,7 +25,7 @@
 
 #define LIMIT 40000000 /* microseconds for the arbiter */
 #define HELP "; see twinlog-arbiter-seed --help"
-#define FORCE "if you know that the peer has no newer view, use --force"
+#define FORCE "if the peer has no newer view and no other arbiter, use --force"
 
 static const char usage[] =
     "usage: twinlog-arbiter-seed [--config FILE] [--force] VOLUME\n"
@@ -42,6 +44,12 @@ static const char *const refusals[] = {
     [TL_SEED_SUPERSEDED] = "the arbiter has a view that this node lacks; "
                            "connect the nodes, or run this on the peer",
     [TL_SEED_SECONDARY] = "the peer is primary; run this on the peer",
+    [TL_SEED_HELD] = "the peer uses another arbiter, which has this view; see "
+                     "\"Two arbiters\" in twinlog-arbiter(7)",
+    [TL_SEED_PEER] = "the peer was the last primary; run this on the peer",
+    [TL_SEED_UNPROVEN] =
+        "the peer has not confirmed that its arbiter lacks this view; repair "
+        "its arbiter, or upgrade both nodes; " FORCE,
     [TL_SEED_OTHER_VOLUME] =
         "the arbiter's record is of another volume with this name; if no "
         "other pair uses it, use --force",
@@ -87,14 +95,9 @@ is_reconfigured (const struct tl_node_config *config, const json_t *node)
 static void
 ask_node (const struct tl_node_config *config, struct tl_seed_facts *facts)
 {
-  json_t *request = json_pack ("{s:s}", "command", "status"), *answer = NULL;
-  const json_t *node;
-  char error[1024], id[17];
+  json_t *node = check_arbiter (config);
+  char id[17];
 
-  if (control_ask (config->control, request, CONTROL_ASK_TIMEOUT, &answer,
-                   error, sizeof error) != TL_DONE)
-    answer = NULL;
-  node = json_object_get (answer, "node");
   snprintf (id, sizeof id, "%016llx",
             (unsigned long long)facts->state->view.id);
   facts->running = status_says (json_object_get (node, "view"), "id", id);
@@ -102,8 +105,85 @@ ask_node (const struct tl_node_config *config, struct tl_seed_facts *facts)
                      status_says (node, "connection-state", "SyncSource");
   facts->peer_primary = status_says (node, "peer-role", "Primary");
   facts->reconfigured = is_reconfigured (config, node);
-  json_decref (answer);
+  for (enum tl_seeding way = 0; way < TL_SEEDINGS; way++)
+    if (status_says (node, "arbiter-seeding", tl_seeding_word (way)))
+      facts->seeding = way;
+  json_decref (node);
+}
+
+/* Replace the record that ARBITER has read, which may have another UUID. */
+static int
+write_view (const struct tl_node_config *config, struct tl_arbiter *arbiter,
+            const struct tl_uuid *uuid, const struct tl_view *view)
+{
+  char verb[] = "cas", name[TL_NAME_SIZE], old[TL_VIEW_TEXT] = "none";
+  char wanted[TL_VIEW_TEXT];
+  char *words[4] = {verb, name, old, wanted};
+  struct tl_said said = {0};
+
+  snprintf (name, sizeof name, "%s", config->volume);
+  if (arbiter->known)
+    tl_view_format (&arbiter->uuid, &arbiter->view, old);
+  tl_view_format (uuid, view, wanted);
+  if (tl_arbiter_command (arbiter, config->arbiter, words, LIMIT, &said))
+    return complain (TL_FAILED, name, arbiter->reason);
+  said.err.text[strcspn (said.err.text, "\n")] = '\0';
+  if (said.status != 0)
+    return complain (TL_FAILED, name,
+                     said.err.text[0]
+                         ? said.err.text
+                         : "the arbiter did not take the view; try again");
+  return TL_DONE;
+}
+
+/* Have the node write a new view, which is then the view of STATE. */
+static int
+renew (const struct tl_node_config *config, struct tl_arbiter *arbiter,
+       struct tl_record *state)
+{
+  json_t *request, *answer = NULL;
+  struct tl_view unused;
+  char error[1024];
+  int status;
+
+  /* A node replaces no record of another volume (C4), but any older view. */
+  tl_view_next (&unused, &(struct tl_view){0}, arbiter_random (), config->node,
+                NULL);
+  if (arbiter->known && !tl_uuid_equal (&arbiter->uuid, &state->uuid) &&
+      write_view (config, arbiter, &state->uuid, &unused) != TL_DONE)
+    return TL_FAILED;
+  request = json_pack ("{s:s}", "command", "seed");
+  status = control_ask (config->control, request, LIMIT / 1000, &answer, error,
+                        sizeof error);
+  if (status == TL_DONE) {
+    status = (int)json_integer_value (json_object_get (answer, "status"));
+    snprintf (error, sizeof error, "%s", command_word (answer, "text"));
+    json_decref (answer);
+  }
   json_decref (request);
+  if (status != TL_DONE)
+    return complain (TL_FAILED, config->volume, error);
+  tl_arbiter_run (arbiter, config->arbiter, config->volume, LIMIT);
+  if (arbiter->result == TL_ANSWER_UNKNOWN)
+    return complain (TL_FAILED, config->volume, arbiter->reason);
+  if (!arbiter->known || arbiter->view.number <= state->view.number)
+    return complain (TL_REFUSED, config->volume,
+                     refusals[TL_SEED_RECONFIGURED]);
+  state->view = arbiter->view;
+  return TL_DONE;
+}
+
+static void
+report (const struct tl_node_config *config, bool written, uint64_t view)
+{
+  json_t *node = check_arbiter (config);
+  char line[1024];
+
+  printf ("The arbiter of %s %s view %llu.\n", config->volume,
+          written ? "now has" : "already has", (unsigned long long)view);
+  if (check_arbiter_doubt (node, line, sizeof line))
+    printf ("But %s.\n", line);
+  json_decref (node);
 }
 
 static int
@@ -117,7 +197,7 @@ seed (const struct tl_node_config *config, bool forced)
       .state = &state, .uuid = &arbiter.uuid, .forced = forced};
   const char *volume = config->volume;
   char error[1024];
-  int loaded;
+  int loaded, status = TL_DONE;
   enum tl_seed verdict;
 
   /* The record first: the swap then fails if a view is agreed meanwhile. */
@@ -132,31 +212,15 @@ seed (const struct tl_node_config *config, bool forced)
     return complain (TL_FAILED, volume, error);
   ask_node (config, &facts);
   verdict = tl_seed_decide (&facts);
-  if (verdict == TL_SEED_WRITE) {
-    /* OLD has the UUID of the record, and NEW that of this node. */
-    char verb[] = "cas", name[TL_NAME_SIZE], old[TL_VIEW_TEXT] = "none";
-    char wanted[TL_VIEW_TEXT];
-    char *words[4] = {verb, name, old, wanted};
-    struct tl_said said = {0};
-
-    snprintf (name, sizeof name, "%s", volume);
-    if (facts.view)
-      tl_view_format (&arbiter.uuid, &arbiter.view, old);
-    tl_view_format (&state.uuid, &state.view, wanted);
-    if (tl_arbiter_command (&arbiter, config->arbiter, words, LIMIT, &said))
-      return complain (TL_FAILED, volume, arbiter.reason);
-    said.err.text[strcspn (said.err.text, "\n")] = '\0';
-    if (said.status != 0)
-      return complain (TL_FAILED, volume,
-                       said.err.text[0]
-                           ? said.err.text
-                           : "the arbiter did not take the view; try again");
-  } else if (verdict != TL_SEED_PRESENT)
-    return complain (TL_REFUSED, volume, refusals[verdict]);
-  printf ("The arbiter of %s %s view %llu.\n", volume,
-          verdict == TL_SEED_WRITE ? "now has" : "already has",
-          (unsigned long long)state.view.number);
-  return TL_DONE;
+  if (verdict == TL_SEED_WRITE)
+    status = write_view (config, &arbiter, &state.uuid, &state.view);
+  else if (verdict == TL_SEED_RENEW)
+    status = renew (config, &arbiter, &state);
+  else if (verdict != TL_SEED_PRESENT)
+    status = complain (TL_REFUSED, volume, refusals[verdict]);
+  if (status == TL_DONE)
+    report (config, verdict != TL_SEED_PRESENT, state.view.number);
+  return status;
 }
 
 /* The arbiter is that of the file, which may be new; the rest is the node's. */

@@ -160,6 +160,9 @@ read_arbiter_disks (const json_t *status, json_t *into)
       inspect_found (into, TL_FINDING_ARBITER_DISK, "%s: %s",
                      command_word (disk, "path"),
                      command_word (disk, "problem"));
+    else if (json_is_true (json_object_get (disk, "unchecked")))
+      inspect_found (into, TL_FINDING_ARBITER_TABLE, "%s",
+                     command_word (disk, "path"));
   return usable;
 }
 

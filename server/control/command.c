@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define OPTIONS 3 /* of a command, at most */
+#define OPTIONS 4 /* of a command, at most */
 
 static const struct {
   const char *name;
@@ -20,7 +20,8 @@ static const struct {
      -1,
      {{"histograms", TL_HISTOGRAMS},
       {"history", TL_WITH_HISTORY},
-      {"settings", TL_WITH_SETTINGS}}},
+      {"settings", TL_WITH_SETTINGS},
+      {"read-arbiter", TL_READ_ARBITER}}},
     {"reload", -2, {{"force", TL_FORCE}}},
     {"create", TL_CMD_CREATE, {{"alone", TL_ALONE}}},
     {"promote",
@@ -34,6 +35,7 @@ static const struct {
     {"discard", TL_CMD_DISCARD, {{"disconnect", TL_DISCONNECT}}},
     {"forget-peer", TL_CMD_FORGET_PEER, {{NULL, 0}}},
     {"verify", TL_CMD_VERIFY, {{NULL, 0}}},
+    {"seed", TL_CMD_SEED, {{NULL, 0}}},
 };
 
 #define COMMANDS (sizeof commands / sizeof *commands)

@@ -9,6 +9,7 @@
 
 #define TL_HISTOGRAMS 1u    /* status: with those of the latencies */
 #define TL_WITH_HISTORY 2u  /* status: with the writes of the last minutes */
+#define TL_READ_ARBITER 4u  /* status: both nodes are to read their arbiters */
 #define TL_WITH_SETTINGS 8u /* status: with the commands and paths in force */
 
 struct tl_command_line {

@@ -103,6 +103,8 @@ send_status (struct tl_control_client *client, unsigned flags)
   more.ublk = tl_ublk_state (node);
   tl_lock (node);
   tl_reload_settle (node);
+  if ((flags & TL_READ_ARBITER) && !client->looks)
+    tl_core_read_again (node->core);
   more.arbiter_failure = node->arbiter.asked ? node->arbiter.failure : NULL;
   more.arbiter_read_at = node->reload.arbiter_read_at;
   tl_hold_probe (node);

@@ -383,6 +383,7 @@ tl_status_json (const struct tl_status *status,
                          tl_history_json (more->history, more->now));
   json_object_set_new (node, "verify", verify_json (status, more->now));
   json_object_set_new (node, "spool", spool_json (status, more));
+  tl_status_sharing (node, &status->sharing);
   tl_status_reports (node, more);
   tl_status_survival (node, status, more->config->node);
   tl_status_readiness (node);

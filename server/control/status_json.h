@@ -74,6 +74,9 @@ void tl_status_survival (json_t *node, const struct tl_status *status,
 /* ... and then whether a crash would be taken over. */
 void tl_status_readiness (json_t *node);
 
+/* Add the keys that say whether the nodes use one arbiter. */
+void tl_status_sharing (json_t *node, const struct tl_sharing *is);
+
 /* The value of "write-waits-us".  The node has what is left of ALL. */
 json_t *tl_waits_json (uint64_t all, uint64_t link, uint64_t partner,
                        uint64_t spool);

@@ -149,6 +149,7 @@ static void
 gather (struct judging *j)
 {
   const json_t *node = j->node;
+  const json_t *shared = json_object_get (node, "arbiter-shared");
   struct tl_pair_facts *facts = &j->facts;
   unsigned own =
       strcmp (text_at (node, "node"), text_at (node, "peer-node")) > 0;
@@ -161,6 +162,8 @@ gather (struct judging *j)
       json_integer_value (json_object_get (node, "copies")) == 2 &&
       says (node, "disk-state", "UpToDate") &&
       says (node, "peer-disk-state", "UpToDate");
+  if (json_is_boolean (shared))
+    facts->arbiter_shared = json_is_true (shared) ? TL_YES : TL_NO;
   compare_parameters (j);
   j->names[own] = text_at (node, "node");
   j->names[peer] = text_at (node, "peer-node");
@@ -190,6 +193,9 @@ detail_of (const struct judging *j, const struct tl_verdict_entry *entry,
     return j->conflicting;
   if (entry->finding == TL_FINDING_PARAMETERS_DIFFER)
     return j->differing;
+  if (entry->finding == TL_FINDING_TWO_ARBITERS ||
+      entry->finding == TL_FINDING_ARBITER_UNPROVEN)
+    return text_at (j->node, "arbiter-shared-reason");
   if (entry->machine == TL_PAIR)
     return "";
   if (entry->finding == TL_FINDING_DISKS_DIFFER) {
@@ -274,6 +280,20 @@ arbiter_disks (const json_t *node)
                      TL_INSPECTION_VALID
              ? json_incref (disks)
              : json_null ();
+}
+
+void
+tl_status_sharing (json_t *node, const struct tl_sharing *is)
+{
+  json_object_set_new (node, "arbiter-shared",
+                       is->shared == TL_UNKNOWN
+                           ? json_null ()
+                           : json_boolean (is->shared == TL_YES));
+  json_object_set_new (node, "arbiter-shared-reason",
+                       tl_json_string (is->reason));
+  json_object_set_new (node, "arbiter-comparing", json_boolean (is->pending));
+  json_object_set_new (node, "arbiter-seeding",
+                       json_string (tl_seeding_word (is->seeding)));
 }
 
 void

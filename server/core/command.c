@@ -83,6 +83,9 @@ run (struct tl_core *c)
   case TL_CMD_RELOAD:
     run_reload (c);
     break;
+  case TL_CMD_SEED:
+    run_seed (c);
+    break;
   }
 }
 
@@ -172,6 +175,11 @@ command_timers (struct tl_core *c)
     break;
   case WAIT_RELOAD:
     reload_too_late (c);
+    break;
+  case WAIT_SEED:
+    reply (
+        c, WAIT_SEED, TL_TIMED_OUT,
+        "the arbiter has no new view within the deadline: see twinlog status");
     break;
   case WAIT_SWITCHOVER:
     switchover_too_late (c);

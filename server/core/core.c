@@ -186,6 +186,9 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
   case TL_EV_ANSWER:
     arbiter_answered (c, event);
     break;
+  case TL_EV_READ:
+    sharing_read (c, event);
+    break;
   case TL_EV_COMMAND:
     command (c, event);
     break;
@@ -208,6 +211,7 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
   command_waiting (c);
 
   migrate_pump (c);
+  sharing_pump (c);
   consider_members (c);
   restored_resume (c);
   spool_pump (c);

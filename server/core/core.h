@@ -17,6 +17,7 @@
 #include "frame.h"
 #include "kept.h"
 #include "map.h"
+#include "sharing.h"
 #include "view.h"
 
 struct tl_core;
@@ -128,6 +129,7 @@ enum tl_event_type {
   TL_EV_SPOOLED, /* what TL_DO_SPOOL asked for is durable, or failed; a failure
                     may also come unasked */
   TL_EV_ANSWER,  /* of the arbiter */
+  TL_EV_READ,    /* answer: the arbiter's record, as after a lost swap */
   TL_EV_COMMAND, /* of an operator */
   TL_EV_TIME,    /* the time of tl_update.wake has come */
   TL_EV_STOP     /* the process ends: fail what waits, say bye */
@@ -148,7 +150,8 @@ enum tl_command {
   TL_CMD_DISCARD,
   TL_CMD_FORGET_PEER,
   TL_CMD_VERIFY,
-  TL_CMD_RELOAD
+  TL_CMD_RELOAD,
+  TL_CMD_SEED
 };
 
 #define TL_ALONE 1u      /* create */
@@ -316,6 +319,14 @@ void tl_core_spool_progress (struct tl_core *core, uint64_t now);
 /* May other work go before the spool's, since nothing waits for that yet? */
 bool tl_core_spool_has_time (const struct tl_core *core, uint64_t now);
 
+/* C5.  The owner reads the arbiter's record now and then, and whenever the core
+ * wants that.  It announces each read, and TL_EV_READ is the result of the one
+ * announced last.  After tl_core_read_again, both nodes want a read.
+ */
+bool tl_core_wants_read (const struct tl_core *core);
+void tl_core_read_begins (struct tl_core *core);
+void tl_core_read_again (struct tl_core *core);
+
 /* Why a reload with CHANGE would be refused now, or NULL. */
 const char *tl_core_refuses (const struct tl_core *core,
                              const struct tl_change *change);
@@ -378,6 +389,7 @@ struct tl_status {
   bool restored_confirmed;   /* ... and no other node has served since */
   bool restored_complete;    /* ... and nothing was acknowledged after it */
   bool restored_lossless;    /* confirmed, and marked lossless (S13) */
+  struct tl_sharing sharing;
   bool verify_active;
   bool verify_interrupted;   /* the last one did not come to its end */
   uint64_t verify_checked;   /* bytes that the last verify compared */

@@ -44,6 +44,7 @@ static const struct {
     [TL_SPOOL] = {"spool", SHAPE_PLAIN},
     [TL_REPORT] = {"report", SHAPE_SMALL},
     [TL_MIGRATE] = {"migrate", SHAPE_SMALL},
+    [TL_RECORD] = {"record", SHAPE_SMALL},
 };
 
 #define TYPES (sizeof types / sizeof types[0])

@@ -19,7 +19,7 @@ introduce (struct tl_core *c, struct tl_action *action, uint32_t version,
   struct tl_hello hello = {
       .version_min = version,
       .version_max = TL_PROTOCOL_MAX,
-      .features = TL_FEATURE_MIGRATION,
+      .features = TL_FEATURE_MIGRATION | TL_FEATURE_RECORDS,
       .uuid = c->record.uuid,
       .size = c->config.size,
       .incarnation = c->kept->incarnation,

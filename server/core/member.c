@@ -127,6 +127,9 @@ consider_members (struct tl_core *c)
      * doubt any more.
      */
     agree_next (c, KIND_JOIN, c->node, c->peer.node);
+  } else if (sharing_needs_view (c) && c->command.wait == WAIT_NONE &&
+             !c->draining) {
+    agree_next (c, KIND_JOIN, c->node, c->peer.node); /* C5 */
   }
 }
 

@@ -157,6 +157,7 @@ switch_over (struct tl_core *c)
   } else {
     act (c, TL_DO_ARBITRATE)->other = true;
   }
+  sharing_switched (c, c->agree.migrates);
   c->migrate.old_answer = c->probing;
   c->migrate.seed = 0;
   c->arbiter_away = false;
@@ -254,6 +255,27 @@ propose (struct tl_core *c)
   send_view (c, TL_MIGRATE, wish_of (c), &c->record.uuid, &view);
 }
 
+bool
+migrate_may_renew (const struct tl_core *c)
+{
+  return c->config.arbiter && c->role == TL_PRIMARY && is_paired (c) &&
+         !c->migrate.staged && c->migrate.peer_wish == 0 && !c->draining &&
+         !c->agree.doubtful;
+}
+
+/* C6: the change from an arbiter to itself. */
+void
+run_seed (struct tl_core *c)
+{
+  if (!migrate_may_renew (c)) {
+    reply (c, WAIT_RUN, TL_FAILED, "the pair's state has changed: try again");
+    return;
+  }
+  propose (c);
+  c->command.wait = WAIT_SEED;
+  c->command.by = command_limit (c);
+}
+
 /* After each step. */
 void
 migrate_pump (struct tl_core *c)
@@ -262,6 +284,9 @@ migrate_pump (struct tl_core *c)
     session_end (c, true, "the peer did not agree within the deadline");
   if (c->migrate.seed != c->record.view.id)
     c->migrate.seed = 0;
+  if (c->command.wait == WAIT_SEED && c->migrate.seed == 0 &&
+      c->record.view.id == c->migrate.proposed)
+    reply (c, WAIT_SEED, TL_DONE, "seeded");
   tell (c);
   if ((!c->migrate.staged && c->migrate.peer_wish == 0) || c->stopped ||
       c->agree.stage != STAGE_IDLE || c->now < c->propose_at)

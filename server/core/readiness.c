@@ -10,6 +10,7 @@ weight_of (enum tl_finding finding, bool serves)
 {
   switch (finding) {
   case TL_FINDING_OLD_PEER:
+  case TL_FINDING_ARBITER_UNPROVEN:
   case TL_FINDING_BUSY:
   case TL_FINDING_NOT_INSPECTED:
   case TL_FINDING_NEWER_AGENT:
@@ -98,6 +99,10 @@ of_pair (const struct tl_pair_facts *pair)
     found = TL_FOUND (TL_FINDING_ONE_COPY);
   if (!pair->peer_parameters)
     return found | TL_FOUND (TL_FINDING_OLD_PEER);
+  if (pair->arbiter_shared == TL_NO)
+    found |= TL_FOUND (TL_FINDING_TWO_ARBITERS);
+  else if (pair->arbiter_shared != TL_YES && found == 0)
+    found = TL_FOUND (TL_FINDING_ARBITER_UNPROVEN);
   if (pair->parameters_conflict)
     found |= TL_FOUND (TL_FINDING_PARAMETERS_CONFLICT);
   if (pair->parameters_differ)
@@ -112,6 +117,8 @@ void
 tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
 {
   const struct tl_machine_facts *machines = pair->machines;
+  const uint64_t unusable =
+      TL_FOUND (TL_FINDING_NO_RECORD) | TL_FOUND (TL_FINDING_ARBITER_LOST);
   uint64_t found[] = {
       of_machine (&machines[0], &machines[1]),
       of_machine (&machines[1], &machines[0]), [TL_PAIR] = of_pair (pair)};
@@ -120,6 +127,10 @@ tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
   for (unsigned i = 0; i < TL_PAIR; i++) {
     if (found[TL_PAIR] & TL_FOUND (TL_FINDING_OLD_PEER))
       found[i] &= ~TL_FOUND (TL_FINDING_NO_AGENT);
+    if (found[TL_PAIR] & TL_FOUND (TL_FINDING_TWO_ARBITERS))
+      found[i] &= ~unusable;
+    if (found[i] & unusable)
+      found[TL_PAIR] &= ~TL_FOUND (TL_FINDING_ARBITER_UNPROVEN);
     found[i] &= ~found[TL_PAIR];
   }
   *verdict = (struct tl_verdict){0};

@@ -20,6 +20,7 @@ enum tl_finding {
   TL_FINDING_ONE_COPY,
   TL_FINDING_OLD_PEER,
   TL_FINDING_PARAMETERS_CONFLICT,
+  TL_FINDING_TWO_ARBITERS,
 
   /* Of a machine, from the state of its report. */
   TL_FINDING_NO_AGENT,
@@ -48,10 +49,14 @@ enum tl_finding {
   TL_FINDING_NFS_OFF_POOL,
   TL_FINDING_LINK_DOWN,
 
+  /* Of the pair, and often the effect of another finding. */
+  TL_FINDING_ARBITER_UNPROVEN,
+
   /* Never more than warnings. */
   TL_FINDING_NOT_SERVED,
   TL_FINDING_ARBITER_DISK,
   TL_FINDING_ARBITER_PLACE,
+  TL_FINDING_ARBITER_TABLE,
   TL_FINDING_DISK_MISSING,
   TL_FINDING_CACHEFILE,
   TL_FINDING_IMPORT_SCAN,
@@ -101,6 +106,7 @@ struct tl_pair_facts {
   bool created, connected;
   bool two_copies; /* both nodes are members, and UpToDate */
   bool peer_parameters, parameters_conflict, parameters_differ;
+  enum tl_fact arbiter_shared;
   struct tl_machine_facts machines[2];
 };
 

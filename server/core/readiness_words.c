@@ -26,6 +26,12 @@ static const struct {
         {"parameters-conflict",
          "the nodes disagree on a parameter that a takeover needs",
          "correct the file, and restart that node"},
+    [TL_FINDING_TWO_ARBITERS] = {"two-arbiters",
+                                 "the nodes use different arbiters",
+                                 "see \"Two arbiters\" in twinlog-arbiter(7)"},
+    [TL_FINDING_ARBITER_UNPROVEN] =
+        {"arbiter-unproven", "it is not proven that the nodes use one arbiter",
+         "if this lasts, see \"Two arbiters\" in twinlog-arbiter(7)"},
     [TL_FINDING_NO_AGENT] = {"no-agent", "twinlog-pools does not report",
                              "run systemctl enable --now twinlog-pools@VOLUME"},
     [TL_FINDING_BUSY] = {"busy", "a takeover or a move is in progress", "wait"},
@@ -100,6 +106,10 @@ static const struct {
         {"arbiter-place",
          "the fence of another volume reserves an arbiter disk",
          "move the arbiter to disks of this volume's pools"},
+    [TL_FINDING_ARBITER_TABLE] =
+        {"arbiter-table",
+         "the node would not notice if an arbiter partition moved",
+         "run systemctl reload twinlog@VOLUME"},
     [TL_FINDING_DISK_MISSING] = {"disk-missing",
                                  "a disk of a pool does not answer",
                                  "check its cable, or replace it"},

@@ -102,6 +102,9 @@ frame_received (struct tl_core *c, const struct tl_event *event)
   case TL_SPOOL:
     spool_reported (c, f->flags);
     break;
+  case TL_RECORD:
+    sharing_told (c, payload, f->payload);
+    break;
   case TL_PING:
     c->carried_data = c->carried_data || !c->resync.active;
     send_frame (c, TL_PONG, 0);

@@ -105,6 +105,7 @@ enum wait {
   WAIT_CREATED,   /* create: for the peer to store the view too */
   WAIT_HANDOVER,  /* promote: for the peer to hand the role over */
   WAIT_RELOAD,    /* reload: for its change to be in effect */
+  WAIT_SEED,      /* seed: for the arbiter to have the new view */
   WAIT_SWITCHOVER /* switchover: for the peer to act as primary */
 };
 
@@ -120,6 +121,15 @@ struct tl_arbitration {
   bool arbiter, auto_promote;
   enum tl_policy policy;
   uint64_t timeout;
+};
+
+/* What a node has read from its arbiter. */
+struct reading {
+  uint64_t view;        /* id of the view that it looked for; 0: none */
+  enum tl_fact holding; /* the arbiter has it */
+  bool fresh;           /* the view is, for that node */
+  uint64_t number;      /* rises when the other node is to read again */
+  uint64_t after;       /* the other node's number when the read began */
 };
 
 struct tl_core {
@@ -279,6 +289,17 @@ struct tl_core {
     bool writes;   /* the next probe does that, in place of `record` */
     struct tl_view record;
   } migrate;
+
+  /* Whether both nodes use one arbiter. */
+  struct {
+    struct reading own, peer, begun;
+    uint64_t fresh; /* id of the view that is; 0: none */
+    bool by_peer;   /* the peer has made that view ... */
+    bool early;     /* ... and may not have written it yet (C4) */
+    bool again;     /* an operator wants both nodes to read */
+    bool untold;    /* the peer does not know `own` */
+    uint64_t held;  /* id of a view that only the peer's arbiter has */
+  } sharing;
 
   /* Blocks in which the peer's store may differ. */
   struct tl_map dirty;

@@ -211,6 +211,7 @@ tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
   memcpy (s->trouble, c->trouble, sizeof s->trouble);
   spool_status (c, now, s);
   migrate_status (c, s);
+  sharing_status (c, s);
   restored_status (c, s);
 }
 

@@ -57,9 +57,9 @@ void
 tl_trace_command (struct tl_trace *trace, enum tl_command command,
                   unsigned flags)
 {
-  static const char *const names[] = {"create",      "promote",    "demote",
-                                      "degrade",     "switchover", "discard",
-                                      "forget-peer", "verify",     "reload"};
+  static const char *const names[] = {
+      "create",  "promote",     "demote", "degrade", "switchover",
+      "discard", "forget-peer", "verify", "reload",  "seed"};
 
   tl_trace_add (
       trace, "%s%s%s%s%s%s", names[command], flags & TL_ALONE ? " --alone" : "",
@@ -200,6 +200,9 @@ tl_trace_event (struct tl_trace *trace, const struct tl_event *event)
     else
       tl_trace_add (trace, "not spooled: %s", event->spooled.reason);
     break;
+  case TL_EV_READ:
+    tl_trace_add (trace, "read, ");
+    /* fall through */
   case TL_EV_ANSWER:
     add_answer (trace, event);
     break;

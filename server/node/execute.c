@@ -259,6 +259,10 @@ tl_step (struct tl_node *node, struct tl_event *event)
   /* The loop's timer is left alone where it only fires too early. */
   if (node->wake < node->armed)
     tl_poke (node);
+  if (tl_core_wants_read (node->core) && !node->arbiter.read_due) {
+    node->arbiter.read_due = true;
+    tl_poke (node);
+  }
 }
 
 void

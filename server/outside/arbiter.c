@@ -1,7 +1,8 @@
 /* When the node asks the arbiter, and what the answer means.  It asks for each
- * compare-and-swap that the core wants; and to read, at its start and about
- * once a minute: an arbiter that cannot be read is then known long before it is
- * needed.  arbiter_command.c runs the command.
+ * compare-and-swap that the core wants; and to read, when the core compares
+ * arbiters, at the start and about once a minute: an arbiter that cannot be
+ * read is then known long before it is needed.  arbiter_command.c runs the
+ * command.
  */
 #include "core/line.h"
 #include "node/shared.h"
@@ -159,11 +160,9 @@ remember (struct tl_arbiter *arbiter)
   snprintf (arbiter->failure, sizeof arbiter->failure, "%s", failure (arbiter));
 }
 
-/* The record was read, only to see whether it can be.  The core knows nothing
- * of it: where it asks itself, what it hears counts.
- */
+/* The record was read, and EVENT has it.  No view is agreed by a read. */
 static void
-tried (struct tl_node *node)
+tried (struct tl_node *node, struct tl_event *event)
 {
   struct tl_arbiter *arbiter = &node->arbiter;
   bool fails = arbiter->result == TL_ANSWER_UNKNOWN;
@@ -184,8 +183,9 @@ tried (struct tl_node *node)
     remember (arbiter);
     arbiter->try_at =
         arbiter->failure[0] ? tl_now () + NEXT_TRY : next_look (&node->config);
+    tl_step (node, event);
   }
-  tl_unlock (node);
+  tl_send_and_unlock (node);
 }
 
 static void
@@ -193,25 +193,29 @@ after (uv_work_t *work, int status)
 {
   struct tl_node *node = work->data;
   struct tl_arbiter *arbiter = &node->arbiter;
-  struct tl_event event = {.type = TL_EV_ANSWER};
+  struct tl_event event = {.type = TL_EV_READ};
 
   arbiter->busy = false;
-  if (arbiter->reading) {
-    tried (node);
-    tl_turn (node);
-    return;
-  }
   event.answer.result = arbiter->result;
   event.answer.known = arbiter->known;
   event.answer.uuid = arbiter->uuid;
   event.answer.view = arbiter->view;
   event.answer.reason = arbiter->reason;
+  if (arbiter->reading) {
+    tried (node, &event);
+    tl_turn (node);
+    return;
+  }
   tl_lock (node);
   tl_reload_settle (node);
   if (!arbiter->outdated) {
     remember (arbiter);
     arbiter->try_at = next_look (&node->config);
   }
+  /* While the record is wrong, probes may leave no time for a read. */
+  if (arbiter->result == TL_ANSWER_LOST)
+    tl_step (node, &event);
+  event.type = TL_EV_ANSWER;
   tl_step (node, &event);
   tl_send_and_unlock (node);
   tl_turn (node);
@@ -233,13 +237,15 @@ tl_arbiter_turn (struct tl_node *node)
       tl_arbiter_kill (arbiter);
     return;
   }
+  arbiter->read_due = false;
   if (wanted) {
     arbiter->wanted--;
     arbiter->asking = arbiter->ask;
     node->trouble[TL_AT_ARBITER][0] = 0;
     start_one = true;
   } else if (node->config.arbiter && !node->over &&
-             tl_now () >= arbiter->try_at) {
+             (tl_now () >= arbiter->try_at ||
+              tl_core_wants_read (node->core))) {
     struct tl_status status;
 
     /* The record must not be behind the view that was stored before. */
@@ -249,6 +255,8 @@ tl_arbiter_turn (struct tl_node *node)
                                       .before = status.view};
     start_one = true;
   }
+  if (start_one)
+    tl_core_read_begins (node->core);
   tl_unlock (node);
   if (!start_one)
     return;

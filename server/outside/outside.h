@@ -30,6 +30,7 @@ struct tl_ask {
 struct tl_arbiter {
   unsigned wanted;   /* (lock) */
   struct tl_ask ask; /* (lock) the newest */
+  bool read_due;     /* (lock) the loop was woken for a read */
   bool busy;         /* (loop) */
   uv_work_t work;
 

@@ -288,6 +288,7 @@ def test_parameters():
         found = []
         for node in both.nodes:
             pair.wait_for(lambda: node.get('peer-parameters'), 'parameters')
+            node.wait(arbiter_shared=True)
             status = node.status()
             found.append([finding['text'] for finding in
                           status['takeover-problems']
@@ -342,7 +343,8 @@ def test_off():
     file = write_config(node)
     result = pair.run([pair.TWINLOG, 'check', file, '--json'])
     equal((result.returncode, sorted(json.loads(result.stdout))),
-          (DONE, ['parameters', 'problems', 'running']), 'twinlog check')
+          (DONE, ['arbiter-shared', 'parameters', 'problems', 'running']),
+          'twinlog check')
     result = pair.run([pair.TWINLOG, 'check', file, 'takeover=on'])
     equal(result.returncode, FAILED, 'exit status with takeover= in the file')
     contains(result.stdout.splitlines()[-1],

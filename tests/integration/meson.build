@@ -7,6 +7,7 @@ integration_tests = {
   'arbiter_input': 60,
   'arbiter_moved': 120,
   'arbiter_nodes': 120,
+  'arbiter_shared': 120,
   'arbiter_test': 120,
   'arbiter_takeover': 90,
   'attach_left': 60,

@@ -137,7 +137,7 @@ def test_starting_over():
     pair.equal(disks.run('b', 'init').returncode, pair.DONE, 'init')
     one_line(seed(both.b), pair.REFUSED, 'the peer is primary')
     seeded(both.a)
-    pair.contains(seed(both.b).stdout, ['already has view 1'], 'a second seed')
+    pair.contains(seed(both.b).stdout, ['already has view 2'], 'a second seed')
     fails_over(both, both.a)
 
 

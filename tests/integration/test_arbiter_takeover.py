@@ -140,7 +140,7 @@ def test_fenced():
 def test_noticed():
     """A healthy pair says that its arbiter is lost, and serves on."""
     both, arbiter, client = written(arbiter_timeout=arbiters.DEADLINE)
-    view = both.a.get('view')
+    connections = both.a.get('counters')['connections']
     arbiter.fault(both.a, 'echo "no disks on $TWINLOG_NODE" >&2; exit 2')
     arbiter.fault(both.b, 'exit 0')  # as a directory that is not mounted
     seconds = 20 + 6 * arbiters.DEADLINE
@@ -151,8 +151,10 @@ def test_noticed():
     client.pwrite(DATA, 0)
     for node in both.nodes:
         arbiter.good(node)
+    for node in both.nodes:
         node.wait(arbiter_answers=True, arbiter_reason='', trouble='',
-                  view=view, copies=2)
+                  arbiter_shared=True, copies=2)
+    pair.equal(both.a.get('counters')['connections'], connections, 'sessions')
     pair.equal(pair.Pair(arbiter=False).a.start().get('arbiter-answers'), None,
                'without an arbiter')
 

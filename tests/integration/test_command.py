@@ -32,6 +32,8 @@ STATUS = {
     'write-waits-us': dict, 'transport': str, 'tls': dict, 'strangers': dict,
     'arbiter-timeout-seconds': (int, float), 'takeover': str,
     'arbiter-answers': (bool, type(None)), 'arbiter-reason': str,
+    'arbiter-shared': (bool, type(None)), 'arbiter-shared-reason': str,
+    'arbiter-comparing': bool, 'arbiter-seeding': str,
     'arbiter-reloaded-ns': (int, type(None)),
     'log-waits': bool, 'log-reason': str,
     'nbd-client-device': (int, type(None)),

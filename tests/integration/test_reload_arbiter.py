@@ -128,6 +128,7 @@ def test_seed_knows_of_a_reload():
     one_line(pair.run(seed), pair.REFUSED, 'has changed since the node read')
     a.twinlog('reload', expect=pair.DONE)
     contains(pair.run(seed).stdout, ['now has view'], 'seed')
+    settle(busy, arbiter_shared=True)
     busy.end()
 
 

@@ -257,9 +257,45 @@ START_TEST (removed_by_a_restart)
 }
 END_TEST
 
-UNIT_MAIN ("migrate", replaced, old_record_is_outdated,
-           copied_record_is_outdated, primary_continues_with_the_old_one,
-           not_resumed_below_a_waived_view, added, addition_is_resumed,
-           interrupted_removal_is_not_shared, only_member,
-           without_the_peer_only_by_force, wrong_record,
+/* Node I reads the first arbiter. */
+static const struct tl_sharing *
+after_a_read (unsigned i)
+{
+  struct tl_event event = {
+      .type = TL_EV_READ,
+      .answer = {TL_ANSWER_LOST, true, c.nodes[i].record.uuid, c.arbiter_view}};
+
+  tl_core_read_begins (c.nodes[i].core);
+  cluster_step (&c, i, &event);
+  cluster_run (&c);
+  return &status_of (i)->sharing;
+}
+
+/* C5: only the view that such a peer has written proves anything. */
+START_TEST (proof_with_an_earlier_release)
+{
+  cluster_pair (&c, TL_POLICY_ARBITER);
+  for (unsigned i = 0; i < 2; i++)
+    c.nodes[i].core->peer.features = TL_FEATURE_MIGRATION;
+  ck_assert_int_eq (after_a_read (1)->shared, TL_YES);
+  ck_assert_int_eq (after_a_read (0)->shared, TL_UNKNOWN);
+  assert_says (after_a_read (0)->reason, "the peer's release");
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (seed_needs_the_primary)
+{
+  cluster_pair (&c, TL_POLICY_ARBITER);
+  ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_SEED, 0), TL_FAILED);
+  ck_assert_str_eq (tl_seeding_word (status_of (1)->sharing.seeding), "peer");
+  cluster_free (&c);
+}
+END_TEST
+
+UNIT_MAIN ("migrate", proof_with_an_earlier_release, seed_needs_the_primary,
+           replaced, old_record_is_outdated, copied_record_is_outdated,
+           primary_continues_with_the_old_one, not_resumed_below_a_waived_view,
+           added, addition_is_resumed, interrupted_removal_is_not_shared,
+           only_member, without_the_peer_only_by_force, wrong_record,
            peer_of_an_earlier_release, removed_by_a_restart)

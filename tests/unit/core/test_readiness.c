@@ -15,6 +15,7 @@ begin (unsigned serves)
   pair = (struct tl_pair_facts){.created = true,
                                 .connected = true,
                                 .two_copies = true,
+                                .arbiter_shared = TL_YES,
                                 .peer_parameters = true};
   for (unsigned i = 0; i < 2; i++)
     pair.machines[i] = (struct tl_machine_facts){.primary = i == serves,
@@ -277,6 +278,18 @@ START_TEST (words)
 }
 END_TEST
 
-UNIT_MAIN ("readiness", the_nodes, disconnected, old_reports, comparisons,
-           each_finding, all_findings_at_once, disks, standby_alone,
-           other_volumes, words)
+START_TEST (one_arbiter)
+{
+  begin (0);
+  pair.arbiter_shared = TL_UNKNOWN;
+  ck_assert_str_eq (verdict (), "unknown arbiter-unproven");
+  serving->findings = TL_FOUND (TL_FINDING_NO_RECORD);
+  ck_assert_str_eq (verdict (), "no no-record@serving");
+  pair.arbiter_shared = TL_NO;
+  ck_assert_str_eq (verdict (), "no two-arbiters");
+}
+END_TEST
+
+UNIT_MAIN ("readiness", one_arbiter, the_nodes, disconnected, old_reports,
+           comparisons, each_finding, all_findings_at_once, disks,
+           standby_alone, other_volumes, words)

@@ -13,6 +13,7 @@ healthy (const struct tl_view *record)
                                 .view = record,
                                 .uuid = &state.uuid,
                                 .running = true,
+                                .seeding = TL_SEEDING_WRITE,
                                 .connected = true};
 }
 
@@ -63,4 +64,24 @@ START_TEST (nodes)
 }
 END_TEST
 
-UNIT_MAIN ("seed", records, nodes)
+START_TEST (two_arbiters)
+{
+  struct tl_seed_facts facts = healthy (NULL);
+
+  facts.seeding = TL_SEEDING_RENEW;
+  expect (facts, TL_SEED_RENEW, TL_SEED_RENEW);
+  facts.seeding = TL_SEEDING_PEER;
+  expect (facts, TL_SEED_PEER, TL_SEED_WRITE);
+  facts.seeding = TL_SEEDING_UNKNOWN;
+  expect (facts, TL_SEED_UNPROVEN, TL_SEED_WRITE);
+  facts.seeding = TL_SEEDING_HELD;
+  facts.connected = false;
+  expect (facts, TL_SEED_HELD, TL_SEED_HELD);
+  facts.reconfigured = true;
+  expect (facts, TL_SEED_RECONFIGURED, TL_SEED_WRITE);
+  facts.connected = true;
+  expect (facts, TL_SEED_HELD, TL_SEED_HELD);
+}
+END_TEST
+
+UNIT_MAIN ("seed", two_arbiters, records, nodes)

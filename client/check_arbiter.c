@@ -1,0 +1,64 @@
+#include "check_arbiter.h"
+#include "clock.h"
+#include "commands.h"
+#include "control.h"
+#include "facts.h"
+
+#include "core/readiness.h"
+
+#include <poll.h>
+
+/* Milliseconds. */
+#define INTERVAL 20
+#define MOST 10000
+
+static json_t *
+ask (const struct tl_node_config *config, bool again)
+{
+  json_t *request = json_pack ("{s:s, s:o*}", "command", "status",
+                               "read-arbiter", again ? json_true () : NULL);
+  json_t *answer = NULL, *node;
+  char error[1024];
+
+  if (control_ask (config->control, request, CONTROL_ASK_TIMEOUT, &answer,
+                   error, sizeof error) != TL_DONE)
+    answer = NULL;
+  node = json_incref (json_object_get (answer, "node"));
+  json_decref (answer);
+  json_decref (request);
+  return node;
+}
+
+json_t *
+check_arbiter (const struct tl_node_config *config)
+{
+  int64_t end = clock_milliseconds () + MOST;
+  json_t *node = ask (config, false);
+
+  if (!json_object_get (node, "arbiter-comparing"))
+    return node; /* of an earlier release */
+  for (bool first = true;; first = false) {
+    json_decref (node);
+    node = ask (config, first);
+    if (!status_is_true (node, "arbiter-comparing") ||
+        clock_milliseconds () >= end)
+      return node;
+    poll (NULL, 0, INTERVAL);
+  }
+}
+
+bool
+check_arbiter_doubt (const json_t *node, char *line, size_t size)
+{
+  const json_t *shared = json_object_get (node, "arbiter-shared");
+  char reason[256];
+
+  if (!shared || json_is_true (shared) || !status_is_true (node, "arbiter"))
+    return false;
+  control_clean (command_word (node, "arbiter-shared-reason"), reason,
+                 sizeof reason);
+  tl_finding_line (json_is_false (shared) ? TL_FINDING_TWO_ARBITERS
+                                          : TL_FINDING_ARBITER_UNPROVEN,
+                   "", NULL, reason, line, size);
+  return true;
+}

@@ -1,0 +1,17 @@
+/* Asks a running node whether it and its peer use one arbiter. */
+#ifndef TWINLOG_CLIENT_CHECK_ARBITER_H
+#define TWINLOG_CLIENT_CHECK_ARBITER_H
+
+#include "node/config.h"
+
+#include <jansson.h>
+
+/* The node's status once both nodes have read their arbiters again, or after
+ * ten seconds.  The caller drops it.  NULL: the node does not answer.
+ */
+json_t *check_arbiter (const struct tl_node_config *config);
+
+/* Does that status lack the proof?  Then LINE says why, and what to do. */
+bool check_arbiter_doubt (const json_t *node, char *line, size_t size);
+
+#endif
