@@ -38,6 +38,7 @@ sim_sources = files(
   'rollback.c',
   'schedule.c',
   'setup.c',
+  'sharing.c',
   'sim.c',
   'snapshot.c',
   'spool.c',
@@ -48,7 +49,7 @@ sim_sources = files(
   'zil.c',
 )
 twinlog_sim = executable('twinlog-sim', 'main.c', sim_sources,
-  dependencies: [core_dep, store_dep],
+  dependencies: [ballot_dep, core_dep, store_dep],
   override_options: ['optimization=3'])
 
 test('sim', twinlog_sim, args: ['--seeds', '2000'], suite: 'sim',

@@ -14,6 +14,8 @@ void
 migrate_reset (struct sim *sim)
 {
   sim->reloads.proposed = 0;
+  sim->reloads.blunders = (unsigned)rng_below (&sim->reloads.rng, 8);
+  sim->nodes[0].read.life = sim->nodes[1].read.life = 0;
   sim->reloads.migrates = sim->reloads.wanted && sim->with_arbiter &&
                           !sim->forks && !sim->snapshots.wanted &&
                           rng_percent (&sim->reloads.rng, 80);
@@ -130,37 +132,48 @@ leader (struct sim *sim)
   return blackout_survived (sim, b, &b->record.view) ? b : a;
 }
 
-/* An operator who has compared both nodes rebuilds the record of NODE's arbiter
- * from the newer view.
+/* An operator seeds NODE's arbiter, and uses --force if what that asserts is
+ * true: the peer has no newer view, and no other arbiter.
  */
 static void
 seed (struct sim *sim, struct node *node)
 {
+  const struct node *other = node_other (sim, node);
   struct place *place = &sim->arbiter.places[node->uses.place];
-  const struct tl_view *newest = schedule_newest_for (sim, node);
-  struct node *from =
-      node->record.view.id == newest->id ? node : node_other (sim, node);
-  const struct tl_record *record = &from->record;
+  bool forced =
+      !differs (&node->uses, &other->uses) && !node->storing &&
+      !other->storing &&
+      node->record.view.id == schedule_newest_for (sim, leader (sim))->id;
 
-  if (node->uses.place == 0 || node->storing || from->storing ||
-      newest->number == 0 || record->view.id != newest->id ||
-      node_primary (sim, node_other (sim, from)))
-    return;
-  if (place->exists &&
-      (place->view.number > newest->number || place->view.id == newest->id))
-    return;
-  sim_count (sim, T_SEEDED);
-  TRACE (sim, "operator: arbiter %u gets %s", node->uses.place,
-         sim_view_text (newest));
-  *place = (struct place){true, record->uuid, record->view};
-  heal_allow (sim);
+  /* A rival of the view, which neither node has stored, is removed first. */
+  if (forced && place->view.number == node->record.view.number &&
+      place->view.id != node->record.view.id &&
+      place->view.id != other->record.view.id)
+    place->exists = false;
+  if (sharing_seed (sim, node, false) ||
+      (forced && sharing_seed (sim, node, true)))
+    heal_allow (sim);
 }
 
-/* Have both nodes one arbiter, with their view? */
-bool
-migrate_healed (const struct sim *sim)
+/* Before the operator sees that the files differ: the role moves, and the
+ * status asks for a seed; or the record is copied.
+ */
+static void
+blunder (struct sim *sim, struct node *lead)
 {
-  const struct node *a = &sim->nodes[0], *b = &sim->nodes[1];
+  sim->reloads.blunders--;
+  heal_allow (sim);
+  if (!sharing_seed (sim, lead, false) &&
+      !(rng_percent (&sim->reloads.rng, 50) && sharing_copy (sim, lead)) &&
+      node_primary (sim, lead))
+    operators_command (sim, lead, TL_CMD_SWITCHOVER, TL_DISCONNECT);
+}
+
+/* Have both nodes one arbiter, with their view, and have they proved it? */
+bool
+migrate_healed (struct sim *sim)
+{
+  struct node *a = &sim->nodes[0], *b = &sim->nodes[1];
   const struct place *place = &sim->arbiter.places[a->uses.place];
 
   if (!sim->reloads.migrates)
@@ -168,7 +181,8 @@ migrate_healed (const struct sim *sim)
   return !differs (&a->uses, &b->uses) && !a->reload.has_staged &&
          !b->reload.has_staged &&
          (a->uses.place == 0 ||
-          (place->exists && place->view.number >= a->record.view.number));
+          (place->exists && place->view.number >= a->record.view.number &&
+           node_status (sim, a)->sharing.shared == TL_YES));
 }
 
 /* Both nodes get one arbiter: by a reload, or else the follower by a restart.
@@ -186,6 +200,10 @@ migrate_heal (struct sim *sim)
   lead = leader (sim);
   other = node_other (sim, lead);
   migrate_copy (&lead->file, &lead->uses);
+  if (sim->reloads.blunders > 0 && lead->uses.place != other->uses.place) {
+    blunder (sim, lead);
+    return;
+  }
   migrate_copy (&other->file, &lead->uses);
   if (lead->reload.has_staged)
     reload_arbiter (sim, lead);
@@ -196,6 +214,7 @@ migrate_heal (struct sim *sim)
   } else if (other->reload.has_staged || differs (&other->uses, &lead->uses)) {
     reload_arbiter (sim, other);
   }
-  if (!differs (&other->uses, &lead->uses))
-    seed (sim, lead);
+  seed (sim, lead);
+  seed (sim, other);
+  sharing_turn (sim, lead);
 }

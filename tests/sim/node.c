@@ -259,6 +259,7 @@ node_step (struct sim *sim, struct node *node, struct tl_event *event)
   executor_run (sim, node, event);
   if (!sim->violated)
     oracle_after_step (sim, node);
+  sharing_after_step (sim, node);
 }
 
 void

@@ -32,6 +32,7 @@ enum kind {
   K_STORED,    /* node; a: 1 if it went well */
   K_QUESTION,  /* a: question; it reaches the arbiter */
   K_ANSWER,    /* node; a: question, b: 1 if nothing comes back */
+  K_READ,      /* node; its read of the arbiter ends */
   K_CLIENT,    /* a: client */
   K_THAW,      /* a: node, b: its life */
   K_COMMAND,   /* node; a: command, b: flags */
@@ -140,6 +141,12 @@ struct node {
     struct settings asked, staged;
     uint64_t lag_ended; /* when it made spool-lag 0; 0: it did not */
   } reload;
+  struct {
+    uint32_t life; /* in which it is under way; 0: none is */
+    bool exists;
+    struct tl_uuid uuid;
+    struct tl_view view;
+  } read;       /* of the arbiter */
   bool storing; /* a TL_DO_STORE is under way ... */
   struct tl_record writing;
   bool asking; /* a TL_DO_ASK */

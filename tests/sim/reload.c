@@ -188,6 +188,7 @@ reload_turn (struct sim *sim)
 
   if (!sim->reloads.wanted)
     return;
+  sharing_turn (sim, node);
   visit (sim, node);
   if (rng_percent (&sim->reloads.rng, 70))
     visit (sim, node_other (sim, node));

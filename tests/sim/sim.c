@@ -96,6 +96,9 @@ dispatch (struct sim *sim, const struct entry *entry)
   case K_ANSWER:
     arbiter_answer (sim, entry->a, entry->b != 0);
     break;
+  case K_READ:
+    sharing_read_ends (sim, node);
+    break;
   case K_CLIENT:
     clients_tick (sim, entry->a);
     break;

@@ -440,6 +440,10 @@ stranger_change (struct sim *sim, struct node *to, struct strange *given)
     given->frame.flags = TL_SPOOL_UNKNOWN;
     given->refused = true;
     break;
+  case TL_RECORD:
+    small (given, 1);
+    given->refused = true;
+    break;
   case TL_BYE:
     memcpy (changed, given->payload, given->frame.payload);
     small (given, given->frame.payload);

@@ -72,6 +72,8 @@ static const struct {
     {T_ARBITERS_REPLACED, "arbiters replaced", false},
     {T_ARBITERS_ADDED, "arbiters added or removed", false},
     {T_SEEDED, "arbiters seeded by an operator", false},
+    {T_SEEDED_ANEW, "arbiters seeded with a new view", false},
+    {T_TWO_ARBITERS, "two arbiters noticed", false},
     {T_MIGRATION_RESTARTS, "restarts that a change of the arbiter took", false},
     {T_ADVICE_CHECKED, "advice checked", false},
     {T_ADVICE_FOLLOWED, "advice followed", false},
