@@ -144,7 +144,7 @@ def chain(tool):
     settle(b)
     equal(site.switch.fenced, ['a'], 'fenced machines')
 
-    # The export meets a dead log.
+    # The log waits, so a stop times out and the machine is fenced.
     service.begin("the primary's process is killed")
     b.run('systemctl kill --signal=KILL twinlog@slog0')
     has_moved(service)
