@@ -165,7 +165,9 @@ restored_parts (struct sim *sim, struct node *node)
           ? next->proposal.number != 0
           : next->incarnation == node->incarnation)
     rollback_chosen (sim, node);
-  if (!spool->there || spool->restored || !node_member (node))
+  /* The record of a forced promotion may land before the RAM is a member. */
+  if (!spool->there || spool->restored || !node_member (node) ||
+      node_status (sim, node)->disk == TL_DISK_EMPTY)
     return;
   view = &node_status (sim, node)->view;
   if (view->n_members == 2 && wanted->n_members == 1 &&
