@@ -29,7 +29,7 @@ work() {{
   {arbiter} {store} "$@" >/dev/null 2>&1
 }}
 if [ -e {directory}/fault-$node ]; then
-  echo "$node" >>{directory}/met
+  [ "$1" = read ] || echo "$node" >>{directory}/met
   . {directory}/fault-$node
 fi
 exec {arbiter} {store} "$@"
@@ -64,7 +64,7 @@ class FaultyArbiter:
         open(os.path.join(self.directory, 'go'), 'w').close()
 
     def met(self):
-        """How often a fault was met."""
+        """How often a swap has met a fault."""
         try:
             with open(os.path.join(self.directory, 'met')) as file:
                 return len(file.read().split())
@@ -93,7 +93,9 @@ def faulty_pair(kind=pair.Pair, **parameters):
     both = kind(size=BLOCKS * pair.BLOCK, deadline=DEADLINE, **parameters)
     arbiter = FaultyArbiter(both)
     os.environ['TWINLOG_FAULTS'] = both.directory
-    return both.create(), arbiter
+    for node in both.create().nodes:
+        node.wait(arbiter_shared=True)
+    return both, arbiter
 
 
 def record(both):
