@@ -2,7 +2,9 @@
 has confirmed them; and the arbiter's command runs as the node's user.
 """
 
+import json
 import os
+import sys
 from pathlib import Path
 
 from lib import confine, pair
@@ -10,6 +12,12 @@ from lib.agents import WAIT, Site
 
 FILE = 'etc/twinlog/slog0.conf'
 POWER = 'echo right-power >>$TWINLOG_SYSROOT/told'
+ASK = '''import socket, sys
+node = socket.socket(socket.AF_UNIX)
+node.connect('node.ctl')
+node.sendall(sys.argv[1].encode() + b'\\n')
+print(node.makefile().readline())
+'''
 
 
 def edit(machine, old, new):
@@ -88,6 +96,19 @@ def test_services():
                       ['as it was before', 'no interface missing0'], 'start')
 
 
+def test_status_group_sees_no_command():
+    pair.requires_root()
+    node = pair.Pair(status_group=4242, notify='true secret').a.start()
+    request = {'command': 'status', 'settings': True}
+    pair.equal(node.ask(request)['node']['settings']['notify'], 'true secret',
+               'what root gets')
+    os.chmod(node.directory, 0o755)
+    answer = pair.run([*confine.as_user(4242), sys.executable, '-c', ASK,
+                       json.dumps(request)], cwd=node.directory)
+    pair.contains(answer.stdout, ['"role"'], f'the status: {answer.stderr}')
+    pair.check('secret' not in answer.stdout, 'the group sees a command')
+
+
 def test_user_of_the_arbiter():
     if not confine.ON:
         raise pair.Skipped('the nodes are not confined')
@@ -128,4 +149,5 @@ def test_user_of_the_arbiter():
 
 if __name__ == '__main__':
     pair.main(test_edited_file, test_removed_file, test_unconfirmed_command,
-              test_notify, test_services, test_user_of_the_arbiter)
+              test_notify, test_services, test_status_group_sees_no_command,
+              test_user_of_the_arbiter)

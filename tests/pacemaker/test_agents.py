@@ -104,7 +104,7 @@ def test_check():
           '', 'problems without Pacemaker')
     contains(problems('takeover=true'), ['takeover= is on, and Pacemaker'],
              'problems')
-    contains(problems(), [f'set {freeze}'], 'problems')
+    contains(problems(), [f'set {freeze}, and reload'], 'problems')
     for unit in ('twinlog-pools@slog0', 'twinlog-attach@slog0'):
         contains(problems(freeze, unit=unit), [f'{unit} is on, and Pacemaker'],
                  'problems')
