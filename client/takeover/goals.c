@@ -91,8 +91,7 @@ explain (struct machine *m, struct tl_decision end)
                  pool->is.name, pool->health);
   case TL_BECAUSE_IMPORTING:
     return stop (TL_FAILED,
-                 "the import of pool %s has not ended. Nothing was changed",
-                 pool->is.name);
+                 "the import of a pool has not ended. Nothing was changed");
   case TL_BECAUSE_PEER_NOT_READY:
     return stop (
         TL_REFUSED, "%s: %s. Nothing was changed; --force moves anyway",
@@ -225,6 +224,8 @@ goal_give (struct machine *m, enum tl_goal goal)
 
   m->facts.forced = m->options.force;
   m->facts.needs_agent = !m->options.other && report_of_own_agent (m);
+  /* Before the list, which shows a pool only after its import. */
+  m->facts.importing = host_is_importing (m->options.volume);
   m->facts.listed = list_pools (m);
   if (m->facts.named && m->facts.n_pools > named)
     return stop (TL_FAILED,

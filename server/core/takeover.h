@@ -164,7 +164,8 @@ struct tl_takeover {
   bool named; /* they are those of --pool, whatever their log is */
   bool
       listed; /* to give them away: no imported pool of the volume is missing */
-  bool device; /* the volume is attached */
+  bool device;    /* the volume is attached */
+  bool importing; /* an import that an attempt has started still runs */
   /* The view in which this machine last powered the other one off; 0: none.
    * tl_takeover_done sets it, and the caller passes it on to the next attempt.
    */
@@ -174,9 +175,8 @@ struct tl_takeover {
 
   /* TL_GOAL_WATCH only. */
   struct tl_imports imports; /* see tl_takeover_imports */
-  bool importing;       /* an import that an attempt has started still runs */
-  bool link_down;       /* watch-link= */
-  bool busy;            /* another process holds the volume's lock */
+  bool link_down;            /* watch-link= */
+  bool busy;                 /* another process holds the volume's lock */
   bool due;             /* the worker has not served everything, and may try */
   bool serving;         /* the services were started, and not withdrawn */
   uint64_t lost_for;    /* tl_takeover_lost has not been TL_NO */

@@ -15,6 +15,7 @@ begin_giving (const struct tl_takeover *t)
 {
   const struct tl_node_facts *node = &t->node;
   bool moves = t->goal == TL_GOAL_MOVE, primary = node->role == TL_PRIMARY;
+  bool importing = t->importing;
 
   if (moves && !primary && !peer_serves (node))
     return decide (TL_STEP_REFUSE, TL_BECAUSE_NO_PRIMARY);
@@ -29,10 +30,11 @@ begin_giving (const struct tl_takeover *t)
   for (unsigned p = 0; p < t->n_pools; p++) {
     if (t->pools[p].suspended)
       return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_POOL_SUSPENDED, p};
-    if (t->pools[p].place == TL_POOL_IMPORTING)
-      return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_IMPORTING, p};
+    importing = importing || t->pools[p].place == TL_POOL_IMPORTING;
   }
   /* The peer would fence a machine that keeps a pool. */
+  if (importing)
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_IMPORTING);
   if (primary && !t->listed)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_NOT_LISTED);
   if (moves && primary && !t->forced && t->peer.takes_over) {

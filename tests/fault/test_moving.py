@@ -50,5 +50,18 @@ def test_both_fail():
                   'b forgets its failure', WAIT)
 
 
+def test_import_runs():
+    """zpool does not list the pool yet, and a would fence b."""
+    site = Site(deadline=5, takeover=POWER).start()
+    site.b.stop_agent()
+    site.b.write('hang-import', '')
+    site.a.run('pools', '--leave')
+    site.b.run('move', '--take', '--timeout', '3', expect=FAILED)
+    for words in (('move', '--force'), ('pools', '--leave')):
+        pair.contains(site.b.run(*words, expect=FAILED), ['has not ended'],
+                      'the refusal')
+    equal(site.b.node.get('role'), 'Primary', 'the role of b')
+
+
 if __name__ == '__main__':
-    pair.main(test_not_ready, test_forced, test_both_fail)
+    pair.main(test_not_ready, test_forced, test_both_fail, test_import_runs)
