@@ -129,6 +129,20 @@ await_agents (struct machine *m)
   return m->facts.node.role == TL_PRIMARY ? UNSERVED_HERE : UNSERVED_THERE;
 }
 
+/* The agent there may hold the lock for longer than --take waits for it. */
+static int
+take_there (struct machine *m)
+{
+  int status = run_there (&m->options, " --take", ">/dev/null");
+
+  node_look (m);
+  if (status == TL_FAILED && m->facts.peer.current &&
+      m->facts.peer.age < TL_REPORT_VALID && !m->facts.peer.report.failed &&
+      await_agents (m) == SERVED_THERE)
+    status = run_there (&m->options, " --take", ">/dev/null");
+  return status;
+}
+
 /* The same move in the other direction.  If an agent there was faster, its
  * first half has nothing to do.
  */
@@ -196,7 +210,7 @@ goal_move (struct machine *m)
   close (m->lock); /* for F5 */
   if (o->other) {
     if (announce (m, "on the other machine: --take"))
-      status = run_there (o, " --take", ">/dev/null");
+      status = take_there (m);
     /* Only a move that this run has made is undone, and ssh fails with 255. */
     if (status != TL_DONE && status != PARTLY)
       outcome = status == TL_FAILED && m->facts.progress.given ? fetch_back (m)

@@ -3,7 +3,7 @@ lib/agents.py.
 """
 
 from lib import pair
-from lib.agents import POWER, WAIT, Site
+from lib.agents import KSTAT, POWER, WAIT, Site
 from lib.pair import FAILED, REFUSED, equal
 
 
@@ -63,5 +63,18 @@ def test_import_runs():
     equal(site.b.node.get('role'), 'Primary', 'the role of b')
 
 
+def test_agent_is_slow():
+    """The first --take fails, as if the agent of b still had the lock."""
+    site = Site(deadline=5).start()
+    other = site.a.write('other', f'''#!/bin/sh
+case $1 in *--dry-run*) exit 0 ;; esac
+until [ -e {site.b.root}/{KSTAT}/tank ]; do sleep 0.1; done
+! mkdir {site.a.root}/asked
+''')
+    site.a.run('move', '--other', other)
+    site.settle(site.b)
+
+
 if __name__ == '__main__':
-    pair.main(test_not_ready, test_forced, test_both_fail, test_import_runs)
+    pair.main(test_not_ready, test_forced, test_both_fail, test_import_runs,
+              test_agent_is_slow)
