@@ -184,7 +184,8 @@ look_for_failure (struct watcher *w)
       status_is_true (node_peer_report (w->m), "tried") &&
       !t->peer.report.failed)
     w->unserved = false;
-  if (w->tried && !w->unserved)
+  /* An agent that starts much later does not want its move undone. */
+  if (w->tried && (!w->unserved || t->peer.age >= TL_REPORT_VALID))
     t->moved_in = 0;
   t->failed = w->unserved;
   track (w, &w->failed_since, w->tried && w->unserved);

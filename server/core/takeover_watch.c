@@ -136,7 +136,7 @@ hands_back (const struct tl_takeover *t)
 
   if (t->failed_for < TL_FAILED_FOR || !peer_has_all (&t->node) ||
       !tl_takeover_peer_reports (t) || t->peer.age > TL_FAILED_FOR / 2 ||
-      t->peer.report.failed || t->importing)
+      t->peer.report.failed || t->peer.report.link_down || t->importing)
     return false;
   for (unsigned p = 0; p < t->n_pools; p++) {
     if (t->pools[p].suspended ||

@@ -75,6 +75,23 @@ until [ -e {site.b.root}/{KSTAT}/tank ]; do sleep 0.1; done
     site.settle(site.b)
 
 
+def test_move_is_final():
+    """b serves, but a share has failed.  The agent of a starts much later."""
+    site = Site(deadline=5, takeover='off').start()
+    site.b.write('bin/zfs', '#!/bin/sh\n[ "$1" != share ]\n')
+    site.a.stop_agent()
+    site.a.run('pools', '--leave')
+    site.b.node.wait(WAIT, next_reason='not-served')
+
+    def silence():  # at the last report of b
+        status = site.b.node.status()
+        return (status['peer-machine']['seconds-old']
+                - status['machine']['seconds-old'])
+    pair.wait_for(lambda: silence() > 17, 'b misses the agent of a', 2 * WAIT)
+    site.a.follow()
+    pair.stays(site.b.has, 5, 'b has the pool')
+
+
 if __name__ == '__main__':
     pair.main(test_not_ready, test_forced, test_both_fail, test_import_runs,
-              test_agent_is_slow)
+              test_agent_is_slow, test_move_is_final)

@@ -59,7 +59,7 @@ begin_failing (void)
 
 START_TEST (failed_primary_hands_back)
 {
-  for (unsigned fault = 0; fault < 5; fault++) {
+  for (unsigned fault = 0; fault < 6; fault++) {
     begin_failing ();
     t.moved_in = t.node.view;
     t.failed_for -= fault == 0;
@@ -67,6 +67,7 @@ START_TEST (failed_primary_hands_back)
     t.peer.age = fault == 2 ? TL_FAILED_FOR : 0;
     t.peer.report.imports.complete = fault != 3;
     t.importing = fault == 4;
+    t.peer.report.link_down = fault == 5;
     next_is (TAKE_OVER);
   }
 }
