@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define COMMAND_LIMIT 900000 /* milliseconds; each has a limit of its own */
-#define INSPECTION_WAIT 30000
+#define INSPECTION_WAIT (3 * INSPECT_LIMIT) /* a zpool that hangs is found */
 #define REPORT_WAIT 5000
 
 /* twinlog VERB VOLUME [FLAG]; its exit status. */

@@ -37,7 +37,7 @@ begin_giving (const struct tl_takeover *t)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_IMPORTING);
   if (primary && !t->listed)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_NOT_LISTED);
-  if (moves && primary && !t->forced && t->peer.takes_over) {
+  if (moves && primary && !t->forced && t->peer.takes_over && t->n_pools > 0) {
     if (!t->progress.inspection_awaited)
       return decide (TL_STEP_AWAIT_INSPECTION, TL_BECAUSE_NONE);
     if (is_unattended (t) || takeover_peer_ready (t, true) == TL_NO)

@@ -24,7 +24,11 @@ START_TEST (move_needs_a_standby)
   because (REFUSE, PEER_NOT_READY);
   t.forced = true;
   next_is (WITHDRAW);
-  t.forced = t.needs_agent = false;
+  t.forced = false;
+  t.n_pools = 0; /* nothing is served that the move could lose */
+  next_is (WITHDRAW);
+  t.n_pools = 1;
+  t.needs_agent = false;
   next_is (WITHDRAW);
 
   begin_serving (TL_GOAL_WATCH);
