@@ -138,6 +138,19 @@ find_reported (const struct tl_agent_report *report, uint64_t guid)
   return NULL;
 }
 
+/* zpool may hang beside a pool whose log waits.  Then its last list and the
+ * kernel tell.  A handover, however, leaves no pool with that log behind.
+ */
+static bool
+peer_has_kept (const struct tl_takeover *t, const struct tl_reported_pool *pool)
+{
+  const struct tl_import *import =
+      find_import (&t->peer.report.imports, pool ? pool->guid : 0);
+
+  return pool && !pool->away && import && import->uses_log &&
+         !t->node.handed_over;
+}
+
 enum tl_fact
 tl_takeover_peer_has (const struct tl_takeover *t,
                       const struct tl_pool_facts *pool)
@@ -150,7 +163,7 @@ tl_takeover_peer_has (const struct tl_takeover *t,
   if (t->peer.earlier && known)
     return !known->away ? TL_YES : report->quiet ? TL_NO : TL_UNKNOWN;
   if (!report->imports.complete)
-    return TL_UNKNOWN;
+    return peer_has_kept (t, known) ? TL_YES : TL_UNKNOWN;
   if (find_import (&report->imports, pool->guid))
     return TL_YES;
   return report->quiet ? TL_NO : TL_UNKNOWN;

@@ -83,6 +83,21 @@ START_TEST (report_is_about_this_pool)
 }
 END_TEST
 
+START_TEST (hung_zpool_delays_no_fence)
+{
+  begin (TL_GOAL_FOLLOW, TL_FENCE_COMMAND, primary_of_two);
+  reaches_the_pool ();
+  peer_reports ();
+  peer_imports (GUID, true);
+  t.peer.report.imports.complete = false;
+  next_is (AWAIT_REPORT);
+  t.peer.report.pools[0].away = false;
+  next_is (CONFIRM);
+  t.node.handed_over = true;
+  next_is (AWAIT_REPORT);
+}
+END_TEST
+
 START_TEST (earlier_release_must_name_the_pool)
 {
   begin (TL_GOAL_FOLLOW, TL_FENCE_COMMAND, primary_of_two);
@@ -249,4 +264,4 @@ UNIT_MAIN ("takeover_facts", loss_needs_failed_reads, reset_needs_a_standby,
            kernel_without_pools, report_is_about_this_pool,
            earlier_release_must_name_the_pool, log_has_left_the_pool,
            log_was_replaced_by_a_local_disk, no_power_off_for_an_unseen_pool,
-           role_stays_with_unknown_pools)
+           role_stays_with_unknown_pools, hung_zpool_delays_no_fence)
