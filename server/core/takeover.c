@@ -118,6 +118,17 @@ objection (const struct tl_takeover *t, const struct tl_pool_facts *pool,
   return uses_log == TL_YES ? TL_BECAUSE_NONE : TL_BECAUSE_LOG_IN_DOUBT;
 }
 
+/* A handover exports every pool that has its log on the volume.  A pool that
+ * stayed behind may have replaced its log since the peer's last list.
+ */
+static bool
+may_have_stayed (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  return t->node.handed_over && t->node.connected && t->peer.current &&
+         !t->named && pool->label == TL_LABEL_ACTIVE &&
+         tl_takeover_peer_has (t, pool) == TL_UNKNOWN;
+}
+
 static struct tl_decision
 get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
@@ -133,6 +144,9 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   reason = objection (t, pool, off);
   if (reason != TL_BECAUSE_NONE)
     return decide (TL_STEP_SKIP, reason);
+  if (t->fence == TL_FENCE_RESERVATION && pool->stage == TL_FENCE_BEGINS &&
+      !off && !t->progress.report_awaited && may_have_stayed (t, pool))
+    return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
   if (off && t->fence != TL_FENCE_RESERVATION)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
   if (t->fence == TL_FENCE_RESERVATION)

@@ -76,6 +76,16 @@ def test_pool_stays_behind():
     is_left_alone(site)
 
 
+def test_log_just_replaced():
+    """The role leaves before the agent of a has noticed."""
+    site = Site(deadline=5).start()
+    site.a.verdict()
+    site.a.write('no-log', '')
+    site.a.run('pools', '--leave')
+    site.b.says('pool tank is left alone')
+    is_left_alone(site)
+
+
 if __name__ == '__main__':
     pair.main(test_log_removed, test_log_replaced, test_other_name,
-              test_pool_stays_behind)
+              test_pool_stays_behind, test_log_just_replaced)
