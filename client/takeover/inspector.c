@@ -216,6 +216,18 @@ inspector_turn (struct watcher *w)
 
 /* ---- The report ---- */
 
+/* The pool has no log on the volume, and the primary has left it alone. */
+static bool
+is_independent (const struct machine *m, unsigned p)
+{
+  const struct tl_agent_report *peer = &m->facts.peer.report;
+
+  for (unsigned i = 0; i < peer->n_pools; i++)
+    if (peer->pools[i].guid == m->pool_facts[p].guid)
+      return false;
+  return !m->pools[p].listed && tl_takeover_peer_reports (&m->facts);
+}
+
 static void
 add_pool_state (const struct watcher *w, json_t *report)
 {
@@ -232,7 +244,7 @@ add_pool_state (const struct watcher *w, json_t *report)
       inspect_found (report, TL_FINDING_POOL_AWAY, "%s", name);
     else if (primary && (w->unserved || w->incomplete))
       inspect_found (report, TL_FINDING_NOT_SERVED, "%s", "");
-    else if (!primary && pool->place != TL_POOL_AWAY)
+    else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (m, p))
       inspect_found (report, TL_FINDING_POOL_ON_STANDBY, "%s", name);
   }
 }

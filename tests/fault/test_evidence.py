@@ -84,6 +84,8 @@ def test_log_just_replaced():
     site.a.run('pools', '--leave')
     site.b.says('pool tank is left alone')
     is_left_alone(site)
+    pair.wait_for(lambda: not site.a.node.get('machine')['findings'],
+                  'the pool is no fault of a', WAIT)
 
 
 if __name__ == '__main__':
