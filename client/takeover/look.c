@@ -188,7 +188,9 @@ look_for_failure (struct watcher *w)
   if (w->tried && (!w->unserved || t->peer.age >= TL_REPORT_VALID))
     t->moved_in = 0;
   t->failed = w->unserved;
-  track (w, &w->failed_since, w->tried && w->unserved);
+  /* An import that outlives its attempt may still succeed. */
+  track (w, &w->failed_since,
+         w->tried && w->unserved && (t->busy || !t->importing));
   t->failed_for = microseconds_since (w, w->failed_since);
 }
 

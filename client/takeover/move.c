@@ -137,8 +137,7 @@ take_there (struct machine *m)
 
   node_look (m);
   if (status == TL_FAILED && m->facts.peer.current &&
-      m->facts.peer.age < TL_REPORT_VALID && !m->facts.peer.report.failed &&
-      await_agents (m) == SERVED_THERE)
+      m->facts.peer.age < TL_REPORT_VALID && await_agents (m) == SERVED_THERE)
     status = run_there (&m->options, " --take", ">/dev/null");
   return status;
 }

@@ -114,11 +114,11 @@ class Machine:
 
     # ---- Power ----
 
-    def follow(self):
+    def follow(self, *options):
         with open(self.root / 'said', 'a') as said:
             self.agent = subprocess.Popen(
-                self.words('pools', '--follow'), env=self.environment(),
-                stderr=said, start_new_session=True,
+                self.words('pools', '--follow', *options),
+                env=self.environment(), stderr=said, start_new_session=True,
                 preexec_fn=pair.die_with_parent)
 
     def stop_agent(self):
