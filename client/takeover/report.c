@@ -84,7 +84,9 @@ finding_of_peer (const struct machine *m, const json_t *problem)
   enum tl_finding finding =
       tl_finding_of_word (command_word (problem, "reason"));
 
-  if (!status_says (problem, "node", command_word (m->status, "peer-node")))
+  /* That finding of the pair replaces those about the peer's arbiter. */
+  if (finding != TL_FINDING_TWO_ARBITERS &&
+      !status_says (problem, "node", command_word (m->status, "peer-node")))
     return 0;
   return TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding);
 }

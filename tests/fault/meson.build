@@ -21,7 +21,7 @@ fault_tests = {
   'long_requests': 60,
   'loser': 60,
   'memory_use': 180,
-  'moving': 300,
+  'moving': 420,
   'nbd_rules': 90,
   'nbd_stuck': 90,
   'new_keys': 120,

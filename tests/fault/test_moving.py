@@ -2,7 +2,7 @@
 lib/agents.py.
 """
 
-from lib import pair
+from lib import confine, pair
 from lib.agents import KSTAT, POWER, WAIT, Site
 from lib.pair import FAILED, REFUSED, equal
 
@@ -108,6 +108,21 @@ def test_import_ends_late():
     equal(b.told('zpool export'), 0, 'exports')
 
 
+def test_two_arbiters():
+    """The arbiter of b would not confirm its fence."""
+    site = Site(deadline=5)
+    directory = pair.make_directory()
+    confine.give(directory)
+    parameters, file = site.b.node.parameters, 'etc/twinlog/slog0.conf'
+    own = f'{pair.ARBITER} {directory}'
+    site.b.write(file, site.b.read(file).replace(parameters['arbiter'], own))
+    parameters['arbiter'] = own
+    site.start().a.node.wait(WAIT, arbiter_shared=False)
+    pair.contains(site.a.run('move', '--dry-run', expect=REFUSED),
+                  ['different arbiters'], 'the refusal')
+
+
 if __name__ == '__main__':
     pair.main(test_not_ready, test_forced, test_both_fail, test_import_runs,
-              test_agent_is_slow, test_move_is_final, test_import_ends_late)
+              test_agent_is_slow, test_move_is_final, test_import_ends_late,
+              test_two_arbiters)
