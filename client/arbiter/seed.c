@@ -48,8 +48,8 @@ static const char *const refusals[] = {
                      "\"Two arbiters\" in twinlog-arbiter(7)",
     [TL_SEED_PEER] = "the peer was the last primary; run this on the peer",
     [TL_SEED_UNPROVEN] =
-        "the peer has not confirmed that its arbiter lacks this view; repair "
-        "its arbiter, or upgrade both nodes; " FORCE,
+        "the peer cannot confirm this view: its arbiter fails, it has no state "
+        "file, or a node runs an earlier release; " FORCE,
     [TL_SEED_OTHER_VOLUME] =
         "the arbiter's record is of another volume with this name; if no "
         "other pair uses it, use --force",

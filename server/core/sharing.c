@@ -264,16 +264,15 @@ seeding (const struct tl_core *c)
     return TL_SEEDING_RENEW;
   if (c->sharing.held != 0 && c->sharing.held == c->record.view.id)
     return TL_SEEDING_HELD;
-  if (!compares (c))
+  /* A peer that has lost its state file may have served in a later view. */
+  if (!compares (c) || (!peer_confirms (c) && c->peer.data == TL_EMPTY))
     return TL_SEEDING_UNKNOWN;
   if (theirs)
     return c->peer.data != TL_EMPTY || c->peer.restored.id != 0 || c->peer.reads
                ? TL_SEEDING_PEER
                : TL_SEEDING_WRITE;
-  return (c->peer.view.number == 0 && c->role != TL_PRIMARY) ||
-                 (is_confirmed (c) && peer_holding (c) == TL_NO)
-             ? TL_SEEDING_WRITE
-             : TL_SEEDING_UNKNOWN;
+  return is_confirmed (c) && peer_holding (c) == TL_NO ? TL_SEEDING_WRITE
+                                                       : TL_SEEDING_UNKNOWN;
 }
 
 static const char *
@@ -304,9 +303,9 @@ sharing_status (const struct tl_core *c, struct tl_status *s)
   is->own = holding (c, &c->sharing.own);
   is->peer = peer_holding (c);
   is->seeding = seeding (c);
-  is->pending =
-      compares (c) && ((peer_reports (c) ? !is_confirmed (c) : owes_read (c)) ||
-                       (sharing_needs_view (c) && c->phase != PHASE_IDLE));
+  is->pending = compares (c) && (peer_confirms (c) || c->phase != PHASE_IDLE) &&
+                ((peer_reports (c) ? !is_confirmed (c) : owes_read (c)) ||
+                 (sharing_needs_view (c) && c->phase != PHASE_IDLE));
   if (is->shared != TL_NO) {
     snprintf (is->reason, sizeof is->reason, "%s", doubt (c, is));
     return;

@@ -88,6 +88,16 @@ def test_seed_without_the_peer():
     one_line(seed(site.b, '--force'), pair.REFUSED, 'another arbiter')
 
 
+def test_peer_without_a_state_file():
+    """It may have served in a view that the lost record had."""
+    site = Site(shared=True)
+    site.a.kill()
+    os.unlink(site.a.parameters['state'])
+    os.unlink(record(site.a))
+    site.a.start().wait(connection_state='Connected')
+    one_line(seed(site.b), pair.REFUSED, 'no state file')
+
+
 def test_record_of_another_volume():
     site, other = Site(shared=True), Site(shared=True)
     shutil.copyfile(record(other.a), record(site.a))
@@ -123,4 +133,4 @@ if __name__ == '__main__':
     pair.main(test_lost_record, test_seed_after_a_move,
               test_seed_without_a_primary, test_seed_without_the_peer,
               test_record_of_another_volume, test_copied_record,
-              test_restart_with_a_copy)
+              test_restart_with_a_copy, test_peer_without_a_state_file)

@@ -140,10 +140,11 @@ seed (struct sim *sim, struct node *node)
 {
   const struct node *other = node_other (sim, node);
   struct place *place = &sim->arbiter.places[node->uses.place];
+  uint64_t newest = schedule_newest_for (sim, leader (sim))->id;
   bool forced =
       !differs (&node->uses, &other->uses) && !node->storing &&
       !other->storing &&
-      node->record.view.id == schedule_newest_for (sim, leader (sim))->id;
+      (node->record.view.id == newest || node->record.proposal.id == newest);
 
   /* A rival of the view, which neither node has stored, is removed first. */
   if (forced && place->view.number == node->record.view.number &&

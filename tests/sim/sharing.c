@@ -52,7 +52,8 @@ check_claim (struct sim *sim, struct node *node)
 
   if (sim->violated || !node_connected (sim, node) ||
       !node_connected (sim, other) || node->session != other->session ||
-      node->record.view.id != other->record.view.id)
+      node_status (sim, node)->view.id != node_status (sim, other)->view.id ||
+      (same && node_status (sim, other)->sharing.pending))
     return;
   shared = node_status (sim, node)->sharing.shared;
   if (shared == TL_NO)
@@ -137,6 +138,7 @@ sharing_turn (struct sim *sim, struct node *node)
 {
   if (!sim->reloads.migrates || !reload_listens (sim, node))
     return;
+  check_claim (sim, node);
   if (node_status (sim, node)->sharing.own == TL_NO)
     sharing_seed (sim, node, false);
   if (!reload_listens (sim, node))
