@@ -95,7 +95,9 @@ shared (const struct tl_core *c)
     return TL_UNKNOWN;
   if (own != peer)
     return is_confirmed (c) ? TL_NO : TL_UNKNOWN;
-  return own == TL_YES && is_fresh (c) ? TL_YES : TL_UNKNOWN;
+  /* A waived view may be in an arbiter that only one node still uses. */
+  return own == TL_YES && is_fresh (c) && c->record.n_waived == 0 ? TL_YES
+                                                                  : TL_UNKNOWN;
 }
 
 /* Could two arbiters have the view? */
@@ -287,7 +289,7 @@ doubt (const struct tl_core *c, const struct tl_sharing *is)
   if (!peer_reports (c))
     return "the peer's release does not report on its arbiter";
   if (is->own == TL_YES && is->peer == TL_YES)
-    return "the proof needs a primary and two copies";
+    return "the proof needs a new view, from a primary with two copies";
   return is->own == TL_NO && is->peer == TL_NO
              ? "neither node's arbiter has the present view"
              : "a node cannot read the present view from its arbiter";
