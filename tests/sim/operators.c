@@ -36,7 +36,9 @@ operators_command (struct sim *sim, struct node *node, enum tl_command command,
   else if ((flags & TL_FENCED) && !other->alive && other->store)
     return;
   else if ((flags & TL_FENCED) && other->alive &&
-           node_status (sim, other)->disk != TL_DISK_EMPTY)
+           (node_status (sim, other)->disk != TL_DISK_EMPTY ||
+            (other->storing && other->writing.view.number == 1 &&
+             other->writing.incarnation == other->incarnation)))
     return;
   operators_submit (sim, node, command, flags, 0);
 }
