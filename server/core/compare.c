@@ -19,14 +19,17 @@ own_spare (const struct tl_core *c)
 }
 
 /* The RAM of a member has all that was acknowledged in its view.  A checkpoint
- * of a later view than the record's is of a history that was given up.
+ * of a later view than the record's is of a history that was given up.  So is
+ * one that has the number of a view without this node (C3).
  */
 struct tl_age
 own_age (const struct tl_core *c)
 {
   const struct tl_moment *found = &c->spool.found;
 
-  if (found->id != 0 && found->view <= c->record.view.number)
+  if (found->id != 0 && (found->view < c->record.view.number ||
+                         (found->view == c->record.view.number &&
+                          tl_view_has (&c->record.view, c->node))))
     return (struct tl_age){found->view, found->position};
   return (struct tl_age){is_member (c) ? c->record.view.number : c->member_of,
                          UINT64_MAX};
