@@ -59,7 +59,8 @@ open_state (struct tl_node *node, bool *made, struct tl_record *record,
   if (node->state_lock == -1)
     return -1;
   r = tl_state_load (node->config.state, record, error, error_size);
-  if (r == -1)
+  if (r == -1 ||
+      (r == 0 && tl_state_sync (node->config.state, error, error_size) == -1))
     return -1;
   if (r == 0 &&
       !tl_record_check (record, node->config.volume, node->config.node,

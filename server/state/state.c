@@ -256,6 +256,20 @@ tl_state_save (const char *path, const struct tl_record *record, char *error,
   return r;
 }
 
+int
+tl_state_sync (const char *path, char *error, size_t error_size)
+{
+  static const char doing[] = "make the state file durable";
+  char why[TL_WHY];
+  int r, dir = tl_file_directory (path, why);
+
+  if (dir == -1)
+    return fail_for (path, doing, why, error, error_size);
+  r = fsync (dir) == -1 ? fail (path, doing, error, error_size) : 0;
+  close (dir);
+  return r;
+}
+
 /* ---- Lock ---- */
 
 static int

@@ -23,6 +23,11 @@ int tl_state_load (const char *path, struct tl_record *record, char *error,
 int tl_state_save (const char *path, const struct tl_record *record,
                    char *error, size_t error_size);
 
+/* Make the file durable that an earlier process may only have renamed.  0, or
+ * -1 with one line in ERROR.
+ */
+int tl_state_sync (const char *path, char *error, size_t error_size);
+
 /* Its two steps.  The first returns a text to be freed, or NULL; the second
  * takes no memory, so that a process can do it that was forked off one with
  * threads.
