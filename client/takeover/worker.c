@@ -106,7 +106,7 @@ reap_worker (struct watcher *w)
       w->retry_at = w->now + RETRY_FIRST;
     return;
   }
-  w->tried = true;
+  w->tried = w->primary;
   w->incomplete = WIFEXITED (status) && WEXITSTATUS (status) == PARTLY;
   w->unserved = status != 0 && !w->incomplete;
   if (!w->unserved || (w->m->facts.fence == TL_FENCE_OFF && !w->node_changed))
