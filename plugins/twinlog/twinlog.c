@@ -2,6 +2,7 @@
  * server/.
  */
 #include "help.h"
+#include "hold.h"
 #include "log.h"
 #include "progress.h"
 #include "quit.h"
@@ -20,8 +21,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
 
@@ -188,18 +187,6 @@ twinlog_export_description (void *handle)
   return nbdkit_strdup_intern (text);
 }
 
-/* Is the client on a Unix socket?  With -s it may be on no socket at all. */
-static bool
-is_local (void)
-{
-  struct sockaddr_storage address;
-  socklen_t size = sizeof address;
-
-  return listens &&
-         nbdkit_peer_name ((struct sockaddr *)&address, &size) == 0 &&
-         address.ss_family == AF_UNIX;
-}
-
 /* A client that asks for another volume by name must not get this one. */
 static void *
 twinlog_open (int readonly)
@@ -217,8 +204,8 @@ twinlog_open (int readonly)
   client = tl_node_admit (node, why, sizeof why);
   if (!client)
     nbdkit_error ("client refused: %s", why);
-  else if (is_local ())
-    tl_node_identify (node, client, (pid_t)nbdkit_peer_pid ());
+  else if (listens)
+    tl_hold_identify (node, client);
   return client;
 }
 
@@ -279,28 +266,6 @@ twinlog_can_flush (void *handle)
 
 /* ---- Requests ---- */
 
-/* T11: wait until the client may learn of a refusal, or has left.  If the node
- * stops, quit.c ends the process without an answer.
- */
-static void
-withhold (void)
-{
-  enum tl_withheld withheld;
-  bool left = false;
-
-  while ((withheld = tl_node_withholds (node)) != TL_WITHHELD_NOT) {
-    if (withheld == TL_WITHHELD_UNTIL_EXIT)
-      pause ();
-    else if (left)
-      return;
-    else if (nbdkit_nanosleep (0, 100000000) == -1) {
-      /* That also fails when nbdkit quits, just before the node stops. */
-      left = true;
-      sleep (1);
-    }
-  }
-}
-
 /* The log has a line for what made requests fail, once; not for each. */
 static int
 result (int code)
@@ -308,7 +273,7 @@ result (int code)
   if (code == 0)
     return 0;
   if (code == ESHUTDOWN)
-    withhold ();
+    tl_hold_withhold (node);
   nbdkit_set_error (code);
   return -1;
 }
