@@ -250,7 +250,7 @@ withhold (struct tl_nbd_request *request)
   struct tl_node *node = request->client->node;
 
   if (request->error != ESHUTDOWN || request->client->phase != TL_NBD_SERVED ||
-      !tl_node_withholds (node))
+      request->client->deaf || !tl_node_withholds (node))
     return false;
   request->next = node->nbd.withheld;
   node->nbd.withheld = request;

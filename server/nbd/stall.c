@@ -73,6 +73,16 @@ is_urgent (const struct tl_node *node)
   return false;
 }
 
+/* Requests that T11 withholds can use up a client's room.  Its socket is then
+ * not read, and its end would go unnoticed.
+ */
+static bool
+has_left_unread (const struct tl_nbd_client *client)
+{
+  return client->node->nbd.withheld && !client->deaf &&
+         !tl_nbd_has_room (client) && tl_nbd_half_closed (client);
+}
+
 static void
 on_tick (uv_timer_t *timer)
 {
@@ -90,7 +100,9 @@ on_tick (uv_timer_t *timer)
       complain (node, &node->nbd.quiet_slow,
                 "disconnected an NBD client: it did not finish its handshake");
       tl_nbd_end (client);
-    } else if (client->phase == TL_NBD_GONE || !owes (client))
+    } else if (has_left_unread (client))
+      tl_nbd_cut_off (client, "it has closed its side while its requests wait");
+    else if (client->phase == TL_NBD_GONE || !owes (client))
       client->stalled = 0;
     else if (++client->stalled > most)
       tl_nbd_cut_off (client, owes (client));

@@ -152,6 +152,16 @@ def test_paused_with_a_required_spool():
     both.a.wait(clients=0)
 
 
+def test_client_leaves_a_full_queue():
+    """The node reads no more than 1024 requests ahead."""
+    both, writers = superseded(peer={'auto_promote': 'on'})
+    for _ in range(1100):
+        writers.clients[1].aio_pread(pair.nbd.Buffer(512), 0)
+    writers.wait(1)
+    writers.clients.clear()
+    both.a.wait(clients=0)
+
+
 def test_node_stops():
     """No reply, so that the device of `twinlog attach` keeps the requests."""
     both, writers = create('freeze', on_partner_loss='freeze')
@@ -201,4 +211,5 @@ if __name__ == '__main__':
     preload()
     pair.main(test_lost_peer, test_others_fail, test_clean_stop_of_the_peer,
               test_reload, test_superseded, test_paused_with_a_required_spool,
-              test_node_stops, test_failed_spool, test_check)
+              test_client_leaves_a_full_queue, test_node_stops,
+              test_failed_spool, test_check)
