@@ -49,3 +49,12 @@ hold_continues (const json_t *node, int index)
   return tl_takeover_holds_log (&facts) &&
          device_in_use (index, who, sizeof who);
 }
+
+bool
+hold_is_needless (const json_t *node)
+{
+  struct tl_node_facts facts;
+
+  facts_of_status (node, &facts);
+  return facts.disk == TL_DISK_RESTORED && !tl_takeover_holds_log (&facts);
+}

@@ -28,4 +28,9 @@ bool hold_is_known (const json_t *node);
  */
 bool hold_continues (const json_t *node, int index);
 
+/* Has the node only its spool's data, with no peer that could take over?  T11
+ * then gives no reason to wait for a promotion beyond --reconnect.
+ */
+bool hold_is_needless (const json_t *node);
+
 #endif

@@ -134,6 +134,15 @@ hold_or_give_up (struct watch *watch, const json_t *node, const char *why)
   return holds ? -1 : give_up (watch, watch->lost);
 }
 
+/* A shorter timeout would not reach the requests that already wait. */
+static bool
+waits_in_vain (const struct watch *watch, const json_t *node)
+{
+  return watch->agent->times.holds && hold_is_needless (node) &&
+         clock_milliseconds () - watch->since >
+             (int64_t)watch->agent->reconnect * 1000;
+}
+
 /* What was judged and not lost is known from now on: the next view is compared
  * with it.  PROCESS is that of the node that the device is connected to, or
  * was.
@@ -296,6 +305,9 @@ watch_look (struct watch *watch)
     learn (watch, node, agent->content.process);
   if (verdict == RULES_LOST || watch->lost[0])
     status = hold_or_give_up (watch, node, why);
+  else if (verdict == RULES_WAIT && waits_in_vain (watch, node))
+    status = give_up (watch, "the node has only the data of its spool, and the "
+                             "other machine cannot take over");
   else if (verdict == RULES_WAIT)
     wait_because (watch, why);
   else if (watch->link == LINK_DOWN && agent->times.holds &&

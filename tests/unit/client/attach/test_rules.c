@@ -2,6 +2,7 @@
  * against what was known.
  */
 #include "attach/rules.h"
+#include "attach/hold.h"
 
 #include "unit.h"
 
@@ -196,6 +197,32 @@ START_TEST (resumes_soon)
 }
 END_TEST
 
+START_TEST (restored_waits_only_for_a_takeover)
+{
+  static const struct {
+    const char *disk, *peer_role, *peer_disk;
+    bool needless;
+  } cases[] = {{"Restored", "Secondary", "Empty", true},
+               {"Restored", "Secondary", "Inconsistent", true},
+               {"Restored", "Secondary", "Consistent", false},
+               {"Restored", "Secondary", "Restored", false},
+               {"Restored", "Primary", "UpToDate", false},
+               {"Restored", "Unknown", "Unknown", false},
+               {"Consistent", "Secondary", "Empty", false}};
+
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    json_t *node = json_pack (
+        "{s:s, s:s, s:s, s:s, s:s, s:{s:s, s:[s, s]}}", "node", "alpha", "role",
+        "Secondary", "disk-state", cases[i].disk, "peer-role",
+        cases[i].peer_role, "peer-disk-state", cases[i].peer_disk, "view",
+        "primary", "alpha", "members", "alpha", "beta");
+
+    ck_assert_int_eq (hold_is_needless (node), cases[i].needless);
+    json_decref (node);
+  }
+}
+END_TEST
+
 UNIT_MAIN ("attach_rules", resumes_soon, goes_on, another_volume,
            another_primary, primary_role, lost_ram, without_agent, clients,
-           incomplete)
+           incomplete, restored_waits_only_for_a_takeover)
