@@ -147,6 +147,8 @@ def chain(tool):
     # The log waits, so a stop times out and the machine is fenced.
     service.begin("the primary's process is killed")
     b.run('systemctl kill --signal=KILL twinlog@slog0')
+    pair.wait_for(lambda: site.switch.fenced == ['a', 'b'], 'b is fenced',
+                  2 * SLOW, 1)
     has_moved(service)
 
 
