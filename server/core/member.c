@@ -95,6 +95,19 @@ partner (const struct tl_core *c)
   return NULL;
 }
 
+/* C3: a waived view beyond the next one would count as the view of the join.
+ * The peer could then win at an arbiter that this node has left.
+ */
+static bool
+joins_too_low (const struct tl_core *c)
+{
+  bool beyond = false;
+
+  for (unsigned i = 0; i < c->record.n_waived; i++)
+    beyond |= c->record.waived[i].number > c->record.view.number + 1;
+  return beyond && c->phase == PHASE_SOURCE && c->resync.done;
+}
+
 /* A primary agrees another view by itself in these cases. */
 void
 consider_members (struct tl_core *c)
@@ -108,9 +121,10 @@ consider_members (struct tl_core *c)
 
   if (other != NULL && c->phase == PHASE_NONE) {
     partner_lost (c);
-  } else if (other != NULL && !c->peer_member && !c->creating) {
+  } else if (other != NULL ? !c->peer_member && !c->creating
+                           : joins_too_low (c)) {
     /* It is here, but its RAM was lost, or it was never told of this view:
-     * no more is acknowledged before it is out.
+     * no more is acknowledged before it is out.  Or it is to stay out for now.
      */
     agree_next (c, KIND_REMOVE, c->node, NULL);
   } else if (other == NULL && c->phase == PHASE_SOURCE && c->resync.done) {

@@ -204,6 +204,43 @@ START_TEST (only_member)
 }
 END_TEST
 
+/* The old arbiter is three waived views ahead of the only member.  The link
+ * fails as soon as the peer, which still uses that arbiter, has joined.
+ */
+START_TEST (no_join_below_a_waived_view)
+{
+  struct tl_record *record;
+
+  cluster_pair (&c, TL_POLICY_ARBITER);
+  cluster_cut (&c, false);
+  cluster_run (&c);
+  changes (0, SECOND_ONE);
+  c.arbiter_up = false;
+  c.link = true;
+  cluster_pass (&c, DEADLINE);
+  record = &c.nodes[0].core->record;
+  c.arbiter_view.number += 3;
+  c.arbiter_view.id++;
+  record->waived[0].number = c.arbiter_view.number;
+  record->waived[0].id = c.arbiter_view.id;
+  record->n_waived = 1;
+  cluster_cut (&c, false);
+  c.link = true;
+  cluster_pass (&c, 3 * DEADLINE);
+  c.arbiter_up = true;
+  c.hold_stores = 1;
+  for (unsigned i = 0; status_of (1)->disk != TL_DISK_UPTODATE; i++) {
+    ck_assert_uint_lt (i, 1000);
+    if (c.nodes[0].store_wanted)
+      cluster_store (&c, 0);
+    cluster_pass (&c, DEADLINE / 100);
+  }
+  cluster_cut (&c, false);
+  ck_assert_int_ne (cluster_command (&c, 1, TL_CMD_PROMOTE, 0), TL_DONE);
+  cluster_free (&c);
+}
+END_TEST
+
 START_TEST (without_the_peer_only_by_force)
 {
   cluster_pair (&c, TL_POLICY_ARBITER);
@@ -300,5 +337,6 @@ UNIT_MAIN ("migrate", proof_with_an_earlier_release, seed_needs_the_primary,
            replaced, old_record_is_outdated, copied_record_is_outdated,
            primary_continues_with_the_old_one, not_resumed_below_a_waived_view,
            added, addition_is_resumed, interrupted_removal_is_not_shared,
-           only_member, without_the_peer_only_by_force, wrong_record,
+           only_member, no_join_below_a_waived_view,
+           without_the_peer_only_by_force, wrong_record,
            peer_of_an_earlier_release, removed_by_a_restart)
