@@ -89,7 +89,6 @@ def measure(kernels, set_ups):
 
 def main():
     parser = argparse.ArgumentParser(
-        allow_abbrev=False,
         prog='scripts/bench-mirrors', allow_abbrev=False,
         description='Measures twinlog beside DRBD and beside mirrors over iSCSI'
         ' and NVMe/TCP, as a device and as a ZFS log, in an emulator that'
