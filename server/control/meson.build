@@ -10,5 +10,6 @@ rooms += files(
   'status_json.c',
   'status_readiness.c',
   'status_reports.c',
+  'status_spool.c',
   'who.c',
 )

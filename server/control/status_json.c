@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 json_t *
 tl_json_string (const char *text)
@@ -217,79 +216,6 @@ compress_json (const struct tl_status_more *more)
                     "bytes-after", (json_int_t)more->compressed_to);
 }
 
-/* ---- The spool ---- */
-
-const char *
-tl_spool_word (enum tl_spool_state state)
-{
-  static const char *const words[] = {
-      [TL_SPOOL_NONE] = "",           [TL_SPOOL_READING] = "reading",
-      [TL_SPOOL_WAITS] = "waiting",   [TL_SPOOL_FILLING] = "filling",
-      [TL_SPOOL_FOLLOWS] = "follows", [TL_SPOOL_FAILED] = "failed",
-      [TL_SPOOL_UNKNOWN] = "unknown",
-  };
-
-  return words[state];
-}
-
-static json_t *
-restored_json (const struct tl_status *status,
-               const struct tl_status_more *more)
-{
-  time_t then = (time_t)more->spool_time;
-  char text[32];
-  struct tm utc;
-
-  if (status->restored.id == 0)
-    return json_null ();
-  gmtime_r (&then, &utc);
-  strftime (text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &utc);
-  return json_pack ("{s:s, s:b, s:b, s:b, s:b, s:b}", "time", text, "complete",
-                    (int)status->restored_complete, "counts",
-                    (int)status->restored_counts, "clean",
-                    (int)status->restored.closed, "confirmed",
-                    (int)status->restored_confirmed, "lossless",
-                    (int)status->restored_lossless);
-}
-
-static json_t *
-spool_json (const struct tl_status *status, const struct tl_status_more *more)
-{
-  enum tl_spool_state state = status->spool;
-  bool reads = state == TL_SPOOL_READING;
-  json_t *spool;
-
-  if (!more->config->spool)
-    return json_null ();
-  spool = json_object ();
-  json_object_set_new (spool, "path", tl_json_string (more->config->spool));
-  json_object_set_new (spool, "state", tl_json_string (tl_spool_word (state)));
-  json_object_set_new (spool, "seconds-behind",
-                       state == TL_SPOOL_FOLLOWS
-                           ? json_real ((double)status->spool_behind / 1e6)
-                           : json_null ());
-  json_object_set_new (spool, "bytes-behind",
-                       reads || state == TL_SPOOL_WAITS
-                           ? json_null ()
-                           : json_integer ((json_int_t)more->spool_left));
-  json_object_set_new (spool, "read-bytes",
-                       reads ? json_integer ((json_int_t)more->spool_read)
-                             : json_null ());
-  json_object_set_new (spool, "unread-bytes",
-                       reads ? json_integer ((json_int_t)more->spool_unread)
-                             : json_null ());
-  json_object_set_new (spool, "trouble",
-                       tl_json_string (status->spool_trouble));
-  json_object_set_new (spool, "ram-only",
-                       json_boolean (status->spool_ram_only));
-  json_object_set_new (spool, "lag-warning",
-                       tl_json_string (more->fs_warning.lag));
-  json_object_set_new (spool, "repair",
-                       tl_json_string (more->fs_warning.repair));
-  json_object_set_new (spool, "restored", restored_json (status, more));
-  return spool;
-}
-
 /* Without a connection it is what the next one will be at least. */
 static void
 set_tls (json_t *node, const struct tl_status_more *more)
@@ -382,7 +308,7 @@ tl_status_json (const struct tl_status *status,
     json_object_set_new (node, "history",
                          tl_history_json (more->history, more->now));
   json_object_set_new (node, "verify", verify_json (status, more->now));
-  json_object_set_new (node, "spool", spool_json (status, more));
+  json_object_set_new (node, "spool", tl_spool_json (status, more));
   tl_status_sharing (node, &status->sharing);
   tl_status_reports (node, more);
   tl_status_survival (node, status, more->config->node);

@@ -81,6 +81,9 @@ void tl_status_sharing (json_t *node, const struct tl_sharing *is);
 json_t *tl_waits_json (uint64_t all, uint64_t link, uint64_t partner,
                        uint64_t spool);
 
+json_t *tl_spool_json (const struct tl_status *status,
+                       const struct tl_status_more *more);
+
 json_t *tl_history_json (const struct tl_history *history, uint64_t now);
 
 /* Are two values of "parameters" the same? */
