@@ -7,9 +7,12 @@
 #include "takeover/machine.h"
 
 #include "control/status_json.h"
+#include "file/file.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
@@ -226,7 +229,7 @@ in_force_record (const struct in_force *s)
   int fd;
 
   if (!s->answers || strchr (s->control, '\n') ||
-      !in_force_node_user (s->volume, s->control, &who))
+      !in_force_node_user (s->control, &who))
     return true;
   snprintf (path, sizeof path, "%s", host_path (RECORD_OF_SETTINGS, s->volume));
   snprintf (fresh, sizeof fresh, "%s.XXXXXX", path);
@@ -319,23 +322,43 @@ are_roots_alone (const char *disks)
   return true;
 }
 
-bool
-in_force_node_user (const char *volume, const char *control, struct ucred *who)
+/* The kernel says WHO has sent the node's answer; see SO_PASSCRED in unix(7).
+ */
+static bool
+take_sender (const char *control, struct ucred *who)
 {
-  json_int_t user = 0, group = 0;
-  json_t *node;
+  static const char request[] = "{\"command\":\"status\"}\n";
+  _Alignas(struct cmsghdr) char space[CMSG_SPACE (sizeof *who)];
+  char answer[65536], why[TL_WHY];
+  struct msghdr message = {.msg_iov = &(struct iovec){answer, sizeof answer},
+                           .msg_iovlen = 1,
+                           .msg_control = space,
+                           .msg_controllen = sizeof space};
+  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  struct pollfd ready = {.fd = fd, .events = POLLIN};
+  const struct cmsghdr *header = NULL;
 
-  if (volume_listener (control, who) != LISTENER_YES)
+  if (fd == -1)
     return false;
-  if (who->uid != 0)
-    return true;
-  /* nbdkit -u gives up root after the node has begun to listen. */
-  node = ask (volume, control);
-  json_unpack (node, "{s:{s:I, s:I}}", "settings", "user", &user, "group",
-               &group);
-  json_decref (node);
-  *who = (struct ucred){.uid = (uid_t)user, .gid = (gid_t)group};
+  if (setsockopt (fd, SOL_SOCKET, SO_PASSCRED, &(int){1}, sizeof (int)) == 0 &&
+      volume_connect (fd, control, why) == 0 &&
+      send (fd, request, strlen (request), MSG_NOSIGNAL) > 0 &&
+      TEMP_FAILURE_RETRY (poll (&ready, 1, CONTROL_ASK_TIMEOUT)) == 1 &&
+      recvmsg (fd, &message, 0) > 0)
+    header = CMSG_FIRSTHDR (&message);
+  close (fd);
+  if (!header || header->cmsg_type != SCM_CREDENTIALS)
+    return false;
+  memcpy (who, CMSG_DATA (header), sizeof *who);
   return true;
+}
+
+bool
+in_force_node_user (const char *control, struct ucred *who)
+{
+  /* nbdkit -u gives up root after the node has begun to listen. */
+  return volume_listener (control, who) == LISTENER_YES &&
+         (who->uid != 0 || take_sender (control, who));
 }
 
 bool
@@ -345,13 +368,13 @@ in_force_user (const struct tl_node_config *config, struct ucred *who,
   *who = (struct ucred){.uid = geteuid (), .gid = getegid ()};
   if (who->uid != 0 ||
       (config->arbiter_disks && are_roots_alone (config->arbiter_disks)) ||
-      in_force_node_user (config->volume, config->control, who))
+      in_force_node_user (config->control, who))
     return true;
   if (volume_listener (config->control, NULL) != LISTENER_NO)
     return command_explain (
         false, error, 1024,
         "the user for the arbiter's command is unknown, because the node at %s "
-        "accepts no connection; see twinlog status",
+        "does not answer; see twinlog status",
         config->control);
   take_last_user (config, who);
   return true;

@@ -55,8 +55,7 @@ void in_force_reloaded (const char *control);
 int64_t in_force_loaded (const char *control, const json_t *status);
 
 /* The user of the node at CONTROL, from the kernel.  False if it is unknown. */
-bool in_force_node_user (const char *volume, const char *control,
-                         struct ucred *who);
+bool in_force_node_user (const char *control, struct ucred *who);
 
 /* For an operator's command, which also works without a node: the user who is
  * to run the arbiter of CONFIG, as twinlog-security(7) describes.  False, with

@@ -85,7 +85,7 @@ fence_confirm (struct machine *m)
     result = fail (m, TL_FAILED,
                    "the node's file lacks the arbiter with which the node "
                    "runs: restore that line");
-  else if (!in_force_node_user (m->config->volume, m->config->control, &who))
+  else if (!in_force_node_user (m->config->control, &who))
     result = fail (m, TL_FAILED,
                    "the node does not answer, so the arbiter was not asked");
   else {

@@ -296,8 +296,7 @@ inspect_all (struct machine *m)
   } else {
     struct ucred who;
 
-    if (m->config->arbiter &&
-        in_force_node_user (m->config->volume, m->config->control, &who))
+    if (m->config->arbiter && in_force_node_user (m->config->control, &who))
       inspect_arbiter (m->config, &who, m->facts.node.view != 0, into);
     if (m->facts.fence == TL_FENCE_OFF)
       return into;

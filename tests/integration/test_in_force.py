@@ -147,7 +147,30 @@ def test_user_of_the_arbiter():
                   'the user after a reboot')
 
 
+def test_user_after_nbdkit_u():
+    """Root has made the socket, which is no reason to stay root."""
+    if not confine.ON:
+        raise pair.Skipped('the nodes are not confined')
+    machine = Site(takeover='off', lock='off',
+                   arbiter='sh -c "echo user-$(id -u) >&2; exit 2"').a
+    node = machine.node
+    words = node.arguments()
+    node.spawn(['nbdkit', '-u', str(confine.USER),
+                *words[words.index('nbdkit') + 1:]])
+    node.wait_up()
+
+    def check():
+        return machine.program('twinlog', 'check', machine.config,
+                               expect=pair.FAILED)
+    pair.contains(check(), [f'user-{confine.USER}'], 'check')
+    node.pause()
+    said = check()
+    node.kill()
+    pair.check('user-0' not in said, 'the arbiter has run as root')
+    pair.contains(said, ["arbiter's command is unknown"], 'check')
+
+
 if __name__ == '__main__':
     pair.main(test_edited_file, test_removed_file, test_unconfirmed_command,
               test_notify, test_services, test_status_group_sees_no_command,
-              test_user_of_the_arbiter)
+              test_user_of_the_arbiter, test_user_after_nbdkit_u)
