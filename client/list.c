@@ -11,12 +11,16 @@ bool
 list_wanted (const struct arguments *arguments)
 {
   struct volume_list list;
+  char path[PATH_MAX];
   size_t n;
 
   if (arguments->given[OPTION_ALL])
     return true;
   if (arguments->volume || arguments->given[OPTION_CONTROL])
     return false;
+  /* A script gets one object whenever a command needs no VOLUME. */
+  if (arguments->given[OPTION_JSON])
+    return volume_socket (NULL, NULL, path, NULL, 0) == TL_USAGE;
   volume_list (&list, NULL);
   n = volume_sockets (&list);
   volume_list_clear (&list);

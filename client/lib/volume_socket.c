@@ -88,6 +88,31 @@ refuse_several (const struct volume_list *list, char *error, size_t error_size)
   return TL_USAGE;
 }
 
+struct sockets {
+  size_t n;
+  char *last;
+};
+
+static void
+count_socket (void *opaque, const char *path, const char *stem)
+{
+  struct sockets *sockets = opaque;
+
+  sockets->n++;
+  snprintf (sockets->last, PATH_MAX, "%s", path);
+}
+
+/* Does TL_RUN_DIRECTORY have exactly one socket?  Then it is in PATH. */
+static bool
+find_only_default (char path[PATH_MAX])
+{
+  struct sockets sockets = {0, path};
+
+  volume_each_file (host_path (TL_RUN_DIRECTORY), "", ".ctl", count_socket,
+                    &sockets);
+  return sockets.n == 1;
+}
+
 int
 volume_socket (const char *control, const char *name, char path[PATH_MAX],
                char *error, size_t error_size)
@@ -105,7 +130,7 @@ volume_socket (const char *control, const char *name, char path[PATH_MAX],
       memcpy (path, list.all[i].control, PATH_MAX);
   if (!name && volume_sockets (&list) == 0)
     status = volume_none (&list, error, error_size);
-  else if (!name && volume_sockets (&list) > 1)
+  else if (!name && volume_sockets (&list) > 1 && !find_only_default (path))
     status = refuse_several (&list, error, error_size);
   volume_list_clear (&list);
   return status;

@@ -2,6 +2,7 @@
 an unknown state forbids a reset and a power-off.
 """
 
+import json
 import os
 
 from lib import pair
@@ -43,6 +44,24 @@ def test_commands():
     machine.node.start()  # not registered, like an earlier release
     machine.write(name, 'bogus = 1\n' + text)
     machine.program('twinlog', 'status', 'slog0')
+
+
+def test_no_volume_named():
+    """The only socket in /run/twinlog goes before those of control=."""
+    machine = Site().a
+    only_copy(machine)
+    node = machine.node
+    machine.start_node(node)
+    machine.program('twinlog', 'reload', expect=pair.USAGE)
+    node.terminate()
+    node.control = f'{machine.root}/run/twinlog/slog0.ctl'
+    node.parameters['control'] = node.control
+    machine.start_node(node)
+    machine.program('twinlog', 'reload')
+    status = json.loads(machine.program('twinlog', 'status', '--json'))
+    pair.equal(status['name'], 'slog0', 'the volume')
+    pair.contains(machine.program('twinlog', 'status'), ['slog0', 'slog1'],
+                  'the status for people')
 
 
 def test_restart_with_another_socket():
@@ -132,4 +151,4 @@ def test_check_names_the_unknown():
 if __name__ == '__main__':
     pair.main(test_commands, test_restart_with_another_socket, test_no_reset,
               test_kept_ram_without_a_file, test_no_power_off,
-              test_check_names_the_unknown)
+              test_check_names_the_unknown, test_no_volume_named)
