@@ -101,10 +101,12 @@ def removed(debian, both):
     with open(debian.path(kept[1]), 'a') as file:
         file.write('spool = /srv/spool\n')
     claims = '/var/lib/twinlog/slog0-alpha.pools'
-    with open(debian.path(claims), 'w') as file:
-        file.write('{}')
+    settings = '/run/twinlog-slog0-alpha.settings'
+    for path in (claims, settings):
+        with open(debian.path(path), 'w') as file:
+            file.write('{}')
     output = debian.run('apt-get', 'purge', '-y', 'twinlog')
-    for path in [*kept[::2], claims]:
+    for path in [*kept[::2], claims, settings]:
         pair.contains(output, [f'deleted {path}'], 'apt-get purge')
         pair.check(not debian.has(path), f'{path} is still there')
     for path in kept[1::2]:
