@@ -6,6 +6,7 @@
 #include "takeover/block.h"
 
 #include "core/ballot_format.h"
+#include "file/little.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -49,16 +50,6 @@ read_sector (struct disk *disk, uint64_t number)
   if (n != (ssize_t)disk->sector)
     memset (buffer, 0, disk->sector);
   return buffer;
-}
-
-static uint64_t
-little (const unsigned char *at, unsigned bytes)
-{
-  uint64_t value = 0;
-
-  while (bytes-- > 0)
-    value = value << 8 | at[bytes];
-  return value;
 }
 
 /* Only the primary table counts, as in the kernel. */

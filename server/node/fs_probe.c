@@ -1,5 +1,6 @@
 #include "node/fs_probe.h"
 #include "core/byte.h"
+#include "file/little.h"
 
 #define SECTOR UINT64_C (512)
 #define KIB UINT64_C (1024)
@@ -33,16 +34,6 @@ static uint64_t
 big (const unsigned char *at, unsigned bytes)
 {
   return tl_get (&(struct tl_reader){.at = at, .left = bytes}, bytes);
-}
-
-static uint64_t
-little (const unsigned char *at, unsigned bytes)
-{
-  uint64_t value = 0;
-
-  while (bytes-- > 0)
-    value = value << 8 | at[bytes];
-  return value;
 }
 
 /* ---- Signatures ---- */
