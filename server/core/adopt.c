@@ -65,7 +65,7 @@ view_told (struct tl_core *c, uint8_t type, uint8_t flags,
   }
   if (migrates) {
     migrate_asked (c, flags, uuid, view);
-    return;
+    return; /* rule C3 applies instead */
   }
   if (c->role == TL_PRIMARY ||
       strcmp (view->primary, handover ? c->node : c->peer.node) != 0 ||
