@@ -136,8 +136,8 @@ take_there (struct machine *m)
   int status = run_there (&m->options, " --take", ">/dev/null");
 
   node_look (m);
-  if (status == TL_FAILED && m->facts.peer.current &&
-      m->facts.peer.age < TL_REPORT_VALID && await_agents (m) == SERVED_THERE)
+  if (status == TL_FAILED && tl_takeover_peer_has_agent (&m->facts) &&
+      await_agents (m) == SERVED_THERE)
     status = run_there (&m->options, " --take", ">/dev/null");
   return status;
 }
@@ -214,8 +214,8 @@ goal_move (struct machine *m)
     if (status != TL_DONE && status != PARTLY)
       outcome = status == TL_FAILED && m->facts.progress.given ? fetch_back (m)
                                                                : UNSERVED_THERE;
-  } else if (m->facts.fence == TL_FENCE_OFF || !m->facts.peer.current ||
-             m->facts.peer.age >= TL_REPORT_VALID) {
+  } else if (m->facts.fence == TL_FENCE_OFF ||
+             !tl_takeover_peer_has_agent (&m->facts)) {
     char *there = line_for_peer (o, " --take");
 
     inform ("now, on the other machine: %s", there);

@@ -210,7 +210,10 @@ void tl_takeover_imports (struct tl_takeover *takeover,
 void tl_takeover_report (const struct tl_takeover *takeover,
                          struct tl_agent_report *report);
 
-/* Is the peer's report recent, and of the present connection and view? */
+/* Is the peer's report recent, and of the present connection? */
+bool tl_takeover_peer_has_agent (const struct tl_takeover *takeover);
+
+/* ... and of the present view? */
 bool tl_takeover_peer_reports (const struct tl_takeover *takeover);
 
 /* Has the other machine imported POOL?  TL_NO also means that it will not

@@ -123,10 +123,15 @@ tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
 /* ---- The other machine ---- */
 
 bool
+tl_takeover_peer_has_agent (const struct tl_takeover *t)
+{
+  return t->peer.current && t->peer.age < TL_REPORT_VALID;
+}
+
+bool
 tl_takeover_peer_reports (const struct tl_takeover *t)
 {
-  return t->peer.current && t->peer.report.view == t->node.view &&
-         t->peer.age < TL_REPORT_VALID;
+  return tl_takeover_peer_has_agent (t) && t->peer.report.view == t->node.view;
 }
 
 static const struct tl_reported_pool *

@@ -6,7 +6,7 @@ static bool
 is_unattended (const struct tl_takeover *t)
 {
   return t->needs_agent && t->peer.takes_over &&
-         !(t->peer.current && t->peer.age < TL_REPORT_VALID);
+         !tl_takeover_peer_has_agent (t);
 }
 
 /* What is checked while everything is still served. */
