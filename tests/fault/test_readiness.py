@@ -132,6 +132,8 @@ def test_disks():
     first, second, _ = site.disks
     becomes(a, '')
     first.change(faults={'b': 2})
+    verdict(a, 'unknown', ['disks-differ@b'], ['disk-missing@b'])
+    first.change(faults={'b': 3})
     verdict(a, 'not-ready', ['no-reservations@b', 'disks-differ@b'],
             ['disk-missing@b'])
     first.change(faults={}, keys={'c': 99})
