@@ -110,9 +110,9 @@ spool_lets (const struct tl_core *c, uint64_t change)
     return spool_has (c, change);
   if (c->spool.maybe_closed)
     return false;
-  if (allowed_lag (c) == 0)
-    return moment->changes >= change;
-  return moment->changes == c->spool.changes ||
+  if (allowed_lag (c) == 0 && moment->changes < change)
+    return false;
+  return c->config.spool_lag == 0 || moment->changes == c->spool.changes ||
          c->now < since + c->config.spool_lag;
 }
 
