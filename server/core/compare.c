@@ -65,6 +65,37 @@ peer_may_have_more (const struct tl_core *c)
          (c->peer.version_min == 3 && peer_extent (c) != TL_COMPLETE);
 }
 
+/* Were both nodes members, under one primary, from view FIRST to view LAST? */
+static bool
+is_unbroken (const struct tl_record *record, uint64_t first, uint64_t last)
+{
+  const struct tl_view *view = &record->view;
+  unsigned i = 0;
+
+  while (i < record->n_history && view->number != last)
+    view = &record->history[i++];
+  if (view->number != last || view->n_members != 2)
+    return false;
+  while (i < record->n_history && view->number != first &&
+         record->history[i].id == view->parent &&
+         record->history[i].n_members == 2 &&
+         strcmp (record->history[i].primary, view->primary) == 0)
+    view = &record->history[i++];
+  return view->number == first;
+}
+
+/* Do the views of two checkpoints tell which is newer?  Not if writes continued
+ * while the members stored a new view, each at its own time.  An earlier
+ * release always goes by the view, and both nodes must reach one verdict.
+ */
+bool
+views_rank (const struct tl_core *c, uint64_t ours, uint64_t theirs)
+{
+  return ours != theirs && !((c->peer.features & TL_FEATURE_RECORDS) &&
+                             (is_unbroken (&c->record, ours, theirs) ||
+                              is_unbroken (&c->record, theirs, ours)));
+}
+
 /* Both copies have one position in the view NUMBER.  Its primary may also have
  * a write that was never sent, and so has no position.  That write may have
  * been acknowledged once the node was the only member.
@@ -86,6 +117,7 @@ enum better
 better_copy (const struct tl_core *c)
 {
   struct tl_age ours = own_age (c), theirs = c->peer.age;
+  bool in_ram = ours.position == UINT64_MAX || theirs.position == UINT64_MAX;
 
   if (own_extent (c) != peer_extent (c))
     return own_extent (c) > peer_extent (c) ? BETTER_OURS : BETTER_THEIRS;
@@ -94,7 +126,8 @@ better_copy (const struct tl_core *c)
   if (own_extent (c) == TL_INCONSISTENT || c->diverged || ours.view == 0 ||
       theirs.view == 0)
     return BETTER_UNKNOWN;
-  if (ours.view != theirs.view)
+  if (in_ram ? ours.view != theirs.view
+             : views_rank (c, ours.view, theirs.view))
     return ours.view > theirs.view ? BETTER_OURS : BETTER_THEIRS;
   if (ours.position != theirs.position)
     return ours.position > theirs.position ? BETTER_OURS : BETTER_THEIRS;

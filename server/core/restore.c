@@ -146,7 +146,8 @@ ages_differ (const struct tl_core *c)
 
   if (c->peer.version_min < 4 && (ours->closed || theirs->closed))
     return false;
-  return theirs->view != ours->view || theirs->position != ours->position;
+  return views_rank (c, ours->view, theirs->view) ||
+         theirs->position != ours->position;
 }
 
 /* Has the connected peer, too, read its spool, and a later moment?  A clean one
@@ -162,8 +163,9 @@ peer_is_later (const struct tl_core *c)
   if (!restored_counts (c))
     return true;
   if (ages_differ (c))
-    return theirs->view != ours->view ? theirs->view > ours->view
-                                      : theirs->position > ours->position;
+    return views_rank (c, ours->view, theirs->view)
+               ? theirs->view > ours->view
+               : theirs->position > ours->position;
   if (ours->closed || theirs->closed)
     return !ours->closed;
   return strcmp (c->record.view.primary, c->peer.node) == 0;

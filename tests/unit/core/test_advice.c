@@ -381,30 +381,9 @@ START_TEST (frozen_is_not_the_mtu)
 }
 END_TEST
 
-/* Only node b stored a view 2 for another arbiter; node a agreed its own. */
-START_TEST (checkpoint_of_an_abandoned_view)
-{
-  spooling_pair (TL_POLICY_ARBITER, 0);
-  cluster_crash (&c, 1);
-  cluster_run (&c);
-  spool_of_a_fails ();
-  c.nodes[0].spool.moment.view = 1;
-  c.nodes[1].spool.moment.view = 2;
-  for (unsigned i = 0; i < 2; i++) {
-    if (i > 0)
-      crash_both ();
-    start_both ();
-    cluster_pass (&c, 2 * DEADLINE);
-    assert_says (advice (1), "nobody knows");
-  }
-  cluster_free (&c);
-}
-END_TEST
-
 UNIT_MAIN ("advice", peer_is_primary, only_the_arbiter_knows, the_peer_knows,
            policy_continue, nothing_is_missing, empty_beside_an_older_state,
            two_older_states, same_position, ram_is_newer,
            peer_has_not_lost_its_data, spool_that_was_given_up,
            spool_that_comes_back, create_waits_for_the_spool,
-           two_volumes_in_spools, peer_of_version_3, frozen_is_not_the_mtu,
-           checkpoint_of_an_abandoned_view)
+           two_volumes_in_spools, peer_of_version_3, frozen_is_not_the_mtu)

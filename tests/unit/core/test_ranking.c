@@ -1,0 +1,77 @@
+/* Which of two checkpoints of different views is newer: rules S9 and A2. */
+#include "core/internal.h"
+#include "spools.h"
+
+/* Only node b stored a view 2 for another arbiter; node a agreed its own. */
+START_TEST (checkpoint_of_an_abandoned_view)
+{
+  spooling_pair (TL_POLICY_ARBITER, 0);
+  cluster_crash (&c, 1);
+  cluster_run (&c);
+  ck_assert (writes (0, 'x'));
+  c.fail_spools = 1;
+  ck_assert (writes (0, 'y'));
+  cluster_crash (&c, 0);
+  c.fail_spools = 0;
+  c.nodes[0].spool.moment.view = 1;
+  c.nodes[1].spool.moment.view = 2;
+  for (unsigned i = 0; i < 2; i++) {
+    if (i > 0)
+      crash_both ();
+    start_both ();
+    cluster_pass (&c, 2 * DEADLINE);
+    assert_says (status_of (1)->may_promote_reason, "nobody knows");
+  }
+  cluster_free (&c);
+}
+END_TEST
+
+/* Node a has the later write, in a checkpoint from before it stored view 2. */
+static void
+crash_with_a_late_view (void)
+{
+  spooling_pair (TL_POLICY_ARBITER, 0);
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_SEED, 0), TL_DONE);
+  ck_assert (writes (0, 'x'));
+  crash_both ();
+  ck_assert_uint_eq (c.nodes[1].spool.moment.view, 2);
+  c.nodes[0].spool.moment.view = 1;
+  c.nodes[1].spool.moment.position--;
+}
+
+START_TEST (valid_checkpoints)
+{
+  crash_with_a_late_view ();
+  start_both ();
+  refuses (1, TL_RESTORED, "promote it there");
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_PROMOTE, TL_RESTORED),
+                    TL_DONE);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (invalid_checkpoints)
+{
+  crash_with_a_late_view ();
+  c.nodes[0].spool.moment.id++;
+  c.nodes[1].spool.moment.id++;
+  start_both ();
+  cluster_pass (&c, 2 * DEADLINE);
+  assert_says (status_of (1)->may_promote_reason, "--force there");
+  assert_says (status_of (0)->may_promote_reason, "nothing better");
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (peer_of_an_earlier_release)
+{
+  crash_with_a_late_view ();
+  start_both ();
+  c.nodes[0].core->peer.features = TL_FEATURE_MIGRATION;
+  refuses (0, TL_RESTORED, "promote it there");
+  cluster_free (&c);
+}
+END_TEST
+
+UNIT_MAIN ("ranking", checkpoint_of_an_abandoned_view, valid_checkpoints,
+           invalid_checkpoints, peer_of_an_earlier_release)
