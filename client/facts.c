@@ -81,6 +81,7 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
       .peer_disk = disk_of (node, "peer-disk-state"),
       .peer_spool_fills = status_says (node, "peer-spool-state", "waiting") ||
                           status_says (node, "peer-spool-state", "filling"),
+      .peer_reads_spool = status_says (node, "peer-spool-state", "reading"),
       .peer_stopped = status_is_true (node, "peer-stopped"),
   };
   for (enum tl_policy p = TL_POLICY_ERROR; p <= TL_POLICY_CONTINUE; p++)

@@ -365,7 +365,7 @@ spool_state (const struct tl_core *c)
 {
   if (!c->config.spool)
     return TL_SPOOL_NONE;
-  if (c->spool.reading)
+  if (c->spool.reading || c->spool.unsettled)
     return TL_SPOOL_READING;
   if (!is_member (c))
     return TL_SPOOL_WAITS;

@@ -70,7 +70,8 @@ struct tl_node_facts {
   enum tl_role peer_role;
   enum tl_disk peer_disk;
   bool peer_spool_fills;
-  bool peer_stopped; /* the last disconnect was the peer's clean shutdown */
+  bool peer_reads_spool; /* it is Empty until it has read the checkpoint */
+  bool peer_stopped;     /* the last disconnect was the peer's clean shutdown */
 };
 
 enum tl_holder {

@@ -232,6 +232,7 @@ bool
 tl_takeover_holds_log (const struct tl_node_facts *node)
 {
   bool peer_lacks_writes = node->connected && !peer_serves (node) &&
+                           !node->peer_reads_spool &&
                            (node->peer_disk == TL_DISK_EMPTY ||
                             node->peer_disk == TL_DISK_INCONSISTENT ||
                             node->peer_disk == TL_DISK_OUTDATED);

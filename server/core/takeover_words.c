@@ -184,6 +184,7 @@ tl_core_facts (const struct tl_core *c, uint64_t now,
       .peer_disk = s.peer_disk,
       .peer_spool_fills =
           s.peer_spool == TL_SPOOL_WAITS || s.peer_spool == TL_SPOOL_FILLING,
+      .peer_reads_spool = s.peer_spool == TL_SPOOL_READING,
       .peer_stopped = s.peer_stopped,
   };
 }

@@ -227,6 +227,9 @@ START_TEST (log_waits_for_a_takeover)
   node.peer_disk = TL_DISK_RESTORED;
   ck_assert (tl_takeover_holds_log (&node));
   node.peer_disk = TL_DISK_EMPTY;
+  node.peer_reads_spool = true;
+  ck_assert (tl_takeover_holds_log (&node));
+  node.peer_reads_spool = false;
   ck_assert (!tl_takeover_holds_log (&node));
   node.connected = false;
   ck_assert (tl_takeover_holds_log (&node));
