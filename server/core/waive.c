@@ -37,19 +37,21 @@ add (struct tl_record *record, uint64_t number, uint64_t id)
 
 /* Nobody waits for the proposal: who would is answered first.  The peer has to
  * know of it: so within a session it is asked for again, unless it is all that
- * keeps a partner that was filled from being a member.
+ * keeps a partner that was filled from being a member, or is only for the proof
+ * of C5.  That must not block a reload that replaces the arbiter.
  */
 static bool
 may_waive (const struct tl_core *c)
 {
   bool waits = c->view_without_peer == c->record.view.id && c->resync.done;
+  bool proves = has_two_copies (c) && c->record.n_waived == 0;
 
   switch (c->agree.kind) {
   case KIND_ALONE:
   case KIND_PROMOTE:
   case KIND_REMOVE:
   case KIND_JOIN:
-    return (c->phase == PHASE_NONE || waits) &&
+    return (c->phase == PHASE_NONE || waits || proves) &&
            c->command.wait != WAIT_AGREED && !c->agree.forced &&
            c->record.n_waived < TL_WAIVED;
   default:

@@ -324,6 +324,23 @@ START_TEST (proof_with_an_earlier_release)
 }
 END_TEST
 
+START_TEST (arbiter_fails_during_the_proof)
+{
+  cluster_pair (&c, TL_POLICY_ARBITER);
+  c.nodes[0].core->sharing.fresh = 0;
+  after_a_read (1);
+  c.arbiter_up = false;
+  after_a_read (0);
+  cluster_pass (&c, DEADLINE);
+  ck_assert_uint_eq (c.nodes[1].record.n_waived, 1);
+  ck_assert (writes (0, 'x'));
+  edit (0, SECOND_ONE);
+  reload (0);
+  ck_assert (c.nodes[0].second);
+  cluster_free (&c);
+}
+END_TEST
+
 START_TEST (seed_needs_the_primary)
 {
   cluster_pair (&c, TL_POLICY_ARBITER);
@@ -334,9 +351,9 @@ START_TEST (seed_needs_the_primary)
 END_TEST
 
 UNIT_MAIN ("migrate", proof_with_an_earlier_release, seed_needs_the_primary,
-           replaced, old_record_is_outdated, copied_record_is_outdated,
-           primary_continues_with_the_old_one, not_resumed_below_a_waived_view,
-           added, addition_is_resumed, interrupted_removal_is_not_shared,
-           only_member, no_join_below_a_waived_view,
-           without_the_peer_only_by_force, wrong_record,
-           peer_of_an_earlier_release, removed_by_a_restart)
+           arbiter_fails_during_the_proof, replaced, old_record_is_outdated,
+           copied_record_is_outdated, primary_continues_with_the_old_one,
+           not_resumed_below_a_waived_view, added, addition_is_resumed,
+           interrupted_removal_is_not_shared, only_member,
+           no_join_below_a_waived_view, without_the_peer_only_by_force,
+           wrong_record, peer_of_an_earlier_release, removed_by_a_restart)
