@@ -164,6 +164,9 @@ gather (struct judging *j)
       says (node, "peer-disk-state", "UpToDate");
   if (json_is_boolean (shared))
     facts->arbiter_shared = json_is_true (shared) ? TL_YES : TL_NO;
+  facts->proof_impossible =
+      json_is_true (json_object_get (node, "arbiter-old-peer")) &&
+      !json_is_true (json_object_get (node, "arbiter-comparing"));
   compare_parameters (j);
   j->names[own] = text_at (node, "node");
   j->names[peer] = text_at (node, "peer-node");
@@ -292,6 +295,8 @@ tl_status_sharing (json_t *node, const struct tl_sharing *is)
   json_object_set_new (node, "arbiter-shared-reason",
                        tl_json_string (is->reason));
   json_object_set_new (node, "arbiter-comparing", json_boolean (is->pending));
+  json_object_set_new (node, "arbiter-old-peer",
+                       json_boolean (is->peer_is_earlier));
   json_object_set_new (node, "arbiter-seeding",
                        json_string (tl_seeding_word (is->seeding)));
 }

@@ -319,14 +319,6 @@ void tl_core_spool_progress (struct tl_core *core, uint64_t now);
 /* May other work go before the spool's, since nothing waits for that yet? */
 bool tl_core_spool_has_time (const struct tl_core *core, uint64_t now);
 
-/* C5.  The owner reads the arbiter's record now and then, and whenever the core
- * wants that.  It announces each read, and TL_EV_READ is the result of the one
- * announced last.  After tl_core_read_again, both nodes want a read.
- */
-bool tl_core_wants_read (const struct tl_core *core);
-void tl_core_read_begins (struct tl_core *core);
-void tl_core_read_again (struct tl_core *core);
-
 /* Why a reload with CHANGE would be refused now, or NULL. */
 const char *tl_core_refuses (const struct tl_core *core,
                              const struct tl_change *change);

@@ -113,6 +113,16 @@ of_pair (const struct tl_pair_facts *pair)
   return found;
 }
 
+/* A rolling upgrade waits for the verdict before it upgrades the peer. */
+static enum tl_weight
+weight_in (const struct tl_pair_facts *pair, enum tl_finding finding,
+           unsigned where)
+{
+  if (finding == TL_FINDING_ARBITER_UNPROVEN && pair->proof_impossible)
+    return TL_WEIGHT_WARNING;
+  return weight_of (finding, where != TL_PAIR && pair->machines[where].primary);
+}
+
 void
 tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
 {
@@ -137,8 +147,7 @@ tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
   for (enum tl_weight w = TL_WEIGHT_PREVENTS; w > TL_WEIGHT_NONE; w--)
     for (enum tl_finding f = 0; f < TL_FINDINGS; f++)
       for (unsigned i = 0; i <= TL_PAIR; i++)
-        if (found[i] & TL_FOUND (f) &&
-            weight_of (f, i != TL_PAIR && machines[i].primary) == w)
+        if (found[i] & TL_FOUND (f) && weight_in (pair, f, i) == w)
           verdict->entries[verdict->n++] = (struct tl_verdict_entry){f, i, w};
 }
 

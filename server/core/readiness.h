@@ -107,6 +107,7 @@ struct tl_pair_facts {
   bool two_copies; /* both nodes are members, and UpToDate */
   bool peer_parameters, parameters_conflict, parameters_differ;
   enum tl_fact arbiter_shared;
+  bool proof_impossible; /* of that, because of the peer's release */
   struct tl_machine_facts machines[2];
 };
 

@@ -305,6 +305,7 @@ sharing_status (const struct tl_core *c, struct tl_status *s)
   is->own = holding (c, &c->sharing.own);
   is->peer = peer_holding (c);
   is->seeding = seeding (c);
+  is->peer_is_earlier = compares (c) && !peer_reports (c);
   is->pending = compares (c) && (peer_confirms (c) || c->phase != PHASE_IDLE) &&
                 ((peer_reports (c) ? !is_confirmed (c) : owes_read (c)) ||
                  (sharing_needs_view (c) && c->phase != PHASE_IDLE));

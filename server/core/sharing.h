@@ -20,10 +20,21 @@ struct tl_sharing {
   enum tl_fact shared;
   enum tl_fact own, peer; /* that node's arbiter has the present view */
   enum tl_seeding seeding;
-  bool pending;     /* a read or a new view is awaited, and may change these */
-  char reason[128]; /* why it is not TL_YES */
+  bool pending; /* a read or a new view is awaited, and may change these */
+  bool peer_is_earlier; /* its release takes no part in the proof */
+  char reason[128];     /* why it is not TL_YES */
 };
 
 const char *tl_seeding_word (enum tl_seeding seeding);
+
+struct tl_core;
+
+/* C5.  The owner reads the arbiter's record now and then, and whenever the core
+ * wants that.  It announces each read, and TL_EV_READ is the result of the one
+ * announced last.  After tl_core_read_again, both nodes want a read.
+ */
+bool tl_core_wants_read (const struct tl_core *core);
+void tl_core_read_begins (struct tl_core *core);
+void tl_core_read_again (struct tl_core *core);
 
 #endif

@@ -317,6 +317,7 @@ START_TEST (proof_with_an_earlier_release)
   ck_assert_int_eq (after_a_read (1)->shared, TL_YES);
   ck_assert_int_eq (after_a_read (0)->shared, TL_UNKNOWN);
   assert_says (after_a_read (0)->reason, "the peer's release");
+  ck_assert (after_a_read (0)->peer_is_earlier);
   c.nodes[0].core->sharing.fresh = 0; /* as after a restart */
   after_a_read (0);
   ck_assert_uint_eq (c.arbiter_view.number, 2);

@@ -283,6 +283,8 @@ START_TEST (one_arbiter)
   begin (0);
   pair.arbiter_shared = TL_UNKNOWN;
   ck_assert_str_eq (verdict (), "unknown arbiter-unproven");
+  pair.proof_impossible = true;
+  ck_assert_str_eq (verdict (), "warning arbiter-unproven");
   serving->findings = TL_FOUND (TL_FINDING_NO_RECORD);
   ck_assert_str_eq (verdict (), "no no-record@serving");
   pair.arbiter_shared = TL_NO;
