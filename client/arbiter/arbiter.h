@@ -22,6 +22,8 @@
 #define ARBITER_MOVED                                                          \
   "moved; on this machine, rescan its disk and run blockdev --rereadpt "       \
   "(multipath: kpartx -u)"
+#define ARBITER_DAMAGED                                                        \
+  "the GPT of its disk is damaged; check the disk with sfdisk --verify"
 
 struct setup {
   const char *volume, *node;

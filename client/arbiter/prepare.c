@@ -65,6 +65,8 @@ open_blank (const char *volume, const char *disk)
   errno = table_check (fd, volume);
   if (errno == TABLE_MOVED)
     arbiter_fail ("%s has " ARBITER_MOVED, disk);
+  if (errno == TABLE_DAMAGED)
+    arbiter_fail ("%s: " ARBITER_DAMAGED, disk);
   if (errno != 0 && errno != TABLE_UNCHECKED)
     arbiter_fail ("cannot read the partition table for %s: %m; check the disk, "
                   "and run this as root",

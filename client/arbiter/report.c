@@ -43,6 +43,8 @@ text_of (const struct run *run, unsigned disk)
     return "missing; for a new partition, run blockdev --rereadpt on its disk";
   case TABLE_MOVED:
     return ARBITER_MOVED;
+  case TABLE_DAMAGED:
+    return ARBITER_DAMAGED;
   case TABLE_NO_HELPER:
     return "twinlog-unit does not check its table; run systemctl reload on the "
            "node's unit";
@@ -59,7 +61,8 @@ static bool
 has_moved (const struct run *run, unsigned disk)
 {
   return state_of (run, disk) == TL_DISK_FAILED &&
-         run->errors[disk] == TABLE_MOVED;
+         (run->errors[disk] == TABLE_MOVED ||
+          run->errors[disk] == TABLE_DAMAGED);
 }
 
 static unsigned

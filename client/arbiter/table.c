@@ -60,8 +60,9 @@ in_gpt (struct disk *disk, unsigned number)
   uint64_t size = little (at + 84, 4), offset = (number - 1) * size, first,
            last;
 
-  if (memcmp (at, "EFI PART", 8) != 0 || number > little (at + 80, 4) ||
-      size % 128 != 0)
+  if (memcmp (at, "EFI PART", 8) != 0 || size % 128 != 0)
+    disk->error = disk->error ?: TABLE_DAMAGED;
+  if (disk->error != 0 || number > little (at + 80, 4))
     return (struct extent){0};
   at = read_sector (disk, little (at + 72, 8) + offset / disk->sector) +
        offset % disk->sector;

@@ -95,6 +95,16 @@ def test_deleted():
         equal(lun.state(), ('moved', False), 'the status')
 
 
+def test_damaged():
+    """A kernel that read this table again would drop all partitions."""
+    lun = Lun()
+    must('dd', 'if=/dev/zero', f'of={lun.image}', 'seek=1', 'count=1',
+         'conv=notrunc,fsync')
+    for verb in 'read', 'init':
+        one_line(lun.run(verb), UNKNOWN, 'GPT of its disk is damaged')
+    equal(lun.state(), ('moved', False), 'the status')
+
+
 def kill_helper():
     with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as helper:
         helper.connect(SOCKET)
@@ -144,4 +154,5 @@ if __name__ == '__main__':
             'unshare', '-m', '--propagation', 'private', 'sh', '-c',
             'mount -t tmpfs -o mode=755 none /run && exec "$@"', 'sh',
             sys.executable, *sys.argv])
-    pair.main(test_tables, test_deleted, test_as_a_user, test_replaced)
+    pair.main(test_tables, test_deleted, test_damaged,
+              test_as_a_user, test_replaced)
