@@ -25,10 +25,12 @@
 static void
 answer (int client)
 {
+  struct pollfd request = {.fd = client, .events = POLLIN};
   dev_t partition;
   int result;
 
-  if (recv (client, &partition, sizeof partition, 0) != sizeof partition)
+  if (poll (&request, 1, LIMIT_MS) != 1 ||
+      recv (client, &partition, sizeof partition, 0) != sizeof partition)
     return;
   result = table_compare (partition);
   send (client, &result, sizeof result, MSG_NOSIGNAL);
