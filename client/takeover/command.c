@@ -125,12 +125,11 @@ static int
 pools (struct machine *m)
 {
   if (!host_has_program ("zpool"))
-    return stop (TL_FAILED, "zpool is not installed here");
-  if (m->options.follow)
-    return goal_follow (m);
-  return goal_begin (m) == TL_DONE && goal_give (m, TL_GOAL_LEAVE) == TL_DONE
-             ? TL_DONE
-             : TL_FAILED;
+    return m->options.drain ? TL_DONE
+                            : stop (TL_FAILED, "zpool is not installed here");
+  if (m->options.drain)
+    return goal_drain (m);
+  return m->options.follow ? goal_follow (m) : goal_leave (m);
 }
 
 int

@@ -45,7 +45,7 @@ struct options {
   unsigned n_pools;
   int64_t timeout, grace; /* milliseconds */
   bool control_given; /* to the script, and not by the file or to `twinlog` */
-  bool dry_run, fenced, notify, take, force, follow, leave;
+  bool dry_run, fenced, notify, take, force, follow, leave, drain;
 };
 
 struct pool {
@@ -228,6 +228,9 @@ void pools_add_typed (struct machine *m);
  */
 bool pools_add_imported (struct machine *m, char **listing);
 
+/* Is PATH the volume's device or a partition of it, under any name? */
+bool pools_is_log (const struct machine *m, const char *path);
+
 /* Remove the pools that are elsewhere, and that the LOG does not name. */
 void pools_keep_labelled (struct machine *m, const struct scan *log);
 
@@ -295,6 +298,8 @@ int goal_serve (struct machine *m);
 int goal_give (struct machine *m, enum tl_goal goal);
 int goal_follow (struct machine *m); /* follow.c */
 int goal_move (struct machine *m);   /* move.c */
+int goal_leave (struct machine *m);  /* leave.c */
+int goal_drain (struct machine *m);  /* leave.c */
 
 /* After goal_give: serve here again.  MISSING says what is not served. */
 void goal_take_back (struct machine *m);

@@ -137,6 +137,16 @@ names_device (const char *line, const char *device, const char *part)
   return !*end || isspace ((unsigned char)*end);
 }
 
+bool
+pools_is_log (const struct machine *m, const char *path)
+{
+  char device[PATH_MAX], real[PATH_MAX];
+
+  return names_device (path, m->log_device, "-part") ||
+         (realpath (m->log_device, device) && realpath (path, real) &&
+          names_device (real, device, "p"));
+}
+
 /* The kernel knows the pools even if the device is dead. */
 bool
 pools_add_imported (struct machine *m, char **listing)

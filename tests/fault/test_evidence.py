@@ -3,7 +3,7 @@ pool, or fence its peer.  The stand-ins are those of lib/agents.py.
 """
 
 from lib import file_disks, pair
-from lib.agents import GUID, KSTAT, POWER, WAIT, Site
+from lib.agents import GUID, KSTAT, LOG, POWER, WAIT, Site
 from lib.pair import FAILED, check, equal
 
 
@@ -88,6 +88,32 @@ def test_log_just_replaced():
                   'the pool is no fault of a', WAIT)
 
 
+def test_unit_stops_after_the_replacement():
+    """The agent of a ends as soon as the role has left."""
+    site = Site(deadline=5).start()
+    site.a.verdict()
+    site.a.write('no-log', '')
+    site.a.run('pools', '--leave')
+    site.a.stop_agent()
+    site.b.says('pool tank is left alone')
+    is_left_alone(site)
+
+
+def test_drain():
+    """Only the log goes offline."""
+    a = Site().start().a
+    a.run('pools', '--drain', '--dry-run')
+    a.run('pools', '--drain')
+    equal([a.told(f'zpool {words}') for words in (
+        'offline', f'offline -t tank {a.root / LOG}\n', 'sync')], [1, 1, 0],
+        'offlines, those of the log, and syncs')
+    a.write('fail-offline', '')
+    pair.contains(a.run('pools', '--drain', expect=FAILED),
+                  ['pool tank keeps its log: cannot offline'], 'the failure')
+    equal(a.told('zpool sync tank'), 1, 'syncs')
+
+
 if __name__ == '__main__':
     pair.main(test_log_removed, test_log_replaced, test_other_name,
-              test_pool_stays_behind, test_log_just_replaced)
+              test_pool_stays_behind, test_log_just_replaced,
+              test_unit_stops_after_the_replacement, test_drain)

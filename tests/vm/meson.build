@@ -70,7 +70,7 @@ site_tests = {
 foreach script, functions : {
   'failures': ['alone', 'arbiter', 'disks', 'fenced', 'links'],
   'pools': ['names', 'without_fence'],
-  'serving': ['command', 'load', 'moves', 'spools', 'volumes'],
+  'serving': ['busy', 'command', 'load', 'moves', 'spools', 'volumes'],
 }
   foreach function : functions
     site_tests += {script + '_' + function: [script, function]}

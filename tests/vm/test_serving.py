@@ -48,6 +48,26 @@ def test_moves():
         machine.no_unit_failed()
 
 
+def test_busy():
+    """A program keeps the pool from its export, and writes throughout a
+    shutdown that lasts until the standby has fenced the machine."""
+    service = takeover.new_service()
+    a, b = service.site.nodes
+    a.run('systemd-run --quiet -p DefaultDependencies=no fsync-writer write'
+          f' {storage.DATA} busy {storage.RECORDS} 1')
+    a.run(f'systemd-run --quiet -r -p Before=twinlog@{VOLUME}.service'
+          ' -p "ExecStop=sleep infinity" -p TimeoutStopSec=infinity true')
+    storage.more_files(a, 'before the shutdown', 5)
+    service.begin('a shutdown with a pool in use')
+    a.spawn('systemctl poweroff', '/dev/null')
+    service.await_logged(a, 'of pool tank offline')
+    service.moves()
+    a.power_cut()
+    storage.nothing_is_lost(b)
+    check(b'error, dev nbd' not in a.console_since()
+          and not service.logged(a, 'error, dev nbd'), 'the log has failed')
+
+
 class PowerSwitch:
     """Cuts the power of the machine whose name it is sent, and then confirms.
     """
@@ -214,4 +234,5 @@ def test_load():
 
 
 if __name__ == '__main__':
-    pair.main(test_moves, test_command, test_volumes, test_spools, test_load)
+    pair.main(test_moves, test_command, test_volumes, test_spools, test_load,
+              test_busy)
