@@ -43,6 +43,7 @@ START_TEST (valid_checkpoints)
 {
   crash_with_a_late_view ();
   start_both ();
+  cluster_pass (&c, 2 * DEADLINE);
   refuses (1, TL_RESTORED, "promote it there");
   ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_PROMOTE, TL_RESTORED),
                     TL_DONE);
@@ -67,6 +68,7 @@ START_TEST (peer_of_an_earlier_release)
 {
   crash_with_a_late_view ();
   start_both ();
+  cluster_pass (&c, 2 * DEADLINE);
   c.nodes[0].core->peer.features = TL_FEATURE_MIGRATION;
   refuses (0, TL_RESTORED, "promote it there");
   cluster_free (&c);
