@@ -102,8 +102,7 @@ act (struct watcher *w, struct tl_decision decision)
   case TL_STEP_MOVE:
     inform ("%s: moving the pools", tl_reason_text (decision.reason));
     w->link_was_up = false;
-    w->m->facts.moved_in = 0;
-    w->failed_since = 0;
+    w->turn.moved_in = w->turn.failed_since = 0;
     start_worker (w, TL_GOAL_LEAVE);
     return;
   case TL_STEP_WITHDRAW:
@@ -136,7 +135,7 @@ tell_manager (struct watcher *w, struct tl_decision decision, int64_t began)
   char line[sizeof told];
 
   if (decision.reason == TL_BECAUSE_SERVES)
-    text = w->unserved || w->incomplete
+    text = w->turn.unserved || w->incomplete
                ? "this machine serves, but not everything: see the log"
                : "this machine serves";
   else if (decision.reason == TL_BECAUSE_PEER_SERVES)
@@ -144,7 +143,7 @@ tell_manager (struct watcher *w, struct tl_decision decision, int64_t began)
   else if (w->worker && w->worker_goal == TL_GOAL_FOLLOW)
     text = "this machine is taking over";
   snprintf (line, sizeof line, "%sSTATUS=%s",
-            ready || w->tried ? TL_MANAGER_READY "\n" : "", text);
+            ready || w->turn.tried ? TL_MANAGER_READY "\n" : "", text);
   if (text[0] && strcmp (line, told) != 0 && tl_manager_tell (line))
     memcpy (told, line, sizeof told);
 }

@@ -159,7 +159,7 @@ reap (struct watcher *w)
 static bool
 must_be_quiet (const struct watcher *w)
 {
-  if (w->primary)
+  if (w->turn.primary)
     return w->m->facts.node.suspended;
   return w->primary_lost_at && w->now < w->primary_lost_at + QUIET;
 }
@@ -242,7 +242,7 @@ add_pool_state (const struct watcher *w, json_t *report)
 
     if (primary && (pool->place != TL_POOL_HERE || pool->suspended))
       inspect_found (report, TL_FINDING_POOL_AWAY, "%s", name);
-    else if (primary && (w->unserved || w->incomplete))
+    else if (primary && (w->turn.unserved || w->incomplete))
       inspect_found (report, TL_FINDING_NOT_SERVED, "%s", "");
     else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (m, p))
       inspect_found (report, TL_FINDING_POOL_ON_STANDBY, "%s", name);

@@ -46,16 +46,11 @@ look_at_node (struct watcher *w)
     return;
   w->keys_at = 0;
   w->node_changed = true;
-  if (is->role == TL_PRIMARY && (!w->primary || w->unserved)) {
+  if (is->role == TL_PRIMARY && (!w->turn.primary || w->turn.unserved)) {
     w->retry_at = w->now;
     w->retry_pause = RETRY_FIRST;
   }
-  /* View 1 is from twinlog create. */
-  if (is->handed_over && !w->primary && was.presence != TL_NODE_ABSENT &&
-      is->view > 1)
-    m->facts.moved_in = is->view;
-  w->primary = is->role == TL_PRIMARY;
-  w->tried = w->tried && w->primary;
+  tl_takeover_note_role (&w->turn, is, was.presence);
   /* Scan the disks now, while the node waits for its turn to ask the arbiter.
    */
   if (is->connected)
@@ -174,26 +169,6 @@ look_for_loss (struct watcher *w)
   w->m->facts.lost_for = microseconds_since (w, w->lost_since);
 }
 
-/* T12. */
-static void
-look_for_failure (struct watcher *w)
-{
-  struct tl_takeover *t = &w->m->facts;
-
-  if (t->node.peer_role == TL_PRIMARY && tl_takeover_peer_reports (t) &&
-      status_is_true (node_peer_report (w->m), "tried") &&
-      !t->peer.report.failed)
-    w->unserved = false;
-  /* An agent that starts much later does not want its move undone. */
-  if (w->tried && (!w->unserved || t->peer.age >= TL_REPORT_VALID))
-    t->moved_in = 0;
-  t->failed = w->unserved;
-  /* An import that outlives its attempt may still succeed. */
-  track (w, &w->failed_since,
-         w->tried && w->unserved && (t->busy || !t->importing));
-  t->failed_for = microseconds_since (w, w->failed_since);
-}
-
 /* T6.  The link must have been up while this machine served. */
 static void
 look_at_link (struct watcher *w)
@@ -222,8 +197,8 @@ look_after_attempt (struct watcher *w)
     w->by_hand = !w->worker;
     return;
   }
-  if (w->exported ||
-      (w->by_hand && w->m->facts.serving && (w->incomplete || w->unserved)))
+  if (w->exported || (w->by_hand && w->m->facts.serving &&
+                      (w->incomplete || w->turn.unserved)))
     w->retry_at = w->now + RETRY_AFTER_MOVE;
   w->exported = w->by_hand = false;
 }
@@ -250,7 +225,7 @@ look_all (struct watcher *w)
   if (!t->due || t->node.role != TL_PRIMARY || t->serving || t->node.suspended)
     look_at_disks (w);
   look_for_loss (w);
-  look_for_failure (w);
+  tl_takeover_note_failure (t, &w->turn, (uint64_t)w->now * 1000);
   look_at_link (w);
   inspector_turn (w);
   t->link_down_for = microseconds_since (w, w->link_down_since);

@@ -147,9 +147,10 @@ report_look (struct machine *m)
       (uint64_t)json_integer_value (json_object_get (theirs, "view"));
   report->quiet = status_is_true (theirs, imports ? "quiet" : "idle");
   report->link_down = status_is_true (theirs, "link-down");
-  report->failed = imports ? status_is_true (theirs, "failed")
-                           : status_is_true (theirs, "tried") &&
-                                 !status_is_true (theirs, "served");
+  report->tried = status_is_true (theirs, "tried");
+  report->failed = imports
+                       ? status_is_true (theirs, "failed")
+                       : report->tried && !status_is_true (theirs, "served");
   imports_of_json (imports, &report->imports);
   json_array_foreach (json_object_get (theirs, "pools"), i, entry)
     if (report->n_pools < TL_POOLS_MAX)
@@ -234,7 +235,7 @@ report_send (struct watcher *w, struct tl_decision next)
   if (next.step == TL_STEP_WAIT && next.reason == TL_BECAUSE_NO_PRIMARY)
     next = tl_takeover_advice (&m->facts.node, m->facts.fence);
   text = tl_reason_text (next.reason);
-  if (next.reason == TL_BECAUSE_SERVES && (w->unserved || w->incomplete)) {
+  if (next.reason == TL_BECAUSE_SERVES && (w->turn.unserved || w->incomplete)) {
     next = (struct tl_decision){TL_STEP_WAIT,
                                 w->obstacle ?: TL_BECAUSE_NOT_SERVED, 0};
     text = tl_reason_text (next.reason);
@@ -245,10 +246,10 @@ report_send (struct watcher *w, struct tl_decision next)
   report = json_object_get (request, "report");
   add_facts (m, report);
   inspector_report (w, report);
-  json_object_set_new (report, "tried", json_boolean (w->tried));
+  json_object_set_new (report, "tried", json_boolean (w->turn.tried));
   json_object_set_new (
       report, "served",
-      json_boolean (w->tried && !w->unserved && !w->incomplete));
+      json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));
   if (volume_socket (m->options.control, m->options.volume, path, error,
                      sizeof error) == TL_DONE)
     control_ask (path, request, CONTROL_ASK_TIMEOUT, &answer, error,

@@ -313,7 +313,7 @@ survey_turn (struct watcher *w)
   const struct tl_takeover *t = &w->m->facts;
   bool awaits_pool = t->node.role == TL_PRIMARY && t->n_pools == 0;
   bool takes_over = t->node.role == TL_PRIMARY && !t->node.suspended &&
-                    !w->tried && w->surveyed;
+                    !w->turn.tried && w->surveyed;
 
   w->survey_stale = w->survey_stale || t->busy;
   if (w->surveyor && waitpid (w->surveyor, NULL, WNOHANG) != 0) {

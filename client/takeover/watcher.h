@@ -33,15 +33,14 @@ struct watcher {
   pid_t worker;
   enum tl_goal worker_goal;
   int worker_fd;
-  bool node_changed;   /* since the worker started */
-  bool primary, tried; /* the node is Primary; a worker has ended since then */
-  bool unserved;       /* the last worker has left something for another */
-  bool incomplete;     /* ... or something that only an operator can add */
-  bool exported;       /* a pool, by the attempt that holds the lock */
-  bool by_hand;        /* that attempt is not a worker */
+  bool node_changed; /* since the worker started */
+  struct tl_turn turn;
+  bool incomplete; /* the last worker has left something for an operator */
+  bool exported;   /* a pool, by the attempt that holds the lock */
+  bool by_hand;    /* that attempt is not a worker */
   enum tl_reason obstacle; /* ... and why */
   bool withdrawn;          /* the services were stopped */
-  int64_t retry_at, retry_pause, failed_since;
+  int64_t retry_at, retry_pause;
   int64_t primary_lost_at;
 
   pid_t surveyor;

@@ -102,14 +102,15 @@ reap_worker (struct watcher *w)
   read_served (w);
   w->survey_at = w->keys_at = 0;
   if (w->worker_goal != TL_GOAL_FOLLOW) {
-    if (w->unserved) /* the role may have stayed here */
+    if (w->turn.unserved) /* the role may have stayed here */
       w->retry_at = w->now + RETRY_FIRST;
     return;
   }
-  w->tried = w->primary;
+  w->turn.tried = w->turn.primary;
   w->incomplete = WIFEXITED (status) && WEXITSTATUS (status) == PARTLY;
-  w->unserved = status != 0 && !w->incomplete;
-  if (!w->unserved || (w->m->facts.fence == TL_FENCE_OFF && !w->node_changed))
+  w->turn.unserved = status != 0 && !w->incomplete;
+  if (!w->turn.unserved ||
+      (w->m->facts.fence == TL_FENCE_OFF && !w->node_changed))
     return;
   w->retry_at = w->now + w->retry_pause;
   w->retry_pause =

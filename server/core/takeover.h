@@ -183,9 +183,9 @@ struct tl_takeover {
   uint64_t lost_for;    /* tl_takeover_lost has not been TL_NO */
   uint64_t since_reset; /* by T4; UINT64_MAX: never */
   uint64_t link_down_for; /* watch-link=, after it was up here; 0 once moved */
-  bool failed;            /* as in struct tl_agent_report ... */
+  bool tried, failed;     /* as in struct tl_agent_report ... */
   uint64_t failed_for;    /* ... and for how long in this turn as Primary */
-  uint64_t moved_in; /* the view of a handover, until this machine has served */
+  uint64_t moved_in;      /* as in struct tl_turn */
 
   struct tl_progress progress;
 };
@@ -206,6 +206,15 @@ enum tl_fact tl_takeover_lost (const struct tl_takeover *takeover);
 void tl_takeover_imports (struct tl_takeover *takeover,
                           const struct tl_listing *listing,
                           struct tl_kernel_pools kernel);
+
+/* After each look at the NODE, whose presence at the look before is WAS. */
+void tl_takeover_note_role (struct tl_turn *turn,
+                            const struct tl_node_facts *node,
+                            enum tl_presence was);
+
+/* Derive the facts of T12, once the others are known. */
+void tl_takeover_note_failure (struct tl_takeover *takeover,
+                               struct tl_turn *turn, uint64_t now);
 
 /* What the watcher tells the peer. */
 void tl_takeover_report (const struct tl_takeover *takeover,

@@ -103,6 +103,43 @@ tl_takeover_imports (struct tl_takeover *t, const struct tl_listing *listing,
     *imports = (struct tl_imports){.complete = true};
 }
 
+/* View 1 is from twinlog create.  A watcher that has just started cannot tell
+ * how long ago the handover was.
+ */
+void
+tl_takeover_note_role (struct tl_turn *turn, const struct tl_node_facts *node,
+                       enum tl_presence was)
+{
+  if (node->presence == TL_NODE_SILENT)
+    return;
+  if (node->handed_over && !turn->primary && was != TL_NODE_ABSENT &&
+      node->view > 1)
+    turn->moved_in = node->view;
+  turn->primary = node->role == TL_PRIMARY;
+  turn->tried = turn->tried && turn->primary;
+}
+
+void
+tl_takeover_note_failure (struct tl_takeover *t, struct tl_turn *turn,
+                          uint64_t now)
+{
+  if (t->node.peer_role == TL_PRIMARY && tl_takeover_peer_reports (t) &&
+      t->peer.report.tried && !t->peer.report.failed)
+    turn->unserved = false;
+  /* An agent that starts much later does not want its move undone. */
+  if (turn->tried && (!turn->unserved || t->peer.age >= TL_REPORT_VALID))
+    turn->moved_in = 0;
+  /* An import that outlives its attempt may still succeed. */
+  if (!turn->tried || !turn->unserved || (t->importing && !t->busy))
+    turn->failed_since = 0;
+  else if (turn->failed_since == 0)
+    turn->failed_since = now;
+  t->tried = turn->tried;
+  t->failed = turn->unserved;
+  t->failed_for = turn->failed_since != 0 ? now - turn->failed_since : 0;
+  t->moved_in = turn->moved_in;
+}
+
 void
 tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
 {
@@ -110,6 +147,7 @@ tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
                                      .quiet = t->node.role != TL_PRIMARY &&
                                               !t->busy && !t->importing,
                                      .link_down = t->link_down,
+                                     .tried = t->tried,
                                      .failed = t->failed,
                                      .imports = t->imports,
                                      .n_pools = t->n_pools};

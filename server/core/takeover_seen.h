@@ -69,6 +69,7 @@ struct tl_agent_report {
   uint64_t view;
   bool quiet;     /* it is not Primary, and no attempt or import runs */
   bool link_down; /* its watch-link= */
+  bool tried;     /* to serve, in its present turn as Primary */
   bool failed; /* to serve when it was Primary, and nobody has served since */
   struct tl_imports imports;
 
@@ -93,6 +94,15 @@ struct tl_peer_seen {
   /* By the findings of its machine: see tl_readiness_of_standby. */
   enum tl_fact ready_for_crash, ready_for_move;
   uint64_t inspection_age;
+};
+
+/* What a watcher remembers of its machine's turn as Primary (T12). */
+struct tl_turn {
+  bool primary;
+  bool tried;        /* an attempt to serve has ended in this turn */
+  bool unserved;     /* the last attempt has left something for another */
+  uint64_t moved_in; /* the view of a handover, until this machine has served */
+  uint64_t failed_since; /* 0: it does not fail */
 };
 
 #endif

@@ -59,9 +59,9 @@ agent_start (struct sim *sim, struct machine *machine)
     machine->scanned[p] = 0;
   }
   machine->retry_at = machine->powered_off_in = 0;
-  machine->failed = false;
-  machine->moved_in = 0;
-  machine->lost_since = machine->link_up_at = machine->failed_since = NEVER;
+  machine->turn = (struct tl_turn){0};
+  machine->presence = TL_NODE_ABSENT;
+  machine->lost_since = machine->link_up_at = NEVER;
   begin (sim, machine, &machine->processes[WATCHER], TL_GOAL_WATCH, 0);
 }
 
@@ -110,9 +110,8 @@ end_attempt (struct sim *sim, struct machine *machine, struct process *process,
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
     machine->served = machine->served && process->pools[p].usable;
   if (goal == TL_GOAL_FOLLOW) {
-    machine->failed = !machine->served;
-    if (machine->failed && machine->failed_since == NEVER)
-      machine->failed_since = sim->now;
+    machine->turn.tried = machine->turn.primary;
+    machine->turn.unserved = !machine->served;
   }
   machine->powered_off_in = process->facts.powered_off_in;
   machine->retry_at = sim->now + (machine->served ? 0 : RETRY);
@@ -163,25 +162,6 @@ read_facts (struct sim *sim, struct machine *machine, struct process *process)
   }
 }
 
-/* T12. */
-static void
-read_failure (struct sim *sim, struct machine *machine,
-              struct tl_takeover *facts)
-{
-  if (facts->node.handed_over && !machine->primary)
-    machine->moved_in = facts->node.view;
-  machine->primary = facts->node.role == TL_PRIMARY;
-  if (machine->served || machine_peer (sim, machine)->served)
-    machine->failed = false;
-  if (machine->served)
-    machine->moved_in = 0;
-  if (!machine->failed || !machine->primary)
-    machine->failed_since = NEVER;
-  facts->failed = machine->failed;
-  facts->failed_for = observe_since (sim->now, machine->failed_since);
-  facts->moved_in = machine->moved_in;
-}
-
 static void
 read_watchers_facts (struct sim *sim, struct machine *machine,
                      struct process *process)
@@ -201,9 +181,11 @@ read_watchers_facts (struct sim *sim, struct machine *machine,
     machine->link_up_at = sim->now;
   if (facts->node.role != TL_PRIMARY || !machine->serving)
     machine->served = false;
-  read_failure (sim, machine, facts);
 
   facts->busy = machine->lock && machine->lock != process;
+  tl_takeover_note_role (&machine->turn, &facts->node, machine->presence);
+  machine->presence = facts->node.presence;
+  tl_takeover_note_failure (facts, &machine->turn, sim->now);
   facts->due = !machine->served && machine->retry_at <= sim->now;
   facts->serving = machine->serving;
   facts->link_down =

@@ -123,8 +123,8 @@ struct machine {
   uint64_t inspected_at;   /* ... at this time */
   enum tl_reason reason;   /* of its last decision */
   bool served;             /* the worker has served everything */
-  bool failed, primary;
-  uint64_t failed_since, moved_in;
+  struct tl_turn turn;
+  enum tl_presence presence; /* of its node, at the last look */
   uint64_t retry_at, lost_since, powered_off_in;
   uint64_t link_up_at; /* last seen up while serving; NEVER */
 };

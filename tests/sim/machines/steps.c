@@ -242,8 +242,8 @@ at_once (struct sim *sim, struct machine *machine, struct process *process)
     sim_count (sim, process->decision.reason == TL_BECAUSE_LINK_DOWN
                         ? T_LINK_MOVES
                         : T_HAND_BACKS);
-    machine->link_up_at = machine->failed_since = NEVER;
-    machine->moved_in = 0;
+    machine->link_up_at = NEVER;
+    machine->turn.moved_in = machine->turn.failed_since = 0;
     return agent_attempt (sim, machine, TL_GOAL_LEAVE) != NULL;
   case TL_STEP_ATTACH:
     return attach (sim, machine);
