@@ -218,6 +218,8 @@ fuzz_seeds (void)
   for (unsigned i = 0; i < COUNT (commands); i++) {
     char *text = print (i, commands[i].flags);
 
+    if (!text)
+      continue; /* a reload is no command of this table */
     seed_number (20, 1);
     seed_text (text);
     seed_end ();
