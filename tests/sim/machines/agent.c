@@ -112,6 +112,8 @@ end_attempt (struct sim *sim, struct machine *machine, struct process *process,
   if (goal == TL_GOAL_FOLLOW) {
     machine->turn.tried = machine->turn.primary;
     machine->turn.unserved = !machine->served;
+  } else if (machine->turn.unserved) {
+    machine->served = false; /* the watcher learns it from its own attempt */
   }
   machine->powered_off_in = process->facts.powered_off_in;
   machine->retry_at = sim->now + (machine->served ? 0 : RETRY);
