@@ -65,23 +65,20 @@ peer_may_have_more (const struct tl_core *c)
          (c->peer.version_min == 3 && peer_extent (c) != TL_COMPLETE);
 }
 
-/* Were both nodes members, under one primary, from view FIRST to view LAST? */
+/* Have both nodes been members, under one primary, since view FIRST?  Then both
+ * have stored each of these views.
+ */
 static bool
-is_unbroken (const struct tl_record *record, uint64_t first, uint64_t last)
+is_unbroken (const struct tl_record *record, uint64_t first)
 {
-  const struct tl_view *view = &record->view;
-  unsigned i = 0;
+  const struct tl_view *view = &record->view, *before = record->history;
 
-  while (i < record->n_history && view->number != last)
-    view = &record->history[i++];
-  if (view->number != last || view->n_members != 2)
-    return false;
-  while (i < record->n_history && view->number != first &&
-         record->history[i].id == view->parent &&
-         record->history[i].n_members == 2 &&
-         strcmp (record->history[i].primary, view->primary) == 0)
-    view = &record->history[i++];
-  return view->number == first;
+  while (before < record->history + record->n_history &&
+         view->number != first && view->n_members == 2 &&
+         before->id == view->parent &&
+         strcmp (before->primary, view->primary) == 0)
+    view = before++;
+  return view->number == first && view->n_members == 2;
 }
 
 /* Do the views of two checkpoints tell which is newer?  Not if writes continued
@@ -91,9 +88,10 @@ is_unbroken (const struct tl_record *record, uint64_t first, uint64_t last)
 bool
 views_rank (const struct tl_core *c, uint64_t ours, uint64_t theirs)
 {
-  return ours != theirs && !((c->peer.features & TL_FEATURE_RECORDS) &&
-                             (is_unbroken (&c->record, ours, theirs) ||
-                              is_unbroken (&c->record, theirs, ours)));
+  return ours != theirs &&
+         !((c->peer.features & TL_FEATURE_RECORDS) &&
+           c->peer.view.id == c->record.view.id &&
+           is_unbroken (&c->record, ours) && is_unbroken (&c->record, theirs));
 }
 
 /* Both copies have one position in the view NUMBER.  Its primary may also have
