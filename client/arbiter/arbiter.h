@@ -23,7 +23,7 @@
   "moved; on this machine, rescan its disk and run blockdev --rereadpt "       \
   "(multipath: kpartx -u)"
 #define ARBITER_DAMAGED                                                        \
-  "the GPT of its disk is damaged; check the disk with sfdisk --verify"
+  "the GPT of its disk is damaged; repair it as in twinlog-arbiter-disk(1)"
 
 struct setup {
   const char *volume, *node;

@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #define SECTOR_MAX 65536
+#define ENTRIES_MAX (4 << 20) /* bytes */
 #define MBR_SLOTS 4
 #define PROTECTIVE 0xee
 
@@ -33,6 +34,7 @@ struct disk {
   int fd;
   unsigned sector; /* bytes */
   int error;
+  bool gpt;
 };
 
 /* ---- The table on the disk ---- */
@@ -52,6 +54,37 @@ read_sector (struct disk *disk, uint64_t number)
   return buffer;
 }
 
+static uint32_t
+crc32_add (uint32_t crc, const unsigned char *at, uint64_t bytes)
+{
+  for (crc = ~crc; bytes > 0; bytes--) {
+    crc ^= *at++;
+    for (unsigned bit = 0; bit < 8; bit++)
+      crc = crc >> 1 ^ (crc & 1 ? 0xedb88320 : 0);
+  }
+  return ~crc;
+}
+
+/* Do the checksums of the header and of the entries match? */
+static bool
+gpt_is_intact (struct disk *disk)
+{
+  const unsigned char *at = read_sector (disk, 1), zeroes[4] = {0};
+  uint64_t size = little (at + 12, 4), sector = little (at + 72, 8),
+           left = little (at + 80, 4) * little (at + 84, 4),
+           expected = little (at + 88, 4);
+  uint32_t crc = crc32_add (crc32_add (0, at, 16), zeroes, 4);
+
+  if (size < 92 || size > disk->sector || left > ENTRIES_MAX ||
+      crc32_add (crc, at + 20, size - 20) != little (at + 16, 4))
+    return false;
+  for (crc = 0; left > 0 && disk->error == 0; left -= size) {
+    size = left < disk->sector ? left : disk->sector;
+    crc = crc32_add (crc, read_sector (disk, sector++), size);
+  }
+  return crc == expected;
+}
+
 /* Only the primary table counts, as in the kernel. */
 static struct extent
 in_gpt (struct disk *disk, unsigned number)
@@ -60,6 +93,7 @@ in_gpt (struct disk *disk, unsigned number)
   uint64_t size = little (at + 84, 4), offset = (number - 1) * size, first,
            last;
 
+  disk->gpt = true;
   if (memcmp (at, "EFI PART", 8) != 0 || size % 128 != 0)
     disk->error = disk->error ?: TABLE_DAMAGED;
   if (disk->error != 0 || number > little (at + 80, 4))
@@ -200,14 +234,15 @@ table_compare (dev_t partition)
     disk.error = ENOTBLK;
   else
     found = in_table (&disk, number);
+  if (disk.error == 0 && (found.start != start * 512 ||
+                          (found.size < TL_BALLOT_SPACE &&
+                           found.size != block_number (block, "size") * 512))) {
+    bool damaged = disk.gpt && !gpt_is_intact (&disk);
+
+    disk.error = disk.error ?: damaged ? TABLE_DAMAGED : TABLE_MOVED;
+  }
   close (disk.fd);
-  if (disk.error != 0)
-    return disk.error;
-  return found.start == start * 512 &&
-                 (found.size >= TL_BALLOT_SPACE ||
-                  found.size == block_number (block, "size") * 512)
-             ? 0
-             : TABLE_MOVED;
+  return disk.error;
 }
 
 /* ---- For a user who can open only the partition ---- */

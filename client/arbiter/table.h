@@ -9,7 +9,7 @@
 
 /* Results, beside 0 (it is, or it is no partition) and the disk's errors. */
 #define TABLE_MOVED EREMCHG
-#define TABLE_DAMAGED EUCLEAN  /* a protective MBR without a GPT header */
+#define TABLE_DAMAGED EUCLEAN  /* a protective MBR without a valid GPT */
 #define TABLE_UNCHECKED EACCES /* this process cannot open the whole disk */
 #define TABLE_NO_HELPER ECONNREFUSED
 

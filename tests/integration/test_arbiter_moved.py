@@ -98,11 +98,16 @@ def test_deleted():
 def test_damaged():
     """A kernel that read this table again would drop all partitions."""
     lun = Lun()
-    must('dd', 'if=/dev/zero', f'of={lun.image}', 'seek=1', 'count=1',
-         'conv=notrunc,fsync')
-    for verb in 'read', 'init':
-        one_line(lun.run(verb), UNKNOWN, 'GPT of its disk is damaged')
-    equal(lun.state(), ('moved', False), 'the status')
+    for sector in 1, 4:  # the header, and the entry of partition 9
+        must('dd', 'if=/dev/zero', f'of={lun.image}', f'seek={sector}',
+             'count=1', 'conv=notrunc,fsync')
+        for verb in 'read', 'init':
+            one_line(lun.run(verb), UNKNOWN, 'GPT of its disk is damaged')
+        equal(lun.state(), ('moved', False), 'the status')
+        must('sh', '-ec', 'table=$(sfdisk --dump "$0"); echo "$table" | sfdisk'
+             ' --no-reread --no-tell-kernel -w never -W never "$0"',
+             lun.attach())
+        equal(lun.run('read').stderr, '', 'a read after the repair')
 
 
 def kill_helper():
