@@ -1,5 +1,6 @@
 /* Which pools have their log on the volume, and where they are (T8). */
 #include "takeover/machine.h"
+#include "attach/device.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -137,14 +138,28 @@ names_device (const char *line, const char *device, const char *part)
   return !*end || isspace ((unsigned char)*end);
 }
 
+/* A disconnected device loses its link, but stays while a pool has it open. */
+static bool
+find_device (const struct machine *m, char path[PATH_MAX])
+{
+  int index;
+
+  if (realpath (m->log_device, path))
+    return true;
+  index = device_find (m->options.volume);
+  if (index >= 0)
+    snprintf (path, PATH_MAX, "/dev/%s", device_word (index).text);
+  return index >= 0;
+}
+
 bool
 pools_is_log (const struct machine *m, const char *path)
 {
   char device[PATH_MAX], real[PATH_MAX];
 
   return names_device (path, m->log_device, "-part") ||
-         (realpath (m->log_device, device) && realpath (path, real) &&
-          names_device (real, device, "p"));
+         (find_device (m, device) &&
+          names_device (realpath (path, real) ?: path, device, "p"));
 }
 
 /* The kernel knows the pools even if the device is dead. */
@@ -155,9 +170,9 @@ pools_add_imported (struct machine *m, char **listing)
                     .limit = m->options.timeout,
                     .patient = true,
                     .stderr_apart = true};
-  char *real = realpath (m->log_device, NULL), *rest, *line;
+  char real[PATH_MAX], *rest, *line;
   const char *name = NULL;
-  bool told = run_one (&run) == 0;
+  bool found = find_device (m, real), told = run_one (&run) == 0;
 
   if (listing)
     *listing = strdup (run.output);
@@ -166,10 +181,9 @@ pools_add_imported (struct machine *m, char **listing)
     if (strncmp (line, "pool: ", 6) == 0)
       name = line + 6;
     else if (name && (names_device (line, m->log_device, "-part") ||
-                      (real && names_device (line, real, "p"))))
+                      (found && names_device (line, real, "p"))))
       pools_add (m, 0, name);
   }
-  free (real);
   run_clear (&run);
   return told;
 }
