@@ -66,6 +66,9 @@ void scan_disks (const char *search, bool reread, int64_t limit,
 
 void scan_clear (struct scan *scan);
 
+/* Can PATH be read? */
+enum tl_fact probe_device (const char *path, int64_t limit);
+
 /* Read from each data disk of POOL, and set READABLE of all leaves. */
 void probe_disks (struct labelled *pool, int64_t limit);
 

@@ -1,14 +1,15 @@
 /* twinlog-pools --leave and --drain: what a machine does before it stops. */
 #include "takeover/machine.h"
+#include "takeover/allocate.h"
 #include "clock.h"
 #include "facts.h"
 
-#include <ctype.h>
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>
 
 #define LIST_LIMIT 10000 /* milliseconds */
+#define READ_LIMIT 20000
 
 /* Has this machine's agent yet to list its pools in the present view? */
 static bool
@@ -53,73 +54,148 @@ zpool (const struct machine *m, struct run *run, const char *const *argv)
   return run_one (run);
 }
 
-/* zpool lists a whole disk by its partition 1, but looks it up without that. */
-static bool
-cut_partition (char *path)
-{
-  size_t n = strlen (path);
+/* A line of zpool status under the heading "logs". */
+struct log {
+  const char *pool, *name;
+  const char *guid; /* zpool does not find a whole disk by the path it lists */
+  unsigned vdev;    /* the same for all sides of a mirror */
+  bool offline, open;
+};
 
-  if (n > 6 && strcmp (path + n - 6, "-part1") == 0)
-    path[n - 6] = '\0';
-  else if (n > 3 && strcmp (path + n - 2, "p1") == 0 &&
-           isdigit ((unsigned char)path[n - 3]))
-    path[n - 2] = '\0';
-  return strlen (path) < n;
+struct logs {
+  struct run run;
+  struct log *at;
+  unsigned n;
+};
+
+static bool
+list_logs (const struct machine *m, const char *flag, struct logs *logs)
+{
+  struct log log = {0};
+  bool inside = false;
+  char *line;
+
+  if (zpool (m, &logs->run, (const char *[]){"zpool", "status", flag, NULL}))
+    return false;
+  for (char *rest = logs->run.output; (line = strsep (&rest, "\n"));) {
+    size_t indent = strspn (line, " \t");
+    char state[16] = "";
+
+    if (strncmp (line + indent, "pool: ", 6) == 0)
+      log.pool = line + indent + 6;
+    /* A class has one tab, and each level below it two more spaces. */
+    if (line[0] != '\t' || indent == 1)
+      inside = strncmp (line, "\tlogs", 5) == 0 &&
+               !line[5 + strspn (line + 5, " \t")];
+    else if (inside && log.pool) {
+      sscanf (line, "%*s %15s", state);
+      line += indent;
+      log.name = strsep (&line, " ");
+      log.vdev += indent == 3;
+      log.offline = strcmp (state, "OFFLINE") == 0;
+      log.open = !strcmp (state, "ONLINE") || !strcmp (state, "DEGRADED");
+      *APPEND (logs->at, logs->n) = log;
+    }
+  }
+  return true;
 }
 
-/* The offline commits the log, and later log blocks go to the pool's disks.  If
- * ZFS refuses it, a sync at least closes the holes that errors have left.
+/* The offline commits the log, and ZFS allocates no more blocks on it. */
+static bool
+take_offline (const struct machine *m, const struct log *log)
+{
+  const char *argv[] = {"zpool", "offline", "-t", log->pool, log->guid, NULL};
+  struct run run = {0};
+
+  if (!announce (m, "taking %s of pool %s offline", log->name, log->pool))
+    return true;
+  if (zpool (m, &run, argv) == RUN_HUNG)
+    inform ("zpool offline does not end for pool %s: see twinlog status",
+            log->pool);
+  else if (run.status != 0)
+    inform ("pool %s keeps its log: %.*s; export the pool if you can",
+            log->pool, (int)strcspn (run.output, "\n"), run.output);
+  run_clear (&run);
+  return run.status == 0;
+}
+
+/* This closes the holes that errors have left in the log. */
+static void
+sync_pool (const struct machine *m, const char *pool)
+{
+  struct run run = {0};
+
+  if (announce (m, "syncing pool %s", pool))
+    zpool (m, &run, (const char *[]){"zpool", "sync", pool, NULL});
+  run_clear (&run);
+}
+
+/* The offline reads the log blocks of unmounted datasets.  If the device is
+ * dead by then, ZFS suspends the pool: zil_destroy and zio_done of OpenZFS.
  */
 static bool
-drain (const struct machine *m, const char *pool, char *path)
+works (struct machine *m, const struct log *log)
 {
-  const char *offline[] = {"zpool", "offline", "-t", pool, path, NULL};
-  struct run run = {0};
-  int status;
+  node_look (m);
+  return log->open && m->facts.node.role == TL_PRIMARY &&
+         !m->facts.node.suspended &&
+         probe_device (m->log_device, READ_LIMIT) == TL_YES;
+}
 
-  if (!announce (m, "taking %s of pool %s offline", path, pool))
-    return true;
-  status = zpool (m, &run, offline);
-  if (status != 0 && status != RUN_HUNG && cut_partition (path))
-    status = zpool (m, &run, offline);
-  if (status == RUN_HUNG)
-    inform ("zpool offline does not end for pool %s: see twinlog status", pool);
-  else if (status != 0) {
-    inform ("pool %s keeps its log: %.*s; export the pool if you can", pool,
-            (int)strcspn (run.output, "\n"), run.output);
-    zpool (m, &run, (const char *[]){"zpool", "sync", pool, NULL});
+/* The other sides of a mirror go first.  Otherwise they alone would get the
+ * later writes, and the other machine may not reach them.
+ */
+static bool
+drain (struct machine *m, const struct logs *logs, const struct log *log)
+{
+  bool done = true;
+
+  for (const struct log *side = logs->at; side < logs->at + logs->n; side++)
+    if (side->vdev == log->vdev && side->open && side->name[0] == '/' &&
+        !pools_is_log (m, side->name))
+      done = done && take_offline (m, side);
+  if (done && !log->offline && !works (m, log)) {
+    sync_pool (m, log->pool); /* a log that waits may return meanwhile */
+    if (!works (m, log)) {
+      inform ("pool %s keeps its log, which waits or has failed: see twinlog "
+              "status",
+              log->pool);
+      return false;
+    }
   }
-  run_clear (&run);
-  return status == 0;
+  if (done && (log->offline || take_offline (m, log)))
+    return true;
+  sync_pool (m, log->pool);
+  return false;
 }
 
 /* Without the lock, which an export that hangs may hold. */
 int
 goal_drain (struct machine *m)
 {
-  const char *pool = NULL;
-  struct run run = {0};
+  struct logs logs = {0}, guids = {0};
   int status = TL_DONE;
-  bool logs = false;
-  char *line;
 
   node_configure (m);
-  if (zpool (m, &run, (const char *[]){"zpool", "status", "-P", NULL}) != 0)
+  if (!list_logs (m, "-P", &logs) || !list_logs (m, "-g", &guids))
     status = stop (TL_FAILED, "zpool status fails: see the kernel's log");
-  for (char *rest = run.output; (line = strsep (&rest, "\n"));) {
-    /* The pool and each class of vdevs are indented by just one tab. */
-    if (line[0] == '\t' && line[1] != ' ')
-      logs = strncmp (line, "\tlogs", 5) == 0 &&
-             !line[5 + strspn (line + 5, " \t")];
-    line += strspn (line, " \t");
-    if (strncmp (line, "pool: ", 6) == 0)
-      pool = line + 6;
-    else if (pool && logs && line[0] == '/') {
-      line[strcspn (line, " \t")] = '\0';
-      if (pools_is_log (m, line) && !drain (m, pool, line))
-        status = TL_FAILED;
+  else if (logs.n != guids.n)
+    status = stop (TL_FAILED, "the pools have just changed: run this again");
+  else {
+    for (unsigned i = 0; i < logs.n; i++)
+      logs.at[i].guid = guids.at[i].name;
+    for (unsigned i = 0; i < logs.n; i++) {
+      const struct log *log = &logs.at[i];
+
+      if (pools_is_log (m, log->name))
+        status = drain (m, &logs, log) ? status : TL_FAILED;
+      else if (!m->facts.device && !log->open && !log->offline)
+        sync_pool (m, log->pool); /* a closed /dev/nbdN names no volume */
     }
   }
-  run_clear (&run);
+  run_clear (&logs.run);
+  run_clear (&guids.run);
+  free (logs.at);
+  free (guids.at);
   return status;
 }

@@ -43,6 +43,17 @@ outcome (const struct run *run)
   return run->status == 0 ? TL_YES : TL_UNKNOWN;
 }
 
+enum tl_fact
+probe_device (const char *path, int64_t limit)
+{
+  struct probe probe;
+  struct run run = begin (&probe, path, limit);
+
+  run_one (&run);
+  run_clear (&run);
+  return outcome (&run);
+}
+
 void
 probe_disks (struct labelled *pool, int64_t limit)
 {

@@ -2,6 +2,8 @@
 pool, or fence its peer.  The stand-ins are those of lib/agents.py.
 """
 
+import re
+
 from lib import file_disks, pair
 from lib.agents import GUID, KSTAT, LOG, POWER, WAIT, Site
 from lib.pair import FAILED, check, equal
@@ -99,21 +101,51 @@ def test_unit_stops_after_the_replacement():
     is_left_alone(site)
 
 
+def drains(machine, commands, *options, **keywords):
+    machine.write('told', '')
+    said = machine.run('pools', '--drain', *options, **keywords)
+    equal(re.findall('zpool ((?:offline|sync).*)', machine.read('told')),
+          commands, 'the commands')
+    return said
+
+
 def test_drain():
-    """Only the log goes offline."""
+    """Only the log goes offline, after the other side of its mirror."""
     a = Site().start().a
-    a.run('pools', '--drain', '--dry-run')
-    a.run('pools', '--drain')
-    equal([a.told(f'zpool {words}') for words in (
-        'offline', f'offline -t tank {a.root / LOG}\n', 'sync')], [1, 1, 0],
-        'offlines, those of the log, and syncs')
+    drains(a, [], '--dry-run')
+    drains(a, ['offline -t tank 1'])
+    a.write('logs', 'LOG OFFLINE')
+    drains(a, [])
+    a.write('logs', 'mirror-1 ONLINE\n  LOG ONLINE\n  /dev/local1 ONLINE\n'
+                    '/dev/shared1 ONLINE')
+    drains(a, ['offline -t tank 3', 'offline -t tank 2'])
     a.write('fail-offline', '')
-    pair.contains(a.run('pools', '--drain', expect=FAILED),
+    pair.contains(drains(a, ['offline -t tank 3', 'sync tank'], expect=FAILED),
                   ['pool tank keeps its log: cannot offline'], 'the failure')
-    equal(a.told('zpool sync tank'), 1, 'syncs')
+
+
+def test_drain_of_a_failed_log():
+    """An offline could suspend the pool."""
+    site = Site().start()
+    a = site.a
+    site.b.stop_agent()
+    a.stop_agent()
+    a.write('logs', 'LOG FAULTED')
+    drains(a, ['sync tank'], expect=FAILED)
+    a.write('logs', 'LOG ONLINE')
+    a.write('bin/zdb', '#!/bin/sh\nexit 2\n')
+    drains(a, ['sync tank'], expect=FAILED)
+    (a.root / 'bin/zdb').unlink()
+    a.node.kill()
+    drains(a, ['sync tank'], expect=FAILED)
+    a.write('logs', '/dev/nbd99 FAULTED')
+    drains(a, [])
+    (a.root / LOG).unlink()
+    drains(a, ['sync tank'])
 
 
 if __name__ == '__main__':
     pair.main(test_log_removed, test_log_replaced, test_other_name,
               test_pool_stays_behind, test_log_just_replaced,
-              test_unit_stops_after_the_replacement, test_drain)
+              test_unit_stops_after_the_replacement, test_drain,
+              test_drain_of_a_failed_log)
