@@ -37,6 +37,17 @@ writes (unsigned i, unsigned char fill)
   return r.done && r.core.error == 0;
 }
 
+/* Node a is the only member; its spool has `x`, and fails at `y`. */
+static inline void
+spool_of_a_fails (void)
+{
+  ck_assert (writes (0, 'x'));
+  c.fail_spools = 1;
+  ck_assert (writes (0, 'y'));
+  cluster_crash (&c, 0);
+  c.fail_spools = 0;
+}
+
 /* Both machines fail at once: neither notices that the other one did. */
 static inline void
 crash_both (void)

@@ -18,17 +18,6 @@ lose_spool_of_b (void)
   cluster_run (&c);
 }
 
-/* Node a is the only member; its spool has `x`, and fails at `y`. */
-static void
-spool_of_a_fails (void)
-{
-  ck_assert (writes (0, 'x'));
-  c.fail_spools = 1;
-  ck_assert (writes (0, 'y'));
-  cluster_crash (&c, 0);
-  c.fail_spools = 0;
-}
-
 /* The primary went on alone, or not: the secondary sees the same. */
 START_TEST (only_the_arbiter_knows)
 {

@@ -8,11 +8,7 @@ START_TEST (checkpoint_of_an_abandoned_view)
   spooling_pair (TL_POLICY_ARBITER, 0);
   cluster_crash (&c, 1);
   cluster_run (&c);
-  ck_assert (writes (0, 'x'));
-  c.fail_spools = 1;
-  ck_assert (writes (0, 'y'));
-  cluster_crash (&c, 0);
-  c.fail_spools = 0;
+  spool_of_a_fails ();
   c.nodes[0].spool.moment.view = 1;
   c.nodes[1].spool.moment.view = 2;
   for (unsigned i = 0; i < 2; i++) {
