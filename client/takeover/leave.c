@@ -1,6 +1,5 @@
 /* twinlog-pools --leave and --drain: what a machine does before it stops. */
 #include "takeover/machine.h"
-#include "takeover/allocate.h"
 #include "clock.h"
 #include "facts.h"
 
@@ -48,7 +47,6 @@ goal_leave (struct machine *m)
 static int
 zpool (const struct machine *m, struct run *run, const char *const *argv)
 {
-  run_clear (run);
   *run =
       (struct run){.argv = argv, .limit = m->options.timeout, .patient = true};
   return run_one (run);

@@ -211,15 +211,15 @@ add_facts (const struct machine *m, json_t *into)
   struct tl_agent_report report;
 
   tl_takeover_report (&m->facts, &report);
-  json_object_update_new (into,
-                          json_pack ("{s:I, s:b, s:b, s:b, s:b, s:o, s:o}",
-                                     "view", (json_int_t)report.view, "idle",
-                                     report.quiet && report.imports.complete &&
-                                         report.imports.n == 0,
-                                     "quiet", report.quiet, "link-down",
-                                     report.link_down, "failed", report.failed,
-                                     "imports", imports_json (&report.imports),
-                                     "pools", pools_json (m, &report)));
+  json_object_update_new (
+      into, json_pack ("{s:I, s:b, s:b, s:b, s:b, s:b, s:o, s:o}", "view",
+                       (json_int_t)report.view, "idle",
+                       report.quiet && report.imports.complete &&
+                           report.imports.n == 0,
+                       "quiet", report.quiet, "link-down", report.link_down,
+                       "tried", report.tried, "failed", report.failed,
+                       "imports", imports_json (&report.imports), "pools",
+                       pools_json (m, &report)));
 }
 
 void
@@ -246,7 +246,6 @@ report_send (struct watcher *w, struct tl_decision next)
   report = json_object_get (request, "report");
   add_facts (m, report);
   inspector_report (w, report);
-  json_object_set_new (report, "tried", json_boolean (w->turn.tried));
   json_object_set_new (
       report, "served",
       json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));
