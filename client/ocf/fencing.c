@@ -84,20 +84,28 @@ element (void *opaque, const char *name, const char **attributes)
     fencing->off = ended;
 }
 
-struct tl_fencing
-fencing_parse (const char *xml, const char *host)
+static bool
+parse (const char *xml, XML_StartElementHandler each, void *opaque)
 {
-  struct history history = {.host = host};
   XML_Parser parser = XML_ParserCreate (NULL);
   bool parsed = false;
 
   if (parser) {
-    XML_SetUserData (parser, &history);
-    XML_SetStartElementHandler (parser, element);
+    XML_SetUserData (parser, opaque);
+    XML_SetStartElementHandler (parser, each);
     parsed = XML_Parse (parser, xml, (int)strlen (xml), true) == XML_STATUS_OK;
     XML_ParserFree (parser);
   }
-  return parsed && !history.strange && history.fencing.known
+  return parsed;
+}
+
+struct tl_fencing
+fencing_parse (const char *xml, const char *host)
+{
+  struct history history = {.host = host};
+
+  return parse (xml, element, &history) && !history.strange &&
+                 history.fencing.known
              ? history.fencing
              : (struct tl_fencing){0};
 }
@@ -117,6 +125,24 @@ fencing_read (const char *host)
     fencing = fencing_parse (run.output, host);
   run_clear (&run);
   return fencing;
+}
+
+static void
+note_managed (void *opaque, const char *name, const char **attributes)
+{
+  enum tl_fact *managed = opaque;
+
+  if (strcmp (name, "resource") == 0 && *managed != TL_NO)
+    *managed = strcmp (attribute (attributes, "managed"), "true") == 0 ? TL_YES
+                                                                       : TL_NO;
+}
+
+bool
+fencing_is_all_managed (const char *xml)
+{
+  enum tl_fact managed = TL_UNKNOWN;
+
+  return parse (xml, note_managed, &managed) && managed == TL_YES;
 }
 
 bool

@@ -2,8 +2,8 @@
 # prefix is.
 ocf_needs = [client_dep, pacemaker_dep, dependency('expat')]
 ocf_dep = declare_dependency(dependencies: ocf_needs,
-  link_with: static_library('twinlog-ocf', 'fencing.c', 'ocf.c', 'resource.c',
-    dependencies: ocf_needs))
+  link_with: static_library('twinlog-ocf', 'fencing.c', 'lost_log.c', 'ocf.c',
+    'resource.c', dependencies: ocf_needs))
 ocf_agents = []
 foreach name, source : {'twinlog': 'volume.c', 'device': 'device.c'}
   ocf_agents += executable(name, source,

@@ -40,6 +40,7 @@ resource_open (struct resource *r, const char *volume)
                                    /* The parent is pacemaker-execd. */
                                    .watched = watcher == getppid (),
                                    .mark = {marked, (uint64_t)session, time}}};
+  r->facts.log_waited = status_is_true (kept, "log-waited");
   snprintf (r->host_map, sizeof r->host_map, "%s", map);
   json_decref (kept);
   volume_socket (ocf_parameter ("control"), volume, r->control, r->trouble,
@@ -68,6 +69,7 @@ resource_save (struct resource *r)
 
   snprintf (path, sizeof path, PACEMAKER_DIRECTORY "/%s", r->volume);
   snprintf (fresh, sizeof fresh, PACEMAKER_DIRECTORY "/.%s", r->volume);
+  json_object_set_new (kept, "log-waited", json_boolean (m->log_waited));
   umask (022);
   if (r->started)
     ok = (mkdir (PACEMAKER_DIRECTORY, 0755) == 0 || errno == EEXIST) &&
@@ -95,6 +97,8 @@ take_facts (struct resource *r, int64_t process)
                                         counters, "connections")));
   m->clients =
       (unsigned)json_integer_value (json_object_get (r->status, "clients"));
+  if (m->node.role == TL_PRIMARY)
+    m->log_waited = status_is_true (r->status, "log-waits");
   m->peer_waits = !status_says (peer, "on-partner-loss", "continue");
   if (!fencing_host (r->host_map, command_word (r->status, "peer-node"),
                      r->peer))

@@ -56,4 +56,7 @@ bool resource_look (struct resource *r, bool promoting);
 /* Carry out STEP.  False with TROUBLE. */
 bool resource_take (struct resource *r, enum tl_managed_step step);
 
+/* M6, in lost_log.c.  May wait for a node that restarts. */
+void resource_fence_if_stuck (struct resource *r);
+
 #endif

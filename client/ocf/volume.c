@@ -329,6 +329,8 @@ monitor (const char *volume)
       break;
     }
   }
+  if (!ocf_is_probe ())
+    resource_fence_if_stuck (&r);
   return finish (&r, condition (&r, why));
 }
 

@@ -128,3 +128,29 @@ tl_managed_score (const struct tl_managed *m)
   return tl_managed_promote (m) == TL_MANAGED_REFUSE ? TL_SCORE_NONE
                                                      : TL_SCORE_COMPLETE;
 }
+
+/* ---- M6: a pool that cannot be exported ---- */
+
+enum tl_fact
+tl_managed_log_is_lost (const struct tl_managed *m, bool in_use)
+{
+  const struct tl_node_facts *node = &m->node;
+  bool lost = node->disk == TL_DISK_EMPTY || node->disk == TL_DISK_RESTORED;
+
+  if (!m->promoted || !m->log_waited || !in_use ||
+      (node->presence == TL_NODE_ANSWERS && !lost))
+    return TL_NO;
+  if (!node->connected)
+    return TL_UNKNOWN;
+  return node->members == 2 && node->peer_disk == TL_DISK_UPTODATE ? TL_YES
+                                                                   : TL_NO;
+}
+
+bool
+tl_managed_others_survive (const struct tl_node_facts *others, unsigned n)
+{
+  for (unsigned i = 0; i < n; i++)
+    if (others[i].copies < 2)
+      return false;
+  return true;
+}

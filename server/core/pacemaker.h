@@ -1,5 +1,5 @@
 /* What the resource agent does for a node that Pacemaker manages: the rules M1
- * to M5 of twinlog-pacemaker(7).  Pure: the agent in client/ocf gathers the
+ * to M6 of twinlog-pacemaker(7).  Pure: the agent in client/ocf gathers the
  * facts, asks for a step, carries it out, and asks again.
  */
 #ifndef TWINLOG_CORE_PACEMAKER_H
@@ -34,7 +34,8 @@ struct tl_managed {
   bool promoted; /* by Pacemaker */
   /* The node was connected at some time since Pacemaker started here. */
   bool watched;
-  bool overdue; /* the peer has had its time to reconnect */
+  bool overdue;    /* the peer has had its time to reconnect */
+  bool log_waited; /* T11 applied when the node was last seen as Primary */
   struct tl_fencing fencing;
   struct tl_fence_mark mark;
 };
@@ -74,6 +75,14 @@ void tl_managed_note (struct tl_managed *m, int64_t now);
 /* The next step of a monitor action, and of a promote action. */
 enum tl_managed_step tl_managed_monitor (const struct tl_managed *m);
 enum tl_managed_step tl_managed_promote (const struct tl_managed *m);
+
+/* M6: does the pool wait for a log that only the peer has?  IN_USE: the
+ * volume's device.  Unknown until a restarted node has connected.
+ */
+enum tl_fact tl_managed_log_is_lost (const struct tl_managed *m, bool in_use);
+
+/* M6: would each of the machine's N OTHERS volumes survive its fence? */
+bool tl_managed_others_survive (const struct tl_node_facts *others, unsigned n);
 
 /* Is the resource Promoted, as Pacemaker means it? */
 bool tl_managed_is_promoted (const struct tl_managed *m);

@@ -144,12 +144,11 @@ def chain(tool):
     settle(b)
     equal(site.switch.fenced, ['a'], 'fenced machines')
 
-    # The log waits, so a stop times out and the machine is fenced.
     service.begin("the primary's process is killed")
     b.run('systemctl kill --signal=KILL twinlog@slog0')
-    pair.wait_for(lambda: site.switch.fenced == ['a', 'b'], 'b is fenced',
-                  2 * SLOW, 1)
+    service.await_logged(b, 'only the peer has the log')
     has_moved(service)
+    equal(set(site.switch.fenced[1:]), {'b'}, 'fenced machines')
 
 
 def test_crm():

@@ -74,5 +74,15 @@ START_TEST (host_map)
   ck_assert_str_eq (host, "b");
 }
 
-UNIT_MAIN ("fencing", only_a_successful_power_cut_of_the_peer_counts,
-           empty_and_pending, what_is_not_understood_proves_nothing, host_map)
+START_TEST (every_resource_must_be_managed)
+{
+  ck_assert (fencing_is_all_managed ("<r><resource managed='true'/></r>"));
+  ck_assert (!fencing_is_all_managed (
+      "<r><resource managed='false'/><resource managed='true'/></r>"));
+  ck_assert (!fencing_is_all_managed ("<r><resource managed='true'/>"));
+  ck_assert (!fencing_is_all_managed ("<r/>"));
+}
+
+UNIT_MAIN ("fencing", every_resource_must_be_managed,
+           only_a_successful_power_cut_of_the_peer_counts, empty_and_pending,
+           what_is_not_understood_proves_nothing, host_map)

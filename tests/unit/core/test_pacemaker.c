@@ -1,4 +1,4 @@
-/* The rules M1 to M5 of twinlog-pacemaker(7), one at a time.
+/* The rules M1 to M6 of twinlog-pacemaker(7), one at a time.
  * test_pacemaker_faults.c runs them together on two cores.
  */
 #include "unit.h"
@@ -205,7 +205,29 @@ START_TEST (pacemaker_chooses_the_machine)
   ck_assert_int_eq (tl_managed_monitor (&m), TL_MANAGED_NOTHING);
 }
 
-UNIT_MAIN ("pacemaker", a_primary_continues_only_after_a_fence,
+START_TEST (a_lost_log_needs_a_complete_peer)
+{
+  struct tl_managed m = {.promoted = true, .log_waited = true};
+  struct tl_node_facts others[] = {secondary ().node, {0}};
+
+  ck_assert_int_eq (tl_managed_log_is_lost (&m, true), TL_UNKNOWN);
+  for (unsigned fault = 0; fault < 7; fault++) {
+    m = secondary ();
+    m.promoted = fault != 1;
+    m.log_waited = fault != 2;
+    m.node.disk = fault == 3 ? TL_DISK_CONSISTENT : TL_DISK_EMPTY;
+    m.node.peer_disk = fault == 4 ? TL_DISK_RESTORED : TL_DISK_UPTODATE;
+    m.node.members = fault == 5 ? 1 : 2;
+    ck_assert_int_eq (tl_managed_log_is_lost (&m, fault != 6),
+                      fault ? TL_NO : TL_YES);
+  }
+  ck_assert (tl_managed_others_survive (others, 1));
+  ck_assert (!tl_managed_others_survive (others, 2));
+}
+END_TEST
+
+UNIT_MAIN ("pacemaker", a_lost_log_needs_a_complete_peer,
+           a_primary_continues_only_after_a_fence,
            a_clean_shutdown_needs_no_fence, a_promotion_waits_for_a_fence,
            an_old_fence_proves_nothing, a_fence_that_was_pending_proves_nothing,
            no_promotion_if_the_peer_may_have_continued,

@@ -197,4 +197,35 @@ START_TEST (no_write_is_lost)
                    taken[step]);
 }
 
-UNIT_MAIN ("pacemaker_faults", no_write_is_lost)
+static enum tl_fact
+log_is_lost (struct cluster *c)
+{
+  struct tl_managed m = {.promoted = true, .log_waited = true};
+
+  cluster_pass (c, DEADLINE);
+  tl_core_facts (c->nodes[0].core, c->now, &m.node);
+  return tl_managed_log_is_lost (&m, true);
+}
+
+START_TEST (a_restarted_primary_has_lost_its_log)
+{
+  struct cluster *c = &w.cluster;
+
+  memset (&w, 0, sizeof w);
+  cluster_pair (c, TL_POLICY_FREEZE);
+  ck_assert_int_eq (log_is_lost (c), TL_NO);
+  cluster_crash (c, 0);
+  cluster_cut (c, false);
+  cluster_start (c, 0);
+  ck_assert_int_eq (log_is_lost (c), TL_UNKNOWN);
+  c->link = true;
+  ck_assert_int_eq (log_is_lost (c), TL_YES);
+  /* Now only the pool's machine has the writes, in the RAM of ZFS. */
+  cluster_crash (c, 1);
+  cluster_start (c, 1);
+  ck_assert_int_eq (log_is_lost (c), TL_NO);
+  cluster_free (c);
+}
+
+UNIT_MAIN ("pacemaker_faults", no_write_is_lost,
+           a_restarted_primary_has_lost_its_log)
