@@ -21,7 +21,10 @@ class Earlier:
     def __init__(self, node, *more):
         class Handler(socketserver.StreamRequestHandler):
             def handle(self):
-                answer = node.ask(json.loads(self.rfile.readline()))
+                request = self.rfile.readline()
+                answer = request and node.ask(json.loads(request))
+                if not answer:  # a probe of the socket, or a stopped node
+                    return
                 for key in (*NEWER, *more):
                     answer.get('node', {}).pop(key, None)
                 self.wfile.write(json.dumps(answer).encode() + b'\n')
