@@ -8,6 +8,7 @@ import os
 import random
 import signal
 import time
+from pathlib import Path
 
 from lib import pair
 from lib.pacemaker import page
@@ -236,9 +237,12 @@ def test_stale():
     stale.run('corosync-cmapctl -s quorum.cancel_wait_for_all u8 1;'
               ' until crm_attribute --lifetime forever --name master-slog0'
               f' --node {stale.name} --update INFINITY; do sleep 1; done')
+    # In the cluster's status, the next monitor's result replaces the refusal.
+    log = Path(stale.path('var/log/pacemaker/pacemaker.log'))
     refusal = cluster.wait(lambda: [
-        failure.get('exitreason') for failure in cluster.state().iter('failure')
-        if failure.get('task') == 'promote'], 'a promotion is refused', 1)
+        line for line in log.read_text().splitlines()
+        if 'Result of promote' in line and ': error' in line],
+        'a promotion is refused', 1)
     contains(refusal[0], ['not promoted', 'went on alone'], 'the reason')
     is_idle(cluster, stale)
     cluster.fenced(newest)
