@@ -127,22 +127,44 @@ fencing_read (const char *host)
   return fencing;
 }
 
-static void
-note_managed (void *opaque, const char *name, const char **attributes)
-{
-  enum tl_fact *managed = opaque;
+struct cluster {
+  const char *peer;
+  struct tl_cluster_facts facts;
+};
 
-  if (strcmp (name, "resource") == 0 && *managed != TL_NO)
-    *managed = strcmp (attribute (attributes, "managed"), "true") == 0 ? TL_YES
-                                                                       : TL_NO;
+static bool
+says (const char **attributes, const char *name, const char *value)
+{
+  return strcmp (attribute (attributes, name), value) == 0;
 }
 
-bool
-fencing_is_all_managed (const char *xml)
+static void
+note_cluster (void *opaque, const char *name, const char **attributes)
 {
-  enum tl_fact managed = TL_UNKNOWN;
+  struct cluster *cluster = opaque;
+  struct tl_cluster_facts *facts = &cluster->facts;
 
-  return parse (xml, note_managed, &managed) && managed == TL_YES;
+  if (strcmp (name, "resource") == 0 && facts->all_managed != TL_NO)
+    facts->all_managed = says (attributes, "managed", "true") ? TL_YES : TL_NO;
+  /* Pacemaker 3 deprecates the first name. */
+  if (strcmp (name, "cluster_options") == 0)
+    facts->fences = says (attributes, "stonith-enabled", "true") ||
+                    says (attributes, "fencing-enabled", "true");
+  /* A machine where only corosync runs is online, and in standby. */
+  if (strcmp (name, "node") == 0 &&
+      strcasecmp (attribute (attributes, "name"), cluster->peer) == 0 &&
+      says (attributes, "online", "true"))
+    facts->peer_available = says (attributes, "standby", "false") &&
+                            says (attributes, "shutdown", "false");
+}
+
+struct tl_cluster_facts
+fencing_parse_cluster (const char *xml, const char *peer)
+{
+  struct cluster cluster = {peer, {.all_managed = TL_UNKNOWN}};
+
+  return parse (xml, note_cluster, &cluster) ? cluster.facts
+                                             : (struct tl_cluster_facts){0};
 }
 
 bool

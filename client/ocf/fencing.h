@@ -19,8 +19,9 @@ struct tl_fencing fencing_parse (const char *xml, const char *host);
 
 struct tl_fencing fencing_read (const char *host);
 
-/* Does the XML of crm_mon(8) show that Pacemaker manages every resource? */
-bool fencing_is_all_managed (const char *xml);
+/* From the XML of crm_mon(8).  PEER: Pacemaker's name for the other machine. */
+struct tl_cluster_facts fencing_parse_cluster (const char *xml,
+                                               const char *peer);
 
 /* Have HOST fenced, and wait while the action has time.  False with WHY. */
 bool fencing_request (const char *host, char why[OCF_LINE]);

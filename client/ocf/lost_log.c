@@ -15,18 +15,19 @@ is_in_use (const char *volume)
   return index >= 0 && device_in_use (index, who, sizeof who);
 }
 
-/* Pacemaker monitors an unmanaged resource, but does not recover it. */
 static bool
-manages_everything (void)
+cluster_recovers (const char *peer)
 {
   struct run run = {.argv =
                         (const char *[]){"crm_mon", "--output-as=xml", NULL},
                     .stderr_apart = true,
                     .limit = ocf_time_left () / 2 + 1};
-  bool manages = run_one (&run) == 0 && fencing_is_all_managed (run.output);
+  bool recovers =
+      run_one (&run) == 0 &&
+      tl_managed_cluster_recovers (fencing_parse_cluster (run.output, peer));
 
   run_clear (&run);
-  return manages;
+  return recovers;
 }
 
 static enum tl_fact
@@ -48,7 +49,7 @@ resource_fence_if_stuck (struct resource *r)
   while (log_is_lost (r) == TL_UNKNOWN && ocf_time_left () > reserve &&
          ocf_retry ())
     resource_ask (r);
-  if (log_is_lost (r) != TL_YES || !manages_everything ())
+  if (log_is_lost (r) != TL_YES || !cluster_recovers (r->peer))
     return;
   others_find (&others, r->volume, NULL);
   if (!tl_managed_others_survive (others.facts, others.n) ||

@@ -146,6 +146,17 @@ tl_managed_log_is_lost (const struct tl_managed *m, bool in_use)
                                                                    : TL_NO;
 }
 
+/* Pacemaker monitors an unmanaged resource, and its fencer ignores
+ * stonith-enabled.  A peer that is out of service may soon lose its RAM, and
+ * then only ZFS on this machine has the writes.
+ */
+bool
+tl_managed_cluster_recovers (struct tl_cluster_facts cluster)
+{
+  return cluster.all_managed == TL_YES && cluster.fences &&
+         cluster.peer_available;
+}
+
 bool
 tl_managed_others_survive (const struct tl_node_facts *others, unsigned n)
 {

@@ -81,6 +81,15 @@ enum tl_managed_step tl_managed_promote (const struct tl_managed *m);
  */
 enum tl_fact tl_managed_log_is_lost (const struct tl_managed *m, bool in_use);
 
+struct tl_cluster_facts {
+  enum tl_fact all_managed; /* Pacemaker manages every resource */
+  bool fences;              /* stonith-enabled */
+  bool peer_available;      /* online, not in standby, and not shutting down */
+};
+
+/* M6: would Pacemaker fence this machine too, and then use the peer's? */
+bool tl_managed_cluster_recovers (struct tl_cluster_facts cluster);
+
 /* M6: would each of the machine's N OTHERS volumes survive its fence? */
 bool tl_managed_others_survive (const struct tl_node_facts *others, unsigned n);
 

@@ -13,9 +13,11 @@ foreach name : ['power_cut', 'series', 'cables', 'frozen', 'moves',
 endforeach
 
 # Without a cluster.
-test('pacemaker-agents', python,
-  args: files('test_agents.py'),
-  env: test_environment,
-  depends: pacemaker_depends,
-  suite: ['pacemaker', 'quick'],
-  timeout: 120)
+foreach name : ['agents', 'lost_log']
+  test('pacemaker-' + name, python,
+    args: files('test_' + name + '.py'),
+    env: test_environment,
+    depends: pacemaker_depends,
+    suite: ['pacemaker', 'quick'],
+    timeout: 120)
+endforeach

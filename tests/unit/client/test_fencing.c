@@ -74,13 +74,26 @@ START_TEST (host_map)
   ck_assert_str_eq (host, "b");
 }
 
+static bool
+recovers (const char *rest)
+{
+  char xml[512];
+
+  snprintf (xml, sizeof xml,
+            "<r><cluster_options fencing-enabled='true'/>"
+            "<node name='B' online='true' standby='false' shutdown='false'/>"
+            "<node name='B'/>%s",
+            rest);
+  return tl_managed_cluster_recovers (fencing_parse_cluster (xml, "b"));
+}
+
 START_TEST (every_resource_must_be_managed)
 {
-  ck_assert (fencing_is_all_managed ("<r><resource managed='true'/></r>"));
-  ck_assert (!fencing_is_all_managed (
-      "<r><resource managed='false'/><resource managed='true'/></r>"));
-  ck_assert (!fencing_is_all_managed ("<r><resource managed='true'/>"));
-  ck_assert (!fencing_is_all_managed ("<r/>"));
+  ck_assert (recovers ("<resource managed='true'/></r>"));
+  ck_assert (
+      !recovers ("<resource managed='false'/><resource managed='true'/></r>"));
+  ck_assert (!recovers ("<resource managed='true'/>"));
+  ck_assert (!recovers ("</r>"));
 }
 
 UNIT_MAIN ("fencing", every_resource_must_be_managed,

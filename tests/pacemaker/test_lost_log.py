@@ -1,0 +1,97 @@
+"""Rule M6 with real nodes.  Scripts stand in for Pacemaker's tools, and files
+in a mount namespace for the device.
+"""
+
+import os
+from pathlib import Path
+
+from lib import pair
+from lib.pair import equal
+
+PROMOTED, FAILED_PROMOTED = 8, 9
+CLUSTER = '''<r><cluster_options stonith-enabled="true"/>
+<node name="nas2" online="true" standby="false" shutdown="false"/>
+<resource managed="true"/></r>'''
+NAMESPACE = '''mount --bind run /run
+[ ! -d /etc/twinlog ] || mount -t tmpfs none /etc/twinlog
+[ ! -d /var/lib/twinlog ] || mount -t tmpfs none /var/lib/twinlog
+mount -t tmpfs none /sys/block
+mkdir /sys/block/nbd900
+echo twinlog uuid slog0 >/sys/block/nbd900/backend
+mount -t tmpfs none /dev
+touch /dev/null
+exec "$@" 3>/dev/nbd900'''
+
+
+class Server:
+    """The machine of node a, where the resource is promoted."""
+
+    def __init__(self, **parameters):
+        pair.requires_root()
+        self.both = pair.Pair(**{
+            'size': '1M', 'arbiter': False, 'on_partner_loss': 'freeze',
+            'notify': ': twinlog-failover', **parameters}).create()
+        self.node = self.both.a
+        self.node.wait(log_waits=True)
+        self.root = Path(pair.make_directory())
+        (self.root / 'run/twinlog').mkdir(parents=True)
+        for name, text in {
+                'crm_mon': 'cat cluster', 'crm_attribute': '',
+                'systemctl': 'exit 1', 'stonith_admin':
+                '[ "$1" = --history ] || echo "$2" >>fenced'}.items():
+            (self.root / name).write_text(f'#!/bin/sh\n{text}\n')
+            (self.root / name).chmod(0o755)
+        self.act('start', 0)
+        self.act('promote', 0)
+        equal(self.fences(status=PROMOTED), [], 'fences of a healthy machine')
+
+    def act(self, action, status, timeout=60000):
+        parameters = {'volume': 'slog0', 'control': self.node.control,
+                      'host_map': 'a:nas1;b:nas2', 'CRM_meta_interval': 2000,
+                      'CRM_meta_timeout': timeout}
+        result = pair.run([
+            'env', '-C', self.root, f'PATH={self.root}:{os.environ["PATH"]}',
+            *(f'OCF_RESKEY_{key}={value}' for key, value in parameters.items()),
+            'unshare', '--mount', 'sh', '-ec', NAMESPACE, 'sh',
+            Path(pair.BUILD, 'client/ocf/twinlog').resolve(), action],
+            timeout=120)
+        equal(result.returncode, status, f'{action} after {result.stderr!r}')
+
+    def fences(self, cluster=CLUSTER, status=FAILED_PROMOTED, **more):
+        """The machines that one monitor action asks to fence."""
+        (self.root / 'cluster').write_text(cluster)
+        (self.root / 'fenced').write_text('')
+        self.act('monitor', status, **more)
+        return (self.root / 'fenced').read_text().split()
+
+    def crash(self):
+        self.node.kill()
+        self.node.start()
+        self.node.wait(peer_disk_state='UpToDate')
+
+
+def test_cluster():
+    server = Server()
+    server.crash()
+    for old, new in (('enabled="true"', 'enabled="false"'),
+                     ('standby="false"', 'standby="true"'),
+                     ('shutdown="false"', 'shutdown="true"'),
+                     ('online="true"', 'online="false"'),
+                     ('managed="true"', 'managed="false"'), ('nas2', 'nas1')):
+        equal(server.fences(CLUSTER.replace(old, new)), [], f'fences at {new}')
+    equal(server.fences(), ['nas1'], 'fences')
+
+
+def test_other_volume():
+    server = Server()
+    other = pair.Pair(size='1M', volume='slog1', arbiter=False).create()
+    os.link(other.a.control, server.root / 'run/twinlog/slog1.ctl')
+    server.crash()
+    equal(server.fences(), ['nas1'], 'fences')
+    other.b.kill()
+    other.a.wait(copies=1)
+    equal(server.fences(), [], 'fences of an only copy')
+
+
+if __name__ == '__main__':
+    pair.main(test_cluster, test_other_volume)
