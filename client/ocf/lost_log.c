@@ -6,6 +6,8 @@
 #include "commands.h"
 #include "takeover/machine.h"
 
+#include <sys/param.h>
+
 static bool
 is_in_use (const char *volume)
 {
@@ -42,7 +44,8 @@ log_is_lost (const struct resource *r)
 void
 resource_fence_if_stuck (struct resource *r)
 {
-  int64_t reserve = ocf_time_left () / 2;
+  /* A request to a silent node takes its whole timeout. */
+  int64_t reserve = MAX (ocf_time_left () / 2, CONTROL_ASK_TIMEOUT);
   char host[FENCING_HOST_SIZE], why[OCF_LINE];
   struct others others;
 

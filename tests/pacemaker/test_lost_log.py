@@ -3,6 +3,7 @@ in a mount namespace for the device.
 """
 
 import os
+import socket
 from pathlib import Path
 
 from lib import pair
@@ -93,5 +94,24 @@ def test_other_volume():
     equal(server.fences(), [], 'fences of an only copy')
 
 
+def test_silent_node():
+    """Two requests of five seconds would exceed the timeout."""
+    server = Server()
+    server.node.kill()
+    os.unlink(server.node.control)
+    with socket.socket(socket.AF_UNIX) as silent:
+        silent.bind(server.node.control)
+        silent.listen()
+        equal(server.fences(timeout=10000), [], 'fences')
+        silent.setblocking(False)
+        requests = 0
+        try:
+            while True:
+                with silent.accept()[0] as connection:
+                    requests += bool(connection.recv(1))
+        except BlockingIOError:
+            equal(requests, 1, 'requests')
+
+
 if __name__ == '__main__':
-    pair.main(test_cluster, test_other_volume)
+    pair.main(test_cluster, test_other_volume, test_silent_node)
