@@ -71,5 +71,24 @@ START_TEST (peer_of_an_earlier_release)
 }
 END_TEST
 
-UNIT_MAIN ("ranking", checkpoint_of_an_abandoned_view, valid_checkpoints,
-           invalid_checkpoints, peer_of_an_earlier_release)
+/* Node b may have missed view 2, and both nodes must reach one verdict. */
+START_TEST (views_before_a_break)
+{
+  spooling_pair (TL_POLICY_ARBITER, 0);
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_SEED, 0), TL_DONE);
+  cluster_crash (&c, 1);
+  cluster_run (&c);
+  ck_assert (writes (0, 'x'));
+  cluster_start (&c, 1);
+  cluster_pass (&c, 2 * DEADLINE);
+  crash_both ();
+  start_both ();
+  cluster_pass (&c, 2 * DEADLINE);
+  ck_assert (views_rank (c.nodes[0].core, 1, 2));
+  ck_assert (views_rank (c.nodes[1].core, 2, 1));
+  cluster_free (&c);
+}
+END_TEST
+
+UNIT_MAIN ("ranking", views_before_a_break, checkpoint_of_an_abandoned_view,
+           valid_checkpoints, invalid_checkpoints, peer_of_an_earlier_release)
