@@ -41,10 +41,10 @@ def partner_returns(lab, **parameters):
 def fail_over(lab):
     """The pair that is whole again is one: `b` has everything."""
     before = storage.log_writes(lab.a)
+    more_files(lab.a, 'by the pair that is whole again')
     # The load can fill the log, which ZFS bypasses until it has freed blocks.
     wait_for(lambda: storage.log_writes(lab.a) > before,
              'the log device is used again', SLOW)
-    more_files(lab.a, 'by the pair that is whole again')
     say_stall(lab, 'until the partner was back')
     lab.a.power_cut()
     storage.fail_over(lab.b)
