@@ -64,14 +64,14 @@ def test_terminal():
 def test_elsewhere():
     """No line is taken away again, and JSON is one object a line."""
     both = pair.Pair().create()
+    clients = []  # one that left could hide the next one from the count
     for options, kind, word in (((), None, 'copies:2'),
                                 ((), 'dumb', 'copies:2'),
                                 (('--json',), 'xterm', '"copies":2')):
         with contextlib.closing(Watching(both.a, *options, kind=kind)) as watch:
             watch.says(word)
-            client = both.a.connect()  # one more is an entry
+            clients.append(both.a.connect())  # one more is an entry
             watch.says(word, word)
-            client.shutdown()
             pair.check('\033' not in watch.text and '-- now' not in watch.text,
                        f'{options} {kind}: {watch.text}')
 
