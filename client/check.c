@@ -7,7 +7,7 @@
 #include "control.h"
 #include "in_force.h"
 #include "pacemaker.h"
-#include "takeover/run.h"
+#include "lib/run.h"
 
 #include "core/exit.h"
 #include "node/node.h"

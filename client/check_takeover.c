@@ -1,6 +1,6 @@
 #include "check_takeover.h"
 #include "arguments.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "commands.h"
 #include "control.h"
 #include "facts.h"

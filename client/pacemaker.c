@@ -1,5 +1,5 @@
 #include "pacemaker.h"
-#include "takeover/run.h"
+#include "lib/run.h"
 
 #include "core/core.h"
 

@@ -9,7 +9,7 @@
  */
 #include "size.h"
 #include "arguments.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "commands.h"
 
 #include "config/parameters.h"

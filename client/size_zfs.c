@@ -1,7 +1,7 @@
 /* What ZFS says of its logs: parameters, counters, and zpool list. */
 #include "size.h"
 #include "commands.h"
-#include "takeover/run.h"
+#include "lib/run.h"
 
 #include "core/exit.h"
 #include "store/limit.h"

@@ -1,6 +1,6 @@
 #include "wait.h"
 #include "arguments.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "commands.h"
 #include "control.h"
 

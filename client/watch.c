@@ -1,7 +1,7 @@
 #include "watch.h"
 #include "arguments.h"
 #include "commands.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "control.h"
 #include "live.h"
 #include "show.h"

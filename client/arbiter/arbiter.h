@@ -4,7 +4,7 @@
 #ifndef TWINLOG_CLIENT_ARBITER_H
 #define TWINLOG_CLIENT_ARBITER_H
 
-#include "clock.h"
+#include "lib/clock.h"
 #include "table.h"
 
 #include "core/ballot_format.h"

@@ -3,7 +3,7 @@
  * than the size which the kernel knows, in favour of the outdated backup.
  */
 #include "arbiter/table.h"
-#include "takeover/block.h"
+#include "disks/block.h"
 
 #include "core/ballot_format.h"
 #include "file/little.h"

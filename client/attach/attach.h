@@ -10,7 +10,7 @@
  * node.  device.c reads what sysfs has of a device; device_name.c makes its
  * name in /dev/disk/by-id.  ublk.h has what a ublk device needs besides.
  *
- * This room may call the files directly in client and takeover/run.h, but not
+ * This room may call the files directly in client and lib/run.h, but not
  * bench.  From server it takes the names of volumes, the exit statuses, the
  * queue of a ublk device, and what tells a service manager.  Other rooms call
  * only what is declared here.

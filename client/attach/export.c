@@ -1,6 +1,6 @@
 #include "attach/kernel.h"
 #include "attach/sectors.h"
-#include "clock.h"
+#include "lib/clock.h"
 
 #include "core/exit.h"
 #include "file/file.h"

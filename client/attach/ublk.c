@@ -3,7 +3,7 @@
 #include "attach/kernel.h"
 #include "attach/ublk_control.h"
 #include "commands.h"
-#include "takeover/run.h"
+#include "lib/run.h"
 
 #include "core/exit.h"
 #include "nbd/protocol.h"

@@ -1,7 +1,7 @@
 #include "attach/watch.h"
 #include "attach/device.h"
 #include "attach/ublk.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "commands.h"
 #include "control.h"
 #include "facts.h"

@@ -1,5 +1,5 @@
 #include "bench/bench.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "commands.h"
 
 #include "core/exit.h"

@@ -1,6 +1,6 @@
 #include "bench/bench.h"
 #include "bench/worker.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "commands.h"
 
 #include "core/exit.h"

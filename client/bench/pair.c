@@ -1,5 +1,5 @@
 #include "bench/pair.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "commands.h"
 #include "control.h"
 #include "wait.h"

@@ -1,5 +1,5 @@
 #include "bench/worker.h"
-#include "clock.h"
+#include "lib/clock.h"
 
 #include <stdio.h>
 #include <string.h>

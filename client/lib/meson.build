@@ -1,8 +1,10 @@
 # Shared by all programs.  It is compiled without client/ in its include path.
 client_lib = static_library('twinlog-client-lib',
+  'clock.c',
   'host.c',
   'options.c',
   'record.c',
+  'run.c',
   'volume.c',
   'volume_file.c',
   'volume_socket.c',

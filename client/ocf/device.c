@@ -5,8 +5,8 @@
 #include "attach/attach.h"
 #include "attach/device.h"
 #include "attach/lock.h"
-#include "clock.h"
-#include "takeover/disks.h"
+#include "lib/clock.h"
+#include "disks/disks.h"
 
 #include "core/exit.h"
 

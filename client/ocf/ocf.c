@@ -1,5 +1,5 @@
 #include "ocf/ocf.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "commands.h"
 #include "lib/options.h"
 #include "control.h"

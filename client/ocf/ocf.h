@@ -4,7 +4,7 @@
 #ifndef TWINLOG_CLIENT_OCF_H
 #define TWINLOG_CLIENT_OCF_H
 
-#include "takeover/run.h"
+#include "lib/run.h"
 
 #include <stdbool.h>
 #include <stdint.h>

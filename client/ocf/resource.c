@@ -1,6 +1,6 @@
 #include "ocf/resource.h"
 #include "arguments.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "commands.h"
 #include "facts.h"
 #include "pacemaker.h"

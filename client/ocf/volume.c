@@ -1,7 +1,7 @@
 /* The resource agent ocf:twinlog:twinlog.  core/pacemaker.h decides its steps.
  */
 #include "ocf/resource.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "commands.h"
 #include "facts.h"
 #include "pacemaker.h"

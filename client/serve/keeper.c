@@ -4,7 +4,7 @@
  * and adds it again only if no other machine answers for it.
  */
 #include "serve/serve.h"
-#include "clock.h"
+#include "lib/clock.h"
 
 #include <poll.h>
 #include <sched.h>

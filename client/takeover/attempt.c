@@ -1,6 +1,6 @@
 /* One attempt: read the facts, ask the core, take the step, and again. */
 #include "takeover/machine.h"
-#include "clock.h"
+#include "lib/clock.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -1,6 +1,6 @@
 /* twinlog-pools --follow: rules T2 to T6, T12 and F5 of twinlog-takeover(7). */
 #include "takeover/watcher.h"
-#include "clock.h"
+#include "lib/clock.h"
 
 #include "node/manager.h"
 

@@ -1,6 +1,6 @@
 /* The machine itself: its kernel's files, its locks, and its reset. */
 #include "takeover/machine.h"
-#include "clock.h"
+#include "lib/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>

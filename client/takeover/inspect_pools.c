@@ -1,6 +1,6 @@
 /* The part of an inspection that concerns the pools and their disks. */
 #include "takeover/inspect.h"
-#include "takeover/block.h"
+#include "disks/block.h"
 #include "takeover/watcher.h"
 
 #include <mntent.h>

@@ -1,6 +1,6 @@
 /* twinlog-pools --leave and --drain: what a machine does before it stops. */
 #include "takeover/machine.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "facts.h"
 
 #include <poll.h>

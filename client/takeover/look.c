@@ -1,6 +1,6 @@
 /* The facts of the watcher, gathered at each turn. */
 #include "takeover/watcher.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "facts.h"
 #include "takeover/inspect.h"
 

@@ -12,9 +12,9 @@
 
 #include "in_force.h"
 #include "lib/host.h"
-#include "takeover/allocate.h"
-#include "takeover/disks.h"
-#include "takeover/run.h"
+#include "lib/allocate.h"
+#include "disks/disks.h"
+#include "lib/run.h"
 
 #include "config/parameters.h"
 #include "core/exit.h"

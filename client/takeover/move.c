@@ -1,6 +1,6 @@
 /* twinlog-move: both halves, and the way back if the second half fails. */
 #include "takeover/machine.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "facts.h"
 
 #include "control/status_json.h"

@@ -2,7 +2,7 @@
  * `twinlog`, so that they say what it says.
  */
 #include "takeover/machine.h"
-#include "clock.h"
+#include "lib/clock.h"
 #include "takeover/inspect.h"
 
 #include <poll.h>

@@ -2,7 +2,7 @@
  * line, and keeps no other pool from being served.
  */
 #include "takeover/machine.h"
-#include "clock.h"
+#include "lib/clock.h"
 
 #include <glob.h>
 #include <inttypes.h>

@@ -8,7 +8,7 @@
 #include "unit/unit.h"
 #include "arbiter/table.h"
 #include "commands.h"
-#include "takeover/run.h"
+#include "lib/run.h"
 
 #include "file/file.h"
 

@@ -5,7 +5,7 @@
 #include "unit/unit.h"
 #include "arbiter/table.h"
 #include "commands.h"
-#include "takeover/run.h"
+#include "lib/run.h"
 
 #include <limits.h>
 #include <poll.h>

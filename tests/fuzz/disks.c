@@ -4,8 +4,8 @@
  */
 #include "fuzz.h"
 
-#include "takeover/answers.h"
-#include "takeover/labels.h"
+#include "disks/answers.h"
+#include "disks/labels.h"
 
 enum kind { BYTES, TEXTS, ANSWER, KINDS };
 

@@ -51,8 +51,8 @@ TARGETS = {
     "ballot": Target("blocks of the arbiter disks, and a command on them",
                      10000, 8192, "server/core/ballot*.c"),
     "disks": Target("ZFS labels, and answers about reservations", 10000, 6000,
-                    "client/takeover/label*.c client/takeover/leaves.c "
-                    "client/takeover/answers.c"),
+                    "client/disks/label*.c client/disks/leaves.c "
+                    "client/disks/answers.c"),
     "peer": Target("any frames and events into one core", 3000, 4096,
                    "server/core/*.c"),
     "sim": Target("a steered simulator, with its checks", 60, 773,

@@ -1,4 +1,4 @@
-/* Calls one function of client/takeover/disks.h, and prints its result as JSON.
+/* Calls one function of client/disks/disks.h, and prints its result as JSON.
  *
  *   twinlog-disks LIMIT log DEVICE
  *   twinlog-disks LIMIT scan|reread SEARCH
@@ -7,9 +7,9 @@
  *
  * A DISK that begins with "-" is not used.
  */
-#include "takeover/disks.h"
-#include "clock.h"
-#include "takeover/allocate.h"
+#include "disks/disks.h"
+#include "lib/clock.h"
+#include "lib/allocate.h"
 
 #include <inttypes.h>
 #include <jansson.h>

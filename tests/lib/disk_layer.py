@@ -1,4 +1,4 @@
-"""client/takeover/disks.h through twinlog-disks, here or in a virtual machine.
+"""client/disks/disks.h through twinlog-disks, here or in a virtual machine.
 """
 
 import json

@@ -1,7 +1,7 @@
-/* client/takeover/answers.c.  The texts are from sg_persist of sg3_utils 1.46
+/* client/disks/answers.c.  The texts are from sg_persist of sg3_utils 1.46
  * and mpathpersist 0.9.4, for a disk of tgt.
  */
-#include "takeover/answers.h"
+#include "disks/answers.h"
 #include "unit.h"
 
 #define SG_KEYS                                                                \

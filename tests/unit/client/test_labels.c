@@ -1,9 +1,9 @@
-/* labels.c, label_bytes.c and leaves.c of client/takeover.  The files in the
+/* labels.c, label_bytes.c and leaves.c of client/disks.  The files in the
  * folder "labels" are from `zdb -l` of OpenZFS 2.1, or 2.3 if their name says
  * so.  raidz2.bytes is the label of raidz2.txt, without the zeroes before its
  * checksum.
  */
-#include "takeover/labels.h"
+#include "disks/labels.h"
 #include "unit.h"
 
 #define TANK UINT64_C (1145202007889747180)

@@ -1,5 +1,5 @@
-/* client/takeover/run.c */
-#include "takeover/run.h"
+/* client/lib/run.c */
+#include "lib/run.h"
 #include "unit.h"
 
 #include <errno.h>

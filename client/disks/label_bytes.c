@@ -2,7 +2,7 @@
  * and a checksum in the last 40 bytes.  zdb reads the same, but it first starts
  * a whole ZFS with hundreds of threads, for each device.
  */
-#include "takeover/labels.h"
+#include "disks/labels.h"
 
 #include "core/byte.h"
 

@@ -3,9 +3,9 @@
  * vdevs of a healthy pool have labels of different age: ZFS rewrites only the
  * labels of a vdev that has changed, but all of them at an import or export.
  */
-#include "takeover/labels.h"
+#include "disks/labels.h"
 
-#include "takeover/allocate.h"
+#include "lib/allocate.h"
 
 struct sightings {
   const struct sighting *at;

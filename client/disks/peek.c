@@ -2,10 +2,10 @@
  * writes to the same disks.  Each runs in a process that then exits, and so
  * frees nothing.
  */
-#include "takeover/block.h"
+#include "disks/block.h"
 
-#include "takeover/labels.h"
-#include "takeover/run.h"
+#include "disks/labels.h"
+#include "lib/run.h"
 
 #include <blkid.h>
 #include <errno.h>

@@ -2,8 +2,8 @@
  * only sysfs and never waits for a disk.  The functions of peek.c and
  * write_cache.c do wait, and are for FUNCTION of struct run.
  */
-#ifndef TWINLOG_CLIENT_TAKEOVER_BLOCK_H
-#define TWINLOG_CLIENT_TAKEOVER_BLOCK_H
+#ifndef TWINLOG_CLIENT_DISKS_BLOCK_H
+#define TWINLOG_CLIENT_DISKS_BLOCK_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,9 +1,9 @@
 /* Persistent reservations of SCSI disks.  sg_persist and mpathpersist take the
  * same options, but differ in output and exit statuses.
  */
-#include "takeover/exchange.h"
+#include "disks/exchange.h"
 
-#include "takeover/answers.h"
+#include "disks/answers.h"
 
 #define MOST_REPEATS 8
 

@@ -2,9 +2,9 @@
  * each pair, four blanks for each level, and strings between single quotes
  * without any escapes.  It prints equal labels once.
  */
-#include "takeover/labels.h"
+#include "disks/labels.h"
 
-#include "takeover/allocate.h"
+#include "lib/allocate.h"
 
 #include <string.h>
 

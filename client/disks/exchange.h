@@ -2,12 +2,12 @@
  * nvme.c choose each program from the result of the one before; reservation.c
  * runs them.
  */
-#ifndef TWINLOG_CLIENT_TAKEOVER_EXCHANGE_H
-#define TWINLOG_CLIENT_TAKEOVER_EXCHANGE_H
+#ifndef TWINLOG_CLIENT_DISKS_EXCHANGE_H
+#define TWINLOG_CLIENT_DISKS_EXCHANGE_H
 
-#include "takeover/block.h"
-#include "takeover/disks.h"
-#include "takeover/run.h"
+#include "disks/block.h"
+#include "disks/disks.h"
+#include "lib/run.h"
 
 /* The command of reservation_supported. */
 #define RESERVATION_PROBE ((enum reservation_command) (RESERVATION_CLEAR + 1))

@@ -2,10 +2,10 @@
  * returns false if the answer is incomplete or has an unknown form, and then
  * leaves its result unchanged.
  */
-#ifndef TWINLOG_CLIENT_TAKEOVER_ANSWERS_H
-#define TWINLOG_CLIENT_TAKEOVER_ANSWERS_H
+#ifndef TWINLOG_CLIENT_DISKS_ANSWERS_H
+#define TWINLOG_CLIENT_DISKS_ANSWERS_H
 
-#include "takeover/disks.h"
+#include "disks/disks.h"
 
 #include <stddef.h>
 

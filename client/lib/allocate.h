@@ -1,6 +1,6 @@
 /* Memory for the agent, which exits if there is none. */
-#ifndef TWINLOG_CLIENT_TAKEOVER_ALLOCATE_H
-#define TWINLOG_CLIENT_TAKEOVER_ALLOCATE_H
+#ifndef TWINLOG_CLIENT_LIB_ALLOCATE_H
+#define TWINLOG_CLIENT_LIB_ALLOCATE_H
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* Reservations of NVMe namespaces.  nvme(1) exits with 1 after every failure,
  * so a reservation report decides whether the cause was a conflict.
  */
-#include "takeover/exchange.h"
+#include "disks/exchange.h"
 
-#include "takeover/answers.h"
+#include "disks/answers.h"
 
 enum step {
   REPORT_EXTENDED, /* for host identifiers of 128 bits, which fabrics have */

@@ -2,8 +2,8 @@
  * so each has a time limit, a session of its own, and none of the caller's
  * descriptors.  One thread.
  */
-#ifndef TWINLOG_CLIENT_TAKEOVER_RUN_H
-#define TWINLOG_CLIENT_TAKEOVER_RUN_H
+#ifndef TWINLOG_CLIENT_LIB_RUN_H
+#define TWINLOG_CLIENT_LIB_RUN_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,8 +1,8 @@
-#include "takeover/run.h"
+#include "run.h"
 
 #include "clock.h"
-#include "lib/host.h"
-#include "takeover/allocate.h"
+#include "host.h"
+#include "allocate.h"
 
 #include <errno.h>
 #include <fcntl.h>

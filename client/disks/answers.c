@@ -1,7 +1,7 @@
 /* sg_persist and nvme print the disk's own bytes, whose layout is in SPC-4 and
  * in the NVMe Base Specification.  mpathpersist only prints its own text.
  */
-#include "takeover/answers.h"
+#include "disks/answers.h"
 
 #include "core/byte.h"
 

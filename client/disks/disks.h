@@ -3,8 +3,8 @@
  * does.  No function waits longer than its LIMIT, in milliseconds, for disks
  * that hang.  One thread.
  */
-#ifndef TWINLOG_CLIENT_TAKEOVER_DISKS_H
-#define TWINLOG_CLIENT_TAKEOVER_DISKS_H
+#ifndef TWINLOG_CLIENT_DISKS_DISKS_H
+#define TWINLOG_CLIENT_DISKS_DISKS_H
 
 #include "core/takeover.h"
 

@@ -1,6 +1,6 @@
 /* The monotonic clocks. */
-#ifndef TWINLOG_CLIENT_CLOCK_H
-#define TWINLOG_CLIENT_CLOCK_H
+#ifndef TWINLOG_CLIENT_LIB_CLOCK_H
+#define TWINLOG_CLIENT_LIB_CLOCK_H
 
 #include <stdint.h>
 

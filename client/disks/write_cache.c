@@ -2,9 +2,9 @@
  * has no write cache, and drops every flush, until the disk is rescanned.  A
  * device-mapper device copies that assumption when its table is loaded.
  */
-#include "takeover/block.h"
+#include "disks/block.h"
 
-#include "takeover/run.h"
+#include "lib/run.h"
 
 #include <fcntl.h>
 #include <limits.h>

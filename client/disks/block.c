@@ -1,6 +1,6 @@
-#include "takeover/block.h"
+#include "disks/block.h"
 
-#include "takeover/allocate.h"
+#include "lib/allocate.h"
 
 #include <dirent.h>
 #include <fcntl.h>

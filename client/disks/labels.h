@@ -1,10 +1,10 @@
 /* The ZFS label of one device, as bytes (label_bytes.c) and as text (labels.c),
  * and the pools that the labels of many devices describe (leaves.c).  Pure.
  */
-#ifndef TWINLOG_CLIENT_TAKEOVER_LABELS_H
-#define TWINLOG_CLIENT_TAKEOVER_LABELS_H
+#ifndef TWINLOG_CLIENT_DISKS_LABELS_H
+#define TWINLOG_CLIENT_DISKS_LABELS_H
 
-#include "takeover/disks.h"
+#include "disks/disks.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* Runs one exchange for each disk of a pool, all at once. */
-#include "takeover/exchange.h"
+#include "disks/exchange.h"
 
-#include "takeover/allocate.h"
+#include "lib/allocate.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 /* Can the disks of a pool be read?  The read takes the same way as the reads of
  * ZFS, which a reservation command does not.
  */
-#include "takeover/disks.h"
+#include "disks/disks.h"
 
-#include "takeover/allocate.h"
-#include "takeover/block.h"
-#include "takeover/run.h"
+#include "lib/allocate.h"
+#include "disks/block.h"
+#include "lib/run.h"
 
 #include <unistd.h>
 

@@ -1,13 +1,13 @@
 /* Finds the devices that may have a ZFS label, and reads the labels: those of a
  * block device with peek.c, and those of anything else with zdb.
  */
-#include "takeover/disks.h"
+#include "disks/disks.h"
 
-#include "clock.h"
-#include "takeover/allocate.h"
-#include "takeover/block.h"
-#include "takeover/labels.h"
-#include "takeover/run.h"
+#include "lib/clock.h"
+#include "lib/allocate.h"
+#include "disks/block.h"
+#include "disks/labels.h"
+#include "lib/run.h"
 
 #include <glob.h>
 #include <poll.h>
