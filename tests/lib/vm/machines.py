@@ -278,9 +278,11 @@ class Lab:
         self.space.run('ip', 'link', 'add', name, 'type', 'bridge')
         self.space.run('ip', 'link', 'set', name, 'up')
         for machine in machines:
-            tap = f'{name}-{machine.name}'
-            self.space.run('ip', 'tuntap', 'add', 'dev', tap, 'mode', 'tap')
-            self.space.run('ip', 'link', 'set', tap, 'master', name, 'up')
+            self.add_tap(f'{name}-{machine.name}', name)
+
+    def add_tap(self, tap, bridge):
+        self.space.run('ip', 'tuntap', 'add', 'dev', tap, 'mode', 'tap')
+        self.space.run('ip', 'link', 'set', tap, 'master', bridge, 'up')
 
     def build(self, builder=BUILDER):
         """What the machines boot with, in the directory."""

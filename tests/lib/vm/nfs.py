@@ -7,6 +7,7 @@ of all machines.
 
 from collections import namedtuple
 
+from lib.harness import address
 from lib.pair import check, equal, wait_for
 from lib.vm import debian, machines, storage
 from lib.vm.machines import SLOW
@@ -55,7 +56,7 @@ class Load:
         script = []
         for version in VERSIONS:
             script += [f'mkdir -p /mnt/{version}',
-                       f'mount.nfs {self.address}:{self.directory}'
+                       f'mount.nfs {address(self.address, self.directory)}'
                        f' /mnt/{version} -o hard,vers={version}',
                        f'mkdir -p /mnt/{version}/v{version}-create']
         self.client.run(' && '.join(script))

@@ -20,17 +20,30 @@ def by_id(lun):
     return f'/dev/disk/by-id/wwn-0x60000000000000000e0000000001{lun:04x}'
 
 
-def backend(name, lun):
-    """The argument of qemu's -blockdev for machine NAME."""
-    return f'driver=iscsi,node-name=lun{lun},transport=tcp,lun={lun},' \
-           f'portal=127.0.0.1:{PORTS[name]},target={TARGET},' \
-           f'initiator-name=iqn.2000-01.test:{name}'
+def scsi_id(lun, path=0):
+    return lun + 100 * path
 
 
-def device(lun):
+def session(name, lun, path=0):
+    """The properties of qemu's block node for machine NAME.  Each path is an
+    initiator of its own."""
+    return {'driver': 'iscsi', 'node-name': f'lun{scsi_id(lun, path)}',
+            'transport': 'tcp', 'lun': lun,
+            'portal': f'127.0.0.1:{PORTS[name]}', 'target': TARGET,
+            'initiator-name': f'iqn.2000-01.test:{name}{path or ""}'}
+
+
+def backend(name, lun, path=0):
+    """The same, as the argument of -blockdev."""
+    return ','.join(f'{key}={value}'
+                    for key, value in session(name, lun, path).items())
+
+
+def device(lun, path=0):
     """The properties of qemu's device."""
-    return {'driver': 'scsi-block', 'id': f'disk{lun}', 'drive': f'lun{lun}',
-            'scsi-id': lun, 'lun': 0}
+    number = scsi_id(lun, path)
+    return {'driver': 'scsi-block', 'id': f'disk{number}',
+            'drive': f'lun{number}', 'scsi-id': number, 'lun': 0}
 
 
 class Target:
@@ -68,9 +81,18 @@ class Target:
     def file(self, lun):
         return self.lab.path(f'lun{lun}.disk')
 
-    def add(self, lun):
+    def grow(self, lun, size):
+        """tgt reads a size only when it opens the file, so the LUN is away for
+        a moment, and forgets its reservation."""
+        unit = ('logicalunit', '--tid', 1, '--lun', lun)
+        os.truncate(self.file(lun), size)
+        pair.wait_for(lambda: self.admin('delete', *unit, may_fail=True),
+                      f'LUN {lun} is idle')
+        self.admin('new', *unit, '-b', self.file(lun))
+
+    def add(self, lun, size=SIZE):
         with open(self.file(lun), 'wb') as disk:
-            disk.truncate(SIZE)
+            disk.truncate(size)
         self.admin('new', 'logicalunit', '--tid', 1, '--lun', lun, '-b',
                    self.file(lun))
 

@@ -8,6 +8,7 @@ an NFS client.  A server that resets itself boots again.
 import json
 import socket
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 from lib import pair
 from lib.pair import MIB
@@ -22,13 +23,15 @@ class Server(debian.Machine):
     its disks or links outlasts a reset and a power cut."""
 
     ipv6 = True
+    paths = (0,)  # to each shared disk
     kernel_options = debian.Machine.kernel_options + ' twinlog.server' \
         ' noreplace-smp systemd.show_status=0'
 
     def __init__(self, lab, name):
         super().__init__(lab, name)
         self.resets = 0
-        self.unplugged = set()
+        self.unplugged = set()  # of (LUN, path)
+        self.local_disks = []   # of (qemu's block node, its device)
         self.has_link = True
         self.power = threading.RLock()
         self.monitor = self.journal = None
@@ -43,11 +46,44 @@ class Server(debian.Machine):
                       'cache=unsafe',
             '-device', 'virtio-blk-pci,drive=own',
             '-device', 'virtio-scsi-pci']
-        for lun in self.lab.target.luns:
-            words += ['-blockdev', scsi.backend(self.name, lun)]
-            if lun not in self.unplugged:
-                words += ['-device', json.dumps(scsi.device(lun))]
+        for route in sorted(self.routes()):
+            words += ['-blockdev', scsi.backend(self.name, *route)]
+            if route not in self.unplugged:
+                words += ['-device', json.dumps(scsi.device(*route))]
+        for node, device in self.local_disks:
+            words += ['-blockdev', json.dumps(node),
+                      '-device', json.dumps(device)]
         return words
+
+    def routes(self, luns=(), paths=()):
+        """Each (LUN, path) of these, by default of all."""
+        return {(lun, path) for lun in luns or self.lab.target.luns
+                for path in paths or self.paths}
+
+    def prepare(self):
+        """Set up a newly installed system for its site."""
+
+    def await_disks(self, luns):
+        self.run(f'udevadm wait --settle {" ".join(map(scsi.by_id, luns))}')
+
+    def rescan(self, lun):
+        """The kernel reads the size of a LUN that has grown."""
+        self.run(f'echo 1 >/sys/block/$(basename $(realpath {scsi.by_id(lun)}))'
+                 '/device/rescan && udevadm settle')
+
+    def add_local_disk(self, size=scsi.SIZE):
+        """A new disk of this machine alone, without reservations; its name."""
+        name = f'local-{self.name}{len(self.local_disks)}'
+        with open(self.lab.path(name), 'wb') as disk:
+            disk.truncate(size)
+        node = {'driver': 'file', 'node-name': name,
+                'filename': self.lab.path(name)}
+        device = {'driver': 'scsi-hd', 'drive': name, 'serial': name,
+                  'scsi-id': 200 + len(self.local_disks), 'lun': 0}
+        self.local_disks.append((node, device))
+        self.monitor.command('blockdev-add', node)
+        self.monitor.command('device_add', device)
+        return f'/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_{name}'
 
     def note(self, text):
         return self.lab.note(f'{self.name} {text}')
@@ -119,22 +155,30 @@ class Server(debian.Machine):
 
     # ---- Faults ----
 
-    def unplug(self, *luns):
+    def unplug(self, *luns, paths=()):
         """These disks, or all, disappear from it, as when a cable is pulled."""
-        luns = set(luns or self.lab.target.luns) - self.unplugged
-        self.note(f'loses the disks {sorted(luns)}')
-        self.unplugged |= luns
+        routes = sorted(self.routes(luns, paths) - self.unplugged)
+        self.note(f'loses the disks {[scsi.scsi_id(*r) for r in routes]}')
+        self.unplugged.update(routes)
         if self.is_on():
-            for lun in luns:
-                self.monitor.command('device_del', {'id': f'disk{lun}'})
+            for route in routes:
+                self.monitor.command('device_del',
+                                     {'id': scsi.device(*route)['id']})
 
-    def plug(self, *luns):
-        luns = set(luns or self.lab.target.luns) & self.unplugged
-        self.note(f'gets the disks {sorted(luns)} back')
-        self.unplugged -= luns
+    def plug(self, *luns, paths=()):
+        routes = sorted(self.routes(luns, paths) & self.unplugged)
+        self.note(f'gets the disks {[scsi.scsi_id(*r) for r in routes]}')
+        self.unplugged.difference_update(routes)
         if self.is_on():
-            for lun in sorted(luns):
-                self.monitor.command('device_add', scsi.device(lun))
+            for route in routes:
+                self.monitor.command('device_add', scsi.device(*route))
+
+    def restart_network(self):
+        """The interface to the clients, as by ifdown and ifup."""
+        number = self.lab.nodes.index(self) + 1
+        self.run('ip address flush dev eth2 && ip link set eth2 down &&'
+                 f' ip address add 192.0.2.{number}/24 dev eth2 &&'
+                 ' ip link set eth2 up')
 
     def link(self, up):
         """Its interface to the clients has a carrier, or none."""
@@ -155,12 +199,18 @@ class Site(debian.Lab):
     """Servers `a` and `b`, the `client`, and the `target` with DISKS disks."""
 
     machine = Server
+    client_machine = nfs.Client
+    floating = nfs.ADDRESS
+    clients = nfs.NETWORK
+    share = f'sharenfs=rw=@{nfs.NETWORK},no_root_squash'
+    parameters = {}  # of the volume, where the site needs others than usual
+    replication = {'a': '10.0.0.1', 'b': '10.0.0.2'}
 
     def __init__(self, disks=3, memory=1024, **keywords):
         self.journal = Journal()
         self.target = self.client = None
         super().__init__(memory=memory, size=2 * MIB, **keywords)
-        self.client = nfs.Client(self, 'c')
+        self.client = self.client_machine(self, 'c')
         self.add_bridge('clients', [*self.nodes, self.client])
         self.target = scsi.Target(self, disks)
         self.target.export()
@@ -170,7 +220,21 @@ class Site(debian.Lab):
         self.client.switch_on()
         super().start()
         self.client.wait_ready()
+        with ThreadPoolExecutor() as threads:
+            list(threads.map(self.machine.prepare, self.nodes))
         return self
+
+    def add_disk(self, size=scsi.SIZE):
+        """A new LUN, which each running server has yet to `plug`."""
+        lun = max(self.target.luns) + 1
+        self.target.add(lun, size)
+        self.target.luns += (lun,)
+        for machine in self.nodes:
+            for route in machine.routes([lun]):
+                machine.unplugged.add(route)
+                machine.monitor.command('blockdev-add',
+                                        scsi.session(machine.name, *route))
+        return lun
 
     def note(self, text):
         """What the test does, for the journal; the time."""

@@ -10,6 +10,7 @@ import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+from lib.harness import address
 from lib.pair import check, equal, stays, wait_for
 from lib.vm import debian, nfs, scsi, storage
 from lib.vm.machines import SLOW
@@ -21,7 +22,7 @@ LOST_FOR = 30  # seconds of the rules T4 and T6
 LUNS = (1, 2, 3)
 SERVICES = {'serve-address': f'{nfs.ADDRESS}/24 eth2',
             'serve-nfs': '/tank/nfs-state'}
-SHARE = f'sharenfs=rw=@{nfs.NETWORK},no_root_squash'
+SHARE = Site.share
 
 # Lines of the journal.
 ASKS = r'asking to be promoted'
@@ -41,14 +42,15 @@ def disks(luns=LUNS, suffix=''):
 
 def configure(machine, volume=VOLUME, port=10810, luns=LUNS, **changes):
     """Write the volume's file.  A parameter that is None is left out."""
-    addresses = {'a': f'10.0.0.1:{port}', 'b': f'10.0.0.2:{port}'}
+    addresses = {name: address(host, port)
+                 for name, host in machine.lab.replication.items()}
     parameters = {
         'name': volume, 'size': f'{storage.SIZE}M', 'node': machine.name,
         'listen': addresses[machine.name],
         'peer': addresses[machine.lab.other(machine).name],
         'arbiter-disks': disks(luns, '-part9'), 'takeover': 'on',
         'deadline': f'{DEADLINE:g}', 'busy-poll': 0,
-        **(SERVICES if volume == VOLUME else {}),
+        **(SERVICES | machine.lab.parameters if volume == VOLUME else {}),
         **{key.replace('_', '-'): value for key, value in changes.items()}}
     machine.write(f'/etc/twinlog/{volume}.conf', ''.join(
         f'{key} = {value}\n' for key, value in parameters.items()
@@ -92,7 +94,7 @@ def set_up(site, **changes):
     for machine in site.nodes:
         configure(machine, **changes)
     create_pool(site.a)
-    site.a.run(f'zfs create -o {SHARE} tank/data')
+    site.a.run(f'zfs create -o {site.share} tank/data')
     create_volume(site.a)
     site.a.run(f'zpool add tank log {storage.NAME}')
     await_service(site.a)
@@ -113,11 +115,11 @@ def pools(machine):
 
 
 def has_address(machine):
-    return nfs.ADDRESS in machine.text('ip -o address show dev eth2')
+    return machine.lab.floating in machine.text('ip -o address')
 
 
 def await_service(machine):
-    machine.wait(f'ip -o address show dev eth2 | grep -F {nfs.ADDRESS}')
+    machine.wait(f'ip -o address | grep -F {machine.lab.floating}')
 
 
 def await_pair(primary, volume=VOLUME):
@@ -156,7 +158,8 @@ class Service:
     def __init__(self, site, pause=2.0):
         self.site = site
         self.active = site.a
-        self.load = nfs.Load(site.client, pause=pause).start()
+        self.load = nfs.Load(site.client, address=site.floating,
+                             pause=pause).start()
         self.begin('the client writes')
 
     @property
