@@ -1,9 +1,11 @@
 /* The floating address.  A note in /run says what was added, since the
  * configuration may have changed by the time of the stop.
  */
+#include "serve/health.h"
 #include "serve/serve.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <ifaddrs.h>
 #include <linux/rtnetlink.h>
 #include <netlink/attr.h>
@@ -16,7 +18,7 @@
 static const char *
 note_of (const struct serve_config *config, char path[PATH_MAX])
 {
-  snprintf (path, PATH_MAX, "/run/twinlog-%s.address", config->volume);
+  snprintf (path, PATH_MAX, SERVE_ADDRESS_NOTE, config->volume);
   return path;
 }
 
@@ -91,7 +93,7 @@ serve_address_start (const struct serve_config *config)
 {
   const struct serve_address *address = &config->address;
   char note[PATH_MAX];
-  int r;
+  int r, fd;
 
   if (!address->text[0])
     return TL_DONE;
@@ -123,8 +125,12 @@ serve_address_start (const struct serve_config *config)
                     "cannot announce %s on %s: %m; clients will find it when "
                     "their neighbour caches expire",
                     address->text, address->interface);
+  fd = open (note, O_PATH | O_CLOEXEC);
+  if (fd == -1)
+    return serve_complain (TL_FAILED, "cannot open %s: %m", note);
   if (fork () == 0)
-    serve_keep (address, note);
+    serve_keep (config, fd);
+  close (fd);
   return TL_DONE;
 }
 
@@ -167,5 +173,9 @@ serve_address_stop (const struct serve_config *config)
                              address.text, address.interface, nl_geterror (r));
   }
   unlink (note);
+  /* A keeper that still runs may have added it before the note was gone. */
+  if (address.text[0] && serve_address_is_here (&address))
+    serve_address_remove (&address);
+  health_remove (config->volume, SERVICE_ADDRESS);
   return TL_DONE;
 }

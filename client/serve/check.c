@@ -1,5 +1,6 @@
 /* Whether the services could start on this machine. */
 #include "serve/serve.h"
+#include "lib/run.h"
 
 #include <libgen.h>
 #include <mntent.h>
@@ -32,17 +33,53 @@ report (struct checking *checking, const char *format, ...)
 
 /* The units have the sbin directories in their PATH; a user may not. */
 static bool
-is_installed (const char *program)
+find_program (const char *program, char file[PATH_MAX])
 {
   const char *path = getenv ("PATH");
-  char all[4 * PATH_MAX], file[PATH_MAX], *rest = all;
+  char all[4 * PATH_MAX], *rest = all;
   const char *directory;
 
-  snprintf (all, sizeof all, "/usr/sbin:/sbin:%s", path ? path : "");
+  snprintf (all, sizeof all, "%s:/usr/sbin:/sbin", path ? path : "");
   while ((directory = strsep (&rest, ":")))
-    if (snprintf (file, sizeof file, "%s/%s", directory, program) <
-            (int)sizeof file &&
+    if (snprintf (file, PATH_MAX, "%s/%s", directory, program) < PATH_MAX &&
         access (file, X_OK) == 0)
+      return true;
+  return false;
+}
+
+/* The words for "no" are those of nfs.conf(5). */
+bool
+serve_nfs_has_v3 (void)
+{
+  static const char *const no[] = {"0", "f", "false", "n", "no", "off"};
+  char program[PATH_MAX];
+  struct run run = {
+      .argv = (const char *[]){program, "--get", "nfsd", "vers3", NULL},
+      .limit = 10000,
+      .stderr_apart = true};
+  bool on = true;
+
+  if (!find_program ("nfsconf", program))
+    return true;
+  run_one (&run);
+  run.output[strcspn (run.output, "\n")] = '\0';
+  for (size_t i = 0; i < sizeof no / sizeof *no; i++)
+    on = on && strcasecmp (run.output, no[i]) != 0;
+  run_clear (&run);
+  return on;
+}
+
+static bool
+rpcbind_is_masked (void)
+{
+  static const char *const units[] = {"/etc/systemd/system/rpcbind.socket",
+                                      "/etc/systemd/system/rpcbind.service",
+                                      "/run/systemd/system/rpcbind.socket",
+                                      "/run/systemd/system/rpcbind.service"};
+  char target[PATH_MAX];
+
+  for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+    if (realpath (units[i], target) && strcmp (target, "/dev/null") == 0)
       return true;
   return false;
 }
@@ -51,9 +88,9 @@ static void
 check_start (struct checking *checking)
 {
   static const char *const programs[] = {"rpc.nfsd", "rpc.mountd", "exportfs",
-                                         "nfsdcld",  "rpc.statd",  "sm-notify",
-                                         "rpcbind"};
+                                         "nfsdcld",  "rpc.statd",  "sm-notify"};
   const struct serve_config *config = checking->config;
+  char file[PATH_MAX];
 
   if (config->address.text[0] && !if_nametoindex (config->address.interface))
     report (checking,
@@ -67,36 +104,54 @@ check_start (struct checking *checking)
             "serve-address=ADDRESS/PREFIX INTERFACE",
             config->file);
   for (size_t i = 0; i < sizeof programs / sizeof *programs; i++)
-    if (!is_installed (programs[i])) {
+    if (!find_program (programs[i], file)) {
       report (checking,
               "%s: serve-nfs: %s is not installed; install nfs-kernel-server",
               config->file, programs[i]);
-      break;
+      return;
     }
+  if ((!find_program ("rpcbind", file) || rpcbind_is_masked ()) &&
+      serve_nfs_has_v3 ())
+    report (
+        checking,
+        "%s: serve-nfs: NFSv3 needs rpcbind; %s, or set vers3=n in nfs.conf",
+        config->file,
+        rpcbind_is_masked () ? "run systemctl unmask rpcbind.socket rpcbind"
+                             : "install it");
+}
+
+int
+serve_link_flags (const struct serve_address *address)
+{
+  int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), flags = -1;
+  struct ifreq request = {0};
+
+  if (fd == -1)
+    return -1;
+  memcpy (request.ifr_name, address->interface, IF_NAMESIZE);
+  if (ioctl (fd, SIOCGIFFLAGS, &request) == 0)
+    flags = (unsigned short)request.ifr_flags;
+  close (fd);
+  return flags;
 }
 
 static void
 check_link (struct checking *checking)
 {
   const struct serve_config *config = checking->config;
-  int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  struct ifreq request = {0};
+  const char *interface = config->address.interface;
+  int flags = serve_link_flags (&config->address);
   char path[PATH_MAX], off[8];
 
-  memcpy (request.ifr_name, config->address.interface, IF_NAMESIZE);
-  if (ioctl (fd, SIOCGIFFLAGS, &request) == 0 &&
-      !(request.ifr_flags & IFF_RUNNING))
+  if (flags != -1 && !(flags & IFF_RUNNING))
     report (checking, "%s: serve-address: the link of %s is down; see ip link",
-            config->file, request.ifr_name);
-  if (fd != -1)
-    close (fd);
+            config->file, interface);
   snprintf (path, sizeof path, "/proc/sys/net/ipv6/conf/%s/disable_ipv6",
-            request.ifr_name);
-  if (config->address.ip.any.sa_family == AF_INET6 &&
-      if_nametoindex (request.ifr_name) &&
+            interface);
+  if (config->address.ip.any.sa_family == AF_INET6 && flags != -1 &&
       (!serve_read (path, off, sizeof off) || strcmp (off, "0") != 0))
     report (checking, "%s: serve-address: IPv6 is off on %s; enable it",
-            config->file, request.ifr_name);
+            config->file, interface);
 }
 
 static void
@@ -125,7 +180,8 @@ check_client_mounts (struct checking *checking)
   if (!mounts)
     return;
   while ((mount = getmntent (mounts)))
-    if (strcmp (mount->mnt_type, "nfs") == 0 && !hasmntopt (mount, "nolock"))
+    if (strcmp (mount->mnt_type, "nfs") == 0 && !hasmntopt (mount, "nolock") &&
+        serve_nfs_has_v3 ())
       report (checking,
               "%s: serve-nfs: %s is an NFSv3 mount with locking, which keeps "
               "clients from reclaiming their locks; mount it with nolock or "

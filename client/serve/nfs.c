@@ -2,7 +2,8 @@
  * state on the pool.  The daemons stay in the unit, which ends them before the
  * kernel's server stops: no record of a client is deleted on the way down.
  */
-#include "serve/serve.h"
+#include "serve/nfs.h"
+#include "serve/health.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -15,9 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define OWNER SERVE_NFS_RUN "/volume" /* a link whose text is the volume */
 #define SLICE "/sys/fs/cgroup/system.slice"
-#define THREADS "/proc/fs/nfsd/threads"
 
 /* Seconds, unless nfs.conf says otherwise.  An idle client notices the move at
  * its next renewal, within two thirds of the lease.
@@ -25,6 +24,8 @@
 #define LEASE "30"
 #define GRACE "60"
 
+#define PART(part) (1u << (part))
+#define RECORDERS (PART (NFS_STATD) | PART (NFS_NFSDCLD))
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* -1 after a complaint. */
@@ -64,7 +65,7 @@ exists (const char *path)
 static const char *
 read_owner (char owner[NAME_MAX + 1])
 {
-  ssize_t n = readlink (OWNER, owner, NAME_MAX);
+  ssize_t n = readlink (SERVE_NFS_OWNER, owner, NAME_MAX);
 
   owner[n > 0 ? n : 0] = '\0';
   return owner;
@@ -77,11 +78,11 @@ claim (const struct serve_config *config)
   char owner[NAME_MAX + 1];
 
   mkdir (SERVE_NFS_RUN, 0755);
-  if (symlink (config->volume, OWNER) == 0)
+  if (symlink (config->volume, SERVE_NFS_OWNER) == 0)
     return TL_DONE;
   if (errno != EEXIST)
-    return serve_complain (TL_FAILED,
-                           "cannot create " OWNER ": %m; run this as root");
+    return serve_complain (TL_FAILED, "cannot create " SERVE_NFS_OWNER
+                                      ": %m; run this as root");
   return serve_complain (TL_FAILED,
                          "%s: serve-nfs: this machine already serves NFS for "
                          "%s, and can do so for one volume only; move one of "
@@ -103,8 +104,9 @@ stock_server_may_run (void)
     if (exists (path))
       return true;
   }
-  return !exists (SLICE) || (serve_read (THREADS, threads, sizeof threads) &&
-                             strcmp (threads, "0") != 0);
+  return !exists (SLICE) ||
+         (serve_read (NFS_THREADS, threads, sizeof threads) &&
+          strcmp (threads, "0") != 0);
 }
 
 /* It runs only if serve-nfs= was added after the boot. */
@@ -136,14 +138,15 @@ serve_nfs_prepare (const struct serve_config *config)
 }
 
 static int
-start_prerequisites (const struct serve_config *config)
+start_prerequisites (const struct serve_config *config, bool v3)
 {
-  if (exists (THREADS) && exists ("/run/rpcbind.sock") &&
+  if (exists (NFS_THREADS) && (!v3 || exists ("/run/rpcbind.sock")) &&
       (exists ("/run/rpc_pipefs/nfsd") ||
        exists ("/var/lib/nfs/rpc_pipefs/nfsd")))
     return TL_DONE;
-  return succeeds (start (WORDS ("systemctl", "start", "proc-fs-nfsd.mount",
-                                 "rpc_pipefs.target", "rpcbind.socket")))
+  return succeeds (
+             start (WORDS ("systemctl", "start", "proc-fs-nfsd.mount",
+                           "rpc_pipefs.target", v3 ? "rpcbind.socket" : NULL)))
              ? TL_DONE
              : failed (config, "starting rpcbind or mounting /proc/fs/nfsd");
 }
@@ -182,31 +185,46 @@ becomes_ready (pid_t nfsdcld)
   return false;
 }
 
-/* The daemons start side by side.  rpc.mountd and exportfs hand paths to the
- * kernel, so they stay in the machine's mount namespace.
+/* Start the set of PARTS side by side.  rpc.mountd and exportfs hand paths to
+ * the kernel, so they stay in the machine's mount namespace.
  */
 static int
-start_daemons (const struct serve_config *config)
+start_daemons (const struct serve_config *config, unsigned parts)
 {
   static const char cld_state[] = SERVE_NFS_RUN "/cld";
   static const char statd_state[] = SERVE_NFS_RUN "/statd";
-  pid_t exportfs = start (WORDS ("exportfs", "-r"));
-  pid_t mountd = start (WORDS ("rpc.mountd"));
-  pid_t statd, nfsdcld;
+  pid_t pids[NFS_PARTS] = {0};
+  int status = TL_DONE;
 
-  if (!serve_state_mount (config))
+  if (parts & PART (NFS_EXPORTS))
+    pids[NFS_EXPORTS] = start (WORDS ("exportfs", "-r"));
+  if (parts & PART (NFS_MOUNTD))
+    pids[NFS_MOUNTD] = start (WORDS ("rpc.mountd"));
+  if (parts & PART (NFS_IDMAPD))
+    pids[NFS_IDMAPD] = start (WORDS ("rpc.idmapd", "-S"));
+  if (parts & RECORDERS && !serve_state_mount (config))
     return serve_complain (
         TL_FAILED, "cannot mount %s in " SERVE_NFS_RUN ": %m", config->nfs);
-  nfsdcld = start (WORDS ("nfsdcld", "-F", "-s", cld_state));
-  statd = start (WORDS ("rpc.statd", "-L", "-P", statd_state));
+  if (parts & PART (NFS_NFSDCLD))
+    pids[NFS_NFSDCLD] = start (WORDS ("nfsdcld", "-F", "-s", cld_state));
+  if (parts & PART (NFS_STATD))
+    pids[NFS_STATD] = start (WORDS ("rpc.statd", "-L", "-P", statd_state));
   /* One bad line must not stop the other exports. */
-  if (!succeeds (exportfs))
+  if (pids[NFS_EXPORTS] && !succeeds (pids[NFS_EXPORTS]))
     serve_complain (TL_DONE, "some exports are missing; run exportfs -r");
-  if (!succeeds (mountd))
-    return failed (config, "rpc.mountd");
-  if (!succeeds (statd))
-    return failed (config, "rpc.statd");
-  return becomes_ready (nfsdcld) ? TL_DONE : failed (config, "nfsdcld");
+  for (enum nfs_part d = 0; d < NFS_DAEMONS; d++)
+    if (pids[d] && !(d == NFS_NFSDCLD ? becomes_ready : succeeds) (pids[d]) &&
+        d != NFS_IDMAPD && status == TL_DONE)
+      status = failed (config, nfs_daemon_name (d));
+  return status;
+}
+
+static void
+end_daemons (unsigned parts)
+{
+  for (enum nfs_part daemon = 0; daemon < NFS_DAEMONS; daemon++)
+    if (parts & PART (daemon))
+      nfs_end_daemon (daemon);
 }
 
 /* The host name of the process that starts the threads becomes the NFSv4 server
@@ -233,51 +251,101 @@ start_threads (const struct serve_config *config)
 static int
 stop_threads (void)
 {
-  if (exists (THREADS) && !serve_write (THREADS, "0\n"))
+  if (exists (NFS_THREADS) && !serve_write (NFS_THREADS, "0\n"))
     return serve_complain (TL_FAILED,
-                           "cannot stop the NFS server: " THREADS ": %m");
+                           "cannot stop the NFS server: " NFS_THREADS ": %m");
   return TL_DONE;
 }
 
-static int
-start_server (const struct serve_config *config)
+static unsigned
+recorders (bool v3)
 {
-  int status = replace_stock_server (config);
+  return v3 ? RECORDERS : PART (NFS_NFSDCLD);
+}
+
+/* The calling process ends up in namespaces of its own. */
+static int
+start_server (const struct serve_config *config, bool v3)
+{
+  int status = serve_state_prepare (config);
 
   if (status == TL_DONE)
-    status = start_prerequisites (config);
+    status = replace_stock_server (config);
+  if (status == TL_DONE)
+    status = start_prerequisites (config, v3);
   if (status == TL_DONE)
     status = stop_threads ();
   if (status == TL_DONE)
-    status = start_daemons (config);
-  return status == TL_DONE ? start_threads (config) : status;
+    status = start_daemons (config, PART (NFS_EXPORTS) | PART (NFS_MOUNTD) |
+                                        recorders (v3));
+  if (status == TL_DONE)
+    status = start_threads (config);
+  /* Only clients that send names instead of ids need it, so nothing waits. */
+  if (status == TL_DONE)
+    start (WORDS ("rpc.idmapd", "-S"));
+  return status;
+}
+
+static int
+restore (const struct serve_config *config, enum nfs_part part, bool v3)
+{
+  int status;
+
+  switch (part) {
+  case NFS_SERVER:
+    end_daemons (~0u);
+    status = stop_threads ();
+    return status == TL_DONE ? start_server (config, v3) : status;
+  case NFS_RPCBIND:
+    return succeeds (start (WORDS ("systemctl", "start", "--job-mode=fail",
+                                   "rpcbind.socket", "rpcbind.service")))
+               ? TL_DONE
+               : failed (config, "starting rpcbind");
+  case NFS_STATE:
+    end_daemons (RECORDERS);
+    status = serve_state_move (config);
+    return start_daemons (config, recorders (v3)) == TL_DONE ? status
+                                                             : TL_FAILED;
+  default:
+    end_daemons (PART (part));
+    return start_daemons (config, PART (part));
+  }
+}
+
+pid_t
+nfs_restore (const struct serve_config *config, enum nfs_part part, bool v3)
+{
+  pid_t child = fork ();
+
+  if (child == 0)
+    _exit (restore (config, part, v3));
+  return child;
 }
 
 int
 serve_nfs_start (const struct serve_config *config)
 {
-  int status, directory = -1;
-  pid_t caller;
+  pid_t child;
+  int status;
+  bool v3;
 
   if (!config->nfs[0])
     return TL_DONE;
   status = serve_can_start (config);
   if (status == TL_DONE)
     status = claim (config);
-  if (status == TL_DONE)
-    status = serve_state_prepare (config, &directory);
-  if (status == TL_DONE)
-    status = start_server (config);
   if (status != TL_DONE)
     return status;
-  caller = fork ();
-  if (caller == 0)
-    serve_clients (&config->address, directory);
-  if (caller == -1)
-    return serve_complain (TL_FAILED, "cannot notify the clients: %m");
-  /* Only clients that send names instead of ids need it, so nothing waits. */
-  start (WORDS ("rpc.idmapd", "-S"));
-  return TL_DONE;
+  nfs_ram_discard (); /* the peer may have served since */
+  v3 = serve_nfs_has_v3 ();
+  child = fork ();
+  if (child == 0)
+    _exit (start_server (config, v3));
+  if (child != -1 && !succeeds (child))
+    return TL_FAILED;
+  return child != -1 && nfs_keep (config, v3)
+             ? TL_DONE
+             : serve_complain (TL_FAILED, "cannot start a process: %m");
 }
 
 int
@@ -296,6 +364,7 @@ serve_nfs_stop (const struct serve_config *config)
     snprintf (path, sizeof path, "/proc/net/rpc/%s/flush", caches[i]);
     serve_write (path, "%lld\n", (long long)time (NULL));
   }
-  unlink (OWNER);
+  unlink (SERVE_NFS_OWNER);
+  health_remove (config->volume, SERVICE_NFS);
   return status;
 }

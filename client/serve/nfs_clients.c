@@ -7,19 +7,19 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
-#define LIST "connections" /* lines of SERVER-PORT CLIENT CLIENT-PORT */
-#define TICKLES 3          /* one a second */
+#define LIST SERVE_CONNECTIONS /* lines of SERVER-PORT CLIENT CLIENT-PORT */
+#define TICKLES 3              /* one a second */
 #define RECORD_SECONDS 5
-#define RECLAIM_SECONDS 300
+#define FORGET_SECONDS 60
 #define HOSTS SERVE_NFS_RUN "/hosts"
 #define EMPTY SERVE_NFS_RUN "/empty"
 #define STATD SERVE_NFS_RUN "/statd"
@@ -61,13 +61,14 @@ hide_new_records (void)
 }
 
 static void
-notify_lock_holders (const struct serve_address *address)
+notify_lock_holders (const struct serve_config *config)
 {
+  const struct serve_address *address = &config->address;
   pid_t child = fork ();
 
   if (child > 0)
     return;
-  if (child == 0 && unshare (CLONE_NEWNS) == 0 && name_address (address) &&
+  if (child == 0 && serve_state_mount (config) && name_address (address) &&
       hide_new_records ())
     execlp ("sm-notify", "sm-notify", "-f", "-P", STATD, "-v", address->text,
             (char *)NULL);
@@ -164,31 +165,56 @@ store (int directory, const char *text)
   return good;
 }
 
-void
-serve_clients (const struct serve_address *address, int directory)
+static void
+record_connections (const struct serve_address *address, int directory,
+                    char **stored)
 {
+  char *text = list_connections (address);
+
+  /* The removal of the address closes the connections, but only here. */
+  if (text && (!*stored || strcmp (text, *stored) != 0) &&
+      serve_address_is_here (address) && store (directory, text)) {
+    free (*stored);
+    *stored = text;
+  } else
+    free (text);
+}
+
+static bool
+has_new_holders (int directory)
+{
+  struct stat is;
+
+  return fstatat (directory, "statd/sm", &is, 0) == 0 &&
+         is.st_mtime >= time (NULL) - RECORD_SECONDS;
+}
+
+void
+serve_clients (const struct serve_config *config, bool notify)
+{
+  const struct serve_address *address = &config->address;
   char *stored = NULL;
 
   signal (SIGCHLD, SIG_IGN);
   while (!serve_address_is_here (address))
     usleep (50 * 1000);
   serve_announce (address); /* the answers must not go to the old machine */
-  notify_lock_holders (address);
-  for (int i = 0; i < TICKLES; i++) {
-    tickle_all (address, directory);
-    sleep (1);
-  }
-  for (unsigned round = 0;; round++, sleep (RECORD_SECONDS)) {
-    char *text = list_connections (address);
+  if (notify)
+    notify_lock_holders (config);
+  for (unsigned second = 0;; second++, sleep (1)) {
+    int directory = serve_state_open (config);
 
-    if (round == RECLAIM_SECONDS / RECORD_SECONDS)
+    if (directory == -1)
+      continue;
+    if (second < TICKLES)
+      tickle_all (address, directory);
+    if (second % FORGET_SECONDS == 0)
       serve_state_forget (directory);
-    /* The removal of the address closes the connections, but only here. */
-    if (text && (!stored || strcmp (text, stored) != 0) &&
-        serve_address_is_here (address) && store (directory, text)) {
-      free (stored);
-      stored = text;
-    } else
-      free (text);
+    if (second % FORGET_SECONDS == 0 || has_new_holders (directory))
+      serve_state_remember (directory);
+    if (second % RECORD_SECONDS == TICKLES)
+      record_connections (address, directory, &stored);
+    close (directory);
+    serve_state_measure (config);
   }
 }

@@ -1,23 +1,28 @@
 /* The directory of serve-nfs=: cld has the database of nfsdcld, and statd the
  * records of rpc.statd.
  */
-#include "serve/serve.h"
+#include "serve/nfs.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <pwd.h>
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/vfs.h>
+#include <time.h>
 #include <unistd.h>
 
 #define ZFS_MAGIC 0x2fc12fc1
 #define RECENT "recent"
-#define DIRECTORY (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+#define RECLAIM_SECONDS 300
+#define ROOM (UINT64_C (1) << 20) /* bytes; twice as many to leave RAM */
+#define DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOATIME | O_CLOEXEC)
 
 /* Open the deepest directory of PATH that exists; *REST is the remainder. */
 static int
@@ -95,6 +100,9 @@ transfer (int from, int to, enum transfer how, const struct passwd *user)
            (how == MOVE
                 ? renameat (from, name, to, name) == 0
                 : linkat (from, name, to, name, 0) == 0 || errno == EEXIST);
+    /* A rename between two links to one file leaves both. */
+    if (good && how == MOVE)
+      unlinkat (from, name, 0);
   }
   closedir (all);
   return good;
@@ -129,23 +137,98 @@ fill (int directory)
   return good;
 }
 
+/* If the kernel's server stops while rpc.statd runs, rpc.statd deletes the
+ * records of all lock holders.
+ */
+void
+serve_state_remember (int directory)
+{
+  int fd = openat (directory, "statd/sm", DIRECTORY | O_NOFOLLOW);
+  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  const struct dirent *entry;
+  char link[PATH_MAX];
+
+  if (!all)
+    return;
+  while ((entry = readdir (all))) {
+    snprintf (link, sizeof link, "statd/" RECENT "/%s", entry->d_name);
+    /* rpc.statd writes NAME.new, and renames it. */
+    if (fnmatch ("!(*.new|.*)", entry->d_name, FNM_EXTMATCH) == 0 &&
+        linkat (fd, entry->d_name, directory, link, 0) == -1 && errno == ENOSPC)
+      break;
+  }
+  closedir (all);
+}
+
+/* The removal of a record's other link has set its ctime. */
 void
 serve_state_forget (int directory)
 {
   int fd = openat (directory, "statd/" RECENT, DIRECTORY | O_NOFOLLOW);
   DIR *all = fd == -1 ? NULL : fdopendir (fd);
   const struct dirent *entry;
+  struct stat is;
 
   if (!all)
     return;
   while ((entry = readdir (all)))
-    if (entry->d_name[0] != '.')
+    if (fstatat (fd, entry->d_name, &is, AT_SYMLINK_NOFOLLOW) == 0 &&
+        is.st_nlink == 1 && is.st_ctime < time (NULL) - RECLAIM_SECONDS)
       unlinkat (fd, entry->d_name, 0);
   closedir (all);
 }
 
+static const char *
+place_of (const struct serve_config *config)
+{
+  return nfs_is_in_ram () ? NFS_RAM : config->nfs;
+}
+
 int
-serve_state_prepare (const struct serve_config *config, int *directory)
+serve_state_open (const struct serve_config *config)
+{
+  return open (place_of (config), DIRECTORY);
+}
+
+void
+serve_state_measure (const struct serve_config *config)
+{
+  char path[PATH_MAX], *rest;
+  struct statvfs space;
+  int fd;
+
+  memcpy (path, config->nfs, sizeof path);
+  fd = open_existing (path, &rest);
+  if (fd == -1)
+    return;
+  if (is_on_pool (fd) && fstatvfs (fd, &space) == 0) {
+    if (space.f_bavail * space.f_frsize < (nfs_is_in_ram () ? 2 : 1) * ROOM)
+      serve_write (NFS_FULL, "\n");
+    else
+      unlink (NFS_FULL);
+  }
+  close (fd);
+}
+
+static bool
+lacked_space (void)
+{
+  return errno == ENOSPC || errno == EDQUOT;
+}
+
+static int
+unusable (const struct serve_config *config)
+{
+  return serve_complain (
+      TL_FAILED,
+      "%s: serve-nfs=%s: cannot prepare the directory: %m; it must be on a "
+      "writable dataset",
+      config->file, config->nfs);
+}
+
+/* *DIRECTORY is -1 if there was no space to create it. */
+static int
+open_on_pool (const struct serve_config *config, int *directory)
 {
   char path[PATH_MAX], *rest;
   const char *name;
@@ -173,14 +256,85 @@ serve_state_prepare (const struct serve_config *config, int *directory)
                            "%s: serve-nfs=%s can be changed by users other "
                            "than root; name a new directory",
                            config->file, config->nfs);
-  if (fd == -1 || !fill (fd))
-    return serve_complain (
-        TL_FAILED,
-        "%s: serve-nfs=%s: cannot prepare the directory: %m; it must be on a "
-        "writable dataset",
-        config->file, config->nfs);
   *directory = fd;
-  return TL_DONE;
+  return fd != -1 || lacked_space () ? TL_DONE : unusable (config);
+}
+
+static int
+enter_ram (const struct serve_config *config, int pool)
+{
+  if (!nfs_ram_enter (pool))
+    return serve_complain (TL_FAILED, "cannot copy %s to " NFS_RAM ": %m",
+                           config->nfs);
+  return serve_complain (TL_DONE,
+                         "%s has no space, so the clients' records are in RAM, "
+                         "and new clients would lose their locks in a move; "
+                         "free some space",
+                         config->nfs);
+}
+
+/* A client ignores a notification with the state number of the previous one,
+ * and the number on a full pool does not advance.  It is an odd int.
+ */
+static bool
+renumber (int directory)
+{
+  int number = (int)(time (NULL) % (1 << 28)) * 4 + 1;
+  int fd =
+      openat (directory, "statd/state", O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  bool good = fd != -1 && write (fd, &number, sizeof number) == sizeof number;
+
+  if (fd != -1)
+    close (fd);
+  return good;
+}
+
+static int
+prepare_in_ram (void)
+{
+  int fd = open (NFS_RAM, DIRECTORY), status = TL_DONE;
+
+  if (fd == -1 || !fill (fd) || !renumber (fd))
+    status = serve_complain (TL_FAILED, "cannot prepare " NFS_RAM ": %m");
+  if (fd != -1)
+    close (fd);
+  return status;
+}
+
+int
+serve_state_prepare (const struct serve_config *config)
+{
+  int pool = -1, status = open_on_pool (config, &pool);
+
+  if (status == TL_DONE && !nfs_is_in_ram ()) {
+    serve_state_measure (config);
+    if (pool == -1 || access (NFS_FULL, F_OK) == 0)
+      status = enter_ram (config, pool);
+    else if (!fill (pool))
+      status = lacked_space () ? enter_ram (config, pool) : unusable (config);
+  }
+  if (pool != -1)
+    close (pool);
+  return status == TL_DONE && nfs_is_in_ram () ? prepare_in_ram () : status;
+}
+
+int
+serve_state_move (const struct serve_config *config)
+{
+  int pool = -1, status = open_on_pool (config, &pool);
+
+  if (status != TL_DONE)
+    return status;
+  if (!nfs_is_in_ram ())
+    status = enter_ram (config, pool);
+  else if (pool != -1 && nfs_ram_leave (pool))
+    serve_complain (TL_DONE, "the clients' records are in %s again",
+                    config->nfs);
+  else
+    status = unusable (config);
+  if (pool != -1)
+    close (pool);
+  return status;
 }
 
 static bool
@@ -203,6 +357,6 @@ serve_state_mount (const struct serve_config *config)
 {
   return unshare (CLONE_NEWNS) == 0 &&
          mount (NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) == 0 &&
-         bind_directory (config->nfs, "cld") &&
-         bind_directory (config->nfs, "statd");
+         bind_directory (place_of (config), "cld") &&
+         bind_directory (place_of (config), "statd");
 }

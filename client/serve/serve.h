@@ -19,6 +19,9 @@
 
 /* Exists while an NFS server of ours may run. */
 #define SERVE_NFS_RUN "/run/twinlog-nfs"
+#define SERVE_NFS_OWNER SERVE_NFS_RUN "/volume" /* a link to its name */
+#define SERVE_ADDRESS_NOTE "/run/twinlog-%s.address"
+#define SERVE_CONNECTIONS "connections" /* in the directory of serve-nfs= */
 
 union serve_socket {
   struct sockaddr any;
@@ -86,6 +89,12 @@ unsigned serve_check (const char *file,
  */
 int serve_can_start (const struct serve_config *config);
 
+/* False only if nfs.conf turns NFSv3 off. */
+bool serve_nfs_has_v3 (void);
+
+/* The IFF_ flags of the address's interface, or -1. */
+int serve_link_flags (const struct serve_address *address);
+
 /* ---- address.c, keeper.c, packets.c ---- */
 
 int serve_address_start (const struct serve_config *config);
@@ -97,10 +106,11 @@ int serve_address_stop (const struct serve_config *config);
 int serve_address_add (const struct serve_address *address);
 int serve_address_remove (const struct serve_address *address);
 
-/* Repeat the announcement, and give way to another machine after a standstill.
- * Runs until it is killed or the file NOTE is gone.
+/* Repeat the announcement, restore a lost address, and give way to another
+ * machine after a standstill.  Runs until it is killed or the open file NOTE is
+ * deleted.
  */
-void serve_keep (const struct serve_address *address, const char *note)
+void serve_keep (const struct serve_config *config, int note)
     __attribute__ ((noreturn));
 
 /* Does an interface of this machine have ADDRESS? */
@@ -138,11 +148,23 @@ int serve_nfs_start (const struct serve_config *config);
 int serve_nfs_stop (const struct serve_config *config);
 
 /* Create the directories of serve-nfs=, and queue the NFSv3 lock holders for
- * their notification.  *DIRECTORY is then open.
+ * their notification.  If the pool is full, this happens in a copy in RAM.
  */
-int serve_state_prepare (const struct serve_config *config, int *directory);
+int serve_state_prepare (const struct serve_config *config);
 
-/* The hosts that were queued have had their time to reclaim. */
+/* Move the state from the pool to RAM, or back.  The daemons must not run. */
+int serve_state_move (const struct serve_config *config);
+
+/* Note for the keeper whether the pool is full. */
+void serve_state_measure (const struct serve_config *config);
+
+/* The directory that has the state now, or -1. */
+int serve_state_open (const struct serve_config *config);
+
+/* Keep a second link to the record of each NFSv3 lock holder. */
+void serve_state_remember (int directory);
+
+/* Drop those links, for hosts that have had their time to reclaim. */
 void serve_state_forget (int directory);
 
 /* Enter a mount namespace that has the state in SERVE_NFS_RUN/cld and
@@ -150,10 +172,10 @@ void serve_state_forget (int directory);
  */
 bool serve_state_mount (const struct serve_config *config);
 
-/* Wait for ADDRESS, call the clients back, and then keep a list of their
- * connections in DIRECTORY.  Runs until it is killed.
+/* Wait for the address, call the clients back, and then keep the state current.
+ * NOTIFY: a grace period of NFSv3 has begun.  Runs until it is killed.
  */
-void serve_clients (const struct serve_address *address, int directory)
+void serve_clients (const struct serve_config *config, bool notify)
     __attribute__ ((noreturn));
 
 /* The distribution's units that run the same daemons. */

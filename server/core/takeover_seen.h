@@ -62,6 +62,23 @@ struct tl_listing {
   uint64_t stamp, view;
 };
 
+/* ---- The floating address and the NFS server ---- */
+
+enum tl_service_state {
+  TL_SERVICE_UNKNOWN,
+  TL_SERVICE_OFF, /* not configured */
+  TL_SERVICE_STOPPED,
+  TL_SERVICE_UP,
+  TL_SERVICE_DEGRADED,    /* it serves, but the pool is full */
+  TL_SERVICE_UNREACHABLE, /* no carrier, or another machine has the address */
+  TL_SERVICE_DOWN,        /* lost, and not restored yet */
+};
+
+struct tl_service_seen {
+  enum tl_service_state state;
+  unsigned failures; /* of one part, in a series that has not ended */
+};
+
 /* ---- Reports ---- */
 
 /* What an agent tells the peer's agent each second. */

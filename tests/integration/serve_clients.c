@@ -1,6 +1,7 @@
 /* twinlog-serve-clients FILE: what twinlog-serve start-nfs does for the clients
- * and their records, without the daemons and the kernel's server.  The file
- * system of serve-nfs= passes for ZFS.
+ * and their records, without the daemons and the kernel's server.  With a
+ * second argument it starts those too.  The file system of serve-nfs= passes
+ * for ZFS.
  */
 #include "serve/serve.h"
 
@@ -20,16 +21,15 @@ main (int argc, char **argv)
 {
   struct serve_config config;
   char why[SERVE_WHY] = "usage: twinlog-serve-clients FILE";
-  int directory;
 
-  if (argc != 2 || !serve_configure (&config, argv[1], why))
+  if (argc < 2 || !serve_configure (&config, argv[1], why))
     return serve_complain (TL_USAGE, "%s", why);
+  if (argc > 2)
+    return serve_nfs_start (&config);
   mkdir (SERVE_NFS_RUN, 0755);
-  if (serve_state_prepare (&config, &directory) != TL_DONE)
+  if (serve_state_prepare (&config) != TL_DONE)
     return TL_FAILED;
-  if (!serve_state_mount (&config))
-    return serve_complain (TL_FAILED, "cannot mount: %m");
   if (fork () == 0)
-    serve_clients (&config.address, directory);
+    serve_clients (&config, true);
   return TL_DONE;
 }

@@ -1,0 +1,112 @@
+#include "serve/health.h"
+#include "serve/serve.h"
+#include "lib/clock.h"
+#include "lib/host.h"
+#include "lib/record.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Milliseconds. */
+#define VALID 10000
+#define SERIES_GAP 120000
+
+const char *
+health_word (enum tl_service_state state)
+{
+  static const char *const words[] = {[TL_SERVICE_UNKNOWN] = "unknown",
+                                      [TL_SERVICE_OFF] = "off",
+                                      [TL_SERVICE_STOPPED] = "stopped",
+                                      [TL_SERVICE_UP] = "up",
+                                      [TL_SERVICE_DEGRADED] = "degraded",
+                                      [TL_SERVICE_UNREACHABLE] = "unreachable",
+                                      [TL_SERVICE_DOWN] = "down"};
+
+  return words[state];
+}
+
+const char *
+health_name (enum service service)
+{
+  return service == SERVICE_NFS ? "nfs" : "address";
+}
+
+unsigned
+health_failures (const struct health_series *series)
+{
+  return clock_since_boot () < series->last + SERIES_GAP ? series->length : 0;
+}
+
+void
+health_count (struct health_series *series)
+{
+  series->length = health_failures (series) + 1;
+  series->last = clock_since_boot ();
+}
+
+static const char *
+path_of (const char *volume, enum service service, const char *suffix)
+{
+  return host_path ("/run/twinlog-%s.%s-health%s", volume,
+                    health_name (service), suffix);
+}
+
+void
+health_write (const char *volume, enum service service,
+              struct tl_service_seen is, const char *detail)
+{
+  const char *fresh = path_of (volume, service, ".new");
+
+  if (serve_write (
+          fresh, RECORD_FORMAT "time=%lld\nstate=%s\nfailures=%u\ndetail=%s\n",
+          (long long)clock_since_boot (), health_word (is.state), is.failures,
+          detail))
+    rename (fresh, path_of (volume, service, ""));
+}
+
+void
+health_remove (const char *volume, enum service service)
+{
+  unlink (path_of (volume, service, ""));
+}
+
+/* Also true of a service that an earlier release started, without a record. */
+static bool
+is_started (const char *volume, enum service service)
+{
+  char owner[NAME_MAX + 1] = "";
+
+  if (service == SERVICE_ADDRESS)
+    return access (host_path (SERVE_ADDRESS_NOTE, volume), F_OK) == 0;
+  return readlink (host_path (SERVE_NFS_OWNER), owner, NAME_MAX) > 0 &&
+         strcmp (owner, volume) == 0;
+}
+
+struct health
+health_read (const char *volume, enum service service, bool configured)
+{
+  struct health health = {0};
+  char text[32], *record;
+
+  if (!is_started (volume, service)) {
+    health.is.state = configured ? TL_SERVICE_STOPPED : TL_SERVICE_OFF;
+    return health;
+  }
+  record =
+      record_load (open (path_of (volume, service, ""), O_RDONLY | O_CLOEXEC));
+  if (record_value (record, "time", text, sizeof text) &&
+      clock_since_boot () - VALID < strtoll (text, NULL, 10)) {
+    record_value (record, "state", text, sizeof text);
+    for (enum tl_service_state state = 0; state <= TL_SERVICE_DOWN; state++)
+      if (strcmp (text, health_word (state)) == 0)
+        health.is.state = state;
+    record_value (record, "failures", text, sizeof text);
+    health.is.failures = (unsigned)strtoul (text, NULL, 10);
+    record_value (record, "detail", health.detail, sizeof health.detail);
+  }
+  free (record);
+  return health;
+}

@@ -1,0 +1,71 @@
+/* The parts of the NFS server, for its start and for its keeper. */
+#ifndef TWINLOG_CLIENT_SERVE_NFS_H
+#define TWINLOG_CLIENT_SERVE_NFS_H
+
+#include "serve/serve.h"
+
+#define NFS_THREADS "/proc/fs/nfsd/threads"
+#define NFS_RAM SERVE_NFS_RUN "/ram"   /* the state, while it is off the pool */
+#define NFS_FULL SERVE_NFS_RUN "/full" /* exists while the pool has no room */
+
+enum nfs_part {
+  NFS_MOUNTD,
+  NFS_STATD,
+  NFS_NFSDCLD,
+  NFS_IDMAPD,
+  NFS_DAEMONS,
+  NFS_SERVER = NFS_DAEMONS, /* the kernel's, and with it all other parts */
+  NFS_RPCBIND,
+  NFS_EXPORTS,
+  NFS_STATE, /* its place: the pool or RAM */
+  NFS_PARTS
+};
+
+/* ---- nfs.c ---- */
+
+/* Start or restart PART in a child process, which may wait for the pool and
+ * exits with 0 on success.  V3: NFSv3 is served.  The child, or -1.
+ */
+pid_t nfs_restore (const struct serve_config *config, enum nfs_part part,
+                   bool v3);
+
+/* ---- nfs_look.c: nothing here waits for the pool ---- */
+
+#define NFS_PROGRAMS 4 /* that NFSv3 registers with rpcbind */
+
+/* The server as it was when it worked. */
+struct nfs_known {
+  bool v3;
+  pid_t daemons[NFS_DAEMONS];
+  int ports[NFS_PROGRAMS]; /* 0: not known */
+  ssize_t listeners;       /* the length of their list */
+  ino_t instance;          /* changes with each start of the kernel's server */
+  bool exports;
+};
+
+const char *nfs_daemon_name (enum nfs_part daemon);
+
+/* End all processes of DAEMON in this unit, and wait for that. */
+void nfs_end_daemon (enum nfs_part daemon);
+
+/* PART has just started. */
+void nfs_learn (struct nfs_known *known, enum nfs_part part);
+
+/* The first part that needs nfs_restore, and WHY; or NFS_PARTS. */
+enum nfs_part nfs_look (struct nfs_known *known, const char **why);
+
+/* ---- nfs_keeper.c ---- */
+
+/* Leave a process behind that restores lost parts.  False with errno. */
+bool nfs_keep (const struct serve_config *config, bool v3);
+
+/* ---- nfs_ram.c: the daemons must not run.  False with errno ---- */
+
+bool nfs_is_in_ram (void);
+
+/* POOL is the directory of serve-nfs=, or -1 if it does not exist yet. */
+bool nfs_ram_enter (int pool);
+bool nfs_ram_leave (int pool);
+void nfs_ram_discard (void);
+
+#endif

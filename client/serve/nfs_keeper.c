@@ -1,0 +1,158 @@
+/* Restores the lost parts of the NFS server.  The keeper is a process of the
+ * server's unit, so it ends with any stop.  Only its children touch the pool.
+ */
+#include "serve/health.h"
+#include "serve/nfs.h"
+#include "lib/clock.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Milliseconds. */
+#define TURN 1000
+#define BUSY_TURN 100
+#define RETRY 3000
+#define RETRY_STATE 60000
+
+struct keeper {
+  const struct serve_config *config;
+  struct nfs_known known;
+  pid_t clients;      /* runs serve_clients */
+  pid_t job;          /* restores PART */
+  enum nfs_part part; /* NFS_PARTS: none is lost */
+  const char *why;
+  bool half_started; /* the last restart of the whole server has failed */
+  int64_t retry_at[NFS_PARTS];
+  struct health_series series[NFS_PARTS];
+};
+
+/* An administrator may have removed the last export. */
+static bool
+is_outage (enum nfs_part part)
+{
+  return part != NFS_PARTS && part != NFS_STATE && part != NFS_EXPORTS &&
+         part != NFS_IDMAPD;
+}
+
+static void
+publish (const struct keeper *k)
+{
+  struct tl_service_seen is = {.state = TL_SERVICE_UP};
+  const char *detail = k->known.exports ? "" : "nothing is exported";
+
+  for (enum nfs_part part = 0; part < NFS_PARTS; part++)
+    if (health_failures (&k->series[part]) > is.failures)
+      is.failures = health_failures (&k->series[part]);
+  if (is_outage (k->part)) {
+    is.state = TL_SERVICE_DOWN;
+    detail = k->why;
+  } else if (k->job > 0) {
+    return; /* nothing is checked meanwhile, so the record must age */
+  } else if (nfs_is_in_ram ()) {
+    is.state = TL_SERVICE_DEGRADED;
+    detail = "no space for the clients' records";
+  }
+  health_write (k->config->volume, SERVICE_NFS, is, detail);
+}
+
+static void
+start_clients (struct keeper *k, bool notify)
+{
+  k->clients = fork ();
+  if (k->clients == 0)
+    serve_clients (k->config, notify);
+  if (k->clients == -1)
+    serve_complain (TL_FAILED, "cannot notify the clients: %m");
+}
+
+static void
+end_job (struct keeper *k, bool done)
+{
+  k->job = 0;
+  if (!done)
+    k->retry_at[k->part] =
+        clock_milliseconds () + (k->part == NFS_STATE ? RETRY_STATE : RETRY);
+  if (done || k->part == NFS_STATE)
+    nfs_learn (&k->known, k->part);
+  if (k->part != NFS_SERVER)
+    return;
+  k->half_started = !done;
+  if (done)
+    start_clients (k, k->known.v3);
+}
+
+static void
+reap (struct keeper *k)
+{
+  int status;
+  pid_t pid;
+
+  while ((pid = waitpid (-1, &status, WNOHANG)) > 0)
+    if (pid == k->job)
+      end_job (k, status == 0);
+    else if (pid == k->clients)
+      start_clients (k, false);
+}
+
+static void
+look (struct keeper *k)
+{
+  const char *why;
+  enum nfs_part part = nfs_look (&k->known, &why);
+
+  if (k->half_started && part != NFS_RPCBIND) {
+    part = NFS_SERVER;
+    why = "the NFS server does not start";
+  }
+  if (part != k->part && part != NFS_PARTS) {
+    serve_complain (TL_DONE, "%s; restoring the service", why);
+    if (is_outage (part))
+      health_count (&k->series[part]);
+  }
+  if (is_outage (k->part) && !is_outage (part))
+    serve_complain (TL_DONE, "NFS is served again");
+  if (part == NFS_PARTS && nfs_is_in_ram () != (access (NFS_FULL, F_OK) == 0))
+    part = NFS_STATE;
+  k->part = part;
+  k->why = why;
+}
+
+static void
+start_job (struct keeper *k)
+{
+  if (k->part == NFS_PARTS || clock_milliseconds () < k->retry_at[k->part])
+    return;
+  k->retry_at[k->part] = clock_milliseconds () + TURN / 2;
+  if (k->part == NFS_SERVER) {
+    if (k->clients > 0)
+      kill (k->clients, SIGKILL);
+    k->clients = 0;
+    k->known.v3 = serve_nfs_has_v3 ();
+  }
+  k->job = nfs_restore (k->config, k->part, k->known.v3);
+}
+
+bool
+nfs_keep (const struct serve_config *config, bool v3)
+{
+  struct keeper k = {.config = config, .known.v3 = v3, .part = NFS_PARTS};
+  pid_t keeper;
+
+  nfs_learn (&k.known, NFS_SERVER);
+  publish (&k);
+  keeper = fork ();
+  if (keeper != 0)
+    return keeper != -1;
+  start_clients (&k, v3);
+  for (;;) {
+    poll (NULL, 0, k.job > 0 ? BUSY_TURN : TURN);
+    reap (&k);
+    if (k.job <= 0) {
+      look (&k);
+      start_job (&k);
+    }
+    publish (&k);
+  }
+}

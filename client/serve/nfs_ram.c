@@ -1,0 +1,164 @@
+/* The clients' records in RAM, while the pool is full.  A reserve file would
+ * not do: a snapshot keeps its blocks, and clients take any space that is
+ * freed.
+ */
+#include "serve/nfs.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PARTIAL NFS_RAM ".partial"
+#define COPY ".copy" /* rpc.statd ignores names with a leading dot */
+#define READ (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+
+/* Close those that are open, keep errno, and return RESULT. */
+static bool
+finish (int one, int other, bool result)
+{
+  int error = errno;
+
+  if (one != -1)
+    close (one);
+  if (other != -1)
+    close (other);
+  errno = error;
+  return result;
+}
+
+static bool
+copy_owner (int from, int to)
+{
+  struct stat is;
+
+  return fstat (from, &is) == 0 && fchown (to, is.st_uid, is.st_gid) == 0 &&
+         fchmod (to, is.st_mode & 0777) == 0;
+}
+
+static bool
+copy_file (int from, int to, const char *name)
+{
+  int in = openat (from, name, READ), out;
+  char block[16384];
+  ssize_t n = -1;
+
+  if (in == -1)
+    return errno == ENOENT; /* sm-notify has deleted it */
+  unlinkat (to, COPY, 0);
+  out = openat (to, COPY, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  while (out != -1 && (n = read (in, block, sizeof block)) > 0) {
+    errno = ENOSPC; /* of a short write */
+    if (write (out, block, (size_t)n) != n)
+      break;
+  }
+  return finish (in, out,
+                 n == 0 && copy_owner (in, out) && fsync (out) == 0 &&
+                     renameat (to, COPY, to, name) == 0);
+}
+
+static bool
+remove_surplus (int copy, int original, const char *name)
+{
+  return faccessat (original, name, F_OK, 0) == 0 ||
+         unlinkat (copy, name, 0) == 0 || errno == ENOENT;
+}
+
+static bool
+each_file (int directory, int other, bool (*act) (int, int, const char *))
+{
+  int fd = openat (directory, ".", READ);
+  DIR *all = fd == -1 ? NULL : fdopendir (fd);
+  const struct dirent *entry;
+  bool good = true;
+
+  if (!all)
+    return false;
+  while (good && (entry = readdir (all)))
+    if (entry->d_type == DT_REG && entry->d_name[0] != '.')
+      good = act (directory, other, entry->d_name);
+  closedir (all);
+  return good;
+}
+
+/* The removal comes first: an old journal must not meet a new database. */
+static bool
+copy_directory (int from, int to, const char *name)
+{
+  int in = openat (from, name, READ | O_DIRECTORY), out = -1;
+
+  if (in == -1)
+    return errno == ENOENT;
+  if (mkdirat (to, name, 0700) == 0 || errno == EEXIST)
+    out = openat (to, name, READ | O_DIRECTORY);
+  return finish (in, out,
+                 out != -1 && copy_owner (in, out) &&
+                     each_file (out, in, remove_surplus) &&
+                     each_file (in, out, copy_file) && fsync (out) == 0);
+}
+
+/* The directory of serve-nfs= may also have files that are not ours. */
+static bool
+copy_state (int from, int to)
+{
+  static const char *const all[] = {"cld", "statd", "statd/recent", "statd/sm",
+                                    "statd/sm.bak"};
+
+  for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+    if (!copy_directory (from, to, all[i]))
+      return false;
+  return copy_file (from, to, SERVE_CONNECTIONS);
+}
+
+static int
+remove_one (const char *path, const struct stat *is, int type, struct FTW *at)
+{
+  remove (path);
+  return 0;
+}
+
+static void
+remove_partial (void)
+{
+  nftw (PARTIAL, remove_one, 4, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+}
+
+void
+nfs_ram_discard (void)
+{
+  remove_partial ();
+  if (rename (NFS_RAM, PARTIAL) == 0)
+    remove_partial ();
+}
+
+bool
+nfs_is_in_ram (void)
+{
+  return access (NFS_RAM, F_OK) == 0;
+}
+
+bool
+nfs_ram_enter (int pool)
+{
+  int ram;
+
+  remove_partial ();
+  ram = mkdir (PARTIAL, 0700) == 0 ? open (PARTIAL, READ) : -1;
+  return finish (ram, -1,
+                 ram != -1 && (pool == -1 || copy_state (pool, ram)) &&
+                     rename (PARTIAL, NFS_RAM) == 0);
+}
+
+bool
+nfs_ram_leave (int pool)
+{
+  int ram = open (NFS_RAM, READ);
+
+  if (!finish (ram, -1, ram != -1 && copy_state (ram, pool)))
+    return false;
+  nfs_ram_discard ();
+  return true;
+}
