@@ -12,11 +12,13 @@ disks_json (const struct labelled *pool)
     const struct tl_leaf *leaf = &pool->leaves[i];
 
     json_array_append_new (
-        list,
-        json_pack ("[o, o, o, i, i, i, b]", report_number (pool->disks[i].guid),
-                   tl_json_string (pool->disks[i].path),
-                   tl_json_string (pool->disks[i].whole), (int)leaf->vdev,
-                   (int)leaf->child, (int)leaf->needed, leaf->found));
+        list, json_pack ("[o, o, o, i, i, i, b, b, b, b, b]",
+                         report_number (pool->disks[i].guid),
+                         tl_json_string (pool->disks[i].path),
+                         tl_json_string (pool->disks[i].whole), (int)leaf->vdev,
+                         (int)leaf->child, (int)leaf->needed, leaf->found,
+                         leaf->too_small, leaf->distributed, leaf->offline,
+                         leaf->log));
   }
   return list;
 }
@@ -47,11 +49,12 @@ take_disks (struct machine *m, unsigned p, json_t *list)
   m->pool_facts[p].n_leaves = m->pools[p].is.n = 0;
   json_array_foreach (list, i, entry) {
     const char *path, *whole;
-    int vdev, child, needed, found;
+    int vdev, child, needed, found, too_small, distributed, offline, log;
     struct disk disk = {0};
 
-    if (json_unpack (entry, "[o, s, s, i, i, i, b]", &guid, &path, &whole,
-                     &vdev, &child, &needed, &found) == -1)
+    if (json_unpack (entry, "[o, s, s, i, i, i, b, b, b, b, b]", &guid, &path,
+                     &whole, &vdev, &child, &needed, &found, &too_small,
+                     &distributed, &offline, &log) == -1)
       continue;
     disk.guid = report_number_of (guid);
     snprintf (disk.path, sizeof disk.path, "%s", path);
@@ -60,7 +63,11 @@ take_disks (struct machine *m, unsigned p, json_t *list)
                    &(struct tl_leaf){.vdev = (uint32_t)vdev,
                                      .child = (uint32_t)child,
                                      .needed = (uint32_t)needed,
-                                     .found = found});
+                                     .found = found,
+                                     .too_small = too_small,
+                                     .distributed = distributed,
+                                     .offline = offline,
+                                     .log = log});
   }
 }
 

@@ -94,8 +94,12 @@ struct tl_leaf {
    * 1 of a raidz.  NEEDED is 0 if the pool can continue without the vdev.
    */
   uint32_t vdev, child, needed;
-  bool found; /* this machine has a device for it */
-  bool read;  /* KEYS is the answer to the last question */
+  bool found;       /* this machine has a device for it */
+  bool too_small;   /* ... but ZFS would refuse it for its size */
+  bool distributed; /* a spare of dRAID: no disk, and never found */
+  bool offline;     /* by the label: offline, faulted, removed or not present */
+  bool log;         /* of a log vdev */
+  bool read;        /* KEYS is the answer to the last question */
   struct tl_keys_facts keys;
   enum tl_fact readable; /* TL_NO: a direct read has failed, or hangs */
   bool in_fence; /* progress: each command of this fence has succeeded on it */
