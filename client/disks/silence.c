@@ -1,0 +1,115 @@
+#include "disks/silence.h"
+
+#include "disks/block.h"
+#include "lib/clock.h"
+#include "lib/host.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#define DIRECTORY "/run/twinlog.silent" /* exists only while it has a mark */
+#define VALID 900000 /* milliseconds; longer than between two full scans */
+
+struct mark {
+  int64_t since, confirmed;
+};
+
+static bool
+has_marks (void)
+{
+  return access (host_path (DIRECTORY), F_OK) == 0;
+}
+
+static const char *
+mark_file (const char *path, enum silence_kind kind)
+{
+  const char *suffix = kind == SILENCE_READ ? "read" : "command";
+  char real[PATH_MAX];
+  struct block block;
+
+  if (block_find (path, &block)) {
+    block = block_whole (block);
+    return host_path (DIRECTORY "/%s.%s", block.name, suffix);
+  }
+  if (realpath (path, real))
+    path = real;
+  return host_path (DIRECTORY "/%" PRIx64 ".%s",
+                    (uint64_t)XXH64 (path, strlen (path), 0), suffix);
+}
+
+static bool
+load (const char *file, struct mark *mark)
+{
+  int fd = open (file, O_RDONLY | O_CLOEXEC);
+  bool whole = fd >= 0 && read (fd, mark, sizeof *mark) == sizeof *mark;
+
+  if (fd >= 0)
+    close (fd);
+  return whole && mark->since >= 0 && mark->since <= clock_milliseconds () &&
+         mark->confirmed > clock_milliseconds () - VALID;
+}
+
+/* True if the mark is new. */
+static bool
+confirm (const char *file, int64_t asked_at)
+{
+  struct mark mark;
+  bool known = load (file, &mark);
+  int fd = open (file, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+  mark = (struct mark){known ? mark.since : asked_at, clock_milliseconds ()};
+  if (fd >= 0) {
+    if (write (fd, &mark, sizeof mark) != sizeof mark)
+      unlink (file);
+    close (fd);
+  }
+  return !known;
+}
+
+static int64_t
+shorten (const char *path, enum silence_kind kind, int64_t limit)
+{
+  struct mark mark;
+
+  if (limit <= SILENCE_GRACE || !has_marks () ||
+      !load (mark_file (path, kind), &mark))
+    return limit;
+  limit -= clock_milliseconds () - mark.since;
+  return limit > SILENCE_GRACE ? limit : SILENCE_GRACE;
+}
+
+int64_t
+silence_limit (const char *path, int64_t limit)
+{
+  return shorten (path, SILENCE_COMMAND, limit);
+}
+
+int64_t
+silence_read_limit (const char *path, int64_t limit)
+{
+  return shorten (path, SILENCE_READ, limit);
+}
+
+void
+silence_begin (const char *path, enum silence_kind kind, int64_t asked_at)
+{
+  enum silence_kind other =
+      kind == SILENCE_READ ? SILENCE_COMMAND : SILENCE_READ;
+
+  mkdir (host_path (DIRECTORY), 0700);
+  if (confirm (mark_file (path, kind), asked_at))
+    confirm (mark_file (path, other), asked_at);
+}
+
+void
+silence_end (const char *path, enum silence_kind kind)
+{
+  if (has_marks () && unlink (mark_file (path, kind)) == 0)
+    rmdir (host_path (DIRECTORY));
+}
