@@ -87,6 +87,16 @@ foreach name, what : site_tests
     timeout: 3600)
 endforeach
 
+# An administrator's work; the four sites together get every kind of it.
+foreach name : ['mirrors', 'raidz', 'multipath', 'bonded']
+  test('vm-life_' + name, python,
+    args: [files('test_life.py'), 'test_' + name],
+    env: test_environment,
+    depends: vm_depends,
+    suite: ['vm', 'long'],
+    timeout: 3600)
+endforeach
+
 # Linux 6.12, where `twinlog attach` takes ublk: its own tests, which need no
 # ZFS, and others once more. Each is a script, a function, and more environment.
 no_zfs = 'TWINLOG_ZFS=none'

@@ -6,7 +6,6 @@ TWINLOG_OLD_PACKAGE: what to upgrade from (the same with a lower version).
 """
 
 import os
-import re
 import time
 from pathlib import Path
 
@@ -21,14 +20,7 @@ KEPT = (f'/etc/twinlog/{VOLUME}.conf', f'/var/lib/twinlog/{VOLUME}.state')
 def old_package():
     if 'TWINLOG_OLD_PACKAGE' in os.environ:
         return Path(os.environ['TWINLOG_OLD_PACKAGE']).read_bytes()
-    work = Path(pair.make_directory())
-    deb, control = work / 'twinlog.deb', work / 'root/DEBIAN/control'
-    deb.write_bytes(debian.package())
-    debian.outside('dpkg-deb', '--raw-extract', deb, work / 'root')
-    control.write_text(re.sub(r'(?m)^Version: .*', r'\g<0>~old',
-                              control.read_text()))
-    debian.outside('dpkg-deb', '--build', work / 'root', deb)
-    return deb.read_bytes()
+    return debian.with_version('~old')
 
 
 def processes(machine):

@@ -6,6 +6,7 @@ TWINLOG_PACKAGE: the package to install (one that is built of this checkout).
 
 import functools
 import os
+import re
 import time
 from pathlib import Path
 
@@ -45,16 +46,28 @@ def package():
     return next(out.glob('*.deb')).read_bytes()
 
 
+def with_version(suffix):
+    """The bytes of the same package, with SUFFIX after its version."""
+    work = Path(pair.make_directory())
+    deb, control = work / 'twinlog.deb', work / 'root/DEBIAN/control'
+    deb.write_bytes(package())
+    outside('dpkg-deb', '--raw-extract', deb, work / 'root')
+    control.write_text(re.sub(r'(?m)^Version: .*', rf'\g<0>{suffix}',
+                              control.read_text()))
+    outside('dpkg-deb', '--build', work / 'root', deb)
+    return deb.read_bytes()
+
+
 def by_apt(machine, deb=None):
     """Install the package, or these bytes of another; what apt said."""
     machine.run('cat >/tmp/twinlog.deb', data=deb or package())
     return machine.text('apt-get install -y /tmp/twinlog.deb')
 
 
-def by_dpkg(machine):
+def by_dpkg(machine, deb=None):
     """Install the package, without the time that apt needs for its lists."""
     machine.run('cat >/tmp/twinlog.deb && dpkg -i /tmp/twinlog.deb',
-                data=package())
+                data=deb or package())
 
 
 def by_meson(machine):

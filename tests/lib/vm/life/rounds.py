@@ -1,0 +1,161 @@
+"""A pair, all that the test knows to be true of it, and the end of a round: the
+verdict, its remedies, and a failure."""
+
+import random
+import time
+from collections import Counter
+
+from lib.pair import check, equal
+from lib.vm import nfs, storage, takeover
+from lib.vm.life import deck, verdict
+from lib.vm.life.pool import Pool
+from lib.vm.machines import SLOW
+from lib.vm.storage import VOLUME
+
+
+class Life:
+    """Sets the pair up on SITE, which has the package and four disks."""
+
+    def __init__(self, site, seed):
+        self.site = site
+        self.random = random.Random(seed)
+        self.active = site.a
+        self.pool = Pool(self)
+        self.deadline = takeover.DEADLINE
+        self.causes = []
+        self.holdings = []
+        self.files = {}  # that both machines need: text, reason, a name in it
+        self.is_full = False
+        self.resets = dict.fromkeys(site.nodes, 0)
+        self.steps, self.failures = Counter(), Counter()
+        self.verdicts = Counter()
+
+        takeover.each(site.nodes, self.configure)
+        self.pool.create()
+        site.a.run(f'zfs create -o {site.share} tank/data')
+        takeover.create_volume(site.a)
+        site.a.run(f'zpool add tank log {storage.NAME}')
+        takeover.await_service(site.a)
+        takeover.await_ready(site.a)
+        self.load = nfs.Load(site.client, address=site.floating).start()
+
+    @property
+    def standby(self):
+        return self.site.other(self.active)
+
+    def say(self, text):
+        seconds = self.site.note(f'---- {text}') - self.site.journal.began
+        print(f'{seconds:6.0f} s  {text}', flush=True)
+
+    def configure(self, machine):
+        takeover.configure(machine, deadline=f'{self.deadline:g}',
+                           luns=[disk.lun for disk in self.pool.arbiter])
+
+    def expect(self, remedy, **keywords):
+        self.causes.append(verdict.Cause(remedy, **keywords))
+
+    def await_standby(self):
+        """Until it has a copy, and its agent reports."""
+        takeover.await_pair(self.active)
+        self.active.wait(f'! twinlog status {VOLUME} --json | grep no-agent')
+
+    def live(self, words):
+        for word in words:
+            if word in deck.FAILURES:
+                self.make_ready(tries_move=word == 'move')
+                self.fail(word)
+            else:
+                self.say(word)
+                deck.STEPS[word](self)
+                self.steps[word] += 1
+        self.make_ready()
+
+    # ---- Verdicts ----
+
+    def check(self):
+        """On either machine; the causes that it names."""
+        answer = verdict.ask(self.random.choice(self.site.nodes))
+        self.say(' '.join([f'  check: {answer["verdict"]}', *map(
+            verdict.label, answer['problems'] + answer['warnings'])]))
+        named = verdict.judge(answer, self.causes)
+        self.verdicts[answer['verdict']] += 1
+        return named
+
+    def remedy(self, causes):
+        for cause in causes[::-1]:
+            self.causes.remove(cause)
+            cause.remedy()
+
+    def make_ready(self, tries_move=False):
+        """Only a cause that the check has named gets its remedy."""
+        while named := [cause for cause in self.check() if not cause.lasts]:
+            urgent = [cause for cause in named if not cause.can_move]
+            if tries_move and any(
+                    cause.problem.endswith(f'@{self.standby.name}')
+                    for cause in urgent if cause.problem):
+                self.move_is_refused()
+            if urgent:
+                self.remedy(urgent)
+            else:
+                self.fail('move')
+
+    def move_is_refused(self):
+        result = self.active.run(f'twinlog-move {VOLUME}', may_fail=True)
+        check(result.status != 0, f'a move to a standby in trouble: {result}')
+        self.say('  a move is refused')
+        self.is_served()
+
+    # ---- Failures ----
+
+    def fail(self, how):
+        self.say(f'{how}, while {self.active.name} serves')
+        if how == 'plug':
+            # The work on its own disk is old; the last writes are only in the
+            # log.
+            self.active.run('sync -f / && echo 60'
+                            f' >{storage.PARAMETERS}/zfs_txg_timeout')
+        if not self.is_full:
+            for holding in self.holdings:
+                holding.append()
+        getattr(self, how)()
+        self.failures[how] += 1
+        self.await_standby()
+        takeover.await_free_disks(self.standby, [
+            disk.lun for disk in self.pool.disks() if not disk.faulty])
+        equal(takeover.pools(self.standby), {}, 'pools of the standby')
+        check(not takeover.has_address(self.standby),
+              'the standby has the address')
+        equal([node.resets for node in self.resets], list(self.resets.values()),
+              'resets of the machines')
+        self.remedy(self.causes)
+
+    def is_served(self):
+        self.active.wait(f'ip -o address | grep -F {self.site.floating}',
+                         SLOW // 2)
+        count = self.load.is_unharmed(self.active)
+        for holding in self.holdings:
+            holding.verify()
+        storage.log_is_whole(self.active)
+        self.pool.is_complete()
+        self.say(f'  {self.active.name} serves {count} records and'
+                 f' {len(self.holdings)} other datasets; 0 lost')
+
+    def plug(self):
+        self.active.power_cut()
+        self.active = self.standby
+        self.is_served()
+        self.standby.start()
+
+    def move(self):
+        self.active.run(f'twinlog-move {VOLUME}')
+        self.active = self.standby
+        self.is_served()
+
+    def cut(self):
+        """Until the standby has asked the arbiter too (T1)."""
+        self.site.cable('down')
+        time.sleep(2 * self.deadline + 3)
+        self.is_served()
+        equal(takeover.status(self.standby)['role'], 'Secondary',
+              'role of the standby')
+        self.site.cable('up')

@@ -1,0 +1,52 @@
+"""A pair lives through an administrator's work, under an NFS client.  After a
+few steps comes `twinlog check`, and then a failure.  "Ready" must be followed by
+a service with nothing lost.  "Not ready" must name a true cause, and its advice
+must lead to "ready".  Any finding without a cause fails the test.
+
+TWINLOG_SEED: deals the work (0).  With any seed, the four sites together get
+every kind of work.
+TWINLOG_STEPS: the steps and failures to run instead, such as
+"add-mirror grow plug"; tests/lib/vm/life/deck.py has the names.
+"""
+
+import os
+
+from lib import pair
+from lib.vm import takeover
+from lib.vm.life import deck
+from lib.vm.life.rounds import Life
+
+
+def live(site_name):
+    seed = int(os.environ.get('TWINLOG_SEED', '0'))
+    site, words = deck.deal(site_name, seed)
+    words = os.environ.get('TWINLOG_STEPS', '').split() or words
+    pair.equal(sorted(set(words) - {*deck.STEPS, *deck.FAILURES}), [],
+               'unknown words in TWINLOG_STEPS')
+    print(f'TWINLOG_SEED={seed} TWINLOG_STEPS="{" ".join(words)}"', flush=True)
+    life = Life(takeover.install(site(disks=4)), f'{site_name} {seed}')
+    life.live(words)
+    for name, counts in (('steps', life.steps), ('failures', life.failures),
+                         ('true verdicts', life.verdicts)):
+        print(f'{counts.total()} {name}:', ', '.join(
+            f'{count} {word}' for word, count in sorted(counts.items())))
+
+
+def test_mirrors():
+    live('mirrors')
+
+
+def test_raidz():
+    live('raidz')
+
+
+def test_multipath():
+    live('multipath')
+
+
+def test_bonded():
+    live('bonded')
+
+
+if __name__ == '__main__':
+    pair.main(test_mirrors, test_raidz, test_multipath, test_bonded)
