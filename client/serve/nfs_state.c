@@ -190,6 +190,24 @@ serve_state_open (const struct serve_config *config)
   return open (place_of (config), DIRECTORY);
 }
 
+static bool
+lacked_space (void)
+{
+  return errno == ENOSPC || errno == EDQUOT;
+}
+
+/* statvfs shows freed space seconds before ZFS lets anyone use it. */
+static bool
+refuses_files (int directory)
+{
+  int fd = openat (directory, ".", O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600);
+
+  if (fd == -1)
+    return lacked_space ();
+  close (fd);
+  return false;
+}
+
 void
 serve_state_measure (const struct serve_config *config)
 {
@@ -202,18 +220,13 @@ serve_state_measure (const struct serve_config *config)
   if (fd == -1)
     return;
   if (is_on_pool (fd) && fstatvfs (fd, &space) == 0) {
-    if (space.f_bavail * space.f_frsize < (nfs_is_in_ram () ? 2 : 1) * ROOM)
+    if (space.f_bavail * space.f_frsize < (nfs_is_in_ram () ? 2 : 1) * ROOM ||
+        (nfs_is_in_ram () && refuses_files (fd)))
       serve_write (NFS_FULL, "\n");
     else
       unlink (NFS_FULL);
   }
   close (fd);
-}
-
-static bool
-lacked_space (void)
-{
-  return errno == ENOSPC || errno == EDQUOT;
 }
 
 static int
@@ -263,7 +276,7 @@ open_on_pool (const struct serve_config *config, int *directory)
 static int
 enter_ram (const struct serve_config *config, int pool)
 {
-  if (!nfs_ram_enter (pool))
+  if (!serve_write (NFS_FULL, "\n") || !nfs_ram_enter (pool))
     return serve_complain (TL_FAILED, "cannot copy %s to " NFS_RAM ": %m",
                            config->nfs);
   return serve_complain (TL_DONE,

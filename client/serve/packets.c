@@ -50,7 +50,8 @@ send_v4 (const struct serve_address *address, const char *hardware, bool probe)
 
 /* An unsolicited neighbour advertisement: RFC 4861, section 7.2.6.  The kernel
  * adds the checksum, and chooses the source address.  A probe is a solicitation
- * without options, which has the same layout.
+ * of the same layout, sent twice: a keeper knows it by its lack of options, and
+ * a kernel answers only if it has the sender's hardware address.
  */
 static bool
 send_v6 (const struct serve_address *address, const char *hardware, bool probe)
@@ -59,13 +60,13 @@ send_v6 (const struct serve_address *address, const char *hardware, bool probe)
     struct nd_neighbor_advert advert;
     struct nd_opt_hdr option;
     char hardware[ETH_ALEN];
-  } packet = {.option = {ND_OPT_TARGET_LINKADDR, 1}};
+  } packet = {
+      .option = {probe ? ND_OPT_SOURCE_LINKADDR : ND_OPT_TARGET_LINKADDR, 1}};
   struct sockaddr_in6 all = {.sin6_family = AF_INET6,
                              .sin6_scope_id =
                                  if_nametoindex (address->interface)};
   int fd = socket (AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
   const int hops = 255, loop = 0;
-  size_t size = probe ? sizeof packet.advert : sizeof packet;
 
   inet_pton (AF_INET6, "ff02::1", &all.sin6_addr);
   packet.advert.nd_na_type = probe ? ND_NEIGHBOR_SOLICIT : ND_NEIGHBOR_ADVERT;
@@ -77,8 +78,11 @@ send_v6 (const struct serve_address *address, const char *hardware, bool probe)
                                  sizeof hops) == 0 &&
                          setsockopt (fd, IPPROTO_IPV6, IPV6_MULTICAST_LOOP,
                                      &loop, sizeof loop) == 0 &&
-                         sendto (fd, &packet, size, 0, (struct sockaddr *)&all,
-                                 sizeof all) != -1);
+                         (!probe ||
+                          sendto (fd, &packet, sizeof packet.advert, 0,
+                                  (struct sockaddr *)&all, sizeof all) != -1) &&
+                         sendto (fd, &packet, sizeof packet, 0,
+                                 (struct sockaddr *)&all, sizeof all) != -1);
 }
 
 /* The Ethernet address of the interface.  False with errno. */

@@ -51,6 +51,7 @@ integration_tests = {
   'runner': 60,
   'scan': 60,
   'serve': 120,
+  'serve_faults': 180,
   'sigterm': 120,
   'spool': 90,
   'spool_crash': 180,

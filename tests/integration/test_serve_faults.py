@@ -1,0 +1,215 @@
+"""twinlog-serve restores the address and the parts of the NFS server, and
+serves a full pool.  The daemons and the kernel's server are stand-ins.
+"""
+
+from pathlib import Path
+
+from lib import network, pair
+from lib.pair import check, equal
+from lib.serving import CLIENTS, FLOATING, STATE, connected, nfs_server
+
+WAIT = 20  # seconds
+NFSD = '/proc/fs/nfsd'
+RAM = '/run/twinlog-nfs/ram'
+SCRIPT = '''#!/bin/sh
+echo "${0##*/} $*" >>/run/ran
+[ ! -e "/run/broken-${0##*/}" ] || exit 1
+'''
+DAEMON = 'read -r _ </run/never & echo $! >"/run/${0##*/}.pid"'
+PROGRAMS = {
+    'rpc.mountd': DAEMON, 'rpc.statd': DAEMON, 'rpc.idmapd': DAEMON,
+    'rpc.nfsd': f'''echo 8 >{NFSD}/threads; echo tcp 2049 >{NFSD}/portlist
+rm -f /run/unregistered''',
+    'exportfs': 'cat /run/exports >/var/lib/nfs/etab',
+    'nfsconf': 'cat /run/vers3',
+    'systemctl': 'case $* in *rpcbind.service) rpcbind ;; esac'}
+NFSDCLD = '''#!/usr/bin/python3 -S
+import ctypes, os, time
+with open('/run/nfsdcld.pid', 'w') as pid, open('/run/ran', 'a') as ran:
+    print(os.getpid(), file=pid)
+    print('nfsdcld', file=ran)
+ctypes.CDLL(None).inotify_init()
+time.sleep(600)'''
+RPCBIND = '''#!/usr/bin/python3 -S
+import os, socket, struct
+udp = socket.socket(type=socket.SOCK_DGRAM)
+udp.bind(('127.0.0.1', 111))
+child = os.fork()
+while not child:
+    call, sender = udp.recvfrom(99)
+    port = 0 if os.path.exists('/run/unregistered') else 2049
+    udp.sendto(call[:4] + struct.pack('!6I', 1, 0, 0, 0, 0, port), sender)
+with open('/run/rpcbind.pid', 'w') as pid:
+    print(child, file=pid)'''
+
+
+def sh(machine, script):
+    return machine.run('sh', '-ec', script)
+
+
+def read(machine, path):
+    return Path(machine.path(path)).read_text() if machine.has(path) else ''
+
+
+def reports(machine, service, *texts):
+    pair.wait_for(lambda: all(
+        text in read(machine, f'/run/twinlog-slog0.{service}-health')
+        for text in texts), f'{service} reports {texts}', WAIT)
+
+
+def test_address():
+    """It returns, unless the unit has stopped or the peer has it."""
+    def recreate(server, peer, family):
+        server.run('ip', 'link', 'del', 'eth0')
+        reports(server, 'address', 'state=down', 'eth0 does not exist')
+        pair.run(['nsenter', '-t', server.pid, '-n', 'ip', 'link', 'add',
+                  'eth0', 'type', 'veth', 'peer', 'eth0', 'netns', peer.pid])
+        sh(peer, 'sysctl -q net.ipv6.conf.eth0.accept_dad=0;'
+           ' ip link set eth0 up')
+
+    def replaced(server, peer, family):
+        recreate(server, peer, family)
+        sh(peer, f'ip address add {FLOATING[family]}/{network.LENGTH[family]}'
+           ' dev eth0')
+
+    def flush(server, peer, family):
+        sh(server, 'ip address flush dev eth0 scope global')
+
+    def down(server, peer, family):
+        sh(server, 'ip link set eth0 down; ip address flush dev eth0')
+        reports(server, 'address', 'state=down', 'failures=1', 'eth0 is down')
+
+    def stopped(server, peer, family):
+        down(server, peer, family)
+        server.serve('stop-address')
+
+    sites = [(fault, *connected(family), family) for family in FLOATING
+             for fault in (stopped, replaced, recreate, down, flush)]
+    for _, server, _, _ in sites:
+        server.serve('start-address')
+    for fault, server, peer, family in sites:
+        fault(server, peer, family)
+        sh(server, 'ip link set eth0 up')
+    for fault, server, _, family in reversed(sites):
+        if fault is replaced:
+            reports(server, 'address', 'state=unreachable', 'another machine')
+        elif fault is not stopped:
+            reports(server, 'address', 'state=up', 'failures=1')
+        equal(FLOATING[family] in server.addresses(),
+              fault not in (stopped, replaced), f'{fault.__name__}, {family}')
+
+
+def prepared():
+    server, _ = nfs_server(4)
+    sh(server, f'''mount -t proc none /proc; mkdir /run/tank; mkfifo /run/never
+for path in /proc/fs /proc/sys/fs /var/lib /run/tank; do
+  mount -t tmpfs -o size=4M,mode=755 none $path
+done
+mkdir -p {NFSD} /var/lib/nfs /run/rpc_pipefs/nfsd /run/systemd/system
+touch /run/rpc_pipefs/nfsd/cld; echo /tank >/run/exports''')
+    for name, text in PROGRAMS.items():
+        server.write(f'/run/bin/{name}', SCRIPT + text, 0o755)
+    server.write('/run/bin/nfsdcld', NFSDCLD, 0o755)
+    server.write('/run/bin/rpcbind', RPCBIND, 0o755)
+    return server
+
+
+def start(server):
+    server.run(CLIENTS, '/etc/twinlog/slog0.conf', 'all')
+    server.serve('start-address')
+
+
+def restores(server, fault, program):
+    """FAULT makes PROGRAM run, and no other fault restarts the threads."""
+    sh(server, f': >/run/ran; {fault}')
+    pair.wait_for(lambda: program in read(server, '/run/ran'), fault, WAIT)
+    sh(server, 'rm /run/twinlog-slog0.nfs-health')
+    reports(server, 'nfs', 'state=up')
+    equal('rpc.nfsd' in read(server, '/run/ran'), program == 'rpc.nfsd',
+          f'a grace period after {fault}')
+
+
+def is_notified(server, host):
+    pair.wait_for(lambda: f'sm.bak/{host}' in read(server, '/run/notified'),
+                  f'{host} is notified', WAIT)
+
+
+def test_nfs():
+    server = prepared()
+    server.run('rpcbind')
+    start(server)
+    server.write(f'{STATE}/statd/sm/holder', '')
+    for name in ('rpc.mountd', 'rpc.statd', 'nfsdcld', 'rpc.idmapd', 'rpcbind'):
+        restores(server, f'kill -KILL $(cat /run/{name}.pid)', name)
+    restores(server, 'kill -STOP $(cat /run/rpc.mountd.pid)', 'rpc.mountd')
+    reports(server, 'nfs', 'failures=2')
+    restores(server, ': >/var/lib/nfs/etab', 'exportfs')
+    pair.wait_for(lambda: server.has(f'{STATE}/statd/recent/holder'),
+                  'the lock holder is remembered', WAIT)
+    restores(server, f'rm {STATE}/statd/sm/holder; echo 0 >{NFSD}/threads',
+             'rpc.nfsd')
+    is_notified(server, 'holder')
+    for fault in (f': >{NFSD}/portlist', 'touch /run/unregistered',
+                  'cd /run/rpc_pipefs/nfsd; touch new; mv new cld'):
+        restores(server, fault, 'rpc.nfsd')
+    sh(server, f'touch /run/broken-rpc.nfsd; echo 0 >{NFSD}/threads')
+    reports(server, 'nfs', 'state=down', 'does not start', 'failures=5')
+    restores(server, 'rm /run/broken-rpc.nfsd', 'rpc.nfsd')
+
+    # Neither the removal of the last export nor a slow answer is a failure.
+    restores(server, 'kill -STOP $(cat /run/rpcbind.pid);'
+             ' : >/run/exports >/var/lib/nfs/etab', 'exportfs')
+    reports(server, 'nfs', 'state=up', 'nothing is exported')
+    equal(read(server, '/run/ran'), 'exportfs -r\n', 'programs')
+
+
+def test_full():
+    fill = '! cat /dev/zero >/run/tank/filler'
+    server = prepared()
+    sh(server, f'mkdir -p {STATE}/statd/sm {STATE}/cld; cd {STATE};'
+       f' touch statd/sm/holder; echo old >cld/main.sqlite; {fill}')
+    start(server)
+    reports(server, 'nfs', 'state=degraded')
+    is_notified(server, 'holder')
+    record = ('echo {} >>/proc/$(cat /run/nfsdcld.pid)/root'
+              '/run/twinlog-nfs/cld/main.sqlite')
+    sh(server, record.format('RAM'))
+    equal(read(server, f'{STATE}/cld/main.sqlite'), 'old\n', 'on the pool')
+    restores(server, 'rm /run/tank/filler', 'nfsdcld')
+    check(not server.has(f'{STATE}/statd/sm/holder'), 'an old record is back')
+    sh(server, f'{record.format("pool")}; {fill}')
+    reports(server, 'nfs', 'state=degraded', 'failures=0')
+    for place in (STATE, RAM):
+        equal(read(server, f'{place}/cld/main.sqlite'), 'old\nRAM\npool\n',
+              f'the records in {place}')
+
+
+def test_full_at_first_start():
+    """Not even a directory can be created."""
+    server = prepared()
+    sh(server, '! cat /dev/zero >/run/tank/filler;'
+       ' mount -o remount,nr_inodes=2 /run/tank')
+    start(server)
+    reports(server, 'nfs', 'state=degraded')
+    sh(server, ': >/run/ran; mount -o remount,size=8M /run/tank')
+    pair.stays(lambda: not read(server, '/run/ran'), 2.5,
+               'space that cannot be used has restarted a daemon')
+    restores(server, 'mount -o remount,nr_inodes=99 /run/tank', 'nfsdcld')
+    check(server.has(f'{STATE}/statd/sm'), 'the state is not on the pool')
+
+
+def test_only_v4():
+    server = prepared()
+    sh(server, 'ln -s /dev/null /run/systemd/system/rpcbind.socket')
+    server.refuses('check', 'systemctl unmask rpcbind')
+    server.write('/run/vers3', 'No\n')
+    equal(server.serve('check'), '', 'problems')
+    start(server)
+    check('rpcbind' not in read(server, '/run/ran'), 'rpcbind was started')
+    restores(server, f'echo 0 >{NFSD}/threads', 'rpc.nfsd')
+    check(not server.has('/run/rpc.statd.pid'), 'rpc.statd was started')
+
+
+if __name__ == '__main__':
+    pair.main(test_address, test_nfs, test_full, test_full_at_first_start,
+              test_only_v4)
