@@ -3,6 +3,7 @@
 #include "lib/clock.h"
 #include "commands.h"
 #include "control.h"
+#include "show.h"
 #include "facts.h"
 #include "takeover/inspect.h"
 
@@ -132,6 +133,9 @@ take_verdict (const json_t *node, bool fresh, json_t *takeover)
   json_array_extend (json_object_get (takeover, "warnings"),
                      json_object_get (node, "takeover-warnings"));
   json_object_set_new (takeover, "fresh", json_boolean (fresh));
+  json_object_set (takeover, "service", json_object_get (node, "service"));
+  json_object_set (takeover, "peer-service",
+                   json_object_get (node, "peer-service"));
   if (!node)
     set_verdict (takeover, "unknown", "no-node",
                  "the node does not answer; see twinlog-recovery(7)");
@@ -204,6 +208,7 @@ check_takeover_show (const json_t *takeover)
   char clean[1024];
   size_t i;
 
+  show_services (takeover, "# ", stdout);
   fflush (stdout);
   json_array_foreach (json_object_get (takeover, "problems"), i, entry)
     command_complain (

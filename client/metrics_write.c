@@ -152,6 +152,9 @@ static const struct value {
      {{"lag-warning", NULL}}},
 };
 
+#define SERVICE_WORDS                                                          \
+  "up", "degraded", "down", "unreachable", "stopped", "off", "unknown"
+
 /* A word of the status: 1 for the one that it is, 0 for the others. */
 static const struct state {
   struct family family;
@@ -188,6 +191,24 @@ static const struct state {
      "spool",
      "state",
      {"follows", "filling", "waiting", "reading", "failed"}},
+    {{"address_state", "gauge",
+      "State of the floating address on this machine."},
+     "service",
+     "address",
+     {SERVICE_WORDS}},
+    {{"nfs_state", "gauge", "State of NFS on this machine."},
+     "service",
+     "nfs",
+     {SERVICE_WORDS}},
+    {{"peer_address_state", "gauge",
+      "State of the floating address on the other machine."},
+     "peer-service",
+     "address",
+     {SERVICE_WORDS}},
+    {{"peer_nfs_state", "gauge", "State of NFS on the other machine."},
+     "peer-service",
+     "nfs",
+     {SERVICE_WORDS}},
 };
 
 #define COUNT(table) (sizeof (table) / sizeof *(table))
@@ -272,6 +293,24 @@ write_states (struct writer *w, const struct state *row, const json_t *node)
   }
 }
 
+static void
+write_pools (struct writer *w, const json_t *node)
+{
+  static const struct family family = {
+      "pool_info", "gauge",
+      "Place and health of a pool, as this machine sees it."};
+  const json_t *pool;
+  size_t i;
+
+  json_array_foreach (find (node, "service", "pools"), i, pool) {
+    begin (w, &family, "", node);
+    label (w, ",", "pool", command_word (pool, "name"));
+    label (w, ",", "place", command_word (pool, "place"));
+    label (w, ",", "health", command_word (pool, "health"));
+    fputs ("} 1\n", w->stream);
+  }
+}
+
 #define FIRST 4 /* 16 us */
 #define LAST 23 /* 8.4 s */
 
@@ -333,6 +372,8 @@ metrics_write (const json_t *nodes, FILE *stream)
   for (size_t row = 0; row < COUNT (states); row++)
     for (size_t i = 0; i < n; i++)
       write_states (&w, &states[row], json_array_get (nodes, i));
+  for (size_t i = 0; i < n; i++)
+    write_pools (&w, json_array_get (nodes, i));
   for (size_t row = 0; row < COUNT (values); row++)
     for (size_t i = 0; i < n; i++)
       write_values (&w, &values[row], json_array_get (nodes, i));

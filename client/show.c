@@ -362,6 +362,7 @@ show_status (const json_t *node, FILE *stream)
     show_clients (node, stream);
   show_spool (node, stream);
   show_reasons (node, primary, stream);
+  show_services (node, "  ", stream);
   show_next (node, stream);
   show_takeover (node, stream);
   fprintf (stream, "  last change %s ago",

@@ -11,4 +11,7 @@ void show_status (const json_t *node, FILE *stream);
 /* N bytes in a few characters, such as 1.5MiB, in BUFFER. */
 const char *show_bytes (double n, char *buffer, size_t size);
 
+/* A line for "service" and for "peer-service", each after MARGIN. */
+void show_services (const json_t *node, const char *margin, FILE *stream);
+
 #endif

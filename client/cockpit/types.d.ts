@@ -28,6 +28,14 @@ interface Spool {
   restored: {time: string} | null;
 }
 
+interface Service {
+  pools: {name: string, place: string, health: string}[] | null;
+  address: string;
+  'address-text': string;
+  nfs: string;
+  'nfs-text': string;
+}
+
 interface Status {
   name: string;
   node: string;
@@ -66,6 +74,9 @@ interface Status {
   'takeover-problems'?: {text: string}[];
   'takeover-warnings'?: {text: string}[];
   machine?: {pools?: {name: string, place: string}[]} | null;
+  service?: Service | null;
+  'peer-service'?: Service | null;
+  parameters?: {'serve-address'?: string | null};
   spool?: Spool | null;
   history?: Interval[];
 }

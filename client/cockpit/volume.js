@@ -2,6 +2,7 @@
 import {h} from './dom.js';
 import {bytes} from './format.js';
 import {pairCard, peerName} from './pair.js';
+import {serviceCard} from './service.js';
 import {spoolCard} from './spool.js';
 import {crashCard} from './verdicts.js';
 import {notice} from './widgets.js';
@@ -12,11 +13,16 @@ import {writesCard} from './writes.js';
  * @param {Status} status
  */
 export function warnings(status) {
-  const spool = status.spool;
+  const spool = status.spool, service = status.service;
   /** @type {[string, Tone, string, string | false | null | undefined][]} */
   const all = [
     ['suspended', 'danger', 'Requests wait or fail',
      status.suspended && (status['suspended-reason'] || 'suspended')],
+    ['address-down', 'danger', 'The floating address is down',
+     service && ['down', 'unreachable'].includes(service.address) &&
+       service['address-text']],
+    ['nfs-down', 'danger', 'NFS is down',
+     service && service.nfs === 'down' && service['nfs-text']],
     ['spool-failed', 'danger', 'The spool has failed',
      spool && spool.state === 'failed' && (spool.trouble || spool.path)],
     ['trouble', 'warning', 'The node needs attention', status.trouble],
@@ -67,6 +73,6 @@ export function volumeCards(volume, stale) {
   return [
     ...warnings(volume).map(({id, tone, title, text}) =>
       notice(id, tone, title, text)),
-    pairCard(volume), crashCard(volume, stale), writesCard(volume),
-    spoolCard(volume)];
+    pairCard(volume), crashCard(volume, stale), serviceCard(volume, stale),
+    writesCard(volume), spoolCard(volume)];
 }

@@ -1,4 +1,5 @@
-/* twinlog-pools --follow: rules T2 to T6, T12 and F5 of twinlog-takeover(7). */
+/* twinlog-pools --follow: rules T2 to T6, T12, T13 and F5 of
+ * twinlog-takeover(7). */
 #include "takeover/watcher.h"
 #include "lib/clock.h"
 
@@ -102,7 +103,7 @@ act (struct watcher *w, struct tl_decision decision)
   case TL_STEP_MOVE:
     inform ("%s: moving the pools", tl_reason_text (decision.reason));
     w->link_was_up = false;
-    w->turn.moved_in = w->turn.failed_since = 0;
+    tl_takeover_note_move (&w->turn, decision.reason);
     start_worker (w, TL_GOAL_LEAVE);
     return;
   case TL_STEP_WITHDRAW:

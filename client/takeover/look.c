@@ -227,6 +227,7 @@ look_all (struct watcher *w)
   look_for_loss (w);
   tl_takeover_note_failure (t, &w->turn, (uint64_t)w->now * 1000);
   look_at_link (w);
+  services_look (w);
   inspector_turn (w);
   t->link_down_for = microseconds_since (w, w->link_down_since);
   /* A clock that was set back by more than an hour does not block T4. */

@@ -147,6 +147,7 @@ report_look (struct machine *m)
       (uint64_t)json_integer_value (json_object_get (theirs, "view"));
   report->quiet = status_is_true (theirs, imports ? "quiet" : "idle");
   report->link_down = status_is_true (theirs, "link-down");
+  report->gave_up = status_is_true (theirs, "gave-up");
   report->tried = status_is_true (theirs, "tried");
   report->failed = imports
                        ? status_is_true (theirs, "failed")
@@ -197,6 +198,9 @@ pools_json (const struct machine *m, const struct tl_agent_report *report)
     for (unsigned i = 0; i < facts->n_leaves; i++)
       found += facts->leaves[i].found;
     json_object_set_new (entry, "place", json_string (places[facts->place]));
+    if (facts->place == TL_POOL_HERE && m->pools[p].health[0])
+      json_object_set_new (entry, "health",
+                           tl_json_string (m->pools[p].health));
     json_object_set_new (entry, "disks", json_integer (found));
     json_object_set_new (entry, "vdevs", json_integer (report->pools[p].vdevs));
     json_array_append_new (list, entry);
@@ -211,6 +215,8 @@ add_facts (const struct machine *m, json_t *into)
   struct tl_agent_report report;
 
   tl_takeover_report (&m->facts, &report);
+  if (report.gave_up)
+    json_object_set_new (into, "gave-up", json_true ());
   json_object_update_new (
       into, json_pack ("{s:I, s:b, s:b, s:b, s:b, s:b, s:o, s:o}", "view",
                        (json_int_t)report.view, "idle",
@@ -246,6 +252,7 @@ report_send (struct watcher *w, struct tl_decision next)
   report = json_object_get (request, "report");
   add_facts (m, report);
   inspector_report (w, report);
+  services_report (w, report);
   json_object_set_new (
       report, "served",
       json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));

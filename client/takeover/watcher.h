@@ -5,6 +5,7 @@
 #define TWINLOG_CLIENT_TAKEOVER_WATCHER_H
 
 #include "takeover/machine.h"
+#include "serve/health.h"
 
 /* Milliseconds. */
 #define KEYS_ALERT 1000 /* between two looks at the disks around a takeover */
@@ -55,6 +56,7 @@ struct watcher {
   int64_t keys_at, keys_read_at, lost_since;
   int64_t link_down_since;
   bool link_was_up;
+  struct health services[SERVICES];
 
   int64_t reset_at; /* seconds of the calendar: the last reset by T4 */
   char *stored;     /* the content of the claims file */
@@ -71,6 +73,13 @@ void look_at_pools (struct watcher *w);
 /* Read the keys of the pools' disks, if that is due. */
 void look_at_disks (struct watcher *w);
 void forget_keys (struct tl_pool_facts *pool);
+
+/* ---- service_watch.c ---- */
+
+void services_look (struct watcher *w);
+
+/* Add their states to REPORT, which has the other findings already. */
+void services_report (const struct watcher *w, json_t *report);
 
 /* ---- worker.c ---- */
 

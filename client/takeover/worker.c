@@ -33,7 +33,7 @@ write_served (const struct watcher *w)
                          json_boolean (w->m->pool_facts[p].usable));
     json_array_append_new (list, entry);
   }
-  list = json_pack ("[o, i]", list, (int)w->m->obstacle);
+  list = json_pack ("[o, i, b]", list, (int)w->m->obstacle, w->m->share_failed);
   json_dumpfd (list, w->worker_fd, 0);
   json_decref (list);
 }
@@ -48,6 +48,7 @@ read_served (struct watcher *w)
   list = json_loadfd (w->worker_fd, 0, NULL);
   close (w->worker_fd);
   w->obstacle = (enum tl_reason)json_integer_value (json_array_get (list, 1));
+  w->turn.start_failed = json_is_true (json_array_get (list, 2));
   json_array_foreach (json_array_get (list, 0), i, entry) {
     int p = report_take_pool (w->m, entry);
 

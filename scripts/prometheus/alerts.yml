@@ -62,6 +62,31 @@ groups:
             The takeover: line of twinlog status {{ $labels.volume }} says why.
             See twinlog-readiness(7), "FINDINGS".
 
+      - alert: TwinlogNotServed
+        expr: >-
+          twinlog_role{state="Primary"} == 1 and on (instance, volume) (
+          twinlog_address_state{state=~"down|unreachable|stopped"} == 1
+          or twinlog_nfs_state{state=~"down|stopped"} == 1
+          or twinlog_pool_info{place="away"}
+          or twinlog_pool_info{health=~"SUSPENDED|FAULTED|UNAVAIL"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.volume }}: a pool, the address or NFS is not served"
+          description: >-
+            The service: line of twinlog status {{ $labels.volume }} says which.
+            See twinlog-nfs(7), "MONITORING".
+
+      - alert: TwinlogNfsStateFull
+        expr: twinlog_nfs_state{state="degraded"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.volume }}: the dataset of serve-nfs= is full"
+          description: >-
+            New NFS clients would lose their locks in a takeover.
+            See twinlog-nfs(7), "A full pool".
+
       - alert: TwinlogArbiterLost
         expr: twinlog_arbiter_answers == 0
         for: 2m

@@ -56,6 +56,57 @@ set_hold (json_t *node, const struct tl_status_more *more)
                            : json_integer (more->plain_device));
 }
 
+static json_t *
+word_at (const json_t *object, const char *key)
+{
+  const char *word = text_at (object, key);
+
+  return tl_json_string (word[0] ? word : "unknown");
+}
+
+/* An old report says nothing about now.  One of an earlier release has no
+ * "nfs", and may omit an imported pool.
+ */
+static json_t *
+service_json (const json_t *report, bool current, uint64_t age)
+{
+  const json_t *known =
+      current && age < TL_REPORT_VALID && text_at (report, "nfs")[0] ? report
+                                                                     : NULL;
+  json_t *pools = known ? json_array () : json_null (), *pool;
+  size_t i;
+
+  json_array_foreach (json_object_get (known, "pools"), i, pool)
+    if (i < TL_POOLS_MAX)
+      json_array_append_new (
+          pools, json_pack ("{s:o, s:o, s:o}", "name", word_at (pool, "name"),
+                            "place", word_at (pool, "place"), "health",
+                            word_at (pool, "health")));
+  return json_pack ("{s:o, s:o, s:o, s:o, s:o}", "pools", pools, "address",
+                    word_at (known, "address"), "address-text",
+                    tl_json_string (text_at (known, "address-text")), "nfs",
+                    word_at (known, "nfs"), "nfs-text",
+                    tl_json_string (text_at (known, "nfs-text")));
+}
+
+static void
+set_services (json_t *node, const struct tl_status_more *more)
+{
+  const struct tl_report *peer = &more->peer_report;
+  bool expected = more->machine || peer->machine ||
+                  more->config->serve_address ||
+                  more->config->fence != TL_FENCE_OFF;
+
+  json_object_set_new (
+      node, "service",
+      expected ? service_json (more->machine, true, more->machine_age)
+               : json_null ());
+  json_object_set_new (
+      node, "peer-service",
+      expected ? service_json (peer->machine, more->peer_current, peer->age)
+               : json_null ());
+}
+
 void
 tl_status_reports (json_t *node, const struct tl_status_more *more)
 {
@@ -64,6 +115,7 @@ tl_status_reports (json_t *node, const struct tl_status_more *more)
 
   set_next (node, more);
   set_hold (node, more);
+  set_services (node, more);
   json_object_set_new (node, "machine",
                        aged (more->machine, more->machine_age));
   if (json_is_object (theirs))

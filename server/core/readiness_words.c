@@ -99,6 +99,13 @@ static const struct {
     [TL_FINDING_NOT_SERVED] = {"not-served",
                                "a dataset or service is not served",
                                "see journalctl -u twinlog-pools@VOLUME"},
+    [TL_FINDING_SERVICE_DOWN] = {"service-down", "a service is interrupted",
+                                 ""},
+    [TL_FINDING_NFS_STATE_FULL] =
+        {"nfs-state-full",
+         "the dataset of serve-nfs= is full, so new NFS clients would lose "
+         "their locks in a takeover",
+         "delete files or snapshots, or raise the quota"},
     [TL_FINDING_ARBITER_DISK] =
         {"arbiter-disk", "only two of three arbiter disks answer",
          "repair the third, or replace it with twinlog-arbiter-disk add"},

@@ -1,5 +1,5 @@
 /* What a machine does next for a volume and the pools that have their log on
- * it: the rules F1 to F6 and T1 to T12 of twinlog-takeover(7).  Pure: the agent
+ * it: the rules F1 to F6 and T1 to T13 of twinlog-takeover(7).  Pure: the agent
  * in client/takeover and the simulator gather the facts, ask for a decision,
  * carry out its step, and report the result with tl_takeover_done.
  */
@@ -15,6 +15,8 @@
   (3600 * TL_SECOND_US)                   /* T4 resets at most this often      \
                                            */
 #define TL_FAILED_FOR (10 * TL_SECOND_US) /* T12 waits this long */
+#define TL_FAILURES 5 /* T13: a series of so many is an outage */
+#define TL_SOUND_FOR (600 * TL_SECOND_US) /* ... and this long a recovery */
 /* An agent reports each second, but waits up to 5 s for a disk that hangs. */
 #define TL_REPORT_VALID (15 * TL_SECOND_US)
 
@@ -190,6 +192,8 @@ struct tl_takeover {
   bool tried, failed;     /* as in struct tl_agent_report ... */
   uint64_t failed_for;    /* ... and for how long in this turn as Primary */
   uint64_t moved_in;      /* as in struct tl_turn */
+  bool gave_up;           /* the same */
+  uint64_t outage_for;    /* the address or NFS is down, or keeps failing */
 
   struct tl_progress progress;
 };
@@ -219,6 +223,12 @@ void tl_takeover_note_role (struct tl_turn *turn,
 /* Derive the facts of T12, once the others are known. */
 void tl_takeover_note_failure (struct tl_takeover *takeover,
                                struct tl_turn *turn, uint64_t now);
+
+/* Derive the facts of T13 from the N services, once SERVING is known. */
+void tl_takeover_note_services (struct tl_takeover *takeover,
+                                struct tl_turn *turn,
+                                const struct tl_service_seen *seen, unsigned n,
+                                uint64_t now);
 
 /* What the watcher tells the peer. */
 void tl_takeover_report (const struct tl_takeover *takeover,
@@ -333,6 +343,9 @@ enum tl_reason {
   TL_BECAUSE_PEER_CANNOT_HELP,
   TL_BECAUSE_PEER_NOT_READY,
   TL_BECAUSE_CANNOT_SERVE,
+  TL_BECAUSE_SERVICE_FAILS,
+  TL_BECAUSE_SERVICE_STAYS,
+  TL_BECAUSE_MOVED_ONCE,
   TL_REASONS
 };
 
@@ -364,6 +377,9 @@ bool tl_takeover_uses (const struct tl_takeover *takeover,
 bool tl_takeover_done (struct tl_takeover *takeover,
                        struct tl_decision decision, enum tl_result result,
                        const enum tl_result *results);
+
+/* The watcher begins a TL_STEP_MOVE. */
+void tl_takeover_note_move (struct tl_turn *turn, enum tl_reason reason);
 
 /* What a machine records as the pool's CLAIM now; 0: it must forget it. */
 uint64_t tl_takeover_claim (const struct tl_node_facts *node,

@@ -149,6 +149,7 @@ tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
                                      .link_down = t->link_down,
                                      .tried = t->tried,
                                      .failed = t->failed,
+                                     .gave_up = t->gave_up,
                                      .imports = t->imports,
                                      .n_pools = t->n_pools};
   for (unsigned p = 0; p < t->n_pools; p++)

@@ -57,4 +57,7 @@ struct tl_decision takeover_give (const struct tl_takeover *takeover);
 /* takeover_watch.c */
 struct tl_decision takeover_watch (const struct tl_takeover *takeover);
 
+/* T13, for a Primary that is neither suspended nor busy. */
+struct tl_decision takeover_outage (const struct tl_takeover *t);
+
 #endif

@@ -87,7 +87,8 @@ struct tl_agent_report {
   bool quiet;     /* it is not Primary, and no attempt or import runs */
   bool link_down; /* its watch-link= */
   bool tried;     /* to serve, in its present turn as Primary */
-  bool failed; /* to serve when it was Primary, and nobody has served since */
+  bool failed;  /* to serve when it was Primary, and nobody has served since */
+  bool gave_up; /* as in struct tl_turn */
   struct tl_imports imports;
 
   /* The volume's pools, as far as it knows them. */
@@ -120,6 +121,11 @@ struct tl_turn {
   bool unserved;     /* the last attempt has left something for another */
   uint64_t moved_in; /* the view of a handover, until this machine has served */
   uint64_t failed_since; /* 0: it does not fail */
+
+  /* T13. */
+  bool start_failed; /* the last attempt could not start the services */
+  bool gave_up;      /* it has moved the pools, and has not served well since */
+  uint64_t outage_since, sound_since; /* 0: not now */
 };
 
 #endif

@@ -144,13 +144,16 @@ hands_back (const struct tl_takeover *t)
       return false;
     any_here = any_here || t->pools[p].place != TL_POOL_AWAY;
   }
-  return t->moved_in == t->node.view ||
+  return (t->moved_in == t->node.view &&
+          !(any_here && t->peer.report.gave_up)) ||
          (!any_here && takeover_peer_ready (t, true) == TL_YES);
 }
 
 static struct tl_decision
 watch_primary (const struct tl_takeover *t)
 {
+  struct tl_decision outage = takeover_outage (t);
+
   if (t->node.suspended)
     return decide (TL_STEP_WAIT, TL_BECAUSE_SUSPENDED);
   if (t->busy)
@@ -166,9 +169,9 @@ watch_primary (const struct tl_takeover *t)
   }
   if (hands_back (t))
     return decide (TL_STEP_MOVE, TL_BECAUSE_CANNOT_SERVE);
-  if (t->due)
+  if (t->due && outage.step != TL_STEP_MOVE)
     return decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE);
-  return decide (TL_STEP_NOTHING, TL_BECAUSE_SERVES);
+  return outage;
 }
 
 static struct tl_decision

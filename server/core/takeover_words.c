@@ -135,6 +135,14 @@ static const struct {
         {"peer-not-ready", "the other machine is not ready to serve the pools"},
     [TL_BECAUSE_CANNOT_SERVE] = {"cannot-serve",
                                  "this machine fails to serve the pools"},
+    [TL_BECAUSE_SERVICE_FAILS] =
+        {"service-fails", "the address or NFS keeps failing on this machine"},
+    [TL_BECAUSE_SERVICE_STAYS] = {"service-stays",
+                                  "the address or NFS keeps failing, and the "
+                                  "pools cannot move now: see twinlog check"},
+    [TL_BECAUSE_MOVED_ONCE] = {"moved-once",
+                               "the address or NFS keeps failing, and a move "
+                               "has been tried already: see twinlog check"},
     [TL_BECAUSE_RESTORED] = {"restored",
                              "this node was restored from its spool: see "
                              "restored: and may-promote:"},

@@ -144,3 +144,13 @@ test('cases', python,
   args: [files('../check-cases'), '--prove'],
   suite: ['fault', 'quick'],
   timeout: 30)
+
+# The move waits twice for the 30 seconds of rule T13.
+foreach name, function : {'service': 'status', 'service-move': 'moves_once'}
+  test(name, python,
+    args: [files('test_service.py'), 'test_' + function],
+    env: test_environment,
+    depends: fault_depends,
+    suite: name == 'service' ? 'fault' : ['fault', 'long'],
+    timeout: 300)
+endforeach

@@ -98,12 +98,17 @@ def test_failover():
                    b.node.get('survival-text'))
         page.shows('#takeover', 'machine would take over a serves')
         page.find('#ask-to-move:disabled')
-        page.screenshot('standby')
+        page.shows('#service', 'On b On a Pool tank Not imported Online')
+        with a.service('nfs', 'down', 'nfsd has no threads'), \
+                a.service('address', 'up'):
+            page.shows('#service', 'Up NFS', 'Down: nfsd has no threads')
+            page.screenshot('standby')
 
         a.power_cut()
         b.serves()
         page.shows('#own', 'b Primary UpToDate')
         page.shows('#link', 'Disconnected')
+        page.shows('#service', 'Pool tank Online Unknown')
         page.shows('#survival', 'not redundant', 'b has the only copy')
         page.shows('#takeover', 'would not take over', 'are not connected')
         page.shows('#events', 'import')

@@ -275,10 +275,10 @@ def test_services():
     mounts = 'rpool / zfs rw 0 0\ntank /nosuch zfs rw 0 0\n'
     a.write('proc/self/mounts', mounts + 'tank2/x /nosuch/data zfs rw 0 0\n')
     answer = verdict(a, 'not-ready', ['services@b', 'nfs-off-pool@a'],
-                     ['services@a'])
+                     ['services@a', 'service-down@a'])
     contains(answer['text'], ['no interface nosuch0'], 'the text')
     a.write('proc/self/mounts', mounts + 'tank2/x /nosuch/dat zfs rw 0 0\n')
-    verdict(a, 'not-ready', ['services@b'], ['services@a'])
+    verdict(a, 'not-ready', ['services@b'], ['services@a', 'service-down@a'])
 
 
 def test_parameters():

@@ -41,6 +41,7 @@ STATUS = {
     'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,
     'machine': (dict, type(None)), 'peer-machine': (dict, type(None)),
     'peer-parameters': (dict, type(None)),
+    'service': (dict, type(None)), 'peer-service': (dict, type(None)),
     'survival-verdict': str, 'survival-reason': str, 'survival-text': str,
     'takeover-ready': (bool, type(None)), 'takeover-verdict': str,
     'takeover-reason': str, 'takeover-text': str, 'takeover-problems': list,

@@ -41,6 +41,11 @@ CASES = (
      {**SECONDARY, 'peer_role.*Primary': becomes(1, 0)}),
     ('TwinlogOneCopy', 15, {'copies': becomes(2, 1)}),
     ('TwinlogTakeoverNotReady', 15, {'takeover_ready': becomes(1, 0)}),
+    (None, 40, {**SECONDARY, 'g_nfs_state.*stopped': '1x40'}),
+    ('TwinlogNotServed', 12, {'g_nfs_state.*stopped': becomes(0, 1)}),
+    ('TwinlogNotServed', 12, {'g_address_state.*down': becomes(0, 1)}),
+    ('TwinlogNotServed', 12, {'SUSPENDED': '_x10 1x30'}),
+    ('TwinlogNfsStateFull', 15, {'g_nfs_state.*degraded': becomes(0, 1)}),
     ('TwinlogArbiterLost', 12, {'arbiter_answers': becomes(1, 0)}),
     ('TwinlogArbiterDiskLost', 15, {'disks_answering': becomes(3, 2)}),
     ('TwinlogDown', 11, {'^twinlog': GONE, '_up{': becomes(1, 0)}),
@@ -83,6 +88,8 @@ def test_alerts():
     samples = promtool.scrape(prometheus.with_all_metrics().a)
     healthy = {name: f'{value:f}x40' for name, value in samples.items()}
     healthy[FILE] = '0+60x40'
+    pool, = (name for name in healthy if 'pool_info' in name)
+    healthy[pool.replace('ONLINE', 'SUSPENDED')] = '_x40'
     promtool.test([
         (changed(healthy, changes), {'promql_expr_test': [
             firing(minute - 1, None), firing(minute, alert)]})

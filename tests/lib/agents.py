@@ -5,6 +5,7 @@ Each machine has a directory that stands for its root (TWINLOG_SYSROOT), so a
 reset only writes to a file there.  The site starts with the pool imported on a.
 """
 
+import contextlib
 import os
 import shutil
 import signal
@@ -111,6 +112,20 @@ class Machine:
             pair.equal(result.returncode, expect,
                        f'exit status of {name} {words}, {result.stderr}')
         return result.stdout + result.stderr
+
+    @contextlib.contextmanager
+    def service(self, name, state, detail='', time=2 ** 60):
+        """The keeper of 'address' or 'nfs' reports STATE, at TIME."""
+        self.write(f'run/twinlog-slog0.{name}-health',
+                   f'format=1\ntime={time}\nstate={state}\ndetail={detail}\n')
+        if name == 'nfs':
+            mark = self.root / 'run/twinlog-nfs/volume'
+            mark.parent.mkdir(exist_ok=True)
+            mark.symlink_to('slog0')
+        else:
+            mark = Path(self.write('run/twinlog-slog0.address', ''))
+        yield
+        mark.unlink()
 
     # ---- Power ----
 

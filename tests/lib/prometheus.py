@@ -73,6 +73,8 @@ def with_all_metrics():
     def ready():
         for number, node in enumerate(both.nodes):
             node.ask({'command': 'report', 'report': {
+                'address': 'up', 'nfs': 'up', 'pools': [
+                    {'name': 'tank', 'place': 'here', 'health': 'ONLINE'}],
                 'view': node.get('view')['number'], 'inspection': {
                     'seconds-old': 0, 'valid': True, 'host-id': number + 1,
                     'arbiter-disks': {'total': 3, 'answering': 3}}}})

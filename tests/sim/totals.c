@@ -133,6 +133,7 @@ static const struct {
     {T_OLD_IMPORTS, "imports of an old winner that the disks refused", false},
     {T_EXPORTS, "exports", false},
     {T_LINK_MOVES, "moves because the clients' link was down", false},
+    {T_SERVICE_MOVES, "moves because a service kept failing", false},
     {T_HAND_BACKS, "moves because the primary failed to serve", false},
     {T_GIVE_BACKS, "registrations to give disks back", false},
     {T_RELEASES, "reservations cleared", false},

@@ -70,6 +70,7 @@ site_tests = {
 foreach script, functions : {
   'failures': ['alone', 'arbiter', 'disks', 'fenced', 'links'],
   'pools': ['names', 'without_fence'],
+  'service': ['faults'],
   'serving': ['busy', 'command', 'load', 'moves', 'spools', 'volumes'],
 }
   foreach function : functions

@@ -169,6 +169,7 @@ read_watchers_facts (struct sim *sim, struct machine *machine,
                      struct process *process)
 {
   struct tl_takeover *facts = &process->facts;
+  struct tl_service_seen nfs = {.state = TL_SERVICE_UP};
 
   observe_imports (sim, machine, facts);
   for (unsigned p = 0; p < facts->n_pools; p++)
@@ -190,6 +191,10 @@ read_watchers_facts (struct sim *sim, struct machine *machine,
   tl_takeover_note_failure (facts, &machine->turn, sim->now);
   facts->due = !machine->served && machine->retry_at <= sim->now;
   facts->serving = machine->serving;
+  if (machine->outage_until > sim->now)
+    nfs = machine->outage;
+  tl_takeover_note_services (facts, &machine->turn, &nfs, 1,
+                             observe_since (sim->now, 0));
   facts->link_down =
       sim->machines.watch_link && machine->link_down_until > sim->now;
   facts->lost_for = observe_since (sim->now, machine->lost_since);

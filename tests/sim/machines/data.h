@@ -93,7 +93,9 @@ struct machine {
   uint64_t still_until;
   bool held_off;  /* it does not boot ... */
   bool node_held; /* ... or its node does not start, until it is repaired */
-  uint64_t link_down_until; /* its link to the clients */
+  uint64_t link_down_until;      /* its link to the clients */
+  struct tl_service_seen outage; /* what its NFS server shows ... */
+  uint64_t outage_until;         /* ... until then */
   uint64_t zpool_fails_until;
   uint64_t imports_fail_until; /* for a reason that no inspection finds */
   uint64_t no_keys_until;  /* reservation commands fail, and the disks work */
@@ -170,6 +172,7 @@ struct machines {
   uint64_t phase_until, settled_since;
   unsigned rounds;         /* that are still to come */
   unsigned resets;         /* in this phase, power-offs included */
+  unsigned moves;          /* by watchers, in this row */
   unsigned aim;            /* percent of an attempt's steps that are struck */
   unsigned pace;           /* percent of the ticks that bring a fault */
   unsigned taste[MISHAPS]; /* the weight of each fault */

@@ -123,7 +123,7 @@ repair (struct sim *sim)
   all->resets = 0;
   for (int m = 0; m < NODES; m++) {
     machine_repair (sim, &all->of[m]);
-    all->of[m].link_down_until = sim->now;
+    all->of[m].link_down_until = all->of[m].outage_until = sim->now;
     for (unsigned p = 0; p < all->n_pools; p++)
       for (unsigned d = 0; d < all->pools[p].n; d++) {
         all->pools[p].disks[d].silent_until[m] = sim->now;

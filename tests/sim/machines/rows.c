@@ -24,6 +24,11 @@ enum row {
   MOVE_NOT_READY,
   MOVE_FAILS,
   ONE_ARBITER_DISK,
+  SERVICE_DOWN,
+  SERVICE_DIES,
+  BOTH_SERVICES,
+  SERVICE_NO_STANDBY,
+  SERVICE_STOPPED,
   ROWS
 };
 
@@ -50,6 +55,11 @@ static const struct {
     [MOVE_NOT_READY] = {"a move to a standby that is not ready", ACTIVE, 0, 0},
     [MOVE_FAILS] = {"a move to a standby that fails to import", ACTIVE, 0, 0},
     [ONE_ARBITER_DISK] = {"one of three arbiter disks fails", ACTIVE, 0, 0},
+    [SERVICE_DOWN] = {"NFS cannot be restored", STANDBY, 0, 0},
+    [SERVICE_DIES] = {"NFS keeps dying", STANDBY, 0, 0},
+    [BOTH_SERVICES] = {"NFS fails on both machines", STANDBY, 0, 0},
+    [SERVICE_NO_STANDBY] = {"NFS fails, the standby has no ZFS", ACTIVE, 0, 0},
+    [SERVICE_STOPPED] = {"an administrator stops NFS", ACTIVE, 0, 0},
 };
 
 static bool
@@ -59,11 +69,23 @@ applies (const struct sim *sim, enum row row)
 
   if (row == ACTIVE_CLIENTS || row == BOTH_CLIENTS)
     return all->watch_link;
+  if (row >= SERVICE_DOWN)
+    return !all->of[0].turn.gave_up && !all->of[1].turn.gave_up;
   if (row == ONE_ARBITER_DISK)
     return all->arbiter_disks == 3 &&
            shelf_suffice (&all->pools[0],
                           all->of[all->active].imports[0].disks & ~1u);
   return true;
+}
+
+static void
+fail_service (struct machine *machine, enum row row, uint64_t until)
+{
+  machine->outage_until = until;
+  machine->outage = (struct tl_service_seen){
+      .state = row == SERVICE_STOPPED ? TL_SERVICE_STOPPED : TL_SERVICE_DOWN};
+  if (row == SERVICE_DIES)
+    machine->outage = (struct tl_service_seen){TL_SERVICE_UP, TL_FAILURES};
 }
 
 bool
@@ -79,6 +101,7 @@ row_begin (struct sim *sim)
     return false;
   TRACE (sim, "---- %s; %s is active ----", rows[row].name, active->name);
   all->row = row;
+  all->moves = 0;
   all->phase_until = sim->now + LASTS;
   all->hours += HOUR;
   switch (row) {
@@ -120,6 +143,17 @@ row_begin (struct sim *sim)
   case ACTIVE_DISKS:
     storm_silence (sim, active->index, until);
     break;
+  case SERVICE_NO_STANDBY:
+    standby->zpool_fails_until = until;
+    /* fall through */
+  case BOTH_SERVICES:
+    fail_service (standby, row, until);
+    /* fall through */
+  case SERVICE_DOWN:
+  case SERVICE_DIES:
+  case SERVICE_STOPPED:
+    fail_service (active, row, until);
+    break;
   case BOTH_CLIENTS:
     standby->link_down_until = until;
     /* fall through */
@@ -145,6 +179,8 @@ row_check (struct sim *sim)
   char what[128];
 
   if (rounds_server (sim) == servers[rows[all->row].server] &&
+      (all->row < SERVICE_DOWN ||
+       all->moves == (rows[all->row].server == STANDBY)) &&
       (all->resets >= rows[all->row].least || kept) &&
       all->resets <= rows[all->row].most) {
     sim_count (sim, T_ROWS);

@@ -241,9 +241,12 @@ at_once (struct sim *sim, struct machine *machine, struct process *process)
   case TL_STEP_MOVE:
     sim_count (sim, process->decision.reason == TL_BECAUSE_LINK_DOWN
                         ? T_LINK_MOVES
+                    : process->decision.reason == TL_BECAUSE_SERVICE_FAILS
+                        ? T_SERVICE_MOVES
                         : T_HAND_BACKS);
     machine->link_up_at = NEVER;
-    machine->turn.moved_in = machine->turn.failed_since = 0;
+    sim->machines.moves++;
+    tl_takeover_note_move (&machine->turn, process->decision.reason);
     return agent_attempt (sim, machine, TL_GOAL_LEAVE) != NULL;
   case TL_STEP_ATTACH:
     return attach (sim, machine);

@@ -132,6 +132,11 @@ static void
 lose_clients (struct sim *sim, struct machine *machine)
 {
   machine->link_down_until = sim->now + 2 * span (sim);
+  /* A link that nobody watches stands for a lost service. */
+  if (!sim->machines.watch_link) {
+    machine->outage = (struct tl_service_seen){.state = TL_SERVICE_DOWN};
+    machine->outage_until = machine->link_down_until;
+  }
 }
 
 void

@@ -1,0 +1,55 @@
+/* The pools, the floating address and NFS of both machines, as text. */
+#include "show.h"
+#include "commands.h"
+#include "control.h"
+
+#include <string.h>
+
+static void
+show_word (FILE *stream, const char *before, const json_t *object,
+           const char *key, const char *after)
+{
+  const char *word = json_string_value (json_object_get (object, key));
+  char clean[512];
+
+  if (word && word[0])
+    fprintf (stream, "%s%s%s", before,
+             control_clean (word, clean, sizeof clean), after);
+}
+
+static void
+show_machine (const json_t *service, FILE *stream)
+{
+  const json_t *pools = json_object_get (service, "pools"), *pool;
+  size_t i;
+
+  if (!json_is_array (pools)) {
+    fputs (" unknown", stream);
+    return;
+  }
+  if (json_array_size (pools) == 0)
+    fputs (" no pool", stream);
+  json_array_foreach (pools, i, pool) {
+    bool here = strcmp (command_word (pool, "place"), "here") == 0;
+
+    show_word (stream, " pool:", pool, "name", "");
+    show_word (stream, " (", pool, here ? "health" : "place", ")");
+  }
+  show_word (stream, " address:", service, "address", "");
+  show_word (stream, " (", service, "address-text", ")");
+  show_word (stream, " nfs:", service, "nfs", "");
+  show_word (stream, " (", service, "nfs-text", ")");
+}
+
+void
+show_services (const json_t *node, const char *margin, FILE *stream)
+{
+  static const char *const keys[] = {"service", "peer-service"};
+
+  for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+    if (json_is_object (json_object_get (node, keys[i]))) {
+      fprintf (stream, "%s%s:", margin, keys[i]);
+      show_machine (json_object_get (node, keys[i]), stream);
+      fputc ('\n', stream);
+    }
+}

@@ -1,0 +1,84 @@
+/* The floating address and the NFS server, as their keepers describe them. */
+#include "takeover/inspect.h"
+#include "takeover/watcher.h"
+
+#include "control/status_json.h"
+
+#define BRIEF (10 * TL_SECOND_US) /* most outages end sooner */
+
+void
+services_look (struct watcher *w)
+{
+  struct machine *m = w->m;
+  const bool configured[SERVICES] = {
+      [SERVICE_ADDRESS] = m->config && m->config->serve_address,
+      [SERVICE_NFS] = m->config && m->config->serve_nfs};
+  struct tl_service_seen seen[SERVICES];
+  uint64_t before = m->facts.outage_for;
+
+  for (enum service s = 0; s < SERVICES; s++) {
+    struct health now = health_read (m->options.volume, s, configured[s]);
+
+    if (now.is.state != w->services[s].is.state)
+      w->report_at = 0;
+    w->services[s] = now;
+    seen[s] = now.is;
+  }
+  tl_takeover_note_services (&m->facts, &w->turn, seen, SERVICES,
+                             (uint64_t)w->now * 1000);
+  if (before < BRIEF && m->facts.outage_for >= BRIEF &&
+      m->facts.fence != TL_FENCE_OFF)
+    inspect_request (m->options.volume);
+}
+
+/* The NFS server comes first, since the address needs it. */
+static void
+add_findings (const struct watcher *w, json_t *report)
+{
+  const char *volume = w->m->options.volume;
+
+  if (w->services[SERVICE_NFS].is.state == TL_SERVICE_DEGRADED)
+    inspect_found (report, TL_FINDING_NFS_STATE_FULL, "%s", "");
+  for (enum service s = SERVICES; s-- > 0;) {
+    const struct health *health = &w->services[s];
+    enum tl_service_state state = health->is.state;
+    const char *name = health_name (s);
+
+    if (state == TL_SERVICE_DOWN || state == TL_SERVICE_UNREACHABLE)
+      inspect_found (report, TL_FINDING_SERVICE_DOWN,
+                     "%s; see journalctl -u twinlog-%s@%s", health->detail,
+                     name, volume);
+    else if (health->is.failures >= TL_FAILURES)
+      inspect_found (report, TL_FINDING_SERVICE_DOWN,
+                     "it keeps failing; see journalctl -u twinlog-%s@%s", name,
+                     volume);
+    else if (state == TL_SERVICE_STOPPED && w->turn.tried && !w->retry_at)
+      inspect_found (report, TL_FINDING_SERVICE_DOWN,
+                     "twinlog-%s@%s is stopped; run systemctl start "
+                     "twinlog-serving@%s.target",
+                     name, volume, volume);
+    else
+      continue;
+    return;
+  }
+}
+
+void
+services_report (const struct watcher *w, json_t *report)
+{
+  const struct tl_takeover *t = &w->m->facts;
+
+  for (enum service s = 0; s < SERVICES; s++) {
+    const struct health *health = &w->services[s];
+    char key[32];
+
+    json_object_set_new (report, health_name (s),
+                         json_string (health_word (health->is.state)));
+    snprintf (key, sizeof key, "%s-text", health_name (s));
+    if (health->detail[0])
+      json_object_set_new (report, key, tl_json_string (health->detail));
+  }
+  if (t->fence != TL_FENCE_OFF && t->node.role == TL_PRIMARY && t->serving &&
+      !t->busy)
+    add_findings (w, report);
+}

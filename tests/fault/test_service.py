@@ -1,0 +1,59 @@
+"""The address and NFS in the status of both machines, and rule T13, with real
+nodes and agents.
+"""
+
+from lib import pair
+from lib.agents import Site
+from lib.pair import contains, equal
+
+WAIT = 60  # seconds
+DOWN = ('nfs', 'down', 'nfsd has no threads')
+
+
+def shows(machine, line):
+    pair.wait_for(
+        lambda: f'  {line}\n' in machine.node.twinlog('status').stdout,
+        f'{machine.name} shows {line!r}', WAIT, 0.2)
+
+
+def test_status():
+    a, b = Site(deadline=5).start().nodes
+    shows(a, 'peer-service: pool:tank (away) address:off nfs:off')
+    with a.service(*DOWN), a.service('address', 'up'):
+        line = f'service: pool:tank (ONLINE) address:up nfs:down ({DOWN[2]})'
+        shows(a, line)
+        shows(b, f'peer-{line}')
+        contains(b.program('twinlog', 'check', b.config),
+                 [f'# peer-{line}\n', 'journalctl -u twinlog-nfs@slog0'],
+                 'check')
+        contains(a.node.twinlog('metrics').stdout,
+                 ['pool="tank",place="here",health="ONLINE"} 1',
+                  'twinlog_nfs_state{volume="slog0",node="a",state="down"} 1'],
+                 'metrics')
+    with a.service('nfs', 'degraded'), a.service('address', 'up', time=0):
+        shows(a, 'service: pool:tank (ONLINE) address:unknown nfs:degraded')
+        contains(a.program('twinlog', 'check', a.config),
+                 ['# warning: on a, the dataset of serve-nfs= is full'],
+                 'check')
+
+    # The report of an earlier release, and that of a machine that is gone.
+    b.stop_agent()
+    b.node.ask({'command': 'report', 'report': {'pools': [], 'idle': True}})
+    equal(b.node.get('service')['nfs'], 'unknown', 'an earlier release')
+    a.power_cut()
+    b.node.wait(WAIT, peer_role='Unknown')
+    equal(b.node.get('peer-service')['pools'], None, 'pools of a lost peer')
+    shows(b, 'peer-service: unknown')
+
+
+def test_moves_once():
+    a, b = Site(deadline=5).start().nodes
+    with a.service(*DOWN), b.service(*DOWN):
+        b.node.wait(3 * WAIT, next_reason='moved-once')
+        equal((a.has(), b.has(), b.told('zpool export')), (False, True, 0),
+              'pools of a and b, and exports of b')
+    b.serves()
+
+
+if __name__ == '__main__':
+    pair.main(test_status, test_moves_once)

@@ -1,0 +1,132 @@
+"""Faults of the real NFS server under a client's load: each is restored or
+moves the pool once, and a full pool is served.
+"""
+
+from lib import pair
+from lib.pair import equal, stays, wait_for
+from lib.vm import nfs, takeover
+from lib.vm.machines import SLOW
+from lib.vm.storage import DATA, VOLUME
+
+TARGET = f'twinlog-serving@{VOLUME}.target'
+RESTORED = 'NFS is served again|added it again'
+FAULTS = (f'ip address del {nfs.ADDRESS}/24 dev eth2',
+          'kill -KILL $(pidof rpc.mountd rpc.statd nfsdcld)',
+          'rpc.nfsd 0',
+          'systemctl stop rpcbind.socket rpcbind',
+          'rm -f /run/rpcbind/*.xdr; kill -KILL $(pidof rpcbind)',
+          'rpc.nfsd 0; rpc.nfsd')
+
+
+def in_new_mount(site, command='true', options='vers=3,nolock'):
+    site.client.run(
+        f'mkdir -p /new && mount.nfs {nfs.ADDRESS}:{DATA} /new -o {options}'
+        f' && (cd /new && {command}) && umount /new')
+
+
+def await_nfs(service, state):
+    """As both machines show it."""
+    for machine, key in ((service.active, 'service'),
+                         (service.standby, 'peer-service')):
+        wait_for(lambda: takeover.status(machine)[key]['nfs'] == state,
+                 f'NFS is {state}', SLOW / 8, 1)
+
+
+def faults_are_restored(service):
+    for fault in FAULTS:
+        service.begin(fault)
+        service.active.run(fault)
+        service.await_logged(service.active, RESTORED)
+        service.stays()
+        in_new_mount(service.site)
+    service.begin('an upgrade restarts the stock units')
+    service.active.run('systemctl restart nfs-server nfs-utils rpcbind')
+    service.stays()
+
+
+def quota_is_survived(service):
+    """Only the state has no space, so the writers must keep their locks."""
+    service.begin('the dataset of serve-nfs= is full')
+    service.active.run(
+        'head -c 1M /dev/urandom >/tank/filler && zpool sync &&'
+        ' zfs set refquota=$(zfs get -Hpo value refer tank) tank')
+    await_nfs(service, 'degraded')
+    for _ in range(2):
+        service.begin('a move without space')
+        service.active.run(f'twinlog-move {VOLUME}')
+        service.moves()
+        await_nfs(service, 'degraded')
+        takeover.await_ready(service.active)
+    service.active.run('zfs set refquota=none tank')
+    await_nfs(service, 'up')
+
+
+def moves_once(service):
+    fault = ('mount --bind /bin/false /usr/sbin/rpc.statd &&'
+             ' kill -KILL $(pidof rpc.statd)')
+    service.begin('rpc.statd cannot be restored')
+    service.active.run(fault)
+    service.moves()
+    service.begin('nor on the other machine')
+    service.active.run(fault)
+    await_nfs(service, 'down')
+    takeover.await_ready(service.active)
+    wait_for(lambda: takeover.status(service.active)['next-reason']
+             == 'moved-once', 'the pool stays', SLOW / 8, 1)
+    for machine in service.site.nodes:
+        machine.run('umount /usr/sbin/rpc.statd')
+    await_nfs(service, 'up')
+    service.stays()
+
+
+def exports_return(service):
+    """Clients get errors meanwhile."""
+    service.active.run('exportfs -au')
+    service.active.wait(f'exportfs | grep {DATA}')
+    in_new_mount(service.site)
+
+
+def full_pool_is_served(service):
+    """The writers get ENOSPC.  A snapshot keeps the deleted file's space."""
+    service.begin('a move of a full pool')
+    service.active.run(
+        f'head -c 8M /dev/urandom >{DATA}/old && zfs snapshot tank/data@pin &&'
+        ' zfs create -o refreservation=$(($(zfs get -Hpo value available tank)'
+        ' - 4000000)) tank/ballast && for n in 1 2 3; do'
+        f' cp /dev/urandom {DATA}/fill$n; zpool sync; done')
+    service.active.run(f'twinlog-move {VOLUME}')
+    service.active = service.standby
+    takeover.await_service(service.active)
+    in_new_mount(service.site, 'head -c 1 old && rm old')
+    await_nfs(service, 'degraded')
+    service.active.run('zfs destroy tank/data@pin')
+    await_nfs(service, 'up')
+    equal(service.logged(service.active, 'cannot prepare'), None, 'an error')
+
+
+def serves_only_v4(service):
+    service.begin('NFSv4 only')
+    service.active.run(f'systemctl stop {TARGET}')
+    await_nfs(service, 'stopped')
+    for machine in service.site.nodes:
+        machine.run('nfsconf --set nfsd vers3 n && systemctl mask --now'
+                    ' rpcbind.service rpcbind.socket && rm -f /run/rpcbind.sock'
+                    f' && twinlog-serve check /etc/twinlog/{VOLUME}.conf')
+    equal(takeover.has_address(service.active), False, 'the stopped address')
+    service.active.run(f'systemctl start {TARGET}')
+    await_nfs(service, 'up')
+    in_new_mount(service.site, 'echo new >new', 'vers=4.2')
+    stays(lambda: not service.logged(service.active, 'restoring'), 5,
+          'a part is missed', 1)
+    takeover.await_ready(service.active)
+
+
+def test_faults():
+    service = takeover.new_service()
+    for scenario in (faults_are_restored, quota_is_survived, moves_once,
+                     exports_return, full_pool_is_served, serves_only_v4):
+        scenario(service)
+
+
+if __name__ == '__main__':
+    pair.main(test_faults)
