@@ -1,7 +1,7 @@
 """A pair lives through an administrator's work, under an NFS client.  After a
-few steps comes `twinlog check`, and then a failure.  "Ready" must be followed by
-a service with nothing lost.  "Not ready" must name a true cause, and its advice
-must lead to "ready".  Any finding without a cause fails the test.
+few steps comes `twinlog check`, and then a failure.  "Ready" must be followed
+by a service with nothing lost.  "Not ready" must name a true cause, and its
+advice must lead to "ready".  Any finding without a cause fails the test.
 
 TWINLOG_SEED: deals the work (0).  With any seed, the four sites together get
 every kind of work.

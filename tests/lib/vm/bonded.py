@@ -1,5 +1,5 @@
-"""A site with only IPv6, under systemd-networkd.  The clients are on a VLAN, and
-each server reaches it through a bond of eth2 and eth3.
+"""A site with only IPv6, under systemd-networkd.  The clients are on a VLAN,
+and each server reaches it through a bond of eth2 and eth3.
 
   eth0      2001:db8:1::1 (a) and ::2 (b): the replication link
   bond0.7   2001:db8:7::1 and ::2: the clients' network, with the client at ::3

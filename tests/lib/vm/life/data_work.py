@@ -43,9 +43,9 @@ def new_name(life, kind):
 
 def mount(life, name):
     """The client keeps this mount through all failures."""
-    life.site.client.run(
-        f'mkdir -p /{name} && mount.nfs {address(life.site.floating, "/")}{name}'
-        f' /{name} -o hard,vers={life.random.choice(nfs.VERSIONS)}')
+    source = address(life.site.floating, f'/{name}')
+    life.site.client.run(f'mkdir -p /{name} && mount.nfs {source} /{name}'
+                         f' -o hard,vers={life.random.choice(nfs.VERSIONS)}')
     Holding(life, f'/{name}/file', remote=True)
 
 

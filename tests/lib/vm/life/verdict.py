@@ -1,4 +1,4 @@
-"""Compares the answer of `twinlog check` with the causes that the test knows."""
+"""Compares the answer of `twinlog check` with the known causes."""
 
 import json
 import time
