@@ -13,6 +13,7 @@ test_variables = {
 }
 test_environment = environment(test_variables)
 
+subdir('lib/stand_ins')
 subdir('unit')
 subdir('sim')
 subdir('explore')

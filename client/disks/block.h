@@ -65,10 +65,10 @@ enum block_kind block_kind (const char *path);
 
 #define PEEK_FAILED 3
 
-/* ARGV[1] is a device.  Print its intact ZFS labels as `zdb -l` does.  The
- * result is 0, or PEEK_FAILED if none was found and a read failed.
+/* Open PATH for direct reads.  -1 with errno, which is ETIMEDOUT if RUN_PILE
+ * other processes still have it open in this way.
  */
-int peek_label (const char *const *argv);
+int open_unless_piled_up (const char *path);
 
 /* ARGV[1] is a device.  Read one block.  The result is 0; PEEK_FAILED if the
  * disk or the way to it has failed; or 1 after any other error.

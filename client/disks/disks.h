@@ -35,7 +35,7 @@ struct labelled {
   struct tl_label_entry log; /* only from scan_log */
   struct tl_layout layout;   /* only from scan_disks */
   /* Two arrays in the same order, without leaves on a twinlog volume.  The scan
-   * sets VDEV, CHILD, NEEDED and FOUND.
+   * sets the fields from VDEV to LOG.
    */
   struct disk *disks;
   struct tl_leaf *leaves;
@@ -49,7 +49,7 @@ struct scan {
 
 /* The pools that have their log on DEVICE or one of its partitions, without
  * their disks.  A log that was removed, or a destroyed pool, is none.  False if
- * the device or zdb did not answer, with WHY.
+ * the device did not answer, with WHY.
  */
 bool scan_log (const char *device, int64_t limit, struct scan *scan,
                char why[DISK_WHY]);
@@ -59,7 +59,7 @@ bool scan_log (const char *device, int64_t limit, struct scan *scan,
  * has.  With REREAD the kernel first reads the partition tables of idle disks
  * again, which the other machine may have written.  Spares and caches, whose
  * labels name no pool, are in an entry with GUID 0.  A disk that hangs takes
- * all of LIMIT, and is not found.
+ * all of LIMIT, unless silence.h knows it, and is not found.
  */
 void scan_disks (const char *search, bool reread, int64_t limit,
                  struct scan *scan);

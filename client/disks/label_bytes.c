@@ -1,20 +1,12 @@
 /* The on-disk form of a label: a list of pairs in XDR, as libnvpair packs it,
- * and a checksum in the last 40 bytes.  zdb reads the same, but it first starts
- * a whole ZFS with hundreds of threads, for each device.
+ * and a checksum in the last 40 bytes.
  */
 #include "disks/labels.h"
 
-#include "core/byte.h"
-
 #include <endian.h>
 #include <gnutls/crypto.h>
-#include <inttypes.h>
 
 #define CHECKSUM_MAGIC UINT64_C (0x0210da7ab10c7a11)
-#define DEEPEST 16
-
-/* data_type_t of libnvpair; a label needs no others. */
-enum type { NUMBER = 8, STRING = 9, NUMBERS = 16, LIST = 19, LISTS = 20 };
 
 bool
 label_begins (const unsigned char *bytes)
@@ -60,8 +52,8 @@ part (struct tl_reader *in, uint64_t length)
   return taken;
 }
 
-static struct tl_reader
-string (struct tl_reader *in)
+struct tl_reader
+nv_string (struct tl_reader *in)
 {
   struct tl_reader text = part (in, tl_get (in, 4));
 
@@ -69,68 +61,30 @@ string (struct tl_reader *in)
   return text;
 }
 
-/* No byte of a name or a value may end its line. */
-static void
-print_text (struct tl_reader text, FILE *out)
+/* A list begins with its version and flags. */
+void
+nv_begin (struct tl_reader *in)
 {
-  for (size_t i = 0; i < text.left; i++)
-    fputc (text.at[i] < ' ' ? '?' : text.at[i], out);
+  if (tl_get (in, 8) >> 32 != 0)
+    in->failed = true;
 }
 
-static bool print_list (struct tl_reader *in, int depth, FILE *out);
-
-static bool
-print_pair (struct tl_reader in, int depth, /* NOLINT(*-no-recursion) */
-            FILE *out)
-{
-  struct tl_reader name = string (&in);
-  uint64_t type = tl_get (&in, 4), n = tl_get (&in, 4);
-  bool array = type == NUMBERS || type == LISTS;
-
-  if (!array && type != NUMBER && type != STRING && type != LIST)
-    return !in.failed;
-  if (type == NUMBERS && n > 0 && tl_get (&in, 4) != n)
-    return false;
-  for (uint64_t i = 0; i < (array ? n : 1) && !in.failed; i++) {
-    fprintf (out, "%*s", 4 * depth, "");
-    print_text (name, out);
-    if (array)
-      fprintf (out, "[%" PRIu64 "]", i);
-    if (type == STRING) {
-      fputs (": '", out);
-      print_text (string (&in), out);
-      fputs ("'\n", out);
-    } else if (type == NUMBER || type == NUMBERS)
-      fprintf (out, ": %" PRIu64 "\n", tl_get (&in, 8));
-    else if (fputs (":\n", out) < 0 || !print_list (&in, depth + 1, out))
-      return false;
-  }
-  return !in.failed;
-}
-
-/* A list has a version and flags.  A pair begins with its size, which includes
- * nested lists, and its size in memory.  Two zeroes end the list.
+/* A pair begins with its size, which includes nested lists, and its size in
+ * memory.  Two zeroes end the list.  An array of numbers repeats its length.
  */
-static bool
-print_list (struct tl_reader *in, int depth, /* NOLINT(*-no-recursion) */
-            FILE *out)
-{
-  if (depth > DEEPEST || tl_get (in, 8) >> 32 != 0)
-    return false;
-  for (;;) {
-    uint64_t size = tl_get (in, 8) >> 32;
-
-    if (size == 0)
-      return !in->failed;
-    if (size < 8 || !print_pair (part (in, size - 8), depth, out))
-      return false;
-  }
-}
-
 bool
-label_print (const unsigned char *bytes, size_t length, FILE *out)
+nv_next (struct tl_reader *in, struct nv_pair *pair)
 {
-  struct tl_reader in = {bytes, length, false};
+  uint64_t size = tl_get (in, 8) >> 32;
 
-  return tl_get (&in, 4) >> 24 == 1 && print_list (&in, 1, out);
+  if (size == 0)
+    return false;
+  pair->value = part (in, size < 8 ? UINT64_MAX : size - 8);
+  pair->name = nv_string (&pair->value);
+  pair->type = tl_get (&pair->value, 4);
+  pair->n = tl_get (&pair->value, 4);
+  if (pair->type == NV_NUMBERS && pair->n > 0)
+    in->failed |= tl_get (&pair->value, 4) != pair->n;
+  in->failed |= pair->value.failed;
+  return !in->failed;
 }

@@ -1,105 +1,60 @@
-/* zdb prints a label with dump_nvlist of libnvpair: a line "KEY: VALUE" for
- * each pair, four blanks for each level, and strings between single quotes
- * without any escapes.  It prints equal labels once.
- */
+/* From the pairs of a label to struct label. */
 #include "disks/labels.h"
 
 #include "lib/allocate.h"
 
 #include <string.h>
 
-#define INDENT 4
 #define DEEPEST 8 /* levels of vdevs; ZFS makes at most four */
-
-struct line {
-  const char *key, *value; /* neither ends with a NUL */
-  size_t key_length, value_length;
-  unsigned depth;
-};
-
-struct parser {
-  const char *at;
-  bool malformed;
-};
+#define BOOT_SIZE (UINT64_C (7) << 19)      /* VDEV_BOOT_SIZE */
+#define DRAID_RESERVE (UINT64_C (32) << 20) /* VDEV_DRAID_REFLOW_RESERVE */
 
 /* A vdev of the tree. */
 struct vdev {
   char type[16];
-  uint64_t id, parity, log, removing;
+  uint64_t id, parity, spares, log, removing, asize, metaslab_shift;
   uint32_t children;
 };
 
-static const char *
-next_line (const char *at)
+static inline bool
+is (const struct nv_pair *pair, const char *name, enum nv_type type)
 {
-  at = strchrnul (at, '\n');
-  return *at ? at + 1 : at;
+  return pair->type == type && pair->name.left == strlen (name) &&
+         memcmp (pair->name.at, name, strlen (name)) == 0;
 }
 
-/* Take the next line, if it has at least this DEPTH. */
-static bool
-take (struct parser *parser, unsigned depth, struct line *line)
+static inline bool
+number (struct nv_pair *pair, const char *name, uint64_t *value)
 {
-  size_t blanks = strspn (parser->at, " ");
-  const char *end = strchrnul (parser->at, '\n'), *colon;
-
-  if (blanks / INDENT < depth)
+  if (!is (pair, name, NV_NUMBER))
     return false;
-  line->depth = blanks / INDENT;
-  line->key = parser->at + blanks;
-  colon = memchr (line->key, ':', end - line->key);
-  line->key_length = (colon ? colon : end) - line->key;
-  line->value = colon && colon + 2 <= end ? colon + 2 : end;
-  line->value_length = end - line->value;
-  parser->at = next_line (end);
+  *value = tl_get (&pair->value, 8);
   return true;
 }
 
-/* A KEY that ends with a bracket matches each element of the array. */
-static bool
-is (const struct line *line, const char *key)
+static inline bool
+flag (struct nv_pair *pair, const char *name)
 {
-  size_t length = strlen (key);
+  uint64_t value;
 
-  return (key[length - 1] == '[' ? line->key_length > length
-                                 : line->key_length == length) &&
-         memcmp (line->key, key, length) == 0;
-}
-
-static bool
-number (struct parser *parser, const struct line *line, const char *key,
-        uint64_t *value)
-{
-  if (!is (line, key))
-    return false;
-  *value = 0;
-  parser->malformed |= line->value_length == 0;
-  for (size_t i = 0; i < line->value_length; i++) {
-    unsigned digit = (unsigned char)line->value[i] - '0';
-
-    parser->malformed |= digit > 9 || *value > (UINT64_MAX - digit) / 10;
-    *value = *value * 10 + digit;
-  }
-  return true;
+  return number (pair, name, &value) && value != 0;
 }
 
 /* False also if VALUE is too small, which then has the beginning. */
 static bool
-string (const struct line *line, const char *key, char *value, size_t size)
+string (struct nv_pair *pair, const char *name, char *value, size_t size)
 {
-  size_t length = line->value_length;
+  struct tl_reader text;
+  size_t length;
 
-  if (!is (line, key) || length < 2 || line->value[0] != '\'' ||
-      line->value[length - 1] != '\'')
+  if (!is (pair, name, NV_STRING))
     return false;
-  length = length - 2 < size ? length - 2 : size - 1;
-  for (size_t i = 0; i < length; i++) {
-    value[i] = line->value[i + 1];
-    if ((unsigned char)value[i] < ' ' || value[i] == '\x7f')
-      value[i] = '?';
-  }
+  text = nv_string (&pair->value);
+  length = text.left < size ? text.left : size - 1;
+  for (size_t i = 0; i < length; i++)
+    value[i] = (char)(text.at[i] < ' ' || text.at[i] == 127 ? '?' : text.at[i]);
   value[length] = '\0';
-  return length == line->value_length - 2;
+  return length == text.left;
 }
 
 static bool
@@ -112,42 +67,56 @@ is_volume (const char *path)
                   strncmp (path, "/dev/ublkb", strlen ("/dev/ublkb")) == 0);
 }
 
-/* The vdev whose pairs have DEPTH.  Its leaves are part of CHILD, unless it is
- * the top-level vdev.  A distributed spare of dRAID is a leaf that no device
+/* The leaves of this vdev are part of CHILD, unless it is the top-level vdev,
+ * which has DEPTH 0.  A distributed spare of dRAID is a leaf that no device
  * has, so its child never counts as fenced.
  */
 static struct vdev
-parse_vdev (struct parser *parser, unsigned depth, /* NOLINT(*-no-recursion) */
-            uint32_t child, struct label *label)
+decode_vdev (struct tl_reader *in, unsigned depth, /* NOLINT(*-no-recursion) */
+             uint32_t child, struct label *label)
 {
   char path[DISK_PATH_SIZE] = "";
+  struct label_leaf leaf = {.child = child};
   struct vdev vdev = {.children = 0};
-  struct line line;
-  uint64_t guid = 0;
+  struct nv_pair pair;
 
-  parser->malformed |= depth > DEEPEST;
-  while (!parser->malformed && take (parser, depth, &line)) {
-    if (line.depth != depth)
-      continue;
-    if (is (&line, "children[")) {
-      parse_vdev (parser, depth + 1, depth == 2 ? vdev.children : child, label);
-      vdev.children++;
-    }
-    string (&line, "type", vdev.type, sizeof vdev.type);
-    string (&line, "path", path, sizeof path);
-    number (parser, &line, "guid", &guid);
-    number (parser, &line, "id", &vdev.id);
-    number (parser, &line, "nparity", &vdev.parity);
-    number (parser, &line, "is_log", &vdev.log);
-    number (parser, &line, "removing", &vdev.removing);
+  in->failed |= depth >= DEEPEST;
+  for (nv_begin (in); nv_next (in, &pair); in->failed |= pair.value.failed) {
+    if (is (&pair, "children", NV_LISTS))
+      for (uint32_t i = 0; i < pair.n && !pair.value.failed; i++) {
+        decode_vdev (&pair.value, depth + 1, depth ? child : vdev.children,
+                     label);
+        vdev.children++;
+      }
+    string (&pair, "type", vdev.type, sizeof vdev.type);
+    string (&pair, "path", path, sizeof path);
+    number (&pair, "guid", &leaf.guid);
+    number (&pair, "id", &vdev.id);
+    number (&pair, "nparity", &vdev.parity);
+    number (&pair, "draid_nspares", &vdev.spares);
+    number (&pair, "is_log", &vdev.log);
+    number (&pair, "removing", &vdev.removing);
+    number (&pair, "asize", &vdev.asize);
+    number (&pair, "metaslab_shift", &vdev.metaslab_shift);
+    leaf.offline |= flag (&pair, "offline") || flag (&pair, "faulted") ||
+                    flag (&pair, "removed") || flag (&pair, "not_present");
   }
-  if (vdev.children == 0 && guid != 0) {
-    *APPEND (label->leaves, label->n_leaves) =
-        (struct label_leaf){guid, child, is_volume (path)};
-    if (guid == label->guid)
+  if (vdev.children == 0 && leaf.guid != 0) {
+    leaf.volume = is_volume (path);
+    leaf.distributed = strcmp (vdev.type, "dspare") == 0;
+    *APPEND (label->leaves, label->n_leaves) = leaf;
+    if (leaf.guid == label->guid)
       memcpy (label->path, path, sizeof path);
   }
   return vdev;
+}
+
+static bool
+is_mirror (const struct vdev *vdev)
+{
+  return strcmp (vdev->type, "mirror") == 0 ||
+         strcmp (vdev->type, "spare") == 0 ||
+         strcmp (vdev->type, "replacing") == 0;
 }
 
 /* A label does not name the allocation class.  A pool needs a special or dedup
@@ -160,8 +129,7 @@ needed (const struct vdev *top)
     return 0;
   if (strcmp (top->type, "disk") == 0 || strcmp (top->type, "file") == 0)
     return top->children == 0;
-  if (strcmp (top->type, "mirror") == 0 || strcmp (top->type, "spare") == 0 ||
-      strcmp (top->type, "replacing") == 0)
+  if (is_mirror (top))
     return top->children;
   if ((strcmp (top->type, "raidz") == 0 || strcmp (top->type, "draid") == 0) &&
       top->parity > 0 && top->parity < top->children)
@@ -169,105 +137,92 @@ needed (const struct vdev *top)
   return 0;
 }
 
-static void
-parse_tree (struct parser *parser, struct label *label)
+/* As vdev_get_min_asize and vdev_open of OpenZFS compute it; 0 if unknown.  The
+ * asize of a raidz grows only after an expansion, so the new child can only
+ * lower the result.
+ */
+static uint64_t
+least_size (const struct vdev *top)
 {
-  struct vdev top = parse_vdev (parser, 2, 0, label);
+  uint64_t size, shares = 1, reserved = 4 * LABEL_SIZE + BOOT_SIZE;
 
-  parser->malformed |= top.id > UINT32_MAX;
+  if (top->asize == 0 || top->asize > INT64_MAX || top->metaslab_shift > 63)
+    return 0;
+  if (strcmp (top->type, "raidz") == 0 && top->children > 0)
+    shares = top->children;
+  else if (strcmp (top->type, "draid") == 0 && top->children > top->spares) {
+    shares = top->children - top->spares;
+    reserved += DRAID_RESERVE;
+  } else if (top->children > 0 && !is_mirror (top))
+    return 0;
+  size = top->asize >> top->metaslab_shift << top->metaslab_shift;
+  size = reserved + (size + shares - 1) / shares;
+  return (size + LABEL_SIZE - 1) / LABEL_SIZE * LABEL_SIZE;
+}
+
+static void
+decode_tree (struct tl_reader *in, struct label *label)
+{
+  struct vdev top = decode_vdev (in, 0, 0, label);
+
+  in->failed |= top.id > UINT32_MAX;
   label->vdev = (uint32_t)top.id;
   label->needed = needed (&top);
+  label->least_size = least_size (&top);
   label->log |= top.log != 0;
 }
 
-static void
-parse_one (struct parser *parser, struct label *label)
+size_t
+label_decode (const unsigned char *bytes, size_t length, struct label *label)
 {
   bool state = false, txg = false, name = false, tree = false;
-  struct line line;
-  uint64_t value;
+  struct tl_reader in = {bytes, length, false};
+  struct nv_pair pair;
 
   *label = (struct label){0};
-  while (!parser->malformed && take (parser, 1, &line)) {
-    if (line.depth != 1)
-      continue;
-    if (is (&line, "vdev_tree")) {
-      parser->malformed |= tree;
+  if (tl_get (&in, 4) >> 24 != 1) /* XDR */
+    return 0;
+  for (nv_begin (&in); nv_next (&in, &pair); in.failed |= pair.value.failed) {
+    if (is (&pair, "vdev_tree", NV_LIST)) {
+      in.failed |= tree;
       tree = true;
-      parse_tree (parser, label);
+      decode_tree (&pair.value, label);
     }
-    state |= number (parser, &line, "state", &label->state);
-    txg |= number (parser, &line, "txg", &label->txg);
-    name |= string (&line, "name", label->name, sizeof label->name);
-    string (&line, "hostname", label->hostname, sizeof label->hostname);
-    string (&line, "path", label->path, sizeof label->path);
-    number (parser, &line, "pool_guid", &label->pool_guid);
-    number (parser, &line, "hostid", &label->hostid);
-    number (parser, &line, "guid", &label->guid);
-    number (parser, &line, "vdev_children", &label->vdevs);
-    if (number (parser, &line, "is_log", &value))
-      label->log |= value != 0;
-    if (number (parser, &line, "hole_array[", &value))
-      *APPEND (label->holes, label->n_holes) = value;
+    state |= number (&pair, "state", &label->state);
+    txg |= number (&pair, "txg", &label->txg);
+    name |= string (&pair, "name", label->name, sizeof label->name);
+    string (&pair, "hostname", label->hostname, sizeof label->hostname);
+    string (&pair, "path", label->path, sizeof label->path);
+    number (&pair, "pool_guid", &label->pool_guid);
+    number (&pair, "hostid", &label->hostid);
+    number (&pair, "guid", &label->guid);
+    number (&pair, "vdev_children", &label->vdevs);
+    label->log |= flag (&pair, "is_log");
+    if (is (&pair, "hole_array", NV_NUMBERS))
+      for (uint32_t i = 0; i < pair.n && !pair.value.failed; i++)
+        *APPEND (label->holes, label->n_holes) = tl_get (&pair.value, 8);
   }
   if (label_is_auxiliary (label))
-    parser->malformed |= label->guid == 0;
+    in.failed |= label->guid == 0;
   else
-    parser->malformed |= !state || !txg || !name || label->pool_guid == 0;
+    in.failed |= !state || !txg || !name || label->pool_guid == 0;
   if (label->log)
     label->needed = 0;
+  if (!in.failed)
+    return length - in.left;
+  label_clear (label);
+  return 0;
 }
 
 /* The labels at the end of a device that has grown or shrunk may be from
- * anything.  Since OpenZFS 2.2, zdb marks a label with a wrong checksum.
+ * anything.
  */
-static bool
-is_better (const struct label *label, bool marked, const struct label *best,
-           bool best_marked)
+bool
+label_supersedes (const struct label *label, const struct label *best)
 {
-  if (marked != best_marked)
-    return best_marked;
   return label->pool_guid == best->pool_guid && label->guid == best->guid &&
          (label->txg > best->txg ||
           (label->txg == best->txg && label->state == LABEL_ACTIVE));
-}
-
-enum label_parsed
-label_parse (const char *text, struct label *label)
-{
-  enum label_parsed result = LABEL_NONE;
-  bool expected = true, marked = false, best_marked = false;
-  struct parser parser = {text, false};
-  struct label next;
-
-  while (*parser.at) {
-    const char *at = parser.at;
-
-    if (expected && strspn (at, " ") >= INDENT) {
-      parser.malformed = expected = false;
-      parse_one (&parser, &next);
-      if (parser.malformed) {
-        label_clear (&next);
-        result = result == LABEL_FOUND ? result : LABEL_MALFORMED;
-      } else if (result != LABEL_FOUND ||
-                 is_better (&next, marked, label, best_marked)) {
-        if (result == LABEL_FOUND)
-          label_clear (label);
-        *label = next;
-        best_marked = marked;
-        result = LABEL_FOUND;
-      } else
-        label_clear (&next);
-      continue;
-    }
-    /* The header of a cache has indented lines as well. */
-    parser.at = next_line (at);
-    if (strncmp (at, "LABEL ", strlen ("LABEL ")) == 0) {
-      expected = true;
-      marked = memchr (at, '(', parser.at - at) != NULL;
-    }
-  }
-  return result;
 }
 
 void

@@ -1,12 +1,11 @@
-/* The ZFS label of one device, as bytes (label_bytes.c) and as text (labels.c),
- * and the pools that the labels of many devices describe (leaves.c).  Pure.
+/* The ZFS label of one device (label_bytes.c, labels.c), and the pools that the
+ * labels of many devices describe (leaves.c).  Pure.
  */
 #ifndef TWINLOG_CLIENT_DISKS_LABELS_H
 #define TWINLOG_CLIENT_DISKS_LABELS_H
 
+#include "core/byte.h"
 #include "disks/disks.h"
-
-#include <stdio.h>
 
 /* A device has two labels at its start and two at its end.  These bytes of each
  * are its pairs and their checksum.
@@ -22,9 +21,26 @@ bool label_begins (const unsigned char *bytes);
 /* Did ZFS write these LABEL_BYTES at OFFSET?  They change only for a moment. */
 bool label_is_intact (unsigned char *bytes, uint64_t offset);
 
-/* Print the numbers, strings and lists as `zdb -l` does.  False if malformed.
+/* data_type_t of libnvpair; a label needs no others. */
+enum nv_type {
+  NV_NUMBER = 8,
+  NV_STRING = 9,
+  NV_NUMBERS = 16,
+  NV_LIST = 19,
+  NV_LISTS = 20,
+};
+
+struct nv_pair {
+  struct tl_reader name, value;
+  uint32_t type, n; /* N elements */
+};
+
+/* Take the head of a list, then its pairs until false, and the bytes of a
+ * string.  Each sets FAILED of IN if the bytes are malformed.
  */
-bool label_print (const unsigned char *bytes, size_t length, FILE *out);
+void nv_begin (struct tl_reader *in);
+bool nv_next (struct tl_reader *in, struct nv_pair *pair);
+struct tl_reader nv_string (struct tl_reader *in);
 
 /* pool_state_t of OpenZFS. */
 enum label_state {
@@ -39,7 +55,8 @@ enum label_state {
 struct label_leaf {
   uint64_t guid;
   uint32_t child;
-  bool volume; /* its path is a twinlog volume's */
+  bool volume;               /* its path is a twinlog volume's */
+  bool distributed, offline; /* as in struct tl_leaf */
 };
 
 struct label {
@@ -53,18 +70,20 @@ struct label {
 
   /* A label describes only its own top-level vdev. */
   uint32_t vdev, needed; /* as in struct tl_leaf */
+  uint64_t least_size;   /* bytes; ZFS refuses a smaller leaf */
   bool log;
   struct label_leaf *leaves;
   unsigned n_leaves;
 };
 
-enum label_parsed { LABEL_NONE, LABEL_FOUND, LABEL_MALFORMED };
-
-/* TEXT is the output of `zdb -l`.  If the four labels of the device differ, the
- * result is the newest of those that belong with the first.  LABEL needs
- * label_clear only with LABEL_FOUND.
+/* The result is the number of BYTES that the pairs take.  It is 0 if they are
+ * malformed or incomplete; LABEL then needs no label_clear.
  */
-enum label_parsed label_parse (const char *text, struct label *label);
+size_t label_decode (const unsigned char *bytes, size_t length,
+                     struct label *label);
+
+/* Is LABEL better than BEST, which lies before it on the same device? */
+bool label_supersedes (const struct label *label, const struct label *best);
 
 void label_clear (struct label *label);
 
@@ -79,6 +98,7 @@ enum tl_label label_says (const struct label *label);
 struct sighting {
   struct label label;
   struct disk disk; /* PATH and WHOLE */
+  uint64_t size;    /* bytes */
 };
 
 /* The result of scan_disks.  Of two devices with the same label the first is

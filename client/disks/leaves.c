@@ -108,6 +108,7 @@ add_vdev (struct sightings seen, const struct label *label,
 {
   for (unsigned i = 0; i < label->n_leaves; i++) {
     const struct label_leaf *leaf = &label->leaves[i];
+    const struct sighting *device = find_leaf (seen, pool->guid, leaf->guid);
 
     *APPEND (pool->layout.entries, pool->layout.n) =
         (struct tl_label_entry){label->txg, label->vdev, leaf->guid};
@@ -115,8 +116,13 @@ add_vdev (struct sightings seen, const struct label *label,
       add_leaf (pool, leaf->guid,
                 (struct tl_leaf){.vdev = label->vdev,
                                  .child = leaf->child,
-                                 .needed = label->needed},
-                find_leaf (seen, pool->guid, leaf->guid));
+                                 .needed = label->needed,
+                                 .too_small =
+                                     device && device->size < label->least_size,
+                                 .distributed = leaf->distributed,
+                                 .offline = leaf->offline,
+                                 .log = label->log},
+                device);
   }
 }
 

@@ -17,18 +17,20 @@
 
 #define PAGE 4096
 
-static _Alignas(PAGE) unsigned char buffer[LABEL_BYTES];
+static _Alignas(PAGE) unsigned char buffer[PAGE];
 
 /* A process that waits for a dead disk cannot be killed, and the next scan may
  * come from another parent.  So each process marks one of RUN_PILE bytes of the
  * device with a read lock, and gives up if all are marked.  udev's flock is
  * independent of these locks.
  */
-static int
+int
 open_unless_piled_up (const char *path)
 {
   int fd = open (path, O_RDONLY | O_DIRECT | O_NONBLOCK);
 
+  if (fd < 0 && errno == EINVAL) /* a file system without direct I/O */
+    fd = open (path, O_RDONLY | O_NONBLOCK);
   for (off_t slot = 0; fd >= 0 && slot < RUN_PILE; slot++) {
     struct flock lock = {.l_type = F_WRLCK, .l_start = slot, .l_len = 1};
 
@@ -39,6 +41,9 @@ open_unless_piled_up (const char *path)
       fcntl (fd, F_SETLK, &lock);
       return fd;
     }
+  }
+  if (fd >= 0) {
+    close (fd);
     errno = ETIMEDOUT;
   }
   return -1;
@@ -64,51 +69,6 @@ peek_readable (const char *const *argv)
                  errno == ETIMEDOUT || errno == ENOLINK || errno == EREMOTEIO
              ? PEEK_FAILED
              : 1;
-}
-
-static bool
-print_label (unsigned number)
-{
-  char *text;
-  size_t length;
-  FILE *out = open_memstream (&text, &length);
-
-  return out && label_print (buffer, LABEL_BYTES, out) && fclose (out) == 0 &&
-         dprintf (STDOUT_FILENO, "LABEL %u\n%s", number, text) > 0;
-}
-
-/* The checksum includes the offset.  So the last labels of a partition are not
- * taken for those of its disk, which may end at the same place.
- */
-int
-peek_label (const char *const *argv)
-{
-  static unsigned char
-      printed[LABEL_BYTES - LABEL_CHECKSUM]; /* most recently */
-  int fd = open_unless_piled_up (argv[1]);
-  bool failed = false;
-  uint64_t size;
-
-  if (fd < 0 || ioctl (fd, BLKGETSIZE64, &size) != 0 || size == 0)
-    return PEEK_FAILED;
-  size -= size % LABEL_SIZE;
-  for (unsigned i = 0; i < 4 && size >= 4 * LABEL_SIZE; i++) {
-    uint64_t at =
-        LABEL_SKIP + (i < 2 ? i * LABEL_SIZE : size - (4 - i) * LABEL_SIZE);
-
-    if (!fill (fd, at, PAGE) ||
-        (label_begins (buffer) && !fill (fd, at, LABEL_BYTES)))
-      failed = true;
-    else if (label_begins (buffer) &&
-             memcmp (buffer, printed, sizeof printed) != 0 &&
-             label_is_intact (buffer, at)) {
-      if (print_label (i))
-        memcpy (printed, buffer, sizeof printed);
-      else
-        failed = true;
-    }
-  }
-  return failed && !label_begins (printed) ? PEEK_FAILED : 0;
 }
 
 /* sysfs and libblkid count in sectors of 512 bytes.  The kernel gives an

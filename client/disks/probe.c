@@ -9,10 +9,8 @@
 
 #include <unistd.h>
 
-#define ZDB_NO_LABEL 2 /* exit status */
-
 struct probe {
-  const char *argv[4];
+  const char *argv[3];
   char subject[DISK_PATH_SIZE + 8]; /* apart from the commands that hang */
 };
 
@@ -20,14 +18,10 @@ struct probe {
 static struct run
 begin (struct probe *probe, const char *path, int64_t limit)
 {
-  struct block block;
-  bool device = block_find (path, &block);
-
-  *probe = device ? (struct probe){.argv = {"peek", path}}
-                  : (struct probe){.argv = {"zdb", "-l", path}};
+  *probe = (struct probe){.argv = {"peek", path}};
   snprintf (probe->subject, sizeof probe->subject, "read %s", path);
   return (struct run){.argv = access (path, F_OK) == 0 ? probe->argv : NULL,
-                      .function = device ? peek_readable : NULL,
+                      .function = peek_readable,
                       .limit = limit,
                       .subject = probe->subject};
 }
@@ -37,8 +31,7 @@ outcome (const struct run *run)
 {
   if (!run->argv)
     return TL_UNKNOWN;
-  if (run->status == RUN_HUNG ||
-      run->status == (run->function ? PEEK_FAILED : ZDB_NO_LABEL))
+  if (run->status == RUN_HUNG || run->status == PEEK_FAILED)
     return TL_NO;
   return run->status == 0 ? TL_YES : TL_UNKNOWN;
 }

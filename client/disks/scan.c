@@ -1,12 +1,10 @@
-/* Finds the devices that may have a ZFS label, and reads the labels: those of a
- * block device with peek.c, and those of anything else with zdb.
- */
+/* Finds the devices that may have a ZFS label, and the pools on them. */
 #include "disks/disks.h"
 
 #include "lib/clock.h"
 #include "lib/allocate.h"
 #include "disks/block.h"
-#include "disks/labels.h"
+#include "disks/label_reads.h"
 #include "lib/run.h"
 
 #include <glob.h>
@@ -14,8 +12,9 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <xxhash.h>
 
-#define ZDB_AT_ONCE 8            /* each starts hundreds of threads */
+#define BUCKETS 1024
 #define LEAST_SECTORS (63 << 11) /* ZFS rejects devices below 64 MiB */
 #define UDEV "/run/udev/control" /* exists while udev runs */
 #define UDEV_TIME 2000           /* milliseconds for the links of partitions */
@@ -27,6 +26,7 @@ struct name {
   dev_t device;       /* with INODE, the identity of a regular file */
   ino_t inode;
   unsigned rank; /* the lowest is the best name of its device */
+  unsigned next; /* 1 + the index of the previous name in its bucket, or 0 */
 };
 
 #define UNLINKED                                                               \
@@ -36,6 +36,7 @@ struct name {
 struct names {
   struct name *at;
   unsigned n;
+  unsigned buckets[BUCKETS]; /* by device; like NEXT */
 };
 
 /* One program for one device. */
@@ -56,6 +57,13 @@ rank_in_directory (const char *path)
   return rank;
 }
 
+static unsigned
+bucket (const struct name *name)
+{
+  return XXH64 (name->block.name, strlen (name->block.name), name->inode) %
+         BUCKETS;
+}
+
 static void
 add_name (struct names *names, const char *path, unsigned rank)
 {
@@ -71,7 +79,9 @@ add_name (struct names *names, const char *path, unsigned rank)
     name.device = st.st_dev;
     name.inode = st.st_ino;
   }
+  name.next = names->buckets[bucket (&name)];
   *APPEND (names->at, names->n) = name;
+  names->buckets[bucket (&name)] = names->n;
 }
 
 /* Add each path that is PREFIX, then STAR, then anything. */
@@ -108,15 +118,17 @@ static const struct name *
 best_name (const struct names *names, const struct name *device,
            const char *preferred)
 {
-  const struct name *best = NULL;
+  const struct name *best = NULL, *at;
 
-  for (const struct name *at = names->at; at < names->at + names->n; at++)
+  for (unsigned i = names->buckets[bucket (device)]; i > 0; i = at->next) {
+    at = &names->at[i - 1];
     if (!same_device (at, device))
       continue;
-    else if (strcmp (at->path, preferred) == 0)
+    if (strcmp (at->path, preferred) == 0)
       return at;
-    else if (best == NULL || at->rank < best->rank)
+    if (best == NULL || at->rank <= best->rank)
       best = at;
+  }
   return best;
 }
 
@@ -162,7 +174,7 @@ list (const char *search, struct names *names)
   unsigned rank = 0;
   struct stat st;
 
-  names->n = 0;
+  *names = (struct names){.at = names->at};
   while ((word = strsep (&rest, " \t\n")) != NULL) {
     size_t length = strlen (word);
 
@@ -191,7 +203,7 @@ choose (const struct names *names, struct job *jobs)
   return n;
 }
 
-/* Run FUNCTION for each block device, and zdb for each other job.  The caller
+/* Run FUNCTION for each job.  The caller
  * clears each result, and frees the array.
  */
 static struct run *
@@ -199,21 +211,18 @@ run_jobs (struct job *jobs, unsigned n, int (*function) (const char *const *),
           int64_t limit)
 {
   struct run *runs = allocate (n, sizeof *runs);
-  unsigned most = ZDB_AT_ONCE;
 
   for (unsigned i = 0; i < n; i++) {
     const struct name *name = jobs[i].name;
 
-    jobs[i] = is_file (name) ? (struct job){name, {"zdb", "-l", name->path}}
-                             : (struct job){name, {"peek", name->path}};
+    jobs[i] = (struct job){name, {"peek", name->path}};
     runs[i] = (struct run){.argv = jobs[i].argv,
-                           .function = is_file (name) ? NULL : function,
+                           .function = function,
                            .limit = limit > 0 ? limit : 1,
                            .stderr_apart = true,
                            .subject = name->path};
-    most += !is_file (name);
   }
-  run_some (runs, n, most);
+  run_all (runs, n);
   return runs;
 }
 
@@ -263,13 +272,6 @@ name_disk (const struct names *names, const struct name *device,
     block_node (whole.block, seen->disk.whole, sizeof seen->disk.whole);
 }
 
-/* zdb exits with 1 if it could not read all four labels, and with 2 if none. */
-static bool
-answered (const struct run *run)
-{
-  return run->status < PEEK_FAILED;
-}
-
 void
 scan_disks (const char *search, bool reread, int64_t limit, struct scan *scan)
 {
@@ -278,25 +280,28 @@ scan_disks (const char *search, bool reread, int64_t limit, struct scan *scan)
   unsigned unlinked = list (search, &names), n, found = 0;
   struct sighting *seen;
   struct job *jobs;
-  struct run *runs;
+  struct label_read *reads;
 
   if (reread)
     reread_tables (search, &names, unlinked, limit / 4);
   jobs = allocate (names.n, sizeof *jobs);
   n = choose (&names, jobs);
-  runs = run_jobs (jobs, n, peek_label, end - clock_milliseconds ());
+  reads = allocate (n, sizeof *reads);
+  for (unsigned i = 0; i < n; i++)
+    reads[i].path = jobs[i].name->path;
+  labels_read (reads, n, end - clock_milliseconds (), true);
   seen = allocate (n, sizeof *seen);
-  for (unsigned i = 0; i < n; i++) {
-    if (answered (&runs[i]) &&
-        label_parse (runs[i].output, &seen[found].label) == LABEL_FOUND)
+  for (unsigned i = 0; i < n; i++)
+    if (reads[i].result == LABEL_FOUND) {
+      seen[found].label = reads[i].label;
+      seen[found].size = reads[i].size;
       name_disk (&names, jobs[i].name, &seen[found++]);
-    run_clear (&runs[i]);
-  }
+    }
   labels_assemble (seen, found, scan);
-  for (unsigned i = 0; i < found; i++)
-    label_clear (&seen[i].label);
+  for (unsigned i = 0; i < n; i++)
+    label_clear (&reads[i].label);
   free (seen);
-  free (runs);
+  free (reads);
   free (jobs);
   free (names.at);
 }
@@ -322,25 +327,17 @@ add_log (const struct label *label, struct scan *scan)
 }
 
 static bool
-read_log (const char *path, const struct run *run, struct scan *scan,
-          char why[DISK_WHY])
+read_log (const struct label_read *read, struct scan *scan, char why[DISK_WHY])
 {
-  struct label label;
-  enum label_parsed parsed =
-      answered (run) ? label_parse (run->output, &label) : LABEL_NONE;
-
-  if (parsed == LABEL_FOUND) {
-    add_log (&label, scan);
-    label_clear (&label);
-  } else if (parsed == LABEL_MALFORMED)
-    snprintf (why, DISK_WHY, "%.150s has an incomplete label", path);
-  else if (run->status == RUN_HUNG)
-    snprintf (why, DISK_WHY, "%.150s did not answer", path);
-  else if (run->status == RUN_MISSING && run->function == NULL)
-    snprintf (why, DISK_WHY, "zdb cannot be run; install zfsutils-linux");
-  else if (!answered (run))
-    snprintf (why, DISK_WHY, "the label of %.150s cannot be read", path);
-  return answered (run) && parsed != LABEL_MALFORMED;
+  if (read->result == LABEL_FOUND)
+    add_log (&read->label, scan);
+  else if (read->result == LABEL_MALFORMED)
+    snprintf (why, DISK_WHY, "%.150s has an incomplete label", read->path);
+  else if (read->result == LABEL_HUNG)
+    snprintf (why, DISK_WHY, "%.150s did not answer", read->path);
+  else if (read->result == LABEL_UNREADABLE)
+    snprintf (why, DISK_WHY, "the label of %.150s cannot be read", read->path);
+  return read->result == LABEL_FOUND || read->result == LABEL_NONE;
 }
 
 bool
@@ -348,34 +345,28 @@ scan_log (const char *device, int64_t limit, struct scan *scan,
           char why[DISK_WHY])
 {
   struct names names = {0};
-  struct job *jobs;
-  struct run *runs;
+  struct label_read *reads;
   unsigned n = 0;
   bool ok = true;
 
   add_name (&names, device, 0);
-  if (names.n == 0) { /* zdb has the last word on whether it exists */
-    *APPEND (names.at, names.n) = (struct name){.rank = 0};
-    snprintf (names.at->path, sizeof names.at->path, "%s", device);
-  }
   add_matches (&names, device, "-part*", 1);
   add_unlinked (&names);
-  jobs = allocate (names.n, sizeof *jobs);
+  reads = allocate (names.n, sizeof *reads);
   for (const struct name *at = names.at; at < names.at + names.n; at++)
     if (is_best (&names, at) &&
-        (at == names.at || is_file (at) ||
+        (at->rank == 0 || is_file (at) ||
          block_number (at->block, "size") >= LEAST_SECTORS))
-      jobs[n++].name = at;
-  runs = run_jobs (jobs, n, peek_label, limit);
+      reads[n++].path = at->path;
+  labels_read (reads, n, limit, false);
   *scan = (struct scan){0};
   for (unsigned i = 0; i < n; i++) {
-    ok = ok && read_log (jobs[i].name->path, &runs[i], scan, why);
-    run_clear (&runs[i]);
+    ok = ok && read_log (&reads[i], scan, why);
+    label_clear (&reads[i].label);
   }
   if (!ok)
     scan_clear (scan);
-  free (runs);
-  free (jobs);
+  free (reads);
   free (names.at);
   return ok;
 }

@@ -51,7 +51,7 @@ def test_rolling_restart():
 def test_scripts_wait():
     """They wait before they take anything out of use."""
     tools = pair.make_directory()
-    for name in ('zpool', 'zfs', 'zdb'):
+    for name in ('zpool', 'zfs'):
         os.symlink('/bin/true', os.path.join(tools, name))
     for words in (['twinlog-move'], ['twinlog-pools', '--leave']):
         both = spooled.create(deadline=60, arbiter=False)

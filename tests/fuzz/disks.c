@@ -1,13 +1,14 @@
 /* What the takeover reads from disks and their programs.  The first byte of an
- * input chooses: the bytes of a ZFS label; the labels of several devices, as
- * zdb prints them, each ended by a NUL; or an answer about reservations.
+ * input chooses: the ZFS labels of several devices, one after the other;
+ * or an answer about reservations.
  */
 #include "fuzz.h"
 
 #include "disks/answers.h"
 #include "disks/labels.h"
+#include "label_pack.h"
 
-enum kind { BYTES, TEXTS, ANSWER, KINDS };
+enum kind { BYTES, ANSWER, KINDS };
 
 #define DEVICES 8
 
@@ -37,40 +38,27 @@ check_pool (const struct labelled *pool, const struct sighting *seen,
 }
 
 static void
-try_texts (const char *text, size_t length)
+try_labels (struct tl_reader in)
 {
   static struct sighting seen[DEVICES];
   struct scan scan;
   unsigned n = 0;
+  size_t length;
 
-  for (const char *at = text; at < text + length && n < DEVICES;
-       at += strlen (at) + 1)
-    if (label_parse (at, &seen[n].label) == LABEL_FOUND) {
-      HOLDS (!seen[n].label.log || seen[n].label.needed == 0);
-      seen[n++].disk = (struct disk){.path = "disk"};
-    }
+  while (n < DEVICES &&
+         (length = label_decode (in.at, in.left, &seen[n].label))) {
+    HOLDS (length <= in.left);
+    HOLDS (!seen[n].label.log || seen[n].label.needed == 0);
+    seen[n++].disk = (struct disk){.path = "disk"};
+    in.at += length;
+    in.left -= length;
+  }
   labels_assemble (seen, n, &scan);
   for (unsigned i = 0; i < scan.n; i++)
     check_pool (&scan.pools[i], seen, n);
   scan_clear (&scan);
   while (n > 0)
     label_clear (&seen[--n].label);
-}
-
-static void
-try_bytes (const struct tl_reader *in)
-{
-  char *text;
-  size_t length;
-  FILE *out = open_memstream (&text, &length);
-  bool printed = label_print (in->at, in->left, out);
-
-  HOLDS (fclose (out) == 0 && strlen (text) == length);
-  /* No string can forge a heading. */
-  HOLDS (strstr (text, "\nLABEL") == NULL);
-  if (printed)
-    try_texts (text, length);
-  free (text);
 }
 
 static bool
@@ -120,9 +108,7 @@ fuzz_one (struct tl_reader *in)
   HOLDS (text);
   memcpy (text, in->at, in->left);
   if (kind == BYTES)
-    try_bytes (in);
-  else if (kind == TEXTS)
-    try_texts (text, in->left);
+    try_labels (*in);
   else
     try_answer (text, in);
   free (text);
@@ -131,22 +117,22 @@ fuzz_one (struct tl_reader *in)
 static void
 seed_label (const char *name)
 {
-  char path[4096], bytes[4096];
+  char path[4096], text[4096] = "", bytes[8192];
   FILE *file;
 
   snprintf (path, sizeof path, LABELS "/%s", name);
   HOLDS ((file = fopen (path, "r")) != NULL);
-  seed_bytes (bytes, fread (bytes, 1, sizeof bytes, file));
-  seed_number (0, 1);
+  HOLDS (fread (text, 1, sizeof text - 1, file) > 0);
+  seed_bytes (bytes, label_pack (text, bytes, sizeof bytes));
   fclose (file);
 }
 
 void
 fuzz_seeds (void)
 {
-  static const char *const labels[] = {
-      "raidz2.txt", "draid.txt",   "log.txt",          "spare.txt",
-      "cache.txt",  "removed.txt", "differing-2.3.txt"};
+  static const char *const labels[] = {"raidz2.txt", "draid.txt",
+                                       "log.txt",    "spare.txt",
+                                       "cache.txt",  "removed.txt"};
   static const char *const answers[] = {
       "00 00 00 05 00 00 00 10  00 00 00 00 00 00 00 0b\n"
       "00 00 00 00 00 05 00 00\n",
@@ -159,11 +145,8 @@ fuzz_seeds (void)
   static const unsigned char report[128] = {
       [4] = 3, [5] = 1, [26] = 1, [40] = 0xa, [66] = 1, [72] = 0xb};
 
-  seed_number (BYTES, 1);
-  seed_label ("raidz2.bytes");
-  seed_end ();
   for (size_t i = 0; i < COUNT (labels); i++) {
-    seed_number (TEXTS, 1);
+    seed_number (BYTES, 1);
     seed_label (labels[i]);
     seed_label ("special.txt");
     seed_end ();

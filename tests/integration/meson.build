@@ -80,7 +80,7 @@ integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',
   'state_file', 'status_waits', 'status_watch', 'tls', 'trace', 'units', 'user',
   'zero']
 
-integration_depends = [plugin, twinlog, twinlog_serve, twinlog_unit]
+integration_depends = [plugin, twinlog, twinlog_serve, twinlog_unit, stand_ins]
 integration_depends += executable('twinlog-disks', 'disks.c',
   dependencies: client_dep)
 integration_depends += [twinlog_arbiter_disk, twinlog_arbiter_seed,

@@ -46,7 +46,6 @@ class Server(Machine):
         self.imported('home', 'tank')
         for program in ('zfs', 'mount'):
             self.write(f'bin/{program}', ZFS.format(directory=self.directory))
-        self.write('bin/zdb', '#!/bin/sh\n')
         self.write('bin/systemctl', f'#!/bin/sh\necho {system}\n')
         self.write('datasets', ''.join(
             f'{name}:{canmount}:{mountpoint}\n'

@@ -1,4 +1,4 @@
-"""The search for pools, with files as disks and a stand-in for zdb."""
+"""The search for pools, with files as disks."""
 
 import os
 from pathlib import Path
@@ -16,7 +16,7 @@ def paths(pool):
 
 
 def test_search():
-    """More disks than zdb runs at a time; each has several names."""
+    """A disk has several names."""
     disks, links = pair.make_directory(), pair.make_directory() + '/[a]*'
     os.mkdir(links)
     tank = make_pool(disks, 'tank two', 1, 'raidz', 12, state=EXPORTED)
@@ -42,15 +42,39 @@ def test_search():
 
 
 def test_hanging_disk():
-    directory = pair.make_directory()
-    Path(make_pool(directory, 'tank', 1, n=10)[0].path).write_text('hang\n')
-    for limit in (700, 4000, 30000):  # longer only on a slow machine
-        found = [leaf['found'] for pool in A.call('scan', directory,
-                                                  limit=limit)
-                 for leaf in pool['leaves']]
-        if found == [False] + [True] * 9:
-            return
-    check(False, f'the disks that answer: {found}')
+    directory, root = pair.make_directory(), Path(pair.make_directory())
+    (root / 'run').mkdir()
+    a = Side('a', TWINLOG_SYSROOT=str(root), **A.variables)
+    dead, slow, _ = make_pool(directory, 'tank', 1, n=3)
+
+    def found(limit):
+        return [leaf['found'] for pool in a.call('scan', directory, limit=limit)
+                for leaf in pool['leaves']]
+
+    Path(dead.path).write_text('hang\n')
+    for limit in (1500, 6000, 30000):  # longer only on a slow machine
+        slow.relabel(delay_ms=400)
+        if found(limit) == found(limit) == [False, True, True] \
+                and a.milliseconds < limit:
+            break
+    else:
+        check(False, 'the second scan waits only for the slow disk')
+    slow.relabel(delay_ms=0)
+    dead.relabel(delay_ms=600)
+    pair.wait_for(lambda: found(limit) == [True] * 3, 'the disk is back', 60)
+
+
+def test_image():
+    """A label that OpenZFS wrote, without any stand-in."""
+    label = Path(pair.SOURCE, 'tests/unit/client/labels/raidz2.bytes')
+    pairs, checksum = label.read_bytes()[:-40], label.read_bytes()[-40:]
+    image = Path(pair.make_directory(), 'image')
+    for padding, names in ((b'\0', ['tank two']), (b'\0' * 999 + b'x', [])):
+        start = (bytes(16 << 10) + pairs + padding).ljust((128 << 10) - 40,
+                                                          b'\0')
+        image.write_bytes((start + checksum).ljust(1 << 20, b'\0'))
+        equal([pool['name'] for pool in
+               Side('a', PATH='').call('scan', str(image))], names, 'pools')
 
 
 def test_log():
@@ -75,20 +99,7 @@ def test_log():
     contains(A.call('log', device), 'incomplete label', 'a label without GUID')
     Path(device).write_text('hang\n')
     contains(A.call('log', device, limit=100), 'did not answer', 'it hangs')
-    contains(Side('a', PATH=directory).call('log', device),
-             'install zfsutils-linux', 'no zdb')
-
-
-def test_log_without_device():
-    """zdb is asked all the same, and may print a label without a heading."""
-    directory = pair.make_directory()
-    zdb = Path(directory, 'zdb')
-    zdb.write_text('#!/bin/sh\nprintf "    %s\\n" "name: \'a b\'" "state: 0"'
-                   ' "txg: 40" "pool_guid: 1111"\n')
-    zdb.chmod(0o755)
-    (pool,) = Side('a', PATH=directory).call('log', f'{directory}/none')
-    equal((pool['guid'], pool['name']), ('1111', 'a b'), 'the pool')
 
 
 if __name__ == '__main__':
-    pair.main(test_search, test_hanging_disk, test_log, test_log_without_device)
+    pair.main(test_search, test_hanging_disk, test_image, test_log)

@@ -16,9 +16,6 @@ from lib.pools import Machine
 
 UNITS = os.path.join(pair.SOURCE, 'scripts/systemd')
 EXPOSURE = 20  # tenths
-LABEL = '''#!/bin/sh
-[ "$2" = {name} ] && [ -e {directory}/label ] && cat {directory}/label
-'''
 # As `zdb -l` has it; the tree repeats some keys.
 FIELDS = '''------------------------------------
 LABEL 0
@@ -51,9 +48,7 @@ class Follower(Machine):
 
     def __init__(self, node, state=1, txg=4, host='other'):
         super().__init__(node)
-        self.write('bin/zdb', LABEL.format(name=self.device,
-                                           directory=self.directory))
-        self.write('label', FIELDS.format(state=state, txg=txg, host=host))
+        self.write(self.device, FIELDS.format(state=state, txg=txg, host=host))
         self.write('told', '')
 
     def follow(self):

@@ -5,12 +5,19 @@
 
 A file holds the text that `zdb -l` prints.  Its reservations are in a hidden
 file next to it, which Disk.state reads and Disk.change writes.
+
+A preloaded library presents the text as binary labels.  The disk has 1 TiB,
+unless the file was extended to 1 MiB or more.  Reads hang while the text is
+"hang", and are slow with the pair delay_ms.  Only earlier releases run zdb.
 """
 
 import fcntl
 import json
 import os
 
+from lib import harness
+
+LIBRARY = harness.built('tests/lib/stand_ins/stand-ins.so')
 STAND_INS = os.path.join(os.path.dirname(os.path.abspath(__file__)),
                          'stand_ins')
 ACTIVE, EXPORTED, DESTROYED, SPARE, CACHE = range(5)
@@ -33,10 +40,15 @@ NEW = {
 }
 
 
+def preload():
+    """A sanitizer's library has to come first."""
+    return f'{os.environ.get("TWINLOG_PRELOAD", "")} {LIBRARY}'.strip()
+
+
 def stand_ins(initiator):
     """Variables for the programs of that machine."""
     return {'PATH': f'{STAND_INS}:{os.environ["PATH"]}',
-            'TWINLOG_INITIATOR': initiator}
+            'LD_PRELOAD': preload(), 'TWINLOG_INITIATOR': initiator}
 
 
 def dump(pairs, indent=4):

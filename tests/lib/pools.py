@@ -4,7 +4,7 @@ the ZFS commands and for `twinlog attach`, which needs a kernel with NBD.
 
 import os
 
-from lib import pair
+from lib import file_disks, pair
 
 SCRIPTS = os.path.join(pair.SOURCE, 'scripts')
 # Of a pool POOL the file POOL has its health while it is imported.  A file
@@ -74,6 +74,7 @@ class Machine:
         programs = os.path.join(self.directory, 'bin')
         return dict(pair.environment(), TMPDIR=self.directory,
                     TWINLOG_SYSROOT=self.directory,
+                    LD_PRELOAD=file_disks.preload(),
                     TWINLOG_COMMAND=os.path.join(programs, 'twinlog'),
                     PATH=f'{programs}:{os.environ["PATH"]}')
 

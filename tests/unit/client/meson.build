@@ -1,5 +1,5 @@
 labels_dep = declare_dependency(compile_args: '-DLABELS="@0@/labels"'.format(
-  meson.current_source_dir()))
+  meson.current_source_dir()), dependencies: label_pack_dep)
 
 foreach name : ['answers', 'arguments', 'control', 'help', 'labels', 'live',
   'metrics', 'run', 'show', 'size']

@@ -1,9 +1,9 @@
 /* labels.c, label_bytes.c and leaves.c of client/disks.  The files in the
- * folder "labels" are from `zdb -l` of OpenZFS 2.1, or 2.3 if their name says
- * so.  raidz2.bytes is the label of raidz2.txt, without the zeroes before its
- * checksum.
+ * folder "labels" are from `zdb -l` of OpenZFS 2.1.  raidz2.bytes is the label
+ * of raidz2.txt, without the zeroes before its checksum.
  */
 #include "disks/labels.h"
+#include "label_pack.h"
 #include "unit.h"
 
 #define TANK UINT64_C (1145202007889747180)
@@ -38,6 +38,15 @@ edit (const char *old, const char *new)
     *at++ = *new ++;
 }
 
+static bool
+decodes (struct label *label)
+{
+  static unsigned char packed[LABEL_BYTES];
+  size_t length = label_pack (text, packed, sizeof packed);
+
+  return label_decode (packed, sizeof packed, label) == length;
+}
+
 /* The label in NAME, or with NULL in the text; valid until the next call. */
 static const struct label *
 parsed (const char *name)
@@ -47,7 +56,7 @@ parsed (const char *name)
   if (name)
     load (name);
   label_clear (&label);
-  ck_assert_int_eq (label_parse (text, &label), LABEL_FOUND);
+  ck_assert (decodes (&label));
   return &label;
 }
 
@@ -98,48 +107,80 @@ START_TEST (kinds)
   expect_vdev (parsed (NULL), 1, 1, "0");
   ck_assert (parsed ("spare.txt")->state == LABEL_SPARE);
   ck_assert (parsed ("cache.txt")->state == LABEL_CACHE);
-  ck_assert (parsed (NULL)->pool_guid == 0); /* not that of its header */
 }
 END_TEST
 
-/* Label 0 has a wrong checksum, 2 is blank, and 3 is of another pool. */
+START_TEST (states_of_leaves)
+{
+  static const char *const states[] = {"offline: 1",  "faulted: 1",
+                                       "removed: 1",  "not_present: 1",
+                                       "degraded: 1", "offline: 0"};
+
+  for (unsigned i = 0; i < 5; i++)
+    ck_assert (parsed ("draid.txt")->leaves[i].distributed == (i == 3));
+  for (int i = 0; i < UNIT_COUNT (states); i++) {
+    load ("draid.txt");
+    edit ("path: '/tmp/v/d2'", states[i]);
+    for (unsigned k = 0; k < 5; k++)
+      ck_assert (parsed (NULL)->leaves[k].offline == (k == 2 && i < 4));
+  }
+}
+END_TEST
+
+/* Four children have 96 MiB in metaslabs of 16.  Labels and boot area take 4.5.
+ */
+START_TEST (least_sizes)
+{
+  static const struct {
+    const char *old, *new;
+    double mebibytes;
+  } steps[] = {{"asize: 100663296", "asize: 117440511", 32 + 32 + 4.5},
+               {"'draid'", "'raidz'", 24 + 4.5},
+               {"shift: 24", "shift: 19", 28 + 4.5}, /* 27.875, rounded up */
+               {"'raidz'", "'mirror'", 111.5 + 4.5},
+               {"'mirror'", "'unheard of'", 0},
+               {"        children[0]", "end", 111.5 + 4.5}, /* one disk */
+               {"shift: 19", "shift: 64", 0}};
+
+  load ("draid.txt");
+  for (int i = 0; i < UNIT_COUNT (steps); i++) {
+    edit (steps[i].old, steps[i].new);
+    ck_assert_uint_eq (parsed (NULL)->least_size,
+                       (uint64_t)(steps[i].mebibytes * (1 << 20)));
+  }
+}
+END_TEST
+
 START_TEST (differing)
 {
-  load ("differing-2.3.txt");
-  edit ("txg: 9", "txg: 99");
-  ck_assert_str_eq (parsed (NULL)->name, "tank two");
-  edit (" (Bad label cksum)", "");
-  edit ("txg: 23", "txg: 24");
-  ck_assert_str_eq (parsed (NULL)->name, "jank two");
-  edit ("txg: 24", "txg: 22");
-  ck_assert_str_eq (parsed (NULL)->name, "tank two");
-  edit ("txg: 22", "txg: 23");
-  edit ("state: 0", "state: 1");
-  ck_assert (parsed (NULL)->state == LABEL_ACTIVE);
+  struct label first = {.txg = 5}, later = {.txg = 5, .state = LABEL_EXPORTED};
+
+  ck_assert (!label_supersedes (&later, &first));
+  ck_assert (label_supersedes (&first, &later));
+  later.txg = 6;
+  ck_assert (label_supersedes (&later, &first));
+  ck_assert (!label_supersedes (&first, &later));
+  later.pool_guid = TANK;
+  ck_assert (!label_supersedes (&later, &first));
 }
 END_TEST
 
 START_TEST (malformed)
 {
-  static const char *const edits[][2] = {
-      {"state: 0", "stat: 0"},
-      {"state: 0", "state:"},
-      {"txg: 23", "txg: -1"},
-      {"txg: 23", "txg: 18446744073709551616"},
-      {"name: 'tank two'", "name: tank"},
-      {"pool_guid", "guid"},
-      {"id: 0", "id: 4294967296"},
-      {"features_for_read", "vdev_tree"}};
+  static const char *const edits[][2] = {{"state: 0", "stat: 0"},
+                                         {"state: 0", "state:"},
+                                         {"txg: 23", "txg: '23'"},
+                                         {"name: 'tank two'", "name: tank"},
+                                         {"pool_guid", "guid"},
+                                         {"id: 0", "id: 4294967296"},
+                                         {"features_for_read", "vdev_tree"}};
   struct label label;
 
   for (int i = 0; i < UNIT_COUNT (edits); i++) {
     load ("raidz2.txt");
     edit (edits[i][0], edits[i][1]);
-    ck_assert_msg (label_parse (text, &label) == LABEL_MALFORMED, "%d", i);
+    ck_assert_msg (!decodes (&label), "%d", i);
   }
-  ck_assert_int_eq (label_parse ("", &label), LABEL_NONE);
-  ck_assert_int_eq (label_parse ("failed to unpack label 0\n", &label),
-                    LABEL_NONE);
 }
 END_TEST
 
@@ -147,21 +188,17 @@ START_TEST (bytes)
 {
   static unsigned char label[LABEL_BYTES];
   size_t length = load ("raidz2.bytes") - LABEL_CHECKSUM;
-  FILE *out;
+  struct label decoded;
 
   memcpy (label, text, length);
   memcpy (label + LABEL_BYTES - LABEL_CHECKSUM, text + length, LABEL_CHECKSUM);
   ck_assert (label_begins (label) && label_is_intact (label, LABEL_SKIP));
   ck_assert (!label_is_intact (label, LABEL_SIZE + LABEL_SKIP));
-  out = fmemopen (text, sizeof text, "w");
-  ck_assert (label_print (label, sizeof label, out));
-  fclose (out);
-  expect_raidz2 (parsed (NULL));
-
-  out = fopen ("/dev/null", "w");
+  ck_assert_uint_ge (label_decode (label, sizeof label, &decoded), length);
+  expect_raidz2 (&decoded);
+  label_clear (&decoded);
   for (size_t cut = 0; cut < length; cut++)
-    ck_assert (!label_print (label, cut, out));
-  fclose (out);
+    ck_assert_uint_eq (label_decode (label, cut, &decoded), 0);
   label[LABEL_BYTES / 2] = 1;
   ck_assert (!label_is_intact (label, LABEL_SKIP));
 }
@@ -182,7 +219,8 @@ see (char name, uint64_t txg, int state, uint32_t vdev, const char *mirror)
   unsigned n = strlen (mirror);
 
   for (unsigned i = 0; i < n; i++)
-    members[n_seen][i] = (struct label_leaf){mirror[i], i, mirror[i] == 'V'};
+    members[n_seen][i] = (struct label_leaf){
+        .guid = mirror[i], .child = i, .volume = mirror[i] == 'V'};
   seen[n_seen] = (struct sighting){{.state = state,
                                     .txg = txg,
                                     .pool_guid = txg ? TANK : 0,
@@ -191,7 +229,8 @@ see (char name, uint64_t txg, int state, uint32_t vdev, const char *mirror)
                                     .needed = n,
                                     .leaves = members[n_seen],
                                     .n_leaves = n},
-                                   {.path = {name, (char)('0' + n_seen)}}};
+                                   {.path = {name, (char)('0' + n_seen)}},
+                                   100};
   return &seen[n_seen++].label;
 }
 
@@ -284,5 +323,27 @@ START_TEST (spares_and_caches)
 }
 END_TEST
 
-UNIT_MAIN ("labels", kinds, differing, malformed, bytes, stale_disks,
+START_TEST (flags_of_the_newest_label)
+{
+  struct label *newest;
+  struct scan scan;
+
+  see ('a', 10, LABEL_ACTIVE, 0, "abc")->leaves[0].offline = true;
+  newest = see ('b', 20, LABEL_ACTIVE, 0, "abc");
+  newest->least_size = ++seen[1].size;
+  newest->log = newest->leaves[1].offline = newest->leaves[2].distributed =
+      true;
+  labels_assemble (seen, n_seen, &scan);
+  for (unsigned i = 0; i < 3; i++) {
+    const struct tl_leaf *leaf = &scan.pools->leaves[i];
+
+    ck_assert (leaf->log && leaf->too_small == (i == 0));
+    ck_assert (leaf->offline == (i == 1) && leaf->distributed == (i == 2));
+  }
+  scan_clear (&scan);
+}
+END_TEST
+
+UNIT_MAIN ("labels", kinds, states_of_leaves, least_sizes,
+           flags_of_the_newest_label, differing, malformed, bytes, stale_disks,
            vdevs_of_different_age, logs, spares_and_caches)
