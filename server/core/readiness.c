@@ -20,11 +20,13 @@ weight_of (enum tl_finding finding, bool serves)
     return TL_WEIGHT_UNKNOWN;
   case TL_FINDING_NO_AGENT:
   case TL_FINDING_NO_ZFS:
+  case TL_FINDING_KEY_MISSING:
     return serves ? TL_WEIGHT_UNKNOWN : TL_WEIGHT_PREVENTS;
   case TL_FINDING_NO_RECORD:
   case TL_FINDING_ARBITER_LOST:
   case TL_FINDING_NO_POOL:
   case TL_FINDING_NFS_OFF_POOL:
+  case TL_FINDING_EXPORT_UNMOUNTED:
     return TL_WEIGHT_PREVENTS;
   default:
     return serves || finding >= TL_FINDING_NOT_SERVED ? TL_WEIGHT_WARNING
@@ -57,17 +59,27 @@ sees_the_disks (const struct tl_machine_facts *standby,
          !(standby->findings & TL_FOUND (TL_FINDING_DISK_MISSING));
 }
 
+static bool
+checks_requirements (const struct tl_machine_facts *standby,
+                     const struct tl_machine_facts *serving)
+{
+  return standby->compares && serving->primary && reports (serving) &&
+         serving->required != 0;
+}
+
 static uint64_t
 of_machine (const struct tl_machine_facts *machine,
             const struct tl_machine_facts *other)
 {
   uint64_t found = machine->state;
+  bool checks = checks_requirements (machine, other);
 
   if (machine->distant)
     return 0;
   if (!reports (machine))
     return TL_FOUND (TL_FINDING_NO_AGENT);
-  if (!is_inspected (machine))
+  if (!is_inspected (machine) ||
+      (checks && machine->checked != other->required))
     return found & TL_FOUND (TL_FINDING_BUSY)
                ? found
                : found | TL_FOUND (TL_FINDING_NOT_INSPECTED);
@@ -76,7 +88,7 @@ of_machine (const struct tl_machine_facts *machine,
     found |= TL_FOUND (TL_FINDING_NO_HOST_ID);
   if (!other->primary || !is_inspected (other))
     return found;
-  if (!sees_the_disks (machine, other))
+  if (!checks && !sees_the_disks (machine, other))
     found |= TL_FOUND (TL_FINDING_DISKS_DIFFER);
   if (other->multihost && machine->host_id == 0)
     found |= TL_FOUND (TL_FINDING_MULTIHOST_NEEDS_ID);
@@ -152,7 +164,7 @@ tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
 }
 
 /* The disks also differ when the serving machine has lost its own.  A move
- * powers nothing off.
+ * powers nothing off.  After a crash, some datasets are better than none.
  */
 enum tl_fact
 tl_readiness_of_standby (uint64_t findings, bool planned)
@@ -163,6 +175,11 @@ tl_readiness_of_standby (uint64_t findings, bool planned)
   if (planned)
     findings &= ~(TL_FOUND (TL_FINDING_NO_POWER_COMMAND) |
                   TL_FOUND (TL_FINDING_OTHER_VOLUME));
+  else
+    findings &= ~(TL_FOUND (TL_FINDING_KEY_MISSING) |
+                  TL_FOUND (TL_FINDING_EXPORTS_DIFFER));
+  if (planned && findings & TL_FOUND (TL_FINDING_MOVE_ONLY))
+    findings &= ~TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
   for (enum tl_finding f = 0; f < TL_FINDINGS; f++)
     if (findings & TL_FOUND (f) && weight_of (f, false) > most)
       most = weight_of (f, false);
@@ -176,31 +193,53 @@ tl_readiness_of_standby (uint64_t findings, bool planned)
 static bool
 is_missing (const struct tl_leaf *leaf)
 {
-  return !leaf->found;
+  return !leaf->found && !leaf->distributed;
+}
+
+static bool
+is_useless (const struct tl_leaf *leaf)
+{
+  return !leaf->found || leaf->offline;
 }
 
 uint64_t
 tl_readiness_of_disks (enum tl_fence fence, const struct tl_pool_facts *pool)
 {
-  struct tl_pool_facts fresh = {.leaves = pool->leaves,
-                                .n_leaves = pool->n_leaves};
   bool enough = false;
   uint64_t found = 0;
 
   for (unsigned i = 0; i < pool->n_leaves; i++) {
     const struct tl_leaf *leaf = &pool->leaves[i];
 
-    if (!leaf->found)
+    if (is_missing (leaf))
       found |= TL_FOUND (TL_FINDING_DISK_MISSING);
     else if (leaf->read &&
              (leaf->keys.stranger || leaf->keys.holder == TL_HOLDER_STRANGER))
       found |= TL_FOUND (TL_FINDING_STRANGER_KEY);
+    if (leaf->found && leaf->too_small && !leaf->offline)
+      found |= TL_FOUND (TL_FINDING_DISK_TOO_SMALL);
     enough = enough || leaf->found;
   }
-  if (fence == TL_FENCE_RESERVATION)
-    enough = takeover_fence_next (&fresh).step == TL_STEP_REGISTER;
-  enough = enough && !cover_a_vdev (pool, is_missing);
-  return enough ? found : found | TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
+  if (!enough || cover_a_vdev (pool, is_missing))
+    return found | TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
+  if (fence == TL_FENCE_RESERVATION && !takeover_can_fence (pool))
+    found |=
+        TL_FOUND (TL_FINDING_TOO_FEW_DISKS) | TL_FOUND (TL_FINDING_MOVE_ONLY);
+  return found;
+}
+
+/* Leaves that lack data may complete each other, if the standby has them all.
+ */
+uint64_t
+tl_readiness_of_vdev (const struct tl_pool_facts *vdev)
+{
+  bool local = false;
+
+  for (unsigned i = 0; i < vdev->n_leaves; i++)
+    local = local || (!vdev->leaves[i].found && !vdev->leaves[i].offline);
+  if (cover_a_vdev (vdev, local ? is_useless : is_missing))
+    return TL_FOUND (TL_FINDING_VDEV_MISSING);
+  return local ? TL_FOUND (TL_FINDING_LOCAL_DISK) : 0;
 }
 
 bool

@@ -39,12 +39,18 @@ enum tl_finding {
   TL_FINDING_POOL_AWAY,
   TL_FINDING_POOL_ON_STANDBY,
   TL_FINDING_NO_RESERVATIONS,
+  TL_FINDING_DISK_TOO_SMALL,
   TL_FINDING_TOO_FEW_DISKS,
+  TL_FINDING_VDEV_MISSING,
   TL_FINDING_STRANGER_KEY,
   TL_FINDING_DISKS_DIFFER,
   TL_FINDING_NO_POWER_COMMAND,
   TL_FINDING_OTHER_VOLUME,
   TL_FINDING_MULTIHOST_NEEDS_ID,
+  TL_FINDING_FEATURE_MISSING,
+  TL_FINDING_KEY_MISSING,
+  TL_FINDING_EXPORT_UNMOUNTED,
+  TL_FINDING_EXPORTS_DIFFER,
   TL_FINDING_SERVICES,
   TL_FINDING_NFS_OFF_POOL,
   TL_FINDING_LINK_DOWN,
@@ -60,8 +66,13 @@ enum tl_finding {
   TL_FINDING_ARBITER_PLACE,
   TL_FINDING_ARBITER_TABLE,
   TL_FINDING_DISK_MISSING,
+  TL_FINDING_LOCAL_DISK,
+  TL_FINDING_MOVE_ONLY,
+  TL_FINDING_FEATURE_ENABLED,
+  TL_FINDING_DATASET_UNMOUNTED,
   TL_FINDING_CACHEFILE,
   TL_FINDING_IMPORT_SCAN,
+  TL_FINDING_IMPORTER,
   TL_FINDING_NOT_ENABLED,
   TL_FINDING_NO_HOST_ID,
   TL_FINDING_SAME_HOST_ID,
@@ -102,6 +113,12 @@ struct tl_machine_facts {
   unsigned disks;        /* of the pools, that answer */
   uint64_t disks_digest; /* of their GUIDs */
   bool multihost;        /* a pool that it has imported */
+
+  /* The digests of the requirements that it has as the serving machine, and of
+   * those that its inspection has checked as the standby.  0: none.
+   */
+  bool compares; /* its release knows requirements */
+  uint64_t required, checked;
 };
 
 struct tl_pair_facts {
@@ -141,6 +158,12 @@ enum tl_fact tl_readiness_of_standby (uint64_t findings, bool planned);
  */
 uint64_t tl_readiness_of_disks (enum tl_fence fence,
                                 const struct tl_pool_facts *pool);
+
+/* The findings of a standby about one top-level VDEV, as the serving machine
+ * has it.  A leaf is OFFLINE if it lacks data or has failed there, and FOUND if
+ * it answers here.  NEEDED is 0 only for a spare or a cache.
+ */
+uint64_t tl_readiness_of_vdev (const struct tl_pool_facts *vdev);
 
 /* Could this machine power the other one off, although it has these OTHERS? */
 bool tl_readiness_may_power_off (const struct tl_node_facts *others,

@@ -72,6 +72,12 @@ static const struct {
     [TL_FINDING_TOO_FEW_DISKS] =
         {"too-few-disks", "too few disks answer for a takeover",
          "check the cables, or replace the failed disk"},
+    [TL_FINDING_DISK_TOO_SMALL] =
+        {"disk-too-small", "a disk is smaller than the pool needs",
+         "rescan it there, and reread its partition table"},
+    [TL_FINDING_VDEV_MISSING] =
+        {"vdev-missing", "a vdev that the import needs is not visible",
+         "connect the disk to both machines, or replace it with a shared one"},
     [TL_FINDING_STRANGER_KEY] =
         {"foreign-key", "a disk has a reservation key of neither machine",
          "find its owner, and remove the key"},
@@ -89,6 +95,17 @@ static const struct {
         {"multihost-needs-id",
          "ZFS cannot import a pool with multihost=on without a host id",
          "run zgenhostid"},
+    [TL_FINDING_FEATURE_MISSING] =
+        {"feature-missing", "ZFS lacks a feature that a pool uses",
+         "upgrade OpenZFS there, and reboot that machine"},
+    [TL_FINDING_KEY_MISSING] = {"key-missing",
+                                "a dataset could not be unlocked", ""},
+    [TL_FINDING_EXPORT_UNMOUNTED] =
+        {"export-unmounted", "a takeover would not mount an exported dataset",
+         ""},
+    [TL_FINDING_EXPORTS_DIFFER] =
+        {"exports-differ", "an NFS export is missing or differs",
+         "give it the same line in /etc/exports on both machines"},
     [TL_FINDING_SERVICES] = {"services", "a service could not start", ""},
     [TL_FINDING_NFS_OFF_POOL] =
         {"nfs-off-pool",
@@ -120,6 +137,24 @@ static const struct {
     [TL_FINDING_DISK_MISSING] = {"disk-missing",
                                  "a disk of a pool does not answer",
                                  "check its cable, or replace it"},
+    [TL_FINDING_LOCAL_DISK] =
+        {"local-disk",
+         "a takeover would continue without a disk that only the serving "
+         "machine sees",
+         "if it is meant to be shared, check the cables"},
+    [TL_FINDING_MOVE_ONLY] =
+        {"move-only",
+         "the disks suffice for a planned move, but not for a fence",
+         "run twinlog-move VOLUME before you stop the serving machine"},
+    [TL_FINDING_FEATURE_ENABLED] =
+        {"feature-enabled", "ZFS lacks a feature that a pool may begin to use",
+         "upgrade OpenZFS there, and reboot that machine"},
+    [TL_FINDING_DATASET_UNMOUNTED] =
+        {"dataset-unmounted", "a takeover would not unlock or mount a dataset",
+         ""},
+    [TL_FINDING_IMPORTER] = {"importer",
+                             "another program imports a pool without a fence",
+                             ""},
     [TL_FINDING_CACHEFILE] = {"cachefile",
                               "a boot would import a pool from "
                               "/etc/zfs/zpool.cache, without a fence",

@@ -152,7 +152,7 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   if (t->fence == TL_FENCE_RESERVATION)
     return t->dry_run && pool->stage != TL_FENCE_BEGINS
                ? decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE)
-               : takeover_fence_next (pool);
+               : takeover_fence_next (t, pool);
   /* No claim counts with F6: an old winner that wakes imports without a view.
    */
   if (t->fence == TL_FENCE_COMMAND)

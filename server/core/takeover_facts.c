@@ -276,3 +276,18 @@ takeover_uses_log (const struct tl_takeover *t,
     return labels;
   return tl_takeover_peer_has (t, pool) == TL_YES ? TL_NO : TL_UNKNOWN;
 }
+
+/* The halves of a mirror may each have been exported, at different times.  An
+ * export writes all labels in one transaction group, also the volume's, which
+ * is never outdated.
+ */
+bool
+takeover_has_last_export (const struct tl_pool_facts *pool)
+{
+  bool last =
+      pool->label == TL_LABEL_EXPORTED && pool->layout.txg == pool->log.txg;
+
+  for (unsigned i = 0; i < pool->layout.n; i++)
+    last = last && pool->layout.entries[i].txg == pool->log.txg;
+  return last;
+}

@@ -98,14 +98,48 @@ takeover_fenced_out (const struct tl_pool_facts *pool)
   return cover_a_vdev (pool, is_held_by_peer);
 }
 
+bool
+takeover_can_fence (const struct tl_pool_facts *pool)
+{
+  return cover_a_vdev (pool, is_found);
+}
+
+static bool
+has_left_fence (const struct tl_leaf *leaf)
+{
+  return leaf->found && leaf->needed > 0 && !leaf->in_fence;
+}
+
+/* F4: do the disks suffice?  A machine that has exported the pool, and reports
+ * so, need not be locked out.  The labels prove the export only of all disks
+ * together, so none of them may leave the fence then.
+ */
+static enum tl_fact
+suffice (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  bool begins = pool->stage == TL_FENCE_BEGINS;
+  enum tl_fact there = tl_takeover_peer_has (t, pool);
+
+  if (cover_a_vdev (pool, begins ? is_found : is_in_fence))
+    return TL_YES;
+  if (!takeover_has_last_export (pool) || there == TL_YES ||
+      (!begins && any (pool, has_left_fence)))
+    return TL_NO;
+  return there == TL_NO ? TL_YES : TL_UNKNOWN;
+}
+
 struct tl_decision
-takeover_fence_next (const struct tl_pool_facts *pool)
+takeover_fence_next (const struct tl_takeover *t,
+                     const struct tl_pool_facts *pool)
 {
   enum tl_fence_stage stage = pool->stage;
+  enum tl_fact enough = suffice (t, pool);
 
   if (pool->fences >= FENCES)
     return decide (TL_STEP_SKIP, TL_BECAUSE_FENCE_FAILS);
-  if (!cover_a_vdev (pool, stage == TL_FENCE_BEGINS ? is_found : is_in_fence))
+  if (enough == TL_UNKNOWN && t->node.connected && !t->progress.report_awaited)
+    return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
+  if (enough != TL_YES)
     return decide (TL_STEP_SKIP, TL_BECAUSE_TOO_FEW_DISKS);
   if (stage == TL_FENCE_BEGINS)
     return decide (TL_STEP_REGISTER, TL_BECAUSE_NONE);

@@ -29,6 +29,9 @@ peer_has_all (const struct tl_node_facts *node)
 enum tl_fact takeover_uses_log (const struct tl_takeover *takeover,
                                 const struct tl_pool_facts *pool);
 
+/* Do the disks that were found have POOL as it was last exported? */
+bool takeover_has_last_export (const struct tl_pool_facts *pool);
+
 /* Could the other machine serve the pools after a crash, or a PLANNED move? */
 enum tl_fact takeover_peer_ready (const struct tl_takeover *takeover,
                                   bool planned);
@@ -36,7 +39,11 @@ enum tl_fact takeover_peer_ready (const struct tl_takeover *takeover,
 /* takeover_fence.c */
 
 /* F1 to F4: the next step towards the import of POOL. */
-struct tl_decision takeover_fence_next (const struct tl_pool_facts *pool);
+struct tl_decision takeover_fence_next (const struct tl_takeover *takeover,
+                                        const struct tl_pool_facts *pool);
+
+/* Would the disks that were found lock the other machine out of POOL? */
+bool takeover_can_fence (const struct tl_pool_facts *pool);
 
 /* A step of that fence has ended. */
 void takeover_fence_done (struct tl_takeover *takeover,

@@ -43,6 +43,7 @@ enum log_use {
 struct pool {
   enum log_use log;
   unsigned logs_added; /* after the first */
+  uint64_t log_txg;    /* of the last import or export */
   struct shared_disk disks[LEAVES];
   unsigned n;
 };

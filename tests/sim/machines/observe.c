@@ -29,7 +29,7 @@ zpool_answers (const struct sim *sim, const struct machine *machine)
 
 /* ---- Labels ---- */
 
-/* The label on the volume is the same whether or not the pool still uses it. */
+/* The label on the volume does not tell whether the pool still uses it. */
 void
 observe_labels (struct sim *sim, struct process *process, unsigned p,
                 const struct shared_disk *newest)
@@ -38,6 +38,8 @@ observe_labels (struct sim *sim, struct process *process, unsigned p,
   uint64_t log = FIRST_LOG + sim->machines.pools[p].logs_added;
 
   facts->log = (struct tl_label_entry){LOG_TXG, log, 1000 + log};
+  if (sim->machines.pools[p].log == LOG_USED)
+    facts->log.txg += sim->machines.pools[p].log_txg;
   facts->layout = (struct tl_layout){.entries = &process->holes[p]};
   if (!newest)
     return;

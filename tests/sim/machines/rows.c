@@ -23,6 +23,7 @@ enum row {
   ACTIVE_DISKS_NO_STANDBY,
   MOVE_NOT_READY,
   MOVE_FAILS,
+  MOVE_HALF,
   ONE_ARBITER_DISK,
   SERVICE_DOWN,
   SERVICE_DIES,
@@ -54,6 +55,7 @@ static const struct {
                                  NEITHER, 0, 0},
     [MOVE_NOT_READY] = {"a move to a standby that is not ready", ACTIVE, 0, 0},
     [MOVE_FAILS] = {"a move to a standby that fails to import", ACTIVE, 0, 0},
+    [MOVE_HALF] = {"a move with half of the only mirror", STANDBY, 0, 0},
     [ONE_ARBITER_DISK] = {"one of three arbiter disks fails", ACTIVE, 0, 0},
     [SERVICE_DOWN] = {"NFS cannot be restored", STANDBY, 0, 0},
     [SERVICE_DIES] = {"NFS keeps dying", STANDBY, 0, 0},
@@ -71,6 +73,8 @@ applies (const struct sim *sim, enum row row)
     return all->watch_link;
   if (row >= SERVICE_DOWN)
     return !all->of[0].turn.gave_up && !all->of[1].turn.gave_up;
+  if (row == MOVE_HALF)
+    return all->pools[0].n == 2 && all->of[all->active].imports[0].disks == 3;
   if (row == ONE_ARBITER_DISK)
     return all->arbiter_disks == 3 &&
            shelf_suffice (&all->pools[0],
@@ -135,6 +139,11 @@ row_begin (struct sim *sim)
   case MOVE_FAILS:
     *(row == MOVE_FAILS ? &standby->imports_fail_until
                         : &standby->zpool_fails_until) = until;
+    agent_attempt (sim, active, TL_GOAL_MOVE);
+    break;
+  case MOVE_HALF:
+    for (unsigned m = 0; m < NODES; m++)
+      all->pools[0].disks[1].silent_until[m] = until;
     agent_attempt (sim, active, TL_GOAL_MOVE);
     break;
   case ALL_DISKS:

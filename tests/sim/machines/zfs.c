@@ -118,6 +118,8 @@ zfs_import_writes (struct sim *sim, struct machine *machine, unsigned p)
   TRACE (sim, "%s: has pool %u", machine->name, p);
   import->place = TL_POOL_HERE;
   if (ok)
+    sim->machines.pools[p].log_txg = import->txg;
+  if (ok)
     sim_count (sim, T_IMPORTS);
   else
     suspend (sim, machine, p);
@@ -140,6 +142,7 @@ zfs_export (struct sim *sim, struct machine *machine, unsigned p)
     return false;
   }
   sim_count (sim, T_EXPORTS);
+  sim->machines.pools[p].log_txg = import->txg;
   *import = (struct import){.place = TL_POOL_AWAY};
   return true;
 }

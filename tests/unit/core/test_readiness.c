@@ -156,6 +156,17 @@ static const struct {
     {"no-reservations", "warning", "no"},
     {"too-few-disks", "warning", "no"},
     {"foreign-key", "warning", "no"},
+    {"disk-too-small", "warning", "no"},
+    {"vdev-missing", NULL, "no"},
+    {"feature-missing", NULL, "no"},
+    {"key-missing", "unknown", "no"},
+    {"export-unmounted", "no", NULL},
+    {"exports-differ", NULL, "no"},
+    {"local-disk", NULL, "warning"},
+    {"move-only", NULL, "warning"},
+    {"feature-enabled", NULL, "warning"},
+    {"dataset-unmounted", "warning", NULL},
+    {"importer", "warning", "warning"},
     {"disk-missing", "warning", "warning"},
     {"nfs-off-pool", "no", NULL},
     {"cachefile", "warning", "warning"},
@@ -224,6 +235,53 @@ START_TEST (disks)
 }
 END_TEST
 
+START_TEST (requirements)
+{
+  after ((serving->required = 5, standby->disks = 2),
+         "unknown disks-differ@standby");
+  after ((standby->compares = true, standby->disks = 2),
+         "unknown disks-differ@standby");
+  after ((standby->compares = true, serving->required = 5),
+         "unknown not-inspected@standby");
+  after ((standby->compares = true, serving->required = 5,
+          serving->reports = false),
+         "unknown no-agent@serving");
+  after ((standby->compares = serving->compares = true,
+          serving->required = standby->checked = 5, standby->disks = 2),
+         "");
+}
+END_TEST
+
+START_TEST (a_mirror)
+{
+  struct tl_leaf sides[] = {{.needed = 2, .found = true},
+                            {.needed = 2, .found = true, .child = 1}};
+  const struct tl_pool_facts mirror = {.leaves = sides, .n_leaves = 2};
+  const enum tl_fence on = TL_FENCE_RESERVATION;
+  uint64_t found;
+
+  sides[1].too_small = true;
+  ck_assert_uint_eq (tl_readiness_of_disks (on, &mirror),
+                     TL_FOUND (TL_FINDING_DISK_TOO_SMALL));
+  sides[0].offline = sides[1].offline = true;
+  ck_assert_uint_eq (tl_readiness_of_disks (on, &mirror), 0);
+  ck_assert_uint_eq (tl_readiness_of_vdev (&mirror), 0);
+  sides[1].found = sides[1].offline = false;
+  ck_assert_uint_eq (tl_readiness_of_vdev (&mirror),
+                     TL_FOUND (TL_FINDING_VDEV_MISSING));
+  sides[0].offline = false;
+  ck_assert_uint_eq (tl_readiness_of_vdev (&mirror),
+                     TL_FOUND (TL_FINDING_LOCAL_DISK));
+  sides[1].offline = true;
+  ck_assert_uint_eq (tl_readiness_of_vdev (&mirror), 0);
+  found = tl_readiness_of_disks (on, &mirror);
+  ck_assert_int_eq (tl_readiness_of_standby (found, false), TL_NO);
+  ck_assert_int_eq (tl_readiness_of_standby (found, true), TL_YES);
+  sides[1].distributed = true;
+  ck_assert_uint_eq (tl_readiness_of_disks (TL_FENCE_COMMAND, &mirror), 0);
+}
+END_TEST
+
 START_TEST (standby_alone)
 {
   static const struct {
@@ -235,6 +293,8 @@ START_TEST (standby_alone)
       {TL_FINDING_NOT_INSPECTED, TL_UNKNOWN, TL_UNKNOWN},
       {TL_FINDING_DISKS_DIFFER, TL_YES, TL_YES},
       {TL_FINDING_NO_HOST_ID, TL_YES, TL_YES},
+      {TL_FINDING_EXPORTS_DIFFER, TL_YES, TL_NO},
+      {TL_FINDING_TOO_FEW_DISKS, TL_NO, TL_NO},
   };
 
   for (int i = 0; i < UNIT_COUNT (cases); i++) {
@@ -292,6 +352,6 @@ START_TEST (one_arbiter)
 }
 END_TEST
 
-UNIT_MAIN ("readiness", one_arbiter, the_nodes, disconnected, old_reports,
-           comparisons, each_finding, all_findings_at_once, disks,
-           standby_alone, other_volumes, words)
+UNIT_MAIN ("readiness", requirements, a_mirror, one_arbiter, the_nodes,
+           disconnected, old_reports, comparisons, each_finding,
+           all_findings_at_once, disks, standby_alone, other_volumes, words)

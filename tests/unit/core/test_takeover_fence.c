@@ -263,10 +263,73 @@ START_TEST (keys)
 }
 END_TEST
 
-UNIT_MAIN ("takeover_fence", before_every_import, never_registers_with_the_pool,
-           fenced_pool_is_not_served, unconfirmed_starts_over,
-           role_lost_in_the_fence, preempts_and_reserves,
-           preempts_on_free_disks, overtaken_starts_over, foreign_key_stops,
-           imports_from_fenced_disks_only, one_vdev_must_be_covered,
-           disk_being_replaced, too_few_disks_found, disk_lost_in_the_fence,
-           dry_run_names_fence_and_import, keys)
+/* Half of a mirror of four, after a move. */
+static void
+begin_with_half (void)
+{
+  static struct tl_label_entry entry;
+
+  begin (TL_GOAL_FOLLOW, TL_FENCE_RESERVATION, primary_of_two);
+  pools[0].n_leaves = 0;
+  add_vdev (0, 4, 4);
+  add_vdev (0, 1, 0);
+  reaches_the_pool ();
+  leaves[0][2].found = leaves[0][3].found = false;
+  entry = (struct tl_label_entry){.txg = 4, .leaf = 1};
+  pools[0].label = TL_LABEL_EXPORTED;
+  pools[0].layout = (struct tl_layout){.txg = 4, .entries = &entry, .n = 1};
+  pools[0].log.txg = 4;
+  peer_reports ();
+}
+
+START_TEST (export_needs_no_cover)
+{
+  begin_with_half ();
+  fences_without (16); /* a spare */
+  ck_assert_uint_eq (used (), 3);
+
+  begin_with_half ();
+  next_is (REGISTER);
+  ck_assert (disks_end (1, 0));
+  because (SKIP, TOO_FEW_DISKS);
+}
+END_TEST
+
+START_TEST (export_must_be_the_last)
+{
+  for (unsigned i = 0; i < 4; i++) {
+    begin_with_half ();
+    pools[0].label = i == 0 ? TL_LABEL_ACTIVE : TL_LABEL_EXPORTED;
+    pools[0].log.txg = i == 1 ? 9 : i == 2 ? 0 : 4;
+    pools[0].layout.entries[0].txg -= i == 3;
+    because (SKIP, TOO_FEW_DISKS);
+  }
+}
+END_TEST
+
+START_TEST (export_needs_the_report)
+{
+  begin_with_half ();
+  t.peer.report.quiet = false;
+  does (AWAIT_REPORT);
+  because (SKIP, TOO_FEW_DISKS);
+
+  begin_with_half ();
+  t.peer.report.imports.pools[t.peer.report.imports.n++].guid = GUID;
+  because (SKIP, TOO_FEW_DISKS);
+
+  begin_with_half ();
+  does (REGISTER);
+  t.node.connected = t.peer.current = false;
+  because (SKIP, TOO_FEW_DISKS);
+}
+END_TEST
+
+UNIT_MAIN ("takeover_fence", export_needs_no_cover, export_must_be_the_last,
+           export_needs_the_report, before_every_import,
+           never_registers_with_the_pool, fenced_pool_is_not_served,
+           unconfirmed_starts_over, role_lost_in_the_fence,
+           preempts_and_reserves, preempts_on_free_disks, overtaken_starts_over,
+           foreign_key_stops, imports_from_fenced_disks_only,
+           one_vdev_must_be_covered, disk_being_replaced, too_few_disks_found,
+           disk_lost_in_the_fence, dry_run_names_fence_and_import, keys)
