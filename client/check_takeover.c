@@ -30,26 +30,6 @@ ask (const struct tl_node_config *config)
   return node;
 }
 
-static bool
-reports (const json_t *report)
-{
-  return json_object_get (report, "requests") &&
-         !json_is_false (json_object_get (report, "current")) &&
-         json_number_value (json_object_get (report, "seconds-old")) * 1e6 <
-             (double)TL_REPORT_VALID;
-}
-
-/* Does its agent owe an inspection for REQUEST, which is counted in KEY? */
-static bool
-is_awaited (const json_t *report, const char *key, int64_t request)
-{
-  const json_t *inspection = json_object_get (report, "inspection");
-
-  return reports (report) &&
-         (!json_is_true (json_object_get (inspection, "valid")) ||
-          json_integer_value (json_object_get (inspection, key)) < request);
-}
-
 /* The status of the node after the inspections; *FRESH: they have ended. */
 static json_t *
 await_inspections (const struct tl_node_config *config, int64_t request,
@@ -60,14 +40,8 @@ await_inspections (const struct tl_node_config *config, int64_t request,
   for (;; poll (NULL, 0, INTERVAL)) {
     int64_t now = clock_milliseconds ();
     json_t *node = ask (config);
-    const json_t *own = json_object_get (node, "machine");
-    const json_t *peer = json_object_get (node, "peer-machine");
-    bool both = reports (own) &&
-                status_says (json_object_get (node, "peer-parameters"),
-                             "takeover", command_word (node, "takeover"));
 
-    *fresh = !is_awaited (own, "requests", request) &&
-             !(both && is_awaited (peer, "peer-requests", request));
+    *fresh = !inspect_is_awaited (node, request);
     if (now >= end ||
         (*fresh && !status_says (node, "takeover-verdict", "unknown")))
       return node;
@@ -109,8 +83,7 @@ add_own_warnings (const struct tl_node_config *config, json_t *takeover)
     if (json_integer_value (json_object_get (found, "host-id")) == 0)
       inspect_found (found, TL_FINDING_NO_HOST_ID, "%s", "");
   }
-  json_object_foreach (json_object_get (found, "findings"), word, detail)
-  {
+  json_object_foreach (json_object_get (found, "findings"), word, detail) {
     enum tl_finding finding = tl_finding_of_word (word);
 
     if (finding == TL_FINDING_ARBITER_LOST)
@@ -155,7 +128,7 @@ check_pair (const struct tl_node_config *config, json_t *takeover)
 {
   json_t *node = ask (config);
   bool fresh = false, on = fence_of_status (node) != TL_FENCE_OFF;
-  int64_t request = on && reports (json_object_get (node, "machine"))
+  int64_t request = on && inspect_is_offered (json_object_get (node, "machine"))
                         ? inspect_request (config->volume)
                         : -1;
 
@@ -164,7 +137,7 @@ check_pair (const struct tl_node_config *config, json_t *takeover)
     node = await_inspections (config, request, &fresh);
   }
   take_verdict (node, fresh, takeover);
-  if (!on || !reports (json_object_get (node, "machine")))
+  if (!on || !inspect_is_offered (json_object_get (node, "machine")))
     add_own_warnings (config, takeover);
   else if (!fresh)
     json_array_append_new (

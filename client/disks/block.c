@@ -133,6 +133,12 @@ is_mapped (struct block block, const char *prefix)
          begins (uuid, prefix);
 }
 
+bool
+block_is_multipath (struct block block)
+{
+  return is_mapped (block, "mpath-");
+}
+
 static struct block
 first_slave (struct block block)
 {
@@ -221,7 +227,7 @@ block_kind (const char *path)
   if (!block_find (path, &block))
     return stat (path, &st) == 0 && S_ISREG (st.st_mode) ? BLOCK_SCSI
                                                          : BLOCK_OTHER;
-  if (is_mapped (block, "mpath-"))
+  if (block_is_multipath (block))
     return begins (first_slave (block).name, "nvme") ? BLOCK_NVME
                                                      : BLOCK_MULTIPATH;
   if (begins (block.name, "nvme"))

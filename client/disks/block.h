@@ -1,6 +1,6 @@
 /* Block devices, by their names in the kernel, such as sda1.  block.c reads
- * only sysfs and never waits for a disk.  The functions of peek.c and
- * write_cache.c do wait, and are for FUNCTION of struct run.
+ * only sysfs and never waits for a disk.  The functions of peek.c, refresh.c
+ * and write_cache.c do wait, and are for FUNCTION of struct run.
  */
 #ifndef TWINLOG_CLIENT_DISKS_BLOCK_H
 #define TWINLOG_CLIENT_DISKS_BLOCK_H
@@ -49,6 +49,7 @@ struct blocks block_partitions (struct block block);
 struct block block_whole (struct block block);
 
 bool block_same (struct block a, struct block b);
+bool block_is_multipath (struct block block);
 
 /* Is it a path of a multipath device, part of another device, or a partition of
  * either?  ZFS cannot use it then.
@@ -75,10 +76,17 @@ int open_unless_piled_up (const char *path);
  */
 int peek_readable (const char *const *argv);
 
-/* ARGV[1] is a whole disk.  If its partition table differs from the kernel's,
- * the kernel reads it again, and the result is 0.
+/* ARGV[1] is a whole disk.  If it has a partition of ZFS, and its table differs
+ * from the kernel's, the kernel gets the new table, and the result is 0.
  */
-int peek_partitions (const char *const *argv);
+int refresh_partitions (const char *const *argv);
+
+/* ARGV[1] is a whole disk.  The kernel asks again for its size. */
+int refresh_size (const char *const *argv);
+
+/* ARGV has whole disks.  Their SCSI adapters look for new LUNs; 0 if any has.
+ */
+int refresh_adapters (const char *const *argv);
 
 /* ARGV[1] is a whole disk.  The kernel asks again whether it has a write cache.
  * 0, or 1 and a message.

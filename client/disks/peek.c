@@ -7,7 +7,6 @@
 #include "disks/labels.h"
 #include "lib/run.h"
 
-#include <blkid.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -69,55 +68,4 @@ peek_readable (const char *const *argv)
                  errno == ETIMEDOUT || errno == ENOLINK || errno == EREMOTEIO
              ? PEEK_FAILED
              : 1;
-}
-
-/* sysfs and libblkid count in sectors of 512 bytes.  The kernel gives an
- * extended partition a size of its own.
- */
-static bool
-is_known (struct blocks known, blkid_partition part)
-{
-  for (unsigned i = 0; i < known.n; i++)
-    if (block_number (known.at[i], "start") ==
-        (uint64_t)blkid_partition_get_start (part))
-      return blkid_partition_is_extended (part) ||
-             block_number (known.at[i], "size") ==
-                 (uint64_t)blkid_partition_get_size (part);
-  return false;
-}
-
-/* libblkid cannot use O_DIRECT, so the cached pages are dropped first. */
-static bool
-table_differs (int fd, struct blocks known)
-{
-  blkid_probe probe = blkid_new_probe ();
-  blkid_partlist list;
-  int n;
-
-  if (probe == NULL || !fill (fd, 0, PAGE) || fcntl (fd, F_SETFL, 0) != 0 ||
-      posix_fadvise (fd, 0, 0, POSIX_FADV_DONTNEED) != 0 ||
-      blkid_probe_set_device (probe, fd, 0, 0) != 0)
-    return false;
-  list = blkid_probe_get_partitions (probe);
-  n = list ? blkid_partlist_numof_partitions (list) : 0;
-  for (int i = 0; i < n; i++)
-    if (!is_known (known, blkid_partlist_get_partition (list, i)))
-      return true;
-  return (unsigned)n != known.n;
-}
-
-/* BLKRRPART removes all partitions and their links for a moment, also the
- * arbiter's, so it is not for a disk that has not changed.  The kernel refuses
- * it while a partition is open.
- */
-int
-peek_partitions (const char *const *argv)
-{
-  int fd = open_unless_piled_up (argv[1]);
-  struct block block;
-
-  if (fd < 0 || !block_find (argv[1], &block))
-    return PEEK_FAILED;
-  return !table_differs (fd, block_partitions (block)) ||
-         ioctl (fd, BLKRRPART) != 0;
 }

@@ -218,7 +218,7 @@ run_jobs (struct job *jobs, unsigned n, int (*function) (const char *const *),
     jobs[i] = (struct job){name, {"peek", name->path}};
     runs[i] = (struct run){.argv = jobs[i].argv,
                            .function = function,
-                           .limit = limit > 0 ? limit : 1,
+                           .limit = silence_read_limit (name->path, limit + 1),
                            .stderr_apart = true,
                            .subject = name->path};
   }
@@ -237,10 +237,11 @@ reread_tables (const char *search, struct names *names, unsigned unlinked,
   struct run *runs;
 
   for (unsigned i = 0; i < all; i++)
-    if (!is_file (jobs[i].name) && /* and the kernel partitions it */
-        block_number (jobs[i].name->block, "ext_range") > 1)
+    if (!is_file (jobs[i].name) && /* and it can have partitions */
+        (block_number (jobs[i].name->block, "ext_range") > 1 ||
+         block_is_multipath (jobs[i].name->block)))
       jobs[n++] = jobs[i];
-  runs = run_jobs (jobs, n, peek_partitions, limit);
+  runs = run_jobs (jobs, n, refresh_partitions, limit);
   for (unsigned i = 0; i < n; i++) {
     changed |= runs[i].status == 0;
     run_clear (&runs[i]);

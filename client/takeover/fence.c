@@ -14,17 +14,19 @@
 enum tl_result
 fence_scan (struct machine *m, unsigned p)
 {
-  bool complete = m->pools[p].fresh;
+  /* The other machine may have added or grown a disk a moment ago, and no label
+   * that this one sees need tell.
+   */
+  bool refresh = m->pool_facts[p].place == TL_POOL_AWAY && !m->options.dry_run;
+  bool scans = !m->pools[p].fresh;
 
-  /* The other machine may have partitioned a disk since this one booted. */
-  for (int reread = 0; reread <= 1 && !complete; reread++) {
+  for (bool first = true; scans; first = false) {
     struct scan scan = {0};
 
-    scan_disks (m->options.search, reread && !m->options.dry_run, SCAN_LIMIT,
-                &scan);
-    complete =
-        pool_take_disks (m, p, &scan) || m->pool_facts[p].place == TL_POOL_HERE;
+    scan_disks (m->options.search, refresh, SCAN_LIMIT, &scan);
+    pool_take_disks (m, p, &scan);
     scan_clear (&scan);
+    scans = first && refresh && pool_refresh_sizes (m, p, SCAN_LIMIT);
   }
   m->pools[p].fresh = false;
   return TL_RESULT_DONE;

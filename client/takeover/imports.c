@@ -55,18 +55,12 @@ identify (struct machine *m, const char *name)
 }
 
 void
-imports_of_listing (struct machine *m, const char *listing,
+imports_of_listing (struct machine *m, const struct listing *listing,
                     struct tl_imports *imports)
 {
-  char *copy = allocated (strdup (listing)), *rest = copy, *line;
-
   *imports = (struct tl_imports){.complete = true};
-  while ((line = strsep (&rest, "\n"))) {
-    line += strspn (line, " \t");
-    if (strncmp (line, "pool: ", 6) == 0)
-      add (imports, identify (m, line + 6));
-  }
-  free (copy);
+  for (unsigned i = 0; i < listing->n_pools; i++)
+    add (imports, identify (m, listing->pools[i]));
 }
 
 json_t *

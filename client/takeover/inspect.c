@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define DETAIL 300 /* bytes; all findings must fit into one report */
+#define DETAIL 400 /* bytes; all findings must fit into one report */
 
 void
 inspect_found (json_t *into, enum tl_finding finding, const char *format, ...)
@@ -27,6 +27,13 @@ inspect_found (json_t *into, enum tl_finding finding, const char *format, ...)
   detail[strcspn (detail, "\n")] = '\0';
   json_object_set_new (findings, tl_finding_word (finding),
                        tl_json_string (detail));
+}
+
+void
+inspect_withdraw (json_t *into, enum tl_finding finding)
+{
+  json_object_del (json_object_get (into, "findings"),
+                   tl_finding_word (finding));
 }
 
 static bool
@@ -211,8 +218,7 @@ compare_file (const struct machine *m, json_t *into)
   char list[DETAIL] = "";
   const char *key;
 
-  json_object_foreach (written, key, value)
-  {
+  json_object_foreach (written, key, value) {
     /* The parameters have only the kind of a command. */
     if (!tl_parameter_equal (value, json_object_get (running, key)) ||
         (strcmp (key, "arbiter") == 0 && !file->arbiter_disks &&
@@ -283,9 +289,9 @@ inspect_other_volumes (struct machine *m, json_t *into)
 }
 
 json_t *
-inspect_all (struct machine *m)
+inspect_all (struct machine *m, json_t *required, const json_t *cache)
 {
-  json_t *into = json_pack ("{s:{}}", "findings");
+  json_t *into = json_pack ("{s:{}, s:{}}", "findings", "cache");
 
   if (!node_configure (m) && m->config)
     inspect_found (into, TL_FINDING_FILE_INVALID, "%s", "");
@@ -304,6 +310,6 @@ inspect_all (struct machine *m)
     inspect_host (m->config, into);
     inspect_other_volumes (m, into);
   }
-  inspect_pools (m, into);
+  inspect_pools (m, required, cache, into);
   return into;
 }

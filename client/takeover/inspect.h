@@ -7,7 +7,7 @@
 #ifndef TWINLOG_CLIENT_TAKEOVER_INSPECT_H
 #define TWINLOG_CLIENT_TAKEOVER_INSPECT_H
 
-#include "takeover/machine.h"
+#include "takeover/require.h"
 
 #include "core/readiness.h"
 
@@ -19,10 +19,14 @@
 void inspect_found (json_t *into, enum tl_finding finding, const char *format,
                     ...) __attribute__ ((format (printf, 3, 4)));
 
+void inspect_withdraw (json_t *into, enum tl_finding finding);
+
 /* Everything, as the object "inspection" of twinlog-status(5).  It takes
- * seconds, and changes M, so the watcher calls it in a child.
+ * seconds, and changes M, so the watcher calls it in a child.  REQUIRED is the
+ * serving machine's list, or NULL.  Two keys are not for the report: this
+ * machine's own "requirements", and the "cache" for the next call.
  */
-json_t *inspect_all (struct machine *m);
+json_t *inspect_all (struct machine *m, json_t *required, const json_t *cache);
 
 /* The checks that need neither a node nor the pools. */
 void inspect_zfs (json_t *into);
@@ -32,11 +36,16 @@ void inspect_arbiter (const struct tl_node_config *config,
 
 /* ---- inspect_pools.c ---- */
 
-void inspect_pools (struct machine *m, json_t *into);
+void inspect_pools (struct machine *m, json_t *required, const json_t *cache,
+                    json_t *into);
 
 /* A1.  POOLS lists the pools that another volume reserves. */
 void inspect_arbiter_place (const struct machine *m, const json_t *pools,
                             json_t *into);
+
+/* ---- inspect_importers.c ---- */
+
+void inspect_importers (const struct labelled *pool, json_t *into);
 
 /* ---- inspector.c ---- */
 
@@ -45,5 +54,11 @@ void inspect_arbiter_place (const struct machine *m, const json_t *pools,
  * least that number in "requests", or on the peer in "peer-requests".
  */
 int64_t inspect_request (const char *volume);
+
+/* By a node's STATUS: do the agents that run owe an inspection for REQUEST? */
+bool inspect_is_awaited (const json_t *status, int64_t request);
+
+/* Is REPORT from an agent that runs and takes requests? */
+bool inspect_is_offered (const json_t *report);
 
 #endif

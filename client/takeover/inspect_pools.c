@@ -1,10 +1,12 @@
 /* The part of an inspection that concerns the pools and their disks. */
 #include "takeover/inspect.h"
 #include "disks/block.h"
+#include "lib/clock.h"
 #include "takeover/watcher.h"
 
-#include <mntent.h>
 #include <string.h>
+
+#define SLOW_WORK 30000 /* milliseconds of one inspection */
 
 /* ---- Disks ---- */
 
@@ -38,52 +40,48 @@ has_disk (const struct scan *scan, uint64_t guid)
   return false;
 }
 
+/* A pool is imported without its spares and caches, and a log may have a local
+ * mirror on the serving machine.
+ */
+static bool
+must_be_fenced (const struct machine *m, unsigned p, unsigned i)
+{
+  const struct tl_leaf *leaf = &m->pools[p].is.leaves[i];
+
+  return leaf->found && leaf->vdev != UINT32_MAX &&
+         !(leaf->log && m->pool_facts[p].place == TL_POOL_HERE);
+}
+
 /* A disk whose keys cannot be read would leave the fence. */
 static void
-read_keys (const struct machine *m, struct labelled *pool, json_t *into)
+read_keys (struct machine *m, unsigned p, json_t *into)
 {
+  struct labelled *pool = &m->pools[p].is;
   enum tl_result *results = allocate (pool->n, sizeof *results);
-  bool *use = allocate (pool->n, sizeof *use);
+  bool *use = allocate (pool->n, sizeof *use), supported;
   char why[DISK_WHY];
 
-  if (!reservation_supported (pool, DISK_LIMIT, why))
+  for (unsigned i = 0; i < pool->n; i++) {
+    use[i] = pool->leaves[i].found;
+    pool->leaves[i].found = must_be_fenced (m, p, i);
+  }
+  supported = reservation_supported (pool, DISK_LIMIT, why);
+  if (!supported)
     inspect_found (into, TL_FINDING_NO_RESERVATIONS, "%s", why);
   for (unsigned i = 0; i < pool->n; i++)
-    use[i] = pool->leaves[i].found;
+    pool->leaves[i].found = use[i];
   reservation_send (RESERVATION_READ, m->keys, pool, use, DISK_LIMIT, results);
-  for (unsigned i = 0; i < pool->n; i++)
-    pool->leaves[i].found = use[i] && pool->leaves[i].read;
+  for (unsigned i = 0; i < pool->n && supported; i++)
+    if (must_be_fenced (m, p, i))
+      pool->leaves[i].found = pool->leaves[i].read;
   free (results);
   free (use);
 }
 
 static void
-judge_disks (const struct machine *m, unsigned p, json_t *into)
-{
-  const struct labelled *pool = &m->pools[p].is;
-  uint64_t found = tl_readiness_of_disks (m->facts.fence, &m->pool_facts[p]);
-  unsigned answering = 0;
-
-  for (unsigned i = 0; i < pool->n; i++) {
-    const struct tl_pool_facts one = {.leaves = &pool->leaves[i],
-                                      .n_leaves = 1};
-
-    answering += pool->leaves[i].found;
-    if (tl_readiness_of_disks (m->facts.fence, &one) &
-        TL_FOUND (TL_FINDING_STRANGER_KEY))
-      inspect_found (into, TL_FINDING_STRANGER_KEY, "%s", pool->disks[i].whole);
-  }
-  if (found & TL_FOUND (TL_FINDING_TOO_FEW_DISKS))
-    inspect_found (into, TL_FINDING_TOO_FEW_DISKS, "%u of pool %s", answering,
-                   pool->name);
-  else if (found & TL_FOUND (TL_FINDING_DISK_MISSING))
-    inspect_found (into, TL_FINDING_DISK_MISSING, "%u of %u answer in pool %s",
-                   answering, pool->n, pool->name);
-}
-
-static void
 inspect_disks (struct machine *m, json_t *into)
 {
+  bool reserves = m->facts.fence == TL_FENCE_RESERVATION;
   struct scan scan = {0};
   uint64_t digest = 0;
   int count = 0;
@@ -97,17 +95,57 @@ inspect_disks (struct machine *m, json_t *into)
           pool->leaves[i].found && has_disk (&scan, pool->disks[i].guid);
       pool->leaves[i].read = false;
     }
-    if (m->facts.fence == TL_FENCE_RESERVATION)
-      read_keys (m, pool, into);
-    judge_disks (m, p, into);
-    for (unsigned i = 0; i < pool->n; i++) {
-      count += pool->leaves[i].found;
-      digest += pool->leaves[i].found ? pool->disks[i].guid : 0;
-    }
+    if (reserves)
+      read_keys (m, p, into);
+    for (unsigned i = 0; i < pool->n; i++)
+      if (reserves ? pool->leaves[i].read : pool->leaves[i].found) {
+        count++;
+        digest += pool->disks[i].guid;
+      }
   }
   scan_clear (&scan);
   json_object_set_new (into, "disks", json_integer (count));
   json_object_set_new (into, "disks-digest", report_number (digest));
+}
+
+/* A disk that works on the serving machine has not failed.  False if not even a
+ * planned move would work.
+ */
+static bool
+judge_disks (const struct requiring *r, unsigned p)
+{
+  const struct machine *m = r->m;
+  const struct labelled *pool = &m->pools[p].is;
+  uint64_t found = tl_readiness_of_disks (m->facts.fence, &m->pool_facts[p]);
+  unsigned answering = 0, failed = 0;
+
+  for (unsigned i = 0; i < pool->n; i++) {
+    const struct disk *disk = &pool->disks[i];
+    uint64_t one = tl_readiness_of_disks (
+        m->facts.fence,
+        &(struct tl_pool_facts){.leaves = &pool->leaves[i], .n_leaves = 1});
+
+    answering += pool->leaves[i].found;
+    failed += one & TL_FOUND (TL_FINDING_DISK_MISSING) &&
+              !require_lacks_disk (m, r->list, disk->guid);
+    if (one & TL_FOUND (TL_FINDING_STRANGER_KEY))
+      inspect_found (r->into, TL_FINDING_STRANGER_KEY, "%s", disk->whole);
+    if (one & TL_FOUND (TL_FINDING_DISK_TOO_SMALL))
+      inspect_found (r->into, TL_FINDING_DISK_TOO_SMALL, "%s", disk->whole);
+  }
+  if (found & TL_FOUND (TL_FINDING_MOVE_ONLY) && r->list &&
+      m->pool_facts[p].place == TL_POOL_AWAY)
+    inspect_found (r->into, TL_FINDING_MOVE_ONLY, "pool %s", pool->name);
+  if (found & TL_FOUND (TL_FINDING_TOO_FEW_DISKS)) {
+    inspect_found (r->into, TL_FINDING_TOO_FEW_DISKS, "%u of pool %s",
+                   answering, pool->name);
+    return found & TL_FOUND (TL_FINDING_MOVE_ONLY);
+  }
+  if (failed > 0)
+    inspect_found (r->into, TL_FINDING_DISK_MISSING,
+                   "%u of %u answer in pool %s", answering, answering + failed,
+                   pool->name);
+  return true;
 }
 
 /* ---- Properties ---- */
@@ -143,68 +181,36 @@ inspect_properties (const struct machine *m, const char *name, json_t *into)
     inspect_found (into, TL_FINDING_MULTIHOST_OFF, "%s", name);
 }
 
-/* The file is a packed nvlist, which has each pool's GUID as 8 bytes.  It may
- * list a pool that is not imported here, so zpool cannot tell.
- */
-static bool
-is_cached (uint64_t guid)
+/* ---- Requirements ---- */
+
+static void
+list_requirements (struct requiring *r)
 {
-  FILE *file = fopen (host_path ("/etc/zfs/zpool.cache"), "re");
-  uint64_t last = 0;
-  bool cached = false;
+  const struct machine *m = r->m;
+  char dataset[POOL_NAME_SIZE];
+  bool listed;
 
-  if (!file)
-    return false;
-  for (int c; !cached && (c = getc (file)) != EOF;) {
-    last = last << 8 | (unsigned)c;
-    cached = last == guid || __builtin_bswap64 (last) == guid;
-  }
-  fclose (file);
-  return cached;
-}
-
-/* ---- serve-nfs= ---- */
-
-static bool
-is_dataset_of_pools (const struct machine *m, const struct mntent *mount)
-{
-  size_t length = strcspn (mount->mnt_fsname, "/");
-
+  if (m->config && m->config->serve_nfs &&
+      !require_dataset_of (m, m->config->serve_nfs, dataset))
+    inspect_found (r->into, TL_FINDING_NFS_OFF_POOL, "%s",
+                   m->config->serve_nfs);
+  r->list = json_array ();
+  listed = require_vdevs (r);
   for (unsigned p = 0; p < m->facts.n_pools; p++)
-    if (strlen (m->pools[p].is.name) == length &&
-        strncmp (m->pools[p].is.name, mount->mnt_fsname, length) == 0)
-      return strcmp (mount->mnt_type, "zfs") == 0;
-  return false;
-}
-
-/* The deepest mount above the directory has it; of equal ones, the last. */
-static bool
-is_on_pools (const struct machine *m, const char *directory)
-{
-  FILE *mounts = setmntent (host_path ("/proc/self/mounts"), "re");
-  char real[PATH_MAX];
-  const char *path = realpath (directory, real) ? real : directory;
-  size_t deepest = 0;
-  bool on = false;
-
-  for (const struct mntent *mount; mounts && (mount = getmntent (mounts));) {
-    size_t length = strlen (mount->mnt_dir);
-
-    if (length >= deepest && strncmp (path, mount->mnt_dir, length) == 0 &&
-        (path[length] == '/' || !path[length])) {
-      deepest = length;
-      on = is_dataset_of_pools (m, mount);
-    }
-  }
-  if (mounts)
-    endmntent (mounts);
-  return on;
+    listed = listed && require_features (r, m->pools[p].is.name);
+  if (listed && require_datasets (r))
+    json_object_set (r->into, "requirements", r->list);
+  else
+    inspect_found (r->into, TL_FINDING_NOT_INSPECTED,
+                   "ZFS does not list the pools");
 }
 
 void
-inspect_pools (struct machine *m, json_t *into)
+inspect_pools (struct machine *m, json_t *required, const json_t *cache,
+               json_t *into)
 {
-  bool serves = m->facts.n_pools > 0, suspended = false;
+  bool serves = m->facts.n_pools > 0, suspended = false, movable = true;
+  struct requiring r = {m, into, required, cache, 0};
 
   if (m->facts.fence == TL_FENCE_OFF)
     return;
@@ -215,18 +221,24 @@ inspect_pools (struct machine *m, json_t *into)
     inspect_zfs (into);
   inspect_disks (m, into);
   for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    const struct labelled *pool = &m->pools[p].is;
-
-    if (pool->guid && is_cached (pool->guid))
-      inspect_found (into, TL_FINDING_CACHEFILE, "%s", pool->name);
+    inspect_importers (&m->pools[p].is, into);
     if (m->pool_facts[p].place == TL_POOL_HERE && !suspended)
-      inspect_properties (m, pool->name, into);
+      inspect_properties (m, m->pools[p].is.name, into);
     else
       serves = false;
   }
-  if (serves && m->config && m->config->serve_nfs &&
-      !is_on_pools (m, m->config->serve_nfs))
-    inspect_found (into, TL_FINDING_NFS_OFF_POOL, "%s", m->config->serve_nfs);
+  r.end = clock_milliseconds () + SLOW_WORK;
+  if (serves && !required)
+    list_requirements (&r);
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    movable = judge_disks (&r, p) && movable;
+  if (!required)
+    return;
+  if (!movable || !require_check_vdevs (&r))
+    inspect_withdraw (into, TL_FINDING_MOVE_ONLY);
+  require_check_features (&r);
+  require_check_keys (&r);
+  require_check_exports (&r);
 }
 
 /* ---- A1 ---- */

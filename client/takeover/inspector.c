@@ -4,6 +4,9 @@
 #include "takeover/inspect.h"
 #include "takeover/watcher.h"
 #include "commands.h"
+#include "facts.h"
+
+#include "control/status_json.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -40,6 +43,40 @@ inspect_request (const char *volume)
   return number;
 }
 
+bool
+inspect_is_offered (const json_t *report)
+{
+  return json_object_get (report, "requests") &&
+         !json_is_false (json_object_get (report, "current")) &&
+         tl_json_age (report) < TL_REPORT_VALID;
+}
+
+/* Does its agent owe an inspection for REQUEST, which is counted in KEY? */
+static bool
+owes (const json_t *report, const json_t *other, const char *key,
+      int64_t request)
+{
+  const json_t *inspection = json_object_get (report, "inspection");
+
+  return inspect_is_offered (report) &&
+         (!status_is_true (inspection, "valid") ||
+          json_integer_value (json_object_get (inspection, key)) < request ||
+          (inspect_is_offered (other) && require_is_unchecked (report, other)));
+}
+
+bool
+inspect_is_awaited (const json_t *status, int64_t request)
+{
+  const json_t *own = json_object_get (status, "machine");
+  const json_t *peer = json_object_get (status, "peer-machine");
+
+  return owes (own, peer, "requests", request) ||
+         (inspect_is_offered (own) &&
+          status_says (json_object_get (status, "peer-parameters"), "takeover",
+                       command_word (status, "takeover")) &&
+          owes (peer, own, "peer-requests", request));
+}
+
 static bool
 is_requested (struct watcher *w)
 {
@@ -66,7 +103,7 @@ circumstances (const struct watcher *w)
   const struct tl_takeover *t = &m->facts;
   const uint64_t node[] = {t->node.presence,  t->node.view, t->node.role,
                            t->node.connected, t->fence,     t->busy};
-  uint64_t sum = XXH64 (node, sizeof node, 0);
+  uint64_t sum = XXH64 (node, sizeof node, w->inspector.received.digest);
 
   for (unsigned p = 0; p < t->n_pools; p++) {
     const struct pool *pool = &m->pools[p];
@@ -108,7 +145,9 @@ start (struct watcher *w)
     json_t *result;
 
     prctl (PR_SET_PDEATHSIG, SIGKILL);
-    result = inspect_all (w->m);
+    result = inspect_all (w->m, in->received.list, in->cache);
+    json_object_set_new (result, "checked",
+                         report_number (in->received.digest));
     json_object_set_new (result, "requests", json_integer (in->requests));
     json_object_set_new (result, "peer-requests",
                          json_integer (in->peer_requests));
@@ -122,6 +161,20 @@ start (struct watcher *w)
   in->child = 0;
   if (in->fd != -1)
     close (in->fd);
+}
+
+/* A machine that cannot list its pools any more keeps its last requirements. */
+static void
+take_private_parts (struct inspector *in, json_t *result)
+{
+  if (json_object_get (result, "requirements"))
+    require_set (&in->own, json_object_get (result, "requirements"));
+  if (json_object_size (json_object_get (result, "cache")) > 0) {
+    json_decref (in->cache);
+    in->cache = json_incref (json_object_get (result, "cache"));
+  }
+  json_object_del (result, "requirements");
+  json_object_del (result, "cache");
 }
 
 static void
@@ -141,6 +194,7 @@ reap (struct watcher *w)
   close (in->fd);
   if (!result)
     return;
+  take_private_parts (in, result);
   findings = json_object_get (result, "findings");
   if (!json_equal (findings, json_object_get (in->result, "findings")))
     in->changed_at = w->now;
@@ -178,6 +232,9 @@ may_start (const struct watcher *w)
     return false;
   if (m->facts.fence == TL_FENCE_OFF)
     return m->config && m->config->arbiter_disks;
+  if (!require_is_complete (&in->received) ||
+      (m->facts.n_pools > 0 && w->scan_began < in->scan_after))
+    return false;
   /* Before the survey's scan, a pool would seem to have no disks. */
   for (unsigned p = 0; p < m->facts.n_pools; p++)
     if (m->pools[p].layout != m->pools[p].scanned_layout)
@@ -185,12 +242,36 @@ may_start (const struct watcher *w)
   return true;
 }
 
+static void
+exchange_requirements (struct watcher *w)
+{
+  struct inspector *in = &w->inspector;
+  const struct machine *m = w->m;
+  const json_t *peer = node_peer_report (m);
+
+  if (!w->turn.primary || m->facts.n_pools == 0)
+    require_set (&in->own, NULL);
+  if (require_is_owed (&in->own, peer))
+    w->report_at = 0;
+  if (!require_receive (&in->received, w->turn.primary ? NULL : peer))
+    return;
+  w->report_at = 0;
+  if (require_is_complete (&in->received) &&
+      require_lacks_disk (m, in->received.list, 0)) {
+    in->scan_after = w->now + 1;
+    w->scan_wanted = w->luns_wanted = true;
+    w->survey_at = 0;
+  }
+}
+
 void
 inspector_turn (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
-  uint64_t now = circumstances (w), seen = symptoms (w->m);
+  uint64_t now, seen = symptoms (w->m);
 
+  exchange_requirements (w);
+  now = circumstances (w);
   if (now != in->circumstances) {
     in->circumstances = now;
     in->valid = false;
@@ -201,7 +282,7 @@ inspector_turn (struct watcher *w)
   if (w->m->facts.fence != TL_FENCE_OFF && is_requested (w)) {
     in->requested = true;
     in->due_at = w->now;
-    w->scan_wanted = true;
+    w->scan_wanted = w->luns_wanted = true;
     w->survey_at = w->report_at = 0;
   }
   if (in->child)
@@ -278,6 +359,9 @@ inspector_report (const struct watcher *w, json_t *report)
   json_t *inspection = json_copy (in->result);
 
   json_object_set_new (report, "requests", json_integer (in->requests));
+  json_object_set_new (
+      report, "requirements",
+      require_report (&in->own, &in->received, node_peer_report (w->m)));
   json_object_set_new (report, "findings", json_object ());
   if (w->m->facts.fence != TL_FENCE_OFF)
     add_state (w, report);

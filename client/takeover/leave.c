@@ -3,6 +3,7 @@
 #include "lib/clock.h"
 #include "facts.h"
 
+#include <inttypes.h>
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>
@@ -52,60 +53,16 @@ zpool (const struct machine *m, struct run *run, const char *const *argv)
   return run_one (run);
 }
 
-/* A line of zpool status under the heading "logs". */
-struct log {
-  const char *pool, *name;
-  const char *guid; /* zpool does not find a whole disk by the path it lists */
-  unsigned vdev;    /* the same for all sides of a mirror */
-  bool offline, open;
-};
-
-struct logs {
-  struct run run;
-  struct log *at;
-  unsigned n;
-};
-
-static bool
-list_logs (const struct machine *m, const char *flag, struct logs *logs)
-{
-  struct log log = {0};
-  bool inside = false;
-  char *line;
-
-  if (zpool (m, &logs->run, (const char *[]){"zpool", "status", flag, NULL}))
-    return false;
-  for (char *rest = logs->run.output; (line = strsep (&rest, "\n"));) {
-    size_t indent = strspn (line, " \t");
-    char state[16] = "";
-
-    if (strncmp (line + indent, "pool: ", 6) == 0)
-      log.pool = line + indent + 6;
-    /* A class has one tab, and each level below it two more spaces. */
-    if (line[0] != '\t' || indent == 1)
-      inside = strncmp (line, "\tlogs", 5) == 0 &&
-               !line[5 + strspn (line + 5, " \t")];
-    else if (inside && log.pool) {
-      sscanf (line, "%*s %15s", state);
-      line += indent;
-      log.name = strsep (&line, " ");
-      log.vdev += indent == 3;
-      log.offline = strcmp (state, "OFFLINE") == 0;
-      log.open = !strcmp (state, "ONLINE") || !strcmp (state, "DEGRADED");
-      *APPEND (logs->at, logs->n) = log;
-    }
-  }
-  return true;
-}
-
 /* The offline commits the log, and ZFS allocates no more blocks on it. */
 static bool
-take_offline (const struct machine *m, const struct log *log)
+take_offline (const struct machine *m, const struct listed_leaf *log)
 {
-  const char *argv[] = {"zpool", "offline", "-t", log->pool, log->guid, NULL};
+  char guid[24]; /* zpool does not find a whole disk by the path it lists */
+  const char *argv[] = {"zpool", "offline", "-t", log->pool, guid, NULL};
   struct run run = {0};
 
-  if (!announce (m, "taking %s of pool %s offline", log->name, log->pool))
+  snprintf (guid, sizeof guid, "%" PRIu64, log->guid);
+  if (!announce (m, "taking %s of pool %s offline", log->path, log->pool))
     return true;
   if (zpool (m, &run, argv) == RUN_HUNG)
     inform ("zpool offline does not end for pool %s: see twinlog status",
@@ -132,7 +89,7 @@ sync_pool (const struct machine *m, const char *pool)
  * dead by then, ZFS suspends the pool: zil_destroy and zio_done of OpenZFS.
  */
 static bool
-works (struct machine *m, const struct log *log)
+works (struct machine *m, const struct listed_leaf *log)
 {
   node_look (m);
   return log->open && m->facts.node.role == TL_PRIMARY &&
@@ -144,13 +101,14 @@ works (struct machine *m, const struct log *log)
  * later writes, and the other machine may not reach them.
  */
 static bool
-drain (struct machine *m, const struct logs *logs, const struct log *log)
+drain (struct machine *m, const struct listing *all,
+       const struct listed_leaf *log)
 {
   bool done = true;
 
-  for (const struct log *side = logs->at; side < logs->at + logs->n; side++)
-    if (side->vdev == log->vdev && side->open && side->name[0] == '/' &&
-        !pools_is_log (m, side->name))
+  for (const struct listed_leaf *side = all->leaves;
+       side < all->leaves + all->n; side++)
+    if (side->vdev == log->vdev && side->open && !pools_is_log (m, side->path))
       done = done && take_offline (m, side);
   if (done && !log->offline && !works (m, log)) {
     sync_pool (m, log->pool); /* a log that waits may return meanwhile */
@@ -171,29 +129,24 @@ drain (struct machine *m, const struct logs *logs, const struct log *log)
 int
 goal_drain (struct machine *m)
 {
-  struct logs logs = {0}, guids = {0};
   int status = TL_DONE;
+  struct listing all;
 
   node_configure (m);
-  if (!list_logs (m, "-P", &logs) || !list_logs (m, "-g", &guids))
-    status = stop (TL_FAILED, "zpool status fails: see the kernel's log");
-  else if (logs.n != guids.n)
-    status = stop (TL_FAILED, "the pools have just changed: run this again");
-  else {
-    for (unsigned i = 0; i < logs.n; i++)
-      logs.at[i].guid = guids.at[i].name;
-    for (unsigned i = 0; i < logs.n; i++) {
-      const struct log *log = &logs.at[i];
+  if (!listing_with_guids (m->options.timeout, &all))
+    return stop (TL_FAILED,
+                 "zpool status fails, or the pools have just changed: "
+                 "see the kernel's log, and run this again");
+  for (unsigned i = 0; i < all.n; i++) {
+    const struct listed_leaf *log = &all.leaves[i];
 
-      if (pools_is_log (m, log->name))
-        status = drain (m, &logs, log) ? status : TL_FAILED;
-      else if (!m->facts.device && !log->open && !log->offline)
-        sync_pool (m, log->pool); /* a closed /dev/nbdN names no volume */
-    }
+    if (log->class != VDEV_LOG)
+      continue;
+    if (pools_is_log (m, log->path))
+      status = drain (m, &all, log) ? status : TL_FAILED;
+    else if (!m->facts.device && !log->open && !log->offline)
+      sync_pool (m, log->pool); /* a closed /dev/nbdN names no volume */
   }
-  run_clear (&logs.run);
-  run_clear (&guids.run);
-  free (logs.at);
-  free (guids.at);
+  listing_clear (&all);
   return status;
 }

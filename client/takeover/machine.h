@@ -11,6 +11,7 @@
 #define TWINLOG_CLIENT_TAKEOVER_MACHINE_H
 
 #include "in_force.h"
+#include "takeover/listing.h"
 #include "lib/host.h"
 #include "lib/allocate.h"
 #include "disks/disks.h"
@@ -96,6 +97,7 @@ struct machine {
 
   /* Of one attempt. */
   int lock;
+  int64_t inspected_since; /* both machines, on request; 0: not requested */
   bool serves_again, share_failed, detach_tried;
   char missing[4096]; /* what is not served, for the last line */
   char failure[2048]; /* why a step failed */
@@ -209,6 +211,9 @@ void node_look_at_others (struct machine *m);
 /* A step that concerns the node or its device. */
 enum tl_result role_step (struct machine *m, enum tl_step step);
 
+/* Before a move takes the lock, beside which this machine is not inspected. */
+void role_inspect_both (struct machine *m);
+
 /* ---- pools.c ---- */
 
 /* The index of the pool with this GUID, or else name; it is added if it is new.
@@ -224,9 +229,9 @@ int pools_find (const struct machine *m, uint64_t guid);
 void pools_add_typed (struct machine *m);
 
 /* Add the imported pools that have their log on the volume.  False if zpool
- * does not tell.  *LISTING, if given, gets its answer, to be freed.
+ * does not tell.  *LISTING, if given, gets its answer, to be cleared.
  */
-bool pools_add_imported (struct machine *m, char **listing);
+bool pools_add_imported (struct machine *m, struct listing *listing);
 
 /* Is PATH the volume's device or a partition of it, under any name? */
 bool pools_is_log (const struct machine *m, const char *path);
@@ -241,8 +246,14 @@ enum tl_result pools_read_log (struct machine *m);
  */
 void pool_look (struct machine *m, unsigned p, bool quick);
 
-/* Take the disks of pool P out of SCAN; false if some are missing. */
+/* Take the disks of pool P out of SCAN; false if one is missing or too small.
+ */
 bool pool_take_disks (struct machine *m, unsigned p, const struct scan *scan);
+
+/* Ask the disks of pool P that are too small for their size again.  True if
+ * another scan could find more.
+ */
+bool pool_refresh_sizes (const struct machine *m, unsigned p, int64_t limit);
 
 void pool_add_disk (struct machine *m, unsigned p, const struct disk *disk,
                     const struct tl_leaf *leaf);
@@ -258,6 +269,9 @@ const char *pool_import_lock (const struct machine *m, unsigned p);
 enum tl_result zfs_import (struct machine *m, struct tl_decision decision);
 enum tl_result zfs_mount (struct machine *m, unsigned p);
 enum tl_result zfs_export (struct machine *m, unsigned p);
+
+/* Split the next line of *REST, from zfs list -H, into N fields. */
+bool zfs_next_row (char **rest, char **fields, unsigned n);
 
 /* ---- services.c ---- */
 

@@ -191,9 +191,12 @@ goal_move (struct machine *m)
 {
   const struct options *o = &m->options;
   int64_t began = clock_milliseconds ();
-  int status = goal_begin (m), took;
   enum outcome outcome = SERVED_THERE;
+  int status, took;
 
+  if (!o->take && !o->force)
+    role_inspect_both (m);
+  status = goal_begin (m);
   if (status != TL_DONE || o->take)
     return status == TL_DONE ? goal_take (m, TL_GOAL_TAKE) : status;
   if (o->other && !o->dry_run && run_there (o, " --take --dry-run", ">&2") != 0)

@@ -1,6 +1,7 @@
 /* Which pools have their log on the volume, and where they are (T8). */
 #include "takeover/machine.h"
 #include "attach/device.h"
+#include "disks/block.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -164,27 +165,21 @@ pools_is_log (const struct machine *m, const char *path)
 
 /* The kernel knows the pools even if the device is dead. */
 bool
-pools_add_imported (struct machine *m, char **listing)
+pools_add_imported (struct machine *m, struct listing *listing)
 {
-  struct run run = {.argv = (const char *[]){"zpool", "status", "-LP", NULL},
-                    .limit = m->options.timeout,
-                    .patient = true,
-                    .stderr_apart = true};
-  char real[PATH_MAX], *rest, *line;
-  const char *name = NULL;
-  bool found = find_device (m, real), told = run_one (&run) == 0;
+  char real[PATH_MAX];
+  struct listing all;
+  bool found = find_device (m, real);
+  bool told = listing_read (m->options.timeout, &all);
 
+  for (unsigned i = 0; i < all.n; i++)
+    if (names_device (all.leaves[i].path, m->log_device, "-part") ||
+        (found && names_device (all.leaves[i].path, real, "p")))
+      pools_add (m, 0, all.leaves[i].pool);
   if (listing)
-    *listing = strdup (run.output);
-  for (rest = run.output; told && (line = strsep (&rest, "\n"));) {
-    line += strspn (line, " \t");
-    if (strncmp (line, "pool: ", 6) == 0)
-      name = line + 6;
-    else if (name && (names_device (line, m->log_device, "-part") ||
-                      (found && names_device (line, real, "p"))))
-      pools_add (m, 0, name);
-  }
-  run_clear (&run);
+    *listing = all;
+  else
+    listing_clear (&all);
   return told;
 }
 
@@ -335,6 +330,12 @@ find (const struct scan *scan, const struct labelled *wanted)
   return found;
 }
 
+static bool
+is_complete (const struct tl_leaf *leaf)
+{
+  return leaf->distributed || (leaf->found && !leaf->too_small);
+}
+
 bool
 pool_take_disks (struct machine *m, unsigned p, const struct scan *scan)
 {
@@ -364,7 +365,31 @@ pool_take_disks (struct machine *m, unsigned p, const struct scan *scan)
         own = own || pool->spares[k] == l->disks[i].guid;
       if (own)
         pool_add_disk (m, p, &l->disks[i], &l->leaves[i]);
-      complete = complete && (!own || l->leaves[i].found);
+      complete = complete && (!own || is_complete (&l->leaves[i]));
     }
   return complete;
+}
+
+bool
+pool_refresh_sizes (const struct machine *m, unsigned p, int64_t limit)
+{
+  const struct labelled *pool = &m->pools[p].is;
+  const char *(*argv)[3] = allocate (pool->n, sizeof *argv);
+  struct run *runs = allocate (pool->n, sizeof *runs);
+  unsigned n = 0;
+
+  for (unsigned i = 0; i < pool->n; i++)
+    if (pool->leaves[i].found && pool->leaves[i].too_small) {
+      argv[n][0] = "resize";
+      argv[n][1] = pool->disks[i].whole;
+      runs[n] = (struct run){
+          .argv = argv[n], .function = refresh_size, .limit = limit};
+      n++;
+    }
+  run_all (runs, n);
+  for (unsigned i = 0; i < n; i++)
+    run_clear (&runs[i]);
+  free (runs);
+  free (argv);
+  return n > 0;
 }

@@ -91,6 +91,27 @@ finding_of_peer (const struct machine *m, const json_t *problem)
   return TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding);
 }
 
+/* KEY has the problems or the warnings. */
+static uint64_t
+findings_of_peer (const struct machine *m, const char *key)
+{
+  const json_t *entry;
+  uint64_t findings = 0;
+  size_t i;
+
+  json_array_foreach (json_object_get (m->status, key), i, entry)
+    findings |= finding_of_peer (m, entry);
+  return findings;
+}
+
+/* The warning that changes the meaning of a problem. */
+static uint64_t
+qualifier (const struct machine *m)
+{
+  return findings_of_peer (m, "takeover-warnings") &
+         TL_FOUND (TL_FINDING_MOVE_ONLY);
+}
+
 const char *
 report_obstacle_to_move (const struct machine *m)
 {
@@ -99,7 +120,8 @@ report_obstacle_to_move (const struct machine *m)
 
   json_array_foreach (json_object_get (m->status, "takeover-problems"), i,
                       problem)
-    if (tl_readiness_of_standby (finding_of_peer (m, problem), true) == TL_NO)
+    if (tl_readiness_of_standby (finding_of_peer (m, problem) | qualifier (m),
+                                 true) == TL_NO)
       return command_word (problem, "text");
   return "see twinlog check";
 }
@@ -115,14 +137,11 @@ report_of_own_agent (const struct machine *m)
 static void
 look_at_readiness (struct machine *m, const json_t *theirs)
 {
-  const json_t *problems = json_object_get (m->status, "takeover-problems"),
-               *problem;
   struct tl_peer_seen *peer = &m->facts.peer;
-  uint64_t findings = problems ? 0 : TL_FOUND (TL_FINDING_NOT_INSPECTED);
-  size_t i;
+  uint64_t findings = findings_of_peer (m, "takeover-problems") | qualifier (m);
 
-  json_array_foreach (problems, i, problem)
-    findings |= finding_of_peer (m, problem);
+  if (!json_object_get (m->status, "takeover-problems"))
+    findings = TL_FOUND (TL_FINDING_NOT_INSPECTED);
   peer->takes_over =
       fence_of_status (json_object_get (m->status, "peer-parameters")) !=
       TL_FENCE_OFF;

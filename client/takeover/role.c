@@ -104,19 +104,51 @@ peer_has_reported (const struct tl_takeover *t)
   return true;
 }
 
-/* The request travels in the report of this machine's agent.  An agent reports
- * each second, so a new connection does not have to wait long for one.
+/* The request travels in the report of this machine's agent.  Its number. */
+static int64_t
+request_inspections (struct machine *m)
+{
+  int64_t now = clock_milliseconds ();
+  int64_t request = report_of_own_agent (m) && m->facts.fence != TL_FENCE_OFF
+                        ? inspect_request (m->options.volume)
+                        : -1;
+
+  if (request != -1) {
+    m->inspected_since = now;
+    inform ("checking that the other machine is ready");
+  }
+  return request;
+}
+
+void
+role_inspect_both (struct machine *m)
+{
+  int64_t request;
+
+  node_configure (m);
+  if (!is_primary (&m->facts) || !m->facts.node.connected ||
+      host_is_locked (m->options.volume, "lock"))
+    return;
+  request = request_inspections (m);
+  while (request != -1 && inspect_is_awaited (m->status, request) &&
+         clock_milliseconds () < m->inspected_since + INSPECTION_WAIT) {
+    poll (NULL, 0, 100);
+    node_look (m);
+  }
+}
+
+/* An agent reports each second, so a new connection does not have to wait long
+ * for one.
  */
 static void
 await_inspection (struct machine *m)
 {
   const struct tl_peer_seen *peer = &m->facts.peer;
-  int64_t began = clock_milliseconds (), took = 0;
+  int64_t began, took = 0;
 
-  if (!report_of_own_agent (m) || m->facts.fence == TL_FENCE_OFF ||
-      inspect_request (m->options.volume) == -1)
+  if (!m->inspected_since && request_inspections (m) == -1)
     return;
-  inform ("checking that the other machine is ready");
+  began = m->inspected_since;
   for (; took < INSPECTION_WAIT; took = clock_milliseconds () - began) {
     node_look (m);
     if (tl_takeover_peer_reports (&m->facts)

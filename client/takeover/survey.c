@@ -4,6 +4,7 @@
 #include "takeover/watcher.h"
 #include "attach/device.h"
 #include "commands.h"
+#include "disks/block.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -21,47 +22,46 @@
 
 /* ---- In the child ---- */
 
-/* Call VISIT for each device that `zpool status -LP` lists for pool NAME. */
-static void
-each_device (const char *listing, const char *name,
-             void (*visit) (const char *, void *), void *opaque)
+/* It changes with the devices of pool NAME, and with their sizes. */
+static uint64_t
+layout_of (const struct listing *listing, const char *name)
 {
-  char *copy = strdup (listing), *rest = copy, *line;
-  bool inside = false;
+  uint64_t layout = 0;
+  struct block block;
 
-  while ((line = strsep (&rest, "\n"))) {
-    line += strspn (line, " \t");
-    if (strncmp (line, "pool: ", 6) == 0)
-      inside = strcmp (line + 6, name) == 0;
-    else if (inside && line[0] == '/')
-      visit (strsep (&line, " \t"), opaque);
+  for (unsigned i = 0; i < listing->n; i++) {
+    const char *path = listing->leaves[i].path;
+
+    if (strcmp (listing->leaves[i].pool, name) == 0)
+      layout +=
+          XXH64 (path, strlen (path),
+                 block_find (path, &block) ? block_number (block, "size") : 0);
   }
-  free (copy);
+  return layout;
 }
 
-static void
-add_to_layout (const char *device, void *opaque)
+static bool
+has_device (const struct listing *listing, const char *name, const char *path)
 {
-  *(uint64_t *)opaque += XXH64 (device, strlen (device), 0);
-}
-
-struct spares {
-  struct pool *pool;
-  const struct scan *scan;
-};
-
-static void
-add_if_spare (const char *device, void *opaque)
-{
-  const struct spares *s = opaque;
   char real[PATH_MAX];
 
-  for (unsigned k = 0; k < s->scan->n; k++)
-    for (unsigned i = 0; !s->scan->pools[k].guid && i < s->scan->pools[k].n;
-         i++)
-      if (realpath (s->scan->pools[k].disks[i].path, real) &&
-          strcmp (real, device) == 0 && s->pool->n_spares < SPARES_MAX)
-        s->pool->spares[s->pool->n_spares++] = s->scan->pools[k].disks[i].guid;
+  for (unsigned i = realpath (path, real) ? listing->n : 0; i-- > 0;)
+    if (strcmp (listing->leaves[i].pool, name) == 0 &&
+        strcmp (listing->leaves[i].path, real) == 0)
+      return true;
+  return false;
+}
+
+static void
+find_spares (struct pool *pool, const struct listing *listing,
+             const struct scan *scan)
+{
+  pool->n_spares = 0;
+  for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
+    for (unsigned i = 0; !l->guid && i < l->n; i++)
+      if (pool->n_spares < SPARES_MAX &&
+          has_device (listing, pool->is.name, l->disks[i].path))
+        pool->spares[pool->n_spares++] = l->disks[i].guid;
 }
 
 /* A pool in the cache file would be imported at boot, without any fence. */
@@ -83,27 +83,25 @@ keep_out_of_cache (const char *name)
   run_clear (&run);
 }
 
-/* Mark the pools that are imported here; NULL if zpool does not tell. */
-static char *
-list_pools (struct machine *m, bool *changed)
+/* Mark the pools that are imported here; false if zpool does not tell. */
+static bool
+list_pools (struct machine *m, struct listing *listing, bool *changed)
 {
   static struct machine here;
-  char *listing = NULL;
 
   here.options = m->options;
   memcpy (here.log_device, m->log_device, sizeof here.log_device);
-  if (!pools_add_imported (&here, &listing))
-    return NULL;
+  if (!pools_add_imported (&here, listing))
+    return false;
   for (unsigned p = 0; p < m->facts.n_pools; p++)
     m->pools[p].listed = false;
-  for (unsigned i = 0; listing && i < here.facts.n_pools; i++) {
+  for (unsigned i = 0; i < here.facts.n_pools; i++) {
     const char *name = here.pools[i].is.name;
     int p = pools_add (m, pool_guid (m, name), name);
-    uint64_t layout = 0;
+    uint64_t layout = layout_of (listing, name);
 
     if (p == -1)
       continue;
-    each_device (listing, name, add_to_layout, &layout);
     *changed = *changed || layout != m->pools[p].layout;
     m->pools[p].layout = layout;
     m->pools[p].listed = true;
@@ -111,31 +109,66 @@ list_pools (struct machine *m, bool *changed)
     if (m->facts.fence != TL_FENCE_OFF && !m->pool_facts[p].suspended)
       keep_out_of_cache (name);
   }
-  return listing;
+  return true;
 }
 
 static void
-scan_pools (struct machine *m, const char *listing)
+scan_once (struct machine *m, const struct listing *listing, bool refresh)
 {
-  bool complete = false;
+  struct scan scan = {0};
 
-  for (int reread = 0; reread <= 1 && !complete; reread++) {
-    struct scan scan = {0};
-
-    scan_disks (m->options.search, reread, SURVEY_LIMIT, &scan);
-    complete = true;
-    for (unsigned p = 0; p < m->facts.n_pools; p++) {
-      struct spares spares = {&m->pools[p], &scan};
-
-      if (m->pools[p].listed) {
-        m->pools[p].n_spares = 0;
-        each_device (listing, m->pools[p].is.name, add_if_spare, &spares);
-      }
-      m->pools[p].fresh = pool_take_disks (m, p, &scan);
-      complete = complete && (m->pools[p].fresh || m->pools[p].listed);
-    }
-    scan_clear (&scan);
+  scan_disks (m->options.search, refresh, SURVEY_LIMIT, &scan);
+  for (unsigned p = 0; p < m->facts.n_pools; p++) {
+    if (m->pools[p].listed)
+      find_spares (&m->pools[p], listing, &scan);
+    m->pools[p].fresh = pool_take_disks (m, p, &scan);
   }
+  scan_clear (&scan);
+}
+
+/* Linux does not look for a LUN that a SAN has mapped since the boot. */
+static bool
+look_for_luns (const struct machine *m)
+{
+  struct run run = {.function = refresh_adapters, .limit = SURVEY_LIMIT};
+  const char **argv = NULL;
+  unsigned n = 0;
+
+  *APPEND (argv, n) = "scan";
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    for (unsigned i = 0; i < m->pools[p].is.n; i++)
+      *APPEND (argv, n) = m->pools[p].is.disks[i].whole;
+  *APPEND (argv, n) = NULL;
+  run.argv = argv;
+  run_one (&run);
+  run_clear (&run);
+  free (argv);
+  return run.status == 0;
+}
+
+static bool
+lacks_disk (const struct watcher *w)
+{
+  return require_lacks_disk (w->m, w->inspector.received.list, 0);
+}
+
+/* A primary without its pool has failed to import it. */
+static void
+scan_pools (struct watcher *w, const struct listing *listing)
+{
+  struct machine *m = w->m;
+  bool away = false, again;
+
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    away = away || m->pool_facts[p].place == TL_POOL_AWAY;
+  scan_once (m, listing, away);
+  again = away && w->luns_wanted &&
+          (lacks_disk (w) || m->facts.node.role == TL_PRIMARY) &&
+          look_for_luns (m);
+  for (unsigned p = 0; p < m->facts.n_pools && away; p++)
+    again = pool_refresh_sizes (m, p, SURVEY_LIMIT) || again;
+  if (again)
+    scan_once (m, listing, true);
 }
 
 /* Forget a pool that was destroyed, or has lost its log and was exported. */
@@ -163,21 +196,22 @@ survey (struct watcher *w)
   struct machine *m = w->m;
   bool scans = w->scan_wanted;
   uint64_t stamp = imports_of_kernel ().stamp;
-  char *listing = list_pools (m, &scans);
+  struct listing listing;
+  bool listed = list_pools (m, &listing, &scans);
   json_t *pools = json_array (), *result;
   struct tl_imports imports = {0};
 
-  if (listing)
-    imports_of_listing (m, listing, &imports);
+  if (listed)
+    imports_of_listing (m, &listing, &imports);
   drop_unlabelled (m);
   scans = scans && m->facts.fence != TL_FENCE_OFF && m->facts.n_pools > 0;
   if (scans)
-    scan_pools (m, listing ? listing : "");
+    scan_pools (w, &listing);
   for (unsigned p = 0; p < m->facts.n_pools; p++) {
     struct pool *pool = &m->pools[p];
     json_t *entry = report_pool (pool);
 
-    pool_look (m, p, !listing);
+    pool_look (m, p, !listed);
     json_object_set_new (entry, "listed", json_boolean (pool->listed));
     json_object_set_new (entry, "checked", report_number (pool->checked));
     json_object_set_new (entry, "checked-guid",
@@ -188,10 +222,10 @@ survey (struct watcher *w)
     }
     json_array_append_new (pools, entry);
   }
-  result = json_pack (
-      "{s:b, s:b, s:o, s:o, s:o, s:o}", "listed", listing != NULL, "scanned",
-      scans, "pools", pools, "imports", imports_json (&imports), "stamp",
-      report_number (stamp), "view", report_number (m->facts.node.view));
+  result = json_pack ("{s:b, s:b, s:o, s:o, s:o, s:o}", "listed", listed,
+                      "scanned", scans, "pools", pools, "imports",
+                      imports_json (&imports), "stamp", report_number (stamp),
+                      "view", report_number (m->facts.node.view));
   return json_dumpfd (result, w->survey_fd, 0) == 0 ? TL_DONE : TL_FAILED;
 }
 
@@ -256,8 +290,11 @@ take_survey (struct watcher *w)
     take_pool (w, entry);
   if (result && m->facts.node.role == TL_PRIMARY)
     report_keep_pools (m, json_object_get (result, "pools"));
-  if (json_is_true (json_object_get (result, "scanned")))
+  if (json_is_true (json_object_get (result, "scanned"))) {
     w->scanned_at = w->now;
+    w->scan_began = w->survey_began;
+    w->scan_wanted = w->scan_wanted || lacks_disk (w);
+  }
   if (json_is_true (json_object_get (result, "listed"))) {
     w->surveyed = true;
     imports_of_json (json_object_get (result, "imports"), &w->listing.imports);
@@ -337,7 +374,7 @@ survey_turn (struct watcher *w)
         0; /* or each survey would leave a zpool that hangs */
     _exit (survey (w));
   }
-  w->scan_wanted = false;
+  w->scan_wanted = w->luns_wanted = false;
   if (w->surveyor == -1) {
     w->surveyor = 0;
     close (w->survey_fd);

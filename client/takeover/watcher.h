@@ -4,7 +4,7 @@
 #ifndef TWINLOG_CLIENT_TAKEOVER_WATCHER_H
 #define TWINLOG_CLIENT_TAKEOVER_WATCHER_H
 
-#include "takeover/machine.h"
+#include "takeover/require.h"
 #include "serve/health.h"
 
 /* Milliseconds. */
@@ -24,6 +24,10 @@ struct inspector {
   json_t *result;            /* of the last one that ended */
   int64_t began, changed_at; /* the latter: its findings */
   bool valid;
+  json_t *cache; /* what one inspection leaves for the next */
+
+  struct requirements own, received;
+  int64_t scan_after; /* the disks must be scanned from then on, first */
 };
 
 /* Times are those of clock_milliseconds; 0: never, or not now. */
@@ -48,8 +52,9 @@ struct watcher {
   int survey_fd;
   bool surveyed; /* at least once */
   bool scan_wanted;
+  bool luns_wanted;  /* look for new LUNs, if a disk is missing */
   bool survey_stale; /* an attempt ran beside it */
-  int64_t survey_at, survey_began, scanned_at;
+  int64_t survey_at, survey_began, scan_began, scanned_at;
   uint64_t surroundings; /* changes when a pool or a user of the log comes */
   struct tl_listing listing;
 
@@ -97,7 +102,7 @@ void survey_turn (struct watcher *w);
 /* ---- imports.c ---- */
 
 /* From the LISTING of pools_add_imported, whose pools are marked LISTED. */
-void imports_of_listing (struct machine *m, const char *listing,
+void imports_of_listing (struct machine *m, const struct listing *listing,
                          struct tl_imports *imports);
 json_t *imports_json (const struct tl_imports *imports);
 void imports_of_json (const json_t *object, struct tl_imports *imports);

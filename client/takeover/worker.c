@@ -113,6 +113,7 @@ reap_worker (struct watcher *w)
   if (!w->turn.unserved ||
       (w->m->facts.fence == TL_FENCE_OFF && !w->node_changed))
     return;
+  w->scan_wanted = w->luns_wanted = true;
   w->retry_at = w->now + w->retry_pause;
   w->retry_pause =
       w->retry_pause * 2 > RETRY_MOST ? RETRY_MOST : w->retry_pause * 2;

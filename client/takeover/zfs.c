@@ -33,9 +33,8 @@ list (const struct machine *m, unsigned p, const char *columns)
   return run;
 }
 
-/* Split the next line of *REST into N fields. */
-static bool
-next_row (char **rest, char **fields, unsigned n)
+bool
+zfs_next_row (char **rest, char **fields, unsigned n)
 {
   for (char *line; (line = strsep (rest, "\n"));) {
     unsigned i = 0;
@@ -72,7 +71,7 @@ load_keys (struct machine *m, unsigned p)
   struct run run = list (m, p, "keystatus,keylocation,name");
   char *rest = run.output, *field[3];
 
-  while (next_row (&rest, field, 3))
+  while (zfs_next_row (&rest, field, 3))
     if (is (field[0], "unavailable") && strstr (field[1], "://"))
       for_dataset (m, "loading the key of",
                    (const char *[]){"zfs", "load-key", field[2], NULL});
@@ -106,7 +105,7 @@ mount_rest (struct machine *m, unsigned p)
   }
   if (run.status != 0 && run.status != RUN_MISSING)
     lack (m, "zfs does not list the datasets of pool %s", m->pools[p].is.name);
-  for (rest = run.output; next_row (&rest, field, COLUMNS);) {
+  for (rest = run.output; zfs_next_row (&rest, field, COLUMNS);) {
     if (!is (field[MOUNTED], "no") || is (field[ZONED], "on") ||
         !is (field[RECEIVING], "-") ||
         !(was_mounted (&m->pools[p], field[NAME]) ||
@@ -274,7 +273,7 @@ remember_mounts (struct machine *m, unsigned p)
   size_t size;
   FILE *names = open_memstream (&m->pools[p].mounted, &size);
 
-  while (names && next_row (&rest, field, 2))
+  while (names && zfs_next_row (&rest, field, 2))
     if (is (field[0], "yes"))
       fprintf (names, "\n%s\n", field[1]);
   if (names)

@@ -48,8 +48,7 @@ read_options (const json_t *object, size_t i, unsigned *flags, char *error,
   const char *key;
   json_t *value;
 
-  json_object_foreach ((json_t *)object, key, value)
-  {
+  json_object_foreach ((json_t *)object, key, value) {
     unsigned flag = 0;
 
     if (strcmp (key, "command") == 0)

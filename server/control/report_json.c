@@ -28,8 +28,7 @@ is_deeper (json_t *value, unsigned levels)
     return false;
   if (levels == 0)
     return true;
-  json_object_foreach (value, key, inner)
-  {
+  json_object_foreach (value, key, inner) {
     if (is_deeper (inner, levels - 1))
       return true;
   }

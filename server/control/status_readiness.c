@@ -89,8 +89,7 @@ compare_parameters (struct judging *j)
   const char *key;
 
   j->facts.peer_parameters = json_is_object (theirs);
-  json_object_foreach (json_object_get (j->node, "parameters"), key, value)
-  {
+  json_object_foreach (json_object_get (j->node, "parameters"), key, value) {
     char *list = is_needed (key) ? j->conflicting : j->differing;
     size_t used = strlen (list);
 
@@ -111,8 +110,7 @@ findings_of (const json_t *object)
   const char *word;
   json_t *detail;
 
-  json_object_foreach (json_object_get (object, "findings"), word, detail)
-  {
+  json_object_foreach (json_object_get (object, "findings"), word, detail) {
     enum tl_finding finding = tl_finding_of_word (word);
 
     found |=
@@ -126,6 +124,7 @@ read_report (const json_t *node, const json_t *report,
              struct tl_machine_facts *facts)
 {
   const json_t *inspection = json_object_get (report, "inspection");
+  const json_t *requirements = json_object_get (report, "requirements");
 
   facts->report_age = tl_json_age (report);
   facts->state = findings_of (report);
@@ -142,6 +141,9 @@ read_report (const json_t *node, const json_t *report,
   facts->disks_digest =
       strtoull (text_at (inspection, "disks-digest"), NULL, 10);
   facts->multihost = json_is_true (json_object_get (inspection, "multihost"));
+  facts->compares = requirements != NULL;
+  facts->required = strtoull (text_at (requirements, "offered"), NULL, 10);
+  facts->checked = strtoull (text_at (inspection, "checked"), NULL, 10);
 }
 
 /* The machines are in the order of their names, so both nodes list the same. */

@@ -123,6 +123,13 @@ foreach name, functions : {
     timeout: 960)
 endforeach
 
+test('requirements', python,
+  args: files('test_requirements.py'),
+  env: test_environment,
+  depends: fault_depends,
+  suite: 'fault',
+  timeout: 960)
+
 # These functions again, with all clients on the built-in NBD server.
 foreach script, functions : {
   'integration/test_policies.py': ['test_error_partner_killed',

@@ -132,10 +132,9 @@ def test_disks():
     first, second, _ = site.disks
     becomes(a, '')
     first.change(faults={'b': 2})
-    verdict(a, 'unknown', ['disks-differ@b'], ['disk-missing@b'])
+    verdict(a, 'ready', [], ['local-disk@b'])
     first.change(faults={'b': 3})
-    verdict(a, 'not-ready', ['no-reservations@b', 'disks-differ@b'],
-            ['disk-missing@b'])
+    verdict(a, 'not-ready', ['no-reservations@b'])
     first.change(faults={}, keys={'c': 99})
     answer = verdict(a, 'not-ready', ['foreign-key@b'], ['foreign-key@a'])
     contains(answer['text'], [first.path], 'the text')

@@ -1,0 +1,243 @@
+/* Brings the kernel up to date with what the other machine has done to the
+ * shared disks.  Each function runs in a process that then exits.
+ */
+#include "disks/block.h"
+
+#include "disks/labels.h"
+#include "lib/allocate.h"
+#include "lib/run.h"
+
+#include "file/little.h"
+
+#include <blkid.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/fs.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#define PAGE 4096
+#define SECTOR 512 /* the unit of sysfs and libblkid */
+#define TRIES 10   /* while the arbiter or udev has a partition open */
+#define PAUSE 100  /* milliseconds */
+
+static _Alignas(PAGE) unsigned char buffer[2 * PAGE];
+
+static bool
+fill (int fd, uint64_t offset)
+{
+  return pread (fd, buffer, sizeof buffer, (off_t)offset) == sizeof buffer;
+}
+
+static bool
+succeeds (const char *const *argv)
+{
+  struct run run = {.argv = argv};
+
+  run_one (&run);
+  run_clear (&run);
+  return run.status == 0;
+}
+
+static bool
+put (const char *path, const char *text)
+{
+  int fd = open (path, O_WRONLY | O_CLOEXEC);
+
+  return fd != -1 && write (fd, text, strlen (text)) > 0;
+}
+
+/* ---- Sizes ---- */
+
+/* Linux follows the size of an NVMe or virtio disk by itself. */
+static bool
+rescan (struct block block)
+{
+  char path[PATH_MAX];
+
+  snprintf (path, sizeof path, "/sys/class/block/%s/device/rescan", block.name);
+  return put (path, "1");
+}
+
+static bool
+resize (struct block block)
+{
+  struct blocks paths;
+  char name[256];
+
+  if (!block_is_multipath (block))
+    return rescan (block);
+  paths = block_list (block, "slaves");
+  for (unsigned i = 0; i < paths.n; i++)
+    rescan (paths.at[i]);
+  free (paths.at);
+  block_text (block, "dm/name", name, sizeof name);
+  return succeeds ((const char *[]){"multipathd", "resize", "map", name, NULL});
+}
+
+int
+refresh_size (const char *const *argv)
+{
+  struct block block;
+
+  return !block_find (argv[1], &block) || !resize (block);
+}
+
+/* Does the GPT in the buffer place its backup beyond the known end? */
+static bool
+has_grown (struct block block)
+{
+  uint64_t sector = block_number (block, "queue/logical_block_size");
+
+  return sector >= SECTOR && sector <= PAGE &&
+         memcmp (buffer + sector, "EFI PART", 8) == 0 &&
+         little (buffer + sector + 32, 8) >=
+             block_number (block, "size") * SECTOR / sector;
+}
+
+/* ---- Partitions ---- */
+
+/* The kernel gives an extended partition a size of its own.  sysfs does not
+ * have the start of a partition of kpartx.
+ */
+static bool
+is_known (struct blocks known, blkid_partition part)
+{
+  for (unsigned i = 0; i < known.n; i++) {
+    uint64_t start = block_number (known.at[i], "start");
+
+    if ((start == 0 || start == (uint64_t)blkid_partition_get_start (part)) &&
+        (blkid_partition_is_extended (part) ||
+         block_number (known.at[i], "size") ==
+             (uint64_t)blkid_partition_get_size (part)))
+      return true;
+  }
+  return false;
+}
+
+static bool
+has_label (int fd, blkid_partition part)
+{
+  uint64_t at =
+      (uint64_t)blkid_partition_get_start (part) * SECTOR + LABEL_SKIP;
+
+  return (fill (fd, at) && label_begins (buffer)) ||
+         (fill (fd, at + LABEL_SIZE) && label_begins (buffer));
+}
+
+/* A disk without a partition of ZFS is none of ours, or zpool is still at work
+ * on it.  libblkid cannot use O_DIRECT, so the cached pages are dropped first.
+ */
+static bool
+is_outdated (int fd, struct blocks known)
+{
+  blkid_probe probe = blkid_new_probe ();
+  blkid_partlist list;
+  bool differs;
+  int n;
+
+  if (probe == NULL || fcntl (fd, F_SETFL, 0) != 0 ||
+      posix_fadvise (fd, 0, 0, POSIX_FADV_DONTNEED) != 0 ||
+      blkid_probe_set_device (probe, fd, 0, 0) != 0)
+    return false;
+  list = blkid_probe_get_partitions (probe);
+  n = list ? blkid_partlist_numof_partitions (list) : 0;
+  differs = (unsigned)n != known.n;
+  for (int i = 0; i < n; i++)
+    differs |= !is_known (known, blkid_partlist_get_partition (list, i));
+  for (int i = 0; i < n && differs; i++)
+    if (has_label (fd, blkid_partlist_get_partition (list, i)))
+      return true;
+  return false;
+}
+
+/* BLKRRPART removes all partitions and their links for a moment, also the
+ * arbiter's.  It fails while one is open, and a mounted one will stay open.
+ */
+static bool
+reread (int fd, const char *path)
+{
+  for (unsigned i = 0; ioctl (fd, BLKRRPART) != 0; i++) {
+    int alone = errno == EBUSY && i < TRIES
+                    ? open (path, O_RDONLY | O_NONBLOCK | O_EXCL)
+                    : -1;
+
+    if (alone == -1)
+      return false;
+    close (alone);
+    poll (NULL, 0, PAUSE);
+  }
+  return true;
+}
+
+int
+refresh_partitions (const char *const *argv)
+{
+  int fd = open_unless_piled_up (argv[1]);
+  struct block block;
+
+  if (fd < 0 || !block_find (argv[1], &block) || !fill (fd, 0))
+    return PEEK_FAILED;
+  /* The kernel would reject a GPT that is too large, and drop all partitions.
+   */
+  if (has_grown (block) && (!resize (block) || has_grown (block)))
+    return 1;
+  if (!is_outdated (fd, block_partitions (block)))
+    return 1;
+  if (block_is_multipath (block))
+    return !succeeds (
+        (const char *[]){"kpartx", "-u", "-s", "-p", "-part", argv[1], NULL});
+  return !reread (fd, argv[1]);
+}
+
+/* ---- New LUNs ---- */
+
+static void
+scan_adapter (struct block block, uint64_t *scanned)
+{
+  char path[PATH_MAX], device[PATH_MAX];
+  unsigned host, channel;
+
+  snprintf (path, sizeof path, "/sys/class/block/%s/device", block.name);
+  /* A scan resets the link of an ATA port, which has no shared disk anyway. */
+  if (!realpath (path, device) || strstr (device, "/ata") ||
+      sscanf (basename (device), "%u:%u:", &host, &channel) != 2)
+    return;
+  for (; *scanned; scanned++)
+    if (*scanned == host + UINT64_C (1))
+      return;
+  *scanned = host + UINT64_C (1);
+  snprintf (path, sizeof path, "/sys/class/scsi_host/host%u/scan", host);
+  put (path, "- - -");
+}
+
+int
+refresh_adapters (const char *const *argv)
+{
+  struct blocks all = {0};
+  uint64_t *scanned;
+  struct block block;
+  bool any;
+
+  while (*++argv)
+    if (block_find (*argv, &block)) {
+      struct blocks paths = block_list (block, "slaves");
+
+      *APPEND (all.at, all.n) = block;
+      for (unsigned i = 0; i < paths.n; i++)
+        *APPEND (all.at, all.n) = paths.at[i];
+      free (paths.at);
+    }
+  scanned = allocate (all.n + 1, sizeof *scanned);
+  for (unsigned i = 0; i < all.n; i++)
+    scan_adapter (all.at[i], scanned);
+  any = scanned[0] != 0;
+  free (scanned);
+  free (all.at);
+  return !any || !succeeds ((const char *[]){"udevadm", "settle", NULL});
+}

@@ -1,0 +1,173 @@
+/* Which of the datasets in use would a takeover bring back, and with what?  It
+ * loads the keys that need no prompt, and mounts what has canmount=on: zfs.c.
+ */
+#include "takeover/require.h"
+#include "takeover/inspect.h"
+
+#include <mntent.h>
+
+#define LIST_LIMIT 80000 /* milliseconds: a pool may have many datasets */
+#define FILE_URI "file://"
+
+enum {
+  NAME,
+  IS_MOUNTED,
+  CANMOUNT,
+  SHARENFS,
+  ROOT,
+  KEY,
+  FORMAT,
+  LOCATION,
+  MOUNTPOINT,
+  COLUMNS
+};
+
+static const char columns[] = "name,mounted,canmount,sharenfs,encryptionroot,"
+                              "keystatus,keyformat,keylocation,mountpoint";
+
+/* The dataset of each mount point; empty for another file system.  Read once,
+ * since an inspection is a process of its own.
+ */
+static const json_t *
+mount_points (void)
+{
+  static json_t *points;
+  FILE *mounts;
+
+  if (points)
+    return points;
+  points = json_object ();
+  mounts = setmntent (host_path ("/proc/self/mounts"), "re");
+  for (const struct mntent *mount; mounts && (mount = getmntent (mounts));)
+    json_object_set_new_nocheck (
+        points, mount->mnt_dir,
+        json_string (strcmp (mount->mnt_type, "zfs") ? "" : mount->mnt_fsname));
+  if (mounts)
+    endmntent (mounts);
+  return points;
+}
+
+bool
+require_dataset_of (const struct machine *m, const char *path,
+                    char dataset[POOL_NAME_SIZE])
+{
+  char real[PATH_MAX], *slash;
+  const json_t *mount;
+  size_t length;
+
+  if (!realpath (path, real))
+    snprintf (real, sizeof real, "%s", path);
+  while (!(mount = json_object_get (mount_points (), real)) &&
+         (slash = strrchr (real, '/')))
+    *slash = '\0';
+  snprintf (dataset, POOL_NAME_SIZE, "%s", json_string_value (mount) ?: "");
+  length = strcspn (dataset, "/");
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    if (strlen (m->pools[p].is.name) == length &&
+        strncmp (m->pools[p].is.name, dataset, length) == 0)
+      return true;
+  return false;
+}
+
+/* Add the row of each dataset to ALL, by its name. */
+static bool
+list (const char *pool, json_t *all)
+{
+  struct run run = {.argv = (const char *[]){"zfs", "list", "-H", "-r", "-t",
+                                             "filesystem,volume", "-o", columns,
+                                             pool, NULL},
+                    .limit = LIST_LIMIT,
+                    .stderr_apart = true};
+  char *field[COLUMNS];
+
+  run_one (&run);
+  for (char *rest = run.output; zfs_next_row (&rest, field, COLUMNS);) {
+    json_t *row = json_array ();
+
+    for (unsigned i = 0; i < COLUMNS; i++)
+      json_array_append_new (row, json_string_nocheck (field[i]));
+    json_object_set_new (all, field[NAME], row);
+  }
+  run_clear (&run);
+  return run.status == 0;
+}
+
+static bool
+is (const json_t *row, size_t column, const char *word)
+{
+  return strcmp (require_text (row, column), word) == 0;
+}
+
+/* Of an encryption root; NULL if the key comes from elsewhere. */
+static const char *
+key_file (const json_t *row)
+{
+  const char *location = require_text (row, LOCATION);
+
+  return strncmp (location, FILE_URI, strlen (FILE_URI)) == 0
+             ? location + strlen (FILE_URI)
+             : NULL;
+}
+
+/* The keys are loaded before any encrypted dataset is mounted. */
+static bool
+stays_locked (const struct requiring *r, const json_t *all, const json_t *root)
+{
+  char holder[POOL_NAME_SIZE];
+
+  return is (root, LOCATION, "prompt") ||
+         (key_file (root) &&
+          require_dataset_of (r->m, key_file (root), holder) &&
+          is (json_object_get (all, holder), KEY, "available"));
+}
+
+/* A unit of the serving target may mount a legacy dataset. */
+static void
+judge (const struct requiring *r, const json_t *all, const json_t *row,
+       bool shared)
+{
+  const char *name = require_text (row, NAME), *root = require_text (row, ROOT);
+  enum tl_finding finding =
+      shared ? TL_FINDING_EXPORT_UNMOUNTED : TL_FINDING_DATASET_UNMOUNTED;
+
+  if (is (row, KEY, "available") && key_file (row))
+    require_key (r, name, key_file (row), require_text (row, FORMAT));
+  if (is (row, IS_MOUNTED, "no"))
+    return;
+  if (is (row, KEY, "available") &&
+      stays_locked (r, all, json_object_get (all, root)))
+    inspect_found (r->into, finding,
+                   "%s; put its key into a file on both machines, and run zfs "
+                   "set keylocation=file://FILE %s",
+                   name, root);
+  else if (is (row, MOUNTPOINT, "legacy"))
+    inspect_found (r->into, TL_FINDING_DATASET_UNMOUNTED,
+                   "%s; unless a unit of twinlog-serving@%s.target mounts it, "
+                   "give it a mountpoint",
+                   name, r->m->options.volume);
+  else if (is (row, CANMOUNT, "noauto"))
+    inspect_found (r->into, finding, "%s; run zfs set canmount=on %s", name,
+                   name);
+}
+
+bool
+require_datasets (const struct requiring *r)
+{
+  json_t *all = json_object (), *shared = json_object (), *row;
+  bool listed = true;
+  const char *name;
+
+  for (unsigned p = 0; p < r->m->facts.n_pools && listed; p++)
+    listed = list (r->m->pools[p].is.name, all);
+  if (listed) {
+    json_object_foreach (all, name, row)
+      if (is (row, IS_MOUNTED, "yes") && !is (row, SHARENFS, "off"))
+        json_object_set_new (shared, name, json_true ());
+    require_exports (r, shared);
+    json_object_foreach (all, name, row)
+      judge (r, all, row, json_object_get (shared, name) != NULL);
+  }
+  json_decref (all);
+  json_decref (shared);
+  return listed;
+}

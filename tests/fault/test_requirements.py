@@ -1,0 +1,172 @@
+"""The standby is compared with all that the pools and their clients need."""
+
+import os
+import shutil
+import socket
+
+from lib import agents, file_disks, pair
+from lib.agents import GUID, KSTAT
+from lib.pair import check, contains, equal
+from test_readiness import prepared, verdict
+
+FEATURES = 'sys/module/zfs/features.pool'
+ZFS = agents.TELLS + '''cd "$TWINLOG_SYSROOT"
+case $* in
+  *encryptionroot*) cat datasets ;;
+  load-key*) ! grep -q wrong etc/key ;;
+esac
+'''
+
+
+def dataset(name, share='off', root='-', location='none', canmount='on',
+            mounted='yes', key='available'):
+    keys = (key, 'hex') if root != '-' else ('-', 'none')
+    return '\t'.join((name, mounted, canmount, share, root, *keys, location,
+                      f'/{name}\n'))
+
+
+def has_datasets(machine, *rows):
+    machine.write('datasets', ''.join(rows))
+    machine.write('bin/zfs', ZFS)
+    machine.write('proc/self/mounts', ''.join(
+        f'{name} /{name} zfs rw 0 0\n'
+        for name in ('tank', *(row.split()[0] for row in rows))))
+
+
+def names(findings, *words):
+    contains(' '.join(finding['text'] for finding in findings), words,
+             'the findings')
+
+
+def test_features_and_importers():
+    a, b = prepared().start().nodes
+    a.write('properties', 'size\t1G\nfeature@used\tactive\n'
+            'feature@idle\tenabled\nfeature@off\tdisabled\n')
+    for name in ('used', 'idle', 'off'):
+        a.write(f'{FEATURES}/org.example:{name}/uname', f'{name}\n')
+    b.write(f'{FEATURES}/com.example:used/uname', 'used\n')
+    wants = 'etc/systemd/system/zfs-import.target.wants'
+    unit = a.write(f'{wants}/zfs-import@t\\x61nk.service', '')
+    storages = ('zfspool: old\n\tdisable\n\tpool tank\n\n'
+                'zfspool: vms\n\tpool tank/vms\n\tnodes x,{}\n\n'
+                'rbd: ceph\n\tpool tank\n\nzfspool: local\n\tpool tank2\n')
+    b.write('etc/pve/storage.cfg',
+            storages.format(socket.gethostname().split('.')[0]))
+    answer = verdict(b, 'not-ready', ['feature-missing@b'],
+                     ['feature-enabled@b', 'importer@a', 'importer@b'])
+    names(answer['problems'], 'org.example:used of pool tank')
+    names(answer['warnings'], "disable 'zfs-import@t\\x61nk.service'",
+          'pvesm set vms ')
+
+    for name in ('used', 'idle'):
+        b.write(f'{FEATURES}/org.example:{name}/uname', f'{name}\n')
+    os.rename(unit, f'{a.root}/{wants}/zfs-import@tank2.service')
+    b.write('etc/pve/storage.cfg', storages.format('no.such'))
+    verdict(a, 'ready')
+
+
+def test_keys():
+    a, b = prepared().start().nodes
+    secret = dataset('tank/s', root='tank/s', location='file:///etc/key')
+    has_datasets(a, secret, dataset('tank/replica', 'on', 'tank/replica',
+                                    'prompt', mounted='no', key='unavailable'))
+    a.write('etc/key', 'c0ffee\n')
+    # A move has both machines inspected by itself.
+    contains(a.run('move', expect=pair.REFUSED), ['/etc/key is missing'], 'move')
+    b.write('etc/key', 'decade\n')
+    names(verdict(a, 'not-ready', ['key-missing@b'])['problems'],
+          'tank/s', 'differs')
+    b.write('etc/key', 'C0FFEE')
+    verdict(b, 'ready')
+    equal(a.told('zfs load-key -n tank/s'), 1, 'trials of the key')
+    for machine in (a, b):
+        machine.write('etc/key', 'wrong')
+    verdict(a, 'unknown', ['key-missing@a'])
+
+    has_datasets(a, dataset('tank/p', root='tank/p', location='prompt'),
+                 dataset('tank/p/data', 'on', 'tank/p'))
+    names(verdict(a, 'not-ready', ['export-unmounted@a'],
+                  ['dataset-unmounted@a'])['problems'],
+          'tank/p/data;', 'keylocation=file://FILE tank/p')
+
+
+def test_exports():
+    """More of them than a report has room for."""
+    a, b = prepared().start().nodes
+    has_datasets(a, dataset('tank/home', canmount='noauto'))
+    lines = [f'/tank/home/user{n} 192.0.2.0/24(rw)\n' for n in range(400)]
+    a.write('etc/exports', ''.join(lines) + '/srv/local *\n')
+    a.write('etc/exports.d/zfs.exports', '/tank/data *(rw)\n')
+    b.write('etc/exports.d/home.exports', ''.join(reversed(lines[:-1])))
+    b.write('etc/exports', lines[-1].replace('rw', 'ro'))
+    answer = verdict(a, 'not-ready', ['export-unmounted@a', 'exports-differ@b'])
+    names(answer['problems'], 'canmount=on tank/home',
+          '/tank/home/user399 for 192.0.2.0/24')
+    has_datasets(a, dataset('tank/home'))
+    b.write('etc/exports', lines[-1])
+    verdict(b, 'ready')
+
+
+def test_vdevs():
+    site = prepared().start()
+    a, b = site.nodes
+    local = file_disks.make_pool(pair.make_directory(), 'tank', GUID, vdev=2)
+    first, second = (f'{disk.path}  ONLINE|{disk.pairs["guid"]}\n'
+                     for disk in local)
+    a.write('more', f'cache|\n  {first}')
+    names(verdict(a, 'ready', [], ['local-disk@b'])['warnings'], local[0].path)
+    a.write('more', f'logs|\n  {first}')
+    verdict(a, 'not-ready', ['vdev-missing@b'])
+    a.write('more', f'logs|\n  {first.replace("ONLINE", "OFFLINE")}')
+    verdict(a, 'ready')
+    a.write('more', f'special|\n  mirror-2  ONLINE|\n    {first}    {second}')
+    names(verdict(b, 'not-ready', ['vdev-missing@b'])['problems'],
+          local[0].path)
+    for disk in local:
+        for path in (disk.path, disk.scsi):
+            shutil.copy(path, site.shelf)
+    verdict(a, 'ready')
+
+    # The standby lacks the disk that makes up for one that is offline.
+    a.write('states', f'{site.disks[0].path} OFFLINE\n')
+    site.disks[1].change(faults={'b': 2})
+    names(verdict(a, 'not-ready', ['vdev-missing@b'])['problems'],
+          site.disks[1].path)
+    site.disks[1].change(faults={})
+
+    # A cache without reservations.
+    cache = file_disks.Disk(f'{site.shelf}/cache',
+                            {'state': file_disks.CACHE, 'guid': 7})
+    cache.change(types=[])
+    a.write('more', f'cache|\n  {cache.path}  ONLINE|7\n')
+    verdict(a, 'ready')
+
+
+def test_one_shelf():
+    site = prepared()
+    a, b = site.nodes
+    os.unlink(site.disks[2].path)
+    site.disks = kept, lost = file_disks.make_pool(
+        site.shelf, 'tank', GUID, state=file_disks.EXPORTED)
+    site.start()
+    lost.change(faults={'a': 2, 'b': 2})
+    a.write(f'{KSTAT}/tank/disks', f'{kept.path}\n')
+    verdict(a, 'not-ready', ['too-few-disks@b'],
+            ['too-few-disks@a', 'move-only@b'])
+    a.run('move')
+    site.settle(b)
+
+    # The other half says "exported" too, but is outdated.
+    lost.relabel()
+    lost.change(faults={'b': 2})
+    kept.change(faults={'a': 2})
+    b.run('move', expect=pair.REFUSED)
+    imports = a.told('zpool import')
+    b.run('move', '--force', expect=pair.FAILED)
+    equal(a.told('zpool import'), imports, 'imports of the outdated half')
+    check(b.has(), 'the pool is back')
+
+
+if __name__ == '__main__':
+    pair.main(test_features_and_importers, test_keys, test_exports, test_vdevs,
+              test_one_shelf)

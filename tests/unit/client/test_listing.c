@@ -1,0 +1,86 @@
+/* client/takeover/listing.c */
+#include "unit.h"
+
+#include "takeover/listing.h"
+
+#include <string.h>
+
+static const char status[] =
+    "  pool: logs\n"
+    " state: DEGRADED\n"
+    "status: One or more devices could not be used.  Sufficient replicas\n"
+    "\texist for the pool to continue.\n"
+    "config:\n\n"
+    "\tNAME                   STATE     READ WRITE CKSUM\n"
+    "\tlogs                   DEGRADED     0     0     0\n"
+    "\t  draid2:1d:4c:1s-0    DEGRADED     0     0     0\n"
+    "\t    spare-0            DEGRADED     0     0     0\n"
+    "\t      77               UNAVAIL      0     0     0  was /dev/a\n"
+    "\t      draid2-0-0       ONLINE       0     0     0  (resilvering)\n"
+    "\t    /dev/pci-0:1       ONLINE       0     0     0\n"
+    "\tspecial\t\n"
+    "\t  mirror-1             DEGRADED     0     0     0\n"
+    "\t    /my file           ONLINE       0     0     0\n"
+    "\t    replacing-1        DEGRADED     0     0     0\n"
+    "\t      /dev/b           OFFLINE      0     0     0\n"
+    "\t      /dev/c           ONLINE       0     0     0  (awaiting resilver)\n"
+    "\tlogs\t\n"
+    "\t  /dev/nbd0p1          FAULTED      0     0     0  too many errors\n"
+    "\tcache\n"
+    "\t  /dev/d               ONLINE       0     0     0\n"
+    "\tspares\n"
+    "\t  draid2-0-0           INUSE     currently in use\n\n"
+    "errors: Permanent errors have been detected in the following files:\n\n"
+    "        /logs/file\n\n"
+    "  pool: two words\n"
+    "config:\n\n"
+    "\ttwo words   ONLINE       0     0     0\n"
+    "\t  /dev/e    ONLINE       0     0     0\n";
+
+START_TEST (every_kind)
+{
+  /* The class, the vdev, the child, NEEDED, and the flags. */
+  static const char *const expected[] = {"/dev/a 0 1 0 3",
+                                         "draid2-0-0 0 1 0 3 open resilvering",
+                                         "/dev/pci-0:1 0 1 1 3 open",
+                                         "/my file 0 2 0 2 open",
+                                         "/dev/b 0 2 1 2 offline",
+                                         "/dev/c 0 2 1 2 open resilvering",
+                                         "/dev/nbd0p1 1 3 0 1",
+                                         "/dev/d 2 4 0 0 open",
+                                         "draid2-0-0 3 5 0 0 open",
+                                         "/dev/e 0 6 0 1 open"};
+  struct listing listing;
+
+  listing_parse (strdup (status), &listing);
+  ck_assert_uint_eq (listing.n_pools, 2);
+  ck_assert_uint_eq (listing.n, UNIT_COUNT (expected));
+  for (unsigned i = 0; i < listing.n; i++) {
+    const struct listed_leaf *leaf = &listing.leaves[i];
+    char text[128];
+
+    snprintf (text, sizeof text, "%s %d %u %u %u%s%s%s", leaf->path,
+              leaf->class, leaf->vdev, leaf->child, leaf->needed,
+              leaf->open ? " open" : "", leaf->offline ? " offline" : "",
+              leaf->resilvering ? " resilvering" : "");
+    ck_assert_str_eq (text, expected[i]);
+    ck_assert_str_eq (leaf->pool, i < 9 ? "logs" : "two words");
+  }
+  ck_assert_uint_eq (listing.leaves[0].guid, 77);
+  listing_clear (&listing);
+}
+END_TEST
+
+START_TEST (cut_anywhere)
+{
+  for (size_t length = 0; length < sizeof status; length++) {
+    struct listing listing;
+
+    listing_parse (strndup (status, length), &listing);
+    ck_assert_uint_le (listing.n, 10);
+    listing_clear (&listing);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("listing", every_kind, cut_anywhere)
