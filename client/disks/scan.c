@@ -4,6 +4,7 @@
 #include "lib/clock.h"
 #include "lib/allocate.h"
 #include "disks/block.h"
+#include "disks/silence.h"
 #include "disks/label_reads.h"
 #include "lib/run.h"
 
