@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/blkpg.h>
 #include <linux/fs.h>
 #include <poll.h>
 #include <stdio.h>
@@ -133,8 +134,8 @@ has_label (int fd, blkid_partition part)
 /* A disk without a partition of ZFS is none of ours, or zpool is still at work
  * on it.  libblkid cannot use O_DIRECT, so the cached pages are dropped first.
  */
-static bool
-is_outdated (int fd, struct blocks known)
+static blkid_partlist
+newer_table (int fd, struct blocks known)
 {
   blkid_probe probe = blkid_new_probe ();
   blkid_partlist list;
@@ -144,7 +145,7 @@ is_outdated (int fd, struct blocks known)
   if (probe == NULL || fcntl (fd, F_SETFL, 0) != 0 ||
       posix_fadvise (fd, 0, 0, POSIX_FADV_DONTNEED) != 0 ||
       blkid_probe_set_device (probe, fd, 0, 0) != 0)
-    return false;
+    return NULL;
   list = blkid_probe_get_partitions (probe);
   n = list ? blkid_partlist_numof_partitions (list) : 0;
   differs = (unsigned)n != known.n;
@@ -152,47 +153,90 @@ is_outdated (int fd, struct blocks known)
     differs |= !is_known (known, blkid_partlist_get_partition (list, i));
   for (int i = 0; i < n && differs; i++)
     if (has_label (fd, blkid_partlist_get_partition (list, i)))
-      return true;
-  return false;
+      return list;
+  return NULL;
 }
 
-/* BLKRRPART removes all partitions and their links for a moment, also the
- * arbiter's.  It fails while one is open, and a mounted one will stay open.
- */
 static bool
-reread (int fd, const char *path)
+tell_kernel (int fd, int operation, struct blkpg_partition part)
 {
-  for (unsigned i = 0; ioctl (fd, BLKRRPART) != 0; i++) {
+  return ioctl (fd, BLKPG,
+                &(struct blkpg_ioctl_arg){.op = operation,
+                                          .datalen = sizeof part,
+                                          .data = &part}) == 0;
+}
+
+/* The kernel refuses while it is open, and a mounted one will stay open. */
+static void
+remove_partition (int fd, struct block block)
+{
+  struct blkpg_partition part = {.pno = (int)block_number (block, "partition")};
+  char path[PATH_MAX];
+
+  block_node (block, path, sizeof path);
+  for (unsigned i = 0; !tell_kernel (fd, BLKPG_DEL_PARTITION, part); i++) {
     int alone = errno == EBUSY && i < TRIES
                     ? open (path, O_RDONLY | O_NONBLOCK | O_EXCL)
                     : -1;
 
     if (alone == -1)
-      return false;
+      return;
     close (alone);
     poll (NULL, 0, PAUSE);
   }
-  return true;
+}
+
+/* Unlike BLKRRPART, this leaves the partitions alone that have not changed. The
+ * kernel refuses to add one that it has, or one that overlaps another.
+ */
+static bool
+update (int fd, struct blocks known, blkid_partlist table)
+{
+  int n = blkid_partlist_numof_partitions (table);
+  bool added = false;
+
+  for (unsigned k = 0; k < known.n; k++) {
+    blkid_partition part = blkid_partlist_get_partition_by_partno (
+        table, (int)block_number (known.at[k], "partition"));
+
+    if (!part || !is_known ((struct blocks){&known.at[k], 1}, part))
+      remove_partition (fd, known.at[k]);
+  }
+  for (int i = 0; i < n; i++) {
+    blkid_partition part = blkid_partlist_get_partition (table, i);
+
+    added |=
+        !blkid_partition_is_extended (part) &&
+        tell_kernel (fd, BLKPG_ADD_PARTITION,
+                     (struct blkpg_partition){
+                         .start = blkid_partition_get_start (part) * SECTOR,
+                         .length = blkid_partition_get_size (part) * SECTOR,
+                         .pno = blkid_partition_get_partno (part)});
+  }
+  return added;
 }
 
 int
 refresh_partitions (const char *const *argv)
 {
   int fd = open_unless_piled_up (argv[1]);
+  blkid_partlist table;
+  struct blocks known;
   struct block block;
 
   if (fd < 0 || !block_find (argv[1], &block) || !fill (fd, 0))
     return PEEK_FAILED;
-  /* The kernel would reject a GPT that is too large, and drop all partitions.
-   */
+  /* libblkid would reject a GPT that is too large, and take the old backup. */
   if (has_grown (block) && (!resize (block) || has_grown (block)))
     return 1;
-  if (!is_outdated (fd, block_partitions (block)))
+  known = block_partitions (block);
+  table = newer_table (fd, known);
+  if (!table)
     return 1;
   if (block_is_multipath (block))
     return !succeeds (
         (const char *[]){"kpartx", "-u", "-s", "-p", "-part", argv[1], NULL});
-  return !reread (fd, argv[1]);
+  return !update (fd, known, table);
 }
 
 /* ---- New LUNs ---- */

@@ -142,6 +142,22 @@ def test_vdevs():
     verdict(a, 'ready')
 
 
+def test_sizes_and_draid():
+    site = prepared().start()
+    a = site.a
+    tree = site.disks[0].pairs['vdev_tree']
+    spare = {'type': 'dspare', 'id': 1, 'guid': 5, 'path': 'draid1-0-0'}
+    tree['children'][0] = {'type': 'spare', 'id': 0, 'guid': 6,
+                           'children': [tree['children'][0], spare]}
+    tree['asize'] = 3 << 30
+    for disk in site.disks:
+        disk.relabel(state=file_disks.ACTIVE, txg=9)
+    verdict(a, 'ready')
+    os.truncate(site.disks[1].path, 2 << 20)
+    names(verdict(a, 'not-ready', ['disk-too-small@b'],
+                  ['disk-too-small@a'])['problems'], site.disks[1].path)
+
+
 def test_one_shelf():
     site = prepared()
     a, b = site.nodes
@@ -169,4 +185,4 @@ def test_one_shelf():
 
 if __name__ == '__main__':
     pair.main(test_features_and_importers, test_keys, test_exports, test_vdevs,
-              test_one_shelf)
+              test_sizes_and_draid, test_one_shelf)

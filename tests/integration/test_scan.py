@@ -64,17 +64,54 @@ def test_hanging_disk():
     pair.wait_for(lambda: found(limit) == [True] * 3, 'the disk is back', 60)
 
 
-def test_image():
-    """A label that OpenZFS wrote, without any stand-in."""
+def real_label(padding=b''):
+    """The beginning of a leaf, as OpenZFS wrote it."""
     label = Path(pair.SOURCE, 'tests/unit/client/labels/raidz2.bytes')
     pairs, checksum = label.read_bytes()[:-40], label.read_bytes()[-40:]
+    start = (bytes(16 << 10) + pairs + padding).ljust((128 << 10) - 40, b'\0')
+    return (start + checksum).ljust(1 << 20, b'\0')
+
+
+def test_image():
+    """Without any stand-in."""
     image = Path(pair.make_directory(), 'image')
-    for padding, names in ((b'\0', ['tank two']), (b'\0' * 999 + b'x', [])):
-        start = (bytes(16 << 10) + pairs + padding).ljust((128 << 10) - 40,
-                                                          b'\0')
-        image.write_bytes((start + checksum).ljust(1 << 20, b'\0'))
+    for padding, names in ((b'', ['tank two']), (b'\0' * 999 + b'x', [])):
+        image.write_bytes(real_label(padding))
         equal([pool['name'] for pool in
                Side('a', PATH='').call('scan', str(image))], names, 'pools')
+
+
+def test_tables():
+    """The other machine partitions a disk, and grows it."""
+    pair.requires_root()
+    image = Path(pair.make_directory(), 'image')
+    image.touch()
+    os.truncate(image, 100 << 20)
+    loop = pair.run(['losetup', '-fP', '--show', image]).stdout.strip()
+    if not loop:
+        pair.skip('no loop device')
+
+    def lay_out(size):
+        os.truncate(image, (size + 20) << 20)
+        equal(pair.run(['sh', '-c', f'printf "label: gpt\\n1MiB,{size}MiB" |'
+                        ' sfdisk -q -w never -W never "$0"', image]).returncode,
+              0, 'exit status of sfdisk')
+
+    def sizes():
+        Side('a').call('reread', loop)
+        return [int(file.read_text()) >> 11 for file in
+                Path('/sys/block', Path(loop).name).glob('loop*/size')]
+
+    with open(loop, 'rb'), open(image, 'r+b') as file:
+        pair.run(['losetup', '--detach', loop])  # once it is closed
+        lay_out(80)
+        equal(sizes(), [], 'partitions without ZFS')
+        os.pwrite(file.fileno(), real_label(), 1 << 20)
+        equal(sizes(), [80], 'partitions of a new vdev')
+        lay_out(180)
+        equal(sizes(), [80], 'partitions while the disk seems too small')
+        pair.run(['losetup', '--set-capacity', loop])
+        equal(sizes(), [180], 'partitions of a grown vdev')
 
 
 def test_log():
@@ -102,4 +139,4 @@ def test_log():
 
 
 if __name__ == '__main__':
-    pair.main(test_search, test_hanging_disk, test_image, test_log)
+    pair.main(test_search, test_hanging_disk, test_image, test_log, test_tables)
