@@ -2,6 +2,7 @@
 #include "size.h"
 #include "commands.h"
 #include "lib/run.h"
+#include "lib/host.h"
 
 #include "core/exit.h"
 #include "store/limit.h"
@@ -20,15 +21,10 @@
 static void
 read_line (const char *root, const char *name, char *text, size_t size)
 {
-  FILE *file = tl_limit_open (root, name);
+  char path[PATH_MAX];
 
-  text[0] = '\0';
-  if (!file)
-    return;
-  if (!fgets (text, (int)size, file))
-    text[0] = '\0';
-  fclose (file);
-  text[strcspn (text, "\n")] = '\0';
+  snprintf (path, sizeof path, "%s/%s", root, name);
+  host_line (path, text, size);
 }
 
 /* MemTotal, in kB there. */

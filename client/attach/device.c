@@ -1,5 +1,6 @@
 #include "attach/device.h"
 #include "attach/ublk.h"
+#include "lib/host.h"
 
 #include "core/view.h"
 
@@ -55,21 +56,10 @@ bool
 device_get (int index, const char *file, char *text, size_t size)
 {
   char path[PATH_MAX];
-  ssize_t n;
-  int fd;
 
   snprintf (path, sizeof path, BLOCK_DIRECTORY "/%s/%s",
             device_word (index).text, file);
-  fd = open (path, O_RDONLY | O_CLOEXEC);
-  if (fd == -1)
-    return false;
-  n = read (fd, text, size - 1);
-  close (fd);
-  if (n <= 0)
-    return false;
-  text[n] = '\0';
-  text[strcspn (text, "\n")] = '\0';
-  return true;
+  return host_line (path, text, size);
 }
 
 bool

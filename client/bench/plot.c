@@ -1,5 +1,6 @@
 /* The picture, drawn by gnuplot. */
 #include "bench/report.h"
+#include "lib/host.h"
 
 #include "core/exit.h"
 #include "file/file.h"
@@ -15,23 +16,6 @@
 
 extern char **environ;
 
-static bool
-is_in_path (const char *program)
-{
-  const char *at = getenv ("PATH");
-  char path[4096];
-
-  while (at && *at) {
-    int length = (int)strcspn (at, ":");
-
-    snprintf (path, sizeof path, "%.*s/%s", length, at, program);
-    if (access (path, X_OK) == 0)
-      return true;
-    at += length + (at[length] == ':');
-  }
-  return false;
-}
-
 int
 plot_check (const char *path, char *error, size_t error_size)
 {
@@ -39,7 +23,7 @@ plot_check (const char *path, char *error, size_t error_size)
   bool is_new;
   int fd;
 
-  if (!is_in_path ("gnuplot")) {
+  if (!host_has_program ("gnuplot")) {
     snprintf (error, error_size,
               "--plot needs gnuplot, which is not installed (gnuplot-nox)");
     return TL_FAILED;

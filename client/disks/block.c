@@ -1,4 +1,5 @@
 #include "disks/block.h"
+#include "lib/host.h"
 
 #include "lib/allocate.h"
 
@@ -82,17 +83,9 @@ bool
 block_text (struct block block, const char *file, char *text, size_t size)
 {
   char path[PATH_MAX];
-  ssize_t n = -1;
-  int fd;
 
   snprintf (path, sizeof path, CLASS "/%s/%s", block.name, file);
-  if ((fd = open (path, O_RDONLY | O_CLOEXEC)) >= 0) {
-    n = read (fd, text, size - 1);
-    close (fd);
-  }
-  text[n < 0 ? 0 : n] = '\0';
-  *strchrnul (text, '\n') = '\0';
-  return n >= 0;
+  return host_line (path, text, size);
 }
 
 uint64_t

@@ -1,5 +1,6 @@
 #include "host.h"
 
+#include <fcntl.h>
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
@@ -32,6 +33,55 @@ host_path (const char *format, ...)
   vsnprintf (path + used, PATH_MAX - used, format, list);
   va_end (list);
   return path;
+}
+
+ssize_t
+host_text (const char *path, char *text, size_t size)
+{
+  int fd = open (path, O_RDONLY | O_CLOEXEC);
+  ssize_t n = fd < 0 ? -1 : read (fd, text, size - 1);
+
+  if (fd >= 0)
+    close (fd);
+  text[n < 0 ? 0 : n] = '\0';
+  return n;
+}
+
+bool
+host_line (const char *path, char *line, size_t size)
+{
+  ssize_t n = host_text (path, line, size);
+
+  line[strcspn (line, "\n")] = '\0';
+  return n >= 0;
+}
+
+static bool
+find_in (const char *list, const char *name, char file[PATH_MAX])
+{
+  while (list && *list) {
+    int length = (int)strcspn (list, ":");
+
+    if (snprintf (file, PATH_MAX, "%.*s/%s", length, list, name) < PATH_MAX &&
+        access (file, X_OK) == 0)
+      return true;
+    list += length + (list[length] == ':');
+  }
+  return false;
+}
+
+bool
+host_find_program (const char *name, const char *more, char file[PATH_MAX])
+{
+  return find_in (getenv ("PATH"), name, file) || find_in (more, name, file);
+}
+
+bool
+host_has_program (const char *name)
+{
+  char file[PATH_MAX];
+
+  return host_find_program (name, NULL, file);
 }
 
 bool

@@ -1,7 +1,8 @@
-/* The paths and users of this machine. */
+/* The files, programs and users of this machine. */
 #ifndef TWINLOG_CLIENT_LIB_HOST_H
 #define TWINLOG_CLIENT_LIB_HOST_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
@@ -11,6 +12,19 @@ const char *host_root (void);
 /* A path below host_root.  Valid for the next few calls of this thread. */
 const char *host_path (const char *format, ...)
     __attribute__ ((format (printf, 1, 2)));
+
+/* The beginning of a small file, such as one of the kernel.  The result is its
+ * length, or -1 with errno and an empty TEXT.
+ */
+ssize_t host_text (const char *path, char *text, size_t size);
+
+/* Its first line, without the newline.  False with errno. */
+bool host_line (const char *path, char *line, size_t size);
+
+/* Search PATH, and then the directories in MORE, which has the same form. */
+bool host_find_program (const char *name, const char *more,
+                        char file[PATH_MAX]);
+bool host_has_program (const char *name);
 
 /* Continue as USER with its groups, or with GROUP if it has no name.  User 0
  * changes nothing.  False with errno.

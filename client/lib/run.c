@@ -78,18 +78,6 @@ piled_up (const char *subject)
   return n >= RUN_PILE;
 }
 
-static bool
-read_start (const char *path, char *text, size_t size)
-{
-  int fd = open (path, O_RDONLY | O_CLOEXEC);
-  ssize_t n = fd < 0 ? -1 : read (fd, text, size - 1);
-
-  if (fd >= 0)
-    close (fd);
-  text[n < 0 ? 0 : n] = '\0';
-  return n > 0;
-}
-
 /* Is a thread of SESSION computing, or waiting for a disk?  An import also
  * sleeps, to see whether another machine uses the pool.  ZFS then lists it
  * under the heading of import_progress.
@@ -101,7 +89,8 @@ at_work (pid_t session)
   bool found = false;
   glob_t threads;
 
-  if (read_start ("/proc/spl/kstat/zfs/import_progress", text, sizeof text) &&
+  if (host_text ("/proc/spl/kstat/zfs/import_progress", text, sizeof text) >
+          0 &&
       (at = strchr (text, '\n')) != NULL && at[strspn (at, "\n")] != '\0')
     return true;
   if (glob ("/proc/[0-9]*/task/[0-9]*", GLOB_NOSORT, NULL, &threads) != 0)
@@ -114,7 +103,7 @@ at_work (pid_t session)
         session)
       continue;
     snprintf (path, sizeof path, "%s/stat", thread);
-    found = read_start (path, text, sizeof text) &&
+    found = host_text (path, text, sizeof text) > 0 &&
             (at = strrchr (text, ')')) != NULL &&
             (strncmp (at, ") R", 3) == 0 || strncmp (at, ") D", 3) == 0);
   }

@@ -3,6 +3,7 @@
  */
 #include "serve/health.h"
 #include "serve/serve.h"
+#include "lib/host.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -146,7 +147,7 @@ serve_address_remove (const struct serve_address *address)
 
   snprintf (path, sizeof path, "/proc/sys/net/ipv4/conf/%s/promote_secondaries",
             address->interface);
-  changed = serve_read (path, before, sizeof before) &&
+  changed = host_line (path, before, sizeof before) &&
             strcmp (before, "0") == 0 && serve_write (path, "1");
   r = change (address, RTM_DELADDR, 0);
   if (changed)
@@ -160,7 +161,7 @@ serve_address_stop (const struct serve_config *config)
   struct serve_address address;
   char note[PATH_MAX], text[128];
 
-  if (!serve_read (note_of (config, note), text, sizeof text))
+  if (!host_line (note_of (config, note), text, sizeof text))
     return errno == ENOENT
                ? TL_DONE
                : serve_complain (TL_FAILED, "cannot read %s: %m", note);

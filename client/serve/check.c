@@ -1,6 +1,7 @@
 /* Whether the services could start on this machine. */
 #include "serve/serve.h"
 #include "lib/run.h"
+#include "lib/host.h"
 
 #include <libgen.h>
 #include <mntent.h>
@@ -35,16 +36,7 @@ report (struct checking *checking, const char *format, ...)
 static bool
 find_program (const char *program, char file[PATH_MAX])
 {
-  const char *path = getenv ("PATH");
-  char all[4 * PATH_MAX], *rest = all;
-  const char *directory;
-
-  snprintf (all, sizeof all, "%s:/usr/sbin:/sbin", path ? path : "");
-  while ((directory = strsep (&rest, ":")))
-    if (snprintf (file, PATH_MAX, "%s/%s", directory, program) < PATH_MAX &&
-        access (file, X_OK) == 0)
-      return true;
-  return false;
+  return host_find_program (program, "/usr/sbin:/sbin", file);
 }
 
 /* The words for "no" are those of nfs.conf(5). */
@@ -149,7 +141,7 @@ check_link (struct checking *checking)
   snprintf (path, sizeof path, "/proc/sys/net/ipv6/conf/%s/disable_ipv6",
             interface);
   if (config->address.ip.any.sa_family == AF_INET6 && flags != -1 &&
-      (!serve_read (path, off, sizeof off) || strcmp (off, "0") != 0))
+      (!host_line (path, off, sizeof off) || strcmp (off, "0") != 0))
     report (checking, "%s: serve-address: IPv6 is off on %s; enable it",
             config->file, interface);
 }

@@ -162,18 +162,3 @@ serve_write (const char *path, const char *format, ...)
   errno = error;
   return written >= 0;
 }
-
-bool
-serve_read (const char *path, char *line, size_t size)
-{
-  int fd = open (path, O_RDONLY | O_CLOEXEC);
-  ssize_t n;
-
-  if (fd == -1)
-    return false;
-  n = read (fd, line, size - 1);
-  close (fd);
-  line[n > 0 ? n : 0] = '\0';
-  line[strcspn (line, "\n")] = '\0';
-  return n != -1;
-}

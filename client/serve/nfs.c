@@ -4,6 +4,7 @@
  */
 #include "serve/nfs.h"
 #include "serve/health.h"
+#include "lib/host.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -104,9 +105,8 @@ stock_server_may_run (void)
     if (exists (path))
       return true;
   }
-  return !exists (SLICE) ||
-         (serve_read (NFS_THREADS, threads, sizeof threads) &&
-          strcmp (threads, "0") != 0);
+  return !exists (SLICE) || (host_line (NFS_THREADS, threads, sizeof threads) &&
+                             strcmp (threads, "0") != 0);
 }
 
 /* It runs only if serve-nfs= was added after the boot. */

@@ -2,6 +2,7 @@
  * could be the pool's: only a part that is known to be gone is lost.
  */
 #include "serve/nfs.h"
+#include "lib/host.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -32,19 +33,6 @@ static const struct {
                             {100005, 3, NFS_MOUNTD},
                             {100024, 1, NFS_STATD}};
 
-/* The length of TEXT, or -1. */
-static ssize_t
-read_all (const char *path, char text[PATH_MAX])
-{
-  int fd = open (path, O_RDONLY | O_CLOEXEC);
-  ssize_t n = fd == -1 ? -1 : read (fd, text, PATH_MAX - 1);
-
-  if (fd != -1)
-    close (fd);
-  text[n > 0 ? n : 0] = '\0';
-  return n;
-}
-
 /* ---- The daemons ---- */
 
 const char *
@@ -61,7 +49,7 @@ state_of (pid_t pid, enum nfs_part daemon)
   int n = snprintf (start, sizeof start, "%d (%s) ", pid, daemons[daemon].name);
 
   snprintf (path, sizeof path, "/proc/%d/stat", pid);
-  return serve_read (path, line, sizeof line) &&
+  return host_line (path, line, sizeof line) &&
                  strncmp (line, start, (size_t)n) == 0 && line[n] != 'Z'
              ? line[n]
              : 0;
@@ -73,8 +61,8 @@ is_in_this_unit (pid_t pid)
   char path[32], ours[PATH_MAX], theirs[PATH_MAX];
 
   snprintf (path, sizeof path, "/proc/%d/cgroup", pid);
-  read_all ("/proc/self/cgroup", ours);
-  read_all (path, theirs);
+  host_text ("/proc/self/cgroup", ours, PATH_MAX);
+  host_text (path, theirs, PATH_MAX);
   return strcmp (ours, theirs) == 0;
 }
 
@@ -202,7 +190,7 @@ listeners (void)
 {
   char list[PATH_MAX];
 
-  return read_all ("/proc/fs/nfsd/portlist", list);
+  return host_text ("/proc/fs/nfsd/portlist", list, PATH_MAX);
 }
 
 /* Threads that another program has started have the wrong server scope, and
@@ -215,7 +203,7 @@ fault_of_server (const struct nfs_known *known)
   ino_t now = instance ();
   char threads[16];
 
-  if (!serve_read (NFS_THREADS, threads, sizeof threads))
+  if (!host_line (NFS_THREADS, threads, sizeof threads))
     return errno == ENOENT ? "/proc/fs/nfsd is not mounted" : NULL;
   if (strcmp (threads, "0") == 0)
     return "nfsd has no threads";

@@ -71,9 +71,6 @@ int serve_complain (int status, const char *format, ...)
 bool serve_write (const char *path, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
 
-/* The first line of PATH, without its newline.  False with errno. */
-bool serve_read (const char *path, char *line, size_t size);
-
 /* ---- check.c ---- */
 
 /* Call PROBLEM with one line for each reason why the services that FILE

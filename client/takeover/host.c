@@ -14,35 +14,6 @@
 #include <unistd.h>
 
 bool
-host_line (const char *path, char *line, size_t size)
-{
-  FILE *file = fopen (path, "re");
-  bool read = file && fgets (line, (int)size, file);
-
-  if (file)
-    fclose (file);
-  line[read ? strcspn (line, "\n") : 0] = '\0';
-  return read;
-}
-
-bool
-host_has_program (const char *name)
-{
-  const char *list = getenv ("PATH");
-  char path[PATH_MAX];
-
-  while (list && *list) {
-    size_t length = strcspn (list, ":");
-
-    snprintf (path, sizeof path, "%.*s/%s", (int)length, list, name);
-    if (access (path, X_OK) == 0)
-      return true;
-    list += length + (list[length] == ':');
-  }
-  return false;
-}
-
-bool
 host_has_systemd (void)
 {
   return access (host_path ("/run/systemd/system"), F_OK) == 0;

@@ -144,9 +144,6 @@ int run_aloud (struct run *run);
 
 /* ---- host.c ---- */
 
-/* The first line of a file; false if there is none. */
-bool host_line (const char *path, char *line, size_t size);
-bool host_has_program (const char *name);
 bool host_has_systemd (void);
 bool host_is_stopping (void);
 
