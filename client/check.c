@@ -70,13 +70,11 @@ static bool
 runs (const struct tl_parameters *parameters, char spool[PATH_MAX],
       struct report *report)
 {
-  struct arguments one = {.value[OPTION_CONTROL] = parameters->config.control,
-                          .given[OPTION_CONTROL] = true,
-                          .volume = parameters->config.volume};
   char error[1024];
   json_t *node;
-  int status = command_ask_status (&one, CONTROL_ASK_TIMEOUT, &node, error,
-                                   sizeof error);
+  int status =
+      status_ask (parameters->config.control, parameters->config.volume, NULL,
+                  CONTROL_ASK_TIMEOUT, &node, error, sizeof error);
   const char *path = status == TL_TIMED_OUT
                          ? parameters->config.spool
                          : json_string_value (json_object_get (

@@ -15,18 +15,7 @@
 static json_t *
 ask (const struct tl_node_config *config, bool again)
 {
-  json_t *request = json_pack ("{s:s, s:o*}", "command", "status",
-                               "read-arbiter", again ? json_true () : NULL);
-  json_t *answer = NULL, *node;
-  char error[1024];
-
-  if (control_ask (config->control, request, CONTROL_ASK_TIMEOUT, &answer,
-                   error, sizeof error) != TL_DONE)
-    answer = NULL;
-  node = json_incref (json_object_get (answer, "node"));
-  json_decref (answer);
-  json_decref (request);
-  return node;
+  return status_of (config->control, NULL, again ? "read-arbiter" : NULL);
 }
 
 json_t *

@@ -20,14 +20,7 @@
 static json_t *
 ask (const struct tl_node_config *config)
 {
-  struct arguments one = {.value[OPTION_CONTROL] = config->control,
-                          .given[OPTION_CONTROL] = true,
-                          .volume = config->volume};
-  json_t *node = NULL;
-  char error[1024];
-
-  command_ask_status (&one, CONTROL_ASK_TIMEOUT, &node, error, sizeof error);
-  return node;
+  return status_of (config->control, config->volume, NULL);
 }
 
 /* The status of the node after the inspections; *FRESH: they have ended. */

@@ -20,80 +20,11 @@ command_word (const json_t *node, const char *key)
   return text ? text : "?";
 }
 
-/* Send REQUEST, which is used up.  The answer's status is what is returned, and
- * its text is in ERROR where that is not 0.
- */
-static int
-ask (const struct arguments *arguments, json_t *request, unsigned timeout,
-     json_t **answer, char *error, size_t error_size)
-{
-  char path[CONTROL_PATH_SIZE];
-  const char *text;
-  int status;
-
-  *answer = NULL;
-  status = volume_socket (arguments->value[OPTION_CONTROL], arguments->volume,
-                          path, error, error_size);
-  if (status == TL_DONE)
-    status = control_ask (path, request, timeout, answer, error, error_size);
-  json_decref (request);
-  if (status != TL_DONE)
-    return status;
-  status = (int)json_integer_value (json_object_get (*answer, "status"));
-  if (status != TL_DONE) {
-    text = json_string_value (json_object_get (*answer, "text"));
-    control_clean (text ? text : "the node refused and did not say why", error,
-                   error_size);
-    json_decref (*answer);
-    *answer = NULL;
-  }
-  return status;
-}
-
-/* The object of the node that REQUEST, which is used up, asks for. */
-static int
-ask_node (const struct arguments *arguments, json_t *request, unsigned timeout,
-          json_t **node, char *error, size_t error_size)
-{
-  json_t *answer;
-  const char *name;
-  int status;
-
-  *node = NULL;
-  status = ask (arguments, request, timeout, &answer, error, error_size);
-  if (status != TL_DONE)
-    return status;
-  *node = json_incref (json_object_get (answer, "node"));
-  json_decref (answer);
-  name = json_string_value (json_object_get (*node, "name"));
-  if (!name) {
-    snprintf (error, error_size,
-              "the node's answer is not understood; is it a node of twinlog, "
-              "of this version?");
-    status = TL_FAILED;
-  } else if (arguments->volume && strcmp (arguments->volume, name) != 0) {
-    char clean[TL_NAME_SIZE];
-
-    snprintf (error, error_size, "the node at %s has the volume %s, not %s",
-              arguments->given[OPTION_CONTROL]
-                  ? arguments->value[OPTION_CONTROL]
-                  : "that socket",
-              control_clean (name, clean, sizeof clean), arguments->volume);
-    status = TL_USAGE;
-  }
-  if (status != TL_DONE) {
-    json_decref (*node);
-    *node = NULL;
-  }
-  return status;
-}
-
 int
 command_ask_status (const struct arguments *arguments, unsigned timeout,
                     json_t **node, char *error, size_t error_size)
 {
-  return ask_node (arguments, json_pack ("{s:s}", "command", "status"), timeout,
-                   node, error, error_size);
+  return command_ask_with (arguments, NULL, timeout, node, error, error_size);
 }
 
 int
@@ -101,15 +32,8 @@ command_ask_with (const struct arguments *arguments, const char *option,
                   unsigned timeout, json_t **node, char *error,
                   size_t error_size)
 {
-  int status = TL_USAGE;
-
-  if (option)
-    status = ask_node (arguments,
-                       json_pack ("{s:s, s:b}", "command", "status", option, 1),
-                       timeout, node, error, error_size);
-  return status == TL_USAGE
-             ? command_ask_status (arguments, timeout, node, error, error_size)
-             : status;
+  return status_ask (arguments->value[OPTION_CONTROL], arguments->volume,
+                     option, timeout, node, error, error_size);
 }
 
 int
@@ -123,18 +47,6 @@ command_complain (int status, const char *format, ...)
   va_end (list);
   fputc ('\n', stderr);
   return status;
-}
-
-int
-command_explain (int result, char *error, size_t error_size, const char *format,
-                 ...)
-{
-  va_list list;
-
-  va_start (list, format);
-  vsnprintf (error, error_size, format, list);
-  va_end (list);
-  return result;
 }
 
 int
@@ -218,7 +130,8 @@ command_plain (const struct arguments *arguments)
     if (arguments->given[i] && option_is_flag (i))
       json_object_set_new (request, option_name (i), json_true ());
   status =
-      ask (arguments, request, CONTROL_TIMEOUT, &answer, error, sizeof error);
+      control_request (arguments->value[OPTION_CONTROL], arguments->volume,
+                       request, CONTROL_TIMEOUT, &answer, error, sizeof error);
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
   text = json_string_value (json_object_get (answer, "text"));

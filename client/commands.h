@@ -19,6 +19,8 @@
 #ifndef TWINLOG_CLIENT_COMMANDS_H
 #define TWINLOG_CLIENT_COMMANDS_H
 
+#include "lib/say.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -76,11 +78,6 @@ int command_complain (int status, const char *format, ...)
  * exit status; where not 0, one line is on standard error.
  */
 int command_written (void);
-
-/* Put what went wrong into ERROR, in one line; RESULT is returned. */
-int command_explain (int result, char *error, size_t error_size,
-                     const char *format, ...)
-    __attribute__ ((format (printf, 4, 5)));
 
 /* The text of NODE at KEY, "?" where there is none. */
 const char *command_word (const json_t *node, const char *key);

@@ -49,20 +49,6 @@ struct sources {
   bool record_first; /* for a value that the node does not tell */
 };
 
-static json_t *
-ask (const char *volume, const char *control)
-{
-  const struct arguments one = {.value[OPTION_CONTROL] = control,
-                                .given[OPTION_CONTROL] = true,
-                                .volume = volume};
-  char error[1024];
-  json_t *node;
-
-  command_ask_with (&one, "settings", CONTROL_ASK_TIMEOUT, &node, error,
-                    sizeof error);
-  return node;
-}
-
 /* -1 if RECORD lacks it. */
 static int64_t
 recorded_number (const char *record, const char *key)
@@ -159,7 +145,8 @@ void
 in_force_read (struct in_force *s, const char *volume, const char *control,
                const struct tl_node_config *file)
 {
-  json_t *node = ask (volume, control), *told = told_by (node);
+  json_t *node = status_of (control, volume, "settings"),
+         *told = told_by (node);
   struct sources from = {file, told, record_for (volume, control), false};
   struct tl_node_config *config = &s->config;
 
@@ -253,7 +240,7 @@ void
 in_force_reloaded (const char *control)
 {
   static struct in_force settings;
-  json_t *node = ask (NULL, control);
+  json_t *node = status_of (control, NULL, "settings");
   const char *volume = command_word (node, "name");
   char *record = tl_name_valid (volume) ? record_for (volume, control) : NULL;
   struct tl_parameters parameters;
@@ -322,43 +309,12 @@ are_roots_alone (const char *disks)
   return true;
 }
 
-/* The kernel says WHO has sent the node's answer; see SO_PASSCRED in unix(7).
- */
-static bool
-take_sender (const char *control, struct ucred *who)
-{
-  static const char request[] = "{\"command\":\"status\"}\n";
-  _Alignas(struct cmsghdr) char space[CMSG_SPACE (sizeof *who)];
-  char answer[65536], why[TL_WHY];
-  struct msghdr message = {.msg_iov = &(struct iovec){answer, sizeof answer},
-                           .msg_iovlen = 1,
-                           .msg_control = space,
-                           .msg_controllen = sizeof space};
-  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  struct pollfd ready = {.fd = fd, .events = POLLIN};
-  const struct cmsghdr *header = NULL;
-
-  if (fd == -1)
-    return false;
-  if (setsockopt (fd, SOL_SOCKET, SO_PASSCRED, &(int){1}, sizeof (int)) == 0 &&
-      volume_connect (fd, control, why) == 0 &&
-      send (fd, request, strlen (request), MSG_NOSIGNAL) > 0 &&
-      TEMP_FAILURE_RETRY (poll (&ready, 1, CONTROL_ASK_TIMEOUT)) == 1 &&
-      recvmsg (fd, &message, 0) > 0)
-    header = CMSG_FIRSTHDR (&message);
-  close (fd);
-  if (!header || header->cmsg_type != SCM_CREDENTIALS)
-    return false;
-  memcpy (who, CMSG_DATA (header), sizeof *who);
-  return true;
-}
-
 bool
 in_force_node_user (const char *control, struct ucred *who)
 {
   /* nbdkit -u gives up root after the node has begun to listen. */
   return volume_listener (control, who) == LISTENER_YES &&
-         (who->uid != 0 || take_sender (control, who));
+         (who->uid != 0 || status_sender (control, who));
 }
 
 bool

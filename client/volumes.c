@@ -48,13 +48,11 @@ ask (void *opaque)
   const char *name = command_word (asking->volume, "name");
   const char *control =
       json_string_value (json_object_get (asking->volume, "control"));
-  const struct arguments one = {.volume = question->same_name ? name : NULL,
-                                .value[OPTION_CONTROL] = control,
-                                .given[OPTION_CONTROL] = control != NULL};
   char error[1024], clean[1024];
 
-  asking->status = command_ask_with (&one, question->option, question->timeout,
-                                     &asking->node, error, sizeof error);
+  asking->status =
+      status_ask (control, question->same_name ? name : NULL, question->option,
+                  question->timeout, &asking->node, error, sizeof error);
   if (asking->status != TL_DONE)
     asking->node =
         json_pack ("{s:s, s:o}", "name", name, "error",

@@ -42,17 +42,9 @@ agent_say (const struct agent *agent, const char *format, ...)
 static json_t *
 ask_node (const struct agent *agent, char *why, size_t size)
 {
-  json_t *request = json_pack ("{s:s}", "command", "status");
-  json_t *answer = NULL, *node = NULL;
+  json_t *node;
 
-  if (control_ask (agent->control, request, ANSWER_TIME, &answer, why, size) ==
-      TL_DONE) {
-    node = json_incref (json_object_get (answer, "node"));
-    if (!node)
-      snprintf (why, size, "the node does not tell its state");
-  }
-  json_decref (answer);
-  json_decref (request);
+  status_ask (agent->control, NULL, NULL, ANSWER_TIME, &node, why, size);
   return node;
 }
 

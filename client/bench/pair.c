@@ -145,7 +145,7 @@ static int
 await (const struct bench_pair *pair, int report, const char *const states[],
        char *error, size_t error_size)
 {
-  json_t *request = json_pack ("{s:s}", "command", "status"), *answer, *node;
+  json_t *node;
   int64_t until = clock_milliseconds () + LIMIT;
   struct pollfd ended = {report, POLLIN, 0};
   char path[128], words[256], text[512];
@@ -154,15 +154,13 @@ await (const struct bench_pair *pair, int report, const char *const states[],
   pair_path (path, sizeof path, pair->directory, ".ctl", 0);
   while (!there && clock_milliseconds () < until &&
          poll (&ended, 1, INTERVAL) == 0) {
-    if (control_ask (path, request, 1000, &answer, text, sizeof text) !=
+    if (status_ask (path, NULL, NULL, 1000, &node, text, sizeof text) !=
         TL_DONE)
       continue;
-    node = json_object_get (answer, "node");
     there = wait_matches (node, states[0]) && wait_matches (node, states[1]) &&
             wait_matches (node, states[2]);
-    json_decref (answer);
+    json_decref (node);
   }
-  json_decref (request);
   if (there)
     return TL_DONE;
   last_words (pair, words, sizeof words);

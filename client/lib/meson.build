@@ -5,10 +5,12 @@ client_lib = static_library('twinlog-client-lib',
   'options.c',
   'record.c',
   'run.c',
+  'say.c',
+  'status.c',
   'volume.c',
   'volume_file.c',
   'volume_socket.c',
   c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
-  dependencies: parameters_dep)
+  dependencies: [parameters_dep, jansson])
 lib_dep = declare_dependency(link_with: client_lib,
-  dependencies: parameters_dep)
+  dependencies: [parameters_dep, jansson])

@@ -108,15 +108,12 @@ take_facts (struct resource *r, int64_t process)
 bool
 resource_ask (struct resource *r)
 {
-  struct arguments one = {.value[OPTION_CONTROL] = r->control,
-                          .given[OPTION_CONTROL] = true,
-                          .volume = r->volume};
   int status;
 
   resource_close (r);
   do
-    status = command_ask_status (&one, CONTROL_ASK_TIMEOUT, &r->status,
-                                 r->trouble, sizeof r->trouble);
+    status = status_ask (r->control, r->volume, NULL, CONTROL_ASK_TIMEOUT,
+                         &r->status, r->trouble, sizeof r->trouble);
   while (status != TL_DONE && status != TL_UNREACHABLE &&
          ocf_time_left () > CONTROL_ASK_TIMEOUT && ocf_retry ());
   if (status == TL_DONE)

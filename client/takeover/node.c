@@ -15,11 +15,8 @@ int
 node_ask (const char *volume, const char *control, json_t **node,
           struct tl_node_facts *facts, char error[1024])
 {
-  struct arguments one = {.value[OPTION_CONTROL] = control,
-                          .given[OPTION_CONTROL] = true,
-                          .volume = volume};
-  int status =
-      command_ask_status (&one, CONTROL_ASK_TIMEOUT, node, error, 1024);
+  int status = status_ask (control, volume, NULL, CONTROL_ASK_TIMEOUT, node,
+                           error, 1024);
 
   if (status == TL_DONE)
     facts_of_status (*node, facts);
