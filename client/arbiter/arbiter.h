@@ -84,7 +84,7 @@ int worker_start (const struct lock *lock, const char *volume,
 
 /* steps.c */
 
-struct run {
+struct disk_run {
   const struct setup *setup;
   struct lock lock;
   int sockets[TL_BALLOT_DISKS]; /* -1: the disk takes no part */
@@ -96,15 +96,15 @@ struct run {
 };
 
 /* Carry TASK out on all disks but SPARED, which may be NULL. */
-enum tl_ballot_next run_task (struct run *run, const struct setup *setup,
+enum tl_ballot_next run_task (struct disk_run *run, const struct setup *setup,
                               struct tl_ballot_task task, const char *spared);
 
 /* report.c */
 
 /* The disks that have failed in this step, and why. */
-void report_disks (const struct run *run, char line[ARBITER_LINE]);
+void report_disks (const struct disk_run *run, char line[ARBITER_LINE]);
 /* Why there is no answer. */
-void report_failure (const struct run *run, enum tl_ballot_next end,
+void report_failure (const struct disk_run *run, enum tl_ballot_next end,
                      char line[ARBITER_LINE]);
 int report_status (const struct setup *setup, bool json);
 

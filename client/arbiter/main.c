@@ -108,7 +108,7 @@ ask (const struct setup *setup, const struct words *words)
   enum tl_ballot_next end;
   struct tl_uuid uuid;
   struct tl_view view;
-  struct run run;
+  struct disk_run run;
 
   if (words_command_is (words, "cas")) {
     task.verb = TL_BALLOT_CAS;

@@ -136,7 +136,7 @@ prepare_add (const struct setup *setup, const char *disk)
   const char *listed = NULL;
   char line[ARBITER_LINE];
   enum tl_ballot_next end;
-  struct run run;
+  struct disk_run run;
   int fd;
 
   if (setup->count == 1)

@@ -23,7 +23,7 @@ static const struct {
 };
 
 static enum tl_disk_state
-state_of (const struct run *run, unsigned disk)
+state_of (const struct disk_run *run, unsigned disk)
 {
   enum tl_disk_state state = run->ballot.sights[disk].state;
 
@@ -32,7 +32,7 @@ state_of (const struct run *run, unsigned disk)
 }
 
 static const char *
-text_of (const struct run *run, unsigned disk)
+text_of (const struct disk_run *run, unsigned disk)
 {
   if (state_of (run, disk) != TL_DISK_FAILED)
     return states[state_of (run, disk)].text;
@@ -58,7 +58,7 @@ text_of (const struct run *run, unsigned disk)
 }
 
 static bool
-has_moved (const struct run *run, unsigned disk)
+has_moved (const struct disk_run *run, unsigned disk)
 {
   return state_of (run, disk) == TL_DISK_FAILED &&
          (run->errors[disk] == TABLE_MOVED ||
@@ -66,7 +66,7 @@ has_moved (const struct run *run, unsigned disk)
 }
 
 static unsigned
-count (const struct run *run, enum tl_disk_state state)
+count (const struct disk_run *run, enum tl_disk_state state)
 {
   unsigned n = 0;
 
@@ -76,7 +76,7 @@ count (const struct run *run, enum tl_disk_state state)
 }
 
 void
-report_disks (const struct run *run, char line[ARBITER_LINE])
+report_disks (const struct disk_run *run, char line[ARBITER_LINE])
 {
   size_t used = 0;
 
@@ -95,7 +95,7 @@ report_disks (const struct run *run, char line[ARBITER_LINE])
 }
 
 void
-report_failure (const struct run *run, enum tl_ballot_next end,
+report_failure (const struct disk_run *run, enum tl_ballot_next end,
                 char line[ARBITER_LINE])
 {
   const struct tl_ballot *b = &run->ballot;
@@ -142,7 +142,7 @@ string (const char *text)
 }
 
 static void
-print_json (const struct run *run, bool usable, const char *problem)
+print_json (const struct disk_run *run, bool usable, const char *problem)
 {
   const struct tl_ballot *b = &run->ballot;
   json_t *disks = json_array (), *all;
@@ -173,7 +173,7 @@ print_json (const struct run *run, bool usable, const char *problem)
 }
 
 static void
-print_text (const struct run *run)
+print_text (const struct disk_run *run)
 {
   const struct tl_ballot *b = &run->ballot;
 
@@ -192,7 +192,7 @@ int
 report_status (const struct setup *setup, bool json)
 {
   char problem[ARBITER_LINE] = "", disks[ARBITER_LINE];
-  struct run run;
+  struct disk_run run;
   enum tl_ballot_next end = run_task (
       &run, setup, (struct tl_ballot_task){.verb = TL_BALLOT_STATUS}, NULL);
 

@@ -10,7 +10,7 @@
 #define LONGEST_PAUSE_MS 640
 
 static enum tl_ballot_next
-take (struct run *run, unsigned disk, const struct reply *reply)
+take (struct disk_run *run, unsigned disk, const struct reply *reply)
 {
   run->errors[disk] = reply->error;
   run->unchecked[disk] = reply->unchecked;
@@ -24,7 +24,7 @@ take (struct run *run, unsigned disk, const struct reply *reply)
 }
 
 static enum tl_ballot_next
-give_up (struct run *run, unsigned disk, int error)
+give_up (struct disk_run *run, unsigned disk, int error)
 {
   const struct reply reply = {.error = error, .sight.state = TL_DISK_FAILED};
 
@@ -32,7 +32,7 @@ give_up (struct run *run, unsigned disk, int error)
 }
 
 static enum tl_ballot_next
-receive (struct run *run, unsigned disk)
+receive (struct disk_run *run, unsigned disk)
 {
   struct reply reply;
   ssize_t n;
@@ -50,7 +50,7 @@ receive (struct run *run, unsigned disk)
 }
 
 static enum tl_ballot_next
-make_step (struct run *run)
+make_step (struct disk_run *run)
 {
   struct order order = {.number = ++run->number,
                         .until = run->setup->until,
@@ -83,7 +83,7 @@ make_step (struct run *run)
 }
 
 enum tl_ballot_next
-run_task (struct run *run, const struct setup *setup,
+run_task (struct disk_run *run, const struct setup *setup,
           struct tl_ballot_task task, const char *spared)
 {
   enum tl_ballot_next next =

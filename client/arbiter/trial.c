@@ -227,7 +227,7 @@ kill_one (unsigned side)
   make_record (wanted[1]);
   call_start (&calls[1]);
   pause_within (slowest[side]);
-  call_kill (&calls[1]);
+  run_kill (calls[1].child);
   call_finish (&calls[1]);
   killed = calls[1].status == ARBITER_UNKNOWN;
   /* Aim the next kills at the time that a swap really takes. */

@@ -3,6 +3,7 @@
 #define TWINLOG_CLIENT_ARBITER_TRIAL_H
 
 #include "arbiter.h"
+#include "lib/run.h"
 
 #define CALL_TEXT 1024
 
@@ -23,13 +24,11 @@ struct call {
   char record[CALL_TEXT]; /* its standard output, without the newline */
   char reason[CALL_TEXT]; /* the first line of its standard error */
 
-  pid_t child;
-  int out, err;
+  struct run run;
+  struct child *child;
 };
 
 void call_start (struct call *call);
-/* Kill its process group, as a node does. */
-void call_kill (const struct call *call);
 void call_finish (struct call *call);
 /* Repeat the call until it has an answer. */
 void call_until_answered (struct call *call);

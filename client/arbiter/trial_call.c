@@ -6,17 +6,11 @@
 #include "core/line.h"
 
 #include <ctype.h>
-#include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/pidfd.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #define TRIES 10
 #define PAUSE_MS 50
@@ -38,70 +32,47 @@ trial_fail (const char *format, ...)
   exit (1);
 }
 
-static void
-execute (const struct call *call)
-{
-  char *script;
-
-  setpgid (0, 0);
-  if (dup2 (open ("/dev/null", O_RDONLY | O_CLOEXEC), 0) == 0 &&
-      dup2 (call->out, 1) == 1 && dup2 (call->err, 2) == 2 &&
-      setenv ("TWINLOG_NODE", call->side ? "test-b" : "test-a", 1) == 0 &&
-      asprintf (&script, "exec %s \"$@\"", trial.commands[call->side]) != -1)
-    execl ("/bin/sh", "sh", "-c", script, "sh", call->old ? "cas" : "read",
-           trial.volume, call->old, call->wanted, (char *)NULL);
-  _exit (ARBITER_UNKNOWN);
-}
-
 void
 call_start (struct call *call)
 {
-  call->out = memfd_create ("out", MFD_CLOEXEC);
-  call->err = memfd_create ("err", MFD_CLOEXEC);
-  call->child = call->out == -1 || call->err == -1 ? -1 : fork ();
-  if (call->child == -1)
-    arbiter_fail ("cannot start the arbiter: %m");
-  if (call->child == 0)
-    execute (call);
-  setpgid (call->child, call->child);
-}
+  char *script;
 
-void
-call_kill (const struct call *call)
-{
-  kill (-call->child, SIGKILL);
+  if (asprintf (&script, "exec %s \"$@\"", trial.commands[call->side]) == -1)
+    arbiter_fail ("cannot start the arbiter: %m");
+  call->run = (struct run){
+      .argv = (const char *[]){"/bin/sh", "-c", script, "sh",
+                               call->old ? "cas" : "read", trial.volume,
+                               call->old, call->wanted, NULL},
+      .limit = trial.timeout,
+      .stderr_apart = true,
+      .env = call->side ? "TWINLOG_NODE=test-b" : "TWINLOG_NODE=test-a"};
+  call->child = run_start (&call->run);
+  call->run.argv = NULL;
+  free (script);
 }
 
 static void
-take_text (int fd, char text[CALL_TEXT])
+take_text (const char *all, char text[CALL_TEXT])
 {
-  ssize_t n = pread (fd, text, CALL_TEXT - 1, 0);
+  int n = (int)strnlen (all, CALL_TEXT - 1);
 
-  while (n > 0 && isspace ((unsigned char)text[n - 1]))
+  while (n > 0 && isspace ((unsigned char)all[n - 1]))
     n--;
-  text[n > 0 ? n : 0] = '\0';
-  close (fd);
+  snprintf (text, CALL_TEXT, "%.*s", n, all);
 }
 
 void
 call_finish (struct call *call)
 {
-  struct pollfd end = {.fd = pidfd_open (call->child, 0), .events = POLLIN};
-  int status = 0;
-
-  if (end.fd == -1)
-    arbiter_fail ("cannot watch the arbiter: %m");
-  if (poll (&end, 1, (int)trial.timeout) != 1) {
-    call_kill (call);
+  call->status = run_wait (&call->run, call->child);
+  /* An arbiter that uses timeout(1) may exit with the same status. */
+  if (call->status == RUN_HUNG && call->run.took >= trial.timeout)
     trial_fail ("%s gives no answer within %.1f s", trial.commands[call->side],
                 (double)trial.timeout / 1000);
-  }
-  close (end.fd);
-  waitpid (call->child, &status, 0);
-  take_text (call->out, call->record);
-  take_text (call->err, call->reason);
+  take_text (call->run.output, call->record);
+  take_text (call->run.errors, call->reason);
+  run_clear (&call->run);
   call->reason[strcspn (call->reason, "\n")] = '\0';
-  call->status = WIFEXITED (status) ? WEXITSTATUS (status) : ARBITER_UNKNOWN;
   if (call->status > (call->old ? ARBITER_LOST : ARBITER_DONE))
     call->status = ARBITER_UNKNOWN;
 }

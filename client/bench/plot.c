@@ -1,20 +1,16 @@
 /* The picture, drawn by gnuplot. */
 #include "bench/report.h"
 #include "lib/host.h"
+#include "lib/run.h"
 
 #include "core/exit.h"
 #include "file/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
-
-extern char **environ;
 
 int
 plot_check (const char *path, char *error, size_t error_size)
@@ -106,28 +102,27 @@ put_script (const struct bench_result *result, FILE *script)
   fprintf (script, "unset multiplot\n");
 }
 
-/* gnuplot with FD as its input and the picture as its output; -1 or its
- * process id.
- */
-static pid_t
-start_gnuplot (int fd, const char *path)
+static bool
+draw (int script, const char *path)
 {
-  char *arguments[] = {"gnuplot", "-", NULL}, why[TL_WHY];
-  int picture = tl_file_open (path, O_WRONLY | O_CREAT, TL_FILE_ANY, why);
-  posix_spawn_file_actions_t actions;
-  pid_t pid = -1;
+  char name[32], why[TL_WHY];
+  struct run run = {.argv = (const char *[]){"gnuplot", name, NULL},
+                    .stderr_apart = true,
+                    .keep_fd = script};
+  int picture = -1;
+  bool drawn;
 
-  if (picture == -1)
-    return -1;
-  posix_spawn_file_actions_init (&actions);
-  if ((ftruncate (picture, 0) == -1 && errno != EINVAL) || /* a pipe */
-      posix_spawn_file_actions_adddup2 (&actions, fd, 0) != 0 ||
-      posix_spawn_file_actions_adddup2 (&actions, picture, 1) != 0 ||
-      posix_spawnp (&pid, "gnuplot", &actions, NULL, arguments, environ) != 0)
-    pid = -1;
-  posix_spawn_file_actions_destroy (&actions);
-  close (picture);
-  return pid;
+  snprintf (name, sizeof name, "/proc/self/fd/%d", script);
+  if (run_one (&run) == 0)
+    picture = tl_file_open (path, O_WRONLY | O_CREAT, TL_FILE_ANY, why);
+  fputs (run.errors, stderr);
+  drawn = picture != -1 &&
+          (ftruncate (picture, 0) == 0 || errno == EINVAL) && /* a pipe */
+          dprintf (picture, "%s", run.output) >= 0;
+  if (picture != -1)
+    close (picture);
+  run_clear (&run);
+  return drawn;
 }
 
 int
@@ -135,20 +130,15 @@ plot_draw (const struct bench_result *result, const char *path, char *error,
            size_t error_size)
 {
   FILE *script = tmpfile ();
-  int status = 1;
-  pid_t pid = -1;
+  bool drawn = false;
 
   if (script) {
     put_script (result, script);
-    if (fflush (script) == 0 && !ferror (script) &&
-        lseek (fileno (script), 0, SEEK_SET) == 0)
-      pid = start_gnuplot (fileno (script), path);
-    if (pid != -1)
-      while (waitpid (pid, &status, 0) == -1 && errno == EINTR)
-        ;
+    drawn = fflush (script) == 0 && !ferror (script) &&
+            draw (fileno (script), path);
     fclose (script);
   }
-  if (pid != -1 && status == 0)
+  if (drawn)
     return TL_DONE;
   snprintf (error, error_size, "gnuplot could not draw %s", path);
   return TL_FAILED;

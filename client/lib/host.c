@@ -1,6 +1,7 @@
 #include "host.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
@@ -97,4 +98,36 @@ host_become (uid_t user, gid_t group)
   return (entry ? initgroups (entry->pw_name, group) : setgroups (0, NULL)) ==
              0 &&
          setgid (group) == 0 && setuid (user) == 0;
+}
+
+/* An import also sleeps, to see whether another machine uses the pool.  ZFS
+ * then lists it under the heading of import_progress.
+ */
+bool
+host_at_work (pid_t session)
+{
+  char text[1024], *at;
+  bool found = false;
+  glob_t threads;
+
+  if (host_text ("/proc/spl/kstat/zfs/import_progress", text, sizeof text) >
+          0 &&
+      (at = strchr (text, '\n')) != NULL && at[strspn (at, "\n")] != '\0')
+    return true;
+  if (glob ("/proc/[0-9]*/task/[0-9]*", GLOB_NOSORT, NULL, &threads) != 0)
+    return false;
+  for (size_t i = 0; i < threads.gl_pathc && !found; i++) {
+    const char *thread = threads.gl_pathv[i];
+    char path[64];
+
+    if (getsid ((pid_t)strtol (thread + strlen ("/proc/"), NULL, 10)) !=
+        session)
+      continue;
+    snprintf (path, sizeof path, "%s/stat", thread);
+    found = host_text (path, text, sizeof text) > 0 &&
+            (at = strrchr (text, ')')) != NULL &&
+            (strncmp (at, ") R", 3) == 0 || strncmp (at, ") D", 3) == 0);
+  }
+  globfree (&threads);
+  return found;
 }

@@ -31,4 +31,7 @@ bool host_has_program (const char *name);
  */
 bool host_become (uid_t user, gid_t group);
 
+/* Is a thread of SESSION computing, or waiting for a disk? */
+bool host_at_work (pid_t session);
+
 #endif

@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -21,7 +20,7 @@
 #include <unistd.h>
 
 #define PATIENCE 10           /* times the limit, for a program at work */
-#define LOOK_EVERY 1000       /* milliseconds between two calls of at_work */
+#define LOOK_EVERY 1000       /* milliseconds between calls of host_at_work */
 #define WITHOUT_PIDFD 10      /* milliseconds between two calls of waitpid */
 #define MOST_TEXT (16L << 20) /* bytes of output that are kept */
 
@@ -32,6 +31,7 @@ struct child {
   pid_t pid; /* 0: it is not running */
   int output, errors;
   int64_t started, active, looked;
+  int pidfd; /* only after run_start */
 };
 
 /* A child that reached its limit, and has not been reaped. */
@@ -76,39 +76,6 @@ piled_up (const char *subject)
   for (struct abandoned *entry = abandoned; entry; entry = entry->next)
     n += strcmp (entry->subject, subject) == 0;
   return n >= RUN_PILE;
-}
-
-/* Is a thread of SESSION computing, or waiting for a disk?  An import also
- * sleeps, to see whether another machine uses the pool.  ZFS then lists it
- * under the heading of import_progress.
- */
-static bool
-at_work (pid_t session)
-{
-  char text[1024], *at;
-  bool found = false;
-  glob_t threads;
-
-  if (host_text ("/proc/spl/kstat/zfs/import_progress", text, sizeof text) >
-          0 &&
-      (at = strchr (text, '\n')) != NULL && at[strspn (at, "\n")] != '\0')
-    return true;
-  if (glob ("/proc/[0-9]*/task/[0-9]*", GLOB_NOSORT, NULL, &threads) != 0)
-    return false;
-  for (size_t i = 0; i < threads.gl_pathc && !found; i++) {
-    const char *thread = threads.gl_pathv[i];
-    char path[64];
-
-    if (getsid ((pid_t)strtol (thread + strlen ("/proc/"), NULL, 10)) !=
-        session)
-      continue;
-    snprintf (path, sizeof path, "%s/stat", thread);
-    found = host_text (path, text, sizeof text) > 0 &&
-            (at = strrchr (text, ')')) != NULL &&
-            (strncmp (at, ") R", 3) == 0 || strncmp (at, ") D", 3) == 0);
-  }
-  globfree (&threads);
-  return found;
 }
 
 /* Above 2, also if the caller has closed a standard descriptor. */
@@ -215,7 +182,7 @@ start (struct run *run, struct child *child, const struct rlimit *files)
   char **text;
   int error;
 
-  *child = (struct child){-1, -1, -1, child->started, now, now};
+  *child = (struct child){-1, -1, -1, child->started, now, now, -1};
   if (run->argv == NULL || late || (run->subject && piled_up (run->subject))) {
     finish (run, child, run->argv ? RUN_HUNG : RUN_MISSING);
     return -1;
@@ -269,7 +236,7 @@ check (struct run *run, struct child *child)
 
     if (now >= earlier (child->looked + every, child->active + run->limit)) {
       child->looked = now;
-      if (at_work (child->pid))
+      if (host_at_work (child->pid))
         child->active = now;
     }
     end = earlier (child->active + run->limit,
@@ -278,10 +245,8 @@ check (struct run *run, struct child *child)
   }
   if (now < end)
     return next;
-  if (!run->patient) {
-    kill (child->pid, SIGKILL); /* it may not have its session yet */
-    kill (-child->pid, SIGKILL);
-  }
+  if (!run->patient)
+    run_kill (child);
   abandon (child->pid, run->subject);
   finish (run, child, RUN_HUNG);
   return INT64_MAX;
@@ -354,6 +319,43 @@ int
 run_one (struct run *run)
 {
   run_all (run, 1);
+  return run->status;
+}
+
+struct child *
+run_start (struct run *run)
+{
+  struct child *child = allocate (1, sizeof *child);
+  struct rlimit files;
+
+  getrlimit (RLIMIT_NOFILE, &files);
+  child->started = clock_milliseconds ();
+  child->pidfd = start (run, child, &files);
+  return child;
+}
+
+void
+run_kill (const struct child *child)
+{
+  if (child->pid > 0) {
+    kill (child->pid, SIGKILL); /* it may not have its session yet */
+    kill (-child->pid, SIGKILL);
+  }
+}
+
+int
+run_wait (struct run *run, struct child *child)
+{
+  child->started = clock_milliseconds ();
+  while (child->pid != 0) {
+    int64_t wait =
+        advance (run, child, &child->pidfd, NULL) - clock_milliseconds ();
+
+    if (child->pid != 0 && wait > 0)
+      poll (&(struct pollfd){child->pidfd, POLLIN, 0}, 1,
+            (int)earlier (wait, INT32_MAX));
+  }
+  free (child);
   return run->status;
 }
 

@@ -5,14 +5,13 @@
 #include "takeover/watcher.h"
 #include "commands.h"
 #include "facts.h"
+#include "lib/task.h"
 
 #include "control/status_json.h"
 
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -139,12 +138,10 @@ start (struct watcher *w)
 
   in->due_at = w->now + SOON;
   in->requested = in->overtaken = false;
-  in->fd = memfd_create ("inspection", MFD_CLOEXEC);
-  in->child = in->fd == -1 ? -1 : fork ();
+  in->child = task_fork (&in->fd, SIGKILL);
   if (in->child == 0) {
     json_t *result;
 
-    prctl (PR_SET_PDEATHSIG, SIGKILL);
     result = inspect_all (w->m, in->received.list, in->cache);
     json_object_set_new (result, "checked",
                          report_number (in->received.digest));
@@ -156,11 +153,8 @@ start (struct watcher *w)
                                                                 : TL_FAILED);
   }
   in->child_began = w->now;
-  if (in->child != -1)
-    return;
-  in->child = 0;
-  if (in->fd != -1)
-    close (in->fd);
+  if (in->child == -1)
+    in->child = 0;
 }
 
 /* A machine that cannot list its pools any more keeps its last requirements. */
@@ -181,7 +175,7 @@ static void
 reap (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
-  json_t *result = NULL, *findings;
+  json_t *result, *findings;
   int status = -1;
 
   if (in->overtaken || w->now > in->child_began + MOST)
@@ -189,11 +183,11 @@ reap (struct watcher *w)
   if (waitpid (in->child, &status, WNOHANG) == 0)
     return;
   in->child = 0;
-  if (status == 0 && !in->overtaken && lseek (in->fd, 0, SEEK_SET) == 0)
-    result = json_loadfd (in->fd, 0, NULL);
-  close (in->fd);
-  if (!result)
+  result = task_result (in->fd);
+  if (!result || status != 0 || in->overtaken) {
+    json_decref (result);
     return;
+  }
   take_private_parts (in, result);
   findings = json_object_get (result, "findings");
   if (!json_equal (findings, json_object_get (in->result, "findings")))

@@ -5,12 +5,11 @@
 #include "attach/device.h"
 #include "commands.h"
 #include "disks/block.h"
+#include "lib/task.h"
 
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -276,9 +275,7 @@ take_survey (struct watcher *w)
   json_t *result, *entry;
   size_t i;
 
-  lseek (w->survey_fd, 0, SEEK_SET);
-  result = json_loadfd (w->survey_fd, 0, NULL);
-  close (w->survey_fd);
+  result = task_result (w->survey_fd);
   if (w->survey_stale) {
     w->scan_wanted =
         w->scan_wanted || json_is_true (json_object_get (result, "scanned"));
@@ -364,19 +361,14 @@ survey_turn (struct watcher *w)
       w->now + (awaits_pool || !w->surveyed ? SURVEY_SOON / 3 : SURVEY_EVERY);
   w->scan_wanted = w->scan_wanted || w->now >= w->scanned_at + SCAN_EVERY;
   w->survey_stale = false;
-  w->survey_fd = memfd_create ("survey", MFD_CLOEXEC);
-  if (w->survey_fd == -1)
-    return;
-  w->surveyor = fork ();
+  w->surveyor = task_fork (&w->survey_fd, SIGKILL);
   if (w->surveyor == 0) {
-    prctl (PR_SET_PDEATHSIG, SIGKILL);
     w->m->options.timeout =
         0; /* or each survey would leave a zpool that hangs */
     _exit (survey (w));
   }
-  w->scan_wanted = w->luns_wanted = false;
-  if (w->surveyor == -1) {
+  if (w->surveyor == -1)
     w->surveyor = 0;
-    close (w->survey_fd);
-  }
+  else
+    w->scan_wanted = w->luns_wanted = false;
 }

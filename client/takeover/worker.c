@@ -1,9 +1,8 @@
 /* The watcher's attempts, each in a process of its own. */
 #include "takeover/watcher.h"
+#include "lib/task.h"
 
 #include <signal.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -44,9 +43,7 @@ read_served (struct watcher *w)
   json_t *list, *entry;
   size_t i;
 
-  lseek (w->worker_fd, 0, SEEK_SET);
-  list = json_loadfd (w->worker_fd, 0, NULL);
-  close (w->worker_fd);
+  list = task_result (w->worker_fd);
   w->obstacle = (enum tl_reason)json_integer_value (json_array_get (list, 1));
   w->turn.start_failed = json_is_true (json_array_get (list, 2));
   json_array_foreach (json_array_get (list, 0), i, entry) {
@@ -73,19 +70,16 @@ start_worker (struct watcher *w, enum tl_goal goal)
   w->withdrawn = w->node_changed = false;
   w->survey_stale = true;
   w->retry_at = 0;
-  w->worker_fd = memfd_create ("worker", MFD_CLOEXEC);
-  w->worker = w->worker_fd == -1 ? -1 : fork ();
+  w->worker = task_fork (&w->worker_fd, SIGTERM);
   for (unsigned p = 0; p < m->facts.n_pools; p++)
     m->pools[p].fresh = m->pools[p].fresh && recent && w->worker == 0;
   if (w->worker == 0) {
-    prctl (PR_SET_PDEATHSIG, SIGTERM);
     status = run_worker (m, goal);
     write_served (w);
     _exit (status);
   }
   if (w->worker == -1) {
     inform ("cannot start a process: %m");
-    close (w->worker_fd);
     w->worker = 0;
     w->retry_at = w->now + RETRY_FIRST;
   }
