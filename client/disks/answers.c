@@ -1,19 +1,10 @@
-/* sg_persist and nvme print the disk's own bytes, whose layout is in SPC-4 and
- * in the NVMe Base Specification.  mpathpersist only prints its own text.
- */
+/* The layouts are in SPC-4 and in the NVMe Base Specification. */
 #include "disks/answers.h"
 
 #include "core/byte.h"
 
 #include <endian.h>
 #include <stdlib.h>
-
-#define SCSI_MOST 8192 /* sg_persist's allocation length */
-
-/* "Write exclusive, registrants only" */
-#define SCSI_TYPE 5
-#define NVME_TYPE 3
-#define MPATH_TYPE "scope = LU_SCOPE, type = Write Exclusive, registrants only"
 
 static void
 add_key (uint64_t key, struct reservation_keys keys,
@@ -32,53 +23,6 @@ holder (uint64_t key, bool our_type, struct reservation_keys keys)
                                         : TL_HOLDER_STRANGER;
 }
 
-/* Pass white space and then WORDS. */
-static bool
-pass (const char **at, const char *words)
-{
-  *at += strspn (*at, " \t\n");
-  if (strncmp (*at, words, strlen (words)) != 0)
-    return false;
-  *at += strlen (words);
-  return true;
-}
-
-static bool
-at_end (const char *at)
-{
-  return pass (&at, "") && *at == '\0';
-}
-
-/* Pass WORDS and a number of LEAST to MOST digits. */
-static bool
-pass_number (const char **at, const char *words, int base, size_t least,
-             size_t most, uint64_t *value)
-{
-  char digits[17] = "";
-  size_t n;
-
-  if (!pass (at, words))
-    return false;
-  n = strspn (*at, base == 16 ? "0123456789abcdef" : "0123456789");
-  if (n < least || n > most)
-    return false;
-  *value = strtoull (memcpy (digits, *at, n), NULL, base);
-  *at += n;
-  return true;
-}
-
-/* TEXT is nothing but bytes in hexadecimal. */
-static struct tl_reader
-unhex (const char *text, unsigned char bytes[SCSI_MOST])
-{
-  uint64_t byte;
-  size_t n = 0;
-
-  while (n < SCSI_MOST && pass_number (&text, "", 16, 2, 2, &byte))
-    bytes[n++] = (unsigned char)byte;
-  return (struct tl_reader){bytes, n, !at_end (text)};
-}
-
 /* The header of both answers: the generation, and the length of the rest. */
 static bool
 scsi_header (struct tl_reader *in, uint32_t *generation)
@@ -87,15 +31,17 @@ scsi_header (struct tl_reader *in, uint32_t *generation)
 
   *generation = (uint32_t)tl_get (in, 4);
   length = tl_get (in, 4);
-  return !in->failed && length == in->left;
+  if (in->failed || length > in->left)
+    return false;
+  in->left = length;
+  return true;
 }
 
 bool
-answer_sg_keys (const char *text, struct reservation_keys keys,
-                struct tl_keys_facts *facts, uint32_t *generation)
+answer_scsi_keys (const void *data, size_t length, struct reservation_keys keys,
+                  struct tl_keys_facts *facts, uint32_t *generation)
 {
-  unsigned char bytes[SCSI_MOST];
-  struct tl_reader in = unhex (text, bytes);
+  struct tl_reader in = {data, length, false};
 
   if (!scsi_header (&in, generation) || in.left % 8 != 0)
     return false;
@@ -106,11 +52,11 @@ answer_sg_keys (const char *text, struct reservation_keys keys,
 }
 
 bool
-answer_sg_holder (const char *text, struct reservation_keys keys,
-                  struct tl_keys_facts *facts, uint32_t *generation)
+answer_scsi_holder (const void *data, size_t length,
+                    struct reservation_keys keys, struct tl_keys_facts *facts,
+                    uint32_t *generation)
 {
-  unsigned char bytes[SCSI_MOST];
-  struct tl_reader in = unhex (text, bytes);
+  struct tl_reader in = {data, length, false};
   bool our_type;
 
   if (!scsi_header (&in, generation) || (in.left != 0 && in.left != 16))
@@ -121,83 +67,51 @@ answer_sg_holder (const char *text, struct reservation_keys keys,
   return true;
 }
 
-/* One line: the offset 00, and 8 bytes.  The first two are their number. */
 bool
-answer_sg_capable (const char *text, bool *capable)
+answer_scsi_capable (const void *data, size_t length, bool *capable)
 {
-  unsigned char bytes[SCSI_MOST];
-  struct tl_reader in = unhex (text, bytes);
-  const unsigned char *data = bytes + 1;
+  const unsigned char *bytes = data;
 
-  if (in.failed || in.left != 9 || tl_get (&in, 3) != 8)
+  if (length < 8 || bytes[0] != 0 || bytes[1] != 8)
     return false;
-  *capable = !(data[3] & 0x80) || (data[4] & 1 << SCSI_TYPE);
+  *capable = !(bytes[3] & 0x80) || (bytes[4] & 1 << SCSI_TYPE);
   return true;
 }
 
+/* Pass WORD, with or without quotes, if it is next in the line. */
 static bool
-mpath_header (const char **at, uint32_t *generation)
+pass (const char **at, const char *word)
 {
-  uint64_t value;
+  const char *start = *at + strspn (*at, " \t\"");
 
-  if (!pass_number (at, "PR generation=0x", 16, 1, 8, &value))
+  if (strncmp (start, word, strlen (word)) != 0 ||
+      !strchr (" \t\"\n", start[strlen (word)]))
     return false;
-  *generation = (uint32_t)value;
-  return pass (at, ",");
-}
-
-bool
-answer_mpath_keys (const char *text, struct reservation_keys keys,
-                   struct tl_keys_facts *facts, uint32_t *generation)
-{
-  struct tl_keys_facts found = {.holder = facts->holder};
-  uint64_t n, key;
-
-  if (!mpath_header (&text, generation) ||
-      !pass_number (&text, "", 10, 1, 9, &n) || !pass (&text, "registered"))
-    return false;
-  text = strchrnul (text, '\n');
-  for (; n > 0 && pass_number (&text, "0x", 16, 1, 16, &key); n--)
-    add_key (key, keys, &found);
-  if (n > 0 || *text != '\n' || !at_end (text))
-    return false;
-  *facts = found;
+  *at = start + strlen (word);
   return true;
 }
 
+/* Before 0.10, mpathpersist ignores the section of a map; multipathd does not.
+ */
 bool
-answer_mpath_holder (const char *text, struct reservation_keys keys,
-                     struct tl_keys_facts *facts, uint32_t *generation)
+answer_mpath_key_file (const char *text, const char *wwid)
 {
-  uint64_t key;
+  bool defaults = false, this_map = false, other_key = false, file = false;
 
-  if (!mpath_header (&text, generation))
-    return false;
-  if (pass (&text, "there is NO reservation held")) {
-    if (!at_end (text))
-      return false;
-    facts->holder = TL_HOLDER_NONE;
-    return true;
+  for (; *text && !(this_map && other_key); text = strchrnul (text, '\n')) {
+    text += strspn (text, "\n");
+    if (pass (&text, "defaults"))
+      defaults = true;
+    else if (pass (&text, "}"))
+      defaults = this_map = other_key = false;
+    else if (pass (&text, "wwid"))
+      this_map = pass (&text, wwid);
+    else if (pass (&text, "reservation_key")) {
+      other_key = !pass (&text, "file");
+      file = defaults ? !other_key : file;
+    }
   }
-  if (!pass (&text, "Reservation follows:") ||
-      !pass_number (&text, "Key = 0x", 16, 1, 16, &key) || !pass (&text, "") ||
-      strncmp (text, "scope", 5) != 0 || strchr (text, '\n') == NULL)
-    return false;
-  facts->holder = holder (key, pass (&text, MPATH_TYPE) && at_end (text), keys);
-  return true;
-}
-
-bool
-answer_mpath_key_file (const char *text)
-{
-  for (; pass (&text, "") && *text; text = strchrnul (text, '\n')) {
-    const char *at = text;
-
-    if (pass (&at, "reservation_key") &&
-        (pass (&at, "file") || pass (&at, "\"file")))
-      return true;
-  }
-  return false;
+  return file && !(this_map && other_key);
 }
 
 bool
@@ -229,15 +143,5 @@ answer_nvme_report (const void *data, size_t length, bool extended,
   if ((bytes[4] != 0) != (found.holder != TL_HOLDER_NONE))
     return false;
   *facts = found;
-  return true;
-}
-
-/* Bit N of the field RESCAP is for type N. */
-bool
-answer_nvme_capable (const void *data, size_t length, bool *capable)
-{
-  if (length != 4096)
-    return false;
-  *capable = ((const unsigned char *)data)[31] & 1 << NVME_TYPE;
   return true;
 }

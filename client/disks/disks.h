@@ -92,8 +92,16 @@ void reservation_send (enum reservation_command command,
                        struct reservation_keys keys, struct labelled *pool,
                        const bool *use, int64_t limit, enum tl_result *results);
 
+/* The same, but a read or a registration waits for a disk that is known to hang
+ * (silence.h) only if the other disks do not suffice for fence and import.
+ */
+void reservation_hurry (enum reservation_command command,
+                        struct reservation_keys keys, struct labelled *pool,
+                        const bool *use, int64_t limit,
+                        enum tl_result *results);
+
 /* Could each disk of POOL that was found be fenced?  Changes nothing.  If not,
- * WHY names the first disk and the cause: no program, or no type 5.
+ * WHY names the first disk and the cause.
  */
 bool reservation_supported (struct labelled *pool, int64_t limit,
                             char why[DISK_WHY]);

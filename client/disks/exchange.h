@@ -1,61 +1,59 @@
-/* One reservation command for one disk, as a sequence of programs.  scsi.c and
- * nvme.c choose each program from the result of the one before; reservation.c
- * runs them.
- */
+/* One reservation command for one disk, with its fallbacks. */
 #ifndef TWINLOG_CLIENT_DISKS_EXCHANGE_H
 #define TWINLOG_CLIENT_DISKS_EXCHANGE_H
 
 #include "disks/block.h"
-#include "disks/disks.h"
-#include "lib/run.h"
+#include "disks/passthrough.h"
+
+#include <stdio.h>
 
 /* The command of reservation_supported. */
 #define RESERVATION_PROBE ((enum reservation_command) (RESERVATION_CLEAR + 1))
 
-#define EXCHANGE_WORDS 16
-
 /* For WHY. */
-#define CONFLICT "reservation conflict"
 #define UNSUPPORTED "it does not support persistent reservations"
 #define WRONG_TYPE "it lacks \"write exclusive, registrants only\" reservations"
+#define MALFORMED "its answer is incomplete or malformed"
 
 struct exchange {
   const char *disk;
   enum block_kind kind;
   enum reservation_command command;
   struct reservation_keys keys;
-  char own[24], peer[24]; /* the keys, as arguments */
+  int64_t limit; /* milliseconds */
 
-  const char *argv[EXCHANGE_WORDS];
-  int step;            /* of scsi.c or nvme.c */
-  unsigned repeats;    /* after unit attentions and changes between two reads */
-  uint32_t generation; /* of the keys in FACTS */
-
-  /* The result.  It is TL_RESULT_FAILED until a step sets another. */
-  enum tl_result result;
+  /* The result. */
+  enum outcome outcome;
+  bool hung;   /* LIMIT has passed */
+  bool absent; /* it has no path that can be opened */
   struct tl_keys_facts facts;
-  char why[DISK_WHY]; /* if empty, the last program's message is used */
+  char why[DISK_WHY];
 };
 
-/* Each sets the next program of RUN, whose CONTEXT is the exchange.  The THEN
- * functions return false if the exchange has ended.
+static inline enum outcome
+exchange_fail (struct exchange *exchange, const char *why)
+{
+  snprintf (exchange->why, DISK_WHY, "%s", why);
+  return exchange->outcome = OUTCOME_FAILED;
+}
+
+static inline bool
+exchange_changes (const struct exchange *exchange)
+{
+  return exchange->command != RESERVATION_READ &&
+         exchange->command != RESERVATION_PROBE;
+}
+
+/* batch.c: carry out all N at once, by ioctl. */
+void batch_run (struct exchange *const *exchanges, unsigned n);
+
+/* scsi.c and nvme.c, for the threads of a batch.  FD is a path to the disk. */
+enum outcome scsi_exchange (int fd, struct exchange *exchange);
+enum outcome nvme_exchange (int fd, struct exchange *exchange);
+
+/* multipath.c: what a batch cannot do for N multipath devices of SCSI disks: a
+ * change, or the rest of a probe.
  */
-void scsi_begin (struct run *run);
-bool scsi_then (struct run *run);
-void nvme_begin (struct run *run);
-bool nvme_then (struct run *run);
-
-/* The next program has these WORDS, which end with NULL, and then the disk. */
-void exchange_next (struct run *run, const char *const *words);
-
-/* End it with RESULT; WHY may be NULL.  Returns false. */
-bool exchange_end (struct exchange *exchange, enum tl_result result,
-                   const char *why);
-
-/* End it because the output of RUN makes no sense.  Returns false. */
-bool exchange_unknown (const struct run *run);
-
-/* Say how the program of RUN has failed. */
-void exchange_explain (struct exchange *exchange, const struct run *run);
+void multipath_run (struct exchange *const *exchanges, unsigned n);
 
 #endif

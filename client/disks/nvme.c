@@ -1,125 +1,143 @@
-/* Reservations of NVMe namespaces.  nvme(1) exits with 1 after every failure,
- * so a reservation report decides whether the cause was a conflict.
- */
+/* Reservations of NVMe namespaces: NVMe Base Specification, "Reservations". */
 #include "disks/exchange.h"
 
 #include "disks/answers.h"
+#include "lib/allocate.h"
 
-enum step {
-  REPORT_EXTENDED, /* for host identifiers of 128 bits, which fabrics have */
-  REPORT,
-  REGISTER_LASTING,
-  REGISTER,
-  REPLACE_LASTING, /* this host has registered another key */
-  REPLACE,
-  PREEMPT_ABORT,
-  PREEMPT,
-  RESERVE,
-  CLEAR,
-  IDENTIFY,
+#include <endian.h>
+#include <string.h>
+#include <sys/ioctl.h>
+
+#define PAGE 4096
+
+enum { IDENTIFY = 0x06, GET_FEATURES = 0x0a };
+enum { REGISTER = 0x0d, REPORT, ACQUIRE = 0x11, RELEASE = 0x15 };
+
+/* Command dword 10. */
+#define REPLACE_ANY (2 | 8) /* RREGA and IEKEY */
+#define LASTING (3U << 30)  /* CPTPL */
+#define RESERVE (NVME_TYPE << 8)
+#define PREEMPT (RESERVE | 1)
+#define PREEMPT_ABORT (RESERVE | 2)
+#define CLEAR 1
+#define CONTROLLER 1 /* CNS */
+#define HOST_ID 0x81 /* the feature */
+
+struct target {
+  int fd;
+  uint32_t nsid;
+  struct exchange *exchange;
 };
 
-/* Returns true.  NVMe's type 3 is SCSI's type 5. */
-static bool
-go (struct run *run, enum step step)
+static enum outcome
+submit (struct target to, uint8_t opcode, uint32_t dword10, uint32_t dword11,
+        void *data, uint32_t length)
 {
-  struct exchange *exchange = run->context;
-  const char *own = exchange->own, *peer = exchange->peer;
-  const char *const words[][9] = {
-      [REPORT_EXTENDED] = {"nvme", "resv-report", "--raw-binary", "--eds"},
-      [REPORT] = {"nvme", "resv-report", "--raw-binary"},
-      [REGISTER_LASTING] = {"nvme", "resv-register", "--nrkey", own,
-                            "--rrega=0", "--cptpl=3"},
-      [REGISTER] = {"nvme", "resv-register", "--nrkey", own, "--rrega=0"},
-      [REPLACE_LASTING] = {"nvme", "resv-register", "--nrkey", own, "--rrega=2",
-                           "--iekey", "--cptpl=3"},
-      [REPLACE] = {"nvme", "resv-register", "--nrkey", own, "--rrega=2",
-                   "--iekey"},
-      [PREEMPT_ABORT] = {"nvme", "resv-acquire", "--crkey", own, "--prkey",
-                         peer, "--rtype=3", "--racqa=2"},
-      [PREEMPT] = {"nvme", "resv-acquire", "--crkey", own, "--prkey", peer,
-                   "--rtype=3", "--racqa=1"},
-      [RESERVE] = {"nvme", "resv-acquire", "--crkey", own, "--rtype=3",
-                   "--racqa=0"},
-      [CLEAR] = {"nvme", "resv-release", "--crkey", own, "--rrela=1"},
-      [IDENTIFY] = {"nvme", "id-ns", "--raw-binary"},
-  };
-
-  exchange->step = step;
-  exchange_next (run, words[step]);
-  return true;
+  return passthrough_nvme (to.fd, opcode == IDENTIFY || opcode == GET_FEATURES,
+                           (struct nvme_passthru_cmd){.opcode = opcode,
+                                                      .nsid = to.nsid,
+                                                      .addr = (uintptr_t)data,
+                                                      .data_len = length,
+                                                      .cdw10 = dword10,
+                                                      .cdw11 = dword11},
+                           to.exchange->why);
 }
 
-void
-nvme_begin (struct run *run)
+/* EXTENDED is for host identifiers of 128 bits. */
+static enum outcome
+report (struct target to, bool extended)
 {
-  static const enum step first[] = {
-      [RESERVATION_READ] = REPORT_EXTENDED,
-      [RESERVATION_REGISTER] = REGISTER_LASTING,
-      [RESERVATION_PREEMPT] = PREEMPT_ABORT,
-      [RESERVATION_RESERVE] = RESERVE,
-      [RESERVATION_CLEAR] = CLEAR,
-      [RESERVATION_PROBE] = IDENTIFY,
-  };
+  for (uint32_t length = PAGE, needed;; length = needed) {
+    unsigned char *data = allocate (length, 1);
+    enum outcome outcome =
+        submit (to, REPORT, length / 4 - 1, extended, data, length);
+    bool parsed = answer_nvme_report (data, length, extended, to.exchange->keys,
+                                      &to.exchange->facts);
 
-  go (run, first[((struct exchange *)run->context)->command]);
-}
-
-static bool
-after_report (struct run *run)
-{
-  struct exchange *exchange = run->context;
-  struct tl_keys_facts *facts = &exchange->facts;
-  enum reservation_command command = exchange->command;
-
-  if (!answer_nvme_report (run->output, run->length,
-                           exchange->step == REPORT_EXTENDED, exchange->keys,
-                           facts))
-    return exchange_unknown (run);
-  if (command == RESERVATION_READ ||
-      (command == RESERVATION_RESERVE && facts->holder == TL_HOLDER_SELF))
-    return exchange_end (exchange, TL_RESULT_DONE, NULL);
-  if (!facts->own || (command == RESERVATION_PREEMPT && !facts->peer) ||
-      (command == RESERVATION_RESERVE && facts->holder != TL_HOLDER_NONE))
-    return exchange_end (exchange, TL_RESULT_REFUSED, CONFLICT);
-  return false;
-}
-
-static bool
-after_failure (struct run *run)
-{
-  struct exchange *exchange = run->context;
-
-  switch ((enum step)exchange->step) {
-  case REPORT_EXTENDED:
-  case REGISTER_LASTING:
-  case REGISTER:
-  case REPLACE_LASTING:
-  case PREEMPT_ABORT:
-    return go (run, (enum step) (exchange->step + 1));
-  case PREEMPT:
-  case RESERVE:
-  case CLEAR:
-    exchange_explain (exchange, run);
-    return go (run, REPORT_EXTENDED);
-  default:
-    return false;
+    needed = 64 * (1 + (data[5] | data[6] << 8));
+    free (data);
+    if (outcome != OUTCOME_GOOD || parsed)
+      return outcome;
+    if (needed <= length)
+      return exchange_fail (to.exchange, MALFORMED);
   }
 }
 
-bool
-nvme_then (struct run *run)
+/* With RHII, bit 18 of CTRATT, a controller refuses a host whose identifier is
+ * 0.  Linux sets none on PCIe.
+ */
+static bool
+lacks_host_id (struct target to)
 {
-  struct exchange *exchange = run->context;
-  bool capable = true;
+  unsigned char data[PAGE] = {0};
+  uint64_t id[2] = {0};
+  bool told = false;
 
-  if (run->status != 0)
-    return run->status != RUN_MISSING && after_failure (run);
-  if (exchange->step == REPORT_EXTENDED || exchange->step == REPORT)
-    return after_report (run);
-  if (exchange->step == IDENTIFY &&
-      !answer_nvme_capable (run->output, run->length, &capable))
-    return exchange_unknown (run);
-  return capable ? exchange_end (exchange, TL_RESULT_DONE, NULL)
-                 : exchange_end (exchange, TL_RESULT_FAILED, WRONG_TYPE);
+  to.nsid = 0;
+  if (submit (to, IDENTIFY, CONTROLLER, 0, data, PAGE) != OUTCOME_GOOD ||
+      !(data[98] & 4))
+    return false;
+  for (unsigned extended = 0; extended < 2 && !id[0]; extended++)
+    told |= submit (to, GET_FEATURES, HOST_ID, extended, id, 8 << extended) ==
+            OUTCOME_GOOD;
+  return told && !id[0] && !id[1];
+}
+
+static enum outcome
+probe (struct target to)
+{
+  unsigned char data[PAGE] = {0};
+  enum outcome outcome = submit (to, IDENTIFY, 0, 0, data, PAGE);
+
+  if (outcome != OUTCOME_GOOD)
+    return outcome;
+  if (!(data[31] & 1 << NVME_TYPE)) /* RESCAP */
+    return exchange_fail (to.exchange, WRONG_TYPE);
+  return lacks_host_id (to) ? exchange_fail (to.exchange, NO_HOST_ID)
+                            : OUTCOME_GOOD;
+}
+
+static enum outcome
+register_key (struct target to, uint32_t action)
+{
+  uint64_t keys[] = {0, htole64 (to.exchange->keys.own)};
+  enum outcome outcome = submit (to, REGISTER, action | LASTING, 0, keys, 16);
+
+  return outcome == OUTCOME_ILLEGAL ? submit (to, REGISTER, action, 0, keys, 16)
+                                    : outcome;
+}
+
+enum outcome
+nvme_exchange (int fd, struct exchange *exchange)
+{
+  struct target to = {fd, (uint32_t)ioctl (fd, NVME_IOCTL_ID), exchange};
+  uint64_t keys[] = {htole64 (exchange->keys.own), 0};
+  enum outcome outcome;
+
+  if (to.nsid == UINT32_MAX)
+    return exchange_fail (exchange, "the kernel has no NVMe namespace for it");
+  switch (exchange->command) {
+  case RESERVATION_READ:
+    outcome = report (to, true);
+    if (outcome != OUTCOME_GOOD)
+      outcome = report (to, false);
+    return outcome == OUTCOME_ILLEGAL ? exchange_fail (exchange, UNSUPPORTED)
+                                      : outcome;
+  case RESERVATION_REGISTER: /* a conflict: this host has another key */
+    outcome = register_key (to, 0);
+    return outcome == OUTCOME_CONFLICT ? register_key (to, REPLACE_ANY)
+                                       : outcome;
+  case RESERVATION_PREEMPT:
+    keys[1] = htole64 (exchange->keys.peer);
+    outcome = submit (to, ACQUIRE, PREEMPT_ABORT, 0, keys, 16);
+    return outcome == OUTCOME_ILLEGAL
+               ? submit (to, ACQUIRE, PREEMPT, 0, keys, 16)
+               : outcome;
+  case RESERVATION_RESERVE:
+    return submit (to, ACQUIRE, RESERVE, 0, keys, 16);
+  case RESERVATION_CLEAR:
+    return submit (to, RELEASE, CLEAR, 0, keys, 8);
+  default:
+    return probe (to);
+  }
 }

@@ -1,86 +1,80 @@
 /* Runs one exchange for each disk of a pool, all at once. */
 #include "disks/exchange.h"
 
+#include "core/readiness.h"
+#include "disks/silence.h"
 #include "lib/allocate.h"
+#include "lib/clock.h"
 
-#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
-void
-exchange_next (struct run *run, const char *const *words)
-{
-  struct exchange *exchange = run->context;
-  unsigned n = 0;
+struct list {
+  struct exchange **at;
+  unsigned n;
+};
 
-  while (*words)
-    exchange->argv[n++] = *words++;
-  exchange->argv[n++] = exchange->disk;
-  exchange->argv[n] = NULL;
-  run->argv = exchange->argv;
+static struct list
+new_list (unsigned most)
+{
+  return (struct list){allocate (most, sizeof (struct exchange *)), 0};
 }
 
-bool
-exchange_end (struct exchange *exchange, enum tl_result result, const char *why)
-{
-  exchange->result = result;
-  snprintf (exchange->why, DISK_WHY, "%s", why ? why : "");
-  return false;
-}
-
-bool
-exchange_unknown (const struct run *run)
-{
-  snprintf (((struct exchange *)run->context)->why, DISK_WHY,
-            "the answer of %s has an unknown form", run->argv[0]);
-  return false;
-}
-
-void
-exchange_explain (struct exchange *exchange, const struct run *run)
-{
-  const char *program = run->argv[0];
-  const char *said = *run->errors ? run->errors : run->output;
-  int length = 0;
-
-  while (length < DISK_WHY / 2 && said[length] >= ' ' && said[length] <= '~')
-    length++;
-  if (run->status == RUN_HUNG)
-    snprintf (exchange->why, DISK_WHY, "no answer to %s", program);
-  else if (run->status == RUN_MISSING)
-    snprintf (exchange->why, DISK_WHY, "%s cannot be run; install %s", program,
-              strcmp (program, "sg_persist") == 0 ? "sg3-utils"
-              : strcmp (program, "nvme") == 0     ? "nvme-cli"
-                                                  : "multipath-tools");
-  else
-    snprintf (exchange->why, DISK_WHY, "%s failed with status %d%s%.*s",
-              program, run->status, length ? ": " : "", length, said);
-}
-
+/* Only the path that holds a reservation can repeat it, so a conflict may be
+ * with another path of this machine.
+ */
 static void
-begin (struct exchange *exchange, struct run *run)
+review_conflicts (struct exchange *exchanges, unsigned n)
 {
-  snprintf (exchange->own, sizeof exchange->own, "0x%" PRIx64,
-            exchange->keys.own);
-  snprintf (exchange->peer, sizeof exchange->peer, "0x%" PRIx64,
-            exchange->keys.peer);
-  exchange->result = TL_RESULT_FAILED;
-  run->context = exchange;
-  run->subject = exchange->disk;
-  run->stderr_apart = true;
-  exchange->kind = block_kind (exchange->disk);
-  if (exchange->kind == BLOCK_OTHER)
-    exchange_end (exchange, TL_RESULT_FAILED,
-                  access (exchange->disk, F_OK) == 0
-                      ? "it is neither a SCSI nor an NVMe disk"
-                      : "this machine has no device for it");
-  else if (exchange->kind == BLOCK_NVME) {
-    run->then = nvme_then;
-    nvme_begin (run);
-  } else {
-    run->then = scsi_then;
-    scsi_begin (run);
+  struct list refused = new_list (n);
+
+  for (struct exchange *at = exchanges; at < exchanges + n; at++)
+    if (at->command == RESERVATION_RESERVE && at->outcome == OUTCOME_CONFLICT) {
+      at->command = RESERVATION_READ;
+      refused.at[refused.n++] = at;
+    }
+  batch_run (refused.at, refused.n);
+  for (unsigned i = 0; i < refused.n; i++) {
+    struct exchange *at = refused.at[i];
+
+    if (at->outcome != OUTCOME_GOOD || at->facts.holder != TL_HOLDER_SELF) {
+      at->outcome = OUTCOME_CONFLICT;
+      snprintf (at->why, DISK_WHY, CONFLICT);
+    }
   }
+  free (refused.at);
+}
+
+/* Those without a DISK are passed over. */
+static void
+carry_out (struct exchange *exchanges, unsigned n)
+{
+  struct list direct = new_list (n), maps = new_list (n);
+  int64_t began = clock_milliseconds ();
+
+  for (struct exchange *at = exchanges; at < exchanges + n; at++) {
+    if (!at->disk)
+      continue;
+    at->kind = block_kind (at->disk);
+    if (at->kind == BLOCK_OTHER)
+      exchange_fail (at, access (at->disk, F_OK) == 0
+                             ? "it is neither a SCSI nor an NVMe disk"
+                             : "this machine has no device for it");
+    else if (at->kind != BLOCK_MULTIPATH || !exchange_changes (at))
+      direct.at[direct.n++] = at;
+    if (at->kind == BLOCK_MULTIPATH)
+      maps.at[maps.n++] = at;
+  }
+  batch_run (direct.at, direct.n);
+  multipath_run (maps.at, maps.n);
+  review_conflicts (exchanges, n);
+  for (struct exchange *at = exchanges; at < exchanges + n; at++)
+    if (at->hung)
+      silence_begin (at->disk, SILENCE_COMMAND, began);
+    else if (at->disk)
+      silence_end (at->disk, SILENCE_COMMAND);
+  free (direct.at);
+  free (maps.at);
 }
 
 /* The first leaf in use that is on the same disk as LEAF. */
@@ -94,43 +88,87 @@ first_on_disk (const struct labelled *pool, const bool *use, unsigned leaf)
   return i;
 }
 
+/* With CUT_SHORT, a disk that is known to hang gets less than LIMIT. */
+static void
+send_all (enum reservation_command command, struct reservation_keys keys,
+          struct labelled *pool, const bool *use, int64_t limit,
+          enum tl_result *results, bool *cut_short)
+{
+  struct exchange *exchanges = allocate (pool->n, sizeof *exchanges);
+  unsigned *first = allocate (pool->n, sizeof *first);
+
+  for (unsigned i = 0; i < pool->n; i++)
+    if (use[i] && (first[i] = first_on_disk (pool, use, i)) == i)
+      exchanges[i] = (struct exchange){
+          .disk = pool->disks[i].whole,
+          .command = command,
+          .keys = keys,
+          .limit =
+              cut_short ? silence_limit (pool->disks[i].whole, limit) : limit};
+  carry_out (exchanges, pool->n);
+  for (unsigned i = 0; i < pool->n; i++) {
+    const struct exchange *exchange = &exchanges[first[i]];
+    bool done = exchange->outcome == OUTCOME_GOOD;
+
+    if (!use[i])
+      continue;
+    results[i] = done                                    ? TL_RESULT_DONE
+                 : exchange->outcome == OUTCOME_CONFLICT ? TL_RESULT_REFUSED
+                                                         : TL_RESULT_FAILED;
+    snprintf (pool->disks[i].why, DISK_WHY, "%s", done ? "" : exchange->why);
+    if (cut_short)
+      cut_short[i] = exchange->hung && exchange->limit < limit;
+    if (command == RESERVATION_READ) {
+      pool->leaves[i].read = done;
+      pool->leaves[i].keys =
+          done ? exchange->facts : (struct tl_keys_facts){TL_HOLDER_NONE};
+    }
+  }
+  free (exchanges);
+  free (first);
+}
+
 void
 reservation_send (enum reservation_command command,
                   struct reservation_keys keys, struct labelled *pool,
                   const bool *use, int64_t limit, enum tl_result *results)
 {
-  struct exchange *exchanges = allocate (pool->n, sizeof *exchanges);
-  struct run *runs = allocate (pool->n, sizeof *runs);
+  send_all (command, keys, pool, use, limit, results, NULL);
+}
 
-  for (unsigned i = 0; i < pool->n; i++)
-    if (use[i] && first_on_disk (pool, use, i) == i) {
-      exchanges[i] = (struct exchange){
-          .disk = pool->disks[i].whole, .command = command, .keys = keys};
-      runs[i].limit = limit;
-      begin (&exchanges[i], &runs[i]);
-    }
-  run_all (runs, pool->n);
+/* Would the core fence and import the pool with the disks that have answered?
+ */
+static bool
+suffice (const struct labelled *pool, const bool *use,
+         const enum tl_result *results)
+{
+  struct tl_pool_facts rest = {
+      .leaves = allocate (pool->n, sizeof *rest.leaves), .n_leaves = pool->n};
+  uint64_t findings;
+
   for (unsigned i = 0; i < pool->n; i++) {
-    struct exchange *exchange =
-        use[i] ? &exchanges[first_on_disk (pool, use, i)] : NULL;
-
-    if (runs[i].argv && exchanges[i].result != TL_RESULT_DONE &&
-        !*exchanges[i].why)
-      exchange_explain (&exchanges[i], &runs[i]);
-    run_clear (&runs[i]);
-    if (exchange == NULL)
-      continue;
-    results[i] = exchange->result;
-    memcpy (pool->disks[i].why, exchange->why, DISK_WHY);
-    if (command == RESERVATION_READ) {
-      pool->leaves[i].read = exchange->result == TL_RESULT_DONE;
-      pool->leaves[i].keys = pool->leaves[i].read
-                                 ? exchange->facts
-                                 : (struct tl_keys_facts){TL_HOLDER_NONE};
-    }
+    rest.leaves[i] = pool->leaves[i];
+    rest.leaves[i].found = use[i] && results[i] == TL_RESULT_DONE;
   }
-  free (exchanges);
-  free (runs);
+  findings = tl_readiness_of_disks (TL_FENCE_RESERVATION, &rest);
+  free (rest.leaves);
+  return !(findings & TL_FOUND (TL_FINDING_TOO_FEW_DISKS));
+}
+
+void
+reservation_hurry (enum reservation_command command,
+                   struct reservation_keys keys, struct labelled *pool,
+                   const bool *use, int64_t limit, enum tl_result *results)
+{
+  bool *cut_short = allocate (pool->n, sizeof *cut_short);
+  bool repeatable =
+      command == RESERVATION_READ || command == RESERVATION_REGISTER;
+
+  send_all (command, keys, pool, use, limit, results,
+            repeatable ? cut_short : NULL);
+  if (memchr (cut_short, true, pool->n) && !suffice (pool, use, results))
+    send_all (command, keys, pool, cut_short, limit, results, NULL);
+  free (cut_short);
 }
 
 bool

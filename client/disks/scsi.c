@@ -1,200 +1,145 @@
-/* Persistent reservations of SCSI disks.  sg_persist and mpathpersist take the
- * same options, but differ in output and exit statuses.
- */
+/* Persistent reservations of SCSI disks: SPC-4, 5.13. */
 #include "disks/exchange.h"
 
 #include "disks/answers.h"
 
-#define MOST_REPEATS 8
+#include <endian.h>
+#include <string.h>
 
-/* Exit statuses: sg3_utils(8), and mpath_persist.h. */
-#define ILLEGAL_REQUEST 5
-#define UNIT_ATTENTION 6
-#define SG_INVALID_OPCODE 9
-#define SG_ILLEGAL_REQUEST_WITH_INFO 17
-#define SG_CONFLICT 24
-#define MPATH_OTHER_KEY 1
-#define MPATH_CONFLICT 11
+#define READS 8 /* of keys that change meanwhile */
+#define APTPL 1
 
-#define KEY_FILE                                                               \
-  "needs a running multipathd, with \"reservation_key file\" in "              \
-  "/etc/multipath.conf"
+/* Bytes of an answer. */
+#define USUAL 1024
+#define MOST 65528
 
-enum step {
-  READ_KEYS,
-  READ_HOLDER,
-  REGISTER_LASTING,
-  REGISTER,
-  RESCAN,
-  PREEMPT_ABORT,
-  PREEMPT,
-  RESERVE,
-  CLEAR,
-  CAPABILITIES,
-  MULTIPATHD,
+enum { RESERVE_IN = 0x5e, RESERVE_OUT };
+enum { READ_KEYS, READ_RESERVATION, REPORT_CAPABILITIES };
+enum { RESERVE = 1, CLEAR = 3, PREEMPT, PREEMPT_ABORT, REGISTER_IGNORE };
+
+struct answer {
+  unsigned char bytes[MOST];
+  size_t length;
 };
 
-/* Returns true.  sg_persist opens the disk read-only, because udev reads the
- * partition table again when a writer closes a disk.
+/* Not every adapter reports a residual count, and zeroes would mean "no keys".
  */
-static bool
-go (struct run *run, enum step step)
+static enum outcome
+ask (int fd, struct exchange *exchange, unsigned action, unsigned length,
+     struct answer *answer)
 {
-  struct exchange *exchange = run->context;
-  const char *own = exchange->own, *peer = exchange->peer;
-  const char *const options[][9] = {
-      [READ_KEYS] = {"-i", "-k"},
-      [READ_HOLDER] = {"-i", "-r"},
-      [REGISTER_LASTING] = {"-o", "-I", "-S", own, "-Z"},
-      [REGISTER] = {"-o", "-I", "-S", own},
-      [PREEMPT_ABORT] = {"-o", "-A", "-T", "5", "-K", own, "-S", peer},
-      [PREEMPT] = {"-o", "-P", "-T", "5", "-K", own, "-S", peer},
-      [RESERVE] = {"-o", "-R", "-T", "5", "-K", own},
-      [CLEAR] = {"-o", "-C", "-K", own},
-      [CAPABILITIES] = {"-i", "-c", "-H"},
-      [MULTIPATHD] = {NULL},
-  };
-  const char *words[EXCHANGE_WORDS] = {"sg_persist", "-n", "-y"};
-  unsigned n = 3;
+  struct scsi_command command = {
+      .cdb = {RESERVE_IN, action, [7] = length >> 8, length & 255},
+      .cdb_length = 10,
+      .data = memset (answer->bytes, 0xff, length),
+      .length = length};
+  enum outcome outcome = passthrough_scsi (fd, &command, exchange->why);
 
-  /* mpathpersist prints the wrong byte of a disk's list of types. */
-  if (exchange->kind == BLOCK_MULTIPATH && step != CAPABILITIES) {
-    words[0] = "mpathpersist";
-    n = 1;
-  } else if (step == READ_KEYS || step == READ_HOLDER)
-    words[n++] = "-HHH";
-  for (const char *const *option = options[step]; *option; option++)
-    words[n++] = *option;
-  words[n] = NULL;
-
-  exchange->step = step;
-  exchange_next (run,
-                 step == RESCAN ? (const char *[]){"rescan", NULL} : words);
-  if (step == RESCAN)
-    run->function = write_cache_refresh;
-  if (step == MULTIPATHD) {
-    static const char *const show[] = {"multipathd", "show", "config", NULL};
-
-    run->argv = show;
-  }
-  return true;
+  answer->length = command.received;
+  return outcome == OUTCOME_ILLEGAL ? exchange_fail (exchange, UNSUPPORTED)
+                                    : outcome;
 }
 
-void
-scsi_begin (struct run *run)
+static enum outcome
+read_list (int fd, struct exchange *exchange, unsigned action,
+           uint32_t *generation)
 {
-  static const enum step first[] = {
-      [RESERVATION_READ] = READ_KEYS,
-      [RESERVATION_REGISTER] = REGISTER_LASTING,
-      [RESERVATION_PREEMPT] = PREEMPT_ABORT,
-      [RESERVATION_RESERVE] = RESERVE,
-      [RESERVATION_CLEAR] = CLEAR,
-      [RESERVATION_PROBE] = CAPABILITIES,
-  };
-
-  go (run, first[((struct exchange *)run->context)->command]);
-}
-
-static bool
-after_keys (struct run *run)
-{
-  struct exchange *exchange = run->context;
-  struct tl_keys_facts *facts = &exchange->facts;
   answer_parser *parse =
-      exchange->kind == BLOCK_MULTIPATH ? answer_mpath_keys : answer_sg_keys;
+      action == READ_KEYS ? answer_scsi_keys : answer_scsi_holder;
+  struct answer answer;
 
-  *facts = (struct tl_keys_facts){.holder = TL_HOLDER_NONE};
-  if (!parse (run->output, exchange->keys, facts, &exchange->generation))
-    return exchange_unknown (run);
-  if (facts->own || facts->peer || facts->stranger)
-    return go (run, READ_HOLDER);
-  return exchange_end (exchange, TL_RESULT_DONE, NULL); /* a holder has a key */
+  for (unsigned length = USUAL;; length = MOST) {
+    enum outcome outcome = ask (fd, exchange, action, length, &answer);
+
+    if (outcome != OUTCOME_GOOD ||
+        parse (answer.bytes, answer.length, exchange->keys, &exchange->facts,
+               generation))
+      return outcome;
+    if (length == MOST || answer.length < length)
+      return exchange_fail (exchange, MALFORMED);
+  }
 }
 
-static bool
-after_holder (struct run *run)
+static enum outcome
+read_state (int fd, struct exchange *exchange)
 {
-  struct exchange *exchange = run->context;
-  answer_parser *parse = exchange->kind == BLOCK_MULTIPATH ? answer_mpath_holder
-                                                           : answer_sg_holder;
-  uint32_t generation;
+  struct tl_keys_facts *facts = &exchange->facts;
 
-  if (!parse (run->output, exchange->keys, &exchange->facts, &generation))
-    return exchange_unknown (run);
-  if (exchange->command == RESERVATION_RESERVE)
-    return exchange->facts.holder == TL_HOLDER_SELF
-               ? exchange_end (exchange, TL_RESULT_DONE, NULL)
-               : exchange_end (exchange, TL_RESULT_REFUSED, CONFLICT);
-  if (generation == exchange->generation)
-    return exchange_end (exchange, TL_RESULT_DONE, NULL);
-  if (exchange->repeats++ < MOST_REPEATS)
-    return go (run, READ_KEYS);
-  return exchange_end (exchange, TL_RESULT_FAILED, "its keys keep changing");
+  for (int i = 0; i < READS; i++) {
+    uint32_t before = 0, after = 0;
+    enum outcome outcome = read_list (fd, exchange, READ_KEYS, &before);
+
+    facts->holder = TL_HOLDER_NONE;
+    if (outcome != OUTCOME_GOOD ||
+        !(facts->own || facts->peer || facts->stranger))
+      return outcome; /* a holder has a key */
+    outcome = read_list (fd, exchange, READ_RESERVATION, &after);
+    if (outcome != OUTCOME_GOOD || before == after)
+      return outcome;
+  }
+  return exchange_fail (exchange, "its keys keep changing");
 }
 
-static bool
-after_success (struct run *run)
+static enum outcome
+probe (int fd, struct exchange *exchange)
 {
-  struct exchange *exchange = run->context;
+  struct answer answer;
+  enum outcome outcome =
+      ask (fd, exchange, REPORT_CAPABILITIES, USUAL, &answer);
   bool capable;
 
-  switch ((enum step)exchange->step) {
-  case READ_KEYS:
-    return after_keys (run);
-  case READ_HOLDER:
-    return after_holder (run);
-  case REGISTER_LASTING:
-  case REGISTER:
-    return go (run, RESCAN);
-  case CAPABILITIES:
-    if (!answer_sg_capable (run->output, &capable))
-      return exchange_unknown (run);
-    if (!capable)
-      return exchange_end (exchange, TL_RESULT_FAILED, WRONG_TYPE);
-    if (exchange->kind == BLOCK_MULTIPATH)
-      return go (run, MULTIPATHD);
-    break;
-  case MULTIPATHD:
-    if (!answer_mpath_key_file (run->output))
-      return exchange_end (exchange, TL_RESULT_FAILED, "it " KEY_FILE);
-    break;
-  default:
-    break;
-  }
-  return exchange_end (exchange, TL_RESULT_DONE, NULL);
+  if (outcome != OUTCOME_GOOD)
+    return outcome;
+  if (!answer_scsi_capable (answer.bytes, answer.length, &capable))
+    return exchange_fail (exchange, MALFORMED);
+  return capable ? OUTCOME_GOOD : exchange_fail (exchange, WRONG_TYPE);
 }
 
-bool
-scsi_then (struct run *run)
+static enum outcome
+change (int fd, struct exchange *exchange, unsigned action, uint64_t action_key,
+        unsigned flags)
 {
-  struct exchange *exchange = run->context;
-  enum step step = (enum step)exchange->step;
-  bool mpath = exchange->kind == BLOCK_MULTIPATH && step != CAPABILITIES;
-  int status = run->status;
-  bool illegal = status == ILLEGAL_REQUEST ||
-                 (!mpath && (status == SG_INVALID_OPCODE ||
-                             status == SG_ILLEGAL_REQUEST_WITH_INFO));
+  bool registers = action == REGISTER_IGNORE;
+  uint64_t list[] = {registers ? 0 : htobe64 (exchange->keys.own),
+                     htobe64 (action_key), htobe64 ((uint64_t)flags << 24)};
+  struct scsi_command command = {
+      .cdb = {RESERVE_OUT, action,
+              registers || action == CLEAR ? 0 : SCSI_TYPE, [8] = sizeof list},
+      .cdb_length = 10,
+      .writes = true,
+      .data = list,
+      .length = sizeof list};
 
-  if (status == 0)
-    return after_success (run);
-  if (step == RESCAN || status == RUN_MISSING)
-    return false;
-  if (step == MULTIPATHD)
-    return exchange_end (exchange, TL_RESULT_FAILED, "it " KEY_FILE);
-  if (status == UNIT_ATTENTION && exchange->repeats++ < MOST_REPEATS)
-    return go (run, step);
-  if (illegal && step == REGISTER_LASTING)
-    return go (run, REGISTER);
-  if (illegal && step == PREEMPT_ABORT)
-    return go (run, PREEMPT);
-  if (illegal && (step == READ_KEYS || step == CAPABILITIES))
-    return exchange_end (exchange, TL_RESULT_FAILED, UNSUPPORTED);
-  if (mpath && status == MPATH_OTHER_KEY && step >= REGISTER_LASTING)
-    return exchange_end (exchange, TL_RESULT_FAILED, "mpathpersist " KEY_FILE);
-  if (status != (mpath ? MPATH_CONFLICT : SG_CONFLICT))
-    return false;
-  /* Only the path that holds a reservation can repeat it. */
-  if (step == RESERVE)
-    return go (run, READ_HOLDER);
-  return exchange_end (exchange, TL_RESULT_REFUSED, CONFLICT);
+  return passthrough_scsi (fd, &command, exchange->why);
+}
+
+enum outcome
+scsi_exchange (int fd, struct exchange *exchange)
+{
+  struct reservation_keys keys = exchange->keys;
+  enum outcome outcome;
+
+  switch (exchange->command) {
+  case RESERVATION_READ:
+    return read_state (fd, exchange);
+  case RESERVATION_REGISTER:
+    outcome = change (fd, exchange, REGISTER_IGNORE, keys.own, APTPL);
+    if (outcome == OUTCOME_ILLEGAL)
+      outcome = change (fd, exchange, REGISTER_IGNORE, keys.own, 0);
+    if (outcome == OUTCOME_GOOD &&
+        write_cache_refresh ((const char *[]){"rescan", exchange->disk}) != 0)
+      return exchange_fail (exchange, "the kernel cannot rescan it");
+    return outcome;
+  case RESERVATION_PREEMPT:
+    outcome = change (fd, exchange, PREEMPT_ABORT, keys.peer, 0);
+    return outcome == OUTCOME_ILLEGAL
+               ? change (fd, exchange, PREEMPT, keys.peer, 0)
+               : outcome;
+  case RESERVATION_RESERVE:
+    return change (fd, exchange, RESERVE, 0, 0);
+  case RESERVATION_CLEAR:
+    return change (fd, exchange, CLEAR, 0, 0);
+  default:
+    return probe (fd, exchange);
+  }
 }

@@ -166,9 +166,9 @@ fence_disks (struct machine *m, struct tl_decision decision)
   if (doing ? announce (m, "%s %u of the %u disks of pool %s", doing, n,
                         pool->n, pool->name)
             : true)
-    reservation_send (steps[decision.step].command, m->keys, pool, use,
-                      watches && !m->disks_silent ? DISK_LIMIT / 3 : DISK_LIMIT,
-                      results);
+    reservation_hurry (
+        steps[decision.step].command, m->keys, pool, use,
+        watches && !m->disks_silent ? DISK_LIMIT / 3 : DISK_LIMIT, results);
   for (unsigned i = 0; i < pool->n; i++)
     if (use[i] && results[i] != TL_RESULT_DONE && (doing || !watches))
       inform ("  %s: %s", pool->disks[i].whole, pool->disks[i].why);

@@ -4,7 +4,6 @@ lib/agents.py.  Several sites wait side by side.
 
 from lib import pair
 from lib.agents import KSTAT, Site
-from lib.file_disks import STAND_INS
 from lib.pair import check
 
 WAIT = 120  # seconds
@@ -18,9 +17,8 @@ def suspend(machine):
 def test_lost():
     slow, twice, alone, one_link, both_links = (
         Site(deadline=10, watch_link='eth0').start() for _ in range(5))
-    slow.a.write('bin/sg_persist',
-                 '#!/bin/sh\ncase $* in *-k*) sleep 6 ;; esac\n'
-                 f'exec {STAND_INS}/sg_persist "$@"\n')
+    for disk in slow.disks:
+        disk.change(delays={'a': 6000})
     suspend(twice.a)
     alone.b.power_cut()
     suspend(alone.a)
@@ -49,11 +47,11 @@ def test_no_evidence():
     it.  The last fault is the one that does reset a machine.
     """
     *sites, last = (Site(deadline=10).start() for _ in range(5))
-    sata, no_program, no_shelf, no_agent = sites
-    no_program.a.write('bin/sg_persist', '#!/bin/sh\nexit 127\n')
+    sata, failing, no_shelf, no_agent = sites
     no_agent.b.stop_agent()
     suspend(no_agent.a)
     for site, change in ((sata, {'types': []}),
+                         (failing, {'faults': {'a': 4}}),
                          (no_shelf, {'faults': {'a': 2, 'b': 2}}),
                          (last, {'faults': {'a': 2}})):
         for disk in site.disks:
@@ -65,7 +63,7 @@ def test_no_evidence():
         site.a.node.wait(WAIT, next_reason='no-standby')
     pair.stays(lambda: not any(site.a.was_reset() for site in sites), 10,
                'no machine resets')
-    for site in (sata, no_program):
+    for site in (sata, failing):
         site.a.serves()
     no_agent.b.follow()
     pair.wait_for(no_agent.a.was_reset, 'a resets once b is ready', WAIT)

@@ -73,8 +73,8 @@ same (struct tl_keys_facts a, struct tl_keys_facts b)
 static void
 try_answer (const char *text, const struct tl_reader *in)
 {
-  static answer_parser *const parsers[] = {
-      answer_sg_keys, answer_sg_holder, answer_mpath_keys, answer_mpath_holder};
+  static answer_parser *const parsers[] = {answer_scsi_keys,
+                                           answer_scsi_holder};
   static const struct reservation_keys keys[] = {{0xa, 0xb}, {0xb, 0xa}};
   const struct tl_keys_facts before = {TL_HOLDER_STRANGER, true, true, true};
   uint32_t generation;
@@ -84,19 +84,18 @@ try_answer (const char *text, const struct tl_reader *in)
     struct tl_keys_facts facts[] = {before, before};
 
     for (int side = 0; side < 2; side++)
-      if (i < COUNT (parsers)
-              ? !parsers[i](text, keys[side], &facts[side], &generation)
-              : !answer_nvme_report (in->at, in->left, i % 2, keys[side],
-                                     &facts[side]))
+      if (i < COUNT (parsers) ? !parsers[i](in->at, in->left, keys[side],
+                                            &facts[side], &generation)
+                              : !answer_nvme_report (in->at, in->left, i % 2,
+                                                     keys[side], &facts[side]))
         HOLDS (same (facts[side], before));
     HOLDS (facts[0].own == facts[1].peer &&
            facts[0].stranger == facts[1].stranger);
     HOLDS ((facts[0].holder == TL_HOLDER_SELF) ==
            (facts[1].holder == TL_HOLDER_PEER));
   }
-  answer_sg_capable (text, &capable);
-  answer_nvme_capable (in->at, in->left, &capable);
-  answer_mpath_key_file (text);
+  answer_scsi_capable (in->at, in->left, &capable);
+  answer_mpath_key_file (text, "35");
 }
 
 void
@@ -133,15 +132,8 @@ fuzz_seeds (void)
   static const char *const labels[] = {"raidz2.txt", "draid.txt",
                                        "log.txt",    "spare.txt",
                                        "cache.txt",  "removed.txt"};
-  static const char *const answers[] = {
-      "00 00 00 05 00 00 00 10  00 00 00 00 00 00 00 0b\n"
-      "00 00 00 00 00 05 00 00\n",
-      " 00     00 08 00 80 ea 01 00 00\n",
-      "  PR generation=0x5, \t2 registered keys follow:\n    0xb\n    0xa\n",
-      "  PR generation=0x5, Reservation follows:\n   Key = 0xb\n"
-      "  scope = LU_SCOPE, type = Write Exclusive, registrants only\n",
-      "  PR generation=0x5, there is NO reservation held \n",
-      "\treservation_key \"file\"\n"};
+  static const unsigned char answers[][24] = {
+      {[3] = 5, [7] = 16, [15] = 0xb, [21] = 5}, {0, 8, 0, 0x80, 0xea, 1}};
   static const unsigned char report[128] = {
       [4] = 3, [5] = 1, [26] = 1, [40] = 0xa, [66] = 1, [72] = 0xb};
 
@@ -151,10 +143,13 @@ fuzz_seeds (void)
     seed_label ("special.txt");
     seed_end ();
   }
+  seed_number (ANSWER, 1);
+  seed_text ("defaults {\n\treservation_key \"file\"\n}\n\twwid 35\n");
+  seed_end ();
   for (size_t i = 0; i <= COUNT (answers); i++) {
     seed_number (ANSWER, 1);
     if (i < COUNT (answers))
-      seed_text (answers[i]);
+      seed_bytes (answers[i], sizeof answers[i]);
     else
       seed_bytes (report, sizeof report);
     seed_end ();

@@ -1,5 +1,6 @@
-"""Persistent reservations, with stand-ins for the programs that send them."""
+"""Persistent reservations, on disks whose SG_IO is mocked."""
 
+import fcntl
 import os
 
 from lib import file_disks, pair
@@ -11,7 +12,9 @@ def sides(n=1, **state):
     disks = file_disks.make_pool(pair.make_directory(), 'tank', 1, n=n)
     for disk in disks:
         disk.change(**state)
-    return *(Side(name, [disk.path for disk in disks],
+    root = pair.make_directory()
+    os.mkdir(f'{root}/run')
+    return *(Side(name, [disk.path for disk in disks], TWINLOG_SYSROOT=root,
                   **file_disks.stand_ins(name)) for name in 'ab'), disks
 
 
@@ -27,12 +30,60 @@ def test_fence():
 
 
 def test_fallbacks():
-    a, b, (disk,) = sides(aptpl=False, abort=False)
-    a.expect('register')
-    b.expect('register')
-    b.expect('preempt')
-    equal(options(disk), '-I -I -I -I -A -P', 'commands')
-    b.sees('none: own')
+    for descriptor in (False, True):
+        a, b, (disk,) = sides(aptpl=False, abort=False, descriptor=descriptor)
+        a.expect('register')
+        b.expect('register')
+        b.expect('preempt')
+        equal(options(disk), '-I -I -I -I -A -P', 'commands')
+        b.sees('none: own')
+
+
+def test_replies():
+    """The result of a registration, and the number of its commands."""
+    for reply, result, commands in (
+            *(({'host': host}, 'failed', 1) for host in (1, 3, 11, 15, 17)),
+            ({'driver': 6}, 'failed', 1),
+            ({'status': 2}, 'failed', 1),  # without sense data
+            ({'status': 0x18}, 'refused', 1),
+            ({'status': 0x18, 'host': 17}, 'refused', 1),
+            ({'sense': 0x052600, 'host': 1}, 'failed', 1),
+            ({'sense': 0x031100}, 'failed', 1),
+            ({'sense': 0x015d00}, 'done', 1),
+            *(({'status': status}, 'done', 2) for status in (8, 0x28, 0x40)),
+            *(({'sense': sense}, 'done', 2) for sense in (
+                0x062a05, 0x0b4700, 0x02040a, 0x1010c01, 0x1052400))):
+        for descriptor in (False, True)[:1 + ('sense' in reply)]:
+            a, _, (disk,) = sides(replies=[reply], descriptor=descriptor)
+            equal((a.send('register')[0]['result'], options(disk).count('-I'),
+                   disk.state()['lasting']), (result, commands, commands == 2),
+                  f'{reply}, descriptor sense: {descriptor}')
+
+
+def test_lost_data():
+    """None of these means that the disk has no keys."""
+    a, _, (disk,) = sides()
+    for reply in ({}, {'zeroes': 1, 'host': 1}, {'zeroes': 1, 'resid': 1020},
+                  {'zeroes': 1, 'resid': 99999}):
+        disk.change(replies=[reply] * 2)
+        a.sees(None)
+
+
+def test_many_keys():
+    keys = {f'path{i}': KEYS['b'] for i in range(2000)}
+    a, _, _ = sides(keys={**keys, 'c': KEYS['c']})
+    a.sees('none: peer stranger')
+
+
+def test_pile():
+    """Four commands that hang have marked the first disk."""
+    a, _, (disk,) = sides()
+    with open(disk.path) as file:
+        fcntl.lockf(file, fcntl.LOCK_SH, 4, 4)
+        equal(a.send('register', 500)[0]['result'], 'failed', 'the fifth')
+        equal(options(disk), '', 'commands')
+        fcntl.lockf(file, fcntl.LOCK_UN, 1, 6)
+        a.expect('register')
 
 
 def test_unit_attention():
@@ -64,12 +115,11 @@ def test_one_command_for_each_disk():
 
 
 def test_hanging_disk():
-    """The other disk needs two programs, one after the other."""
     a, _, (dead, _) = sides(2, keys={'b': KEYS['b']})
     dead.change(faults={'a': 'hang'})
     for limit in (1000, 4000, 30000):  # longer only on a slow machine
         first, second = a.send('read', limit)
-        equal(first, {'result': 'failed', 'why': 'no answer to sg_persist'},
+        equal(first, {'result': 'failed', 'why': 'it does not answer'},
               'the disk that hangs')
         if second.get('keys') == 'none: peer':
             return
@@ -77,24 +127,19 @@ def test_hanging_disk():
 
 
 def test_failures():
-    a, _, (disk,) = sides(faults={'a': 0})  # status 0, and no output
-    (answer,) = a.send('read')
-    equal(answer, {'result': 'failed', 'why': 'the answer of sg_persist has an'
-                                              ' unknown form'}, 'no output')
-    disk.change(faults={'a': 2})
-    contains(a.send('register')[0]['why'], 'status 2', 'a disk is not ready')
+    a, _, (disk,) = sides(faults={'a': 2})
+    contains(a.send('register')[0]['why'], 'not ready', 'a disk is not ready')
     equal(options(disk), '-I', 'commands')
     disk.change(faults={}, types=[1, 3])
     contains(a.send('supported')[0], f'{disk.path}: it lacks', 'no type 5')
     disk.change(types=[])
     contains(a.send('supported')[0], 'does not support', 'no reservations')
     a.sees(None)
-    a.variables['PATH'] = os.path.dirname(disk.path)
-    contains(a.send('supported')[0], 'install sg3-utils', 'no program')
     a.disks = ['/dev/null']
     contains(a.send('supported')[0], 'neither a SCSI nor an NVMe', 'no disk')
 
 
 if __name__ == '__main__':
     pair.main(test_fence, test_fallbacks, test_unit_attention, test_strangers,
+              test_replies, test_lost_data, test_many_keys, test_pile,
               test_one_command_for_each_disk, test_hanging_disk, test_failures)

@@ -1,4 +1,4 @@
-"""Regular files as shared disks, for the stand-ins of zdb and sg_persist.
+"""Regular files as shared disks, with labels and persistent reservations.
 
     disks = make_pool(directory, 'tank', 1111, 'raidz', 3)
     environment = {**os.environ, **stand_ins('a')}
@@ -8,7 +8,8 @@ file next to it, which Disk.state reads and Disk.change writes.
 
 A preloaded library presents the text as binary labels.  The disk has 1 TiB,
 unless the file was extended to 1 MiB or more.  Reads hang while the text is
-"hang", and are slow with the pair delay_ms.  Only earlier releases run zdb.
+"hang", and are slow with the pair delay_ms.  The library also answers SG_IO.
+Only earlier releases run the stand-ins of zdb and sg_persist.
 """
 
 import fcntl
@@ -37,6 +38,12 @@ NEW = {
     # not ready, do reads fail too.
     'faults': {},
     'commands': [],     # [initiator, option, status] of each with -o
+    # Only for SG_IO:
+    'delays': {},       # milliseconds for each command of an initiator
+    'descriptor': False,  # the format of the sense data
+    # For the next commands, which are not executed.  Each has some of: status,
+    # host, driver, resid, sense (0xKKCCQQ), and zeroes (as the data).
+    'replies': [],
 }
 
 

@@ -1,24 +1,6 @@
-/* client/disks/answers.c.  The texts are from sg_persist of sg3_utils 1.46
- * and mpathpersist 0.9.4, for a disk of tgt.
- */
+/* client/disks/answers.c */
 #include "disks/answers.h"
 #include "unit.h"
-
-#define SG_KEYS                                                                \
-  "00 00 00 05 00 00 00 18  00 00 00 00 00 00 00 0b\n"                         \
-  "00 00 00 00 00 00 00 0a  00 00 00 00 00 00 00 0a\n"
-#define SG_HOLDER(type)                                                        \
-  "00 00 00 05 00 00 00 10  00 00 00 00 00 00 00 0b\n"                         \
-  "00 00 00 00 00 " type " 00 00\n"
-#define SG_NOTHING "00 00 00 05 00 00 00 00\n"
-#define MPATH_KEYS                                                             \
-  "  PR generation=0x5, \t3 registered reservation keys follow:\n"             \
-  "    0xb\n    0xa\n    0xa\n"
-#define MPATH_NO_KEYS "  PR generation=0x5, \t0 registered reservation key.\n"
-#define MPATH_HOLDER(type)                                                     \
-  "  PR generation=0x5, Reservation follows:\n   Key = 0xb\n"                  \
-  "  scope = LU_SCOPE, type = Write Exclusive" type "\n"
-#define MPATH_NO_HOLDER "  PR generation=0x5, there is NO reservation held \n"
 
 static const struct reservation_keys a = {0xa, 0xb}, b = {0xb, 0xc},
                                      c = {0xc, 0xd};
@@ -35,66 +17,76 @@ expect_facts (struct tl_keys_facts facts, enum tl_holder holder,
   ck_assert_str_eq (found, keys);
 }
 
-/* An answer that is cut short, or has more after it, is no answer. */
+/* An answer that is cut short is no answer. */
 static void
-expect (answer_parser *parse, const char *text, struct reservation_keys keys,
-        enum tl_holder holder, const char *registered)
+expect (answer_parser *parse, const unsigned char data[64],
+        struct reservation_keys keys, enum tl_holder holder,
+        const char *registered)
 {
   struct tl_keys_facts facts = {TL_HOLDER_NONE};
   uint32_t generation;
-  char other[512];
 
-  for (int cut = 0; cut < (int)strlen (text) - 2; cut++) {
-    snprintf (other, sizeof other, "%.*s", cut, text);
-    ck_assert_msg (!parse (other, keys, &facts, &generation), "%s", other);
-  }
-  snprintf (other, sizeof other, "%s0xff\n", text);
-  if (parse (other, keys, &facts, &generation))
-    ck_assert_int_eq (facts.holder, TL_HOLDER_STRANGER);
-  ck_assert (parse (text, keys, &facts, &generation));
+  for (size_t length = 0; length <= 64; length++)
+    ck_assert_int_eq (parse (data, length, keys, &facts, &generation),
+                      length >= 8U + data[7]);
   ck_assert_uint_eq (generation, 5);
   expect_facts (facts, holder, registered);
 }
 
-START_TEST (sg_persist)
+START_TEST (scsi)
 {
+  const unsigned char nothing[64] = {[3] = 5};
+  const unsigned char keys[64] = {
+      [3] = 5, [7] = 24, [15] = 0xb, [23] = 0xa, [31] = 0xa};
+  unsigned char holder[64] = {[3] = 5, [7] = 16, [15] = 0xb, [21] = 5};
   bool capable;
 
-  expect (answer_sg_keys, SG_NOTHING, a, TL_HOLDER_NONE, "");
-  expect (answer_sg_keys, SG_KEYS, a, TL_HOLDER_NONE, "op");
-  expect (answer_sg_keys, SG_KEYS, b, TL_HOLDER_NONE, "os");
-  expect (answer_sg_holder, SG_NOTHING, a, TL_HOLDER_NONE, "");
-  expect (answer_sg_holder, SG_HOLDER ("05"), a, TL_HOLDER_PEER, "");
-  expect (answer_sg_holder, SG_HOLDER ("05"), b, TL_HOLDER_SELF, "");
-  expect (answer_sg_holder, SG_HOLDER ("05"), c, TL_HOLDER_STRANGER, "");
-  expect (answer_sg_holder, SG_HOLDER ("01"), b, TL_HOLDER_STRANGER, "");
-  expect (answer_sg_holder, SG_HOLDER ("25"), b, TL_HOLDER_STRANGER, "");
+  expect (answer_scsi_keys, nothing, a, TL_HOLDER_NONE, "");
+  expect (answer_scsi_keys, keys, a, TL_HOLDER_NONE, "op");
+  expect (answer_scsi_keys, keys, b, TL_HOLDER_NONE, "os");
+  expect (answer_scsi_holder, nothing, a, TL_HOLDER_NONE, "");
+  expect (answer_scsi_holder, holder, a, TL_HOLDER_PEER, "");
+  expect (answer_scsi_holder, holder, b, TL_HOLDER_SELF, "");
+  expect (answer_scsi_holder, holder, c, TL_HOLDER_STRANGER, "");
+  holder[21] = 0x01;
+  expect (answer_scsi_holder, holder, b, TL_HOLDER_STRANGER, "");
+  holder[21] = 0x25;
+  expect (answer_scsi_holder, holder, b, TL_HOLDER_STRANGER, "");
 
-  ck_assert (answer_sg_capable (" 00     00 08 00 80 ea 01 00 00\n", &capable));
+  ck_assert (answer_scsi_capable ("\0\10\0\x80\xea\1\0", 8, &capable));
   ck_assert (capable);
-  ck_assert (answer_sg_capable (" 00     00 08 00 80 ca 01 00 00\n", &capable));
+  ck_assert (answer_scsi_capable ("\0\10\0\x80\xca\1\0", 8, &capable));
   ck_assert (!capable);
-  ck_assert (answer_sg_capable (" 00     00 08 00 00 00 00 00 00\n", &capable));
+  ck_assert (answer_scsi_capable ("\0\10\0\0\0\0\0", 8, &capable));
   ck_assert (capable);
-  ck_assert (!answer_sg_capable ("", &capable));
+  ck_assert (!answer_scsi_capable ("\0\10\0\0\0\0", 7, &capable));
+  ck_assert (!answer_scsi_capable (nothing, 8, &capable));
 }
 END_TEST
 
-START_TEST (mpathpersist)
+#define DEFAULTS(key) "defaults {\n\treservation_key " key "\n}\n"
+#define MAP(wwid, key)                                                         \
+  "multipaths {\n\tmultipath {\n\t\twwid \"" wwid "\"\n"                       \
+  "\t\treservation_key " key "\n\t}\n}\n"
+
+START_TEST (key_file)
 {
-  const char *ours = MPATH_HOLDER (", registrants only");
+  static const struct {
+    const char *text;
+    bool kept;
+  } cases[] = {
+      {DEFAULTS ("\"file\""), true},
+      {DEFAULTS ("file") MAP ("35", "file"), true},
+      {DEFAULTS ("file") MAP ("351", "0xa"), true},
+      {DEFAULTS ("file") MAP ("35", "0xa"), false},
+      {DEFAULTS ("0xa") MAP ("35", "file"), false},
+      {"defaults {\n}\n" MAP ("36", "file"), false},
+      {"", false},
+  };
 
-  expect (answer_mpath_keys, MPATH_NO_KEYS, a, TL_HOLDER_NONE, "");
-  expect (answer_mpath_keys, MPATH_KEYS, a, TL_HOLDER_NONE, "op");
-  expect (answer_mpath_keys, MPATH_KEYS, c, TL_HOLDER_NONE, "s");
-  expect (answer_mpath_holder, MPATH_NO_HOLDER, a, TL_HOLDER_NONE, "");
-  expect (answer_mpath_holder, ours, a, TL_HOLDER_PEER, "");
-  expect (answer_mpath_holder, ours, b, TL_HOLDER_SELF, "");
-  expect (answer_mpath_holder, MPATH_HOLDER (""), b, TL_HOLDER_STRANGER, "");
-
-  ck_assert (
-      answer_mpath_key_file ("defaults {\n\treservation_key \"file\"\n"));
-  ck_assert (!answer_mpath_key_file ("\treservation_key 0xa\n\tfile\n"));
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+    ck_assert_msg (answer_mpath_key_file (cases[i].text, "35") == cases[i].kept,
+                   "%s", cases[i].text);
 }
 END_TEST
 
@@ -124,4 +116,4 @@ START_TEST (nvme)
 }
 END_TEST
 
-UNIT_MAIN ("answers", sg_persist, mpathpersist, nvme)
+UNIT_MAIN ("answers", scsi, key_file, nvme)
