@@ -25,7 +25,6 @@
 #define LEASE "30"
 #define GRACE "60"
 
-#define PART(part) (1u << (part))
 #define RECORDERS (PART (NFS_STATD) | PART (NFS_NFSDCLD))
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 

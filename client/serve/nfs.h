@@ -21,6 +21,8 @@ enum nfs_part {
   NFS_PARTS
 };
 
+#define PART(part) (1u << (part)) /* as a set */
+
 /* ---- nfs.c ---- */
 
 /* Start or restart PART in a child process, which may wait for the pool and
@@ -51,8 +53,11 @@ void nfs_end_daemon (enum nfs_part daemon);
 /* PART has just started. */
 void nfs_learn (struct nfs_known *known, enum nfs_part part);
 
-/* The first part that needs nfs_restore, and WHY; or NFS_PARTS. */
-enum nfs_part nfs_look (struct nfs_known *known, const char **why);
+/* The first part that needs nfs_restore, and WHY; or NFS_PARTS.  The daemons
+ * and rpcbind are passed over if they are in the set SKIP.
+ */
+enum nfs_part nfs_look (struct nfs_known *known, unsigned skip,
+                        const char **why);
 
 /* ---- nfs_keeper.c ---- */
 

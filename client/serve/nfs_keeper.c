@@ -19,9 +19,10 @@
 struct keeper {
   const struct serve_config *config;
   struct nfs_known known;
-  pid_t clients;      /* runs serve_clients */
-  pid_t job;          /* restores PART */
-  enum nfs_part part; /* NFS_PARTS: none is lost */
+  pid_t clients; /* runs serve_clients */
+  pid_t job;
+  enum nfs_part job_part;
+  enum nfs_part part; /* the first that is lost, or NFS_PARTS */
   const char *why;
   bool half_started; /* the last restart of the whole server has failed */
   int64_t retry_at[NFS_PARTS];
@@ -72,11 +73,11 @@ end_job (struct keeper *k, bool done)
 {
   k->job = 0;
   if (!done)
-    k->retry_at[k->part] =
-        clock_milliseconds () + (k->part == NFS_STATE ? RETRY_STATE : RETRY);
-  if (done || k->part == NFS_STATE)
-    nfs_learn (&k->known, k->part);
-  if (k->part != NFS_SERVER)
+    k->retry_at[k->job_part] = clock_milliseconds () +
+                               (k->job_part == NFS_STATE ? RETRY_STATE : RETRY);
+  if (done || k->job_part == NFS_STATE)
+    nfs_learn (&k->known, k->job_part);
+  if (k->job_part != NFS_SERVER)
     return;
   k->half_started = !done;
   if (done)
@@ -100,7 +101,7 @@ static void
 look (struct keeper *k)
 {
   const char *why;
-  enum nfs_part part = nfs_look (&k->known, &why);
+  enum nfs_part part = nfs_look (&k->known, 0, &why);
 
   if (k->half_started && part != NFS_RPCBIND) {
     part = NFS_SERVER;
@@ -119,19 +120,38 @@ look (struct keeper *k)
   k->why = why;
 }
 
+/* A part that cannot be restored must not hold up the others. */
+static enum nfs_part
+next_part (struct keeper *k)
+{
+  enum nfs_part part = k->part;
+  unsigned resting = 0;
+  const char *why;
+
+  for (enum nfs_part p = 0; p < NFS_PARTS; p++)
+    if (clock_milliseconds () < k->retry_at[p])
+      resting |= PART (p);
+  if (resting & PART (part) && is_outage (part) && !k->half_started)
+    part = nfs_look (&k->known, resting, &why);
+  return resting & PART (part) ? NFS_PARTS : part;
+}
+
 static void
 start_job (struct keeper *k)
 {
-  if (k->part == NFS_PARTS || clock_milliseconds () < k->retry_at[k->part])
+  enum nfs_part part = next_part (k);
+
+  if (part == NFS_PARTS)
     return;
-  k->retry_at[k->part] = clock_milliseconds () + TURN / 2;
-  if (k->part == NFS_SERVER) {
+  k->job_part = part;
+  k->retry_at[part] = clock_milliseconds () + TURN / 2;
+  if (part == NFS_SERVER) {
     if (k->clients > 0)
       kill (k->clients, SIGKILL);
     k->clients = 0;
     k->known.v3 = serve_nfs_has_v3 ();
   }
-  k->job = nfs_restore (k->config, k->part, k->known.v3);
+  k->job = nfs_restore (k->config, part, k->known.v3);
 }
 
 bool

@@ -241,11 +241,13 @@ nfs_learn (struct nfs_known *known, enum nfs_part part)
 }
 
 enum nfs_part
-nfs_look (struct nfs_known *known, const char **why)
+nfs_look (struct nfs_known *known, unsigned skip, const char **why)
 {
   enum nfs_part unregistered = look_at_rpcbind (known);
   bool had_exports = known->exports;
 
+  if (skip & PART (unregistered))
+    unregistered = NFS_PARTS;
   *why = "rpcbind is not running";
   if (unregistered == NFS_RPCBIND)
     return NFS_RPCBIND;
@@ -253,7 +255,7 @@ nfs_look (struct nfs_known *known, const char **why)
   if (*why)
     return NFS_SERVER;
   for (enum nfs_part daemon = 0; daemon < NFS_DAEMONS; daemon++)
-    if (is_lost (known, daemon)) {
+    if (!(skip & PART (daemon)) && is_lost (known, daemon)) {
       *why = daemons[daemon].lost;
       return daemon;
     }

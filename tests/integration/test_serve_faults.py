@@ -163,6 +163,17 @@ def test_nfs():
     equal(read(server, '/run/ran'), 'exportfs -r\n', 'programs')
 
 
+def test_two_faults():
+    """A daemon that does not start holds up no other."""
+    server = prepared()
+    start(server)
+    sh(server, 'cd /run; : >ran; touch broken-rpc.statd;'
+       ' kill -KILL $(cat rpc.statd.pid nfsdcld.pid)')
+    pair.wait_for(lambda: 'nfsdcld' in read(server, '/run/ran'), 'nfsdcld',
+                  WAIT)
+    reports(server, 'nfs', 'state=down', 'rpc.statd')
+
+
 def test_full():
     fill = '! cat /dev/zero >/run/tank/filler'
     server = prepared()
@@ -212,4 +223,4 @@ def test_only_v4():
 
 if __name__ == '__main__':
     pair.main(test_address, test_nfs, test_full, test_full_at_first_start,
-              test_only_v4)
+              test_two_faults, test_only_v4)
