@@ -14,8 +14,7 @@ FAULTS = (f'ip address del {nfs.ADDRESS}/24 dev eth2',
           'kill -KILL $(pidof rpc.mountd rpc.statd nfsdcld)',
           'rpc.nfsd 0',
           'systemctl stop rpcbind.socket rpcbind',
-          'rm -f /run/rpcbind/*.xdr; kill -KILL $(pidof rpcbind)',
-          'rpc.nfsd 0; rpc.nfsd')
+          'rm -f /run/rpcbind/*.xdr; kill -KILL $(pidof rpcbind)')
 
 
 def in_new_mount(site, command='true', options='vers=3,nolock'):
@@ -79,6 +78,14 @@ def moves_once(service):
     service.stays()
 
 
+def foreign_server_is_replaced(service):
+    """An NFSv4 client that reaches it first loses its locks."""
+    service.begin('nfsd is restarted by hand')
+    service.active.run('rpc.nfsd 0; rpc.nfsd')
+    service.await_logged(service.active, RESTORED)
+    in_new_mount(service.site)
+
+
 def exports_return(service):
     """Clients get errors meanwhile."""
     service.active.run('exportfs -au')
@@ -124,7 +131,8 @@ def serves_only_v4(service):
 def test_faults():
     service = takeover.new_service()
     for scenario in (faults_are_restored, quota_is_survived, moves_once,
-                     exports_return, full_pool_is_served, serves_only_v4):
+                     foreign_server_is_replaced, exports_return,
+                     full_pool_is_served, serves_only_v4):
         scenario(service)
 
 
