@@ -36,3 +36,12 @@ test('vm-mirrors', python,
   depends: vm_depends + [bench_writer],
   suite: ['vm', 'long'],
   timeout: 3600)
+
+# The table "Many disks" of twinlog-results(7).
+test('disk_cost', python,
+  args: files('disks.py'),
+  env: test_environment,
+  depends: integration_depends + [shared_module('forks', 'forks.c',
+    name_prefix: '', override_options: 'b_sanitize=none')],
+  suite: ['integration', 'long'],
+  timeout: 1800)
