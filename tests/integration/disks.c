@@ -5,7 +5,7 @@
  *   twinlog-disks LIMIT supported|read|register|preempt|reserve|clear
  *                 OWN PEER DISK...
  *
- * A DISK that begins with "-" is not used.
+ * The disks form a raidz1.  A DISK that begins with "-" is not used.
  */
 #include "disks/disks.h"
 #include "lib/clock.h"
@@ -77,11 +77,13 @@ reserve (int64_t limit, unsigned n, char **argv)
   for (unsigned i = 0; i < n; i++) {
     pool.leaves[i].found = use[i] = argv[3 + i][0] != '-';
     snprintf (pool.disks[i].whole, DISK_PATH_SIZE, "%s", argv[3 + i] + !use[i]);
+    pool.leaves[i].child = i;
+    pool.leaves[i].needed = 2;
     results[i] = TL_RESULT_FAILED + 1;
   }
   for (unsigned command = 0; command < 5; command++)
     if (strcmp (argv[0], commands[command]) == 0) {
-      reservation_send (command, keys, &pool, use, limit, results);
+      reservation_hurry (command, keys, &pool, use, limit, results);
       for (unsigned i = 0; i < n; i++)
         json_array_append_new (out, disk_json (&pool, i, results[i]));
     }

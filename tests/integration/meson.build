@@ -30,6 +30,7 @@ integration_tests = {
   'hints': 60,
   'in_force': 180,
   'metrics': 60,
+  'multipath': 120,
   'nbd_own': 90,
   'ublk_offer': 60,
   'notify': 60,

@@ -2,6 +2,7 @@
 
 import fcntl
 import os
+from pathlib import Path
 
 from lib import file_disks, pair
 from lib.disk_layer import KEYS, Side, take_and_give_back
@@ -126,6 +127,25 @@ def test_hanging_disk():
     check(False, f'the disk that answers: {second}')
 
 
+def test_known_to_hang():
+    """Disks that hung answer again, but slowly.  A raidz1 can spare one."""
+    for slow, delay, result in ((1, 600_000, 'failed'), (2, 1000, 'done')):
+        a, _, disks = sides(3)
+        a.disks = a.disks[:slow]
+        for disk in disks[:slow]:
+            disk.change(delays={'a': 600_000})
+        a.send('read', 100)
+        marks = Path(a.variables['TWINLOG_SYSROOT'], 'run/twinlog.silent')
+        for mark in marks.iterdir():  # silent since the boot
+            mark.write_bytes(bytes(8) + mark.read_bytes()[8:])
+        for disk in disks[:slow]:
+            disk.change(delays={'a': delay})
+        a.disks = [disk.path for disk in disks]
+        equal([answer['result'] for answer in a.send('register', 30_000)],
+              [result, 'done', 'done'], f'{slow} slow disks')
+        check(a.milliseconds < 30_000, 'the registration waits for its limit')
+
+
 def test_failures():
     a, _, (disk,) = sides(faults={'a': 2})
     contains(a.send('register')[0]['why'], 'not ready', 'a disk is not ready')
@@ -142,4 +162,5 @@ def test_failures():
 if __name__ == '__main__':
     pair.main(test_fence, test_fallbacks, test_unit_attention, test_strangers,
               test_replies, test_lost_data, test_many_keys, test_pile,
-              test_one_command_for_each_disk, test_hanging_disk, test_failures)
+              test_one_command_for_each_disk, test_hanging_disk,
+              test_known_to_hang, test_failures)

@@ -1,9 +1,10 @@
 /* Reservations for an NVMe namespace that has none, since neither qemu nor the
- * target of Linux 6.1 implements them.  Preloaded into nvme(1), this answers
- * the commands that the real program has encoded.
+ * target of Linux 6.1 implements them.  A library for LD_PRELOAD.
  *
  * MOCK_HOST is a or b.  With MOCK_SIMPLE the namespace has host identifiers of
- * 64 bits, cannot abort, and forgets its reservations at a power loss.
+ * 64 bits, cannot abort, and forgets its reservations at a power loss.  With
+ * MOCK_HOST_ID the controller requires a host identifier, and has this one.
+ * With MOCK_MANY, 100 strangers come first in the report.
  */
 #include <fcntl.h>
 #include <linux/nvme_ioctl.h>
@@ -21,6 +22,7 @@
 
 enum {
   IDENTIFY = 0x06,
+  GET_FEATURES = 0x0a,
   REGISTER = 0x0d,
   REPORT,
   ACQUIRE = 0x11,
@@ -34,12 +36,13 @@ static struct {
 } * state;
 
 static int
-report (unsigned char *data, size_t length, bool extended)
+report (void *out, size_t length, bool extended)
 {
   size_t size = extended ? 64 : 24;
-  unsigned char *entry = data;
+  size_t strangers = getenv ("MOCK_MANY") ? 100 : 0;
+  unsigned char data[8192] = {[5] = strangers};
+  unsigned char *entry = data + strangers * size;
 
-  memset (data, 0, length);
   data[4] = state->type;
   for (int host = 0; host < 2; host++)
     if (state->keys[host]) {
@@ -48,6 +51,7 @@ report (unsigned char *data, size_t length, bool extended)
       entry[2] = state->type && state->holder == host;
       memcpy (entry + (extended ? 8 : 16), &state->keys[host], 8);
     }
+  memcpy (out, data, length < sizeof data ? length : sizeof data);
   return 0;
 }
 
@@ -82,7 +86,7 @@ execute (const struct nvme_passthru_cmd *command, void *data)
   case REPORT:
     return (command->cdw11 & 1) == simple
                ? WRONG_FORMAT
-               : report (data, command->data_len, !simple);
+               : report (data, (command->cdw10 + 1UL) * 4, !simple);
   case REGISTER:
     if (simple && command->cdw10 >> 30)
       return INVALID_FIELD;
@@ -120,7 +124,16 @@ ioctl (int fd, unsigned long request, ...)
   data = (void *)(uintptr_t)command->addr; /* NOLINT(*-no-int-to-ptr) */
   if (request == NVME_IOCTL_ADMIN_CMD) {
     int result = (int)syscall (SYS_ioctl, fd, request, command);
+    const char *id = getenv ("MOCK_HOST_ID");
 
+    if (id && command->opcode == GET_FEATURES && command->cdw10 == 0x81) {
+      if ((command->cdw11 & 1) == (getenv ("MOCK_SIMPLE") != NULL))
+        return INVALID_FIELD;
+      data[command->data_len - 1] = *id - '0';
+      return 0;
+    }
+    if (id && command->opcode == IDENTIFY && command->cdw10 == 1)
+      data[98] |= 4; /* CTRATT: RHII */
     if (command->opcode == IDENTIFY && (command->cdw10 & 255) == 0)
       data[31] = 1 << 3; /* RESCAP: write exclusive, registrants only */
     return result;

@@ -280,7 +280,7 @@ def hanging(machine):
 
 
 def nvme(machine):
-    """The real nvme(1); its reservations are those of nvme_mock.c."""
+    """The reservations are those of nvme_mock.c."""
     plain = Side(machine, 'a', NVME)
     contains(plain.send('supported')[0], 'it lacks', 'no reservations')
     plain.sees(None)
@@ -298,7 +298,12 @@ def nvme(machine):
         a.sees('none: stranger')
         a.expect('register')
         a.sees('none: own')
+        b.variables.update(MOCK_MANY=1, MOCK_HOST_ID=1)
+        b.sees('none: peer stranger')
         a.expect('clear')
+        equal(b.send('supported'), [], 'with a host identifier')
+        b.variables.update(MOCK_HOST_ID=0)
+        contains(b.send('supported')[0], 'host identifier', 'without one')
 
 
 def test_disks():
