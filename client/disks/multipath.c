@@ -87,11 +87,11 @@ take_result (const struct run *run, struct exchange *exchange)
 
   while (length < DISK_WHY / 2 && said[length] >= ' ' && said[length] <= '~')
     length++;
-  exchange->hung = run->status == RUN_HUNG;
+  exchange->hung = run->status == RUN_HUNG && !run->function;
   exchange->outcome = run->status == 0                ? OUTCOME_GOOD
                       : run->status == MPATH_CONFLICT ? OUTCOME_CONFLICT
                                                       : OUTCOME_FAILED;
-  if (exchange->hung)
+  if (run->status == RUN_HUNG)
     snprintf (exchange->why, DISK_WHY, "no answer to %s", run->argv[0]);
   else if (run->status == MPATH_CONFLICT)
     snprintf (exchange->why, DISK_WHY, CONFLICT);

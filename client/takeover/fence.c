@@ -157,8 +157,12 @@ fence_disks (struct machine *m, struct tl_decision decision)
   enum tl_result *results = allocate (pool->n, sizeof *results);
   bool *use = allocate (pool->n, sizeof *use);
   bool watches = m->facts.goal == TL_GOAL_WATCH;
+  int64_t limit = DISK_LIMIT;
   unsigned n = 0;
 
+  /* The watcher must report in time.  A change may have to wait for udev. */
+  if (watches && !m->disks_silent)
+    limit = doing ? DISK_LIMIT * 2 / 3 : DISK_LIMIT / 3;
   for (unsigned i = 0; i < pool->n; i++) {
     use[i] = tl_takeover_uses (&m->facts, decision, &pool->leaves[i]);
     n += use[i];
@@ -166,9 +170,8 @@ fence_disks (struct machine *m, struct tl_decision decision)
   if (doing ? announce (m, "%s %u of the %u disks of pool %s", doing, n,
                         pool->n, pool->name)
             : true)
-    reservation_hurry (
-        steps[decision.step].command, m->keys, pool, use,
-        watches && !m->disks_silent ? DISK_LIMIT / 3 : DISK_LIMIT, results);
+    reservation_hurry (steps[decision.step].command, m->keys, pool, use, limit,
+                       results);
   for (unsigned i = 0; i < pool->n; i++)
     if (use[i] && results[i] != TL_RESULT_DONE && (doing || !watches))
       inform ("  %s: %s", pool->disks[i].whole, pool->disks[i].why);
