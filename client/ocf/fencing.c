@@ -167,18 +167,29 @@ fencing_parse_cluster (const char *xml, const char *peer)
                                              : (struct tl_cluster_facts){0};
 }
 
+/* Pacemaker 3.0.2 renames the option, and falls back to the old name. */
+static bool
+action_is_off (void)
+{
+  static const char *const names[] = {"--name=fencing-action",
+                                      "--name=stonith-action"};
+  char value[OCF_LINE];
+
+  for (unsigned i = 0; i < 2; i++) {
+    const char *query[] = {
+        "crm_attribute",   "--type=crm_config", "--query", names[i],
+        "--default=unset", "--quiet",           NULL};
+
+    if (ocf_run (query, 0, value) == 0 && strcmp (value, "unset") != 0)
+      return strcmp (value, "off") == 0 || strcmp (value, "poweroff") == 0;
+  }
+  return false;
+}
+
 bool
 fencing_request (const char *host, char why[OCF_LINE])
 {
-  const char *query[] = {"crm_attribute",
-                         "--type=crm_config",
-                         "--query",
-                         "--name=stonith-action",
-                         "--default=reboot",
-                         "--quiet",
-                         NULL};
-  bool off = ocf_run (query, 0, why) == 0 &&
-             (strcmp (why, "off") == 0 || strcmp (why, "poweroff") == 0);
+  bool off = action_is_off ();
 
   return ocf_run ((const char *[]){"stonith_admin",
                                    off ? "--fence" : "--reboot", host,

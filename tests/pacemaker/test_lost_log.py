@@ -27,19 +27,21 @@ exec "$@" 3>/dev/nbd900'''
 class Server:
     """The machine of node a, where the resource is promoted."""
 
-    def __init__(self, **parameters):
+    def __init__(self):
         pair.requires_root()
-        self.both = pair.Pair(**{
-            'size': '1M', 'arbiter': False, 'on_partner_loss': 'freeze',
-            'notify': ': twinlog-failover', **parameters}).create()
+        self.both = pair.Pair(size='1M', arbiter=False,
+                              on_partner_loss='freeze',
+                              notify=': twinlog-failover').create()
         self.node = self.both.a
         self.node.wait(log_waits=True)
         self.root = Path(pair.make_directory())
         (self.root / 'run/twinlog').mkdir(parents=True)
         for name, text in {
-                'crm_mon': 'cat cluster', 'crm_attribute': '',
+                'crm_mon': 'cat cluster', 'crm_attribute':
+                '[ "$2" != --query ] || cat "${3#*=}" 2>&- || echo "${4#*=}"',
                 'systemctl': 'exit 1', 'stonith_admin':
-                '[ "$1" = --history ] || echo "$2" >>fenced'}.items():
+                '[ "$1" = --history ] && exit\n'
+                'echo "$2" >>fenced; echo "$1" >action'}.items():
             (self.root / name).write_text(f'#!/bin/sh\n{text}\n')
             (self.root / name).chmod(0o755)
         self.act('start', 0)
@@ -83,6 +85,19 @@ def test_cluster():
     equal(server.fences(), ['nas1'], 'fences')
 
 
+def test_action():
+    server = Server()
+    server.crash()
+    for option, value, action in (('other', 'off', '--reboot'),
+                                  ('stonith-action', 'off', '--fence'),
+                                  ('fencing-action', 'reboot', '--reboot'),
+                                  ('stonith-action', 'reboot', '--reboot'),
+                                  ('fencing-action', 'off', '--fence')):
+        (server.root / option).write_text(f'{value}\n')
+        equal(server.fences(), ['nas1'], 'fences')
+        equal((server.root / 'action').read_text().strip(), action, option)
+
+
 def test_other_volume():
     server = Server()
     other = pair.Pair(size='1M', volume='slog1', arbiter=False).create()
@@ -114,4 +129,4 @@ def test_silent_node():
 
 
 if __name__ == '__main__':
-    pair.main(test_cluster, test_other_volume, test_silent_node)
+    pair.main(test_cluster, test_action, test_other_volume, test_silent_node)
