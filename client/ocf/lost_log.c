@@ -49,10 +49,13 @@ resource_fence_if_stuck (struct resource *r)
   char host[FENCING_HOST_SIZE], why[OCF_LINE];
   struct others others;
 
-  while (log_is_lost (r) == TL_UNKNOWN && ocf_time_left () > reserve &&
-         ocf_retry ())
+  if (log_is_lost (r) == TL_NO)
+    return;
+  while (tl_managed_log_is_lost (&r->facts, true) == TL_UNKNOWN &&
+         ocf_time_left () > reserve && ocf_retry ())
     resource_ask (r);
-  if (log_is_lost (r) != TL_YES || !cluster_recovers (r->peer))
+  if (tl_managed_log_is_lost (&r->facts, true) != TL_YES ||
+      !cluster_recovers (r->peer))
     return;
   others_find (&others, r->volume, NULL);
   if (!tl_managed_others_survive (others.facts, others.n) ||
