@@ -234,6 +234,35 @@ ublk_disconnect (int index, char *error, size_t error_size)
 
 /* ---- The beginning ---- */
 
+static int
+open_apart (const char *const *argv)
+{
+  return open (argv[0], O_RDONLY) == -1;
+}
+
+/* Newer kernels scan for partitions after START_DEV has returned.  Their
+ * ublk_partition_scan_work sets "partscan", and then scans under a mutex that
+ * an open needs too.
+ */
+static void
+await_partitions (int index)
+{
+  char path[64], allowed[8];
+  struct run run = {.argv = (const char *[]){path, NULL},
+                    .function = open_apart,
+                    .limit = WAIT};
+  bool begun = false;
+
+  for (int waited = 0; waited < WAIT && !begun; waited += INTERVAL) {
+    begun = !device_get (index, "partscan", allowed, sizeof allowed) ||
+            strcmp (allowed, "0") != 0;
+    poll (NULL, 0, INTERVAL); /* at last, for it to take the mutex */
+  }
+  snprintf (path, sizeof path, "/dev/%s", device_word (index).text);
+  run_one (&run);
+  run_clear (&run);
+}
+
 /* 0, or a negative errno value. */
 static int
 start (const struct kernel_device *device, int index, uint64_t token,
@@ -255,6 +284,7 @@ start (const struct kernel_device *device, int index, uint64_t token,
   if (!device_get (index, "diskseq", sequence, sizeof sequence) ||
       !ublk_record_write (number, token, device->identifier, sequence))
     result = -errno;
+  await_partitions (index);
   device_set (index, "queue/scheduler", "none");
   /* If a server exits with a request on every tag, only this timeout, in
    * milliseconds, makes the kernel notice.  It fails no request.
