@@ -346,10 +346,13 @@ run_kill (const struct child *child)
 int
 run_wait (struct run *run, struct child *child)
 {
+  struct rlimit files;
+
+  getrlimit (RLIMIT_NOFILE, &files);
   child->started = clock_milliseconds ();
   while (child->pid != 0) {
     int64_t wait =
-        advance (run, child, &child->pidfd, NULL) - clock_milliseconds ();
+        advance (run, child, &child->pidfd, &files) - clock_milliseconds ();
 
     if (child->pid != 0 && wait > 0)
       poll (&(struct pollfd){child->pidfd, POLLIN, 0}, 1,

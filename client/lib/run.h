@@ -62,7 +62,7 @@ void run_some (struct run *runs, unsigned n, unsigned most);
 /* The same for one; its status. */
 int run_one (struct run *run);
 
-/* run_one in two halves, without THEN.  LIMIT begins with run_wait, which frees
+/* run_one in two halves.  LIMIT begins with run_wait, which frees
  * CHILD.  In between, run_kill may kill the program's process group.
  */
 struct child *run_start (struct run *run);
