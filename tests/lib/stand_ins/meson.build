@@ -1,4 +1,6 @@
-label_pack_dep = declare_dependency(sources: files('label_pack.c'),
+label_pack_dep = declare_dependency(
+  link_with: static_library('label-pack', 'label_pack.c',
+    override_options: 'b_sanitize=none'),
   include_directories: include_directories('.'))
 
 # For LD_PRELOAD: see file_disks.py.  Every program of a test loads it.
