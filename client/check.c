@@ -1,6 +1,7 @@
 /* `twinlog check`. */
 #include "arguments.h"
 #include "check_arbiter.h"
+#include "check_fence.h"
 #include "check_log.h"
 #include "check_takeover.h"
 #include "commands.h"
@@ -88,9 +89,9 @@ runs (const struct tl_parameters *parameters, char spool[PATH_MAX],
   return status == TL_DONE || status == TL_TIMED_OUT;
 }
 
-/* Show them where it is not for JSON. */
+/* Show them, unless QUIET. */
 static json_t *
-take (const struct tl_parameters *parameters, bool json)
+take (const struct tl_parameters *parameters, bool quiet)
 {
   json_t *all = json_object ();
   char text[TL_TAKEN_TEXT];
@@ -100,7 +101,7 @@ take (const struct tl_parameters *parameters, bool json)
   for (unsigned key = 0; key < TL_KEYS; key++) {
     value = tl_parameters_taken (parameters, key, &name, &standard, text);
     json_object_set_new (all, name, value ? json_string (value) : json_null ());
-    if (value && !json)
+    if (value && !quiet)
       printf ("%-15s = %s%s\n", name, value, standard ? "  # default" : "");
   }
   fflush (stdout); /* the arbiter may take its time */
@@ -183,7 +184,8 @@ command_check (const struct arguments *arguments)
   struct report report = {.json = arguments->given[OPTION_JSON],
                           .problems = json_array ()};
   struct tl_parameters parameters;
-  json_t *values = NULL, *takeover = NULL, *shared = NULL;
+  json_t *values = NULL, *takeover = NULL, *shared = NULL, *proof = NULL;
+  bool proves = arguments->given[OPTION_PROVE_FENCE];
   bool running = false, managed = false;
   char error[1024], spool[PATH_MAX], control[PATH_MAX];
 
@@ -194,7 +196,7 @@ command_check (const struct arguments *arguments)
   else {
     const struct tl_node_config written = parameters.config;
 
-    values = take (&parameters, report.json);
+    values = take (&parameters, report.json || proves);
     volume_socket_of (&written, control);
     parameters.config.control = control;
     running = runs (&parameters, spool, &report);
@@ -205,7 +207,12 @@ command_check (const struct arguments *arguments)
     managed = check_pacemaker (&parameters.config, &report);
     if (running && parameters.config.arbiter)
       shared = check_sharing (&parameters.config, &report);
-    takeover = check_takeover (&parameters.config, running);
+    if (proves)
+      proof = check_fence (&parameters.config, !report.json);
+    if (!proof || check_fence_ran (proof))
+      takeover = check_takeover (&parameters.config, running);
+    if (json_is_false (json_object_get (proof, "proven")))
+      report.status = TL_FAILED;
     if (running && json_is_false (json_object_get (takeover, "ready")))
       report.status = TL_FAILED;
   }
@@ -217,9 +224,15 @@ command_check (const struct arguments *arguments)
 
     if (json_array_size (report.warnings))
       json_object_set (answer, "warnings", report.warnings);
+    if (proof)
+      json_object_set (answer, "fence-proof", proof);
     json_dumpf (answer, stdout, JSON_INDENT (2));
     putchar ('\n');
     json_decref (answer);
+  } else if (proof) {
+    json_decref (values);
+    check_takeover_show (takeover);
+    check_fence_show (proof);
   } else {
     json_decref (values);
     check_log_show (report.warnings);
@@ -232,6 +245,7 @@ command_check (const struct arguments *arguments)
     check_takeover_show (takeover);
   }
   json_decref (takeover);
+  json_decref (proof);
   json_decref (shared);
   json_decref (report.problems);
   json_decref (report.warnings);

@@ -44,6 +44,7 @@ const struct option_form option_table[OPTIONS] = {
     [OPTION_PING] = {.name = "ping", .argument = "ADDRESS:PORT"},
     [OPTION_ANSWER] = {.name = "answer", .argument = "ADDRESS:PORT"},
     [OPTION_OUTPUT] = {.name = "output", .argument = "FILE"},
+    [OPTION_PROVE_FENCE] = {.name = "prove-fence"},
 };
 
 #define FENCED                                                                 \
@@ -270,7 +271,10 @@ const struct command command_table[] = {
         .help = "Check a configuration without starting a node",
         .example = "/etc/twinlog/slog0.conf deadline=2s",
         .run = command_check,
-        .options = {{OPTION_JSON, .help = "print JSON, for programs"}},
+        .options =
+            {{OPTION_JSON, .help = "print JSON, for programs"},
+             {OPTION_PROVE_FENCE,
+              .help = "test that each disk's reservation refuses the standby"}},
     },
     {0},
 };

@@ -10,7 +10,6 @@
 
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/dm-ioctl.h>
 #include <linux/fs.h>
 #include <stdio.h>
 #include <string.h>
@@ -180,37 +179,12 @@ in_table (struct disk *disk, unsigned number)
 
 /* ---- The kernel's table ---- */
 
-/* A partition of kpartx is one linear target: "MAJOR:MINOR START". */
-static bool
-mapped_start (dev_t partition, unsigned long long *sector)
-{
-  union {
-    struct dm_ioctl head;
-    char bytes[4096];
-  } call = {.bytes = ""};
-  int fd = open ("/dev/mapper/control", O_RDWR | O_CLOEXEC), result;
-
-  if (fd == -1)
-    return false;
-  call.head = (struct dm_ioctl){.version = {DM_VERSION_MAJOR},
-                                .data_size = sizeof call - 1,
-                                .data_start = sizeof call.head,
-                                .flags = DM_STATUS_TABLE_FLAG,
-                                .dev = partition};
-  result = ioctl (fd, DM_TABLE_STATUS, &call);
-  close (fd);
-  return result == 0 && call.head.target_count == 1 &&
-         sscanf (call.bytes + call.head.data_start +
-                     sizeof (struct dm_target_spec),
-                 "%*u:%*u %llu", sector) == 1;
-}
-
 int
 table_compare (dev_t partition)
 {
   struct disk disk = {0};
   struct extent found = {0};
-  unsigned long long start; /* the kernel counts in 512 bytes */
+  uint64_t start; /* the kernel counts in 512 bytes */
   char path[PATH_MAX], uuid[32];
   struct block block;
   unsigned number;
@@ -218,10 +192,9 @@ table_compare (dev_t partition)
   if (!block_numbered (partition, &block))
     return TABLE_UNCHECKED;
   number = (unsigned)block_number (block, "partition");
-  start = block_number (block, "start");
-  if (block_text (block, "dm/uuid", uuid, sizeof uuid) &&
-      sscanf (uuid, "part%u-", &number) == 1 &&
-      !mapped_start (partition, &start))
+  if (block_text (block, "dm/uuid", uuid, sizeof uuid))
+    sscanf (uuid, "part%u-", &number);
+  if (!block_start (block, &start))
     return TABLE_UNCHECKED;
   if (number == 0)
     return 0;

@@ -5,8 +5,11 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
+#include <linux/dm-ioctl.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -169,6 +172,45 @@ block_whole (struct block block)
   if (has (block, "partition"))
     follow (link, true, &block);
   return block;
+}
+
+/* A partition of kpartx is one linear target: "MAJOR:MINOR START". */
+static bool
+mapped_start (dev_t partition, uint64_t *sector)
+{
+  union {
+    struct dm_ioctl head;
+    char bytes[4096];
+  } call = {.bytes = ""};
+  int fd = open ("/dev/mapper/control", O_RDWR | O_CLOEXEC), result;
+
+  if (fd == -1)
+    return false;
+  call.head = (struct dm_ioctl){.version = {DM_VERSION_MAJOR},
+                                .data_size = sizeof call - 1,
+                                .data_start = sizeof call.head,
+                                .flags = DM_STATUS_TABLE_FLAG,
+                                .dev = partition};
+  result = ioctl (fd, DM_TABLE_STATUS, &call);
+  close (fd);
+  return result == 0 && call.head.target_count == 1 &&
+         sscanf (call.bytes + call.head.data_start +
+                     sizeof (struct dm_target_spec),
+                 "%*u:%*u %" SCNu64, sector) == 1;
+}
+
+bool
+block_start (struct block block, uint64_t *sector)
+{
+  unsigned high, low;
+  char number[32];
+
+  *sector = block_number (block, "start");
+  if (!is_mapped (block, "part"))
+    return true;
+  block_text (block, "dev", number, sizeof number);
+  return sscanf (number, "%u:%u", &high, &low) == 2 &&
+         mapped_start (makedev (high, low), sector);
 }
 
 bool

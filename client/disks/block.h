@@ -48,6 +48,9 @@ struct blocks block_list (struct block block, const char *directory);
 struct blocks block_partitions (struct block block);
 struct block block_whole (struct block block);
 
+/* Its place on the whole disk, in units of 512 bytes; false if unknown. */
+bool block_start (struct block block, uint64_t *sector);
+
 bool block_same (struct block a, struct block b);
 bool block_is_multipath (struct block block);
 

@@ -1,6 +1,7 @@
 /* The steps of the fence: F1 to F6 of twinlog-takeover(7). */
 #include "takeover/machine.h"
 #include "commands.h"
+#include "proof/proof.h"
 
 #include "state/state.h"
 
@@ -167,6 +168,8 @@ fence_disks (struct machine *m, struct tl_decision decision)
     use[i] = tl_takeover_uses (&m->facts, decision, &pool->leaves[i]);
     n += use[i];
   }
+  if (decision.step == TL_STEP_REGISTER && !m->options.dry_run)
+    proof_yield (m, pool->guid);
   if (doing ? announce (m, "%s %u of the %u disks of pool %s", doing, n,
                         pool->n, pool->name)
             : true)

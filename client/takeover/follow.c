@@ -205,6 +205,7 @@ goal_follow (struct machine *m)
 
     look_all (&w);
     next = decide (&w);
+    proof_turn (&w, next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT);
     changed = next.step != last.step || next.reason != last.reason;
     if (changed && next.step == TL_STEP_WAIT && !node_tells (next.reason))
       inform ("waiting: %s", tl_reason_text (next.reason));

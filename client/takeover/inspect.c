@@ -2,6 +2,7 @@
 #include "commands.h"
 #include "control.h"
 #include "facts.h"
+#include "proof/proof.h"
 #include "serve/serve.h"
 
 #include "control/status_json.h"
@@ -311,5 +312,6 @@ inspect_all (struct machine *m, json_t *required, const json_t *cache)
     inspect_other_volumes (m, into);
   }
   inspect_pools (m, required, cache, into);
+  proof_inspect (m, into);
   return into;
 }

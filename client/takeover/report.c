@@ -167,6 +167,8 @@ report_look (struct machine *m)
   report->quiet = status_is_true (theirs, imports ? "quiet" : "idle");
   report->link_down = status_is_true (theirs, "link-down");
   report->gave_up = status_is_true (theirs, "gave-up");
+  report->proves =
+      status_is_true (json_object_get (theirs, "proof"), "registers");
   report->tried = status_is_true (theirs, "tried");
   report->failed = imports
                        ? status_is_true (theirs, "failed")
@@ -272,6 +274,7 @@ report_send (struct watcher *w, struct tl_decision next)
   add_facts (m, report);
   inspector_report (w, report);
   services_report (w, report);
+  proof_report (w, report);
   json_object_set_new (
       report, "served",
       json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));

@@ -5,6 +5,7 @@
 #define TWINLOG_CLIENT_TAKEOVER_WATCHER_H
 
 #include "takeover/require.h"
+#include "proof/proof.h"
 #include "serve/health.h"
 
 /* Milliseconds. */
@@ -68,6 +69,7 @@ struct watcher {
   int64_t report_at;
 
   struct inspector inspector;
+  struct prover prover;
 };
 
 /* ---- look.c ---- */

@@ -80,3 +80,8 @@ readiness_dep = declare_dependency(link_with: readiness, dependencies: core_dep)
 pacemaker = static_library('twinlog-pacemaker', 'pacemaker.c',
   include_directories: inc)
 pacemaker_dep = declare_dependency(link_with: pacemaker, dependencies: core_dep)
+
+# The proof of the fence.  No node links it: a unit test runs it beside the
+# fence, under random faults.
+proof = static_library('twinlog-proof', 'proof.c', include_directories: inc)
+proof_dep = declare_dependency(link_with: proof, dependencies: core_dep)

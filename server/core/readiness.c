@@ -25,6 +25,7 @@ weight_of (enum tl_finding finding, bool serves)
   case TL_FINDING_NO_RECORD:
   case TL_FINDING_ARBITER_LOST:
   case TL_FINDING_NO_POOL:
+  case TL_FINDING_FENCE_IGNORED:
   case TL_FINDING_NFS_OFF_POOL:
   case TL_FINDING_EXPORT_UNMOUNTED:
     return TL_WEIGHT_PREVENTS;
@@ -172,6 +173,8 @@ tl_readiness_of_standby (uint64_t findings, bool planned)
   enum tl_weight most = TL_WEIGHT_NONE;
 
   findings &= ~TL_FOUND (TL_FINDING_DISKS_DIFFER);
+  /* A machine that exports its pools, or resets, needs no fence. */
+  findings &= ~TL_FOUND (TL_FINDING_FENCE_IGNORED);
   if (planned)
     findings &= ~(TL_FOUND (TL_FINDING_NO_POWER_COMMAND) |
                   TL_FOUND (TL_FINDING_OTHER_VOLUME));

@@ -81,6 +81,12 @@ static const struct {
     [TL_FINDING_STRANGER_KEY] =
         {"foreign-key", "a disk has a reservation key of neither machine",
          "find its owner, and remove the key"},
+    [TL_FINDING_FENCE_IGNORED] =
+        {"fence-ignored",
+         "a disk has ignored a reservation, so a takeover is unsafe",
+         "replace the disk, set takeover=COMMAND, or repair the disk and "
+         "repeat "
+         "twinlog check --prove-fence with that machine as the standby"},
     [TL_FINDING_DISKS_DIFFER] =
         {"disks-differ", "not all disks of the serving machine are visible",
          "check the cables"},

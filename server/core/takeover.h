@@ -184,6 +184,7 @@ struct tl_takeover {
   struct tl_imports imports; /* see tl_takeover_imports */
   bool link_down;            /* watch-link= */
   bool busy;                 /* another process holds the volume's lock */
+  bool on_trial;             /* it is the standby in a round of proof.h */
   bool due;             /* the worker has not served everything, and may try */
   bool serving;         /* the services were started, and not withdrawn */
   uint64_t lost_for;    /* tl_takeover_lost has not been TL_NO */

@@ -186,9 +186,11 @@ tl_takeover_uses (const struct tl_takeover *t, struct tl_decision decision,
   case TL_STEP_IMPORT_FORCED:
     return t->fence == TL_FENCE_RESERVATION ? leaf->in_fence : leaf->found;
   case TL_STEP_GIVE_BACK:
-    return is_held_by_peer (leaf) && !leaf->keys.own;
+    return is_held_by_peer (leaf) && !leaf->keys.own && !t->on_trial;
   case TL_STEP_RELEASE:
-    return is_needless (&t->pools[decision.pool], leaf);
+    /* P3.  The peer's last report counts, however old it is. */
+    return is_needless (&t->pools[decision.pool], leaf) &&
+           !(leaf->keys.peer && t->peer.report.proves);
   default:
     return leaf->found;
   }

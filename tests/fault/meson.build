@@ -130,6 +130,22 @@ test('requirements', python,
   suite: 'fault',
   timeout: 960)
 
+# The proof of the fence; and each interruption at each of its stages.
+foreach name, functions : {
+  'proof': ['test_good_disks', 'test_ignored_reservation', 'test_broken_paths',
+    'test_interruptions'],
+  'proof-faults': ['test_foreign_key', 'test_arbiter', 'test_replaced_disk',
+    'test_late_registration', 'test_power_command', 'test_earlier_agent'],
+  'proof-stages': ['test_every_stage'],
+}
+  test(name, python,
+    args: [files('test_proof.py'), functions],
+    env: test_environment,
+    depends: fault_depends,
+    suite: name == 'proof' ? 'fault' : ['fault', 'long'],
+    timeout: 1800)
+endforeach
+
 # These functions again, with all clients on the built-in NBD server.
 foreach script, functions : {
   'integration/test_policies.py': ['test_error_partner_killed',

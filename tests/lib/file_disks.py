@@ -40,6 +40,8 @@ NEW = {
     'commands': [],     # [initiator, option, status] of each with -o
     # Only for SG_IO:
     'delays': {},       # milliseconds for each command of an initiator
+    'enforces': True,   # a reservation refuses writes
+    'broken': None,     # an initiator whose READ, WRITE and REGISTER fail
     'descriptor': False,  # the format of the sense data
     # For the next commands, which are not executed.  Each has some of: status,
     # host, driver, resid, sense (0xKKCCQQ), and zeroes (as the data).

@@ -69,6 +69,7 @@ site_tests = {
 }
 foreach script, functions : {
   'failures': ['alone', 'arbiter', 'disks', 'fenced', 'links'],
+  'proof': ['multipath', 'single'],
   'pools': ['names', 'without_fence'],
   'service': ['faults'],
   'serving': ['busy', 'command', 'load', 'moves', 'spools', 'volumes'],

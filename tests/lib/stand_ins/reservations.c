@@ -18,11 +18,17 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-enum { RESERVE_IN = 0x5e, RESERVE_OUT };
+enum { RESERVE_IN = 0x5e, RESERVE_OUT, READ_16 = 0x88, WRITE_16 = 0x8a };
 enum { REGISTER, RESERVE, RELEASE, CLEAR, PREEMPT, ABORT, REGISTER_IGNORE };
 
 /* Exit statuses of sg_persist; up to 6 they are sense keys. */
-enum { ILLEGAL = 5, ATTENTION, INVALID_OPCODE = 9, CONFLICT = 24 };
+enum {
+  HARDWARE = 4,
+  ILLEGAL = 5,
+  ATTENTION,
+  INVALID_OPCODE = 9,
+  CONFLICT = 24
+};
 
 static _Thread_local json_t *disk;
 static _Thread_local const char *me;
@@ -213,8 +219,24 @@ reserve_out (sg_io_hdr_t *io)
                            number (disk, "generation") + 1);
 }
 
+/* A write changes nothing. */
 static int
-execute (sg_io_hdr_t *io)
+transfer (int fd, sg_io_hdr_t *io)
+{
+  uint64_t sector;
+
+  memcpy (&sector, io->cmdp + 2, sizeof sector);
+  if (io->cmdp[0] == READ_16)
+    io->resid -= (int)pread (fd, io->dxferp, io->dxfer_len,
+                             (off_t)be64toh (sector) * 512);
+  else if (*holder () && !number (field ("keys"), me) &&
+           json_is_true (field ("enforces")))
+    return CONFLICT;
+  return 0;
+}
+
+static int
+execute (int fd, sg_io_hdr_t *io)
 {
   json_int_t attentions = number (field ("attention"), me);
 
@@ -223,6 +245,11 @@ execute (sg_io_hdr_t *io)
                          json_integer (attentions - 1));
     return ATTENTION;
   }
+  if (strcmp (json_string_value (field ("broken")) ?: "", me) == 0 &&
+      io->cmdp[0] != RESERVE_IN && io->cmdp[1] == REGISTER)
+    return HARDWARE;
+  if (io->cmdp[0] == READ_16 || io->cmdp[0] == WRITE_16)
+    return transfer (fd, io);
   if (types () && io->cmdp[0] == RESERVE_IN)
     return reserve_in (io);
   if (types () && io->cmdp[0] == RESERVE_OUT)
@@ -277,7 +304,7 @@ replay (sg_io_hdr_t *io, const json_t *reply)
 
 /* Closes FILE.  The result is the delay of the reply, in milliseconds. */
 static int
-answer (int file, sg_io_hdr_t *io)
+answer (int fd, int file, sg_io_hdr_t *io)
 {
   json_t *fault = json_object_get (field ("faults"), me);
   json_t *reply = json_array_get (field ("replies"), 0);
@@ -290,7 +317,7 @@ answer (int file, sg_io_hdr_t *io)
   if (reply)
     replay (io, reply);
   else
-    set_status (io, status = fault ? status : execute (io));
+    set_status (io, status = fault ? status : execute (fd, io));
   if (io->cmdp[0] == RESERVE_OUT)
     json_array_append_new (
         field ("commands"),
@@ -318,6 +345,6 @@ ioctl (int fd, unsigned long request, ...)
   if (request != SG_IO || (file = load (fd)) < 0)
     return (int)syscall (SYS_ioctl, fd, request, argument);
   me = getenv ("TWINLOG_INITIATOR") ?: "a";
-  poll (NULL, 0, answer (file, argument));
+  poll (NULL, 0, answer (fd, file, argument));
   return 0;
 }

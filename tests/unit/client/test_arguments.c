@@ -40,10 +40,11 @@ static const struct {
     {"status -", "unknown option -; see twinlog --help"},
     {"status --=x", "unknown option --=x; see twinlog --help"},
     {"status --json=1", "--json takes no value"},
-    {"check", "expected: twinlog check FILE [PARAMETER=VALUE ...] [--json], "
+    {"check", "expected: twinlog check FILE [PARAMETER=VALUE ...] [--json] "
+              "[--prove-fence], "
               "without --control"},
     {"check x --control y", "expected: twinlog check FILE [PARAMETER=VALUE "
-                            "...] [--json], without --control"},
+                            "...] [--json] [--prove-fence], without --control"},
     {"check x --force", "check takes no --force; see twinlog check --help"},
     {"status a --all", "--all lists every volume: name none, and leave out "
                        "--control and --watch"},

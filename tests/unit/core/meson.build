@@ -33,6 +33,9 @@ foreach name : ['pacemaker', 'pacemaker_faults']
     'test_' + name + '.c', dependencies: [unit_dep, cores_dep, pacemaker_dep])}
 endforeach
 
+unit_programs += {'core-proof': executable('test_proof',
+  'test_proof.c', dependencies: [unit_dep, proof_dep, readiness_dep])}
+
 # It lets allocations fail.
 unit_programs += {'core-room': executable('test_room',
   'test_room.c', dependencies: [unit_dep, cores_dep],

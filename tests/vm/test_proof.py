@@ -1,0 +1,73 @@
+"""twinlog check --prove-fence on real SCSI reservations, under NFS load."""
+
+import time
+
+from lib import pair
+from lib.pair import check, equal
+from lib.vm import multipath, scsi, storage, takeover
+from lib.vm.site import Site
+
+PROVE = f'twinlog check /etc/twinlog/{storage.VOLUME}.conf --prove-fence'
+AGENT = f'twinlog-pools@{storage.VOLUME}'
+
+
+def is_clean(machine):
+    said = machine.text(
+        f'for disk in {takeover.disks()}; do for try in 1 2 3 4 5; do'
+        ' sg_persist -n -y -k $disk && break; done; done')
+    equal(said.count('NO registered'), 3, f'disks without keys in {said}')
+    has_no_errors(machine)
+
+
+def has_no_errors(machine):
+    equal(machine.text('zpool scrub -w tank && zpool status -x'),
+          'all pools are healthy', 'the pool')
+
+
+def proves(service):
+    service.begin('the proof')
+    began = time.monotonic()
+    said = service.active.text(f'{PROVE} 2>&1; echo status $?')
+    print(f'{said}\nafter {time.monotonic() - began:.0f} s', flush=True)
+    check(said.endswith('3 of 3 disks refused the standby on every path\n'
+                        'status 0'), 'the fence is proven')
+    equal(said.count('\n  path sd'), 3 * len(service.standby.paths), 'paths')
+    service.stays()
+    is_clean(service.active)
+
+
+def hold_reservation(service):
+    """Stop the serving agent while the proof has reserved a disk."""
+    reserved = f'sg_persist -n -y -r {scsi.by_id(2)} | grep -q follows'
+    service.active.run(f'''
+        agent=$(systemctl show -P MainPID {AGENT})
+        systemd-run sh -c 'while {PROVE}; do :; done'
+        until {reserved} && kill -STOP $agent && sleep 1 && {reserved}; do
+            kill -CONT $agent
+        done''')
+
+
+def live(site):
+    takeover.set_up(takeover.install(site))
+    service = takeover.Service(site, pause=0.2)
+    proves(service)
+    hold_reservation(service)
+    service.active.run('dd if=/dev/urandom of=/tank/data/more bs=1M count=8'
+                       ' && zpool sync')
+    has_no_errors(service.active)
+    service.pull_the_plug('a power cut during the proof')
+    service.restart_standby()
+    takeover.await_ready(service.active)
+    proves(service)
+
+
+def test_single():
+    live(Site())
+
+
+def test_multipath():
+    live(multipath.Site())
+
+
+if __name__ == '__main__':
+    pair.main(test_single, test_multipath)
