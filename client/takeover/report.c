@@ -88,7 +88,8 @@ finding_of_peer (const struct machine *m, const json_t *problem)
   if (finding != TL_FINDING_TWO_ARBITERS &&
       !status_says (problem, "node", command_word (m->status, "peer-node")))
     return 0;
-  return TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding);
+  return TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding) &
+         ~tl_readiness_tolerated (&m->facts);
 }
 
 /* KEY has the problems or the warnings. */

@@ -164,6 +164,18 @@ tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
           verdict->entries[verdict->n++] = (struct tl_verdict_entry){f, i, w};
 }
 
+/* With these a standby would serve the pools, but not to every client. */
+#define PARTIAL                                                                \
+  (TL_FOUND (TL_FINDING_KEY_MISSING) | TL_FOUND (TL_FINDING_EXPORTS_DIFFER))
+
+uint64_t
+tl_readiness_tolerated (const struct tl_takeover *t)
+{
+  return t->link_down_for >= TL_LOST_FOR || t->outage_for >= TL_LOST_FOR
+             ? PARTIAL
+             : 0;
+}
+
 /* The disks also differ when the serving machine has lost its own.  A move
  * powers nothing off.  After a crash, some datasets are better than none.
  */
@@ -179,8 +191,7 @@ tl_readiness_of_standby (uint64_t findings, bool planned)
     findings &= ~(TL_FOUND (TL_FINDING_NO_POWER_COMMAND) |
                   TL_FOUND (TL_FINDING_OTHER_VOLUME));
   else
-    findings &= ~(TL_FOUND (TL_FINDING_KEY_MISSING) |
-                  TL_FOUND (TL_FINDING_EXPORTS_DIFFER));
+    findings &= ~PARTIAL;
   if (planned && findings & TL_FOUND (TL_FINDING_MOVE_ONLY))
     findings &= ~TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
   for (enum tl_finding f = 0; f < TL_FINDINGS; f++)

@@ -154,6 +154,11 @@ void tl_readiness (const struct tl_pair_facts *pair,
 /* Can a standby with these findings serve after a crash, or a PLANNED move? */
 enum tl_fact tl_readiness_of_standby (uint64_t findings, bool planned);
 
+/* T6, T13: the findings of the standby that do not count, since this machine
+ * serves no client at all.
+ */
+uint64_t tl_readiness_tolerated (const struct tl_takeover *takeover);
+
 /* The findings of a POOL whose leaves are FOUND only if their disks answer.
  * With reservations, their keys have been read.
  */

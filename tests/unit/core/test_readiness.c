@@ -296,7 +296,17 @@ START_TEST (standby_alone)
       {TL_FINDING_EXPORTS_DIFFER, TL_YES, TL_NO},
       {TL_FINDING_TOO_FEW_DISKS, TL_NO, TL_NO},
   };
+  static const struct tl_takeover outages[] = {
+      {.link_down_for = TL_LOST_FOR - 1, .outage_for = TL_LOST_FOR - 1},
+      {.link_down_for = TL_LOST_FOR},
+      {.outage_for = TL_LOST_FOR}};
 
+  for (int i = 0; i < UNIT_COUNT (outages); i++) {
+    uint64_t tolerated = tl_readiness_tolerated (&outages[i]);
+
+    ck_assert_int_eq (!!(tolerated & TL_FOUND (TL_FINDING_KEY_MISSING)), i > 0);
+    ck_assert_int_eq (tl_readiness_of_standby (tolerated, false), TL_YES);
+  }
   for (int i = 0; i < UNIT_COUNT (cases); i++) {
     uint64_t found = TL_FOUND (cases[i].finding);
 
