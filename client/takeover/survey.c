@@ -329,7 +329,8 @@ is_due (struct watcher *w)
 
   for (unsigned p = 0; p < m->facts.n_pools; p++)
     if (m->facts.fence != TL_FENCE_OFF &&
-        m->pools[p].layout != m->pools[p].scanned_layout &&
+        (m->pools[p].layout != m->pools[p].scanned_layout ||
+         w->scan_began < w->inspector.scan_after) &&
         w->now >= w->survey_began + 1000) {
       w->scan_wanted = true;
       w->survey_at = 0;
