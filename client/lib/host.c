@@ -36,6 +36,14 @@ host_path (const char *format, ...)
   return path;
 }
 
+bool
+host_is_below (const char *path, const char *directory)
+{
+  size_t length = strlen (directory);
+
+  return strncmp (path, directory, length) == 0 && path[length] == '/';
+}
+
 ssize_t
 host_text (const char *path, char *text, size_t size)
 {

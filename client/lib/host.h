@@ -13,6 +13,9 @@ const char *host_root (void);
 const char *host_path (const char *format, ...)
     __attribute__ ((format (printf, 1, 2)));
 
+/* Is PATH inside DIRECTORY, by their names alone? */
+bool host_is_below (const char *path, const char *directory);
+
 /* The beginning of a small file, such as one of the kernel.  The result is its
  * length, or -1 with errno and an empty TEXT.
  */

@@ -89,14 +89,61 @@ was_mounted (const struct pool *pool, const char *dataset)
 
 enum { MOUNTED, CANMOUNT, KEY, ZONED, RECEIVING, MOUNTPOINT, NAME, COLUMNS };
 
+struct row {
+  char *field[COLUMNS];
+  bool wanted; /* it is to be mounted */
+};
+
 /* What an import mounts, and what a failed export has unmounted. */
+static bool
+is_wanted (const struct pool *pool, char *const *field)
+{
+  return is (field[MOUNTED], "no") && !is (field[ZONED], "on") &&
+         is (field[RECEIVING], "-") &&
+         (was_mounted (pool, field[NAME]) ||
+          (is (field[CANMOUNT], "on") && field[MOUNTPOINT][0] == '/'));
+}
+
+static int
+by_mountpoint (const void *a, const void *b)
+{
+  char *const *one = ((const struct row *)a)->field;
+  char *const *other = ((const struct row *)b)->field;
+
+  return strcmp (one[MOUNTPOINT], other[MOUNTPOINT])
+             ?: strcmp (one[NAME], other[NAME]);
+}
+
+static bool
+would_hide (const struct row *upper, const struct row *lower)
+{
+  return upper->wanted && is (upper->field[KEY], "available") &&
+         is (lower->field[MOUNTED], "yes") &&
+         host_is_below (lower->field[MOUNTPOINT], upper->field[MOUNTPOINT]);
+}
+
+/* The import mounts a plain dataset also below one that is still locked. */
+static void
+make_way (struct machine *m, struct row *rows, unsigned n)
+{
+  for (unsigned i = n; i-- > 0;)
+    for (unsigned k = 0; k < i && !rows[i].wanted; k++)
+      if (would_hide (&rows[k], &rows[i])) {
+        for_dataset (
+            m, "unmounting",
+            (const char *[]){"zfs", "unmount", rows[i].field[NAME], NULL});
+        rows[i].wanted = true;
+      }
+}
+
 static void
 mount_rest (struct machine *m, unsigned p)
 {
   static const char columns[] =
       "mounted,canmount,keystatus,zoned,receive_resume_token,mountpoint,name";
   struct run run = list (m, p, columns);
-  char *rest, *field[COLUMNS];
+  struct row *rows = NULL, row;
+  unsigned n = 0;
 
   if (strstr (run.output, "\tunavailable\t") && !m->serves_again) {
     load_keys (m, p);
@@ -105,11 +152,17 @@ mount_rest (struct machine *m, unsigned p)
   }
   if (run.status != 0 && run.status != RUN_MISSING)
     lack (m, "zfs does not list the datasets of pool %s", m->pools[p].is.name);
-  for (rest = run.output; zfs_next_row (&rest, field, COLUMNS);) {
-    if (!is (field[MOUNTED], "no") || is (field[ZONED], "on") ||
-        !is (field[RECEIVING], "-") ||
-        !(was_mounted (&m->pools[p], field[NAME]) ||
-          (is (field[CANMOUNT], "on") && field[MOUNTPOINT][0] == '/')))
+  for (char *rest = run.output; zfs_next_row (&rest, row.field, COLUMNS);) {
+    row.wanted = is_wanted (&m->pools[p], row.field);
+    *APPEND (rows, n) = row;
+  }
+  if (rows)
+    qsort (rows, n, sizeof *rows, by_mountpoint);
+  make_way (m, rows, n);
+  for (unsigned i = 0; i < n; i++) {
+    char *const *field = rows[i].field;
+
+    if (!rows[i].wanted)
       continue;
     if (is (field[KEY], "unavailable"))
       lack (m,
@@ -123,6 +176,7 @@ mount_rest (struct machine *m, unsigned p)
       for_dataset (m, "mounting",
                    (const char *[]){"zfs", "mount", field[NAME], NULL});
   }
+  free (rows);
   run_clear (&run);
 }
 

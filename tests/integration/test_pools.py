@@ -63,6 +63,23 @@ def test_encrypted():
         'keys and mounts')
 
 
+def test_mount_order():
+    """No dataset is hidden by one that had to wait for its key."""
+    a = Machine(lone_primary())
+    list_as(a, 'cat datasets')
+    a.write('datasets', ''.join(
+        f'{mounted}\ton\t{key}\toff\t-\t{point}\ttank/{name}\n'
+        for name, point, mounted, key in (
+            ('a', '/srv/plain/in', 'no', 'available'),
+            ('b', '/srv', 'no', 'available'),
+            ('c', '/srv/plain', 'yes', '-'), ('d', '/srv2', 'yes', '-'))))
+    a.fail_over('--pool', 'tank', expect=DONE)
+    pair.equal([a.told('zfs unmount'),
+                a.told('zfs unmount tank/c\nzfs mount tank/b\n'
+                       'zfs mount tank/c\nzfs mount tank/a\n')], [1, 1],
+               'the order of the mounts')
+
+
 def test_not_mounted():
     """The rest is served, whichever status zpool ends with for that."""
     node = lone_primary()
@@ -222,6 +239,6 @@ def test_move_back():
 
 if __name__ == '__main__':
     pair.main(test_encrypted, test_not_mounted, test_imported_meanwhile,
-              test_one_of_several,
+              test_one_of_several, test_mount_order,
               test_suspended_before, test_share, test_no_answer,
               test_late_promotion, test_names, test_move, test_move_back)
