@@ -2,10 +2,15 @@
 #include "takeover/exports.h"
 
 #include "lib/allocate.h"
+#include "lib/host.h"
 
 #include <ctype.h>
-#include <stdbool.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <mntent.h>
 #include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #define WORD 4096
 
@@ -152,4 +157,65 @@ exports_read (const char *file, json_t *exports)
       add_line (&at, exports);
   free (text);
   fclose (stream);
+}
+
+static bool
+is_mounted (const json_t *points, const char *line)
+{
+  char word[WORD], real[PATH_MAX];
+
+  return !next_word (&line, word) || json_object_get (points, word) ||
+         (realpath (word, real) && json_object_get (points, real));
+}
+
+static bool
+copy_mounted (FILE *from, FILE *to)
+{
+  FILE *mounts = setmntent (host_path ("/proc/self/mounts"), "re");
+  char *line = NULL;
+  json_t *points;
+  size_t size;
+
+  if (!mounts)
+    return false;
+  points = json_object ();
+  for (const struct mntent *mount; (mount = getmntent (mounts));)
+    json_object_set_new_nocheck (points, mount->mnt_dir, json_true ());
+  endmntent (mounts);
+  while (getline (&line, &size, from) > 0)
+    if (is_mounted (points, line))
+      fputs (line, to);
+  free (line);
+  json_decref (points);
+  return !ferror (from) && !ferror (to);
+}
+
+static bool
+rewrite (void)
+{
+  FILE *from = fopen (host_path (ZFS_EXPORTS), "re"), *to;
+  bool done;
+
+  if (!from)
+    return errno == ENOENT;
+  to = fopen (host_path (ZFS_EXPORTS ".new"), "we");
+  done = to && copy_mounted (from, to);
+  fclose (from);
+  return to && fclose (to) == 0 && done &&
+         rename (host_path (ZFS_EXPORTS ".new"), host_path (ZFS_EXPORTS)) == 0;
+}
+
+/* The lock is that of libshare.  A takeover does not wait for it. */
+bool
+exports_drop_stale (void)
+{
+  int lock = open (host_path (ZFS_EXPORTS ".lock"),
+                   O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  bool done;
+
+  if (lock == -1)
+    return errno == ENOENT;
+  done = flock (lock, LOCK_EX | LOCK_NB) == 0 && rewrite ();
+  close (lock);
+  return done;
 }

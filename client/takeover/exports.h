@@ -3,11 +3,20 @@
 #define TWINLOG_CLIENT_TAKEOVER_EXPORTS_H
 
 #include <jansson.h>
+#include <stdbool.h>
+
+#define ZFS_EXPORTS "/etc/exports.d/zfs.exports" /* written from sharenfs */
 
 /* Add the exports in FILE, if it exists, to the object EXPORTS.  That has an
  * object for each directory, with a text for each client: the options that are
  * no defaults, sorted, each between commas.
  */
 void exports_read (const char *file, json_t *exports);
+
+/* Remove the lines of ZFS_EXPORTS whose datasets are not mounted.  A crash
+ * leaves them, and before OpenZFS 2.2 they outlive sharenfs=off on the other
+ * machine.  False with errno.
+ */
+bool exports_drop_stale (void);
 
 #endif

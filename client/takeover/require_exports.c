@@ -9,7 +9,6 @@
 
 #include <glob.h>
 
-#define ZFS_EXPORTS "/etc/exports.d/zfs.exports" /* written from sharenfs */
 #define IN_FORCE "/var/lib/nfs/etab"
 
 static json_t *

@@ -3,6 +3,7 @@
  */
 #include "takeover/machine.h"
 #include "lib/clock.h"
+#include "takeover/exports.h"
 
 #include <glob.h>
 #include <inttypes.h>
@@ -278,6 +279,8 @@ zfs_import (struct machine *m, struct tl_decision decision)
     lack (m, "pool %s is not imported: cannot lock its import: %m", name);
     return result;
   }
+  if (!exports_drop_stale ())
+    inform ("cannot remove old shares from " ZFS_EXPORTS ": %m");
   run = run_import (m, decision, lock);
   close (lock);
   pool_look (m, p, false);

@@ -80,6 +80,16 @@ def test_mount_order():
                'the order of the mounts')
 
 
+def test_stale_shares():
+    a = Machine(lone_primary())
+    kept = '# of ZFS\n/own\\040pool *(rw)\n'
+    a.write('proc/self/mounts', 'own /own\\040pool zfs rw 0 0\n')
+    a.write('etc/exports.d/zfs.exports', f'/tank/closed *(rw)\n{kept}')
+    a.write('import-tank', 'cat etc/exports.d/zfs.exports >>told')
+    a.fail_over('--pool', 'tank', expect=DONE)
+    pair.equal([a.told(kept), a.told('closed')], [1, 0], 'shares at the import')
+
+
 def test_not_mounted():
     """The rest is served, whichever status zpool ends with for that."""
     node = lone_primary()
@@ -239,6 +249,6 @@ def test_move_back():
 
 if __name__ == '__main__':
     pair.main(test_encrypted, test_not_mounted, test_imported_meanwhile,
-              test_one_of_several, test_mount_order,
+              test_one_of_several, test_mount_order, test_stale_shares,
               test_suspended_before, test_share, test_no_answer,
               test_late_promotion, test_names, test_move, test_move_back)
