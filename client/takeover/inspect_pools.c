@@ -195,6 +195,7 @@ list_requirements (struct requiring *r)
     inspect_found (r->into, TL_FINDING_NFS_OFF_POOL, "%s",
                    m->config->serve_nfs);
   r->list = json_array ();
+  require_services (r);
   listed = require_vdevs (r);
   for (unsigned p = 0; p < m->facts.n_pools; p++)
     listed = listed && require_features (r, m->pools[p].is.name);
@@ -239,6 +240,8 @@ inspect_pools (struct machine *m, json_t *required, const json_t *cache,
   require_check_features (&r);
   require_check_keys (&r);
   require_check_exports (&r);
+  require_check_paths (&r);
+  require_check_services (&r);
 }
 
 /* ---- A1 ---- */

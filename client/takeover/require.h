@@ -62,6 +62,9 @@ void require_check_features (const struct requiring *r);
 /* The exports and keys of all pools. */
 bool require_datasets (const struct requiring *r);
 
+/* The dataset of each mount point; empty for another file system. */
+json_t *require_mounts (void);
+
 /* Is PATH on a mounted dataset of the pools?  Then DATASET is its name. */
 bool require_dataset_of (const struct machine *m, const char *path,
                          char dataset[POOL_NAME_SIZE]);
@@ -74,9 +77,28 @@ void require_check_keys (const struct requiring *r);
 
 /* ---- require_exports.c ---- */
 
-/* SHARED has the datasets with sharenfs as keys, and gets those of exports. */
+/* SHARED has the datasets with sharenfs as keys, and gets those that NFS needs
+ * otherwise.  Each value is an object, with the directories as keys.
+ */
 void require_exports (const struct requiring *r, json_t *shared);
 void require_check_exports (const struct requiring *r);
+
+/* ---- require_paths.c ---- */
+
+void require_mountpoint (const struct requiring *r, const char *path,
+                         bool overlay);
+
+/* The symbolic link, if any, by which PATH leads into the pools. */
+void require_link (const struct requiring *r, const char *path);
+void require_check_paths (const struct requiring *r);
+
+/* ---- require_services.c ---- */
+
+void require_services (const struct requiring *r);
+void require_check_services (const struct requiring *r);
+
+/* Does a takeover run a unit or command of the user, which might mount? */
+bool require_has_hook (const struct machine *m);
 
 /* ---- require_send.c: PEER is the other machine's report, or NULL ---- */
 

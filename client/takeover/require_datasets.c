@@ -19,17 +19,17 @@ enum {
   FORMAT,
   LOCATION,
   MOUNTPOINT,
+  OVERLAY,
   COLUMNS
 };
 
-static const char columns[] = "name,mounted,canmount,sharenfs,encryptionroot,"
-                              "keystatus,keyformat,keylocation,mountpoint";
+static const char columns[] =
+    "name,mounted,canmount,sharenfs,encryptionroot,"
+    "keystatus,keyformat,keylocation,mountpoint,overlay";
 
-/* The dataset of each mount point; empty for another file system.  Read once,
- * since an inspection is a process of its own.
- */
-static const json_t *
-mount_points (void)
+/* Read once, since an inspection is a process of its own. */
+json_t *
+require_mounts (void)
 {
   static json_t *points;
   FILE *mounts;
@@ -57,7 +57,7 @@ require_dataset_of (const struct machine *m, const char *path,
 
   if (!realpath (path, real))
     snprintf (real, sizeof real, "%s", path);
-  while (!(mount = json_object_get (mount_points (), real)) &&
+  while (!(mount = json_object_get (require_mounts (), real)) &&
          (slash = strrchr (real, '/')))
     *slash = '\0';
   snprintf (dataset, POOL_NAME_SIZE, "%s", json_string_value (mount) ?: "");
@@ -109,7 +109,19 @@ key_file (const json_t *row)
              : NULL;
 }
 
-/* The keys are loaded before any encrypted dataset is mounted. */
+/* The keys of a pool are loaded right after its import. */
+static bool
+is_mounted_first (const json_t *holder, const json_t *root)
+{
+  const char *one = require_text (holder, NAME),
+             *other = require_text (root, NAME);
+  size_t pool = strcspn (one, "/");
+
+  return pool == strcspn (other, "/") && strncmp (one, other, pool) == 0 &&
+         !is (holder, KEY, "available") && is (holder, CANMOUNT, "on") &&
+         !is (holder, MOUNTPOINT, "legacy");
+}
+
 static bool
 stays_locked (const struct requiring *r, const json_t *all, const json_t *root)
 {
@@ -118,7 +130,7 @@ stays_locked (const struct requiring *r, const json_t *all, const json_t *root)
   return is (root, LOCATION, "prompt") ||
          (key_file (root) &&
           require_dataset_of (r->m, key_file (root), holder) &&
-          is (json_object_get (all, holder), KEY, "available"));
+          !is_mounted_first (json_object_get (all, holder), root));
 }
 
 /* A unit of the serving target may mount a legacy dataset. */
@@ -134,6 +146,9 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
     require_key (r, name, key_file (row), require_text (row, FORMAT));
   if (is (row, IS_MOUNTED, "no"))
     return;
+  if (require_text (row, MOUNTPOINT)[0] == '/')
+    require_mountpoint (r, require_text (row, MOUNTPOINT),
+                        !is (row, OVERLAY, "off"));
   if (is (row, KEY, "available") &&
       stays_locked (r, all, json_object_get (all, root)))
     inspect_found (r->into, finding,
@@ -141,13 +156,35 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
                    "set keylocation=file://FILE %s",
                    name, root);
   else if (is (row, MOUNTPOINT, "legacy"))
-    inspect_found (r->into, TL_FINDING_DATASET_UNMOUNTED,
+    inspect_found (r->into,
+                   require_has_hook (r->m) ? TL_FINDING_DATASET_UNMOUNTED
+                                           : finding,
                    "%s; unless a unit of twinlog-serving@%s.target mounts it, "
                    "give it a mountpoint",
                    name, r->m->options.volume);
   else if (is (row, CANMOUNT, "noauto"))
     inspect_found (r->into, finding, "%s; run zfs set canmount=on %s", name,
                    name);
+}
+
+/* DIRECTORY is exported, perhaps through a bind mount of the dataset in ROW. */
+static void
+judge_place (const struct requiring *r, const json_t *row,
+             const char *directory)
+{
+  const char *point = require_text (row, MOUNTPOINT), *path;
+  char real_point[PATH_MAX], real[PATH_MAX];
+
+  if (point[0] != '/')
+    return;
+  point = realpath (point, real_point) ?: point;
+  path = realpath (directory, real) ?: directory;
+  if (strcmp (path, point) != 0 && !host_is_below (path, point) &&
+      !require_has_hook (r->m))
+    inspect_found (r->into, TL_FINDING_EXPORT_UNMOUNTED,
+                   "%s at %s; add a unit for that bind mount to "
+                   "twinlog-serving@%s.target on both machines",
+                   require_text (row, NAME), directory, r->m->options.volume);
 }
 
 bool
@@ -162,10 +199,16 @@ require_datasets (const struct requiring *r)
   if (listed) {
     json_object_foreach (all, name, row)
       if (is (row, IS_MOUNTED, "yes") && !is (row, SHARENFS, "off"))
-        json_object_set_new (shared, name, json_true ());
+        json_object_set_new (shared, name, json_object ());
     require_exports (r, shared);
-    json_object_foreach (all, name, row)
-      judge (r, all, row, json_object_get (shared, name) != NULL);
+    json_object_foreach (all, name, row) {
+      json_t *directories = json_object_get (shared, name), *value;
+      const char *directory;
+
+      judge (r, all, row, directories != NULL);
+      json_object_foreach (directories, directory, value)
+        judge_place (r, row, directory);
+    }
   }
   json_decref (all);
   json_decref (shared);

@@ -104,8 +104,10 @@ require_key (const struct requiring *r, const char *dataset, const char *file,
   if (check == UNUSABLE)
     inspect_found (r->into, TL_FINDING_KEY_MISSING,
                    "%s; put its key into %s on both machines", dataset, file);
-  if (require_dataset_of (r->m, file, holder))
+  if (require_dataset_of (r->m, file, holder)) {
+    require_link (r, file);
     return; /* it moves with the pool */
+  }
   if (check == 0)
     check = ask (r, compute_check, file, format);
   json_array_append_new (

@@ -166,7 +166,8 @@ tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
 
 /* With these a standby would serve the pools, but not to every client. */
 #define PARTIAL                                                                \
-  (TL_FOUND (TL_FINDING_KEY_MISSING) | TL_FOUND (TL_FINDING_EXPORTS_DIFFER))
+  (TL_FOUND (TL_FINDING_KEY_MISSING) | TL_FOUND (TL_FINDING_EXPORTS_DIFFER) |  \
+   TL_FOUND (TL_FINDING_SETUP_DIFFERS))
 
 uint64_t
 tl_readiness_tolerated (const struct tl_takeover *t)

@@ -112,6 +112,8 @@ static const struct {
     [TL_FINDING_EXPORTS_DIFFER] =
         {"exports-differ", "an NFS export is missing or differs",
          "give it the same line in /etc/exports on both machines"},
+    [TL_FINDING_SETUP_DIFFERS] = {"setup-differs",
+                                  "some clients would not be served", ""},
     [TL_FINDING_SERVICES] = {"services", "a service could not start", ""},
     [TL_FINDING_NFS_OFF_POOL] =
         {"nfs-off-pool",

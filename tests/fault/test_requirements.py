@@ -19,10 +19,10 @@ esac
 
 
 def dataset(name, share='off', root='-', location='none', canmount='on',
-            mounted='yes', key='available'):
+            mounted='yes', key='available', point=None, overlay='on'):
     keys = (key, 'hex') if root != '-' else ('-', 'none')
     return '\t'.join((name, mounted, canmount, share, root, *keys, location,
-                      f'/{name}\n'))
+                      point or f'/{name}', f'{overlay}\n'))
 
 
 def has_datasets(machine, *rows):
@@ -107,6 +107,56 @@ def test_exports():
     verdict(b, 'ready')
 
 
+def test_mounts():
+    a, b = prepared().start().nodes
+
+    def finds(finding, *words):
+        names(verdict(a, 'not-ready', [finding])['problems'], *words)
+
+    has_datasets(a, dataset('tank/x', point='/srv/x', overlay='off'))
+    for path, obstacle in (('srv', '/srv'), ('srv/x/file', '/srv/x')):
+        file = b.write(path, '')
+        finds('setup-differs@b', f'move {obstacle} out')
+        os.unlink(file)
+
+    for machine in (a, b):
+        machine.write('etc/exports', '/nfs *(crossmnt)\n')
+    for point, advice in (('legacy', 'a mountpoint'), (None, 'bind mount')):
+        has_datasets(a, dataset('tank/x', point=point))
+        a.write('proc/self/mounts', 'tank/x /nfs/x zfs rw 0 0\n')
+        finds('export-unmounted@a', advice)
+    unit = 'etc/systemd/system/twinlog-serving@slog0.target.wants/nfs-x.mount'
+    a.write(unit, '')
+    finds('setup-differs@b', 'add-wants', 'nfs-x.mount')
+    b.write(unit, '')
+    os.symlink('/tank/', f'{a.root}/nfs')
+    finds('setup-differs@b', '/nfs a symbolic link to /tank')
+    os.symlink('/tank', f'{b.root}/nfs')
+    verdict(a, 'ready')
+
+
+def test_nfs_server():
+    a, b = prepared(serve_address='192.0.2.10/24 nosuch0',
+                    serve_nfs='/tank/state/nfs').start().nodes
+    warnings = ['services@a', 'service-down@a']
+    has_datasets(a, dataset('tank/data', 'on'),
+                 dataset('tank/state', canmount='noauto'))
+    a.write('tank/data/file', '')
+    a.write('etc/exports.d/zfs.exports', '/tank/data 192.0.2.1(rw)\n')
+    a.write('var/lib/nfs/etab', '/tank/data 192.0.2.1(rw) 192.0.2.2(rw)\n')
+    nfsconf = '#!/bin/sh\necho "[nfsd]\n {}"\n'
+    a.write('bin/nfsconf', nfsconf.format('vers4.0 = off'))
+    b.write('bin/nfsconf', nfsconf.format('Vers3 = No'))
+    names(verdict(a, 'not-ready',
+                  ['export-unmounted@a', 'exports-differ@b', 'setup-differs@b',
+                   'services@b'], warnings)['problems'],
+          'tank/state', '192.0.2.2, which only exportfs', 'vers3 is n, but y')
+    has_datasets(a, dataset('tank/data', 'on'))
+    b.write('etc/exports', '/tank/data 192.0.2.2(rw)\n')
+    b.write('bin/nfsconf', nfsconf.format('vers3 = true\n threads = 64'))
+    verdict(a, 'not-ready', ['services@b'], warnings)
+
+
 def test_vdevs():
     site = prepared().start()
     a, b = site.nodes
@@ -185,4 +235,5 @@ def test_one_shelf():
 
 if __name__ == '__main__':
     pair.main(test_features_and_importers, test_keys, test_exports, test_vdevs,
+              test_mounts, test_nfs_server,
               test_sizes_and_draid, test_one_shelf)
