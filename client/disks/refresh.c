@@ -122,39 +122,44 @@ is_known (struct blocks known, blkid_partition part)
 }
 
 static bool
-has_label (int fd, blkid_partition part)
+has_label (int fd, blkid_loff_t start)
 {
-  uint64_t at =
-      (uint64_t)blkid_partition_get_start (part) * SECTOR + LABEL_SKIP;
+  uint64_t at = (uint64_t)start * SECTOR + LABEL_SKIP;
 
   return (fill (fd, at) && label_begins (buffer)) ||
          (fill (fd, at + LABEL_SIZE) && label_begins (buffer));
 }
 
-/* A disk without a partition of ZFS is none of ours, or zpool is still at work
- * on it.  libblkid cannot use O_DIRECT, so the cached pages are dropped first.
+/* A disk without a label of ZFS is none of ours, or zpool is still at work on
+ * it.  *TABLE is NULL if ZFS has the whole disk; it could not open a multipath
+ * map that old partitions hold.  libblkid cannot use O_DIRECT, so the cached
+ * pages are dropped first.
  */
-static blkid_partlist
-newer_table (int fd, struct blocks known)
+static bool
+is_outdated (int fd, struct blocks known, blkid_partlist *table)
 {
   blkid_probe probe = blkid_new_probe ();
-  blkid_partlist list;
   bool differs;
   int n;
 
   if (probe == NULL || fcntl (fd, F_SETFL, 0) != 0 ||
       posix_fadvise (fd, 0, 0, POSIX_FADV_DONTNEED) != 0 ||
       blkid_probe_set_device (probe, fd, 0, 0) != 0)
-    return NULL;
-  list = blkid_probe_get_partitions (probe);
-  n = list ? blkid_partlist_numof_partitions (list) : 0;
+    return false;
+  *table = blkid_probe_get_partitions (probe);
+  n = *table ? blkid_partlist_numof_partitions (*table) : 0;
+  if (n == 0) {
+    *table = NULL;
+    return known.n > 0 && has_label (fd, 0);
+  }
   differs = (unsigned)n != known.n;
   for (int i = 0; i < n; i++)
-    differs |= !is_known (known, blkid_partlist_get_partition (list, i));
+    differs |= !is_known (known, blkid_partlist_get_partition (*table, i));
   for (int i = 0; i < n && differs; i++)
-    if (has_label (fd, blkid_partlist_get_partition (list, i)))
-      return list;
-  return NULL;
+    if (has_label (fd, blkid_partition_get_start (
+                           blkid_partlist_get_partition (*table, i))))
+      return true;
+  return false;
 }
 
 static bool
@@ -230,13 +235,16 @@ refresh_partitions (const char *const *argv)
   if (has_grown (block) && (!resize (block) || has_grown (block)))
     return 1;
   known = block_partitions (block);
-  table = newer_table (fd, known);
-  if (!table)
+  if (!is_outdated (fd, known, &table))
     return 1;
   if (block_is_multipath (block))
-    return !succeeds (
-        (const char *[]){"kpartx", "-u", "-s", "-p", "-part", argv[1], NULL});
-  return !update (fd, known, table);
+    return !succeeds ((const char *[]){"kpartx", table ? "-u" : "-d", "-s",
+                                       "-p", "-part", argv[1], NULL});
+  if (table)
+    return !update (fd, known, table);
+  for (unsigned k = 0; k < known.n; k++)
+    remove_partition (fd, known.at[k]);
+  return 0;
 }
 
 /* ---- New LUNs ---- */

@@ -112,6 +112,11 @@ def test_tables():
         equal(sizes(), [80], 'partitions while the disk seems too small')
         pair.run(['losetup', '--set-capacity', loop])
         equal(sizes(), [180], 'partitions of a grown vdev')
+        os.truncate(image, 0)
+        os.truncate(image, 200 << 20)
+        equal(sizes(), [180], 'partitions of a blank disk')
+        os.pwrite(file.fileno(), real_label(), 0)
+        equal(sizes(), [], 'partitions of a vdev on the whole disk')
 
 
 def test_log():
