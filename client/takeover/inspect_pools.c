@@ -223,6 +223,8 @@ inspect_pools (struct machine *m, json_t *required, const json_t *cache,
   inspect_disks (m, into);
   for (unsigned p = 0; p < m->facts.n_pools; p++) {
     inspect_importers (&m->pools[p].is, into);
+    if (m->pool_facts[p].place == TL_POOL_AWAY && m->pools[p].checked)
+      inspect_found (into, TL_FINDING_NAME_TAKEN, "%s", m->pools[p].is.name);
     if (m->pool_facts[p].place == TL_POOL_HERE && !suspended)
       inspect_properties (m, m->pools[p].is.name, into);
     else

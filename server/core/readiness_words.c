@@ -65,6 +65,9 @@ static const struct {
         {"pool-on-standby",
          "a pool is imported although the node is not Primary",
          "see next: in twinlog status VOLUME"},
+    [TL_FINDING_NAME_TAKEN] =
+        {"name-taken", "another pool has the name of the shared pool",
+         "export that pool there, and import it under a new name"},
     [TL_FINDING_NO_RESERVATIONS] =
         {"no-reservations",
          "a disk cannot be fenced by a persistent reservation",

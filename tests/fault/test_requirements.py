@@ -157,6 +157,17 @@ def test_nfs_server():
     verdict(a, 'not-ready', ['services@b'], warnings)
 
 
+def test_name_taken():
+    a, b = prepared().start().nodes
+    for name, text in (('guid', '77\n'), ('state', 'ONLINE\n'), ('disks', '')):
+        b.write(f'local/{name}', text)
+    b.write('logs', '')
+    os.rename(f'{b.root}/local', f'{b.root}/{KSTAT}/tank')
+    verdict(a, 'not-ready', ['name-taken@b'])
+    os.rename(f'{b.root}/{KSTAT}/tank', f'{b.root}/{KSTAT}/local')
+    verdict(a, 'ready')
+
+
 def test_vdevs():
     site = prepared().start()
     a, b = site.nodes
@@ -235,5 +246,5 @@ def test_one_shelf():
 
 if __name__ == '__main__':
     pair.main(test_features_and_importers, test_keys, test_exports, test_vdevs,
-              test_mounts, test_nfs_server,
+              test_mounts, test_nfs_server, test_name_taken,
               test_sizes_and_draid, test_one_shelf)
