@@ -20,12 +20,13 @@ enum {
   LOCATION,
   MOUNTPOINT,
   OVERLAY,
+  ITERATIONS,
   COLUMNS
 };
 
 static const char columns[] =
     "name,mounted,canmount,sharenfs,encryptionroot,"
-    "keystatus,keyformat,keylocation,mountpoint,overlay";
+    "keystatus,keyformat,keylocation,mountpoint,overlay,pbkdf2iters";
 
 /* Read once, since an inspection is a process of its own. */
 json_t *
@@ -73,7 +74,7 @@ require_dataset_of (const struct machine *m, const char *path,
 static bool
 list (const char *pool, json_t *all)
 {
-  struct run run = {.argv = (const char *[]){"zfs", "list", "-H", "-r", "-t",
+  struct run run = {.argv = (const char *[]){"zfs", "list", "-Hp", "-r", "-t",
                                              "filesystem,volume", "-o", columns,
                                              pool, NULL},
                     .limit = LIST_LIMIT,
@@ -143,7 +144,9 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
       shared ? TL_FINDING_EXPORT_UNMOUNTED : TL_FINDING_DATASET_UNMOUNTED;
 
   if (is (row, KEY, "available") && key_file (row))
-    require_key (r, name, key_file (row), require_text (row, FORMAT));
+    require_key (r, name, key_file (row),
+                 require_text (row, is (row, FORMAT, "passphrase") ? ITERATIONS
+                                                                   : FORMAT));
   if (is (row, IS_MOUNTED, "no"))
     return;
   if (require_text (row, MOUNTPOINT)[0] == '/')

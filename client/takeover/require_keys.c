@@ -1,6 +1,6 @@
 /* ["key", FILE, DATASET, FORMAT, CHECK] for each key file in use.  ZFS tries
  * the file on the serving machine, and the standby's file must have the same
- * CHECK.
+ * CHECK.  FORMAT is raw, hex, or for a passphrase its pbkdf2iters.
  *
  * CHECK travels in the reports.  It has 16 bits, so it cannot confirm a guess,
  * and for a passphrase it costs as much as a guess against ZFS itself.
@@ -18,8 +18,9 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#define ITERATIONS 350000 /* the default of pbkdf2iters */
+#define BLOCKS 2          /* of SHA-1, in the key that ZFS derives */
 #define KEY_MAX 1024      /* bytes; a passphrase has at most 512 */
+#define TRIAL_LIMIT 80000 /* milliseconds */
 #define UNUSABLE (-1)
 #define LATER (-2)
 
@@ -44,7 +45,7 @@ compute_check (const char *file, const char *format)
          gnutls_pbkdf2 (
              GNUTLS_MAC_SHA1, &(gnutls_datum_t){key, (unsigned)n},
              &(gnutls_datum_t){(unsigned char *)file, (unsigned)strlen (file)},
-             strcmp (format, "passphrase") == 0 ? 2 * ITERATIONS : 1, check,
+             BLOCKS * (unsigned)strtoul (format, NULL, 10) ?: 1, check,
              sizeof check) == 0;
   explicit_bzero (key, sizeof key);
   return done ? check[0] << 8 | check[1] : UNUSABLE;
@@ -55,7 +56,7 @@ try_key (const char *file, const char *dataset)
 {
   struct run run = {
       .argv = (const char *[]){"zfs", "load-key", "-n", dataset, NULL},
-      .limit = INSPECT_LIMIT};
+      .limit = TRIAL_LIMIT};
 
   (void)file;
   run_one (&run);

@@ -22,7 +22,7 @@ def dataset(name, share='off', root='-', location='none', canmount='on',
             mounted='yes', key='available', point=None, overlay='on'):
     keys = (key, 'hex') if root != '-' else ('-', 'none')
     return '\t'.join((name, mounted, canmount, share, root, *keys, location,
-                      point or f'/{name}', f'{overlay}\n'))
+                      point or f'/{name}', overlay, '100000\n'))
 
 
 def has_datasets(machine, *rows):
@@ -72,13 +72,18 @@ def test_keys():
                                     'prompt', mounted='no', key='unavailable'))
     a.write('etc/key', 'c0ffee\n')
     # A move has both machines inspected by itself.
-    contains(a.run('move', expect=pair.REFUSED), ['/etc/key is missing'], 'move')
+    contains(a.run('move', expect=pair.REFUSED), ['/etc/key is missing'],
+             'move')
     b.write('etc/key', 'decade\n')
     names(verdict(a, 'not-ready', ['key-missing@b'])['problems'],
           'tank/s', 'differs')
     b.write('etc/key', 'C0FFEE')
     verdict(b, 'ready')
     equal(a.told('zfs load-key -n tank/s'), 1, 'trials of the key')
+    has_datasets(a, secret.replace('hex', 'passphrase'))
+    verdict(a, 'not-ready', ['key-missing@b'])
+    b.write('etc/key', 'c0ffee')
+    verdict(a, 'ready')
     for machine in (a, b):
         machine.write('etc/key', 'wrong')
     verdict(a, 'unknown', ['key-missing@a'])
