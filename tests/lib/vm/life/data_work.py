@@ -137,4 +137,5 @@ def fill(life):
     def make_room():
         life.active.run('zfs destroy tank/ballast && rm /tank/fill?')
         life.is_full = False
-    life.expect(make_room, lasts=True)
+        life.await_end_of('nfs-state-full')
+    life.expect(make_room, implies=['nfs-state-full'], lasts=True)

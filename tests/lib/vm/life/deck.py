@@ -13,6 +13,7 @@ RESTARTS = {
 }
 CHANGES = {
     'add-mirror': disk_work.add_mirror,
+    'add-unannounced': disk_work.add_unannounced,
     'add-raidz': adding('', 'raidz1', 3),
     'add-draid': adding('', 'draid1:2d:1s', 4),
     'add-special': adding('special', 'mirror', 2),

@@ -1,7 +1,8 @@
 """Steps with the pool's disks.  Each takes the Life, and tells it the cause of
 any finding that must follow."""
 
-from lib.vm import takeover
+from lib.vm import scsi, takeover
+from lib.vm.life import verdict
 
 
 def adding(role, kind='', count=1):
@@ -12,6 +13,16 @@ def adding(role, kind='', count=1):
 
 
 add_mirror = adding('', 'mirror', 2)
+
+
+def add_unannounced(life):
+    """A SAN does not announce new LUNs, and the administrator scans for them
+    only on the serving machine.  qemu does, so the standby must forget them."""
+    disks = [life.pool.shared_disk() for _ in range(2)]
+    for route in life.standby.routes([disk.lun for disk in disks]):
+        life.standby.run('echo 1 >/sys/class/scsi_device/'
+                         f'0:0:{scsi.scsi_id(*route)}:0/device/delete')
+    life.pool.add('', 'mirror', disks)
 
 
 def attach(life):
@@ -43,8 +54,8 @@ def removing(roles, add):
 
 
 def grow(life):
-    """Only "Growing a disk" of twinlog-arbiter-disk(1) involves the standby."""
-    pool, active, standby = life.pool, life.active, life.standby
+    """With "Growing a disk" of twinlog-arbiter-disk(1)."""
+    pool, active = life.pool, life.active
     for disk in life.random.choice(pool.mirrors()[1:]).disks:
         for machine in life.site.nodes:
             machine.pause()
@@ -53,12 +64,11 @@ def grow(life):
             machine.resume()
         active.rescan(disk.lun)
         if disk in pool.arbiter:
-            standby.rescan(disk.lun)
             active.run(f'dd if=/dev/zero of={disk.path}-part9 bs=4096 count=1'
                        ' conv=nocreat,notrunc,fsync')
         takeover.without_zed(active, f'zpool online -e tank {pool.name(disk)}')
         if disk in pool.arbiter:
-            standby.wait(f'blockdev --rereadpt {disk.path} && udevadm settle')
+            verdict.ask(active)
             pool.add_to_arbiter(disk)
 
 

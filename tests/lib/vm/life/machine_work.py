@@ -114,12 +114,14 @@ def importer(life):
 def restart_network(life):
     takeover.each(life.site.nodes, lambda node: node.restart_network())
     life.load.await_progress()
+    life.await_end_of('service-down')
     life.await_standby()
 
 
 def stop_nfsd(life):
     life.active.run('rpc.nfsd 0')
     life.load.await_progress()
+    life.await_end_of('service-down')
 
 
 def lose_port(life):

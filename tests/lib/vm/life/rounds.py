@@ -57,7 +57,12 @@ class Life:
     def await_standby(self):
         """Until it has a copy, and its agent reports."""
         takeover.await_pair(self.active)
-        self.active.wait(f'! twinlog status {VOLUME} --json | grep no-agent')
+        self.await_end_of('no-agent')
+
+    def await_end_of(self, reason):
+        """A finding that ends some seconds after its cause."""
+        self.active.wait(f'! twinlog status {VOLUME} --json | grep {reason}',
+                         SLOW // 4)
 
     def live(self, words):
         for word in words:
