@@ -9,8 +9,11 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/sysinfo.h>
 
 #define REPEATS 4
+#define PER_CPU                                                                \
+  2 /* each mpathpersist lists all maps, so many starve each other */
 
 /* Exit statuses: mpath_persist.h. */
 #define MPATH_OTHER_KEY 1
@@ -125,7 +128,7 @@ change_all (struct exchange *const *exchanges, unsigned n)
                            .then = then,
                            .context = change};
   }
-  run_all (runs, n);
+  run_some (runs, n, PER_CPU * (unsigned)get_nprocs ());
   for (unsigned i = 0; i < n; i++) {
     take_result (&runs[i], exchanges[i]);
     run_clear (&runs[i]);

@@ -277,8 +277,7 @@ run_some (struct run *runs, unsigned n, unsigned most)
 {
   struct child *children = allocate (n, sizeof *children);
   struct pollfd *exits = allocate (n, sizeof *exits);
-  int64_t began = clock_milliseconds ();
-  unsigned begun = 0, running = 0;
+  unsigned begun = 0, running = 0, counted = 0;
   struct rlimit files;
 
   /* Each child takes up to three descriptors, and there may be hundreds. */
@@ -288,20 +287,27 @@ run_some (struct run *runs, unsigned n, unsigned most)
   while (begun < n || running > 0) {
     int64_t next = INT64_MAX, wait;
 
-    for (; begun < n && running < most; begun++) {
-      children[begun].started = began;
+    for (; begun < n && counted < most; begun++, counted++) {
+      children[begun].started = clock_milliseconds ();
       exits[begun] = (struct pollfd){
           start (&runs[begun], &children[begun], &files), POLLIN, 0};
-      running += children[begun].pid != 0;
     }
-    for (unsigned i = 0; i < begun; i++)
-      if (children[i].pid != 0) {
+    running = counted = 0;
+    for (unsigned i = 0; i < begun; i++) {
+      int64_t half = runs[i].limit > 0 ? children[i].started + runs[i].limit / 2
+                                       : INT64_MAX;
+
+      if (children[i].pid != 0)
         next = earlier (next,
                         advance (&runs[i], &children[i], &exits[i].fd, &files));
-        running -= children[i].pid == 0;
+      running += children[i].pid != 0;
+      if (children[i].pid != 0 && begun < n && clock_milliseconds () < half) {
+        counted++;
+        next = earlier (next, half);
       }
+    }
     wait = earlier (next - clock_milliseconds (), INT32_MAX);
-    if (wait > 0 && running > 0 && (begun == n || running == most))
+    if (wait > 0 && running > 0 && (begun == n || counted == most))
       poll (exits, begun, (int)wait);
   }
   setrlimit (RLIMIT_NOFILE, &files);

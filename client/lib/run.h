@@ -56,7 +56,9 @@ struct run {
  */
 void run_all (struct run *runs, unsigned n);
 
-/* The same, but at most MOST at a time.  Each LIMIT begins with the call. */
+/* The same, but at most MOST at a time.  Each LIMIT begins with its program.
+ * One that has used half of it no longer counts, since it may hang.
+ */
 void run_some (struct run *runs, unsigned n, unsigned most);
 
 /* The same for one; its status. */

@@ -1,4 +1,5 @@
 /* client/lib/run.c */
+#include "lib/clock.h"
 #include "lib/run.h"
 #include "unit.h"
 
@@ -218,6 +219,24 @@ START_TEST (sequences)
 }
 END_TEST
 
-UNIT_MAIN ("run", results, sequences, inherits_nothing, user,
-           daemon_does_not_delay, all_at_once, killed_and_reaped, left_running,
-           patience_for_work)
+/* The last one starts later than its limit, and gets all of it. */
+START_TEST (each_has_its_limit)
+{
+  const char *const argv[] = {"sleep", "600", NULL};
+  int64_t began = clock_milliseconds ();
+  struct run runs[4];
+
+  for (int i = 0; i < 4; i++)
+    runs[i] = (struct run){.argv = argv, .limit = 200};
+  run_some (runs, 4, 1);
+  ck_assert_int_ge (clock_milliseconds () - began, 3 * 100 + 200);
+  for (int i = 0; i < 4; i++) {
+    ck_assert_int_eq (runs[i].status, RUN_HUNG);
+    run_clear (&runs[i]);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("run", results, each_has_its_limit, sequences, inherits_nothing,
+           user, daemon_does_not_delay, all_at_once, killed_and_reaped,
+           left_running, patience_for_work)
