@@ -40,16 +40,17 @@ has_disk (const struct scan *scan, uint64_t guid)
   return false;
 }
 
-/* A pool is imported without its spares and caches, and a log may have a local
- * mirror on the serving machine.
+/* A pool is imported without its spares and caches.  On the serving machine, a
+ * disk without keys among OTHERS that have them may be a local side of a
+ * mirror. If it is shared, the standby names it.
  */
 static bool
-must_be_fenced (const struct machine *m, unsigned p, unsigned i)
+must_be_fenced (const struct machine *m, unsigned p, unsigned i, bool others)
 {
   const struct tl_leaf *leaf = &m->pools[p].is.leaves[i];
 
   return leaf->found && leaf->vdev != UINT32_MAX &&
-         !(leaf->log && m->pool_facts[p].place == TL_POOL_HERE);
+         !(m->pool_facts[p].place == TL_POOL_HERE && others && !leaf->read);
 }
 
 /* A disk whose keys cannot be read would leave the fence. */
@@ -58,22 +59,22 @@ read_keys (struct machine *m, unsigned p, json_t *into)
 {
   struct labelled *pool = &m->pools[p].is;
   enum tl_result *results = allocate (pool->n, sizeof *results);
-  bool *use = allocate (pool->n, sizeof *use), supported;
+  bool *use = allocate (pool->n, sizeof *use), any = false, supported;
   char why[DISK_WHY];
 
-  for (unsigned i = 0; i < pool->n; i++) {
+  for (unsigned i = 0; i < pool->n; i++)
     use[i] = pool->leaves[i].found;
-    pool->leaves[i].found = must_be_fenced (m, p, i);
-  }
+  reservation_send (RESERVATION_READ, m->keys, pool, use, DISK_LIMIT, results);
+  for (unsigned i = 0; i < pool->n; i++)
+    any = any || pool->leaves[i].read;
+  for (unsigned i = 0; i < pool->n; i++)
+    pool->leaves[i].found = must_be_fenced (m, p, i, any);
   supported = reservation_supported (pool, DISK_LIMIT, why);
   if (!supported)
     inspect_found (into, TL_FINDING_NO_RESERVATIONS, "%s", why);
   for (unsigned i = 0; i < pool->n; i++)
-    pool->leaves[i].found = use[i];
-  reservation_send (RESERVATION_READ, m->keys, pool, use, DISK_LIMIT, results);
-  for (unsigned i = 0; i < pool->n && supported; i++)
-    if (must_be_fenced (m, p, i))
-      pool->leaves[i].found = pool->leaves[i].read;
+    pool->leaves[i].found =
+        pool->leaves[i].found && supported ? pool->leaves[i].read : use[i];
   free (results);
   free (use);
 }

@@ -198,7 +198,12 @@ def test_vdevs():
     site.disks[1].change(faults={'b': 2})
     names(verdict(a, 'not-ready', ['vdev-missing@b'])['problems'],
           site.disks[1].path)
-    site.disks[1].change(faults={})
+
+    # That disk is local, and has no reservations.
+    a.write('states', '')
+    site.disks[1].change(types=[])
+    verdict(a, 'ready', [], ['local-disk@b'])
+    site.disks[1].change(faults={}, types=file_disks.NEW['types'])
 
     # A cache without reservations.
     cache = file_disks.Disk(f'{site.shelf}/cache',
