@@ -79,10 +79,13 @@ def moves_once(service):
 
 
 def foreign_server_is_replaced(service):
-    """An NFSv4 client that reaches it first loses its locks."""
+    """It has another scope, so an NFSv4 client that reaches it first does not
+    reclaim its locks (RFC 8881, section 8.4.2.1)."""
     service.begin('nfsd is restarted by hand')
     service.active.run('rpc.nfsd 0; rpc.nfsd')
     service.await_logged(service.active, RESTORED)
+    service.load.excuse('v4.2-locked EIO')
+    service.stays()
     in_new_mount(service.site)
 
 
@@ -90,7 +93,8 @@ def exports_return(service):
     """Clients get errors meanwhile."""
     service.active.run('exportfs -au')
     service.active.wait(f'exportfs | grep {DATA}')
-    in_new_mount(service.site)
+    in_new_mount(service.site, options='vers=4.2')
+    equal(service.load.judge(service.active, 0).lost, 0, 'lost records')
 
 
 def full_pool_is_served(service):
@@ -109,6 +113,9 @@ def full_pool_is_served(service):
     service.active.run('zfs destroy tank/data@pin')
     await_nfs(service, 'up')
     equal(service.logged(service.active, 'cannot prepare'), None, 'an error')
+    service.active.run('zfs destroy tank/ballast')
+    service.load.excuse('.* ENOSPC')
+    service.stays()
 
 
 def serves_only_v4(service):
@@ -125,14 +132,19 @@ def serves_only_v4(service):
     in_new_mount(service.site, 'echo new >new', 'vers=4.2')
     stays(lambda: not service.logged(service.active, 'restoring'), 5,
           'a part is missed', 1)
+    count = service.load.counts()['v4.2-locked']
+    wait_for(lambda: service.load.counts()['v4.2-locked'] >= count + 2,
+             'the lock holder continues', SLOW / 4, 1)
+    equal([one for one in service.load.errors() if one.startswith('v4')], [],
+          'errors of NFSv4')
     takeover.await_ready(service.active)
 
 
 def test_faults():
     service = takeover.new_service()
     for scenario in (faults_are_restored, quota_is_survived, moves_once,
-                     foreign_server_is_replaced, exports_return,
-                     full_pool_is_served, serves_only_v4):
+                     foreign_server_is_replaced, full_pool_is_served,
+                     serves_only_v4, exports_return):
         scenario(service)
 
 

@@ -5,6 +5,7 @@ mount three writers (tests/vm/nfs-writer.c) report every fsync to a file outside
 of all machines.
 """
 
+import re
 from collections import namedtuple
 
 from lib.harness import address
@@ -50,6 +51,7 @@ class Load:
         self.pause = pause
         self.streams = {f'v{version}-{mode}': (version, mode)
                         for version in VERSIONS for mode in MODES}
+        self.excused = dict.fromkeys(self.streams, 0)  # numbers of notes
 
     def start(self):
         """Until each writer has had a record acknowledged."""
@@ -85,7 +87,19 @@ class Load:
         """Such as 'v3-append ESTALE'."""
         return sorted({f'{name} {note.result}'
                        for name, notes in self.notes().items()
-                       for note in notes if note.result != 'ack'})
+                       for note in notes[self.excused[name]:]
+                       if note.result != 'ack'})
+
+    def excuse(self, pattern):
+        """Until each writer continues, errors that match PATTERN are right."""
+        before = self.counts()
+        wait_for(lambda: all(count >= before[name] + 2
+                             for name, count in self.counts().items()),
+                 'each NFS writer recovers', SLOW / 2, 0.5)
+        seen = {name: len(notes) for name, notes in self.notes().items()}
+        equal([one for one in self.errors() if not re.fullmatch(pattern, one)],
+              [], 'other errors of the NFS client')
+        self.excused = seen
 
     def await_progress(self, records=2, seconds=SLOW / 4):
         """Until each writer has had so many more records acknowledged.  The
