@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <ifaddrs.h>
 #include <netinet/icmp6.h>
 #include <netinet/if_ether.h>
 #include <netinet/tcp.h>
@@ -168,21 +169,38 @@ serve_listen (const struct serve_address *address)
   return -1;
 }
 
+/* Linux also uses an address in the ARP requests of its other interfaces. */
+static bool
+is_foreign (const uint8_t hardware[ETH_ALEN])
+{
+  struct ifaddrs *all;
+  bool ours = false;
+
+  if (getifaddrs (&all) == -1)
+    return true;
+  for (const struct ifaddrs *one = all; one && !ours; one = one->ifa_next) {
+    const struct sockaddr_ll *link = (const void *)one->ifa_addr;
+
+    ours = link && link->sll_family == AF_PACKET &&
+           link->sll_halen == ETH_ALEN &&
+           memcmp (link->sll_addr, hardware, ETH_ALEN) == 0;
+  }
+  freeifaddrs (all);
+  return !ours;
+}
+
 static enum serve_heard
 hear_v4 (const struct serve_address *address, int listener)
 {
   static const char nobody[4];
   const void *ip = &address->ip.v4.sin_addr;
-  char hardware[ETH_ALEN];
   struct ether_arp arp;
 
   if (recv (listener, &arp, sizeof arp, MSG_DONTWAIT) != sizeof arp)
     return SERVE_HEARD_NOTHING;
   if (memcmp (arp.arp_spa, nobody, 4) == 0 && memcmp (arp.arp_tpa, ip, 4) == 0)
     return SERVE_HEARD_PROBE;
-  return memcmp (arp.arp_spa, ip, 4) == 0 &&
-                 find_hardware (address, hardware) &&
-                 memcmp (arp.arp_sha, hardware, ETH_ALEN) != 0
+  return memcmp (arp.arp_spa, ip, 4) == 0 && is_foreign (arp.arp_sha)
              ? SERVE_HEARD_CLAIM
              : SERVE_HEARD_NOTHING;
 }

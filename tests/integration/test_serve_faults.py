@@ -99,6 +99,23 @@ def test_address():
               fault not in (stopped, replaced), f'{fault.__name__}, {family}')
 
 
+def test_two_interfaces():
+    """Its own ARP request, by way of a switch, is not from another machine."""
+    server, _ = connected()
+    sh(server, 'ip link del eth0; ip link add eth0 type veth peer eth1;'
+       ' ip link set eth0 up; ip link set eth1 up;'
+       ' ip route add 192.0.2.99 dev eth1')
+    server.serve('start-address')
+    sh(server, 'ip address flush dev eth0 scope global')
+    reports(server, 'address', 'state=up', 'failures=1')
+    server.run('python3', '-Sc', f'''import socket
+udp = socket.socket(type=socket.SOCK_DGRAM)
+udp.bind(('{FLOATING[4]}', 0))
+udp.sendto(b'', ('192.0.2.99', 9))''')
+    pair.stays(lambda: 'has the address' not in server.said(), 1,
+               'it has given way to itself')
+
+
 def prepared():
     server, _ = nfs_server(4)
     sh(server, f'''mount -t proc none /proc; mkdir /run/tank; mkfifo /run/never
@@ -223,4 +240,4 @@ def test_only_v4():
 
 if __name__ == '__main__':
     pair.main(test_address, test_nfs, test_full, test_full_at_first_start,
-              test_two_faults, test_only_v4)
+              test_two_faults, test_two_interfaces, test_only_v4)
