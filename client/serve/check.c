@@ -3,6 +3,7 @@
 #include "lib/run.h"
 #include "lib/host.h"
 
+#include <errno.h>
 #include <libgen.h>
 #include <mntent.h>
 #include <stdarg.h>
@@ -10,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 struct checking {
@@ -76,6 +78,21 @@ rpcbind_is_masked (void)
   return false;
 }
 
+bool
+serve_rpcbind_listens (void)
+{
+  const struct sockaddr_un name = {AF_UNIX, "/run/rpcbind.sock"};
+  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  bool listens;
+
+  if (fd == -1)
+    return false;
+  listens = connect (fd, (const struct sockaddr *)&name, sizeof name) == 0 ||
+            errno == EAGAIN;
+  close (fd);
+  return listens;
+}
+
 static void
 check_start (struct checking *checking)
 {
@@ -103,7 +120,7 @@ check_start (struct checking *checking)
       return;
     }
   if ((!find_program ("rpcbind", file) || rpcbind_is_masked ()) &&
-      serve_nfs_has_v3 ())
+      !serve_rpcbind_listens () && serve_nfs_has_v3 ())
     report (
         checking,
         "%s: serve-nfs: NFSv3 needs rpcbind; %s, or set vers3=n in nfs.conf",

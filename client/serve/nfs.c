@@ -139,7 +139,7 @@ serve_nfs_prepare (const struct serve_config *config)
 static int
 start_prerequisites (const struct serve_config *config, bool v3)
 {
-  if (exists (NFS_THREADS) && (!v3 || exists ("/run/rpcbind.sock")) &&
+  if (exists (NFS_THREADS) && (!v3 || serve_rpcbind_listens ()) &&
       (exists ("/run/rpc_pipefs/nfsd") ||
        exists ("/var/lib/nfs/rpc_pipefs/nfsd")))
     return TL_DONE;

@@ -145,7 +145,7 @@ ask_port (unsigned program)
       send (fd, call, sizeof call, 0) != -1 && poll (&answer, 1, 250) == 1) {
     ssize_t n = recv (fd, reply, sizeof reply, MSG_DONTWAIT);
 
-    if (n == -1 && errno == ECONNREFUSED)
+    if (n == -1 && errno == ECONNREFUSED && !serve_rpcbind_listens ())
       port = REFUSED;
     if (n == sizeof reply && reply[2] == 0 && reply[5] == 0)
       port = (uint16_t)ntohl (reply[6]);

@@ -89,6 +89,9 @@ int serve_can_start (const struct serve_config *config);
 /* False only if nfs.conf turns NFSv3 off. */
 bool serve_nfs_has_v3 (void);
 
+/* On its local socket, which no firewall covers. */
+bool serve_rpcbind_listens (void);
+
 /* The IFF_ flags of the address's interface, or -1. */
 int serve_link_flags (const struct serve_address *address);
 

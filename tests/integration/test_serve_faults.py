@@ -226,6 +226,21 @@ def test_full_at_first_start():
     check(server.has(f'{STATE}/statd/sm'), 'the state is not on the pool')
 
 
+def test_private_rpcbind():
+    """It runs without its socket unit, and later refuses UDP."""
+    server = prepared()
+    sh(server, 'ln -s /dev/null /run/systemd/system/rpcbind.socket; rpcbind')
+    server.start('''import socket, time
+local = socket.create_server('/run/rpcbind.sock', family=socket.AF_UNIX)
+print(flush=True)
+time.sleep(600)''')
+    equal(server.serve('check'), '', 'problems')
+    start(server)
+    restores(server, 'cd /run; kill -KILL $(cat rpcbind.pid rpc.mountd.pid)',
+             'rpc.mountd')
+    check('rpcbind' not in read(server, '/run/ran'), 'rpcbind was started')
+
+
 def test_only_v4():
     server = prepared()
     sh(server, 'ln -s /dev/null /run/systemd/system/rpcbind.socket')
@@ -240,4 +255,5 @@ def test_only_v4():
 
 if __name__ == '__main__':
     pair.main(test_address, test_nfs, test_full, test_full_at_first_start,
-              test_two_faults, test_two_interfaces, test_only_v4)
+              test_two_faults, test_two_interfaces, test_private_rpcbind,
+              test_only_v4)
