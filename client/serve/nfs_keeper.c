@@ -16,6 +16,8 @@
 #define RETRY 3000
 #define RETRY_STATE 60000
 
+#define QUICK_MOVES 3 /* of the state, in one series */
+
 struct keeper {
   const struct serve_config *config;
   struct nfs_known known;
@@ -27,6 +29,7 @@ struct keeper {
   bool half_started; /* the last restart of the whole server has failed */
   int64_t retry_at[NFS_PARTS];
   struct health_series series[NFS_PARTS];
+  struct health_series moves;
 };
 
 /* An administrator may have removed the last export. */
@@ -68,11 +71,21 @@ start_clients (struct keeper *k, bool notify)
     serve_complain (TL_FAILED, "cannot notify the clients: %m");
 }
 
+/* Clients can fill and free a pool every second, and a new client's lock fails
+ * while the daemons restart.  So the state then stays in RAM for a while.
+ */
+static bool
+moves_too_often (struct keeper *k)
+{
+  health_count (&k->moves);
+  return k->moves.length >= QUICK_MOVES && nfs_is_in_ram ();
+}
+
 static void
 end_job (struct keeper *k, bool done)
 {
   k->job = 0;
-  if (!done)
+  if (!done || (k->job_part == NFS_STATE && moves_too_often (k)))
     k->retry_at[k->job_part] = clock_milliseconds () +
                                (k->job_part == NFS_STATE ? RETRY_STATE : RETRY);
   if (done || k->job_part == NFS_STATE)

@@ -210,6 +210,12 @@ def test_full():
     for place in (STATE, RAM):
         equal(read(server, f'{place}/cld/main.sqlite'), 'old\nRAM\npool\n',
               f'the records in {place}')
+    restores(server, 'rm /run/tank/filler', 'nfsdcld')
+    sh(server, fill)
+    reports(server, 'nfs', 'state=degraded')
+    sh(server, ': >/run/ran; rm /run/tank/filler')
+    pair.stays(lambda: not read(server, '/run/ran'), 2.5,
+               'each change of the free space restarts the daemons')
 
 
 def test_full_at_first_start():
