@@ -57,6 +57,10 @@ add_findings (const struct watcher *w, json_t *report)
                      "twinlog-%s@%s is stopped; run systemctl start "
                      "twinlog-serving@%s.target",
                      name, volume, volume);
+    else if (state == TL_SERVICE_UNKNOWN)
+      inspect_found (report, TL_FINDING_SERVICE_DOWN,
+                     "twinlog-%s@%s does not report; restart it if this lasts",
+                     name, volume);
     else
       continue;
     return;
@@ -81,4 +85,9 @@ services_report (const struct watcher *w, json_t *report)
   if (t->fence != TL_FENCE_OFF && t->node.role == TL_PRIMARY && t->serving &&
       !t->busy)
     add_findings (w, report);
+  if (t->gave_up && t->node.peer_role == TL_PRIMARY)
+    inspect_found (report, TL_FINDING_SERVICE_DOWN,
+                   "it failed there; after the repair, run systemctl restart "
+                   "twinlog-pools@%s there",
+                   w->m->options.volume);
 }

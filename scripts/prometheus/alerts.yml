@@ -77,6 +77,21 @@ groups:
             The service: line of twinlog status {{ $labels.volume }} says which.
             See twinlog-nfs(7), "MONITORING".
 
+      - alert: TwinlogServiceUnknown
+        expr: >-
+          twinlog_role{state="Primary"} == 1
+          and on (instance, volume) twinlog_pool_info
+          and on (instance, volume) (
+          twinlog_address_state{state="unknown"} == 1
+          or twinlog_nfs_state{state="unknown"} == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.volume }}: the address or NFS is not monitored"
+          description: >-
+            twinlog check names the unit to restart.
+            See twinlog-nfs(7), "MONITORING".
+
       - alert: TwinlogNfsStateFull
         expr: twinlog_nfs_state{state="degraded"} == 1
         for: 5m

@@ -127,7 +127,7 @@ static const struct {
     [TL_FINDING_NOT_SERVED] = {"not-served",
                                "a dataset or service is not served",
                                "see journalctl -u twinlog-pools@VOLUME"},
-    [TL_FINDING_SERVICE_DOWN] = {"service-down", "a service is interrupted",
+    [TL_FINDING_SERVICE_DOWN] = {"service-down", "a service needs attention",
                                  ""},
     [TL_FINDING_NFS_STATE_FULL] =
         {"nfs-state-full",

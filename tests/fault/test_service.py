@@ -30,11 +30,11 @@ def test_status():
                  ['pool="tank",place="here",health="ONLINE"} 1',
                   'twinlog_nfs_state{volume="slog0",node="a",state="down"} 1'],
                  'metrics')
-    with a.service('nfs', 'degraded'), a.service('address', 'up', time=0):
+    with a.service('nfs', 'degraded'), a.service('address', 'up', time=-10000):
         shows(a, 'service: pool:tank (ONLINE) address:unknown nfs:degraded')
         contains(a.program('twinlog', 'check', a.config),
-                 ['# warning: on a, the dataset of serve-nfs= is full'],
-                 'check')
+                 ['# warning: on a, the dataset of serve-nfs= is full',
+                  'twinlog-address@slog0 does not report'], 'check')
 
     # The report of an earlier release, and that of a machine that is gone.
     b.stop_agent()
@@ -53,6 +53,13 @@ def test_moves_once():
         equal((a.has(), b.has(), b.told('zpool export')), (False, True, 0),
               'pools of a and b, and exports of b')
     b.serves()
+    advice = 'restart twinlog-pools@slog0 there'
+    contains(str(b.node.get('takeover-warnings')), [advice], 'warnings')
+    a.stop_agent()
+    a.follow()
+    pair.wait_for(lambda: b.node.get('takeover-ready') and
+                  advice not in str(b.node.get('takeover-warnings')),
+                  'the mark ends', WAIT, 0.2)
 
 
 if __name__ == '__main__':

@@ -45,6 +45,7 @@ CASES = (
     ('TwinlogNotServed', 12, {'g_nfs_state.*stopped': becomes(0, 1)}),
     ('TwinlogNotServed', 12, {'g_address_state.*down': becomes(0, 1)}),
     ('TwinlogNotServed', 12, {'SUSPENDED': '_x10 1x30'}),
+    ('TwinlogServiceUnknown', 15, {'g_nfs_state.*unknown': becomes(0, 1)}),
     ('TwinlogNfsStateFull', 15, {'g_nfs_state.*degraded': becomes(0, 1)}),
     ('TwinlogArbiterLost', 12, {'arbiter_answers': becomes(1, 0)}),
     ('TwinlogArbiterDiskLost', 15, {'disks_answering': becomes(3, 2)}),
