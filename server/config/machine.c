@@ -244,9 +244,9 @@ tl_parse_serve_address (struct tl_parameters *p, const char *text, char *space,
 static bool
 is_list_or_export (const char *text)
 {
-  static const char *const patterns[] = {"*[ \t,;:]/*", "*[ \t]*[! ](*)",
-                                         "*[ \t][*@]*",
-                                         "*[ \t][0-9]*.[0-9]*.[0-9]*.[0-9]*"};
+  static const char *const patterns[] = {
+      "*[ \t,;:]/*", "*[ \t]*[! ][(,]r[ow][,)]*", "*[ \t][*@]*",
+      "*[ \t][0-9]*.[0-9]*.[0-9]*.[0-9]*"};
 
   for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
     if (fnmatch (patterns[i], text, 0) == 0)

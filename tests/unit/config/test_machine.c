@@ -43,6 +43,7 @@ static const struct {
      "192.0.3.0/23 eth0"},
     {"serve-nfs = /my tank/nfs (new)\n", TL_KEY_SERVE_NFS,
      "/my tank/nfs (new)"},
+    {"serve-nfs = /my tank/nfs(2)\n", TL_KEY_SERVE_NFS, "/my tank/nfs(2)"},
     {"serve-nfs = /tank/nfs//\n", TL_KEY_SERVE_NFS, "/tank/nfs"},
 };
 
