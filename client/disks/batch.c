@@ -126,7 +126,7 @@ pass_disk (const struct job **job)
       waits = true;
     else if ((*job)->copy.outcome == OUTCOME_GOOD)
       good = &(*job)->copy;
-    else if (!bad || bad->absent)
+    else if (!bad || bad->absent || (*job)->copy.outcome == OUTCOME_ILLEGAL)
       bad = &(*job)->copy;
   return good || waits ? good : bad;
 }

@@ -101,7 +101,8 @@ void reservation_hurry (enum reservation_command command,
                         enum tl_result *results);
 
 /* Could each disk of POOL that was found be fenced?  Changes nothing.  If not,
- * WHY names the first disk and the cause.
+ * WHY names the first disk and the cause.  A disk that hangs or fails is no
+ * such cause: the read of its keys shows that it is missing.
  */
 bool reservation_supported (struct labelled *pool, int64_t limit,
                             char why[DISK_WHY]);

@@ -37,6 +37,14 @@ exchange_fail (struct exchange *exchange, const char *why)
   return exchange->outcome = OUTCOME_FAILED;
 }
 
+/* It is known that the disk cannot be fenced. */
+static inline enum outcome
+exchange_unfit (struct exchange *exchange, const char *why)
+{
+  exchange_fail (exchange, why);
+  return exchange->outcome = OUTCOME_ILLEGAL;
+}
+
 static inline bool
 exchange_changes (const struct exchange *exchange)
 {

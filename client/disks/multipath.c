@@ -137,9 +137,7 @@ change_all (struct exchange *const *exchanges, unsigned n)
   free (changes);
 }
 
-/* A map outlives its paths.  Without any it is a missing disk, as the read of
- * its keys shows, and not one that lacks reservations.
- */
+/* Also for a map whose paths do not answer. */
 static void
 check_key_file (struct exchange *const *exchanges, unsigned n)
 {
@@ -154,14 +152,13 @@ check_key_file (struct exchange *const *exchanges, unsigned n)
     char uuid[160] = "";
     struct block block;
 
-    if (exchange->outcome != OUTCOME_GOOD && !exchange->absent)
+    if (exchange->outcome == OUTCOME_ILLEGAL)
       continue;
     if (block_find (exchange->disk, &block))
       block_text (block, "dm/uuid", uuid, sizeof uuid);
-    exchange->outcome = OUTCOME_GOOD;
     if (run.status != 0 ||
         !answer_mpath_key_file (run.output, uuid + strlen ("mpath-")))
-      exchange_fail (exchange, KEY_FILE);
+      exchange_unfit (exchange, KEY_FILE);
   }
   run_clear (&run);
 }

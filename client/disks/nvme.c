@@ -92,8 +92,8 @@ probe (struct target to)
   if (outcome != OUTCOME_GOOD)
     return outcome;
   if (!(data[31] & 1 << NVME_TYPE)) /* RESCAP */
-    return exchange_fail (to.exchange, WRONG_TYPE);
-  return lacks_host_id (to) ? exchange_fail (to.exchange, NO_HOST_ID)
+    return exchange_unfit (to.exchange, WRONG_TYPE);
+  return lacks_host_id (to) ? exchange_unfit (to.exchange, NO_HOST_ID)
                             : OUTCOME_GOOD;
 }
 
@@ -121,7 +121,7 @@ nvme_exchange (int fd, struct exchange *exchange)
     outcome = report (to, true);
     if (outcome != OUTCOME_GOOD)
       outcome = report (to, false);
-    return outcome == OUTCOME_ILLEGAL ? exchange_fail (exchange, UNSUPPORTED)
+    return outcome == OUTCOME_ILLEGAL ? exchange_unfit (exchange, UNSUPPORTED)
                                       : outcome;
   case RESERVATION_REGISTER: /* a conflict: this host has another key */
     outcome = register_key (to, 0);

@@ -56,10 +56,10 @@ carry_out (struct exchange *exchanges, unsigned n)
     if (!at->disk)
       continue;
     at->kind = block_kind (at->disk);
-    if (at->kind == BLOCK_OTHER)
-      exchange_fail (at, access (at->disk, F_OK) == 0
-                             ? "it is neither a SCSI nor an NVMe disk"
-                             : "this machine has no device for it");
+    if (at->kind == BLOCK_OTHER && access (at->disk, F_OK) == 0)
+      exchange_unfit (at, "it is neither a SCSI nor an NVMe disk");
+    else if (at->kind == BLOCK_OTHER)
+      exchange_fail (at, "this machine has no device for it");
     else if (at->kind != BLOCK_MULTIPATH || !exchange_changes (at))
       direct.at[direct.n++] = at;
     if (at->kind == BLOCK_MULTIPATH)
@@ -109,12 +109,15 @@ send_all (enum reservation_command command, struct reservation_keys keys,
   for (unsigned i = 0; i < pool->n; i++) {
     const struct exchange *exchange = &exchanges[first[i]];
     bool done = exchange->outcome == OUTCOME_GOOD;
+    bool refused =
+        exchange->outcome == OUTCOME_CONFLICT ||
+        (exchange->outcome == OUTCOME_ILLEGAL && command == RESERVATION_PROBE);
 
     if (!use[i])
       continue;
-    results[i] = done                                    ? TL_RESULT_DONE
-                 : exchange->outcome == OUTCOME_CONFLICT ? TL_RESULT_REFUSED
-                                                         : TL_RESULT_FAILED;
+    results[i] = done      ? TL_RESULT_DONE
+                 : refused ? TL_RESULT_REFUSED
+                           : TL_RESULT_FAILED;
     snprintf (pool->disks[i].why, DISK_WHY, "%s", done ? "" : exchange->why);
     if (cut_short)
       cut_short[i] = exchange->hung && exchange->limit < limit;
@@ -183,7 +186,7 @@ reservation_supported (struct labelled *pool, int64_t limit, char why[DISK_WHY])
   reservation_send (RESERVATION_PROBE, (struct reservation_keys){0, 0}, pool,
                     use, limit, results);
   for (unsigned i = 0; i < pool->n && supported; i++)
-    if (use[i] && results[i] != TL_RESULT_DONE) {
+    if (use[i] && results[i] == TL_RESULT_REFUSED) {
       snprintf (why, DISK_WHY, "%.110s: %.140s", pool->disks[i].whole,
                 pool->disks[i].why);
       supported = false;

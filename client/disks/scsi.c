@@ -36,7 +36,7 @@ ask (int fd, struct exchange *exchange, unsigned action, unsigned length,
   enum outcome outcome = passthrough_scsi (fd, &command, exchange->why);
 
   answer->length = command.received;
-  return outcome == OUTCOME_ILLEGAL ? exchange_fail (exchange, UNSUPPORTED)
+  return outcome == OUTCOME_ILLEGAL ? exchange_unfit (exchange, UNSUPPORTED)
                                     : outcome;
 }
 
@@ -91,8 +91,8 @@ probe (int fd, struct exchange *exchange)
   if (outcome != OUTCOME_GOOD)
     return outcome;
   if (!answer_scsi_capable (answer.bytes, answer.length, &capable))
-    return exchange_fail (exchange, MALFORMED);
-  return capable ? OUTCOME_GOOD : exchange_fail (exchange, WRONG_TYPE);
+    return exchange_unfit (exchange, MALFORMED);
+  return capable ? OUTCOME_GOOD : exchange_unfit (exchange, WRONG_TYPE);
 }
 
 static enum outcome

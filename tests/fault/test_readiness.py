@@ -134,7 +134,7 @@ def test_disks():
     first.change(faults={'b': 2})
     verdict(a, 'ready', [], ['local-disk@b'])
     first.change(faults={'b': 3})
-    verdict(a, 'not-ready', ['no-reservations@b'])
+    verdict(a, 'ready', [], ['local-disk@b'])
     first.change(faults={}, keys={'c': 99})
     answer = verdict(a, 'not-ready', ['foreign-key@b'], ['foreign-key@a'])
     contains(answer['text'], [first.path], 'the text')

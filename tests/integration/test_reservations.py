@@ -146,6 +146,19 @@ def test_known_to_hang():
         check(a.milliseconds < 30_000, 'the registration waits for its limit')
 
 
+def test_failed_probe():
+    """A broken disk does not lack reservations, nor hide one that does."""
+    a, _, (broken, other) = sides(2)
+    broken.change(faults={'a': 'hang'})
+    equal(a.send('supported', 300), [], 'a disk that hangs')
+    for reply in ({'host': 1}, {'sense': 0x020400}, {'sense': 0x044400}):
+        broken.change(faults={}, replies=[reply])
+        equal(a.send('supported'), [], str(reply))
+    os.unlink(broken.path)
+    other.change(types=[])
+    contains(a.send('supported')[0], other.path, 'the cause')
+
+
 def test_failures():
     a, _, (disk,) = sides(faults={'a': 2})
     contains(a.send('register')[0]['why'], 'not ready', 'a disk is not ready')
@@ -163,4 +176,4 @@ if __name__ == '__main__':
     pair.main(test_fence, test_fallbacks, test_unit_attention, test_strangers,
               test_replies, test_lost_data, test_many_keys, test_pile,
               test_one_command_for_each_disk, test_hanging_disk,
-              test_known_to_hang, test_failures)
+              test_known_to_hang, test_failed_probe, test_failures)
