@@ -14,7 +14,6 @@
 
 #include <poll.h>
 #include <pthread.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
@@ -103,10 +102,9 @@ report (struct label_read *read)
     _exit (EXIT_FAILURE);
 }
 
-static void *
-read_device (void *opaque)
+static void
+read_device (struct label_read *read)
 {
-  struct label_read *read = opaque;
   int fd = open_unless_piled_up (read->path);
   off_t size = fd < 0 ? -1 : lseek (fd, 0, SEEK_END);
   struct stat st;
@@ -121,6 +119,16 @@ read_device (void *opaque)
   if (fd >= 0)
     close (fd);
   report (read);
+}
+
+/* With shared descriptors, one thread that hangs for good would keep the locks
+ * of all threads that were killed, and their disks would stay piled up.
+ */
+static void *
+read_apart (void *read)
+{
+  unshare (CLONE_FILES);
+  read_device (read);
   return NULL;
 }
 
@@ -129,16 +137,13 @@ be_reader (void)
 {
   pthread_t *threads = allocate (batch.n, sizeof *threads);
   pthread_attr_t attributes;
-  struct rlimit files;
   unsigned n = 0;
 
   alarm (batch.limit / 1000 + LINGER);
-  getrlimit (RLIMIT_NOFILE, &files);
-  setrlimit (RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
   pthread_attr_init (&attributes);
   pthread_attr_setstacksize (&attributes, STACK);
   for (unsigned i = 0; i < batch.n; i++) {
-    if (pthread_create (&threads[n], &attributes, read_device,
+    if (pthread_create (&threads[n], &attributes, read_apart,
                         &batch.reads[i]) == 0)
       n++;
     else

@@ -1,5 +1,7 @@
 """The search for pools, with files as disks."""
 
+import contextlib
+import glob
 import os
 from pathlib import Path
 
@@ -62,6 +64,27 @@ def test_hanging_disk():
     slow.relabel(delay_ms=0)
     dead.relabel(delay_ms=600)
     pair.wait_for(lambda: found(limit) == [True] * 3, 'the disk is back', 60)
+
+
+def test_descriptors():
+    """A thread that hangs keeps no other disk open."""
+    directory = os.path.realpath(pair.make_directory())
+    disks = make_pool(directory, 'tank', 1)
+    for disk in disks:
+        Path(disk.path).write_text('hang\n')
+    a = Side('a', TWINLOG_SYSROOT=pair.make_directory(), **A.variables)
+    a.call('scan', directory, limit=1000)
+
+    def held():
+        tables = {}
+        for link in glob.glob('/proc/[0-9]*/task/*/fd/*'):
+            with contextlib.suppress(OSError):
+                if (path := os.readlink(link)).startswith(f'{directory}/disk'):
+                    tables.setdefault(os.path.dirname(link), set()).add(path)
+        return sorted(map(sorted, tables.values()))
+
+    pair.wait_for(lambda: held() == [[disk.path] for disk in disks],
+                  'each thread has its own disk', 25)
 
 
 def real_label(padding=b''):
@@ -144,4 +167,5 @@ def test_log():
 
 
 if __name__ == '__main__':
-    pair.main(test_search, test_hanging_disk, test_image, test_log, test_tables)
+    pair.main(test_search, test_hanging_disk, test_descriptors, test_image,
+              test_log, test_tables)

@@ -72,9 +72,9 @@ is_not_ready (const char *path)
 static void
 load (int fd)
 {
-  char link[32], path[PATH_MAX] = "", *text, *at;
+  char link[48], path[PATH_MAX] = "", *text, *at;
 
-  snprintf (link, sizeof link, "/proc/self/fd/%d", fd);
+  snprintf (link, sizeof link, "/proc/thread-self/fd/%d", fd);
   if (readlink (link, path, sizeof path - 1) > 0 &&
       (at = strstr (path, " (deleted)")) != NULL) /* it was just replaced */
     *at = '\0';
