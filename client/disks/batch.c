@@ -41,11 +41,11 @@ static struct {
 
 /* ---- The sender ---- */
 
-/* As open_unless_piled_up, on the next RUN_PILE bytes of the device.  Unlike a
- * command, this wait can be killed.
+/* As open_unless_piled_up, on the next RUN_PILE bytes of FD, with a lock of
+ * TYPE.  Unlike a command, this wait can be killed.
  */
 static void
-await_slot (int fd)
+await_slot (int fd, short type)
 {
   for (;; poll (NULL, 0, SLOT_PAUSE))
     for (off_t slot = 0; slot < RUN_PILE; slot++) {
@@ -53,11 +53,30 @@ await_slot (int fd)
           .l_type = F_WRLCK, .l_start = RUN_PILE + slot, .l_len = 1};
 
       if (fcntl (fd, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK) {
-        lock.l_type = F_RDLCK;
+        lock.l_type = type;
         fcntl (fd, F_SETLK, &lock);
         return;
       }
     }
+}
+
+/* The open of a SCSI disk hangs too, while its adapter recovers from an error.
+ * So its slots are on a file in sysfs that only root can open; nothing is
+ * written there.  The result has the slot, or is -1 for other disks.
+ */
+static int
+await_scsi_slot (const struct job *job)
+{
+  struct block block = job->path;
+  char file[DISK_PATH_SIZE];
+  int fd;
+
+  if (!block.name[0] && !block_find (job->copy.disk, &block))
+    return -1;
+  snprintf (file, sizeof file, "/sys/class/block/%s/device/rescan", block.name);
+  if ((fd = open (file, O_WRONLY)) >= 0)
+    await_slot (fd, F_WRLCK);
+  return fd;
 }
 
 /* Read-only, because udev reads the partition table again when a writer closes
@@ -70,9 +89,10 @@ do_job (void *opaque)
   struct job *job = opaque;
   struct exchange *exchange = &job->copy;
   char node[DISK_PATH_SIZE];
-  int fd;
+  int fd, slot;
 
   unshare (CLONE_FILES);
+  slot = await_scsi_slot (job);
   block_node (job->path, node, sizeof node);
   fd = open (job->path.name[0] ? node : exchange->disk, O_RDONLY | O_NONBLOCK);
   exchange->absent = fd < 0;
@@ -80,12 +100,15 @@ do_job (void *opaque)
     exchange->outcome = OUTCOME_FAILED;
     snprintf (exchange->why, DISK_WHY, "it cannot be opened: %m");
   } else {
-    await_slot (fd);
+    if (slot < 0)
+      await_slot (fd, F_RDLCK);
     exchange->outcome = exchange->kind == BLOCK_NVME
                             ? nvme_exchange (fd, exchange)
                             : scsi_exchange (fd, exchange);
     close (fd);
   }
+  if (slot >= 0)
+    close (slot);
   job->ended = true;
   if (write (batch.bell[1], "", 1) != 1)
     _exit (EXIT_FAILURE);

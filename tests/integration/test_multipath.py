@@ -2,6 +2,7 @@
 as their paths; scripts stand in for mpathpersist and multipathd.
 """
 
+import fcntl
 import os
 import stat
 from pathlib import Path
@@ -67,6 +68,20 @@ def test_paths():
     contains(maps.send('read')[0]['why'], 'not ready', 'no path is left')
 
 
+def test_pile():
+    """Four threads hang in the open of the only path."""
+    maps = Maps()
+    maps.disks.pop()
+    os.unlink(maps.paths[1].path)
+    rescan = 'sys/class/block/path0/device/rescan'
+    maps.write(rescan, '')
+    with open(maps.root / rescan, 'w') as file:
+        fcntl.lockf(file, fcntl.LOCK_EX, 4, 4)
+        equal(maps.send('read', 500)[0]['result'], 'failed', 'the fifth')
+        fcntl.lockf(file, fcntl.LOCK_UN, 1, 6)
+        maps.sees('none:')
+
+
 def test_key_file():
     maps = Maps()
     maps.program('multipathd', f"echo '{KEY_FILE}'")
@@ -102,4 +117,4 @@ def test_changes():
 
 
 if __name__ == '__main__':
-    pair.main(test_paths, test_key_file, test_changes)
+    pair.main(test_paths, test_pile, test_key_file, test_changes)
