@@ -158,17 +158,41 @@ suffice (const struct labelled *pool, const bool *use,
   return !(findings & TL_FOUND (TL_FINDING_TOO_FEW_DISKS));
 }
 
+/* A registration is never cut short.  With its rescan it takes too long even on
+ * a healthy disk, and one that is abandoned may take effect later.  So a disk
+ * that is known to hang must first answer a read.
+ */
+static void
+register_answering (struct reservation_keys keys, struct labelled *pool,
+                    const bool *use, int64_t limit, enum tl_result *results,
+                    bool *cut_short)
+{
+  struct labelled scratch = *pool;
+  bool *some = allocate (pool->n, sizeof *some);
+
+  scratch.leaves = allocate (pool->n, sizeof *scratch.leaves);
+  for (unsigned i = 0; i < pool->n; i++)
+    some[i] = use[i] && silence_limit (pool->disks[i].whole, limit) < limit;
+  send_all (RESERVATION_READ, keys, &scratch, some, limit, results, cut_short);
+  for (unsigned i = 0; i < pool->n; i++)
+    some[i] = use[i] && !cut_short[i];
+  send_all (RESERVATION_REGISTER, keys, pool, some, limit, results, NULL);
+  free (scratch.leaves);
+  free (some);
+}
+
 void
 reservation_hurry (enum reservation_command command,
                    struct reservation_keys keys, struct labelled *pool,
                    const bool *use, int64_t limit, enum tl_result *results)
 {
   bool *cut_short = allocate (pool->n, sizeof *cut_short);
-  bool repeatable =
-      command == RESERVATION_READ || command == RESERVATION_REGISTER;
 
-  send_all (command, keys, pool, use, limit, results,
-            repeatable ? cut_short : NULL);
+  if (command == RESERVATION_REGISTER)
+    register_answering (keys, pool, use, limit, results, cut_short);
+  else
+    send_all (command, keys, pool, use, limit, results,
+              command == RESERVATION_READ ? cut_short : NULL);
   if (memchr (cut_short, true, pool->n) && !suffice (pool, use, results))
     send_all (command, keys, pool, cut_short, limit, results, NULL);
   free (cut_short);

@@ -144,6 +144,7 @@ def test_known_to_hang():
         equal([answer['result'] for answer in a.send('register', 30_000)],
               [result, 'done', 'done'], f'{slow} slow disks')
         check(a.milliseconds < 30_000, 'the registration waits for its limit')
+        equal(options(disks[0]), '-I' * (result == 'done'), 'its commands')
 
 
 def test_failed_probe():
