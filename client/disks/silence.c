@@ -18,6 +18,7 @@
 
 struct mark {
   int64_t since, confirmed;
+  int64_t presumed; /* 1: only the other kind has timed out */
 };
 
 static bool
@@ -57,13 +58,14 @@ load (const char *file, struct mark *mark)
 
 /* True if the mark is new. */
 static bool
-confirm (const char *file, int64_t asked_at)
+confirm (const char *file, int64_t asked_at, bool presumed)
 {
   struct mark mark;
   bool known = load (file, &mark);
   int fd = open (file, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 
-  mark = (struct mark){known ? mark.since : asked_at, clock_milliseconds ()};
+  mark = (struct mark){known ? mark.since : asked_at, clock_milliseconds (),
+                       presumed && (!known || mark.presumed)};
   if (fd >= 0) {
     if (write (fd, &mark, sizeof mark) != sizeof mark)
       unlink (file);
@@ -96,20 +98,29 @@ silence_read_limit (const char *path, int64_t limit)
   return shorten (path, SILENCE_READ, limit);
 }
 
+static enum silence_kind
+other (enum silence_kind kind)
+{
+  return kind == SILENCE_READ ? SILENCE_COMMAND : SILENCE_READ;
+}
+
 void
 silence_begin (const char *path, enum silence_kind kind, int64_t asked_at)
 {
-  enum silence_kind other =
-      kind == SILENCE_READ ? SILENCE_COMMAND : SILENCE_READ;
-
   mkdir (host_path (DIRECTORY), 0700);
-  if (confirm (mark_file (path, kind), asked_at))
-    confirm (mark_file (path, other), asked_at);
+  if (confirm (mark_file (path, kind), asked_at, false))
+    confirm (mark_file (path, other (kind)), asked_at, true);
 }
 
 void
 silence_end (const char *path, enum silence_kind kind)
 {
-  if (has_marks () && unlink (mark_file (path, kind)) == 0)
+  struct mark mark;
+
+  if (!has_marks ())
+    return;
+  if (load (mark_file (path, kind), &mark) && !mark.presumed)
+    unlink (mark_file (path, other (kind)));
+  if (unlink (mark_file (path, kind)) == 0)
     rmdir (host_path (DIRECTORY));
 }

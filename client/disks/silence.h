@@ -23,7 +23,9 @@ int64_t silence_read_limit (const char *path, int64_t limit);
  */
 void silence_begin (const char *path, enum silence_kind kind, int64_t asked_at);
 
-/* The disk has answered, if only with an error. */
+/* The disk has answered, if only with an error.  If this kind had timed out,
+ * the disk has recovered, and the silence of the other kind ends too.
+ */
 void silence_end (const char *path, enum silence_kind kind);
 
 #endif

@@ -147,6 +147,19 @@ def test_known_to_hang():
         equal(options(disks[0]), '-I' * (result == 'done'), 'its commands')
 
 
+def test_recovered():
+    """After an outage, the labels have their full time again."""
+    a, _, (disk,) = sides(faults={'a': 'hang'})
+    marks = Path(a.variables['TWINLOG_SYSROOT'], 'run/twinlog.silent')
+    pair.wait_for(lambda: a.send('read', 100) and marks.exists(), 'a mark', 60)
+    for mark in marks.iterdir():
+        mark.write_bytes(bytes(8) + mark.read_bytes()[8:])
+    disk.change(faults={})
+    disk.relabel(delay_ms=500)
+    a.sees('none:')
+    equal(len(a.call('scan', disk.path, limit=30_000)), 1, 'pools')
+
+
 def test_failed_probe():
     """A broken disk does not lack reservations, nor hide one that does."""
     a, _, (broken, other) = sides(2)
@@ -177,4 +190,5 @@ if __name__ == '__main__':
     pair.main(test_fence, test_fallbacks, test_unit_attention, test_strangers,
               test_replies, test_lost_data, test_many_keys, test_pile,
               test_one_command_for_each_disk, test_hanging_disk,
-              test_known_to_hang, test_failed_probe, test_failures)
+              test_known_to_hang, test_recovered, test_failed_probe,
+              test_failures)
