@@ -134,8 +134,9 @@ def test_known_to_hang():
         a.disks = a.disks[:slow]
         for disk in disks[:slow]:
             disk.change(delays={'a': 600_000})
-        a.send('read', 100)
         marks = Path(a.variables['TWINLOG_SYSROOT'], 'run/twinlog.silent')
+        pair.wait_for(lambda: a.send('read', 100) and marks.exists(), 'a mark',
+                      60)
         for mark in marks.iterdir():  # silent since the boot
             mark.write_bytes(bytes(8) + mark.read_bytes()[8:])
         for disk in disks[:slow]:
