@@ -5,7 +5,6 @@
 #include "config/values.h"
 
 #include <arpa/inet.h>
-#include <fnmatch.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -209,13 +208,6 @@ check_address (const char *text)
       bits > (is_four ? 32 : 128))
     return is_four ? "expected a prefix length from 1 to 32"
                    : "expected a prefix length from 1 to 128";
-  if (is_four && bits < 31) {
-    uint32_t hosts = UINT32_MAX >> bits, host = ntohl (four.s_addr) & hosts;
-
-    if (host == 0 || host == hosts)
-      return "this is the network or broadcast address; give the address that "
-             "the clients mount, such as 192.0.2.10/24 eth0";
-  }
   return NULL;
 }
 
@@ -240,20 +232,6 @@ tl_parse_serve_address (struct tl_parameters *p, const char *text, char *space,
   return bad;
 }
 
-/* A name may have blanks, commas and parentheses, but hardly in these ways. */
-static bool
-is_list_or_export (const char *text)
-{
-  static const char *const patterns[] = {
-      "*[ \t,;:]/*", "*[ \t]*[! ][(,]r[ow][,)]*", "*[ \t][*@]*",
-      "*[ \t][0-9]*.[0-9]*.[0-9]*.[0-9]*"};
-
-  for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
-    if (fnmatch (patterns[i], text, 0) == 0)
-      return true;
-  return false;
-}
-
 const char *
 tl_parse_serve_nfs (struct tl_parameters *p, const char *text, char *space,
                     size_t space_size)
@@ -264,9 +242,6 @@ tl_parse_serve_nfs (struct tl_parameters *p, const char *text, char *space,
   if (text[0] != '/' || !text[strspn (text, "/.")])
     return "expected the absolute path of a directory on the pool, such as "
            "/tank/nfs-state";
-  if (is_list_or_export (text))
-    return "expected one directory for the server's state, such as "
-           "/tank/nfs-state; exports belong in sharenfs or /etc/exports";
   free (*path);
   *path = NULL;
   bad = tl_typed_directory (text, path, space, space_size);

@@ -37,13 +37,6 @@ static const struct {
      "192.0.2.1/24 eth0"},
     {"serve-address = 2001:db8::1/128 eth0\n", TL_KEY_SERVE_ADDRESS,
      "2001:db8::1/128 eth0"},
-    {"serve-address = 192.0.2.0/31 eth0\n", TL_KEY_SERVE_ADDRESS,
-     "192.0.2.0/31 eth0"},
-    {"serve-address = 192.0.3.0/23 eth0\n", TL_KEY_SERVE_ADDRESS,
-     "192.0.3.0/23 eth0"},
-    {"serve-nfs = /my tank/nfs (new)\n", TL_KEY_SERVE_NFS,
-     "/my tank/nfs (new)"},
-    {"serve-nfs = /my tank/nfs(2)\n", TL_KEY_SERVE_NFS, "/my tank/nfs(2)"},
     {"serve-nfs = /tank/nfs//\n", TL_KEY_SERVE_NFS, "/tank/nfs"},
 };
 
@@ -90,12 +83,6 @@ static const struct {
     {"serve-address = 192.0.2.1/24\n", "interface behind the address"},
     {"serve-address = nfs.example/24 eth0\n", "numeric"},
     {"serve-address = 224.0.0.1/24 eth0\n", "address of a host"},
-    {"serve-address = 192.0.2.0/24 eth0\n", "network or broadcast"},
-    {"serve-address = 192.0.2.127/25 eth0\n", "network or broadcast"},
-    {"serve-nfs = /tank/a, /tank/b\n", "one directory"},
-    {"serve-nfs = /tank/data 192.0.2.0/24\n", "exports belong"},
-    {"serve-nfs = /tank/data client(rw)\n", "exports belong"},
-    {"serve-nfs = /tank/data *\n", "exports belong"},
     {"serve-nfs = tank/nfs\n", "absolute path"},
     {"serve-nfs = /\n", "absolute path"},
 };
