@@ -13,6 +13,7 @@ RESTORED = 'NFS is served again|added it again'
 FAULTS = (f'ip address del {nfs.ADDRESS}/24 dev eth2',
           'kill -KILL $(pidof rpc.mountd rpc.statd nfsdcld)',
           'rpc.nfsd 0',
+          'systemctl restart nfs-utils proc-fs-nfsd.mount rpc_pipefs.target',
           'systemctl stop rpcbind.socket rpcbind',
           'rm -f /run/rpcbind/*.xdr; kill -KILL $(pidof rpcbind)')
 
