@@ -153,6 +153,20 @@ lacks_metadata (void)
   return false;
 }
 
+/* The device's name may belong to another disk since the scan. */
+static bool
+is_own_label (void)
+{
+  struct label label;
+  bool own;
+
+  if (label_decode (buffer + LABEL_SKIP, LABEL_BYTES, &label) == 0)
+    return false;
+  own = label.guid == job.disk->guid;
+  label_clear (&label);
+  return own;
+}
+
 /* A label begins with 8 KiB that ZFS never uses (vl_pad1); only those of the
  * first label may hold a boot sector.  The checksum of the label includes its
  * offset, so it proves the place even if the kernel's partitions are stale.  A
@@ -180,7 +194,9 @@ rewrite_padding (void)
     if (result != TL_RESULT_DONE)
       return failed (result == TL_RESULT_REFUSED ? "a read was refused" : "");
     if (label_is_intact (buffer + LABEL_SKIP, LABEL_SIZE + LABEL_SKIP))
-      return transfer (true, at, buffer, PAGE);
+      return is_own_label ()
+                 ? transfer (true, at, buffer, PAGE)
+                 : failed ("it leads to another disk, so nothing was written");
   }
   return failed ("no valid ZFS label was found, so nothing was written");
 }

@@ -13,4 +13,5 @@ unit_programs += {'client-fencing': executable('test_fencing', 'test_fencing.c',
 unit_programs += {'client-trial': executable('test_trial', 'test_trial.c',
   dependencies: [unit_dep, client_dep],
   link_args: ['-Wl,--wrap=ioctl,--wrap=block_find,--wrap=block_start',
-    '-Wl,--wrap=block_kind,--wrap=block_list,--wrap=block_node'])}
+    '-Wl,--wrap=block_kind,--wrap=block_list,--wrap=block_node',
+    '-Wl,--wrap=label_decode'])}

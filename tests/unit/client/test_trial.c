@@ -4,6 +4,7 @@
  */
 #include "unit.h"
 
+#include "disks/labels.h"
 #include "disks/trial.h"
 
 #include <endian.h>
@@ -36,7 +37,7 @@ empty_label (unsigned char *bytes)
   memcpy (bytes + EMPTY_LABEL_SIZE - sizeof tail, tail, sizeof tail);
 }
 
-static enum { NONE, CONFLICT, BROKEN, ATTENTION, SHORT, METADATA } fault;
+static enum { NONE, CONFLICT, BROKEN, ATTENTION, SHORT, METADATA, OTHER } fault;
 static bool nvme;
 static uint64_t start = MIB; /* as the kernel has it */
 static unsigned char label[EMPTY_LABEL_SIZE];
@@ -53,6 +54,15 @@ __typeof__ (block_kind) __wrap_block_kind;
 __typeof__ (block_list) __wrap_block_list;
 __typeof__ (block_node) __wrap_block_node;
 int __wrap_ioctl (int fd, unsigned long request, void *argument);
+__typeof__ (label_decode) __wrap_label_decode;
+
+size_t
+__wrap_label_decode (const unsigned char *bytes, size_t length,
+                     struct label *into)
+{
+  *into = (struct label){.guid = fault == OTHER};
+  return length;
+}
 
 bool
 __wrap_block_find (const char *path, struct block *block)
@@ -199,6 +209,8 @@ START_TEST (each_path_has_its_result)
     fault = CONFLICT;
     gives (TRIAL_WRITE, TL_RESULT_DONE, TL_RESULT_REFUSED);
     gives (TRIAL_CHECK_KEY, TL_RESULT_DONE, TL_RESULT_REFUSED);
+    fault = OTHER;
+    gives (TRIAL_WRITE, TL_RESULT_DONE, TL_RESULT_FAILED);
     fault = BROKEN;
     gives (TRIAL_WRITE, TL_RESULT_DONE, TL_RESULT_FAILED);
     fault = nvme ? METADATA : SHORT;
