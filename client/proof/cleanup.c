@@ -36,14 +36,15 @@ is_away (const struct machine *m, const json_t *note)
 }
 
 bool
-proof_owe (struct watcher *w, bool first)
+proof_owe (struct watcher *w, bool first, bool pending)
 {
   struct prover *p = &w->prover;
   const char *volume = w->m->options.volume;
   const char *fresh = host_path (NOTE ".new", volume);
-  json_t *note = json_pack (
-      "{s:o, s:o, s:s, s:b}", "pool", report_number (p->round.is.pool), "disk",
-      report_number (p->disk.guid), "device", p->disk.whole, "first", first);
+  json_t *note = json_pack ("{s:o, s:o, s:s, s:b, s:b}", "pool",
+                            report_number (p->round.is.pool), "disk",
+                            report_number (p->disk.guid), "device",
+                            p->disk.whole, "first", first, "pending", pending);
   bool done = json_dump_file (note, fresh, 0) == 0 &&
               rename (fresh, host_path (NOTE, volume)) == 0;
 
@@ -59,6 +60,9 @@ proof_look_at_debt (struct watcher *w)
 {
   json_t *note = load (w->m);
 
+  /* An earlier agent was killed while it registered. */
+  if (status_is_true (note, "pending") && !w->prover.pending_until)
+    w->prover.pending_until = clock_milliseconds () + PROOF_IN_FLIGHT;
   w->prover.owes = note != NULL;
   w->prover.owes_here = note && !is_away (w->m, note);
   json_decref (note);

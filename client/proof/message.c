@@ -1,6 +1,7 @@
 /* A round as JSON: for the peer, and as a result for people. */
 #include "takeover/watcher.h"
 #include "commands.h"
+#include "takeover/inspect.h"
 
 #include "control/status_json.h"
 
@@ -28,11 +29,16 @@ void
 proof_report (const struct watcher *w, json_t *report)
 {
   const struct prover *p = &w->prover;
+  bool registering =
+      proof_invites (p) || (p->owes_here && w->now < p->pending_until);
 
+  if (p->request || (w->m->facts.admitted && !w->turn.primary))
+    inspect_found (report, TL_FINDING_BUSY, "%s", "");
   json_object_set_new (
       report, "proof",
-      json_pack ("{s:i, s:b, s:o*}", "version", TL_PROOF_VERSION, "registers",
-                 p->request || p->owes_here, "round",
+      json_pack ("{s:i, s:b, s:b, s:o*}", "version", TL_PROOF_VERSION,
+                 "registers", p->request || p->owes_here, "registering",
+                 registering, "round",
                  p->round.is.id ? round_json (&p->round) : NULL));
 }
 

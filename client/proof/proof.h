@@ -20,6 +20,9 @@
 
 #define PROOF_LIMIT (DISK_LIMIT / 3) /* milliseconds for a command */
 
+/* Milliseconds in which a command without an answer may reach its disk. */
+#define PROOF_IN_FLIGHT 60000
+
 struct watcher;
 
 /* A round, with what people need to know about it. */
@@ -52,6 +55,9 @@ struct prover {
 /* At each turn of the watcher.  Only if it is IDLE are commands sent. */
 void proof_turn (struct watcher *w, bool idle);
 
+/* Does this machine serve, and wait to be admitted to a disk (P7)? */
+bool proof_invites (const struct prover *p);
+
 /* ---- round.c ---- */
 
 /* The disk GUID of any pool, or NULL; *LEAF is its leaf. */
@@ -83,8 +89,8 @@ const char *proof_objection_text (enum tl_proof_objection objection);
 
 /* ---- cleanup.c ---- */
 
-/* Note that the round's disk needs a clean-up; FIRST: see tl_proof_debt. */
-bool proof_owe (struct watcher *w, bool first);
+/* Note that the round's disk needs a clean-up; see tl_proof_debt. */
+bool proof_owe (struct watcher *w, bool first, bool pending);
 
 /* Set OWES and OWES_HERE. */
 void proof_look_at_debt (struct watcher *w);
@@ -99,6 +105,13 @@ void proof_yield (const struct machine *m, uint64_t pool);
 
 /* Store whether the disk GUID fences this machine.  False if that failed. */
 bool proof_record (const struct machine *m, uint64_t guid, enum tl_fact fences);
+
+/* P7: store that the peer may register.  False if that failed. */
+bool proof_admit (struct machine *m);
+
+/* Set ADMITTED of the facts.  The watcher also ENDS an admission that is over.
+ */
+void proof_look_at_admission (struct machine *m, bool ends);
 
 /* Add the finding to an inspection. */
 void proof_inspect (const struct machine *m, json_t *into);

@@ -6,9 +6,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* Milliseconds in which a command without an answer may reach its disk. */
-#define IN_FLIGHT 60000
-
 const struct disk *
 proof_find (const struct machine *m, uint64_t guid, const struct tl_leaf **leaf)
 {
@@ -152,18 +149,32 @@ check_paths (const struct machine *m, struct disk *disk)
 /* ---- The steps ---- */
 
 static enum tl_result
+write_and_admit (struct watcher *w)
+{
+  enum tl_result result = write_paths (&w->prover);
+
+  if (result != TL_RESULT_DONE || proof_admit (w->m))
+    return result;
+  snprintf (w->prover.disk.why, DISK_WHY,
+            "cannot write to /var/lib/twinlog: %m");
+  return TL_RESULT_FAILED;
+}
+
+static enum tl_result
 register_key (struct watcher *w)
 {
   struct prover *p = &w->prover;
   int64_t began = clock_milliseconds ();
   enum tl_result result;
 
-  if (!proof_owe (w, false))
+  if (!proof_owe (w, false, true))
     return TL_RESULT_FAILED;
   result = proof_send (w->m, &p->disk, RESERVATION_REGISTER).result;
   if (result == TL_RESULT_FAILED &&
       clock_milliseconds () >= began + PROOF_LIMIT)
-    p->pending_until = began + IN_FLIGHT;
+    p->pending_until = clock_milliseconds () + PROOF_IN_FLIGHT;
+  else
+    proof_owe (w, false, false);
   return result;
 }
 
@@ -178,6 +189,7 @@ take_step (struct watcher *w)
   case TL_PROOF_FIND:
     return find (m, p);
   case TL_PROOF_CONTROL:
+    return (struct tl_proof_seen){.result = write_and_admit (w)};
   case TL_PROOF_TRY:
     return (struct tl_proof_seen){.result = write_paths (p)};
   case TL_PROOF_REGISTER:
@@ -225,7 +237,7 @@ proof_steps (struct watcher *w, bool serves)
     why = seen.result == TL_RESULT_DONE ? "" : p->disk.why;
     tl_proof_done (&round->is, seen);
     if (round->is.step == TL_PROOF_JOIN)
-      proof_owe (w, true);
+      proof_owe (w, true, false);
     if (round->is.step == TL_PROOF_CLEAN && (step != TL_PROOF_TRY || why[0]))
       snprintf (round->why, DISK_WHY, "on %.63s%s%s%.150s",
                 command_word (w->m->status, "node"), commands[step] ?: "",

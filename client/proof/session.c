@@ -184,6 +184,12 @@ lead (struct watcher *w)
     next_round (w);
 }
 
+bool
+proof_invites (const struct prover *p)
+{
+  return p->request && tl_proof_will_register (&p->round.is);
+}
+
 /* ---- Both machines ---- */
 
 /* No import may begin between the look at the pools and a command. */
@@ -211,7 +217,11 @@ proof_turn (struct watcher *w, bool idle)
   const struct tl_proof_round *round = &p->round.is;
   uint64_t id = round->id;
   enum tl_proof_step step = round->step;
+  bool admitted = w->m->facts.admitted;
 
+  proof_look_at_admission (w->m, true);
+  if (admitted && !w->m->facts.admitted && w->turn.primary)
+    w->retry_at = w->now;
   proof_look_at_debt (w);
   if (!p->request)
     accept_request (w);

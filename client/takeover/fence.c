@@ -168,6 +168,8 @@ fence_disks (struct machine *m, struct tl_decision decision)
     use[i] = tl_takeover_uses (&m->facts, decision, &pool->leaves[i]);
     n += use[i];
   }
+  if (decision.step == TL_STEP_REGISTER)
+    proof_look_at_admission (m, false);
   if (decision.step == TL_STEP_REGISTER && !m->options.dry_run)
     proof_yield (m, pool->guid);
   if (doing ? announce (m, "%s %u of the %u disks of pool %s", doing, n,

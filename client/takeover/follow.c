@@ -13,6 +13,7 @@
 
 /* Milliseconds. */
 #define TURN 200
+#define SHORT_TURN 20     /* while a crash would not be taken over (P7) */
 #define READY_AFTER 60000 /* a start waits this long for a Primary */
 
 static void
@@ -199,7 +200,7 @@ goal_follow (struct machine *m)
   if (m->options.dry_run)
     return dry_run (&w);
   m->facts.node = (struct tl_node_facts){0};
-  for (;; poll (NULL, 0, TURN)) {
+  for (;; poll (NULL, 0, proof_invites (&w.prover) ? SHORT_TURN : TURN)) {
     struct tl_decision next;
     bool changed;
 

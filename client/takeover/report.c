@@ -170,6 +170,11 @@ report_look (struct machine *m)
   report->gave_up = status_is_true (theirs, "gave-up");
   report->proves =
       status_is_true (json_object_get (theirs, "proof"), "registers");
+  if (json_object_get (theirs, "next"))
+    report->registering =
+        status_is_true (json_object_get (theirs, "proof"), "registering")
+            ? TL_YES
+            : TL_NO;
   report->tried = status_is_true (theirs, "tried");
   report->failed = imports
                        ? status_is_true (theirs, "failed")

@@ -183,6 +183,28 @@ tl_proof_fences (enum tl_proof_outcome outcome)
   return outcome == TL_PROOF_PROVEN ? TL_YES : TL_UNKNOWN;
 }
 
+/* ---- P7 ---- */
+
+bool
+tl_proof_will_register (const struct tl_proof_round *round)
+{
+  return round->id != 0 && round->step <= TL_PROOF_REGISTER;
+}
+
+/* The invitation has announced the registration, so a report that denies it is
+ * a later one, whatever its age.  An import has had other evidence.
+ */
+bool
+tl_proof_stays_admitted (const struct tl_takeover *t)
+{
+  bool imported = t->n_pools > 0;
+
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (t->pools[p].place != TL_POOL_HERE || !t->pools[p].identified)
+      imported = false;
+  return !imported && t->peer.report.registering != TL_NO;
+}
+
 /* ---- P5 ---- */
 
 /* CLEAR frees all paths at once, but removes every key.  A fence that begins

@@ -1,4 +1,4 @@
-/* The proof of the fence: rules P1 to P6 of twinlog-takeover(7).  Pure.
+/* The proof of the fence: rules P1 to P7 of twinlog-takeover(7).  Pure.
  *
  * A round tests one disk.  Each step belongs to one machine, and the agents
  * pass the round to each other in their reports.
@@ -118,6 +118,13 @@ enum tl_proof_outcome tl_proof_of_path (struct tl_proof_path path);
 
 /* Does a disk or path with this outcome fence? */
 enum tl_fact tl_proof_fences (enum tl_proof_outcome outcome);
+
+/* P7: has the serving machine yet to register in its ROUND? */
+bool tl_proof_will_register (const struct tl_proof_round *round);
+
+/* P7: this machine has admitted the peer's registration.  Is that still open?
+ */
+bool tl_proof_stays_admitted (const struct tl_takeover *takeover);
 
 /* P5: a disk on which this machine has registered for a round. */
 struct tl_proof_debt {

@@ -34,7 +34,8 @@ static const struct {
          "if this lasts, see \"Two arbiters\" in twinlog-arbiter(7)"},
     [TL_FINDING_NO_AGENT] = {"no-agent", "twinlog-pools does not report",
                              "run systemctl enable --now twinlog-pools@VOLUME"},
-    [TL_FINDING_BUSY] = {"busy", "a takeover or a move is in progress", "wait"},
+    [TL_FINDING_BUSY] = {"busy", "a takeover, a move or a proof is in progress",
+                         "wait"},
     [TL_FINDING_NOT_INSPECTED] =
         {"not-inspected", "the inspection has not finished",
          "if this lasts, check whether zpool or a disk hangs"},

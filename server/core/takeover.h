@@ -179,6 +179,8 @@ struct tl_takeover {
   uint64_t powered_off_in;
 
   struct tl_peer_seen peer;
+  /* P7: tl_proof_stays_admitted, from before the attempt's fence. */
+  bool admitted;
 
   /* TL_GOAL_WATCH only. */
   struct tl_imports imports; /* see tl_takeover_imports */
@@ -328,6 +330,7 @@ enum tl_reason {
   TL_BECAUSE_STRANGER_KEY,
   TL_BECAUSE_TOO_FEW_DISKS,
   TL_BECAUSE_FENCE_FAILS,
+  TL_BECAUSE_PEER_MAY_REGISTER,
   TL_BECAUSE_FENCED,
   TL_BECAUSE_DISKS_LOST,
   TL_BECAUSE_ONLY_COPY,

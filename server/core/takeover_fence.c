@@ -128,6 +128,16 @@ suffice (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   return there == TL_NO ? TL_YES : TL_UNKNOWN;
 }
 
+/* P7.  No disk refuses a registration, and a key on the disk does not show that
+ * it has ended: another path, or a repeated command, may follow.
+ */
+static bool
+may_be_undone (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  return t->admitted && t->power != TL_POWER_OFF && !t->progress.powered_off &&
+         !takeover_has_last_export (pool);
+}
+
 struct tl_decision
 takeover_fence_next (const struct tl_takeover *t,
                      const struct tl_pool_facts *pool)
@@ -155,6 +165,8 @@ takeover_fence_next (const struct tl_takeover *t,
     return decide (TL_STEP_RESERVE, TL_BECAUSE_NONE);
   if (stage < TL_FENCE_VERIFIED)
     return decide (TL_STEP_READ_KEYS, TL_BECAUSE_NONE);
+  if (may_be_undone (t, pool))
+    return decide (TL_STEP_SKIP, TL_BECAUSE_PEER_MAY_REGISTER);
   return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
 }
 

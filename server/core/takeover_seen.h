@@ -90,6 +90,7 @@ struct tl_agent_report {
   bool failed;  /* to serve when it was Primary, and nobody has served since */
   bool gave_up; /* as in struct tl_turn */
   bool proves;  /* it may register although it has the pools (P3) */
+  enum tl_fact registering; /* ... and that registration may yet arrive (P7) */
   struct tl_imports imports;
 
   /* The volume's pools, as far as it knows them. */

@@ -97,6 +97,10 @@ static const struct {
                                   "machine"},
     [TL_BECAUSE_FENCE_FAILS] = {"fence-fails",
                                 "the arbiter or a disk has refused the fence"},
+    [TL_BECAUSE_PEER_MAY_REGISTER] =
+        {"peer-may-register",
+         "the other machine was lost during a proof of the fence; restart it, "
+         "or power it off and run twinlog-failover with --fenced"},
     [TL_BECAUSE_FENCED] = {"fenced",
                            "the other machine has reserved the pool's disks"},
     [TL_BECAUSE_DISKS_LOST] = {"disks-lost",

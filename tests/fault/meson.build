@@ -136,6 +136,8 @@ foreach name, functions : {
     'test_interruptions'],
   'proof-faults': ['test_foreign_key', 'test_arbiter', 'test_replaced_disk',
     'test_late_registration', 'test_power_command', 'test_earlier_agent'],
+  'proof-admitted': ['test_pause_when_admitted', 'test_crash_when_admitted',
+    'test_killed_while_registering'],
   'proof-stages': ['test_every_stage'],
 }
   test(name, python,

@@ -12,6 +12,7 @@ from lib.pair import check, contains, equal, wait_for
 
 READY = '# A crash now would be taken over'
 # The steps of server/core/proof.h at which the round changes hands.
+ADMITTED = 3
 REGISTERED, JOINED, RESERVED, TRIED = STAGES = 6, 7, 12, 13
 
 
@@ -51,13 +52,14 @@ def keys(site):
 
 def is_clean(site):
     wait_for(lambda: not any(keys(site)) and not any(
-        list(machine.root.glob('run/*.proof*')) for machine in site.nodes
+        list(machine.root.glob(files)) for machine in site.nodes
+        for files in ('run/*.proof*', 'var/lib/twinlog/*.admitted')
         if machine.agent), 'the proof has left nothing', 2 * WAIT)
     check(not any(machine.was_reset() for machine in site.nodes), 'a reset')
 
 
-def step(machine):
-    return machine.node.get('machine')['proof'].get('round', [None] * 6)[5]
+def step(machine, key='machine'):
+    return machine.node.get(key)['proof'].get('round', [None] * 6)[5]
 
 
 def halt_at(site, active, stage):
@@ -73,6 +75,8 @@ def halt_at(site, active, stage):
         runs.agent.send_signal(signal.SIGCONT)
         wait_for(lambda: step(runs) == answers[step(waits)], 'a step', WAIT)
         if step(runs) == stage:
+            wait_for(lambda: step(waits, 'peer-machine') == stage,
+                     'the report arrives', WAIT)
             return command, waits.agent
         runs, waits = waits, runs
 
@@ -151,6 +155,61 @@ def test_late_registration():
     site.a.boot()
     site.settle(site.b)
     is_clean(site)
+
+
+def holds_back(site):
+    wait_for(lambda: site.b.node.get('next-reason') == 'peer-may-register',
+             'the standby holds the import back', 2 * WAIT)
+    check(not site.b.has(), 'the standby has imported the pool')
+
+
+def test_pause_when_admitted():
+    site = agents.Site().start()
+    command, _ = halt_at(site, site.a, ADMITTED)
+    site.a.pause()
+    command.kill()
+    holds_back(site)
+    site.a.resume()
+    wait_for(site.a.was_reset, 'the old primary resets', WAIT)
+    site.a.power_cut()
+    site.a.boot()
+    wait_for(lambda: site.a.has() or site.b.has(), 'an import', 2 * WAIT)
+    site.settle(site.a if site.a.has() else site.b)  # T12 may hand back
+    is_clean(site)
+
+
+def test_crash_when_admitted():
+    site = agents.Site().start()
+    command, _ = halt_at(site, site.a, ADMITTED)
+    site.b.stop_agent()
+    site.a.power_cut()
+    command.kill()
+    site.b.follow()
+    holds_back(site)
+    site.b.run('failover', '--fenced')
+    site.b.serves()
+    site.a.boot()
+    is_clean(site)
+
+
+def test_killed_while_registering():
+    """The registration reaches the disk after a new agent has looked."""
+    site = agents.Site().start()
+    command, stopped = halt_at(site, site.a, ADMITTED)
+    for disk in site.disks:
+        disk.change(delays={'a': 2000})
+    stopped.send_signal(signal.SIGCONT)
+    wait_for(lambda: any(keys(site)), 'the registration', WAIT)
+    site.a.stop_agent()
+    command.kill()
+    late = keys(site)
+    for disk in site.disks:
+        disk.change(delays={}, keys={})
+    site.a.follow()
+    contains(site.a.verdict(), ['in progress'], 'the verdict')
+    for disk, each in zip(site.disks, late):
+        disk.change(keys=each)
+    wait_for(lambda: not any(keys(site)), 'the late key is removed', WAIT)
 
 
 def test_foreign_key():
@@ -274,4 +333,5 @@ if __name__ == '__main__':
     pair.main(test_good_disks, test_ignored_reservation, test_foreign_key,
               test_arbiter, test_power_command, test_earlier_agent,
               test_broken_paths, test_late_registration, test_interruptions,
-              test_replaced_disk, test_every_stage)
+              test_replaced_disk, test_every_stage, test_pause_when_admitted,
+              test_crash_when_admitted, test_killed_while_registering)

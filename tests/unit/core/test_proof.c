@@ -21,7 +21,7 @@ static struct agent {
   struct tl_pool_facts pool;
   struct tl_leaf leaf;
   struct tl_proof_round round, heard;
-  bool dead, owes, first;
+  bool dead, owes, first, admitted;
   enum tl_proof_cleanup cleanup; /* decided, and not sent yet */
 } agents[2];
 
@@ -139,6 +139,7 @@ prove (int me)
   else if (step == TL_PROOF_CHECK_PATHS)
     seen.result = result_of (disk.second_path);
   tl_proof_done (&a->round, seen);
+  a->admitted |= step == TL_PROOF_CONTROL;
   a->first |= a->round.step == TL_PROOF_JOIN;
 }
 
@@ -154,16 +155,26 @@ fence (int me)
   if (a->t.goal == TL_GOAL_WATCH)
     a->leaf.keys = read_keys (me);
   next = tl_takeover_next (&a->t);
+  if (next.step == TL_STEP_REGISTER)
+    a->t.admitted = a->admitted && tl_proof_stays_admitted (&a->t);
   result = command (me, next.step);
   if (next.step == TL_STEP_READ_KEYS)
     a->leaf.keys = read_keys (me);
   if (next.step == TL_STEP_IMPORT_FORCED) {
     a->pool.place = TL_POOL_HERE;
     a->t.goal = TL_GOAL_WATCH;
-  } else if (next.step == TL_STEP_SKIP)
+  } else if (next.step == TL_STEP_SKIP) {
     a->pool.fences = 0; /* the next attempt */
-  else
+    a->pool.stage = TL_FENCE_BEGINS;
+  } else
     tl_takeover_done (&a->t, next, result, &result);
+}
+
+static void
+hear_of_registration (void)
+{
+  agents[STANDBY].t.peer.report.registering =
+      tl_proof_will_register (&agents[SERVER].round) ? TL_YES : TL_NO;
 }
 
 static void
@@ -182,6 +193,8 @@ turn (int me, bool hears)
     if (hears && a->t.node.connected &&
         !tl_proof_is_due (&peer->round, me != SERVER)) {
       a->heard = peer->round;
+      if (me == STANDBY)
+        hear_of_registration ();
       a->t.peer.report.proves = me == STANDBY && (peer->round.id || peer->owes);
     }
     if (a->round.id || me == STANDBY)
@@ -236,17 +249,26 @@ run (uint64_t seed)
   for (uint64_t i = 0; i < 600; i++) {
     if (i == at && fault != NONE)
       inject (fault);
+    if (fault == PAUSE && i >= at + seed / FAULTS % 100)
+      hear_of_registration ();
+    if (fault == PAUSE && i == 300)
+      agents[SERVER].t.node.connected = false;
+    if (fault == SERVER_DIES && i == 300)
+      agents[STANDBY].t.power = TL_POWER_OFF;
     me ^= unit_random (&random) % 4 == 0;
     turn (me, unit_random (&random) % 4 != 0);
     if (disk.holder == SERVER && !(disk.keys[SERVER] && disk.second_path))
       ck_abort_msg ("seed %d: the serving machine is refused", (int)seed);
-    if (agents[STANDBY].pool.place == TL_POOL_HERE && disk.holder != STANDBY)
+    if (agents[STANDBY].pool.place == TL_POOL_HERE &&
+        (disk.holder != STANDBY || disk.keys[SERVER]))
       ck_abort_msg ("seed %d: the fence is open", (int)seed);
   }
   if ((fault == NONE || (round->step == TL_PROOF_END &&
                          tl_proof_fences (round->outcome) != TL_UNKNOWN)) &&
       round->outcome != expected)
     ck_abort_msg ("seed %d: outcome %d", (int)seed, round->outcome);
+  if (fault >= PAUSE && agents[STANDBY].pool.place != TL_POOL_HERE)
+    ck_abort_msg ("seed %d: no takeover", (int)seed);
   if (disk.keys[SERVER] ||
       (fault >= PAUSE ? disk.holder != STANDBY : disk.keys[STANDBY]))
     ck_abort_msg ("seed %d: wrong keys are left", (int)seed);
@@ -361,6 +383,33 @@ START_TEST (cleanup_in_doubt)
 }
 END_TEST
 
+START_TEST (admission_needs_evidence)
+{
+  struct agent *a = &agents[STANDBY];
+
+  for (int evidence = 0; evidence < 3; evidence++) {
+    begin ();
+    inject (PAUSE);
+    a->admitted = true;
+    a->t.progress.powered_off = evidence == 1;
+    a->pool.label = evidence == 2 ? TL_LABEL_EXPORTED : TL_LABEL_ACTIVE;
+    a->pool.log.txg = 1;
+    for (int i = 0; i < 20; i++)
+      fence (STANDBY);
+    ck_assert_int_eq (a->pool.place == TL_POOL_HERE, evidence != 0);
+    ck_assert (tl_proof_stays_admitted (&a->t));
+    a->pool.identified = true;
+    ck_assert_int_eq (tl_proof_stays_admitted (&a->t), evidence == 0);
+  }
+  /* A late key does not open the fence either. */
+  disk.keys[SERVER] = a->t.peer.report.proves = true;
+  fence (STANDBY);
+  ck_assert_int_eq (disk.holder, STANDBY);
+  a->t.n_pools = 0;
+  ck_assert (tl_proof_stays_admitted (&a->t));
+}
+END_TEST
+
 START_TEST (ignored_fence_allows_a_move)
 {
   ck_assert_int_eq (
@@ -371,4 +420,4 @@ END_TEST
 
 UNIT_MAIN ("proof", faults_at_every_step, foreign_key_stays,
            only_a_healthy_pair, outcomes_of_steps, cleanup_in_doubt,
-           ignored_fence_allows_a_move)
+           admission_needs_evidence, ignored_fence_allows_a_move)
