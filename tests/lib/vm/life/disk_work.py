@@ -45,7 +45,8 @@ def replace_arbiter(life):
 def removing(roles, add):
     """Of a vdev that both machines have inspected."""
     def step(life):
-        vdevs = [vdev for vdev in life.pool.vdevs[2:] if vdev.role in roles]
+        vdevs = [vdev for vdev in life.pool.vdevs[2:] if vdev.role in roles
+                 and not any(disk.faulty for disk in vdev.disks)]
         if not vdevs:
             vdevs = [add(life)]
             life.check()
@@ -98,8 +99,7 @@ def local_vdev(role):
         disk = life.pool.local_disk()
         life.pool.add(role, '', [disk])
         life.expect(lambda: life.pool.replace(disk),
-                    problem=f'vdev-missing@{life.standby.name}',
-                    implies=[f'no-reservations@{life.active.name}'])
+                    problem=f'vdev-missing@{life.standby.name}')
     return step
 
 
