@@ -35,7 +35,7 @@ number (struct nv_pair *pair, const char *name, uint64_t *value)
 static inline bool
 flag (struct nv_pair *pair, const char *name)
 {
-  uint64_t value;
+  uint64_t value = 0;
 
   return number (pair, name, &value) && value != 0;
 }
