@@ -47,16 +47,18 @@ void inspect_arbiter_place (const struct machine *m, const json_t *pools,
 
 void inspect_importers (const struct labelled *pool, json_t *into);
 
-/* ---- inspector.c ---- */
+/* ---- inspect_request.c ---- */
 
 /* Ask the agent of VOLUME, and through it the peer's, for a new inspection.
  * The number of this request, or -1.  An inspection that began later has at
  * least that number in "requests", or on the peer in "peer-requests".
  */
 int64_t inspect_request (const char *volume);
+int64_t inspect_last_request (const char *volume);
 
 /* By a node's STATUS: do the agents that run owe an inspection for REQUEST? */
 bool inspect_is_awaited (const json_t *status, int64_t request);
+bool inspect_peer_owes (const json_t *status, int64_t request);
 
 /* Is REPORT from an agent that runs and takes requests? */
 bool inspect_is_offered (const json_t *report);

@@ -4,15 +4,10 @@
 #include "takeover/inspect.h"
 #include "takeover/watcher.h"
 #include "commands.h"
-#include "facts.h"
 #include "lib/task.h"
 
-#include "control/status_json.h"
-
-#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -25,68 +20,14 @@
 #define FOR_SURVEY 10000 /* an inspection waits for a survey that runs */
 #define QUIET 60000      /* after the peer was lost, when a takeover may run */
 
-#define REQUEST "/run/twinlog-%s.inspect"
-
-/* ---- Requests: each adds a byte to a file, whose size is its number ---- */
-
-int64_t
-inspect_request (const char *volume)
-{
-  int fd = open (host_path (REQUEST, volume),
-                 O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-  off_t number =
-      fd != -1 && write (fd, "\n", 1) == 1 ? lseek (fd, 0, SEEK_CUR) : -1;
-
-  if (fd != -1)
-    close (fd);
-  return number;
-}
-
-bool
-inspect_is_offered (const json_t *report)
-{
-  return json_object_get (report, "requests") &&
-         !json_is_false (json_object_get (report, "current")) &&
-         tl_json_age (report) < TL_REPORT_VALID;
-}
-
-/* Does its agent owe an inspection for REQUEST, which is counted in KEY? */
-static bool
-owes (const json_t *report, const json_t *other, const char *key,
-      int64_t request)
-{
-  const json_t *inspection = json_object_get (report, "inspection");
-
-  return inspect_is_offered (report) &&
-         (!status_is_true (inspection, "valid") ||
-          json_integer_value (json_object_get (inspection, key)) < request ||
-          (inspect_is_offered (other) && require_is_unchecked (report, other)));
-}
-
-bool
-inspect_is_awaited (const json_t *status, int64_t request)
-{
-  const json_t *own = json_object_get (status, "machine");
-  const json_t *peer = json_object_get (status, "peer-machine");
-
-  return owes (own, peer, "requests", request) ||
-         (inspect_is_offered (own) &&
-          status_says (json_object_get (status, "peer-parameters"), "takeover",
-                       command_word (status, "takeover")) &&
-          owes (peer, own, "peer-requests", request));
-}
-
 static bool
 is_requested (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
   const json_t *peer = json_object_get (node_peer_report (w->m), "requests");
   int64_t own = in->requests, theirs = in->peer_requests;
-  struct stat st;
 
-  in->requests = stat (host_path (REQUEST, w->m->options.volume), &st) == 0
-                     ? st.st_size
-                     : 0;
+  in->requests = inspect_last_request (w->m->options.volume);
   if (peer)
     in->peer_requests = json_integer_value (peer);
   return own != in->requests || theirs != in->peer_requests;
@@ -137,6 +78,7 @@ start (struct watcher *w)
   struct inspector *in = &w->inspector;
 
   in->due_at = w->now + SOON;
+  in->child_requested = in->requested;
   in->requested = in->overtaken = false;
   in->child = task_fork (&in->fd, SIGKILL);
   if (in->child == 0) {
@@ -171,6 +113,36 @@ take_private_parts (struct inspector *in, json_t *result)
   json_object_del (result, "cache");
 }
 
+static bool
+is_new (const struct inspector *in, const json_t *result,
+        enum tl_finding finding)
+{
+  const char *word = tl_finding_word (finding);
+
+  return json_object_get (json_object_get (result, "findings"), word) &&
+         !json_object_get (json_object_get (in->result, "findings"), word);
+}
+
+/* A disk that has just left its pool looks lost, until this machine has scanned
+ * again, and the serving one has listed its vdevs.  A request causes both.
+ */
+static bool
+asks_again (struct watcher *w, const json_t *result)
+{
+  struct inspector *in = &w->inspector;
+  bool doubtful =
+      is_new (in, result, TL_FINDING_VDEV_MISSING) ||
+      (!in->child_requested && (is_new (in, result, TL_FINDING_TOO_FEW_DISKS) ||
+                                is_new (in, result, TL_FINDING_DISK_MISSING) ||
+                                is_new (in, result, TL_FINDING_LOCAL_DISK)));
+
+  if (!doubtful || !in->result || !w->m->facts.node.connected ||
+      inspect_request (w->m->options.volume) == -1)
+    return false;
+  in->peer_first = w->now + SOON;
+  return true;
+}
+
 static void
 reap (struct watcher *w)
 {
@@ -192,10 +164,10 @@ reap (struct watcher *w)
   findings = json_object_get (result, "findings");
   if (!json_equal (findings, json_object_get (in->result, "findings")))
     in->changed_at = w->now;
+  in->valid = !asks_again (w, result);
   json_decref (in->result);
   in->result = result;
   in->began = in->child_began;
-  in->valid = true;
   if (!in->requested &&
       (json_object_size (findings) == 0 || w->now > in->changed_at + ALERT))
     in->due_at = in->began + EVERY;
@@ -226,6 +198,9 @@ may_start (const struct watcher *w)
     return false;
   if (m->facts.fence == TL_FENCE_OFF)
     return m->config && m->config->arbiter_disks;
+  if (!w->turn.primary && w->now < in->peer_first &&
+      inspect_peer_owes (m->status, in->requests))
+    return false;
   if (!require_is_complete (&in->received) ||
       (m->facts.n_pools > 0 && w->scan_began < in->scan_after))
     return false;

@@ -19,6 +19,7 @@ struct inspector {
   int64_t child_began, due_at;
   bool overtaken; /* the circumstances have changed since the child began */
   bool requested; /* by twinlog check, on either machine */
+  bool child_requested;
   int64_t requests, peer_requests;
   uint64_t circumstances, symptoms;
 
@@ -29,6 +30,7 @@ struct inspector {
 
   struct requirements own, received;
   int64_t scan_after; /* the disks must be scanned from then on, first */
+  int64_t peer_first; /* until then, the serving machine inspects first */
 };
 
 /* Times are those of clock_milliseconds; 0: never, or not now. */

@@ -7,53 +7,17 @@ import os
 import shutil
 import sys
 
-from lib import agents, file_disks, pair
-from lib.agents import GUID, KSTAT, Site
+from lib import file_disks, pair
+from lib.agents import GUID, KSTAT
 from lib.arbiter_disks import Disks, blank, write_config
 from lib.pair import DONE, FAILED, check, contains, equal
+from lib.verdicts import WAIT, prepared, run_check, verdict
 
-WAIT = 60  # seconds
-SYSTEMCTL = agents.TELLS + '''[ "$1" = is-enabled ] || exit 0
-[ -e "$TWINLOG_SYSROOT/enabled/$2" ] && echo enabled
-'''
 LINES = {'ready': '# A crash now would be taken over: ',
          'not-ready': '# A crash now would NOT be taken over: ',
          'unknown':
          '# It is not known whether a crash now would be taken over: '}
 KEYS = ('ready', 'verdict', 'reason', 'text', 'problems', 'warnings')
-
-
-def prepared(**parameters):
-    """A site about which there is nothing to say."""
-    site = Site(deadline=5, **parameters)
-    for machine in site.nodes:
-        machine.write('bin/systemctl', SYSTEMCTL)
-        machine.write('etc/hostid', machine.name * 4)
-        for unit in ('twinlog', 'twinlog-pools'):
-            machine.write(f'enabled/{unit}@slog0.service', '')
-    return site
-
-
-def run_check(machine, *options):
-    return pair.run([pair.TWINLOG, 'check', machine.config, *options],
-                    env=machine.environment(), timeout=2 * WAIT)
-
-
-def names(findings):
-    return [f'{finding["reason"]}@{finding["node"] or "pair"}'
-            for finding in findings]
-
-
-def verdict(machine, word, problems=(), warnings=()):
-    """What one twinlog check says, at once."""
-    result = run_check(machine, '--json')
-    answer = json.loads(result.stdout)['takeover']
-    equal((answer['verdict'], names(answer['problems']),
-           names(answer['warnings'])), (word, list(problems), list(warnings)),
-          f'the verdict of {answer}')
-    equal(result.returncode, DONE if word == 'ready' else FAILED,
-          f'exit status with {result.stdout}')
-    return answer
 
 
 def all_agree(site, answer):

@@ -7,7 +7,7 @@ import socket
 from lib import agents, file_disks, pair
 from lib.agents import GUID, KSTAT
 from lib.pair import check, contains, equal
-from test_readiness import prepared, verdict
+from lib.verdicts import WAIT, prepared, verdict
 
 FEATURES = 'sys/module/zfs/features.pool'
 ZFS = agents.TELLS + '''cd "$TWINLOG_SYSROOT"
@@ -229,6 +229,25 @@ def test_sizes_and_draid():
                   ['disk-too-small@a'])['problems'], site.disks[1].path)
 
 
+def test_removed_vdev():
+    """Nobody asks for an inspection, and its disks are taken away."""
+    site = prepared()
+    removed = file_disks.make_pool(site.shelf, 'tank', GUID, vdev=2,
+                                   state=file_disks.EXPORTED)
+    a = site.start().a
+    verdict(a, 'ready')
+    for disk in removed:
+        os.unlink(disk.path)
+
+    def has_followed():
+        status = a.node.status()
+        check(status['takeover-verdict'] != 'not-ready'
+              and not status['takeover-warnings'], f'a false finding: {status}')
+        return status['takeover-ready'] and \
+            status['peer-machine']['pools'][0]['disks'] == 3
+    pair.wait_for(has_followed, 'the standby follows', 2 * WAIT, 0.1)
+
+
 def test_one_shelf():
     site = prepared()
     a, b = site.nodes
@@ -257,4 +276,4 @@ def test_one_shelf():
 if __name__ == '__main__':
     pair.main(test_features_and_importers, test_keys, test_exports, test_vdevs,
               test_mounts, test_nfs_server, test_name_taken,
-              test_sizes_and_draid, test_one_shelf)
+              test_sizes_and_draid, test_removed_vdev, test_one_shelf)
