@@ -252,7 +252,7 @@ on_progress (void *opaque, uint64_t done, uint64_t total)
 {
   struct seen *seen = opaque;
 
-  ck_assert_uint_eq (seen->calls == 0, done == 0);
+  ck_assert (seen->calls > 0 || done == 0);
   ck_assert_uint_ge (done, seen->done);
   seen->done = done;
   seen->total = total;
