@@ -140,6 +140,7 @@ asks_again (struct watcher *w, const json_t *result)
       inspect_request (w->m->options.volume) == -1)
     return false;
   in->peer_first = w->now + SOON;
+  in->due_at = w->now; /* the next turn sees the request first */
   return true;
 }
 
@@ -168,7 +169,7 @@ reap (struct watcher *w)
   json_decref (in->result);
   in->result = result;
   in->began = in->child_began;
-  if (!in->requested &&
+  if (in->valid && !in->requested &&
       (json_object_size (findings) == 0 || w->now > in->changed_at + ALERT))
     in->due_at = in->began + EVERY;
   w->report_at = 0;
