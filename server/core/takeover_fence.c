@@ -120,7 +120,7 @@ suffice (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   bool begins = pool->stage == TL_FENCE_BEGINS;
   enum tl_fact there = tl_takeover_peer_has (t, pool);
 
-  if (cover_a_vdev (pool, begins ? is_found : is_in_fence))
+  if (begins ? takeover_can_fence (pool) : cover_a_vdev (pool, is_in_fence))
     return TL_YES;
   if (!takeover_has_last_export (pool) || there == TL_YES ||
       (!begins && any (pool, has_left_fence)))
