@@ -112,7 +112,7 @@ end_attempt (struct sim *sim, struct machine *machine, struct process *process,
   if (goal == TL_GOAL_FOLLOW) {
     machine->turn.tried = machine->turn.primary;
     machine->turn.unserved = !machine->served;
-  } else if (machine->turn.unserved) {
+  } else if (machine->turn.unserved || !machine->turn.tried) {
     machine->served = false; /* the watcher learns it from its own attempt */
   }
   machine->powered_off_in = process->facts.powered_off_in;
