@@ -47,17 +47,8 @@ static struct {
 static void
 await_slot (int fd, short type)
 {
-  for (;; poll (NULL, 0, SLOT_PAUSE))
-    for (off_t slot = 0; slot < RUN_PILE; slot++) {
-      struct flock lock = {
-          .l_type = F_WRLCK, .l_start = RUN_PILE + slot, .l_len = 1};
-
-      if (fcntl (fd, F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK) {
-        lock.l_type = type;
-        fcntl (fd, F_SETLK, &lock);
-        return;
-      }
-    }
+  while (!take_pile_slot (fd, RUN_PILE, type))
+    poll (NULL, 0, SLOT_PAUSE);
 }
 
 /* The open of a SCSI disk hangs too, while its adapter recovers from an error.

@@ -84,6 +84,16 @@ int peek_readable (const char *const *argv);
  */
 int refresh_partitions (const char *const *argv);
 
+/* Mark one of RUN_PILE bytes of FD, from FIRST on, with a lock of TYPE.  False
+ * if other processes have marked them all.
+ */
+bool take_pile_slot (int fd, off_t first, short type);
+
+/* The kernel reads the size and cache mode of a SCSI disk again.  False, and a
+ * message, if it cannot.
+ */
+bool block_rescan (struct block block);
+
 /* ARGV[1] is a whole disk.  The kernel asks again for its size. */
 int refresh_size (const char *const *argv);
 

@@ -18,6 +18,23 @@
 
 static _Alignas(PAGE) unsigned char buffer[PAGE];
 
+bool
+take_pile_slot (int fd, off_t first, short type)
+{
+  for (off_t slot = first; slot < first + RUN_PILE; slot++) {
+    struct flock lock = {.l_type = F_WRLCK, .l_start = slot, .l_len = 1};
+
+    if (fcntl (fd, F_GETLK, &lock) != 0)
+      return true;
+    if (lock.l_type == F_UNLCK) {
+      lock.l_type = type;
+      fcntl (fd, F_SETLK, &lock);
+      return true;
+    }
+  }
+  return false;
+}
+
 /* A process that waits for a dead disk cannot be killed, and the next scan may
  * come from another parent.  So each process marks one of RUN_PILE bytes of the
  * device with a read lock, and gives up if all are marked.  udev's flock is
@@ -30,21 +47,10 @@ open_unless_piled_up (const char *path)
 
   if (fd < 0 && errno == EINVAL) /* a file system without direct I/O */
     fd = open (path, O_RDONLY | O_NONBLOCK);
-  for (off_t slot = 0; fd >= 0 && slot < RUN_PILE; slot++) {
-    struct flock lock = {.l_type = F_WRLCK, .l_start = slot, .l_len = 1};
-
-    if (fcntl (fd, F_GETLK, &lock) != 0)
-      return fd;
-    if (lock.l_type == F_UNLCK) {
-      lock.l_type = F_RDLCK;
-      fcntl (fd, F_SETLK, &lock);
-      return fd;
-    }
-  }
-  if (fd >= 0) {
-    close (fd);
-    errno = ETIMEDOUT;
-  }
+  if (fd < 0 || take_pile_slot (fd, 0, F_RDLCK))
+    return fd;
+  close (fd);
+  errno = ETIMEDOUT;
   return -1;
 }
 

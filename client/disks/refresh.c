@@ -36,16 +36,6 @@ fill (int fd, uint64_t offset)
 }
 
 static bool
-succeeds (const char *const *argv)
-{
-  struct run run = {.argv = argv};
-
-  run_one (&run);
-  run_clear (&run);
-  return run.status == 0;
-}
-
-static bool
 put (const char *path, const char *text)
 {
   int fd = open (path, O_WRONLY | O_CLOEXEC);
@@ -57,28 +47,20 @@ put (const char *path, const char *text)
 
 /* Linux follows the size of an NVMe or virtio disk by itself. */
 static bool
-rescan (struct block block)
-{
-  char path[PATH_MAX];
-
-  snprintf (path, sizeof path, "/sys/class/block/%s/device/rescan", block.name);
-  return put (path, "1");
-}
-
-static bool
 resize (struct block block)
 {
   struct blocks paths;
   char name[256];
 
   if (!block_is_multipath (block))
-    return rescan (block);
+    return block_rescan (block);
   paths = block_list (block, "slaves");
   for (unsigned i = 0; i < paths.n; i++)
-    rescan (paths.at[i]);
+    block_rescan (paths.at[i]);
   free (paths.at);
   block_text (block, "dm/name", name, sizeof name);
-  return succeeds ((const char *[]){"multipathd", "resize", "map", name, NULL});
+  return run_succeeds (
+      0, (const char *[]){"multipathd", "resize", "map", name, NULL});
 }
 
 int
@@ -238,8 +220,9 @@ refresh_partitions (const char *const *argv)
   if (!is_outdated (fd, known, &table))
     return 1;
   if (block_is_multipath (block))
-    return !succeeds ((const char *[]){"kpartx", table ? "-u" : "-d", "-s",
-                                       "-p", "-part", argv[1], NULL});
+    return !run_succeeds (0,
+                          (const char *[]){"kpartx", table ? "-u" : "-d", "-s",
+                                           "-p", "-part", argv[1], NULL});
   if (table)
     return !update (fd, known, table);
   for (unsigned k = 0; k < known.n; k++)
@@ -291,5 +274,5 @@ refresh_adapters (const char *const *argv)
   any = scanned[0] != 0;
   free (scanned);
   free (all.at);
-  return !any || !succeeds ((const char *[]){"udevadm", "settle", NULL});
+  return !any || !run_succeeds (0, (const char *[]){"udevadm", "settle", NULL});
 }

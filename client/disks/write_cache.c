@@ -28,8 +28,8 @@ flushes (struct block block)
   return says (block, "queue/write_cache", "write back");
 }
 
-static bool
-rescan (struct block block)
+bool
+block_rescan (struct block block)
 {
   char path[PATH_MAX];
   bool done;
@@ -78,10 +78,10 @@ write_cache_refresh (const char *const *argv)
     return 0;
   paths = block_list (block, "slaves");
   if (paths.n == 0)
-    return !rescan (block);
+    return !block_rescan (block);
   for (unsigned i = 0; i < paths.n; i++) {
     if (says (paths.at[i], "device/state", "running"))
-      ok &= rescan (paths.at[i]);
+      ok &= block_rescan (paths.at[i]);
     cached |= flushes (paths.at[i]);
   }
   ok &= !cached || reload (block);

@@ -328,6 +328,16 @@ run_one (struct run *run)
   return run->status;
 }
 
+bool
+run_succeeds (int64_t limit, const char *const *argv)
+{
+  struct run run = {.argv = argv, .limit = limit};
+
+  run_one (&run);
+  run_clear (&run);
+  return run.status == 0;
+}
+
 struct child *
 run_start (struct run *run)
 {

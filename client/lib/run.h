@@ -64,6 +64,9 @@ void run_some (struct run *runs, unsigned n, unsigned most);
 /* The same for one; its status. */
 int run_one (struct run *run);
 
+/* Does ARGV exit with 0 within LIMIT?  Its output is dropped. */
+bool run_succeeds (int64_t limit, const char *const *argv);
+
 /* run_one in two halves.  LIMIT begins with run_wait, which frees
  * CHILD.  In between, run_kill may kill the program's process group.
  */

@@ -37,16 +37,6 @@ inspect_withdraw (json_t *into, enum tl_finding finding)
                    tl_finding_word (finding));
 }
 
-static bool
-succeeds (const char *const *argv)
-{
-  struct run run = {.argv = argv, .limit = INSPECT_LIMIT};
-
-  run_one (&run);
-  run_clear (&run);
-  return run.status == 0;
-}
-
 /* ---- The machine ---- */
 
 /* As ZFS reads it.  gethostid(3) would invent one. */
@@ -114,10 +104,12 @@ inspect_power_command (const char *command, json_t *into)
   char *program = allocated (strndup (command, length));
 
   if (length > 0 && !strpbrk (program, "=$`'\"\\(){}~*?[!") &&
-      !succeeds ((const char *[]){
-          "sh", "-c",
-          "case $1 in */*) test -x \"$1\" ;; *) command -v \"$1\" ;; esac",
-          "sh", program, NULL}))
+      !run_succeeds (
+          INSPECT_LIMIT,
+          (const char *[]){
+              "sh", "-c",
+              "case $1 in */*) test -x \"$1\" ;; *) command -v \"$1\" ;; esac",
+              "sh", program, NULL}))
     inspect_found (into, TL_FINDING_NO_POWER_COMMAND, "%s", program);
   free (program);
 }
@@ -131,7 +123,8 @@ add_service_problem (void *into, const char *line)
 void
 inspect_zfs (json_t *into)
 {
-  if (!succeeds ((const char *[]){"zpool", "list", "-H", "-o", "name", NULL}))
+  if (!run_succeeds (INSPECT_LIMIT, (const char *[]){"zpool", "list", "-H",
+                                                     "-o", "name", NULL}))
     inspect_found (into, TL_FINDING_NO_ZFS, "%s", "");
 }
 
@@ -140,7 +133,8 @@ inspect_host (const struct tl_node_config *config, json_t *into)
 {
   json_object_set_new (into, "host-id", json_integer (host_id ()));
   if (access (host_path ("/sys/module/nbd"), F_OK) == -1 &&
-      !succeeds ((const char *[]){"modprobe", "--dry-run", "nbd", NULL}))
+      !run_succeeds (INSPECT_LIMIT,
+                     (const char *[]){"modprobe", "--dry-run", "nbd", NULL}))
     inspect_found (into, TL_FINDING_NO_NBD, "%s", "");
   if (config->fence_command)
     inspect_power_command (config->fence_command, into);
