@@ -1,6 +1,8 @@
 #include "facts.h"
 #include "commands.h"
 
+#include "state/mark.h"
+
 #include <string.h>
 
 bool
@@ -51,6 +53,7 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
   const json_t *view = json_object_get (node, "view");
   const json_t *spool = json_object_get (node, "spool");
   const json_t *restored = json_object_get (spool, "restored");
+  const json_t *mark = json_object_get (node, "mark");
 
   *facts = (struct tl_node_facts){
       .presence = TL_NODE_ANSWERS,
@@ -75,6 +78,9 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
           status_says (spool, "state", "follows") &&
           !status_is_true (spool, "ram-only") &&
           json_number_value (json_object_get (spool, "seconds-behind")) == 0,
+      .drained = status_is_true (mark, "drained"),
+      .may_accept_loss = status_is_true (node, "may-accept-loss"),
+      .peer_is_earlier = status_is_true (mark, "peer-is-earlier"),
       .connected = !status_says (node, "peer-role", "Unknown"),
       .peer_role = status_says (node, "peer-role", "Primary") ? TL_PRIMARY
                                                               : TL_SECONDARY,
@@ -87,5 +93,7 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
   for (enum tl_policy p = TL_POLICY_ERROR; p <= TL_POLICY_CONTINUE; p++)
     if (status_says (node, "policy", tl_policy_name (p)))
       facts->policy = p;
+  tl_mark_parse (mark, &facts->mark);
+  tl_decimal_parse (json_object_get (mark, "stamp"), &facts->stamp);
   add_earlier_facts (node, facts);
 }

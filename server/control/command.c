@@ -1,6 +1,7 @@
 #include "control/command.h"
 #include "control/report_json.h"
 #include "core/line.h"
+#include "state/mark.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -26,7 +27,10 @@ static const struct {
     {"create", TL_CMD_CREATE, {{"alone", TL_ALONE}}},
     {"promote",
      TL_CMD_PROMOTE,
-     {{"restored", TL_RESTORED}, {"fenced", TL_FENCED}, {"force", TL_FORCE}}},
+     {{"restored", TL_RESTORED},
+      {"fenced", TL_FENCED},
+      {"force", TL_FORCE},
+      {"accept-loss", TL_ACCEPT_LOSS}}},
     {"demote", TL_CMD_DEMOTE, {{"disconnect", TL_DISCONNECT}}},
     {"degrade", TL_CMD_DEGRADE, {{"fenced", TL_FENCED}}},
     {"switchover",
@@ -36,6 +40,8 @@ static const struct {
     {"forget-peer", TL_CMD_FORGET_PEER, {{NULL, 0}}},
     {"verify", TL_CMD_VERIFY, {{NULL, 0}}},
     {"seed", TL_CMD_SEED, {{NULL, 0}}},
+    {"drain", TL_CMD_DRAIN, {{NULL, 0}}},
+    {"undrain", TL_CMD_UNDRAIN, {{NULL, 0}}},
 };
 
 #define COMMANDS (sizeof commands / sizeof *commands)
@@ -89,8 +95,34 @@ read_report (const json_t *object, struct tl_command_line *command, char *error,
   return 0;
 }
 
+/* Take the arguments that are no flags out of OBJECT. */
 static int
-read_object (const json_t *object, struct tl_command_line *command, char *error,
+read_mark (json_t *object, struct tl_command_line *command, char *error,
+           size_t error_size)
+{
+  bool drains = command->command == TL_CMD_DRAIN;
+  const json_t *pools = json_object_get (object, "pools");
+
+  if (!drains && (command->command != TL_CMD_PROMOTE || !pools))
+    return 0;
+  if (tl_mark_pools_parse (pools, &command->mark) == -1) {
+    snprintf (error, error_size,
+              "\"pools\" is not a list of at most %d GUIDs as decimal strings",
+              TL_MARK_POOLS);
+    return -1;
+  }
+  json_object_del (object, "pools");
+  if (!drains)
+    return 0;
+  if (tl_decimal_parse (json_object_get (object, "stamp"), &command->stamp) ==
+      0)
+    return json_object_del (object, "stamp");
+  snprintf (error, error_size, "drain needs the \"stamp\" of the status");
+  return -1;
+}
+
+static int
+read_object (json_t *object, struct tl_command_line *command, char *error,
              size_t error_size)
 {
   const json_t *value = json_object_get (object, "command");
@@ -110,6 +142,8 @@ read_object (const json_t *object, struct tl_command_line *command, char *error,
       command->command = commands[i].command < 0
                              ? TL_CMD_CREATE
                              : (enum tl_command)commands[i].command;
+      if (read_mark (object, command, error, error_size) == -1)
+        return -1;
       return read_options (object, i, &command->flags, error, error_size);
     }
   snprintf (error, error_size, "unknown command \"%.64s\"", name);

@@ -18,6 +18,8 @@ struct tl_command_line {
   json_t *report; /* or it has this report, which the caller drops; else: */
   enum tl_command command;
   unsigned flags;
+  struct tl_mark mark;
+  uint64_t stamp;
 };
 
 /* Read a line of LENGTH bytes.  0, or -1 with one line in ERROR. */

@@ -163,6 +163,8 @@ start_command (struct tl_control_client *client,
 
   event.command.command = command->command;
   event.command.flags = command->flags;
+  event.command.mark = command->mark;
+  event.command.stamp = command->stamp;
   new_uuid (&event.command.uuid);
   tl_lock (node);
   over = node->over;

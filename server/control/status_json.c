@@ -1,5 +1,6 @@
 #include "control/status_json.h"
 #include "control/report_json.h"
+#include "state/mark.h"
 #include "state/state.h"
 
 #include <jansson.h>
@@ -41,6 +42,21 @@ view_json (const struct tl_view *view)
   return json_pack ("{s:I, s:s, s:o, s:o}", "number", (json_int_t)view->number,
                     "id", id, "primary", tl_json_string (view->primary),
                     "members", members);
+}
+
+static json_t *
+mark_json (const struct tl_status *status)
+{
+  json_t *json = tl_mark_json (&status->mark);
+  char uuid[37];
+
+  tl_uuid_format (&status->mark_uuid, uuid);
+  json_object_update_new (json, json_pack ("{s:s, s:b, s:o, s:b}", "uuid", uuid,
+                                           "drained", status->drained, "stamp",
+                                           tl_decimal_json (status->stamp),
+                                           "peer-is-earlier",
+                                           status->peer_is_earlier));
+  return json;
 }
 
 static json_t *
@@ -150,6 +166,7 @@ set_node (json_t *node, const struct tl_status *status,
                        json_boolean (status->peer_stopped));
   json_object_set_new (node, "handed-over", json_boolean (status->handed_over));
   json_object_set_new (node, "view", view_json (&status->view));
+  json_object_set_new (node, "mark", mark_json (status));
 }
 
 static void
@@ -169,6 +186,8 @@ set_health (json_t *node, const struct tl_status *status,
                        json_boolean (status->may_promote_fenced));
   json_object_set_new (node, "may-promote-unknown",
                        json_boolean (status->may_promote_unknown));
+  json_object_set_new (node, "may-accept-loss",
+                       json_boolean (status->may_accept_loss));
   json_object_set_new (node, "out-of-sync",
                        json_integer ((json_int_t)status->out_of_sync));
   json_object_set_new (

@@ -85,6 +85,8 @@ agree_not_stored (struct tl_core *c)
                               kind == KIND_HANDOVER || kind == KIND_JOIN));
   bool view = c->agree.stage == STAGE_STORE_VIEW;
 
+  if (kind == KIND_MARK && !view && is_marking (c))
+    c->record.proposal = c->agree.view; /* W3 */
   if (kind == KIND_RESPOOL)
     respool_not_stored (c);
   if (kind == KIND_DROP || kind == KIND_SPOOL || kind == KIND_RESPOOL ||

@@ -23,7 +23,7 @@ probe_later (struct tl_core *c)
 uint64_t
 probe_wake (const struct tl_core *c)
 {
-  return c->arbiter_away && !c->probing && !c->stopped &&
+  return (c->arbiter_away || renews (c)) && !c->probing && !c->stopped &&
                  c->agree.stage == STAGE_IDLE && c->record.view.number != 0
              ? c->probe_at
              : NEVER;
@@ -82,6 +82,7 @@ probe (struct tl_core *c)
   action = act (c, TL_DO_ASK);
   action->uuid = c->record.uuid;
   action->before = action->after = c->record.view;
+  action->renews = renews (c);
   seed_ask (c, action);
 }
 
@@ -132,6 +133,11 @@ probe_answered (struct tl_core *c, const struct tl_event *event)
       c->promote_at = c->now;
     if (c->agree.stage == STAGE_IDLE)
       agree_trouble (c, "");
+    if (renews (c))
+      c->probe_at = c->now + RENEWAL;
+    if (event->answer.result == TL_ANSWER_LOST &&
+        event->answer.view.number > c->record.view.number)
+      renewal_lost (c, &event->answer.view);
   }
   if (c->agree.stage == STAGE_ASK)
     agree_ask (c);
@@ -202,7 +208,7 @@ promote_again (struct tl_core *c)
     return;
   }
   c->command.wait = WAIT_TURN;
-  c->command.operation.flags &= TL_RESTORED | TL_FENCED;
+  c->command.operation.flags &= TL_RESTORED | TL_FENCED | TL_ACCEPT_LOSS;
 }
 
 /* The arbiter is past our view. */
@@ -214,9 +220,16 @@ overtaken (struct tl_core *c, const struct tl_view *winner)
   struct tl_view view = *winner;
 
   if (c->agree.forced) {
+    struct tl_mark own = c->agree.view.mark;
+
     /* Whatever it is, the operator overrules it. */
     c->agree.before = view;
     tl_view_next (&c->agree.view, &view, random_id (c), c->node, NULL);
+    if (view.number <= c->record.view.number || !tl_view_marked (&view)) {
+      c->agree.view.mark =
+          c->agree.succeeds && !c->agree.blanks ? own : (struct tl_mark){0};
+      c->agree.blanks = false;
+    }
     agree_ask (c);
     return;
   }
@@ -226,7 +239,7 @@ overtaken (struct tl_core *c, const struct tl_view *winner)
     if (c->command.wait == WAIT_AGREED)
       c->command.wait = WAIT_HANDOVER;
   }
-  if (child && c->agree.kind == KIND_PROMOTE)
+  if ((child || c->agree.succeeds) && c->agree.kind == KIND_PROMOTE)
     promote_again (c);
   reply (c, WAIT_AGREED, TL_REFUSED,
          "the arbiter is at view %" PRIu64 " with primary %s: this copy was "

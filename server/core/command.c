@@ -86,6 +86,12 @@ run (struct tl_core *c)
   case TL_CMD_SEED:
     run_seed (c);
     break;
+  case TL_CMD_DRAIN:
+    run_drain (c);
+    break;
+  case TL_CMD_UNDRAIN:
+    run_undrain (c);
+    break;
   }
 }
 

@@ -119,6 +119,8 @@ wake (const struct tl_core *c)
     at = earlier (at, c->command.by);
   if (c->propose_at > c->now)
     at = earlier (at, c->propose_at);
+  if (watch_read_at (c) > c->now)
+    at = earlier (at, watch_read_at (c));
   return earlier (at, probe_wake (c));
 }
 
@@ -188,6 +190,7 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
     break;
   case TL_EV_READ:
     sharing_read (c, event);
+    watch_read (c, event);
     break;
   case TL_EV_COMMAND:
     command (c, event);
@@ -213,7 +216,9 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
   migrate_pump (c);
   sharing_pump (c);
   consider_members (c);
+  mark_pump (c);
   restored_resume (c);
+  watch_pump (c);
   spool_pump (c);
   agree_spooled (c);
   spool_report (c);

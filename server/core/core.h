@@ -151,14 +151,17 @@ enum tl_command {
   TL_CMD_FORGET_PEER,
   TL_CMD_VERIFY,
   TL_CMD_RELOAD,
-  TL_CMD_SEED
+  TL_CMD_SEED,
+  TL_CMD_DRAIN,
+  TL_CMD_UNDRAIN
 };
 
-#define TL_ALONE 1u      /* create */
-#define TL_FENCED 2u     /* promote, degrade */
-#define TL_FORCE 4u      /* promote, switchover, reload */
-#define TL_DISCONNECT 8u /* demote, switchover, discard */
-#define TL_RESTORED 16u  /* promote */
+#define TL_ALONE 1u        /* create */
+#define TL_FENCED 2u       /* promote, degrade */
+#define TL_FORCE 4u        /* promote, switchover, reload */
+#define TL_DISCONNECT 8u   /* demote, switchover, discard */
+#define TL_RESTORED 16u    /* promote */
+#define TL_ACCEPT_LOSS 32u /* promote */
 
 struct tl_operation {
   enum tl_command command;
@@ -167,6 +170,8 @@ struct tl_operation {
   uint64_t token;                 /* comes back with TL_DO_REPLY, not 0 */
   struct tl_uuid uuid;            /* create: fresh and random */
   const struct tl_change *change; /* reload: valid until the reply */
+  struct tl_mark mark;            /* drain, TL_ACCEPT_LOSS: only its pools */
+  uint64_t stamp;                 /* drain: from before the logs were seen */
 };
 
 struct tl_event {
@@ -272,8 +277,9 @@ struct tl_action {
                           * step */
   bool other;            /* arbitrate: the arbiter's record may be another */
   bool create;           /* ask: the old record is «none» */
+  bool renews;           /* ask: the record's count of renewals rises */
   struct tl_uuid uuid;   /* ask */
-  struct tl_view before; /* ask: swap this ... */
+  struct tl_view before; /* ask: swap this, whatever that count is ... */
   struct tl_view after;  /* ... for this */
 };
 
@@ -381,6 +387,12 @@ struct tl_status {
   bool restored_confirmed;   /* ... and no other node has served since */
   bool restored_complete;    /* ... and nothing was acknowledged after it */
   bool restored_lossless;    /* confirmed, and marked lossless (S13) */
+  struct tl_mark mark;       /* of the view, or as last read from the arbiter */
+  struct tl_uuid mark_uuid;  /* of the volume, also without a state file */
+  bool drained;              /* the arbiter is known to have TL_MARK_DRAINED */
+  uint64_t stamp;            /* changes with each write */
+  bool may_accept_loss;      /* TL_ACCEPT_LOSS is needed, and enough */
+  bool peer_is_earlier;      /* connected, and its release knows no marks */
   struct tl_sharing sharing;
   bool verify_active;
   bool verify_interrupted;   /* the last one did not come to its end */

@@ -90,8 +90,9 @@ check_agreement (const struct tl_core *c, const char **broken)
           "V2: the peer agrees a view only in a session, without an arbiter");
   expect (broken,
           !proposes || kind == KIND_CREATE || c->agree.forced ||
+              (c->agree.succeeds && tl_view_marked (&c->agree.view)) ||
               is_member (c) || restored_member (c),
-          "V2: only a member proposes a view, unless it is forced");
+          "V2: only a member proposes a view, unless forced or marked");
   expect (broken,
           stage != STAGE_ASK || !proposes || c->agree.forced ||
               tl_view_equal (&c->record.proposal, &c->agree.view),

@@ -113,6 +113,10 @@ migrate_objection (const struct tl_core *c, const struct tl_change *change)
            "wait until it is UpToDate, or restart it";
   if (why != NULL)
     return why;
+  if (is_sole (c) && mark_holds_writes (c) && !change->forced)
+    return "in write-through the peer could take over at the old arbiter: wait "
+           "until both nodes are UpToDate, or see \"THE ARBITER\" in "
+           "twinlog-reload(7)";
   if (is_sole (c))
     return replaces || c->phase == PHASE_NONE || c->arbiter_away
                ? NULL
@@ -245,6 +249,7 @@ propose (struct tl_core *c)
   struct tl_view view;
 
   tl_view_next (&view, &c->record.view, random_id (c), c->node, c->peer.node);
+  view.mark = (struct tl_mark){0};
   for (unsigned i = 0; i < c->record.n_waived; i++)
     if (c->record.waived[i].number >= view.number)
       view.number = c->record.waived[i].number + 1;

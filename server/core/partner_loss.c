@@ -63,6 +63,7 @@ alone_stored (struct tl_core *c)
   uint64_t number = c->record.view.number;
 
   c->recheck = true;
-  say (c, "view %" PRIu64 ": going on alone, this is the ONLY copy", number);
+  say (c, "view %" PRIu64 ": going on alone%s", number,
+       tl_view_marked (&c->record.view) ? "" : ", this is the ONLY copy");
   reply (c, WAIT_AGREED, TL_DONE, "alone in view %" PRIu64, number);
 }

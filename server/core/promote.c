@@ -48,7 +48,7 @@ promote_check (const struct tl_core *c, unsigned flags, char *why,
     return TL_DONE;
   }
   if (!is_member (c))
-    return restored_check (c, flags, why, why_size);
+    return succession_check (c, flags, why, why_size);
   why[0] = '\0';
   if (c->config.arbiter || is_only_member (c))
     return TL_DONE;
@@ -60,14 +60,39 @@ promote_check (const struct tl_core *c, unsigned flags, char *why,
   return TL_REFUSED;
 }
 
+/* W10. */
+static void
+propose_loss (struct tl_core *c)
+{
+  struct tl_view view;
+
+  tl_view_next (&view, &c->record.view, random_id (c), c->node, NULL);
+  view.mark = c->command.operation.mark;
+  view.mark.kind = TL_MARK_LOST;
+  agree (c, KIND_PROMOTE, &view, &c->record.uuid);
+}
+
 void
 promote_view (struct tl_core *c, bool forced)
 {
+  bool marked = tl_view_marked (&c->record.view);
+  bool lacks = c->config.arbiter && !is_member (c) && !restored_counts (c);
+  bool accepts = lacks && !marked && c->command.wait == WAIT_RUN &&
+                 accepts_loss (c, c->command.operation.flags);
+
   /* A peer without a record cannot agree, and need not. */
   if (!c->config.arbiter && c->peer.view.number == 0)
     session_end (c, true, "promoted");
-  agree_next (c, KIND_PROMOTE, c->node, NULL);
+  if (accepts)
+    propose_loss (c);
+  else
+    agree_next (c, KIND_PROMOTE, c->node, NULL);
   c->agree.forced = forced;
+  c->agree.blanks = lacks && marked;
+  c->agree.succeeds = c->agree.blanks || accepts;
+  if (c->agree.succeeds)
+    c->kept->map_incarnation = 0; /* the process may end before it acts */
+  watch_forget (c);
 }
 
 void
@@ -105,7 +130,8 @@ run_promote (struct tl_core *c)
     return;
   }
   if (!is_member (c)) {
-    if (!c->spool.found.closed && !c->spool.found.lossless)
+    if (restored_counts (c) && !tl_view_marked (&c->record.view) &&
+        !c->spool.found.closed && !c->spool.found.lossless)
       say (c, "promoted with what the spool held: the last writes before the "
               "crash may be missing");
     promote_view (c, false);
@@ -172,7 +198,10 @@ void
 promotion_stored (struct tl_core *c)
 {
   session_end (c, true, "promoted");
-  if (c->agree.forced || c->kept->data == TL_EMPTY) {
+  if (c->agree.blanks) {
+    make_blank (c, TL_COMPLETE);
+  } else if (c->agree.forced || c->agree.succeeds ||
+             c->kept->data == TL_EMPTY) {
     /* What the store holds becomes the data, and nobody's copy equals it. */
     if (c->spool.found.id != 0)
       restored_serves (c);

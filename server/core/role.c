@@ -11,6 +11,7 @@ become_primary (struct tl_core *c)
 {
   c->role = TL_PRIMARY;
   c->epoch++;
+  c->stamp = c->random;
   c->demoted = c->promotion_wanted = false;
   c->lost_at = 0;
   c->connected_view = c->record.view.id; /* nobody else acknowledges in it */
@@ -18,7 +19,9 @@ become_primary (struct tl_core *c)
   c->recheck = true;
   changed (c);
   say (c, "Primary in view %" PRIu64 "%s", c->record.view.number,
-       is_only_member (c) ? ", with the ONLY copy of the data" : "");
+       is_only_member (c) && !tl_view_marked (&c->record.view)
+           ? ", with the ONLY copy of the data"
+           : "");
   if (c->phase == PHASE_NONE) {
     handshake_abort (c); /* our hello said Secondary */
   } else {

@@ -149,6 +149,8 @@ sharing_switched (struct tl_core *c, bool with_view)
 bool
 tl_core_wants_read (const struct tl_core *c)
 {
+  if (c->now >= watch_read_at (c))
+    return true;
   return compares (c) && owes_read (c) && c->migrate.seed == 0 &&
          (c->agree.stage == STAGE_IDLE || c->agree.doubtful);
 }
@@ -163,6 +165,7 @@ tl_core_read_again (struct tl_core *c)
 void
 tl_core_read_begins (struct tl_core *c)
 {
+  c->watch.begun = c->now;
   c->sharing.begun.view = c->migrate.seed == 0 ? c->record.view.id : 0;
   c->sharing.begun.after = c->sharing.peer.number;
   if (c->sharing.peer.view == c->record.view.id)

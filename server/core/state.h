@@ -22,6 +22,7 @@
  * a healthy partner this much to acknowledge it.
  */
 #define PART_GRACE (SECOND / 20)
+#define RENEWAL (2 * (uint64_t)SECOND) /* of a marked record (W5) */
 #define NEVER UINT64_MAX
 #define REASONS 8u
 
@@ -67,6 +68,7 @@ enum kind {
   KIND_REMOVE,   /* the partner is connected, but no member any more */
   KIND_HANDOVER, /* this node gives the primary role to its partner */
   KIND_MIGRATE,  /* the same members, who change their arbiter */
+  KIND_MARK,     /* the same members, with another mark */
   KIND_ADOPT,    /* somebody else's view, told by the peer or the arbiter */
   KIND_FORGET,   /* no view: the record without the peer */
   KIND_DISCARD,  /* no view: a record as of a fresh node */
@@ -169,6 +171,8 @@ struct tl_core {
     struct tl_uuid uuid;
     bool member;       /* adopt: this node is a member of it */
     bool forced;       /* promote */
+    bool succeeds;     /* promote: without a valid copy, by W4 or W10 */
+    bool blanks;       /* ... and what the store has is given up */
     bool acknowledge;  /* adopt: the peer waits for view-ack */
     bool create;       /* adopt: the store is born with it */
     bool doubtful;     /* an answer of the arbiter was lost */
@@ -195,6 +199,17 @@ struct tl_core {
 
   uint64_t promote_at; /* secondary: when to ask for the role, NEVER: not */
   uint64_t propose_at; /* nothing is proposed before */
+
+  uint64_t stamp; /* changes when a write ends */
+
+  /* The arbiter's record, as a node that is no member reads it (W5). */
+  struct {
+    struct tl_uuid uuid;
+    struct tl_view view;     /* number 0: not known */
+    uint64_t since;          /* when a read first found it so */
+    uint64_t begun, read_at; /* the last read, and the next */
+    bool lapsed;             /* it has not been renewed for too long */
+  } watch;
 
   /* A view that the peer told while another was being stored. */
   struct {

@@ -213,6 +213,8 @@ tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
   migrate_status (c, s);
   sharing_status (c, s);
   restored_status (c, s);
+  mark_status (c, s);
+  s->may_accept_loss = may_accept_loss (c);
 }
 
 /* May an NBD client be let in? */

@@ -67,6 +67,9 @@ struct tl_node_facts {
   bool restored_confirmed; /* its checkpoint is valid, and none is newer */
   bool restored_lossless;  /* ... and records that it lacks no write (S13) */
   bool spool_in_sync;      /* its spool has all that its RAM has */
+  struct tl_mark mark;     /* these five: as in struct tl_status */
+  uint64_t stamp;
+  bool drained, may_accept_loss, peer_is_earlier;
 
   bool connected;
   enum tl_role peer_role;

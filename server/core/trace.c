@@ -27,6 +27,8 @@ add_view (struct tl_trace *trace, const struct tl_view *view)
                 (unsigned)view->id & 0xffff, view->primary, view->members[0],
                 view->n_members > 1 ? "," : "",
                 view->n_members > 1 ? view->members[1] : "");
+  if (tl_view_marked (view))
+    tl_trace_add (trace, " %s", tl_mark_word (view->mark.kind));
 }
 
 void
@@ -58,14 +60,16 @@ tl_trace_command (struct tl_trace *trace, enum tl_command command,
                   unsigned flags)
 {
   static const char *const names[] = {
-      "create",  "promote",     "demote", "degrade", "switchover",
-      "discard", "forget-peer", "verify", "reload",  "seed"};
+      "create",      "promote", "demote", "degrade", "switchover", "discard",
+      "forget-peer", "verify",  "reload", "seed",    "drain",      "undrain"};
 
-  tl_trace_add (
-      trace, "%s%s%s%s%s%s", names[command], flags & TL_ALONE ? " --alone" : "",
-      flags & TL_RESTORED ? " --restored" : "",
-      flags & TL_FENCED ? " --fenced" : "", flags & TL_FORCE ? " --force" : "",
-      flags & TL_DISCONNECT ? " --disconnect" : "");
+  tl_trace_add (trace, "%s%s%s%s%s%s%s", names[command],
+                flags & TL_ALONE ? " --alone" : "",
+                flags & TL_RESTORED ? " --restored" : "",
+                flags & TL_ACCEPT_LOSS ? " --accept-loss" : "",
+                flags & TL_FENCED ? " --fenced" : "",
+                flags & TL_FORCE ? " --force" : "",
+                flags & TL_DISCONNECT ? " --disconnect" : "");
 }
 
 static void

@@ -46,7 +46,10 @@ may_waive (const struct tl_core *c)
   bool waits = c->view_without_peer == c->record.view.id && c->resync.done;
   bool proves = has_two_copies (c) && c->record.n_waived == 0;
 
+  if (is_marking (c))
+    return false;
   switch (c->agree.kind) {
+  case KIND_MARK:
   case KIND_ALONE:
   case KIND_PROMOTE:
   case KIND_REMOVE:

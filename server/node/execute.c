@@ -190,6 +190,7 @@ execute (struct tl_node *node, const struct tl_event *event,
     break;
   case TL_DO_ASK:
     node->arbiter.ask.create = action->create;
+    node->arbiter.ask.renews = action->renews;
     node->arbiter.ask.uuid = action->uuid;
     node->arbiter.ask.before = action->before;
     node->arbiter.ask.after = action->after;

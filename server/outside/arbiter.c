@@ -72,19 +72,27 @@ judge (struct tl_arbiter *arbiter, const struct tl_said *said)
     unknown (arbiter, "the arbiter was killed by signal %d", WTERMSIG (status));
 }
 
-void
-tl_arbiter_run (struct tl_arbiter *arbiter, const char *command,
-                const char *volume, uint64_t limit)
+/* False: the record is the expected view, but was renewed meanwhile. */
+static bool
+ask_once (struct tl_arbiter *arbiter, const char *command, const char *volume,
+          uint64_t limit)
 {
   char before[TL_VIEW_TEXT] = "none", after[TL_VIEW_TEXT], verb[5] = "cas";
   char name[TL_NAME_SIZE];
   char *words[4] = {verb, name, before, after};
   struct tl_said said = {0};
+  struct tl_view old = arbiter->asking.before, new = arbiter->asking.after;
 
+  if (tl_view_equal (&old, &arbiter->last))
+    old = arbiter->last;
+  if (tl_view_equal (&old, &new) && tl_view_marked (&old)) {
+    new = old;
+    new.mark.renewals += arbiter->asking.renews;
+  }
   snprintf (name, sizeof name, "%s", volume);
   if (!arbiter->asking.create)
-    tl_view_format (&arbiter->asking.uuid, &arbiter->asking.before, before);
-  tl_view_format (&arbiter->asking.uuid, &arbiter->asking.after, after);
+    tl_view_format (&arbiter->asking.uuid, &old, before);
+  tl_view_format (&arbiter->asking.uuid, &new, after);
   if (arbiter->reading) {
     strcpy (verb, "read");
     words[2] = NULL;
@@ -93,6 +101,24 @@ tl_arbiter_run (struct tl_arbiter *arbiter, const char *command,
     judge (arbiter, &said);
   else
     arbiter->result = TL_ANSWER_UNKNOWN;
+  if (arbiter->result == TL_ANSWER_DONE)
+    arbiter->last = new;
+  if (arbiter->result != TL_ANSWER_LOST || !arbiter->known)
+    return true;
+  arbiter->last = arbiter->view;
+  return arbiter->reading || !tl_view_equal (&old, &arbiter->view) ||
+         (old.mark.renewals == arbiter->view.mark.renewals &&
+          old.mark.kind == arbiter->view.mark.kind);
+}
+
+void
+tl_arbiter_run (struct tl_arbiter *arbiter, const char *command,
+                const char *volume, uint64_t limit)
+{
+  for (unsigned tries = 0; tries < 2; tries++)
+    if (ask_once (arbiter, command, volume, limit))
+      return;
+  unknown (arbiter, "the peer has just renewed the record");
 }
 
 /* The next command is that of CONFIG. */

@@ -22,7 +22,7 @@ struct tl_node_config;
 /* ---- The arbiter ---- */
 
 struct tl_ask {
-  bool create;
+  bool create, renews;
   struct tl_uuid uuid;
   struct tl_view before, after;
 };
@@ -53,6 +53,7 @@ struct tl_arbiter {
   pid_t left;       /* a process group that was killed and may hang, 0: none */
   bool unreaped;    /* its first process is still a child */
   struct tl_ask asking;
+  struct tl_view last; /* the record, as it was last read or written */
   enum tl_answer result;
   bool known;
   struct tl_uuid uuid;
@@ -67,7 +68,7 @@ void tl_arbiter_forget (struct tl_node *node);
 
 /* Run `COMMAND cas VOLUME OLD NEW`, or where it is reading `COMMAND read
  * VOLUME`, as the work does.  Blocks, at most for LIMIT microseconds and the
- * time a kill takes.
+ * time a kill takes; twice that if it finds a renewed record.
  */
 void tl_arbiter_run (struct tl_arbiter *arbiter, const char *command,
                      const char *volume, uint64_t limit);

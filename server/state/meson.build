@@ -1,4 +1,5 @@
 state = static_library('twinlog-state',
+  'mark.c',
   'record.c',
   'state.c',
   'text.c',

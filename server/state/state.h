@@ -55,8 +55,8 @@ int tl_state_lock_again (const char *path, int lock, char *error,
 
 #define TL_VIEW_TEXT 512
 
-/* A view as the arbiter keeps it: one line without spaces, canonical: two
- * views are equal if and only if their texts are.
+/* A view as the arbiter keeps it: one line without spaces, canonical: the
+ * texts of equal views differ at most in the count of renewals.
  */
 void tl_view_format (const struct tl_uuid *uuid, const struct tl_view *view,
                      char text[TL_VIEW_TEXT]);

@@ -1,10 +1,12 @@
 /* Views and UUIDs as text, for the arbiter and the state file.
  *
  * twinlog1:UUID:NUMBER:ID:PARENT:PRIMARY:MEMBER[+MEMBER]
+ * twinlog2:UUID:NUMBER:ID:PARENT:PRIMARY:MEMBER[+MEMBER]:MARK:RENEWALS:POOLS
  *
  * The number is decimal, the ids are 16 hexadecimal digits.  The parser takes
  * exactly what the formatter makes: it formats what it read and compares.
  */
+#include "mark.h"
 #include "state.h"
 
 #include <ctype.h>
@@ -13,7 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PREFIX "twinlog1:"
+#define FIELDS 7
+#define FIELDS_MARKED 10
 
 void
 tl_uuid_format (const struct tl_uuid *uuid, char text[37])
@@ -62,13 +65,23 @@ tl_view_format (const struct tl_uuid *uuid, const struct tl_view *view,
   size_t used;
 
   tl_uuid_format (uuid, id);
-  used = (size_t)snprintf (
-      text, TL_VIEW_TEXT,
-      PREFIX "%s:%" PRIu64 ":%016" PRIx64 ":%016" PRIx64 ":%s:", id,
-      view->number, view->id, view->parent, view->primary);
+  used = (size_t)snprintf (text, TL_VIEW_TEXT,
+                           "twinlog%d:%s:%" PRIu64 ":%016" PRIx64 ":%016" PRIx64
+                           ":%s:",
+                           tl_view_marked (view) ? 2 : 1, id, view->number,
+                           view->id, view->parent, view->primary);
   for (i = 0; i < view->n_members && i < TL_MEMBERS && used < TL_VIEW_TEXT; i++)
     used += (size_t)snprintf (text + used, TL_VIEW_TEXT - used, "%s%s",
                               i > 0 ? "+" : "", view->members[i]);
+  if (!tl_view_marked (view))
+    return;
+  /* The longest line has 456 characters. */
+  used +=
+      (size_t)snprintf (text + used, TL_VIEW_TEXT - used, ":%s:%" PRIu64 ":",
+                        tl_mark_word (view->mark.kind), view->mark.renewals);
+  for (i = 0; i < view->mark.n_pools; i++)
+    used += (size_t)snprintf (text + used, TL_VIEW_TEXT - used, "%s%016" PRIx64,
+                              i > 0 ? "+" : "", view->mark.pools[i]);
 }
 
 /* Copy a name that is LENGTH bytes long.  0, or -1 where it is no name. */
@@ -96,11 +109,23 @@ split (char *line, char *fields[], unsigned most)
   return n;
 }
 
+static void
+take_mark (struct tl_mark *mark, char *fields[])
+{
+  char *rest = fields[2][0] != '\0' ? fields[2] : NULL;
+
+  mark->kind = tl_mark_kind_of (fields[0]);
+  mark->renewals = strtoull (fields[1], NULL, 10);
+  while (rest != NULL && mark->n_pools < TL_MARK_POOLS)
+    mark->pools[mark->n_pools++] = strtoull (strsep (&rest, "+"), NULL, 16);
+}
+
 int
 tl_view_parse (const char *text, struct tl_uuid *uuid, struct tl_view *view)
 {
   char line[TL_VIEW_TEXT], again[TL_VIEW_TEXT], copy[TL_VIEW_TEXT];
-  char *fields[7], *member, *rest;
+  char *fields[FIELDS_MARKED], *member, *rest;
+  unsigned n;
   struct tl_uuid id;
   struct tl_view v;
   size_t length = strlen (text);
@@ -113,7 +138,10 @@ tl_view_parse (const char *text, struct tl_uuid *uuid, struct tl_view *view)
   line[length] = '\0';
   memcpy (copy, line, length + 1);
   memset (&v, 0, sizeof v);
-  if (split (line, fields, 7) != 7 || tl_uuid_parse (fields[1], &id) == -1)
+  n = split (line, fields, FIELDS_MARKED);
+  if (n == FIELDS_MARKED)
+    take_mark (&v.mark, &fields[FIELDS]);
+  if (n < FIELDS || tl_uuid_parse (fields[1], &id) == -1)
     return -1;
   v.number = strtoull (fields[2], NULL, 10);
   v.id = strtoull (fields[3], NULL, 16);

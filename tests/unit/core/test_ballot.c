@@ -116,8 +116,8 @@ END_TEST
 
 START_TEST (a_view_must_have_the_sides)
 {
-  const struct tl_view other = {1, 1, 0, "b", 2, {"b", "c"}};
-  const struct tl_view right = {1, 1, 0, "b", 2, {"a", "b"}};
+  const struct tl_view other = {1, 1, 0, "b", 2, {"b", "c"}, {0}};
+  const struct tl_view right = {1, 1, 0, "b", 2, {"a", "b"}, {0}};
 
   format ();
   begin (&last, "b", 2, "", "x");
