@@ -40,6 +40,8 @@ power_off (const struct tl_takeover *t)
   for (unsigned i = 0; i < t->n_others; i++) {
     const struct tl_node_facts *other = &t->others[i];
 
+    if (other->drained)
+      continue;
     if (other->presence != TL_NODE_ANSWERS || other->may_promote_unknown ||
         (other->suspended && other->arbiter))
       undecided = true;
@@ -67,7 +69,9 @@ import_by_command (const struct tl_takeover *t,
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   if (there == TL_NO)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
-  if (t->node.connected && there == TL_UNKNOWN && !t->progress.report_awaited)
+  /* A node may succeed a marked view just before it connects. */
+  if ((t->node.connected || is_marked (&t->node)) && there == TL_UNKNOWN &&
+      !t->progress.report_awaited)
     return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
   if (!t->progress.confirmed)
     return decide (TL_STEP_CONFIRM, TL_BECAUSE_NONE);
@@ -79,6 +83,12 @@ import_by_command (const struct tl_takeover *t,
 }
 
 /* ---- Towards this machine ---- */
+
+static bool
+drops_log (const struct tl_takeover *t)
+{
+  return t->node.mark.kind == TL_MARK_LOST;
+}
 
 /* A machine that was fenced has an old state of the pool in its memory, even if
  * its node has become Primary again.
@@ -96,6 +106,9 @@ keep_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
     if (takeover_fenced_out (pool))
       return decide (TL_STEP_SKIP, TL_BECAUSE_FENCED);
   }
+  /* W10.  The next import with -m would discard what is acknowledged now. */
+  if ((pool->log_dropped || drops_log (t)) && !pool->log_retired)
+    return decide (TL_STEP_RETIRE_LOG, TL_BECAUSE_NONE);
   return decide (TL_STEP_MOUNT, TL_BECAUSE_NONE);
 }
 
@@ -139,6 +152,8 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
     return decide (TL_STEP_SKIP, TL_BECAUSE_IMPORTING);
   if (pool->place == TL_POOL_HERE)
     return keep_pool (t, pool);
+  if (pool->log_dropped) /* and exported since, so its fence is void */
+    return decide (TL_STEP_SKIP, TL_BECAUSE_FENCE_FAILS);
   if (!pool->scanned && !(off && t->named && t->fence != TL_FENCE_RESERVATION))
     return decide (TL_STEP_SCAN, TL_BECAUSE_NONE);
   reason = objection (t, pool, off);
@@ -165,12 +180,15 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   return decide (TL_STEP_SKIP, TL_BECAUSE_NOT_EXPORTED);
 }
 
+/* W10: ZFS writes to each device that it opens, even to a blank one.  That
+ * would remove the mark LOST, so the imports come before the attach then.
+ */
 static struct tl_decision
 serve (const struct tl_takeover *t)
 {
   bool any_served = false;
 
-  if (!t->progress.attached)
+  if (!t->progress.attached && !drops_log (t))
     return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
   if (!t->progress.log_read)
     return decide (TL_STEP_READ_LOG, TL_BECAUSE_NONE);
@@ -182,8 +200,16 @@ serve (const struct tl_takeover *t)
       continue;
     next = get_pool (t, &t->pools[p]);
     next.pool = p;
+    if (!drops_log (t) || !t->pools[p].marked ||
+        (next.step != TL_STEP_IMPORT && next.step != TL_STEP_IMPORT_FORCED))
+      return next;
+    if (t->device && !t->progress.detached)
+      return decide (TL_STEP_DETACH, TL_BECAUSE_NONE);
+    next.reason = TL_BECAUSE_LOG_LOST;
     return next;
   }
+  if (!t->progress.attached)
+    return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
   if (any_served && !t->progress.served)
     return decide (TL_STEP_SERVE, TL_BECAUSE_NONE);
   return decide (TL_STEP_NOTHING, TL_BECAUSE_SERVES);
@@ -214,7 +240,7 @@ get_role (const struct tl_takeover *t)
   const struct tl_progress *done = &t->progress;
 
   if (peer_serves (node)) {
-    if (done->grace_awaited)
+    if (done->grace_awaited || (t->accepts_loss && t->power != TL_POWER_OFF))
       return decide (TL_STEP_NOTHING, TL_BECAUSE_PEER_SERVES);
     if (!t->dry_run && !t->grace && !done->probed)
       return decide (TL_STEP_PROBE, TL_BECAUSE_NONE);
@@ -224,6 +250,9 @@ get_role (const struct tl_takeover *t)
   }
   if (t->grace && !t->dry_run && !done->grace_awaited)
     return decide (TL_STEP_AWAIT_GRACE, TL_BECAUSE_NONE);
+  if (takeover_succeeds (node) &&
+      (done->promote_refused || t->power == TL_POWER_UNTOLD))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_SUCCEEDS);
   if (done->promote_refused ||
       (t->dry_run && !node->may_promote_unknown && !node->may_promote_fenced))
     return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
@@ -239,6 +268,12 @@ get_role (const struct tl_takeover *t)
                                       : TL_BECAUSE_PRIMARY_LOST);
 }
 
+static bool
+has_begun (const struct tl_takeover *t)
+{
+  return t->progress.attached || t->progress.log_read;
+}
+
 static struct tl_decision
 take (const struct tl_takeover *t)
 {
@@ -247,8 +282,11 @@ take (const struct tl_takeover *t)
 
   if (t->node.presence != TL_NODE_ANSWERS)
     return decide (TL_STEP_WAIT, TL_BECAUSE_NO_NODE);
+  if (takeover_accepts_loss (t) && tl_takeover_lacks_writes (&t->node) &&
+      t->goal != TL_GOAL_TAKE && !t->progress.promoted && !has_begun (t))
+    return takeover_accept_loss (t);
   if (t->node.role != TL_PRIMARY && !pretends)
-    return t->goal == TL_GOAL_FAILOVER && !t->progress.attached
+    return t->goal == TL_GOAL_FAILOVER && !has_begun (t)
                ? get_role (t)
                : decide (TL_STEP_REFUSE, TL_BECAUSE_NOT_PRIMARY);
   if (t->power == TL_POWER_COMMAND && !t->progress.powered_off &&
@@ -269,90 +307,4 @@ tl_takeover_next (const struct tl_takeover *t)
   default:
     return take (t);
   }
-}
-
-/* ---- Progress ---- */
-
-/* The flag that the step sets, where it has one. */
-static bool *
-flag_of (struct tl_takeover *t, struct tl_decision decision)
-{
-  struct tl_progress *done = &t->progress;
-  bool *const flags[TL_STEPS] = {
-      [TL_STEP_PROBE] = &done->probed,
-      [TL_STEP_AWAIT_SILENCE] = &done->peer_awaited,
-      [TL_STEP_AWAIT_GRACE] = &done->grace_awaited,
-      [TL_STEP_AWAIT_SPOOL] = &done->spool_awaited,
-      [TL_STEP_AWAIT_REPORT] = &done->report_awaited,
-      [TL_STEP_AWAIT_INSPECTION] = &done->inspection_awaited,
-      [TL_STEP_PROMOTE] = &done->promoted,
-      [TL_STEP_PROMOTE_FENCED] = &done->promoted,
-      [TL_STEP_CONFIRM] = &done->confirmed,
-      [TL_STEP_POWER_OFF] = &done->powered_off,
-      [TL_STEP_ATTACH] = &done->attached,
-      [TL_STEP_READ_LOG] = &done->log_read,
-      [TL_STEP_SERVE] = &done->served,
-      [TL_STEP_WITHDRAW] = &done->withdrawn,
-      [TL_STEP_DETACH] = &done->detached,
-      [TL_STEP_SWITCHOVER] = &done->given,
-      [TL_STEP_SWITCHOVER_FORCED] = &done->given,
-  };
-
-  return flags[decision.step];
-}
-
-/* A step for one pool.  What fails with it keeps no other from being served. */
-static bool
-pool_done (struct tl_takeover *t, struct tl_decision decision,
-           enum tl_result result, const enum tl_result *results)
-{
-  struct tl_pool_facts *pool = &t->pools[decision.pool];
-
-  switch (decision.step) {
-  case TL_STEP_SCAN:
-    pool->scanned = true;
-    return true;
-  case TL_STEP_EXPORT:
-    pool->settled = result == TL_RESULT_DONE;
-    return pool->settled;
-  case TL_STEP_SKIP:
-  case TL_STEP_IMPORT:
-  case TL_STEP_IMPORT_FORCED:
-  case TL_STEP_MOUNT:
-    pool->settled = true;
-    pool->usable = decision.step != TL_STEP_SKIP && result == TL_RESULT_DONE;
-    return true;
-  default:
-    if (pool->place == TL_POOL_HERE)
-      pool->keys_read = true;
-    else
-      takeover_fence_done (t, decision, result, results);
-    return true;
-  }
-}
-
-bool
-tl_takeover_done (struct tl_takeover *t, struct tl_decision decision,
-                  enum tl_result result, const enum tl_result *results)
-{
-  bool *flag = flag_of (t, decision), done = result == TL_RESULT_DONE;
-
-  if (t->goal == TL_GOAL_WATCH)
-    return done;
-  if (!flag ||
-      (decision.step == TL_STEP_CONFIRM && t->fence == TL_FENCE_RESERVATION))
-    return pool_done (t, decision, result, results);
-  if (decision.step == TL_STEP_PROBE) {
-    t->progress.promoted = done;
-    done = true;
-  }
-  if (flag == &t->progress.promoted && result == TL_RESULT_REFUSED &&
-      !t->progress.powered_off) {
-    t->progress.promote_refused = true;
-    return true;
-  }
-  if (decision.step == TL_STEP_POWER_OFF && done && t->node.role == TL_PRIMARY)
-    t->powered_off_in = t->node.view;
-  *flag = done;
-  return done;
 }

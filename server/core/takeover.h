@@ -135,16 +135,20 @@ struct tl_pool_facts {
   enum tl_label label;
   struct tl_layout layout;
   struct tl_label_entry log; /* by the label on the volume; all 0: none */
+  bool old_key;   /* F5: this machine's key may be of an earlier boot */
+  bool marked;    /* W6: a mark has named it, and its log was not open since */
   uint64_t claim; /* the last view in which this machine had it; 0: none */
   struct tl_leaf *leaves;
   unsigned n_leaves;
 
   /* Progress. */
   enum tl_fence_stage stage;
-  unsigned fences; /* that failed */
-  bool keys_read;  /* of a pool that is here */
-  bool usable;     /* it was imported or mounted, and is to be served */
-  bool settled;    /* this attempt is done with it, for better or worse */
+  unsigned fences;               /* that failed */
+  bool keys_read;                /* outside of a fence */
+  bool given_back;               /* W10: F5 was applied */
+  bool log_dropped, log_retired; /* W10: by the import, and after it */
+  bool usable;  /* it was imported or mounted, and is to be served */
+  bool settled; /* this attempt is done with it, for better or worse */
 };
 
 /* What one attempt has done.  All 0 at first; tl_takeover_done changes it. */
@@ -162,9 +166,10 @@ struct tl_takeover {
   enum tl_fence fence;
   enum tl_power power;
   bool dry_run;
-  bool forced;      /* twinlog-move --force */
-  bool needs_agent; /* no operator will run twinlog-move --take on the peer */
-  bool grace;       /* --grace was given */
+  bool forced;       /* --force */
+  bool needs_agent;  /* no operator will run twinlog-move --take on the peer */
+  bool grace;        /* --grace was given */
+  bool accepts_loss; /* --accept-loss; for --follow, on-log-loss=accept */
 
   struct tl_node_facts node;
   const struct tl_node_facts *others; /* of this machine's other volumes */
@@ -211,6 +216,12 @@ struct tl_takeover {
  */
 void tl_takeover_place (struct tl_pool_facts *pool, struct tl_pool_seen seen,
                         bool watches);
+
+/* Set MARKED of each pool, if the node knows a mark. */
+void tl_takeover_note_mark (struct tl_takeover *takeover);
+
+/* T8: do the labels of its disks show that POOL has no log on the volume? */
+bool tl_takeover_log_removed (const struct tl_pool_facts *pool);
 
 /* Has a pool of the volume lost its disks?  TL_UNKNOWN: a pool of its name has.
  */
@@ -272,6 +283,8 @@ enum tl_step {
   TL_STEP_PROMOTE,
   TL_STEP_PROMOTE_FENCED,
   TL_STEP_PROMOTE_RESTORED,
+  TL_STEP_ACCEPT_LOSS, /* a promotion that names the pools */
+  TL_STEP_ACCEPT_LOSS_FENCED,
 
   /* The fence.  Commands for disks go to those of tl_takeover_uses. */
   TL_STEP_REGISTER,
@@ -286,9 +299,10 @@ enum tl_step {
   TL_STEP_ATTACH,
   TL_STEP_READ_LOG, /* its labels name the pools */
   TL_STEP_SCAN,     /* the labels on the disks of one pool */
-  TL_STEP_IMPORT,
+  TL_STEP_IMPORT,   /* both with -m, and unmounted, for TL_BECAUSE_LOG_LOST */
   TL_STEP_IMPORT_FORCED,
-  TL_STEP_MOUNT, /* the pool is here already */
+  TL_STEP_RETIRE_LOG, /* take the missing log offline */
+  TL_STEP_MOUNT,      /* the pool is here already */
   TL_STEP_SERVE,
 
   /* Away from this machine. */
@@ -341,6 +355,13 @@ enum tl_reason {
   TL_BECAUSE_LINK_DOWN,
   TL_BECAUSE_BOTH_LINKS_DOWN,
   TL_BECAUSE_RESTORED,
+  TL_BECAUSE_SUCCEEDS,
+  TL_BECAUSE_LOG_LOST,
+  TL_BECAUSE_ACCEPTS_LOSS,
+  TL_BECAUSE_POOL_LIVES,
+  TL_BECAUSE_PEER_UNREPORTED,
+  TL_BECAUSE_BETTER_COPY,
+  TL_BECAUSE_POOLS_UNKNOWN,
   TL_BECAUSE_NOT_SERVED,
   TL_BECAUSE_LOG_REMOVED,
   TL_BECAUSE_LOG_IN_DOUBT,
@@ -396,6 +417,9 @@ uint64_t tl_takeover_claim (const struct tl_node_facts *node,
  * requests wait, because the peer may take over with its copy?
  */
 bool tl_takeover_holds_log (const struct tl_node_facts *node);
+
+/* W10: does every node in reach lack writes that the pools may need? */
+bool tl_takeover_lacks_writes (const struct tl_node_facts *node);
 
 /* The reservation key of a volume's node; never 0. */
 uint64_t tl_takeover_key (const struct tl_uuid *uuid, const char *node);

@@ -237,6 +237,46 @@ takeover_peer_ready (const struct tl_takeover *t, bool planned)
 
 /* ---- The log ---- */
 
+void
+tl_takeover_note_mark (struct tl_takeover *t)
+{
+  const struct tl_mark *mark = &t->node.mark;
+
+  for (unsigned p = 0; p < t->n_pools && is_marked (&t->node); p++) {
+    t->pools[p].marked = false;
+    for (unsigned i = 0; i < mark->n_pools; i++)
+      t->pools[p].marked |= mark->pools[i] == t->pools[p].guid;
+  }
+}
+
+/* Is each top-level vdev a hole, or a vdev with data?  This needs no label on
+ * the volume.
+ */
+static bool
+has_no_log_vdev (const struct tl_pool_facts *pool)
+{
+  const struct tl_layout *layout = &pool->layout;
+
+  for (unsigned i = 0; i < pool->n_leaves; i++)
+    if (pool->leaves[i].log)
+      return false;
+  for (uint64_t vdev = 0; vdev < layout->vdevs; vdev++) {
+    unsigned i = 0;
+
+    while (i < layout->n && layout->entries[i].vdev != vdev)
+      i++;
+    if (i == layout->n)
+      return false;
+  }
+  return layout->vdevs != 0;
+}
+
+bool
+tl_takeover_log_removed (const struct tl_pool_facts *pool)
+{
+  return pool->layout.destroyed || (pool->marked && has_no_log_vdev (pool));
+}
+
 /* ZFS cannot erase the label of a log that is dead or offline when it leaves
  * the pool.  Newer labels then have a hole, or other leaves, in its place.
  */
@@ -261,7 +301,8 @@ labels_have_log (const struct tl_layout *layout, struct tl_label_entry log)
 
 /* The shared disks do not show that a local disk of the other machine has
  * replaced the log; only that machine's report does.  A log may have been added
- * since an old report.
+ * since an old report.  After a mark, the volume may have the label of an
+ * earlier log.
  */
 enum tl_fact
 takeover_uses_log (const struct tl_takeover *t,
@@ -269,8 +310,11 @@ takeover_uses_log (const struct tl_takeover *t,
 {
   const struct tl_import *there =
       find_import (&t->peer.report.imports, pool->guid);
-  enum tl_fact labels = labels_have_log (&pool->layout, pool->log);
+  enum tl_fact labels = labels_have_log (
+      &pool->layout, pool->marked ? (struct tl_label_entry){0} : pool->log);
 
+  if (tl_takeover_log_removed (pool))
+    return TL_NO;
   if (labels == TL_NO || !there || there->uses_log ||
       pool->label == TL_LABEL_EXPORTED)
     return labels;
@@ -279,7 +323,7 @@ takeover_uses_log (const struct tl_takeover *t,
 
 /* The halves of a mirror may each have been exported, at different times.  An
  * export writes all labels in one transaction group, also the volume's, which
- * is never outdated.
+ * is never outdated, unless the log was offline or lost.
  */
 bool
 takeover_has_last_export (const struct tl_pool_facts *pool)
@@ -289,5 +333,5 @@ takeover_has_last_export (const struct tl_pool_facts *pool)
 
   for (unsigned i = 0; i < pool->layout.n; i++)
     last = last && pool->layout.entries[i].txg == pool->log.txg;
-  return last;
+  return last && !pool->marked;
 }

@@ -183,6 +183,17 @@ is_needless (const struct tl_pool_facts *pool, const struct tl_leaf *leaf)
          (pool->place == TL_POOL_AWAY && !cover_a_vdev (pool, may_be_held));
 }
 
+/* F5.  A key belongs to an initiator, and an iSCSI machine may be a new one
+ * after each boot.  Its old key then does not let it write to the arbiter.
+ */
+static bool
+needs_valid_key (const struct tl_takeover *t, const struct tl_leaf *leaf)
+{
+  return t->node.role != TL_PRIMARY && !peer_serves (&t->node) &&
+         !t->on_trial && leaf->read &&
+         (leaf->keys.holder == TL_HOLDER_SELF || is_held_by_peer (leaf));
+}
+
 bool
 tl_takeover_uses (const struct tl_takeover *t, struct tl_decision decision,
                   const struct tl_leaf *leaf)
@@ -198,6 +209,8 @@ tl_takeover_uses (const struct tl_takeover *t, struct tl_decision decision,
   case TL_STEP_IMPORT_FORCED:
     return t->fence == TL_FENCE_RESERVATION ? leaf->in_fence : leaf->found;
   case TL_STEP_GIVE_BACK:
+    if (t->pools[decision.pool].old_key && needs_valid_key (t, leaf))
+      return true;
     return is_held_by_peer (leaf) && !leaf->keys.own && !t->on_trial;
   case TL_STEP_RELEASE:
     /* P3.  The peer's last report counts, however old it is. */
@@ -206,6 +219,17 @@ tl_takeover_uses (const struct tl_takeover *t, struct tl_decision decision,
   default:
     return leaf->found;
   }
+}
+
+bool
+takeover_needs (const struct tl_takeover *t, enum tl_step step, unsigned p)
+{
+  struct tl_decision decision = {step, TL_BECAUSE_NONE, p};
+
+  for (unsigned i = 0; i < t->pools[p].n_leaves; i++)
+    if (tl_takeover_uses (t, decision, &t->pools[p].leaves[i]))
+      return true;
+  return false;
 }
 
 static enum tl_fence_stage

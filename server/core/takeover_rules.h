@@ -22,6 +22,13 @@ peer_has_all (const struct tl_node_facts *node)
   return node->connected && node->peer_disk == TL_DISK_UPTODATE;
 }
 
+/* W3: the volume holds no write that a pool needs. */
+static inline bool
+is_marked (const struct tl_node_facts *node)
+{
+  return node->mark.kind != TL_MARK_NONE;
+}
+
 /* takeover_facts.c */
 
 /* POOL was scanned, and is not here.  Does it still have its log on the volume?
@@ -53,10 +60,32 @@ void takeover_fence_done (struct tl_takeover *takeover,
 /* Do the peer's reservations leave this machine unable to write to POOL? */
 bool takeover_fenced_out (const struct tl_pool_facts *pool);
 
+/* F5: does a disk of pool P need STEP? */
+bool takeover_needs (const struct tl_takeover *takeover, enum tl_step step,
+                     unsigned p);
+
 typedef bool leaf_test (const struct tl_leaf *leaf);
 
 /* F4: without the disks that pass TEST, is one top-level vdev unusable? */
 bool cover_a_vdev (const struct tl_pool_facts *pool, leaf_test *test);
+
+/* takeover_loss.c */
+
+/* W5: does the node wait for its turn to succeed a marked view? */
+bool takeover_succeeds (const struct tl_node_facts *node);
+
+/* Do both nodes lack acknowledged writes? */
+bool takeover_log_is_lost (const struct tl_node_facts *node);
+
+/* Has the operator agreed to a loss, on this machine or on the other? */
+bool takeover_accepts_loss (const struct tl_takeover *takeover);
+
+struct tl_decision takeover_watch_loss (const struct tl_takeover *takeover);
+
+/* The steps up to the promotion, which have TL_BECAUSE_ACCEPTS_LOSS. */
+struct tl_decision takeover_accept_loss (const struct tl_takeover *takeover);
+bool takeover_loss_done (struct tl_takeover *takeover,
+                         struct tl_decision decision, enum tl_result result);
 
 /* takeover_give.c */
 struct tl_decision takeover_give (const struct tl_takeover *takeover);

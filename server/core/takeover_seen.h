@@ -27,6 +27,7 @@ struct tl_layout {
   uint64_t vdevs; /* top-level, with holes, by that label; 0: not known */
   struct tl_label_entry *entries; /* from the newest label of each vdev */
   unsigned n;
+  bool destroyed; /* the newest label says so; the rest is 0 */
 };
 
 /* ---- Imported pools ---- */
@@ -89,7 +90,8 @@ struct tl_agent_report {
   bool tried;     /* to serve, in its present turn as Primary */
   bool failed;  /* to serve when it was Primary, and nobody has served since */
   bool gave_up; /* as in struct tl_turn */
-  bool proves;  /* it may register although it has the pools (P3) */
+  bool accepts_loss;        /* twinlog-failover --accept-loss runs there */
+  bool proves;              /* it may register although it has the pools (P3) */
   enum tl_fact registering; /* ... and that registration may yet arrive (P7) */
   struct tl_imports imports;
 

@@ -9,6 +9,8 @@ may_be_only_copy (const struct tl_node_facts *node)
 {
   if (node->presence != TL_NODE_ANSWERS)
     return node->presence == TL_NODE_SILENT || node->kept;
+  if (is_marked (node))
+    return false;
   return (node->disk == TL_DISK_UPTODATE || node->disk == TL_DISK_CONSISTENT) &&
          node->copies < 2 && !node->spool_in_sync && !peer_serves (node);
 }
@@ -63,11 +65,14 @@ reset_hands_over (const struct tl_takeover *t)
          t->peer.inspection_age <= t->lost_for;
 }
 
-/* T4. */
+/* T4.  In a marked view a disconnected peer may take over unnoticed. */
 static struct tl_decision
 disks_lost (const struct tl_takeover *t)
 {
-  if (!peer_has_all (&t->node)) {
+  if (is_marked (&t->node)) {
+    if (!t->node.connected)
+      return stay_up (t, TL_BECAUSE_POOL_SUSPENDED);
+  } else if (!peer_has_all (&t->node)) {
     if (t->node.role != TL_PRIMARY || t->node.suspended)
       return stay_up (t, TL_BECAUSE_POOL_SUSPENDED);
     return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
@@ -90,17 +95,11 @@ static struct tl_decision
 free_disks (const struct tl_takeover *t)
 {
   for (unsigned p = 0; p < t->n_pools && !t->busy; p++) {
-    const struct tl_pool_facts *pool = &t->pools[p];
-    struct tl_decision release = {TL_STEP_RELEASE, TL_BECAUSE_NONE, p};
-    struct tl_decision give = {TL_STEP_GIVE_BACK, TL_BECAUSE_NONE, p};
-
-    for (unsigned i = 0; i < pool->n_leaves; i++) {
-      if (tl_takeover_uses (t, release, &pool->leaves[i]))
-        return release;
-      if (pool->place == TL_POOL_AWAY &&
-          tl_takeover_uses (t, give, &pool->leaves[i]))
-        return give;
-    }
+    if (t->pools[p].place == TL_POOL_AWAY &&
+        takeover_needs (t, TL_STEP_GIVE_BACK, p))
+      return (struct tl_decision){TL_STEP_GIVE_BACK, TL_BECAUSE_NONE, p};
+    if (takeover_needs (t, TL_STEP_RELEASE, p))
+      return (struct tl_decision){TL_STEP_RELEASE, TL_BECAUSE_NONE, p};
   }
   return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
 }
@@ -183,10 +182,12 @@ watch_role (const struct tl_takeover *t)
     return watch_primary (t);
   if (peer_serves (&t->node))
     return decide (TL_STEP_NOTHING, TL_BECAUSE_PEER_SERVES);
-  if (t->node.view == 0)
+  if (t->node.view == 0 && !is_marked (&t->node))
     return decide (TL_STEP_NOTHING, TL_BECAUSE_NOT_CREATED);
   if (may_restore (t))
     return decide (TL_STEP_PROMOTE_RESTORED, TL_BECAUSE_NO_PRIMARY);
+  if (t->fence != TL_FENCE_OFF && takeover_log_is_lost (&t->node))
+    return takeover_watch_loss (t);
   return decide (TL_STEP_WAIT, TL_BECAUSE_NO_PRIMARY);
 }
 
@@ -218,6 +219,8 @@ tl_takeover_advice (const struct tl_node_facts *node, enum tl_fence fence)
 
   if (next.reason != TL_BECAUSE_NO_PRIMARY)
     return next;
+  if (takeover_succeeds (node))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_SUCCEEDS);
   if (node->may_promote)
     return decide (TL_STEP_PROMOTE, TL_BECAUSE_PRIMARY_LOST);
   if (node->may_promote_unknown)
@@ -226,6 +229,8 @@ tl_takeover_advice (const struct tl_node_facts *node, enum tl_fence fence)
   /* With `continue` the peer may have newer writes. */
   if (node->may_promote_fenced && node->policy != TL_POLICY_CONTINUE)
     return decide (TL_STEP_POWER_OFF, TL_BECAUSE_PRIMARY_LOST);
+  if (fence != TL_FENCE_OFF && takeover_log_is_lost (node))
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_LOG_LOST);
   if (node->disk == TL_DISK_RESTORED)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_RESTORED);
   return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
@@ -240,6 +245,8 @@ tl_takeover_holds_log (const struct tl_node_facts *node)
                             node->peer_disk == TL_DISK_INCONSISTENT ||
                             node->peer_disk == TL_DISK_OUTDATED);
 
+  if (is_marked (node)) /* W4: any node may take over */
+    return node->role != TL_PRIMARY || node->suspended;
   return !(node->role == TL_PRIMARY && !node->suspended) &&
          !(node->named_primary && node->members == 1) && !peer_lacks_writes;
 }

@@ -21,6 +21,8 @@ tl_step_word (enum tl_step step)
       [TL_STEP_PROMOTE] = "promote",
       [TL_STEP_PROMOTE_FENCED] = "promote",
       [TL_STEP_PROMOTE_RESTORED] = "promote",
+      [TL_STEP_ACCEPT_LOSS] = "promote",
+      [TL_STEP_ACCEPT_LOSS_FENCED] = "promote",
       [TL_STEP_REGISTER] = "fence",
       [TL_STEP_CONFIRM] = "fence",
       [TL_STEP_READ_KEYS] = "fence",
@@ -33,6 +35,7 @@ tl_step_word (enum tl_step step)
       [TL_STEP_SCAN] = "import",
       [TL_STEP_IMPORT] = "import",
       [TL_STEP_IMPORT_FORCED] = "import",
+      [TL_STEP_RETIRE_LOG] = "import",
       [TL_STEP_MOUNT] = "import",
       [TL_STEP_SERVE] = "import",
       [TL_STEP_MOVE] = "move",
@@ -119,6 +122,29 @@ static const struct {
     [TL_BECAUSE_NOT_SERVED] =
         {"not-served", "this node is Primary, but a pool, dataset or service "
                        "is not served: see the log of twinlog-pools"},
+    [TL_BECAUSE_SUCCEEDS] = {"succeeds",
+                             "the pools do not use the volume, so this node "
+                             "takes over unless the other node serves"},
+    [TL_BECAUSE_LOG_LOST] =
+        {"log-lost",
+         "both nodes have lost the last acknowledged writes; to serve without "
+         "them, run twinlog-failover with --accept-loss"},
+    [TL_BECAUSE_ACCEPTS_LOSS] = {"accepts-loss",
+                                 "the loss of the log is being accepted"},
+    [TL_BECAUSE_POOL_LIVES] =
+        {"pool-lives",
+         "the log is lost, but a machine still has a pool imported, with its "
+         "writes: export the pool there first"},
+    [TL_BECAUSE_PEER_UNREPORTED] =
+        {"peer-unreported", "the other machine has not reported its imported "
+                            "pools: start twinlog-pools there"},
+    [TL_BECAUSE_BETTER_COPY] = {"better-copy",
+                                "the other node or a spool may have more of "
+                                "the log: see may-promote:"},
+    [TL_BECAUSE_POOLS_UNKNOWN] =
+        {"pools-unknown",
+         "this machine knows no pool of the volume, or more than 8: run "
+         "twinlog-failover with --accept-loss and --pool"},
     [TL_BECAUSE_LOG_REMOVED] = {"log-removed",
                                 "the pool has given up its log on the volume"},
     [TL_BECAUSE_LOG_IN_DOUBT] = {"log-in-doubt",

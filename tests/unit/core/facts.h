@@ -66,6 +66,26 @@ secondary_alone (void)
   return node;
 }
 
+static inline struct tl_node_facts
+empty_alone (void)
+{
+  struct tl_node_facts node = secondary_alone ();
+
+  node.disk = TL_DISK_EMPTY;
+  node.copies = 0;
+  node.may_promote_unknown = false;
+  return node;
+}
+
+/* The mark names the first pool. */
+static inline struct tl_node_facts
+marked (struct tl_node_facts node, enum tl_mark_kind kind)
+{
+  node.mark = (struct tl_mark){.kind = kind, .n_pools = 1, .pools = {GUID}};
+  node.drained = kind == TL_MARK_DRAINED;
+  return node;
+}
+
 /* Add a top-level vdev of N disks to pool P. */
 static inline void
 add_vdev (unsigned p, unsigned n, unsigned needed)

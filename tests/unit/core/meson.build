@@ -12,7 +12,8 @@ foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
   'meet', 'migrate', 'moves', 'ranking',
   'position', 'presence', 'reload', 'reserve', 'restored', 'rollback', 'split',
   'spool', 'spool_sync', 'strange', 'takeover', 'takeover_fence',
-  'takeover_facts', 'takeover_give', 'takeover_service',
+  'takeover_facts', 'takeover_give',
+  'takeover_loss', 'takeover_marked', 'takeover_service',
   'takeover_watch', 'versions', 'view', 'views', 'waive']
   unit_programs += {'core-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, cores_dep])}

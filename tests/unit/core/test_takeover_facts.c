@@ -143,7 +143,7 @@ START_TEST (log_has_left_the_pool)
     for (int i = 0; i < UNIT_COUNT (cases); i++) {
       begin_with_log (fence);
       pools[0].layout =
-          (struct tl_layout){9, cases[i].vdevs, cases[i].entries, 2};
+          (struct tl_layout){9, cases[i].vdevs, cases[i].entries, 2, false};
       if (cases[i].left)
         because (SKIP, LOG_REMOVED);
       t.named = cases[i].left;

@@ -1,0 +1,97 @@
+/* The progress of one attempt: tl_takeover_done. */
+#include "takeover_rules.h"
+
+/* The flag that the step sets, where it has one. */
+static bool *
+flag_of (struct tl_takeover *t, struct tl_decision decision)
+{
+  struct tl_progress *done = &t->progress;
+  bool *const flags[TL_STEPS] = {
+      [TL_STEP_PROBE] = &done->probed,
+      [TL_STEP_AWAIT_SILENCE] = &done->peer_awaited,
+      [TL_STEP_AWAIT_GRACE] = &done->grace_awaited,
+      [TL_STEP_AWAIT_SPOOL] = &done->spool_awaited,
+      [TL_STEP_AWAIT_REPORT] = &done->report_awaited,
+      [TL_STEP_AWAIT_INSPECTION] = &done->inspection_awaited,
+      [TL_STEP_PROMOTE] = &done->promoted,
+      [TL_STEP_PROMOTE_FENCED] = &done->promoted,
+      [TL_STEP_CONFIRM] = &done->confirmed,
+      [TL_STEP_POWER_OFF] = &done->powered_off,
+      [TL_STEP_ATTACH] = &done->attached,
+      [TL_STEP_READ_LOG] = &done->log_read,
+      [TL_STEP_SERVE] = &done->served,
+      [TL_STEP_WITHDRAW] = &done->withdrawn,
+      [TL_STEP_DETACH] = &done->detached,
+      [TL_STEP_SWITCHOVER] = &done->given,
+      [TL_STEP_SWITCHOVER_FORCED] = &done->given,
+  };
+
+  return flags[decision.step];
+}
+
+/* A step for one pool.  What fails with it keeps no other from being served. */
+static bool
+pool_done (struct tl_takeover *t, struct tl_decision decision,
+           enum tl_result result, const enum tl_result *results)
+{
+  struct tl_pool_facts *pool = &t->pools[decision.pool];
+
+  if (decision.reason == TL_BECAUSE_LOG_LOST && result == TL_RESULT_DONE &&
+      !t->dry_run) {
+    pool->log_dropped = true;
+    return true;
+  }
+  switch (decision.step) {
+  case TL_STEP_RETIRE_LOG:
+    pool->log_retired = result == TL_RESULT_DONE;
+    pool->settled = !pool->log_retired;
+    return true;
+  case TL_STEP_SCAN:
+    pool->scanned = true;
+    return true;
+  case TL_STEP_EXPORT:
+    pool->settled = result == TL_RESULT_DONE;
+    return pool->settled;
+  case TL_STEP_SKIP:
+  case TL_STEP_IMPORT:
+  case TL_STEP_IMPORT_FORCED:
+  case TL_STEP_MOUNT:
+    pool->settled = true;
+    pool->usable = decision.step != TL_STEP_SKIP && result == TL_RESULT_DONE;
+    return true;
+  default:
+    if (pool->place == TL_POOL_HERE)
+      pool->keys_read = true;
+    else
+      takeover_fence_done (t, decision, result, results);
+    return true;
+  }
+}
+
+bool
+tl_takeover_done (struct tl_takeover *t, struct tl_decision decision,
+                  enum tl_result result, const enum tl_result *results)
+{
+  bool *flag = flag_of (t, decision), done = result == TL_RESULT_DONE;
+
+  if (t->goal == TL_GOAL_WATCH)
+    return done;
+  if (decision.reason == TL_BECAUSE_ACCEPTS_LOSS)
+    return takeover_loss_done (t, decision, result);
+  if (!flag ||
+      (decision.step == TL_STEP_CONFIRM && t->fence == TL_FENCE_RESERVATION))
+    return pool_done (t, decision, result, results);
+  if (decision.step == TL_STEP_PROBE) {
+    t->progress.promoted = done;
+    done = true;
+  }
+  if (flag == &t->progress.promoted && result == TL_RESULT_REFUSED &&
+      !t->progress.powered_off) {
+    t->progress.promote_refused = true;
+    return true;
+  }
+  if (decision.step == TL_STEP_POWER_OFF && done && t->node.role == TL_PRIMARY)
+    t->powered_off_in = t->node.view;
+  *flag = done;
+  return done;
+}

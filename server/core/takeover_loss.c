@@ -1,0 +1,169 @@
+/* Neither node has every acknowledged write: rule W10 of twinlog-takeover(7).
+ */
+#include "takeover_rules.h"
+
+static bool
+is_current (enum tl_disk disk)
+{
+  return disk == TL_DISK_UPTODATE || disk == TL_DISK_CONSISTENT;
+}
+
+bool
+tl_takeover_lacks_writes (const struct tl_node_facts *node)
+{
+  return node->presence == TL_NODE_ANSWERS && !is_current (node->disk) &&
+         !node->may_promote && !node->may_promote_unknown &&
+         !is_marked (node) &&
+         !(node->connected && is_current (node->peer_disk));
+}
+
+bool
+takeover_succeeds (const struct tl_node_facts *node)
+{
+  return is_marked (node) && !is_current (node->disk);
+}
+
+bool
+takeover_log_is_lost (const struct tl_node_facts *node)
+{
+  return tl_takeover_lacks_writes (node) && node->connected &&
+         !node->peer_reads_spool && !node->restored_lossless;
+}
+
+/* If only the nodes have crashed, ZFS still has the writes in its memory. */
+static enum tl_fact
+peer_has_a_pool (const struct tl_takeover *t)
+{
+  const struct tl_imports *imports = &t->peer.report.imports;
+
+  if (!tl_takeover_peer_has_agent (t))
+    return TL_UNKNOWN;
+  for (unsigned i = 0; i < imports->n; i++) {
+    bool ours = imports->pools[i].uses_log;
+
+    for (unsigned p = 0; p < t->n_pools; p++)
+      ours = ours || t->pools[p].guid == imports->pools[i].guid;
+    if (ours)
+      return TL_YES;
+  }
+  return imports->complete ? TL_NO : TL_UNKNOWN;
+}
+
+static bool
+has_a_pool (const struct tl_takeover *t)
+{
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (t->pools[p].place != TL_POOL_AWAY)
+      return true;
+  return false;
+}
+
+/* TL_STEP_NOTHING if this machine may accept the loss now.  A valid spool
+ * needs no mark.
+ */
+static struct tl_decision
+objection (const struct tl_takeover *t)
+{
+  const struct tl_node_facts *node = &t->node;
+  enum tl_fact there = node->connected ? peer_has_a_pool (t) : TL_NO;
+
+  if (has_a_pool (t) || there == TL_YES)
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_POOL_LIVES);
+  if (!node->connected && t->power != TL_POWER_OFF)
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
+  if (there == TL_UNKNOWN)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_UNREPORTED);
+  if (node->connected && !node->may_accept_loss && !t->forced)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_BETTER_COPY);
+  if (t->n_pools == 0 ||
+      (t->n_pools > TL_MARK_POOLS && !node->restored_confirmed))
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_POOLS_UNKNOWN);
+  return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
+}
+
+bool
+takeover_accepts_loss (const struct tl_takeover *t)
+{
+  return t->fence != TL_FENCE_OFF &&
+         (t->accepts_loss ||
+          (t->peer.report.accepts_loss && tl_takeover_peer_has_agent (t)));
+}
+
+struct tl_decision
+takeover_watch_loss (const struct tl_takeover *t)
+{
+  enum tl_reason reason = objection (t).reason;
+
+  if (reason != TL_BECAUSE_POOL_LIVES && !takeover_accepts_loss (t))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_NO_PRIMARY);
+  if (reason != TL_BECAUSE_NONE)
+    return decide (TL_STEP_WAIT, reason);
+  if (t->busy)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_BUSY);
+  if (t->failed && !t->due)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_NO_PRIMARY);
+  return decide (TL_STEP_TAKE_OVER, TL_BECAUSE_ACCEPTS_LOSS);
+}
+
+/* F5 comes first, since the arbiter may be on disks that are still reserved. */
+static enum tl_step
+prepare (const struct tl_takeover *t, unsigned p)
+{
+  const struct tl_pool_facts *pool = &t->pools[p];
+
+  if (!pool->scanned)
+    return TL_STEP_SCAN;
+  if (t->fence != TL_FENCE_RESERVATION || pool->given_back)
+    return TL_STEP_NOTHING;
+  if (!pool->keys_read)
+    return TL_STEP_READ_KEYS;
+  return takeover_needs (t, TL_STEP_GIVE_BACK, p) ? TL_STEP_GIVE_BACK
+                                                  : TL_STEP_NOTHING;
+}
+
+struct tl_decision
+takeover_accept_loss (const struct tl_takeover *t)
+{
+  struct tl_decision next = objection (t);
+  bool found = false;
+
+  if (next.step != TL_STEP_NOTHING)
+    return next;
+  for (unsigned p = 0; p < t->n_pools; p++) {
+    next = (struct tl_decision){prepare (t, p), TL_BECAUSE_ACCEPTS_LOSS, p};
+    if (next.step != TL_STEP_NOTHING)
+      return next;
+    if (t->pools[p].guid == 0)
+      return (struct tl_decision){TL_STEP_REFUSE, TL_BECAUSE_NO_DISKS, p};
+    found = found || t->pools[p].layout.txg != 0;
+  }
+  if (!found)
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_NO_DISKS);
+  return decide (t->node.connected ? TL_STEP_ACCEPT_LOSS
+                                   : TL_STEP_ACCEPT_LOSS_FENCED,
+                 TL_BECAUSE_ACCEPTS_LOSS);
+}
+
+/* None of these steps counts towards the fence. */
+bool
+takeover_loss_done (struct tl_takeover *t, struct tl_decision decision,
+                    enum tl_result result)
+{
+  switch (decision.step) {
+  case TL_STEP_SCAN:
+    t->pools[decision.pool].scanned = true;
+    return true;
+  case TL_STEP_READ_KEYS:
+    t->pools[decision.pool].keys_read = true;
+    return true;
+  case TL_STEP_GIVE_BACK:
+    t->pools[decision.pool].given_back = true;
+    return true;
+  default:
+    for (unsigned p = 0; p < t->n_pools; p++)
+      t->pools[p].scanned = t->pools[p].keys_read = false;
+    t->progress.promoted = result == TL_RESULT_DONE;
+    t->progress.promote_refused = false;
+    return t->progress.promoted;
+  }
+}

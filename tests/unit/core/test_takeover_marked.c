@@ -1,0 +1,167 @@
+/* A machine in a marked view: rules W6 and W8 of twinlog-takeover(7). */
+#include "facts.h"
+
+START_TEST (same_fence_and_no_m)
+{
+  begin (TL_GOAL_FOLLOW, TL_FENCE_COMMAND,
+         marked (primary_alone (), TL_MARK_DRAINED));
+  tl_takeover_note_mark (&t);
+  reaches_the_pool ();
+  does (AWAIT_REPORT);
+  does (CONFIRM);
+  does (POWER_OFF);
+  because (IMPORT_FORCED, NONE);
+  ends (DONE);
+  does (SERVE);
+}
+END_TEST
+
+START_TEST (pool_stays_marked)
+{
+  begin (TL_GOAL_WATCH, TL_FENCE_COMMAND,
+         marked (primary_alone (), TL_MARK_DRAINED));
+  t.n_pools = 2;
+  pools[1].marked = true;
+  tl_takeover_note_mark (&t);
+  t.node = primary_of_two;
+  tl_takeover_note_mark (&t);
+  ck_assert (pools[0].marked && !pools[1].marked);
+}
+END_TEST
+
+/* Vdev 1 was the log before a renewal, and the volume has its label. */
+START_TEST (disks_tell_of_the_log)
+{
+  struct tl_label_entry entries[] = {{9, 0, 5}, {9, 1, 0}};
+
+  begin (TL_GOAL_FOLLOW, TL_FENCE_RESERVATION, primary_alone ());
+  pools[0].marked = true;
+  reaches_the_pool ();
+  next_is (REGISTER);
+  pools[0].log = (struct tl_label_entry){3, 1, 6};
+  pools[0].layout =
+      (struct tl_layout){.txg = 9, .vdevs = 3, .entries = entries, .n = 2};
+  next_is (REGISTER);
+  pools[0].layout.vdevs = 2;
+  because (SKIP, LOG_REMOVED);
+  leaves[0][2].log = true; /* the volume may be its mirror */
+  next_is (REGISTER);
+  pools[0].layout = (struct tl_layout){.destroyed = true};
+  because (SKIP, LOG_REMOVED);
+}
+END_TEST
+
+/* The label and one half of a mirror may be equally outdated. */
+START_TEST (old_label_proves_no_export)
+{
+  begin (TL_GOAL_FOLLOW, TL_FENCE_RESERVATION, primary_of_two);
+  peer_reports ();
+  pools[0].n_leaves = 2;
+  leaves[0][1].found = false;
+  pools[0].label = TL_LABEL_EXPORTED;
+  pools[0].log.txg = pools[0].layout.txg;
+  reaches_the_pool ();
+  next_is (REGISTER);
+  pools[0].marked = true;
+  because (SKIP, TOO_FEW_DISKS);
+}
+END_TEST
+
+START_TEST (key_of_an_earlier_boot)
+{
+  for (enum tl_holder holder = TL_HOLDER_SELF; holder <= TL_HOLDER_PEER;
+       holder++) {
+    begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION,
+           marked (empty_alone (), TL_MARK_DRAINED));
+    set_keys (3, holder, true, holder == TL_HOLDER_PEER);
+    because (WAIT, NO_PRIMARY);
+    pools[0].old_key = true;
+    next_is (GIVE_BACK);
+    set_keys (4, TL_HOLDER_NONE, false, false);
+    ck_assert_uint_eq (used (), 3);
+    t.on_trial = true;
+    because (WAIT, NO_PRIMARY);
+    t.on_trial = false;
+    t.node = secondary_of_two ();
+    because (NOTHING, PEER_SERVES);
+    t.node = primary_alone ();
+    because (NOTHING, SERVES);
+    t.node = empty_alone ();
+    pools[0].place = TL_POOL_HERE;
+    ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_GIVE_BACK);
+  }
+}
+END_TEST
+
+START_TEST (no_only_copy)
+{
+  begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION,
+         marked (primary_alone (), TL_MARK_DRAINED));
+  pools[0].place = TL_POOL_HERE;
+  set_keys (7, TL_HOLDER_PEER, false, true);
+  because (RESET, FENCED);
+  add_volume (primary_alone ());
+  because (WAIT, ONLY_COPY);
+
+  begin (TL_GOAL_FOLLOW, TL_FENCE_COMMAND, primary_alone ());
+  reaches_the_pool ();
+  does (CONFIRM);
+  add_volume (marked (empty_alone (), TL_MARK_DRAINED));
+  next_is (POWER_OFF);
+  other.drained = false; /* it has not read the record */
+  because (REFUSE, PEER_HAS_ONLY_COPY);
+}
+END_TEST
+
+START_TEST (disks_lost)
+{
+  begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION,
+         marked (primary_alone (), TL_MARK_DRAINED));
+  pools[0].place = TL_POOL_HERE;
+  pools[0].suspended = t.serving = true;
+  t.lost_for = TL_LOST_FOR;
+  because (WITHDRAW, POOL_SUSPENDED);
+  t.node.connected = true;
+  t.node.peer_disk = TL_DISK_INCONSISTENT;
+  because (WAIT, PEER_CANNOT_HELP);
+  peer_reports ();
+  because (RESET, DISKS_LOST);
+}
+END_TEST
+
+START_TEST (log_waits_for_any_successor)
+{
+  struct tl_node_facts node = marked (primary_alone (), TL_MARK_DRAINED);
+
+  ck_assert (!tl_takeover_holds_log (&node));
+  node.suspended = true;
+  ck_assert (tl_takeover_holds_log (&node));
+  node.suspended = false;
+  node.role = TL_SECONDARY;
+  ck_assert (tl_takeover_holds_log (&node));
+}
+END_TEST
+
+START_TEST (successor_waits)
+{
+  begin (TL_GOAL_FAILOVER, TL_FENCE_RESERVATION,
+         marked (empty_alone (), TL_MARK_DRAINED));
+  t.node.view = 0;
+  t.accepts_loss = true;
+  ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
+                    TL_BECAUSE_SUCCEEDS);
+  because (WAIT, SUCCEEDS);
+  t.power = TL_POWER_OFF;
+  next_is (PROMOTE_FENCED);
+  ends (REFUSED);
+  because (WAIT, SUCCEEDS);
+  t.node = marked (secondary_alone (), TL_MARK_DRAINED);
+  ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
+                    TL_BECAUSE_PRIMARY_AWAY);
+}
+END_TEST
+
+UNIT_MAIN ("takeover_marked", same_fence_and_no_m, pool_stays_marked,
+           disks_tell_of_the_log, old_label_proves_no_export,
+           key_of_an_earlier_boot, no_only_copy, disks_lost,
+           log_waits_for_any_successor, successor_waits)
