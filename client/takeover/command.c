@@ -127,6 +127,8 @@ pools (struct machine *m)
   if (!host_has_program ("zpool"))
     return m->options.drain ? TL_DONE
                             : stop (TL_FAILED, "zpool is not installed here");
+  if (m->options.prepare)
+    return goal_prepare (m);
   if (m->options.drain)
     return goal_drain (m);
   return m->options.follow ? goal_follow (m) : goal_leave (m);

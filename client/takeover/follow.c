@@ -202,11 +202,13 @@ goal_follow (struct machine *m)
   m->facts.node = (struct tl_node_facts){0};
   for (;; poll (NULL, 0, proof_invites (&w.prover) ? SHORT_TURN : TURN)) {
     struct tl_decision next;
-    bool changed;
+    bool changed, idle;
 
     look_all (&w);
     next = decide (&w);
-    proof_turn (&w, next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT);
+    idle = next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT;
+    write_through_turn (&w, idle);
+    proof_turn (&w, idle);
     changed = next.step != last.step || next.reason != last.reason;
     if (changed && next.step == TL_STEP_WAIT && !node_tells (next.reason))
       inform ("waiting: %s", tl_reason_text (next.reason));

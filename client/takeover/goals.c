@@ -232,6 +232,9 @@ goal_give (struct machine *m, enum tl_goal goal)
                  "pool %s also has its log on the volume: name it too, or omit "
                  "--pool. Nothing was changed",
                  m->pools[named].is.name);
+  if (!leave_settle_logs (m, goal))
+    return stop (TL_FAILED, "a change of the logs has not ended: see twinlog "
+                            "status. Nothing was changed");
   end = attempt (m, goal);
   if (end.step == TL_STEP_NOTHING)
     return end.reason == TL_BECAUSE_PEER_BEHIND

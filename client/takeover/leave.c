@@ -1,15 +1,13 @@
-/* twinlog-pools --leave and --drain: what a machine does before it stops. */
-#include "takeover/machine.h"
+/* twinlog-pools --prepare, --leave and --drain: before a machine stops. */
+#include "takeover/logs.h"
 #include "lib/clock.h"
 #include "facts.h"
 
-#include <inttypes.h>
 #include <poll.h>
-#include <string.h>
 #include <unistd.h>
 
 #define LIST_LIMIT 10000 /* milliseconds */
-#define READ_LIMIT 20000
+#define VIEW_LIMIT 30000
 
 /* Has this machine's agent yet to list its pools in the present view? */
 static bool
@@ -45,108 +43,96 @@ goal_leave (struct machine *m)
   return TL_DONE;
 }
 
-static int
-zpool (const struct machine *m, struct run *run, const char *const *argv)
+/* The peer may be stopping too, which changes the view for a moment. */
+enum tl_obstacle
+write_through_now (struct machine *m)
 {
-  *run =
-      (struct run){.argv = argv, .limit = m->options.timeout, .patient = true};
-  return run_one (run);
-}
+  int64_t until = clock_milliseconds () + LOGS_LIMIT, retry_until = 0;
+  enum tl_obstacle obstacle;
+  struct logs_news news;
 
-/* The offline commits the log, and ZFS allocates no more blocks on it. */
-static bool
-take_offline (const struct machine *m, const struct listed_leaf *log)
-{
-  char guid[24]; /* zpool does not find a whole disk by the path it lists */
-  const char *argv[] = {"zpool", "offline", "-t", log->pool, guid, NULL};
-  struct run run = {0};
-
-  snprintf (guid, sizeof guid, "%" PRIu64, log->guid);
-  if (!announce (m, "taking %s of pool %s offline", log->path, log->pool))
-    return true;
-  if (zpool (m, &run, argv) == RUN_HUNG)
-    inform ("zpool offline does not end for pool %s: see twinlog status",
-            log->pool);
-  else if (run.status != 0)
-    inform ("pool %s keeps its log: %.*s; export the pool if you can",
-            log->pool, (int)strcspn (run.output, "\n"), run.output);
-  run_clear (&run);
-  return run.status == 0;
-}
-
-/* This closes the holes that errors have left in the log. */
-static void
-sync_pool (const struct machine *m, const char *pool)
-{
-  struct run run = {0};
-
-  if (announce (m, "syncing pool %s", pool))
-    zpool (m, &run, (const char *[]){"zpool", "sync", pool, NULL});
-  run_clear (&run);
-}
-
-/* The offline reads the log blocks of unmounted datasets.  If the device is
- * dead by then, ZFS suspends the pool: zil_destroy and zio_done of OpenZFS.
- */
-static bool
-works (struct machine *m, const struct listed_leaf *log)
-{
-  node_look (m);
-  return log->open && m->facts.node.role == TL_PRIMARY &&
-         !m->facts.node.suspended &&
-         probe_device (m->log_device, READ_LIMIT) == TL_YES;
-}
-
-/* The other sides of a mirror go first.  Otherwise they alone would get the
- * later writes, and the other machine may not reach them.
- */
-static bool
-drain (struct machine *m, const struct listing *all,
-       const struct listed_leaf *log)
-{
-  bool done = true;
-
-  for (const struct listed_leaf *side = all->leaves;
-       side < all->leaves + all->n; side++)
-    if (side->vdev == log->vdev && side->open && !pools_is_log (m, side->path))
-      done = done && take_offline (m, side);
-  if (done && !log->offline && !works (m, log)) {
-    sync_pool (m, log->pool); /* a log that waits may return meanwhile */
-    if (!works (m, log)) {
-      inform ("pool %s keeps its log, which waits or has failed: see twinlog "
-              "status",
-              log->pool);
-      return false;
-    }
+  if (!announce (m, "changing to write-through"))
+    return TL_OBSTACLE_NONE;
+  for (;; poll (NULL, 0, 500)) {
+    news = (struct logs_news){0};
+    obstacle = logs_change (&(struct change){
+        .m = m, .news = &news, .until = until, .facts.goal = TL_LOGS_DRAIN});
+    retry_until = retry_until ?: clock_milliseconds () + VIEW_LIMIT;
+    if ((obstacle != TL_OBSTACLE_NODE && obstacle != TL_OBSTACLE_ARBITER) ||
+        m->facts.node.role != TL_PRIMARY ||
+        clock_milliseconds () >= retry_until)
+      break;
   }
-  if (done && (log->offline || take_offline (m, log)))
+  if (obstacle == TL_OBSTACLE_NONE)
+    inform (WRITE_THROUGH_IS_ON);
+  else
+    inform ("continuing without write-through: %s",
+            logs_obstacle_text (obstacle, &news));
+  return obstacle;
+}
+
+static bool
+must_drain (struct machine *m)
+{
+  struct tl_write_through through = {0};
+
+  node_look (m);
+  write_through_facts (m, &through);
+  through.requested |= m->must_drain;
+  through.stopping = m->facts.fence != TL_FENCE_OFF && host_is_stopping ();
+  return tl_write_through_before_leaving (&through, &m->facts);
+}
+
+/* An export would fail beside zpool offline.  Nothing waits for a move that is
+ * refused anyway.
+ */
+bool
+leave_settle_logs (struct machine *m, enum tl_goal goal)
+{
+  int lock;
+
+  if (m->facts.fence == TL_FENCE_OFF)
     return true;
-  sync_pool (m, log->pool);
-  return false;
+  m->facts.goal = goal;
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    pool_look (m, p, true);
+  if (tl_takeover_next (&m->facts).step == TL_STEP_REFUSE)
+    return true;
+  if (m->options.leave && m->facts.n_pools > 0 && must_drain (m)) {
+    write_through_now (m);
+    return true;
+  }
+  if (!host_is_locked (m->options.volume, LOGS_LOCK) ||
+      !announce (m, "waiting until the change of the logs has ended"))
+    return true;
+  lock = host_lock (m->options.volume, LOGS_LOCK, LOGS_LIMIT);
+  if (lock != -1)
+    close (lock);
+  return lock != -1 || m->options.leave;
+}
+
+/* Without the lock: --leave may hold it, and wait for the caller's unit. */
+int
+goal_prepare (struct machine *m)
+{
+  node_configure (m);
+  if (!must_drain (m))
+    return TL_DONE;
+  return write_through_now (m) == TL_OBSTACLE_NONE ? TL_DONE : TL_FAILED;
 }
 
 /* Without the lock, which an export that hangs may hold. */
 int
 goal_drain (struct machine *m)
 {
-  int status = TL_DONE;
-  struct listing all;
+  struct logs_news news = {0};
+  enum tl_obstacle obstacle;
 
   node_configure (m);
-  if (!listing_with_guids (m->options.timeout, &all))
-    return stop (TL_FAILED,
-                 "zpool status fails, or the pools have just changed: "
-                 "see the kernel's log, and run this again");
-  for (unsigned i = 0; i < all.n; i++) {
-    const struct listed_leaf *log = &all.leaves[i];
-
-    if (log->class != VDEV_LOG)
-      continue;
-    if (pools_is_log (m, log->path))
-      status = drain (m, &all, log) ? status : TL_FAILED;
-    else if (!m->facts.device && !log->open && !log->offline)
-      sync_pool (m, log->pool); /* a closed /dev/nbdN names no volume */
-  }
-  listing_clear (&all);
-  return status;
+  obstacle = logs_change (
+      &(struct change){.m = m, .news = &news, .facts.goal = TL_LOGS_PAUSE});
+  if (obstacle == TL_OBSTACLE_NOT_LISTED)
+    inform ("zpool status fails, or the pools have just changed: see the "
+            "kernel's log, and run this again");
+  return obstacle == TL_OBSTACLE_NONE ? TL_DONE : TL_FAILED;
 }

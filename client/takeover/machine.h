@@ -19,6 +19,7 @@
 
 #include "config/parameters.h"
 #include "core/exit.h"
+#include "core/write_through.h"
 
 #include <jansson.h>
 #include <limits.h>
@@ -32,6 +33,7 @@
 #define SCAN_LIMIT 8000  /* ... for the labels of all disks */
 #define DISK_LIMIT 15000 /* ... for a command to a disk */
 #define KSTAT "/proc/spl/kstat/zfs"
+#define WRITE_THROUGH_REQUEST "/run/twinlog-%s.write-through"
 #define ZFS_SHARE "zfs share -a"
 
 enum program { PROGRAM_FAILOVER, PROGRAM_MOVE, PROGRAM_POOLS };
@@ -46,7 +48,7 @@ struct options {
   unsigned n_pools;
   int64_t timeout, grace; /* milliseconds */
   bool control_given; /* to the script, and not by the file or to `twinlog` */
-  bool dry_run, fenced, notify, take, force, follow, leave, drain;
+  bool dry_run, fenced, notify, take, force, follow, leave, drain, prepare;
 };
 
 struct pool {
@@ -99,6 +101,7 @@ struct machine {
   int lock;
   int64_t inspected_since; /* both machines, on request; 0: not requested */
   bool serves_again, share_failed, detach_tried;
+  bool must_drain;    /* --leave, whatever write-through= says */
   char missing[4096]; /* what is not served, for the last line */
   char failure[2048]; /* why a step failed */
   int failure_status;
@@ -289,6 +292,23 @@ struct run fence_ask_arbiter (const struct tl_node_config *config,
 /* Send the decision's command to its disks, and tell the core the results. */
 void fence_disks (struct machine *m, struct tl_decision decision);
 
+/* ---- Write-through: write_through.c, logs.c and leave.c ---- */
+
+/* Set the facts of THROUGH, except for STOPPING. */
+void write_through_facts (const struct machine *m,
+                          struct tl_write_through *through);
+
+/* Drain the volume, and say how that ended. */
+enum tl_obstacle write_through_now (struct machine *m);
+
+/* After import -m: take the logs of pool P that did not open offline, so that
+ * W7 renews them.  False with FAILURE.
+ */
+bool logs_discard (struct machine *m, unsigned p);
+
+/* Before the pools leave: W1.  False if a change of the logs does not end. */
+bool leave_settle_logs (struct machine *m, enum tl_goal goal);
+
 /* ---- attempt.c ---- */
 
 /* Take steps until GOAL is reached or cannot be.  The caller holds the lock.
@@ -307,10 +327,11 @@ int goal_begin (struct machine *m);
 int goal_take (struct machine *m, enum tl_goal goal);
 int goal_serve (struct machine *m);
 int goal_give (struct machine *m, enum tl_goal goal);
-int goal_follow (struct machine *m); /* follow.c */
-int goal_move (struct machine *m);   /* move.c */
-int goal_leave (struct machine *m);  /* leave.c */
-int goal_drain (struct machine *m);  /* leave.c */
+int goal_follow (struct machine *m);  /* follow.c */
+int goal_move (struct machine *m);    /* move.c */
+int goal_leave (struct machine *m);   /* leave.c */
+int goal_prepare (struct machine *m); /* leave.c */
+int goal_drain (struct machine *m);   /* leave.c */
 
 /* After goal_give: serve here again.  MISSING says what is not served. */
 void goal_take_back (struct machine *m);

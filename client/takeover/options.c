@@ -30,6 +30,8 @@ static const struct form {
      "keep running, and serve the pools whenever this node is Primary"},
     {"--leave", "", POOLS, FLAG, AT (leave),
      "export the pools, and give the role to the peer if it is ready"},
+    {"--prepare", "", POOLS, FLAG, AT (prepare),
+     "change to write-through if --leave would do so"},
     {"--drain", "", POOLS, FLAG, AT (drain),
      "take the log offline in the pools that are still imported"},
     {"--fence", "COMMAND", FAILOVER, TEXT, AT (fence),
@@ -86,7 +88,8 @@ static const struct {
          "; 3 refused to protect data;\n4 node unreachable; 6 moved, except "
          "for what the last line names"},
     [PROGRAM_POOLS] = {"pools", "twinlog-pools",
-                       "VOLUME (--follow | --leave | --drain) [options]\n\n"
+                       "VOLUME (--follow | --leave | --prepare | --drain) "
+                       "[options]\n\n"
                        "Keeps the ZFS pools that have their log on VOLUME on "
                        "the machine whose node\nis Primary.  The unit "
                        "twinlog-pools@VOLUME runs it on both machines.",
@@ -259,7 +262,11 @@ check (struct options *o)
     return options_refuse (o, "--follow and --leave exclude each other");
   if (o->drain && (o->follow || o->leave))
     return options_refuse (o, "--drain excludes --follow and --leave");
-  if (o->program == PROGRAM_POOLS && !o->follow && !o->leave && !o->drain)
+  if (o->prepare && (o->follow || o->leave || o->drain))
+    return options_refuse (o,
+                           "--prepare excludes --follow, --leave and --drain");
+  if (o->program == PROGRAM_POOLS && !o->follow && !o->leave && !o->drain &&
+      !o->prepare)
     return options_refuse (o, "--follow or --leave?");
   return -1;
 }

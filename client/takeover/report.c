@@ -281,6 +281,7 @@ report_send (struct watcher *w, struct tl_decision next)
   inspector_report (w, report);
   services_report (w, report);
   proof_report (w, report);
+  write_through_report (w, report);
   json_object_set_new (
       report, "served",
       json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));

@@ -4,6 +4,7 @@
 #ifndef TWINLOG_CLIENT_TAKEOVER_WATCHER_H
 #define TWINLOG_CLIENT_TAKEOVER_WATCHER_H
 
+#include "takeover/logs.h"
 #include "takeover/require.h"
 #include "proof/proof.h"
 #include "serve/health.h"
@@ -31,6 +32,18 @@ struct inspector {
   struct requirements own, received;
   int64_t scan_after; /* the disks must be scanned from then on, first */
   int64_t peer_first; /* until then, the serving machine inspects first */
+};
+
+/* The changes of logs.h. */
+struct changer {
+  struct tl_write_through rules;
+  pid_t child;
+  struct logs_news *news; /* shared with the child */
+  uint64_t request, peer_request;
+  bool unrestored;          /* a log may wait for W7 */
+  char obstacle[LOGS_TEXT]; /* of the last change */
+  const char *state;
+  int64_t state_since;
 };
 
 /* Times are those of clock_milliseconds; 0: never, or not now. */
@@ -71,6 +84,7 @@ struct watcher {
   int64_t report_at;
 
   struct inspector inspector;
+  struct changer changer;
   struct prover prover;
 };
 
@@ -89,6 +103,14 @@ void services_look (struct watcher *w);
 
 /* Add their states to REPORT, which has the other findings already. */
 void services_report (const struct watcher *w, json_t *report);
+
+/* ---- write_through.c ---- */
+
+/* Take the result of a change that has ended.  If the watcher is IDLE, start
+ * one that is due.
+ */
+void write_through_turn (struct watcher *w, bool idle);
+void write_through_report (const struct watcher *w, json_t *report);
 
 /* ---- worker.c ---- */
 

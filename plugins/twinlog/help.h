@@ -49,6 +49,8 @@
   "takeover=off|on|COMMAND\n"                                                  \
   "                   Import the pools of a failed machine, after fencing\n"   \
   "                   it by disk reservations or by COMMAND (off).\n"          \
+  "write-through=auto|always|off\n"                                            \
+  "                   Take ZFS logs offline while one copy exists (auto).\n"   \
   "watch-link=INTERFACE\n"                                                     \
   "                   Move the pools away when this link stays down.\n"        \
   "serve-address='ADDRESS/PREFIX INTERFACE'\n"                                 \

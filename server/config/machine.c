@@ -161,6 +161,19 @@ tl_parse_takeover (struct tl_parameters *p, const char *text, char *space,
   return bad;
 }
 
+const char *
+tl_parse_write_through (struct tl_parameters *p, const char *text, char *space,
+                        size_t space_size)
+{
+  for (enum tl_write_through_mode mode = 0; mode <= TL_WRITE_THROUGH_OFF;
+       mode++)
+    if (strcasecmp (text, tl_write_through_word (mode)) == 0) {
+      p->config.write_through = mode;
+      return NULL;
+    }
+  return "expected auto, always or off";
+}
+
 /* ---- The way to the clients ---- */
 
 /* What Linux allows, without the characters of lists and of quoting. */

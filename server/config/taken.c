@@ -97,6 +97,10 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
     return p->config.serve_address;
   case TL_KEY_SERVE_NFS:
     return p->config.serve_nfs;
+  case TL_KEY_WRITE_THROUGH:
+    return p->config.fence == TL_FENCE_OFF
+               ? NULL
+               : tl_write_through_word (p->config.write_through);
   case TL_KEY_TLS:
     return tl_tls_mode_name (p->config.tls.mode);
   case TL_KEY_TLS_PSK:

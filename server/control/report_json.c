@@ -101,6 +101,7 @@ tl_parameters_json (const struct tl_node_config *c)
       {"watch-link", text_or_null (c->watch_link)},
       {"serve-address", text_or_null (c->serve_address)},
       {"serve-nfs", text_or_null (c->serve_nfs)},
+      {"write-through", json_string (tl_write_through_word (c->write_through))},
       {"store", json_boolean (c->store)},
       {"spool", json_boolean (c->spool)},
       {"spool-lag", c->spool ? seconds (c->spool_lag) : json_null ()},

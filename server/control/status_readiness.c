@@ -61,13 +61,16 @@ tl_parameter_equal (const json_t *one, const json_t *other)
   return equal;
 }
 
-/* Each machine has its own names for its interfaces, and its own notify=. */
+/* Each machine has its own names for its interfaces, and its own notify=.  An
+ * earlier release has fewer parameters.
+ */
 static bool
 is_alike (const char *key, const json_t *ours, const json_t *theirs)
 {
   const char *a = json_string_value (ours), *b = json_string_value (theirs);
 
-  if (strcmp (key, "notify") == 0 ||
+  if ((!theirs && strcmp (key, "write-through") == 0) ||
+      strcmp (key, "notify") == 0 ||
       (a && b && strcmp (key, "watch-link") == 0))
     return true;
   if (a && b && strcmp (key, "serve-address") == 0)

@@ -57,6 +57,8 @@ core = static_library('twinlog-core',
   'verify.c',
   'view.c',
   'waive.c',
+  'write_through.c',
+  'write_through_logs.c',
   dependencies: xxhash, include_directories: inc, pic: true)
 core_dep = declare_dependency(link_with: core, include_directories: inc)
 

@@ -35,6 +35,13 @@ enum tl_goal {
 /* takeover= */
 enum tl_fence { TL_FENCE_OFF, TL_FENCE_RESERVATION, TL_FENCE_COMMAND };
 
+/* write-through= */
+enum tl_write_through_mode {
+  TL_WRITE_THROUGH_AUTO,
+  TL_WRITE_THROUGH_ALWAYS, /* also if a spool protects the copy */
+  TL_WRITE_THROUGH_OFF,    /* only on request */
+};
+
 /* What twinlog-failover was told of the other machine's power. */
 enum tl_power {
   TL_POWER_UNTOLD,
@@ -437,5 +444,7 @@ void tl_core_facts (const struct tl_core *core, uint64_t now,
 const char *tl_step_word (enum tl_step step);
 const char *tl_reason_word (enum tl_reason reason);
 const char *tl_reason_text (enum tl_reason reason);
+
+const char *tl_write_through_word (enum tl_write_through_mode mode);
 
 #endif

@@ -29,6 +29,15 @@ is_marked (const struct tl_node_facts *node)
   return node->mark.kind != TL_MARK_NONE;
 }
 
+/* For how long the condition holds.  *SINCE is when it began, or 0. */
+static inline uint64_t
+duration (uint64_t *since, bool holds, uint64_t now)
+{
+  if (!holds || *since == 0)
+    *since = holds ? now : 0;
+  return holds ? now - *since : 0;
+}
+
 /* takeover_facts.c */
 
 /* POOL was scanned, and is not here.  Does it still have its log on the volume?

@@ -18,15 +18,6 @@ is_sound (struct tl_service_seen seen)
          (seen.state == TL_SERVICE_UP || seen.state == TL_SERVICE_OFF);
 }
 
-/* For how long the condition holds.  *SINCE is when it began, or 0. */
-static uint64_t
-duration (uint64_t *since, bool holds, uint64_t now)
-{
-  if (!holds || *since == 0)
-    *since = holds ? now : 0;
-  return holds ? now - *since : 0;
-}
-
 void
 tl_takeover_note_services (struct tl_takeover *t, struct tl_turn *turn,
                            const struct tl_service_seen *seen, unsigned n,

@@ -55,7 +55,8 @@ struct tl_node_config {
   bool spool_freezes;       /* ... freeze */
   bool reads_local;
   bool auto_promote;
-  enum tl_fence fence;  /* takeover= */
+  enum tl_fence fence; /* takeover= */
+  enum tl_write_through_mode write_through;
   uint64_t resync_rate; /* bytes a second, 0: no limit */
   bool compress;        /* lz4, with a peer that has it too, where it pays */
   bool flush;           /* offer it to NBD clients */

@@ -113,7 +113,7 @@ def test_drain():
     """Only the log goes offline, after the other side of its mirror."""
     a = Site().start().a
     drains(a, [], '--dry-run')
-    drains(a, ['offline -t tank 1'])
+    drains(a, ['offline -t tank 1111999'])
     a.write('logs', 'LOG OFFLINE')
     drains(a, [])
     a.write('logs', 'mirror-1 ONLINE\n  LOG ONLINE\n  /dev/local1 ONLINE\n'

@@ -6,6 +6,7 @@ reset only writes to a file there.  The site starts with the pool imported on a.
 """
 
 import contextlib
+import json
 import os
 import shutil
 import signal
@@ -17,9 +18,20 @@ from lib import confine, file_disks, link, pair
 GUID = 1111
 LOG = 'dev/disk/by-id/twinlog-slog0'
 KSTAT = 'proc/spl/kstat/zfs'
+REQUEST = 'run/twinlog-slog0.write-through'
 WAIT = 20  # seconds
 POWER = 'sh -c \'echo power >>"$TWINLOG_SYSROOT/told"\''
 TELLS = '#!/bin/sh\necho "${0##*/} $*" >>"$TWINLOG_SYSROOT/told"\n'
+# It keeps the agent's property beside the volume, for both machines.
+ZFS = TELLS + f'''case "$*" in *twinlog:offline*) ;; *) exit 0 ;; esac
+for pool; do :; done
+note=$(realpath "$TWINLOG_SYSROOT/{LOG}").note-$pool
+case $1 in
+  get) cat "$note" 2>/dev/null || echo - ;;
+  set) echo "${{2#*=}}" >"$note" ;;
+  inherit) rm -f "$note" ;;
+esac
+'''
 TWINLOG = f'''#!/bin/sh
 case " $* " in *" attach "* | *" detach "*) exit 0 ;; esac
 exec {pair.TWINLOG} "$@"
@@ -43,8 +55,9 @@ class Machine:
         for name in ('proc/sysrq-trigger', 'told', 'said'):
             self.write(name, '')
         self.write('sys/class/net/eth0/carrier', '1\n')
-        for name in ('zfs', 'systemctl', 'journalctl'):
+        for name in ('systemctl', 'journalctl'):
             self.write(f'bin/{name}', TELLS)
+        self.write('bin/zfs', ZFS)
         self.write('bin/twinlog', TWINLOG)
         self.config = self.write('etc/twinlog/slog0.conf', ''.join(
             f'{key.replace("_", "-")} = {value}\n'
@@ -150,6 +163,7 @@ class Machine:
             shutil.rmtree(self.root / directory)
             (self.root / directory).mkdir()
         self.write('proc/sysrq-trigger', '')
+        (self.root / REQUEST).unlink(missing_ok=True)
 
     def boot(self):
         self.node.start()
@@ -228,6 +242,26 @@ class Site:
 
     def other(self, machine):
         return self.nodes[1 - self.nodes.index(machine)]
+
+    def log_vdevs(self):
+        """The leaves of stand_ins/log_vdevs.py."""
+        file = Path(f'{self.log}.vdevs')
+        return json.loads(file.read_text()) if file.exists() else [
+            {'pool': str(GUID), 'guid': f'{GUID}999', 'vdev': 1, 'path': 'LOG',
+             'state': 'ONLINE'}]
+
+    def set_log_vdevs(self, leaves):
+        fresh = Path(f'{self.log}.fresh')
+        fresh.write_text(json.dumps(leaves))
+        fresh.replace(f'{self.log}.vdevs')
+
+    def logs(self):
+        return [leaf['state'] for leaf in self.log_vdevs()]
+
+    def blank_log(self):
+        """As when both nodes have lost their RAM."""
+        self.set_log_vdevs(self.log_vdevs())
+        self.log.write_bytes(bytes(1 << 20))
 
     def holders(self):
         return {disk.state()['holder'] for disk in self.disks}

@@ -84,6 +84,7 @@ static const struct {
     {"serve-address = nfs.example/24 eth0\n", "numeric"},
     {"serve-address = 224.0.0.1/24 eth0\n", "address of a host"},
     {"serve-nfs = tank/nfs\n", "absolute path"},
+    {"write-through = on\n", "auto, always or off"},
     {"serve-nfs = /\n", "absolute path"},
 };
 

@@ -1,0 +1,356 @@
+/* The steps of one change of the logs: rules W2 and W7 of twinlog-takeover(7).
+ * Each step leaves a state from which either machine can continue in either
+ * direction.
+ */
+#include "core/write_through.h"
+
+#define OFFLINES_MOST 4 /* of one log, while something writes to the volume */
+
+static struct tl_logs_decision
+end (enum tl_obstacle obstacle)
+{
+  return (struct tl_logs_decision){TL_LOGS_END, obstacle, 0};
+}
+
+static bool
+has (unsigned taken, enum tl_logs_step step)
+{
+  return taken & 1U << step;
+}
+
+/* A step that is needed again has had no effect. */
+static struct tl_logs_decision
+once (unsigned taken, enum tl_logs_step step, enum tl_obstacle otherwise)
+{
+  return has (taken, step) ? end (otherwise)
+                           : (struct tl_logs_decision){.step = step};
+}
+
+static struct tl_logs_decision
+for_log (const struct tl_pool_log *log, enum tl_logs_step step)
+{
+  return once (log->progress.taken, step, TL_OBSTACLE_REFUSED);
+}
+
+static bool
+is_reached (struct tl_logs_decision decision)
+{
+  return decision.step == TL_LOGS_END && decision.obstacle == TL_OBSTACLE_NONE;
+}
+
+static bool
+serves (const struct tl_logs *l)
+{
+  return l->node->role == TL_PRIMARY && !l->node->suspended;
+}
+
+/* The node suspends its clients while it waits for a dead arbiter. */
+static struct tl_logs_decision
+change_view (const struct tl_logs *l, enum tl_logs_step step)
+{
+  return once (l->taken,
+               has (l->taken, TL_LOGS_CONFIRM) ? step : TL_LOGS_CONFIRM,
+               TL_OBSTACLE_NODE);
+}
+
+/* ---- Sets of logs ---- */
+
+typedef bool log_test (const struct tl_pool_log *log);
+typedef struct tl_logs_decision log_rule (const struct tl_logs *l,
+                                          const struct tl_pool_log *log);
+
+/* The logs that pass TEST: in the vdev of BESIDE, or all if that is NULL. */
+static unsigned
+count (const struct tl_logs *l, const struct tl_pool_log *beside,
+       log_test *test)
+{
+  unsigned n = 0;
+
+  for (unsigned i = 0; i < l->n; i++)
+    n += (!beside || l->logs[i].vdev == beside->vdev) && test (&l->logs[i]);
+  return n;
+}
+
+/* The first step that RULE has for a log; else its first obstacle. */
+static struct tl_logs_decision
+each (const struct tl_logs *l, log_rule *rule)
+{
+  struct tl_logs_decision last = end (TL_OBSTACLE_NONE);
+
+  for (unsigned i = 0; i < l->n; i++) {
+    struct tl_logs_decision next = l->logs[i].progress.refused
+                                       ? end (TL_OBSTACLE_REFUSED)
+                                       : rule (l, &l->logs[i]);
+
+    next.log = i;
+    if (next.step != TL_LOGS_END)
+      return next;
+    if (is_reached (last))
+      last = next;
+  }
+  return last;
+}
+
+static bool
+is_any (const struct tl_pool_log *log)
+{
+  return true;
+}
+
+static bool
+is_noted (const struct tl_pool_log *log)
+{
+  return log->noted;
+}
+
+static bool
+is_online (const struct tl_pool_log *log)
+{
+  return log->state == TL_LOG_ONLINE;
+}
+
+static bool
+is_in_use (const struct tl_pool_log *log)
+{
+  return log->state != TL_LOG_OFFLINE;
+}
+
+static bool
+is_online_side (const struct tl_pool_log *log)
+{
+  return log->side && is_online (log);
+}
+
+static bool
+is_failed_side (const struct tl_pool_log *log)
+{
+  return log->side && log->state == TL_LOG_FAILED;
+}
+
+/* It was offline, and ZFS has not opened it since: it holds no block. */
+static bool
+never_opened (const struct tl_pool_log *log)
+{
+  return log->noted && (log->place > TL_PLACE_LABELLED ||
+                        has (log->progress.taken, TL_LOGS_ONLINE));
+}
+
+static bool
+is_dead (const struct tl_pool_log *log)
+{
+  return !log->side && log->state == TL_LOG_FAILED && !never_opened (log);
+}
+
+/* ---- Away from the volume ---- */
+
+/* The offline reads the log blocks of unmounted datasets.  If the device is
+ * dead by then, ZFS suspends the pool: zil_destroy and zio_done of OpenZFS.
+ */
+static bool
+works (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  return serves (l) && l->readable && count (l, log, is_dead) == 0 &&
+         (!log->side || count (l, log, is_online) > 0);
+}
+
+/* The other sides of a mirror go first.  Otherwise they alone would get the
+ * later writes, and the other machine may not reach them.
+ */
+static bool
+waits_for_side (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  return !log->side && count (l, log, is_online_side) > 0;
+}
+
+/* A log that waits may return during the sync. */
+static struct tl_logs_decision
+pause_log (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  if (!is_in_use (log) || is_failed_side (log) || waits_for_side (l, log))
+    return end (TL_OBSTACLE_NONE);
+  if (!log->side && !works (l, log))
+    return once (log->progress.taken, TL_LOGS_SYNC, TL_OBSTACLE_LOG_FAILS);
+  return for_log (log, TL_LOGS_OFFLINE);
+}
+
+static struct tl_logs_decision
+discard_log (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  if (log->state != TL_LOG_FAILED)
+    return end (TL_OBSTACLE_NONE);
+  return for_log (log, log->noted ? TL_LOGS_OFFLINE : TL_LOGS_NOTE);
+}
+
+static struct tl_logs_decision
+offline (const struct tl_pool_log *log, enum tl_obstacle otherwise)
+{
+  return log->progress.offlines < OFFLINES_MOST
+             ? (struct tl_logs_decision){.step = TL_LOGS_OFFLINE}
+             : end (otherwise);
+}
+
+/* An import misses a mirror unless all sides are offline, also a failed side.
+ */
+static struct tl_logs_decision
+drain_log (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  if (!is_in_use (log) || waits_for_side (l, log) ||
+      (is_online (log) && count (l, log, is_failed_side) > 0))
+    return end (TL_OBSTACLE_NONE);
+  if (!works (l, log))
+    return end (TL_OBSTACLE_LOG_FAILS);
+  return log->noted ? offline (log, TL_OBSTACLE_REFUSED)
+                    : for_log (log, TL_LOGS_NOTE);
+}
+
+/* zpool status says OFFLINE also after offline -t, and before the state is on
+ * the disks.  Another offline makes it persistent, and waits for the disks.  A
+ * later online writes to the volume, and so changes the stamp.
+ */
+static struct tl_logs_decision
+verify_log (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  if (log->progress.offlines > 0 && log->progress.stamp == l->node->stamp)
+    return end (TL_OBSTACLE_NONE);
+  return offline (log, TL_OBSTACLE_OTHER_DATA);
+}
+
+static struct tl_logs_decision
+drain (const struct tl_logs *l)
+{
+  struct tl_logs_decision next;
+
+  /* The node does not notice that another side of a mirror is online again. */
+  if (l->node->drained && count (l, NULL, is_in_use) > 0)
+    return change_view (l, TL_LOGS_UNMARK);
+  if (l->node->drained && (l->pool_away || !l->pool_has_left))
+    return end (TL_OBSTACLE_NONE);
+  if (l->node->drained && l->n == 0)
+    return change_view (l, TL_LOGS_UNMARK);
+  if (l->node->peer_is_earlier)
+    return end (TL_OBSTACLE_EARLIER_RELEASE);
+  if (l->n == 0)
+    return end (l->pool_away ? TL_OBSTACLE_POOL_AWAY : TL_OBSTACLE_NO_LOG);
+  if (!l->device)
+    return once (l->taken, TL_LOGS_ATTACH, TL_OBSTACLE_LOG_FAILS);
+  next = each (l, drain_log);
+  if (!is_reached (next))
+    return next;
+  if (l->pool_away)
+    return end (TL_OBSTACLE_POOL_AWAY);
+  if (l->other_data != TL_NO)
+    return end (TL_OBSTACLE_OTHER_DATA);
+  if (l->n_pools > TL_MARK_POOLS)
+    return end (TL_OBSTACLE_TOO_MANY_POOLS);
+  next = each (l, verify_log);
+  return is_reached (next) ? change_view (l, TL_LOGS_MARK) : next;
+}
+
+/* ---- Back to the volume ---- */
+
+static bool
+is_awaited (const struct tl_pool_log *log)
+{
+  return !log->side && log->noted && !is_online (log);
+}
+
+/* zpool online would leave a blank log UNAVAIL, and zpool replace reads all
+ * metadata of the pool.  The new log comes before the old log goes, so that the
+ * pool names the volume at all times.
+ */
+static struct tl_logs_decision
+renew_log (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  bool mirrored = count (l, log, is_any) > 1;
+
+  if (log->place == TL_PLACE_SUCCEEDED)
+    return for_log (log, mirrored ? TL_LOGS_FORGET : TL_LOGS_REMOVE);
+  if (l->other_data != TL_NO)
+    return end (TL_OBSTACLE_OTHER_DATA);
+  if (l->pool_away)
+    return end (TL_OBSTACLE_POOL_AWAY);
+  if (log->place == TL_PLACE_MISSING)
+    return for_log (log, TL_LOGS_PARTITION);
+  return for_log (log, mirrored ? TL_LOGS_REPLACE : TL_LOGS_ADD);
+}
+
+static struct tl_logs_decision
+restore_log (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  if (!log->noted || (log->side && count (l, log, is_awaited) > 0))
+    return end (TL_OBSTACLE_NONE);
+  if (log->side || is_online (log))
+    return for_log (log, is_in_use (log) ? TL_LOGS_FORGET : TL_LOGS_ONLINE);
+  if (!works (l, log) || log->place == TL_PLACE_UNKNOWN)
+    return end (TL_OBSTACLE_LOG_FAILS);
+  if (is_in_use (log))
+    return for_log (log, TL_LOGS_OFFLINE);
+  return log->place == TL_PLACE_LABELLED ? for_log (log, TL_LOGS_ONLINE)
+                                         : renew_log (l, log);
+}
+
+/* The mark goes first, so that no write of ZFS waits for the arbiter.  On a
+ * blank volume only the mark names a pool that is not imported.
+ */
+static struct tl_logs_decision
+restore (const struct tl_logs *l)
+{
+  bool marked = l->node->mark.kind != TL_MARK_NONE;
+
+  if (!marked && count (l, NULL, is_noted) == 0)
+    return end (TL_OBSTACLE_NONE);
+  if (!l->may_end)
+    return end (TL_OBSTACLE_NODE);
+  if (marked && l->pool_away)
+    return end (TL_OBSTACLE_POOL_AWAY);
+  if (!l->device)
+    return once (l->taken, TL_LOGS_ATTACH, TL_OBSTACLE_LOG_FAILS);
+  if (!l->readable)
+    return end (TL_OBSTACLE_LOG_FAILS);
+  return marked ? change_view (l, TL_LOGS_UNMARK) : each (l, restore_log);
+}
+
+struct tl_logs_decision
+tl_logs_next (const struct tl_logs *l)
+{
+  if (l->failure != TL_OBSTACLE_NONE)
+    return end (l->failure);
+  if (!serves (l) && (l->goal == TL_LOGS_DRAIN || l->goal == TL_LOGS_RESTORE))
+    return end (TL_OBSTACLE_NODE);
+  if (!l->listed)
+    return end (TL_OBSTACLE_NOT_LISTED);
+  if (l->goal == TL_LOGS_PAUSE)
+    return each (l, pause_log);
+  if (l->goal == TL_LOGS_DISCARD)
+    return each (l, discard_log);
+  if (l->pool_suspended)
+    return end (TL_OBSTACLE_POOL_SUSPENDED);
+  return l->goal == TL_LOGS_DRAIN ? drain (l) : restore (l);
+}
+
+void
+tl_logs_done (struct tl_logs *l, struct tl_logs_decision decision,
+              bool succeeded)
+{
+  static const enum tl_obstacle failures[TL_LOGS_NOTE] = {
+      [TL_LOGS_ATTACH] = TL_OBSTACLE_LOG_FAILS,
+      [TL_LOGS_CONFIRM] = TL_OBSTACLE_ARBITER,
+      [TL_LOGS_MARK] = TL_OBSTACLE_NODE,
+      [TL_LOGS_UNMARK] = TL_OBSTACLE_NODE};
+  struct tl_log_progress *progress;
+
+  if (decision.step < TL_LOGS_NOTE) {
+    l->taken |= 1U << decision.step;
+    l->failure = succeeded ? TL_OBSTACLE_NONE : failures[decision.step];
+    return;
+  }
+  l->taken &= ~(1U << TL_LOGS_CONFIRM); /* ZFS may have taken minutes */
+  progress = &l->logs[decision.log].progress;
+  progress->taken |= 1U << decision.step;
+  /* The exit status of zpool online says little; the next listing tells. */
+  progress->refused = !succeeded && decision.step != TL_LOGS_ONLINE;
+  if (decision.step == TL_LOGS_OFFLINE) {
+    progress->offlines++;
+    progress->stamp = l->node->stamp;
+  }
+}

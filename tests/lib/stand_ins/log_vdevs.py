@@ -1,0 +1,122 @@
+"""The log vdevs of the stand-in zpool, which both machines see.
+
+They are in a file beside the volume's, once a command or a test has changed
+them.  Until then the label on the volume describes the only log.
+"""
+
+import json
+import os
+import re
+import sys
+
+LOG = f'{os.environ["TWINLOG_SYSROOT"]}/dev/disk/by-id/twinlog-slog0'
+FILE = f'{os.path.realpath(LOG)}.vdevs'
+
+
+def labelled(path, key):
+    if not os.path.exists(path):
+        return None
+    with open(path) as file:
+        found = re.search(f'^    {key}: (.*)$', file.read(4096), re.M)
+    return found and found[1]
+
+
+def load():
+    if os.path.exists(FILE):
+        with open(FILE) as file:
+            return json.load(file)
+    return [{'pool': labelled(LOG, 'pool_guid'), 'guid': labelled(LOG, 'guid'),
+             'vdev': 1, 'path': 'LOG', 'state': 'ONLINE'}]
+
+
+def store(leaves):
+    with open(f'{FILE}.{os.getpid()}', 'w') as file:
+        json.dump(leaves, file)
+    os.replace(file.name, FILE)
+
+
+def of(pool, leaves=None):
+    return [leaf for leaf in leaves or load() if leaf['pool'] == pool]
+
+
+def device(leaf):
+    return leaf['path'].replace('LOG', LOG)
+
+
+def reopen(leaf):
+    opens = 'LOG' not in leaf['path'] or \
+        labelled(device(leaf), 'guid') == leaf['guid']
+    leaf.update(state='ONLINE' if opens else 'UNAVAIL', temporary=False)
+
+
+def written(pool):
+    """The devices whose labels an import or export changes."""
+    if not os.path.exists(FILE):
+        return [LOG] if labelled(LOG, 'txg') else []
+    return [device(leaf) for leaf in of(pool)
+            if leaf['state'] == 'ONLINE' and labelled(device(leaf), 'txg')]
+
+
+def open_all(pool, may_miss):
+    if not os.path.exists(FILE):
+        return
+    leaves = load()
+    for leaf in of(pool, leaves):
+        if leaf['state'] != 'OFFLINE' or leaf.get('temporary'):
+            reopen(leaf)
+        if leaf['state'] == 'UNAVAIL' and not may_miss:
+            sys.exit('cannot import: one or more devices is currently '
+                     'unavailable')
+    store(leaves)
+
+
+def show(pool, guids):
+    leaves = of(pool)
+    if leaves:
+        print('\tlogs\t')
+    for vdev in sorted({leaf['vdev'] for leaf in leaves}):
+        sides = [leaf for leaf in leaves if leaf['vdev'] == vdev]
+        if sides[1:]:
+            print(f'\t  mirror-{vdev}  ONLINE  0 0 0')
+        for leaf in sides:
+            print('\t   ' if sides[1:] else '\t ',
+                  leaf['guid'] if guids else device(leaf), '', leaf['state'])
+
+
+def create(leaf, leaves, name, path):
+    if not os.path.exists(path):
+        sys.exit(f"cannot open '{path}': no such device")
+    if labelled(path, 'guid') in [other['guid'] for other in leaves]:
+        sys.exit(f"{path} is part of active pool '{name}'")
+    guid = 1 + max(int(other['guid']) for other in leaves)
+    leaf.update(guid=str(guid), path=path.replace(LOG, 'LOG'), state='ONLINE')
+    with open(f'{FILE}.label', 'w') as file:
+        file.write(f"""----\nLABEL 0\n----
+    version: 5000\n    name: '{name}'\n    state: 0\n    txg: 1000
+    pool_guid: {leaf['pool']}\n    guid: {guid}\n    is_log: 1\n    vdev_tree:
+        type: 'disk'\n        id: {leaf['vdev']}\n        guid: {guid}
+        path: '/dev/disk/by-id/{os.path.basename(path)}'\n        is_log: 1
+""")
+    os.replace(file.name, os.path.realpath(path))
+    return leaf
+
+
+def change(verb, pool, operands, temporary):
+    name, which, *path = operands
+    leaves = load()
+    leaf = next((leaf for leaf in of(pool, leaves)
+                 if which in (leaf['guid'], device(leaf))), None)
+    if verb == 'add':
+        vdev = 1 + max(other['vdev'] for other in leaves)
+        leaves.append(create({'pool': pool, 'vdev': vdev}, leaves, name, *path))
+    elif not leaf:
+        sys.exit(f'cannot {verb} {which}: no such device in pool')
+    elif verb == 'offline':
+        leaf.update(state='OFFLINE', temporary=temporary)
+    elif verb == 'online':
+        reopen(leaf)
+    elif verb == 'replace':
+        create(leaf, leaves, name, *path)
+    else:
+        leaves.remove(leaf)
+    store(leaves)
