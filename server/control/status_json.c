@@ -48,14 +48,11 @@ static json_t *
 mark_json (const struct tl_status *status)
 {
   json_t *json = tl_mark_json (&status->mark);
-  char uuid[37];
 
-  tl_uuid_format (&status->mark_uuid, uuid);
-  json_object_update_new (json, json_pack ("{s:s, s:b, s:o, s:b}", "uuid", uuid,
-                                           "drained", status->drained, "stamp",
-                                           tl_decimal_json (status->stamp),
-                                           "peer-is-earlier",
-                                           status->peer_is_earlier));
+  json_object_update_new (
+      json, json_pack ("{s:b, s:o, s:b}", "drained", status->drained, "stamp",
+                       tl_decimal_json (status->stamp), "peer-is-earlier",
+                       status->peer_is_earlier));
   return json;
 }
 

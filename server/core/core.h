@@ -388,7 +388,6 @@ struct tl_status {
   bool restored_complete;    /* ... and nothing was acknowledged after it */
   bool restored_lossless;    /* confirmed, and marked lossless (S13) */
   struct tl_mark mark;       /* of the view, or as last read from the arbiter */
-  struct tl_uuid mark_uuid;  /* of the volume, also without a state file */
   bool drained;              /* the arbiter is known to have TL_MARK_DRAINED */
   uint64_t stamp;            /* changes with each write */
   bool may_accept_loss;      /* TL_ACCEPT_LOSS is needed, and enough */

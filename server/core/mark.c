@@ -156,7 +156,10 @@ mark_status (const struct tl_core *c, struct tl_status *s)
   const struct tl_view *read = watched_view (c);
 
   s->mark = read != NULL ? read->mark : c->record.view.mark;
-  s->mark_uuid = read != NULL ? c->watch.uuid : c->record.uuid;
+  if (read != NULL && tl_view_marked (read)) {
+    s->uuid = c->watch.uuid;
+    watch_name_peer (c, s->peer);
+  }
   s->drained =
       s->mark.kind == TL_MARK_DRAINED && (read != NULL || mark_stands (c));
   s->stamp = c->stamp;

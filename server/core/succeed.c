@@ -96,6 +96,10 @@ watch_read (struct tl_core *c, const struct tl_event *event)
 
   if (!watches (c))
     return;
+  /* V3a: nobody has acted in the view that was to withdraw the mark. */
+  if (!tl_view_marked (view) && view->parent == c->record.view.id &&
+      is_waived (c, view))
+    view = &c->record.view;
   if (!is_current (c, event)) {
     watch_forget (c);
   } else if (!tl_view_equal (view, &c->watch.view) ||
@@ -126,6 +130,19 @@ is_vacant (const struct tl_core *c)
           (strcmp (read->primary, c->node) == 0 && !peer_may_serve));
 }
 
+/* A node without a state file learns its PEER's name from a marked record.  Its
+ * agent derives the reservation keys from that name.
+ */
+void
+watch_name_peer (const struct tl_core *c, char peer[TL_NAME_SIZE])
+{
+  const struct tl_view *read = &c->watch.view;
+
+  for (unsigned i = 0; i < read->n_members && peer[0] == '\0'; i++)
+    if (strcmp (read->members[i], c->node) != 0)
+      memcpy (peer, read->members[i], TL_NAME_SIZE);
+}
+
 /* After each step.  W4: the node stores the marked view first.  A proposal that
  * it waives then counts as that view, and never as an older one.
  */
@@ -145,6 +162,7 @@ watch_pump (struct tl_core *c)
     return;
   if (!tl_view_equal (&c->watch.view, &c->record.view)) {
     session_end (c, true, "the arbiter has a newer view");
+    watch_name_peer (c, c->record.peer);
     agree_adopt (c, &c->watch.uuid, &c->watch.view, false);
   } else if (c->config.auto_promote && !c->demoted && !c->arbiter_away &&
              promote_check (c, 0, why, sizeof why) == TL_DONE) {

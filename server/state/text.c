@@ -75,7 +75,7 @@ tl_view_format (const struct tl_uuid *uuid, const struct tl_view *view,
                               i > 0 ? "+" : "", view->members[i]);
   if (!tl_view_marked (view))
     return;
-  /* The longest line has 456 characters. */
+  /* Even the longest line leaves room to spare. */
   used +=
       (size_t)snprintf (text + used, TL_VIEW_TEXT - used, ":%s:%" PRIu64 ":",
                         tl_mark_word (view->mark.kind), view->mark.renewals);

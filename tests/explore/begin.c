@@ -124,6 +124,12 @@ scenario_begin (const struct scenario *s)
     write_to (1, 0);
     break;
   }
+  if (s->drained) {
+    marks_look (0);
+    world_command (0, TL_CMD_DRAIN, 0);
+    settle (false);
+    assert (tl_view_marked (&world.arbiter_view));
+  }
   check_state ();
   memcpy (world.budget, s->budget, sizeof world.budget);
   for (unsigned i = 0; i < 2 && s->budget[WAKES] > 0; i++)

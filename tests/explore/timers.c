@@ -75,7 +75,7 @@ timers (const struct world *w, unsigned node, uint64_t at[TIMERS])
   at[11] = source_wake (c);
   /* A partner that connects anew is not waited for any longer. */
   at[12] = when (c->lost_at != 0, c->lost_at + DEADLINE);
-  at[13] = when (c->arbiter_away && !c->probing, c->probe_at);
+  at[13] = when ((c->arbiter_away || renews (c)) && !c->probing, c->probe_at);
   /* From then on a call of the partner counts for more; not where the arbiter
    * is there, since it is as quick as it has to be (time_pass).
    */

@@ -422,6 +422,7 @@ world_command (unsigned node, enum tl_command command, unsigned flags)
 
   memset (event.command.uuid.bytes, (int)node + 1,
           sizeof event.command.uuid.bytes);
+  event.command.stamp = world.nodes[node].stamp;
   world.nodes[node].waits = true;
   world.nodes[node].status = -1;
   world_step (node, &event);

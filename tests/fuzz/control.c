@@ -20,20 +20,21 @@ static const struct {
   const char *name;
   unsigned flags;
 } commands[] = {[TL_CMD_CREATE] = {"create", TL_ALONE},
-                [TL_CMD_PROMOTE] = {"promote",
-                                    TL_FENCED | TL_FORCE | TL_RESTORED},
+                [TL_CMD_PROMOTE] = {"promote", TL_FENCED | TL_FORCE |
+                                                   TL_RESTORED |
+                                                   TL_ACCEPT_LOSS},
                 [TL_CMD_DEMOTE] = {"demote", TL_DISCONNECT},
                 [TL_CMD_DEGRADE] = {"degrade", TL_FENCED},
                 [TL_CMD_SWITCHOVER] = {"switchover", TL_DISCONNECT},
                 [TL_CMD_DISCARD] = {"discard", TL_DISCONNECT},
                 [TL_CMD_FORGET_PEER] = {"forget-peer", 0},
                 [TL_CMD_VERIFY] = {"verify", 0},
-                [TL_CMD_SEED] = {"seed", 0}},
-  options[] = {{"alone", TL_ALONE},
-               {"fenced", TL_FENCED},
-               {"force", TL_FORCE},
-               {"disconnect", TL_DISCONNECT},
-               {"restored", TL_RESTORED}};
+                [TL_CMD_SEED] = {"seed", 0},
+                [TL_CMD_DRAIN] = {"drain", 0},
+                [TL_CMD_UNDRAIN] = {"undrain", 0}},
+  options[] = {{"alone", TL_ALONE},       {"fenced", TL_FENCED},
+               {"force", TL_FORCE},       {"disconnect", TL_DISCONNECT},
+               {"restored", TL_RESTORED}, {"accept-loss", TL_ACCEPT_LOSS}};
 
 static struct tl_node node = {
     .config = {.volume = "v", .node = "a", .size = TL_BLOCK},
@@ -50,6 +51,9 @@ print (enum tl_command command, unsigned flags)
   for (size_t i = 0; i < COUNT (options); i++)
     if (flags & options[i].flags)
       json_object_set_new (request, options[i].name, json_true ());
+  if (command == TL_CMD_DRAIN)
+    json_object_update_new (request,
+                            json_pack ("{s:s, s:[]}", "stamp", "0", "pools"));
   text = json_dumps (request, JSON_COMPACT);
   json_decref (request);
   return text;

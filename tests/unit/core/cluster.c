@@ -286,7 +286,9 @@ carry_ask (struct cluster *c, unsigned i)
     event.answer.result = match ? TL_ANSWER_DONE : TL_ANSWER_LOST;
     if (match) {
       c->arbiter_uuid = n->ask.uuid;
-      *record = n->ask.after;
+      if (!tl_view_equal (record, &n->ask.after))
+        *record = n->ask.after;
+      record->mark.renewals += n->ask.renews;
     }
     if (c->arbiter_mute)
       event.answer.result = TL_ANSWER_UNKNOWN;

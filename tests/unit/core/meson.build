@@ -8,7 +8,7 @@ cores_dep = declare_dependency(dependencies: core_dep,
     dependencies: [unit_dep, core_dep], include_directories: tests_inc))
 
 foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
-  'handover', 'hello', 'hold', 'invariants', 'kept_ram', 'lossless', 'map',
+  'handover', 'hello', 'hold', 'invariants', 'kept_ram', 'lossless', 'map', 'mark', 'succeed',
   'meet', 'migrate', 'moves', 'ranking',
   'position', 'presence', 'reload', 'reserve', 'restored', 'rollback', 'split',
   'spool', 'spool_sync', 'strange', 'takeover', 'takeover_fence',

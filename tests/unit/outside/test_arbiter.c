@@ -234,7 +234,36 @@ START_TEST (none_is_started_after_the_end)
 }
 END_TEST
 
-UNIT_MAIN ("arbiter", done, create_swaps_from_none,
+/* The core knows nothing of the count that the peer has left in the record. */
+START_TEST (renewals)
+{
+  static const char swap[] =
+      "cd \"${0%/*}\"\n"
+      "[ \"$3\" = \"$(cat record)\" ] || { cat record; exit 1; }\n"
+      "echo \"$4\" >record\n";
+  char text[TL_VIEW_TEXT];
+
+  fill (false);
+  arbiter.asking.before.mark.kind = TL_MARK_DRAINED;
+  arbiter.asking.after = arbiter.asking.before;
+  for (unsigned renews = 0; renews < 2; renews++) {
+    struct tl_view stands = arbiter.asking.before;
+
+    stands.mark.renewals = 40 + 10 * renews;
+    tl_view_format (&arbiter.asking.uuid, &stands, text);
+    unit_file ("record", text);
+    arbiter.asking.renews = renews;
+    run (swap);
+    ck_assert_int_eq (arbiter.result, TL_ANSWER_DONE);
+    arbiter.reading = true;
+    run ("cat \"${0%/*}/record\"\n");
+    arbiter.reading = false;
+    ck_assert_uint_eq (arbiter.view.mark.renewals, renews ? 51 : 40);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("arbiter", renewals, done, create_swaps_from_none,
            lost_with_the_record_that_stands, lost_to_nothing,
            what_is_no_record_is_unknown, other_ends_are_unknown_with_a_reason,
            reading, slow_one_is_killed, background_process_does_not_delay,

@@ -260,7 +260,7 @@ START_TEST (not_a_state_file)
       {"[]", "not a state file"},
       {"{\"format\": \"other\"}", "not a state file"},
       {"{\"format\": \"twinlog-state\"}", "version"},
-      {"{\"format\": \"twinlog-state\", \"version\": 4}", "version"},
+      {"{\"format\": \"twinlog-state\", \"version\": 5}", "version"},
       {"{\"format\": \"twinlog-state\", \"version\": 1}", "incomplete"},
       {"{\"format\": \"twinlog-state\", \"version\": 1, \"record\": {}, "
        "\"checksum\": \"0000000000000000\"}",
@@ -574,9 +574,40 @@ START_TEST (readers_see_whole_records)
 }
 END_TEST
 
-UNIT_MAIN ("state", round_trip, later_versions, files_of_earlier_releases,
-           fields_of_another_version, never_created, no_file, not_a_file,
-           not_a_state_file, too_long, truncated_anywhere,
+START_TEST (marks)
+{
+  for (unsigned k = 0; k < 8; k++) {
+    struct tl_record record = {.volume = "v",
+                               .node = "a",
+                               .size = 4096,
+                               .uuid = {{1}},
+                               .spool = k & 1,
+                               .waived = {{5, 5}},
+                               .n_waived = k >> 1 & 1},
+                     read;
+    const char *why;
+    char *text;
+
+    tl_view_next (&record.view, &record.view, 7, "a", NULL);
+    tl_view_next (&record.proposal, &record.view, 8, "a", NULL);
+    (k & 4 ? &record.view : &record.proposal)->mark = (struct tl_mark){
+        .kind = TL_MARK_DRAINED, .n_pools = 2, .pools = {UINT64_MAX, 1}};
+    text = tl_record_print (&record, &why);
+    ck_assert (strstr (text, "\"version\": 4"));
+    ck_assert_int_eq (tl_record_parse (text, strlen (text), &read, &why), 0);
+    ck_assert_mem_eq (&read.view.mark, &record.view.mark,
+                      sizeof read.view.mark);
+    ck_assert_mem_eq (&read.proposal.mark, &record.proposal.mark,
+                      sizeof read.view.mark);
+    ck_assert (read.spool == record.spool && read.n_waived == record.n_waived);
+    free (text);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("state", marks, round_trip, later_versions,
+           files_of_earlier_releases, fields_of_another_version, never_created,
+           no_file, not_a_file, not_a_state_file, too_long, truncated_anywhere,
            every_flipped_bit_is_refused, edited_by_hand,
            invalid_record_is_not_saved, missing_directory,
            left_over_from_a_crash, failed_save_leaves_nothing, not_writable,

@@ -193,6 +193,35 @@ START_TEST (every_text_is_canonical)
 }
 END_TEST
 
-UNIT_MAIN ("text", uuid_round_trip, uuid_in_other_spellings, view_round_trip,
-           largest_view_fits, white_space_behind_is_let_pass, not_a_view,
-           longer_than_any_view, every_text_is_canonical)
+START_TEST (marked_views)
+{
+  static const char *const wrong[] = {
+      "", ":drained", ":none:0:", ":lost:01:", ":lost:0:1", ":lost:0::"};
+  char text[TL_VIEW_TEXT], name[2][TL_NAME_SIZE] = {"", ""};
+  struct tl_view view, read;
+  struct tl_uuid id;
+
+  for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+    snprintf (text, sizeof text, "twinlog2%s%s", strchr (GOOD, ':'), wrong[i]);
+    ck_assert_int_eq (tl_view_parse (text, &id, &view), -1);
+  }
+  ck_assert_int_eq (tl_view_parse (GOOD ":lost:0:", &id, &view), -1);
+  snprintf (text, sizeof text, "twinlog2%s:lost:3:", strchr (GOOD, ':'));
+  ck_assert_int_eq (tl_view_parse (text, &id, &view), 0);
+  ck_assert (view.mark.kind == TL_MARK_LOST && view.mark.renewals == 3);
+
+  memset (name[0], 'a', TL_NAME_SIZE - 1);
+  memset (name[1], 'b', TL_NAME_SIZE - 1);
+  tl_view_next (&view, &view, 7, name[0], name[1]);
+  view.number = UINT64_MAX - 1;
+  view.mark = (struct tl_mark){
+      TL_MARK_DRAINED, TL_MARK_POOLS, {1, UINT64_MAX}, UINT64_MAX};
+  tl_view_format (&id, &view, text);
+  ck_assert_int_eq (tl_view_parse (text, &id, &read), 0);
+  ck_assert_mem_eq (&read.mark, &view.mark, sizeof view.mark);
+}
+END_TEST
+
+UNIT_MAIN ("text", marked_views, uuid_round_trip, uuid_in_other_spellings,
+           view_round_trip, largest_view_fits, white_space_behind_is_let_pass,
+           not_a_view, longer_than_any_view, every_text_is_canonical)

@@ -1,0 +1,208 @@
+/* The mark of a view: rules W2, W3 and W9. */
+#include "marks.h"
+
+static struct unit_request held;
+
+START_TEST (write_withdraws_the_mark_first)
+{
+  begin_pair (RAM_ONLY);
+  ck_assert_int_eq (drain (1), TL_REFUSED);
+  ck_assert_int_eq (drain (0), TL_DONE);
+  ck_assert (status_of (0)->drained && status_of (1)->drained);
+  ck_assert_uint_eq (status_of (1)->mark.pools[0], POOL);
+  cluster_read (&c, 0, &held, 0, TL_BLOCK);
+  cluster_run (&c);
+  ck_assert (held.done && tl_view_marked (&c.arbiter_view));
+
+  c.arbiter_hold = true;
+  cluster_write (&c, 0, &held, 0, TL_BLOCK, 'y');
+  cluster_run (&c);
+  ck_assert (!held.done && !status_of (0)->drained);
+  c.arbiter_hold = false;
+  cluster_run (&c);
+  ck_assert (held.done && held.core.error == 0);
+  ck_assert (!tl_view_marked (&c.arbiter_view) && !status_of (1)->drained);
+  ck_assert_uint_eq (status_of (0)->copies, 2);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (write_after_the_look_refuses)
+{
+  uint64_t stamp;
+
+  begin_pair (RAM_KEPT);
+  stamp = status_of (0)->stamp;
+  c.hold_acks = true;
+  cluster_zero (&c, 0, &held, 0, TL_BLOCK);
+  ck_assert_int_eq (drain (0), TL_REFUSED);
+  c.hold_acks = false;
+  cluster_run (&c);
+  ck_assert_int_eq (give (0, TL_CMD_DRAIN, 0, stamp), TL_REFUSED);
+  ck_assert_int_eq (drain (0), TL_DONE);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (undrain_by_command)
+{
+  begin_pair (RAM_ONLY);
+  ck_assert_int_eq (give (0, TL_CMD_UNDRAIN, 0, 0), TL_DONE);
+  c.hold_stores = 2;
+  ck_assert_int_eq (drain (0), TL_DONE);
+  ck_assert_int_eq (give (0, TL_CMD_UNDRAIN, 0, 0), TL_FAILED);
+  c.hold_stores = 0;
+  cluster_run (&c);
+  ck_assert_int_eq (give (1, TL_CMD_UNDRAIN, 0, 0), TL_REFUSED);
+  ck_assert_int_eq (give (0, TL_CMD_UNDRAIN, 0, 0), TL_DONE);
+  ck_assert (!tl_view_marked (&c.arbiter_view));
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (needs_an_arbiter)
+{
+  cluster_pair (&c, TL_POLICY_ERROR);
+  ck_assert_int_eq (drain (0), TL_REFUSED);
+  cluster_free (&c);
+
+  begin_drained_alone ();
+  c.arbiter_up = false;
+  pass_seconds (3);
+  ck_assert_int_eq (give (0, TL_CMD_UNDRAIN, 0, 0), TL_FAILED);
+  cluster_write (&c, 0, &held, 0, TL_BLOCK, 'z');
+  pass_seconds (10);
+  ck_assert (!held.done && status_of (0)->drained);
+  c.arbiter_up = true;
+  pass_seconds (1);
+  ck_assert (held.done && held.core.error == 0);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (mark_in_doubt_holds_writes)
+{
+  begin_pair (RAM_ONLY);
+  c.arbiter_mute = true;
+  ck_assert_int_eq (drain (0), -1);
+  pass_seconds (10);
+  cluster_write (&c, 0, &held, 0, TL_BLOCK, 'y');
+  pass_seconds (10);
+  ck_assert (tl_view_marked (&c.arbiter_view) && !held.done);
+  c.arbiter_mute = false;
+  pass_seconds (1);
+  ck_assert (!tl_view_marked (&c.arbiter_view) && held.done);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (proposal_that_may_be_stored_holds_writes)
+{
+  begin_pair (RAM_KEPT);
+  c.fail_stores = 1;
+  ck_assert_int_eq (drain (0), TL_FAILED);
+  cluster_write (&c, 0, &held, 0, TL_BLOCK, 'y');
+  pass_seconds (1);
+  ck_assert (!held.done);
+  c.fail_stores = 0;
+  pass_seconds (1);
+  ck_assert (held.done && held.core.error == 0);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (mark_outlasts_other_views)
+{
+  begin_drained_alone ();
+  c.link = true;
+  pass_seconds (3);
+  ck_assert_uint_eq (status_of (0)->copies, 2);
+  ck_assert_int_eq (give (0, TL_CMD_SWITCHOVER, 0, 0), TL_DONE);
+  ck_assert (status_of (1)->drained);
+  cluster_crash (&c, 1);
+  pass_seconds (3);
+  ck_assert (status_of (0)->role == TL_PRIMARY && status_of (0)->drained);
+  ck_assert_uint_eq (c.arbiter_view.mark.pools[0], POOL);
+  ck_assert_int_eq (c.nodes[0].bytes[0], 'y');
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (old_arbiter_keeps_no_mark_unasked)
+{
+  begin_drained_alone ();
+  c.nodes[0].change = (struct tl_change){.arbiter = true,
+                                         .other_arbiter = true,
+                                         .policy = c.policy,
+                                         .deadline = DEADLINE};
+  ck_assert (tl_core_refuses (c.nodes[0].core, &c.nodes[0].change) != NULL);
+  c.nodes[0].change.forced = true;
+  ck_assert (tl_core_refuses (c.nodes[0].core, &c.nodes[0].change) == NULL);
+  cluster_free (&c);
+}
+END_TEST
+
+/* The peer's hellos say that it knows protocol 4 at most. */
+static void
+connect_as_earlier (void)
+{
+  c.link = c.hold_frames = true;
+  for (unsigned turn = 0; turn < 400; turn++) {
+    unsigned from = turn % 2;
+    struct packet *p = &c.pipes[from].packets[0];
+    struct tl_uuid uuid;
+    struct tl_view view;
+    struct tl_hello hello;
+
+    cluster_pass (&c, 10000);
+    if (c.pipes[from].n == 0)
+      continue;
+    if (p->frame.type == TL_HELLO || p->frame.type == TL_WELCOME) {
+      ck_assert_int_eq (tl_hello_decode (&hello, p->payload, p->frame.payload),
+                        0);
+      ck_assert (!tl_view_marked (&hello.view));
+      hello.version_max = 4;
+      tl_hello_encode (&hello, p->payload);
+    } else if (p->frame.type == TL_VIEW) {
+      ck_assert_int_eq (
+          tl_view_decode (&uuid, &view, p->payload, p->frame.payload), 0);
+      ck_assert (!tl_view_marked (&view));
+    }
+    cluster_frame (&c, from);
+  }
+  c.hold_frames = false;
+}
+
+START_TEST (earlier_release_is_no_member_under_a_mark)
+{
+  begin_drained_alone ();
+  connect_as_earlier ();
+  ck_assert (status_of (0)->copies == 2 && status_of (0)->peer_is_earlier);
+  ck_assert (!tl_view_marked (&c.arbiter_view));
+  ck_assert_int_eq (drain (0), TL_REFUSED);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (malformed_marks)
+{
+  static const unsigned char wrong[][2] = {{0, 0}, {3, 0}, {1, 9}, {1, 1}};
+  struct tl_uuid uuid = {{1}};
+  unsigned char bytes[TL_SMALL_MAX];
+  struct tl_view view = {0};
+  size_t length;
+
+  tl_view_next (&view, &view, 7, "a", NULL);
+  length = tl_view_encode (&uuid, &view, bytes);
+  for (unsigned i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+    memcpy (bytes + length, wrong[i], 2);
+    ck_assert_int_eq (tl_view_decode (&uuid, &view, bytes, length + 2), -1);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("mark", write_withdraws_the_mark_first, write_after_the_look_refuses,
+           undrain_by_command, needs_an_arbiter, mark_in_doubt_holds_writes,
+           proposal_that_may_be_stored_holds_writes, mark_outlasts_other_views,
+           old_arbiter_keeps_no_mark_unasked,
+           earlier_release_is_no_member_under_a_mark, malformed_marks)

@@ -1,0 +1,261 @@
+/* A node without the data becomes primary: rules W4, W5 and W10. */
+#include "marks.h"
+
+static bool
+is_primary (unsigned i)
+{
+  return status_of (i)->role == TL_PRIMARY;
+}
+
+static void
+expect_pair_under (unsigned i)
+{
+  c.link = true;
+  pass_seconds (4);
+  ck_assert (is_primary (i) && status_of (i)->copies == 2);
+  ck_assert_mem_eq (c.nodes[0].bytes, c.nodes[1].bytes, SIZE);
+  ck_assert (!strstr (c.nodes[0].log, "split") &&
+             !strstr (c.nodes[1].log, "split"));
+  cluster_free (&c);
+}
+
+START_TEST (live_primary_keeps_its_role)
+{
+  begin_drained_alone ();
+  pass_seconds (300);
+  ck_assert (is_primary (0) && !is_primary (1) && status_of (1)->drained);
+  ck_assert_int_eq (give (1, TL_CMD_PROMOTE, 0, 0), TL_REFUSED);
+  cluster_crash (&c, 0);
+  pass_seconds (14);
+  ck_assert (is_primary (1) && status_of (1)->drained);
+  ck_assert_int_eq (c.nodes[1].bytes[0], 0);
+  cluster_start (&c, 0);
+  pass_seconds (300);
+  expect_pair_under (1);
+}
+END_TEST
+
+START_TEST (outage_of_the_arbiter_is_no_lapse)
+{
+  begin_drained_alone ();
+  pass_seconds (3);
+  read_arbiter (1);
+  c.arbiter_up = false;
+  pass_seconds (60);
+  ck_assert (!status_of (1)->drained);
+  c.arbiter_up = true;
+  read_arbiter (1);
+  cluster_run (&c);
+  expect_pair_under (0);
+}
+END_TEST
+
+START_TEST (no_successor_without_the_mark)
+{
+  begin_drained_alone ();
+  pass_seconds (3);
+  ck_assert (writes (0, 'z'));
+  cluster_crash (&c, 0);
+  pass_seconds (60);
+  ck_assert (!is_primary (1) && !status_of (1)->drained);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (record_of_another_volume_or_time)
+{
+  struct tl_view marked;
+
+  begin_drained_alone ();
+  marked = c.arbiter_view;
+  ck_assert (writes (0, 'z'));
+  crash_both ();
+  c.arbiter_view = marked;
+  cluster_start (&c, 0);
+  pass_seconds (30);
+  ck_assert (!is_primary (0));
+  c.arbiter_uuid.bytes[0]++;
+  cluster_start (&c, 1);
+  pass_seconds (30);
+  ck_assert (!is_primary (1));
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (succeeded_primary_steps_down)
+{
+  struct tl_core *paused;
+
+  begin_drained_alone ();
+  paused = c.nodes[0].core;
+  c.nodes[0].core = NULL;
+  pass_seconds (14);
+  c.nodes[0].core = paused;
+  pass_seconds (1);
+  ck_assert (!is_primary (0));
+  expect_pair_under (1);
+}
+END_TEST
+
+START_TEST (whichever_starts_first_serves)
+{
+  for (unsigned k = 0; k < 8; k++) {
+    unsigned first = k & 1;
+
+    begin_pair (k & 4 ? RAM_SPOOLED : RAM_ONLY);
+    ck_assert_int_eq (drain (0), TL_DONE);
+    crash_both ();
+    c.nodes[first].has_record = !(k & 2);
+    cluster_start (&c, first);
+    pass_seconds (14);
+    ck_assert (is_primary (first) && status_of (first)->drained);
+    ck_assert_uint_eq (status_of (first)->mark.pools[0], POOL);
+    ck_assert_str_eq (status_of (first)->peer, c.nodes[!first].name);
+    cluster_start (&c, !first);
+    expect_pair_under (first);
+  }
+}
+END_TEST
+
+START_TEST (history_begins_at_the_record)
+{
+  begin_drained_alone ();
+  ck_assert (writes (0, 'z'));
+  ck_assert_int_eq (drain (0), TL_DONE);
+  cluster_crash (&c, 0);
+  c.nodes[0].has_record = false;
+  cluster_start (&c, 0);
+  pass_seconds (1);
+  expect_pair_under (0);
+}
+END_TEST
+
+START_TEST (withdrawal_that_was_never_stored)
+{
+  begin_drained_alone ();
+  c.arbiter_mute = true;
+  ck_assert_int_eq (give (0, TL_CMD_UNDRAIN, 0, 0), -1);
+  cluster_crash (&c, 0);
+  c.arbiter_mute = false;
+  cluster_start (&c, 0);
+  pass_seconds (3);
+  ck_assert (status_of (0)->drained);
+  expect_pair_under (0);
+}
+END_TEST
+
+START_TEST (operator_need_not_wait)
+{
+  for (unsigned k = 0; k < 2; k++) {
+    begin_pair (RAM_ONLY);
+    if (k == 0)
+      ck_assert_int_eq (drain (0), TL_DONE);
+    cluster_crash (&c, 1);
+    pass_seconds (1);
+    ck_assert_int_eq (drain (0), TL_DONE);
+    cluster_crash (&c, 0);
+    cluster_start (&c, 1);
+    ck_assert_int_eq (give (1, TL_CMD_PROMOTE, k ? TL_FORCE : TL_FENCED, 0),
+                      TL_DONE);
+    ck_assert (status_of (1)->drained);
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+START_TEST (force_invents_no_mark)
+{
+  begin_pair (RAM_ONLY);
+  ck_assert_int_eq (drain (0), TL_DONE);
+  cluster_crash (&c, 1);
+  pass_seconds (1);
+  ck_assert (writes (0, 'z'));
+  cluster_crash (&c, 0);
+  cluster_start (&c, 1);
+  ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_FORCE, 0), TL_DONE);
+  ck_assert (!tl_view_marked (&c.arbiter_view));
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (loss_needs_the_peers_word)
+{
+  begin_pair (RAM_ONLY);
+  crash_both ();
+  cluster_start (&c, 1);
+  pass_seconds (30);
+  ck_assert (!status_of (1)->may_accept_loss);
+  ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_REFUSED);
+  cluster_start (&c, 0);
+  pass_seconds (30);
+  ck_assert (!is_primary (0) && !is_primary (1) &&
+             status_of (1)->may_accept_loss);
+  ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_DONE);
+  ck_assert (status_of (1)->mark.kind == TL_MARK_LOST &&
+             !status_of (1)->drained);
+  ck_assert_uint_eq (c.arbiter_view.mark.pools[0], POOL);
+  expect_pair_under (1);
+}
+END_TEST
+
+START_TEST (loss_with_a_dead_peer)
+{
+  for (unsigned k = 0; k < 2; k++) {
+    begin_pair (RAM_ONLY);
+    cluster_crash (&c, 1);
+    pass_seconds (1);
+    cluster_crash (&c, 0);
+    cluster_start (&c, 1);
+    ck_assert_int_eq (give (1, TL_CMD_PROMOTE,
+                            TL_ACCEPT_LOSS | (k ? TL_FORCE : TL_FENCED), 0),
+                      TL_DONE);
+    ck_assert (c.arbiter_view.mark.kind == TL_MARK_LOST);
+    cluster_free (&c);
+  }
+}
+END_TEST
+
+START_TEST (loss_goes_to_the_better_copy)
+{
+  begin_pair (RAM_ONLY);
+  cluster_cut (&c, false);
+  pass_seconds (3);
+  cluster_crash (&c, 0);
+  c.link = true;
+  cluster_start (&c, 0);
+  pass_seconds (3);
+  ck_assert_int_eq (give (0, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_REFUSED);
+  ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_DONE);
+  ck_assert_int_eq (c.nodes[1].bytes[0], 'x');
+  expect_pair_under (1);
+}
+END_TEST
+
+START_TEST (loss_waits_for_spools)
+{
+  begin_pair (RAM_SPOOLED);
+  crash_both ();
+  c.nodes[1].spool.moment.id = 0;
+  c.hold_reads = 1;
+  cluster_start (&c, 0);
+  cluster_start (&c, 1);
+  pass_seconds (3);
+  ck_assert (!status_of (0)->may_accept_loss &&
+             !status_of (1)->may_accept_loss);
+  c.hold_reads = 0;
+  pass_seconds (3);
+  ck_assert (status_of (0)->may_accept_loss && !status_of (1)->may_accept_loss);
+  ck_assert_int_eq (give (0, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_DONE);
+  ck_assert (!tl_view_marked (&c.arbiter_view));
+  expect_pair_under (0);
+}
+END_TEST
+
+UNIT_MAIN ("succeed", live_primary_keeps_its_role,
+           outage_of_the_arbiter_is_no_lapse, no_successor_without_the_mark,
+           record_of_another_volume_or_time, succeeded_primary_steps_down,
+           whichever_starts_first_serves, history_begins_at_the_record,
+           withdrawal_that_was_never_stored, operator_need_not_wait,
+           force_invents_no_mark, loss_needs_the_peers_word,
+           loss_with_a_dead_peer, loss_goes_to_the_better_copy,
+           loss_waits_for_spools)
