@@ -46,6 +46,8 @@ struct labelled {
 struct scan {
   struct labelled *pools;
   unsigned n;
+  uint64_t *destroyed; /* GUIDs, only from scan_disks */
+  unsigned n_destroyed;
 };
 
 /* The pools that have their log on DEVICE or one of its partitions, without

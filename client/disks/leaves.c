@@ -140,6 +140,8 @@ add_pool (struct sightings seen, uint64_t guid, struct scan *scan)
     if (is_of (label, guid) && !label->log && is_newer (label, own))
       own = label;
   }
+  if (newest != NULL && newest->state == LABEL_DESTROYED)
+    *APPEND (scan->destroyed, scan->n_destroyed) = guid;
   if (newest == NULL || newest->state == LABEL_DESTROYED)
     return;
   pool = APPEND (scan->pools, scan->n);
@@ -205,5 +207,6 @@ scan_clear (struct scan *scan)
     free (scan->pools[i].layout.entries);
   }
   free (scan->pools);
+  free (scan->destroyed);
   *scan = (struct scan){0};
 }

@@ -1,5 +1,5 @@
 /* One attempt: read the facts, ask the core, take the step, and again. */
-#include "takeover/machine.h"
+#include "takeover/loss.h"
 #include "lib/clock.h"
 
 #include <string.h>
@@ -53,6 +53,11 @@ take_step (struct machine *m, struct tl_decision decision)
   case TL_STEP_IMPORT:
   case TL_STEP_IMPORT_FORCED:
     return zfs_import (m, decision);
+  case TL_STEP_ACCEPT_LOSS:
+  case TL_STEP_ACCEPT_LOSS_FENCED:
+    return loss_accept (m, decision.step == TL_STEP_ACCEPT_LOSS_FENCED);
+  case TL_STEP_RETIRE_LOG:
+    return loss_retire_log (m, decision.pool);
   case TL_STEP_MOUNT:
     return zfs_mount (m, decision.pool);
   case TL_STEP_EXPORT:
@@ -79,6 +84,7 @@ step (struct machine *m, struct tl_decision decision)
   case TL_STEP_READ_KEYS:
   case TL_STEP_PREEMPT:
   case TL_STEP_RESERVE:
+  case TL_STEP_GIVE_BACK:
     fence_disks (m, decision);
     return true;
   default:
@@ -96,6 +102,7 @@ decide (struct machine *m)
     if (m->pools[p].log_removed)
       pools_remove (m, p);
   node_look (m);
+  tl_takeover_note_mark (t);
   if (t->power == TL_POWER_COMMAND || t->fence == TL_FENCE_COMMAND)
     node_look_at_others (m);
   for (unsigned p = 0; p < t->n_pools; p++)
@@ -132,6 +139,8 @@ attempt (struct machine *m, enum tl_goal goal)
                                    .label = pool->label,
                                    .layout = pool->layout,
                                    .log = pool->log,
+                                   .marked = pool->marked,
+                                   .old_key = true,
                                    .claim = pool->claim,
                                    .leaves = pool->leaves,
                                    .n_leaves = pool->n_leaves};

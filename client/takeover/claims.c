@@ -6,18 +6,15 @@
 #include "file/file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define VERSION 1
 
 static const char *
-path_of (const struct watcher *w, const char *suffix)
+path_of (const struct machine *m)
 {
-  return host_path ("/var/lib/twinlog/%s.pools%s", w->m->options.volume,
-                    suffix);
+  return host_path ("/var/lib/twinlog/%s.pools", m->options.volume);
 }
 
 static char *
@@ -28,7 +25,7 @@ format (const struct watcher *w)
   char *text;
 
   for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    json_t *entry = report_pool (&m->pools[p]);
+    json_t *entry = report_pool (m, p);
 
     json_object_set_new (entry, "claim",
                          report_number (m->pool_facts[p].claim));
@@ -45,18 +42,16 @@ format (const struct watcher *w)
 /* A file that is damaged, or of a volume that was created again, proves
  * nothing.  Without it the machine only knows less.
  */
-void
-claims_load (struct watcher *w)
+static json_t *
+load (struct machine *m)
 {
-  struct machine *m = w->m;
   char why[TL_WHY];
-  FILE *file = tl_file_stream (path_of (w, ""), TL_FILE_OWN, why);
+  FILE *file = tl_file_stream (path_of (m), TL_FILE_OWN, why);
   json_t *all = file ? json_loadf (file, 0, NULL) : NULL, *entry;
   size_t i;
 
   if (file)
     fclose (file);
-  w->reset_at = json_integer_value (json_object_get (all, "reset"));
   if (json_integer_value (json_object_get (all, "version")) == VERSION &&
       report_number_of (json_object_get (all, "key")) == m->keys.own)
     json_array_foreach (json_object_get (all, "pools"), i, entry) {
@@ -69,30 +64,23 @@ claims_load (struct watcher *w)
       /* An agent that restarts beside a suspended pool may get no GUID. */
       m->pool_facts[p].identified |= m->pool_facts[p].claim != 0;
     }
-  json_decref (all);
-  w->stored = all ? strdup ("") : format (w);
+  return all;
 }
 
-static bool
-replace (const struct watcher *w, const char *text)
+void
+claims_recall (struct machine *m)
 {
-  const char *path = path_of (w, ""), *fresh = path_of (w, ".new");
-  char why[TL_WHY];
-  bool done;
-  int fd;
+  json_decref (load (m));
+}
 
-  tl_file_remove (fresh, 0);
-  fd = tl_file_open (fresh, O_WRONLY | O_CREAT | O_EXCL, TL_FILE_OWN, why);
-  if (fd == -1)
-    return false;
-  done = dprintf (fd, "%s\n", text) > 0 && fsync (fd) == 0 &&
-         rename (fresh, path) == 0;
-  close (fd);
-  fd = done ? tl_file_directory (path, why) : -1;
-  done = fd != -1 && fsync (fd) == 0;
-  if (fd != -1)
-    close (fd);
-  return done;
+void
+claims_load (struct watcher *w)
+{
+  json_t *all = load (w->m);
+
+  w->reset_at = json_integer_value (json_object_get (all, "reset"));
+  json_decref (all);
+  w->stored = all ? strdup ("") : format (w);
 }
 
 bool
@@ -104,9 +92,9 @@ claims_store (struct watcher *w)
   if (!text)
     return false;
   if (strcmp (text, w->stored) != 0)
-    done = replace (w, text);
+    done = host_replace (path_of (w->m), text);
   if (!done && (w->m->config || errno != ENOENT))
-    inform ("cannot write %s: %m", path_of (w, ""));
+    inform ("cannot write %s: %m", path_of (w->m));
   free (w->stored);
   w->stored = text;
   return done;

@@ -2,7 +2,7 @@
  * around their attempt.
  */
 #include "takeover/command.h"
-#include "takeover/machine.h"
+#include "takeover/loss.h"
 #include "lib/options.h"
 #include "pacemaker.h"
 
@@ -91,7 +91,9 @@ failover (struct machine *m)
   const char *fifo = getenv ("TWINLOG_FAILOVER");
   int status;
 
-  if (!o->fenced && !o->fence) {
+  if (o->acknowledge_loss)
+    return goal_acknowledge_loss (m);
+  if (!o->fenced && !o->fence && !o->accept_loss) {
     node_configure (m);
     if (m->facts.fence == TL_FENCE_OFF)
       return options_refuse (o, "--fence COMMAND or --fenced is required "
@@ -110,6 +112,9 @@ failover (struct machine *m)
   status = goal_begin (m);
   if (status != TL_DONE)
     return status;
+  if (o->accept_loss && m->facts.fence == TL_FENCE_OFF)
+    return stop (TL_USAGE, "--accept-loss needs takeover=: see \"BOTH MACHINES "
+                           "FAIL\" in twinlog-recovery(7)");
   m->facts.grace = o->grace > 0;
   m->facts.power = o->fenced  ? TL_POWER_OFF
                    : o->fence ? TL_POWER_COMMAND
@@ -118,7 +123,8 @@ failover (struct machine *m)
     inform ("this node is Primary already");
   if (o->fenced)
     inform ("the other machine is off, as --fenced says");
-  return goal_take (m, TL_GOAL_FAILOVER);
+  return o->accept_loss ? goal_accept_loss (m)
+                        : goal_take (m, TL_GOAL_FAILOVER);
 }
 
 static int

@@ -1,6 +1,6 @@
 /* twinlog-pools --follow: rules T2 to T6, T12, T13 and F5 of
  * twinlog-takeover(7). */
-#include "takeover/watcher.h"
+#include "takeover/loss.h"
 #include "lib/clock.h"
 
 #include "node/manager.h"
@@ -84,8 +84,11 @@ free_disks (struct watcher *w, struct tl_decision decision)
   w->keys_at = 0;
   look_at_disks (w);
   again = tl_takeover_next (&m->facts);
-  if (again.step == decision.step && again.pool == decision.pool)
+  if (again.step == decision.step && again.pool == decision.pool) {
     fence_disks (m, decision);
+    if (decision.step == TL_STEP_GIVE_BACK)
+      m->pools[decision.pool].registered_at = w->now;
+  }
   close (lock);
   forget_keys (&m->pool_facts[decision.pool]);
   w->keys_at = clock_milliseconds () + KEYS_ALERT;
@@ -217,6 +220,7 @@ goal_follow (struct machine *m)
       w.report_at = w.now + 1000;
     }
     tell_manager (&w, next, began);
+    loss_turn (&w, next);
     act (&w, next);
     last = next;
   }

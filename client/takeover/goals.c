@@ -1,7 +1,8 @@
 /* The attempts of twinlog-failover, twinlog-move and twinlog-pools, and how
  * their ends become a last line and an exit status.
  */
-#include "takeover/machine.h"
+#include "takeover/loss.h"
+#include "commands.h"
 #include "control.h"
 
 #include <errno.h>
@@ -68,7 +69,21 @@ explain (struct machine *m, struct tl_decision end)
   case TL_BECAUSE_PRIMARY_LIVES:
     return stop (TL_REFUSED, "the other node is Primary and connected: for a "
                              "planned move use twinlog-move");
+  case TL_BECAUSE_POOL_LIVES:
+  case TL_BECAUSE_POOLS_UNKNOWN:
+  case TL_BECAUSE_PEER_UNREPORTED:
+    return stop (TL_REFUSED, "%s. Nothing was changed",
+                 tl_reason_text (end.reason));
+  case TL_BECAUSE_BETTER_COPY:
+    return stop (TL_REFUSED, "this node must not accept the loss: %s",
+                 command_word (m->status, "may-promote-reason"));
+  case TL_BECAUSE_NO_DISKS:
+    return stop (TL_FAILED, "pool %s: %s; check its name, and --search",
+                 pool->is.name, tl_reason_text (end.reason));
   case TL_BECAUSE_LACKS_WRITES:
+    if (m->facts.fence != TL_FENCE_OFF &&
+        tl_takeover_lacks_writes (&m->facts.node))
+      return loss_refuse (m);
     if (m->options.dry_run)
       inform ("%s", json_string_value (
                         json_object_get (m->status, "may-promote-reason"))
@@ -130,14 +145,19 @@ count_usable (const struct machine *m)
 int
 goal_take (struct machine *m, enum tl_goal goal)
 {
-  struct tl_decision end = attempt (m, goal);
+  return goal_end (m, attempt (m, goal));
+}
 
+int
+goal_end (struct machine *m, struct tl_decision end)
+{
   if (end.step != TL_STEP_NOTHING)
     return explain (m, end);
   if (end.reason == TL_BECAUSE_PEER_SERVES)
     return stop (TL_DONE, "the other node is Primary and connected: nothing to "
                           "do");
   attempt_say_times (m);
+  loss_conclude (m);
   if (!m->missing[0])
     return stop (TL_DONE, "done");
   if (count_usable (m) > 0 && !m->share_failed)
@@ -159,6 +179,7 @@ goal_serve (struct machine *m)
     return TL_FAILED;
   }
   attempt_say_times (m);
+  loss_conclude (m);
   if (m->missing[0])
     return stop (count_usable (m) == m->facts.n_pools && !m->share_failed
                      ? PARTLY

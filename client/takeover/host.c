@@ -2,6 +2,8 @@
 #include "takeover/machine.h"
 #include "lib/clock.h"
 
+#include "file/file.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -111,6 +113,34 @@ host_is_importing (const char *volume)
     locked = is_locked (locks.gl_pathv[i]);
   globfree (&locks);
   return locked;
+}
+
+bool
+host_is_requested (const char *volume, const char *suffix)
+{
+  return host_is_locked (volume, suffix) && errno == EWOULDBLOCK;
+}
+
+bool
+host_replace (const char *path, const char *text)
+{
+  char fresh[PATH_MAX], why[TL_WHY];
+  bool done;
+  int fd;
+
+  snprintf (fresh, sizeof fresh, "%s.new", path);
+  tl_file_remove (fresh, 0);
+  fd = tl_file_open (fresh, O_WRONLY | O_CREAT | O_EXCL, TL_FILE_OWN, why);
+  if (fd == -1)
+    return false;
+  done = dprintf (fd, "%s\n", text) > 0 && fsync (fd) == 0 &&
+         rename (fresh, path) == 0;
+  close (fd);
+  fd = done ? tl_file_directory (path, why) : -1;
+  done = fd != -1 && fsync (fd) == 0;
+  if (fd != -1)
+    close (fd);
+  return done;
 }
 
 /* Unlike reboot(2), the SysRq key waits for no driver to shut down. */

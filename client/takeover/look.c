@@ -12,6 +12,7 @@
   10000 /* between two looks at the disks of a healthy pair                    \
          */
 #define RETRY_AFTER_MOVE 5000
+#define KEY_TRUSTED 60000 /* an iSCSI session may have been replaced since */
 
 static uint64_t
 microseconds_since (const struct watcher *w, int64_t since)
@@ -37,6 +38,8 @@ look_at_node (struct watcher *w)
   node_look (m);
   if (m->facts.fence != fence && !node_configure (m))
     inform ("%s", m->failure);
+  m->facts.accepts_loss = status_says (
+      json_object_get (m->status, "parameters"), "on-log-loss", "accept");
   if (!w->stored && m->keys.own)
     claims_load (w);
   if (is->presence == TL_NODE_SILENT)
@@ -44,7 +47,7 @@ look_at_node (struct watcher *w)
   if (is->role == was.role && is->view == was.view &&
       is->suspended == was.suspended && is->connected == was.connected)
     return;
-  w->keys_at = 0;
+  w->keys_at = w->refuse_at = 0;
   w->node_changed = true;
   if (is->role == TL_PRIMARY && (!w->turn.primary || w->turn.unserved)) {
     w->retry_at = w->now;
@@ -83,6 +86,8 @@ look_at_pools (struct watcher *w)
     enum tl_pool_place place = pool->place;
 
     pool_look (m, p, true);
+    pool->old_key = m->pools[p].registered_at == 0 ||
+                    w->now >= m->pools[p].registered_at + KEY_TRUSTED;
     if (pool->place != place) {
       forget_keys (pool);
       w->keys_at = 0;
@@ -218,6 +223,7 @@ look_all (struct watcher *w)
   t->importing = host_is_importing (w->m->options.volume);
   report_read (w);
   survey_turn (w);
+  look_at_mark (w);
   tl_takeover_imports (t, &w->listing, imports_of_kernel ());
   look_at_pools (w);
   look_after_attempt (w);

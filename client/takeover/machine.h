@@ -49,6 +49,7 @@ struct options {
   int64_t timeout, grace; /* milliseconds */
   bool control_given; /* to the script, and not by the file or to `twinlog` */
   bool dry_run, fenced, notify, take, force, follow, leave, drain, prepare;
+  bool accept_loss, acknowledge_loss;
 };
 
 struct pool {
@@ -59,7 +60,8 @@ struct pool {
   bool listed;           /* by zpool, as imported with its log on the volume */
   bool served;           /* by a worker of twinlog-pools --follow */
   bool export_hangs;
-  bool log_removed; /* an attempt has found that it is not the volume's */
+  int64_t registered_at; /* by the watcher, for F5; 0: never */
+  bool log_removed;      /* an attempt has found that it is not the volume's */
   uint64_t spares[SPARES_MAX]; /* and caches: their labels name no pool */
   unsigned n_spares;
   uint64_t
@@ -161,6 +163,13 @@ bool host_is_locked (const char *volume, const char *suffix);
 /* The same, for the import lock of any pool. */
 bool host_is_importing (const char *volume);
 
+/* True only if a process is known to hold the lock. */
+bool host_is_requested (const char *volume, const char *suffix);
+
+/* Give the file PATH the line TEXT, atomically and durably.  False with errno.
+ */
+bool host_replace (const char *path, const char *text);
+
 /* Restart the machine at once.  Returns only if that fails, or in a test. */
 void host_reset (void);
 
@@ -236,7 +245,8 @@ bool pools_add_imported (struct machine *m, struct listing *listing);
 /* Is PATH the volume's device or a partition of it, under any name? */
 bool pools_is_log (const struct machine *m, const char *path);
 
-/* Remove the pools that are elsewhere, and that the LOG does not name. */
+/* Remove the pools that are elsewhere, and that neither the LOG nor a mark
+ * names. */
 void pools_keep_labelled (struct machine *m, const struct scan *log);
 
 /* TL_STEP_READ_LOG. */
@@ -245,6 +255,14 @@ enum tl_result pools_read_log (struct machine *m);
 /* Read the PLACE of pool P.  With QUICK no program is run if the kernel tells.
  */
 void pool_look (struct machine *m, unsigned p, bool quick);
+
+/* Of the imported pool NAME; 0 if zpool does not tell. */
+uint64_t pool_guid (const struct machine *m, const char *name);
+
+/* The suffix of the lock that an import of pool P holds. */
+const char *pool_import_lock (const struct machine *m, unsigned p);
+
+/* ---- pools_disks.c ---- */
 
 /* Take the disks of pool P out of SCAN; false if one is missing or too small.
  */
@@ -258,11 +276,25 @@ bool pool_refresh_sizes (const struct machine *m, unsigned p, int64_t limit);
 void pool_add_disk (struct machine *m, unsigned p, const struct disk *disk,
                     const struct tl_leaf *leaf);
 
-/* Of the imported pool NAME; 0 if zpool does not tell. */
-uint64_t pool_guid (const struct machine *m, const char *name);
+/* ---- pools_marked.c ---- */
 
-/* The suffix of the lock that an import of pool P holds. */
-const char *pool_import_lock (const struct machine *m, unsigned p);
+/* Add the pools of the node's mark; true if one is new.  Until a scan has found
+ * it, such a pool has its GUID as its name, which no real pool can have.
+ */
+bool pools_add_marked (struct machine *m);
+
+/* A pool whose log is open has its label on the volume again. */
+void pools_note_open_logs (struct machine *m, const struct listing *listing);
+
+/* The logs of pool P that are on the volume. */
+struct log_count {
+  unsigned all, open, offline;
+};
+struct log_count pool_count_logs (const struct machine *m, unsigned p,
+                                  const struct listing *listing);
+
+/* claims.c: add the pools that twinlog-pools --follow has stored. */
+void claims_recall (struct machine *m);
 
 /* ---- zfs.c: each returns the result of its step ---- */
 
@@ -325,6 +357,7 @@ void attempt_say_times (const struct machine *m);
 int goal_begin (struct machine *m);
 
 int goal_take (struct machine *m, enum tl_goal goal);
+int goal_end (struct machine *m, struct tl_decision end); /* of its attempt */
 int goal_serve (struct machine *m);
 int goal_give (struct machine *m, enum tl_goal goal);
 int goal_follow (struct machine *m);  /* follow.c */
@@ -332,6 +365,9 @@ int goal_move (struct machine *m);    /* move.c */
 int goal_leave (struct machine *m);   /* leave.c */
 int goal_prepare (struct machine *m); /* leave.c */
 int goal_drain (struct machine *m);   /* leave.c */
+
+/* move.c: wait for the agent of the Primary; true if it serves everything. */
+bool move_await_service (struct machine *m);
 
 /* After goal_give: serve here again.  MISSING says what is not served. */
 void goal_take_back (struct machine *m);

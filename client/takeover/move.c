@@ -129,6 +129,14 @@ await_agents (struct machine *m)
   return m->facts.node.role == TL_PRIMARY ? UNSERVED_HERE : UNSERVED_THERE;
 }
 
+bool
+move_await_service (struct machine *m)
+{
+  enum outcome outcome = await_agents (m);
+
+  return outcome == SERVED_THERE || outcome == SERVED_HERE;
+}
+
 /* The agent there may hold the lock for longer than --take waits for it. */
 static int
 take_there (struct machine *m)

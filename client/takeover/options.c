@@ -38,6 +38,12 @@ static const struct form {
      "powers the other machine off; succeeds only if it is off"},
     {"--fenced", "", FAILOVER, FLAG, AT (fenced),
      "assert that the other machine is off"},
+    {"--accept-loss", "", FAILOVER, FLAG, AT (accept_loss),
+     "both nodes have lost the log: serve without its writes"},
+    {"--acknowledge-loss", "", FAILOVER, FLAG, AT (acknowledge_loss),
+     "only end the alert about an accepted loss"},
+    {"--force", "", FAILOVER, FLAG, AT (force),
+     "with --accept-loss: give up a spool that cannot be read"},
     {"--grace", "S", FAILOVER, SECONDS, AT (grace),
      "first wait up to S seconds for the peer to return"},
     {"--notify", "", FAILOVER, FLAG, AT (notify),
@@ -117,7 +123,7 @@ help (const struct options *o)
           o->name, programs[o->program].usage);
   for (const struct form *f = forms; f < forms + FORMS; f++)
     if (f->programs & 1U << o->program)
-      printf ("  %s %-*s %s\n", f->name, 16 - (int)strlen (f->name),
+      printf ("  %s %-*s %s\n", f->name, 18 - (int)strlen (f->name),
               f->argument, f->help);
   puts ("  -h, --help, --version");
   printf ("\nExit status: 0 done; 1 a step failed; 2 wrong usage%s.\n",
@@ -256,6 +262,15 @@ check (struct options *o)
     return options_refuse (o, "\"%s\" is not the name of a volume", o->volume);
   if (o->fenced && o->fence)
     return options_refuse (o, "--fence and --fenced exclude each other");
+  if (o->accept_loss && (o->fence || o->notify))
+    return options_refuse (o, "--accept-loss excludes --fence and --notify, "
+                              "since a machine that runs may have the writes");
+  if (o->acknowledge_loss &&
+      (o->accept_loss || o->fence || o->fenced || o->notify))
+    return options_refuse (
+        o, "--acknowledge-loss takes nothing over: give it alone");
+  if (o->force && o->program == PROGRAM_FAILOVER && !o->accept_loss)
+    return options_refuse (o, "--force needs --accept-loss");
   if (o->take && o->other)
     return options_refuse (o, "--take and --other exclude each other");
   if (o->follow && o->leave)

@@ -1,7 +1,6 @@
 /* Which pools have their log on the volume, and where they are (T8). */
 #include "takeover/machine.h"
 #include "attach/device.h"
-#include "disks/block.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -37,7 +36,8 @@ pools_add (struct machine *m, uint64_t guid, const char *name)
   }
   if (guid)
     m->pool_facts[p].guid = m->pools[p].is.guid = guid;
-  snprintf (m->pools[p].is.name, POOL_NAME_SIZE, "%s", name);
+  if (!isdigit ((unsigned char)name[0]) || !m->pools[p].is.name[0])
+    snprintf (m->pools[p].is.name, POOL_NAME_SIZE, "%s", name);
   m->facts.pools = m->pool_facts;
   return (int)p;
 }
@@ -191,37 +191,49 @@ pools_keep_labelled (struct machine *m, const struct scan *log)
 
     while (i < log->n && log->pools[i].guid != m->pools[p].is.guid)
       i++;
-    if (i == log->n && m->pool_facts[p].place == TL_POOL_AWAY)
+    if ((i == log->n || m->facts.node.mark.kind != TL_MARK_NONE) &&
+        m->pool_facts[p].place == TL_POOL_AWAY && !m->pool_facts[p].marked)
       pools_remove (m, p);
   }
 }
 
-/* With --pool the labels only tell two pools of one name apart. */
+/* With --pool the labels only tell two pools of one name apart.  A mark names
+ * all pools.
+ */
 enum tl_result
 pools_read_log (struct machine *m)
 {
+  enum tl_mark_kind mark = m->facts.node.mark.kind;
   struct scan log = {0};
   char why[DISK_WHY];
 
   if (m->facts.named && m->facts.n_pools == 0)
     return TL_RESULT_DONE;
-  if (!scan_log (m->log_device, m->options.timeout, &log, why) &&
+  if (m->options.dry_run && m->facts.accepts_loss)
+    return TL_RESULT_DONE;
+  if (mark != TL_MARK_LOST &&
+      !scan_log (m->log_device, m->options.timeout, &log, why) &&
       !m->facts.named)
     return fail (m, TL_FAILED, "cannot read the ZFS labels of the volume: %s",
                  why);
-  if (!m->facts.named)
+  if (!m->facts.named) {
+    if (!m->options.follow)
+      claims_recall (m);
+    pools_add_marked (m);
     pools_keep_labelled (m, &log);
-  else {
+  } else {
     remove_all (m);
     add_typed (m, &log);
   }
   for (unsigned i = 0; i < log.n; i++) {
-    bool wanted = !m->facts.named;
+    bool wanted = !m->facts.named && mark == TL_MARK_NONE;
     int p;
 
-    for (unsigned k = 0; k < m->facts.n_pools; k++)
+    for (unsigned k = 0; k < m->facts.n_pools && m->facts.named; k++)
       wanted = wanted || strcmp (m->pools[k].is.name, log.pools[i].name) == 0;
-    p = wanted ? pools_add (m, log.pools[i].guid, log.pools[i].name) : -1;
+    p = pools_find (m, log.pools[i].guid);
+    if (wanted && (p == -1 || !m->pool_facts[p].marked))
+      p = pools_add (m, log.pools[i].guid, log.pools[i].name);
     if (p != -1) {
       m->pools[p].is.log_label = log.pools[i].log_label;
       m->pool_facts[p].log = log.pools[i].log;
@@ -299,97 +311,4 @@ pool_look (struct machine *m, unsigned p, bool quick)
                 strcmp (pool->health, "UNAVAIL") == 0;
   tl_takeover_place (facts, seen, quick);
   facts->claim = tl_takeover_claim (&m->facts.node, facts);
-}
-
-void
-pool_add_disk (struct machine *m, unsigned p, const struct disk *disk,
-               const struct tl_leaf *leaf)
-{
-  struct labelled *is = &m->pools[p].is;
-  unsigned n = is->n;
-
-  *APPEND (is->disks, n) = *disk;
-  *APPEND (is->leaves, is->n) = *leaf;
-  m->pool_facts[p].leaves = is->leaves;
-  m->pool_facts[p].n_leaves = is->n;
-}
-
-/* By its GUID; else by its name, if only one pool has that. */
-static const struct labelled *
-find (const struct scan *scan, const struct labelled *wanted)
-{
-  const struct labelled *found = NULL;
-
-  for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
-    if (l->guid && (wanted->guid ? l->guid == wanted->guid
-                                 : strcmp (l->name, wanted->name) == 0)) {
-      if (found)
-        return NULL;
-      found = l;
-    }
-  return found;
-}
-
-static bool
-is_complete (const struct tl_leaf *leaf)
-{
-  return leaf->distributed || (leaf->found && !leaf->too_small);
-}
-
-bool
-pool_take_disks (struct machine *m, unsigned p, const struct scan *scan)
-{
-  struct pool *pool = &m->pools[p];
-  const struct labelled *found = find (scan, &pool->is);
-  struct tl_layout *layout = &m->pool_facts[p].layout;
-  bool complete = found != NULL;
-
-  *layout = (struct tl_layout){.entries = layout->entries};
-  m->pool_facts[p].n_leaves = pool->is.n = 0;
-  /* The log's label counts if this machine sees no disk with a newer one. */
-  m->pool_facts[p].label =
-      found && found->txg >= pool->is.txg ? found->label : pool->is.log_label;
-  if (!found)
-    return false;
-  m->pool_facts[p].guid = pool->is.guid = found->guid;
-  layout->txg = found->layout.txg;
-  layout->vdevs = found->layout.vdevs;
-  for (unsigned i = 0; i < found->layout.n; i++)
-    *APPEND (layout->entries, layout->n) = found->layout.entries[i];
-  memcpy (pool->is.hostname, found->hostname, sizeof found->hostname);
-  for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
-    for (unsigned i = 0; i < l->n; i++) {
-      bool own = l == found;
-
-      for (unsigned k = 0; l->guid == 0 && k < pool->n_spares; k++)
-        own = own || pool->spares[k] == l->disks[i].guid;
-      if (own)
-        pool_add_disk (m, p, &l->disks[i], &l->leaves[i]);
-      complete = complete && (!own || is_complete (&l->leaves[i]));
-    }
-  return complete;
-}
-
-bool
-pool_refresh_sizes (const struct machine *m, unsigned p, int64_t limit)
-{
-  const struct labelled *pool = &m->pools[p].is;
-  const char *(*argv)[3] = allocate (pool->n, sizeof *argv);
-  struct run *runs = allocate (pool->n, sizeof *runs);
-  unsigned n = 0;
-
-  for (unsigned i = 0; i < pool->n; i++)
-    if (pool->leaves[i].found && pool->leaves[i].too_small) {
-      argv[n][0] = "resize";
-      argv[n][1] = pool->disks[i].whole;
-      runs[n] = (struct run){
-          .argv = argv[n], .function = refresh_size, .limit = limit};
-      n++;
-    }
-  run_all (runs, n);
-  for (unsigned i = 0; i < n; i++)
-    run_clear (&runs[i]);
-  free (runs);
-  free (argv);
-  return n > 0;
 }

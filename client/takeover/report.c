@@ -1,5 +1,5 @@
 /* What the two machines tell each other, through their nodes. */
-#include "takeover/watcher.h"
+#include "takeover/loss.h"
 #include "commands.h"
 #include "control.h"
 #include "facts.h"
@@ -24,16 +24,18 @@ report_number_of (const json_t *text)
 }
 
 json_t *
-report_pool (const struct pool *pool)
+report_pool (const struct machine *m, unsigned p)
 {
+  const struct pool *pool = &m->pools[p];
   json_t *spares = json_array ();
 
   for (unsigned i = 0; i < pool->n_spares; i++)
     json_array_append_new (spares, report_number (pool->spares[i]));
-  return json_pack ("{s:o, s:o, s:o, s:o}", "guid",
+  return json_pack ("{s:o, s:o, s:o, s:o, s:o*}", "guid",
                     report_number (pool->is.guid), "name",
                     tl_json_string (pool->is.name), "layout",
-                    report_number (pool->layout), "spares", spares);
+                    report_number (pool->layout), "spares", spares, "marked",
+                    m->pool_facts[p].marked ? json_true () : NULL);
 }
 
 int
@@ -51,6 +53,7 @@ report_take_pool (struct machine *m, const json_t *entry)
   p = pools_add (m, guid, name);
   if (p == -1)
     return -1;
+  m->pool_facts[p].marked = status_is_true (entry, "marked");
   pool = &m->pools[p];
   pool->layout = report_number_of (json_object_get (entry, "layout"));
   for (pool->n_spares = 0;
@@ -168,6 +171,7 @@ report_look (struct machine *m)
   report->quiet = status_is_true (theirs, imports ? "quiet" : "idle");
   report->link_down = status_is_true (theirs, "link-down");
   report->gave_up = status_is_true (theirs, "gave-up");
+  report->accepts_loss = status_is_true (theirs, LOSS_ACCEPTS);
   report->proves =
       status_is_true (json_object_get (theirs, "proof"), "registers");
   if (json_object_get (theirs, "next"))
@@ -191,12 +195,25 @@ report_look (struct machine *m)
 }
 
 void
+report_borrow_pools (struct machine *m)
+{
+  const json_t *entry;
+  size_t i;
+
+  if (m->facts.n_pools > 0 || !tl_takeover_lacks_writes (&m->facts.node))
+    return;
+  json_array_foreach (json_object_get (node_peer_report (m), "pools"), i, entry)
+    report_take_pool (m, entry);
+}
+
+void
 report_read (struct watcher *w)
 {
   struct machine *m = w->m;
   const json_t *list = json_object_get (node_peer_report (m), "pools"), *entry;
   size_t i;
 
+  report_borrow_pools (m);
   if (m->facts.node.peer_role != TL_PRIMARY || !json_is_array (list))
     return;
   json_array_foreach (list, i, entry) {
@@ -219,7 +236,7 @@ pools_json (const struct machine *m, const struct tl_agent_report *report)
 
   for (unsigned p = 0; p < m->facts.n_pools; p++) {
     const struct tl_pool_facts *facts = &m->pool_facts[p];
-    json_t *entry = report_pool (&m->pools[p]);
+    json_t *entry = report_pool (m, p);
     unsigned found = 0;
 
     for (unsigned i = 0; i < facts->n_leaves; i++)
@@ -282,6 +299,7 @@ report_send (struct watcher *w, struct tl_decision next)
   services_report (w, report);
   proof_report (w, report);
   write_through_report (w, report);
+  loss_report (m, report);
   json_object_set_new (
       report, "served",
       json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));

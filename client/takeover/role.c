@@ -71,6 +71,12 @@ is_primary (const struct tl_takeover *t)
 }
 
 static bool
+is_connected (const struct tl_takeover *t)
+{
+  return t->node.connected;
+}
+
+static bool
 peer_is_primary (const struct tl_takeover *t)
 {
   return t->node.peer_role == TL_PRIMARY;
@@ -257,7 +263,8 @@ await_step (struct machine *m, enum tl_step step)
   } else if (step == TL_STEP_AWAIT_INSPECTION) {
     await_inspection (m);
   } else if (step == TL_STEP_AWAIT_REPORT) {
-    if (announce (m, "waiting until the other machine reports its pools"))
+    if (announce (m, "waiting until the other machine reports its pools") &&
+        await (m, is_connected, REPORT_WAIT))
       await (m, peer_has_reported, PATIENCE);
   } else if (announce (m,
                        "waiting up to %d s until the peer's spool is in sync",

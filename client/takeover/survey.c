@@ -189,6 +189,14 @@ drop_unlabelled (struct machine *m)
   scan_clear (&log);
 }
 
+/* ZFS does not update the label of a log that is offline. */
+static bool
+may_have_left (const struct machine *m, unsigned p)
+{
+  return m->facts.node.role == TL_PRIMARY && m->pool_facts[p].marked &&
+         m->pool_facts[p].place == TL_POOL_AWAY;
+}
+
 static int
 survey (struct watcher *w)
 {
@@ -202,13 +210,19 @@ survey (struct watcher *w)
 
   if (listed)
     imports_of_listing (m, &listing, &imports);
+  pools_note_open_logs (m, &listing);
   drop_unlabelled (m);
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    scans = scans || may_have_left (m, p);
   scans = scans && m->facts.fence != TL_FENCE_OFF && m->facts.n_pools > 0;
   if (scans)
     scan_pools (w, &listing);
+  for (unsigned p = m->facts.n_pools; p-- > 0;)
+    if (may_have_left (m, p) && tl_takeover_log_removed (&m->pool_facts[p]))
+      pools_remove (m, p);
   for (unsigned p = 0; p < m->facts.n_pools; p++) {
     struct pool *pool = &m->pools[p];
-    json_t *entry = report_pool (pool);
+    json_t *entry = report_pool (m, p);
 
     pool_look (m, p, !listed);
     json_object_set_new (entry, "listed", json_boolean (pool->listed));

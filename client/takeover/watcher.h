@@ -73,6 +73,8 @@ struct watcher {
   int64_t survey_at, survey_began, scan_began, scanned_at;
   uint64_t surroundings; /* changes when a pool or a user of the log comes */
   struct tl_listing listing;
+  uint64_t mark_digest; /* of the pools that were last taken from a mark */
+  int64_t refuse_at, remind_at; /* the next lines of loss_turn */
 
   int64_t keys_at, keys_read_at, lost_since;
   int64_t link_down_since;
@@ -92,6 +94,7 @@ struct watcher {
 
 void look_all (struct watcher *w);
 void look_at_pools (struct watcher *w);
+void look_at_mark (struct watcher *w); /* pools_marked.c */
 
 /* Read the keys of the pools' disks, if that is due. */
 void look_at_disks (struct watcher *w);
@@ -159,6 +162,9 @@ bool claims_store (struct watcher *w);
 /* Learn the pools from the machine that serves them. */
 void report_read (struct watcher *w);
 
+/* A machine that knows no pool learns them from any peer. */
+void report_borrow_pools (struct machine *m);
+
 /* Tell the node, and through it the peer machine, what comes NEXT. */
 void report_send (struct watcher *w, struct tl_decision next);
 
@@ -167,7 +173,7 @@ json_t *report_number (uint64_t number);
 uint64_t report_number_of (const json_t *text);
 
 /* A pool's GUID, name, layout and spares; and the reverse: its index, or -1. */
-json_t *report_pool (const struct pool *pool);
+json_t *report_pool (const struct machine *m, unsigned p);
 int report_take_pool (struct machine *m, const json_t *entry);
 
 /* Forget the pools that are not in LIST, unless they are on this machine. */

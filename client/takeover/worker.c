@@ -26,7 +26,7 @@ write_served (const struct watcher *w)
   json_t *list = json_array ();
 
   for (unsigned p = 0; p < w->m->facts.n_pools; p++) {
-    json_t *entry = report_pool (&w->m->pools[p]);
+    json_t *entry = report_pool (w->m, p);
 
     json_object_set_new (entry, "usable",
                          json_boolean (w->m->pool_facts[p].usable));

@@ -184,7 +184,8 @@ mount_rest (struct machine *m, unsigned p)
 enum tl_result
 zfs_mount (struct machine *m, unsigned p)
 {
-  inform ("pool %s is imported already", m->pools[p].is.name);
+  if (!m->pool_facts[p].log_dropped)
+    inform ("pool %s is imported already", m->pools[p].is.name);
   if (!m->options.dry_run)
     mount_rest (m, p);
   return TL_RESULT_DONE;
@@ -205,8 +206,8 @@ hides_log (const struct machine *m, struct tl_decision decision)
          m->pool_facts[decision.pool].label == TL_LABEL_EXPORTED;
 }
 
-/* Never with -m, which would drop the writes that are only in the log.  After a
- * fence by reservations, only from the disks of that fence (F4).
+/* -m drops the writes that are only in the log, so it needs the mark of W10.
+ * After a fence by reservations, only from the disks of that fence (F4).
  */
 static struct run
 run_import (struct machine *m, struct tl_decision decision, int lock)
@@ -224,12 +225,16 @@ run_import (struct machine *m, struct tl_decision decision, int lock)
   if (fenced)
     glob ("/dev/disk/by-id/twinlog-*", 0, NULL, &logs);
   argv =
-      allocate (8 + 2 * (pool->n + logs.gl_pathc + strlen (m->options.search)),
+      allocate (10 + 2 * (pool->n + logs.gl_pathc + strlen (m->options.search)),
                 sizeof *argv);
   argv[n++] = "zpool";
   argv[n++] = "import";
   if (decision.step == TL_STEP_IMPORT_FORCED)
     argv[n++] = "-f";
+  if (decision.reason == TL_BECAUSE_LOG_LOST) {
+    argv[n++] = "-m";
+    argv[n++] = "-N";
+  }
   argv[n++] = "-o";
   argv[n++] = "cachefile=none";
   for (size_t i = 0; i < logs.gl_pathc; i++) {
@@ -268,10 +273,12 @@ zfs_import (struct machine *m, struct tl_decision decision)
   const char *name = m->pools[p].is.name;
   const struct tl_pool_facts *facts = &m->pool_facts[p];
   enum tl_result result = TL_RESULT_FAILED;
+  bool drops = decision.reason == TL_BECAUSE_LOG_LOST;
   struct run run;
   int lock;
 
-  if (!announce (m, "importing pool %s", name))
+  if (!announce (m, "importing pool %s%s", name,
+                 drops ? " without its log" : ""))
     return TL_RESULT_DONE;
   /* zpool inherits the lock, since it may outlive this process. */
   lock = host_lock (m->options.volume, pool_import_lock (m, p), 1000);
@@ -285,8 +292,10 @@ zfs_import (struct machine *m, struct tl_decision decision)
   close (lock);
   pool_look (m, p, false);
   if (facts->place != TL_POOL_HERE) {
-    inform ("do not import it with -m: that drops acknowledged writes that are "
-            "only in its log");
+    if (!drops)
+      inform (
+          "do not import it with -m: that drops acknowledged writes that are "
+          "only in its log");
     lack (m, "pool %s is not imported: %s", name,
           run.status == RUN_HUNG ? "zpool import has not ended" : run.output);
   } else if (facts->suspended)
@@ -295,7 +304,7 @@ zfs_import (struct machine *m, struct tl_decision decision)
     result = TL_RESULT_DONE;
     if (run.status == RUN_HUNG)
       lack (m, "pool %s is imported, but zpool import has not ended", name);
-    else
+    else if (!drops)
       mount_rest (m, p);
   }
   run_clear (&run);

@@ -51,6 +51,8 @@
   "                   it by disk reservations or by COMMAND (off).\n"          \
   "write-through=auto|always|off\n"                                            \
   "                   Take ZFS logs offline while one copy exists (auto).\n"   \
+  "on-log-loss=wait|accept\n"                                                  \
+  "                   After both nodes have lost the last writes (wait).\n"    \
   "watch-link=INTERFACE\n"                                                     \
   "                   Move the pools away when this link stays down.\n"        \
   "serve-address='ADDRESS/PREFIX INTERFACE'\n"                                 \

@@ -174,6 +174,16 @@ tl_parse_write_through (struct tl_parameters *p, const char *text, char *space,
   return "expected auto, always or off";
 }
 
+const char *
+tl_parse_log_loss (struct tl_parameters *p, const char *text, char *space,
+                   size_t space_size)
+{
+  p->config.accepts_loss = strcasecmp (text, "accept") == 0;
+  return p->config.accepts_loss || strcasecmp (text, "wait") == 0
+             ? NULL
+             : "expected wait or accept";
+}
+
 /* ---- The way to the clients ---- */
 
 /* What Linux allows, without the characters of lists and of quoting. */

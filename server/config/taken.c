@@ -101,6 +101,10 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
     return p->config.fence == TL_FENCE_OFF
                ? NULL
                : tl_write_through_word (p->config.write_through);
+  case TL_KEY_LOG_LOSS:
+    if (p->config.fence == TL_FENCE_OFF)
+      return NULL;
+    return p->config.accepts_loss ? "accept" : "wait";
   case TL_KEY_TLS:
     return tl_tls_mode_name (p->config.tls.mode);
   case TL_KEY_TLS_PSK:

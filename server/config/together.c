@@ -123,6 +123,9 @@ check_takeover (struct tl_parameters *p, char *error, size_t error_size)
 {
   char one[512], two[512];
 
+  if (p->config.fence == TL_FENCE_OFF && p->config.accepts_loss)
+    return tl_refuse (error, error_size, "%s needs a takeover; give takeover=",
+                      show (p, TL_KEY_LOG_LOSS, one, sizeof one));
   if (p->config.fence == TL_FENCE_OFF)
     return 0;
   if (!p->config.arbiter)

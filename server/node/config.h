@@ -57,6 +57,7 @@ struct tl_node_config {
   bool auto_promote;
   enum tl_fence fence; /* takeover= */
   enum tl_write_through_mode write_through;
+  bool accepts_loss;    /* on-log-loss=accept */
   uint64_t resync_rate; /* bytes a second, 0: no limit */
   bool compress;        /* lz4, with a peer that has it too, where it pays */
   bool flush;           /* offer it to NBD clients */

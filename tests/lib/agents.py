@@ -263,6 +263,17 @@ class Site:
         self.set_log_vdevs(self.log_vdevs())
         self.log.write_bytes(bytes(1 << 20))
 
+    def blackout(self, blank=True):
+        """Both machines lose power, before either notices."""
+        for node in self.pair.nodes:
+            if node.running():
+                node.pause()
+        for machine in self.nodes:
+            machine.power_cut()
+            machine.write('told', '')
+        if blank:
+            self.blank_log()
+
     def holders(self):
         return {disk.state()['holder'] for disk in self.disks}
 

@@ -1,0 +1,86 @@
+/* The record of an accepted loss, until an operator acknowledges it. */
+#include "takeover/loss.h"
+#include "facts.h"
+
+#include "control/status_json.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Milliseconds. */
+#define REFUSE_AFTER 10000 /* a node that has just started lacks writes too */
+#define REMIND_EVERY 3600000
+
+static const char *
+path_of (const struct machine *m)
+{
+  return host_path ("/var/lib/twinlog/%s.loss", m->options.volume);
+}
+
+bool
+loss_read (const struct machine *m, char text[LOSS_SIZE])
+{
+  host_line (path_of (m), text, LOSS_SIZE);
+  return text[0];
+}
+
+bool
+loss_write (const struct machine *m, const char *text)
+{
+  if (text[0] ? host_replace (path_of (m), text)
+              : unlink (path_of (m)) == 0 || errno == ENOENT)
+    return true;
+  inform ("cannot write %s: %m", path_of (m));
+  return false;
+}
+
+static void
+log_refusal (struct watcher *w, struct tl_decision next)
+{
+  const struct tl_takeover *t = &w->m->facts;
+
+  if (next.reason != TL_BECAUSE_NO_PRIMARY || t->fence == TL_FENCE_OFF ||
+      !tl_takeover_lacks_writes (&t->node))
+    w->refuse_at = 0;
+  else if (w->refuse_at == 0)
+    w->refuse_at = w->now + REFUSE_AFTER;
+  else if (w->now >= w->refuse_at) {
+    loss_refuse (w->m);
+    w->refuse_at = w->now + REMIND_EVERY;
+  }
+}
+
+void
+loss_turn (struct watcher *w, struct tl_decision next)
+{
+  const struct machine *m = w->m;
+  char text[LOSS_SIZE];
+
+  log_refusal (w, next);
+  if (m->facts.busy || !loss_read (m, text))
+    return;
+  if (tl_takeover_peer_has_agent (&m->facts) &&
+      status_is_true (node_peer_report (m), LOSS_ACKNOWLEDGES)) {
+    if (loss_write (m, ""))
+      inform ("acknowledged on the other machine: %s", text);
+  } else if (w->now >= w->remind_at) {
+    inform ("%s; to acknowledge this, run twinlog-failover %s "
+            "--acknowledge-loss",
+            text, m->options.volume);
+    w->remind_at = w->now + REMIND_EVERY;
+  }
+}
+
+void
+loss_report (const struct machine *m, json_t *report)
+{
+  char text[LOSS_SIZE];
+
+  if (loss_read (m, text))
+    json_object_set_new (report, LOSS_KEY, tl_json_string (text));
+  if (host_is_requested (m->options.volume, LOSS_ACCEPTS))
+    json_object_set_new (report, LOSS_ACCEPTS, json_true ());
+  if (host_is_requested (m->options.volume, LOSS_ACKNOWLEDGES))
+    json_object_set_new (report, LOSS_ACKNOWLEDGES, json_true ());
+}

@@ -1,0 +1,220 @@
+/* The steps of an attempt that accepts the loss of the log. */
+#include "takeover/loss.h"
+#include "commands.h"
+#include "control.h"
+#include "disks/label_reads.h"
+
+#include <string.h>
+#include <time.h>
+
+/* What this process has found before it wrote the record. */
+static struct {
+  bool recorded;
+  bool accepted; /* by this process, so no earlier one has dropped a log */
+  bool dropped;  /* a log that ZFS had in use */
+  char before[LOSS_SIZE];
+} loss;
+
+static void
+describe (const struct machine *m, char *text, size_t size)
+{
+  char names[200] = "";
+
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    snprintf (names + strlen (names), sizeof names - strlen (names), "%s %s",
+              p ? "," : " to pool", m->pools[p].is.name);
+  snprintf (text, size, "the synchronous writes%s %s may be lost", names,
+            m->facts.node.disk == TL_DISK_RESTORED
+                ? "after the spool's last checkpoint"
+                : "of the last seconds before the failure");
+}
+
+static bool
+record (const struct machine *m)
+{
+  char text[LOSS_SIZE];
+  time_t now = time (NULL);
+  struct tm tm;
+  size_t used = strftime (text, sizeof text,
+                          "accepted at %FT%TZ: ", gmtime_r (&now, &tm));
+
+  describe (m, text + used, sizeof text - used);
+  loss_read (m, loss.before);
+  loss.recorded = loss_write (m, text);
+  return loss.recorded;
+}
+
+static void
+withdraw (const struct machine *m)
+{
+  if (loss.recorded)
+    loss_write (m, loss.before);
+  loss.recorded = false;
+}
+
+/* An exit status; the node's text is in FAILURE. */
+static int
+ask_node (struct machine *m, bool fenced)
+{
+  json_t *pools = json_array (), *request, *answer = NULL;
+  int status;
+
+  for (unsigned p = 0; p < m->facts.n_pools && p < TL_MARK_POOLS; p++)
+    json_array_append_new (pools, report_number (m->pools[p].is.guid));
+  request = json_pack ("{s:s, s:b, s:b, s:b, s:o}", "command", "promote",
+                       "accept-loss", true, "fenced", fenced, "force",
+                       m->facts.forced, "pools", pools);
+  status = control_ask (m->settings.config.control, request, PATIENCE, &answer,
+                        m->failure, sizeof m->failure);
+  if (status == TL_DONE) {
+    status = (int)json_integer_value (json_object_get (answer, "status"));
+    fail (m, status, "%s", command_word (answer, "text"));
+  }
+  json_decref (request);
+  json_decref (answer);
+  return status;
+}
+
+/* The record comes first: nothing later shows that a spool has lacked writes.
+ */
+enum tl_result
+loss_accept (struct machine *m, bool fenced)
+{
+  bool lossless = m->facts.node.restored_lossless;
+  char text[LOSS_SIZE] = "the spool has every acknowledged write";
+  int status;
+
+  if (!lossless)
+    describe (m, text, sizeof text);
+  if (!announce (m, "promoting this node: %s", text))
+    return TL_RESULT_DONE;
+  if (!lossless && !record (m))
+    return fail (m, TL_FAILED,
+                 "the loss is not accepted without a record of it; "
+                 "correct that, and run this again");
+  status = ask_node (m, fenced);
+  loss.accepted = status == TL_DONE;
+  if (loss.accepted)
+    return TL_RESULT_DONE;
+  if (status == TL_REFUSED)
+    withdraw (m);
+  m->failure_status = status == TL_REFUSED ? TL_REFUSED : TL_FAILED;
+  return TL_RESULT_FAILED;
+}
+
+static bool
+is_listed (const struct listing *listing, uint64_t guid)
+{
+  for (unsigned i = 0; i < listing->n; i++)
+    if (listing->leaves[i].guid == guid)
+      return true;
+  return false;
+}
+
+/* With -m, OpenZFS 2.1 drops the spares and caches: spa_tryimport. */
+static void
+add_again (struct machine *m, const char *pool, const struct disk *disk)
+{
+  struct label_read read = {.path = disk->path};
+  const char *argv[] = {"zpool", "add", pool, "spare", disk->path, NULL};
+  struct run run = {.argv = argv, .limit = m->options.timeout, .patient = true};
+
+  labels_read (&read, 1, SCAN_LIMIT, true);
+  if (read.result == LABEL_FOUND && label_is_auxiliary (&read.label) &&
+      read.label.guid == disk->guid) {
+    if (read.label.state == LABEL_CACHE)
+      argv[3] = "cache";
+    inform ("adding the %s %s to pool %s again", argv[3], disk->path, pool);
+    if (run_aloud (&run) != 0)
+      lack (m, "pool %s has lost a %s: run zpool add %s %s %s", pool, argv[3],
+            pool, argv[3], disk->path);
+    run_clear (&run);
+  }
+  label_clear (&read.label);
+}
+
+/* -m also passes over a missing log vdev that does not use the volume. */
+static bool
+has_other_logs (struct machine *m, const char *pool, const struct listing *all)
+{
+  for (unsigned i = 0; i < all->n; i++) {
+    const struct listed_leaf *log = &all->leaves[i];
+    bool missing = log->class == VDEV_LOG && !log->offline &&
+                   strcmp (log->pool, pool) == 0;
+
+    for (unsigned k = 0; k < all->n && missing; k++)
+      missing = all->leaves[k].vdev != log->vdev ||
+                !(all->leaves[k].open || pools_is_log (m, all->leaves[k].path));
+    if (missing) {
+      fail (m, TL_FAILED, "its log %s is missing too: take that offline",
+            log->path);
+      return false;
+    }
+  }
+  return true;
+}
+
+enum tl_result
+loss_retire_log (struct machine *m, unsigned p)
+{
+  const struct labelled *pool = &m->pools[p].is;
+  struct listing listing;
+  struct log_count logs;
+  bool done;
+
+  if (!announce (m, "taking the lost log of pool %s offline", pool->name))
+    return TL_RESULT_DONE;
+  if (!listing_with_guids (m->options.timeout, &listing)) {
+    lack (m, "pool %s is not served: zpool status fails", pool->name);
+    return TL_RESULT_FAILED;
+  }
+  logs = pool_count_logs (m, p, &listing);
+  if (logs.offline < logs.all && m->pool_facts[p].label != TL_LABEL_EXPORTED) {
+    loss.dropped = true;
+    if (!loss.recorded) /* the machine that has accepted may be dead */
+      record (m);
+  }
+  done = logs_discard (m, p) && has_other_logs (m, pool->name, &listing);
+  if (!done)
+    lack (m, "pool %s is not served: %s", pool->name, m->failure);
+  for (unsigned i = 0; i < pool->n && m->pool_facts[p].log_dropped; i++)
+    if (pool->leaves[i].found && !is_listed (&listing, pool->disks[i].guid))
+      add_again (m, pool->name, &pool->disks[i]);
+  listing_clear (&listing);
+  return done ? TL_RESULT_DONE : TL_RESULT_FAILED;
+}
+
+static bool
+needed_no_log (const struct machine *m)
+{
+  struct listing listing;
+  bool unused =
+      listing_read (m->options.timeout, &listing) && m->facts.n_pools > 0;
+
+  for (unsigned p = 0; p < m->facts.n_pools && unused; p++) {
+    struct log_count logs = pool_count_logs (m, p, &listing);
+
+    unused = m->pool_facts[p].usable &&
+             (m->pool_facts[p].label == TL_LABEL_EXPORTED ||
+              (logs.all > 0 && logs.offline == logs.all));
+  }
+  listing_clear (&listing);
+  return unused;
+}
+
+void
+loss_conclude (struct machine *m)
+{
+  if (!loss.recorded || !m->facts.progress.served)
+    return;
+  if (loss.accepted && !loss.dropped && needed_no_log (m)) {
+    withdraw (m);
+    inform ("nothing was lost: each pool was exported, or had its log offline");
+  } else
+    inform (
+        "the loss stays in twinlog status until you run twinlog-failover %s "
+        "--acknowledge-loss",
+        m->options.volume);
+  if (m->facts.node.mark.kind != TL_MARK_NONE)
+    inform ("twinlog-pools renews the log when the volume has two copies");
+}

@@ -1,0 +1,188 @@
+"""Both nodes have lost the log: rule W10, with the stand-ins of lib/agents.py.
+"""
+
+import re
+import subprocess
+
+from lib import file_disks, pair
+from lib.agents import GUID, POWER, Site
+from lib.pair import FAILED, REFUSED, check, contains, equal
+
+WAIT = 60  # seconds
+POOLS = 'var/lib/twinlog/slog0.pools'
+ACCEPT = ('failover', '--accept-loss')
+
+
+def loss(machine):
+    return (machine.node.get('machine') or {}).get('log-loss')
+
+
+def imports(site):
+    return [line for machine in site.nodes for line in
+            re.findall('zpool import(.*?) -o', machine.read('told'))]
+
+
+def both_refuse(site, reason='log-lost'):
+    for machine in site.nodes:
+        machine.boot()
+    for machine in site.nodes:
+        machine.node.wait(WAIT, next_reason=reason)
+
+
+def test_command():
+    site = Site().start()
+    site.blackout()
+    (site.b.root / POOLS).unlink()
+    both_refuse(site)
+    contains(site.b.run('failover', expect=REFUSED),
+             ['have lost', 'twinlog-failover slog0 --accept-loss'], 'refusal')
+    site.a.run(*ACCEPT, '--dry-run')
+    equal((imports(site), loss(site.a)), ([], None), 'the changes so far')
+    contains(site.b.run(*ACCEPT), ['to pool tank', 'may be lost'], 'the loss')
+    active = site.a if site.a.has() else site.b
+    check(re.search('(?s)import.*zpool offline.*zfs share.*systemctl start',
+                    active.read('told')), active.read('told'))
+    for machine in site.nodes:
+        machine.run(*ACCEPT)
+    equal(imports(site), [' -f -m -N'], 'the imports')
+    pair.wait_for(lambda: site.logs() == ['ONLINE'], 'a new log', WAIT)
+    site.settle(active)
+
+    active.power_cut()
+    site.other(active).serves()
+    active.boot()
+    active.says('to acknowledge this', 2)
+    site.settle(site.other(active))
+    site.other(active).run('failover', '--acknowledge-loss')
+    equal(loss(active), None, 'the record')
+
+
+def test_alone():
+    """The dead machine has left its reservations, and no agent runs."""
+    site = Site().start()
+    site.a.power_cut()
+    site.b.serves()
+    site.blackout()
+    a = site.a
+    (a.root / POOLS).unlink()
+    a.node.start()
+    contains(a.run(*ACCEPT, expect=REFUSED), ['--fenced'], 'the refusal')
+    contains(a.run(*ACCEPT, '--fenced', expect=REFUSED), ['--pool'], 'refusal')
+    a.run(*ACCEPT, '--fenced', '--pool', 'tnak', expect=FAILED)
+    a.write('fail-offline', '')
+    said = a.run(*ACCEPT, '--fenced', '--pool', 'tank', expect=FAILED)
+    check(0 <= said.find('registering') < said.find('promoting'), said)
+    equal((a.has(), a.told('zfs share')), (True, 0), 'import and shares')
+    (a.root / 'fail-offline').unlink()
+    a.write('more', 'logs|\n  /dev/other  UNAVAIL|5\n')
+    contains(a.run(*ACCEPT, expect=FAILED), ['/dev/other is missing'], 'end')
+    a.write('more', '')
+    a.run(*ACCEPT, '--fenced')
+    equal((site.logs(), site.holders(), a.told('zfs share')),
+          (['OFFLINE'], {'a'}, 1), 'log, reservations and shares')
+
+
+def test_interrupted():
+    """The other machine finishes the work, and has a record too."""
+    site = Site().start()
+    site.blackout()
+    both_refuse(site)
+    site.a.write('hang-offline', '')
+    with subprocess.Popen(site.a.words(*ACCEPT),
+                          env=site.a.environment()) as command:
+        try:
+            pair.wait_for(lambda: site.a.told('offline tank'), 'offline', WAIT)
+        finally:
+            site.a.power_cut()
+            command.kill()
+    pair.wait_for(lambda: site.b.told('zfs share') and loss(site.b),
+                  'b serves', WAIT)
+    equal(site.logs(), ['OFFLINE'], 'the log')
+
+
+def test_nothing_lost():
+    site = Site(takeover=POWER).start()
+    site.a.zpool('offline', 'tank', f'{GUID}999')
+    site.blackout()
+    both_refuse(site)
+    contains(site.a.run(*ACCEPT), ['nothing was lost'], 'the last lines')
+    pair.wait_for(lambda: not loss(site.a), 'no record', WAIT)
+    equal(site.a.told('power'), 0, 'power commands')
+
+
+def test_spare():
+    """The stand-in drops it, as OpenZFS 2.1 does."""
+    site = Site()
+    spare = file_disks.Disk(f'{site.shelf}/spare',
+                            {'state': file_disks.SPARE, 'guid': 77})
+    site.a.write('more', f'spares|\n  {spare.path}  AVAIL|77\n')
+    site.start()
+    pair.wait_for(lambda: '"77"' in site.a.read(POOLS), 'the spare', WAIT)
+    site.blackout()
+    site.a.write('more', '')
+    site.a.write('fail-add', '')
+    site.a.node.start()
+    contains(site.a.run(*ACCEPT, '--fenced', expect=6), ['lost a spare'], 'end')
+    equal(site.a.told(f'zpool add tank spare {spare.path}'), 1, 'additions')
+
+
+def test_spools():
+    """It is typed on the machine whose spool is not the one to use."""
+    site = Site(spool=True, deadline=5).start()
+    for machine in site.nodes:
+        machine.node.twinlog('wait', '--for', 'Spooled', expect=pair.DONE)
+    site.a.node.connect().pwrite(b'1', 0)
+    site.blackout(blank=False)
+    both_refuse(site)
+    worse, = (machine for machine in site.nodes
+              if not machine.node.get('may-accept-loss'))
+    contains(worse.run(*ACCEPT), ["spool's last checkpoint"], 'the loss')
+    site.settle(site.other(worse))
+    equal(imports(site), [' -f'], 'the imports')
+
+
+def test_unattended():
+    site = Site(on_log_loss='accept').start()
+    site.blackout()
+    site.b.boot()
+    site.b.says('--accept-loss --fenced')
+    equal(imports(site), [], 'the imports without a')
+    site.a.boot()
+    pair.wait_for(lambda: site.a.has() or site.b.has(), 'an import', WAIT)
+    active = site.a if site.a.has() else site.b
+    site.settle(active)
+    active.says('to acknowledge this')
+    active.run('failover', '--acknowledge-loss')
+    pair.wait_for(lambda: not loss(site.a) and not loss(site.b), 'no record',
+                  WAIT)
+
+
+def test_pool_lives():
+    """Only the nodes crash, so ZFS has the writes until the export."""
+    site = Site(on_log_loss='accept').start()
+    for action in ('pause', 'kill', 'start'):
+        for node in site.pair.nodes:
+            getattr(node, action)()
+    site.blank_log()
+    for machine in site.nodes:
+        machine.node.wait(WAIT, next_reason='pool-lives')
+        machine.run(*ACCEPT, '--fenced', expect=REFUSED)
+    site.a.run('pools', '--leave')
+    pair.wait_for(lambda: any('nothing was lost' in machine.read('said')
+                              for machine in site.nodes), 'the recovery', WAIT)
+
+
+def test_usage():
+    site = Site(takeover='off')
+    site.pair.create()
+    for options in (['--accept-loss'], ['--accept-loss', '--fence', 'true'],
+                    ['--force', '--fenced'],
+                    ['--accept-loss', '--acknowledge-loss']):
+        said = site.a.run('failover', *options, expect=pair.USAGE)
+        equal(said.count('\n'), 1, f'the lines of {said}')
+
+
+if __name__ == '__main__':
+    pair.main(test_command, test_alone, test_interrupted, test_nothing_lost,
+              test_spare, test_spools, test_unattended, test_pool_lives,
+              test_usage)

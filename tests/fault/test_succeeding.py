@@ -1,0 +1,93 @@
+"""A takeover in a drained view: rules W6 and W8, with the stand-ins of
+lib/agents.py.
+"""
+
+import os
+import shutil
+
+from lib import file_disks, pair
+from lib.agents import GUID, KSTAT, REQUEST, Site
+from lib.pair import check, equal
+
+WAIT = 60  # seconds
+
+
+def drain(machine):
+    machine.write(REQUEST, '')
+    pair.wait_for(lambda: machine.node.get('mark')['drained'], 'the mark', WAIT)
+
+
+def takes_over(machine):
+    pair.wait_for(machine.has, f'the import on {machine.name}', WAIT)
+    machine.serves()
+    equal(machine.told(' -m '), 0, 'imports with -m')
+    equal(machine.site.holders(), {machine.name}, 'the reservations')
+
+
+def test_reinstalled():
+    """It knows neither the volume nor the pool, whose disks are reserved."""
+    site = Site().start()
+    site.a.power_cut()
+    site.b.serves()
+    drain(site.b)
+    site.blackout()
+    os.unlink(site.a.node.parameters['state'])
+    (site.a.root / 'var/lib/twinlog/slog0.pools').unlink()
+    site.a.write('said', '')
+    site.a.boot()
+    pair.wait_for(lambda: all(disk.accepts_writes('a') for disk in site.disks),
+                  'a could write to an arbiter on the disks', WAIT)
+    site.a.says('this machine has no pool: registering')
+    takes_over(site.a)
+
+
+def test_before_the_renewal():
+    """Neither a mark nor a label names the pool."""
+    site = Site().start()
+    drain(site.a)
+    site.blank_log()
+    site.a.run('move')
+    site.b.write('fail-add', '')
+    (site.a.root / REQUEST).unlink()
+    pair.wait_for(lambda: site.b.told('zpool add'), 'the renewal', WAIT)
+    equal(site.a.node.get('mark')['pools'], [], 'the pools of the mark')
+    site.a.stop_agent()
+    site.b.power_cut()
+    site.a.follow()
+    takes_over(site.a)
+
+
+def test_superseded():
+    site = Site().start()
+    site.b.power_cut()
+    site.a.node.wait(WAIT, copies=1, suspended=False)
+    drain(site.a)
+    site.a.pause()
+    site.b.boot()
+    takes_over(site.b)
+    site.pair.dark()
+    site.a.resume()
+    pair.wait_for(site.a.was_reset, 'a resets itself', WAIT)
+
+
+def test_pool_leaves():
+    """The mark still names it, and so does the label on the volume."""
+    for label in ({'state': file_disks.DESTROYED},
+                  {'vdev_children': 2, 'hole_array': [1]}):
+        site = Site().start()
+        drain(site.a)
+        site.a.stop_agent()
+        shutil.rmtree(site.a.root / KSTAT / 'tank')
+        for disk in site.disks:
+            disk.relabel(txg=50, **label)
+        site.a.power_cut()
+        site.b.says('pool tank is left alone')
+        pair.wait_for(lambda: not site.b.node.get('machine')['pools'],
+                      'b forgets the pool', WAIT)
+        check(not site.b.told(f' {GUID}\n'), 'b has tried an import')
+        site.stop()
+
+
+if __name__ == '__main__':
+    pair.main(test_reinstalled, test_before_the_renewal, test_superseded,
+              test_pool_leaves)
