@@ -130,7 +130,8 @@ def test_spools():
     """It is typed on the machine whose spool is not the one to use."""
     site = Site(spool=True, deadline=5).start()
     for machine in site.nodes:
-        machine.node.twinlog('wait', '--for', 'Spooled', expect=pair.DONE)
+        machine.node.twinlog('wait', '--for', 'Spooled', '--timeout', str(WAIT),
+                             expect=pair.DONE)
     site.a.node.connect().pwrite(b'1', 0)
     site.blackout(blank=False)
     both_refuse(site)
