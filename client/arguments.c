@@ -66,6 +66,15 @@ parse_word (struct arguments *arguments, const char *word, char *error,
     return command_explain (-1, error, error_size,
                             "unknown command \"%s\"; see twinlog --help", word);
   }
+  /* The last word is the setting. */
+  if (arguments->command->run == command_write_through) {
+    const char *before = arguments->setting;
+
+    arguments->setting = word;
+    if (!before)
+      return 0;
+    word = before;
+  }
   if (arguments->volume)
     return command_explain (-1, error, error_size,
                             "one volume, not two: \"%s\" and \"%s\"",
@@ -125,6 +134,11 @@ check (struct arguments *arguments, char *error, size_t error_size)
                               option_table[i].name, command->name,
                               help_synopsis (command, synopsis));
   }
+  if (command->run == command_write_through &&
+      strcmp (arguments->setting ?: "", "on") != 0 &&
+      strcmp (arguments->setting ?: "", "off") != 0)
+    return command_explain (-1, error, error_size, "expected: twinlog %s %s",
+                            command->name, help_synopsis (command, synopsis));
   if (arguments->given[OPTION_FORCE] && !arguments->volume)
     return command_explain (
         -1, error, error_size,

@@ -50,6 +50,7 @@ struct command;
 struct arguments {
   const struct command *command; /* NULL: none, with --help or --version */
   const char *volume;            /* NULL: not named */
+  const char *setting;           /* of write-through: on or off */
   const char *words[WORDS_MAX];  /* of a command that takes several */
   unsigned n_words;
   bool given[OPTIONS];

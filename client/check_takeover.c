@@ -92,6 +92,21 @@ add_own_warnings (const struct tl_node_config *config, json_t *takeover)
 }
 
 static void
+take_write_through (const json_t *node, json_t *takeover)
+{
+  json_t *is = json_object_get (node, "write-through");
+  json_t *warning = json_object_get (is, "warning");
+
+  json_object_set (takeover, "write-through", is);
+  json_object_set (takeover, "log-loss", json_object_get (node, "log-loss"));
+  if (json_string_length (warning) > 0)
+    json_array_append_new (json_object_get (takeover, "warnings"),
+                           json_pack ("{s:s, s:n, s:O}", "reason",
+                                      "no-write-through", "node", "text",
+                                      warning));
+}
+
+static void
 take_verdict (const json_t *node, bool fresh, json_t *takeover)
 {
   json_array_extend (json_object_get (takeover, "problems"),
@@ -130,6 +145,7 @@ check_pair (const struct tl_node_config *config, json_t *takeover)
     node = await_inspections (config, request, &fresh);
   }
   take_verdict (node, fresh, takeover);
+  take_write_through (node, takeover);
   if (!on || !inspect_is_offered (json_object_get (node, "machine")))
     add_own_warnings (config, takeover);
   else if (!fresh)
@@ -175,6 +191,7 @@ check_takeover_show (const json_t *takeover)
   size_t i;
 
   show_services (takeover, "# ", stdout);
+  show_write_through (takeover, "# ", stdout);
   fflush (stdout);
   json_array_foreach (json_object_get (takeover, "problems"), i, entry)
     command_complain (

@@ -153,6 +153,16 @@ const struct command command_table[] = {
                              "that of the new arbiter; requires VOLUME"}},
     },
     {
+        .name = "write-through",
+        .operands = "[VOLUME] on|off",
+        .help = "Make the pools log to their own disks, or to the volume again",
+        .example = "slog0 on",
+        .run = command_write_through,
+        .options = {{OPTION_TIMEOUT,
+                     .help = "seconds to wait for the result (default: 600); 0 "
+                             "only makes the request"}},
+    },
+    {
         .name = "verify",
         .operands = "[VOLUME]",
         .help = "Compare both copies online, and resync blocks that differ",

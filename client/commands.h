@@ -45,6 +45,8 @@ int command_check (const struct arguments *arguments);
 /* How large the log of a pool should be: size.h. */
 int command_size (const struct arguments *arguments);
 
+int command_write_through (const struct arguments *arguments);
+
 /* ---- What they have in common ---- */
 
 /* Ask the node for its object, at most TIMEOUT milliseconds.  The caller drops

@@ -87,7 +87,7 @@ show_all (FILE *stream)
 {
   fputs ("usage: twinlog COMMAND [VOLUME] [options]\n\nCommands:\n", stream);
   for (const struct command *c = command_table; c->name; c++)
-    fprintf (stream, "  %-12s %s\n", c->name, c->help);
+    fprintf (stream, "  %-13s %s\n", c->name, c->help);
   fputs ("\nOptions:\n", stream);
   for (unsigned i = 0; i < OPTIONS; i++)
     if (option_table[i].general)

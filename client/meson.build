@@ -134,6 +134,7 @@ client = static_library('twinlog-client',
   'volumes.c',
   'wait.c',
   'watch.c',
+  'write_through.c',
   dependencies: client_needs,
   include_directories: inc)
 client_dep = declare_dependency(link_with: client,

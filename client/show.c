@@ -1,6 +1,7 @@
 #include "show.h"
 #include "commands.h"
 #include "control.h"
+#include "facts.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -80,7 +81,8 @@ show_copies (const json_t *node, FILE *stream)
   double copies = number_at (node, "copies");
   const char *disk = command_word (node, "disk-state");
 
-  if (number_at (json_object_get (node, "view"), "number") == 0 || copies >= 2)
+  if (number_at (json_object_get (node, "view"), "number") == 0 ||
+      copies >= 2 || status_says (node, "survival-reason", "write-through"))
     return;
   if (copies == 0 &&
       (strcmp (disk, "Restored") == 0 ||
@@ -355,6 +357,7 @@ show_status (const json_t *node, FILE *stream)
   show_view (node, stream);
   fputc ('\n', stream);
   show_copies (node, stream);
+  show_write_through (node, "  ", stream);
   show_peer (node, stream);
   show_addresses (node, stream);
   show_transport (node, stream);

@@ -14,4 +14,11 @@ const char *show_bytes (double n, char *buffer, size_t size);
 /* A line for "service" and for "peer-service", each after MARGIN. */
 void show_services (const json_t *node, const char *margin, FILE *stream);
 
+/* The lines of write-through and of an accepted loss, if they apply. */
+void show_write_through (const json_t *node, const char *margin, FILE *stream);
+
+/* The first of them, in any state. */
+void show_write_through_state (const json_t *node, const char *margin,
+                               FILE *stream);
+
 #endif

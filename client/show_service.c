@@ -1,7 +1,8 @@
-/* The pools, the floating address and NFS of both machines, as text. */
+/* The pools, their logs, the floating address and NFS, as text. */
 #include "show.h"
 #include "commands.h"
 #include "control.h"
+#include "facts.h"
 
 #include <string.h>
 
@@ -10,7 +11,7 @@ show_word (FILE *stream, const char *before, const json_t *object,
            const char *key, const char *after)
 {
   const char *word = json_string_value (json_object_get (object, key));
-  char clean[512];
+  char clean[1024];
 
   if (word && word[0])
     fprintf (stream, "%s%s%s", before,
@@ -52,4 +53,31 @@ show_services (const json_t *node, const char *margin, FILE *stream)
       show_machine (json_object_get (node, keys[i]), stream);
       fputc ('\n', stream);
     }
+}
+
+void
+show_write_through_state (const json_t *node, const char *margin, FILE *stream)
+{
+  const json_t *is = json_object_get (node, "write-through");
+
+  fputs (margin, stream);
+  show_word (stream, "write-through: ", is, "state", "");
+  show_word (stream, " (", is, "text", ")");
+  fputc ('\n', stream);
+}
+
+void
+show_write_through (const json_t *node, const char *margin, FILE *stream)
+{
+  const json_t *is = json_object_get (node, "write-through");
+
+  if (json_is_object (is) && (status_is_true (is, "requested") ||
+                              !(status_says (is, "state", "off") ||
+                                status_says (is, "state", "unknown"))))
+    show_write_through_state (node, margin, stream);
+  if (json_string_length (json_object_get (node, "log-loss")) > 0) {
+    fputs (margin, stream);
+    show_word (stream, "log-loss: ", node, "log-loss",
+               "; see \"A loss was accepted\" in twinlog-recovery(7)\n");
+  }
 }

@@ -21,6 +21,10 @@
 /* A crash of the serving machine would be taken over. */
 #define READY "TakeoverReady"
 
+/* The volume is drained; the pools' logs are back on the volume. */
+#define THROUGH "WriteThrough"
+#define BACK "WriteBack"
+
 static const struct {
   const char *word;
   const char *key;      /* of the node's object that holds it */
@@ -43,6 +47,8 @@ static const struct {
     {"SyncSource", "connection-state", NULL},
     {"SyncTarget", "connection-state", NULL},
     {READY, "takeover-verdict", NULL},
+    {THROUGH, "write-through", NULL},
+    {BACK, "write-through", NULL},
 };
 
 #define N_STATES (sizeof states / sizeof states[0])
@@ -92,11 +98,24 @@ spool_of (const json_t *node, bool peer)
   return json_is_object (spool) ? command_word (spool, "state") : "none";
 }
 
+/* It is always off without takeover=, and in an earlier release. */
+static const char *
+write_through_of (const json_t *node)
+{
+  const json_t *is = json_object_get (node, "write-through");
+
+  return json_is_object (is) ? command_word (is, "state") : "off";
+}
+
 bool
 wait_matches (const json_t *node, const char *state)
 {
   const char *word, *key = find (state, &word), *value;
 
+  if (strcmp (state, THROUGH) == 0)
+    return strcmp (write_through_of (node), "on") == 0;
+  if (strcmp (state, BACK) == 0)
+    return strcmp (write_through_of (node), "off") == 0;
   value = key ? json_string_value (json_object_get (node, key)) : NULL;
   if (strcmp (word, SPOOLED) == 0) {
     const char *spool = spool_of (node, word != state);
@@ -129,6 +148,16 @@ describe (const json_t *node, const char *state, char *text, size_t size)
     control_clean (json_string_value (json_object_get (node, "takeover-text"))
                        ?: "the node runs an earlier release",
                    text, size);
+  if (strcmp (word, THROUGH) == 0 || strcmp (word, BACK) == 0) {
+    const char *why = json_string_value (json_object_get (
+                          json_object_get (node, "write-through"), "text"))
+                          ?: "";
+    char line[512];
+
+    snprintf (line, sizeof line, "write-through is %s%s%s",
+              write_through_of (node), why[0] ? ": " : "", why);
+    control_clean (line, text, size);
+  }
 }
 
 /* Ask until the state is there; a node that cannot be reached is not there

@@ -19,12 +19,13 @@
 
 /* What makes a new entry.  Ages, counters and the like change all the time. */
 static const char *const watched[] = {
-    "role",        "disk-state",       "connection-state",
-    "peer-node",   "peer-role",        "peer-disk-state",
-    "view",        "copies",           "suspended",
-    "may-promote", "suspended-reason", "disconnect-reason",
-    "trouble",     "clients",          "arbiter-reason",
-    "next",        "next-reason",      "takeover-reason",
+    "role",          "disk-state",       "connection-state",
+    "peer-node",     "peer-role",        "peer-disk-state",
+    "view",          "copies",           "suspended",
+    "may-promote",   "suspended-reason", "disconnect-reason",
+    "trouble",       "clients",          "arbiter-reason",
+    "next",          "next-reason",      "takeover-reason",
+    "write-through", "log-loss",
 };
 
 json_t *

@@ -44,6 +44,18 @@ function poolWord(service, name) {
 }
 
 /**
+ * A disk may have failed too, so the pool keeps its warning.
+ * @param {Status} status
+ * @param {string} word
+ */
+function explained(status, word) {
+  const on = (status['write-through'] || {}).state === 'on';
+
+  return on && word === 'DEGRADED'
+    ? [word, 'the log is offline; zpool status shows any other cause'] : [word];
+}
+
+/**
  * @param {Status} status
  * @param {boolean} stale
  */
@@ -82,7 +94,7 @@ export function serviceCard(status, stale) {
                          h('th', {scope: 'col'}, `On ${name}`)))),
       h('tbody', {},
         ...[...pools].map(name =>
-          row(`Pool ${name}`, is => [poolWord(is, name)])),
+          row(`Pool ${name}`, is => explained(status, poolWord(is, name)))),
         row(`Address ${address}`, is => [is.address, is['address-text']]),
         row('NFS', is => [is.nfs, is['nfs-text']]))));
 }

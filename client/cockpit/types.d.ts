@@ -68,6 +68,8 @@ interface Status {
   'next-text'?: string;
   'survival-verdict'?: string;
   'survival-text'?: string;
+  'write-through'?: {state: string, text: string} | null;
+  'log-loss'?: string | null;
   takeover?: string;
   'takeover-verdict'?: string;
   'takeover-text'?: string;

@@ -8,16 +8,29 @@ import {crashCard} from './verdicts.js';
 import {notice} from './widgets.js';
 import {writesCard} from './writes.js';
 
+/** @type {Record<string, [Tone, string]>} */
+const WRITE_THROUGH = {
+  starting: ['warning', 'Write-through is not on yet'],
+  refused: ['danger', 'Write-through is refused'],
+  on: ['info', 'Write-through is on'],
+  stopping: ['info', 'Write-through is ending'],
+};
+
 /**
  * The warnings of the status, the most urgent first.
  * @param {Status} status
  */
 export function warnings(status) {
   const spool = status.spool, service = status.service;
+  const through = status['write-through'];
+  const look = through && WRITE_THROUGH[through.state];
   /** @type {[string, Tone, string, string | false | null | undefined][]} */
   const all = [
     ['suspended', 'danger', 'Requests wait or fail',
      status.suspended && (status['suspended-reason'] || 'suspended')],
+    ['log-loss', 'danger', 'A loss of writes was accepted',
+     status['log-loss'] && `${status['log-loss']}; check the clients’ data, ` +
+       `then run twinlog-failover ${status.name} --acknowledge-loss`],
     ['address-down', 'danger', 'The floating address is down',
      service && ['down', 'unreachable'].includes(service.address) &&
        service['address-text']],
@@ -34,6 +47,10 @@ export function warnings(status) {
      spool && spool['lag-warning']],
   ];
 
+  if (through && look)
+    all.splice(look[0] === 'danger' ? 1 : all.length, 0,
+               ['write-through', ...look,
+                through.text || 'the logs return to the volume']);
   return all.flatMap(([id, tone, title, text]) =>
     text ? [{id, tone, title, text}] : []);
 }

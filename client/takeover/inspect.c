@@ -37,6 +37,19 @@ inspect_withdraw (json_t *into, enum tl_finding finding)
                    tl_finding_word (finding));
 }
 
+void
+inspect_offline_warning (json_t *into, const char *what, const char *name,
+                         const char *remedy)
+{
+  char line[2 * DETAIL];
+
+  snprintf (line, sizeof line,
+            "ZFS may refuse write-through, because %s %s; %s %s", name, what,
+            remedy, name);
+  if (!json_object_get (into, "offline-warning"))
+    json_object_set_new (into, "offline-warning", tl_json_string (line));
+}
+
 /* ---- The machine ---- */
 
 /* As ZFS reads it.  gethostid(3) would invent one. */

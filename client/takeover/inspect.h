@@ -21,6 +21,12 @@ void inspect_found (json_t *into, enum tl_finding finding, const char *format,
 
 void inspect_withdraw (json_t *into, enum tl_finding finding);
 
+/* ZFS may refuse to take the log offline.  That is no finding: it prevents no
+ * takeover, and a node of an earlier release would take it for one that might.
+ */
+void inspect_offline_warning (json_t *into, const char *what, const char *name,
+                              const char *remedy);
+
 /* Everything, as the object "inspection" of twinlog-status(5).  It takes
  * seconds, and changes M, so the watcher calls it in a child.  REQUIRED is the
  * serving machine's list, or NULL.  Two keys are not for the report: this

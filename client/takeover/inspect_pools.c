@@ -162,7 +162,7 @@ differs (const char *name, const char *property, const char *value)
   bool other = run_one (&run) == 0;
 
   run.output[strcspn (run.output, "\n")] = '\0';
-  other = other && strcmp (run.output, value) != 0;
+  other = other && run.output[0] && strcmp (run.output, value) != 0;
   run_clear (&run);
   return other;
 }
@@ -174,6 +174,10 @@ inspect_properties (const struct machine *m, const char *name, json_t *into)
 
   if (differs (name, "failmode", "wait"))
     inspect_found (into, TL_FINDING_FAILMODE, "%s", name);
+  if (differs (name, "checkpoint", "-"))
+    inspect_offline_warning (
+        into, "has a checkpoint", name,
+        "when you no longer need it, run zpool checkpoint -d");
   if (multihost)
     json_object_set_new (into, "multihost", json_true ());
   if (multihost && m->facts.fence == TL_FENCE_RESERVATION)

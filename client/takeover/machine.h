@@ -326,6 +326,11 @@ void fence_disks (struct machine *m, struct tl_decision decision);
 
 /* ---- Write-through: write_through.c, logs.c and leave.c ---- */
 
+/* The id of this machine's request, which each `twinlog write-through on`
+ * changes.  0: none.
+ */
+uint64_t write_through_request (const char *volume);
+
 /* Set the facts of THROUGH, except for STOPPING. */
 void write_through_facts (const struct machine *m,
                           struct tl_write_through *through);

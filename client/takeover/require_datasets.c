@@ -147,6 +147,10 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
     require_key (r, name, key_file (row),
                  require_text (row, is (row, FORMAT, "passphrase") ? ITERATIONS
                                                                    : FORMAT));
+  if (is (row, KEY, "unavailable"))
+    inspect_offline_warning (
+        r->into, "is locked", root,
+        "unless it is only a target of raw sends, run zfs load-key");
   if (is (row, IS_MOUNTED, "no"))
     return;
   if (require_text (row, MOUNTPOINT)[0] == '/')

@@ -12,13 +12,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Each `twinlog write-through on` gives the file a new time.  0: none. */
-static uint64_t
-own_request (const struct machine *m)
+uint64_t
+write_through_request (const char *volume)
 {
   struct stat st;
 
-  if (stat (host_path (WRITE_THROUGH_REQUEST, m->options.volume), &st) == -1)
+  if (stat (host_path (WRITE_THROUGH_REQUEST, volume), &st) == -1)
     return 0;
   return (uint64_t)st.st_mtim.tv_sec * 1000000000 +
          (uint64_t)st.st_mtim.tv_nsec;
@@ -44,7 +43,7 @@ write_through_facts (const struct machine *m, struct tl_write_through *through)
   through->earlier_node = !json_object_get (m->status, "mark");
   through->spool_protects = status_says (spool, "state", "follows") &&
                             !status_is_true (spool, "ram-only");
-  through->requested = own_request (m) != 0;
+  through->requested = write_through_request (m->options.volume) != 0;
   through->peer_requested = peer_request (m) != 0;
 }
 
@@ -126,7 +125,8 @@ static void
 look_at_requests (struct watcher *w)
 {
   struct changer *c = &w->changer;
-  uint64_t own = own_request (w->m), peer = peer_request (w->m);
+  uint64_t own = write_through_request (w->m->options.volume),
+           peer = peer_request (w->m);
 
   if (own != c->request || peer != c->peer_request) {
     tl_write_through_retry (&c->rules);

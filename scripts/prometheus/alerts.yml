@@ -48,7 +48,7 @@ groups:
           summary: "{{ $labels.volume }}: {{ $labels.instance }} sees fewer than two copies"
           description: >-
             Check the peer and the replication link. Do not restart the node
-            that has the only copy.
+            that has the only copy, unless its status says write-through: on.
             See twinlog-recovery(7), "A node comes back".
 
       # This also fires during a long resync.
@@ -61,6 +61,40 @@ groups:
           description: >-
             The takeover: line of twinlog status {{ $labels.volume }} says why.
             See twinlog-readiness(7), "FINDINGS".
+
+      - alert: TwinlogWriteThrough
+        expr: >-
+          sum without (state)
+          (twinlog_write_through_state{state=~"starting|on|stopping"}) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.volume }}: synchronous writes run at the speed of the pool's disks"
+          description: >-
+            The write-through: line of twinlog status {{ $labels.volume }} says
+            why.
+            See twinlog-zfs(7), "WRITE-THROUGH".
+
+      - alert: TwinlogNoWriteThrough
+        expr: twinlog_write_through_state{state="refused"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.volume }}: write-through is needed, but refused"
+          description: >-
+            The next failure can lose acknowledged writes. The write-through:
+            line of twinlog status {{ $labels.volume }} has the reason.
+            See twinlog-zfs(7), "When write-through is refused".
+
+      - alert: TwinlogLogLoss
+        expr: twinlog_log_loss == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.volume }}: the pools were imported without their last writes"
+          description: >-
+            Check the clients' data. Then run twinlog-failover
+            {{ $labels.volume }} --acknowledge-loss.
+            See twinlog-recovery(7), "A loss was accepted".
 
       - alert: TwinlogNotServed
         expr: >-

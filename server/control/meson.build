@@ -11,5 +11,6 @@ rooms += files(
   'status_readiness.c',
   'status_reports.c',
   'status_spool.c',
+  'status_write_through.c',
   'who.c',
 )

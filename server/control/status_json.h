@@ -71,8 +71,17 @@ void tl_status_reports (json_t *node, const struct tl_status_more *more);
 void tl_status_survival (json_t *node, const struct tl_status *status,
                          const char *name);
 
+/* ... the state of write-through, and an accepted loss, */
+void tl_status_write_through (json_t *node, bool drained);
+
 /* ... and then whether a crash would be taken over. */
 void tl_status_readiness (json_t *node);
+
+/* The report at KEY of the status NODE, and the report of the primary's
+ * machine.  NULL if it is missing, old, or from an earlier connection.
+ */
+const json_t *tl_fresh_report (const json_t *node, const char *key);
+const json_t *tl_serving_report (const json_t *node);
 
 /* Add the keys that say whether the nodes use one arbiter. */
 void tl_status_sharing (json_t *node, const struct tl_sharing *is);

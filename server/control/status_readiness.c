@@ -168,6 +168,8 @@ gather (struct judging *j)
       json_integer_value (json_object_get (node, "copies")) == 2 &&
       says (node, "disk-state", "UpToDate") &&
       says (node, "peer-disk-state", "UpToDate");
+  facts->drained =
+      says (json_object_get (node, "write-through"), "state", "on");
   if (json_is_boolean (shared))
     facts->arbiter_shared = json_is_true (shared) ? TL_YES : TL_NO;
   facts->proof_impossible =
@@ -205,6 +207,9 @@ detail_of (const struct judging *j, const struct tl_verdict_entry *entry,
   if (entry->finding == TL_FINDING_TWO_ARBITERS ||
       entry->finding == TL_FINDING_ARBITER_UNPROVEN)
     return text_at (j->node, "arbiter-shared-reason");
+  if (entry->finding == TL_FINDING_DISCONNECTED && j->facts.drained)
+    return "in write-through the standby needs no copy, but the state of the "
+           "other machine is unknown";
   if (entry->machine == TL_PAIR)
     return "";
   if (entry->finding == TL_FINDING_DISKS_DIFFER) {

@@ -108,7 +108,7 @@ of_pair (const struct tl_pair_facts *pair)
     found = TL_FOUND (TL_FINDING_NOT_CREATED);
   else if (a->primary == b->primary)
     found = TL_FOUND (TL_FINDING_NO_PRIMARY);
-  else if (!pair->two_copies)
+  else if (!pair->two_copies && !pair->drained)
     found = TL_FOUND (TL_FINDING_ONE_COPY);
   if (!pair->peer_parameters)
     return found | TL_FOUND (TL_FINDING_OLD_PEER);
@@ -133,6 +133,8 @@ weight_in (const struct tl_pair_facts *pair, enum tl_finding finding,
 {
   if (finding == TL_FINDING_ARBITER_UNPROVEN && pair->proof_impossible)
     return TL_WEIGHT_WARNING;
+  if (finding == TL_FINDING_DISCONNECTED && pair->drained)
+    return TL_WEIGHT_UNKNOWN;
   return weight_of (finding, where != TL_PAIR && pair->machines[where].primary);
 }
 

@@ -127,6 +127,7 @@ struct tl_machine_facts {
 struct tl_pair_facts {
   bool created, connected;
   bool two_copies; /* both nodes are members, and UpToDate */
+  bool drained;    /* W4: the standby needs no copy */
   bool peer_parameters, parameters_conflict, parameters_differ;
   enum tl_fact arbiter_shared;
   bool proof_impossible; /* of that, because of the peer's release */

@@ -14,7 +14,8 @@ static bool
 is_ram_only (const struct tl_core *c, enum tl_spool_state state)
 {
   return (state == TL_SPOOL_FILLING || state == TL_SPOOL_FAILED) &&
-         is_only_member (c) && c->config.allocated->count > 0;
+         is_only_member (c) && c->config.allocated->count > 0 &&
+         c->record.view.mark.kind != TL_MARK_DRAINED;
 }
 
 /* Tell the peer the state of the spool, if that is news. */

@@ -28,6 +28,9 @@ tl_survival (const struct tl_status *s, const char *node)
   bool own_lacks = is_no_copy (s->disk);
   bool peer_lacks = s->peer_known && is_no_copy (s->peer_disk);
 
+  if (s->drained && s->link != TL_LINK_STANDALONE)
+    return verdict ("yes", "write-through",
+                    "every acknowledged write is on the pool's disks");
   if (s->copies == 2 && s->disk == TL_DISK_UPTODATE &&
       s->peer_disk == TL_DISK_UPTODATE)
     return verdict ("yes", "", "%s and %s both have every acknowledged write",

@@ -104,6 +104,16 @@ def test_failover():
             page.shows('#service', 'Up NFS', 'Down: nfsd has no threads')
             page.screenshot('standby')
 
+        a.write('fail-offline', '')
+        b.program('twinlog', 'write-through', 'slog0', 'on', expect=pair.FAILED)
+        page.shows('#write-through', 'is refused', 'cannot offline')
+        (a.root / 'fail-offline').unlink()
+        b.program('twinlog', 'write-through', 'slog0', 'on')
+        page.shows('#write-through', 'is on', 'requested on b')
+        page.shows('#survival', 'would survive', "on the pool's disks")
+        page.screenshot('write-through')
+        b.program('twinlog', 'write-through', 'slog0', 'off')
+
         a.power_cut()
         b.serves()
         page.shows('#own', 'b Primary UpToDate')

@@ -106,12 +106,14 @@ static const struct {
      "--for primary: expected Primary Secondary UpToDate Spooled Consistent "
      "Outdated "
      "Inconsistent Empty Restored StandAlone Connecting Connected SyncSource "
-     "SyncTarget TakeoverReady, or peer: with a role or disk-state"},
+     "SyncTarget TakeoverReady WriteThrough WriteBack, or peer: with a role or "
+     "disk-state"},
     {"wait --for peer:Connected --timeout 1",
      "--for peer:Connected: expected Primary Secondary UpToDate Spooled "
      "Consistent "
      "Outdated Inconsistent Empty Restored StandAlone Connecting Connected "
-     "SyncSource SyncTarget TakeoverReady, or peer: with a role or "
+     "SyncSource SyncTarget TakeoverReady WriteThrough WriteBack, or peer: "
+     "with a role or "
      "disk-state"},
 };
 

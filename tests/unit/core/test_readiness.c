@@ -66,6 +66,13 @@ START_TEST (the_nodes)
   after (serving->primary = false, "no no-primary");
   after (standby->primary = true, "no no-primary");
   after (pair.two_copies = false, "no one-copy");
+  after ((pair.drained = true, pair.two_copies = false), "");
+  after ((pair.drained = true, serving->primary = false), "no no-primary");
+  after ((pair.drained = standby->distant = true, pair.connected = false),
+         "unknown disconnected");
+  after ((pair.drained = serving->distant = true,
+          pair.connected = standby->reports = false),
+         "no no-agent@standby, unknown disconnected");
   after (pair.parameters_conflict = true, "no parameters-conflict");
   after (pair.parameters_differ = true, "warning parameters-differ");
   after ((pair.peer_parameters = standby->reports = false), "unknown old-peer");

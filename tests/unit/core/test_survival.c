@@ -38,7 +38,7 @@ static const struct {
 START_TEST (each_state_has_its_verdict)
 {
   for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-    const struct tl_status status = {
+    struct tl_status status = {
         .disk = cases[i].disk,
         .peer = "b",
         .peer_disk = cases[i].peer_disk,
@@ -52,6 +52,11 @@ START_TEST (each_state_has_its_verdict)
                        strcmp (is.reason, cases[i].reason) == 0 &&
                        strstr (is.text, cases[i].text),
                    "case %zu: %s, %s, %s", i, is.verdict, is.reason, is.text);
+    status.mark.kind = TL_MARK_DRAINED; /* which may be outdated */
+    ck_assert_str_eq (tl_survival (&status, "a").reason, cases[i].reason);
+    status.drained = true;
+    ck_assert_str_eq (tl_survival (&status, "a").verdict,
+                      status.link == TL_LINK_STANDALONE ? "no" : "yes");
   }
 }
 END_TEST

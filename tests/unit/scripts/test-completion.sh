@@ -33,6 +33,8 @@ offers '--connections --content --control' bench --con
 offers '--json' --js
 offers 'Primary' wait --for Pri
 offers 'Primary' --for Pri
+offers 'WriteBack WriteThrough' wait --for W
+offers 'off' write-through slog0 of
 offers 'UpToDate' wait --for peer : Up
 offers "$1" check "$1"
 offers "$1" bench --content "$1"

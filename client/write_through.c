@@ -1,0 +1,189 @@
+/* `twinlog write-through`: file this machine's request, and wait for the
+ * serving machine's agent to carry it out.
+ */
+#include "arguments.h"
+#include "commands.h"
+#include "control.h"
+#include "facts.h"
+#include "lib/clock.h"
+#include "show.h"
+#include "takeover/watcher.h"
+
+#include "control/status_json.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Milliseconds. */
+#define INTERVAL 100
+#define TIMEOUT 600000 /* without --timeout */
+#define GRACE 3000     /* for a handover, or an agent's first report */
+
+#define KEY "write-through"
+
+struct request {
+  char volume[TL_NAME_SIZE];
+  bool on;
+  uint64_t id;    /* 0 for off */
+  char why[1024]; /* it is not carried out */
+};
+
+static int
+file_request (const struct request *r)
+{
+  const char *path = host_path (WRITE_THROUGH_REQUEST, r->volume);
+  int fd = r->on
+               ? open (path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644)
+               : -1;
+  int status = TL_DONE;
+
+  if (r->on ? fd == -1 || futimens (fd, NULL) == -1
+            : unlink (path) == -1 && errno != ENOENT)
+    status = command_complain (TL_FAILED, "cannot change %s: %m%s", path,
+                               geteuid () == 0 ? "" : "; run this as root");
+  if (fd != -1)
+    close (fd);
+  return status;
+}
+
+/* Is an agent, or the link, missing between the request and the pools? */
+static bool
+is_cut_off (struct request *r, const json_t *node)
+{
+  const json_t *own = tl_fresh_report (node, "machine");
+  const json_t *serving = tl_serving_report (node);
+  bool here = !json_object_get (own, KEY);
+  const char *name = command_word (node, here ? "node" : "peer-node");
+
+  if (!here && json_object_get (serving, KEY))
+    return false;
+  if (!here && !status_says (node, "peer-role", "Primary"))
+    return command_explain (true, r->why, sizeof r->why,
+                            "this node is not connected to a primary: run the "
+                            "command on the serving machine");
+  if (here ? own : serving)
+    return command_explain (true, r->why, sizeof r->why,
+                            "twinlog-pools on %s runs an earlier release: see "
+                            "\"Upgrading\" in twinlog-guide(7)",
+                            name);
+  return command_explain (true, r->why, sizeof r->why,
+                          "twinlog-pools does not report on %s: run systemctl "
+                          "start twinlog-pools@%s there",
+                          name, r->volume);
+}
+
+/* TL_TIMED_OUT: there is no result yet. */
+static int
+judge (struct request *r, const json_t *node)
+{
+  const json_t *is = json_object_get (node, KEY);
+  const json_t *seen = json_object_get (
+      json_object_get (tl_serving_report (node), KEY),
+      status_says (node, "role", "Primary") ? "request" : "peer-request");
+  const char *text = command_word (is, "text");
+
+  snprintf (r->why, sizeof r->why, "write-through is %s%s%s",
+            command_word (is, "state"), text[0] ? ": " : "", text);
+  if (report_number_of (seen) != r->id)
+    return TL_TIMED_OUT;
+  if (!r->on && status_is_true (is, "peer-requested"))
+    return command_explain (TL_FAILED, r->why, sizeof r->why,
+                            "%s still requests write-through: run twinlog "
+                            "write-through %s off there",
+                            command_word (node, "peer-node"), r->volume);
+  if (status_says (is, "state", r->on ? "on" : "off") ||
+      (!r->on && status_says (is, "cause", "one-copy")))
+    return TL_DONE;
+  return status_says (is, "obstacle", "") ? TL_TIMED_OUT : TL_FAILED;
+}
+
+static int
+give_up (const struct request *r, int status)
+{
+  char clean[sizeof r->why];
+
+  return command_complain (status, "%s%s; this machine's request %s",
+                           status == TL_TIMED_OUT ? "timed out: " : "",
+                           control_clean (r->why, clean, sizeof clean),
+                           r->on ? "remains" : "is withdrawn");
+}
+
+static int
+await_result (const struct arguments *arguments, struct request *r)
+{
+  int64_t most =
+      arguments->given[OPTION_TIMEOUT] ? arguments->timeout : TIMEOUT;
+  int64_t began = clock_milliseconds (), reached = began;
+
+  for (;; poll (NULL, 0, INTERVAL)) {
+    json_t *node = NULL;
+    int status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node,
+                                     r->why, sizeof r->why);
+    int64_t now = clock_milliseconds ();
+    bool cut_off = status != TL_DONE || is_cut_off (r, node);
+
+    r->id = write_through_request (r->volume);
+    if (!cut_off) {
+      reached = now;
+      status = most == 0 ? TL_DONE : judge (r, node);
+    } else if (status == TL_DONE)
+      status = TL_FAILED;
+    if ((r->id != 0) != r->on) {
+      json_decref (node);
+      return command_complain (TL_FAILED, "a later twinlog write-through on "
+                                          "this machine has reversed this one");
+    }
+    if (status == TL_DONE && most != 0)
+      show_write_through_state (node, "", stdout);
+    json_decref (node);
+    if (status == TL_DONE)
+      return command_written ();
+    if (now - began >= most ||
+        (cut_off ? now - reached >= GRACE : status != TL_TIMED_OUT))
+      return give_up (r, status);
+  }
+}
+
+/* A UPS reports each event once, perhaps while the node restarts. */
+static int
+find_volume (const struct arguments *arguments, struct request *r)
+{
+  json_t *node = NULL;
+  int status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node,
+                                   r->why, sizeof r->why);
+
+  snprintf (r->volume, sizeof r->volume, "%s",
+            arguments->volume ?: command_word (node, "name"));
+  if (status == TL_UNREACHABLE || status == TL_TIMED_OUT) {
+    if (arguments->volume &&
+        (write_through_request (r->volume) != 0 ||
+         access (volume_file (NULL, r->volume), F_OK) == 0))
+      status = TL_DONE;
+  } else if (status == TL_DONE && !tl_name_valid (r->volume))
+    status = command_explain (TL_FAILED, r->why, sizeof r->why,
+                              "the node gives no valid name: name the volume");
+  else if (status == TL_DONE && !json_is_object (json_object_get (node, KEY)))
+    status = command_explain (
+        TL_FAILED, r->why, sizeof r->why, "%s",
+        json_object_get (node, KEY)
+            ? "write-through needs takeover=; see twinlog-guide(7)"
+            : "the node runs an earlier release: upgrade and restart it");
+  json_decref (node);
+  return status;
+}
+
+int
+command_write_through (const struct arguments *arguments)
+{
+  struct request r = {.on = strcmp (arguments->setting, "on") == 0};
+  int status = find_volume (arguments, &r);
+
+  if (status != TL_DONE)
+    return command_complain (status, "%s", r.why);
+  status = file_request (&r);
+  return status == TL_DONE ? await_result (arguments, &r) : status;
+}

@@ -1,0 +1,150 @@
+/* The keys of the status for write-through and for an accepted loss.  Rule W8:
+ * only the node's own knowledge of the mark gives the state "on".  The serving
+ * machine's report supplies the other states and the reasons.
+ */
+#include "control/status_json.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define KEY "write-through"
+#define LINE 1024
+
+static const char *
+text_at (const json_t *object, const char *key)
+{
+  return json_string_value (json_object_get (object, key)) ?: "";
+}
+
+static bool
+says (const json_t *object, const char *key, const char *word)
+{
+  return strcmp (text_at (object, key), word) == 0;
+}
+
+const json_t *
+tl_fresh_report (const json_t *node, const char *key)
+{
+  const json_t *report = json_object_get (node, key);
+
+  return tl_json_age (report) < TL_REPORT_VALID &&
+                 !json_is_false (json_object_get (report, "current"))
+             ? report
+             : NULL;
+}
+
+const json_t *
+tl_serving_report (const json_t *node)
+{
+  if (says (node, "role", "Primary"))
+    return tl_fresh_report (node, "machine");
+  return says (node, "peer-role", "Primary")
+             ? tl_fresh_report (node, "peer-machine")
+             : NULL;
+}
+
+static bool
+requests (const json_t *node, const char *key)
+{
+  return json_is_true (json_object_get (
+      json_object_get (tl_fresh_report (node, key), KEY), "requested"));
+}
+
+static const char *
+cause_of (const json_t *told)
+{
+  if (says (told, "cause", "peer-requested"))
+    return "requested";
+  return says (told, "cause", "none") ? "" : text_at (told, "cause");
+}
+
+/* Only one that does not pass by itself. */
+static const char *
+obstacle_of (const json_t *told)
+{
+  return says (told, "obstacle", "none") || says (told, "obstacle", "node") ||
+                 says (told, "obstacle", "busy")
+             ? ""
+             : text_at (told, "obstacle");
+}
+
+/* Of a volume that is not known to be drained. */
+static const char *
+state_of (const json_t *report)
+{
+  const json_t *told = json_object_get (report, KEY);
+
+  if (!report)
+    return "unknown";
+  if (cause_of (told)[0])
+    return obstacle_of (told)[0] ? "refused" : "starting";
+  return !told || says (told, "state", "off") ? "off" : "stopping";
+}
+
+static void
+add_clause (char line[LINE], const char *text, const char *name)
+{
+  size_t used = strlen (line);
+
+  if (text[0])
+    snprintf (line + used, LINE - used, "%s%s%s", used ? "; " : "", text, name);
+}
+
+static json_t *
+explain (const json_t *node, const json_t *told, bool drained)
+{
+  char line[LINE] = "";
+
+  if (requests (node, "machine"))
+    add_clause (line, "requested on ", text_at (node, "node"));
+  if (requests (node, "peer-machine"))
+    add_clause (line, "requested on ", text_at (node, "peer-node"));
+  if (says (told, "cause", "one-copy"))
+    add_clause (line, "the volume has one copy", "");
+  if (drained)
+    add_clause (line, "every acknowledged write is on the pool's disks", "");
+  /* The report may be older than the mark. */
+  if (!drained || !cause_of (told)[0])
+    add_clause (line, text_at (told, "text"), "");
+  return tl_json_string (line);
+}
+
+static json_t *
+write_through_json (const json_t *node, bool drained)
+{
+  const json_t *report = tl_serving_report (node);
+  const json_t *told = json_object_get (report, KEY);
+  const json_t *inspection = json_object_get (report, "inspection");
+  bool reached = drained && cause_of (told)[0];
+
+  return json_pack (
+      "{s:s, s:s, s:s, s:o, s:s, s:b, s:b}", "state",
+      drained ? "on" : state_of (report), "cause", cause_of (told), "obstacle",
+      reached ? "" : obstacle_of (told), "text", explain (node, told, drained),
+      "warning", drained ? "" : text_at (inspection, "offline-warning"),
+      "requested", requests (node, "machine"), "peer-requested",
+      requests (node, "peer-machine"));
+}
+
+/* Also from an old report: only an acknowledgement ends it. */
+static const char *
+accepted_loss (const json_t *node)
+{
+  const char *own = text_at (json_object_get (node, "machine"), "log-loss");
+
+  return own[0] ? own
+                : text_at (json_object_get (node, "peer-machine"), "log-loss");
+}
+
+void
+tl_status_write_through (json_t *node, bool drained)
+{
+  bool applies = !says (node, "takeover", "off");
+  const char *loss = accepted_loss (node);
+
+  json_object_set_new (node, KEY,
+                       applies || drained ? write_through_json (node, drained)
+                                          : json_null ());
+  json_object_set_new (node, "log-loss",
+                       applies || loss[0] ? json_string (loss) : json_null ());
+}
