@@ -181,3 +181,13 @@ foreach name, function : {'service': 'status', 'service-move': 'moves_once'}
     suite: name == 'service' ? 'fault' : ['fault', 'long'],
     timeout: 300)
 endforeach
+
+# What an administrator, or a UPS, asks of write-through and sees of it.
+foreach name : ['write_through_status', 'ups']
+  test(name, python,
+    args: files('test_@0@.py'.format(name)),
+    env: test_environment,
+    depends: fault_depends,
+    suite: name == 'ups' ? ['fault', 'long'] : 'fault',
+    timeout: 960)
+endforeach

@@ -1,0 +1,112 @@
+"""twinlog write-through, and the status and verdicts on both machines."""
+
+from lib import agents, pair
+from lib.pair import DONE, FAILED, TIMED_OUT, UNREACHABLE, USAGE, check, equal
+from lib.verdicts import prepared, run_check, verdict
+
+ON_DISKS = "every acknowledged write is on the pool's disks"
+
+
+def says(machine, command, status, *words):
+    text = machine.program('twinlog', *command.split(), expect=status)
+    check(all(word in text for word in words), f'{command} says {text!r}')
+    if status != DONE:
+        equal(text.count('\n'), 1, f'lines of {text!r}')
+    return text
+
+
+def reaches(machine, state):
+    says(machine, f'wait slog0 --for {state} --timeout 70', DONE)
+
+
+def test_requests():
+    site = prepared().start()
+    a, b = site.nodes
+    reaches(b, 'WriteBack')
+    check('write-through' not in says(a, 'status slog0', DONE), 'a line')
+
+    a.write('fail-offline', '')
+    a.write(f'{agents.KSTAT}/tank/checkpoint', '1.5M\n')
+    answer = verdict(b, 'ready', warnings=['no-write-through@pair'])
+    check('zpool checkpoint -d tank' in answer['warnings'][0]['text'], answer)
+    says(b, 'write-through slog0 on', FAILED, 'cannot offline: I/O', 'remains')
+    says(a, 'status slog0', DONE, 'write-through: refused (requested on b; ')
+    for state in ('WriteThrough', 'WriteBack'):
+        says(a, f'wait slog0 --for {state} --timeout 0', TIMED_OUT, 'refused')
+
+    # The earlier refusal is not the answer to a new request.
+    a.write('hang-offline', '')
+    (a.root / 'fail-offline').unlink()
+    says(b, 'write-through slog0 on --timeout 3', TIMED_OUT)
+    (a.root / 'hang-offline').unlink()
+    says(b, 'write-through slog0 on', DONE, 'write-through: on', ON_DISKS)
+    equal(site.logs(), ['OFFLINE'], 'the log')
+    says(a, 'write-through slog0 on', DONE, 'on a; requested on b')
+    says(b, 'metrics slog0', DONE, 'state="on"} 1')
+    equal(verdict(b, 'ready')['write-through']['state'], 'on', 'the state')
+
+    says(a, 'write-through slog0 off', FAILED, 'b still requests')
+    says(b, 'write-through slog0 off', DONE, 'write-through: off')
+    equal(site.logs(), ['ONLINE'], 'the log')
+
+
+def test_cut_link():
+    site = prepared().start()
+    a, b = site.nodes
+    a.write('hang-offline', '')
+    site.pair.dark()
+    says(a, 'write-through slog0 on --timeout 0', DONE)
+    pair.wait_for(lambda: a.node.get('survival-reason') == 'one-copy'
+                  and a.told('zpool offline'), 'a runs degraded', 60, 0.2)
+    says(a, 'status slog0', DONE, 'ONE COPY ONLY', 'write-through: starting')
+    equal(a.node.get('takeover-verdict'), 'not-ready', 'the verdict')
+
+    (a.root / 'hang-offline').unlink()
+    for machine in site.nodes:
+        reaches(machine, 'WriteThrough')
+        text = says(machine, 'status slog0', DONE, ON_DISKS)
+        print(text)
+        check('COPY' not in text and '--force' not in text, text)
+        equal(machine.node.get('survival-verdict'), 'yes', 'the survival')
+    verdict(b, 'unknown', ['disconnected@pair'])
+    check('# write-through: on' in run_check(a).stdout, 'no line in check')
+    says(a, 'write-through slog0 off', DONE, 'on (the volume has one copy')
+    says(b, 'write-through slog0 on --timeout 0', FAILED, 'not connected')
+
+    site.pair.light()
+    a.node.wait(copies=2)
+    reaches(b, 'TakeoverReady')
+    says(a, 'status slog0', DONE, 'write-through: on (requested on b')
+
+
+def test_mistakes():
+    site = agents.Site()
+    site.pair.create()
+    a = site.a
+    for words in ('', 'slog0', 'slog0 yes', 'on slog0', 'a b on', '../x on'):
+        says(a, f'write-through {words}', USAGE)
+    says(a, 'write-through other on', UNREACHABLE)
+    equal(list(a.root.glob('run/*.write-through')), [], 'requests')
+    says(a, 'write-through slog0 on --timeout 0', FAILED,
+         'systemctl start twinlog-pools@slog0')
+
+    a.node.ask({'command': 'report', 'report': {
+        'log-loss': 'pool tank', 'write-through': {'state': 'on'}}})
+    says(a, 'wait slog0 --for WriteThrough --timeout 0', TIMED_OUT)
+    site.b.node.wait(log_loss='pool tank')
+    says(site.b, 'status slog0', DONE, 'log-loss: pool tank; see')
+    says(site.b, 'metrics slog0', DONE, 'loss{volume="slog0",node="b"} 1')
+
+    a.node.kill()
+    for word in ('off', 'on'):
+        says(a, f'write-through slog0 {word} --timeout 0', UNREACHABLE)
+        equal((a.root / agents.REQUEST).exists(), word == 'on', 'the request')
+
+    plain = agents.Site(takeover='off')
+    plain.pair.create()
+    says(plain.a, 'write-through slog0 on', FAILED, 'needs takeover=')
+    equal(plain.a.node.get('write-through'), None, 'the key')
+
+
+if __name__ == '__main__':
+    pair.main(test_requests, test_cut_link, test_mistakes)
