@@ -22,6 +22,41 @@ owes_list (const struct machine *m)
               m->facts.node.view);
 }
 
+static bool
+must_drain (struct machine *m)
+{
+  struct tl_write_through through = {0};
+
+  node_look (m);
+  write_through_facts (m, &through);
+  through.requested |= m->must_drain;
+  through.stopping = m->facts.fence != TL_FENCE_OFF && host_is_stopping ();
+  return tl_write_through_before_leaving (&through, &m->facts);
+}
+
+/* Only an import brings the log's writes to the disks.  The agent's attempt may
+ * still run, or have failed because a shutdown starts no unit.
+ */
+static void
+finish_takeover (struct machine *m)
+{
+  const json_t *report;
+
+  node_configure (m);
+  report = report_of_own_agent (m);
+  if (!report || status_is_true (report, "served") || m->facts.node.drained ||
+      !must_drain (m) || !host_is_stopping ())
+    return;
+  m->lock = host_lock (m->options.volume, "lock", LOGS_LIMIT / 2);
+  if (m->lock == -1)
+    return;
+  m->facts.progress.served = true;
+  attempt (m, TL_GOAL_FOLLOW);
+  m->facts.progress = (struct tl_progress){0};
+  m->missing[0] = '\0';
+  close (m->lock);
+}
+
 /* The agent ends next.  Only its list keeps the other machine from fencing a
  * pool that has just replaced its log, and stays here (T8).
  */
@@ -30,6 +65,7 @@ goal_leave (struct machine *m)
 {
   int64_t end;
 
+  finish_takeover (m);
   if (goal_begin (m) != TL_DONE || goal_give (m, TL_GOAL_LEAVE) != TL_DONE)
     return TL_FAILED;
   if (!m->facts.progress.given || m->options.dry_run)
@@ -69,18 +105,6 @@ write_through_now (struct machine *m)
     inform ("continuing without write-through: %s",
             logs_obstacle_text (obstacle, &news));
   return obstacle;
-}
-
-static bool
-must_drain (struct machine *m)
-{
-  struct tl_write_through through = {0};
-
-  node_look (m);
-  write_through_facts (m, &through);
-  through.requested |= m->must_drain;
-  through.stopping = m->facts.fence != TL_FENCE_OFF && host_is_stopping ();
-  return tl_write_through_before_leaving (&through, &m->facts);
 }
 
 /* An export would fail beside zpool offline.  Nothing waits for a move that is

@@ -92,6 +92,29 @@ sync_pool (struct change *c, const struct log *log)
   return true;
 }
 
+/* For a locked dataset, zpool offline says only "permission denied".  False. */
+static bool
+name_locked_dataset (struct change *c, const char *pool)
+{
+  struct run run = {.argv = WORDS ("zfs", "list", "-H", "-r", "-t",
+                                   "filesystem,volume", "-o", "keystatus,name",
+                                   pool),
+                    .limit = SCAN_LIMIT};
+  size_t used = strlen (c->news->detail);
+  char *field[2];
+
+  run_one (&run);
+  for (char *rest = run.output; zfs_next_row (&rest, field, 2);)
+    if (strcmp (field[0], "unavailable") == 0) {
+      snprintf (c->news->detail + used, sizeof c->news->detail - used,
+                "; the cause may be the locked dataset %s: load its key",
+                field[1]);
+      break;
+    }
+  run_clear (&run);
+  return false;
+}
+
 /* The offline commits the log, and ZFS allocates no more blocks on it. */
 static bool
 take_offline (struct change *c, const struct log *log, const char *guid)
@@ -102,7 +125,8 @@ take_offline (struct change *c, const struct log *log, const char *guid)
   if (facts->state != TL_LOG_OFFLINE)
     tell (c, "taking", log, " offline");
   if (c->facts.goal != TL_LOGS_PAUSE)
-    return execute (c, log, WORDS ("zpool", "offline", pool, guid));
+    return execute (c, log, WORDS ("zpool", "offline", pool, guid)) ||
+           name_locked_dataset (c, pool);
   if (execute (c, log, WORDS ("zpool", "offline", "-t", pool, guid)))
     facts->state = TL_LOG_OFFLINE;
   else
@@ -159,8 +183,10 @@ log_step (struct change *c, enum tl_logs_step step, const struct log *log)
     return take_offline (c, log, guid);
   case TL_LOGS_SYNC:
     return sync_pool (c, log);
-  case TL_LOGS_ONLINE:
+  case TL_LOGS_ENLIST:
     tell (c, "bringing", log, " online");
+    return execute (c, log, WORDS ("zpool", "offline", "-t", pool, guid));
+  case TL_LOGS_ONLINE:
     return execute (c, log, WORDS ("zpool", "online", pool, guid));
   case TL_LOGS_PARTITION:
     return partition (c, log);

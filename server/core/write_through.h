@@ -151,6 +151,7 @@ enum tl_logs_step {
   TL_LOGS_NOTE,
   TL_LOGS_OFFLINE, /* with -t only for TL_LOGS_PAUSE */
   TL_LOGS_SYNC,    /* its pool */
+  TL_LOGS_ENLIST,  /* offline -t of an offline log: an import then opens it */
   TL_LOGS_ONLINE,
   TL_LOGS_PARTITION,
   TL_LOGS_ADD, /* a new log in its place; it then is TL_PLACE_SUCCEEDED */

@@ -254,6 +254,52 @@ is_awaited (const struct tl_pool_log *log)
   return !log->side && log->noted && !is_online (log);
 }
 
+static bool
+is_awaited_side (const struct tl_pool_log *log)
+{
+  return log->side && log->noted && !is_in_use (log);
+}
+
+static bool
+is_refused (const struct tl_pool_log *log)
+{
+  return log->progress.refused;
+}
+
+static bool
+is_blank (const struct tl_pool_log *log)
+{
+  return log->place == TL_PLACE_BLANK;
+}
+
+/* ZFS writes to a log at once, but records its state only with the next
+ * transaction group.  After a crash in between, the import would ignore the
+ * log.
+ */
+static struct tl_logs_decision
+bring_online (const struct tl_pool_log *log)
+{
+  return for_log (log, has (log->progress.taken, TL_LOGS_ENLIST)
+                           ? TL_LOGS_ONLINE
+                           : TL_LOGS_ENLIST);
+}
+
+/* A side returns last.  But zpool replace has the same gap as zpool online, so
+ * a side must have the writes of that moment.
+ */
+static struct tl_logs_decision
+restore_side (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  if (count (l, log, is_awaited) == 0)
+    return is_in_use (log) ? for_log (log, TL_LOGS_FORGET) : bring_online (log);
+  if (count (l, log, is_refused) > 0 || l->other_data != TL_NO || l->pool_away)
+    return is_in_use (log) ? for_log (log, TL_LOGS_OFFLINE)
+                           : end (TL_OBSTACLE_NONE);
+  return !is_in_use (log) && count (l, log, is_blank) > 0
+             ? bring_online (log)
+             : end (TL_OBSTACLE_NONE);
+}
+
 /* zpool online would leave a blank log UNAVAIL, and zpool replace reads all
  * metadata of the pool.  The new log comes before the old log goes, so that the
  * pool names the volume at all times.
@@ -271,21 +317,25 @@ renew_log (const struct tl_logs *l, const struct tl_pool_log *log)
     return end (TL_OBSTACLE_POOL_AWAY);
   if (log->place == TL_PLACE_MISSING)
     return for_log (log, TL_LOGS_PARTITION);
+  if (count (l, log, is_awaited_side) > 0)
+    return end (TL_OBSTACLE_NONE);
   return for_log (log, mirrored ? TL_LOGS_REPLACE : TL_LOGS_ADD);
 }
 
 static struct tl_logs_decision
 restore_log (const struct tl_logs *l, const struct tl_pool_log *log)
 {
-  if (!log->noted || (log->side && count (l, log, is_awaited) > 0))
+  if (!log->noted)
     return end (TL_OBSTACLE_NONE);
-  if (log->side || is_online (log))
-    return for_log (log, is_in_use (log) ? TL_LOGS_FORGET : TL_LOGS_ONLINE);
+  if (log->side)
+    return restore_side (l, log);
+  if (is_online (log))
+    return for_log (log, TL_LOGS_FORGET);
   if (!works (l, log) || log->place == TL_PLACE_UNKNOWN)
     return end (TL_OBSTACLE_LOG_FAILS);
   if (is_in_use (log))
     return for_log (log, TL_LOGS_OFFLINE);
-  return log->place == TL_PLACE_LABELLED ? for_log (log, TL_LOGS_ONLINE)
+  return log->place == TL_PLACE_LABELLED ? bring_online (log)
                                          : renew_log (l, log);
 }
 

@@ -191,3 +191,18 @@ foreach name : ['write_through_status', 'ups']
     suite: name == 'ups' ? ['fault', 'long'] : 'fault',
     timeout: 960)
 endforeach
+
+# Each way back waits for the 10 seconds of rule W7.
+foreach name, functions : {
+  'draining': ['test_one_copy', 'test_arbiters', 'test_obstacles',
+    'test_poweroff', 'test_poweroff_before_import'],
+  'draining-more': ['test_by_hand', 'test_mirror', 'test_partitions',
+    'test_restarts', 'test_move', 'test_shutdown'],
+}
+  test(name, python,
+    args: [files('test_draining.py'), functions],
+    env: test_environment,
+    depends: fault_depends,
+    suite: name == 'draining' ? 'fault' : ['fault', 'long'],
+    timeout: 900)
+endforeach

@@ -14,7 +14,8 @@ foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
   'spool', 'spool_sync', 'strange', 'takeover', 'takeover_fence',
   'takeover_facts', 'takeover_give',
   'takeover_loss', 'takeover_marked', 'takeover_service',
-  'takeover_watch', 'versions', 'view', 'views', 'waive']
+  'takeover_watch', 'versions', 'view', 'views', 'waive', 'write_through',
+  'write_through_logs']
   unit_programs += {'core-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, cores_dep])}
 endforeach
