@@ -15,11 +15,12 @@ static const char standalone[] =
 static bool
 arbiter_decides (const struct tl_core *c)
 {
+  if (c->role != TL_PRIMARY && may_be_succeeded (c))
+    return true;
   if (!c->config.arbiter || c->role == TL_PRIMARY ||
       (is_member (c) && is_only_member (c)))
     return false;
-  return c->arbiter_away || !(peer_confirms (c) || is_only_member (c)) ||
-         (tl_view_marked (&c->record.view) && !is_member (c));
+  return c->arbiter_away || !(peer_confirms (c) || is_only_member (c));
 }
 
 /* A1: what status says of a promotion. */

@@ -123,6 +123,9 @@ probe_answered (struct tl_core *c, const struct tl_event *event)
     c->probe_at = c->now;
   } else if (event->answer.result == TL_ANSWER_UNKNOWN || wrong != NULL) {
     probe_later (c);
+    if (wrong == NULL && renews (c))
+      wrong =
+          "arbiter: the record cannot be renewed, so the peer may take over";
     if (wrong != NULL && c->agree.stage == STAGE_IDLE)
       agree_trouble (c, wrong);
   } else {

@@ -83,6 +83,8 @@ drain_objection (const struct tl_core *c)
     return "this node is not Primary";
   if (!c->config.arbiter)
     return "write-through needs an arbiter";
+  if (c->migrate.staged)
+    return "the arbiter is being changed";
   if (!is_only_member (c) && !peer_knows_marks (c))
     return "the peer's release has no write-through: upgrade it";
   if (c->command.operation.stamp != c->stamp || writes_wait (c))
@@ -145,7 +147,8 @@ mark_stored (struct tl_core *c)
 static bool
 mark_stands (const struct tl_core *c)
 {
-  return c->config.arbiter && c->record.n_waived == 0 && !c->told.waiting &&
+  return c->config.arbiter && !c->arbiter_away && c->record.n_waived == 0 &&
+         !c->told.waiting &&
          (c->role == TL_PRIMARY || c->phase == PHASE_TARGET) &&
          (c->agree.stage == STAGE_IDLE || tl_view_marked (&c->agree.view));
 }

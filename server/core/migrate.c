@@ -113,10 +113,9 @@ migrate_objection (const struct tl_core *c, const struct tl_change *change)
            "wait until it is UpToDate, or restart it";
   if (why != NULL)
     return why;
-  if (is_sole (c) && mark_holds_writes (c) && !change->forced)
+  if (mark_holds_writes (c) && !change->forced)
     return "in write-through the peer could take over at the old arbiter: wait "
-           "until both nodes are UpToDate, or see \"THE ARBITER\" in "
-           "twinlog-reload(7)";
+           "until it has ended, or see \"THE ARBITER\" in twinlog-reload(7)";
   if (is_sole (c))
     return replaces || c->phase == PHASE_NONE || c->arbiter_away
                ? NULL

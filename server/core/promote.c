@@ -112,6 +112,11 @@ run_promote (struct tl_core *c)
   if ((c->peer.role == TL_PRIMARY || (flags & (TL_FENCED | TL_FORCE))) &&
       presence_unknown (c))
     return;
+  if ((flags & TL_FENCED) && c->phase == PHASE_NONE && watch_adopts (c)) {
+    c->command.wait = WAIT_TURN;
+    c->command.by = command_limit (c);
+    return;
+  }
   /* Force is used only where nothing less will do. */
   status = promote_check (c, flags & ~TL_FORCE, why, sizeof why);
   if (status != TL_DONE && (flags & TL_FORCE)) {
@@ -147,7 +152,8 @@ run_promote (struct tl_core *c)
     c->agree.takes = true;
     return;
   }
-  if ((c->phase != PHASE_NONE && c->peer_member) || is_only_member (c)) {
+  if ((c->phase != PHASE_NONE && c->peer_member) ||
+      (is_only_member (c) && !may_be_succeeded (c))) {
     /* The view that it stepped down in still names it. */
     become_primary (c);
     reply (c, WAIT_RUN, TL_DONE, "Primary in view %" PRIu64,

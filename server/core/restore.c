@@ -254,7 +254,8 @@ restored_status (const struct tl_core *c, struct tl_status *s)
   s->restored_counts = restored_counts (c);
   s->restored_confirmed =
       s->restored_counts && !c->spool.unsettled && !c->standalone &&
-      !is_adopting (c) && !(session && c->peer.role == TL_PRIMARY) &&
+      !may_be_succeeded (c) && !is_adopting (c) &&
+      !(session && c->peer.role == TL_PRIMARY) &&
       (peer_confirms (c) || (is_only_member (c) && !(session && c->diverged)));
   s->restored_complete = s->restored_confirmed && c->spool.found.closed &&
                          !(session && peer_is_later (c));

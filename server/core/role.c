@@ -88,7 +88,9 @@ resume (struct tl_core *c)
     return;
   }
   if (proposal->number == 0 || !c->config.arbiter) {
-    if (is_only_member (c))
+    if (is_only_member (c) && may_be_succeeded (c))
+      promote_view (c, false);
+    else if (is_only_member (c))
       become_primary (c);
     return;
   }

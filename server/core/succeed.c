@@ -9,14 +9,21 @@
 
 #define MISSED_RENEWALS 3u
 
+/* Under a mark, not even the only member knows that its view is the last. */
+bool
+may_be_succeeded (const struct tl_core *c)
+{
+  return tl_view_marked (&c->record.view) && c->config.arbiter;
+}
+
 /* ---- The primary renews ---- */
 
 /* A connected peer sees by itself that this node is alive. */
 bool
 renews (const struct tl_core *c)
 {
-  return tl_view_marked (&c->record.view) && c->role == TL_PRIMARY &&
-         c->phase == PHASE_NONE && c->config.arbiter;
+  return may_be_succeeded (c) && c->role == TL_PRIMARY &&
+         c->phase == PHASE_NONE;
 }
 
 /* A probe has found RECORD, which is newer than this node's view.  The only
@@ -80,6 +87,8 @@ is_current (const struct tl_core *c, const struct tl_event *event)
 
   if (event->answer.result != TL_ANSWER_LOST || !event->answer.known)
     return false;
+  if (view->n_members == 2 && !tl_view_has (view, c->node))
+    return false; /* of another pair, which renews nothing while connected */
   return c->record.view.number == 0 ||
          (tl_uuid_equal (&event->answer.uuid, &c->record.uuid) &&
           (view->number > c->record.view.number ||
@@ -143,9 +152,25 @@ watch_name_peer (const struct tl_core *c, char peer[TL_NAME_SIZE])
       memcpy (peer, read->members[i], TL_NAME_SIZE);
 }
 
-/* After each step.  W4: the node stores the marked view first.  A proposal that
- * it waives then counts as that view, and never as an older one.
+/* W4: the node stores the marked view first.  A proposal that it waives then
+ * counts as that view, and never as an older one.  True: it has begun to.
  */
+bool
+watch_adopts (struct tl_core *c)
+{
+  const struct tl_view *read = &c->watch.view;
+
+  if (!tl_view_marked (read) || c->standalone || c->spool.reading ||
+      c->spool.unsettled || read->number < c->record.view.number ||
+      (tl_view_equal (read, &c->record.view) && may_be_succeeded (c)))
+    return false;
+  session_end (c, true, "the arbiter has a newer view");
+  watch_name_peer (c, c->record.peer);
+  agree_adopt (c, &c->watch.uuid, read, false);
+  return true;
+}
+
+/* After each step. */
 void
 watch_pump (struct tl_core *c)
 {
@@ -158,14 +183,10 @@ watch_pump (struct tl_core *c)
     return;
   }
   if (!is_vacant (c) || c->agree.stage != STAGE_IDLE || c->standalone ||
-      c->spool.reading || c->spool.unsettled || c->now < c->propose_at)
+      c->now < c->propose_at || watch_adopts (c))
     return;
-  if (!tl_view_equal (&c->watch.view, &c->record.view)) {
-    session_end (c, true, "the arbiter has a newer view");
-    watch_name_peer (c, c->record.peer);
-    agree_adopt (c, &c->watch.uuid, &c->watch.view, false);
-  } else if (c->config.auto_promote && !c->demoted && !c->arbiter_away &&
-             promote_check (c, 0, why, sizeof why) == TL_DONE) {
+  if (c->config.auto_promote && !c->demoted && !c->arbiter_away &&
+      promote_check (c, 0, why, sizeof why) == TL_DONE) {
     say (c,
          "view %" PRIu64 " needs no copy, and has no primary: asking to be "
          "promoted",

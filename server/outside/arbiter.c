@@ -115,7 +115,11 @@ void
 tl_arbiter_run (struct tl_arbiter *arbiter, const char *command,
                 const char *volume, uint64_t limit)
 {
-  for (unsigned tries = 0; tries < 2; tries++)
+  const struct tl_ask *ask = &arbiter->asking;
+  /* W5: a successor yields to a renewal. */
+  bool yields = !tl_view_has (&ask->before, ask->after.primary);
+
+  for (unsigned tries = yields ? 1 : 2; tries > 0; tries--)
     if (ask_once (arbiter, command, volume, limit))
       return;
   unknown (arbiter, "the peer has just renewed the record");

@@ -72,7 +72,7 @@ START_TEST (needs_an_arbiter)
   ck_assert_int_eq (give (0, TL_CMD_UNDRAIN, 0, 0), TL_FAILED);
   cluster_write (&c, 0, &held, 0, TL_BLOCK, 'z');
   pass_seconds (10);
-  ck_assert (!held.done && status_of (0)->drained);
+  ck_assert (!held.done && !status_of (0)->drained && s.trouble[0]);
   c.arbiter_up = true;
   pass_seconds (1);
   ck_assert (held.done && held.core.error == 0);
@@ -142,6 +142,20 @@ START_TEST (old_arbiter_keeps_no_mark_unasked)
 }
 END_TEST
 
+START_TEST (no_mark_beside_a_change_of_arbiter)
+{
+  begin_pair (RAM_ONLY);
+  c.nodes[0].change =
+      (struct tl_change){.other_arbiter = true, .deadline = DEADLINE};
+  ck_assert_int_eq (drain (0), TL_DONE);
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_RELOAD, 0), TL_REFUSED);
+  ck_assert (writes (0, 'y'));
+  ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_RELOAD, 0), TL_DONE);
+  ck_assert_int_eq (drain (0), TL_REFUSED);
+  cluster_free (&c);
+}
+END_TEST
+
 /* The peer's hellos say that it knows protocol 4 at most. */
 static void
 connect_as_earlier (void)
@@ -201,7 +215,8 @@ START_TEST (malformed_marks)
 }
 END_TEST
 
-UNIT_MAIN ("mark", write_withdraws_the_mark_first, write_after_the_look_refuses,
+UNIT_MAIN ("mark", no_mark_beside_a_change_of_arbiter,
+           write_withdraws_the_mark_first, write_after_the_look_refuses,
            undrain_by_command, needs_an_arbiter, mark_in_doubt_holds_writes,
            proposal_that_may_be_stored_holds_writes, mark_outlasts_other_views,
            old_arbiter_keeps_no_mark_unasked,

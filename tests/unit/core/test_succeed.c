@@ -251,7 +251,60 @@ START_TEST (loss_waits_for_spools)
 }
 END_TEST
 
-UNIT_MAIN ("succeed", live_primary_keeps_its_role,
+START_TEST (only_member_asks_under_a_mark)
+{
+  for (unsigned restarts = 0; restarts < 2; restarts++) {
+    begin_pair (RAM_KEPT);
+    cluster_cut (&c, false);
+    pass_seconds (3);
+    ck_assert_int_eq (drain (0), TL_DONE);
+    if (restarts)
+      cluster_kill (&c, 0);
+    else
+      give (0, TL_CMD_DEMOTE, 0, 0);
+    pass_seconds (14);
+    c.arbiter_up = false;
+    if (restarts)
+      cluster_start (&c, 0);
+    ck_assert (!status_of (0)->may_promote);
+    give (0, TL_CMD_PROMOTE, 0, 0);
+    ck_assert (!is_primary (0));
+    c.arbiter_up = true;
+    expect_pair_under (1);
+  }
+}
+END_TEST
+
+START_TEST (node_of_another_pair)
+{
+  begin_pair (RAM_ONLY);
+  ck_assert_int_eq (drain (0), TL_DONE);
+  crash_both ();
+  c.nodes[1].has_record = false;
+  c.nodes[1].name = "c";
+  cluster_start (&c, 1);
+  pass_seconds (30);
+  ck_assert_uint_eq (status_of (1)->view.number, 0);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (view_was_stored_by_an_earlier_release)
+{
+  begin_drained_alone ();
+  crash_both ();
+  tl_record_push (&c.nodes[1].record, &c.arbiter_view);
+  c.nodes[1].record.view.mark = (struct tl_mark){0};
+  cluster_start (&c, 1);
+  pass_seconds (1);
+  ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_FENCED, 0), TL_DONE);
+  ck_assert (status_of (1)->drained);
+  cluster_free (&c);
+}
+END_TEST
+
+UNIT_MAIN ("succeed", only_member_asks_under_a_mark, node_of_another_pair,
+           view_was_stored_by_an_earlier_release, live_primary_keeps_its_role,
            outage_of_the_arbiter_is_no_lapse, no_successor_without_the_mark,
            record_of_another_volume_or_time, succeeded_primary_steps_down,
            whichever_starts_first_serves, history_begins_at_the_record,

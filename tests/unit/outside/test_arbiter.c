@@ -260,6 +260,10 @@ START_TEST (renewals)
     arbiter.reading = false;
     ck_assert_uint_eq (arbiter.view.mark.renewals, renews ? 51 : 40);
   }
+  unit_file ("record", text);
+  tl_view_next (&arbiter.asking.after, &arbiter.asking.before, 12, "c", NULL);
+  run (swap);
+  ck_assert_int_eq (arbiter.result, TL_ANSWER_UNKNOWN);
 }
 END_TEST
 
