@@ -13,6 +13,7 @@
 #include "core/exit.h"
 #include "node/node.h"
 #include "node/paths.h"
+#include "node/resize.h"
 #include "outside/outside.h"
 #include "control/status_json.h"
 #include "config/parameters.h"
@@ -87,6 +88,19 @@ runs (const struct tl_parameters *parameters, char spool[PATH_MAX],
   if (status != TL_DONE && status != TL_TIMED_OUT && status != TL_UNREACHABLE)
     add_problem (report, error);
   return status == TL_DONE || status == TL_TIMED_OUT;
+}
+
+static void
+warn_of_resize (const struct tl_node_config *config, struct report *report)
+{
+  unsigned long long present = tl_resize_present (config);
+
+  if (present != config->size)
+    json_array_append_new (
+        report->warnings,
+        json_sprintf ("the volume keeps its %llu bytes until this node starts "
+                      "in write-through; " TL_SEE_RESIZING,
+                      present));
 }
 
 /* Show them, unless QUIET. */
@@ -202,6 +216,7 @@ command_check (const struct arguments *arguments)
     running = runs (&parameters, spool, &report);
     tl_node_check (&written, running, spool[0] ? spool : NULL, add_problem,
                    &report);
+    warn_of_resize (&written, &report);
     if (written.arbiter)
       check_as_user (&parameters.config, &report);
     managed = check_pacemaker (&parameters.config, &report);

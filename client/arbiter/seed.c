@@ -14,6 +14,7 @@
 #include "core/exit.h"
 #include "core/line.h"
 #include "core/seed.h"
+#include "node/resize.h"
 #include "outside/outside.h"
 #include "state/state.h"
 
@@ -207,8 +208,9 @@ seed (const struct tl_node_config *config, bool forced)
   facts.view = arbiter.known ? &arbiter.view : NULL;
   loaded = tl_state_load (config->state, &state, error, sizeof error);
   if (loaded == -1 ||
-      (loaded == 0 && !tl_record_check (&state, volume, config->node,
-                                        config->size, error, sizeof error)))
+      (loaded == 0 &&
+       !tl_record_check (&state, volume, config->node,
+                         tl_resize_present (config), error, sizeof error)))
     return complain (TL_FAILED, volume, error);
   ask_node (config, &facts);
   verdict = tl_seed_decide (&facts);

@@ -66,7 +66,10 @@ goal_leave (struct machine *m)
   int64_t end;
 
   finish_takeover (m);
-  if (goal_begin (m) != TL_DONE || goal_give (m, TL_GOAL_LEAVE) != TL_DONE)
+  if (goal_begin (m) != TL_DONE)
+    return TL_FAILED;
+  resize_prepare (m);
+  if (goal_give (m, TL_GOAL_LEAVE) != TL_DONE)
     return TL_FAILED;
   if (!m->facts.progress.given || m->options.dry_run)
     return TL_DONE;

@@ -377,4 +377,11 @@ bool move_await_service (struct machine *m);
 /* After goal_give: serve here again.  MISSING says what is not served. */
 void goal_take_back (struct machine *m);
 
+/* ---- resize.c ---- */
+
+/* If the file has another size= than the node, request write-through until this
+ * process exits.  A secondary also waits for the result.
+ */
+void resize_prepare (struct machine *m);
+
 #endif

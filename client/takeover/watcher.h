@@ -87,6 +87,7 @@ struct watcher {
 
   struct inspector inspector;
   struct changer changer;
+  int64_t resize_until; /* the request of a resize ends */
   struct prover prover;
 };
 
@@ -178,5 +179,9 @@ int report_take_pool (struct machine *m, const json_t *entry);
 
 /* Forget the pools that are not in LIST, unless they are on this machine. */
 void report_keep_pools (struct machine *m, const json_t *list);
+
+/* ---- resize.c ---- */
+
+bool resize_is_requested (struct watcher *w);
 
 #endif

@@ -128,6 +128,8 @@ look_at_requests (struct watcher *w)
   uint64_t own = write_through_request (w->m->options.volume),
            peer = peer_request (w->m);
 
+  if (own == 0)
+    own = resize_is_requested (w);
   if (own != c->request || peer != c->peer_request) {
     tl_write_through_retry (&c->rules);
     w->report_at = 0;

@@ -6,6 +6,8 @@
 #include "lib/options.h"
 #include "lib/record.h"
 
+#include "node/resize.h"
+
 #include <string.h>
 #include <unistd.h>
 
@@ -47,6 +49,7 @@ prepare (struct tl_parameters *parameters, const char *file, const char *name,
   if (!user)
     return command_complain (TL_FAILED,
                              "there is no user %s; run systemd-sysusers", name);
+  parameters->config.size = tl_resize_present (&parameters->config);
   return runs ? unit_reload (&parameters->config, user)
               : unit_prepare (&parameters->config, user);
 }

@@ -111,11 +111,15 @@ tl_reload (const struct tl_parameters *started, struct tl_node_config *config,
     r = -1;
   }
   if (r == 0) {
+    config->size = started->config.size; /* size= may not be in force */
     text[0] = '\0';
     list ("; only a restart changes ", needs_restart, started, &next, text,
           text_size);
     list ("; the command line of nbdkit overrides ", is_overridden, started,
           &next, text, text_size);
+    if (next.config.size != config->size)
+      snprintf (text + strlen (text), text_size - strlen (text),
+                "; first " TL_SEE_RESIZING);
   }
   tl_parameters_clear (&next);
   tl_parameters_clear (&now);

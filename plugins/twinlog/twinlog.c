@@ -120,6 +120,7 @@ twinlog_get_ready (void)
     nbdkit_error ("%s", error);
     return -1;
   }
+  parameters.config.size = tl_node_size (node);
   tl_stale_clear ();
   if (twinlog_debug_core)
     tl_node_trace (node, tl_log_trace);

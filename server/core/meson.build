@@ -91,3 +91,8 @@ pacemaker_dep = declare_dependency(link_with: pacemaker, dependencies: core_dep)
 # fence, under random faults.
 proof = static_library('twinlog-proof', 'proof.c', include_directories: inc)
 proof_dep = declare_dependency(link_with: proof, dependencies: core_dep)
+
+# A node applies this rule before it has a core: a unit test checks it.
+resize = static_library('twinlog-resize', 'resize.c',
+  include_directories: inc, pic: true)
+resize_dep = declare_dependency(link_with: resize, dependencies: core_dep)

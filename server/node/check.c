@@ -2,6 +2,7 @@
  * and changes nothing.
  */
 #include "node/shared.h"
+#include "node/resize.h"
 #include "file/file.h"
 
 #include <errno.h>
@@ -122,13 +123,30 @@ check_spool (const struct tl_node_config *config, const char *in_use,
                             error_size);
 }
 
+static int
+check_new_size (const struct tl_node_config *config, bool runs, char *error,
+                size_t error_size)
+{
+  struct tl_record record;
+  char why[900];
+
+  if (tl_state_load (config->state, &record, why, sizeof why) != 0 ||
+      tl_resize_check (config, &record, runs, why, sizeof why) == 0)
+    return 0;
+  snprintf (error, error_size, "the volume cannot get the new size=: %s", why);
+  return -1;
+}
+
 void
-tl_node_check (const struct tl_node_config *config, bool runs,
+tl_node_check (const struct tl_node_config *written, bool runs,
                const char *spool,
                void (*wrong) (void *opaque, const char *what), void *opaque)
 {
+  struct tl_node_config present = *written;
+  const struct tl_node_config *config = &present;
   char error[1024];
 
+  present.size = tl_resize_present (written);
   if (tl_node_check_addresses (config, runs, error, sizeof error) == -1)
     wrong (opaque, error);
   if (check_keys (config, error, sizeof error) == -1)
@@ -141,6 +159,9 @@ tl_node_check (const struct tl_node_config *config, bool runs,
     wrong (opaque, error);
   if (config->nbd && !config->nbd_standard &&
       check_socket ("nbd", config->nbd, error, sizeof error) == -1)
+    wrong (opaque, error);
+  if (present.size != written->size &&
+      check_new_size (written, runs, error, sizeof error) == -1)
     wrong (opaque, error);
   if (!runs && check_store (config, error, sizeof error) == -1)
     wrong (opaque, error);

@@ -23,6 +23,7 @@ rooms += files(
   'paths.c',
   'persist.c',
   'request.c',
+  'resize.c',
   'review.c',
   'socket.c',
   'spooling.c',
@@ -32,7 +33,7 @@ rooms += files(
 
 # The rooms call each other, so that they are one library.
 node_needs = [core_dep, readiness_dep, store_dep, state_dep, spool_dep, tls_dep,
-  parameters_dep, uv, uring, jansson, lz4, netlink, threads]
+  resize_dep, parameters_dep, uv, uring, jansson, lz4, netlink, threads]
 node = static_library('twinlog-node', rooms,
   dependencies: node_needs, include_directories: inc, pic: true)
 node_dep = declare_dependency(link_with: node, dependencies: node_needs,

@@ -3,6 +3,7 @@
  */
 #include "node/shared.h"
 #include "node/paths.h"
+#include "node/resize.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -64,7 +65,7 @@ open_state (struct tl_node *node, bool *made, struct tl_record *record,
     return -1;
   if (r == 0 &&
       !tl_record_check (record, node->config.volume, node->config.node,
-                        node->config.size, why, sizeof why)) {
+                        tl_resize_present (&node->config), why, sizeof why)) {
     snprintf (error, error_size, "state=%s: %s", node->config.state, why);
     return -1;
   }
@@ -207,6 +208,18 @@ free_node (struct tl_node *node)
   free (node);
 }
 
+/* An ignored SIGCHLD, inherited from whoever started the process, would lose
+ * the exit status of all that the node starts.
+ */
+static void
+restore_sigchld (void)
+{
+  struct sigaction action;
+
+  if (sigaction (SIGCHLD, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
+    signal (SIGCHLD, SIG_DFL);
+}
+
 int
 tl_node_open (struct tl_node **result, const struct tl_node_config *config,
               char *error, size_t error_size)
@@ -220,6 +233,7 @@ tl_node_open (struct tl_node **result, const struct tl_node_config *config,
     snprintf (error, error_size, "no memory for the node");
     return -1;
   }
+  restore_sigchld ();
   r = open_addresses (node, error, error_size);
   if (r == 0)
     r = tl_gate_open (node, error, error_size);
@@ -235,6 +249,8 @@ tl_node_open (struct tl_node **result, const struct tl_node_config *config,
 
     /* The store comes last: filling it takes time. */
     r = open_sockets (node, error, error_size);
+    if (r == 0 && loaded)
+      r = tl_resize_open (node, &record, error, error_size);
     if (r == 0)
       r = open_core (node, loaded, error, error_size);
   }
@@ -295,18 +311,6 @@ ask_for_privileges (struct tl_node *node)
               flusher || spared ? "" : " and ",
               spared ? "" : "oom_score_adj -1000");
   tl_unlock (node);
-}
-
-/* An ignored SIGCHLD, inherited from whoever started the process, would lose
- * the exit status of all that the node starts.
- */
-static void
-restore_sigchld (void)
-{
-  struct sigaction action;
-
-  if (sigaction (SIGCHLD, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
-    signal (SIGCHLD, SIG_DFL);
 }
 
 static int
@@ -377,7 +381,6 @@ tl_node_start (struct tl_node *node, char *error, size_t error_size)
   node->loop_ready = true;
   tl_registration_try (&node->registration, &node->config);
   tl_store_keep (node->store);
-  restore_sigchld ();
   ask_for_privileges (node);
   tl_gate_warn (node);
   tl_look_start (node);

@@ -21,12 +21,15 @@ struct tl_client; /* one NBD connection */
 int tl_node_open (struct tl_node **node, const struct tl_node_config *config,
                   char *error, size_t error_size);
 
+/* In bytes.  It differs from size= if the node could not resize the volume. */
+uint64_t tl_node_size (const struct tl_node *node);
+
 /* Would tl_node_open succeed?  The arbiter is not asked.  WRONG is called
  * with one line for each thing that is in the way.  Where the node RUNS
  * already, what it has taken is not looked at; SPOOL is the spool= that it runs
  * with, or NULL.  Changes nothing.
  */
-void tl_node_check (const struct tl_node_config *config, bool runs,
+void tl_node_check (const struct tl_node_config *written, bool runs,
                     const char *spool,
                     void (*wrong) (void *opaque, const char *what),
                     void *opaque);

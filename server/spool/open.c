@@ -1,5 +1,6 @@
 /* Opening a spool, for a node or only to look at it, and formatting one. */
 #include "internal.h"
+#include "site.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -266,6 +267,66 @@ tl_spool_identify (const struct tl_spool_config *config, int fd, char *error,
     found = examine (spool, config, false, error, error_size);
   tl_spool_close (spool);
   return found == TL_HOLDS_UNKNOWN || found == TL_HOLDS_OTHER ? -1 : 0;
+}
+
+/* NULL unless the place is blank, or has this node's spool, damaged or not. */
+static struct tl_spool *
+open_own (const struct tl_spool_config *config, enum tl_spool_use use,
+          char *error, size_t error_size)
+{
+  struct tl_spool *spool = new_spool (config, error, error_size);
+  enum tl_spool_content found = TL_HOLDS_UNKNOWN;
+
+  if (spool && tl_spool_open_file (spool, use, error, error_size) == 0)
+    found = examine (spool, config, false, error, error_size);
+  if (found != TL_HOLDS_UNKNOWN && found != TL_HOLDS_OTHER)
+    return spool;
+  tl_spool_close (spool);
+  return NULL;
+}
+
+int
+tl_spool_check_resize (const struct tl_spool_config *config, uint64_t size,
+                       char *error, size_t error_size)
+{
+  struct tl_spool *spool = open_own (config, TL_SPOOL_PEEK, error, error_size);
+  int r;
+
+  if (spool == NULL)
+    return -1;
+  tl_spool_lay_out (&spool->at, size);
+  r = tl_spool_fits (spool, error, error_size);
+  tl_spool_close (spool);
+  return r;
+}
+
+/* The superblocks go last: without them the rest would be foreign data. */
+static int
+erase_partition (struct tl_spool *spool)
+{
+  if (write_zeroes (spool, spool->at.table[0], TL_SPOOL_RUN / TL_BLOCK) == -1 ||
+      tl_disk_flush (&spool->disk) == -1)
+    return -1;
+  return write_zeroes (spool, 0, spool->at.table[0]);
+}
+
+int
+tl_spool_erase (const struct tl_spool_config *config, char *error,
+                size_t error_size)
+{
+  struct tl_spool *spool =
+      open_own (config, TL_SPOOL_CREATE, error, error_size);
+  int r;
+
+  if (spool == NULL)
+    return -1;
+  r = tl_site_of (spool->path).kind == TL_SITE_DEVICE
+          ? erase_partition (spool)
+          : ftruncate (spool->disk.fd, 0);
+  if (r == -1 || tl_disk_flush (&spool->disk) == -1)
+    r = tl_spool_fail (spool, "write", error, error_size);
+  tl_spool_close (spool);
+  return r;
 }
 
 void

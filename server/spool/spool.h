@@ -68,6 +68,14 @@ int tl_spool_inspect (const struct tl_spool_config *config, bool held,
 int tl_spool_identify (const struct tl_spool_config *config, int fd,
                        char *error, size_t error_size);
 
+/* Could it be erased, and then hold a volume of SIZE bytes?  Only reads. */
+int tl_spool_check_resize (const struct tl_spool_config *config, uint64_t size,
+                           char *error, size_t error_size);
+
+/* Make its place durably blank.  Anything but this node's spool is refused. */
+int tl_spool_erase (const struct tl_spool_config *config, char *error,
+                    size_t error_size);
+
 /* The random number that it got when it was formatted. */
 uint64_t tl_spool_id (const struct tl_spool *spool);
 

@@ -222,16 +222,39 @@ int
 tl_store_check (const struct tl_store_config *config, char *error,
                 size_t error_size)
 {
+  return tl_store_check_resize (config, config->size, false, error, error_size);
+}
+
+int
+tl_store_check_resize (const struct tl_store_config *config, uint64_t old_size,
+                       bool in_use, char *error, size_t error_size)
+{
   struct tl_store store = {.size = config->size, .lock = config->lock};
   struct tl_claims claims = {.turn = -1};
-  int r = tl_backing_look (&store.backing, config->path, config->size, error,
+  int r = tl_backing_look (&store.backing, config->path, old_size, error,
                            error_size);
 
   store.path = (char *)config->path;
+  if (in_use && !config->path)
+    store.backing.present = old_size;
   if (r == 0)
     r = check_limits (&store, &claims, error, error_size);
   tl_claims_end (&claims);
   tl_backing_close (&store.backing, false);
+  return r;
+}
+
+int
+tl_store_erase (const char *path, uint64_t size, char *error, size_t error_size)
+{
+  struct tl_backing backing;
+  int r = tl_backing_open (&backing, path, size, false, error, error_size);
+
+  if (r == 0 && (ftruncate (backing.fd, 0) == -1 || fsync (backing.fd) == -1)) {
+    snprintf (error, error_size, "%s: cannot empty the store: %m", path);
+    r = -1;
+  }
+  tl_backing_close (&backing, true);
   return r;
 }
 

@@ -50,6 +50,19 @@ int tl_store_open (struct tl_store **store,
 int tl_store_check (const struct tl_store_config *config, char *error,
                     size_t error_size);
 
+/* The same, in place of a store of OLD_SIZE bytes.  IN_USE: a process has that
+ * store now, and will have released its memory.
+ */
+int tl_store_check_resize (const struct tl_store_config *config,
+                           uint64_t old_size, bool in_use, char *error,
+                           size_t error_size);
+
+/* Empty the file of a store of SIZE bytes, so that it opens blank with any
+ * size. A file that tl_store_open would refuse is left alone.  Same errors.
+ */
+int tl_store_erase (const char *path, uint64_t size, char *error,
+                    size_t error_size);
+
 /* Lock the memory again: locks are not inherited across fork.  Same errors. */
 int tl_store_relock (struct tl_store *store, char *error, size_t error_size);
 

@@ -48,6 +48,8 @@ integration_tests = {
   'removed': 60,
   'reservations': 60,
   'reports': 60,
+  'resize': 120,
+  'resize_site': 180,
   'resync': 120,
   'runner': 60,
   'scan': 60,

@@ -63,7 +63,8 @@ site_tests = {
   'plug_series_2': ['plug', 'series'],
   'plug_judge': ['plug', 'judge'],
   'plug_etcd': ['plug', 'etcd'],
-  'grow': ['grow', 'grow'],
+  'resize': ['resize', 'ram'],
+  'resize_spools': ['resize', 'spools'],
   'pacemaker_crm': ['pacemaker', 'crm'],
   'pacemaker_pcs': ['pacemaker', 'pcs'],
 }

@@ -38,6 +38,9 @@ endforeach
 unit_programs += {'core-proof': executable('test_proof',
   'test_proof.c', dependencies: [unit_dep, proof_dep, readiness_dep])}
 
+unit_programs += {'core-resize': executable('test_resize',
+  'test_resize.c', dependencies: [unit_dep, resize_dep])}
+
 # It lets allocations fail.
 unit_programs += {'core-room': executable('test_room',
   'test_room.c', dependencies: [unit_dep, cores_dep],
