@@ -48,6 +48,30 @@ advise_promotion (const struct tl_core *c, struct tl_status *s)
               c->volume);
 }
 
+struct advice {
+  char text[TL_NAME_SIZE + 64];
+};
+
+/* The command that continues without all writes.  Under takeover=, a forced
+ * blank volume would leave the pools unimported.
+ */
+static struct advice
+last_resort (const struct tl_core *c)
+{
+  bool unread = own_spare (c) == TL_SPARE_UNUSABLE ||
+                (c->phase != PHASE_NONE && peer_may_have_more (c));
+  struct advice command;
+
+  if (c->hold.facts.own == TL_AUTOMATION_TAKEOVER)
+    snprintf (command.text, sizeof command.text,
+              "twinlog-failover %s --accept-loss%s", c->volume,
+              unread ? " --force" : "");
+  else
+    snprintf (command.text, sizeof command.text, "twinlog promote %s --force",
+              c->volume);
+  return command;
+}
+
 /* The connected peer has the volume, and this node has no record of it. */
 static void
 advise_peer (const struct tl_core *c, char *why, size_t size)
@@ -67,11 +91,11 @@ advise_peer (const struct tl_core *c, char *why, size_t size)
     snprintf (why, size, ": see twinlog status there");
   else
     snprintf (why, size,
-              ", %s: run twinlog promote %s --force there, which fills this "
+              ", %s: run %s there, which fills this "
               "node",
               peer_extent (c) == TL_COMPLETE ? "but only an older state"
                                              : "and has lost its data",
-              c->volume);
+              last_resort (c).text);
 }
 
 /* This node has no record of the volume. */
@@ -114,25 +138,26 @@ advise_primary (const struct tl_core *c)
 static void
 advise_force (const struct tl_core *c, const char *left, char *why, size_t size)
 {
-  const char *volume = c->volume, *node = c->peer.node;
+  struct advice command = last_resort (c);
+  const char *node = c->peer.node;
   enum better better = better_copy (c);
 
   if (peer_may_have_more (c))
     snprintf (why, size,
               "node %.32s may have more: see twinlog status there first; if it "
-              "has not, twinlog promote %s --force goes on with %s",
-              node, volume, left);
+              "has not, %s goes on with %s",
+              node, command.text, left);
   else if (better == BETTER_UNKNOWN)
     snprintf (why, size,
-              "nobody knows whether node %.32s has more: twinlog promote %s "
-              "--force goes on with the copy of the node that it is run on",
-              node, volume);
+              "nobody knows whether node %.32s has more: %s "
+              "goes on with the copy of the node that it is run on",
+              node, command.text);
   else if (better == BETTER_OURS)
     snprintf (why, size,
-              "node %.32s has nothing better: twinlog promote %s --force goes "
+              "node %.32s has nothing better: %s goes "
               "on with %s; see first \"No node has all the data\" in "
               "twinlog-recovery(7)",
-              node, volume, left);
+              node, command.text, left);
   else if (c->peer.restored.id != 0)
     snprintf (why, size,
               "node %.32s has more, from its spool: promote it there, as its "
@@ -141,8 +166,8 @@ advise_force (const struct tl_core *c, const char *left, char *why, size_t size)
   else
     snprintf (why, size,
               "node %.32s has more, though not everything: to go on with that, "
-              "run twinlog promote %s --force there",
-              node, volume);
+              "run %s there",
+              node, command.text);
 }
 
 /* The record says that the spool is valid, and no checkpoint was read. */
@@ -153,9 +178,10 @@ advise_spool (const struct tl_core *c, char *why, size_t size)
 
   snprintf (why, size,
             "its spool could not be read: bring that back and restart this "
-            "node; if it is lost%s twinlog promote %s --force %s",
+            "node; if it is lost%s %s %s",
             there ? ", run" : " and the other node has nothing either,",
-            c->volume, there ? "there" : "goes on with a blank volume");
+            last_resort (c).text,
+            there ? "there" : "goes on with a blank volume");
 }
 
 /* This node has not all that was acknowledged, nor is the peer known to. */
@@ -187,6 +213,12 @@ advise_data (const struct tl_core *c, char *why, size_t size)
         c->phase == PHASE_NONE ? "start the other node, which may have the "
                                  "data; if that lost it too, "
                                : "");
+  else if (c->phase == PHASE_NONE &&
+           c->hold.facts.own == TL_AUTOMATION_TAKEOVER)
+    snprintf (why, size,
+              "start the other node, which may have the data; if it is "
+              "off for good, %s --fenced gives up the last writes",
+              last_resort (c).text);
   else if (c->phase == PHASE_NONE)
     snprintf (why, size,
               "start the other node, which may have the data; if that lost it "

@@ -185,11 +185,15 @@ START_TEST (loss_needs_the_peers_word)
   cluster_start (&c, 1);
   pass_seconds (30);
   ck_assert (!status_of (1)->may_accept_loss);
+  ck_assert (
+      strstr (status_of (1)->may_promote_reason, "--accept-loss --fenced"));
   ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_REFUSED);
   cluster_start (&c, 0);
   pass_seconds (30);
   ck_assert (!is_primary (0) && !is_primary (1) &&
              status_of (1)->may_accept_loss);
+  ck_assert (
+      strstr (status_of (1)->may_promote_reason, "--accept-loss goes on"));
   ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_DONE);
   ck_assert (status_of (1)->mark.kind == TL_MARK_LOST &&
              !status_of (1)->drained);
