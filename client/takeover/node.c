@@ -116,7 +116,7 @@ node_look (struct machine *m)
   if (!m->status)
     return;
   t->fence = fence_of_status (m->status);
-  if (t->node.view != 0 &&
+  if ((t->node.view != 0 || t->node.mark.kind != TL_MARK_NONE) &&
       tl_uuid_parse (command_word (m->status, "uuid"), &uuid) == 0) {
     m->keys.own = tl_takeover_key (&uuid, command_word (m->status, "node"));
     m->keys.peer =
