@@ -1,6 +1,7 @@
 """Both nodes have lost the log: rule W10, with the stand-ins of lib/agents.py.
 """
 
+import os
 import re
 import subprocess
 
@@ -27,6 +28,12 @@ def both_refuse(site, reason='log-lost'):
         machine.boot()
     for machine in site.nodes:
         machine.node.wait(WAIT, next_reason=reason)
+
+
+def spooled(site):
+    for node in site.pair.nodes:
+        node.twinlog('wait', '--for', 'Spooled', '--timeout', str(WAIT),
+                     expect=pair.DONE)
 
 
 def test_command():
@@ -129,9 +136,7 @@ def test_spare():
 def test_spools():
     """It is typed on the machine whose spool is not the one to use."""
     site = Site(spool=True, deadline=5).start()
-    for machine in site.nodes:
-        machine.node.twinlog('wait', '--for', 'Spooled', '--timeout', str(WAIT),
-                             expect=pair.DONE)
+    spooled(site)
     site.a.node.connect().pwrite(b'1', 0)
     site.blackout(blank=False)
     both_refuse(site)
@@ -140,6 +145,20 @@ def test_spools():
     contains(worse.run(*ACCEPT), ["spool's last checkpoint"], 'the loss')
     site.settle(site.other(worse))
     equal(imports(site), [' -f'], 'the imports')
+
+
+def test_spools_missing():
+    """Their disks may only be unmounted."""
+    site = Site(spool=True, deadline=5, on_log_loss='accept').start()
+    spooled(site)
+    site.blackout()
+    for node in site.pair.nodes:
+        os.unlink(node.parameters['spool'])
+    both_refuse(site, 'better-copy')
+    contains(site.a.node.get('may-promote-reason'), ['--accept-loss --force'],
+             'the advice')
+    site.a.run(*ACCEPT, '--force')
+    equal(imports(site), [' -f -m -N'], 'the imports')
 
 
 def test_unattended():
@@ -185,5 +204,5 @@ def test_usage():
 
 if __name__ == '__main__':
     pair.main(test_command, test_alone, test_interrupted, test_nothing_lost,
-              test_spare, test_spools, test_unattended, test_pool_lives,
-              test_usage)
+              test_spare, test_spools, test_spools_missing, test_unattended,
+              test_pool_lives, test_usage)

@@ -263,7 +263,7 @@ START_TEST (a_mirror)
 {
   struct tl_leaf sides[] = {{.needed = 2, .found = true},
                             {.needed = 2, .found = true, .child = 1}};
-  const struct tl_pool_facts mirror = {.leaves = sides, .n_leaves = 2};
+  struct tl_pool_facts mirror = {.leaves = sides, .n_leaves = 2};
   const enum tl_fence on = TL_FENCE_RESERVATION;
   uint64_t found;
 
@@ -284,6 +284,9 @@ START_TEST (a_mirror)
   found = tl_readiness_of_disks (on, &mirror);
   ck_assert_int_eq (tl_readiness_of_standby (found, false), TL_NO);
   ck_assert_int_eq (tl_readiness_of_standby (found, true), TL_YES);
+  mirror.marked = true;
+  found = tl_readiness_of_disks (on, &mirror);
+  ck_assert_int_eq (tl_readiness_of_standby (found, true), TL_NO);
   sides[1].distributed = true;
   ck_assert_uint_eq (tl_readiness_of_disks (TL_FENCE_COMMAND, &mirror), 0);
 }
