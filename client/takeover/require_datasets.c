@@ -147,10 +147,6 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
     require_key (r, name, key_file (row),
                  require_text (row, is (row, FORMAT, "passphrase") ? ITERATIONS
                                                                    : FORMAT));
-  if (is (row, KEY, "unavailable"))
-    inspect_offline_warning (
-        r->into, "is locked", root,
-        "unless it is only a target of raw sends, run zfs load-key");
   if (is (row, IS_MOUNTED, "no"))
     return;
   if (require_text (row, MOUNTPOINT)[0] == '/')
@@ -194,11 +190,34 @@ judge_place (const struct requiring *r, const json_t *row,
                    require_text (row, NAME), directory, r->m->options.volume);
 }
 
+/* No property says whether a dataset has an intent log.  One that only receives
+ * raw streams has none, and is usually read-only.
+ */
+static void
+warn_of_locked (const struct requiring *r, const char *pool)
+{
+  struct run run = {
+      .argv = (const char *[]){"zfs", "list", "-H", "-r", "-t",
+                               "filesystem,volume", "-o",
+                               "keystatus,readonly,encryptionroot", pool, NULL},
+      .limit = INSPECT_LIMIT,
+      .stderr_apart = true};
+  char *field[3];
+
+  run_one (&run);
+  for (char *rest = run.output; zfs_next_row (&rest, field, 3);)
+    if (strcmp (field[0], "unavailable") == 0 && strcmp (field[1], "off") == 0)
+      inspect_offline_warning (r->into, "is locked", field[2],
+                               "set readonly=on if it only receives raw "
+                               "streams, or else run zfs load-key");
+  run_clear (&run);
+}
+
 bool
 require_datasets (const struct requiring *r)
 {
   json_t *all = json_object (), *shared = json_object (), *row;
-  bool listed = true;
+  bool listed = true, locked = false;
   const char *name;
 
   for (unsigned p = 0; p < r->m->facts.n_pools && listed; p++)
@@ -212,11 +231,14 @@ require_datasets (const struct requiring *r)
       json_t *directories = json_object_get (shared, name), *value;
       const char *directory;
 
+      locked = locked || is (row, KEY, "unavailable");
       judge (r, all, row, directories != NULL);
       json_object_foreach (directories, directory, value)
         judge_place (r, row, directory);
     }
   }
+  for (unsigned p = 0; p < r->m->facts.n_pools && locked; p++)
+    warn_of_locked (r, r->m->pools[p].is.name);
   json_decref (all);
   json_decref (shared);
   return listed;

@@ -5,6 +5,11 @@ from lib.pair import DONE, FAILED, TIMED_OUT, UNREACHABLE, USAGE, check, equal
 from lib.verdicts import prepared, run_check, verdict
 
 ON_DISKS = "every acknowledged write is on the pool's disks"
+LOCKED = agents.TELLS + '''case $* in
+  *,readonly,*) echo unavailable on tank/r; echo unavailable off tank/s ;;
+  *,mounted,*) echo tank/s no on off tank/s unavailable hex prompt /s on 0 ;;
+esac | tr ' ' '\\t'
+'''
 
 
 def says(machine, command, status, *words):
@@ -25,6 +30,9 @@ def test_requests():
     reaches(b, 'WriteBack')
     check('write-through' not in says(a, 'status slog0', DONE), 'a line')
 
+    a.write('bin/zfs', LOCKED)
+    check('zfs load-key tank/s' in run_check(b).stdout, 'no warning of a lock')
+    a.write('bin/zfs', agents.ZFS)
     a.write('fail-offline', '')
     a.write(f'{agents.KSTAT}/tank/checkpoint', '1.5M\n')
     answer = verdict(b, 'ready', warnings=['no-write-through@pair'])
@@ -65,7 +73,6 @@ def test_cut_link():
     for machine in site.nodes:
         reaches(machine, 'WriteThrough')
         text = says(machine, 'status slog0', DONE, ON_DISKS)
-        print(text)
         check('COPY' not in text and '--force' not in text, text)
         equal(machine.node.get('survival-verdict'), 'yes', 'the survival')
     verdict(b, 'unknown', ['disconnected@pair'])
@@ -77,6 +84,23 @@ def test_cut_link():
     a.node.wait(copies=2)
     reaches(b, 'TakeoverReady')
     says(a, 'status slog0', DONE, 'write-through: on (requested on b')
+
+
+def test_blank_volume():
+    site = prepared().start()
+    a, b = site.nodes
+    says(a, 'write-through slog0 on', DONE)
+    site.blackout()
+    b.write(agents.REQUEST, '')
+    for machine in site.nodes:
+        machine.boot()
+    for machine in site.nodes:
+        reaches(machine, 'TakeoverReady')
+        reaches(machine, 'WriteThrough')
+    verdict(a, 'ready')
+    says(b, 'write-through slog0 off', DONE, 'write-through: off')
+    equal(site.logs(), ['ONLINE'], 'the log')
+    verdict(b, 'ready')
 
 
 def test_mistakes():
@@ -109,4 +133,4 @@ def test_mistakes():
 
 
 if __name__ == '__main__':
-    pair.main(test_requests, test_cut_link, test_mistakes)
+    pair.main(test_requests, test_cut_link, test_blank_volume, test_mistakes)
