@@ -3,6 +3,7 @@
  * already, and both nodes have the same facts.
  */
 #include "control/status_json.h"
+#include "control/status_read.h"
 
 #include "core/readiness.h"
 #include "core/survival.h"
@@ -20,20 +21,6 @@ struct judging {
   char conflicting[LINE / 2], differing[LINE / 2]; /* parameters */
   struct tl_pair_facts facts;
 };
-
-static const char *
-text_at (const json_t *object, const char *key)
-{
-  const char *text = json_string_value (json_object_get (object, key));
-
-  return text ? text : "";
-}
-
-static bool
-says (const json_t *object, const char *key, const char *word)
-{
-  return strcmp (text_at (object, key), word) == 0;
-}
 
 uint64_t
 tl_json_age (const json_t *object)

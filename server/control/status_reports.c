@@ -1,5 +1,6 @@
 /* The keys of the status that come from reports, and the next step. */
 #include "control/status_json.h"
+#include "control/status_read.h"
 
 /* A machine whose agent has been silent for so long no longer says what comes
  * next; microseconds.
@@ -16,14 +17,6 @@ aged (json_t *machine, uint64_t age)
     return json_null ();
   json_object_set_new (copy, "seconds-old", json_real ((double)age / 1e6));
   return copy;
-}
-
-static const char *
-text_at (const json_t *machine, const char *key)
-{
-  const char *text = json_string_value (json_object_get (machine, key));
-
-  return text ? text : "";
 }
 
 static void

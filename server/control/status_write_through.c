@@ -3,24 +3,13 @@
  * machine's report supplies the other states and the reasons.
  */
 #include "control/status_json.h"
+#include "control/status_read.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define KEY "write-through"
 #define LINE 1024
-
-static const char *
-text_at (const json_t *object, const char *key)
-{
-  return json_string_value (json_object_get (object, key)) ?: "";
-}
-
-static bool
-says (const json_t *object, const char *key, const char *word)
-{
-  return strcmp (text_at (object, key), word) == 0;
-}
 
 const json_t *
 tl_fresh_report (const json_t *node, const char *key)
