@@ -71,9 +71,9 @@ show_write_through (const json_t *node, const char *margin, FILE *stream)
 {
   const json_t *is = json_object_get (node, "write-through");
 
-  if (json_is_object (is) && (status_is_true (is, "requested") ||
-                              !(status_says (is, "state", "off") ||
-                                status_says (is, "state", "unknown"))))
+  if (json_string_length (json_object_get (is, "text")) > 0 ||
+      status_says (is, "state", "starting") ||
+      status_says (is, "state", "stopping"))
     show_write_through_state (node, margin, stream);
   if (json_string_length (json_object_get (node, "log-loss")) > 0) {
     fputs (margin, stream);

@@ -57,13 +57,19 @@ obstacle_of (const json_t *told)
              : text_at (told, "obstacle");
 }
 
+static bool
+was_drained (const json_t *node)
+{
+  return says (json_object_get (node, "mark"), "kind", "drained");
+}
+
 /* Of a volume that is not known to be drained. */
 static const char *
-state_of (const json_t *report)
+state_of (const json_t *node, const json_t *report)
 {
   const json_t *told = json_object_get (report, KEY);
 
-  if (!report)
+  if (!report || was_drained (node))
     return "unknown";
   if (cause_of (told)[0])
     return obstacle_of (told)[0] ? "refused" : "starting";
@@ -92,6 +98,9 @@ explain (const json_t *node, const json_t *told, bool drained)
     add_clause (line, "the volume has one copy", "");
   if (drained)
     add_clause (line, "every acknowledged write is on the pool's disks", "");
+  else if (was_drained (node))
+    add_clause (line, "it was on, but the arbiter does not confirm that now",
+                "");
   /* The report may be older than the mark. */
   if (!drained || !cause_of (told)[0])
     add_clause (line, text_at (told, "text"), "");
@@ -106,13 +115,14 @@ write_through_json (const json_t *node, bool drained)
   const json_t *inspection = json_object_get (report, "inspection");
   bool reached = drained && cause_of (told)[0];
 
-  return json_pack (
-      "{s:s, s:s, s:s, s:o, s:s, s:b, s:b}", "state",
-      drained ? "on" : state_of (report), "cause", cause_of (told), "obstacle",
-      reached ? "" : obstacle_of (told), "text", explain (node, told, drained),
-      "warning", drained ? "" : text_at (inspection, "offline-warning"),
-      "requested", requests (node, "machine"), "peer-requested",
-      requests (node, "peer-machine"));
+  return json_pack ("{s:s, s:s, s:s, s:o, s:s, s:b, s:b}", "state",
+                    drained ? "on" : state_of (node, report), "cause",
+                    cause_of (told), "obstacle",
+                    reached ? "" : obstacle_of (told), "text",
+                    explain (node, told, drained), "warning",
+                    drained ? "" : text_at (inspection, "offline-warning"),
+                    "requested", requests (node, "machine"), "peer-requested",
+                    requests (node, "peer-machine"));
 }
 
 /* Also from an old report: only an acknowledgement ends it. */

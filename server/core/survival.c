@@ -38,6 +38,10 @@ tl_survival (const struct tl_status *s, const char *node)
   if (s->link == TL_LINK_STANDALONE)
     return verdict ("no", "split-brain",
                     "the nodes have different histories, and do not connect");
+  if (s->mark.kind == TL_MARK_DRAINED)
+    return verdict (
+        "unknown", "write-through",
+        "write-through was on, but %s cannot confirm that it still is", node);
   if ((s->link == TL_LINK_SYNCSOURCE && peer_lacks) ||
       (s->link == TL_LINK_SYNCTARGET && own_lacks))
     return verdict ("no", "resync", "%s has no copy until its resync is done",

@@ -86,6 +86,26 @@ def test_cut_link():
     says(a, 'status slog0', DONE, 'write-through: on (requested on b')
 
 
+def test_lost_arbiter():
+    site = prepared()
+    a, b = site.nodes
+    works = a.node.parameters['arbiter']
+    may_fail = a.write(f'{pair.make_directory()}/arbiter',
+                       f'#!/bin/sh\nexec {works} "$@"\n')
+    a.node.parameters['arbiter'] = may_fail
+    a.write(a.config, a.read(a.config).replace(works, may_fail))
+    site.start()
+    says(a, 'write-through slog0 on', DONE)
+    b.power_cut()
+    pair.wait_for(lambda: a.node.get('view')['members'] == ['a'],
+                  'a runs degraded', 60, 0.2)
+    a.write(may_fail, '#!/bin/sh\nexit 2\n')
+    a.node.wait(arbiter_answers=False)
+    text = says(a, 'status slog0', DONE, 'write-through: unknown', 'it was on')
+    check('COPY' not in text, text)
+    equal(a.node.get('survival-verdict'), 'unknown', 'the survival')
+
+
 def test_blank_volume():
     site = prepared().start()
     a, b = site.nodes
@@ -133,4 +153,5 @@ def test_mistakes():
 
 
 if __name__ == '__main__':
-    pair.main(test_requests, test_cut_link, test_blank_volume, test_mistakes)
+    pair.main(test_requests, test_cut_link, test_lost_arbiter,
+              test_blank_volume, test_mistakes)

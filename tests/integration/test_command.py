@@ -43,6 +43,7 @@ STATUS = {
     'peer-parameters': (dict, type(None)),
     'service': (dict, type(None)), 'peer-service': (dict, type(None)),
     'survival-verdict': str, 'survival-reason': str, 'survival-text': str,
+    'mark': dict, 'may-accept-loss': bool,
     'write-through': (dict, type(None)), 'log-loss': (str, type(None)),
     'takeover-ready': (bool, type(None)), 'takeover-verdict': str,
     'takeover-reason': str, 'takeover-text': str, 'takeover-problems': list,

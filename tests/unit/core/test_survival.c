@@ -53,7 +53,10 @@ START_TEST (each_state_has_its_verdict)
                        strstr (is.text, cases[i].text),
                    "case %zu: %s, %s, %s", i, is.verdict, is.reason, is.text);
     status.mark.kind = TL_MARK_DRAINED; /* which may be outdated */
-    ck_assert_str_eq (tl_survival (&status, "a").reason, cases[i].reason);
+    ck_assert_str_eq (tl_survival (&status, "a").verdict,
+                      !is.reason[0] || status.link == TL_LINK_STANDALONE
+                          ? is.verdict
+                          : "unknown");
     status.drained = true;
     ck_assert_str_eq (tl_survival (&status, "a").verdict,
                       status.link == TL_LINK_STANDALONE ? "no" : "yes");
