@@ -44,8 +44,9 @@ finish_takeover (struct machine *m)
 
   node_configure (m);
   report = report_of_own_agent (m);
-  if (!report || status_is_true (report, "served") || m->facts.node.drained ||
-      !must_drain (m) || !host_is_stopping ())
+  if (!report || status_is_true (report, "served") ||
+      m->facts.node.mark.kind == TL_MARK_DRAINED || !must_drain (m) ||
+      !host_is_stopping ())
     return;
   m->lock = host_lock (m->options.volume, "lock", LOGS_LIMIT / 2);
   if (m->lock == -1)

@@ -102,7 +102,10 @@ static enum tl_obstacle
 obstacle_of (const struct watcher *w)
 {
   const struct tl_write_through *rules = &w->changer.rules;
+  const struct tl_node_facts *node = &w->m->facts.node;
 
+  if (w->turn.primary && node->mark.kind == TL_MARK_DRAINED && !node->drained)
+    return TL_OBSTACLE_NODE; /* its own status says why */
   if (rules->cause != TL_CAUSE_NONE)
     return rules->goal == TL_LOGS_DRAIN ? rules->obstacle
                                         : TL_OBSTACLE_EARLIER_RELEASE;

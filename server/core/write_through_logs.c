@@ -218,14 +218,15 @@ verify_log (const struct tl_logs *l, const struct tl_pool_log *log)
 static struct tl_logs_decision
 drain (const struct tl_logs *l)
 {
+  bool drained = l->node->mark.kind == TL_MARK_DRAINED;
   struct tl_logs_decision next;
 
   /* The node does not notice that another side of a mirror is online again. */
-  if (l->node->drained && count (l, NULL, is_in_use) > 0)
+  if (drained && count (l, NULL, is_in_use) > 0)
     return change_view (l, TL_LOGS_UNMARK);
-  if (l->node->drained && (l->pool_away || !l->pool_has_left))
+  if (drained && (l->pool_away || !l->pool_has_left))
     return end (TL_OBSTACLE_NONE);
-  if (l->node->drained && l->n == 0)
+  if (drained && l->n == 0)
     return change_view (l, TL_LOGS_UNMARK);
   if (l->node->peer_is_earlier)
     return end (TL_OBSTACLE_EARLIER_RELEASE);

@@ -45,7 +45,7 @@ def noted(site):
 def is_back(machine, logs=('ONLINE',)):
     site = machine.site
     pair.wait_for(lambda: site.logs() == list(logs) and not drained(machine)
-                  and not noted(site), f'the logs are {logs}, with no note', WAIT)
+                  and not noted(site), f'the logs are {logs}, unnoted', WAIT)
     reaches(machine, 'off')
 
 
@@ -253,7 +253,7 @@ def test_move():
     pair.wait_for(lambda: 'pool tank offline' in report(a)['text'], 'progress')
     with ThreadPoolExecutor() as pool:
         move = pool.submit(a.run, 'move', '--force')
-        pair.stays(lambda: not a.told('systemctl stop'), 'a serves', 3)
+        pair.stays(lambda: not a.told('systemctl stop'), 3, 'a serves')
         (a.root / 'hang-offline').unlink()
         move.result()
     equal((b.has(), drained(b)), (True, True), 'the pool and the mark on b')

@@ -42,7 +42,6 @@ begin (enum tl_logs_goal goal, unsigned n)
 static void
 set_mark (bool drained)
 {
-  node.drained = drained;
   node.mark.kind = drained ? TL_MARK_DRAINED : TL_MARK_NONE;
   l.pool_has_left = false;
 }
