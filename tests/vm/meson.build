@@ -70,10 +70,13 @@ site_tests = {
 }
 foreach script, functions : {
   'failures': ['alone', 'arbiter', 'disks', 'fenced', 'links'],
+  'loss': ['accept', 'random', 'spools'],
   'proof': ['multipath', 'single'],
   'pools': ['names', 'without_fence'],
   'service': ['faults'],
   'serving': ['busy', 'command', 'load', 'moves', 'spools', 'volumes'],
+  'through': ['changes', 'faults', 'poweroff', 'refused', 'second', 'speed',
+    'times'],
 }
   foreach function : functions
     site_tests += {script + '_' + function: [script, function]}
@@ -111,6 +114,7 @@ foreach name, what : {
   'kills': ['ublk', 'kills', no_zfs],
   'confined': ['confined', 'unit', []],
   'agent': ['device_agent', 'actions', no_zfs],
+  'changes': ['through', 'changes', []],
   'plug': ['plug', 'plug', []],
   'power_cut': ['power_cut', 'power_cut', []],
   'replay': ['power_cut', 'power_cut', 'TWINLOG_DEVICES=ublkb0 nbd0'],
@@ -122,6 +126,6 @@ foreach name, what : {
     env: test_environment,
     depends: vm_depends + [direct] + ocf_agents,
     suite: name == 'device' ? ['vm'] : ['vm', 'long'],
-    is_parallel: name != 'plug',
+    is_parallel: name not in ['changes', 'plug'],
     timeout: 3600)
 endforeach

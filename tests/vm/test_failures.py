@@ -14,6 +14,13 @@ from lib.vm.takeover import DEADLINE, LOST_FOR, PROMOTED
 ALONE = r'view \d+: .* ONLY copy'
 
 
+def without_write_through(service):
+    """The primary will keep its log on the only copy."""
+    for machine in service.site.nodes:
+        machine.run(f'echo write-through = off >>/etc/twinlog/{VOLUME}.conf &&'
+                    f' sync -f /etc && systemctl reload twinlog@{VOLUME}')
+
+
 # ---- The active machine lives, and is fenced ----
 
 def stands_still(service):
@@ -78,6 +85,7 @@ def test_fenced():
     stands_still(service)
     nbdkit_dies(service)
     primary_is_too_slow(service)
+    without_write_through(service)
     only_nbdkit_dies(service)
 
 
@@ -128,6 +136,7 @@ def test_alone():
     standby_dies(service)
     cable_fails(service)
     unwatched_link_fails(service)
+    without_write_through(service)
     only_copy_dies(service)
 
 
@@ -198,6 +207,7 @@ def test_links():
     service = takeover.new_service(watch_link='eth2')
     watched_link_fails(service)
     both_links_fail(service)
+    without_write_through(service)
     winner_dies(service)
 
 

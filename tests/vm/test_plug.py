@@ -1,6 +1,7 @@
 """Pull the plug of the machine that serves NFS.  Nobody types anything: the
 other machine takes over, the client loses no acknowledged write and no lock and
-gets no error, and the first machine rejoins when it has power again.
+gets no error, and the first machine rejoins when it has power again.  In
+test_plug, the survivor loses power before that, in write-through.
 
 TWINLOG_POWER_CUTS: how many, alternating (5 in test_series, otherwise 1).
 """
@@ -11,7 +12,7 @@ import time
 
 from lib import etcd, pair
 from lib.pair import check, equal, wait_for
-from lib.vm import nfs, storage, takeover
+from lib.vm import nfs, storage, takeover, write_through
 from lib.vm.machines import SLOW
 from lib.vm.site import Site
 
@@ -31,7 +32,7 @@ def is_ready(service):
           ' over', 'the last line of twinlog check')
 
 
-def cut(service, default):
+def cut(service, default, second_failure=False):
     seed = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
     print(f'seed {seed}', flush=True)
     moments = random.Random(seed)
@@ -40,13 +41,15 @@ def cut(service, default):
         time.sleep(moments.uniform(0, 5))  # a transaction group of ZFS
         service.pull_the_plug(f'cut {number + 1}')
         check(all(takeover.is_reserved(service.active)), 'the disks are fenced')
+        if second_failure and number == 0:
+            service.second_failure('the survivor loses power too')
         service.restart_standby()
         check(storage.pool_is_healthy(service.active), 'the pool is healthy')
     service.load.is_unharmed(service.active)
 
 
 def test_plug():
-    cut(takeover.new_service(), 1)
+    cut(write_through.new_service(), 1, second_failure=True)
 
 
 def test_series():

@@ -148,10 +148,10 @@ def test_volumes():
     b.power_cut()
     service.await_logged(a, TOOK_OVER)
     storage.nothing_is_lost(a, '/second')
-    equal(takeover.pools(a), {'tank': 'ONLINE', 'second': 'ONLINE'}, 'pools')
+    equal(set(takeover.pools(a)), {'tank', 'second'}, 'pools')
     service.stays()
     service.restart_standby(luns=takeover.LUNS + luns)
-    takeover.await_pair(a, 'slog1')
+    takeover.await_state(a, 'WriteBack', 'slog1')
 
     service.begin('the second pool moves back')
     a.run('twinlog-move slog1')
@@ -161,7 +161,7 @@ def test_volumes():
     service.report()
 
     service.pull_the_plug('a power cut of the machine with the first pool')
-    equal(takeover.pools(b), {'tank': 'ONLINE', 'second': 'ONLINE'}, 'pools')
+    equal(set(takeover.pools(b)), {'tank', 'second'}, 'pools')
     storage.nothing_is_lost(b, '/second')
 
 

@@ -52,6 +52,7 @@ class Load:
         self.streams = {f'v{version}-{mode}': (version, mode)
                         for version in VERSIONS for mode in MODES}
         self.excused = dict.fromkeys(self.streams, 0)  # numbers of notes
+        self.written_off = 0  # records
 
     def start(self):
         """Until each writer has had a record acknowledged."""
@@ -143,8 +144,17 @@ class Load:
             f' {self.directory}/{name} {count}'
             for name, count in counts.items())).split()
         equal(len(lost), len(counts), f'answers of nfs-writer in {lost}')
-        return Verdict(sum(counts.values()), sum(map(int, lost)),
+        return Verdict(sum(counts.values()),
+                       sum(map(int, lost)) - self.written_off,
                        self.errors(), self.unlocked(server, seconds))
+
+    def write_off(self, server):
+        """After an accepted loss: how many records SERVER lacks.  Later
+        verdicts leave them out."""
+        self.excuse(r'.*-create (ESTALE|ENOENT|EIO)')
+        lost = self.judge(server).lost
+        self.written_off += lost
+        return lost
 
     def is_unharmed(self, server):
         """The writers continue on SERVER, with nothing lost, no error and their

@@ -96,8 +96,8 @@ class Show:
     def judge(self):
         for machine in self.lab.nodes:
             if machine.is_up() and machine not in self.frozen and \
-                    takeover.pools(machine).get('tank') == 'ONLINE' and \
-                    takeover.has_address(machine):
+                    takeover.pools(machine).get('tank') in \
+                    ('ONLINE', 'DEGRADED') and takeover.has_address(machine):
                 verdict = self.load.judge(machine, STALL)
                 print(f'{machine.name} serves: {verdict.acknowledged} writes'
                       f' acknowledged, {verdict.lost} lost; errors:'

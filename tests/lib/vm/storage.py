@@ -149,13 +149,17 @@ def pool_is_healthy(machine):
     return machine.text('zpool list -H -o health tank') == 'ONLINE'
 
 
-def log_of_pool(machine):
-    """State of the log device, and its errors (read, write, checksum)."""
+def logs_of_pool(machine):
+    """State of each log device, and its errors (read, write, checksum)."""
     said = machine.text('zpool status -p tank')
-    lines = [line.split() for line in said.splitlines()
-             if f'twinlog-{VOLUME}' in line]
-    check(len(lines) == 1, f'one log device: {said}')
-    return lines[0][1:5]
+    return [line.split()[1:5] for line in said.splitlines()
+            if f'twinlog-{VOLUME}' in line]
+
+
+def log_of_pool(machine):
+    logs = logs_of_pool(machine)
+    check(len(logs) == 1, f'one log device: {logs}')
+    return logs[0]
 
 
 def log_is_whole(machine):

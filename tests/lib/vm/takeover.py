@@ -129,10 +129,31 @@ def await_pair(primary, volume=VOLUME):
         for state in ('Primary', 'Connected', 'peer:UpToDate')))
 
 
+def await_state(machine, state, volume=VOLUME):
+    machine.run(f'twinlog wait {volume} --for {state}'
+                f' --timeout {SLOW // 2} || {{ twinlog status; exit 1; }}')
+
+
 def await_ready(machine, volume=VOLUME):
     """Until twinlog says that a crash would be taken over."""
-    machine.run(f'twinlog wait {volume} --for TakeoverReady'
-                f' --timeout {SLOW // 2} || {{ twinlog status; exit 1; }}')
+    await_state(machine, 'TakeoverReady', volume)
+
+
+def await_log(machine):
+    """Until any write-through has ended."""
+    if status(machine).get('write-through'):
+        await_state(machine, 'WriteBack')
+        storage.log_is_whole(machine)
+
+
+def log_has_not_failed(machine):
+    """It has no errors, and only write-through has it offline."""
+    logs = storage.logs_of_pool(machine)
+    check(logs and all(state in ('ONLINE', 'OFFLINE') and errors == ['0'] * 3
+                       for state, *errors in logs), f'the log devices: {logs}')
+    if [log[0] for log in logs] != ['ONLINE'] and not machine.text(
+            f'zfs get -H -s local twinlog:offline.{VOLUME} tank'):
+        storage.log_is_whole(machine)
 
 
 def is_reserved(machine, luns=LUNS):
@@ -202,13 +223,13 @@ class Service:
         line = self.await_logged(self.standby, TOOK_OVER)
         self.active = self.standby
         self.report()
-        storage.log_is_whole(self.active)
+        log_has_not_failed(self.active)
         return line
 
     def stays(self):
         """The active machine serves on, and nobody has been fenced."""
         self.report()
-        storage.log_is_whole(self.active)
+        log_has_not_failed(self.active)
         check(not self.logged(self.standby, PROMOTED), 'the standby promoted')
         equal(self.new_resets(self.active), 0, 'resets of the active machine')
 
@@ -217,6 +238,7 @@ class Service:
         await_pair(self.active)
         self.standby.wait(f'ls {disks(luns)}')
         await_free_disks(self.standby, luns)
+        await_log(self.active)
         equal(pools(self.standby), {}, 'pools of the standby')
         check(not has_address(self.standby), 'the standby has the address')
         equal([self.new_resets(self.active), self.new_resets(self.standby)],

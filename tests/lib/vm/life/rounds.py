@@ -55,9 +55,10 @@ class Life:
         self.causes.append(verdict.Cause(remedy, **keywords))
 
     def await_standby(self):
-        """Until it has a copy, and its agent reports."""
+        """Until it has a copy, its agent reports, and the log is in use."""
         takeover.await_pair(self.active)
         self.await_end_of('no-agent')
+        takeover.await_log(self.active)
 
     def await_end_of(self, reason):
         """A finding that ends some seconds after its cause."""
@@ -140,7 +141,7 @@ class Life:
         count = self.load.is_unharmed(self.active)
         for holding in self.holdings:
             holding.verify()
-        storage.log_is_whole(self.active)
+        takeover.log_has_not_failed(self.active)
         self.pool.is_complete()
         self.say(f'  {self.active.name} serves {count} records and'
                  f' {len(self.holdings)} other datasets; 0 lost')

@@ -1,0 +1,180 @@
+"""Both machines lose power under NFS load, outside of write-through or during a
+change.  No acknowledged write is lost unless somebody has accepted the loss.
+
+TWINLOG_POWER_CUTS: of test_random (6).
+"""
+
+import itertools
+import os
+import random
+import re
+import time
+
+from lib import pair
+from lib.pair import check, equal, wait_for
+from lib.vm import scsi, takeover, write_through
+from lib.vm.machines import SLOW
+from lib.vm.site import Site
+from lib.vm.storage import VOLUME
+from lib.vm.takeover import DEADLINE, TOOK_OVER
+from lib.vm.write_through import (ACCEPT, BEGINS, DRAINED, ENDED, REFUSES,
+                                  UNDRAINED, switch)
+
+# The first and the last line of a change.
+LINES = {'on': (BEGINS, DRAINED), 'off': (UNDRAINED, ENDED)}
+# The change, and whether both machines lose power.  That leaves the volume
+# blank, so a following "off" renews the log.
+CUTS = (('on', True), ('off', False), ('off', True), ('off', True),
+        ('on', False), ('off', False))
+
+
+def reconfigure(service, **changes):
+    """For the next start."""
+    for machine in service.site.nodes:
+        takeover.configure(machine, **changes)
+
+
+def accept(service, machine, options=''):
+    said = machine.text(f'{ACCEPT} {options} 2>&1')
+    print(said, flush=True)
+    lost = service.returns_with_loss()
+    check(not lost or 'may be lost' in said and 'nothing was lost' not in said,
+          'the command does not state the loss')
+    return lost
+
+
+def by_command(service, name):
+    service.blackout(name)
+    service.start()
+    service.refuses()
+    lost = accept(service, service.standby)
+    service.rejoins()
+    for machine in service.site.nodes:
+        check(takeover.status(machine)['log-loss'], 'the loss is forgotten')
+    service.acknowledge_loss(service.standby)
+    return lost
+
+
+def without_spools(service):
+    """An import with -m may drop spares and caches."""
+    spare, cache = scsi.by_id(4), scsi.by_id(5)
+    takeover.without_zed(service.active,
+                         f'zpool add tank spare {spare} cache {cache}')
+    check(by_command(service, 'both machines lose power'),
+          'the cut has lost no record')
+    said = service.active.text('zpool status tank')
+    check(re.search(r'cache\s+\S+ +ONLINE.*\s+spares\s+\S+ +AVAIL', said), said)
+
+
+def one_machine_is_left(service):
+    """The records after the loss must survive the next power cut."""
+    service.blackout('both machines lose power, and one starts')
+    machine = service.standby
+    service.start(machine)
+    equal(machine.run(ACCEPT, may_fail=True).status, pair.REFUSED,
+          'exit status without --fenced')
+    check(accept(service, machine, '--fenced'), 'the cut has lost no record')
+    service.acknowledge_loss(machine)
+    service.second_failure('that machine loses power, and its peer starts')
+    service.restart_standby()
+
+
+def in_advance(service):
+    reconfigure(service, on_log_loss='accept')
+    service.blackout('on-log-loss=accept')
+    service.start(service.standby)
+    service.nobody_serves(service.standby, 4 * DEADLINE)
+    service.start(service.active)
+    check(service.returns_with_loss(), 'the cut has lost no record')
+    service.await_logged(service.active, '--acknowledge-loss')
+    service.rejoins()
+    service.acknowledge_loss(service.active)
+
+
+def test_accept():
+    service = write_through.serve(takeover.install(Site(disks=5)))
+    without_spools(service)
+    one_machine_is_left(service)
+    in_advance(service)
+
+
+def with_spools(service):
+    """They save all but the last second, in which a writer has one record."""
+    for machine in service.site.nodes:
+        takeover.await_state(machine, 'peer:Spooled')
+    service.load.await_progress(5)
+    lost = by_command(service, 'both machines lose power, with spools')
+    check(lost <= len(service.load.streams), f'{lost} records are lost')
+
+
+def test_spools():
+    with_spools(write_through.new_service(
+        spool=f'/var/lib/twinlog/{VOLUME}.spool'))
+
+
+# ---- During a change ----
+
+def time_of_change(service, word):
+    service.begin(f'write-through {word}')
+    switch(service.site.a, word)
+    first, last = (service.await_logged(service.active, line).time
+                   for line in LINES[word])
+    return last - first
+
+
+def cut_during(service, word, both, delay):
+    a, old = service.site.a, service.active
+    switch(a, 'on' if word == 'off' else 'off')
+    takeover.await_ready(old)
+    service.fill_intent_log()
+    service.begin(f'{"both lose" if both else "the primary loses"} power'
+                  f' {delay:.1f} s into "{word}"')
+    a.spawn(f'twinlog write-through {VOLUME} {word}', '/dev/null')
+    wait_for(lambda: service.logged(old, LINES[word][0]), 'the change begins',
+             SLOW / 4)
+    time.sleep(delay)
+    old.power_cut()
+    if both:
+        service.standby.power_cut()
+    drained = service.logged(old, DRAINED)
+    service.say('after ' + [line.text for line in service.site.journal.lines
+                            if line.source == old.name][-1])
+    if both:
+        service.start()
+        switch(a, 'on --timeout 0')
+        wait_for(lambda: service.who_logged(f'{TOOK_OVER}|{REFUSES}'),
+                 'a machine serves or refuses', SLOW / 2, 0.5)
+    if both and service.who_logged(REFUSES):
+        check(not drained, 'a refusal in write-through')
+        service.refuses()
+        accept(service, a)
+        service.acknowledge_loss(a)
+    else:
+        service.returns()
+    if both:
+        takeover.await_pair(service.active)
+    else:
+        old.start()
+        takeover.await_pair(service.active)
+        switch(a, 'off')
+        service.rejoins()
+
+
+def random_cuts(service, count):
+    seed = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
+    print(f'seed {seed}', flush=True)
+    moments = random.Random(seed)
+    times = {word: time_of_change(service, word) for word in LINES}
+    for word, both in itertools.islice(itertools.cycle(CUTS), count):
+        cut_during(service, word, both, moments.uniform(0, 1.3) * times[word])
+    switch(service.site.a, 'off')
+    service.rejoins()
+
+
+def test_random():
+    random_cuts(write_through.new_service(pause=0.5),
+                int(os.environ.get('TWINLOG_POWER_CUTS', len(CUTS))))
+
+
+if __name__ == '__main__':
+    pair.main(test_accept, test_spools, test_random)

@@ -1,0 +1,326 @@
+"""Write-through under NFS load, without a spool: a second failure loses
+nothing, and the site returns without a command.
+
+TWINLOG_CHANGES: of test_changes (50).
+"""
+
+import json
+import os
+import statistics
+import time
+
+from lib import pair
+from lib.pair import check, equal, stays, wait_for
+from lib.vm import debian, storage, takeover, write_through
+from lib.vm.machines import SLOW, Lab
+from lib.vm.storage import VOLUME
+from lib.vm.takeover import PROMOTED
+from lib.vm.write_through import BEGINS, DRAINED, state, switch, txg
+
+CHANGES = int(os.environ.get('TWINLOG_CHANGES', '50'))
+COMMIT = 'dd if=/dev/urandom count=1 conv=fsync status=none of='
+
+
+# ---- A second failure ----
+
+def standby_is_off(service):
+    service.standby.power_cut()
+    service.second_failure('the standby is off, and the primary loses power')
+
+
+def same_machine_returns(service):
+    """The disks still have the reservations of its previous boot."""
+    service.await_write_through()
+    service.blackout('the successor loses power, and starts alone')
+    service.start(service.active)
+    service.returns()
+
+
+def standby_is_reinstalled(service):
+    """It is off.  Its new system never meets the machine that served."""
+    machine = service.standby
+    service.await_write_through()
+    service.blackout('only a reinstalled machine starts')
+    machine.make_disk()
+    service.start(machine)
+    debian.by_dpkg(machine)
+    write_through.hold_txgs(machine)
+    takeover.configure(machine)
+    machine.run(f'systemctl enable --now {machine.units("", "-pools")} &&'
+                ' sync -f /')
+    service.returns()
+
+
+def cable_is_cut(service):
+    service.begin('the cable is cut for five minutes')
+    service.site.cable('down')
+    service.await_write_through()
+    stays(lambda: not service.logged(service.standby, PROMOTED), 300,
+          'the standby has become Primary', 1)
+    service.stays()
+    check(not any(takeover.is_reserved(service.active)), 'a disk is reserved')
+    equal(service.new_resets(service.standby), 0, 'resets of the standby')
+    service.fill_intent_log()
+    service.begin('then the primary loses power')
+    service.active.power_cut()
+    service.returns()
+    check(all(takeover.is_reserved(service.active)), 'the disks are fenced')
+    service.site.cable('up')
+
+
+def test_second():
+    service = write_through.new_service()
+    standby_is_off(service)
+    service.second_failure('its successor loses power too')
+    same_machine_returns(service)
+    standby_is_reinstalled(service)
+    service.restart_standby()
+    cable_is_cut(service)
+    service.restart_standby()
+
+
+# ---- Other faults in write-through ----
+
+def pool_moves(service):
+    service.begin('a move in write-through')
+    switch(service.standby, 'on')
+    service.active.run(f'twinlog-move {VOLUME}')
+    service.moves()
+    service.await_write_through()
+
+
+def stands_still(service):
+    """Without the link, and without a log that could hold its writes."""
+    service.site.cable('down')
+    wait_for(lambda: takeover.status(service.standby)['disk-state'] ==
+             'Outdated', 'the standby learns that it has lost', SLOW / 4, 3)
+    service.await_write_through()
+    service.fill_intent_log()
+    service.begin('the only member stands still, and wakes')
+    service.active.pause()
+    service.returns()
+    service.standby.resume()
+    service.await_reset(service.standby)
+    service.site.cable('up')
+    service.rejoins(resets=1)
+    service.report()
+
+
+def nbdkit_dies(service):
+    """The pool stays imported, and its volume returns blank."""
+    service.standby.power_cut()
+    service.await_write_through()
+    service.begin('the only nbdkit is killed')
+    service.active.run('systemctl kill --kill-whom=main -s KILL'
+                       f' twinlog@{VOLUME}')
+    service.await_logged(service.active, PROMOTED)
+    service.await_write_through()
+    service.stays()
+    service.restart_standby()
+
+
+def test_faults():
+    service = write_through.new_service()
+    pool_moves(service)
+    stands_still(service)
+    nbdkit_dies(service)
+
+
+# ---- Both machines shut down ----
+
+def power_off(service, name, groups, first):
+    """The machines of each group shut down at once.  FIRST starts alone;
+    with None, both start."""
+    service.fill_intent_log()
+    service.begin(f'poweroff, {name}')
+    for group in groups:
+        takeover.each(group, lambda machine: machine.turn_off('poweroff'))
+    service.say(f'both are off after {time.monotonic() - service.began:.0f} s')
+    service.start(*[first] if first else [])
+    service.returns()
+    if first:
+        service.standby.start()
+    service.rejoins()
+    for machine in service.site.nodes:
+        machine.no_unit_failed()
+
+
+def standby_first(service):
+    power_off(service, 'the standby first',
+              [[service.standby], [service.active]], service.standby)
+
+
+def active_first(service):
+    power_off(service, 'the active machine first',
+              [[service.active], [service.standby]], service.active)
+
+
+def at_once(service):
+    power_off(service, 'at once', [service.site.nodes], service.active)
+
+
+def on_battery(service):
+    switch(service.standby, 'on')
+    service.blackout('write-through on, and both machines lose power')
+    service.start()
+    service.returns()
+    service.rejoins()
+
+
+def test_poweroff():
+    service = write_through.new_service()
+    standby_first(service)
+    active_first(service)
+    at_once(service)
+    on_battery(service)
+
+
+# ---- ZFS refuses ----
+
+def is_refused(service, word):
+    """Each machine that runs says so, with a reason that has this WORD."""
+    for machine in service.site.nodes:
+        if machine.is_on():
+            wait_for(lambda: state(machine)['state'] == 'refused',
+                     f'{machine.name} reports the refusal', SLOW / 4, 3)
+            text = state(machine)['text']
+            check(word in text, f'the reason: {text}')
+            storage.twinlog(machine, f'wait {VOLUME} --for WriteThrough'
+                            ' --timeout 1', pair.TIMED_OUT)
+    service.say(text)
+    storage.log_is_whole(service.active)
+    check(not service.logged(service.active, DRAINED), 'the view is drained')
+
+
+def check_warns(machine, word):
+    said = json.loads(machine.text(
+        f'twinlog check /etc/twinlog/{VOLUME}.conf --json 2>/dev/null'))
+    check(any(one['reason'] == 'no-write-through' and word in one['text']
+              for one in said['takeover']['warnings']), f'no warning: {said}')
+
+
+def locked_dataset(service):
+    service.begin('a locked dataset')
+    service.active.run(
+        'printf %064d 7 >/run/key && zfs create -o encryption=on'
+        ' -o keyformat=hex -o keylocation=file:///run/key tank/secret &&'
+        f' {COMMIT}/tank/secret/file && zfs unmount -u tank/secret')
+    check_warns(service.standby, 'tank/secret')
+    result = service.standby.run(f'twinlog write-through {VOLUME} on',
+                                 may_fail=True)
+    check(result.status != 0 and b'key' in result.output, f'{result}')
+    is_refused(service, 'key')
+    service.active.run('zfs load-key tank/secret')
+    switch(service.standby, 'on')
+    service.active.run('zfs destroy tank/secret')
+    switch(service.standby, 'off')
+    service.rejoins()
+
+
+def checkpoint(service):
+    service.begin('a checkpoint, and the standby loses power')
+    service.active.run('zpool checkpoint tank')
+    check_warns(service.active, 'checkpoint')
+    service.standby.power_cut()
+    is_refused(service, 'checkpoint')
+    equal(takeover.status(service.active)['survival-verdict'], 'no',
+          'whether the writes would survive')
+    service.active.run('zpool checkpoint -d -w tank')
+    service.second_failure('the checkpoint is discarded; a power cut')
+
+
+def test_refused():
+    service = write_through.new_service()
+    locked_dataset(service)
+    checkpoint(service)
+
+
+# ---- Many changes, and their time ----
+
+def changes(service):
+    """Beside the client, a program on the server commits without a pause."""
+    machine = service.active
+    version = '.'.join(map(str, storage.zfs_version(machine)))
+    service.begin(f'{CHANGES} changes on OpenZFS {version}')
+    machine.run('systemd-run --quiet --unit=load -p StandardOutput=null'
+                ' nfs-writer write append /tank/data/load 10')
+    times = {'on': [], 'off': []}
+    for _ in range(CHANGES // 2):
+        for word, seconds in times.items():
+            began = time.monotonic()
+            switch(machine, f'{word} --timeout {SLOW // 4}')
+            seconds.append(time.monotonic() - began)
+            before = storage.log_writes(machine)
+            machine.run(f'for n in 1 2 3; do {COMMIT}/tank/data/file; done')
+            equal(storage.log_writes(machine) > before, word == 'off',
+                  f'whether ZFS uses the log after "{word}"')
+    machine.run('systemctl is-active load && systemctl stop load')
+    for word, seconds in times.items():
+        service.say(f'{word} took {min(seconds):.1f} to {max(seconds):.1f} s')
+    service.stays()
+    service.rejoins()
+
+
+def test_changes():
+    changes(write_through.new_service())
+
+
+def time_to_write_through(service, datasets):
+    """The client writes to one dataset, and a program to each of the others."""
+    machine = service.active
+    others = f'for n in $(seq 2 {datasets}); do'
+    machine.run(f'{others} zfs create tank/d$n || exit; done')
+    machine.spawn(f'{others} nfs-writer write append /tank/d$n/d$n 5000 & done',
+                  '/run/busy')
+    machine.wait(f'test $(grep -c " 1 ack" /run/busy) = {datasets - 1}')
+    first = txg(machine)
+    service.begin(f'the standby loses power; busy datasets: {datasets}')
+    service.standby.power_cut()
+    begun = service.await_logged(machine, BEGINS).time
+    done = wait_for(lambda: service.logged(machine, DRAINED), 'write-through',
+                    SLOW, 0.5).time
+    service.say(f'write-through after {done - service.began:.1f} s with'
+                f' deadline={takeover.DEADLINE:g}; the change took'
+                f' {done - begun:.1f} s and {txg(machine) - first} txgs')
+    service.await_write_through()
+    service.stays()
+
+
+def test_times():
+    service = write_through.new_service()
+    time_to_write_through(service, 1)
+    service.restart_standby()
+    time_to_write_through(service, 100)
+
+
+def commits(machine, verb):
+    """Per second, of one local writer, after `zpool VERB` of the log."""
+    said = machine.text(
+        f'zpool {verb} tank {storage.NAME} && fio --name=speed --size=1M'
+        f' --directory={storage.DATA} --rw=randwrite --bs=4k --sync=1'
+        ' --ramp_time=1 --runtime=3 --time_based --output-format=json')
+    return json.loads(said[said.index('{'):])['jobs'][0]['write']['iops']
+
+
+def test_speed():
+    """In the small machines, because only their disk can be slowed down."""
+    for iops in (0, 120):
+        lab = Lab(iops=iops).start()
+        storage.create_pair(lab, busy_poll=0, **storage.PATIENT)
+        storage.attach(lab.a)
+        storage.create_pool(lab.a)
+        rounds = [(commits(lab.a, 'offline'), commits(lab.a, 'online'))
+                  for _ in range(5)]
+        ratios = [through / back for through, back in rounds]
+        through, back = map(statistics.median, zip(*rounds))
+        print(f'a disk of {iops or "unlimited"} IOPS: {back:.0f} commits/s with'
+              f' the log, {through:.0f} in write-through; ratio'
+              f' {statistics.median(ratios):.2f} ({min(ratios):.2f} to'
+              f' {max(ratios):.2f})', flush=True)
+        check(not iops or through < 1.2 * iops, 'commits bypass the disk')
+        lab.stop()
+
+
+if __name__ == '__main__':
+    pair.main(test_second, test_faults, test_poweroff, test_refused,
+              test_changes, test_times, test_speed)
