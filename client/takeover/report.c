@@ -285,6 +285,9 @@ report_send (struct watcher *w, struct tl_decision next)
   if (next.step == TL_STEP_WAIT && next.reason == TL_BECAUSE_NO_PRIMARY)
     next = tl_takeover_advice (&m->facts.node, m->facts.fence);
   text = tl_reason_text (next.reason);
+  /* Scripts know a lost log by the node's words. */
+  if (next.reason == TL_BECAUSE_POOL_LIVES)
+    next = tl_takeover_advice (&m->facts.node, m->facts.fence);
   if (next.reason == TL_BECAUSE_SERVES && (w->turn.unserved || w->incomplete)) {
     next = (struct tl_decision){TL_STEP_WAIT,
                                 w->obstacle ?: TL_BECAUSE_NOT_SERVED, 0};

@@ -230,7 +230,9 @@ tl_takeover_advice (const struct tl_node_facts *node, enum tl_fence fence)
   if (node->may_promote_fenced && node->policy != TL_POLICY_CONTINUE)
     return decide (TL_STEP_POWER_OFF, TL_BECAUSE_PRIMARY_LOST);
   if (fence != TL_FENCE_OFF && takeover_log_is_lost (node))
-    return decide (TL_STEP_REFUSE, TL_BECAUSE_LOG_LOST);
+    return decide (TL_STEP_REFUSE, node->disk == TL_DISK_RESTORED
+                                       ? TL_BECAUSE_LOG_BEHIND
+                                       : TL_BECAUSE_LOG_LOST);
   if (node->disk == TL_DISK_RESTORED)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_RESTORED);
   return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);

@@ -126,9 +126,13 @@ static const struct {
                              "the pools do not use the volume, so this node "
                              "takes over unless the other node serves"},
     [TL_BECAUSE_LOG_LOST] =
-        {"log-lost",
+        {"lacks-writes",
          "both nodes have lost the last acknowledged writes; to serve without "
          "them, run twinlog-failover with --accept-loss"},
+    [TL_BECAUSE_LOG_BEHIND] =
+        {"restored",
+         "this node was restored from its spool, which may lack the last "
+         "writes; to serve anyway, run twinlog-failover with --accept-loss"},
     [TL_BECAUSE_ACCEPTS_LOSS] = {"accepts-loss",
                                  "the loss of the log is being accepted"},
     [TL_BECAUSE_POOL_LIVES] =

@@ -23,11 +23,17 @@ def imports(site):
             re.findall('zpool import(.*?) -o', machine.read('told'))]
 
 
-def both_refuse(site, reason='log-lost'):
+def advises(machine, reason, advice):
+    pair.wait_for(lambda: advice in machine.node.get('next-text'), advice, WAIT)
+    machine.node.wait(WAIT, next_reason=reason,
+                      next='wait' if reason == 'better-copy' else 'refuse')
+
+
+def both_refuse(site, reason='lacks-writes', advice='--accept-loss'):
     for machine in site.nodes:
         machine.boot()
     for machine in site.nodes:
-        machine.node.wait(WAIT, next_reason=reason)
+        advises(machine, reason, advice)
 
 
 def spooled(site):
@@ -139,7 +145,7 @@ def test_spools():
     spooled(site)
     site.a.node.connect().pwrite(b'1', 0)
     site.blackout(blank=False)
-    both_refuse(site)
+    both_refuse(site, 'restored')
     worse, = (machine for machine in site.nodes
               if not machine.node.get('may-accept-loss'))
     contains(worse.run(*ACCEPT), ["spool's last checkpoint"], 'the loss')
@@ -154,7 +160,7 @@ def test_spools_missing():
     site.blackout()
     for node in site.pair.nodes:
         os.unlink(node.parameters['spool'])
-    both_refuse(site, 'better-copy')
+    both_refuse(site, 'better-copy', 'may have more')
     contains(site.a.node.get('may-promote-reason'), ['--accept-loss --force'],
              'the advice')
     site.a.run(*ACCEPT, '--force')
@@ -185,7 +191,7 @@ def test_pool_lives():
             getattr(node, action)()
     site.blank_log()
     for machine in site.nodes:
-        machine.node.wait(WAIT, next_reason='pool-lives')
+        advises(machine, 'lacks-writes', 'export the pool there')
         machine.run(*ACCEPT, '--fenced', expect=REFUSED)
     site.a.run('pools', '--leave')
     pair.wait_for(lambda: any('nothing was lost' in machine.read('said')

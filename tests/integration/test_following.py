@@ -199,7 +199,7 @@ def test_both_crash():
             equal(bytes(active.node.connect().pread(1, 0)), b'1', 'the write')
         else:
             site.a.node.wait(WAIT, connection_state='Connected',
-                             next_reason='log-lost')
+                             next_reason='restored')
             pair.stays(lambda: not site.a.has() and not site.b.has(), 2,
                        'both wait for an operator')
         site.stop()

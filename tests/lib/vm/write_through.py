@@ -109,10 +109,11 @@ class Service(takeover.Service):
     def refuses(self):
         """Both machines run, neither serves, and both name the loss."""
         for machine in self.site.nodes:
-            wait_for(lambda: takeover.status(machine)['next-reason'] ==
-                     'log-lost', f'{machine.name} names the loss', SLOW / 4, 3)
+            wait_for(lambda: '--accept-loss' in
+                     takeover.status(machine)['next-text'],
+                     f'{machine.name} names the loss', SLOW / 4, 3)
             said = self.nobody_serves(machine, 0)
-            check('--accept-loss' in said['next-text'], 'the remedy is named')
+            check(said['next-reason'] in ('lacks-writes', 'restored'), 'reason')
 
     def returns_with_loss(self):
         """A machine serves, and reports any loss; how many records are lost."""

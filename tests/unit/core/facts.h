@@ -191,8 +191,8 @@ disks_end (unsigned failed, unsigned refused)
 #define because(STEP, REASON)                                                  \
   do {                                                                         \
     next_is (STEP);                                                            \
-    ck_assert_str_eq (tl_reason_word (last.reason),                            \
-                      tl_reason_word (TL_BECAUSE_##REASON));                   \
+    ck_assert_str_eq (tl_reason_text (last.reason),                            \
+                      tl_reason_text (TL_BECAUSE_##REASON));                   \
   } while (0)
 
 /* The next step is STEP, and it succeeds. */

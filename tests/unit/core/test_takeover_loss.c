@@ -105,6 +105,10 @@ START_TEST (needs_consent)
   because (WAIT, NO_PRIMARY);
   ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
                     TL_BECAUSE_LOG_LOST);
+  t.node.disk = TL_DISK_RESTORED;
+  ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
+                    TL_BECAUSE_LOG_BEHIND);
+  t.node.disk = TL_DISK_EMPTY;
   t.peer.report.accepts_loss = true;
   because (TAKE_OVER, ACCEPTS_LOSS);
   t.peer.age = TL_REPORT_VALID;

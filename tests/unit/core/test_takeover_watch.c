@@ -306,7 +306,11 @@ START_TEST (words)
                        strlen (mine));
     ck_assert (reason == TL_BECAUSE_NONE || *tl_reason_text (reason));
     for (enum tl_reason before = 0; before < reason; before++)
-      ck_assert_str_ne (tl_reason_word (before), mine);
+      ck_assert_int_eq (strcmp (tl_reason_word (before), mine) == 0,
+                        (before == TL_BECAUSE_LACKS_WRITES &&
+                         reason == TL_BECAUSE_LOG_LOST) ||
+                            (before == TL_BECAUSE_RESTORED &&
+                             reason == TL_BECAUSE_LOG_BEHIND));
   }
 }
 END_TEST
