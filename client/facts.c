@@ -78,6 +78,7 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
           status_says (spool, "state", "follows") &&
           !status_is_true (spool, "ram-only") &&
           json_number_value (json_object_get (spool, "seconds-behind")) == 0,
+      .reads_spool = status_says (spool, "state", "reading"),
       .drained = status_is_true (mark, "drained"),
       .may_accept_loss = status_is_true (node, "may-accept-loss"),
       .peer_is_earlier = status_is_true (mark, "peer-is-earlier"),

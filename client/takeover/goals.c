@@ -72,6 +72,8 @@ explain (struct machine *m, struct tl_decision end)
   case TL_BECAUSE_POOL_LIVES:
   case TL_BECAUSE_POOLS_UNKNOWN:
   case TL_BECAUSE_PEER_UNREPORTED:
+  case TL_BECAUSE_PEER_IS_EARLIER:
+  case TL_BECAUSE_READS_SPOOL:
     return stop (TL_REFUSED, "%s. Nothing was changed",
                  tl_reason_text (end.reason));
   case TL_BECAUSE_BETTER_COPY:

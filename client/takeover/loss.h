@@ -17,7 +17,7 @@ enum tl_result loss_retire_log (struct machine *m, unsigned p);
 /* After an attempt: say whether anything was lost. */
 void loss_conclude (struct machine *m);
 
-/* ---- loss_record.c: the file VOLUME.loss ---- */
+/* ---- loss_record.c: the files VOLUME.loss and VOLUME.peer-loss ---- */
 
 /* A command that holds one of these locks has its agent pass the request on. */
 #define LOSS_ACCEPTS "accepts-loss"
@@ -25,11 +25,19 @@ void loss_conclude (struct machine *m);
 #define LOSS_KEY "log-loss" /* of the record in the report */
 #define LOSS_SIZE 512
 
+/* The copy of the other machine's record keeps the alert while that is away. */
+enum loss_record { LOSS_OWN, LOSS_COPY };
+
 /* False if there is no record. */
-bool loss_read (const struct machine *m, char text[LOSS_SIZE]);
+bool loss_read (const struct machine *m, enum loss_record which,
+                char text[LOSS_SIZE]);
 
 /* Durably.  The empty TEXT removes the record.  False, after a message. */
-bool loss_write (const struct machine *m, const char *text);
+bool loss_write (const struct machine *m, enum loss_record which,
+                 const char *text);
+
+/* In the report of the connected peer, or NULL. */
+const char *loss_of_peer (const struct machine *m);
 
 /* The watcher's part, after each decision. */
 void loss_turn (struct watcher *w, struct tl_decision next);

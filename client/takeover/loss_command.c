@@ -13,7 +13,12 @@
 int
 loss_refuse (const struct machine *m)
 {
-  if (m->facts.node.connected)
+  const struct tl_node_facts *node = &m->facts.node;
+
+  if (node->reads_spool || (node->connected && node->peer_reads_spool))
+    return stop (TL_REFUSED, "%s: wait for that, and see twinlog status",
+                 tl_reason_text (TL_BECAUSE_READS_SPOOL));
+  if (node->connected)
     return stop (TL_REFUSED,
                  "both nodes have lost the synchronous writes of the last "
                  "seconds; to serve without them, run twinlog-failover %s "
@@ -26,12 +31,6 @@ loss_refuse (const struct machine *m)
       "is off for good, twinlog-failover %s --accept-loss --fenced "
       "serves with the loss of those writes",
       m->options.volume);
-}
-
-static const char *
-record_of_peer (const struct machine *m)
-{
-  return json_string_value (json_object_get (node_peer_report (m), LOSS_KEY));
 }
 
 /* Without the lock, beside which the agent applies no F5.  False if the core's
@@ -74,8 +73,7 @@ await_peer (struct machine *m)
   if (!move_await_service (m))
     return stop (TL_FAILED, "the other node is Primary, but not everything is "
                             "served: run this command on the other machine");
-  return stop (TL_DONE, "done; %s",
-               record_of_peer (m) ?: "no loss is on record");
+  return stop (TL_DONE, "done; %s", loss_of_peer (m) ?: "no loss is on record");
 }
 
 /* --pool adds to the pools that the machine knows. */
@@ -112,6 +110,9 @@ goal_accept_loss (struct machine *m)
                                      : end.reason == TL_BECAUSE_ACCEPTS_LOSS &&
                                            m->facts.node.view != view;
   }
+  if (end.reason == TL_BECAUSE_SERVES && m->facts.n_pools == 0)
+    return stop (TL_FAILED, "the volume names no pool, so none was imported: "
+                            "see \"The log is lost\" in twinlog-recovery(7)");
   return goal_end (m, end);
 }
 
@@ -120,14 +121,13 @@ acknowledge_there (struct machine *m)
 {
   int64_t until = clock_milliseconds () + ACKNOWLEDGE_WAIT;
 
-  if (!announce (m, "acknowledging on the other machine: %s",
-                 record_of_peer (m)))
+  if (!announce (m, "acknowledging on the other machine: %s", loss_of_peer (m)))
     return TL_DONE;
   m->lock = host_lock (m->options.volume, LOSS_ACKNOWLEDGES, 1000);
   while (m->lock != -1 && clock_milliseconds () < until) {
     poll (NULL, 0, 100);
     node_look (m);
-    if (m->facts.peer.current && !record_of_peer (m))
+    if (m->facts.peer.current && !loss_of_peer (m))
       return TL_DONE;
   }
   return stop (TL_FAILED, "the other machine keeps its record of the loss: run "
@@ -138,13 +138,20 @@ int
 goal_acknowledge_loss (struct machine *m)
 {
   char text[LOSS_SIZE];
-  bool own = loss_read (m, text);
+  bool own = loss_read (m, LOSS_OWN, text);
 
-  if (own && announce (m, "acknowledging: %s", text) && !loss_write (m, ""))
+  if (own && announce (m, "acknowledging: %s", text) &&
+      !loss_write (m, LOSS_OWN, ""))
     return TL_FAILED;
   node_configure (m);
-  if (record_of_peer (m))
+  if (loss_of_peer (m))
     return acknowledge_there (m);
+  if (!node_peer_report (m) && loss_read (m, LOSS_COPY, text))
+    return announce (m, "acknowledging until the other machine returns: %s",
+                     text) &&
+                   !loss_write (m, LOSS_COPY, "")
+               ? TL_FAILED
+               : TL_DONE;
   if (own)
     return TL_DONE;
   return m->status ? stop (TL_DONE, "no loss is on record")

@@ -39,8 +39,8 @@ record (const struct machine *m)
                           "accepted at %FT%TZ: ", gmtime_r (&now, &tm));
 
   describe (m, text + used, sizeof text - used);
-  loss_read (m, loss.before);
-  loss.recorded = loss_write (m, text);
+  loss_read (m, LOSS_OWN, loss.before);
+  loss.recorded = loss_write (m, LOSS_OWN, text);
   return loss.recorded;
 }
 
@@ -48,7 +48,7 @@ static void
 withdraw (const struct machine *m)
 {
   if (loss.recorded)
-    loss_write (m, loss.before);
+    loss_write (m, LOSS_OWN, loss.before);
   loss.recorded = false;
 }
 
@@ -68,7 +68,11 @@ ask_node (struct machine *m, bool fenced)
                         m->failure, sizeof m->failure);
   if (status == TL_DONE) {
     status = (int)json_integer_value (json_object_get (answer, "status"));
-    fail (m, status, "%s", command_word (answer, "text"));
+    fail (m, status, "%s%s", command_word (answer, "text"),
+          status == TL_TIMED_OUT
+              ? ", and the loss takes effect when it succeeds, even if the "
+                "other machine is back by then"
+              : "");
   }
   json_decref (request);
   json_decref (answer);

@@ -197,13 +197,19 @@ report_look (struct machine *m)
 void
 report_borrow_pools (struct machine *m)
 {
+  const struct tl_takeover *t = &m->facts;
+  /* A pool may have got its log while this machine was away. */
+  bool served_last =
+      t->node.named_primary && t->node.view >= t->peer.report.view;
   const json_t *entry;
   size_t i;
 
-  if (m->facts.n_pools > 0 || !tl_takeover_lacks_writes (&m->facts.node))
+  if (!tl_takeover_lacks_writes (&t->node) || (t->n_pools > 0 && served_last))
     return;
   json_array_foreach (json_object_get (node_peer_report (m), "pools"), i, entry)
-    report_take_pool (m, entry);
+    if (pools_find (m, report_number_of (json_object_get (entry, "guid"))) ==
+        -1)
+      report_take_pool (m, entry);
 }
 
 void

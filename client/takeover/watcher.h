@@ -75,6 +75,7 @@ struct watcher {
   struct tl_listing listing;
   uint64_t mark_digest; /* of the pools that were last taken from a mark */
   int64_t refuse_at, remind_at; /* the next lines of loss_turn */
+  int64_t copy_at; /* the next try to store the peer's record of a loss */
 
   int64_t keys_at, keys_read_at, lost_since;
   int64_t link_down_since;

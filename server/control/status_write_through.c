@@ -125,14 +125,22 @@ write_through_json (const json_t *node, bool drained)
                     requests (node, "peer-machine"));
 }
 
-/* Also from an old report: only an acknowledgement ends it. */
+/* Also from an old report: only an acknowledgement ends it.  The agent keeps a
+ * copy of the record of a peer that is away.
+ */
 static const char *
 accepted_loss (const json_t *node)
 {
-  const char *own = text_at (json_object_get (node, "machine"), "log-loss");
+  const json_t *own = json_object_get (node, "machine");
+  const json_t *peer = json_object_get (node, "peer-machine");
+  bool peer_tells =
+      json_is_true (json_object_get (peer, "current")) &&
+      (json_object_get (peer, "next") || json_object_get (peer, "log-loss"));
 
-  return own[0] ? own
-                : text_at (json_object_get (node, "peer-machine"), "log-loss");
+  if (text_at (own, "log-loss")[0])
+    return text_at (own, "log-loss");
+  return peer_tells || !json_is_object (own) ? text_at (peer, "log-loss")
+                                             : text_at (own, "peer-log-loss");
 }
 
 void

@@ -48,9 +48,23 @@ advise_promotion (const struct tl_core *c, struct tl_status *s)
               c->volume);
 }
 
-struct advice {
-  char text[TL_NAME_SIZE + 64];
-};
+/* The command that continues from the spool.  Only twinlog-failover records the
+ * loss.
+ */
+struct advice
+advise_restored (const struct tl_core *c)
+{
+  struct advice command;
+
+  if (c->hold.facts.own == TL_AUTOMATION_TAKEOVER && !c->spool.found.lossless &&
+      (c->phase == PHASE_NONE || peer_knows_marks (c)))
+    snprintf (command.text, sizeof command.text,
+              "twinlog-failover %s --accept-loss", c->volume);
+  else
+    snprintf (command.text, sizeof command.text,
+              "twinlog promote %s --restored", c->volume);
+  return command;
+}
 
 /* The command that continues without all writes.  Under takeover=, a forced
  * blank volume would leave the pools unimported.

@@ -205,12 +205,11 @@ restored_check (const struct tl_core *c, unsigned flags, char *why,
   }
   if (!closed && !(flags & TL_RESTORED) && confirmed) {
     snprintf (why, why_size,
-              "it was restored from its spool, %s: twinlog promote %s "
-              "--restored accepts that",
+              "it was restored from its spool, %s: %s accepts that",
               c->spool.found.lossless
                   ? "at a lossless checkpoint from a crash"
                   : "and the last writes before the crash may be missing",
-              c->volume);
+              advise_restored (c).text);
     return TL_REFUSED;
   }
   if (confirmed)
@@ -220,9 +219,9 @@ restored_check (const struct tl_core *c, unsigned flags, char *why,
   if (c->config.arbiter) {
     snprintf (why, why_size,
               "the last writes before the crash may be missing, and the other "
-              "node may have them: start it; if it is off for good, twinlog "
-              "promote %s --restored --fenced accepts that",
-              c->volume);
+              "node may have them: start it; if it is off for good, %s "
+              "--fenced accepts that",
+              advise_restored (c).text);
     return TL_REFUSED;
   }
   if (closed && is_only_member (c) && !session) {

@@ -70,8 +70,8 @@ import_by_command (const struct tl_takeover *t,
   if (there == TL_NO)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
   /* A node may succeed a marked view just before it connects. */
-  if ((t->node.connected || is_marked (&t->node)) && there == TL_UNKNOWN &&
-      !t->progress.report_awaited)
+  if ((t->node.connected || t->progress.peer_returns || is_marked (&t->node)) &&
+      there == TL_UNKNOWN && !t->progress.report_awaited)
     return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
   if (!t->progress.confirmed)
     return decide (TL_STEP_CONFIRM, TL_BECAUSE_NONE);

@@ -73,8 +73,9 @@ struct tl_node_facts {
   bool may_promote_unknown;
   bool restored_confirmed; /* its checkpoint is valid, and none is newer */
   bool restored_lossless;  /* ... and records that it lacks no write (S13) */
-  bool spool_in_sync;      /* its spool has all that its RAM has */
-  struct tl_mark mark;     /* these five: as in struct tl_status */
+  bool reads_spool;
+  bool spool_in_sync;  /* its spool has all that its RAM has */
+  struct tl_mark mark; /* these five: as in struct tl_status */
   uint64_t stamp;
   bool drained, may_accept_loss, peer_is_earlier;
 
@@ -160,6 +161,7 @@ struct tl_pool_facts {
 
 /* What one attempt has done.  All 0 at first; tl_takeover_done changes it. */
 struct tl_progress {
+  bool peer_returns; /* only this attempt's promotion has disconnected it */
   bool probed, peer_awaited, grace_awaited, spool_awaited, report_awaited;
   bool inspection_awaited;
   bool promoted, promote_refused;
@@ -368,6 +370,8 @@ enum tl_reason {
   TL_BECAUSE_ACCEPTS_LOSS,
   TL_BECAUSE_POOL_LIVES,
   TL_BECAUSE_PEER_UNREPORTED,
+  TL_BECAUSE_PEER_IS_EARLIER,
+  TL_BECAUSE_READS_SPOOL,
   TL_BECAUSE_BETTER_COPY,
   TL_BECAUSE_POOLS_UNKNOWN,
   TL_BECAUSE_NOT_SERVED,

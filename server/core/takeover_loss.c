@@ -23,11 +23,17 @@ takeover_succeeds (const struct tl_node_facts *node)
   return is_marked (node) && !is_current (node->disk);
 }
 
+static bool
+a_spool_is_read (const struct tl_node_facts *node)
+{
+  return node->reads_spool || (node->connected && node->peer_reads_spool);
+}
+
 bool
 takeover_log_is_lost (const struct tl_node_facts *node)
 {
   return tl_takeover_lacks_writes (node) && node->connected &&
-         !node->peer_reads_spool && !node->restored_lossless;
+         !a_spool_is_read (node) && !node->restored_lossless;
 }
 
 /* If only the nodes have crashed, ZFS still has the writes in its memory. */
@@ -59,7 +65,7 @@ has_a_pool (const struct tl_takeover *t)
 }
 
 /* TL_STEP_NOTHING if this machine may accept the loss now.  A valid spool
- * needs no mark.
+ * needs no mark, and not even --force gives it up.
  */
 static struct tl_decision
 objection (const struct tl_takeover *t)
@@ -71,9 +77,14 @@ objection (const struct tl_takeover *t)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_POOL_LIVES);
   if (!node->connected && t->power != TL_POWER_OFF)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
+  if (a_spool_is_read (node))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_READS_SPOOL);
+  if (node->peer_is_earlier) /* its join would remove the mark (W9) */
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_IS_EARLIER);
   if (there == TL_UNKNOWN)
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_UNREPORTED);
-  if (node->connected && !node->may_accept_loss && !t->forced)
+  if (node->connected && !node->may_accept_loss &&
+      (!t->forced || node->peer_disk == TL_DISK_RESTORED))
     return decide (TL_STEP_WAIT, TL_BECAUSE_BETTER_COPY);
   if (t->n_pools == 0 ||
       (t->n_pools > TL_MARK_POOLS && !node->restored_confirmed))
@@ -164,6 +175,7 @@ takeover_loss_done (struct tl_takeover *t, struct tl_decision decision,
       t->pools[p].scanned = t->pools[p].keys_read = false;
     t->progress.promoted = result == TL_RESULT_DONE;
     t->progress.promote_refused = false;
+    t->progress.peer_returns = decision.step == TL_STEP_ACCEPT_LOSS;
     return t->progress.promoted;
   }
 }

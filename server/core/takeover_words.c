@@ -142,13 +142,20 @@ static const struct {
     [TL_BECAUSE_PEER_UNREPORTED] =
         {"peer-unreported", "the other machine has not reported its imported "
                             "pools: start twinlog-pools there"},
+    [TL_BECAUSE_PEER_IS_EARLIER] =
+        {"peer-is-earlier",
+         "the other machine runs an earlier release, which cannot take part in "
+         "accepting a loss: upgrade it, and restart its node"},
+    [TL_BECAUSE_READS_SPOOL] = {"reads-spool",
+                                "a node is still reading its spool"},
     [TL_BECAUSE_BETTER_COPY] = {"better-copy",
                                 "the other node or a spool may have more of "
                                 "the log: see may-promote:"},
     [TL_BECAUSE_POOLS_UNKNOWN] =
         {"pools-unknown",
          "this machine knows no pool of the volume, or more than 8: run "
-         "twinlog-failover with --accept-loss and --pool"},
+         "twinlog-failover with --accept-loss and --pool; if no pool has its "
+         "log here, run twinlog promote with --force"},
     [TL_BECAUSE_LOG_REMOVED] = {"log-removed",
                                 "the pool has given up its log on the volume"},
     [TL_BECAUSE_LOG_IN_DOUBT] = {"log-in-doubt",
@@ -221,6 +228,7 @@ tl_core_facts (const struct tl_core *c, uint64_t now,
       .restored_lossless = s.restored_lossless,
       .spool_in_sync = s.spool == TL_SPOOL_FOLLOWS && !s.spool_ram_only &&
                        s.spool_behind == 0,
+      .reads_spool = s.spool == TL_SPOOL_READING,
       .mark = s.mark,
       .stamp = s.stamp,
       .drained = s.drained,

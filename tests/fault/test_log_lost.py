@@ -148,7 +148,10 @@ def test_spools():
     both_refuse(site, 'restored')
     worse, = (machine for machine in site.nodes
               if not machine.node.get('may-accept-loss'))
-    contains(worse.run(*ACCEPT), ["spool's last checkpoint"], 'the loss')
+    contains(site.other(worse).node.get('may-promote-reason'),
+             ['twinlog-failover slog0 --accept-loss'], 'the advice')
+    contains(worse.run(*ACCEPT, '--force'), ["spool's last checkpoint"],
+             'the loss')
     site.settle(site.other(worse))
     equal(imports(site), [' -f'], 'the imports')
 
@@ -198,6 +201,47 @@ def test_pool_lives():
                               for machine in site.nodes), 'the recovery', WAIT)
 
 
+def test_record_outlives_its_machine():
+    site = Site()
+    a, b = site.nodes
+    b.write('var/lib/twinlog/slog0.loss', 'a loss\n')
+    site.start()
+    copy = a.root / 'var/lib/twinlog/slog0.peer-loss'
+    pair.wait_for(copy.exists, 'the copy', WAIT)
+    site.blackout()
+    a.boot()
+    a.node.wait(WAIT, log_loss='a loss')
+    a.says('to acknowledge this')
+    a.run('failover', '--acknowledge-loss')
+    a.node.wait(WAIT, log_loss='')
+    b.boot()
+    pair.wait_for(copy.exists, 'a new copy', WAIT)
+    b.run('failover', '--acknowledge-loss')
+    pair.wait_for(lambda: not copy.exists(), 'no copy', WAIT)
+
+
+def test_outdated_pools():
+    """The standby remembers only a pool that is gone."""
+    site = Site().start()
+    site.blackout()
+    site.b.write(POOLS, site.b.read(POOLS).replace(f'"{GUID}"', '"7"')
+                 .replace('tank', 'gone'))
+    both_refuse(site)
+    contains(site.b.run(*ACCEPT, expect=6), ['pool gone'], 'the last line')
+    check(site.b.has(), 'the pool is not imported')
+
+
+def test_no_pool():
+    site = Site()
+    site.blank_log()
+    site.pair.create()
+    site.blackout()
+    both_refuse(site)
+    contains(site.a.run(*ACCEPT, expect=REFUSED), ['twinlog promote'], 'advice')
+    site.a.node.twinlog('promote', 'slog0', '--force', expect=pair.DONE)
+    contains(site.a.run(*ACCEPT, expect=FAILED), ['names no pool'], 'the end')
+
+
 def test_usage():
     site = Site(takeover='off')
     site.pair.create()
@@ -211,4 +255,5 @@ def test_usage():
 if __name__ == '__main__':
     pair.main(test_command, test_alone, test_interrupted, test_nothing_lost,
               test_spare, test_spools, test_spools_missing, test_unattended,
-              test_pool_lives, test_usage)
+              test_pool_lives, test_record_outlives_its_machine,
+              test_outdated_pools, test_no_pool, test_usage)

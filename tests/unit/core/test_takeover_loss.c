@@ -216,6 +216,10 @@ START_TEST (peer_has_more)
   because (WAIT, BETTER_COPY);
   t.forced = true;
   next_is (SCAN);
+  t.node.peer_disk = TL_DISK_RESTORED;
+  because (WAIT, BETTER_COPY);
+  t.node.peer_is_earlier = true;
+  because (REFUSE, PEER_IS_EARLIER);
   t.node = secondary_of_two ();
   because (NOTHING, PEER_SERVES);
   t.power = TL_POWER_OFF;
@@ -223,8 +227,40 @@ START_TEST (peer_has_more)
 }
 END_TEST
 
+START_TEST (unread_spool_is_no_loss)
+{
+  begin_lost (TL_GOAL_FAILOVER, TL_FENCE_COMMAND);
+  t.forced = t.node.peer_reads_spool = true;
+  because (WAIT, READS_SPOOL);
+  t.node.peer_reads_spool = false;
+  t.node.reads_spool = true;
+  because (WAIT, READS_SPOOL);
+  ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
+                    TL_BECAUSE_LACKS_WRITES);
+  t.node.connected = false;
+  t.power = TL_POWER_OFF;
+  because (WAIT, READS_SPOOL);
+}
+END_TEST
+
+/* A promotion from a spool ends the connection, and leaves no mark. */
+START_TEST (peer_keeps_its_power)
+{
+  begin_lost (TL_GOAL_FAILOVER, TL_FENCE_COMMAND);
+  does (SCAN);
+  does (ACCEPT_LOSS);
+  t.node = primary_alone ();
+  t.peer.current = false;
+  does (ATTACH);
+  does (READ_LOG);
+  does (SCAN);
+  next_is (AWAIT_REPORT);
+}
+END_TEST
+
 UNIT_MAIN ("takeover_loss", whole_recovery, never_serves_with_a_missing_log,
            m_only_for_pools_of_the_mark, import_fails_or_is_pretended,
            needs_consent, watcher_takes_its_turn,
            absent_peer_may_have_the_writes, imported_pool_has_the_writes,
-           needs_the_pools, peer_has_more)
+           needs_the_pools, peer_has_more, unread_spool_is_no_loss,
+           peer_keeps_its_power)
