@@ -91,6 +91,8 @@ failover (struct machine *m)
   const char *fifo = getenv ("TWINLOG_FAILOVER");
   int status;
 
+  if (o->forget_pool)
+    return goal_forget_pool (m);
   if (o->acknowledge_loss)
     return goal_acknowledge_loss (m);
   if (!o->fenced && !o->fence && !o->accept_loss) {

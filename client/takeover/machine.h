@@ -50,6 +50,7 @@ struct options {
   bool control_given; /* to the script, and not by the file or to `twinlog` */
   bool dry_run, fenced, notify, take, force, follow, leave, drain, prepare;
   bool accept_loss, acknowledge_loss;
+  const char *forget_pool;
 };
 
 struct pool {
@@ -282,6 +283,12 @@ void pool_add_disk (struct machine *m, unsigned p, const struct disk *disk,
  * it, such a pool has its GUID as its name, which no real pool can have.
  */
 bool pools_add_marked (struct machine *m);
+
+/* twinlog-failover --forget-pool, with its exit status; and whether that
+ * command is waiting for pool P now.
+ */
+int goal_forget_pool (struct machine *m);
+bool pool_is_given_up (const struct machine *m, unsigned p);
 
 /* A pool whose log is open has its label on the volume again. */
 void pools_note_open_logs (struct machine *m, const struct listing *listing);

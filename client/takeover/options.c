@@ -42,6 +42,8 @@ static const struct form {
      "both nodes have lost the log: serve without its writes"},
     {"--acknowledge-loss", "", FAILOVER, FLAG, AT (acknowledge_loss),
      "only end the alert about an accepted loss"},
+    {"--forget-pool", "POOL", FAILOVER, TEXT, AT (forget_pool),
+     "only stop waiting for a pool whose disks are gone for good"},
     {"--force", "", FAILOVER, FLAG, AT (force),
      "with --accept-loss: give up a spool that cannot be read"},
     {"--grace", "S", FAILOVER, SECONDS, AT (grace),
@@ -269,6 +271,10 @@ check (struct options *o)
       (o->accept_loss || o->fence || o->fenced || o->notify))
     return options_refuse (
         o, "--acknowledge-loss takes nothing over: give it alone");
+  if (o->forget_pool && (o->acknowledge_loss || o->accept_loss || o->fence ||
+                         o->fenced || o->notify))
+    return options_refuse (o,
+                           "--forget-pool takes nothing over: give it alone");
   if (o->force && o->program == PROGRAM_FAILOVER && !o->accept_loss)
     return options_refuse (o, "--force needs --accept-loss");
   if (o->take && o->other)

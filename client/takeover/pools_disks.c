@@ -56,8 +56,10 @@ pool_take_disks (struct machine *m, unsigned p, const struct scan *scan)
       found && found->txg >= pool->is.txg ? found->label : pool->is.log_label;
   for (unsigned i = 0; i < scan->n_destroyed; i++)
     layout->destroyed |= scan->destroyed[i] == pool->is.guid;
-  if (!found)
+  if (!found) {
+    layout->destroyed |= pool_is_given_up (m, p);
     return false;
+  }
   if (isdigit ((unsigned char)pool->is.name[0]) ||
       (m->pool_facts[p].marked && m->pool_facts[p].place == TL_POOL_AWAY))
     memcpy (pool->is.name, found->name, sizeof found->name);

@@ -229,6 +229,14 @@ def test_outdated_pools():
     both_refuse(site)
     contains(site.b.run(*ACCEPT, expect=6), ['pool gone'], 'the last line')
     check(site.b.has(), 'the pool is not imported')
+    site.b.says('pool gone is not served')
+    for machine, name in ((site.a, 'gone'), (site.b, 'tank'), (site.b, 'x')):
+        machine.run('failover', '--forget-pool', name, expect=REFUSED)
+    site.b.run('failover', '--forget-pool', 'gone')
+    pair.wait_for(lambda: site.logs() == ['ONLINE'], 'a new log', WAIT)
+    site.b.node.wait(WAIT, next_reason='serves')
+    equal([machine.read(POOLS).count('gone') for machine in site.nodes], [0, 0],
+          'the pool in the files')
 
 
 def test_no_pool():
@@ -246,7 +254,7 @@ def test_usage():
     site = Site(takeover='off')
     site.pair.create()
     for options in (['--accept-loss'], ['--accept-loss', '--fence', 'true'],
-                    ['--force', '--fenced'],
+                    ['--force', '--fenced'], ['--forget-pool', 'x', '--fenced'],
                     ['--accept-loss', '--acknowledge-loss']):
         said = site.a.run('failover', *options, expect=pair.USAGE)
         equal(said.count('\n'), 1, f'the lines of {said}')
