@@ -114,7 +114,7 @@ judge (struct sim *sim, struct node *node)
   if (says (sim, node, "nothing better") && has_more (sim, other))
     sim_violate (sim, "A2: %s advises to force it, and %s has more", node->name,
                  other->name);
-  if (says (sim, node, "--restored accepts") &&
+  if (says (sim, node, "accepts that") &&
       node->hello_view == node->stored_id &&
       other->hello_view == node->stored_id &&
       node_status (sim, other)->restored_counts && has_more (sim, other))
@@ -149,7 +149,7 @@ follow (struct sim *sim, struct node *node)
   } else if (says (sim, node, "restart this node")) {
     blackout_strikes (sim, node, true);
   } else {
-    if (says (sim, node, "--restored accepts"))
+    if (says (sim, node, "accepts that"))
       flags = TL_RESTORED;
     else if (says (sim, node, "--force") && sim->forceful)
       flags = TL_FORCE;
