@@ -118,6 +118,7 @@ foreach name, what : {
   'plug': ['plug', 'plug', []],
   'power_cut': ['power_cut', 'power_cut', []],
   'replay': ['power_cut', 'power_cut', 'TWINLOG_DEVICES=ublkb0 nbd0'],
+  'resize': ['resize', 'ram', []],
   'restart': ['attach_restart', 'pool', []],
 }
   test('vm-ublk_' + name, find_program('env'),
