@@ -186,7 +186,7 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 static struct tl_decision
 serve (const struct tl_takeover *t)
 {
-  bool any_served = false;
+  bool any_served = false, importing = t->importing;
 
   if (!t->progress.attached && !drops_log (t))
     return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
@@ -196,6 +196,7 @@ serve (const struct tl_takeover *t)
     struct tl_decision next;
 
     any_served = any_served || t->pools[p].usable;
+    importing = importing || t->pools[p].place == TL_POOL_IMPORTING;
     if (t->pools[p].settled)
       continue;
     next = get_pool (t, &t->pools[p]);
@@ -208,7 +209,7 @@ serve (const struct tl_takeover *t)
     next.reason = TL_BECAUSE_LOG_LOST;
     return next;
   }
-  if (!t->progress.attached)
+  if (!t->progress.attached && !importing)
     return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
   if (any_served && !t->progress.served)
     return decide (TL_STEP_SERVE, TL_BECAUSE_NONE);

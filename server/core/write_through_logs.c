@@ -361,6 +361,17 @@ restore (const struct tl_logs *l)
   return marked ? change_view (l, TL_LOGS_UNMARK) : each (l, restore_log);
 }
 
+/* W10.  Only the mark tells that a failed log was dropped by its import, and
+ * that the next import must not find the volume attached.
+ */
+static struct tl_logs_decision
+after_loss (const struct tl_logs *l)
+{
+  struct tl_logs_decision next = each (l, discard_log);
+
+  return is_reached (next) && l->pool_away ? end (TL_OBSTACLE_POOL_AWAY) : next;
+}
+
 struct tl_logs_decision
 tl_logs_next (const struct tl_logs *l)
 {
@@ -376,6 +387,8 @@ tl_logs_next (const struct tl_logs *l)
     return each (l, discard_log);
   if (l->pool_suspended)
     return end (TL_OBSTACLE_POOL_SUSPENDED);
+  if (l->node->mark.kind == TL_MARK_LOST && !is_reached (after_loss (l)))
+    return after_loss (l);
   return l->goal == TL_LOGS_DRAIN ? drain (l) : restore (l);
 }
 

@@ -66,6 +66,18 @@ START_TEST (never_serves_with_a_missing_log)
 }
 END_TEST
 
+/* That import would write to the device, and so remove the mark. */
+START_TEST (no_attach_beside_an_import)
+{
+  begin_lost (TL_GOAL_FOLLOW, TL_FENCE_COMMAND);
+  is_promoted ();
+  pools[0].place = TL_POOL_IMPORTING;
+  does (READ_LOG);
+  does (SKIP);
+  because (NOTHING, SERVES);
+}
+END_TEST
+
 START_TEST (m_only_for_pools_of_the_mark)
 {
   begin_lost (TL_GOAL_FAILOVER, TL_FENCE_COMMAND);
@@ -259,8 +271,8 @@ START_TEST (peer_keeps_its_power)
 END_TEST
 
 UNIT_MAIN ("takeover_loss", whole_recovery, never_serves_with_a_missing_log,
-           m_only_for_pools_of_the_mark, import_fails_or_is_pretended,
-           needs_consent, watcher_takes_its_turn,
+           no_attach_beside_an_import, m_only_for_pools_of_the_mark,
+           import_fails_or_is_pretended, needs_consent, watcher_takes_its_turn,
            absent_peer_may_have_the_writes, imported_pool_has_the_writes,
            needs_the_pools, peer_has_more, unread_spool_is_no_loss,
            peer_keeps_its_power)

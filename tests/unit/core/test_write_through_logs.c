@@ -210,5 +210,24 @@ START_TEST (pause_and_discard)
 }
 END_TEST
 
+static void
+was_dropped (void)
+{
+  node.mark.kind = TL_MARK_LOST;
+  logs->noted = l.device = false;
+  fails_to_open ();
+}
+
+/* The attempt that imported the pool has not taken its log offline. */
+START_TEST (after_a_loss)
+{
+  expect (RESTORE, 1, was_dropped (),
+          "note offline attach confirm unmark add remove -> none");
+  expect (DRAIN, 1, was_dropped (), "note offline attach confirm mark -> none");
+  expect (DRAIN, 1, (was_dropped (), l.pool_away = true),
+          "note offline -> pool-away");
+}
+END_TEST
+
 UNIT_MAIN ("write_through_logs", drain, stay_drained, restore, renew,
-           pause_and_discard)
+           pause_and_discard, after_a_loss)
