@@ -11,6 +11,7 @@ arbiter_reset (struct sim *sim)
   struct arbiter *arbiter = &sim->arbiter;
 
   arbiter->exists = false;
+  arbiter->view.mark.kind = TL_MARK_NONE;
   for (unsigned i = 0; i < PLACES; i++)
     arbiter->places[i].exists = false;
   arbiter->down_until = arbiter->slow_until = arbiter->astray_until = 0;
@@ -47,6 +48,7 @@ arbiter_ask (struct sim *sim, struct node *node, const struct tl_action *action)
   *question = (struct question){
       .place = node->uses.place,
       .create = action->create,
+      .renews = action->renews,
       .uuid = action->uuid,
       .before = action->before,
       .after = action->after,
@@ -124,6 +126,10 @@ compare_and_swap (struct sim *sim, struct question *question, bool lost_track)
     sim_count (sim, T_SWAPS);
     if (lost_track || question->answered)
       sim_count (sim, T_SWAPS_LATE);
+    if (!question->create && tl_view_equal (&question->after, &place->view))
+      question->after.mark.renewals =
+          place->view.mark.renewals + question->renews;
+    machines_swap (sim, &question->after);
     *place = (struct place){true, question->uuid, question->after};
     if (!sim->reloads.migrates || !arbiter->exists ||
         migrate_rank (sim, &place->view) >=

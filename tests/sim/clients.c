@@ -9,6 +9,7 @@
 /* Who asks, where it is none of the clients: */
 #define FINAL (-1)  /* the last check of a run */
 #define NOBODY (-2) /* a client that has turned elsewhere */
+#define POOL (-3)   /* machines/device.c */
 
 void
 clients_reset (struct sim *sim)
@@ -36,12 +37,12 @@ clients_reset (struct sim *sim)
     clients->think /= 4;
   }
   if (sim->machines.wanted)
-    clients->think = 2 * SECOND;
+    clients->think = (sim->machines.files ? 10 : 2) * SECOND;
   else if (sim->unrest)
     clients->think *= 10;
   for (unsigned i = 0; i < CLIENTS; i++) {
     clients->client[i].node = -1;
-    clients->client[i].reader = i == 0;
+    clients->client[i].reader = i == 0 || sim->machines.files;
     clients->client[i].depth = (unsigned)rng_between (&sim->rng, 1, most);
     sim_at (sim, rng_below (&sim->rng, 20 * MS), K_CLIENT, NULL, i, 0);
   }
@@ -129,13 +130,12 @@ choose (struct sim *sim, struct tl_request *request, bool reader)
   }
 }
 
-static void
-enter (struct sim *sim, struct node *node, struct op *op)
+void
+clients_submit (struct sim *sim, struct node *node, struct op *op)
 {
   struct tl_request *request = &op->request;
   struct tl_event event = {.type = TL_EV_REQUEST};
 
-  oracle_invoke (sim, op);
   if (request->op == TL_OP_WRITE) {
     request->checksum = tl_payload_checksum (op->bytes, request->length);
     if (tl_store_reserve (node->store, request->offset, request->length) != 0)
@@ -143,6 +143,28 @@ enter (struct sim *sim, struct node *node, struct op *op)
   }
   event.request = request;
   node_step (sim, node, &event);
+}
+
+static void
+enter (struct sim *sim, struct node *node, struct op *op)
+{
+  oracle_invoke (sim, op);
+  clients_submit (sim, node, op);
+}
+
+struct op *
+clients_log_write (struct sim *sim, struct node *node, uint32_t sector)
+{
+  struct op *op = op_new (sim, POOL, node);
+
+  if (!op)
+    return NULL;
+  op->request.op = TL_OP_WRITE;
+  op->request.offset = (uint64_t)sector * SECTOR;
+  op->request.length = SECTOR;
+  op->request.epoch = tl_core_epoch (node->core);
+  oracle_invoke (sim, op);
+  return op;
 }
 
 /* ---- Coming and going ---- */
@@ -294,9 +316,10 @@ clients_done (struct sim *sim, struct op *op)
   if (op->client == FINAL) {
     sim->schedule.final_reads--;
     sim->schedule.final_failed += error != 0;
-  } else if (op->client != NOBODY &&
-             (error == ESHUTDOWN ||
-              (error != 0 && rng_percent (&sim->rng, 30)))) {
+  } else if (op->client == POOL && error == 0) {
+    machines_written (sim, op);
+  } else if (op->client >= 0 && (error == ESHUTDOWN ||
+                                 (error != 0 && rng_percent (&sim->rng, 30)))) {
     detach (sim, &sim->clients.client[op->client]);
   }
   op_free (sim, op);

@@ -50,7 +50,7 @@ usage (FILE *to)
 {
   fputs ("usage: twinlog-sim [--seeds N] [--first SEED] [--seeds-from FILE]\n"
          "                   [--unrest] [--machines] [--seconds S] [--jobs N]\n"
-         "                   [--reloads] [--zil] [--trace] [--stop]\n"
+         "                   [--reloads] [--zil] [--files] [--trace] [--stop]\n"
          "\n"
          "Simulate pairs of nodes under faults and check the guarantees.\n"
          "  --seeds N     how many seeds to run (1000)\n"
@@ -61,6 +61,7 @@ usage (FILE *to)
          "  --machines    with machines, shared disks, pools and agents\n"
          "  --reloads     operators change the parameters of running nodes\n"
          "  --zil         the clients are the log of a ZFS pool\n"
+         "  --files       both --machines and --zil, with write-through\n"
          "  --seconds S   begin no seed after so many seconds\n"
          "  --jobs N      worker processes (1)\n"
          "  --trace       print every event and action\n"
@@ -95,7 +96,9 @@ print_again (uint64_t seed)
           seed, sim.unrest ? " --unrest" : "",
           sim.machines.wanted ? " --machines" : "",
           sim.reloads.wanted ? " --reloads" : "",
-          sim.zil.wanted ? " --zil" : "");
+          sim.machines.files ? " --files"
+          : sim.zil.wanted   ? " --zil"
+                             : "");
 }
 
 static void
@@ -288,6 +291,7 @@ parse (int argc, char **argv)
       {"machines", no_argument, NULL, 'm'},
       {"reloads", no_argument, NULL, 'c'},
       {"zil", no_argument, NULL, 'z'},
+      {"files", no_argument, NULL, 'w'},
       {"trace", no_argument, NULL, 't'},
       {"stop", no_argument, NULL, 's'},
       {"help", no_argument, NULL, 'h'},
@@ -325,6 +329,9 @@ parse (int argc, char **argv)
       break;
     case 'z':
       sim.zil.wanted = true;
+      break;
+    case 'w':
+      sim.machines.files = sim.machines.wanted = sim.zil.wanted = true;
       break;
     case 't':
       options.trace = true;

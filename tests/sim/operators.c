@@ -50,7 +50,16 @@ bool
 operators_submit (struct sim *sim, struct node *node, enum tl_command command,
                   unsigned flags, uint64_t agent)
 {
-  unsigned token = 0;
+  return operators_request (
+      sim, node, (struct tl_operation){.command = command, .flags = flags},
+      agent);
+}
+
+bool
+operators_request (struct sim *sim, struct node *node,
+                   struct tl_operation operation, uint64_t agent)
+{
+  unsigned token = 0, flags = operation.flags;
 
   while (token < COMMANDS && sim->schedule.commands[token].used)
     token++;
@@ -58,7 +67,7 @@ operators_submit (struct sim *sim, struct node *node, enum tl_command command,
     return false;
   sim->schedule.commands[token] = (struct command){
       .used = true,
-      .command = command,
+      .command = operation.command,
       .flags = flags,
       .node = node->index,
       .life = node->life,
@@ -67,15 +76,14 @@ operators_submit (struct sim *sim, struct node *node, enum tl_command command,
   };
   sim_count (sim, T_COMMANDS);
   /* Only an operator can accept a loss (T10). */
-  if ((flags & TL_RESTORED) && agent == 0) {
+  if (((flags & TL_RESTORED) && agent == 0) || (flags & TL_ACCEPT_LOSS)) {
     sim->spools.of[node->index].consent = true;
     sim->spools.of[node->index].connected = node_connected (sim, node);
   }
 
   struct tl_event event = {.type = TL_EV_COMMAND};
 
-  event.command.command = command;
-  event.command.flags = flags;
+  event.command = operation;
   event.command.clients = clients_attached (sim, node);
   event.command.token = token + 1;
   event.command.change = &node->reload.asked.core;
@@ -145,7 +153,7 @@ operators_reply (struct sim *sim, struct node *node, uint64_t token, int status,
   else if (!text || !*text)
     sim_violate (sim, "%s fails %s without a word", node->name,
                  sim_command_text (command->command, command->flags));
-  if (status == TL_REFUSED && (command->flags & TL_RESTORED))
+  if (status == TL_REFUSED && (command->flags & (TL_RESTORED | TL_ACCEPT_LOSS)))
     sim->spools.of[node->index].consent = false;
   if (status == TL_REFUSED)
     sim_count (sim, T_REFUSED);

@@ -247,6 +247,13 @@ oracle_done (struct sim *sim, struct op *op)
   sim_count (sim, totals[op->request.op]);
   if (op->request.op == TL_OP_FLUSH)
     return;
+  /* The content of a marked view is void. */
+  if (tl_view_marked (&node_status (sim, node)->view)) {
+    if (op->request.op != TL_OP_READ)
+      sim_violate (sim, "W3: %s acknowledges %s in a marked view", node->name,
+                   sim_op_text (op));
+    return;
+  }
   check_era (sim, node, op);
   if (sim->violated)
     return;

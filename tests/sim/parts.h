@@ -244,7 +244,7 @@ struct network {
 /* Arbiter: arbiter.c */
 struct question {
   unsigned place;
-  bool create;
+  bool create, renews;
   struct tl_uuid uuid;
   struct tl_view before, after;
   int node;
@@ -285,7 +285,8 @@ struct version {  /* what one write or zero leaves in the sectors it covers */
       known; /* time at which a client first knew that it is there, 0: not */
   uint32_t first, count; /* sectors */
   bool zero;
-  int history; /* in which it was issued */
+  int history;   /* in which it was issued */
+  unsigned slog; /* with --files: the log device that ZFS wrote to */
 };
 
 #define ZEROES 32

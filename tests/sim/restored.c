@@ -258,9 +258,22 @@ check_ram (struct sim *sim, struct node *node, const uint64_t *floors,
                node->name, other->name);
 }
 
+/* Versions that are newer than SEEN are not asked for, and must not return. */
+static void
+give_up (struct sim *sim, const struct node *node, struct history *history,
+         const struct seen *seen)
+{
+  for (unsigned i = 0; i < sim->oracle.n_sectors; i++) {
+    sim->spools.from[i] = seen[i].most;
+    sim->spools.to[i] = node->era << 32;
+    if (history->floor[i] > seen[i].most)
+      history->floor[i] = seen[i].most;
+  }
+}
+
 /* NODE has become primary with what SEEN is.  If that came from its spool, and
  * an operator has accepted that the last writes are missing, they are not asked
- * for any more.
+ * for any more.  Nor is the content of a marked view (W4).
  */
 void
 restored_promoted (struct sim *sim, struct node *node, struct history *history,
@@ -273,6 +286,14 @@ restored_promoted (struct sim *sim, struct node *node, struct history *history,
   bool rival;
 
   spool->took_filling = node_status (sim, node)->spool == TL_SPOOL_FILLING;
+  if (tl_view_marked (&node->status.view)) {
+    sim_count (sim, T_SUCCESSIONS);
+    spool->restored = false;
+    for (uint32_t i = 0; i < sim->oracle.n; i++)
+      if (is_missing (&sim->oracle.versions[i], seen))
+        sim->oracle.versions[i].known = 0;
+    give_up (sim, node, history, seen);
+  }
   if (!spool->restored)
     return;
   spool->restored = false;
@@ -294,12 +315,7 @@ restored_promoted (struct sim *sim, struct node *node, struct history *history,
           blackout_survived (sim, other, &other->record.view);
   if (!sim->forks)
     check_loss (sim, node, seen, rival ? theirs : NULL);
-  for (unsigned i = 0; i < sim->oracle.n_sectors; i++) {
-    sim->spools.from[i] = seen[i].most;
-    sim->spools.to[i] = node->era << 32;
-    if (history->floor[i] > seen[i].most)
-      history->floor[i] = seen[i].most;
-  }
+  give_up (sim, node, history, seen);
 }
 
 /* Was what is SEEN of the sector given up before? */

@@ -38,7 +38,8 @@ begin_read (struct sim *sim, struct node *node)
 void
 sharing_after_step (struct sim *sim, struct node *node)
 {
-  if (sim->reloads.migrates && node->alive && tl_core_wants_read (node->core))
+  if ((sim->reloads.migrates || sim->machines.files) && node->alive &&
+      tl_core_wants_read (node->core))
     begin_read (sim, node);
 }
 
@@ -67,7 +68,8 @@ void
 sharing_read_ends (struct sim *sim, struct node *node)
 {
   bool silent = sim->arbiter.down_until > sim->now ||
-                sim->arbiter.cut_until[node->index] > sim->now;
+                sim->arbiter.cut_until[node->index] > sim->now ||
+                !machines_reach_arbiter (sim, node->index, false);
   struct tl_event event = {
       .type = TL_EV_READ,
       .answer = {.result = silent ? TL_ANSWER_UNKNOWN : TL_ANSWER_LOST,

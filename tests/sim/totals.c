@@ -155,6 +155,20 @@ static const struct {
     {T_WITH_RESERVATIONS, "seeds with takeover=on", false},
     {T_WITH_COMMAND, "seeds with takeover=COMMAND", false},
     {T_WITH_FAILOVER, "seeds with takeover=off", false},
+    {T_FILES_LOGGED, "files acknowledged from the volume", true},
+    {T_FILES_THROUGH, "files acknowledged from the pool's disks", false},
+    {T_REPLAYS, "imports that replayed files", false},
+    {T_DRAINS, "views marked drained", false},
+    {T_OFFLINES_REFUSED, "offlines that ZFS refused", false},
+    {T_ONLINES, "logs brought online by an agent", false},
+    {T_ONLINES_BY_HAND, "logs brought online by hand", false},
+    {T_RENEWED_LOGS, "blank logs renewed", false},
+    {T_PARKED, "operators' offline logs that stayed offline", false},
+    {T_SUCCESSIONS, "promotions in a marked view", false},
+    {T_LOSSES, "views marked lost", false},
+    {T_FILES_LOST, "imports that lost files, as accepted", false},
+    {T_SCENES, "scenes of write-through survived", false},
+    {T_RUSHED, "seeds given up, a crash after an online by hand", false},
 };
 
 void

@@ -24,7 +24,7 @@ zil_reset (struct sim *sim)
   zil->content = rng_percent (rng, 85) ? TL_CONTENT_ZFS : TL_CONTENT_UNKNOWN;
   for (int i = 0; i < NODES; i++)
     if (sim->auto_promote && sim->policy == TL_POLICY_ARBITER &&
-        rng_percent (rng, 50))
+        (sim->machines.files || rng_percent (rng, 50)))
       zil->automation[i] = TL_AUTOMATION_TAKEOVER;
     else if (sim->auto_promote || rng_percent (rng, 50))
       zil->automation[i] =

@@ -2,7 +2,7 @@
  * one attempt at a time under the volume's lock.  Each reads the facts, asks
  * tl_takeover_next, and has steps.c carry the step out some time later.
  */
-#include "machines.h"
+#include "files.h"
 
 #include <string.h>
 
@@ -34,6 +34,7 @@ begin (struct sim *sim, struct machine *machine, struct process *process,
   process->facts = (struct tl_takeover){
       .goal = goal,
       .fence = sim->machines.fence,
+      .accepts_loss = sim->machines.accepts_loss && goal <= TL_GOAL_FOLLOW,
       .needs_agent = machine->processes[WATCHER].runs,
       .powered_off_in = machine->powered_off_in,
       .others = &process->other,
@@ -41,8 +42,11 @@ begin (struct sim *sim, struct machine *machine, struct process *process,
       .pools = process->pools,
       .n_pools = sim->machines.n_pools,
   };
-  for (unsigned p = 0; p < POOLS; p++)
+  for (unsigned p = 0; p < POOLS; p++) {
     process->pools[p].leaves = process->leaves[p];
+    process->pools[p].marked = machine->marked[p];
+    process->pools[p].old_key = sim->machines.files && goal != TL_GOAL_WATCH;
+  }
   agent_await (sim, machine, process, delay, H_LOOK, 0);
 }
 
@@ -60,6 +64,7 @@ agent_start (struct sim *sim, struct machine *machine)
   }
   machine->retry_at = machine->powered_off_in = 0;
   machine->turn = (struct tl_turn){0};
+  machine->through = (struct tl_write_through){0};
   machine->presence = TL_NODE_ABSENT;
   machine->lost_since = machine->link_up_at = NEVER;
   begin (sim, machine, &machine->processes[WATCHER], TL_GOAL_WATCH, 0);
@@ -69,6 +74,7 @@ struct process *
 agent_attempt (struct sim *sim, struct machine *machine, enum tl_goal goal)
 {
   struct process *process = &machine->processes[ATTEMPT];
+  bool gives = goal == TL_GOAL_MOVE || goal == TL_GOAL_LEAVE;
 
   if (machine->lock || process->then_off || !machine_runs (sim, machine))
     return NULL;
@@ -77,10 +83,12 @@ agent_attempt (struct sim *sim, struct machine *machine, enum tl_goal goal)
   machine->lock = process;
   machine->namesake_until = 0;
   begin (sim, machine, process, goal, rng_below (&sim->rng, SECOND / 10));
-  /* Only the log can name the pools to a machine that has none. */
-  if (!machine_has_pool (sim, machine))
+  /* Only the log can name the pools to a machine that has none.  With --files,
+   * marked_read_log decides which pools an attempt to serve knows.
+   */
+  if (!machine_has_pool (sim, machine) && (gives || !sim->machines.files))
     process->facts.n_pools = 0;
-  if (goal == TL_GOAL_MOVE || goal == TL_GOAL_LEAVE)
+  if (gives)
     observe_pools_to_give (sim, machine, process);
   return process;
 }
@@ -94,7 +102,10 @@ agent_kill (struct sim *sim, struct machine *machine, struct process *process)
   if (machine->lock == process)
     machine->lock = NULL;
   process->runs = process->then_off = false;
+  process->change.runs = process->change.locked = false;
   process->serial = 0;
+  if (process == &machine->processes[WATCHER])
+    machine->processes[CHANGER] = (struct process){0};
 }
 
 static void
@@ -112,6 +123,7 @@ end_attempt (struct sim *sim, struct machine *machine, struct process *process,
   if (goal == TL_GOAL_FOLLOW) {
     machine->turn.tried = machine->turn.primary;
     machine->turn.unserved = !machine->served;
+    machine->served = machine->served && machine->turn.tried;
   } else if (machine->turn.unserved || !machine->turn.tried) {
     machine->served = false; /* the watcher learns it from its own attempt */
   }
@@ -162,6 +174,8 @@ read_facts (struct sim *sim, struct machine *machine, struct process *process)
     pool->claim = machine->claims[p];
     pool->claim = machine->claims[p] = tl_takeover_claim (&facts->node, pool);
   }
+  if (sim->machines.files)
+    marked_observe (sim, machine, process);
 }
 
 static void
@@ -237,7 +251,12 @@ agent_decide (struct sim *sim, struct machine *machine, struct process *process)
     read_watchers_facts (sim, machine, process);
     observe_send_report (sim, machine, &process->facts);
   }
-  next = process->decision = tl_takeover_next (&process->facts);
+  process->decision = tl_takeover_next (&process->facts);
+  if (sim->machines.files && change_comes_first (sim, machine, process))
+    return;
+  if (sim->machines.files && is_watcher (process))
+    change_watch (sim, machine);
+  next = process->decision;
   if (is_watcher (process))
     machine->reason = next.reason;
   if (is_watcher (process) && machine->lock == process &&

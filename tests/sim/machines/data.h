@@ -4,10 +4,8 @@
 #ifndef TWINLOG_SIM_MACHINES_DATA_H
 #define TWINLOG_SIM_MACHINES_DATA_H
 
-#include "../parts.h"
-#include "core/takeover.h"
+#include "files_data.h"
 
-#define POOLS 2
 #define LEAVES 5
 #define FIRST_LOG LEAVES /* the top-level vdev of a pool's first log */
 #define NO_HOLDER (-1)
@@ -46,6 +44,12 @@ struct pool {
   uint64_t log_txg;    /* of the last import or export */
   struct shared_disk disks[LEAVES];
   unsigned n;
+
+  /* With --files. */
+  struct slogs slogs;
+  struct intent intent;
+  uint64_t refuses_until; /* it has a checkpoint */
+  bool meddled;           /* an operator has run zpool offline */
 };
 
 /* A pool in the kernel of one machine: zfs.c */
@@ -58,9 +62,20 @@ struct import {
   bool suspended, mounted;
   bool stale;    /* the other machine has written since this one read */
   bool trusting; /* it relies on the labels alone: see guard.c */
+
+  /* With --files. */
+  struct slogs slogs;
+  bool without_log; /* -m -N */
+  bool clears;      /* ... and a log is missing, so ZFS clears every ZIL */
+  uint64_t replays; /* the index of the last block that its log had */
 };
 
 #define OUTBOX 8 /* reports of one machine in flight */
+
+struct report {
+  struct tl_peer_seen seen;
+  bool requested, marked[POOLS];
+};
 
 /* The watcher, or an attempt: agent.c and steps.c */
 struct process {
@@ -82,9 +97,11 @@ struct process {
   bool spooled;        /* at LOOKED the victim's spool had every write */
   bool unaware;  /* ... and the second volume's node was silent or deluded */
   bool then_off; /* the machine shuts down afterwards */
+  unsigned labels[POOLS]; /* the logs that the volume named */
+  struct change change;
 };
 
-enum { WATCHER, ATTEMPT, PROCESSES };
+enum { WATCHER, ATTEMPT, CHANGER, PROCESSES };
 
 struct machine {
   int index;
@@ -102,21 +119,27 @@ struct machine {
   uint64_t no_keys_until;  /* reservation commands fail, and the disks work */
   uint64_t namesake_until; /* it has a broken pool with the name of pool 0 */
   bool earlier;            /* it reports as an earlier release does */
-  struct tl_peer_seen outbox[OUTBOX];
+  struct report outbox[OUTBOX];
   unsigned reports_sent;
 
   /* On its own disk. */
   uint64_t claims[POOLS];
+  bool marked[POOLS];
   uint64_t reset_at; /* by T4, on the wall clock; NEVER */
 
   /* In its RAM. */
   struct import imports[POOLS];
   bool device, serving;
-  struct tl_peer_seen report; /* the peer's, which the node keeps ... */
-  uint32_t report_life;       /* ... in this life */
+  struct report report; /* the peer's, which the node keeps ... */
+  uint32_t report_life; /* ... in this life */
   uint64_t report_at;
   struct process processes[PROCESSES];
   struct process *lock;
+  struct log_write writes[POOLS];
+  struct zpool zpools[CALLERS];
+  bool requested; /* twinlog write-through on */
+  bool stopping;
+  uint64_t accepts_until; /* --accept-loss waits for the peer's agent */
 
   /* In the RAM of its watcher. */
   struct tl_listing listing;
@@ -127,6 +150,7 @@ struct machine {
   enum tl_reason reason;   /* of its last decision */
   bool served;             /* the worker has served everything */
   struct tl_turn turn;
+  struct tl_write_through through;
   enum tl_presence presence; /* of its node, at the last look */
   uint64_t retry_at, lost_since, powered_off_in;
   uint64_t link_up_at; /* last seen up while serving; NEVER */
@@ -148,12 +172,13 @@ struct second {
 
 enum volume { FIRST, SECOND_VOLUME, VOLUMES };
 
-enum phase { PHASE_CREATE, PHASE_SETTLE, PHASE_STORM, PHASE_ROW };
+enum phase { PHASE_CREATE, PHASE_SETTLE, PHASE_STORM, PHASE_ROW, PHASE_SCENE };
 
 #define MISHAPS 32
 
 struct machines {
   bool wanted; /* --machines */
+  bool files;  /* --files */
   enum tl_fence fence;
   bool watch_link;
   bool root_pools;        /* each machine also has a pool of its own */
@@ -180,6 +205,18 @@ struct machines {
   unsigned row;
   bool switched; /* by hand in this round, and some label was not current */
   int active;    /* the machine that served when the round began */
+
+  /* With --files. */
+  enum tl_write_through_mode mode;
+  bool accepts_loss; /* on-log-loss=accept */
+  bool consent;      /* an operator has given --accept-loss in this round */
+  unsigned slogs;    /* the last id */
+
+  /* scenes.c */
+  unsigned cue;
+  uint64_t cue_since, pause;
+  int drawn;
+  bool cable_cut;
 };
 
 #endif

@@ -1,7 +1,7 @@
 /* The oracle of the machines: G8 and G9 of twinlog-guarantees(7).  It looks at
  * disks, kernels and RAM, and never at the facts of an agent.
  */
-#include "machines.h"
+#include "files.h"
 
 /* ---- G8 ---- */
 
@@ -108,6 +108,9 @@ guard_decision (struct sim *sim, const struct machine *actor,
       !(next.reason == TL_BECAUSE_FENCED ? machine_has_pool (sim, actor)
                                          : has_ailing_pool (sim, actor)))
     sim_violate (sim, "T4: %s is healthy, and resets itself", actor->name);
+  if (next.step == TL_STEP_ACCEPT_LOSS ||
+      next.step == TL_STEP_ACCEPT_LOSS_FENCED)
+    files_give_up (sim, actor);
   if (takes && sim->machines.pools[next.pool].log == LOG_REMOVED)
     sim_violate (sim, "T8: %s takes pool %u, whose log was removed: %s",
                  actor->name, next.pool, step_name (next.step));
@@ -230,6 +233,14 @@ guard_power (struct sim *sim, struct machine *actor,
   }
 }
 
+/* W8: nobody needs the copy of a marked view. */
+static bool
+has_needed_copy (struct sim *sim, const struct node *node)
+{
+  return guard_has_copy (sim, node) &&
+         !tl_view_marked (schedule_newest_for (sim, node));
+}
+
 void
 machines_check (struct sim *sim)
 {
@@ -237,8 +248,10 @@ machines_check (struct sim *sim)
 
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
     check_pool (sim, p);
-  note_only_copy (sim, FIRST, guard_has_copy (sim, &sim->nodes[0]),
-                  guard_has_copy (sim, &sim->nodes[1]));
+  if (sim->machines.files)
+    files_check (sim);
+  note_only_copy (sim, FIRST, has_needed_copy (sim, &sim->nodes[0]),
+                  has_needed_copy (sim, &sim->nodes[1]));
   note_only_copy (sim, SECOND_VOLUME, second->there && second->of[0].copy,
                   second->there && second->of[1].copy);
 }

@@ -1,7 +1,7 @@
 /* A machine's life: it boots, stands still, shuts down and loses its power.
  * Its events are delivered here.
  */
-#include "machines.h"
+#include "files.h"
 
 #include <string.h>
 
@@ -61,6 +61,10 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
   machine->on = machine->device = machine->serving = false;
   machine->boots++;
   machine->still_until = 0;
+  machine->requested = machine->stopping = false;
+  machine->accepts_until = 0;
+  memset (machine->writes, 0, sizeof machine->writes);
+  memset (machine->zpools, 0, sizeof machine->zpools);
   memset (machine->imports, 0, sizeof machine->imports);
   for (unsigned i = 0; i < PROCESSES; i++)
     agent_kill (sim, machine, &machine->processes[i]);
@@ -74,6 +78,7 @@ machine_shut_down (struct sim *sim, struct machine *machine)
 {
   struct node *node = machine_node (sim, machine);
 
+  agent_kill (sim, machine, &machine->processes[WATCHER]);
   if (node->alive && !node->stopping && !node->halted &&
       node->frozen_until <= sim->now) {
     sim_count (sim, T_STOPS);
@@ -145,6 +150,9 @@ to_machine (struct sim *sim, struct machine *machine, enum happening what,
   case H_SYNC:
     zfs_sync (sim, machine);
     break;
+  case H_ZPOOL:
+    zpool_continues (sim, machine, (enum caller)detail);
+    break;
   case H_REPORT:
     observe_receive_report (sim, machine, (unsigned)detail);
     break;
@@ -158,6 +166,10 @@ static void
 to_process (struct sim *sim, struct machine *machine, struct process *process,
             enum happening what, unsigned detail)
 {
+  if (process->change.runs && what != H_ARBITER) {
+    change_continues (sim, machine, process, what, detail);
+    return;
+  }
   switch (what) {
   case H_LOOK:
     agent_look (sim, machine, process);

@@ -14,12 +14,14 @@ enum happening {
   H_AGENT,  /* the watcher starts */
   H_SYNC,   /* the pools write a transaction group */
   H_REPORT, /* the peer's report arrives */
+  H_ZPOOL,  /* a zpool command continues */
   H_OFF,    /* the end of a shutdown */
   /* To an import. */
   H_IMPORT_READS,
   H_IMPORT_WRITES,
   /* To a process. */
   H_LOOK,
+  H_LIST, /* a change lists the logs */
   H_ACT,
   H_DISK, /* a command reaches a disk, or its time is up */
   H_ARBITER,
@@ -48,6 +50,12 @@ static inline bool
 in_storm (const struct sim *sim)
 {
   return sim->machines.phase == PHASE_STORM;
+}
+
+static inline uint64_t
+guid_of (unsigned pool)
+{
+  return 1 + pool;
 }
 
 /* machine.c.  WHO is a process or a pool.  The event is void unless SERIAL is
@@ -86,6 +94,8 @@ void zfs_import_reads (struct sim *sim, struct machine *machine, unsigned pool,
 void zfs_import_writes (struct sim *sim, struct machine *machine,
                         unsigned pool);
 bool zfs_export (struct sim *sim, struct machine *machine, unsigned pool);
+/* Write a transaction group.  False: the pool is suspended. */
+bool zfs_commit (struct sim *sim, struct machine *machine, unsigned pool);
 void zfs_sync (struct sim *sim, struct machine *machine);
 
 /* agent.c */
@@ -135,6 +145,11 @@ void mislead_repair (struct sim *sim);
 /* steps.c */
 void step_act (struct sim *sim, struct machine *machine,
                struct process *process);
+void step_request (struct sim *sim, struct machine *machine,
+                   struct process *process, struct tl_operation operation);
+void step_confirm (struct sim *sim, struct machine *machine,
+                   struct process *process);
+bool step_attach (struct sim *sim, struct machine *machine);
 void step_arbiter (struct sim *sim, struct machine *machine,
                    struct process *process);
 void step_import_ended (struct sim *sim, struct machine *machine, unsigned pool,

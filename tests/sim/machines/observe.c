@@ -9,12 +9,6 @@
 #define LOG_TXG 1
 #define INSPECT_EVERY (36 * SECOND) /* longer than T4 waits */
 
-static uint64_t
-guid_of (unsigned p)
-{
-  return 1 + p;
-}
-
 uint64_t
 observe_since (uint64_t now, uint64_t start)
 {
@@ -35,11 +29,14 @@ observe_labels (struct sim *sim, struct process *process, unsigned p,
                 const struct shared_disk *newest)
 {
   struct tl_pool_facts *facts = &process->pools[p];
-  uint64_t log = FIRST_LOG + sim->machines.pools[p].logs_added;
+  uint64_t log =
+      FIRST_LOG + sim->machines.pools[p].logs_added + process->labels[p];
 
   facts->log = (struct tl_label_entry){LOG_TXG, log, 1000 + log};
   if (sim->machines.pools[p].log == LOG_USED)
     facts->log.txg += sim->machines.pools[p].log_txg;
+  if (sim->machines.files && process->labels[p] == 0)
+    facts->log = (struct tl_label_entry){0};
   facts->layout = (struct tl_layout){.entries = &process->holes[p]};
   if (!newest)
     return;
@@ -193,12 +190,16 @@ observe_send_report (struct sim *sim, struct machine *machine,
 {
   struct machine *peer = machine_peer (sim, machine);
   unsigned slot = machine->reports_sent++ % OUTBOX;
-  struct tl_peer_seen *sent = &machine->outbox[slot];
+  struct tl_peer_seen *sent = &machine->outbox[slot].seen;
 
   if (!facts->node.connected ||
       sim->network.down_until[machine->index] > sim->now)
     return;
   tl_takeover_report (facts, &sent->report);
+  sent->report.accepts_loss = machine->accepts_until > sim->now;
+  machine->outbox[slot].requested = machine->requested;
+  for (unsigned p = 0; p < POOLS; p++)
+    machine->outbox[slot].marked[p] = machine->marked[p];
   inspect (sim, machine);
   sent->ready_for_crash = sent->ready_for_move = machine->ready;
   sent->inspection_age = observe_since (sim->now, machine->inspected_at);
@@ -227,7 +228,7 @@ observe_peer (struct sim *sim, const struct machine *machine,
     facts->peer = (struct tl_peer_seen){0};
     return;
   }
-  facts->peer = machine->report;
+  facts->peer = machine->report.seen;
   facts->peer.current = facts->node.connected;
   facts->peer.age = observe_since (sim->now, machine->report_at);
   facts->peer.inspection_age += facts->peer.age;

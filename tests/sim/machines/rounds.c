@@ -3,7 +3,7 @@
  * repaired, and with takeover= the pair must settle while nobody types: one
  * machine serves all pools, both nodes have a copy, and no disk is reserved.
  */
-#include "machines.h"
+#include "files.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -17,10 +17,12 @@ void
 machines_configure (struct sim *sim)
 {
   struct machines *all = &sim->machines;
-  uint64_t draw = rng_below (&sim->rng, 100);
+  bool files = all->files;
+  uint64_t draw = rng_below (&sim->rng, files ? 80 : 100);
 
   memset (all, 0, sizeof *all);
   all->wanted = true;
+  all->files = files;
   all->fence = draw < 55   ? TL_FENCE_RESERVATION
                : draw < 80 ? TL_FENCE_COMMAND
                            : TL_FENCE_OFF;
@@ -50,6 +52,8 @@ machines_configure (struct sim *sim)
     all->of[m].reset_at = NEVER;
     machine_at (sim, &all->of[m], 0, H_BOOT, 0, 0, 0);
   }
+  if (files)
+    files_reset (sim);
 }
 
 static bool
@@ -117,8 +121,9 @@ repair (struct sim *sim)
 
   heal_cease (sim);
   mislead_repair (sim);
+  admin_repair (sim);
   all->phase = PHASE_SETTLE;
-  all->phase_until = sim->now + SETTLES_IN;
+  all->phase_until = sim->now + (all->files ? 2 : 1) * SETTLES_IN;
   all->settled_since = sim->now;
   all->resets = 0;
   for (int m = 0; m < NODES; m++) {
@@ -140,6 +145,9 @@ is_quiet (struct sim *sim, const struct machine *machine)
   const struct second *second = &sim->machines.second;
 
   return machine_runs (sim, machine) && !machine->lock && watcher->runs &&
+         !machine->stopping && !machine->processes[CHANGER].runs &&
+         machine->zpools[BY_HAND].verb == TL_LOGS_END &&
+         machine->accepts_until <= sim->now &&
          (watcher->decision.step == TL_STEP_NOTHING ||
           watcher->decision.step == TL_STEP_READ_KEYS) &&
          machine->reason != TL_BECAUSE_BUSY && node->alive && !node->halted &&
@@ -159,7 +167,8 @@ is_settled (struct sim *sim)
 
   return server && !machine_has_pool (sim, machine_peer (sim, server)) &&
          !shelf_reserved (sim) && is_quiet (sim, &sim->machines.of[0]) &&
-         is_quiet (sim, &sim->machines.of[1]);
+         is_quiet (sim, &sim->machines.of[1]) &&
+         (!sim->machines.files || files_write_back (sim));
 }
 
 static void
@@ -174,15 +183,21 @@ next_round (struct sim *sim)
 {
   struct machines *all = &sim->machines;
 
+  if (admin_unpark (sim)) {
+    repair (sim);
+    return;
+  }
   sim_count (sim, T_SETTLED);
   if (all->rounds-- == 0) {
     end_run (sim, T_SERVED);
     return;
   }
-  all->switched = false;
+  all->switched = all->consent = false;
   all->active = rounds_server (sim)->index;
   all->resets = 0;
   all->phase = PHASE_ROW;
+  if (all->files && rng_percent (&sim->rng, 40) && scene_begin (sim))
+    return;
   if (rng_percent (&sim->rng, 30) && row_begin (sim))
     return;
   TRACE (sim, "---- a storm begins ----");
@@ -213,10 +228,14 @@ operate (struct sim *sim)
       machine_off (sim, peer, "is reset by the operator");
 }
 
-/* In RAM, or in a spool that can lack no acknowledged write. */
+/* In RAM, or in a spool that can lack no acknowledged write.  With --files the
+ * pair must return even without one.
+ */
 static bool
 any_copy (struct sim *sim)
 {
+  if (sim->machines.files)
+    return true;
   for (unsigned m = 0; m < NODES && machines_lossless (sim); m++)
     if (blackout_survived (sim, &sim->nodes[m],
                            schedule_newest_for (sim, &sim->nodes[m])))
@@ -252,6 +271,8 @@ settle (struct sim *sim)
     return;
   }
   operate (sim);
+  if (all->files)
+    admin_recover (sim);
   for (unsigned m = 0; m < NODES; m++)
     if (all->of[m].reason == TL_BECAUSE_RESET_RECENTLY)
       all->hours += HOUR;
@@ -280,7 +301,12 @@ machines_tick (struct sim *sim)
   operators_check (sim);
   oracle_check_claims (sim);
   second_tick (sim);
+  machines_check (sim); /* before a fault of this tick */
   machines_reloads_tick (sim);
+  if (all->files) {
+    files_tick (sim);
+    admin_tick (sim);
+  }
   switch (all->phase) {
   case PHASE_CREATE:
     if (sim->schedule.stage == HEAL_NO)
@@ -297,6 +323,10 @@ machines_tick (struct sim *sim)
     if (sim->now < all->phase_until)
       storm_tick (sim);
     else
+      repair (sim);
+    break;
+  case PHASE_SCENE:
+    if (!scene_continues (sim))
       repair (sim);
     break;
   case PHASE_ROW:

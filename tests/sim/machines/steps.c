@@ -1,7 +1,7 @@
 /* How an agent carries out each step of core/takeover.h.  Nothing here checks
  * a fact again, unless that header demands it.
  */
-#include "machines.h"
+#include "files.h"
 
 #define COMMAND_LIMIT (2 * DEADLINE + 2200 * MS)
 
@@ -13,6 +13,9 @@ step_name (enum tl_step step)
       [TL_STEP_PROBE] = "probe",
       [TL_STEP_PROMOTE_FENCED] = "promote --fenced",
       [TL_STEP_PROMOTE_RESTORED] = "promote --restored",
+      [TL_STEP_ACCEPT_LOSS] = "accept loss",
+      [TL_STEP_ACCEPT_LOSS_FENCED] = "accept loss --fenced",
+      [TL_STEP_RETIRE_LOG] = "retire log",
       [TL_STEP_REGISTER] = "register",
       [TL_STEP_CONFIRM] = "confirm",
       [TL_STEP_READ_KEYS] = "read keys",
@@ -47,9 +50,9 @@ ends (struct sim *sim, struct machine *machine, struct process *process,
 
 /* ---- The node and the arbiter ---- */
 
-static void
-command (struct sim *sim, struct machine *machine, struct process *process,
-         enum tl_command command, unsigned flags)
+void
+step_request (struct sim *sim, struct machine *machine, struct process *process,
+              struct tl_operation operation)
 {
   struct node *node = machine_node (sim, machine);
 
@@ -60,8 +63,19 @@ command (struct sim *sim, struct machine *machine, struct process *process,
   } else {
     agent_await (sim, machine, process, COMMAND_LIMIT, H_ENDS,
                  TL_RESULT_FAILED);
-    operators_submit (sim, node, command, flags, process->serial);
+    operators_request (sim, node, operation, process->serial);
   }
+}
+
+static void
+command (struct sim *sim, struct machine *machine, struct process *process,
+         enum tl_command command, unsigned flags)
+{
+  struct tl_operation operation = {.command = command, .flags = flags};
+
+  for (unsigned p = 0; p < process->facts.n_pools; p++)
+    operation.mark.pools[operation.mark.n_pools++] = guid_of (p);
+  step_request (sim, machine, process, operation);
 }
 
 /* Wait until the condition of an "await" step holds, at most for LIMIT. */
@@ -88,8 +102,8 @@ await (struct sim *sim, struct machine *machine, struct process *process,
 }
 
 /* F2: first the node, then the arbiter. */
-static void
-confirm (struct sim *sim, struct machine *machine, struct process *process)
+void
+step_confirm (struct sim *sim, struct machine *machine, struct process *process)
 {
   struct tl_node_facts node;
 
@@ -167,6 +181,8 @@ import (struct sim *sim, struct machine *machine, struct process *process)
               !forced &&
                   (facts->fence == TL_FENCE_OFF || sim->machines.switched));
   machine->imports[p].view = process->view.number;
+  machine->imports[p].without_log =
+      process->decision.reason == TL_BECAUSE_LOG_LOST;
   process->until = NEVER;
 }
 
@@ -178,12 +194,12 @@ step_import_ended (struct sim *sim, struct machine *machine, unsigned p,
 
   if (!process->runs || process->until != NEVER || process->decision.pool != p)
     return;
-  machine->imports[p].mounted = ok;
+  machine->imports[p].mounted = ok && !machine->imports[p].without_log;
   ends (sim, machine, process, ok);
 }
 
-static bool
-attach (struct sim *sim, struct machine *machine)
+bool
+step_attach (struct sim *sim, struct machine *machine)
 {
   const struct node *node = machine_node (sim, machine);
   char why[256];
@@ -249,9 +265,11 @@ at_once (struct sim *sim, struct machine *machine, struct process *process)
     tl_takeover_note_move (&machine->turn, process->decision.reason);
     return agent_attempt (sim, machine, TL_GOAL_LEAVE) != NULL;
   case TL_STEP_ATTACH:
-    return attach (sim, machine);
+    return step_attach (sim, machine);
   case TL_STEP_READ_LOG:
     process->facts.n_pools = sim->machines.n_pools;
+    if (sim->machines.files)
+      return marked_read_log (sim, machine, process);
     return node_primary (sim, machine_node (sim, machine));
   case TL_STEP_SCAN:
     step_scan (sim, machine, process, p);
@@ -295,6 +313,15 @@ step_act (struct sim *sim, struct machine *machine, struct process *process)
   case TL_STEP_PROMOTE_RESTORED:
     command (sim, machine, process, TL_CMD_PROMOTE, TL_RESTORED);
     break;
+  case TL_STEP_ACCEPT_LOSS:
+    command (sim, machine, process, TL_CMD_PROMOTE, TL_ACCEPT_LOSS);
+    break;
+  case TL_STEP_ACCEPT_LOSS_FENCED:
+    command (sim, machine, process, TL_CMD_PROMOTE, TL_ACCEPT_LOSS | TL_FENCED);
+    break;
+  case TL_STEP_RETIRE_LOG:
+    change_begin (sim, machine, process, TL_LOGS_DISCARD);
+    break;
   case TL_STEP_SWITCHOVER:
     command (sim, machine, process, TL_CMD_SWITCHOVER, 0);
     break;
@@ -315,7 +342,7 @@ step_act (struct sim *sim, struct machine *machine, struct process *process)
     await (sim, machine, process, rng_below (&sim->rng, DEADLINE));
     break;
   case TL_STEP_CONFIRM:
-    confirm (sim, machine, process);
+    step_confirm (sim, machine, process);
     break;
   case TL_STEP_REGISTER:
   case TL_STEP_READ_KEYS:

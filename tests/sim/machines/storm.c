@@ -2,7 +2,7 @@
  * operators who move the pools meanwhile.  Most faults spare the last copy,
  * because a run without one shows little.
  */
-#include "machines.h"
+#include "files.h"
 
 typedef void mishap (struct sim *sim, struct machine *machine);
 
@@ -20,7 +20,9 @@ may_lose (struct sim *sim, const struct machine *machine)
 
   return machine_runs (sim, machine) &&
          (guard_has_copy (sim, node_other (sim, node)) ||
-          rng_percent (&sim->rng, sim->spools.wanted ? 30 : 2));
+          tl_view_marked (&sim->arbiter.view) ||
+          rng_percent (&sim->rng,
+                       sim->spools.wanted || sim->machines.files ? 30 : 2));
 }
 
 /* ---- Machines and processes ---- */
@@ -37,7 +39,7 @@ crash (struct sim *sim, struct machine *machine)
 static void
 crash_both (struct sim *sim, struct machine *machine)
 {
-  if (!sim->spools.wanted)
+  if (!sim->spools.wanted && !sim->machines.files)
     return;
   sim_count (sim, T_BLACKOUTS);
   machine_off (sim, machine, "loses its power");
@@ -219,6 +221,7 @@ reboot (struct sim *sim, struct machine *machine)
   if (!process)
     return;
   process->then_off = true;
+  machine->stopping = sim->machines.files;
   agent_kill (sim, machine, &machine->processes[WATCHER]);
 }
 
@@ -333,6 +336,10 @@ strike (struct sim *sim, struct machine *machine)
   uint64_t sum = 0, pick;
   unsigned i = 0;
 
+  if (sim->machines.files && rng_percent (&sim->rng, 35)) {
+    admin_meddle (sim, machine);
+    return;
+  }
   for (unsigned k = 0; k < N_MISHAPS; k++)
     sum += taste[k];
   for (pick = rng_below (&sim->rng, sum); pick >= taste[i]; i++)

@@ -1,7 +1,7 @@
 /* ZFS, as far as a takeover depends on it: labels, imports that take time,
  * exports, and failmode=wait.  There is no multihost protection.
  */
-#include "machines.h"
+#include "files.h"
 
 /* The one of DISKS with the newest label; NULL if there are none. */
 const struct shared_disk *
@@ -32,11 +32,14 @@ write_group (struct sim *sim, struct machine *machine, unsigned p, int host)
     if (disks >> d & 1) {
       pool->disks[d].txg = import->txg;
       pool->disks[d].host = host;
+      if (import->slogs.removed != 0)
+        pool->disks[d].hole = FIRST_LOG + import->slogs.removed;
     }
   if (!shelf_suffice (pool, disks))
     return false;
   if (rival->place != TL_POOL_AWAY && rival->txg != 0)
     rival->stale = true;
+  files_commit (sim, machine, p);
   return true;
 }
 
@@ -46,6 +49,23 @@ suspend (struct sim *sim, struct machine *machine, unsigned p)
   TRACE (sim, "%s: pool %u is suspended", machine->name, p);
   sim_count (sim, T_SUSPENSIONS);
   machine->imports[p].suspended = true;
+}
+
+bool
+zfs_commit (struct sim *sim, struct machine *machine, unsigned p)
+{
+  if (!machine->imports[p].suspended &&
+      !write_group (sim, machine, p, machine->index))
+    suspend (sim, machine, p);
+  return !machine->imports[p].suspended;
+}
+
+/* ZFS does not update the label of a log that is offline. */
+static void
+label_log (struct sim *sim, struct import *import, unsigned p)
+{
+  if (!sim->machines.files || slog_online (&import->slogs))
+    sim->machines.pools[p].log_txg = import->txg;
 }
 
 /* zpool import starts.  It continues if the process that started it dies. */
@@ -107,8 +127,13 @@ void
 zfs_import_writes (struct sim *sim, struct machine *machine, unsigned p)
 {
   struct import *import = &machine->imports[p];
-  bool ok = write_group (sim, machine, p, machine->index);
+  bool ok;
 
+  if (!files_open_logs (sim, machine, p)) {
+    import_fails (sim, machine, p);
+    return;
+  }
+  ok = write_group (sim, machine, p, machine->index);
   if (!ok && guard_locked_out (sim, machine, p))
     sim_count (sim, T_OLD_IMPORTS);
   if (!ok && rng_percent (&sim->rng, 50)) {
@@ -118,7 +143,7 @@ zfs_import_writes (struct sim *sim, struct machine *machine, unsigned p)
   TRACE (sim, "%s: has pool %u", machine->name, p);
   import->place = TL_POOL_HERE;
   if (ok)
-    sim->machines.pools[p].log_txg = import->txg;
+    label_log (sim, import, p);
   if (ok)
     sim_count (sim, T_IMPORTS);
   else
@@ -134,6 +159,7 @@ zfs_export (struct sim *sim, struct machine *machine, unsigned p)
   struct import *import = &machine->imports[p];
 
   if (import->place != TL_POOL_HERE || import->suspended ||
+      zpool_uses (machine, p) ||
       (in_storm (sim) && rng_percent (&sim->rng, 5))) /* a dataset is busy */
     return false;
   if (!write_group (sim, machine, p, machine->index) ||
@@ -142,7 +168,7 @@ zfs_export (struct sim *sim, struct machine *machine, unsigned p)
     return false;
   }
   sim_count (sim, T_EXPORTS);
-  sim->machines.pools[p].log_txg = import->txg;
+  label_log (sim, import, p);
   *import = (struct import){.place = TL_POOL_AWAY};
   return true;
 }
@@ -152,10 +178,8 @@ void
 zfs_sync (struct sim *sim, struct machine *machine)
 {
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
-    if (machine->imports[p].place == TL_POOL_HERE &&
-        !machine->imports[p].suspended &&
-        !write_group (sim, machine, p, machine->index))
-      suspend (sim, machine, p);
+    if (machine->imports[p].place == TL_POOL_HERE)
+      zfs_commit (sim, machine, p);
   machine_at (sim, machine, rng_between (&sim->rng, SECOND, 5 * SECOND), H_SYNC,
               0, 0, machine->boots);
 }

@@ -1,0 +1,97 @@
+/* The volume as a block device of a machine, with one block for each pool.
+ * Writes go through the node, and wait until they succeed (T11).
+ */
+#include "files.h"
+
+static uint32_t
+sector_of (unsigned p, enum log_sector sector)
+{
+  return p * SECTORS_PER_BLOCK + sector;
+}
+
+static bool
+is_connected (struct sim *sim, const struct machine *machine)
+{
+  const struct node *node = machine_node (sim, machine);
+  char why[256];
+
+  return machine->device && node->alive && !node->halted &&
+         node->frozen_until <= sim->now &&
+         tl_core_admit (node->core, why, sizeof why) == 0;
+}
+
+/* By G7, a primary that was superseded answers no read. */
+bool
+device_answers (struct sim *sim, const struct machine *machine)
+{
+  return is_connected (sim, machine) &&
+         machine_node (sim, machine)->era == sim->oracle.era;
+}
+
+struct version
+device_read (struct sim *sim, const struct machine *machine, unsigned p,
+             enum log_sector sector)
+{
+  uint32_t at = sector_of (p, sector);
+  unsigned char bytes[SECTOR];
+  struct seen seen;
+
+  tl_store_read (machine_node (sim, machine)->store, (uint64_t)at * SECTOR,
+                 SECTOR, bytes);
+  if (!content_see (sim, bytes, at, 1, NULL, &seen, "log") || !seen.version)
+    return (struct version){0};
+  return sim->oracle.versions[seen.version - 1];
+}
+
+void
+device_retry (struct sim *sim, struct machine *machine, unsigned p)
+{
+  struct log_write *write = &machine->writes[p];
+  struct node *node = machine_node (sim, machine);
+
+  if (write->sector == LOG_IDLE || machine->imports[p].stale ||
+      (write->op && write->op->used && write->op->version == write->version))
+    return;
+  if (write->import != machine->imports[p].serial) {
+    write->sector = LOG_IDLE;
+    return;
+  }
+  if (!is_connected (sim, machine))
+    return;
+  write->op = clients_log_write (sim, node, sector_of (p, write->sector));
+  if (!write->op)
+    return;
+  write->version = write->op->version;
+  sim->oracle.versions[write->version - 1].slog = write->slog;
+  clients_submit (sim, node, write->op);
+}
+
+bool
+device_write (struct sim *sim, struct machine *machine, unsigned p,
+              enum log_sector sector, unsigned slog)
+{
+  if (machine->writes[p].sector != LOG_IDLE)
+    return false;
+  machine->writes[p] = (struct log_write){.sector = sector,
+                                          .slog = slog,
+                                          .import = machine->imports[p].serial,
+                                          .txg = machine->imports[p].txg};
+  device_retry (sim, machine, p);
+  return true;
+}
+
+void
+machines_written (struct sim *sim, const struct op *op)
+{
+  struct machine *machine = &sim->machines.of[op->node];
+  unsigned p = (unsigned)(op->request.offset / TL_BLOCK);
+  struct log_write write = machine->writes[p];
+
+  machine->writes[p].sector = LOG_IDLE;
+  if (write.import != machine->imports[p].serial)
+    return;
+  if (write.sector == LOG_BLOCK)
+    files_logged (sim, machine, p, &write);
+  else
+    zpool_opened (sim, machine, p);
+}

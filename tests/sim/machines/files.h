@@ -1,0 +1,79 @@
+/* twinlog-sim --files: the pools keep their intent log on the simulated volume
+ * or on their own disks, and the agents change between the two by
+ * core/write_through.h.  files.c checks G10.
+ */
+#ifndef TWINLOG_SIM_MACHINES_FILES_H
+#define TWINLOG_SIM_MACHINES_FILES_H
+
+#include "machines.h"
+
+/* device.c */
+bool device_answers (struct sim *sim, const struct machine *machine);
+/* The last write to a sector of a device that answers; all 0: it is blank. */
+struct version device_read (struct sim *sim, const struct machine *machine,
+                            unsigned pool, enum log_sector sector);
+/* False while the pool's last write is outstanding. */
+bool device_write (struct sim *sim, struct machine *machine, unsigned pool,
+                   enum log_sector sector, unsigned slog);
+void device_retry (struct sim *sim, struct machine *machine, unsigned pool);
+
+/* zpool.c */
+struct slog *slog_find (struct slogs *slogs, unsigned id);
+struct slog *slog_online (struct slogs *slogs);
+/* TL_LOGS_ENLIST is offline -t.  CALLER is NULL for an operator. */
+void zpool_run (struct sim *sim, struct machine *machine,
+                const struct process *caller, enum tl_logs_step verb,
+                unsigned pool, unsigned slog);
+void zpool_continues (struct sim *sim, struct machine *machine,
+                      enum caller caller);
+void zpool_opened (struct sim *sim, struct machine *machine, unsigned pool);
+/* Does a command hold the pool's configuration lock, or use the pool at all? */
+bool zpool_opens (const struct machine *machine, unsigned pool);
+bool zpool_uses (const struct machine *machine, unsigned pool);
+
+/* files.c */
+void files_reset (struct sim *sim);
+void files_tick (struct sim *sim);
+void files_logged (struct sim *sim, struct machine *machine, unsigned pool,
+                   const struct log_write *write);
+/* An import opens the logs.  False: ZFS refuses the pool. */
+bool files_open_logs (struct sim *sim, struct machine *machine, unsigned pool);
+void files_commit (struct sim *sim, struct machine *machine, unsigned pool);
+/* MACHINE has decided to accept a loss. */
+void files_give_up (struct sim *sim, const struct machine *machine);
+void files_check (struct sim *sim);
+bool files_write_back (struct sim *sim);
+
+/* change.c */
+void change_begin (struct sim *sim, struct machine *machine,
+                   struct process *process, enum tl_logs_goal goal);
+void change_continues (struct sim *sim, struct machine *machine,
+                       struct process *process, enum happening what,
+                       unsigned detail);
+void change_watch (struct sim *sim, struct machine *machine);
+/* True if PROCESS must see to the logs before it gives the pools away. */
+bool change_comes_first (struct sim *sim, struct machine *machine,
+                         struct process *process);
+
+/* marked.c */
+void marked_observe (struct sim *sim, struct machine *machine,
+                     struct process *process);
+bool marked_read_log (struct sim *sim, struct machine *machine,
+                      struct process *process);
+
+/* admin.c */
+void admin_meddle (struct sim *sim, struct machine *machine);
+void admin_accept_loss (struct sim *sim, struct machine *machine, bool fenced);
+void admin_tick (struct sim *sim);
+void admin_repair (struct sim *sim);
+void admin_recover (struct sim *sim);
+/* True if there was a log that an operator had taken offline. */
+bool admin_unpark (struct sim *sim);
+
+/* scenes.c */
+/* False if the scene that was drawn does not apply to this pair. */
+bool scene_begin (struct sim *sim);
+/* False once it has ended. */
+bool scene_continues (struct sim *sim);
+
+#endif

@@ -1,0 +1,66 @@
+/* The data that twinlog-sim --files adds to data.h. */
+#ifndef TWINLOG_SIM_MACHINES_FILES_DATA_H
+#define TWINLOG_SIM_MACHINES_FILES_DATA_H
+
+#include "../parts.h"
+#include "core/write_through.h"
+
+#define POOLS 2
+#define SLOGS 4 /* of one pool; each interrupted renewal leaves one more */
+
+/* The log devices of a pool, on its disks or in a kernel: zpool.c */
+struct slogs {
+  struct slog {
+    unsigned id; /* 0: the slot is free */
+    enum tl_log_state state;
+    bool temporary; /* offline -t */
+    bool noted;
+    bool parked; /* an operator took it offline */
+    bool rushed; /* an operator brought it online, which is not crash-safe */
+  } of[SLOGS];
+  unsigned removed; /* the id of the last one */
+};
+
+/* Acknowledged writes that no transaction group has committed: files.c */
+struct intent {
+  unsigned slog;  /* that has some of them; 0: none */
+  uint64_t index; /* of the version of its last block */
+  bool rushed;    /* as that log was */
+  bool on_disks;  /* the ZIL on the pool's own disks has some */
+  bool given_up;  /* their loss was accepted */
+};
+
+/* The sectors of a pool's partition of the volume. */
+enum log_sector { LOG_IDLE, LOG_LABEL, LOG_PROBE, LOG_BLOCK };
+
+/* The write that a pool has outstanding on the volume: device.c */
+struct log_write {
+  enum log_sector sector;
+  unsigned slog;
+  uint64_t import, txg; /* at its start */
+  struct op *op;
+  uint32_t version;
+};
+
+/* A zpool command.  It continues if its caller dies. */
+struct zpool {
+  enum tl_logs_step verb; /* TL_LOGS_END: none runs */
+  unsigned pool, slog;
+  uint64_t import, caller; /* their serials */
+  enum { ZPOOL_BEGINS, ZPOOL_OPENS, ZPOOL_SYNCS } stage;
+};
+
+enum caller { BY_AGENT, BY_HAND, CALLERS };
+
+/* One change of the logs: change.c */
+struct change {
+  bool runs, locked, partitioned;
+  uint64_t until; /* an attempt gives it up */
+  struct tl_node_facts node;
+  struct tl_logs facts;
+  struct tl_pool_log logs[POOLS * SLOGS];
+  unsigned ids[POOLS * SLOGS], pools[POOLS * SLOGS];
+  struct tl_logs_decision decision;
+};
+
+#endif

@@ -1,0 +1,257 @@
+/* Sequences of failures that a healthy pair survives by write-through.  Nobody
+ * types a command that the scene does not name.
+ */
+#include "files.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define CUE_LIMIT (70 * DEADLINE)
+#define LASTS (30 * DEADLINE) /* three times as long as W5 waits */
+#define CUES 12
+
+enum verb {
+  END,
+  /* These happen. */
+  UNPLUG,
+  POWEROFF,
+  START,
+  REINSTALL,
+  CUT_CABLE,
+  REQUEST,
+  WITHDRAW_REQUEST,
+  CHECKPOINT,
+  DISCARD_CHECKPOINT,
+  KILL_NODES,
+  /* These are awaited. */
+  SOME_TIME,
+  IS_OFF,
+  WRITES_THROUGH,
+  IS_REFUSED,
+  ACCEPTS_LOSS,
+  SERVES,
+  KEEPS_SERVING,
+  NOBODY_SERVES,
+  SOMEBODY_SERVES,
+};
+
+/* FIRST_DRAWN and LAST_DRAWN are drawn for each scene, ANY for each cue. */
+enum role { ACTIVE, STANDBY, FIRST_DRAWN, LAST_DRAWN, ANY };
+
+enum need { NOTHING, AUTOMATIC, NO_SPOOL, NO_STORE };
+
+static const struct scene {
+  const char *name;
+  enum need needs;
+  struct cue {
+    enum verb verb;
+    enum role role;
+  } cues[CUES];
+} scenes[] = {
+    /* clang-format off */
+    {"the standby is off, and the primary loses power", AUTOMATIC,
+     {{UNPLUG, STANDBY}, {WRITES_THROUGH, ACTIVE}, {UNPLUG, ACTIVE},
+      {START, FIRST_DRAWN}, {SERVES, FIRST_DRAWN}, {SOME_TIME, ANY},
+      {UNPLUG, FIRST_DRAWN}, {START, LAST_DRAWN}, {SERVES, LAST_DRAWN}}},
+    {"only a reinstalled standby starts", AUTOMATIC,
+     {{UNPLUG, STANDBY}, {REINSTALL, STANDBY}, {WRITES_THROUGH, ACTIVE},
+      {UNPLUG, ACTIVE}, {START, STANDBY}, {SERVES, STANDBY}}},
+    {"the cable is cut, and the primary loses power", AUTOMATIC,
+     {{CUT_CABLE, ANY}, {WRITES_THROUGH, ACTIVE}, {KEEPS_SERVING, ACTIVE},
+      {UNPLUG, ACTIVE}, {SERVES, STANDBY}, {START, ACTIVE},
+      {KEEPS_SERVING, STANDBY}}},
+    {"poweroff on both machines", AUTOMATIC,
+     {{POWEROFF, FIRST_DRAWN}, {SOME_TIME, ANY}, {POWEROFF, LAST_DRAWN},
+      {IS_OFF, ACTIVE}, {IS_OFF, STANDBY}, {START, ANY},
+      {SOMEBODY_SERVES, ANY}}},
+    {"the UPS is on battery, and runs out", NOTHING,
+     {{REQUEST, ANY}, {WRITES_THROUGH, FIRST_DRAWN}, {UNPLUG, ACTIVE},
+      {UNPLUG, STANDBY}, {START, ANY}, {SOMEBODY_SERVES, ANY}}},
+    {"the primary loses power on the way to write-through", NOTHING,
+     {{REQUEST, ANY}, {SOME_TIME, ANY}, {UNPLUG, ACTIVE}, {SERVES, STANDBY}}},
+    {"the primary loses power on the way back", NOTHING,
+     {{REQUEST, ACTIVE}, {WRITES_THROUGH, ACTIVE}, {WITHDRAW_REQUEST, ACTIVE},
+      {SOME_TIME, ANY}, {UNPLUG, ACTIVE}, {SERVES, STANDBY}}},
+    {"ZFS refuses the offline", AUTOMATIC,
+     {{CHECKPOINT, ANY}, {UNPLUG, STANDBY}, {IS_REFUSED, ACTIVE},
+      {DISCARD_CHECKPOINT, ANY}, {WRITES_THROUGH, ACTIVE}}},
+    {"both machines lose power", NO_SPOOL,
+     {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, FIRST_DRAWN},
+      {NOBODY_SERVES, ANY}, {START, LAST_DRAWN}, {ACCEPTS_LOSS, FIRST_DRAWN},
+      {SOMEBODY_SERVES, ANY}}},
+    {"both nodes die, and the pools stay imported", NO_STORE,
+     {{KILL_NODES, ANY}, {NOBODY_SERVES, ANY}}},
+    /* clang-format on */
+};
+
+static bool
+applies (const struct sim *sim, const struct scene *scene)
+{
+  const struct machines *all = &sim->machines;
+
+  /* F6 spares a machine that may have the only copy of another volume. */
+  if (all->second.there && all->fence == TL_FENCE_COMMAND)
+    return false;
+  switch (scene->needs) {
+  case AUTOMATIC:
+    return all->mode == TL_WRITE_THROUGH_ALWAYS ||
+           (all->mode == TL_WRITE_THROUGH_AUTO && !sim->spools.wanted);
+  case NO_SPOOL:
+    return !sim->spools.wanted;
+  case NO_STORE:
+    return !sim->spools.wanted && !sim->ram_kept;
+  default:
+    return true;
+  }
+}
+
+static void
+go_to_cue (struct sim *sim, unsigned cue)
+{
+  sim->machines.cue = cue;
+  sim->machines.cue_since = sim->now;
+}
+
+bool
+scene_begin (struct sim *sim)
+{
+  struct machines *all = &sim->machines;
+
+  all->row = (unsigned)rng_below (&sim->rng, sizeof scenes / sizeof *scenes);
+  if (!applies (sim, &scenes[all->row]))
+    return false;
+  TRACE (sim, "---- %s; %s is active ----", scenes[all->row].name,
+         all->of[all->active].name);
+  all->phase = PHASE_SCENE;
+  all->drawn = (int)rng_below (&sim->rng, NODES);
+  all->pause = rng_below (&sim->rng, SECOND << rng_below (&sim->rng, 6));
+  go_to_cue (sim, 0);
+  return true;
+}
+
+static void
+reinstall (struct sim *sim, struct machine *machine)
+{
+  struct node *node = machine_node (sim, machine);
+  struct spool *spool = &sim->spools.of[node->index];
+
+  node->has_record = node->has_durable = false;
+  memset (&node->record, 0, sizeof node->record);
+  memset (&node->durable, 0, sizeof node->durable);
+  memset (machine->claims, 0, sizeof machine->claims);
+  memset (machine->marked, 0, sizeof machine->marked);
+  spool->copies[spool->durable].moment.id = spool->checkpoint.id = 0;
+}
+
+static void
+happen (struct sim *sim, enum verb verb, struct machine *machine)
+{
+  switch (verb) {
+  case UNPLUG:
+    machine_off (sim, machine, "loses its power");
+    machine->held_off = true;
+    break;
+  case POWEROFF:
+    machine->stopping = machine->held_off = true;
+    break;
+  case START:
+    machine_repair (sim, machine);
+    break;
+  case REINSTALL:
+    reinstall (sim, machine);
+    break;
+  case CUT_CABLE:
+    sim->machines.cable_cut = true;
+    break;
+  case REQUEST:
+  case WITHDRAW_REQUEST:
+    machine->requested = verb == REQUEST;
+    break;
+  case KILL_NODES:
+    for (unsigned m = 0; m < NODES; m++)
+      schedule_crash (sim, &sim->nodes[m], "dies alone", false);
+    break;
+  default:
+    sim->machines.pools[0].refuses_until = verb == CHECKPOINT ? NEVER : 0;
+    break;
+  }
+}
+
+/* TL_UNKNOWN: not yet. */
+static enum tl_fact
+await (struct sim *sim, enum verb verb, struct machine *machine)
+{
+  const struct machines *all = &sim->machines;
+  const struct machine *server = rounds_server (sim);
+  uint64_t time = sim->now - all->cue_since;
+  struct tl_node_facts node;
+  bool done;
+
+  agent_node_facts (sim, machine, &node);
+  switch (verb) {
+  case SOME_TIME:
+    done = time + SECOND / 2 >= all->pause;
+    break;
+  case IS_OFF:
+    done = !machine->on;
+    break;
+  case WRITES_THROUGH:
+    done = node.drained;
+    break;
+  case IS_REFUSED:
+    done = machine->through.obstacle == TL_OBSTACLE_REFUSED && !node.drained;
+    break;
+  case ACCEPTS_LOSS:
+    done = all->accepts_loss || all->consent;
+    if (!done && node.connected && time > 3 * DEADLINE)
+      admin_accept_loss (sim, machine, false);
+    break;
+  case KEEPS_SERVING:
+  case NOBODY_SERVES:
+    if (server != (verb == KEEPS_SERVING ? machine : NULL) || all->resets > 0)
+      return TL_NO;
+    done = time >= LASTS;
+    break;
+  default:
+    done = server && (verb == SOMEBODY_SERVES || server == machine);
+    break;
+  }
+  return done ? TL_YES : time < CUE_LIMIT ? TL_UNKNOWN : TL_NO;
+}
+
+static enum tl_fact
+play (struct sim *sim, struct cue cue)
+{
+  struct machines *all = &sim->machines;
+  const int cast[] = {all->active, !all->active, all->drawn, !all->drawn,
+                      (int)rng_below (&sim->rng, NODES)};
+
+  if (cue.verb >= SOME_TIME)
+    return await (sim, cue.verb, &all->of[cast[cue.role]]);
+  happen (sim, cue.verb, &all->of[cast[cue.role]]);
+  return TL_YES;
+}
+
+bool
+scene_continues (struct sim *sim)
+{
+  struct machines *all = &sim->machines;
+  const struct scene *scene = &scenes[all->row];
+  char what[128];
+
+  if (all->cable_cut)
+    network_down (sim, 3, sim->now + DEADLINE);
+  for (; scene->cues[all->cue].verb != END; go_to_cue (sim, all->cue + 1)) {
+    enum tl_fact done = play (sim, scene->cues[all->cue]);
+
+    if (done == TL_NO) {
+      snprintf (what, sizeof what, "%s, cue %u", scene->name, all->cue);
+      rounds_violate (sim, what);
+    }
+    if (done != TL_YES)
+      return true;
+  }
+  sim_count (sim, T_SCENES);
+  all->cable_cut = false;
+  return false;
+}
