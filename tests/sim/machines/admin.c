@@ -1,6 +1,30 @@
 /* What operators and a UPS do about logs and write-through. */
 #include "files.h"
 
+#include <string.h>
+
+/* Has an operator replaced the disk of a spool that was valid? */
+static bool
+has_lost_spool (struct sim *sim, const struct machine *machine)
+{
+  const struct spool *spool = &sim->spools.of[machine->index];
+
+  return spool->copies[spool->durable].moment.id == 0 &&
+         machine_node (sim, machine)->record.spool != 0;
+}
+
+/* ... and does the status advise --force for that? */
+static bool
+needs_force (struct sim *sim, const struct machine *machine)
+{
+  struct node *node = machine_node (sim, machine);
+
+  return !in_storm (sim) && node_connected (sim, node) &&
+         (has_lost_spool (sim, machine) ||
+          has_lost_spool (sim, machine_peer (sim, machine))) &&
+         strstr (node->status.may_promote_reason, "--force goes on");
+}
+
 /* twinlog-failover --accept-loss.  What --fenced asserts is true. */
 void
 admin_accept_loss (struct sim *sim, struct machine *machine, bool fenced)
@@ -12,6 +36,7 @@ admin_accept_loss (struct sim *sim, struct machine *machine, bool fenced)
     return;
   TRACE (sim, "operator: --accept-loss on %s", machine->name);
   sim->machines.consent = process->facts.accepts_loss = true;
+  process->facts.forced = needs_force (sim, machine);
   machine->accepts_until = sim->now + 10 * SECOND;
   if (fenced && !peer->on) {
     process->facts.power = TL_POWER_OFF;
@@ -121,7 +146,7 @@ admin_recover (struct sim *sim)
       (machine->reason == TL_BECAUSE_BETTER_COPY &&
        has_unread_spool (sim, machine)))
     machine->stopping = true;
-  else if (!sim->machines.accepts_loss)
+  else if (!sim->machines.accepts_loss || needs_force (sim, machine))
     admin_accept_loss (sim, machine, false);
 }
 

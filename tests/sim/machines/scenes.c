@@ -27,6 +27,8 @@ enum verb {
   SOME_TIME,
   IS_OFF,
   WRITES_THROUGH,
+  IS_UNMARKED,
+  USES_LOG,
   IS_REFUSED,
   ACCEPTS_LOSS,
   SERVES,
@@ -72,6 +74,14 @@ static const struct scene {
     {"the primary loses power on the way back", NOTHING,
      {{REQUEST, ACTIVE}, {WRITES_THROUGH, ACTIVE}, {WITHDRAW_REQUEST, ACTIVE},
       {SOME_TIME, ANY}, {UNPLUG, ACTIVE}, {SERVES, STANDBY}}},
+    {"the primary loses power just after the online", NOTHING,
+     {{REQUEST, ACTIVE}, {WRITES_THROUGH, ACTIVE}, {WITHDRAW_REQUEST, ACTIVE},
+      {USES_LOG, ACTIVE}, {UNPLUG, ACTIVE}, {SERVES, STANDBY}}},
+    {"the primary loses power while it renews the log", AUTOMATIC,
+     {{UNPLUG, STANDBY}, {WRITES_THROUGH, ACTIVE}, {UNPLUG, ACTIVE},
+      {START, FIRST_DRAWN}, {SERVES, FIRST_DRAWN}, {START, LAST_DRAWN},
+      {IS_UNMARKED, FIRST_DRAWN}, {SOME_TIME, ANY}, {UNPLUG, FIRST_DRAWN},
+      {SERVES, LAST_DRAWN}}},
     {"ZFS refuses the offline", AUTOMATIC,
      {{CHECKPOINT, ANY}, {UNPLUG, STANDBY}, {IS_REFUSED, ACTIVE},
       {DISCARD_CHECKPOINT, ANY}, {WRITES_THROUGH, ACTIVE}}},
@@ -197,6 +207,12 @@ await (struct sim *sim, enum verb verb, struct machine *machine)
     break;
   case WRITES_THROUGH:
     done = node.drained;
+    break;
+  case IS_UNMARKED:
+    done = node.mark.kind == TL_MARK_NONE && node.copies == 2;
+    break;
+  case USES_LOG:
+    done = all->pools[0].intent.slog != 0;
     break;
   case IS_REFUSED:
     done = machine->through.obstacle == TL_OBSTACLE_REFUSED && !node.drained;

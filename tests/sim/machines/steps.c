@@ -314,7 +314,8 @@ step_act (struct sim *sim, struct machine *machine, struct process *process)
     command (sim, machine, process, TL_CMD_PROMOTE, TL_RESTORED);
     break;
   case TL_STEP_ACCEPT_LOSS:
-    command (sim, machine, process, TL_CMD_PROMOTE, TL_ACCEPT_LOSS);
+    command (sim, machine, process, TL_CMD_PROMOTE,
+             TL_ACCEPT_LOSS | (process->facts.forced ? TL_FORCE : 0));
     break;
   case TL_STEP_ACCEPT_LOSS_FENCED:
     command (sim, machine, process, TL_CMD_PROMOTE, TL_ACCEPT_LOSS | TL_FENCED);
