@@ -3,26 +3,32 @@
 
 #include <string.h>
 
-/* Has an operator replaced the disk of a spool that was valid? */
 static bool
-has_lost_spool (struct sim *sim, const struct machine *machine)
-{
-  const struct spool *spool = &sim->spools.of[machine->index];
-
-  return spool->copies[spool->durable].moment.id == 0 &&
-         machine_node (sim, machine)->record.spool != 0;
-}
-
-/* ... and does the status advise --force for that? */
-static bool
-needs_force (struct sim *sim, const struct machine *machine)
+advises (struct sim *sim, const struct machine *machine, const char *words)
 {
   struct node *node = machine_node (sim, machine);
 
-  return !in_storm (sim) && node_connected (sim, node) &&
-         (has_lost_spool (sim, machine) ||
-          has_lost_spool (sim, machine_peer (sim, machine))) &&
-         strstr (node->status.may_promote_reason, "--force goes on");
+  return node_connected (sim, node) &&
+         strstr (node->status.may_promote_reason, words);
+}
+
+/* The operator knows whether the spool's disk was replaced. */
+static bool
+has_unread_spool (struct sim *sim, const struct machine *machine)
+{
+  const struct spool *spool = &sim->spools.of[machine->index];
+
+  return advises (sim, machine, "restart this node to read it") ||
+         (advises (sim, machine, "bring that back") &&
+          spool->copies[spool->durable].moment.id != 0);
+}
+
+static bool
+needs_force (struct sim *sim, const struct machine *machine)
+{
+  return !in_storm (sim) && advises (sim, machine, "--force goes on") &&
+         !has_unread_spool (sim, machine) &&
+         !has_unread_spool (sim, machine_peer (sim, machine));
 }
 
 /* twinlog-failover --accept-loss.  What --fenced asserts is true. */
@@ -115,16 +121,6 @@ admin_repair (struct sim *sim)
     sim->machines.of[m].requested = false;
   for (unsigned p = 0; p < POOLS; p++)
     sim->machines.pools[p].refuses_until = 0;
-}
-
-static bool
-has_unread_spool (const struct sim *sim, const struct machine *machine)
-{
-  const struct spool *spool = &sim->spools.of[machine->index];
-
-  return spool->there && !spool->reading && !spool->restored &&
-         spool->copies[spool->durable].moment.id != 0 &&
-         sim->nodes[machine->index].record.spool != 0;
 }
 
 /* The operator acts only if the status says that the log is lost.  A reboot
