@@ -135,8 +135,9 @@ admin_recover (struct sim *sim)
   if (!rng_percent (&sim->rng, 5))
     return;
   agent_node_facts (sim, machine, &node);
-  if (tl_takeover_advice (&node, sim->machines.fence).reason !=
-      TL_BECAUSE_LOG_LOST)
+  if (!node.connected || !tl_takeover_lacks_writes (&node) ||
+      node.restored_lossless || node.peer_reads_spool ||
+      tl_takeover_advice (&node, sim->machines.fence).step != TL_STEP_REFUSE)
     return;
   if (machine_has_pool (sim, machine) ||
       (machine->reason == TL_BECAUSE_BETTER_COPY &&
