@@ -7,6 +7,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -191,6 +192,16 @@ dry_run (struct watcher *w)
   return stop (TL_DONE, "nothing to do: %s", tl_reason_text (next.reason));
 }
 
+/* In microseconds; 0: unknown. */
+static uint64_t
+uptime (void)
+{
+  char text[64];
+
+  host_line (host_path ("/proc/uptime"), text, sizeof text);
+  return (uint64_t)(strtod (text, NULL) * TL_SECOND_US);
+}
+
 int
 goal_follow (struct machine *m)
 {
@@ -203,11 +214,13 @@ goal_follow (struct machine *m)
   if (m->options.dry_run)
     return dry_run (&w);
   m->facts.node = (struct tl_node_facts){0};
+  m->facts.started_at = uptime ();
   for (;; poll (NULL, 0, proof_invites (&w.prover) ? SHORT_TURN : TURN)) {
     struct tl_decision next;
     bool changed, idle;
 
     look_all (&w);
+    m->facts.running_for = (uint64_t)(w.now - began) * 1000;
     next = decide (&w);
     idle = next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT;
     write_through_turn (&w, idle);

@@ -47,9 +47,13 @@ circumstances (const struct watcher *w)
 
   for (unsigned p = 0; p < t->n_pools; p++) {
     const struct pool *pool = &m->pools[p];
-    const uint64_t facts[] = {pool->is.guid,         pool->layout,
-                              pool->scanned_layout,  t->pools[p].place,
-                              t->pools[p].suspended, t->pools[p].marked};
+    const uint64_t facts[] = {
+        pool->is.guid,
+        pool->layout,
+        pool->scanned_layout,
+        t->pools[p].place,
+        t->pools[p].suspended,
+        t->pools[p].marked && t->pools[p].imported_txg == 0};
 
     sum = XXH64 (facts, sizeof facts, sum);
     for (unsigned i = 0; i < pool->is.n; i++)

@@ -8,6 +8,7 @@
 
 #define LIST_LIMIT 10000 /* milliseconds */
 #define VIEW_LIMIT 30000
+#define IMPORT_LIMIT 60000
 
 /* Has this machine's agent yet to list its pools in the present view? */
 static bool
@@ -20,6 +21,16 @@ owes_list (const struct machine *m)
          (!status_is_true (imports, "complete") ||
           (uint64_t)json_integer_value (json_object_get (report, "view")) !=
               m->facts.node.view);
+}
+
+/* F4: with too few disks, the import needs this machine's report. */
+static bool
+peer_imports (const struct machine *m)
+{
+  const struct tl_takeover *t = &m->facts;
+
+  return report_of_own_agent (m) && t->node.peer_role == TL_PRIMARY &&
+         tl_takeover_peer_has_agent (t) && !t->peer.report.tried;
 }
 
 static bool
@@ -64,22 +75,25 @@ finish_takeover (struct machine *m)
 int
 goal_leave (struct machine *m)
 {
+  bool move_only;
   int64_t end;
 
   finish_takeover (m);
   if (goal_begin (m) != TL_DONE)
     return TL_FAILED;
+  move_only = report_move_only (m);
   resize_prepare (m);
   if (goal_give (m, TL_GOAL_LEAVE) != TL_DONE)
     return TL_FAILED;
   if (!m->facts.progress.given || m->options.dry_run)
     return TL_DONE;
   close (m->lock); /* the agent lists nothing beside an attempt */
-  end = clock_milliseconds () + LIST_LIMIT;
+  end = clock_milliseconds () + (move_only ? IMPORT_LIMIT : LIST_LIMIT);
   do {
     poll (NULL, 0, 100);
     node_look (m);
-  } while (owes_list (m) && clock_milliseconds () < end);
+  } while ((owes_list (m) || (move_only && peer_imports (m))) &&
+           clock_milliseconds () < end);
   return TL_DONE;
 }
 

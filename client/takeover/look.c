@@ -91,6 +91,8 @@ look_at_pools (struct watcher *w)
     if (pool->place != place) {
       forget_keys (pool);
       w->keys_at = 0;
+      /* F4 needs the labels after an import by hand. */
+      w->scan_wanted |= !m->facts.busy && m->facts.fence != TL_FENCE_OFF;
     }
     if (place == TL_POOL_HERE && pool->place == TL_POOL_AWAY && m->facts.busy &&
         m->facts.fence != TL_FENCE_OFF)
@@ -226,6 +228,7 @@ look_all (struct watcher *w)
   look_at_mark (w);
   tl_takeover_imports (t, &w->listing, imports_of_kernel ());
   look_at_pools (w);
+  look_at_txgs (w);
   look_after_attempt (w);
   t->due = w->retry_at != 0 && w->now >= w->retry_at;
   if (!t->due || t->node.role != TL_PRIMARY || t->serving || t->node.suspended)

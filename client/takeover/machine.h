@@ -199,6 +199,9 @@ void report_look (struct machine *m);
 /* The report of twinlog-pools --follow on this machine; NULL if none runs. */
 const json_t *report_of_own_agent (const struct machine *m);
 
+/* Do the other machine's disks suffice only for a planned move? */
+bool report_move_only (const struct machine *m);
+
 /* The other machine's first finding that prevents a move, with its remedy. */
 const char *report_obstacle_to_move (const struct machine *m);
 
@@ -276,6 +279,16 @@ bool pool_refresh_sizes (const struct machine *m, unsigned p, int64_t limit);
 
 void pool_add_disk (struct machine *m, unsigned p, const struct disk *disk,
                     const struct tl_leaf *leaf);
+
+/* ---- pools_imported.c ---- */
+
+uint64_t pool_load_txg (const struct machine *m, unsigned p);
+
+/* False if the old value remains.  A file that cannot be written is removed. */
+bool pool_store_txg (const struct machine *m, unsigned p, uint64_t txg);
+
+/* Before an import.  False, with MISSING, if it must not begin. */
+bool pool_record_import (struct machine *m, unsigned p);
 
 /* ---- pools_marked.c ---- */
 

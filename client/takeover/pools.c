@@ -311,4 +311,6 @@ pool_look (struct machine *m, unsigned p, bool quick)
                 strcmp (pool->health, "UNAVAIL") == 0;
   tl_takeover_place (facts, seen, quick);
   facts->claim = tl_takeover_claim (&m->facts.node, facts);
+  if (m->facts.fence != TL_FENCE_OFF)
+    facts->imported_txg = pool_load_txg (m, p);
 }

@@ -116,6 +116,12 @@ qualifier (const struct machine *m)
          TL_FOUND (TL_FINDING_MOVE_ONLY);
 }
 
+bool
+report_move_only (const struct machine *m)
+{
+  return qualifier (m) != 0;
+}
+
 const char *
 report_obstacle_to_move (const struct machine *m)
 {
@@ -188,6 +194,8 @@ report_look (struct machine *m)
     if (report->n_pools < TL_POOLS_MAX)
       report->pools[report->n_pools++] = (struct tl_reported_pool){
           .guid = report_number_of (json_object_get (entry, "guid")),
+          .imported_txg =
+              report_number_of (json_object_get (entry, "imported-txg")),
           .away = status_says (entry, "place", "away"),
           .vdevs =
               (unsigned)json_integer_value (json_object_get (entry, "vdevs"))};
@@ -253,6 +261,8 @@ pools_json (const struct machine *m, const struct tl_agent_report *report)
                            tl_json_string (m->pools[p].health));
     json_object_set_new (entry, "disks", json_integer (found));
     json_object_set_new (entry, "vdevs", json_integer (report->pools[p].vdevs));
+    json_object_set_new (entry, "imported-txg",
+                         report_number (report->pools[p].imported_txg));
     json_array_append_new (list, entry);
   }
   return list;

@@ -123,6 +123,18 @@ judge (const struct requiring *r, struct vdev *vdev)
   return !(found & TL_FOUND (TL_FINDING_VDEV_MISSING));
 }
 
+static bool
+both_record_imports (const struct tl_takeover *t)
+{
+  bool all = true;
+
+  for (unsigned p = 0; p < t->n_pools; p++)
+    all = all && t->pools[p].imported_txg != 0;
+  for (unsigned p = 0; p < t->peer.report.n_pools; p++)
+    all = all && t->peer.report.pools[p].imported_txg != 0;
+  return all;
+}
+
 bool
 require_check_vdevs (const struct requiring *r)
 {
@@ -146,8 +158,9 @@ require_check_vdevs (const struct requiring *r)
       vdev.absent = require_text (disk, PATH);
       vdev.works = state & WORKS;
     }
-    /* Only the volume's label can prove an export (F4). */
-    if ((state & (VOLUME | WORKS)) == VOLUME)
+    /* F4: without the volume's label, only the records prove an export. */
+    if ((state & (VOLUME | WORKS)) == VOLUME &&
+        !both_record_imports (&r->m->facts))
       movable = false;
   }
   return judge (r, &vdev) && movable;

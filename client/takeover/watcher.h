@@ -85,6 +85,7 @@ struct watcher {
   int64_t reset_at; /* seconds of the calendar: the last reset by T4 */
   char *stored;     /* the content of the claims file */
   int64_t report_at;
+  int64_t txg_at; /* no txg is stored before, since a write has failed */
 
   struct inspector inspector;
   struct changer changer;
@@ -158,6 +159,11 @@ void claims_load (struct watcher *w);
 
 /* If they have changed; durably.  False if that failed. */
 bool claims_store (struct watcher *w);
+
+/* ---- pools_imported.c ---- */
+
+/* Record the imports that no attempt of this machine has recorded. */
+void look_at_txgs (struct watcher *w);
 
 /* ---- report.c ---- */
 

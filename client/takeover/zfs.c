@@ -274,6 +274,7 @@ zfs_import (struct machine *m, struct tl_decision decision)
   const struct tl_pool_facts *facts = &m->pool_facts[p];
   enum tl_result result = TL_RESULT_FAILED;
   bool drops = decision.reason == TL_BECAUSE_LOG_LOST;
+  uint64_t txg = facts->imported_txg;
   struct run run;
   int lock;
 
@@ -286,11 +287,17 @@ zfs_import (struct machine *m, struct tl_decision decision)
     lack (m, "pool %s is not imported: cannot lock its import: %m", name);
     return result;
   }
+  if (!pool_record_import (m, p)) {
+    close (lock);
+    return result;
+  }
   if (!exports_drop_stale ())
     inform ("cannot remove old shares from " ZFS_EXPORTS ": %m");
   run = run_import (m, decision, lock);
   close (lock);
   pool_look (m, p, false);
+  if (facts->place == TL_POOL_AWAY && facts->imported_txg != txg)
+    pool_store_txg (m, p, txg); /* the export is still the last */
   if (facts->place != TL_POOL_HERE) {
     if (!drops)
       inform (

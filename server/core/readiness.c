@@ -241,7 +241,9 @@ tl_readiness_of_disks (enum tl_fence fence, const struct tl_pool_facts *pool)
     return found | TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
   if (fence == TL_FENCE_RESERVATION && !takeover_can_fence (pool))
     found |= TL_FOUND (TL_FINDING_TOO_FEW_DISKS) |
-             (pool->marked ? 0 : TL_FOUND (TL_FINDING_MOVE_ONLY));
+             (pool->marked && pool->imported_txg == 0
+                  ? 0
+                  : TL_FOUND (TL_FINDING_MOVE_ONLY));
   return found;
 }
 

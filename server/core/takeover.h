@@ -17,6 +17,10 @@
 #define TL_FAILED_FOR (10 * TL_SECOND_US) /* T12 waits this long */
 #define TL_FAILURES 5 /* T13: a series of so many is an outage */
 #define TL_SOUND_FOR (600 * TL_SECOND_US) /* ... and this long a recovery */
+#define TL_BOOT_WAIT (120 * TL_SECOND_US) /* W6: for a peer that boots */
+#define TL_BOOT_TAKES                                                          \
+  (600 * TL_SECOND_US) /* at most, until the agent starts                      \
+                        */
 /* An agent reports each second, but waits up to 5 s for a disk that hangs. */
 #define TL_REPORT_VALID (15 * TL_SECOND_US)
 
@@ -146,6 +150,10 @@ struct tl_pool_facts {
   bool old_key;   /* F5: this machine's key may be of an earlier boot */
   bool marked;    /* W6: a mark has named it, and its log was not open since */
   uint64_t claim; /* the last view in which this machine had it; 0: none */
+  /* F4: this machine has imported no export of a later transaction group, and
+   * all exports up to this one are outdated.  0: not known.
+   */
+  uint64_t imported_txg;
   struct tl_leaf *leaves;
   unsigned n_leaves;
 
@@ -204,10 +212,13 @@ struct tl_takeover {
   bool link_down;            /* watch-link= */
   bool busy;                 /* another process holds the volume's lock */
   bool on_trial;             /* it is the standby in a round of proof.h */
-  bool due;             /* the worker has not served everything, and may try */
-  bool serving;         /* the services were started, and not withdrawn */
-  uint64_t lost_for;    /* tl_takeover_lost has not been TL_NO */
-  uint64_t since_reset; /* by T4; UINT64_MAX: never */
+  bool due;          /* the worker has not served everything, and may try */
+  bool serving;      /* the services were started, and not withdrawn */
+  uint64_t lost_for; /* tl_takeover_lost has not been TL_NO */
+  uint64_t
+      started_at; /* the machine's uptime at the agent's start; 0: unknown */
+  uint64_t running_for;   /* since that start */
+  uint64_t since_reset;   /* by T4; UINT64_MAX: never */
   uint64_t link_down_for; /* watch-link=, after it was up here; 0 once moved */
   bool tried, failed;     /* as in struct tl_agent_report ... */
   uint64_t failed_for;    /* ... and for how long in this turn as Primary */
@@ -270,6 +281,12 @@ bool tl_takeover_peer_reports (const struct tl_takeover *takeover);
  * import the pool in this view.
  */
 enum tl_fact tl_takeover_peer_has (const struct tl_takeover *takeover,
+                                   const struct tl_pool_facts *pool);
+
+/* What the watcher records as IMPORTED_TXG now.  An attempt also records the
+ * labels' transaction group before it imports an exported pool.
+ */
+uint64_t tl_takeover_imported_txg (const struct tl_takeover *takeover,
                                    const struct tl_pool_facts *pool);
 
 /* ---- The decision ---- */
@@ -365,6 +382,7 @@ enum tl_reason {
   TL_BECAUSE_BOTH_LINKS_DOWN,
   TL_BECAUSE_RESTORED,
   TL_BECAUSE_SUCCEEDS,
+  TL_BECAUSE_PEER_BOOTS,
   TL_BECAUSE_LOG_LOST,   /* has the word of TL_BECAUSE_LACKS_WRITES */
   TL_BECAUSE_LOG_BEHIND, /* has the word of TL_BECAUSE_RESTORED */
   TL_BECAUSE_ACCEPTS_LOSS,

@@ -155,6 +155,7 @@ tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
   for (unsigned p = 0; p < t->n_pools; p++)
     report->pools[p] =
         (struct tl_reported_pool){.guid = t->pools[p].guid,
+                                  .imported_txg = t->pools[p].imported_txg,
                                   .away = t->pools[p].place == TL_POOL_AWAY,
                                   .vdevs = count_vdevs (&t->pools[p])};
 }
@@ -321,17 +322,59 @@ takeover_uses_log (const struct tl_takeover *t,
   return tl_takeover_peer_has (t, pool) == TL_YES ? TL_NO : TL_UNKNOWN;
 }
 
+/* ---- The last export (F4) ---- */
+
+/* While a machine has the pool, no export is current.  An attempt, however, may
+ * be exporting it.
+ */
+uint64_t
+tl_takeover_imported_txg (const struct tl_takeover *t,
+                          const struct tl_pool_facts *pool)
+{
+  const struct tl_reported_pool *known =
+      find_reported (&t->peer.report, pool->guid);
+  uint64_t txg = 0;
+
+  if (t->fence == TL_FENCE_OFF || t->busy)
+    return pool->imported_txg;
+  if (pool->place == TL_POOL_HERE && pool->identified && !pool->suspended)
+    txg = pool->layout.txg;
+  else if (known && tl_takeover_peer_has (t, pool) == TL_YES)
+    txg = known->imported_txg;
+  return txg > pool->imported_txg ? txg : pool->imported_txg;
+}
+
+static bool
+is_newer (const struct tl_pool_facts *pool, uint64_t imported_txg)
+{
+  return imported_txg != 0 && pool->layout.txg > imported_txg;
+}
+
 /* The halves of a mirror may each have been exported, at different times.  An
  * export writes all labels in one transaction group, also the volume's, which
- * is never outdated, unless the log was offline or lost.
+ * is never outdated, unless the log was offline or lost.  In that case an
+ * export is the last if neither machine has imported it.
  */
 bool
 takeover_has_last_export (const struct tl_pool_facts *pool)
 {
-  bool last =
-      pool->label == TL_LABEL_EXPORTED && pool->layout.txg == pool->log.txg;
+  uint64_t txg = pool->layout.txg;
+  bool last = pool->label == TL_LABEL_EXPORTED && txg >= pool->log.txg;
 
   for (unsigned i = 0; i < pool->layout.n; i++)
-    last = last && pool->layout.entries[i].txg == pool->log.txg;
-  return last && !pool->marked;
+    last = last && pool->layout.entries[i].txg == txg;
+  return last && (label_vouches (pool) || is_newer (pool, pool->imported_txg));
+}
+
+enum tl_fact
+takeover_peer_objects (const struct tl_takeover *t,
+                       const struct tl_pool_facts *pool)
+{
+  const struct tl_reported_pool *known =
+      find_reported (&t->peer.report, pool->guid);
+  enum tl_fact there = tl_takeover_peer_has (t, pool);
+
+  if (there != TL_NO || label_vouches (pool))
+    return there;
+  return known && is_newer (pool, known->imported_txg) ? TL_NO : TL_YES;
 }

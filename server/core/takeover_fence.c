@@ -118,7 +118,7 @@ static enum tl_fact
 suffice (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
   bool begins = pool->stage == TL_FENCE_BEGINS;
-  enum tl_fact there = tl_takeover_peer_has (t, pool);
+  enum tl_fact there = takeover_peer_objects (t, pool);
 
   if (begins ? takeover_can_fence (pool) : cover_a_vdev (pool, is_in_fence))
     return TL_YES;
@@ -135,7 +135,7 @@ static bool
 may_be_undone (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
   return t->admitted && t->power != TL_POWER_OFF && !t->progress.powered_off &&
-         !takeover_has_last_export (pool);
+         !(label_vouches (pool) && takeover_has_last_export (pool));
 }
 
 struct tl_decision

@@ -29,6 +29,13 @@ is_marked (const struct tl_node_facts *node)
   return node->mark.kind != TL_MARK_NONE;
 }
 
+/* F4: does the volume's label prove that the disks' labels are the newest? */
+static inline bool
+label_vouches (const struct tl_pool_facts *pool)
+{
+  return !pool->marked && pool->layout.txg == pool->log.txg;
+}
+
 /* For how long the condition holds.  *SINCE is when it began, or 0. */
 static inline uint64_t
 duration (uint64_t *since, bool holds, uint64_t now)
@@ -45,8 +52,14 @@ duration (uint64_t *since, bool holds, uint64_t now)
 enum tl_fact takeover_uses_log (const struct tl_takeover *takeover,
                                 const struct tl_pool_facts *pool);
 
-/* Do the disks that were found have POOL as it was last exported? */
+/* Do the disks that were found have POOL as it was last exported?  Unless
+ * label_vouches, only as far as this machine knows.
+ */
 bool takeover_has_last_export (const struct tl_pool_facts *pool);
+
+/* Does the other machine have POOL, or may it have imported that export? */
+enum tl_fact takeover_peer_objects (const struct tl_takeover *takeover,
+                                    const struct tl_pool_facts *pool);
 
 /* Could the other machine serve the pools after a crash, or a PLANNED move? */
 enum tl_fact takeover_peer_ready (const struct tl_takeover *takeover,

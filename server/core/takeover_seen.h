@@ -99,6 +99,7 @@ struct tl_agent_report {
   unsigned n_pools;
   struct tl_reported_pool {
     uint64_t guid;
+    uint64_t imported_txg; /* as in struct tl_pool_facts */
     bool away;
     unsigned
         vdevs; /* top-level vdevs with data, of which it has found a disk */

@@ -148,6 +148,16 @@ hands_back (const struct tl_takeover *t)
          (!any_here && takeover_peer_ready (t, true) == TL_YES);
 }
 
+/* W6.  After a power failure both machines boot at about the same time. */
+static bool
+peer_may_boot (const struct tl_takeover *t)
+{
+  return t->fence == TL_FENCE_COMMAND && is_marked (&t->node) &&
+         !t->node.handed_over && !t->serving && t->peer.report.view == 0 &&
+         t->started_at != 0 && t->started_at < TL_BOOT_TAKES &&
+         t->running_for < TL_BOOT_WAIT;
+}
+
 static struct tl_decision
 watch_primary (const struct tl_takeover *t)
 {
@@ -168,6 +178,8 @@ watch_primary (const struct tl_takeover *t)
   }
   if (hands_back (t))
     return decide (TL_STEP_MOVE, TL_BECAUSE_CANNOT_SERVE);
+  if (peer_may_boot (t))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_BOOTS);
   if (t->due && outage.step != TL_STEP_MOVE)
     return decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE);
   return outage;

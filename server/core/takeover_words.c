@@ -125,6 +125,10 @@ static const struct {
     [TL_BECAUSE_SUCCEEDS] = {"succeeds",
                              "the pools do not use the volume, so this node "
                              "takes over unless the other node serves"},
+    [TL_BECAUSE_PEER_BOOTS] =
+        {"peer-boots",
+         "the other machine may be booting too, and has two minutes to report; "
+         "twinlog-failover powers it off at once"},
     [TL_BECAUSE_LOG_LOST] =
         {"lacks-writes",
          "both nodes have lost the last acknowledged writes; to serve without "

@@ -3,11 +3,14 @@ lib/agents.py.
 """
 
 import os
+import re
 import shutil
+from pathlib import Path
 
 from lib import file_disks, pair
-from lib.agents import GUID, KSTAT, REQUEST, Site
+from lib.agents import GUID, KSTAT, POWER, REQUEST, TELLS, Site
 from lib.pair import check, equal
+from lib.verdicts import prepared
 
 WAIT = 60  # seconds
 
@@ -88,6 +91,65 @@ def test_pool_leaves():
         site.stop()
 
 
+def test_one_shelf():
+    site = prepared()
+    a, b = site.nodes
+    os.unlink(site.disks[2].path)
+    site.disks = kept, lost = file_disks.make_pool(
+        site.shelf, 'tank', GUID, state=file_disks.EXPORTED)
+    site.start()
+    drain(b)
+    a.run('move')
+    site.settle(b)
+    lost.change(faults={'a': 2, 'b': 2})
+    b.write(f'{KSTAT}/tank/disks', f'{kept.path}\n')
+    a.write('fail-import', '')
+    b.run('move', expect=pair.FAILED)
+    site.settle(b)
+    (a.root / 'fail-import').unlink()
+    b.run('move')
+    site.settle(a)
+
+    a.verdict()
+    a.write('bin/systemctl',
+            TELLS + '[ "$1" != is-system-running ] || echo stopping\n')
+    a.run('pools', '--leave')
+    check(b.has(), 'a has waited for the import')
+    a.power_cut()
+    a.write('bin/systemctl', TELLS)
+    a.boot()
+    site.settle(b)
+
+    # The other half has the export that b has imported.
+    txg, = re.findall(r'(?m)^    txg: (.*)', Path(kept.path).read_text())
+    lost.relabel(txg=int(txg) - 1)
+    lost.change(faults={'b': 2})
+    kept.change(faults={'a': 2})
+    b.run('move', expect=pair.REFUSED)
+    imports = a.told('zpool import')
+    b.run('move', '--force', expect=pair.FAILED)
+    equal(a.told('zpool import'), imports, 'imports of the outdated half')
+    equal((b.has(), site.logs()), (True, ['OFFLINE']), 'the pool and its log')
+
+
+def test_both_boot():
+    for by_hand in (False, True):
+        site = Site(takeover=POWER).start()
+        site.b.power_cut()
+        drain(site.a)
+        site.blackout()
+        site.a.write('proc/uptime', '31.50 20.00\n')
+        site.a.boot()
+        site.a.node.wait(WAIT, role='Primary', next_reason='peer-boots')
+        if by_hand:
+            site.a.run('failover')
+        else:
+            site.b.boot()
+        site.a.serves()
+        equal(site.a.told('power'), int(by_hand), 'power commands')
+        site.stop()
+
+
 if __name__ == '__main__':
     pair.main(test_reinstalled, test_before_the_renewal, test_superseded,
-              test_pool_leaves)
+              test_pool_leaves, test_one_shelf, test_both_boot)

@@ -287,6 +287,9 @@ START_TEST (a_mirror)
   mirror.marked = true;
   found = tl_readiness_of_disks (on, &mirror);
   ck_assert_int_eq (tl_readiness_of_standby (found, true), TL_NO);
+  mirror.imported_txg = 1;
+  found = tl_readiness_of_disks (on, &mirror);
+  ck_assert_int_eq (tl_readiness_of_standby (found, true), TL_YES);
   sides[1].distributed = true;
   ck_assert_uint_eq (tl_readiness_of_disks (TL_FENCE_COMMAND, &mirror), 0);
 }

@@ -67,6 +67,88 @@ START_TEST (old_label_proves_no_export)
 }
 END_TEST
 
+/* One half of a mirror says "exported" in transaction group 9. */
+START_TEST (export_that_nobody_imported)
+{
+  uint64_t *own = &pools[0].imported_txg;
+  uint64_t *theirs = &t.peer.report.pools[0].imported_txg;
+
+  begin (TL_GOAL_FOLLOW, TL_FENCE_RESERVATION, primary_of_two);
+  peer_reports ();
+  pools[0].n_leaves = 2;
+  leaves[0][1].found = false;
+  pools[0].label = TL_LABEL_EXPORTED;
+  pools[0].marked = true;
+  reaches_the_pool ();
+  pools[0].layout.txg = 9;
+  for (*own = 0; *own <= 10; ++*own) {
+    for (*theirs = 0; *theirs <= 10; ++*theirs)
+      if (*own > 0 && *own < 9 && *theirs > 0 && *theirs < 9)
+        next_is (REGISTER);
+      else
+        because (SKIP, TOO_FEW_DISKS);
+  }
+  *own = *theirs = 8;
+  pools[0].log.txg = 10;
+  because (SKIP, TOO_FEW_DISKS);
+  pools[0].log.txg = 3;
+  pools[0].marked = false; /* the log went offline, and the drain failed */
+  next_is (REGISTER);
+  t.peer.report.n_pools = 0;
+  because (SKIP, TOO_FEW_DISKS);
+  t.peer.report.n_pools = 1;
+  t.peer.report.view--;
+  does (AWAIT_REPORT);
+  because (SKIP, TOO_FEW_DISKS);
+}
+END_TEST
+
+#define records(txg)                                                           \
+  ck_assert_uint_eq (tl_takeover_imported_txg (&t, &pools[0]), txg)
+
+START_TEST (imports_are_recorded)
+{
+  begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION, secondary_of_two ());
+  peer_reports ();
+  pools[0].layout.txg = 9;
+  t.peer.report.pools[0].imported_txg = 5;
+  records (0); /* a lost record may have been newer */
+  t.peer.report.imports = (struct tl_imports){true, 1, {{GUID, true}}};
+  records (5);
+  pools[0].imported_txg = 7;
+  records (7);
+  pools[0].place = TL_POOL_HERE;
+  pools[0].identified = true;
+  records (9);
+  t.busy = true;
+  records (7);
+}
+END_TEST
+
+START_TEST (peer_may_be_booting)
+{
+  struct tl_takeover booted;
+
+  begin (TL_GOAL_WATCH, TL_FENCE_COMMAND,
+         marked (primary_alone (), TL_MARK_DRAINED));
+  t.due = true;
+  t.started_at = TL_BOOT_TAKES - 1;
+  t.running_for = TL_BOOT_WAIT - 1;
+  because (WAIT, PEER_BOOTS);
+  booted = t;
+  for (unsigned change = 0; change < 7; change++, t = booted) {
+    t.running_for += change == 0;
+    t.started_at += change == 1;
+    t.peer.report.view = change == 2;
+    t.serving = change == 3;
+    t.node.handed_over = change == 4;
+    t.node.mark.kind = change == 5 ? TL_MARK_NONE : TL_MARK_DRAINED;
+    t.fence = change == 6 ? TL_FENCE_RESERVATION : TL_FENCE_COMMAND;
+    next_is (TAKE_OVER);
+  }
+}
+END_TEST
+
 START_TEST (key_of_an_earlier_boot)
 {
   for (enum tl_holder holder = TL_HOLDER_SELF; holder <= TL_HOLDER_PEER;
@@ -163,5 +245,6 @@ END_TEST
 
 UNIT_MAIN ("takeover_marked", same_fence_and_no_m, pool_stays_marked,
            disks_tell_of_the_log, old_label_proves_no_export,
-           key_of_an_earlier_boot, no_only_copy, disks_lost,
-           log_waits_for_any_successor, successor_waits)
+           export_that_nobody_imported, imports_are_recorded,
+           peer_may_be_booting, key_of_an_earlier_boot, no_only_copy,
+           disks_lost, log_waits_for_any_successor, successor_waits)
