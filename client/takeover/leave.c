@@ -102,6 +102,7 @@ enum tl_obstacle
 write_through_now (struct machine *m)
 {
   int64_t until = clock_milliseconds () + LOGS_LIMIT, retry_until = 0;
+  bool repeats = m->facts.node.mark.kind == TL_MARK_DRAINED;
   enum tl_obstacle obstacle;
   struct logs_news news;
 
@@ -109,8 +110,11 @@ write_through_now (struct machine *m)
     return TL_OBSTACLE_NONE;
   for (;; poll (NULL, 0, 500)) {
     news = (struct logs_news){0};
-    obstacle = logs_change (&(struct change){
-        .m = m, .news = &news, .until = until, .facts.goal = TL_LOGS_DRAIN});
+    obstacle = logs_change (
+        &(struct change){.m = m,
+                         .news = &news,
+                         .until = until,
+                         .facts = {.goal = TL_LOGS_DRAIN, .repeats = repeats}});
     retry_until = retry_until ?: clock_milliseconds () + VIEW_LIMIT;
     if ((obstacle != TL_OBSTACLE_NODE && obstacle != TL_OBSTACLE_ARBITER) ||
         m->facts.node.role != TL_PRIMARY ||

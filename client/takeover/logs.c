@@ -305,6 +305,20 @@ end_pause (struct change *c)
   }
 }
 
+static void
+explain_name (struct change *c)
+{
+  for (unsigned i = 0; i < c->facts.n; i++) {
+    const struct log *log = &c->logs[i];
+
+    if (c->log_facts[i].misnamed)
+      snprintf (c->news->detail, sizeof c->news->detail,
+                "remove %s from pool %s, and add it as %.255s%s%.0u",
+                log->leaf->path, log->leaf->pool, c->m->log_device,
+                log->partition ? "-part" : "", log->partition);
+  }
+}
+
 enum tl_obstacle
 logs_change (struct change *c)
 {
@@ -315,6 +329,8 @@ logs_change (struct change *c)
   if (obstacle == TL_OBSTACLE_OTHER_DATA)
     explain (c, c->facts.other_data == TL_YES ? c->other_data
                                               : "something writes to it");
+  if (obstacle == TL_OBSTACLE_LOG_NAME)
+    explain_name (c);
   if (c->facts.goal == TL_LOGS_PAUSE)
     end_pause (c);
   if (c->lock != -1)

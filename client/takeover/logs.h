@@ -27,7 +27,7 @@ struct log {
 };
 
 struct change {
-  /* Set by the caller, as is GOAL of FACTS. */
+  /* Set by the caller, as are GOAL and REPEATS of FACTS. */
   struct machine *m;
   struct logs_news *news;
   const char *only; /* the name of one pool; NULL: all */

@@ -28,6 +28,12 @@ logs_find_pool (const struct change *c, uint64_t guid)
   return NULL;
 }
 
+static bool
+is_by_id (const struct machine *m, const char *path)
+{
+  return strncmp (path, m->log_device, strlen (m->log_device)) == 0;
+}
+
 /* The partition of the volume that LEAF is on; 0: the whole; -1: none. */
 static int
 partition_of (const struct machine *m, const struct listed_leaf *leaf)
@@ -40,7 +46,7 @@ partition_of (const struct machine *m, const struct listed_leaf *leaf)
     *end = '\0';
   if (!pools_is_log (m, path))
     return -1;
-  if (strncmp (path, m->log_device, strlen (m->log_device)) == 0)
+  if (is_by_id (m, path))
     end = strchr (path + strlen (m->log_device), 't'); /* -partN */
   else
     end = strchr (basename (realpath (path, real) ?: path), 'p');
@@ -88,6 +94,7 @@ list_logs (struct change *c)
                                 .state = leaf->offline ? TL_LOG_OFFLINE
                                          : leaf->open  ? TL_LOG_ONLINE
                                                        : TL_LOG_FAILED};
+    log->misnamed = !log->side && !is_by_id (c->m, leaf->path);
     for (unsigned k = 0; k < was.facts.n; k++)
       if (was.logs[k].guid == leaf->guid)
         log->progress = was.log_facts[k].progress;
@@ -170,8 +177,11 @@ compare_pools (struct change *c)
 static bool
 is_steady (const struct change *c)
 {
-  struct tl_logs_decision next = tl_logs_next (&c->facts);
+  struct tl_logs facts = c->facts;
+  struct tl_logs_decision next;
 
+  facts.repeats = false;
+  next = tl_logs_next (&facts);
   return next.step == TL_LOGS_END && next.obstacle == TL_OBSTACLE_NONE;
 }
 
@@ -188,6 +198,7 @@ logs_look (struct change *c)
   serves = c->node.role == TL_PRIMARY && !c->node.suspended;
   *l = (struct tl_logs){.goal = l->goal,
                         .node = &c->node,
+                        .repeats = l->repeats,
                         .listed = l->listed,
                         .logs = c->log_facts,
                         .n = l->n,

@@ -90,7 +90,10 @@ start (struct watcher *w, enum tl_logs_goal goal)
     /* Or each change would leave a zpool that hangs. */
     w->m->options.timeout = 0;
     _exit ((int)logs_change (&(struct change){
-        .m = w->m, .news = c->news, .yields = true, .facts.goal = goal}));
+        .m = w->m,
+        .news = c->news,
+        .yields = true,
+        .facts = {.goal = goal, .repeats = c->rules.repeats}}));
   }
   if (c->child == -1)
     ended (w, TL_OBSTACLE_BUSY);

@@ -5,6 +5,7 @@
 #include "takeover_rules.h"
 
 #define RECHECK (10 * TL_SECOND_US) /* that the logs are still offline */
+#define REPEAT (300 * TL_SECOND_US)
 #define RETRY_MOST (30 * TL_SECOND_US)
 #define REFUSED_FIRST (10 * TL_SECOND_US)
 #define REFUSED_MOST (120 * TL_SECOND_US)
@@ -120,6 +121,9 @@ tl_write_through_watch (struct tl_write_through *w, const struct tl_takeover *t,
   if (now < w->due_at || t->node.suspended || t->busy || t->importing ||
       !t->tried)
     return TL_LOGS_KEEP;
+  w->repeats = now >= w->repeated_at + REPEAT;
+  if (w->repeats || t->node.mark.kind != TL_MARK_DRAINED)
+    w->repeated_at = now;
   w->began = now;
   w->running = w->goal;
   return w->running;
@@ -191,6 +195,8 @@ static const struct words obstacles[TL_OBSTACLES] = {
                                     "some logs to another volume"},
     [TL_OBSTACLE_LOG_FAILS] = {"log-fails", "the log device waits or has "
                                             "failed: see zpool status"},
+    [TL_OBSTACLE_LOG_NAME] = {"log-name",
+                              "a log lacks the volume's permanent name"},
     [TL_OBSTACLE_OTHER_DATA] = {"other-data",
                                 "the volume may hold more than ZFS logs"},
     [TL_OBSTACLE_REFUSED] = {"refused", "ZFS refuses"},

@@ -33,6 +33,7 @@ enum tl_obstacle {
   TL_OBSTACLE_POOL_SUSPENDED,
   TL_OBSTACLE_TOO_MANY_POOLS,
   TL_OBSTACLE_LOG_FAILS,
+  TL_OBSTACLE_LOG_NAME,
   TL_OBSTACLE_OTHER_DATA,
   TL_OBSTACLE_REFUSED, /* by ZFS */
   TL_OBSTACLES
@@ -63,6 +64,8 @@ struct tl_write_through {
   uint64_t exposed_since, whole_since;
   uint64_t view, pools; /* for which DUE_AT was set */
   uint64_t began, due_at, pause;
+  uint64_t repeated_at;
+  bool repeats; /* for struct tl_logs of the change that runs */
 };
 
 /* At each turn of the watcher; NOW is not 0.  Unless the result is
@@ -109,7 +112,8 @@ struct tl_pool_log {
   bool side;     /* of a mirror, and not on the volume */
   enum tl_log_state state;
   enum tl_log_place place;
-  bool noted; /* the pool records that the agent takes it offline */
+  bool noted;    /* the pool records that the agent takes it offline */
+  bool misnamed; /* by a path that a blank or renumbered device would lack */
 
   /* Of one change; all 0 at first.  tl_logs_done changes it. */
   struct tl_log_progress {
@@ -124,6 +128,7 @@ struct tl_pool_log {
 struct tl_logs {
   enum tl_logs_goal goal;
   const struct tl_node_facts *node;
+  bool repeats; /* the offline, even if the volume is drained already */
   bool may_end; /* tl_write_through_may_end */
   bool listed;  /* ZFS has told the logs, and the pools' notes */
   struct tl_pool_log *logs;

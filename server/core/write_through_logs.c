@@ -104,6 +104,12 @@ is_noted (const struct tl_pool_log *log)
 }
 
 static bool
+is_misnamed (const struct tl_pool_log *log)
+{
+  return log->misnamed;
+}
+
+static bool
 is_online (const struct tl_pool_log *log)
 {
   return log->state == TL_LOG_ONLINE;
@@ -215,6 +221,14 @@ verify_log (const struct tl_logs *l, const struct tl_pool_log *log)
   return offline (log, TL_OBSTACLE_OTHER_DATA);
 }
 
+/* No listing shows that an offline -t has made the state temporary. */
+static struct tl_logs_decision
+repeat_offline (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  return once (log->progress.taken, l->repeats ? TL_LOGS_OFFLINE : TL_LOGS_END,
+               TL_OBSTACLE_NONE);
+}
+
 static struct tl_logs_decision
 drain (const struct tl_logs *l)
 {
@@ -225,7 +239,7 @@ drain (const struct tl_logs *l)
   if (drained && count (l, NULL, is_in_use) > 0)
     return change_view (l, TL_LOGS_UNMARK);
   if (drained && (l->pool_away || !l->pool_has_left))
-    return end (TL_OBSTACLE_NONE);
+    return each (l, repeat_offline);
   if (drained && l->n == 0)
     return change_view (l, TL_LOGS_UNMARK);
   if (l->node->peer_is_earlier)
@@ -234,6 +248,8 @@ drain (const struct tl_logs *l)
     return end (l->pool_away ? TL_OBSTACLE_POOL_AWAY : TL_OBSTACLE_NO_LOG);
   if (!l->device)
     return once (l->taken, TL_LOGS_ATTACH, TL_OBSTACLE_LOG_FAILS);
+  if (count (l, NULL, is_misnamed) > 0)
+    return end (TL_OBSTACLE_LOG_NAME);
   next = each (l, drain_log);
   if (!is_reached (next))
     return next;

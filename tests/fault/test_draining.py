@@ -134,6 +134,8 @@ def test_obstacles():
         equal((drained(a), a.node.get('suspended')), (False, False), 'the node')
 
     log, = site.log_vdevs()
+    site.set_log_vdevs([{**log, 'path': str(site.log.resolve())}])
+    refused('log-name', f'from pool tank, and add it as {a.root}/{LOG}')
     site.set_log_vdevs([{**log, 'state': 'FAULTED'}])
     refused('log-fails', 'zpool status')
     equal(changes(a), [], 'commands for a dead log')
@@ -164,6 +166,9 @@ def test_by_hand():
     a.zpool('offline', '-t', 'tank', LEAF)
     switch_on(a)
     equal(site.log_vdevs()[0]['temporary'], False, 'the offline is temporary')
+    a.zpool('offline', '-t', 'tank', LEAF)
+    a.run('pools', '--prepare')
+    equal(site.log_vdevs()[0]['temporary'], False, 'the same under the mark')
     switch_off(a, ['OFFLINE'])
 
     switch_on(a)

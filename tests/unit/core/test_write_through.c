@@ -55,6 +55,20 @@ START_TEST (there_and_back)
 }
 END_TEST
 
+START_TEST (offline_is_repeated)
+{
+  begin (2);
+  w.requested = true;
+  after (100, DRAIN);
+  t.node.mark.kind = TL_MARK_DRAINED;
+  for (unsigned i = 1; i <= 60; i++) {
+    ends (NONE);
+    after (10, DRAIN);
+    ck_assert (w.repeats == (i % 30 == 0));
+  }
+}
+END_TEST
+
 START_TEST (modes)
 {
   for (unsigned i = 0; i < 6; i++) {
@@ -178,6 +192,6 @@ START_TEST (words)
 }
 END_TEST
 
-UNIT_MAIN ("write_through", there_and_back, modes, requests,
-           only_an_idle_primary_changes, earlier_release, retries, leaving,
-           words)
+UNIT_MAIN ("write_through", there_and_back, offline_is_repeated, modes,
+           requests, only_an_idle_primary_changes, earlier_release, retries,
+           leaving, words)

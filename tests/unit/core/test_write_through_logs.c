@@ -111,6 +111,7 @@ START_TEST (drain)
   expect (DRAIN, 1, l.other_data = TL_UNKNOWN, "note offline -> other-data");
   expect (DRAIN, 1, l.pool_away = true, "note offline -> pool-away");
   expect (DRAIN, 1, l.n_pools = 9, "note offline -> too-many-pools");
+  expect (DRAIN, 2, logs->misnamed = true, "-> log-name");
   expect (DRAIN, 0, 0, "-> no-log");
   expect (DRAIN, 0, l.pool_away = true, "-> pool-away");
   expect (DRAIN, 1, l.listed = false, "-> not-listed");
@@ -147,6 +148,7 @@ fails_to_open (void)
 START_TEST (stay_drained)
 {
   expect (DRAIN, 1, is_drained (), "-> none");
+  expect (DRAIN, 1, (is_drained (), l.repeats = true), "offline -> none");
   expect (
       DRAIN, 2, is_drained (),
       "confirm unmark note1 offline1 offline offline1 confirm mark -> none");
