@@ -72,8 +72,8 @@ const struct tl_import *logs_find_pool (const struct change *c, uint64_t guid);
 /* Set READABLE, OTHER_DATA, and the PLACE of each log. */
 void logs_look_at_volume (struct change *c);
 
-/* The shell command that gives each log's partition an equal share of the
- * device $1; to be freed.
+/* The shell command that divides the device $1 among the logs; to be freed.  No
+ * log shrinks unless the volume has, since a mirror refuses a smaller side.
  */
 char *logs_partition_command (const struct change *c);
 

@@ -13,6 +13,11 @@
 #define MIB (UINT64_C (1) << 20)
 #define RESERVED 9 /* ZFS leaves this partition of a whole disk unused */
 
+/* In MiB. */
+#define LOG_LEAST 64 /* ZFS refuses a smaller device */
+#define LABELS 5     /* of each device, which zpool list does not count */
+#define TABLES 2     /* of the GPT, with the alignment */
+
 /* The first is the whole volume. */
 struct parts {
   struct part {
@@ -208,24 +213,56 @@ logs_look_at_volume (struct change *c)
   free (parts.at);
 }
 
+/* In MiB: how much more than LOG_LEAST the old log needs.  Only a top-level
+ * vdev has figures for ALLOC and FREE, and it precedes its leaves.
+ */
+static uint64_t
+excess_of (const struct change *c, const struct log *log)
+{
+  struct run run = {
+      .argv = (const char *[]){"zpool", "list", "-Hpvg", log->leaf->pool, NULL},
+      .limit = c->m->options.timeout,
+      .patient = true};
+  uint64_t room = 0, needed = 0;
+  char *field[5]; /* indent, GUID, SIZE, ALLOC, FREE */
+
+  run_one (&run);
+  for (char *rest = run.output; zfs_next_row (&rest, field, 5);) {
+    if (field[3][0] != '-')
+      room = strtoull (field[3], NULL, 10) + strtoull (field[4], NULL, 10);
+    if (strtoull (field[1], NULL, 10) == log->guid)
+      needed = room / MIB + LABELS;
+  }
+  run_clear (&run);
+  return needed > LOG_LEAST ? needed - LOG_LEAST : 0;
+}
+
 /* sfdisk takes a partition's number from the end of its name. */
 char *
 logs_partition_command (const struct change *c)
 {
   uint64_t size =
-      (uint64_t)json_integer_value (json_object_get (c->m->status, "size"));
-  unsigned n = 0;
+      (uint64_t)json_integer_value (json_object_get (c->m->status, "size")) /
+      MIB;
+  uint64_t excess[LOGS_MAX + 1] = {0}, sum = 0, n = 0, spare = 0;
   char *text = NULL;
   size_t length;
   FILE *command = allocated (open_memstream (&text, &length));
 
-  for (unsigned number = 1; number <= LOGS_MAX; number++)
+  for (const struct log *log = c->logs; log < c->logs + c->facts.n; log++)
+    if (log->partition <= LOGS_MAX)
+      excess[log->partition] = excess_of (c, log);
+  for (unsigned number = 1; number <= LOGS_MAX; number++) {
     n += has_log (c, number);
+    sum += excess[number];
+  }
+  if (size > TABLES + n * LOG_LEAST)
+    spare = size - TABLES - n * LOG_LEAST;
   fputs ("echo 'label: gpt\n", command);
   for (unsigned number = 1; number <= LOGS_MAX; number++)
     if (n > 0 && has_log (c, number))
       fprintf (command, "part%u : size=%" PRIu64 "MiB\n", number,
-               size > 2 * MIB ? (size / MIB - 2) / n : 0);
+               LOG_LEAST + (sum ? spare * excess[number] / sum : spare / n));
   fputs ("' | sfdisk --quiet \"$1\" && { udevadm settle || true; }", command);
   fclose (command);
   return text;

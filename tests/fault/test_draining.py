@@ -201,14 +201,14 @@ def test_mirror():
 
 
 def test_partitions():
-    site = Site(deadline=5).start()
+    site = Site(deadline=5, size='160M').start()
     a = site.a
     log, = site.log_vdevs()
     file_disks.make_pool(site.shelf, 'pond', 2222, 'raidz', 3)
     parts = [a.write(f'{LOG}-part1', site.log.read_text()),
              a.write(f'{LOG}-part3', file_disks.log_label('pond', 2222))]
     site.set_log_vdevs([
-        {**log, 'path': 'LOG-part1'},
+        {**log, 'path': 'LOG-part1', 'room': 80},
         {**log, 'path': 'LOG-part3', 'pool': '2222', 'guid': '2222999'}])
     site.blank_log()
     a.zpool('import', '-f', '-d', site.shelf, 'pond')
@@ -217,12 +217,14 @@ def test_partitions():
     for part in parts:
         Path(part).unlink()
     a.write('bin/udevadm', TELLS)
-    a.write('bin/sfdisk', TELLS + 'grep -o "^part[0-9]*" | while read -r p; do '
+    a.write('bin/sfdisk', TELLS + 'grep ^part | tee -a "$TWINLOG_SYSROOT/told" '
+                                  '| while read -r p _; do '
                                   'truncate -s 1M "$2-$p"; done\n')
     switch_off(a, ['ONLINE'] * 2)
     equal(sorted((leaf['pool'], leaf['path']) for leaf in site.log_vdevs()),
           [('1111', 'LOG-part1'), ('2222', 'LOG-part3')], 'the new logs')
     equal(a.told('sfdisk'), 1, 'partition tables')
+    equal(re.findall(r'size=(\d+)MiB', a.read('told')), ['94', '64'], 'sizes')
 
 
 def test_restarts():

@@ -218,7 +218,7 @@ class Site:
     The other keywords are those of a Pair.  Its link can go dark.
     """
 
-    def __init__(self, name='tank', deadline=1, **parameters):
+    def __init__(self, name='tank', deadline=1, size='1M', **parameters):
         pair.requires_root()
         self.name = name
         self.shelf = pair.make_directory()
@@ -227,7 +227,7 @@ class Site:
         self.log = Path(pair.make_directory(), 'log')
         self.log.write_text(file_disks.log_label(name, GUID,
                                                  state=file_disks.EXPORTED))
-        self.pair = link.LinkedPair(size='1M', deadline=pair.patient(deadline),
+        self.pair = link.LinkedPair(size=size, deadline=pair.patient(deadline),
                                     **{'takeover': 'on', **parameters})
         self.nodes = [Machine(self, node) for node in self.pair.nodes]
         self.a, self.b = self.nodes

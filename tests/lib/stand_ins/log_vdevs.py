@@ -83,6 +83,12 @@ def show(pool, guids):
                   leaf['guid'] if guids else device(leaf), '', leaf['state'])
 
 
+def show_sizes(pool):
+    for leaf in of(pool):
+        room = leaf.get('room', 48) << 20
+        print('', leaf['guid'], room, 0, room, '-', leaf['state'], sep='\t')
+
+
 def create(leaf, leaves, name, path):
     if not os.path.exists(path):
         sys.exit(f"cannot open '{path}': no such device")
