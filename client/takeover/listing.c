@@ -144,8 +144,14 @@ listing_with_guids (int64_t limit, struct listing *listing)
   bool told = ask ("-P", limit, listing) && ask ("-g", limit, &guids) &&
               guids.n == listing->n;
 
-  for (unsigned i = 0; told && i < listing->n; i++)
-    listing->leaves[i].guid = guids.leaves[i].guid;
+  for (unsigned i = 0; told && i < listing->n; i++) {
+    struct listed_leaf *leaf = &listing->leaves[i], *twin = &guids.leaves[i];
+
+    /* The pools may have changed between the two commands. */
+    told = strcmp (leaf->pool, twin->pool) == 0 && leaf->class == twin->class &&
+           leaf->vdev == twin->vdev;
+    leaf->guid = twin->guid;
+  }
   listing_clear (&guids);
   if (!told)
     listing_clear (listing);
