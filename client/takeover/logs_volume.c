@@ -152,12 +152,14 @@ find_other_data (struct change *c, const struct parts *parts)
     const struct label *label = &parts->reads[k].label;
     unsigned number = parts->at[k].number;
 
-    if (parts->reads[k].result == LABEL_FOUND && label->txg != 0 &&
-        label->state != LABEL_DESTROYED &&
-        !logs_find_pool (c, label->pool_guid))
-      c->facts.pool_away = true;
     if (number != 0 && !has_log (c, number) && !(number == 1 && has_log (c, 0)))
       OTHER_DATA (c, "partition %u is no log of an imported pool", number);
+    /* An offline log keeps its label even if its pool is destroyed. */
+    else if (parts->reads[k].result == LABEL_FOUND && label->txg != 0 &&
+             label->state != LABEL_DESTROYED &&
+             !logs_find_pool (c, label->pool_guid))
+      OTHER_DATA (c, "it has a label of pool %.128s, which is not imported",
+                  label->name);
   }
   for (unsigned i = 0; i < c->listing.n; i++)
     if (c->listing.leaves[i].class != VDEV_LOG &&

@@ -151,13 +151,16 @@ def test_obstacles():
     partition = Path(a.write(f'{LOG}-part2', '\0' * pair.MIB))
     client.shutdown()
     refused('other-data', 'partition 2')
-    a.write(f'{LOG}-part2', file_disks.log_label('other', 2222))
-    refused('pool-away', 'not imported')
+    partition = partition.rename(a.root / f'{LOG}-part1')
+    partition.write_text(file_disks.log_label('other', 2222))
+    refused('other-data', 'pool other, which is not imported')
     arbiter.fault(a.node, 'exit 2')
     partition.unlink()
     refused('arbiter', 'does not answer')
     arbiter.good(a.node)
     switch_on(a)
+    partition.write_text(file_disks.log_label('destroyed', 2222))
+    switch_off(a)
 
 
 def test_by_hand():
