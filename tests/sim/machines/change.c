@@ -107,6 +107,7 @@ list (struct sim *sim, struct machine *machine, struct process *process)
 
   *facts = (struct tl_logs){.goal = facts->goal,
                             .node = &change->node,
+                            .repeats = facts->repeats,
                             .may_end = tl_write_through_may_end (
                                 rules_of (sim, machine), &process->facts),
                             .listed = machine->zpool_fails_until <= sim->now,
@@ -136,6 +137,10 @@ restart (struct sim *sim, struct machine *machine, struct process *process,
 {
   process->change =
       (struct change){.runs = true, .until = until, .facts.goal = goal};
+  process->change.facts.repeats =
+      is_changer (machine, process)
+          ? machine->through.repeats
+          : process->facts.node.mark.kind == TL_MARK_DRAINED;
   soon (sim, machine, process, H_LOOK);
 }
 
