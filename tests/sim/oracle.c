@@ -266,7 +266,8 @@ oracle_done (struct sim *sim, struct op *op)
   const struct version *version = &oracle->versions[op->version - 1];
 
   for (uint32_t i = 0; i < version->count; i++)
-    history_raise (sim, node, version->first + i, version->index);
+    if (!restored_is_void (sim, version->index, version->first + i))
+      history_raise (sim, node, version->first + i, version->index);
 }
 
 /* G2: a primary that claims two copies has a partner that may take over.  It

@@ -116,7 +116,8 @@ oracle_promoted (struct sim *sim, struct node *node)
                    node->name, seen[i].version, i);
       return;
     }
-    if (newest)
+    if (newest && !(seen[i].most < history->base[i] &&
+                    restored_is_void (sim, history->base[i], i)))
       history->base[i] = seen[i].most;
   }
 }

@@ -327,3 +327,14 @@ restored_gave_up (const struct sim *sim, const struct seen *seen,
          seen->most > sim->spools.from[sector] &&
          seen->most < sim->spools.to[sector];
 }
+
+/* A primary that stood still may acknowledge a write which its successor has
+ * had, and given up since with a marked view.
+ */
+bool
+restored_is_void (const struct sim *sim, uint64_t index, uint32_t sector)
+{
+  return sim->machines.files &&
+         restored_gave_up (sim, &(struct seen){.version = 1, .most = index},
+                           sector);
+}
