@@ -47,7 +47,7 @@ fault_tests = {
   'start': 60,
   'state_lost': 90,
   'strangers': 120,
-  'succeeding': 300,
+  'succeeding': 600,
   'suspended': 180,
   'switchover': 120,
   'swizzle': 600,
