@@ -122,6 +122,22 @@ def time_of_change(service, word):
     return last - first
 
 
+def serves_or_refuses(service, drained):
+    a = service.site.a
+    # The request keeps the volume blank; it is filed even without a primary.
+    a.run(f'twinlog write-through {VOLUME} on --timeout 0', may_fail=True)
+    wait_for(lambda: service.who_logged(f'{TOOK_OVER}|{REFUSES}'),
+             'a machine serves or refuses', SLOW / 2, 0.5)
+    if service.who_logged(REFUSES):
+        check(not drained, 'a refusal in write-through')
+        service.refuses()
+        accept(service, a)
+        service.acknowledge_loss(a)
+    else:
+        service.returns()
+    takeover.await_pair(service.active)
+
+
 def cut_during(service, word, both, delay):
     a, old = service.site.a, service.active
     switch(a, 'on' if word == 'off' else 'off')
@@ -141,19 +157,9 @@ def cut_during(service, word, both, delay):
                             if line.source == old.name][-1])
     if both:
         service.start()
-        switch(a, 'on --timeout 0')
-        wait_for(lambda: service.who_logged(f'{TOOK_OVER}|{REFUSES}'),
-                 'a machine serves or refuses', SLOW / 2, 0.5)
-    if both and service.who_logged(REFUSES):
-        check(not drained, 'a refusal in write-through')
-        service.refuses()
-        accept(service, a)
-        service.acknowledge_loss(a)
+        serves_or_refuses(service, drained)
     else:
         service.returns()
-    if both:
-        takeover.await_pair(service.active)
-    else:
         old.start()
         takeover.await_pair(service.active)
         switch(a, 'off')
