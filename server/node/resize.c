@@ -92,7 +92,8 @@ check_drained (const struct tl_node_config *config,
   if (verdict == TL_RESIZE_ALLOWED)
     return 0;
   snprintf (error, error_size,
-            "the volume was not drained; run twinlog write-through %s on",
+            "the volume was not drained; run twinlog write-through %s on "
+            "(and off when both nodes have the new size)",
             config->volume);
   return -1;
 }

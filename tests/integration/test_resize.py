@@ -2,6 +2,7 @@
 place of the agent.
 """
 
+import itertools
 import os
 
 from lib import disks, pair, refusals, spooled
@@ -96,7 +97,7 @@ def test_crash_after_the_edit():
         text.write(f'size = {LARGER}\n')
     both.b.kill()
     both.b.start(size=None, config=file)
-    keeps_size(both.b, 'twinlog write-through slog0 on')
+    keeps_size(both.b, 'twinlog write-through slog0 on', 'and off when')
     both.wait_complete(both.a)
     with open(file, 'a') as text:
         text.write(f'spool = {both.b.path("spool")}\n')
@@ -109,6 +110,20 @@ def test_crash_after_the_edit():
     both.b.start(size=None, config=file).wait(role='Primary')
     equal(both.b.connect(False).get_size(), OLD, 'size of the export')
     spooled.holds(both.b, b'1')
+
+
+def test_crash_after_the_erasure():
+    """The state file has the old size, and the blank file is no copy."""
+    for kind, size in itertools.product(('spool', 'store'), (OLD, SMALLER)):
+        both = spooled.make(NO_SPOOLS, size=OLD, takeover='on')
+        both.b.parameters[kind] = both.b.path(kind)
+        spooled.write(both.create().a, b'1')
+        drain(both.a)
+        both.b.terminate()
+        both.a.terminate()
+        os.truncate(both.b.path(kind), 0)
+        both.b.start(size=size).wait(size=size, disk_state='Empty')
+        both.b.kill()
 
 
 def test_mark_removed_meanwhile():
@@ -153,5 +168,5 @@ def test_refusals():
 
 if __name__ == '__main__':
     pair.main(test_ram_and_store, test_spool_files, test_spool_partition,
-              test_crash_after_the_edit, test_mark_removed_meanwhile,
-              test_obstacles, test_refusals)
+              test_crash_after_the_edit, test_crash_after_the_erasure,
+              test_mark_removed_meanwhile, test_obstacles, test_refusals)
