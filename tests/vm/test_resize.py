@@ -41,6 +41,12 @@ def begin(service, name, size):
     service.begin(name)
     follow(EDIT.replace('16G', f'{size}M'), service.standby, service.active)
     follow(RESTART, service.standby)
+    service.await_logged(service.active, 'requested on the other machine')
+    if 'not drained' in takeover.status(service.standby)['trouble']:
+        print(f'{name}: the pool needs longer than a restart waits', flush=True)
+        follow(f'twinlog write-through {VOLUME} on', service.active)
+        follow(RESTART, service.standby)
+        follow(f'twinlog write-through {VOLUME} off', service.active)
     equal(takeover.status(service.standby)['size'], size * MIB, 'the new size')
     check(takeover.status(service.active)['mark']['drained'], 'write-through')
 
