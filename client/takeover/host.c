@@ -121,6 +121,18 @@ host_is_requested (const char *volume, const char *suffix)
   return host_is_locked (volume, suffix) && errno == EWOULDBLOCK;
 }
 
+static bool
+sync_directory (const char *path)
+{
+  char why[TL_WHY];
+  int fd = tl_file_directory (path, why);
+  bool done = fd != -1 && fsync (fd) == 0;
+
+  if (fd != -1)
+    close (fd);
+  return done;
+}
+
 bool
 host_replace (const char *path, const char *text)
 {
@@ -136,11 +148,13 @@ host_replace (const char *path, const char *text)
   done = dprintf (fd, "%s\n", text) > 0 && fsync (fd) == 0 &&
          rename (fresh, path) == 0;
   close (fd);
-  fd = done ? tl_file_directory (path, why) : -1;
-  done = fd != -1 && fsync (fd) == 0;
-  if (fd != -1)
-    close (fd);
-  return done;
+  return done && sync_directory (path);
+}
+
+bool
+host_remove (const char *path)
+{
+  return unlink (path) == 0 ? sync_directory (path) : errno == ENOENT;
 }
 
 /* Unlike reboot(2), the SysRq key waits for no driver to shut down. */

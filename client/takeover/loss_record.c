@@ -32,7 +32,7 @@ bool
 loss_write (const struct machine *m, enum loss_record which, const char *text)
 {
   if (text[0] ? host_replace (path_of (m, which), text)
-              : unlink (path_of (m, which)) == 0 || errno == ENOENT)
+              : host_remove (path_of (m, which)))
     return true;
   inform ("cannot write %s: %m", path_of (m, which));
   return false;

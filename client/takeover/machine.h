@@ -170,6 +170,7 @@ bool host_is_requested (const char *volume, const char *suffix);
 /* Give the file PATH the line TEXT, atomically and durably.  False with errno.
  */
 bool host_replace (const char *path, const char *text);
+bool host_remove (const char *path);
 
 /* Restart the machine at once.  Returns only if that fails, or in a test. */
 void host_reset (void);

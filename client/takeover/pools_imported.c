@@ -37,7 +37,7 @@ pool_store_txg (const struct machine *m, unsigned p, uint64_t txg)
   if (host_replace (path_of (m, p), text))
     return true;
   inform ("cannot write %s: %m", path_of (m, p));
-  return unlink (path_of (m, p)) == 0 || errno == ENOENT;
+  return host_remove (path_of (m, p));
 }
 
 /* An import from the disks of a whole fence leaves no usable export behind, so
