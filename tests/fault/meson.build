@@ -197,7 +197,7 @@ foreach name, functions : {
   'draining': ['test_one_copy', 'test_arbiters', 'test_obstacles',
     'test_poweroff', 'test_poweroff_before_import'],
   'draining-more': ['test_by_hand', 'test_mirror', 'test_partitions',
-    'test_restarts', 'test_move', 'test_shutdown'],
+    'test_restarts', 'test_move', 'test_shutdown', 'test_etcd_successor'],
 }
   test(name, python,
     args: [files('test_draining.py'), functions],

@@ -117,6 +117,17 @@ def test_arbiters():
           'the renewal')
 
 
+def test_etcd_successor():
+    site = Site(deadline=5, arbiter=etcd.Cluster(size=1).command,
+                arbiter_timeout=10).start()
+    site.b.power_cut()
+    pair.wait_for(lambda: drained(site.a), 'the mark', 4 * WAIT)
+    site.a.power_cut()
+    site.b.boot()
+    pair.wait_for(site.b.has, 'the import on b', 4 * WAIT)
+    equal(site.b.told(' -m '), 0, 'imports with -m')
+
+
 def test_obstacles():
     site = Site(deadline=5)
     arbiter = arbiters.FaultyArbiter(site.pair)
@@ -325,6 +336,7 @@ def test_shutdown():
 
 
 if __name__ == '__main__':
-    pair.main(test_one_copy, test_arbiters, test_obstacles, test_by_hand,
+    pair.main(test_etcd_successor,
+              test_one_copy, test_arbiters, test_obstacles, test_by_hand,
               test_mirror, test_partitions, test_restarts, test_move,
               test_poweroff, test_poweroff_before_import, test_shutdown)
