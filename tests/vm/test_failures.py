@@ -16,9 +16,14 @@ ALONE = r'view \d+: .* ONLY copy'
 
 def without_write_through(service):
     """The primary will keep its log on the only copy."""
-    for machine in service.site.nodes:
+    for machine in (service.standby, service.active):
+        service.begin(f'{machine.name} restarts with write-through=off')
         machine.run(f'echo write-through = off >>/etc/twinlog/{VOLUME}.conf &&'
-                    f' sync -f /etc && systemctl reload twinlog@{VOLUME}')
+                    f' sync -f /etc && systemctl restart twinlog@{VOLUME}')
+        if machine is service.active:
+            service.moves()
+        service.rejoins()
+        takeover.await_ready(service.active)
 
 
 # ---- The active machine lives, and is fenced ----

@@ -238,7 +238,7 @@ def test_refused():
 # ---- Many changes, and their time ----
 
 def changes(service):
-    """Beside the client, a program on the server commits without a pause."""
+    """Beside the client, a program on the server commits every 10 ms."""
     machine = service.active
     version = '.'.join(map(str, storage.zfs_version(machine)))
     service.begin(f'{CHANGES} changes on OpenZFS {version}')
