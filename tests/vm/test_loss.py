@@ -59,7 +59,10 @@ def without_spools(service):
     """An import with -m may drop spares and caches."""
     spare, cache = scsi.by_id(4), scsi.by_id(5)
     takeover.without_zed(service.active,
-                         f'zpool add tank spare {spare} cache {cache}')
+                         f'zpool add -f tank spare {spare} cache {cache}')
+    for machine in service.site.nodes:  # until both agents know of them
+        machine.wait(f'! grep -F \'"spares": []\''
+                     f' /var/lib/twinlog/{VOLUME}.pools')
     check(by_command(service, 'both machines lose power'),
           'the cut has lost no record')
     said = service.active.text('zpool status tank')
