@@ -114,8 +114,7 @@ judge (struct sim *sim, struct node *node)
   if (says (sim, node, "nothing better") && has_more (sim, other))
     sim_violate (sim, "A2: %s advises to force it, and %s has more", node->name,
                  other->name);
-  if (says (sim, node, "accepts that") &&
-      node->hello_view == node->stored_id &&
+  if (says (sim, node, "accepts that") && node->hello_view == node->stored_id &&
       other->hello_view == node->stored_id &&
       node_status (sim, other)->restored_counts && has_more (sim, other))
     sim_violate (sim, "S9: %s advises to restore it, and %s has more",
