@@ -94,9 +94,13 @@ def expect_error(function, number, what):
 
 
 class Node:
-    """One nbdkit process, and where everything of it lies."""
+    """One nbdkit process, and where everything of it lies.
 
-    def __init__(self, directory, volume, name, listen, peer, parameters):
+    RECORDS: the state file is below this directory instead of DIRECTORY.
+    """
+
+    def __init__(self, directory, volume, name, listen, peer, parameters,
+                 records=None):
         self.name = name
         self.volume = volume
         self.directory = os.path.join(directory, f'{volume}-{name}')
@@ -104,7 +108,8 @@ class Node:
         self.socket = self.path('nbd.sock')
         self.control = self.path('node.ctl')
         self.nbd = self.path('node.nbd')
-        self.state = self.path('node.state')
+        self.state = f'{records or directory}/{volume}-{name}/node.state'
+        os.makedirs(os.path.dirname(self.state), exist_ok=True)
         self.parameters = {
             'name': volume,
             'node': name,

@@ -65,6 +65,9 @@ class Pair:
     ARBITER: True for the file arbiter, False for none, or a command line.
     STORE: a directory for store= files, or None.  SPOOL: has each node one, in
     its own directory?  Other keywords are parameters of the plugin.
+
+    With deadline= and no DIRECTORY, the state files and the arbiter's record
+    are in RAM: on a busy disk, one fsync can outlast a short deadline.
     """
 
     def __init__(self, size='16M', volume='slog0', arbiter=True, store=None,
@@ -72,7 +75,10 @@ class Pair:
                  directory=None, **parameters):
         self.directory = directory or make_directory()
         self.volume = volume
-        self.arbiter_directory = os.path.join(self.directory, 'arbiter')
+        records = self.directory
+        if 'deadline' in parameters and not directory:
+            records = make_directory('/dev/shm')
+        self.arbiter_directory = os.path.join(records, 'arbiter')
         os.makedirs(self.arbiter_directory, exist_ok=True)
         parameters = {'size': size, **parameters}
         if arbiter is True:
@@ -91,7 +97,7 @@ class Pair:
                 mine['store'] = os.path.join(store, f'{volume}-{name}.ram')
             self.nodes.append(Node(self.directory, volume, name,
                                    self.addresses[i], self.addresses[1 - i],
-                                   mine))
+                                   mine, records))
             if spool:
                 self.nodes[i].parameters['spool'] = self.nodes[i].path('spool')
         self.a, self.b = self.nodes
