@@ -272,7 +272,7 @@ def damage(place, kind, source):
 
     def rule(frame):
         if flipped:
-            return CUT  # nothing is mended yet
+            return DROP  # a cut could overtake the damaged frame
         if (frame.kind, frame.source) != (kind, source):
             return PASS
         flipped.append(frame)
