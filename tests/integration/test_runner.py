@@ -40,19 +40,22 @@ def test_outcomes():
         job('passes', 'echo skipped: one function; echo chatter'),
         job('skips', 'echo no loop device; exit 77'),
         job('fails', 'echo FAILED early; seq 100; exit 3'),
-        job('crashes', 'kill -KILL $$', computes=True),
+        job('crashes', 'echo last words; kill -KILL $$', computes=True),
         job('hangs', 'trap "exit 0" TERM; sleep 600 & wait', timeout=0.5),
         Job('missing', 'some', ['/no/such/program'], 60),
         job('depends', 'true', needs=['fails']))
     pair.check(not good, 'the run counts as passed')
     pair.equal(lines[-1], '1 passed, 5 failed, 1 skipped', 'the last line')
-    pair.equal(sorted(lines[-6:-1]), [
+    pair.equal(sorted(line for line in lines if line.startswith('failed: ')), [
         'failed: crashes (signal 9)', 'failed: depends (it needs fails)',
         'failed: fails (status 3)', 'failed: hangs (timed out)',
         'failed: missing (status 127)'], 'the failures')
     text = '\n'.join(lines)
     pair.contains(text, ['| skipped: one function', '| FAILED early', '| 100',
                          'SKIP skips (no loop device)'], 'the report')
+    pair.contains(text, ['failed: fails (status 3)\n      | FAILED early\n',
+                         'failed: crashes (signal 9)\n      | last words\n'],
+                  'the summary')
     pair.check('chatter' not in text, 'the output of a passed test is shown')
 
 

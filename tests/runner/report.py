@@ -9,6 +9,7 @@ from pathlib import Path
 from runner.jobs import FAILED, PASSED, SKIPPED, Job, Result
 
 TAIL = 40  # lines of a failed job
+RECAP = 10  # the same in the summary
 QUIET = 120.0  # seconds without a result, until the running jobs are named
 FINDINGS = ('FAILED ', 'violation: ')  # they may precede long logs of nodes
 
@@ -68,15 +69,18 @@ class Report:
         if time.monotonic() - self.spoke > QUIET:
             self.say('running: ' + ', '.join(job.name for job in running))
 
+    def output(self, job: Job) -> list[str]:
+        text = job.log(self.logs).read_text(errors='replace')
+        return text.strip().splitlines()
+
     def add(self, result: Result) -> None:
         self.results.append(result)
         self.journal.note(result)
-        log = result.job.log(self.logs)
-        lines = log.read_text(errors='replace').strip().splitlines()
+        lines = self.output(result.job)
         note = f'{result.seconds:.1f} s, CPU {result.cpu_seconds:.1f} s'
         shown = []
         if result.outcome == FAILED:
-            note = f'{result.why}; {note}; {log}'
+            note = f'{result.why}; {note}; {result.job.log(self.logs)}'
             shown = [line for line in lines[:-TAIL]
                      if line.startswith(FINDINGS)][:TAIL] + lines[-TAIL:]
         elif result.outcome == SKIPPED:
@@ -95,6 +99,13 @@ class Report:
                   f' {clock(sum(one.cpu_seconds for one in some)):>8}')
         print(f'The run took {clock(time.monotonic() - self.began)}.')
 
+    def print_failure(self, result: Result) -> None:
+        """With its cause, because a CI service may keep only the last lines."""
+        lines = self.output(result.job)
+        findings = [line for line in lines if line.startswith(FINDINGS)]
+        print(f'failed: {result.job.name} ({result.why})',
+              *(findings[:RECAP] or lines[-RECAP:]), sep='\n      | ')
+
     def finish(self) -> bool:
         """Prints the summary.  True if no job failed."""
         self.print_times()
@@ -105,7 +116,7 @@ class Report:
                   f' {stale} of them with other sources.')
         for result in self.results:
             if result.outcome == FAILED:
-                print(f'failed: {result.job.name} ({result.why})')
+                self.print_failure(result)
         count = Counter(result.outcome for result in self.results)
         print(f'{count[PASSED] + len(self.earlier)} passed,'
               f' {count[FAILED]} failed, {count[SKIPPED]} skipped')
