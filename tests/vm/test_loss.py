@@ -61,8 +61,8 @@ def without_spools(service):
     takeover.without_zed(service.active,
                          f'zpool add -f tank spare {spare} cache {cache}')
     for machine in service.site.nodes:  # until both agents know of them
-        machine.wait(f'! grep -F \'"spares": []\''
-                     f' /var/lib/twinlog/{VOLUME}.pools')
+        machine.wait(f'tr -d " \\n" </var/lib/twinlog/{VOLUME}.pools |'
+                     ' grep -F \'"spares":["\'')
     check(by_command(service, 'both machines lose power'),
           'the cut has lost no record')
     said = service.active.text('zpool status tank')
