@@ -151,10 +151,13 @@ host_replace (const char *path, const char *text)
   return done && sync_directory (path);
 }
 
+/* An earlier call may have removed the file, and then failed to sync. */
 bool
 host_remove (const char *path)
 {
-  return unlink (path) == 0 ? sync_directory (path) : errno == ENOENT;
+  if (unlink (path) == -1 && errno != ENOENT)
+    return false;
+  return sync_directory (path) || errno == ENOENT;
 }
 
 /* Unlike reboot(2), the SysRq key waits for no driver to shut down. */
