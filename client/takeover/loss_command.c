@@ -15,7 +15,7 @@ loss_refuse (const struct machine *m)
 {
   const struct tl_node_facts *node = &m->facts.node;
 
-  if (node->reads_spool || (node->connected && node->peer_reads_spool))
+  if (tl_takeover_spool_is_read (node))
     return stop (TL_REFUSED, "%s: wait for that, and see twinlog status",
                  tl_reason_text (TL_BECAUSE_READS_SPOOL));
   if (node->connected)

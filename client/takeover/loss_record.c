@@ -63,8 +63,8 @@ log_refusal (struct watcher *w, struct tl_decision next)
   const struct tl_takeover *t = &w->m->facts;
 
   if (next.reason != TL_BECAUSE_NO_PRIMARY || t->fence == TL_FENCE_OFF ||
-      !tl_takeover_lacks_writes (&t->node) || t->node.reads_spool ||
-      (t->node.connected && t->node.peer_reads_spool))
+      !tl_takeover_lacks_writes (&t->node) ||
+      tl_takeover_spool_is_read (&t->node))
     w->refuse_at = 0;
   else if (w->refuse_at == 0)
     w->refuse_at = w->now + REFUSE_AFTER;

@@ -336,6 +336,9 @@ bool tl_takeover_holds_log (const struct tl_node_facts *node);
 /* W10: does every node in reach lack writes that the pools may need? */
 bool tl_takeover_lacks_writes (const struct tl_node_facts *node);
 
+/* W10: is a node in reach still reading its spool? */
+bool tl_takeover_spool_is_read (const struct tl_node_facts *node);
+
 /* The reservation key of a volume's node; never 0. */
 uint64_t tl_takeover_key (const struct tl_uuid *uuid, const char *node);
 

@@ -23,8 +23,8 @@ takeover_succeeds (const struct tl_node_facts *node)
   return is_marked (node) && !is_current (node->disk);
 }
 
-static bool
-a_spool_is_read (const struct tl_node_facts *node)
+bool
+tl_takeover_spool_is_read (const struct tl_node_facts *node)
 {
   return node->reads_spool || (node->connected && node->peer_reads_spool);
 }
@@ -33,7 +33,7 @@ bool
 takeover_log_is_lost (const struct tl_node_facts *node)
 {
   return tl_takeover_lacks_writes (node) && node->connected &&
-         !a_spool_is_read (node) && !node->restored_lossless;
+         !tl_takeover_spool_is_read (node) && !node->restored_lossless;
 }
 
 /* If only the nodes have crashed, ZFS still has the writes in its memory. */
@@ -77,7 +77,7 @@ objection (const struct tl_takeover *t)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_POOL_LIVES);
   if (!node->connected && t->power != TL_POWER_OFF)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
-  if (a_spool_is_read (node))
+  if (tl_takeover_spool_is_read (node))
     return decide (TL_STEP_WAIT, TL_BECAUSE_READS_SPOOL);
   if (node->peer_is_earlier) /* its join would remove the mark (W9) */
     return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_IS_EARLIER);
