@@ -42,8 +42,8 @@ proof_owe (struct watcher *w, bool first, bool pending)
   const char *volume = w->m->options.volume;
   const char *fresh = host_path (NOTE ".new", volume);
   json_t *note = json_pack ("{s:o, s:o, s:s, s:b, s:b}", "pool",
-                            report_number (p->round.is.pool), "disk",
-                            report_number (p->disk.guid), "device",
+                            tl_decimal_json (p->round.is.pool), "disk",
+                            tl_decimal_json (p->disk.guid), "device",
                             p->disk.whole, "first", first, "pending", pending);
   bool done = json_dump_file (note, fresh, 0) == 0 &&
               rename (fresh, host_path (NOTE, volume)) == 0;

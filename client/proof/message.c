@@ -18,9 +18,9 @@ round_json (const struct round *round)
         paths, json_pack ("[o, i, i, o]", tl_json_string (round->paths[i].name),
                           (int)is->paths[i].control, (int)is->paths[i].trial,
                           tl_json_string (round->paths[i].why)));
-  return json_pack ("[o, o, o, o, b, i, i, b, o, o]", report_number (is->id),
-                    report_number (is->view), report_number (is->pool),
-                    report_number (is->disk), is->optional, (int)is->step,
+  return json_pack ("[o, o, o, o, b, i, i, b, o, o]", tl_decimal_json (is->id),
+                    tl_decimal_json (is->view), tl_decimal_json (is->pool),
+                    tl_decimal_json (is->disk), is->optional, (int)is->step,
                     (int)is->outcome, round->unclean,
                     tl_json_string (round->why), paths);
 }
@@ -165,7 +165,7 @@ proof_result (const struct round *round, const char *pool,
   }
   json_object_update_new (
       result, json_pack ("{s:o, s:o, s:o, s:o}", "pool", tl_json_string (pool),
-                         "guid", report_number (disk->guid), "device",
+                         "guid", tl_decimal_json (disk->guid), "device",
                          tl_json_string (disk->whole), "paths", paths));
   return result;
 }

@@ -28,11 +28,11 @@ format (const struct watcher *w)
     json_t *entry = report_pool (m, p);
 
     json_object_set_new (entry, "claim",
-                         report_number (m->pool_facts[p].claim));
+                         tl_decimal_json (m->pool_facts[p].claim));
     json_array_append_new (pools, entry);
   }
   all = json_pack ("{s:i, s:o, s:I, s:o}", "version", VERSION, "key",
-                   report_number (m->keys.own), "reset",
+                   tl_decimal_json (m->keys.own), "reset",
                    (json_int_t)w->reset_at, "pools", pools);
   text = json_dumps (all, JSON_INDENT (2));
   json_decref (all);

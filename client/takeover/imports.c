@@ -71,7 +71,7 @@ imports_json (const struct tl_imports *imports)
   for (unsigned i = 0; i < imports->n; i++)
     json_array_append_new (list,
                            json_pack ("{s:o, s:b}", "guid",
-                                      report_number (imports->pools[i].guid),
+                                      tl_decimal_json (imports->pools[i].guid),
                                       "log", imports->pools[i].uses_log));
   return json_pack ("{s:b, s:o}", "complete", imports->complete, "pools", list);
 }

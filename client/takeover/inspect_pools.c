@@ -106,7 +106,7 @@ inspect_disks (struct machine *m, json_t *into)
   }
   scan_clear (&scan);
   json_object_set_new (into, "disks", json_integer (count));
-  json_object_set_new (into, "disks-digest", report_number (digest));
+  json_object_set_new (into, "disks-digest", tl_decimal_json (digest));
 }
 
 /* A disk that works on the serving machine has not failed.  False if not even a

@@ -91,7 +91,7 @@ start (struct watcher *w)
 
     result = inspect_all (w->m, in->received.list, in->cache);
     json_object_set_new (result, "checked",
-                         report_number (in->received.digest));
+                         tl_decimal_json (in->received.digest));
     json_object_set_new (result, "requests", json_integer (in->requests));
     json_object_set_new (result, "peer-requests",
                          json_integer (in->peer_requests));

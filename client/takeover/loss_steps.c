@@ -60,7 +60,7 @@ ask_node (struct machine *m, bool fenced)
   int status;
 
   for (unsigned p = 0; p < m->facts.n_pools && p < TL_MARK_POOLS; p++)
-    json_array_append_new (pools, report_number (m->pools[p].is.guid));
+    json_array_append_new (pools, tl_decimal_json (m->pools[p].is.guid));
   request = json_pack ("{s:s, s:b, s:b, s:b, s:o}", "command", "promote",
                        "accept-loss", true, "fenced", fenced, "force",
                        m->facts.forced, "pools", pools);

@@ -7,15 +7,8 @@
 #include "control/status_json.h"
 #include "core/readiness.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-
-json_t *
-report_number (uint64_t number)
-{
-  return json_sprintf ("%" PRIu64, number);
-}
 
 uint64_t
 report_number_of (const json_t *text)
@@ -30,11 +23,11 @@ report_pool (const struct machine *m, unsigned p)
   json_t *spares = json_array ();
 
   for (unsigned i = 0; i < pool->n_spares; i++)
-    json_array_append_new (spares, report_number (pool->spares[i]));
+    json_array_append_new (spares, tl_decimal_json (pool->spares[i]));
   return json_pack ("{s:o, s:o, s:o, s:o, s:o*}", "guid",
-                    report_number (pool->is.guid), "name",
+                    tl_decimal_json (pool->is.guid), "name",
                     tl_json_string (pool->is.name), "layout",
-                    report_number (pool->layout), "spares", spares, "marked",
+                    tl_decimal_json (pool->layout), "spares", spares, "marked",
                     m->pool_facts[p].marked ? json_true () : NULL);
 }
 
@@ -262,7 +255,7 @@ pools_json (const struct machine *m, const struct tl_agent_report *report)
     json_object_set_new (entry, "disks", json_integer (found));
     json_object_set_new (entry, "vdevs", json_integer (report->pools[p].vdevs));
     json_object_set_new (entry, "imported-txg",
-                         report_number (report->pools[p].imported_txg));
+                         tl_decimal_json (report->pools[p].imported_txg));
     json_array_append_new (list, entry);
   }
   return list;

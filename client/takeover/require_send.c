@@ -101,10 +101,11 @@ require_report (const struct requirements *own,
 {
   size_t from = count_at_peer (own, peer);
 
-  return json_pack (
-      "{s:o, s:I, s:I, s:o*, s:o, s:I}", "offered", report_number (own->digest),
-      "total", (json_int_t)own->total, "from", (json_int_t)from, "piece",
-      require_is_owed (own, peer) ? piece_from (own->list, from) : NULL,
-      "received", report_number (received->digest), "count",
-      (json_int_t)json_array_size (received->list));
+  return json_pack ("{s:o, s:I, s:I, s:o*, s:o, s:I}", "offered",
+                    tl_decimal_json (own->digest), "total",
+                    (json_int_t)own->total, "from", (json_int_t)from, "piece",
+                    require_is_owed (own, peer) ? piece_from (own->list, from)
+                                                : NULL,
+                    "received", tl_decimal_json (received->digest), "count",
+                    (json_int_t)json_array_size (received->list));
 }

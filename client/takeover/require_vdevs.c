@@ -82,7 +82,7 @@ require_vdevs (const struct requiring *r)
       json_array_append_new (r->list,
                              json_pack ("[s, o, o, i, i, i, i]", "disk",
                                         tl_json_string (leaf->path),
-                                        report_number (leaf->guid),
+                                        tl_decimal_json (leaf->guid),
                                         state_of (r->m, leaf), (int)leaf->vdev,
                                         (int)leaf->child, (int)leaf->needed));
   }

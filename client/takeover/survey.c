@@ -226,9 +226,9 @@ survey (struct watcher *w)
 
     pool_look (m, p, !listed);
     json_object_set_new (entry, "listed", json_boolean (pool->listed));
-    json_object_set_new (entry, "checked", report_number (pool->checked));
+    json_object_set_new (entry, "checked", tl_decimal_json (pool->checked));
     json_object_set_new (entry, "checked-guid",
-                         report_number (pool->checked_guid));
+                         tl_decimal_json (pool->checked_guid));
     if (scans) {
       json_object_set_new (entry, "complete", json_boolean (pool->fresh));
       json_object_set_new (entry, "scan", survey_disks_json (m, p));
@@ -237,8 +237,8 @@ survey (struct watcher *w)
   }
   result = json_pack ("{s:b, s:b, s:o, s:o, s:o, s:o}", "listed", listed,
                       "scanned", scans, "pools", pools, "imports",
-                      imports_json (&imports), "stamp", report_number (stamp),
-                      "view", report_number (m->facts.node.view));
+                      imports_json (&imports), "stamp", tl_decimal_json (stamp),
+                      "view", tl_decimal_json (m->facts.node.view));
   return json_dumpfd (result, w->survey_fd, 0) == 0 ? TL_DONE : TL_FAILED;
 }
 

@@ -13,7 +13,7 @@ disks_json (const struct labelled *pool)
 
     json_array_append_new (
         list, json_pack ("[o, o, o, i, i, i, b, b, b, b, b]",
-                         report_number (pool->disks[i].guid),
+                         tl_decimal_json (pool->disks[i].guid),
                          tl_json_string (pool->disks[i].path),
                          tl_json_string (pool->disks[i].whole), (int)leaf->vdev,
                          (int)leaf->child, (int)leaf->needed, leaf->found,
@@ -31,13 +31,14 @@ survey_disks_json (const struct machine *m, unsigned p)
 
   for (unsigned i = 0; i < layout->n; i++)
     json_array_append_new (
-        entries, json_pack ("[o, o, o]", report_number (layout->entries[i].txg),
-                            report_number (layout->entries[i].vdev),
-                            report_number (layout->entries[i].leaf)));
+        entries,
+        json_pack ("[o, o, o]", tl_decimal_json (layout->entries[i].txg),
+                   tl_decimal_json (layout->entries[i].vdev),
+                   tl_decimal_json (layout->entries[i].leaf)));
   return json_pack ("{s:o, s:o, s:o, s:o}", "disks",
                     disks_json (&m->pools[p].is), "txg",
-                    report_number (layout->txg), "vdevs",
-                    report_number (layout->vdevs), "entries", entries);
+                    tl_decimal_json (layout->txg), "vdevs",
+                    tl_decimal_json (layout->vdevs), "entries", entries);
 }
 
 static void

@@ -9,6 +9,8 @@
 #include "proof/proof.h"
 #include "serve/health.h"
 
+#include "state/mark.h"
+
 /* Milliseconds. */
 #define KEYS_ALERT 1000 /* between two looks at the disks around a takeover */
 #define RETRY_FIRST 1000
@@ -176,8 +178,7 @@ void report_borrow_pools (struct machine *m);
 /* Tell the node, and through it the peer machine, what comes NEXT. */
 void report_send (struct watcher *w, struct tl_decision next);
 
-/* GUIDs are text in JSON, whose numbers have 53 bits. */
-json_t *report_number (uint64_t number);
+/* The inverse of tl_decimal_json; 0 if TEXT is no string. */
 uint64_t report_number_of (const json_t *text);
 
 /* A pool's GUID, name, layout and spares; and the reverse: its index, or -1. */

@@ -202,6 +202,6 @@ write_through_report (const struct watcher *w, json_t *report)
                  tl_obstacle_word (obstacle), "text", tl_json_string (text),
                  "seconds", (json_int_t)(w->now - c->state_since) / 1000,
                  "requested", c->request != 0, "request",
-                 report_number (c->request), "peer-request",
-                 report_number (c->peer_request)));
+                 tl_decimal_json (c->request), "peer-request",
+                 tl_decimal_json (c->peer_request)));
 }
