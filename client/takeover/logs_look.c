@@ -155,6 +155,19 @@ look_at_pools (struct change *c)
   return true;
 }
 
+bool
+logs_are_noted (struct machine *m)
+{
+  struct change c = {.m = m};
+  bool noted = false;
+
+  if (list_logs (&c) && look_at_pools (&c))
+    for (unsigned i = 0; i < c.facts.n; i++)
+      noted = noted || c.log_facts[i].noted;
+  listing_clear (&c.listing);
+  return noted;
+}
+
 /* Only the watcher can know that a pool of the mark was destroyed. */
 static void
 compare_pools (struct change *c)

@@ -120,6 +120,13 @@ void services_report (const struct watcher *w, json_t *report);
 void write_through_turn (struct watcher *w, bool idle);
 void write_through_report (const struct watcher *w, json_t *report);
 
+/* In the survey: has an earlier agent left a log of LISTING offline?  If so,
+ * the watcher calls write_through_resume.
+ */
+bool write_through_survey (const struct watcher *w,
+                           const struct listing *listing);
+void write_through_resume (struct watcher *w);
+
 /* ---- worker.c ---- */
 
 void start_worker (struct watcher *w, enum tl_goal goal);

@@ -124,7 +124,29 @@ state_of (const struct watcher *w)
     return "on";
   if (c->rules.cause != TL_CAUSE_NONE)
     return is_lasting (obstacle_of (w)) ? "refused" : "starting";
-  return c->unrestored ? "stopping" : "off";
+  if (c->unrestored)
+    return "stopping";
+  return w->surveyed ? "off" : "unknown";
+}
+
+bool
+write_through_survey (const struct watcher *w, const struct listing *listing)
+{
+  if (w->m->facts.fence == TL_FENCE_OFF || w->changer.unrestored)
+    return false;
+  for (unsigned i = 0; i < listing->n; i++)
+    if (listing->leaves[i].class == VDEV_LOG && listing->leaves[i].offline)
+      return logs_are_noted (w->m);
+  return false;
+}
+
+/* The log may have returned since the survey, so another change must look. */
+void
+write_through_resume (struct watcher *w)
+{
+  if (!w->changer.unrestored)
+    tl_write_through_retry (&w->changer.rules);
+  w->changer.unrestored = true;
 }
 
 static void

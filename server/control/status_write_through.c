@@ -69,7 +69,7 @@ state_of (const json_t *node, const json_t *report)
 {
   const json_t *told = json_object_get (report, KEY);
 
-  if (!report || was_drained (node))
+  if (!report || was_drained (node) || says (told, "state", "unknown"))
     return "unknown";
   if (cause_of (told)[0])
     return obstacle_of (told)[0] ? "refused" : "starting";

@@ -54,7 +54,14 @@ def test_requests():
     equal(verdict(b, 'ready')['write-through']['state'], 'on', 'the state')
 
     says(a, 'write-through slog0 off', FAILED, 'b still requests')
-    says(b, 'write-through slog0 off', DONE, 'write-through: off')
+    a.write('fail-online', '')
+    says(b, 'write-through slog0 off', FAILED, 'stopping')
+
+    # The mark is gone, so a new agent learns of the change only from the pool.
+    a.stop_agent()
+    (a.root / 'fail-online').unlink()
+    a.follow()
+    reaches(a, 'WriteBack')
     equal(site.logs(), ['ONLINE'], 'the log')
 
 
