@@ -71,7 +71,9 @@ class Busy:
             work_until(self.client,
                        lambda node=node: words in node.get('spool')['trouble'],
                        f'{node.name}: {words}', 30, pause=0.2)
-            node.says('the spool is left out', words)
+            # On a busy disk it is left out before the fault.
+            node.says('the spool is left out')
+            node.says('the spool', words)
 
     def suffers(self, *nodes, word, says):
         """The disks of NODES do; status SAYS so, and the client goes on."""
