@@ -294,7 +294,8 @@ def test_many():
     cluster = etcd.Cluster()
     pairs = [pair.Pair(size='1M', volume=f'slog{number}', deadline=deadline,
                        arbiter=f'{cluster.command} --timeout 19', busy_poll=0,
-                       arbiter_timeout=20, auto_promote='on').create()
+                       arbiter_timeout=20, auto_promote='on',
+                       directory=pair.make_directory()).create()
              for number in range(VOLUMES)]
     for number, both in enumerate(pairs):
         both.wait_complete(both.a)

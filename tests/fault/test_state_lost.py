@@ -123,7 +123,7 @@ def test_of_the_other():
     both, history, client = kept_pair()
     client.close()
     both.b.kill()
-    own = both.b.path('own.state')
+    own = both.b.state + '.own'
     os.rename(both.b.state, own)
     shutil.copy(both.a.state, both.b.state)
     with open(both.b.state, 'rb') as file:

@@ -175,7 +175,8 @@ def fill_log(path):
 def test_log_is_stuck():
     """Who reads the system log may wait for the very pool of this device."""
     pair.requires_root()
-    both = pair.Pair(arbiter=False, deadline=60)
+    both = pair.Pair(arbiter=False, deadline=60,
+                     directory=pair.make_directory())  # /dev/shm is hidden
     devices = both.a.path('dev')
     os.mkdir(devices)
     open(os.path.join(devices, 'null'), 'w').close()

@@ -108,8 +108,9 @@ class Node:
         self.socket = self.path('nbd.sock')
         self.control = self.path('node.ctl')
         self.nbd = self.path('node.nbd')
-        self.state = f'{records or directory}/{volume}-{name}/node.state'
-        os.makedirs(os.path.dirname(self.state), exist_ok=True)
+        self.records = os.path.join(records or directory, f'{volume}-{name}')
+        os.makedirs(self.records, exist_ok=True)
+        self.state = os.path.join(self.records, 'node.state')
         self.parameters = {
             'name': volume,
             'node': name,

@@ -26,8 +26,10 @@ def refused(at, words, arguments=None, **changes):
 def snapshot(node):
     """What is on disk of a node, names and contents, and its NBD socket."""
     found = {}
-    for name in sorted(os.listdir(node.directory)):
-        path = node.path(name)
+    paths = {name: os.path.join(directory, name)
+             for directory in (node.directory, node.records)
+             for name in os.listdir(directory)}
+    for name, path in sorted(paths.items()):
         if name in ('log', 'nbd.sock', 'node.state.lock'):
             continue
         if os.path.isfile(path):
