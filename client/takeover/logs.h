@@ -65,7 +65,7 @@ void logs_look (struct change *c);
 const char *logs_property (const struct machine *m);
 
 /* Does that property name a log of an imported pool? */
-bool logs_are_noted (struct machine *m);
+enum tl_fact logs_are_noted (struct machine *m);
 
 /* NULL unless the pool is imported here. */
 const struct tl_import *logs_find_pool (const struct change *c, uint64_t guid);

@@ -155,15 +155,16 @@ look_at_pools (struct change *c)
   return true;
 }
 
-bool
+enum tl_fact
 logs_are_noted (struct machine *m)
 {
   struct change c = {.m = m};
-  bool noted = false;
+  enum tl_fact noted =
+      list_logs (&c) && look_at_pools (&c) ? TL_NO : TL_UNKNOWN;
 
-  if (list_logs (&c) && look_at_pools (&c))
-    for (unsigned i = 0; i < c.facts.n; i++)
-      noted = noted || c.log_facts[i].noted;
+  for (unsigned i = 0; i < c.facts.n; i++)
+    if (c.log_facts[i].noted)
+      noted = TL_YES;
   listing_clear (&c.listing);
   return noted;
 }

@@ -239,8 +239,9 @@ survey (struct watcher *w)
                       "scanned", scans, "pools", pools, "imports",
                       imports_json (&imports), "stamp", tl_decimal_json (stamp),
                       "view", tl_decimal_json (m->facts.node.view));
-  if (listed && write_through_survey (w, &listing))
-    json_object_set_new (result, "unrestored", json_true ());
+  if (listed)
+    json_object_set_new (result, "unrestored",
+                         json_integer (write_through_survey (w, &listing)));
   return json_dumpfd (result, w->survey_fd, 0) == 0 ? TL_DONE : TL_FAILED;
 }
 
@@ -308,10 +309,10 @@ take_survey (struct watcher *w)
     w->scan_began = w->survey_began;
     w->scan_wanted = w->scan_wanted || lacks_disk (w);
   }
-  if (json_is_true (json_object_get (result, "unrestored")))
-    write_through_resume (w);
   if (json_is_true (json_object_get (result, "listed"))) {
     w->surveyed = true;
+    write_through_take_survey (w, (enum tl_fact)json_integer_value (
+                                      json_object_get (result, "unrestored")));
     imports_of_json (json_object_get (result, "imports"), &w->listing.imports);
     w->listing.stamp = report_number_of (json_object_get (result, "stamp"));
     w->listing.view = report_number_of (json_object_get (result, "view"));

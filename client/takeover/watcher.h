@@ -43,6 +43,7 @@ struct changer {
   struct logs_news *news; /* shared with the child */
   uint64_t request, peer_request;
   bool unrestored;          /* a log may wait for W7 */
+  bool surveyed;            /* the last survey could tell whether one does */
   char obstacle[LOGS_TEXT]; /* of the last change */
   const char *state;
   int64_t state_since;
@@ -120,12 +121,10 @@ void services_report (const struct watcher *w, json_t *report);
 void write_through_turn (struct watcher *w, bool idle);
 void write_through_report (const struct watcher *w, json_t *report);
 
-/* In the survey: has an earlier agent left a log of LISTING offline?  If so,
- * the watcher calls write_through_resume.
- */
-bool write_through_survey (const struct watcher *w,
-                           const struct listing *listing);
-void write_through_resume (struct watcher *w);
+/* In the survey: does a log of LISTING wait for W7, unknown to the watcher? */
+enum tl_fact write_through_survey (const struct watcher *w,
+                                   const struct listing *listing);
+void write_through_take_survey (struct watcher *w, enum tl_fact found);
 
 /* ---- worker.c ---- */
 

@@ -126,27 +126,31 @@ state_of (const struct watcher *w)
     return is_lasting (obstacle_of (w)) ? "refused" : "starting";
   if (c->unrestored)
     return "stopping";
-  return w->surveyed ? "off" : "unknown";
+  return c->surveyed ? "off" : "unknown";
 }
 
-bool
+enum tl_fact
 write_through_survey (const struct watcher *w, const struct listing *listing)
 {
   if (w->m->facts.fence == TL_FENCE_OFF || w->changer.unrestored)
-    return false;
+    return TL_NO;
   for (unsigned i = 0; i < listing->n; i++)
     if (listing->leaves[i].class == VDEV_LOG && listing->leaves[i].offline)
       return logs_are_noted (w->m);
-  return false;
+  return TL_NO;
 }
 
-/* The log may have returned since the survey, so another change must look. */
 void
-write_through_resume (struct watcher *w)
+write_through_take_survey (struct watcher *w, enum tl_fact found)
 {
-  if (!w->changer.unrestored)
-    tl_write_through_retry (&w->changer.rules);
-  w->changer.unrestored = true;
+  struct changer *c = &w->changer;
+
+  c->surveyed = found != TL_UNKNOWN;
+  if (found != TL_YES || c->unrestored)
+    return;
+  c->unrestored = true;
+  /* The log may have returned since the survey, so another change must look. */
+  tl_write_through_retry (&c->rules);
 }
 
 static void

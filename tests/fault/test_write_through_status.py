@@ -59,6 +59,11 @@ def test_requests():
 
     # The mark is gone, so a new agent learns of the change only from the pool.
     a.stop_agent()
+    a.write('bin/zfs', agents.TELLS + 'exit 1\n')
+    a.follow()
+    says(a, 'wait slog0 --for WriteBack --timeout 3', TIMED_OUT)
+    a.stop_agent()
+    a.write('bin/zfs', agents.ZFS)
     (a.root / 'fail-online').unlink()
     a.follow()
     reaches(a, 'WriteBack')
