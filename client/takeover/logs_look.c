@@ -159,8 +159,8 @@ enum tl_fact
 logs_are_noted (struct machine *m)
 {
   struct change c = {.m = m};
-  enum tl_fact noted =
-      list_logs (&c) && look_at_pools (&c) ? TL_NO : TL_UNKNOWN;
+  bool known = list_logs (&c) && look_at_pools (&c) && !c.facts.pool_suspended;
+  enum tl_fact noted = known ? TL_NO : TL_UNKNOWN;
 
   for (unsigned i = 0; i < c.facts.n; i++)
     if (c.log_facts[i].noted)

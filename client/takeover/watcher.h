@@ -121,7 +121,7 @@ void services_report (const struct watcher *w, json_t *report);
 void write_through_turn (struct watcher *w, bool idle);
 void write_through_report (const struct watcher *w, json_t *report);
 
-/* In the survey: does a log of LISTING wait for W7, unknown to the watcher? */
+/* In the survey: has an earlier agent left a log of LISTING offline? */
 enum tl_fact write_through_survey (const struct watcher *w,
                                    const struct listing *listing);
 void write_through_take_survey (struct watcher *w, enum tl_fact found);

@@ -59,8 +59,10 @@ def test_requests():
 
     # The mark is gone, so a new agent learns of the change only from the pool.
     a.stop_agent()
-    a.write('bin/zfs', agents.TELLS + 'exit 1\n')
+    a.write('bin/zfs', agents.TELLS +
+            f'case $* in *:offline.*) touch {a.root}/asked ;; esac; exit 1\n')
     a.follow()
+    pair.wait_for((a.root / 'asked').exists, 'a zfs get', agents.WAIT)
     says(a, 'wait slog0 --for WriteBack --timeout 3', TIMED_OUT)
     a.stop_agent()
     a.write('bin/zfs', agents.ZFS)
