@@ -54,6 +54,10 @@ def test_requests():
     equal(verdict(b, 'ready')['write-through']['state'], 'on', 'the state')
 
     says(a, 'write-through slog0 off', FAILED, 'b still requests')
+    says(b, 'write-through slog0 off', DONE, 'write-through: off')
+    equal(site.logs(), ['ONLINE'], 'the log')
+
+    says(b, 'write-through slog0 on', DONE, 'write-through: on')
     a.write('fail-online', '')
     says(b, 'write-through slog0 off', FAILED, 'stopping')
 
