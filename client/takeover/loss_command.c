@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #define ACKNOWLEDGE_WAIT 20000 /* milliseconds */
-#define ATTEMPTS 4
+#define ATTEMPTS 5
 
 int
 loss_refuse (const struct machine *m)
@@ -33,6 +33,16 @@ loss_refuse (const struct machine *m)
       m->options.volume);
 }
 
+/* These waits end by themselves.  A request to the peer would make both
+ * machines accept at once, and the peer does not know --pool.
+ */
+static bool
+is_starting (struct tl_decision decision)
+{
+  return decision.reason == TL_BECAUSE_PEER_UNREPORTED ||
+         decision.reason == TL_BECAUSE_READS_SPOOL;
+}
+
 /* Without the lock, beside which the agent applies no F5.  False if the core's
  * decision stays END.
  */
@@ -41,10 +51,11 @@ await_change (struct machine *m, struct tl_decision end)
 {
   int64_t until = clock_milliseconds () + PATIENCE;
   bool changed = false;
-  int request;
+  int request = -1;
 
   inform ("waiting: %s", tl_reason_text (end.reason));
-  request = host_lock (m->options.volume, LOSS_ACCEPTS, 1000);
+  if (!is_starting (end))
+    request = host_lock (m->options.volume, LOSS_ACCEPTS, 1000);
   close (m->lock);
   while (!changed && clock_milliseconds () < until) {
     struct tl_decision next;
@@ -54,7 +65,8 @@ await_change (struct machine *m, struct tl_decision end)
     next = tl_takeover_next (&m->facts);
     /* A node disconnects for a moment when it is promoted. */
     changed =
-        next.step != TL_STEP_WAIT && next.reason != TL_BECAUSE_LACKS_WRITES;
+        next.reason != TL_BECAUSE_LACKS_WRITES &&
+        (is_starting (end) ? !is_starting (next) : next.step != TL_STEP_WAIT);
   }
   if (request != -1)
     close (request);
@@ -101,7 +113,8 @@ goal_accept_loss (struct machine *m)
 
     find_pools (m);
     end = attempt (m, TL_GOAL_FAILOVER);
-    if (m->options.dry_run || m->facts.progress.promoted)
+    if ((m->options.dry_run && !is_starting (end)) ||
+        m->facts.progress.promoted)
       break;
     if (end.reason == TL_BECAUSE_PEER_SERVES)
       return await_peer (m);

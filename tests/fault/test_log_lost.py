@@ -70,6 +70,28 @@ def test_command():
     equal(loss(active), None, 'the record')
 
 
+def test_late_agent():
+    """The command waits for it, and does not ask it to accept the loss."""
+    for options, imported in ((['--dry-run'], False), ([], True)):
+        site = Site().start()
+        a, b = site.nodes
+        site.blackout()
+        a.boot()
+        b.node.start()
+        advises(a, 'lacks-writes', '--accept-loss')
+        with subprocess.Popen(a.words(*ACCEPT, *options), env=a.environment(),
+                              text=True, stderr=subprocess.PIPE) as command:
+            check(any('waiting: the other' in line for line in command.stderr),
+                  f'no wait with {options}')
+            b.follow()
+            said = command.stderr.read()
+        equal(command.returncode, pair.DONE, f'exit status after {said}')
+        check(not (a.root / 'run/twinlog-slog0.accepts-loss').exists(),
+              f'a request with {options}')
+        equal((a.has(), b.has()), (imported, False), 'the imports')
+        site.stop()
+
+
 def test_alone():
     """The dead machine has left its reservations, and no agent runs."""
     site = Site().start()
@@ -264,4 +286,5 @@ if __name__ == '__main__':
     pair.main(test_command, test_alone, test_interrupted, test_nothing_lost,
               test_spare, test_spools, test_spools_missing, test_unattended,
               test_pool_lives, test_record_outlives_its_machine,
-              test_outdated_pools, test_no_pool, test_usage)
+              test_outdated_pools, test_no_pool, test_usage,
+              test_late_agent)
