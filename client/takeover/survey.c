@@ -210,6 +210,7 @@ survey (struct watcher *w)
 
   if (listed)
     imports_of_listing (m, &listing, &imports);
+  tl_takeover_note_mark (&m->facts); /* the pools file may be older */
   pools_note_open_logs (m, &listing);
   drop_unlabelled (m);
   for (unsigned p = 0; p < m->facts.n_pools; p++)

@@ -6,11 +6,10 @@ import re
 import subprocess
 
 from lib import file_disks, pair
-from lib.agents import GUID, POWER, Site
+from lib.agents import GUID, POOLS, POWER, Site
 from lib.pair import FAILED, REFUSED, check, contains, equal
 
 WAIT = 60  # seconds
-POOLS = 'var/lib/twinlog/slog0.pools'
 ACCEPT = ('failover', '--accept-loss')
 
 

@@ -8,7 +8,7 @@ import shutil
 from pathlib import Path
 
 from lib import file_disks, pair
-from lib.agents import GUID, KSTAT, POWER, REQUEST, TELLS, Site
+from lib.agents import GUID, KSTAT, POOLS, POWER, REQUEST, TELLS, Site
 from lib.pair import check, equal
 from lib.verdicts import prepared
 
@@ -35,7 +35,7 @@ def test_reinstalled():
     drain(site.b)
     site.blackout()
     os.unlink(site.a.node.parameters['state'])
-    (site.a.root / 'var/lib/twinlog/slog0.pools').unlink()
+    (site.a.root / POOLS).unlink()
     site.a.write('said', '')
     site.a.boot()
     pair.wait_for(lambda: all(disk.accepts_writes('a') for disk in site.disks),
@@ -133,14 +133,22 @@ def test_one_shelf():
 
 
 def test_both_boot():
+    """The node is Primary before its agent starts, whose list of pools is
+    older than the mark.
+    """
     for by_hand in (False, True):
         site = Site(takeover=POWER).start()
+        unmarked = site.a.read(POOLS)
         site.b.power_cut()
         drain(site.a)
         site.blackout()
+        site.a.write(POOLS, unmarked)
         site.a.write('proc/uptime', '31.50 20.00\n')
-        site.a.boot()
-        site.a.node.wait(WAIT, role='Primary', next_reason='peer-boots')
+        site.a.node.start()
+        site.a.node.wait(WAIT, role='Primary')
+        site.a.follow()
+        site.a.node.wait(WAIT, next_reason='peer-boots')
+        site.a.knows_the_disks()
         if by_hand:
             site.a.run('failover')
         else:

@@ -18,6 +18,7 @@ from lib import confine, file_disks, link, pair
 GUID = 1111
 LOG = 'dev/disk/by-id/twinlog-slog0'
 KSTAT = 'proc/spl/kstat/zfs'
+POOLS = 'var/lib/twinlog/slog0.pools'
 REQUEST = 'run/twinlog-slog0.write-through'
 WAIT = 20  # seconds
 POWER = 'sh -c \'echo power >>"$TWINLOG_SYSROOT/told"\''
