@@ -34,7 +34,7 @@ loss_refuse (const struct machine *m)
 }
 
 /* These waits end by themselves.  A request to the peer would make both
- * machines accept at once, and the peer does not know --pool.
+ * machines accept at once.
  */
 static bool
 is_starting (struct tl_decision decision)
@@ -43,18 +43,29 @@ is_starting (struct tl_decision decision)
          decision.reason == TL_BECAUSE_READS_SPOOL;
 }
 
-/* Without the lock, beside which the agent applies no F5.  False if the core's
- * decision stays END.
+/* Only the peer knows whether its copy is the one to use. */
+static bool
+asks_peer (struct machine *m)
+{
+  if (m->options.n_pools == 0)
+    return announce (m, "asking the other machine, through twinlog-pools on "
+                        "both, to accept the loss if it has the better copy");
+  inform ("the other machine is not asked: --pool cannot be passed on");
+  return false;
+}
+
+/* Without the lock, beside which the agent applies no F5.  False after the time
+ * limit; *END is then the last obstacle.
  */
 static bool
-await_change (struct machine *m, struct tl_decision end)
+await_change (struct machine *m, struct tl_decision *end)
 {
   int64_t until = clock_milliseconds () + PATIENCE;
-  bool changed = false;
+  bool changed = false, starting = is_starting (*end);
   int request = -1;
 
-  inform ("waiting: %s", tl_reason_text (end.reason));
-  if (!is_starting (end))
+  inform ("waiting: %s", tl_reason_text (end->reason));
+  if (!starting)
     request = host_lock (m->options.volume, LOSS_ACCEPTS, 1000);
   close (m->lock);
   while (!changed && clock_milliseconds () < until) {
@@ -64,9 +75,10 @@ await_change (struct machine *m, struct tl_decision end)
     node_look (m);
     next = tl_takeover_next (&m->facts);
     /* A node disconnects for a moment when it is promoted. */
-    changed =
-        next.reason != TL_BECAUSE_LACKS_WRITES &&
-        (is_starting (end) ? !is_starting (next) : next.step != TL_STEP_WAIT);
+    changed = next.reason != TL_BECAUSE_LACKS_WRITES &&
+              (starting ? !is_starting (next) : next.step != TL_STEP_WAIT);
+    if (!changed)
+      *end = next;
   }
   if (request != -1)
     close (request);
@@ -113,13 +125,15 @@ goal_accept_loss (struct machine *m)
 
     find_pools (m);
     end = attempt (m, TL_GOAL_FAILOVER);
+    if (end.reason == TL_BECAUSE_BETTER_COPY && !asks_peer (m))
+      break;
     if ((m->options.dry_run && !is_starting (end)) ||
         m->facts.progress.promoted)
       break;
     if (end.reason == TL_BECAUSE_PEER_SERVES)
       return await_peer (m);
     node_look (m);
-    again = end.step == TL_STEP_WAIT ? await_change (m, end)
+    again = end.step == TL_STEP_WAIT ? await_change (m, &end)
                                      : end.reason == TL_BECAUSE_ACCEPTS_LOSS &&
                                            m->facts.node.view != view;
   }

@@ -171,6 +171,11 @@ def test_spools():
               if not machine.node.get('may-accept-loss'))
     contains(site.other(worse).node.get('may-promote-reason'),
              ['twinlog-failover slog0 --accept-loss'], 'the advice')
+    contains(worse.run(*ACCEPT, '--dry-run', expect=REFUSED),
+             ['would: asking the other'], 'the dry run')
+    contains(worse.run(*ACCEPT, '--pool', 'tank', expect=REFUSED),
+             ['--pool cannot be passed on'], 'the refusal of --pool')
+    equal(imports(site), [], 'the imports so far')
     contains(worse.run(*ACCEPT, '--force'), ["spool's last checkpoint"],
              'the loss')
     site.settle(site.other(worse))
