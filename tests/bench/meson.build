@@ -29,7 +29,7 @@ test('vm-bench', python,
   timeout: 2400)
 
 # scripts/bench-mirrors, in virtual machines.
-bench_writer = executable('bench-writer', 'writer.c')
+bench_writer = executable('bench-writer', 'writer.c', dependencies: threads)
 test('vm-mirrors', python,
   args: files('test_mirrors.py'),
   env: test_environment,

@@ -2,26 +2,42 @@
 
 import argparse
 import datetime
+import fnmatch
 import os
 import re
 import shutil
-import statistics
 import subprocess
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
+import mirrors_loads
 import mirrors_report
 from figures import Report, around_marks, progress
 from lib import pair
 from lib.vm.machines import BUILDER, QEMU
+from mirrors_loads import LOADS
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 WRITER = os.path.join(pair.BUILD, 'tests/bench/bench-writer')
 
 
-def prepare(directory, kernel):
-    """The tests' kernel and root file system, with the two programs added."""
+def guest_files(loads, parameters):
+    """What mirrors-guest finds in /bench."""
+    def listed(on_zfs):
+        return ''.join(f'{name} {LOADS[name].words()}\n' for name in loads
+                       if LOADS[name].on_zfs() == on_zfs).encode()
+
+    files = {'device-loads': listed(False), 'zfs-loads': listed(True),
+             'parameters': ''.join(f'{one}\n' for one in parameters).encode(),
+             'random': mirrors_loads.random_data()}
+    if any(LOADS[name].data == 'real' for name in loads):
+        files['real'] = mirrors_loads.real_data()
+    return files
+
+
+def prepare(directory, kernel, files):
+    """The tests' kernel and root file system, with the benchmark added."""
     out = os.path.join(directory, kernel)
     subprocess.run([BUILDER, '--built', pair.BUILD, out], check=True,
                    stdout=sys.stderr,
@@ -29,6 +45,10 @@ def prepare(directory, kernel):
     os.makedirs(f'{out}/more/usr/bin')
     for program in (WRITER, f'{HERE}/mirrors-guest'):
         shutil.copy(program, f'{out}/more/usr/bin')
+    os.makedirs(f'{out}/more/bench')
+    for name, content in files.items():
+        with open(f'{out}/more/bench/{name}', 'wb') as file:
+            file.write(content)
     with open(f'{out}/initrd', 'ab') as initrd:
         subprocess.run('find . | cpio --quiet -o -H newc -R 0:0', shell=True,
                        cwd=f'{out}/more', stdout=initrd, check=True)
@@ -53,33 +73,35 @@ def boot(directory, kernel, set_up):
 
 
 def parse(said):
-    """The versions, and for each load the medians of its time and of its
-    instructions, in thousands."""
-    linux = re.search(r'^LINUX (\S+)', said, re.M)
-    zfs = re.search(r'^ZFS ([\d.]+)\S* (\w+) (\d+) (\d+)', said, re.M)
-    pair.check(linux and zfs, f'a machine failed:\n{said[-3000:]}')
-    pair.check(zfs[2] == 'ONLINE' and int(zfs[3]) > 1000 and zfs[4] == '0',
-               f'the commits did not go to a healthy log: {zfs[0]}')
+    """The versions, and the rounds of each load."""
+    linux = re.search(r'^LINUX (\S+).*^DONE', said, re.M | re.S)
+    pair.check(linux, f'a machine failed:\n{said[-3000:]}')
     rounds = {}
-    for load, took, busy in re.findall(r'^RESULT (\S+) (\d+) (\d+)', said,
-                                       re.M):
-        rounds.setdefault(load, []).append((int(took), int(busy)))
-    return f'Linux {linux[1]}, OpenZFS {zfs[1]}', {
-        load: mirrors_report.Cost(*(statistics.median(column) / 1000
-                                    for column in zip(*values)))
-        for load, values in rounds.items()}
+    for load, *figures in re.findall(r'^RESULT (\S+) (\d+) (\d+) (\d+)', said,
+                                     re.M):
+        took, busy, small = (int(figure) / 1000 for figure in figures)
+        scale = LOADS[load].link.scale
+        rounds.setdefault(load, []).append(
+            mirrors_report.Round(took / scale, busy, small / scale))
+    commits = sum(LOADS[load].writes for load in rounds if LOADS[load].on_zfs())
+    if not commits:
+        return f'Linux {linux[1]}', rounds
+    zfs = re.search(r'^ZFS ([\d.]+)\S* ONLINE (\d+) 0$', said, re.M)
+    pair.check(zfs and int(zfs[2]) >= commits,
+               f'the commits did not go to a healthy log:\n{said[-300:]}')
+    return f'Linux {linux[1]}, OpenZFS {zfs[1]}', rounds
 
 
-def measure(kernels, set_ups):
+def measure(kernels, set_ups, files, jobs):
     """By the versions, then by the set-up, what `parse` gives."""
     runs = [(kernel, set_up) for kernel in kernels for set_up in set_ups
             if (kernel, set_up) != ('6.1', 'twinlog_ublk')]
     pair.check(runs, 'Linux 6.1 has no ublk')
     results = {}
     with tempfile.TemporaryDirectory(prefix='twinlog-bench-') as directory, \
-            ThreadPoolExecutor(min(len(os.sched_getaffinity(0)), 3)) as pool:
+            ThreadPoolExecutor(jobs) as pool:
         for kernel in kernels:
-            prepare(directory, kernel)
+            prepare(directory, kernel, files)
         outputs = pool.map(lambda run: boot(directory, *run), runs)
         for (_, set_up), said in zip(runs, outputs):
             versions, costs = parse(said)
@@ -87,7 +109,15 @@ def measure(kernels, set_ups):
     return results
 
 
-def main():
+def matching(pattern):
+    names = fnmatch.filter(LOADS, pattern)
+    if not names:
+        raise argparse.ArgumentTypeError(
+            f'no load matches {pattern}; --help lists them')
+    return names
+
+
+def parse_arguments():
     parser = argparse.ArgumentParser(
         prog='scripts/bench-mirrors', allow_abbrev=False,
         description='Measures twinlog beside DRBD and beside mirrors over iSCSI'
@@ -100,6 +130,16 @@ def main():
     parser.add_argument('--set-up', action='append',
                         choices=tuple(mirrors_report.NAMES),
                         help='only this mirror; may be repeated')
+    parser.add_argument('--load', action='extend', type=matching,
+                        metavar='PATTERN',
+                        help='only the loads that match this shell pattern; may'
+                        ' be repeated. The loads: ' + ', '.join(LOADS))
+    parser.add_argument('--parameter', action='append', default=[],
+                        metavar='KEY=VALUE',
+                        help='give it to both nodes; may be repeated')
+    parser.add_argument('--jobs', type=int, choices=range(1, 10), metavar='N',
+                        default=min(len(os.sched_getaffinity(0)), 3),
+                        help='run N machines at a time (default: %(default)s)')
     parser.add_argument('--pod', metavar='FILE',
                         help='put the tables into that manual page, too')
     parser.add_argument('--plot', metavar='FILE', help='draw them, as SVG')
@@ -107,6 +147,16 @@ def main():
                         help='use the programs built in DIR; install and build'
                         ' nothing')
     arguments = parser.parse_args()
+    arguments.load = [name for name in LOADS
+                      if name in (arguments.load or LOADS)]
+    if arguments.plot and not any(re.fullmatch('commit-.*-(slow|fast)', name)
+                                  for name in arguments.load):
+        parser.error('--plot draws commits over a link; add some with --load')
+    return arguments
+
+
+def main():
+    arguments = parse_arguments()
     if arguments.pod:
         around_marks(arguments.pod, 'mirrors')  # before all the work
     if arguments.plot:
@@ -116,11 +166,18 @@ def main():
             ['sh', '-ec', 'scripts/install-packages run test\n'
              '[ -f build/build.ninja ] || meson setup build\nninja -C build'],
             cwd=pair.SOURCE, stdout=sys.stderr, check=True)
+    files = guest_files(arguments.load, arguments.parameter)
     results = measure(dict.fromkeys(arguments.linux or ('6.1', '6.12')),
-                      dict.fromkeys(arguments.set_up or mirrors_report.NAMES))
+                      dict.fromkeys(arguments.set_up or mirrors_report.NAMES),
+                      files, arguments.jobs)
     report = Report()
     for line in mirrors_report.tables(results):
         report.say(line)
+    if 'real' in files:
+        report.say('\nlz4 compresses the real data by a factor of'
+                   f' {mirrors_loads.lz4_ratio(files["real"]):.2f}.')
+    if arguments.parameter:
+        report.say(f'\nThe nodes ran with {" ".join(arguments.parameter)}.')
     if arguments.pod:
         report.write_pod(arguments.pod, 'mirrors', 'scripts/bench-mirrors',
                          f'One emulated CPU; {datetime.date.today()}')

@@ -1,77 +1,140 @@
 """The results of scripts/bench-mirrors, as tables and as a picture."""
 
-from collections import namedtuple
+import itertools
+import statistics
+from typing import Iterator, NamedTuple
 
 import zfs_plot
-
-Cost = namedtuple('Cost', 'microseconds instructions')  # the latter: thousands
+from mirrors_loads import LINKS, LOADS, SIZES
 
 NAMES = {'twinlog_ublk': 'twinlog, ublk', 'twinlog_nbd': 'twinlog, NBD',
          'drbd': 'DRBD', 'iscsi': 'iSCSI mirror', 'nvme': 'NVMe/TCP mirror'}
-LINKS = {'slow': '1 Gbit/s, 200 us', 'fast': '25 Gbit/s, 20 us'}
-LOADS = {'zfs': 'ZFS 4K', '4k-1': '4K, 1', '4k-16': '4K, 16',
-         '128k-4': '128K, 4'}
+COLOURS = dict(zip(NAMES, ('#1b6ca8', '#9cc9e8', '#c2703d', '#b0b0b0',
+                           '#606060')))
+
+# By how much a ratio can differ between boots.
+COMMIT_ERROR, BULK_ERROR, DIRECT_ERROR, SMALL_ERROR = 0.02, 0.05, 0.13, 0.25
 
 
-def rate(costs, set_up, load):
-    """Its rate, as a multiple of that of the fastest other product."""
-    rivals = [cost[load].microseconds for name, cost in costs.items()
-              if not name.startswith('twinlog')]
-    if not rivals or not set_up.startswith('twinlog'):
-        return ''
-    return f'{min(rivals) / costs[set_up][load].microseconds:.2f} x'
+class Round(NamedTuple):
+    """What one write cost."""
+    microseconds: float
+    instructions: float  # thousands
+    small: float  # microseconds of a small write beside it
 
 
-def latencies(costs):
-    yield f'{"Microseconds":16}' + ''.join(f'{link:>26}'
-                                           for link in LINKS.values())
-    yield ' ' * 16 + f'{"ZFS 4K":>11}{"rate":>8}{"4K, 1":>7}' * len(LINKS)
-    for name, cost in costs.items():
-        yield f'{NAMES[name]:16}' + ''.join(
-            f'{cost["zfs-" + link].microseconds:11.0f}'
-            f'{rate(costs, name, "zfs-" + link):>8}'
-            f'{cost["4k-1-" + link].microseconds:7.0f}' for link in LINKS)
+Costs = dict[str, dict[str, list[Round]]]  # by set-up, then by load
 
 
-def mixed(costs):
-    yield f'{"4K, 1 beside 128K, 4":20}' + ''.join(
-        f'{link:>{width}}' for link, width in zip(LINKS.values(), (22, 26)))
-    yield ' ' * 16 + f'{"4K: us":>14}{"128K: MB/s":>12}' * len(LINKS)
-    for name, cost in costs.items():
-        yield f'{NAMES[name]:16}' + ''.join(
-            f'{cost["mixed-4k-" + link].microseconds:14.0f}'
-            f'{(128 << 10) / cost["mixed-128k-" + link].microseconds:12.0f}'
-            for link in LINKS)
+class Column(NamedTuple):
+    title: str
+    load: str
+    error: float
+    field: str = 'microseconds'
+    as_rate: bool = False  # shown in MB/s
+
+    def rounds(self, costs: Costs, set_up: str) -> list[float]:
+        return [getattr(one, self.field) for one in costs[set_up][self.load]]
+
+    def figure(self, costs: Costs, set_up: str) -> float:
+        cost = statistics.median(self.rounds(costs, set_up))
+        return (LOADS[self.load].kib << 10) / cost if self.as_rate else cost
 
 
-def instructions(costs):
-    yield f'{"Thousands of instructions":28}' + ''.join(
-        f'{title:>10}' for title in LOADS.values())
-    for name, cost in costs.items():
-        yield f'{NAMES[name]:28}' + ''.join(
-            f'{cost[load].instructions:10.0f}' for load in LOADS)
+def commits(link: str) -> list[Column]:
+    return [*(Column(f'{kib}K', f'commit-{kib}k-{link}', COMMIT_ERROR)
+              for kib in SIZES),
+            Column('names', f'commit-names-{link}', COMMIT_ERROR)]
 
 
-def tables(results):
+# The title, the width of a column, and the columns.
+TABLES = (
+    *(('ZFS commit, us', 8, commits(link)) for link in ('slow', 'fast')),
+    ('ZFS bulk, MB/s', 9, [
+        Column(data, f'bulk-{data}-{link}', BULK_ERROR, as_rate=True)
+        for link in ('slow', 'scaled', 'fast') for data in ('real', 'random')]),
+    ('Direct 4K, us', 9, [
+        column for link in ('slow', 'fast') for column in (
+            Column('alone', f'direct-4k-{link}', DIRECT_ERROR),
+            Column('mixed', f'mixed-{link}', SMALL_ERROR, 'small'),
+            Column('(MB/s)', f'mixed-{link}', DIRECT_ERROR, as_rate=True))]),
+    ('1000 instructions', 10, [
+        Column(title, f'{load}-none', error, 'instructions')
+        for title, load, error in (
+            ('ZFS 4K', 'commit-4k', COMMIT_ERROR),
+            ('ZFS 128K', 'commit-128k', COMMIT_ERROR),
+            ('4K, 1', 'direct-4k', DIRECT_ERROR),
+            ('4K, 16', 'direct-16x4k', DIRECT_ERROR),
+            ('128K, 4', 'direct-4x128k', DIRECT_ERROR))]))
+
+
+def rivals(costs: Costs) -> list[str]:
+    return [name for name in costs if not name.startswith('twinlog')]
+
+
+def ratio(costs: Costs, set_up: str, column: Column) -> str:
+    """Its speed as a multiple of the best rival's, and a mark.  A loss must
+    exceed the error.  A lead must also hold between any two rounds."""
+    ours = column.rounds(costs, set_up)
+    best = min((column.rounds(costs, name) for name in rivals(costs)),
+               key=statistics.median)
+    value = round(statistics.median(best) / statistics.median(ours), 2)
+    if value > 1 + column.error and max(ours) < min(best):
+        return f'{value:.2f}+'
+    return f'{value:.2f}' + ('-' if value < 1 - column.error else '=')
+
+
+def table(costs: Costs, title: str, width: int,
+          columns: list[Column]) -> Iterator[str]:
+    def row(name: str, cells: Iterator[str]) -> str:
+        return f'{name:18}' + ''.join(cell.rjust(width) for cell in cells)
+
+    yield f'{title:17}' + ''.join(
+        f' {link.title}'.rjust(width * len(list(group))) for link, group
+        in itertools.groupby(LOADS[column.load].link for column in columns))
+    yield row('', (f'{column.title} ' for column in columns))
+    for name in costs:
+        yield row(NAMES[name], (f'{column.figure(costs, name):.0f} '
+                                for column in columns))
+    for name in costs:
+        if rivals(costs) and name not in rivals(costs):
+            yield row(NAMES[name].replace('twinlog', '  ratio'),
+                      (ratio(costs, name, column) for column in columns))
+
+
+def measured(costs: Costs, columns: list[Column]) -> list[Column]:
+    return [column for column in columns
+            if all(column.load in loads for loads in costs.values())]
+
+
+def tables(results: dict[str, Costs]) -> list[str]:
     lines = []
     for versions, costs in results.items():
-        lines += ['', versions, '', *latencies(costs), '', *mixed(costs),
-                  '', *instructions(costs)]
-    return lines[1:]
+        lines += ['', versions]
+        for title, width, columns in TABLES:
+            if shown := measured(costs, columns):
+                lines += ['', *table(costs, title, width, shown)]
+    return [line.rstrip() for line in lines[1:]]
 
 
-def draw(results, path):
+def draw(results: dict[str, Costs], path: str) -> None:
+    """The commits on the last kernel, with a panel for each link."""
+    versions, costs = list(results.items())[-1]
     panels = []
-    for number, (versions, costs) in enumerate(results.items()):
-        rows = [[NAMES[name], *(1e6 / cost[f'zfs-{link}'].microseconds
-                                for link in LINKS)]
-                for name, cost in costs.items()]
-        panels.append(zfs_plot.block(f'k{number}', rows) + f'''
-set title "ZFS commits of 4 KiB a second, emulated: {versions}" noenhanced
+    for link in ('slow', 'fast'):
+        rows = [[column.title,
+                 *(1e6 / column.figure(costs, name) for name in costs)]
+                for column in measured(costs, commits(link))]
+        bars = ', '.join(
+            f'${link} using {number}:xtic(1) title "{NAMES[name]}"'
+            f' lc rgb "{COLOURS[name]}"' for number, name in enumerate(costs, 2))
+        if rows:
+            panels.append(zfs_plot.block(link, rows) + f'''
+set title "ZFS commits a second over {LINKS[link].title}\\n\\
+Emulated: {versions}" noenhanced
 set yrange [0:*]
 set xtics norotate
 set key below
-plot $k{number} using 2:xtic(1) title "{LINKS['slow']}" lc rgb "#1b6ca8", \\
-  '' using 3 title "{LINKS['fast']}" lc rgb "#9cc9e8"
+plot {bars}
 ''')
     zfs_plot.draw_panels(panels, path)

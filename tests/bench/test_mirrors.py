@@ -13,19 +13,27 @@ from lib.pair import check, contains, equal
 SCRIPT = os.path.join(pair.SOURCE, 'scripts/bench-mirrors')
 
 
-def test_rate():
+def test_ratio():
     """Against the fastest rival, not against our other driver."""
-    costs = {name: {'zfs': mirrors_report.Cost(took, 0)} for name, took in (
-        ('twinlog_ublk', 100), ('twinlog_nbd', 250), ('drbd', 300),
-        ('nvme', 200))}
-    equal([mirrors_report.rate(costs, name, 'zfs') for name in costs],
-          ['2.00 x', '0.80 x', '', ''], 'rates')
+    column = mirrors_report.Column('', 'load', 0.02)
+    for ours, expected in (((160, 160, 160), '1.25+'), ((250,) * 3, '0.80-'),
+                           ((196, 196, 196), '1.02='), ((204,) * 3, '0.98='),
+                           ((160, 160, 201), '1.25=')):
+        costs = {name: {'load': [mirrors_report.Round(took, 0, 0)
+                                 for took in rounds]} for name, rounds in (
+            ('twinlog_ublk', [100]), ('twinlog_nbd', ours), ('drbd', [300]),
+            ('nvme', [200]))}
+        equal(mirrors_report.ratio(costs, 'twinlog_nbd', column), expected,
+              f'the ratio of {ours}')
 
 
 def test_log_that_was_not_used():
+    said = 'LINUX 6.1\nRESULT bulk-real-scaled 6000 2000 0\nZFS 2.1-1 {}\nDONE'
+    equal(mirrors.parse(said.format('ONLINE 2000 0'))[1],
+          {'bulk-real-scaled': [(1, 2, 0)]}, 'the rounds')
     for zfs in ('DEGRADED 2000 0', 'ONLINE 2000 7', 'ONLINE 0 0'):
         try:
-            mirrors.parse(f'LINUX 6.1\nRESULT zfs 1 1\nZFS 2.1.11-1 {zfs}\n')
+            mirrors.parse(said.format(zfs))
         except pair.Failure:
             continue
         check(False, f'measured with {zfs}')
@@ -38,13 +46,17 @@ def test_run():
     plot = os.path.join(directory, 'plot.svg')
     result = pair.run([SCRIPT, '--built', pair.BUILD, '--linux', '6.1',
                        '--set-up', 'twinlog_nbd', '--set-up', 'nvme',
+                       '--load', 'commit-4k-slow', '--load', '*-names-slow',
+                       '--load', 'bulk-real-scaled', '--load', 'mixed-slow',
                        '--pod', page, '--plot', plot], timeout=3000)
     equal(result.returncode, 0, f'exit status: {result.stderr}')
-    rows = re.findall(r'^(?:twinlog, NBD|NVMe/TCP mirror) +(\d+) .*',
+    rows = re.findall(r'^(?:twinlog, NBD|NVMe/TCP mirror) +(\d+)',
                       result.stdout, re.M)
     equal(len(rows), 6, f'rows of {result.stdout}')
     check(all(int(took) > 200 for took in rows[:2]),
           f'a commit took less than the round trip: {result.stdout}')
+    check(100 < int(rows[3]) <= 125,
+          f'NVMe/TCP does not have the rate of the link: {result.stdout}')
     with open(page) as file:
         contains(file.read(), result.stdout.splitlines(), 'the page')
     with open(plot) as file:
@@ -52,4 +64,4 @@ def test_run():
 
 
 if __name__ == '__main__':
-    pair.main(test_rate, test_log_that_was_not_used, test_run)
+    pair.main(test_ratio, test_log_that_was_not_used, test_run)

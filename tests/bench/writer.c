@@ -1,16 +1,24 @@
 /* Writes a fixed number of times, and prints what the whole machine spent on
  * each write.  Under qemu -icount shift=0 a nanosecond is an instruction.
  *
- *   bench-writer direct DEVICE BYTES DEPTH COUNT
- *   bench-writer sync FILE BYTES 1 COUNT
+ *   bench-writer KIND PATH DATA BYTES DEPTH COUNT
  *
- * The first round warms up.  Each further one prints the nanoseconds of a
- * write, and how many of them the CPU was busy.
+ *   direct  to a device, with DEPTH writes in flight
+ *   sync    to a file, from DEPTH threads
+ *   mixed   4 KiB to a device at random times, while DEPTH threads write BYTES
+ *   names   creates files in a directory and renames them, COUNT calls in all
+ *
+ * The file DATA has the bytes to write.  The first round warms up.  Each
+ * further one prints the nanoseconds of a write, and how many of them the CPU
+ * was busy.  With "mixed" these are of the large writes, and the mean
+ * nanoseconds of a small one follow.
  */
 #include <err.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/aio_abi.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,13 +29,19 @@
 
 #define ROUNDS 3
 #define DEPTH_MOST 16
+#define SMALL 4096
+#define DATA (8u << 20)    /* bytes */
+#define AREA (1u << 20)    /* bytes: where the writes of one thread spread */
+#define PAUSE_MOST_US 3000 /* before a small write of "mixed" */
 
 struct load {
   int fd;
   unsigned bytes, depth, count;
-  unsigned first, area; /* bytes: where the writes spread */
   unsigned char *data;
   aio_context_t context;
+  pthread_t threads[DEPTH_MOST];
+  atomic_uint areas, begun, ended, limit; /* of this round */
+  uint64_t small;                         /* nanoseconds */
 };
 
 static uint64_t
@@ -56,27 +70,58 @@ idle (void)
   return sum;
 }
 
-/* No two writes in a row are neighbours, which the kernel would merge.  On a
- * device, large writes have an area of their own: DRBD orders writes that meet.
- */
-static off_t
-place (const struct load *load, unsigned i)
+/* No two writes in a row are neighbours, which the kernel would merge. */
+static unsigned
+place (unsigned i, unsigned bytes, unsigned within)
 {
-  return load->first +
-         (off_t)(i * 37 % (load->area / load->bytes)) * load->bytes;
+  return i * 37 % (within / bytes) * bytes;
 }
 
 static void
-one_by_one (const struct load *load)
+put (const struct load *load, unsigned i, unsigned bytes, off_t offset)
 {
-  for (unsigned i = 0; i < load->count; i++)
-    if (pwrite (load->fd, load->data, load->bytes, place (load, i)) !=
-        (ssize_t)load->bytes)
-      err (1, "write");
+  if (pwrite (load->fd, load->data + place (i, bytes, DATA), bytes, offset) !=
+      (ssize_t)bytes)
+    err (1, "write");
+}
+
+/* Each thread has an area of its own: DRBD and ZFS order writes that meet. */
+static void *
+one_by_one (void *argument)
+{
+  struct load *load = argument;
+  off_t area = (off_t)load->areas++ * AREA;
+
+  for (unsigned i, n = 0; (i = load->begun++) < load->limit; load->ended++)
+    put (load, i, load->bytes, area + place (n++, load->bytes, AREA));
+  return NULL;
 }
 
 static void
-several (const struct load *load)
+start_threads (struct load *load, unsigned n)
+{
+  for (unsigned i = 0; i < n; i++)
+    if (pthread_create (&load->threads[i], NULL, one_by_one, load))
+      errx (1, "cannot start a thread");
+}
+
+static void
+join_threads (const struct load *load, unsigned n)
+{
+  for (unsigned i = 0; i < n; i++)
+    pthread_join (load->threads[i], NULL);
+}
+
+static void
+in_threads (struct load *load)
+{
+  start_threads (load, load->depth - 1);
+  one_by_one (load);
+  join_threads (load, load->depth - 1);
+}
+
+static void
+in_flight (struct load *load)
 {
   struct io_event events[DEPTH_MOST];
   unsigned begun = 0, ended = 0;
@@ -85,11 +130,12 @@ several (const struct load *load)
     long n;
 
     for (; begun < load->count && begun - ended < load->depth; begun++) {
+      unsigned offset = place (begun, load->bytes, DATA);
       struct iocb request = {.aio_lio_opcode = IOCB_CMD_PWRITE,
                              .aio_fildes = (uint32_t)load->fd,
-                             .aio_buf = (uintptr_t)load->data,
+                             .aio_buf = (uintptr_t)(load->data + offset),
                              .aio_nbytes = load->bytes,
-                             .aio_offset = place (load, begun)};
+                             .aio_offset = offset};
       struct iocb *list = &request;
 
       if (syscall (SYS_io_submit, load->context, 1, &list) != 1)
@@ -100,44 +146,101 @@ several (const struct load *load)
       if (events[i].res != load->bytes)
         errx (1, "a write ended with %lld", (long long)events[i].res);
   }
+  load->ended = ended;
+}
+
+/* Without the pauses, small writes would fall into step with the large ones. */
+static void
+mixed (struct load *load)
+{
+  load->limit = UINT32_MAX;
+  load->areas = 1;
+  load->small = 0;
+  start_threads (load, load->depth);
+  for (unsigned i = 0; i < load->count; i++) {
+    uint64_t begin;
+
+    usleep ((useconds_t)(random () % PAUSE_MOST_US));
+    begin = now ();
+    put (load, i, SMALL, place (i, SMALL, AREA));
+    load->small += now () - begin;
+  }
+  load->limit = 0;
+  join_threads (load, load->depth);
+}
+
+static void
+names (struct load *load)
+{
+  for (; load->ended < load->count; load->ended += 2) {
+    int fd = openat (load->fd, "new", O_WRONLY | O_CREAT | O_EXCL, 0600);
+    char name[32];
+
+    snprintf (name, sizeof name, "%d.%ld", getpid (), random ());
+    if (fd == -1 || close (fd) || renameat (load->fd, "new", load->fd, name))
+      err (1, "%s", name);
+  }
+}
+
+static unsigned char *
+read_data (const char *path)
+{
+  unsigned char *data = aligned_alloc (SMALL, DATA);
+  int fd = open (path, O_RDONLY);
+
+  if (!data || fd == -1 || read (fd, data, DATA) != DATA)
+    errx (1, "cannot read %u bytes from %s", DATA, path);
+  close (fd);
+  return data;
+}
+
+static void
+measure (struct load *load, void (*run) (struct load *))
+{
+  for (unsigned round = 0; round <= ROUNDS; round++) {
+    uint64_t slept = idle (), took = now ();
+
+    load->areas = load->begun = load->ended = 0;
+    load->limit = load->count;
+    run (load);
+    took = now () - took;
+    slept = idle () - slept;
+    if (round)
+      printf ("%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", took / load->ended,
+              (took - slept) / load->ended, load->small / load->count);
+  }
 }
 
 int
 main (int argc, char **argv)
 {
-  aio_context_t context = 0;
-  struct load load;
-  bool direct;
+  static struct load load;
+  void (*run) (struct load *) = in_threads;
+  int flags = O_WRONLY | O_DIRECT;
 
-  if (argc != 6)
-    errx (2, "usage: bench-writer direct|sync PATH BYTES DEPTH COUNT");
-  direct = strcmp (argv[1], "direct") == 0;
-  load.area = direct ? 8u << 20 : 1u << 20;
-  load.bytes = (unsigned)strtoul (argv[3], NULL, 10);
-  load.first = direct && load.bytes > 4096 ? load.area : 0;
-  load.depth = (unsigned)strtoul (argv[4], NULL, 10);
-  load.count = (unsigned)strtoul (argv[5], NULL, 10);
-  if (!load.bytes || load.bytes > load.area || load.depth > DEPTH_MOST ||
-      !load.count)
+  if (argc != 7)
+    errx (2, "usage: bench-writer KIND PATH DATA BYTES DEPTH COUNT");
+  load.bytes = (unsigned)strtoul (argv[4], NULL, 10);
+  load.depth = (unsigned)strtoul (argv[5], NULL, 10);
+  load.count = (unsigned)strtoul (argv[6], NULL, 10);
+  if (!load.bytes || load.bytes > AREA || !load.depth ||
+      load.depth > DEPTH_MOST || !load.count)
     errx (2, "a number is out of range");
-  load.fd = open (argv[2], O_WRONLY | (direct ? O_DIRECT : O_SYNC));
-  load.data = aligned_alloc (4096, load.bytes);
-  if (load.fd == -1 || !load.data ||
-      syscall (SYS_io_setup, DEPTH_MOST, &context) == -1)
+  if (strcmp (argv[1], "sync") == 0)
+    flags = O_WRONLY | O_SYNC;
+  else if (strcmp (argv[1], "mixed") == 0)
+    run = mixed;
+  else if (strcmp (argv[1], "names") == 0) {
+    run = names;
+    flags = O_DIRECTORY;
+  } else if (strcmp (argv[1], "direct") != 0)
+    errx (2, "KIND is direct, sync, mixed or names");
+  else if (load.depth > 1)
+    run = in_flight;
+  load.data = read_data (argv[3]);
+  load.fd = open (argv[2], flags);
+  if (load.fd == -1 || syscall (SYS_io_setup, DEPTH_MOST, &load.context) == -1)
     err (1, "%s", argv[2]);
-  load.context = context;
-  for (unsigned i = 0; i < load.bytes; i++)
-    load.data[i] = (unsigned char)random ();
-  for (unsigned round = 0; round <= ROUNDS; round++) {
-    uint64_t slept = idle (), took = now ();
-
-    (load.depth > 1 ? several : one_by_one) (&load);
-    took = now () - took;
-    slept = idle () - slept;
-    if (round)
-      printf ("%" PRIu64 " %" PRIu64 "\n", took / load.count,
-              (took - slept) / load.count);
-  }
-  free (load.data);
+  measure (&load, run);
   return 0;
 }

@@ -1,0 +1,104 @@
+"""The links, the loads and the data of scripts/bench-mirrors."""
+
+import bisect
+import ctypes
+import itertools
+import os
+import random
+from typing import NamedTuple
+
+DATA = 8 << 20  # as in writer.c
+SLICE = 128 << 10
+SOURCES = ('/usr/bin', '/usr/share')
+SIZES = (4, 8, 16, 32, 64, 128)
+
+
+class Link(NamedTuple):
+    """With a `scale`, the link is slowed by that factor and the times are
+    divided by it, which stands for a CPU that is so much faster."""
+    title: str
+    delay_us: int  # one way
+    mbit: int
+    scale: int = 1
+
+
+LINKS = {'none': Link('No link', 0, 0),
+         'slow': Link('1 Gbit/s, 200 us', 100, 1000),
+         'scaled': Link('1 Gbit/s, CPU x 6', 100, 1000, 6),
+         'fast': Link('25 Gbit/s, 20 us', 10, 25000)}
+
+
+class Load(NamedTuple):
+    """A link, and the arguments of bench-writer."""
+    link: Link
+    kind: str
+    kib: int
+    depth: int
+    writes: int
+    data: str = 'random'
+
+    def on_zfs(self) -> bool:
+        return self.kind in ('sync', 'names')
+
+    def words(self) -> str:
+        """For `measure` in mirrors-guest."""
+        link = self.link
+        return (f'{link.delay_us * link.scale} {link.mbit * 1000 // link.scale}'
+                f' {self.kind} {self.data} {self.kib << 10} {self.depth}'
+                f' {self.writes}')
+
+
+# In the order in which they run: the pool is made after the direct writes.
+LOADS = {
+    f'{name}-{link}': Load(LINKS[link], *arguments)
+    for name, links, *arguments in (
+        ('direct-4k', 'none slow fast', 'direct', 4, 1, 100),
+        ('direct-16x4k', 'none', 'direct', 4, 16, 640),
+        ('direct-4x128k', 'none', 'direct', 128, 4, 40),
+        ('mixed', 'slow fast', 'mixed', 128, 4, 60),
+        *((f'commit-{kib}k', 'none slow fast' if kib in (4, 128) else
+           'slow fast', 'sync', kib, 1, 64 if kib < 32 else 32)
+          for kib in SIZES),
+        ('commit-names', 'slow fast', 'names', 4, 1, 64),
+        ('bulk-real', 'slow scaled fast', 'sync', 1024, 4, 16, 'real'),
+        ('bulk-random', 'slow scaled fast', 'sync', 1024, 4, 16))
+    for link in links.split()}
+
+
+def slices(directory: str, count: int) -> list[bytes]:
+    """Evenly spaced slices of all files below `directory`, joined."""
+    paths = sorted(
+        path for parent, _, names in os.walk(directory) for name in names
+        if not os.path.islink(path := f'{parent}/{name}')
+        and os.path.isfile(path) and os.access(path, os.R_OK))
+    starts = [0, *itertools.accumulate(map(os.path.getsize, paths))]
+    found = []
+    for number in range(count):
+        at = (starts[-1] - SLICE) * number // count
+        index = bisect.bisect_right(starts, at) - 1
+        data = b''
+        while len(data) < SLICE:
+            with open(paths[index], 'rb') as file:
+                file.seek(max(0, at - starts[index]))
+                data += file.read(SLICE - len(data))
+            index += 1
+        found.append(data)
+    return found
+
+
+def real_data() -> bytes:
+    count = DATA // SLICE // len(SOURCES)
+    return b''.join(itertools.chain(
+        *zip(*(slices(source, count) for source in SOURCES))))
+
+
+def random_data() -> bytes:
+    return random.Random(0).randbytes(DATA)
+
+
+def lz4_ratio(data: bytes) -> float:
+    compress = ctypes.CDLL('liblz4.so.1').LZ4_compress_default
+    room = ctypes.create_string_buffer(SLICE)
+    return len(data) / sum(
+        compress(data[at:at + SLICE], room, SLICE, SLICE) or SLICE
+        for at in range(0, len(data), SLICE))
