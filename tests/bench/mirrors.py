@@ -66,6 +66,7 @@ def boot(directory, kernel, set_up):
          '-initrd', f'{directory}/{kernel}/initrd',
          '-append', 'console=ttyS0 quiet panic=-1 nokaslr tsc=reliable'
                     ' clocksource=tsc no_timer_check cryptomgr.notests'
+                    ' oops=panic'
                     f' rdinit=/usr/bin/mirrors-guest SET_UP={set_up}'],
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT, text=True, errors='replace', timeout=3600,

@@ -127,7 +127,8 @@ def draw(results: dict[str, Costs], path: str) -> None:
                 for column in measured(costs, commits(link))]
         bars = ', '.join(
             f'${link} using {number}:xtic(1) title "{NAMES[name]}"'
-            f' lc rgb "{COLOURS[name]}"' for number, name in enumerate(costs, 2))
+            f' lc rgb "{COLOURS[name]}"'
+            for number, name in enumerate(costs, 2))
         if rows:
             panels.append(zfs_plot.block(link, rows) + f'''
 set title "ZFS commits a second over {LINKS[link].title}\\n\\

@@ -23,6 +23,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -182,12 +183,14 @@ names (struct load *load)
   }
 }
 
+/* Linux 6.1 crashes if a local NVMe/TCP target reads across two huge pages. */
 static unsigned char *
 read_data (const char *path)
 {
   unsigned char *data = aligned_alloc (SMALL, DATA);
   int fd = open (path, O_RDONLY);
 
+  madvise (data, DATA, MADV_NOHUGEPAGE);
   if (!data || fd == -1 || read (fd, data, DATA) != DATA)
     errx (1, "cannot read %u bytes from %s", DATA, path);
   close (fd);
