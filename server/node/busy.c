@@ -52,6 +52,8 @@ tl_busy_look (struct tl_busy *busy, const int *fds, unsigned n)
   if (!busy->soon || now < busy->rest)
     return -1;
   do {
+    if (!tl_cpus_may_spin (&busy->cpus, now))
+      return -1;
     if (busy->other && busy->has_input (busy->other))
       return (int)n;
     for (unsigned i = 0; i < n; i++)

@@ -7,6 +7,8 @@
 #ifndef TWINLOG_NODE_BUSY_H
 #define TWINLOG_NODE_BUSY_H
 
+#include "node/cpus.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -17,6 +19,7 @@ struct tl_busy {
   bool soon;      /* what came last took less than `most` */
   void *other;    /* a source of input that is no socket, or NULL */
   bool (*has_input) (void *other);
+  struct tl_cpus cpus;
 };
 
 /* The wait for what comes next begins. */

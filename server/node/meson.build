@@ -6,6 +6,7 @@ rooms += files(
   'client.c',
   'config.c',
   'cpu_latency.c',
+  'cpus.c',
   'execute.c',
   'follow.c',
   'fs_probe.c',

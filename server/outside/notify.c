@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -30,6 +31,9 @@
  */
 #define ORDINARY                                                               \
   "{ echo 0 >/proc/self/oom_score_adj; } 2>/dev/null; exec /bin/sh -c \"$1\""
+
+/* The same for a raised priority, which a thread of ours could not regain. */
+#define LOWERED "renice 0 -p $$ >/dev/null 2>&1; " ORDINARY
 
 static bool
 differs (const struct tl_status *a, const struct tl_status *b)
@@ -203,7 +207,9 @@ run (uv_work_t *work)
 {
   struct tl_node *node = work->data;
   struct tl_notify *notify = &node->notify;
-  char shell[] = "sh", option[] = "-c", script[] = ORDINARY;
+  char shell[] = "sh", option[] = "-c", ordinary[] = ORDINARY,
+       lowered[] = LOWERED;
+  char *script = getpriority (PRIO_PROCESS, 0) < 0 ? lowered : ordinary;
   /* Nobody writes to it. */
   char *command = (char *)(uintptr_t)notify->command;
   char *arguments[] = {shell, option, script, shell, command, NULL};

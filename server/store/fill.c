@@ -15,6 +15,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -91,7 +92,10 @@ work (void *opaque)
   return NULL;
 }
 
-/* As many as the process has CPUs and there are pieces. */
+/* As many as the process has CPUs and there are pieces.  At a raised priority,
+ * half of the CPUs are left to others.  A higher nice value for the threads
+ * would not do that, because the weight of the unit's cgroup applies to them.
+ */
 static unsigned
 count_threads (const struct tl_store *store)
 {
@@ -99,9 +103,12 @@ count_threads (const struct tl_store *store)
   unsigned count = THREADS;
   cpu_set_t cpus;
 
-  if (sched_getaffinity (0, sizeof cpus, &cpus) == 0 &&
-      CPU_COUNT (&cpus) < THREADS)
+  if (sched_getaffinity (0, sizeof cpus, &cpus) == 0)
     count = (unsigned)CPU_COUNT (&cpus);
+  if (count > 1 && getpriority (PRIO_PROCESS, 0) < 0)
+    count /= 2;
+  if (count > THREADS)
+    count = THREADS;
   return pieces < count ? (unsigned)pieces : count;
 }
 

@@ -191,6 +191,23 @@ def test_not_spared():
         pair.equal(file.read(), usual.stdout, 'oom_score_adj')
 
 
+def test_priority():
+    """The command does not inherit a raised priority, but a lowered one."""
+    pair.requires_root()
+    both = pair.Pair()
+    directory = pair.make_directory()
+    for node, nice in zip(both.nodes, (-20, 3)):
+        node.spawn(arguments=[
+            'nice', '-n', str(nice - os.nice(0)),
+            *node.arguments(notify=f'nice >>{directory}/{nice}')])
+    for nice, expected in ((-20, 0), (3, 3)):
+        path = f'{directory}/{nice}'
+        pair.wait_for(lambda: os.path.exists(path) and os.path.getsize(path),
+                      'the command has run')
+        with open(path) as file:
+            pair.equal(int(file.readline()), expected, 'its nice value')
+
+
 if __name__ == '__main__':
     pair.main(test_told, test_one_at_a_time, test_hangs, test_failure,
-              test_cannot_be_started, test_not_spared)
+              test_cannot_be_started, test_not_spared, test_priority)

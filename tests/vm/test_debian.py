@@ -77,6 +77,8 @@ def test_by_hand():
               ' slog0.conf >slog1.conf && systemctl start twinlog@slog1 &&'
               ' systemctl stop twinlog@slog1')
     lab.a.run('twinlog status slog0 && test -S /run/twinlog/slog0.nbd')
+    # Only at the top of the hierarchy does the weight count against ZFS.
+    lab.a.run('grep -x 10000 /sys/fs/cgroup/twinlog@slog0.service/cpu.weight')
     lab.a.write_files('hand')
     took = lab.a.turn_off('systemctl reboot')
     print(f'off after {took:.1f} s')

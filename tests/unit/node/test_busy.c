@@ -4,6 +4,8 @@
 #include "unit.h"
 
 #include <errno.h>
+#include <sched.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -141,7 +143,43 @@ START_TEST (does_not_look_at_all)
 }
 END_TEST
 
+static void *
+compute (void *stop)
+{
+  while (!*(atomic_bool *)stop)
+    ;
+  return NULL;
+}
+
+/* Two threads on one CPU.  Raising the priority needs root. */
+START_TEST (with_priority_needs_a_cpu_for_everybody)
+{
+  atomic_bool stop = false;
+  pthread_t other;
+  cpu_set_t one;
+
+  CPU_ZERO (&one);
+  CPU_SET ((unsigned)sched_getcpu (), &one);
+  ck_assert_int_eq (sched_setaffinity (0, sizeof one, &one), 0);
+  ck_assert_int_eq (pthread_create (&other, NULL, compute, &stop), 0);
+  start (MOST);
+  took (0);
+  if (setpriority (PRIO_PROCESS, 0, -1) == 0) {
+    expect_no_look ();
+    busy.cpus = (struct tl_cpus){
+        .raised = true, .count = 100000, .thread_until = UINT64_MAX};
+    ck_assert_int_eq (tl_busy_look (&busy, ends, 1), 0);
+    ck_assert_int_eq (setpriority (PRIO_PROCESS, 0, 0), 0);
+    busy.cpus.thread_until = busy.cpus.spare_until = 0;
+    ck_assert_int_eq (tl_busy_look (&busy, ends, 1), 0);
+  }
+  stop = true;
+  pthread_join (other, NULL);
+}
+END_TEST
+
 UNIT_MAIN ("busy", finds_what_comes, tells_which, finds_the_end,
            gives_up_in_time, does_not_look_after_a_long_wait,
            does_not_look_while_another_has_the_cpu, rests_beside_who_computes,
-           does_not_rest_for_short_work, does_not_look_at_all)
+           does_not_rest_for_short_work, does_not_look_at_all,
+           with_priority_needs_a_cpu_for_everybody)
