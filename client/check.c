@@ -8,6 +8,7 @@
 #include "control.h"
 #include "in_force.h"
 #include "pacemaker.h"
+#include "saturated.h"
 #include "lib/run.h"
 
 #include "core/exit.h"
@@ -84,6 +85,7 @@ runs (const struct tl_parameters *parameters, char spool[PATH_MAX],
 
   snprintf (spool, PATH_MAX, "%s", path ? path : "");
   report->warnings = check_log (&parameters->config, node);
+  saturated_warn (node, report->warnings);
   json_decref (node);
   if (status != TL_DONE && status != TL_TIMED_OUT && status != TL_UNREACHABLE)
     add_problem (report, error);

@@ -2,6 +2,7 @@
 #include "commands.h"
 #include "control.h"
 #include "facts.h"
+#include "saturated.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -361,6 +362,7 @@ show_status (const json_t *node, FILE *stream)
   show_peer (node, stream);
   show_addresses (node, stream);
   show_transport (node, stream);
+  saturated_show (node, stream);
   if (primary)
     show_clients (node, stream);
   show_spool (node, stream);

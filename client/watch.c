@@ -44,6 +44,9 @@ watch_facts (const json_t *node)
                                   json_object_get (spool, "restored")));
   json_object_set (facts, "lag-warning",
                    json_object_get (spool, "lag-warning"));
+  json_object_set (
+      facts, "saturated",
+      json_object_get (json_object_get (node, "link"), "saturated"));
   /* A resync is told in steps of ten per cent. */
   json_object_set_new (
       facts, "tenth",

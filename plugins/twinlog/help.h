@@ -59,8 +59,8 @@
   "                   Floating address, which moves with the pools.\n"         \
   "serve-nfs=DIR      Directory on the pool for the NFS server's state.\n"     \
   "resync-rate=RATE   Resync limit in bytes per second (0: no limit).\n"       \
-  "compress=none|lz4  Compress data on the replication link when that is\n"    \
-  "                   faster (none).\n"                                        \
+  "compress=MODE      Compress replication traffic: none, lz4, or auto for\n"  \
+  "                   a saturated link without TLS (auto).\n"                  \
   "mptcp=on|off       Use multipath TCP for the replication link (off).\n"     \
   "busy-poll=TIME     Microseconds to busy-poll for the next frame before\n"   \
   "                   sleeping, 0 to 10000 (200).\n"                           \

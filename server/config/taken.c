@@ -80,7 +80,7 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
   case TL_KEY_RESYNC_RATE:
     return print (text, p->config.resync_rate);
   case TL_KEY_COMPRESS:
-    return p->config.compress ? "lz4" : "none";
+    return tl_compress_word (p->config.compress);
   case TL_KEY_MPTCP:
     return on_or_off (p->config.mptcp);
   case TL_KEY_BUSY_POLL:

@@ -209,10 +209,12 @@ static const char *
 parse_compress (struct tl_parameters *p, const char *text, char *space,
                 size_t space_size)
 {
-  p->config.compress = tl_typed_compare (text, "lz4") == 0;
-  return p->config.compress || tl_typed_compare (text, "none") == 0
-             ? NULL
-             : "expected none or lz4";
+  for (unsigned mode = TL_COMPRESS_AUTO; mode <= TL_COMPRESS_LZ4; mode++)
+    if (tl_typed_compare (text, tl_compress_word (mode)) == 0) {
+      p->config.compress = mode;
+      return NULL;
+    }
+  return "expected auto, none or lz4";
 }
 
 static const char *

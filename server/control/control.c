@@ -117,6 +117,7 @@ send_status (struct tl_control_client *client, unsigned flags)
   more.advice = tl_takeover_advice (&facts, node->config.fence);
   more.clients = node->clients;
   more.waits = node->waits;
+  more.saturation = node->saturation;
   more.resident = tl_store_resident (node->store);
   more.spool_left = tl_store_changed_bytes (node->store);
   more.spool_read = node->follow.done;

@@ -8,6 +8,7 @@ rooms += files(
   'reports.c',
   'status_history.c',
   'status_json.c',
+  'status_link.c',
   'status_readiness.c',
   'status_reports.c',
   'status_spool.c',

@@ -107,7 +107,10 @@ tl_parameters_json (const struct tl_node_config *c)
       {"spool", json_boolean (c->spool)},
       {"spool-lag", c->spool ? seconds (c->spool_lag) : json_null ()},
       {"on-spool-failure", text_or_null (c->spool ? failure : NULL)},
-      {"compress", json_string (c->compress ? "lz4" : "none")},
+      /* An earlier release compares this with its own default, "none". */
+      {"compress",
+       json_string (c->compress == TL_COMPRESS_LZ4 ? "lz4" : "none")},
+      {"compress-auto", json_boolean (c->compress == TL_COMPRESS_AUTO)},
       {"mptcp", json_boolean (c->mptcp)},
   };
   json_t *object = json_object ();

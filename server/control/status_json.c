@@ -310,6 +310,7 @@ tl_status_json (const struct tl_status *status,
   json_object_set_new (node, "peer-address", tl_json_string (more->connected));
   set_tls (node, more);
   json_object_set_new (node, "compress", compress_json (more));
+  json_object_set_new (node, "link", tl_link_json (more));
   json_object_set_new (node, "latency-us",
                        json_pack ("{s:o, s:o}", "write",
                                   latency_json (more->write, more->histograms),

@@ -4,6 +4,7 @@
 
 #include "control/report_json.h"
 #include "core/core.h"
+#include "mirror/saturation.h"
 #include "node/config.h"
 #include "node/fs_warning.h"
 #include "node/hold.h"
@@ -34,6 +35,7 @@ struct tl_status_more {
   const struct tl_latency *write, *read;
   bool histograms; /* of these, too */
   struct tl_waits waits;
+  struct tl_saturation saturation;
   const struct tl_history *history; /* NULL: not asked for */
   bool settings;                    /* they may hold a password */
   const char *arbiter_failure;      /* empty: it answered; NULL: not known */
@@ -92,6 +94,8 @@ json_t *tl_waits_json (uint64_t all, uint64_t link, uint64_t partner,
 
 json_t *tl_spool_json (const struct tl_status *status,
                        const struct tl_status_more *more);
+
+json_t *tl_link_json (const struct tl_status_more *more);
 
 json_t *tl_history_json (const struct tl_history *history, uint64_t now);
 

@@ -49,7 +49,7 @@ tl_parameter_equal (const json_t *one, const json_t *other)
 }
 
 /* Each machine has its own names for its interfaces, and its own notify=.  An
- * earlier release has fewer parameters.
+ * earlier release has fewer parameters, and compress=none as its default.
  */
 static bool
 is_alike (const char *key, const json_t *ours, const json_t *theirs)
@@ -58,7 +58,7 @@ is_alike (const char *key, const json_t *ours, const json_t *theirs)
 
   if ((!theirs && (strcmp (key, "write-through") == 0 ||
                    strcmp (key, "on-log-loss") == 0)) ||
-      strcmp (key, "notify") == 0 ||
+      strcmp (key, "notify") == 0 || strcmp (key, "compress-auto") == 0 ||
       (a && b && strcmp (key, "watch-link") == 0))
     return true;
   if (a && b && strcmp (key, "serve-address") == 0)

@@ -1,8 +1,6 @@
 #include "mirror/compress.h"
 #include "core/byte.h"
-#include "mirror/tcp.h"
 
-#include <assert.h>
 #include <lz4.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,51 +17,9 @@
 /* A payload that shrinks by less than 1 of so many parts is sent as it is. */
 #define PARTS 8
 
-/* Payloads that are not tried after several in a row that did not pay.  With
- * the one that is, their number is odd: what pays may be every second one.
- */
-#define SKIP_MOST 254
-
-/* The link is asked how it does with each of so many sends.  Time and bytes
- * are added up to one measurement until one of them is enough: the kernel
- * counts the time in its ticks, of up to 10 ms.
- */
-#define LOOK 8
-#define ENOUGH_TIME 40000 /* microseconds */
-#define ENOUGH_BYTES (64u << 20)
-
-/* The best of the last 8 to 16 measurements counts: what makes a link look
- * slower than it is, such as a machine that is busy, comes and goes.
- */
-#define MEASUREMENTS 8
-
-/* Fewer than so many say nothing. */
-#define FIRST 3
-
-/* What is compressed is on its way for too short a time to show how fast the
- * link is: now and then, in the end after so many measurements, one is made
- * without compression.
- */
-#define PROBE 64
-
-/* Smaller payloads wait for the round trip rather than for the rate of the
- * link, unless there is always more to be sent.
- */
-#define LARGE 65536
-
 struct tl_compress {
   /* Sending. */
-  unsigned skip, skip_next; /* frames that are not tried now, next time */
-  unsigned sends;           /* since the link was asked */
-  uint64_t busy, acked;     /* where the measurement began */
-  bool touched;             /* something was compressed in it */
-  unsigned compressed;      /* such measurements in a row */
-  unsigned probe;           /* after so many of them comes another one */
-  unsigned measurements;    /* in rates[0] */
-  uint64_t rates[2];        /* the best of these and of those before */
-  bool blocked;             /* the socket took nothing, once or more */
-  bool full;                /* there was always more to be sent */
-  size_t used;              /* of `out` */
+  size_t used; /* of `out` */
 
   /* Receiving. */
   size_t expanded; /* bytes in `in` */
@@ -126,85 +82,20 @@ is (const unsigned char *header, bool compressed)
 
 /* ---- Sending ---- */
 
+/* CPU time: being preempted says nothing about the data. */
 static uint64_t
 nanoseconds (void)
 {
   struct timespec now;
 
-  clock_gettime (CLOCK_MONOTONIC, &now);
+  clock_gettime (CLOCK_THREAD_CPUTIME_ID, &now);
   return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
 }
 
-/* Bytes a second, 0: not known. */
-static uint64_t
-link_rate (const struct tl_compress *compress)
-{
-  const uint64_t *rates = compress->rates;
-
-  if (!rates[1] && compress->measurements < FIRST)
-    return 0;
-  return rates[0] > rates[1] ? rates[0] : rates[1];
-}
-
-static void
-measured (struct tl_compress *compress, uint64_t rate)
-{
-  if (compress->touched) {
-    compress->compressed++;
-    compress->touched = false;
-  } else {
-    if (compress->compressed == 0)
-      compress->probe = 2;
-    else if (compress->probe < PROBE)
-      compress->probe *= 2;
-    compress->compressed = 0;
-    if (compress->measurements++ == MEASUREMENTS) {
-      compress->measurements = 1;
-      compress->rates[1] = compress->rates[0];
-      compress->rates[0] = 0;
-    }
-  }
-  if (rate > compress->rates[0])
-    compress->rates[0] = rate;
-}
-
-void
-tl_compress_link (struct tl_compress *compress, uint64_t busy, uint64_t acked,
-                  bool full)
-{
-  uint64_t time = busy - compress->busy, bytes = acked - compress->acked;
-
-  compress->full = full;
-  if (busy < compress->busy || acked < compress->acked)
-    ; /* a path has come or gone: from here on */
-  else if (time < ENOUGH_TIME && bytes < ENOUGH_BYTES)
-    return;
-  else
-    measured (compress, bytes * 1000000 / (time ? time : 1));
-  compress->busy = busy;
-  compress->acked = acked;
-}
-
-void
-tl_compress_look (struct tl_compress *compress, int fd, bool blocked)
-{
-  struct tl_tcp tcp;
-
-  compress->blocked |= blocked;
-  if (compress->sends++ % LOOK == 0 && tl_tcp_look (fd, &tcp)) {
-    tl_compress_link (compress, tcp.busy, tcp.acked,
-                      compress->blocked || !tcp.idle);
-    compress->blocked = false;
-  }
-}
-
 bool
-tl_compress_may (const struct tl_compress *compress,
-                 const unsigned char *header, uint32_t length)
+tl_compress_may (const unsigned char *header)
 {
-  return length >= TL_COMPRESS_MIN && is (header, false) &&
-         (length >= LARGE || compress->full) && link_rate (compress) &&
-         compress->compressed < compress->probe;
+  return is (header, false);
 }
 
 size_t
@@ -223,28 +114,9 @@ tl_compress_holds (const struct tl_compress *compress, const void *payload)
   return at >= begin && at < begin + sizeof compress->out;
 }
 
-/* It took TIME nanoseconds to make a payload SAVED bytes shorter; to expand it
- * takes about a sixth of that.  Is the link busy for longer with so many?
- */
-static void
-judge (struct tl_compress *compress, uint32_t saved, uint64_t time)
-{
-  uint64_t rate = link_rate (compress);
-
-  assert (rate > 0); /* as tl_compress_may has seen */
-  if (saved * UINT64_C (1000000000) / rate > time + time / 6)
-    compress->skip_next = 0;
-  else {
-    compress->skip = compress->skip_next;
-    compress->skip_next = compress->skip_next * 2 + 2;
-    if (compress->skip_next > SKIP_MOST)
-      compress->skip_next = SKIP_MOST;
-  }
-}
-
 const unsigned char *
 tl_compress (struct tl_compress *compress, unsigned char *header,
-             uint32_t *length, const void *payload)
+             uint32_t *length, const void *payload, uint64_t *took)
 {
   unsigned char *to = compress->out + compress->used;
   size_t room = sizeof compress->out - compress->used;
@@ -252,19 +124,14 @@ tl_compress (struct tl_compress *compress, unsigned char *header,
   uint64_t begin;
   int n;
 
-  if (compress->skip) {
-    compress->skip--;
-    return NULL;
-  }
   if (most > room)
     most = (uint32_t)room;
   begin = nanoseconds ();
   n = LZ4_compress_fast_extState (&compress->state, payload, (char *)to,
                                   (int)*length, (int)most, 1);
-  judge (compress, n > 0 ? *length - (uint32_t)n : 0, nanoseconds () - begin);
+  *took = nanoseconds () - begin;
   if (n <= 0)
     return NULL;
-  compress->touched = true;
   compress->used += (size_t)n;
   *length = (uint32_t)n;
   change (header, true, *length, tl_payload_checksum (to, *length));

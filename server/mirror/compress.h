@@ -1,6 +1,6 @@
-/* Compression of what the mirror sends, feature 1 of twinlog-protocol(7): lz4,
- * and only where it pays.  Of a connection it knows the buffers and what is
- * worth trying; the core sees plain frames only.
+/* Compression of what the mirror sends, feature 1 of twinlog-protocol(7): lz4.
+ * This module has the format and the buffers of a connection; payoff.h decides
+ * when to compress.  The core sees plain frames only.
  *
  * Threads: the part for sending belongs to the one that sends on the
  * connection, the part for receiving to its reader; no lock is needed.
@@ -14,8 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define TL_COMPRESSED 128u   /* flag of write and sync-chunk */
-#define TL_COMPRESS_MIN 4096 /* smaller payloads are sent as they are */
+#define TL_COMPRESSED 128u /* flag of write and sync-chunk */
 
 struct tl_compress;
 
@@ -27,30 +26,16 @@ void tl_compress_free (struct tl_compress *compress);
 
 /* ---- Sending ---- */
 
-/* What the kernel tells of the link: for how many microseconds it was busy
- * since it was made, without those that the peer made it wait, and how many
- * bytes arrived; and whether there was always more to be sent of late.
- */
-void tl_compress_link (struct tl_compress *compress, uint64_t busy,
-                       uint64_t acked, bool full);
+/* Can the frame with HEADER be compressed? */
+bool tl_compress_may (const unsigned char *header);
 
-/* The same, asked of the socket FD, once in several calls: one for each send
- * of something that is large enough.  BLOCKED: the socket took nothing.
- */
-void tl_compress_look (struct tl_compress *compress, int fd, bool blocked);
-
-/* Would the frame with HEADER and LENGTH bytes of payload be tried? */
-bool tl_compress_may (const struct tl_compress *compress,
-                      const unsigned char *header, uint32_t length);
-
-/* Compress a frame for which tl_compress_may holds, unless earlier ones say
- * that it is not worth it, or it does not shrink: then NULL.  Otherwise the
- * payload to send, in the buffer of COMPRESS, with HEADER and LENGTH changed
- * to fit it.
+/* Compress such a frame.  Returns the payload to send, in the buffer of
+ * COMPRESS, with HEADER and LENGTH changed to fit it; or NULL if it does not
+ * shrink.  Either way, the attempt TOOK so many nanoseconds.
  */
 const unsigned char *tl_compress (struct tl_compress *compress,
                                   unsigned char *header, uint32_t *length,
-                                  const void *payload);
+                                  const void *payload, uint64_t *took);
 
 /* Is this payload in the buffer of COMPRESS? */
 bool tl_compress_holds (const struct tl_compress *compress,

@@ -162,10 +162,15 @@ tl_conn_up (struct tl_conn *conn)
 {
   struct tl_node *node = conn->node;
   struct tl_event event = {.type = TL_EV_CONNECTED};
+  enum tl_compress_mode mode = node->config.compress;
+  /* Compressed lengths reveal something of the content that TLS hides. */
+  bool offers =
+      mode == TL_COMPRESS_LZ4 || (mode == TL_COMPRESS_AUTO && !conn->tls);
 
   conn->buffer = malloc (TL_RECEIVE_SIZE + TL_TLS_RECORD);
-  conn->compress = node->config.compress ? tl_compress_new () : NULL;
-  if (!conn->buffer || (node->config.compress && !conn->compress)) {
+  conn->payoff.eager = mode == TL_COMPRESS_LZ4;
+  conn->compress = offers ? tl_compress_new () : NULL;
+  if (!conn->buffer || (offers && !conn->compress)) {
     tl_conn_end (conn);
     if (conn->dialled)
       tl_dial_failed (node, strerror (ENOMEM));
@@ -187,6 +192,24 @@ tl_conn_up (struct tl_conn *conn)
 }
 
 /* ---- In between ---- */
+
+void
+tl_conn_sent (struct tl_conn *conn, uint64_t bytes, uint64_t saved)
+{
+  struct tl_node *node = conn->node;
+  struct tl_measured measured;
+  struct tl_sample sample;
+
+  tl_payoff_sent (&conn->payoff, &conn->meter, bytes);
+  if (!tl_meter_sent (&conn->meter, bytes, saved) ||
+      !tl_tcp_look (conn->fd, &sample.tcp))
+    return;
+  sample.now = tl_now ();
+  sample.link_wait = node->waits.link;
+  sample.peer_wait = node->waits.partner;
+  if (tl_meter_sample (&conn->meter, &sample, &measured))
+    tl_saturation_add (&node->saturation, &measured);
+}
 
 void
 tl_conn_input (struct tl_conn *conn, bool all)

@@ -10,6 +10,8 @@
 
 #include "mirror/addresses.h"
 #include "mirror/compress.h"
+#include "mirror/payoff.h"
+#include "mirror/saturation.h"
 #include "mirror/features.h"
 #include "mirror/gate.h"
 #include "mirror/queue.h"
@@ -86,6 +88,10 @@ struct tl_conn {
   bool compresses;              /* the peer does too; the reader sets it, with
                                  * the lock held */
 
+  /* (sender) */
+  struct tl_meter meter;
+  struct tl_payoff payoff;
+
   /* (reader) */
   bool batch_open; /* frames were given to the core since the last batch
                     * end */
@@ -108,6 +114,11 @@ struct tl_conn *tl_conn_find (struct tl_node *node, uint32_t id);
  * nothing was said yet.  Lock held.
  */
 struct tl_conn *tl_conn_session (const struct tl_node *node);
+
+/* For the sender: the socket took BYTES, and compression SAVED some.  Lock
+ * held.
+ */
+void tl_conn_sent (struct tl_conn *conn, uint64_t bytes, uint64_t saved);
 
 /* These and the next: loop thread, lock not held.  A connection around FD,
  * which is taken over; NULL where memory is short.

@@ -108,6 +108,7 @@ tl_queue_store (struct tl_node *node, struct tl_conn *conn,
   filled.payload = frame->length;
   filled.checksum = tl_payload_checksum (bytes, frame->length);
   entry->call = NULL;
+  conn->meter.resync = true;
   append (conn, entry, &filled);
 }
 
@@ -178,16 +179,16 @@ tl_queue_drop (struct tl_node *node, struct tl_conn *conn)
 struct batch {
   unsigned n;
   struct tl_entry *entries[ENTRIES];
-  struct tl_compress *compress; /* NULL: no entry is large enough, or never */
+  bool compress;     /* some of them are worth trying */
   uint64_t from, to; /* payload bytes that were compressed, before and after */
 };
 
 /* Untouched, and of a kind that may be worth it. */
 static bool
-may_compress (const struct tl_compress *compress, const struct tl_entry *entry)
+may_compress (const struct tl_conn *conn, const struct tl_entry *entry)
 {
-  return compress && !entry->sent &&
-         tl_compress_may (compress, entry->header, entry->length);
+  return !entry->sent && tl_compress_may (entry->header) &&
+         tl_payoff_likely (&conn->payoff, &conn->meter, entry->length);
 }
 
 /* Bytes that may be compressed for the next sendmsg.  What was compressed for
@@ -206,17 +207,20 @@ compress_room (struct tl_conn *conn)
 }
 
 static void
-compress_batch (struct batch *batch)
+compress_batch (struct tl_conn *conn, struct batch *batch)
 {
   for (unsigned i = 0; i < batch->n; i++) {
     struct tl_entry *entry = batch->entries[i];
     uint32_t length = entry->length;
     const unsigned char *payload;
+    uint64_t took;
 
-    if (!may_compress (batch->compress, entry))
+    if (!may_compress (conn, entry))
       continue;
-    payload = tl_compress (batch->compress, entry->header, &entry->length,
-                           entry->payload);
+    payload = tl_compress (conn->compress, entry->header, &entry->length,
+                           entry->payload, &took);
+    tl_payoff_tried (&conn->payoff, &conn->meter, length,
+                     length - entry->length, took);
     if (payload) {
       entry->payload = payload;
       batch->from += length;
@@ -230,21 +234,21 @@ compress_batch (struct batch *batch)
 static void
 take_batch (struct tl_conn *conn, struct batch *batch)
 {
-  struct tl_compress *compress = conn->compresses ? conn->compress : NULL;
-  size_t room = compress ? compress_room (conn) : 0;
+  bool tries = conn->compresses &&
+               tl_payoff_likely (&conn->payoff, &conn->meter, TL_PAYLOAD_MAX);
+  size_t room = tries ? compress_room (conn) : 0;
 
   batch->n = 0;
-  batch->compress = NULL;
+  batch->compress = false;
   batch->from = batch->to = 0;
   for (struct tl_entry *entry = conn->head; entry && batch->n < ENTRIES;
        entry = entry->next) {
-    if (may_compress (compress, entry)) {
+    if (tries && may_compress (conn, entry)) {
       if (entry->length > room && batch->n)
         break;
       room = entry->length > room ? 0 : room - entry->length;
+      batch->compress = true;
     }
-    if (entry->length >= TL_COMPRESS_MIN)
-      batch->compress = compress;
     entry->flying = true;
     batch->entries[batch->n++] = entry;
   }
@@ -324,14 +328,12 @@ send_batch (struct tl_node *node, struct tl_conn *conn, bool unlock,
   if (unlock)
     tl_unlock (node);
   if (batch.compress)
-    compress_batch (&batch);
+    compress_batch (conn, &batch);
   message.msg_iovlen = (size_t)fill_iovecs (&batch, iovecs);
   n = conn->encrypts
           ? tl_tls_send (conn->tls, &message)
           : sendmsg (conn->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
   error = errno;
-  if (batch.compress)
-    tl_compress_look (batch.compress, conn->fd, n == -1 && error == EAGAIN);
   if (unlock) {
     if (copy)
       tl_store_copy (node->store, copy);
@@ -340,6 +342,7 @@ send_batch (struct tl_node *node, struct tl_conn *conn, bool unlock,
 
   node->compressed_from += batch.from;
   node->compressed_to += batch.to;
+  tl_conn_sent (conn, n > 0 ? (size_t)n : 0, batch.from - batch.to);
   advance (node, conn, n > 0 ? (size_t)n : 0);
   if (n >= 0 || error == EINTR)
     return;

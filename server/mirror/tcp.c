@@ -3,9 +3,11 @@
 
 #include <errno.h>
 #include <linux/mptcp.h>
+#include <linux/sockios.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <time.h>
 
@@ -109,7 +111,9 @@ tl_tcp_sum (const struct tcp_info *infos, unsigned n, struct tl_tcp *tcp)
     tcp->paths += works (info);
     tcp->busy += (info->tcpi_busy_time - info->tcpi_rwnd_limited) / n;
     tcp->acked += info->tcpi_bytes_acked;
-    tcp->idle |= info->tcpi_delivery_rate_app_limited;
+    if (works (info) && info->tcpi_min_rtt != UINT32_MAX && /* not measured */
+        info->tcpi_min_rtt > tcp->round_trip)
+      tcp->round_trip = info->tcpi_min_rtt;
   }
 }
 
@@ -122,17 +126,19 @@ tl_tcp_look (int fd, struct tl_tcp *tcp)
   } all = {.head = {.size_subflow_data = sizeof all.head,
                     .size_user = sizeof all.infos[0]}};
   socklen_t length = sizeof all;
-  unsigned n;
+  unsigned n = 1;
+  int backlog;
 
-  if (getsockopt (fd, SOL_MPTCP, MPTCP_TCPINFO, &all, &length) == 0) {
+  if (getsockopt (fd, SOL_MPTCP, MPTCP_TCPINFO, &all, &length) == 0)
     n = all.head.num_subflows < PATHS ? all.head.num_subflows : PATHS;
-    tl_tcp_sum (all.infos, n, tcp);
-    return true;
+  else {
+    length = sizeof all.infos[0];
+    if (getsockopt (fd, IPPROTO_TCP, TCP_INFO, all.infos, &length) == -1)
+      return false;
   }
-  length = sizeof all.infos[0];
-  if (getsockopt (fd, IPPROTO_TCP, TCP_INFO, all.infos, &length) == -1)
-    return false;
-  tl_tcp_sum (all.infos, 1, tcp);
+  tl_tcp_sum (all.infos, n, tcp);
+  if (ioctl (fd, SIOCOUTQ, &backlog) == 0 && backlog > 0)
+    tcp->backlog = (uint64_t)backlog;
   return true;
 }
 

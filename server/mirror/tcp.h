@@ -32,17 +32,18 @@ ssize_t tl_tcp_receive (int fd, void *bytes, size_t size, int flags,
 
 /* What the kernel knows of a connection. */
 struct tl_tcp {
-  unsigned paths; /* that work, as far as it has noticed; 1 with plain TCP */
-  uint64_t busy;  /* microseconds in which the link carried something: of all
-                   * paths together, divided by their number */
-  uint64_t acked; /* bytes that the peer has acknowledged */
-  bool idle; /* on one path, at least, less was to be sent than it carries */
+  unsigned paths;   /* that work, as far as it has noticed; 1 with plain TCP */
+  uint64_t busy;    /* microseconds in which the link carried something: of all
+                     * paths together, divided by their number */
+  uint64_t acked;   /* bytes that the peer has acknowledged */
+  uint64_t backlog; /* bytes that it has not, sent or unsent; 0 if unknown */
+  uint64_t round_trip; /* microseconds without a queue, on the longest path */
 };
 
 /* Look at the connection FD.  False: it is none.  Any thread. */
 bool tl_tcp_look (int fd, struct tl_tcp *tcp);
 
-/* The same from what the kernel says of each of N paths. */
+/* The same, without the backlog, from the kernel's data on each of N paths. */
 void tl_tcp_sum (const struct tcp_info *infos, unsigned n, struct tl_tcp *tcp);
 
 /* The hosts at the other ends of the paths of FD, at most MOST.  Returns how

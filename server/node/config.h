@@ -12,6 +12,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+enum tl_compress_mode { TL_COMPRESS_AUTO, TL_COMPRESS_NONE, TL_COMPRESS_LZ4 };
+
 struct tl_node_config {
   /* The strings come first: tl_config_copy copies all that are before `size`.
    * NULL: not given.
@@ -57,9 +59,9 @@ struct tl_node_config {
   bool auto_promote;
   enum tl_fence fence; /* takeover= */
   enum tl_write_through_mode write_through;
+  enum tl_compress_mode compress;
   bool accepts_loss;    /* on-log-loss=accept */
   uint64_t resync_rate; /* bytes a second, 0: no limit */
-  bool compress;        /* lz4, with a peer that has it too, where it pays */
   bool flush;           /* offer it to NBD clients */
   bool mptcp;           /* multipath TCP, with a peer that has it too */
   uint64_t busy_poll;   /* microseconds to look for a frame before sleeping */
@@ -83,6 +85,15 @@ struct tl_node_config {
                  struct tl_keys **keys, char *text, size_t text_size);
   void *opaque;
 };
+
+/* The value of compress=. */
+static inline const char *
+tl_compress_word (enum tl_compress_mode mode)
+{
+  if (mode == TL_COMPRESS_AUTO)
+    return "auto";
+  return mode == TL_COMPRESS_LZ4 ? "lz4" : "none";
+}
 
 /* The value of on-spool-failure=. */
 static inline const char *

@@ -129,6 +129,7 @@ struct tl_node {
   struct tl_follow follow;
   struct tl_checkpoint checkpoint;
   struct tl_waits waits;
+  struct tl_saturation saturation;
   struct tl_latency write_latency, read_latency; /* atomic */
 
   /* (loop) */

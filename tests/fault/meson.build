@@ -39,6 +39,7 @@ fault_tests = {
   'rejoin': 60,
   'replay': 90,
   'reserving': 180,
+  'saturated': 180,
   'split_brain': 90,
   'spool_disk': 180,
   'spool_last': 90,

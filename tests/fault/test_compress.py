@@ -118,7 +118,7 @@ def test_random():
 
 
 def one_only(number):
-    both = NetworkPair(size=SIZE, lock='off', arbiter=False)
+    both = NetworkPair(size=SIZE, lock='off', arbiter=False, compress='none')
     both.nodes[number].parameters['compress'] = 'lz4'
     both.create()
     both.limit('200mbit')

@@ -27,6 +27,7 @@ STATUS = {
     'disconnect-reason': (str, type(None)), 'trouble': (str, type(None)),
     'clients': int, 'resident-bytes': int, 'counters': dict,
     'latency-us': dict, 'verify': dict, 'compress': dict, 'paths': int,
+    'link': dict,
     'mptcp': bool, 'listen': str, 'peer': str, 'peer-address': str,
     'nbd-socket': (str, type(None)), 'spool': (dict, type(None)),
     'write-waits-us': dict, 'transport': str, 'tls': dict, 'strangers': dict,

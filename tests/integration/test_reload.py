@@ -32,6 +32,25 @@ def test_times_and_rates():
     check_history(b, busy.history)
 
 
+def test_compress():
+    """For auto, the key that an earlier release compares stays 'none'."""
+    busy = Busy()
+    a, b = busy.both.nodes
+    busy.rest()
+    for mode in ('none', 'auto'):
+        contains(busy.reload(a, compress=mode),
+                 ['compress= applies from the next connection'], 'reload')
+        b.kill()
+        b.start()
+        busy.both.wait_complete(a)
+        status = a.status()
+        equal(status['compress']['active'],
+              mode == 'auto' and status['transport'] == 'plain', 'active')
+        equal([status['parameters'][key]
+               for key in ('compress', 'compress-auto')],
+              ['none', mode == 'auto'], 'parameters')
+
+
 def test_notify():
     busy = Busy()
     a = busy.both.a
@@ -165,7 +184,8 @@ def test_only_copy_keeps_its_spool():
 
 
 if __name__ == '__main__':
-    pair.main(test_times_and_rates, test_notify, test_restart_is_named,
+    pair.main(test_times_and_rates, test_compress,
+              test_notify, test_restart_is_named,
               test_all_or_nothing, test_addresses,
               test_peer_comes_back_elsewhere, test_spools, test_removed_spool,
               test_only_copy_keeps_its_spool)

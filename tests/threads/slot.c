@@ -69,7 +69,8 @@ slot_open (struct slot *slot, bool kept)
       .policy = test->arbiter ? TL_POLICY_ARBITER : TL_POLICY_ERROR,
       .arbiter = test->arbiter ? test->arbiter_command : NULL,
       .deadline = DEADLINE,
-      .compress = slot->opened++ % 4 != 3, /* now and then only one */
+      /* Now and then only one node has it. */
+      .compress = slot->opened++ % 4 != 3 ? TL_COMPRESS_LZ4 : TL_COMPRESS_NONE,
       .busy_poll = kept ? 0 : 200,
       .tls = test->tls,
       .log = on_log,

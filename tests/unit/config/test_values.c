@@ -22,7 +22,7 @@ START_TEST (test_defaults)
   ck_assert_int_eq (p.flush, TL_FLUSH_AUTO);
   ck_assert_int_eq (p.config.policy, TL_POLICY_ERROR);
   ck_assert_uint_eq (p.config.deadline, 5000000);
-  ck_assert (!p.config.compress);
+  ck_assert_int_eq (p.config.compress, TL_COMPRESS_AUTO);
   ck_assert (!p.config.mptcp);
   ck_assert_uint_eq (p.config.busy_poll, 200);
   ck_assert (!p.config.limits_latency);
@@ -106,7 +106,7 @@ START_TEST (test_words)
   ck_assert_int_eq (check (), 0);
   ck_assert (!p.config.lock);
   ck_assert_int_eq (p.flush, TL_FLUSH_ON);
-  ck_assert (p.config.compress);
+  ck_assert_int_eq (p.config.compress, TL_COMPRESS_LZ4);
   ck_assert (p.config.mptcp);
   ck_assert_uint_eq (p.config.busy_poll, 0);
   ck_assert (p.config.limits_latency);
@@ -214,7 +214,7 @@ static const struct {
      "deadline=300.0000001: expected seconds from 0.2 to 300"},
     {"reads", "fast", "reads=fast: expected confirmed or local"},
     {"auto-promote", "maybe", "auto-promote=maybe: expected on or off"},
-    {"compress", "zstd", "compress=zstd: expected none or lz4"},
+    {"compress", "zstd", "compress=zstd: expected auto, none or lz4"},
     {"mptcp", "2", "mptcp=2: expected on or off"},
     {"busy-poll", "on", "busy-poll=on: " POLL_ALLOWED},
     {"busy-poll", "-1", "busy-poll=-1: " POLL_ALLOWED},

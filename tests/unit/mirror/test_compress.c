@@ -9,7 +9,7 @@
 static struct tl_compress *compress;
 static unsigned char payload[TL_PAYLOAD_MAX], header[TL_FRAME_SIZE];
 static uint64_t state;
-static uint64_t busy, acked; /* what was told of the link */
+static uint64_t took;
 
 /* Content of which one byte in PART is random. */
 static void
@@ -19,24 +19,11 @@ fill (unsigned part)
     payload[i] = i % part ? 0 : (unsigned char)unit_random (&state);
 }
 
-/* Measurements of a link of RATE bytes a second. */
 static void
-link_carries (uint64_t rate, unsigned measurements, bool full)
-{
-  while (measurements--) {
-    busy += 100000;
-    acked += rate / 10;
-    tl_compress_link (compress, busy, acked, full);
-  }
-}
-
-/* A sender whose link carries RATE. */
-static void
-begin (uint64_t rate)
+begin (void)
 {
   compress = tl_compress_new ();
   ck_assert_ptr_nonnull (compress);
-  link_carries (rate, 3, true);
 }
 
 static struct tl_frame
@@ -59,19 +46,19 @@ try_frame (uint8_t type, uint32_t *length)
   struct tl_frame frame = frame_of (type, *length);
 
   tl_frame_encode (&frame, header);
-  if (!tl_compress_may (compress, header, *length))
+  if (!tl_compress_may (header))
     return NULL;
-  return tl_compress (compress, header, length, payload);
+  return tl_compress (compress, header, length, payload, &took);
 }
 
-/* Compress a frame that shrinks, over a link that is slow. */
+/* Compress a frame that shrinks. */
 static const unsigned char *
 compressed (uint32_t *length)
 {
   const unsigned char *bytes;
 
   fill (8);
-  begin (1000);
+  begin ();
   *length = LENGTH;
   bytes = try_frame (TL_WRITE, length);
   ck_assert_ptr_nonnull (bytes);
@@ -100,7 +87,7 @@ START_TEST (round_trip)
       const unsigned char *bytes;
       struct tl_frame frame;
 
-      begin (1000);
+      begin ();
       bytes = try_frame (types[t], &length);
       ck_assert_ptr_nonnull (bytes);
       ck_assert_uint_lt (length, lengths[i] / 2);
@@ -152,146 +139,31 @@ START_TEST (plain_frames_pass)
 }
 END_TEST
 
-/* Small ones, those without a payload of the volume, those that are it. */
+/* Frames without data of the volume, and compressed ones. */
 START_TEST (others_are_not_tried)
 {
   static const uint8_t types[] = {TL_HELLO, TL_ZERO, TL_VERIFY, TL_ACK};
   uint32_t length;
 
   compressed (&length);
-  ck_assert (!tl_compress_may (compress, header, LENGTH));
+  ck_assert (!tl_compress_may (header));
   for (unsigned i = 0; i < sizeof types; i++) {
     length = LENGTH;
     ck_assert_ptr_null (try_frame (types[i], &length));
   }
-  length = TL_COMPRESS_MIN - 1;
-  ck_assert_ptr_null (try_frame (TL_WRITE, &length));
 }
 END_TEST
 
-/* What does not shrink stays, and is tried ever more seldom. */
 START_TEST (does_not_shrink)
 {
-  unsigned tried = 0;
+  uint32_t length = LENGTH;
 
   fill (1);
-  begin (1000);
-  for (unsigned i = 0; i < 2000; i++) {
-    uint32_t length = LENGTH;
-
-    ck_assert_ptr_null (try_frame (TL_WRITE, &length));
-    ck_assert_uint_eq (length, LENGTH);
-    ck_assert_uint_eq (header[5], 0);
-  }
+  begin ();
+  ck_assert_ptr_null (try_frame (TL_WRITE, &length));
+  ck_assert_uint_eq (length, LENGTH);
+  ck_assert_uint_eq (header[5], 0);
   ck_assert_uint_eq (tl_compress_room (compress, false), TL_PAYLOAD_MAX);
-
-  /* It is tried again. */
-  fill (8);
-  for (unsigned i = 0; i < 256; i++) {
-    uint32_t length = LENGTH;
-
-    tl_compress_room (compress, true);
-    tried += try_frame (TL_WRITE, &length) != NULL;
-  }
-  ck_assert_uint_ge (tried, 1);
-}
-END_TEST
-
-/* Half of the frames shrink, by turns: they are found. */
-START_TEST (every_second_one_shrinks)
-{
-  static unsigned char shrinks[LENGTH], random[LENGTH];
-  unsigned tried = 0;
-
-  fill (8);
-  memcpy (shrinks, payload, LENGTH);
-  fill (1);
-  memcpy (random, payload, LENGTH);
-  begin (1000);
-  for (unsigned i = 0; i < 2000; i++) {
-    uint32_t length = LENGTH;
-
-    memcpy (payload, i < 1000 || i % 2 ? random : shrinks, LENGTH);
-    tl_compress_room (compress, true);
-    tried += try_frame (TL_WRITE, &length) != NULL;
-  }
-  ck_assert_uint_ge (tried, 300);
-}
-END_TEST
-
-/* A link of 100 TB/s: nothing pays. */
-START_TEST (a_fast_link_is_left_alone)
-{
-  unsigned tried = 0;
-
-  fill (8);
-  begin (UINT64_C (100000000000000));
-  for (unsigned i = 0; i < 2560; i++) {
-    uint32_t length = LENGTH;
-
-    tl_compress_room (compress, true);
-    tried += try_frame (TL_WRITE, &length) != NULL;
-  }
-  ck_assert_uint_le (tried, 30);
-}
-END_TEST
-
-/* Unknown at first; then the best of some measurements counts. */
-START_TEST (the_link_is_measured)
-{
-  uint32_t length;
-
-  fill (8);
-  begin (0);
-  length = LENGTH;
-  ck_assert_ptr_null (try_frame (TL_WRITE, &length));
-  link_carries (1000, 20, false);
-  length = LENGTH;
-  ck_assert_ptr_nonnull (try_frame (TL_WRITE, &length));
-
-  /* Small ones wait for the round trip where the link is idle at times. */
-  length = LENGTH / 2;
-  ck_assert_ptr_null (try_frame (TL_WRITE, &length));
-  link_carries (1000, 1, true);
-  ck_assert_ptr_nonnull (try_frame (TL_WRITE, &length));
-}
-END_TEST
-
-/* Of one path less the counters are lower; that is no measurement. */
-START_TEST (a_path_that_goes_is_no_rate)
-{
-  uint32_t length;
-
-  fill (8);
-  begin (1000000);
-  busy /= 2;
-  acked /= 2;
-  tl_compress_link (compress, busy, acked, true);
-  link_carries (1000000, 20, true);
-  length = LENGTH;
-  ck_assert_ptr_nonnull (try_frame (TL_WRITE, &length));
-}
-END_TEST
-
-/* While frames are compressed, some time goes without. */
-START_TEST (the_link_is_measured_again)
-{
-  unsigned tried = 0, ended = 0;
-
-  fill (8);
-  begin (1000);
-  for (unsigned i = 0; i < 1000; i++) {
-    uint32_t length = LENGTH;
-
-    tl_compress_room (compress, true);
-    if (try_frame (TL_WRITE, &length))
-      tried++;
-    else
-      ended++;
-    link_carries (1000, 1, true);
-  }
-  ck_assert_uint_ge (ended, 10);
-  ck_assert_uint_ge (tried, 900);
 }
 END_TEST
 
@@ -301,15 +173,14 @@ START_TEST (a_full_buffer_is_not_overrun)
   uint32_t length;
 
   fill (8);
-  begin (1000);
+  begin ();
   while (length = 131072, try_frame (TL_WRITE, &length))
     n++;
   ck_assert_uint_ge (n, 8);
   ck_assert_uint_lt (tl_compress_room (compress, false), 131072);
   tl_compress_room (compress, true);
   length = LENGTH;
-  for (unsigned i = 0; i < 256 && length == LENGTH; i++)
-    try_frame (TL_WRITE, &length);
+  try_frame (TL_WRITE, &length);
   ck_assert_uint_lt (length, LENGTH);
 }
 END_TEST
@@ -330,7 +201,7 @@ START_TEST (padding_is_added_to_what_was_compressed)
   frame.flags = TL_PADDED;
   frame.length += sizeof zeroes;
   tl_frame_encode (&frame, header);
-  bytes = tl_compress (compress, header, &length, payload);
+  bytes = tl_compress (compress, header, &length, payload, &took);
   ck_assert_ptr_nonnull (bytes);
   ck_assert_ptr_null (tl_expand_decode (&frame, &travels, header, SIZE));
   tl_expand_begin (compress);
@@ -485,10 +356,7 @@ START_TEST (the_offer)
 END_TEST
 
 UNIT_MAIN ("compress", round_trip, not_a_plain_frame, plain_frames_pass,
-           others_are_not_tried, does_not_shrink, every_second_one_shrinks,
-           a_fast_link_is_left_alone, the_link_is_measured,
-           a_path_that_goes_is_no_rate, the_link_is_measured_again,
-           a_full_buffer_is_not_overrun,
+           others_are_not_tried, does_not_shrink, a_full_buffer_is_not_overrun,
            expanded_payloads_stay_beside_each_other, wrong_lengths,
            zeroes_are_not_compressed,
            every_flipped_bit_of_the_header_is_refused, damaged_payloads,

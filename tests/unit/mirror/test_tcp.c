@@ -26,7 +26,6 @@ START_TEST (one_path)
   ck_assert_uint_eq (tcp.paths, 1);
   ck_assert_uint_eq (tcp.busy, 2000);
   ck_assert_uint_eq (tcp.acked, 70);
-  ck_assert (!tcp.idle);
 }
 END_TEST
 
@@ -40,10 +39,10 @@ START_TEST (two_paths)
   ck_assert_uint_eq (tcp.paths, 2);
   ck_assert_uint_eq (tcp.busy, 4000);
   ck_assert_uint_eq (tcp.acked, 100);
-  ck_assert (!tcp.idle);
-  infos[1].tcpi_delivery_rate_app_limited = 1;
+  infos[0].tcpi_min_rtt = 50;
+  infos[1].tcpi_min_rtt = UINT32_MAX;
   tl_tcp_sum (infos, 2, &tcp);
-  ck_assert (tcp.idle);
+  ck_assert_uint_eq (tcp.round_trip, 50);
 }
 END_TEST
 
@@ -87,6 +86,7 @@ connection (bool mptcp, int fds[3])
 static void
 one_path_each (bool mptcp)
 {
+  static const char bytes[65536];
   struct tl_address peer;
   struct tl_tcp tcp;
   int fds[3];
@@ -99,6 +99,10 @@ one_path_each (bool mptcp)
     if (mptcp)
       ck_assert (tl_address_loopback (&peer));
   }
+  while (send (fds[1], bytes, sizeof bytes, 0) > 0)
+    ;
+  ck_assert (tl_tcp_look (fds[1], &tcp));
+  ck_assert_uint_gt (tcp.backlog, 0);
   for (unsigned i = 0; i < 3; i++)
     close (fds[i]);
 }

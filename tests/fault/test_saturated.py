@@ -1,0 +1,112 @@
+"""A link that is the limit, with the default of compress=: histories hold with
+compressed frames, TLS turns compression off, and the commands give advice.
+"""
+
+import json
+import os
+import re
+
+from lib import pair
+from lib.history import Client
+from lib.load import Load
+from lib.network import requires_network
+from lib.pair import contains, equal
+from lib.rounds import check_history, work_until
+
+
+def slow_load(**parameters):
+    return Load(lambda both: both.limit('16mbit'), deadline=20, **parameters)
+
+
+def until_compressed(client, node):
+    goal = node.get('compress')['bytes-before'] + 2 * pair.MIB
+    work_until(client, lambda: node.get('compress')['bytes-before'] > goal,
+               'frames are compressed', 60)
+
+
+def until_saturated(load):
+    work_until(load.client, lambda: load.both.a.get('link')['saturated'],
+               'the link is saturated', 60, pause=0.2)
+    load.client.close()
+
+
+def test_history():
+    """Each fault comes while frames are compressed."""
+    load = slow_load(compress='lz4' if 'TWINLOG_TLS' in os.environ else None)
+    both, client = load.both, load.client
+    for _ in range(3):
+        until_compressed(client, both.a)
+        pair.check(both.kill_connections(), 'no connection was killed')
+    until_compressed(client, both.a)
+    both.b.kill()
+    both.b.start()
+    load.until('a resync', 60, copies=2, peer_disk_state='UpToDate')
+    until_compressed(client, both.a)
+    load.none_failed()
+    both.a.kill()
+    client.drain()
+    both.b.wait(connection_state='Connecting')
+    both.b.twinlog('promote', expect=pair.DONE)
+    check_history(both.b, load.history)
+
+    both.a.start()
+    both.wait_complete(both.b, 60)
+    client = Client(both.b, load.history, seed=1)
+    until_compressed(client, both.b)
+    client.close()
+    both.b.twinlog('switchover', expect=pair.DONE)
+    both.wait_complete(both.a)
+    check_history(both.a, load.history)
+
+
+def check(node, slog_bulk, *options):
+    """The output of `twinlog check`, which succeeds."""
+    root = pair.make_directory()
+    os.makedirs(f'{root}/sys/module/zfs/parameters')
+    with open(f'{root}/sys/module/zfs/parameters/zil_slog_bulk', 'w') as file:
+        print(slog_bulk, file=file)
+    words = node.arguments()
+    result = pair.run(['env', f'TWINLOG_SYSROOT={root}', pair.TWINLOG, 'check',
+                       *options, *words[words.index(pair.PLUGIN) + 1:]])
+    equal(result.returncode, pair.DONE, f'check: {result.stderr}')
+    return result.stdout
+
+
+def test_advice():
+    load = Load(compress='none', deadline=20, arbiter=False)
+    a, b = load.both.nodes
+    pair.check('link:' not in a.twinlog('status').stdout, 'saturated at once')
+    pair.check('warning' not in check(a, 786432), 'check warns at once')
+    load.both.limit('16mbit')
+    until_saturated(load)
+
+    advice = ['logbias=throughput']
+    if a.get('transport') == 'plain':
+        advice.append('compress=auto')
+    contains(a.twinlog('status', expect=pair.DONE).stdout,
+             ['link: saturated', *advice], 'status')
+    contains(check(a, 786432), ['# warning: the replication link was saturated',
+                                'zil_slog_bulk=67108864', *advice], 'check')
+    equal(len(json.loads(check(a, 64 << 20, '--json'))['warnings']), 1,
+          'warnings with a high zil_slog_bulk')
+    seconds = re.search(r'^twinlog_link_saturated_seconds_total\S+ (\S+)',
+                        a.twinlog('metrics').stdout, re.M)[1]
+    pair.check(float(seconds) >= 3, f'saturated for {seconds} s')
+    rate = a.get('link')['bytes-per-second']
+    pair.check(0 < rate < 2.2e6, f'{rate} bytes a second')
+    equal(a.get('trouble'), '', 'trouble')
+    equal(b.get('link')['saturated-seconds'], 0, 'on the secondary')
+
+
+def test_tls():
+    load = slow_load(tls_psk=pair.make_psk(pair.make_directory(), 'a', 'b'))
+    a = load.both.a
+    until_saturated(load)
+    equal(a.get('compress'),
+          {'active': False, 'bytes-before': 0, 'bytes-after': 0}, 'compress')
+    pair.check('compress' not in a.get('link')['advice'], 'it is advised')
+
+
+if __name__ == '__main__':
+    requires_network()
+    pair.main(test_history, test_advice, test_tls)
