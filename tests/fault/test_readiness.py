@@ -245,7 +245,7 @@ def test_services():
 
 
 def test_parameters():
-    """Without agents.  Only the names of interfaces may differ."""
+    """Without agents.  Some parameters may differ."""
     def findings(ours, theirs):
         both = pair.Pair(size='1M', takeover='on', **ours)
         both.b.parameters.update(theirs)
@@ -266,6 +266,7 @@ def test_parameters():
                     'deadline': '100.000001'},
                    {'watch_link': 'en1', 'serve_address': '192.0.2.1/24 en1'}),
           [], 'with other interfaces')
+    equal(findings({}, {'compress': 'none'}), [], 'with the earlier default')
     equal(findings({'serve_address': '192.0.2.1/2 eth0'},
                    {'serve_address': '192.0.2.1/24 eth0', 'takeover': 'off',
                     'auto_promote': 'on', 'watch_link': None, 'deadline': 77}),
