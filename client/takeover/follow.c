@@ -2,6 +2,7 @@
  * twinlog-takeover(7). */
 #include "takeover/loss.h"
 #include "lib/clock.h"
+#include "takeover/wake.h"
 
 #include "node/manager.h"
 
@@ -13,7 +14,7 @@
 #include <unistd.h>
 
 /* Milliseconds. */
-#define TURN 200
+#define TURN 200          /* for the facts that come without an event */
 #define SHORT_TURN 20     /* while a crash would not be taken over (P7) */
 #define READY_AFTER 60000 /* a start waits this long for a Primary */
 
@@ -208,6 +209,7 @@ goal_follow (struct machine *m)
   struct watcher w = {.m = m, .retry_pause = RETRY_FIRST};
   struct tl_decision last = {TL_STEP_NOTHING, TL_BECAUSE_NONE, 0};
   int64_t began = clock_milliseconds ();
+  struct wake wake = {0};
 
   if (!node_configure (m) && !m->config)
     return stop (TL_FAILED, "%s", m->failure);
@@ -215,7 +217,7 @@ goal_follow (struct machine *m)
     return dry_run (&w);
   m->facts.node = (struct tl_node_facts){0};
   m->facts.started_at = uptime ();
-  for (;; poll (NULL, 0, proof_invites (&w.prover) ? SHORT_TURN : TURN)) {
+  for (;;) {
     struct tl_decision next;
     bool changed, idle;
 
@@ -236,5 +238,7 @@ goal_follow (struct machine *m)
     loss_turn (&w, next);
     act (&w, next);
     last = next;
+    wake_await (&wake, m->settings.config.control, w.worker,
+                proof_invites (&w.prover) ? SHORT_TURN : TURN);
   }
 }

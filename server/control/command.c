@@ -11,7 +11,7 @@
 
 static const struct {
   const char *name;
-  int command; /* -1: status, -2: reload */
+  int command; /* -1: status, -2: reload, -3: subscribe */
   struct {
     const char *name;
     unsigned flag;
@@ -24,6 +24,7 @@ static const struct {
       {"settings", TL_WITH_SETTINGS},
       {"read-arbiter", TL_READ_ARBITER}}},
     {"reload", -2, {{"force", TL_FORCE}}},
+    {"subscribe", -3, {{NULL, 0}}},
     {"create", TL_CMD_CREATE, {{"alone", TL_ALONE}}},
     {"promote",
      TL_CMD_PROMOTE,
@@ -139,6 +140,7 @@ read_object (json_t *object, struct tl_command_line *command, char *error,
     if (strcmp (name, commands[i].name) == 0) {
       command->status = commands[i].command == -1;
       command->reload = commands[i].command == -2;
+      command->subscribe = commands[i].command == -3;
       command->command = commands[i].command < 0
                              ? TL_CMD_CREATE
                              : (enum tl_command)commands[i].command;

@@ -15,6 +15,7 @@
 struct tl_command_line {
   bool status;    /* the request is for the status, */
   bool reload;    /* or to read its parameters, */
+  bool subscribe; /* or for a line after each change, */
   json_t *report; /* or it has this report, which the caller drops; else: */
   enum tl_command command;
   unsigned flags;

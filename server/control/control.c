@@ -190,6 +190,22 @@ start_command (struct tl_control_client *client,
     send_line (client, tl_answer_json (TL_FAILED, "the node is ending"));
 }
 
+/* One line stands for all changes since the last. */
+static void
+tell_changes (struct tl_control_client *client)
+{
+  uint64_t told = client->told;
+
+  tl_lock (client->node);
+  client->told = client->node->changes;
+  tl_unlock (client->node);
+  if (!client->subscribed)
+    send_line (client, tl_answer_json (TL_DONE, "subscribed"));
+  else if (client->told != told)
+    send_line (client, tl_answer_json (TL_DONE, "changed"));
+  client->subscribed = true;
+}
+
 /* One line, without its end. */
 static void
 take_line (struct tl_control_client *client, const char *line, size_t length)
@@ -210,6 +226,9 @@ take_line (struct tl_control_client *client, const char *line, size_t length)
   else if (command.report) {
     tl_reports_put (client->node, json_incref (command.report));
     send_line (client, tl_answer_json (TL_DONE, "reported"));
+  } else if (command.subscribe) {
+    client->subscribed = false;
+    tell_changes (client);
   } else
     start_command (client, &command);
   json_decref (command.report);
@@ -359,6 +378,7 @@ tl_control_open (struct tl_control_client *client, int fd, bool looks)
   client->since = tl_now ();
   client->used = true;
   client->looks = looks;
+  client->subscribed = false;
   client->closing = client->over = client->backlog = client->served = false;
   uv_poll_start (&client->poll, UV_READABLE, on_poll);
   return 0;
@@ -396,6 +416,8 @@ tl_control_turn (struct tl_node *node)
     if (!client->used || client->closing)
       continue;
     take_reply (client);
+    if (client->subscribed && !client->closing)
+      tell_changes (client);
     if (client->backlog)
       take_lines (client);
     else if (has_stalled (client))

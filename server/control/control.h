@@ -33,6 +33,8 @@ struct tl_control_client {
       backlog; /* it has sent more lines than one turn takes; nothing is read */
   bool served; /* it has sent a whole line */
   uint64_t since; /* time when it connected, or began or ended a line */
+  bool subscribed;
+  uint64_t told; /* then: the node's CHANGES at its last line */
   int fd;
   int heir;        /* a connection that waits for this place, or -1 */
   bool heir_looks; /* and may not act */

@@ -239,8 +239,10 @@ step_once (struct tl_node *node, struct tl_event *event)
     tl_call_end (node, request);
   }
   node->wake = update->wake;
-  if (node->config.notify && tl_core_changed (node->core) == event->now) {
-    node->notify.wanted = true;
+  if (tl_core_changed (node->core) == event->now) {
+    node->changes++;
+    if (node->config.notify)
+      node->notify.wanted = true;
     tl_poke (node);
   }
 }

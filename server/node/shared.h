@@ -107,6 +107,7 @@ struct tl_node {
   struct tl_pool pools[TL_POOLS];
   struct tl_conn *conns;
   uint64_t token;
+  uint64_t changes; /* of the core's state, for subscribers */
   struct tl_log log_queue;
   char trouble[TL_MATTERS][TL_TROUBLE]; /* empty: none */
   struct tl_registration registration;

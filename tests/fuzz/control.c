@@ -151,6 +151,9 @@ check_answer (struct tl_reader line, struct tl_reader answered)
   } else if (!text) {
     HOLDS (json_unpack (request, "{s:s}", "command", &text) == 0);
     HOLDS (strcmp (text, "status") == 0 && json_object_get (answer, "node"));
+  } else if (strcmp (text, "subscribed") == 0) {
+    HOLDS (json_unpack (request, "{s:s!}", "command", &text) == 0);
+    HOLDS (strcmp (text, "subscribe") == 0);
   } else if (strcmp (text, "reported") == 0) {
     HOLDS (json_is_object (json_object_get (request, "report")));
   } else {

@@ -151,7 +151,31 @@ def test_client_leaves_in_the_middle():
     pair.wait_for(served, 'another client is served')
 
 
+def test_subscribe():
+    """A subscriber that asks only after a line misses no change."""
+    both = pair.Pair(size='1M').create()
+    with socket.socket(socket.AF_UNIX) as client:
+        client.settimeout(60)
+        client.connect(both.b.control)
+        client.sendall(b'{"command":"subscribe"}\n')
+        lines = client.makefile()
+        pair.equal(json.loads(lines.readline()),
+                   {'status': 0, 'text': 'subscribed'}, 'the reply')
+        both.a.twinlog('switchover', expect=pair.DONE)
+        role = None
+        while role != 'Primary':
+            pair.equal(json.loads(lines.readline()),
+                       {'status': 0, 'text': 'changed'}, 'the event')
+            role = both.b.get('role')
+        writer = both.b.connect()
+        for _ in range(100):
+            writer.pwrite(bytes(pair.BLOCK), 0)
+            both.b.status()
+        both.b.kill()
+        pair.check(len(lines.readlines()) < 50, 'requests count as changes')
+
+
 if __name__ == '__main__':
     pair.main(test_another_user, test_bad_requests, test_endless_line,
               test_idle_and_many, test_client_leaves_early,
-              test_client_leaves_in_the_middle)
+              test_client_leaves_in_the_middle, test_subscribe)

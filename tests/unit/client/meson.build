@@ -2,7 +2,7 @@ labels_dep = declare_dependency(compile_args: '-DLABELS="@0@/labels"'.format(
   meson.current_source_dir()), dependencies: label_pack_dep)
 
 foreach name : ['answers', 'arguments', 'control', 'exports', 'help',
-  'labels', 'listing', 'live', 'metrics', 'run', 'show', 'size']
+  'labels', 'listing', 'live', 'metrics', 'run', 'show', 'size', 'wake']
   unit_programs += {'client-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, client_dep, labels_dep])}
 endforeach
