@@ -144,6 +144,7 @@ asks_again (struct watcher *w, const json_t *result)
   if (!doubtful || !in->result || !w->m->facts.node.connected ||
       inspect_request (w->m->options.volume) == -1)
     return false;
+  in->scan_after = w->now + 1;
   in->peer_first = w->now + SOON;
   in->due_at = w->now; /* the next turn sees the request first */
   return true;

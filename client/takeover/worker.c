@@ -97,7 +97,7 @@ reap_worker (struct watcher *w)
   read_served (w);
   w->survey_at = w->keys_at = 0;
   if (w->worker_goal != TL_GOAL_FOLLOW) {
-    if (w->turn.unserved) /* the role may have stayed here */
+    if (w->turn.unserved || !w->turn.tried) /* the role may have stayed here */
       w->retry_at = w->now + RETRY_FIRST;
     return;
   }
