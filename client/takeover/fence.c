@@ -23,11 +23,14 @@ fence_scan (struct machine *m, unsigned p)
 
   for (bool first = true; scans; first = false) {
     struct scan scan = {0};
+    bool complete;
 
     scan_disks (m->options.search, refresh, SCAN_LIMIT, &scan);
-    pool_take_disks (m, p, &scan);
+    complete = pool_take_disks (m, p, &scan);
     scan_clear (&scan);
-    scans = first && refresh && pool_refresh_sizes (m, p, SCAN_LIMIT);
+    scans = first && refresh &&
+            (pool_refresh_sizes (m, p, SCAN_LIMIT) ||
+             (!complete && m->beside_survey));
   }
   m->pools[p].fresh = false;
   return TL_RESULT_DONE;

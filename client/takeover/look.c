@@ -54,15 +54,28 @@ look_at_node (struct watcher *w)
     w->retry_pause = RETRY_FIRST;
   }
   tl_takeover_note_role (&w->turn, is, was.presence);
-  /* Scan the disks now, while the node waits for its turn to ask the arbiter.
+  /* Scan the disks while the node waits for its turn to ask the arbiter.  A
+   * primary that returns may add a disk.
    */
-  if (is->connected)
+  if (is->connected) {
     w->primary_lost_at = 0;
-  else if (was.peer_role == TL_PRIMARY) {
+    for (unsigned p = 0; p < m->facts.n_pools; p++)
+      m->pools[p].fresh = false;
+  } else if (was.peer_role == TL_PRIMARY) {
     w->primary_lost_at = w->now;
     w->scan_wanted = true;
     w->survey_at = 0;
   }
+}
+
+bool
+may_be_promoted (const struct watcher *w)
+{
+  double deadline =
+      json_number_value (json_object_get (w->m->status, "deadline-seconds"));
+
+  return w->primary_lost_at && !w->turn.primary &&
+         w->now < w->primary_lost_at + (int64_t)(deadline * 1000 / 4);
 }
 
 void

@@ -104,6 +104,7 @@ struct machine {
   int lock;
   int64_t inspected_since; /* both machines, on request; 0: not requested */
   bool serves_again, share_failed, detach_tried;
+  bool beside_survey; /* which may be changing the kernel's partitions */
   bool must_drain;    /* --leave, whatever write-through= says */
   char missing[4096]; /* what is not served, for the last line */
   char failure[2048]; /* why a step failed */

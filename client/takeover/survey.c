@@ -375,7 +375,8 @@ survey_turn (struct watcher *w)
     w->surveyor = 0;
     take_survey (w);
   }
-  if (w->surveyor || t->busy || takes_over || !is_due (w))
+  if (w->surveyor || t->busy || takes_over || may_be_promoted (w) ||
+      !is_due (w))
     return;
   w->survey_began = w->now;
   w->survey_at =

@@ -100,6 +100,12 @@ struct watcher {
 
 void look_all (struct watcher *w);
 void look_at_pools (struct watcher *w);
+
+/* Has the primary only just been lost?  A scan would then slow down a promotion
+ * that follows at once, and end too late for its worker.
+ */
+bool may_be_promoted (const struct watcher *w);
+
 void look_at_mark (struct watcher *w); /* pools_marked.c */
 
 /* Read the keys of the pools' disks, if that is due. */

@@ -74,6 +74,7 @@ start_worker (struct watcher *w, enum tl_goal goal)
   for (unsigned p = 0; p < m->facts.n_pools; p++)
     m->pools[p].fresh = m->pools[p].fresh && recent && w->worker == 0;
   if (w->worker == 0) {
+    m->beside_survey = w->surveyor != 0;
     status = run_worker (m, goal);
     write_served (w);
     _exit (status);
