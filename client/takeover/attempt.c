@@ -129,6 +129,8 @@ carry_power (struct machine *m)
 struct tl_decision
 attempt (struct machine *m, enum tl_goal goal)
 {
+  struct tl_decision decision;
+
   m->facts.goal = goal;
   carry_power (m);
   for (unsigned p = 0; p < m->facts.n_pools; p++) {
@@ -145,24 +147,23 @@ attempt (struct machine *m, enum tl_goal goal)
                                    .leaves = pool->leaves,
                                    .n_leaves = pool->n_leaves};
   }
-  for (;;) {
+  for (bool done = true; done;) {
     int64_t began = clock_milliseconds ();
-    struct tl_decision decision = decide (m);
-    bool done;
 
+    decision = decide (m);
     m->failure_status = TL_DONE;
     if (decision.step == TL_STEP_WAIT || decision.step == TL_STEP_REFUSE)
       m->obstacle = decision.reason;
     if (decision.step == TL_STEP_NOTHING || decision.step == TL_STEP_WAIT ||
         decision.step == TL_STEP_REFUSE)
-      return decision;
+      break;
     done = step (m, decision);
     if (decision.step == TL_STEP_POWER_OFF)
       carry_power (m);
     m->spent[decision.step] += clock_milliseconds () - began;
-    if (!done)
-      return decision;
   }
+  role_await_attach (m); /* it must not outlive the lock */
+  return decision;
 }
 
 void
@@ -183,7 +184,7 @@ attempt_say_times (const struct machine *m)
   }
   inform ("took over in %d ms: attach %d, labels %d, fence %d, import %d, "
           "services %d",
-          (int)all, (int)spent[TL_STEP_ATTACH],
+          (int)all, (int)(spent[TL_STEP_BEGIN_ATTACH] + spent[TL_STEP_ATTACH]),
           (int)(spent[TL_STEP_READ_LOG] + spent[TL_STEP_SCAN]), (int)fence,
           (int)(spent[TL_STEP_IMPORT] + spent[TL_STEP_IMPORT_FORCED]),
           (int)spent[TL_STEP_SERVE]);

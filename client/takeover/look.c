@@ -55,9 +55,10 @@ look_at_node (struct watcher *w)
   }
   tl_takeover_note_role (&w->turn, is, was.presence);
   /* Scan the disks while the node waits for its turn to ask the arbiter.  A
-   * primary that returns may add a disk.
+   * primary that returns may add a disk, and may be lost again between two
+   * looks.
    */
-  if (is->connected) {
+  if (is->connected || is->view > was.view + 1) {
     w->primary_lost_at = 0;
     for (unsigned p = 0; p < m->facts.n_pools; p++)
       m->pools[p].fresh = false;

@@ -102,6 +102,8 @@ struct machine {
 
   /* Of one attempt. */
   int lock;
+  struct run attach;
+  struct child *attaching; /* NULL: no attach runs */
   int64_t inspected_since; /* both machines, on request; 0: not requested */
   bool serves_again, share_failed, detach_tried;
   bool beside_survey; /* which may be changing the kernel's partitions */
@@ -148,6 +150,9 @@ enum tl_result fail (struct machine *m, int status, const char *format, ...)
 
 /* Run a program and repeat its output, which then becomes one line. */
 int run_aloud (struct run *run);
+
+/* The same for a PROGRAM that has ended. */
+int say_output (struct run *run, const char *program);
 
 /* ---- host.c ---- */
 
@@ -225,6 +230,9 @@ void node_look_at_others (struct machine *m);
 
 /* A step that concerns the node or its device. */
 enum tl_result role_step (struct machine *m, enum tl_step step);
+
+/* Wait for an attach that still runs; false if it fails. */
+bool role_await_attach (struct machine *m);
 
 /* Before a move takes the lock, beside which this machine is not inspected. */
 void role_inspect_both (struct machine *m);

@@ -239,6 +239,10 @@ pools_read_log (struct machine *m)
       m->pool_facts[p].log = log.pools[i].log;
       m->pools[p].is.txg = log.pools[i].txg;
       memcpy (m->pools[p].is.hostname, log.pools[i].hostname, POOL_NAME_SIZE);
+      /* As in pool_take_disks, if the scan came first. */
+      if (m->pool_facts[p].scanned &&
+          m->pool_facts[p].layout.txg < log.pools[i].txg)
+        m->pool_facts[p].label = log.pools[i].log_label;
     }
   }
   scan_clear (&log);

@@ -13,17 +13,19 @@
 #define INSPECTION_WAIT (3 * INSPECT_LIMIT) /* a zpool that hangs is found */
 #define REPORT_WAIT 5000
 
-/* twinlog VERB VOLUME [FLAG]; its exit status. */
-static int
-tell (const struct machine *m, const char *verb, const char *flag, bool aloud)
+#define WORDS 12
+
+/* twinlog VERB VOLUME [FLAG], in ARGV, which is all NULL. */
+static struct run
+command (const struct machine *m, const char *verb, const char *flag,
+         const char *argv[WORDS])
 {
   const struct options *o = &m->options;
   const char *program = getenv ("TWINLOG_COMMAND");
-  const char *argv[12] = {program && program[0] ? program : "twinlog"};
-  struct run run = {.argv = argv, .limit = COMMAND_LIMIT, .stderr_apart = true};
   bool attaches = strcmp (verb, "attach") == 0;
   unsigned n = 1;
 
+  argv[0] = program && program[0] ? program : "twinlog";
   if (o->control_given) {
     argv[n++] = "--control";
     argv[n++] = o->control;
@@ -43,6 +45,17 @@ tell (const struct machine *m, const char *verb, const char *flag, bool aloud)
     argv[n++] = o->socket;
   }
   argv[n] = flag;
+  return (struct run){
+      .argv = argv, .limit = COMMAND_LIMIT, .stderr_apart = true};
+}
+
+/* Run that command; its exit status. */
+static int
+tell (const struct machine *m, const char *verb, const char *flag, bool aloud)
+{
+  const char *argv[WORDS] = {NULL};
+  struct run run = command (m, verb, flag, argv);
+
   (aloud ? run_aloud : run_one) (&run);
   run_clear (&run);
   return run.status;
@@ -188,28 +201,55 @@ promote (struct machine *m, const char *flag, bool aloud)
 }
 
 /* Under systemd the agent of the device lives in a unit of its own. */
+static bool
+attaches_by_unit (const struct machine *m)
+{
+  return m->options.follow && getenv ("NOTIFY_SOCKET") && host_has_systemd ();
+}
+
+static void
+begin_attach (struct machine *m)
+{
+  char unit[128];
+  const char *argv[WORDS] = {NULL};
+  const char *const start[] = {"systemctl", "start", unit, NULL};
+
+  if (m->attaching || !announce (m, "attaching the volume"))
+    return;
+  snprintf (unit, sizeof unit, "twinlog-attach@%s", m->options.volume);
+  m->attach = attaches_by_unit (m)
+                  ? (struct run){.argv = start, .limit = COMMAND_LIMIT}
+                  : command (m, "attach", NULL, argv);
+  m->attaching = run_start (&m->attach);
+  m->attach.argv = NULL;
+}
+
+bool
+role_await_attach (struct machine *m)
+{
+  if (!m->attaching)
+    return true;
+  run_wait (&m->attach, m->attaching);
+  m->attaching = NULL;
+  say_output (&m->attach, "the attach");
+  run_clear (&m->attach);
+  return m->attach.status == 0;
+}
+
 static enum tl_result
 attach (struct machine *m)
 {
-  if (!announce (m, "attaching the volume"))
+  begin_attach (m);
+  if (role_await_attach (m))
     return TL_RESULT_DONE;
-  if (m->options.follow && getenv ("NOTIFY_SOCKET") && host_has_systemd ()) {
-    char unit[128];
-    struct run run = {.argv =
-                          (const char *[]){"systemctl", "start", unit, NULL},
-                      .limit = COMMAND_LIMIT};
-
-    snprintf (unit, sizeof unit, "twinlog-attach@%s", m->options.volume);
-    run_aloud (&run);
-    run_clear (&run);
-    if (run.status != 0)
-      return fail (m, TL_FAILED,
-                   "the volume is not attached: see systemctl status %s", unit);
-  } else if (tell (m, "attach", NULL, true) != TL_DONE)
-    return fail (m, TL_FAILED,
-                 "the volume could not be attached; see above. Nothing was "
-                 "imported; correct that, and run this again");
-  return TL_RESULT_DONE;
+  if (attaches_by_unit (m))
+    return fail (
+        m, TL_FAILED,
+        "the volume is not attached: see systemctl status twinlog-attach@%s",
+        m->options.volume);
+  return fail (m, TL_FAILED,
+               "the volume could not be attached; see above. Nothing was "
+               "imported; correct that, and run this again");
 }
 
 static enum tl_result
@@ -298,6 +338,9 @@ role_step (struct machine *m, enum tl_step step)
     if (announce (m, "both machines were down: promoting this node, whose "
                      "spool has every acknowledged write"))
       tell (m, "promote", "--restored", true);
+    return TL_RESULT_DONE;
+  case TL_STEP_BEGIN_ATTACH:
+    begin_attach (m);
     return TL_RESULT_DONE;
   case TL_STEP_ATTACH:
     return attach (m);

@@ -100,10 +100,15 @@ fail (struct machine *m, int status, const char *format, ...)
 int
 run_aloud (struct run *run)
 {
-  char *text;
-
   run_one (run);
-  text = run->stderr_apart ? run->errors : run->output;
+  return say_output (run, run->argv[0]);
+}
+
+int
+say_output (struct run *run, const char *program)
+{
+  char *text = run->stderr_apart ? run->errors : run->output;
+
   for (char *line = text, *end; *line; line = end) {
     end = strchrnul (line, '\n');
     inform ("  %.*s", (int)(end - line), line);
@@ -113,8 +118,7 @@ run_aloud (struct run *run)
     }
   }
   if (run->status == RUN_HUNG)
-    inform ("%s has not ended after %d s%s", run->argv[0],
-            (int)(run->took / 1000),
+    inform ("%s has not ended after %d s%s", program, (int)(run->took / 1000),
             run->patient ? ", and is left running" : "");
   return run->status;
 }

@@ -180,6 +180,32 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   return decide (TL_STEP_SKIP, TL_BECAUSE_NOT_EXPORTED);
 }
 
+/* T2.  The scan, F1 and F2 take nothing from the other machine, so they run
+ * beside the attach.  F3 and F6 cannot be undone, and wait for the log's label.
+ */
+static struct tl_decision
+attach (const struct tl_takeover *t)
+{
+  bool overlaps =
+      t->goal == TL_GOAL_FOLLOW && t->fence != TL_FENCE_OFF && !t->dry_run;
+
+  for (unsigned p = 0; p < t->n_pools && overlaps; p++) {
+    const struct tl_pool_facts *pool = &t->pools[p];
+    struct tl_decision next;
+
+    if (pool->place != TL_POOL_AWAY || !takeover_expects (t, pool))
+      continue;
+    if (!t->progress.attach_begun)
+      return decide (TL_STEP_BEGIN_ATTACH, TL_BECAUSE_NONE);
+    next = get_pool (t, pool);
+    next.pool = p;
+    if (next.step == TL_STEP_SCAN || next.step == TL_STEP_REGISTER ||
+        (next.step == TL_STEP_CONFIRM && t->fence == TL_FENCE_RESERVATION))
+      return next;
+  }
+  return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
+}
+
 /* W10: ZFS writes to each device that it opens, even to a blank one.  That
  * would remove the mark LOST, so the imports come before the attach then.
  */
@@ -188,8 +214,8 @@ serve (const struct tl_takeover *t)
 {
   bool any_served = false, importing = t->importing;
 
-  if (!t->progress.attached && !drops_log (t))
-    return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
+  if (!t->progress.attached && (t->progress.attach_begun || !drops_log (t)))
+    return attach (t);
   if (!t->progress.log_read)
     return decide (TL_STEP_READ_LOG, TL_BECAUSE_NONE);
   for (unsigned p = 0; p < t->n_pools; p++) {
@@ -272,7 +298,8 @@ get_role (const struct tl_takeover *t)
 static bool
 has_begun (const struct tl_takeover *t)
 {
-  return t->progress.attached || t->progress.log_read;
+  return t->progress.attach_begun || t->progress.attached ||
+         t->progress.log_read;
 }
 
 static struct tl_decision

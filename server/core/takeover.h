@@ -24,6 +24,7 @@
                         */
 /* An agent reports each second, but waits up to 5 s for a disk that hangs. */
 #define TL_REPORT_VALID (15 * TL_SECOND_US)
+#define TL_REPORT_RECENT (60 * TL_SECOND_US) /* T2: of a peer that was lost */
 
 /* ---- The facts ---- */
 
@@ -175,7 +176,7 @@ struct tl_progress {
   bool inspection_awaited;
   bool promoted, promote_refused;
   bool confirmed, powered_off;
-  bool attached, log_read, served;
+  bool attach_begun, attached, log_read, served;
   bool withdrawn, detached, given;
 };
 

@@ -17,6 +17,7 @@ flag_of (struct tl_takeover *t, struct tl_decision decision)
       [TL_STEP_PROMOTE_FENCED] = &done->promoted,
       [TL_STEP_CONFIRM] = &done->confirmed,
       [TL_STEP_POWER_OFF] = &done->powered_off,
+      [TL_STEP_BEGIN_ATTACH] = &done->attach_begun,
       [TL_STEP_ATTACH] = &done->attached,
       [TL_STEP_READ_LOG] = &done->log_read,
       [TL_STEP_SERVE] = &done->served,

@@ -322,6 +322,17 @@ takeover_uses_log (const struct tl_takeover *t,
   return tl_takeover_peer_has (t, pool) == TL_YES ? TL_NO : TL_UNKNOWN;
 }
 
+bool
+takeover_expects (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  const struct tl_import *there =
+      find_import (&t->peer.report.imports, pool->guid);
+
+  return there && there->uses_log && t->peer.age < TL_REPORT_RECENT &&
+         !t->node.handed_over && !is_marked (&t->node) &&
+         !(pool->scanned && has_no_log_vdev (pool));
+}
+
 /* ---- The last export (F4) ---- */
 
 /* While a machine has the pool, no export is current.  An attempt, however, may

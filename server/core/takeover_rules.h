@@ -52,6 +52,10 @@ duration (uint64_t *since, bool holds, uint64_t now)
 enum tl_fact takeover_uses_log (const struct tl_takeover *takeover,
                                 const struct tl_pool_facts *pool);
 
+/* T2: before the volume's label is read, is it expected to name POOL? */
+bool takeover_expects (const struct tl_takeover *takeover,
+                       const struct tl_pool_facts *pool);
+
 /* Do the disks that were found have POOL as it was last exported?  Unless
  * label_vouches, only as far as this machine knows.
  */

@@ -32,11 +32,12 @@ enum tl_step {
   TL_STEP_POWER_OFF,
 
   /* Towards this machine. */
-  TL_STEP_TAKE_OVER, /* start the worker, with TL_GOAL_FOLLOW */
-  TL_STEP_ATTACH,
-  TL_STEP_READ_LOG, /* its labels name the pools */
-  TL_STEP_SCAN,     /* the labels on the disks of one pool */
-  TL_STEP_IMPORT,   /* both with -m, and unmounted, for TL_BECAUSE_LOG_LOST */
+  TL_STEP_TAKE_OVER,    /* start the worker, with TL_GOAL_FOLLOW */
+  TL_STEP_BEGIN_ATTACH, /* it runs on, and the attempt does not end before it */
+  TL_STEP_ATTACH,       /* or await the result of that */
+  TL_STEP_READ_LOG,     /* its labels name the pools */
+  TL_STEP_SCAN,         /* the labels on the disks of one pool */
+  TL_STEP_IMPORT, /* both with -m, and unmounted, for TL_BECAUSE_LOG_LOST */
   TL_STEP_IMPORT_FORCED,
   TL_STEP_RETIRE_LOG, /* take the missing log offline */
   TL_STEP_MOUNT,      /* the pool is here already */

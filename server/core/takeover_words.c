@@ -30,6 +30,7 @@ tl_step_word (enum tl_step step)
       [TL_STEP_RESERVE] = "fence",
       [TL_STEP_POWER_OFF] = "fence",
       [TL_STEP_TAKE_OVER] = "import",
+      [TL_STEP_BEGIN_ATTACH] = "import",
       [TL_STEP_ATTACH] = "import",
       [TL_STEP_READ_LOG] = "import",
       [TL_STEP_SCAN] = "import",

@@ -2,8 +2,10 @@
 reset.  ZFS, the disks and the kernel are stand-ins; tests/vm has the real ones.
 """
 
-from lib import pair
-from lib.agents import WAIT, Site
+import signal
+
+from lib import file_disks, pair
+from lib.agents import GUID, TWINLOG, WAIT, Site
 from lib.pair import FAILED, check, equal
 
 START = 'systemctl start twinlog-serving@slog0.target'
@@ -26,6 +28,48 @@ def test_power_cuts():
         dead.boot()
         site.settle(taker)
         check(not taker.was_reset() and not dead.was_reset(), 'a reset')
+
+
+def test_beside_the_attach():
+    """The taker registers while the attach runs.  An attach that fails has
+    fenced nobody."""
+    site = Site().start()
+    site.b.verdict()  # b has a's list of its pools
+    site.b.write('bin/twinlog', '#!/bin/sh\ncd "$TWINLOG_SYSROOT"\n'
+                 'while [ -e hang-attach ]; do sleep 0.1; done; exit 1\n')
+    site.b.write('hang-attach', '')
+    site.a.power_cut()
+    site.b.says('asking the arbiter to confirm')
+    check(all('b' in disk.state()['keys'] for disk in site.disks), 'the keys')
+    (site.b.root / 'hang-attach').unlink()
+    site.b.says('could not be attached')
+    equal(site.holders(), {None}, 'holders of the disks')
+    equal(site.b.told('zpool import'), 0, 'imports')
+    site.b.write('bin/twinlog', TWINLOG)
+    site.b.serves()
+    check(is_fenced(site, site.a), 'a is fenced')
+
+
+def test_promoted_at_once():
+    """The agent learns of the loss and the promotion together.  Its scan from
+    an earlier loss lacks the newest disks."""
+    site = Site(deadline=3, write_through='off').start()
+    site.b.verdict()
+    site.disks += file_disks.make_pool(site.shelf, 'tank', GUID, vdev=2)
+    site.pair.dark()
+    site.b.node.wait(WAIT, disk_state='Outdated')
+    pair.wait_for(lambda: site.b.node.get('machine')['pools'][0]['disks'] == 5,
+                  'b has scanned', WAIT)
+    site.pair.light()
+    site.settle(site.a)
+    site.b.node.wait(WAIT, next_reason='peer-serves')
+    site.b.agent.send_signal(signal.SIGSTOP)
+    site.disks += file_disks.make_pool(site.shelf, 'tank', GUID, vdev=3)
+    site.a.power_cut()
+    site.b.node.wait(WAIT, role='Primary')
+    site.b.agent.send_signal(signal.SIGCONT)
+    site.b.serves()
+    check(is_fenced(site, site.a), 'a is fenced on all disks')
 
 
 def test_stands_still():
@@ -174,4 +218,4 @@ if __name__ == '__main__':
     pair.main(test_power_cuts, test_stands_still, test_cable, test_only_copy,
               test_dead_disks, test_foreign_key, test_import_outlives_the_agent,
               test_move, test_mistake_in_the_file, test_killed_move,
-              test_by_hand)
+              test_by_hand, test_beside_the_attach, test_promoted_at_once)

@@ -83,10 +83,12 @@ agent_attempt (struct sim *sim, struct machine *machine, enum tl_goal goal)
   machine->lock = process;
   machine->namesake_until = 0;
   begin (sim, machine, process, goal, rng_below (&sim->rng, SECOND / 10));
-  /* Only the log can name the pools to a machine that has none.  With --files,
-   * marked_read_log decides which pools an attempt to serve knows.
+  /* Only the log or the watcher can name the pools to a machine that has none.
+   * With --files, marked_read_log decides which pools an attempt to serve
+   * knows.
    */
-  if (!machine_has_pool (sim, machine) && (gives || !sim->machines.files))
+  if (!machine_has_pool (sim, machine) && goal != TL_GOAL_FOLLOW &&
+      (gives || !sim->machines.files))
     process->facts.n_pools = 0;
   if (gives)
     observe_pools_to_give (sim, machine, process);

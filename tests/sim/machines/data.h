@@ -8,6 +8,7 @@
 
 #define LEAVES 5
 #define FIRST_LOG LEAVES /* the top-level vdev of a pool's first log */
+#define VDEVS 32
 #define NO_HOLDER (-1)
 #define STRANGER NODES /* the index of a third host's key */
 #define NEVER UINT64_MAX
@@ -85,16 +86,17 @@ struct process {
   struct tl_node_facts other;
   struct tl_pool_facts pools[POOLS];
   struct tl_leaf leaves[POOLS][LEAVES];
-  struct tl_label_entry holes[POOLS];
+  struct tl_label_entry entries[POOLS][VDEVS];
   struct tl_decision decision;
   enum tl_result results[LEAVES];
   unsigned waiting; /* commands to disks that have not ended */
   unsigned steps;
-  uint64_t until;      /* the end of a step that waits */
-  uint64_t looked;     /* when the facts of DECISION were read */
-  uint64_t confirmed;  /* when the node was read for F2; 0: not yet */
-  struct tl_view view; /* ... and its view */
-  bool spooled;        /* at LOOKED the victim's spool had every write */
+  enum tl_fact attached; /* by an attach that has ended beside other steps */
+  uint64_t until;        /* the end of a step that waits */
+  uint64_t looked;       /* when the facts of DECISION were read */
+  uint64_t confirmed;    /* when the node was read for F2; 0: not yet */
+  struct tl_view view;   /* ... and its view */
+  bool spooled;          /* at LOOKED the victim's spool had every write */
   bool unaware;  /* ... and the second volume's node was silent or deluded */
   bool then_off; /* the machine shuts down afterwards */
   unsigned labels[POOLS]; /* the logs that the volume named */

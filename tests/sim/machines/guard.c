@@ -111,6 +111,12 @@ guard_decision (struct sim *sim, const struct machine *actor,
   if (next.step == TL_STEP_ACCEPT_LOSS ||
       next.step == TL_STEP_ACCEPT_LOSS_FENCED)
     files_give_up (sim, actor);
+  if (process->facts.goal == TL_GOAL_FOLLOW &&
+      !process->facts.progress.log_read &&
+      (next.step == TL_STEP_PREEMPT || next.step == TL_STEP_RESERVE ||
+       next.step == TL_STEP_POWER_OFF))
+    sim_violate (sim, "T2: %s fences before it has read the log: %s",
+                 actor->name, step_name (next.step));
   if (takes && sim->machines.pools[next.pool].log == LOG_REMOVED)
     sim_violate (sim, "T8: %s takes pool %u, whose log was removed: %s",
                  actor->name, next.pool, step_name (next.step));

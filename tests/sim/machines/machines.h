@@ -121,6 +121,7 @@ void agent_done (struct sim *sim, struct machine *machine,
 /* observe.c */
 /* A time since START, on the agent's clock. */
 uint64_t observe_since (uint64_t now, uint64_t start);
+void observe_log (struct sim *sim, struct process *process, unsigned p);
 void observe_labels (struct sim *sim, struct process *process, unsigned pool,
                      const struct shared_disk *newest);
 void observe_imports (struct sim *sim, struct machine *machine,

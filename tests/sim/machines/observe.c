@@ -25,8 +25,7 @@ zpool_answers (const struct sim *sim, const struct machine *machine)
 
 /* The label on the volume does not tell whether the pool still uses it. */
 void
-observe_labels (struct sim *sim, struct process *process, unsigned p,
-                const struct shared_disk *newest)
+observe_log (struct sim *sim, struct process *process, unsigned p)
 {
   struct tl_pool_facts *facts = &process->pools[p];
   uint64_t log =
@@ -37,13 +36,32 @@ observe_labels (struct sim *sim, struct process *process, unsigned p,
     facts->log.txg += sim->machines.pools[p].log_txg;
   if (sim->machines.files && process->labels[p] == 0)
     facts->log = (struct tl_label_entry){0};
-  facts->layout = (struct tl_layout){.entries = &process->holes[p]};
+}
+
+void
+observe_labels (struct sim *sim, struct process *process, unsigned p,
+                const struct shared_disk *newest)
+{
+  struct tl_pool_facts *facts = &process->pools[p];
+  const struct tl_progress *done = &process->facts.progress;
+
+  if (done->log_read || !done->attach_begun)
+    observe_log (sim, process, p);
+  facts->layout = (struct tl_layout){.entries = process->entries[p]};
   if (!newest)
     return;
   facts->layout.txg = LOG_TXG + newest->txg;
-  facts->layout.n = newest->hole != 0;
-  process->holes[p] =
-      (struct tl_label_entry){facts->layout.txg, newest->hole, 0};
+  if (newest->hole == 0)
+    return;
+  /* The vdevs below the last hole have data, or are holes too.  With --files
+   * they have no such order, and their number stays unknown.
+   */
+  if (!sim->machines.files)
+    facts->layout.vdevs = FIRST_LOG + sim->machines.pools[p].logs_added + 1;
+  for (uint64_t vdev = sim->machines.files ? newest->hole : 0;
+       vdev <= newest->hole && facts->layout.n < VDEVS; vdev++)
+    process->entries[p][facts->layout.n++] =
+        (struct tl_label_entry){facts->layout.txg, vdev, 0};
 }
 
 /* ---- This machine ---- */

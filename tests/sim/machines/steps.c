@@ -23,6 +23,7 @@ step_name (enum tl_step step)
       [TL_STEP_RESERVE] = "reserve",
       [TL_STEP_POWER_OFF] = "power off",
       [TL_STEP_TAKE_OVER] = "take over",
+      [TL_STEP_BEGIN_ATTACH] = "begin attach",
       [TL_STEP_ATTACH] = "attach",
       [TL_STEP_READ_LOG] = "read log",
       [TL_STEP_SCAN] = "scan",
@@ -264,13 +265,21 @@ at_once (struct sim *sim, struct machine *machine, struct process *process)
     sim->machines.moves++;
     tl_takeover_note_move (&machine->turn, process->decision.reason);
     return agent_attempt (sim, machine, TL_GOAL_LEAVE) != NULL;
+  case TL_STEP_BEGIN_ATTACH: /* it ends now, or when it is awaited */
+    if (rng_percent (&sim->rng, 50))
+      process->attached = step_attach (sim, machine) ? TL_YES : TL_NO;
+    return true;
   case TL_STEP_ATTACH:
-    return step_attach (sim, machine);
+    return process->attached == TL_UNKNOWN ? step_attach (sim, machine)
+                                           : process->attached == TL_YES;
   case TL_STEP_READ_LOG:
     process->facts.n_pools = sim->machines.n_pools;
-    if (sim->machines.files)
-      return marked_read_log (sim, machine, process);
-    return node_primary (sim, machine_node (sim, machine));
+    if (sim->machines.files && !marked_read_log (sim, machine, process))
+      return false;
+    for (p = 0; p < sim->machines.n_pools; p++)
+      observe_log (sim, process, p);
+    return sim->machines.files ||
+           node_primary (sim, machine_node (sim, machine));
   case TL_STEP_SCAN:
     step_scan (sim, machine, process, p);
     return true;
