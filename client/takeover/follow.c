@@ -16,6 +16,7 @@
 /* Milliseconds. */
 #define TURN 200          /* for the facts that come without an event */
 #define SHORT_TURN 20     /* while a crash would not be taken over (P7) */
+#define LONG_TURN 1000    /* beside a takeover, which needs the CPU */
 #define READY_AFTER 60000 /* a start waits this long for a Primary */
 
 static void
@@ -203,6 +204,17 @@ uptime (void)
   return (uint64_t)(strtod (text, NULL) * TL_SECOND_US);
 }
 
+static int
+turn_after (struct watcher *w, struct tl_decision decision)
+{
+  if (proof_invites (&w->prover))
+    return SHORT_TURN;
+  return w->worker && w->worker_goal == TL_GOAL_FOLLOW && !w->turn.tried &&
+                 decision.reason == TL_BECAUSE_BUSY
+             ? LONG_TURN
+             : TURN;
+}
+
 int
 goal_follow (struct machine *m)
 {
@@ -239,6 +251,6 @@ goal_follow (struct machine *m)
     act (&w, next);
     last = next;
     wake_await (&wake, m->settings.config.control, w.worker,
-                proof_invites (&w.prover) ? SHORT_TURN : TURN);
+                turn_after (&w, next));
   }
 }
