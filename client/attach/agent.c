@@ -75,10 +75,6 @@ agent_run (struct agent *agent)
   agent->content.pid = getpid ();
   if (!agent->foreground)
     openlog ("twinlog", LOG_PID, LOG_DAEMON);
-  if (!agent_protect ())
-    agent_say (agent,
-               "warning: the system refused to protect the agent from memory "
-               "pressure: the device may stall when its connection ends");
   status = watch.ublk ? TL_DONE
                       : kernel_open (&watch.kernel, true, error, sizeof error);
   if (status != TL_DONE) {
@@ -91,6 +87,11 @@ agent_run (struct agent *agent)
              (int)agent->content.pid);
   if (agent->foreground && !tl_manager_tell (TL_MANAGER_READY))
     agent_say (agent, "cannot tell the service manager so: %m");
+  /* This reads all libraries from the disk, and no takeover waits for that. */
+  if (!agent_protect ())
+    agent_say (agent,
+               "warning: the system refused to protect the agent from memory "
+               "pressure: the device may stall when its connection ends");
   for (status = -1; status == -1;) {
     wait_for_news (&watch);
     if (!device_has (agent->content.index, agent->identifier)) {

@@ -13,7 +13,7 @@
 #define DIRECTORY "/dev/disk/by-id"
 #define UDEV "/run/udev/control" /* is there while udev runs */
 #define UDEV_TIME 5000           /* milliseconds that it has */
-#define INTERVAL 50              /* milliseconds between looks */
+#define INTERVAL 10              /* milliseconds between looks */
 
 void
 device_name_path (const char *volume, char *path)
