@@ -37,6 +37,14 @@ test('vm-mirrors', python,
   suite: ['vm', 'long'],
   timeout: 3600)
 
+# The table "Replay of a full log" of twinlog-results(7).
+test('vm-replay', python,
+  args: files('replay.py'),
+  env: test_environment,
+  depends: vm_depends + [bench_writer],
+  suite: ['vm', 'long'],
+  timeout: 3600)
+
 # The table "Many disks" of twinlog-results(7).
 test('disk_cost', python,
   args: files('disks.py'),

@@ -36,14 +36,14 @@ def guest_files(loads, parameters):
     return files
 
 
-def prepare(directory, kernel, files):
+def prepare(directory, kernel, files, guest='mirrors-guest'):
     """The tests' kernel and root file system, with the benchmark added."""
     out = os.path.join(directory, kernel)
     subprocess.run([BUILDER, '--built', pair.BUILD, out], check=True,
                    stdout=sys.stderr,
                    env={**os.environ, 'TWINLOG_LINUX': kernel})
     os.makedirs(f'{out}/more/usr/bin')
-    for program in (WRITER, f'{HERE}/mirrors-guest'):
+    for program in (WRITER, f'{HERE}/{guest}'):
         shutil.copy(program, f'{out}/more/usr/bin')
     os.makedirs(f'{out}/more/bench')
     for name, content in files.items():
@@ -54,7 +54,7 @@ def prepare(directory, kernel, files):
                        cwd=f'{out}/more', stdout=initrd, check=True)
 
 
-def boot(directory, kernel, set_up):
+def boot(directory, kernel, set_up, guest='mirrors-guest'):
     """What the machine printed.  With ERMS, the emulator would count a copy
     once for each byte."""
     progress(f'Linux {kernel}: {set_up}')
@@ -67,7 +67,7 @@ def boot(directory, kernel, set_up):
          '-append', 'console=ttyS0 quiet panic=-1 nokaslr tsc=reliable'
                     ' clocksource=tsc no_timer_check cryptomgr.notests'
                     ' oops=panic'
-                    f' rdinit=/usr/bin/mirrors-guest SET_UP={set_up}'],
+                    f' rdinit=/usr/bin/{guest} SET_UP={set_up}'],
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT, text=True, errors='replace', timeout=3600,
         preexec_fn=pair.die_with_parent, check=False).stdout
