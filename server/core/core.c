@@ -91,6 +91,12 @@ tl_core_epoch (const struct tl_core *c)
 }
 
 uint64_t
+tl_core_bytes_in_flight (const struct tl_core *c)
+{
+  return c->bytes_in_flight;
+}
+
+uint64_t
 tl_core_changed (const struct tl_core *c)
 {
   return c->changed;

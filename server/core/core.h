@@ -339,6 +339,9 @@ int tl_core_admit (const struct tl_core *core, char *why, size_t why_size);
  */
 uint64_t tl_core_epoch (const struct tl_core *core);
 
+/* Bytes of clients' writes that the peer has yet to acknowledge. */
+uint64_t tl_core_bytes_in_flight (const struct tl_core *core);
+
 /* ---- What status shows ---- */
 
 struct tl_status {

@@ -126,7 +126,7 @@ resync_begin (struct tl_core *c, bool full)
 static uint64_t
 window (const struct tl_core *c)
 {
-  uint64_t part = c->bytes_in_flight / TL_BLOCK / FOREGROUND_PART;
+  uint64_t part = tl_core_bytes_in_flight (c) / TL_BLOCK / FOREGROUND_PART;
 
   if (c->last_write_at == 0 || c->now >= c->last_write_at + FOREGROUND)
     return WINDOW;

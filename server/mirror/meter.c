@@ -118,6 +118,7 @@ measure (struct tl_meter *meter, const struct tl_sample *last)
   meter->limits = meter->rate && (queued || outruns);
   meter->overlaps = (queued && 2 * meter->overlapped >= meter->samples) ||
                     (outruns && meter->overlaps);
+  meter->gain = bytes ? 100 * meter->saved / bytes : 0;
   return (struct tl_measured){
       .end = last->now,
       .length = length,

@@ -28,6 +28,7 @@ struct tl_measured {
 struct tl_meter {
   /* Results. */
   uint64_t rate; /* bytes a second, 0: not known */
+  uint64_t gain; /* bytes that compression saved, per 100 on the wire */
   bool limits;   /* the link is the limit, or would be without compression */
   bool overlaps; /* it is still sending one frame when the next is ready */
   bool probes;   /* this measurement needs uncompressed traffic */

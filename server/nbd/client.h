@@ -38,6 +38,7 @@ struct tl_nbd_request {
   uint32_t zeroing; /* bytes that it covers if it is a zero; else 0 */
   uint16_t type, flags;
   int error; /* errno value */
+  bool bulk; /* a write that needs room in the window */
 
   size_t size;         /* of this memory */
   uint32_t length;     /* of `data` */
@@ -57,10 +58,6 @@ struct tl_nbd_extents {
   bool allocated;              /* the last of them is */
   uint32_t length;             /* of the last of them */
   unsigned char answer[4 + 8 * TL_NBD_EXTENTS];
-};
-
-struct tl_nbd_list {
-  struct tl_nbd_request *first, **end;
 };
 
 struct tl_nbd_client {

@@ -13,4 +13,5 @@ rooms += files(
   'timeouts.c',
   'ublk.c',
   'ublk_queue.c',
+  'window.c',
 )

@@ -33,6 +33,17 @@ struct tl_nbd_memory {
   size_t kept; /* bytes */
 };
 
+struct tl_nbd_list {
+  struct tl_nbd_request *first, **end;
+};
+
+/* See window.c. */
+struct tl_window {
+  struct tl_nbd_list waiting; /* of all clients, oldest first */
+  unsigned passed;            /* large writes that the core has */
+  uint64_t until;             /* time after which no write begins to wait */
+};
+
 struct tl_nbd {
   struct tl_call *ended, **ended_tail; /* (lock) calls that the loop looks at */
 
@@ -52,6 +63,7 @@ struct tl_nbd {
                        * the loop; 0: none has begun yet */
   bool postponed;     /* pieces may be waiting for the next iteration */
   struct tl_nbd_memory memory;
+  struct tl_window window;
   /* Times until which stall.c does not repeat these lines of the log. */
   uint64_t quiet_slow, quiet_crowded, quiet_full;
 };

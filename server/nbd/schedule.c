@@ -2,11 +2,13 @@
  * writes, so that a small one waits for every large one before it.  Where
  * several clients want something, the core is given no more at once than keeps
  * the link busy, of each client in turn, and large requests piece by piece.
+ * On a full link, window.c also holds back the large writes of a single client.
  *
  * Pieces begin in batches, and for one time slice in each iteration of the
  * loop, so that no amount of work keeps it from its other sockets and timers.
  */
 #include "nbd/client.h"
+#include "nbd/window.h"
 
 #include <errno.h>
 
@@ -118,7 +120,8 @@ start (struct batch *batch, struct tl_nbd_request *request)
   client->weight += weight (request);
   client->zeroing += request->zeroing;
   client->reading += reading (request);
-  add_piece (batch, request);
+  if (!tl_window_holds (request, batch->shared, batch->cost))
+    add_piece (batch, request);
 }
 
 /* Take one client's turn.  Each of its queues gets a share, so that its own
@@ -186,7 +189,7 @@ is_anything_due (const struct tl_nbd *nbd)
   for (unsigned n = nbd->n_clients; n; n--, client = client->next)
     if (client->ready.first || client->zeroes.first || client->resumed.first)
       return true;
-  return false;
+  return nbd->window.waiting.first != NULL;
 }
 
 void
@@ -194,6 +197,7 @@ tl_nbd_schedule (struct tl_node *node)
 {
   struct tl_nbd *nbd = &node->nbd;
   struct batch batch = {.pieces.end = &batch.pieces.first};
+  struct tl_nbd_request *request;
   unsigned idle = 0;
   uint64_t now;
 
@@ -204,6 +208,11 @@ tl_nbd_schedule (struct tl_node *node)
   if (!nbd->slice_end)
     nbd->slice_end = now + SLICE;
   nbd->postponed = now >= nbd->slice_end;
+  /* These go whole, or a write that overlaps would pass their later pieces. */
+  while (!nbd->postponed && (request = tl_window_next (node, batch.cost))) {
+    add_piece (&batch, request);
+    nbd->postponed = batch.cost >= BATCH;
+  }
   batch.shared = is_shared (nbd, now);
   while (idle < nbd->n_clients && !nbd->postponed) {
     struct tl_nbd_client *client = nbd->clients;
@@ -238,6 +247,7 @@ end (struct tl_nbd_request *request)
   request->client->weight -= weight (request);
   request->client->zeroing -= request->zeroing;
   request->client->reading -= reading (request);
+  tl_window_ended (request);
   tl_nbd_answer (request);
 }
 

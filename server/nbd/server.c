@@ -181,6 +181,7 @@ tl_nbd_init (struct tl_node *node)
   struct tl_nbd *nbd = &node->nbd;
 
   nbd->ended_tail = &nbd->ended;
+  nbd->window.waiting.end = &nbd->window.waiting.first;
   uv_check_init (&node->loop, &nbd->check);
   nbd->check.data = node;
   uv_check_start (&nbd->check, on_check);

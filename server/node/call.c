@@ -15,9 +15,11 @@
 
 /* ---- Who is inside ---- */
 
-static void
-enter (struct tl_node *node, struct tl_inside *inside)
+void
+tl_call_enter (struct tl_node *node, struct tl_call *call)
 {
+  struct tl_inside *inside = &call->inside;
+
   inside->number = ++node->entered;
   if (!inside->began)
     inside->began = tl_now ();
@@ -179,7 +181,7 @@ tl_call_begin (struct tl_node *node, struct tl_call *call, uint32_t state)
   request->began = call->op == TL_OP_ZERO ? 0 : call->inside.began;
   call->inside.own_zero = state == TL_CALL_LOOPS && call->op == TL_OP_ZERO;
   if (!call->inside.linked)
-    enter (node, &call->inside);
+    tl_call_enter (node, call);
   node->waiting++;
   event.request = request;
   tl_step (node, &event);

@@ -68,6 +68,11 @@ struct tl_call {
   _Atomic uint32_t state; /* a futex */
 };
 
+/* From now on its deadline runs, and new clients wait for it.  tl_call_begin
+ * does this if nobody has.  Lock held.
+ */
+void tl_call_enter (struct tl_node *node, struct tl_call *call);
+
 /* Make the next piece of what is left; it takes no lock. */
 void tl_call_cut (struct tl_call *call);
 

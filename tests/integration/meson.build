@@ -74,6 +74,7 @@ integration_tests = {
   'units': 90,
   'user': 60,
   'volumes': 180,
+  'window': 120,
   'zero': 120,
 }
 integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',

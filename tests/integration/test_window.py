@@ -1,0 +1,134 @@
+"""On a full link, large writes wait before they are numbered, and small ones
+pass them.  The tests drop all packets to the secondary for a while,
+so that the window stays as it is.
+"""
+
+import errno
+import random
+
+from lib import network, pair, raw
+from lib.pair import BLOCK, check, equal
+
+LARGE = 128 << 10
+WRITES = 15  # not up to a whole MiB, where the node splits a request
+LAST = (WRITES - 1) * LARGE
+FREE = WRITES * LARGE
+FLUSH, SMALL = 100, 101
+RANDOM = random.Random(1)
+
+
+def write(client, cookie, offset, data):
+    client.send(raw.request(raw.WRITE, offset, len(data), cookie) + data)
+
+
+def flush(client):
+    """It waits for no write, and proves that the node has read them all."""
+    client.send(raw.request(raw.FLUSH, LAST + BLOCK, cookie=FLUSH))
+    equal(client.answer()[:2], (FLUSH, 0), 'the next answer')
+
+
+def burst(client):
+    data = RANDOM.randbytes(FREE)
+    for i in range(WRITES):
+        write(client, i, i * LARGE, data[i * LARGE:(i + 1) * LARGE])
+    return data
+
+
+def answers(client, count, errors=(0,)):
+    got = [client.answer() for _ in range(count)]
+    check(all(error in errors for _, error, _ in got), f'errors in {got}')
+
+
+def full_window(deadline=60, **parameters):
+    """A pair, a client with most of a burst in the window, and its data."""
+    network.requires_network()
+    both = network.NetworkPair(deadline=deadline, **parameters).create()
+    both.limit('80mbit')
+    client, both.second = raw.Raw(both.a), raw.Raw(both.a)
+    data = None
+
+    def held():
+        nonlocal data
+        flush(client)
+        burst(client)
+        answers(client, WRITES)
+        both.deafen(both.b)
+        data = burst(client)
+        flush(client)
+        if both.a.get('ap-in-flight') <= WRITES // 2:
+            return True
+        both.undeafen(both.b)
+        answers(client, WRITES)
+    pair.wait_for(held, 'writes wait in the window', 30)
+    return both, client, data
+
+
+def test_small_write_passes():
+    both, client, data = full_window()
+    numbered = both.a.get('ap-in-flight')
+    write(client, SMALL, FREE, b's' * BLOCK)
+    flush(client)
+    check(numbered < both.a.get('ap-in-flight'), 'the small write waits')
+    both.undeafen(both.b)
+    answers(client, WRITES + 1)
+    check(both.a.connect().pread(FREE + BLOCK, 0) == data + b's' * BLOCK,
+          'the content differs')
+
+
+def test_overlaps_keep_their_order():
+    """The second write overlaps only the first, which waits."""
+    both, client, data = full_window()
+    write(client, SMALL, FREE - 1, b'11')
+    write(client, SMALL, FREE, b'2')
+    client.send(raw.request(raw.ZERO, FREE - 3, 1, SMALL))
+    flush(client)
+    both.undeafen(both.b)
+    answers(client, WRITES + 3)
+    equal(both.a.connect().pread(4, FREE - 3), b'\0' + data[-2:-1] + b'12',
+          'the content')
+
+
+def test_two_clients():
+    """They share the window, and its order."""
+    both, client, data = full_window()
+    write(both.second, SMALL, FREE - 1, b'2')
+    flush(both.second)
+    both.undeafen(both.b)
+    answers(client, WRITES)
+    answers(both.second, 1)
+    check(both.a.connect().pread(FREE, 0) == data[:-1] + b'2',
+          'the content differs')
+
+
+def test_client_leaves():
+    """The next one is admitted after its writes, also on nbdkit's socket."""
+    for own in (True, False):
+        both, client, data = full_window()
+        client.close()
+        both.undeafen(both.b)
+        check(both.a.connect(own).pread(BLOCK, FREE - BLOCK) == data[-BLOCK:],
+              'a new client has overtaken a write')
+
+
+def test_peer_is_lost():
+    both, client, data = full_window(deadline=3)
+    answers(client, WRITES)
+    check(both.a.connect().pread(FREE, 0) == data, 'the content differs')
+
+
+def test_writes_fail():
+    both, client, _ = full_window(deadline=3, arbiter=False)
+    answers(client, WRITES, [errno.EIO])
+
+
+def test_node_stops():
+    both, client, _ = full_window()
+    both.undeafen(both.b)
+    both.a.terminate()
+    answers(client, WRITES, [0, errno.ESHUTDOWN])
+
+
+if __name__ == '__main__':
+    pair.main(test_small_write_passes, test_overlaps_keep_their_order,
+              test_two_clients, test_client_leaves, test_peer_is_lost,
+              test_writes_fail, test_node_stops)
