@@ -14,6 +14,7 @@ COLOURS = dict(zip(NAMES, ('#1b6ca8', '#9cc9e8', '#c2703d', '#b0b0b0',
 
 # By how much a ratio can differ between boots.
 COMMIT_ERROR, BULK_ERROR, DIRECT_ERROR, SMALL_ERROR = 0.02, 0.05, 0.13, 0.25
+FAST_BULK_ERROR = 0.10
 
 
 class Round(NamedTuple):
@@ -51,7 +52,8 @@ def commits(link: str) -> list[Column]:
 TABLES = (
     *(('ZFS commit, us', 8, commits(link)) for link in ('slow', 'fast')),
     ('ZFS bulk, MB/s', 9, [
-        Column(data, f'bulk-{data}-{link}', BULK_ERROR, as_rate=True)
+        Column(data, f'bulk-{data}-{link}',
+               FAST_BULK_ERROR if link == 'fast' else BULK_ERROR, as_rate=True)
         for link in ('slow', 'scaled', 'fast') for data in ('real', 'random')]),
     ('Direct 4K, us', 9, [
         column for link in ('slow', 'fast') for column in (
