@@ -96,3 +96,8 @@ proof_dep = declare_dependency(link_with: proof, dependencies: core_dep)
 resize = static_library('twinlog-resize', 'resize.c',
   include_directories: inc, pic: true)
 resize_dep = declare_dependency(link_with: resize, dependencies: core_dep)
+
+# The expiry of NFS clients.  Only twinlog-serve links it: a unit test runs it
+# under random outages.
+expiry = static_library('twinlog-expiry', 'expiry.c', include_directories: inc)
+expiry_dep = declare_dependency(link_with: expiry, include_directories: inc)

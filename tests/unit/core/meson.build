@@ -42,6 +42,9 @@ unit_programs += {'core-proof': executable('test_proof',
 unit_programs += {'core-resize': executable('test_resize',
   'test_resize.c', dependencies: [unit_dep, resize_dep])}
 
+unit_programs += {'core-expiry': executable('test_expiry',
+  'test_expiry.c', dependencies: [unit_dep, expiry_dep])}
+
 # It lets allocations fail.
 unit_programs += {'core-room': executable('test_room',
   'test_room.c', dependencies: [unit_dep, cores_dep],
