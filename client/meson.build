@@ -218,15 +218,19 @@ serve_sources = files(
   'serve/keeper.c',
   'serve/nfs.c',
   'serve/nfs_clients.c',
+  'serve/nfs_grace.c',
   'serve/nfs_keeper.c',
+  'serve/nfs_leases.c',
   'serve/nfs_look.c',
   'serve/nfs_ram.c',
   'serve/nfs_state.c',
   'serve/packets.c',
   'serve/stock.c')
 # Its start is part of the clients' pause, so it links few libraries.
+serve_needs = [lib_dep, expiry_dep, netlink,
+  dependency('sqlite3', version: '>=3.36')]
 twinlog_serve = executable('twinlog-serve', 'serve/main.c', serve_sources,
-  dependencies: [lib_dep, netlink],
+  dependencies: serve_needs,
   install: true)
 
 subdir('ocf')

@@ -14,6 +14,9 @@
 #define VALID 10000
 #define SERIES_GAP 120000
 
+#define GRACE SERVE_NFS_RUN "/grace"
+#define NAMES_IN_TEXT 3
+
 const char *
 health_word (enum tl_service_state state)
 {
@@ -85,6 +88,33 @@ is_started (const char *volume, enum service service)
          strcmp (owner, volume) == 0;
 }
 
+static bool
+is_recent (const char *record)
+{
+  char text[32];
+
+  return record_value (record, "time", text, sizeof text) &&
+         clock_since_boot () - VALID < strtoll (text, NULL, 10);
+}
+
+static void
+read_grace (struct health_grace *grace)
+{
+  char *record = record_load (open (host_path (GRACE), O_RDONLY | O_CLOEXEC));
+  char text[32];
+
+  if (is_recent (record) && record_value (record, "ended", text, sizeof text)) {
+    grace->ended = strcmp (text, "yes") == 0 ? TL_YES : TL_NO;
+    record_value (record, "awaited", text, sizeof text);
+    grace->awaited = (unsigned)strtoul (text, NULL, 10);
+    for (unsigned i = 0; i < grace->awaited && i < HEALTH_NAMES; i++) {
+      snprintf (text, sizeof text, "client%u", i);
+      record_value (record, text, grace->names[i], HEALTH_NAME_SIZE);
+    }
+  }
+  free (record);
+}
+
 struct health
 health_read (const char *volume, enum service service, bool configured)
 {
@@ -97,8 +127,7 @@ health_read (const char *volume, enum service service, bool configured)
   }
   record =
       record_load (open (path_of (volume, service, ""), O_RDONLY | O_CLOEXEC));
-  if (record_value (record, "time", text, sizeof text) &&
-      clock_since_boot () - VALID < strtoll (text, NULL, 10)) {
+  if (is_recent (record)) {
     record_value (record, "state", text, sizeof text);
     for (enum tl_service_state state = 0; state <= TL_SERVICE_DOWN; state++)
       if (strcmp (text, health_word (state)) == 0)
@@ -108,5 +137,46 @@ health_read (const char *volume, enum service service, bool configured)
     record_value (record, "detail", health.detail, sizeof health.detail);
   }
   free (record);
+  if (service == SERVICE_NFS && (health.is.state == TL_SERVICE_UP ||
+                                 health.is.state == TL_SERVICE_DEGRADED))
+    read_grace (&health.grace);
   return health;
+}
+
+/* ---- The grace period ---- */
+
+void
+health_write_grace (const struct health_grace *grace)
+{
+  FILE *record = fopen (host_path (GRACE ".new"), "we");
+
+  if (!record)
+    return;
+  fprintf (record, RECORD_FORMAT "time=%lld\nawaited=%u\n",
+           (long long)clock_since_boot (), grace->awaited);
+  if (grace->ended != TL_UNKNOWN)
+    fprintf (record, "ended=%s\n", grace->ended == TL_YES ? "yes" : "no");
+  for (unsigned i = 0; i < grace->awaited && i < HEALTH_NAMES; i++)
+    fprintf (record, "client%u=%s\n", i, grace->names[i]);
+  if (fclose (record) == 0)
+    rename (host_path (GRACE ".new"), host_path (GRACE));
+}
+
+void
+health_remove_grace (void)
+{
+  unlink (host_path (GRACE));
+}
+
+void
+health_grace_text (const struct health_grace *grace,
+                   char text[HEALTH_GRACE_SIZE])
+{
+  char *end = stpcpy (text, "grace period");
+  unsigned i;
+
+  for (i = 0; i < grace->awaited && i < NAMES_IN_TEXT; i++)
+    end = stpcpy (stpcpy (end, i ? ", " : ": waiting for "), grace->names[i]);
+  if (i < grace->awaited)
+    snprintf (end, 32, " and %u more", grace->awaited - i);
 }

@@ -20,9 +20,10 @@
 #define SLICE "/sys/fs/cgroup/system.slice"
 
 /* Seconds, unless nfs.conf says otherwise.  An idle client notices the move at
- * its next renewal, within two thirds of the lease.
+ * its next renewal, within two thirds of the lease.  The grace period must
+ * cover the previous server's lease, which is 30 in earlier releases.
  */
-#define LEASE "30"
+#define LEASE "10"
 #define GRACE "60"
 
 #define RECORDERS (PART (NFS_STATD) | PART (NFS_NFSDCLD))
@@ -239,7 +240,7 @@ start_threads (const struct serve_config *config)
   if (unshare (CLONE_NEWUTS) == -1 || sethostname (name, strlen (name)) == -1)
     return serve_complain (TL_FAILED, "cannot name the NFS server: %m");
   /* Each is missing from a kernel without that version of NFS. */
-  serve_write ("/proc/fs/nfsd/nfsv4leasetime", LEASE "\n");
+  serve_write (NFS_LEASE, LEASE "\n");
   serve_write ("/proc/fs/nfsd/nfsv4gracetime", GRACE "\n");
   serve_write ("/proc/sys/fs/nfs/nlm_grace_period", GRACE "\n");
   return succeeds (start (WORDS ("rpc.nfsd"))) ? TL_DONE
@@ -250,10 +251,15 @@ start_threads (const struct serve_config *config)
 static int
 stop_threads (void)
 {
+  int lock = nfs_lock_clients (), status = TL_DONE;
+
+  health_remove_grace ();
   if (exists (NFS_THREADS) && !serve_write (NFS_THREADS, "0\n"))
-    return serve_complain (TL_FAILED,
-                           "cannot stop the NFS server: " NFS_THREADS ": %m");
-  return TL_DONE;
+    status = serve_complain (TL_FAILED,
+                             "cannot stop the NFS server: " NFS_THREADS ": %m");
+  if (lock != -1)
+    close (lock);
+  return status;
 }
 
 static unsigned

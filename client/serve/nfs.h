@@ -2,9 +2,13 @@
 #ifndef TWINLOG_CLIENT_SERVE_NFS_H
 #define TWINLOG_CLIENT_SERVE_NFS_H
 
+#include "serve/health.h"
 #include "serve/serve.h"
 
+#include "core/expiry.h"
+
 #define NFS_THREADS "/proc/fs/nfsd/threads"
+#define NFS_LEASE "/proc/fs/nfsd/nfsv4leasetime"
 #define NFS_RAM SERVE_NFS_RUN "/ram"   /* the state, while it is off the pool */
 #define NFS_FULL SERVE_NFS_RUN "/full" /* exists while the pool has no room */
 
@@ -63,6 +67,29 @@ enum nfs_part nfs_look (struct nfs_known *known, unsigned skip,
 
 /* Leave a process behind that restores lost parts.  False with errno. */
 bool nfs_keep (const struct serve_config *config, bool v3);
+
+/* ---- nfs_leases.c, nfs_grace.c: STATE is from serve_state_open ---- */
+
+#define NFS_ADDRESSES "nfsv4-clients" /* in STATE: lines of ADDRESS ID */
+#define NFS_ID_SIZE (4 * 1024 + 1)    /* a client's identifier, escaped */
+
+/* Expire the clients that are due.  The new text of NFS_ADDRESSES, to be freed;
+ * or NULL.
+ */
+char *nfs_check_leases (const struct serve_config *config,
+                        struct tl_expiry *expiry, int state);
+
+/* The kernel does not serialize an expiry with the stop of its server.  The
+ * file to close afterwards, or -1.
+ */
+int nfs_lock_clients (void);
+
+enum tl_fact nfs_grace_has_ended (void);
+struct health_grace nfs_look_at_grace (int state);
+
+/* For people.  ID is escaped; ADDRESS may be empty. */
+void nfs_name_client (char name[HEALTH_NAME_SIZE], const char *id,
+                      const char *address);
 
 /* ---- nfs_ram.c: the daemons must not run.  False with errno ---- */
 

@@ -2,7 +2,7 @@
  * server, not to that of the address: a client that is notified outside of the
  * grace period loses its locks.
  */
-#include "serve/serve.h"
+#include "serve/nfs.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -19,7 +19,10 @@
 #define LIST SERVE_CONNECTIONS /* lines of SERVER-PORT CLIENT CLIENT-PORT */
 #define TICKLES 3              /* one a second */
 #define RECORD_SECONDS 5
+#define LEASE_SECONDS 2
+#define LONG_GRACE 15 /* seconds */
 #define FORGET_SECONDS 60
+#define FRESH LIST ".new" /* any of our files, while it is written */
 #define HOSTS SERVE_NFS_RUN "/hosts"
 #define EMPTY SERVE_NFS_RUN "/empty"
 #define STATD SERVE_NFS_RUN "/statd"
@@ -152,12 +155,12 @@ list_connections (const struct serve_address *address)
 }
 
 static bool
-store (int directory, const char *text)
+store (int directory, const char *name, const char *text)
 {
-  int fd = openat (directory, LIST ".new",
-                   O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  int fd =
+      openat (directory, FRESH, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   bool good = fd != -1 && dprintf (fd, "%s", text) >= 0 &&
-              renameat (directory, LIST ".new", directory, LIST) == 0 &&
+              renameat (directory, FRESH, directory, name) == 0 &&
               fsync (fd) == 0;
 
   if (fd != -1)
@@ -165,15 +168,14 @@ store (int directory, const char *text)
   return good;
 }
 
+/* Takes over TEXT, which may be NULL. */
 static void
-record_connections (const struct serve_address *address, int directory,
-                    char **stored)
+record (const struct serve_address *address, int directory, const char *name,
+        char *text, char **stored)
 {
-  char *text = list_connections (address);
-
   /* The removal of the address closes the connections, but only here. */
   if (text && (!*stored || strcmp (text, *stored) != 0) &&
-      serve_address_is_here (address) && store (directory, text)) {
+      serve_address_is_here (address) && store (directory, name, text)) {
     free (*stored);
     *stored = text;
   } else
@@ -189,11 +191,25 @@ has_new_holders (int directory)
          is.st_mtime >= time (NULL) - RECORD_SECONDS;
 }
 
+static void
+report_grace (int directory, bool aloud)
+{
+  struct health_grace grace = nfs_look_at_grace (directory);
+  char text[HEALTH_GRACE_SIZE];
+
+  health_write_grace (&grace);
+  if (aloud && grace.awaited > 0) {
+    health_grace_text (&grace, text);
+    serve_complain (TL_DONE, "%s", text);
+  }
+}
+
 void
 serve_clients (const struct serve_config *config, bool notify)
 {
   const struct serve_address *address = &config->address;
-  char *stored = NULL;
+  char *connections = NULL, *addresses = NULL;
+  struct tl_expiry expiry = {0};
 
   signal (SIGCHLD, SIG_IGN);
   while (!serve_address_is_here (address))
@@ -208,12 +224,17 @@ serve_clients (const struct serve_config *config, bool notify)
       continue;
     if (second < TICKLES)
       tickle_all (address, directory);
+    report_grace (directory, second == LONG_GRACE);
     if (second % FORGET_SECONDS == 0)
       serve_state_forget (directory);
     if (second % FORGET_SECONDS == 0 || has_new_holders (directory))
       serve_state_remember (directory);
     if (second % RECORD_SECONDS == TICKLES)
-      record_connections (address, directory, &stored);
+      record (address, directory, LIST, list_connections (address),
+              &connections);
+    if (second % LEASE_SECONDS == 1)
+      record (address, directory, NFS_ADDRESSES,
+              nfs_check_leases (config, &expiry, directory), &addresses);
     close (directory);
     serve_state_measure (config);
   }

@@ -110,7 +110,8 @@ copy_state (int from, int to)
   for (size_t i = 0; i < sizeof all / sizeof *all; i++)
     if (!copy_directory (from, to, all[i]))
       return false;
-  return copy_file (from, to, SERVE_CONNECTIONS);
+  return copy_file (from, to, SERVE_CONNECTIONS) &&
+         copy_file (from, to, NFS_ADDRESSES);
 }
 
 static int

@@ -19,7 +19,9 @@ services_look (struct watcher *w)
   for (enum service s = 0; s < SERVICES; s++) {
     struct health now = health_read (m->options.volume, s, configured[s]);
 
-    if (now.is.state != w->services[s].is.state)
+    if (now.is.state != w->services[s].is.state ||
+        now.grace.ended != w->services[s].grace.ended ||
+        now.grace.awaited != w->services[s].grace.awaited)
       w->report_at = 0;
     w->services[s] = now;
     seen[s] = now.is;
@@ -67,6 +69,33 @@ add_findings (const struct watcher *w, json_t *report)
   }
 }
 
+static void
+add_grace (const struct health *nfs, json_t *report)
+{
+  const struct health_grace *grace = &nfs->grace;
+  char words[HEALTH_GRACE_SIZE], text[sizeof nfs->detail + sizeof words + 2];
+  json_t *names;
+
+  if (grace->ended == TL_UNKNOWN)
+    return;
+  names = json_array ();
+  for (unsigned i = 0; i < grace->awaited && i < HEALTH_NAMES; i++)
+    json_array_append_new (names, tl_json_string (grace->names[i]));
+  json_object_set_new (report, "nfs-grace",
+                       json_pack ("{s:b, s:o, s:o}", "active",
+                                  grace->ended == TL_NO, "awaited",
+                                  grace->ended == TL_NO && grace->awaited == 0
+                                      ? json_null ()
+                                      : json_integer (grace->awaited),
+                                  "clients", names));
+  if (grace->ended == TL_YES)
+    return;
+  health_grace_text (grace, words);
+  snprintf (text, sizeof text, "%s%s%s", nfs->detail,
+            nfs->detail[0] ? "; " : "", words);
+  json_object_set_new (report, "nfs-text", tl_json_string (text));
+}
+
 void
 services_report (const struct watcher *w, json_t *report)
 {
@@ -82,6 +111,7 @@ services_report (const struct watcher *w, json_t *report)
     if (health->detail[0])
       json_object_set_new (report, key, tl_json_string (health->detail));
   }
+  add_grace (&w->services[SERVICE_NFS], report);
   if (t->fence != TL_FENCE_OFF && t->node.role == TL_PRIMARY && t->serving &&
       !t->busy)
     add_findings (w, report);

@@ -16,6 +16,26 @@ def shows(machine, line):
         f'{machine.name} shows {line!r}', WAIT, 0.2)
 
 
+def shows_grace(a, b):
+    names = [f'c{i}' for i in range(8)]
+    listed = ''.join(f'client{i}={name}\n' for i, name in enumerate(names))
+    with a.service('nfs', 'up'):
+        for time, record, text, grace in (
+                (2 ** 60, f'ended=no\nawaited=9\n{listed}',
+                 ' (grace period: waiting for c0, c1, c2 and 6 more)',
+                 {'active': True, 'awaited': 9, 'clients': names}),
+                (-10000, f'ended=no\nawaited=9\n{listed}', '', None),
+                (2 ** 60, 'ended=no\nawaited=0\n', ' (grace period)',
+                 {'active': True, 'awaited': None, 'clients': []}),
+                (2 ** 60, 'ended=yes\nawaited=0\n', '',
+                 {'active': False, 'awaited': 0, 'clients': []})):
+            a.write('run/twinlog-nfs/grace', f'format=1\ntime={time}\n{record}')
+            shows(b, 'peer-service: pool:tank (ONLINE) address:off'
+                  f' nfs:up{text}')
+            pair.wait_for(lambda: a.node.get('service')['nfs-grace'] == grace,
+                          f'nfs-grace is {grace}', WAIT, 0.2)
+
+
 def test_status():
     a, b = Site(deadline=5).start().nodes
     shows(a, 'peer-service: pool:tank (away) address:off nfs:off')
@@ -35,6 +55,8 @@ def test_status():
         contains(a.program('twinlog', 'check', a.config),
                  ['# warning: on a, the dataset of serve-nfs= is full',
                   'twinlog-address@slog0 does not report'], 'check')
+
+    shows_grace(a, b)
 
     # The report of an earlier release, and that of a machine that is gone.
     b.stop_agent()

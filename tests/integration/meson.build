@@ -54,7 +54,7 @@ integration_tests = {
   'runner': 60,
   'scan': 60,
   'serve': 120,
-  'serve_faults': 180,
+  'serve_faults': 300,
   'sigterm': 120,
   'spool': 90,
   'spool_crash': 180,
@@ -93,7 +93,7 @@ integration_depends += [twinlog_arbiter_disk, twinlog_arbiter_seed,
 integration_depends += executable('twinlog-serve-clients', 'serve_clients.c',
   objects: twinlog_serve.extract_objects(serve_sources),
   include_directories: include_directories('../../client'),
-  dependencies: [lib_dep, netlink])
+  dependencies: serve_needs)
 integration_depends += [twinlog_arbiter_etcd, ocf_agents]
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()

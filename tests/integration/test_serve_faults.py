@@ -1,7 +1,9 @@
-"""twinlog-serve restores the address and the parts of the NFS server, and
-serves a full pool.  The daemons and the kernel's server are stand-ins.
+"""twinlog-serve restores the address and the parts of the NFS server,
+serves a full pool, and tracks the NFSv4 clients.  The daemons and the kernel's
+server are stand-ins.
 """
 
+import sqlite3
 from pathlib import Path
 
 from lib import network, pair
@@ -259,7 +261,71 @@ def test_only_v4():
     check(not server.has('/run/rpc.statd.pid'), 'rpc.statd was started')
 
 
+def add_client(server, name, address, status, seconds):
+    sh(server, f'mkdir -p /proc/fs/new {NFSD}/clients; : >/proc/fs/new/ctl')
+    server.write('/proc/fs/new/info', f'clientid: 0x1\n'
+                 f'address: "{address}:700"\nstatus: {status}\n'
+                 f'seconds from last renew: {seconds}\n'
+                 f'name: "Linux NFSv4.2 {name}"\nminor version: 2\n')
+    sh(server, f'mv /proc/fs/new {NFSD}/clients/{name}')
+
+
+def test_expiry():
+    """A server that hears only itself expires nobody."""
+    alone, server = prepared(), prepared()
+    for machine in (alone, server):
+        add_client(machine, 'own4', FLOATING[4], 'confirmed', 0)
+        add_client(machine, 'own6', '[::1]', 'confirmed', 0)
+        add_client(machine, 'busy', '192.0.2.5', 'confirmed', 500)
+        add_client(machine, 'garbled', '192.0.2.6', 'courtesy', '?')
+        add_client(machine, 'gone', '192.0.2.7', 'courtesy', 500)
+        start(machine)
+        equal(read(machine, f'{NFSD}/nfsv4leasetime'), '10\n', 'the lease')
+        sh(machine, f'cd {NFSD}; echo 2 >nfsv4leasetime; echo Y >v4_end_grace')
+    pair.wait_for(lambda: '192.0.2.7 Linux NFSv4.2 gone\n' in
+                  read(alone, f'{STATE}/nfsv4-clients'), 'the addresses', WAIT)
+    add_client(server, 'idle', '[fd00::8]', 'confirmed', 0)
+    pair.wait_for(lambda: 'expired the NFSv4 client gone at 192.0.2.7'
+                  in server.said(), 'the expiry', 6 * WAIT, 0.2)
+    for machine, expired in ((alone, ''), (server, 'gone/ctl:expire\n')):
+        sh(machine, f'cd {NFSD}/clients; grep . */ctl >/run/ctl || :')
+        equal(read(machine, '/run/ctl'), expired, 'expired clients')
+
+
+def test_awaited():
+    def shows(*lines):
+        pair.wait_for(lambda: read(server, '/run/twinlog-nfs/grace')
+                      .splitlines()[2:] == list(lines), str(lines), WAIT)
+
+    records = sqlite3.connect(':memory:', isolation_level=None)
+    records.execute('CREATE TABLE grace AS SELECT 11 current, 10 recovery')
+    for epoch, ids in (
+            (10, [b'back', b'\0\x1b\n"\xff', b'Linux NFSv4.1 1f/web',
+                  b'Linux NFSv4.2 db', b'\xfe' * 1024]),
+            (11, [b'back', b'new'])):
+        records.execute(f'CREATE TABLE "rec-{epoch:016x}" (id BLOB)')
+        records.executemany(f'INSERT INTO "rec-{epoch:016x}" VALUES (?)',
+                            zip(ids))
+    server = prepared()
+    database = f'{STATE}/cld/main.sqlite'
+    sh(server, f'mkdir -p {STATE}/cld; echo N >{NFSD}/v4_end_grace;'
+       f' seq 999 >{database}')
+    server.write(f'{STATE}/nfsv4-clients', '192.0.2.6 Linux NFSv4.2 db2\n'
+                 'fd00::7 Linux NFSv4.2 db\n')
+    start(server)
+    shows('awaited=0', 'ended=no')
+    Path(server.path(database)).write_bytes(records.serialize())
+    shows('awaited=4', 'ended=no', r'client0=\x00\x1b\x0a\x22\xff',
+          'client1=web', 'client2=db at fd00::7',
+          'client3=' + r'\xfe' * 16 + '...')
+    server.write(f'{database}-journal', '')
+    shows('awaited=0', 'ended=no')
+    check(read(server, f'{STATE}/nfsv4-clients'), 'the addresses are lost')
+    server.write(f'{NFSD}/v4_end_grace', 'Y\n')
+    shows('awaited=0', 'ended=yes')
+
+
 if __name__ == '__main__':
     pair.main(test_address, test_nfs, test_full, test_full_at_first_start,
               test_two_faults, test_two_interfaces, test_private_rpcbind,
-              test_only_v4)
+              test_only_v4, test_expiry, test_awaited)
