@@ -1,7 +1,8 @@
 """Pull the plug of the machine that serves NFS.  Nobody types anything: the
 other machine takes over, the client loses no acknowledged write and no lock and
 gets no error, and the first machine rejoins when it has power again.  In
-test_plug, the survivor loses power before that, in write-through.
+test_plug, the survivor loses power before that, in write-through.  There and in
+test_series, an idle and a vanished client hold nobody in the grace period.
 
 TWINLOG_POWER_CUTS: how many, alternating (5 in test_series, otherwise 1).
 """
@@ -32,14 +33,22 @@ def is_ready(service):
           ' over', 'the last line of twinlog check')
 
 
-def cut(service, default, second_failure=False):
+def cut(service, default, second_failure=False, bystanders=None):
     seed = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
     print(f'seed {seed}', flush=True)
     moments = random.Random(seed)
     for number in range(int(os.environ.get('TWINLOG_POWER_CUTS', default))):
         is_ready(service)
+        if bystanders:
+            began = time.monotonic()
+            bystanders.await_expiry(service.active,
+                                    takeover.SERVICES['serve-nfs'])
+            print(f'waited {time.monotonic() - began:.0f} s for the expiry of'
+                  ' the vanished client', flush=True)
         time.sleep(moments.uniform(0, 5))  # a transaction group of ZFS
         service.pull_the_plug(f'cut {number + 1}')
+        if bystanders:
+            bystanders.held_nobody(service.active)
         check(all(takeover.is_reserved(service.active)), 'the disks are fenced')
         if second_failure and number == 0:
             service.second_failure('the survivor loses power too')
@@ -49,11 +58,17 @@ def cut(service, default, second_failure=False):
 
 
 def test_plug():
-    cut(write_through.new_service(), 1, second_failure=True)
+    site = takeover.install(Site())
+    bystanders = nfs.Bystanders(site.client)
+    cut(write_through.serve(site), 1, second_failure=True,
+        bystanders=bystanders)
 
 
 def test_series():
-    cut(takeover.new_service(), 5)
+    site = takeover.install(Site())
+    bystanders = nfs.Bystanders(site.client)
+    takeover.set_up(site)
+    cut(takeover.Service(site), 5, bystanders=bystanders)
 
 
 def test_etcd():

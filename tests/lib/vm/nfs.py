@@ -39,6 +39,44 @@ class Client(machines.Machine):
         return 512
 
 
+class Bystanders:
+    """Two more NFSv4.2 clients in namespaces of the client's machine.  Each
+    opens a file as soon as the site serves.  Then `idle` only renews its lease,
+    and `vanished` leaves the network."""
+
+    JOIN = '''set -e; hostname $1
+nsenter -t 1 -n ip link set $1 netns $$
+ip address add $2/24 dev $1; ip link set $1 up; mkdir -p /mnt/$1
+until ping -c 1 -W 2 {address} >/dev/null &&
+  mount.nfs {address}:{data} /mnt/$1 -o hard,vers=4.2; do sleep 1; done
+exec 3>/mnt/$1/$1
+[ $1 = idle ] || ip link set $1 down
+touch /tmp/$1.ready; exec sleep 100000'''.format(address=ADDRESS,
+                                                 data=storage.DATA)
+
+    def __init__(self, client):
+        self.client = client
+        client.run('cat >/tmp/join && modprobe macvlan',
+                   data=self.JOIN.encode())
+        for name, host in (('idle', '192.0.2.21'), ('vanished', '192.0.2.22')):
+            client.run(f'ip link add link eth0 name {name} type macvlan')
+            client.spawn(f'unshare -n -u -m sh /tmp/join {name} {host}',
+                         '/dev/console')
+
+    def await_expiry(self, server, state):
+        """Until SERVER has only `idle` in its directory STATE."""
+        self.client.wait('ls /tmp/idle.ready /tmp/vanished.ready')
+        server.wait(f'grep idle {state}/nfsv4-clients && ! grep vanished'
+                    f' {state}/nfsv4-clients /proc/fs/nfsd/clients/*/info')
+
+    def held_nobody(self, server):
+        """The grace period of SERVER has ended before its time limit."""
+        said = server.text('dmesg | grep NFSD:')
+        check('all clients done reclaiming' in said,
+              f'the grace period has run out: {said}')
+        server.run('grep "^name:.* idle" /proc/fs/nfsd/clients/*/info')
+
+
 class Load:
     """The writers in the exported DIRECTORY, each of which rests for PAUSE
     seconds after a record."""
@@ -115,6 +153,7 @@ class Load:
 
     def pauses(self, since):
         """For each version, the longest time that a record took, in seconds.
+        This includes the wait of a create for the end of the grace period.
         SINCE is an earlier result of `counts`."""
         longest = dict.fromkeys(VERSIONS, 0.0)
         for name, notes in self.notes().items():
