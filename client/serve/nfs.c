@@ -247,14 +247,28 @@ start_threads (const struct serve_config *config)
                                                : failed (config, "rpc.nfsd");
 }
 
-/* Threads that run already would keep their name, and skip the grace period. */
+static bool
+is_stopped (void)
+{
+  char text[16];
+
+  return host_line (NFS_THREADS, text, sizeof text) &&
+         strcmp (text, "0") == 0 &&
+         host_text ("/proc/fs/nfsd/portlist", text, sizeof text) == 0;
+}
+
+/* Threads that run already would keep their name, and skip the grace period.
+ * If no server runs, Linux 6.12 would first start one, and wait a second for
+ * nfsdcld.
+ */
 static int
 stop_threads (void)
 {
   int lock = nfs_lock_clients (), status = TL_DONE;
 
   health_remove_grace ();
-  if (exists (NFS_THREADS) && !serve_write (NFS_THREADS, "0\n"))
+  if (exists (NFS_THREADS) && !is_stopped () &&
+      !serve_write (NFS_THREADS, "0\n"))
     status = serve_complain (TL_FAILED,
                              "cannot stop the NFS server: " NFS_THREADS ": %m");
   if (lock != -1)

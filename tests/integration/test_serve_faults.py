@@ -261,6 +261,19 @@ def test_only_v4():
     check(not server.has('/run/rpc.statd.pid'), 'rpc.statd was started')
 
 
+def test_no_needless_stop():
+    """Only a server that has threads or listeners is stopped at the start."""
+    for listeners in ('', 'tcp 2049\n'):
+        server = prepared()
+        server.write(f'{NFSD}/threads', '0\nuntouched\n')
+        server.write(f'{NFSD}/portlist', listeners)
+        server.write('/run/bin/exportfs',
+                     f'{SCRIPT}cp {NFSD}/threads /run/threads', 0o755)
+        start(server)
+        equal('untouched' in read(server, '/run/threads'), not listeners,
+              f'the stop is skipped with the listeners {listeners!r}')
+
+
 def add_client(server, name, address, status, seconds):
     sh(server, f'mkdir -p /proc/fs/new {NFSD}/clients; : >/proc/fs/new/ctl')
     server.write('/proc/fs/new/info', f'clientid: 0x1\n'
@@ -328,4 +341,4 @@ def test_awaited():
 if __name__ == '__main__':
     pair.main(test_address, test_nfs, test_full, test_full_at_first_start,
               test_two_faults, test_two_interfaces, test_private_rpcbind,
-              test_only_v4, test_expiry, test_awaited)
+              test_only_v4, test_no_needless_stop, test_expiry, test_awaited)
