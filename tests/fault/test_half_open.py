@@ -192,7 +192,7 @@ def test_large_packets_lost():
 def test_too_slow():
     """1 Mbit/s: what is in flight takes longer than the deadline."""
     for arbiter, policy in POLICIES:
-        load = FilteredLoad(arbiter=arbiter)
+        load = FilteredLoad(arbiter=arbiter, compress='none')
         load.both.limit('1mbit')
         load.left_behind(arbiter)
         work_for(load.client, 3 * DEADLINE)
@@ -207,7 +207,7 @@ def test_large_request():
     is one request.
     """
     for arbiter, policy in POLICIES:
-        both = NetworkPair(size='32M', deadline=DEADLINE,
+        both = NetworkPair(size='32M', deadline=DEADLINE, compress='none',
                            arbiter=arbiter).create()
         both.limit('20mbit')
         client = both.a.connect()
