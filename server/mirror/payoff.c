@@ -24,7 +24,7 @@ tl_payoff_likely (const struct tl_payoff *payoff, const struct tl_meter *meter,
                   uint32_t length)
 {
   if (length < TL_COMPRESS_MIN || !meter->rate || meter->probes ||
-      payoff->balance < 0)
+      payoff->balance < 0 || (payoff->lone && length < LARGE))
     return false;
   return payoff->eager ? meter->limits || length >= LARGE
                        : meter->limits && meter->rate < FAST;
@@ -47,8 +47,11 @@ tl_payoff_tried (struct tl_payoff *payoff, const struct tl_meter *meter,
   /* In a stream, the slower of link and CPU sets the pace.  A third of the CPU
    * is left for other work.  A miss wastes only CPU time, and counts less.
    */
-  if (meter->overlaps)
+  if (meter->overlaps && !payoff->lone)
     gain = least (saved ? saved : -cost / 4, length - cost * 3 / 2);
+  /* A series of misses means other data, whatever was gained before. */
+  if (!saved && payoff->balance > 0)
+    payoff->balance -= payoff->balance / 4;
   payoff->rate = meter->rate;
   payoff->balance -= least (-gain, LOSS_MOST * (int64_t)length);
   payoff->balance = least (payoff->balance, BALANCE_MOST);

@@ -13,6 +13,7 @@
 
 struct tl_payoff {
   bool eager;      /* compress=lz4, not auto */
+  bool lone;       /* only one request is in flight; set before each send */
   int64_t balance; /* time, as the bytes that the link carries in it */
   uint64_t rate;   /* of the link at the last attempt */
 };

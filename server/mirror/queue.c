@@ -324,6 +324,7 @@ send_batch (struct tl_node *node, struct tl_conn *conn, bool unlock,
   ssize_t n;
   int error;
 
+  conn->payoff.lone = node->waiting == 1;
   take_batch (conn, &batch);
   if (unlock)
     tl_unlock (node);

@@ -41,6 +41,7 @@ write_one (void)
   struct tl_measured measured;
   bool hidden;
 
+  payoff.lone = load.depth == 1;
   if (tl_payoff_likely (&payoff, &meter, (uint32_t)load.length)) {
     cpu = load.length / load.lz4;
     bytes = load.length * load.percent / 100;
@@ -152,11 +153,14 @@ START_TEST (gains_cover_misses_and_a_stall)
 {
   load = bulk;
   run (1);
-  for (unsigned i = 0; i < 16; i++)
-    tl_payoff_tried (&payoff, &meter, FRAME, 0, 500000);
   tl_payoff_tried (&payoff, &meter, FRAME, FRAME / 2, 3000 * SECOND);
+  for (unsigned i = 0; i < 8; i++)
+    tl_payoff_tried (&payoff, &meter, FRAME, 0, 500000);
   ck_assert (tl_payoff_likely (&payoff, &meter, TL_COMPRESS_MIN));
   ck_assert (!tl_payoff_likely (&payoff, &meter, TL_COMPRESS_MIN - 1));
+  for (unsigned i = 0; i < 24; i++)
+    tl_payoff_tried (&payoff, &meter, FRAME, 0, 5000);
+  ck_assert (!tl_payoff_likely (&payoff, &meter, FRAME));
 }
 END_TEST
 
@@ -167,6 +171,13 @@ START_TEST (small_commits)
   load.round_trip = 20;
   for (load.length = 4096; load.length <= 32768; load.length *= 2)
     is_left_alone ();
+
+  load = bulk;
+  run (1);
+  load.depth = 1;
+  load.length = 4096;
+  run (1);
+  ck_assert_uint_eq (spent, 0);
 }
 END_TEST
 
