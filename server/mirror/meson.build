@@ -18,5 +18,6 @@ rooms += files(
   'renew.c',
   'saturation.c',
   'strangers.c',
+  'sum.c',
   'tcp.c',
 )

@@ -15,6 +15,7 @@
 #include "mirror/features.h"
 #include "mirror/gate.h"
 #include "mirror/queue.h"
+#include "mirror/sum.h"
 #include "node/busy.h"
 
 #include <uv.h>
@@ -102,7 +103,8 @@ struct tl_conn {
   struct tl_busy busy;
   unsigned char *buffer; /* TL_RECEIVE_SIZE bytes, and a record of TLS */
   size_t begin, end;
-  uint64_t came;   /* time when the last of it reached this machine */
+  struct tl_sum sum; /* of the payload that is arriving */
+  uint64_t came;     /* time when the last of it reached this machine */
   uint64_t waited; /* how long that had been there, when the kernel was asked */
   uint64_t ask_at; /* time, when to ask it again */
 };

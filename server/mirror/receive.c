@@ -71,6 +71,7 @@ collect (struct tl_conn *conn, struct batch *batch)
     struct tl_frame *frame = &batch->frames[batch->n];
     const unsigned char *at = conn->buffer + conn->begin;
     uint32_t travels;
+    size_t arrived;
 
     if (batch->n == BATCH_FRAMES || bytes >= BATCH_BYTES) {
       batch->full = true;
@@ -79,10 +80,15 @@ collect (struct tl_conn *conn, struct batch *batch)
     batch->bad = decode (conn, frame, &travels, at);
     if (batch->bad)
       return;
-    if (conn->end - conn->begin - TL_FRAME_SIZE < travels)
-      return;
     at += TL_FRAME_SIZE;
-    if (tl_payload_checksum (at, travels) != frame->checksum) {
+    arrived = conn->end - conn->begin - TL_FRAME_SIZE;
+    if (arrived < travels) {
+      /* Complete frames are acknowledged first. */
+      if (!batch->n && !conn->batch_open)
+        tl_sum_advance (&conn->sum, at, arrived);
+      return;
+    }
+    if (tl_sum_end (&conn->sum, at, travels) != frame->checksum) {
       batch->bad = "the checksum of a payload does not hold";
       return;
     }
