@@ -150,6 +150,7 @@ deliver (struct tl_conn *conn, const struct batch *batch)
 {
   struct tl_node *node = conn->node;
   char why[TL_REASON];
+  struct tl_copy copy;
 
   if (batch->n == 1 && batch->frames[0].type == TL_WRITE)
     conn->lone_writes++;
@@ -185,7 +186,13 @@ deliver (struct tl_conn *conn, const struct batch *batch)
     conn->batch_open = false;
     tl_step (node, &event);
   }
-  tl_send_and_unlock (node);
+  /* The last write is copied while its acknowledgement travels.  Nobody can see
+   * the store without it, and a store that outlives the process leaves no copy.
+   */
+  tl_store_take (node->store, &copy);
+  tl_pump (node, &copy);
+  tl_unlock (node);
+  tl_store_copy (node->store, &copy);
 }
 
 /* The connection is the core's no more: it was ended by a step of ours. */

@@ -147,7 +147,7 @@ execute (struct tl_node *node, const struct tl_event *event,
     /* A write enters in a step of its own worker, which takes the copy. */
     assert (event->type == TL_EV_REQUEST);
     tl_store_write_later (node->store, call->request.offset,
-                          call->request.length, call->payload);
+                          call->request.length, call->payload, call->unpadded);
     break;
   case TL_DO_READ:
     if (call->snapshot)
@@ -163,8 +163,9 @@ execute (struct tl_node *node, const struct tl_event *event,
       tl_store_zero (node->store, action->offset, action->length);
     break;
   case TL_DO_APPLY:
-    tl_store_write_padded (node->store, action->offset, action->length,
-                           event->frame.payload, event->frame.frame->payload);
+    /* The reader takes the copy. */
+    tl_store_write_later (node->store, action->offset, action->length,
+                          event->frame.payload, event->frame.frame->payload);
     node->applied++;
     break;
   case TL_DO_CLEAR:

@@ -26,7 +26,8 @@ check_range (const struct tl_store *store, uint64_t offset, uint64_t length)
 static void
 copy_now (struct tl_store *store, struct tl_copy *copy)
 {
-  memcpy (store->base + copy->offset, copy->bytes, copy->length);
+  tl_copy_padded (store->base + copy->offset, copy->length, copy->bytes,
+                  copy->given);
   copy->length = 0;
 }
 
@@ -131,14 +132,14 @@ tl_store_write_padded (struct tl_store *store, uint64_t offset, uint64_t length,
 
 void
 tl_store_write_later (struct tl_store *store, uint64_t offset, uint64_t length,
-                      const void *bytes)
+                      const void *bytes, uint64_t given)
 {
   uint64_t first = tl_block_first (offset);
   uint64_t count = tl_block_count (offset, length);
 
   /* The journal has room for one write, which ends before the next begins. */
   if (length < COPY_MIN || store->header.journal != NULL) {
-    tl_store_write (store, offset, length, bytes);
+    tl_store_write_padded (store, offset, length, bytes, given);
     return;
   }
   enter_to_change (store, offset, length);
@@ -149,6 +150,7 @@ tl_store_write_later (struct tl_store *store, uint64_t offset, uint64_t length,
   store->later.offset = offset;
   store->later.length = length;
   store->later.bytes = bytes;
+  store->later.given = given;
 }
 
 void

@@ -97,17 +97,18 @@ void tl_store_write_padded (struct tl_store *store, uint64_t offset,
 struct tl_copy {
   uint64_t offset, length; /* 0: nothing is */
   const void *bytes;
+  uint64_t given; /* of them; zeroes follow */
   int number;
 };
 
-/* The same as tl_store_write, and whoever uses the store from now on finds it
- * written; but of many bytes the copy may be left to the caller.  Before it
- * releases the lock it calls tl_store_take, which says what is left; after that
- * it releases the lock, and calls tl_store_copy before it takes it again.  Who
- * touches the range meanwhile waits for it with the lock held.
+/* The same as tl_store_write_padded, and whoever uses the store from now on
+ * finds it written; but of many bytes the copy may be left to the caller.
+ * Before it releases the lock it calls tl_store_take, which says what is left;
+ * after that it releases the lock, and calls tl_store_copy before it takes it
+ * again.  Who touches the range meanwhile waits for it with the lock held.
  */
 void tl_store_write_later (struct tl_store *store, uint64_t offset,
-                           uint64_t length, const void *bytes);
+                           uint64_t length, const void *bytes, uint64_t given);
 void tl_store_take (struct tl_store *store, struct tl_copy *copy);
 void tl_store_copy (struct tl_store *store, struct tl_copy *copy);
 

@@ -102,9 +102,9 @@ __wrap_tl_poke (struct tl_node *unused)
 }
 
 void
-__wrap_tl_send_and_unlock (struct tl_node *unused)
+__wrap_tl_store_take (struct tl_store *unused, struct tl_copy *copy)
 {
-  tl_unlock (&node);
+  copy->length = 0;
 }
 
 /* ---- The peer ---- */

@@ -134,7 +134,7 @@ START_TEST (earlier_write_is_in_it)
   pthread_t thread;
 
   open_watched ();
-  tl_store_write_later (store, 0, PART, written);
+  tl_store_write_later (store, 0, PART, written, PART);
   tl_store_take (store, &copy);
   thread = start_waiting (take_part);
   tl_store_copy (store, &copy);

@@ -36,7 +36,7 @@ all_are (const unsigned char *at, unsigned char value, uint64_t length)
 static void
 begin (struct tl_store *store, unsigned place, struct tl_copy *copy)
 {
-  tl_store_write_later (store, (uint64_t)place * PART, PART, written);
+  tl_store_write_later (store, (uint64_t)place * PART, PART, written, PART);
   tl_store_take (store, copy);
 }
 
@@ -47,13 +47,31 @@ START_TEST (small_ones_are_made_at_once)
 
   tl_store_take (store, &copy);
   ck_assert_uint_eq (copy.length, 0);
-  tl_store_write_later (store, 5, TL_BLOCK, written);
+  tl_store_write_later (store, 5, TL_BLOCK, written, TL_BLOCK);
   tl_store_take (store, &copy);
   ck_assert_uint_eq (copy.length, 0);
   tl_store_copy (store, &copy);
   tl_store_read (store, 0, TL_BLOCK, bytes);
   ck_assert (all_zero (bytes, 5));
   ck_assert (all_are (bytes + 5, 'w', TL_BLOCK - 5));
+  tl_store_close (store);
+}
+END_TEST
+
+START_TEST (padding_is_part_of_the_copy)
+{
+  struct tl_store *store = open_memory ();
+  struct tl_copy copy;
+
+  tl_store_write (store, 1, PART, other);
+  tl_store_write_later (store, 0, PART, written, 100);
+  tl_store_take (store, &copy);
+  ck_assert_uint_eq (copy.length, PART);
+  tl_store_copy (store, &copy);
+  tl_store_read (store, 0, PART + 1, bytes);
+  ck_assert (all_are (bytes, 'w', 100));
+  ck_assert (all_zero (bytes + 100, PART - 100));
+  ck_assert_uint_eq (bytes[PART], 'o');
   tl_store_close (store);
 }
 END_TEST
@@ -79,12 +97,12 @@ START_TEST (who_began_it_does_not_wait)
   struct tl_store *store = open_memory ();
   struct tl_copy copy;
 
-  tl_store_write_later (store, 0, PART, written);
+  tl_store_write_later (store, 0, PART, written, PART);
   tl_store_read (store, 0, PART, bytes);
   ck_assert (all_are (bytes, 'w', PART));
 
-  tl_store_write_later (store, 0, PART, written);
-  tl_store_write_later (store, PART / 2, PART, other);
+  tl_store_write_later (store, 0, PART, written, PART);
+  tl_store_write_later (store, PART / 2, PART, other, PART);
   tl_store_zero (store, PART, 10);
   tl_store_take (store, &copy);
   ck_assert_uint_eq (copy.length, 0);
@@ -176,7 +194,7 @@ waiter_main (void *opaque)
     tl_store_write (store, PART / 2, PART, other);
     break;
   case WRITE_LATER:
-    tl_store_write_later (store, PART / 2, PART, other);
+    tl_store_write_later (store, PART / 2, PART, other, PART);
     tl_store_take (store, &copy);
     tl_store_copy (store, &copy);
     break;
@@ -267,7 +285,7 @@ one_request (struct field *field, uint64_t *state, unsigned char *buffer)
     memset (buffer, (int)(unit_random (state) % 255 + 1), length);
   pthread_mutex_lock (&field->lock);
   if (what < 6) {
-    tl_store_write_later (field->store, offset, length, buffer);
+    tl_store_write_later (field->store, offset, length, buffer, length);
     memcpy (field->model + offset, buffer, length);
   } else if (what < 9) {
     tl_store_read (field->store, offset, length, buffer);
@@ -321,7 +339,7 @@ START_TEST (many_at_once)
 }
 END_TEST
 
-UNIT_MAIN ("copies", small_ones_are_made_at_once,
+UNIT_MAIN ("copies", small_ones_are_made_at_once, padding_is_part_of_the_copy,
            in_a_file_all_are_made_at_once, who_began_it_does_not_wait,
            what_is_apart_does_not_wait, too_many_are_made_at_once,
            who_touches_the_bytes_waits, many_at_once)

@@ -72,7 +72,7 @@ START_TEST (nothing_touches_a_hole)
       tl_store_write (store, offset, length, bytes);
       break;
     case 1:
-      tl_store_write_later (store, offset, length, bytes);
+      tl_store_write_later (store, offset, length, bytes, length);
       tl_store_take (store, &copy);
       tl_store_copy (store, &copy);
       break;

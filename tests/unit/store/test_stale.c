@@ -45,7 +45,7 @@ write_both (struct tl_store *store, uint64_t offset, uint64_t length)
   struct tl_copy copy;
 
   memset (model + offset, 'n', length);
-  tl_store_write_later (store, offset, length, model + offset);
+  tl_store_write_later (store, offset, length, model + offset, length);
   tl_store_take (store, &copy);
   tl_store_copy (store, &copy);
 }
