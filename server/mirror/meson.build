@@ -1,6 +1,8 @@
 rooms += files(
   'address.c',
   'addresses.c',
+  'ahead.c',
+  'collect.c',
   'compress.c',
   'conn.c',
   'dial.c',

@@ -9,6 +9,7 @@
 #define TWINLOG_MIRROR_H
 
 #include "mirror/addresses.h"
+#include "mirror/ahead.h"
 #include "mirror/compress.h"
 #include "mirror/payoff.h"
 #include "mirror/saturation.h"
@@ -52,6 +53,7 @@ struct tl_conn {
   uint64_t session_id; /* ... of this one */
   bool reports;        /* the peer takes them */
   bool pads;           /* the peer adds the zeroes at the end of a write */
+  bool joins;          /* the peer takes ahead frames */
   bool core_done;      /* the core knows that it is gone, or asked for it */
   bool dropped;        /* the queue was dropped; nothing more is sent */
   bool replaced;       /* by another one: the peer is to end the stream */
@@ -64,6 +66,8 @@ struct tl_conn {
   uint32_t wanted;        /* EPOLLIN, EPOLLOUT: what the loop waits for; (loop)
                            * changes it */
   uint32_t watching;      /* what the watcher was told */
+  uintptr_t sent_ahead;   /* if the last frame was an ahead frame, the address
+                           * of its write's payload; else 0 */
 
   /* (loop) */
   enum tl_phase phase;
@@ -103,8 +107,9 @@ struct tl_conn {
   struct tl_busy busy;
   unsigned char *buffer; /* TL_RECEIVE_SIZE bytes, and a record of TLS */
   size_t begin, end;
-  struct tl_sum sum; /* of the payload that is arriving */
-  uint64_t came;     /* time when the last of it reached this machine */
+  uint32_t came_ahead; /* bytes before `begin` that wait for their write */
+  struct tl_sum sum;   /* of the payload that is arriving */
+  uint64_t came;       /* time when the last of it reached this machine */
   uint64_t waited; /* how long that had been there, when the kernel was asked */
   uint64_t ask_at; /* time, when to ask it again */
 };

@@ -3,6 +3,7 @@
  * sees the frame, then give the core all that one read has brought, and only
  * then let it acknowledge.
  */
+#include "mirror/collect.h"
 #include "mirror/tcp.h"
 #include "node/shared.h"
 
@@ -10,12 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-
-/* Frames that are given to the core in one critical section: many small ones,
- * few large ones, so that the workers get their turn.
- */
-#define BATCH_FRAMES 32
-#define BATCH_BYTES (128u << 10)
 
 /* After so long other handles of the loop get their turn, microseconds. */
 #define TURN 1000
@@ -30,85 +25,6 @@
  * than after so many microseconds: with every read it would cost too much.
  */
 #define ASK 1000
-
-struct batch {
-  unsigned n;
-  struct tl_frame frames[BATCH_FRAMES];
-  const unsigned char *payloads[BATCH_FRAMES];
-  bool full;       /* there may be more */
-  const char *bad; /* what came behind them is not well formed */
-};
-
-/* Read a header; TRAVELS bytes of payload follow it. */
-static const char *
-decode (const struct tl_conn *conn, struct tl_frame *frame, uint32_t *travels,
-        const void *header)
-{
-  const char *bad;
-
-  if (conn->compresses)
-    return tl_expand_decode (frame, travels, header, conn->node->config.size);
-  bad = tl_frame_decode (frame, header, conn->node->config.size);
-  *travels = frame->payload;
-  if (bad && !conn->tls && memcmp (header, "\x16\x03", 2) == 0)
-    return "not a twinlog frame, but TLS: give this node tls-psk= or "
-           "tls-certificates=, too";
-  return bad;
-}
-
-/* Cut complete frames from the buffer. */
-static void
-collect (struct tl_conn *conn, struct batch *batch)
-{
-  size_t bytes = 0;
-
-  batch->n = 0;
-  batch->bad = NULL;
-  batch->full = false;
-  if (conn->compresses)
-    tl_expand_begin (conn->compress);
-  while (conn->end - conn->begin >= TL_FRAME_SIZE) {
-    struct tl_frame *frame = &batch->frames[batch->n];
-    const unsigned char *at = conn->buffer + conn->begin;
-    uint32_t travels;
-    size_t arrived;
-
-    if (batch->n == BATCH_FRAMES || bytes >= BATCH_BYTES) {
-      batch->full = true;
-      return;
-    }
-    batch->bad = decode (conn, frame, &travels, at);
-    if (batch->bad)
-      return;
-    at += TL_FRAME_SIZE;
-    arrived = conn->end - conn->begin - TL_FRAME_SIZE;
-    if (arrived < travels) {
-      /* Complete frames are acknowledged first. */
-      if (!batch->n && !conn->batch_open)
-        tl_sum_advance (&conn->sum, at, arrived);
-      return;
-    }
-    if (tl_sum_end (&conn->sum, at, travels) != frame->checksum) {
-      batch->bad = "the checksum of a payload does not hold";
-      return;
-    }
-    if (travels != frame->payload) {
-      batch->full = !tl_expand_room (conn->compress, frame);
-      if (batch->full)
-        return;
-      at = tl_expand (conn->compress, frame, at, travels);
-      if (!at) {
-        batch->bad = "a compressed payload is not well formed";
-        return;
-      }
-    }
-    batch->payloads[batch->n++] = at;
-    /* A zero has no payload, and takes as long as its length demands. */
-    bytes += TL_FRAME_SIZE +
-             (frame->length > frame->payload ? frame->length : frame->payload);
-    conn->begin += TL_FRAME_SIZE + travels;
-  }
-}
 
 /* Does FRAME write to memory that may have been given back? */
 static bool
@@ -146,7 +62,7 @@ reserve (struct tl_node *node, const struct tl_frame *frame,
 
 /* Give BATCH to the core, and the end of it unless more is to come. */
 static void
-deliver (struct tl_conn *conn, const struct batch *batch)
+deliver (struct tl_conn *conn, const struct tl_collected *batch)
 {
   struct tl_node *node = conn->node;
   char why[TL_REASON];
@@ -167,6 +83,7 @@ deliver (struct tl_conn *conn, const struct batch *batch)
       conn->compresses = conn->compress && (features & TL_FEATURE_LZ4);
       conn->reports = features & TL_FEATURE_REPORTS;
       conn->pads = features & TL_FEATURE_PADDING;
+      conn->joins = features & TL_FEATURE_AHEAD;
     }
     if (!conn->owed && batch->frames[i].type == TL_WRITE)
       conn->owed = conn->came;
@@ -215,11 +132,12 @@ static const char *
 parse (struct tl_conn *conn)
 {
   uint64_t until = 0;
-  struct batch batch;
+  struct tl_collected batch;
+  size_t used;
 
   conn->backlog = false;
   do {
-    collect (conn, &batch);
+    tl_collect (conn, &batch);
     if (batch.full && !conn->worker_reads) {
       uint64_t now = tl_now ();
 
@@ -237,12 +155,13 @@ parse (struct tl_conn *conn)
   } while (batch.full);
 
   /* Keep room for a maximal frame behind what has come of the next. */
-  if (conn->begin == conn->end)
+  used = conn->begin - conn->came_ahead;
+  if (used == conn->end)
     conn->begin = conn->end = 0;
   else if (conn->begin > TL_RECEIVE_SIZE / 2) {
-    memmove (conn->buffer, conn->buffer + conn->begin, conn->end - conn->begin);
-    conn->end -= conn->begin;
-    conn->begin = 0;
+    memmove (conn->buffer, conn->buffer + used, conn->end - used);
+    conn->end -= used;
+    conn->begin -= used;
   }
   return NULL;
 }

@@ -2,6 +2,7 @@ rooms += files(
   'admit.c',
   'answer.c',
   'client.c',
+  'early.c',
   'extents.c',
   'handshake.c',
   'input.c',

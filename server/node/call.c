@@ -107,19 +107,14 @@ piece (uint64_t offset, uint32_t length, uint32_t most)
   return length < room ? length : room;
 }
 
-/* LENGTH, less the zeroes at the end of BYTES, in steps of a cache line.  ZFS
- * fills each log block up to 4 KiB with them.  Some bytes always stay.
- */
-static uint32_t
-without_padding (const unsigned char *bytes, uint32_t length)
+uint32_t
+tl_without_padding (const unsigned char *bytes, uint32_t length)
 {
-  uint64_t w[8];
+  static const unsigned char zeroes[1024];
 
-  for (; length > sizeof w; length -= sizeof w) {
-    memcpy (w, bytes + length - sizeof w, sizeof w);
-    if (w[0] | w[1] | w[2] | w[3] | w[4] | w[5] | w[6] | w[7])
-      break;
-  }
+  for (uint32_t step = sizeof zeroes; step >= 64; step /= 4)
+    while (length > step && memcmp (bytes + length - step, zeroes, step) == 0)
+      length -= step;
   return length;
 }
 
@@ -146,7 +141,7 @@ tl_call_cut (struct tl_call *call)
   call->request.keep = call->keep;
   call->request.epoch = call->client->epoch;
   if (call->op == TL_OP_WRITE) {
-    call->unpadded = without_padding (call->payload, call->request.length);
+    call->unpadded = tl_without_padding (call->payload, call->request.length);
     call->request.checksum = tl_sum (call->payload, call->unpadded);
   }
   call->last = call->request.length == call->length;

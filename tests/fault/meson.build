@@ -2,6 +2,7 @@
 # subject and a bound in seconds, which is multiplied: it ends a test that
 # hangs, and none that this machine has no time for.
 fault_tests = {
+  'ahead': 120,
   'arbiter_faults': 120,
   'cables': 180,
   'clients': 60,
