@@ -2,7 +2,8 @@
  * been replaced, and its node needs seconds to find out.  NFS clients that
  * reach it meanwhile lose their locks.  So it drops the address when it wakes,
  * and adds it again only if no other machine answers for it.  An address that
- * a network manager has removed returns in the same way.
+ * a network manager has removed returns in the same way.  A short standstill
+ * seldom causes a takeover, so the address stays unless a probe is answered.
  */
 #include "serve/health.h"
 #include "serve/serve.h"
@@ -18,7 +19,9 @@
 
 /* Milliseconds. */
 #define TURN 1000
+#define TICK 250
 #define STANDSTILL 4000 /* between two turns */
+#define STALL 1500      /* between two ticks: the fastest detection */
 #define DOUBT 300000    /* the peer may need this long to add the address */
 
 #define REPEATS 4 /* of an announcement, one each turn */
@@ -195,13 +198,19 @@ serve_keep (const struct serve_config *config, int note)
   publish (&keeper);
   for (;;) {
     struct pollfd listener = {.fd = keeper.listener, .events = POLLIN};
-    bool readable = poll (&listener, 1, (int)(last + TURN - now)) == 1;
+    int64_t tick = now;
+    bool readable =
+        poll (&listener, 1, (int)earlier (last + TURN - now, TICK)) == 1;
 
     now = clock_since_boot ();
     if (!is_wanted (&keeper))
       break;
     if (now - last > STANDSTILL && !keeper.mute)
       drop (&keeper, "this machine has stood still");
+    if (now - tick >= STALL && !keeper.dropped) {
+      keeper.doubt_until = now + DOUBT;
+      serve_probe (keeper.address);
+    }
     if (readable)
       hear (&keeper, now);
     if (now - last >= TURN) {

@@ -88,6 +88,22 @@ def test_standstill():
         pair.equal('added it again' in old.said(), not replaced, old.said())
 
 
+def test_stall():
+    """A stall can be long enough for a takeover, and too short for a drop."""
+    for family in FLOATING:
+        old, new = connected(family)
+        old.serve('start-address')
+        pair.wait_for(lambda: 'S' in pair.run(
+            ['ps', '-o', 'state=', '-p', keeper_of(old)]).stdout, 'sleep', 20)
+        pair.pause(keeper_of(old))
+        # Without an announcement, only a probe finds it.
+        new.run('ip', 'address', 'add', FLOATING[family], 'dev', 'eth0',
+                *(['nodad'] if family == 6 else []))
+        time.sleep(1.6)
+        os.kill(keeper_of(old), signal.SIGCONT)
+        pair.wait_for(lambda: not old.addresses(), 'it gives way', 20)
+
+
 def test_two_volumes():
     """The address that came first leaves without the second."""
     server, _ = connected()
@@ -247,7 +263,7 @@ def test_generator():
 
 
 if __name__ == '__main__':
-    pair.main(test_announced, test_standstill, test_two_volumes,
+    pair.main(test_announced, test_standstill, test_stall, test_two_volumes,
               test_not_configured, test_address_refused, test_nfs_refused,
               test_clients, test_lock_holders, test_stock_server,
               test_generator)
