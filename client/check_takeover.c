@@ -114,6 +114,7 @@ take_verdict (const json_t *node, bool fresh, json_t *takeover)
   json_array_extend (json_object_get (takeover, "warnings"),
                      json_object_get (node, "takeover-warnings"));
   json_object_set_new (takeover, "fresh", json_boolean (fresh));
+  json_object_set (takeover, "detection", json_object_get (node, "detection"));
   json_object_set (takeover, "service", json_object_get (node, "service"));
   json_object_set (takeover, "peer-service",
                    json_object_get (node, "peer-service"));
@@ -182,6 +183,19 @@ check_takeover (const struct tl_node_config *config, bool runs)
   return takeover;
 }
 
+static void
+show_detection (json_t *detection)
+{
+  const char *role;
+  json_t *way;
+  char clean[1024];
+
+  json_object_foreach (detection, role, way) {
+    printf ("# detection of a dead %s: %s\n", role,
+            control_clean (command_word (way, "text"), clean, sizeof clean));
+  }
+}
+
 void
 check_takeover_show (const json_t *takeover)
 {
@@ -192,6 +206,7 @@ check_takeover_show (const json_t *takeover)
 
   show_services (takeover, "# ", stdout);
   show_write_through (takeover, "# ", stdout);
+  show_detection (json_object_get (takeover, "detection"));
   fflush (stdout);
   json_array_foreach (json_object_get (takeover, "problems"), i, entry)
     command_complain (

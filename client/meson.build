@@ -1,8 +1,8 @@
 subdir('lib')
 
 libm = meson.get_compiler('c').find_library('m')
-client_needs = [lib_dep, node_dep, proof_dep, jansson, libm, libnbd, netlink,
-  threads, dependency('blkid')]
+client_needs = [lib_dep, node_dep, probes_dep, proof_dep, jansson, libm, libnbd,
+  netlink, threads, dependency('blkid')]
 client = static_library('twinlog-client',
   'arguments.c',
   'attach/agent.c',
@@ -70,6 +70,13 @@ client = static_library('twinlog-client',
   'metrics.c',
   'metrics_write.c',
   'pacemaker.c',
+  'probes/echo.c',
+  'probes/hosts.c',
+  'probes/interfaces.c',
+  'probes/ports.c',
+  'probes/report.c',
+  'probes/rounds.c',
+  'probes/watch.c',
   'proof/cleanup.c',
   'proof/message.c',
   'proof/record.c',

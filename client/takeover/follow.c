@@ -239,6 +239,8 @@ goal_follow (struct machine *m)
     idle = next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT;
     write_through_turn (&w, idle);
     proof_turn (&w, idle);
+    if (prober_turn (&w.probes, m->status, m->settings.config.control))
+      w.report_at = 0;
     changed = next.step != last.step || next.reason != last.reason;
     if (changed && next.step == TL_STEP_WAIT && !node_tells (next.reason))
       inform ("waiting: %s", tl_reason_text (next.reason));

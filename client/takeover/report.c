@@ -312,6 +312,7 @@ report_send (struct watcher *w, struct tl_decision next)
   proof_report (w, report);
   write_through_report (w, report);
   loss_report (m, report);
+  prober_report (&w->probes, report);
   json_object_set_new (
       report, "served",
       json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));

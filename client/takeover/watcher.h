@@ -6,6 +6,7 @@
 
 #include "takeover/logs.h"
 #include "takeover/require.h"
+#include "probes/probes.h"
 #include "proof/proof.h"
 #include "serve/health.h"
 
@@ -94,6 +95,7 @@ struct watcher {
   struct changer changer;
   int64_t resize_until; /* the request of a resize ends */
   struct prover prover;
+  struct prober probes;
 };
 
 /* ---- look.c ---- */

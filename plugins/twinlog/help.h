@@ -53,6 +53,8 @@
   "                   Take ZFS logs offline while one copy exists (auto).\n"   \
   "on-log-loss=wait|accept\n"                                                  \
   "                   After both nodes have lost the last writes (wait).\n"    \
+  "detection=carrier|silence|deadline\n"                                       \
+  "                   Evidence that the other machine is dead (carrier).\n"    \
   "watch-link=INTERFACE\n"                                                     \
   "                   Move the pools away when this link stays down.\n"        \
   "serve-address='ADDRESS/PREFIX INTERFACE'\n"                                 \

@@ -184,6 +184,18 @@ tl_parse_log_loss (struct tl_parameters *p, const char *text, char *space,
              : "expected wait or accept";
 }
 
+const char *
+tl_parse_detection (struct tl_parameters *p, const char *text, char *space,
+                    size_t space_size)
+{
+  for (enum tl_detection by = 0; by <= TL_BY_DEADLINE; by++)
+    if (strcasecmp (text, tl_detection_word (by)) == 0) {
+      p->config.detection = by;
+      return NULL;
+    }
+  return "expected carrier, silence or deadline";
+}
+
 /* ---- The way to the clients ---- */
 
 /* What Linux allows, without the characters of lists and of quoting. */

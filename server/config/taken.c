@@ -105,6 +105,10 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
     if (p->config.fence == TL_FENCE_OFF)
       return NULL;
     return p->config.accepts_loss ? "accept" : "wait";
+  case TL_KEY_DETECTION:
+    return p->config.fence == TL_FENCE_OFF
+               ? NULL
+               : tl_detection_word (p->config.detection);
   case TL_KEY_TLS:
     return tl_tls_mode_name (p->config.tls.mode);
   case TL_KEY_TLS_PSK:

@@ -126,6 +126,9 @@ check_takeover (struct tl_parameters *p, char *error, size_t error_size)
   if (p->config.fence == TL_FENCE_OFF && p->config.accepts_loss)
     return tl_refuse (error, error_size, "%s needs a takeover; give takeover=",
                       show (p, TL_KEY_LOG_LOSS, one, sizeof one));
+  if (p->config.fence == TL_FENCE_OFF && p->config.detection == TL_BY_SILENCE)
+    return tl_refuse (error, error_size, "%s needs a takeover; give takeover=",
+                      show (p, TL_KEY_DETECTION, one, sizeof one));
   if (p->config.fence == TL_FENCE_OFF)
     return 0;
   if (!p->config.arbiter)

@@ -416,6 +416,7 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_SERVE_NFS] = {"serve-nfs", tl_parse_serve_nfs, false},
     [TL_KEY_WRITE_THROUGH] = {"write-through", tl_parse_write_through, false},
     [TL_KEY_LOG_LOSS] = {"on-log-loss", tl_parse_log_loss, false},
+    [TL_KEY_DETECTION] = {"detection", tl_parse_detection, false},
     [TL_KEY_TLS] = {"tls", parse_tls, false},
     [TL_KEY_TLS_PSK] = {"tls-psk", parse_tls_psk, false},
     [TL_KEY_TLS_CERTIFICATES] = {"tls-certificates", parse_tls_certificates,

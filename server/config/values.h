@@ -26,7 +26,7 @@ extern const struct tl_parameter tl_parameter_table[TL_KEYS];
 /* machine.c */
 tl_parse tl_parse_arbiter_disks, tl_parse_arbiter_timeout, tl_parse_takeover,
     tl_parse_watch_link, tl_parse_serve_address, tl_parse_serve_nfs,
-    tl_parse_write_through, tl_parse_log_loss;
+    tl_parse_write_through, tl_parse_log_loss, tl_parse_detection;
 
 /* The arbiter on DISKS, as a command line for a shell, to be freed.  NULL where
  * memory is short.

@@ -96,6 +96,22 @@ read_report (const json_t *object, struct tl_command_line *command, char *error,
   return 0;
 }
 
+static int
+read_silence (json_t *object, struct tl_silence *silence, char *error,
+              size_t error_size)
+{
+  const json_t *dead = json_object_get (object, "dead");
+
+  silence->dead = json_is_true (dead);
+  if (json_object_size (object) == 3 && json_is_boolean (dead) &&
+      tl_decimal_parse (json_object_get (object, "time"), &silence->time) ==
+          0 &&
+      silence->time != 0)
+    return 0;
+  snprintf (error, error_size, "silence takes \"dead\" and \"time\"");
+  return -1;
+}
+
 /* Take the arguments that are no flags out of OBJECT. */
 static int
 read_mark (json_t *object, struct tl_command_line *command, char *error,
@@ -136,6 +152,8 @@ read_object (json_t *object, struct tl_command_line *command, char *error,
   *command = (struct tl_command_line){.report = NULL};
   if (strcmp (name, "report") == 0)
     return read_report (object, command, error, error_size);
+  if (strcmp (name, "silence") == 0)
+    return read_silence (object, &command->silence, error, error_size);
   for (size_t i = 0; i < COMMANDS; i++)
     if (strcmp (name, commands[i].name) == 0) {
       command->status = commands[i].command == -1;

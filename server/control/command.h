@@ -13,9 +13,10 @@
 #define TL_WITH_SETTINGS 8u /* status: with the commands and paths in force */
 
 struct tl_command_line {
-  bool status;    /* the request is for the status, */
-  bool reload;    /* or to read its parameters, */
-  bool subscribe; /* or for a line after each change, */
+  bool status;               /* the request is for the status, */
+  bool reload;               /* or to read its parameters, */
+  bool subscribe;            /* or for a line after each change, */
+  struct tl_silence silence; /* or it has this verdict, if its time is set, */
   json_t *report; /* or it has this report, which the caller drops; else: */
   enum tl_command command;
   unsigned flags;

@@ -229,6 +229,9 @@ take_line (struct tl_control_client *client, const char *line, size_t length)
   } else if (command.subscribe) {
     client->subscribed = false;
     tell_changes (client);
+  } else if (command.silence.time) {
+    tl_reports_silence (client->node, &command.silence);
+    send_line (client, tl_answer_json (TL_DONE, "reported"));
   } else
     start_command (client, &command);
   json_decref (command.report);

@@ -6,6 +6,7 @@ rooms += files(
   'reload_apply.c',
   'report_json.c',
   'reports.c',
+  'status_detection.c',
   'status_history.c',
   'status_json.c',
   'status_link.c',

@@ -103,6 +103,7 @@ tl_parameters_json (const struct tl_node_config *c)
       {"serve-nfs", text_or_null (c->serve_nfs)},
       {"write-through", json_string (tl_write_through_word (c->write_through))},
       {"on-log-loss", json_string (c->accepts_loss ? "accept" : "wait")},
+      {"detection", json_string (tl_detection_word (c->detection))},
       {"store", json_boolean (c->store)},
       {"spool", json_boolean (c->spool)},
       {"spool-lag", c->spool ? seconds (c->spool_lag) : json_null ()},

@@ -95,6 +95,17 @@ tl_reports_put (struct tl_node *node, json_t *machine)
   reports->due = true;
 }
 
+void
+tl_reports_silence (struct tl_node *node, const struct tl_silence *silence)
+{
+  struct tl_event event = {.type = TL_EV_SILENCE, .silence = *silence};
+
+  tl_lock (node);
+  if (!node->over)
+    tl_step (node, &event);
+  tl_send_and_unlock (node);
+}
+
 /* ---- From the peer ---- */
 
 void

@@ -35,9 +35,13 @@ struct tl_reports {
 };
 
 /* The machine reports; MACHINE was checked, and is taken over.  These and the
- * next three: loop thread, lock not held.
+ * next four: loop thread, lock not held.
  */
 void tl_reports_put (struct tl_node *node, json_t *machine);
+
+/* Give the verdict of the machine's probes to the core. */
+void tl_reports_silence (struct tl_node *node,
+                         const struct tl_silence *silence);
 
 /* Read the peer's if it is new, and send one if it is due. */
 void tl_reports_turn (struct tl_node *node);

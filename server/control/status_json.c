@@ -330,6 +330,7 @@ tl_status_json (const struct tl_status *status,
   tl_status_reports (node, more);
   tl_status_survival (node, status, more->config->node);
   tl_status_write_through (node, status->drained);
+  tl_status_detection (node, status, more->config);
   tl_status_readiness (node);
   answer = json_pack ("{s:i, s:o}", "status", TL_DONE, "node", node);
   line = json_dumps (answer, TL_JSON_FORM);

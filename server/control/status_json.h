@@ -76,6 +76,10 @@ void tl_status_survival (json_t *node, const struct tl_status *status,
 /* ... the state of write-through, and an accepted loss, */
 void tl_status_write_through (json_t *node, bool drained);
 
+/* Add "detection" to NODE, which has the reports already. */
+void tl_status_detection (json_t *node, const struct tl_status *status,
+                          const struct tl_node_config *config);
+
 /* ... and then whether a crash would be taken over. */
 void tl_status_readiness (json_t *node);
 

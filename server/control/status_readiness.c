@@ -56,8 +56,9 @@ is_alike (const char *key, const json_t *ours, const json_t *theirs)
 {
   const char *a = json_string_value (ours), *b = json_string_value (theirs);
 
-  if ((!theirs && (strcmp (key, "write-through") == 0 ||
-                   strcmp (key, "on-log-loss") == 0)) ||
+  if ((!theirs &&
+       (strcmp (key, "write-through") == 0 ||
+        strcmp (key, "on-log-loss") == 0 || strcmp (key, "detection") == 0)) ||
       strcmp (key, "notify") == 0 || strcmp (key, "compress-auto") == 0 ||
       (a && b && strcmp (key, "watch-link") == 0))
     return true;

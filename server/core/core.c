@@ -201,6 +201,9 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
   case TL_EV_COMMAND:
     command (c, event);
     break;
+  case TL_EV_SILENCE:
+    presence_probed (c, &event->silence);
+    break;
   case TL_EV_TIME:
     session_timers (c);
     source_timers (c);

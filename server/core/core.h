@@ -17,6 +17,7 @@
 #include "frame.h"
 #include "kept.h"
 #include "map.h"
+#include "probes.h"
 #include "sharing.h"
 #include "view.h"
 
@@ -131,6 +132,7 @@ enum tl_event_type {
   TL_EV_ANSWER,  /* of the arbiter */
   TL_EV_READ,    /* answer: the arbiter's record, as after a lost swap */
   TL_EV_COMMAND, /* of an operator */
+  TL_EV_SILENCE, /* silence: the other machine answers no probe */
   TL_EV_TIME,    /* the time of tl_update.wake has come */
   TL_EV_STOP     /* the process ends: fail what waits, say bye */
 };
@@ -172,6 +174,12 @@ struct tl_operation {
   const struct tl_change *change; /* reload: valid until the reply */
   struct tl_mark mark;            /* drain, TL_ACCEPT_LOSS: only its pools */
   uint64_t stamp;                 /* drain: from before the logs were seen */
+};
+
+/* A verdict of probes.h. */
+struct tl_silence {
+  bool dead;     /* TL_PEER_DEAD, else TL_PEER_SILENT */
+  uint64_t time; /* of the round */
 };
 
 struct tl_event {
@@ -216,6 +224,7 @@ struct tl_event {
       const char *reason; /* TL_ANSWER_UNKNOWN */
     } answer;
     struct tl_operation command;
+    struct tl_silence silence;
   };
 };
 

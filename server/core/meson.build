@@ -101,3 +101,8 @@ resize_dep = declare_dependency(link_with: resize, dependencies: core_dep)
 # under random outages.
 expiry = static_library('twinlog-expiry', 'expiry.c', include_directories: inc)
 expiry_dep = declare_dependency(link_with: expiry, include_directories: inc)
+
+# The verdict on the other machine.  A unit test runs it with two cores under
+# random faults, and the simulator gives its cores right and wrong verdicts.
+probes = static_library('twinlog-probes', 'probes.c', include_directories: inc)
+probes_dep = declare_dependency(link_with: probes, dependencies: core_dep)

@@ -68,3 +68,25 @@ presence_awaited (struct tl_core *c)
   c->command.by = c->presence.limit; /* a view may just be agreed */
   return false;
 }
+
+/* The agent's verdict on the other machine: rule D5 of twinlog-takeover(7).  It
+ * may have waited while this node stood still, and a frame refutes it.
+ */
+void
+presence_probed (struct tl_core *c, const struct tl_silence *silence)
+{
+  uint64_t round = tl_probe_interval (c->config.deadline);
+  unsigned rounds = c->role == TL_PRIMARY ? TL_ROUNDS_SILENT : TL_ROUNDS_DEAD;
+
+  if (!c->config.arbiter || (c->role != TL_PRIMARY && !silence->dead))
+    return;
+  if (silence->time > c->now ||
+      c->now > silence->time + TL_ROUNDS_SILENT * round)
+    return;
+  if (c->now <
+      c->heard + (rounds - 1) * c->config.deadline / TL_ROUNDS_PER_DEADLINE)
+    return;
+  session_end (c, true, "the other machine is silent on both networks");
+  if (c->promote_at != NEVER && c->now >= c->propose_at && !c->stopped)
+    promote_unasked (c, "the other machine seems dead");
+}

@@ -167,26 +167,32 @@ run_promote (struct tl_core *c)
   command_awaits_agreed (c);
 }
 
-/* A secondary has been without a primary for the deadline.  Only the arbiter
+/* A secondary has lost its primary, for REASON.  Only the arbiter
  * lets it, and a primary that lives has asked before.  A peer that is connected
  * and could serve too was demoted by an operator, or serves at once (V7).
  */
 void
-auto_promote (struct tl_core *c)
+promote_unasked (struct tl_core *c, const char *reason)
 {
   bool session = c->phase != PHASE_NONE;
   char why[256];
 
-  if (c->now < c->promote_at || c->agree.stage != STAGE_IDLE)
-    return;
-  c->promote_at = NEVER;
   if (c->role == TL_PRIMARY || (c->demoted && !c->promotion_wanted) ||
       c->arbiter_away || !c->config.arbiter || (session && c->peer_member) ||
       promote_check (c, 0, why, sizeof why) != TL_DONE)
     return;
   if (c->trouble[0] == '\0')
-    say (c, "without a primary for the deadline: asking to be promoted");
+    say (c, "%s: asking to be promoted", reason);
   promote_view (c, false);
+}
+
+void
+auto_promote (struct tl_core *c)
+{
+  if (c->now < c->promote_at || c->agree.stage != STAGE_IDLE)
+    return;
+  c->promote_at = NEVER;
+  promote_unasked (c, "without a primary for the deadline");
 }
 
 /* The promotion that was not agreed in time is not wanted any more: the peer,

@@ -214,6 +214,9 @@ tl_trace_event (struct tl_trace *trace, const struct tl_event *event)
     tl_trace_add (trace, "command ");
     tl_trace_command (trace, event->command.command, event->command.flags);
     break;
+  case TL_EV_SILENCE:
+    tl_trace_add (trace, "probes: %s", event->silence.dead ? "dead" : "silent");
+    break;
   case TL_EV_TIME:
     tl_trace_add (trace, "time");
     break;

@@ -58,6 +58,7 @@ static const struct field {
     {"arbiter-disks", FIELD (arbiter_disks), true},
     {"arbiter-timeout", FIELD (arbiter_timeout), true},
     {"deadline", FIELD (deadline), false},
+    {"detection", FIELD (detection), false},
     {"reads", FIELD (reads_local), false},
     {"auto-promote", FIELD (auto_promote), true},
     {"resync-rate", FIELD (resync_rate), false},

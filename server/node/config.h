@@ -60,6 +60,7 @@ struct tl_node_config {
   enum tl_fence fence; /* takeover= */
   enum tl_write_through_mode write_through;
   enum tl_compress_mode compress;
+  enum tl_detection detection;
   bool accepts_loss;    /* on-log-loss=accept */
   uint64_t resync_rate; /* bytes a second, 0: no limit */
   bool flush;           /* offer it to NBD clients */

@@ -208,3 +208,13 @@ foreach name, functions : {
     suite: name == 'draining' ? 'fault' : ['fault', 'long'],
     timeout: 900)
 endforeach
+
+# Probes count after a minute.
+foreach name : ['deaths', 'lookalikes', 'limits']
+  test('detection-' + name, python,
+    args: [files('test_detection.py'), 'test_' + name],
+    env: test_environment,
+    depends: fault_depends,
+    suite: name == 'deaths' ? 'fault' : ['fault', 'long'],
+    timeout: 900)
+endforeach

@@ -219,6 +219,9 @@ class Site:
     The other keywords are those of a Pair.  Its link can go dark.
     """
 
+    machine = Machine
+    pair_type = link.LinkedPair
+
     def __init__(self, name='tank', deadline=1, size='1M', **parameters):
         pair.requires_root()
         self.name = name
@@ -228,9 +231,9 @@ class Site:
         self.log = Path(pair.make_directory(), 'log')
         self.log.write_text(file_disks.log_label(name, GUID,
                                                  state=file_disks.EXPORTED))
-        self.pair = link.LinkedPair(size=size, deadline=pair.patient(deadline),
-                                    **{'takeover': 'on', **parameters})
-        self.nodes = [Machine(self, node) for node in self.pair.nodes]
+        self.pair = self.pair_type(size=size, deadline=pair.patient(deadline),
+                                   **{'takeover': 'on', **parameters})
+        self.nodes = [self.machine(self, node) for node in self.pair.nodes]
         self.a, self.b = self.nodes
         pair.stop_at_end(self)
 

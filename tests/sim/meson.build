@@ -46,6 +46,7 @@ sim_sources = files(
   'schedule.c',
   'setup.c',
   'sharing.c',
+  'silence.c',
   'sim.c',
   'snapshot.c',
   'spool.c',

@@ -98,6 +98,7 @@ node_start (struct sim *sim, struct node *node)
   node_step (sim, node, &event);
   spool_start (sim, node);
   create_anew (sim, node);
+  silence_start (sim, node);
 }
 
 /* The node is gone from one moment to the next. */

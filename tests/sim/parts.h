@@ -34,6 +34,7 @@ enum kind {
   K_ANSWER,    /* node; a: question, b: 1 if nothing comes back */
   K_READ,      /* node; its read of the arbiter ends */
   K_CLIENT,    /* a: client */
+  K_SILENCE,   /* node; a verdict of its probes */
   K_THAW,      /* a: node, b: its life */
   K_COMMAND,   /* node; a: command, b: flags */
   K_RESTART,   /* a: node */

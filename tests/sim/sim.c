@@ -99,6 +99,9 @@ dispatch (struct sim *sim, const struct entry *entry)
   case K_READ:
     sharing_read_ends (sim, node);
     break;
+  case K_SILENCE:
+    silence_verdict (sim, node);
+    break;
   case K_CLIENT:
     clients_tick (sim, entry->a);
     break;

@@ -69,6 +69,7 @@ site_tests = {
   'pacemaker_pcs': ['pacemaker', 'pcs'],
 }
 foreach script, functions : {
+  'detection': ['dead', 'slow'],
   'failures': ['alone', 'arbiter', 'disks', 'fenced', 'links'],
   'loss': ['accept', 'random', 'spools'],
   'proof': ['multipath', 'single'],

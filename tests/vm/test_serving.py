@@ -218,16 +218,14 @@ def test_load():
     service = takeover.Service(site, pause=0)
     view = takeover.status(site.a)['view']
     service.begin(f'{LOAD_SECONDS} s of full load')
-    site.a.run('head -c 16M /dev/urandom >/run/random && systemd-run --quiet'
-               ' --unit=load sh -ec "while :; do dd if=/run/random'
-               ' of=/tank/bulk bs=128k oflag=dsync status=none; done"')
+    takeover.start_bulk(site.a)
     began = time.monotonic(), storage.log_writes(site.a)
     stays(lambda: not service.logged(site.b, PROMOTED), LOAD_SECONDS,
           'the standby has become Primary', 1)
     rate = (storage.log_writes(site.a) - began[1]) / \
         (time.monotonic() - began[0])
     print(f'{rate:.0f} writes to the log each second', flush=True)
-    site.a.run('systemctl is-active load && systemctl stop load')
+    takeover.stop_bulk(site.a)
     service.stays()
     equal(takeover.status(site.a)['view'], view, 'the view')
     service.rejoins()

@@ -16,7 +16,7 @@ WELCOME = f'''
 Machine a serves the pool tank at {nfs.ADDRESS}. An NFS client writes to it with
 versions 3 and 4.2, holds locks, and notes each write that was acknowledged.
 
-  cut a                  pull the plug of a; b takes over after two deadlines,
+  cut a                  pull the plug of a; b takes over by itself,
                          {2 * takeover.DEADLINE:g} s in this lab
   judge                  compare the client's notes with the files on the pool
   start a                switch a on again; it rejoins as the standby

@@ -1,10 +1,11 @@
 """A lab for automatic takeover: two Debian servers with shared SCSI disks, and
 an NFS client.  A server that resets itself boots again.
 
-  eth0   10.0.0.1 (a) and 10.0.0.2 (b): the replication link
+  eth0   10.0.0.1 (a) and 10.0.0.2 (b): the replication link, a direct cable
   eth2   192.0.2.1 and 192.0.2.2: the clients' network, with the client at .3
 """
 
+import contextlib
 import json
 import socket
 import threading
@@ -96,6 +97,7 @@ class Server(debian.Machine):
         threading.Thread(target=self.keep_on, args=(started,),
                          daemon=True).start()
         pair.check(started.wait(SLOW), f'machine {self.name} starts')
+        self.lab.other(self).cable_carrier(True)
 
     def boot(self):
         self.monitor = Monitor()
@@ -147,6 +149,7 @@ class Server(debian.Machine):
             if self.process is not None:
                 self.note('loses its power')
             super().power_cut()
+        self.lab.other(self).cable_carrier(False)
 
     def await_reset(self, count):
         """Until it has reset itself COUNT times in all."""
@@ -186,6 +189,12 @@ class Server(debian.Machine):
         self.has_link = up
         if self.is_on():
             self.monitor.command('set_link', {'name': 'clients', 'up': up})
+
+    def cable_carrier(self, up):
+        """It may be off, or stand still."""
+        with self.power, contextlib.suppress(OSError):
+            if self.is_on():
+                self.monitor.send('set_link', {'name': 'cable', 'up': up})
 
     def wait(self, command, seconds=SLOW):
         """The loop runs inside, which costs less than a command for each try.
@@ -243,6 +252,12 @@ class Site(debian.Lab):
     def cable(self, state):
         self.note(f'the replication link is {state}')
         super().cable(state)
+
+    def carrier(self, up):
+        """Unlike with `cable`, both machines see the link go down."""
+        self.note(f'the replication cable is {"in" if up else "pulled"}')
+        for machine in self.nodes:
+            machine.cable_carrier(up)
 
     def stop(self):
         for machine in (*self.nodes, self.client):

@@ -173,6 +173,17 @@ def await_free_disks(machine, luns=LUNS):
              'no disk has a reservation', SLOW / 8, 3)
 
 
+def start_bulk(machine):
+    """An unthrottled synchronous writer on the server itself."""
+    machine.run('head -c 16M /dev/urandom >/run/random && systemd-run --quiet'
+                ' --unit=load sh -ec "while :; do dd if=/run/random'
+                ' of=/tank/bulk bs=128k oflag=dsync status=none; done"')
+
+
+def stop_bulk(machine):
+    machine.run('systemctl is-active load && systemctl stop load')
+
+
 class Service:
     """The pair of a site under the client's load; `active` has the pool."""
 
@@ -273,7 +284,8 @@ class Service:
             parts[part] = int(ms) / 1000
         total = done.time - self.began
         parts['other'] = total - sum(parts.values())
-        print(f'{name}: served after {total:.1f} s with deadline={DEADLINE:g}: '
+        deadline = status(self.active)['parameters']['deadline']
+        print(f'{name}: served after {total:.1f} s with deadline={deadline:g}: '
               + ', '.join(f'{part} {seconds:.1f}'
                           for part, seconds in parts.items()), flush=True)
 

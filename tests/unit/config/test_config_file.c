@@ -66,7 +66,8 @@ static const struct {
      "on-partner-loss, arbiter, arbiter-disks, arbiter-timeout, "
      "deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
-     "serve-address, serve-nfs, write-through, on-log-loss, tls, tls-psk, "
+     "serve-address, serve-nfs, write-through, on-log-loss, detection, "
+     "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
     {"config = /x\n",
      "%s:1: unknown parameter \"config\"; there are size, name, node, listen, "
@@ -75,7 +76,8 @@ static const struct {
      "on-partner-loss, arbiter, arbiter-disks, arbiter-timeout, "
      "deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
-     "serve-address, serve-nfs, write-through, on-log-loss, tls, tls-psk, "
+     "serve-address, serve-nfs, write-through, on-log-loss, detection, "
+     "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
     {"node = a\n\nnode = b\n", "%s:3: node=b: given twice, line 1 says node=a"},
     {"node = a\nnonsense\n", "%s:2: expected KEY = VALUE"},
@@ -94,7 +96,8 @@ static const struct {
      "on-partner-loss, arbiter, arbiter-disks, arbiter-timeout, "
      "deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
-     "serve-address, serve-nfs, write-through, on-log-loss, tls, tls-psk, "
+     "serve-address, serve-nfs, write-through, on-log-loss, detection, "
+     "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
     {"name = a\001b\n", "%s:1: name=: the value holds a control character"},
 };

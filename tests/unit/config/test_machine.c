@@ -84,6 +84,8 @@ static const struct {
     {"serve-address = nfs.example/24 eth0\n", "numeric"},
     {"serve-address = 224.0.0.1/24 eth0\n", "address of a host"},
     {"serve-nfs = tank/nfs\n", "absolute path"},
+    {"detection = on\n", "carrier, silence or deadline"},
+    {"detection = Silence\n", "give takeover="},
     {"on-log-loss = yes\n", "wait or accept"},
     {"on-log-loss = accept\n", "give takeover="},
     {"write-through = on\n", "auto, always or off"},

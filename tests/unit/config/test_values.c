@@ -238,7 +238,8 @@ static const struct {
      "on-partner-loss, arbiter, arbiter-disks, arbiter-timeout, "
      "deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
-     "serve-address, serve-nfs, write-through, on-log-loss, tls, tls-psk, "
+     "serve-address, serve-nfs, write-through, on-log-loss, detection, "
+     "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel, config"},
     {"spool", "/x/", "spool=/x/: " FILE_ALLOWED},
     {"spool-lag", "60.000001", "spool-lag=60.000001: " LAG_ALLOWED},

@@ -446,7 +446,7 @@ cluster_start (struct cluster *c, unsigned i)
                                   .size = SIZE,
                                   .arbiter = c->arbiter,
                                   .policy = c->policy,
-                                  .deadline = DEADLINE};
+                                  .deadline = c->extra.deadline ?: DEADLINE};
 
   ck_assert_ptr_null (n->core);
   if (!n->killed) {

@@ -67,7 +67,7 @@ struct cluster {
   bool arbiter;
   enum tl_policy policy;
   struct tl_core_config extra; /* reads_local, auto_promote, resync_rate,
-                                * spool, spool_lag, spool_required */
+                                * spool, spool_lag, spool_required, deadline */
   bool keep;            /* the RAM outlives the process, as with store= */
   bool link;            /* dials succeed, frames travel */
   bool hold_acks;       /* acknowledgements stay on the way */

@@ -39,6 +39,9 @@ endforeach
 unit_programs += {'core-proof': executable('test_proof',
   'test_proof.c', dependencies: [unit_dep, proof_dep, readiness_dep])}
 
+unit_programs += {'core-probes': executable('test_probes',
+  'test_probes.c', dependencies: [unit_dep, cores_dep, probes_dep])}
+
 unit_programs += {'core-resize': executable('test_resize',
   'test_resize.c', dependencies: [unit_dep, resize_dep])}
 

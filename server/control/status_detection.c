@@ -1,0 +1,73 @@
+/* The key "detection" of the status: how each machine would notice the death of
+ * the other, according to its agent.
+ */
+#include "control/status_json.h"
+#include "control/status_read.h"
+
+#include <stdio.h>
+
+static bool
+is_by (const json_t *way, enum tl_detection by)
+{
+  return says (way, "by", tl_detection_word (by));
+}
+
+/* OURS: this machine is the one that would notice. */
+static json_t *
+death_json (const json_t *node, bool of_primary, bool ours)
+{
+  const json_t *report =
+      json_object_get (node, ours ? "machine" : "peer-machine");
+  const json_t *way = json_object_get (json_object_get (report, "probes"),
+                                       of_primary ? "primary" : "standby");
+  double deadline = json_number_value (json_object_get (
+      json_object_get (node, ours ? "parameters" : "peer-parameters"),
+      "deadline"));
+  double slow = of_primary ? 2 * deadline : deadline, fast;
+  enum tl_detection by = TL_BY_DEADLINE;
+  char text[512];
+
+  if (deadline <= 0 || deadline > UINT32_MAX)
+    return NULL;
+  if (tl_json_age (report) >= TL_REPORT_VALID ||
+      json_is_false (json_object_get (report, "current")))
+    way = NULL;
+  fast = (double)tl_probe_interval ((uint64_t)(deadline * 1e6)) / 1e6 *
+         (of_primary ? TL_ROUNDS_DEAD : TL_ROUNDS_SILENT);
+  if (fast >= slow) {
+    snprintf (text, sizeof text, "%g s, by the deadline", slow);
+  } else if (is_by (way, TL_BY_CARRIER)) {
+    by = TL_BY_CARRIER;
+    snprintf (text, sizeof text,
+              "%g s if the replication link loses its carrier, as after a "
+              "power failure with a direct cable; otherwise %g s",
+              fast, slow);
+  } else if (is_by (way, TL_BY_SILENCE)) {
+    by = TL_BY_SILENCE;
+    snprintf (text, sizeof text, "%g s, by silence on both networks", fast);
+  } else {
+    snprintf (text, sizeof text, "%g s, by the deadline: %.400s", slow,
+              way ? text_at (way, "text")
+                  : "an agent does not run, or is of an earlier release");
+  }
+  return json_pack (
+      "{s:s, s:f, s:o, s:o}", "by", tl_detection_word (by), "seconds",
+      by == TL_BY_DEADLINE ? slow : fast, "reason",
+      tl_json_string (way ? text_at (way, "reason") : "no-report"), "text",
+      tl_json_string (text));
+}
+
+void
+tl_status_detection (json_t *node, const struct tl_status *status,
+                     const struct tl_node_config *config)
+{
+  bool primary = status->role == TL_PRIMARY;
+  json_t *both = NULL;
+
+  if (config->fence != TL_FENCE_OFF && status->peer_known &&
+      status->peer_role != status->role)
+    both =
+        json_pack ("{s:o, s:o}", "primary", death_json (node, true, !primary),
+                   "standby", death_json (node, false, primary));
+  json_object_set_new (node, "detection", both ?: json_null ());
+}
