@@ -15,8 +15,9 @@ COLOURS = dict(zip(NAMES, ('#1b6ca8', '#9cc9e8', '#c2703d', '#b0b0b0',
 # By how much a ratio can differ between boots.
 COMMIT_ERROR, BULK_ERROR, DIRECT_ERROR, SMALL_ERROR = 0.02, 0.05, 0.13, 0.25
 FAST_BULK_ERROR = 0.10
-# On Linux 6.12, a small write beside bulk on a busy CPU varies by this factor.
-SCHEDULER_FACTOR = 2.5
+# A small write beside bulk varies by this factor: with the scheduler over the
+# fast link, and with NVMe's inline size over the slow one.
+SMALL_FACTOR = 2.5
 
 
 class Round(NamedTuple):
@@ -83,8 +84,7 @@ def ratio(costs: Costs, set_up: str, column: Column) -> str:
     best = min((column.rounds(costs, name) for name in rivals(costs)),
                key=statistics.median)
     value = round(statistics.median(best) / statistics.median(ours), 2)
-    scheduled = (column.load, column.field) == ('mixed-fast', 'small')
-    lead = SCHEDULER_FACTOR if scheduled else 1 + column.error
+    lead = SMALL_FACTOR if column.field == 'small' else 1 + column.error
     if value > lead and max(ours) < min(best):
         return f'{value:.2f}+'
     return f'{value:.2f}' + ('-' if value < 1 - column.error else '=')
