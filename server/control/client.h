@@ -1,4 +1,4 @@
-/* What control.c and accept.c share.  Loop thread, lock not held. */
+/* One client of the control socket.  Loop thread, lock not held. */
 #ifndef TWINLOG_CONTROL_CLIENT_H
 #define TWINLOG_CONTROL_CLIENT_H
 
@@ -12,6 +12,10 @@ void tl_control_seat (struct tl_control_client *client, int fd, bool looks);
 
 /* Is a command of CLIENT under way? */
 bool tl_control_waits (struct tl_control_client *client);
+
+/* The reply to `status`, to be freed; or NULL. */
+char *tl_control_status (const struct tl_control_client *client,
+                         unsigned flags);
 
 /* Close CLIENT with one line. */
 void tl_control_dismiss (struct tl_control_client *client, int status,

@@ -11,6 +11,7 @@ rooms += files(
   'status_json.c',
   'status_link.c',
   'status_readiness.c',
+  'status_reply.c',
   'status_reports.c',
   'status_spool.c',
   'status_write_through.c',
