@@ -6,8 +6,8 @@
 
 #include <poll.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define CONNECT_EVERY 1000 /* milliseconds, since a refusal is an event too */
@@ -35,8 +35,8 @@ subscribe (struct wake *wake, const char *control)
 void
 wake_await (struct wake *wake, const char *control, pid_t child, int limit)
 {
-  struct pollfd fds[] = {{-1, POLLIN, 0},
-                         {child ? pidfd_open (child, 0) : -1, POLLIN, 0}};
+  int exited = child ? (int)syscall (SYS_pidfd_open, child, 0) : -1;
+  struct pollfd fds[] = {{-1, POLLIN, 0}, {exited, POLLIN, 0}};
   char lines[4096];
 
   if (!wake->connected && clock_milliseconds () >= wake->connect_at)
@@ -48,6 +48,6 @@ wake_await (struct wake *wake, const char *control, pid_t child, int limit)
     close (wake->fd);
     wake->connected = false;
   }
-  if (fds[1].fd != -1)
-    close (fds[1].fd);
+  if (exited != -1)
+    close (exited);
 }
