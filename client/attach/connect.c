@@ -4,16 +4,19 @@
 #include "attach/kernel.h"
 #include "attach/ublk.h"
 #include "commands.h"
+#include "lib/run.h"
 
 #include "core/exit.h"
 
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define CLIENTS_TIME 5000 /* milliseconds for other clients to go */
-#define INTERVAL 100      /* milliseconds between looks */
+#define MODPROBE_TIME 60000 /* milliseconds */
+#define CLIENTS_TIME 5000   /* milliseconds for other clients to go */
+#define INTERVAL 100        /* milliseconds between looks */
 /* Requests in flight at most: so many that none waits unread while its timer in
  * the kernel runs.  nbdkit has so many threads for a connection.  The node
  * itself reads 1024 requests and 64 MiB ahead; the kernel has 128, of 128 KiB
@@ -92,14 +95,25 @@ wait_until_alone (struct attaching *a)
 
 /* ---- The device ---- */
 
+/* A unit has no operator who could follow the advice of kernel_open. */
+static void
+load_nbd (void)
+{
+  if (getenv ("NOTIFY_SOCKET") && access ("/sys/module/nbd", F_OK) == -1)
+    run_succeeds (MODPROBE_TIME,
+                  (const char *[]){"modprobe", "-bq", "nbd", NULL});
+}
+
 static int
 connect_nbd (struct attaching *a, const struct kernel_device *wanted, bool own)
 {
   int *index = &a->agent.content.index;
   struct kernel kernel;
   char error[512];
-  int status = kernel_open (&kernel, false, error, sizeof error);
+  int status;
 
+  load_nbd ();
+  status = kernel_open (&kernel, false, error, sizeof error);
   if (status == TL_DONE) {
     status = kernel_connect (&kernel, wanted, index, error, sizeof error);
     kernel_close (&kernel);

@@ -3,6 +3,8 @@ tests/vm has the rest.  Nothing is left behind by a refusal."""
 
 import os
 import subprocess
+from pathlib import Path
+from unittest import mock
 
 from lib import pair
 
@@ -33,6 +35,16 @@ def test_attach():
     refused(both.b, pair.REFUSED, ['node b', 'primary', 'other machine'])
     refused(both.a, pair.FAILED, ['modprobe nbd'])
     refused(both.a, pair.FAILED, ['modprobe nbd'], '--foreground')
+
+    # In a unit it first tries to load the module.
+    tools = Path(pair.make_directory())
+    (tools / 'modprobe').write_text(f'#!/bin/sh\necho "$@" >{tools}/asked\n')
+    (tools / 'modprobe').chmod(0o755)
+    (tools / 'asked').touch()
+    with mock.patch.dict(os.environ, NOTIFY_SOCKET=f'{tools}/manager',
+                         PATH=f'{tools}:{os.environ["PATH"]}'):
+        refused(both.a, pair.FAILED, ['modprobe nbd'], '--foreground')
+    pair.equal((tools / 'asked').read_text(), '-bq nbd\n', 'modprobe')
     both.a.wait(clients=0)
 
 
