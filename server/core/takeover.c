@@ -180,8 +180,8 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   return decide (TL_STEP_SKIP, TL_BECAUSE_NOT_EXPORTED);
 }
 
-/* T2.  The scan, F1 and F2 take nothing from the other machine, so they run
- * beside the attach.  F3 and F6 cannot be undone, and wait for the log's label.
+/* T2.  Only the scan runs beside the attach.  Even F1 waits for the log's
+ * label: a key on the disks of another volume's pool would stop its takeover.
  */
 static struct tl_decision
 attach (const struct tl_takeover *t)
@@ -191,17 +191,13 @@ attach (const struct tl_takeover *t)
 
   for (unsigned p = 0; p < t->n_pools && overlaps; p++) {
     const struct tl_pool_facts *pool = &t->pools[p];
-    struct tl_decision next;
 
     if (pool->place != TL_POOL_AWAY || !takeover_expects (t, pool))
       continue;
     if (!t->progress.attach_begun)
       return decide (TL_STEP_BEGIN_ATTACH, TL_BECAUSE_NONE);
-    next = get_pool (t, pool);
-    next.pool = p;
-    if (next.step == TL_STEP_SCAN || next.step == TL_STEP_REGISTER ||
-        (next.step == TL_STEP_CONFIRM && t->fence == TL_FENCE_RESERVATION))
-      return next;
+    if (!pool->scanned)
+      return (struct tl_decision){TL_STEP_SCAN, TL_BECAUSE_NONE, p};
   }
   return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
 }

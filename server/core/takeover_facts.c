@@ -329,8 +329,7 @@ takeover_expects (const struct tl_takeover *t, const struct tl_pool_facts *pool)
       find_import (&t->peer.report.imports, pool->guid);
 
   return there && there->uses_log && t->peer.age < TL_REPORT_RECENT &&
-         !t->node.handed_over && !is_marked (&t->node) &&
-         !(pool->scanned && has_no_log_vdev (pool));
+         !t->node.handed_over && !is_marked (&t->node);
 }
 
 /* ---- The last export (F4) ---- */

@@ -31,18 +31,14 @@ def test_power_cuts():
 
 
 def test_beside_the_attach():
-    """The taker registers while the attach runs.  An attach that fails has
-    fenced nobody."""
+    """An attach that fails beside the scan leaves the disks as they were."""
     site = Site().start()
     site.b.verdict()  # b has a's list of its pools
-    site.b.write('bin/twinlog', '#!/bin/sh\ncd "$TWINLOG_SYSROOT"\n'
-                 'while [ -e hang-attach ]; do sleep 0.1; done; exit 1\n')
-    site.b.write('hang-attach', '')
+    site.b.write('bin/twinlog', '#!/bin/sh\nexit 1\n')
     site.a.power_cut()
-    site.b.says('asking the arbiter to confirm')
-    check(all('b' in disk.state()['keys'] for disk in site.disks), 'the keys')
-    (site.b.root / 'hang-attach').unlink()
     site.b.says('could not be attached')
+    check(not any('b' in disk.state()['keys'] for disk in site.disks),
+          'b has left a key')
     equal(site.holders(), {None}, 'holders of the disks')
     equal(site.b.told('zpool import'), 0, 'imports')
     site.b.write('bin/twinlog', TWINLOG)

@@ -8,7 +8,6 @@
 
 #define LEAVES 5
 #define FIRST_LOG LEAVES /* the top-level vdev of a pool's first log */
-#define VDEVS 32
 #define NO_HOLDER (-1)
 #define STRANGER NODES /* the index of a third host's key */
 #define NEVER UINT64_MAX
@@ -86,7 +85,7 @@ struct process {
   struct tl_node_facts other;
   struct tl_pool_facts pools[POOLS];
   struct tl_leaf leaves[POOLS][LEAVES];
-  struct tl_label_entry entries[POOLS][VDEVS];
+  struct tl_label_entry holes[POOLS];
   struct tl_decision decision;
   enum tl_result results[LEAVES];
   unsigned waiting; /* commands to disks that have not ended */

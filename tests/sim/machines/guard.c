@@ -113,7 +113,7 @@ guard_decision (struct sim *sim, const struct machine *actor,
     files_give_up (sim, actor);
   if (process->facts.goal == TL_GOAL_FOLLOW &&
       !process->facts.progress.log_read &&
-      (next.step == TL_STEP_PREEMPT || next.step == TL_STEP_RESERVE ||
+      (takes || next.step == TL_STEP_PREEMPT || next.step == TL_STEP_RESERVE ||
        next.step == TL_STEP_POWER_OFF))
     sim_violate (sim, "T2: %s fences before it has read the log: %s",
                  actor->name, step_name (next.step));

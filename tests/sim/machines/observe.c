@@ -47,21 +47,13 @@ observe_labels (struct sim *sim, struct process *process, unsigned p,
 
   if (done->log_read || !done->attach_begun)
     observe_log (sim, process, p);
-  facts->layout = (struct tl_layout){.entries = process->entries[p]};
+  facts->layout = (struct tl_layout){.entries = &process->holes[p]};
   if (!newest)
     return;
   facts->layout.txg = LOG_TXG + newest->txg;
-  if (newest->hole == 0)
-    return;
-  /* The vdevs below the last hole have data, or are holes too.  With --files
-   * they have no such order, and their number stays unknown.
-   */
-  if (!sim->machines.files)
-    facts->layout.vdevs = FIRST_LOG + sim->machines.pools[p].logs_added + 1;
-  for (uint64_t vdev = sim->machines.files ? newest->hole : 0;
-       vdev <= newest->hole && facts->layout.n < VDEVS; vdev++)
-    process->entries[p][facts->layout.n++] =
-        (struct tl_label_entry){facts->layout.txg, vdev, 0};
+  facts->layout.n = newest->hole != 0;
+  process->holes[p] =
+      (struct tl_label_entry){facts->layout.txg, newest->hole, 0};
 }
 
 /* ---- This machine ---- */

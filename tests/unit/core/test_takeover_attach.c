@@ -10,20 +10,20 @@ after_crash (enum tl_fence fence)
 }
 
 static void
-confirms_early (void)
+scans_early (void)
 {
   after_crash (TL_FENCE_RESERVATION);
   does (BEGIN_ATTACH);
   does (SCAN);
-  does (REGISTER);
-  does (CONFIRM);
 }
 
-START_TEST (reserves_after_the_label)
+START_TEST (registers_after_the_label)
 {
-  confirms_early ();
+  scans_early ();
   does (ATTACH);
   does (READ_LOG);
+  does (REGISTER);
+  does (CONFIRM);
   set_keys (7, TL_HOLDER_NONE, true, false);
   does (READ_KEYS);
   does (RESERVE);
@@ -36,7 +36,7 @@ END_TEST
 
 START_TEST (failed_attach_fences_nobody)
 {
-  confirms_early ();
+  scans_early ();
   next_is (ATTACH);
   ck_assert (!ends (FAILED));
 }
@@ -44,7 +44,7 @@ END_TEST
 
 START_TEST (label_overrules_the_report)
 {
-  confirms_early ();
+  scans_early ();
   does (ATTACH);
   does (READ_LOG);
   pools[0].layout.vdevs = 2;
@@ -62,20 +62,6 @@ START_TEST (power_command_waits)
   does (READ_LOG);
   does (CONFIRM);
   next_is (POWER_OFF);
-}
-END_TEST
-
-START_TEST (no_key_without_a_log_vdev)
-{
-  static struct tl_label_entry data = {4, 0, 1};
-
-  after_crash (TL_FENCE_RESERVATION);
-  does (BEGIN_ATTACH);
-  does (SCAN);
-  pools[0].layout = (struct tl_layout){4, 1, &data, 1, false};
-  next_is (ATTACH);
-  pools[0].layout.vdevs = 2;
-  next_is (REGISTER);
 }
 END_TEST
 
@@ -99,13 +85,13 @@ END_TEST
 /* W10: no attach may end beside an import with -m. */
 START_TEST (running_attach_is_awaited)
 {
-  confirms_early ();
+  scans_early ();
   t.node = marked (t.node, TL_MARK_LOST);
   next_is (ATTACH);
 }
 END_TEST
 
-UNIT_MAIN ("takeover_attach", reserves_after_the_label,
+UNIT_MAIN ("takeover_attach", registers_after_the_label,
            failed_attach_fences_nobody, label_overrules_the_report,
-           power_command_waits, no_key_without_a_log_vdev,
-           in_doubt_the_attach_is_first, running_attach_is_awaited)
+           power_command_waits, in_doubt_the_attach_is_first,
+           running_attach_is_awaited)
