@@ -124,7 +124,7 @@ def test_slow():
         check(not service.logged(site.b, takeover.PROMOTED),
               f'a takeover after {fault.__name__}')
         print(f'{fault.__name__}: no takeover;'
-              f' view {takeover.status(site.a)["view"]}', flush=True)
+              f' view {takeover.status(site.a)["view"]["number"]}', flush=True)
     equal(service.logged(site.b, 'seems dead'), None, 'a wrong verdict')
     takeover.stop_bulk(site.a)
     service.stays()
