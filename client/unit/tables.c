@@ -106,7 +106,8 @@ unit_serve_tables (const char *volume, const char *name)
 }
 
 /* systemd allows no lasting process in ExecStartPre= or ExecReload=.  Without
- * default dependencies, a shutdown does not stop the helper before the node.
+ * default dependencies, a shutdown does not stop the helper before the node.  It
+ * needs the node's priority, or a busy primary loses the race to the arbiter.
  */
 void
 unit_start_tables (const char *volume, const struct passwd *user)
@@ -121,6 +122,9 @@ unit_start_tables (const char *volume, const struct passwd *user)
                         "--property=IgnoreOnIsolate=yes",
                         "--property=Restart=on-failure",
                         "--property=OOMScoreAdjust=-1000",
+                        "--property=Nice=-20",
+                        "--property=CPUWeight=10000",
+                        "--property=Slice=-.slice",
                         self,
                         "tables",
                         volume,

@@ -120,9 +120,9 @@ def test_slow():
         await_probes(service)
         site.note(fault.__name__)
         fault(site)
+        pair.stays(lambda: not service.logged(site.b, takeover.PROMOTED), 15,
+                   f'a takeover after {fault.__name__}', 1)
         service.load.await_progress()
-        check(not service.logged(site.b, takeover.PROMOTED),
-              f'a takeover after {fault.__name__}')
         print(f'{fault.__name__}: no takeover;'
               f' view {takeover.status(site.a)["view"]["number"]}', flush=True)
     equal(service.logged(site.b, 'seems dead'), None, 'a wrong verdict')
