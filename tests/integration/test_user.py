@@ -76,7 +76,8 @@ def test_confined():
                        for name in confine.capabilities()), key)
     if confine.system_calls():
         pair.equal(int(status['Seccomp']), 2, 'Seccomp')
-        fails([*confine.words(), 'nice', 'true'], 0, ['not permitted'])
+        fails([*confine.words(), 'chrt', '--idle', '0', 'true'], 1,
+              ['not permitted'])
 
 
 def test_after_root():
