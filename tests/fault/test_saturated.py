@@ -14,10 +14,6 @@ from lib.pair import contains, equal
 from lib.rounds import check_history, work_until
 
 
-def slow_load(**parameters):
-    return Load(lambda both: both.limit('16mbit'), deadline=20, **parameters)
-
-
 def until_compressed(client, node):
     goal = node.get('compress')['bytes-before'] + 2 * pair.MIB
     work_until(client, lambda: node.get('compress')['bytes-before'] > goal,
@@ -25,14 +21,20 @@ def until_compressed(client, node):
 
 
 def until_saturated(load):
+    """The writes in flight fill the link for seconds, so it stays saturated
+    while a busy host holds up the client or a node.  Seed 1 takes the built-in
+    server, which accepts them all at once."""
+    load.client.close()
+    load.both.limit('2mbit')
+    load.client = Client(load.both.a, load.history, depth=128, seed=1)
     work_until(load.client, lambda: load.both.a.get('link')['saturated'],
                'the link is saturated', 60, pause=0.2)
-    load.client.close()
 
 
 def test_history():
     """Each fault comes while frames are compressed."""
-    load = slow_load(compress='lz4' if 'TWINLOG_TLS' in os.environ else None)
+    load = Load(lambda both: both.limit('16mbit'), deadline=20,
+                compress='lz4' if 'TWINLOG_TLS' in os.environ else None)
     both, client = load.both, load.client
     for _ in range(3):
         until_compressed(client, both.a)
@@ -73,11 +75,10 @@ def check(node, slog_bulk, *options):
 
 
 def test_advice():
-    load = Load(compress='none', deadline=20, arbiter=False)
+    load = Load(compress='none', deadline=120, arbiter=False)
     a, b = load.both.nodes
     pair.check('link:' not in a.twinlog('status').stdout, 'saturated at once')
     pair.check('warning' not in check(a, 786432), 'check warns at once')
-    load.both.limit('16mbit')
     until_saturated(load)
 
     advice = ['logbias=throughput']
@@ -93,13 +94,14 @@ def test_advice():
                         a.twinlog('metrics').stdout, re.M)[1]
     pair.check(float(seconds) >= 3, f'saturated for {seconds} s')
     rate = a.get('link')['bytes-per-second']
-    pair.check(0 < rate < 2.2e6, f'{rate} bytes a second')
+    pair.check(0 < rate < 1e6, f'{rate} bytes a second')
     equal(a.get('trouble'), '', 'trouble')
     equal(b.get('link')['saturated-seconds'], 0, 'on the secondary')
 
 
 def test_tls():
-    load = slow_load(tls_psk=pair.make_psk(pair.make_directory(), 'a', 'b'))
+    load = Load(deadline=120, arbiter=False,
+                tls_psk=pair.make_psk(pair.make_directory(), 'a', 'b'))
     a = load.both.a
     until_saturated(load)
     equal(a.get('compress'),

@@ -193,7 +193,8 @@ def test_not_spared():
 
 def test_priority():
     """The command does not inherit a raised priority, but a lowered one."""
-    pair.requires_root()
+    if pair.run(['nice', '-n', '-40', 'nice']).stdout.strip() != '-20':
+        pair.skip('may not raise the priority')
     both = pair.Pair()
     directory = pair.make_directory()
     for node, nice in zip(both.nodes, (-20, 3)):

@@ -5,6 +5,7 @@ so that the window stays as it is.
 
 import errno
 import random
+import time
 
 from lib import network, pair, raw
 from lib.pair import BLOCK, check, equal
@@ -63,6 +64,19 @@ def full_window(deadline=60, **parameters):
     return both, client, data
 
 
+def expiring_window(**parameters):
+    """The same with a short deadline, or with a longer one if the host is so
+    slow that it passes during the set-up."""
+    for deadline in (3, 12):
+        began = time.monotonic()
+        try:
+            return full_window(deadline, **parameters)
+        except pair.Failure:
+            if time.monotonic() - began < deadline:
+                raise
+    return full_window(30, **parameters)
+
+
 def test_small_write_passes():
     both, client, data = full_window()
     numbered = both.a.get('ap-in-flight')
@@ -111,13 +125,13 @@ def test_client_leaves():
 
 
 def test_peer_is_lost():
-    both, client, data = full_window(deadline=3)
+    both, client, data = expiring_window(arbiter_timeout=20)
     answers(client, WRITES)
     check(both.a.connect().pread(FREE, 0) == data, 'the content differs')
 
 
 def test_writes_fail():
-    both, client, _ = full_window(deadline=3, arbiter=False)
+    both, client, _ = expiring_window(arbiter=False)
     answers(client, WRITES, [errno.EIO])
 
 
