@@ -214,6 +214,12 @@ add_key (char list[DETAIL], const char *key)
 {
   size_t used = strlen (list);
 
+  /* The status has two keys for compress=. */
+  if (strcmp (key, "compress-auto") == 0) {
+    key = "compress";
+    if (strstr (list, key))
+      return;
+  }
   snprintf (list + used, DETAIL - used, "%s%s", used ? ", " : "", key);
 }
 

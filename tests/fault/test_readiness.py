@@ -159,6 +159,11 @@ def test_machines():
     b.write('bin/modprobe', '#!/bin/sh\n')
     b.write('etc/hostid', 'bbbb')
     (b.root / 'bin/zpool').unlink()
+    for mode in ('none', 'lz4'):
+        b.write('etc/twinlog/slog0.conf', file + f'compress = {mode}\n')
+        text = verdict(a, 'ready', [],
+                       ['file-differs@b'])['warnings'][0]['text']
+        check(text.count('compress') == 1 and '-auto' not in text, text)
     b.write('etc/twinlog/slog0.conf', file + 'nonsense\n')
     verdict(a, 'ready', [], ['file-invalid@b'])
     b.write('etc/twinlog/slog0.conf', ''.join(
