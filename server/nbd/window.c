@@ -3,8 +3,8 @@
  * one window of bytes instead of behind all that the clients have sent.
  *
  * A request that waits here is under way, and its deadline runs (G4).  It needs
- * no timer: it waits only for older requests, which end within their deadlines,
- * and the window is empty once the core stops waiting for the peer.
+ * no timer: it waits only for requests in flight, whose end wakes the loop, and
+ * the window is empty once the core stops waiting for the peer.
  */
 #include "nbd/window.h"
 #include "nbd/client.h"
@@ -21,6 +21,11 @@
 /* Without a small request for so long, nobody would gain.  Microseconds. */
 #define LATELY 10000000
 
+/* Small writes alone can keep the window full.  A large one yields to them for
+ * only one part in so many of its deadline, or a healthy peer would miss that.
+ */
+#define PARTS 4
+
 uint64_t
 tl_window_size (const struct tl_meter *meter)
 {
@@ -34,8 +39,10 @@ tl_window_size (const struct tl_meter *meter)
 
 /* Acknowledged writes that wait for the spool take no room. */
 static bool
-has_room (struct tl_node *node, uint64_t batched)
+may_pass (const struct tl_nbd_request *request, uint64_t batched)
 {
+  struct tl_node *node = request->client->node;
+  uint64_t since = request->call.inside.began; /* 0: it has not waited */
   const struct tl_conn *conn;
   bool room;
 
@@ -44,6 +51,7 @@ has_room (struct tl_node *node, uint64_t batched)
   tl_lock (node);
   conn = tl_conn_session (node);
   room = !conn || node->over ||
+         (since && tl_now () >= since + node->config.deadline / PARTS) ||
          tl_core_bytes_in_flight (node->core) + batched <
              tl_window_size (&conn->meter);
   tl_unlock (node);
@@ -75,7 +83,7 @@ tl_window_holds (struct tl_nbd_request *request, bool in_pieces,
   request->bulk = request->type == TL_NBD_CMD_WRITE && !small && !in_pieces;
   if (request->bulk)
     waits = window->waiting.first ||
-            (request->began < window->until && !has_room (node, batched));
+            (request->began < window->until && !may_pass (request, batched));
   else
     waits = overlaps (&window->waiting, &request->call);
   if (!waits) {
@@ -95,7 +103,7 @@ tl_window_next (struct tl_node *node, uint64_t batched)
   struct tl_window *window = &node->nbd.window;
   const struct tl_nbd_request *request = window->waiting.first;
 
-  if (!request || (request->bulk && !has_room (node, batched)))
+  if (!request || (request->bulk && !may_pass (request, batched)))
     return NULL;
   window->passed += request->bulk;
   return tl_nbd_pop (&window->waiting);

@@ -114,6 +114,15 @@ def test_two_clients():
           'the content differs')
 
 
+def test_wait_is_limited():
+    """Or a stream of small writes could use up the deadline of large ones."""
+    both, client, _ = full_window(deadline=16)
+    pair.wait_for(lambda: flush(client) or both.a.get('ap-in-flight') == WRITES,
+                  'all writes are numbered', 30)
+    equal(both.a.get('connection-state'), 'Connected', 'the connection')
+    both.a.kill()
+
+
 def test_client_leaves():
     """The next one is admitted after its writes, also on nbdkit's socket."""
     for own in (True, False):
@@ -144,5 +153,5 @@ def test_node_stops():
 
 if __name__ == '__main__':
     pair.main(test_small_write_passes, test_overlaps_keep_their_order,
-              test_two_clients, test_client_leaves, test_peer_is_lost,
-              test_writes_fail, test_node_stops)
+              test_two_clients, test_wait_is_limited, test_client_leaves,
+              test_peer_is_lost, test_writes_fail, test_node_stops)
