@@ -11,6 +11,8 @@ from lib.pair import KIB, MIB, check, equal
 REPORTS, RECORDS, AHEAD = 2, 16, 32  # features
 REST = 32  # flag
 LENGTH = 64 * KIB
+# TLS records, by their size: each adds 22 bytes.
+RECORD_KINDS = {frames.SIZE + 8 * KIB + 22: 'ahead', 16 * KIB + 22: 'write'}
 CHANCE = random.Random(1)
 
 
@@ -37,6 +39,8 @@ class Slow:
         self.client = self.connect()
 
     def rule(self, frame):
+        if frame.kind == 'record':
+            frame = frame._replace(kind=RECORD_KINDS.get(len(frame.data)))
         if frame.source == 'a':
             self.seen.append(frame)
         if frame.kind in ('hello', 'welcome'):
@@ -137,6 +141,24 @@ def test_damaged():
         both.stop()
 
 
+def test_encrypted():
+    """With a spool for every write, and a session that ends within one."""
+    slow = Slow(tls_psk=pair.make_psk(pair.make_directory(), 'a', 'b'),
+                spool=True, spool_lag=0)
+    both = slow.both
+    for cut in (False, True, False):
+        data = CHANCE.randbytes(LENGTH)
+        slow.client = slow.connect()
+        slow.begin(data)
+        if cut:
+            both.proxy.cut()
+        slow.client.send(data[LENGTH // 2:])
+        equal(slow.client.answer()[1], 0, 'error of the write')
+        both.wait_complete(both.a)
+        slow.both_have(data)
+    check(both.b.log().count('payload') == 0, 'a frame was refused')
+
+
 def test_older_peer():
     slow = Slow(missing=AHEAD)
     equal((slow.count('ahead'), slow.rests()), (0, 0), 'new frames')
@@ -145,4 +167,4 @@ def test_older_peer():
 
 if __name__ == '__main__':
     pair.main(test_joined, test_overtaken, test_abandoned, test_damaged,
-              test_older_peer)
+              test_encrypted, test_older_peer)

@@ -10,7 +10,6 @@ import nbd
 
 from lib import nodes, pair, raw, shutdown
 from lib.duration import Duration
-from lib.frames import SIZE
 from lib.history import Client, History
 from lib.proxy import PASS, ProxiedPair
 from lib.rounds import check_history, work_for, work_while
@@ -202,7 +201,7 @@ def test_large_and_small():
     def look(frame):
         if frame.kind == 'write':
             seen.add((int.from_bytes(frame.data[32:40], 'big'),
-                      len(frame.data) - SIZE))
+                      int.from_bytes(frame.data[40:44], 'big')))
         return PASS
 
     def write(others=()):
