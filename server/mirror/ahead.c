@@ -23,7 +23,7 @@ tl_ahead_send (struct tl_node *node, struct tl_call *call, uint32_t length)
   struct tl_conn *conn;
 
   frame.payload = tl_without_padding (call->payload, length);
-  frame.checksum = tl_sum (call->payload, frame.payload);
+  frame.checksum = tl_payload_checksum (call->payload, frame.payload);
   tl_lock (node);
   conn = tl_conn_session (node);
   if (conn && conn->joins && !node->waiting &&
@@ -79,7 +79,7 @@ tl_ahead_join (struct tl_conn *conn)
   if (!tl_ahead_is_rest (header) || (header[FLAGS] & TL_COMPRESSED) ||
       payload > TL_PAYLOAD_MAX ||
       get (header + SUM, 8) != tl_payload_checksum (header, SUM)) {
-    conn->sum = (struct tl_sum){0};
+    conn->sum.done = 0;
     return;
   }
   header[FLAGS] ^= TL_REST;

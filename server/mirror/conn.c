@@ -168,9 +168,10 @@ tl_conn_up (struct tl_conn *conn)
       mode == TL_COMPRESS_LZ4 || (mode == TL_COMPRESS_AUTO && !conn->tls);
 
   conn->buffer = malloc (TL_RECEIVE_SIZE + TL_TLS_RECORD);
+  conn->sum.state = XXH3_createState ();
   conn->payoff.eager = mode == TL_COMPRESS_LZ4;
   conn->compress = offers ? tl_compress_new () : NULL;
-  if (!conn->buffer || (offers && !conn->compress)) {
+  if (!conn->buffer || !conn->sum.state || (offers && !conn->compress)) {
     tl_conn_end (conn);
     if (conn->dialled)
       tl_dial_failed (node, strerror (ENOMEM));

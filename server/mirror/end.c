@@ -24,6 +24,7 @@ tl_conn_free (struct tl_conn *conn)
   close (conn->fd);
   tl_compress_free (conn->compress);
   tl_tls_free (conn->tls);
+  XXH3_freeState (conn->sum.state);
   free (conn->buffer);
   free (conn);
 }

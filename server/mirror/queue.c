@@ -107,7 +107,7 @@ tl_queue_store (struct tl_node *node, struct tl_conn *conn,
   bytes = tl_pool_bytes (entry);
   tl_store_read (node->store, frame->offset, frame->length, bytes);
   filled.payload = frame->length;
-  filled.checksum = tl_sum (bytes, frame->length);
+  filled.checksum = tl_payload_checksum (bytes, frame->length);
   entry->call = NULL;
   conn->meter.resync = true;
   append (conn, entry, &filled);

@@ -1,16 +1,16 @@
-/* The value of tl_payload_checksum, for the write path: faster, and begun while
- * the end of the payload is still on its way.  Any thread.
+/* The value of tl_payload_checksum, begun while the end of the payload is still
+ * on its way.  Any thread.
  */
 #ifndef TWINLOG_MIRROR_SUM_H
 #define TWINLOG_MIRROR_SUM_H
 
 #include <stddef.h>
 #include <stdint.h>
+#include <xxhash.h>
 
-/* All zeroes before a payload. */
 struct tl_sum {
-  size_t done; /* bytes */
-  uint64_t lanes[8];
+  size_t done;         /* bytes; 0 before a payload */
+  XXH3_state_t *state; /* from XXH3_createState */
 };
 
 /* The first LENGTH bytes of PAYLOAD have arrived.  The payload may move between
@@ -20,8 +20,5 @@ void tl_sum_advance (struct tl_sum *sum, const void *payload, size_t length);
 
 /* The checksum of the whole PAYLOAD.  SUM is then ready for the next one. */
 uint64_t tl_sum_end (struct tl_sum *sum, const void *payload, size_t length);
-
-/* The same, in one call. */
-uint64_t tl_sum (const void *payload, size_t length);
 
 #endif

@@ -142,7 +142,8 @@ tl_call_cut (struct tl_call *call)
   call->request.epoch = call->client->epoch;
   if (call->op == TL_OP_WRITE) {
     call->unpadded = tl_without_padding (call->payload, call->request.length);
-    call->request.checksum = tl_sum (call->payload, call->unpadded);
+    call->request.checksum =
+        tl_payload_checksum (call->payload, call->unpadded);
   }
   call->last = call->request.length == call->length;
   call->request.part = !call->last;

@@ -223,6 +223,7 @@ fuzz_one (struct tl_reader *in)
   struct tl_conn conn = {.node = &node,
                          .id = 1,
                          .buffer = buffer,
+                         .sum.state = XXH3_createState (),
                          .ask_at = UINT64_MAX,
                          .session = true,
                          .reports = true};
@@ -256,6 +257,7 @@ fuzz_one (struct tl_reader *in)
   HOLDS (n_given == n_good && well == !bad);
   if (bad)
     fuzz_one_line (bad);
+  XXH3_freeState (conn.sum.state);
   close (fds[0]);
   close (fds[1]);
 }

@@ -1,4 +1,4 @@
-/* The library is the judge. */
+/* A checksum in parts equals that of the whole. */
 #include "mirror/sum.h"
 
 #include "core/frame.h"
@@ -21,11 +21,11 @@ static void
 compare (const unsigned char *at, size_t length)
 {
   uint64_t expected = tl_payload_checksum (at, length);
-  struct tl_sum sum = {0};
+  struct tl_sum sum = {.state = XXH3_createState ()};
 
-  ck_assert_uint_eq (tl_sum (at, length), expected);
   tl_sum_advance (&sum, at, length);
   ck_assert_uint_eq (tl_sum_end (&sum, at, length), expected);
+  XXH3_freeState (sum.state);
 }
 
 START_TEST (lengths_and_alignments)
@@ -42,7 +42,7 @@ END_TEST
 /* Each call sees a new copy of only what has arrived. */
 START_TEST (in_parts)
 {
-  struct tl_sum sum = {0};
+  struct tl_sum sum = {.state = XXH3_createState ()};
 
   fill ();
   for (unsigned round = 0; round < 400; round++) {
@@ -59,6 +59,7 @@ START_TEST (in_parts)
     ck_assert_uint_eq (tl_sum_end (&sum, bytes + round, length),
                        tl_payload_checksum (bytes + round, length));
   }
+  XXH3_freeState (sum.state);
 }
 END_TEST
 
