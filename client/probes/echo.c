@@ -89,7 +89,8 @@ echo_send (struct echo *echo, const struct in6_addr *host)
   struct sockaddr_storage to;
   socklen_t length = probe_address (host, &to);
 
-  if (echo->index == 0 || IN6_IS_ADDR_UNSPECIFIED (host))
+  if (echo->index == 0 || IN6_IS_ADDR_UNSPECIFIED (host) ||
+      probe_is_group (host))
     return;
   if (echo->fd[v6] == -1)
     echo->fd[v6] = open_socket (echo, v6);

@@ -36,6 +36,14 @@ probe_host_of (const struct sockaddr *address)
                                                    : in6addr_any;
 }
 
+bool
+probe_is_group (const struct in6_addr *host)
+{
+  return IN6_IS_ADDR_V4MAPPED (host)
+             ? IN_MULTICAST (ntohl (host->s6_addr32[V4 / 4]))
+             : IN6_IS_ADDR_MULTICAST (host);
+}
+
 socklen_t
 probe_address (const struct in6_addr *host, struct sockaddr_storage *address)
 {
@@ -61,6 +69,12 @@ struct search {
   unsigned n, most;
 };
 
+static uint64_t
+hash_of (const struct nlattr *link)
+{
+  return XXH64 (nla_data (link), (size_t)nla_len (link), 0);
+}
+
 static int
 take_neighbour (struct nl_msg *message, void *opaque)
 {
@@ -77,7 +91,7 @@ take_neighbour (struct nl_msg *message, void *opaque)
       entry->ndm_state & NUD_NOARP)
     return NL_OK;
   host = probe_host (entry->ndm_family, nla_data (address));
-  hardware = XXH64 (nla_data (link), (size_t)nla_len (link), 0);
+  hardware = hash_of (link);
   if (IN6_ARE_ADDR_EQUAL (&host, search->peer))
     search->peer_hardware = hardware;
   else if (hardware != search->peer_hardware && search->n < search->most)
@@ -86,30 +100,77 @@ take_neighbour (struct nl_msg *message, void *opaque)
 }
 
 static bool
-read_table (struct nl_sock *kernel)
+read_table (uint8_t family, nl_recvmsg_msg_cb_t take, void *opaque)
 {
-  struct ndmsg all = {.ndm_family = AF_UNSPEC};
+  struct ndmsg all = {.ndm_family = family};
+  struct nl_sock *kernel = nl_socket_alloc ();
+  bool done = kernel && nl_connect (kernel, NETLINK_ROUTE) >= 0 &&
+              nl_socket_modify_cb (kernel, NL_CB_VALID, NL_CB_CUSTOM, take,
+                                   opaque) >= 0 &&
+              nl_send_simple (kernel, RTM_GETNEIGH, NLM_F_DUMP, &all,
+                              sizeof all) >= 0 &&
+              nl_recvmsgs_default (kernel) >= 0;
 
-  return nl_send_simple (kernel, RTM_GETNEIGH, NLM_F_DUMP, &all, sizeof all) >=
-             0 &&
-         nl_recvmsgs_default (kernel) >= 0;
+  nl_socket_free (kernel);
+  return done;
 }
 
-/* The first pass only finds the peer's hardware address. */
+/* A hash of the hardware address of HOST; 0: it is no neighbour. */
+static uint64_t
+hardware_of (unsigned index, const struct in6_addr *host)
+{
+  struct search search = {.index = index, .peer = host};
+
+  read_table (AF_UNSPEC, take_neighbour, &search);
+  return search.peer_hardware;
+}
+
 unsigned
 probe_neighbours (unsigned index, const struct in6_addr *peer,
                   struct in6_addr *hosts, unsigned most)
 {
-  struct search search = {.index = index, .peer = peer, .hosts = hosts};
-  struct nl_sock *kernel = nl_socket_alloc ();
+  struct search search = {.index = index,
+                          .peer = peer,
+                          .peer_hardware = hardware_of (index, peer),
+                          .hosts = hosts,
+                          .most = most};
 
-  if (kernel && nl_connect (kernel, NETLINK_ROUTE) >= 0 &&
-      nl_socket_modify_cb (kernel, NL_CB_VALID, NL_CB_CUSTOM, take_neighbour,
-                           &search) >= 0 &&
-      read_table (kernel)) {
-    search.most = most;
-    read_table (kernel);
-  }
-  nl_socket_free (kernel);
+  read_table (AF_UNSPEC, take_neighbour, &search);
   return search.n;
+}
+
+/* ---- Guests ---- */
+
+/* Where this machine's bridges have learnt a hardware address. */
+struct learnt {
+  uint64_t hardware;
+  bool anywhere, on_card;
+};
+
+static int
+take_bridge_entry (struct nl_msg *message, void *opaque)
+{
+  struct learnt *learnt = opaque;
+  struct nlmsghdr *header = nlmsg_hdr (message);
+  const struct ndmsg *entry = nlmsg_data (header);
+  struct nlattr *link = nlmsg_find_attr (header, sizeof *entry, NDA_LLADDR);
+  char port[IF_NAMESIZE];
+
+  if (link && hash_of (link) == learnt->hardware &&
+      nlmsg_find_attr (header, sizeof *entry, NDA_MASTER)) {
+    learnt->anywhere = true;
+    learnt->on_card |= if_indextoname ((unsigned)entry->ndm_ifindex, port) &&
+                       probe_has_card (port);
+  }
+  return NL_OK;
+}
+
+bool
+probe_is_outside (unsigned index, const struct in6_addr *host)
+{
+  struct learnt learnt = {.hardware = hardware_of (index, host)};
+
+  return learnt.hardware != 0 &&
+         read_table (AF_BRIDGE, take_bridge_entry, &learnt) &&
+         (learnt.on_card || !learnt.anywhere);
 }

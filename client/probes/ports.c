@@ -16,7 +16,8 @@
 /* Hashes of the names. */
 struct ports {
   uint64_t port[PORTS], card[PORTS];
-  unsigned n;
+  bool down[PORTS];
+  unsigned n, n_down;
 };
 
 static uint64_t
@@ -36,6 +37,17 @@ cut_at_card (char *path)
     }
 }
 
+/* Not the file "carrier", which may wait for a lock in the kernel. */
+static bool
+is_down (const char *name)
+{
+  char state[32];
+
+  return host_line (host_path ("/sys/class/net/%s/operstate", name), state,
+                    sizeof state) &&
+         (strcmp (state, "down") == 0 || strcmp (state, "lowerlayerdown") == 0);
+}
+
 /* A virtual function uses the port and the card of its physical one. */
 static bool
 add_port (struct ports *ports, const char *name)
@@ -49,6 +61,8 @@ add_port (struct ports *ports, const char *name)
        !realpath (host_path ("/sys/class/net/%s/device", name), device)))
     return false;
   ports->port[ports->n] = hash (function ? device : name);
+  ports->down[ports->n] = is_down (name);
+  ports->n_down += ports->down[ports->n];
   cut_at_card (device);
   ports->card[ports->n++] = hash (device);
   return true;
@@ -73,6 +87,23 @@ collect (struct ports *ports, const char *name, unsigned levels)
 }
 /* NOLINTEND(misc-no-recursion) */
 
+bool
+probe_has_card (const char *name)
+{
+  struct ports ports = {.n = 0};
+
+  collect (&ports, name, NESTING);
+  return ports.n > 0;
+}
+
+/* A dead port of a bond is no second card.  If all are dead, the probes tell.
+ */
+static bool
+counts (const struct ports *ports, unsigned i)
+{
+  return !ports->down[i] || ports->n_down == ports->n;
+}
+
 enum tl_ports
 probe_ports (const char *one, const char *other)
 {
@@ -85,7 +116,7 @@ probe_ports (const char *one, const char *other)
     for (unsigned k = 0; k < b.n; k++) {
       if (a.port[i] == b.port[k])
         return TL_PORTS_SHARED;
-      if (a.card[i] != b.card[k])
+      if (a.card[i] != b.card[k] && counts (&a, i) && counts (&b, k))
         found = TL_PORTS_TWO_CARDS;
     }
   return a.n == 0 || b.n == 0 ? TL_PORTS_SHARED : found;

@@ -90,6 +90,7 @@ bool echo_receive (struct echo *echo, struct in6_addr *host);
 
 struct in6_addr probe_host (int family, const void *bytes);
 struct in6_addr probe_host_of (const struct sockaddr *address);
+bool probe_is_group (const struct in6_addr *host); /* multicast */
 socklen_t probe_address (const struct in6_addr *host,
                          struct sockaddr_storage *address);
 
@@ -98,6 +99,11 @@ socklen_t probe_address (const struct in6_addr *host,
  */
 unsigned probe_neighbours (unsigned index, const struct in6_addr *peer,
                            struct in6_addr *hosts, unsigned most);
+
+/* Is HOST a neighbour on the interface INDEX, and no guest on a bridge of this
+ * machine?  A guest answers even while the machine is cut off.
+ */
+bool probe_is_outside (unsigned index, const struct in6_addr *host);
 
 /* ---- interfaces.c ---- */
 
@@ -113,5 +119,6 @@ bool probe_is_local (const struct in6_addr *host);
 /* ---- ports.c ---- */
 
 enum tl_ports probe_ports (const char *one, const char *other);
+bool probe_has_card (const char *name);
 
 #endif

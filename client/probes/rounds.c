@@ -90,7 +90,8 @@ review_witnesses (struct rounds *r)
 {
   r->news.has_witness = false;
   for (unsigned i = 0; i < WITNESSES; i++) {
-    if (r->answered[i] && is_third_host (r, &r->asked[i]))
+    if (r->answered[i] && is_third_host (r, &r->asked[i]) &&
+        probe_is_outside (r->news.ends.index[TL_NET_CLIENTS], &r->asked[i]))
       r->news.has_witness = true;
     else
       r->asked[i] = in6addr_any;
@@ -157,10 +158,14 @@ collect_answers (struct rounds *r)
     while (echo_receive (&r->echo[i], &host)) {
       unsigned place = find_witness (r, &host);
 
-      if (IN6_ARE_ADDR_EQUAL (&host, &r->peer[i]))
+      if (IN6_ARE_ADDR_EQUAL (&host, &r->peer[i])) {
         answers.peer[i] = true;
-      else if (place < WITNESSES)
-        answers.witness = r->answered[place] = true;
+      } else if (place < WITNESSES) {
+        r->answered[place] = true;
+        /* A candidate counts only after a review. */
+        answers.witness |=
+            IN6_ARE_ADDR_EQUAL (&host, &r->news.witnesses[place]);
+      }
     }
   return answers;
 }

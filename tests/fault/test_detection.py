@@ -1,6 +1,6 @@
 """Two agents probe each other, in network namespaces: over a direct cable, and
-through a switch that has an address of its own.  Probes count after a minute, so
-all sites of a test start first."""
+through a switch that has an address of its own.  Probes count after a minute,
+so all sites of a test start first."""
 
 import shutil
 
@@ -8,7 +8,6 @@ from lib import agents, network, pair, verdicts
 from lib.pair import check, equal, stays, wait_for
 
 DEADLINE = 20
-ROUND = DEADLINE / 50
 ARMED = 240  # seconds, at most
 CLIENTS = {4: '203.0.113.{}', 6: 'fd00:7::{}'}
 SILENT = 'silent on both networks'
@@ -42,7 +41,8 @@ class Machine(agents.Machine):
         """Its kernel ignores these packets, by default all; None: none."""
         self.space.run('nft', 'flush ruleset' if rule is None else
                        'add table inet f; add chain inet f in { type filter'
-                       f' hook input priority 0; }}; add rule inet f in {rule} drop')
+                       ' hook input priority 0; };'
+                       f' add rule inet f in {rule} drop')
 
     def freeze(self):
         self.pause()
@@ -75,6 +75,8 @@ class Site(agents.Site):
         pair.requires_program('nft')
         super().__init__(deadline=DEADLINE, family=family, watch_link='clients',
                          **parameters)
+        # A busy host gets a longer deadline.
+        self.round = float(self.a.node.parameters['deadline']) / 50
         self.switch = network.Namespace()
         self.pair.spaces.append(self.switch)
         self.switch.run('ip', 'link', 'add', 'clients', 'type', 'bridge')
@@ -94,33 +96,57 @@ class Site(agents.Site):
                          f'echo >/dev/udp/{CLIENTS[family].format(3)}/9')
 
     def pull_the_plug(self, machine):
-        machine.freeze()
-        machine.space.run('ip', 'link', 'set', 'cable', 'down')
+        """One system call, since a late loss of the carrier does not count."""
+        machine.pause()
+        machine.space.run('ip', 'link', 'set', 'group', 'default', 'down')
+
+    def add_guest(self):
+        """The standby's interface becomes a bridge, with a guest on it."""
+        guest = network.Namespace()
+        self.pair.spaces.append(guest)
+        own, its = CLIENTS[4].format(2), CLIENTS[4].format(9)
+        self.b.space.run('sh', '-ec', f"""
+            ip link set clients down
+            ip address flush dev clients
+            ip link set clients name uplink
+            ip link add clients up address 02:00:00:00:00:02 type bridge
+            ip link set uplink master clients up
+            ip link add tap type veth peer name eth netns {guest.pid}
+            ip link set tap master clients up
+            ip address add {own}/24 dev clients""")
+        self.b.hardware(cable='0000:01:00.0', clients=['uplink', 'tap'],
+                        uplink='0000:02:00.0', tap=[])
+        guest.run('bash', '-ec', f"""
+            ip address add {its}/24 dev eth
+            ip link set eth up
+            echo >/dev/udp/{own}/9""")
 
     def has_no_verdict(self):
         stays(lambda: not self.b.logged(SILENT) and not self.b.logged(DEAD),
-              22 * ROUND, 'the standby has taken the primary for dead', 0.5)
+              22 * self.round, 'the primary was taken for dead', 0.5)
 
     def takes_over(self):
         wait_for(lambda: self.b.logged('asking to be promoted'), 'the request',
-                 4 * DEADLINE)
+                 200 * self.round)
         check(self.b.logged(DEAD), 'the standby has waited for the deadline')
         self.b.serves()
 
 
 def test_deaths():
     first, second = Site(), Site(family=6)
+    first.add_guest()
     for machine in first.nodes:
         machine.detects('carrier', 'silence')
     said = verdicts.run_check(first.a).stdout
-    check('# detection of a dead primary: 6 s if the replication link' in said
-          and '# detection of a dead standby: 2 s, by silence' in said, said)
+    check(f'dead primary: {15 * first.round:g} s if the replication' in said
+          and f'dead standby: {5 * first.round:g} s, by silence' in said, said)
     first.pull_the_plug(first.a)
     first.takes_over()
 
     second.a.detects('carrier', 'silence')
     second.b.freeze()
-    wait_for(lambda: second.a.logged('going on alone'), 'one copy', 2 * DEADLINE)
+    wait_for(lambda: second.a.logged('going on alone'), 'one copy',
+             100 * second.round)
     check(second.a.logged(SILENT), 'the primary has waited for the deadline')
     equal(second.a.node.get('detection'), None, 'detection without a peer')
 
@@ -149,6 +175,7 @@ def test_lookalikes():
 
 def test_limits():
     site = Site()
+    site.add_guest()  # it is no witness
     a = site.a
     a.hardware(cable=['bond'], clients=['bond'], bond=['p', 'q'],
                p='0000:01:00.0', q='0000:02:00.0')
@@ -159,6 +186,9 @@ def test_limits():
     a.detects('shared-port', 'shared-port')
     a.hardware(cable='0000:01:00.0', clients=['p', 'q'], p='0000:01:00.1',
                q='0000:02:00.0')
+    a.write('sys/class/net/q/operstate', 'down\n')
+    a.detects('one-card', 'arming')
+    a.write('sys/class/net/q/operstate', 'up\n')
     a.drop('iifname clients icmp type echo-request')
     a.detects('clients-silent', 'arming')
     a.drop(None)
