@@ -106,7 +106,7 @@ unit_serve_tables (const char *volume, const char *name)
 }
 
 /* systemd allows no lasting process in ExecStartPre= or ExecReload=.  Without
- * default dependencies, a shutdown does not stop the helper before the node.  It
+ * default dependencies, a shutdown does not stop the helper before the node. It
  * needs the node's priority, or a busy primary loses the race to the arbiter.
  */
 void

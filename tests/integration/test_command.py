@@ -10,6 +10,7 @@ from lib import pair
 from lib.duration import Duration
 
 STATUS = {
+    'detection': (dict, type(None)),
     'name': str, 'node': str, 'role': str, 'disk-state': str,
     'connection-state': str, 'peer-node': (str, type(None)),
     'peer-role': str, 'peer-disk-state': str, 'view': dict, 'copies': int,

@@ -1,4 +1,4 @@
-"""With the default deadline and a direct cable, a dead machine is noticed by the
+"""With the default deadline and a direct cable, a dead machine is noticed by
 probes, and a slow one keeps its pools.  The host must be otherwise idle.
 
 TWINLOG_LOAD_SECONDS: how long test_slow lasts (1200).
