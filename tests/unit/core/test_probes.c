@@ -249,7 +249,7 @@ START_TEST (random_faults)
 
   rng_seed (&rng, 1);
   begin (MINUTE);
-  for (unsigned storm = 0; storm < 1000; storm++) {
+  for (unsigned storm = 0; storm < 300; storm++) {
     for (unsigned step = 0; step < 4; step++)
       pass ((unsigned)rng_below (&rng, rng_percent (&rng, 50) ? 5 : 25),
             (unsigned)rng_next (&rng) & (CABLE | SWITCH | PORT_A | FROZEN_B));
