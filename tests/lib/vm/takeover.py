@@ -277,8 +277,8 @@ class Service:
         asked = self.logged(self.active, ASKS)
         promoted = self.logged(self.active, PROMOTED)
         check(asked and promoted, 'the journal lacks the promotion')
-        parts = {'detection': asked.time - self.began,
-                 'arbiter': promoted.time - asked.time}
+        # journald dates a line when it reads it, and may read both at once.
+        parts = {'detection and arbiter': promoted.time - self.began}
         for part, ms in re.findall(r'(\w+) (\d+)',
                                    re.search(TOOK_OVER, done.text)[1]):
             parts[part] = int(ms) / 1000
