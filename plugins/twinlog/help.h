@@ -63,6 +63,7 @@
   "resync-rate=RATE   Resync limit in bytes per second (0: no limit).\n"       \
   "compress=MODE      Compress replication traffic: none, lz4, or auto for\n"  \
   "                   a saturated link without TLS (auto).\n"                  \
+  "rdma=auto|off      Use RDMA for the replication link if it works (off).\n"  \
   "mptcp=on|off       Use multipath TCP for the replication link (off).\n"     \
   "busy-poll=TIME     Microseconds to busy-poll for the next frame before\n"   \
   "                   sleeping, 0 to 10000 (200).\n"                           \

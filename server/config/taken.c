@@ -81,6 +81,8 @@ tl_parameters_taken (const struct tl_parameters *p, enum tl_key key,
     return print (text, p->config.resync_rate);
   case TL_KEY_COMPRESS:
     return tl_compress_word (p->config.compress);
+  case TL_KEY_RDMA:
+    return p->config.rdma ? "auto" : "off";
   case TL_KEY_MPTCP:
     return on_or_off (p->config.mptcp);
   case TL_KEY_BUSY_POLL:

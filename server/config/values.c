@@ -225,6 +225,18 @@ parse_mptcp (struct tl_parameters *p, const char *text, char *space,
 }
 
 static const char *
+parse_rdma (struct tl_parameters *p, const char *text, char *space,
+            size_t space_size)
+{
+  bool on = tl_typed_compare (text, "auto") == 0;
+
+  p->config.rdma = p->config.tls.leaves_socket = on;
+  /* "on" would promise what a fallback to TCP does not keep. */
+  return on || (!tl_on_or_off (&on, text) && !on) ? NULL
+                                                  : "expected auto or off";
+}
+
+static const char *
 parse_busy_poll (struct tl_parameters *p, const char *text, char *space,
                  size_t space_size)
 {
@@ -406,6 +418,7 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_AUTO_PROMOTE] = {"auto-promote", parse_auto_promote, false},
     [TL_KEY_RESYNC_RATE] = {"resync-rate", parse_resync_rate, false},
     [TL_KEY_COMPRESS] = {"compress", parse_compress, false},
+    [TL_KEY_RDMA] = {"rdma", parse_rdma, false},
     [TL_KEY_MPTCP] = {"mptcp", parse_mptcp, false},
     [TL_KEY_BUSY_POLL] = {"busy-poll", parse_busy_poll, false},
     [TL_KEY_CPU_LATENCY] = {"cpu-latency", parse_cpu_latency, false},

@@ -72,6 +72,10 @@ apply (struct tl_node *node)
   }
   node->nbd.busy.most = node->config.busy_poll;
   tl_lock (node);
+  node->rdma.pause = node->rdma.retry_at = 0;
+  node->rdma.due = true;
+  if (!before->rdma)
+    node->rdma.reason[0] = '\0';
   if (!node->config.spool)
     memset (&node->fs_warning, 0, sizeof node->fs_warning);
   if (!before->notify && !node->notify.busy)

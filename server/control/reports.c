@@ -15,19 +15,6 @@ static void read_peer (struct tl_node *node);
 
 /* ---- To the peer ---- */
 
-/* The connection of the session, if the peer takes reports.  Lock held. */
-static struct tl_conn *
-listener (struct tl_node *node, uint64_t now)
-{
-  struct tl_conn *conn = tl_conn_session (node);
-  struct tl_status status;
-
-  if (node->over || !conn || !conn->reports)
-    return NULL;
-  tl_core_status (node->core, now, &status);
-  return status.peer_known ? conn : NULL; /* not yet in the handshake */
-}
-
 static char *
 encode (const struct tl_node *node, uint64_t now)
 {
@@ -55,9 +42,10 @@ send_report (struct tl_node *node, uint64_t now)
   frame.payload = (uint32_t)strlen (text);
   frame.checksum = tl_payload_checksum (text, frame.payload);
   tl_lock (node);
-  conn = listener (node, now);
+  conn = tl_conn_established (node);
   /* A link that is full has better things to carry. */
-  if (conn && (!conn->blocked || now >= reports->sent + REPEAT)) {
+  if (conn && conn->reports &&
+      (!conn->blocked || now >= reports->sent + REPEAT)) {
     frame.session = conn->session_id;
     tl_queue_add (node, conn, &frame, NULL, text);
     reports->sent = now;
@@ -123,8 +111,13 @@ tl_reports_frame (struct tl_conn *conn, const struct tl_frame *frame,
   }
   if (frame->type == TL_HELLO || frame->type == TL_WELCOME) {
     reports->due = reports->owed = true; /* a session may have begun */
+    conn->node->rdma.due = true;
     tl_poke (conn->node);
   } else if (frame->type == TL_REPORT && frame->session == conn->session_id) {
+    if (frame->flags) {
+      tl_rdma_frame (conn, frame, payload);
+      return;
+    }
     memcpy (reports->payload, payload, frame->payload);
     reports->length = frame->payload;
     reports->conn = conn->id;

@@ -26,6 +26,9 @@ struct tl_status_more {
   const char *connected;     /* the one of peer that is connected, or "" */
   bool compress;             /* in use with the peer */
   uint64_t compressed_from, compressed_to; /* bytes */
+  const char *rdma_device; /* NULL: the link does not use RDMA */
+  const char *rdma_reason;
+  uint64_t rdma_fallbacks;
   enum tl_tls_mode tls_mode;
   time_t tls_expiry; /* of the node's chain of certificates; 0: none */
   const struct tl_tls_facts *tls; /* of the connection, or NULL */
@@ -75,6 +78,9 @@ void tl_status_survival (json_t *node, const struct tl_status *status,
 
 /* ... the state of write-through, and an accepted loss, */
 void tl_status_write_through (json_t *node, bool drained);
+
+/* Add "transport" and "rdma" to NODE. */
+void tl_status_transport (json_t *node, const struct tl_status_more *more);
 
 /* Add "detection" to NODE, which has the reports already. */
 void tl_status_detection (json_t *node, const struct tl_status *status,

@@ -1,11 +1,12 @@
-/* The key "link" of the status: a saturated replication link, and advice. */
+/* The replication link in the status: its transport, saturation, and advice. */
 #include "control/status_json.h"
 
 /* With TLS, compression is a security decision, so it is not advised. */
 static const char *
 compress_advice (const struct tl_status_more *more)
 {
-  if (more->compress || more->tls || !more->connected || !more->connected[0])
+  if (more->compress || more->tls || more->rdma_device || !more->connected ||
+      !more->connected[0])
     return "";
   /* A peer of an earlier release would refuse compress=auto. */
   return json_object_get (more->peer_report.parameters, "compress-auto")
@@ -31,4 +32,20 @@ tl_link_json (const struct tl_status_more *more)
                "logbias=throughput DATASET' for datasets with bulk writes"
              : "",
       recent ? compress_advice (more) : "");
+}
+
+void
+tl_status_transport (json_t *node, const struct tl_status_more *more)
+{
+  const char *other = more->connected && more->connected[0] ? "tcp" : "";
+
+  json_object_set_new (node, "transport",
+                       json_string (more->rdma_device ? "rdma" : other));
+  json_object_set_new (
+      node, "rdma",
+      json_pack ("{s:s, s:o, s:o, s:I}", "mode",
+                 more->config->rdma ? "auto" : "off", "device",
+                 tl_json_string (more->rdma_device ?: ""), "reason",
+                 tl_json_string (more->rdma_reason ?: ""), "fallbacks",
+                 (json_int_t)more->rdma_fallbacks));
 }

@@ -62,7 +62,11 @@ tl_control_status (const struct tl_control_client *client, unsigned flags)
   more.tls = conn && conn->tls ? tl_tls_facts (conn->tls) : NULL;
   more.strangers = node->gate.strangers.count;
   more.last_stranger = node->gate.strangers.last;
-  more.compress = conn && conn->compresses;
+  more.rdma_device =
+      conn && conn->transport.verbs ? node->rdma.facts.device : NULL;
+  more.rdma_reason = tl_rdma_reason (conn);
+  more.rdma_fallbacks = node->rdma.fallbacks;
+  more.compress = conn && conn->compresses && !more.rdma_device;
   more.compressed_from = node->compressed_from;
   more.compressed_to = node->compressed_to;
   tl_trouble_all (node, status.trouble, trouble);

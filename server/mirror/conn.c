@@ -58,6 +58,17 @@ tl_conn_session (const struct tl_node *node)
   return NULL;
 }
 
+struct tl_conn *
+tl_conn_established (const struct tl_node *node)
+{
+  struct tl_status status;
+
+  if (node->over)
+    return NULL;
+  tl_core_status (node->core, tl_now (), &status);
+  return status.peer_known ? tl_conn_session (node) : NULL;
+}
+
 static void
 set_times (int fd, uint64_t deadline)
 {
@@ -74,7 +85,7 @@ tl_conn_retime (struct tl_node *node)
 {
   for (struct tl_conn *conn = node->conns; conn; conn = conn->next)
     if (conn->phase == TL_PHASE_UP)
-      set_times (conn->fd, node->config.deadline);
+      set_times (conn->transport.fd, node->config.deadline);
 }
 
 static void
@@ -100,7 +111,7 @@ tl_conn_rewatch (struct tl_conn *conn)
   if (event.events == conn->watching)
     return;
   conn->watching = event.events;
-  epoll_ctl (conn->watcher, EPOLL_CTL_MOD, conn->fd, &event);
+  epoll_ctl (conn->watcher, EPOLL_CTL_MOD, conn->transport.fd, &event);
 }
 
 void
@@ -146,7 +157,8 @@ tl_conn_make (struct tl_node *node, int fd, bool dialled)
   conn->poll.data = conn->timer.data = conn;
   conn->handles = 2;
   conn->node = node;
-  conn->fd = fd;
+  conn->transport.fd = fd;
+  pthread_mutex_init (&conn->transport.lock, NULL);
   conn->dialled = dialled;
   conn->tail = &conn->head;
   conn->phase = TL_PHASE_DIALLING;
@@ -167,6 +179,7 @@ tl_conn_up (struct tl_conn *conn)
   bool offers =
       mode == TL_COMPRESS_LZ4 || (mode == TL_COMPRESS_AUTO && !conn->tls);
 
+  conn->busy.link = &conn->transport;
   conn->buffer = malloc (TL_RECEIVE_SIZE + TL_TLS_RECORD);
   conn->sum.state = XXH3_createState ();
   conn->payoff.eager = mode == TL_COMPRESS_LZ4;
@@ -178,7 +191,7 @@ tl_conn_up (struct tl_conn *conn)
     return;
   }
   uv_timer_stop (&conn->timer);
-  set_options (conn->fd, node->config.deadline);
+  set_options (conn->transport.fd, node->config.deadline);
   conn->phase = TL_PHASE_UP;
   conn->began = tl_now ();
   tl_conn_watch (conn, EPOLLIN);
@@ -201,9 +214,14 @@ tl_conn_sent (struct tl_conn *conn, uint64_t bytes, uint64_t saved)
   struct tl_measured measured;
   struct tl_sample sample;
 
+  /* RDMA is not measured, so it has neither compression nor a window. */
+  if (conn->transport.verbs) {
+    conn->meter = (struct tl_meter){.rate = 0};
+    return;
+  }
   tl_payoff_sent (&conn->payoff, &conn->meter, bytes);
   if (!tl_meter_sent (&conn->meter, bytes, saved) ||
-      !tl_tcp_look (conn->fd, &sample.tcp))
+      !tl_tcp_look (conn->transport.fd, &sample.tcp))
     return;
   sample.now = tl_now ();
   sample.link_wait = node->waits.link;
@@ -235,6 +253,8 @@ tl_conn_input (struct tl_conn *conn, bool all)
   tl_unlock (node);
   if (bad)
     tl_conn_fail (conn, bad);
+  else if (conn->transport.verbs && tl_transport_has_input (&conn->transport))
+    tl_verbs_wake (node->rdma.verbs); /* a socket would stay readable */
 }
 
 /* Take what the watcher has seen. */
@@ -307,7 +327,7 @@ turn (struct tl_conn *conn)
   tl_lock (node);
   done = conn->core_done;
   dropped = conn->dropped;
-  blocked = conn->blocked;
+  blocked = conn->blocked && !tl_transport_is_full (&conn->transport);
   reading = conn->reading;
   busy = conn->sending || reading || conn == node->gate.working;
   bad = conn->read_error;

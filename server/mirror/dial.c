@@ -359,7 +359,8 @@ tl_conn_dialled (struct tl_conn *conn)
   int error = 0;
   socklen_t length = sizeof error;
 
-  if (getsockopt (conn->fd, SOL_SOCKET, SO_ERROR, &error, &length) == -1)
+  if (getsockopt (conn->transport.fd, SOL_SOCKET, SO_ERROR, &error, &length) ==
+      -1)
     error = errno;
   if (!error && conn == dial->held)
     error = ECONNRESET; /* nothing else ends its waiting */

@@ -21,7 +21,8 @@ tl_conn_free (struct tl_conn *conn)
   *link = conn->next;
   tl_unlock (node);
   close (conn->watcher);
-  close (conn->fd);
+  close (conn->transport.fd);
+  free (conn->transport.again);
   tl_compress_free (conn->compress);
   tl_tls_free (conn->tls);
   XXH3_freeState (conn->sum.state);
@@ -118,7 +119,7 @@ tl_conn_discard (struct tl_conn *conn)
   ssize_t n;
 
   for (unsigned i = 0; i < 4; i++) {
-    n = recv (conn->fd, conn->buffer, TL_RECEIVE_SIZE, MSG_DONTWAIT);
+    n = recv (conn->transport.fd, conn->buffer, TL_RECEIVE_SIZE, MSG_DONTWAIT);
     if (n == 0 || (n == -1 && errno != EAGAIN && errno != EINTR)) {
       tl_conn_end (conn);
       return;

@@ -222,7 +222,7 @@ begin (struct tl_conn *conn, enum tl_tls_wish wish, unsigned own)
     gate->has_thread = true;
   }
   if (gate->has_thread)
-    conn->tls = tl_tls_new (gate->keys, conn->fd, wish, own);
+    conn->tls = tl_tls_new (gate->keys, conn->transport.fd, wish, own);
   if (!conn->tls)
     refuse (conn, "no memory is left for TLS");
   return conn->tls;
@@ -234,7 +234,7 @@ hear (struct tl_conn *conn)
 {
   struct tl_gate *gate = &conn->node->gate;
   unsigned char first;
-  ssize_t n = recv (conn->fd, &first, 1, MSG_PEEK | MSG_DONTWAIT);
+  ssize_t n = recv (conn->transport.fd, &first, 1, MSG_PEEK | MSG_DONTWAIT);
   uint64_t now = tl_now ();
 
   if (n == -1 && errno == EAGAIN)
@@ -263,8 +263,8 @@ on_kept (uv_timer_t *timer)
   struct tl_conn *conn = timer->data;
   struct tl_address peer = {.length = sizeof peer.storage};
 
-  if (getpeername (conn->fd, (struct sockaddr *)&peer.storage, &peer.length) ==
-          0 &&
+  if (getpeername (conn->transport.fd, (struct sockaddr *)&peer.storage,
+                   &peer.length) == 0 &&
       !conn->node->gate.keys)
     tl_renew_proved (conn);
   else
@@ -309,7 +309,7 @@ tl_gate_enter (struct tl_conn *conn)
     make_room (conn->node);
   conn->phase = TL_PHASE_PROVING;
   conn->began = tl_now ();
-  tl_tcp_no_delay (conn->fd);
+  tl_tcp_no_delay (conn->transport.fd);
   uv_timer_start (&conn->timer, on_late, PROOF_MS, 0);
   tl_conn_watch (conn, conn->dialled ? EPOLLOUT : EPOLLIN);
   if (conn->dialled)

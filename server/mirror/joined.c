@@ -119,7 +119,7 @@ tl_joined_look (struct tl_node *node)
   tl_lock (node);
   conn = tl_conn_session (node);
   if (conn && !conn->moved)
-    n = tl_tcp_peers (conn->fd, found, TL_ADDRESSES);
+    n = tl_tcp_peers (conn->transport.fd, found, TL_ADDRESSES);
   tl_unlock (node);
   for (unsigned i = 0; i < n; i++)
     more |= add (node, &found[i]);

@@ -16,10 +16,17 @@ rooms += files(
   'payoff.c',
   'pool.c',
   'queue.c',
+  'rdma.c',
   'receive.c',
   'renew.c',
   'saturation.c',
   'strangers.c',
   'sum.c',
   'tcp.c',
+  'transport.c',
 )
+if rdmacm.found()
+  rooms += files('verbs.c', 'verbs_connect.c')
+else
+  rooms += files('verbs_none.c')
+endif

@@ -16,7 +16,9 @@
 #include "mirror/features.h"
 #include "mirror/gate.h"
 #include "mirror/queue.h"
+#include "mirror/rdma.h"
 #include "mirror/sum.h"
+#include "mirror/transport.h"
 #include "node/busy.h"
 
 #include <uv.h>
@@ -41,9 +43,11 @@ struct tl_conn {
   struct tl_conn *next; /* (loop) changes it with the lock held */
   struct tl_node *node;
   uint32_t id; /* 0 until the core was told; set with the lock held */
-  int fd;      /* closed only where `sending` and `reading` are false */
-  int watcher; /* an epoll descriptor of its own that watches fd, and is what
-                * the loop watches: any thread may change what for */
+  int watcher; /* an epoll descriptor of its own that watches the socket, and is
+                * what the loop watches: any thread may change what for */
+
+  /* Closed only where `sending` and `reading` are false. */
+  struct tl_transport transport;
 
   /* (lock) */
   struct tl_entry *head, **tail;
@@ -54,6 +58,8 @@ struct tl_conn {
   bool reports;        /* the peer takes them */
   bool pads;           /* the peer adds the zeroes at the end of a write */
   bool joins;          /* the peer takes ahead frames */
+  bool rdma;           /* the peer answers offers of RDMA */
+  bool loop_reads;     /* no worker may be the reader */
   bool core_done;      /* the core knows that it is gone, or asked for it */
   bool dropped;        /* the queue was dropped; nothing more is sent */
   bool replaced;       /* by another one: the peer is to end the stream */
@@ -121,6 +127,9 @@ struct tl_conn *tl_conn_find (struct tl_node *node, uint32_t id);
  * nothing was said yet.  Lock held.
  */
 struct tl_conn *tl_conn_session (const struct tl_node *node);
+
+/* The same, but NULL during the handshake, and once the node stops. */
+struct tl_conn *tl_conn_established (const struct tl_node *node);
 
 /* For the sender: the socket took BYTES, and compression SAVED some.  Lock
  * held.

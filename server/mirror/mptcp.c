@@ -8,7 +8,7 @@ tl_mptcp_paths (const struct tl_node *node)
   struct tl_conn *conn = tl_conn_session (node);
   struct tl_tcp tcp;
 
-  return conn && tl_tcp_look (conn->fd, &tcp) ? tcp.paths : 0;
+  return conn && tl_tcp_look (conn->transport.fd, &tcp) ? tcp.paths : 0;
 }
 
 static void

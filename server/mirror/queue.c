@@ -155,7 +155,7 @@ tl_queue_drop (struct tl_node *node, struct tl_conn *conn)
      * the descriptor is closed by the loop once nobody sends.
      */
     if (!conn->replaced)
-      shutdown (conn->fd, SHUT_WR);
+      tl_transport_shutdown (&conn->transport);
     tl_poke (node);
   }
   /* What flies is in use until its sendmsg has returned; it comes first. */
@@ -333,9 +333,9 @@ send_batch (struct tl_node *node, struct tl_conn *conn, bool unlock,
   if (batch.compress)
     compress_batch (conn, &batch);
   message.msg_iovlen = (size_t)fill_iovecs (&batch, iovecs);
-  n = conn->encrypts
-          ? tl_tls_send (conn->tls, &message)
-          : sendmsg (conn->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
+  n = conn->encrypts ? tl_tls_send (conn->tls, &message, tl_transport_send,
+                                    &conn->transport)
+                     : tl_transport_send (&conn->transport, &message);
   error = errno;
   if (unlock) {
     if (copy)

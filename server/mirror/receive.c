@@ -4,7 +4,6 @@
  * then let it acknowledge.
  */
 #include "mirror/collect.h"
-#include "mirror/tcp.h"
 #include "node/shared.h"
 
 #include <errno.h>
@@ -84,6 +83,7 @@ deliver (struct tl_conn *conn, const struct tl_collected *batch)
       conn->reports = features & TL_FEATURE_REPORTS;
       conn->pads = features & TL_FEATURE_PADDING;
       conn->joins = features & TL_FEATURE_AHEAD;
+      conn->rdma = features & TL_FEATURE_RDMA;
     }
     if (!conn->owed && batch->frames[i].type == TL_WRITE)
       conn->owed = conn->came;
@@ -198,10 +198,10 @@ read_once (struct tl_conn *conn, bool wait, const char **bad)
       conn->encrypts ? tl_tls_input (conn->tls) : conn->buffer + conn->end;
   size_t room = room_of (conn);
   int flags = wait ? 0 : MSG_DONTWAIT;
-  uint64_t now = wait ? conn->busy.since : tl_now (), waited;
+  uint64_t now = wait ? conn->busy.since : tl_now (), waited = 0;
   bool asks = now >= conn->ask_at;
-  ssize_t n = asks ? tl_tcp_receive (conn->fd, to, room, flags, &waited)
-                   : recv (conn->fd, to, room, flags);
+  ssize_t n = tl_transport_receive (&conn->transport, to, room, flags,
+                                    asks ? &waited : NULL);
 
   *bad = NULL;
   if (n > 0) {
@@ -231,7 +231,7 @@ static bool
 more (struct tl_conn *conn)
 {
   return conn->lone_writes >= LONE_ENOUGH &&
-         tl_busy_look (&conn->busy, &conn->fd, 1) != -1;
+         tl_busy_look (&conn->busy, &conn->transport.fd, 1) != -1;
 }
 
 const char *
@@ -273,7 +273,7 @@ tl_read_begin (struct tl_node *node, const struct tl_call *call)
     return NULL;
   conn = tl_conn_session (node);
   if (!conn || conn->send_error || conn->read_error || conn->reading ||
-      conn->backlog)
+      conn->backlog || conn->loop_reads)
     return NULL;
   conn->reading = conn->worker_reads = true;
   conn->busy.most = node->config.busy_poll;
@@ -292,16 +292,18 @@ tl_read_until (struct tl_conn *conn, const struct tl_call *call)
   do {
     tl_busy_wait (&conn->busy);
     if (conn->looks_first)
-      tl_busy_look (&conn->busy, &conn->fd, 1);
+      tl_busy_look (&conn->busy, &conn->transport.fd, 1);
     n = read_once (conn, true, &bad);
     tl_lock (node);
     if (n == 0)
       tl_tell_time (node);
-    if (bad || conn->core_done || !call->waits) {
+    if (bad || conn->core_done || conn->loop_reads || !call->waits) {
       conn->reading = conn->worker_reads = false;
       conn->read_error = bad;
       tl_conn_rewatch (conn);
-      if (bad || conn->core_done)
+      if (conn->loop_reads)
+        node->rdma.due = true;
+      if (bad || conn->core_done || conn->loop_reads)
         tl_poke (node);
       conn = NULL;
     }

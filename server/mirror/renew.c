@@ -91,8 +91,8 @@ is_listened_at (const struct tl_node *node, const struct tl_conn *conn)
   for (unsigned i = 0; i < node->listen.n; i++)
     if (tl_address_wildcard (&node->listen.at[i]))
       return true;
-  return getsockname (conn->fd, (struct sockaddr *)&own.storage, &own.length) ==
-             -1 ||
+  return getsockname (conn->transport.fd, (struct sockaddr *)&own.storage,
+                      &own.length) == -1 ||
          tl_addresses_find (&node->listen, &own) != -1;
 }
 

@@ -102,7 +102,7 @@ look_at (struct tl_node *node, struct look look[LOOKS])
   struct tl_conn *conn = NULL;
   unsigned n = 0;
 
-  nbd->busy.other = NULL;
+  nbd->busy.other = nbd->busy.link = NULL;
   if (nbd->n_clients >= LOOKS)
     return 0;
   for (unsigned i = 0; i < nbd->n_clients; i++, client = client->next)
@@ -114,8 +114,10 @@ look_at (struct tl_node *node, struct look look[LOOKS])
     return n;
   tl_lock (node);
   conn = tl_conn_session (node);
-  if (conn && !conn->reading)
-    look[n++] = (struct look){conn->fd, NULL, conn};
+  if (conn && !conn->reading) {
+    look[n++] = (struct look){conn->transport.fd, NULL, conn};
+    nbd->busy.link = &conn->transport;
+  }
   tl_unlock (node);
   return n;
 }

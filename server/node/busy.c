@@ -43,11 +43,20 @@ tl_busy_away (struct tl_busy *busy, uint64_t from, uint64_t to)
   busy->rest += (to - from - SHARED) * REST;
 }
 
+static bool
+is_readable (struct tl_transport *link, int fd)
+{
+  char byte;
+
+  if (link && link->fd == fd && link->verbs)
+    return tl_transport_has_input (link);
+  return recv (fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) != -1 || errno != EAGAIN;
+}
+
 int
 tl_busy_look (struct tl_busy *busy, const int *fds, unsigned n)
 {
   uint64_t now = tl_now (), until = now + busy->most, before;
-  char byte;
 
   if (!busy->soon || now < busy->rest)
     return -1;
@@ -57,8 +66,7 @@ tl_busy_look (struct tl_busy *busy, const int *fds, unsigned n)
     if (busy->other && busy->has_input (busy->other))
       return (int)n;
     for (unsigned i = 0; i < n; i++)
-      if (recv (fds[i], &byte, 1, MSG_PEEK | MSG_DONTWAIT) != -1 ||
-          errno != EAGAIN)
+      if (is_readable (busy->link, fds[i]))
         return (int)i;
     before = now;
     sched_yield ();

@@ -19,6 +19,7 @@ struct tl_busy {
   bool soon;      /* what came last took less than `most` */
   void *other;    /* a source of input that is no socket, or NULL */
   bool (*has_input) (void *other);
+  struct tl_transport *link; /* one of the sockets may be its; or NULL */
   struct tl_cpus cpus;
 };
 

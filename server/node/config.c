@@ -63,6 +63,7 @@ static const struct field {
     {"auto-promote", FIELD (auto_promote), true},
     {"resync-rate", FIELD (resync_rate), false},
     {"compress", FIELD (compress), false},
+    {"rdma", FIELD (rdma), false},
     {"busy-poll", FIELD (busy_poll), false},
     {"notify", FIELD (notify), false},
 };

@@ -64,6 +64,7 @@ struct tl_node_config {
   bool accepts_loss;    /* on-log-loss=accept */
   uint64_t resync_rate; /* bytes a second, 0: no limit */
   bool flush;           /* offer it to NBD clients */
+  bool rdma;            /* auto */
   bool mptcp;           /* multipath TCP, with a peer that has it too */
   uint64_t busy_poll;   /* microseconds to look for a frame before sleeping */
   bool limits_latency;

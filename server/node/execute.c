@@ -60,7 +60,7 @@ send_small (struct tl_node *node, struct tl_conn *conn,
   if (frame.type == TL_HELLO)
     payload = tl_features_offer (&frame, payload, bytes,
                                  TL_FEATURE_REPORTS | TL_FEATURE_PADDING |
-                                     TL_FEATURE_AHEAD |
+                                     TL_FEATURE_AHEAD | TL_FEATURE_RDMA |
                                      (conn->compress ? TL_FEATURE_LZ4 : 0));
   tl_queue_add (node, conn, &frame, NULL, payload);
 }

@@ -83,6 +83,7 @@ on_second (uv_timer_t *timer)
   tl_renew_look (node);
   tl_reports_look (node);
   tl_hold_look (node);
+  node->rdma.due = true;
   add_to_history (node);
   if (node->config.spool) {
     tl_lock (node);
@@ -224,6 +225,8 @@ end (struct tl_node *node)
     uv_close ((uv_handle_t *)&node->second, NULL);
     uv_close ((uv_handle_t *)&node->notify.again, NULL);
     uv_close ((uv_handle_t *)&node->dial.timer, NULL);
+    if (node->rdma.poll.data)
+      uv_close ((uv_handle_t *)&node->rdma.poll, NULL);
     /* Whoever tries to connect now is refused rather than kept waiting. */
     tl_listen_close (node);
     tl_socket_close (&node->control_file);
@@ -254,6 +257,7 @@ tl_turn (struct tl_node *node)
   tl_control_turn (node);
   tl_reports_turn (node);
   tl_gate_turn (node);
+  tl_rdma_turn (node);
   tl_conn_turn (node);
   tl_persist_turn (node);
   tl_arbiter_turn (node);

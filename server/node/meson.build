@@ -36,6 +36,8 @@ rooms += files(
 node_needs = [core_dep, readiness_dep, store_dep, state_dep, spool_dep, tls_dep,
   resize_dep, parameters_dep, uv, uring, jansson, lz4, netlink, threads]
 node = static_library('twinlog-node', rooms,
-  dependencies: [node_needs, xxhash], include_directories: inc, pic: true)
+  dependencies: [node_needs, xxhash,
+    rdmacm.partial_dependency(compile_args: true, includes: true)],
+  include_directories: inc, pic: true)
 node_dep = declare_dependency(link_with: node, dependencies: node_needs,
   include_directories: inc)

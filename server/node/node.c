@@ -197,6 +197,7 @@ free_node (struct tl_node *node)
   tl_reports_free (&node->reports);
   tl_pools_free (node);
   tl_gate_close (node);
+  tl_rdma_close (&node->rdma);
   tl_reload_free (node);
   tl_config_clear (&node->first_config);
   pthread_cond_destroy (&node->changed);

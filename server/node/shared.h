@@ -3,9 +3,10 @@
  * One lock, the volume's (node->lock), guards the core, the store, the out
  * queues of the connections, the list of requests that are inside, and every
  * field below that is marked (lock).  No other lock is taken while it is held,
- * save the arbiter's own and that of a connection's TLS; but who holds it may
- * wait for the copy of a write, which is made without any (store.h).  What is
- * marked (loop) belongs to the loop thread.
+ * save the arbiter's own and those of a connection's TLS, transport and verbs,
+ * in this order; but who holds it may wait for the copy of a write, which is
+ * made without any (store.h).  What is marked (loop) belongs to the loop
+ * thread.
  */
 #ifndef TWINLOG_NODE_SHARED_H
 #define TWINLOG_NODE_SHARED_H
@@ -122,6 +123,7 @@ struct tl_node {
   struct tl_arbiter arbiter;
   struct tl_notify notify;
   struct tl_reports reports;
+  struct tl_rdma rdma;
   struct tl_look look;
   struct tl_fs_warning fs_warning;
   struct tl_holding holding;

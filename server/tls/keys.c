@@ -163,7 +163,7 @@ tl_keys_load (struct tl_keys **result, const struct tl_tls_config *config,
   }
   keys->holders = 1;
   keys->mode = config->mode;
-  keys->kernel = config->kernel;
+  keys->kernel = config->kernel && !config->leaves_socket;
   snprintf (keys->node, sizeof keys->node, "%s", node);
   if (config->peer)
     snprintf (keys->peer, sizeof keys->peer, "%s", config->peer);

@@ -113,14 +113,13 @@ encrypt_next (struct tl_tls *tls, struct rest *rest)
 
 /* 0 where all has left, else errno. */
 static int
-flush (struct tl_tls *tls)
+flush (struct tl_records *records, tl_tls_output *output, void *opaque)
 {
-  struct tl_records *records = tls->records;
-
   while (records->out_begin < records->out_end) {
-    ssize_t n = send (tls->fd, records->out + records->out_begin,
-                      records->out_end - records->out_begin,
-                      MSG_DONTWAIT | MSG_NOSIGNAL);
+    struct iovec part = {records->out + records->out_begin,
+                         records->out_end - records->out_begin};
+    ssize_t n =
+        output (opaque, &(struct msghdr){.msg_iov = &part, .msg_iovlen = 1});
 
     if (n == -1)
       return errno;
@@ -131,7 +130,8 @@ flush (struct tl_tls *tls)
 }
 
 ssize_t
-tl_tls_send (struct tl_tls *tls, const struct msghdr *message)
+tl_tls_send (struct tl_tls *tls, const struct msghdr *message,
+             tl_tls_output *output, void *opaque)
 {
   struct tl_records *records = tls->records;
   struct rest rest = {message->msg_iov, message->msg_iov + message->msg_iovlen,
@@ -142,7 +142,7 @@ tl_tls_send (struct tl_tls *tls, const struct msghdr *message)
   if (taken)
     take (&rest, &taken);
   pthread_mutex_lock (&tls->lock);
-  error = flush (tls);
+  error = flush (records, output, opaque);
   while (!error && rest.part < rest.end) {
     size_t size = encrypt_next (tls, &rest);
 
@@ -150,7 +150,7 @@ tl_tls_send (struct tl_tls *tls, const struct msghdr *message)
     if (size == 0)
       error = EPROTO;
     else if (records->out_end >= OUTPUT || rest.part == rest.end)
-      error = flush (tls);
+      error = flush (records, output, opaque);
   }
   pthread_mutex_unlock (&tls->lock);
   records->owes_byte = error && taken;

@@ -29,7 +29,8 @@ struct tl_tls_config {
   const char *psk;          /* absolute path of a file, or */
   const char *certificates; /* of a directory */
   const char *peer;         /* NULL: the other node in the file of psk */
-  bool kernel;              /* it may do the records */
+  bool kernel;              /* it may do the records ... */
+  bool leaves_socket;       /* unless they may travel by RDMA */
 };
 
 /* ---- Keys ---- */
@@ -121,10 +122,12 @@ const struct tl_tls_facts *tl_tls_facts (const struct tl_tls *tls);
 #define TL_TLS_INPUT 262144u /* bytes of tl_tls_input */
 #define TL_TLS_DAMAGED "a TLS record was changed or sent again on its way"
 
-/* As sendmsg that does not wait.  The next MESSAGE begins with the first byte
- * that was not taken.
+/* Both are like sendmsg that does not wait.  The next MESSAGE begins with the
+ * first byte that was not taken.
  */
-ssize_t tl_tls_send (struct tl_tls *tls, const struct msghdr *message);
+typedef ssize_t tl_tls_output (void *opaque, const struct msghdr *message);
+ssize_t tl_tls_send (struct tl_tls *tls, const struct msghdr *message,
+                     tl_tls_output *output, void *opaque);
 
 /* Where to read from the socket. */
 void *tl_tls_input (struct tl_tls *tls);

@@ -18,8 +18,9 @@ inside_squeeze (struct slot *slot)
     return;
   tl_lock (node);
   for (struct tl_conn *conn = node->conns; conn; conn = conn->next)
-    if (setsockopt (conn->fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes) ||
-        setsockopt (conn->fd, SOL_SOCKET, SO_MAX_PACING_RATE, &rate,
+    if (setsockopt (conn->transport.fd, SOL_SOCKET, SO_SNDBUF, &bytes,
+                    sizeof bytes) ||
+        setsockopt (conn->transport.fd, SOL_SOCKET, SO_MAX_PACING_RATE, &rate,
                     sizeof rate))
       violation (slot->test, "a connection cannot be made small");
   tl_unlock (node);

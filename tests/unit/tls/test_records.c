@@ -63,6 +63,12 @@ some (size_t most)
   return 1 + unit_random (&seed) % (bound < most ? bound : most);
 }
 
+static ssize_t
+output (void *fd, const struct msghdr *message)
+{
+  return sendmsg (*(int *)fd, message, MSG_DONTWAIT);
+}
+
 /* Offer what comes from AT on.  How much was taken. */
 static size_t
 offer (size_t at)
@@ -77,7 +83,7 @@ offer (size_t at)
     parts[message.msg_iovlen++] = (struct iovec){sent + at, size};
     at += size;
   }
-  n = tl_tls_send (ends[0], &message);
+  n = tl_tls_send (ends[0], &message, output, &ends[0]->fd);
   ck_assert (n > 0 || (n == -1 && errno == EAGAIN));
   return n > 0 ? (size_t)n : 0;
 }
