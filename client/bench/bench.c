@@ -89,6 +89,10 @@ measure (const struct arguments *arguments, struct bench_result *result,
   if (target->throw_away || address)
     status = link_measure (address, &options->sizes, ping, &result->link, error,
                            error_size);
+  result->rdma.rdma = address != NULL;
+  if (status == TL_DONE && address)
+    status = link_measure (address, &options->sizes, ping, &result->rdma, error,
+                           error_size);
   if (status == TL_DONE)
     status = target_fill (target, error, error_size);
   for (unsigned i = 0; i < result->n_rows && status == TL_DONE; i++) {
@@ -100,6 +104,8 @@ measure (const struct arguments *arguments, struct bench_result *result,
     fprintf (stderr, "\r%60s\r", "");
   if (status == TL_DONE && result->link.n)
     link_measure_awake (address, &options->sizes, ping, &result->link);
+  if (status == TL_DONE && result->rdma.n)
+    link_measure_awake (address, &options->sizes, ping, &result->rdma);
   return status;
 }
 

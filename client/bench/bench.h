@@ -3,12 +3,12 @@
  * bench.c plans the rows of the table and has them measured, one by one.
  * target.c chooses what is written to; pair.c makes a pair where none is named,
  * and keeper.c ends that.  load.c fills a row: each connection has a worker,
- * worker.c.  link.c measures the link by itself.  limit.c says what the figures
- * mean, report.c and plot.c show them.
+ * worker.c.  link.c measures the link by itself, over channel.c.  limit.c says
+ * what the figures mean, report.c and plot.c show them.
  *
  * This room may call the files directly in client, but not attach.  From
  * server/core it takes the exit statuses and the size of a frame, and from
- * the rest of server the parsers and the histogram.  Other rooms
+ * the rest of server the parsers, the histogram and verbs.h.  Other rooms
  * call only command_bench and bench_check_options.
  */
 #ifndef BENCH_H
@@ -68,7 +68,9 @@ struct bench_ping {
 
 /* The link by itself. */
 struct bench_link {
-  unsigned n; /* 0: it was not measured */
+  bool rdma;        /* the caller sets it; otherwise TCP */
+  unsigned n;       /* 0: it was not measured */
+  char reason[256]; /* why RDMA was not measured */
   struct bench_ping ping[BENCH_VALUES];
   double bytes_per_second; /* one way, many at once */
 };
@@ -82,12 +84,13 @@ struct bench_target {
   uint64_t size;          /* bytes */
   uint64_t request_max;   /* bytes of one */
   bool flush;             /* is offered */
+  bool rdma;              /* the node says that it replicates over RDMA */
 };
 
 struct bench_result {
   const struct bench_options *options;
   const struct bench_target *target;
-  struct bench_link link;
+  struct bench_link link, rdma;
   unsigned cpus;
   unsigned n_rows;
   struct bench_row *rows;
@@ -134,11 +137,11 @@ int load_content (const char *path, char *error, size_t error_size);
 int load_run (const struct bench_target *target, int64_t duration,
               struct bench_row *row, char *error, size_t error_size);
 
-/* ---- The link by itself, so many bytes over TCP and 16 back: link.c ---- */
+/* ---- The link by itself, so many bytes and 16 back: link.c ---- */
 
 /* Measure against what answers at ADDRESS (ADDRESS:PORT), or, where that is
  * NULL, over this machine's loopback: each of SIZES for DURATION nanoseconds,
- * and the rate.
+ * and the rate.  A failure of RDMA is no error: LINK then has the reason.
  */
 int link_measure (const char *address, const struct bench_list *sizes,
                   int64_t duration, struct bench_link *link, char *error,

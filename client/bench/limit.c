@@ -18,6 +18,12 @@ const char *const limit_words[LIMITS] = {
     [LIMIT_PRIMARY] = "primary-cpu", [LIMIT_SECONDARY] = "secondary-cpu",
 };
 
+static const struct bench_link *
+link_of (const struct bench_result *result)
+{
+  return result->target->rdma ? &result->rdma : &result->link;
+}
+
 static const struct bench_ping *
 find_ping (const struct bench_link *link, uint32_t size)
 {
@@ -66,13 +72,13 @@ cpus_busy (const struct bench_row *row)
 enum limit
 limit_of (const struct bench_result *result, const struct bench_row *row)
 {
-  uint64_t ping = ping_of (&result->link, row->size);
+  uint64_t ping = ping_of (link_of (result), row->size);
   unsigned most = busiest (row);
   enum limit side =
       most == BENCH_SIDES ? LIMIT_UNKNOWN : (enum limit) (LIMIT_CLIENT + most);
 
-  if (result->link.n &&
-      row->bytes_per_second >= BUSY * result->link.bytes_per_second)
+  if (link_of (result)->n &&
+      row->bytes_per_second >= BUSY * link_of (result)->bytes_per_second)
     return LIMIT_RATE;
   if (cpus_busy (row) >= BUSY * result->cpus)
     return side;
@@ -103,7 +109,7 @@ explain (const struct bench_result *result, const struct bench_row *row,
 {
   static const char *const sides[] = {"client", "primary", "secondary"};
   enum limit limit = limit_of (result, row);
-  uint64_t ping = ping_of (&result->link, row->size);
+  uint64_t ping = ping_of (link_of (result), row->size);
 
   switch (limit) {
   case LIMIT_LATENCY:
@@ -114,7 +120,7 @@ explain (const struct bench_result *result, const struct bench_row *row,
     return;
   case LIMIT_RATE:
     add (text, size, "link rate (%.0f of %.0f MB/s)",
-         row->bytes_per_second / 1e6, result->link.bytes_per_second / 1e6);
+         row->bytes_per_second / 1e6, link_of (result)->bytes_per_second / 1e6);
     return;
   case LIMIT_UNKNOWN:
     add (text, size,
@@ -177,7 +183,7 @@ limit_sentence (const struct bench_result *result, char *text, size_t size)
     explain (result, large, text, size);
   }
   add (text, size, ".");
-  explain_sleep (find_ping (&result->link, one->size), text, size);
+  explain_sleep (find_ping (link_of (result), one->size), text, size);
 }
 
 /* ---- Another link ---- */
@@ -188,7 +194,7 @@ limit_project (const struct bench_result *result, const struct bench_row *row,
                struct projection *out)
 {
   double rate = result->options->rate * GBIT * USABLE;
-  double ping = (double)ping_of (&result->link, row->size) / 1e3;
+  double ping = (double)ping_of (link_of (result), row->size) / 1e3;
   double wire = (row->size + TL_FRAME_SIZE) / rate * 1e6;
   double link = result->options->round_trip + wire;
   double in_flight = (double)row->depth * row->connections;

@@ -1,4 +1,5 @@
 #include "bench/bench.h"
+#include "bench/channel.h"
 #include "lib/clock.h"
 #include "commands.h"
 
@@ -20,7 +21,6 @@
 #define MANY 16                    /* under way when the rate is measured */
 #define RATE_SIZE_LEAST (1u << 20) /* bytes of one, for the rate */
 #define RATE_TIME 200000000        /* nanoseconds at least, for the rate */
-#define STALL 10                   /* seconds without a byte */
 
 /* What the other end gets first. */
 struct greeting {
@@ -28,34 +28,12 @@ struct greeting {
   uint32_t size;  /* bytes, after each of which an answer is wanted */
 };
 #define MAGIC 0x544c4245u
-
-/* All of it; false: the connection has ended, or nothing moves. */
-static bool
-send_all (int fd, const char *data, size_t size)
-{
-  ssize_t n;
-
-  for (; size > 0; data += n, size -= (size_t)n)
-    if ((n = send (fd, data, size, MSG_NOSIGNAL)) <= 0)
-      return false;
-  return true;
-}
-
-static bool
-receive_all (int fd, char *data, size_t size)
-{
-  ssize_t n;
-
-  for (; size > 0; data += n, size -= (size_t)n)
-    if ((n = recv (fd, data, size, 0)) <= 0)
-      return false;
-  return true;
-}
+#define MAGIC_RDMA 0x544c4252u /* an earlier release hangs up */
 
 static void
 set_up (int fd)
 {
-  struct timeval limit = {STALL, 0};
+  struct timeval limit = {CHANNEL_STALL, 0};
   int on = 1;
 
   setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
@@ -66,24 +44,26 @@ set_up (int fd)
 /* ---- The end that answers ---- */
 
 static void
-answer (int fd)
+answer (struct channel *c)
 {
   static const char bytes[ANSWER];
   struct greeting greeting;
   uint32_t size;
-  char *buffer;
+  char *buffer = NULL;
 
-  set_up (fd);
-  if (!receive_all (fd, (char *)&greeting, sizeof greeting) ||
-      ntohl (greeting.magic) != MAGIC)
+  set_up (c->fd);
+  if (!channel_receive (c, (char *)&greeting, sizeof greeting))
     return;
   size = ntohl (greeting.size);
   if (size == 0 || size > BENCH_SIZE_MAX)
     return;
-  buffer = malloc (size);
-  while (buffer && receive_all (fd, buffer, size) &&
-         send_all (fd, bytes, sizeof bytes))
+  if (ntohl (greeting.magic) == MAGIC ||
+      (ntohl (greeting.magic) == MAGIC_RDMA && channel_offer (c)))
+    buffer = malloc (size);
+  while (buffer && channel_receive (c, buffer, size) &&
+         channel_send (c, bytes, sizeof bytes))
     ;
+  channel_send_reason (c);
   free (buffer);
 }
 
@@ -94,8 +74,10 @@ serve (void *opaque)
   int listener = *(int *)opaque, fd;
 
   while ((fd = accept4 (listener, NULL, NULL, SOCK_CLOEXEC)) != -1) {
-    answer (fd);
-    close (fd);
+    struct channel c = {.fd = fd};
+
+    answer (&c);
+    channel_close (&c);
   }
   return NULL;
 }
@@ -137,26 +119,25 @@ link_answer (const char *address, char *error, size_t error_size)
 
 /* ---- The end that asks ---- */
 
-static int
-ask (const struct sockaddr *address, socklen_t length, uint32_t size)
+static bool
+ask (const struct sockaddr *address, socklen_t length, uint32_t size, bool rdma,
+     struct channel *c)
 {
-  struct greeting greeting = {htonl (MAGIC), htonl (size)};
-  int fd = socket (address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  struct greeting greeting = {htonl (rdma ? MAGIC_RDMA : MAGIC), htonl (size)};
 
-  if (fd == -1)
-    return -1;
-  set_up (fd);
-  if (connect (fd, address, length) == -1 ||
-      !send_all (fd, (char *)&greeting, sizeof greeting)) {
-    close (fd);
-    return -1;
-  }
-  return fd;
+  c->fd = socket (address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (c->fd == -1)
+    return false;
+  set_up (c->fd);
+  return connect (c->fd, address, length) == 0 &&
+         channel_send (c, (char *)&greeting, sizeof greeting) &&
+         (!rdma || channel_join (c));
 }
 
 /* One after the other. */
 static bool
-ping (int fd, const char *payload, int64_t duration, struct bench_ping *result)
+ping (struct channel *c, const char *payload, int64_t duration,
+      struct bench_ping *result)
 {
   _Atomic uint64_t histogram[BENCH_BUCKETS] = {0};
   int64_t began = clock_nanoseconds (), end = began + duration, now;
@@ -165,8 +146,8 @@ ping (int fd, const char *payload, int64_t duration, struct bench_ping *result)
   do {
     int64_t sent = clock_nanoseconds ();
 
-    if (!send_all (fd, payload, result->size) ||
-        !receive_all (fd, bytes, sizeof bytes))
+    if (!channel_send (c, payload, result->size) ||
+        !channel_receive (c, bytes, sizeof bytes))
       return false;
     now = clock_nanoseconds ();
     if (sent - began >= duration / 10 || now >= end)
@@ -179,7 +160,7 @@ ping (int fd, const char *payload, int64_t duration, struct bench_ping *result)
 
 /* Many at once; bytes in a second. */
 static bool
-stream (int fd, const char *payload, uint32_t size, int64_t duration,
+stream (struct channel *c, const char *payload, uint32_t size, int64_t duration,
         double *rate)
 {
   int64_t began = clock_nanoseconds (), now;
@@ -187,17 +168,18 @@ stream (int fd, const char *payload, uint32_t size, int64_t duration,
   uint64_t done = 0;
 
   for (unsigned i = 0; i < MANY; i++)
-    if (!send_all (fd, payload, size))
+    if (!channel_send (c, payload, size))
       return false;
   do {
-    if (!receive_all (fd, bytes, sizeof bytes) || !send_all (fd, payload, size))
+    if (!channel_receive (c, bytes, sizeof bytes) ||
+        !channel_send (c, payload, size))
       return false;
     done++;
     now = clock_nanoseconds ();
   } while (now - began < duration);
   /* What was under way until then took a part of the time. */
   for (unsigned i = 0; i < MANY; i++, done++)
-    if (!receive_all (fd, bytes, sizeof bytes))
+    if (!channel_receive (c, bytes, sizeof bytes))
       return false;
   now = clock_nanoseconds ();
   *rate = (double)done * size / ((double)(now - began) / 1e9);
@@ -212,24 +194,25 @@ measure (const struct sockaddr *address, socklen_t length,
   int64_t rate_time = duration > RATE_TIME ? duration : RATE_TIME;
   uint32_t large = RATE_SIZE_LEAST;
   bool good = true;
-  int fd;
 
-  for (unsigned i = 0; i < sizes->n && good; i++) {
+  for (unsigned i = 0; i < sizes->n; i++) {
     link->ping[i].size = sizes->value[i];
     if (sizes->value[i] > large)
       large = sizes->value[i];
-    fd = ask (address, length, sizes->value[i]);
-    good = fd != -1 && ping (fd, payload, duration, &link->ping[i]);
-    if (fd != -1)
-      close (fd);
   }
-  if (!good)
-    return false;
-  fd = ask (address, length, large);
-  good = fd != -1 &&
-         stream (fd, payload, large, rate_time, &link->bytes_per_second);
-  if (fd != -1)
-    close (fd);
+  for (unsigned i = 0; i <= sizes->n && good; i++) {
+    struct channel c = {0};
+
+    if (i < sizes->n)
+      good = ask (address, length, sizes->value[i], link->rdma, &c) &&
+             ping (&c, payload, duration, &link->ping[i]);
+    else
+      good = ask (address, length, large, link->rdma, &c) &&
+             stream (&c, payload, large, rate_time, &link->bytes_per_second);
+    if (!good && link->rdma)
+      channel_explain (&c, link->reason, sizeof link->reason);
+    channel_close (&c);
+  }
   if (good)
     link->n = sizes->n;
   return good;
@@ -285,7 +268,8 @@ link_measure (const char *address, const struct bench_list *sizes,
   else if (tl_address_parse_loosely (address, &peer, error, error_size) == -1)
     status = TL_FAILED;
   else if (!measure ((struct sockaddr *)&peer.storage, peer.length, sizes,
-                     duration, payload, link))
+                     duration, payload, link) &&
+           !link->rdma)
     status = command_explain (
         TL_UNREACHABLE, error, error_size,
         "cannot measure the link to %s: %m; does twinlog bench --answer "
@@ -301,7 +285,7 @@ link_measure_awake (const char *address, const struct bench_list *sizes,
 {
   int device = open ("/dev/cpu_dma_latency", O_WRONLY | O_CLOEXEC);
   int32_t latency = 0; /* microseconds, as long as it is open */
-  struct bench_link awake = {0};
+  struct bench_link awake = {.rdma = link->rdma};
   char error[256];
 
   if (device == -1)

@@ -1,6 +1,8 @@
 #include "bench/report.h"
 #include "bench/limit.h"
 
+#include "control/status_json.h"
+
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -77,8 +79,21 @@ cpu_cell (double cpu, FILE *stream)
 }
 
 static void
-print_link (const struct bench_link *link, FILE *stream)
+print_ping (const struct bench_ping *ping, FILE *stream)
 {
+  fprintf (stream, " %10.1f %9.1f", (double)ping->p50 / 1e3,
+           (double)ping->p99 / 1e3);
+  if (ping->awake)
+    fprintf (stream, " %9.1f", (double)ping->awake / 1e3);
+  else
+    fprintf (stream, " %9s", "-");
+}
+
+static void
+print_link (const struct bench_link *link, const struct bench_link *rdma,
+            FILE *stream)
+{
+  const char *columns = "     p50 us    p99 us     awake";
   char size[32];
 
   if (!link->n) {
@@ -86,17 +101,21 @@ print_link (const struct bench_link *link, FILE *stream)
     return;
   }
   fprintf (stream,
-           "The link by itself, raw TCP with 16 bytes back: %.0f MB/s"
-           "\n\n%9s %10s %9s %9s\n",
-           link->bytes_per_second / 1e6, "size", "p50 us", "p99 us", "awake");
+           "The link by itself, raw TCP with 16 bytes back: %.0f MB/s\n",
+           link->bytes_per_second / 1e6);
+  if (rdma->n)
+    fprintf (stream, "The same with RDMA: %.0f MB/s\n\n%20s %30s",
+             rdma->bytes_per_second / 1e6, "TCP", "RDMA");
+  else if (rdma->rdma)
+    fprintf (stream, "RDMA was not measured: %s\n", rdma->reason);
+  fprintf (stream, "\n%9s%s%s\n", "size", columns, rdma->n ? columns : "");
   for (unsigned i = 0; i < link->n; i++) {
     bytes_text (link->ping[i].size, size);
-    fprintf (stream, "%9s %10.1f %9.1f", size, (double)link->ping[i].p50 / 1e3,
-             (double)link->ping[i].p99 / 1e3);
-    if (link->ping[i].awake)
-      fprintf (stream, " %9.1f\n", (double)link->ping[i].awake / 1e3);
-    else
-      fprintf (stream, " %9s\n", "-");
+    fprintf (stream, "%9s", size);
+    print_ping (&link->ping[i], stream);
+    if (rdma->n)
+      print_ping (&rdma->ping[i], stream);
+    fputc ('\n', stream);
   }
   fputc ('\n', stream);
 }
@@ -136,7 +155,7 @@ report_table (const struct bench_result *result, FILE *stream)
   date_of (date, sizeof date);
   fprintf (stream, "%s: %s; %u CPUs (%s)\n", date, target_name (result->target),
            result->cpus, text);
-  print_link (&result->link, stream);
+  print_link (&result->link, &result->rdma, stream);
   fprintf (stream,
            "%9s %5s %5s %9s %9s %9s %9s %9s   CPU us: of a write\n"
            "%9s %5s %5s %9s %9s %9s %9s %9s %7s %7s %7s\n",
@@ -236,11 +255,12 @@ report_json (const struct bench_result *result, FILE *stream)
   for (unsigned i = 0; i < result->n_rows; i++)
     json_array_append_new (rows, row_object (result, &result->rows[i]));
   all = json_pack (
-      "{s:s, s:{s:s, s:i, s:s}, s:o, s:I, s:o, s:o, s:s}", "date", date,
-      "machine", "processor", model, "cpus", (int)result->cpus, "kernel",
+      "{s:s, s:{s:s, s:i, s:s}, s:o, s:I, s:o, s:o, s:o, s:o, s:s}", "date",
+      date, "machine", "processor", model, "cpus", (int)result->cpus, "kernel",
       system.release, "target", target ? target : json_null (), "volume-size",
       (json_int_t)result->target->size, "link", link_object (&result->link),
-      "rows", rows, "sentence", sentence);
+      "rdma", link_object (&result->rdma), "rdma-reason",
+      tl_json_string (result->rdma.reason), "rows", rows, "sentence", sentence);
   failed = !all || json_dumpf (all, stream,
                                JSON_INDENT (2) | JSON_REAL_PRECISION (6)) != 0;
   json_decref (all);

@@ -22,8 +22,8 @@
  * NBD socket is then in PATH, of CONTROL_PATH_SIZE bytes.
  */
 static int
-check_node (const struct arguments *arguments, char *path, char *error,
-            size_t error_size)
+check_node (const struct arguments *arguments, struct bench_target *target,
+            char *path, char *error, size_t error_size)
 {
   json_t *node;
   int status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node, error,
@@ -41,6 +41,8 @@ check_node (const struct arguments *arguments, char *path, char *error,
     status = TL_REFUSED;
   }
   control_nbd_socket (node, arguments->value[OPTION_SOCKET], path);
+  target->rdma = json_string_length (json_object_get (
+                     json_object_get (node, "rdma"), "device")) > 0;
   json_decref (node);
   return status;
 }
@@ -67,7 +69,8 @@ target_choose (const struct arguments *arguments, struct bench_target *target,
         named);
     return TL_REFUSED;
   }
-  return node ? check_node (arguments, path, error, error_size) : TL_DONE;
+  return node ? check_node (arguments, target, path, error, error_size)
+              : TL_DONE;
 }
 
 /* ---- The connection ---- */

@@ -61,6 +61,19 @@ START_TEST (link_limits)
 }
 END_TEST
 
+START_TEST (volume_on_rdma)
+{
+  begin ();
+  target.rdma = true;
+  is (LIMIT_UNKNOWN);
+  result.rdma = result.link;
+  result.rdma.ping[1].p50 = 5000;
+  is (LIMIT_PRIMARY);
+  target.rdma = false;
+  is (LIMIT_LATENCY);
+}
+END_TEST
+
 START_TEST (cpu_limits)
 {
   begin ();
@@ -186,6 +199,6 @@ START_TEST (not_projected)
 }
 END_TEST
 
-UNIT_MAIN ("bench_limit", link_limits, cpu_limits, client_thread, unknown_sides,
-           sentence, latency_projected, rate_projected, cpu_projected,
-           not_projected)
+UNIT_MAIN ("bench_limit", link_limits, volume_on_rdma, cpu_limits,
+           client_thread, unknown_sides, sentence, latency_projected,
+           rate_projected, cpu_projected, not_projected)
