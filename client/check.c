@@ -82,10 +82,16 @@ runs (const struct tl_parameters *parameters, char spool[PATH_MAX],
                          ? parameters->config.spool
                          : json_string_value (json_object_get (
                                json_object_get (node, "spool"), "path"));
+  const char *no_rdma = json_string_value (
+      json_object_get (json_object_get (node, "rdma"), "reason"));
 
   snprintf (spool, PATH_MAX, "%s", path ? path : "");
   report->warnings = check_log (&parameters->config, node);
   saturated_warn (node, report->warnings);
+  if (no_rdma && no_rdma[0])
+    json_array_append_new (
+        report->warnings,
+        json_sprintf ("the replication link uses TCP, not RDMA: %s", no_rdma));
   json_decref (node);
   if (status != TL_DONE && status != TL_TIMED_OUT && status != TL_UNREACHABLE)
     add_problem (report, error);

@@ -156,6 +156,22 @@ show_addresses (const json_t *node, FILE *stream)
 }
 
 static void
+show_rdma (const json_t *rdma, FILE *stream)
+{
+  char text[512];
+
+  if (text_at (rdma, "device", text, sizeof text))
+    fprintf (stream, "    replication:rdma device:%s", text);
+  else if (text_at (rdma, "reason", text, sizeof text))
+    fprintf (stream, "    replication:tcp (no RDMA: %s)", text);
+  else
+    return;
+  if (number_at (rdma, "fallbacks") > 0)
+    fprintf (stream, " fallbacks:%.0f", number_at (rdma, "fallbacks"));
+  fputc ('\n', stream);
+}
+
+static void
 show_transport (const json_t *node, FILE *stream)
 {
   const json_t *tls = json_object_get (node, "tls");
@@ -361,6 +377,7 @@ show_status (const json_t *node, FILE *stream)
   show_write_through (node, "  ", stream);
   show_peer (node, stream);
   show_addresses (node, stream);
+  show_rdma (json_object_get (node, "rdma"), stream);
   show_transport (node, stream);
   saturated_show (node, stream);
   if (primary)

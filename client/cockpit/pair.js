@@ -67,7 +67,10 @@ function cable(status) {
   return h(`div.cable.${tone}`, {'id': 'link', 'data-flow': flow},
            h('strong', {}, text), h('span.line'),
            h('span.note', {}, flow !== 'none' && status.transport &&
-             (status.transport === 'tls' ? 'TLS' : 'Not encrypted')));
+             (status.transport === 'tls' ? 'TLS' : 'Not encrypted'),
+             status.rdma?.device && ', RDMA',
+             status.rdma?.reason &&
+               h('span', {title: status.rdma.reason}, ', no RDMA')));
 }
 
 /** @param {Status} status */

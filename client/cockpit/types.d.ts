@@ -60,6 +60,7 @@ interface Status {
   listen?: string;
   peer?: string;
   transport?: string;
+  rdma?: {device: string, reason: string};
   tls?: {expires?: number | null};
   arbiter: boolean;
   'arbiter-answers'?: boolean | null;

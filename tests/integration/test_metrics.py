@@ -34,6 +34,8 @@ def test_values():
              status['latency-us']['write']['sum'] / 1e6),
             ('write_wait_seconds_total', 'for="partner"',
              status['write-waits-us']['partner'] / 1e6),
+            ('rdma_active', '', 0), ('rdma_unavailable', '', 0),
+            ('rdma_fallbacks_total', '', 0),
             ('connections_total', '', 1)):
         labels = 'volume="slog0"' if labels is None \
             else ','.join(filter(None, (node, labels)))
