@@ -10,7 +10,7 @@ from lib import pair
 from lib.duration import Duration
 
 STATUS = {
-    'detection': (dict, type(None)),
+    'detection': (dict, type(None)), 'rdma': dict,
     'name': str, 'node': str, 'role': str, 'disk-state': str,
     'connection-state': str, 'peer-node': (str, type(None)),
     'peer-role': str, 'peer-disk-state': str, 'view': dict, 'copies': int,

@@ -65,7 +65,8 @@ static const struct {
      "on-spool-failure, lock, flush, "
      "on-partner-loss, arbiter, arbiter-disks, arbiter-timeout, "
      "deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
+     "compress, mptcp, rdma, busy-poll, "
+     "cpu-latency, notify, takeover, watch-link, "
      "serve-address, serve-nfs, write-through, on-log-loss, detection, "
      "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
@@ -75,7 +76,8 @@ static const struct {
      "on-spool-failure, lock, flush, "
      "on-partner-loss, arbiter, arbiter-disks, arbiter-timeout, "
      "deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
+     "compress, mptcp, rdma, busy-poll, "
+     "cpu-latency, notify, takeover, watch-link, "
      "serve-address, serve-nfs, write-through, on-log-loss, detection, "
      "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
@@ -95,7 +97,8 @@ static const struct {
      "on-spool-failure, lock, flush, "
      "on-partner-loss, arbiter, arbiter-disks, arbiter-timeout, "
      "deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
+     "compress, mptcp, rdma, busy-poll, "
+     "cpu-latency, notify, takeover, watch-link, "
      "serve-address, serve-nfs, write-through, on-log-loss, detection, "
      "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},

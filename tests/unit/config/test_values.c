@@ -24,6 +24,7 @@ START_TEST (test_defaults)
   ck_assert_uint_eq (p.config.deadline, 5000000);
   ck_assert_int_eq (p.config.compress, TL_COMPRESS_AUTO);
   ck_assert (!p.config.mptcp);
+  ck_assert (!p.config.rdma);
   ck_assert_uint_eq (p.config.busy_poll, 200);
   ck_assert (!p.config.limits_latency);
 }
@@ -96,6 +97,7 @@ START_TEST (test_words)
   ck_assert_int_eq (set ("flush", "on"), 0);
   ck_assert_int_eq (set ("compress", "lz4"), 0);
   ck_assert_int_eq (set ("mptcp", "on"), 0);
+  ck_assert_int_eq (set ("rdma", "auto"), 0);
   ck_assert_int_eq (set ("busy-poll", "0"), 0);
   ck_assert_int_eq (set ("cpu-latency", "10"), 0);
   ck_assert_int_eq (set ("on-partner-loss", "freeze"), 0);
@@ -108,6 +110,7 @@ START_TEST (test_words)
   ck_assert_int_eq (p.flush, TL_FLUSH_ON);
   ck_assert_int_eq (p.config.compress, TL_COMPRESS_LZ4);
   ck_assert (p.config.mptcp);
+  ck_assert (p.config.rdma);
   ck_assert_uint_eq (p.config.busy_poll, 0);
   ck_assert (p.config.limits_latency);
   ck_assert_int_eq (p.config.cpu_latency, 10);
@@ -216,6 +219,7 @@ static const struct {
     {"auto-promote", "maybe", "auto-promote=maybe: expected on or off"},
     {"compress", "zstd", "compress=zstd: expected auto, none or lz4"},
     {"mptcp", "2", "mptcp=2: expected on or off"},
+    {"rdma", "on", "rdma=on: expected auto or off"},
     {"busy-poll", "on", "busy-poll=on: " POLL_ALLOWED},
     {"busy-poll", "-1", "busy-poll=-1: " POLL_ALLOWED},
     {"busy-poll", "50ms", "busy-poll=50ms: " POLL_ALLOWED},
@@ -237,7 +241,8 @@ static const struct {
      "on-spool-failure, lock, flush, "
      "on-partner-loss, arbiter, arbiter-disks, arbiter-timeout, "
      "deadline, reads, auto-promote, resync-rate, "
-     "compress, mptcp, busy-poll, cpu-latency, notify, takeover, watch-link, "
+     "compress, mptcp, rdma, busy-poll, "
+     "cpu-latency, notify, takeover, watch-link, "
      "serve-address, serve-nfs, write-through, on-log-loss, detection, "
      "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel, config"},
