@@ -94,7 +94,7 @@ integration_depends += executable('twinlog-serve-clients', 'serve_clients.c',
   objects: twinlog_serve.extract_objects(serve_sources),
   include_directories: include_directories('../../client'),
   dependencies: serve_needs)
-integration_depends += [twinlog_arbiter_etcd, ocf_agents]
+integration_depends += [twinlog_arbiter_etcd, ocf_agents, rdma_stand_in]
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()
   integration_depends += executable('twinlog-filter', 'filter.c',

@@ -122,6 +122,7 @@ class Node:
             **parameters,
         }
         self.confined = confine.ON
+        self.variables = {}  # added to its environment
         self.process = None
         self.ends = set()  # the exit statuses that it may have by now
         self.extra_pids = set()
@@ -155,7 +156,8 @@ class Node:
             self.process = subprocess.Popen(
                 arguments or self.arguments(**changes),
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                env=environment(), preexec_fn=die_with_parent)
+                env={**environment(), **self.variables},
+                preexec_fn=die_with_parent)
         return self
 
     def start(self, **changes):

@@ -9,3 +9,5 @@ stand_ins = shared_module('stand-ins', 'labels.c', 'reservations.c',
   c_args: '-fvisibility=default',
   dependencies: [label_pack_dep, jansson],
   override_options: 'b_sanitize=none')
+
+subdir('rdma')
