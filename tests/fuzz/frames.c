@@ -235,7 +235,7 @@ fuzz_one (struct tl_reader *in)
   if (!compress)
     compress = tl_compress_new ();
   HOLDS (socketpair (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds) == 0);
-  conn.fd = fds[0];
+  conn.transport.fd = fds[0];
   conn.compress = compresses ? compress : NULL;
   conn.compresses = compresses;
   n_good = n_given = ahead = 0;
