@@ -60,6 +60,7 @@ function box(id, where, {name, role, disk, address}) {
 /** @param {Status} status */
 function cable(status) {
   const [tone, text] = link(status);
+  const rdma = status.rdma || {device: '', reason: ''};
   const flow = status['peer-role'] === 'Unknown' ? 'none'
     : status.role === 'Primary' ? 'out'
       : status['peer-role'] === 'Primary' ? 'in' : 'idle';
@@ -68,9 +69,8 @@ function cable(status) {
            h('strong', {}, text), h('span.line'),
            h('span.note', {}, flow !== 'none' && status.transport &&
              (status.transport === 'tls' ? 'TLS' : 'Not encrypted'),
-             status.rdma?.device && ', RDMA',
-             status.rdma?.reason &&
-               h('span', {title: status.rdma.reason}, ', no RDMA')));
+             rdma.device && ', RDMA',
+             rdma.reason && h('span', {title: rdma.reason}, ', no RDMA')));
 }
 
 /** @param {Status} status */

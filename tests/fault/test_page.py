@@ -190,7 +190,7 @@ def test_volumes():
         page.open(machine.session)
         page.shows('#empty', 'No volume', 'no node runs here')
 
-        well = pair.Pair(volume='well', deadline=60)
+        well = pair.Pair(volume='well', deadline=60, rdma='auto')
         well.a.parameters['spool'] = well.a.path('<i>&amp;.spool')
         machine.add(keys.Authority(keys.valid(-1, 9)).equip(well)).create()
         slow = machine.add(pair.Pair('64M', 'slow', resync_rate='64K'))
@@ -227,7 +227,7 @@ def test_volumes():
         page.find('nav a').click()
         page.find('#volume-well a').click()
         page.shows('#trouble', well.a.get('trouble'), 'cannot connect after')
-        page.shows('#pair', 'TLS', 'Valid until')
+        page.shows('#pair', 'TLS, no RDMA', 'Valid until')
         page.shows('#spool', well.a.parameters['spool'])
         fits(page, 'volume')
         goes_stale(page, machine)
