@@ -70,7 +70,7 @@ struct bench_ping {
 struct bench_link {
   bool rdma;        /* the caller sets it; otherwise TCP */
   unsigned n;       /* 0: it was not measured */
-  char reason[256]; /* why RDMA was not measured */
+  char reason[512]; /* why RDMA was not measured */
   struct bench_ping ping[BENCH_VALUES];
   double bytes_per_second; /* one way, many at once */
 };

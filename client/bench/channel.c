@@ -32,7 +32,7 @@ facts_of (const struct channel *c)
 }
 
 /* The caller checks once more after each call.  Input on TCP means that the
- * other end has given up.
+ * other end has given up; the cause may follow as an event of this end.
  */
 static bool
 await (struct channel *c)
@@ -43,7 +43,7 @@ await (struct channel *c)
     return false;
   if (poll (fds, 2, CHANNEL_STALL * 1000) == 0)
     tl_verbs_fail (c->verbs, "the connection has stalled");
-  else if (fds[1].revents)
+  else if (fds[1].revents && poll (fds, 1, 100) == 0)
     tl_verbs_fail (c->verbs, NULL);
   tl_verbs_arm (c->verbs);
   return true;
@@ -114,7 +114,7 @@ channel_offer (struct channel *c)
 bool
 channel_join (struct channel *c)
 {
-  struct offer offer;
+  struct offer offer = {0};
 
   return channel_receive (c, (char *)&offer, sizeof offer) && offer.port &&
          start (c, &offer, TL_VERBS_READY);
@@ -136,8 +136,9 @@ channel_explain (struct channel *c, char *reason, size_t size)
   char text[TL_VERBS_REASON] = "";
 
   shutdown (c->fd, SHUT_WR);
-  if (facts.by_peer && recv (c->fd, text, sizeof text - 1, MSG_WAITALL) > 0)
-    snprintf (reason, size, "on the other machine: %s",
+  if (recv (c->fd, text, sizeof text - 1, MSG_WAITALL) > 0)
+    snprintf (reason, size, "%s%son the other machine: %s",
+              facts.by_peer ? "" : facts.reason, facts.by_peer ? "" : "; ",
               control_clean (text, text, sizeof text));
   else
     snprintf (reason, size, "%s",

@@ -25,7 +25,7 @@ bool channel_offer (struct channel *channel);
 bool channel_join (struct channel *channel);
 
 /* After RDMA has failed: the end that offered sends its reason, and the other
- * end puts the better of the two reasons into REASON.
+ * end puts the reasons of both into REASON.
  */
 void channel_send_reason (struct channel *channel);
 void channel_explain (struct channel *channel, char *reason, size_t size);

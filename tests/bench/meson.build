@@ -10,7 +10,7 @@ bench_depends += shared_module('nbdkit-bare-plugin', 'bare.c',
     threads,
   ])
 
-foreach name, seconds : {'bench_command': 120,
+foreach name, seconds : {'bench_command': 120, 'bench_rdma': 240,
   'bench_installed': 120, 'compare': 240, 'zfs_report': 60}
   test(name, python,
     args: files('test_@0@.py'.format(name)),
