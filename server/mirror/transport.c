@@ -118,7 +118,8 @@ tl_transport_is_full (struct tl_transport *t)
 static bool
 has_input (struct tl_transport *t)
 {
-  return t->verbs && tl_verbs_next (t->verbs) == t->in.offset;
+  return t->verbs && !t->resumed && !t->skip &&
+         tl_verbs_next (t->verbs) == t->in.offset;
 }
 
 bool
@@ -167,7 +168,7 @@ tl_transport_receive (struct tl_transport *t, void *to, size_t size, int flags,
 {
   ssize_t n = -1;
 
-  if (t->verbs && !t->resumed && !t->skip) {
+  if (t->verbs) {
     pthread_mutex_lock (&t->lock);
     if (has_input (t))
       n = carried (&t->in, to, tl_verbs_receive (t->verbs, to, size));
