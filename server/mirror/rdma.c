@@ -195,6 +195,7 @@ proceed (struct tl_node *node, struct tl_conn *conn)
     if (conn->reading || !tl_transport_attach (&conn->transport, rdma->verbs))
       return;
     rdma->since = tl_now ();
+    rdma->used = conn->id;
     rdma->reason[0] = rdma->logged[0] = '\0';
     tl_verbs_wake (rdma->verbs);
     tl_log_add (node, false, "the replication link uses RDMA on %s",
@@ -240,9 +241,11 @@ tl_rdma_turn (struct tl_node *node)
       rdma->verbs = NULL;
     }
   }
+  /* After a fallback, the next offer waits for the peer's notice. */
   if (conn && !rdma->verbs &&
       (rdma->offer.conn == conn->id ||
-       (node->config.rdma && tl_now () >= rdma->retry_at)))
+       (node->config.rdma && tl_now () >= rdma->retry_at &&
+        !(rdma->since && rdma->used == conn->id))))
     begin (node, conn);
   tl_send_and_unlock (node);
 }

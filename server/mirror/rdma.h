@@ -34,7 +34,8 @@ struct tl_rdma {
   unsigned char token[TL_VERBS_TOKEN];
   uint32_t conn;  /* its session's; 0: the attempt is over */
   bool known;     /* to the peer */
-  uint64_t since; /* when it came into use, or 0 */
+  uint64_t since; /* when it came into use, or 0 ... */
+  uint32_t used;  /* and for which connection */
 
   uint64_t pause, retry_at, fallbacks;
   char reason[TL_VERBS_REASON + 16], logged[TL_VERBS_REASON + 16];
