@@ -142,16 +142,26 @@ take_event (struct tl_verbs *v, int wanted, int fd)
   return type == wanted && !stranger;
 }
 
+static uint64_t
+milliseconds (void)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_MONOTONIC, &now);
+  return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
 /* A call has returned RESULT: wait for its event. */
 static bool
 await (struct tl_verbs *v, int result, int wanted, const char *what)
 {
   bool ok = check (v, result == 0, what), came = false;
+  uint64_t end = milliseconds () + STEP_MS;
 
-  for (int ms = 0; ok && !came; ms += TICK_MS) {
+  while (ok && !came) {
     came = take_event (v, wanted, -1);
     errno = ETIMEDOUT;
-    ok = check (v, came || ms < STEP_MS, what);
+    ok = check (v, came || milliseconds () < end, what);
   }
   return ok;
 }
@@ -223,6 +233,7 @@ establish (struct tl_verbs *v, bool dials)
 static bool
 probe (struct tl_verbs *v, bool dials)
 {
+  struct ibv_wc sent = {.status = IBV_WC_SUCCESS};
   bool confirmed = false;
 
   for (int ms = 0; !confirmed && check (v, true, ""); ms += TICK_MS) {
@@ -231,11 +242,14 @@ probe (struct tl_verbs *v, bool dials)
     pthread_mutex_lock (&v->lock);
     tl_verbs_rearm (v);
     confirmed = v->confirmed > 0;
+    if (!confirmed && ibv_poll_cq (v->sends, 1, &sent) == 1)
+      v->completed++;
     if (!v->posted && (dials || v->arrived))
       tl_verbs_post_empty (v, true);
     else if (confirmed && dials)
       tl_verbs_post_empty (v, false);
-    else if (!confirmed && ms >= STEP_MS)
+    else if (!confirmed &&
+             (ms >= STEP_MS || sent.status == IBV_WC_RETRY_EXC_ERR))
       tl_verbs_failed (v, "a message of 32 KiB did not arrive: check the MTU "
                           "of both interfaces and of the switches");
     pthread_mutex_unlock (&v->lock);
