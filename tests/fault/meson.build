@@ -37,6 +37,7 @@ fault_tests = {
   'padding': 120,
   'page': 300,
   'proxy': 240,
+  'rdma': 240,
   'rejoin': 60,
   'replay': 90,
   'reserving': 180,

@@ -16,18 +16,20 @@ def configure(node, text):
 
 class Busy:
     """By default a plain pair with an arbiter: it goes on alone whenever it
-    may.  What a reload can change is in the files, and in `lines`.
+    may.  What a reload can change is in the files, and in `lines`.  PREPARE is
+    called with the pair before it starts.
     """
 
-    def __init__(self, **parameters):
-        self.both = pair.Pair(size=BLOCKS * pair.BLOCK, deadline=30,
+    def __init__(self, prepare=lambda both: None, deadline=30, **parameters):
+        self.both = pair.Pair(size=BLOCKS * pair.BLOCK, deadline=deadline,
                               **parameters)
+        prepare(self.both)
         self.told = self.both.b.path('told')
         self.both.b.parameters['notify'] = \
             f'echo $TWINLOG_OLD_PEER_ROLE $TWINLOG_PEER_ROLE >>{self.told}'
         self.lines = {
             node: {key: node.parameters.pop(key, None) for key in (
-                'listen', 'peer', 'deadline', 'arbiter', 'spool')}
+                'listen', 'peer', 'deadline', 'arbiter', 'spool', 'rdma')}
             for node in self.both.nodes}
         for node in self.both.nodes:
             self.edit(node)

@@ -151,7 +151,7 @@ remove_device (void)
   for (struct id *id = ids; id; id = id->next)
     if (id->id.verbs && !id->removed && !id->listener) {
       id->removed = true;
-      hang_up (id);
+      id->state = CLOSED;
       qp_remove (id);
       report (id, RDMA_CM_EVENT_DEVICE_REMOVAL, 0);
     }
