@@ -74,6 +74,7 @@ end (struct tl_node *node)
 {
   struct tl_rdma *rdma = &node->rdma;
   struct tl_conn *session = tl_conn_find (node, rdma->conn);
+  bool echoes = rdma->facts.by_peer && (rdma->since || rdma->ended.conn);
   uint64_t now = tl_now ();
 
   for (struct tl_conn *conn = node->conns; conn; conn = conn->next) {
@@ -82,7 +83,7 @@ end (struct tl_node *node)
   }
   strcpy (rdma->reason, rdma->facts.reason);
   if (session && rdma->known)
-    send_notice (session, 0, rdma->facts.by_peer ? "" : rdma->reason);
+    send_notice (session, 0, echoes ? "" : rdma->reason);
   else if (session)
     log_reason (node);
   if (!rdma->pause || (rdma->since && now >= rdma->since + PROVEN))
