@@ -303,7 +303,7 @@ tl_status_json (const struct tl_status *status,
   json_object_set_new (node, "resident-bytes",
                        json_integer ((json_int_t)more->resident));
   json_object_set_new (node, "counters", counters_json (status, more));
-  tl_status_transport (node, more);
+  json_object_set_new (node, "rdma", tl_rdma_json (more));
   json_object_set_new (node, "mptcp", json_boolean (more->config->mptcp));
   json_object_set_new (node, "paths", json_integer (more->paths));
   json_object_set_new (node, "listen", tl_json_string (more->listen));

@@ -79,9 +79,6 @@ void tl_status_survival (json_t *node, const struct tl_status *status,
 /* ... the state of write-through, and an accepted loss, */
 void tl_status_write_through (json_t *node, bool drained);
 
-/* Add "transport" and "rdma" to NODE. */
-void tl_status_transport (json_t *node, const struct tl_status_more *more);
-
 /* Add "detection" to NODE, which has the reports already. */
 void tl_status_detection (json_t *node, const struct tl_status *status,
                           const struct tl_node_config *config);
@@ -106,6 +103,9 @@ json_t *tl_spool_json (const struct tl_status *status,
                        const struct tl_status_more *more);
 
 json_t *tl_link_json (const struct tl_status_more *more);
+
+/* The key "rdma". */
+json_t *tl_rdma_json (const struct tl_status_more *more);
 
 json_t *tl_history_json (const struct tl_history *history, uint64_t now);
 

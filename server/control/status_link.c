@@ -1,4 +1,4 @@
-/* The replication link in the status: its transport, saturation, and advice. */
+/* The replication link in the status: saturation, advice, and RDMA. */
 #include "control/status_json.h"
 
 /* With TLS, compression is a security decision, so it is not advised. */
@@ -34,18 +34,12 @@ tl_link_json (const struct tl_status_more *more)
       recent ? compress_advice (more) : "");
 }
 
-void
-tl_status_transport (json_t *node, const struct tl_status_more *more)
+json_t *
+tl_rdma_json (const struct tl_status_more *more)
 {
-  const char *other = more->connected && more->connected[0] ? "tcp" : "";
-
-  json_object_set_new (node, "transport",
-                       json_string (more->rdma_device ? "rdma" : other));
-  json_object_set_new (
-      node, "rdma",
-      json_pack ("{s:s, s:o, s:o, s:I}", "mode",
-                 more->config->rdma ? "auto" : "off", "device",
-                 tl_json_string (more->rdma_device ?: ""), "reason",
-                 tl_json_string (more->rdma_reason ?: ""), "fallbacks",
-                 (json_int_t)more->rdma_fallbacks));
+  return json_pack ("{s:s, s:o, s:o, s:I}", "mode",
+                    more->config->rdma ? "auto" : "off", "device",
+                    tl_json_string (more->rdma_device ?: ""), "reason",
+                    tl_json_string (more->rdma_reason ?: ""), "fallbacks",
+                    (json_int_t)more->rdma_fallbacks);
 }

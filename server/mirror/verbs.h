@@ -59,7 +59,8 @@ void tl_verbs_arm (struct tl_verbs *verbs);
 void tl_verbs_wake (struct tl_verbs *verbs); /* make the watcher readable */
 
 /* Send MESSAGE, which begins at OFFSET of the stream.  Returns the number of
- * bytes taken: 0 if there is no room, or if it is not ready.
+ * bytes taken: 0 if there is no room, or if it is not ready.  Room returns only
+ * while the caller also receives.
  */
 size_t tl_verbs_send (struct tl_verbs *verbs, uint64_t offset,
                       const struct msghdr *message);
