@@ -1,8 +1,10 @@
 #include "core/byte.h"
 #include "node/shared.h"
 
+#include <fcntl.h>
 #include <sys/epoll.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define NOTICE 1u /* flags of the report frame */
@@ -42,7 +44,7 @@ tl_rdma_frame (struct tl_conn *conn, const struct tl_frame *frame,
   tl_poke (conn->node);
 }
 
-/* All static functions but on_event run with the lock held. */
+/* Lock held in the static functions, except on_event and close_removed. */
 static void
 send_notice (struct tl_conn *conn, uint16_t port, const char *reason)
 {
@@ -220,6 +222,25 @@ conclude (struct tl_node *node)
   rdma->since = rdma->ended.conn = 0;
 }
 
+/* Unless the driver can revoke a device, its removal waits until every process
+ * has closed it.  librdmacm does that only when it finds a new device, so give
+ * it other files to close then.  Between attempts; lock not held.
+ */
+static void
+close_removed (struct tl_verbs_files *files)
+{
+  struct stat file;
+  int null;
+
+  if (!files->inode || fstat (files->commands, &file) == -1 || file.st_nlink ||
+      !S_ISCHR (file.st_mode) || file.st_ino != files->inode ||
+      (null = open ("/dev/null", O_RDONLY | O_CLOEXEC)) == -1)
+    return;
+  dup3 (null, files->events, O_CLOEXEC);
+  dup3 (null, files->commands, O_CLOEXEC);
+  close (null);
+}
+
 void
 tl_rdma_turn (struct tl_node *node)
 {
@@ -229,6 +250,8 @@ tl_rdma_turn (struct tl_node *node)
 
   if (!rdma->due || !atomic_exchange (&rdma->due, false))
     return;
+  if (!rdma->verbs)
+    close_removed (&rdma->files);
   tl_lock (node);
   conn = tl_conn_established (node);
   if (rdma->conn)
@@ -238,6 +261,8 @@ tl_rdma_turn (struct tl_node *node)
   if (rdma->verbs && !rdma->conn) {
     tl_verbs_facts (rdma->verbs, &facts);
     if (facts.state == TL_VERBS_GONE) {
+      if (facts.files.inode)
+        rdma->files = facts.files;
       tl_verbs_free (rdma->verbs);
       rdma->verbs = NULL;
     }

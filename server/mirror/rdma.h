@@ -27,6 +27,7 @@ struct tl_rdma {
   struct tl_rdma_notice offer, ended;
   int watcher; /* valid once poll.data is set */
   uv_poll_t poll;
+  struct tl_verbs_files files; /* of the device last used (loop) */
 
   /* The latest attempt. */
   struct tl_verbs *verbs;

@@ -24,10 +24,17 @@ enum tl_verbs_state {
   TL_VERBS_GONE /* and its thread has finished */
 };
 
+/* The library's descriptors of a device, which outlast the connection. */
+struct tl_verbs_files {
+  int commands, events;
+  ino_t inode; /* of `commands`; 0: there are none */
+};
+
 struct tl_verbs_facts {
   enum tl_verbs_state state;
   uint16_t port; /* at which it listens */
   char device[64];
+  struct tl_verbs_files files;
   char reason[TL_VERBS_REASON]; /* why it failed */
   bool by_peer;                 /* the peer may know a better reason */
 };

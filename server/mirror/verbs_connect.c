@@ -9,6 +9,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define STEP_MS 5000
@@ -59,6 +60,7 @@ static bool
 open_device (struct tl_verbs *v)
 {
   void *library = dlopen ("librdmacm.so.1", RTLD_NOW);
+  struct stat file;
 
 #define LOAD(name) &&(v->name = dlsym (library, #name))
   if (!(library FUNCTIONS (LOAD))) {
@@ -80,6 +82,9 @@ open_device (struct tl_verbs *v)
   pthread_mutex_lock (&v->lock);
   snprintf (v->facts.device, sizeof v->facts.device, "%s",
             v->id->verbs->device->name);
+  if (v->id->verbs->cmd_fd > 0 && fstat (v->id->verbs->cmd_fd, &file) == 0)
+    v->facts.files = (struct tl_verbs_files){
+        v->id->verbs->cmd_fd, v->id->verbs->async_fd, file.st_ino};
   v->facts.port = be16toh (v->rdma_get_src_port (v->id));
   pthread_mutex_unlock (&v->lock);
   return true;
