@@ -14,7 +14,7 @@ from lib.busy import BLOCKS, Busy
 from lib.history import Client
 from lib.pair import DONE, check, equal, wait_for
 from lib.proxy import PASS, Proxy
-from lib.rounds import check_history, fill, work_until
+from lib.rounds import check_history, fill, work_for, work_until
 
 SEED = int(os.environ.get('TWINLOG_SEED', 1))
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', 24))
@@ -100,7 +100,7 @@ def fallbacks(tls):
     chance = random.Random(SEED + 1000 * tls)
     site = Site(tls=tls)
     site.client.drain()
-    fill(site.a, site.history, BLOCKS)
+    fill(site.a, site.history)
     wait_for(lambda: site.a.card.completed >= BLOCKS * pair.BLOCK,
              'the card has carried the writes')
     for number in range(ROUNDS):
@@ -112,8 +112,8 @@ def fallbacks(tls):
         for one in site.both.nodes:
             one.card.delay = chance.choice((0, 0, 1000))
         node.card.fail(chance.choice(LOUD), chance.randrange(100))
-        if number % 4 == 0:  # one write that needs all credits twice
-            fill(site.a, site.history, BLOCKS)
+        if number % 4 == 0:  # frames that span many messages
+            fill(site.a, site.history)
         site.recover(node)
     for node in site.both.nodes:
         counted = node.get('rdma')['fallbacks']
@@ -143,6 +143,36 @@ def test_first_messages():
                     node.card.fail(fault, after)
                     site.set(switched, rdma='auto')
                     site.recover(node)
+    site.end()
+
+
+def test_full_queues():
+    """Late completions fill the send queue.  Then large writes use up the
+    credits, and TCP has to repeat the whole window.
+    """
+    site = Site('off')
+    a, b = site.both.nodes
+    a.card.delay = b.card.delay = 20000  # the listener must wait for the probe
+    for node in a, b:
+        site.set(node, rdma='auto')
+    site.on_rdma()
+    for card in a.card, b.card:
+        card.delay, card.late = 0, 100000
+    goal = b.card.sent + 150
+    site.work(lambda: b.card.sent > goal, 'the send queues have been full')
+    a.card.late = b.card.late = 0
+    site.client.drain()
+    equal(a.get('rdma')['fallbacks'], 0, 'fallbacks')
+    before = a.card.sent
+    a.card.fail(rdma.LOSS)
+    for first in range(0, BLOCKS, 256):  # a larger write would be split
+        site.client.issue_write(first, 256, False, False)
+        site.client.in_flight += 1
+    site.work(lambda: a.card.sent >= before + 45, 'the credits run out')
+    work_for(site.client, 0.2)
+    check(a.card.sent <= before + 64 or a.get('rdma')['fallbacks'],
+          'a message is sent without a credit')
+    site.set(b, rdma='off')
     site.end()
 
 
@@ -344,7 +374,7 @@ def test_hanging_card():
 if __name__ == '__main__':
     rdma.requires_stand_in()
     pair.main(test_fallbacks, test_fallbacks_tls, test_first_messages,
-              test_silent_loss, test_corruption, test_reasons,
+              test_full_queues, test_silent_loss, test_corruption, test_reasons,
               test_peer_without_feature, test_wrong_token,
               test_malformed_offers, test_stopped_peer, test_last_frames,
               test_hanging_card)

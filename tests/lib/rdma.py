@@ -35,6 +35,7 @@ class Card(ctypes.Structure):
         'no_memory',  # memory cannot be registered
         'largest',  # larger messages are dropped until the retries run out
         'delay',  # microseconds before a message is sent
+        'late',  # ... and from then until its completion
         'hangs',  # rdma_destroy_qp does not return while this is set
         'fault', 'after',  # see fail
         'byte',  # which CORRUPTION hits; it spares shorter messages

@@ -14,7 +14,8 @@
 enum fault { NONE, LOSS, ERROR, LATE_ERROR, CORRUPTION, REMOVAL };
 
 extern struct card {
-  _Atomic uint32_t absent, no_memory, largest, delay, hangs, fault, after, byte;
+  _Atomic uint32_t absent, no_memory, largest, delay, late, hangs, fault, after,
+      byte;
   _Atomic uint32_t sent, completed, objects, hanging, connections, failed;
 } * card;
 

@@ -349,6 +349,8 @@ post_recv (struct ibv_qp *public, struct ibv_recv_wr *wr,
 struct ibv_context context = {
     .device = &(struct ibv_device){.name = "standin0",
                                    .transport_type = IBV_TRANSPORT_IB},
+    .cmd_fd = -1,
+    .async_fd = -1,
     .ops = {.post_send = post_send,
             .post_recv = post_recv,
             .poll_cq = poll_cq,
@@ -436,7 +438,7 @@ transmit (struct qp *qp, struct request *request)
   else if (fault == REMOVAL)
     remove_device ();
   /* Some completions come after the peer's answer. */
-  request->due = chance (32) ? now () + 2000 : 0;
+  request->due = now () + card->late + (chance (32) ? 2000 : 0);
   return !qp->failed && !qp->id->removed;
 }
 
