@@ -172,6 +172,7 @@ twinlog_unit = executable('twinlog-unit',
   'unit/main.c',
   'unit/partition.c',
   'unit/prepare.c',
+  'unit/rdma.c',
   'unit/tables.c',
   dependencies: client_dep,
   install: true)

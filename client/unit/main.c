@@ -50,6 +50,8 @@ prepare (struct tl_parameters *parameters, const char *file, const char *name,
     return command_complain (TL_FAILED,
                              "there is no user %s; run systemd-sysusers", name);
   parameters->config.size = tl_resize_present (&parameters->config);
+  if (parameters->config.rdma)
+    unit_allow_rdma ();
   return runs ? unit_reload (&parameters->config, user)
               : unit_prepare (&parameters->config, user);
 }

@@ -32,6 +32,11 @@ int unit_lend_partition (const char *file, const char *path, int fd,
 void unit_lend_arbiter (const struct tl_node_config *config,
                         const struct passwd *user);
 
+/* Inside twinlog@.service: load the RDMA modules, and let the unit open their
+ * devices.  It only warns of a failure.
+ */
+void unit_allow_rdma (void);
+
 /* Compare partition tables for the arbiter of VOLUME, which runs as the user
  * NAME.  The process detaches once it listens.
  */
