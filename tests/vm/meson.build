@@ -104,6 +104,22 @@ foreach name : ['mirrors', 'raidz', 'multipath', 'bonded']
     timeout: 3600)
 endforeach
 
+# RDMA, on each software driver.
+foreach driver : ['rxe', 'siw']
+  foreach name, script : {
+    'faults': 'rdma', 'reconnects': 'rdma', 'site': 'rdma_site',
+  }
+    test('vm-rdma_@0@_@1@'.format(name, driver), find_program('env'),
+      args: ['TWINLOG_RDMA=' + driver, python.full_path(),
+        files('test_@0@.py'.format(script)), 'test_' + name],
+      env: test_environment,
+      depends: vm_depends,
+      suite: ['vm', 'long'],
+      is_parallel: false,
+      timeout: 3600)
+  endforeach
+endforeach
+
 # Linux 6.12, where `twinlog attach` takes ublk: its own tests, which need no
 # ZFS, and others once more. Each is a script, a function, and more environment.
 no_zfs = 'TWINLOG_ZFS=none'

@@ -14,7 +14,7 @@ from lib.pair import (BLOCK, FAILED, MIB, REFUSED, TIMED_OUT, check, contains,
 from lib.vm import storage
 from lib.vm.attached import (KEPT, agent, create_kept_pair, kernel_is_quiet,
                              kill_node, log_of, start_log, write_block)
-from lib.vm.machines import SLOW, WAYS_IN, Lab
+from lib.vm.machines import SLOW, Lab
 from lib.vm.storage import NAME, NBDKIT_SOCKET, VOLUME, attach, detach, twinlog
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '1'))
@@ -248,13 +248,8 @@ class Device:
                         data=plugin.read())
 
     def connect(self, own=None):
-        script = f'/tmp/bridge -s /tmp/direct.so device={NAME} 2>/tmp/log'
-        connection = self.machine.lab.socket_inside()
-        connection.connect(('127.0.0.1', WAYS_IN[self.machine.name]))
-        connection.sendall(f'3600 {len(script)}\n{script}'.encode())
-        handle = pair.new_client()
-        handle.connect_socket(connection.detach())
-        return handle
+        return self.machine.nbd_client(
+            f'/tmp/bridge -s /tmp/direct.so device={NAME}')
 
 
 def test_history():

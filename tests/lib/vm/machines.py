@@ -226,6 +226,17 @@ class Machine:
         pair.wait_for(lambda: self.run(command, may_fail=True).status == 0,
                       f'machine {self.name}: {command}', seconds, 0.1)
 
+    def nbd_client(self, server):
+        """A libnbd handle to the command SERVER, which runs inside and speaks
+        NBD on its standard input and output."""
+        script = f'{server} 2>/tmp/log'
+        connection = self.lab.socket_inside()
+        connection.connect(('127.0.0.1', WAYS_IN[self.name]))
+        connection.sendall(f'3600 {len(script)}\n{script}'.encode())
+        handle = pair.new_client()
+        handle.connect_socket(connection.detach())
+        return handle
+
     # ---- What it says ----
 
     def console_since(self, offset=0):
