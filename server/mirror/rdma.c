@@ -44,7 +44,7 @@ tl_rdma_frame (struct tl_conn *conn, const struct tl_frame *frame,
   tl_poke (conn->node);
 }
 
-/* Lock held in the static functions, except on_event and close_removed. */
+/* Lock held in the static functions, except callbacks and close_removed. */
 static void
 send_notice (struct tl_conn *conn, uint16_t port, const char *reason)
 {
@@ -222,22 +222,36 @@ conclude (struct tl_node *node)
   rdma->since = rdma->ended.conn = 0;
 }
 
+static void
+on_closed (uv_fs_t *closing)
+{
+  closing->data = NULL;
+}
+
 /* Unless the driver can revoke a device, its removal waits until every process
  * has closed it.  librdmacm does that only when it finds a new device, so give
- * it other files to close then.  Between attempts; lock not held.
+ * it other files to close then.  The last close may wait for the card, and is
+ * made off the loop.
  */
 static void
-close_removed (struct tl_verbs_files *files)
+close_removed (struct tl_node *node)
 {
+  const struct tl_verbs_files *files = &node->rdma.files;
+  uv_fs_t *closing = &node->rdma.closing;
   struct stat file;
-  int null;
+  int null, last;
 
-  if (!files->inode || fstat (files->commands, &file) == -1 || file.st_nlink ||
-      !S_ISCHR (file.st_mode) || file.st_ino != files->inode ||
+  if (!files->inode || closing->data || fstat (files->commands, &file) == -1 ||
+      file.st_nlink || !S_ISCHR (file.st_mode) || file.st_ino != files->inode ||
       (null = open ("/dev/null", O_RDONLY | O_CLOEXEC)) == -1)
     return;
-  dup3 (null, files->events, O_CLOEXEC);
-  dup3 (null, files->commands, O_CLOEXEC);
+  last = fcntl (files->commands, F_DUPFD_CLOEXEC, 3);
+  if (last != -1) {
+    dup3 (null, files->events, O_CLOEXEC);
+    dup3 (null, files->commands, O_CLOEXEC);
+    closing->data = node;
+    uv_fs_close (&node->loop, closing, last, on_closed);
+  }
   close (null);
 }
 
@@ -251,7 +265,7 @@ tl_rdma_turn (struct tl_node *node)
   if (!rdma->due || !atomic_exchange (&rdma->due, false))
     return;
   if (!rdma->verbs)
-    close_removed (&rdma->files);
+    close_removed (node);
   tl_lock (node);
   conn = tl_conn_established (node);
   if (rdma->conn)

@@ -28,6 +28,7 @@ struct tl_rdma {
   int watcher; /* valid once poll.data is set */
   uv_poll_t poll;
   struct tl_verbs_files files; /* of the device last used (loop) */
+  uv_fs_t closing;             /* of that device, while its data is set */
 
   /* The latest attempt. */
   struct tl_verbs *verbs;
