@@ -196,6 +196,7 @@ def test_reconnects():
     for done in range(0, ROUNDS, 25):
         reconnect(load, min(25, ROUNDS - done))
         load.work(30)
+        print('  KiB:', *(kib for kib, _ in each(nodes, usage)), flush=True)
     load.is_unharmed(f'{ROUNDS} reconnects')
     check(status(load.primary)['counters']['connections']
           >= connections + ROUNDS, 'each round has made a connection')

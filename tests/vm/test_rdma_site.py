@@ -21,7 +21,8 @@ WantedBy=multi-user.target
 
 
 def turn_on(machine):
-    """The unit has started without any RDMA module."""
+    """The unit has started without any RDMA module, and keeps the node from
+    the devices until systemd reloads it."""
     machine.run(f'systemctl reload {UNIT} && ! test -e /sys/module/ib_core')
     allowed = f'systemctl show -P DeviceAllow {UNIT}'
     before = set(machine.text(allowed).splitlines())
@@ -29,7 +30,11 @@ def turn_on(machine):
     # A daemon-reload would resolve DeviceAllow= too.
     machine.run(f'systemctl enable card && {rdma.ADD} &&'
                 ' echo "rdma = auto" >>/etc/twinlog/slog0.conf &&'
-                f' sync -f /etc && systemctl reload {UNIT}')
+                ' sync -f /etc && twinlog reload')
+    machine.wait('twinlog status | grep -v "on the peer" |'
+                 ' grep "cannot open an RDMA device"', 120)
+    print(f'{machine.name}: {takeover.status(machine)["rdma"]}', flush=True)
+    machine.run(f'systemctl reload {UNIT}')
     equal(set(machine.text(allowed).splitlines()) ^ before,
           {'/dev/infiniband/rdma_cm rw', 'char-infiniband_verbs rw'},
           'the change of DeviceAllow=')
