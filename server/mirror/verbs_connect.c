@@ -179,6 +179,9 @@ make_queues (struct tl_verbs *v)
                                   .qp_type = IBV_QPT_RC};
   struct ibv_context *card = v->id->verbs;
 
+  /* Resend a lost packet after 4 us << 16.  The default is up to 2 seconds. */
+  v->rdma_set_option (v->id, RDMA_OPTION_ID, RDMA_OPTION_ID_ACK_TIMEOUT,
+                      &(uint8_t){16}, 1);
   v->region =
       (v->ibv_reg_mr) (v->id->pd, v->out, MEMORY, IBV_ACCESS_LOCAL_WRITE);
   if (!check (v, v->region, "cannot register 4 MiB of locked memory"))

@@ -23,7 +23,7 @@
   F (rdma_create_qp) F (rdma_destroy_qp) F (ibv_reg_mr) F (ibv_dereg_mr)       \
   F (ibv_create_comp_channel) F (ibv_destroy_comp_channel)                     \
   F (ibv_create_cq) F (ibv_destroy_cq) F (ibv_get_cq_event)                    \
-  F (ibv_ack_cq_events) F (ibv_wc_status_str)
+  F (ibv_ack_cq_events) F (ibv_wc_status_str) F (rdma_set_option)
 /* clang-format on */
 #define POINTER(name) __typeof__ (name) *(name);
 

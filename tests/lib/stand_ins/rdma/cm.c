@@ -354,6 +354,16 @@ rdma_get_src_port (struct rdma_cm_id *public)
 }
 
 int
+rdma_set_option (struct rdma_cm_id *public, int level, int name, void *value,
+                 size_t size)
+{
+  require (level == RDMA_OPTION_ID && name == RDMA_OPTION_ID_ACK_TIMEOUT &&
+               size == 1,
+           "an option is unknown");
+  return 0;
+}
+
+int
 rdma_listen (struct rdma_cm_id *public, int backlog)
 {
   LOCKED;
