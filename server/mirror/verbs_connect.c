@@ -68,7 +68,9 @@ open_device (struct tl_verbs *v)
                       "librdmacm1 and ibverbs-providers");
     return false;
   }
-  v->events = v->rdma_create_event_channel ();
+  /* If access is denied, the library waits for udev until the peer gives up. */
+  if (access ("/dev/infiniband/rdma_cm", W_OK) == 0 || errno == ENOENT)
+    v->events = v->rdma_create_event_channel ();
   if (!check (v, v->events, "cannot open an RDMA device"))
     return false;
   fcntl (v->events->fd, F_SETFL, O_NONBLOCK);
