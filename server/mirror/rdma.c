@@ -1,4 +1,5 @@
 #include "core/byte.h"
+#include "mirror/tcp.h"
 #include "node/shared.h"
 
 #include <fcntl.h>
@@ -201,6 +202,7 @@ proceed (struct tl_node *node, struct tl_conn *conn)
     rdma->used = conn->id;
     rdma->reason[0] = rdma->logged[0] = '\0';
     tl_verbs_wake (rdma->verbs);
+    tl_tcp_keep_alive (conn->transport.fd);
     tl_log_add (node, false, "the replication link uses RDMA on %s",
                 rdma->facts.device);
   }

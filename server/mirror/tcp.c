@@ -51,6 +51,18 @@ tl_tcp_no_delay (int fd)
   setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
 }
 
+/* A silent path of multipath TCP lasts 15 minutes, as it does with traffic. */
+void
+tl_tcp_keep_alive (int fd)
+{
+  int one = 1, seconds = 7, probes = 127;
+
+  setsockopt (fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds);
+  setsockopt (fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds);
+  setsockopt (fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
+  setsockopt (fd, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof one);
+}
+
 void
 tl_tcp_stamp (int fd)
 {
@@ -100,7 +112,8 @@ tl_tcp_receive (int fd, void *bytes, size_t size, int flags, uint64_t *waited)
 static bool
 works (const struct tcp_info *info)
 {
-  return info->tcpi_state == ESTABLISHED && info->tcpi_backoff < TIMEOUTS;
+  return info->tcpi_state == ESTABLISHED && info->tcpi_backoff < TIMEOUTS &&
+         info->tcpi_probes < TIMEOUTS;
 }
 
 void

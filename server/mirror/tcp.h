@@ -21,6 +21,9 @@ bool tl_tcp_no_mptcp (int error);
 /* Have it send what is small at once. */
 void tl_tcp_no_delay (int fd);
 
+/* Probe FD while it is idle: for firewalls, and to count its working paths. */
+void tl_tcp_keep_alive (int fd);
+
 /* Have the kernel note when what comes on FD has come. */
 void tl_tcp_stamp (int fd);
 

@@ -355,6 +355,17 @@ def test_last_frames():
         check_history(b, site.history)
 
 
+def test_idle_connection():
+    """A firewall would forget the connection that the fallback needs."""
+    pair.requires_program('ss')
+    site = Site()
+    site.client.drain()
+    ends = ' or '.join(f'{end} = {port}' for end in ('sport', 'dport')
+                       for port in site.both.ports)
+    wait_for(lambda: pair.run(['ss', '-tno', 'state', 'established', ends])
+             .stdout.count('keepalive') == 2, 'both ends send keepalives')
+
+
 def test_hanging_card():
     site = Site()
     cards = site.a.card, site.b.card
@@ -377,4 +388,4 @@ if __name__ == '__main__':
               test_full_queues, test_silent_loss, test_corruption, test_reasons,
               test_peer_without_feature, test_wrong_token,
               test_malformed_offers, test_stopped_peer, test_last_frames,
-              test_hanging_card)
+              test_idle_connection, test_hanging_card)

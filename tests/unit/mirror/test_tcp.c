@@ -55,6 +55,9 @@ START_TEST (not_all_work)
   infos[2].tcpi_state = 7;   /* closed */
   tl_tcp_sum (infos, 4, &tcp);
   ck_assert_uint_eq (tcp.paths, 2);
+  infos[3].tcpi_probes = 2; /* silent while idle */
+  tl_tcp_sum (infos, 4, &tcp);
+  ck_assert_uint_eq (tcp.paths, 1);
   tl_tcp_sum (infos, 0, &tcp);
   ck_assert_uint_eq (tcp.paths, 0);
   ck_assert_uint_eq (tcp.busy, 0);
