@@ -127,6 +127,7 @@ def test_shown():
     check('not RDMA' not in shown(), 'a warning on RDMA')
     a.card.absent = 1
     a.card.fail(rdma.REMOVAL)
+    a.twinlog('verify')  # the fault needs a message
     pair.wait_for(lambda: a.get('rdma')['fallbacks'], 'the fallback', 60)
     contains(shown(), ['replication:tcp (no RDMA: ', 'rdma_active 0',
                        'rdma_unavailable 1', 'rdma_fallbacks_total 1',
