@@ -185,13 +185,25 @@ def usage(machine):
     return int(memory), [' '.join(line.split()) for line in exact]
 
 
+def least_usage(load):
+    """Of each machine.  A connection's buffers grow with its load, so take the
+    least of several new connections."""
+    samples = []
+    for _ in range(3):
+        reconnect(load, 1)
+        rdma.await_rdma(load.lab)
+        samples.append(each(load.lab.nodes, usage))
+    return [(min(kib for kib, _ in one), min(exact for _, exact in one))
+            for one in zip(*samples)]
+
+
 def test_reconnects():
     load = Load(AUTO, 'on-partner-loss=freeze')  # which saves the views
     nodes = load.lab.nodes
     load.is_unharmed('at first')
     reconnect(load, 20)
     load.is_unharmed('warmed up')
-    before = each(nodes, usage)
+    before = least_usage(load)
     connections = status(load.primary)['counters']['connections']
     for done in range(0, ROUNDS, 25):
         reconnect(load, min(25, ROUNDS - done))
@@ -200,7 +212,7 @@ def test_reconnects():
     load.is_unharmed(f'{ROUNDS} reconnects')
     check(status(load.primary)['counters']['connections']
           >= connections + ROUNDS, 'each round has made a connection')
-    for machine, old, new in zip(nodes, before, each(nodes, usage)):
+    for machine, old, new in zip(nodes, before, least_usage(load)):
         print(f'{machine.name}: {old} before, {new} after', flush=True)
         equal(new[1], old[1], f'resources of {machine.name}')
         check(new[0] <= old[0] + 512, f'the memory of {machine.name} has grown')

@@ -32,7 +32,8 @@ class Machine(machines.Machine):
 
     def start_node(self):
         storage.start_node(self, str(SIZE), config=CONFIG, arbiter='arbiter',
-                           deadline=f'{DEADLINE:g}', resync_rate='2M')
+                           arbiter_timeout=20, deadline=f'{DEADLINE:g}',
+                           resync_rate='2M')
 
     def connect(self, own=None):
         return self.nbd_client(f'/tmp/bridge -s nbd socket={storage.SOCKET}')
