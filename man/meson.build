@@ -4,15 +4,10 @@ manual_pages = {
   'nbdkit-twinlog-plugin': '1',
   'twinlog': '1',
   'twinlog-arbiter': '7',
-  'twinlog-arbiter-disk': '1',
-  'twinlog-arbiter-etcd': '1',
-  'twinlog-arbiter-seed': '1',
-  'twinlog-arbiter-test': '1',
   'twinlog-attach': '1',
   'twinlog-bench': '1',
   'twinlog-cockpit': '7',
   'twinlog-code': '7',
-  'twinlog-glossary': '7',
   'twinlog-guarantees': '7',
   'twinlog-guide': '7',
   'twinlog-metrics': '1',
@@ -26,7 +21,6 @@ manual_pages = {
   'twinlog-results': '7',
   'twinlog-security': '7',
   'twinlog-spool': '7',
-  'twinlog-state': '5',
   'twinlog-status': '5',
   'twinlog-systemd': '7',
   'twinlog-takeover': '7',
@@ -37,10 +31,16 @@ manual_pages = {
 # Names that lead to one of those pages, each as 'NAME.SECTION': 'PAGE'.  A
 # link is installed as a page with a single .so request.
 manual_links = {
+  'twinlog-arbiter-disk.1': 'twinlog-arbiter',
+  'twinlog-arbiter-etcd.1': 'twinlog-arbiter',
   'twinlog-arbiter-file.1': 'twinlog-arbiter',
+  'twinlog-arbiter-seed.1': 'twinlog-arbiter',
+  'twinlog-arbiter-test.1': 'twinlog-arbiter',
   'twinlog-failover.1': 'twinlog-pools',
+  'twinlog-glossary.7': 'twinlog-guarantees',
   'twinlog-move.1': 'twinlog-pools',
   'twinlog-serve.1': 'twinlog-nfs',
+  'twinlog-state.5': 'twinlog-protocol',
   'twinlog-unit.1': 'twinlog-systemd',
 }
 

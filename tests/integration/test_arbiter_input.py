@@ -113,17 +113,16 @@ def test_config():
 
 def test_manual():
     """It has every option, and every key of the status."""
-    def page(name):
-        with open(os.path.join(pair.SOURCE, f'man/{name}.pod')) as file:
-            return file.read()
-    for name in ('disk', 'seed', 'test'):
-        name = f'twinlog-arbiter-{name}'
-        usage = pair.run([f'{pair.BUILD}/client/{name}', '--help']).stdout
-        items = ' '.join(re.findall('^=item (.*)', page(name), re.M))
-        pair.equal(set(re.findall(r'--[a-z]+', items)),
-                   set(re.findall(r'--[a-z]+', usage)), f'options of {name}')
+    with open(os.path.join(pair.SOURCE, 'man/twinlog-arbiter.pod')) as file:
+        page = file.read()
+    usage = ''.join(
+        pair.run([f'{pair.BUILD}/client/twinlog-arbiter-{name}',
+                  '--help']).stdout for name in ('disk', 'seed', 'test'))
+    items = ' '.join(re.findall('^=item (.*)', page, re.M))
+    pair.equal(set(re.findall(r'--[a-z]+', items)),
+               set(re.findall(r'--[a-z]+', usage)), 'options of the helpers')
     status = Disks().init().status()[1]
-    pair.contains(page('twinlog-arbiter-disk'),
+    pair.contains(page,
                   [f'B<{key}>' for key in [*status, *status['disks'][0]]],
                   'the manual')
 

@@ -1,4 +1,4 @@
-"""Real etcd members, set up for a pair as twinlog-arbiter-etcd(1) says.
+"""Real etcd members, set up for a pair as twinlog-arbiter(7) says.
 
 TWINLOG_ETCD: a directory with etcd and etcdctl; by default Debian's packages
 are downloaded and unpacked.
@@ -22,7 +22,7 @@ LOST, UNKNOWN = 1, 2
 
 
 def example(heading, number=0):
-    return printed.examples('twinlog-arbiter-etcd', heading)[number]
+    return printed.examples('twinlog-arbiter', heading)[number]
 
 
 def ask(config, *words, **keywords):
