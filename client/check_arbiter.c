@@ -4,7 +4,7 @@
 #include "control.h"
 #include "facts.h"
 
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 
 #include <poll.h>
 

@@ -3,7 +3,7 @@
 #ifndef TWINLOG_CLIENT_FACTS_H
 #define TWINLOG_CLIENT_FACTS_H
 
-#include "core/takeover.h"
+#include "core/takeover/takeover.h"
 
 #include <jansson.h>
 

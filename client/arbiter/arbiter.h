@@ -1,5 +1,5 @@
-/* twinlog-arbiter-disk(1).  The rules are in core/ballot.h; these files do the
- * I/O.  One thread.
+/* twinlog-arbiter-disk(1).  The rules are in core/disk_arbiter/ballot.h; these
+ * files do the I/O.  One thread.
  */
 #ifndef TWINLOG_CLIENT_ARBITER_H
 #define TWINLOG_CLIENT_ARBITER_H
@@ -7,7 +7,7 @@
 #include "lib/clock.h"
 #include "table.h"
 
-#include "core/ballot_format.h"
+#include "core/disk_arbiter/format.h"
 
 #include <limits.h>
 #include <sys/types.h>

@@ -5,7 +5,7 @@
 #include "arbiter/table.h"
 #include "disks/block.h"
 
-#include "core/ballot_format.h"
+#include "core/disk_arbiter/format.h"
 #include "file/little.h"
 
 #include <fcntl.h>

@@ -1,13 +1,13 @@
 /* The shared disks: their ZFS labels (labels.c, scan.c) and their persistent
- * reservations (reservation.c).  Nothing here decides; server/core/takeover.h
- * does.  No function waits longer than its LIMIT, in milliseconds, for disks
- * that hang, except that changes to multipath devices take turns, and that
- * reservation_hurry may ask again.  One thread.
+ * reservations (reservation.c).  Nothing here decides;
+ * server/core/takeover/takeover.h does.  No function waits longer than its
+ * LIMIT, in milliseconds, for disks that hang, except that changes to multipath
+ * devices take turns, and that reservation_hurry may ask again.  One thread.
  */
 #ifndef TWINLOG_CLIENT_DISKS_DISKS_H
 #define TWINLOG_CLIENT_DISKS_DISKS_H
 
-#include "core/takeover.h"
+#include "core/takeover/takeover.h"
 
 #define POOL_NAME_SIZE 256
 #define DISK_PATH_SIZE 512

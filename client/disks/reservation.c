@@ -1,7 +1,7 @@
 /* Runs one exchange for each disk of a pool, all at once. */
 #include "disks/exchange.h"
 
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 #include "disks/silence.h"
 #include "lib/allocate.h"
 #include "lib/clock.h"

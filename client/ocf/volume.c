@@ -1,4 +1,5 @@
-/* The resource agent ocf:twinlog:twinlog.  core/pacemaker.h decides its steps.
+/* The resource agent ocf:twinlog:twinlog.  core/pacemaker/pacemaker.h decides
+ * its steps.
  */
 #include "ocf/resource.h"
 #include "lib/clock.h"
@@ -7,7 +8,7 @@
 #include "pacemaker.h"
 
 #include "config/typed.h"
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 
 #include <stdio.h>
 #include <string.h>

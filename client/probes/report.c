@@ -5,7 +5,7 @@
 #include "lib/clock.h"
 
 #include "control/status_json.h"
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 
 #include <arpa/inet.h>
 #include <string.h>

@@ -1,5 +1,5 @@
-/* The agents' part of twinlog check --prove-fence; server/core/proof.h decides.
- * It runs in the watcher, under the volume's lock, like F5.
+/* The agents' part of twinlog check --prove-fence; server/core/takeover/proof.h
+ * decides.  It runs in the watcher, under the volume's lock, like F5.
  *
  * session.c serves the command, and begins a round for each disk.  round.c
  * takes the steps, message.c passes the round to the peer, cleanup.c removes
@@ -11,7 +11,7 @@
 #include "disks/trial.h"
 #include "takeover/machine.h"
 
-#include "core/proof.h"
+#include "core/takeover/proof.h"
 
 /* The command creates this file, and keeps it locked.  The agent appends one
  * line of JSON for each disk, and a last one with "stopped".

@@ -4,7 +4,7 @@
 #ifndef TWINLOG_CLIENT_SERVE_HEALTH_H
 #define TWINLOG_CLIENT_SERVE_HEALTH_H
 
-#include "core/takeover_seen.h"
+#include "core/takeover/seen.h"
 
 enum service { SERVICE_ADDRESS, SERVICE_NFS, SERVICES };
 

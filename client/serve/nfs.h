@@ -5,7 +5,7 @@
 #include "serve/health.h"
 #include "serve/serve.h"
 
-#include "core/expiry.h"
+#include "core/takeover/expiry.h"
 
 #define NFS_THREADS "/proc/fs/nfsd/threads"
 #define NFS_LEASE "/proc/fs/nfsd/nfsv4leasetime"

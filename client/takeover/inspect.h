@@ -1,5 +1,6 @@
 /* What a machine finds out about itself, for the verdict of
- * server/core/readiness.h.  Nothing here changes the machine or its disks.
+ * server/core/takeover/readiness.h.  Nothing here changes the machine or its
+ * disks.
  *
  * inspect.c checks the machine, and inspect_pools.c its pools and their disks.
  * inspector.c runs these checks beside the watcher, and reports them.
@@ -9,7 +10,7 @@
 
 #include "takeover/require.h"
 
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 
 #define INSPECT_LIMIT 20000 /* milliseconds for a program */
 

@@ -1,5 +1,6 @@
-/* One change of the logs on the volume, by server/core/write_through.h.
- * logs_look.c and logs_volume.c gather the facts, and logs.c takes the steps.
+/* One change of the logs on the volume, by
+ * server/core/takeover/write_through.h.  logs_look.c and logs_volume.c gather
+ * the facts, and logs.c takes the steps.
  */
 #ifndef TWINLOG_CLIENT_TAKEOVER_LOGS_H
 #define TWINLOG_CLIENT_TAKEOVER_LOGS_H

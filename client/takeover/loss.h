@@ -1,5 +1,5 @@
 /* Rule W10 of twinlog-takeover(7): serving again after both nodes have lost the
- * log.  Only server/core/takeover_loss.c decides.
+ * log.  Only server/core/takeover/loss.c decides.
  */
 #ifndef TWINLOG_CLIENT_TAKEOVER_LOSS_H
 #define TWINLOG_CLIENT_TAKEOVER_LOSS_H

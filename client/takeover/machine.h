@@ -1,6 +1,6 @@
 /* The agent behind twinlog-failover, twinlog-move and twinlog-pools.  It
- * gathers facts, asks server/core/takeover.h for the next step, and carries it
- * out.
+ * gathers facts, asks server/core/takeover/takeover.h for the next step, and
+ * carries it out.
  *
  * command.c has the three programs, and goals.c their attempts.  attempt.c is
  * the loop of one attempt, with the facts of node.c and pools.c, and the steps
@@ -19,7 +19,7 @@
 
 #include "config/parameters.h"
 #include "core/exit.h"
-#include "core/write_through.h"
+#include "core/takeover/write_through.h"
 
 #include <jansson.h>
 #include <limits.h>

@@ -3,7 +3,7 @@
  */
 #include "takeover/watcher.h"
 
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -5,7 +5,7 @@
 #include "facts.h"
 
 #include "control/status_json.h"
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 
 #include <stdlib.h>
 #include <string.h>

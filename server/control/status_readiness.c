@@ -5,7 +5,7 @@
 #include "control/status_json.h"
 #include "control/status_read.h"
 
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 #include "core/survival.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Rule T11 of twinlog-takeover(7): hold.h. */
 #include "internal.h"
-#include "takeover.h"
+#include "takeover/takeover.h"
 
 /* A program that imports pools is evidence of ZFS where no label can be seen,
  * as below dm-crypt.

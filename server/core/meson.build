@@ -42,32 +42,32 @@ core = static_library('twinlog-core',
   'status.c',
   'succeed.c',
   'switchover.c',
-  'takeover.c',
-  'takeover_done.c',
-  'takeover_facts.c',
-  'takeover_fence.c',
-  'takeover_give.c',
-  'takeover_loss.c',
-  'takeover_service.c',
-  'takeover_watch.c',
-  'takeover_words.c',
+  'takeover/takeover.c',
+  'takeover/done.c',
+  'takeover/facts.c',
+  'takeover/fence.c',
+  'takeover/give.c',
+  'takeover/loss.c',
+  'takeover/service.c',
+  'takeover/watch.c',
+  'takeover/words.c',
+  'takeover/write_through.c',
+  'takeover/write_through_logs.c',
   'target.c',
   'trace.c',
   'update.c',
   'verify.c',
   'view.c',
   'waive.c',
-  'write_through.c',
-  'write_through_logs.c',
   dependencies: xxhash, include_directories: inc, pic: true)
 core_dep = declare_dependency(link_with: core, include_directories: inc)
 
 # The rules of the arbiter's programs.  Neither a node nor the simulator links
 # them: tests/ballot and the unit tests check them.
 ballot = static_library('twinlog-ballot',
-  'ballot.c',
-  'ballot_format.c',
-  'ballot_visit.c',
+  'disk_arbiter/ballot.c',
+  'disk_arbiter/format.c',
+  'disk_arbiter/visit.c',
   'seed.c',
   dependencies: xxhash, include_directories: inc)
 ballot_dep = declare_dependency(link_with: ballot, dependencies: core_dep)
@@ -75,21 +75,22 @@ ballot_dep = declare_dependency(link_with: ballot, dependencies: core_dep)
 # The verdicts in the status.  They decide nothing, so the simulator does not
 # link them: the unit tests check them.
 readiness = static_library('twinlog-readiness',
-  'readiness.c',
-  'readiness_words.c',
+  'takeover/readiness.c',
+  'takeover/readiness_words.c',
   'survival.c',
   dependencies: core_dep, include_directories: inc, pic: true)
 readiness_dep = declare_dependency(link_with: readiness, dependencies: core_dep)
 
 # The rules of the resource agent.  No node links them: a unit test runs them
 # on two cores, under random faults.
-pacemaker = static_library('twinlog-pacemaker', 'pacemaker.c',
+pacemaker = static_library('twinlog-pacemaker', 'pacemaker/pacemaker.c',
   include_directories: inc)
 pacemaker_dep = declare_dependency(link_with: pacemaker, dependencies: core_dep)
 
 # The proof of the fence.  No node links it: a unit test runs it beside the
 # fence, under random faults.
-proof = static_library('twinlog-proof', 'proof.c', include_directories: inc)
+proof = static_library('twinlog-proof', 'takeover/proof.c',
+  include_directories: inc)
 proof_dep = declare_dependency(link_with: proof, dependencies: core_dep)
 
 # A node applies this rule before it has a core: a unit test checks it.
@@ -99,7 +100,8 @@ resize_dep = declare_dependency(link_with: resize, dependencies: core_dep)
 
 # The expiry of NFS clients.  Only twinlog-serve links it: a unit test runs it
 # under random outages.
-expiry = static_library('twinlog-expiry', 'expiry.c', include_directories: inc)
+expiry = static_library('twinlog-expiry', 'takeover/expiry.c',
+  include_directories: inc)
 expiry_dep = declare_dependency(link_with: expiry, include_directories: inc)
 
 # The verdict on the other machine.  A unit test runs it with two cores under

@@ -1,6 +1,6 @@
 /* Would every acknowledged write survive if either machine crashed now?  Pure.
- * The verdict only informs people; readiness.h adds whether the other machine
- * would take over.
+ * The verdict only informs people; takeover/readiness.h adds whether the other
+ * machine would take over.
  */
 #ifndef TWINLOG_CORE_SURVIVAL_H
 #define TWINLOG_CORE_SURVIVAL_H

@@ -5,7 +5,7 @@
 #define TWINLOG_NODE_CONFIG_H
 
 #include "core/core.h"
-#include "core/takeover.h"
+#include "core/takeover/takeover.h"
 #include "tls/tls.h"
 
 #include <stdbool.h>

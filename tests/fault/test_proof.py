@@ -11,7 +11,7 @@ from lib.agents import WAIT
 from lib.pair import check, contains, equal, wait_for
 
 READY = '# A crash now would be taken over'
-# The steps of server/core/proof.h at which the round changes hands.
+# The steps of server/core/takeover/proof.h at which the round changes hands.
 ADMITTED = 3
 REGISTERED, JOINED, RESERVED, TRIED = STAGES = 6, 7, 12, 13
 

@@ -6,7 +6,7 @@
  */
 #include "fuzz.h"
 
-#include "core/ballot_format.h"
+#include "core/disk_arbiter/format.h"
 
 #include <xxhash.h>
 

@@ -1,6 +1,7 @@
 /* twinlog-sim --machines: each node runs on a machine with an agent, which
- * carries out the decisions of core/takeover.h on shared disks and pools.
- * guard.c checks G8 and G9; rounds.c and rows.c check that service returns.
+ * carries out the decisions of core/takeover/takeover.h on shared disks and
+ * pools.  guard.c checks G8 and G9; rounds.c and rows.c check that service
+ * returns.
  */
 #ifndef TWINLOG_SIM_MACHINES_H
 #define TWINLOG_SIM_MACHINES_H

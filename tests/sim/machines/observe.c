@@ -1,6 +1,6 @@
 /* What an agent observes of the model: the kernel's pools, the answers of
  * zpool, the labels, and the peer's report.  Each can be stale, refused or
- * missing, and core/takeover_facts.c derives the facts.
+ * missing, and core/takeover/facts.c derives the facts.
  */
 #include "machines.h"
 

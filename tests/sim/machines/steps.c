@@ -1,5 +1,5 @@
-/* How an agent carries out each step of core/takeover.h.  Nothing here checks
- * a fact again, unless that header demands it.
+/* How an agent carries out each step of core/takeover/takeover.h.  Nothing here
+ * checks a fact again, unless that header demands it.
  */
 #include "files.h"
 

@@ -4,7 +4,7 @@
 #ifndef TWINLOG_UNIT_FACTS_H
 #define TWINLOG_UNIT_FACTS_H
 
-#include "core/takeover.h"
+#include "core/takeover/takeover.h"
 #include "unit.h"
 
 #define LEAVES 6

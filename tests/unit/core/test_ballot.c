@@ -2,7 +2,7 @@
  */
 #include "unit.h"
 
-#include "core/ballot_format.h"
+#include "core/disk_arbiter/format.h"
 
 static struct disk {
   struct tl_ballot_header header;

@@ -1,7 +1,7 @@
 /* When the NFS server expires a silent client. */
 #include "unit.h"
 
-#include "core/expiry.h"
+#include "core/takeover/expiry.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
  */
 #include "unit.h"
 
-#include "core/pacemaker.h"
+#include "core/pacemaker/pacemaker.h"
 
 #define NOW 1000
 

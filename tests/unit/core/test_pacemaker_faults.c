@@ -6,7 +6,7 @@
 #include "cluster.h"
 #include "unit.h"
 
-#include "core/pacemaker.h"
+#include "core/pacemaker/pacemaker.h"
 
 #include <inttypes.h>
 

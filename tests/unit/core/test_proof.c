@@ -3,8 +3,8 @@
  */
 #include "unit.h"
 
-#include "core/proof.h"
-#include "core/readiness.h"
+#include "core/takeover/proof.h"
+#include "core/takeover/readiness.h"
 
 #define SEEDS 20000
 

@@ -1,7 +1,7 @@
 /* The verdict of twinlog-readiness(7). */
 #include "unit.h"
 
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 
 #include <string.h>
 

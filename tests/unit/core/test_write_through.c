@@ -1,7 +1,7 @@
 /* When the logs leave the volume and return: rules W1 and W7. */
 #include "unit.h"
 
-#include "core/write_through.h"
+#include "core/takeover/write_through.h"
 
 static struct tl_write_through w;
 static struct tl_pool_facts pool;

@@ -1,7 +1,7 @@
 /* The steps of one change of the logs: rules W2 and W7. */
 #include "unit.h"
 
-#include "core/write_through.h"
+#include "core/takeover/write_through.h"
 
 #include <stdio.h>
 #include <string.h>

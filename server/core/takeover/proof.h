@@ -6,7 +6,7 @@
 #ifndef TWINLOG_CORE_PROOF_H
 #define TWINLOG_CORE_PROOF_H
 
-#include "core/takeover.h"
+#include "core/takeover/takeover.h"
 
 #define TL_PROOF_PATHS 32
 

@@ -5,7 +5,7 @@
 #ifndef TWINLOG_CORE_PACEMAKER_H
 #define TWINLOG_CORE_PACEMAKER_H
 
-#include "core/takeover.h"
+#include "core/takeover/takeover.h"
 
 /* What Pacemaker's fencer says of the peer's machine.  Times are seconds of the
  * wall clock, and 0 if there is no such operation.

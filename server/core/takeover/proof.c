@@ -1,6 +1,6 @@
-#include "core/proof.h"
+#include "core/takeover/proof.h"
 
-#include "takeover_rules.h"
+#include "rules.h"
 
 /* ---- Who takes part ---- */
 

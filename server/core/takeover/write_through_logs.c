@@ -2,7 +2,7 @@
  * Each step leaves a state from which either machine can continue in either
  * direction.
  */
-#include "core/write_through.h"
+#include "core/takeover/write_through.h"
 
 #define OFFLINES_MOST 4 /* of one log, while something writes to the volume */
 

@@ -1,7 +1,7 @@
 /* From observations to facts: "The evidence" in twinlog-takeover(7).  An empty
  * list, a failed program and an old report prove nothing.
  */
-#include "takeover_rules.h"
+#include "rules.h"
 
 /* ---- This machine ---- */
 

@@ -1,7 +1,7 @@
 /* One attempt to bring the pools to this machine: rules F6, T7 and T8 of
  * twinlog-takeover(7).
  */
-#include "takeover_rules.h"
+#include "rules.h"
 
 /* ---- Proofs that the other machine does not have a pool ---- */
 

@@ -1,5 +1,5 @@
 /* The progress of one attempt: tl_takeover_done. */
-#include "takeover_rules.h"
+#include "rules.h"
 
 /* The flag that the step sets, where it has one. */
 static bool *

@@ -1,6 +1,6 @@
 /* The fence by persistent reservations: rules F1 to F5 of twinlog-takeover(7).
  */
-#include "takeover_rules.h"
+#include "rules.h"
 
 #include <string.h>
 #include <xxhash.h>

@@ -1,7 +1,7 @@
 /* The blocks of the disk arbiter: rule A2 of twinlog-arbiter-disk(1). */
-#include "ballot_format.h"
+#include "format.h"
 
-#include "byte.h"
+#include "core/byte.h"
 
 #include <xxhash.h>
 

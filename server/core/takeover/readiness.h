@@ -7,7 +7,7 @@
 #ifndef TWINLOG_CORE_READINESS_H
 #define TWINLOG_CORE_READINESS_H
 
-#include "core/takeover.h"
+#include "core/takeover/takeover.h"
 
 #define TL_INSPECTION_VALID (180 * TL_SECOND_US)
 

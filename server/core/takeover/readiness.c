@@ -1,6 +1,6 @@
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 
-#include "takeover_rules.h"
+#include "rules.h"
 
 _Static_assert(TL_FINDINGS <= 64, "a set of findings has 64 bits");
 

@@ -1,5 +1,5 @@
 /* One attempt to give the pools away: rule T12 of twinlog-takeover(7). */
-#include "takeover_rules.h"
+#include "rules.h"
 
 /* Would nobody import the pools there? */
 static bool

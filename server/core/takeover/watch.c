@@ -1,7 +1,7 @@
 /* What a machine does on its own, each second: rules F5, T2 to T6 and T12 of
  * twinlog-takeover(7).
  */
-#include "takeover_rules.h"
+#include "rules.h"
 
 /* T5: would this node's data be lost with the machine's RAM? */
 static bool

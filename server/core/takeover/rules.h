@@ -2,7 +2,7 @@
 #ifndef TWINLOG_CORE_TAKEOVER_RULES_H
 #define TWINLOG_CORE_TAKEOVER_RULES_H
 
-#include "core/takeover.h"
+#include "core/takeover/takeover.h"
 
 static inline struct tl_decision
 decide (enum tl_step step, enum tl_reason reason)
@@ -45,7 +45,7 @@ duration (uint64_t *since, bool holds, uint64_t now)
   return holds ? now - *since : 0;
 }
 
-/* takeover_facts.c */
+/* facts.c */
 
 /* POOL was scanned, and is not here.  Does it still have its log on the volume?
  */
@@ -69,7 +69,7 @@ enum tl_fact takeover_peer_objects (const struct tl_takeover *takeover,
 enum tl_fact takeover_peer_ready (const struct tl_takeover *takeover,
                                   bool planned);
 
-/* takeover_fence.c */
+/* fence.c */
 
 /* F1 to F4: the next step towards the import of POOL. */
 struct tl_decision takeover_fence_next (const struct tl_takeover *takeover,
@@ -95,7 +95,7 @@ typedef bool leaf_test (const struct tl_leaf *leaf);
 /* F4: without the disks that pass TEST, is one top-level vdev unusable? */
 bool cover_a_vdev (const struct tl_pool_facts *pool, leaf_test *test);
 
-/* takeover_loss.c */
+/* loss.c */
 
 /* W5: does the node wait for its turn to succeed a marked view? */
 bool takeover_succeeds (const struct tl_node_facts *node);
@@ -113,10 +113,10 @@ struct tl_decision takeover_accept_loss (const struct tl_takeover *takeover);
 bool takeover_loss_done (struct tl_takeover *takeover,
                          struct tl_decision decision, enum tl_result result);
 
-/* takeover_give.c */
+/* give.c */
 struct tl_decision takeover_give (const struct tl_takeover *takeover);
 
-/* takeover_watch.c */
+/* watch.c */
 struct tl_decision takeover_watch (const struct tl_takeover *takeover);
 
 /* T13, for a Primary that is neither suspended nor busy. */

@@ -1,6 +1,6 @@
 /* Neither node has every acknowledged write: rule W10 of twinlog-takeover(7).
  */
-#include "takeover_rules.h"
+#include "rules.h"
 
 static bool
 is_current (enum tl_disk disk)

@@ -1,5 +1,5 @@
 /* A service that cannot be restored: rule T13 of twinlog-takeover(7). */
-#include "takeover_rules.h"
+#include "rules.h"
 
 /* A stop is the administrator's, unless the watcher's own start has failed. */
 static bool

@@ -1,5 +1,5 @@
 /* The word and the text of each finding. */
-#include "core/readiness.h"
+#include "core/takeover/readiness.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* What an agent observes, before any judgement.  An observation may be stale or
- * missing; takeover_facts.c derives the facts for the rules from it.  Pools and
+ * missing; facts.c derives the facts for the rules from it.  Pools and
  * leaves are named by their GUIDs, and 0 is a GUID that is not known.
  */
 #ifndef TWINLOG_CORE_TAKEOVER_SEEN_H

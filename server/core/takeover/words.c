@@ -1,7 +1,7 @@
 /* The words of `next:`, and the facts that a node has itself. */
-#include "core/takeover.h"
+#include "core/takeover/takeover.h"
 
-#include "internal.h"
+#include "core/internal.h"
 
 const char *
 tl_step_word (enum tl_step step)

@@ -1,8 +1,8 @@
 /* When the logs leave the volume, and when they return: rules W1 and W7 of
  * twinlog-takeover(7).
  */
-#include "core/write_through.h"
-#include "takeover_rules.h"
+#include "core/takeover/write_through.h"
+#include "rules.h"
 
 #define RECHECK (10 * TL_SECOND_US) /* that the logs are still offline */
 #define REPEAT (300 * TL_SECOND_US)

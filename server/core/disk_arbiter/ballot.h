@@ -7,7 +7,7 @@
 #ifndef TWINLOG_CORE_BALLOT_H
 #define TWINLOG_CORE_BALLOT_H
 
-#include "view.h"
+#include "core/view.h"
 
 #define TL_BALLOT_DISKS 3
 #define TL_BALLOT_RECORD 512 /* bytes, with the NUL */
@@ -36,7 +36,7 @@ struct tl_ballot_entry {
   char record[TL_BALLOT_RECORD];   /* empty: there is none */
 };
 
-/* ---- One disk's part of a step: ballot_visit.c ---- */
+/* ---- One disk's part of a step: visit.c ---- */
 
 enum tl_disk_state {
   TL_DISK_SILENT, /* no answer yet */

@@ -7,8 +7,8 @@
 #define TWINLOG_CORE_TAKEOVER_H
 
 #include "core/core.h"
-#include "core/takeover_seen.h"
-#include "core/takeover_steps.h"
+#include "core/takeover/seen.h"
+#include "core/takeover/steps.h"
 
 #define TL_SECOND_US UINT64_C (1000000)
 #define TL_LOST_FOR (30 * TL_SECOND_US) /* T4 and T6 wait this long */
@@ -231,7 +231,7 @@ struct tl_takeover {
   struct tl_progress progress;
 };
 
-/* ---- From observations to facts: takeover_facts.c ---- */
+/* ---- From observations to facts: facts.c ---- */
 
 /* Set PLACE, IDENTIFIED and SUSPENDED.  For one who WATCHES, a pool is here
  * only when its import has ended.

@@ -7,7 +7,7 @@
 #ifndef TWINLOG_CORE_WRITE_THROUGH_H
 #define TWINLOG_CORE_WRITE_THROUGH_H
 
-#include "core/takeover.h"
+#include "core/takeover/takeover.h"
 
 #define TL_ONE_COPY_FOR (10 * TL_SECOND_US)   /* W1 waits this long */
 #define TL_TWO_COPIES_FOR (10 * TL_SECOND_US) /* W7 waits this long */
