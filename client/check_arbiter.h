@@ -2,7 +2,7 @@
 #ifndef TWINLOG_CLIENT_CHECK_ARBITER_H
 #define TWINLOG_CLIENT_CHECK_ARBITER_H
 
-#include "node/config.h"
+#include "config/config.h"
 
 #include <jansson.h>
 

@@ -2,7 +2,7 @@
 #ifndef CHECK_LOG_H
 #define CHECK_LOG_H
 
-#include "node/config.h"
+#include "config/config.h"
 
 #include <jansson.h>
 

@@ -158,7 +158,7 @@ in_force_read (struct in_force *s, const char *volume, const char *control,
       (node ? recorded_number (from.record, "loaded") == s->loaded
             : volume_listener (control, NULL) != LISTENER_NO);
   *config = file ? *file : (struct tl_node_config){0};
-  memset (config, 0, AT (size));
+  tl_config_drop_strings (config);
   config->tls = (struct tl_tls_config){0};
   snprintf (s->volume, sizeof s->volume, "%s", volume);
   snprintf (s->control, sizeof s->control, "%s", control);

@@ -15,7 +15,7 @@
 #include "config/parameters.h"
 #include "config/typed.h"
 #include "core/exit.h"
-#include "node/config.h"
+#include "config/config.h"
 #include "store/limit.h"
 
 #include <ctype.h>

@@ -2,7 +2,7 @@
 #ifndef TWINLOG_CLIENT_ARBITER_SETTINGS_H
 #define TWINLOG_CLIENT_ARBITER_SETTINGS_H
 
-#include "node/config.h"
+#include "config/config.h"
 
 /* Exit with one line unless NAME is valid for WHAT, a volume or a node. */
 void settings_check_name (const char *name, const char *what);

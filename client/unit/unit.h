@@ -7,7 +7,7 @@
 #ifndef TWINLOG_CLIENT_UNIT_H
 #define TWINLOG_CLIENT_UNIT_H
 
-#include "node/config.h"
+#include "config/config.h"
 
 #include <pwd.h>
 

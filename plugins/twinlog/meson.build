@@ -1,5 +1,6 @@
 # Only plugin_init and the debug flags are seen from outside.
 plugin = shared_module('nbdkit-twinlog-plugin',
+  'help.c',
   'hold.c',
   'log.c',
   'progress.c',

@@ -1,6 +1,6 @@
 #include "reload.h"
 
-#include "config/values.h"
+#include "config/table.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -48,6 +48,12 @@ list (const char *lead,
 }
 
 static bool
+reloads (enum tl_key key)
+{
+  return tl_parameter_table[key].reload != TL_AT_RESTART;
+}
+
+static bool
 needs_restart (const struct tl_parameters *started,
                const struct tl_parameters *now, enum tl_key key)
 {
@@ -55,7 +61,7 @@ needs_restart (const struct tl_parameters *started,
   const char *name;
   bool standard;
 
-  return !tl_config_reloads (tl_parameter_table[key].key) &&
+  return !reloads (key) &&
          tl_text_differs (
              tl_parameters_taken (started, key, &name, &standard, one),
              tl_parameters_taken (now, key, &name, &standard, two));
@@ -83,8 +89,7 @@ read_twice (const struct tl_parameters *started, struct tl_parameters *next,
 {
   if (tl_parameters_again (next, started, NULL, text, text_size) == -1)
     return -1;
-  if (tl_parameters_again (now, started, tl_config_reloads, text, text_size) ==
-      0)
+  if (tl_parameters_again (now, started, reloads, text, text_size) == 0)
     return 0;
   list ("; only a restart changes ", needs_restart, started, next, text,
         text_size);

@@ -24,6 +24,7 @@
 
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
 
+static char help[8192];
 static struct tl_parameters parameters;
 static struct tl_node *node; /* from get_ready to cleanup */
 static bool listens;         /* nbdkit runs without -s */
@@ -42,6 +43,7 @@ twinlog_load (void)
 
   tl_parameters_init (&parameters, &host);
   tl_reload_init ();
+  tl_help_write (help, sizeof help);
 }
 
 static void
@@ -366,7 +368,7 @@ static struct nbdkit_plugin plugin = {
     .unload = twinlog_unload,
     .config = twinlog_config,
     .config_complete = twinlog_config_complete,
-    .config_help = twinlog_config_help,
+    .config_help = help,
     .magic_config_key = "size",
     .dump_plugin = twinlog_dump_plugin,
     .get_ready = twinlog_get_ready,

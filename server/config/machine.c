@@ -2,7 +2,7 @@
  * shared disks, its fence and its way to the clients.
  */
 #include "config/typed.h"
-#include "config/values.h"
+#include "config/table.h"
 
 #include <arpa/inet.h>
 #include <net/if.h>
@@ -118,18 +118,6 @@ tl_arbiter_disks_command (const char *disks)
   return command;
 }
 
-/* With the default deadline, `twinlog` still waits for the answer to a command.
- */
-const char *
-tl_parse_arbiter_timeout (struct tl_parameters *p, const char *text,
-                          char *space, size_t space_size)
-{
-  return tl_typed_seconds (&p->config.arbiter_timeout, text,
-                           TL_TYPED_SECOND / 5, 20 * TL_TYPED_SECOND)
-             ? NULL
-             : "expected seconds from 0.2 to 20";
-}
-
 /* ---- takeover= ---- */
 
 /* A mistyped "on" must not become a command that is first run, and fails, when
@@ -159,41 +147,6 @@ tl_parse_takeover (struct tl_parameters *p, const char *text, char *space,
   }
   free (words.text);
   return bad;
-}
-
-const char *
-tl_parse_write_through (struct tl_parameters *p, const char *text, char *space,
-                        size_t space_size)
-{
-  for (enum tl_write_through_mode mode = 0; mode <= TL_WRITE_THROUGH_OFF;
-       mode++)
-    if (strcasecmp (text, tl_write_through_word (mode)) == 0) {
-      p->config.write_through = mode;
-      return NULL;
-    }
-  return "expected auto, always or off";
-}
-
-const char *
-tl_parse_log_loss (struct tl_parameters *p, const char *text, char *space,
-                   size_t space_size)
-{
-  p->config.accepts_loss = strcasecmp (text, "accept") == 0;
-  return p->config.accepts_loss || strcasecmp (text, "wait") == 0
-             ? NULL
-             : "expected wait or accept";
-}
-
-const char *
-tl_parse_detection (struct tl_parameters *p, const char *text, char *space,
-                    size_t space_size)
-{
-  for (enum tl_detection by = 0; by <= TL_BY_DEADLINE; by++)
-    if (strcasecmp (text, tl_detection_word (by)) == 0) {
-      p->config.detection = by;
-      return NULL;
-    }
-  return "expected carrier, silence or deadline";
 }
 
 /* ---- The way to the clients ---- */

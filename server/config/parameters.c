@@ -1,6 +1,6 @@
 /* The parameters as they are given, one by one. */
 #include "config/typed.h"
-#include "config/values.h"
+#include "config/table.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -159,7 +159,7 @@ take (struct tl_parameters *p, const char *typed_key, const char *typed,
   if (!given->text)
     return tl_refuse (error, error_size, "out of memory");
   given->line = line;
-  bad = tl_parameter_table[k].parse (p, given->text, space, sizeof space);
+  bad = tl_parse_value (p, k, given->text, space, sizeof space);
   return bad ? tl_refuse (error, error_size, "%s%s=%s: %s", where, key,
                           given->text, bad)
              : 0;
@@ -222,7 +222,7 @@ put_back (struct tl_given *given, const struct tl_given *old)
 int
 tl_parameters_again (struct tl_parameters *p,
                      const struct tl_parameters *started,
-                     bool (*changes) (const char *key), char *error,
+                     bool (*changes) (enum tl_key key), char *error,
                      size_t error_size)
 {
   for (unsigned k = 0; k < TL_KEYS; k++)
@@ -241,8 +241,7 @@ tl_parameters_again (struct tl_parameters *p,
       return -1;
   }
   for (unsigned k = 0; changes && k < TL_KEYS; k++)
-    if (!changes (tl_parameter_table[k].key) &&
-        put_back (&p->file[k], &started->file[k]) == -1)
+    if (!changes (k) && put_back (&p->file[k], &started->file[k]) == -1)
       return tl_refuse (error, error_size, "out of memory");
   /* Values were parsed as they came, also those that are gone now. */
   p->config = (struct tl_node_config){.file = p->path};

@@ -5,7 +5,7 @@
 #ifndef TWINLOG_CONFIG_PARAMETERS_H
 #define TWINLOG_CONFIG_PARAMETERS_H
 
-#include "node/config.h"
+#include "config/config.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -108,7 +108,7 @@ int tl_parameters_check (struct tl_parameters *parameters, char *error,
  */
 int tl_parameters_again (struct tl_parameters *parameters,
                          const struct tl_parameters *started,
-                         bool (*changes) (const char *key), char *error,
+                         bool (*changes) (enum tl_key key), char *error,
                          size_t error_size);
 
 #define TL_TAKEN_TEXT 32

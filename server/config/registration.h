@@ -5,7 +5,7 @@
 #ifndef TWINLOG_CONFIG_REGISTRATION_H
 #define TWINLOG_CONFIG_REGISTRATION_H
 
-#include "node/config.h"
+#include "config/config.h"
 
 #include <limits.h>
 

@@ -1,5 +1,5 @@
 /* All parameters together: their defaults and their contradictions. */
-#include "config/values.h"
+#include "config/table.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,17 +10,11 @@
 #define SPOOL_LAG_DEFAULT "1"      /* seconds */
 #define BUSY_POLL_DEFAULT "200"    /* microseconds */
 
-static const struct tl_given *
-effective (const struct tl_parameters *p, enum tl_key key)
-{
-  return p->command[key].text ? &p->command[key] : &p->file[key];
-}
-
 /* KEY=VALUE, with where it stands if that is the file. */
 static const char *
 show (const struct tl_parameters *p, enum tl_key key, char *space, size_t size)
 {
-  const struct tl_given *given = effective (p, key);
+  const struct tl_given *given = tl_effective (p, key);
 
   if (given->line)
     snprintf (space, size, "%s=%s (%s:%u)", tl_parameter_table[key].key,
@@ -37,14 +31,13 @@ fill_default (struct tl_parameters *p, enum tl_key key, const char *format,
   char text[256], space[256];
   const char *bad;
 
-  if (effective (p, key)->text)
+  if (tl_effective (p, key)->text)
     return 0;
   snprintf (text, sizeof text, format, argument);
   p->command[key] = (struct tl_given){.text = strdup (text), .standard = true};
   if (!p->command[key].text)
     return tl_refuse (error, error_size, "out of memory");
-  bad = tl_parameter_table[key].parse (p, p->command[key].text, space,
-                                       sizeof space);
+  bad = tl_parse_value (p, key, p->command[key].text, space, sizeof space);
   if (bad)
     return tl_refuse (error, error_size, "%s=%s: %s",
                       tl_parameter_table[key].key, text, bad);
@@ -103,7 +96,7 @@ fill_arbiter (struct tl_parameters *p, char *error, size_t error_size)
 
   if (!p->config.arbiter_disks)
     return 0;
-  if (effective (p, TL_KEY_ARBITER)->text)
+  if (tl_effective (p, TL_KEY_ARBITER)->text)
     return tl_refuse (error, error_size,
                       "%s contradicts %s: a volume has one arbiter; leave one "
                       "of them out",
@@ -194,7 +187,7 @@ check_contradictions (const struct tl_parameters *p, char *error,
         show (p, TL_KEY_SPOOL, one, sizeof one),
         show (p, TL_KEY_STORE, two, sizeof two));
   for (enum tl_key key = TL_KEY_SPOOL_LAG; key <= TL_KEY_SPOOL_FAILURE; key++)
-    if (!p->config.spool && effective (p, key)->text)
+    if (!p->config.spool && tl_effective (p, key)->text)
       return tl_refuse (error, error_size, "%s needs a spool; give spool=PATH",
                         show (p, key, one, sizeof one));
   return 0;
@@ -238,7 +231,7 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
   char space[256];
 
   for (unsigned k = 0; k < TL_KEYS; k++)
-    if (tl_parameter_table[k].required && !effective (p, k)->text)
+    if (tl_parameter_table[k].required && !tl_effective (p, k)->text)
       return tl_refuse (
           error, error_size,
           "%s= is missing; size, name, node, listen and peer must be "
@@ -247,9 +240,9 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
 
   /* Values were parsed as they came; those that count are parsed last. */
   for (unsigned k = 0; k < TL_KEYS; k++) {
-    const char *text = effective (p, k)->text;
+    const char *text = tl_effective (p, k)->text;
 
-    if (text && tl_parameter_table[k].parse (p, text, space, sizeof space))
+    if (text && tl_parse_value (p, k, text, space, sizeof space))
       return tl_refuse (error, error_size, "%s=%s: cannot be used",
                         tl_parameter_table[k].key, text);
   }
@@ -274,7 +267,7 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
                     error_size) == -1)
     return -1;
   p->config.explicit_error = p->config.policy == TL_POLICY_ERROR &&
-                             !effective (p, TL_KEY_POLICY)->standard;
+                             !tl_effective (p, TL_KEY_POLICY)->standard;
   p->config.nbd_standard = p->command[TL_KEY_NBD].standard;
   if (p->config.nbd_standard && is_taken (p, p->config.nbd))
     p->config.nbd = NULL;

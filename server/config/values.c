@@ -1,22 +1,19 @@
 /* The values of the parameters, each by itself. */
 #include "config/typed.h"
-#include "config/values.h"
+#include "config/table.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/un.h>
 
-#define DEADLINE_MIN 200000
-#define DEADLINE_MAX 300000000
-#define SPOOL_LAG_MAX 60000000
 #define RATE_MIN 65536
 #define BUSY_POLL_MAX 10000
 #define CPU_LATENCY_MAX 1000
 
-static const char *
-parse_size (struct tl_parameters *p, const char *text, char *space,
-            size_t space_size)
+const char *
+tl_parse_size (struct tl_parameters *p, const char *text, char *space,
+               size_t space_size)
 {
   const char *bad = tl_typed_size (&p->config.size, text);
 
@@ -32,9 +29,9 @@ parse_size (struct tl_parameters *p, const char *text, char *space,
   return NULL;
 }
 
-static const char *
-parse_resync_rate (struct tl_parameters *p, const char *text, char *space,
-                   size_t space_size)
+const char *
+tl_parse_resync_rate (struct tl_parameters *p, const char *text, char *space,
+                      size_t space_size)
 {
   const char *bad = tl_typed_size (&p->config.resync_rate, text);
 
@@ -55,40 +52,6 @@ name (const char **field, const char *text)
   return NULL;
 }
 
-static const char *
-parse_name (struct tl_parameters *p, const char *text, char *space,
-            size_t space_size)
-{
-  return name (&p->config.volume, text);
-}
-
-static const char *
-parse_node (struct tl_parameters *p, const char *text, char *space,
-            size_t space_size)
-{
-  return name (&p->config.node, text);
-}
-
-static const char *
-parse_listen (struct tl_parameters *p, const char *text, char *space,
-              size_t space_size)
-{
-  if (p->host.check_address (text, space, space_size) == -1)
-    return space;
-  p->config.listen = text;
-  return NULL;
-}
-
-static const char *
-parse_peer (struct tl_parameters *p, const char *text, char *space,
-            size_t space_size)
-{
-  if (p->host.check_address (text, space, space_size) == -1)
-    return space;
-  p->config.peer = text;
-  return NULL;
-}
-
 /* Relative paths are made absolute before nbdkit changes its directory. */
 static const char *
 path (struct tl_parameters *p, enum tl_key key, const char **field,
@@ -97,7 +60,7 @@ path (struct tl_parameters *p, enum tl_key key, const char **field,
   const char *bad;
   char *typed;
 
-  bad = key == TL_KEY_TLS_CERTIFICATES
+  bad = tl_parameter_table[key].type == TL_TYPE_DIRECTORY
             ? tl_typed_directory (text, &typed, space, space_size)
             : tl_typed_path (text, &typed, space, space_size);
   if (bad)
@@ -127,41 +90,12 @@ socket_path (struct tl_parameters *p, enum tl_key key, const char **field,
   return NULL;
 }
 
-static const char *
-parse_control (struct tl_parameters *p, const char *text, char *space,
-               size_t space_size)
-{
-  return socket_path (p, TL_KEY_CONTROL, &p->config.control, text, space,
-                      space_size);
-}
-
-static const char *
-parse_status_group (struct tl_parameters *p, const char *text, char *space,
-                    size_t space_size)
+const char *
+tl_parse_status_group (struct tl_parameters *p, const char *text, char *space,
+                       size_t space_size)
 {
   p->config.status_group = text;
   return tl_typed_group (text, &p->config.status_gid);
-}
-
-static const char *
-parse_state (struct tl_parameters *p, const char *text, char *space,
-             size_t space_size)
-{
-  return path (p, TL_KEY_STATE, &p->config.state, text, space, space_size);
-}
-
-static const char *
-parse_store (struct tl_parameters *p, const char *text, char *space,
-             size_t space_size)
-{
-  return path (p, TL_KEY_STORE, &p->config.store, text, space, space_size);
-}
-
-static const char *
-parse_spool (struct tl_parameters *p, const char *text, char *space,
-             size_t space_size)
-{
-  return path (p, TL_KEY_SPOOL, &p->config.spool, text, space, space_size);
 }
 
 /* Which of the N words TEXT is; N: none. */
@@ -186,9 +120,9 @@ tl_on_or_off (bool *field, const char *text)
   return i < 8 ? NULL : "expected on or off";
 }
 
-static const char *
-parse_nbd (struct tl_parameters *p, const char *text, char *space,
-           size_t space_size)
+const char *
+tl_parse_nbd (struct tl_parameters *p, const char *text, char *space,
+              size_t space_size)
 {
   bool on;
 
@@ -198,35 +132,9 @@ parse_nbd (struct tl_parameters *p, const char *text, char *space,
   return on ? "expected off, or the path of the socket" : NULL;
 }
 
-static const char *
-parse_auto_promote (struct tl_parameters *p, const char *text, char *space,
-                    size_t space_size)
-{
-  return tl_on_or_off (&p->config.auto_promote, text);
-}
-
-static const char *
-parse_compress (struct tl_parameters *p, const char *text, char *space,
-                size_t space_size)
-{
-  for (unsigned mode = TL_COMPRESS_AUTO; mode <= TL_COMPRESS_LZ4; mode++)
-    if (tl_typed_compare (text, tl_compress_word (mode)) == 0) {
-      p->config.compress = mode;
-      return NULL;
-    }
-  return "expected auto, none or lz4";
-}
-
-static const char *
-parse_mptcp (struct tl_parameters *p, const char *text, char *space,
-             size_t space_size)
-{
-  return tl_on_or_off (&p->config.mptcp, text);
-}
-
-static const char *
-parse_rdma (struct tl_parameters *p, const char *text, char *space,
-            size_t space_size)
+const char *
+tl_parse_rdma (struct tl_parameters *p, const char *text, char *space,
+               size_t space_size)
 {
   bool on = tl_typed_compare (text, "auto") == 0;
 
@@ -236,18 +144,18 @@ parse_rdma (struct tl_parameters *p, const char *text, char *space,
                                                   : "expected auto or off";
 }
 
-static const char *
-parse_busy_poll (struct tl_parameters *p, const char *text, char *space,
-                 size_t space_size)
+const char *
+tl_parse_busy_poll (struct tl_parameters *p, const char *text, char *space,
+                    size_t space_size)
 {
   return tl_typed_microseconds (&p->config.busy_poll, text, BUSY_POLL_MAX)
              ? NULL
              : "expected microseconds from 0 to 10000";
 }
 
-static const char *
-parse_cpu_latency (struct tl_parameters *p, const char *text, char *space,
-                   size_t space_size)
+const char *
+tl_parse_cpu_latency (struct tl_parameters *p, const char *text, char *space,
+                      size_t space_size)
 {
   uint64_t limit = 0;
 
@@ -260,180 +168,83 @@ parse_cpu_latency (struct tl_parameters *p, const char *text, char *space,
 }
 
 static const char *
-parse_reads (struct tl_parameters *p, const char *text, char *space,
-             size_t space_size)
+word (enum tl_key key, unsigned *index, const char *text, char *space,
+      size_t space_size)
 {
-  p->config.reads_local = tl_typed_compare (text, "local") == 0;
-  return p->config.reads_local || tl_typed_compare (text, "confirmed") == 0
-             ? NULL
-             : "expected confirmed or local";
-}
+  const char *const *words = tl_parameter_table[key].words;
 
-static const char *
-parse_lock (struct tl_parameters *p, const char *text, char *space,
-            size_t space_size)
-{
-  return tl_on_or_off (&p->config.lock, text);
-}
+  snprintf (space, space_size, "expected %s", words[0]);
+  for (*index = 0; tl_typed_compare (text, words[*index]) != 0;) {
+    size_t used = strlen (space);
 
-static const char *
-parse_flush (struct tl_parameters *p, const char *text, char *space,
-             size_t space_size)
-{
-  static const char *const words[] = {
-      [TL_FLUSH_AUTO] = "auto", [TL_FLUSH_ON] = "on", [TL_FLUSH_OFF] = "off"};
-
-  p->flush = choose (text, words, sizeof words / sizeof words[0]);
-  return p->flush < sizeof words / sizeof words[0] ? NULL
-                                                   : "expected auto, on or off";
-}
-
-static const char *
-parse_policy (struct tl_parameters *p, const char *text, char *space,
-              size_t space_size)
-{
-  static const char *const words[] = {[TL_POLICY_ERROR] = "error",
-                                      [TL_POLICY_ARBITER] = "arbiter",
-                                      [TL_POLICY_FREEZE] = "freeze",
-                                      [TL_POLICY_CONTINUE] = "continue"};
-
-  p->config.policy = choose (text, words, sizeof words / sizeof words[0]);
-  return p->config.policy < sizeof words / sizeof words[0]
-             ? NULL
-             : "expected error, arbiter, freeze or continue";
-}
-
-static const char *
-parse_arbiter (struct tl_parameters *p, const char *text, char *space,
-               size_t space_size)
-{
-  p->config.arbiter = text;
+    if (!words[++*index])
+      return space;
+    snprintf (space + used, space_size - used, "%s%s",
+              words[*index + 1] ? ", " : " or ", words[*index]);
+  }
   return NULL;
 }
 
-static const char *
-parse_notify (struct tl_parameters *p, const char *text, char *space,
-              size_t space_size)
-{
-  p->config.notify = text;
-  return NULL;
-}
-
-static const char *
-parse_deadline (struct tl_parameters *p, const char *text, char *space,
+const char *
+tl_parse_flush (struct tl_parameters *p, const char *text, char *space,
                 size_t space_size)
 {
-  return tl_typed_seconds (&p->config.deadline, text, DEADLINE_MIN,
-                           DEADLINE_MAX)
-             ? NULL
-             : "expected seconds from 0.2 to 300";
+  return word (TL_KEY_FLUSH, &p->flush, text, space, space_size);
 }
 
-static const char *
-parse_spool_lag (struct tl_parameters *p, const char *text, char *space,
-                 size_t space_size)
-{
-  return tl_typed_seconds (&p->config.spool_lag, text, 0, SPOOL_LAG_MAX)
-             ? NULL
-             : "expected seconds from 0 to 60";
-}
-
-static const char *
-parse_spool_failure (struct tl_parameters *p, const char *text, char *space,
-                     size_t space_size)
-{
-  static const char *const words[] = {"continue", "error", "freeze"};
-  unsigned i = choose (text, words, 3);
-
-  p->config.spool_required = i == 1 || i == 2;
-  p->config.spool_freezes = i == 2;
-  return i < 3 ? NULL : "expected continue, error or freeze";
-}
-
-static const char *
-parse_tls (struct tl_parameters *p, const char *text, char *space,
-           size_t space_size)
-{
-  static const char *const words[] = {"off", "on", "require"};
-  unsigned i = choose (text, words, 3);
-
-  if (i == 3)
-    return "expected off, on or require";
-  p->config.tls.mode = (enum tl_tls_mode)i;
-  return NULL;
-}
-
-static const char *
-parse_tls_psk (struct tl_parameters *p, const char *text, char *space,
-               size_t space_size)
-{
-  return path (p, TL_KEY_TLS_PSK, &p->config.tls.psk, text, space, space_size);
-}
-
-static const char *
-parse_tls_certificates (struct tl_parameters *p, const char *text, char *space,
+const char *
+tl_parse_spool_failure (struct tl_parameters *p, const char *text, char *space,
                         size_t space_size)
 {
-  return path (p, TL_KEY_TLS_CERTIFICATES, &p->config.tls.certificates, text,
-               space, space_size);
+  unsigned i;
+  const char *bad = word (TL_KEY_SPOOL_FAILURE, &i, text, space, space_size);
+
+  p->config.spool_required = i > 0;
+  p->config.spool_freezes = i == 2;
+  return bad;
 }
 
-static const char *
-parse_tls_peer (struct tl_parameters *p, const char *text, char *space,
-                size_t space_size)
+const char *
+tl_parse_value (struct tl_parameters *p, enum tl_key key, const char *text,
+                char *space, size_t space_size)
 {
-  return name (&p->config.tls.peer, text);
-}
+  const struct tl_parameter *row = &tl_parameter_table[key];
+  void *field = (char *)&p->config + row->field.offset;
+  char least[TL_TAKEN_TEXT], most[TL_TAKEN_TEXT];
+  unsigned index;
 
-static const char *
-parse_tls_kernel (struct tl_parameters *p, const char *text, char *space,
-                  size_t space_size)
-{
-  return tl_on_or_off (&p->config.tls.kernel, text);
+  if (row->parse)
+    return row->parse (p, text, space, space_size);
+  switch (row->type) {
+  case TL_TYPE_SWITCH:
+    return tl_on_or_off (field, text);
+  case TL_TYPE_WORD:
+    if (word (key, &index, text, space, space_size))
+      return space;
+    if (row->field.size == sizeof (bool))
+      *(bool *)field = index;
+    else
+      *(unsigned *)field = index;
+    return NULL;
+  case TL_TYPE_SECONDS:
+    if (tl_typed_seconds (field, text, row->least, row->most))
+      return NULL;
+    snprintf (space, space_size, "expected seconds from %s to %s",
+              tl_print_seconds (least, row->least),
+              tl_print_seconds (most, row->most));
+    return space;
+  case TL_TYPE_NAME:
+    return name (field, text);
+  case TL_TYPE_FILE:
+  case TL_TYPE_DIRECTORY:
+    return path (p, key, field, text, space, space_size);
+  case TL_TYPE_SOCKET:
+    return socket_path (p, key, field, text, space, space_size);
+  default:
+    if (row->type == TL_TYPE_ADDRESSES &&
+        p->host.check_address (text, space, space_size) == -1)
+      return space;
+    *(const char **)field = text;
+    return NULL;
+  }
 }
-
-const struct tl_parameter tl_parameter_table[TL_KEYS] = {
-    [TL_KEY_SIZE] = {"size", parse_size, true},
-    [TL_KEY_NAME] = {"name", parse_name, true},
-    [TL_KEY_NODE] = {"node", parse_node, true},
-    [TL_KEY_LISTEN] = {"listen", parse_listen, true, .several = true},
-    [TL_KEY_PEER] = {"peer", parse_peer, true, .several = true},
-    [TL_KEY_CONTROL] = {"control", parse_control, false},
-    [TL_KEY_STATUS_GROUP] = {"status-group", parse_status_group, false},
-    [TL_KEY_NBD] = {"nbd", parse_nbd, false},
-    [TL_KEY_STATE] = {"state", parse_state, false},
-    [TL_KEY_STORE] = {"store", parse_store, false},
-    [TL_KEY_SPOOL] = {"spool", parse_spool, false},
-    [TL_KEY_SPOOL_LAG] = {"spool-lag", parse_spool_lag, false},
-    [TL_KEY_SPOOL_FAILURE] = {"on-spool-failure", parse_spool_failure, false},
-    [TL_KEY_LOCK] = {"lock", parse_lock, false},
-    [TL_KEY_FLUSH] = {"flush", parse_flush, false},
-    [TL_KEY_POLICY] = {"on-partner-loss", parse_policy, false},
-    [TL_KEY_ARBITER] = {"arbiter", parse_arbiter, false, .command = true},
-    [TL_KEY_ARBITER_DISKS] = {"arbiter-disks", tl_parse_arbiter_disks, false},
-    [TL_KEY_ARBITER_TIMEOUT] = {"arbiter-timeout", tl_parse_arbiter_timeout,
-                                false},
-    [TL_KEY_DEADLINE] = {"deadline", parse_deadline, false},
-    [TL_KEY_READS] = {"reads", parse_reads, false},
-    [TL_KEY_AUTO_PROMOTE] = {"auto-promote", parse_auto_promote, false},
-    [TL_KEY_RESYNC_RATE] = {"resync-rate", parse_resync_rate, false},
-    [TL_KEY_COMPRESS] = {"compress", parse_compress, false},
-    [TL_KEY_RDMA] = {"rdma", parse_rdma, false},
-    [TL_KEY_MPTCP] = {"mptcp", parse_mptcp, false},
-    [TL_KEY_BUSY_POLL] = {"busy-poll", parse_busy_poll, false},
-    [TL_KEY_CPU_LATENCY] = {"cpu-latency", parse_cpu_latency, false},
-    [TL_KEY_NOTIFY] = {"notify", parse_notify, false, .command = true},
-    [TL_KEY_TAKEOVER] = {"takeover", tl_parse_takeover, false, .command = true},
-    [TL_KEY_WATCH_LINK] = {"watch-link", tl_parse_watch_link, false},
-    [TL_KEY_SERVE_ADDRESS] = {"serve-address", tl_parse_serve_address, false},
-    [TL_KEY_SERVE_NFS] = {"serve-nfs", tl_parse_serve_nfs, false},
-    [TL_KEY_WRITE_THROUGH] = {"write-through", tl_parse_write_through, false},
-    [TL_KEY_LOG_LOSS] = {"on-log-loss", tl_parse_log_loss, false},
-    [TL_KEY_DETECTION] = {"detection", tl_parse_detection, false},
-    [TL_KEY_TLS] = {"tls", parse_tls, false},
-    [TL_KEY_TLS_PSK] = {"tls-psk", parse_tls_psk, false},
-    [TL_KEY_TLS_CERTIFICATES] = {"tls-certificates", parse_tls_certificates,
-                                 false},
-    [TL_KEY_TLS_PEER] = {"tls-peer", parse_tls_peer, false},
-    [TL_KEY_TLS_KERNEL] = {"tls-kernel", parse_tls_kernel, false},
-};

@@ -14,7 +14,7 @@
 
 #include "control/control.h"
 #include "mirror/mirror.h"
-#include "node/config.h"
+#include "config/config.h"
 #include "node/follow.h"
 
 /* The parameters as one reload has read them.  node->config and works that

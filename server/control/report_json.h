@@ -4,7 +4,7 @@
 #ifndef TWINLOG_CONTROL_REPORT_JSON_H
 #define TWINLOG_CONTROL_REPORT_JSON_H
 
-#include "node/config.h"
+#include "config/config.h"
 
 #include <jansson.h>
 

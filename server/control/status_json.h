@@ -5,7 +5,7 @@
 #include "control/report_json.h"
 #include "core/core.h"
 #include "mirror/saturation.h"
-#include "node/config.h"
+#include "config/config.h"
 #include "node/fs_warning.h"
 #include "node/hold.h"
 #include "node/history.h"

@@ -4,7 +4,7 @@
 #ifndef TWINLOG_CONTROL_WHO_H
 #define TWINLOG_CONTROL_WHO_H
 
-#include "node/config.h"
+#include "config/config.h"
 
 enum tl_may { TL_MAY_NOTHING, TL_MAY_LOOK, TL_MAY_ACT };
 

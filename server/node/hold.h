@@ -5,7 +5,7 @@
 #define TWINLOG_NODE_HOLD_H
 
 #include "core/hold.h"
-#include "node/config.h"
+#include "config/config.h"
 
 #include <jansson.h>
 

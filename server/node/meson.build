@@ -4,7 +4,6 @@ rooms += files(
   'check.c',
   'checkpoint.c',
   'client.c',
-  'config.c',
   'cpu_latency.c',
   'cpus.c',
   'execute.c',

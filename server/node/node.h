@@ -6,7 +6,7 @@
 #define TWINLOG_NODE_H
 
 #include "core/core.h"
-#include "node/config.h"
+#include "config/config.h"
 
 #include <stdbool.h>
 #include <stddef.h>

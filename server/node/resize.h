@@ -4,7 +4,7 @@
 #ifndef TWINLOG_NODE_RESIZE_H
 #define TWINLOG_NODE_RESIZE_H
 
-#include "node/config.h"
+#include "config/config.h"
 
 struct tl_node;
 

@@ -5,7 +5,7 @@
 #ifndef TWINLOG_NODE_SPOOLING_H
 #define TWINLOG_NODE_SPOOLING_H
 
-#include "node/config.h"
+#include "config/config.h"
 #include "spool/site.h"
 
 struct tl_node;

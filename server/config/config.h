@@ -1,8 +1,8 @@
 /* The parameters of a node, nbdkit-twinlog-plugin(1): the plugin's words are
  * read into this struct, and the node keeps a copy of it.
  */
-#ifndef TWINLOG_NODE_CONFIG_H
-#define TWINLOG_NODE_CONFIG_H
+#ifndef TWINLOG_CONFIG_CONFIG_H
+#define TWINLOG_CONFIG_CONFIG_H
 
 #include "core/core.h"
 #include "core/takeover/takeover.h"
@@ -15,9 +15,7 @@
 enum tl_compress_mode { TL_COMPRESS_AUTO, TL_COMPRESS_NONE, TL_COMPRESS_LZ4 };
 
 struct tl_node_config {
-  /* The strings come first: tl_config_copy copies all that are before `size`.
-   * NULL: not given.
-   */
+  /* A string that is not given is NULL. */
   const char *volume;
   const char *node;
   const char *file;         /* that config= named */
@@ -113,10 +111,10 @@ int tl_config_copy (struct tl_node_config *to,
                     const struct tl_node_config *from);
 void tl_config_clear (struct tl_node_config *config);
 
-/* ---- What a reload changes ---- */
+/* Set the strings to NULL, without freeing them. */
+void tl_config_drop_strings (struct tl_node_config *config);
 
-/* Is the parameter KEY one of these? */
-bool tl_config_reloads (const char *key);
+/* ---- What a reload changes ---- */
 
 /* Give TO those in which FROM differs: the ones that change together with the
  * arbiter (ARBITRATION), or the others.  Strings are shared, not copied.
