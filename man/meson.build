@@ -15,14 +15,12 @@ manual_pages = {
   'twinlog-pacemaker': '7',
   'twinlog-pools': '1',
   'twinlog-protocol': '7',
-  'twinlog-readiness': '7',
   'twinlog-recovery': '7',
   'twinlog-reload': '7',
   'twinlog-results': '7',
   'twinlog-security': '7',
   'twinlog-spool': '7',
   'twinlog-status': '5',
-  'twinlog-systemd': '7',
   'twinlog-takeover': '7',
   'twinlog-views': '7',
   'twinlog-zfs': '7',
@@ -39,9 +37,11 @@ manual_links = {
   'twinlog-failover.1': 'twinlog-pools',
   'twinlog-glossary.7': 'twinlog-guarantees',
   'twinlog-move.1': 'twinlog-pools',
+  'twinlog-readiness.7': 'twinlog-takeover',
   'twinlog-serve.1': 'twinlog-nfs',
   'twinlog-state.5': 'twinlog-protocol',
-  'twinlog-unit.1': 'twinlog-systemd',
+  'twinlog-systemd.7': 'twinlog-guide',
+  'twinlog-unit.1': 'twinlog-guide',
 }
 
 pod2man = find_program('pod2man')

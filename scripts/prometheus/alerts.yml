@@ -60,7 +60,7 @@ groups:
           summary: "{{ $labels.volume }}: a crash might not be taken over"
           description: >-
             The takeover: line of twinlog status {{ $labels.volume }} says why.
-            See twinlog-readiness(7), "FINDINGS".
+            See twinlog-takeover(7), "FINDINGS".
 
       - alert: TwinlogWriteThrough
         expr: >-
