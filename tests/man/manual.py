@@ -33,13 +33,13 @@ def run(*command):
 
 def sections():
     """The section of the manual that each page is installed in."""
-    return dict(re.findall(r"^  '([a-z-]+)': '(\d)'", source('man/meson.build'),
-                           re.MULTILINE))
+    return dict(re.findall(r"^  '([a-z.-]+)': '(\d)'",
+                           source('man/meson.build'), re.MULTILINE))
 
 
 def links():
     """The section of each name that is a link, and the page it leads to."""
-    lines = re.findall(r"^  '([a-z-]+)\.(\d)': '([a-z-]+)'",
+    lines = re.findall(r"^  '([a-z-]+)\.(\d)': '([a-z.-]+)'",
                        source('man/meson.build'), re.MULTILINE)
     return {name: Link(section, page) for name, section, page in lines}
 
@@ -56,8 +56,23 @@ def all_sections():
 
 
 def below(text, heading):
-    """What stands in the =head1 section HEADING of a page."""
-    return text.partition(f'=head1 {heading}\n')[2].partition('\n=head1 ')[0]
+    """The section HEADING of a page, with its subsections."""
+    found = re.search(rf'^=head(\d) {re.escape(heading)}\n', text, re.MULTILINE)
+    if not found:
+        return ''
+    return re.split(rf'\n=head[1-{found[1]}] ', text[found.end():])[0]
+
+
+def targets(text):
+    """The headings and items that a link can name."""
+    return {re.sub(r'[BCFI]<([^<>]*)>', r'\1', title) for title in
+            re.findall(r'^=(?:head\d|item) (.*)', text, re.MULTILINE)}
+
+
+def defined(text):
+    """The items, and each single bold word."""
+    return '\n'.join(item or word for item, word in re.findall(
+        r'^=item (.*)|B<([^<>\s]*)>', text, re.MULTILINE))
 
 
 def marked(text):
