@@ -1,5 +1,5 @@
 /* Is a partition still where this machine's kernel has it?  Rule A10 of
- * twinlog-arbiter-disk(1).  These functions wait for the disk.  One thread.
+ * twinlog-views(7).  These functions wait for the disk.  One thread.
  */
 #ifndef TWINLOG_CLIENT_ARBITER_TABLE_H
 #define TWINLOG_CLIENT_ARBITER_TABLE_H

@@ -144,7 +144,7 @@ explain_sleep (const struct bench_ping *ping, char *text, size_t size)
     add (text, size,
          " CPUs of this machine sleep while they wait: over the link by itself "
          "that is %.0f us, and %.0f where they do not; see cpu-latency= of "
-         "nbdkit-twinlog-plugin(1).",
+         "twinlog.conf(5).",
          (double)ping->p50 / 1e3, (double)ping->awake / 1e3);
 }
 

@@ -1,4 +1,4 @@
-/* The parameters of a node, nbdkit-twinlog-plugin(1): the plugin's words are
+/* The parameters of a node, twinlog.conf(5): the plugin's words are
  * read into this struct, and the node keeps a copy of it.
  */
 #ifndef TWINLOG_CONFIG_CONFIG_H

@@ -88,14 +88,14 @@ forced_objection (const struct tl_core *c, const struct tl_change *change)
   if (replaces && change->forced)
     return change->known && change->view.number >= c->record.view.number
                ? NULL
-               : "the new arbiter lacks this node's view: see \"THE ARBITER\" "
-                 "in twinlog-reload(7)";
+               : "the new arbiter lacks this node's view: see \"RELOADING\" "
+                 "in twinlog.conf(5)";
   if (c->phase != PHASE_NONE && !(c->peer.features & TL_FEATURE_MIGRATION))
     return "the peer's release cannot change the arbiter while it runs: update "
            "the peer first";
   return replaces ? "the arbiter cannot change now, since the peer may use the "
                     "old one: wait until one node is Primary and both are "
-                    "UpToDate, or see \"THE ARBITER\" in twinlog-reload(7)"
+                    "UpToDate, or see \"RELOADING\" in twinlog.conf(5)"
                   : "an arbiter cannot be added or removed now, since the peer "
                     "would not know: wait until one node is Primary and both "
                     "are UpToDate";
@@ -115,7 +115,7 @@ migrate_objection (const struct tl_core *c, const struct tl_change *change)
     return why;
   if (mark_holds_writes (c) && !change->forced)
     return "in write-through the peer could take over at the old arbiter: wait "
-           "until it has ended, or see \"THE ARBITER\" in twinlog-reload(7)";
+           "until it has ended, or see \"RELOADING\" in twinlog.conf(5)";
   if (is_sole (c))
     return replaces || c->phase == PHASE_NONE || c->arbiter_away
                ? NULL

@@ -78,7 +78,7 @@ def test_ring_wraps():
 
 
 def test_format():
-    """As twinlog-arbiter-disk(1) describes it."""
+    """As twinlog-protocol(7) describes it."""
     disks = Disks().init()
     disks.swap('b', 'none', 'first')
     disks.settle()

@@ -1,5 +1,5 @@
 /* A command of the disk arbiter: look, bid, value.  Rules A3 to A9 of
- * twinlog-arbiter-disk(1).
+ * twinlog-views(7).
  */
 #include "ballot.h"
 

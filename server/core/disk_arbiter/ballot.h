@@ -1,4 +1,4 @@
-/* The arbiter on shared disks: rules A1 to A9 of twinlog-arbiter-disk(1).  It
+/* The arbiter on shared disks: rules A1 to A9 of twinlog-views(7).  It
  * is Paxos on one record, with plain reads and writes.  Pure, any thread.
  *
  * A command (struct tl_ballot) makes steps.  Each disk carries a step out on

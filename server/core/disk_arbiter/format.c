@@ -1,4 +1,4 @@
-/* The blocks of the disk arbiter: rule A2 of twinlog-arbiter-disk(1). */
+/* The blocks of the disk arbiter: rule A2 of twinlog-views(7). */
 #include "format.h"
 
 #include "core/byte.h"

@@ -1,4 +1,4 @@
-/* The blocks of the disk arbiter: rule A2 of twinlog-arbiter-disk(1).  Pure,
+/* The blocks of the disk arbiter: rule A2 of twinlog-views(7).  Pure,
  * any thread.
  */
 #ifndef TWINLOG_CORE_BALLOT_FORMAT_H
