@@ -73,7 +73,8 @@ endforeach
 test('manual', python,
   args: files('../tests/man/check-man'),
   env: test_environment,
-  depends: [plugin, twinlog, twinlog_explore, twinlog_sim, twinlog_threads],
+  depends: [plugin, twinlog, twinlog_explore, twinlog_sim, twinlog_threads,
+    twinlog_arbiter_disk, twinlog_arbiter_seed, twinlog_arbiter_test],
   suite: ['integration', 'quick'],
   timeout: 120)
 test('installed', python,
