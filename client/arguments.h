@@ -1,9 +1,8 @@
-/* The command line of `twinlog`: one table of commands drives what is taken
- * and what --help says.  One thread.
- */
+/* The options of `twinlog`, and a command line as a command receives it. */
 #ifndef TWINLOG_CLIENT_ARGUMENTS_H
 #define TWINLOG_CLIENT_ARGUMENTS_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -42,6 +41,8 @@ enum option {
   OPTION_ANSWER,
   OPTION_OUTPUT,
   OPTION_PROVE_FENCE,
+  OPTION_PARAMETERS,
+  OPTION_SERVICES,
   OPTIONS
 };
 
@@ -49,10 +50,12 @@ struct command;
 
 struct arguments {
   const struct command *command; /* NULL: none, with --help or --version */
+  const char *name;              /* of the command */
   const char *volume;            /* NULL: not named */
   const char *setting;           /* of write-through: on or off */
   const char *words[WORDS_MAX];  /* of a command that takes several */
   unsigned n_words;
+  char **rest; /* for a command that parses its own words; up to a NULL */
   bool given[OPTIONS];
   const char *value[OPTIONS]; /* of those that take one; never empty */
   unsigned timeout;           /* of wait, milliseconds */
@@ -65,40 +68,22 @@ struct option_form {
   bool flag;            /* of a request to the node */
 };
 
-/* An option, and what it means to one command. */
-struct command_option {
-  enum option option;
-  const char *help; /* NULL: the end of the list */
-  bool required;
-};
-
-#define COMMAND_OPTIONS 16 /* of one command, with the end of the list */
-
-struct command {
-  const char *name;
-  const char *operands;
-  const char *help;    /* one line */
-  const char *example; /* the words after the name */
-  /* Does it and returns the exit status. */
-  int (*run) (const struct arguments *arguments);
-  struct command_option options[COMMAND_OPTIONS];
-};
-
-/* command_table.c.  The commands end with an entry that has no name. */
 extern const struct option_form option_table[OPTIONS];
-extern const struct command command_table[];
-
-/* Does COMMAND take words of its own, and neither a volume nor --control? */
-bool command_takes_words (const struct command *command);
-
-/* Parse.  0, or -1 with one line in ERROR.  The strings stay those of ARGV. */
-int arguments_parse (struct arguments *arguments, int argc, char **argv,
-                     char *error, size_t error_size);
 
 /* The word of an option without its dashes. */
 const char *option_name (enum option option);
 
-/* May be sent along with a command's request, as a boolean of that name? */
-bool option_is_flag (enum option option);
+/* Ask the node for its object, at most TIMEOUT milliseconds.  The caller drops
+ * the reference.  An exit status; where not 0, one line is in ERROR.
+ */
+int command_ask_status (const struct arguments *arguments, unsigned timeout,
+                        json_t **node, char *error, size_t error_size);
+
+/* The same, with this OPTION of the request, such as "histograms", unless it is
+ * NULL or the node's release does not have it.
+ */
+int command_ask_with (const struct arguments *arguments, const char *option,
+                      unsigned timeout, json_t **node, char *error,
+                      size_t error_size);
 
 #endif

@@ -10,6 +10,7 @@
 #include "pacemaker.h"
 #include "saturated.h"
 #include "lib/run.h"
+#include "serve/serve.h"
 
 #include "core/exit.h"
 #include "node/node.h"
@@ -25,13 +26,24 @@
 #include <string.h>
 #include <unistd.h>
 
+/* The file that WORD means: that of the volume WORD, or WORD itself. */
+static const char *
+file_of (const char *word)
+{
+  const char *file = volume_file (NULL, word);
+  bool is_path = strchr (word, '.') || access (word, F_OK) == 0;
+
+  return tl_name_valid (word) && (!is_path || access (file, F_OK) == 0) ? file
+                                                                        : word;
+}
+
 /* Take the words as nbdkit does: KEY=VALUE, or the file alone. */
 static int
 read_words (struct tl_parameters *parameters, const struct arguments *arguments,
             char *error, size_t error_size)
 {
   for (unsigned i = 0; i < arguments->n_words; i++) {
-    const char *word = arguments->words[i], *value = word;
+    const char *word = arguments->words[i], *value = file_of (word);
     size_t length = strcspn (word, "=/");
     char key[64] = "config";
 
@@ -198,8 +210,25 @@ check_sharing (const struct tl_node_config *config, struct report *report)
   return shared;
 }
 
-int
-command_check (const struct arguments *arguments)
+static int
+check_services (const struct arguments *arguments)
+{
+  struct report report = {0};
+  char file[PATH_MAX];
+
+  if (arguments->n_words != 1 || arguments->given[OPTION_JSON] ||
+      arguments->given[OPTION_PARAMETERS] ||
+      arguments->given[OPTION_PROVE_FENCE])
+    return command_complain (
+        TL_USAGE, "--services takes one volume or file, and no other option");
+  snprintf (file, sizeof file, "%s", file_of (arguments->words[0]));
+  if (serve_check (file, add_problem, &report) == 0)
+    puts ("# No problem was found with serve-address= or serve-nfs=.");
+  return command_written () == TL_DONE ? report.status : TL_FAILED;
+}
+
+static int
+check_node (const struct arguments *arguments)
 {
   static const struct tl_host host = {.absolute_path = tl_path_absolute,
                                       .check_address = tl_address_check};
@@ -208,6 +237,8 @@ command_check (const struct arguments *arguments)
   struct tl_parameters parameters;
   json_t *values = NULL, *takeover = NULL, *shared = NULL, *proof = NULL;
   bool proves = arguments->given[OPTION_PROVE_FENCE];
+  bool lists = arguments->given[OPTION_PARAMETERS] ||
+               !(proves || isatty (STDOUT_FILENO));
   bool running = false, managed = false;
   char error[1024], spool[PATH_MAX], control[PATH_MAX];
 
@@ -218,7 +249,7 @@ command_check (const struct arguments *arguments)
   else {
     const struct tl_node_config written = parameters.config;
 
-    values = take (&parameters, report.json || proves);
+    values = take (&parameters, report.json || !lists);
     volume_socket_of (&written, control);
     parameters.config.control = control;
     running = runs (&parameters, spool, &report);
@@ -274,4 +305,11 @@ command_check (const struct arguments *arguments)
   json_decref (report.warnings);
   tl_parameters_clear (&parameters);
   return command_written () == TL_DONE ? report.status : TL_FAILED;
+}
+
+int
+command_check (const struct arguments *arguments)
+{
+  return arguments->given[OPTION_SERVICES] ? check_services (arguments)
+                                           : check_node (arguments);
 }

@@ -1,6 +1,5 @@
 #include "check_arbiter.h"
 #include "lib/clock.h"
-#include "commands.h"
 #include "control.h"
 #include "facts.h"
 

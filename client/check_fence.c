@@ -1,6 +1,5 @@
 #include "check_fence.h"
 #include "check_takeover.h"
-#include "commands.h"
 #include "control.h"
 #include "facts.h"
 #include "lib/clock.h"

@@ -1,7 +1,5 @@
 #include "check_takeover.h"
-#include "arguments.h"
 #include "lib/clock.h"
-#include "commands.h"
 #include "control.h"
 #include "show.h"
 #include "facts.h"

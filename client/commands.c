@@ -8,55 +8,8 @@
 
 #include "core/core.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-const char *
-command_word (const json_t *node, const char *key)
-{
-  const char *text = json_string_value (json_object_get (node, key));
-
-  return text ? text : "?";
-}
-
-int
-command_ask_status (const struct arguments *arguments, unsigned timeout,
-                    json_t **node, char *error, size_t error_size)
-{
-  return command_ask_with (arguments, NULL, timeout, node, error, error_size);
-}
-
-int
-command_ask_with (const struct arguments *arguments, const char *option,
-                  unsigned timeout, json_t **node, char *error,
-                  size_t error_size)
-{
-  return status_ask (arguments->value[OPTION_CONTROL], arguments->volume,
-                     option, timeout, node, error, error_size);
-}
-
-int
-command_complain (int status, const char *format, ...)
-{
-  va_list list;
-
-  fputs ("twinlog: ", stderr);
-  va_start (list, format);
-  vfprintf (stderr, format, list);
-  va_end (list);
-  fputc ('\n', stderr);
-  return status;
-}
-
-int
-command_written (void)
-{
-  /* ferror tells of what was lost when the buffer was full. */
-  return fflush (stdout) == 0 && !ferror (stdout)
-             ? TL_DONE
-             : command_complain (TL_FAILED, "cannot write: %m");
-}
 
 struct status_question
 command_status_question (const struct arguments *arguments)
@@ -125,9 +78,9 @@ command_plain (const struct arguments *arguments)
     if (status != TL_DONE)
       return command_complain (status, "%s", error);
   }
-  request = json_pack ("{s:s}", "command", arguments->command->name);
+  request = json_pack ("{s:s}", "command", arguments->name);
   for (unsigned i = 0; i < OPTIONS; i++)
-    if (arguments->given[i] && option_is_flag (i))
+    if (arguments->given[i] && option_table[i].flag)
       json_object_set_new (request, option_name (i), json_true ());
   status =
       control_request (arguments->value[OPTION_CONTROL], arguments->volume,

@@ -1,5 +1,4 @@
 #include "control.h"
-#include "commands.h"
 
 #include <stdio.h>
 #include <string.h>

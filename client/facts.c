@@ -1,5 +1,5 @@
 #include "facts.h"
-#include "commands.h"
+#include "lib/status.h"
 
 #include "state/mark.h"
 

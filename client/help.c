@@ -1,5 +1,5 @@
 #include "help.h"
-#include "arguments.h"
+#include "command_table.h"
 
 #include <string.h>
 
@@ -73,10 +73,12 @@ show_command (const struct command *command, FILE *stream)
   fprintf (stream, "%s%s ", usage, command->name);
   wrap (help_synopsis (command, text),
         (int)(strlen (usage) + strlen (command->name) + 1), stream);
-  fprintf (stream, "\n%s.\n\nOptions:\n", command->help);
+  fprintf (stream, "\n%s.\n", command->help);
+  if (command->takes != TAKES_COMMAND)
+    fputs ("\nOptions:\n", stream);
   for (const struct command_option *o = command->options; o->help; o++)
     show_option (o->option, o->help, stream);
-  if (!command_takes_words (command))
+  if (command->takes != TAKES_WORDS && command->takes != TAKES_COMMAND)
     show_option (OPTION_CONTROL, option_table[OPTION_CONTROL].general, stream);
   fprintf (stream, "\nExample:\n  twinlog %s %s\n", command->name,
            command->example);
@@ -85,24 +87,34 @@ show_command (const struct command *command, FILE *stream)
 static void
 show_all (FILE *stream)
 {
-  fputs ("usage: twinlog COMMAND [VOLUME] [options]\n\nCommands:\n", stream);
-  for (const struct command *c = command_table; c->name; c++)
-    fprintf (stream, "  %-13s %s\n", c->name, c->help);
+  static const char *const titles[] = {[GROUP_DAILY] = "Daily use",
+                                       [GROUP_SETUP] = "Setup",
+                                       [GROUP_RECOVERY] = "Recovery",
+                                       [GROUP_MANUAL] = "Manual operation"};
+
+  fputs ("usage: twinlog COMMAND [VOLUME] [options]\n", stream);
+  for (enum command_group group = 0; group < GROUP_UNLISTED; group++) {
+    fprintf (stream, "\n%s:\n", titles[group]);
+    for (const struct command *c = command_table; c->name; c++)
+      if (c->group == group)
+        fprintf (stream, "  %-13s %s\n", c->name, c->help);
+  }
   fputs ("\nOptions:\n", stream);
   for (unsigned i = 0; i < OPTIONS; i++)
     if (option_table[i].general)
       show_option (i, option_table[i].general, stream);
-  fputs ("\n"
-         "\"twinlog COMMAND --help\" shows the options of a command and an "
-         "example.\n"
-         "Options may appear anywhere on the line.  VOLUME may be omitted if "
-         "only one\n"
-         "node runs on this machine.  The manual is twinlog(1).\n"
-         "\n"
-         "Exit status: 0 done, 1 failed, 2 wrong usage, 3 refused to protect "
-         "data,\n"
-         "4 node unreachable, 5 timed out.\n",
-         stream);
+  fputs (
+      "\n"
+      "\"twinlog help COMMAND\" shows the options of a command and an "
+      "example.\n"
+      "Where it shows [VOLUME], the name may be omitted if only one node runs "
+      "on\n"
+      "this machine.  The manual is twinlog(1); begin with twinlog-guide(7).\n"
+      "\n"
+      "Exit status: 0 done, 1 failed, 2 wrong usage, 3 refused to protect "
+      "data,\n"
+      "4 node unreachable, 5 timed out.\n",
+      stream);
 }
 
 void

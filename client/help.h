@@ -1,4 +1,4 @@
-/* The text of `twinlog --help`, made from the tables of arguments.h. */
+/* The text of `twinlog --help`, made from command_table.h. */
 #ifndef TWINLOG_CLIENT_HELP_H
 #define TWINLOG_CLIENT_HELP_H
 

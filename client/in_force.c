@@ -1,6 +1,4 @@
 #include "in_force.h"
-#include "arguments.h"
-#include "commands.h"
 #include "control.h"
 #include "facts.h"
 #include "lib/record.h"

@@ -1,5 +1,4 @@
 #include "live.h"
-#include "commands.h"
 #include "control.h"
 #include "show.h"
 

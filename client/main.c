@@ -1,8 +1,8 @@
 /* The `twinlog` command. */
-#include "arguments.h"
-#include "commands.h"
+#include "command_table.h"
 #include "help.h"
-#include "takeover/command.h"
+#include "lib/options.h"
+#include "lib/say.h"
 
 #include "core/exit.h"
 
@@ -28,20 +28,17 @@ main (int argc, char **argv)
 {
   struct arguments arguments;
   char error[1024];
-  int status;
 
   if (!fill_streams ())
     return command_complain (TL_FAILED, "cannot open /dev/null: %m");
-  status = takeover_command (argv);
-  if (status != -1)
-    return status;
   if (arguments_parse (&arguments, argc, argv, error, sizeof error) == -1)
     return command_complain (TL_USAGE, "%s", error);
-  if (arguments.given[OPTION_HELP])
+  if (arguments.given[OPTION_HELP]) {
     help_show (arguments.command, stdout);
-  else if (arguments.given[OPTION_VERSION])
-    puts ("twinlog " TWINLOG_VERSION);
-  else
-    return arguments.command->run (&arguments);
-  return command_written ();
+    return command_written ();
+  }
+  if (arguments.given[OPTION_VERSION])
+    return option_answer (&(struct option_reader){.program = "twinlog"},
+                          TOKEN_VERSION);
+  return arguments.command->run (&arguments);
 }

@@ -4,6 +4,7 @@ libm = meson.get_compiler('c').find_library('m')
 client_needs = [lib_dep, node_dep, probes_dep, proof_dep, jansson, libm, libnbd,
   netlink, threads, dependency('blkid')]
 client = static_library('twinlog-client',
+  'arbiter/command.c',
   'arguments.c',
   'attach/agent.c',
   'attach/attach.c',
@@ -41,7 +42,6 @@ client = static_library('twinlog-client',
   'check_fence.c',
   'check_log.c',
   'check_takeover.c',
-  'command_table.c',
   'commands.c',
   'control.c',
   'disks/answers.c',
@@ -64,7 +64,6 @@ client = static_library('twinlog-client',
   'disks/trial.c',
   'disks/write_cache.c',
   'facts.c',
-  'help.c',
   'in_force.c',
   'list.c',
   'live.c',
@@ -154,14 +153,18 @@ client_dep = declare_dependency(link_with: client,
   include_directories: include_directories('.'),
   dependencies: client_needs)
 
+# The table is above the commands, and only `twinlog` links it.
+table_dep = declare_dependency(dependencies: client_dep,
+  link_with: static_library('twinlog-table', 'command_line.c',
+    'command_table.c', 'help.c', dependencies: client_dep))
+
 subdir('cockpit')
 
 # `twinlog bench` looks for its arbiter beside itself, also in a build tree.
 arbiter = import('fs').copyfile('../scripts/twinlog-arbiter-file')
 
 twinlog = executable('twinlog', 'main.c',
-  c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
-  dependencies: client_dep,
+  dependencies: table_dep,
   link_depends: arbiter,
   install: true)
 

@@ -1,5 +1,5 @@
 #include "metrics.h"
-#include "commands.h"
+#include "lib/status.h"
 
 #include <math.h>
 #include <stdbool.h>

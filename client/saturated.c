@@ -1,5 +1,4 @@
 #include "saturated.h"
-#include "commands.h"
 #include "control.h"
 #include "lib/host.h"
 

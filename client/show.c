@@ -1,5 +1,4 @@
 #include "show.h"
-#include "commands.h"
 #include "control.h"
 #include "facts.h"
 #include "saturated.h"

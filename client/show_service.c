@@ -1,6 +1,5 @@
 /* The pools, their logs, the floating address and NFS, as text. */
 #include "show.h"
-#include "commands.h"
 #include "control.h"
 #include "facts.h"
 

@@ -1,6 +1,6 @@
 /* What ZFS says of its logs: parameters, counters, and zpool list. */
 #include "size.h"
-#include "commands.h"
+#include "lib/say.h"
 #include "lib/run.h"
 #include "lib/host.h"
 

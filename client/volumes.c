@@ -1,5 +1,4 @@
 #include "volumes.h"
-#include "arguments.h"
 #include "commands.h"
 #include "control.h"
 

@@ -17,7 +17,7 @@ foreach script : ['twinlog-failover', 'twinlog-move', 'twinlog-pools']
     pointing_to: '..' / shared / script)
   install_symlink(script, install_dir: completions, pointing_to: 'twinlog')
 endforeach
-foreach program : ['disk', 'seed', 'test']
+foreach program : ['disk', 'etcd', 'seed', 'test']
   install_symlink('twinlog-arbiter-' + program, install_dir: completions,
     pointing_to: 'twinlog')
 endforeach

@@ -18,6 +18,7 @@
 #define ARBITER_DEGRADED 1 /* status */
 #define ARBITER_UNKNOWN 2
 
+#define ARBITER_SCRATCH "arbiter-test" /* the volume of a test */
 #define ARBITER_LINE 2048
 #define ARBITER_MOVED                                                          \
   "moved; on this machine, rescan its disk and run blockdev --rereadpt "       \
@@ -112,5 +113,6 @@ int report_status (const struct setup *setup, bool json);
 
 void prepare_init (const struct setup *setup);
 void prepare_add (const struct setup *setup, const char *disk);
+void prepare_erase (const struct setup *setup, const char *disk, bool forced);
 
 #endif

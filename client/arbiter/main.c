@@ -18,11 +18,13 @@ static const char usage[] =
     "  init VOLUME             prepare the disks; once, on one machine\n"
     "  status VOLUME [--json]  show which disks answer\n"
     "  add VOLUME DEV          replace a failed disk with DEV\n"
+    "  erase VOLUME DEV        erase the arbiter's header on DEV\n"
     "  read VOLUME             print the record\n"
     "  cas VOLUME OLD NEW      replace the record if it is OLD\n"
     "\n"
     "  --config FILE           instead of /etc/twinlog/VOLUME.conf\n"
     "  --disks \"DEV DEV DEV\"   instead of arbiter-disks=\n"
+    "  --force                 erase even if the arbiter is lost thereby\n"
     "  --locks DIR             where the lock file is; /run/twinlog\n"
     "  --timeout SECONDS       30, and 5 for status\n"
     "  --help, --version\n"
@@ -31,7 +33,7 @@ static const char usage[] =
 
 static struct {
   const char *config, *disks, *locks, *timeout;
-  bool json;
+  bool json, force;
 } given;
 
 static const struct option_spec options[] = {
@@ -40,12 +42,16 @@ static const struct option_spec options[] = {
     {"locks", "DIR", .value = &given.locks},
     {"timeout", "SECONDS", .value = &given.timeout},
     {"json", .given = &given.json},
+    {"force", .given = &given.force},
     {0}};
 
-static const struct words_command commands[] = {
-    {"init", 1, "VOLUME only"},   {"status", 1, "VOLUME only"},
-    {"add", 2, "VOLUME DEV"},     {"read", 1, "VOLUME only"},
-    {"cas", 3, "VOLUME OLD NEW"}, {0}};
+static const struct words_command commands[] = {{"init", 1, "VOLUME only"},
+                                                {"status", 1, "VOLUME only"},
+                                                {"add", 2, "VOLUME DEV"},
+                                                {"erase", 2, "VOLUME DEV"},
+                                                {"read", 1, "VOLUME only"},
+                                                {"cas", 3, "VOLUME OLD NEW"},
+                                                {0}};
 
 static void
 take_disks (struct setup *setup, const char *list)
@@ -139,6 +145,8 @@ main (int argc, char **argv)
   words_take (&words, argv);
   if (given.json && !words_command_is (&words, "status"))
     arbiter_fail ("only status has --json; see twinlog-arbiter-disk --help");
+  if (given.force && !words_command_is (&words, "erase"))
+    arbiter_fail ("only erase has --force; see twinlog-arbiter-disk --help");
   make_setup (&setup, &words);
   if (words_command_is (&words, "status"))
     return words_finish (report_status (&setup, given.json));
@@ -146,6 +154,8 @@ main (int argc, char **argv)
     prepare_init (&setup);
   else if (words_command_is (&words, "add"))
     prepare_add (&setup, words.word[2]);
+  else if (words_command_is (&words, "erase"))
+    prepare_erase (&setup, words.word[2], given.force);
   else
     return words_finish (ask (&setup, &words));
   return words_finish (ARBITER_DONE);

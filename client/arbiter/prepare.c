@@ -1,4 +1,4 @@
-/* `init` and `add`, the only commands that write a header: rules A1 and A9. */
+/* `init`, `add` and `erase`: only they write a header.  Rules A1 and A9. */
 #include "arbiter.h"
 
 #include <blkid.h>
@@ -50,7 +50,7 @@ refuse_signature (const char *disk, int fd)
 
 /* O_EXCL fails on a block device that this machine uses. */
 static int
-open_blank (const char *volume, const char *disk)
+open_unused (const char *volume, const char *disk)
 {
   int fd = device_open (disk, O_RDWR | O_EXCL);
 
@@ -71,6 +71,14 @@ open_blank (const char *volume, const char *disk)
     arbiter_fail ("cannot read the partition table for %s: %m; check the disk, "
                   "and run this as root",
                   disk);
+  return fd;
+}
+
+static int
+open_blank (const char *volume, const char *disk)
+{
+  int fd = open_unused (volume, disk);
+
   if (lseek (fd, 0, SEEK_END) < TL_BALLOT_SPACE)
     arbiter_fail ("%s is smaller than 3 MiB; use a larger partition", disk);
   refuse_signature (disk, fd);
@@ -129,11 +137,20 @@ prepare_init (const struct setup *setup)
           setup->volume, setup->count, setup->count == 1 ? "" : "s");
 }
 
+static const char *
+find_listed (const struct setup *setup, const char *disk)
+{
+  for (unsigned i = 0; i < setup->count; i++)
+    if (strcmp (setup->disks[i], disk) == 0)
+      return setup->disks[i];
+  return NULL;
+}
+
 void
 prepare_add (const struct setup *setup, const char *disk)
 {
   struct tl_ballot_entry bid, value;
-  const char *listed = NULL;
+  const char *listed = find_listed (setup, disk);
   char line[ARBITER_LINE];
   enum tl_ballot_next end;
   struct disk_run run;
@@ -142,9 +159,6 @@ prepare_add (const struct setup *setup, const char *disk)
   if (setup->count == 1)
     arbiter_fail ("add needs an arbiter of three disks; see \"Starting over\" "
                   "in twinlog-arbiter-disk(1)");
-  for (unsigned i = 0; i < setup->count; i++)
-    if (strcmp (setup->disks[i], disk) == 0)
-      listed = setup->disks[i];
   if (!listed)
     arbiter_fail ("%s is not one of the arbiter disks; first put it into "
                   "arbiter-disks= in place of the failed disk",
@@ -165,4 +179,58 @@ prepare_add (const struct setup *setup, const char *disk)
   printf ("%s is now an arbiter disk of %s.\nIf this path is new in "
           "arbiter-disks=, reload the primary, and then the secondary.\n",
           disk, setup->volume);
+}
+
+static void
+require_others (const struct setup *setup, const char *listed)
+{
+  char line[ARBITER_LINE];
+  enum tl_ballot_next end;
+  struct disk_run run;
+
+  if (setup->count == 1)
+    arbiter_fail ("%s is the only arbiter disk; to start over, use --force",
+                  listed);
+  end = run_task (&run, setup, (struct tl_ballot_task){.verb = TL_BALLOT_READ},
+                  listed);
+  if (end != TL_BALLOT_DONE) {
+    report_failure (&run, end, line);
+    arbiter_fail ("erase needs both other disks, or --force to start over: %s",
+                  line);
+  }
+}
+
+void
+prepare_erase (const struct setup *setup, const char *disk, bool forced)
+{
+  const char *listed = find_listed (setup, disk);
+  struct tl_ballot_header header;
+  const unsigned char *block;
+  int fd;
+
+  /* Another pair on the same storage may have a volume of the same name. */
+  if (!listed)
+    arbiter_fail ("%s is not one of the arbiter disks; give its path as in "
+                  "arbiter-disks=",
+                  disk);
+  /* This may take long, so the place and the header are checked afterwards. */
+  if (!forced)
+    require_others (setup, listed);
+  fd = open_unused (setup->volume, disk);
+  block = device_read (fd, 0, 1);
+  if (!block)
+    arbiter_fail ("cannot read %s: %m; check the disk", disk);
+  if (!tl_ballot_has_magic (block))
+    arbiter_fail ("%s has no arbiter header, so nothing was written; it is "
+                  "erased already, or the path is wrong",
+                  disk);
+  if (tl_ballot_decode_header (&header, block) &&
+      strcmp (header.volume, setup->volume) != 0 &&
+      strcmp (header.volume, ARBITER_SCRATCH) != 0)
+    arbiter_fail ("%s belongs to the volume %s, so nothing was written; check "
+                  "arbiter-disks=",
+                  disk, header.volume);
+  if (device_write_header (fd, NULL) == -1)
+    arbiter_fail ("cannot write %s: %m; check the disk", disk);
+  printf ("The arbiter header of %s is erased.\n", disk);
 }

@@ -3,7 +3,6 @@
  */
 #include "arbiter.h"
 #include "check_arbiter.h"
-#include "commands.h"
 #include "control.h"
 #include "facts.h"
 #include "in_force.h"

@@ -13,8 +13,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SCRATCH "arbiter-test" /* the volume's name begins with it */
-#define PREFIX "twinlog-test:" /* ... and each record with this */
+#define SCRATCH ARBITER_SCRATCH /* the volume's name begins with it */
+#define PREFIX "twinlog-test:"  /* ... and each record with this */
 #define RACERS 4
 #define HELP "; see twinlog-arbiter-test --help"
 

@@ -4,7 +4,6 @@
 #include "attach/device.h"
 #include "attach/hold.h"
 #include "attach/agent.h"
-#include "commands.h"
 #include "control.h"
 
 #include "config/typed.h"

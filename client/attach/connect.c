@@ -3,7 +3,8 @@
 #include "attach/hold.h"
 #include "attach/kernel.h"
 #include "attach/ublk.h"
-#include "commands.h"
+#include "lib/say.h"
+#include "lib/status.h"
 #include "lib/run.h"
 
 #include "core/exit.h"

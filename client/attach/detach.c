@@ -5,7 +5,7 @@
 #include "attach/kernel.h"
 #include "attach/lock.h"
 #include "attach/ublk.h"
-#include "commands.h"
+#include "lib/say.h"
 
 #include "core/exit.h"
 

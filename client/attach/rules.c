@@ -1,5 +1,5 @@
 #include "attach/rules.h"
-#include "commands.h"
+#include "lib/status.h"
 #include "facts.h"
 
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #include "attach/device.h"
 #include "attach/kernel.h"
 #include "attach/ublk_control.h"
-#include "commands.h"
+#include "lib/say.h"
 #include "lib/run.h"
 
 #include "core/exit.h"

@@ -2,7 +2,6 @@
 #include "attach/device.h"
 #include "attach/ublk.h"
 #include "lib/clock.h"
-#include "commands.h"
 #include "control.h"
 #include "facts.h"
 

@@ -2,7 +2,6 @@
 #include "arguments.h"
 #include "bench/pair.h"
 #include "bench/report.h"
-#include "commands.h"
 #include "control.h"
 
 #include "core/exit.h"
@@ -24,9 +23,7 @@ bench_check_options (const struct arguments *arguments, char *error,
 {
   struct bench_options options;
 
-  return arguments->command->run == command_bench
-             ? bench_options_parse (arguments, &options, error, error_size)
-             : 0;
+  return bench_options_parse (arguments, &options, error, error_size);
 }
 
 /* ---- The measurement ---- */

@@ -1,5 +1,5 @@
 #include "bench/pair.h"
-#include "commands.h"
+#include "lib/say.h"
 
 #include "core/exit.h"
 

@@ -1,7 +1,7 @@
 #include "bench/bench.h"
 #include "bench/channel.h"
 #include "lib/clock.h"
-#include "commands.h"
+#include "lib/say.h"
 
 #include "core/exit.h"
 #include "mirror/address.h"

@@ -1,6 +1,5 @@
 #include "bench/pair.h"
 #include "lib/clock.h"
-#include "commands.h"
 #include "control.h"
 #include "wait.h"
 

@@ -1,7 +1,6 @@
 #include "bench/bench.h"
 #include "arguments.h"
 #include "lib/clock.h"
-#include "commands.h"
 #include "control.h"
 #include "wait.h"
 

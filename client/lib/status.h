@@ -49,4 +49,7 @@ json_t *status_of (const char *control, const char *volume, const char *option);
 /* The kernel says WHO has sent the status; see SO_PASSCRED in unix(7). */
 bool status_sender (const char *control, struct ucred *who);
 
+/* The text of NODE at KEY, "?" where there is none. */
+const char *command_word (const json_t *node, const char *key);
+
 #endif

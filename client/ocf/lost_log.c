@@ -3,7 +3,7 @@
  */
 #include "ocf/resource.h"
 #include "attach/device.h"
-#include "commands.h"
+#include "lib/status.h"
 #include "takeover/machine.h"
 
 #include <sys/param.h>

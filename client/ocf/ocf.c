@@ -1,6 +1,5 @@
 #include "ocf/ocf.h"
 #include "lib/clock.h"
-#include "commands.h"
 #include "lib/options.h"
 #include "control.h"
 

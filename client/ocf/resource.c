@@ -1,7 +1,7 @@
 #include "ocf/resource.h"
-#include "arguments.h"
 #include "lib/clock.h"
-#include "commands.h"
+#include "lib/say.h"
+#include "lib/status.h"
 #include "facts.h"
 #include "pacemaker.h"
 

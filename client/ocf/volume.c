@@ -3,7 +3,8 @@
  */
 #include "ocf/resource.h"
 #include "lib/clock.h"
-#include "commands.h"
+#include "lib/say.h"
+#include "lib/status.h"
 #include "facts.h"
 #include "pacemaker.h"
 

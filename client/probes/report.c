@@ -1,6 +1,5 @@
 /* The key "probes" of a machine's report: twinlog-status(5). */
 #include "probes/probes.h"
-#include "commands.h"
 #include "facts.h"
 #include "lib/clock.h"
 

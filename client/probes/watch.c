@@ -1,6 +1,6 @@
 /* The watcher keeps the process running, and tells it what the node knows. */
 #include "probes/probes.h"
-#include "commands.h"
+#include "lib/status.h"
 #include "facts.h"
 #include "lib/clock.h"
 #include "lib/task.h"

@@ -2,7 +2,7 @@
  * agent that was killed cleans up when it starts again.
  */
 #include "takeover/watcher.h"
-#include "commands.h"
+#include "lib/status.h"
 #include "facts.h"
 #include "lib/clock.h"
 

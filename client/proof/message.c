@@ -1,6 +1,5 @@
 /* A round as JSON: for the peer, and as a result for people. */
 #include "takeover/watcher.h"
-#include "commands.h"
 #include "takeover/inspect.h"
 
 #include "control/status_json.h"

@@ -1,6 +1,6 @@
 /* The steps of one round: rules P2 to P4 of twinlog-takeover(7). */
 #include "takeover/watcher.h"
-#include "commands.h"
+#include "lib/status.h"
 #include "lib/clock.h"
 
 #include <string.h>

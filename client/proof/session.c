@@ -2,7 +2,6 @@
  * other, for as long as the command waits for the results.
  */
 #include "takeover/watcher.h"
-#include "commands.h"
 #include "lib/clock.h"
 
 #include <inttypes.h>

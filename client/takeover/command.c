@@ -1,9 +1,7 @@
-/* `twinlog takeover`: what twinlog-failover, twinlog-move and twinlog-pools do
- * around their attempt.
- */
+/* What `twinlog failover`, `move` and `pools` do around their attempt. */
 #include "takeover/command.h"
 #include "takeover/loss.h"
-#include "lib/options.h"
+#include "arguments.h"
 #include "pacemaker.h"
 
 #include <fcntl.h>
@@ -142,23 +140,17 @@ pools (struct machine *m)
   return m->options.follow ? goal_follow (m) : goal_leave (m);
 }
 
-int
-takeover_command (char **argv)
+static int
+run_verb (const struct arguments *arguments, const char *verb, char **words,
+          bool by_script)
 {
   static struct machine machine;
   struct machine *m = &machine;
-  const struct option_spec before[] = {
-      {"control", "PATH", .value = &m->options.control}, {0}};
-  struct option_reader reader = {
-      .program = "twinlog", .options = before, .rest = argv + 1};
-  enum option_token token = option_next (&reader);
   int status;
 
-  if (token == TOKEN_OPTION)
-    token = option_next (&reader);
-  if (token != TOKEN_OPERAND || strcmp (reader.text, "takeover") != 0)
-    return -1;
-  status = options_parse (&m->options, reader.rest);
+  m->options.control = arguments->value[OPTION_CONTROL];
+  m->options.by_script = by_script;
+  status = options_parse (&m->options, verb, words);
   if (status != -1)
     return status;
   say_begin (&m->options);
@@ -176,4 +168,17 @@ takeover_command (char **argv)
   default:
     return pools (m);
   }
+}
+
+int
+command_takeover (const struct arguments *arguments)
+{
+  return run_verb (arguments, arguments->name, arguments->rest, false);
+}
+
+int
+command_takeover_script (const struct arguments *arguments)
+{
+  return run_verb (arguments, arguments->rest[0] ?: "", arguments->rest + 1,
+                   true);
 }

@@ -1,11 +1,12 @@
-/* `twinlog takeover`, which twinlog-failover, twinlog-move and twinlog-pools
- * run.
- */
+/* `twinlog failover`, `twinlog move` and `twinlog pools`. */
 #ifndef TWINLOG_CLIENT_TAKEOVER_COMMAND_H
 #define TWINLOG_CLIENT_TAKEOVER_COMMAND_H
 
-/* If ARGV is `twinlog [--control PATH] takeover ...`, its exit status; else -1.
- */
-int takeover_command (char **argv);
+struct arguments;
+
+int command_takeover (const struct arguments *arguments);
+
+/* `twinlog takeover VERB`, which the script twinlog-VERB runs. */
+int command_takeover_script (const struct arguments *arguments);
 
 #endif

@@ -1,6 +1,6 @@
 /* The steps of the fence: F1 to F6 of twinlog-takeover(7). */
 #include "takeover/machine.h"
-#include "commands.h"
+#include "lib/status.h"
 #include "proof/proof.h"
 
 #include "state/state.h"

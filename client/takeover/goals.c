@@ -2,7 +2,6 @@
  * their ends become a last line and an exit status.
  */
 #include "takeover/loss.h"
-#include "commands.h"
 #include "control.h"
 
 #include <errno.h>

@@ -1,5 +1,4 @@
 #include "takeover/inspect.h"
-#include "commands.h"
 #include "control.h"
 #include "facts.h"
 #include "proof/proof.h"

@@ -2,7 +2,7 @@
  * number.
  */
 #include "takeover/inspect.h"
-#include "commands.h"
+#include "lib/status.h"
 #include "facts.h"
 
 #include "control/status_json.h"

@@ -3,7 +3,7 @@
  */
 #include "takeover/inspect.h"
 #include "takeover/watcher.h"
-#include "commands.h"
+#include "lib/status.h"
 #include "lib/task.h"
 
 #include <signal.h>

@@ -1,6 +1,5 @@
 /* twinlog-failover --accept-loss and --acknowledge-loss, on either machine. */
 #include "takeover/loss.h"
-#include "commands.h"
 #include "lib/clock.h"
 
 #include <poll.h>

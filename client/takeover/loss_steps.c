@@ -1,6 +1,5 @@
 /* The steps of an attempt that accepts the loss of the log. */
 #include "takeover/loss.h"
-#include "commands.h"
 #include "control.h"
 #include "disks/label_reads.h"
 

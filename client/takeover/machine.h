@@ -40,7 +40,8 @@ enum program { PROGRAM_FAILOVER, PROGRAM_MOVE, PROGRAM_POOLS };
 
 struct options {
   enum program program;
-  const char *name; /* of the program */
+  const char *name; /* of the program, as in the journal */
+  bool by_script;   /* of that name */
   char **words;     /* after the name */
   const char *volume, *control, *config, *socket, *device;
   const char *search, *share, *fence, *other;
@@ -118,7 +119,7 @@ struct machine {
 /* ---- options.c ---- */
 
 /* -1: continue.  Else the exit status; the help or one line was printed. */
-int options_parse (struct options *options, char **argv);
+int options_parse (struct options *options, const char *verb, char **words);
 int options_refuse (const struct options *options, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
 

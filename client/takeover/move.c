@@ -1,6 +1,7 @@
 /* twinlog-move: both halves, and the way back if the second half fails. */
 #include "takeover/machine.h"
 #include "lib/clock.h"
+#include "lib/say.h"
 #include "facts.h"
 
 #include "control/status_json.h"
@@ -17,19 +18,6 @@
 
 enum outcome { SERVED_THERE, UNSERVED_THERE, SERVED_HERE, UNSERVED_HERE };
 
-/* WORD as a shell reads it, after PREFIX. */
-static void
-quote (FILE *line, const char *prefix, const char *word)
-{
-  fprintf (line, "%s'", prefix);
-  for (; *word; word++)
-    if (*word == '\'')
-      fputs ("'\\''", line);
-    else
-      fputc (*word, line);
-  fputc ('\'', line);
-}
-
 /* The command line for the other machine, to be freed. */
 static char *
 line_for_peer (const struct options *o, const char *flags)
@@ -41,10 +29,10 @@ line_for_peer (const struct options *o, const char *flags)
   FILE *line = allocated (open_memstream (&text, &size));
 
   if (command && command[0]) {
-    quote (line, "TWINLOG_COMMAND=", command);
+    say_quoted (line, "TWINLOG_COMMAND=", command);
     fputc (' ', line);
   }
-  quote (line, "", script ? script : "twinlog-move");
+  say_quoted (line, "", script ? script : "twinlog-move");
   fputs (flags, line);
   for (char **word = o->words; *word; word++)
     if (strcmp (*word, "--other") == 0)
@@ -52,7 +40,7 @@ line_for_peer (const struct options *o, const char *flags)
     else if (strcmp (*word, "--dry-run") != 0 &&
              strcmp (*word, "--force") != 0 && strcmp (*word, "--") != 0 &&
              strncmp (*word, "--other=", 8) != 0)
-      quote (line, " ", *word);
+      say_quoted (line, " ", *word);
   fclose (line);
   return text;
 }

@@ -1,8 +1,6 @@
 /* The facts of the volume's node, from its status and its settings in force. */
 #include "takeover/machine.h"
-#include "arguments.h"
 #include "attach/device.h"
-#include "commands.h"
 #include "control.h"
 #include "facts.h"
 

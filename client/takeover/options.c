@@ -1,6 +1,6 @@
-/* The command lines of twinlog-failover, twinlog-move and twinlog-pools. */
+/* The command lines of `twinlog failover`, `move` and `pools`. */
 #include "takeover/machine.h"
-#include "commands.h"
+#include "lib/say.h"
 #include "lib/options.h"
 
 #include "config/typed.h"
@@ -16,6 +16,7 @@
 #define ALL (FAILOVER | MOVE | POOLS)
 #define AT(field) offsetof (struct options, field)
 #define NO_BREAK_SPACE "\xc2\xa0"
+#define EXPECTED_POOLS "expected follow, leave, prepare or drain, then a volume"
 
 enum kind { FLAG, TEXT, TEXT_OR_EMPTY, SECONDS, SOME_SECONDS, POOL };
 
@@ -27,9 +28,9 @@ static const struct form {
   const char *help;
 } forms[] = {
     {"--follow", "", POOLS, FLAG, AT (follow),
-     "keep running, and serve the pools whenever this node is Primary"},
+     "keep serving the pools whenever this node is Primary"},
     {"--leave", "", POOLS, FLAG, AT (leave),
-     "export the pools, and give the role to the peer if it is ready"},
+     "export the pools, and give the role to a ready peer"},
     {"--prepare", "", POOLS, FLAG, AT (prepare),
      "change to write-through if --leave would do so"},
     {"--drain", "", POOLS, FLAG, AT (drain),
@@ -78,24 +79,25 @@ static const struct form {
 #define FORMS (sizeof forms / sizeof *forms)
 
 static const struct {
-  const char *word, *name, *usage, *statuses;
+  const char *word, *name, *command, *example, *usage, *statuses;
 } programs[] = {
     [PROGRAM_FAILOVER] =
-        {"failover", "twinlog-failover",
+        {"failover", "twinlog-failover", "twinlog failover",
+         "slog0 --fenced --dry-run",
          "VOLUME [--fence COMMAND | --fenced] [options]\n\n"
          "Run on the surviving machine.  Promotes this node if it has every\n"
          "acknowledged write, fences the other machine, and serves the pools.",
          "; 3 refused to protect data;\n4 node unreachable; 6 served, except "
          "for what the last line names"},
     [PROGRAM_MOVE] =
-        {"move", "twinlog-move",
+        {"move", "twinlog-move", "twinlog move", "slog0 --dry-run",
          "VOLUME [--other COMMAND | --take] [options]\n\n"
          "Run on the machine that serves.  Exports the pools, gives the "
          "primary "
          "role\nto the peer, and serves the pools there.",
          "; 3 refused to protect data;\n4 node unreachable; 6 moved, except "
          "for what the last line names"},
-    [PROGRAM_POOLS] = {"pools", "twinlog-pools",
+    [PROGRAM_POOLS] = {"pools", "twinlog-pools", "twinlog pools", "leave slog0",
                        "VOLUME (--follow | --leave | --prepare | --drain) "
                        "[options]\n\n"
                        "Keeps the ZFS pools that have their log on VOLUME on "
@@ -104,12 +106,35 @@ static const struct {
                        ""},
 };
 
+static const char *
+as_typed (const struct options *o)
+{
+  return o->by_script ? o->name : programs[o->program].command;
+}
+
+/* `twinlog pools leave VOLUME` is twinlog-pools VOLUME --leave. */
+static bool
+has_subcommands (const struct options *o)
+{
+  return o->program == PROGRAM_POOLS && !o->by_script;
+}
+
+static const struct form *
+find_subcommand (const struct options *o, const char *word)
+{
+  for (const struct form *f = forms; f < forms + FORMS; f++)
+    if (has_subcommands (o) && f->programs == POOLS &&
+        strcmp (f->name + 2, word) == 0)
+      return f;
+  return NULL;
+}
+
 int
 options_refuse (const struct options *o, const char *format, ...)
 {
   va_list list;
 
-  fprintf (stderr, "%s: ", o->name);
+  fprintf (stderr, "%s: ", as_typed (o));
   va_start (list, format);
   vfprintf (stderr, format, list);
   va_end (list);
@@ -120,14 +145,26 @@ options_refuse (const struct options *o, const char *format, ...)
 static int
 help (const struct options *o)
 {
-  printf ("usage: %s %s\nSteps that are already done are skipped, so it can "
-          "be run again.\n\n",
-          o->name, programs[o->program].usage);
+  const char *usage = programs[o->program].usage;
+
+  printf ("usage: %s ", as_typed (o));
+  if (has_subcommands (o)) {
+    fputs ("COMMAND VOLUME [options]", stdout);
+    usage += strcspn (usage, "\n");
+  }
+  printf ("%s\nSteps that are already done are skipped, so it can be run "
+          "again.\n\n",
+          usage);
   for (const struct form *f = forms; f < forms + FORMS; f++)
-    if (f->programs & 1U << o->program)
+    if (find_subcommand (o, f->name + 2))
+      printf ("  %s %-*s %s\n", f->name + 2, 20 - (int)strlen (f->name),
+              "VOLUME", f->help);
+    else if (f->programs & 1U << o->program)
       printf ("  %s %-*s %s\n", f->name, 18 - (int)strlen (f->name),
               f->argument, f->help);
   puts ("  -h, --help, --version");
+  printf ("\nExample:\n  %s %s\n", programs[o->program].command,
+          programs[o->program].example);
   printf ("\nExit status: 0 done; 1 a step failed; 2 wrong usage%s.\n",
           programs[o->program].statuses);
   return command_written ();
@@ -214,10 +251,10 @@ take_words (struct options *o)
 {
   struct option_spec specs[FORMS + 1] = {0};
   struct option_reader reader = {
-      .program = o->name, .options = specs, .rest = o->words};
+      .program = as_typed (o), .options = specs, .rest = o->words};
   const struct form *own[FORMS];
   enum option_token token;
-  unsigned n = 0;
+  unsigned n = 0, operands = 0;
   int status = -1;
 
   for (const struct form *f = forms; f < forms + FORMS; f++)
@@ -235,6 +272,11 @@ take_words (struct options *o)
       status = help (o);
     else if (token != TOKEN_OPERAND)
       status = option_answer (&reader, token);
+    else if (operands++ == 1 && find_subcommand (o, o->volume)) {
+      status = take_value (o, find_subcommand (o, o->volume), NULL);
+      o->volume = reader.text;
+    } else if (o->volume && operands == 2 && has_subcommands (o))
+      status = options_refuse (o, EXPECTED_POOLS);
     else if (o->volume)
       status = options_refuse (o, "there is one volume, not %s and %s",
                                o->volume, reader.text);
@@ -288,24 +330,25 @@ check (struct options *o)
                            "--prepare excludes --follow, --leave and --drain");
   if (o->program == PROGRAM_POOLS && !o->follow && !o->leave && !o->drain &&
       !o->prepare)
-    return options_refuse (o, "--follow or --leave?");
+    return options_refuse (o, o->by_script ? "--follow or --leave?"
+                                           : EXPECTED_POOLS);
   return -1;
 }
 
 int
-options_parse (struct options *o, char **argv)
+options_parse (struct options *o, const char *verb, char **words)
 {
   const char *control = o->control;
   int status;
 
   o->program = PROGRAM_FAILOVER;
-  while (!argv[0] || strcmp (argv[0], programs[o->program].word) != 0)
+  while (strcmp (verb, programs[o->program].word) != 0)
     if (o->program++ == PROGRAM_POOLS)
-      return command_complain (TL_USAGE, "takeover is run by twinlog-failover, "
-                                         "twinlog-move and twinlog-pools; see "
-                                         "twinlog-pools(1)");
+      return command_complain (
+          TL_USAGE,
+          "takeover is not a command; use twinlog move or twinlog failover");
   o->name = programs[o->program].name;
-  o->words = argv + 1;
+  o->words = words;
   o->search = "/dev/disk/by-id";
   o->share = ZFS_SHARE;
   o->timeout = 30000;

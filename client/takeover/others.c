@@ -2,7 +2,7 @@
  * volume that may exist but cannot be asked is TL_NODE_SILENT.
  */
 #include "takeover/machine.h"
-#include "commands.h"
+#include "lib/status.h"
 #include "facts.h"
 
 #include "core/line.h"

@@ -1,6 +1,5 @@
 /* What the two machines tell each other, through their nodes. */
 #include "takeover/loss.h"
-#include "commands.h"
 #include "control.h"
 #include "facts.h"
 

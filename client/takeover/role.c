@@ -5,6 +5,7 @@
 #include "lib/clock.h"
 #include "takeover/inspect.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +26,7 @@ command (const struct machine *m, const char *verb, const char *flag,
   bool attaches = strcmp (verb, "attach") == 0;
   unsigned n = 1;
 
-  argv[0] = program && program[0] ? program : "twinlog";
+  argv[0] = program && program[0] ? program : program_invocation_name;
   if (o->control_given) {
     argv[n++] = "--control";
     argv[n++] = o->control;

@@ -3,7 +3,6 @@
  */
 #include "takeover/watcher.h"
 #include "attach/device.h"
-#include "commands.h"
 #include "disks/block.h"
 #include "lib/task.h"
 

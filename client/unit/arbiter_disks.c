@@ -7,7 +7,7 @@
  */
 #include "unit/unit.h"
 #include "arbiter/table.h"
-#include "commands.h"
+#include "lib/say.h"
 #include "lib/run.h"
 
 #include "file/file.h"

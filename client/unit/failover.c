@@ -3,16 +3,15 @@
  * variable that notify= has anyway.
  */
 #include "unit/unit.h"
-#include "commands.h"
+#include "lib/say.h"
 
 #include "file/file.h"
+#include "node/hold.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#define PROGRAM "twinlog-failover"
 
 static bool
 skip (const char **text, const char *begin)
@@ -79,13 +78,12 @@ check_meant (const char *file, const char *command)
     n = read (fd, script, sizeof script - 1);
     close (fd);
   }
-  if (strstr (command, PROGRAM) || (n > 0 && strstr (script, PROGRAM)))
+  if (tl_names_failover (command) || (n > 0 && tl_names_failover (script)))
     return TL_DONE;
   return command_complain (
       TL_FAILED,
-      "%s: root runs notify= only for a failover; name " PROGRAM
-      " there, or a script that does, by its "
-      "full path",
+      "%s: root runs notify= only for a failover; name twinlog failover "
+      "--notify there, or a script that does, by its full path",
       file);
 }
 

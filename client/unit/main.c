@@ -1,6 +1,6 @@
 /* The `twinlog-unit` command. */
 #include "unit/unit.h"
-#include "commands.h"
+#include "lib/say.h"
 #include "in_force.h"
 #include "lib/host.h"
 #include "lib/options.h"

@@ -4,7 +4,7 @@
  * another one at the end.
  */
 #include "unit/unit.h"
-#include "commands.h"
+#include "lib/say.h"
 
 #include "file/file.h"
 #include "file/rights.h"

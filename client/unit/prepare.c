@@ -3,7 +3,6 @@
  * by mistake.  Directories that are there stay root's.
  */
 #include "unit/unit.h"
-#include "commands.h"
 #include "control.h"
 
 #include "file/file.h"

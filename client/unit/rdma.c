@@ -4,7 +4,7 @@
  * resolve the list again before the next command.
  */
 #include "unit/unit.h"
-#include "commands.h"
+#include "lib/say.h"
 #include "lib/host.h"
 #include "lib/run.h"
 

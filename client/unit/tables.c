@@ -4,7 +4,7 @@
  */
 #include "unit/unit.h"
 #include "arbiter/table.h"
-#include "commands.h"
+#include "lib/say.h"
 #include "lib/run.h"
 
 #include <limits.h>

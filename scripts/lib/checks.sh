@@ -76,6 +76,33 @@ check_imports() {
   ! grep -rnE '^\s*(from|import) +(\w+\.)*test_|^\s*from .* import test_' tests
 }
 
+# uses USERS OTHERS: the lines in the files USERS that include one of the files
+# OTHERS, or name a function or table that OTHERS define.  Both are lists.
+# shellcheck disable=SC2086
+uses() {
+  awk 'FNR == 1 && FILENAME ~ /\.h$/ {
+      print "#include [\"<](.*\\.\\./)?(client/)?" FILENAME
+    }
+    /^[a-z]+_[a-z_0-9]+ \(/ && last !~ /static/ { print "\\b" $1 " \\(" }
+    /^const .*\] = / {
+      sub(/\[.*/, ""); sub(/.*[ *]/, ""); print "\\b" $0 "\\b([^.]|$)"
+    }
+    { last = $0 }' $2 | LC_ALL=C grep -HnEf - $1
+}
+
+# client/lib uses no other part of the client, and only main.c uses the command
+# table, its parser and its help.
+check_layout() {
+  local all table='^(command_line|command_table|help|main)\.'
+  all=$(sources | sed -n 's,^\(\./\)\?client/\(.*\.[ch]\)$,\2,p')
+  cd "$ROOT/client" || return
+  ! {
+    uses "$(grep ^lib/ <<<"$all")" "$(grep -v ^lib/ <<<"$all")"
+    uses "$(grep -vE "$table" <<<"$all")" "$(grep -E "$table" <<<"$all")"
+    true
+  } 2>&1 | grep .
+}
+
 check_manual() {
   local file count=0
   cd "$ROOT" || return

@@ -8,12 +8,27 @@
  */
 #define RECENT 200000
 
+bool
+tl_names_failover (const char *text)
+{
+  if (strstr (text, "twinlog-failover"))
+    return true;
+  /* Without --notify, the two words may be the subject of a mail. */
+  while ((text = strstr (text, "twinlog"))) {
+    text += strlen ("twinlog");
+    text += strspn (text, " \t\"'");
+    if (strncmp (text, "failover", strlen ("failover")) == 0)
+      return strstr (text, "--notify") != NULL;
+  }
+  return false;
+}
+
 const char *
 tl_notify_word (const char *command)
 {
   if (!command)
     return "none";
-  return strstr (command, "twinlog-failover") ? "failover" : "command";
+  return tl_names_failover (command) ? "failover" : "command";
 }
 
 const char *

@@ -22,6 +22,9 @@ struct tl_holding {
 /* The facts that CONFIG alone gives. */
 struct tl_hold_facts tl_hold_facts_of (const struct tl_node_config *config);
 
+/* Does TEXT, a command of notify= or its script, run a failover? */
+bool tl_names_failover (const char *text);
+
 /* The words of the status: "notify" of the parameters, and "log-reason". */
 const char *tl_notify_word (const char *command);
 const char *tl_hold_word (enum tl_hold hold);

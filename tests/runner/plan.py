@@ -133,6 +133,7 @@ def other_jobs(size: int) -> Iterator[Job]:
                            ('flake8', 'check_python'),
                            ('javascript', 'check_javascript'),
                            ('imports', 'check_imports'),
+                           ('layout', 'check_layout'),
                            ('podchecker', 'check_manual'),
                            ('mutants-apply', 'check_mutants')):
         yield computing(name, 'lint', shell(function))

@@ -4,7 +4,7 @@ labels_dep = declare_dependency(compile_args: '-DLABELS="@0@/labels"'.format(
 foreach name : ['answers', 'arguments', 'control', 'exports', 'help',
   'labels', 'listing', 'live', 'metrics', 'run', 'show', 'size', 'wake']
   unit_programs += {'client-' + name: executable('test_' + name,
-    'test_' + name + '.c', dependencies: [unit_dep, client_dep, labels_dep])}
+    'test_' + name + '.c', dependencies: [unit_dep, table_dep, labels_dep])}
 endforeach
 
 unit_programs += {'client-fencing': executable('test_fencing', 'test_fencing.c',

@@ -1,5 +1,5 @@
 /* The arguments of the `twinlog` command. */
-#include "arguments.h"
+#include "command_table.h"
 #include "commands.h"
 
 #include "unit.h"
@@ -24,6 +24,9 @@ parse (const char *line)
   return arguments_parse (&arguments, argc, argv, error, sizeof error);
 }
 
+#define CHECK_EXPECTED                                                         \
+  "expected: twinlog check VOLUME|FILE [PARAMETER=VALUE ...] [--json] "        \
+  "[--parameters] [--services] [--prove-fence], without --control"
 #define TIMEOUT_ALLOWED                                                        \
   "expected seconds from 0 to 1000000, such as 30, 0.5 or 500ms"
 
@@ -40,11 +43,10 @@ static const struct {
     {"status -", "unknown option -; see twinlog --help"},
     {"status --=x", "unknown option --=x; see twinlog --help"},
     {"status --json=1", "--json takes no value"},
-    {"check", "expected: twinlog check FILE [PARAMETER=VALUE ...] [--json] "
-              "[--prove-fence], "
-              "without --control"},
-    {"check x --control y", "expected: twinlog check FILE [PARAMETER=VALUE "
-                            "...] [--json] [--prove-fence], without --control"},
+    {"check", CHECK_EXPECTED},
+    {"check x --control y", CHECK_EXPECTED},
+    {"help explode", "unknown command \"explode\"; see twinlog --help"},
+    {"--force move a", "put --force after \"move\"; see twinlog move --help"},
     {"check x --force", "check takes no --force; see twinlog check --help"},
     {"status a --all", "--all lists every volume: name none, and leave out "
                        "--control and --watch"},

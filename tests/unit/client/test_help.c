@@ -1,5 +1,5 @@
 /* The text of --help, against what the parser takes. */
-#include "arguments.h"
+#include "command_table.h"
 #include "help.h"
 #include "size.h"
 
@@ -66,6 +66,15 @@ takes (const struct command *command, enum option option)
          !strstr (error, "without --control");
 }
 
+/* The first command from C on whose options are in the table. */
+static const struct command *
+tabled (const struct command *c)
+{
+  while (c->takes == TAKES_REST || c->takes == TAKES_COMMAND)
+    c++;
+  return c;
+}
+
 static void
 assert_fits (const char *text)
 {
@@ -81,24 +90,30 @@ assert_fits (const char *text)
 START_TEST (all_fits_80_columns)
 {
   assert_fits (help (NULL));
-  for (const struct command *c = command_table; c->name; c++)
+  for (const struct command *c = command_table; c->name; c = tabled (c + 1))
     assert_fits (help (c));
 }
 END_TEST
 
 START_TEST (a_line_for_each_command)
 {
-  const char *line = strstr (help (NULL), "\nCommands:\n");
+  static const char *const titles[] = {
+      "\nDaily use:\n", "\nSetup:\n", "\nRecovery:\n", "\nManual operation:\n"};
+  const char *text = help (NULL), *line, *title;
   char name[32];
 
-  ck_assert_ptr_nonnull (line);
   for (const struct command *c = command_table; c->name; c++) {
-    line = strchr (line + 1, '\n');
-    ck_assert_int_eq (sscanf (line, "%31s", name), 1);
-    ck_assert_str_eq (name, c->name);
     ck_assert_ptr_null (c->options[COMMAND_OPTIONS - 1].help);
+    snprintf (name, sizeof name, "\n  %s ", c->name);
+    line = strstr (text, name);
+    if (c->group == GROUP_UNLISTED) {
+      ck_assert_ptr_null (line);
+      continue;
+    }
+    title = strstr (text, titles[c->group]);
+    ck_assert_msg (title && line > title && line < strstr (title, "\n\n"), "%s",
+                   c->name);
   }
-  ck_assert_int_eq (strchr (line + 1, '\n')[1], '\n');
 }
 END_TEST
 
@@ -108,7 +123,7 @@ START_TEST (each_command_shows_its_own_options)
     bool general = i == OPTION_HELP || i == OPTION_VERSION, used = general;
 
     ck_assert_int_eq (has (help (NULL), "", i), general || i == OPTION_CONTROL);
-    for (const struct command *c = command_table; c->name; c++) {
+    for (const struct command *c = command_table; c->name; c = tabled (c + 1)) {
       bool own = !general && takes (c, i);
 
       ck_assert_msg (has (help (c), "\n  ", i) == own &&
@@ -125,7 +140,7 @@ START_TEST (each_example_parses)
 {
   static const char title[] = "\nExample:\n";
 
-  for (const struct command *c = command_table; c->name; c++) {
+  for (const struct command *c = command_table; c->name; c = tabled (c + 1)) {
     const char *example = strstr (help (c), title);
 
     ck_assert_ptr_nonnull (example);

@@ -26,7 +26,24 @@ offers() {
   exit 1
 }
 
-offers 'status switchover size' s
+TWINLOG_SYSROOT=$(mktemp -d)
+trap 'rm -r "$TWINLOG_SYSROOT"' EXIT
+mkdir -p "$TWINLOG_SYSROOT"/{etc,run}/twinlog
+touch "$TWINLOG_SYSROOT"/{etc/twinlog/{example,one}.conf,run/twinlog/two.ctl}
+
+offers 'move metrics' m
+offers 'failover forget-peer' help f
+offers '' help move ''
+offers 'status seed' arbiter s
+offers 'follow leave prepare drain' pools ''
+offers '--accept-loss --acknowledge-loss' failover one --ac
+offers '--rounds' arbiter test one --r
+offers "$1" arbiter seed --config "$1"
+for verb in status check move failover; do
+  offers 'one two' "$verb" ''
+done
+offers 'one two' arbiter status ''
+offers 'two' pools leave t
 offers '--control --fenced --force --help --restored' promote --
 offers '--help --seconds' size --
 offers '--connections --content --control' bench --con
@@ -46,7 +63,7 @@ offers '--config --control' --con
 offers "$1" --config "$1"
 
 program=twinlog-arbiter-disk
-offers 'init status add read cas' ''
+offers 'init status add erase read cas' ''
 offers 'add' --timeout 5 a
 offers '--json' status --j
 offers "$1" --config "$1"
