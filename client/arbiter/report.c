@@ -110,7 +110,7 @@ report_failure (const struct disk_run *run, enum tl_ballot_next end,
     snprintf (line, ARBITER_LINE,
               "too few arbiter disks can be read (%.1500s); %s", disks,
               count (run, TL_DISK_BLANK) > run->setup->count / 2
-                  ? "if they are new, run twinlog-arbiter-disk init"
+                  ? "if they are new, run twinlog arbiter init"
                   : "check the disks and arbiter-disks=");
   else if (end == TL_BALLOT_STRANGER)
     snprintf (line, ARBITER_LINE,
@@ -202,7 +202,7 @@ report_status (const struct setup *setup, bool json)
   else if (count (&run, TL_DISK_GOOD) < setup->count)
     snprintf (problem, sizeof problem,
               "only 2 of 3 arbiter disks answer (%.1500s); repair that disk, "
-              "or replace it with twinlog-arbiter-disk add",
+              "or replace it with twinlog arbiter add",
               disks);
   if (json)
     print_json (&run, end == TL_BALLOT_DONE, problem);

@@ -116,7 +116,7 @@ static const struct {
                           "check its cable, or replace it"},
     [TL_PROOF_ARBITER_NEEDED] =
         {"arbiter-needed", "a reservation could cost the standby its arbiter",
-         "twinlog-arbiter-disk status must show three disks there"},
+         "twinlog arbiter status must show three disks there"},
     [TL_PROOF_HAS_KEY] =
         {"has-key", "the disk has a key that is not the proof's",
          "see \"Clearing a reservation\" in twinlog-recovery(7)"},

@@ -118,7 +118,7 @@ serve_address_start (const struct serve_config *config)
   if (r < 0) {
     unlink (note);
     return serve_complain (
-        TL_FAILED, "cannot add %s to %s: %s; run twinlog-serve check %s",
+        TL_FAILED, "cannot add %s to %s: %s; run twinlog check %s --services",
         address->text, address->interface, nl_geterror (r), config->file);
   }
   if (!serve_announce (address))

@@ -27,7 +27,7 @@ skip (struct machine *m, struct tl_decision decision)
   else if (decision.reason == TL_BECAUSE_NOT_EXPORTED)
     lack (m,
           "pool %s was not exported by %s; once the other machine is off, run "
-          "twinlog-failover %s --fenced --pool %s%s%s",
+          "twinlog failover %s --fenced --pool %s%s%s",
           name, pool->is.hostname[0] ? pool->is.hostname : "its last machine",
           m->options.volume, quote, name, quote);
   else

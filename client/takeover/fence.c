@@ -123,7 +123,7 @@ fence_power_off (struct machine *m)
   if (!command)
     return fail (m, TL_FAILED,
                  "the node runs with takeover=COMMAND, but its file lacks that "
-                 "command: restore the line, or run twinlog-failover --fence");
+                 "command: restore the line, or run twinlog failover --fence");
   /* The command of takeover= may contain a password. */
   if (!announce (m, "fencing the other machine: %s",
                  m->options.fence ? command : "the command of takeover="))

@@ -19,11 +19,10 @@ goal_begin (struct machine *m)
   m->lock = host_lock (m->options.volume, "lock", PATIENCE);
   if (m->lock == -1)
     return errno == EWOULDBLOCK
-               ? stop (
-                     TL_FAILED,
-                     "another twinlog-failover, twinlog-move or twinlog-pools "
-                     "of %s is in progress",
-                     m->options.volume)
+               ? stop (TL_FAILED,
+                       "another twinlog failover, move or pools "
+                       "of %s is in progress",
+                       m->options.volume)
                : stop (TL_FAILED, "cannot lock /run/twinlog-%s.lock: %m",
                        m->options.volume);
   if (by_hand && m->options.n_pools > 0) {
@@ -67,7 +66,7 @@ explain (struct machine *m, struct tl_decision end)
   switch (end.reason) {
   case TL_BECAUSE_PRIMARY_LIVES:
     return stop (TL_REFUSED, "the other node is Primary and connected: for a "
-                             "planned move use twinlog-move");
+                             "planned move use twinlog move");
   case TL_BECAUSE_POOL_LIVES:
   case TL_BECAUSE_POOLS_UNKNOWN:
   case TL_BECAUSE_PEER_UNREPORTED:
@@ -93,7 +92,7 @@ explain (struct machine *m, struct tl_decision end)
                  "this node must not take over: nothing was changed");
   case TL_BECAUSE_NO_PRIMARY:
     return stop (TL_REFUSED, "neither node is Primary: use twinlog promote, or "
-                             "twinlog-failover if the other machine is dead");
+                             "twinlog failover if the other machine is dead");
   case TL_BECAUSE_PEER_BEHIND:
     return stop (TL_REFUSED, "the peer is not connected and UpToDate, so it "
                              "cannot take over: nothing was changed");
@@ -119,12 +118,12 @@ explain (struct machine *m, struct tl_decision end)
   case TL_BECAUSE_PEER_HAS_ONLY_COPY:
     return stop (unchanged ? TL_REFUSED : TL_FAILED,
                  "%s, so it is not powered off: see twinlog status; if it is "
-                 "off already, run twinlog-failover with --fenced",
+                 "off already, run twinlog failover with --fenced",
                  tl_reason_text (end.reason));
   case TL_BECAUSE_NOT_PRIMARY:
     if (unchanged && m->options.take)
       return stop (TL_REFUSED, "this node is not Primary: first run "
-                               "twinlog-move on the primary's machine");
+                               "twinlog move on the primary's machine");
     /* fall through */
   default:
     return stop (unchanged && end.step == TL_STEP_REFUSE ? TL_REFUSED

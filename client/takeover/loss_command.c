@@ -20,14 +20,14 @@ loss_refuse (const struct machine *m)
   if (node->connected)
     return stop (TL_REFUSED,
                  "both nodes have lost the synchronous writes of the last "
-                 "seconds; to serve without them, run twinlog-failover %s "
+                 "seconds; to serve without them, run twinlog failover %s "
                  "--accept-loss",
                  m->options.volume);
   return stop (
       TL_REFUSED,
       "this node must not take over: the other machine may have the "
       "last acknowledged writes, so start it or repair the link. If it "
-      "is off for good, twinlog-failover %s --accept-loss --fenced "
+      "is off for good, twinlog failover %s --accept-loss --fenced "
       "serves with the loss of those writes",
       m->options.volume);
 }

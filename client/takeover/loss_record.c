@@ -91,7 +91,7 @@ loss_turn (struct watcher *w, struct tl_decision next)
     if (loss_write (m, LOSS_OWN, ""))
       inform ("acknowledged on the other machine: %s", text);
   } else if (w->now >= w->remind_at) {
-    inform ("%s; to acknowledge this, run twinlog-failover %s "
+    inform ("%s; to acknowledge this, run twinlog failover %s "
             "--acknowledge-loss",
             text, m->options.volume);
     w->remind_at = w->now + REMIND_EVERY;

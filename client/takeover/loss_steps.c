@@ -215,7 +215,7 @@ loss_conclude (struct machine *m)
     inform ("nothing was lost: each pool was exported, or had its log offline");
   } else
     inform (
-        "the loss stays in twinlog status until you run twinlog-failover %s "
+        "the loss stays in twinlog status until you run twinlog failover %s "
         "--acknowledge-loss",
         m->options.volume);
   if (m->facts.node.mark.kind != TL_MARK_NONE)

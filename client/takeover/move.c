@@ -167,7 +167,7 @@ explain_failure (const struct machine *m, enum outcome outcome)
     return stop (
         TL_FAILED,
         "the other node has the role, but its machine does not serve "
-        "everything yet; see %s. Correct that, or run twinlog-move there "
+        "everything yet; see %s. Correct that, or run twinlog move there "
         "to move back",
         log);
   if (outcome == SERVED_HERE)

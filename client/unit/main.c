@@ -23,7 +23,7 @@ static const char usage[] =
     "  reload    the same for a node that runs, and takes nothing back\n"
     "  record    remember the settings with which the node runs\n"
     "  release   take back the partitions of its spool and its arbiter\n"
-    "  failover  run the command of notify=, if that runs twinlog-failover\n"
+    "  failover  run the command of notify=, if that runs twinlog failover\n"
     "  tables    check partition tables for the arbiter; prepare starts this\n";
 
 static int

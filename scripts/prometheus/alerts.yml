@@ -92,7 +92,7 @@ groups:
         annotations:
           summary: "{{ $labels.volume }}: the pools were imported without their last writes"
           description: >-
-            Check the clients' data. Then run twinlog-failover
+            Check the clients' data. Then run twinlog failover
             {{ $labels.volume }} --acknowledge-loss.
             See twinlog-recovery(7), "A loss was accepted".
 
@@ -154,7 +154,7 @@ groups:
         annotations:
           summary: "{{ $labels.volume }}: an arbiter disk does not answer on {{ $labels.instance }}"
           description: >-
-            twinlog-arbiter-disk status {{ $labels.volume }} names the disk.
+            twinlog arbiter status {{ $labels.volume }} names the disk.
             See twinlog-recovery(7), "The arbiter fails".
 
       - alert: TwinlogDown

@@ -59,7 +59,7 @@ advise_restored (const struct tl_core *c)
   if (c->hold.facts.own == TL_AUTOMATION_TAKEOVER && !c->spool.found.lossless &&
       (c->phase == PHASE_NONE || peer_knows_marks (c)))
     snprintf (command.text, sizeof command.text,
-              "twinlog-failover %s --accept-loss", c->volume);
+              "twinlog failover %s --accept-loss", c->volume);
   else
     snprintf (command.text, sizeof command.text,
               "twinlog promote %s --restored", c->volume);
@@ -78,7 +78,7 @@ last_resort (const struct tl_core *c)
 
   if (c->hold.facts.own == TL_AUTOMATION_TAKEOVER)
     snprintf (command.text, sizeof command.text,
-              "twinlog-failover %s --accept-loss%s", c->volume,
+              "twinlog failover %s --accept-loss%s", c->volume,
               unread ? " --force" : "");
   else
     snprintf (command.text, sizeof command.text, "twinlog promote %s --force",

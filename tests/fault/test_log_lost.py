@@ -47,7 +47,7 @@ def test_command():
     (site.b.root / POOLS).unlink()
     both_refuse(site)
     contains(site.b.run('failover', expect=REFUSED),
-             ['have lost', 'twinlog-failover slog0 --accept-loss'], 'refusal')
+             ['have lost', 'twinlog failover slog0 --accept-loss'], 'refusal')
     site.a.run(*ACCEPT, '--dry-run')
     equal((imports(site), loss(site.a)), ([], None), 'the changes so far')
     contains(site.b.run(*ACCEPT), ['to pool tank', 'may be lost'], 'the loss')
@@ -170,7 +170,7 @@ def test_spools():
     worse, = (machine for machine in site.nodes
               if not machine.node.get('may-accept-loss'))
     contains(site.other(worse).node.get('may-promote-reason'),
-             ['twinlog-failover slog0 --accept-loss'], 'the advice')
+             ['twinlog failover slog0 --accept-loss'], 'the advice')
     contains(worse.run(*ACCEPT, '--dry-run', expect=REFUSED),
              ['would: asking the other'], 'the dry run')
     contains(worse.run(*ACCEPT, '--pool', 'tank', expect=REFUSED),

@@ -49,7 +49,7 @@ def test_words():
 def test_init_refuses():
     disks = Disks()
     last = disks.paths[2]
-    one_line(disks.run('a', 'read'), UNKNOWN, 'twinlog-arbiter-disk init')
+    one_line(disks.run('a', 'read'), UNKNOWN, 'twinlog arbiter init')
     for script, expected in (
             ('mkfs.ext4 -qF $0 2>&1', 'ext4'),
             ('mkswap $0', 'swap'),

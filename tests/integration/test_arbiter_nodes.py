@@ -57,7 +57,7 @@ def test_failover():
 def test_init_is_missing():
     disks = Disks()
     both = pair.Pair(arbiter=False, arbiter_disks=disks.list()).start()
-    both.a.says('twinlog-arbiter-disk init')
+    both.a.says('twinlog arbiter init')
     disks.init()
     both.b.wait(trouble='')
     both.b.twinlog('create', expect=pair.DONE)

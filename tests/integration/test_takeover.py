@@ -54,7 +54,7 @@ def test_primary_lives():
     """Nobody is powered off for a call that was not needed."""
     both = pair.Pair(deadline=1).create()
     fenced = os.path.join(pair.make_directory(), 'fenced')
-    expect(REFUSED, 'twinlog-move', 'twinlog-failover', both.b, '--fence',
+    expect(REFUSED, 'twinlog move', 'twinlog-failover', both.b, '--fence',
            f'echo >{fenced}')
     pair.check(not os.path.exists(fenced), 'it was fenced')
     both.wait_complete(both.a)

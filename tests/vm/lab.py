@@ -36,7 +36,7 @@ The pool tank is on machine a, with its log on the volume {storage.VOLUME}.
   shell a | shell b    a shell in that machine; its end leads back here,
                        Ctrl-] leaves it as it is
   cut a                cut the power of a, and b can take over; there:
-      twinlog-failover {storage.VOLUME} --fenced --pool tank --share "" \\
+      twinlog failover {storage.VOLUME} --fenced --pool tank --share "" \\
           --search "{storage.SEARCH}"
   start a              switch a on again, with a node that is filled
   cable down | cable up

@@ -120,7 +120,7 @@ etcd_take_answer (struct etcd_task *task, struct etcd_member *member)
   if (found && !(value && decode (value, task->record))) {
     etcd_blame (member, ETCD_FAILED,
                 "the value of %s is not a record; delete the key, and run "
-                "twinlog-arbiter-seed",
+                "twinlog arbiter seed",
                 task->key);
     return false;
   }

@@ -51,7 +51,7 @@ static const struct {
                            "install it"},
     [TL_FINDING_NO_RECORD] = {"no-record",
                               "the arbiter has no record of the volume",
-                              "run twinlog-arbiter-seed VOLUME"},
+                              "run twinlog arbiter seed VOLUME"},
     [TL_FINDING_ARBITER_LOST] = {"arbiter-lost", "the arbiter is unusable",
                                  "see twinlog-arbiter(7)"},
     [TL_FINDING_SUSPENDED] = {"suspended", "the volume is suspended",
@@ -137,7 +137,7 @@ static const struct {
          "delete files or snapshots, or raise the quota"},
     [TL_FINDING_ARBITER_DISK] =
         {"arbiter-disk", "only two of three arbiter disks answer",
-         "repair the third, or replace it with twinlog-arbiter-disk add"},
+         "repair the third, or replace it with twinlog arbiter add"},
     [TL_FINDING_ARBITER_PLACE] =
         {"arbiter-place",
          "the fence of another volume reserves an arbiter disk",
@@ -157,7 +157,7 @@ static const struct {
     [TL_FINDING_MOVE_ONLY] =
         {"move-only",
          "the disks suffice for a planned move, but not for a fence",
-         "run twinlog-move VOLUME before you stop the serving machine"},
+         "run twinlog move VOLUME before you stop the serving machine"},
     [TL_FINDING_FEATURE_ENABLED] =
         {"feature-enabled", "ZFS lacks a feature that a pool may begin to use",
          "upgrade OpenZFS there, and reboot that machine"},
@@ -204,7 +204,7 @@ static const struct {
     [TL_FINDING_FILE_INVALID] =
         {"file-invalid",
          "the configuration file has become unusable, so a restart would fail",
-         "see twinlog check FILE on that machine"},
+         "see twinlog check VOLUME on that machine"},
     [TL_FINDING_FILE_DIFFERS] =
         {"file-differs",
          "the node runs with other parameters than its file has",

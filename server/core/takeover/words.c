@@ -104,7 +104,7 @@ static const struct {
     [TL_BECAUSE_PEER_MAY_REGISTER] =
         {"peer-may-register",
          "the other machine was lost during a proof of the fence; restart it, "
-         "or power it off and run twinlog-failover with --fenced"},
+         "or power it off and run twinlog failover with --fenced"},
     [TL_BECAUSE_FENCED] = {"fenced",
                            "the other machine has reserved the pool's disks"},
     [TL_BECAUSE_DISKS_LOST] = {"disks-lost",
@@ -129,15 +129,15 @@ static const struct {
     [TL_BECAUSE_PEER_BOOTS] =
         {"peer-boots",
          "the other machine may be booting too, and has two minutes to report; "
-         "twinlog-failover powers it off at once"},
+         "twinlog failover powers it off at once"},
     [TL_BECAUSE_LOG_LOST] =
         {"lacks-writes",
          "both nodes have lost the last acknowledged writes; to serve without "
-         "them, run twinlog-failover with --accept-loss"},
+         "them, run twinlog failover with --accept-loss"},
     [TL_BECAUSE_LOG_BEHIND] =
         {"restored",
          "this node was restored from its spool, which may lack the last "
-         "writes; to serve anyway, run twinlog-failover with --accept-loss"},
+         "writes; to serve anyway, run twinlog failover with --accept-loss"},
     [TL_BECAUSE_ACCEPTS_LOSS] = {"accepts-loss",
                                  "the loss of the log is being accepted"},
     [TL_BECAUSE_POOL_LIVES] =
@@ -159,7 +159,7 @@ static const struct {
     [TL_BECAUSE_POOLS_UNKNOWN] =
         {"pools-unknown",
          "this machine knows no pool of the volume, or more than 8: run "
-         "twinlog-failover with --accept-loss and --pool; if no pool has its "
+         "twinlog failover with --accept-loss and --pool; if no pool has its "
          "log here, run twinlog promote with --force"},
     [TL_BECAUSE_LOG_REMOVED] = {"log-removed",
                                 "the pool has given up its log on the volume"},

@@ -13,7 +13,7 @@ from lib.vm.site import Site
 from lib.vm.storage import VOLUME
 from lib.vm.takeover import TOOK_OVER
 
-ACCEPT = f'twinlog-failover {VOLUME} --accept-loss'
+ACCEPT = f'twinlog failover {VOLUME} --accept-loss'
 
 # Lines of the journal.
 BEGINS = r'changing to write-through'
@@ -126,7 +126,7 @@ class Service(takeover.Service):
         return lost
 
     def acknowledge_loss(self, machine):
-        machine.run(f'twinlog-failover {VOLUME} --acknowledge-loss')
+        machine.run(f'twinlog failover {VOLUME} --acknowledge-loss')
         wait_for(lambda: not any(takeover.status(one)['log-loss']
                                  for one in self.site.nodes if one.is_on()),
                  'the loss leaves the status', SLOW / 8, 2)
