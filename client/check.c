@@ -149,6 +149,7 @@ read_arbiter (const char *const *argv)
 {
   char error[1024];
 
+  setenv ("TWINLOG_CHECK", "1", 1);
   if (tl_arbiter_check (checked, NULL, error, sizeof error) == 0)
     return TL_DONE;
   dprintf (STDOUT_FILENO, "%s", error);
@@ -250,6 +251,9 @@ check_node (const struct arguments *arguments)
     const struct tl_node_config written = parameters.config;
 
     values = take (&parameters, report.json || !lists);
+    for (enum tl_key key = 0; key < TL_KEYS; key++)
+      if (tl_parameters_mistake (&parameters, key, error, sizeof error))
+        add_problem (&report, error);
     volume_socket_of (&written, control);
     parameters.config.control = control;
     running = runs (&parameters, spool, &report);

@@ -31,18 +31,11 @@ volume_of_file (const char *file, char volume[NAME_MAX + 1])
   snprintf (volume, NAME_MAX + 1, "%.*s", (int)length, name);
 }
 
-static int
-any_address (const char *text, char *error, size_t error_size)
-{
-  return 0;
-}
-
 bool
 volume_read (struct tl_parameters *parameters, const char *file,
              const char *name, bool commands, char *error, size_t size)
 {
-  static const struct tl_host host = {.absolute_path = tl_path_absolute,
-                                      .check_address = any_address};
+  static const struct tl_host host = {.absolute_path = tl_path_absolute};
 
   tl_parameters_init (parameters, &host);
   if (commands) {

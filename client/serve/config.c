@@ -4,7 +4,6 @@
 #include "lib/volume.h"
 
 #include "config/parameters.h"
-#include "config/typed.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -18,6 +17,7 @@
 struct reading {
   const char *file;
   struct tl_parameters parameters;
+  bool selects;
 };
 
 static int
@@ -25,20 +25,18 @@ take (void *opaque, const char *key, const char *value, unsigned line,
       char *error, size_t error_size)
 {
   struct reading *reading = opaque;
-  char text[PATH_MAX], why[SERVE_WHY];
-  const char *bad;
+  enum tl_key k = tl_parameters_key (key);
+  bool of_node = strchr (key, '@');
 
-  if (tl_typed_compare (key, "serve-address") != 0 &&
-      tl_typed_compare (key, "serve-nfs") != 0)
+  /* Only an address for one node makes the names of the nodes matter. */
+  reading->selects |= of_node && k == TL_KEY_SERVE_ADDRESS;
+  if (of_node && k == TL_KEY_LISTEN)
+    tl_parameters_line (&reading->parameters, reading->file, key, value, line,
+                        error, error_size);
+  if (k != TL_KEY_SERVE_ADDRESS && k != TL_KEY_SERVE_NFS)
     return 0;
-  snprintf (text, sizeof text, "%s", value);
-  bad = tl_typed_clean (text, false, true, why, sizeof why);
-  if (!bad &&
-      tl_parameters_set (&reading->parameters, key, text, why, sizeof why) == 0)
-    return 0;
-  snprintf (error, error_size, "%s:%u: %s", reading->file, line,
-            bad ? bad : why);
-  return -1;
+  return tl_parameters_line (&reading->parameters, reading->file, key, value,
+                             line, error, error_size);
 }
 
 bool
@@ -72,7 +70,9 @@ serve_configure (struct serve_config *config, const char *file,
   *config = (struct serve_config){.file = file};
   volume_of_file (file, config->volume);
   tl_parameters_init (&reading.parameters, &host);
-  good = tl_ini_read (file, take, &reading, why, SERVE_WHY) == 0;
+  good = tl_ini_read (file, take, &reading, why, SERVE_WHY) == 0 &&
+         (!reading.selects ||
+          tl_parameters_select (&reading.parameters, why, SERVE_WHY) == 0);
   if (good && given->serve_nfs)
     snprintf (config->nfs, sizeof config->nfs, "%s", given->serve_nfs);
   if (good && given->serve_address &&

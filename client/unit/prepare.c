@@ -345,6 +345,7 @@ unit_prepare (const struct tl_node_config *config, const struct passwd *user)
   lend_directory (&job, config->control, ALL);
   lend_directory (&job, config->nbd, ALL);
   lend_directory (&job, config->state, ALL);
+  lend (&job, TL_NODE_FILE, R_OK);
   lend (&job, config->file, R_OK);
   if (config->arbiter_disks && job.status == TL_DONE)
     give_arbiter (job);
@@ -359,6 +360,7 @@ unit_reload (const struct tl_node_config *config, const struct passwd *user)
   if (config->spool && !unit_has_lent (config->file, config->spool))
     give_spool (&job);
   lend_directory (&job, config->spool, R_OK | X_OK);
+  lend (&job, TL_NODE_FILE, R_OK);
   lend (&job, config->file, R_OK); /* an editor may have replaced it */
   if (config->arbiter_disks && job.status == TL_DONE)
     give_arbiter (job);

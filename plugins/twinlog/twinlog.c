@@ -102,6 +102,18 @@ on_reload (void *opaque, struct tl_node_config *config, struct tl_keys **keys,
   return tl_reload (&parameters, config, keys, text, text_size);
 }
 
+static void
+warn_of_mistakes (void)
+{
+  char line[1024] = "warning: ";
+  size_t used = strlen (line);
+
+  for (enum tl_key key = 0; key < TL_KEYS; key++)
+    if (tl_parameters_mistake (&parameters, key, line + used,
+                               sizeof line - used))
+      tl_log_line (NULL, false, line);
+}
+
 /* Errors are still seen here and the directory is still the user's; but no
  * thread that is started here would live on in the background.
  */
@@ -117,6 +129,7 @@ twinlog_get_ready (void)
   config.in_nbdkit = true;
   config.flush = parameters.flush != TL_FLUSH_OFF;
   tl_log_init (parameters.config.volume);
+  warn_of_mistakes ();
   if (tl_node_open (&node, &config, error, sizeof error) == -1) {
     node = NULL;
     nbdkit_error ("%s", error);

@@ -77,9 +77,8 @@ check_disks (const struct words *disks, char *space, size_t space_size)
         return space;
       }
   }
-  if (disks->n != 1 && disks->n != 3)
-    return "expected one or three partitions, since a majority must answer";
-  return NULL;
+  /* A third may follow on another line. */
+  return disks->n == 0 || disks->n > 3 ? TL_DISK_COUNT : NULL;
 }
 
 const char *
@@ -212,7 +211,7 @@ tl_parse_serve_address (struct tl_parameters *p, const char *text, char *space,
     words.word[1] = words.word[--words.n];
   bad = check_address (words.n ? words.word[0] : "");
   if (!bad && (words.n != 2 || !is_interface (words.word[1])))
-    bad = "expected the name of one network interface behind the address, such "
+    bad = "expected the name of one network interface after the address, such "
           "as 192.0.2.10/24 eth0";
   if (!bad)
     bad = join (p, TL_KEY_SERVE_ADDRESS, &p->config.serve_address, &words);

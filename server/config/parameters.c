@@ -39,6 +39,18 @@ find (const char *key)
   return k;
 }
 
+enum tl_key
+tl_parameters_key (const char *key)
+{
+  size_t length = strcspn (key, "@");
+  char name[32];
+
+  while (length > 0 && tl_typed_blank (key[length - 1]))
+    length--;
+  snprintf (name, sizeof name, "%.*s", (int)length, key);
+  return find (name);
+}
+
 /* WHERE: the line of the file, or empty for the command line. */
 static int
 refuse_key (const char *where, const char *key, char *error, size_t error_size)
@@ -57,7 +69,7 @@ refuse_key (const char *where, const char *key, char *error, size_t error_size)
       return tl_refuse (
           error, error_size,
           "%s%s: there is a character that is not ASCII; type the "
-          "parameter anew",
+          "parameter again",
           where, key);
   for (unsigned i = 0; i < TL_KEYS; i++)
     used += (size_t)snprintf (known + used, sizeof known - used, "%s%s",
@@ -127,7 +139,9 @@ take (struct tl_parameters *p, const char *typed_key, const char *typed,
       unsigned line, char *error, size_t error_size)
 {
   char where[300] = "", before[32] = "before as", space[256], *value;
-  unsigned k = find (typed_key);
+  unsigned k = line ? tl_parameters_key (typed_key) : find (typed_key);
+  const char *at = strchr (typed_key, '@'),
+             *comment = tl_typed_after_semicolon (typed);
   struct tl_given *given;
   const char *bad, *key;
 
@@ -136,13 +150,18 @@ take (struct tl_parameters *p, const char *typed_key, const char *typed,
   if (k == TL_KEYS)
     return refuse_key (where, typed_key, error, error_size);
   key = tl_parameter_table[k].key;
+  given = line ? &p->file[k] : &p->command[k];
+  if (at)
+    given = tl_side_line (p, where, k, at + 1, error, error_size);
+  if (!given)
+    return -1;
   value = is_there (k, typed)
               ? strdup (typed)
               : clean (where, &tl_parameter_table[k], typed, error, error_size);
   if (!value)
     return -1;
 
-  given = line ? &p->file[k] : &p->command[k];
+  given->cut |= line && comment[0] == '/';
   if (given->text && strcmp (given->text, value) == 0) {
     free (value);
     return 0;
@@ -159,6 +178,8 @@ take (struct tl_parameters *p, const char *typed_key, const char *typed,
   if (!given->text)
     return tl_refuse (error, error_size, "out of memory");
   given->line = line;
+  if (at)
+    return 0; /* only its own machine can judge the value */
   bad = tl_parse_value (p, k, given->text, space, sizeof space);
   return bad ? tl_refuse (error, error_size, "%s%s=%s: %s", where, key,
                           given->text, bad)
@@ -170,6 +191,17 @@ take_from_file (void *opaque, const char *key, const char *value, unsigned line,
                 char *error, size_t error_size)
 {
   return take (opaque, key, value, line, error, error_size);
+}
+
+int
+tl_parameters_line (struct tl_parameters *p, const char *path, const char *key,
+                    const char *value, unsigned line, char *error,
+                    size_t error_size)
+{
+  if (!p->path)
+    p->config.file = p->path = strdup (path);
+  return p->path ? take (p, key, value, line, error, error_size)
+                 : tl_refuse (error, error_size, "out of memory");
 }
 
 void
@@ -210,8 +242,8 @@ tl_parameters_set (struct tl_parameters *p, const char *key, const char *value,
   return r;
 }
 
-static int
-put_back (struct tl_given *given, const struct tl_given *old)
+int
+tl_given_copy (struct tl_given *given, const struct tl_given *old)
 {
   free (given->text);
   *given = *old;
@@ -237,11 +269,18 @@ tl_parameters_again (struct tl_parameters *p,
       return tl_refuse (error, error_size,
                         "config=%s: the path cannot be made absolute",
                         started->path);
-    if (tl_ini_read (p->path, take_from_file, p, error, error_size) == -1)
+    if (tl_ini_read (p->path, take_from_file, p, error, error_size) == -1 ||
+        tl_parameters_select (p, error, error_size) == -1)
       return -1;
+    if (p->sides[0].node[0] &&
+        strcmp (p->file[TL_KEY_NODE].text, started->config.node) != 0)
+      return tl_refuse (error, error_size,
+                        TL_NODE_FILE
+                        " says %s, but this node runs as %s; correct that file",
+                        p->file[TL_KEY_NODE].text, started->config.node);
   }
   for (unsigned k = 0; changes && k < TL_KEYS; k++)
-    if (!changes (k) && put_back (&p->file[k], &started->file[k]) == -1)
+    if (!changes (k) && tl_given_copy (&p->file[k], &started->file[k]) == -1)
       return tl_refuse (error, error_size, "out of memory");
   /* Values were parsed as they came, also those that are gone now. */
   p->config = (struct tl_node_config){.file = p->path};
@@ -254,6 +293,8 @@ tl_parameters_clear (struct tl_parameters *p)
   for (unsigned k = 0; k < TL_KEYS; k++) {
     free (p->command[k].text);
     free (p->file[k].text);
+    free (p->sides[0].given[k].text);
+    free (p->sides[1].given[k].text);
     free (p->paths[k]);
   }
   free (p->path);

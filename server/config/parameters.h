@@ -11,6 +11,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* Its one line selects the lines KEY@NODE of a file for both machines. */
+#define TL_NODE_FILE "/etc/twinlog-node"
+
 enum tl_key {
   TL_KEY_SIZE,
   TL_KEY_NAME,
@@ -62,7 +65,7 @@ enum tl_flush { TL_FLUSH_AUTO, TL_FLUSH_ON, TL_FLUSH_OFF };
 struct tl_host {
   /* Make a path absolute; the caller frees it.  NULL where it cannot. */
   char *(*absolute_path) (const char *path);
-  /* As tl_address_check. */
+  /* As tl_address_check.  NULL: any address passes. */
   int (*check_address) (const char *text, char *error, size_t error_size);
 };
 
@@ -71,12 +74,20 @@ struct tl_given {
   char *text;    /* NULL: not given */
   unsigned line; /* of the file */
   bool standard; /* it was not, and this is the default */
+  bool cut;      /* a semicolon has turned a path into a comment */
+};
+
+/* The lines KEY@NODE of one node. */
+struct tl_side {
+  char node[TL_NAME_SIZE]; /* empty: there are none */
+  struct tl_given given[TL_KEYS];
 };
 
 struct tl_parameters {
   /* Set by tl_parameters_check; the strings live until tl_parameters_clear. */
   struct tl_node_config config;
   enum tl_flush flush; /* the plugin's own affair */
+  struct tl_side sides[2];
 
   /* Private. */
   struct tl_host host;
@@ -84,6 +95,7 @@ struct tl_parameters {
   struct tl_given file[TL_KEYS];    /* ... the file */
   char *path;                       /* that config= named, or NULL */
   char *paths[TL_KEYS];             /* made absolute, or otherwise rewritten */
+  bool selected;                    /* one of SIDES is in FILE */
 };
 
 void tl_parameters_init (struct tl_parameters *parameters,
@@ -95,6 +107,24 @@ void tl_parameters_init (struct tl_parameters *parameters,
  */
 int tl_parameters_set (struct tl_parameters *parameters, const char *key,
                        const char *value, char *error, size_t error_size);
+
+/* Take one line of the file PATH, for a caller that reads the file itself. */
+int tl_parameters_line (struct tl_parameters *parameters, const char *path,
+                        const char *key, const char *value, unsigned line,
+                        char *error, size_t error_size);
+
+/* The parameter of KEY or KEY@NODE; TL_KEYS if there is none. */
+enum tl_key tl_parameters_key (const char *key);
+
+/* Apply this node's lines KEY@NODE, if the file has such lines.  It is part of
+ * tl_parameters_check, and returns the same.
+ */
+int tl_parameters_select (struct tl_parameters *parameters, char *error,
+                          size_t error_size);
+
+/* Read TL_NODE_FILE.  0; 1 if it does not exist; or -1 with one line in ERROR.
+ */
+int tl_node_file_read (char node[TL_NAME_SIZE], char *error, size_t error_size);
 
 /* All have been given: is anything missing or contradictory?  Fills in the
  * defaults.  0, or -1 with one line in ERROR.
@@ -110,6 +140,12 @@ int tl_parameters_again (struct tl_parameters *parameters,
                          const struct tl_parameters *started,
                          bool (*changes) (enum tl_key key), char *error,
                          size_t error_size);
+
+/* Has KEY a value that nobody can mean, but with which a pair may be serving?
+ * Such a value must not stop a node or a service.  If so, one line is in TEXT.
+ */
+bool tl_parameters_mistake (const struct tl_parameters *parameters,
+                            enum tl_key key, char *text, size_t text_size);
 
 #define TL_TAKEN_TEXT 32
 

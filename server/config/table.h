@@ -17,6 +17,9 @@ typedef const char *tl_parse (struct tl_parameters *p, const char *text,
 typedef const char *tl_show (const struct tl_parameters *p,
                              char text[TL_TAKEN_TEXT]);
 
+/* The cause for tl_parameters_mistake, or NULL.  The value has been parsed. */
+typedef const char *tl_mistake (const struct tl_parameters *p);
+
 enum tl_type {
   TL_TYPE_SWITCH,  /* bool */
   TL_TYPE_WORD,    /* an enum or a bool: the index in WORDS */
@@ -51,9 +54,12 @@ struct tl_parameter {
   uint64_t least, most;
   tl_parse *parse; /* NULL: by TYPE */
   tl_show *show;   /* NULL: by TYPE */
+  tl_mistake *mistake;
   enum tl_type type;
   enum tl_reload_rule reload;
   enum { TL_IF_SET, TL_IF_GIVEN, TL_IF_SPOOL, TL_IF_TAKEOVER } shown;
+  /* In a file for both machines: only as KEY, or only as KEY@NODE. */
+  bool common, own;
   bool required;
   bool command; /* for a shell, whose quotes it keeps */
   bool several; /* given again, it adds to what there is */
@@ -68,6 +74,9 @@ tl_effective (const struct tl_parameters *p, enum tl_key key)
   return p->command[key].text ? &p->command[key] : &p->file[key];
 }
 
+/* Replace GIVEN with a copy of OLD.  -1 if memory is short. */
+int tl_given_copy (struct tl_given *given, const struct tl_given *old);
+
 /* values.c */
 const char *tl_parse_value (struct tl_parameters *p, enum tl_key key,
                             const char *text, char *space, size_t space_size);
@@ -80,7 +89,22 @@ tl_show tl_show_nbd, tl_show_spool_failure, tl_show_flush, tl_show_cpu_latency,
     tl_show_takeover;
 const char *tl_print_seconds (char text[TL_TAKEN_TEXT], uint64_t time);
 
+/* sides.c: the place of a line KEY@NODE; or NULL, with one line in ERROR. */
+struct tl_given *tl_side_line (struct tl_parameters *p, const char *where,
+                               enum tl_key key, const char *node, char *error,
+                               size_t error_size);
+
+/* mistakes.c */
+tl_mistake tl_mistaken_disks, tl_mistaken_link, tl_mistaken_address,
+    tl_mistaken_nfs;
+
+/* together.c: KEY=VALUE, with its line if it is from the file. */
+const char *tl_cite (const struct tl_parameters *p, enum tl_key key,
+                     char *space, size_t size);
+
 /* machine.c */
+#define TL_DISK_COUNT                                                          \
+  "expected one or three partitions, since a majority must answer"
 tl_parse tl_parse_arbiter_disks, tl_parse_takeover, tl_parse_watch_link,
     tl_parse_serve_address, tl_parse_serve_nfs;
 

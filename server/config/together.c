@@ -10,9 +10,9 @@
 #define SPOOL_LAG_DEFAULT "1"      /* seconds */
 #define BUSY_POLL_DEFAULT "200"    /* microseconds */
 
-/* KEY=VALUE, with where it stands if that is the file. */
-static const char *
-show (const struct tl_parameters *p, enum tl_key key, char *space, size_t size)
+const char *
+tl_cite (const struct tl_parameters *p, enum tl_key key, char *space,
+         size_t size)
 {
   const struct tl_given *given = tl_effective (p, key);
 
@@ -70,8 +70,8 @@ check_files (const struct tl_parameters *p, char *error, size_t error_size)
       if (values[i] && values[j] && strcmp (values[i], values[j]) == 0)
         return tl_refuse (error, error_size,
                           "%s and %s are one file; each needs its own",
-                          show (p, paths[i], one, sizeof one),
-                          show (p, paths[j], two, sizeof two));
+                          tl_cite (p, paths[i], one, sizeof one),
+                          tl_cite (p, paths[j], two, sizeof two));
   return 0;
 }
 
@@ -84,7 +84,7 @@ needs_arbiter (const struct tl_parameters *p, enum tl_key key, char *error,
   return tl_refuse (error, error_size,
                     "%s needs an arbiter; give arbiter=COMMAND or "
                     "arbiter-disks=PARTITIONS",
-                    show (p, key, one, sizeof one));
+                    tl_cite (p, key, one, sizeof one));
 }
 
 /* arbiter-disks= stands for an arbiter=. */
@@ -92,16 +92,21 @@ static int
 fill_arbiter (struct tl_parameters *p, char *error, size_t error_size)
 {
   char **command = &p->paths[TL_KEY_ARBITER];
+  const char *second;
   char one[512], two[512];
 
   if (!p->config.arbiter_disks)
     return 0;
+  second = strchr (p->config.arbiter_disks, ' ');
+  if (second && !strchr (second + 1, ' '))
+    return tl_refuse (error, error_size, "%s: " TL_DISK_COUNT,
+                      tl_cite (p, TL_KEY_ARBITER_DISKS, one, sizeof one));
   if (tl_effective (p, TL_KEY_ARBITER)->text)
     return tl_refuse (error, error_size,
                       "%s contradicts %s: a volume has one arbiter; leave one "
                       "of them out",
-                      show (p, TL_KEY_ARBITER_DISKS, one, sizeof one),
-                      show (p, TL_KEY_ARBITER, two, sizeof two));
+                      tl_cite (p, TL_KEY_ARBITER_DISKS, one, sizeof one),
+                      tl_cite (p, TL_KEY_ARBITER, two, sizeof two));
   free (*command);
   p->config.arbiter = *command =
       tl_arbiter_disks_command (p->config.arbiter_disks);
@@ -118,10 +123,10 @@ check_takeover (struct tl_parameters *p, char *error, size_t error_size)
 
   if (p->config.fence == TL_FENCE_OFF && p->config.accepts_loss)
     return tl_refuse (error, error_size, "%s needs a takeover; give takeover=",
-                      show (p, TL_KEY_LOG_LOSS, one, sizeof one));
+                      tl_cite (p, TL_KEY_LOG_LOSS, one, sizeof one));
   if (p->config.fence == TL_FENCE_OFF && p->config.detection == TL_BY_SILENCE)
     return tl_refuse (error, error_size, "%s needs a takeover; give takeover=",
-                      show (p, TL_KEY_DETECTION, one, sizeof one));
+                      tl_cite (p, TL_KEY_DETECTION, one, sizeof one));
   if (p->config.fence == TL_FENCE_OFF)
     return 0;
   if (!p->config.arbiter)
@@ -129,14 +134,14 @@ check_takeover (struct tl_parameters *p, char *error, size_t error_size)
   if (!p->config.nbd)
     return tl_refuse (error, error_size,
                       "%s needs the node's own NBD socket: leave nbd=off out",
-                      show (p, TL_KEY_TAKEOVER, one, sizeof one));
+                      tl_cite (p, TL_KEY_TAKEOVER, one, sizeof one));
   if (p->config.policy != TL_POLICY_ARBITER)
     return tl_refuse (error, error_size,
                       "%s contradicts %s: a primary that does not ask the "
-                      "arbiter loses against its partner; leave "
+                      "arbiter loses against its peer; leave "
                       "on-partner-loss out",
-                      show (p, TL_KEY_TAKEOVER, one, sizeof one),
-                      show (p, TL_KEY_POLICY, two, sizeof two));
+                      tl_cite (p, TL_KEY_TAKEOVER, one, sizeof one),
+                      tl_cite (p, TL_KEY_POLICY, two, sizeof two));
   if (fill_default (p, TL_KEY_AUTO_PROMOTE, "%s", "on", error, error_size) ==
       -1)
     return -1;
@@ -144,8 +149,8 @@ check_takeover (struct tl_parameters *p, char *error, size_t error_size)
     return tl_refuse (error, error_size,
                       "%s contradicts %s: a takeover begins with a promotion; "
                       "leave auto-promote out",
-                      show (p, TL_KEY_TAKEOVER, one, sizeof one),
-                      show (p, TL_KEY_AUTO_PROMOTE, two, sizeof two));
+                      tl_cite (p, TL_KEY_TAKEOVER, one, sizeof one),
+                      tl_cite (p, TL_KEY_AUTO_PROMOTE, two, sizeof two));
   return 0;
 }
 
@@ -158,14 +163,14 @@ check_contradictions (const struct tl_parameters *p, char *error,
   if (p->config.policy == TL_POLICY_ARBITER && !p->config.arbiter)
     return needs_arbiter (p, TL_KEY_POLICY, error, error_size);
   if (p->config.policy == TL_POLICY_CONTINUE && p->config.arbiter)
-    return tl_refuse (
-        error, error_size,
-        "%s contradicts %s: a node that goes on unasked makes an "
-        "arbiter useless; leave one of them out",
-        show (p, TL_KEY_POLICY, one, sizeof one),
-        show (p,
-              p->config.arbiter_disks ? TL_KEY_ARBITER_DISKS : TL_KEY_ARBITER,
-              two, sizeof two));
+    return tl_refuse (error, error_size,
+                      "%s contradicts %s: a node that continues without asking "
+                      "makes an arbiter useless; leave one of them out",
+                      tl_cite (p, TL_KEY_POLICY, one, sizeof one),
+                      tl_cite (p,
+                               p->config.arbiter_disks ? TL_KEY_ARBITER_DISKS
+                                                       : TL_KEY_ARBITER,
+                               two, sizeof two));
   if (p->config.auto_promote && !p->config.arbiter)
     return needs_arbiter (p, TL_KEY_AUTO_PROMOTE, error, error_size);
   if (p->config.arbiter_timeout && !p->config.arbiter)
@@ -175,21 +180,20 @@ check_contradictions (const struct tl_parameters *p, char *error,
         error, error_size,
         "%s is this node's own address, %s; give that of the other "
         "node",
-        show (p, TL_KEY_PEER, one, sizeof one),
-        show (p, TL_KEY_LISTEN, two, sizeof two));
+        tl_cite (p, TL_KEY_PEER, one, sizeof one),
+        tl_cite (p, TL_KEY_LISTEN, two, sizeof two));
   if (check_files (p, error, error_size) == -1)
     return -1;
   if (p->config.store && p->config.spool)
-    return tl_refuse (
-        error, error_size,
-        "%s contradicts %s: what the one keeps and what the other "
-        "restores would be two different pasts; leave one of them out",
-        show (p, TL_KEY_SPOOL, one, sizeof one),
-        show (p, TL_KEY_STORE, two, sizeof two));
+    return tl_refuse (error, error_size,
+                      "%s contradicts %s: the two could hold different "
+                      "versions of the data; leave one of them out",
+                      tl_cite (p, TL_KEY_SPOOL, one, sizeof one),
+                      tl_cite (p, TL_KEY_STORE, two, sizeof two));
   for (enum tl_key key = TL_KEY_SPOOL_LAG; key <= TL_KEY_SPOOL_FAILURE; key++)
     if (!p->config.spool && tl_effective (p, key)->text)
       return tl_refuse (error, error_size, "%s needs a spool; give spool=PATH",
-                        show (p, key, one, sizeof one));
+                        tl_cite (p, key, one, sizeof one));
   return 0;
 }
 
@@ -207,21 +211,21 @@ check_tls (struct tl_parameters *p, char *error, size_t error_size)
   if (tls->psk && tls->certificates)
     return tl_refuse (error, error_size,
                       "%s contradicts %s; leave one of them out",
-                      show (p, TL_KEY_TLS_PSK, one, sizeof one),
-                      show (p, TL_KEY_TLS_CERTIFICATES, two, sizeof two));
+                      tl_cite (p, TL_KEY_TLS_PSK, one, sizeof one),
+                      tl_cite (p, TL_KEY_TLS_CERTIFICATES, two, sizeof two));
   if (!keys && (tls->mode != TL_TLS_OFF || tls->peer))
     return tl_refuse (
         error, error_size,
         "%s needs keys; give tls-psk=FILE or tls-certificates=DIR",
-        show (p, tls->peer ? TL_KEY_TLS_PEER : TL_KEY_TLS, one, sizeof one));
+        tl_cite (p, tls->peer ? TL_KEY_TLS_PEER : TL_KEY_TLS, one, sizeof one));
   if (tls->certificates && !tls->peer)
     return tl_refuse (error, error_size,
                       "%s needs the name of the other node; give tls-peer=NODE",
-                      show (p, TL_KEY_TLS_CERTIFICATES, one, sizeof one));
+                      tl_cite (p, TL_KEY_TLS_CERTIFICATES, one, sizeof one));
   if (tls->peer && strcasecmp (tls->peer, p->config.node) == 0)
     return tl_refuse (error, error_size,
                       "%s is this node's own name; give that of the other node",
-                      show (p, TL_KEY_TLS_PEER, one, sizeof one));
+                      tl_cite (p, TL_KEY_TLS_PEER, one, sizeof one));
   return 0;
 }
 
@@ -230,6 +234,8 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
 {
   char space[256];
 
+  if (tl_parameters_select (p, error, error_size) == -1)
+    return -1;
   for (unsigned k = 0; k < TL_KEYS; k++)
     if (tl_parameter_table[k].required && !tl_effective (p, k)->text)
       return tl_refuse (

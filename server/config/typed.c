@@ -102,6 +102,16 @@ is_comment (const char *text, const char *c, bool in_file)
          tl_typed_blank (c[-1]);
 }
 
+const char *
+tl_typed_after_semicolon (const char *text)
+{
+  const char *c = text;
+
+  while (*c && !is_comment (text, c, true))
+    c++;
+  return *c == ';' ? c + strspn (c, "; \t\"'") : "";
+}
+
 static void
 trim_end (char *text)
 {
@@ -143,7 +153,7 @@ clean_plain (char *text, bool in_file)
     if (is_comment (text, rest, in_file))
       break;
     if (!tl_typed_blank (*rest))
-      return "there is text behind the quotes";
+      return "there is text after the quotes";
   }
   *end = '\0';
   memmove (text, begin + 1, (size_t)(end - begin));

@@ -18,6 +18,9 @@
 const char *tl_typed_clean (char *text, bool command, bool in_file, char *space,
                             size_t space_size);
 
+/* The comment that a semicolon begins in TEXT, a value in a file; or "". */
+const char *tl_typed_after_semicolon (const char *text);
+
 /* The first character of TEXT that is there by mistake, as it looks like a
  * space, a quote or nothing, but is something else.  NULL: there is none.
  */

@@ -241,7 +241,7 @@ tl_parse_value (struct tl_parameters *p, enum tl_key key, const char *text,
   case TL_TYPE_SOCKET:
     return socket_path (p, key, field, text, space, space_size);
   default:
-    if (row->type == TL_TYPE_ADDRESSES &&
+    if (row->type == TL_TYPE_ADDRESSES && p->host.check_address &&
         p->host.check_address (text, space, space_size) == -1)
       return space;
     *(const char **)field = text;

@@ -34,6 +34,7 @@ integration_tests = {
   'nbd_own': 90,
   'ublk_offer': 60,
   'notify': 60,
+  'one_file': 60,
   'parameters': 90,
   'partition': 120,
   'peers': 90,

@@ -15,7 +15,7 @@ def test_values():
     for bad in ('-1', '61', '60.1', 'soon', '1m', ''):
         is_refused(node, 'spool-lag=', spool_lag=bad)
     is_refused(node, 'spool-lag=2', 'spool=PATH', spool=None, spool_lag=2)
-    is_refused(node, 'spool=', 'store=', 'two different pasts',
+    is_refused(node, 'spool=', 'store=', 'different versions',
                store=node.path('ram'))
     is_refused(node, 'one file', spool=node.state)
     is_refused(node, node.directory, spool=node.directory)

@@ -41,10 +41,23 @@ allocated (char *text)
   return text;
 }
 
+/* Does COMMENT begin with a URL, HOST:PORT or a dotted name, or is it a list?
+ */
+static bool
+has_endpoints (const char *comment)
+{
+  size_t mark = strcspn (comment, ":. \t");
+
+  if (comment[mark] == ':' || comment[mark] == '.')
+    return comment[mark + 1] && !tl_typed_blank (comment[mark + 1]);
+  return comment[mark + strspn (comment + mark, " \t")] == ';';
+}
+
 static int
 set (void *opaque, const char *name, const char *value, unsigned line,
      char *error, size_t error_size)
 {
+  struct etcd_config *config = opaque;
   enum key key = 0;
   const char *bad;
 
@@ -55,6 +68,8 @@ set (void *opaque, const char *name, const char *value, unsigned line,
                   "cacert, cert, key, user and password-file",
                   given.file, line, name);
   given.line[key] = line;
+  if (key == ENDPOINTS && has_endpoints (tl_typed_after_semicolon (value)))
+    config->cut = line;
   if (given.value[key])
     refuse (key, "it is given twice; keep one line");
   given.value[key] = allocated (strdup (value));
@@ -220,7 +235,7 @@ etcd_config_read (struct etcd_config *config, const char *file)
   char error[ARBITER_LINE];
 
   given.file = file;
-  if (tl_ini_read (file, set, NULL, error, sizeof error) != 0)
+  if (tl_ini_read (file, set, config, error, sizeof error) != 0)
     arbiter_fail ("%s" MANUAL, error);
   for (enum key key = ENDPOINTS; key <= PREFIX; key++)
     if (!given.value[key])

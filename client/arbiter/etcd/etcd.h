@@ -21,6 +21,7 @@ struct etcd_config {
   char *prefix; /* ends with a slash */
   /* Each of these may be NULL. */
   char *cacert, *cert, *key, *user, *password;
+  unsigned cut; /* the line on which a semicolon hides endpoints, or 0 */
 };
 
 /* Read FILE, or exit with one line. */

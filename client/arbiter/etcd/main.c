@@ -82,6 +82,12 @@ main (int argc, char **argv)
   task.volume = words.word[1];
   settings_check_name (task.volume, "volume");
   etcd_config_read (&config, file);
+  /* A node still gets its answers, from the first endpoint. */
+  if (config.cut &&
+      (words_command_is (&words, "status") || getenv ("TWINLOG_CHECK")))
+    arbiter_fail ("%s:%u: endpoints: \";\" begins a comment; separate the "
+                  "endpoints with commas",
+                  file, config.cut);
   task.prefix = config.prefix;
   if (words_command_is (&words, "status"))
     return words_finish (show_status (&task, &config, timeout));

@@ -1,4 +1,5 @@
-foreach name : ['config_file', 'machine', 'numbers', 'parameters', 'values']
+foreach name : ['config_file', 'machine', 'numbers', 'parameters', 'sides',
+    'values']
   unit_programs += {'config-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, parameters_dep])}
 endforeach

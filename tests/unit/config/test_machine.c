@@ -21,6 +21,8 @@ static const struct {
 } good[] = {
     {"arbiter-disks = /a,/b ,\t/c, # three\n", TL_KEY_ARBITER_DISKS,
      "/a /b /c"},
+    {DISK "arbiter-disks = /b\narbiter-disks = /c\n", TL_KEY_ARBITER_DISKS,
+     "/dev/a /b /c"},
     {"arbiter_disks = \"/a /b /c\"\n", TL_KEY_POLICY, "arbiter"},
     {DISK, TL_KEY_ARBITER_TIMEOUT, "10"},
     {DISK "arbiter-timeout = 2500ms\n", TL_KEY_ARBITER_TIMEOUT, "2.5"},
@@ -58,6 +60,7 @@ static const struct {
 } bad[] = {
     {"arbiter-disks = /a /b\n", "one or three"},
     {"arbiter-disks = /a /b /c /d /e\n", "one or three"},
+    {DISK "arbiter-disks = /b\n", "one or three"},
     {"arbiter-disks = ,\n", "one or three"},
     {"arbiter-disks = /a /b /a\n", "/a is named twice"},
     {"arbiter-disks = sda9\n", "sda9 is not the absolute path"},
@@ -80,7 +83,7 @@ static const struct {
     {"serve-address = 192.0.2.1 eth0\n", "prefix length is missing"},
     {"serve-address = 192.0.2.1/33 eth0\n", "from 1 to 32"},
     {"serve-address = 192.0.2.1/ eth0\n", "from 1 to 32"},
-    {"serve-address = 192.0.2.1/24\n", "interface behind the address"},
+    {"serve-address = 192.0.2.1/24\n", "interface after the address"},
     {"serve-address = nfs.example/24 eth0\n", "numeric"},
     {"serve-address = 224.0.0.1/24 eth0\n", "address of a host"},
     {"serve-nfs = tank/nfs\n", "absolute path"},
@@ -97,6 +100,38 @@ START_TEST (test_bad)
   ck_assert_int_eq (read_file (bad[_i].text), -1);
   ck_assert_msg (strstr (error, bad[_i].words) && strstr (error, file), "%s",
                  error);
+}
+END_TEST
+
+/* Each is accepted.  Without a cause, it is no mistake either. */
+static const struct {
+  const char *text, *cause;
+} mistakes[] = {
+    {"serve-nfs = /tank/a, /tank/b", "one directory"},
+    {"serve-nfs = /tank/data 192.0.2.0/24(rw)", "one directory"},
+    {"serve-nfs = /tank/nfs state (old)", NULL},
+    {"serve-address = 192.0.2.0/24 eth0", "of a network"},
+    {"serve-address = 2001:db8::/64 eth0", "of a network"},
+    {"serve-address = 192.0.2.127/25 eth0", "broadcast"},
+    {"serve-address = 192.0.2.0/31 eth0", NULL},
+    {"serve-address = 192.0.2.0/22 eth0", NULL},
+    {"watch-link = Off", "remove the line"},
+    {"watch-link = office", NULL},
+    {"arbiter-disks = /a ; /b ; /c", "begins a comment"},
+    {"arbiter-disks = /a ; one LUN", NULL},
+    {"arbiter-disks = /a # was ; /b", NULL},
+    {"arbiter-disks = /a /b /c ; /d failed", NULL},
+};
+
+START_TEST (test_mistake)
+{
+  unsigned found = 0;
+
+  ck_assert_int_eq (read_file (mistakes[_i].text), 0);
+  for (enum tl_key key = 0; key < TL_KEYS; key++)
+    found += tl_parameters_mistake (&p, key, error, sizeof error);
+  ck_assert_uint_eq (found, mistakes[_i].cause != NULL);
+  ck_assert_msg (strstr (error, mistakes[_i].cause ?: ""), "%s", error);
 }
 END_TEST
 
@@ -128,6 +163,7 @@ main (void)
   tcase_add_checked_fixture (tcase, setup, teardown);
   tcase_add_loop_test (tcase, test_good, 0, UNIT_COUNT (good));
   tcase_add_loop_test (tcase, test_bad, 0, UNIT_COUNT (bad));
+  tcase_add_loop_test (tcase, test_mistake, 0, UNIT_COUNT (mistakes));
   tcase_add_test (tcase, test_quoted);
   suite_add_tcase (suite, tcase);
   return unit_run_suite (suite);

@@ -81,8 +81,8 @@ static const struct {
      "arbiter-disks=PARTITIONS"},
     {"\narbiter = /x y\n", "on-partner-loss", "continue",
      "on-partner-loss=continue contradicts arbiter=/x y (%s:2): a node that "
-     "goes "
-     "on unasked makes an arbiter useless; leave one of them out"},
+     "continues without asking makes an arbiter useless; leave one of them "
+     "out"},
     {"control = /x\n", "state", "/x",
      "control=/x (%s:1) and state=/x are one file; each needs its own"},
     {"control = /x\n", "nbd", "/x",
@@ -94,8 +94,8 @@ static const struct {
     {"store = /x\n", "spool", "/x",
      "store=/x (%s:1) and spool=/x are one file; each needs its own"},
     {"store = /x\n", "spool", "/y",
-     "spool=/y contradicts store=/x (%s:1): what the one keeps and what the "
-     "other restores would be two different pasts; leave one of them out"},
+     "spool=/y contradicts store=/x (%s:1): the two could hold different "
+     "versions of the data; leave one of them out"},
     {"on-spool-failure = error\n", "lock", "on",
      "on-spool-failure=error (%s:1) needs a spool; give spool=PATH"},
     {"spool-lag = 2\n", "lock", "on",

@@ -181,7 +181,7 @@ static const struct {
      "directory"},
     {"control", "\"/run/x", "control=\"/run/x: the quote is not closed"},
     {"control", "'/run/x'y",
-     "control='/run/x'y: there is text behind the "
+     "control='/run/x'y: there is text after the "
      "quotes"},
     {"control", LONG_PATH,
      "control=" LONG_PATH ": the absolute path of a "
@@ -264,7 +264,7 @@ static const struct {
      "it"},
     {"auto\u2011promote", "on",
      "auto\u2011promote: there is a character that is not ASCII; type the "
-     "parameter anew"},
+     "parameter again"},
     {"state", "~nobody-has-this-name/x",
      "state=~nobody-has-this-name/x: no home directory of "
      "~nobody-has-this-name is known; write it in full"},
