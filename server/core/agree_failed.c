@@ -9,6 +9,7 @@
 void
 agree_trouble (struct tl_core *c, const char *what)
 {
+  c->trouble_at_arbiter = false;
   if (strncmp (c->trouble, what, sizeof c->trouble - 1) == 0)
     return;
   snprintf (c->trouble, sizeof c->trouble, "%s", what);

@@ -86,27 +86,30 @@ probe (struct tl_core *c)
   seed_ask (c, action);
 }
 
+void
+arbiter_trouble (struct tl_core *c, const char *why)
+{
+  agree_trouble (c, text (c, "arbiter: %s", why));
+  c->trouble_at_arbiter = true;
+}
+
+#define SEE_RECORD ": see \"When its record is wrong\" in twinlog-arbiter(7)"
+
 /* The arbiter has no record that the view of this node could be replaced in, or
  * NULL: what is wrong with it, for an operator to mend.
  */
 static const char *
 arbiter_wrong (struct tl_core *c, const struct tl_event *event)
 {
-  const char *what = NULL;
-
   if (event->answer.result != TL_ANSWER_LOST)
     return NULL;
   if (!event->answer.known)
-    what = "it has no record of this volume";
-  else if (!tl_uuid_equal (&event->answer.uuid, &c->record.uuid))
-    what = "its record is of another volume";
-  else if (event->answer.view.number <= c->record.view.number)
-    what = "its record is older than the view of this node";
-  return what == NULL ? NULL
-                      : text (c,
-                              "arbiter: %s: see \"When its record is wrong\" "
-                              "in twinlog-arbiter(7)",
-                              what);
+    return "it has no record of this volume" SEE_RECORD;
+  if (!tl_uuid_equal (&event->answer.uuid, &c->record.uuid))
+    return "its record is of another volume" SEE_RECORD;
+  if (event->answer.view.number <= c->record.view.number)
+    return "its record is older than the view of this node" SEE_RECORD;
+  return NULL;
 }
 
 /* It is there, unless its record is wrong: what waits for it asks again. */
@@ -124,10 +127,9 @@ probe_answered (struct tl_core *c, const struct tl_event *event)
   } else if (event->answer.result == TL_ANSWER_UNKNOWN || wrong != NULL) {
     probe_later (c);
     if (wrong == NULL && renews (c))
-      wrong =
-          "arbiter: the record cannot be renewed, so the peer may take over";
+      wrong = "the record cannot be renewed, so the peer may take over";
     if (wrong != NULL && c->agree.stage == STAGE_IDLE)
-      agree_trouble (c, wrong);
+      arbiter_trouble (c, wrong);
   } else {
     c->arbiter_away = false;
     c->propose_at = c->now;
@@ -153,15 +155,15 @@ unknown (struct tl_core *c, const char *why)
 {
   probe_later (c);
   if (c->agree.kind == KIND_PROVE) {
-    agree_trouble (c, text (c, "arbiter: %s", why));
+    arbiter_trouble (c, why);
     agree_not_stored (c);
     return;
   }
   /* What its command says may differ at every try, by the time of day say. */
-  if (c->agree.doubtful && strncmp (c->trouble, "arbiter: ", 9) == 0)
+  if (c->agree.doubtful && c->trouble_at_arbiter)
     snprintf (c->trouble, sizeof c->trouble, "arbiter: %s", why);
   else
-    agree_trouble (c, text (c, "arbiter: %s", why));
+    arbiter_trouble (c, why);
   c->agree.doubtful = true;
   if (!waive_proposal (c))
     c->agree.retry_at = agree_retry (c);
@@ -175,11 +177,11 @@ static void
 astray (struct tl_core *c, const char *why)
 {
   if (c->agree.doubtful || c->agree.kind == KIND_PROVE) {
-    unknown (c, why + strlen ("arbiter: "));
+    unknown (c, why);
     return;
   }
   probe_later (c);
-  agree_trouble (c, why);
+  arbiter_trouble (c, why);
   agree_put_off (c, c->trouble);
   agree_keep (c, KIND_DROP);
   agree_store (c);

@@ -164,7 +164,7 @@ switch_over (struct tl_core *c)
   c->migrate.old_answer = c->probing;
   c->migrate.seed = 0;
   c->arbiter_away = false;
-  if (strncmp (c->trouble, "arbiter: ", 9) == 0)
+  if (c->trouble_at_arbiter)
     agree_trouble (c, "");
   changed (c);
 }

@@ -161,6 +161,7 @@ struct tl_core {
   uint64_t member_of; /* number of the last view that this RAM was a member of,
                        * before the stored one; 0: not known */
   char trouble[256];
+  bool trouble_at_arbiter;
 
   /* The view that is being agreed. */
   struct {

@@ -101,7 +101,7 @@ waive_early (struct tl_core *c)
     return;
   c->probing = true;
   probe_later (c);
-  agree_trouble (c, "arbiter: it has not answered yet");
+  arbiter_trouble (c, "it has not answered yet");
 }
 
 /* The record has no room for the peer's waivers.  Two nodes without a current

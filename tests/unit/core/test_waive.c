@@ -1,5 +1,6 @@
 /* What goes on while the arbiter does not answer: rule V3a. */
 #include "cluster.h"
+#include "core/internal.h"
 #include "unit.h"
 
 static struct cluster c;
@@ -46,6 +47,7 @@ START_TEST (blip_without_the_arbiter)
   ck_assert_uint_eq (c.nodes[0].record.n_waived, 1);
   ck_assert_uint_eq (c.nodes[1].record.n_waived, 1);
   ck_assert_ptr_nonnull (strstr (status_of (0)->trouble, "arbiter"));
+  ck_assert (c.nodes[0].core->trouble_at_arbiter);
   /* Once it is back nothing is in doubt any more. */
   c.arbiter_up = true;
   cluster_pass (&c, 2 * DEADLINE);
@@ -54,6 +56,7 @@ START_TEST (blip_without_the_arbiter)
   ck_assert_uint_eq (status_of (0)->copies, 2);
   ck_assert_uint_eq (s.view.id, c.arbiter_view.id);
   ck_assert_str_eq (s.trouble, "");
+  ck_assert (!c.nodes[0].core->trouble_at_arbiter);
   cluster_free (&c);
 }
 END_TEST
