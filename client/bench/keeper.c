@@ -69,13 +69,13 @@ remove_tree (const char *directory)
 }
 
 /* Keeps the nodes until the leash is let go, and then ends them.  It tells
- * their process ids through REPORT, and a further one, 0, when a node ends.
+ * their process ids through REPORT, and then the id of the first that exits.
  */
 static void
 keep (const struct pair_plan *plan, int leash, int report)
 {
   struct pollfd let_go = {leash, POLLIN, 0};
-  pid_t nodes[2], none = 0;
+  pid_t nodes[2];
   bool told = false;
 
   setsid ();
@@ -95,7 +95,7 @@ keep (const struct pair_plan *plan, int leash, int report)
       if (nodes[i] == -1 || (waitid (P_PID, (id_t)nodes[i], &info,
                                      WEXITED | WNOHANG | WNOWAIT) == 0 &&
                              info.si_pid != 0))
-        told = write (report, &none, sizeof none) != 0;
+        told = write (report, &nodes[i], sizeof nodes[i]) != 0;
     }
   for (unsigned i = 0; i < 2; i++)
     if (nodes[i] > 0) {

@@ -117,29 +117,26 @@ choose_ports (struct pair_plan *plan)
 
 /* ---- The start ---- */
 
-/* The last line that a node logged. */
+/* The last line that node I logged. */
 static void
-last_words (const struct bench_pair *pair, char *words, size_t size)
+last_words (const struct bench_pair *pair, unsigned i, char *words, size_t size)
 {
   char line[512], path[128];
+  FILE *log;
 
   words[0] = '\0';
-  for (unsigned i = 0; i < 2; i++) {
-    FILE *log;
-
-    pair_path (path, sizeof path, pair->directory, ".log", i);
-    log = fopen (path, "r");
-    while (log && fgets (line, sizeof line, log)) {
-      line[strcspn (line, "\n")] = '\0';
-      if (strstr (line, "error") || strstr (line, "cannot"))
-        control_clean (line, words, size);
-    }
-    if (log)
-      fclose (log);
+  pair_path (path, sizeof path, pair->directory, ".log", i);
+  log = fopen (path, "r");
+  while (log && fgets (line, sizeof line, log)) {
+    line[strcspn (line, "\n")] = '\0';
+    control_clean (line, words, size);
   }
+  if (log)
+    fclose (log);
 }
 
-/* Ask node A until its status has both STATES. */
+/* Ask node A until its status has all STATES.  TL_UNREACHABLE: a node exited.
+ */
 static int
 await (const struct bench_pair *pair, int report, const char *const states[],
        char *error, size_t error_size)
@@ -148,7 +145,8 @@ await (const struct bench_pair *pair, int report, const char *const states[],
   int64_t until = clock_milliseconds () + LIMIT;
   struct pollfd ended = {report, POLLIN, 0};
   char path[128], words[256], text[512];
-  bool there = false;
+  bool there = false, exited;
+  pid_t gone = 0;
 
   pair_path (path, sizeof path, pair->directory, ".ctl", 0);
   while (!there && clock_milliseconds () < until &&
@@ -162,10 +160,12 @@ await (const struct bench_pair *pair, int report, const char *const states[],
   }
   if (there)
     return TL_DONE;
-  last_words (pair, words, sizeof words);
-  command_explain (TL_FAILED, error, error_size, "the pair did not start%s%s",
-                   words[0] ? ": " : " in time", words);
-  return TL_FAILED;
+  exited = ended.revents && read (report, &gone, sizeof gone) == sizeof gone;
+  last_words (pair, gone == pair->secondary, words, sizeof words);
+  return command_explain (exited ? TL_UNREACHABLE : TL_FAILED, error,
+                          error_size, "the pair did not start%s%s%s",
+                          exited ? "" : " in time", words[0] ? ": " : "",
+                          words);
 }
 
 static int
@@ -251,11 +251,12 @@ pair_start (struct bench_pair *pair, char *error, size_t error_size)
 {
   int status;
 
-  for (unsigned i = 1;; i++) {
+  for (unsigned i = 0; i < TRIES; i++) {
     status = start_once (pair, error, error_size);
-    if (status == TL_DONE || i == TRIES || !strstr (error, "address is in use"))
+    if (status != TL_UNREACHABLE)
       return status;
   }
+  return TL_FAILED;
 }
 
 void

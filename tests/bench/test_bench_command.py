@@ -350,6 +350,25 @@ def test_refused():
     pair.contains(error, ['too small'], 'error')
 
 
+def test_node_does_not_start():
+    """Another try follows; the last error is that of the node that exited."""
+    directory, environment = own_directory()
+    programs = pair.make_directory()
+    environment['PATH'] = f'{programs}:{environment["PATH"]}'
+    with open(f'{programs}/nbdkit', 'w') as file:
+        file.write(f'''#!/bin/sh
+case $* in *node=b*)
+  mkdir {programs}/tried && exit 1
+  set -- "$@" store={programs}/missing/store
+esac
+PATH=${{PATH#*:}} exec nbdkit "$@"
+''')
+    os.chmod(file.name, 0o755)
+    error = bench('bench', expect=pair.FAILED, env=environment)
+    pair.contains(error, ['did not start: ', 'missing/store'], 'error')
+    nothing_left(directory)
+
+
 def test_missing_programs():
     directory, environment = own_directory()
     environment['PATH'] = directory
@@ -368,4 +387,4 @@ if __name__ == '__main__':
     pair.main(test_throw_away, test_table_and_picture, test_ended,
               test_node_dies, test_volume, test_flush, test_content,
               test_write_fails, test_ping, test_answer_ends, test_refused,
-              test_missing_programs)
+              test_node_does_not_start, test_missing_programs)
