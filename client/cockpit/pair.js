@@ -97,6 +97,12 @@ function arbiter(status) {
 }
 
 /** @param {Status} status */
+function versions(status) {
+  return `${status.node} ${status.version || 'before-0.9.0'}, ` +
+    `${peerName(status)} ${status['peer-version'] || 'unknown'}`;
+}
+
+/** @param {Status} status */
 export function pairCard(status) {
   const expires = status.tls && status.tls.expires;
 
@@ -112,6 +118,7 @@ export function pairCard(status) {
            disk: status['peer-disk-state'], address: status.peer})),
     resync(status),
     facts(['Arbiter', arbiter(status)],
+          ['Versions', versions(status)],
           ['Last disconnect',
            status['peer-role'] === 'Unknown' && status['disconnect-reason']],
           ['Certificates', !!expires &&

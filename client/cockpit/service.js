@@ -55,6 +55,25 @@ function explained(status, word) {
     ? [word, 'the log is offline; zpool status shows any other cause'] : [word];
 }
 
+/** @param {Status} status */
+function address(status) {
+  return ((status.parameters || {})['serve-address'] || '').split('/')[0];
+}
+
+/**
+ * The pools and services that a takeover moves.
+ * @param {Status} status
+ */
+export function served(status) {
+  const primary = status[status.role === 'Primary' ? 'service'
+    : 'peer-service'];
+
+  return [...(primary && primary.pools || []).map(({name}) => `pool ${name}`),
+          address(status) && `address ${address(status)}`,
+          (status.parameters || {})['serve-nfs'] && 'NFS']
+    .filter(Boolean).join(', ');
+}
+
 /**
  * @param {Status} status
  * @param {boolean} stale
@@ -69,8 +88,6 @@ export function serviceCard(status, stale) {
     {name: peerName(status), role: status['peer-role'], is: peer}];
   const pools = new Set([...own.pools || [], ...peer.pools || []]
     .map(({name}) => name));
-  const [address] = ((status.parameters || {})['serve-address'] || '')
-    .split('/');
 
   /**
    * @param {string} title
@@ -95,6 +112,7 @@ export function serviceCard(status, stale) {
       h('tbody', {},
         ...[...pools].map(name =>
           row(`Pool ${name}`, is => explained(status, poolWord(is, name)))),
-        row(`Address ${address}`, is => [is.address, is['address-text']]),
+        row(`Address ${address(status)}`,
+            is => [is.address, is['address-text']]),
         row('NFS', is => [is.nfs, is['nfs-text']]))));
 }

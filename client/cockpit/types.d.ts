@@ -36,6 +36,12 @@ interface Service {
   'nfs-text': string;
 }
 
+interface Settings {
+  'serve-address'?: string | null;
+  'serve-nfs'?: string | null;
+  'spool-lag'?: number | null;
+}
+
 interface Status {
   name: string;
   node: string;
@@ -68,6 +74,7 @@ interface Status {
   next?: string;
   'next-text'?: string;
   'survival-verdict'?: string;
+  'survival-reason'?: string;
   'survival-text'?: string;
   'write-through'?: {state: string, text: string} | null;
   'log-loss'?: string | null;
@@ -79,7 +86,10 @@ interface Status {
   machine?: {pools?: {name: string, place: string}[]} | null;
   service?: Service | null;
   'peer-service'?: Service | null;
-  parameters?: {'serve-address'?: string | null};
+  parameters?: Settings;
+  'peer-parameters'?: Settings | null;
+  version?: string;
+  'peer-version'?: string | null;
   spool?: Spool | null;
   history?: Interval[];
 }

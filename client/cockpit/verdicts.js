@@ -1,6 +1,8 @@
-// What a crash would do.  The node gives both verdicts and their reasons; this
-// file only chooses a heading and a color for each word.
+// What a crash would do.  The node gives both verdicts on one machine's crash,
+// and their reasons; this file chooses a heading and a color for each word.
 import {h} from './dom.js';
+import {served} from './service.js';
+import {doubleCrash} from './spool.js';
 import {card, icon, state} from './widgets.js';
 
 /** @typedef {{tone: Tone, short: string, long: string}} Look */
@@ -79,8 +81,11 @@ export function crashCard(status, stale) {
   const outdated = ['the status is out of date'];
   const problems = (status['takeover-problems'] || []).map(({text}) => text);
   const survival = [status['survival-text'] || silent];
+  const moved = status['takeover-verdict'] === 'ready' && served(status);
+  const both = doubleCrash(status, stale);
   const takeover = [
     ...problems.length ? problems : [status['takeover-text'] || silent],
+    moved && `it would serve ${moved}`,
     ...(status['takeover-warnings'] || [])
       .map(({text}) => state('warning', text))];
 
@@ -90,6 +95,7 @@ export function crashCard(status, stale) {
             ...stale ? outdated : survival),
     verdict('takeover', look(TAKEOVER, status['takeover-verdict'], stale),
             ...stale ? outdated : takeover),
+    verdict('both', both, ...stale ? outdated : [both.reason]),
     !stale && status.next && status.next !== 'nothing' &&
       verdict('next', {tone: 'info',
                        long: STEPS[status.next] || `Next step: ${status.next}`},

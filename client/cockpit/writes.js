@@ -20,8 +20,7 @@ export function rate(interval) {
 }
 
 /**
- * The ticks are at the top, in the middle and at the bottom.  A height is from
- * 0 to 1.
+ * The ticks are evenly spaced from top to bottom.  A height is from 0 to 1.
  * @typedef {{ticks: string[], height: (value: number) => number}} Scale
  * @typedef {object} Axis
  * @property {(value: number) => string} format
@@ -44,7 +43,8 @@ const RATES = {
 };
 
 /**
- * Logarithmic, because p99 is often a hundred times p50.
+ * Logarithmic, because p99 is often a hundred times p50.  Each decade has a
+ * tick.
  * @type {Axis}
  */
 const LATENCIES = {
@@ -54,10 +54,11 @@ const LATENCIES = {
     const log = value => Math.log10(Math.max(1, value));
     const logs = values.length ? values.map(log) : [1];
     const low = Math.floor(Math.min(...logs));
-    const half = Math.max(1, Math.ceil((Math.max(...logs) - low) / 2));
+    const decades = Math.max(1, Math.ceil(Math.max(...logs)) - low);
+    const ticks = [...Array(decades + 1).keys()].reverse()
+      .map(i => latency(10 ** (low + i)));
 
-    return {ticks: [2, 1, 0].map(i => latency(10 ** (low + i * half))),
-            height: value => (log(value) - low) / (2 * half)};
+    return {ticks, height: value => (log(value) - low) / decades};
   },
 };
 
@@ -116,6 +117,8 @@ function chart(id, title, history, axis, ...all) {
     .flatMap(value => value === null ? [] : [value]);
   const peak = axis.format(Math.max(0, ...values));
   const scale = axis.scale(values);
+  const grid = scale.ticks.map(
+    (_, i) => `M0 ${100 * i / (scale.ticks.length - 1)}H${SPAN}`);
   const keys = all.map((series, i) => {
     const value = series.value(history[history.length - 1]);
 
@@ -128,7 +131,7 @@ function chart(id, title, history, axis, ...all) {
       {'role': 'img', 'aria-label': `${title}, at most ${peak}`},
       h('div.scale', {}, ...scale.ticks.map(y => h('span', {}, y))),
       h('svg', {viewBox: `0 0 ${SPAN} 100`, preserveAspectRatio: 'none'},
-        h('path.grid', {d: `M0 0H${SPAN}M0 50H${SPAN}M0 100H${SPAN}`}),
+        h('path.grid', {d: grid.join('')}),
         ...all.flatMap((series, i) =>
           runs(history, series, scale).flatMap(run => curve(run, i)))),
       h('div.times', {}, ...['−5 min', '−4', '−3', '−2', '−1', 'now']

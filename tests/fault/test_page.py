@@ -1,5 +1,6 @@
 """The page, in a real Cockpit and Chromium, with real nodes."""
 
+import json
 import os
 import re
 import shutil
@@ -96,7 +97,11 @@ def test_failover():
         page.shows('#peer', 'a Primary UpToDate')
         page.shows('#survival', 'The data would survive',
                    b.node.get('survival-text'))
-        page.shows('#takeover', 'machine would take over a serves')
+        page.shows('#takeover', 'machine would take over a serves',
+                   'it would serve pool tank')
+        page.shows('#both', 'up to 1 s of writes', 'in sync on b and a')
+        version = b.node.get('version')
+        page.shows('#pair', f'Versions b {version}, a {version}')
         page.find('#ask-to-move:disabled')
         page.shows('#service', 'On b On a Pool tank Not imported Online')
         with a.service('nfs', 'down', 'nfsd has no threads'), \
@@ -111,6 +116,7 @@ def test_failover():
         b.program('twinlog', 'write-through', 'slog0', 'on')
         page.shows('#write-through', 'is on', 'requested on b')
         page.shows('#survival', 'would survive', "on the pool's disks")
+        page.shows('#both', 'no write would be lost')
         page.screenshot('write-through')
         b.program('twinlog', 'write-through', 'slog0', 'off')
 
@@ -121,6 +127,8 @@ def test_failover():
         page.shows('#service', 'Pool tank Online Unknown')
         page.shows('#survival', 'not redundant', 'b has the only copy')
         page.shows('#takeover', 'would not take over', 'are not connected')
+        check('would serve' not in page.text('#takeover'), 'a promise')
+        page.shows('#pair', f'Versions b {version}, a unknown')
         page.shows('#events', 'import')
         shows_writes(page, b.node)
         page.screenshot('taken-over')
@@ -150,11 +158,31 @@ def fits(page, name):
     page.resize(1400, 1200)
 
 
+def shows_edited(page, machine, node):
+    """A status that these nodes cannot produce."""
+    status = node.status()
+    status['takeover-verdict'] = 'ready'
+    status['spool']['state'] = 'follows'
+    status['parameters'].update({'serve-address': '192.0.2.10/24 eth0',
+                                 'serve-nfs': '/tank/nfs', 'spool-lag': 0})
+    status['history'] = [{
+        'seconds-ago': 5, 'seconds': 5, 'writes': 1, 'bytes-written': 512,
+        'p50': 59, 'p99': 150000, 'write-waits-us': {}}]
+    (machine.root / 'status').write_text(json.dumps([status]))
+    machine.twinlog(f'cat {machine.root}/status')
+    page.shows('#takeover', 'it would serve address 192.0.2.10, NFS')
+    page.shows('#both', 'the spool has every write', 'in sync on a;')
+    equal(page.text('#latency .scale'), '1 s 100 ms 10 ms 1 ms 100 µs 10 µs',
+          'the latency axis')
+    page.screenshot('edited')
+
+
 def goes_stale(page, machine):
     """The command hangs, and then fails: no verdict is shown as current."""
     machine.twinlog('exec sleep 600')
     page.shows('#stale', 'out of date')
     page.shows('#survival', 'unknown')
+    page.shows('#both', 'unknown')
     page.find('#ask-to-move:disabled')
     page.screenshot('stale')
     machine.twinlog(f'echo "{MARKUP}" >&2; exit 1')
@@ -216,6 +244,7 @@ def test_volumes():
 
         page.find('#volume-slow a').send_keys(Keys.ENTER)
         page.shows('#pair', 'Resync to b', 'MiB left')
+        page.shows('#both', 'data may be lost', 'no spool is in sync')
         done = page.script('return document.querySelector("progress").value')
         check(25 <= done <= slow.a.get('percent-in-sync'), f'progress: {done}')
         check(MARKUP not in page.text('#events'), 'an event of another volume')
@@ -230,6 +259,7 @@ def test_volumes():
         page.shows('#pair', 'TLS, no RDMA', 'Valid until')
         page.shows('#spool', well.a.parameters['spool'])
         fits(page, 'volume')
+        shows_edited(page, machine, well.a)
         goes_stale(page, machine)
         equal(page.text('img, b, i'), None, 'elements from text')
 
