@@ -297,7 +297,7 @@ check_node (const struct arguments *arguments)
     if (managed)
       puts ("# Pacemaker manages this volume.");
     if (running)
-      puts ("# The node runs: its addresses and memory were not looked at.");
+      puts ("# The node runs: its addresses and memory were not checked.");
     else if (report.status == TL_DONE)
       puts ("# The node would start.");
     check_takeover_show (takeover);

@@ -94,7 +94,7 @@ show_waits (const json_t *before, const json_t *now, FILE *stream)
 {
   static const char *const parts[][2] = {{"node", "this node"},
                                          {"link", "the link"},
-                                         {"partner", "the partner"},
+                                         {"partner", "the peer"},
                                          {"spool", "the spool"}};
   double all = 0;
 

@@ -86,8 +86,7 @@ replace_at (const char *path, const char *way, const json_t *nodes)
 
   if (lstat (way, &file) == 0 && !S_ISREG (file.st_mode))
     return command_complain (
-        TL_USAGE, "--output %s: it is there already, and no regular file",
-        path);
+        TL_USAGE, "--output %s: it exists, and is not a regular file", path);
   snprintf (beside, sizeof beside, "%s.XXXXXX", way);
   fd = mkostemp (beside, O_CLOEXEC);
   stream = fd == -1 ? NULL : fdopen (fd, "w");

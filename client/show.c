@@ -87,20 +87,21 @@ show_copies (const json_t *node, FILE *stream)
   if (copies == 0 &&
       (strcmp (disk, "Restored") == 0 ||
        strcmp (command_word (node, "peer-disk-state"), "Restored") == 0))
-    fprintf (stream, "  NO COPY IN REACH: a restored spool counts as a copy "
+    fprintf (stream, "  NO REACHABLE COPY: a restored spool counts as a copy "
                      "only after a promotion\n");
   else if (copies == 0)
-    fprintf (stream, "  NO COPY IN REACH: no node that this one can see holds "
-                     "every acknowledged write\n");
+    fprintf (stream, "  NO REACHABLE COPY: neither this node nor a connected "
+                     "peer holds every acknowledged write\n");
   else if (strcmp (disk, "UpToDate") == 0)
-    fprintf (stream, "  ONE COPY ONLY: what is acknowledged is lost if this "
+    fprintf (stream, "  ONE COPY ONLY: acknowledged writes are lost if this "
                      "node fails now\n");
   else if (strcmp (disk, "Consistent") == 0)
-    fprintf (stream, "  ONE COPY IN REACH, this node's: the other node may "
-                     "have newer data\n");
+    fprintf (
+        stream,
+        "  ONE REACHABLE COPY, this node's: the peer may have newer data\n");
   else
-    fprintf (stream, "  ONE COPY ONLY: what is acknowledged is lost if the "
-                     "other node fails now\n");
+    fprintf (stream, "  ONE COPY ONLY: acknowledged writes are lost if the "
+                     "peer fails now\n");
 }
 
 static void
@@ -228,13 +229,13 @@ static const char *
 missing (const json_t *restored)
 {
   if (!json_is_true (json_object_get (restored, "counts")))
-    return "this node missed what came later";
+    return "this node missed later writes";
   if (!json_is_true (json_object_get (restored, "confirmed")))
     return json_is_true (json_object_get (restored, "clean")) ||
                    json_is_true (json_object_get (restored, "complete"))
-               ? "the other node may have served since"
+               ? "the peer may have served since"
                : "the last writes before the crash may be missing, and the "
-                 "other node may have served since";
+                 "peer may have served since";
   return json_is_true (json_object_get (restored, "complete")) ||
                  json_is_true (json_object_get (restored, "lossless"))
              ? "nothing is missing"
@@ -389,7 +390,7 @@ show_status (const json_t *node, FILE *stream)
   fprintf (stream, "  last change %s ago",
            duration (number_at (node, "seconds-since-change"), one, 64));
   if (json_is_number (json_object_get (node, "seconds-since-peer")))
-    fprintf (stream, ", last word from the peer %s ago",
+    fprintf (stream, ", last message from the peer %s ago",
              duration (number_at (node, "seconds-since-peer"), one, 64));
   fputc ('\n', stream);
   reason = text_at (node, "disconnect-reason", one, sizeof one);

@@ -138,7 +138,8 @@ take_size (const char *word, uint64_t *size, char *error, size_t error_size)
   if (status == -1 || *size >= LEAST)
     return status;
   return command_explain (-1, error, error_size,
-                          "%s: ZFS takes no log of less than 64 MiB", word);
+                          "%s: ZFS rejects a log device smaller than 64 MiB",
+                          word);
 }
 
 /* A number and its unit, which the shell has parted: 8 GiB. */

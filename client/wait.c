@@ -135,7 +135,7 @@ describe (const json_t *node, const char *state, char *text, size_t size)
 {
   const char *word;
   size_t used = (size_t)snprintf (
-      text, size, "it is %s, %s, %s; the other node is %s, %s",
+      text, size, "it is %s, %s, %s; the peer is %s, %s",
       command_word (node, "role"), command_word (node, "disk-state"),
       command_word (node, "connection-state"), command_word (node, "peer-role"),
       command_word (node, "peer-disk-state"));

@@ -28,7 +28,8 @@ keep_lock (struct watch *watch)
                           error, sizeof error);
 
   if (made)
-    agent_say (agent, "%s was removed, and is there again", agent->lock.path);
+    agent_say (agent, "%s was removed, and has been recreated",
+               agent->lock.path);
   if (status != TL_DONE && !watch->unlocked)
     agent_say (agent, "%s was removed: %s", agent->lock.path, error);
   watch->unlocked = status != TL_DONE;
@@ -86,7 +87,7 @@ agent_run (struct agent *agent)
   agent_say (agent, "attached; the agent is process %d",
              (int)agent->content.pid);
   if (agent->foreground && !tl_manager_tell (TL_MANAGER_READY))
-    agent_say (agent, "cannot tell the service manager so: %m");
+    agent_say (agent, "cannot notify the service manager: %m");
   /* This reads all libraries from the disk, and no takeover waits for that. */
   if (!agent_protect ())
     agent_say (agent,

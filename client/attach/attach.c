@@ -121,8 +121,8 @@ attached_already (const struct attaching *a, const char *error)
   if (a->arguments->given[OPTION_FOREGROUND])
     return command_complain (
         TL_REFUSED,
-        "%s is attached as /dev/%s already, and process %d is its agent: "
-        "end that first, which leaves the device as it is",
+        "%s is attached as /dev/%s already, and process %d is its agent: stop "
+        "that process first; the device stays attached",
         a->volume, device_word (content.index).text, (int)content.pid);
   return show_attached (a->volume, content.index);
 }
@@ -145,7 +145,7 @@ adopt (struct attaching *a, int index)
   struct lock_content *content = &a->agent.content;
   struct rules_known known;
   char why[512] = "it was disconnected and stays until its last user has "
-                  "closed it, or its agent left no word of it";
+                  "closed it, or its agent left no record of it";
   enum rules_verdict verdict = RULES_LOST;
 
   if (!is_wanted (a, index))
@@ -164,9 +164,9 @@ adopt (struct attaching *a, int index)
   if (verdict == RULES_LOST)
     return command_complain (
         TL_REFUSED,
-        "/dev/%s is left from before and cannot go on: %s. "
-        "End what uses it and detach it: twinlog detach %s. If that is a pool, "
-        "zpool export it; zpool remove of a dead log may hang",
+        "/dev/%s is stale and cannot be resumed: %s. Stop its users and detach "
+        "it: twinlog detach %s. If a pool uses it, run zpool export; zpool "
+        "remove of a dead log may hang",
         device_word (index).text, why, a->volume);
   if (rules_learn (&known, a->node))
     content->known = known;

@@ -47,8 +47,8 @@ check_primary (const struct attaching *a)
     return TL_DONE;
   return command_complain (
       TL_REFUSED,
-      "node %s is not the primary of %s: only that one serves. Attach on the "
-      "other machine, or make this node the primary: switchover there, or "
+      "node %s is not the primary of %s: only the primary serves. Attach on "
+      "the other machine, or make this node the primary: switchover there, or "
       "promote here",
       command_word (a->node, "node"), a->volume);
 }
@@ -83,10 +83,9 @@ wait_until_alone (struct attaching *a)
     if (rules_alone (a->node, 0, why, sizeof why) == RULES_GO)
       return TL_DONE;
     if (waited >= CLIENTS_TIME)
-      return command_complain (TL_REFUSED,
-                               "%s: two that write at once destroy each "
-                               "other's data; detach it first",
-                               why);
+      return command_complain (
+          TL_REFUSED,
+          "%s: two writers destroy each other's data; detach it first", why);
     poll (NULL, 0, INTERVAL);
     status = ask_again (a);
     if (status != TL_DONE)

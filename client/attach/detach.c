@@ -130,12 +130,11 @@ command_detach (const struct arguments *arguments)
     return report (volume, "not attached");
   if (!arguments->given[OPTION_DISCONNECT] &&
       device_in_use (index, who, sizeof who))
-    return command_complain (
-        TL_REFUSED,
-        "/dev/%s is in use: %s. End that first: umount, zpool "
-        "export or zpool remove; --disconnect fails its requests, and then "
-        "zpool remove may hang",
-        device_word (index).text, who);
+    return command_complain (TL_REFUSED,
+                             "/dev/%s is in use: %s. Release it first: umount, "
+                             "zpool export or zpool remove; --disconnect fails "
+                             "its requests, and then zpool remove may hang",
+                             device_word (index).text, who);
   /* Its agent would connect the device again. */
   status = lock_take_over (&lock, volume, index, error, sizeof error);
   if (status != TL_DONE)

@@ -66,7 +66,8 @@ shake_hands (struct nbd_handle *nbd, const struct tl_held *held,
   while (!nbd_aio_is_ready (nbd)) {
     left = until - clock_milliseconds ();
     if (left <= 0) {
-      snprintf (error, error_size, "the export at %s lets nobody in", path);
+      snprintf (error, error_size,
+                "the export at %s does not accept connections", path);
       return TL_TIMED_OUT;
     }
     if (nbd_aio_is_dead (nbd) || nbd_aio_is_closed (nbd) ||

@@ -69,7 +69,7 @@ kernel_open (struct kernel *kernel, bool events, char *error, size_t error_size)
   if (code >= 0)
     return TL_DONE;
   kernel_close (kernel);
-  return fail (code, "cannot hear of dead links", error, error_size);
+  return fail (code, "cannot subscribe to dead-link events", error, error_size);
 }
 
 void
@@ -212,7 +212,7 @@ kernel_reconfigure (struct kernel *kernel, int index, int fd,
     code = send_message (kernel, message, code);
   }
   if (code < 0)
-    return fail (code, "the kernel does not take the new connection", error,
+    return fail (code, "the kernel rejects the new connection", error,
                  error_size);
   return TL_DONE;
 }

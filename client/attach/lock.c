@@ -70,7 +70,7 @@ lock_take_over (struct lock *lock, const char *volume, int index, char *error,
       return status;
     if (waited >= WAIT) {
       length = strlen (error);
-      snprintf (error + length, error_size - length, ", which does not end");
+      snprintf (error + length, error_size - length, ", which does not exit");
       return TL_TIMED_OUT;
     }
     if (lock_read (volume, &content) && content.index == index)

@@ -58,7 +58,7 @@ same_volume (const struct rules_known *known, const json_t *node, char *why,
 {
   if (!is (node, "uuid", known->uuid))
     return because (RULES_LOST, why, size,
-                    "the volume has another UUID now: it was created anew");
+                    "the volume has another UUID now: it was recreated");
   if (number (node, "size") != known->size)
     return because (RULES_LOST, why, size, "the volume has another size now");
   if (!is (node, "node", known->node))
@@ -122,7 +122,7 @@ rules_alone (const json_t *node, unsigned own, char *why, size_t size)
   if (clients > own)
     return because (RULES_WAIT, why, size,
                     "another NBD client is attached to node %s, or an earlier "
-                    "one has not ended yet",
+                    "client is still disconnecting",
                     command_word (node, "node"));
   if (clients < own)
     return because (RULES_WAIT, why, size,

@@ -95,11 +95,10 @@ give_up (struct watch *watch, const char *why)
   const struct agent *agent = watch->agent;
   char error[256];
 
-  agent_say (
-      agent,
-      "given up: %s. What is in flight fails. End what uses the device, and "
-      "detach it",
-      why);
+  agent_say (agent,
+             "given up: %s. Requests in flight fail. Stop the device's users, "
+             "and detach it",
+             why);
   if (device_has (agent->content.index, agent->identifier) &&
       attach_disconnect (agent->content.index, error, sizeof error) != TL_DONE)
     agent_say (agent, "%s", error);

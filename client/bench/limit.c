@@ -142,9 +142,8 @@ explain_sleep (const struct bench_ping *ping, char *text, size_t size)
 {
   if (ping && ping->awake && (double)ping->awake <= ASLEEP * (double)ping->p50)
     add (text, size,
-         " CPUs of this machine sleep while they wait: over the link by itself "
-         "that is %.0f us, and %.0f where they do not; see cpu-latency= of "
-         "twinlog.conf(5).",
+         " CPUs of this machine sleep while they wait: the raw link takes %.0f "
+         "us, and %.0f where they do not; see cpu-latency= of twinlog.conf(5).",
          (double)ping->p50 / 1e3, (double)ping->awake / 1e3);
 }
 

@@ -112,7 +112,7 @@ check_together (const struct arguments *arguments, char *error,
     text = "--control needs the volume, or --socket, to find its NBD socket";
   else if (given[OPTION_LINK] && !given[OPTION_PING] &&
            (node || given[OPTION_URI] || given[OPTION_SOCKET]))
-    text = "--link needs --ping here: what the link is now has to be known";
+    text = "--link needs --ping here: the present link must be measured first";
   if (!text)
     return 0;
   snprintf (error, error_size, "%s", text);

@@ -100,8 +100,7 @@ print_link (const struct bench_link *link, const struct bench_link *rdma,
     fprintf (stream, "The link was not measured (--ping).\n\n");
     return;
   }
-  fprintf (stream,
-           "The link by itself, raw TCP with 16 bytes back: %.0f MB/s\n",
+  fprintf (stream, "The link alone, raw TCP with 16 bytes back: %.0f MB/s\n",
            link->bytes_per_second / 1e6);
   if (rdma->n)
     fprintf (stream, "The same with RDMA: %.0f MB/s\n\n%20s %30s",

@@ -35,8 +35,8 @@ check_node (const struct arguments *arguments, struct bench_target *target,
     status = TL_REFUSED;
   } else if (json_integer_value (json_object_get (node, "clients")) > 0) {
     snprintf (error, error_size,
-              "another NBD client is attached, whose data this would write "
-              "over; detach it first");
+              "another NBD client is attached, whose data this would "
+              "overwrite; detach it first");
     status = TL_REFUSED;
   }
   control_nbd_socket (node, arguments->value[OPTION_SOCKET], path);
@@ -61,11 +61,10 @@ target_choose (const struct arguments *arguments, struct bench_target *target,
   if (target->throw_away)
     return TL_DONE;
   if (!arguments->given[OPTION_OVERWRITE]) {
-    snprintf (
-        error, error_size,
-        "this writes over all of %.200s; where its content may be lost, say "
-        "--overwrite",
-        named);
+    snprintf (error, error_size,
+              "this overwrites all of %.200s; if its content may be lost, add "
+              "--overwrite",
+              named);
     return TL_REFUSED;
   }
   return node ? check_node (arguments, target, path, error, error_size)
@@ -122,7 +121,7 @@ target_connect (const struct bench_target *target, struct nbd_handle **nbd,
   while (!nbd_aio_is_ready (*nbd)) {
     left = until - clock_milliseconds ();
     if (left <= 0) {
-      snprintf (error, error_size, "%s lets nobody in",
+      snprintf (error, error_size, "%s does not accept connections",
                 target->socket ? target->socket : target->uri);
       nbd_close (*nbd);
       return TL_TIMED_OUT;

@@ -49,16 +49,18 @@ connect_to (int fd, const char *path, int64_t until, char *error,
       return command_explain (TL_UNREACHABLE, error, error_size,
                               "no node at %s; is nbdkit running?", path);
     if (errno == ECONNREFUSED)
-      return command_explain (TL_UNREACHABLE, error, error_size,
-                              "the node at %s has ended; nobody listens there",
-                              path);
+      return command_explain (
+          TL_UNREACHABLE, error, error_size,
+          "the node at %s is not running; see systemctl status 'twinlog@*'",
+          path);
     /* EAGAIN: others are waiting to be let in. */
     if (errno != EAGAIN && errno != EINTR)
       return command_explain (TL_UNREACHABLE, error, error_size,
                               "cannot reach the node at %s: %s", path, why);
     if (clock_milliseconds () >= until)
       return command_explain (TL_TIMED_OUT, error, error_size,
-                              "the node at %s lets nobody in", path);
+                              "the node at %s does not accept connections",
+                              path);
     poll (NULL, 0, 20);
   }
   return TL_DONE;
@@ -79,7 +81,8 @@ send_line (int fd, const char *path, const char *line, int64_t until,
     } else if (errno == EAGAIN) {
       if (ready (fd, POLLOUT, until) == -1)
         return command_explain (TL_TIMED_OUT, error, error_size,
-                                "the node at %s takes no request", path);
+                                "the node at %s does not read the request",
+                                path);
     } else if (errno == EPIPE || errno == ECONNRESET)
       return TL_DONE; /* it may have said why before it closed */
     else if (errno != EINTR)

@@ -208,7 +208,7 @@ scan (struct search *search, const char *directory, const char *prefix,
   if (!volume_each_file (host_path ("%s", directory), prefix, suffix, found,
                          search) &&
       !list->doubt[0])
-    snprintf (list->doubt, sizeof list->doubt, "cannot look into %s%s: %m",
+    snprintf (list->doubt, sizeof list->doubt, "cannot list %s%s: %m",
               host_root (), directory);
 }
 

@@ -80,8 +80,7 @@ ocf_run (const char *const *argv, int64_t most, char said[OCF_LINE])
   run_one (&run);
   if (run.status == RUN_HUNG || run.status == RUN_MISSING)
     snprintf (said, OCF_LINE, "%s %s", argv[0],
-              run.status == RUN_HUNG ? "has not ended in time"
-                                     : "is not installed");
+              run.status == RUN_HUNG ? "timed out" : "is not installed");
   else
     snprintf (said, OCF_LINE, "%.*s", (int)strcspn (run.output, "\n"),
               run.output);

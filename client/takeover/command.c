@@ -43,7 +43,8 @@ ask_root (const struct machine *m, const char *fifo)
   if (fd != -1 && fstat (fd, &st) == 0 && S_ISFIFO (st.st_mode) &&
       write (fd, told, strlen (told)) > 0)
     return stop (TL_DONE,
-                 "the primary is lost: root goes on, in twinlog-failover@%s",
+                 "the primary is lost: the failover continues as root in "
+                 "twinlog-failover@%s",
                  m->options.volume);
   return stop (TL_FAILED,
                "cannot write to %s: run this as root, and see systemctl status "

@@ -65,8 +65,8 @@ explain (struct machine *m, struct tl_decision end)
     return stop (m->failure_status, "%s", m->failure);
   switch (end.reason) {
   case TL_BECAUSE_PRIMARY_LIVES:
-    return stop (TL_REFUSED, "the other node is Primary and connected: for a "
-                             "planned move use twinlog move");
+    return stop (TL_REFUSED, "the peer is Primary and connected: for a planned "
+                             "move use twinlog move");
   case TL_BECAUSE_POOL_LIVES:
   case TL_BECAUSE_POOLS_UNKNOWN:
   case TL_BECAUSE_PEER_UNREPORTED:
@@ -106,7 +106,7 @@ explain (struct machine *m, struct tl_decision end)
                  pool->is.name, pool->health);
   case TL_BECAUSE_IMPORTING:
     return stop (TL_FAILED,
-                 "the import of a pool has not ended. Nothing was changed");
+                 "the import of a pool has not finished. Nothing was changed");
   case TL_BECAUSE_PEER_NOT_READY:
     return stop (
         TL_REFUSED, "%s: %s. Nothing was changed; --force moves anyway",
@@ -154,8 +154,7 @@ goal_end (struct machine *m, struct tl_decision end)
   if (end.step != TL_STEP_NOTHING)
     return explain (m, end);
   if (end.reason == TL_BECAUSE_PEER_SERVES)
-    return stop (TL_DONE, "the other node is Primary and connected: nothing to "
-                          "do");
+    return stop (TL_DONE, "the peer is Primary and connected: nothing to do");
   attempt_say_times (m);
   loss_conclude (m);
   if (!m->missing[0])
@@ -254,13 +253,13 @@ goal_give (struct machine *m, enum tl_goal goal)
                  "--pool. Nothing was changed",
                  m->pools[named].is.name);
   if (!leave_settle_logs (m, goal))
-    return stop (TL_FAILED, "a change of the logs has not ended: see twinlog "
-                            "status. Nothing was changed");
+    return stop (TL_FAILED, "a change of the logs has not finished: see "
+                            "twinlog status. Nothing was changed");
   end = attempt (m, goal);
   if (end.step == TL_STEP_NOTHING)
     return end.reason == TL_BECAUSE_PEER_BEHIND
                ? stop (TL_DONE,
-                       "the other node cannot take over: the role stays here")
+                       "the peer cannot take over: the role stays here")
                : TL_DONE;
   if (end.step == TL_STEP_REFUSE ||
       (m->facts.progress.detached &&
@@ -268,7 +267,7 @@ goal_give (struct machine *m, enum tl_goal goal)
     return explain (m, end);
   status = m->failure_status;
   memcpy (failure, m->failure, sizeof failure);
-  inform ("the role was not given away; serving everything here again");
+  inform ("the role was not handed over; serving everything here again");
   goal_take_back (m);
   return stop (status, "%s%s%s%s",
                goal == TL_GOAL_MOVE ? "nothing has moved: " : "", failure,

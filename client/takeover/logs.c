@@ -40,12 +40,12 @@ execute (struct change *c, const struct log *log, const char *const *argv)
   if (c->m->options.dry_run)
     return true;
   if (run_aloud (&run) != 0)
-    snprintf (c->news->detail, sizeof c->news->detail, "pool %s: %s",
-              log->leaf->pool,
-              run.status == RUN_HUNG ? "the command does not end" : run.output);
+    snprintf (
+        c->news->detail, sizeof c->news->detail, "pool %s: %s", log->leaf->pool,
+        run.status == RUN_HUNG ? "the command does not finish" : run.output);
   if (run.status != 0 && pauses && strcmp (argv[1], "offline") == 0) {
     if (run.status == RUN_HUNG)
-      inform ("zpool offline does not end for pool %s: see twinlog status",
+      inform ("zpool offline does not finish for pool %s: see twinlog status",
               log->leaf->pool);
     else
       inform ("pool %s keeps its log: %s; export the pool if you can",

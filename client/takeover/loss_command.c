@@ -94,7 +94,7 @@ await_peer (struct machine *m)
   for (; !m->facts.peer.current && clock_milliseconds () < until; node_look (m))
     poll (NULL, 0, 100);
   if (!move_await_service (m))
-    return stop (TL_FAILED, "the other node is Primary, but not everything is "
+    return stop (TL_FAILED, "the peer is Primary, but not everything is "
                             "served: run this command on the other machine");
   return stop (TL_DONE, "done; %s", loss_of_peer (m) ?: "no loss is on record");
 }

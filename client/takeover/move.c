@@ -166,9 +166,8 @@ explain_failure (const struct machine *m, enum outcome outcome)
   if (outcome == UNSERVED_THERE)
     return stop (
         TL_FAILED,
-        "the other node has the role, but its machine does not serve "
-        "everything yet; see %s. Correct that, or run twinlog move there "
-        "to move back",
+        "the peer has the role, but its machine does not serve everything yet; "
+        "see %s. Correct that, or run twinlog move there to move back",
         log);
   if (outcome == SERVED_HERE)
     return stop (TL_FAILED,
@@ -201,7 +200,7 @@ goal_move (struct machine *m)
                  "a command there: see above. Nothing was changed",
                  o->other);
   if (m->facts.node.peer_role == TL_PRIMARY)
-    inform ("the other node is Primary already");
+    inform ("the peer is Primary already");
   status = goal_give (m, TL_GOAL_MOVE);
   if (status != TL_DONE)
     return status;

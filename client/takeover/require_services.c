@@ -81,7 +81,8 @@ read_settings (const struct requiring *r)
     return NULL;
   run_one (&run);
   if (run.status == RUN_HUNG)
-    inspect_found (r->into, TL_FINDING_NOT_INSPECTED, "nfsconf does not end");
+    inspect_found (r->into, TL_FINDING_NOT_INSPECTED,
+                   "nfsconf does not finish");
   /* It fails if there is no file, and then the defaults apply. */
   values = run.status == 0 || run.status == 1 ? json_object () : NULL;
   for (size_t i = 0; i < SETTINGS; i++)

@@ -272,7 +272,7 @@ switch_over (struct machine *m, const char *flag)
 {
   int status;
 
-  if (!announce (m, "giving the primary role away"))
+  if (!announce (m, "switching over to the peer"))
     return TL_RESULT_DONE;
   status = tell (m, "switchover", flag, true);
   if (status == TL_DONE)
@@ -285,7 +285,7 @@ switch_over (struct machine *m, const char *flag)
   if (peer_is_primary (&m->facts))
     return TL_RESULT_DONE;
   return fail (m, status == TL_REFUSED ? TL_REFUSED : TL_FAILED,
-               "the role was not given away");
+               "the role was not handed over");
 }
 
 static void
@@ -323,7 +323,7 @@ role_step (struct machine *m, enum tl_step step)
 
   switch (step) {
   case TL_STEP_DEGRADE:
-    if (announce (m, "the other node was stopped: going on with one copy"))
+    if (announce (m, "the peer was stopped: running degraded, with one copy"))
       tell (m, "degrade", "--fenced", true);
     return TL_RESULT_DONE;
   case TL_STEP_PROBE:

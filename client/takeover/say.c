@@ -74,7 +74,7 @@ announce (const struct machine *m, const char *format, ...)
   char text[LINE];
 
   FORMAT_INTO (text, format);
-  inform ("%s%s", m->options.dry_run ? "would: " : "", text);
+  inform ("%s%s", m->options.dry_run ? "dry run: " : "", text);
   return !m->options.dry_run;
 }
 
@@ -118,7 +118,8 @@ say_output (struct run *run, const char *program)
     }
   }
   if (run->status == RUN_HUNG)
-    inform ("%s has not ended after %d s%s", program, (int)(run->took / 1000),
+    inform ("%s has not finished after %d s%s", program,
+            (int)(run->took / 1000),
             run->patient ? ", and is left running" : "");
   return run->status;
 }

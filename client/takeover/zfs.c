@@ -304,13 +304,14 @@ zfs_import (struct machine *m, struct tl_decision decision)
           "do not import it with -m: that drops acknowledged writes that are "
           "only in its log");
     lack (m, "pool %s is not imported: %s", name,
-          run.status == RUN_HUNG ? "zpool import has not ended" : run.output);
+          run.status == RUN_HUNG ? "zpool import has not finished"
+                                 : run.output);
   } else if (facts->suspended)
     lack (m, "pool %s is %s: see zpool status", name, m->pools[p].health);
   else {
     result = TL_RESULT_DONE;
     if (run.status == RUN_HUNG)
-      lack (m, "pool %s is imported, but zpool import has not ended", name);
+      lack (m, "pool %s is imported, but zpool import has not finished", name);
     else if (!drops)
       mount_rest (m, p);
   }
@@ -386,7 +387,8 @@ zfs_export (struct machine *m, unsigned p)
             "again",
             name);
       m->pools[p].export_hangs = true;
-      return fail (m, TL_FAILED, "the export of pool %s has not ended", name);
+      return fail (m, TL_FAILED, "the export of pool %s has not finished",
+                   name);
     }
     if (!again)
       return TL_RESULT_FAILED;

@@ -213,10 +213,11 @@ drop_held (char *disks[], unsigned n)
   run_all (runs, n);
   for (unsigned i = 0; i < n; i++) {
     if (runs[i].status == 1)
-      command_complain (TL_DONE,
-                        "warning: arbiter-disks=%s: not lent, since it is in "
-                        "use; name a partition that holds nothing else",
-                        disks[i]);
+      command_complain (
+          TL_DONE,
+          "warning: arbiter-disks=%s: access not granted, since it is in use; "
+          "name a partition that holds nothing else",
+          disks[i]);
     else
       disks[left++] = disks[i];
     run_clear (&runs[i]);
@@ -272,8 +273,8 @@ unit_lend_arbiter (const struct tl_node_config *config,
 
     if (bad)
       command_complain (TL_DONE,
-                        "warning: arbiter-disks=%s: not lent to the user %s: "
-                        "%s; the node runs without this disk",
+                        "warning: arbiter-disks=%s: access not granted to the "
+                        "user %s: %s; the node runs without this disk",
                         disks[i], user->pw_name, bad);
   }
   free (text);

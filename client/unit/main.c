@@ -14,11 +14,8 @@
 static const char usage[] =
     "usage: twinlog-unit prepare FILE USER | reload FILE USER |\n"
     "                    record FILE | release FILE | failover FILE |\n"
-    "                    tables VOLUME USER\n"
-    "\n"
-    "What the units of systemd have root do for the node that FILE "
-    "configures.\n"
-    "\n"
+    "                    tables VOLUME USER\n\n"
+    "The units run these steps as root for the node that FILE configures.\n\n"
     "  prepare   give USER the files and devices that the node has to open\n"
     "  reload    the same for a node that runs, and takes nothing back\n"
     "  record    remember the settings with which the node runs\n"

@@ -37,8 +37,8 @@ unit_lend_partition (const char *file, const char *path, int fd,
       tl_rights_user (fd, user->pw_uid, user->pw_gid, R_OK | W_OK) == -1 ||
       dprintf (note, "%u %u %s\n", user->pw_uid, user->pw_gid, device) < 0) {
     status = command_complain (TL_FAILED,
-                               "%s: not lent to the user %s: %m; make that its "
-                               "owner, with a rule of udev",
+                               "%s: access not granted to the user %s: %m; "
+                               "make that user its owner with a udev rule",
                                path, user->pw_name);
     tl_rights_user (fd, user->pw_uid, user->pw_gid, 0);
   }

@@ -238,7 +238,7 @@ state_content (const struct tl_node_config *config, int fd)
   char path[TL_FD_PATH];
 
   if (tl_state_load (tl_fd_path (fd, path), &record, why, sizeof why) != 0)
-    return "it is no state file, or a damaged one; see twinlog check";
+    return "it is not a valid state file; see twinlog check";
   return tl_record_check (&record, config->volume, config->node, config->size,
                           why, sizeof why)
              ? NULL
@@ -252,7 +252,7 @@ store_content (const struct tl_node_config *config, int fd)
 
   return size == 0 || (uint64_t)size == config->size
              ? NULL
-             : "it has not the size of the volume; give that size=, or remove "
+             : "its size differs from the volume's; give that size=, or remove "
                "the file if its content is not needed";
 }
 

@@ -122,7 +122,7 @@ pair_is_gone() {
 # kill_pair: both at once, as when their power fails.
 kill_pair() {
   kill -KILL "${NODE_PID[a]}" "${NODE_PID[b]}"
-  wait_until 10 pair_is_gone || fail "a node outlives SIGKILL"
+  wait_until 10 pair_is_gone || fail "a node survived SIGKILL"
 }
 
 # shows NODE KEY VALUE: its status does, VALUE as JSON has it.
@@ -154,6 +154,6 @@ one_is_named() {
 # promote_restored: the node with the later moment, which is $NAMED then.
 promote_restored() {
   wait_until 60 one_is_named ||
-    fail "status names no node to go on with" "$WORKDIR/node-a.log"
+    fail "status names no node to promote" "$WORKDIR/node-a.log"
   make_primary "$NAMED" promote --restored
 }

@@ -32,7 +32,7 @@ void
 tl_control_seat (struct tl_control_client *client, int fd, bool looks)
 {
   if (client->node->ending)
-    turn_away (fd, TL_FAILED, "the node is ending");
+    turn_away (fd, TL_FAILED, "the node is shutting down");
   else if (tl_control_open (client, fd, looks) == -1)
     turn_away (fd, TL_FAILED, TOO_MANY);
 }

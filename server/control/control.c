@@ -117,7 +117,7 @@ start_command (struct tl_control_client *client,
   }
   tl_send_and_unlock (node);
   if (over)
-    send_line (client, tl_answer_json (TL_FAILED, "the node is ending"));
+    send_line (client, tl_answer_json (TL_FAILED, "the node is shutting down"));
 }
 
 /* One line stands for all changes since the last. */
@@ -148,11 +148,9 @@ take_line (struct tl_control_client *client, const char *line, size_t length)
   else if (command.status)
     send_line (client, tl_control_status (client, command.flags));
   else if (client->looks)
-    send_line (
-        client,
-        tl_answer_json (
-            TL_REFUSED,
-            "the group of status-group= may only look; run this as root"));
+    send_line (client, tl_answer_json (TL_REFUSED,
+                                       "the group of status-group= has "
+                                       "read-only access; run this as root"));
   else if (command.report) {
     tl_reports_put (client->node, json_incref (command.report));
     send_line (client, tl_answer_json (TL_DONE, "reported"));
@@ -355,7 +353,7 @@ tl_control_turn (struct tl_node *node)
       take_lines (client);
     else if (has_stalled (client))
       tl_control_dismiss (client, TL_TIMED_OUT,
-                          "no whole request arrived in time; connect again");
+                          "no complete request arrived in time; connect again");
   }
 }
 
@@ -368,7 +366,8 @@ tl_control_end_all (struct tl_node *node)
     if (!client->used || client->closing)
       continue;
     if (tl_control_waits (client))
-      send_line (client, tl_answer_json (TL_FAILED, "the node is ending"));
+      send_line (client,
+                 tl_answer_json (TL_FAILED, "the node is shutting down"));
     close_client (client);
   }
 }

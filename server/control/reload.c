@@ -26,7 +26,7 @@ has_failed (struct tl_node *node)
   over = node->over;
   tl_unlock (node);
   if (over)
-    tl_reload_end (node, TL_FAILED, "the node is ending");
+    tl_reload_end (node, TL_FAILED, "the node is shutting down");
   else if (node->reload.failed)
     tl_reload_end (node, TL_FAILED, node->reload.text);
   return over || node->reload.failed;
@@ -73,7 +73,7 @@ command (struct tl_node *node)
   tl_step (node, &event);
   tl_send_and_unlock (node);
   if (over)
-    tl_reload_end (node, TL_FAILED, "the node is ending");
+    tl_reload_end (node, TL_FAILED, "the node is shutting down");
 }
 
 /* ---- The new spool ---- */
@@ -243,7 +243,7 @@ tl_reload_begin (struct tl_node *node, uint64_t token, unsigned flags)
 
   if (!node->config.reload || reload->token) {
     tl_control_reply (node, token, TL_FAILED,
-                      reload->token ? "another command is under way: a reload"
+                      reload->token ? "another command is in progress: a reload"
                                     : "this node has no parameters to read");
     return;
   }

@@ -45,6 +45,7 @@ struct tl_reload {
   /* (lock) */
   uint64_t token;   /* of who waits for it; 0: none is under way */
   uint64_t command; /* the token of its command to the core */
+  bool had_tls;     /* before this reload */
   bool taken;       /* TL_DO_RELOAD has come ... */
   bool due;         /* ... and node->config lacks it */
   bool applied;     /* (loop) the sockets and the keys have followed */

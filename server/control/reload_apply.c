@@ -81,6 +81,7 @@ apply (struct tl_node *node)
   if (!before->notify && !node->notify.busy)
     tl_core_status (node->core, tl_now (), &node->notify.told);
   tl_unlock (node);
+  reload->had_tls = tl_keys_mode (node->gate.keys) != TL_TLS_OFF;
   tl_renew_keys (node, reload->keys);
   reload->keys = NULL;
 }
@@ -92,12 +93,19 @@ report (struct tl_node *node, char *text, size_t size)
   const struct tl_reload *reload = &node->reload;
   const struct tl_node_config *config = &reload->reading->config;
   enum tl_tls_mode mode = tl_keys_mode (node->gate.keys);
-  char took[TL_CONFIG_NAMES];
+  char took[TL_CONFIG_NAMES], keys[48] = "";
 
   tl_config_differences (&reload->before, config, took);
-  snprintf (text, size, "tls=%s%s%s%s%s%s%s%s", tl_tls_mode_name (mode),
-            mode == TL_TLS_OFF ? "" : ", the keys were read",
-            took[0] ? "; took " : "", took,
+  if (mode != TL_TLS_OFF)
+    snprintf (keys, sizeof keys, "; the keys were read (tls=%s)",
+              tl_tls_mode_name (mode));
+  else if (reload->had_tls)
+    strcpy (keys, "; TLS is now off");
+  snprintf (text, size, "reloaded%s%s%s%s%s%s%s",
+            took[0]                       ? "; changed "
+            : keys[0] || reload->reply[0] ? ""
+                                          : "; nothing changed",
+            took, keys,
             reload->before.compress != config->compress
                 ? "; compress= applies from the next connection"
                 : "",

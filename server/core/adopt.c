@@ -51,7 +51,7 @@ view_told (struct tl_core *c, uint8_t type, uint8_t flags,
         tl_view_equal (view, &c->record.view))
       return; /* asked once more: one answer does */
     if (!soon || c->told.waiting) {
-      session_end (c, true, "told a view while another is being agreed");
+      session_end (c, true, "received a view while another is being agreed");
       return;
     }
     c->told.waiting = true;
@@ -73,7 +73,7 @@ view_told (struct tl_core *c, uint8_t type, uint8_t flags,
       (!tl_uuid_zero (&c->record.uuid) &&
        !tl_uuid_equal (uuid, &c->record.uuid)) ||
       (create && (c->record.view.number != 0 || c->kept->data != TL_EMPTY))) {
-    session_end (c, true, "told a view that cannot be ours");
+    session_end (c, true, "received a view that cannot be ours");
     return;
   }
   c->session_view = view->number;
@@ -85,7 +85,7 @@ view_told (struct tl_core *c, uint8_t type, uint8_t flags,
       !is_member (c)) {
     if (!c->resynced || c->kept->data != TL_COMPLETE ||
         !tl_view_has (view, c->node)) {
-      session_end (c, true, "taken for a member without the data");
+      session_end (c, true, "named as a member without having the data");
       return;
     }
     agree_adopt (c, uuid, view, true);
@@ -109,12 +109,12 @@ view_told (struct tl_core *c, uint8_t type, uint8_t flags,
     return;
   }
   if (view->number <= c->record.view.number && c->kept->data == TL_COMPLETE) {
-    session_end (c, true, "told a view that is older than ours");
+    session_end (c, true, "received a view that is older than ours");
     return;
   }
   if ((flags & TL_PROPOSE) && (is_member (c) || c->record.view.number == 0)) {
     session_end (c, true,
-                 is_member (c) ? "asked to give up a copy that is complete"
+                 is_member (c) ? "asked to discard a complete copy"
                                : "asked to confirm without a record");
     return;
   }
@@ -189,7 +189,7 @@ adopted_stored (struct tl_core *c)
   if (c->phase == PHASE_TARGET_WAIT)
     target_ready (c);
   else if (has_waived_view (c))
-    session_end (c, true, "node %s is no member of view %" PRIu64, c->node,
+    session_end (c, true, "node %s is not a member of view %" PRIu64, c->node,
                  c->record.view.number); /* the next hello can say so */
   else
     meet (c);

@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 static const char standalone[] =
-    "it is StandAlone: the last disconnect says how to end that first";
+    "it is StandAlone: the last disconnect says how to resolve that first";
 
 /* Would a promotion that this node allows still depend on what the arbiter
  * says?  The peer may have continued alone, unless it is there to deny that.
@@ -38,14 +38,14 @@ advise_promotion (const struct tl_core *c, struct tl_status *s)
       knows && promote_check (c, TL_FENCED, why, sizeof why) == TL_DONE;
   s->may_promote_unknown = !knows && may;
   if (s->may_promote_unknown)
-    snprintf (reason, sizeof why,
-              "%s: twinlog promote %s asks it; leave the other machine on "
-              "until that succeeds",
-              c->arbiter_away
-                  ? "the arbiter does not answer"
-                  : "only the arbiter knows whether the other node continued "
-                    "alone",
-              c->volume);
+    snprintf (
+        reason, sizeof why,
+        "%s: twinlog promote %s asks it; leave the other machine on "
+        "until that succeeds",
+        c->arbiter_away
+            ? "the arbiter does not answer"
+            : "only the arbiter knows whether the peer continued degraded",
+        c->volume);
 }
 
 /* The command that continues from the spool.  Only twinlog-failover records the
@@ -97,16 +97,15 @@ advise_peer (const struct tl_core *c, char *why, size_t size)
   why += used;
   size -= used;
   if (c->peer.role == TL_PRIMARY)
-    snprintf (why, size, ", and fills this node");
+    snprintf (why, size, ", and resyncs this node");
   else if (c->peer.member || c->peer.restored.id != 0)
-    snprintf (why, size,
-              ": promote it there, as its status says, which fills this node");
+    snprintf (
+        why, size,
+        ": promote it there, as its status says, which resyncs this node");
   else if (c->peer.reads || peer_may_have_more (c))
     snprintf (why, size, ": see twinlog status there");
   else
-    snprintf (why, size,
-              ", %s: run %s there, which fills this "
-              "node",
+    snprintf (why, size, ", %s: run %s there, which resyncs this node",
               peer_extent (c) == TL_COMPLETE ? "but only an older state"
                                              : "and has lost its data",
               last_resort (c).text);
@@ -124,7 +123,7 @@ advise_create (const struct tl_core *c, char *why, size_t size)
   else if (has_copy)
     snprintf (why, size,
               "its %s holds data, but its state file is missing: stop the node "
-              "and put that back; or %s, which gives the data up",
+              "and restore the file; or %s, which discards the data",
               c->config.spool ? "spool" : "RAM",
               c->config.spool ? "blank the spool"
                               : "remove the files of store=");
@@ -158,28 +157,27 @@ advise_force (const struct tl_core *c, const char *left, char *why, size_t size)
 
   if (peer_may_have_more (c))
     snprintf (why, size,
-              "node %.32s may have more: see twinlog status there first; if it "
-              "has not, %s goes on with %s",
+              "node %.32s may have newer data: see twinlog status there first; "
+              "if not, %s continues with %s",
               node, command.text, left);
   else if (better == BETTER_UNKNOWN)
     snprintf (why, size,
-              "nobody knows whether node %.32s has more: %s "
-              "goes on with the copy of the node that it is run on",
+              "node %.32s may or may not have newer data: %s continues with "
+              "the copy of the node where you run it",
               node, command.text);
   else if (better == BETTER_OURS)
     snprintf (why, size,
-              "node %.32s has nothing better: %s goes "
-              "on with %s; see first \"No node has all the data\" in "
-              "twinlog-recovery(7)",
+              "node %.32s has no newer data: %s continues with %s; see first "
+              "\"No node has all the data\" in twinlog-recovery(7)",
               node, command.text, left);
   else if (c->peer.restored.id != 0)
     snprintf (why, size,
-              "node %.32s has more, from its spool: promote it there, as its "
-              "status says",
+              "node %.32s has newer data, from its spool: promote it there, as "
+              "its status says",
               node);
   else
     snprintf (why, size,
-              "node %.32s has more, though not everything: to go on with that, "
+              "node %.32s has newer but incomplete data: to continue with it, "
               "run %s there",
               node, command.text);
 }
@@ -191,11 +189,11 @@ advise_spool (const struct tl_core *c, char *why, size_t size)
   bool there = c->phase != PHASE_NONE && better_copy (c) == BETTER_THEIRS;
 
   snprintf (why, size,
-            "its spool could not be read: bring that back and restart this "
-            "node; if it is lost%s %s %s",
-            there ? ", run" : " and the other node has nothing either,",
+            "its spool could not be read: repair it and restart this node; if "
+            "it is lost%s %s %s",
+            there ? ", run" : " and the peer has nothing either,",
             last_resort (c).text,
-            there ? "there" : "goes on with a blank volume");
+            there ? "there" : "continues with a blank volume");
 }
 
 /* This node has not all that was acknowledged, nor is the peer known to. */
@@ -206,8 +204,7 @@ advise_data (const struct tl_core *c, char *why, size_t size)
                                       [TL_INCONSISTENT] = "Inconsistent",
                                       [TL_COMPLETE] = "Outdated"};
   static const char *const lefts[] = {[TL_EMPTY] = "a blank volume",
-                                      [TL_INCONSISTENT] =
-                                          "what was copied of it",
+                                      [TL_INCONSISTENT] = "this partial copy",
                                       [TL_COMPLETE] = "this older state"};
   const char *left = lefts[own_extent (c)];
   size_t used = (size_t)snprintf (
@@ -224,19 +221,19 @@ advise_data (const struct tl_core *c, char *why, size_t size)
     snprintf (
         why, size,
         "%sits spool may hold an older state: restart this node to read it",
-        c->phase == PHASE_NONE ? "start the other node, which may have the "
-                                 "data; if that lost it too, "
-                               : "");
+        c->phase == PHASE_NONE
+            ? "start the peer, which may have the data; if that lost it too, "
+            : "");
   else if (c->phase == PHASE_NONE &&
            c->hold.facts.own == TL_AUTOMATION_TAKEOVER)
     snprintf (why, size,
-              "start the other node, which may have the data; if it is "
-              "off for good, %s --fenced gives up the last writes",
+              "start the peer, which may have the data; if it is off for good, "
+              "%s --fenced gives up the last writes",
               last_resort (c).text);
   else if (c->phase == PHASE_NONE)
     snprintf (why, size,
-              "start the other node, which may have the data; if that lost it "
-              "too, twinlog promote %s --force goes on with %s",
+              "start the peer, which may have the data; if that lost it too, "
+              "twinlog promote %s --force continues with %s",
               c->volume, left);
   else
     advise_force (c, left, why, size);
@@ -251,25 +248,25 @@ advise_word (const struct tl_core *c, char *why, size_t size)
   if (c->standalone)
     snprintf (why, size, "%s", standalone);
   else if (c->phase != PHASE_NONE)
-    snprintf (why, size,
-              "node %.32s has lost what it knew of the volume, and cannot tell "
-              "whether newer data existed: twinlog promote %s --%s goes on "
-              "with this copy",
-              c->peer.node, c->volume, knows ? "fenced" : "force");
+    snprintf (
+        why, size,
+        "node %.32s has lost its record of the volume, and cannot tell whether "
+        "newer data existed: twinlog promote %s --%s continues with this copy",
+        c->peer.node, c->volume, knows ? "fenced" : "force");
   else if (knows && c->config.policy == TL_POLICY_CONTINUE)
     snprintf (why, size,
               "its data is Consistent, but with on-partner-loss=continue the "
-              "other node may have continued alone: promote --fenced, once it "
-              "is off, gives up what it acknowledged since");
+              "peer may have continued degraded: promote --fenced, once it is "
+              "off, gives up what it acknowledged since");
   else if (knows)
     snprintf (why, size,
-              "its data is Consistent, but the other node may be alive and "
+              "its data is Consistent, but the peer may be alive and "
               "acknowledging: power it off, then promote --fenced");
   else
-    snprintf (why, size,
-              "it was not connected in view %" PRIu64
-              " since it started, so it cannot know that it has everything: "
-              "start the other node; if that lost its data, run twinlog "
-              "promote %s --force",
-              c->record.view.number, c->volume);
+    snprintf (
+        why, size,
+        "it was not connected in view %" PRIu64
+        " since it started, so it cannot know that it has everything: start "
+        "the peer; if that lost its data, run twinlog promote %s --force",
+        c->record.view.number, c->volume);
 }

@@ -247,13 +247,13 @@ overtaken (struct tl_core *c, const struct tl_view *winner)
   if ((child || c->agree.succeeds) && c->agree.kind == KIND_PROMOTE)
     promote_again (c);
   reply (c, WAIT_AGREED, TL_REFUSED,
-         "the arbiter is at view %" PRIu64 " with primary %s: this copy was "
-         "overtaken",
+         "the arbiter is at view %" PRIu64
+         " with primary %s: this copy was superseded",
          view.number, view.primary);
-  session_end (c, true, "overtaken at the arbiter");
+  session_end (c, true, "superseded at the arbiter");
   step_down (c, text (c, "the arbiter is at view %" PRIu64 " with primary %s",
                       view.number, view.primary));
-  switchover_over (c, TL_FAILED, "overtaken at the arbiter");
+  switchover_over (c, TL_FAILED, "superseded at the arbiter");
   agree_adopt (c, &uuid, &view, child);
 }
 

@@ -51,7 +51,7 @@ run (struct tl_core *c)
 {
   c->command.wait = WAIT_RUN;
   if (is_behind_agreement (c)) {
-    reply (c, WAIT_RUN, TL_FAILED, "a view is just being agreed%s%s: try again",
+    reply (c, WAIT_RUN, TL_FAILED, "a view is being agreed%s%s: try again",
            c->trouble[0] != '\0' ? ": " : "", c->trouble);
     return;
   }
@@ -106,7 +106,7 @@ command (struct tl_core *c, const struct tl_event *event)
   }
   if (c->command.wait != WAIT_NONE) {
     answer_token (c, operation->token, TL_FAILED,
-                  "another command is under way: try again");
+                  "another command is in progress: try again");
     return;
   }
   c->command.operation = *operation;
@@ -143,7 +143,7 @@ agreed_too_late (struct tl_core *c)
   else if (c->agree.kind == KIND_PROMOTE)
     c->promotion_wanted = true;
   reply (c, WAIT_AGREED, TL_TIMED_OUT,
-         "not agreed within the deadline%s%s: the node goes on trying",
+         "not agreed within the deadline%s%s: the node keeps trying",
          c->trouble[0] != '\0' ? ": " : "", c->trouble);
 }
 
@@ -197,7 +197,7 @@ command_timers (struct tl_core *c)
   case WAIT_CREATED:
     reply (c, WAIT_CREATED, TL_TIMED_OUT,
            "created, but node %s did not join within the deadline: the node "
-           "goes on trying",
+           "keeps trying",
            c->peer.node);
     break;
   }

@@ -129,7 +129,7 @@ conn_up (struct tl_core *c, uint32_t id, bool dialled)
     waive_early (c);
     return;
   }
-  drop_accept (c, "the peer connected anew");
+  drop_accept (c, "the peer reconnected");
   c->accept = id;
   c->accept_by = c->now + HANDSHAKE;
 }

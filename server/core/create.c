@@ -50,21 +50,21 @@ create_blocked (struct tl_core *c)
   if (c->record.view.number != 0)
     return text (c,
                  "volume %s exists already, at view %" PRIu64
-                 ": creating it anew would drop its data",
+                 ": recreating it would drop its data",
                  c->volume, c->record.view.number);
   if (c->spool.reading)
     return text (c, "node %s is still reading its spool: try again", c->node);
   if (c->spool.found.id != 0)
     return text (c,
                  "the spool of node %s holds data of a volume whose state file "
-                 "is missing: stop it and put that back; or remove the spool, "
-                 "which gives the data up",
+                 "is missing: stop it and restore the file; or remove the "
+                 "spool, which discards the data",
                  c->node);
   if (c->kept->data != TL_EMPTY)
     return text (c,
                  "the RAM of node %s holds data of a volume whose state file "
-                 "is missing: stop it and put that back; or remove the files "
-                 "of store=, which gives the data up",
+                 "is missing: stop it and restore the file; or remove the "
+                 "files of store=, which discards the data",
                  c->node);
   return NULL;
 }
@@ -102,10 +102,10 @@ run_create (struct tl_core *c)
     return;
   }
   if (c->phase == PHASE_NONE && !single) {
-    reply (c, WAIT_RUN, TL_FAILED,
-           "the peer did not connect within the deadline: start it; or run "
-           "create --alone, on this node only, and the peer is filled once it "
-           "is there");
+    reply (
+        c, WAIT_RUN, TL_FAILED,
+        "the peer did not connect within the deadline: start it; or run create "
+        "--alone, on this node only, and the peer resyncs when it connects");
     return;
   }
   if (c->phase != PHASE_NONE && c->now < c->yielded) {
@@ -139,7 +139,7 @@ create_asked (struct tl_core *c, const struct tl_uuid *uuid,
     agree_abort (c, TL_FAILED, "node %s creates the volume at the same time",
                  c->peer.node);
   if (why != NULL || c->agree.stage != STAGE_IDLE) {
-    session_end (c, true, "%s", why ? why : "a view is just being agreed");
+    session_end (c, true, "%s", why ? why : "a view is being agreed");
     return;
   }
   c->yielded = c->now + c->config.deadline;
@@ -161,7 +161,7 @@ create_stored (struct tl_core *c)
   if (c->phase == PHASE_NONE) {
     reply (c, WAIT_AGREED, TL_DONE,
            is_only_member (c) ? "created, with one copy"
-                              : "created; the partner joins when it is back");
+                              : "created; the peer joins when it reconnects");
     return;
   }
   source_wait (c);

@@ -28,8 +28,8 @@ run_discard (struct tl_core *c)
 {
   if (!c->standalone) {
     reply (c, WAIT_RUN, TL_REFUSED,
-           "node %s is not StandAlone: there is nothing to give up. A split "
-           "brain is ended on the node whose data is to be lost",
+           "node %s is not StandAlone: there is nothing to discard. Resolve a "
+           "split brain on the node whose data is to be lost",
            c->node);
     return;
   }
@@ -52,8 +52,8 @@ discard_stored (struct tl_core *c)
   c->connected_view = 0;
   c->standalone = false;
   c->dial_at = c->now;
-  say (c, "discarded: Empty, to be filled from the other node");
-  reply (c, WAIT_AGREED, TL_DONE, "Empty, to be filled from the other");
+  say (c, "discarded: Empty, waiting for a resync from the peer");
+  reply (c, WAIT_AGREED, TL_DONE, "Empty, waiting for a resync from the peer");
 }
 
 void
@@ -73,8 +73,8 @@ run_forget_peer (struct tl_core *c)
   }
   if (member) {
     reply (c, WAIT_RUN, TL_REFUSED,
-           "node %s is a member: it may have acknowledged writes. Go on "
-           "without it first: %s",
+           "node %s is a member: it may have acknowledged writes. Remove it "
+           "from the view first: %s",
            c->record.peer,
            c->role == TL_PRIMARY ? "power it off, then degrade --fenced"
                                  : "promote this node");

@@ -133,7 +133,7 @@ conn_hello (struct tl_core *c, uint32_t id, const struct tl_frame *f,
     return;
   }
   if (identity != NULL && strcmp (identity, hello.node) != 0) {
-    conn_refuse (c, id, "the hello is of another node than the key");
+    conn_refuse (c, id, "the handshake names a different node than the key");
     return;
   }
   if (migrate_resumes (c, id, &hello))
@@ -166,7 +166,7 @@ conn_hello (struct tl_core *c, uint32_t id, const struct tl_frame *f,
   if (hello.member)
     promotion_unwanted (c);
   if (id == c->accept) {
-    session_end (c, false, "the peer connected anew");
+    session_end (c, false, "the peer reconnected");
     c->candidate = true;
     c->caller = hello;
     c->caller_session = random_id (c);

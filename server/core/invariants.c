@@ -70,11 +70,11 @@ check_agreement (const struct tl_core *c, const char **broken)
           "C4: a node without an arbiter waits for none");
   if (stage == STAGE_IDLE) {
     expect (broken, c->agree.retry_at == NEVER,
-            "V3: only an agreement that is under way is retried");
+            "V3: only an agreement that is in progress is retried");
     expect (broken, !c->told.waiting,
             "V4: a view from the peer waits only behind an agreement");
     expect (broken, c->command.wait != WAIT_AGREED,
-            "G4: a command waits only for an agreement that is under way");
+            "G4: a command waits only for an agreement that is in progress");
     return;
   }
   expect (broken, c->dial == 0 && c->accept == 0,
@@ -125,14 +125,14 @@ check_session (const struct tl_core *c, const char **broken)
           !c->peer_member || tl_view_has (&c->record.view, c->peer.node),
           "V4: the stored view names a peer that counts as a member");
   expect (broken, !c->peer_member || c->view_without_peer != c->record.view.id,
-          "V3a: a peer that has waived the view is no member of it");
+          "V3a: a peer that has waived the view is not a member of it");
 }
 
 static void
 check_source (const struct tl_core *c, const char **broken)
 {
   expect (broken, c->resync.active || c->peer_member || c->resync.done,
-          "R3: a peer that is no member is being resynced, or has been");
+          "R3: a peer that is not a member is being resynced, or has been");
   expect (broken, c->resync.active || c->dirty.count == 0,
           "R2: a source with dirty blocks is resyncing");
   expect (broken, !c->resync.done || (!c->resync.active && mirroring (c)),
@@ -158,7 +158,7 @@ check_resync (const struct tl_core *c, const char **broken)
     expect (broken,
             !c->resync.active || c->kept->data == TL_INCONSISTENT ||
                 is_member (c),
-            "V5: a resync target that is no member is Inconsistent");
+            "V5: a resync target that is not a member is Inconsistent");
   else
     expect (broken, !c->resync.active,
             "R1: a resync runs between a source and a target");

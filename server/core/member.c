@@ -177,8 +177,8 @@ removal_stored (struct tl_core *c)
   c->recheck = true;
   if (c->role != TL_PRIMARY)
     become_primary (c); /* it resumes after a restart */
-  say (c, "view %" PRIu64 ": node %s is no member until it is resynced%s",
-       view->number, c->peer.node[0] != '\0' ? c->peer.node : "the partner",
+  say (c, "view %" PRIu64 ": node %s is not a member until it is resynced%s",
+       view->number, c->peer.node[0] != '\0' ? c->peer.node : "the peer",
        tl_view_marked (view) ? "" : "; this is the ONLY copy");
   if (c->phase != PHASE_NONE)
     send_view (c, TL_VIEW, 0, &c->record.uuid, view);

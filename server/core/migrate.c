@@ -334,7 +334,7 @@ migrate_resumes (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
   for (unsigned i = 0; i < c->record.n_waived; i++)
     if (c->record.waived[i].number > hello->view.number)
       return false; /* the old arbiter may be beyond it */
-  session_end (c, false, "the peer connected anew");
+  session_end (c, false, "the peer reconnected");
   conn_refuse (c, id, "the change of the arbiter is stored first");
   begin (c, &hello->view);
   agree_store_view (c);

@@ -35,21 +35,20 @@ run_degrade (struct tl_core *c)
   }
   if (c->role != TL_PRIMARY) {
     reply (c, WAIT_RUN, TL_REFUSED,
-           "node %s is Secondary: degrade lets a Primary go on alone. To make "
-           "this node one use promote",
+           "node %s is Secondary: degrade lets a Primary run without its peer. "
+           "To make this node Primary, use promote",
            c->node);
     return;
   }
   if (c->record.view.n_members == 1) {
-    reply (c, WAIT_RUN, TL_DONE, "alone in view %" PRIu64,
+    reply (c, WAIT_RUN, TL_DONE, "running degraded in view %" PRIu64,
            c->record.view.number);
     return;
   }
   if (presence_unknown (c))
     return;
   if (c->phase != PHASE_NONE) {
-    reply (c, WAIT_RUN, TL_REFUSED, "node %s answers, so that it is not off",
-           c->peer.node);
+    reply (c, WAIT_RUN, TL_REFUSED, "node %s is still running", c->peer.node);
     return;
   }
   agree_next (c, KIND_ALONE, c->node, NULL);
@@ -63,7 +62,7 @@ alone_stored (struct tl_core *c)
   uint64_t number = c->record.view.number;
 
   c->recheck = true;
-  say (c, "view %" PRIu64 ": going on alone%s", number,
+  say (c, "view %" PRIu64 ": running degraded%s", number,
        tl_view_marked (&c->record.view) ? "" : ", this is the ONLY copy");
-  reply (c, WAIT_AGREED, TL_DONE, "alone in view %" PRIu64, number);
+  reply (c, WAIT_AGREED, TL_DONE, "running degraded in view %" PRIu64, number);
 }

@@ -112,13 +112,12 @@ position_refuse (struct tl_core *c, const struct tl_hello *hello)
   if (ours ? goes_on (c, hello) : peer_goes_on (c, hello))
     return text (
         c,
-        "node %.32s was put back to an earlier state of its memory and "
-        "serves from that: ACKNOWLEDGED WRITES MAY BE LOST; node %.32s "
-        "is filled anew",
+        "node %.32s was rolled back to a memory snapshot and serves stale "
+        "data: ACKNOWLEDGED WRITES MAY BE LOST; node %.32s gets a full resync",
         back, other);
   return text (c,
-               "node %.32s was put back to an earlier state of its memory: its "
-               "data is Outdated, and is filled anew",
+               "node %.32s was rolled back to a memory snapshot: its data is "
+               "Outdated, and gets a full resync",
                back);
 }
 
@@ -139,7 +138,7 @@ position_settle (struct tl_core *c, const struct tl_hello *hello)
     kept->position = hello->seen;
     return;
   }
-  step_down (c, "its memory was put back to an earlier state");
+  step_down (c, "its memory was rolled back to a snapshot");
   handshake_abort (c);
   kept->incarnation = random_id (c);
   c->connected_view = c->view_without_peer = c->member_of = 0;

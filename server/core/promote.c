@@ -21,14 +21,14 @@ promote_check (const struct tl_core *c, unsigned flags, char *why,
     return TL_REFUSED;
   }
   if (c->agree.stage != STAGE_IDLE) {
-    snprintf (why, why_size, "a view is just being agreed%s%.200s",
+    snprintf (why, why_size, "a view is being agreed%s%.200s",
               c->trouble[0] != '\0' ? ": " : "", c->trouble);
     return TL_FAILED;
   }
   if (session && c->peer.role == TL_PRIMARY) {
     snprintf (why, why_size, "node %s is Primary and %s: use switchover there",
               c->peer.node,
-              flags & (TL_FENCED | TL_FORCE) ? "answers, so that it is not off"
+              flags & (TL_FENCED | TL_FORCE) ? "is still running"
                                              : "connected");
     return TL_REFUSED;
   }
@@ -137,8 +137,8 @@ run_promote (struct tl_core *c)
   if (!is_member (c)) {
     if (restored_counts (c) && !tl_view_marked (&c->record.view) &&
         !c->spool.found.closed && !c->spool.found.lossless)
-      say (c, "promoted with what the spool held: the last writes before the "
-              "crash may be missing");
+      say (c, "promoted with the spool's checkpoint: the last writes before "
+              "the crash may be missing");
     promote_view (c, false);
     command_awaits_agreed (c);
     return;

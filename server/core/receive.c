@@ -91,7 +91,7 @@ frame_received (struct tl_core *c, const struct tl_event *event)
       session_end (c, true, "malformed %s frame", tl_frame_name (f->type));
     else if (f->sequence != c->rx_sequence)
       session_end (c, true,
-                   "%s frame behind frame %" PRIu64 " where %" PRIu64
+                   "%s frame after frame %" PRIu64 " where %" PRIu64
                    " was the last",
                    tl_frame_name (f->type), f->sequence, c->rx_sequence);
     else if (f->type == TL_VIEW_ACK)

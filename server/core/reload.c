@@ -32,7 +32,7 @@ spool_objection (const struct tl_core *c, const struct tl_change *change)
            "would be in RAM only: wait until both nodes are UpToDate";
   if (change->spool && spool_awaits_peer (c))
     return "spool= cannot change while the peer's spool is not in sync, or "
-           "neither spool would be valid: wait until that one follows";
+           "neither spool would be valid: wait until it is in sync";
   return NULL;
 }
 
@@ -115,7 +115,7 @@ run_reload (struct tl_core *c)
 
   /* Whether CHANGE has another arbiter is about to be outdated. */
   if (is_migrating (c)) {
-    reply (c, WAIT_RUN, TL_FAILED, "a view is just being agreed: try again");
+    reply (c, WAIT_RUN, TL_FAILED, "a view is being agreed: try again");
     return;
   }
   if (why != NULL) {

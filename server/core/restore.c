@@ -128,8 +128,8 @@ restored_yields (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
   restored_gone (c);
   if (c->record.incarnation == 0 && c->record.proposal.number == 0)
     return false;
-  session_end (c, false, "the peer connected anew");
-  conn_refuse (c, id, "what the spool held is given up first");
+  session_end (c, false, "the peer reconnected");
+  conn_refuse (c, id, "the restored checkpoint is discarded first");
   waive_lost (c);
   return true;
 }
@@ -194,9 +194,10 @@ restored_check (const struct tl_core *c, unsigned flags, char *why,
     return TL_FAILED;
   }
   if (session && peer_is_later (c)) {
-    snprintf (why, why_size,
-              "node %.32s has a later state from its spool: promote it there",
-              c->peer.node);
+    snprintf (
+        why, why_size,
+        "node %.32s has a newer checkpoint from its spool: promote it there",
+        c->peer.node);
     return TL_REFUSED;
   }
   if (!restored_counts (c)) {
@@ -217,17 +218,17 @@ restored_check (const struct tl_core *c, unsigned flags, char *why,
   if (c->config.arbiter && (closed || (fenced && (flags & TL_RESTORED))))
     return TL_DONE;
   if (c->config.arbiter) {
-    snprintf (why, why_size,
-              "the last writes before the crash may be missing, and the other "
-              "node may have them: start it; if it is off for good, %s "
-              "--fenced accepts that",
-              advise_restored (c).text);
+    snprintf (
+        why, why_size,
+        "the last writes before the crash may be missing, and the peer may "
+        "have them: start it; if it is off for good, %s --fenced accepts that",
+        advise_restored (c).text);
     return TL_REFUSED;
   }
   if (closed && is_only_member (c) && !session) {
     if (c->now >= c->spool.resume_at)
       return TL_DONE;
-    snprintf (why, why_size, "it looks for its partner first");
+    snprintf (why, why_size, "it tries to reach its peer first");
     return TL_FAILED;
   }
   if (session) {
@@ -235,9 +236,9 @@ restored_check (const struct tl_core *c, unsigned flags, char *why,
     return TL_REFUSED;
   }
   snprintf (why, why_size,
-            "it cannot know whether the other node went on alone: start that; "
-            "if it never comes back, run twinlog promote %s --force, and keep "
-            "it off until both can connect",
+            "it cannot know whether the peer continued degraded: start it; if "
+            "it never comes back, run twinlog promote %s --force, and keep it "
+            "off until both can connect",
             c->volume);
   return TL_REFUSED;
 }

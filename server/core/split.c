@@ -67,18 +67,18 @@ split_found (struct tl_core *c, const struct tl_hello *hello)
   }
   if (!apart)
     return "split brain: both nodes have data that the other never had; "
-           "nothing is overwritten. Run twinlog discard on the node whose "
-           "data is to be given up";
+           "nothing is overwritten. Run twinlog discard on the node whose data "
+           "is to be lost";
   /* A spool may hold data that the hello does not show. */
   if ((ours && theirs) || c->config.spool)
-    return "split brain: each node created the volume by itself (its UUID "
+    return "split brain: each node created the volume separately (its UUID "
            "differs); nothing is overwritten. Run twinlog discard on the node "
-           "whose data is to be given up";
+           "whose data is to be lost";
   if (!ours && !theirs)
-    return "each node created the volume by itself (its UUID differs), and "
+    return "each node created the volume separately (its UUID differs), and "
            "neither has data: run twinlog discard on one of them";
   return text (c,
-               "each node created the volume by itself (its UUID differs), and "
-               "node %.32s has no data: run twinlog discard there",
+               "each node created the volume separately (its UUID differs), "
+               "and node %.32s has no data: run twinlog discard there",
                ours ? hello->node : c->node);
 }

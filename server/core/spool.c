@@ -168,11 +168,11 @@ leave_out (struct tl_core *c, const char *why)
 {
   if (counted (c) != NULL && !c->spool.left_out) {
     c->spool.left_out = true;
-    say (c, "the spool is left out: %s; %s", why,
+    say (c, "the spool is bypassed: %s; %s", why,
          c->hold.facts.spool_freezes ? "writes wait until it is in sync again"
-         : c->config.spool_required  ? "writes fail until it is in sync again"
-                                    : "a crash of both machines would lose all "
-                                      "that is written from now on");
+         : c->config.spool_required
+             ? "writes fail until it is in sync again"
+             : "a crash of both machines would lose all writes from now on");
   } else if (strncmp (c->spool.trouble, why, sizeof c->spool.trouble - 1) !=
              0) {
     say (c, "the spool has failed: %s", why);
@@ -272,7 +272,7 @@ spooled (struct tl_core *c, const struct tl_event *event)
     return;
   c->spool.trouble[0] = '\0';
   changed (c);
-  say (c, "the spool has everything, and follows");
+  say (c, "the spool is in sync");
 }
 
 /* Of two members.  The disk rests until then, and has what is left of the lag

@@ -141,8 +141,9 @@ suspended (const struct tl_core *c, struct tl_status *s)
   if (!s->suspended)
     return;
   if (c->draining)
-    snprintf (s->suspended_reason, sizeof s->suspended_reason,
-              "switchover: requests fail, those under way are waited for");
+    snprintf (
+        s->suspended_reason, sizeof s->suspended_reason,
+        "switchover: new requests fail, and requests in flight are draining");
   else if (c->agree.stage != STAGE_IDLE)
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
               "view %" PRIu64 " is not agreed yet%s%.180s",
@@ -150,13 +151,13 @@ suspended (const struct tl_core *c, struct tl_status *s)
               c->trouble);
   else if (c->phase == PHASE_SOURCE && c->peer_member)
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
-              "node %s is back and has taken no data yet", c->peer.node);
+              "node %s has reconnected and has accepted no data yet",
+              c->peer.node);
   else if (c->arbiter_away)
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
-              "%s: only with both copies or with the arbiter do writes go on; "
-              "%.120s",
+              "%s: writes need both copies or the arbiter; %.120s",
               c->phase == PHASE_NONE ? "the partner is away"
-                                     : "the partner has not all the data",
+                                     : "the peer's copy is incomplete",
               c->trouble);
   else if (c->phase != PHASE_NONE)
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
@@ -226,13 +227,14 @@ tl_core_admit (const struct tl_core *c, char *why, size_t why_size)
     return -1;
   }
   if (c->role == TL_PRIMARY && c->command.wait == WAIT_SWITCHOVER) {
-    snprintf (why, why_size, "node %s gives its role to node %s: attach there",
-              c->node, c->peer.node);
+    snprintf (why, why_size,
+              "node %s is switching over to node %s: attach there", c->node,
+              c->peer.node);
     return -1;
   }
   if (c->role == TL_PRIMARY && c->agree.stage != STAGE_IDLE &&
       c->agree.kind == KIND_DISCARD) {
-    snprintf (why, why_size, "node %s gives its data up", c->node);
+    snprintf (why, why_size, "node %s is discarding its data", c->node);
     return -1;
   }
   if (c->role == TL_PRIMARY)

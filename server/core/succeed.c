@@ -214,8 +214,8 @@ loss_objection (const struct tl_core *c, unsigned flags)
   if (c->peer.reads || peer_may_have_more (c) ||
       ((c->peer.member || c->peer.restored.id != 0) &&
        tl_view_has (&c->record.view, c->peer.node)))
-    return "the other node may have the writes: see twinlog status there";
-  return better_copy (c) == BETTER_THEIRS ? "the other node has the better copy"
+    return "the peer may have the writes: see twinlog status there";
+  return better_copy (c) == BETTER_THEIRS ? "the peer has the better copy"
                                           : NULL;
 }
 
@@ -242,8 +242,8 @@ succession_check (const struct tl_core *c, unsigned flags, char *why,
         restored_check (c, 0, why, why_size) == TL_DONE)
       objection = NULL;
     else
-      objection = "no copy is needed, but the other node may still serve: wait "
-                  "until it has stopped renewing the arbiter's record";
+      objection = "no copy is needed, but the peer may still serve: wait until "
+                  "it has stopped renewing the arbiter's record";
   } else if (accepts_loss (c, flags)) {
     objection = loss_objection (c, flags);
   } else {

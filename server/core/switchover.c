@@ -106,16 +106,15 @@ run_switchover (struct tl_core *c)
   if (!mirroring (c) || !c->peer_member || !c->peer_stored ||
       c->resync.active) {
     reply (c, WAIT_RUN, TL_REFUSED,
-           "the partner is not connected and UpToDate: it could not go on "
-           "with the data");
+           "the peer must be Connected and UpToDate for a switchover");
     return;
   }
   if (refused_for_spool (c))
     return;
   if (c->verify.active) {
     reply (c, WAIT_RUN, TL_REFUSED,
-           "a verify is under way: a copy that it finds damaged must not "
-           "become the one that counts. Wait for its end");
+           "a verify is in progress: a copy that it finds damaged must not "
+           "become the primary's. Wait until it has finished");
     return;
   }
   c->command.wait = WAIT_SWITCHOVER;

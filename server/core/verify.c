@@ -57,10 +57,9 @@ run_verify (struct tl_core *c)
            advise_primary (c));
   } else if (!mirroring (c) || !c->peer_member) {
     reply (c, WAIT_RUN, TL_FAILED,
-           "the partner is not connected and UpToDate: there is nothing to "
-           "compare with");
+           "the peer must be Connected and UpToDate for a verify");
   } else if (c->verify.active) {
-    reply (c, WAIT_RUN, TL_FAILED, "a verify is under way already");
+    reply (c, WAIT_RUN, TL_FAILED, "a verify is already in progress");
   } else {
     verify_start (c);
     reply (c, WAIT_RUN, TL_DONE, "comparing both copies: see status");

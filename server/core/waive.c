@@ -113,7 +113,7 @@ refused_for_room (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
 {
   if (!is_member (c) && !hello->member)
     return false;
-  session_end (c, false, "the peer connected anew");
+  session_end (c, false, "the peer reconnected");
   conn_refuse (c, id,
                "more views are in doubt than can be remembered: repair the "
                "arbiter, and promote a node if neither is Primary");
@@ -148,7 +148,7 @@ waive_told (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
     c->n_unstored = n;
     return refused_for_room (c, id, hello);
   }
-  session_end (c, false, "the peer connected anew");
+  session_end (c, false, "the peer reconnected");
   agree_keep (c, KIND_WAIVE);
   for (unsigned i = 0; i < n; i++)
     add (&c->pending, fresh[i].number, fresh[i].id);

@@ -49,7 +49,7 @@ objection (const struct tl_place *place, const struct stat *file,
            "remove it, or move it to a directory of its own";
   if (kind == TL_FILE_SETTINGS && S_ISREG (file->st_mode) &&
       (file->st_mode & S_IWOTH) && !place->hidden && !place->in_proc)
-    return "everybody may write it; look at what it says, then chmod o-w";
+    return "everybody may write it; check its content, then chmod o-w";
   if (kind == TL_FILE_SECRET && !is_ours (file->st_uid))
     return "it is a secret, and belongs to another user; chown it to root";
   if (kind == TL_FILE_SECRET && (file->st_mode & (S_IWGRP | S_IROTH | S_IWOTH)))

@@ -150,8 +150,7 @@ check_each (const struct tl_addresses *listen, const struct tl_addresses *peer,
       bad = "not the address of one machine";
     for (unsigned j = 0; j < listen->n && !bad; j++)
       if (listens_itself (&listen->at[j], there))
-        bad = "this node listens there itself: name the address of the other "
-              "node";
+        bad = "this node listens there itself: name the address of the peer";
     if (bad) {
       tl_address_format (there, text);
       snprintf (error, error_size, "peer=%s: %s", text, bad);
@@ -183,13 +182,13 @@ tl_addresses_meet (const struct tl_addresses *listen,
   if (related)
     snprintf (error, error_size,
               "listen=%s: only this machine can connect there, not the node at "
-              "peer=%s; listen on the address that the other node has as peer=",
+              "peer=%s; listen on the address that the peer has as peer=",
               here, there);
   else
     snprintf (error, error_size,
-              "listen=%s and peer=%s: one is IPv4, the other IPv6; the mirror "
-              "connection needs the same on both sides, or listen=[::]:PORT, "
-              "which takes both",
+              "listen=%s and peer=%s: one is IPv4, the other IPv6; the "
+              "replication link needs the same on both sides, or "
+              "listen=[::]:PORT, which takes both",
               here, there);
   return -1;
 }

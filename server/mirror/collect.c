@@ -59,7 +59,7 @@ tl_collect (struct tl_conn *conn, struct tl_collected *batch)
       return;
     }
     if (tl_sum_end (&conn->sum, at, travels) != frame->checksum) {
-      batch->bad = "the checksum of a payload does not hold";
+      batch->bad = "bad payload checksum";
       return;
     }
     if (frame->type == TL_WRITE_AHEAD) {

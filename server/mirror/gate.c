@@ -52,14 +52,15 @@ tl_gate_warn (struct tl_node *node)
   tl_lock (node);
   if (tl_keys_mode (node->gate.keys) == TL_TLS_ON)
     tl_log_add (node, false,
-                "warning: tls=on lets in a peer that proves nothing: leave it "
-                "out once both nodes have their keys");
+                "warning: tls=on accepts an unauthenticated peer: remove it "
+                "once both nodes have their keys");
   else if (!node->gate.keys && i < node->n_given) {
     tl_address_format (&node->peer.at[i], text);
-    tl_log_add (node, false,
-                "warning: peer=%s is no private address, and the mirror is "
-                "plain: give tls-psk=FILE, see twinlog-security(7)",
-                text);
+    tl_log_add (
+        node, false,
+        "warning: peer=%s is not a private address, and the replication link "
+        "is unencrypted: give tls-psk=FILE, see twinlog-security(7)",
+        text);
   }
   tl_unlock (node);
 }
@@ -79,7 +80,8 @@ tl_gate_stranger (struct tl_node *node, const struct tl_address *address,
   if (!tl_strangers_note (strangers, address, tl_now ()))
     return;
   tl_lock (node);
-  tl_log_add (node, true, "closed a mirror connection %s", strangers->last);
+  tl_log_add (node, true, "closed a replication connection %s",
+              strangers->last);
   tl_unlock (node);
 }
 
@@ -102,7 +104,7 @@ refuse (struct tl_conn *conn, const char *reason)
 static void
 on_late (uv_timer_t *timer)
 {
-  refuse (timer->data, "it did not prove itself within 3 seconds");
+  refuse (timer->data, "it did not authenticate within 3 seconds");
 }
 
 /* Of too many the oldest goes, and a silent one before any other. */
@@ -119,7 +121,7 @@ make_room (struct tl_node *node)
         oldest = conn;
     }
   if (n >= GUESTS)
-    refuse (oldest, "too many connections wait to prove themselves");
+    refuse (oldest, "too many connections are waiting to authenticate");
 }
 
 /* ---- The handshake ---- */
@@ -240,9 +242,10 @@ hear (struct tl_conn *conn)
   if (n == -1 && errno == EAGAIN)
     return false;
   if (n != 1)
-    refuse (conn, "it left without a word");
+    refuse (conn, "it disconnected without sending data");
   else if (first != TL_TLS_FIRST && tl_keys_mode (gate->keys) == TL_TLS_REQUIRE)
-    refuse (conn, "it speaks no TLS; has it tls-psk= or tls-certificates=?");
+    refuse (conn,
+            "it does not use TLS; does it have tls-psk= or tls-certificates=?");
   else if (first != TL_TLS_FIRST || !gate->keys)
     tl_conn_up (conn);
   else if (gate->spent >= now + CREDIT)

@@ -15,10 +15,10 @@ static void
 say (struct tl_node *node, unsigned paths)
 {
   if (paths < node->paths.now)
-    tl_log_add (node, true, "paths of the mirror: %u of %u: look at the cables",
+    tl_log_add (node, true, "replication paths: %u of %u: check the cables",
                 paths, node->paths.most);
   else
-    tl_log_add (node, false, "paths of the mirror: %u", paths);
+    tl_log_add (node, false, "replication paths: %u", paths);
 }
 
 /* The other paths join right after the first one, so that a connection is

@@ -131,9 +131,9 @@ tl_renew_look (struct tl_node *node)
           !(conn->tls && tl_tls_facts (conn->tls)->keys == gate->keys);
   if (stale)
     tl_trouble (node, TL_AT_KEYS,
-                "the connection %s until the other node takes the keys of this "
-                "one: run twinlog reload there",
-                conn->tls ? "keeps its earlier keys" : "stays plain");
+                "the connection %s until the peer accepts this node's keys: "
+                "run twinlog reload there",
+                conn->tls ? "keeps its earlier keys" : "stays unencrypted");
   else
     tl_trouble_over (node, TL_AT_KEYS, "no connection has earlier keys");
   if (!conn || !(stale || conn->moved || gate->asked == conn->id) ||

@@ -42,7 +42,7 @@ tl_admit_try (struct tl_node *node, struct tl_admission *admission, char *why,
   if (tl_now () < admission->until)
     return 0;
   snprintf (why, why_size,
-            "volume %s: requests of an earlier client are still under way",
+            "volume %s: requests of an earlier client are still in flight",
             node->config.volume);
   return -1;
 }

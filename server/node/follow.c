@@ -66,7 +66,7 @@ take (void *opaque, uint64_t offset, uint64_t length, const void *bytes)
       node->follow.reading = false;
     if (node->follow.reading &&
         tl_store_reserve (node->store, offset + at, part) != 0) {
-      tl_log_add (node, true, "no memory is left for what the spool holds");
+      tl_log_add (node, true, "no memory is left for the spool's data");
       node->follow.reading = false;
     }
     goes_on = node->follow.reading;

@@ -120,16 +120,16 @@ take_seen (struct tl_node *node)
   if (store->gone)
     tl_trouble (node, TL_AT_STORE,
                 "store=: %s was removed or replaced, so this copy is lost when "
-                "the process ends: let the other node be UpToDate before that",
+                "the process exits: make sure that the peer is UpToDate first",
                 store->path);
   else
     tl_trouble_over (node, TL_AT_STORE, "the file of store= is back");
   if (node->look.linked) {
     tl_lock (node);
-    tl_log_add (node, true,
-                "%s was removed, and leads to nbdkit again: what removes files "
-                "there?",
-                seen[TL_SEEN_SOCKET].path);
+    tl_log_add (
+        node, true,
+        "%s was removed, and has been restored: find out what removed it",
+        seen[TL_SEEN_SOCKET].path);
     tl_unlock (node);
   } else if (seen[TL_SEEN_SOCKET].gone)
     tl_trouble (
@@ -155,8 +155,8 @@ take_own (struct tl_node *node, struct tl_looked *own, struct tl_bound *bound,
   tl_lock (node);
   node->trouble[matter][0] = 0;
   tl_log_add (node, true,
-              "%s=%s: the socket was removed, and is there again: what "
-              "removes files there?",
+              "%s=%s: the socket was removed, and has been recreated: find out "
+              "what removed it",
               bound->key, bound->path);
   tl_unlock (node);
 }
@@ -186,7 +186,7 @@ after (uv_work_t *work, int status)
     take_seen (node);
     take_own (node, &look->control, &node->control_file, TL_AT_CONTROL,
               "control");
-    take_own (node, &look->nbd, &node->nbd_file, TL_AT_NBD, "node's own NBD");
+    take_own (node, &look->nbd, &node->nbd_file, TL_AT_NBD, "built-in NBD");
   }
   tl_turn (node);
 }

@@ -307,7 +307,7 @@ ask_for_privileges (struct tl_node *node)
   tl_lock (node);
   tl_log_add (node, false,
               "warning: the system refused %s%s%s (CAP_SYS_RESOURCE is "
-              "needed): under memory pressure this node may stall or be ended",
+              "needed): under memory pressure this node may stall or be killed",
               flusher ? "" : "PR_SET_IO_FLUSHER",
               flusher || spared ? "" : " and ",
               spared ? "" : "oom_score_adj -1000");
@@ -364,8 +364,7 @@ open_default_nbd (struct tl_node *node)
   tl_socket_undo (nbd);
   nbd->path = NULL;
   tl_lock (node);
-  tl_log_add (node, false, "warning: the node has no NBD socket of its own: %s",
-              why);
+  tl_log_add (node, false, "warning: the built-in NBD server is off: %s", why);
   tl_unlock (node);
 }
 
@@ -407,7 +406,7 @@ tl_node_stop (struct tl_node *node)
   tl_lock (node);
   if (!node->over) {
     /* It also explains the error about a sleep that nbdkit has just logged. */
-    tl_log_add (node, false, "the process ends: the node stops");
+    tl_log_add (node, false, "the process is exiting: stopping the node");
     if (node->started) {
       tl_hold_probe (node);
       tl_step (node, &event);

@@ -184,8 +184,8 @@ tell (struct tl_node *node)
     if (persist->removed) {
       tl_lock (node);
       tl_log_add (node, true,
-                  "state=%s: the file or its lock was removed, and is there "
-                  "again: what removes files there?",
+                  "state=%s: the file or its lock was removed, and has been "
+                  "recreated: find out what removed it",
                   node->config.state);
       tl_unlock (node);
     }

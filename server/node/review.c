@@ -31,7 +31,8 @@ look_at_file (const struct tl_place *place, int fd, bool private)
   if (private && S_ISREG (file.st_mode) && (file.st_mode & S_IRWXO) &&
       file.st_nlink == 1 &&
       chmod (tl_fd_path (fd, path), file.st_mode & 0770) == 0)
-    return place->hidden ? NULL : "it was open to everybody, and is no more";
+    return place->hidden ? NULL
+                         : "it was open to everybody; its mode was corrected";
   if (place->hidden)
     return NULL;
   if (file.st_mode & S_IWOTH)

@@ -114,8 +114,8 @@ bind_at (struct tl_bound *bound, const struct tl_place *place, char why[TL_WHY])
     tl_why_errno (why);
   else if (bound->group && let_group_in (bound, place) == -1)
     snprintf (why, TL_WHY,
-              "cannot let the group of status-group= in: %m; choose a file "
-              "system with ACLs, or make the node's user a member");
+              "cannot grant access to the group of status-group=: %m; choose a "
+              "file system with ACLs, or make the node's user a member");
   else {
     bound->fd = fd;
     bound->dev = file.st_dev;

@@ -43,7 +43,7 @@ static void
 read_record (struct tl_arbiter *arbiter, const struct tl_output *out)
 {
   if (strlen (out->text) != out->filled || out->overflow)
-    unknown (arbiter, "the arbiter printed what is no record");
+    unknown (arbiter, "the arbiter printed an invalid record");
   else if (!*skip_blanks (out->text)) {
     arbiter->result = TL_ANSWER_LOST;
     arbiter->known = false;
@@ -51,7 +51,7 @@ read_record (struct tl_arbiter *arbiter, const struct tl_output *out)
     arbiter->result = TL_ANSWER_LOST;
     arbiter->known = true;
   } else
-    unknown (arbiter, "the arbiter printed what is no record");
+    unknown (arbiter, "the arbiter printed an invalid record");
 }
 
 static void
@@ -67,7 +67,8 @@ judge (struct tl_arbiter *arbiter, const struct tl_said *said)
   else if (*err)
     unknown (arbiter, "%.*s", (int)strcspn (err, "\r\n"), err);
   else if (WIFEXITED (status))
-    unknown (arbiter, "the arbiter ended with status %d", WEXITSTATUS (status));
+    unknown (arbiter, "the arbiter exited with status %d",
+             WEXITSTATUS (status));
   else
     unknown (arbiter, "the arbiter was killed by signal %d", WTERMSIG (status));
 }

@@ -171,7 +171,7 @@ still_there (struct tl_arbiter *arbiter, uint64_t limit)
     arbiter->left = 0;
   if (arbiter->left)
     fail (arbiter,
-          "no answer of the arbiter in %.1f s, and it cannot be killed: "
+          "no answer from the arbiter in %.1f s, and it cannot be killed: "
           "process group %d hangs, as on a disk that does not answer",
           (double)limit / 1e6, (int)arbiter->left);
   return arbiter->left != 0;
@@ -210,7 +210,7 @@ attend (struct tl_arbiter *arbiter, pid_t child, uint64_t limit,
   if (still_there (arbiter, limit))
     return -1;
   if (!in_time)
-    return fail (arbiter, "no answer of the arbiter in %.1f s",
+    return fail (arbiter, "no answer from the arbiter in %.1f s",
                  (double)limit / 1e6);
   if (reaped == -1)
     return fail (arbiter, "the status of the arbiter was lost: %s",

@@ -116,7 +116,7 @@ ended (struct tl_node *node)
   if (node->ending)
     return;
   uv_timer_stop (&node->notify.late);
-  tl_trouble_over (node, TL_AT_NOTIFY, "the command of notify= has ended");
+  tl_trouble_over (node, TL_AT_NOTIFY, "the command of notify= has exited");
 }
 
 static void
@@ -134,7 +134,7 @@ static void
 judge (struct tl_node *node, int result)
 {
   if (WIFEXITED (result) && WEXITSTATUS (result) != 0)
-    say (node, "the command of notify= ended with status %d",
+    say (node, "the command of notify= exited with status %d",
          WEXITSTATUS (result));
   else if (WIFSIGNALED (result))
     say (node, "the command of notify= was killed by signal %d",
@@ -161,8 +161,8 @@ on_late (uv_timer_t *timer)
 
   if (node->notify.busy && !node->ending)
     tl_trouble (node, TL_AT_NOTIFY,
-                "the command of notify= has not ended for %.1f s: what changes "
-                "is told once it has",
+                "the command of notify= has been running for %.1f s: changes "
+                "are reported when it exits",
                 (double)tl_late_ms (node) / 1000);
 }
 

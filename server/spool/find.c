@@ -41,8 +41,8 @@ is_ours (const struct tl_spool_super *super,
   if (strcmp (super->volume, config->volume) != 0 ||
       strcmp (super->node, config->node) != 0 || super->size != config->size) {
     snprintf (why, why_size,
-              "it is that of node %s and volume %s, of %" PRIu64 " bytes, not "
-              "of node %s and volume %s, of %" PRIu64 " bytes",
+              "it belongs to node %s and volume %s, of %" PRIu64
+              " bytes, not to node %s and volume %s, of %" PRIu64 " bytes",
               super->node, super->volume, super->size, config->node,
               config->volume, config->size);
     return false;

@@ -29,7 +29,7 @@ tl_spool_fail (struct tl_spool *spool, const char *doing, char *error,
         error, error_size);
   if (errno == ENOENT)
     return tl_spool_fail_with (
-        spool, "the spool was removed; what removes files there?", error,
+        spool, "the spool was removed; find out what removed it", error,
         error_size);
   snprintf (problem, sizeof problem, "cannot %s the spool: %m; check the disk",
             doing);

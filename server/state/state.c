@@ -115,9 +115,8 @@ load_from (int fd, const char *path, char *text, struct tl_record *record,
   else if (tl_record_parse (text, (size_t)length, record, &why) == 0)
     return 0;
   snprintf (error, error_size,
-            "%s: the state file cannot be used: %s; if the other node has the "
-            "data, move the file away: this node then starts as a fresh "
-            "partner and is filled",
+            "%s: the state file cannot be used: %s; if the peer has the data, "
+            "move the file away: this node then starts empty and resyncs",
             path, why);
   return -1;
 }
@@ -323,11 +322,11 @@ fail_lock (const char *path, const char *why, char *error, size_t error_size)
 {
   if (errno != EWOULDBLOCK)
     return fail_for (path, "lock the state file", why, error, error_size);
-  snprintf (error, error_size,
-            "%s: the state file is in use by another node, or the disk has not "
-            "answered a write of one that has ended; stop that, or give each "
-            "node a state= of its own",
-            path);
+  snprintf (
+      error, error_size,
+      "%s: the state file is in use by another node, or a write of an exited "
+      "node still hangs; stop that node, or give each node a state= of its own",
+      path);
   return -1;
 }
 

@@ -182,8 +182,7 @@ find_kind (struct tl_backing *backing, char *error, size_t error_size)
     if (fs.f_type == HUGETLBFS_MAGIC) {
       snprintf (error, error_size,
                 "%s: cannot be the store: it is on hugetlbfs; name a file on "
-                "tmpfs, which has large pages where it is mounted with "
-                "huge=advise",
+                "tmpfs, which has huge pages if it is mounted with huge=advise",
                 backing->path);
       return -1;
     }

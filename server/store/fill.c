@@ -216,7 +216,7 @@ tl_store_fill (struct tl_store *store, struct tl_claims *claims, char *error,
     filling.error = ECANCELED;
   if (filling.error == ECANCELED) {
     snprintf (error, error_size,
-              "told to end while the memory was being prepared");
+              "told to exit while the memory was being prepared");
     return -1;
   }
   if (filling.error) {

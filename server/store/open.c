@@ -267,7 +267,7 @@ tl_store_relock (struct tl_store *store, char *error, size_t error_size)
     return -1;
   if (tl_store_reserve (store, 0, store->size) != 0) {
     snprintf (error, error_size,
-              "no memory is left for what the store had given back");
+              "no memory is left for the blocks that the store had freed");
     return -1;
   }
   if (tl_store_fill (store, NULL, error, error_size) == -1)

@@ -126,7 +126,7 @@ take (struct tl_keys *keys, gnutls_certificate_credentials_t *credentials,
   r = gnutls_certificate_set_x509_key_mem (*credentials, &files[ours],
                                            &files[ours + 1], pem);
   if (r == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
-    return "it does not belong to the key beside it; copy both anew";
+    return "it does not belong to the key beside it; copy both again";
   if (r < 0 || gnutls_certificate_get_crt_raw (*credentials, 0, 0, &der) < 0)
     return "expected a certificate, and beside it a key without a password, "
            "both in PEM";

@@ -203,9 +203,10 @@ explain (struct tl_tls *tls, int error)
       return strerror (tls->error);
     /* fall through */
   case GNUTLS_E_PREMATURE_TERMINATION:
-    return tls->dialled && !tls->taken
-               ? "it does not answer TLS; has it tls-psk= or tls-certificates=?"
-               : "it left during the TLS handshake; its status may say why";
+    return tls->dialled && !tls->taken ? "it does not answer TLS; does it have "
+                                         "tls-psk= or tls-certificates=?"
+                                       : "it disconnected during the TLS "
+                                         "handshake; its status may say why";
   case GNUTLS_E_FATAL_ALERT_RECEIVED:
     return tls->facts.keys->server
                ? "it refuses the certificate of this node; its status says why"

@@ -109,10 +109,9 @@ sort_psks (struct tl_keys *keys, const char *path, char *error,
     const char *node = keys->psks.at[i].node;
 
     if (strcmp (node, keys->node) != 0 && strcmp (node, keys->peer) != 0) {
-      snprintf (
-          error, error_size,
-          "tls-psk=%s: the other node may be %s or %s; give tls-peer=NODE",
-          path, node, keys->peer);
+      snprintf (error, error_size,
+                "tls-psk=%s: the peer may be %s or %s; give tls-peer=NODE",
+                path, node, keys->peer);
       return -1;
     }
   }

@@ -62,7 +62,7 @@ read_line (struct tl_psks *psks, struct span line)
   struct tl_psk *psk = &psks->at[psks->n];
 
   if (memchr (line.at, '\0', length))
-    return "this is no plain text; save the file as ASCII or UTF-8";
+    return "this is not plain text; save the file as ASCII or UTF-8";
   if (length == 0 || *line.at == '#')
     return NULL;
   if (psks->n == TL_PSK_KEYS)

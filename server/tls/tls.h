@@ -120,7 +120,7 @@ const struct tl_tls_facts *tl_tls_facts (const struct tl_tls *tls);
 
 #define TL_TLS_RECORD 16384u /* plain bytes of one, at most */
 #define TL_TLS_INPUT 262144u /* bytes of tl_tls_input */
-#define TL_TLS_DAMAGED "a TLS record was changed or sent again on its way"
+#define TL_TLS_DAMAGED "a TLS record was modified or replayed in transit"
 
 /* Both are like sendmsg that does not wait.  The next MESSAGE begins with the
  * first byte that was not taken.

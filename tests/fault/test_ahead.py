@@ -121,11 +121,11 @@ def test_abandoned():
 
 def test_damaged():
     for kind, damage, reason in (
-            ('ahead', lambda f: flipped(f, 100), 'checksum of a payload'),
+            ('ahead', lambda f: flipped(f, 100), 'bad payload checksum'),
             ('ahead', lambda f: rebuilt(f, flipped(f[frames.SIZE:], 0)),
-             'checksum of a payload'),
+             'bad payload checksum'),
             ('ahead', lambda f: proxy.DROP, 'wrong length'),
-            ('write', lambda f: flipped(f, 9000), 'checksum of a payload'),
+            ('write', lambda f: flipped(f, 9000), 'bad payload checksum'),
             ('write', lambda f: flipped(f, 39), 'bad header checksum')):
         slow = Slow()
         both = slow.both

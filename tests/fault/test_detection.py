@@ -145,7 +145,7 @@ def test_deaths():
 
     second.a.detects('carrier', 'silence')
     second.b.freeze()
-    wait_for(lambda: second.a.logged('going on alone'), 'one copy',
+    wait_for(lambda: second.a.logged('running degraded'), 'one copy',
              100 * second.round)
     check(second.a.logged(SILENT), 'the primary has waited for the deadline')
     equal(second.a.node.get('detection'), None, 'detection without a peer')

@@ -50,7 +50,7 @@ def test_state():
             # What it has left behind keeps others off the file.
             node.spawn()
             pair.equal(node.wait_end(), 1, 'exit status of a second start')
-            node.says('state file is in use', 'disk has not answered')
+            node.says('state file is in use', 'still hangs')
         node.start()
         pair.equal(node.get('view'), view, 'view')
         both.stop()

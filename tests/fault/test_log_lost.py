@@ -172,7 +172,7 @@ def test_spools():
     contains(site.other(worse).node.get('may-promote-reason'),
              ['twinlog failover slog0 --accept-loss'], 'the advice')
     contains(worse.run(*ACCEPT, '--dry-run', expect=REFUSED),
-             ['would: asking the other'], 'the dry run')
+             ['dry run: asking the other'], 'the dry run')
     contains(worse.run(*ACCEPT, '--pool', 'tank', expect=REFUSED),
              ['--pool cannot be passed on'], 'the refusal of --pool')
     equal(imports(site), [], 'the imports so far')
@@ -189,7 +189,7 @@ def test_spools_missing():
     site.blackout()
     for node in site.pair.nodes:
         os.unlink(node.parameters['spool'])
-    both_refuse(site, 'better-copy', 'may have more')
+    both_refuse(site, 'better-copy', 'may have newer data')
     contains(site.a.node.get('may-promote-reason'), ['--accept-loss --force'],
              'the advice')
     site.a.run(*ACCEPT, '--force')

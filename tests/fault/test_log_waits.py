@@ -123,7 +123,7 @@ def test_reload():
     both.b.kill()
     writers.begin().wait()
     contains(reload(both.a, 'notify = true\non-partner-loss = error\n'),
-             ['took on-partner-loss='], 'the reply')
+             ['changed on-partner-loss='], 'the reply')
     writers.end_with(errno.EIO)
 
 

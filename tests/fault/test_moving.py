@@ -58,7 +58,7 @@ def test_import_runs():
     site.a.run('pools', '--leave')
     site.b.run('move', '--take', '--timeout', '3', expect=FAILED)
     for words in (('move', '--force'), ('pools', '--leave')):
-        pair.contains(site.b.run(*words, expect=FAILED), ['has not ended'],
+        pair.contains(site.b.run(*words, expect=FAILED), ['has not finished'],
                       'the refusal')
     equal(site.b.node.get('role'), 'Primary', 'the role of b')
 
@@ -101,7 +101,7 @@ def test_import_ends_late():
     b.write('hang-import', '')
     site.a.verdict()
     site.a.run('pools', '--leave')
-    b.says('import has not ended')
+    b.says('import has not finished')
     pair.stays(lambda: not b.has(), 12, 'the import runs')
     (b.root / 'hang-import').unlink()
     site.settle(b)

@@ -35,7 +35,7 @@ def test_certificates():
     a, b = busy.both.nodes
     ours, theirs = authority.issue('a'), authority.issue('b')
     busy.reload(b, tls_certificates=theirs, tls_peer='a')
-    pair.contains(b.get('trouble'), ['stays plain', 'reload'], 'trouble')
+    pair.contains(b.get('trouble'), ['stays unencrypted', 'reload'], 'trouble')
     busy.reload(a, tls_certificates=ours, tls_peer='b')
     renewed(busy, None)
     busy.end()
@@ -74,8 +74,12 @@ def test_wrong_file():
     both.b.start(tls_psk=both.a.path('keys.psk'))
     both.a.wait(connection_state='Connected', transport='tls')
     configure(both.a, 'tls-psk = keys.psk\nflush = off\n')
-    equal(both.a.twinlog('reload', expect=pair.DONE).stdout, 'tls=require, the '
-          'keys were read; only a restart changes flush=\n', 'reload')
+    equal(both.a.twinlog('reload', expect=pair.DONE).stdout,
+          'reloaded; the keys were read (tls=require); '
+          'only a restart changes flush=\n', 'reload')
+    configure(both.a, '')
+    equal(both.a.twinlog('reload', expect=pair.DONE).stdout,
+          'reloaded; TLS is now off\n', 'reload')
 
 
 if __name__ == '__main__':

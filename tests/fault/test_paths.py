@@ -54,7 +54,7 @@ def test_each_is_cut():
     view = load.both.a.get('view')
     said = [0, 0]
     for name in 2 * list(load.both.cables):
-        said = says(load, said, 'paths of the mirror: 2')
+        said = says(load, said, 'replication paths: 2')
         before = sent(load)
         work_until(load.client,
                    lambda: all(now > then + 100000 for now, then
@@ -65,7 +65,7 @@ def test_each_is_cut():
         done = load.client.completed
         work_until(load.client, lambda: load.client.completed > done + 100,
                    'one cable carries', SOON)
-        said = says(load, said, 'paths of the mirror: 1 of 2: look')
+        said = says(load, said, 'replication paths: 1 of 2: look')
         load.both.cable('up', name)
         paths(load, 2)
     nothing_happened(load, view, 'each of two cables cut')

@@ -112,8 +112,8 @@ def test_heartbeats_are_lost():
         both = proxied()
         view = both.a.get('view')
         both.proxy.rule = lambda frame: DROP if frame.kind in lost else PASS
-        pair.wait_for(lambda: 'no word from the peer' in both.a.log()
-                      or 'no word from the peer' in both.b.log(),
+        pair.wait_for(lambda: 'no heartbeat from the peer' in both.a.log()
+                      or 'no heartbeat from the peer' in both.b.log(),
                       f'without {lost} the session ends', DEADLINE + 2)
         both.proxy.rule = pass_all
         at_rest(both)

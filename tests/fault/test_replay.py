@@ -58,7 +58,7 @@ def test_records():
     for change in (lambda data: tapped.old + data,
                    lambda data: tapped.old,
                    lambda data: data[:99] + bytes([data[99] ^ 1]) + data[100:]):
-        tapped.meddle(change, 'changed or sent again')
+        tapped.meddle(change, 'modified or replayed')
     tapped.end()
 
 

@@ -147,7 +147,7 @@ def test_import_outlives_the_agent():
     site.b.stop_agent()
     commands = site.disks[0].state()['commands']
     site.b.follow()
-    site.b.says('an earlier import has not ended')
+    site.b.says('an earlier import has not finished')
     equal(site.disks[0].state()['commands'], commands, 'commands to a disk')
     (site.b.root / 'hang-import').unlink()
     site.b.serves()
@@ -196,7 +196,7 @@ def test_by_hand():
     site.a.power_cut()
     site.b.node.wait(WAIT, role='Primary')
     pair.contains(site.b.run('failover', '--dry-run'),
-                  ['would: fencing', 'would: importing pool tank'],
+                  ['dry run: fencing', 'dry run: importing pool tank'],
                   'the dry run')
     equal(site.holders(), {None}, 'reservations of a dry run')
     config = site.b.read('etc/twinlog/slog0.conf')

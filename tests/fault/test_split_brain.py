@@ -130,7 +130,7 @@ def test_replaced_machine():
         fresh.start()
         pair.wait_for(lambda: fresh.get('disconnect-reason'), 'a reason')
         pair.contains(fresh.get('disconnect-reason'),
-                      ['partner of a is node b, not c'], 'reason')
+                      ['peer of a is node b, not c'], 'reason')
         pair.equal(fresh.get('disk-state'), 'Empty', 'data of c')
         pair.equal(both.a.get('role'), 'Primary', 'role of a')
         both.a.twinlog('forget-peer', expect=pair.DONE)

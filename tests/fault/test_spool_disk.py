@@ -72,7 +72,7 @@ class Busy:
                        lambda node=node: words in node.get('spool')['trouble'],
                        f'{node.name}: {words}', 30, pause=0.2)
             # On a busy disk it is left out before the fault.
-            node.says('the spool is left out')
+            node.says('the spool is bypassed')
             node.says('the spool', words)
 
     def suffers(self, *nodes, word, says):

@@ -29,7 +29,7 @@ def test_slow():
     spooled.catch_up(both)
     with faulty(both.a, word='hang'):
         both.a.signal(signal.SIGTERM)
-        both.a.says('the node stops')
+        both.a.says('stopping the node')
         time.sleep(2.5)
         pair.check(both.a.running(), 'it exited without its last checkpoint')
     pair.equal(both.a.wait_end(30), 0, 'exit status')

@@ -47,9 +47,9 @@ def test_beside_the_session():
     check(both.a.get('strangers')['count'] > 100, 'they were not counted')
     check_history(both.a, history)
     for host in crowd.HOSTS:
-        both.a.says('closed a mirror connection', f' {host}:')
+        both.a.says('closed a replication connection', f' {host}:')
         lines = [line for line in both.a.log_lines()
-                 if 'closed a mirror' in line and f' {host}:' in line]
+                 if 'closed a replication' in line and f' {host}:' in line]
         check(len(lines) <= 1 + (time.monotonic() - began) // 60, lines)
 
 
@@ -58,7 +58,7 @@ def test_half_open():
     both = make()
     both.a.start(peer=f'127.0.0.1:{pair.free_port()}')
     silent = [keys.knock(both) for _ in range(100)]
-    both.a.says('too many connections wait')
+    both.a.says('too many connections are waiting')
     pair.wait_for(lambda: both.a.get('strangers')['count'] >= 100 - GUESTS,
                   'the oldest are closed')
     both.a.status()  # the turn of its loop is over

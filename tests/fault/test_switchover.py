@@ -95,7 +95,7 @@ def test_refused():
     client.shutdown()
     left(both.a)
     answer = both.a.twinlog('switchover', expect=pair.REFUSED)
-    pair.contains(answer.stderr, ['partner'], 'refusal without a partner')
+    pair.contains(answer.stderr, ['peer must'], 'refusal without a partner')
     pair.equal(both.a.get('role'), 'Primary', 'role')
 
 

@@ -35,7 +35,7 @@ def test_start():
     node = pair.Pair(arbiter=f'{script} x').a.start()
     node.wait(trouble=f'arbiter: sh: 1: exec: {script}: not found')
     node.says(f'arbiter: sh: 1: exec: {script}')
-    for answer, expected in (('echo hello', 'no record'),
+    for answer, expected in (('echo hello', 'invalid record'),
                              ('echo no quorum >&2; exit 2', 'no quorum')):
         with open(script + '.new', 'w') as file:
             file.write(f'#!/bin/sh\n{answer}\n')
@@ -129,7 +129,7 @@ def test_partner_stays_away():
     leave('exit 2')
     both.b.kill()
     both.a.wait(suspended=True)
-    pair.wait_for(lambda: 'only' in both.a.get('suspended-reason'),
+    pair.wait_for(lambda: 'writes need' in both.a.get('suspended-reason'),
                   'the reason names what it takes')
     pair.contains(both.a.get('suspended-reason'), ['arbiter', 'copies'],
                   'suspended-reason')

@@ -54,7 +54,7 @@ def test_slower_than_its_time():
     darken(both, arbiter)
     pair.expect_error(lambda: client.pwrite(DATA, 0), errno.EIO, 'the write')
     pair.equal(both.a.get('arbiter-reason'),
-               'no answer of the arbiter in 1.0 s', 'the reason')
+               'no answer from the arbiter in 1.0 s', 'the reason')
 
 
 def waits(client, seconds, what):

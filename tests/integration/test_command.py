@@ -183,7 +183,7 @@ def test_status_of_all():
     answer = status('--json')
     pair.equal((answer.returncode, names(answer)), (4, ['slog0', 'slog1']),
                'one has ended')
-    pair.contains(json.loads(answer.stdout)[0]['error'], ['has ended'],
+    pair.contains(json.loads(answer.stdout)[0]['error'], ['not running'],
                   'one has ended')
 
 

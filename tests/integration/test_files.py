@@ -93,7 +93,7 @@ def test_tightened():
         path = write(f'{place}/{key}', mode=0o666)
         node.start(**{key: path}, state=f'{loose}/{key}', nbd=f'{loose}/nbd',
                    config=write(f'{place}/conf', owner=STRANGER))
-        node.says('warning', path, 'no more')
+        node.says('warning', path, 'was corrected')
         node.says('warning', f'{loose}/{key}', 'replace')
         pair.equal(mode_of(path), 0o660, 'mode')
         node.terminate()
@@ -131,7 +131,7 @@ def test_commands():
     fails([*beside, 'env', f'TMPDIR={theirs}',
            f'TWINLOG_COMMAND={pair.TWINLOG}',
            f'{pair.SOURCE}/scripts/twinlog-failover', 'slog0', '--fenced',
-           '--dry-run', '--control', node.control], pair.DONE, ['would'])
+           '--dry-run', '--control', node.control], pair.DONE, ['dry run: '])
     pair.equal(os.listdir(roots), [], 'files of root')
 
 
@@ -165,7 +165,7 @@ def test_group_looks():
     for words in ('create --alone', 'promote --force slog0', 'demote', 'verify',
                   'degrade --fenced', 'switchover', 'discard', 'forget-peer',
                   'reload'):
-        fails([*member, *twinlog, *words.split()], pair.REFUSED, ['only look'])
+        fails([*member, *twinlog, *words.split()], pair.REFUSED, ['read-only'])
     fails([*member, command, 'bench', '--overwrite', '--socket', f'{run}/nbd'],
           pair.UNREACHABLE, ['Permission denied'])
     fails([*other, *twinlog, 'status'], pair.UNREACHABLE, ['Permission denied'])
@@ -173,7 +173,7 @@ def test_group_looks():
     os.chmod(node.control, 0o666)
     fails([*other, *twinlog, 'status'], pair.REFUSED, ['only root'])
     os.unlink(node.control)
-    node.says('there again')
+    node.says('recreated')
     fails([*member, *twinlog, 'status'], pair.DONE, [])
 
     # However many look, there is room for who acts.

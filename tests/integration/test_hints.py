@@ -80,7 +80,7 @@ def test_both_lost_their_ram():
         for node in both.nodes:
             node.kill()
         both.b.start()
-        pair.wait_for(lambda: 'start the other node' in said(both.b),
+        pair.wait_for(lambda: 'start the peer' in said(both.b),
                       'b says what to do')
         both.a.start()
         answer = both.b.twinlog('create', expect=pair.REFUSED)

@@ -104,7 +104,7 @@ def test_hangs():
     node = both.b
     node.parameters['notify'] = told.command
     both.create()
-    hangs = 'the command of notify= has not ended'
+    hangs = 'the command of notify= has been running'
     pair.wait_for(lambda: hangs in node.get('trouble'), 'it is told')
     node.says(hangs)
     both.a.twinlog('switchover', expect=pair.DONE)
@@ -128,7 +128,7 @@ def test_failure():
     both.a.parameters['notify'] = '/nonexistent/command'
     both.b.parameters['notify'] = 'kill -9 $$'
     both.create()
-    both.a.says('notify= ended with status 127')
+    both.a.says('notify= exited with status 127')
     both.b.says('notify= was killed by signal 9')
     both.a.twinlog('switchover', expect=pair.DONE)
     both.wait_complete(both.b)

@@ -197,7 +197,7 @@ def test_check():
             (['/not/there', 'directory first'], {'store': '/not/there/ram'}),
             (['has 5 bytes'], {'store': plain}),
             (['arbiter=', '/not/there'], {'arbiter': '/not/there x'}),
-            (['no record'], {'arbiter': 'echo'})):
+            (['invalid record'], {'arbiter': 'echo'})):
         result = check(expect=pair.FAILED, **changes)
         pair.contains(result.stderr, words, f'{changes}')
         pair.equal(len(result.stderr.splitlines()), 1, f'lines: {changes}')
@@ -272,7 +272,7 @@ def test_nbd_by_default():
     path = '/run/twinlog/slog0.nbd'
     pair.equal(start(both.a), path, 'of the first node')
     pair.equal(start(both.b), None, 'of the second one on this machine')
-    both.b.says('no NBD socket of its own', path, 'in use')
+    both.b.says('built-in NBD server is off', path, 'in use')
     pair.check(both.a.running(), 'the first node has ended')
     both.b.kill()
     both.a.terminate()

@@ -129,7 +129,7 @@ def test_one_of_several():
     # What hangs may have done its work.
     a = Machine(node)
     a.write('import-tank', 'echo ONLINE >tank; hang')
-    a.fail_over(*SOON, '--pool', 'tank', expect=PARTLY, says=['not ended'])
+    a.fail_over(*SOON, '--pool', 'tank', expect=PARTLY, says=['not finished'])
     pair.equal(a.told('share'), 1, 'shared')
     # Where it is the only one, nothing is served.
     a = Machine(node)

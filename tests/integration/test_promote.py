@@ -77,7 +77,7 @@ def test_partner_powered_off():
     both = pair.Pair(deadline=60, arbiter=False).create()
     client = both.a.connect()
     answer = both.a.twinlog('degrade', '--fenced', expect=pair.REFUSED)
-    pair.contains(answer.stderr, ['b answers', 'not off'], 'degrade')
+    pair.contains(answer.stderr, ['b is still running'], 'degrade')
     both.b.pause()
     written = client.aio_pwrite(pair.nbd.Buffer.from_bytearray(
         bytearray(b'1' * 4096)), 0)

@@ -22,9 +22,9 @@ def test_times_and_rates():
         equal([status[key] for key in (
             'deadline-seconds', 'arbiter-timeout-seconds', 'policy')],
             [40, 20, 'error'], 'status')
-    equal(busy.reload(a), 'tls=off\n', 'a reload without a change')
+    equal(busy.reload(a), 'reloaded; nothing changed\n', 'the reply')
     contains(busy.reload(b, auto_promote='on', deadline=10),
-             ['took deadline=, auto-promote=\n'], 'reload')
+             ['changed deadline=, auto-promote=\n'], 'reload')
     busy.rest()
     a.kill()
     a.start()  # without its RAM, so that b does not wait for the deadline
@@ -67,8 +67,8 @@ def test_restart_is_named():
     busy = Busy()
     a = busy.both.a
     equal(busy.reload(a, deadline=31, flush='off', size='1G'),
-          'tls=off; took deadline=; only a restart changes flush=; the command '
-          'line of nbdkit overrides size=\n', 'reload')
+          'reloaded; changed deadline=; only a restart changes flush=; the '
+          'command line of nbdkit overrides size=\n', 'reload')
     contains(busy.reload(a), ['restart changes flush='], 'the second reload')
     busy.end()
 
@@ -106,7 +106,7 @@ def test_addresses():
     new = [pair.address(host, pair.free_port(host))
            for host in ('127.0.0.2', '127.0.0.3')]
     contains(busy.reload(a, listen=new[0], peer=new[1]),
-             ['took listen=, peer='], 'reload')
+             ['changed listen=, peer='], 'reload')
     work_until(busy.client, lambda: 'earlier addresses' in a.get('trouble'),
                'a says that the peer has to follow')
     connections = a.get('counters')['connections']
@@ -146,8 +146,8 @@ def test_spools():
     a, b = busy.both.nodes
     for name in ('first', 'second', 'first'):
         for node in (a, b):
-            contains(busy.reload(node, spool=node.path(name)), ['took spool='],
-                     'reload')
+            contains(busy.reload(node, spool=node.path(name)),
+                     ['changed spool='], 'reload')
             follow(busy)
             equal(node.get('spool')['path'], node.path(name), 'the spool')
     for node in (a, b):

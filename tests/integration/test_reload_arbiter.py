@@ -47,7 +47,7 @@ def test_replaced():
     contains(busy.reload(b, arbiter=new, expect=pair.REFUSED),
              ['reload the primary first'], 'the secondary')
     contains(busy.reload(a, arbiter=new),
-             ['took arbiter=', 'the peer cannot be promoted'], 'the primary')
+             ['changed arbiter=', 'the peer cannot be promoted'], 'the primary')
     busy.reload(b)
     settle(busy, arbiter_answers=True)
     busy.end()

@@ -9,7 +9,7 @@ import socket
 
 from lib import pair
 
-AGAIN = 'is there again'
+AGAIN = 'has been recreated'
 
 
 def apart(node, *names):
@@ -108,12 +108,12 @@ def test_nbd_socket():
     client = node.connect()
     os.unlink(node.socket)
     pair.wait_for(lambda: os.path.exists(node.socket), 'it is there again')
-    node.says(node.socket, 'leads to nbdkit again')
+    node.says(node.socket, 'has been restored')
     other = node.connect()
     other.pwrite(b'x' * 4096, 0)
     pair.equal(client.pread(4096, 0), b'x' * 4096, 'content')
     pair.stays(lambda: node.get('trouble') == ''
-               and node.log().count('leads to nbdkit') == 1, 2.2, 'it is told')
+               and node.log().count('been restored') == 1, 2.2, 'it is told')
     for one in (client, other):
         one.shutdown()
     node.terminate()

@@ -150,7 +150,8 @@ def test_no_sign_of_life():
     def silent():
         for node in both.nodes:
             report(node, STEP)
-        return any('no word from the peer' in node.log() for node in both.nodes)
+        return any('no heartbeat from the peer' in node.log()
+                   for node in both.nodes)
     pair.wait_for(silent, 'the session ends', 20)
 
 

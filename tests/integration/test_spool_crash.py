@@ -25,7 +25,7 @@ def test_both_back():
         pair.contains(text, ['restored: the volume as it was at', 'may be '
                              'missing', 'promote slog0 --restored'], 'status')
         spooled.refuses(both.a, words=['--restored'])
-        spooled.refuses(both.b, '--restored', words=['node a', 'later'])
+        spooled.refuses(both.b, '--restored', words=['node a', 'newer'])
         pair.equal(both.a.get('may-promote-restored'), True,
                    'may-promote-restored')
         both.a.twinlog('promote', '--restored', expect=pair.DONE)
@@ -56,7 +56,7 @@ def test_one_back():
     both.b.start()
     spooled.read_back(both.b)
     for options in ((), ('--restored',), ('--restored', '--fenced')):
-        spooled.refuses(both.b, *options, words=['went on alone', '--force'])
+        spooled.refuses(both.b, *options, words=['degraded', '--force'])
     both.b.twinlog('promote', 'slog0', '--force', expect=pair.DONE)
     spooled.holds(both.b, b'1')
 
@@ -124,7 +124,7 @@ def test_older():
     both.start()
     pair.equal(spooled.read_back(both.b)['counts'], False, 'counts')
     pair.contains(both.b.twinlog('status', expect=pair.DONE).stdout,
-                  ['missed what came later'], 'status')
+                  ['missed later writes'], 'status')
     spooled.refuses(both.b, '--restored', words=['--force'])
     both.b.twinlog('promote', 'slog0', '--force', expect=pair.DONE)
     spooled.holds(both.b, b'1')

@@ -22,10 +22,10 @@ def test_hangs():
             write = Duration()
             client.pwrite(b'2' * pair.BLOCK, 0)
             pair.wait_for(lambda: node.get('spool')['trouble'],
-                          'the spool is left out')
+                          'the spool is bypassed')
             client.pwrite(b'3' * pair.BLOCK, 0)
             write.end().at_most(3 * deadline, 'two writes and the notice')
-            node.says('the spool is left out')
+            node.says('the spool is bypassed')
             pair.check(node.get('spool')['state'] != 'follows', 'it follows')
             pair.contains(node.twinlog('status', expect=pair.DONE).stdout,
                           ['(it takes too long)'], 'status')

@@ -34,7 +34,7 @@ def test_one_back():
         pair.equal((restored['clean'], restored['complete']), (True, False),
                    'clean and complete')
         pair.contains(both.a.twinlog('status', expect=pair.DONE).stdout,
-                      ['the other node may have served since',
+                      ['the peer may have served since',
                        'may-promote:unknown' if arbiter else 'may-promote:no'],
                       'status')
         if arbiter:

@@ -41,7 +41,7 @@ def test_idle():
     nodes = [alone() for _ in harms]  # side by side: a retry takes 10 s
     for node, (words, harm) in zip(nodes, harms):
         harm(node.path('spool'))
-        node.says('the spool is left out', words)
+        node.says('the spool is bypassed', words)
     for node in nodes:
         pair.wait_for(lambda node=node: spooled.has_all(node), 'in sync', 40)
         pair.equal(node.get('trouble'), '', 'trouble')
@@ -61,7 +61,7 @@ def test_touched():
     enough = read() + 8 * 65536  # several probes
     pair.wait_for(lambda: read() > enough, 'probes', 40)
     spooled.write(node, b'2')
-    pair.check('left out' not in node.log(), node.log())
+    pair.check('bypassed' not in node.log(), node.log())
 
 
 def test_gone():
@@ -108,7 +108,7 @@ def test_shared_disk():
             spooled.write(both.a, b'1')  # its flush leaves no superblock dirty
             run('blkdiscard', '-f', '-z', there)
             both.b.start()
-            both.a.says('the spool is left out', 'overwritten')
+            both.a.says('the spool is bypassed', 'overwritten')
             both.stop()
 
 

@@ -115,7 +115,7 @@ def test_fencing():
     expect(FAILED, 'fencing failed', 'twinlog-failover', both.b, '--fence',
            'false')
     pair.equal(both.b.get('role'), 'Secondary', 'role')
-    expect(0, 'would: promoting', 'twinlog-failover', both.b, '--fence',
+    expect(0, 'dry run: promoting', 'twinlog-failover', both.b, '--fence',
            'false', '--dry-run')
     pair.equal(both.b.get('role'), 'Secondary', 'role')
     # How it goes on from there takes a kernel with NBD.
@@ -220,7 +220,7 @@ def test_move_without_arbiter():
     client.shutdown()
     both.a.wait(clients=0)
     # How it takes all back into use takes a kernel with NBD.
-    expect(FAILED, 'the role was not given away', 'twinlog-move', both.a,
+    expect(FAILED, 'the role was not handed over', 'twinlog-move', both.a,
            '--socket', '/nonexistent')
     pair.equal(both.a.get('role'), 'Primary', 'role')
 

@@ -63,7 +63,7 @@ def test_public_address():
     node = pair.Pair().a
     node.spawn(['unshare', '--net', *node.arguments(
         listen='0.0.0.0:10810', peer='192.0.2.1:10810')])
-    node.says('warning', 'peer=192.0.2.1:10810', 'plain', 'tls-psk=')
+    node.says('warning', 'peer=192.0.2.1:10810', 'unencrypted', 'tls-psk=')
 
 
 def never_met(both):
@@ -80,7 +80,7 @@ def test_wrong_psk():
             ({'tls_psk': keys.psk()}, 'it has another key'),
             ({'node': 'c'}, 'names no key that the peer has'),
             ({'node': 'a', 'tls_peer': 'b'}, 'names no key that the peer has'),
-            ({'tls': 'off'}, 'speaks no TLS')):
+            ({'tls': 'off'}, 'does not use TLS')):
         both = pair.Pair(tls_psk=ours, tls_peer='a')
         both.a.start(tls_peer='b', peer=f'127.0.0.1:{pair.free_port()}')
         both.b.start(**changes)
@@ -92,7 +92,7 @@ def test_dials_another():
     """Who answers knows the key, but is of another volume, or another node."""
     ours = keys.psk('a', 'b', 'c')
     for changes, words in (({'name': 'slog9'}, 'name= must be the same'),
-                           ({'node': 'c'}, 'of another node than the key')):
+                           ({'node': 'c'}, 'a different node than the key')):
         both = pair.Pair(tls_psk=ours)
         both.b.start(tls_peer='a', **changes)
         both.a.start(tls_peer='b')
@@ -137,7 +137,7 @@ def test_wrong_caller():
             keys.call(both, made), None, 'who was let in'))
     equal(keys.to_end(keys.knock(both), frames.hello()), b'', 'plain answer')
     right = keys.context(keys.of(both.b))
-    for hello, words in (({'node': 'c'}, b'another node than the key'),
+    for hello, words in (({'node': 'c'}, b'different node than the key'),
                          ({'volume': 'slog9'}, b'name= must be the same')):
         mirror = pair.wait_for(lambda: keys.call(both, right), 'b is let in')
         check(words in keys.to_end(mirror, frames.hello(**hello)), words)

@@ -216,7 +216,7 @@ def test_arbiter_disks():
         for _ in range(2):  # also after a node that was never released
             said = pair.run([UNIT, 'prepare', path, 'nobody'])
             pair.equal(said.returncode, 0, said.stderr)
-            pair.contains(said.stderr, [f'{gone}: not lent', 'in use'], 'it')
+            pair.contains(said.stderr, [f'{gone}: access not', 'in use'], 'it')
             pair.check(may('test', '-r', named, '-a', '-w', named), 'not lent')
         os.close(holder)
         pair.check(may('test', '-w', lock), 'the lock file was not given')
@@ -279,7 +279,7 @@ def test_failover():
     both.create()
     both.b.says('told of Primary')
     both.a.kill()
-    both.b.says('root goes on')
+    both.b.says('continues as root')
     os.write(fifo, b'PATH=theirs\nTWINLOG_CONTROL=theirs\n'
              b'TWINLOG_VIEW=$(theirs)\n')
     shutil.copytree(f'{pair.SOURCE}/scripts', '/run/scripts')

@@ -138,7 +138,7 @@ def test_check_names_the_unknown():
     pair.check('unknown state' not in check(), 'a warning without a cause')
     run.rmdir()
     run.touch()
-    pair.contains(check(), [f'cannot look into {run}'], 'no directory')
+    pair.contains(check(), [f'cannot list {run}'], 'no directory')
     run.unlink()
     run.mkdir()
     (run / 'loop.ctl').symlink_to('loop.ctl')

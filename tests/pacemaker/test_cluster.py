@@ -243,7 +243,7 @@ def test_stale():
         line for line in log.read_text().splitlines()
         if 'Result of promote' in line and ': error' in line],
         'a promotion is refused', 1)
-    contains(refusal[0], ['not promoted', 'went on alone'], 'the reason')
+    contains(refusal[0], ['not promoted', 'continued degraded'], 'the reason')
     is_idle(cluster, stale)
     cluster.fenced(newest)
     stale.run(f'crm_attribute --lifetime forever --node {stale.name}'

@@ -170,7 +170,7 @@ run_one (struct sim *sim, struct node *node, struct tl_action *action,
     /* What force may lose is lost aloud. */
     if (strncmp (action->text, "promoted by force", 17) == 0)
       node->forcing = true;
-    if (strstr (action->text, " was put back to ") && !sim->snapshots.used)
+    if (strstr (action->text, " was rolled back to ") && !sim->snapshots.used)
       sim_violate (sim, "%s sees one that was put back: %s", node->name,
                    action->text);
     break;

@@ -33,14 +33,14 @@ SKIPPED = 77  # of a test that this machine cannot run
 WELCOME = f'''
 The pool tank is on machine a, with its log on the volume {storage.VOLUME}.
 
-  shell a | shell b    a shell in that machine; its end leads back here,
+  shell a | shell b    a shell in that machine; exit returns here,
                        Ctrl-] leaves it as it is
   cut a                cut the power of a, and b can take over; there:
       twinlog failover {storage.VOLUME} --fenced --pool tank --share "" \\
           --search "{storage.SEARCH}"
-  start a              switch a on again, with a node that is filled
+  start a              switch a on again, and let its node resync
   cable down | cable up
-  exit, or Ctrl-D      end both machines
+  exit, or Ctrl-D      stop both machines
 
 Another terminal: scripts/zfs-lab --shell b
 To watch an automatic takeover: scripts/zfs-lab --takeover

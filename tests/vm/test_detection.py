@@ -46,7 +46,7 @@ def test_dead():
     await_probes(service)
     service.begin('the standby loses its power')
     service.standby.power_cut()
-    alone = service.await_logged(service.active, 'going on alone')
+    alone = service.await_logged(service.active, 'running degraded')
     check(service.logged(service.active, 'silent on both networks'),
           'the primary has waited for the deadline')
     print(f'{service.name}: writes continue after'

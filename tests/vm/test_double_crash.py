@@ -42,7 +42,7 @@ def test_both():
     lab = after_crash()
     for machine in lab.nodes:
         said = storage.twinlog(machine, 'status')
-        contains(said, ['disk:Empty', 'NO COPY IN REACH'], 'status')
+        contains(said, ['disk:Empty', 'NO REACHABLE COPY'], 'status')
         contains(storage.attach(machine, expect=REFUSED), ['primary'],
                  'attach')
         contains(storage.twinlog(machine, f'promote {VOLUME}', REFUSED),

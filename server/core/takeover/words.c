@@ -90,7 +90,8 @@ static const struct {
                                     "Primary yet"},
     [TL_BECAUSE_NOT_EXPORTED] = {"not-exported",
                                  "the other machine has not exported the pool"},
-    [TL_BECAUSE_IMPORTING] = {"importing", "an earlier import has not ended"},
+    [TL_BECAUSE_IMPORTING] = {"importing",
+                              "an earlier import has not finished"},
     [TL_BECAUSE_POOL_SUSPENDED] = {"pool-suspended",
                                    "the pool cannot reach its disks"},
     [TL_BECAUSE_STRANGER_KEY] = {"foreign-key",
@@ -125,7 +126,7 @@ static const struct {
                        "is not served: see the log of twinlog-pools"},
     [TL_BECAUSE_SUCCEEDS] = {"succeeds",
                              "the pools do not use the volume, so this node "
-                             "takes over unless the other node serves"},
+                             "takes over unless the peer serves"},
     [TL_BECAUSE_PEER_BOOTS] =
         {"peer-boots",
          "the other machine may be booting too, and has two minutes to report; "
@@ -153,9 +154,9 @@ static const struct {
          "accepting a loss: upgrade it, and restart its node"},
     [TL_BECAUSE_READS_SPOOL] = {"reads-spool",
                                 "a node is still reading its spool"},
-    [TL_BECAUSE_BETTER_COPY] = {"better-copy",
-                                "the other node or a spool may have more of "
-                                "the log: see may-promote:"},
+    [TL_BECAUSE_BETTER_COPY] =
+        {"better-copy",
+         "the peer or a spool may have more of the log: see may-promote:"},
     [TL_BECAUSE_POOLS_UNKNOWN] =
         {"pools-unknown",
          "this machine knows no pool of the volume, or more than 8: run "

@@ -184,7 +184,7 @@ static const struct words obstacles[TL_OBSTACLES] = {
                                      "and restart it"},
     [TL_OBSTACLE_NOT_LISTED] = {"not-listed", "ZFS does not list the pools: "
                                               "see the kernel's log"},
-    [TL_OBSTACLE_BUSY] = {"busy", "an earlier zpool command has not ended"},
+    [TL_OBSTACLE_BUSY] = {"busy", "an earlier zpool command has not finished"},
     [TL_OBSTACLE_NO_LOG] = {"no-log", "no pool has its log on the volume"},
     [TL_OBSTACLE_POOL_AWAY] = {"pool-away", "a pool with its log on the volume "
                                             "is not imported on the primary"},

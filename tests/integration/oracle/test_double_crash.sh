@@ -31,7 +31,7 @@ expect() {
   done
 }
 
-expect 0 'spool-lag=0' 'find no damage' '^double crash: took 0 of ' \
+expect 0 'spool-lag=0' 'find no damage' '^double crash: lost 0 of ' \
   '^acknowledged [0-9]+, lost 0, promoted in [0-9]+ ms$'
 
 # The real checker, of a file system whose root has a wrong link count.

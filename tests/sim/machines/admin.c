@@ -19,14 +19,14 @@ has_unread_spool (struct sim *sim, const struct machine *machine)
   const struct spool *spool = &sim->spools.of[machine->index];
 
   return advises (sim, machine, "restart this node to read it") ||
-         (advises (sim, machine, "bring that back") &&
+         (advises (sim, machine, "repair it and restart") &&
           spool->copies[spool->durable].moment.id != 0);
 }
 
 static bool
 needs_force (struct sim *sim, const struct machine *machine)
 {
-  return !in_storm (sim) && advises (sim, machine, "--force goes on") &&
+  return !in_storm (sim) && advises (sim, machine, "--force continues") &&
          !has_unread_spool (sim, machine) &&
          !has_unread_spool (sim, machine_peer (sim, machine));
 }

@@ -250,16 +250,15 @@ START_TEST (test_list)
   stop (&node);
   if (_i == 1) {
     ck_assert_ptr_eq (strstr (text, "a node:? role:Primary "), text);
-    ck_assert_ptr_nonnull (strstr (
-        text,
-        "\n\nb does not answer: the node at ./run/twinlog/b.ctl has ended"));
+    ck_assert_ptr_nonnull (strstr (text, "\n\nb does not answer: the node at "
+                                         "./run/twinlog/b.ctl is not running"));
     return;
   }
   nodes = json_loads (text, 0, NULL);
-  expected = json_pack (
-      "[{s:s, s:s}, {s:s, s:s}]", "name", "a", "role", "Primary", "name", "b",
-      "error",
-      "the node at ./run/twinlog/b.ctl has ended; nobody listens there");
+  expected = json_pack ("[{s:s, s:s}, {s:s, s:s}]", "name", "a", "role",
+                        "Primary", "name", "b", "error",
+                        "the node at ./run/twinlog/b.ctl is not running; see "
+                        "systemctl status 'twinlog@*'");
   ck_assert (json_equal (nodes, expected));
   json_decref (nodes);
   json_decref (expected);
@@ -292,7 +291,7 @@ START_TEST (test_no_node)
   expect ("no node at %s; is nbdkit running?");
   touch ("a.ctl");
   ck_assert_int_eq (ask (&answer, 200), TL_UNREACHABLE);
-  expect ("the node at %s has ended; nobody listens there");
+  expect ("the node at %s is not running; see systemctl status 'twinlog@*'");
 }
 END_TEST
 
@@ -327,7 +326,7 @@ START_TEST (test_full_queue)
   }
   ck_assert_int_lt (n, UNIT_COUNT (fds));
   ck_assert_int_eq (ask (&answer, 200), TL_TIMED_OUT);
-  expect ("the node at %s lets nobody in");
+  expect ("the node at %s does not accept connections");
   for (int i = 0; i <= n; i++)
     close (fds[i]);
   close (listener);

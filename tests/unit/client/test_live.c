@@ -51,7 +51,7 @@ START_TEST (what_happened_since)
       shown (primary (1400, 300), 7000, 80),
       "\033[3A\033[J" NODES "  writes:200/s 200KiB/s p50:10us p99:90us"
       "  reads:0/s 0B/s\n"
-      "  writes wait for: this node 0%, the link 75%, the partner 25%, the "
+      "  writes wait for: this node 0%, the link 75%, the peer 25%, the "
       "spool 0%\n");
   ck_assert_uint_eq (live.lines, 5);
   /* Nobody writes. */

@@ -86,7 +86,7 @@ static const struct {
      "  b connection:Connected role:Secondary disk:UpToDate paths:2\n"
      "    replication:rdma device:mlx5_0\n"
      "  clients:1 in-flight:16 write-p50:45us write-p99:120us\n"
-     "  last change 12 s ago, last word from the peer 0.2 s ago\n"},
+     "  last change 12 s ago, last message from the peer 0.2 s ago\n"},
     {"{\"name\":\"slog0\",\"node\":\"a\",\"role\":\"Primary\",\"size\":"
      "67108864,"
      "\"disk-state\":\"UpToDate\",\"connection-state\":\"SyncSource\","
@@ -103,14 +103,14 @@ static const struct {
      "\"seconds-since-change\":7201,\"seconds-since-peer\":0}",
      "slog0 node:a role:Primary size:64MiB\n"
      "  disk:UpToDate copies:1 view:4 (primary a, member a)\n"
-     "  ONE COPY ONLY: what is acknowledged is lost if this node fails now\n"
+     "  ONE COPY ONLY: acknowledged writes are lost if this node fails now\n"
      "  b connection:SyncSource role:Secondary disk:Inconsistent\n"
      "    resync done:42.10% left:37MiB eta:12 s\n"
      "    replication:tcp (no RDMA: no?card) fallbacks:2\n"
      "  clients:0 in-flight:0 failed:3\n"
      "  suspended: the arbiter?does not answer\n"
      "  trouble: state file: disk full\n"
-     "  last change 2 h ago, last word from the peer 0.0 s ago\n"
+     "  last change 2 h ago, last message from the peer 0.0 s ago\n"
      "  last disconnect: connection reset\n"},
     {"{\"name\":\"v\",\"node\":\"b\",\"role\":\"Secondary\",\"size\":4096,"
      "\"disk-state\":\"Empty\",\"connection-state\":\"Connecting\","
@@ -131,8 +131,7 @@ static const struct {
      "\"copies\":1,\"may-promote\":true,\"seconds-since-change\":500}",
      "v node:b role:Secondary size:4.0KiB\n"
      "  disk:Outdated copies:1 view:2 (primary a, members a b)\n"
-     "  ONE COPY ONLY: what is acknowledged is lost if the other node fails "
-     "now\n"
+     "  ONE COPY ONLY: acknowledged writes are lost if the peer fails now\n"
      "  a connection:StandAlone\n"
      "  may-promote:yes\n"
      "  last change 8 min ago\n"},
@@ -146,7 +145,7 @@ static const struct {
      "\"seconds-since-change\":400000}",
      "v node:b role:Secondary size:4.0KiB\n"
      "  disk:Consistent copies:1 view:2 (primary a, members a b)\n"
-     "  ONE COPY IN REACH, this node's: the other node may have newer data\n"
+     "  ONE REACHABLE COPY, this node's: the peer may have newer data\n"
      "  a connection:Connecting\n"
      "  may-promote:no (x)\n"
      "  last change 5 days ago\n"},
@@ -156,7 +155,7 @@ static const struct {
      "\"peer-node\":\"a\",\"peer-role\":\"Unknown\",\"copies\":0}",
      "v node:b role:Secondary size:4.0KiB\n"
      "  disk:Empty copies:0 view:2 (primary a, members a b)\n"
-     "  NO COPY IN REACH: no node that this one can see holds every "
+     "  NO REACHABLE COPY: neither this node nor a connected peer holds every "
      "acknowledged write\n"
      "  a connection:Connecting\n"
      "  may-promote:no\n"
@@ -187,10 +186,9 @@ static const struct {
     /* Of an earlier release, which says so whatever the peer did. */
     {NODE "\"waiting\",\"restored\":{\"time\":\"2026-12-22T16:20:03Z\","
           "\"complete\":true,\"counts\":true}}}",
-     SHOWN
-     "  spool:waiting\n"
-     "  restored: the volume as it was at 2026-12-22T16:20:03Z; the other "
-     "node may have served since\n" REST},
+     SHOWN "  spool:waiting\n"
+           "  restored: the volume as it was at 2026-12-22T16:20:03Z; the peer "
+           "may have served since\n" REST},
     {NODE "\"waiting\",\"restored\":{\"time\":\"2026-12-22T16:20:03Z\","
           "\"complete\":true,\"counts\":true,\"confirmed\":true}}}",
      SHOWN

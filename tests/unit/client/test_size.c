@@ -112,7 +112,7 @@ START_TEST (test_words)
       {"8Q", NULL,
        "size=8Q: expected a size in bytes, with K, M, G or T for "
        "larger units"},
-      {"8M", NULL, "8M: ZFS takes no log of less than 64 MiB"},
+      {"8M", NULL, "8M: ZFS rejects a log device smaller than 64 MiB"},
       {"8G", "16G", "one pool and one size, such as 8GiB: \"16G\" is too much"},
       {"8", "tank", "size=8: the size must be a multiple of 4096 bytes"},
       {"tank", "dozer",

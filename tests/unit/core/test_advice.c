@@ -122,9 +122,9 @@ START_TEST (empty_beside_an_older_state)
     start_both ();
     cluster_pass (&c, 2 * DEADLINE);
     assert_says (advice (1), "promote v --force there");
-    assert_says (advice (1), has_record ? "has more" : "only an older state");
+    assert_says (advice (1), has_record ? "has newer" : "only an older state");
     ck_assert_int_eq (s.peer_disk, TL_DISK_RESTORED);
-    assert_says (advice (0), "--force goes on with this older state");
+    assert_says (advice (0), "--force continues with this older state");
     ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_PROMOTE, TL_FORCE),
                       TL_DONE);
     goes_on_with (0, 'x');
@@ -150,7 +150,7 @@ START_TEST (two_older_states)
     cluster_start (&c, 0);
     cluster_pass (&c, 2 * DEADLINE);
     assert_says (advice (1), "promote v --force there");
-    assert_says (advice (0), "node b has nothing better");
+    assert_says (advice (0), "node b has no newer data");
     cluster_free (&c);
   }
 }
@@ -176,7 +176,7 @@ START_TEST (same_position)
   start_both ();
   cluster_pass (&c, 2 * DEADLINE);
   assert_says (advice (1), "promote v --force there");
-  assert_says (advice (0), "node b has nothing better");
+  assert_says (advice (0), "node b has no newer data");
 
   /* A later view with another primary changes neither checkpoint. */
   c.fail_spools = 3;
@@ -187,7 +187,7 @@ START_TEST (same_position)
   cluster_pass (&c, 2 * DEADLINE);
   ck_assert_str_eq (status_of (0)->view.primary, "b");
   assert_says (advice (1), "promote v --force there");
-  assert_says (advice (0), "node b has nothing better");
+  assert_says (advice (0), "node b has no newer data");
   cluster_free (&c);
 }
 END_TEST
@@ -205,7 +205,7 @@ START_TEST (ram_is_newer)
   cluster_start (&c, 0);
   cluster_pass (&c, 2 * DEADLINE);
   assert_says (advice (0), "promote v --force there");
-  assert_says (advice (1), "node a has nothing better");
+  assert_says (advice (1), "node a has no newer data");
   cluster_free (&c);
 }
 END_TEST
@@ -221,7 +221,7 @@ START_TEST (peer_has_not_lost_its_data)
   start_both ();
   cluster_pass (&c, 2 * DEADLINE);
   assert_says (advice (1), "promote it there, as its status says");
-  assert_says (advice (0), "--force goes on with this copy");
+  assert_says (advice (0), "--force continues with this copy");
   cluster_free (&c);
 }
 END_TEST
@@ -237,7 +237,7 @@ START_TEST (spool_that_was_given_up)
   lose_spool_of_b ();
   cluster_start (&c, 1);
   cluster_pass (&c, 2 * DEADLINE);
-  assert_says (advice (1), "and the other node has nothing either");
+  assert_says (advice (1), "and the peer has nothing either");
   assert_says (advice (0), "restart this node to read it");
   cluster_stop (&c, 0);
   cluster_start (&c, 0);
@@ -262,7 +262,7 @@ START_TEST (spool_that_comes_back)
   c.nodes[0].spool.moment.id = 0;
   start_both ();
   cluster_pass (&c, 2 * DEADLINE);
-  assert_says (advice (0), "bring that back and restart this node");
+  assert_says (advice (0), "repair it and restart this node");
   assert_says (advice (1), "see twinlog status there first");
   cluster_stop (&c, 0);
   c.nodes[0].spool = real;
@@ -320,8 +320,7 @@ START_TEST (two_volumes_in_spools)
   start_both ();
   cluster_pass (&c, DEADLINE / 2);
   for (unsigned i = 0; i < 2; i++)
-    assert_says (status_of (i)->disconnect_reason,
-                 "whose data is to be given up");
+    assert_says (status_of (i)->disconnect_reason, "whose data is to be lost");
   cluster_free (&c);
 }
 END_TEST

@@ -93,7 +93,7 @@ static void
 assert_no_alarm (void)
 {
   for (unsigned i = 0; i < 2; i++)
-    ck_assert_ptr_null (strstr (c.nodes[i].log, "put back"));
+    ck_assert_ptr_null (strstr (c.nodes[i].log, "rolled back"));
 }
 
 START_TEST (secondary_is_filled_anew)
@@ -109,10 +109,10 @@ START_TEST (secondary_is_filled_anew)
     assert_equal ();
     ck_assert_int_eq (c.nodes[1].bytes[TL_BLOCK], 'b');
     ck_assert_uint_eq (status_of (0)->resyncs_full, 1);
-    assert_says (status_of (0)->disconnect_reason, "node b was put back");
-    assert_says (status_of (1)->disconnect_reason, "node b was put back");
-    ck_assert_ptr_nonnull (strstr (c.nodes[0].log, "node b was put back"));
-    ck_assert_ptr_nonnull (strstr (c.nodes[1].log, "node b was put back"));
+    assert_says (status_of (0)->disconnect_reason, "node b was rolled back");
+    assert_says (status_of (1)->disconnect_reason, "node b was rolled back");
+    ck_assert_ptr_nonnull (strstr (c.nodes[0].log, "node b was rolled back"));
+    ck_assert_ptr_nonnull (strstr (c.nodes[1].log, "node b was rolled back"));
     cluster_free (&c);
   }
 }
@@ -239,7 +239,7 @@ START_TEST (older_store)
     cluster_pass (&c, 2 * DEADLINE);
     assert_equal ();
     ck_assert_int_eq (c.nodes[i].bytes[TL_BLOCK], 'b');
-    ck_assert_ptr_nonnull (strstr (c.nodes[i].log, "put back"));
+    ck_assert_ptr_nonnull (strstr (c.nodes[i].log, "rolled back"));
     cluster_free (&c);
   }
 }

@@ -91,7 +91,8 @@ START_TEST (primary_answers)
                       TL_REFUSED);
     ck_assert_ptr_nonnull (strstr (cluster_reply (&c, 1), "switchover there"));
     if (flags[i % 3] != 0)
-      ck_assert_ptr_nonnull (strstr (cluster_reply (&c, 1), "is not off"));
+      ck_assert_ptr_nonnull (
+          strstr (cluster_reply (&c, 1), "is still running"));
     cluster_write (&c, 0, &r, 0, TL_BLOCK, 'a');
     cluster_run (&c);
     ck_assert (r.done && r.core.error == 0);
@@ -174,7 +175,7 @@ START_TEST (degraded_at_once)
   cluster_pair (&c, TL_POLICY_ERROR);
   ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_DEGRADE, TL_FENCED),
                     TL_REFUSED);
-  ck_assert_ptr_nonnull (strstr (cluster_reply (&c, 0), "is not off"));
+  ck_assert_ptr_nonnull (strstr (cluster_reply (&c, 0), "is still running"));
   ck_assert_uint_eq (status_of (0)->copies, 2);
   power_off ();
   cluster_write (&c, 0, &r, 0, TL_BLOCK, 'a');
@@ -263,7 +264,7 @@ START_TEST (one_command_at_a_time)
   power_off ();
   ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, TL_FENCED), -1);
   ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_DEMOTE, 0), TL_FAILED);
-  ck_assert_ptr_nonnull (strstr (cluster_reply (&c, 1), "under way"));
+  ck_assert_ptr_nonnull (strstr (cluster_reply (&c, 1), "in progress"));
   c.nodes[1].n_replies = 0;
   cluster_step (&c, 1, &stop);
   ck_assert_uint_eq (c.nodes[1].n_replies, 1);

@@ -16,7 +16,7 @@ START_TEST (checkpoint_of_an_abandoned_view)
       crash_both ();
     start_both ();
     cluster_pass (&c, 2 * DEADLINE);
-    assert_says (status_of (1)->may_promote_reason, "nobody knows");
+    assert_says (status_of (1)->may_promote_reason, "may or may not");
   }
   cluster_free (&c);
 }
@@ -55,7 +55,7 @@ START_TEST (invalid_checkpoints)
   start_both ();
   cluster_pass (&c, 2 * DEADLINE);
   assert_says (status_of (1)->may_promote_reason, "--force there");
-  assert_says (status_of (0)->may_promote_reason, "nothing better");
+  assert_says (status_of (0)->may_promote_reason, "has no newer data");
   cluster_free (&c);
 }
 END_TEST

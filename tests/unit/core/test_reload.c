@@ -40,7 +40,7 @@ START_TEST (shorter_deadline_keeps_the_session)
   ck_assert_int_eq (reload (0), TL_DONE);
   cluster_pass (&c, DEADLINE);
   ck_assert_uint_eq (status_of (0)->view.number, 1);
-  ck_assert_ptr_null (strstr (c.nodes[0].log, "no word"));
+  ck_assert_ptr_null (strstr (c.nodes[0].log, "no heartbeat"));
   c.hold_frames = true;
   cluster_pass (&c, DEADLINE / 5);
   ck_assert_uint_eq (status_of (0)->view.n_members, 1);

@@ -27,7 +27,7 @@ START_TEST (double_crash)
     ck_assert_int_eq (status_of (0)->disk, TL_DISK_RESTORED);
     ck_assert_int_eq (status_of (1)->disk, TL_DISK_RESTORED);
     refuses (later, 0, "promote v --restored accepts");
-    refuses (!later, TL_RESTORED, "has a later state");
+    refuses (!later, TL_RESTORED, "has a newer checkpoint");
     ck_assert_int_eq (cluster_command (&c, later, TL_CMD_PROMOTE, TL_RESTORED),
                       TL_DONE);
     goes_on_with (later, 'y');
@@ -50,7 +50,7 @@ START_TEST (moment_of_a_later_view)
   c.hold_spools = 0;
   start_both ();
   cluster_pass (&c, 4 * DEADLINE);
-  refuses (0, TL_RESTORED, "has a later state");
+  refuses (0, TL_RESTORED, "has a newer checkpoint");
   ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, TL_RESTORED),
                     TL_DONE);
   goes_on_with (1, 'y');
@@ -99,7 +99,7 @@ START_TEST (closed_and_overtaken)
     cluster_crash (&c, 0);
     cluster_start (&c, 1);
     cluster_pass (&c, 2 * DEADLINE);
-    refuses (1, TL_RESTORED, i == 0 ? "overtaken" : "start that");
+    refuses (1, TL_RESTORED, i == 0 ? "superseded" : "degraded: start it");
     cluster_start (&c, 0);
     goes_on_with (0, 'y');
     cluster_free (&c);
@@ -209,7 +209,7 @@ START_TEST (away_for_a_day)
   refuses (1, TL_RESTORED | TL_FENCED, "this older state");
   cluster_start (&c, 0);
   cluster_pass (&c, DEADLINE);
-  refuses (1, TL_RESTORED, "node a has a later state");
+  refuses (1, TL_RESTORED, "node a has a newer checkpoint");
   ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_PROMOTE, TL_RESTORED),
                     TL_DONE);
   goes_on_with (0, 'z');
@@ -305,7 +305,7 @@ START_TEST (handover_under_way)
   c.hold_stores = 0;
   start_both ();
   cluster_pass (&c, 2 * DEADLINE);
-  refuses (0, TL_RESTORED, "node b has a later state");
+  refuses (0, TL_RESTORED, "node b has a newer checkpoint");
   ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_PROMOTE, TL_RESTORED),
                     TL_DONE);
   goes_on_with (1, 'x');

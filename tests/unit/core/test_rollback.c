@@ -83,7 +83,7 @@ START_TEST (noticed_by_the_peer)
     start_both ();
     if (crashed) {
       cluster_pass (&c, 4 * DEADLINE);
-      refuses (back, TL_RESTORED, "has a later state");
+      refuses (back, TL_RESTORED, "has a newer checkpoint");
       ck_assert_int_eq (
           cluster_command (&c, !back, TL_CMD_PROMOTE, TL_RESTORED), TL_DONE);
     }
@@ -160,7 +160,7 @@ START_TEST (peer_of_version_3)
     lone_welcome (&l);
     tl_core_status (l.core, l.now, &s);
     assert_says (s.may_promote_reason,
-                 version == 3 ? "being agreed" : "has a later state");
+                 version == 3 ? "being agreed" : "has a newer checkpoint");
     lone_free (&l);
   }
 }

@@ -146,7 +146,7 @@ START_TEST (both_lost_their_ram)
     cluster_crash (&c, 1);
     cluster_start (&c, i);
     cluster_pass (&c, DEADLINE);
-    assert_says (status_of (i)->may_promote_reason, "start the other node");
+    assert_says (status_of (i)->may_promote_reason, "start the peer");
     cluster_start (&c, !i);
     cluster_pass (&c, DEADLINE);
     for (unsigned k = 0; k < 2; k++)

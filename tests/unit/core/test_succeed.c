@@ -193,7 +193,7 @@ START_TEST (loss_needs_the_peers_word)
   ck_assert (!is_primary (0) && !is_primary (1) &&
              status_of (1)->may_accept_loss);
   ck_assert (
-      strstr (status_of (1)->may_promote_reason, "--accept-loss goes on"));
+      strstr (status_of (1)->may_promote_reason, "--accept-loss continues"));
   ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_DONE);
   ck_assert (status_of (1)->mark.kind == TL_MARK_LOST &&
              !status_of (1)->drained);

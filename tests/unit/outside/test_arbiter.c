@@ -99,10 +99,10 @@ START_TEST (what_is_no_record_is_unknown)
   fill (false);
   run ("echo rubbish\nexit 1\n");
   ck_assert_int_eq (arbiter.result, TL_ANSWER_UNKNOWN);
-  assert_says (arbiter.reason, "no record");
+  assert_says (arbiter.reason, "invalid record");
   run ("head -c 100000 /dev/zero | tr '\\0' x\nexit 1\n");
   ck_assert_int_eq (arbiter.result, TL_ANSWER_UNKNOWN);
-  assert_says (arbiter.reason, "no record");
+  assert_says (arbiter.reason, "invalid record");
 }
 END_TEST
 
@@ -147,7 +147,7 @@ START_TEST (reading)
   ck_assert (!arbiter.known);
   run ("echo hello\n");
   ck_assert_int_eq (arbiter.result, TL_ANSWER_UNKNOWN);
-  assert_says (arbiter.reason, "no record");
+  assert_says (arbiter.reason, "invalid record");
   run ("exit 1\n");
   ck_assert_int_eq (arbiter.result, TL_ANSWER_UNKNOWN);
   assert_says (arbiter.reason, "status 1");

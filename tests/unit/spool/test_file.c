@@ -134,10 +134,10 @@ START_TEST (another_spool)
 
   use (path);
   config.volume = "w";
-  refuse_config (&config, "volume v, of 1048576 bytes, not of");
+  refuse_config (&config, "volume v, of 1048576 bytes, not to");
   config.volume = "v";
   config.node = "b";
-  refuse_config (&config, "not of node b");
+  refuse_config (&config, "not to node b");
   config.node = "a";
   config.size = 2 * MIB;
   refuse_config (&config, "of 2097152 bytes");

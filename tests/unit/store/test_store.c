@@ -286,7 +286,7 @@ START_TEST (filling_gives_up)
 
   ck_assert_int_eq (tl_store_open (&store, &config, error, sizeof error), -1);
   ck_assert_ptr_null (store);
-  assert_says (error, "told to end");
+  assert_says (error, "told to exit");
 }
 END_TEST
 

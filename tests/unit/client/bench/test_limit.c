@@ -129,7 +129,7 @@ START_TEST (sentence)
   ck_assert_ptr_null (strstr (text, "sleep"));
   result.link.ping[1].awake = 48000;
   limit_sentence (&result, text, sizeof text);
-  ck_assert_ptr_nonnull (strstr (text, "that is 60 us, and 48 where"));
+  ck_assert_ptr_nonnull (strstr (text, "link takes 60 us, and 48 where"));
   limit_sentence (&result, small, sizeof small);
   ck_assert_str_eq (small, "What limits the");
   row.pattern = BENCH_CHAINS;
