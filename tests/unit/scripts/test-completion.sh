@@ -50,6 +50,8 @@ offers '--connections --content --control' bench --con
 offers '--json' --js
 offers 'Primary' wait --for Pri
 offers 'Primary' --for Pri
+diff <(_twinlog_words STATE) <(twinlog wait --for '?' --timeout 0 2>&1 |
+  sed 's/.*expected //; s/, or.*/ peer:/')
 offers 'WriteBack WriteThrough' wait --for W
 offers 'off' write-through slog0 of
 offers 'UpToDate' wait --for peer : Up
