@@ -1,4 +1,4 @@
-/* twinlog-arbiter-disk(1).  The rules are in core/disk_arbiter/ballot.h; these
+/* twinlog-arbiter-disk.  The rules are in core/disk_arbiter/ballot.h; these
  * files do the I/O.  One thread.
  */
 #ifndef TWINLOG_CLIENT_ARBITER_H
@@ -24,7 +24,7 @@
   "moved; on this machine, rescan its disk and run blockdev --rereadpt "       \
   "(multipath: kpartx -u)"
 #define ARBITER_DAMAGED                                                        \
-  "the GPT of its disk is damaged; repair it as in twinlog-arbiter-disk(1)"
+  "the GPT of its disk is damaged; repair it as in twinlog-arbiter(7)"
 
 struct setup {
   const char *volume, *node;

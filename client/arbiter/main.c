@@ -1,4 +1,4 @@
-/* twinlog-arbiter-disk(1): its command line, `read` and `cas`. */
+/* twinlog-arbiter-disk: its command line, `read` and `cas`. */
 #include "arbiter.h"
 #include "settings.h"
 #include "words.h"
@@ -29,7 +29,7 @@ static const char usage[] =
     "  --timeout SECONDS       30, and 5 for status\n"
     "  --help, --version\n"
     "\n"
-    "TWINLOG_NODE overrides node=.  See twinlog-arbiter-disk(1).\n";
+    "TWINLOG_NODE overrides node=.  See twinlog-arbiter(7).\n";
 
 static struct {
   const char *config, *disks, *locks, *timeout;

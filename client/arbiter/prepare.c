@@ -24,7 +24,7 @@ refuse_signature (const char *disk, int fd)
   if (tl_ballot_has_magic (block))
     arbiter_fail ("%s is an arbiter disk already, so nothing was written; "
                   "to erase the disk, see \"Starting over\" in "
-                  "twinlog-arbiter-disk(1)",
+                  "twinlog-arbiter(7)",
                   disk);
   if (memcmp (block, SPOOL_MAGIC, strlen (SPOOL_MAGIC)) == 0)
     arbiter_fail ("%s holds a twinlog spool; use another partition", disk);
@@ -158,7 +158,7 @@ prepare_add (const struct setup *setup, const char *disk)
 
   if (setup->count == 1)
     arbiter_fail ("add needs an arbiter of three disks; see \"Starting over\" "
-                  "in twinlog-arbiter-disk(1)");
+                  "in twinlog-arbiter(7)");
   if (!listed)
     arbiter_fail ("%s is not one of the arbiter disks; first put it into "
                   "arbiter-disks= in place of the failed disk",

@@ -120,7 +120,7 @@ report_failure (const struct disk_run *run, enum tl_ballot_next end,
   else if (end == TL_BALLOT_UNPAIRED)
     snprintf (line, ARBITER_LINE,
               "the arbiter disks belong to %s and %s, but the pair is %s and "
-              "%s; see \"Starting over\" in twinlog-arbiter-disk(1)",
+              "%s; see \"Starting over\" in twinlog-arbiter(7)",
               b->header.node, b->node[0] ? b->node : b->task.node,
               b->task.view->members[0], b->task.view->members[1]);
   else if (end == TL_BALLOT_TWIN)

@@ -1,4 +1,4 @@
-/* twinlog-arbiter-seed(1): give an arbiter of any kind the view of this node.
+/* twinlog-arbiter-seed: give an arbiter of any kind the view of this node.
  * core/seed.c decides whether that is safe.
  */
 #include "arbiter.h"
@@ -36,7 +36,7 @@ static const char usage[] =
     "  --force        even if the nodes are not connected\n"
     "  --help, --version\n"
     "\n"
-    "See twinlog-arbiter-seed(1).\n";
+    "See twinlog-arbiter(7).\n";
 
 static const char *const refusals[] = {
     [TL_SEED_NO_VIEW] = "this node has no view; run this on the peer, or run "

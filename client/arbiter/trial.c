@@ -1,4 +1,4 @@
-/* twinlog-arbiter-test(1): does a command keep the contract of
+/* twinlog-arbiter-test: does a command keep the contract of
  * twinlog-arbiter(7)?  The records have only the characters of real records,
  * so that they pass through ssh.
  */
@@ -30,7 +30,7 @@ static const char usage[] =
     "  --volume NAME      another name that begins with " SCRATCH "\n"
     "  --help, --version\n"
     "\n"
-    "See twinlog-arbiter-test(1).\n";
+    "See twinlog-arbiter(7).\n";
 
 static char current[CALL_TEXT]; /* the record; empty: none */
 static int64_t slowest[2];      /* of the first swaps, in milliseconds */

@@ -1,4 +1,4 @@
-/* twinlog-arbiter-test(1): calls of the arbiter under test.  One thread. */
+/* twinlog-arbiter-test: calls of the arbiter under test.  One thread. */
 #ifndef TWINLOG_CLIENT_ARBITER_TRIAL_H
 #define TWINLOG_CLIENT_ARBITER_TRIAL_H
 

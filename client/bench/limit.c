@@ -187,7 +187,7 @@ limit_sentence (const struct bench_result *result, char *text, size_t size)
 
 /* ---- Another link ---- */
 
-/* See the formula in twinlog-bench(1). */
+/* See the formula in twinlog(1). */
 bool
 limit_project (const struct bench_result *result, const struct bench_row *row,
                struct projection *out)

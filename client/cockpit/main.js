@@ -1,5 +1,5 @@
 // The page: the list of volumes at "#/", and a volume at "#/NAME".  A machine's
-// only volume is shown at once.  The manual is twinlog-cockpit(7).
+// only volume is shown at once.  The manual is twinlog-status(5).
 import {h, onClick, update} from './dom.js';
 import {eventsCard, followJournal, openLogs} from './events.js';
 import {duration, moment} from './format.js';

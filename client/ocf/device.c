@@ -27,7 +27,7 @@ static const char meta_data[] =
     "</longdesc>\n"
     "<shortdesc lang='en'>Block device of a twinlog volume</shortdesc>\n"
     "<parameters>\n" RESOURCE_VOLUME_XML "<parameter name='driver'>\n"
-    "<longdesc lang='en'>auto, nbd or ublk: twinlog-attach(1).</longdesc>\n"
+    "<longdesc lang='en'>auto, nbd or ublk: twinlog(1).</longdesc>\n"
     "<shortdesc lang='en'>Kernel driver</shortdesc>\n"
     "<content type='string' default='auto'/>\n"
     "</parameter>\n"

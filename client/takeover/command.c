@@ -27,7 +27,7 @@ is_own_variable (const char *assignment)
 }
 
 /* The node's unit has no root, but a FIFO at which root listens and runs
- * notify= again: twinlog-unit(1).
+ * notify= again: twinlog-guide(7).
  */
 static int
 ask_root (const struct machine *m, const char *fifo)

@@ -1,4 +1,4 @@
-/* twinlog-unit(1): what root does for a node that runs as a user of its own.
+/* twinlog-unit: what root does for a node that runs as a user of its own.
  * All of it is decided by the configuration file, which only root can change.
  *
  * Each function returns an exit status; where that is not 0, one line is on

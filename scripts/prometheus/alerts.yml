@@ -1,4 +1,4 @@
-# Example alert rules for the metrics of twinlog-metrics(1); adapt them.
+# Example alert rules for the metrics of twinlog-status(5); adapt them.
 # List this file under rule_files of /etc/prometheus/prometheus.yml.
 groups:
   - name: twinlog

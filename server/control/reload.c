@@ -107,7 +107,7 @@ open_spool (uv_work_t *work)
     snprintf (reload->text, sizeof reload->text, "%s%s", error,
               is_denied (config->spool)
                   ? "; under systemd, use systemctl reload: see PRIVILEGES in "
-                    "twinlog-systemd(7)"
+                    "twinlog-guide(7)"
                   : "");
 }
 

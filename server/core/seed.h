@@ -1,4 +1,4 @@
-/* May a node's view become the arbiter's record?  twinlog-arbiter-seed(1).
+/* May a node's view become the arbiter's record?  twinlog-arbiter(7).
  * Pure, any thread.
  */
 #ifndef TWINLOG_CORE_SEED_H

@@ -1,4 +1,4 @@
-/* A record as JSON: twinlog-state(5).  Pure, any thread. */
+/* A record as JSON: twinlog-protocol(7).  Pure, any thread. */
 #ifndef TWINLOG_STATE_RECORD_H
 #define TWINLOG_STATE_RECORD_H
 

@@ -1,5 +1,5 @@
 /* The durable record of a node, and views as one line of text for the arbiter.
- * twinlog-state(5) has the formats.
+ * twinlog-protocol(7) has the formats.
  */
 #ifndef TWINLOG_STATE_STATE_H
 #define TWINLOG_STATE_STATE_H

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #define PORT "2379"
-#define MANUAL "; see twinlog-arbiter-etcd(1)"
+#define MANUAL "; see twinlog-arbiter(7)"
 
 enum key { ENDPOINTS, PREFIX, CACERT, CERT, KEY, USER, PASSWORD_FILE, KEYS };
 

@@ -1,4 +1,4 @@
-/* twinlog-arbiter-etcd(1), a client of etcd's JSON gateway.  One thread.  Times
+/* twinlog-arbiter-etcd, a client of etcd's JSON gateway.  One thread.  Times
  * are milliseconds of clock_since_boot.
  */
 #ifndef TWINLOG_CLIENT_ARBITER_ETCD_H

@@ -1,4 +1,4 @@
-/* twinlog-arbiter-etcd(1): its commands. */
+/* twinlog-arbiter-etcd: its commands. */
 #include "etcd.h"
 
 #include "arbiter/settings.h"
@@ -20,7 +20,7 @@ static const char usage[] =
     "  --timeout SECONDS       9\n"
     "  --help, --version\n"
     "\n"
-    "See twinlog-arbiter-etcd(1).\n";
+    "See twinlog-arbiter(7).\n";
 
 static const char *file = CONFIG, *seconds;
 

@@ -1,7 +1,7 @@
 """A site whose servers have two paths to each disk, under multipathd.
 
 `scsi.by_id` names the multipath devices.  ZFS does not partition them, so the
-arbiter has a LUN of its own, as twinlog-arbiter-disk(1) advises.
+arbiter has a LUN of its own, as twinlog-arbiter(7) advises.
 """
 
 from lib.vm import scsi, site
