@@ -99,7 +99,7 @@ option_answer (const struct option_reader *reader, enum option_token token)
     printf ("%s " TWINLOG_VERSION "\n", reader->program);
   if (fflush (stdout) == 0 && !ferror (stdout))
     return TL_DONE;
-  fprintf (stderr, "%s: cannot write the output: %m\n", reader->program);
+  fprintf (stderr, "%s: cannot write: %m\n", reader->program);
   return TL_FAILED;
 }
 

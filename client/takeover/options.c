@@ -50,7 +50,7 @@ static const struct form {
     {"--grace", "S", FAILOVER, SECONDS, AT (grace),
      "first wait up to S seconds for the peer to return"},
     {"--notify", "", FAILOVER, FLAG, AT (notify),
-     "for notify=: act only if this node has just lost its primary"},
+     "for notify=: act only if the primary was just lost"},
     {"--other", "COMMAND", MOVE, TEXT, AT (other),
      "runs a command on the other machine, such as \"ssh b\""},
     {"--take", "", MOVE, FLAG, AT (take),

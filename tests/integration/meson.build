@@ -74,6 +74,7 @@ integration_tests = {
   'trim': 90,
   'units': 90,
   'user': 60,
+  'verbs': 180,
   'volumes': 180,
   'window': 120,
   'zero': 120,

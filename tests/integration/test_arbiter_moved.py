@@ -73,7 +73,8 @@ class Lun:
         equal(self.run('cas', 'none', 'x', **user).stderr, '', 'a swap')
         self.lay_out(32)
         before = must('cksum', self.image)
-        for words in ['read'], ['cas', 'x', 'y'], ['init']:
+        for words in (['read'], ['cas', 'x', 'y'], ['init'],
+                      ['erase', self.partition, '--force']):
             one_line(self.run(*words, **user), UNKNOWN, 'moved', 'rereadpt')
         equal(self.state(**user), ('moved', False), 'the status')
         equal(must('cksum', self.image), before, 'the disk')

@@ -126,9 +126,11 @@ def test_user_of_the_arbiter():
 
     def commands(when):
         for words in (('twinlog', 'check', machine.config),
+                      ('twinlog', 'arbiter', 'status', 'slog0'),
+                      ('twinlog', 'arbiter', 'test', 'slog0', '--rounds=1'),
                       ('twinlog-arbiter-seed', 'slog0')):
             machine.program(*words, expect=None)
-            ran_as_user(f'users of {words[0]} {when}')
+            ran_as_user(f'users of {words} {when}')
     site.pair.start()
     commands('before create')
     machine.follow()

@@ -65,8 +65,8 @@ def grow(life):
             machine.resume()
         active.rescan(disk.lun)
         if disk in pool.arbiter:
-            active.run(f'dd if=/dev/zero of={disk.path}-part9 bs=4096 count=1'
-                       ' conv=nocreat,notrunc,fsync')
+            active.run(f'twinlog arbiter erase {takeover.VOLUME}'
+                       f' {disk.path}-part9')
         takeover.without_zed(active, f'zpool online -e tank {pool.name(disk)}')
         if disk in pool.arbiter:
             verdict.ask(active)

@@ -164,7 +164,7 @@ class Pool:
 
     def add_to_arbiter(self, disk):
         self.life.active.run(
-            f'twinlog-arbiter-disk add {takeover.VOLUME} {disk.path}-part9')
+            f'twinlog arbiter add {takeover.VOLUME} {disk.path}-part9')
 
     def restore(self, disks):
         """They are connected again, and resilvered."""

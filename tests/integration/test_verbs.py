@@ -1,0 +1,167 @@
+"""`twinlog VERB VOLUME` needs only the name of the volume."""
+
+import contextlib
+import json
+import os
+import pty
+import subprocess
+from pathlib import Path
+
+from lib import pair
+from lib.agents import WAIT, Site
+from lib.arbiter_disks import UNKNOWN, Disks, blank
+from lib.pair import DONE, FAILED, USAGE, contains, equal
+
+# Like ssh, it joins its words and gives them to a shell.
+REMOTE = '#!/bin/sh\necho "$*" >>"$TWINLOG_SYSROOT/told"\nexec sh -c "$*"\n'
+
+
+def says(machine, line, *texts, expect=DONE, more=()):
+    said = machine.program('twinlog', *line.split(), *more, expect=expect)
+    contains(said, texts, line)
+    return said
+
+
+def on_terminal(machine, *words):
+    ours, theirs = pty.openpty()
+    text = b''
+    with subprocess.Popen([pair.TWINLOG, *words], stdout=theirs,
+                          env=machine.environment()):
+        os.close(theirs)
+        with contextlib.suppress(OSError):  # EIO is the end
+            while more := os.read(ours, 4096):
+                text += more
+    os.close(ours)
+    return text.decode().replace('\r', '')
+
+
+def test_check():
+    a = Site(takeover='off').a
+    a.node.start()
+    piped = says(a, f'check {a.config}', 'size            = ')
+    equal(says(a, 'check slog0'), piped, 'by the name')
+    equal(on_terminal(a, 'check', 'slog0', '--parameters'), piped, 'on request')
+    equal(on_terminal(a, 'check', 'slog0'), piped[piped.index('\n#') + 1:],
+          'on a terminal')
+    says(a, 'check slog0 deadline=17', '= 17')
+    says(a, 'check slog9', '/etc/twinlog/slog9.conf', expect=FAILED)
+    text = Path(a.config).read_text()
+    for name in ('plain', 'slog0.conf'):
+        a.write(name, text)
+        equal(pair.run([pair.TWINLOG, 'check', name], cwd=a.root,
+                       env=a.environment()).stdout, piped, 'a relative path')
+    says(a, 'check slog0 --services', 'No problem')
+    Path(a.config).write_text(text + 'serve-address = 127.0.0.9/8 missing0\n')
+    says(a, 'check slog0 --services', 'no interface missing0', expect=FAILED)
+
+
+def test_pools():
+    site = Site(deadline=3).start()
+    search = ('--search', site.shelf)
+    says(site.a, 'move slog0 --force', more=search)
+    site.settle(site.b)
+    site.b.stop_agent()
+    says(site.b, 'pools leave slog0', more=search)
+    site.a.serves()
+    site.pair.wait_complete(site.a.node, WAIT)
+    site.a.power_cut()
+    site.b.node.wait(WAIT, peer_role='Unknown')
+    says(site.b, 'failover slog0 --fenced', more=search)
+    pair.check(site.b.has(), 'the pool is not imported')
+
+
+def test_notify():
+    """Root runs a failover for the node, but no message about one."""
+    for command, word, status in (
+            ('echo twinlog failover --notify', 'failover', DONE),
+            ('echo "/a b/twinlog"  failover x --notify', 'failover', DONE),
+            ('echo twinlog failover has happened', 'command', FAILED)):
+        a = Site(takeover='off', notify=command).a
+        a.program('twinlog-unit', 'failover', a.config, expect=status)
+        equal(a.node.start().get('parameters')['notify'], word, command)
+
+
+def with_disks(disks):
+    return Site(takeover='off', arbiter=False, arbiter_disks=disks.list())
+
+
+def test_disk_arbiter():
+    disks = Disks()
+    site = with_disks(disks)
+    a, (first, second, _) = site.a, disks.paths
+    says(a, 'arbiter status slog0', 'twinlog arbiter init', expect=UNKNOWN)
+    says(a, 'arbiter init slog0', 'ready on 3 disks')
+    site.pair.create()
+    says(a, 'status slog0', '  arbiter:answers\n')
+    says(a, f'arbiter erase slog0 {first}', 'erased')
+    says(a, f'arbiter erase slog0 {second}', 'both other', expect=UNKNOWN)
+    says(a, 'arbiter status slog0', '2 of 3', expect=FAILED)
+    says(a, f'arbiter add slog0 {first}', 'is now an arbiter disk')
+    for disk in disks.paths:
+        says(a, f'arbiter erase slog0 {disk} --force')
+    says(a, 'arbiter init slog0')
+    says(a, 'arbiter seed slog0', 'now has view')
+    status = json.loads(says(site.b, 'arbiter status slog0 --json'))
+    pair.check(status['record'], 'the arbiter has no record')
+
+
+def test_erase_refused():
+    own, foreign, namesake = (Disks(1, name).init()
+                              for name in ('slog0', 'slog1', 'slog0'))
+    a = with_disks(own).a
+    data = a.write('data', 'x' * 8192)
+    for disk, options, text in (
+            (own.list(), '', 'only arbiter disk'),
+            (namesake.list(), '--force', 'not one of the arbiter disks'),
+            (foreign.list(), f'--force --disks {foreign.list()}', 'slog1'),
+            (data, f'--force --disks {data}', 'no arbiter header')):
+        before = Path(disk).read_bytes()
+        says(a, f'arbiter erase slog0 {disk} {options}', text, expect=UNKNOWN)
+        pair.check(Path(disk).read_bytes() == before, f'{disk} has changed')
+
+
+def test_trial_on_disks():
+    disks = Disks()
+    a = with_disks(disks).a
+    test = 'arbiter test slog0 --rounds 1 --timeout 60'
+    says(a, test, 'has passed')
+    says(a, 'arbiter init slog0')
+    before = disks.contents()
+    says(a, test, 'spare ones', expect=UNKNOWN)
+    spare = blank(disks.path("it's$spare"))
+    says(a, f'{test} --disks {spare} --other {a.write("bin/remote", REMOTE)}',
+         'has passed', f'{spare} is erased')
+    pair.check(a.told('TWINLOG_NODE=test-b'), 'the peer took no part')
+    says(a, f'{test} --disks {spare} --other false', 'FAILED',
+         f'{spare} is erased', expect=FAILED)
+    equal(disks.contents(), before, 'the disks of the volume')
+
+
+def test_other_arbiters():
+    site = Site(takeover='off')
+    a = site.a
+    site.pair.start()
+    says(a, 'arbiter status slog0', 'record: none')
+    says(a, 'create slog0 --alone')
+    says(a, 'arbiter status slog0', a.node.get('uuid'))
+    says(a, 'arbiter init slog0', 'only for arbiter-disks=', expect=USAGE)
+    says(a, 'arbiter status slog9', 'slog9.conf', expect=UNKNOWN)
+    os.chmod(a.config, 0o666)
+    says(a, 'arbiter status slog0', 'slog0.conf', expect=UNKNOWN)
+
+    for arbiter, seconds, text in (
+            (False, 60, 'has no arbiter'),
+            ('sh -c "echo $TWINLOG_NODE lost >&2; exit 1"', 60, ': a lost'),
+            ('sh -c "sleep 600"', 0.1, 'timed out')):
+        file = Site(takeover='off', arbiter=arbiter).a.config
+        says(a, f'arbiter status slog0 --config {file} --timeout {seconds}',
+             text, expect=UNKNOWN)
+    helper = a.write('twinlog-arbiter-etcd', '#!/bin/sh\necho "$*"; exit 1\n')
+    file = Site(takeover='off', arbiter=f'{helper} --config its').a.config
+    says(a, f'arbiter status slog0 --config {file} --timeout 3',
+         '--config its --timeout=3 status slog0', expect=FAILED)
+
+
+if __name__ == '__main__':
+    pair.main(test_check, test_pools, test_notify, test_disk_arbiter,
+              test_erase_refused, test_trial_on_disks, test_other_arbiters)
