@@ -3,6 +3,8 @@
 
 #include "state/mark.h"
 
+#include "control/report_json.h"
+
 #include <string.h>
 
 bool
@@ -97,4 +99,15 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
   tl_mark_parse (mark, &facts->mark);
   tl_decimal_parse (json_object_get (mark, "stamp"), &facts->stamp);
   add_earlier_facts (node, facts);
+}
+
+const char *
+version_of_status (const json_t *node, bool peer)
+{
+  const json_t *version =
+      json_object_get (node, peer ? "peer-version" : "version");
+
+  if (!version && !peer)
+    return TL_VERSION_UNSENT;
+  return json_string_value (version) ?: "unknown";
 }

@@ -161,7 +161,12 @@ table_dep = declare_dependency(dependencies: client_dep,
 subdir('cockpit')
 
 # `twinlog bench` looks for its arbiter beside itself, also in a build tree.
-arbiter = import('fs').copyfile('../scripts/twinlog-arbiter-file')
+arbiter = custom_target(input: '../scripts/twinlog-arbiter-file',
+  output: 'twinlog-arbiter-file',
+  command: ['sh', '-c', 'sed "s/[@]VERSION[@]/$0/" "$1" >"$2" && chmod +x "$2"',
+    meson.project_version(), '@INPUT@', '@OUTPUT@'],
+  install: true,
+  install_dir: get_option('bindir'))
 
 twinlog = executable('twinlog', 'main.c',
   dependencies: table_dep,

@@ -1,4 +1,5 @@
 #include "metrics.h"
+#include "facts.h"
 #include "lib/status.h"
 
 #include <math.h>
@@ -338,6 +339,20 @@ write_pools (struct writer *w, const json_t *node)
   }
 }
 
+static void
+write_versions (struct writer *w, const json_t *node)
+{
+  static const struct family family = {
+      "version_info", "gauge", "Versions of the node and its connected peer."};
+
+  if (!json_object_get (node, "role"))
+    return;
+  begin (w, &family, "", node);
+  label (w, ",", "version", version_of_status (node, false));
+  label (w, ",", "peer_version", version_of_status (node, true));
+  fputs ("} 1\n", w->stream);
+}
+
 #define FIRST 4 /* 16 us */
 #define LAST 23 /* 8.4 s */
 
@@ -400,6 +415,8 @@ metrics_write (const json_t *nodes, FILE *stream)
       write_states (&w, &states[row], json_array_get (nodes, i));
   for (size_t i = 0; i < n; i++)
     write_pools (&w, json_array_get (nodes, i));
+  for (size_t i = 0; i < n; i++)
+    write_versions (&w, json_array_get (nodes, i));
   for (size_t row = 0; row < COUNT (values); row++)
     for (size_t i = 0; i < n; i++)
       write_values (&w, &values[row], json_array_get (nodes, i));

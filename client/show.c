@@ -383,10 +383,12 @@ show_status (const json_t *node, FILE *stream)
   if (primary)
     show_clients (node, stream);
   show_spool (node, stream);
+  show_working_arbiter (node, stream);
   show_reasons (node, primary, stream);
   show_services (node, "  ", stream);
   show_next (node, stream);
   show_takeover (node, stream);
+  show_versions (node, stream);
   fprintf (stream, "  last change %s ago",
            duration (number_at (node, "seconds-since-change"), one, 64));
   if (json_is_number (json_object_get (node, "seconds-since-peer")))

@@ -21,4 +21,8 @@ void show_write_through (const json_t *node, const char *margin, FILE *stream);
 void show_write_through_state (const json_t *node, const char *margin,
                                FILE *stream);
 
+/* One line if the arbiter answers; one line with both versions. */
+void show_working_arbiter (const json_t *node, FILE *stream);
+void show_versions (const json_t *node, FILE *stream);
+
 #endif

@@ -1,4 +1,4 @@
-/* The pools, their logs, the floating address and NFS, as text. */
+/* The pools, their logs, the address, NFS, the arbiter and the versions. */
 #include "show.h"
 #include "control.h"
 #include "facts.h"
@@ -79,4 +79,29 @@ show_write_through (const json_t *node, const char *margin, FILE *stream)
     show_word (stream, "log-loss: ", node, "log-loss",
                "; see \"A loss was accepted\" in twinlog-recovery(7)\n");
   }
+}
+
+void
+show_working_arbiter (const json_t *node, FILE *stream)
+{
+  const json_t *disks = json_object_get (node, "arbiter-disks");
+
+  if (!status_is_true (node, "arbiter-answers"))
+    return;
+  fputs ("  arbiter:answers", stream);
+  if (json_is_object (disks))
+    fprintf (stream, " disks:%.0f/%.0f",
+             json_number_value (json_object_get (disks, "answering")),
+             json_number_value (json_object_get (disks, "total")));
+  fputc ('\n', stream);
+}
+
+void
+show_versions (const json_t *node, FILE *stream)
+{
+  char own[32], peer[32];
+
+  fprintf (stream, "  version:%s peer-version:%s\n",
+           control_clean (version_of_status (node, false), own, sizeof own),
+           control_clean (version_of_status (node, true), peer, sizeof peer));
 }

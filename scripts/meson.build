@@ -1,6 +1,5 @@
 # What a machine of a pair needs beside the command, under the names that the
 # manual pages have for it.
-install_data('twinlog-arbiter-file', install_dir: get_option('bindir'))
 install_data('prometheus/alerts.yml', 'prometheus/dashboard.json',
   install_dir: get_option('datadir') / 'twinlog')
 install_data('systemd/twinlog-metrics.service', 'systemd/twinlog-metrics.timer',

@@ -149,12 +149,28 @@ char *
 tl_report_encode (const struct tl_report *report)
 {
   json_t *all =
-      json_pack ("{s:O, s:O?, s:I}", "parameters", report->parameters,
-                 "machine", report->machine, "age", (json_int_t)report->age);
+      json_pack ("{s:O, s:O?, s:I, s:s}", "parameters", report->parameters,
+                 "machine", report->machine, "age", (json_int_t)report->age,
+                 "version", TWINLOG_VERSION);
   char *text = json_dumps (all, TL_JSON_FORM);
 
   json_decref (all);
   return text;
+}
+
+/* The text reaches terminals and the labels of metrics. */
+static void
+take_version (struct tl_report *report, const json_t *version)
+{
+  static const char allowed[] = "0123456789.+~-abcdefghijklmnopqrstuvwxyz";
+  const char *text = json_string_value (version);
+  size_t length = json_string_length (version);
+
+  if (!version)
+    strcpy (report->version, TL_VERSION_UNSENT);
+  else if (text && text[0] >= '0' && text[0] <= '9' &&
+           length < sizeof report->version && strspn (text, allowed) == length)
+    memcpy (report->version, text, length + 1);
 }
 
 int
@@ -171,11 +187,13 @@ tl_report_decode (struct tl_report *report, const void *payload, size_t length)
               !is_longer (parameters, PARAMETERS_MAX) &&
               (json_is_null (machine) || !tl_machine_check (machine));
 
-  if (good)
+  if (good) {
     *report = (struct tl_report){
         .parameters = json_incref (parameters),
         .machine = json_is_null (machine) ? NULL : json_incref (machine),
         .age = (uint64_t)age};
+    take_version (report, json_object_get (all, "version"));
+  }
   json_decref (all);
   return good ? 0 : -1;
 }

@@ -18,9 +18,13 @@
 /* The content of a report frame. */
 struct tl_report {
   json_t *parameters;
-  json_t *machine; /* NULL: none has come */
-  uint64_t age;    /* of MACHINE, microseconds */
+  json_t *machine;  /* NULL: none has come */
+  uint64_t age;     /* of MACHINE, microseconds */
+  char version[32]; /* of the sender, once decoded; empty: unknown */
 };
+
+/* The version of a peer that sends none. */
+#define TL_VERSION_UNSENT "before-0.9.0"
 
 /* Is MACHINE a report within the limits?  NULL, or what is wrong with it. */
 const char *tl_machine_check (const json_t *machine);

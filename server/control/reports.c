@@ -150,6 +150,7 @@ read_peer (struct tl_node *node)
     return;
   json_decref (reports->peer.parameters);
   reports->peer.parameters = report.parameters;
+  memcpy (reports->peer.version, report.version, sizeof report.version);
   reports->parameters_conn = conn;
   tl_lock (node);
   tl_hold_peer (node, report.parameters);
@@ -198,6 +199,8 @@ tl_reports_show (struct tl_node *node, uint32_t session,
   /* The peer may have come back with other parameters, or without reports. */
   if (session != 0 && session != reports->parameters_conn)
     more->peer_report.parameters = NULL;
+  else if (session != 0 && reports->peer.version[0])
+    more->peer_version = reports->peer.version;
 }
 
 void

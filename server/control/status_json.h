@@ -56,6 +56,7 @@ struct tl_status_more {
   uint64_t machine_age;         /* microseconds */
   struct tl_report peer_report; /* either object may be NULL */
   bool peer_current;            /* its machine came on the present connection */
+  const char *peer_version;     /* of the connected peer; NULL: unknown */
 };
 
 /* The word for it, "" where there is no spool. */

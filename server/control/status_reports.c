@@ -111,6 +111,9 @@ tl_status_reports (json_t *node, const struct tl_status_more *more)
   set_next (node, more);
   set_hold (node, more);
   set_services (node, more);
+  json_object_set_new (node, "version", json_string (TWINLOG_VERSION));
+  json_object_set_new (node, "peer-version",
+                       json_pack ("s?", more->peer_version));
   json_object_set_new (node, "machine",
                        aged (more->machine, more->machine_age));
   if (json_is_object (theirs))

@@ -1,6 +1,7 @@
 """Every program reads its command line by the same rules."""
 
 import os
+import re
 
 from lib import pair
 
@@ -31,13 +32,45 @@ def refuses(text, name, *words):
 
 
 def test_help_and_version():
-    version = run('twinlog', '--version').stdout.split()[1]
+    with open(f'{pair.SOURCE}/meson.build') as file:
+        version = re.search(r" version: '(.*)'", file.read())[1]
+    for words in (['nbdkit', pair.PLUGIN, '--version'],
+                  [f'{pair.BUILD}/client/twinlog-arbiter-file', '--version']):
+        pair.contains(pair.run(words).stdout, [f' {version}\n'], words[0])
     for name in (*VALUED, *OTHERS):
         for option, text in (('-h', 'usage'), ('--help', 'usage'),
                              ('--version', f' {version}\n')):
             result = run(name, option)
             pair.equal(result.returncode, 0, f'status of {name} {option}')
             pair.contains(result.stdout, [text], f'{name} {option}')
+
+
+def test_verbs():
+    text = run('twinlog', 'help').stdout
+    pair.equal(text, run('twinlog', '--help').stdout, 'the list')
+    verbs = set(re.findall(r'^  ([a-z][a-z-]+) ', text, re.MULTILINE))
+    pair.check(verbs >= {'arbiter', 'failover', 'help', 'move', 'pools'}, text)
+    for verb in verbs - {'help'}:
+        text = run('twinlog', 'help', verb).stdout
+        pair.contains(text, [f'usage: twinlog {verb} '], verb)
+        pair.check(max(map(len, text.splitlines())) <= 80, f'too wide: {text}')
+        pair.equal(run('twinlog', verb, '-h').stdout, text, verb)
+    for text, words in (
+            ('twinlog move: which volume', 'move'),
+            ('--fence needs a value', 'failover slog0 --fence --dry-run'),
+            ('expected follow, leave', 'pools slog0'),
+            ('expected follow, leave', 'pools laeve slog0'),
+            ('exclude each other', 'pools leave slog0 --follow'),
+            ('one volume', 'pools leave drain slog0'),
+            ('use twinlog move', 'takeover'),
+            ('expected status, seed', 'arbiter slog0'),
+            ('arbiter add VOLUME DEV', 'arbiter add slog0'),
+            ('arbiter init VOLUME', 'arbiter init ../slog0'),
+            ('init takes no --force', 'arbiter init slog0 --force'),
+            ('no --control', '--control x arbiter status slog0'),
+            ('no other option', 'check slog0 --services --json')):
+        refuses(text, 'twinlog', *words.split())
+    refuses('one volume', 'twinlog-pools', 'leave', 'slog0')
 
 
 def test_missing_value():
@@ -60,4 +93,5 @@ def test_no_abbreviation():
 
 
 if __name__ == '__main__':
-    pair.main(test_help_and_version, test_missing_value, test_no_abbreviation)
+    pair.main(test_help_and_version, test_verbs, test_missing_value,
+              test_no_abbreviation)

@@ -141,6 +141,44 @@ def test_malformed():
     pair.equal(both.b.get('counters')['connections'], connections, 'sessions')
 
 
+def test_versions():
+    both = proxy.ProxiedPair(size='1M').create()
+    own = pair.run([pair.TWINLOG, '--version']).stdout.split()[1]
+
+    def shows(theirs):
+        both.b.wait(version=own, peer_version=theirs)
+        word = theirs or 'unknown'
+        pair.contains(both.b.twinlog('status').stdout,
+                      [f'  version:{own} peer-version:{word}\n'], 'status')
+        pair.contains(both.b.twinlog('metrics').stdout,
+                      [f'version="{own}",peer_version="{word}"}} 1\n'],
+                      'metrics')
+    shows(own)
+    wrong = ('', '1\x1b[2J', '1"} 1\n', '1 role:Primary', '1' * 32, 'unknown',
+             1, None)
+    for number, (sent, shown) in enumerate((
+            *(({'version': text}, None) for text in wrong),
+            ({}, 'before-0.9.0'), ({'version': '1' * 31}, '1' * 31),
+            ({'version': '1.0.0~rc1'}, '1.0.0~rc1'))):
+        payload = json.dumps({'parameters': {}, 'machine': {'number': number},
+                              'age': 0, **sent}).encode()
+        both.proxy.rule = lambda frame, payload=payload: (
+            forged(frame, payload) if frame[:2] == ('report', 'a')
+            else proxy.PASS)
+        report(both.a, {})
+        arrives(both.b, number=number)
+        shows(shown)
+
+    # The peer may come back with another version.
+    both.proxy.rule = lambda frame: \
+        proxy.DROP if frame.kind == 'report' else proxy.PASS
+    both.a.kill()
+    shows(None)
+    both.a.start()
+    both.b.wait(peer_role='Secondary')
+    shows(None)
+
+
 def test_no_sign_of_life():
     both = proxy.ProxiedPair(size='1M', arbiter=False, deadline=1).create()
     # Both go on reporting, and hear nothing else.
@@ -171,11 +209,13 @@ def test_earlier_release():
     report(both.create().a, STEP)
     both.a.connect().pwrite(bytes(pair.BLOCK), 0)
     pair.check('report' not in kinds, 'one was sent')
-    both.b.wait(peer_parameters=None, peer_machine=None)
+    both.b.wait(peer_parameters=None, peer_machine=None,
+                peer_version='before-0.9.0')
 
 
 if __name__ == '__main__':
     if frames.xxhash is None:
         pair.skip('Python has no xxhash')
     pair.main(test_parameters, test_life, test_refused, test_rate,
-              test_malformed, test_no_sign_of_life, test_earlier_release)
+              test_malformed, test_versions, test_no_sign_of_life,
+              test_earlier_release)

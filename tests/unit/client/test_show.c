@@ -63,12 +63,16 @@ END_TEST
 
 /* ---- What status shows ---- */
 
+#define UNSENT "  version:before-0.9.0 peer-version:unknown\n"
+
 static const struct {
   const char *json, *text;
 } shown[] = {
     {"{\"name\":\"slog0\",\"node\":\"a\",\"role\":\"Primary\",\"size\":"
      "67108864,"
      "\"disk-state\":\"UpToDate\",\"connection-state\":\"Connected\","
+     "\"version\":\"1.2\",\"peer-version\":\"3\\n\",\"arbiter-answers\":true,"
+     "\"arbiter-disks\":{\"total\":3,\"answering\":2},"
      "\"mptcp\":true,\"paths\":2,"
      "\"rdma\":{\"device\":\"mlx5_0\",\"reason\":\"\",\"fallbacks\":0},"
      "\"peer-node\":\"b\",\"peer-role\":\"Secondary\","
@@ -86,6 +90,8 @@ static const struct {
      "  b connection:Connected role:Secondary disk:UpToDate paths:2\n"
      "    replication:rdma device:mlx5_0\n"
      "  clients:1 in-flight:16 write-p50:45us write-p99:120us\n"
+     "  arbiter:answers disks:2/3\n"
+     "  version:1.2 peer-version:3?\n"
      "  last change 12 s ago, last message from the peer 0.2 s ago\n"},
     {"{\"name\":\"slog0\",\"node\":\"a\",\"role\":\"Primary\",\"size\":"
      "67108864,"
@@ -109,7 +115,7 @@ static const struct {
      "    replication:tcp (no RDMA: no?card) fallbacks:2\n"
      "  clients:0 in-flight:0 failed:3\n"
      "  suspended: the arbiter?does not answer\n"
-     "  trouble: state file: disk full\n"
+     "  trouble: state file: disk full\n" UNSENT
      "  last change 2 h ago, last message from the peer 0.0 s ago\n"
      "  last disconnect: connection reset\n"},
     {"{\"name\":\"v\",\"node\":\"b\",\"role\":\"Secondary\",\"size\":4096,"
@@ -122,7 +128,7 @@ static const struct {
      "v node:b role:Secondary size:4.0KiB\n"
      "  disk:Empty copies:0 view:none (not created yet)\n"
      "  peer connection:Connecting\n"
-     "  may-promote:no (the volume was never created)\n"
+     "  may-promote:no (the volume was never created)\n" UNSENT
      "  last change 1.2 s ago\n"},
     {"{\"name\":\"v\",\"node\":\"b\",\"role\":\"Secondary\",\"size\":4096,"
      "\"disk-state\":\"Outdated\",\"connection-state\":\"StandAlone\","
@@ -133,8 +139,7 @@ static const struct {
      "  disk:Outdated copies:1 view:2 (primary a, members a b)\n"
      "  ONE COPY ONLY: acknowledged writes are lost if the peer fails now\n"
      "  a connection:StandAlone\n"
-     "  may-promote:yes\n"
-     "  last change 8 min ago\n"},
+     "  may-promote:yes\n" UNSENT "  last change 8 min ago\n"},
     {"{\"name\":\"v\",\"node\":\"b\",\"role\":\"Secondary\",\"size\":4096,"
      "\"disk-state\":\"Consistent\",\"connection-state\":\"Connecting\","
      "\"mptcp\":true,\"paths\":0,"
@@ -147,8 +152,7 @@ static const struct {
      "  disk:Consistent copies:1 view:2 (primary a, members a b)\n"
      "  ONE REACHABLE COPY, this node's: the peer may have newer data\n"
      "  a connection:Connecting\n"
-     "  may-promote:no (x)\n"
-     "  last change 5 days ago\n"},
+     "  may-promote:no (x)\n" UNSENT "  last change 5 days ago\n"},
     {"{\"name\":\"v\",\"node\":\"b\",\"role\":\"Secondary\",\"size\":4096,"
      "\"disk-state\":\"Empty\",\"connection-state\":\"Connecting\","
      "\"view\":{\"number\":2,\"primary\":\"a\",\"members\":[\"a\",\"b\"]},"
@@ -158,17 +162,14 @@ static const struct {
      "  NO REACHABLE COPY: neither this node nor a connected peer holds every "
      "acknowledged write\n"
      "  a connection:Connecting\n"
-     "  may-promote:no\n"
-     "  last change 0.0 s ago\n"},
+     "  may-promote:no\n" UNSENT "  last change 0.0 s ago\n"},
 #define NODE                                                                   \
   "{\"name\":\"v\",\"node\":\"a\",\"size\":8192,\"spool\":{\"state\":"
 #define SHOWN                                                                  \
   "v node:a role:? size:8.0KiB\n"                                              \
   "  disk:? copies:0 view:none (not created yet)\n"                            \
   "  peer connection:? role:? disk:?\n"
-#define REST                                                                   \
-  "  may-promote:no\n"                                                         \
-  "  last change 0.0 s ago\n"
+#define REST "  may-promote:no\n" UNSENT "  last change 0.0 s ago\n"
     {NODE "\"follows\",\"seconds-behind\":0.25,\"bytes-behind\":4096,"
           "\"read-bytes\":null,\"trouble\":\"\",\"restored\":null}}",
      SHOWN "  spool:follows behind:0.2 s left:4.0KiB\n" REST},
