@@ -6,6 +6,7 @@
 
 #include "control/status_json.h"
 
+#include <ctype.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,9 +19,11 @@
 
 enum outcome { SERVED_THERE, UNSERVED_THERE, SERVED_HERE, UNSERVED_HERE };
 
-/* The command line for the other machine, to be freed. */
+/* The command line for the other machine, to be freed.  Without AS_VERB it
+ * names the script, which every release has.
+ */
 static char *
-line_for_peer (const struct options *o, const char *flags)
+line_for_peer (const struct options *o, const char *flags, bool as_verb)
 {
   const char *command = getenv ("TWINLOG_COMMAND");
   const char *script = getenv ("TWINLOG_SCRIPT");
@@ -32,7 +35,10 @@ line_for_peer (const struct options *o, const char *flags)
     say_quoted (line, "TWINLOG_COMMAND=", command);
     fputc (' ', line);
   }
-  say_quoted (line, "", script ? script : "twinlog-move");
+  if (as_verb)
+    fputs ("twinlog move", line);
+  else
+    say_quoted (line, "", script ? script : "twinlog-move");
   fputs (flags, line);
   for (char **word = o->words; *word; word++)
     if (strcmp (*word, "--other") == 0)
@@ -51,7 +57,7 @@ line_for_peer (const struct options *o, const char *flags)
 static int
 run_there (const struct options *o, const char *flags, const char *redirect)
 {
-  char *there = line_for_peer (o, flags), script[64];
+  char *there = line_for_peer (o, flags, false), script[64];
   int status = TL_FAILED << 8;
   pid_t child = fork ();
 
@@ -214,7 +220,9 @@ goal_move (struct machine *m)
                                                                : UNSERVED_THERE;
   } else if (m->facts.fence == TL_FENCE_OFF ||
              !tl_takeover_peer_has_agent (&m->facts)) {
-    char *there = line_for_peer (o, " --take");
+    bool has_verb =
+        isdigit ((unsigned char)*version_of_status (m->status, true));
+    char *there = line_for_peer (o, " --take", has_verb && !o->by_script);
 
     inform ("now, on the other machine: %s", there);
     free (there);

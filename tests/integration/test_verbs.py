@@ -70,6 +70,15 @@ def test_pools():
     pair.check(site.b.has(), 'the pool is not imported')
 
 
+def test_move_by_hand():
+    site = Site(takeover='off').start()
+    pair.wait_for(lambda: site.a.node.get('peer-version'), 'the peer reports')
+    says(site.a, f'move slog0 --pool tank --search {site.shelf} --dry-run',
+         " twinlog move --take 'slog0'")
+    says(site.a, 'move slog0 --pool tank --other echo',
+         "'twinlog-move' --take --dry-run 'slog0'")
+
+
 def test_notify():
     """Root runs a failover for the node, but no message about one."""
     for command, word, status in (
@@ -163,5 +172,6 @@ def test_other_arbiters():
 
 
 if __name__ == '__main__':
-    pair.main(test_check, test_pools, test_notify, test_disk_arbiter,
-              test_erase_refused, test_trial_on_disks, test_other_arbiters)
+    pair.main(test_check, test_pools, test_move_by_hand, test_notify,
+              test_disk_arbiter, test_erase_refused, test_trial_on_disks,
+              test_other_arbiters)
