@@ -81,14 +81,15 @@ def test_etcd():
         for name in etcd.FILES:
             machine.run(f'cat >/root/{name}',
                         data=(cluster.client / name).read_bytes())
-        said = machine.text('set -e; cd /root\n'
-                            + etcd.example('Install the files'))
-        check(said.endswith('record: none'), said)
+        machine.run('set -e; cd /root\n' + etcd.example('Install the files'))
     lines = etcd.example('Configure the volume')
     given = dict(line.split(' = ') for line in lines.splitlines())
     given['arbiter'] += ' --timeout 19'  # a busy emulator is slow at TLS
     given['arbiter-timeout'] = '20'
     takeover.set_up(site, arbiter_disks=None, **given)
+    for machine in site.nodes:
+        said = machine.text(etcd.example('Configure the volume', 1))
+        check(': ok, key' in said and 'record: none' not in said, said)
     cluster.leader().kill()
     cut(takeover.Service(site), 1)
 
