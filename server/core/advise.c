@@ -23,7 +23,7 @@ arbiter_decides (const struct tl_core *c)
   return c->arbiter_away || !(peer_confirms (c) || is_only_member (c));
 }
 
-/* A1: what status says of a promotion. */
+/* H1: what status says of a promotion. */
 void
 advise_promotion (const struct tl_core *c, struct tl_status *s)
 {
@@ -145,7 +145,7 @@ advise_primary (const struct tl_core *c)
              : "run it on the Primary";
 }
 
-/* A2: neither node is known to have everything.  Which is to be forced?  LEFT
+/* H2: neither node is known to have everything.  Which is to be forced?  LEFT
  * is what this one would serve.
  */
 static void

@@ -243,7 +243,7 @@ restored_check (const struct tl_core *c, unsigned flags, char *why,
   return TL_REFUSED;
 }
 
-/* A1: a clean checkpoint lacks nothing only if no other node has served since.
+/* H1: a clean checkpoint lacks nothing only if no other node has served since.
  */
 void
 restored_status (const struct tl_core *c, struct tl_status *s)

@@ -1,5 +1,5 @@
 /* An operator who reads the status of either node and does exactly what it
- * advises, and the oracle of that advice: rules A1 and A2 of twinlog-views(7).
+ * advises, and the oracle of that advice: rules H1 and H2 of twinlog-views(7).
  *
  * The operator reads the text, as a person does, so that the wording is what is
  * tested.  Here the advice is checked against both stores before it is
@@ -100,7 +100,7 @@ judge (struct sim *sim, struct node *node)
   sim_count (sim, T_ADVICE_CHECKED);
   if ((s->may_promote || s->may_promote_fenced || s->restored_complete) &&
       lacks_a_write (sim, node))
-    sim_violate (sim, "A1: %s says %s, and lacks an acknowledged write",
+    sim_violate (sim, "H1: %s says %s, and lacks an acknowledged write",
                  node->name,
                  s->restored_complete ? "that nothing is missing"
                                       : "that it may be promoted");
@@ -112,7 +112,7 @@ judge (struct sim *sim, struct node *node)
   if (!node_connected (sim, node) || node_primary (sim, other))
     return;
   if (says (sim, node, "has no newer data") && has_more (sim, other))
-    sim_violate (sim, "A2: %s advises to force it, and %s has more", node->name,
+    sim_violate (sim, "H2: %s advises to force it, and %s has more", node->name,
                  other->name);
   if (says (sim, node, "accepts that") && node->hello_view == node->stored_id &&
       other->hello_view == node->stored_id &&
@@ -120,15 +120,15 @@ judge (struct sim *sim, struct node *node)
     sim_violate (sim, "S9: %s advises to restore it, and %s has more",
                  node->name, other->name);
   if (says (sim, node, "--force there") && has_more (sim, node))
-    sim_violate (sim, "A2: %s advises to force %s, and has more", node->name,
+    sim_violate (sim, "H2: %s advises to force %s, and has more", node->name,
                  other->name);
   if (says (sim, node, "has lost its data") &&
       node_status (sim, other)->disk != TL_DISK_EMPTY &&
       other->status.disk != TL_DISK_INCONSISTENT)
-    sim_violate (sim, "A2: %s says that %s has lost its data, which is %s",
+    sim_violate (sim, "H2: %s says that %s has lost its data, which is %s",
                  node->name, other->name, tl_disk_name (other->status.disk));
   if (sends_away (sim, node) && sends_away (sim, other))
-    sim_violate (sim, "A2: each node names the other");
+    sim_violate (sim, "H2: each node names the other");
 }
 
 /* ---- Following it ---- */

@@ -1,4 +1,4 @@
-/* What status claims and advises: rules A1 and A2. */
+/* What status claims and advises: rules H1 and H2. */
 #include "spools.h"
 
 #include "lone.h"

@@ -1,4 +1,4 @@
-/* Which of two checkpoints of different views is newer: rules S9 and A2. */
+/* Which of two checkpoints of different views is newer: rules S9 and H2. */
 #include "core/internal.h"
 #include "spools.h"
 
