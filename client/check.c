@@ -6,17 +6,15 @@
 #include "check_takeover.h"
 #include "commands.h"
 #include "control.h"
-#include "in_force.h"
 #include "pacemaker.h"
 #include "saturated.h"
-#include "lib/run.h"
+#include "lib/volume.h"
 #include "serve/serve.h"
 
 #include "core/exit.h"
 #include "node/node.h"
 #include "node/paths.h"
 #include "node/resize.h"
-#include "outside/outside.h"
 #include "control/status_json.h"
 #include "config/parameters.h"
 
@@ -142,41 +140,6 @@ take (const struct tl_parameters *parameters, bool quiet)
   return all;
 }
 
-static const struct tl_node_config *checked; /* for the child below */
-
-static int
-read_arbiter (const char *const *argv)
-{
-  char error[1024];
-
-  setenv ("TWINLOG_CHECK", "1", 1);
-  if (tl_arbiter_check (checked, NULL, error, sizeof error) == 0)
-    return TL_DONE;
-  dprintf (STDOUT_FILENO, "%s", error);
-  return TL_FAILED;
-}
-
-/* Would the arbiter answer the node's user? */
-static void
-check_as_user (const struct tl_node_config *config, struct report *report)
-{
-  struct run run = {.argv = (const char *[]){"arbiter", NULL},
-                    .function = read_arbiter};
-  struct ucred who;
-  char error[1024];
-
-  if (!in_force_user (config, &who, error)) {
-    add_problem (report, error);
-    return;
-  }
-  checked = config;
-  run.user = who.uid;
-  run.group = who.gid;
-  if (run_one (&run) != TL_DONE)
-    add_problem (report, run.output);
-  run_clear (&run);
-}
-
 /* Does Pacemaker manage the volume?  Then nothing else may. */
 static bool
 check_pacemaker (const struct tl_node_config *config, struct report *report)
@@ -260,8 +223,9 @@ check_node (const struct arguments *arguments)
     tl_node_check (&written, running, spool[0] ? spool : NULL, add_problem,
                    &report);
     warn_of_resize (&written, &report);
-    if (written.arbiter)
-      check_as_user (&parameters.config, &report);
+    if (written.arbiter &&
+        check_arbiter_record (&parameters.config, error) == TL_UNKNOWN)
+      add_problem (&report, error);
     managed = check_pacemaker (&parameters.config, &report);
     if (running && parameters.config.arbiter)
       shared = check_sharing (&parameters.config, &report);

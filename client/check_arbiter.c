@@ -4,7 +4,12 @@
 #include "facts.h"
 
 #include "core/takeover/readiness.h"
+#include "in_force.h"
+#include "lib/run.h"
 
+#include "outside/outside.h"
+
+#include <unistd.h>
 #include <poll.h>
 
 /* Milliseconds. */
@@ -49,4 +54,40 @@ check_arbiter_doubt (const json_t *node, char *line, size_t size)
                                           : TL_FINDING_ARBITER_UNPROVEN,
                    "", NULL, reason, line, size);
   return true;
+}
+
+static const struct tl_node_config *checked; /* for the child below */
+
+static int
+read_record (const char *const *argv)
+{
+  struct tl_change record;
+  char error[1024];
+
+  if (tl_arbiter_check (checked, &record, error, sizeof error) == 0)
+    return record.known && dprintf (STDOUT_FILENO, "record") < 0;
+  dprintf (STDOUT_FILENO, "%s", error);
+  return TL_FAILED;
+}
+
+enum tl_fact
+check_arbiter_record (const struct tl_node_config *config, char error[1024])
+{
+  struct run run = {.argv = (const char *[]){"arbiter", NULL},
+                    .env = "TWINLOG_CHECK=1",
+                    .function = read_record};
+  enum tl_fact record = TL_UNKNOWN;
+  struct ucred who;
+
+  if (!in_force_user (config, &who, error))
+    return TL_UNKNOWN;
+  checked = config;
+  run.user = who.uid;
+  run.group = who.gid;
+  if (run_one (&run) == TL_DONE)
+    record = run.length ? TL_YES : TL_NO;
+  else
+    snprintf (error, 1024, "%s", run.output);
+  run_clear (&run);
+  return record;
 }

@@ -4,6 +4,7 @@
 #include "bench/bench.h"
 #include "commands.h"
 #include "metrics.h"
+#include "setup/command.h"
 #include "takeover/command.h"
 #include "verify.h"
 #include "wait.h"
@@ -131,6 +132,13 @@ const struct command command_table[] = {
         .operands = "[COMMAND]",
         .help = "List the commands, or show the options of one",
         .example = "check",
+    },
+    {
+        .name = "setup",
+        .group = GROUP_SETUP,
+        .takes = TAKES_REST,
+        .help = "Give a pool a replicated log and automatic takeover",
+        .run = command_setup,
     },
     {
         .name = "create",

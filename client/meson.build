@@ -2,7 +2,7 @@ subdir('lib')
 
 libm = meson.get_compiler('c').find_library('m')
 client_needs = [lib_dep, node_dep, probes_dep, proof_dep, jansson, libm, libnbd,
-  netlink, threads, dependency('blkid')]
+  setup_dep, netlink, threads, dependency('blkid')]
 client = static_library('twinlog-client',
   'arbiter/command.c',
   'arguments.c',
@@ -86,6 +86,13 @@ client = static_library('twinlog-client',
   'serve/config.c',
   'serve/health.c',
   'saturated.c',
+  'setup/command.c',
+  'setup/lines.c',
+  'setup/look.c',
+  'setup/network.c',
+  'setup/pool.c',
+  'setup/propose.c',
+  'setup/steps.c',
   'show.c',
   'show_service.c',
   'size.c',

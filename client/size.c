@@ -108,6 +108,15 @@ size_ratio (const struct size_zfs *zfs, bool *measured)
   return ratio < 1.1 ? 1.1 : ratio;
 }
 
+uint64_t
+size_never_full (const struct size_zfs *zfs)
+{
+  bool measured;
+
+  return size_for_room ((uint64_t)((double)(zfs->unwritten ?: UNWRITTEN) *
+                                   GROUPS * size_ratio (zfs, &measured)));
+}
+
 /* ---- The line ---- */
 
 /* As people name a pool: by a dataset or its directory, too. */
@@ -259,9 +268,7 @@ show_zfs (const struct size_zfs *zfs, double ratio, bool measured, FILE *stream)
              ": up to %s of writes wait for the disks\n"
              "  a log that never fills then: %s\n",
              tl_amount (unwritten, one),
-             tl_amount (
-                 size_for_room ((uint64_t)((double)unwritten * GROUPS * ratio)),
-                 two));
+             tl_amount (size_never_full (zfs), two));
   fprintf (stream, "  a written byte takes %.1f bytes of the log (%s)\n", ratio,
            !measured                 ? "the most that is to be expected"
            : zfs->scope == SIZE_POOL ? "as counted for the pool's datasets"

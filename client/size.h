@@ -74,4 +74,7 @@ uint64_t size_for_room (uint64_t room);
  */
 double size_ratio (const struct size_zfs *zfs, bool *measured);
 
+/* The smallest device that ZFS never fills. */
+uint64_t size_never_full (const struct size_zfs *zfs);
+
 #endif

@@ -111,7 +111,7 @@ int report_status (const struct setup *setup, bool json);
 
 /* prepare.c */
 
-void prepare_init (const struct setup *setup);
+void prepare_init (const struct setup *setup, bool dry_run);
 void prepare_add (const struct setup *setup, const char *disk);
 void prepare_erase (const struct setup *setup, const char *disk, bool forced);
 

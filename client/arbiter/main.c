@@ -25,6 +25,7 @@ static const char usage[] =
     "  --config FILE           instead of /etc/twinlog/VOLUME.conf\n"
     "  --disks \"DEV DEV DEV\"   instead of arbiter-disks=\n"
     "  --force                 erase even if the arbiter is lost thereby\n"
+    "  --dry-run               init: only check the disks\n"
     "  --locks DIR             where the lock file is; /run/twinlog\n"
     "  --timeout SECONDS       30, and 5 for status\n"
     "  --help, --version\n"
@@ -33,7 +34,7 @@ static const char usage[] =
 
 static struct {
   const char *config, *disks, *locks, *timeout;
-  bool json, force;
+  bool dry_run, json, force;
 } given;
 
 static const struct option_spec options[] = {
@@ -41,6 +42,7 @@ static const struct option_spec options[] = {
     {"disks", "\"DEV DEV DEV\"", .value = &given.disks},
     {"locks", "DIR", .value = &given.locks},
     {"timeout", "SECONDS", .value = &given.timeout},
+    {"dry-run", .given = &given.dry_run},
     {"json", .given = &given.json},
     {"force", .given = &given.force},
     {0}};
@@ -147,11 +149,13 @@ main (int argc, char **argv)
     arbiter_fail ("only status has --json; see twinlog-arbiter-disk --help");
   if (given.force && !words_command_is (&words, "erase"))
     arbiter_fail ("only erase has --force; see twinlog-arbiter-disk --help");
+  if (given.dry_run && !words_command_is (&words, "init"))
+    arbiter_fail ("only init has --dry-run; see twinlog-arbiter-disk --help");
   make_setup (&setup, &words);
   if (words_command_is (&words, "status"))
     return words_finish (report_status (&setup, given.json));
   if (words_command_is (&words, "init"))
-    prepare_init (&setup);
+    prepare_init (&setup, given.dry_run);
   else if (words_command_is (&words, "add"))
     prepare_add (&setup, words.word[2]);
   else if (words_command_is (&words, "erase"))

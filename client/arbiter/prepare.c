@@ -107,7 +107,7 @@ undo (const struct setup *setup, const int fds[],
 
 /* The rings stay as they are: no leftover has the new set's id. */
 void
-prepare_init (const struct setup *setup)
+prepare_init (const struct setup *setup, bool dry_run)
 {
   struct tl_ballot_header header = {.set = arbiter_random (),
                                     .count = setup->count};
@@ -117,6 +117,8 @@ prepare_init (const struct setup *setup)
   snprintf (header.node, sizeof header.node, "%s", setup->node);
   for (unsigned i = 0; i < setup->count; i++)
     fds[i] = open_blank (setup->volume, setup->disks[i]);
+  if (dry_run)
+    return;
   for (; header.index < setup->count; header.index++)
     if (device_write_header (fds[header.index], &header) == -1) {
       int error = errno;

@@ -200,25 +200,34 @@ check_client_mounts (struct checking *checking)
 }
 
 unsigned
+serve_check_config (const struct serve_config *config,
+                    void (*problem) (void *opaque, const char *line),
+                    void *opaque)
+{
+  struct checking checking = {config, problem, opaque, 0};
+
+  check_start (&checking);
+  if (config->address.text[0])
+    check_link (&checking);
+  if (config->nfs[0]) {
+    check_other_volumes (&checking);
+    check_client_mounts (&checking);
+  }
+  return checking.problems;
+}
+
+unsigned
 serve_check (const char *file, void (*problem) (void *opaque, const char *line),
              void *opaque)
 {
   struct serve_config config;
-  struct checking checking = {&config, problem, opaque, 0};
   char why[SERVE_WHY];
 
   if (!serve_configure (&config, file, why)) {
     problem (opaque, why);
     return 1;
   }
-  check_start (&checking);
-  if (config.address.text[0])
-    check_link (&checking);
-  if (config.nfs[0]) {
-    check_other_volumes (&checking);
-    check_client_mounts (&checking);
-  }
-  return checking.problems;
+  return serve_check_config (&config, problem, opaque);
 }
 
 static void

@@ -80,6 +80,9 @@ bool serve_write (const char *path, const char *format, ...)
 unsigned serve_check (const char *file,
                       void (*problem) (void *opaque, const char *line),
                       void *opaque);
+unsigned serve_check_config (const struct serve_config *config,
+                             void (*problem) (void *opaque, const char *line),
+                             void *opaque);
 
 /* The part of these checks that a start needs.  Complains about the first
  * problem.

@@ -108,3 +108,8 @@ expiry_dep = declare_dependency(link_with: expiry, include_directories: inc)
 # random faults, and the simulator gives its cores right and wrong verdicts.
 probes = static_library('twinlog-probes', 'probes.c', include_directories: inc)
 probes_dep = declare_dependency(link_with: probes, dependencies: core_dep)
+
+# The steps of twinlog setup.  No node links them: a unit test tries every
+# combination of facts.
+setup = static_library('twinlog-setup', 'setup.c', include_directories: inc)
+setup_dep = declare_dependency(link_with: setup, include_directories: inc)

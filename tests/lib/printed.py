@@ -15,3 +15,18 @@ def examples(page, heading):
     pair.check(found, f'{page} has no heading {heading!r}')
     return [textwrap.dedent(paragraph) + '\n'
             for paragraph in found[1].split('\n\n') if paragraph[:1] == ' ']
+
+
+def readme(heading):
+    """The fenced blocks of a section of README.md."""
+    with open(os.path.join(pair.SOURCE, 'README.md')) as file:
+        found = re.search(rf'^## {re.escape(heading)}\n(.*?)^## ', file.read(),
+                          re.M | re.S)
+    pair.check(found, f'README.md has no heading {heading!r}')
+    return found[1].split('```\n')[1::2]
+
+
+def setup_command(output):
+    """The command for the peer in the OUTPUT of twinlog setup, or None."""
+    found = re.search(r'^  (twinlog setup .*?)\n\n', output, re.M | re.S)
+    return found and found[1]

@@ -52,3 +52,5 @@ unit_programs += {'core-expiry': executable('test_expiry',
 unit_programs += {'core-room': executable('test_room',
   'test_room.c', dependencies: [unit_dep, cores_dep],
   link_args: ['-Wl,--wrap=malloc', '-Wl,--wrap=calloc'])}
+unit_programs += {'core-setup': executable('test_setup',
+  'test_setup.c', dependencies: [unit_dep, setup_dep])}

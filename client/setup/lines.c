@@ -1,0 +1,101 @@
+/* The text of the configuration file. */
+#include "setup/setup.h"
+
+#include <fnmatch.h>
+
+/* The first line: a later run finds the pool's volume by it. */
+#define HEAD "# For the pool with GUID "
+
+void
+lines_add (struct setup_lines *lines, const char *key, const char *node,
+           const char *value)
+{
+  struct setup_line *line = APPEND (lines->at, lines->n);
+  char full[256];
+
+  for (; line > lines->at &&
+         tl_parameters_key (line[-1].key) > tl_parameters_key (key);
+       line--)
+    line[0] = line[-1];
+  snprintf (full, sizeof full, "%s%s%s", key, node ? "@" : "", node ?: "");
+  line->key = allocated (strdup (full));
+  line->value = allocated (strdup (value + strspn (value, " \t")));
+}
+
+const char *
+lines_find (const struct setup_lines *lines, enum tl_key key)
+{
+  for (unsigned i = 0; i < lines->n; i++)
+    if (tl_parameters_key (lines->at[i].key) == key)
+      return lines->at[i].value;
+  return NULL;
+}
+
+static int
+take (void *lines, const char *key, const char *value, unsigned line,
+      char *error, size_t error_size)
+{
+  lines_add (lines, key, NULL, value);
+  return 0;
+}
+
+void
+lines_read (struct setup_lines *lines, const char *file)
+{
+  char error[SETUP_LINE];
+
+  if (tl_ini_read (file, take, lines, error, sizeof error) == -1)
+    GIVE_UP (TL_FAILED, "%s", error);
+}
+
+uint64_t
+lines_pool (const char *file)
+{
+  char line[128];
+
+  return host_line (file, line, sizeof line) &&
+                 strncmp (line, HEAD, strlen (HEAD)) == 0
+             ? strtoull (line + strlen (HEAD), NULL, 10)
+             : 0;
+}
+
+void
+lines_print (const struct setup_job *job, const char *indent, FILE *stream)
+{
+  fprintf (stream, "%s" HEAD "%" PRIu64 " (%s).  See twinlog.conf(5).\n",
+           indent, job->guid, job->pool);
+  for (unsigned i = 0; i < job->lines.n; i++)
+    fprintf (stream, "%s%s = %s\n", indent, job->lines.at[i].key,
+             job->lines.at[i].value);
+}
+
+void
+setup_print_word (const char *prefix, const char *word)
+{
+  if (fnmatch ("*[!A-Za-z0-9@%_+=:,./-]*", word, 0) == 0)
+    say_quoted (stdout, prefix, word);
+  else
+    printf ("%s%s", prefix, word);
+}
+
+void
+lines_print_command (const struct setup_job *job)
+{
+  const struct tl_side *sides = job->parameters.sides;
+  const char *peer = sides[strcmp (sides[0].node, job->name) == 0].node;
+
+  if (peer[0])
+    printf ("\nNow run this on %s:\n\n", peer);
+  else
+    printf ("\nNow write the peer's file, and run this there:\n\n");
+  setup_print_word ("  twinlog setup ", job->pool);
+  printf (" --guid %" PRIu64, job->guid);
+  if (job->search)
+    setup_print_word (" --search ", job->search);
+  printf (peer[0] ? " --node %s" : " name=%s", peer[0] ? peer : job->volume);
+  for (unsigned i = 0; peer[0] && i < job->lines.n; i++) {
+    setup_print_word (" \\\n    ", job->lines.at[i].key);
+    setup_print_word ("=", job->lines.at[i].value);
+  }
+  printf ("\n\n");
+}

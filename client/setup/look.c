@@ -1,0 +1,219 @@
+/* The facts for core/setup.h, and the checks before the first change. */
+#include "setup/setup.h"
+#include "check_arbiter.h"
+#include "facts.h"
+#include "pacemaker.h"
+#include "serve/serve.h"
+#include "size.h"
+
+#include "node/node.h"
+#include "state/state.h"
+
+/* ---- The arbiter ---- */
+
+static struct run
+ask_disks (struct setup_job *job, const char *verb, const char *option)
+{
+  const struct tl_node_config *config = &job->parameters.config;
+  char node[128];
+  struct run run = {.argv = WORDS ("twinlog-arbiter-disk", verb, job->volume,
+                                   option, "--disks", config->arbiter_disks,
+                                   "--timeout", "30"),
+                    .env = node,
+                    .limit = SETUP_LIMIT,
+                    .stderr_apart = true};
+
+  snprintf (node, sizeof node, "TWINLOG_NODE=%s", config->node);
+  run_one (&run);
+  run.argv = NULL;
+  run.env = NULL;
+  snprintf (job->arbiter_problem, SETUP_LINE, "%s",
+            run.status == RUN_HUNG ? "no answer in time" : run.errors);
+  *strchrnul (job->arbiter_problem, '\n') = '\0';
+  return run;
+}
+
+/* The arbiter itself would accept this node in place of a missing second. */
+static bool
+has_stranger (struct setup_job *job, const json_t *owners)
+{
+  const struct tl_side *sides = job->parameters.sides;
+
+  for (size_t i = 0; sides[0].node[0] && i < json_array_size (owners); i++) {
+    const char *name = json_string_value (json_array_get (owners, i));
+
+    if (name && strcmp (name, sides[0].node) != 0 &&
+        strcmp (name, sides[1].node) != 0) {
+      snprintf (job->arbiter_problem, SETUP_LINE,
+                "its disks belong to the node %s; name other partitions", name);
+      return true;
+    }
+  }
+  return false;
+}
+
+static enum tl_setup_arbiter
+look_at_disks (struct setup_job *job)
+{
+  enum tl_setup_arbiter found = TL_SETUP_ARBITER_UNKNOWN;
+  struct run run = ask_disks (job, "status", "--json");
+  json_t *status = json_loads (run.output, 0, NULL), *disk;
+  json_t *disks = json_object_get (status, "disks");
+  size_t i, blank = 0;
+
+  json_array_foreach (disks, i, disk)
+    blank += status_says (disk, "state", "blank");
+  if (blank > json_array_size (disks) / 2) {
+    run_clear (&run);
+    run = ask_disks (job, "init", "--dry-run");
+    if (run.status == 0)
+      found = TL_SETUP_ARBITER_BLANK;
+  } else if (status && run.status == 0 &&
+             !has_stranger (job, json_object_get (status, "sides")))
+    found = json_is_null (json_object_get (status, "record"))
+                ? TL_SETUP_ARBITER_EMPTY
+                : TL_SETUP_ARBITER_RECORD;
+  json_decref (status);
+  run_clear (&run);
+  return found;
+}
+
+static enum tl_setup_arbiter
+look_at_command (struct setup_job *job)
+{
+  enum tl_fact record =
+      check_arbiter_record (&job->parameters.config, job->arbiter_problem);
+
+  if (record == TL_UNKNOWN)
+    return TL_SETUP_ARBITER_UNKNOWN;
+  return record == TL_YES ? TL_SETUP_ARBITER_RECORD : TL_SETUP_ARBITER_EMPTY;
+}
+
+/* ---- The node ---- */
+
+static bool
+unit_is_up (const char *name, const char *volume)
+{
+  char unit[128];
+
+  snprintf (unit, sizeof unit, "%s@%s.service", name, volume);
+  return run_succeeds (SETUP_LIMIT, WORDS ("systemctl", "is-enabled", unit)) &&
+         run_succeeds (SETUP_LIMIT, WORDS ("systemctl", "is-active", unit));
+}
+
+static enum tl_fact
+has_label (const char *volume)
+{
+  char device[PATH_MAX], why[DISK_WHY];
+  struct scan scan;
+  unsigned n;
+
+  snprintf (device, sizeof device, "%s", host_path (SETUP_DEVICE, volume));
+  if (access (device, F_OK) == -1 ||
+      !scan_log (device, SETUP_LIMIT, &scan, why))
+    return TL_UNKNOWN;
+  n = scan.n;
+  scan_clear (&scan);
+  return n ? TL_YES : TL_NO;
+}
+
+void
+setup_look_at_node (struct setup_job *job)
+{
+  json_t *status =
+      status_of (job->parameters.config.control, job->volume, NULL);
+  struct tl_setup_facts *f = &job->facts;
+  struct tl_node_facts node = {0};
+
+  if (status)
+    facts_of_status (status, &node);
+  f->connected = node.connected;
+  f->primary = status && node.role == TL_PRIMARY;
+  f->peer_primary = status && node.peer_role == TL_PRIMARY;
+  f->two_copies = node.copies == 2;
+  f->labelled =
+      f->primary && f->logged == TL_NO ? has_label (job->volume) : TL_UNKNOWN;
+  json_decref (status);
+}
+
+static void
+look_at_state (struct setup_job *job)
+{
+  struct tl_record record = {0};
+  char error[SETUP_LINE];
+
+  if (tl_state_load (job->parameters.config.state, &record, error,
+                     sizeof error) == -1)
+    job->facts.created = TL_UNKNOWN;
+  else
+    job->facts.created = record.view.number ? TL_YES : TL_NO;
+  job->facts.proposed = record.proposal.number != 0;
+}
+
+void
+setup_look (struct setup_job *job)
+{
+  struct tl_setup_facts *f = &job->facts;
+
+  setup_look_at_pool (job);
+  /* A node stores its proposal before the arbiter has it, so this is first. */
+  f->arbiter = job->parameters.config.arbiter_disks ? look_at_disks (job)
+                                                    : look_at_command (job);
+  look_at_state (job);
+  f->units = unit_is_up ("twinlog", job->volume) &&
+             unit_is_up ("twinlog-pools", job->volume);
+  setup_look_at_node (job);
+}
+
+/* ---- Before the first change ---- */
+
+static void
+complain (void *count, const char *line)
+{
+  command_complain (TL_FAILED, "%s", line);
+  ++*(unsigned *)count;
+}
+
+static void
+check_services (const struct setup_job *job, unsigned *problems)
+{
+  const struct tl_node_config *config = &job->parameters.config;
+  struct serve_config services = {.file = job->file};
+
+  snprintf (services.volume, sizeof services.volume, "%s", job->volume);
+  snprintf (services.nfs, sizeof services.nfs, "%s", config->serve_nfs ?: "");
+  if (config->serve_address &&
+      serve_parse_address (&services.address, config->serve_address) &&
+      serve_link_flags (&services.address) == -1)
+    GIVE_UP (TL_FAILED,
+             "this machine has no interface %s; add serve-address@%s='%s/%u "
+             "INTERFACE' to the %s",
+             services.address.interface, config->node, services.address.text,
+             services.address.prefix, job->facts.file ? "file" : "command");
+  serve_check_config (&services, complain, problems);
+}
+
+void
+setup_require_start (struct setup_job *job)
+{
+  const struct tl_node_config *config = &job->parameters.config;
+  unsigned problems = 0;
+
+  if (pacemaker_manages (job->volume))
+    GIVE_UP (TL_REFUSED, "Pacemaker manages %s; see twinlog-pacemaker(7)",
+             job->volume);
+  if (!job->facts.named || !job->facts.file)
+    setup_require_addresses (config);
+  if (job->facts.created == TL_YES || job->facts.units)
+    return; /* the verdict at the end has the rest */
+  if (size_room (config->size) == 0)
+    GIVE_UP (TL_USAGE, "ZFS rejects a log smaller than 64 MiB; raise size=");
+  setup_require_unused (config);
+  if (config->fence == TL_FENCE_RESERVATION)
+    setup_require_reservations (job);
+  check_services (job, &problems);
+  if (volume_listener (config->control, NULL) == LISTENER_NO)
+    tl_node_check (config, false, NULL, complain, &problems);
+  if (problems)
+    exit (TL_FAILED);
+}

@@ -1,0 +1,233 @@
+/* The pool, its logs, and its disks. */
+#include "setup/setup.h"
+#include "disks/block.h"
+#include "takeover/listing.h"
+
+#include "core/disk_arbiter/format.h"
+#include "file/file.h"
+
+/* Partition 9 of ZFS has 16,384 sectors, of 512 or 4096 bytes. */
+#define RESERVED (8 << 20)
+#define RESERVED_4K (64 << 20)
+
+/* ---- The pool ---- */
+
+/* The volume that PATH names, or empty. */
+static void
+volume_of (const char *path, char volume[TL_NAME_SIZE])
+{
+  char *part;
+
+  volume[0] = '\0';
+  sscanf (basename (path), "twinlog-%63s", volume);
+  part = strrchr (volume, '-');
+  if (part && strncmp (part, "-part", 5) == 0 && part[5] &&
+      !part[5 + strspn (part + 5, "0123456789")])
+    *part = '\0';
+}
+
+static void
+look_at_leaf (struct setup_job *job, const struct listed_leaf *leaf)
+{
+  bool own_log = leaf->class == VDEV_LOG && strcmp (leaf->pool, job->pool) == 0;
+  char volume[TL_NAME_SIZE];
+
+  volume_of (leaf->path, volume);
+  if (own_log && !job->volume[0])
+    memcpy (job->volume, volume, sizeof volume);
+  if ((volume[0] && strcmp (volume, job->volume) == 0) ||
+      tl_file_same (leaf->path, host_path (SETUP_DEVICE, job->volume)))
+    *(own_log ? &job->facts.logged : &job->facts.taken) = TL_YES;
+  else if (own_log) {
+    job->facts.other_log = TL_YES;
+    snprintf (job->other_log, sizeof job->other_log, "%s", leaf->path);
+  }
+}
+
+void
+setup_look_at_pool (struct setup_job *job)
+{
+  struct tl_setup_facts *f = &job->facts;
+  struct listing listing;
+  bool told = listing_with_guids (SETUP_LIMIT, &listing);
+
+  f->imported = f->logged = f->other_log = f->taken = told ? TL_NO : TL_UNKNOWN;
+  for (unsigned i = 0; i < listing.n_pools; i++)
+    if (strcmp (listing.pools[i], job->pool) == 0)
+      f->imported = TL_YES;
+  for (unsigned i = 0; i < listing.n; i++)
+    look_at_leaf (job, &listing.leaves[i]);
+  listing_clear (&listing);
+}
+
+static void
+identify_imported (struct setup_job *job)
+{
+  struct run run = {
+      .argv = WORDS ("zpool", "list", "-H", "-o", "guid,health", job->pool),
+      .limit = SETUP_LIMIT,
+      .stderr_apart = true};
+  char *health;
+  uint64_t guid;
+
+  run_one (&run);
+  guid = strtoull (run.output, &health, 10);
+  if (run.status != 0 || !guid ||
+      (!strstr (health, "ONLINE") && !strstr (health, "DEGRADED")))
+    GIVE_UP (TL_FAILED, "the pool %s is not usable; see zpool status",
+             job->pool);
+  if (job->guid && job->guid != guid)
+    GIVE_UP (TL_REFUSED,
+             "this machine has another pool named %s; export it, and import it "
+             "under a new name",
+             job->pool);
+  job->guid = guid;
+  run_clear (&run);
+}
+
+void
+setup_find_pool (struct setup_job *job)
+{
+  const char *search = job->search ?: "/dev/disk/by-id";
+  bool imported;
+
+  setup_look_at_pool (job);
+  if (job->facts.imported == TL_UNKNOWN)
+    GIVE_UP (TL_FAILED,
+             "zpool status fails; install OpenZFS, and run modprobe zfs");
+  imported = job->facts.imported == TL_YES;
+  if (imported)
+    identify_imported (job);
+  /* The other machine may have partitioned the disks since this one booted. */
+  scan_disks (search, !imported, SETUP_LIMIT, &job->scan);
+  if (access (host_path ("/run/udev/control"), F_OK) == 0)
+    run_succeeds (SETUP_LIMIT, WORDS ("udevadm", "settle"));
+  for (unsigned i = 0; i < job->scan.n; i++) {
+    struct labelled *pool = &job->scan.pools[i];
+
+    if (strcmp (pool->name, job->pool) != 0 ||
+        (job->guid && pool->guid != job->guid))
+      continue;
+    if (job->disks)
+      GIVE_UP (TL_FAILED,
+               "several pools are named %s; give --guid, which zpool get guid "
+               "prints on the serving machine",
+               job->pool);
+    job->disks = pool;
+  }
+  if (!job->disks)
+    GIVE_UP (TL_FAILED,
+             "no disk in %s has the pool %s; check the name, and that both "
+             "machines reach the disks",
+             search, job->pool);
+  job->guid = job->disks->guid;
+}
+
+/* ---- The arbiter ---- */
+
+/* ARGV[1] is a partition.  0 if it has the size of ZFS's, and if the arbiter
+ * would overwrite only zeroes.
+ */
+static int
+peek_unused (const char *const *argv)
+{
+  static _Alignas(4096) char bytes[1 << 16];
+  int fd = open_unless_piled_up (argv[1]);
+  off_t size = fd == -1 ? 0 : lseek (fd, 0, SEEK_END);
+
+  if (size != RESERVED && size != RESERVED_4K)
+    return 1;
+  for (off_t at = 0; at < TL_BALLOT_SPACE; at += sizeof bytes)
+    if (pread (fd, bytes, sizeof bytes, at) != sizeof bytes || bytes[0] ||
+        memcmp (bytes, bytes + 1, sizeof bytes - 1) != 0)
+      return 1;
+  return 0;
+}
+
+/* By the rules of udev and of kpartx. */
+static void
+name_partition (const char *whole, char path[PATH_MAX])
+{
+  const char *map = strstr (whole, "/dm-uuid-");
+
+  if (map)
+    snprintf (path, PATH_MAX, "%.*s/dm-uuid-part9-%s", (int)(map - whole),
+              whole, map + strlen ("/dm-uuid-"));
+  else
+    snprintf (path, PATH_MAX, "%s-part9", whole);
+}
+
+void
+setup_propose_arbiter (struct setup_job *job)
+{
+  const struct labelled *pool = job->disks;
+  char paths[TL_BALLOT_DISKS][PATH_MAX];
+  unsigned n = 0;
+
+  for (unsigned i = 0; i < pool->n && n < TL_BALLOT_DISKS; i++) {
+    const struct tl_leaf *leaf = &pool->leaves[i];
+    struct run run = {.argv = WORDS ("peek", paths[n]),
+                      .function = peek_unused,
+                      .limit = SETUP_LIMIT};
+    bool usable = leaf->found && !leaf->offline && !leaf->log;
+
+    name_partition (pool->disks[i].whole, paths[n]);
+    for (unsigned k = 0; k < n; k++)
+      usable &= strcmp (paths[k], paths[n]) != 0;
+    if (usable) {
+      n += run_one (&run) == 0;
+      run_clear (&run);
+    }
+  }
+  if (n == 0)
+    GIVE_UP (TL_FAILED,
+             "no disk of %s has a blank partition 9 for the arbiter; add "
+             "arbiter-disks=PATH with one or three unused shared partitions, "
+             "or arbiter=COMMAND; see twinlog-arbiter(7)",
+             job->pool);
+  if (n < TL_BALLOT_DISKS) {
+    n = 1;
+    puts ("Fewer than three disks have a blank partition 9, so the arbiter "
+          "gets one.\n"
+          "While that disk has failed, the pair cannot survive the loss of a "
+          "machine.\n"
+          "To name three partitions yourself, add "
+          "arbiter-disks=PATH,PATH,PATH.\n");
+  }
+  for (unsigned i = 0; i < n; i++)
+    lines_add (&job->lines, "arbiter-disks", NULL, paths[i]);
+}
+
+/* ---- The fence ---- */
+
+void
+setup_require_reservations (struct setup_job *job)
+{
+  struct labelled *pool = job->disks;
+  const struct disk *silent = NULL;
+  enum tl_result *results;
+  char why[DISK_WHY];
+  bool *use;
+
+  if (!reservation_supported (pool, SETUP_LIMIT, why))
+    GIVE_UP (TL_FAILED,
+             "a disk cannot be fenced by a reservation (%s); correct that, or "
+             "add takeover=COMMAND, which powers the other machine off; see "
+             "twinlog-takeover(7)",
+             why);
+  results = allocate (pool->n, sizeof *results);
+  use = allocate (pool->n, sizeof *use);
+  for (unsigned i = 0; i < pool->n; i++)
+    use[i] = pool->leaves[i].found && !pool->leaves[i].offline;
+  reservation_send (RESERVATION_READ, (struct reservation_keys){0, 0}, pool,
+                    use, SETUP_LIMIT, results);
+  for (unsigned i = 0; i < pool->n; i++)
+    if (use[i] && !pool->leaves[i].read)
+      silent = &pool->disks[i];
+  free (results);
+  free (use);
+  if (silent)
+    GIVE_UP (TL_FAILED,
+             "it is not known whether %s has reservations (%s); check the disk",
+             silent->whole, silent->why);
+}

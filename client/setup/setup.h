@@ -1,0 +1,141 @@
+/* The parts of `twinlog setup`.  core/setup.h chooses the steps.  One thread.
+ *
+ * A function that cannot continue exits with one line.  Nothing is undone,
+ * because the next run continues from what exists.
+ */
+#ifndef TWINLOG_CLIENT_SETUP_SETUP_H
+#define TWINLOG_CLIENT_SETUP_SETUP_H
+
+#include "disks/disks.h"
+#include "lib/allocate.h"
+#include "lib/host.h"
+#include "lib/run.h"
+#include "lib/say.h"
+#include "lib/status.h"
+#include "lib/volume.h"
+
+#include "core/exit.h"
+#include "core/setup.h"
+#include "mirror/address.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+#define SETUP_LIMIT 60000 /* milliseconds for a program or a disk */
+#define SETUP_LINE 2048
+#define SETUP_DEVICE "/dev/disk/by-id/twinlog-%s"
+#define WORDS(...) ((const char *[]){__VA_ARGS__, NULL})
+#define GIVE_UP(...) exit (command_complain (__VA_ARGS__))
+
+/* Of a configuration file. */
+struct setup_lines {
+  struct setup_line {
+    char *key, *value;
+  } * at;
+  unsigned n;
+};
+
+struct setup_job {
+  /* The command line. */
+  const char *pool, *peer, *node, *address, *search;
+  bool nfs, yes, dry_run, no_wait;
+  uint64_t guid;   /* of the pool; 0 until it is given or found */
+  int64_t timeout; /* milliseconds */
+  struct setup_lines wanted;
+
+  struct scan scan;
+  struct labelled *disks;
+  char volume[TL_NAME_SIZE], file[PATH_MAX];
+  char name[TL_NAME_SIZE];  /* of this node */
+  struct setup_lines lines; /* of the file, as it is or will be */
+  struct tl_parameters parameters;
+
+  struct tl_setup_facts facts;
+  char other_log[DISK_PATH_SIZE];
+  char arbiter_problem[SETUP_LINE];
+  int lock; /* a step that outlives this process keeps it */
+};
+
+/* ---- lines.c ---- */
+
+/* Add KEY, or KEY@NODE unless NODE is NULL, in the order of the parameters. */
+void lines_add (struct setup_lines *lines, const char *key, const char *node,
+                const char *value);
+
+/* The first value of KEY, for any node; or NULL. */
+const char *lines_find (const struct setup_lines *lines, enum tl_key key);
+
+void lines_read (struct setup_lines *lines, const char *file);
+
+/* The pool for which FILE was written; 0 if FILE does not say. */
+uint64_t lines_pool (const char *file);
+
+/* As the file, and as the command that writes the file on the peer. */
+void lines_print (const struct setup_job *job, const char *indent,
+                  FILE *stream);
+void lines_print_command (const struct setup_job *job);
+
+/* In quotes, if a shell needs them. */
+void setup_print_word (const char *prefix, const char *word);
+
+/* ---- pool.c ---- */
+
+/* Set GUID and DISKS. */
+void setup_find_pool (struct setup_job *job);
+
+/* The facts from IMPORTED to TAKEN.  If VOLUME is empty and the pool has its
+ * log on a volume, this sets VOLUME.
+ */
+void setup_look_at_pool (struct setup_job *job);
+
+void setup_propose_arbiter (struct setup_job *job);
+void setup_require_reservations (struct setup_job *job);
+
+/* ---- network.c ---- */
+
+struct setup_peer {
+  char name[TL_NAME_SIZE];   /* empty: not given */
+  struct tl_address address; /* port 0: not given */
+};
+
+struct setup_peer setup_parse_peer (const char *text);
+
+/* Add the lines listen@, and set NAME if it is empty. */
+void setup_propose_link (struct setup_job *job);
+
+/* Add the line of --address to WANTED. */
+void setup_want_address (struct setup_job *job);
+
+/* Set NAME to the only node whose address this machine has. */
+void setup_name_by_address (struct setup_job *job,
+                            const struct tl_side sides[2]);
+void setup_require_addresses (const struct tl_node_config *config);
+void setup_require_unused (const struct tl_node_config *config);
+
+/* ---- propose.c ---- */
+
+/* Set VOLUME to PARAMETERS, from the existing file or as a proposal. */
+void setup_configure (struct setup_job *job);
+
+/* ---- look.c ---- */
+
+/* All facts, or only those of the node and its device. */
+void setup_look (struct setup_job *job);
+void setup_look_at_node (struct setup_job *job);
+
+/* Could the node and the services start? */
+void setup_require_start (struct setup_job *job);
+
+/* ---- steps.c ---- */
+
+/* The next step.  Exits if that is a refusal. */
+enum tl_setup_step setup_next (const struct setup_job *job);
+void setup_refuse (const struct setup_job *job, enum tl_setup_step refusal)
+    __attribute__ ((noreturn));
+
+void setup_show_step (const struct setup_job *job, const char *indent,
+                      enum tl_setup_step step);
+void setup_take_step (struct setup_job *job, enum tl_setup_step step);
+
+#endif

@@ -1,0 +1,203 @@
+"""twinlog setup: its proposal, its refusals, and a run that is interrupted at
+each step.
+"""
+
+import os
+import shutil
+import signal
+
+from lib import file_disks, fresh, pair
+from lib.agents import GUID, KSTAT
+from lib.pair import FAILED, REFUSED, TIMED_OUT, USAGE, check, contains, equal
+
+FILE = 'etc/twinlog/slog0.conf'
+READY = '# A crash now would be taken over: a serves, and b can take over'
+
+
+def is_ready(said):
+    equal(said.splitlines()[-1], READY, 'the last line')
+
+
+def changes_nothing(machine, words, expect, *texts, **how):
+    before = machine.site.contents()
+    said = machine.setup(*words, expect=expect, **how)
+    contains(said, texts, 'setup')
+    equal(machine.site.contents(), before, f'the machines, after\n{said}')
+    return said
+
+
+def test_two_commands():
+    """Over IPv6; then a second pool, and a lost log."""
+    site = fresh.Site(family=6)
+    a, b = site.nodes
+    a.begin(*site.words)
+    words = a.for_peer()
+    is_ready(b.setup(*words))
+    is_ready(a.end())
+    equal(a.read(FILE), b.read(FILE), 'the files')
+    for machine, again in ((a, site.words), (b, site.short)):
+        is_ready(changes_nothing(machine, again, 0, ': none', answer=''))
+    equal([line for line in a.read('told').splitlines() if 'zpool add' in line],
+          [f'zpool add -o ashift=12 tank log {a.root}/dev/disk/by-id/'
+           'twinlog-slog0'], 'the changes of the pool')
+
+    for disk in file_disks.make_pool(site.shelf, 'two', 2222):
+        fresh.blank(f'{disk.path}-part9')
+    a.zpool('import', '-d', site.shelf, 'two')
+    second = ['two', '--search', site.shelf, '--peer', site.pair.hosts[1]]
+    changes_nothing(a, [*second, 'size=64M', 'lock=off', '--dry-run'], 0,
+                    'name = slog1', f'listen@b = [{site.pair.hosts[1]}]:10811',
+                    'Fewer than three disks')
+    changes_nothing(a, [*second, 'name=slog0'], REFUSED, 'for another pool')
+
+    (a.root / 'enabled').unlink()
+    a.stop_agent()
+    a.node.kill()
+    os.unlink(a.node.state)
+    for part in site.parts:
+        fresh.blank(part)
+    (b.root / 'enabled').unlink()
+    b.power_cut()
+    changes_nothing(a, site.words, REFUSED, 'a new volume would be blank')
+    os.unlink(a.config)
+    changes_nothing(a, site.words, REFUSED, 'restore the file')
+
+
+def interrupt(machine, words, step):
+    for fate in ('dies', 'survives'):
+        machine.write('interrupt', f'{step} {fate}\n')
+        machine.setup(*words, expect=-signal.SIGKILL)
+    machine.write('interrupt', '')
+
+
+def test_interrupted():
+    """b gets a copy of the file, and finds its name by its address."""
+    site = fresh.Site()
+    a, b = site.nodes
+    for name in ('etc/twinlog-node', FILE):
+        half = a.root / f'{name}.setup'
+        half.mkdir()
+        contains(a.setup(*site.words, expect=FAILED), [half.name], 'setup')
+        half.rmdir()
+        half.write_text('half')
+    for step in ('arbiter', 'enable'):
+        interrupt(a, site.words, step)
+    a.setup(*site.short, '--timeout', '0', expect=TIMED_OUT)
+    shutil.copy(a.config, b.config)
+    interrupt(b, site.short, 'enable')
+    b.setup(*site.short, '--no-wait', '--yes', answer='')
+    for step in ('create', 'add'):
+        interrupt(a, site.words, step)
+    is_ready(a.setup(*site.words))
+    equal(a.told('zpool add'), 1, 'zpool add')
+    a.run('move')
+    site.settle(b)
+
+
+def test_peer_became_primary():
+    """zpool refuses the log, and the role moves before the next run."""
+    site = fresh.Site()
+    a, b = site.nodes
+    failure = a.write('fail-add', '')
+    a.begin(*site.words)
+    b.setup(*a.for_peer(), '--no-wait')
+    contains(a.end(FAILED), ['cannot add: I/O error'], 'setup')
+    equal(a.told('zpool add'), 1, 'zpool add')
+    os.unlink(failure)
+    a.node.twinlog('switchover', expect=pair.DONE)
+    contains(a.setup(*site.short, expect=FAILED),
+             ['restart twinlog-pools@slog0 on the peer'], 'setup')
+    b.run('pools', '--leave')
+    b.stop_agent()
+    b.follow()
+    is_ready(a.setup(*site.short))
+
+
+def test_proposal():
+    site = fresh.Site()
+    a = site.a
+    changes_nothing(a, [*site.words, '--dry-run'], 0, 'takeover = on',
+                    *(f'arbiter-disks = {part}\n' for part in site.parts))
+    changes_nothing(a, site.words, FAILED, 'nothing was changed', answer='n\n')
+    changes_nothing(a, site.words, FAILED, 'add --yes', answer='')
+    with open(site.parts[0], 'r+b') as part:
+        part.seek(pair.MIB)
+        part.write(b'content')
+    network = site.pair.hosts[0].rsplit('.', 1)[0]
+    said = changes_nothing(
+        a, [*site.short, '--peer', site.pair.hosts[1], '--nfs', '--address',
+            f'{network}.0/24'], USAGE, 'address of a network', 'size = 4G',
+        f'listen@node-{site.pair.hosts[1]} ', '/24 cable\n',
+        'serve-nfs = /srv/tank/nfs-state', f'disks = {site.parts[1]}\n')
+    equal(said.count('arbiter-disks = '), 1, 'partitions')
+    for part in site.parts[1:]:
+        part.unlink()
+    changes_nothing(a, site.words, FAILED, 'blank partition 9')
+    words = [*site.words, '--dry-run',
+             f'arbiter={pair.ARBITER_SOURCE} {site.pair.arbiter_directory}']
+    site.disks[2].change(faults={'a': 3})
+    changes_nothing(a, words, FAILED, 'not known whether')
+    site.disks[2].change(faults={}, types=[])
+    changes_nothing(a, words, FAILED, 'takeover=COMMAND')
+    said = changes_nothing(a, [*words, 'takeover=/bin/true'], 0, 'zpool add')
+    check('arbiter init' not in said, said)
+
+
+def test_refusals():
+    site = fresh.Site()
+    a, b = site.nodes
+    own, peer = site.pair.hosts
+    for more, status, cause in (
+            (['--peer', own], USAGE, 'is this machine'),
+            (['--peer', 'beta'], USAGE, 'numeric address'),
+            (['notify=a\nb'], USAGE, 'line break'),
+            (['--guid', '5'], REFUSED, 'another pool named tank')):
+        changes_nothing(a, [*site.short, *more], status, cause)
+    changes_nothing(a, [*site.words, '--address', f'{own}/24'], REFUSED,
+                    "machine's own address")
+    changes_nothing(b, site.words, FAILED, 'not imported here')
+    for name, text, status, cause in (
+            ('fail-status', '', FAILED, 'zpool status fails'),
+            ('logs', '/dev/ssd1 ONLINE\n', REFUSED, 'has the log /dev/ssd1'),
+            ('etc/twinlog-node', 'c\n', USAGE, 'this machine is c')):
+        file = a.write(name, text)
+        changes_nothing(a, site.words, status, cause)
+        os.unlink(file)
+
+    def arbiter(node, *words):
+        pair.run([f'{pair.BUILD}/client/twinlog-arbiter-disk', '--disks', part,
+                  *words], env={**os.environ, 'TWINLOG_NODE': node}, check=True)
+    part = site.parts[0]
+    words = [*site.words, f'arbiter-disks={part}']
+    pair.run(['mkswap', part], check=True)
+    changes_nothing(a, words, REFUSED, 'signature of type swap')
+    for node, volume, cause in (('a', 'other', 'another arbiter'),
+                                ('c', 'slog0', 'belong to the node c')):
+        fresh.blank(part)
+        arbiter(node, 'init', volume)
+        changes_nothing(a, words, REFUSED, cause)
+    fresh.blank(part)
+    arbiter('a', 'init', 'slog0')
+    arbiter('a', 'cas', 'slog0', 'none', 'old')
+    changes_nothing(a, words, REFUSED, 'has the record')
+
+    fresh.blank(part)
+    a.setup(*site.words, '--no-wait')
+    words = a.for_peer()
+    equal(words[1:3], ['--guid', str(GUID)], 'the command for b')
+    changes_nothing(a, words, FAILED, 'this machine is a')
+    changes_nothing(b, ['a' if word == 'b' else word for word in words],
+                    REFUSED, 'so it is not a')
+    for more in (['size=128M'], ['--nfs'], ['--peer', f'{peer}:9']):
+        changes_nothing(a, [*site.short, *more], REFUSED, 'never overwritten')
+    # As after a power failure in the middle of the init.
+    for part, advice in zip(site.parts[::-1], ('arbiter add', 'Starting over')):
+        fresh.blank(part)
+        changes_nothing(a, site.short, REFUSED, advice)
+    a.write(f'{KSTAT}/tank/state', 'SUSPENDED\n')
+    changes_nothing(a, site.short, FAILED, 'is not usable')
+
+
+if __name__ == '__main__':
+    pair.main(test_two_commands, test_interrupted, test_peer_became_primary,
+              test_proposal, test_refusals)
