@@ -73,16 +73,14 @@ class Node(pair.Node):
         self.configure()
 
     def configure(self):
-        """As the example says: copy it, and change the lines."""
+        """From the example, but for one node: both are on this machine."""
         with open(self.machine.path('/etc/twinlog/example.conf')) as example:
-            lines = example.read().splitlines()
-        mine = {'node': self.name, 'size': SIZE,
-                'listen': self.parameters['listen'],
-                'peer': self.parameters['peer']}
+            lines = [*example.read().splitlines(), f'node = {self.name}']
+        mine = {'size': f'size = {SIZE}',
+                'listen@alpha': f'listen = {self.parameters["listen"]}',
+                'listen@beta': f'peer = {self.parameters["peer"]}'}
         for number, line in enumerate(lines):
-            key = line.partition('=')[0].strip()
-            if key in mine:
-                lines[number] = f'{key} = {mine.pop(key)}'
+            lines[number] = mine.pop(line.partition('=')[0].strip(), line)
         pair.equal(mine, {}, 'what the example lacks')
         self.machine.write(f'/etc/twinlog/{self.file}.conf', '\n'.join([
             *lines, 'deadline = 30',
