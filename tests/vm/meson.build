@@ -62,6 +62,7 @@ site_tests = {
   'plug_series_1': ['plug', 'series'],
   'plug_series_2': ['plug', 'series'],
   'plug_judge': ['plug', 'judge'],
+  'plug_multipath': ['plug', 'multipath'],
   'plug_etcd': ['plug', 'etcd'],
   'resize': ['resize', 'ram'],
   'resize_spools': ['resize', 'spools'],

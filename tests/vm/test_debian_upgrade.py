@@ -76,7 +76,7 @@ def purge(machine):
         check(f'deleted {path}' in said, said)
     equal(machine.text('find /etc /usr/bin /usr/lib/systemd /usr/lib/udev'
                        ' /usr/share/ /var/lib -maxdepth 4 -name "*twinlog*"'
-                       ' ! -name "twinlog-agent*" ! -name twinlog-node'),
+                       ' ! -name "twinlog-agent*"'),
           '', 'what a purge leaves')
     machine.no_unit_failed()
 

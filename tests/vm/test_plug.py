@@ -13,7 +13,7 @@ import time
 
 from lib import etcd, pair
 from lib.pair import check, equal, wait_for
-from lib.vm import nfs, storage, takeover, write_through
+from lib.vm import multipath, nfs, storage, takeover, write_through
 from lib.vm.machines import SLOW
 from lib.vm.site import Site
 
@@ -60,8 +60,8 @@ def cut(service, default, second_failure=False, bystanders=None):
 def test_plug():
     site = takeover.install(Site())
     bystanders = nfs.Bystanders(site.client)
-    cut(write_through.serve(site), 1, second_failure=True,
-        bystanders=bystanders)
+    cut(write_through.serve(site, set_up=takeover.set_up_as_printed), 1,
+        second_failure=True, bystanders=bystanders)
 
 
 def test_series():
@@ -69,6 +69,18 @@ def test_series():
     bystanders = nfs.Bystanders(site.client)
     takeover.set_up(site)
     cut(takeover.Service(site), 5, bystanders=bystanders)
+
+
+def test_multipath():
+    """twinlog setup on multipath devices.  `a` returns with b's host name."""
+    site = takeover.install(multipath.Site())
+    takeover.set_up_as_printed(site)
+    site.a.run('echo b >/etc/hostname && sync')
+    cut(takeover.Service(site), 1)
+    equal(site.a.text('hostname'), 'b', 'the host name')
+    for machine in site.nodes:
+        said = machine.text('twinlog setup tank')
+        check(f'Changes on {machine.name}: none' in said, said)
 
 
 def test_etcd():
@@ -126,4 +138,4 @@ def test_judge():
 
 
 if __name__ == '__main__':
-    pair.main(test_plug, test_series, test_etcd, test_judge)
+    pair.main(test_plug, test_series, test_multipath, test_etcd, test_judge)

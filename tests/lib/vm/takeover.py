@@ -10,6 +10,7 @@ import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+from lib import printed
 from lib.harness import address
 from lib.pair import check, equal, stays, wait_for
 from lib.vm import debian, nfs, scsi, storage
@@ -102,6 +103,31 @@ def set_up(site, **changes):
     check(storage.pool_is_healthy(site.a), 'the pool is healthy')
     if changes.get('takeover') != 'off':
         await_ready(site.a)
+
+
+def set_up_as_printed(site):
+    """The same by "Two machines" of README.md, with the lab's host names and an
+    emulator's times."""
+    a, b = site.nodes
+    first, verdict = (block.strip().replace('alpha', 'a').replace('beta', 'b')
+                      for block in printed.readme('Two machines'))
+    more = {'deadline': f'{DEADLINE:g}', 'busy-poll': 0, **site.parameters}
+    first += ''.join(f' {key}={value}' for key, value in more.items())
+    create_pool(a)
+    a.run(f'zfs create -o {site.share} tank/data')
+    a.spawn(f'echo y | {first}; echo $? >/run/status', '/run/said')
+
+    def second():
+        said = a.text('cat /run/said; [ ! -e /run/status ]')
+        return printed.setup_command(said)
+    on_b = b.text(f'echo y | {wait_for(second, "a command for b", SLOW, 2)}')
+    a.wait('test -s /run/status')
+    for said in (a.text('cat /run/said; exit $(cat /run/status)'), on_b):
+        print(said, flush=True)
+        equal(said.splitlines()[-1], verdict, 'the last line of twinlog setup')
+    equal(*(node.text(f'cat /etc/twinlog/{VOLUME}.conf') for node in (a, b)),
+          'the two files')
+    check(has_address(a) and storage.pool_is_healthy(a), 'a serves')
 
 
 def status(machine, volume=VOLUME):

@@ -132,9 +132,9 @@ class Service(takeover.Service):
                  'the loss leaves the status', SLOW / 8, 2)
 
 
-def serve(site, pause=2.0, **changes):
+def serve(site, pause=2.0, set_up=takeover.set_up, **changes):
     takeover.each(site.nodes, hold_txgs)
-    takeover.set_up(site, **changes)
+    set_up(site, **changes)
     service = Service(site, pause)
     site.a.run('zpool sync')  # the writers' open files outlive any loss
     return service
