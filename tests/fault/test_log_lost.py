@@ -189,7 +189,7 @@ def test_spools_missing():
     site.blackout()
     for node in site.pair.nodes:
         os.unlink(node.parameters['spool'])
-    both_refuse(site, 'better-copy', 'may have newer data')
+    both_refuse(site, 'better-copy', 'may have more')
     contains(site.a.node.get('may-promote-reason'), ['--accept-loss --force'],
              'the advice')
     site.a.run(*ACCEPT, '--force')

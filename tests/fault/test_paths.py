@@ -65,7 +65,7 @@ def test_each_is_cut():
         done = load.client.completed
         work_until(load.client, lambda: load.client.completed > done + 100,
                    'one cable carries', SOON)
-        said = says(load, said, 'replication paths: 1 of 2: look')
+        said = says(load, said, 'replication paths: 1 of 2: check')
         load.both.cable('up', name)
         paths(load, 2)
     nothing_happened(load, view, 'each of two cables cut')

@@ -61,8 +61,8 @@ def check_equal(both):
 def test_secondary():
     both = older_copy('b')
     both.b.start()
-    both.a.says('node b was rolled back to a snapshot')
-    both.b.says('node b was rolled back to a snapshot')
+    both.a.says('node b was rolled back to a memory snapshot')
+    both.b.says('node b was rolled back to a memory snapshot')
     both.wait_complete(both.a)
     pair.equal(both.a.status()['counters']['resyncs-full'], 1, 'full resyncs')
     check_equal(both)
@@ -72,7 +72,7 @@ def test_primary():
     """It serves no more until the other one has filled it."""
     both = older_copy('a')
     both.a.start()
-    both.a.says('node a was rolled back to a snapshot')
+    both.a.says('node a was rolled back to a memory snapshot')
     both.a.wait(10, disk_state='Outdated', connection_state='Connected')
     both.b.wait(peer_disk_state='Outdated', connection_state='Connected')
     both.a.twinlog('promote', expect=pair.REFUSED)
