@@ -133,7 +133,7 @@ check_takeover (struct tl_parameters *p, char *error, size_t error_size)
     return needs_arbiter (p, TL_KEY_TAKEOVER, error, error_size);
   if (!p->config.nbd)
     return tl_refuse (error, error_size,
-                      "%s needs the node's own NBD socket: leave nbd=off out",
+                      "%s needs the built-in NBD socket: leave nbd=off out",
                       tl_cite (p, TL_KEY_TAKEOVER, one, sizeof one));
   if (p->config.policy != TL_POLICY_ARBITER)
     return tl_refuse (error, error_size,
@@ -176,12 +176,10 @@ check_contradictions (const struct tl_parameters *p, char *error,
   if (p->config.arbiter_timeout && !p->config.arbiter)
     return needs_arbiter (p, TL_KEY_ARBITER_TIMEOUT, error, error_size);
   if (strcmp (p->config.listen, p->config.peer) == 0)
-    return tl_refuse (
-        error, error_size,
-        "%s is this node's own address, %s; give that of the other "
-        "node",
-        tl_cite (p, TL_KEY_PEER, one, sizeof one),
-        tl_cite (p, TL_KEY_LISTEN, two, sizeof two));
+    return tl_refuse (error, error_size,
+                      "%s is this node's own address, %s; give the peer's",
+                      tl_cite (p, TL_KEY_PEER, one, sizeof one),
+                      tl_cite (p, TL_KEY_LISTEN, two, sizeof two));
   if (check_files (p, error, error_size) == -1)
     return -1;
   if (p->config.store && p->config.spool)
@@ -220,11 +218,11 @@ check_tls (struct tl_parameters *p, char *error, size_t error_size)
         tl_cite (p, tls->peer ? TL_KEY_TLS_PEER : TL_KEY_TLS, one, sizeof one));
   if (tls->certificates && !tls->peer)
     return tl_refuse (error, error_size,
-                      "%s needs the name of the other node; give tls-peer=NODE",
+                      "%s needs the name of the peer; give tls-peer=NODE",
                       tl_cite (p, TL_KEY_TLS_CERTIFICATES, one, sizeof one));
   if (tls->peer && strcasecmp (tls->peer, p->config.node) == 0)
     return tl_refuse (error, error_size,
-                      "%s is this node's own name; give that of the other node",
+                      "%s is this node's own name; give the peer's",
                       tl_cite (p, TL_KEY_TLS_PEER, one, sizeof one));
   return 0;
 }

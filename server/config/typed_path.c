@@ -57,7 +57,7 @@ tl_typed_directory (const char *text, char **path, char *space,
            "it "
            "is, or all of it in quotes";
   if (strchr (",;", text[strlen (text) - 1]))
-    return "expected the path alone, without a comma or semicolon behind it";
+    return "expected the path alone, without a comma or semicolon after it";
   if (text[0] == '~') {
     begin = home (text, &rest);
     if (!begin) {

@@ -145,7 +145,7 @@ START_TEST (test_own_address)
   ck_assert_int_eq (set ("peer", "10.0.0.1:10810"), 0);
   ck_assert_int_eq (check (), -1);
   expect ("peer=10.0.0.1:10810 is this node's own address, "
-          "listen=10.0.0.1:10810; give that of the other node");
+          "listen=10.0.0.1:10810; give the peer's");
 }
 END_TEST
 
