@@ -260,7 +260,7 @@ static const struct {
     {"state", "/my\\ disk/x", "state=/my\\ disk/x: " AS_IT_IS},
     {"state", "/my \"disk\"/x", "state=/my \"disk\"/x: " AS_IT_IS},
     {"state", "/x;",
-     "state=/x;: expected the path alone, without a comma or semicolon behind "
+     "state=/x;: expected the path alone, without a comma or semicolon after "
      "it"},
     {"auto\u2011promote", "on",
      "auto\u2011promote: there is a character that is not ASCII; type the "
