@@ -10,10 +10,12 @@
 #include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define DATABASE "cld/main.sqlite"
+#define COPY SERVE_NFS_RUN "/cld.sqlite"
 #define DATABASE_MAX (64 << 20)
 #define HEADER 100 /* bytes, with a counter of the commits */
 #define SHOWN 64   /* characters of a client's name */
@@ -86,10 +88,10 @@ is_committing (int state)
  * without a lock, and reject it if a commit has overlapped.
  */
 static bool
-copy_database (sqlite3 *copy, int state)
+copy_database (int state)
 {
-  int fd = openat (state, DATABASE, O_RDONLY | O_CLOEXEC);
-  unsigned char before[HEADER], after[HEADER], *bytes = NULL;
+  int fd = openat (state, DATABASE, O_RDONLY | O_CLOEXEC), copy = -1;
+  unsigned char before[HEADER], after[HEADER];
   struct stat is;
   bool whole;
 
@@ -97,16 +99,15 @@ copy_database (sqlite3 *copy, int state)
     return false;
   if (pread (fd, before, HEADER, 0) == HEADER && !is_committing (state) &&
       fstat (fd, &is) == 0 && is.st_size <= DATABASE_MAX)
-    bytes = sqlite3_malloc ((int)is.st_size);
-  whole = bytes && pread (fd, bytes, (size_t)is.st_size, 0) == is.st_size &&
+    copy = open (COPY, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  whole = copy != -1 &&
+          sendfile (copy, fd, NULL, (size_t)is.st_size) == is.st_size &&
           !is_committing (state) && pread (fd, after, HEADER, 0) == HEADER &&
           memcmp (before, after, HEADER) == 0;
   close (fd);
-  if (whole)
-    return sqlite3_deserialize (copy, "main", bytes, is.st_size, is.st_size,
-                                SQLITE_DESERIALIZE_FREEONCLOSE) == SQLITE_OK;
-  sqlite3_free (bytes);
-  return false;
+  if (copy != -1)
+    close (copy);
+  return whole;
 }
 
 /* NULL if the tables are not those of a grace period. */
@@ -153,16 +154,17 @@ nfs_look_at_grace (int state)
 {
   struct health_grace grace = {.ended = nfs_grace_has_ended ()};
   sqlite3_stmt *rows = NULL;
-  sqlite3 *copy;
+  sqlite3 *copy = NULL;
 
   if (grace.ended != TL_NO)
     return grace;
-  if (sqlite3_open (":memory:", &copy) == SQLITE_OK &&
-      copy_database (copy, state))
+  if (copy_database (state) &&
+      sqlite3_open_v2 (COPY, &copy, SQLITE_OPEN_READONLY, NULL) == SQLITE_OK)
     rows = select_awaited (copy);
   if (rows)
     list_awaited (&grace, rows, state);
   sqlite3_finalize (rows);
   sqlite3_close (copy);
+  unlink (COPY);
   return grace;
 }

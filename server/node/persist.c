@@ -21,9 +21,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 /* How long a node that ends waits for a save. */
@@ -84,7 +84,7 @@ save_apart (struct tl_node *node, const char *text)
   }
   if (persist->child == -1)
     return false;
-  persist->pidfd = pidfd_open (persist->child, 0);
+  persist->pidfd = (int)syscall (SYS_pidfd_open, persist->child, 0);
   if (persist->pidfd != -1)
     return true;
   kill (persist->child, SIGKILL);

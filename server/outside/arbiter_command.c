@@ -17,7 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define KILL_MS 200 /* in which a process that is killed ends */
@@ -182,7 +182,7 @@ static int
 attend (struct tl_arbiter *arbiter, pid_t child, uint64_t limit,
         struct tl_said *said)
 {
-  int pidfd = pidfd_open (child, 0);
+  int pidfd = (int)syscall (SYS_pidfd_open, child, 0);
   struct pollfd end = {.fd = pidfd, .events = POLLIN};
   bool in_time = false;
   int reaped;

@@ -14,9 +14,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -217,7 +217,8 @@ run (uv_work_t *work)
 
   notify->error = environment ? start (notify, arguments, environment) : ENOMEM;
   free (environment);
-  notify->pidfd = notify->error ? -1 : pidfd_open (notify->child, 0);
+  notify->pidfd =
+      notify->error ? -1 : (int)syscall (SYS_pidfd_open, notify->child, 0);
   if (!notify->error && notify->pidfd == -1)
     wait_here (node);
 }

@@ -18,12 +18,13 @@
 #include <libgen.h>
 #include <limits.h>
 #include <linux/magic.h>
+#include <linux/mount.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -63,6 +64,13 @@ tl_backing_reserve (int fd, uint64_t offset, uint64_t length)
   return 0;
 }
 
+/* glibc has functions for these system calls only since 2.36. */
+static bool
+configure (int context, unsigned command, const char *key, const char *value)
+{
+  return syscall (SYS_fsconfig, context, command, key, value, 0) == 0;
+}
+
 /* A file without a name on a tmpfs that nobody else sees, which has large pages
  * where they are asked for: a memfd has them only where the administrator set
  * shmem_enabled.  It takes CAP_SYS_ADMIN.  -1 where it cannot be had.
@@ -70,14 +78,16 @@ tl_backing_reserve (int fd, uint64_t offset, uint64_t length)
 static int
 open_with_large_pages (void)
 {
-  int context = fsopen ("tmpfs", FSOPEN_CLOEXEC), mount = -1, fd = -1;
+  int context = (int)syscall (SYS_fsopen, "tmpfs", FSOPEN_CLOEXEC);
+  int mount = -1, fd = -1;
 
   if (context != -1 &&
-      fsconfig (context, FSCONFIG_SET_STRING, "huge", "advise", 0) == 0 &&
-      fsconfig (context, FSCONFIG_SET_STRING, "size", "0", 0) == 0 &&
-      fsconfig (context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
-    mount = fsmount (context, FSMOUNT_CLOEXEC,
-                     MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC | MOUNT_ATTR_NOSUID);
+      configure (context, FSCONFIG_SET_STRING, "huge", "advise") &&
+      configure (context, FSCONFIG_SET_STRING, "size", "0") &&
+      configure (context, FSCONFIG_CMD_CREATE, NULL, NULL))
+    mount =
+        (int)syscall (SYS_fsmount, context, FSMOUNT_CLOEXEC,
+                      MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC | MOUNT_ATTR_NOSUID);
   if (mount != -1)
     fd = openat (mount, NAME, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (fd != -1)

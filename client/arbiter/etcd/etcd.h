@@ -55,6 +55,7 @@ struct etcd_member {
 
 void etcd_open (struct etcd_member *member, const struct etcd_config *config,
                 const char *endpoint);
+/* After one member, close all the others before any other call. */
 void etcd_close (struct etcd_member *member);
 /* Begin to post REQUEST, which this frees, to PATH.  TOKEN may be NULL. */
 void etcd_post (struct etcd_member *member, const char *path, json_t *request,
