@@ -34,7 +34,7 @@ add_part (struct parts *parts, uint64_t number, const char *path)
   struct part *part = APPEND (parts->at, parts->n);
 
   part->number = (unsigned)number;
-  snprintf (part->path, sizeof part->path, "%s", path);
+  snprintf (part->path, sizeof part->path, "%.*s", DISK_PATH_SIZE - 1, path);
 }
 
 /* The kernel knows a partition before udev has made its link. */

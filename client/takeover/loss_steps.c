@@ -20,8 +20,8 @@ describe (const struct machine *m, char *text, size_t size)
   char names[200] = "";
 
   for (unsigned p = 0; p < m->facts.n_pools; p++)
-    snprintf (names + strlen (names), sizeof names - strlen (names), "%s %s",
-              p ? "," : " to pool", m->pools[p].is.name);
+    snprintf (names + strlen (names), sizeof names - strlen (names),
+              "%s %.190s", p ? "," : " to pool", m->pools[p].is.name);
   snprintf (text, size, "the synchronous writes%s %s may be lost", names,
             m->facts.node.disk == TL_DISK_RESTORED
                 ? "after the spool's last checkpoint"

@@ -50,7 +50,7 @@ void
 tl_fs_warning_make (struct tl_fs_warning *warning, unsigned found, uint64_t lag,
                     const struct tl_status *status)
 {
-  char names[64], repairs[224];
+  char names[64], repairs[212];
   const char *harm;
 
   warning->lag[0] = warning->repair[0] = '\0';

@@ -84,7 +84,7 @@ wire_send (unsigned node, const struct tl_action *a)
 {
   const struct client *r = (const struct client *)(const void *)a->request;
   uint64_t first = a->frame.offset / TL_BLOCK;
-  unsigned conn;
+  unsigned conn = 0;
   struct conn *c = find_conn (a->conn, &conn);
   struct packet *p;
 
