@@ -1,6 +1,16 @@
 subdir('lib')
 
-libm = meson.get_compiler('c').find_library('m')
+ublk_sources = files('attach/ublk_none.c')
+if uring.found()
+  ublk_sources = files('attach/stand_in.c', 'attach/ublk.c',
+    'attach/ublk_control.c', 'attach/ublk_record.c')
+endif
+client_args = expat.found() ? [] : ['-DWITHOUT_PACEMAKER']
+if not system_wide
+  client_args += '-DPLUGIN_DIRECTORY="@0@"'.format(plugin_dir)
+endif
+
+libm = cc.find_library('m')
 client_needs = [lib_dep, node_dep, probes_dep, proof_dep, jansson, libm, libnbd,
   setup_dep, netlink, threads, dependency('blkid')]
 client = static_library('twinlog-client',
@@ -20,10 +30,6 @@ client = static_library('twinlog-client',
   'attach/protect.c',
   'attach/rules.c',
   'attach/sectors.c',
-  'attach/stand_in.c',
-  'attach/ublk.c',
-  'attach/ublk_control.c',
-  'attach/ublk_record.c',
   'attach/watch.c',
   'bench/bench.c',
   'bench/channel.c',
@@ -154,6 +160,8 @@ client = static_library('twinlog-client',
   'wait.c',
   'watch.c',
   'write_through.c',
+  ublk_sources,
+  c_args: client_args,
   dependencies: client_needs,
   include_directories: inc)
 client_dep = declare_dependency(link_with: client,
@@ -209,17 +217,20 @@ twinlog_arbiter_disk = executable('twinlog-arbiter-disk',
   dependencies: [ballot_dep, lib_dep, state_dep, jansson, xxhash,
     dependency('blkid')],
   install: true)
+etcd_sources = files('arbiter/etcd/none.c')
+if curl.found()
+  etcd_sources = files(
+    'arbiter/etcd/ask.c',
+    'arbiter/etcd/config.c',
+    'arbiter/etcd/http.c',
+    'arbiter/etcd/main.c',
+    'arbiter/etcd/record.c',
+    'arbiter/settings.c',
+    'arbiter/words.c')
+endif
 twinlog_arbiter_etcd = executable('twinlog-arbiter-etcd',
-  'arbiter/common.c',
-  'arbiter/etcd/ask.c',
-  'arbiter/etcd/config.c',
-  'arbiter/etcd/http.c',
-  'arbiter/etcd/main.c',
-  'arbiter/etcd/record.c',
-  'arbiter/settings.c',
-  'arbiter/words.c',
-  dependencies: [ballot_dep, lib_dep, jansson, gnutls,
-    dependency('libcurl', version: '>=7.87')],
+  'arbiter/common.c', etcd_sources,
+  dependencies: [ballot_dep, lib_dep, jansson, gnutls, curl],
   install: true)
 twinlog_arbiter_seed = executable('twinlog-arbiter-seed',
   'arbiter/common.c',
@@ -251,10 +262,9 @@ serve_sources = files(
   'serve/packets.c',
   'serve/stock.c')
 # Its start is part of the clients' pause, so it links few libraries.
-serve_needs = [lib_dep, expiry_dep, netlink,
-  dependency('sqlite3', version: '>=3.36')]
+serve_needs = [lib_dep, expiry_dep, netlink, dependency('sqlite3')]
 twinlog_serve = executable('twinlog-serve', 'serve/main.c', serve_sources,
   dependencies: serve_needs,
   install: true)
 
-subdir('ocf')
+subdir('ocf', if_found: expat)

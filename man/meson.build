@@ -70,6 +70,9 @@ foreach link, name : manual_links
     install_dir: get_option('mandir') / 'man' + link.split('.')[1])
 endforeach
 
+if not with_all_tests
+  subdir_done()
+endif
 test('manual', python,
   args: files('../tests/man/check-man'),
   env: test_environment,

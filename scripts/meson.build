@@ -40,9 +40,10 @@ install_data('modules-load.conf', rename: 'twinlog.conf',
 # The user of the nodes.  A package makes it when it is installed.
 install_data('sysusers.conf', rename: 'twinlog.conf',
   install_dir: lib / 'sysusers.d')
-meson.add_install_script('sh', '-c',
-  '[ -n "$DESTDIR" ] || [ "$(id -u)" != 0 ] || [ ! -d /run/systemd/system ] || '
-  + 'systemd-sysusers')
+if system_wide
+  meson.add_install_script('sh', '-c', '[ -n "$DESTDIR" ] || '
+    + '[ "$(id -u)" != 0 ] || [ ! -d /run/systemd/system ] || systemd-sysusers')
+endif
 
 # What is configured is in /etc, for a prefix of /usr/local too.
 etc = get_option('sysconfdir')

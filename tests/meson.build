@@ -4,7 +4,6 @@
 add_test_setup('default', is_default: true,
   exclude_suites: ['long', 'vm'])
 
-python = find_program('/usr/bin/python3')
 test_variables = {
   'TWINLOG_BUILD': meson.project_build_root(),
   'TWINLOG_SOURCE': meson.project_source_root(),
@@ -18,11 +17,15 @@ subdir('unit')
 subdir('sim')
 subdir('explore')
 subdir('ballot')
+subdir('integration/oracle')
+if not with_all_tests
+  message('The tests with real nodes need etcd, pacemaker and ublk: left out')
+  subdir_done()
+endif
 subdir('core')
 subdir('fuzz')
 subdir('threads')
 subdir('integration')
-subdir('integration/oracle')
 subdir('fault')
 subdir('vm')
 subdir('pacemaker')

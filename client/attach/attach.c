@@ -4,6 +4,7 @@
 #include "attach/device.h"
 #include "attach/hold.h"
 #include "attach/agent.h"
+#include "attach/ublk.h"
 #include "control.h"
 
 #include "config/typed.h"
@@ -59,6 +60,7 @@ attach_check_options (const struct arguments *arguments, char *error,
   const char *reconnect = arguments->value[OPTION_RECONNECT];
   const char *word = arguments->value[OPTION_DRIVER];
   enum driver driver = attach_driver (arguments);
+  char why[64];
 
   if (device && device_parse (device) == DEVICE_NONE) {
     snprintf (error, error_size,
@@ -73,6 +75,8 @@ attach_check_options (const struct arguments *arguments, char *error,
     return command_explain (-1, error, error_size,
                             "--device %s is not a device of --driver %s",
                             device, word);
+  if (driver == DRIVER_UBLK && ublk_check_build (why, sizeof why) != TL_DONE)
+    return command_explain (-1, error, error_size, "%s; use --driver nbd", why);
   if (reconnect && !parse_reconnect (reconnect)) {
     snprintf (error, error_size,
               "--reconnect %s: expected whole seconds from 1 to %d", reconnect,

@@ -42,6 +42,12 @@ ublk_is_safe_on (const char *release)
 }
 
 int
+ublk_check_build (char *error, size_t error_size)
+{
+  return TL_DONE;
+}
+
+int
 ublk_probe (char *error, size_t error_size)
 {
   struct run modprobe = {

@@ -17,6 +17,9 @@ struct kernel_device;
 /* Does Linux of this RELEASE (uname -r) survive the death of a ublk server? */
 bool ublk_is_safe_on (const char *release);
 
+/* Fails in a build without ublk, which has only ublk_none.c. */
+int ublk_check_build (char *error, size_t error_size);
+
 /* Can this machine make one?  Loads the module if necessary. */
 int ublk_probe (char *error, size_t error_size);
 

@@ -20,6 +20,11 @@
 #include <unistd.h>
 
 #define PLUGIN "plugins/twinlog/nbdkit-twinlog-plugin.so"
+#ifdef PLUGIN_DIRECTORY /* one that nbdkit does not search */
+#define INSTALLED PLUGIN_DIRECTORY "/nbdkit-twinlog-plugin.so"
+#else
+#define INSTALLED "twinlog"
+#endif
 #define ARBITER "twinlog-arbiter-file"
 #define LIMIT 30000 /* milliseconds for each step of the start */
 #define INTERVAL 20 /* milliseconds between questions */
@@ -35,7 +40,7 @@ pair_path (char *path, size_t size, const char *directory, const char *name,
 /* ---- The plan ---- */
 
 /* The arbiter lies beside this program, or is in PATH.  The plugin is that of
- * the build tree where this program runs from one, else nbdkit finds it.
+ * the build tree where this program runs from one, else the installed one.
  */
 static void
 find_programs (struct pair_plan *plan)
@@ -56,7 +61,7 @@ find_programs (struct pair_plan *plan)
             arbiter, plan->directory);
   snprintf (plan->plugin, sizeof plan->plugin, "%s/../" PLUGIN, here);
   if (access (plan->plugin, R_OK) == -1)
-    strcpy (plan->plugin, "twinlog");
+    strcpy (plan->plugin, INSTALLED);
 }
 
 /* May this process, and so the nodes, lock that much memory?  They raise the

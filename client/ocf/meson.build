@@ -1,6 +1,5 @@
-# The resource agents.  Pacemaker looks for them in one place, whatever the
-# prefix is.
-ocf_needs = [client_dep, pacemaker_dep, dependency('expat')]
+# The resource agents.
+ocf_needs = [client_dep, pacemaker_dep, expat]
 ocf_dep = declare_dependency(dependencies: ocf_needs,
   link_with: static_library('twinlog-ocf', 'fencing.c', 'lost_log.c', 'ocf.c',
     'resource.c', dependencies: ocf_needs))
@@ -10,5 +9,5 @@ foreach name, source : {'twinlog': 'volume.c', 'device': 'device.c'}
     c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
     dependencies: ocf_dep,
     install: true,
-    install_dir: '/usr/lib/ocf/resource.d/twinlog')
+    install_dir: ocf_dir / 'resource.d/twinlog')
 endforeach

@@ -20,4 +20,4 @@ plugin = shared_module('nbdkit-twinlog-plugin',
   ],
   include_directories: inc,
   install: true,
-  install_dir: nbdkit.get_variable('plugindir'))
+  install_dir: plugin_dir)

@@ -12,7 +12,10 @@ rooms += files(
   'server.c',
   'stall.c',
   'timeouts.c',
-  'ublk.c',
-  'ublk_queue.c',
   'window.c',
 )
+if uring.found()
+  rooms += files('ublk.c', 'ublk_queue.c')
+else
+  rooms += files('ublk_none.c')
+endif

@@ -6,3 +6,14 @@ test('package', python,
   depends: [bench_depends, twinlog_serve, twinlog_unit],
   suite: 'integration',
   timeout: 1200)
+
+foreach name : ['options', 'minimal', 'debug', 'minsize', 'release']
+  test('builds-' + name, python,
+    args: [files('test_builds.py'), 'test_' + name],
+    env: test_environment,
+    depends: [plugin, twinlog],
+    suite: ['integration', 'long'],
+    # The compilers would make other tests miss their deadlines.
+    is_parallel: name == 'options',
+    timeout: 3600)
+endforeach

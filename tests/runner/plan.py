@@ -12,6 +12,9 @@ ROOT = Path(__file__).resolve().parents[2]
 BUILD = ROOT / 'build'
 QUICK, DEFAULT, ALL = range(3)
 
+# A missing library must not silently remove tests.
+STRICT = ('-Dwerror=true', '-Dauto_features=enabled')
+
 HOUR = 3600
 PATIENCE = 4  # multiplies the timeouts of the tests
 IDLE_PATIENCE = 20  # the same at idle priority
@@ -62,7 +65,7 @@ def size_of(suites: list[str]) -> int:
 
 def meson_tests(build: Path, *options: str) -> Iterator[tuple[int, Job]]:
     """Configures BUILD.  Yields its tests, each with its smallest run."""
-    output(shell('configure', build, *options))
+    output(shell('configure', build, *STRICT, *options))
     tests = json.loads(output(['meson', 'introspect', '--tests', str(build)]))
     for test in tests:
         suites = [suite.partition(':')[2] for suite in test['suite']]
@@ -153,7 +156,7 @@ def other_jobs(size: int) -> Iterator[Job]:
 
 def main_build() -> Job:
     """It runs before all other jobs."""
-    return Job('build', 'build', shell('build', BUILD), HOUR)
+    return Job('build', 'build', shell('build', BUILD, *STRICT), HOUR)
 
 
 def jobs(size: int) -> list[Job]:

@@ -7,8 +7,10 @@ foreach name : ['answers', 'arguments', 'control', 'exports', 'help',
     'test_' + name + '.c', dependencies: [unit_dep, table_dep, labels_dep])}
 endforeach
 
-unit_programs += {'client-fencing': executable('test_fencing', 'test_fencing.c',
-  dependencies: [unit_dep, ocf_dep])}
+if expat.found()
+  unit_programs += {'client-fencing': executable('test_fencing',
+    'test_fencing.c', dependencies: [unit_dep, ocf_dep])}
+endif
 
 unit_programs += {'client-trial': executable('test_trial', 'test_trial.c',
   dependencies: [unit_dep, client_dep],

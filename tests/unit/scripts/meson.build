@@ -4,6 +4,9 @@ test('scripts-arbiter-file', find_program('test-arbiter-file.sh'),
 test('scripts-arbiter-file-full', with_tmpfs,
   args: ['64k', files('test-arbiter-file-full.sh'), arbiter_file],
   suite: 'unit', timeout: 300)
+if not curl.found()
+  subdir_done()
+endif
 test('scripts-completion', find_program('test-completion.sh'),
   args: [meson.project_source_root() / 'scripts/completion/twinlog',
     twinlog.full_path()],
