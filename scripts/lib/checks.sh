@@ -3,15 +3,15 @@
 # the caller sets ROOT.
 
 # configure DIR [MESON OPTION...]: afterwards meson's list of tests is current.
+# Only --reconfigure finds the libraries that were installed in the meantime.
 configure() {
   local dir=$1
   shift
-  { [ -f "$dir/build.ninja" ] || meson setup "$dir" "$ROOT" "$@"; } &&
-    meson configure "$dir" -Dwerror=true &&
-    ninja -C "$dir" build.ninja
+  [ ! -f "$dir/build.ninja" ] || set -- --reconfigure "$@"
+  meson setup "$@" "$dir" "$ROOT"
 }
 
-# build DIR [MESON OPTION...]: configures where needed, then builds all.
+# build DIR [MESON OPTION...]: configures, then builds all.
 build() {
   configure "$@" && ninja -C "$1"
 }
@@ -28,9 +28,20 @@ digest_of_sources() {
   sources | sort | xargs -d '\n' sha256sum 2>/dev/null | sha256sum | cut -c 1-16
 }
 
+# Version 14 defines the format. Later versions put spaces differently, so they
+# check only the line breaks.
 check_format() {
+  local file files status=0
   cd "$ROOT" || return
-  sources | grep '\.[ch]$' | xargs -d '\n' clang-format-14 --dry-run -Werror
+  mapfile -t files < <(sources | grep '\.[ch]$')
+  if [[ $(clang-format --version) = *" version 14."* ]]; then
+    clang-format --dry-run -Werror "${files[@]}"
+    return
+  fi
+  for file in "${files[@]}"; do
+    clang-format "$file" | diff -uw "$file" - || status=1
+  done
+  return "$status"
 }
 
 check_shell() {
@@ -64,7 +75,7 @@ check_tidy() {
   local log=$1/meson-logs/clang-tidy.txt
   cd "$ROOT" || return
   sources | grep '\.c$' |
-    xargs -d '\n' -n 4 -P "$(nproc)" clang-tidy-14 -p "$1" --quiet \
+    xargs -d '\n' -n 4 -P "$(nproc)" clang-tidy -p "$1" --quiet \
       2>"$log" && return
   grep -E 'error|rror while' "$log"
   return 1

@@ -77,7 +77,7 @@ FINDING = re.compile(r"^violation: (.*)|(\S+ runtime error: .*)|"
 
 
 def build(folder, names):
-    for program in ("meson", "clang-14", "llvm-cov-14"):
+    for program in ("meson", "clang", "llvm-cov"):
         if not shutil.which(program):
             raise Failed(f"there is no {program}; install it with "
                          "scripts/install-packages run test")
@@ -85,7 +85,7 @@ def build(folder, names):
         # Without a path, each program leaves its counts where it was started.
         counts = shlex.quote(f"-fprofile-instr-generate={folder}/last.profraw")
         # Warnings are for the build with gcc to judge.
-        run(["env", "CC=clang-14", "meson", "setup", folder, "-Dwerror=false",
+        run(["env", "CC=clang", "meson", "setup", folder,
              "-Db_sanitize=address,undefined", "-Db_lundef=false",
              f"-Dc_args={FLAGS} {SPEED[folder]} {counts}",
              f"-Dc_link_args={counts}"], ROOT, "meson setup")
@@ -96,7 +96,7 @@ def build(folder, names):
 
 def in_order():
     """What starts a program with its address space in the usual order: where
-    the kernel shuffles 32 bits of it, the sanitizers of clang-14 may crash.
+    the kernel shuffles 32 bits of it, the sanitizers of clang 14 may crash.
     """
     words = ["setarch", "-R"]
     return words if look([*words, "true"], ROOT)[0] == 0 else []
@@ -149,7 +149,7 @@ def coverage(folder, name):
     them, with its count, goes to NAME.lines.
     """
     results = folder / "results"
-    run(["llvm-profdata-14", "merge", "-o", f"{name}.profdata",
+    run(["llvm-profdata", "merge", "-o", f"{name}.profdata",
          f"{name}.profraw"], results, "llvm-profdata")
     words = [folder / "tests/fuzz" / name,
              f"-instr-profile={results / name}.profdata",
@@ -157,8 +157,8 @@ def coverage(folder, name):
              *(file for pattern in TARGETS[name].files.split()
                for file in sorted(ROOT.glob(pattern)))]
     (results / f"{name}.lines").write_text(
-        output(["llvm-cov-14", "show", *words]))
-    summary = output(["llvm-cov-14", "export", "-summary-only", *words])
+        output(["llvm-cov", "show", *words]))
+    summary = output(["llvm-cov", "export", "-summary-only", *words])
     lines = json.loads(summary)["data"][0]["totals"]["lines"]
     return lines["covered"], lines["count"]
 

@@ -80,6 +80,9 @@ def new_client():
     """A handle of libnbd that can ask for extents once it is connected."""
     client = nbd.NBD()
     client.add_meta_context(nbd.CONTEXT_BASE_ALLOCATION)
+    # Tests send more than the advertised maximum, as the kernel's client may.
+    client.set_strict_mode(client.get_strict_mode()
+                           & ~getattr(nbd, 'STRICT_PAYLOAD', 0))
     return client
 
 
