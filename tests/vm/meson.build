@@ -39,6 +39,8 @@ vm_tests = {
 }
 
 vm_depends = integration_depends + oracle_tools + [agent, nfs_writer, tsc]
+# For scripts/zfs-lab.
+alias_target('lab', plugin, twinlog, oracle_tools, agent, nfs_writer, tsc)
 foreach name, seconds : vm_tests
   test('vm-' + name, python,
     args: files('test_@0@.py'.format(name)),
@@ -147,4 +149,21 @@ foreach name, what : {
     suite: name == 'device' ? ['vm'] : ['vm', 'long'],
     is_parallel: name not in ['changes', 'plug'],
     timeout: 3600)
+endforeach
+
+# Debian 13 guests, with its own kernel and OpenZFS and with those of backports.
+foreach kind, linux : {'trixie': '6.12', 'backports': 'backports'}
+  foreach function, script : {
+    'plug': 'plug', 'changes': 'through', 'faults': 'through',
+    'refused': 'through',
+  }
+    test('vm-@0@_@1@'.format(kind, function), find_program('env'),
+      args: ['TWINLOG_DEBIAN=13', 'TWINLOG_LINUX=' + linux, python.full_path(),
+        files('test_@0@.py'.format(script)), 'test_' + function],
+      env: test_environment,
+      depends: vm_depends,
+      suite: ['vm', 'long'],
+      is_parallel: false,
+      timeout: 3600)
+  endforeach
 endforeach

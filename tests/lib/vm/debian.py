@@ -1,4 +1,4 @@
-"""A lab whose machines are a Debian 12 with systemd; each has a disk of its own
+"""A lab whose machines are a Debian with systemd; each has a disk of its own
 that outlives a power cut.  What an administrator would type is typed here.
 
 TWINLOG_PACKAGE: the package to install (one that is built of this checkout).

@@ -33,6 +33,9 @@ READY = b'twinlog-agent: ready'
 SECTOR = 512
 SLOW = 600  # seconds for what takes a few where nothing else runs
 CLONE_NEWNET = 0x40000000
+# A test that asks for no particular system gets NBD devices on every host.
+DRIVERS = ('' if {'TWINLOG_DEBIAN', 'TWINLOG_LINUX'} & set(os.environ)
+           else ' module_blacklist=ublk_drv')
 
 Result = namedtuple('Result', 'status output')
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -95,7 +98,7 @@ class Machine:
             '-kernel', lab.path('vmlinuz'), '-initrd', lab.path(self.initrd),
             '-append', 'console=ttyS0 quiet panic=-1 tsc=reliable'
                        ' clocksource=tsc no_timer_check net.ifnames=0'
-                       f' ipv6.disable={int(not self.ipv6)}{lab.clock}'
+                       f' ipv6.disable={int(not self.ipv6)}{lab.clock}{DRIVERS}'
                        f' twinlog.node={name} {self.kernel_options}',
             '-chardev', f'socket,id=console,path={self.console},server=on,'
                         f'wait=off,logfile={self.log_path},logappend=on',

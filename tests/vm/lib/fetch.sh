@@ -1,27 +1,10 @@
 # shellcheck shell=bash
 # Debian's packages, fetched with an apt configuration of its own: the lists,
 # the sources and the packages of this machine stay as they are. To be sourced;
-# the caller sets -eu, HERE (tests/vm) and has say and fail.
+# the caller sets -eu and HERE (tests/vm).
 
-# Which kernel and which OpenZFS. ZFS_FROM follows the name of a package for apt.
-LINUX=${TWINLOG_LINUX:-6.1}
-case $LINUX in
-  6.1) IMAGE=linux-image-amd64 ZFS=${TWINLOG_ZFS:-bookworm} ;;
-  6.12) IMAGE=linux-image-6.12-amd64 ZFS=${TWINLOG_ZFS:-backports} ;;
-  *)
-    echo "${0##*/}: TWINLOG_LINUX is 6.1 or 6.12, not \"$LINUX\"" >&2
-    exit 2
-    ;;
-esac
-case $LINUX:$ZFS in
-  6.1:bookworm | *:none) ZFS_FROM= ;;
-  *:backports) ZFS_FROM=/bookworm-backports ;;
-  *)
-    echo "${0##*/}: TWINLOG_ZFS is backports, none, or with Linux 6.1" \
-      "bookworm, not \"$ZFS\"" >&2
-    exit 2
-    ;;
-esac
+# shellcheck source=release.sh
+. "$(dirname "${BASH_SOURCE[0]}")/release.sh"
 
 # own_apt DIR COMMAND...: an apt command with the configuration in DIR.
 own_apt() {
@@ -30,60 +13,97 @@ own_apt() {
   APT_CONFIG=$dir/apt.conf "$@"
 }
 
-# configure_apt DIR: the mirrors that this machine has, and contrib.
+# The mirrors that this machine has, for the guests' release and with contrib.
+apt_sources() {
+  local site suite
+  # shellcheck disable=SC2016  # these are apt's variables
+  apt-get indextargets --format '$(REPO_URI) $(CODENAME)' \
+    'Created-By: Packages' 'Origin: Debian' | sort -u |
+    while read -r site suite; do
+      case $suite in
+        "$HOST_SUITE" | "$HOST_SUITE"-updates | "$HOST_SUITE"-security)
+          echo "deb $site $SUITE${suite#"$HOST_SUITE"} main contrib"
+          ;;
+      esac
+      if [ -n "$LINUX_FROM$ZFS_FROM" ] && [ "$suite" = "$HOST_SUITE" ]; then
+        echo "deb $site $SUITE-backports main contrib"
+      fi
+    done
+}
+
+# configure_apt DIR
 configure_apt() {
-  local dir=$1 site release
+  local dir=$1
   mkdir -p "$dir/lists" "$dir/cache" "$dir/debs"
-  while read -r site release; do
-    echo "deb $site $release main contrib"
-    if [ -n "$ZFS_FROM" ] && [ "$release" = bookworm ]; then
-      echo "deb $site bookworm-backports main contrib"
-    fi
-  done >"$dir/sources.list" < <(
-    # shellcheck disable=SC2016  # these are apt's variables
-    apt-get indextargets --format '$(REPO_URI) $(RELEASE)' \
-      'Created-By: Packages' 'Origin: Debian' | sort -u)
-  [ -s "$dir/sources.list" ] ||
-    fail "apt knows no mirror of Debian; run apt-get update"
+  apt_sources >"$dir/sources.list"
+  if [ ! -s "$dir/sources.list" ]; then
+    echo "${0##*/}: apt knows no mirror of Debian; run apt-get update" >&2
+    return 1
+  fi
   cat >"$dir/apt.conf" <<END
 Dir::Etc::sourcelist "$dir/sources.list";
 Dir::Etc::sourceparts "-";
 Dir::State::lists "$dir/lists";
+Dir::State::status "/dev/null";
 Dir::Cache "$dir/cache";
 APT::Sandbox::User "root";
 END
 }
 
-# newest_kernel DIR: such as 6.1.0-57-amd64.
-newest_kernel() {
-  own_apt "$1" apt-cache depends "$IMAGE" |
-    sed -n "s/^ *Depends: linux-image-\(${LINUX/./\\.}\..*\)\$/\1/p" | head -n 1
+# dependencies DIR PACKAGE PATTERN: those that match the extended expression.
+dependencies() {
+  own_apt "$1" apt-cache depends "$2" | sed -En "s,^ *Depends: ($3)\$,\1,p"
 }
 
 # kernel_packages DIR: the kernel, and what compiles modules for it.
 kernel_packages() {
   echo "linux-image-$KERNEL"
+  dependencies "$1" "linux-image-$KERNEL" 'linux-(base|binary|modules)-.*'
   [ "$ZFS" != none ] || return 0
   echo "linux-headers-$KERNEL"
-  own_apt "$1" apt-cache depends "linux-headers-$KERNEL" |
-    sed -n "s,^ *Depends: \(linux-\(headers\|kbuild\)-.*\),\1,p"
+  dependencies "$1" "linux-headers-$KERNEL" 'linux-(headers|kbuild)-.*'
 }
 
 # zfs_packages DIR: the names of its libraries change with the version.
 zfs_packages() {
   printf '%s\n' {zfs-dkms,zfsutils-linux}"$ZFS_FROM"
-  own_apt "$1" apt-cache depends "zfsutils-linux$ZFS_FROM" |
-    sed -n "s|^ *Depends: \(lib.*[0-9]linux\)\$|\1$ZFS_FROM|p"
+  dependencies "$1" "zfsutils-linux$ZFS_FROM" 'lib.*[0-9]linux' |
+    sed "s,\$,$ZFS_FROM,"
 }
 
 # fetch DIR: into DIR/debs what tests/vm/packages lists, the kernel and
-# OpenZFS; sets KERNEL.
+# OpenZFS; sets KERNEL, such as 6.1.0-57-amd64.
 fetch() {
   local dir=$1 names=()
   configure_apt "$dir" && own_apt "$dir" apt-get update -q || return
-  KERNEL=$(newest_kernel "$dir")
-  [ -n "$KERNEL" ] || fail "Debian has no kernel $LINUX here"
-  mapfile -t names < <(sed -e '/^#/d' -e '/^$/d' "$HERE/packages" &&
+  KERNEL=$(dependencies "$dir" "$IMAGE$LINUX_FROM" 'linux-image-[0-9].*')
+  KERNEL=${KERNEL#linux-image-}
+  if [ -z "$KERNEL" ]; then
+    echo "apt finds no $IMAGE$LINUX_FROM for Debian $DEBIAN" >&2
+    return 1
+  fi
+  mapfile -t names < <(listed "$HERE/packages" &&
     kernel_packages "$dir" && zfs_packages "$dir")
   (cd "$dir/debs" && own_apt "$dir" apt-get download -q "${names[@]}")
+}
+
+# unpack DIR PACKAGE-FILE...: with /bin, /sbin and /lib merged into /usr.
+unpack() {
+  local dir=$1 name
+  shift
+  for name in bin sbin lib; do
+    mkdir -p "$dir/usr/$name"
+    ln -s "usr/$name" "$dir/$name"
+  done
+  for name; do
+    dpkg-deb --fsys-tarfile "$name" |
+      tar -C "$dir" -x --keep-directory-symlink || return
+  done
+}
+
+# bootstrap DIR TARGET [OPTION...]: installs the guests' release into the folder
+# TARGET. Its mounts there are hidden from other processes, above all from rm.
+bootstrap() {
+  unshare --mount --propagation private mmdebstrap --mode=root --variant=apt \
+    "${@:3}" "$SUITE" "$2" "$1/sources.list"
 }

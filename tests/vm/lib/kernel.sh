@@ -2,10 +2,10 @@
 # The kernel of the machines: ZFS compiled for it, and the modules they use.
 # To be sourced; the caller sets -eu, HERE, and what fetch.sh does.
 
-# compile_zfs UNPACKED WORK: from the packages in UNPACKED, in WORK; the modules
-# end up in UNPACKED. Neither headers nor sources are installed here.
+# compile_zfs UNPACKED WORK OUT: from the packages in UNPACKED, in WORK, into
+# the new folder OUT. Neither headers nor sources are installed here.
 compile_zfs() {
-  local sources=$1/usr/src extra=$1/lib/modules/$KERNEL/extra
+  local sources=$1/usr/src extra=$2/extra
   local -x KCFLAGS=-g0 # what is stripped at the end need not be made
   # Debian's headers name each other by the path they would be installed at.
   # Type information for the modules would need pahole.
@@ -20,7 +20,8 @@ compile_zfs() {
     make -C "$2/zfs" -j "$(nproc)" &&
     mkdir "$extra" &&
     find "$2/zfs/module" -name '*.ko' -exec cp -t "$extra" {} + &&
-    strip --strip-debug "$extra"/*.ko
+    strip --strip-debug "$extra"/*.ko &&
+    mv -T "$extra" "$3"
 }
 
 # pack_modules UNPACKED OUT: those that tests/vm/modules lists, and ZFS, with
@@ -32,9 +33,8 @@ pack_modules() {
   while read -r name; do
     more=$(modprobe -d "$from" -S "$KERNEL" --show-depends "$name") || return
     list+=$more$'\n'
-  done < <(sed -e '/^#/d' -e '/^$/d' "$HERE/modules"
-    [ "$ZFS" = none ] || echo zfs
-    [ "$LINUX" = 6.1 ] || echo ublk_drv)
+  done < <(listed "$HERE/modules"
+    [ "$ZFS" = none ] || echo zfs)
   sed -n 's/^insmod \([^ ]*\).*/\1/p' <<<"$list" | sort -u |
     xargs cp -t "$out" &&
     find "$out" -name '*.xz' -exec unxz {} + &&

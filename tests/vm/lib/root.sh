@@ -14,18 +14,18 @@ find_program() {
     fi
   done
   PATH=$PATH:/usr/sbin:/sbin command -v "$2" ||
-    fail "$2 is missing; scripts/install-packages test installs it"
+    fail "$2 is missing; scripts/install-packages lab installs it"
 }
 
 # copy_libraries UNPACKED OUT FILE...: all that these are linked with.
 copy_libraries() {
   local unpacked=$1 out=$2 list path
   shift 2
-  path=$unpacked/lib:$unpacked/lib/x86_64-linux-gnu:$unpacked$LIBRARIES
+  path=$unpacked/lib:$unpacked$LIBRARIES:$unpacked$LIBRARIES/systemd
   list=$(LD_LIBRARY_PATH=$path ldd "$@" |
     sed -n -e 's/.* => \(.*\) (0x.*/\1/p' -e '/not found/p' | sort -u)
   if [[ $list = *"not found"* ]]; then
-    fail "a library is missing: $(grep 'not found' <<<"$list" | head -n 1)"
+    fail "a library is missing: $(grep 'not found' <<<"$list" | xargs)"
   fi
   xargs -d '\n' cp -L -t "$out$LIBRARIES" <<<"$list"
 }
@@ -64,7 +64,8 @@ make_root() {
   cp -t "$out/etc" /etc/mke2fs.conf \
     "$unpacked"/etc/{netconfig,protocols,rpc,services}
   for name in l/linux v/vt100 x/xterm x/xterm-256color; do
-    install -D -m 644 "/lib/terminfo/$name" "$out/lib/terminfo/$name"
+    name=$(dpkg -L ncurses-base | grep "/terminfo/$name\$")
+    install -D -m 644 "$name" "$out$name"
   done
   cp -r "$HERE/guest/." "$out"
 }
