@@ -12,11 +12,7 @@ import sys
 import threading
 import time
 
-from lib import agents, cockpit, nodes, pair
-
-
-class Site(agents.Site):
-    pair_type = pair.Pair  # no relay adds to the latency
+from lib import agents, cockpit, nodes, pair, verdicts
 
 
 def write(node, done):
@@ -29,8 +25,8 @@ def write(node, done):
 
 def test_picture():
     with cockpit.cockpit_files() as files:
-        site = Site(deadline=5, size='64M', spool=True,
-                    names=('alpha', 'beta')).start()
+        site = verdicts.prepared(
+            size='64M', spool=True, names=('alpha', 'beta')).start()
         session = cockpit.Session(files, site.a.environment(),
                                   nbdkit=site.a.node.log_path)
         page, done = cockpit.Browser(), threading.Event()
@@ -53,5 +49,6 @@ if __name__ == '__main__':
         sys.exit(__doc__)
     SECONDS = float(sys.argv.pop()) if len(sys.argv) == 3 else 305
     FILE = os.path.abspath(sys.argv.pop())
+    agents.Site.pair_type = pair.Pair  # no relay adds to the latency
     nodes.own_socket = True
     pair.main(test_picture)
