@@ -41,6 +41,7 @@ static const char usage[] =
     "  --disks \"DEV DEV DEV\"  instead of arbiter-disks=; not for seed\n"
     "  --timeout S            seconds to wait for the arbiter; not for seed\n"
     "  --json                 status of disks: print JSON, for programs\n"
+    "  --dry-run              init: only check the disks\n"
     "  --force                seed: even if the nodes are not connected;\n"
     "                         erase: even if the arbiter is lost thereby\n"
     "  --other COMMAND        test: reaches the peer, such as \"ssh beta\"\n"
@@ -49,7 +50,7 @@ static const char usage[] =
     "Example:\n"
     "  twinlog arbiter status slog0\n";
 
-enum { CONFIG, DISKS, TIMEOUT, JSON, FORCE, OTHER, ROUNDS, N_OPTIONS };
+enum { CONFIG, DISKS, TIMEOUT, JSON, FORCE, OTHER, ROUNDS, DRY_RUN, N_OPTIONS };
 
 static const char *value[N_OPTIONS];
 static bool given[N_OPTIONS];
@@ -63,6 +64,7 @@ static const struct option_spec options[] = {
     [FORCE] = {"force", .given = &given[FORCE]},
     [OTHER] = {"other", "COMMAND", &value[OTHER], .given = &given[OTHER]},
     [ROUNDS] = {"rounds", "N", &value[ROUNDS], .given = &given[ROUNDS]},
+    [DRY_RUN] = {"dry-run", .given = &given[DRY_RUN]},
     [N_OPTIONS] = {0}};
 
 struct job {
@@ -255,7 +257,7 @@ static const struct subcommand {
 } subcommands[] = {{"status", show, USUAL | HAS (JSON), false},
                    {"seed", NULL, HAS (CONFIG) | HAS (FORCE), false},
                    {"test", test, USUAL | HAS (OTHER) | HAS (ROUNDS), false},
-                   {"init", pass_on, USUAL, false},
+                   {"init", pass_on, USUAL | HAS (DRY_RUN), false},
                    {"add", pass_on, USUAL, true},
                    {"erase", pass_on, USUAL | HAS (FORCE), true},
                    {0}};

@@ -109,6 +109,8 @@ def test_damaged():
              ' --no-reread --no-tell-kernel -w never -W never "$0"',
              lun.attach())
         equal(lun.run('read').stderr, '', 'a read after the repair')
+    equal(lun.run('erase', lun.partition, '--force').stderr, '', 'erase')
+    equal(lun.run('init').stderr, '', 'init after erase')
 
 
 def kill_helper():

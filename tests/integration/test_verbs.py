@@ -99,6 +99,7 @@ def test_disk_arbiter():
     site = with_disks(disks)
     a, (first, second, _) = site.a, disks.paths
     says(a, 'arbiter status slog0', 'twinlog arbiter init', expect=UNKNOWN)
+    says(a, 'arbiter init slog0 --dry-run')
     says(a, 'arbiter init slog0', 'ready on 3 disks')
     site.pair.create()
     says(a, 'status slog0', '  arbiter:answers\n')
