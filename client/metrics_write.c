@@ -77,7 +77,7 @@ static const struct value {
      NULL,
      {{"resident-bytes", NULL}}},
     {{"out_of_sync_bytes", "gauge",
-      "Bytes that are out of sync between the copies."},
+      "Bytes that may differ between the copies."},
      NULL,
      NULL,
      {{"out-of-sync", NULL}}},

@@ -123,7 +123,8 @@ advise_create (const struct tl_core *c, char *why, size_t size)
   else if (has_copy)
     snprintf (why, size,
               "its %s holds data, but its state file is missing: stop the node "
-              "and restore the file; or %s, which discards the data",
+              "and put that file back, never a backup; or %s, which discards "
+              "the data",
               c->config.spool ? "spool" : "RAM",
               c->config.spool ? "blank the spool"
                               : "remove the files of store=");
@@ -157,28 +158,28 @@ advise_force (const struct tl_core *c, const char *left, char *why, size_t size)
 
   if (peer_may_have_more (c))
     snprintf (why, size,
-              "node %.32s may have newer data: see twinlog status there first; "
-              "if not, %s continues with %s",
+              "node %.32s may have a better copy: see twinlog status there "
+              "first; if not, %s continues with %s",
               node, command.text, left);
   else if (better == BETTER_UNKNOWN)
     snprintf (why, size,
-              "node %.32s may or may not have newer data: %s continues with "
-              "the copy of the node where you run it",
+              "node %.32s may or may not have a better copy: %s continues "
+              "with the copy of the node where you run it",
               node, command.text);
   else if (better == BETTER_OURS)
     snprintf (why, size,
-              "node %.32s has no newer data: %s continues with %s; see first "
+              "node %.32s has no better copy: %s continues with %s; see first "
               "\"No node has all the data\" in twinlog-recovery(7)",
               node, command.text, left);
   else if (c->peer.restored.id != 0)
     snprintf (why, size,
-              "node %.32s has newer data, from its spool: promote it there, as "
-              "its status says",
+              "node %.32s has a better copy, from its spool: promote it there, "
+              "as its status says",
               node);
   else
     snprintf (why, size,
-              "node %.32s has newer but incomplete data: to continue with it, "
-              "run %s there",
+              "node %.32s has a better copy, which may lack writes: to "
+              "continue with it, run %s there",
               node, command.text);
 }
 

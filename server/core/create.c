@@ -57,14 +57,14 @@ create_blocked (struct tl_core *c)
   if (c->spool.found.id != 0)
     return text (c,
                  "the spool of node %s holds data of a volume whose state file "
-                 "is missing: stop it and restore the file; or remove the "
-                 "spool, which discards the data",
+                 "is missing: stop it and put that file back, never a backup; "
+                 "or remove the spool, which discards the data",
                  c->node);
   if (c->kept->data != TL_EMPTY)
     return text (c,
                  "the RAM of node %s holds data of a volume whose state file "
-                 "is missing: stop it and restore the file; or remove the "
-                 "files of store=, which discards the data",
+                 "is missing: stop it and put that file back, never a backup; "
+                 "or remove the files of store=, which discards the data",
                  c->node);
   return NULL;
 }

@@ -52,8 +52,8 @@ tl_gate_warn (struct tl_node *node)
   tl_lock (node);
   if (tl_keys_mode (node->gate.keys) == TL_TLS_ON)
     tl_log_add (node, false,
-                "warning: tls=on accepts an unauthenticated peer: remove it "
-                "once both nodes have their keys");
+                "warning: tls=on accepts an unauthenticated peer: remove "
+                "that setting once both nodes have their keys");
   else if (!node->gate.keys && i < node->n_given) {
     tl_address_format (&node->peer.at[i], text);
     tl_log_add (

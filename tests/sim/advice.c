@@ -111,7 +111,7 @@ judge (struct sim *sim, struct node *node)
                  node->name);
   if (!node_connected (sim, node) || node_primary (sim, other))
     return;
-  if (says (sim, node, "has no newer data") && has_more (sim, other))
+  if (says (sim, node, "has no better copy") && has_more (sim, other))
     sim_violate (sim, "H2: %s advises to force it, and %s has more", node->name,
                  other->name);
   if (says (sim, node, "accepts that") && node->hello_view == node->stored_id &&

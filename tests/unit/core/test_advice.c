@@ -122,7 +122,8 @@ START_TEST (empty_beside_an_older_state)
     start_both ();
     cluster_pass (&c, 2 * DEADLINE);
     assert_says (advice (1), "promote v --force there");
-    assert_says (advice (1), has_record ? "has newer" : "only an older state");
+    assert_says (advice (1),
+                 has_record ? "has a better copy" : "only an older state");
     ck_assert_int_eq (s.peer_disk, TL_DISK_RESTORED);
     assert_says (advice (0), "--force continues with this older state");
     ck_assert_int_eq (cluster_command (&c, 0, TL_CMD_PROMOTE, TL_FORCE),
@@ -150,7 +151,7 @@ START_TEST (two_older_states)
     cluster_start (&c, 0);
     cluster_pass (&c, 2 * DEADLINE);
     assert_says (advice (1), "promote v --force there");
-    assert_says (advice (0), "node b has no newer data");
+    assert_says (advice (0), "node b has no better copy");
     cluster_free (&c);
   }
 }
@@ -176,7 +177,7 @@ START_TEST (same_position)
   start_both ();
   cluster_pass (&c, 2 * DEADLINE);
   assert_says (advice (1), "promote v --force there");
-  assert_says (advice (0), "node b has no newer data");
+  assert_says (advice (0), "node b has no better copy");
 
   /* A later view with another primary changes neither checkpoint. */
   c.fail_spools = 3;
@@ -187,7 +188,7 @@ START_TEST (same_position)
   cluster_pass (&c, 2 * DEADLINE);
   ck_assert_str_eq (status_of (0)->view.primary, "b");
   assert_says (advice (1), "promote v --force there");
-  assert_says (advice (0), "node b has no newer data");
+  assert_says (advice (0), "node b has no better copy");
   cluster_free (&c);
 }
 END_TEST
@@ -205,7 +206,7 @@ START_TEST (ram_is_newer)
   cluster_start (&c, 0);
   cluster_pass (&c, 2 * DEADLINE);
   assert_says (advice (0), "promote v --force there");
-  assert_says (advice (1), "node a has no newer data");
+  assert_says (advice (1), "node a has no better copy");
   cluster_free (&c);
 }
 END_TEST

@@ -55,7 +55,7 @@ START_TEST (invalid_checkpoints)
   start_both ();
   cluster_pass (&c, 2 * DEADLINE);
   assert_says (status_of (1)->may_promote_reason, "--force there");
-  assert_says (status_of (0)->may_promote_reason, "has no newer data");
+  assert_says (status_of (0)->may_promote_reason, "has no better copy");
   cluster_free (&c);
 }
 END_TEST
