@@ -46,10 +46,12 @@ function work(spool, size) {
  */
 export function doubleCrash(status, stale) {
   const unknown = 'If both crash, the loss is unknown';
+  const lost = 'If both crash, the volume’s data may be lost';
+  const own = status.spool;
   const through = status['survival-reason'] === 'write-through';
   const current = [
     {name: status.node, disk: status['disk-state'], set: status.parameters,
-     spool: status.spool ? status.spool.state : 'none'},
+     spool: own ? own.state : 'none'},
     {name: peerName(status), disk: status['peer-disk-state'],
      set: status['peer-parameters'],
      spool: status['peer-spool-state'] || 'unknown'},
@@ -58,11 +60,19 @@ export function doubleCrash(status, stale) {
   const lags = synced.map(({set}) => set && set['spool-lag'])
     .flatMap(lag => typeof lag === 'number' ? [lag] : []);
 
-  if (stale || status['survival-verdict'] === 'unknown')
+  if (stale || !['yes', 'no'].includes(status['survival-verdict'] || '') ||
+      status['survival-reason'] === 'split-brain')
     return {tone: 'warning', long: unknown};
   if (through)
     return {tone: 'good', long: 'If both crash, no write would be lost',
             reason: 'write-through is on'};
+  // The peer does not report its medium, which is probably the same.
+  if (own && own.volatile)
+    return {tone: 'warning', long: lost,
+            reason: `the spool of ${status.node} is in RAM`};
+  if (lags.length && own && own['lag-warning'])
+    return {tone: 'warning', long: 'If both crash, the file system is at risk',
+            reason: own['lag-warning']};
   if (lags.length) {
     const lag = Math.max(...lags);
 
@@ -76,7 +86,7 @@ export function doubleCrash(status, stale) {
   if (synced.length || !current.length ||
       current.some(({spool}) => spool === 'unknown'))
     return {tone: 'warning', long: unknown};
-  return {tone: 'warning', long: 'If both crash, the volume’s data may be lost',
+  return {tone: 'warning', long: lost,
           reason: 'no spool is in sync, and write-through is not on'};
 }
 

@@ -23,6 +23,7 @@ interface Spool {
   'read-bytes': number | null;
   'unread-bytes': number | null;
   trouble: string;
+  volatile?: boolean;
   'lag-warning'?: string;
   repair?: string;
   restored: {time: string} | null;

@@ -48,6 +48,7 @@ struct tl_status_more {
   /* Bytes that were read back of it, and that are still to be. */
   uint64_t spool_read, spool_unread;
   uint64_t spool_time; /* of what was restored, seconds since 1970 */
+  bool spool_volatile;
   struct tl_fs_warning fs_warning;
   enum tl_hold hold;
   int plain_device;             /* N of nbd-client's /dev/nbdN, or -1 */

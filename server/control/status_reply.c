@@ -73,6 +73,7 @@ tl_control_status (const struct tl_control_client *client, unsigned flags)
   more.compressed_to = node->compressed_to;
   tl_trouble_all (node, status.trouble, trouble);
   more.trouble = trouble;
+  more.spool_volatile = node->trouble[TL_AT_MEDIUM][0] != '\0';
   tl_fs_warning_update (node);
   more.fs_warning = node->fs_warning;
   tl_unlock (node);

@@ -176,6 +176,25 @@ def shows_edited(page, machine, node):
           'the latency axis')
     page.screenshot('edited')
 
+    unknown = 'the loss is unknown'
+    for change, spool, words in (
+            ({'survival-verdict': None}, {}, unknown),
+            ({}, {'lag-warning': 'it holds XFS'}, 'at risk it holds XFS'),
+            ({'survival-verdict': 'no', 'survival-reason': 'split-brain'}, {},
+             unknown)):
+        (machine.root / 'status').write_text(json.dumps(
+            [{**status, **change, 'spool': {**status['spool'], **spool}}]))
+        page.shows('#both', words)
+
+
+def shows_spool_in_ram(page, machine):
+    ram = spooled.make(volume='ram', deadline=60)
+    ram.a.parameters['spool'] = f'{pair.make_directory("/dev/shm")}/spool'
+    spooled.catch_up(machine.add(ram).create())
+    page.find('nav a').click()
+    page.find('#volume-ram a').click()
+    page.shows('#both', 'data may be lost', 'the spool of a is in RAM')
+
 
 def goes_stale(page, machine):
     """The command hangs, and then fails: no verdict is shown as current."""
@@ -252,6 +271,7 @@ def test_volumes():
         page.screenshot('resync-dark')
         page.set_style('light')
         shows_spool(page, machine)
+        shows_spool_in_ram(page, machine)
 
         page.find('nav a').click()
         page.find('#volume-well a').click()

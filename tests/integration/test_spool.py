@@ -134,7 +134,7 @@ def test_status():
     spool = both.a.get('spool')
     pair.equal(spool, {
         'path': both.a.path('spool'), 'state': 'follows', 'seconds-behind': 0,
-        'ram-only': False,
+        'ram-only': False, 'volatile': False,
         'bytes-behind': 0, 'read-bytes': None, 'unread-bytes': None,
         'trouble': '', 'lag-warning': '', 'repair': '', 'restored': None,
     }, 'spool')
