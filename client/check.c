@@ -18,21 +18,33 @@
 #include "control/status_json.h"
 #include "config/parameters.h"
 
+#include <errno.h>
 #include <jansson.h>
 #include <limits.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-/* The file that WORD means: that of the volume WORD, or WORD itself. */
+/* The file that WORD means: that of the volume WORD, or WORD itself.  NULL,
+ * with ERROR, if both exist.
+ */
 static const char *
-file_of (const char *word)
+file_of (const char *word, char *error, size_t error_size)
 {
   const char *file = volume_file (NULL, word);
-  bool is_path = strchr (word, '.') || access (word, F_OK) == 0;
+  struct stat here, usual;
+  bool is_file = stat (word, &here) == 0 && !S_ISDIR (here.st_mode);
 
-  return tl_name_valid (word) && (!is_path || access (file, F_OK) == 0) ? file
-                                                                        : word;
+  if (!tl_name_valid (word))
+    return word;
+  if (stat (file, &usual) == -1)
+    return is_file || (errno == ENOENT && strchr (word, '.')) ? word : file;
+  if (!is_file || (here.st_dev == usual.st_dev && here.st_ino == usual.st_ino))
+    return file;
+  snprintf (error, error_size, "%s is a volume and a file; name %s or ./%s",
+            word, file, word);
+  return NULL;
 }
 
 /* Take the words as nbdkit does: KEY=VALUE, or the file alone. */
@@ -40,11 +52,19 @@ static int
 read_words (struct tl_parameters *parameters, const struct arguments *arguments,
             char *error, size_t error_size)
 {
+  const struct tl_node_config *config = &parameters->config;
+  const char *volume = NULL;
+
   for (unsigned i = 0; i < arguments->n_words; i++) {
-    const char *word = arguments->words[i], *value = file_of (word);
+    const char *word = arguments->words[i];
+    const char *value = file_of (word, error, error_size);
     size_t length = strcspn (word, "=/");
     char key[64] = "config";
 
+    if (!value)
+      return -1;
+    if (value != word)
+      volume = word;
     if (word[length] == '=') {
       snprintf (key, sizeof key, "%.*s", (int)length, word);
       value = word + length + 1;
@@ -52,7 +72,14 @@ read_words (struct tl_parameters *parameters, const struct arguments *arguments,
     if (tl_parameters_set (parameters, key, value, error, error_size) == -1)
       return -1;
   }
-  return tl_parameters_check (parameters, error, error_size);
+  if (tl_parameters_check (parameters, error, error_size) == -1)
+    return -1;
+  if (volume && strcmp (config->volume, volume) != 0)
+    return command_explain (
+        -1, error, error_size,
+        "%s is for the volume %s, not for %s; correct name=", config->file,
+        config->volume, volume);
+  return 0;
 }
 
 struct report {
@@ -183,14 +210,18 @@ static int
 check_services (const struct arguments *arguments)
 {
   struct report report = {0};
-  char file[PATH_MAX];
+  char file[PATH_MAX], error[1024];
+  const char *meant;
 
   if (arguments->n_words != 1 || arguments->given[OPTION_JSON] ||
       arguments->given[OPTION_PARAMETERS] ||
       arguments->given[OPTION_PROVE_FENCE])
     return command_complain (
         TL_USAGE, "--services takes one volume or file, and no other option");
-  snprintf (file, sizeof file, "%s", file_of (arguments->words[0]));
+  meant = file_of (arguments->words[0], error, sizeof error);
+  if (!meant)
+    return command_complain (TL_FAILED, "%s", error);
+  snprintf (file, sizeof file, "%s", meant);
   if (serve_check (file, add_problem, &report) == 0)
     puts ("# No problem was found with serve-address= or serve-nfs=.");
   return command_written () == TL_DONE ? report.status : TL_FAILED;

@@ -279,6 +279,9 @@ command_setup (const struct arguments *arguments)
 
   setlinebuf (stdout);
   read_words (&job, arguments->rest);
+  if (arguments->given[OPTION_CONTROL])
+    return command_complain (TL_USAGE,
+                             "setup takes no --control; give control=PATH");
   if (geteuid () != 0)
     return command_complain (TL_FAILED,
                              "setup reads the disks; run it as root");

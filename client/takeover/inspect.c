@@ -313,7 +313,7 @@ inspect_all (struct machine *m, json_t *required, const json_t *cache)
   /* The parser's message may quote a password. */
   if (!m->config) {
     inspect_found (into, TL_FINDING_BAD_FILE, "see twinlog check %s",
-                   m->options.volume);
+                   m->options.config ?: m->options.volume);
     json_object_set_new (into, "host-id", json_integer (host_id ()));
   } else {
     struct ucred who;

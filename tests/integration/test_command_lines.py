@@ -68,6 +68,7 @@ def test_verbs():
             ('arbiter init VOLUME', 'arbiter init ../slog0'),
             ('init takes no --force', 'arbiter init slog0 --force'),
             ('no --control', '--control x arbiter status slog0'),
+            ('no --control', '--control x setup tank --dry-run'),
             ('no other option', 'check slog0 --services --json')):
         refuses(text, 'twinlog', *words.split())
     refuses('one volume', 'twinlog-pools', 'leave', 'slog0')
