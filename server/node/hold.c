@@ -11,14 +11,24 @@
 bool
 tl_names_failover (const char *text)
 {
+  static const char between[] = " \t\"'\\\n";
+
   if (strstr (text, "twinlog-failover"))
     return true;
   /* Without --notify, the two words may be the subject of a mail. */
+  if (!strstr (text, "--notify"))
+    return false;
   while ((text = strstr (text, "twinlog"))) {
     text += strlen ("twinlog");
-    text += strspn (text, " \t\"'");
+    text += strspn (text, between);
+    if (strncmp (text, "--control", strlen ("--control")) == 0) {
+      text += strlen ("--control");
+      text += strspn (text, between);
+      text += strcspn (text, " \t");
+      text += strspn (text, between);
+    }
     if (strncmp (text, "failover", strlen ("failover")) == 0)
-      return strstr (text, "--notify") != NULL;
+      return true;
   }
   return false;
 }
