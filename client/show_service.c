@@ -88,7 +88,7 @@ show_working_arbiter (const json_t *node, FILE *stream)
 
   if (!status_is_true (node, "arbiter-answers"))
     return;
-  fputs ("  arbiter:answers", stream);
+  fputs ("  arbiter-answers:yes", stream);
   if (json_is_object (disks))
     fprintf (stream, " disks:%.0f/%.0f",
              json_number_value (json_object_get (disks, "answering")),

@@ -1,12 +1,14 @@
 #include "arbiter/command.h"
 #include "arbiter/arbiter.h"
 #include "arguments.h"
+#include "facts.h"
 #include "in_force.h"
 #include "lib/allocate.h"
 #include "lib/host.h"
 #include "lib/options.h"
 #include "lib/run.h"
 #include "lib/say.h"
+#include "lib/status.h"
 
 #include "config/typed.h"
 #include "core/exit.h"
@@ -110,21 +112,30 @@ become (const char *command, unsigned passed, const char *const *words)
   return ARBITER_UNKNOWN;
 }
 
-/* The same in a child.  Control-C ends only the child. */
+static volatile sig_atomic_t child;
+
+static void
+forward (int number)
+{
+  if (child > 0)
+    kill (child, number);
+}
+
+/* The same in a child.  Signals end only the child, so the caller cleans up. */
 static int
 call (const char *command, unsigned passed, const char *const *words)
 {
-  sighandler_t before = signal (SIGINT, SIG_IGN);
-  pid_t child = fork ();
   int status;
 
-  if (child == 0) {
-    signal (SIGINT, before);
+  for (const int *s = (const int[]){SIGINT, SIGHUP, SIGTERM, 0}; *s; s++)
+    if (signal (*s, forward) == SIG_IGN)
+      signal (*s, SIG_IGN);
+  child = fork ();
+  if (child == 0)
     _exit (become (command, passed, words));
-  }
   if (child == -1 || waitpid (child, &status, 0) == -1)
     return command_complain (ARBITER_UNKNOWN, "cannot run the arbiter: %m");
-  signal (SIGINT, before);
+  child = 0;
   return WIFEXITED (status) ? WEXITSTATUS (status) : ARBITER_UNKNOWN;
 }
 
@@ -145,6 +156,25 @@ pass_on (const struct job *job)
 {
   return become (job->config->arbiter, ~HAS (CONFIG),
                  WORDS (job->verb, job->volume, job->disk));
+}
+
+/* The helper counts the listed disks, but the node may have fewer of them. */
+static int
+erase (const struct job *job)
+{
+  json_t *node =
+      given[FORCE] ? NULL : status_of (job->config->control, job->volume, NULL);
+  bool differs =
+      node && !status_says (json_object_get (node, "parameters"),
+                            "arbiter-disks", job->config->arbiter_disks);
+
+  json_decref (node);
+  if (differs)
+    return command_complain (ARBITER_UNKNOWN,
+                             "the node does not use the arbiter-disks= of %s "
+                             "yet; reload the primary, and then the secondary",
+                             job->config->file);
+  return pass_on (job);
 }
 
 /* Any arbiter has `read`. */
@@ -183,7 +213,7 @@ show (const struct job *job)
   if (!host_become (job->who.uid, job->who.gid))
     return command_complain (
         ARBITER_UNKNOWN, "cannot run as the node's user %u: %m", job->who.uid);
-  if (job->on_disks ||
+  if (begins_with (job->config->arbiter, "twinlog-arbiter-disk") ||
       begins_with (job->config->arbiter, "twinlog-arbiter-etcd"))
     return pass_on (job);
   return show_record (job);
@@ -231,11 +261,8 @@ test (const struct job *job)
   if (!job->on_disks)
     return run_test (job);
   setenv ("TWINLOG_NODE", "test-a", 1);
-  if (!disks ||
-      call (command, HAS (DISKS), WORDS ("init", ARBITER_SCRATCH)) != 0)
-    return command_complain (
-        ARBITER_UNKNOWN,
-        "the test needs blank partitions; name spare ones with --disks");
+  if (call (command, HAS (DISKS), WORDS ("init", ARBITER_SCRATCH)) != 0)
+    return ARBITER_UNKNOWN;
   status = run_test (job);
   rest = copy = allocated (strdup (disks));
   for (const char *disk; (disk = strsep (&rest, " \t"));)
@@ -259,8 +286,25 @@ static const struct subcommand {
                    {"test", test, USUAL | HAS (OTHER) | HAS (ROUNDS), false},
                    {"init", pass_on, USUAL | HAS (DRY_RUN), false},
                    {"add", pass_on, USUAL, true},
-                   {"erase", pass_on, USUAL | HAS (FORCE), true},
+                   {"erase", erase, USUAL | HAS (FORCE), true},
                    {0}};
+
+/* The helpers are beside this program, which need not be in PATH.  FIRST hides
+ * those of another release, but must not change what arbiter= means.
+ */
+static void
+extend_path (bool first)
+{
+  const char *old = getenv ("PATH") ?: "/usr/bin:/bin";
+  char self[PATH_MAX], *path;
+  const char *own = realpath ("/proc/self/exe", self) ? dirname (self) : NULL;
+
+  if (own &&
+      asprintf (&path, "%s:%s", first ? own : old, first ? old : own) != -1) {
+    setenv ("PATH", path, 1);
+    free (path);
+  }
+}
 
 static int
 run_configured (const struct subcommand *subcommand, struct job job)
@@ -278,9 +322,9 @@ run_configured (const struct subcommand *subcommand, struct job job)
         ARBITER_UNKNOWN,
         "%s has no arbiter; add arbiter-disks= or arbiter=", config.file);
   job.config = &config;
-  job.on_disks = begins_with (config.arbiter, "twinlog-arbiter-disk");
-  if (!job.on_disks &&
-      (subcommand->run == pass_on || given[DISKS] || given[JSON]))
+  job.on_disks = config.arbiter_disks != NULL;
+  if (!job.on_disks && (subcommand->run == pass_on || subcommand->takes_disk ||
+                        given[DISKS] || given[JSON]))
     return command_complain (
         TL_USAGE, "%s is only for arbiter-disks=, and %s has arbiter=" HELP,
         given[DISKS]  ? "--disks"
@@ -292,22 +336,10 @@ run_configured (const struct subcommand *subcommand, struct job job)
   /* The node's user gets a new disk only at the next reload. */
   if (!job.on_disks && !in_force_user (&config, &job.who, error))
     return command_complain (ARBITER_UNKNOWN, "%s", error);
+  if (job.on_disks)
+    extend_path (true);
   setenv ("TWINLOG_NODE", config.node, 1);
   return subcommand->run (&job);
-}
-
-/* The helpers are beside this program, which need not be in PATH. */
-static void
-extend_path (void)
-{
-  char self[PATH_MAX], *path;
-
-  if (realpath ("/proc/self/exe", self) &&
-      asprintf (&path, "%s:%s", getenv ("PATH") ?: "/usr/bin:/bin",
-                dirname (self)) != -1) {
-    setenv ("PATH", path, 1);
-    free (path);
-  }
 }
 
 int
@@ -337,7 +369,7 @@ command_arbiter (const struct arguments *arguments)
       return command_complain (TL_USAGE, "arbiter %s takes no --%s" HELP,
                                s->name, options[i].name);
   signal (SIGCHLD, SIG_DFL); /* else a helper's exit status is lost */
-  extend_path ();
+  extend_path (false);
   if (!s->run)
     return become ("twinlog-arbiter-seed", s->options, WORDS (words[1]));
   return run_configured (

@@ -12,15 +12,29 @@
 #define SPOOL_MAGIC "tl-spool" /* libblkid does not know it */
 
 static void
-refuse_signature (const char *disk, int fd)
+refuse_signature (const char *volume, const char *disk, int fd)
 {
   const unsigned char *block = device_read (fd, 0, 1);
-  const char *type = "unknown";
+  const char *type = "unknown", *owner;
+  struct tl_ballot_header header;
   blkid_probe probe;
   int found;
 
   if (!block)
     arbiter_fail ("cannot read %s: %m; check the disk", disk);
+  /* In these two cases, "Starting over" would destroy a working arbiter. */
+  owner = tl_ballot_decode_header (&header, block) ? header.volume : NULL;
+  if (owner && strcmp (owner, ARBITER_SCRATCH) == 0)
+    arbiter_fail (
+        "%s belongs to a test already; if that has ended, run twinlog "
+        "arbiter erase VOLUME %s --disks %s --force",
+        disk, disk, disk);
+  if (owner && strcmp (owner, volume) != 0)
+    arbiter_fail (
+        "%s is an arbiter disk already, of %s; name a spare partition %s", disk,
+        header.volume,
+        strcmp (volume, ARBITER_SCRATCH) == 0 ? "with --disks"
+                                              : "in arbiter-disks=");
   if (tl_ballot_has_magic (block))
     arbiter_fail ("%s is an arbiter disk already, so nothing was written; "
                   "to erase the disk, see \"Starting over\" in "
@@ -81,7 +95,7 @@ open_blank (const char *volume, const char *disk)
 
   if (lseek (fd, 0, SEEK_END) < TL_BALLOT_SPACE)
     arbiter_fail ("%s is smaller than 3 MiB; use a larger partition", disk);
-  refuse_signature (disk, fd);
+  refuse_signature (volume, disk, fd);
   return fd;
 }
 
@@ -117,8 +131,10 @@ prepare_init (const struct setup *setup, bool dry_run)
   snprintf (header.node, sizeof header.node, "%s", setup->node);
   for (unsigned i = 0; i < setup->count; i++)
     fds[i] = open_blank (setup->volume, setup->disks[i]);
-  if (dry_run)
+  if (dry_run) {
+    puts ("Each partition is suitable; nothing was written.");
     return;
+  }
   for (; header.index < setup->count; header.index++)
     if (device_write_header (fds[header.index], &header) == -1) {
       int error = errno;
@@ -183,7 +199,8 @@ prepare_add (const struct setup *setup, const char *disk)
           disk, setup->volume);
 }
 
-static void
+/* The id of their set. */
+static uint64_t
 require_others (const struct setup *setup, const char *listed)
 {
   char line[ARBITER_LINE];
@@ -200,6 +217,7 @@ require_others (const struct setup *setup, const char *listed)
     arbiter_fail ("erase needs both other disks, or --force to start over: %s",
                   line);
   }
+  return run.ballot.header.set;
 }
 
 void
@@ -208,6 +226,8 @@ prepare_erase (const struct setup *setup, const char *disk, bool forced)
   const char *listed = find_listed (setup, disk);
   struct tl_ballot_header header;
   const unsigned char *block;
+  uint64_t set = 0;
+  bool owned;
   int fd;
 
   /* Another pair on the same storage may have a volume of the same name. */
@@ -217,7 +237,7 @@ prepare_erase (const struct setup *setup, const char *disk, bool forced)
                   disk);
   /* This may take long, so the place and the header are checked afterwards. */
   if (!forced)
-    require_others (setup, listed);
+    set = require_others (setup, listed);
   fd = open_unused (setup->volume, disk);
   block = device_read (fd, 0, 1);
   if (!block)
@@ -226,12 +246,16 @@ prepare_erase (const struct setup *setup, const char *disk, bool forced)
     arbiter_fail ("%s has no arbiter header, so nothing was written; it is "
                   "erased already, or the path is wrong",
                   disk);
-  if (tl_ballot_decode_header (&header, block) &&
-      strcmp (header.volume, setup->volume) != 0 &&
-      strcmp (header.volume, ARBITER_SCRATCH) != 0)
+  owned = tl_ballot_decode_header (&header, block) &&
+          strcmp (header.volume, ARBITER_SCRATCH) != 0;
+  if (owned && strcmp (header.volume, setup->volume) != 0)
     arbiter_fail ("%s belongs to the volume %s, so nothing was written; check "
                   "arbiter-disks=",
                   disk, header.volume);
+  if (owned && !forced && header.set != set)
+    arbiter_fail ("%s belongs to another arbiter, which the node %s prepared; "
+                  "check arbiter-disks=, or use --force if no pair uses it",
+                  disk, header.node);
   if (device_write_header (fd, NULL) == -1)
     arbiter_fail ("cannot write %s: %m; check the disk", disk);
   printf ("The arbiter header of %s is erased.\n", disk);

@@ -99,6 +99,7 @@ report_failure (const struct disk_run *run, enum tl_ballot_next end,
                 char line[ARBITER_LINE])
 {
   const struct tl_ballot *b = &run->ballot;
+  bool blank = count (run, TL_DISK_BLANK) > run->setup->count / 2;
   char disks[ARBITER_LINE];
 
   report_disks (run, disks);
@@ -108,10 +109,10 @@ report_failure (const struct disk_run *run, enum tl_ballot_next end,
               run->unwritable[0] ? run->unwritable : disks);
   else if (end == TL_BALLOT_UNREADABLE)
     snprintf (line, ARBITER_LINE,
-              "too few arbiter disks can be read (%.1500s); %s", disks,
-              count (run, TL_DISK_BLANK) > run->setup->count / 2
-                  ? "if they are new, run twinlog arbiter init"
-                  : "check the disks and arbiter-disks=");
+              "too few arbiter disks can be read (%.1500s); %s%s", disks,
+              blank ? "if they are new, run twinlog arbiter init "
+                    : "check the disks and arbiter-disks=",
+              blank ? run->setup->volume : "");
   else if (end == TL_BALLOT_STRANGER)
     snprintf (line, ARBITER_LINE,
               "the arbiter disks belong to the nodes %s and %s, not to %s; "

@@ -113,7 +113,8 @@ def test_user_of_the_arbiter():
     if not confine.ON:
         raise pair.Skipped('the nodes are not confined')
     directory = pair.nodes_directory()
-    users, arbiter = Path(directory, 'users'), Path(directory, 'arbiter')
+    users = Path(directory, 'users')
+    arbiter = Path(directory, 'twinlog-arbiter-disk')  # a name earns no trust
     arbiter.write_text(f'#!/bin/sh\n[ -z "$TWINLOG_SYSROOT" ] || id -u'
                        f' >>{users}\nexec {pair.ARBITER} {directory} "$@"\n')
     arbiter.chmod(0o755)

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import pty
+import signal
 import subprocess
 from pathlib import Path
 
@@ -55,6 +56,18 @@ def test_check():
     says(a, 'check slog0 --services', 'no interface missing0', expect=FAILED)
 
 
+def test_check_means_the_volume():
+    a = Site(takeover='off').a
+    a.write('etc/twinlog/copy.conf', Path(a.config).read_text())
+    says(a, 'check copy', 'for the volume slog0, not for copy', expect=FAILED)
+    a.write('slog0', 'size = wrong\n')
+    for options in ([], ['--services']):
+        done = pair.run([pair.TWINLOG, 'check', 'slog0', *options], cwd=a.root,
+                        env=a.environment())
+        equal(done.returncode, FAILED, 'a file with the name of a volume')
+        contains(done.stderr, ['./slog0', a.config], 'the choice')
+
+
 def test_pools():
     site = Site(deadline=3).start()
     search = ('--search', site.shelf)
@@ -84,6 +97,8 @@ def test_notify():
     for command, word, status in (
             ('echo twinlog failover --notify', 'failover', DONE),
             ('echo "/a b/twinlog"  failover x --notify', 'failover', DONE),
+            ('echo twinlog --control /x failover --notify', 'failover', DONE),
+            ('o=--notify; echo twinlog failover $o', 'failover', DONE),
             ('echo twinlog failover has happened', 'command', FAILED)):
         a = Site(takeover='off', notify=command).a
         a.program('twinlog-unit', 'failover', a.config, expect=status)
@@ -98,11 +113,11 @@ def test_disk_arbiter():
     disks = Disks()
     site = with_disks(disks)
     a, (first, second, _) = site.a, disks.paths
-    says(a, 'arbiter status slog0', 'twinlog arbiter init', expect=UNKNOWN)
-    says(a, 'arbiter init slog0 --dry-run')
+    says(a, 'arbiter status slog0', 'arbiter init slog0', expect=UNKNOWN)
+    says(a, 'arbiter init slog0 --dry-run', 'nothing was written')
     says(a, 'arbiter init slog0', 'ready on 3 disks')
     site.pair.create()
-    says(a, 'status slog0', '  arbiter:answers\n')
+    says(a, 'status slog0', '  arbiter-answers:yes\n')
     says(a, f'arbiter erase slog0 {first}', 'erased')
     says(a, f'arbiter erase slog0 {second}', 'both other', expect=UNKNOWN)
     says(a, 'arbiter status slog0', '2 of 3', expect=FAILED)
@@ -130,6 +145,53 @@ def test_erase_refused():
         pair.check(Path(disk).read_bytes() == before, f'{disk} has changed')
 
 
+def test_erase_another_pairs_disk():
+    own, other = Disks().init(), Disks().init()
+    own.paths[2] = other.paths[2]  # a mistake in arbiter-disks=
+    before = other.contents()
+    says(with_disks(own).a, f'arbiter erase slog0 {own.paths[2]}',
+         'another arbiter', expect=UNKNOWN)
+    equal(other.contents(), before, 'its disks')
+
+
+def test_erase_before_reload():
+    """The file has three good disks, but the node only two."""
+    disks = Disks().init()
+    a, (first, _, failed) = with_disks(disks).a, disks.paths
+    a.node.start()
+    os.unlink(failed)
+    new, file = blank(disks.path('new')), Path(a.config)
+    file.write_text(file.read_text().replace(failed, new))
+    says(a, f'arbiter add slog0 {new}')
+    says(a, f'arbiter erase slog0 {first}', 'reload', expect=UNKNOWN)
+    says(a, 'arbiter status slog0')
+    says(a, f'arbiter erase slog0 {first} --force', 'erased')
+
+
+def test_earlier_helper_in_path():
+    a = with_disks(Disks(1)).a
+    a.write('bin/twinlog-arbiter-disk', '#!/bin/sh\nexit 2\n')
+    says(a, 'arbiter init slog0', 'is ready')
+
+
+def test_trial_interrupted():
+    a = with_disks(Disks(1)).a
+    for number in signal.SIGINT, signal.SIGHUP, signal.SIGTERM:
+        with subprocess.Popen(
+                ['env', '--default-signal', pair.TWINLOG, 'arbiter', 'test',
+                 'slog0', '--rounds=1000000', '--timeout=60'],
+                stdout=subprocess.PIPE, env=a.environment(),
+                start_new_session=True) as trial:
+            next(line for line in trial.stdout if line.startswith(b'ok'))
+            trial.send_signal(number)
+            try:
+                equal(trial.wait(WAIT), UNKNOWN, number.name)
+            finally:
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(trial.pid, signal.SIGKILL)
+        says(a, 'arbiter init slog0 --dry-run')
+
+
 def test_trial_on_disks():
     disks = Disks()
     a = with_disks(disks).a
@@ -137,13 +199,17 @@ def test_trial_on_disks():
     says(a, test, 'has passed')
     says(a, 'arbiter init slog0')
     before = disks.contents()
-    says(a, test, 'spare ones', expect=UNKNOWN)
+    said = says(a, test, 'of slog0', 'spare', expect=UNKNOWN)
+    pair.check('erase' not in said and len(said.splitlines()) == 1, said)
     spare = blank(disks.path("it's$spare"))
     says(a, f'{test} --disks {spare} --other {a.write("bin/remote", REMOTE)}',
          'has passed', f'{spare} is erased')
     pair.check(a.told('TWINLOG_NODE=test-b'), 'the peer took no part')
     says(a, f'{test} --disks {spare} --other false', 'FAILED',
          f'{spare} is erased', expect=FAILED)
+    left = Disks(1, 'arbiter-test').init().list()
+    said = says(a, f'{test} --disks {left}', expect=UNKNOWN)
+    says(a, said.split('run twinlog ')[1].replace('VOLUME', 'slog0'), 'erased')
     equal(disks.contents(), before, 'the disks of the volume')
 
 
@@ -175,4 +241,6 @@ def test_other_arbiters():
 if __name__ == '__main__':
     pair.main(test_check, test_pools, test_move_by_hand, test_notify,
               test_disk_arbiter, test_erase_refused, test_trial_on_disks,
-              test_other_arbiters)
+              test_other_arbiters, test_check_means_the_volume,
+              test_erase_another_pairs_disk, test_erase_before_reload,
+              test_earlier_helper_in_path, test_trial_interrupted)

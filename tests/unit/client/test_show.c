@@ -90,7 +90,7 @@ static const struct {
      "  b connection:Connected role:Secondary disk:UpToDate paths:2\n"
      "    replication:rdma device:mlx5_0\n"
      "  clients:1 in-flight:16 write-p50:45us write-p99:120us\n"
-     "  arbiter:answers disks:2/3\n"
+     "  arbiter-answers:yes disks:2/3\n"
      "  version:1.2 peer-version:3?\n"
      "  last change 12 s ago, last message from the peer 0.2 s ago\n"},
     {"{\"name\":\"slog0\",\"node\":\"a\",\"role\":\"Primary\",\"size\":"
