@@ -26,11 +26,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The file that WORD means: that of the volume WORD, or WORD itself.  NULL,
- * with ERROR, if both exist.
+/* The file that WORD means: that of the volume WORD, or WORD itself.  If both
+ * exist it is WORD, which scripts for earlier releases expect.
  */
 static const char *
-file_of (const char *word, char *error, size_t error_size)
+file_of (const char *word)
 {
   const char *file = volume_file (NULL, word);
   struct stat here, usual;
@@ -40,11 +40,12 @@ file_of (const char *word, char *error, size_t error_size)
     return word;
   if (stat (file, &usual) == -1)
     return is_file || (errno == ENOENT && strchr (word, '.')) ? word : file;
-  if (!is_file || (here.st_dev == usual.st_dev && here.st_ino == usual.st_ino))
+  if (!is_file)
     return file;
-  snprintf (error, error_size, "%s is a volume and a file; name %s or ./%s",
-            word, file, word);
-  return NULL;
+  if (here.st_dev != usual.st_dev || here.st_ino != usual.st_ino)
+    command_complain (TL_DONE, "checking ./%s; for the volume, name %s", word,
+                      file);
+  return word;
 }
 
 /* Take the words as nbdkit does: KEY=VALUE, or the file alone. */
@@ -56,13 +57,10 @@ read_words (struct tl_parameters *parameters, const struct arguments *arguments,
   const char *volume = NULL;
 
   for (unsigned i = 0; i < arguments->n_words; i++) {
-    const char *word = arguments->words[i];
-    const char *value = file_of (word, error, error_size);
+    const char *word = arguments->words[i], *value = file_of (word);
     size_t length = strcspn (word, "=/");
     char key[64] = "config";
 
-    if (!value)
-      return -1;
     if (value != word)
       volume = word;
     if (word[length] == '=') {
@@ -210,18 +208,14 @@ static int
 check_services (const struct arguments *arguments)
 {
   struct report report = {0};
-  char file[PATH_MAX], error[1024];
-  const char *meant;
+  char file[PATH_MAX];
 
   if (arguments->n_words != 1 || arguments->given[OPTION_JSON] ||
       arguments->given[OPTION_PARAMETERS] ||
       arguments->given[OPTION_PROVE_FENCE])
     return command_complain (
         TL_USAGE, "--services takes one volume or file, and no other option");
-  meant = file_of (arguments->words[0], error, sizeof error);
-  if (!meant)
-    return command_complain (TL_FAILED, "%s", error);
-  snprintf (file, sizeof file, "%s", meant);
+  snprintf (file, sizeof file, "%s", file_of (arguments->words[0]));
   if (serve_check (file, add_problem, &report) == 0)
     puts ("# No problem was found with serve-address= or serve-nfs=.");
   return command_written () == TL_DONE ? report.status : TL_FAILED;

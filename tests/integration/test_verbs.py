@@ -60,11 +60,12 @@ def test_check_means_the_volume():
     a = Site(takeover='off').a
     a.write('etc/twinlog/copy.conf', Path(a.config).read_text())
     says(a, 'check copy', 'for the volume slog0, not for copy', expect=FAILED)
-    a.write('slog0', 'size = wrong\n')
+    a.write('slog0', Path(a.config).read_text())
+    Path(a.config).write_text('size = wrong\n')
     for options in ([], ['--services']):
         done = pair.run([pair.TWINLOG, 'check', 'slog0', *options], cwd=a.root,
                         env=a.environment())
-        equal(done.returncode, FAILED, 'a file with the name of a volume')
+        equal(done.returncode, DONE, 'a file with the name of a volume')
         contains(done.stderr, ['./slog0', a.config], 'the choice')
 
 
