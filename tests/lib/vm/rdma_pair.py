@@ -11,6 +11,8 @@ from lib.vm.takeover import DEADLINE, each, status
 
 CONFIG = '/etc/node.conf'
 KEYS = '/etc/keys.psk'
+# Otherwise malloc keeps a varying number of freed buffers of 2 MiB.
+EXACT_MEMORY = 'MALLOC_MMAP_THRESHOLD_=131072'
 SIZE = 16 * MIB
 CHECKED = 2 * MIB  # the history's part of the volume
 
@@ -23,6 +25,8 @@ class Machine(machines.Machine):
 
     def prepare(self, key):
         rdma.install(self)
+        # A huge page would hide a small leak, or look like a large one.
+        self.run('echo never >/sys/kernel/mm/transparent_hugepage/enabled')
         self.run(f'umask 077; cat >{KEYS}', data=key)
         self.run('cp /bin/nbdkit /tmp/bridge && modprobe -a tls tcp_diag'
                  f' crc32_generic crc32c_generic rdma_ucm && {rdma.ADD}')
@@ -33,7 +37,7 @@ class Machine(machines.Machine):
     def start_node(self):
         storage.start_node(self, str(SIZE), config=CONFIG, arbiter='arbiter',
                            arbiter_timeout=20, deadline=f'{DEADLINE:g}',
-                           resync_rate='2M')
+                           resync_rate='2M', prefix=EXACT_MEMORY)
 
     def connect(self, own=None):
         return self.nbd_client(f'/tmp/bridge -s nbd socket={storage.SOCKET}')
