@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -102,6 +103,33 @@ check_form (const struct tl_parameters *p, char *error, size_t error_size)
   return 0;
 }
 
+/* A power command names the other machine.  If that machine ran it too, the
+ * command could succeed there while its peer still had the pool.
+ */
+static int
+check_power (struct tl_parameters *p, char *error, size_t error_size)
+{
+  const char *takeover = p->file[TL_KEY_TAKEOVER].text;
+  const char *notify = p->file[TL_KEY_NOTIFY].text;
+  const char *one = p->sides[0].node, *two = p->sides[1].node;
+  enum tl_key key;
+  char space[256];
+
+  if (takeover && !tl_parse_takeover (p, takeover, space, sizeof space) &&
+      p->config.fence_command)
+    key = TL_KEY_TAKEOVER;
+  else if (notify && fnmatch ("*--fence[ \t=]*", notify, 0) == 0)
+    key = TL_KEY_NOTIFY;
+  else
+    return 0;
+  return tl_refuse (error, error_size,
+                    "%s:%u: with one power command for both, a machine could "
+                    "power itself off; write %s@%s= to power off %s, and "
+                    "%s@%s= to power off %s",
+                    p->path, p->file[key].line, tl_parameter_table[key].key,
+                    one, two, tl_parameter_table[key].key, two, one);
+}
+
 /* The index of this node's side, or -1.  The helpers see no command line, so
  * that must agree with the machine's file.
  */
@@ -114,10 +142,11 @@ find_side (const struct tl_parameters *p, char *error, size_t error_size)
   if (tl_node_file_read (node, error, error_size) == -1)
     return -1;
   if (word && node[0] && strcmp (word, node) != 0)
-    return tl_refuse (error, error_size,
-                      "node=%s: this machine is %s, according to " TL_NODE_FILE
-                      "; run this on the other machine",
-                      word, node);
+    return tl_refuse (
+        error, error_size,
+        "node=%s: this machine is %s, according to " TL_NODE_FILE
+        "; run this on the other machine, or correct that file if it is a copy",
+        word, node);
   if (!word && !node[0])
     return tl_refuse (error, error_size,
                       "%s is for both %s and %s; write this machine's name "
@@ -157,7 +186,8 @@ tl_parameters_select (struct tl_parameters *p, char *error, size_t error_size)
 
   if (!p->sides[0].node[0] || p->selected)
     return 0;
-  if (check_form (p, error, error_size) == -1)
+  if (check_form (p, error, error_size) == -1 ||
+      check_power (p, error, error_size) == -1)
     return -1;
   side = find_side (p, error, error_size);
   if (side == -1)
