@@ -116,7 +116,7 @@ report_failure (const struct disk_run *run, enum tl_ballot_next end,
   else if (end == TL_BALLOT_STRANGER)
     snprintf (line, ARBITER_LINE,
               "the arbiter disks belong to the nodes %s and %s, not to %s; "
-              "correct node=",
+              "correct node= or /etc/twinlog-node",
               b->header.node, b->node, b->task.node);
   else if (end == TL_BALLOT_UNPAIRED)
     snprintf (line, ARBITER_LINE,
@@ -127,7 +127,7 @@ report_failure (const struct disk_run *run, enum tl_ballot_next end,
   else if (end == TL_BALLOT_TWIN)
     snprintf (line, ARBITER_LINE,
               "another machine writes to the arbiter disks as node %s; give "
-              "each machine its own node=, then remove %.1500s",
+              "each machine its own node name, then remove %.1500s",
               b->task.node, run->lock.path);
   else
     snprintf (line, ARBITER_LINE, "the peer asked at the same time; try again");

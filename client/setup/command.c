@@ -7,6 +7,7 @@
 #include "lib/clock.h"
 #include "lib/options.h"
 
+#include "config/table.h"
 #include "config/typed.h"
 #include "core/takeover/readiness.h"
 
@@ -20,9 +21,7 @@
 #define MOST_WORDS 128
 /* Milliseconds. */
 #define INTERVAL 200
-#define SETTLE                                                                 \
-  60000 /* for the agents to serve a pool that they have noticed               \
-         */
+#define SETTLE 60000 /* for the agents to serve a new pool */
 
 static const char usage[] =
     "usage: twinlog setup POOL [options] [PARAMETER=VALUE ...]\n"
@@ -50,6 +49,22 @@ static const char usage[] =
 
 /* ---- The command line ---- */
 
+/* The units would not find such a path, because they run in another directory.
+ */
+static bool
+is_relative (enum tl_key key, const char *value)
+{
+  bool on;
+
+  value += strspn (value, " \t\"'");
+  if (key == TL_KEYS || strchr ("/~", value[0]) ||
+      (key == TL_KEY_NBD && !tl_on_or_off (&on, value)))
+    return false;
+  return tl_parameter_table[key].type == TL_TYPE_FILE ||
+         tl_parameter_table[key].type == TL_TYPE_DIRECTORY ||
+         tl_parameter_table[key].type == TL_TYPE_SOCKET;
+}
+
 static void
 take_line (struct setup_job *job, const char *word)
 {
@@ -63,6 +78,8 @@ take_line (struct setup_job *job, const char *word)
   snprintf (key, sizeof key, "%.*s", (int)(value - 1 - word), word);
   if (strchr ("#;", value[strspn (value, " \t")]))
     GIVE_UP (TL_USAGE, "%s=: the value is empty", key);
+  if (is_relative (tl_parameters_key (key), value))
+    GIVE_UP (TL_USAGE, "%s: expected an absolute path", word);
   lines_add (&job->wanted, key, NULL, value);
   if (tl_parameters_key (key) != TL_KEY_NAME)
     return;
@@ -189,7 +206,8 @@ await_node (struct setup_job *job, enum tl_setup_step step)
       exit (command_written ());
     }
   }
-  printf ("Waiting for %s.\n", what);
+  printf ("Waiting for %s.  If this lasts, see twinlog status %s.\n", what,
+          job->volume);
   for (; tl_setup_next (&job->facts) == step; setup_look_at_node (job)) {
     if (clock_milliseconds () >= end)
       GIVE_UP (

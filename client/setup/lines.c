@@ -1,6 +1,8 @@
 /* The text of the configuration file. */
 #include "setup/setup.h"
 
+#include "config/table.h"
+
 #include <fnmatch.h>
 
 /* The first line: a later run finds the pool's volume by it. */
@@ -29,6 +31,20 @@ lines_find (const struct setup_lines *lines, enum tl_key key)
     if (tl_parameters_key (lines->at[i].key) == key)
       return lines->at[i].value;
   return NULL;
+}
+
+bool
+lines_have_command (const struct setup_lines *lines)
+{
+  for (unsigned i = 0; i < lines->n; i++) {
+    enum tl_key key = tl_parameters_key (lines->at[i].key);
+    bool on;
+
+    if (key < TL_KEYS && tl_parameter_table[key].command &&
+        tl_on_or_off (&on, lines->at[i].value))
+      return true;
+  }
+  return false;
 }
 
 static int

@@ -202,8 +202,7 @@ setup_require_start (struct setup_job *job)
   if (pacemaker_manages (job->volume))
     GIVE_UP (TL_REFUSED, "Pacemaker manages %s; see twinlog-pacemaker(7)",
              job->volume);
-  if (!job->facts.named || !job->facts.file)
-    setup_require_addresses (config);
+  setup_require_addresses (job);
   if (job->facts.created == TL_YES || job->facts.units)
     return; /* the verdict at the end has the rest */
   if (size_room (config->size) == 0)

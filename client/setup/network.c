@@ -186,14 +186,21 @@ setup_name_by_address (struct setup_job *job, const struct tl_side sides[2])
 }
 
 void
-setup_require_addresses (const struct tl_node_config *config)
+setup_require_addresses (const struct setup_job *job)
 {
+  const struct tl_node_config *config = &job->parameters.config;
+
   if (has_address (config->peer, false))
     GIVE_UP (TL_REFUSED,
              "this machine has the peer's address %s, so it is not %s; run "
-             "this on the other machine",
-             config->peer, config->node);
-  if (!has_address (config->listen, true))
+             "this on the other machine, or correct %s",
+             config->peer, config->node,
+             !job->parameters.sides[0].node[0] ? "node= and the addresses"
+             : job->facts.named                ? TL_NODE_FILE
+                                               : "--node");
+  /* A node that runs already may have lost its link. */
+  if (!(job->facts.named && job->facts.units) &&
+      !has_address (config->listen, true))
     GIVE_UP (TL_FAILED,
              "this machine lacks the address of %s, %s; bring the replication "
              "link up first",

@@ -85,6 +85,20 @@ identify_imported (struct setup_job *job)
   run_clear (&run);
 }
 
+/* The first line is the version of zpool itself. */
+static bool
+compares_sectors (void)
+{
+  struct run run = {.argv = WORDS ("zpool", "version"),
+                    .limit = SETUP_LIMIT,
+                    .stderr_apart = true};
+  bool compares =
+      run_one (&run) == 0 && strverscmp (run.output, "zfs-2.2.4") >= 0;
+
+  run_clear (&run);
+  return compares;
+}
+
 void
 setup_find_pool (struct setup_job *job)
 {
@@ -98,6 +112,7 @@ setup_find_pool (struct setup_job *job)
   imported = job->facts.imported == TL_YES;
   if (imported)
     identify_imported (job);
+  job->compares_sectors = imported && compares_sectors ();
   /* The other machine may have partitioned the disks since this one booted. */
   scan_disks (search, !imported, SETUP_LIMIT, &job->scan);
   if (access (host_path ("/run/udev/control"), F_OK) == 0)
@@ -212,8 +227,8 @@ setup_require_reservations (struct setup_job *job)
   if (!reservation_supported (pool, SETUP_LIMIT, why))
     GIVE_UP (TL_FAILED,
              "a disk cannot be fenced by a reservation (%s); correct that, or "
-             "add takeover=COMMAND, which powers the other machine off; see "
-             "twinlog-takeover(7)",
+             "add takeover@NODE=COMMAND for each node, to power its peer off; "
+             "see twinlog-takeover(7)",
              why);
   results = allocate (pool->n, sizeof *results);
   use = allocate (pool->n, sizeof *use);

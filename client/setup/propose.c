@@ -102,7 +102,9 @@ propose_nfs (struct setup_job *job)
              "with a new directory on a mounted dataset",
              job->pool);
   *strchrnul (run.output, '\n') = '\0';
-  snprintf (path, sizeof path, "%s/nfs-state", strchr (run.output, '/'));
+  snprintf (path, sizeof path,
+            strpbrk (run.output, "#;") ? "\"%s/nfs-state\"" : "%s/nfs-state",
+            strchr (run.output, '/'));
   lines_add (&job->lines, "serve-nfs", NULL, path);
   run_clear (&run);
 }
@@ -175,6 +177,7 @@ feed (struct tl_parameters *p, const struct setup_lines *lines,
 static void
 complete (struct setup_job *job, struct tl_parameters *p)
 {
+  bool for_both = p->file[TL_KEY_TAKEOVER].text;
   int status = job->facts.file ? TL_FAILED : TL_USAGE;
   char error[SETUP_LINE];
 
@@ -187,6 +190,12 @@ complete (struct setup_job *job, struct tl_parameters *p)
   for (enum tl_key key = 0; key < TL_KEYS; key++)
     if (tl_parameters_mistake (p, key, error, sizeof error))
       GIVE_UP (status, "%s", error);
+  for (int i = 0; i < 2; i++)
+    if (p->sides[i].given[TL_KEY_TAKEOVER].text &&
+        !p->sides[1 - i].given[TL_KEY_TAKEOVER].text && !for_both)
+      GIVE_UP (status,
+               "only %s has takeover=; add takeover@%s=", p->sides[i].node,
+               p->sides[1 - i].node);
 }
 
 static void
@@ -196,6 +205,15 @@ refuse_difference (const struct setup_job *job, const char *what)
            "%s differs from this command in %s, and is never overwritten; "
            "change the command, or edit the file and reload the node",
            job->file, what);
+}
+
+/* The line KEY@NODE of the other node, or NULL. */
+static const char *
+peers_line (const struct tl_parameters *p, enum tl_key key)
+{
+  return p->sides[strcmp (p->sides[0].node, p->config.node) == 0]
+      .given[key]
+      .text;
 }
 
 static void
@@ -213,7 +231,9 @@ compare_lines (struct setup_job *job)
   for (enum tl_key key = 0; key < TL_KEYS; key++)
     if (tl_text_differs (
             tl_parameters_taken (&job->parameters, key, &name, &standard, one),
-            tl_parameters_taken (&asked, key, &name, &standard, two)))
+            tl_parameters_taken (&asked, key, &name, &standard, two)) ||
+        tl_text_differs (peers_line (&job->parameters, key),
+                         peers_line (&asked, key)))
       refuse_difference (job, name);
   tl_parameters_clear (&asked);
 }

@@ -44,6 +44,7 @@ struct setup_job {
   int64_t timeout; /* milliseconds */
   struct setup_lines wanted;
 
+  bool compares_sectors; /* zpool add does, unless it is told not to */
   struct scan scan;
   struct labelled *disks;
   char volume[TL_NAME_SIZE], file[PATH_MAX];
@@ -66,6 +67,7 @@ void lines_add (struct setup_lines *lines, const char *key, const char *node,
 /* The first value of KEY, for any node; or NULL. */
 const char *lines_find (const struct setup_lines *lines, enum tl_key key);
 
+bool lines_have_command (const struct setup_lines *lines);
 void lines_read (struct setup_lines *lines, const char *file);
 
 /* The pool for which FILE was written; 0 if FILE does not say. */
@@ -81,7 +83,7 @@ void setup_print_word (const char *prefix, const char *word);
 
 /* ---- pool.c ---- */
 
-/* Set GUID and DISKS. */
+/* Set GUID, COMPARES_SECTORS and DISKS. */
 void setup_find_pool (struct setup_job *job);
 
 /* The facts from IMPORTED to TAKEN.  If VOLUME is empty and the pool has its
@@ -110,7 +112,7 @@ void setup_want_address (struct setup_job *job);
 /* Set NAME to the only node whose address this machine has. */
 void setup_name_by_address (struct setup_job *job,
                             const struct tl_side sides[2]);
-void setup_require_addresses (const struct tl_node_config *config);
+void setup_require_addresses (const struct setup_job *job);
 void setup_require_unused (const struct tl_node_config *config);
 
 /* ---- propose.c ---- */

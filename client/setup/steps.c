@@ -106,7 +106,7 @@ write_file (const struct setup_job *job, const char *path,
 /* ---- The commands ---- */
 
 struct step_words {
-  const char *argv[8];
+  const char *argv[9];
 };
 
 /* Valid until the next call. */
@@ -126,6 +126,10 @@ words_of (const struct setup_job *job, enum tl_setup_step step)
   case TL_SETUP_CREATE:
     return (struct step_words){{"twinlog", "create", job->volume}};
   default:
+    /* The sectors of a log need not match those of the pool's disks. */
+    if (job->compares_sectors)
+      return (struct step_words){{"zpool", "add", "--allow-ashift-mismatch",
+                                  "-o", "ashift=12", job->pool, "log", device}};
     return (struct step_words){
         {"zpool", "add", "-o", "ashift=12", job->pool, "log", device}};
   }
@@ -183,10 +187,8 @@ setup_take_step (struct setup_job *job, enum tl_setup_step step)
     write_file (job, host_path (TL_NODE_FILE), step);
     job->facts.named = true;
   } else if (step == TL_SETUP_FILE) {
-    const struct tl_node_config *config = &job->parameters.config;
-
     mkdir (host_path (TL_CONFIG_DIRECTORY), 0755);
-    if (config->fence_command || !config->arbiter_disks || config->notify)
+    if (lines_have_command (&job->lines))
       umask (077); /* a command may hold a password */
     write_file (job, job->file, step);
     umask (022);

@@ -90,6 +90,13 @@ def test_interrupted():
         interrupt(a, site.words, step)
     is_ready(a.setup(*site.words))
     equal(a.told('zpool add'), 1, 'zpool add')
+
+    # "A machine is replaced" of twinlog-recovery(7).
+    for name in ('enabled', 'active', 'etc/twinlog-node'):
+        (b.root / name).unlink()
+    b.power_cut()
+    os.unlink(b.node.state)
+    is_ready(b.setup(*site.short, 'name=slog0'))
     a.run('move')
     site.settle(b)
 
@@ -138,9 +145,45 @@ def test_proposal():
     site.disks[2].change(faults={'a': 3})
     changes_nothing(a, words, FAILED, 'not known whether')
     site.disks[2].change(faults={}, types=[])
-    changes_nothing(a, words, FAILED, 'takeover=COMMAND')
-    said = changes_nothing(a, [*words, 'takeover=/bin/true'], 0, 'zpool add')
+    changes_nothing(a, words, FAILED, 'takeover@NODE=COMMAND')
+    changes_nothing(a, [*words, 'takeover=echo b'], USAGE, 'power itself off')
+    words.append('takeover@a=echo b')
+    changes_nothing(a, words, USAGE, 'add takeover@b=')
+    said = changes_nothing(a, [*words, 'takeover@b=echo a'], 0, 'zpool add')
     check('arbiter init' not in said, said)
+
+
+def test_other_pools():
+    site = fresh.Site()
+    a = site.a
+    for version, option in (('2.2.3-1', ''),
+                            ('2.2.10-1', ' --allow-ashift-mismatch')):
+        a.write('zfs-version', f'zfs-{version}\nzfs-kmod-2.3.2-2\n')
+        changes_nothing(a, [*site.words, '--dry-run'], 0,
+                        f'zpool add{option} -o ashift=12 tank log')
+    a.write('bin/zfs', fresh.MOUNTED.replace('%s', '%s #1'))
+    # The bad size ends the run after the proposal, before the checks of NFS.
+    changes_nothing(a, [*site.words, '--nfs', 'size=0'], USAGE,
+                    'serve-nfs = "/srv/tank #1/nfs-state"')
+
+
+def test_lines_of_the_peer():
+    site = fresh.Site()
+    a, b = site.nodes
+    changes_nothing(a, [*site.words, 'spool@b=log.spool', '--dry-run'], USAGE,
+                    'spool@b=log.spool: expected an absolute path')
+    words = [*site.words, 'notify@b=echo "it\'s" $secret']
+    a.setup(*words, '--no-wait')
+    check(words[-1] in a.for_peer(), 'the command for b')
+    equal(os.stat(a.config).st_mode & 0o777, 0o600, 'the mode of the file')
+    changes_nothing(a, [*words, '--dry-run'], 0)
+    changes_nothing(a, [*site.words, 'notify@b=true', '--dry-run'], REFUSED,
+                    'differs from this command in notify')
+    # As after a copy of /etc/twinlog*, or of the system disk.
+    for name in (FILE, 'etc/twinlog-node'):
+        shutil.copy(a.root / name, b.root / name)
+    changes_nothing(b, [*site.short, '--no-wait'], REFUSED, 'so it is not a',
+                    '/etc/twinlog-node')
 
 
 def test_refusals():
@@ -200,4 +243,5 @@ def test_refusals():
 
 if __name__ == '__main__':
     pair.main(test_two_commands, test_interrupted, test_peer_became_primary,
-              test_proposal, test_refusals)
+              test_proposal, test_other_pools, test_lines_of_the_peer,
+              test_refusals)

@@ -26,6 +26,7 @@ case $1 in
   is-active) case $2 in twinlog@* | twinlog-pools@*) [ -e active ] ;; esac ;;
 esac
 '''
+VERSION = '[ "$1" != version ] || exec cat "$TWINLOG_SYSROOT/zfs-version"\n'
 MOUNTED = '''#!/bin/sh
 [ "$4" != mounted,mountpoint ] || exec printf 'yes\\t/srv/%s\\n' "$5"
 '''
@@ -39,8 +40,9 @@ class Machine(agents.Machine):
         self.write('interrupt', '')
         self.write('bin/systemctl', INTERRUPT + SYSTEMCTL)
         self.write('bin/twinlog', INTERRUPT + agents.TWINLOG)
-        self.write('bin/zpool',
-                   f'{INTERRUPT}exec {file_disks.STAND_INS}/zpool "$@"\n')
+        self.write('zfs-version', 'zfs-2.1.11-1\n')
+        self.write('bin/zpool', INTERRUPT + VERSION +
+                   f'exec {file_disks.STAND_INS}/zpool "$@"\n')
         self.write('bin/zfs', MOUNTED + agents.ZFS)
         self.write('etc/hostid', self.name * 4)
         self.write('proc/meminfo', 'MemTotal: 32000000 kB\n')
