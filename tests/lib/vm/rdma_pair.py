@@ -25,8 +25,6 @@ class Machine(machines.Machine):
 
     def prepare(self, key):
         rdma.install(self)
-        # A huge page would hide a small leak, or look like a large one.
-        self.run('echo never >/sys/kernel/mm/transparent_hugepage/enabled')
         self.run(f'umask 077; cat >{KEYS}', data=key)
         self.run('cp /bin/nbdkit /tmp/bridge && modprobe -a tls tcp_diag'
                  f' crc32_generic crc32c_generic rdma_ucm && {rdma.ADD}')
