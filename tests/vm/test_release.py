@@ -1,0 +1,92 @@
+"""Recipes for the package, typed as printed: the upgrade from the previous
+release under an NFS client, and the README's use of plain nbdkit.
+
+TWINLOG_OLD_PACKAGE: the previous release (built from the history).
+"""
+
+import os
+import subprocess
+from pathlib import Path
+
+from lib import pair, printed
+from lib.pair import check, equal
+from lib.vm import debian, storage, takeover
+from lib.vm.site import Site
+
+PREVIOUS = '8e642de'
+
+
+def previous_package():
+    if 'TWINLOG_OLD_PACKAGE' in os.environ:
+        return Path(os.environ['TWINLOG_OLD_PACKAGE']).read_bytes()
+    work = Path(pair.make_directory())
+    if pair.run(['git', '-C', pair.SOURCE, 'archive', '--prefix=source/',
+                 '-o', str(work / 'tar'), PREVIOUS]).returncode != 0:
+        raise pair.Skipped(f'this checkout lacks the commit {PREVIOUS}')
+    debian.outside('tar', '-C', work, '-xf', work / 'tar')
+    debian.outside(work / 'source/scripts/build-package', work)
+    return next(work.glob('*.deb')).read_bytes()
+
+
+def test_upgrade():
+    old, site = previous_package(), Site()
+    debian.package()
+    site.start()
+    takeover.each(site.nodes, lambda machine: debian.by_dpkg(machine, old))
+    takeover.set_up(site)
+    service = takeover.Service(site)
+    move, *restart = printed.examples('twinlog-guide',
+                                      'Upgrading')[0].splitlines()
+
+    def upgrade_standby():
+        service.begin(f'the restart of {service.standby.name}')
+        for line in restart:
+            service.standby.run(line)
+        takeover.await_ready(service.standby)
+        service.stays()
+        service.rejoins()
+        return takeover.status(service.standby)
+
+    service.begin('the new package')
+    takeover.each(site.nodes, debian.by_apt)
+    service.stays()
+    equal(upgrade_standby()['peer-version'], 'before-0.9.0', "a's version")
+
+    service.begin('the move to the new release')
+    site.a.run(move)
+    service.active = site.b
+    service.report()
+    said = upgrade_standby()
+    equal(said['peer-version'], said['version'], "b's version")
+
+    site.b.run(f'twinlog check {storage.VOLUME}')
+    service.pull_the_plug('a power cut after the upgrade')
+
+
+def test_plain():
+    """Only the size differs, because a guest has less memory."""
+    debian.package()
+    lab = debian.Lab().start()
+    takeover.each(lab.nodes, debian.by_dpkg)
+    client = subprocess.check_output(  # the small guests have it
+        ['cpio', '--quiet', '-i', '--to-stdout', '-F', lab.path('initrd'),
+         'usr/bin/nbd-client'])
+    lab.a.run('cat >/sbin/nbd-client && chmod +x /sbin/nbd-client', data=client)
+    lab.a.run(f'zpool create -o ashift=12 tank {debian.DATA_DISK}'
+              ' && zfs create tank/data')
+    recipe = printed.readme('Plain nbdkit')[0].replace('8G', f'{storage.SIZE}M')
+    on_b, on_a, afterwards = ('set -e #' + part
+                              for part in recipe.split('# on ')[1:])
+    lab.b.run(on_b)
+    lab.a.run(on_a)
+    lab.a.run(f'echo 3600 >{storage.PARAMETERS}/zfs_txg_timeout; zpool sync')
+    lab.a.write_files('plain')
+    check(storage.log_writes(lab.a) >= 15, 'the files went through the log')
+    lab.a.power_cut()
+    lab.b.run(afterwards)
+    lab.b.await_pool()
+    print(f'{storage.nothing_is_lost(lab.b)} files acknowledged, 0 lost')
+
+
+if __name__ == '__main__':
+    pair.main(test_upgrade, test_plain)
