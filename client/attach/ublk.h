@@ -48,6 +48,8 @@ int ublk_disconnect (int index, char *error, size_t error_size);
 
 /* ---- ublk_record.c: which volume a device is of ---- */
 
+#define UBLK_RECORDS "/run/twinlog.ublk"
+
 /* Note that the device NUMBER with TOKEN has IDENTIFIER.  Once it has started,
  * call this again with its SEQUENCE number, for udev.  False with errno set.
  */

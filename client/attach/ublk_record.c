@@ -18,13 +18,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DIRECTORY "/run/twinlog.ublk"
 #define PATH_SIZE 96
 
 static void
 path_of (uint32_t number, uint64_t token, char path[PATH_SIZE])
 {
-  snprintf (path, PATH_SIZE, DIRECTORY "/%" PRIu32 "-%016" PRIx64, number,
+  snprintf (path, PATH_SIZE, UBLK_RECORDS "/%" PRIu32 "-%016" PRIx64, number,
             token);
 }
 
@@ -37,10 +36,10 @@ ublk_record_write (uint32_t number, uint64_t token, const char *identifier,
 
   path_of (number, token, path);
   if (sequence) {
-    snprintf (link, sizeof link, DIRECTORY "/%s", sequence);
+    snprintf (link, sizeof link, UBLK_RECORDS "/%s", sequence);
     return symlink (path, link) == 0;
   }
-  mkdir (DIRECTORY, 0755);
+  mkdir (UBLK_RECORDS, 0755);
   file = fopen (path, "wxe");
   if (!file)
     return false;
@@ -68,7 +67,7 @@ ublk_record_read (uint32_t number, const char *sequence, char *identifier,
   struct ublksrv_ctrl_dev_info info;
   char path[PATH_SIZE];
 
-  snprintf (path, sizeof path, DIRECTORY "/%s", sequence ?: "");
+  snprintf (path, sizeof path, UBLK_RECORDS "/%s", sequence ?: "");
   if (sequence && read_file (path, identifier, size))
     return true;
   if (ublk_info (number, &info) != 0)
@@ -80,7 +79,7 @@ ublk_record_read (uint32_t number, const char *sequence, char *identifier,
 static uint32_t
 number_of (const char *path)
 {
-  return (uint32_t)strtoul (path + sizeof DIRECTORY, NULL, 10);
+  return (uint32_t)strtoul (path + sizeof UBLK_RECORDS, NULL, 10);
 }
 
 void
@@ -88,7 +87,7 @@ ublk_record_each (void (*visit) (int index, void *opaque), void *opaque)
 {
   glob_t files = {0};
 
-  glob (DIRECTORY "/*-*", 0, NULL, &files);
+  glob (UBLK_RECORDS "/*-*", 0, NULL, &files);
   for (size_t i = 0; i < files.gl_pathc; i++)
     visit (device_ublk (number_of (files.gl_pathv[i])), opaque);
   globfree (&files);
@@ -112,7 +111,7 @@ ublk_record_tidy (void)
 {
   glob_t files = {0};
 
-  glob (DIRECTORY "/*", 0, NULL, &files);
+  glob (UBLK_RECORDS "/*", 0, NULL, &files);
   for (size_t i = 0; i < files.gl_pathc; i++)
     if (strchr (files.gl_pathv[i], '-') && is_stale (files.gl_pathv[i]))
       unlink (files.gl_pathv[i]);

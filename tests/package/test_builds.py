@@ -83,6 +83,18 @@ def commands_name_the_feature(work, programs):
     contains(said, ['built without its agents'], 'twinlog check')
 
 
+def finds_ublk_device(twinlog):
+    """One that a build with ublk has attached, in a mock of sysfs."""
+    pair.requires_root()
+    said = run('unshare', '--mount', 'sh', '-ec', '''
+        mount -t tmpfs none /run; mount -t tmpfs none /sys/block
+        mkdir /run/twinlog.ublk /sys/block/ublkb99999
+        echo 7 >/sys/block/ublkb99999/diskseq
+        echo twinlog uuid slog0 >/run/twinlog.ublk/7
+        exec "$0" detach slog0''', twinlog, status=1)
+    contains(said, ['built without ublk'], 'twinlog detach')
+
+
 def nodes_work(plugin):
     with mock.patch.object(nodes, 'PLUGIN', str(plugin)):
         both = pair.Pair(rdma='auto').create()
@@ -109,6 +121,7 @@ def test_minimal():
         '--connections', '1', '--seconds', '0.05')
     commands_name_the_feature(work, prefix / 'bin')
     nodes_work(next(prefix.rglob('nbdkit-twinlog-plugin.so')))
+    finds_ublk_device(prefix / 'bin/twinlog')
 
 
 def compiles(kind):
