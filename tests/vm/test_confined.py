@@ -1,10 +1,8 @@
 """What a node has needed root for, from its unit in a Debian with systemd."""
 
-import os
-
 from lib import pair
 from lib.pair import equal
-from lib.vm import debian, storage
+from lib.vm import debian, machines, storage
 
 UNIT = 'twinlog@slog0'
 PARTITION = debian.DATA_DISK
@@ -54,7 +52,7 @@ def test_unit():
         machine.run(f'{AS_NODE} env {FAILOVER}')
         machine.wait(f'test -e {storage.NAME} &&'
                      ' flock -n /run/twinlog-slog0.lock true')
-        if os.environ.get('TWINLOG_LINUX') == '6.12':
+        if machines.UBLK:
             machine.run(f'readlink {storage.NAME} | grep ublkb')
         equal(machine.text('cat /run/fenced').split(), ['0'] * times, 'fenced')
         machine.wait(f'twinlog detach slog0 && ! test -e {storage.NAME}')

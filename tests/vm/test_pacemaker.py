@@ -14,7 +14,7 @@ from lib.pacemaker import page
 from lib.pacemaker.switch import Switch
 from lib.pair import contains, equal
 from lib.vm import storage, takeover
-from lib.vm.machines import SLOW
+from lib.vm.machines import SLOW, UBLK
 from lib.vm.site import Site
 
 ADDRESSES = {'a': '192.0.2.1', 'b': '192.0.2.2'}
@@ -112,7 +112,7 @@ def chain(tool):
     for machine in site.nodes:
         contains(machine.text('twinlog check /etc/twinlog/slog0.conf'),
                  ['# Pacemaker manages this volume.'], 'twinlog check')
-    driver = 'ublkb' if os.environ.get('TWINLOG_LINUX') == '6.12' else 'nbd'
+    driver = 'ublkb' if UBLK else 'nbd'
     equal(a.text(f'readlink -f {storage.NAME}'), f'/dev/{driver}0', 'device')
     service = takeover.Service(site)
 

@@ -34,8 +34,9 @@ SECTOR = 512
 SLOW = 600  # seconds for what takes a few where nothing else runs
 CLONE_NEWNET = 0x40000000
 # A test that asks for no particular system gets NBD devices on every host.
-DRIVERS = ('' if {'TWINLOG_DEBIAN', 'TWINLOG_LINUX'} & set(os.environ)
-           else ' module_blacklist=ublk_drv')
+UBLK = (os.environ.get('TWINLOG_DEBIAN') == '13'
+        or os.environ.get('TWINLOG_LINUX') in ('6.12', 'backports'))
+DRIVERS = '' if UBLK else ' module_blacklist=ublk_drv'
 
 Result = namedtuple('Result', 'status output')
 _libc = ctypes.CDLL(None, use_errno=True)
