@@ -20,9 +20,11 @@ def previous_package():
     if 'TWINLOG_OLD_PACKAGE' in os.environ:
         return Path(os.environ['TWINLOG_OLD_PACKAGE']).read_bytes()
     work = Path(pair.make_directory())
-    if pair.run(['git', '-C', pair.SOURCE, 'archive', '--prefix=source/',
-                 '-o', str(work / 'tar'), PREVIOUS]).returncode != 0:
-        raise pair.Skipped(f'this checkout lacks the commit {PREVIOUS}')
+    git = ['git', '-c', f'safe.directory={pair.SOURCE}', '-C', pair.SOURCE]
+    if pair.run([*git, 'cat-file', '-e', PREVIOUS]).returncode != 0:
+        pair.skip(f'this checkout lacks the commit {PREVIOUS}')
+    debian.outside(*git, 'archive', '--prefix=source/', '-o', work / 'tar',
+                   PREVIOUS)
     debian.outside('tar', '-C', work, '-xf', work / 'tar')
     debian.outside(work / 'source/scripts/build-package', work)
     return next(work.glob('*.deb')).read_bytes()
