@@ -106,12 +106,13 @@ def set_up(site, **changes):
 
 
 def set_up_as_printed(site):
-    """The same by "Two machines" of README.md, with the lab's host names and an
-    emulator's times."""
+    """The same by "Two machines" of README.md, with the lab's host names and
+    floating address, and an emulator's times."""
     a, b = site.nodes
     first, verdict = (block.strip().replace('alpha', 'a').replace('beta', 'b')
                       for block in printed.readme('Two machines'))
     more = {'deadline': f'{DEADLINE:g}', 'busy-poll': 0, **site.parameters}
+    first = first.replace('192.0.2.10/', f'{site.floating}/')
     first += ''.join(f' {key}={value}' for key, value in more.items())
     create_pool(a)
     a.run(f'zfs create -o {site.share} tank/data')
