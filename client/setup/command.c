@@ -173,6 +173,10 @@ show_changes (const struct setup_job *job, unsigned changes)
     printf ("\ntwinlog then imports and exports %s; do not do so by hand.\nA "
             "machine that loses the pool's disks resets itself.\n",
             job->pool);
+  if (changes & 1U << TL_SETUP_UNITS && job->parameters.config.serve_nfs)
+    puts ("This machine's nfs-server stops now.  NFS returns when both "
+          "machines are\n"
+          "set up, and only on the machine that has the pool.");
 }
 
 static void
