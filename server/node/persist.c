@@ -100,8 +100,9 @@ touch (struct tl_node *node)
   int error = tl_touch (node->state_lock);
 
   saved->result = error ? -1 : 0;
-  snprintf (saved->reason, sizeof saved->reason, "%s: %s", node->config.state,
-            strerror (error));
+  if (error) /* strerror may allocate */
+    snprintf (saved->reason, sizeof saved->reason, "%s: %s", node->config.state,
+              strerror (error));
 }
 
 /* Is the directory there, and the lock ours?  Where somebody removed them they
