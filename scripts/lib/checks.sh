@@ -28,10 +28,10 @@ digest_of_sources() {
   sources | sort | xargs -d '\n' sha256sum 2>/dev/null | sha256sum | cut -c 1-16
 }
 
-# Version 14 defines the format. Later versions put spaces differently, so they
-# check only the line breaks.
+# Version 14 defines the format. Later versions differ in spaces and in macros,
+# so they check only the line breaks outside of macros.
 check_format() {
-  local file files status=0
+  local file files status=0 macros='/\\$/,/[^\\]$/d'
   cd "$ROOT" || return
   mapfile -t files < <(sources | grep '\.[ch]$')
   if [[ $(clang-format --version) = *" version 14."* ]]; then
@@ -39,7 +39,8 @@ check_format() {
     return
   fi
   for file in "${files[@]}"; do
-    clang-format "$file" | diff -uw "$file" - || status=1
+    clang-format "$file" | sed "$macros" |
+      diff -uw --label "$file" <(sed "$macros" "$file") - || status=1
   done
   return "$status"
 }
@@ -70,12 +71,15 @@ check_javascript() {
     NODE_PATH=/usr/share/nodejs /usr/bin/eslint --format unix . && /usr/bin/tsc
 }
 
-# check_tidy BUILD: clang-tidy on every C file that is compiled there.
+# check_tidy BUILD: clang-tidy on every C file that is compiled there. Each
+# version of the analyzer has other false alarms, so only version 14 runs it.
 check_tidy() {
-  local log=$1/meson-logs/clang-tidy.txt
+  local log=$1/meson-logs/clang-tidy.txt less=()
+  [[ $(clang-tidy --version) = *" version 14."* ]] ||
+    less=('--checks=-clang-analyzer-*')
   cd "$ROOT" || return
   sources | grep '\.c$' |
-    xargs -d '\n' -n 4 -P "$(nproc)" clang-tidy -p "$1" --quiet \
+    xargs -d '\n' -n 4 -P "$(nproc)" clang-tidy -p "$1" --quiet "${less[@]}" \
       2>"$log" && return
   grep -E 'error|rror while' "$log"
   return 1
