@@ -79,7 +79,8 @@ def outage(packages, script, on_battery, on_line):
 
 
 def test_nut():
-    outage(['nut-client', 'nut-server', 'libupsclient6', 'libnss3', 'libnspr4',
+    library = unpacked.known('libupsclient6t64', 'libupsclient6')
+    outage(['nut-client', 'nut-server', library, 'libnss3', 'libnspr4',
             'sudo'], NUT_LINES + NUT, 'ups.status: OB\n', 'ups.status: OL\n')
 
 

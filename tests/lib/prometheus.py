@@ -33,7 +33,8 @@ def parse(text):
 class Promtool:
     def __init__(self):
         self.path = shutil.which('promtool') or os.path.join(
-            unpacked.unpack('prometheus'), 'usr/bin/promtool')
+            unpacked.unpack(unpacked.known('promtool', 'prometheus')),
+            'usr/bin/promtool')
 
     def scrape(self, node):
         """The samples of NODE by their series, as Prometheus would label it."""

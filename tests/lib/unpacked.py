@@ -5,6 +5,12 @@ import os
 from lib import pair
 
 
+def known(*names):
+    """The first of NAMES that is a package in this release of Debian."""
+    return next((name for name in names if f'Package: {name}\n' in pair.run(
+        ['apt-cache', 'show', name], timeout=600).stdout), names[-1])
+
+
 def unpack(*packages):
     """A directory with the files of PACKAGES, until the end of the test."""
     directory = pair.make_directory()
