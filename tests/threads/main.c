@@ -140,24 +140,24 @@ prepare (struct test *test, const char *arbiter)
     slot_make_keys (test);
   for (unsigned i = 0; i < 2; i++) {
     struct slot *slot = &test->slots[i];
+    const char name[] = {(char)('a' + i), 0};
 
     slot->test = test;
     slot->index = i;
-    slot->name[0] = (char)('a' + i);
+    slot->name[0] = name[0];
     slot->port = port_claim (&rng);
     slot->proxy_port = port_claim (&rng);
     pthread_mutex_init (&slot->lock, NULL);
     pthread_cond_init (&slot->idle, NULL);
     snprintf (slot->state, sizeof slot->state, "%s/%s.state", test->directory,
-              slot->name);
+              name);
     snprintf (slot->control, sizeof slot->control, "%s/%s.ctl", test->directory,
-              slot->name);
-    snprintf (slot->nbd, sizeof slot->nbd, "%s/%s.nbd", test->directory,
-              slot->name);
+              name);
+    snprintf (slot->nbd, sizeof slot->nbd, "%s/%s.nbd", test->directory, name);
     snprintf (slot->store, sizeof slot->store, "%s/%s.ram", test->directory,
-              slot->name);
+              name);
     snprintf (slot->spool, sizeof slot->spool, "%s/%s.spool", test->directory,
-              slot->name);
+              name);
     snprintf (slot->listen, sizeof slot->listen, "127.0.0.1:%u", slot->port);
   }
   for (unsigned i = 0; i < 2; i++)
