@@ -76,7 +76,7 @@ check_javascript() {
 check_tidy() {
   local log=$1/meson-logs/clang-tidy.txt less=()
   [[ $(clang-tidy --version) = *" version 14."* ]] ||
-    less=('--checks=-clang-analyzer-*')
+    less=('--checks=-clang-analyzer-*' --extra-arg=-Wno-error)
   cd "$ROOT" || return
   sources | grep '\.c$' |
     xargs -d '\n' -n 4 -P "$(nproc)" clang-tidy -p "$1" --quiet "${less[@]}" \

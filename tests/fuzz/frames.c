@@ -313,7 +313,8 @@ fuzz_seeds (void)
   struct tl_frame frame = {.offset = SIZE - TL_PAYLOAD_MAX};
   char packed[256];
 
-  for (frame.type = TL_HELLO; frame.type <= TL_LAST_FRAME; frame.type++)
+  for (frame.type = TL_HELLO; frame.type <= (uint8_t)TL_LAST_FRAME;
+       frame.type++)
     seed (frame, frame.type == TL_ACK ? 40 : 1, 0, "", 0);
   seed ((struct tl_frame){.type = TL_VERIFY, .length = TL_BLOCK, .payload = 8},
         1, 0, "sum", 3);

@@ -39,12 +39,11 @@ static char *
 text_of (const char *path)
 {
   FILE *file = fopen (path, "re");
-  char *text = NULL;
+  char *line = NULL, *text;
+  bool found = file && getdelim (&line, &(size_t){0}, '\0', file) >= 0;
 
-  if (!file || getdelim (&text, &(size_t){0}, '\0', file) < 0) {
-    free (text);
-    text = strdup ("");
-  }
+  text = strdup (found ? line : "");
+  free (line);
   if (file)
     fclose (file);
   return text;
