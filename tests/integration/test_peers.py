@@ -169,7 +169,7 @@ def test_wrong_hello():
             ({'version_min': 0, 'version_max': 0}, ['version']),
             ({'volume': 'slog9'}, ['volume', 'slog9']),
             ({'size': 32 << 20}, ['size']),
-            ({'node': 'a'}, ['node=', 'differ']),
+            ({'node': 'a'}, ['node=', 'both nodes']),
             ({'uuid': b'u' * 16, 'data': 2}, ['uuid'])):
         said = []
 
@@ -283,7 +283,7 @@ def test_real_peer_of_another_volume():
 
 
 def test_real_peer_with_the_same_name():
-    mismatch(['node=', 'differ'], {}, {'node': 'a'})
+    mismatch(['node=', 'both nodes'], {}, {'node': 'a'})
 
 
 def test_two_histories():
