@@ -26,7 +26,7 @@ def without(features, frame):
 
 def run(missing, **parameters):
     """For each of WRITES, the bytes of payload that were sent."""
-    both = proxy.ProxiedPair(**parameters)
+    both = proxy.ProxiedPair(compress='none', **parameters)
     sent = []
 
     def rule(frame):
