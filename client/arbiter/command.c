@@ -21,7 +21,6 @@
 #include <unistd.h>
 
 #define HELP "; see twinlog help arbiter"
-#define WORDS(...) ((const char *[]){__VA_ARGS__, NULL})
 #define HAS(option) (1U << (option))
 
 static const char usage[] =

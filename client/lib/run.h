@@ -9,6 +9,9 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+/* An argv, valid until the end of the block. */
+#define WORDS(...) ((const char *[]){__VA_ARGS__, NULL})
+
 #define RUN_HUNG 124    /* the status of a program that has not ended */
 #define RUN_MISSING 127 /* ... and of one that could not be started */
 #define RUN_PILE 4      /* see SUBJECT */

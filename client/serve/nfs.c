@@ -5,6 +5,7 @@
 #include "serve/nfs.h"
 #include "serve/health.h"
 #include "lib/host.h"
+#include "lib/run.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -27,7 +28,6 @@
 #define GRACE "60"
 
 #define RECORDERS (PART (NFS_STATD) | PART (NFS_NFSDCLD))
-#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* -1 after a complaint. */
 static pid_t

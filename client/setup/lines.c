@@ -8,6 +8,12 @@
 /* The first line: a later run finds the pool's volume by it. */
 #define HEAD "# For the pool with GUID "
 
+const struct tl_side *
+lines_of_peer (const struct tl_parameters *p, const char *node)
+{
+  return &p->sides[strcmp (p->sides[0].node, node) == 0];
+}
+
 void
 lines_add (struct setup_lines *lines, const char *key, const char *node,
            const char *value)
@@ -97,8 +103,7 @@ setup_print_word (const char *prefix, const char *word)
 void
 lines_print_command (const struct setup_job *job)
 {
-  const struct tl_side *sides = job->parameters.sides;
-  const char *peer = sides[strcmp (sides[0].node, job->name) == 0].node;
+  const char *peer = lines_of_peer (&job->parameters, job->name)->node;
 
   if (peer[0])
     printf ("\nNow run this on %s:\n\n", peer);

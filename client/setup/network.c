@@ -65,8 +65,7 @@ learn (void *opaque, const char *file, const char *volume)
       snprintf (known->job->name, TL_NAME_SIZE, "%s", p.config.node);
     if (!known->peer->name[0] &&
         tl_addresses_find (&peers, &known->peer->address) != -1)
-      memcpy (known->peer->name,
-              p.sides[strcmp (p.sides[0].node, p.config.node) == 0].node,
+      memcpy (known->peer->name, lines_of_peer (&p, p.config.node)->node,
               TL_NAME_SIZE);
   }
   tl_parameters_clear (&p);

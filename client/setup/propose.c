@@ -211,9 +211,7 @@ refuse_difference (const struct setup_job *job, const char *what)
 static const char *
 peers_line (const struct tl_parameters *p, enum tl_key key)
 {
-  return p->sides[strcmp (p->sides[0].node, p->config.node) == 0]
-      .given[key]
-      .text;
+  return lines_of_peer (p, p->config.node)->given[key].text;
 }
 
 static void

@@ -25,7 +25,6 @@
 #define SETUP_LIMIT 60000 /* milliseconds for a program or a disk */
 #define SETUP_LINE 2048
 #define SETUP_DEVICE "/dev/disk/by-id/twinlog-%s"
-#define WORDS(...) ((const char *[]){__VA_ARGS__, NULL})
 #define GIVE_UP(...) exit (command_complain (__VA_ARGS__))
 
 /* Of a configuration file. */
@@ -59,6 +58,10 @@ struct setup_job {
 };
 
 /* ---- lines.c ---- */
+
+/* The lines KEY@NODE of the node that is not NODE. */
+const struct tl_side *lines_of_peer (const struct tl_parameters *p,
+                                     const char *node);
 
 /* Add KEY, or KEY@NODE unless NODE is NULL, in the order of the parameters. */
 void lines_add (struct setup_lines *lines, const char *key, const char *node,

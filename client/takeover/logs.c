@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #define GUID_SIZE 24
-#define WORDS(...) ((const char *[]){__VA_ARGS__, NULL})
 
 static bool
 explain (struct change *c, const char *text)

@@ -14,12 +14,12 @@
 #define INSPECTION_WAIT (3 * INSPECT_LIMIT) /* a zpool that hangs is found */
 #define REPORT_WAIT 5000
 
-#define WORDS 12
+#define MOST_WORDS 12
 
 /* twinlog VERB VOLUME [FLAG], in ARGV, which is all NULL. */
 static struct run
 command (const struct machine *m, const char *verb, const char *flag,
-         const char *argv[WORDS])
+         const char *argv[MOST_WORDS])
 {
   const struct options *o = &m->options;
   const char *program = getenv ("TWINLOG_COMMAND");
@@ -54,7 +54,7 @@ command (const struct machine *m, const char *verb, const char *flag,
 static int
 tell (const struct machine *m, const char *verb, const char *flag, bool aloud)
 {
-  const char *argv[WORDS] = {NULL};
+  const char *argv[MOST_WORDS] = {NULL};
   struct run run = command (m, verb, flag, argv);
 
   (aloud ? run_aloud : run_one) (&run);
@@ -212,7 +212,7 @@ static void
 begin_attach (struct machine *m)
 {
   char unit[128];
-  const char *argv[WORDS] = {NULL};
+  const char *argv[MOST_WORDS] = {NULL};
   const char *const start[] = {"systemctl", "start", unit, NULL};
 
   if (m->attaching || !announce (m, "attaching the volume"))
