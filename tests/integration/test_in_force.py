@@ -111,7 +111,7 @@ def test_status_group_sees_no_command():
 
 def test_user_of_the_arbiter():
     if not confine.ON:
-        raise pair.Skipped('the nodes are not confined')
+        pair.skip('the nodes are not confined')
     directory = pair.nodes_directory()
     users = Path(directory, 'users')
     arbiter = Path(directory, 'twinlog-arbiter-disk')  # a name earns no trust
@@ -153,7 +153,7 @@ def test_user_of_the_arbiter():
 def test_user_after_nbdkit_u():
     """Root has made the socket, which is no reason to stay root."""
     if not confine.ON:
-        raise pair.Skipped('the nodes are not confined')
+        pair.skip('the nodes are not confined')
     machine = Site(takeover='off', lock='off',
                    arbiter='sh -c "echo user-$(id -u) >&2; exit 2"').a
     node = machine.node
