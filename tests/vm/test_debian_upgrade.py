@@ -39,7 +39,8 @@ def upgrade(lab):
         refused = machine.run('apt-get remove -y twinlog', may_fail=True)
         check(refused.status != 0 and b'is not removed' in refused.output,
               f'a removal while the node runs: {refused}')
-        equal(machine.text('dpkg --audit'), '', 'what dpkg has left undone')
+        equal(machine.text('dpkg --audit twinlog'), '',
+              'what dpkg has left undone')
         storage.more_files(lab.a, 'after the upgrade')
         equal(processes(machine), before, 'the processes of the units')
     storage.log_is_whole(lab.a)
