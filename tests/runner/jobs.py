@@ -47,7 +47,7 @@ class Result:
 
 
 class Process:
-    """A running job, in a process group of its own."""
+    """A running job, in a session of its own."""
 
     def __init__(self, job: Job, logs: Path) -> None:
         self.job = job
@@ -60,7 +60,12 @@ class Process:
                 [*idle, 'env', '--default-signal', *job.command],
                 cwd=job.directory, env={**os.environ, **job.environment},
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                process_group=0)
+                start_new_session=True)
+        if job.computes:
+            # With autogroups, Linux divides the CPUs among sessions first, and
+            # the idle policy counts only within one; see sched(7).
+            with contextlib.suppress(OSError):
+                Path(f'/proc/{self.child.pid}/autogroup').write_text('19')
 
     def send(self, number: int) -> None:
         with contextlib.suppress(ProcessLookupError):
