@@ -23,9 +23,11 @@ sources() {
       find . \( -path ./build -o -path ./.git \) -prune -o -type f -print; }
 }
 
+# digest_of_sources [FOLDER]: of all that is outside of that top-level folder.
 digest_of_sources() {
   cd "$ROOT" || return
-  sources | sort | xargs -d '\n' sha256sum 2>/dev/null | sha256sum | cut -c 1-16
+  sources | grep -vE "^(\./)?${1:-}/" | sort |
+    xargs -d '\n' sha256sum 2>/dev/null | sha256sum | cut -c 1-16
 }
 
 # Version 14 defines the format. Later versions differ in spaces and in macros,
@@ -71,10 +73,13 @@ check_javascript() {
     NODE_PATH=/usr/share/nodejs /usr/bin/eslint --format unix . && /usr/bin/tsc
 }
 
-# check_tidy BUILD: clang-tidy on every C file that is compiled there. Each
-# version of the analyzer has other false alarms, so only version 14 runs it.
+# check_tidy BUILD [STEPS]: clang-tidy on every C file that is compiled there.
+# The analyzer leaves a function after so many STEPS. Each version of it has
+# other false alarms, so only version 14 runs it.
 check_tidy() {
-  local log=$1/meson-logs/clang-tidy.txt less=()
+  local log=$1/meson-logs/clang-tidy${2:-}.txt less=()
+  [ -z "${2:-}" ] ||
+    less=("--extra-arg="{-Xclang,-analyzer-config,-Xclang,"max-nodes=$2"})
   [[ $(clang-tidy --version) = *" version 14."* ]] ||
     less=('--checks=-clang-analyzer-*' --extra-arg=-Wno-error)
   cd "$ROOT" || return

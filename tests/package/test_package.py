@@ -3,12 +3,11 @@ checkout nor what it takes to build: a pair works there, an upgrade and a
 removal leave it alone, and a purge deletes what nobody can need.
 """
 
-import glob
 import os
 import re
 
 import machine
-from lib import pair
+from lib import packaged, pair
 
 BLOCK = bytes(range(256)) * 16
 PATH = '/tmp/twinlog.deb'
@@ -16,11 +15,7 @@ PATH = '/tmp/twinlog.deb'
 
 def build():
     """The package of this checkout, after a look by lintian."""
-    out = pair.make_directory()
-    result = pair.run([os.path.join(pair.SOURCE, 'scripts/build-package'), out],
-                      timeout=900)
-    pair.equal(result.returncode, 0, f'build-package: {result.stderr}')
-    package, = glob.glob(f'{out}/twinlog_*_*.deb')
+    package = packaged.build()
     pair.requires_program('lintian')
     result = pair.run(['lintian', '--allow-root', '--fail-on', 'error,warning',
                        package], timeout=300,

@@ -21,6 +21,7 @@ IDLE_PATIENCE = 20  # the same at idle priority
 COMPUTING_SUITES = {'sim', 'explore', 'coverage', 'mutation'}
 QUICK_SUITES = {'unit', 'sim', 'quick'}
 SEEDS, FIRST_SEED = 40000, 1798163295  # of --all
+ANALYZER_STEPS = 10000  # for each function; clang's own limit is 225,000
 
 # For each sanitizer: its meson option, and the smallest run that repeats a
 # suite with it.
@@ -29,6 +30,8 @@ SANITIZERS = {
              {'unit': DEFAULT, 'threads': DEFAULT, 'sim': ALL}),
     'tsan': ('thread', {'unit': DEFAULT, 'threads': DEFAULT}),
 }
+# These tests start no thread, so only --all repeats them with tsan.
+SINGLE_THREADED = ('tsan-core-', 'tsan-spool-')
 TARGETS = {'unit': 'unit-tests', 'threads': 'threads-tests',
            'sim': 'tests/sim/twinlog-sim'}
 SANITIZER_OPTIONS = {
@@ -105,7 +108,8 @@ def sanitized(name: str, size: int) -> Iterator[Job]:
             job.command = [*prefix, *job.command]
             job.needs = [f'build-{name}']
             job.environment.update(SANITIZER_OPTIONS)
-            yield job
+            if size == ALL or not job.name.startswith(SINGLE_THREADED):
+                yield job
 
 
 def seeds(size: int) -> Iterator[Job]:
@@ -143,11 +147,13 @@ def other_jobs(size: int) -> Iterator[Job]:
     for name in SANITIZERS:
         yield from sanitized(name, size)
     if size >= DEFAULT:
-        yield computing('clang-tidy', 'lint', shell('check_tidy', BUILD))
+        yield computing('clang-tidy', 'lint',
+                        shell('check_tidy', BUILD, ANALYZER_STEPS))
         yield Job('quickstart', 'integration', [
             str(ROOT / 'scripts/quickstart'), '--built', str(BUILD), '--rounds',
             os.environ.get('TWINLOG_QUICKSTART_ROUNDS', '2')], HOUR)
     if size == ALL:
+        yield computing('clang-tidy-long', 'lint', shell('check_tidy', BUILD))
         fuzz = str(ROOT / 'scripts/fuzz')
         yield computing('fuzz', 'fuzz', [fuzz, '--short'])
         yield computing('fuzz-mutations', 'fuzz', [fuzz, '--prove'])

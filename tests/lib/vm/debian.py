@@ -10,7 +10,8 @@ import re
 import time
 from pathlib import Path
 
-from lib import pair
+from lib import packaged, pair
+from lib.packaged import outside
 from lib.pair import check, equal
 from lib.vm import machines, storage
 from lib.vm.machines import SLOW
@@ -30,20 +31,11 @@ deadline = 30
 '''
 
 
-def outside(*command):
-    """Run it on this machine."""
-    done = pair.run([str(word) for word in command], timeout=3600)
-    check(done.returncode == 0, f'{command[0]}: {done.stdout}{done.stderr}')
-
-
 @functools.cache
 def package():
     """The bytes of the .deb."""
-    if 'TWINLOG_PACKAGE' in os.environ:
-        return Path(os.environ['TWINLOG_PACKAGE']).read_bytes()
-    out = Path(pair.make_directory())
-    outside(Path(pair.SOURCE, 'scripts/build-package'), out)
-    return next(out.glob('*.deb')).read_bytes()
+    path = os.environ.get('TWINLOG_PACKAGE') or packaged.build()
+    return Path(path).read_bytes()
 
 
 def with_version(suffix):
