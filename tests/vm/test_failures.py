@@ -243,7 +243,8 @@ def disk_is_replaced(service):
     active.wait(f'test -b {new}')
     takeover.without_zed(active, f'zpool replace -w tank {new}-part1 {new}')
     active.run(f'twinlog-arbiter-disk add {VOLUME} {new}-part9')
-    service.standby.run(f'blockdev --rereadpt {new} && udevadm settle')
+    # The standby's agent may have found the partitions, and have one open.
+    service.standby.wait(f'blockdev --rereadpt {new} && udevadm settle')
     for machine in service.site.nodes:
         equal(arbiter_status(machine), 0, 'status of the arbiter')
     active.wait('zpool list -H -o health tank | grep ONLINE')
