@@ -50,8 +50,9 @@ def test_moves():
 
 def test_busy():
     """A program keeps the pool from its export, and writes throughout a
-    shutdown that lasts until the standby has fenced the machine."""
-    service = takeover.new_service()
+    shutdown that lasts until the standby has fenced the machine.  Without
+    write-through, it is twinlog-attach@ that must take the log offline."""
+    service = takeover.new_service(write_through='off')
     a, b = service.site.nodes
     a.run('systemd-run --quiet -p DefaultDependencies=no fsync-writer write'
           f' {storage.DATA} busy {storage.RECORDS} 1')
@@ -204,6 +205,7 @@ def test_spools():
         if machine is service.active:
             service.moves()
         service.rejoins()
+        takeover.await_ready(service.active)
     cut_both(service, 'both machines lose power, with the default spool-lag')
     start_both(site)
     storage.await_states(site.a, 'Restored', 'Connected')
