@@ -18,7 +18,7 @@ def commands(machine, number):
           'status of a command that takes too long')
     equal(machine.text('hostid'), f'{number:08x}', 'its host id')
     equal(machine.text('cat /sys/module/zfs/version').partition('-')[0],
-          '2.1.11', 'ZFS')
+          machine.text('zfs version').split('-')[1], 'version of the module')
     contains(machine.text('twinlog --version'), ['twinlog'], 'our command')
     contains(machine.text('nbdkit twinlog --help'), ['listen='], 'our plugin')
 
