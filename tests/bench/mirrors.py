@@ -20,6 +20,14 @@ from mirrors_loads import LOADS
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 WRITER = os.path.join(pair.BUILD, 'tests/bench/bench-writer')
+RELEASE = os.path.join(pair.SOURCE, 'tests/vm/lib/release.sh')
+
+
+def available_kernels():
+    """Those of the guests' Debian release; the first is its default."""
+    said = pair.run(['bash', '-c', '. "$0" && echo "$DEBIAN"', RELEASE])
+    pair.check(said.returncode == 0, said.stderr.strip())
+    return {12: ('6.1', '6.12'), 13: ('6.12',)}[int(said.stdout)]
 
 
 def guest_files(loads, parameters):
@@ -123,11 +131,12 @@ def parse_arguments():
         prog='scripts/bench-mirrors', allow_abbrev=False,
         description='Measures twinlog beside DRBD and beside mirrors over iSCSI'
         ' and NVMe/TCP, as a device and as a ZFS log, in an emulator that'
-        ' counts instructions. See twinlog-results(7). Needs root on Debian 12;'
-        ' it installs what it takes, and the first run compiles OpenZFS twice.',
+        ' counts instructions. See twinlog-results(7). Needs root on Debian 12'
+        ' or 13; it installs what it takes, and the first run compiles OpenZFS'
+        ' for each kernel.',
         epilog='Exit status: 0 measured, 1 failed, 2 usage.')
     parser.add_argument('--linux', action='append', choices=('6.1', '6.12'),
-                        help='only this kernel')
+                        help='only this kernel; Debian 13 has only 6.12')
     parser.add_argument('--set-up', action='append',
                         choices=tuple(mirrors_report.NAMES),
                         help='only this mirror; may be repeated')
@@ -153,6 +162,12 @@ def parse_arguments():
     if arguments.plot and not any(re.fullmatch('commit-.*-(slow|fast)', name)
                                   for name in arguments.load):
         parser.error('--plot draws commits over a link; add some with --load')
+    kernels = available_kernels()
+    arguments.linux = arguments.linux or kernels
+    for kernel in arguments.linux:
+        if kernel not in kernels:
+            parser.error(f'this Debian release has no Linux {kernel}; use'
+                         f' --linux {kernels[0]}')
     return arguments
 
 
@@ -168,7 +183,7 @@ def main():
              '[ -f build/build.ninja ] || meson setup build\nninja -C build'],
             cwd=pair.SOURCE, stdout=sys.stderr, check=True)
     files = guest_files(arguments.load, arguments.parameter)
-    results = measure(dict.fromkeys(arguments.linux or ('6.1', '6.12')),
+    results = measure(dict.fromkeys(arguments.linux),
                       dict.fromkeys(arguments.set_up or mirrors_report.NAMES),
                       files, arguments.jobs)
     report = Report()

@@ -1,7 +1,7 @@
 """The table "Replay of a full log" of twinlog-results(7), measured in the
 machine of scripts/bench-mirrors.
 
-TWINLOG_LINUX: the kernel (6.1).
+TWINLOG_LINUX: the kernel (the default of the guests' Debian release).
 """
 
 import os
@@ -29,7 +29,7 @@ def result(said, load):
 
 def test_replay():
     directory = pair.make_directory()
-    kernel = os.environ.get('TWINLOG_LINUX', '6.1')
+    kernel = os.environ.get('TWINLOG_LINUX') or mirrors.available_kernels()[0]
     mirrors.prepare(directory, kernel, {}, GUEST)
     said = mirrors.boot(directory, kernel, 'replay', GUEST)
     _, empty, empty_reads = result(said, 'empty')

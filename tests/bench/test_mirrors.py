@@ -44,7 +44,8 @@ def test_run():
     page = shutil.copy(os.path.join(pair.SOURCE, 'man/twinlog-results.pod'),
                        directory)
     plot = os.path.join(directory, 'plot.svg')
-    result = pair.run([SCRIPT, '--built', pair.BUILD, '--linux', '6.1',
+    result = pair.run([SCRIPT, '--built', pair.BUILD,
+                       '--linux', mirrors.available_kernels()[0],
                        '--set-up', 'twinlog_nbd', '--set-up', 'nvme',
                        '--load', 'commit-4k-slow', '--load', '*-names-slow',
                        '--load', 'bulk-real-scaled', '--load', 'mixed-slow',
