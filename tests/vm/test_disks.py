@@ -170,7 +170,7 @@ def tgt(machine):
     print(f'  a fence of one disk takes {took} ms')
     equal(machine.cache(node), 'write back', 'after the registration')
     a.expect('clear')
-    contains(Side(machine, 'a', '/dev/vda').send('supported')[0], 'neither',
+    contains(Side(machine, 'a', '/dev/vda').send('supported')[0], ['neither'],
              'a disk of virtio')
 
 
@@ -199,7 +199,7 @@ def lio(machine):
             for name, node in zip('ab', machine.text(nodes).split()))
     equal(a.send('supported'), [], 'what the disk lacks')
     b.expect('register')
-    contains(machine.text(f'sg_persist -n -i -c {b.disks[0]}'), '(PTPL_A): 1',
+    contains(machine.text(f'sg_persist -n -i -c {b.disks[0]}'), ['(PTPL_A): 1'],
              'the key survives a power loss')
     b.expect('reserve')
     a.sees('peer: peer')
@@ -234,11 +234,12 @@ def multipath(machine):
     machine.run('DM_DISABLE_UDEV=1 kpartx -a /dev/dm-0')
     equal([machine.cache(node) for node in ('dm-0', 'dm-1')],
           ['write through'] * 2, 'a disk that is reserved, and its partition')
-    contains(a.send('supported')[0], 'reservation_key file', 'the advice')
+    contains(a.send('supported')[0], ['reservation_key file'], 'the advice')
     a.expect('register')
     equal([machine.cache(node) for node in ('dm-0', 'dm-1')],
           ['write back'] * 2, 'after the registration')
-    contains(a.send('preempt')[0]['why'], 'reservation_key file', 'the advice')
+    contains(a.send('preempt')[0]['why'], ['reservation_key file'],
+             'the advice')
     b.expect('clear')
 
     search = f'/dev/{paths[0]} /dev/{paths[1]} /dev/dm-0'
@@ -268,7 +269,7 @@ def hanging(machine):
                 ' "0 262144 linear /dev/vda 0" && dmsetup suspend dead')
     dead = '/dev/mapper/dead'
     for _ in range(6):
-        contains(a.call('log', dead, limit=2000), dead, 'a log that hangs')
+        contains(a.call('log', dead, limit=2000), [dead], 'a log that hangs')
     waiting = int(machine.text('pidof twinlog-disks | wc -w'))
     check(1 <= waiting <= 4, f'{waiting} processes wait for the disk')
     machine.run('DM_DISABLE_UDEV=1 dmsetup resume dead')
@@ -276,13 +277,13 @@ def hanging(machine):
     equal(a.call('log', dead), [], 'a log without a label')
     machine.run('export DM_DISABLE_UDEV=1; dmsetup reload dead --table'
                 ' "0 262144 error" && dmsetup resume dead')
-    contains(a.call('log', dead), 'cannot be read', 'a log that fails')
+    contains(a.call('log', dead), ['cannot be read'], 'a log that fails')
 
 
 def nvme(machine):
     """The reservations are those of nvme_mock.c."""
     plain = Side(machine, 'a', NVME)
-    contains(plain.send('supported')[0], 'it lacks', 'no reservations')
+    contains(plain.send('supported')[0], ['it lacks'], 'no reservations')
     plain.sees(None)
     machine.put(pair.built('tests/vm/nvme-mock.so'), '/tmp/mock.so')
     for more in ({}, {'MOCK_SIMPLE': 1}):
@@ -303,7 +304,7 @@ def nvme(machine):
         a.expect('clear')
         equal(b.send('supported'), [], 'with a host identifier')
         b.variables.update(MOCK_HOST_ID=0)
-        contains(b.send('supported')[0], 'host identifier', 'without one')
+        contains(b.send('supported')[0], ['host identifier'], 'without one')
 
 
 def test_disks():
