@@ -105,7 +105,8 @@ def chain(tool):
     takeover.each(site.nodes, start_cluster)
     a.wait('sleep 10; crm_mon -1 | grep "Online:.* a b "')
     a.run(page.fence_device(f'{SWITCH}/1', ADDRESSES))
-    print(a.text('set -e; cd /tmp\n' + page.blocks(f'With {tool}')[0]
+    # The trace keeps the connection alive: pcs is slow, and prints little.
+    print(a.text('set -ex; cd /tmp\n' + page.blocks(f'With {tool}')[0]
                  + FEWER_MONITORS, 3 * SLOW), flush=True)
     settle(a)
     print(a.text('crm_mon -1'), flush=True)
