@@ -36,9 +36,9 @@ class Terminal:
         with open(self.path, errors='replace') as output:
             return output.read()
 
-    def wait_shown(self, text, seconds=SLOW):
+    def wait_shown(self, text, seconds=SLOW, times=1):
         def seen():
-            if text in self.shown():
+            if self.shown().count(text) >= times:
                 return True
             check(self.process.poll() is None,
                   f'zfs-lab ended without {text!r}: {self.shown()}')
@@ -47,8 +47,7 @@ class Terminal:
 
     def wait_prompt(self, number, seconds=SLOW):
         """Until it takes a command for so many times."""
-        wait_for(lambda: self.shown().count('lab> ') >= number,
-                 f'prompt {number}', seconds, 0.1)
+        self.wait_shown('lab> ', seconds, number)
 
     def end(self):
         """Its input ends; its exit status."""

@@ -17,7 +17,7 @@ Machine a serves the pool tank at {nfs.ADDRESS}. An NFS client writes to it with
 versions 3 and 4.2, holds locks, and notes each write that was acknowledged.
 
   cut a                  pull the plug of a; b takes over by itself,
-                         {2 * takeover.DEADLINE:g} s in this lab
+                         and begins within {2 * takeover.DEADLINE:g} s
   judge                  compare the client's notes with the files on the pool
   start a                switch a on again; it rejoins as the standby
   freeze a | thaw a      a stands still; when it wakes, it finds itself fenced
