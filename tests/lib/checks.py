@@ -33,8 +33,8 @@ def short(value):
 
 
 def contains(text, words, what):
-    """Is each of WORDS in TEXT, whatever the case?"""
-    for word in words:
+    """Is each of WORDS in TEXT, whatever the case?  A string is one word."""
+    for word in [words] if isinstance(words, str) else words:
         check(word.lower() in text.lower(), f'{what}: no {word!r} in {text!r}')
 
 
