@@ -45,7 +45,7 @@ foreach name, seconds : vm_tests
   test('vm-' + name, python,
     args: files('test_@0@.py'.format(name)),
     env: test_environment,
-    depends: vm_depends,
+    depends: vm_depends + [nvme_mock],
     suite: ['vm', 'long'],
     timeout: seconds)
 endforeach
@@ -61,8 +61,7 @@ test('vm-agent_partitions', python,
 # test of its own, so that an interrupted run has little to repeat.
 site_tests = {
   'plug': ['plug', 'plug'],
-  'plug_series_1': ['plug', 'series'],
-  'plug_series_2': ['plug', 'series'],
+  'plug_series': ['plug', 'series'],
   'plug_judge': ['plug', 'judge'],
   'plug_multipath': ['plug', 'multipath'],
   'plug_etcd': ['plug', 'etcd'],
