@@ -156,7 +156,7 @@ suspended (const struct tl_core *c, struct tl_status *s)
   else if (c->arbiter_away)
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
               "%s: writes need both copies or the arbiter; %.120s",
-              c->phase == PHASE_NONE ? "the partner is away"
+              c->phase == PHASE_NONE ? "the peer is disconnected"
                                      : "the peer's copy is incomplete",
               c->trouble);
   else if (c->phase != PHASE_NONE)
@@ -164,8 +164,8 @@ suspended (const struct tl_core *c, struct tl_status *s)
               "node %s is connecting", c->peer.node);
   else
     snprintf (s->suspended_reason, sizeof s->suspended_reason,
-              "the partner is away: %s until it is back, or until degrade "
-              "--fenced%s",
+              "the peer is disconnected: %s until it is back, or until "
+              "degrade --fenced%s",
               request_limit (c) == NEVER ? "requests wait"
                                          : "writes fail after the deadline",
               c->config.arbiter ? "; it may have been promoted, so check its "
