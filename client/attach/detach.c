@@ -110,7 +110,7 @@ warn_of_removal (void)
     command_complain (
         TL_DONE, "if a pool has it as its log, run zpool set failmode=continue "
                  "POOL before zpool remove, which may hang otherwise: see "
-                 "twinlog-zfs(7)");
+                 "\"The log device is dead\" in twinlog-recovery(7)");
 }
 
 int
