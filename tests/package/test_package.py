@@ -95,17 +95,19 @@ def removed(debian, both):
     pair.check(not debian.has('/usr/bin/twinlog'), 'twinlog is still there')
     with open(debian.path(kept[1]), 'a') as file:
         file.write('spool = /srv/spool\n')
-    claims = '/var/lib/twinlog/slog0-alpha.pools'
-    settings = '/run/twinlog-slog0-alpha.settings'
-    for path in (claims, settings):
+    records = [f'/var/lib/twinlog/slog0-alpha.{suffix}'
+               for suffix in ('pools', '4711.txg', 'loss', 'peer-loss')]
+    records += ['/run/twinlog-slog0-alpha.settings']
+    foreign = '/var/lib/twinlog/slog0-alpha.2.4711.txg'
+    for path in (*records, foreign):
         with open(debian.path(path), 'w') as file:
             file.write('{}')
     output = debian.run('apt-get', 'purge', '-y', 'twinlog')
-    for path in [*kept[::2], claims, settings]:
+    for path in [*kept[::2], *records]:
         pair.contains(output, [f'deleted {path}'], 'apt-get purge')
         pair.check(not debian.has(path), f'{path} is still there')
-    for path in kept[1::2]:
-        pair.check(debian.has(path), f'{path} is gone, with a spool')
+    for path in [*kept[1::2], foreign]:
+        pair.check(debian.has(path), f'the purge deleted {path}')
         os.unlink(debian.path(path))
 
 
