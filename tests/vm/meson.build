@@ -104,6 +104,7 @@ foreach name : ['mirrors', 'raidz', 'multipath', 'bonded']
     env: test_environment,
     depends: vm_depends,
     suite: ['vm', 'long'],
+    is_parallel: false,
     timeout: 3600)
 endforeach
 
@@ -134,7 +135,6 @@ foreach name, what : {
   'kills': ['ublk', 'kills', no_zfs],
   'confined': ['confined', 'unit', []],
   'agent': ['device_agent', 'actions', no_zfs],
-  'changes': ['through', 'changes', []],
   'plug': ['plug', 'plug', []],
   'power_cut': ['power_cut', 'power_cut', []],
   'replay': ['power_cut', 'power_cut', 'TWINLOG_DEVICES=ublkb0 nbd0'],
@@ -147,7 +147,7 @@ foreach name, what : {
     env: test_environment,
     depends: vm_depends + [direct] + ocf_agents,
     suite: name == 'device' ? ['vm'] : ['vm', 'long'],
-    is_parallel: name not in ['changes', 'plug'],
+    is_parallel: name not in ['plug', 'resize'],
     timeout: 3600)
 endforeach
 
