@@ -6,6 +6,7 @@
 #include "fuzz.h"
 
 #include "node/shared.h"
+#include "state/mark.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -14,6 +15,7 @@
 
 #define LINES 8 /* at most, so that the socket has room for all answers */
 #define RELOAD "{\"command\":\"reload\"}"
+#define FORCED_RELOAD "{\"command\":\"reload\",\"force\":true}"
 
 /* As twinlog-status(5) has them. */
 static const struct {
@@ -25,7 +27,7 @@ static const struct {
                                                    TL_ACCEPT_LOSS},
                 [TL_CMD_DEMOTE] = {"demote", TL_DISCONNECT},
                 [TL_CMD_DEGRADE] = {"degrade", TL_FENCED},
-                [TL_CMD_SWITCHOVER] = {"switchover", TL_DISCONNECT},
+                [TL_CMD_SWITCHOVER] = {"switchover", TL_DISCONNECT | TL_FORCE},
                 [TL_CMD_DISCARD] = {"discard", TL_DISCONNECT},
                 [TL_CMD_FORGET_PEER] = {"forget-peer", 0},
                 [TL_CMD_VERIFY] = {"verify", 0},
@@ -40,20 +42,24 @@ static struct tl_node node = {
     .config = {.volume = "v", .node = "a", .size = TL_BLOCK},
     .lock = PTHREAD_MUTEX_INITIALIZER};
 static int caller = -1; /* the node's end of the socket, until it is accepted */
+static json_t *silences; /* given to the core, and not compared yet */
 
 /* The request for this, to be freed. */
 static char *
-print (enum tl_command command, unsigned flags)
+print (const struct tl_operation *operation)
 {
+  enum tl_command command = operation->command;
   json_t *request = json_pack ("{s:s}", "command", commands[command].name);
   char *text;
 
   for (size_t i = 0; i < COUNT (options); i++)
-    if (flags & options[i].flags)
+    if (operation->flags & options[i].flags)
       json_object_set_new (request, options[i].name, json_true ());
   if (command == TL_CMD_DRAIN)
-    json_object_update_new (request,
-                            json_pack ("{s:s, s:[]}", "stamp", "0", "pools"));
+    json_object_set_new (request, "stamp", tl_decimal_json (operation->stamp));
+  if (operation->mark.n_pools)
+    json_object_set_new (request, "pools",
+                         tl_mark_pools_json (&operation->mark));
   text = json_dumps (request, JSON_COMPACT);
   json_decref (request);
   return text;
@@ -75,8 +81,16 @@ void
 __wrap_tl_step (struct tl_node *unused, struct tl_event *event)
 {
   const struct tl_operation *given = &event->command;
-  char *text = print (given->command, given->flags);
+  char *text;
 
+  if (event->type == TL_EV_SILENCE) {
+    json_array_append_new (silences,
+                           json_pack ("{s:s, s:b, s:o}", "command", "silence",
+                                      "dead", event->silence.dead, "time",
+                                      tl_decimal_json (event->silence.time)));
+    return;
+  }
+  text = print (given);
   HOLDS (!(given->flags & ~commands[given->command].flags));
   tl_control_reply (&node, given->token, TL_DONE, text);
   free (text);
@@ -85,7 +99,7 @@ __wrap_tl_step (struct tl_node *unused, struct tl_event *event)
 void
 __wrap_tl_reload_begin (struct tl_node *unused, uint64_t token, unsigned flags)
 {
-  tl_control_reply (&node, token, TL_DONE, RELOAD);
+  tl_control_reply (&node, token, TL_DONE, flags ? FORCED_RELOAD : RELOAD);
 }
 
 void
@@ -115,6 +129,7 @@ set_up (void)
 
   HOLDS (tl_store_open (&node.store, &store, error, sizeof error) == 0);
   core.allocated = tl_store_allocated (node.store);
+  silences = json_array ();
   node.core = tl_core_new (&core, NULL);
   HOLDS (node.core && uv_loop_init (&node.loop) == 0);
 }
@@ -154,12 +169,17 @@ check_answer (struct tl_reader line, struct tl_reader answered)
   } else if (strcmp (text, "subscribed") == 0) {
     HOLDS (json_unpack (request, "{s:s!}", "command", &text) == 0);
     HOLDS (strcmp (text, "subscribe") == 0);
+  } else if (json_object_get (request, "dead")) {
+    HOLDS (json_equal (request, json_array_get (silences, 0)));
+    json_array_remove (silences, 0);
   } else if (strcmp (text, "reported") == 0) {
     HOLDS (json_is_object (json_object_get (request, "report")));
   } else {
     for (size_t i = 0; i < COUNT (options); i++)
       if (json_is_false (json_object_get (request, options[i].name)))
         json_object_del (request, options[i].name);
+    if (!json_array_size (json_object_get (request, "pools")))
+      json_object_del (request, "pools");
     given = json_loads (text, 0, NULL);
     HOLDS (json_equal (request, given));
     json_decref (given);
@@ -216,14 +236,20 @@ fuzz_one (struct tl_reader *in)
     if (line.left > TL_CONTROL_LINE)
       break;
   }
-  HOLDS (!answers.left);
+  HOLDS (!answers.left && !json_array_size (silences));
 }
 
 void
 fuzz_seeds (void)
 {
   for (unsigned i = 0; i < COUNT (commands); i++) {
-    char *text = print (i, commands[i].flags);
+    bool marks = i == TL_CMD_DRAIN || i == TL_CMD_PROMOTE;
+    struct tl_operation operation = {
+        .command = i,
+        .flags = commands[i].flags,
+        .mark = {.n_pools = marks, .pools = {UINT64_MAX}},
+        .stamp = 5};
+    char *text = print (&operation);
 
     if (!text)
       continue; /* a reload is no command of this table */
@@ -233,7 +259,8 @@ fuzz_seeds (void)
     free (text);
   }
   seed_number (255, 1);
-  seed_text (RELOAD "\n[]\n");
+  seed_text (RELOAD "\n[]\n" FORCED_RELOAD "\n");
+  seed_text ("{\"command\":\"silence\",\"dead\":true,\"time\":\"7\"}\n");
   seed_text (
       "{\"command\":\"report\",\"report\":{\"next\":\"wait\",\"a\":[1.5]}}\n");
   seed_text ("{\"command\":\"promote\",\"\\u0066orce\":false}\n"
