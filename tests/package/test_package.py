@@ -98,15 +98,16 @@ def removed(debian, both):
     records = [f'/var/lib/twinlog/slog0-alpha.{suffix}'
                for suffix in ('pools', '4711.txg', 'loss', 'peer-loss')]
     records += ['/run/twinlog-slog0-alpha.settings']
-    foreign = '/var/lib/twinlog/slog0-alpha.2.4711.txg'
-    for path in (*records, foreign):
+    foreign = [f'/var/lib/twinlog/slog0-alpha.{rest}'  # of other volumes
+               for rest in ('2.4711.txg', 'state1.pools', 'pools.loss')]
+    for path in records + foreign:
         with open(debian.path(path), 'w') as file:
             file.write('{}')
     output = debian.run('apt-get', 'purge', '-y', 'twinlog')
     for path in [*kept[::2], *records]:
         pair.contains(output, [f'deleted {path}'], 'apt-get purge')
         pair.check(not debian.has(path), f'{path} is still there')
-    for path in [*kept[1::2], foreign]:
+    for path in kept[1::2] + foreign:
         pair.check(debian.has(path), f'the purge deleted {path}')
         os.unlink(debian.path(path))
 
