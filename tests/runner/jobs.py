@@ -61,11 +61,17 @@ class Process:
                 cwd=job.directory, env={**os.environ, **job.environment},
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 start_new_session=True)
-        if job.computes:
-            # With autogroups, Linux divides the CPUs among sessions first, and
-            # the idle policy counts only within one; see sched(7).
-            with contextlib.suppress(OSError):
-                Path(f'/proc/{self.child.pid}/autogroup').write_text('19')
+        self.must_yield = job.computes
+
+    def yield_cpu(self) -> None:
+        """With autogroups, Linux divides the CPUs among sessions first, and
+        the idle policy counts only within one; see sched(7).
+        """
+        try:
+            Path(f'/proc/{self.child.pid}/autogroup').write_text('19')
+            self.must_yield = False
+        except OSError as error:  # it limits the rate of unprivileged writes
+            self.must_yield = isinstance(error, BlockingIOError)
 
     def send(self, number: int) -> None:
         with contextlib.suppress(ProcessLookupError):
@@ -81,6 +87,8 @@ class Process:
         now = time.monotonic()
         pid, status, usage = os.wait4(self.child.pid, os.WNOHANG)
         if not pid:
+            if self.must_yield:
+                self.yield_cpu()
             if self.terminated is not None and now > self.terminated + GRACE:
                 self.send(signal.SIGKILL)
             elif now > self.began + self.job.timeout:
