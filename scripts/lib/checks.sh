@@ -23,7 +23,7 @@ sources() {
       find . \( -path ./build -o -path ./.git \) -prune -o -type f -print; }
 }
 
-# digest_of_sources [FOLDER]: of all that is outside of that top-level folder.
+# digest_of_sources [FOLDER]: it leaves out the top-level FOLDER.
 digest_of_sources() {
   cd "$ROOT" || return
   sources | grep -vE "^(\./)?${1:-}/" | sort |
@@ -74,8 +74,8 @@ check_javascript() {
 }
 
 # check_tidy BUILD [STEPS]: clang-tidy on every C file that is compiled there.
-# The analyzer leaves a function after so many STEPS. Each version of it has
-# other false alarms, so only version 14 runs it.
+# The analyzer leaves a function after so many STEPS. Each version of clang has
+# different false alarms, so only version 14 runs it.
 check_tidy() {
   local log=$1/meson-logs/clang-tidy${2:-}.txt less=()
   [ -z "${2:-}" ] ||

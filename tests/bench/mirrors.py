@@ -24,7 +24,7 @@ RELEASE = os.path.join(pair.SOURCE, 'tests/vm/lib/release.sh')
 
 
 def available_kernels():
-    """Those of the guests' Debian release; the first is its default."""
+    """The kernels of the guests' Debian release; the first is its default."""
     said = pair.run(['bash', '-c', '. "$0" && echo "$DEBIAN"', RELEASE])
     pair.check(said.returncode == 0, said.stderr.strip())
     return {12: ('6.1', '6.12'), 13: ('6.12',)}[int(said.stdout)]

@@ -92,7 +92,8 @@ def test_lost_peer():
         both.b.kill()
         writers.begin().wait()
         contains(both.a.get('suspended-reason'),
-                 ['requests wait', 'degrade --fenced'], 'the way out')
+                 ['the peer is disconnected', 'requests wait',
+                  'degrade --fenced'], 'the way out')
         both.a.twinlog('degrade', '--fenced', expect=DONE)
         writers.end_with(0)
         both.stop()

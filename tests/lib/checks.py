@@ -33,7 +33,7 @@ def short(value):
 
 
 def contains(text, words, what):
-    """Is each of WORDS in TEXT, whatever the case?  A string is one word."""
+    """Is each of WORDS in TEXT, whatever the case?  WORDS may be a string."""
     for word in [words] if isinstance(words, str) else words:
         check(word.lower() in text.lower(), f'{what}: no {word!r} in {text!r}')
 

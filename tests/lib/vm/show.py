@@ -16,8 +16,8 @@ WELCOME = f'''
 Machine a serves the pool tank at {nfs.ADDRESS}. An NFS client writes to it with
 versions 3 and 4.2, holds locks, and notes each write that was acknowledged.
 
-  cut a                  pull the plug of a; b takes over by itself,
-                         and begins within {2 * takeover.DEADLINE:g} s
+  cut a                  pull the plug of a; b begins to take over
+                         within {2 * takeover.DEADLINE:g} s
   judge                  compare the client's notes with the files on the pool
   start a                switch a on again; it rejoins as the standby
   freeze a | thaw a      a stands still; when it wakes, it finds itself fenced
