@@ -13,8 +13,11 @@ def loop_thread(node):
     """The id of the thread of NODE that receives, and its status."""
     tasks = f'/proc/{node.pid()}/task'
     for task in os.listdir(tasks):
-        with open(f'{tasks}/{task}/status') as file:
-            status = dict(line.split(':', 1) for line in file)
+        try:
+            with open(f'{tasks}/{task}/status') as file:
+                status = dict(line.split(':', 1) for line in file)
+        except (FileNotFoundError, ProcessLookupError):
+            continue  # the thread has exited
         if status['Name'].strip() == 'twinlog':
             return int(task), status
     raise pair.Failure('no loop thread')

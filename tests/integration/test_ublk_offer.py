@@ -1,6 +1,7 @@
 """A node refuses to serve as a ublk device what is none, keeps no descriptor
 that a client passed, and goes on."""
 
+import contextlib
 import errno
 import os
 import socket
@@ -14,8 +15,11 @@ DEPTH, LONGEST = 128, 128 * KIB
 
 def descriptors(node, path):
     directory = f'/proc/{node.pid()}/fd'
-    return sum(os.path.realpath(f'{directory}/{name}') == path
-               for name in os.listdir(directory))
+    count = 0
+    for name in os.listdir(directory):
+        with contextlib.suppress(FileNotFoundError):  # closed in the meantime
+            count += os.readlink(f'{directory}/{name}') == path
+    return count
 
 
 def test_refused():
