@@ -115,7 +115,11 @@ carry_out (const struct tl_action *action, const struct tl_event *event)
   case TL_DO_APPLY:
     check_range (action->offset, action->length);
     ck_assert_int_eq (event->type, TL_EV_FRAME);
-    ck_assert_uint_eq (event->frame.frame->payload, action->length);
+    if (event->frame.frame->type == TL_WRITE &&
+        (event->frame.frame->flags & TL_PADDED))
+      ck_assert_uint_le (event->frame.frame->payload, action->length);
+    else
+      ck_assert_uint_eq (event->frame.frame->payload, action->length);
     break;
   case TL_DO_CLEAR:
     tl_map_clear (&life.lone.allocated, 0, LONE_BLOCKS);
