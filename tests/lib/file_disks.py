@@ -57,6 +57,7 @@ def preload():
 def stand_ins(initiator):
     """Variables for the programs of that machine."""
     return {'PATH': f'{STAND_INS}:{os.environ["PATH"]}',
+            'TWINLOG_BYTECODE': os.path.join(harness.BUILD, 'bytecode'),
             'LD_PRELOAD': preload(), 'TWINLOG_INITIATOR': initiator}
 
 

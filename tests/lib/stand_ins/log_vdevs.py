@@ -4,7 +4,6 @@ They are in a file beside the volume's, once a command or a test has changed
 them.  Until then the label on the volume describes the only log.
 """
 
-import json
 import os
 import re
 import sys
@@ -23,6 +22,7 @@ def labelled(path, key):
 
 def load():
     if os.path.exists(FILE):
+        import json
         with open(FILE) as file:
             return json.load(file)
     return [{'pool': labelled(LOG, 'pool_guid'), 'guid': labelled(LOG, 'guid'),
@@ -30,6 +30,7 @@ def load():
 
 
 def store(leaves):
+    import json
     with open(f'{FILE}.{os.getpid()}', 'w') as file:
         json.dump(leaves, file)
     os.replace(file.name, FILE)
