@@ -49,8 +49,8 @@ class Machine(agents.Machine):
         node.confined = False
         node.state = node.path('node.state')
         node.parameters = {'config': self.config}
-        node.variables = {key: self.environment()[key]
-                          for key in ('HOME', 'PATH', 'TWINLOG_SYSROOT')}
+        node.variables = {key: self.environment()[key] for key in (
+            'HOME', 'PATH', 'TWINLOG_SYSROOT', 'TWINLOG_BYTECODE')}
 
     def environment(self):
         usual = super().environment()

@@ -91,12 +91,12 @@ def logs(guids):
         print(f'\t  {line.replace("LOG", LOG)}  0 0 0')
 
 
-def vdevs(name, guids):
+def vdevs(paths, guids):
     """By the labels of the pool's disks.  The file `states` has a line for each
     disk that is not ONLINE, and `more` has "LINE|GUID" for further lines."""
     states = dict(line.split(' ', 1) for line in lines_of('states'))
     trees = {}
-    for path in filter(os.path.exists, disks(name)):
+    for path in filter(os.path.exists, paths):
         for tree in re.findall(r'(?m)^    vdev_tree:\n((?: {8}.*\n)+)',
                                read(path)):
             trees[int(re.search(r'\bid: (.*)', tree)[1])] = tree
@@ -112,12 +112,18 @@ def vdevs(name, guids):
 
 def status(guids):
     for name in os.listdir(KSTAT):
+        try:
+            paths, guid = disks(name), guid_of(name)
+        except FileNotFoundError:
+            if os.path.exists(f'{KSTAT}/{name}'):
+                raise
+            continue  # exported meanwhile
         print(f'  pool: {name}\nconfig:\n')
-        vdevs(name, guids)
+        vdevs(paths, guids)
         if os.path.exists(f'{ROOT}/logs'):
             logs(guids)
         elif not os.path.exists(f'{ROOT}/no-log'):
-            log_vdevs.show(guid_of(name), guids)
+            log_vdevs.show(guid, guids)
 
 
 def change_log(verb, words):
@@ -152,7 +158,9 @@ def main(verb, *words):
         dead = os.path.exists(f'{ROOT}/dead-log')
         written = [] if dead else log_vdevs.written(guid_of(words[-1]))
         relabel(disks(words[-1]) + written, EXPORTED)
-        shutil.rmtree(f'{KSTAT}/{words[-1]}')
+        gone = f'{ROOT}/exported-{os.getpid()}'  # nobody sees half a pool
+        os.rename(f'{KSTAT}/{words[-1]}', gone)
+        shutil.rmtree(gone)
     elif verb == 'get':
         print(*lines_of('properties'), sep='\n')
     elif verb == 'set':
