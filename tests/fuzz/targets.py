@@ -181,8 +181,8 @@ def plant(name, work):
     lines = output(["ninja", "-C", SHORT, "-t", "commands",
                     f"tests/fuzz/{name}"]).splitlines()
     words = shlex.split(next(line for line in lines if line.endswith(source)))
-    run([*words[:words.index("-MD")], "-w", "-c", work / "bug.c",
-         "-o", work / "bug.o"], SHORT, "compiling")
+    run([*words[:words.index("-MD")], "-iquote", (ROOT / source).parent, "-w",
+         "-c", work / "bug.c", "-o", work / "bug.o"], SHORT, "compiling")
     linker, *words = shlex.split(lines[-1])
     words[words.index("-o") + 1] = work / name
     run([linker, work / "bug.o", *words], SHORT, "linking")
