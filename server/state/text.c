@@ -141,7 +141,7 @@ tl_view_parse (const char *text, struct tl_uuid *uuid, struct tl_view *view)
   n = split (line, fields, FIELDS_MARKED);
   if (n == FIELDS_MARKED)
     take_mark (&v.mark, &fields[FIELDS]);
-  if (n < FIELDS || tl_uuid_parse (fields[1], &id) == -1)
+  if (n < FIELDS || tl_uuid_parse (fields[1], &id) == -1 || tl_uuid_zero (&id))
     return -1;
   v.number = strtoull (fields[2], NULL, 10);
   v.id = strtoull (fields[3], NULL, 16);

@@ -232,6 +232,11 @@ START_TEST (hello_not_well_formed)
   hello = good (0);
   strcpy (hello.view.primary, "c"); /* no member */
   ck_assert (!passes (&hello));
+  hello = good (0);
+  hello.uuid = (struct tl_uuid){0};
+  ck_assert (!passes (&hello));
+  hello.view = (struct tl_view){0}; /* the volume is not created yet */
+  ck_assert (passes (&hello));
 }
 END_TEST
 

@@ -3,6 +3,7 @@
 #include "unit.h"
 
 #define UUID "00112233-4455-6677-8899-aabbccddeeff"
+#define ZERO "00000000-0000-0000-0000-000000000000"
 #define GOOD "twinlog1:" UUID ":7:00000000000000ab:00000000000000aa:a:a+b"
 
 static const struct tl_uuid uuid = {{0x00, 0x11, 0x22, 0x33, 0x44, 0x55, 0x66,
@@ -131,6 +132,7 @@ START_TEST (not_a_view)
       "twinlog1:" UUID ":7:00000000000000ab:00000000000000aa:a:a+a",
       "twinlog1:" UUID ":7:00000000000000ab:00000000000000aa::",
       "twinlog1:" UUID ":7:00000000000000ab:00000000000000aa:a:",
+      "twinlog1:" ZERO ":7:00000000000000ab:00000000000000aa:a:a+b",
       "twinlog1:0:7:00000000000000ab:00000000000000aa:a:a+b"};
   struct tl_view view = {.number = 42};
   struct tl_uuid id = {{42}};

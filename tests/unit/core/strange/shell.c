@@ -96,6 +96,7 @@ check_record (const struct tl_record *record)
                  "%s", why);
   ck_assert (tl_view_valid (&record->view));
   ck_assert (tl_view_valid (&record->proposal));
+  ck_assert (record->view.number == 0 || !tl_uuid_zero (&record->uuid));
 }
 
 static void
