@@ -86,9 +86,10 @@ def test_two_of_one_name():
     site.start()
     equal(site.a.read(f'{KSTAT}/tank/guid'), f'{GUID}\n', 'the pool on a')
     # The other one is imported on b, and is neither served nor exported.
-    site.b.write(f'{KSTAT}/tank/guid', '2222\n')
-    site.b.write(f'{KSTAT}/tank/disks', '')
-    site.b.write(f'{KSTAT}/tank/state', 'ONLINE\n')
+    site.b.write('other/guid', '2222\n')
+    site.b.write('other/disks', '')
+    site.b.write('other/state', 'ONLINE\n')
+    os.rename(f'{site.b.root}/other', f'{site.b.root}/{KSTAT}/tank')
     site.a.run('pools', '--leave')
     site.b.says('pool tank is not imported')
     site.b.run('pools', '--leave')
