@@ -122,13 +122,20 @@ static int
 stop (const char *volume)
 {
   char said[OCF_LINE] = "the device is still there";
+  int status = OCF_SUCCESS;
+  struct resource r;
 
-  while (device_find (volume) != DEVICE_NONE)
+  resource_open (&r, volume);
+  while (status == OCF_SUCCESS && device_find (volume) != DEVICE_NONE) {
     if (ocf_run ((const char *[]){"twinlog", "detach", volume, NULL}, 0,
-                 said) != TL_DONE &&
-        !ocf_retry ())
-      return ocf_exit (OCF_ERR_GENERIC, "%s", said);
-  return OCF_SUCCESS;
+                 said) == TL_DONE)
+      continue;
+    resource_keep_serving (&r); /* its user may wait for the peer */
+    if (!ocf_retry ())
+      status = ocf_exit (OCF_ERR_GENERIC, "%s", said);
+  }
+  resource_close (&r);
+  return status;
 }
 
 /* M1.  Pacemaker cancels the volume's monitor when a move begins, and the pool
@@ -141,14 +148,8 @@ keep_serving (const char *volume)
   struct resource r;
 
   resource_open (&r, volume);
-  while (r.started && resource_ask (&r) && tl_managed_is_promoted (&r.facts) &&
-         r.facts.node.suspended && resource_look (&r, false)) {
-    enum tl_managed_step step = tl_managed_monitor (&r.facts);
-
-    if (step == TL_MANAGED_NOTHING ||
-        (step != TL_MANAGED_WAIT && !resource_take (&r, step)) || !ocf_retry ())
-      break;
-  }
+  while (resource_keep_serving (&r) && ocf_retry ())
+    continue;
   resource_close (&r);
 }
 

@@ -194,3 +194,15 @@ resource_take (struct resource *r, enum tl_managed_step step)
     return false;
   }
 }
+
+bool
+resource_keep_serving (struct resource *r)
+{
+  enum tl_managed_step step;
+
+  if (!r->started || !resource_ask (r) || !tl_managed_is_promoted (&r->facts) ||
+      !r->facts.node.suspended || !resource_look (r, false))
+    return false;
+  step = tl_managed_monitor (&r->facts);
+  return step == TL_MANAGED_WAIT || resource_take (r, step);
+}

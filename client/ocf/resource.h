@@ -56,6 +56,11 @@ bool resource_look (struct resource *r, bool promoting);
 /* Carry out STEP.  False with TROUBLE. */
 bool resource_take (struct resource *r, enum tl_managed_step step);
 
+/* M1 while the volume's monitor is cancelled: its next step for a suspended
+ * primary.  False if there is none, or if it fails.
+ */
+bool resource_keep_serving (struct resource *r);
+
 /* M6, in lost_log.c.  May wait for a node that restarts. */
 void resource_fence_if_stuck (struct resource *r);
 

@@ -183,10 +183,17 @@ static int
 step_down (struct resource *r)
 {
   const struct tl_node_facts *node = &r->facts.node;
+  char why[OCF_LINE];
 
-  while (resource_ask (r) && node->role == TL_PRIMARY)
-    if (!resource_take (r, TL_MANAGED_DEMOTE) && !ocf_retry ())
-      return ocf_exit (OCF_ERR_GENERIC, "%s", r->trouble);
+  while (resource_ask (r) && node->role == TL_PRIMARY) {
+    if (resource_take (r, TL_MANAGED_DEMOTE))
+      continue;
+    snprintf (why, sizeof why, "%s", r->trouble);
+    /* A client that has left counts while its writes wait for the peer. */
+    resource_keep_serving (r);
+    if (!ocf_retry ())
+      return ocf_exit (OCF_ERR_GENERIC, "%s", why);
+  }
   if (node->presence == TL_NODE_SILENT && r->facts.promoted)
     return ocf_exit (OCF_ERR_GENERIC, "%s", r->trouble);
   r->facts.promoted = false;

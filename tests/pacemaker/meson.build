@@ -2,8 +2,8 @@
 # is a test of its own.
 pacemaker_depends = integration_depends + ocf_agents
 foreach name : ['power_cut', 'series', 'cables', 'frozen', 'moves',
-  'lost_in_move', 'fence_fails', 'cold_start', 'lossless', 'stale', 'survivor',
-  'arbiter', 'rivals']
+  'lost_in_move', 'lost_in_stop', 'fence_fails', 'cold_start', 'lossless',
+  'stale', 'survivor', 'arbiter', 'rivals']
   test('pacemaker-' + name, python,
     args: [files('test_cluster.py'), 'test_' + name],
     env: test_environment,

@@ -151,6 +151,28 @@ def test_lost_in_move():
     cluster.report('peer lost in a move')
 
 
+def test_lost_in_stop():
+    """The peer dies after the last monitor, and the client leaves writes that
+    wait for it.  The demotion must not fail: that would fence the only copy.
+    """
+    cluster = Cluster().set_up()
+    active, standby = cluster.under_load()
+    active.run('rm -f device.stopping; touch device.busy; crm_resource --ban'
+               f' --promoted --resource slog0-clone --node {active.name}')
+    cluster.wait(lambda: active.has('run/device.stopping'), 'the stop begins')
+    standby.power_cut()
+    cluster.wait(lambda: active.get('suspended'), 'writes wait')
+    active.run('rm device.busy')
+    cluster.wait(lambda: active.get('role') != 'Primary' or cluster.failures(),
+                 'the demotion ends', 1)
+    equal(cluster.failures(), [], 'failed resources')
+    equal(active.get('view')['members'], [active.name], 'members')
+    active.run('crm_resource --clear --resource slog0-clone')
+    cluster.judge(active)
+    cluster.fenced(standby)
+    cluster.report('peer lost in a stop')
+
+
 def test_fence_fails():
     cluster = Cluster().set_up()
     switch = cluster.switch
@@ -330,6 +352,6 @@ def test_rivals():
 
 if __name__ == '__main__':
     pair.main(test_power_cut, test_series, test_cables, test_frozen, test_moves,
-              test_lost_in_move, test_fence_fails, test_cold_start,
-              test_lossless, test_stale, test_survivor, test_arbiter,
-              test_rivals)
+              test_lost_in_move, test_lost_in_stop, test_fence_fails,
+              test_cold_start, test_lossless, test_stale, test_survivor,
+              test_arbiter, test_rivals)

@@ -50,12 +50,14 @@ foreach name, seconds : vm_tests
     timeout: seconds)
 endforeach
 
-test('vm-agent_partitions', python,
-  args: [files('test_device_agent.py'), 'test_partitions'],
-  env: test_environment,
-  depends: vm_depends + ocf_agents,
-  suite: ['vm', 'long'],
-  timeout: 1800)
+foreach name : ['partitions', 'peer_stopped']
+  test('vm-agent_' + name, python,
+    args: [files('test_device_agent.py'), 'test_' + name],
+    env: test_environment,
+    depends: vm_depends + ocf_agents,
+    suite: ['vm', 'long'],
+    timeout: 1800)
+endforeach
 
 # Automatic takeover under an NFS client. Each function of these scripts is a
 # test of its own, so that an interrupted run has little to repeat.
