@@ -130,7 +130,7 @@ stop (const char *volume)
     if (ocf_run ((const char *[]){"twinlog", "detach", volume, NULL}, 0,
                  said) == TL_DONE)
       continue;
-    resource_keep_serving (&r); /* its user may wait for the peer */
+    resource_unblock (&r); /* its user may wait for the peer */
     if (!ocf_retry ())
       status = ocf_exit (OCF_ERR_GENERIC, "%s", said);
   }

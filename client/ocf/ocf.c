@@ -59,6 +59,12 @@ ocf_time_left (void)
   return left > 1 ? left : 1;
 }
 
+void
+ocf_reserve_time (int64_t milliseconds)
+{
+  end -= milliseconds;
+}
+
 int64_t
 ocf_time_to_finish (void)
 {

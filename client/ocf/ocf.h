@@ -46,6 +46,9 @@ int64_t ocf_time_left (void);
 /* Milliseconds that a last step may take even then. */
 int64_t ocf_time_to_finish (void);
 
+/* Subtract from the time that is left.  A negative value gives it back. */
+void ocf_reserve_time (int64_t milliseconds);
+
 /* Pause briefly before another try.  False: no time is left for one. */
 bool ocf_retry (void);
 

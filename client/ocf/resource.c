@@ -204,5 +204,21 @@ resource_keep_serving (struct resource *r)
       !r->facts.node.suspended || !resource_look (r, false))
     return false;
   step = tl_managed_monitor (&r->facts);
-  return step == TL_MANAGED_WAIT || resource_take (r, step);
+  if (step == TL_MANAGED_WAIT || resource_take (r, step))
+    return true;
+  if (step == TL_MANAGED_FENCE) {
+    ocf_log ("%s", r->trouble);
+    r->waits_since = 0; /* the next request waits for fence_delay again */
+  }
+  return false;
+}
+
+void
+resource_unblock (struct resource *r)
+{
+  int64_t half = ocf_time_left () / 2;
+
+  ocf_reserve_time (half);
+  resource_keep_serving (r);
+  ocf_reserve_time (-half);
 }

@@ -61,6 +61,11 @@ bool resource_take (struct resource *r, enum tl_managed_step step);
  */
 bool resource_keep_serving (struct resource *r);
 
+/* The same between two attempts to stop.  It leaves half of the time, so that a
+ * fence that hangs does not prevent the next attempt.
+ */
+void resource_unblock (struct resource *r);
+
 /* M6, in lost_log.c.  May wait for a node that restarts. */
 void resource_fence_if_stuck (struct resource *r);
 

@@ -190,7 +190,7 @@ step_down (struct resource *r)
       continue;
     snprintf (why, sizeof why, "%s", r->trouble);
     /* A client that has left counts while its writes wait for the peer. */
-    resource_keep_serving (r);
+    resource_unblock (r);
     if (!ocf_retry ())
       return ocf_exit (OCF_ERR_GENERIC, "%s", why);
   }
