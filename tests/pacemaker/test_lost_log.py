@@ -1,9 +1,10 @@
-"""Rule M6 with real nodes.  Scripts stand in for Pacemaker's tools, and files
-in a mount namespace for the device.
+"""The agent's fence requests (M1, M6) with real nodes.  Scripts stand in for
+Pacemaker's tools, and files in a mount namespace for the device.
 """
 
 import os
 import socket
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from lib import pair
@@ -51,7 +52,7 @@ class Server:
     def act(self, action, status, timeout=60000):
         parameters = {'volume': 'slog0', 'control': self.node.control,
                       'host_map': 'a:nas1;b:nas2', 'CRM_meta_interval': 2000,
-                      'CRM_meta_timeout': timeout}
+                      'CRM_meta_timeout': timeout, 'fence_delay': 0}
         result = pair.run([
             'env', '-C', self.root, f'PATH={self.root}:{os.environ["PATH"]}',
             *(f'OCF_RESKEY_{key}={value}' for key, value in parameters.items()),
@@ -128,5 +129,24 @@ def test_silent_node():
             equal(requests, 1, 'requests')
 
 
+def test_fence_hangs():
+    """A demotion succeeds if its client leaves meanwhile."""
+    server = Server()
+    (server.root / 'history').write_text('<r><status code="0"/></r>')
+    (server.root / 'stonith_admin').write_text(
+        '#!/bin/sh\n[ "$1" != --history ] || exec cat history\n'
+        'touch asked; exec sleep 60\n')
+    client = server.node.connect()
+    server.both.b.kill()
+    server.node.wait(suspended=True)
+    with ThreadPoolExecutor() as pool:
+        demotion = pool.submit(server.act, 'demote', 0, 30000)
+        pair.wait_for((server.root / 'asked').exists, 'a fence request', 60)
+        client.shutdown()
+        demotion.result()
+    equal(server.node.get('view')['members'], ['a', 'b'], 'members')
+
+
 if __name__ == '__main__':
-    pair.main(test_cluster, test_action, test_other_volume, test_silent_node)
+    pair.main(test_cluster, test_action, test_other_volume, test_silent_node,
+              test_fence_hangs)
