@@ -133,14 +133,21 @@ def test_moves():
     cluster.report('reboot')
 
 
+def lose_peer_in_stop(cluster, resource):
+    """Starts a move, and cuts the standby's power while RESOURCE stops."""
+    active, standby = cluster.under_load()
+    active.run(f'rm -f {resource}.stopping; touch {resource}.busy; crm_resource'
+               f' --ban --promoted --resource slog0-clone --node {active.name}')
+    cluster.wait(lambda: active.has(f'run/{resource}.stopping'),
+                 'the stop begins')
+    standby.power_cut()
+    return active, standby
+
+
 def test_lost_in_move():
     """The export of a move needs the log, and the peer dies just then."""
     cluster = Cluster().set_up()
-    active, standby = cluster.under_load()
-    active.run('rm -f ZFS.stopping; touch ZFS.busy; crm_resource --ban'
-               f' --promoted --resource slog0-clone --node {active.name}')
-    cluster.wait(lambda: active.has('run/ZFS.stopping'), 'the export begins')
-    standby.power_cut()
+    active, standby = lose_peer_in_stop(cluster, 'ZFS')
     cluster.wait(lambda: len(active.get('view')['members']) == 1,
                  f'{active.name} continues alone')
     cluster.judge(active)
@@ -156,11 +163,7 @@ def test_lost_in_stop():
     wait for it.  The demotion must not fail: that would fence the only copy.
     """
     cluster = Cluster().set_up()
-    active, standby = cluster.under_load()
-    active.run('rm -f device.stopping; touch device.busy; crm_resource --ban'
-               f' --promoted --resource slog0-clone --node {active.name}')
-    cluster.wait(lambda: active.has('run/device.stopping'), 'the stop begins')
-    standby.power_cut()
+    active, standby = lose_peer_in_stop(cluster, 'device')
     cluster.wait(lambda: active.get('suspended'), 'writes wait')
     active.run('rm device.busy')
     cluster.wait(lambda: active.get('role') != 'Primary' or cluster.failures(),
