@@ -167,7 +167,10 @@ fencing_parse_cluster (const char *xml, const char *peer)
                                              : (struct tl_cluster_facts){0};
 }
 
-/* Pacemaker 3.0.2 renames the option, and falls back to the old name. */
+/* Pacemaker 3.0.2 renames the option, and falls back to the old name.  After a
+ * failed query the default applies: either action protects the data, and
+ * without a fence writes would wait.
+ */
 static bool
 action_is_off (void)
 {

@@ -196,6 +196,18 @@ resource_take (struct resource *r, enum tl_managed_step step)
 }
 
 bool
+resource_attempt (struct resource *r, enum tl_managed_step step)
+{
+  if (resource_take (r, step))
+    return true;
+  if (step == TL_MANAGED_FENCE) {
+    ocf_log ("%s", r->trouble);
+    r->waits_since = 0;
+  }
+  return false;
+}
+
+bool
 resource_keep_serving (struct resource *r)
 {
   enum tl_managed_step step;
@@ -204,13 +216,7 @@ resource_keep_serving (struct resource *r)
       !r->facts.node.suspended || !resource_look (r, false))
     return false;
   step = tl_managed_monitor (&r->facts);
-  if (step == TL_MANAGED_WAIT || resource_take (r, step))
-    return true;
-  if (step == TL_MANAGED_FENCE) {
-    ocf_log ("%s", r->trouble);
-    r->waits_since = 0; /* the next request waits for fence_delay again */
-  }
-  return false;
+  return step == TL_MANAGED_WAIT || resource_attempt (r, step);
 }
 
 void

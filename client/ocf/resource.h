@@ -56,6 +56,9 @@ bool resource_look (struct resource *r, bool promoting);
 /* Carry out STEP.  False with TROUBLE. */
 bool resource_take (struct resource *r, enum tl_managed_step step);
 
+/* The same in a retry loop: after a failed fence, fence_delay starts again. */
+bool resource_attempt (struct resource *r, enum tl_managed_step step);
+
 /* M1 while the volume's monitor is cancelled: its next step for a suspended
  * primary.  False if there is none, or if it fails.
  */

@@ -244,6 +244,7 @@ promote (const char *volume)
   int64_t allowed = clock_milliseconds ();
   enum tl_managed_step step;
   char why[OCF_LINE] = "";
+  bool failed = false; /* WHY is a step's error, which a wait keeps */
   struct resource r;
 
   begin (&r, volume);
@@ -261,11 +262,13 @@ promote (const char *volume)
     }
     if (step != TL_MANAGED_REFUSE)
       allowed = clock_milliseconds ();
-    if (step == TL_MANAGED_REFUSE || step == TL_MANAGED_WAIT)
-      snprintf (why, sizeof why, "%s",
-                command_word (r.status, "may-promote-reason"));
-    else if (!resource_take (&r, step))
-      snprintf (why, sizeof why, "%s", r.trouble);
+    if (step == TL_MANAGED_WAIT && failed)
+      continue;
+    failed = step != TL_MANAGED_REFUSE && step != TL_MANAGED_WAIT &&
+             !resource_attempt (&r, step);
+    snprintf (why, sizeof why, "%s",
+              failed ? r.trouble
+                     : command_word (r.status, "may-promote-reason"));
   } while (clock_milliseconds () - allowed < SETTLE && ocf_retry ());
   return finish (&r, ocf_exit (OCF_ERR_GENERIC, "not promoted: %s", why));
 }

@@ -5,6 +5,7 @@ Pacemaker's tools, and files in a mount namespace for the device.
 import os
 import socket
 from concurrent.futures import ThreadPoolExecutor
+from itertools import pairwise
 from pathlib import Path
 
 from lib import pair
@@ -49,10 +50,10 @@ class Server:
         self.act('promote', 0)
         equal(self.fences(status=PROMOTED), [], 'fences of a healthy machine')
 
-    def act(self, action, status, timeout=60000):
+    def act(self, action, status, timeout=60000, delay=0):
         parameters = {'volume': 'slog0', 'control': self.node.control,
                       'host_map': 'a:nas1;b:nas2', 'CRM_meta_interval': 2000,
-                      'CRM_meta_timeout': timeout, 'fence_delay': 0}
+                      'CRM_meta_timeout': timeout, 'fence_delay': delay}
         result = pair.run([
             'env', '-C', self.root, f'PATH={self.root}:{os.environ["PATH"]}',
             *(f'OCF_RESKEY_{key}={value}' for key, value in parameters.items()),
@@ -60,6 +61,13 @@ class Server:
             Path(pair.BUILD, 'client/ocf/twinlog').resolve(), action],
             timeout=120)
         equal(result.returncode, status, f'{action} after {result.stderr!r}')
+        return result.stderr
+
+    def set_fence(self, script):
+        """A fence request runs SCRIPT, and the history stays empty."""
+        (self.root / 'history').write_text('<r><status code="0"/></r>')
+        (self.root / 'stonith_admin').write_text(
+            f'#!/bin/sh\n[ "$1" != --history ] || exec cat history\n{script}\n')
 
     def fences(self, cluster=CLUSTER, status=FAILED_PROMOTED, **more):
         """The machines that one monitor action asks to fence."""
@@ -132,21 +140,35 @@ def test_silent_node():
 def test_fence_hangs():
     """A demotion succeeds if its client leaves meanwhile."""
     server = Server()
-    (server.root / 'history').write_text('<r><status code="0"/></r>')
-    (server.root / 'stonith_admin').write_text(
-        '#!/bin/sh\n[ "$1" != --history ] || exec cat history\n'
-        'touch asked; exec sleep 60\n')
+    server.set_fence('touch asked; exec sleep 60')
+    asked = server.root / 'asked'
     client = server.node.connect()
     server.both.b.kill()
     server.node.wait(suspended=True)
     with ThreadPoolExecutor() as pool:
         demotion = pool.submit(server.act, 'demote', 0, 30000)
-        pair.wait_for((server.root / 'asked').exists, 'a fence request', 60)
+        pair.wait_for(lambda: asked.exists() or demotion.done(),
+                      'a fence request', 60)
         client.shutdown()
         demotion.result()
+    equal(asked.exists(), True, 'a fence request')
     equal(server.node.get('view')['members'], ['a', 'b'], 'members')
+
+
+def test_fence_pause():
+    """A promotion repeats a failed fence only after fence_delay."""
+    server = Server()
+    server.act('demote', 0)
+    server.set_fence('cut -d" " -f1 /proc/uptime >>asked\n'
+                     'echo no route to the BMC; exit 1')
+    server.both.b.kill()
+    server.node.wait(peer_disk_state='DUnknown')
+    reason = server.act('promote', 1, 20000, delay=2).splitlines()[-1]
+    assert 'nas2 is not fenced' in reason, reason
+    times = list(map(float, (server.root / 'asked').read_text().split()))
+    assert min(b - a for a, b in pairwise(times)) > 1.9, times
 
 
 if __name__ == '__main__':
     pair.main(test_cluster, test_action, test_other_volume, test_silent_node,
-              test_fence_hangs)
+              test_fence_hangs, test_fence_pause)
