@@ -260,15 +260,16 @@ promote (const char *volume)
       r.waits_since = 0;
       return finish (&r, OCF_SUCCESS);
     }
+    if (step != TL_MANAGED_WAIT || !failed) {
+      failed = step != TL_MANAGED_REFUSE && step != TL_MANAGED_WAIT &&
+               !resource_attempt (&r, step);
+      snprintf (why, sizeof why, "%s",
+                failed ? r.trouble
+                       : command_word (r.status, "may-promote-reason"));
+    }
+    /* After the step, because a fence can take much longer than SETTLE. */
     if (step != TL_MANAGED_REFUSE)
       allowed = clock_milliseconds ();
-    if (step == TL_MANAGED_WAIT && failed)
-      continue;
-    failed = step != TL_MANAGED_REFUSE && step != TL_MANAGED_WAIT &&
-             !resource_attempt (&r, step);
-    snprintf (why, sizeof why, "%s",
-              failed ? r.trouble
-                     : command_word (r.status, "may-promote-reason"));
   } while (clock_milliseconds () - allowed < SETTLE && ocf_retry ());
   return finish (&r, ocf_exit (OCF_ERR_GENERIC, "not promoted: %s", why));
 }

@@ -5,7 +5,6 @@ Pacemaker's tools, and files in a mount namespace for the device.
 import os
 import socket
 from concurrent.futures import ThreadPoolExecutor
-from itertools import pairwise
 from pathlib import Path
 
 from lib import pair
@@ -24,6 +23,11 @@ echo twinlog uuid slog0 >/sys/block/nbd900/backend
 mount -t tmpfs none /dev
 touch /dev/null
 exec "$@" 3>/dev/nbd900'''
+SECOND_FENCE_WORKS = '''cut -d' ' -f1 /proc/uptime >>asked
+[ "$(wc -l <asked)" -gt 1 ] || exit 1
+sleep 4
+echo "<r><status code='0'/><fence_event target='nas2' action='reboot'
+status='success' completed='$(date -u '+%F %TZ')'/></r>" >history'''
 
 
 class Server:
@@ -61,10 +65,9 @@ class Server:
             Path(pair.BUILD, 'client/ocf/twinlog').resolve(), action],
             timeout=120)
         equal(result.returncode, status, f'{action} after {result.stderr!r}')
-        return result.stderr
 
     def set_fence(self, script):
-        """A fence request runs SCRIPT, and the history stays empty."""
+        """Empties the history.  A fence request then runs SCRIPT."""
         (self.root / 'history').write_text('<r><status code="0"/></r>')
         (self.root / 'stonith_admin').write_text(
             f'#!/bin/sh\n[ "$1" != --history ] || exec cat history\n{script}\n')
@@ -155,20 +158,19 @@ def test_fence_hangs():
     equal(server.node.get('view')['members'], ['a', 'b'], 'members')
 
 
-def test_fence_pause():
-    """A promotion repeats a failed fence only after fence_delay."""
+def test_fence_in_promotion():
+    """A failed fence is repeated after fence_delay, and a slow one counts."""
     server = Server()
     server.act('demote', 0)
-    server.set_fence('cut -d" " -f1 /proc/uptime >>asked\n'
-                     'echo no route to the BMC; exit 1')
+    server.set_fence(SECOND_FENCE_WORKS)
     server.both.b.kill()
     server.node.wait(peer_disk_state='DUnknown')
-    reason = server.act('promote', 1, 20000, delay=2).splitlines()[-1]
-    assert 'nas2 is not fenced' in reason, reason
-    times = list(map(float, (server.root / 'asked').read_text().split()))
-    assert min(b - a for a, b in pairwise(times)) > 1.9, times
+    server.act('promote', 0, 150000, delay=2)
+    first, second = map(float, (server.root / 'asked').read_text().split())
+    assert second - first > 1.9, (first, second)
+    equal(server.node.get('role'), 'Primary', 'role')
 
 
 if __name__ == '__main__':
     pair.main(test_cluster, test_action, test_other_volume, test_silent_node,
-              test_fence_hangs, test_fence_pause)
+              test_fence_hangs, test_fence_in_promotion)
