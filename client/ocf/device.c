@@ -41,7 +41,7 @@ static const char meta_data[] =
     "</parameter>\n" RESOURCE_CONTROL_XML "</parameters>\n"
     "<actions>\n"
     "<action name='start' timeout='90s'/>\n"
-    "<action name='stop' timeout='60s'/>\n"
+    "<action name='stop' timeout='120s'/>\n"
     "<action name='monitor' interval='10s' timeout='60s'/>\n"
     "<action name='validate-all' timeout='20s'/>\n"
     "<action name='meta-data' timeout='5s'/>\n"
@@ -145,11 +145,14 @@ stop (const char *volume)
 static void
 keep_serving (const char *volume)
 {
+  int64_t for_attach = ocf_time_left () / 4;
   struct resource r;
 
   resource_open (&r, volume);
+  ocf_reserve_time (for_attach);
   while (resource_keep_serving (&r) && ocf_retry ())
     continue;
+  ocf_reserve_time (-for_attach);
   resource_close (&r);
 }
 

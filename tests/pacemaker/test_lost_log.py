@@ -65,6 +65,7 @@ class Server:
             Path(pair.BUILD, 'client/ocf/twinlog').resolve(), action],
             timeout=120)
         equal(result.returncode, status, f'{action} after {result.stderr!r}')
+        return result.stderr
 
     def set_fence(self, script):
         """Empties the history.  A fence request then runs SCRIPT."""
@@ -162,9 +163,14 @@ def test_fence_in_promotion():
     """A failed fence is repeated after fence_delay, and a slow one counts."""
     server = Server()
     server.act('demote', 0)
-    server.set_fence(SECOND_FENCE_WORKS)
     server.both.b.kill()
     server.node.wait(peer_disk_state='DUnknown')
+    # Without a history the agent waits, and must still name the failure.
+    server.set_fence('rm history; echo no BMC; exit 1')
+    reason = server.act('promote', 1, 20000)
+    assert 'nas2 is not fenced: no BMC' in reason, reason
+
+    server.set_fence(SECOND_FENCE_WORKS)
     server.act('promote', 0, 150000, delay=2)
     first, second = map(float, (server.root / 'asked').read_text().split())
     assert second - first > 1.9, (first, second)
