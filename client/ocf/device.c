@@ -42,7 +42,7 @@ static const char meta_data[] =
     "<actions>\n"
     "<action name='start' timeout='90s'/>\n"
     "<action name='stop' timeout='120s'/>\n"
-    "<action name='monitor' interval='10s' timeout='60s'/>\n"
+    "<action name='monitor' interval='10s' timeout='120s'/>\n"
     "<action name='validate-all' timeout='20s'/>\n"
     "<action name='meta-data' timeout='5s'/>\n"
     "</actions>\n"
