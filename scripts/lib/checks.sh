@@ -75,17 +75,21 @@ check_javascript() {
 
 # check_tidy BUILD [STEPS]: clang-tidy on every C file that is compiled there.
 # The analyzer leaves a function after so many STEPS. Each version of clang has
-# different false alarms, so only version 14 runs it.
+# different false alarms, so only version 14 runs it.  A process gets one file
+# and one compile command: in a second, it can mistake any call for va_start.
 check_tidy() {
   local log=$1/meson-logs/clang-tidy${2:-}.txt less=()
+  local database=$1/clang-tidy${2:-}
   [ -z "${2:-}" ] ||
     less=("--extra-arg="{-Xclang,-analyzer-config,-Xclang,"max-nodes=$2"})
   [[ $(clang-tidy --version) = *" version 14."* ]] ||
     less=('--checks=-clang-analyzer-*' --extra-arg=-Wno-error)
-  cd "$ROOT" || return
+  cd "$ROOT" && mkdir -p "$database" || return
+  jq 'unique_by(.file)' "$1/compile_commands.json" \
+    >"$database/compile_commands.json" || return
   sources | grep '\.c$' |
-    xargs -d '\n' -n 4 -P "$(nproc)" clang-tidy -p "$1" --quiet "${less[@]}" \
-      2>"$log" && return
+    xargs -d '\n' -n 1 -P "$(nproc)" clang-tidy -p "$database" --quiet \
+      "${less[@]}" 2>"$log" && return
   grep -E 'error|rror while' "$log"
   return 1
 }
