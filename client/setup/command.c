@@ -21,7 +21,7 @@
 #define MOST_WORDS 128
 /* Milliseconds. */
 #define INTERVAL 200
-#define SETTLE 60000 /* for the agents to serve a new pool */
+#define SETTLE 60000 /* for a problem of a new pool to pass */
 
 static const char usage[] =
     "usage: twinlog setup POOL [options] [PARAMETER=VALUE ...]\n"
@@ -256,6 +256,15 @@ is_peers_turn (const struct setup_job *job)
          (first == TL_FINDING_NO_POOL && job->facts.imported != TL_YES);
 }
 
+/* An agent can need minutes to share or inspect a pool with many datasets. */
+static bool
+is_in_progress (const json_t *verdict)
+{
+  enum tl_finding first = tl_finding_of_word (command_word (verdict, "reason"));
+
+  return first == TL_FINDING_BUSY || first == TL_FINDING_NOT_INSPECTED;
+}
+
 static int
 conclude (const struct setup_job *job)
 {
@@ -280,6 +289,11 @@ conclude (const struct setup_job *job)
     }
     verdict = check_takeover (&job->parameters.config, true);
     ready = status_is_true (verdict, "ready");
+    if (is_in_progress (verdict)) {
+      waits = true;
+      now = clock_milliseconds ();
+      settled = now + SETTLE;
+    }
     if (ready || now >= end || now >= settled)
       break;
     json_decref (verdict);

@@ -120,6 +120,24 @@ def test_peer_became_primary():
     is_ready(a.setup(*site.short))
 
 
+def test_slow_sharing():
+    """While the agent works, setup has not failed."""
+    site = fresh.Site()
+    a, b = site.nodes
+    hold = a.write('hold', '')
+    a.write('bin/zfs', f'#!/bin/sh\nwhile [ "$1" = share ] && [ -e {hold} ];'
+            f' do sleep 0.5; done\n{a.read("bin/zfs")}')
+    a.begin(*site.words)
+    b.begin(*a.for_peer())
+    site.until(lambda: 'zfs share' in a.read('said') and b.node.get(
+        'takeover-reason') in ('busy', 'not-inspected'), 'a shares the pool')
+    b.process.kill()
+    b.end(-signal.SIGKILL)
+    b.setup(*site.short, '--timeout', '0', expect=TIMED_OUT)
+    os.unlink(hold)
+    is_ready(a.end())
+
+
 def test_proposal():
     site = fresh.Site()
     a = site.a
@@ -243,5 +261,5 @@ def test_refusals():
 
 if __name__ == '__main__':
     pair.main(test_two_commands, test_interrupted, test_peer_became_primary,
-              test_proposal, test_other_pools, test_lines_of_the_peer,
-              test_refusals)
+              test_slow_sharing, test_proposal, test_other_pools,
+              test_lines_of_the_peer, test_refusals)
