@@ -102,8 +102,12 @@ def detach(machine, options='', expect=DONE):
 
 
 def on_whole_disks(machine, command):
-    """Run a zpool COMMAND that partitions disks.  udev then removes the links
-    of the partitions for longer than the second that ZFS waits for them."""
+    """Run a zpool COMMAND that partitions disks.  Unless a disk is locked,
+    udev recreates its partitions while ZFS opens them.  Their links can take
+    longer than the second that ZFS waits."""
+    disks = re.findall(r'/dev/disk/by-id/wwn-\w+(?!\S)|/dev/vda\b', command)
+    command = ' '.join([*(f'flock --shared --close {disk}' for disk in disks),
+                        'sh -c', shlex.quote(command)])
     limit = f'{PARAMETERS}/zfs_vdev_open_timeout_ms'
     machine.run(f'usual=$(cat {limit}) && echo 60000 >{limit} && {command} &&'
                 f' echo $usual >{limit} && udevadm settle')
