@@ -21,7 +21,7 @@
 #define MOST_WORDS 128
 /* Milliseconds. */
 #define INTERVAL 200
-#define SETTLE 60000 /* for a problem of a new pool to pass */
+#define SETTLE 60000 /* for a new pool's problems to clear */
 
 static const char usage[] =
     "usage: twinlog setup POOL [options] [PARAMETER=VALUE ...]\n"
@@ -256,7 +256,7 @@ is_peers_turn (const struct setup_job *job)
          (first == TL_FINDING_NO_POOL && job->facts.imported != TL_YES);
 }
 
-/* An agent can need minutes to share or inspect a pool with many datasets. */
+/* An agent can take minutes to share or inspect a pool with many datasets. */
 static bool
 is_in_progress (const json_t *verdict)
 {
@@ -265,11 +265,20 @@ is_in_progress (const json_t *verdict)
   return first == TL_FINDING_BUSY || first == TL_FINDING_NOT_INSPECTED;
 }
 
+static void
+print_progress (const json_t *verdict)
+{
+  char clean[1024];
+
+  printf ("Still waiting: %s\n",
+          control_clean (command_word (verdict, "text"), clean, sizeof clean));
+}
+
 static int
 conclude (const struct setup_job *job)
 {
   int64_t now = clock_milliseconds (), end = now + job->timeout;
-  int64_t settled = now + SETTLE;
+  int64_t settled = now + SETTLE, quiet = settled;
   bool waits = is_peers_turn (job), ready;
   json_t *verdict;
 
@@ -284,7 +293,7 @@ conclude (const struct setup_job *job)
   for (;; poll (NULL, 0, INTERVAL), waits = is_peers_turn (job)) {
     now = clock_milliseconds ();
     if (waits && now < end) {
-      settled = now + SETTLE;
+      quiet = settled = now + SETTLE;
       continue;
     }
     verdict = check_takeover (&job->parameters.config, true);
@@ -293,6 +302,10 @@ conclude (const struct setup_job *job)
       waits = true;
       now = clock_milliseconds ();
       settled = now + SETTLE;
+      if (now >= quiet && now < end) {
+        print_progress (verdict);
+        quiet = settled;
+      }
     }
     if (ready || now >= end || now >= settled)
       break;

@@ -56,7 +56,7 @@ integration_tests = {
   'scan': 60,
   'serve': 120,
   'serve_faults': 300,
-  'setup': 180,
+  'setup': 240,
   'sigterm': 120,
   'spool': 90,
   'spool_crash': 180,

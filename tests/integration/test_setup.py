@@ -120,21 +120,24 @@ def test_peer_became_primary():
     is_ready(a.setup(*site.short))
 
 
-def test_slow_sharing():
-    """While the agent works, setup has not failed."""
+def test_slow_inspection():
+    """Setup waits for more than a minute, and says why."""
     site = fresh.Site()
     a, b = site.nodes
-    hold = a.write('hold', '')
-    a.write('bin/zfs', f'#!/bin/sh\nwhile [ "$1" = share ] && [ -e {hold} ];'
-            f' do sleep 0.5; done\n{a.read("bin/zfs")}')
+    hold = a.root / 'hold'
+    a.write('bin/zfs', f'#!/bin/sh\n[ "$1" = share ] || [ ! -e {hold} ] ||'
+            f' exit 1\n{a.read("bin/zfs")}')
     a.begin(*site.words)
-    b.begin(*a.for_peer())
-    site.until(lambda: 'zfs share' in a.read('said') and b.node.get(
-        'takeover-reason') in ('busy', 'not-inspected'), 'a shares the pool')
+    words = a.for_peer()
+    hold.touch()
+    b.begin(*words)
+    site.until(lambda: a.told('zpool add'), 'the pool has its log')
+    site.until(lambda: 'Still waiting: on a, the inspection has not finished'
+               in a.read('output'), 'setup says why it waits')
     b.process.kill()
     b.end(-signal.SIGKILL)
     b.setup(*site.short, '--timeout', '0', expect=TIMED_OUT)
-    os.unlink(hold)
+    hold.unlink()
     is_ready(a.end())
 
 
@@ -261,5 +264,5 @@ def test_refusals():
 
 if __name__ == '__main__':
     pair.main(test_two_commands, test_interrupted, test_peer_became_primary,
-              test_slow_sharing, test_proposal, test_other_pools,
+              test_slow_inspection, test_proposal, test_other_pools,
               test_lines_of_the_peer, test_refusals)
