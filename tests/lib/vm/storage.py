@@ -104,8 +104,9 @@ def detach(machine, options='', expect=DONE):
 def on_whole_disks(machine, command):
     """Run a zpool COMMAND that partitions disks.  Unless a disk is locked,
     udev recreates its partitions while ZFS opens them.  Their links can take
-    longer than the second that ZFS waits."""
-    disks = re.findall(r'/dev/disk/by-id/wwn-\w+(?!\S)|/dev/vda\b', command)
+    longer to appear than the one second that ZFS waits."""
+    disks = [word for word in command.split() if word.startswith('/dev/')
+             and '-part' not in word and word != NAME]
     command = ' '.join([*(f'flock --shared --close {disk}' for disk in disks),
                         'sh -c', shlex.quote(command)])
     limit = f'{PARAMETERS}/zfs_vdev_open_timeout_ms'
