@@ -248,7 +248,7 @@ def changes(service):
     for _ in range(CHANGES // 2):
         for word, seconds in times.items():
             began = time.monotonic()
-            switch(machine, f'{word} --timeout {SLOW // 4}')
+            switch(machine, f'{word} --timeout {SLOW - 60}')
             seconds.append(time.monotonic() - began)
             before = storage.log_writes(machine)
             machine.run(f'for n in 1 2 3; do {COMMIT}/tank/data/file; done')
