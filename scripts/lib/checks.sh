@@ -75,8 +75,9 @@ check_javascript() {
 
 # check_tidy BUILD [STEPS]: clang-tidy on every C file that is compiled there.
 # The analyzer leaves a function after so many STEPS. Each version of clang has
-# different false alarms, so only version 14 runs it.  A process gets one file
-# and one compile command: in a second, it can mistake any call for va_start.
+# different false alarms, so only version 14 runs it.  Each process gets one
+# file and one compile command: after the first, the analyzer can mistake any
+# call for va_start.
 check_tidy() {
   local log=$1/meson-logs/clang-tidy${2:-}.txt less=()
   local database=$1/clang-tidy${2:-}
