@@ -18,6 +18,7 @@ from lib.vm.machines import SLOW, Lab
 from lib.vm.storage import NAME, NBDKIT_SOCKET, VOLUME, attach, detach, twinlog
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '1'))
+TAGS = 128
 QUEUE = '/sys/block/ublkb0/queue'
 
 
@@ -37,12 +38,12 @@ def no_kernel_warning(machine):
 
 
 def begin_writes(machine, count=1):
-    """So many at once, in the background."""
+    """So many at once, in the background.  A read by udev can hold a tag."""
     machine.spawn(f'fio --name=w --filename={NAME} --direct=1 --rw=randwrite'
                   f' --ioengine=libaio --iodepth={count} --number_ios={count};'
                   ' echo ended $?', '/tmp/writes')
-    machine.wait(f"test $(awk '{{ print $2 }}' {QUEUE}/../inflight) -ge {count}"
-                 ' || grep ended /tmp/writes')
+    machine.wait(f"awk '{{ exit $2 < {count} && $1 + $2 < {TAGS} }}'"
+                 f' {QUEUE}/../inflight || grep ended /tmp/writes')
 
 
 def end_writes(machine):
@@ -108,7 +109,7 @@ def check_restarts(machine, start):
     """With every tag in use, and without an agent."""
     attach(machine, '--reconnect 600')  # however slow this machine is
     machine.run('kill -STOP $(pidof nbdkit)')
-    begin_writes(machine, 128)
+    begin_writes(machine, TAGS)
     kill_node(machine)
     start()
     equal(end_writes(machine), 0, 'writes over a restart')
@@ -174,7 +175,7 @@ def test_kills():
         storage.start_node(machine, **KEPT)
     for _ in range(20 * ROUNDS):
         machine.run('kill -STOP $(pidof nbdkit)')
-        begin_writes(machine, 128)
+        begin_writes(machine, TAGS)
         restart()
         equal(end_writes(machine), 0, 'writes over a restart')
     machine.spawn(f'fio --name=w --filename={NAME} --direct=1 --rw=randwrite'
