@@ -76,7 +76,7 @@ check_javascript() {
 # check_tidy BUILD [STEPS]: clang-tidy on every C file that is compiled there.
 # The analyzer leaves a function after so many STEPS. Each version of clang has
 # different false alarms, so only version 14 runs it.  Each process gets one
-# file and one compile command: after the first, the analyzer can mistake any
+# file and one compile command: given more, the analyzer can mistake any
 # call for va_start.
 check_tidy() {
   local log=$1/meson-logs/clang-tidy${2:-}.txt less=()

@@ -18,7 +18,7 @@ from lib.vm.machines import SLOW, Lab
 from lib.vm.storage import NAME, NBDKIT_SOCKET, VOLUME, attach, detach, twinlog
 
 ROUNDS = int(os.environ.get('TWINLOG_ROUNDS', '1'))
-TAGS = 128
+TAGS = 128  # TL_UBLK_DEPTH
 QUEUE = '/sys/block/ublkb0/queue'
 
 
