@@ -1,5 +1,6 @@
 /* The steps that take the logs off the volume, and bring them back. */
 #include "takeover/logs.h"
+#include "takeover/offline.h"
 #include "lib/clock.h"
 #include "control.h"
 
@@ -31,6 +32,7 @@ static bool
 execute (struct change *c, const struct log *log, const char *const *argv)
 {
   bool pauses = c->facts.goal == TL_LOGS_PAUSE;
+  bool offline = strcmp (argv[1], "offline") == 0;
   struct run run = {.argv = argv,
                     .limit = pauses ? c->m->options.timeout : time_left (c),
                     .patient = c->until == 0,
@@ -38,11 +40,15 @@ execute (struct change *c, const struct log *log, const char *const *argv)
 
   if (c->m->options.dry_run)
     return true;
-  if (run_aloud (&run) != 0)
+  if (offline)
+    offline_run (&run, log->leaf->pool);
+  else
+    run_one (&run);
+  if (say_output (&run, argv[0]) != 0)
     snprintf (
         c->news->detail, sizeof c->news->detail, "pool %s: %s", log->leaf->pool,
         run.status == RUN_HUNG ? "the command does not finish" : run.output);
-  if (run.status != 0 && pauses && strcmp (argv[1], "offline") == 0) {
+  if (run.status != 0 && pauses && offline) {
     if (run.status == RUN_HUNG)
       inform ("zpool offline does not finish for pool %s: see twinlog status",
               log->leaf->pool);

@@ -3,6 +3,7 @@ pool, or fence its peer.  The stand-ins are those of lib/agents.py.
 """
 
 import re
+from concurrent.futures import ThreadPoolExecutor
 
 from lib import file_disks, pair
 from lib.agents import GUID, KSTAT, LOG, POWER, WAIT, Site
@@ -104,8 +105,11 @@ def test_unit_stops_after_the_replacement():
 def drains(machine, commands, *options, **keywords):
     machine.write('told', '')
     said = machine.run('pools', '--drain', *options, **keywords)
-    equal(re.findall('zpool ((?:offline|sync).*)', machine.read('told')),
-          commands, 'the commands')
+    told = re.findall('zpool ((?:offline|sync).*)', machine.read('told'))
+    offlines = [command for command in told if command != 'sync tank']
+    if offlines:  # any number of syncs may run beside them
+        told = offlines + (told[-1:] if 'syncing pool' in said else [])
+    equal(told, commands, 'the commands')
     return said
 
 
@@ -122,6 +126,19 @@ def test_drain():
     a.write('fail-offline', '')
     pair.contains(drains(a, ['offline -t tank 3', 'sync tank'], expect=FAILED),
                   ['pool tank keeps its log: cannot offline'], 'the failure')
+
+
+def test_drain_of_idle_datasets():
+    """The offline ends only after several transaction groups."""
+    a = Site().start().a
+    a.write('hang-offline', '')
+    with ThreadPoolExecutor() as pool:
+        drain = pool.submit(drains, a, ['offline -t tank 1111999'])
+        try:
+            pair.wait_for(lambda: a.told('zpool sync tank') > 2, 'syncs', WAIT)
+        finally:
+            (a.root / 'hang-offline').unlink()
+        drain.result()
 
 
 def test_drain_of_a_failed_log():
@@ -149,4 +166,4 @@ if __name__ == '__main__':
     pair.main(test_log_removed, test_log_replaced, test_other_name,
               test_pool_stays_behind, test_log_just_replaced,
               test_unit_stops_after_the_replacement, test_drain,
-              test_drain_of_a_failed_log)
+              test_drain_of_idle_datasets, test_drain_of_a_failed_log)

@@ -229,8 +229,21 @@ def checkpoint(service):
     service.second_failure('the checkpoint is discarded; a power cut')
 
 
+def idle_datasets(service):
+    """Nothing else ends their transaction groups for an hour."""
+    service.begin('20 idle datasets with intent logs')
+    service.active.run('for n in $(seq 20); do zfs create tank/idle$n &&'
+                       f' {COMMIT}/tank/idle$n/file || exit; done')
+    began = time.monotonic()
+    switch(service.active, f'on --timeout {SLOW // 2}')
+    service.say(f'the change took {time.monotonic() - began:.1f} s')
+    switch(service.active, 'off')
+    service.rejoins()
+
+
 def test_refused():
     service = write_through.new_service()
+    idle_datasets(service)
     locked_dataset(service)
     checkpoint(service)
 
@@ -248,7 +261,7 @@ def changes(service):
     for _ in range(CHANGES // 2):
         for word, seconds in times.items():
             began = time.monotonic()
-            switch(machine, f'{word} --timeout {SLOW - 60}')
+            switch(machine, f'{word} --timeout {SLOW // 4}')
             seconds.append(time.monotonic() - began)
             before = storage.log_writes(machine)
             machine.run(f'for n in 1 2 3; do {COMMIT}/tank/data/file; done')

@@ -1,0 +1,15 @@
+/* From OpenZFS 2.2, zpool offline of a log waits at each dataset for the open
+ * transaction group without requesting its end (zil_commit_waiter).  So an idle
+ * dataset costs up to zfs_txg_timeout, unless something syncs the pool.
+ */
+#ifndef TWINLOG_CLIENT_TAKEOVER_OFFLINE_H
+#define TWINLOG_CLIENT_TAKEOVER_OFFLINE_H
+
+#include "lib/run.h"
+
+/* Like run_one, but sync POOL repeatedly until OFFLINE has ended.  The last
+ * sync is awaited within the same limit, since an export would fail beside it.
+ */
+void offline_run (struct run *offline, const char *pool);
+
+#endif
