@@ -1,4 +1,5 @@
 #include "takeover/offline.h"
+#include "takeover/machine.h"
 
 #include <stddef.h>
 
@@ -7,14 +8,17 @@ struct syncs {
   const char *const *pause, *const *sync;
 };
 
-/* A run has output once it has ended. */
+/* A run has output once it has ended.  A sync that fails is repeated, since
+ * a suspended pool may resume.
+ */
 static bool
 next_command (struct run *run)
 {
   const struct syncs *syncs = run->context;
+  bool paused = run->argv == syncs->pause;
 
-  run->argv = run->argv == syncs->pause ? syncs->sync : syncs->pause;
-  return run->status == 0 && syncs->offline->output == NULL;
+  run->argv = paused ? syncs->sync : syncs->pause;
+  return syncs->offline->output == NULL && !(paused && run->status != 0);
 }
 
 void
@@ -28,6 +32,8 @@ offline_run (struct run *offline, const char *pool)
   runs[1].then = next_command;
   runs[1].context = &syncs;
   run_all (runs, 2);
+  if (runs[0].status != RUN_HUNG)
+    say_output (&runs[1], "zpool sync");
   run_clear (&runs[1]);
   *offline = runs[0];
 }

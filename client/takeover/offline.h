@@ -8,7 +8,7 @@
 #include "lib/run.h"
 
 /* Like run_one, but sync POOL repeatedly until OFFLINE has ended.  The last
- * sync is awaited within the same limit, since an export would fail beside it.
+ * sync is awaited, with OFFLINE's limit, since an export would fail beside it.
  */
 void offline_run (struct run *offline, const char *pool);
 

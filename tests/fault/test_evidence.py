@@ -129,9 +129,10 @@ def test_drain():
 
 
 def test_drain_of_idle_datasets():
-    """The offline ends only after several transaction groups."""
+    """The offline needs several syncs, and a failed one is repeated."""
     a = Site().start().a
     a.write('hang-offline', '')
+    a.write('fail-sync', '')
     with ThreadPoolExecutor() as pool:
         drain = pool.submit(drains, a, ['offline -t tank 1111999'])
         try:
