@@ -17,8 +17,10 @@ next_command (struct run *run)
   const struct syncs *syncs = run->context;
   bool paused = run->argv == syncs->pause;
 
+  if (syncs->offline->output != NULL || (paused && run->status != 0))
+    return false;
   run->argv = paused ? syncs->sync : syncs->pause;
-  return syncs->offline->output == NULL && !(paused && run->status != 0);
+  return true;
 }
 
 void
@@ -32,7 +34,7 @@ offline_run (struct run *offline, const char *pool)
   runs[1].then = next_command;
   runs[1].context = &syncs;
   run_all (runs, 2);
-  if (runs[0].status != RUN_HUNG)
+  if (runs[0].status != RUN_HUNG && runs[1].argv == syncs.sync)
     say_output (&runs[1], "zpool sync");
   run_clear (&runs[1]);
   *offline = runs[0];

@@ -137,6 +137,10 @@ def test_drain_of_idle_datasets():
         drain = pool.submit(drains, a, ['offline -t tank 1111999'])
         try:
             pair.wait_for(lambda: a.told('zpool sync tank') > 2, 'syncs', WAIT)
+            (a.root / 'fail-sync').unlink()
+            failed = a.told('zpool sync tank')
+            pair.wait_for(lambda: a.told('zpool sync tank') > failed + 1,
+                          'more syncs', WAIT)
         finally:
             (a.root / 'hang-offline').unlink()
         drain.result()
