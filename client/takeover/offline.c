@@ -34,8 +34,8 @@ offline_run (struct run *offline, const char *pool)
   runs[1].then = next_command;
   runs[1].context = &syncs;
   run_all (runs, 2);
-  if (runs[0].status != RUN_HUNG && runs[1].argv == syncs.sync)
-    say_output (&runs[1], "zpool sync");
+  if (runs[0].status != RUN_HUNG)
+    say_output (&runs[1], runs[1].argv == syncs.sync ? "zpool sync" : "sleep");
   run_clear (&runs[1]);
   *offline = runs[0];
 }
