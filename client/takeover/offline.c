@@ -1,7 +1,7 @@
 #include "takeover/offline.h"
 #include "takeover/machine.h"
 
-#include <stddef.h>
+#include <string.h>
 
 struct syncs {
   const struct run *offline;
@@ -23,6 +23,17 @@ next_command (struct run *run)
   return true;
 }
 
+/* An unknown version gets the syncs, which only cost CPU time. */
+static bool
+needs_syncs (void)
+{
+  char version[64];
+
+  return !host_line (host_path ("/sys/module/zfs/version"), version,
+                     sizeof version) ||
+         strverscmp (version, "2.2") >= 0;
+}
+
 void
 offline_run (struct run *offline, const char *pool)
 {
@@ -30,7 +41,7 @@ offline_run (struct run *offline, const char *pool)
   struct syncs syncs = {&runs[0], WORDS ("sleep", "0.1"),
                         WORDS ("zpool", "sync", pool)};
 
-  runs[1].argv = syncs.pause;
+  runs[1].argv = needs_syncs () ? syncs.pause : NULL;
   runs[1].then = next_command;
   runs[1].context = &syncs;
   run_all (runs, 2);

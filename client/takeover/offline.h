@@ -7,7 +7,7 @@
 
 #include "lib/run.h"
 
-/* Like run_one, but sync POOL repeatedly until OFFLINE has ended.  The last
+/* Like run_one, but on those versions sync POOL until OFFLINE ends.  The last
  * sync is awaited, with OFFLINE's limit, since an export would fail beside it.
  */
 void offline_run (struct run *offline, const char *pool);
