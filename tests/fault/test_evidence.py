@@ -105,17 +105,15 @@ def test_unit_stops_after_the_replacement():
 def drains(machine, commands, *options, **keywords):
     machine.write('told', '')
     said = machine.run('pools', '--drain', *options, **keywords)
-    told = re.findall('zpool ((?:offline|sync).*)', machine.read('told'))
-    offlines = [command for command in told if command != 'sync tank']
-    if offlines:  # any number of syncs may run beside them
-        told = offlines + (told[-1:] if 'syncing pool' in said else [])
-    equal(told, commands, 'the commands')
+    equal(re.findall('zpool ((?:offline|sync).*)', machine.read('told')),
+          commands, 'the commands')
     return said
 
 
 def test_drain():
     """Only the log goes offline, after the other side of its mirror."""
     a = Site().start().a
+    a.write('sys/module/zfs/version', '2.1.11-1\n')  # no concurrent syncs
     drains(a, [], '--dry-run')
     drains(a, ['offline -t tank 1111999'])
     a.write('logs', 'LOG OFFLINE')
@@ -134,7 +132,7 @@ def test_drain_of_idle_datasets():
     a.write('hang-offline', '')
     a.write('fail-sync', '')
     with ThreadPoolExecutor() as pool:
-        drain = pool.submit(drains, a, ['offline -t tank 1111999'])
+        drain = pool.submit(a.run, 'pools', '--drain')
         try:
             pair.wait_for(lambda: a.told('zpool sync tank') > 2, 'syncs', WAIT)
             (a.root / 'fail-sync').unlink()
@@ -143,7 +141,9 @@ def test_drain_of_idle_datasets():
                           'more syncs', WAIT)
         finally:
             (a.root / 'hang-offline').unlink()
-        drain.result()
+        check('syncing pool' not in drain.result(), 'the offline has failed')
+    equal(re.findall('zpool (offline.*)', a.read('told')),
+          ['offline -t tank 1111999'], 'the commands')
 
 
 def test_drain_of_a_failed_log():
