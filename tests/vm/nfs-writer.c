@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #define WORDS 512
+#define BATCH 256
 #define SIZE ((ssize_t)(WORDS * sizeof (uint64_t)))
 
 struct stream {
@@ -113,22 +114,32 @@ write_records (const struct stream *stream, long pause)
   }
 }
 
+/* Reads many records at once, since the writers leave it little CPU time. */
 static long
 count_lost (const struct stream *stream, long count)
 {
-  uint64_t expected[WORDS], found[WORDS];
+  static uint64_t found[BATCH][WORDS];
+  const long batch = stream->create ? 1 : BATCH;
+  uint64_t expected[WORDS];
+  ssize_t bytes = 0;
   long lost = 0;
 
   for (long number = 0; number < count; number++) {
-    int fd = open_record (stream, number, O_RDONLY);
+    long i = number % batch;
 
+    if (i == 0) {
+      int fd = open_record (stream, number, O_RDONLY);
+
+      bytes = 0;
+      if (fd != -1) {
+        bytes = pread (fd, found, (size_t)(batch * SIZE),
+                       offset_of (stream, number));
+        close (fd);
+      }
+    }
     fill (stream, number, expected);
-    if (fd == -1 ||
-        pread (fd, found, SIZE, offset_of (stream, number)) != SIZE ||
-        memcmp (expected, found, SIZE) != 0)
+    if (bytes < (i + 1) * SIZE || memcmp (expected, found[i], SIZE) != 0)
       lost++;
-    if (fd != -1)
-      close (fd);
   }
   return lost;
 }
