@@ -114,31 +114,37 @@ write_records (const struct stream *stream, long pause)
   }
 }
 
-/* Reads many records at once, since the writers leave it little CPU time. */
+static bool
+are_intact (const struct stream *stream, long first, long count)
+{
+  static uint64_t found[BATCH][WORDS];
+  int fd = open_record (stream, first, O_RDONLY);
+  uint64_t expected[WORDS];
+  bool intact;
+
+  if (fd == -1)
+    return false;
+  intact = pread (fd, found, (size_t)(count * SIZE),
+                  offset_of (stream, first)) == count * SIZE;
+  close (fd);
+  for (long i = 0; intact && i < count; i++) {
+    fill (stream, first + i, expected);
+    intact = memcmp (expected, found[i], SIZE) == 0;
+  }
+  return intact;
+}
+
+/* Tries whole batches first, since the writers leave it little CPU time. */
 static long
 count_lost (const struct stream *stream, long count)
 {
-  static uint64_t found[BATCH][WORDS];
-  const long batch = stream->create ? 1 : BATCH;
-  uint64_t expected[WORDS];
-  ssize_t bytes = 0;
   long lost = 0;
 
-  for (long number = 0; number < count; number++) {
-    long i = number % batch;
-
-    if (i == 0) {
-      int fd = open_record (stream, number, O_RDONLY);
-
-      bytes = 0;
-      if (fd != -1) {
-        bytes = pread (fd, found, (size_t)(batch * SIZE),
-                       offset_of (stream, number));
-        close (fd);
-      }
-    }
-    fill (stream, number, expected);
-    if (bytes < (i + 1) * SIZE || memcmp (expected, found[i], SIZE) != 0)
+  for (long number = 0; number < count;) {
+    if (!stream->create && number % BATCH == 0 && count - number >= BATCH &&
+        are_intact (stream, number, BATCH))
+      number += BATCH;
+    else if (!are_intact (stream, number++, 1))
       lost++;
   }
   return lost;

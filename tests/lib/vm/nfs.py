@@ -178,12 +178,9 @@ class Load:
     def judge(self, server, seconds=GRACE):
         """Compare the client's notes with the files on SERVER."""
         counts = self.counts()
-        limit = SLOW + sum(counts.values()) // 50  # seconds
-        lost = server.text(' && '.join(
-            f'nfs-writer verify {self.streams[name][1]}'
-            f' {self.directory}/{name} {count}'
-            for name, count in counts.items()), limit).split()
-        equal(len(lost), len(counts), f'answers of nfs-writer in {lost}')
+        lost = [server.text(f'nfs-writer verify {self.streams[name][1]}'
+                            f' {self.directory}/{name} {count}')
+                for name, count in counts.items()]
         return Verdict(sum(counts.values()),
                        sum(map(int, lost)) - self.written_off,
                        self.errors(), self.unlocked(server, seconds))
