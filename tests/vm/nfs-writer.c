@@ -9,11 +9,12 @@
  * lock) or create (a new file for each record in the directory PATH).  For each
  * attempt `write` prints `NAME NUMBER RESULT MILLISECONDS`: the last component
  * of PATH, the record, `ack` or an error such as ESTALE, and the monotonic
- * time.
+ * time.  After SIGUSR1 the pause is two seconds.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -23,7 +24,6 @@
 #include <unistd.h>
 
 #define WORDS 512
-#define BATCH 256
 #define SIZE ((ssize_t)(WORDS * sizeof (uint64_t)))
 
 struct stream {
@@ -94,10 +94,15 @@ write_record (const struct stream *stream, long number, int *fd)
 static _Noreturn void
 write_records (const struct stream *stream, long pause)
 {
-  const struct timespec rest = {pause / 1000, pause % 1000 * 1000000};
+  struct timespec rest = {pause / 1000, pause % 1000 * 1000000};
   long number = 0;
+  sigset_t throttle;
   int fd = -1;
 
+  /* Blocked, so that it interrupts no NFS request. */
+  sigemptyset (&throttle);
+  sigaddset (&throttle, SIGUSR1);
+  sigprocmask (SIG_BLOCK, &throttle, NULL);
   for (;;) {
     int error = write_record (stream, number, &fd);
     struct timespec now;
@@ -110,42 +115,27 @@ write_records (const struct stream *stream, long pause)
     fflush (stdout);
     if (error == 0)
       number++;
-    nanosleep (&rest, NULL);
+    if (sigtimedwait (&throttle, NULL, &rest) == SIGUSR1)
+      rest = (struct timespec){.tv_sec = 2};
   }
 }
 
-static bool
-are_intact (const struct stream *stream, long first, long count)
-{
-  static uint64_t found[BATCH][WORDS];
-  int fd = open_record (stream, first, O_RDONLY);
-  uint64_t expected[WORDS];
-  bool intact;
-
-  if (fd == -1)
-    return false;
-  intact = pread (fd, found, (size_t)(count * SIZE),
-                  offset_of (stream, first)) == count * SIZE;
-  close (fd);
-  for (long i = 0; intact && i < count; i++) {
-    fill (stream, first + i, expected);
-    intact = memcmp (expected, found[i], SIZE) == 0;
-  }
-  return intact;
-}
-
-/* Tries whole batches first, since the writers leave it little CPU time. */
 static long
 count_lost (const struct stream *stream, long count)
 {
+  uint64_t expected[WORDS], found[WORDS];
   long lost = 0;
 
-  for (long number = 0; number < count;) {
-    if (!stream->create && number % BATCH == 0 && count - number >= BATCH &&
-        are_intact (stream, number, BATCH))
-      number += BATCH;
-    else if (!are_intact (stream, number++, 1))
+  for (long number = 0; number < count; number++) {
+    int fd = open_record (stream, number, O_RDONLY);
+
+    fill (stream, number, expected);
+    if (fd == -1 ||
+        pread (fd, found, SIZE, offset_of (stream, number)) != SIZE ||
+        memcmp (expected, found, SIZE) != 0)
       lost++;
+    if (fd != -1)
+      close (fd);
   }
   return lost;
 }

@@ -127,6 +127,7 @@ def test_slow():
               f' view {takeover.status(site.a)["view"]["number"]}', flush=True)
     equal(service.logged(site.b, 'seems dead'), None, 'a wrong verdict')
     takeover.stop_bulk(site.a)
+    service.load.throttle()
     service.stays()
     service.rejoins()
 

@@ -109,6 +109,11 @@ class Load:
         self.await_progress()
         return self
 
+    def throttle(self):
+        """Leave the server's CPU to `judge`.  `pauses` includes the two seconds
+        for which each writer rests from now on."""
+        self.client.run('killall -USR1 nfs-writer')
+
     def notes(self):
         """For each stream, all that its writer has reported."""
         notes = {name: [] for name in self.streams}
