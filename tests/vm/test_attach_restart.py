@@ -14,7 +14,8 @@ from lib.pair import check, equal, stays, wait_for
 from lib.vm import storage
 from lib.vm.attached import (KEPT, clients, create_kept_alone, create_kept_pair,
                              end_load, kernel_is_quiet, kill_node, load_goes_on,
-                             log_of, start_load, start_log, write_block)
+                             log_of, start_load, start_log, suspend_node,
+                             write_block)
 from lib.vm.machines import SLOW, Lab
 from lib.vm.storage import NAME, VOLUME, attach, detach
 
@@ -125,7 +126,7 @@ def test_late_requests():
     lab.a.spawn(f'dd if=/dev/zero of={NAME} bs=4096 count=1 oflag=direct;'
                 ' echo ended $?', '/var/log/dd')
     lab.a.wait('grep -x "ended 0" /var/log/dd')
-    lab.a.run('kill -STOP $(pidof nbdkit)')
+    suspend_node(lab.a)
     lab.a.spawn(f'dd if=/dev/zero of={NAME} bs=4096 count=1 oflag=direct;'
                 ' echo ended $?', '/var/log/dd')
     wait_for(lambda: any('connection ended' in line for line in log_of(lab.a)),

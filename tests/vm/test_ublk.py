@@ -13,7 +13,8 @@ from lib.pair import (BLOCK, FAILED, MIB, REFUSED, TIMED_OUT, check, contains,
                       equal, wait_for)
 from lib.vm import storage
 from lib.vm.attached import (KEPT, agent, create_kept_pair, kernel_is_quiet,
-                             kill_node, log_of, start_log, write_block)
+                             kill_node, log_of, start_log, suspend_node,
+                             write_block)
 from lib.vm.machines import SLOW, Lab
 from lib.vm.storage import NAME, NBDKIT_SOCKET, VOLUME, attach, detach, twinlog
 
@@ -38,8 +39,10 @@ def no_kernel_warning(machine):
 
 
 def begin_writes(machine, count=1):
-    """So many at once, in the background.  A read by udev can hold a tag."""
-    machine.spawn(f'fio --name=w --filename={NAME} --direct=1 --rw=randwrite'
+    """So many at once, in the background.  A read by udev can hold a tag.
+    fio opens the device twice; the lock prevents a partition scan between."""
+    machine.spawn(f'flock --shared {NAME}'
+                  f' fio --name=w --filename={NAME} --direct=1 --rw=randwrite'
                   f' --ioengine=libaio --iodepth={count} --number_ios={count};'
                   ' echo ended $?', '/tmp/writes')
     machine.wait(f"awk '{{ exit $2 < {count} && $1 + $2 < {TAGS} }}'"
@@ -108,7 +111,7 @@ def check_partitions(machine):
 def check_restarts(machine, start):
     """With every tag in use, and without an agent."""
     attach(machine, '--reconnect 600')  # however slow this machine is
-    machine.run('kill -STOP $(pidof nbdkit)')
+    suspend_node(machine)
     begin_writes(machine, TAGS)
     kill_node(machine)
     start()
@@ -132,7 +135,7 @@ def check_restarts(machine, start):
 
 
 def check_stopped_node(machine):
-    machine.run('kill -STOP $(pidof nbdkit)')
+    suspend_node(machine)
     begin_writes(machine)
     contains(detach(machine, '--disconnect', TIMED_OUT), ['continue or kill'],
              'detach from a stopped node')
@@ -174,7 +177,7 @@ def test_kills():
         kill_node(machine)
         storage.start_node(machine, **KEPT)
     for _ in range(20 * ROUNDS):
-        machine.run('kill -STOP $(pidof nbdkit)')
+        suspend_node(machine)
         begin_writes(machine, TAGS)
         restart()
         equal(end_writes(machine), 0, 'writes over a restart')
@@ -223,7 +226,7 @@ def test_held():
     attach(lab.a)
     for detaches in (False, True):
         for machine in lab.nodes:
-            machine.run('touch /tmp/down')
+            machine.run('udevadm settle && touch /tmp/down')
         lab.cable('down')
         begin_writes(lab.a, 4)
         wait_for(lambda: status(lab.a)['suspended'], 'suspended', SLOW, 1)

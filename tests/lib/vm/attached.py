@@ -39,6 +39,12 @@ def kill_node(machine):
                 'while pidof nbdkit; do usleep 10000; done')
 
 
+def suspend_node(machine):
+    """After a writer has closed the device, udev rereads the partition table.
+    Until that read returns, every open() of the device blocks."""
+    machine.run('udevadm settle && kill -STOP $(pidof nbdkit)')
+
+
 def write_block(machine, number=0, seconds=60, may_fail=False):
     """One block, straight to the device, as dd writes it."""
     return machine.run(f'dd if=/dev/urandom of={NAME} bs=4096 count=1'
