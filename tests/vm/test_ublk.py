@@ -141,6 +141,7 @@ def check_stopped_node(machine):
              'detach from a stopped node')
     machine.run('kill -CONT $(pidof nbdkit)')
     end_writes(machine)
+    machine.run('udevadm settle')
     detach(machine, '--disconnect')
     is_gone(machine)
 

@@ -40,7 +40,7 @@ def kill_node(machine):
 
 
 def suspend_node(machine):
-    """After a writer has closed the device, udev rereads the partition table.
+    """After a writer closes the device, udev may reread the partition table.
     Until that read returns, every open() of the device blocks."""
     machine.run('udevadm settle && kill -STOP $(pidof nbdkit)')
 
