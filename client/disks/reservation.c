@@ -147,7 +147,7 @@ suffice (const struct labelled *pool, const bool *use,
 {
   struct tl_pool_facts rest = {
       .leaves = allocate (pool->n, sizeof *rest.leaves), .n_leaves = pool->n};
-  uint64_t findings;
+  tl_findings findings;
 
   for (unsigned i = 0; i < pool->n; i++) {
     rest.leaves[i] = pool->leaves[i];

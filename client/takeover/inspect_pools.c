@@ -117,12 +117,12 @@ judge_disks (const struct requiring *r, unsigned p)
 {
   const struct machine *m = r->m;
   const struct labelled *pool = &m->pools[p].is;
-  uint64_t found = tl_readiness_of_disks (m->facts.fence, &m->pool_facts[p]);
+  tl_findings found = tl_readiness_of_disks (m->facts.fence, &m->pool_facts[p]);
   unsigned answering = 0, failed = 0;
 
   for (unsigned i = 0; i < pool->n; i++) {
     const struct disk *disk = &pool->disks[i];
-    uint64_t one = tl_readiness_of_disks (
+    tl_findings one = tl_readiness_of_disks (
         m->facts.fence,
         &(struct tl_pool_facts){.leaves = &pool->leaves[i], .n_leaves = 1});
 

@@ -73,7 +73,7 @@ report_keep_pools (struct machine *m, const json_t *list)
 }
 
 /* The PROBLEM of the node's verdict as a set, if it is the other machine's. */
-static uint64_t
+static tl_findings
 finding_of_peer (const struct machine *m, const json_t *problem)
 {
   enum tl_finding finding =
@@ -88,11 +88,11 @@ finding_of_peer (const struct machine *m, const json_t *problem)
 }
 
 /* KEY has the problems or the warnings. */
-static uint64_t
+static tl_findings
 findings_of_peer (const struct machine *m, const char *key)
 {
   const json_t *entry;
-  uint64_t findings = 0;
+  tl_findings findings = 0;
   size_t i;
 
   json_array_foreach (json_object_get (m->status, key), i, entry)
@@ -101,7 +101,7 @@ findings_of_peer (const struct machine *m, const char *key)
 }
 
 /* The warning that changes the meaning of a problem. */
-static uint64_t
+static tl_findings
 qualifier (const struct machine *m)
 {
   return findings_of_peer (m, "takeover-warnings") &
@@ -140,7 +140,8 @@ static void
 look_at_readiness (struct machine *m, const json_t *theirs)
 {
   struct tl_peer_seen *peer = &m->facts.peer;
-  uint64_t findings = findings_of_peer (m, "takeover-problems") | qualifier (m);
+  tl_findings findings =
+      findings_of_peer (m, "takeover-problems") | qualifier (m);
 
   if (!json_object_get (m->status, "takeover-problems"))
     findings = TL_FOUND (TL_FINDING_NOT_INSPECTED);
@@ -280,6 +281,22 @@ add_facts (const struct machine *m, json_t *into)
                        pools_json (m, &report)));
 }
 
+/* See TL_FINDING_IS_ADVISORY.  The findings of OBJECT may be shared. */
+static void
+set_advisories_apart (json_t *object)
+{
+  json_t *findings = json_object (), *advisories = json_object (), *detail;
+  const char *word;
+
+  json_object_foreach (json_object_get (object, "findings"), word, detail)
+    json_object_set (TL_FINDING_IS_ADVISORY (tl_finding_of_word (word))
+                         ? advisories
+                         : findings,
+                     word, detail);
+  json_object_set_new (object, "findings", findings);
+  json_object_set_new (object, "advisories", advisories);
+}
+
 void
 report_send (struct watcher *w, struct tl_decision next)
 {
@@ -312,6 +329,8 @@ report_send (struct watcher *w, struct tl_decision next)
   write_through_report (w, report);
   loss_report (m, report);
   prober_report (&w->probes, report);
+  set_advisories_apart (report);
+  set_advisories_apart (json_object_get (report, "inspection"));
   json_object_set_new (
       report, "served",
       json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));

@@ -112,7 +112,7 @@ struct vdev {
 static bool
 judge (const struct requiring *r, struct vdev *vdev)
 {
-  uint64_t found = tl_readiness_of_vdev (&vdev->facts);
+  tl_findings found = tl_readiness_of_vdev (&vdev->facts);
 
   if (found & TL_FOUND (TL_FINDING_VDEV_MISSING))
     inspect_found (r->into, TL_FINDING_VDEV_MISSING, "%s", vdev->absent);

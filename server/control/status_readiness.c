@@ -95,10 +95,10 @@ compare_parameters (struct judging *j)
 
 /* ---- Reports ---- */
 
-static uint64_t
+static tl_findings
 findings_of (const json_t *object)
 {
-  uint64_t found = 0;
+  tl_findings found = 0;
   const char *word;
   json_t *detail;
 
@@ -108,6 +108,9 @@ findings_of (const json_t *object)
     found |=
         TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding);
   }
+  json_object_foreach (json_object_get (object, "advisories"), word, detail)
+    if (TL_FINDING_IS_ADVISORY (tl_finding_of_word (word)))
+      found |= TL_FOUND (tl_finding_of_word (word));
   return found;
 }
 
@@ -186,6 +189,8 @@ detail_of (const struct judging *j, const struct tl_verdict_entry *entry,
            char counts[64])
 {
   const char *word = tl_finding_word (entry->finding), *detail;
+  const char *key =
+      TL_FINDING_IS_ADVISORY (entry->finding) ? "advisories" : "findings";
   const json_t *report;
 
   if (entry->finding == TL_FINDING_PARAMETERS_CONFLICT)
@@ -207,12 +212,11 @@ detail_of (const struct judging *j, const struct tl_verdict_entry *entry,
     return counts;
   }
   report = j->reports[entry->machine];
-  detail = text_at (json_object_get (report, "findings"), word);
+  detail = text_at (json_object_get (report, key), word);
   if (detail[0])
     return detail;
-  return text_at (
-      json_object_get (json_object_get (report, "inspection"), "findings"),
-      word);
+  return text_at (json_object_get (json_object_get (report, "inspection"), key),
+                  word);
 }
 
 static json_t *

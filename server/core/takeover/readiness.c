@@ -2,7 +2,7 @@
 
 #include "rules.h"
 
-_Static_assert(TL_FINDINGS <= 64, "a set of findings has 64 bits");
+_Static_assert(TL_FINDINGS <= 128, "a set of findings has 128 bits");
 
 /* Most faults of the serving machine do not matter once it has crashed. */
 static enum tl_weight
@@ -68,11 +68,11 @@ checks_requirements (const struct tl_machine_facts *standby,
          serving->required != 0;
 }
 
-static uint64_t
+static tl_findings
 of_machine (const struct tl_machine_facts *machine,
             const struct tl_machine_facts *other)
 {
-  uint64_t found = machine->state;
+  tl_findings found = machine->state;
   bool checks = checks_requirements (machine, other);
 
   if (machine->distant)
@@ -96,11 +96,11 @@ of_machine (const struct tl_machine_facts *machine,
   return found;
 }
 
-static uint64_t
+static tl_findings
 of_pair (const struct tl_pair_facts *pair)
 {
   const struct tl_machine_facts *a = &pair->machines[0], *b = a + 1;
-  uint64_t found = 0;
+  tl_findings found = 0;
 
   if (!pair->connected)
     return TL_FOUND (TL_FINDING_DISCONNECTED);
@@ -142,9 +142,9 @@ void
 tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
 {
   const struct tl_machine_facts *machines = pair->machines;
-  const uint64_t unusable =
+  const tl_findings unusable =
       TL_FOUND (TL_FINDING_NO_RECORD) | TL_FOUND (TL_FINDING_ARBITER_LOST);
-  uint64_t found[] = {
+  tl_findings found[] = {
       of_machine (&machines[0], &machines[1]),
       of_machine (&machines[1], &machines[0]), [TL_PAIR] = of_pair (pair)};
 
@@ -171,7 +171,7 @@ tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
   (TL_FOUND (TL_FINDING_KEY_MISSING) | TL_FOUND (TL_FINDING_EXPORTS_DIFFER) |  \
    TL_FOUND (TL_FINDING_SETUP_DIFFERS))
 
-uint64_t
+tl_findings
 tl_readiness_tolerated (const struct tl_takeover *t)
 {
   return t->link_down_for >= TL_LOST_FOR || t->outage_for >= TL_LOST_FOR
@@ -183,7 +183,7 @@ tl_readiness_tolerated (const struct tl_takeover *t)
  * powers nothing off.  After a crash, some datasets are better than none.
  */
 enum tl_fact
-tl_readiness_of_standby (uint64_t findings, bool planned)
+tl_readiness_of_standby (tl_findings findings, bool planned)
 {
   enum tl_weight most = TL_WEIGHT_NONE;
 
@@ -219,11 +219,11 @@ is_useless (const struct tl_leaf *leaf)
   return !leaf->found || leaf->offline;
 }
 
-uint64_t
+tl_findings
 tl_readiness_of_disks (enum tl_fence fence, const struct tl_pool_facts *pool)
 {
   bool enough = false;
-  uint64_t found = 0;
+  tl_findings found = 0;
 
   for (unsigned i = 0; i < pool->n_leaves; i++) {
     const struct tl_leaf *leaf = &pool->leaves[i];
@@ -249,7 +249,7 @@ tl_readiness_of_disks (enum tl_fence fence, const struct tl_pool_facts *pool)
 
 /* Leaves that lack data may complete each other, if the standby has them all.
  */
-uint64_t
+tl_findings
 tl_readiness_of_vdev (const struct tl_pool_facts *vdev)
 {
   bool local = false;

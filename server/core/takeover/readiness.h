@@ -86,11 +86,21 @@ enum tl_finding {
   TL_FINDING_FILE_INVALID,
   TL_FINDING_FILE_DIFFERS,
   TL_FINDING_PARAMETERS_DIFFER,
+
+  /* Advisories: see below. */
   TL_FINDINGS
 };
 
 /* A set of findings. */
-#define TL_FOUND(finding) (UINT64_C (1) << (finding))
+typedef unsigned __int128 tl_findings;
+#define TL_FOUND(finding) ((tl_findings)1 << (finding))
+
+/* A node of an earlier release takes a finding that it does not know for one
+ * that may prevent a takeover.  So a report has the warnings after this one
+ * under a key of their own, "advisories", in which unknown words are ignored.
+ */
+#define TL_FINDING_IS_ADVISORY(finding)                                        \
+  ((finding) > TL_FINDING_PARAMETERS_DIFFER && (finding) < TL_FINDINGS)
 
 /* What a finding means for a takeover; the highest is the verdict. */
 enum tl_weight {
@@ -106,12 +116,12 @@ struct tl_machine_facts {
 
   bool reports;        /* on the present connection, if it is the peer */
   uint64_t report_age; /* microseconds */
-  uint64_t state;      /* findings that are as old as the report */
+  tl_findings state;   /* findings that are as old as the report */
 
   /* Its inspection is of the present view, and of its present pools. */
   bool inspected;
   uint64_t inspection_age;
-  uint64_t findings;
+  tl_findings findings;
   uint32_t host_id;      /* 0: none */
   unsigned disks;        /* of the pools, that answer */
   uint64_t disks_digest; /* of their GUIDs */
@@ -155,24 +165,24 @@ void tl_readiness (const struct tl_pair_facts *pair,
                    struct tl_verdict *verdict);
 
 /* Can a standby with these findings serve after a crash, or a PLANNED move? */
-enum tl_fact tl_readiness_of_standby (uint64_t findings, bool planned);
+enum tl_fact tl_readiness_of_standby (tl_findings findings, bool planned);
 
 /* T6, T13: the findings of the standby that do not count, since this machine
  * serves no client at all.
  */
-uint64_t tl_readiness_tolerated (const struct tl_takeover *takeover);
+tl_findings tl_readiness_tolerated (const struct tl_takeover *takeover);
 
 /* The findings of a POOL whose leaves are FOUND only if their disks answer.
  * With reservations, their keys have been read.
  */
-uint64_t tl_readiness_of_disks (enum tl_fence fence,
-                                const struct tl_pool_facts *pool);
+tl_findings tl_readiness_of_disks (enum tl_fence fence,
+                                   const struct tl_pool_facts *pool);
 
 /* The findings of a standby about one top-level VDEV, as the serving machine
  * has it.  A leaf is OFFLINE if it lacks data or has failed there, and FOUND if
  * it answers here.  NEEDED is 0 only for a spare or a cache.
  */
-uint64_t tl_readiness_of_vdev (const struct tl_pool_facts *vdev);
+tl_findings tl_readiness_of_vdev (const struct tl_pool_facts *vdev);
 
 /* Could this machine power the other one off, although it has these OTHERS? */
 bool tl_readiness_may_power_off (const struct tl_node_facts *others,

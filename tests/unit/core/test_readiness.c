@@ -186,7 +186,7 @@ START_TEST (each_finding)
 {
   for (size_t i = 0; i < sizeof effects / sizeof *effects; i++) {
     const char *word = effects[i].word;
-    uint64_t found = TL_FOUND (tl_finding_of_word (word));
+    tl_findings found = TL_FOUND (tl_finding_of_word (word));
     char text[128];
 
     if (effects[i].serving) {
@@ -205,7 +205,7 @@ END_TEST
 START_TEST (all_findings_at_once)
 {
   begin (0);
-  serving->findings = standby->findings = UINT64_MAX;
+  serving->findings = standby->findings = ~(tl_findings)0;
   pair.two_copies = false;
   pair.parameters_conflict = pair.parameters_differ = true;
   ck_assert_ptr_nonnull (strstr (verdict (), "no one-copy, "));
@@ -217,8 +217,8 @@ START_TEST (disks)
   struct tl_leaf leaves[3];
   const struct tl_pool_facts pool = {.leaves = leaves, .n_leaves = 3},
                              none = {0};
-  const uint64_t missing = TL_FOUND (TL_FINDING_DISK_MISSING);
-  const uint64_t few = TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
+  const tl_findings missing = TL_FOUND (TL_FINDING_DISK_MISSING);
+  const tl_findings few = TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
   const enum tl_fence on = TL_FENCE_RESERVATION, command = TL_FENCE_COMMAND;
 
   for (uint32_t i = 0; i < 3; i++) /* a raidz1 */
@@ -265,7 +265,7 @@ START_TEST (a_mirror)
                             {.needed = 2, .found = true, .child = 1}};
   struct tl_pool_facts mirror = {.leaves = sides, .n_leaves = 2};
   const enum tl_fence on = TL_FENCE_RESERVATION;
-  uint64_t found;
+  tl_findings found;
 
   sides[1].too_small = true;
   ck_assert_uint_eq (tl_readiness_of_disks (on, &mirror),
@@ -315,13 +315,13 @@ START_TEST (standby_alone)
       {.outage_for = TL_LOST_FOR}};
 
   for (int i = 0; i < UNIT_COUNT (outages); i++) {
-    uint64_t tolerated = tl_readiness_tolerated (&outages[i]);
+    tl_findings tolerated = tl_readiness_tolerated (&outages[i]);
 
     ck_assert_int_eq (!!(tolerated & TL_FOUND (TL_FINDING_KEY_MISSING)), i > 0);
     ck_assert_int_eq (tl_readiness_of_standby (tolerated, false), TL_YES);
   }
   for (int i = 0; i < UNIT_COUNT (cases); i++) {
-    uint64_t found = TL_FOUND (cases[i].finding);
+    tl_findings found = TL_FOUND (cases[i].finding);
 
     ck_assert_int_eq (tl_readiness_of_standby (found, false), cases[i].crash);
     ck_assert_int_eq (tl_readiness_of_standby (found, true), cases[i].move);
