@@ -44,8 +44,12 @@ NEW = {
     'broken': None,     # an initiator whose READ, WRITE and REGISTER fail
     'descriptor': False,  # the format of the sense data
     # For the next commands, which are not executed.  Each has some of: status,
-    # host, driver, resid, sense (0xKKCCQQ), and zeroes (as the data).
+    # host, driver, resid, sense (0xKKCCQQ), and zeroes (as the data).  With
+    # opcode it waits for such a command, and with runs the command is executed.
     'replies': [],
+    'holds': None,      # an initiator whose aborts do not return meanwhile
+    'timeout': 0,       # of the last change, in milliseconds
+    'paths': {},        # the initiator of each file that shares this state
 }
 
 

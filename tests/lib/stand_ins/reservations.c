@@ -86,6 +86,8 @@ load (int fd)
   text = convert (text, true);
   disk = json_loads (text, 0, NULL);
   free (text);
+  me = json_string_value (json_object_get (field ("paths"), name))
+           ?: getenv ("TWINLOG_INITIATOR") ?: "a";
   return fd;
 }
 
@@ -302,34 +304,62 @@ replay (sg_io_hdr_t *io, const json_t *reply)
     set_sense (io, number (reply, "sense"));
 }
 
+static json_t *
+next_reply (const sg_io_hdr_t *io)
+{
+  json_t *reply = json_array_get (field ("replies"), 0);
+  json_int_t opcode = number (reply, "opcode");
+
+  return !opcode || opcode == io->cmdp[0] ? reply : NULL;
+}
+
 /* Closes FILE.  The result is the delay of the reply, in milliseconds. */
 static int
 answer (int fd, int file, sg_io_hdr_t *io)
 {
   json_t *fault = json_object_get (field ("faults"), me);
-  json_t *reply = json_array_get (field ("replies"), 0);
+  json_t *reply = next_reply (io);
   int delay =
       json_is_string (fault) ? 600000 : (int)number (field ("delays"), me);
   int status = (int)json_integer_value (fault);
 
   io->status = io->host_status = io->driver_status = io->sb_len_wr = 0;
   io->resid = io->dxfer_direction == SG_DXFER_TO_DEV ? 0 : (int)io->dxfer_len;
+  if (number (reply, "runs"))
+    execute (fd, io);
   if (reply)
     replay (io, reply);
   else
     set_status (io, status = fault ? status : execute (fd, io));
+  if (io->cmdp[0] == RESERVE_OUT)
+    json_object_set_new (disk, "timeout", json_integer (io->timeout));
   if (io->cmdp[0] == RESERVE_OUT)
     json_array_append_new (
         field ("commands"),
         json_pack ("[s, o, o]", me,
                    json_sprintf ("-%c", "GRLCPAIM"[io->cmdp[1] & 7]),
                    fault ? json_incref (fault) : json_integer (status)));
-  if (json_array_remove (field ("replies"), 0) == 0 ||
+  if ((reply && json_array_remove (field ("replies"), 0) == 0) ||
       io->cmdp[0] == RESERVE_OUT || status == ATTENTION)
     store (file);
   close (file);
   json_decref (disk);
   return delay;
+}
+
+static bool
+is_held (int fd, const sg_io_hdr_t *io)
+{
+  int file =
+      io->cmdp[0] == RESERVE_OUT && io->cmdp[1] == ABORT ? load (fd) : -1;
+  bool held;
+
+  if (file < 0)
+    return false;
+  held = strcmp (json_string_value (field ("holds")) ?: "", me) == 0;
+  close (file);
+  json_decref (disk);
+  return held;
 }
 
 int
@@ -344,7 +374,8 @@ ioctl (int fd, unsigned long request, ...)
   va_end (arguments);
   if (request != SG_IO || (file = load (fd)) < 0)
     return (int)syscall (SYS_ioctl, fd, request, argument);
-  me = getenv ("TWINLOG_INITIATOR") ?: "a";
   poll (NULL, 0, answer (fd, file, argument));
+  while (is_held (fd, argument))
+    poll (NULL, 0, 50);
   return 0;
 }
