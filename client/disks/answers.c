@@ -78,6 +78,21 @@ answer_scsi_capable (const void *data, size_t length, bool *capable)
   return true;
 }
 
+bool
+answer_scsi_cache (const void *data, size_t length, bool ten, bool *cached)
+{
+  const unsigned char *bytes = data;
+  size_t page = ten ? 8 : 4; /* after the header and the block descriptors */
+
+  if (length < page)
+    return false;
+  page += ten ? bytes[6] << 8 | bytes[7] : bytes[3];
+  if (length < page + 3 || (bytes[page] & 0x7f) != CACHING_PAGE)
+    return false;
+  *cached = bytes[page + 2] & 4;
+  return true;
+}
+
 /* Pass WORD, with or without quotes, if it is next in the line. */
 static bool
 pass (const char **at, const char *word)
@@ -91,8 +106,7 @@ pass (const char **at, const char *word)
   return true;
 }
 
-/* Before 0.10, mpathpersist ignores the section of a map; multipathd does not.
- */
+/* The section of a map overrides the defaults. */
 bool
 answer_mpath_key_file (const char *text, const char *wwid)
 {

@@ -25,7 +25,14 @@ answer_parser answer_scsi_keys, answer_scsi_holder;
 /* REPORT CAPABILITIES.  A disk need not list its types. */
 bool answer_scsi_capable (const void *data, size_t length, bool *capable);
 
-/* multipathd show config: does it keep mpathpersist's key for this map? */
+/* MODE SENSE of CACHING_PAGE, with the header of the command of TEN or six
+ * bytes: is the write cache on?
+ */
+#define CACHING_PAGE 8
+bool answer_scsi_cache (const void *data, size_t length, bool ten,
+                        bool *cached);
+
+/* multipathd show config: does it keep a key for this map? */
 bool answer_mpath_key_file (const char *text, const char *wwid);
 
 /* NVMe's Reservation Report: all of FACTS. */

@@ -1,10 +1,12 @@
 /* Sends commands to many disks at once.  A sender process has a thread for each
  * path.  A thread that waits for a dead disk keeps its process from exiting, so
  * the sender's parent keeps the time.  The sender dies with that parent: no
- * command may start after the caller has released its lock.
+ * command may start after the caller has released its lock.  A sender that
+ * aborts first waits for the commands in flight, and records their results.
  */
 #include "disks/exchange.h"
 
+#include "disks/aborts.h"
 #include "lib/allocate.h"
 #include "lib/clock.h"
 #include "lib/run.h"
@@ -21,22 +23,34 @@
 #include <unistd.h>
 
 #define STACK (512 << 10)
-#define SLACK 1000    /* milliseconds that the parent may outlive the limit */
-#define SLOT_PAUSE 20 /* milliseconds */
+
+/* Milliseconds. */
+#define SLACK 1000 /* that the parent may outlive the limit */
+#define GRACE 500  /* for a silent path, when another path has answered */
+#define SLOT_PAUSE 20
+#define ROUND_PAUSE 100 /* before a path that has failed is tested again */
 
 /* An exchange on one path.  The jobs of a disk are adjacent. */
 struct job {
   struct exchange *of;
-  struct block path; /* empty: the disk itself */
   struct exchange copy;
-  atomic_bool ended; /* COPY has the result */
+  bool alone;          /* the disk has no other path */
+  atomic_bool engaged; /* the path has passed its test, and gets the change */
+  atomic_bool ended;   /* COPY has the result */
+
+  /* For SPREAD_ONE, in the first job of the disk. */
+  struct job *first;
+  pthread_mutex_t turn;
+  atomic_bool settled;
 };
 
 /* The children inherit this, and share the jobs with the caller. */
 static struct {
   struct job *jobs, *end;
   int64_t began;
-  int bell[2]; /* a pipe with a byte for each job that has ended */
+  bool aborts;
+  pid_t parent; /* of the sender */
+  int bell[2];  /* a pipe with a byte for each job that has ended */
 } batch;
 
 /* ---- The sender ---- */
@@ -58,125 +72,243 @@ await_slot (int fd, short type)
 static int
 await_scsi_slot (const struct job *job)
 {
-  struct block block = job->path;
   char file[DISK_PATH_SIZE];
   int fd;
 
-  if (!block.name[0] && !block_find (job->copy.disk, &block))
-    return -1;
-  snprintf (file, sizeof file, "/sys/class/block/%s/device/rescan", block.name);
+  snprintf (file, sizeof file, "/sys/class/block/%s/device/rescan",
+            job->copy.path.name);
   if ((fd = open (file, O_WRONLY)) >= 0)
     await_slot (fd, F_WRLCK);
   return fd;
 }
 
-/* Read-only, because udev reads the partition table again when a writer closes
- * a disk.  With descriptors of its own, a thread that hangs keeps no other disk
- * open.
+/* A path that hangs in its turn holds up the next one only for GRACE. */
+static enum outcome
+take_turn (struct job *job)
+{
+  int64_t end = clock_milliseconds () + GRACE;
+  struct timespec until = {end / 1000, end % 1000 * 1000000};
+  bool has =
+      pthread_mutex_clocklock (&job->first->turn, CLOCK_MONOTONIC, &until) == 0;
+  enum outcome outcome =
+      job->first->settled ? OUTCOME_FAILED : exchange_on_path (&job->copy);
+
+  if (outcome == OUTCOME_GOOD)
+    job->first->settled = true;
+  if (has)
+    pthread_mutex_unlock (&job->first->turn);
+  return outcome;
+}
+
+/* One of several paths gets a change only after it has answered a question, so
+ * a dead path holds no change that could take effect later.  A rescan needs a
+ * path that is ready, also if it is the only one.
  */
+static enum outcome
+try_path (struct job *job)
+{
+  struct exchange *exchange = &job->copy;
+  enum spread spread = exchange_spread (exchange);
+  enum outcome outcome = OUTCOME_GOOD;
+
+  if (spread == SPREAD_ASK)
+    return exchange_on_path (exchange);
+  exchange->tries.brief = !job->alone;
+  if (exchange->command == COMMAND_RESCAN)
+    outcome = scsi_test_ready (exchange);
+  else if (!job->alone)
+    outcome = exchange_protocol (exchange)->read (exchange);
+  if (outcome != OUTCOME_GOOD)
+    return outcome;
+  job->engaged = true;
+  outcome =
+      spread == SPREAD_ONE ? take_turn (job) : exchange_on_path (exchange);
+  job->engaged = outcome != OUTCOME_FAILED;
+  return outcome;
+}
+
+static enum outcome
+persist (struct job *job)
+{
+  struct exchange *exchange = &job->copy;
+  enum outcome outcome;
+
+  exchange->tries = (struct tries){.until = batch.began + exchange->limit,
+                                   .parent = batch.parent};
+  while ((outcome = try_path (job)) == OUTCOME_FAILED &&
+         exchange->tries.passing && !job->first->settled) {
+    exchange->hung =
+        clock_milliseconds () + 2L * ROUND_PAUSE >= exchange->tries.until;
+    if (exchange->hung)
+      break;
+    poll (NULL, 0, ROUND_PAUSE);
+  }
+  return outcome;
+}
+
+/* Read-only, because udev reads the partition table again when a writer closes
+ * a disk.
+ */
+static enum outcome
+open_and_send (struct job *job)
+{
+  struct exchange *exchange = &job->copy;
+  enum outcome outcome = OUTCOME_FAILED;
+  int slot = await_scsi_slot (job);
+  char node[DISK_PATH_SIZE];
+
+  block_node (exchange->path, node, sizeof node);
+  exchange->fd = open (exchange->path.name[0] ? node : exchange->disk,
+                       O_RDONLY | O_NONBLOCK);
+  exchange->absent = exchange->fd < 0;
+  if (exchange->absent)
+    snprintf (exchange->why, DISK_WHY, "it cannot be opened: %m");
+  else {
+    if (slot < 0)
+      await_slot (exchange->fd, F_RDLCK);
+    outcome = persist (job);
+    close (exchange->fd);
+  }
+  if (slot >= 0)
+    close (slot);
+  return outcome;
+}
+
+/* With descriptors of its own, a thread that hangs keeps no other disk open. */
 static void *
 do_job (void *opaque)
 {
   struct job *job = opaque;
   struct exchange *exchange = &job->copy;
-  char node[DISK_PATH_SIZE];
-  int fd, slot;
 
   unshare (CLONE_FILES);
-  slot = await_scsi_slot (job);
-  block_node (job->path, node, sizeof node);
-  fd = open (job->path.name[0] ? node : exchange->disk, O_RDONLY | O_NONBLOCK);
-  exchange->absent = fd < 0;
-  if (fd < 0) {
+  if (exchange->command != COMMAND_WRITE_BACK)
+    exchange->outcome = open_and_send (job);
+  else if (!write_cache_assume (exchange->path))
     exchange->outcome = OUTCOME_FAILED;
-    snprintf (exchange->why, DISK_WHY, "it cannot be opened: %m");
-  } else {
-    if (slot < 0)
-      await_slot (fd, F_RDLCK);
-    exchange->outcome = exchange->kind == BLOCK_NVME
-                            ? nvme_exchange (fd, exchange)
-                            : scsi_exchange (fd, exchange);
-    close (fd);
-  }
-  if (slot >= 0)
-    close (slot);
   job->ended = true;
   if (write (batch.bell[1], "", 1) != 1)
     _exit (EXIT_FAILURE);
   return NULL;
 }
 
+static int
+last_signal (void)
+{
+  return batch.aborts ? SIGTERM : SIGKILL;
+}
+
 static _Noreturn void
-be_sender (pid_t parent)
+be_sender (void)
 {
   pthread_attr_t attributes;
   pthread_t thread;
+  sigset_t signals;
 
-  if (prctl (PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid () != parent)
+  sigemptyset (&signals);
+  sigaddset (&signals, SIGTERM);
+  sigprocmask (SIG_BLOCK, &signals, NULL);
+  if ((batch.aborts && setpgid (0, 0) != 0) ||
+      prctl (PR_SET_PDEATHSIG, last_signal ()) != 0 ||
+      getppid () != batch.parent)
     _exit (EXIT_FAILURE);
   pthread_attr_init (&attributes);
   pthread_attr_setstacksize (&attributes, STACK);
   pthread_attr_setdetachstate (&attributes, PTHREAD_CREATE_DETACHED);
   for (struct job *job = batch.jobs; job < batch.end; job++)
-    while (pthread_create (&thread, &attributes, do_job, job) != 0)
+    while (getppid () == batch.parent &&
+           pthread_create (&thread, &attributes, do_job, job) != 0)
       poll (NULL, 0, SLOT_PAUSE); /* until another thread has ended */
-  for (;;)
-    pause ();
+  sigwait (&signals, &(int){0});
+  while (abort_runs_here ())
+    poll (NULL, 0, SLOT_PAUSE);
+  _exit (EXIT_SUCCESS);
 }
 
 /* ---- Its parent ---- */
 
-/* Pass the jobs of one disk.  The result is that of a path that has succeeded,
- * or a failure once all have failed; NULL until then.
- */
-static const struct exchange *
-pass_disk (const struct job **job)
+/* Which path's result is that of the disk: the highest. */
+static int
+rank (const struct exchange *path)
 {
-  const struct exchange *of = (*job)->of, *good = NULL, *bad = NULL;
-  bool waits = false;
+  static const int ranks[] = {[OUTCOME_FAILED] = 1,
+                              [OUTCOME_ILLEGAL] = 2,
+                              [OUTCOME_CONFLICT] = 3,
+                              [OUTCOME_GOOD] = 4};
 
-  for (; *job < batch.end && (*job)->of == of; ++*job)
-    if (!(*job)->ended)
-      waits = true;
-    else if ((*job)->copy.outcome == OUTCOME_GOOD)
-      good = &(*job)->copy;
-    else if (!bad || bad->absent || (*job)->copy.outcome == OUTCOME_ILLEGAL)
-      bad = &(*job)->copy;
-  return good || waits ? good : bad;
+  return path->absent ? 0 : ranks[path->outcome];
 }
 
-static int
-time_left (void)
+struct verdict {
+  const struct exchange *result; /* NULL: there is none yet */
+  bool final;                    /* otherwise the remaining paths get GRACE */
+  bool engaged; /* ... or all of the limit, for a change in flight */
+};
+
+/* Pass the jobs of one disk.  A failure counts once all paths have failed. */
+static struct verdict
+pass_disk (const struct job **job)
 {
-  int64_t passed = clock_milliseconds () - batch.began, most = 0;
+  const struct exchange *of = (*job)->of, *best = NULL;
+  bool waits = false, engaged = false;
+
+  for (; *job < batch.end && (*job)->of == of; ++*job)
+    if (!(*job)->ended) {
+      waits = true;
+      engaged |= (*job)->engaged;
+    } else if (!best || rank (&(*job)->copy) > rank (best))
+      best = &(*job)->copy;
+  if (!waits || (best && best->outcome == OUTCOME_GOOD))
+    return (struct verdict){
+        best, !waits || exchange_spread (of) != SPREAD_EVERY, engaged};
+  if (best && best->outcome == OUTCOME_CONFLICT && !engaged)
+    return (struct verdict){.result = best};
+  return (struct verdict){0};
+}
+
+/* GRACE begins at HEARD, when any job has last ended: on a busy machine, a path
+ * may be late only because hundreds of others came first.
+ */
+static int
+time_left (int64_t heard)
+{
+  int64_t last = 0;
 
   for (const struct job *job = batch.jobs; job < batch.end;) {
-    int64_t left = job->of->limit - passed;
+    int64_t end = batch.began + job->of->limit;
+    struct verdict verdict = pass_disk (&job);
 
-    if (!pass_disk (&job) && left > most)
-      most = left;
+    if (verdict.result && !verdict.engaged)
+      end = earlier (end, heard + GRACE);
+    if (!verdict.final && end > last)
+      last = end;
   }
-  return (int)earlier (most, INT32_MAX);
+  return (int)earlier (last ? last - clock_milliseconds () : 0, INT32_MAX);
 }
 
 static int
 keep_time (const char *const *argv)
 {
-  pid_t self = getpid (), sender = pipe (batch.bell) == 0 ? fork () : -1;
-  struct pollfd bell = {batch.bell[0], POLLIN, 0};
+  int64_t heard = batch.began;
   bool all = true;
   char bytes[1024];
+  pid_t sender;
 
   (void)argv;
+  batch.parent = getpid ();
+  sender = pipe (batch.bell) == 0 ? fork () : -1;
   if (sender == 0)
-    be_sender (self);
+    be_sender ();
   if (sender < 0)
     return EXIT_FAILURE;
   close (batch.bell[1]);
-  for (int left; (left = time_left ()) > 0; poll (NULL, 0, 1))
-    if (poll (&bell, 1, left) > 0 && read (bell.fd, bytes, sizeof bytes) <= 0)
-      return EXIT_FAILURE;
-  kill (sender, SIGKILL);
+  for (int left; (left = time_left (heard)) > 0; poll (NULL, 0, 1))
+    if (poll (&(struct pollfd){batch.bell[0], POLLIN, 0}, 1, left) > 0) {
+      if (read (batch.bell[0], bytes, sizeof bytes) <= 0)
+        return EXIT_FAILURE;
+      heard = clock_milliseconds ();
+    }
+  kill (sender, last_signal ());
   for (const struct job *job = batch.jobs; job < batch.end; job++)
     all = all && job->ended;
   waitpid (sender, NULL, all ? 0 : WNOHANG);
@@ -185,23 +317,35 @@ keep_time (const char *const *argv)
 
 /* ---- The caller ---- */
 
-/* A multipath device passes an ioctl to one path, and may wait there.  So a
- * question goes to all paths, and the first answer counts.
- */
+/* A multipath device would pass an ioctl to one path, and may wait there. */
 static void
 add_jobs (struct exchange *exchange, struct job **jobs, unsigned *n)
 {
-  struct blocks paths = {0};
-  struct block block;
+  struct blocks paths = block_paths (exchange->disk);
 
-  if (!exchange_changes (exchange) && block_find (exchange->disk, &block))
-    paths = block_list (block, "slaves");
-  for (unsigned i = 0; i == 0 || i < paths.n; i++)
-    *APPEND (*jobs, *n) =
-        (struct job){.of = exchange,
-                     .path = paths.n ? paths.at[i] : (struct block){""},
-                     .copy = *exchange};
+  for (unsigned i = 0; i < paths.n; i++) {
+    struct job *job = APPEND (*jobs, *n);
+
+    *job = (struct job){.of = exchange,
+                        .copy = *exchange,
+                        .alone = paths.n == 1,
+                        .turn = PTHREAD_MUTEX_INITIALIZER};
+    job->copy.path = paths.at[i];
+    job->copy.outcome = OUTCOME_GOOD;
+  }
   free (paths.at);
+}
+
+/* What the single paths add to the result of their disk. */
+static void
+gather (struct exchange *exchange, const struct job *job, const struct job *end)
+{
+  for (; job < end; job++)
+    if (job->ended && job->copy.outcome == OUTCOME_GOOD) {
+      exchange->cached |= job->copy.cached;
+      exchange->no_aptpl |= job->copy.no_aptpl;
+    } else if (exchange->command == RESERVATION_REGISTER)
+      *APPEND (exchange->left_out.at, exchange->left_out.n) = job->copy.path;
 }
 
 void
@@ -225,20 +369,29 @@ batch_run (struct exchange *const *exchanges, unsigned n)
   batch.jobs = memcpy (allocated (shared == MAP_FAILED ? NULL : shared), jobs,
                        n_jobs * sizeof *jobs);
   batch.end = batch.jobs + n_jobs;
+  for (struct job *job = batch.jobs; job < batch.end; job++)
+    job->first =
+        job > batch.jobs && job[-1].of == job->of ? job[-1].first : job;
+  batch.aborts = exchanges[0]->command == RESERVATION_PREEMPT;
   batch.began = clock_milliseconds ();
   run_one (&run);
   for (const struct job *job = batch.jobs; job < batch.end;) {
     struct exchange *exchange = job->of;
-    const struct exchange *result = pass_disk (&job);
+    const struct job *first = job;
+    const struct exchange *result = pass_disk (&job).result;
 
     if (result)
       *exchange = *result;
+    else if (abort_runs (exchange->disk))
+      exchange_fail (exchange, ABORT_RUNS);
     else {
       exchange->hung = run.status == 0;
       exchange_fail (exchange, exchange->hung
                                    ? "it does not answer"
                                    : "the process for its command has failed");
     }
+    if (exchange->outcome == OUTCOME_GOOD)
+      gather (exchange, first, job);
   }
   run_clear (&run);
   munmap (shared, n_jobs * sizeof *jobs);

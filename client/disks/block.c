@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+#include <xxhash.h>
 
 #define CLASS "/sys/class/block"
 
@@ -116,6 +117,34 @@ block_list (struct block block, const char *directory)
       *APPEND (list.at, list.n) = named (entry->d_name);
   closedir (stream);
   return list;
+}
+
+struct blocks
+block_paths (const char *disk)
+{
+  struct block block = {""};
+  struct blocks paths = {0};
+
+  if (block_find (disk, &block))
+    paths = block_list (block, "slaves");
+  if (paths.n == 0)
+    *APPEND (paths.at, paths.n) = block;
+  return paths;
+}
+
+struct block
+block_identity (const char *path)
+{
+  char real[PATH_MAX];
+  struct block block;
+
+  if (block_find (path, &block))
+    return block_whole (block);
+  if (realpath (path, real))
+    path = real;
+  snprintf (block.name, sizeof block.name, "%" PRIx64,
+            (uint64_t)XXH64 (path, strlen (path), 0));
+  return block;
 }
 
 /* multipathd and kpartx mark their devices by a prefix of the UUID. */

@@ -1,6 +1,6 @@
 /* Block devices, by their names in the kernel, such as sda1.  block.c reads
- * only sysfs and never waits for a disk.  The functions of peek.c, refresh.c
- * and write_cache.c do wait, and are for FUNCTION of struct run.
+ * only sysfs and never waits for a disk.  The functions of peek.c and refresh.c
+ * do wait, and are for FUNCTION of struct run.
  */
 #ifndef TWINLOG_CLIENT_DISKS_BLOCK_H
 #define TWINLOG_CLIENT_DISKS_BLOCK_H
@@ -43,6 +43,14 @@ uint64_t block_number (struct block block, const char *file);
 
 /* The devices in "holders" or "slaves". */
 struct blocks block_list (struct block block, const char *directory);
+
+/* The paths of the multipath device DISK, or else DISK itself.  A regular file
+ * has one with an empty name.
+ */
+struct blocks block_paths (const char *disk);
+
+/* A file name that all names of a disk and of its partitions share. */
+struct block block_identity (const char *path);
 
 /* These two know the partitions of the kernel and of kpartx. */
 struct blocks block_partitions (struct block block);
@@ -89,8 +97,8 @@ int refresh_partitions (const char *const *argv);
  */
 bool take_pile_slot (int fd, off_t first, short type);
 
-/* The kernel reads the size and cache mode of a SCSI disk again.  False, and a
- * message, if it cannot.
+/* The kernel reads the size and cache mode of a SCSI path again, which must be
+ * ready.  False if it cannot.
  */
 bool block_rescan (struct block block);
 
@@ -100,10 +108,5 @@ int refresh_size (const char *const *argv);
 /* ARGV has whole disks.  Their SCSI adapters look for new LUNs; 0 if any has.
  */
 int refresh_adapters (const char *const *argv);
-
-/* ARGV[1] is a whole disk.  The kernel asks again whether it has a write cache.
- * 0, or 1 and a message.
- */
-int write_cache_refresh (const char *const *argv);
 
 #endif

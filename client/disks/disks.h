@@ -1,8 +1,9 @@
 /* The shared disks: their ZFS labels (labels.c, scan.c) and their persistent
  * reservations (reservation.c).  Nothing here decides;
  * server/core/takeover/takeover.h does.  No function waits longer than its
- * LIMIT, in milliseconds, for disks that hang, except that changes to multipath
- * devices take turns, and that reservation_hurry may ask again.  One thread.
+ * LIMIT, in milliseconds, for disks that hang, except that the cache mode of a
+ * disk has a LIMIT of its own, and that reservation_hurry may ask again.  One
+ * thread.
  */
 #ifndef TWINLOG_CLIENT_DISKS_DISKS_H
 #define TWINLOG_CLIENT_DISKS_DISKS_H
@@ -18,7 +19,10 @@ struct disk {
   uint64_t guid;
   char path[DISK_PATH_SIZE];  /* has the label; in the search path; or empty */
   char whole[DISK_PATH_SIZE]; /* the disk or multipath device that PATH is on */
-  char why[DISK_WHY];         /* how the last command failed, for people */
+  char twin[32]; /* another path to WHOLE in the search path, such as sdc */
+  char why[DISK_WHY]; /* how the last command failed, for people */
+  bool no_abort; /* the last RESERVATION_PREEMPT was done without the abort */
+  bool no_aptpl; /* ... and RESERVATION_REGISTER not to survive a power loss */
 };
 
 /* A pool, as the labels describe it. */
@@ -76,11 +80,21 @@ enum tl_fact probe_device (const char *path, int64_t limit);
 void probe_disks (struct labelled *pool, int64_t limit);
 
 enum reservation_command {
-  RESERVATION_READ,     /* sets READ and KEYS of the leaf */
-  RESERVATION_REGISTER, /* with APTPL if the disk has it; then a rescan */
-  RESERVATION_PREEMPT,  /* the peer's key; and abort, if the disk can */
-  RESERVATION_RESERVE,  /* type 5; done if the reservation is ours already */
+  RESERVATION_READ, /* sets READ and KEYS of the leaf */
+  /* On every path that works, with APTPL if the disk has it.  The kernel then
+   * knows of the disk's write cache.
+   */
+  RESERVATION_REGISTER,
+  /* The peer's key; and abort, if the disk can.  Done only once the disk has
+   * ended the command, which may outlast LIMIT: see reservation_is_aborting.
+   */
+  RESERVATION_PREEMPT,
+  RESERVATION_RESERVE, /* type 5; done if the reservation is ours already */
   RESERVATION_CLEAR,
+  /* The peer's key, without an abort.  Done if there is no such key, and
+   * refused if the peer holds the reservation.
+   */
+  RESERVATION_EVICT,
 };
 
 struct reservation_keys {
@@ -88,8 +102,8 @@ struct reservation_keys {
 };
 
 /* Send COMMAND to all disks of POOL for which USE is true, at once, and again
- * after a unit attention.  Leaves on one disk share one command.  Sets their
- * RESULTS, and no others; TL_RESULT_REFUSED is a reservation conflict.
+ * after an error that may pass.  Leaves on one disk share one command.  Sets
+ * their RESULTS, and no others; TL_RESULT_REFUSED is a reservation conflict.
  */
 void reservation_send (enum reservation_command command,
                        struct reservation_keys keys, struct labelled *pool,
@@ -103,9 +117,25 @@ void reservation_hurry (enum reservation_command command,
                         const bool *use, int64_t limit,
                         enum tl_result *results);
 
+/* May DISK still be aborting the peer's writes for any process of this machine,
+ * alive or not?  Its keys do not tell: the peer's key goes first.  True from
+ * before the command is sent until it has returned.  If its answer was lost,
+ * true for five more minutes, unless a repeat is answered or a read shows the
+ * peer's key.  While the command runs, other changes to the disk wait for it,
+ * within their limits.  Never waits.
+ */
+bool reservation_is_aborting (const struct disk *disk);
+
+/* For the disks of POOL whose leaves show this machine's key: multipathd learns
+ * the key again, and new paths get the right cache mode.  Changes no key.
+ */
+void reservation_tend (struct reservation_keys keys,
+                       const struct labelled *pool, int64_t limit);
+
 /* Could each disk of POOL that was found be fenced?  Changes nothing.  If not,
- * WHY names the first disk and the cause.  A disk that hangs or fails is no
- * such cause: the read of its keys shows that it is missing.
+ * WHY names the first disk and the cause; no such pool may be reserved.  A disk
+ * that hangs or fails is no such cause: the read of its keys shows that it is
+ * missing.
  */
 bool reservation_supported (struct labelled *pool, int64_t limit,
                             char why[DISK_WHY]);

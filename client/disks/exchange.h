@@ -7,12 +7,19 @@
 
 #include <stdio.h>
 
-/* The command of reservation_supported. */
-#define RESERVATION_PROBE ((enum reservation_command) (RESERVATION_CLEAR + 1))
+/* Commands that only client/disks uses. */
+#define OWN_COMMAND(n) ((enum reservation_command) (RESERVATION_EVICT + (n)))
+#define COMMAND_PROBE OWN_COMMAND (1) /* of reservation_supported */
+#define COMMAND_TEND OWN_COMMAND (2)  /* sets CACHED and NO_APTPL */
+#define COMMAND_WRITE_BACK                                                     \
+  OWN_COMMAND (3)                      /* write_cache_assume on each path      \
+                                        */
+#define COMMAND_RESCAN OWN_COMMAND (4) /* each path that is ready */
 
 /* For WHY. */
 #define UNSUPPORTED "it does not support persistent reservations"
 #define WRONG_TYPE "it lacks \"write exclusive, registrants only\" reservations"
+#define ABORT_RUNS "it is still aborting the peer's writes"
 #define MALFORMED "its answer is incomplete or malformed"
 
 struct exchange {
@@ -22,11 +29,19 @@ struct exchange {
   struct reservation_keys keys;
   int64_t limit; /* milliseconds */
 
+  /* On one path, in a thread of the batch. */
+  struct block path; /* empty for a regular file */
+  int fd;
+  struct tries tries;
+
   /* The result. */
   enum outcome outcome;
   bool hung;   /* LIMIT has passed */
   bool absent; /* it has no path that can be opened */
+  bool no_abort, no_aptpl;
+  bool cached; /* the disk says that it has a write cache */
   struct tl_keys_facts facts;
+  struct blocks left_out; /* the paths on which a registration has failed */
   char why[DISK_WHY];
 };
 
@@ -45,23 +60,70 @@ exchange_unfit (struct exchange *exchange, const char *why)
   return exchange->outcome = OUTCOME_ILLEGAL;
 }
 
-static inline bool
-exchange_changes (const struct exchange *exchange)
-{
-  return exchange->command != RESERVATION_READ &&
-         exchange->command != RESERVATION_PROBE;
-}
+/* Which paths of a multipath device get a command. */
+enum spread {
+  SPREAD_ASK,   /* all, and the first answer counts */
+  SPREAD_ONE,   /* one after the other, until one has succeeded */
+  SPREAD_EVERY, /* all that work */
+};
 
-/* batch.c: carry out all N at once, by ioctl. */
+enum spread exchange_spread (const struct exchange *exchange);
+
+/* batch.c: carry out all N at once, by ioctl.  They have the same command. Free
+ * LEFT_OUT.AT of each. */
 void batch_run (struct exchange *const *exchanges, unsigned n);
 
-/* scsi.c and nvme.c, for the threads of a batch.  FD is a path to the disk. */
-enum outcome scsi_exchange (int fd, struct exchange *exchange);
-enum outcome nvme_exchange (int fd, struct exchange *exchange);
+/* ---- For the threads of a batch ---- */
 
-/* multipath.c: what a batch cannot do for N multipath devices of SCSI disks: a
- * change, or the rest of a probe.
+/* command.c: carry out the command on this path. */
+enum outcome exchange_on_path (struct exchange *exchange);
+
+/* What scsi.c and nvme.c provide. */
+struct protocol {
+  enum outcome (*read) (struct exchange *); /* sets FACTS */
+  enum outcome (*probe) (struct exchange *);
+  enum outcome (*add_key) (struct exchange *); /* sets NO_APTPL */
+  enum outcome (*reserve) (struct exchange *);
+  enum outcome (*preempt) (struct exchange *, bool aborts);
+  enum outcome (*clear) (struct exchange *);
+  /* Only for disks that may ignore a preemption by the holder. */
+  enum outcome (*release) (struct exchange *);
+};
+
+extern const struct protocol scsi_protocol, nvme_protocol;
+
+const struct protocol *exchange_protocol (const struct exchange *exchange);
+
+enum outcome scsi_test_ready (struct exchange *exchange);
+enum outcome scsi_ask_cache (struct exchange *exchange); /* sets CACHED */
+
+/* Sets NO_APTPL if the disk does not offer it. */
+enum outcome scsi_ask_aptpl (struct exchange *exchange);
+
+/* ---- For the caller of a batch ---- */
+
+/* multipath.c, for N multipath devices of SCSI disks.  The first is the rest of
+ * a probe.  With the second, multipathd learns the key of each device whose
+ * OUTCOME is good.
  */
-void multipath_run (struct exchange *const *exchanges, unsigned n);
+void multipath_check_key_file (struct exchange *const *exchanges, unsigned n);
+void multipath_tell (struct exchange *const *exchanges, unsigned n);
+
+/* The device stops using LEFT_OUT until multipathd has registered them. */
+void multipath_fail_paths (const struct exchange *exchange);
+
+/* write_cache.c: does the kernel drop the flushes for this path, or for any
+ * path of this SCSI disk?
+ */
+bool write_cache_denied (struct block path);
+bool write_cache_in_doubt (const char *disk);
+
+/* The kernel sends flushes to PATH from now on. */
+bool write_cache_assume (struct block path);
+
+/* The same for all paths, maps and partitions of each disk whose OUTCOME is
+ * good, and that has a cache.  A failure changes OUTCOME.
+ */
+void write_cache_mend (struct exchange *const *exchanges, unsigned n);
 
 #endif

@@ -1,151 +1,148 @@
-/* Changes to the reservations of a multipath device go through mpathpersist,
- * because multipathd needs the key for a path that returns.
+/* A batch sends the commands for a multipath device to its paths.  multipathd
+ * must know the key: it registers a path that returns or is new before it lets
+ * the device use the path, if the disk still has the key (check_path and
+ * ev_add_path in its main.c).
  */
 #include "disks/exchange.h"
 
 #include "disks/answers.h"
-#include "lib/allocate.h"
 #include "lib/run.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
+#include <linux/dm-ioctl.h>
 #include <string.h>
-#include <sys/sysinfo.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
 
-#define REPEATS 4
-#define PER_CPU                                                                \
-  2 /* each mpathpersist lists all maps, so many starve each other */
-
-/* Exit statuses: mpath_persist.h. */
-#define MPATH_OTHER_KEY 1
-#define MPATH_ILLEGAL 5
-#define MPATH_CONFLICT 11
+#define SOCKET "\0/org/kernel/linux/storage/multipathd"
+#define PATIENCE 1 /* seconds for a reply; a dead path may hold multipathd */
+#define TEXT 128   /* bytes of a request or reply */
 
 #define KEY_FILE                                                               \
   "it needs a running multipathd, \"reservation_key file\" in the defaults "   \
   "of /etc/multipath.conf, and no key of its own there"
 
-struct change {
-  struct exchange *exchange;
-  char own[24], peer[24];
-  const char *argv[12];
-  bool plain; /* without APTPL, or without the abort */
-  unsigned repeats;
-};
+/* ---- multipathd's socket ---- */
 
-static void
-set_words (struct change *change)
+static int
+dial (void)
 {
-  const char *own = change->own;
-  const char *const options[][8] = {
-      [RESERVATION_REGISTER] = {"-I", "-S", own, change->plain ? NULL : "-Z"},
-      [RESERVATION_PREEMPT] = {change->plain ? "-P" : "-A", "-T", "5", "-K",
-                               own, "-S", change->peer},
-      [RESERVATION_RESERVE] = {"-R", "-T", "5", "-K", own},
-      [RESERVATION_CLEAR] = {"-C", "-K", own},
-  };
-  const char **word = change->argv;
+  struct sockaddr_un address = {AF_UNIX, SOCKET};
+  socklen_t size = offsetof (struct sockaddr_un, sun_path) + sizeof SOCKET - 1;
+  struct timeval limit = {PATIENCE, 0};
+  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-  *word++ = "mpathpersist";
-  *word++ = "-o";
-  for (const char *const *at = options[change->exchange->command]; *at; at++)
-    *word++ = *at;
-  *word++ = change->exchange->disk;
-  *word = NULL;
+  if (fd >= 0 &&
+      (setsockopt (fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) != 0 ||
+       setsockopt (fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) != 0 ||
+       connect (fd, (struct sockaddr *)&address, size) != 0)) {
+    close (fd);
+    return -1;
+  }
+  return fd;
 }
 
-/* mpathpersist takes the ASC of descriptor sense for the sense key.  So any
- * status may mean a unit attention, and one that persists an illegal request.
+/* As in libmpathcmd, a text follows its length, which includes the null byte.
+ * False if the connection is of no more use.
  */
 static bool
-then (struct run *run)
+request (int fd, const char *verb, struct block map, const char *rest)
 {
-  struct change *change = run->context;
-  enum reservation_command command = change->exchange->command;
-  int status = run->status;
+  struct {
+    size_t length;
+    char text[TEXT];
+  } packet;
+  size_t size;
 
-  if (run->function || status == MPATH_CONFLICT || status == MPATH_OTHER_KEY ||
-      status == RUN_MISSING || (status == 0 && command != RESERVATION_REGISTER))
+  snprintf (packet.text, TEXT, "%s map %s%s", verb, map.name, rest);
+  packet.length = strlen (packet.text) + 1;
+  size = sizeof packet.length + packet.length;
+  if (send (fd, &packet, size, MSG_NOSIGNAL) != (ssize_t)size ||
+      recv (fd, &size, sizeof size, MSG_WAITALL) != sizeof size)
     return false;
-  if (status == 0) {
-    change->argv[0] = "rescan";
-    change->argv[1] = change->exchange->disk;
-    run->function = write_cache_refresh;
-    return true;
-  }
-  if (status != MPATH_ILLEGAL && change->repeats++ < REPEATS)
-    return true;
-  if (change->plain ||
-      (command != RESERVATION_REGISTER && command != RESERVATION_PREEMPT))
-    return false;
-  change->plain = true;
-  set_words (change);
-  return true;
+  return size <= TEXT &&
+         recv (fd, packet.text, size, MSG_WAITALL) == (ssize_t)size;
 }
 
-static void
-take_result (const struct run *run, struct exchange *exchange)
+/* Without setprstatus, multipathd passes over a path that returns. */
+static bool
+tell (int fd, const struct exchange *exchange)
 {
-  const char *said = run->output;
-  int length = 0;
+  struct block map;
+  char key[32];
 
-  while (length < DISK_WHY / 2 && said[length] >= ' ' && said[length] <= '~')
-    length++;
-  exchange->hung = run->status == RUN_HUNG && !run->function;
-  exchange->outcome = run->status == 0                ? OUTCOME_GOOD
-                      : run->status == MPATH_CONFLICT ? OUTCOME_CONFLICT
-                                                      : OUTCOME_FAILED;
-  if (run->status == RUN_HUNG)
-    snprintf (exchange->why, DISK_WHY, "no answer to %s", run->argv[0]);
-  else if (run->status == MPATH_CONFLICT)
-    snprintf (exchange->why, DISK_WHY, CONFLICT);
-  else if (run->status == RUN_MISSING)
-    exchange_fail (exchange,
-                   "mpathpersist cannot be run; install multipath-tools");
-  else if (run->status == MPATH_OTHER_KEY && !run->function)
-    exchange_fail (exchange, KEY_FILE);
-  else
-    snprintf (exchange->why, DISK_WHY, "%s failed with status %d%s%.*s",
-              run->argv[0], run->status, length ? ": " : "", length, said);
+  if (!block_find (exchange->disk, &map))
+    return true;
+  snprintf (key, sizeof key, " key 0x%" PRIx64 "%s", exchange->keys.own,
+            exchange->no_aptpl ? "" : ":aptpl");
+  return request (fd, "setprkey", map, key) &&
+         request (fd, "setprstatus", map, "");
 }
 
-static void
-change_all (struct exchange *const *exchanges, unsigned n)
+/* The fence holds without multipathd, so a failure changes no result.  The
+ * probe reports it, and reservation_tend tries again.
+ */
+void
+multipath_tell (struct exchange *const *exchanges, unsigned n)
 {
-  struct change *changes = allocate (n, sizeof *changes);
-  struct run *runs = allocate (n, sizeof *runs);
+  int fd = n > 0 ? dial () : -1;
 
-  for (unsigned i = 0; i < n; i++) {
-    struct change *change = &changes[i];
-    struct reservation_keys keys = exchanges[i]->keys;
-
-    change->exchange = exchanges[i];
-    snprintf (change->own, sizeof change->own, "0x%" PRIx64, keys.own);
-    snprintf (change->peer, sizeof change->peer, "0x%" PRIx64, keys.peer);
-    set_words (change);
-    runs[i] = (struct run){.argv = change->argv,
-                           .limit = exchanges[i]->limit,
-                           .subject = exchanges[i]->disk,
-                           .then = then,
-                           .context = change};
-  }
-  run_some (runs, n, PER_CPU * (unsigned)get_nprocs ());
-  for (unsigned i = 0; i < n; i++) {
-    take_result (&runs[i], exchanges[i]);
-    run_clear (&runs[i]);
-  }
-  free (runs);
-  free (changes);
+  if (fd < 0)
+    return;
+  for (unsigned i = 0; i < n; i++)
+    if (exchanges[i]->outcome == OUTCOME_GOOD && !tell (fd, exchanges[i]))
+      break;
+  close (fd);
 }
+
+/* ---- The kernel ---- */
+
+/* dm-multipath tries no other path after a reservation conflict.  "multipathd
+ * fail path" would turn the path's checker off.
+ */
+void
+multipath_fail_paths (const struct exchange *exchange)
+{
+  struct stat map;
+  int fd;
+
+  if (exchange->left_out.n == 0 || stat (exchange->disk, &map) != 0 ||
+      (fd = open ("/dev/mapper/control", O_RDWR | O_CLOEXEC)) < 0)
+    return;
+  for (unsigned i = 0; i < exchange->left_out.n; i++) {
+    struct {
+      struct dm_ioctl head;
+      uint64_t sector; /* this and TEXT are a struct dm_target_msg */
+      char text[TEXT];
+    } call = {.head = {.version = {DM_VERSION_MAJOR},
+                       .data_size = sizeof call,
+                       .data_start = sizeof call.head,
+                       .dev = map.st_rdev}};
+    char number[32];
+
+    block_text (exchange->left_out.at[i], "dev", number, sizeof number);
+    snprintf (call.text, TEXT, "fail_path %s", number);
+    ioctl (fd, DM_TARGET_MSG, &call);
+  }
+  close (fd);
+}
+
+/* ---- The probe ---- */
 
 /* Also for a map whose paths do not answer. */
-static void
-check_key_file (struct exchange *const *exchanges, unsigned n)
+void
+multipath_check_key_file (struct exchange *const *exchanges, unsigned n)
 {
-  struct run run = {.argv =
-                        (const char *[]){"multipathd", "show", "config", NULL},
-                    .limit = exchanges[0]->limit,
+  struct run run = {.argv = WORDS ("multipathd", "show", "config"),
                     .stderr_apart = true};
 
+  if (n == 0)
+    return;
+  run.limit = exchanges[0]->limit;
   run_one (&run);
   for (unsigned i = 0; i < n; i++) {
     struct exchange *exchange = exchanges[i];
@@ -161,13 +158,4 @@ check_key_file (struct exchange *const *exchanges, unsigned n)
       exchange_unfit (exchange, KEY_FILE);
   }
   run_clear (&run);
-}
-
-void
-multipath_run (struct exchange *const *exchanges, unsigned n)
-{
-  if (n > 0 && exchange_changes (exchanges[0]))
-    change_all (exchanges, n);
-  else if (n > 0 && exchanges[0]->command == RESERVATION_PROBE)
-    check_key_file (exchanges, n);
 }

@@ -7,6 +7,7 @@
 #include "disks/disks.h"
 
 #include <linux/nvme_ioctl.h>
+#include <sys/types.h>
 
 #define CONFLICT "reservation conflict"
 #define NO_HOST_ID                                                             \
@@ -28,11 +29,26 @@ struct scsi_command {
   unsigned received; /* the result, in bytes */
 };
 
-/* Both repeat a command while the disk asks for that.  WHY is for people. */
+/* How a command is repeated.  All zeroes: for about a second. */
+struct tries {
+  int64_t until; /* by clock_milliseconds; no command starts later */
+  pid_t parent;  /* ... nor after this parent of the process has exited */
+  bool brief;    /* a few times, since another path may work */
+  bool aborts;   /* the disk may hold it for as long as another command */
+
+  /* The result. */
+  bool lost;      /* set if a command may have run without an answer */
+  bool passing;   /* it has failed with an error that may pass */
+  unsigned sense; /* 0xKKCCQQ: the key, ASC and ASCQ */
+};
+
+/* Both repeat a command that fails: a few times, or as TRIES allows if the
+ * error may pass.  WHY is for people.
+ */
 enum outcome passthrough_scsi (int fd, struct scsi_command *command,
-                               char why[DISK_WHY]);
+                               struct tries *tries, char why[DISK_WHY]);
 enum outcome passthrough_nvme (int fd, bool admin,
                                struct nvme_passthru_cmd command,
-                               char why[DISK_WHY]);
+                               struct tries *tries, char why[DISK_WHY]);
 
 #endif

@@ -1,7 +1,7 @@
 /* Brings the kernel up to date with what the other machine has done to the
  * shared disks.  Each function runs in a process that then exits.
  */
-#include "disks/block.h"
+#include "disks/exchange.h"
 
 #include "disks/labels.h"
 #include "lib/allocate.h"
@@ -23,9 +23,10 @@
 #include <unistd.h>
 
 #define PAGE 4096
-#define SECTOR 512 /* the unit of sysfs and libblkid */
-#define TRIES 10   /* while the arbiter or udev has a partition open */
-#define PAUSE 100  /* milliseconds */
+#define SECTOR 512         /* the unit of sysfs and libblkid */
+#define TRIES 10           /* while the arbiter or udev has a partition open */
+#define PAUSE 100          /* milliseconds */
+#define RESCAN_LIMIT 60000 /* milliseconds; the caller has its own */
 
 static _Alignas(PAGE) unsigned char buffer[2 * PAGE];
 
@@ -39,25 +40,39 @@ static bool
 put (const char *path, const char *text)
 {
   int fd = open (path, O_WRONLY | O_CLOEXEC);
+  bool done = fd != -1 && write (fd, text, strlen (text)) > 0;
 
-  return fd != -1 && write (fd, text, strlen (text)) > 0;
+  if (fd != -1)
+    close (fd);
+  return done;
 }
 
 /* ---- Sizes ---- */
 
+bool
+block_rescan (struct block block)
+{
+  char path[PATH_MAX];
+
+  snprintf (path, sizeof path, "/sys/class/block/%s/device/rescan", block.name);
+  return put (path, "1");
+}
+
 /* Linux follows the size of an NVMe or virtio disk by itself. */
 static bool
-resize (struct block block)
+resize (const char *disk, struct block block)
 {
-  struct blocks paths;
+  struct exchange rescan = {.disk = disk,
+                            .kind = block_kind (disk),
+                            .command = COMMAND_RESCAN,
+                            .limit = RESCAN_LIMIT,
+                            .outcome = OUTCOME_FAILED};
   char name[256];
 
+  if (rescan.kind == BLOCK_SCSI || rescan.kind == BLOCK_MULTIPATH)
+    batch_run ((struct exchange *[]){&rescan}, 1);
   if (!block_is_multipath (block))
-    return block_rescan (block);
-  paths = block_list (block, "slaves");
-  for (unsigned i = 0; i < paths.n; i++)
-    block_rescan (paths.at[i]);
-  free (paths.at);
+    return rescan.outcome == OUTCOME_GOOD;
   block_text (block, "dm/name", name, sizeof name);
   return run_succeeds (
       0, (const char *[]){"multipathd", "resize", "map", name, NULL});
@@ -68,7 +83,7 @@ refresh_size (const char *const *argv)
 {
   struct block block;
 
-  return !block_find (argv[1], &block) || !resize (block);
+  return !block_find (argv[1], &block) || !resize (argv[1], block);
 }
 
 /* Does the GPT in the buffer place its backup beyond the known end? */
@@ -214,7 +229,7 @@ refresh_partitions (const char *const *argv)
   if (fd < 0 || !block_find (argv[1], &block) || !fill (fd, 0))
     return PEEK_FAILED;
   /* libblkid would reject a GPT that is too large, and take the old backup. */
-  if (has_grown (block) && (!resize (block) || has_grown (block)))
+  if (has_grown (block) && (!resize (argv[1], block) || has_grown (block)))
     return 1;
   known = block_partitions (block);
   if (!is_outdated (fd, known, &table))

@@ -2,7 +2,9 @@
 #include "disks/exchange.h"
 
 #include "core/takeover/readiness.h"
+#include "disks/aborts.h"
 #include "disks/silence.h"
+#include "disks/twins.h"
 #include "lib/allocate.h"
 #include "lib/clock.h"
 
@@ -20,60 +22,63 @@ new_list (unsigned most)
   return (struct list){allocate (most, sizeof (struct exchange *)), 0};
 }
 
-/* Only the path that holds a reservation can repeat it, so a conflict may be
- * with another path of this machine.
- */
-static void
-review_conflicts (struct exchange *exchanges, unsigned n)
+static struct list
+of_kind (struct list all, enum block_kind kind)
 {
-  struct list refused = new_list (n);
+  struct list some = new_list (all.n);
 
-  for (struct exchange *at = exchanges; at < exchanges + n; at++)
-    if (at->command == RESERVATION_RESERVE && at->outcome == OUTCOME_CONFLICT) {
-      at->command = RESERVATION_READ;
-      refused.at[refused.n++] = at;
-    }
-  batch_run (refused.at, refused.n);
-  for (unsigned i = 0; i < refused.n; i++) {
-    struct exchange *at = refused.at[i];
+  for (unsigned i = 0; i < all.n; i++)
+    if (all.at[i]->kind == kind)
+      some.at[some.n++] = all.at[i];
+  return some;
+}
 
-    if (at->outcome != OUTCOME_GOOD || at->facts.holder != TL_HOLDER_SELF) {
-      at->outcome = OUTCOME_CONFLICT;
-      snprintf (at->why, DISK_WHY, CONFLICT);
-    }
-  }
-  free (refused.at);
+/* A reload of a table reinstates its paths, so these fail last. */
+static void
+finish_registration (struct list all, struct list maps)
+{
+  multipath_tell (maps.at, maps.n);
+  write_cache_mend (all.at, all.n);
+  for (unsigned i = 0; i < maps.n; i++)
+    multipath_fail_paths (maps.at[i]);
 }
 
 /* Those without a DISK are passed over. */
 static void
-carry_out (struct exchange *exchanges, unsigned n)
+carry_out (enum reservation_command command, struct exchange *exchanges,
+           unsigned n)
 {
-  struct list direct = new_list (n), maps = new_list (n);
+  struct list all = new_list (n), maps;
   int64_t began = clock_milliseconds ();
 
   for (struct exchange *at = exchanges; at < exchanges + n; at++) {
     if (!at->disk)
       continue;
     at->kind = block_kind (at->disk);
-    if (at->kind == BLOCK_OTHER && access (at->disk, F_OK) == 0)
+    if (at->kind != BLOCK_OTHER)
+      all.at[all.n++] = at;
+    else if (access (at->disk, F_OK) == 0)
       exchange_unfit (at, "it is neither a SCSI nor an NVMe disk");
-    else if (at->kind == BLOCK_OTHER)
+    else
       exchange_fail (at, "this machine has no device for it");
-    else if (at->kind != BLOCK_MULTIPATH || !exchange_changes (at))
-      direct.at[direct.n++] = at;
-    if (at->kind == BLOCK_MULTIPATH)
-      maps.at[maps.n++] = at;
   }
-  batch_run (direct.at, direct.n);
-  multipath_run (maps.at, maps.n);
-  review_conflicts (exchanges, n);
-  for (struct exchange *at = exchanges; at < exchanges + n; at++)
+  maps = of_kind (all, BLOCK_MULTIPATH);
+  batch_run (all.at, all.n);
+  if (command == RESERVATION_REGISTER)
+    finish_registration (all, maps);
+  else if (command == COMMAND_PROBE)
+    multipath_check_key_file (maps.at, maps.n);
+  for (struct exchange *at = exchanges; at < exchanges + n; at++) {
     if (at->hung)
       silence_begin (at->disk, SILENCE_COMMAND, began);
     else if (at->disk)
       silence_end (at->disk, SILENCE_COMMAND);
-  free (direct.at);
+    if (command == RESERVATION_READ && at->facts.peer &&
+        at->outcome == OUTCOME_GOOD)
+      abort_forget (at->disk, began);
+    free (at->left_out.at);
+  }
+  free (all.at);
   free (maps.at);
 }
 
@@ -105,13 +110,13 @@ send_all (enum reservation_command command, struct reservation_keys keys,
           .keys = keys,
           .limit =
               cut_short ? silence_limit (pool->disks[i].whole, limit) : limit};
-  carry_out (exchanges, pool->n);
+  carry_out (command, exchanges, pool->n);
   for (unsigned i = 0; i < pool->n; i++) {
     const struct exchange *exchange = &exchanges[first[i]];
     bool done = exchange->outcome == OUTCOME_GOOD;
     bool refused =
         exchange->outcome == OUTCOME_CONFLICT ||
-        (exchange->outcome == OUTCOME_ILLEGAL && command == RESERVATION_PROBE);
+        (exchange->outcome == OUTCOME_ILLEGAL && command == COMMAND_PROBE);
 
     if (!use[i])
       continue;
@@ -121,6 +126,10 @@ send_all (enum reservation_command command, struct reservation_keys keys,
     snprintf (pool->disks[i].why, DISK_WHY, "%s", done ? "" : exchange->why);
     if (cut_short)
       cut_short[i] = exchange->hung && exchange->limit < limit;
+    if (command == RESERVATION_PREEMPT)
+      pool->disks[i].no_abort = done && exchange->no_abort;
+    if (command == RESERVATION_REGISTER)
+      pool->disks[i].no_aptpl = done && exchange->no_aptpl;
     if (command == RESERVATION_READ) {
       pool->leaves[i].read = done;
       pool->leaves[i].keys =
@@ -158,8 +167,8 @@ suffice (const struct labelled *pool, const bool *use,
   return !(findings & TL_FOUND (TL_FINDING_TOO_FEW_DISKS));
 }
 
-/* A registration is never cut short.  With its rescan it takes too long even on
- * a healthy disk, and one that is abandoned may take effect later.  So a disk
+/* A registration is never cut short.  A healthy disk may be slow to store it,
+ * and one that is abandoned may take effect later.  So a disk
  * that is known to hang must first answer a read.
  */
 static void
@@ -198,6 +207,40 @@ reservation_hurry (enum reservation_command command,
   free (cut_short);
 }
 
+void
+reservation_tend (struct reservation_keys keys, const struct labelled *pool,
+                  int64_t limit)
+{
+  struct exchange *exchanges = allocate (pool->n, sizeof *exchanges);
+  struct list all = new_list (pool->n), doubted = new_list (pool->n), maps;
+  bool *use = allocate (pool->n, sizeof *use);
+
+  for (unsigned i = 0; i < pool->n; i++) {
+    const char *disk = pool->disks[i].whole;
+
+    use[i] = pool->leaves[i].read && pool->leaves[i].keys.own;
+    if (!use[i] || first_on_disk (pool, use, i) != i)
+      continue;
+    exchanges[i] = (struct exchange){.disk = disk,
+                                     .kind = block_kind (disk),
+                                     .command = COMMAND_TEND,
+                                     .keys = keys,
+                                     .limit = limit};
+    all.at[all.n++] = &exchanges[i];
+    if (exchanges[i].kind == BLOCK_MULTIPATH || write_cache_in_doubt (disk))
+      doubted.at[doubted.n++] = &exchanges[i];
+  }
+  batch_run (doubted.at, doubted.n);
+  maps = of_kind (all, BLOCK_MULTIPATH);
+  multipath_tell (maps.at, maps.n);
+  write_cache_mend (all.at, all.n);
+  free (maps.at);
+  free (use);
+  free (doubted.at);
+  free (all.at);
+  free (exchanges);
+}
+
 bool
 reservation_supported (struct labelled *pool, int64_t limit, char why[DISK_WHY])
 {
@@ -207,8 +250,8 @@ reservation_supported (struct labelled *pool, int64_t limit, char why[DISK_WHY])
 
   for (unsigned i = 0; i < pool->n; i++)
     use[i] = pool->leaves[i].found;
-  reservation_send (RESERVATION_PROBE, (struct reservation_keys){0, 0}, pool,
-                    use, limit, results);
+  reservation_send (COMMAND_PROBE, (struct reservation_keys){0, 0}, pool, use,
+                    limit, results);
   for (unsigned i = 0; i < pool->n && supported; i++)
     if (use[i] && results[i] == TL_RESULT_REFUSED) {
       snprintf (why, DISK_WHY, "%.110s: %.140s", pool->disks[i].whole,
@@ -217,5 +260,5 @@ reservation_supported (struct labelled *pool, int64_t limit, char why[DISK_WHY])
     }
   free (results);
   free (use);
-  return supported;
+  return supported && !twins_in (pool, why);
 }

@@ -6,6 +6,7 @@
 #include "disks/block.h"
 #include "disks/silence.h"
 #include "disks/label_reads.h"
+#include "disks/twins.h"
 #include "lib/run.h"
 
 #include <glob.h>
@@ -274,6 +275,19 @@ name_disk (const struct names *names, const struct name *device,
     block_node (whole.block, seen->disk.whole, sizeof seen->disk.whole);
 }
 
+static void
+find_twins (struct sighting *seen, unsigned n)
+{
+  struct block a, b;
+
+  for (struct sighting *at = seen; at < seen + n; at++)
+    for (const struct sighting *other = seen; other < seen + n; other++)
+      if (other != at && other->label.guid == at->label.guid &&
+          block_find (at->disk.whole, &a) &&
+          block_find (other->disk.whole, &b) && twins_are (a, b))
+        snprintf (at->disk.twin, sizeof at->disk.twin, "%.31s", b.name);
+}
+
 void
 scan_disks (const char *search, bool reread, int64_t limit, struct scan *scan)
 {
@@ -299,6 +313,7 @@ scan_disks (const char *search, bool reread, int64_t limit, struct scan *scan)
       seen[found].size = reads[i].size;
       name_disk (&names, jobs[i].name, &seen[found++]);
     }
+  find_twins (seen, found);
   labels_assemble (seen, found, scan);
   for (unsigned i = 0; i < n; i++)
     label_clear (&reads[i].label);

@@ -8,12 +8,18 @@
 
 #define READS 8 /* of keys that change meanwhile */
 #define APTPL 1
+#define NOT_STORED 0x020800 /* sense: see add_key */
 
 /* Bytes of an answer. */
 #define USUAL 1024
 #define MOST 65528
 
-enum { RESERVE_IN = 0x5e, RESERVE_OUT };
+enum {
+  MODE_SENSE_6 = 0x1a,
+  MODE_SENSE_10 = 0x5a,
+  RESERVE_IN = 0x5e,
+  RESERVE_OUT
+};
 enum { READ_KEYS, READ_RESERVATION, REPORT_CAPABILITIES };
 enum { RESERVE = 1, CLEAR = 3, PREEMPT, PREEMPT_ABORT, REGISTER_IGNORE };
 
@@ -22,10 +28,19 @@ struct answer {
   size_t length;
 };
 
+static enum outcome
+submit (struct exchange *exchange, struct scsi_command *command)
+{
+  return passthrough_scsi (exchange->fd, command, &exchange->tries,
+                           exchange->why);
+}
+
+/* ---- Questions ---- */
+
 /* Not every adapter reports a residual count, and zeroes would mean "no keys".
  */
 static enum outcome
-ask (int fd, struct exchange *exchange, unsigned action, unsigned length,
+ask (struct exchange *exchange, unsigned action, unsigned length,
      struct answer *answer)
 {
   struct scsi_command command = {
@@ -33,7 +48,7 @@ ask (int fd, struct exchange *exchange, unsigned action, unsigned length,
       .cdb_length = 10,
       .data = memset (answer->bytes, 0xff, length),
       .length = length};
-  enum outcome outcome = passthrough_scsi (fd, &command, exchange->why);
+  enum outcome outcome = submit (exchange, &command);
 
   answer->length = command.received;
   return outcome == OUTCOME_ILLEGAL ? exchange_unfit (exchange, UNSUPPORTED)
@@ -41,15 +56,14 @@ ask (int fd, struct exchange *exchange, unsigned action, unsigned length,
 }
 
 static enum outcome
-read_list (int fd, struct exchange *exchange, unsigned action,
-           uint32_t *generation)
+read_list (struct exchange *exchange, unsigned action, uint32_t *generation)
 {
   answer_parser *parse =
       action == READ_KEYS ? answer_scsi_keys : answer_scsi_holder;
   struct answer answer;
 
   for (unsigned length = USUAL;; length = MOST) {
-    enum outcome outcome = ask (fd, exchange, action, length, &answer);
+    enum outcome outcome = ask (exchange, action, length, &answer);
 
     if (outcome != OUTCOME_GOOD ||
         parse (answer.bytes, answer.length, exchange->keys, &exchange->facts,
@@ -61,19 +75,19 @@ read_list (int fd, struct exchange *exchange, unsigned action,
 }
 
 static enum outcome
-read_state (int fd, struct exchange *exchange)
+read_state (struct exchange *exchange)
 {
   struct tl_keys_facts *facts = &exchange->facts;
 
   for (int i = 0; i < READS; i++) {
     uint32_t before = 0, after = 0;
-    enum outcome outcome = read_list (fd, exchange, READ_KEYS, &before);
+    enum outcome outcome = read_list (exchange, READ_KEYS, &before);
 
     facts->holder = TL_HOLDER_NONE;
     if (outcome != OUTCOME_GOOD ||
         !(facts->own || facts->peer || facts->stranger))
       return outcome; /* a holder has a key */
-    outcome = read_list (fd, exchange, READ_RESERVATION, &after);
+    outcome = read_list (exchange, READ_RESERVATION, &after);
     if (outcome != OUTCOME_GOOD || before == after)
       return outcome;
   }
@@ -81,11 +95,10 @@ read_state (int fd, struct exchange *exchange)
 }
 
 static enum outcome
-probe (int fd, struct exchange *exchange)
+probe (struct exchange *exchange)
 {
   struct answer answer;
-  enum outcome outcome =
-      ask (fd, exchange, REPORT_CAPABILITIES, USUAL, &answer);
+  enum outcome outcome = ask (exchange, REPORT_CAPABILITIES, USUAL, &answer);
   bool capable;
 
   if (outcome != OUTCOME_GOOD)
@@ -95,8 +108,54 @@ probe (int fd, struct exchange *exchange)
   return capable ? OUTCOME_GOOD : exchange_unfit (exchange, WRONG_TYPE);
 }
 
+enum outcome
+scsi_ask_aptpl (struct exchange *exchange)
+{
+  struct answer answer;
+  enum outcome outcome = ask (exchange, REPORT_CAPABILITIES, USUAL, &answer);
+
+  exchange->no_aptpl = !(answer.bytes[2] & 1); /* PTPL_C */
+  return outcome;
+}
+
+enum outcome
+scsi_test_ready (struct exchange *exchange)
+{
+  return submit (exchange, &(struct scsi_command){.cdb_length = 6});
+}
+
+/* For Linux too, a disk without the caching page has no write cache. */
+enum outcome
+scsi_ask_cache (struct exchange *exchange)
+{
+  unsigned char data[192] = {0};
+  struct scsi_command command = {
+      .cdb = {MODE_SENSE_6, 0, CACHING_PAGE, 0, sizeof data},
+      .cdb_length = 6,
+      .data = data,
+      .length = sizeof data};
+  enum outcome outcome = submit (exchange, &command);
+
+  if (outcome == OUTCOME_ILLEGAL) {
+    command = (struct scsi_command){
+        .cdb = {MODE_SENSE_10, 0, CACHING_PAGE, [8] = sizeof data},
+        .cdb_length = 10,
+        .data = data,
+        .length = sizeof data};
+    outcome = submit (exchange, &command);
+  }
+  /* A needless flush does no harm. */
+  if (outcome == OUTCOME_GOOD &&
+      !answer_scsi_cache (data, command.received, command.cdb_length == 10,
+                          &exchange->cached))
+    exchange->cached = true;
+  return outcome == OUTCOME_ILLEGAL ? OUTCOME_GOOD : outcome;
+}
+
+/* ---- Changes ---- */
+
 static enum outcome
-change (int fd, struct exchange *exchange, unsigned action, uint64_t action_key,
+change (struct exchange *exchange, unsigned action, uint64_t action_key,
         unsigned flags)
 {
   bool registers = action == REGISTER_IGNORE;
@@ -110,36 +169,52 @@ change (int fd, struct exchange *exchange, unsigned action, uint64_t action_key,
       .data = list,
       .length = sizeof list};
 
-  return passthrough_scsi (fd, &command, exchange->why);
+  return submit (exchange, &command);
 }
 
-enum outcome
-scsi_exchange (int fd, struct exchange *exchange)
+/* If LIO cannot write its file of reservations, it registers the key and then
+ * reports NOT_STORED, also without APTPL (core_scsi3_update_and_write_aptpl).
+ */
+static enum outcome
+add_key (struct exchange *exchange)
 {
-  struct reservation_keys keys = exchange->keys;
-  enum outcome outcome;
+  uint64_t key = exchange->keys.own;
+  enum outcome outcome = change (exchange, REGISTER_IGNORE, key, APTPL);
 
-  switch (exchange->command) {
-  case RESERVATION_READ:
-    return read_state (fd, exchange);
-  case RESERVATION_REGISTER:
-    outcome = change (fd, exchange, REGISTER_IGNORE, keys.own, APTPL);
-    if (outcome == OUTCOME_ILLEGAL)
-      outcome = change (fd, exchange, REGISTER_IGNORE, keys.own, 0);
-    if (outcome == OUTCOME_GOOD &&
-        write_cache_refresh ((const char *[]){"rescan", exchange->disk}) != 0)
-      return exchange_fail (exchange, "the kernel cannot rescan it");
+  exchange->no_aptpl = outcome != OUTCOME_GOOD;
+  if (outcome == OUTCOME_ILLEGAL)
+    outcome = change (exchange, REGISTER_IGNORE, key, 0);
+  if (outcome != OUTCOME_FAILED || exchange->tries.sense != NOT_STORED ||
+      (outcome = read_state (exchange)) != OUTCOME_GOOD)
     return outcome;
-  case RESERVATION_PREEMPT:
-    outcome = change (fd, exchange, PREEMPT_ABORT, keys.peer, 0);
-    return outcome == OUTCOME_ILLEGAL
-               ? change (fd, exchange, PREEMPT, keys.peer, 0)
-               : outcome;
-  case RESERVATION_RESERVE:
-    return change (fd, exchange, RESERVE, 0, 0);
-  case RESERVATION_CLEAR:
-    return change (fd, exchange, CLEAR, 0, 0);
-  default:
-    return probe (fd, exchange);
-  }
+  return exchange->facts.own
+             ? OUTCOME_GOOD
+             : exchange_fail (exchange, "it is not ready (sense 02/08/00)");
 }
+
+static enum outcome
+reserve (struct exchange *exchange)
+{
+  return change (exchange, RESERVE, 0, 0);
+}
+
+static enum outcome
+preempt (struct exchange *exchange, bool aborts)
+{
+  return change (exchange, aborts ? PREEMPT_ABORT : PREEMPT,
+                 exchange->keys.peer, 0);
+}
+
+static enum outcome
+clear (struct exchange *exchange)
+{
+  return change (exchange, CLEAR, 0, 0);
+}
+
+const struct protocol scsi_protocol = {.read = read_state,
+                                       .probe = probe,
+                                       .add_key = add_key,
+
+                                       .reserve = reserve,
+                                       .preempt = preempt,
+                                       .clear = clear};

@@ -5,13 +5,8 @@
 #include "lib/host.h"
 
 #include <fcntl.h>
-#include <inttypes.h>
-#include <limits.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <xxhash.h>
 
 #define DIRECTORY "/run/twinlog.silent" /* exists only while it has a mark */
 #define VALID 900000 /* milliseconds; longer than between two full scans */
@@ -30,18 +25,8 @@ has_marks (void)
 static const char *
 mark_file (const char *path, enum silence_kind kind)
 {
-  const char *suffix = kind == SILENCE_READ ? "read" : "command";
-  char real[PATH_MAX];
-  struct block block;
-
-  if (block_find (path, &block)) {
-    block = block_whole (block);
-    return host_path (DIRECTORY "/%s.%s", block.name, suffix);
-  }
-  if (realpath (path, real))
-    path = real;
-  return host_path (DIRECTORY "/%" PRIx64 ".%s",
-                    (uint64_t)XXH64 (path, strlen (path), 0), suffix);
+  return host_path (DIRECTORY "/%s.%s", block_identity (path).name,
+                    kind == SILENCE_READ ? "read" : "command");
 }
 
 static bool

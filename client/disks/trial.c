@@ -70,7 +70,7 @@ send_scsi (const unsigned char *cdb, unsigned char size, bool writes,
   char why[DISK_WHY];
 
   memcpy (command.cdb, cdb, size);
-  outcome = passthrough_scsi (job.fd, &command, why);
+  outcome = passthrough_scsi (job.fd, &command, &(struct tries){0}, why);
   if (outcome == OUTCOME_GOOD && !writes && command.received != length)
     return failed ("a short read");
   return result_of (outcome, why);
@@ -85,7 +85,8 @@ send_nvme (bool admin, struct nvme_passthru_cmd command, void *data,
   command.nsid = job.nsid;
   command.addr = (uintptr_t)data;
   command.data_len = length;
-  return result_of (passthrough_nvme (job.fd, admin, command, why), why);
+  return result_of (
+      passthrough_nvme (job.fd, admin, command, &(struct tries){0}, why), why);
 }
 
 static enum tl_result

@@ -1,48 +1,103 @@
 /* A disk that is reserved may refuse MODE SENSE.  Linux then assumes that it
- * has no write cache, and drops every flush, until the disk is rescanned.  A
- * device-mapper device copies that assumption when its table is loaded.
+ * has no write cache, and drops every flush.  A device-mapper device copies
+ * that assumption when its table is loaded.  A rescan would correct a path, but
+ * only an active one: any other loses its size, or holds the rescan for 100
+ * seconds.  A "temporary" cache type sends no command (cache_type_store in
+ * sd.c).
  */
-#include "disks/block.h"
+#include "disks/exchange.h"
 
+#include "lib/allocate.h"
 #include "lib/run.h"
 
 #include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
-static bool
-says (struct block block, const char *file, const char *expected)
-{
-  char text[32];
+#define WRITE_BACK "write back"
+#define PER_CPU 4 /* reloads at a time */
 
-  block_text (block, file, text, sizeof text);
-  return strcmp (text, expected) == 0;
+/* ---- Paths ---- */
+
+/* Unlike queue/write_cache, this file can be read while the queue is frozen. */
+static int
+open_cache_type (struct block path, int flags)
+{
+  struct blocks unit = block_list (path, "device/scsi_disk");
+  char file[PATH_MAX] = "";
+
+  if (unit.n > 0)
+    snprintf (file, sizeof file,
+              "/sys/class/block/%s/device/scsi_disk/%s/cache_type", path.name,
+              unit.at[0].name);
+  free (unit.at);
+  return open (file, flags | O_CLOEXEC);
 }
+
+/* Unknown unless it is a SCSI disk. */
+static enum tl_fact
+path_flushes (struct block path)
+{
+  int fd = open_cache_type (path, O_RDONLY);
+  char text[sizeof WRITE_BACK] = "";
+  bool known = fd >= 0 && read (fd, text, sizeof text - 1) > 0;
+
+  if (fd >= 0)
+    close (fd);
+  return !known ? TL_UNKNOWN : strcmp (text, WRITE_BACK) == 0 ? TL_YES : TL_NO;
+}
+
+static bool
+any_path (const char *disk, enum tl_fact flushes)
+{
+  struct blocks paths = block_paths (disk);
+  bool found = false;
+
+  for (unsigned i = 0; i < paths.n && !found; i++)
+    found = path_flushes (paths.at[i]) == flushes;
+  free (paths.at);
+  return found;
+}
+
+bool
+write_cache_denied (struct block path)
+{
+  return path_flushes (path) == TL_NO;
+}
+
+bool
+write_cache_in_doubt (const char *disk)
+{
+  return any_path (disk, TL_NO);
+}
+
+bool
+write_cache_assume (struct block path)
+{
+  static const char text[] = "temporary " WRITE_BACK;
+  bool done;
+  int fd;
+
+  if (!write_cache_denied (path))
+    return true;
+  fd = open_cache_type (path, O_WRONLY);
+  done = fd >= 0 && write (fd, text, strlen (text)) > 0;
+  if (fd >= 0)
+    close (fd);
+  return done;
+}
+
+/* ---- Maps ---- */
 
 static bool
 flushes (struct block block)
 {
-  return says (block, "queue/write_cache", "write back");
-}
+  char text[32];
 
-bool
-block_rescan (struct block block)
-{
-  char path[PATH_MAX];
-  bool done;
-  int fd;
-
-  snprintf (path, sizeof path, "/sys/class/block/%s/device/rescan", block.name);
-  fd = open (path, O_WRONLY | O_CLOEXEC);
-  done = fd >= 0 && write (fd, "1", 1) == 1;
-  if (!done)
-    dprintf (STDERR_FILENO, "%s: %m\n", path);
-  if (fd >= 0)
-    close (fd);
-  return done;
+  block_text (block, "queue/write_cache", text, sizeof text);
+  return strcmp (text, WRITE_BACK) == 0;
 }
 
 /* The table that is loaded again is the present one. */
@@ -53,11 +108,8 @@ reload (struct block block)
       "table=$(dmsetup table \"$1\") && printf '%s\\n' \"$table\" | "
       "dmsetup reload \"$1\" && dmsetup resume \"$1\"";
   char name[256];
-  struct run run = {.argv =
-                        (const char *[]){"sh", "-c", script, "sh", name, NULL}};
+  struct run run = {.argv = WORDS ("sh", "-c", script, "sh", name)};
 
-  if (flushes (block))
-    return true;
   block_text (block, "dm/name", name, sizeof name);
   run_one (&run);
   if (!flushes (block))
@@ -67,28 +119,96 @@ reload (struct block block)
   return flushes (block);
 }
 
-int
-write_cache_refresh (const char *const *argv)
+/* Does the map DISK pass flushes, and each of its partitions?  MEND may be
+ * called for one that does not.
+ */
+static bool
+map_flushes (const char *disk, bool (*mend) (struct block))
 {
-  struct blocks paths, parts;
-  bool ok = true, cached = false;
-  struct block block;
+  struct blocks parts;
+  struct block map;
+  bool ok;
 
-  if (!block_find (argv[1], &block))
-    return 0;
-  paths = block_list (block, "slaves");
-  if (paths.n == 0)
-    return !block_rescan (block);
-  for (unsigned i = 0; i < paths.n; i++) {
-    if (says (paths.at[i], "device/state", "running"))
-      ok &= block_rescan (paths.at[i]);
-    cached |= flushes (paths.at[i]);
-  }
-  ok &= !cached || reload (block);
-  parts = block_partitions (block);
-  for (unsigned i = 0; i < parts.n && cached; i++)
-    ok &= reload (parts.at[i]);
-  free (paths.at);
+  if (!block_find (disk, &map) || !block_is_multipath (map))
+    return true;
+  ok = flushes (map) || (mend && mend (map));
+  parts = block_partitions (map);
+  for (unsigned i = 0; i < parts.n && ok; i++)
+    ok = flushes (parts.at[i]) || (mend && mend (parts.at[i]));
   free (parts.at);
-  return !ok;
+  return ok;
+}
+
+/* The administrator may have turned the flushes off in the paths' queues. */
+static int
+reload_map (const char *const *argv)
+{
+  struct blocks paths = block_paths (argv[1]);
+  bool wanted = false;
+
+  for (unsigned i = 0; i < paths.n && !wanted; i++)
+    wanted = flushes (paths.at[i]);
+  free (paths.at);
+  return wanted && !map_flushes (argv[1], reload);
+}
+
+static void
+reload_maps (struct exchange *const *exchanges, unsigned n)
+{
+  const char *(*words)[3] = allocate (n, sizeof *words);
+  struct run *runs = allocate (n, sizeof *runs);
+
+  for (unsigned i = 0; i < n; i++)
+    if (exchanges[i]->outcome == OUTCOME_GOOD && exchanges[i]->cached &&
+        !map_flushes (exchanges[i]->disk, NULL)) {
+      words[i][0] = "reload";
+      words[i][1] = exchanges[i]->disk;
+      runs[i] = (struct run){.argv = words[i],
+                             .function = reload_map,
+                             .limit = exchanges[i]->limit,
+                             .subject = exchanges[i]->disk};
+    }
+  run_some (runs, n, PER_CPU * (unsigned)get_nprocs ());
+  for (unsigned i = 0; i < n; i++) {
+    const char *said = runs[i].output;
+
+    if (runs[i].argv && runs[i].status != 0) {
+      exchanges[i]->outcome = OUTCOME_FAILED;
+      snprintf (exchanges[i]->why, DISK_WHY, "%.*s",
+                said[0] ? (int)strcspn (said, "\n") : DISK_WHY,
+                said[0] ? said : "the reload of its table does not end");
+    }
+    run_clear (&runs[i]);
+  }
+  free (runs);
+  free (words);
+}
+
+void
+write_cache_mend (struct exchange *const *exchanges, unsigned n)
+{
+  struct exchange *all = allocate (n, sizeof *all);
+  struct exchange **some = allocate (n, sizeof (struct exchange *));
+  unsigned n_some = 0;
+
+  for (unsigned i = 0; i < n; i++) {
+    struct exchange *disk = exchanges[i];
+
+    if (disk->outcome != OUTCOME_GOOD)
+      continue;
+    disk->cached = disk->cached || any_path (disk->disk, TL_YES);
+    if (disk->cached && write_cache_in_doubt (disk->disk)) {
+      all[i] = (struct exchange){.disk = disk->disk,
+                                 .command = COMMAND_WRITE_BACK,
+                                 .limit = disk->limit};
+      some[n_some++] = &all[i];
+    }
+  }
+  batch_run (some, n_some);
+  for (unsigned i = 0; i < n; i++)
+    if (all[i].outcome != OUTCOME_GOOD)
+      exchange_fail (exchanges[i], "the kernel ignores its write cache");
+  reload_maps (exchanges, n);
+  free (some);
+  free (all);
 }

@@ -65,6 +65,8 @@ read_keys (struct machine *m, unsigned p, json_t *into)
   for (unsigned i = 0; i < pool->n; i++)
     use[i] = pool->leaves[i].found;
   reservation_send (RESERVATION_READ, m->keys, pool, use, DISK_LIMIT, results);
+  if (m->pool_facts[p].place == TL_POOL_HERE)
+    reservation_tend (m->keys, pool, DISK_LIMIT);
   for (unsigned i = 0; i < pool->n; i++)
     any = any || pool->leaves[i].read;
   for (unsigned i = 0; i < pool->n; i++)

@@ -12,13 +12,13 @@ disks_json (const struct labelled *pool)
     const struct tl_leaf *leaf = &pool->leaves[i];
 
     json_array_append_new (
-        list, json_pack ("[o, o, o, i, i, i, b, b, b, b, b]",
+        list, json_pack ("[o, o, o, i, i, i, b, b, b, b, b, s]",
                          tl_decimal_json (pool->disks[i].guid),
                          tl_json_string (pool->disks[i].path),
                          tl_json_string (pool->disks[i].whole), (int)leaf->vdev,
                          (int)leaf->child, (int)leaf->needed, leaf->found,
                          leaf->too_small, leaf->distributed, leaf->offline,
-                         leaf->log));
+                         leaf->log, pool->disks[i].twin));
   }
   return list;
 }
@@ -49,17 +49,18 @@ take_disks (struct machine *m, unsigned p, json_t *list)
 
   m->pool_facts[p].n_leaves = m->pools[p].is.n = 0;
   json_array_foreach (list, i, entry) {
-    const char *path, *whole;
+    const char *path, *whole, *twin;
     int vdev, child, needed, found, too_small, distributed, offline, log;
     struct disk disk = {0};
 
-    if (json_unpack (entry, "[o, s, s, i, i, i, b, b, b, b, b]", &guid, &path,
-                     &whole, &vdev, &child, &needed, &found, &too_small,
-                     &distributed, &offline, &log) == -1)
+    if (json_unpack (entry, "[o, s, s, i, i, i, b, b, b, b, b, s]", &guid,
+                     &path, &whole, &vdev, &child, &needed, &found, &too_small,
+                     &distributed, &offline, &log, &twin) == -1)
       continue;
     disk.guid = report_number_of (guid);
     snprintf (disk.path, sizeof disk.path, "%s", path);
     snprintf (disk.whole, sizeof disk.whole, "%s", whole);
+    snprintf (disk.twin, sizeof disk.twin, "%s", twin);
     pool_add_disk (m, p, &disk,
                    &(struct tl_leaf){.vdev = (uint32_t)vdev,
                                      .child = (uint32_t)child,

@@ -2,7 +2,8 @@
  *
  *   twinlog-disks LIMIT log DEVICE
  *   twinlog-disks LIMIT scan|reread SEARCH
- *   twinlog-disks LIMIT supported|read|register|preempt|reserve|clear
+ *   twinlog-disks LIMIT supported|read|register|preempt|reserve|clear|evict|
+ *                 aborting|tend
  *                 OWN PEER DISK...
  *
  * The disks form a raidz1.  A DISK that begins with "-" is not used.
@@ -49,21 +50,23 @@ disk_json (const struct labelled *pool, unsigned i, enum tl_result result)
   static const char *const holders[] = {"none", "self", "peer", "stranger"};
   const struct tl_keys_facts *keys = &pool->leaves[i].keys;
 
-  return json_pack ("{ss ss so*}", "result", results[result], "why",
+  return json_pack ("{ss ss so* so* so*}", "result", results[result], "why",
                     pool->disks[i].why, "keys",
                     !pool->leaves[i].read
                         ? NULL
                         : json_sprintf ("%s:%s%s%s", holders[keys->holder],
                                         keys->own ? " own" : "",
                                         keys->peer ? " peer" : "",
-                                        keys->stranger ? " stranger" : ""));
+                                        keys->stranger ? " stranger" : ""),
+                    "no_abort", pool->disks[i].no_abort ? json_true () : NULL,
+                    "no_aptpl", pool->disks[i].no_aptpl ? json_true () : NULL);
 }
 
 static json_t *
 reserve (int64_t limit, unsigned n, char **argv)
 {
-  static const char *const commands[] = {"read", "register", "preempt",
-                                         "reserve", "clear"};
+  static const char *const commands[] = {"read",    "register", "preempt",
+                                         "reserve", "clear",    "evict"};
   struct reservation_keys keys = {strtoull (argv[1], NULL, 16),
                                   strtoull (argv[2], NULL, 16)};
   struct labelled pool = {.disks = allocate (n, sizeof *pool.disks),
@@ -81,12 +84,19 @@ reserve (int64_t limit, unsigned n, char **argv)
     pool.leaves[i].needed = 2;
     results[i] = TL_RESULT_FAILED + 1;
   }
-  for (unsigned command = 0; command < 5; command++)
+  for (unsigned command = 0; command <= RESERVATION_EVICT; command++)
     if (strcmp (argv[0], commands[command]) == 0) {
       reservation_hurry (command, keys, &pool, use, limit, results);
       for (unsigned i = 0; i < n; i++)
         json_array_append_new (out, disk_json (&pool, i, results[i]));
     }
+  for (unsigned i = 0; i < n && strcmp (argv[0], "aborting") == 0; i++)
+    json_array_append_new (
+        out, json_boolean (reservation_is_aborting (&pool.disks[i])));
+  if (strcmp (argv[0], "tend") == 0) {
+    reservation_send (RESERVATION_READ, keys, &pool, use, limit, results);
+    reservation_tend (keys, &pool, limit);
+  }
   if (strcmp (argv[0], "supported") == 0 &&
       !reservation_supported (&pool, limit, why))
     json_array_append_new (out, json_string (why));

@@ -1,15 +1,23 @@
 """Reservations of multipath devices.  In a mount namespace, two maps have files
-as their paths; scripts stand in for mpathpersist and multipathd.
+as their paths.  A script stands in for the program multipathd, and a thread for
+its socket, in a network namespace of the test.
 """
 
+import ctypes
 import fcntl
 import os
+import socket
 import stat
+import struct
+import threading
 from pathlib import Path
 
 from lib import disk_layer, file_disks, pair
+from lib.disk_layer import KEYS
 from lib.pair import check, contains, equal
 
+CLONE_NEWNET = 0x40000000
+CHANGE = 0x5f  # PERSISTENT RESERVE OUT
 ENTER = '''set -e
 mount --bind /dev/null "$0/dev/null"
 mount --rbind "$0/dev" /dev
@@ -21,9 +29,12 @@ KEY_FILE = 'defaults {\n\treservation_key "file"\n}\n'
 class Maps(disk_layer.Side):
     def __init__(self):
         pair.requires_root()
+        if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
+            pair.skip('no network namespace')
         super().__init__('a', ['/dev/dm-0', '/dev/dm-1'])
         self.root = root = Path(pair.make_directory())
         self.write('dev/null', '')
+        (root / 'run').mkdir()
         (root / 'sys/dev/block').mkdir(parents=True)
         self.paths = [file_disks.Disk(f'{root}/dev/path{i}') for i in range(4)]
         for i in range(2):  # no driver has the major number 0
@@ -33,6 +44,32 @@ class Maps(disk_layer.Side):
             self.write(f'sys/{block}/dm/uuid', f'mpath-35{i}\n')
             for path in (2 * i, 2 * i + 1):
                 self.write(f'sys/{block}/slaves/path{path}', '')
+
+    def one_disk(self, **state):
+        """Only the first map, whose paths are the initiators a0 and a1."""
+        disk, other = self.paths[:2]
+        self.disks.pop()
+        os.unlink(other.scsi)
+        os.symlink(os.path.basename(disk.scsi), other.scsi)
+        disk.change(paths={'path0': 'a0', 'path1': 'a1'}, **state)
+        return disk
+
+    def listen(self, answers=True):
+        """The list of the requests to multipathd."""
+        server, requests = socket.socket(socket.AF_UNIX), []
+        server.bind('\0/org/kernel/linux/storage/multipathd')
+        server.listen()
+
+        def serve():
+            while True:
+                with server.accept()[0] as client:
+                    while head := client.recv(struct.calcsize('N')):
+                        text = client.recv(*struct.unpack('N', head))
+                        requests.append(text.decode().removesuffix('\0'))
+                        if answers:
+                            client.sendall(struct.pack('N', 4) + b'ok\n\0')
+        threading.Thread(target=serve, daemon=True).start()
+        return requests
 
     def write(self, name, text):
         path = self.root / name
@@ -93,28 +130,105 @@ def test_key_file():
              'a map with its own key')
 
 
-def test_changes():
-    """Descriptor sense turns an illegal request into status 4 or 6, and a unit
-    attention into 15.
-    """
+def held_by_b():
     maps = Maps()
-    maps.disks.pop()
-    contains(maps.send('clear')[0]['why'], 'install multipath-tools', 'advice')
-    for status in (4, 5, 6):
-        maps.program('mpathpersist', f'case $* in *-[ZA]*) exit {status}; esac')
-        maps.expect('register')
-        maps.expect('preempt')
-    maps.program('mpathpersist', '[ -e once ] || { : >once; exit 15; }')
+    return maps, maps.one_disk(keys={'b': KEYS['b']}, holder='b', type=5)
+
+
+def commands(disk):
+    return [(who, option) for who, option, _ in disk.state()['commands']]
+
+
+def test_fence():
+    for aptpl in (True, False):
+        maps, disk = held_by_b()
+        requests = maps.listen()
+        disk.change(aptpl=aptpl)
+        for command in ('register', 'preempt', 'reserve', 'reserve'):
+            maps.expect(command)
+        equal(disk.state()['keys'], {'a0': KEYS['a'], 'a1': KEYS['a']}, 'keys')
+        check(not maps.is_aborting(), 'the abort has ended')
+        equal([option for _, option in commands(disk)].count('-A'), 1, 'aborts')
+        maps.send('tend')
+        equal(requests, [f'setprkey map dm-0 key {KEYS["a"]:#x}'
+                         + ':aptpl' * aptpl, 'setprstatus map dm-0'] * 2,
+              'requests to multipathd')
+        maps.expect('clear')
+        maps.sees('none:')
+
+
+def test_silent_multipathd():
+    maps = Maps()
+    requests = maps.listen(answers=False)
     maps.expect('register')
-    equal(['-Z' in call for call in maps.calls()], [True] * 2, 'APTPL')
-    maps.program('mpathpersist', 'exit 15')
-    maps.expect('preempt', 'failed')
-    maps.program('mpathpersist', 'exit 11')
-    maps.expect('reserve', 'refused')
-    for path in maps.paths:
-        path.change(keys={'a': disk_layer.KEYS['a']}, holder='a', type=5)
-    maps.expect('reserve')
+    pair.wait_for(lambda: requests, 'a request', 60)
+    equal(len(requests), 1, 'requests')
+
+
+def test_one_bad_path():
+    """It hangs, is not ready, or stays busy, and gets no change."""
+    for bad, good in (('a0', 'a1'), ('a1', 'a0')):
+        for state in ({'faults': {bad: 'hang'}}, {'faults': {bad: 2}},
+                      {'attention': {bad: 10 ** 6}}):
+            maps, disk = held_by_b()
+            disk.change(**state)
+            maps.expect('preempt', 'refused')
+            for command in ('register', 'preempt', 'reserve'):
+                maps.expect(command)
+            equal({who for who, _ in commands(disk)}, {good}, f'with {state}')
+
+
+def test_path_without_key():
+    """The other path sends the change."""
+    for path in ('a0', 'a1'):
+        maps, disk = held_by_b()
+        disk.change(keys={'b': KEYS['b'], path: KEYS['a']})
+        maps.expect('preempt')
+        equal(disk.state()['holder'], path, 'the holder')
+
+
+def test_path_fails_in_abort():
+    """The conflict on the other path does not prove the end of the abort."""
+    for runs, result in ((0, 'done'), (1, 'failed')):
+        maps, disk = held_by_b()
+        maps.expect('register')
+        disk.change(replies=[{'opcode': CHANGE, 'host': 15, 'runs': runs}] * 5)
+        maps.expect('preempt', result)
+        equal(maps.is_aborting(), bool(runs), 'the abort may still run')
+
+
+def test_cache_mode():
+    """A path that is down gets the mode of the other one, without a rescan."""
+    for command in ('register', 'tend'):
+        maps = Maps()
+        maps.one_disk(faults={'a1': 2}, keys={'a0': KEYS['a']})
+        mode = 'sys/class/block/path{}/device/scsi_disk/0:0:0:0/cache_type'
+        rescan = 'sys/class/block/path1/device/rescan'
+        maps.write(mode.format(0), 'write back\n')
+        maps.write(mode.format(1), 'write through\n')
+        maps.write(rescan, '')
+        maps.send(command)
+        equal([(maps.root / name).read_text()
+               for name in (mode.format(0), mode.format(1), rescan)],
+              ['write back\n', 'temporary write back', ''], f'after {command}')
+
+
+def test_no_multipathd():
+    """sdb is a second path to the disk sda, or another disk."""
+    maps = Maps()
+    maps.disks = ['/dev/disk']
+    os.mknod(maps.root / 'dev/disk', stat.S_IFBLK, os.makedev(0, 9))
+    os.symlink('../../class/block/sda', maps.root / 'sys/dev/block/0:9')
+    maps.write('sys/class/block/sda/device/scsi_disk/0:0:0:0', '')
+    for name, wwid in (('sda', 'naa.51'), ('sdb', 'naa.52')):
+        maps.write(f'sys/class/block/{name}/device/wwid', wwid)
+    equal(maps.send('supported'), [], 'two disks')
+    maps.write('sys/class/block/sdb/device/wwid', 'naa.51')
+    contains(maps.send('supported')[0], ['sda and sdb', 'run multipathd'],
+             'two paths')
 
 
 if __name__ == '__main__':
-    pair.main(test_paths, test_pile, test_key_file, test_changes)
+    pair.main(test_paths, test_pile, test_key_file, test_fence,
+              test_silent_multipathd, test_one_bad_path, test_path_without_key,
+              test_path_fails_in_abort, test_cache_mode, test_no_multipathd)

@@ -2,11 +2,15 @@
 
 import fcntl
 import os
+import subprocess
 from pathlib import Path
 
 from lib import file_disks, pair
-from lib.disk_layer import KEYS, Side, take_and_give_back
+from lib.disk_layer import KEYS, PROGRAM, Side, take_and_give_back
 from lib.pair import check, contains, equal
+
+CHANGE = 0x5f  # PERSISTENT RESERVE OUT
+LOST = {'opcode': CHANGE, 'runs': 1, 'host': 0x0e}  # an answer
 
 
 def sides(n=1, **state):
@@ -28,14 +32,16 @@ def test_fence():
     take_and_give_back(a, b, lambda side: disk.accepts_writes(side.name))
     check(disk.state()['lasting'], 'the keys survive a power loss')
     check('-P' not in options(disk), 'each preemption aborts')
+    equal((a.send('register'), b.send('register'), b.send('preempt')),
+          ([{'result': 'done', 'why': ''}],) * 3, 'without a fallback')
 
 
 def test_fallbacks():
     for descriptor in (False, True):
         a, b, (disk,) = sides(aptpl=False, abort=False, descriptor=descriptor)
         a.expect('register')
-        b.expect('register')
-        b.expect('preempt')
+        check(b.send('register')[0].get('no_aptpl'), 'APTPL is missed')
+        check(b.send('preempt')[0].get('no_abort'), 'the abort is missed')
         equal(options(disk), '-I -I -I -I -A -P', 'commands')
         b.sees('none: own')
 
@@ -43,17 +49,16 @@ def test_fallbacks():
 def test_replies():
     """The result of a registration, and the number of its commands."""
     for reply, result, commands in (
-            *(({'host': host}, 'failed', 1) for host in (1, 3, 11, 15, 17)),
-            ({'driver': 6}, 'failed', 1),
-            ({'status': 2}, 'failed', 1),  # without sense data
+            *(({'host': host}, 'done', 2) for host in (1, 3, 11, 15, 17)),
+            ({'driver': 6}, 'done', 2),
+            ({'status': 2}, 'done', 2),  # without sense data
             ({'status': 0x18}, 'refused', 1),
             ({'status': 0x18, 'host': 17}, 'refused', 1),
-            ({'sense': 0x052600, 'host': 1}, 'failed', 1),
-            ({'sense': 0x031100}, 'failed', 1),
+            ({'sense': 0x052600, 'host': 1}, 'done', 2),
             ({'sense': 0x015d00}, 'done', 1),
             *(({'status': status}, 'done', 2) for status in (8, 0x28, 0x40)),
             *(({'sense': sense}, 'done', 2) for sense in (
-                0x062a05, 0x0b4700, 0x02040a, 0x1010c01, 0x1052400))):
+                0x062a05, 0x0b4700, 0x02040a, 0x1010c01, 0x1052400, 0x031100))):
         for descriptor in (False, True)[:1 + ('sense' in reply)]:
             a, _, (disk,) = sides(replies=[reply], descriptor=descriptor)
             equal((a.send('register')[0]['result'], options(disk).count('-I'),
@@ -61,12 +66,96 @@ def test_replies():
                   f'{reply}, descriptor sense: {descriptor}')
 
 
+def test_lasting_errors():
+    """An error that may pass is repeated for as long as the limit allows."""
+    soft = [{'sense': 0x020401}, {'sense': 0x02040a}, {'host': 0x0b},
+            {'host': 0x0e}, {'status': 8}]
+    a, _, (disk,) = sides(replies=[reply for reply in soft for _ in range(6)])
+    a.expect('register')
+    for reply in ({'host': 1}, {'host': 15}, {'sense': 0x020402},
+                  {'sense': 0x044400}):
+        disk.change(replies=[reply] * 6, commands=[])
+        a.expect('register', 'failed')
+        equal(options(disk).count('-I'), 5, f'commands after {reply}')
+
+
+def test_not_stored():
+    """LIO without its directory registers a key, and then reports an error."""
+    error = {'opcode': CHANGE, 'sense': 0x020800}
+    a, _, (disk,) = sides(replies=[error] * 99)
+    a.expect('register', 'failed')
+    disk.change(replies=[{**error, 'runs': 1}] * 99)
+    equal(a.send('register'), [{'result': 'done', 'why': '', 'no_aptpl': True}],
+          'a key that is not stored')
+
+
+def held_by_a():
+    """b has registered."""
+    a, b, (disk,) = sides(keys={name: KEYS[name] for name in 'ab'}, holder='a',
+                          type=5)
+    return a, b, disk
+
+
+def test_evict():
+    a, b, disk = held_by_a()
+    b.expect('evict', 'refused')
+    disk.change(replies=[LOST])
+    a.expect('evict')
+    a.sees('self: own')
+    a.expect('evict')
+    equal(options(disk), '-P -P', 'commands')
+
+
+def test_slow_abort():
+    """The abort outlasts its limit and its caller, and is sent only once."""
+    for killed in (False, True):
+        _, b, disk = held_by_a()
+        check(not b.is_aborting(), 'no abort has begun')
+        disk.change(holds='b')
+        words = ['preempt', f'{KEYS["b"]:x}', f'{KEYS["a"]:x}', disk.path]
+        with subprocess.Popen([PROGRAM, '300000' if killed else '5000', *words],
+                              env={**os.environ, **b.variables},
+                              stdout=subprocess.PIPE, text=True) as caller:
+            pair.wait_for(lambda: options(disk), 'the command', 60)
+            if killed:
+                caller.kill()
+            else:
+                contains(caller.stdout.read(), ['failed', 'still aborting'],
+                         'at the limit')
+        b.sees('self: own')
+        for command in ('preempt', 'register', 'reserve'):
+            equal(b.send(command, 300)[0]['result'], 'failed', command)
+        check(b.is_aborting(), 'the abort runs')
+        equal((options(disk), disk.state()['timeout']), ('-A', 300_000),
+              'the command and its timeout')
+        disk.change(holds=None)
+        pair.wait_for(lambda: not b.is_aborting(), 'the end of the abort', 60)
+        equal(list(Path(b.variables['TWINLOG_SYSROOT']).glob('run/*abort*')),
+              [], 'locks')
+
+
+def test_lost_answers():
+    """The repeat meets a conflict."""
+    _, b, disk = held_by_a()
+    for command in ('preempt', 'clear'):
+        disk.change(replies=[LOST])
+        b.expect(command)
+    check(not b.is_aborting(), 'the repeat was answered')
+    for runs in (0, 1):  # and no repeat is answered
+        _, b, disk = held_by_a()
+        disk.change(replies=[{'host': 1, 'runs': runs}] * 5)
+        b.expect('preempt', 'failed')
+        check(b.is_aborting(), 'the result is unknown')
+        b.sees('self: own' if runs else 'peer: own peer')
+        equal(b.is_aborting(), bool(runs), 'after a read')
+
+
 def test_lost_data():
     """None of these means that the disk has no keys."""
     a, _, (disk,) = sides()
     for reply in ({}, {'zeroes': 1, 'host': 1}, {'zeroes': 1, 'resid': 1020},
                   {'zeroes': 1, 'resid': 99999}):
-        disk.change(replies=[reply] * 2)
+        disk.change(replies=[reply] * 9)
         a.sees(None)
 
 
@@ -93,7 +182,7 @@ def test_unit_attention():
     a.expect('register')
     check(disk.state()['lasting'], 'the key survives a power loss')
     disk.change(attention={'a': 1000})
-    a.expect('reserve', 'failed')
+    equal(a.send('reserve', 1000)[0]['result'], 'failed', 'without end')
 
 
 def test_strangers():
@@ -167,7 +256,7 @@ def test_failed_probe():
     broken.change(faults={'a': 'hang'})
     equal(a.send('supported', 300), [], 'a disk that hangs')
     for reply in ({'host': 1}, {'sense': 0x020400}, {'sense': 0x044400}):
-        broken.change(faults={}, replies=[reply])
+        broken.change(faults={}, replies=[reply] * 9)
         equal(a.send('supported'), [], str(reply))
     os.unlink(broken.path)
     other.change(types=[])
@@ -177,7 +266,6 @@ def test_failed_probe():
 def test_failures():
     a, _, (disk,) = sides(faults={'a': 2})
     contains(a.send('register')[0]['why'], 'not ready', 'a disk is not ready')
-    equal(options(disk), '-I', 'commands')
     disk.change(faults={}, types=[1, 3])
     contains(a.send('supported')[0], f'{disk.path}: it lacks', 'no type 5')
     disk.change(types=[])
@@ -189,7 +277,9 @@ def test_failures():
 
 if __name__ == '__main__':
     pair.main(test_fence, test_fallbacks, test_unit_attention, test_strangers,
-              test_replies, test_lost_data, test_many_keys, test_pile,
+              test_replies, test_lasting_errors, test_not_stored, test_evict,
+              test_slow_abort, test_lost_answers,
+              test_lost_data, test_many_keys, test_pile,
               test_one_command_for_each_disk, test_hanging_disk,
               test_known_to_hang, test_recovered, test_failed_probe,
               test_failures)

@@ -43,6 +43,9 @@ class Side:
                for answer in answers],
               [True] * len(self.disks), f'{self.name}: {command}: {answers}')
 
+    def is_aborting(self):
+        return any(self.send('aborting'))
+
     def sees(self, keys):
         """KEYS is "HOLDER: KEY...", such as "self: own peer"."""
         answers = self.send('read')

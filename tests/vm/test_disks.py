@@ -77,10 +77,14 @@ class Lab(machines.Lab):
 
 
 class Side(disk_layer.Side):
-    """The small machines have no udev rules for the device mapper."""
+    """The small machines have no udev rules for the device mapper.  Below
+    its own root, a side does not take the other's paths for its own.
+    """
 
     def __init__(self, machine, name, *disks, **variables):
-        super().__init__(name, disks, DM_DISABLE_UDEV=1, **variables)
+        machine.run(f'mkdir -p /tmp/{name}/run')
+        super().__init__(name, disks, DM_DISABLE_UDEV=1,
+                         TWINLOG_SYSROOT=f'/tmp/{name}', **variables)
         self.machine = machine
 
     def output(self, words):
@@ -238,8 +242,6 @@ def multipath(machine):
     a.expect('register')
     equal([machine.cache(node) for node in ('dm-0', 'dm-1')],
           ['write back'] * 2, 'after the registration')
-    contains(a.send('preempt')[0]['why'], ['reservation_key file'],
-             'the advice')
     b.expect('clear')
 
     search = f'/dev/{paths[0]} /dev/{paths[1]} /dev/dm-0'
@@ -249,8 +251,7 @@ def multipath(machine):
     machine.run('multipathd shutdown')
     machine.wait('! pidof multipathd')
     start_multipathd(machine, paths, 'reservation_key file')
-    # mpathpersist itself rejects a key that it has not registered.
-    take_and_give_back(a, b, Side.writes, ('refused', 'failed'))
+    take_and_give_back(a, b, Side.writes)
 
     b.expect('register')
     b.expect('reserve')

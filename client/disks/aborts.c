@@ -1,0 +1,153 @@
+#include "disks/aborts.h"
+
+#include "disks/disks.h"
+#include "lib/clock.h"
+#include "lib/host.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdatomic.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define DOUBT 300000 /* milliseconds */
+#define PAUSE 20     /* milliseconds */
+
+static atomic_uint held;
+
+/* It exists only while it is locked or has a doubt, or after a SIGKILL. */
+static const char *
+lock_file (const char *disk)
+{
+  return host_path ("/run/twinlog.abort.%s", block_identity (disk).name);
+}
+
+static void
+read_note (int fd, struct abort_note *note)
+{
+  if (pread (fd, note, sizeof *note, 0) != sizeof *note)
+    *note = (struct abort_note){0};
+}
+
+static bool
+await_lock (int fd, int64_t until)
+{
+  while (fcntl (fd, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0) {
+    if (errno != EAGAIN)
+      return false;
+    poll (NULL, 0, PAUSE);
+    errno = ETIMEDOUT;
+    if (clock_milliseconds () >= until)
+      return false;
+  }
+  return true;
+}
+
+int
+abort_begin (const char *disk, int64_t until, struct abort_note *note)
+{
+  struct abort_note last = {0};
+
+  for (;;) {
+    int fd = open (lock_file (disk), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
+                   0600);
+    struct stat st;
+
+    if (fd < 0)
+      return -1;
+    if (!await_lock (fd, until) || fstat (fd, &st) != 0) {
+      int error = errno;
+
+      close (fd);
+      errno = error;
+      return -1;
+    }
+    if (st.st_nlink > 0) {
+      read_note (fd, note);
+      note->done = last.done;
+      note->no_abort = last.no_abort;
+      held++;
+      return fd;
+    }
+    read_note (fd, &last);
+    close (fd);
+  }
+}
+
+void
+abort_end (const char *disk, int lock, const struct abort_note *note)
+{
+  if (pwrite (lock, note, sizeof *note, 0) != sizeof *note ||
+      !abort_is_doubted (note))
+    unlink (lock_file (disk));
+  close (lock);
+  held--;
+}
+
+void
+abort_doubt (struct abort_note *note, struct block path)
+{
+  note->lost_at = clock_milliseconds ();
+  note->path = path;
+}
+
+bool
+abort_is_doubted (const struct abort_note *note)
+{
+  int64_t now = clock_milliseconds ();
+
+  return note->lost_at > 0 && note->lost_at <= now &&
+         now - note->lost_at < DOUBT;
+}
+
+/* A file that cannot be examined counts as locked. */
+static bool
+look (const char *disk, struct abort_note *note)
+{
+  int fd = open (lock_file (disk), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+  struct flock lock = {.l_type = F_RDLCK};
+  bool locked;
+
+  *note = (struct abort_note){0};
+  if (fd < 0)
+    return errno != ENOENT;
+  locked = fcntl (fd, F_OFD_GETLK, &lock) != 0 || lock.l_type != F_UNLCK;
+  read_note (fd, note);
+  close (fd);
+  return locked;
+}
+
+void
+abort_forget (const char *disk, int64_t asked_at)
+{
+  struct abort_note note;
+  int lock;
+
+  if (look (disk, &note) || !note.lost_at ||
+      (lock = abort_begin (disk, 0, &note)) < 0)
+    return;
+  if (note.lost_at <= asked_at)
+    note.lost_at = 0;
+  abort_end (disk, lock, &note);
+}
+
+bool
+abort_runs (const char *disk)
+{
+  return look (disk, &(struct abort_note){0});
+}
+
+bool
+abort_runs_here (void)
+{
+  return held > 0;
+}
+
+bool
+reservation_is_aborting (const struct disk *disk)
+{
+  struct abort_note note;
+
+  return look (disk->whole, &note) || abort_is_doubted (&note);
+}
