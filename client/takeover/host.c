@@ -35,18 +35,12 @@ host_is_stopping (void)
   return stopping;
 }
 
-/* Root uses TMPDIR only if no other user can make a file or link there. */
+/* A command and a unit have different environments, and must meet here. */
 static void
 lock_path (const char *volume, const char *suffix, char path[PATH_MAX])
 {
-  const char *directory = getenv ("TMPDIR");
-  struct stat st;
-
-  if (!directory || !directory[0] ||
-      (geteuid () == 0 && (stat (directory, &st) == -1 || st.st_uid != 0 ||
-                           (st.st_mode & (S_IWGRP | S_IWOTH)))))
-    directory = "/run";
-  snprintf (path, PATH_MAX, "%s/twinlog-%s.%s", directory, volume, suffix);
+  snprintf (path, PATH_MAX, "%s",
+            host_path ("/run/twinlog-%s.%s", volume, suffix));
 }
 
 static int
@@ -62,6 +56,8 @@ host_lock (const char *volume, const char *suffix, int64_t wait)
   char path[PATH_MAX];
   int fd;
 
+  if (host_root ()[0])
+    mkdir (host_path ("/run"), 0755);
   lock_path (volume, suffix, path);
   fd = open_lock (path, O_CREAT);
   while (fd != -1 && flock (fd, LOCK_EX | LOCK_NB) == -1) {

@@ -60,6 +60,11 @@ def test_import_runs():
     for words in (('move', '--force'), ('pools', '--leave')):
         pair.contains(site.b.run(*words, expect=FAILED), ['has not finished'],
                       'the refusal')
+    login = dict.fromkeys(('TMPDIR', 'XDG_RUNTIME_DIR', 'HOME'),
+                          pair.make_directory())
+    pair.contains(pair.run(site.b.words('move', '--force'), timeout=4 * WAIT,
+                           env={**site.b.environment(), **login}).stderr,
+                  ['has not finished'], 'the refusal in a login session')
     equal(site.b.node.get('role'), 'Primary', 'the role of b')
 
 

@@ -137,11 +137,12 @@ def test_user_of_the_arbiter():
     machine.follow()
     pair.wait_for(lambda: users.exists() and users.read_text(),
                   'the agent asks', WAIT)
-    machine.power_cut()
+    machine.stop_agent()
+    machine.node.kill()
     ran_as_user('users of the agent')
     commands('after the node has exited')
 
-    (machine.root / 'run/twinlog-slog0.settings').unlink()
+    machine.power_cut()
     machine.write('bin/systemctl', '#!/bin/sh\n'
                   'echo User=nobody; echo UnitFileState=enabled\n')
     edit(machine, str(arbiter), 'sh -c "id -un >&2; exit 2"')

@@ -204,7 +204,7 @@ def test_move():
     # The options hold on both machines; here they would have one node.
     variables = ' '.join(f'{key}="{value}"' for key, value
                          in b.environment().items()
-                         if key in ('TMPDIR', 'PATH', 'TWINLOG_COMMAND',
+                         if key in ('PATH', 'TWINLOG_COMMAND',
                                     'TWINLOG_SYSROOT'))
     a.write('other', '#!/bin/sh\necho "$1" | sed "s,^TWINLOG_COMMAND=[^ ]* ,,;'
             f's,{both.a.control},{both.b.control}," >{a.directory}/there\n'

@@ -15,7 +15,6 @@ SCRIPTS = os.path.join(os.environ['TWINLOG_SOURCE'], 'scripts')
 def call(script, node, *options):
     """Words and environment."""
     environment = dict(pair.environment(), TWINLOG_COMMAND=pair.TWINLOG,
-                       TMPDIR=pair.make_directory(),
                        TWINLOG_SYSROOT=pair.make_directory())
     return ([os.path.join(SCRIPTS, script), node.volume, '--control',
              node.control, *options], environment)

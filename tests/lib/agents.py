@@ -77,10 +77,11 @@ class Machine:
         return (self.root / name).read_text()
 
     def environment(self):
+        """TMPDIR leads the locks of an earlier release to the same place."""
         stand_ins = file_disks.stand_ins(self.name)
         return {**pair.environment(), **stand_ins,
                 'PATH': f'{self.root}/bin:{stand_ins["PATH"]}',
-                'TWINLOG_SYSROOT': str(self.root), 'TMPDIR': f'{self.root}/tmp',
+                'TWINLOG_SYSROOT': str(self.root), 'TMPDIR': f'{self.root}/run',
                 'TWINLOG_COMMAND': f'{self.root}/bin/twinlog'}
 
     def words(self, script, *options):
@@ -139,7 +140,7 @@ class Machine:
         else:
             mark = Path(self.write('run/twinlog-slog0.address', ''))
         yield
-        mark.unlink()
+        mark.unlink(missing_ok=True)
 
     # ---- Power ----
 
@@ -164,7 +165,12 @@ class Machine:
             shutil.rmtree(self.root / directory)
             (self.root / directory).mkdir()
         self.write('proc/sysrq-trigger', '')
-        (self.root / REQUEST).unlink(missing_ok=True)
+        run = self.root / 'run'
+        for path in (*run.glob('twinlog[-.]*'), *run.glob('twinlog/*')):
+            if path.is_dir() and not path.is_symlink():
+                shutil.rmtree(path)
+            else:
+                path.unlink(missing_ok=True)
 
     def boot(self):
         self.node.start()

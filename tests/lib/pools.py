@@ -72,8 +72,7 @@ class Machine:
 
     def environment(self):
         programs = os.path.join(self.directory, 'bin')
-        return dict(pair.environment(), TMPDIR=self.directory,
-                    TWINLOG_SYSROOT=self.directory,
+        return dict(pair.environment(), TWINLOG_SYSROOT=self.directory,
                     LD_PRELOAD=file_disks.preload(),
                     TWINLOG_COMMAND=os.path.join(programs, 'twinlog'),
                     PATH=f'{programs}:{os.environ["PATH"]}')
