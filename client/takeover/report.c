@@ -190,6 +190,7 @@ report_look (struct machine *m)
           .imported_txg =
               report_number_of (json_object_get (entry, "imported-txg")),
           .away = status_says (entry, "place", "away"),
+          .importing = status_says (entry, "place", "importing"),
           .vdevs =
               (unsigned)json_integer_value (json_object_get (entry, "vdevs"))};
   look_at_readiness (m, theirs);

@@ -68,6 +68,22 @@ def test_import_runs():
     equal(site.b.node.get('role'), 'Primary', 'the role of b')
 
 
+def test_handover_during_import():
+    """Only the role is handed back, and the labels still say "exported"."""
+    site = Site(deadline=5, takeover=POWER).start()
+    a, b = site.nodes
+    b.write('hang-import', '')
+    a.run('pools', '--leave')
+    pair.wait_for(lambda: a.node.get('peer-machine')['pools'][0]['place']
+                  == 'importing', 'b reports its import', 2 * WAIT)
+    b.stop_agent()
+    imports = a.told('zpool import')
+    b.node.twinlog('switchover', expect=pair.DONE)
+    a.says('waiting until the other machine reports')
+    pair.stays(lambda: a.told('zpool import') == imports, 3, 'a waits')
+    equal(a.told('power'), 0, 'power commands')
+
+
 def test_agent_is_slow():
     """The first --take fails, as if the agent of b still had the lock."""
     site = Site(deadline=5).start()
@@ -130,4 +146,4 @@ def test_two_arbiters():
 if __name__ == '__main__':
     pair.main(test_not_ready, test_forced, test_both_fail, test_import_runs,
               test_agent_is_slow, test_move_is_final, test_import_ends_late,
-              test_two_arbiters)
+              test_two_arbiters, test_handover_during_import)

@@ -153,11 +153,12 @@ tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
                                      .imports = t->imports,
                                      .n_pools = t->n_pools};
   for (unsigned p = 0; p < t->n_pools; p++)
-    report->pools[p] =
-        (struct tl_reported_pool){.guid = t->pools[p].guid,
-                                  .imported_txg = t->pools[p].imported_txg,
-                                  .away = t->pools[p].place == TL_POOL_AWAY,
-                                  .vdevs = count_vdevs (&t->pools[p])};
+    report->pools[p] = (struct tl_reported_pool){
+        .guid = t->pools[p].guid,
+        .imported_txg = t->pools[p].imported_txg,
+        .away = t->pools[p].place == TL_POOL_AWAY,
+        .importing = t->pools[p].place == TL_POOL_IMPORTING,
+        .vdevs = count_vdevs (&t->pools[p])};
 }
 
 /* ---- The other machine ---- */
@@ -181,6 +182,16 @@ find_reported (const struct tl_agent_report *report, uint64_t guid)
     if (report->pools[p].guid == guid)
       return &report->pools[p];
   return NULL;
+}
+
+bool
+takeover_peer_imports (const struct tl_takeover *t,
+                       const struct tl_pool_facts *pool)
+{
+  const struct tl_reported_pool *known =
+      find_reported (&t->peer.report, pool->guid);
+
+  return known && known->importing;
 }
 
 /* zpool may hang beside a pool whose log waits.  Then its last list and the

@@ -65,6 +65,10 @@ bool takeover_has_last_export (const struct tl_pool_facts *pool);
 enum tl_fact takeover_peer_objects (const struct tl_takeover *takeover,
                                     const struct tl_pool_facts *pool);
 
+/* Does the peer's last report, however old, show an unfinished import? */
+bool takeover_peer_imports (const struct tl_takeover *takeover,
+                            const struct tl_pool_facts *pool);
+
 /* Could the other machine serve the pools after a crash, or a PLANNED move? */
 enum tl_fact takeover_peer_ready (const struct tl_takeover *takeover,
                                   bool planned);

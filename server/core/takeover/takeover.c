@@ -65,7 +65,7 @@ import_by_command (const struct tl_takeover *t,
   enum tl_fact there = tl_takeover_peer_has (t, pool);
 
   if (pool->label == TL_LABEL_EXPORTED && t->node.handed_over &&
-      there != TL_YES)
+      there != TL_YES && !takeover_peer_imports (t, pool))
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   if (there == TL_NO)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
@@ -142,6 +142,17 @@ may_have_stayed (const struct tl_takeover *t, const struct tl_pool_facts *pool)
          tl_takeover_peer_has (t, pool) == TL_UNKNOWN;
 }
 
+/* F6.  The labels say "exported" until an import is nearly complete.  It can
+ * outlive its agent, so only a newer report ends the wait.
+ */
+static bool
+peer_still_imports (const struct tl_takeover *t,
+                    const struct tl_pool_facts *pool)
+{
+  return t->node.handed_over && t->node.connected &&
+         takeover_peer_imports (t, pool);
+}
+
 static struct tl_decision
 get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
@@ -164,6 +175,10 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
     return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
   if (off && t->fence != TL_FENCE_RESERVATION)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
+  if (t->fence != TL_FENCE_RESERVATION && peer_still_imports (t, pool))
+    return t->progress.report_awaited
+               ? decide (TL_STEP_SKIP, TL_BECAUSE_PEER_IMPORTS)
+               : decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
   if (t->fence == TL_FENCE_RESERVATION)
     return t->dry_run && pool->stage != TL_FENCE_BEGINS
                ? decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE)

@@ -92,6 +92,9 @@ static const struct {
                                  "the other machine has not exported the pool"},
     [TL_BECAUSE_IMPORTING] = {"importing",
                               "an earlier import has not finished"},
+    [TL_BECAUSE_PEER_IMPORTS] =
+        {"peer-imports", "the other machine last reported an unfinished import "
+                         "of the pool; see twinlog-pools there"},
     [TL_BECAUSE_POOL_SUSPENDED] = {"pool-suspended",
                                    "the pool cannot reach its disks"},
     [TL_BECAUSE_STRANGER_KEY] = {"foreign-key",

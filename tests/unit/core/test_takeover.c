@@ -77,6 +77,49 @@ START_TEST (idle_peer_stays_on)
 }
 END_TEST
 
+static void
+handed_over_during_import (void)
+{
+  begin_command (primary_of_two);
+  t.node.handed_over = true;
+  pools[0].label = TL_LABEL_EXPORTED;
+  peer_reports ();
+  t.peer.report.quiet = false;
+  t.peer.report.n_pools = 1;
+  t.peer.report.pools[0] =
+      (struct tl_reported_pool){.guid = pools[0].guid, .importing = true};
+}
+
+START_TEST (handover_waits_for_the_peers_import)
+{
+  handed_over_during_import ();
+  does (AWAIT_REPORT);
+  because (SKIP, PEER_IMPORTS);
+  t.peer.report.view--;
+  t.peer.age = 10 * TL_REPORT_VALID;
+  t.peer.current = false;
+  because (SKIP, PEER_IMPORTS);
+  t.fence = TL_FENCE_OFF;
+  because (SKIP, PEER_IMPORTS);
+  t.power = TL_POWER_OFF;
+  next_is (IMPORT_FORCED);
+
+  handed_over_during_import ();
+  t.peer.report.pools[0].guid++;
+  next_is (IMPORT);
+
+  handed_over_during_import ();
+  does (AWAIT_REPORT);
+  t.peer.report.pools[0].importing = false;
+  next_is (IMPORT);
+
+  handed_over_during_import ();
+  t.node.connected = t.peer.current = false;
+  does (CONFIRM);
+  next_is (POWER_OFF);
+}
+END_TEST
+
 /* An old winner may have powered this machine off, and be importing. */
 START_TEST (claim_is_no_fence)
 {
@@ -333,8 +376,8 @@ END_TEST
 
 UNIT_MAIN ("takeover", confirm_then_power_then_import,
            failed_fence_ends_the_attempt, powers_off_once_in_a_view,
-           idle_peer_stays_on, claim_is_no_fence,
-           spares_the_copy_of_another_volume, label_decides,
+           idle_peer_stays_on, handover_waits_for_the_peers_import,
+           claim_is_no_fence, spares_the_copy_of_another_volume, label_decides,
            claim_ends_with_the_peers_turn, one_pool_fails, primary_that_lives,
            primary_returns_in_the_grace, arbiter_before_power,
            power_before_promotion_without_arbiter, served_already, dry_runs,
