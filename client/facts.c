@@ -69,6 +69,8 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
       .suspended = status_is_true (node, "suspended"),
       .handed_over = status_is_true (node, "handed-over"),
       .arbiter = status_is_true (node, "arbiter"),
+      .arbiter_fails =
+          json_is_false (json_object_get (node, "arbiter-answers")),
       .may_promote = status_is_true (node, "may-promote"),
       .may_promote_fenced = status_is_true (node, "may-promote-fenced"),
       .may_promote_restored = status_is_true (node, "may-promote-restored"),

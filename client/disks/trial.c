@@ -27,7 +27,6 @@
 #define NVME_READ 0x02
 #define NVME_IDENTIFY 0x06
 #define NVME_REGISTER 0x0d
-#define NVME_RELEASE 0x15
 
 static struct {
   enum trial_command command;
@@ -109,29 +108,19 @@ transfer (bool writes, uint64_t offset, void *data, unsigned length)
   return send_scsi (cdb, sizeof cdb, writes, data, length);
 }
 
-/* Each of these needs the key already, so none can add a registration.  The
- * check replaces the key by itself.  NVMe's type 3 is SCSI's type 5.
- */
+/* It replaces the key by itself, and so cannot add a registration. */
 static enum tl_result
 send_key (void)
 {
-  bool releases = job.command == TRIAL_RELEASE;
   uint64_t key = job.nvme ? htole64 (job.key) : htobe64 (job.key);
-  uint64_t list[3] = {key, job.command == TRIAL_CHECK_KEY ? key : 0};
-  unsigned char cdb[10] = {SCSI_RESERVE_OUT, releases ? 2 : 0,
-                           releases ? 5 : 0, [8] = sizeof list};
+  uint64_t list[3] = {key, key};
+  unsigned char cdb[10] = {SCSI_RESERVE_OUT, [8] = sizeof list};
 
   if (!job.nvme)
     return send_scsi (cdb, sizeof cdb, true, list, sizeof list);
-  if (releases)
-    return send_nvme (
-        false,
-        (struct nvme_passthru_cmd){.opcode = NVME_RELEASE, .cdw10 = 3 << 8},
-        list, 8);
-  return send_nvme (false,
-                    (struct nvme_passthru_cmd){.opcode = NVME_REGISTER,
-                                               .cdw10 = list[1] ? 2 : 1},
-                    list, 16);
+  return send_nvme (
+      false, (struct nvme_passthru_cmd){.opcode = NVME_REGISTER, .cdw10 = 2},
+      list, 16);
 }
 
 /* ---- The write ---- */

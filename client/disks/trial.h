@@ -11,8 +11,6 @@
 enum trial_command {
   TRIAL_WRITE,     /* 4 KiB that ZFS does not use, with their own content */
   TRIAL_CHECK_KEY, /* refused unless the path is registered with the key */
-  TRIAL_RELEASE,
-  TRIAL_UNREGISTER,
 };
 
 struct trial_path {

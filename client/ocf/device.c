@@ -6,7 +6,7 @@
 #include "attach/device.h"
 #include "attach/lock.h"
 #include "lib/clock.h"
-#include "disks/disks.h"
+#include "takeover/leftover.h"
 
 #include "core/exit.h"
 
@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #define SCAN_LIMIT 20000 /* milliseconds */
+#define KEYS_LIMIT 2000
 
 static const char meta_data[] =
     "<?xml version='1.0'?>\n"
@@ -80,17 +81,36 @@ attach (const char *volume, char said[OCF_LINE])
   return ocf_run (argv, 0, said);
 }
 
+/* Such a reservation makes the import fail with an I/O error.  The disks of
+ * other pools have other keys.
+ */
+static void
+name_reservations (const char *volume, struct scan *scan)
+{
+  char line[DISK_PATH_SIZE];
+  struct resource r;
+
+  resource_open (&r, volume);
+  for (unsigned p = 0; p < scan->n; p++)
+    if ((r.status || resource_ask (&r)) &&
+        leftover_find (keys_of_status (r.status), &scan->pools[p],
+                       earlier (ocf_time_left () / 8, KEYS_LIMIT) + 1, line))
+      ocf_log ("%s", line);
+  resource_close (&r);
+}
+
 /* ZFS partitions each disk that it is given.  If the other machine did that
  * after this one had booted, the import would fail here with an I/O error.
  */
 static void
-reread_partitions (void)
+look_at_disks (const char *volume)
 {
   int64_t limit = earlier (ocf_time_left () / 2, SCAN_LIMIT);
   struct scan scan = {0};
   char said[OCF_LINE];
 
   scan_disks ("/dev/disk/by-id", true, limit, &scan);
+  name_reservations (volume, &scan);
   scan_clear (&scan);
   /* The import finds the partitions only by their links. */
   ocf_run ((const char *[]){"udevadm", "settle", NULL}, limit / 2 + 1, said);
@@ -104,7 +124,7 @@ start (const char *volume)
 
   if (status != OCF_SUCCESS)
     return status;
-  reread_partitions ();
+  look_at_disks (volume);
   /* Some kernels lack the module, or need only ublk: attach says so. */
   if (access ("/sys/module/nbd", F_OK) != 0)
     ocf_run ((const char *[]){"modprobe", "nbd", NULL}, 0, said);

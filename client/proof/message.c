@@ -17,27 +17,24 @@ round_json (const struct round *round)
         paths, json_pack ("[o, i, i, o]", tl_json_string (round->paths[i].name),
                           (int)is->paths[i].control, (int)is->paths[i].trial,
                           tl_json_string (round->paths[i].why)));
-  return json_pack ("[o, o, o, o, b, i, i, b, o, o]", tl_decimal_json (is->id),
-                    tl_decimal_json (is->view), tl_decimal_json (is->pool),
-                    tl_decimal_json (is->disk), is->optional, (int)is->step,
-                    (int)is->outcome, round->unclean,
-                    tl_json_string (round->why), paths);
+  return json_pack ("[o, o, o, o, b, i, i, b, o, o, o]",
+                    tl_decimal_json (is->id), tl_decimal_json (is->view),
+                    tl_decimal_json (is->pool), tl_decimal_json (is->disk),
+                    is->optional, (int)is->step, (int)is->outcome,
+                    round->unrecorded, tl_json_string (round->why), paths,
+                    tl_decimal_json (is->joined_at));
 }
 
 void
 proof_report (const struct watcher *w, json_t *report)
 {
   const struct prover *p = &w->prover;
-  bool registering =
-      proof_invites (p) || (p->owes_here && w->now < p->pending_until);
 
-  if (p->request || (w->m->facts.admitted && !w->turn.primary))
+  if (p->request)
     inspect_found (report, TL_FINDING_BUSY, "%s", "");
   json_object_set_new (
       report, "proof",
-      json_pack ("{s:i, s:b, s:b, s:o*}", "version", TL_PROOF_VERSION,
-                 "registers", p->request || p->owes_here, "registering",
-                 registering, "round",
+      json_pack ("{s:i, s:o*}", "version", TL_PROOF_VERSION, "round",
                  p->round.is.id ? round_json (&p->round) : NULL));
 }
 
@@ -72,27 +69,28 @@ read_paths (const json_t *paths, struct round *round)
 void
 proof_of_report (const json_t *report, struct round *round)
 {
-  json_t *id, *view, *pool, *disk, *paths;
-  int optional, step, outcome, unclean;
+  json_t *id, *view, *pool, *disk, *paths, *joined_at;
+  int optional, step, outcome, unrecorded;
   const char *why;
 
   *round = (struct round){0};
   if (!proof_is_spoken (report) ||
       json_unpack (json_object_get (report, "proof"),
-                   "{s:[o, o, o, o, b, i, i, b, s, o]}", "round", &id, &view,
-                   &pool, &disk, &optional, &step, &outcome, &unclean, &why,
-                   &paths) != 0 ||
+                   "{s:[o, o, o, o, b, i, i, b, s, o, o]}", "round", &id, &view,
+                   &pool, &disk, &optional, &step, &outcome, &unrecorded, &why,
+                   &paths, &joined_at) != 0 ||
       (unsigned)step > TL_PROOF_END || (unsigned)outcome >= TL_PROOF_OUTCOMES)
     return;
   round->is =
       (struct tl_proof_round){.id = report_number_of (id),
+                              .joined_at = report_number_of (joined_at),
                               .view = report_number_of (view),
                               .pool = report_number_of (pool),
                               .disk = report_number_of (disk),
                               .optional = optional,
                               .step = (enum tl_proof_step)step,
                               .outcome = (enum tl_proof_outcome)outcome};
-  round->unclean = unclean;
+  round->unrecorded = unrecorded;
   snprintf (round->why, DISK_WHY, "%s", why);
   if (!read_paths (paths, round))
     *round = (struct round){0};
@@ -114,11 +112,11 @@ static const struct {
                                   "an accepted command had no effect"},
     [TL_PROOF_MISSING] = {"disk-missing", "the disk was not found",
                           "check its cable, or replace it"},
-    [TL_PROOF_ARBITER_NEEDED] =
-        {"arbiter-needed", "a reservation could cost the standby its arbiter",
-         "twinlog arbiter status must show three disks there"},
+    [TL_PROOF_NOT_RESERVED] = {"not-reserved",
+                               "the serving machine has not reserved the disk",
+                               "see twinlog check"},
     [TL_PROOF_HAS_KEY] =
-        {"has-key", "the disk has a key that is not the proof's",
+        {"has-key", "the disk has a key of neither machine",
          "see \"Clearing a reservation\" in twinlog-recovery(7)"},
     [TL_PROOF_COMMAND_FAILED] = {"command-failed", "a command failed"},
     [TL_PROOF_PATH_UNREGISTERED] = {"path-unregistered",

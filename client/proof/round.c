@@ -1,26 +1,13 @@
-/* The steps of one round: rules P2 to P4 of twinlog-takeover(7). */
+/* The steps of one round: rules P2 and P3 of twinlog-takeover(7). */
 #include "takeover/watcher.h"
 #include "lib/status.h"
-#include "lib/clock.h"
 
 #include <string.h>
-#include <sys/stat.h>
 
-const struct disk *
-proof_find (const struct machine *m, uint64_t guid, const struct tl_leaf **leaf)
-{
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    for (unsigned i = 0; i < m->pools[p].is.n; i++)
-      if (m->pools[p].is.disks[i].guid == guid) {
-        *leaf = &m->pools[p].is.leaves[i];
-        return &m->pools[p].is.disks[i];
-      }
-  return NULL;
-}
-
-struct tl_proof_seen
-proof_send (const struct machine *m, struct disk *disk,
-            enum reservation_command command)
+/* Send COMMAND to DISK alone, which gets its WHY. */
+static struct tl_proof_seen
+send_command (const struct machine *m, struct disk *disk,
+              enum reservation_command command)
 {
   struct tl_leaf leaf = {.found = true};
   struct labelled alone = {.disks = disk, .leaves = &leaf, .n = 1};
@@ -31,56 +18,20 @@ proof_send (const struct machine *m, struct disk *disk,
   return (struct tl_proof_seen){.result = result, .keys = leaf.keys};
 }
 
-/* ---- The disk and the arbiter ---- */
-
-static enum tl_fact
-is_on_disk (const char *path, const struct disk *disk)
+static enum tl_result
+find (const struct machine *m, struct prover *prover)
 {
-  struct block part, whole;
-  struct stat st;
+  for (unsigned p = 0; p < m->facts.n_pools; p++) {
+    const struct labelled *pool = &m->pools[p].is;
 
-  if (block_find (path, &part) && block_find (disk->whole, &whole))
-    return block_same (block_whole (part), whole) ? TL_YES : TL_NO;
-  return stat (path, &st) == 0 && S_ISREG (st.st_mode) ? TL_NO : TL_UNKNOWN;
-}
-
-static unsigned
-count_answering (const struct tl_node_config *config)
-{
-  struct ucred who;
-  struct run run;
-  json_t *status;
-  unsigned n;
-
-  if (!config || !config->arbiter_disks ||
-      !in_force_node_user (config->control, &who))
-    return 0;
-  run = fence_ask_arbiter (config, &who, "status", "--json", PROOF_LIMIT);
-  status = json_loads (run.output, 0, NULL);
-  n = (unsigned)json_integer_value (json_object_get (status, "answering"));
-  json_decref (status);
-  run_clear (&run);
-  return n;
-}
-
-static struct tl_proof_seen
-find (const struct machine *m, struct prover *p)
-{
-  const char *arbiter = json_string_value (json_object_get (
-      json_object_get (m->status, "parameters"), "arbiter-disks"));
-  const struct tl_leaf *leaf;
-  const struct disk *disk = proof_find (m, p->round.is.disk, &leaf);
-  struct tl_proof_seen seen = {.result = TL_RESULT_DONE};
-
-  if (!disk || !leaf->found)
-    return (struct tl_proof_seen){.result = TL_RESULT_FAILED};
-  p->disk = *disk;
-  if (arbiter) {
-    seen.arbiter_disks = strchr (arbiter, ' ') ? 3 : 1;
-    seen.arbiter_answering = count_answering (m->config);
-    seen.has_arbiter = is_on_disk (arbiter, disk);
+    for (unsigned i = 0; i < pool->n; i++)
+      if (pool->disks[i].guid == prover->round.is.disk &&
+          pool->leaves[i].found) {
+        prover->disk = pool->disks[i];
+        return TL_RESULT_DONE;
+      }
   }
-  return seen;
+  return TL_RESULT_FAILED;
 }
 
 /* ---- Paths ---- */
@@ -148,36 +99,6 @@ check_paths (const struct machine *m, struct disk *disk)
 
 /* ---- The steps ---- */
 
-static enum tl_result
-write_and_admit (struct watcher *w)
-{
-  enum tl_result result = write_paths (&w->prover);
-
-  if (result != TL_RESULT_DONE || proof_admit (w->m))
-    return result;
-  snprintf (w->prover.disk.why, DISK_WHY,
-            "cannot write to /var/lib/twinlog: %m");
-  return TL_RESULT_FAILED;
-}
-
-static enum tl_result
-register_key (struct watcher *w)
-{
-  struct prover *p = &w->prover;
-  int64_t began = clock_milliseconds ();
-  enum tl_result result;
-
-  if (!proof_owe (w, false, true))
-    return TL_RESULT_FAILED;
-  result = proof_send (w->m, &p->disk, RESERVATION_REGISTER).result;
-  if (result == TL_RESULT_FAILED &&
-      clock_milliseconds () >= began + PROOF_LIMIT)
-    p->pending_until = clock_milliseconds () + PROOF_IN_FLIGHT;
-  else
-    proof_owe (w, false, false);
-  return result;
-}
-
 static struct tl_proof_seen
 take_step (struct watcher *w)
 {
@@ -187,29 +108,22 @@ take_step (struct watcher *w)
 
   switch (round->is.step) {
   case TL_PROOF_FIND:
-    return find (m, p);
+    return (struct tl_proof_seen){.result = find (m, p)};
   case TL_PROOF_CONTROL:
-    return (struct tl_proof_seen){.result = write_and_admit (w)};
   case TL_PROOF_TRY:
     return (struct tl_proof_seen){.result = write_paths (p)};
-  case TL_PROOF_REGISTER:
   case TL_PROOF_JOIN:
-    return (struct tl_proof_seen){.result = register_key (w)};
+    return send_command (m, &p->disk, RESERVATION_REGISTER);
   case TL_PROOF_PREEMPT:
-    return proof_send (m, &p->disk, RESERVATION_PREEMPT);
+    return send_command (m, &p->disk, RESERVATION_PREEMPT);
   case TL_PROOF_CHECK_PATHS:
     return (struct tl_proof_seen){.result = check_paths (m, &p->disk)};
-  case TL_PROOF_RESERVE:
-    return proof_send (m, &p->disk, RESERVATION_RESERVE);
   case TL_PROOF_RECORD:
-    round->unclean |=
+    round->unrecorded =
         !proof_record (m, round->is.disk, tl_proof_fences (round->is.outcome));
-    /* fall through */
-  case TL_PROOF_CLEAN:
-    round->unclean |= !proof_clean (w);
     return (struct tl_proof_seen){.result = TL_RESULT_DONE};
   default:
-    return proof_send (m, &p->disk, RESERVATION_READ);
+    return send_command (m, &p->disk, RESERVATION_READ);
   }
 }
 
@@ -217,13 +131,10 @@ void
 proof_steps (struct watcher *w, bool serves)
 {
   static const char *const commands[TL_PROOF_END] = {
-      [TL_PROOF_REGISTER] = ", register",
-      [TL_PROOF_READ_ALONE] = ", register",
       [TL_PROOF_JOIN] = ", register",
-      [TL_PROOF_PREEMPT] = ", preempt",
       [TL_PROOF_READ_BOTH] = ", the standby's registration",
-      [TL_PROOF_RESERVE] = ", reserve",
-      [TL_PROOF_READ_HELD] = ", preempt and reserve"};
+      [TL_PROOF_PREEMPT] = ", preempt",
+      [TL_PROOF_READ_ALONE] = ", preempt"};
   struct prover *p = &w->prover;
   struct round *round = &p->round;
 
@@ -236,9 +147,9 @@ proof_steps (struct watcher *w, bool serves)
     seen = take_step (w);
     why = seen.result == TL_RESULT_DONE ? "" : p->disk.why;
     tl_proof_done (&round->is, seen);
-    if (round->is.step == TL_PROOF_JOIN)
-      proof_owe (w, true, false);
-    if (round->is.step == TL_PROOF_CLEAN && (step != TL_PROOF_TRY || why[0]))
+    if (step == TL_PROOF_PREEMPT && p->disk.no_abort)
+      snprintf (round->why, DISK_WHY, "but the disk lacks PREEMPT AND ABORT");
+    if (round->is.step == TL_PROOF_RECORD && (step != TL_PROOF_TRY || why[0]))
       snprintf (round->why, DISK_WHY, "on %.63s%s%s%.150s",
                 command_word (w->m->status, "node"), commands[step] ?: "",
                 why[0] ? ": " : "", why);

@@ -47,6 +47,7 @@ finish (struct watcher *w, const char *why)
   json_decref (p->tested);
   p->request = NULL;
   p->tested = NULL;
+  w->keys_at = 0; /* F5 removes the key of an unfinished round */
   p->round = (struct round){0};
 }
 
@@ -81,9 +82,9 @@ end_round (struct watcher *w)
 
   if (!tell (p, proof_result (&p->round, name, &p->disk)))
     finish (w, "cannot write to /run");
-  else if (p->round.unclean)
-    finish (w, "the clean-up of the last disk has failed; see the log of "
-               "twinlog-pools on both machines");
+  else if (p->round.unrecorded)
+    finish (w, "the standby could not store the last result; see the log of "
+               "twinlog-pools there");
   p->round = (struct round){0};
 }
 
@@ -141,12 +142,10 @@ follow_peer (struct watcher *w, bool serves)
   struct round peer;
 
   proof_of_report (node_peer_report (w->m), &peer);
-  objection = tl_proof_follow (&w->m->facts, serves, p->owes, &next, &peer.is);
+  objection =
+      tl_proof_follow (&w->m->facts, serves, (uint64_t)w->now, &next, &peer.is);
   if (next.id == p->round.is.id && next.step == p->round.is.step)
     return objection;
-  /* The serving machine may reserve before it notices. */
-  if (!next.id && !serves && p->owes && p->pending_until < w->now + PROOF_LIMIT)
-    p->pending_until = w->now + PROOF_LIMIT;
   p->round = peer;
   p->round.is = next;
   p->progress_at = w->now;
@@ -160,33 +159,18 @@ lead (struct watcher *w)
   const struct tl_takeover *t = &w->m->facts;
   enum tl_proof_objection objection =
       p->round.is.id ? follow_peer (w, true) : tl_proof_objection (t, true);
-  bool waits = p->owes || tl_proof_must_wait (t);
 
   if (!is_awaited (p->request))
     finish (w, "the command has exited");
   else if (objection != TL_PROOF_ALLOWED)
     finish (w, proof_objection_text (objection));
   else if (w->now > p->progress_at + STALL)
-    finish (w, waits && !p->round.is.id
-                   ? "a disk is still reserved; see \"Clearing a "
-                     "reservation\" in twinlog-recovery(7)"
-                   : "a machine is not ready; see twinlog check, and the log "
-                     "of twinlog-pools on the standby");
+    finish (w, "a machine is not ready; see twinlog check, and the log of "
+               "twinlog-pools on the standby");
   else if (p->round.is.step == TL_PROOF_END)
     end_round (w);
-  if (!p->request || p->round.is.id || waits)
-    return;
-  /* The first round needs the keys of all disks, from this turn. */
-  if (json_object_size (p->tested) == 0 && w->keys_read_at < w->now)
-    w->keys_at = 0;
-  else
+  if (p->request && !p->round.is.id)
     next_round (w);
-}
-
-bool
-proof_invites (const struct prover *p)
-{
-  return p->request && tl_proof_will_register (&p->round.is);
 }
 
 /* ---- Both machines ---- */
@@ -195,18 +179,14 @@ proof_invites (const struct prover *p)
 static void
 act (struct watcher *w, bool serves)
 {
-  struct prover *p = &w->prover;
   int lock = host_lock (w->m->options.volume, "lock", 0);
 
   if (lock == -1)
     return;
   look_at_pools (w);
-  if (!p->round.is.id)
-    proof_clean (w);
-  else if (tl_proof_objection (&w->m->facts, serves) == TL_PROOF_ALLOWED)
+  if (tl_proof_objection (&w->m->facts, serves) == TL_PROOF_ALLOWED)
     proof_steps (w, serves);
   close (lock);
-  proof_look_at_debt (w);
 }
 
 void
@@ -216,22 +196,16 @@ proof_turn (struct watcher *w, bool idle)
   const struct tl_proof_round *round = &p->round.is;
   uint64_t id = round->id;
   enum tl_proof_step step = round->step;
-  bool admitted = w->m->facts.admitted;
 
-  proof_look_at_admission (w->m, true);
-  if (admitted && !w->m->facts.admitted && w->turn.primary)
-    w->retry_at = w->now;
-  proof_look_at_debt (w);
   if (!p->request)
     accept_request (w);
   if (p->request)
     lead (w);
   else
     follow_peer (w, false);
-  if (idle && (round->id ? tl_proof_is_due (round, p->request)
-                         : p->owes && w->m->keys.own && w->now >= p->clean_at))
+  w->m->facts.on_trial = round->id != 0 || p->request;
+  if (idle && tl_proof_is_due (round, p->request))
     act (w, p->request);
-  w->m->facts.on_trial = round->id != 0 && !p->request;
   if (round->id != id || round->step != step)
     w->report_at = 0;
 }

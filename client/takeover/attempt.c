@@ -1,5 +1,6 @@
 /* One attempt: read the facts, ask the core, take the step, and again. */
 #include "takeover/loss.h"
+#include "takeover/leftover.h"
 #include "lib/clock.h"
 
 #include <string.h>
@@ -36,6 +37,23 @@ skip (struct machine *m, struct tl_decision decision)
 }
 
 static enum tl_result
+import (struct machine *m, struct tl_decision decision)
+{
+  bool reserves = m->facts.fence == TL_FENCE_RESERVATION;
+  char line[DISK_PATH_SIZE];
+  enum tl_result result;
+
+  if (reserves)
+    fence_name_gaps (m, decision.pool);
+  result = zfs_import (m, decision);
+  if (result != TL_RESULT_DONE && !reserves &&
+      leftover_find (m->keys, &m->pools[decision.pool].is, DISK_LIMIT / 3,
+                     line))
+    lack (m, "%s", line);
+  return result;
+}
+
+static enum tl_result
 take_step (struct machine *m, struct tl_decision decision)
 {
   switch (decision.step) {
@@ -52,7 +70,7 @@ take_step (struct machine *m, struct tl_decision decision)
     return fence_scan (m, decision.pool);
   case TL_STEP_IMPORT:
   case TL_STEP_IMPORT_FORCED:
-    return zfs_import (m, decision);
+    return import (m, decision);
   case TL_STEP_ACCEPT_LOSS:
   case TL_STEP_ACCEPT_LOSS_FENCED:
     return loss_accept (m, decision.step == TL_STEP_ACCEPT_LOSS_FENCED);
@@ -105,9 +123,13 @@ decide (struct machine *m)
   tl_takeover_note_mark (t);
   if (t->power == TL_POWER_COMMAND || t->fence == TL_FENCE_COMMAND)
     node_look_at_others (m);
-  for (unsigned p = 0; p < t->n_pools; p++)
-    if (!t->pools[p].settled)
-      pool_look (m, p, false);
+  for (unsigned p = 0; p < t->n_pools; p++) {
+    if (t->pools[p].settled)
+      continue;
+    pool_look (m, p, false);
+    if (t->fence == TL_FENCE_RESERVATION)
+      fence_look (m, p);
+  }
   return tl_takeover_next (t);
 }
 

@@ -124,6 +124,10 @@ failover (struct machine *m)
     inform ("this node is Primary already");
   if (o->fenced)
     inform ("the other machine is off, as --fenced says");
+  /* F5 needs the pools before the promotion. */
+  if (m->facts.fence == TL_FENCE_RESERVATION && !m->facts.named &&
+      m->facts.node.role != TL_PRIMARY)
+    claims_recall (m);
   return o->accept_loss ? goal_accept_loss (m)
                         : goal_take (m, TL_GOAL_FAILOVER);
 }

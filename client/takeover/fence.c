@@ -1,7 +1,6 @@
-/* The steps of the fence: F1 to F6 of twinlog-takeover(7). */
+/* The steps of the fence: F1 to F7 of twinlog-takeover(7). */
 #include "takeover/machine.h"
 #include "lib/status.h"
-#include "proof/proof.h"
 
 #include "state/state.h"
 
@@ -140,6 +139,58 @@ fence_power_off (struct machine *m)
 }
 
 void
+fence_look (struct machine *m, unsigned p)
+{
+  struct labelled *pool = &m->pools[p].is;
+
+  for (unsigned i = 0; i < pool->n; i++)
+    pool->leaves[i].aborting =
+        pool->leaves[i].found && reservation_is_aborting (&pool->disks[i]);
+}
+
+void
+fence_name_gaps (const struct machine *m, unsigned p)
+{
+  const struct labelled *pool = &m->pools[p].is;
+
+  for (unsigned i = 0; i < pool->n && !m->options.dry_run; i++) {
+    const struct disk *disk = &pool->disks[i];
+
+    if (pool->leaves[i].in_fence || pool->leaves[i].distributed)
+      continue;
+    if (pool->leaves[i].found)
+      inform ("%s is outside the fence of pool %s", disk->whole, pool->name);
+    else
+      inform ("the missing disk %" PRIu64 " is outside the fence of pool %s",
+              disk->guid, pool->name);
+  }
+}
+
+/* One line, however many disks have the weakness. */
+static void
+name_weak_disks (const struct labelled *pool, enum reservation_command command,
+                 const bool *done)
+{
+  bool preempts = command == RESERVATION_PREEMPT;
+  const struct disk *first = NULL;
+  unsigned n = 0;
+
+  for (unsigned i = 0; i < pool->n; i++)
+    if (done[i] && (preempts ? pool->disks[i].no_abort
+                             : command == RESERVATION_REGISTER &&
+                                   pool->disks[i].no_aptpl)) {
+      first = first ?: &pool->disks[i];
+      n++;
+    }
+  if (first)
+    inform ("  %u of them, such as %s, %s", n, first->whole,
+            preempts ? "lack PREEMPT AND ABORT: a write that is stuck there "
+                       "can outlast the fence"
+                     : "lack APTPL: the reservation does not survive a loss of "
+                       "their power");
+}
+
+bool
 fence_disks (struct machine *m, struct tl_decision decision)
 {
   static const struct {
@@ -151,16 +202,20 @@ fence_disks (struct machine *m, struct tl_decision decision)
       [TL_STEP_PREEMPT] = {RESERVATION_PREEMPT,
                            "fencing: removing the peer's key from"},
       [TL_STEP_RESERVE] = {RESERVATION_RESERVE, "fencing: reserving"},
+      [TL_STEP_HOLD] = {RESERVATION_REGISTER,
+                        "the peer has admitted it: registering on"},
+      [TL_STEP_EVICT] = {RESERVATION_EVICT,
+                         "the peer needs no key: removing it from"},
       [TL_STEP_GIVE_BACK] = {RESERVATION_REGISTER,
                              "this machine has no pool: registering on"},
       [TL_STEP_RELEASE] = {RESERVATION_CLEAR,
-                           "the peer has no pool: clearing the reservation of"},
+                           "this machine has no pool: releasing"},
   };
   const char *doing = steps[decision.step].doing;
   struct labelled *pool = &m->pools[decision.pool].is;
   enum tl_result *results = allocate (pool->n, sizeof *results);
   bool *use = allocate (pool->n, sizeof *use);
-  bool watches = m->facts.goal == TL_GOAL_WATCH;
+  bool watches = m->facts.goal == TL_GOAL_WATCH, all = true;
   int64_t limit = DISK_LIMIT;
   unsigned n = 0;
 
@@ -172,18 +227,25 @@ fence_disks (struct machine *m, struct tl_decision decision)
     n += use[i];
   }
   if (decision.step == TL_STEP_REGISTER)
-    proof_look_at_admission (m, false);
+    keys_look_at_admission (m, false);
   if (decision.step == TL_STEP_REGISTER && !m->options.dry_run)
-    proof_yield (m, pool->guid);
+    release_forget (m, pool->guid);
   if (doing ? announce (m, "%s %u of the %u disks of pool %s", doing, n,
                         pool->n, pool->name)
             : true)
     reservation_hurry (steps[decision.step].command, m->keys, pool, use, limit,
                        results);
-  for (unsigned i = 0; i < pool->n; i++)
-    if (use[i] && results[i] != TL_RESULT_DONE && (doing || !watches))
+  for (unsigned i = 0; i < pool->n; i++) {
+    if (!use[i] || results[i] == TL_RESULT_DONE)
+      continue;
+    all = use[i] = false;
+    if (doing || !watches)
       inform ("  %s: %s", pool->disks[i].whole, pool->disks[i].why);
+  }
+  if (decision.step != TL_STEP_GIVE_BACK)
+    name_weak_disks (pool, steps[decision.step].command, use);
   tl_takeover_done (&m->facts, decision, TL_RESULT_DONE, results);
   free (results);
   free (use);
+  return all;
 }

@@ -1,5 +1,5 @@
-/* twinlog-pools --follow: rules T2 to T6, T12, T13 and F5 of
- * twinlog-takeover(7). */
+/* twinlog-pools --follow: rules T2 to T6, T12 and T13 of twinlog-takeover(7).
+ */
 #include "takeover/loss.h"
 #include "lib/clock.h"
 #include "takeover/wake.h"
@@ -15,7 +15,7 @@
 
 /* Milliseconds. */
 #define TURN 200          /* for the facts that come without an event */
-#define SHORT_TURN 20     /* while a crash would not be taken over (P7) */
+#define SHORT_TURN 20     /* while a crash would not be taken over (F7) */
 #define LONG_TURN 1000    /* beside a takeover, which needs the CPU */
 #define READY_AFTER 60000 /* a start waits this long for a Primary */
 
@@ -73,30 +73,6 @@ reset (struct watcher *w, enum tl_reason reason)
   host_reset ();
 }
 
-/* F5, under the lock: no import may begin between the look and the command. */
-static void
-free_disks (struct watcher *w, struct tl_decision decision)
-{
-  struct machine *m = w->m;
-  int lock = host_lock (m->options.volume, "lock", 0);
-  struct tl_decision again;
-
-  if (lock == -1)
-    return;
-  look_at_pools (w);
-  w->keys_at = 0;
-  look_at_disks (w);
-  again = tl_takeover_next (&m->facts);
-  if (again.step == decision.step && again.pool == decision.pool) {
-    fence_disks (m, decision);
-    if (decision.step == TL_STEP_GIVE_BACK)
-      m->pools[decision.pool].registered_at = w->now;
-  }
-  close (lock);
-  forget_keys (&m->pool_facts[decision.pool]);
-  w->keys_at = clock_milliseconds () + KEYS_ALERT;
-}
-
 static void
 act (struct watcher *w, struct tl_decision decision)
 {
@@ -121,7 +97,11 @@ act (struct watcher *w, struct tl_decision decision)
     return;
   case TL_STEP_GIVE_BACK:
   case TL_STEP_RELEASE:
-    free_disks (w, decision);
+  case TL_STEP_EVICT:
+  case TL_STEP_ANNOUNCE:
+  case TL_STEP_ADMIT:
+  case TL_STEP_HOLD:
+    keys_act (w, decision);
     return;
   case TL_STEP_RESET:
     reset (w, decision.reason);
@@ -207,7 +187,8 @@ uptime (void)
 static int
 turn_after (struct watcher *w, struct tl_decision decision)
 {
-  if (proof_invites (&w->prover))
+  if (w->m->facts.announced || decision.step == TL_STEP_GIVE_BACK ||
+      decision.step == TL_STEP_ADMIT)
     return SHORT_TURN;
   return w->worker && w->worker_goal == TL_GOAL_FOLLOW && !w->turn.tried &&
                  decision.reason == TL_BECAUSE_BUSY
@@ -239,6 +220,9 @@ goal_follow (struct machine *m)
     idle = next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT;
     write_through_turn (&w, idle);
     proof_turn (&w, idle);
+    if (idle)
+      release_turn (&w);
+    w.keys_are_new = false;
     if (prober_turn (&w.probes, m->status, m->settings.config.control))
       w.report_at = 0;
     changed = next.step != last.step || next.reason != last.reason;

@@ -85,6 +85,7 @@ goal_leave (struct machine *m)
   resize_prepare (m);
   if (goal_give (m, TL_GOAL_LEAVE) != TL_DONE)
     return TL_FAILED;
+  release_disks (m);
   if (!m->facts.progress.given || m->options.dry_run)
     return TL_DONE;
   close (m->lock); /* the agent lists nothing beside an attempt */

@@ -28,7 +28,7 @@ track (const struct watcher *w, int64_t *since, bool holds)
     *since = holds ? w->now : 0;
 }
 
-static void
+void
 look_at_node (struct watcher *w)
 {
   struct machine *m = w->m;
@@ -83,7 +83,7 @@ void
 forget_keys (struct tl_pool_facts *pool)
 {
   for (unsigned i = 0; i < pool->n_leaves; i++) {
-    pool->leaves[i].read = false;
+    pool->leaves[i].read = pool->leaves[i].in_fence = false;
     pool->leaves[i].readable = TL_UNKNOWN;
   }
 }
@@ -162,8 +162,9 @@ look_at_disks (struct watcher *w)
       const struct tl_leaf *leaf = &pool->leaves[i];
 
       answers = answers || leaf->read;
-      alert = alert || (leaf->read && leaf->keys.holder != TL_HOLDER_NONE &&
-                        node->connected);
+      /* The old primary awaits the end of the peer's fence. */
+      alert = alert ||
+              (away && leaf->keys.holder == TL_HOLDER_SELF && node->connected);
     }
     if (!away && !answers) {
       silent = true;
@@ -173,6 +174,7 @@ look_at_disks (struct watcher *w)
     alert = alert || (!away && (node->role != TL_PRIMARY || node->suspended));
   }
   w->keys_read_at = w->now = clock_milliseconds ();
+  w->keys_are_new = true;
   m->disks_silent = silent;
   w->keys_at = w->now + (alert ? KEYS_ALERT : KEYS_QUIET);
   look_at_pools (w);
@@ -245,8 +247,11 @@ look_all (struct watcher *w)
   look_at_txgs (w);
   look_after_attempt (w);
   t->due = w->retry_at != 0 && w->now >= w->retry_at;
-  if (!t->due || t->node.role != TL_PRIMARY || t->serving || t->node.suspended)
+  /* After a handover, F5 precedes the worker. */
+  if (!t->due || t->node.role != TL_PRIMARY || t->serving ||
+      t->node.suspended || t->node.members > 1)
     look_at_disks (w);
+  keys_look (w);
   look_for_loss (w);
   tl_takeover_note_failure (t, &w->turn, (uint64_t)w->now * 1000);
   look_at_link (w);

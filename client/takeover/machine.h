@@ -69,8 +69,9 @@ struct pool {
   uint64_t
       layout; /* changes with its set of disks, by the machine that has it */
   uint64_t scanned_layout;
-  bool fresh;    /* the disks were scanned after the peer was lost */
-  char *mounted; /* before an export: the datasets, each between newlines */
+  bool all_found; /* by the last scan */
+  bool fresh;     /* the disks were scanned after the peer was lost */
+  char *mounted;  /* before an export: the datasets, each between newlines */
 };
 
 struct others {
@@ -352,8 +353,32 @@ struct run fence_ask_arbiter (const struct tl_node_config *config,
                               const struct ucred *who, const char *verb,
                               const char *option, int64_t limit);
 
-/* Send the decision's command to its disks, and tell the core the results. */
-void fence_disks (struct machine *m, struct tl_decision decision);
+/* Send the decision's command to its disks, and tell the core the results.
+ * False if a disk has failed.
+ */
+bool fence_disks (struct machine *m, struct tl_decision decision);
+
+/* Read ABORTING of the leaves of pool P. */
+void fence_look (struct machine *m, unsigned p);
+
+/* Before an import: log the disks of pool P that the fence has missed. */
+void fence_name_gaps (const struct machine *m, unsigned p);
+
+/* ---- keys.c ---- */
+
+/* Set ADMITTED of the facts.  The watcher also ENDS an admission that is over.
+ */
+void keys_look_at_admission (struct machine *m, bool ends);
+
+/* ---- release.c ---- */
+
+/* Under the lock: clear the reservations that fence nobody, and that no pool
+ * needs (F8).
+ */
+void release_disks (const struct machine *m);
+
+/* Before F1: from now on the reservations of POOL may fence the peer. */
+void release_forget (const struct machine *m, uint64_t pool);
 
 /* ---- Write-through: write_through.c, logs.c and leave.c ---- */
 

@@ -1,5 +1,6 @@
 /* The facts of the volume's node, from its status and its settings in force. */
 #include "takeover/machine.h"
+#include "takeover/leftover.h"
 #include "attach/device.h"
 #include "control.h"
 #include "facts.h"
@@ -106,7 +107,7 @@ void
 node_look (struct machine *m)
 {
   struct tl_takeover *t = &m->facts;
-  struct tl_uuid uuid;
+  struct reservation_keys keys;
 
   ask_own (m);
   report_look (m);
@@ -114,12 +115,9 @@ node_look (struct machine *m)
   if (!m->status)
     return;
   t->fence = fence_of_status (m->status);
-  if ((t->node.view != 0 || t->node.mark.kind != TL_MARK_NONE) &&
-      tl_uuid_parse (command_word (m->status, "uuid"), &uuid) == 0) {
-    m->keys.own = tl_takeover_key (&uuid, command_word (m->status, "node"));
-    m->keys.peer =
-        tl_takeover_key (&uuid, command_word (m->status, "peer-node"));
-  }
+  keys = keys_of_status (m->status);
+  if ((t->node.view != 0 || t->node.mark.kind != TL_MARK_NONE) && keys.own)
+    m->keys = keys;
 }
 
 bool

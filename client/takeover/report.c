@@ -142,12 +142,14 @@ look_at_readiness (struct machine *m, const json_t *theirs)
   struct tl_peer_seen *peer = &m->facts.peer;
   tl_findings findings =
       findings_of_peer (m, "takeover-problems") | qualifier (m);
+  const json_t *parameters = json_object_get (m->status, "peer-parameters");
 
   if (!json_object_get (m->status, "takeover-problems"))
     findings = TL_FOUND (TL_FINDING_NOT_INSPECTED);
-  peer->takes_over =
-      fence_of_status (json_object_get (m->status, "peer-parameters")) !=
-      TL_FENCE_OFF;
+  peer->takes_over = fence_of_status (parameters) != TL_FENCE_OFF;
+  peer->other_fence = json_is_object (parameters) &&
+                      !status_says (m->status, "peer-role", "Unknown") &&
+                      fence_of_status (parameters) != TL_FENCE_RESERVATION;
   peer->ready_for_crash = tl_readiness_of_standby (findings, false);
   peer->ready_for_move = tl_readiness_of_standby (findings, true);
   peer->inspection_age =
@@ -171,13 +173,7 @@ report_look (struct machine *m)
   report->link_down = status_is_true (theirs, "link-down");
   report->gave_up = status_is_true (theirs, "gave-up");
   report->accepts_loss = status_is_true (theirs, LOSS_ACCEPTS);
-  report->proves =
-      status_is_true (json_object_get (theirs, "proof"), "registers");
-  if (json_object_get (theirs, "next"))
-    report->registering =
-        status_is_true (json_object_get (theirs, "proof"), "registering")
-            ? TL_YES
-            : TL_NO;
+  keys_of_report (theirs, report);
   report->tried = status_is_true (theirs, "tried");
   report->failed = imports
                        ? status_is_true (theirs, "failed")
@@ -327,6 +323,7 @@ report_send (struct watcher *w, struct tl_decision next)
   inspector_report (w, report);
   services_report (w, report);
   proof_report (w, report);
+  keys_report (w, report);
   write_through_report (w, report);
   loss_report (m, report);
   prober_report (&w->probes, report);

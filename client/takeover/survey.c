@@ -275,6 +275,7 @@ take_pool (struct watcher *w, const json_t *entry)
       (json_array_size (disks) > 0 && !m->pool_facts[p].suspended))
     survey_take_disks (m, (unsigned)p, scan);
   pool->scanned_layout = pool->layout;
+  pool->all_found = complete;
   pool->fresh = complete && w->primary_lost_at != 0 &&
                 w->survey_began >= w->primary_lost_at;
   if (!complete) {

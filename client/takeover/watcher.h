@@ -50,6 +50,14 @@ struct changer {
   int64_t state_since;
 };
 
+/* The serving machine's reservation: F7. */
+struct holder {
+  char gap[DISK_PATH_SIZE]; /* a disk outside of it, when the keys were read */
+  bool gap_matters;         /* ... with data, and free to be reserved */
+  char why[DISK_WHY];       /* it cannot be reserved */
+  int64_t announce_at, pause, registering_until;
+};
+
 /* Times are those of clock_milliseconds; 0: never, or not now. */
 struct watcher {
   struct machine *m;
@@ -82,6 +90,10 @@ struct watcher {
   int64_t copy_at; /* the next try to store the peer's record of a loss */
 
   int64_t keys_at, keys_read_at, lost_since;
+  bool keys_are_new; /* they were read since the last turn */
+  enum tl_fact peer_needs_key;
+  struct holder holder;
+  int64_t release_at;
   int64_t link_down_since;
   bool link_was_up;
   struct health services[SERVICES];
@@ -101,6 +113,7 @@ struct watcher {
 /* ---- look.c ---- */
 
 void look_all (struct watcher *w);
+void look_at_node (struct watcher *w);
 void look_at_pools (struct watcher *w);
 
 /* Has the primary only just been lost?  A scan would then slow down a promotion
@@ -113,6 +126,23 @@ void look_at_mark (struct watcher *w); /* pools_marked.c */
 /* Read the keys of the pools' disks, if that is due. */
 void look_at_disks (struct watcher *w);
 void forget_keys (struct tl_pool_facts *pool);
+
+/* ---- keys.c ---- */
+
+/* Read the facts of F5 and F7, after the keys. */
+void keys_look (struct watcher *w);
+
+/* Take a step of those rules, if it is still due under the lock. */
+void keys_act (struct watcher *w, struct tl_decision decision);
+
+/* Add to the own REPORT, which has its "proof" already; and read the peer's. */
+void keys_report (const struct watcher *w, json_t *report);
+void keys_of_report (const json_t *theirs, struct tl_agent_report *report);
+
+/* ---- release.c ---- */
+
+/* Note the reservations that fence nobody, and clear those without a use. */
+void release_turn (struct watcher *w);
 
 /* ---- service_watch.c ---- */
 

@@ -139,10 +139,8 @@ test('requirements', python,
 foreach name, functions : {
   'proof': ['test_good_disks', 'test_ignored_reservation', 'test_broken_paths',
     'test_interruptions'],
-  'proof-faults': ['test_foreign_key', 'test_arbiter', 'test_replaced_disk',
-    'test_late_registration', 'test_power_command', 'test_earlier_agent'],
-  'proof-admitted': ['test_pause_when_admitted', 'test_crash_when_admitted',
-    'test_killed_while_registering'],
+  'proof-faults': ['test_foreign_key', 'test_without_abort',
+    'test_replaced_disk', 'test_power_command', 'test_earlier_agent'],
   'proof-stages': ['test_every_stage'],
 }
   test(name, python,
@@ -150,6 +148,23 @@ foreach name, functions : {
     env: test_environment,
     depends: fault_depends,
     suite: name == 'proof' ? 'fault' : ['fault', 'long'],
+    timeout: 1800)
+endforeach
+
+# The standing reservation.
+foreach name, functions : {
+  'holding': ['test_arbiter_needs_a_key', 'test_key_of_a_dead_standby',
+    'test_abort', 'test_weak_disks', 'test_release', 'test_log_removed'],
+  'holding-faults': ['test_peer_stops_after_a_move', 'test_earlier_standby',
+    'test_new_and_forgetful_disks', 'test_leftover_is_named'],
+  'holding-admitted': ['test_pause_when_admitted', 'test_crash_when_admitted',
+    'test_killed_while_registering'],
+}
+  test(name, python,
+    args: [files('test_holding.py'), functions],
+    env: test_environment,
+    depends: fault_depends,
+    suite: name == 'holding' ? 'fault' : ['fault', 'long'],
     timeout: 1800)
 endforeach
 

@@ -12,8 +12,9 @@ from lib.pair import FAILED, check, equal
 
 def is_left_alone(site):
     check(site.a.has() and not site.a.was_reset(), 'a has lost the pool')
-    equal((site.b.told('zpool import'), site.b.told('power'), site.holders()),
-          (0, 0, {None}), 'imports, power commands and reservations of b')
+    equal((site.b.told('zpool import'), site.b.told('power'),
+           'b' in site.holders()),
+          (0, 0, False), 'imports, power commands and reservations of b')
 
 
 def test_log_removed():

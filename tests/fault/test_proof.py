@@ -6,14 +6,13 @@ import signal
 import subprocess
 from pathlib import Path
 
-from lib import agents, arbiter_disks, pair
+from lib import agents, pair
 from lib.agents import WAIT
 from lib.pair import check, contains, equal, wait_for
 
 READY = '# A crash now would be taken over'
 # The steps of server/core/takeover/proof.h at which the round changes hands.
-ADMITTED = 3
-REGISTERED, JOINED, RESERVED, TRIED = STAGES = 6, 7, 12, 13
+JOINED, PREEMPTED = STAGES = 4, 8
 
 
 def start(machine, *options):
@@ -47,14 +46,15 @@ def refuses(machine, text):
 
 
 def keys(site):
-    return [disk.state()['keys'] for disk in site.disks]
+    return [set(disk.state()['keys']) for disk in site.disks]
 
 
-def is_clean(site):
-    wait_for(lambda: not any(keys(site)) and not any(
-        list(machine.root.glob(files)) for machine in site.nodes
-        for files in ('run/*.proof*', 'var/lib/twinlog/*.admitted')
-        if machine.agent), 'the proof has left nothing', 2 * WAIT)
+def is_clean(site, active=None):
+    name = (active or site.a).name
+    wait_for(lambda: keys(site) == [{name}] * 3 and not any(
+        list(machine.root.glob('run/*.proof*'))
+        for machine in site.nodes if machine.agent),
+        'the proof has left nothing', 2 * WAIT)
     check(not any(machine.was_reset() for machine in site.nodes), 'a reset')
 
 
@@ -69,7 +69,7 @@ def halt_at(site, active, stage):
     command = start(active)
     wait_for(lambda: step(active) is not None, 'a round begins', 2 * WAIT)
     runs, waits = active, site.other(active)
-    answers = {None: 0, 0: 3, 3: 6, 6: 7, 7: 12, 12: 13, 13: 14, 14: 15, 15: 0}
+    answers = {None: 0, 0: 4, 4: 8, 8: 10, 10: 0}
     while True:
         waits.agent.send_signal(signal.SIGSTOP)
         runs.agent.send_signal(signal.SIGCONT)
@@ -93,7 +93,7 @@ def test_good_disks():
     contains(lines[-2], [READY], 'the verdict')
     equal(lines[-1], '# The fence is proven: 3 of 3 disks refused the standby'
           ' on every path', 'the last line')
-    check(not any(keys(site)), 'keys are left')
+    equal(keys(site), [{'a'}] * 3, 'the keys')
     is_clean(site)
 
 
@@ -125,117 +125,28 @@ def test_replaced_disk():
 
 def test_broken_paths():
     site = agents.Site().start()
-    site.disks[0].change(broken='a', commands=[])
+    site.disks[0].change(broken='a')
     site.disks[1].change(broken='b')
     disks = prove(site.a, 'path-unregistered', 'path-failed', 'write-refused')
     equal([disk['paths'][0]['reason'] for disk in disks],
           ['not-tried', 'path-failed', 'write-refused'], 'the paths')
-    check(['a', '-R', 0] not in site.disks[0].state()['commands'],
-          'a machine has reserved a disk with an unchecked path')
     is_clean(site)
-
-
-def test_late_registration():
-    """The registration of a paused machine arrives after the takeover."""
-    site = agents.Site().start()
-    command, stopped = halt_at(site, site.a, JOINED)
-    disk, = (disk for disk in site.disks if disk.state()['keys'])
-    both = disk.state()['keys']
-    site.a.pause()
-    command.kill()
-    site.b.serves()
-    disk.change(keys=both)
-    site.b.stop_agent()  # a new one reads the keys at once
-    site.b.follow()
-    site.b.verdict()
-    pair.stays(lambda: site.holders() == {'b'}, 2, 'the fence is open')
-    site.a.resume()
-    wait_for(site.a.was_reset, 'the old primary resets', WAIT)
-    site.a.power_cut()
-    site.a.boot()
-    site.settle(site.b)
-    is_clean(site)
-
-
-def holds_back(site):
-    wait_for(lambda: site.b.node.get('next-reason') == 'peer-may-register',
-             'the standby holds the import back', 2 * WAIT)
-    check(not site.b.has(), 'the standby has imported the pool')
-
-
-def test_pause_when_admitted():
-    site = agents.Site().start()
-    command, _ = halt_at(site, site.a, ADMITTED)
-    site.a.pause()
-    command.kill()
-    holds_back(site)
-    site.a.resume()
-    wait_for(site.a.was_reset, 'the old primary resets', WAIT)
-    site.a.power_cut()
-    site.a.boot()
-    wait_for(lambda: site.a.has() or site.b.has(), 'an import', 2 * WAIT)
-    site.settle(site.a if site.a.has() else site.b)  # T12 may hand back
-    is_clean(site)
-
-
-def test_crash_when_admitted():
-    site = agents.Site().start()
-    command, _ = halt_at(site, site.a, ADMITTED)
-    site.b.stop_agent()
-    site.a.power_cut()
-    command.kill()
-    site.b.follow()
-    holds_back(site)
-    site.b.run('failover', '--fenced')
-    site.b.serves()
-    site.a.boot()
-    is_clean(site)
-
-
-def test_killed_while_registering():
-    """The registration reaches the disk after a new agent has looked."""
-    site = agents.Site().start()
-    command, stopped = halt_at(site, site.a, ADMITTED)
-    for disk in site.disks:
-        disk.change(delays={'a': 2000})
-    stopped.send_signal(signal.SIGCONT)
-    wait_for(lambda: any(keys(site)), 'the registration', WAIT)
-    site.a.stop_agent()
-    command.kill()
-    late = keys(site)
-    for disk in site.disks:
-        disk.change(delays={}, keys={})
-    site.a.follow()
-    contains(site.a.verdict(), ['in progress'], 'the verdict')
-    for disk, each in zip(site.disks, late):
-        disk.change(keys=each)
-    wait_for(lambda: not any(keys(site)), 'the late key is removed', WAIT)
 
 
 def test_foreign_key():
-    """One is there before the proof, and one comes under its reservation."""
     site = agents.Site().start()
-    site.disks[2].change(keys={'c': 7})
-    command, stopped = halt_at(site, site.a, RESERVED)
-    disk, = (disk for disk in site.disks if disk.state()['holder'])
-    disk.change(keys={**disk.state()['keys'], 'c': 8})
-    stopped.send_signal(signal.SIGCONT)
-    contains(ends(command, 1), ["a key that is not the proof's",
-                                'NOT proven: 2 of 3'], 'the output')
-    equal([each for each in keys(site) if each], [{'c': 8}, {'c': 7}], 'keys')
-    equal(site.holders(), {None}, 'holders')
+    disk = site.disks[2]
+    disk.change(keys={**disk.state()['keys'], 'c': 7})
+    prove(site.a, 'write-refused', 'write-refused', 'has-key')
+    equal(keys(site), [{'a'}, {'a'}, {'a', 'c'}], 'keys')
 
 
-def test_arbiter():
-    arbiter = arbiter_disks.Disks().init()
-    site = agents.Site(arbiter=None, arbiter_disks=arbiter.list()).start()
-    command, stopped = halt_at(site, site.a, RESERVED)
-    arbiter_disks.blank(arbiter.paths[0])
-    before = site.disks[2].state()['commands']
-    stopped.send_signal(signal.SIGCONT)
-    contains(ends(command, 1), ['could cost the standby its arbiter',
-                                ': proven: '], 'the output')
-    equal(site.disks[2].state()['commands'], before, 'commands')
+def test_without_abort():
+    site = agents.Site().start()
+    site.disks[1].change(abort=False)
+    equal(['lacks PREEMPT AND ABORT' in disk['text']
+           for disk in prove(site.a, *['write-refused'] * 3)],
+          [False, True, False], 'the disks that are said to lack it')
 
 
 def test_power_command():
@@ -277,7 +188,7 @@ def kill_standby_agent(site, command, resume):
 def crash_standby(site, command, resume):
     site.other(site.active).power_cut()
     resume()
-    is_clean(site)
+    is_clean(site, site.active)
     site.other(site.active).boot()
 
 
@@ -286,7 +197,7 @@ def crash_server(site, command, resume):
     resume()
     site.active = site.other(site.active)
     site.active.serves()
-    check(all(list(each) == [site.active.name] for each in keys(site))
+    check(keys(site) == [{site.active.name}] * 3
           and site.holders() == {site.active.name}, 'the disks are fenced')
     site.other(site.active).boot()
 
@@ -294,7 +205,7 @@ def crash_server(site, command, resume):
 def cut_link(site, command, resume):
     site.pair.dark()
     resume()
-    is_clean(site)
+    is_clean(site, site.active)
     site.pair.light()
 
 
@@ -311,17 +222,17 @@ def interrupt(faults, stages):
         for stage in stages:
             print(f'{fault.__name__} at step {stage}', flush=True)
             command, stopped = halt_at(site, site.active, stage)
-            check(any(keys(site)), 'the proof has registered')
+            equal({'a', 'b'} in keys(site), stage == JOINED, 'two keys')
             fault(site, command, lambda: stopped.send_signal(signal.SIGCONT))
             said = command.communicate(timeout=6 * WAIT)[0]
             check(fault is move or command.returncode, f'success after {said}')
             site.settle(site.active)
-            is_clean(site)
+            is_clean(site, site.active)
             contains(site.active.verdict(), [READY], 'the verdict')
 
 
 def test_interruptions():
-    interrupt([kill_command, kill_serving_agent, crash_server], [RESERVED])
+    interrupt([kill_command, kill_serving_agent, crash_server], [JOINED])
 
 
 def test_every_stage():
@@ -331,7 +242,6 @@ def test_every_stage():
 
 if __name__ == '__main__':
     pair.main(test_good_disks, test_ignored_reservation, test_foreign_key,
-              test_arbiter, test_power_command, test_earlier_agent,
-              test_broken_paths, test_late_registration, test_interruptions,
-              test_replaced_disk, test_every_stage, test_pause_when_admitted,
-              test_crash_when_admitted, test_killed_while_registering)
+              test_without_abort, test_power_command, test_earlier_agent,
+              test_broken_paths, test_interruptions, test_replaced_disk,
+              test_every_stage)

@@ -31,15 +31,13 @@ def test_power_cuts():
 
 
 def test_beside_the_attach():
-    """An attach that fails beside the scan leaves the disks as they were."""
+    """An attach that fails beside the scan fences nobody."""
     site = Site().start()
     site.b.verdict()  # b has a's list of its pools
     site.b.write('bin/twinlog', '#!/bin/sh\nexit 1\n')
     site.a.power_cut()
     site.b.says('could not be attached')
-    check(not any('b' in disk.state()['keys'] for disk in site.disks),
-          'b has left a key')
-    equal(site.holders(), {None}, 'holders of the disks')
+    equal(site.holders(), {'a'}, 'holders of the disks')
     equal(site.b.told('zpool import'), 0, 'imports')
     site.b.write('bin/twinlog', TWINLOG)
     site.b.serves()
@@ -198,7 +196,7 @@ def test_by_hand():
     pair.contains(site.b.run('failover', '--dry-run'),
                   ['dry run: fencing', 'dry run: importing pool tank'],
                   'the dry run')
-    equal(site.holders(), {None}, 'reservations of a dry run')
+    equal(site.holders(), {'a'}, 'reservations of a dry run')
     config = site.b.read('etc/twinlog/slog0.conf')
     site.b.write('etc/twinlog/slog0.conf', config + 'bogus = 1\n')
     (site.b.root / 'run/twinlog-slog0.settings').unlink()

@@ -38,9 +38,6 @@ def test_reinstalled():
     (site.a.root / POOLS).unlink()
     site.a.write('said', '')
     site.a.boot()
-    pair.wait_for(lambda: all(disk.accepts_writes('a') for disk in site.disks),
-                  'a could write to an arbiter on the disks', WAIT)
-    site.a.says('this machine has no pool: registering')
     takes_over(site.a)
 
 

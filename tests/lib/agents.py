@@ -287,9 +287,14 @@ class Site:
     def holders(self):
         return {disk.state()['holder'] for disk in self.disks}
 
+    def key_of(self, machine):
+        """Its reservation key, which its agent has stored."""
+        pair.wait_for((machine.root / POOLS).exists, 'the pools file', WAIT)
+        return int(json.loads(machine.read(POOLS))['key'])
+
     def settle(self, active):
-        """ACTIVE serves, the other machine could take over, and no reservation
-        is left.
+        """ACTIVE serves, the other machine could take over, and with
+        takeover=on only ACTIVE can write to the disks.
         """
         active.serves()
         self.pair.wait_complete(active.node, WAIT)
@@ -297,8 +302,13 @@ class Site:
         if active.node.get('takeover') != 'off':
             for machine in self.nodes:
                 machine.knows_the_disks()
-        pair.wait_for(lambda: self.holders() == {None}, 'the disks are free',
-                      WAIT)
+        reserves = active.node.get('takeover') == 'reservation'
+        holder = active.name if reserves else None
+        pair.wait_for(
+            lambda: self.holders() == {holder} and not (reserves and any(
+                disk.accepts_writes(self.other(active).name)
+                for disk in self.disks)),
+            f'the disks are reserved by {holder}', WAIT)
 
     def stop(self):
         for machine in self.nodes:

@@ -17,6 +17,8 @@ sim_sources = files(
   'machines/device.c',
   'machines/files.c',
   'machines/guard.c',
+  'machines/keys.c',
+  'machines/late.c',
   'machines/machine.c',
   'machines/marked.c',
   'machines/mislead.c',

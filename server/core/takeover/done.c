@@ -49,6 +49,7 @@ pool_done (struct tl_takeover *t, struct tl_decision decision,
     return true;
   case TL_STEP_SCAN:
     pool->scanned = true;
+    pool->keys_read = false;
     return true;
   case TL_STEP_EXPORT:
     pool->settled = result == TL_RESULT_DONE;
@@ -75,9 +76,12 @@ tl_takeover_done (struct tl_takeover *t, struct tl_decision decision,
 {
   bool *flag = flag_of (t, decision), done = result == TL_RESULT_DONE;
 
+  if (decision.step == TL_STEP_HOLD)
+    takeover_hold_done (t, decision, results);
   if (t->goal == TL_GOAL_WATCH)
     return done;
-  if (decision.reason == TL_BECAUSE_ACCEPTS_LOSS)
+  if (decision.reason == TL_BECAUSE_ACCEPTS_LOSS ||
+      decision.reason == TL_BECAUSE_NEEDS_KEY)
     return takeover_loss_done (t, decision, result);
   if (!flag ||
       (decision.step == TL_STEP_CONFIRM && t->fence == TL_FENCE_RESERVATION))

@@ -152,6 +152,11 @@ tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
                                      .gave_up = t->gave_up,
                                      .imports = t->imports,
                                      .n_pools = t->n_pools};
+  if (t->fence == TL_FENCE_RESERVATION)
+    report->needs_key = takeover_needs_key (t) ? TL_YES : TL_NO;
+  report->announced = t->announced;
+  report->admits = t->admits;
+  report->registering = t->announced != 0 || t->registering ? TL_YES : TL_NO;
   for (unsigned p = 0; p < t->n_pools; p++)
     report->pools[p] = (struct tl_reported_pool){
         .guid = t->pools[p].guid,

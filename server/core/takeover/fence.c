@@ -1,4 +1,4 @@
-/* The fence by persistent reservations: rules F1 to F5 of twinlog-takeover(7).
+/* The fence by persistent reservations: rules F1 to F4 of twinlog-takeover(7).
  */
 #include "rules.h"
 
@@ -45,9 +45,9 @@ is_held_by_peer (const struct tl_leaf *leaf)
 }
 
 static bool
-may_be_held (const struct tl_leaf *leaf)
+is_aborting (const struct tl_leaf *leaf)
 {
-  return !leaf->read || leaf->keys.holder == TL_HOLDER_SELF;
+  return leaf->aborting;
 }
 
 static bool
@@ -128,7 +128,7 @@ suffice (const struct tl_takeover *t, const struct tl_pool_facts *pool)
   return there == TL_NO ? TL_YES : TL_UNKNOWN;
 }
 
-/* P7.  No disk refuses a registration, and a key on the disk does not show that
+/* F7.  No disk refuses a registration, and a key on the disk does not show that
  * it has ended: another path, or a repeated command, may follow.
  */
 static bool
@@ -145,6 +145,11 @@ takeover_fence_next (const struct tl_takeover *t,
   enum tl_fence_stage stage = pool->stage;
   enum tl_fact enough = suffice (t, pool);
 
+  /* F3.  The keys change before the aborted writes have ended.  The pool waits,
+   * since ZFS may open even a disk that the import does not name.
+   */
+  if (any (pool, is_aborting))
+    return decide (TL_STEP_SKIP, TL_BECAUSE_ABORTING);
   if (pool->fences >= FENCES)
     return decide (TL_STEP_SKIP, TL_BECAUSE_FENCE_FAILS);
   if (enough == TL_UNKNOWN && t->node.connected && !t->progress.report_awaited)
@@ -170,30 +175,6 @@ takeover_fence_next (const struct tl_takeover *t,
   return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
 }
 
-/* F5.  The fence removed the peer's key, so a peer with a key has no pool.  And
- * reservations that cover no vdev fence nobody: they remain of a fence that was
- * not finished, or on disks that did not answer during the peer's fence.
- */
-static bool
-is_needless (const struct tl_pool_facts *pool, const struct tl_leaf *leaf)
-{
-  if (!leaf->read || leaf->keys.holder != TL_HOLDER_SELF)
-    return false;
-  return leaf->keys.peer ||
-         (pool->place == TL_POOL_AWAY && !cover_a_vdev (pool, may_be_held));
-}
-
-/* F5.  A key belongs to an initiator, and an iSCSI machine may be a new one
- * after each boot.  Its old key then does not let it write to the arbiter.
- */
-static bool
-needs_valid_key (const struct tl_takeover *t, const struct tl_leaf *leaf)
-{
-  return t->node.role != TL_PRIMARY && !peer_serves (&t->node) &&
-         !t->on_trial && leaf->read &&
-         (leaf->keys.holder == TL_HOLDER_SELF || is_held_by_peer (leaf));
-}
-
 bool
 tl_takeover_uses (const struct tl_takeover *t, struct tl_decision decision,
                   const struct tl_leaf *leaf)
@@ -209,13 +190,10 @@ tl_takeover_uses (const struct tl_takeover *t, struct tl_decision decision,
   case TL_STEP_IMPORT_FORCED:
     return t->fence == TL_FENCE_RESERVATION ? leaf->in_fence : leaf->found;
   case TL_STEP_GIVE_BACK:
-    if (t->pools[decision.pool].old_key && needs_valid_key (t, leaf))
-      return true;
-    return is_held_by_peer (leaf) && !leaf->keys.own && !t->on_trial;
   case TL_STEP_RELEASE:
-    /* P3.  The peer's last report counts, however old it is. */
-    return is_needless (&t->pools[decision.pool], leaf) &&
-           !(leaf->keys.peer && t->peer.report.proves);
+  case TL_STEP_EVICT:
+  case TL_STEP_HOLD:
+    return takeover_keys_use (t, decision, leaf);
   default:
     return leaf->found;
   }

@@ -116,22 +116,7 @@ takeover_watch_loss (const struct tl_takeover *t)
   return decide (TL_STEP_TAKE_OVER, TL_BECAUSE_ACCEPTS_LOSS);
 }
 
-/* F5 comes first, since the arbiter may be on disks that are still reserved. */
-static enum tl_step
-prepare (const struct tl_takeover *t, unsigned p)
-{
-  const struct tl_pool_facts *pool = &t->pools[p];
-
-  if (!pool->scanned)
-    return TL_STEP_SCAN;
-  if (t->fence != TL_FENCE_RESERVATION || pool->given_back)
-    return TL_STEP_NOTHING;
-  if (!pool->keys_read)
-    return TL_STEP_READ_KEYS;
-  return takeover_needs (t, TL_STEP_GIVE_BACK, p) ? TL_STEP_GIVE_BACK
-                                                  : TL_STEP_NOTHING;
-}
-
+/* F5 comes first, since the arbiter may be on reserved disks. */
 struct tl_decision
 takeover_accept_loss (const struct tl_takeover *t)
 {
@@ -141,7 +126,8 @@ takeover_accept_loss (const struct tl_takeover *t)
   if (next.step != TL_STEP_NOTHING)
     return next;
   for (unsigned p = 0; p < t->n_pools; p++) {
-    next = (struct tl_decision){prepare (t, p), TL_BECAUSE_ACCEPTS_LOSS, p};
+    next = (struct tl_decision){takeover_key_step (t, p),
+                                TL_BECAUSE_ACCEPTS_LOSS, p};
     if (next.step != TL_STEP_NOTHING)
       return next;
     if (t->pools[p].guid == 0)
@@ -164,7 +150,8 @@ takeover_loss_done (struct tl_takeover *t, struct tl_decision decision,
   case TL_STEP_SCAN:
     t->pools[decision.pool].scanned = true;
     return true;
-  case TL_STEP_READ_KEYS:
+  case TL_STEP_READ_KEYS: /* the fence needs a scan from after the promotion */
+    t->pools[decision.pool].scanned = false;
     t->pools[decision.pool].keys_read = true;
     return true;
   case TL_STEP_GIVE_BACK:

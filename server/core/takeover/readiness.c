@@ -17,6 +17,7 @@ weight_of (enum tl_finding finding, bool serves)
   case TL_FINDING_SUSPENDED:
   case TL_FINDING_POOL_AWAY:
   case TL_FINDING_DISKS_DIFFER:
+  case TL_FINDING_UNRESERVED:
     return TL_WEIGHT_UNKNOWN;
   case TL_FINDING_NO_AGENT:
   case TL_FINDING_NO_ZFS:

@@ -91,6 +91,11 @@ static const struct {
          "replace the disk, set takeover=COMMAND, or repair the disk and "
          "repeat "
          "twinlog check --prove-fence with that machine as the standby"},
+    [TL_FINDING_UNRESERVED] =
+        {"unreserved",
+         "a disk is not reserved yet, so a takeover could not abort a write "
+         "that is stuck in it",
+         "if that lasts, see the log of twinlog-pools on both machines"},
     [TL_FINDING_DISKS_DIFFER] =
         {"disks-differ", "not all disks of the serving machine are visible",
          "check the cables"},
@@ -213,6 +218,11 @@ static const struct {
     [TL_FINDING_PARAMETERS_DIFFER] = {"parameters-differ",
                                       "the nodes have different parameters",
                                       "use the same file on both machines"},
+    [TL_FINDING_NOT_HELD] =
+        {"not-held",
+         "a disk is outside the reservation, so a takeover could not abort a "
+         "write that is stuck in it",
+         ""},
 };
 
 const char *

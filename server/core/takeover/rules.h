@@ -90,7 +90,7 @@ void takeover_fence_done (struct tl_takeover *takeover,
 /* Do the peer's reservations leave this machine unable to write to POOL? */
 bool takeover_fenced_out (const struct tl_pool_facts *pool);
 
-/* F5: does a disk of pool P need STEP? */
+/* Does a disk of pool P need STEP? */
 bool takeover_needs (const struct tl_takeover *takeover, enum tl_step step,
                      unsigned p);
 
@@ -98,6 +98,30 @@ typedef bool leaf_test (const struct tl_leaf *leaf);
 
 /* F4: without the disks that pass TEST, is one top-level vdev unusable? */
 bool cover_a_vdev (const struct tl_pool_facts *pool, leaf_test *test);
+
+/* keys.c */
+
+/* The watcher's next step for F5 and F7, or TL_STEP_NOTHING. */
+struct tl_decision takeover_keys_next (const struct tl_takeover *takeover);
+
+/* F5 in an attempt, before a promotion: the next step for pool P. */
+enum tl_step takeover_key_step (const struct tl_takeover *takeover, unsigned p);
+
+/* tl_takeover_uses and tl_takeover_done, for the steps of F5 and F7. */
+bool takeover_keys_use (const struct tl_takeover *takeover,
+                        struct tl_decision decision,
+                        const struct tl_leaf *leaf);
+void takeover_hold_done (struct tl_takeover *takeover,
+                         struct tl_decision decision,
+                         const enum tl_result *results);
+
+/* Must the peer leave this machine's keys on the disks? */
+bool takeover_needs_key (const struct tl_takeover *takeover);
+
+/* takeover.c */
+
+/* Has no other node been Primary since view CLAIM? */
+bool takeover_claim_holds (const struct tl_node_facts *node, uint64_t claim);
 
 /* loss.c */
 

@@ -90,9 +90,11 @@ struct tl_agent_report {
   bool tried;     /* to serve, in its present turn as Primary */
   bool failed;  /* to serve when it was Primary, and nobody has served since */
   bool gave_up; /* as in struct tl_turn */
-  bool accepts_loss;        /* twinlog-failover --accept-loss runs there */
-  bool proves;              /* it may register although it has the pools (P3) */
-  enum tl_fact registering; /* ... and that registration may yet arrive (P7) */
+  bool accepts_loss; /* twinlog-failover --accept-loss runs there */
+  /* F5.  TL_UNKNOWN: it has another fence, or its release lacks F7. */
+  enum tl_fact needs_key;
+  uint64_t announced, admits; /* as in struct tl_takeover */
+  enum tl_fact registering;   /* F7: its registration may yet arrive */
   struct tl_imports imports;
 
   /* The volume's pools, as far as it knows them. */
@@ -114,7 +116,8 @@ struct tl_peer_seen {
   bool current; /* it came on the present connection */
   uint64_t age; /* microseconds */
 
-  bool takes_over; /* its node runs with takeover= */
+  bool takes_over;  /* its node runs with takeover= */
+  bool other_fence; /* it is connected, and runs without takeover=on */
   /* By the findings of its machine: see tl_readiness_of_standby. */
   enum tl_fact ready_for_crash, ready_for_move;
   uint64_t inspection_age;

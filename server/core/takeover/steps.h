@@ -51,11 +51,16 @@ enum tl_step {
   TL_STEP_SWITCHOVER,
   TL_STEP_SWITCHOVER_FORCED,
 
-  /* After a takeover.  For the two steps of F5 the watcher takes the lock,
-   * reads the places and keys again, and acts only on the same decision.
+  /* F5 and F7.  The watcher takes the lock, reads the node, the places and the
+   * keys again, and acts only on the same decision.
    */
   TL_STEP_GIVE_BACK, /* register */
   TL_STEP_RELEASE,   /* clear the reservation */
+  TL_STEP_EVICT,     /* remove the peer's key */
+  TL_STEP_ANNOUNCE,  /* set ANNOUNCED to a new number */
+  TL_STEP_ADMIT,     /* store the admission durably, and then set ADMITS */
+  TL_STEP_HOLD,      /* register, then TL_STEP_RESERVE; and clear ANNOUNCED */
+
   TL_STEP_RESET,
   TL_STEPS
 };
@@ -87,6 +92,8 @@ enum tl_reason {
   TL_BECAUSE_TOO_FEW_DISKS,
   TL_BECAUSE_FENCE_FAILS,
   TL_BECAUSE_PEER_MAY_REGISTER,
+  TL_BECAUSE_ABORTING,
+  TL_BECAUSE_NEEDS_KEY,
   TL_BECAUSE_FENCED,
   TL_BECAUSE_DISKS_LOST,
   TL_BECAUSE_ONLY_COPY,

@@ -5,12 +5,12 @@
 
 /* ---- Proofs that the other machine does not have a pool ---- */
 
-/* Has no other node been Primary since view CLAIM?  A promotion makes a view of
- * one member, and the peer's return a second view.  The peer's own turn as
- * Primary would have taken more, except for a handover there and back.
+/* A promotion makes a view of one member, and the peer's return a second view.
+ * The peer's own turn as Primary would have taken more, except for a handover
+ * there and back.
  */
-static bool
-claim_holds (const struct tl_node_facts *node, uint64_t claim)
+bool
+takeover_claim_holds (const struct tl_node_facts *node, uint64_t claim)
 {
   return claim != 0 && node->named_primary && node->view >= claim &&
          node->view - claim <= (node->handed_over ? 1 : node->members);
@@ -22,7 +22,7 @@ tl_takeover_claim (const struct tl_node_facts *node,
 {
   if (node->presence != TL_NODE_ANSWERS)
     return pool->claim;
-  if (claim_holds (node, pool->claim) ||
+  if (takeover_claim_holds (node, pool->claim) ||
       (pool->place == TL_POOL_HERE && pool->identified &&
        node->role == TL_PRIMARY))
     return node->view;
@@ -187,7 +187,7 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
    */
   if (t->fence == TL_FENCE_COMMAND)
     return import_by_command (t, pool);
-  if (claim_holds (&t->node, pool->claim))
+  if (takeover_claim_holds (&t->node, pool->claim))
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   /* Without any label the import fails, and zpool says why. */
   if (pool->label != TL_LABEL_ACTIVE || (t->dry_run && t->goal == TL_GOAL_TAKE))
@@ -267,6 +267,24 @@ is_served (const struct tl_takeover *t)
   return t->n_pools > 0 || t->node.connected || t->device;
 }
 
+/* F5 precedes NEXT.  The watcher cannot register while this attempt has the
+ * lock.
+ */
+static struct tl_decision
+with_key (const struct tl_takeover *t, struct tl_decision next)
+{
+  if (t->fence != TL_FENCE_RESERVATION || t->dry_run ||
+      next.step <= TL_STEP_REFUSE)
+    return next;
+  for (unsigned p = 0; p < t->n_pools; p++) {
+    enum tl_step step = takeover_key_step (t, p);
+
+    if (t->pools[p].place == TL_POOL_AWAY && step != TL_STEP_NOTHING)
+      return (struct tl_decision){step, TL_BECAUSE_NEEDS_KEY, p};
+  }
+  return next;
+}
+
 /* If only the link is cut, the other machine may serve on with the only copy of
  * its latest writes.  So the role comes before the power whenever the arbiter
  * or the peer can tell.
@@ -326,7 +344,7 @@ take (const struct tl_takeover *t)
     return takeover_accept_loss (t);
   if (t->node.role != TL_PRIMARY && !pretends)
     return t->goal == TL_GOAL_FAILOVER && !has_begun (t)
-               ? get_role (t)
+               ? with_key (t, get_role (t))
                : decide (TL_STEP_REFUSE, TL_BECAUSE_NOT_PRIMARY);
   if (t->power == TL_POWER_COMMAND && !t->progress.powered_off &&
       !is_served (t))

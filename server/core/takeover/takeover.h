@@ -1,5 +1,5 @@
 /* What a machine does next for a volume and the pools that have their log on
- * it: the rules F1 to F6 and T1 to T13 of twinlog-takeover(7).  Pure: the agent
+ * it: the rules F1 to F8 and T1 to T13 of twinlog-takeover(7).  Pure: the agent
  * in client/takeover and the simulator gather the facts, ask for a decision,
  * carry out its step, and report the result with tl_takeover_done.
  */
@@ -75,6 +75,8 @@ struct tl_node_facts {
   bool handed_over; /* it is Primary because the peer gave it the role */
   enum tl_policy policy;
   bool arbiter;
+  bool arbiter_fails; /* it did not answer, or refused a write, when last asked
+                       */
   bool may_promote, may_promote_fenced, may_promote_restored;
   bool may_promote_unknown;
   bool restored_confirmed; /* its checkpoint is valid, and none is newer */
@@ -121,6 +123,7 @@ struct tl_leaf {
   bool read;        /* KEYS is the answer to the last question */
   struct tl_keys_facts keys;
   enum tl_fact readable; /* TL_NO: a direct read has failed, or hangs */
+  bool aborting; /* a preempt of this machine has not returned from it */
   bool in_fence; /* progress: each command of this fence has succeeded on it */
 };
 
@@ -152,6 +155,8 @@ struct tl_pool_facts {
   bool old_key;   /* F5: this machine's key may be of an earlier boot */
   bool marked;    /* W6: a mark has named it, and its log was not open since */
   uint64_t claim; /* the last view in which this machine had it; 0: none */
+  /* F8: the last view in which the peer is known to lack it; 0: none. */
+  uint64_t peer_lacked_in;
   /* F4: this machine has imported no export of a later transaction group, and
    * all exports up to this one are outdated.  0: not known.
    */
@@ -163,7 +168,7 @@ struct tl_pool_facts {
   enum tl_fence_stage stage;
   unsigned fences;               /* that failed */
   bool keys_read;                /* outside of a fence */
-  bool given_back;               /* W10: F5 was applied */
+  bool given_back;               /* F5 was applied before a promotion */
   bool log_dropped, log_retired; /* W10: by the import, and after it */
   bool usable;  /* it was imported or mounted, and is to be served */
   bool settled; /* this attempt is done with it, for better or worse */
@@ -206,14 +211,21 @@ struct tl_takeover {
   uint64_t powered_off_in;
 
   struct tl_peer_seen peer;
-  /* P7: tl_proof_stays_admitted, from before the attempt's fence. */
+  /* F7: tl_takeover_stays_admitted, from before the attempt's fence. */
   bool admitted;
 
   /* TL_GOAL_WATCH only. */
   struct tl_imports imports; /* see tl_takeover_imports */
   bool link_down;            /* watch-link= */
   bool busy;                 /* another process holds the volume's lock */
-  bool on_trial;             /* it is the standby in a round of proof.h */
+  bool on_trial;             /* it takes part in a round of proof.h */
+  /* F7.  The number of the registration that this machine has announced, and of
+   * the peer's that it has admitted; 0: none.  The watcher clears the first
+   * unless tl_takeover_would_hold, and the second unless ADMITTED.
+   */
+  uint64_t announced, admits;
+  bool may_announce; /* no recent try has failed */
+  bool registering;  /* a registration that was given up may yet arrive */
   bool due;          /* the worker has not served everything, and may try */
   bool serving;      /* the services were started, and not withdrawn */
   uint64_t lost_for; /* tl_takeover_lost has not been TL_NO */
@@ -290,6 +302,37 @@ enum tl_fact tl_takeover_peer_has (const struct tl_takeover *takeover,
  */
 uint64_t tl_takeover_imported_txg (const struct tl_takeover *takeover,
                                    const struct tl_pool_facts *pool);
+
+/* ---- The standing reservation: keys.c ---- */
+
+/* F7: may the serving machine reserve this disk? */
+bool tl_takeover_is_unreserved (const struct tl_leaf *leaf);
+
+/* F7: does an agent run on the other machine that can admit a registration? */
+bool tl_takeover_peer_admits (const struct tl_takeover *takeover);
+
+/* F7: has this machine a disk to reserve, and a peer that can admit that? */
+bool tl_takeover_would_hold (const struct tl_takeover *takeover);
+
+/* F7: this machine has admitted the peer's registration.  Is that still open?
+ */
+bool tl_takeover_stays_admitted (const struct tl_takeover *takeover);
+
+/* F8: what the watcher records as the pool's PEER_LACKED_IN now. */
+uint64_t tl_takeover_peer_lacked_in (const struct tl_takeover *takeover,
+                                     const struct tl_pool_facts *pool);
+
+/* F8: does this machine hold the disk, with no machine behind the fence?  It
+ * may then release the disk at any time before its next fence.
+ */
+bool tl_takeover_fences_nobody (const struct tl_takeover *takeover,
+                                const struct tl_pool_facts *pool,
+                                const struct tl_leaf *leaf);
+
+/* F8: do the disks of the pools stay reserved?  With TL_GOAL_LEAVE, ask after
+ * the attempt.
+ */
+bool tl_takeover_keeps_disks (const struct tl_takeover *takeover);
 
 /* ---- The decision ---- */
 

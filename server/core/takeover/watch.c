@@ -1,4 +1,4 @@
-/* What a machine does on its own, each second: rules F5, T2 to T6 and T12 of
+/* What a machine does on its own, each second: rules T2 to T6 and T12 of
  * twinlog-takeover(7).
  */
 #include "rules.h"
@@ -88,20 +88,6 @@ disks_lost (const struct tl_takeover *t)
   if (t->since_reset < TL_RESET_EVERY)
     return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
   return decide (TL_STEP_RESET, TL_BECAUSE_DISKS_LOST);
-}
-
-/* F5.  TL_STEP_NOTHING if no disk needs it. */
-static struct tl_decision
-free_disks (const struct tl_takeover *t)
-{
-  for (unsigned p = 0; p < t->n_pools && !t->busy; p++) {
-    if (t->pools[p].place == TL_POOL_AWAY &&
-        takeover_needs (t, TL_STEP_GIVE_BACK, p))
-      return (struct tl_decision){TL_STEP_GIVE_BACK, TL_BECAUSE_NONE, p};
-    if (takeover_needs (t, TL_STEP_RELEASE, p))
-      return (struct tl_decision){TL_STEP_RELEASE, TL_BECAUSE_NONE, p};
-  }
-  return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
 }
 
 /* The peer has said that it stops, and cannot serve when it returns. */
@@ -217,9 +203,15 @@ takeover_watch (const struct tl_takeover *t)
       return fenced (t, &t->pools[p]);
   if (t->lost_for >= TL_LOST_FOR)
     next = disks_lost (t);
+  disks = takeover_keys_next (t);
+  /* After a handover the peer may stop at once.  The node then needs the
+   * arbiter before the worker can read the log.
+   */
+  if (next.step == TL_STEP_TAKE_OVER && t->node.members == 2 &&
+      disks.step == TL_STEP_GIVE_BACK)
+    return disks;
   if (next.step != TL_STEP_NOTHING && next.step != TL_STEP_WAIT)
     return next;
-  disks = free_disks (t);
   return disks.step == TL_STEP_NOTHING ? next : disks;
 }
 

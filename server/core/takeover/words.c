@@ -47,6 +47,10 @@ tl_step_word (enum tl_step step)
       [TL_STEP_SWITCHOVER_FORCED] = "move",
       [TL_STEP_GIVE_BACK] = "give-back",
       [TL_STEP_RELEASE] = "give-back",
+      [TL_STEP_EVICT] = "give-back",
+      [TL_STEP_ANNOUNCE] = "fence",
+      [TL_STEP_ADMIT] = "fence",
+      [TL_STEP_HOLD] = "fence",
       [TL_STEP_RESET] = "reset",
   };
 
@@ -107,8 +111,13 @@ static const struct {
                                 "the arbiter or a disk has refused the fence"},
     [TL_BECAUSE_PEER_MAY_REGISTER] =
         {"peer-may-register",
-         "the other machine was lost during a proof of the fence; restart it, "
+         "the other machine was lost while it was reserving a disk; restart "
+         "it, "
          "or power it off and run twinlog failover with --fenced"},
+    [TL_BECAUSE_ABORTING] = {"aborting", "a disk is still aborting the other "
+                                         "machine's last writes"},
+    [TL_BECAUSE_NEEDS_KEY] =
+        {"needs-key", "a promotion may have to write to a reserved disk"},
     [TL_BECAUSE_FENCED] = {"fenced",
                            "the other machine has reserved the pool's disks"},
     [TL_BECAUSE_DISKS_LOST] = {"disks-lost",
@@ -229,6 +238,7 @@ tl_core_facts (const struct tl_core *c, uint64_t now,
       .handed_over = s.handed_over,
       .policy = c->config.policy,
       .arbiter = c->config.arbiter,
+      .arbiter_fails = c->arbiter_away,
       .may_promote = s.may_promote,
       .may_promote_fenced = s.may_promote_fenced,
       .may_promote_restored = s.may_promote_restored,

@@ -61,7 +61,9 @@ agent_start (struct sim *sim, struct machine *machine)
   for (unsigned p = 0; p < POOLS; p++) {
     machine->identified[p] = machine->claims[p] != 0;
     machine->scanned[p] = 0;
+    machine->peer_lacked_in[p] = 0;
   }
+  machine->announced = machine->admits = 0;
   machine->retry_at = machine->powered_off_in = 0;
   machine->turn = (struct tl_turn){0};
   machine->through = (struct tl_write_through){0};
@@ -85,10 +87,11 @@ agent_attempt (struct sim *sim, struct machine *machine, enum tl_goal goal)
   begin (sim, machine, process, goal, rng_below (&sim->rng, SECOND / 10));
   /* Only the log or the watcher can name the pools to a machine that has none.
    * With --files, marked_read_log decides which pools an attempt to serve
-   * knows.
+   * knows.  F5 uses those that the watcher has stored.
    */
   if (!machine_has_pool (sim, machine) && goal != TL_GOAL_FOLLOW &&
-      (gives || !sim->machines.files))
+      (gives ||
+       (!sim->machines.files && sim->machines.fence != TL_FENCE_RESERVATION)))
     process->facts.n_pools = 0;
   if (gives)
     observe_pools_to_give (sim, machine, process);
@@ -119,6 +122,10 @@ end_attempt (struct sim *sim, struct machine *machine, struct process *process,
   bool gives = goal == TL_GOAL_MOVE || goal == TL_GOAL_LEAVE;
 
   TRACE (sim, "%s: the attempt %s", machine->name, ok ? "ends" : "fails");
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (ok && goal == TL_GOAL_LEAVE &&
+        !tl_takeover_keeps_disks (&process->facts))
+      keys_release (sim, machine, p, ~0u);
   machine->served = ok && !gives && process->facts.progress.served;
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
     machine->served = machine->served && process->pools[p].usable;
@@ -173,6 +180,10 @@ read_facts (struct sim *sim, struct machine *machine, struct process *process)
     if (is_watcher (process) && pool->place != before)
       for (unsigned d = 0; d < pool->n_leaves; d++)
         pool->leaves[d].read = false;
+    for (unsigned d = 0; d < pool->n_leaves; d++)
+      pool->leaves[d].aborting =
+          sim->machines.pools[p].disks[d].aborts_until[machine->index] >
+          sim->now;
     pool->claim = machine->claims[p];
     pool->claim = machine->claims[p] = tl_takeover_claim (&facts->node, pool);
   }
@@ -202,6 +213,7 @@ read_watchers_facts (struct sim *sim, struct machine *machine,
     machine->served = false;
 
   facts->busy = machine->lock && machine->lock != process;
+  keys_observe (sim, machine, facts);
   tl_takeover_note_role (&machine->turn, &facts->node, machine->presence);
   machine->presence = facts->node.presence;
   tl_takeover_note_failure (facts, &machine->turn, sim->now);
@@ -262,7 +274,8 @@ agent_decide (struct sim *sim, struct machine *machine, struct process *process)
   if (is_watcher (process))
     machine->reason = next.reason;
   if (is_watcher (process) && machine->lock == process &&
-      next.step != TL_STEP_GIVE_BACK && next.step != TL_STEP_RELEASE)
+      (next.step < TL_STEP_GIVE_BACK || next.step > TL_STEP_HOLD ||
+       next.step == TL_STEP_ANNOUNCE))
     machine->lock = NULL;
   if (next.step != TL_STEP_NOTHING || !is_watcher (process))
     TRACE (sim, "%s: %s: %s (%s), pool %u: %s", machine->name,
@@ -306,6 +319,8 @@ agent_done (struct sim *sim, struct machine *machine, struct process *process,
   bool continues = tl_takeover_done (&process->facts, process->decision, result,
                                      process->results);
 
+  if (keys_continue (sim, machine, process))
+    return;
   if (is_watcher (process)) {
     if (machine->lock == process)
       machine->lock = NULL;

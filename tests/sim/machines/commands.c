@@ -4,7 +4,7 @@
 #include "machines.h"
 
 #define DISK_LIMIT (2 * SECOND)
-#define TIMED_OUT 0x100u /* in the detail of H_DISK, beside pool and disk */
+#define TIMED_OUT 0x100u /* in H_DISK, beside pool and disk: it has arrived */
 
 void
 step_scan (struct sim *sim, struct machine *machine, struct process *process,
@@ -81,11 +81,14 @@ step_disk (struct sim *sim, struct machine *machine, struct process *process,
     bool answers = shelf_answers (sim, disk, machine->index) &&
                    machine->no_keys_until <= sim->now;
     enum tl_result result = TL_RESULT_FAILED;
+    uint64_t takes = 0;
 
     if (answers && (!lost || rng_percent (&sim->rng, 50)))
       result = shelf_command (sim, disk, machine->index, step, &leaf->keys);
-    if (step == TL_STEP_PREEMPT && result == TL_RESULT_DONE)
+    if (step == TL_STEP_PREEMPT && result == TL_RESULT_DONE) {
       guard_preempted (sim, machine, process, p, d);
+      takes = late_abort (sim, disk, machine->index);
+    }
     if (!watches)
       TRACE (sim, "%s:   %s, disk %u.%u: result %d%s; holder %d, keys %d %d",
              machine->name, step_name (step), p, d, result,
@@ -93,13 +96,16 @@ step_disk (struct sim *sim, struct machine *machine, struct process *process,
              disk->keys[1]);
     if (reads)
       leaf->read = answers && !lost;
-    if (!answers || lost) {
-      machine_at (sim, machine, DISK_LIMIT, H_DISK,
+    if (answers && !lost && takes < DISK_LIMIT)
+      process->results[d] = result;
+    else
+      takes = DISK_LIMIT;
+    if (takes > 0) {
+      machine_at (sim, machine, takes, H_DISK,
                   (unsigned)(process - machine->processes), detail | TIMED_OUT,
                   serial);
       return;
     }
-    process->results[d] = result;
   }
   if (--process->waiting > 0) {
     /* Between the commands to two disks. */

@@ -25,6 +25,8 @@ struct shared_disk {
   bool keys[NODES + 1];
   int holder;
   uint64_t silent_until[NODES];
+  uint64_t lands_at[NODES];     /* a write that it has admitted; 0: none */
+  uint64_t aborts_until[NODES]; /* the machine's preempt has not returned */
 
   /* Its label. */
   uint64_t txg;
@@ -75,6 +77,7 @@ struct import {
 struct report {
   struct tl_peer_seen seen;
   bool requested, marked[POOLS];
+  unsigned number;
 };
 
 /* The watcher, or an attempt: agent.c and steps.c */
@@ -126,13 +129,15 @@ struct machine {
   /* On its own disk. */
   uint64_t claims[POOLS];
   bool marked[POOLS];
+  bool admitted;
   uint64_t reset_at; /* by T4, on the wall clock; NEVER */
 
   /* In its RAM. */
   struct import imports[POOLS];
   bool device, serving;
-  struct report report; /* the peer's, which the node keeps ... */
-  uint32_t report_life; /* ... in this life */
+  unsigned releasable[POOLS]; /* F8: a bit for each disk */
+  struct report report;       /* the peer's, which the node keeps ... */
+  uint32_t report_life;       /* ... in this life */
   uint64_t report_at;
   struct process processes[PROCESSES];
   struct process *lock;
@@ -144,6 +149,7 @@ struct machine {
 
   /* In the RAM of its watcher. */
   struct tl_listing listing;
+  uint64_t announced, admits, peer_lacked_in[POOLS];
   bool identified[POOLS];
   unsigned scanned[POOLS]; /* the disks that its last useful scan found */
   enum tl_fact ready;      /* by its last inspection ... */

@@ -252,8 +252,10 @@ machines_check (struct sim *sim)
 {
   const struct second *second = &sim->machines.second;
 
-  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+  for (unsigned p = 0; p < sim->machines.n_pools; p++) {
     check_pool (sim, p);
+    late_check (sim, p);
+  }
   if (sim->machines.files)
     files_check (sim);
   note_only_copy (sim, FIRST, has_needed_copy (sim, &sim->nodes[0]),

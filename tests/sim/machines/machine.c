@@ -36,6 +36,8 @@ boot (struct sim *sim, struct machine *machine)
   TRACE (sim, "%s: boots", machine->name);
   machine->on = true;
   machine->boots++;
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    late_end (sim, machine, p);
   start_node (sim, machine);
   machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0, 0,
               machine->boots);
@@ -52,6 +54,7 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
   if (!machine->on)
     return;
   TRACE (sim, "%s: the machine %s", machine->name, how);
+  late_begin (sim, machine);
   if (node->alive)
     node_kill (sim, node, how, true);
   else if (node->store)
@@ -63,6 +66,7 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
   machine->still_until = 0;
   machine->requested = machine->stopping = false;
   machine->accepts_until = 0;
+  memset (machine->releasable, 0, sizeof machine->releasable);
   memset (machine->writes, 0, sizeof machine->writes);
   memset (machine->zpools, 0, sizeof machine->zpools);
   memset (machine->imports, 0, sizeof machine->imports);
@@ -97,6 +101,7 @@ machine_stand_still (struct sim *sim, struct machine *machine, uint64_t time)
   TRACE (sim, "fault: machine %s stands still for %.0f ms", machine->name,
          (double)time / 1000);
   sim_count (sim, T_STANDSTILLS);
+  late_begin (sim, machine);
   machine->still_until = sim->now + time;
   if (node->alive && node->frozen_until < machine->still_until)
     node->frozen_until = machine->still_until;

@@ -84,7 +84,23 @@ bool shelf_suffice (const struct pool *pool, unsigned disks);
 enum tl_result shelf_command (struct sim *sim, struct shared_disk *disk,
                               int machine, enum tl_step step,
                               struct tl_keys_facts *keys);
-bool shelf_reserved (const struct sim *sim);
+/* Does MACHINE hold every disk, and has its peer no key? */
+bool shelf_held (const struct sim *sim, int machine);
+
+/* late.c */
+void late_begin (struct sim *sim, const struct machine *machine);
+/* MACHINE has preempted its peer: how long until the command returns? */
+uint64_t late_abort (struct sim *sim, struct shared_disk *disk, int machine);
+void late_end (struct sim *sim, const struct machine *machine, unsigned pool);
+void late_check (struct sim *sim, unsigned pool);
+
+/* keys.c */
+void keys_observe (struct sim *sim, struct machine *machine,
+                   struct tl_takeover *facts);
+void keys_release (struct sim *sim, struct machine *machine, unsigned pool,
+                   unsigned disks);
+bool keys_continue (struct sim *sim, struct machine *machine,
+                    struct process *process);
 
 /* zfs.c */
 const struct shared_disk *zfs_newest (const struct pool *pool, unsigned disks);

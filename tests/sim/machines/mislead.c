@@ -31,7 +31,7 @@ mislead (struct sim *sim, struct machine *machine)
   uint64_t until = sim->now + rng_below (&sim->rng, 20 * DEADLINE);
   unsigned p = (unsigned)rng_below (&sim->rng, sim->machines.n_pools);
 
-  switch (rng_below (&sim->rng, 5)) {
+  switch (rng_below (&sim->rng, 7)) {
   case 0:
     if (lose_log (sim, machine, p,
                   rng_percent (&sim->rng, 50) ? LOG_REMOVED : LOG_REPLACED) &&
@@ -45,6 +45,11 @@ mislead (struct sim *sim, struct machine *machine)
   case 2:
     TRACE (sim, "fault: imports fail on the peer of %s", machine->name);
     machine_peer (sim, machine)->imports_fail_until = until;
+    break;
+  case 5:
+  case 6:
+    if (!machine->lock && machine_runs (sim, machine))
+      keys_release (sim, machine, p, (unsigned)rng_next (&sim->rng));
     break;
   case 3:
     machine = machine_peer (sim, machine);

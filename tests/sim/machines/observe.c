@@ -207,6 +207,7 @@ observe_send_report (struct sim *sim, struct machine *machine,
     return;
   tl_takeover_report (facts, &sent->report);
   sent->report.accepts_loss = machine->accepts_until > sim->now;
+  machine->outbox[slot].number = machine->reports_sent;
   machine->outbox[slot].requested = machine->requested;
   for (unsigned p = 0; p < POOLS; p++)
     machine->outbox[slot].marked[p] = machine->marked[p];
@@ -222,9 +223,13 @@ observe_send_report (struct sim *sim, struct machine *machine,
 void
 observe_receive_report (struct sim *sim, struct machine *machine, unsigned slot)
 {
-  if (!node_connected (sim, machine_node (sim, machine)))
+  const struct report *sent = &machine_peer (sim, machine)->outbox[slot];
+
+  /* A connection keeps their order. */
+  if (!node_connected (sim, machine_node (sim, machine)) ||
+      sent->number < machine->report.number)
     return;
-  machine->report = machine_peer (sim, machine)->outbox[slot];
+  machine->report = *sent;
   machine->report_life = machine_node (sim, machine)->life;
   machine->report_at = sim->now;
 }

@@ -1,7 +1,8 @@
 /* The course of a run with machines: the set-up, and then some rounds.  A round
  * is a storm or one row of the table of failures.  After each, everything is
  * repaired, and with takeover= the pair must settle while nobody types: one
- * machine serves all pools, both nodes have a copy, and no disk is reserved.
+ * machine serves all pools, both nodes have a copy, and with takeover=on only
+ * that machine can write to the disks.
  */
 #include "files.h"
 
@@ -107,9 +108,10 @@ rounds_violate (struct sim *sim, const char *what)
               guard_locked_out (sim, machine, 0) ? ", locked out" : "",
               tl_reason_word (machine->reason));
   }
-  sim_violate (sim, "%s: takeover %d; %s; %s%s", what, sim->machines.fence,
-               text[0], text[1],
-               shelf_reserved (sim) ? "; a disk is reserved" : "");
+  sim_violate (
+      sim, "%s: takeover %d; %s; %s%s", what, sim->machines.fence, text[0],
+      text[1],
+      shelf_held (sim, 0) || shelf_held (sim, 1) ? "" : "; the keys are wrong");
 }
 
 /* ---- Settling ---- */
@@ -166,7 +168,8 @@ is_settled (struct sim *sim)
   struct machine *server = rounds_server (sim);
 
   return server && !machine_has_pool (sim, machine_peer (sim, server)) &&
-         !shelf_reserved (sim) && is_quiet (sim, &sim->machines.of[0]) &&
+         shelf_held (sim, server->index) &&
+         is_quiet (sim, &sim->machines.of[0]) &&
          is_quiet (sim, &sim->machines.of[1]) &&
          (!sim->machines.files || files_write_back (sim));
 }

@@ -119,7 +119,8 @@ shelf_command (struct sim *sim, struct shared_disk *disk, int machine,
     read_keys (disk, machine, keys);
     return TL_RESULT_DONE;
   }
-  if (step == TL_STEP_REGISTER || step == TL_STEP_GIVE_BACK) {
+  if (step == TL_STEP_REGISTER || step == TL_STEP_GIVE_BACK ||
+      step == TL_STEP_HOLD) {
     disk->keys[machine] = true;
     return TL_RESULT_DONE;
   }
@@ -130,8 +131,8 @@ shelf_command (struct sim *sim, struct shared_disk *disk, int machine,
     sim_count (sim, T_CONFLICTS);
     return TL_RESULT_REFUSED;
   }
-  if (step == TL_STEP_PREEMPT) {
-    sim_count (sim, T_PREEMPTIONS);
+  if (step == TL_STEP_PREEMPT || step == TL_STEP_EVICT) {
+    sim_count (sim, step == TL_STEP_EVICT ? T_EVICTIONS : T_PREEMPTIONS);
     disk->keys[!machine] = false;
     if (disk->holder == !machine)
       disk->holder = machine;
@@ -146,13 +147,18 @@ shelf_command (struct sim *sim, struct shared_disk *disk, int machine,
 }
 
 bool
-shelf_reserved (const struct sim *sim)
+shelf_held (const struct sim *sim, int machine)
 {
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
-    for (unsigned d = 0; d < sim->machines.pools[p].n; d++)
-      if (sim->machines.pools[p].disks[d].holder != NO_HOLDER)
-        return true;
-  return false;
+    for (unsigned d = 0; d < sim->machines.pools[p].n; d++) {
+      const struct shared_disk *disk = &sim->machines.pools[p].disks[d];
+
+      if (sim->machines.fence == TL_FENCE_RESERVATION
+              ? disk->holder != machine || disk->keys[!machine]
+              : disk->holder != NO_HOLDER)
+        return false;
+    }
+  return true;
 }
 
 /* An arbiter on the shared disks needs a majority of them.  A machine that is

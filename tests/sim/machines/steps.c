@@ -36,6 +36,10 @@ step_name (enum tl_step step)
       [TL_STEP_SWITCHOVER] = "switchover",
       [TL_STEP_SWITCHOVER_FORCED] = "switchover --force",
       [TL_STEP_RELEASE] = "release",
+      [TL_STEP_EVICT] = "evict",
+      [TL_STEP_ANNOUNCE] = "announce",
+      [TL_STEP_ADMIT] = "admit",
+      [TL_STEP_HOLD] = "hold",
   };
 
   return names[step] ? names[step] : tl_step_word (step);
@@ -147,14 +151,20 @@ to_disks (struct sim *sim, struct machine *machine, struct process *process)
     ends (sim, machine, process, true);
 }
 
-/* F5: only on a decision that was made under the lock. */
+/* F5 and F7: only on a decision that was made under the lock. */
 static void
 under_lock (struct sim *sim, struct machine *machine, struct process *process)
 {
   if (machine->lock == process) {
     if (process->decision.step == TL_STEP_GIVE_BACK)
       sim_count (sim, T_GIVE_BACKS);
-    to_disks (sim, machine, process);
+    if (process->decision.step == TL_STEP_ADMIT) {
+      machine->admitted = true;
+      machine->admits = process->facts.peer.report.announced;
+      ends (sim, machine, process, true);
+    } else {
+      to_disks (sim, machine, process);
+    }
   } else if (machine->lock) {
     ends (sim, machine, process, false);
   } else {
@@ -296,6 +306,9 @@ at_once (struct sim *sim, struct machine *machine, struct process *process)
     machine->device = false;
     clients_leave (sim, machine_node (sim, machine));
     return true;
+  case TL_STEP_ANNOUNCE:
+    machine->announced = ++sim->machines.serial;
+    return true;
   case TL_STEP_SKIP:
     return true;
   default:
@@ -355,6 +368,10 @@ step_act (struct sim *sim, struct machine *machine, struct process *process)
     step_confirm (sim, machine, process);
     break;
   case TL_STEP_REGISTER:
+    process->facts.admitted =
+        machine->admitted && tl_takeover_stays_admitted (&process->facts);
+    machine->releasable[process->decision.pool] = 0;
+    /* fall through */
   case TL_STEP_READ_KEYS:
   case TL_STEP_PREEMPT:
   case TL_STEP_RESERVE:
@@ -362,7 +379,13 @@ step_act (struct sim *sim, struct machine *machine, struct process *process)
     break;
   case TL_STEP_GIVE_BACK:
   case TL_STEP_RELEASE:
-    under_lock (sim, machine, process);
+  case TL_STEP_EVICT:
+  case TL_STEP_ADMIT:
+  case TL_STEP_HOLD:
+    if (process->facts.goal == TL_GOAL_WATCH)
+      under_lock (sim, machine, process);
+    else
+      to_disks (sim, machine, process);
     break;
   case TL_STEP_IMPORT:
   case TL_STEP_IMPORT_FORCED:

@@ -168,6 +168,7 @@ zfs_export (struct sim *sim, struct machine *machine, unsigned p)
     return false;
   }
   sim_count (sim, T_EXPORTS);
+  late_end (sim, machine, p);
   label_log (sim, import, p);
   *import = (struct import){.place = TL_POOL_AWAY};
   return true;

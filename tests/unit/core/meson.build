@@ -14,6 +14,7 @@ foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
   'spool', 'spool_sync', 'strange', 'takeover', 'takeover_fence',
   'takeover_attach',
   'takeover_facts', 'takeover_give',
+  'takeover_keys',
   'takeover_loss', 'takeover_marked', 'takeover_service',
   'takeover_watch', 'versions', 'view', 'views', 'waive', 'write_through',
   'write_through_logs']

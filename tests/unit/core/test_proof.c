@@ -8,11 +8,10 @@
 
 #define SEEDS 20000
 
-enum { SERVER, STANDBY, NOBODY };
+enum { SERVER, STANDBY };
 
-/* The serving machine has a second path, which may fail to register. */
 static struct shared {
-  bool keys[2], second_path, bad_path, stranger, ignores;
+  bool keys[2], bad_path, stranger, ignores;
   int holder;
 } disk;
 
@@ -21,20 +20,20 @@ static struct agent {
   struct tl_pool_facts pool;
   struct tl_leaf leaf;
   struct tl_proof_round round, heard;
-  bool dead, owes, first, admitted;
-  enum tl_proof_cleanup cleanup; /* decided, and not sent yet */
+  bool dead;
 } agents[2];
 
 static void
 begin (void)
 {
-  disk = (struct shared){.holder = NOBODY};
+  disk = (struct shared){.holder = SERVER, .keys[SERVER] = true};
   for (int me = SERVER; me <= STANDBY; me++) {
     struct agent *a = &agents[me];
 
     *a = (struct agent){
         .leaf = {.needed = 1, .found = true},
         .pool = {.place = me == SERVER ? TL_POOL_HERE : TL_POOL_AWAY,
+                 .identified = me == SERVER,
                  .scanned = true,
                  .layout.txg = 1,
                  .leaves = &a->leaf,
@@ -42,6 +41,7 @@ begin (void)
         .t = {.fence = TL_FENCE_RESERVATION,
               .node = {.presence = TL_NODE_ANSWERS,
                        .view = 1,
+                       .members = 2,
                        .connected = true,
                        .peer_disk = TL_DISK_UPTODATE,
                        .role = me == SERVER ? TL_PRIMARY : TL_SECONDARY,
@@ -59,9 +59,8 @@ begin (void)
 static struct tl_keys_facts
 read_keys (int me)
 {
-  enum tl_holder holder = disk.holder == me ? TL_HOLDER_SELF : TL_HOLDER_PEER;
-
-  return (struct tl_keys_facts){disk.holder == NOBODY ? TL_HOLDER_NONE : holder,
+  return (struct tl_keys_facts){disk.holder == me ? TL_HOLDER_SELF
+                                                  : TL_HOLDER_PEER,
                                 disk.keys[me], disk.keys[!me], disk.stranger};
 }
 
@@ -74,18 +73,14 @@ result_of (bool done)
 static enum tl_result
 command (int me, enum tl_step step)
 {
+  bool preempts = step == TL_STEP_PREEMPT || step == TL_STEP_EVICT;
+
+  ck_assert_int_ne (step, TL_STEP_RELEASE);
   if (step == TL_STEP_REGISTER || step == TL_STEP_GIVE_BACK) {
     disk.keys[me] = true;
-    disk.second_path |= me == SERVER && !disk.bad_path;
-  } else if (step == TL_STEP_PREEMPT && disk.keys[me] && disk.keys[!me]) {
+  } else if (preempts && disk.keys[me] && disk.keys[!me]) {
     disk.keys[!me] = false;
-    disk.holder = disk.holder == NOBODY ? NOBODY : me;
-  } else if (step == TL_STEP_RESERVE && disk.keys[me] && disk.holder != !me)
     disk.holder = me;
-  else if (step == TL_STEP_RELEASE && disk.keys[me]) {
-    ck_assert (!disk.stranger);
-    disk.keys[SERVER] = disk.keys[STANDBY] = disk.second_path = false;
-    disk.holder = NOBODY;
   } else
     return result_of (step == TL_STEP_CONFIRM || step == TL_STEP_READ_KEYS);
   return TL_RESULT_DONE;
@@ -94,53 +89,25 @@ command (int me, enum tl_step step)
 /* ---- The agents ---- */
 
 static void
-clean (int me)
-{
-  struct agent *a = &agents[me];
-  enum tl_proof_cleanup decided = a->cleanup;
-
-  a->cleanup = TL_CLEANUP_LATER;
-  if (decided == TL_CLEANUP_CLEAR)
-    command (me, TL_STEP_RELEASE);
-  else if (decided == TL_CLEANUP_RELEASE)
-    disk.holder = disk.holder == me ? NOBODY : disk.holder;
-  else if (decided == TL_CLEANUP_UNREGISTER)
-    disk.keys[me] = false;
-  else
-    a->cleanup =
-        tl_proof_cleanup ((struct tl_proof_debt){.read = true,
-                                                 .keys = read_keys (me),
-                                                 .away = me == STANDBY,
-                                                 .first = a->first});
-  a->owes = a->cleanup != TL_CLEANUP_DONE;
-}
-
-static void
 prove (int me)
 {
   struct agent *a = &agents[me];
   enum tl_proof_step step = a->round.step;
   struct tl_proof_seen seen = {.keys = read_keys (me)};
-  enum tl_result write =
-      result_of (disk.ignores || disk.holder == NOBODY || disk.keys[me]);
+  enum tl_result write = result_of (disk.ignores || disk.keys[me]);
 
   a->round.n_paths = 1;
   if (step == TL_PROOF_CONTROL)
     a->round.paths[0].control = write;
   else if (step == TL_PROOF_TRY)
     a->round.paths[0].trial = write;
-  else if (step == TL_PROOF_REGISTER || step == TL_PROOF_JOIN) {
-    a->owes = true;
+  else if (step == TL_PROOF_JOIN)
     command (me, TL_STEP_REGISTER);
-  } else if (step == TL_PROOF_PREEMPT)
+  else if (step == TL_PROOF_PREEMPT)
     seen.result = command (me, TL_STEP_PREEMPT);
-  else if (step == TL_PROOF_RESERVE)
-    seen.result = command (me, TL_STEP_RESERVE);
   else if (step == TL_PROOF_CHECK_PATHS)
-    seen.result = result_of (disk.second_path);
+    seen.result = result_of (!disk.bad_path);
   tl_proof_done (&a->round, seen);
-  a->admitted |= step == TL_PROOF_CONTROL;
-  a->first |= a->round.step == TL_PROOF_JOIN;
 }
 
 /* One step of a takeover, or of F5. */
@@ -155,8 +122,6 @@ fence (int me)
   if (a->t.goal == TL_GOAL_WATCH)
     a->leaf.keys = read_keys (me);
   next = tl_takeover_next (&a->t);
-  if (next.step == TL_STEP_REGISTER)
-    a->t.admitted = a->admitted && tl_proof_stays_admitted (&a->t);
   result = command (me, next.step);
   if (next.step == TL_STEP_READ_KEYS)
     a->leaf.keys = read_keys (me);
@@ -170,39 +135,34 @@ fence (int me)
     tl_takeover_done (&a->t, next, result, &result);
 }
 
-static void
-hear_of_registration (void)
-{
-  agents[STANDBY].t.peer.report.registering =
-      tl_proof_will_register (&agents[SERVER].round) ? TL_YES : TL_NO;
-}
+static uint64_t now;
+static struct tl_proof_round result; /* the round that has reached its end */
 
 static void
 turn (int me, bool hears)
 {
   struct agent *a = &agents[me], *peer = &agents[!me];
-  bool due = tl_proof_is_due (&a->round, me == SERVER);
 
-  if (a->dead || a->round.step == TL_PROOF_END)
+  if (a->dead)
     return;
-  if (a->owes && (!a->round.id || (due && a->round.step >= TL_PROOF_CLEAN)))
-    clean (me);
-  else if (due)
+  if (tl_proof_is_due (&a->round, me == SERVER)) {
     prove (me);
-  else {
-    if (hears && a->t.node.connected &&
-        !tl_proof_is_due (&peer->round, me != SERVER)) {
-      a->heard = peer->round;
-      if (me == STANDBY)
-        hear_of_registration ();
-      a->t.peer.report.proves = me == STANDBY && (peer->round.id || peer->owes);
-    }
-    if (a->round.id || me == STANDBY)
-      tl_proof_follow (&a->t, me == SERVER, a->owes, &a->round, &a->heard);
-    a->t.on_trial = me == STANDBY && a->round.id;
-    if (!disk.stranger)
-      fence (me);
+    return;
   }
+  if (hears && a->t.node.connected &&
+      !tl_proof_is_due (&peer->round, me != SERVER)) {
+    a->heard = peer->round;
+    tl_takeover_report (&peer->t, &a->t.peer.report);
+  }
+  if (a->round.id || me == STANDBY)
+    tl_proof_follow (&a->t, me == SERVER, ++now, &a->round, &a->heard);
+  if (me == SERVER && a->round.step == TL_PROOF_END) {
+    result = a->round;
+    a->round = (struct tl_proof_round){0};
+  }
+  a->t.on_trial = a->round.id != 0;
+  if (!tl_proof_is_due (&a->round, me == SERVER))
+    fence (me);
 }
 
 enum fault {
@@ -218,16 +178,18 @@ enum fault {
 static void
 inject (enum fault fault)
 {
-  struct agent *standby = &agents[STANDBY];
-  struct agent *hit = fault == KILL_SERVER ? &agents[SERVER] : standby;
+  struct agent *server = &agents[SERVER], *standby = &agents[STANDBY];
 
-  hit->round = (struct tl_proof_round){0};
-  hit->cleanup = TL_CLEANUP_LATER;
+  (fault == KILL_SERVER ? server : standby)->round = (struct tl_proof_round){0};
   standby->dead = fault == STANDBY_DIES;
-  agents[SERVER].dead = fault == SERVER_DIES;
+  server->dead = fault == SERVER_DIES;
+  if (fault == STANDBY_DIES) {
+    server->t.node.connected = false;
+    server->t.node.members = 1;
+  }
   if (fault < PAUSE)
     return;
-  standby->owes = standby->t.node.connected = standby->t.peer.current = false;
+  standby->t.node.connected = standby->t.peer.current = false;
   standby->t.node.role = TL_PRIMARY;
   standby->t.goal = TL_GOAL_FOLLOW;
 }
@@ -237,11 +199,11 @@ run (uint64_t seed)
 {
   uint64_t random = seed, at = unit_random (&random) % 80;
   enum fault fault = (enum fault) (seed % FAULTS);
-  const struct tl_proof_round *round = &agents[SERVER].round;
   enum tl_proof_outcome expected = TL_PROOF_PROVEN;
-  int me = SERVER;
+  int me = SERVER, owner = fault >= PAUSE ? STANDBY : SERVER;
 
   begin ();
+  result = (struct tl_proof_round){0};
   if ((disk.ignores = unit_random (&random) % 4 == 0))
     expected = TL_PROOF_WRITE_ACCEPTED;
   if ((disk.bad_path = unit_random (&random) % 8 == 0))
@@ -249,28 +211,22 @@ run (uint64_t seed)
   for (uint64_t i = 0; i < 600; i++) {
     if (i == at && fault != NONE)
       inject (fault);
-    if (fault == PAUSE && i >= at + seed / FAULTS % 100)
-      hear_of_registration ();
     if (fault == PAUSE && i == 300)
       agents[SERVER].t.node.connected = false;
-    if (fault == SERVER_DIES && i == 300)
-      agents[STANDBY].t.power = TL_POWER_OFF;
     me ^= unit_random (&random) % 4 == 0;
     turn (me, unit_random (&random) % 4 != 0);
-    if (disk.holder == SERVER && !(disk.keys[SERVER] && disk.second_path))
-      ck_abort_msg ("seed %d: the serving machine is refused", (int)seed);
+    if (fault < PAUSE && disk.holder != SERVER)
+      ck_abort_msg ("seed %d: the serving machine is fenced", (int)seed);
     if (agents[STANDBY].pool.place == TL_POOL_HERE &&
         (disk.holder != STANDBY || disk.keys[SERVER]))
       ck_abort_msg ("seed %d: the fence is open", (int)seed);
   }
-  if ((fault == NONE || (round->step == TL_PROOF_END &&
-                         tl_proof_fences (round->outcome) != TL_UNKNOWN)) &&
-      round->outcome != expected)
-    ck_abort_msg ("seed %d: outcome %d", (int)seed, round->outcome);
-  if (fault >= PAUSE && agents[STANDBY].pool.place != TL_POOL_HERE)
+  if ((fault == NONE || tl_proof_fences (result.outcome) != TL_UNKNOWN) &&
+      result.outcome != expected)
+    ck_abort_msg ("seed %d: outcome %d", (int)seed, result.outcome);
+  if (agents[owner].pool.place != TL_POOL_HERE)
     ck_abort_msg ("seed %d: no takeover", (int)seed);
-  if (disk.keys[SERVER] ||
-      (fault >= PAUSE ? disk.holder != STANDBY : disk.keys[STANDBY]))
+  if (disk.holder != owner || disk.keys[!owner])
     ck_abort_msg ("seed %d: wrong keys are left", (int)seed);
 }
 
@@ -278,22 +234,6 @@ START_TEST (faults_at_every_step)
 {
   for (uint64_t seed = 0; seed < SEEDS; seed++)
     run (seed);
-}
-END_TEST
-
-START_TEST (foreign_key_stays)
-{
-  for (unsigned step = TL_PROOF_FIND; step < TL_PROOF_CLEAN; step++) {
-    begin ();
-    for (int i = 0; i < 200; i++) {
-      disk.stranger |= agents[i % 2].round.step == step;
-      turn (i % 2, true);
-    }
-    ck_assert (!disk.keys[SERVER] && !disk.keys[STANDBY]);
-    ck_assert_int_eq (disk.holder, NOBODY);
-    ck_assert_int_eq (agents[SERVER].round.outcome,
-                      step < TL_PROOF_TRY ? TL_PROOF_HAS_KEY : TL_PROOF_PROVEN);
-  }
 }
 END_TEST
 
@@ -320,13 +260,9 @@ START_TEST (only_a_healthy_pair)
       a->pool.place = agents[!me].pool.place;
     if (fault == 11)
       a->t.node = agents[!me].t.node;
-    tl_proof_follow (&a->t, me == SERVER, false, &a->round, &peer);
+    tl_proof_follow (&a->t, me == SERVER, 1, &a->round, &peer);
     ck_assert_int_eq (a->round.id, fault == 0);
   }
-  ck_assert (!tl_proof_must_wait (&agents[0].t));
-  agents[0].leaf =
-      (struct tl_leaf){.read = true, .keys.holder = TL_HOLDER_SELF};
-  ck_assert (tl_proof_must_wait (&agents[0].t));
 }
 END_TEST
 
@@ -341,19 +277,17 @@ START_TEST (outcomes_of_steps)
 {
   struct tl_proof_round round = {.n_paths = 1};
 
-  gives (FIND, OPEN, .arbiter_disks = 3, 3, TL_YES);
-  gives (FIND, ARBITER_NEEDED, .arbiter_disks = 3, 2, TL_YES);
-  gives (FIND, OPEN, .arbiter_disks = 1, 1, TL_NO);
-  gives (FIND, ARBITER_NEEDED, .arbiter_disks = 1, 1, TL_UNKNOWN);
+  gives (FIND, OPEN, 0);
   gives (FIND, MISSING, .result = TL_RESULT_FAILED);
   round.optional = true;
   gives (FIND, NOT_SHARED, .result = TL_RESULT_FAILED);
-  gives (READ_FREE, HAS_KEY, .keys.own = true);
-  gives (RESERVE, COMMAND_FAILED, .result = TL_RESULT_FAILED);
-  gives (READ_ALONE, COMMAND_IGNORED, .keys.own = false);
-  gives (READ_BOTH, COMMAND_IGNORED, .keys.own = true);
-  gives (READ_HELD, COMMAND_IGNORED, .keys.own = true);
-  gives (READ_HELD, COMMAND_IGNORED,
+  gives (READ_HELD, NOT_RESERVED, .keys.holder = TL_HOLDER_NONE);
+  gives (READ_HELD, NOT_RESERVED, .keys.holder = TL_HOLDER_SELF);
+  gives (READ_HELD, HAS_KEY, .keys = {TL_HOLDER_PEER, .stranger = true});
+  gives (JOIN, COMMAND_FAILED, .result = TL_RESULT_FAILED);
+  gives (READ_BOTH, COMMAND_IGNORED, .keys = {TL_HOLDER_SELF, .own = true});
+  gives (READ_BOTH, NOT_RESERVED, .keys = {TL_HOLDER_PEER, .peer = true});
+  gives (READ_ALONE, COMMAND_IGNORED,
          .keys = {TL_HOLDER_SELF, true, true, false});
   round.paths[0] = (struct tl_proof_path){TL_RESULT_REFUSED, TL_RESULT_REFUSED};
   gives (CONTROL, PATH_FAILED, 0);
@@ -368,48 +302,6 @@ START_TEST (outcomes_of_steps)
 }
 END_TEST
 
-#define cleans(expected, ...)                                                  \
-  ck_assert_int_eq (tl_proof_cleanup ((struct tl_proof_debt){__VA_ARGS__}),    \
-                    TL_CLEANUP_##expected)
-
-START_TEST (cleanup_in_doubt)
-{
-  cleans (LATER, .read = false);
-  cleans (DONE, .forgotten = true);
-  cleans (UNREGISTER, .read = true, .keys = {.own = true, .peer = true});
-  cleans (LATER, .read = true, .pending = true);
-  cleans (LATER, .read = true, .away = true, .keys.holder = TL_HOLDER_PEER);
-  cleans (UNREGISTER, .read = true, .keys.own = true, .clear_failed = true);
-}
-END_TEST
-
-START_TEST (admission_needs_evidence)
-{
-  struct agent *a = &agents[STANDBY];
-
-  for (int evidence = 0; evidence < 3; evidence++) {
-    begin ();
-    inject (PAUSE);
-    a->admitted = true;
-    a->t.progress.powered_off = evidence == 1;
-    a->pool.label = evidence == 2 ? TL_LABEL_EXPORTED : TL_LABEL_ACTIVE;
-    a->pool.log.txg = 1;
-    for (int i = 0; i < 20; i++)
-      fence (STANDBY);
-    ck_assert_int_eq (a->pool.place == TL_POOL_HERE, evidence != 0);
-    ck_assert (tl_proof_stays_admitted (&a->t));
-    a->pool.identified = true;
-    ck_assert_int_eq (tl_proof_stays_admitted (&a->t), evidence == 0);
-  }
-  /* A late key does not open the fence either. */
-  disk.keys[SERVER] = a->t.peer.report.proves = true;
-  fence (STANDBY);
-  ck_assert_int_eq (disk.holder, STANDBY);
-  a->t.n_pools = 0;
-  ck_assert (tl_proof_stays_admitted (&a->t));
-}
-END_TEST
-
 START_TEST (ignored_fence_allows_a_move)
 {
   ck_assert_int_eq (
@@ -418,6 +310,5 @@ START_TEST (ignored_fence_allows_a_move)
 }
 END_TEST
 
-UNIT_MAIN ("proof", faults_at_every_step, foreign_key_stays,
-           only_a_healthy_pair, outcomes_of_steps, cleanup_in_doubt,
-           admission_needs_evidence, ignored_fence_allows_a_move)
+UNIT_MAIN ("proof", faults_at_every_step, only_a_healthy_pair,
+           outcomes_of_steps, ignored_fence_allows_a_move)

@@ -249,6 +249,7 @@ START_TEST (namesake_resets_nobody)
   because (WAIT, UNIDENTIFIED);
   seen.guid = ROOT_POOL;
   tl_takeover_place (&pools[0], seen, true);
+  t.node.arbiter_fails = true;
   next_is (GIVE_BACK);
   seen.guid = GUID;
   tl_takeover_place (&pools[0], seen, true);

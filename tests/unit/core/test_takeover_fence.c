@@ -129,6 +129,27 @@ START_TEST (preempts_on_free_disks)
 }
 END_TEST
 
+/* The keys of the next attempt show a finished fence. */
+START_TEST (awaits_the_abort)
+{
+  begin_fence ();
+  does (REGISTER);
+  does (CONFIRM);
+  reads (TL_HOLDER_PEER, true, true);
+  next_is (PREEMPT);
+  ck_assert (disks_end (4, 0));
+  leaves[0][2].aborting = true;
+  because (SKIP, ABORTING);
+
+  begin_fence ();
+  set_keys (7, TL_HOLDER_SELF, true, false);
+  leaves[0][2].aborting = true;
+  because (SKIP, ABORTING);
+  leaves[0][2].aborting = false;
+  next_is (REGISTER);
+}
+END_TEST
+
 /* An old winner finds out in one of three ways. */
 START_TEST (overtaken_starts_over)
 {
@@ -329,7 +350,8 @@ UNIT_MAIN ("takeover_fence", export_needs_no_cover, export_must_be_the_last,
            export_needs_the_report, before_every_import,
            never_registers_with_the_pool, fenced_pool_is_not_served,
            unconfirmed_starts_over, role_lost_in_the_fence,
-           preempts_and_reserves, preempts_on_free_disks, overtaken_starts_over,
-           foreign_key_stops, imports_from_fenced_disks_only,
-           one_vdev_must_be_covered, disk_being_replaced, too_few_disks_found,
-           disk_lost_in_the_fence, dry_run_names_fence_and_import, keys)
+           preempts_and_reserves, preempts_on_free_disks, awaits_the_abort,
+           overtaken_starts_over, foreign_key_stops,
+           imports_from_fenced_disks_only, one_vdev_must_be_covered,
+           disk_being_replaced, too_few_disks_found, disk_lost_in_the_fence,
+           dry_run_names_fence_and_import, keys)

@@ -126,6 +126,8 @@ START_TEST (needs_consent)
   t.peer.age = TL_REPORT_VALID;
   because (WAIT, NO_PRIMARY);
   t.goal = TL_GOAL_FAILOVER;
+  does (SCAN);
+  does (READ_KEYS);
   next_is (PROMOTE);
 
   begin_lost (TL_GOAL_TAKE, TL_FENCE_RESERVATION);
@@ -169,6 +171,8 @@ START_TEST (absent_peer_may_have_the_writes)
   next_is (ACCEPT_LOSS_FENCED);
   ck_assert (!ends (REFUSED));
   t.node.may_promote_unknown = true; /* its spool is clean */
+  does (SCAN);
+  does (READ_KEYS);
   next_is (PROMOTE_FENCED);
 }
 END_TEST

@@ -157,7 +157,7 @@ START_TEST (key_of_an_earlier_boot)
            marked (empty_alone (), TL_MARK_DRAINED));
     set_keys (3, holder, true, holder == TL_HOLDER_PEER);
     because (WAIT, NO_PRIMARY);
-    pools[0].old_key = true;
+    pools[0].old_key = t.node.arbiter_fails = true;
     next_is (GIVE_BACK);
     set_keys (4, TL_HOLDER_NONE, false, false);
     ck_assert_uint_eq (used (), 3);
@@ -234,6 +234,8 @@ START_TEST (successor_waits)
                     TL_BECAUSE_SUCCEEDS);
   because (WAIT, SUCCEEDS);
   t.power = TL_POWER_OFF;
+  does (SCAN);
+  does (READ_KEYS);
   next_is (PROMOTE_FENCED);
   ends (REFUSED);
   because (WAIT, SUCCEEDS);

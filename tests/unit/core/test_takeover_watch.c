@@ -1,5 +1,5 @@
-/* What a machine does on its own, and what status advises: rules F5 and T2 to
- * T7 of twinlog-takeover(7).
+/* What a machine does on its own, and what status advises: rules T2 to T7 of
+ * twinlog-takeover(7).
  */
 #include "facts.h"
 
@@ -70,55 +70,6 @@ START_TEST (restores_only_without_loss)
   }
   t.fence = TL_FENCE_OFF;
   next_is (WAIT);
-}
-END_TEST
-
-START_TEST (gives_back_without_the_pool)
-{
-  watch (secondary_of_two (), TL_POOL_AWAY);
-  set_keys (3, TL_HOLDER_PEER, false, true);
-  leaves[0][1].keys.own = true;
-  next_is (GIVE_BACK);
-  ck_assert_uint_eq (used (), 1);
-  t.busy = true;
-  next_is (NOTHING);
-
-  /* One reserved disk does not fence a Primary, nor does it register there. */
-  for (unsigned place = TL_POOL_IMPORTING; place <= TL_POOL_HERE; place++) {
-    watch (primary_of_two, place);
-    set_keys (1, TL_HOLDER_PEER, false, true);
-    next_is (NOTHING);
-  }
-}
-END_TEST
-
-START_TEST (releases_for_the_peers_key)
-{
-  watch (primary_of_two, TL_POOL_HERE);
-  set_keys (7, TL_HOLDER_SELF, true, false);
-  next_is (NOTHING);
-  set_keys (6, TL_HOLDER_SELF, true, true);
-  leaves[0][2].read = false;
-  next_is (RELEASE);
-  ck_assert_uint_eq (used (), 2);
-}
-END_TEST
-
-/* The peer has the pool, and so never registers on a disk that it missed. */
-START_TEST (releases_what_fences_nobody)
-{
-  watch (secondary_of_two (), TL_POOL_AWAY);
-  set_keys (1, TL_HOLDER_SELF, true, false);
-  next_is (RELEASE);
-  ck_assert_uint_eq (used (), 1);
-  leaves[0][1].read = false;
-  next_is (NOTHING);
-  set_keys (3, TL_HOLDER_SELF, true, false);
-  next_is (NOTHING);
-
-  watch (primary_of_two, TL_POOL_HERE);
-  set_keys (1, TL_HOLDER_SELF, true, false);
-  next_is (NOTHING);
 }
 END_TEST
 
@@ -317,7 +268,6 @@ END_TEST
 
 UNIT_MAIN ("takeover_watch", takes_over_as_primary,
            degrades_after_a_clean_shutdown, restores_only_without_loss,
-           gives_back_without_the_pool, releases_for_the_peers_key,
-           releases_what_fences_nobody, fenced_resets, lost_disks_reset,
-           lost_disks_need_a_peer, only_copy_stays, log_waits_for_a_takeover,
-           link_down_moves, advice, words)
+           fenced_resets, lost_disks_reset, lost_disks_need_a_peer,
+           only_copy_stays, log_waits_for_a_takeover, link_down_moves, advice,
+           words)

@@ -1,0 +1,261 @@
+/* The reservations outside of a fence: rules F5, F7 and F8 of
+ * twinlog-takeover(7).  The serving machine holds every disk, so that a
+ * takeover finds a key whose writes it can abort.  The standby has no key while
+ * it needs none, since a key is the right to write.
+ */
+#include "rules.h"
+
+static bool
+is_held (const struct tl_leaf *leaf)
+{
+  return leaf->read && leaf->keys.holder == TL_HOLDER_SELF;
+}
+
+static bool
+may_be_held (const struct tl_leaf *leaf)
+{
+  return !leaf->read || is_held (leaf);
+}
+
+/* ---- F5: a machine without the pool ---- */
+
+/* The arbiter may be on the reserved disks, and a swap writes to it. */
+static bool
+may_swap (const struct tl_takeover *t)
+{
+  const struct tl_node_facts *node = &t->node;
+
+  if (t->goal != TL_GOAL_WATCH || node->role == TL_PRIMARY ||
+      node->arbiter_fails)
+    return true;
+  if (node->connected)
+    return !peer_serves (node);
+  return node->may_promote || node->may_promote_unknown;
+}
+
+bool
+takeover_needs_key (const struct tl_takeover *t)
+{
+  return may_swap (t) || t->busy || t->importing || t->on_trial;
+}
+
+/* Reservations that cover no vdev fence nobody: they remain of a fence that was
+ * not finished, or on disks that did not answer during the peer's fence.  While
+ * that fence runs, any part of them may be left.
+ */
+static bool
+is_needless (const struct tl_takeover *t, const struct tl_pool_facts *pool,
+             const struct tl_leaf *leaf)
+{
+  bool peer_fences = peer_serves (&t->node) && tl_takeover_peer_has_agent (t) &&
+                     !t->peer.report.tried;
+
+  return is_held (leaf) && !peer_fences && !cover_a_vdev (pool, may_be_held);
+}
+
+/* A key belongs to an initiator, and an iSCSI machine may be a new one after
+ * each boot.  Its old key then lets it neither write nor release.
+ */
+static bool
+lacks_key (const struct tl_takeover *t, const struct tl_pool_facts *pool,
+           const struct tl_leaf *leaf)
+{
+  bool doubtful = pool->old_key && t->node.role != TL_PRIMARY;
+
+  if (!leaf->read || t->on_trial)
+    return false;
+  if (doubtful && is_needless (t, pool, leaf))
+    return true;
+  if (!may_swap (t))
+    return false;
+  if (leaf->keys.holder == TL_HOLDER_PEER)
+    return doubtful || !leaf->keys.own;
+  return doubtful && is_held (leaf);
+}
+
+enum tl_step
+takeover_key_step (const struct tl_takeover *t, unsigned p)
+{
+  const struct tl_pool_facts *pool = &t->pools[p];
+
+  if (!pool->scanned && !pool->keys_read)
+    return TL_STEP_SCAN;
+  if (t->fence != TL_FENCE_RESERVATION || pool->given_back)
+    return TL_STEP_NOTHING;
+  if (!pool->keys_read)
+    return TL_STEP_READ_KEYS;
+  return takeover_needs (t, TL_STEP_GIVE_BACK, p) ? TL_STEP_GIVE_BACK
+                                                  : TL_STEP_NOTHING;
+}
+
+/* ---- F5: the serving machine ---- */
+
+static bool
+serves (const struct tl_takeover *t, const struct tl_pool_facts *pool)
+{
+  return t->node.role == TL_PRIMARY && !t->node.suspended &&
+         pool->place == TL_POOL_HERE && pool->identified && !pool->suspended;
+}
+
+/* A peer that is removed from the view may have crashed with its key.  One that
+ * is taking over nevertheless only has to register again.
+ */
+static bool
+peer_needs_no_key (const struct tl_takeover *t)
+{
+  if (t->on_trial)
+    return false;
+  if (t->node.connected)
+    return tl_takeover_peer_reports (t) && t->peer.report.needs_key == TL_NO;
+  return t->node.members == 1 && !t->node.arbiter_fails;
+}
+
+/* ---- F7: disks that the serving machine does not hold yet ---- */
+
+bool
+tl_takeover_is_unreserved (const struct tl_leaf *leaf)
+{
+  return leaf->read && leaf->keys.holder == TL_HOLDER_NONE &&
+         !leaf->keys.stranger;
+}
+
+bool
+tl_takeover_peer_admits (const struct tl_takeover *t)
+{
+  return tl_takeover_peer_reports (t) && t->peer.report.needs_key != TL_UNKNOWN;
+}
+
+bool
+tl_takeover_would_hold (const struct tl_takeover *t)
+{
+  if (t->fence != TL_FENCE_RESERVATION || t->busy ||
+      !tl_takeover_peer_admits (t))
+    return false;
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (takeover_needs (t, TL_STEP_HOLD, p))
+      return true;
+  return false;
+}
+
+/* The announcement precedes the admission, so a report that denies the
+ * registration is a later one, whatever its age.  An import has had other
+ * evidence.
+ */
+bool
+tl_takeover_stays_admitted (const struct tl_takeover *t)
+{
+  bool imported = t->n_pools > 0;
+
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (t->pools[p].place != TL_POOL_HERE || !t->pools[p].identified)
+      imported = false;
+  return !imported && t->peer.report.registering != TL_NO;
+}
+
+static bool
+must_admit (const struct tl_takeover *t)
+{
+  uint64_t announced = t->peer.report.announced;
+
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (t->pools[p].place != TL_POOL_AWAY)
+      return false;
+  return announced != 0 && announced != t->admits && !t->importing &&
+         peer_serves (&t->node) && tl_takeover_peer_reports (t);
+}
+
+/* ---- F8: the end of a reservation ---- */
+
+uint64_t
+tl_takeover_peer_lacked_in (const struct tl_takeover *t,
+                            const struct tl_pool_facts *pool)
+{
+  if (t->node.presence != TL_NODE_ANSWERS)
+    return pool->peer_lacked_in;
+  if (takeover_claim_holds (&t->node, pool->peer_lacked_in) ||
+      (t->node.role == TL_PRIMARY && tl_takeover_peer_has (t, pool) == TL_NO))
+    return t->node.view;
+  return 0;
+}
+
+bool
+tl_takeover_fences_nobody (const struct tl_takeover *t,
+                           const struct tl_pool_facts *pool,
+                           const struct tl_leaf *leaf)
+{
+  return serves (t, pool) && pool->peer_lacked_in == t->node.view &&
+         is_held (leaf);
+}
+
+bool
+tl_takeover_keeps_disks (const struct tl_takeover *t)
+{
+  if (t->goal == TL_GOAL_LEAVE && !t->progress.given)
+    return false;
+  return t->node.presence != TL_NODE_ANSWERS ||
+         (t->fence == TL_FENCE_RESERVATION && !t->peer.other_fence);
+}
+
+/* ---- The watcher's steps ---- */
+
+bool
+takeover_keys_use (const struct tl_takeover *t, struct tl_decision decision,
+                   const struct tl_leaf *leaf)
+{
+  const struct tl_pool_facts *pool = &t->pools[decision.pool];
+  bool away = pool->place == TL_POOL_AWAY;
+
+  switch (decision.step) {
+  case TL_STEP_GIVE_BACK:
+    return away && lacks_key (t, pool, leaf);
+  case TL_STEP_RELEASE:
+    return away && is_needless (t, pool, leaf);
+  case TL_STEP_EVICT:
+    return serves (t, pool) && is_held (leaf) && leaf->keys.peer &&
+           peer_needs_no_key (t);
+  default:
+    return serves (t, pool) && tl_takeover_is_unreserved (leaf);
+  }
+}
+
+static bool
+is_due (const struct tl_takeover *t, enum tl_step step, unsigned p)
+{
+  if (step == TL_STEP_HOLD)
+    return t->announced != 0 && t->peer.report.admits == t->announced &&
+           tl_takeover_would_hold (t) && takeover_needs (t, step, p);
+  return takeover_needs (t, step, p);
+}
+
+struct tl_decision
+takeover_keys_next (const struct tl_takeover *t)
+{
+  /* A crash is not taken over between the admission and TL_STEP_HOLD. */
+  static const enum tl_step steps[] = {TL_STEP_HOLD, TL_STEP_GIVE_BACK,
+                                       TL_STEP_RELEASE, TL_STEP_EVICT};
+
+  if (t->busy || t->fence != TL_FENCE_RESERVATION)
+    return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
+  for (size_t s = 0; s < sizeof steps / sizeof *steps; s++)
+    for (unsigned p = 0; p < t->n_pools; p++)
+      if (is_due (t, steps[s], p))
+        return (struct tl_decision){steps[s], TL_BECAUSE_NONE, p};
+  if (must_admit (t))
+    return decide (TL_STEP_ADMIT, TL_BECAUSE_NONE);
+  if (t->announced == 0 && t->may_announce && tl_takeover_would_hold (t))
+    return decide (TL_STEP_ANNOUNCE, TL_BECAUSE_NONE);
+  return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
+}
+
+/* A reservation would lock out each path whose registration has failed. */
+void
+takeover_hold_done (struct tl_takeover *t, struct tl_decision decision,
+                    const enum tl_result *results)
+{
+  struct tl_pool_facts *pool = &t->pools[decision.pool];
+
+  for (unsigned i = 0; i < pool->n_leaves; i++)
+    pool->leaves[i].in_fence =
+        takeover_keys_use (t, decision, &pool->leaves[i]) &&
+        results[i] == TL_RESULT_DONE;
+}
