@@ -55,6 +55,7 @@ def test_promoted_at_once():
     pair.wait_for(lambda: site.b.node.get('machine')['pools'][0]['disks'] == 5,
                   'b has scanned', WAIT)
     site.pair.light()
+    site.a.verdict()  # a scans
     site.settle(site.a)
     site.b.node.wait(WAIT, next_reason='peer-serves')
     site.b.agent.send_signal(signal.SIGSTOP)
