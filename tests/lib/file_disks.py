@@ -12,6 +12,7 @@ unless the file was extended to 1 MiB or more.  Reads hang while the text is
 Only earlier releases run the stand-ins of zdb and sg_persist.
 """
 
+import ctypes
 import fcntl
 import json
 import os
@@ -115,6 +116,19 @@ class Disk:
         with open(fresh, 'w') as file:
             file.write(label_text(self.pairs) if self.pairs else '')
         os.replace(fresh, self.path)
+
+    def first_labels(self):
+        """The first 512 KiB as the library presents them, for a real disk."""
+        ctypes.CDLL('libgnutls.so.30', ctypes.RTLD_GLOBAL)
+        read = ctypes.CDLL(LIBRARY).pread64
+        fd = os.open(self.path, os.O_RDONLY | os.O_NONBLOCK)
+        labels = bytes(16 << 10)
+        for offset in (16 << 10, 272 << 10):
+            data = ctypes.create_string_buffer(256 << 10)
+            read(fd, data, ctypes.c_size_t(len(data)), ctypes.c_long(offset))
+            labels += data.raw
+        os.close(fd)
+        return labels[:512 << 10]
 
     def state(self):
         with open(self.scsi) as file:

@@ -6,12 +6,11 @@ One machine plays both.  Each of its paths to a disk is an initiator of its own.
 
 import json
 import os
-import shlex
 
 from lib import disk_layer, pair
 from lib.disk_layer import take_and_give_back
 from lib.pair import check, contains, equal
-from lib.vm import machines, scsi
+from lib.vm import machines, one_guest, scsi
 from lib.vm.storage import on_whole_disks
 
 LINKS = '/dev/disk/by-path'
@@ -76,28 +75,7 @@ class Lab(machines.Lab):
             self.target.stop()
 
 
-class Side(disk_layer.Side):
-    """The small machines have no udev rules for the device mapper.  Below
-    its own root, a side does not take the other's paths for its own.
-    """
-
-    def __init__(self, machine, name, *disks, **variables):
-        machine.run(f'mkdir -p /tmp/{name}/run')
-        super().__init__(name, disks, DM_DISABLE_UDEV=1,
-                         TWINLOG_SYSROOT=f'/tmp/{name}', **variables)
-        self.machine = machine
-
-    def output(self, words):
-        variables = [f'{key}={value}' for key, value in self.variables.items()]
-        return self.machine.text(
-            shlex.join(['env', *variables, 'twinlog-disks', *words]))
-
-    def writes(self):
-        """The first two tries may meet unit attentions."""
-        write = f'dd if=/dev/zero of={self.disks[0]} bs=4k count=1 oflag=direct'
-        return self.machine.run(' || '.join([write] * 3),
-                                may_fail=True).status == 0
-
+class Side(one_guest.Side):
     def pool(self, search=LINKS, how='scan', **keywords):
         (pool,) = self.call(how, search, **keywords)
         return pool

@@ -78,11 +78,8 @@ class Machine(machines.Machine):
     initrd = 'debian.initrd'
     disk_format = 'qcow2'
     # What is cheap to emulate: these machines start often, and much in them.
-    cpu = 'qemu64,+rdrand'
-    kernel_options = 'mitigations=off norandmaps init_on_alloc=0' \
-        ' cryptomgr.notests nokaslr preempt=none audit=0 apparmor=0' \
-        ' randomize_kstack_offset=off hardened_usercopy=off' \
-        ' transparent_hugepage=never'
+    cpu = machines.CHEAP_CPU
+    kernel_options = machines.CHEAP_OPTIONS
 
     def make_disk(self):
         """What is written goes into a file of its own."""
@@ -96,21 +93,10 @@ class Machine(machines.Machine):
         return super().run(f'export PATH={PATH}; {command}', *arguments,
                            **keywords)
 
-    def answers(self):
-        """The agent listens before the interface has its address, and QEMU
-        resets a connection that has waited too long for that."""
-        try:
-            self.run('true')
-        except pair.Failure:
-            self.must_run()
-            return False
-        return True
-
     def wait_up(self):
         """Until all units of its start have done their work."""
         self.wait_ready()
-        pair.wait_for(self.answers, f'machine {self.name} answers',
-                      machines.SLOW, 0.1)
+        self.await_agent()
         self.run('systemctl is-system-running --wait', may_fail=True)
 
     def start(self):

@@ -28,7 +28,7 @@ TSC = os.path.join(pair.BUILD, 'tests/vm/tsc')
 BUILDER = os.path.join(pair.SOURCE, 'tests/vm/build')
 QEMU = 'qemu-system-x86_64'
 AGENT_PORT = 1          # in each machine
-WAYS_IN = {'a': 1001, 'b': 1002, 'c': 1003}  # to it, in the namespace
+WAYS_IN = {'a': 1001, 'b': 1002, 'c': 1003, 'd': 1004}  # to it, from outside
 READY = b'twinlog-agent: ready'
 SECTOR = 512
 SLOW = 600  # seconds for what takes a few where nothing else runs
@@ -37,6 +37,12 @@ CLONE_NEWNET = 0x40000000
 UBLK = (os.environ.get('TWINLOG_DEBIAN') == '13'
         or os.environ.get('TWINLOG_LINUX') in ('6.12', 'backports'))
 DRIVERS = '' if UBLK else ' module_blacklist=ublk_drv'
+# These save emulated CPU time.
+CHEAP_CPU = 'qemu64,+rdrand'
+CHEAP_OPTIONS = 'mitigations=off norandmaps init_on_alloc=0' \
+    ' cryptomgr.notests nokaslr preempt=none audit=0 apparmor=0' \
+    ' randomize_kstack_offset=off hardened_usercopy=off' \
+    ' transparent_hugepage=never'
 
 Result = namedtuple('Result', 'status output')
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -58,6 +64,7 @@ def write_partition(path, size):
 class Machine:
     """One virtual machine; between start and power_cut it runs."""
 
+    kernel = 'vmlinuz'
     initrd = 'initrd'
     disk_format = 'raw'
     cpu = 'max'
@@ -96,7 +103,7 @@ class Machine:
             '-accel', 'tcg,thread=multi', '-cpu', self.cpu, '-smp', '1',
             '-m', str(self.memory()), '-nodefaults', '-no-user-config',
             '-no-reboot', '-display', 'none',
-            '-kernel', lab.path('vmlinuz'), '-initrd', lab.path(self.initrd),
+            '-kernel', lab.path(self.kernel), '-initrd', lab.path(self.initrd),
             '-append', 'console=ttyS0 quiet panic=-1 tsc=reliable'
                        ' clocksource=tsc no_timer_check net.ifnames=0'
                        f' ipv6.disable={int(not self.ipv6)}{lab.clock}{DRIVERS}'
@@ -155,6 +162,19 @@ class Machine:
             self.must_run()
             return READY in self.console_since(self.started_at)
         pair.wait_for(ready, f'machine {self.name} is up', seconds, 0.05)
+
+    def answers(self):
+        """The agent listens before the interface has its address, and QEMU
+        resets a connection that has waited too long for that."""
+        try:
+            self.run('true')
+        except pair.Failure:
+            self.must_run()
+            return False
+        return True
+
+    def await_agent(self):
+        pair.wait_for(self.answers, f'machine {self.name} answers', SLOW, 0.1)
 
     def start(self):
         self.switch_on()
