@@ -47,6 +47,7 @@ integration_tests = {
   'reload': 180,
   'reload_arbiter': 120,
   'removed': 60,
+  'reservation_checks': 240,
   'reservations': 60,
   'reports': 60,
   'resize': 120,
@@ -90,6 +91,7 @@ integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',
 integration_depends = [plugin, twinlog, twinlog_serve, twinlog_unit, stand_ins]
 integration_depends += executable('twinlog-disks', 'disks.c',
   dependencies: client_dep)
+integration_depends += executable('raw-command', 'raw_command.c')
 integration_depends += [twinlog_arbiter_disk, twinlog_arbiter_seed,
   twinlog_arbiter_test, shared_module('faulty-disk', 'faulty_disk.c',
     override_options: 'b_sanitize=none')]

@@ -50,6 +50,18 @@ foreach name, seconds : vm_tests
     timeout: seconds)
 endforeach
 
+# One guest with the kernel of array-kernel, whose targets are the disks.
+foreach name, what : {
+  'targets': ['targets', 'targets'],
+}
+  test('vm-' + name, python,
+    args: [files('test_@0@.py'.format(what[0])), 'test_' + what[1]],
+    env: test_environment,
+    depends: vm_depends,
+    suite: ['vm', 'long'],
+    timeout: 3600)
+endforeach
+
 foreach name : ['partitions', 'peer_stopped']
   test('vm-agent_' + name, python,
     args: [files('test_device_agent.py'), 'test_' + name],

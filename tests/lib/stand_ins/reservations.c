@@ -1,5 +1,6 @@
 /* Answers SG_IO for a file of file_disks.py, which describes the state.  The
- * stand-in of sg_persist works on the same state.
+ * stand-in of sg_persist works on the same state.  reservation_checks.py
+ * compares both with real targets.
  */
 #include <ctype.h>
 #include <endian.h>
@@ -18,6 +19,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+enum { TEST_UNIT_READY, SYNCHRONIZE_CACHE = 0x35 };
 enum { RESERVE_IN = 0x5e, RESERVE_OUT, READ_16 = 0x88, WRITE_16 = 0x8a };
 enum { REGISTER, RESERVE, RELEASE, CLEAR, PREEMPT, ABORT, REGISTER_IGNORE };
 
@@ -150,18 +152,28 @@ reserve_in (sg_io_hdr_t *io)
 }
 
 static void
-unregister (const char *name)
+raise_attention (const char *name)
 {
   if (strcmp (name, me) != 0)
     json_object_set_new (field ("attention"), name, json_integer (1));
-  if (strcmp (name, holder ()) == 0)
-    json_object_set_new (disk, "holder", json_null ());
-  json_object_del (field ("keys"), name);
 }
 
-/* The others that have KEY, or ALL; false if nobody has it. */
+static int
+release (void)
+{
+  json_t *keys = field ("keys");
+
+  for (void *at = json_object_iter (keys); at;
+       at = json_object_iter_next (keys, at))
+    raise_attention (json_object_iter_key (at));
+  return json_object_set_new (disk, "holder", json_null ());
+}
+
+/* The registrations with KEY, or ALL, except that of SPARED; false if there is
+ * none with KEY.
+ */
 static bool
-remove_keys (json_int_t key, bool all)
+remove_keys (json_int_t key, bool all, const char *spared)
 {
   json_t *keys = json_copy (field ("keys"));
   bool found = false;
@@ -171,11 +183,13 @@ remove_keys (json_int_t key, bool all)
     const char *name = json_object_iter_key (at);
 
     found |= number (keys, name) == key;
-    if (all || (number (keys, name) == key && strcmp (name, me) != 0))
-      unregister (name);
+    if ((all || number (keys, name) == key) && strcmp (name, spared) != 0) {
+      raise_attention (name);
+      json_object_del (field ("keys"), name);
+    }
   }
   json_decref (keys);
-  return found || all;
+  return found;
 }
 
 static int
@@ -183,6 +197,30 @@ hold (unsigned type)
 {
   json_object_set_new (disk, "holder", json_string (me));
   return json_integer_set (field ("type"), type);
+}
+
+static void
+set_key (json_int_t key, bool lasting)
+{
+  json_object_set_new (disk, "lasting", json_boolean (lasting));
+  if (key)
+    json_object_set_new (field ("keys"), me, json_integer (key));
+  else if (json_object_del (field ("keys"), me) == 0 &&
+           strcmp (holder (), me) == 0)
+    release ();
+}
+
+/* The sender keeps a registration with KEY only if it takes the reservation. */
+static int
+preempt (json_int_t key, unsigned type)
+{
+  bool takes = *holder () && number (field ("keys"), holder ()) == key;
+
+  if (!key)
+    return ILLEGAL;
+  if (takes)
+    hold (type);
+  return remove_keys (key, false, takes ? me : "") ? 0 : CONFLICT;
 }
 
 static int
@@ -195,30 +233,29 @@ reserve_out (sg_io_hdr_t *io)
   bool registers = action == REGISTER || action == REGISTER_IGNORE;
   bool lasting = ((const char *)list)[20] & 1;
   bool holds = strcmp (holder (), me) == 0 && number (disk, "type") == type;
+  int status = 0;
 
   if (io->cmdp[8] != 24 || (lasting && !json_is_true (field ("aptpl"))) ||
       (action == ABORT && !json_is_true (field ("abort"))) ||
       (!registers && action != CLEAR && !(types () & 1U << type)))
     return ILLEGAL;
-  if (action != REGISTER_IGNORE && number (field ("keys"), me) != key)
+  if ((action != REGISTER_IGNORE && number (field ("keys"), me) != key) ||
+      (!registers && !key))
     return CONFLICT;
   if (action == RESERVE)
     return *holder () && !holds ? CONFLICT : hold (type);
   if (action == RELEASE)
-    return holds ? json_object_set_new (disk, "holder", json_null ()) : 0;
-  if (registers) {
-    json_object_set_new (field ("keys"), me, json_integer (other));
-    json_object_set_new (disk, "lasting", json_boolean (lasting));
-    if (!other)
-      unregister (me);
-  } else {
-    if (action != CLEAR && number (field ("keys"), holder ()) == other)
-      hold (type);
-    if (!remove_keys (other, action == CLEAR))
-      return CONFLICT;
-  }
-  return json_integer_set (field ("generation"),
-                           number (disk, "generation") + 1);
+    return holds ? release () : strcmp (holder (), me) == 0 ? CONFLICT : 0;
+  if (registers)
+    set_key (other, lasting);
+  else if (action == CLEAR) {
+    json_object_set_new (disk, "holder", json_null ());
+    remove_keys (0, true, "");
+  } else
+    status = preempt (other, type);
+  return status
+             ?: json_integer_set (field ("generation"),
+                                  number (disk, "generation") + 1);
 }
 
 /* A write changes nothing. */
@@ -227,13 +264,14 @@ transfer (int fd, sg_io_hdr_t *io)
 {
   uint64_t sector;
 
+  if (io->cmdp[0] != READ_16)
+    return *holder () && !number (field ("keys"), me) &&
+                   json_is_true (field ("enforces"))
+               ? CONFLICT
+               : 0;
   memcpy (&sector, io->cmdp + 2, sizeof sector);
-  if (io->cmdp[0] == READ_16)
-    io->resid -= (int)pread (fd, io->dxferp, io->dxfer_len,
-                             (off_t)be64toh (sector) * 512);
-  else if (*holder () && !number (field ("keys"), me) &&
-           json_is_true (field ("enforces")))
-    return CONFLICT;
+  io->resid -=
+      (int)pread (fd, io->dxferp, io->dxfer_len, (off_t)be64toh (sector) * 512);
   return 0;
 }
 
@@ -247,10 +285,13 @@ execute (int fd, sg_io_hdr_t *io)
                          json_integer (attentions - 1));
     return ATTENTION;
   }
+  if (io->cmdp[0] == TEST_UNIT_READY)
+    return 0;
   if (strcmp (json_string_value (field ("broken")) ?: "", me) == 0 &&
       io->cmdp[0] != RESERVE_IN && io->cmdp[1] == REGISTER)
     return HARDWARE;
-  if (io->cmdp[0] == READ_16 || io->cmdp[0] == WRITE_16)
+  if (io->cmdp[0] == READ_16 || io->cmdp[0] == WRITE_16 ||
+      io->cmdp[0] == SYNCHRONIZE_CACHE)
     return transfer (fd, io);
   if (types () && io->cmdp[0] == RESERVE_IN)
     return reserve_in (io);
