@@ -52,6 +52,8 @@ endforeach
 
 # One guest with the kernel of array-kernel, whose targets are the disks.
 foreach name, what : {
+  'late_write_lio': ['late_write', 'lio'],
+  'late_write_nvmet': ['late_write', 'nvmet'],
   'targets': ['targets', 'targets'],
 }
   test('vm-' + name, python,
