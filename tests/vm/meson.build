@@ -80,6 +80,8 @@ site_tests = {
   'plug_series': ['plug', 'series'],
   'plug_judge': ['plug', 'judge'],
   'plug_multipath': ['plug', 'multipath'],
+  'plug_lio': ['plug', 'lio'],
+  'plug_nvmet': ['plug', 'nvmet'],
   'plug_etcd': ['plug', 'etcd'],
   'resize': ['resize', 'ram'],
   'resize_spools': ['resize', 'spools'],

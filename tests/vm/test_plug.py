@@ -12,7 +12,7 @@ import random
 import time
 
 from lib import etcd, pair
-from lib.pair import check, equal, wait_for
+from lib.pair import check, contains, equal, wait_for
 from lib.vm import multipath, nfs, storage, takeover, write_through
 from lib.vm.machines import SLOW
 from lib.vm.site import Site
@@ -83,6 +83,24 @@ def test_multipath():
         check(f'Changes on {machine.name}: none' in said, said)
 
 
+def as_printed(site):
+    """The README's setup.  ZFS commits no transaction group by itself."""
+    cut(write_through.serve(takeover.install(site),
+                            set_up=takeover.set_up_as_printed), 1)
+
+
+def test_lio():
+    """Each server has an optimized and a non-optimized ALUA path."""
+    site = multipath.Site(target='lio')
+    as_printed(site)
+    contains(site.a.text('multipathd show topology'),
+             ['alua', 'prio=50', 'prio=10'], 'the paths')
+
+
+def test_nvmet():
+    as_printed(Site(target='nvmet'))
+
+
 def test_etcd():
     """The arbiter is etcd, with the files and lines of its manual page."""
     site = takeover.install(Site())
@@ -138,4 +156,5 @@ def test_judge():
 
 
 if __name__ == '__main__':
-    pair.main(test_plug, test_series, test_multipath, test_etcd, test_judge)
+    pair.main(test_plug, test_series, test_multipath, test_lio, test_nvmet,
+              test_etcd, test_judge)

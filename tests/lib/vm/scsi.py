@@ -4,11 +4,13 @@ in the lab's network namespace.  qemu passes a guest's commands on to them.
 Each machine has a portal of its own, so that one path can fail alone.
 """
 
+import json
 import os
+import re
 import subprocess
 
 from lib import pair
-from lib.pair import MIB, check
+from lib.pair import MIB, check, equal
 
 TARGET = 'iqn.2000-01.test:disks'
 PORTS = {'a': 3260, 'b': 3261}
@@ -46,12 +48,65 @@ def device(lun, path=0):
             'drive': f'lun{number}', 'scsi-id': number, 'lun': 0}
 
 
-class Target:
-    """COUNT disks, with the LUNs from 1."""
+class Luns:
+    """COUNT disks, with the LUNs from 1, in files of the lab.  array.py has
+    other targets for them."""
 
     def __init__(self, lab, count):
         self.lab = lab
         self.luns = tuple(range(1, count + 1))
+
+    def by_id(self, lun):
+        return by_id(lun)
+
+    def session(self, name, lun, path=0):
+        return session(name, lun, path)
+
+    def arguments(self, server):
+        """For the qemu of a server of site.py."""
+        words = []
+        for route in sorted(server.routes()):
+            words += ['-blockdev',
+                      json.dumps(self.session(server.name, *route))]
+            if route not in server.unplugged:
+                words += ['-device', json.dumps(device(*route))]
+        return words
+
+    def prepare(self, server):
+        """Give a newly installed system its disks."""
+
+    def reservations(self, server, luns):
+        """For each disk the holder's key or 0, and all keys."""
+        # Each change of a reservation costs one command a unit attention.
+        # Without -y, udev would remove the partitions for a moment.
+        said = server.text(
+            f'for disk in {" ".join(map(by_id, luns))}; do for list in -r -k;'
+            ' do for try in 1 2 3 4 5; do sg_persist -n -y $list $disk &&'
+            ' break; done; done; done')
+        lists = [[int(key, 16) for key in re.findall(
+            r'(?m)^ +(?:Key=)?(0x[0-9a-f]+)$', answer)]
+            for answer in said.split('PR generation=')[1:]]
+        equal(len(lists), 2 * len(luns), f'answers of sg_persist in {said!r}')
+        return [(sum(holder), keys)
+                for holder, keys in zip(lists[::2], lists[1::2])]
+
+    def file(self, lun):
+        return self.lab.path(f'lun{lun}.disk')
+
+    def make_file(self, lun, size=SIZE):
+        with open(self.file(lun), 'wb') as disk:
+            disk.truncate(size)
+
+    def erase(self, lun):
+        """The disk becomes blank, like a replacement."""
+        os.truncate(self.file(lun), 0)
+        os.truncate(self.file(lun), SIZE)
+
+
+class Target(Luns):
+
+    def __init__(self, lab, count):
+        super().__init__(lab, count)
         self.environment = {**os.environ, 'TGT_IPC_SOCKET': lab.path('tgt')}
         portals = ','.join(f'portal=127.0.0.1:{port}'
                            for port in PORTS.values())
@@ -78,9 +133,6 @@ class Target:
               f'tgtadm {operation} {mode}: {done.stderr.strip()}')
         return done.returncode == 0
 
-    def file(self, lun):
-        return self.lab.path(f'lun{lun}.disk')
-
     def grow(self, lun, size):
         """tgt reads a size only when it opens the file, so the LUN is away for
         a moment, and forgets its reservation."""
@@ -91,15 +143,9 @@ class Target:
         self.admin('new', *unit, '-b', self.file(lun))
 
     def add(self, lun, size=SIZE):
-        with open(self.file(lun), 'wb') as disk:
-            disk.truncate(size)
+        self.make_file(lun, size)
         self.admin('new', 'logicalunit', '--tid', 1, '--lun', lun, '-b',
                    self.file(lun))
-
-    def erase(self, lun):
-        """The disk becomes blank, like a replacement."""
-        os.truncate(self.file(lun), 0)
-        os.truncate(self.file(lun), SIZE)
 
     def stop(self):
         self.process.kill()

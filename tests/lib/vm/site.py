@@ -1,8 +1,10 @@
-"""A lab for automatic takeover: two Debian servers with shared SCSI disks, and
-an NFS client.  A server that resets itself boots again.
+"""A lab for automatic takeover: two Debian servers with shared disks, and an
+NFS client.  A server that resets itself boots again.
 
   eth0   10.0.0.1 (a) and 10.0.0.2 (b): the replication link, a direct cable
   eth2   192.0.2.1 and 192.0.2.2: the clients' network, with the client at .3
+
+TWINLOG_TARGET: what exports the disks: tgt (the default), lio or nvmet.
 """
 
 import contextlib
@@ -13,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from lib import pair
 from lib.pair import MIB
-from lib.vm import debian, nfs, scsi
+from lib.vm import array, debian, nfs, scsi
 from lib.vm.journal import Journal
 from lib.vm.machines import READY, SLOW
 from lib.vm.monitor import Monitor
@@ -46,11 +48,7 @@ class Server(debian.Machine):
             '-drive', f'file={self.disk},format=qcow2,if=none,id=own,'
                       'cache=unsafe',
             '-device', 'virtio-blk-pci,drive=own',
-            '-device', 'virtio-scsi-pci']
-        for route in sorted(self.routes()):
-            words += ['-blockdev', scsi.backend(self.name, *route)]
-            if route not in self.unplugged:
-                words += ['-device', json.dumps(scsi.device(*route))]
+            '-device', 'virtio-scsi-pci', *self.lab.target.arguments(self)]
         for node, device in self.local_disks:
             words += ['-blockdev', json.dumps(node),
                       '-device', json.dumps(device)]
@@ -65,7 +63,8 @@ class Server(debian.Machine):
         """Set up a newly installed system for its site."""
 
     def await_disks(self, luns):
-        self.run(f'udevadm wait --settle {" ".join(map(scsi.by_id, luns))}')
+        names = ' '.join(map(self.lab.target.by_id, luns))
+        self.run(f'udevadm wait --settle {names}')
 
     def rescan(self, lun):
         """The kernel reads the size of a LUN that has grown."""
@@ -215,13 +214,13 @@ class Site(debian.Lab):
     parameters = {}  # of the volume, where the site needs others than usual
     replication = {'a': '10.0.0.1', 'b': '10.0.0.2'}
 
-    def __init__(self, disks=3, memory=1024, **keywords):
+    def __init__(self, disks=3, memory=1024, target=None, **keywords):
         self.journal = Journal()
         self.target = self.client = None
         super().__init__(memory=memory, size=2 * MIB, **keywords)
         self.client = self.client_machine(self, 'c')
         self.add_bridge('clients', [*self.nodes, self.client])
-        self.target = scsi.Target(self, disks)
+        self.target = array.new_target(self, disks, target)
         self.target.export()
         pair.stop_at_end(self.journal)
 
@@ -230,6 +229,7 @@ class Site(debian.Lab):
         super().start()
         self.client.wait_ready()
         with ThreadPoolExecutor() as threads:
+            list(threads.map(self.target.prepare, self.nodes))
             list(threads.map(self.machine.prepare, self.nodes))
         return self
 

@@ -37,8 +37,10 @@ def each(machines, function):
         return list(threads.map(function, machines))
 
 
-def disks(luns=LUNS, suffix=''):
-    return ' '.join(scsi.by_id(lun) + suffix for lun in luns)
+def disks(luns=LUNS, suffix='', site=None):
+    """Without the SITE, the names are those of SCSI disks."""
+    by_id = site.target.by_id if site else scsi.by_id
+    return ' '.join(by_id(lun) + suffix for lun in luns)
 
 
 def configure(machine, volume=VOLUME, port=10810, luns=LUNS, **changes):
@@ -49,7 +51,7 @@ def configure(machine, volume=VOLUME, port=10810, luns=LUNS, **changes):
         'name': volume, 'size': f'{storage.SIZE}M', 'node': machine.name,
         'listen': addresses[machine.name],
         'peer': addresses[machine.lab.other(machine).name],
-        'arbiter-disks': disks(luns, '-part9'), 'takeover': 'on',
+        'arbiter-disks': disks(luns, '-part9', machine.lab), 'takeover': 'on',
         'deadline': f'{DEADLINE:g}', 'busy-poll': 0,
         **(SERVICES | machine.lab.parameters if volume == VOLUME else {}),
         **{key.replace('_', '-'): value for key, value in changes.items()}}
@@ -69,7 +71,7 @@ def create_pool(machine, name='tank', luns=LUNS):
     """Of whole disks, without a log."""
     kind = 'raidz1' if len(luns) > 2 else ''
     without_zed(machine, 'zpool create -o ashift=12 -o cachefile=none'
-                f' "{name}" {kind} {disks(luns)}')
+                f' "{name}" {kind} {disks(luns, site=machine.lab)}')
 
 
 def create_volume(machine, volume=VOLUME):
@@ -185,14 +187,8 @@ def log_has_not_failed(machine):
 
 def is_reserved(machine, luns=LUNS):
     """For each disk: has it a reservation?"""
-    # Each change of a reservation costs one command a unit attention.  Without
-    # -y, udev would remove the partitions for a moment.
-    said = machine.text(
-        f'for disk in {disks(luns)}; do for try in 1 2 3 4 5; do'
-        ' sg_persist -n -y -r $disk && break; done; done')
-    found = re.findall(r'NO reservation held|Reservation follows', said)
-    equal(len(found), len(luns), f'answers of sg_persist in {said!r}')
-    return [answer == 'Reservation follows' for answer in found]
+    return [bool(holder)
+            for holder, _ in machine.lab.target.reservations(machine, luns)]
 
 
 def await_free_disks(machine, luns=LUNS):
@@ -274,7 +270,7 @@ class Service:
     def rejoins(self, resets=0, luns=LUNS):
         """The pair is whole again; the standby has reset itself so often."""
         await_pair(self.active)
-        self.standby.wait(f'ls {disks(luns)}')
+        self.standby.wait(f'ls {disks(luns, site=self.site)}')
         await_free_disks(self.standby, luns)
         await_log(self.active)
         equal(pools(self.standby), {}, 'pools of the standby')
