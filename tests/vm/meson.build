@@ -94,7 +94,7 @@ foreach script, functions : {
   'loss': ['accept', 'random', 'spools'],
   'proof': ['multipath', 'single'],
   'pools': ['names', 'without_fence'],
-  'release': ['plain', 'upgrade'],
+  'release': ['plain', 'plugs', 'upgrade'],
   'service': ['faults'],
   'serving': ['busy', 'command', 'load', 'moves', 'spools', 'volumes'],
   'through': ['changes', 'faults', 'poweroff', 'refused', 'second', 'speed',

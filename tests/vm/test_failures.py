@@ -110,7 +110,7 @@ def cut_cable(service):
     wait_for(lambda: takeover.status(service.standby)['disk-state'] ==
              'Outdated', 'the standby learns that it has lost', SLOW / 4, 3)
     service.stays()
-    check(not any(takeover.is_reserved(service.active)), 'a disk is reserved')
+    check(all(takeover.is_reserved(service.active)), 'the disks are reserved')
 
 
 def cable_fails(service):

@@ -24,6 +24,7 @@ def is_ready(service):
     """The pair predicts the takeover that follows."""
     service.standby.run(f'twinlog wait {storage.VOLUME} --for TakeoverReady'
                         f' --timeout {SLOW // 2}')
+    takeover.await_free_disks(service.standby)
     lines = service.active.text(
         f'twinlog check /etc/twinlog/{storage.VOLUME}.conf').splitlines()
     print(*(line for line in lines if line.startswith('#')), sep='\n',

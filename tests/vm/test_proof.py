@@ -12,10 +12,7 @@ AGENT = f'twinlog-pools@{storage.VOLUME}'
 
 
 def is_clean(machine):
-    said = machine.text(
-        f'for disk in {takeover.disks()}; do for try in 1 2 3 4 5; do'
-        ' sg_persist -n -y -k $disk && break; done; done')
-    equal(said.count('NO registered'), 3, f'disks without keys in {said}')
+    takeover.await_free_disks(machine)
     has_no_errors(machine)
 
 
@@ -36,13 +33,14 @@ def proves(service):
     is_clean(service.active)
 
 
-def hold_reservation(service):
-    """Stop the serving agent while the proof has reserved a disk."""
-    reserved = f'sg_persist -n -y -r {scsi.by_id(2)} | grep -q follows'
+def hold_proof(service):
+    """Stop the serving agent while the standby has a key for the proof."""
+    joined = (f'[ $(sg_persist -n -y -k {scsi.by_id(2)} | grep "^ *0x" |'
+              ' sort -u | wc -l) = 2 ]')
     service.active.run(f'''
         agent=$(systemctl show -P MainPID {AGENT})
         systemd-run sh -c 'while {PROVE}; do :; done'
-        until {reserved} && kill -STOP $agent && sleep 1 && {reserved}; do
+        until {joined} && kill -STOP $agent && sleep 1 && {joined}; do
             kill -CONT $agent
         done''')
 
@@ -51,7 +49,7 @@ def live(site):
     takeover.set_up(takeover.install(site))
     service = takeover.Service(site, pause=0.2)
     proves(service)
-    hold_reservation(service)
+    hold_proof(service)
     service.active.run('dd if=/dev/urandom of=/tank/data/more bs=1M count=8'
                        ' && zpool sync')
     has_no_errors(service.active)

@@ -1,7 +1,8 @@
 """Recipes for the package, typed as printed: the upgrade from the previous
-release under an NFS client, and the README's use of plain nbdkit.
+release under an NFS client, the same with power cuts, and the README's use of
+plain nbdkit.
 
-TWINLOG_OLD_PACKAGE: the previous release (built from the history).
+TWINLOG_OLD_PACKAGE: the release to upgrade from (built from the history).
 """
 
 import os
@@ -14,55 +15,94 @@ from lib.vm import debian, storage, takeover
 from lib.vm.site import Site
 
 PREVIOUS = '8e642de'
+UNRESERVED = 'f403dbbc'  # its healthy pairs hold no reservations
 
 
-def previous_package():
+def previous_package(commit):
     if 'TWINLOG_OLD_PACKAGE' in os.environ:
         return Path(os.environ['TWINLOG_OLD_PACKAGE']).read_bytes()
     work = Path(pair.make_directory())
     git = ['git', '-c', f'safe.directory={pair.SOURCE}', '-C', pair.SOURCE]
-    if pair.run([*git, 'cat-file', '-e', PREVIOUS]).returncode != 0:
-        pair.skip(f'this checkout lacks the commit {PREVIOUS}')
+    if pair.run([*git, 'cat-file', '-e', commit]).returncode != 0:
+        pair.skip(f'this checkout lacks the commit {commit}')
     debian.outside(*git, 'archive', '--prefix=source/', '-o', work / 'tar',
-                   PREVIOUS)
+                   commit)
     debian.outside('tar', '-C', work, '-xf', work / 'tar')
     debian.outside(work / 'source/scripts/build-package', work)
     return next(work.glob('*.deb')).read_bytes()
 
 
-def test_upgrade():
-    old, site = previous_package(), Site()
+def old_service(commit):
+    old, site = previous_package(commit), Site()
     debian.package()
     site.start()
     takeover.each(site.nodes, lambda machine: debian.by_dpkg(machine, old))
     takeover.set_up(site)
     service = takeover.Service(site)
-    move, *restart = printed.examples('twinlog-guide',
-                                      'Upgrading')[0].splitlines()
+    service.is_mixed = True
+    return service
 
-    def upgrade_standby():
-        service.begin(f'the restart of {service.standby.name}')
-        for line in restart:
-            service.standby.run(line)
-        takeover.await_ready(service.standby)
-        service.stays()
-        service.rejoins()
-        return takeover.status(service.standby)
 
+def upgrade_lines():
+    return printed.examples('twinlog-guide', 'Upgrading')[0].splitlines()
+
+
+def restart_node(service):
+    """Of the standby; its status afterwards."""
+    service.begin(f'the restart of {service.standby.name}')
+    for line in upgrade_lines()[1:]:
+        service.standby.run(line)
+    takeover.await_ready(service.standby)
+    service.stays()
+    service.rejoins()
+    return takeover.status(service.standby)
+
+
+def move(service):
+    service.begin('the move to the new release')
+    service.active.run(upgrade_lines()[0])
+    service.active = service.standby
+    service.report()
+
+
+def test_upgrade():
+    service = old_service(PREVIOUS)
+    site = service.site
     service.begin('the new package')
     takeover.each(site.nodes, debian.by_apt)
     service.stays()
-    equal(upgrade_standby()['peer-version'], 'before-0.9.0', "a's version")
+    equal(restart_node(service)['peer-version'], 'before-0.9.0', "a's version")
 
-    service.begin('the move to the new release')
-    site.a.run(move)
-    service.active = site.b
-    service.report()
-    said = upgrade_standby()
+    move(service)
+    service.is_mixed = False
+    said = restart_node(service)
     equal(said['peer-version'], said['version'], "b's version")
 
     site.b.run(f'twinlog check {storage.VOLUME}')
     service.pull_the_plug('a power cut after the upgrade')
+
+
+def test_plugs():
+    """While only b is upgraded, each release takes over from the other."""
+    service = old_service(UNRESERVED)
+    a, b = service.site.nodes
+    debian.by_dpkg(b)
+    b.run('sync')
+    restart_node(service)
+    for release in ('old', 'new'):
+        takeover.await_ready(service.active)
+        service.pull_the_plug(f'a power cut of the {release} release')
+        check(all(takeover.is_reserved(service.active)), 'the disks are fenced')
+        service.restart_standby()
+
+    debian.by_dpkg(a)
+    takeover.await_ready(a)
+    move(service)
+    service.is_mixed = False
+    restart_node(service)
+    b.run(f'twinlog check {storage.VOLUME}')
+    service.pull_the_plug('a power cut after the upgrade')
+    check(storage.pool_is_healthy(a), 'the pool is healthy')
 
 
 def test_plain():
@@ -91,4 +131,4 @@ def test_plain():
 
 
 if __name__ == '__main__':
-    pair.main(test_upgrade, test_plain)
+    pair.main(test_upgrade, test_plugs, test_plain)

@@ -58,7 +58,7 @@ def cable_is_cut(service):
     stays(lambda: not service.logged(service.standby, PROMOTED), 300,
           'the standby has become Primary', 1)
     service.stays()
-    check(not any(takeover.is_reserved(service.active)), 'a disk is reserved')
+    check(all(takeover.is_reserved(service.active)), 'the disks are reserved')
     equal(service.new_resets(service.standby), 0, 'resets of the standby')
     service.fill_intent_log()
     service.begin('then the primary loses power')

@@ -192,8 +192,16 @@ def is_reserved(machine, luns=LUNS):
 
 
 def await_free_disks(machine, luns=LUNS):
-    wait_for(lambda: not any(is_reserved(machine, luns)),
-             'no disk has a reservation', SLOW / 8, 3)
+    """Until the pair has settled: with takeover=on each disk is reserved and
+    has only its holder's key, and otherwise no disk is reserved."""
+    reserves = status(machine)['takeover'] == 'reservation'
+
+    def settled():
+        return all(set(keys) == {holder} if reserves else not holder
+                   for holder, keys
+                   in machine.lab.target.reservations(machine, luns))
+    wait_for(settled, 'only the serving machine has a key' if reserves
+             else 'no disk has a reservation', SLOW / 4, 3)
 
 
 def start_bulk(machine):
@@ -209,6 +217,8 @@ def stop_bulk(machine):
 
 class Service:
     """The pair of a site under the client's load; `active` has the pool."""
+
+    is_mixed = False  # one machine has a release that clears the reservations
 
     def __init__(self, site, pause=2.0):
         self.site = site
@@ -271,7 +281,8 @@ class Service:
         """The pair is whole again; the standby has reset itself so often."""
         await_pair(self.active)
         self.standby.wait(f'ls {disks(luns, site=self.site)}')
-        await_free_disks(self.standby, luns)
+        if not self.is_mixed:
+            await_free_disks(self.standby, luns)
         await_log(self.active)
         equal(pools(self.standby), {}, 'pools of the standby')
         check(not has_address(self.standby), 'the standby has the address')
