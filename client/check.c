@@ -17,6 +17,7 @@
 #include "node/resize.h"
 #include "control/status_json.h"
 #include "config/parameters.h"
+#include "state/state.h"
 
 #include <errno.h>
 #include <jansson.h>
@@ -101,6 +102,17 @@ add_problem (void *opaque, const char *what)
                       control_clean (what, clean, sizeof clean));
 }
 
+/* Does the state file show that the volume exists? */
+static bool
+was_created (const struct tl_node_config *config)
+{
+  struct tl_record record;
+  char error[1024];
+
+  return tl_state_load (config->state, &record, error, sizeof error) == 0 &&
+         record.view.number != 0;
+}
+
 /* Does the node run already?  One that does not answer in time does.  SPOOL
  * is the path that it has open as its spool, or empty.
  */
@@ -128,7 +140,8 @@ runs (const struct tl_parameters *parameters, char spool[PATH_MAX],
         report->warnings,
         json_sprintf ("the replication link uses TCP, not RDMA: %s", no_rdma));
   json_decref (node);
-  if (status != TL_DONE && status != TL_TIMED_OUT && status != TL_UNREACHABLE)
+  if (status == TL_TIMED_OUT ? was_created (&parameters->config)
+                             : status != TL_DONE && status != TL_UNREACHABLE)
     add_problem (report, error);
   return status == TL_DONE || status == TL_TIMED_OUT;
 }
@@ -233,7 +246,7 @@ check_node (const struct arguments *arguments)
   bool proves = arguments->given[OPTION_PROVE_FENCE];
   bool lists = arguments->given[OPTION_PARAMETERS] ||
                !(proves || isatty (STDOUT_FILENO));
-  bool running = false, managed = false;
+  bool running = false, managed = false, starts = false;
   char error[1024], spool[PATH_MAX], control[PATH_MAX];
 
   signal (SIGCHLD, SIG_DFL); /* else the arbiter's exit status may be lost */
@@ -242,6 +255,7 @@ check_node (const struct arguments *arguments)
     add_problem (&report, error);
   else {
     const struct tl_node_config written = parameters.config;
+    enum tl_fact record = TL_NO;
 
     values = take (&parameters, report.json || !lists);
     for (enum tl_key key = 0; key < TL_KEYS; key++)
@@ -253,8 +267,9 @@ check_node (const struct arguments *arguments)
     tl_node_check (&written, running, spool[0] ? spool : NULL, add_problem,
                    &report);
     warn_of_resize (&written, &report);
-    if (written.arbiter &&
-        check_arbiter_record (&parameters.config, error) == TL_UNKNOWN)
+    if (written.arbiter)
+      record = check_arbiter_record (&parameters.config, error);
+    if (record == TL_UNKNOWN)
       add_problem (&report, error);
     managed = check_pacemaker (&parameters.config, &report);
     if (running && parameters.config.arbiter)
@@ -263,9 +278,13 @@ check_node (const struct arguments *arguments)
       proof = check_fence (&parameters.config, !report.json);
     if (!proof || check_fence_ran (proof))
       takeover = check_takeover (&parameters.config, running);
+    starts = report.status == TL_DONE;
     if (json_is_false (json_object_get (proof, "proven")))
       report.status = TL_FAILED;
-    if (running && json_is_false (json_object_get (takeover, "ready")))
+    /* Before the first start, only the file and this machine are in question.
+     */
+    if (json_is_false (json_object_get (takeover, "ready")) &&
+        (running || record == TL_YES || was_created (&written)))
       report.status = TL_FAILED;
   }
   if (report.json) {
@@ -292,7 +311,7 @@ check_node (const struct arguments *arguments)
       puts ("# Pacemaker manages this volume.");
     if (running)
       puts ("# The node runs: its addresses and memory were not checked.");
-    else if (report.status == TL_DONE)
+    else if (starts)
       puts ("# The node would start.");
     check_takeover_show (takeover);
   }

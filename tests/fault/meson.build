@@ -116,7 +116,7 @@ endforeach
 # The verdict on a takeover; and each kind of finding, which takes a minute.
 foreach name, functions : {
   'readiness': ['test_life', 'test_parameters', 'test_strange_reports',
-    'test_off'],
+    'test_no_node', 'test_off'],
   'readiness-findings': ['test_unknown', 'test_disks', 'test_machines',
     'test_arbiter_disks', 'test_command', 'test_services'],
 }

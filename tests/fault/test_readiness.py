@@ -304,6 +304,31 @@ def test_strange_reports():
         shows(reason, report)
 
 
+def test_no_node():
+    """Only before the first start is that no failure."""
+    site = prepared()
+    a, b = site.nodes
+
+    def exits(status, *words):
+        for options in ((), ('--json',)):
+            result = run_check(b, *words, *options)
+            equal(result.returncode, status,
+                  f'exit status with {result.stdout}{result.stderr}')
+
+    exits(DONE)
+    site.start()
+    verdict(a, 'ready')
+    b.node.pause()
+    exits(FAILED, 'takeover=off')
+    b.node.kill()
+    exits(FAILED)
+    contains(run_check(b).stdout, ['would start', LINES['not-ready']], 'check')
+    exits(DONE, 'takeover=off')
+    exits(FAILED, 'arbiter=true')  # it has no record
+    os.unlink(b.node.state)
+    exits(FAILED)
+
+
 def test_off():
     """Without takeover= no output mentions it."""
     node = pair.Pair(size='1M').create().a
@@ -325,4 +350,4 @@ def test_off():
 if __name__ == '__main__':
     pair.main(test_life, test_unknown, test_disks, test_machines,
               test_arbiter_disks, test_command, test_services, test_parameters,
-              test_strange_reports, test_off)
+              test_strange_reports, test_no_node, test_off)

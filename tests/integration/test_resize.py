@@ -155,7 +155,8 @@ def test_refusals():
     node = spooled.alone(size=OLD, takeover='on')
     drain(node)
     node.terminate()
-    equal(refusals.check(node, DONE, size=LARGER)[1], '', 'problems')
+    equal(refusals.check(node, FAILED, size=LARGER)[1], '',
+          'problems, besides that the node is stopped')
     refusals.refused(node, ('created with size', 'set size= back'), size=LARGER,
                      takeover=None)
     other = node.path('other')
