@@ -17,6 +17,10 @@ def loss(machine):
     return (machine.node.get('machine') or {}).get('log-loss')
 
 
+def is_asked(machine):
+    return (machine.node.get('peer-machine') or {}).get('accepts-loss')
+
+
 def imports(site):
     return [line for machine in site.nodes for line in
             re.findall('zpool import(.*?) -o', machine.read('told'))]
@@ -82,11 +86,11 @@ def test_late_agent():
                               text=True, stderr=subprocess.PIPE) as command:
             check(any('waiting: the other' in line for line in command.stderr),
                   f'no wait with {options}')
+            pair.stays(lambda: not is_asked(b), 3,
+                       f'b is not asked to accept the loss with {options}')
             b.follow()
             said = command.stderr.read()
         equal(command.returncode, pair.DONE, f'exit status after {said}')
-        check(not (a.root / 'run/twinlog-slog0.accepts-loss').exists(),
-              f'a request with {options}')
         equal((a.has(), b.has()), (imported, False), 'the imports')
         site.stop()
 

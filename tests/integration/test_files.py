@@ -127,11 +127,14 @@ def test_commands():
     os.unlink(lock)
     write(lock, owner=STRANGER)
     fails(attach, pair.FAILED, ['another user'])
+    failover = ['env', f'TMPDIR={theirs}', f'TWINLOG_COMMAND={pair.TWINLOG}',
+                f'{pair.SOURCE}/scripts/twinlog-failover', 'slog0', '--fenced',
+                '--dry-run', '--control', node.control]
     link(f'{roots}/new', f'{theirs}/twinlog-slog0.lock')
-    fails([*beside, 'env', f'TMPDIR={theirs}',
-           f'TWINLOG_COMMAND={pair.TWINLOG}',
-           f'{pair.SOURCE}/scripts/twinlog-failover', 'slog0', '--fenced',
-           '--dry-run', '--control', node.control], pair.DONE, ['dry run: '])
+    fails([*beside, *failover], pair.DONE, ['dry run: '])
+    fails([*beside, 'sh', '-c', 'cp -P "$0" /run && exec "$@"',
+           f'{theirs}/twinlog-slog0.lock', *failover], pair.FAILED,
+          ['cannot lock /run/twinlog-slog0.lock'])
     pair.equal(os.listdir(roots), [], 'files of root')
 
 
