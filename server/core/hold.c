@@ -13,6 +13,13 @@ is_zfs_log (const struct tl_hold_facts *facts, enum tl_automation automation)
           automation >= TL_AUTOMATION_POOLS);
 }
 
+bool
+tl_hold_is_log (const struct tl_hold_facts *facts)
+{
+  return facts->own == TL_AUTOMATION_TAKEOVER ||
+         is_zfs_log (facts, facts->own) || is_zfs_log (facts, facts->peer);
+}
+
 static bool
 spool_freezes (const struct tl_hold_facts *facts,
                const struct tl_core_config *config)

@@ -53,6 +53,9 @@ tl_hold_waits (enum tl_hold hold)
 enum tl_hold tl_hold_rule (const struct tl_hold_facts *facts,
                            const struct tl_core_config *config);
 
+/* Do the FACTS show that the volume is the log of a ZFS pool? */
+bool tl_hold_is_log (const struct tl_hold_facts *facts);
+
 /* FACTS apply from now on.  After a change, the owner sends TL_EV_TIME. */
 void tl_core_hold_facts (struct tl_core *core,
                          const struct tl_hold_facts *facts);

@@ -163,7 +163,7 @@ execute (struct tl_node *node, const struct tl_event *event,
     if (action->keep)
       tl_store_blank (node->store, action->offset, action->length);
     else
-      tl_store_zero (node->store, action->offset, action->length);
+      tl_trim (node, action->offset, action->length);
     break;
   case TL_DO_APPLY:
     /* The reader takes the copy. */

@@ -83,6 +83,7 @@ on_second (uv_timer_t *timer)
   tl_renew_look (node);
   tl_reports_look (node);
   tl_hold_look (node);
+  tl_trim_look (node);
   node->rdma.due = true;
   add_to_history (node);
   if (node->config.spool) {
@@ -106,7 +107,7 @@ on_second (uv_timer_t *timer)
 
 /* ---- A cleared store ---- */
 
-/* Zero its memory, one piece in each iteration of the loop. */
+/* Zero its memory, or refill a log's, one piece in each iteration. */
 static void
 on_scrub (uv_idle_t *idle)
 {
@@ -114,7 +115,8 @@ on_scrub (uv_idle_t *idle)
 
   tl_give_way (node);
   tl_lock (node);
-  node->scrubbed = node->over || !tl_store_scrub (node->store);
+  node->scrubbed =
+      node->over || !(tl_store_scrub (node->store) || tl_trim_refill (node));
   if (node->scrubbed)
     uv_idle_stop (idle);
   tl_unlock (node);

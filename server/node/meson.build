@@ -28,6 +28,7 @@ rooms += files(
   'socket.c',
   'spooling.c',
   'trace.c',
+  'trim.c',
   'trouble.c',
 )
 

@@ -30,6 +30,7 @@
 #include "node/log.h"
 #include "node/node.h"
 #include "node/socket.h"
+#include "node/trim.h"
 #include "outside/outside.h"
 #include "store/store.h"
 
@@ -94,7 +95,8 @@ struct tl_node {
   uint64_t armed; /* for when the loop's timer is set */
   bool poke_open; /* the async handle may be used */
   bool dial_wanted;
-  bool scrubbed; /* the store holds no bytes from before it was cleared */
+  bool scrubbed; /* the store has nothing left to zero or to refill */
+  struct tl_trimming trimming;
   uint64_t random[TL_RANDOM];
   unsigned n_random;
   _Atomic uint32_t *wakes[TL_WAKES]; /* workers to be woken after unlock */

@@ -24,6 +24,7 @@
 #endif
 
 #define PIECE (UINT64_C (8) << 20) /* whole large pages */
+#define HUGE_BLOCKS ((UINT64_C (2) << 20) / TL_BLOCK)
 #define THREADS 16
 #define TELL 100000000 /* nanoseconds between two calls of progress */
 
@@ -235,4 +236,33 @@ tl_store_fill (struct tl_store *store, struct tl_claims *claims, char *error,
   if (store->lock)
     store->locked_by = getpid ();
   return 0;
+}
+
+bool
+tl_store_lacks_memory (const struct tl_store *store)
+{
+  return tl_store_filled (store) && store->backed.count < store->backed.blocks;
+}
+
+/* No copy can be in flight to a block without memory. */
+bool
+tl_store_refill (struct tl_store *store)
+{
+  uint64_t first, most, count;
+  int error;
+
+  if (!tl_store_lacks_memory (store))
+    return false;
+  first = tl_map_next (&store->backed, 0, false);
+  most = HUGE_BLOCKS - first % HUGE_BLOCKS;
+  if (most > store->backed.blocks - first)
+    most = store->backed.blocks - first;
+  count = tl_map_run (&store->backed, first, most);
+  madvise (store->base, store->size, MADV_HUGEPAGE);
+  error = tl_store_populate (store, first * TL_BLOCK, count * TL_BLOCK);
+  madvise (store->base, store->size, MADV_NOHUGEPAGE);
+  if (error)
+    return false;
+  tl_map_set (&store->backed, first, count);
+  return true;
 }

@@ -244,8 +244,9 @@ zero_within (struct tl_store *store, uint64_t offset, uint64_t length)
     memset (store->base + offset, 0, length);
 }
 
-void
-tl_store_zero (struct tl_store *store, uint64_t offset, uint64_t length)
+static void
+zero (struct tl_store *store, uint64_t offset, uint64_t length,
+      void (*blocks) (struct tl_store *store, uint64_t first, uint64_t count))
 {
   uint64_t end = offset + length, head, tail;
 
@@ -258,10 +259,22 @@ tl_store_zero (struct tl_store *store, uint64_t offset, uint64_t length)
   } else {
     zero_within (store, offset, head - offset);
     if (tail > head)
-      punch (store, head / TL_BLOCK, (tail - head) / TL_BLOCK);
+      blocks (store, head / TL_BLOCK, (tail - head) / TL_BLOCK);
     zero_within (store, tail, end - tail);
   }
   tl_journal_done (store->header.journal);
+}
+
+void
+tl_store_zero (struct tl_store *store, uint64_t offset, uint64_t length)
+{
+  zero (store, offset, length, punch);
+}
+
+void
+tl_store_wipe (struct tl_store *store, uint64_t offset, uint64_t length)
+{
+  zero (store, offset, length, wipe);
 }
 
 void

@@ -115,6 +115,17 @@ void tl_store_copy (struct tl_store *store, struct tl_copy *copy);
 /* Zero the range; memory of blocks that it covers whole is given back. */
 void tl_store_zero (struct tl_store *store, uint64_t offset, uint64_t length);
 
+/* The same for a reader, but the blocks keep their memory. */
+void tl_store_wipe (struct tl_store *store, uint64_t offset, uint64_t length);
+
+/* Has it given back memory that it had from the start? */
+bool tl_store_lacks_memory (const struct tl_store *store);
+
+/* Take up to one huge page of that memory again.  True: call again.  False:
+ * nothing is left, or the memory is not available.
+ */
+bool tl_store_refill (struct tl_store *store);
+
 /* Zero the range, as a write of zeroes does: all of it is content afterwards,
  * and has memory.  tl_store_reserve comes first.
  */

@@ -1,9 +1,12 @@
 """Zero and trim give memory back on both nodes, extents show it, and a resync
-copies only what exists.
+copies only what exists.  A ZFS log keeps its memory.
 """
 
 import errno
 import os
+import re
+import struct
+from pathlib import Path
 
 from lib import pair
 from lib.duration import Duration
@@ -78,6 +81,82 @@ def test_anonymous_memory():
                 (59 * MIB - 4096, True)], 'extents')
 
 
+def label(client, start=0):
+    """As much of a ZFS label as a node reads."""
+    client.pwrite(b'\1\1\0\0', start + (16 << 10))
+    client.pwrite(struct.pack('<Q', 0x210da7ab10c7a11),
+                  start + (128 << 10) - 40)
+
+
+def pages(node):
+    """KiB of the volume's mapping that are locked, and in huge pages."""
+    maps = Path(f'/proc/{node.pid()}/smaps').read_text()
+    mapping = maps[maps.index('memfd:twinlog'):]
+    return [int(re.search(rf'{key}: *(\d+)', mapping)[1])
+            for key in ('Locked', 'ShmemPmdMapped')]
+
+
+def keeps_memory(both, primary):
+    """Through the built-in server and through nbdkit."""
+    before = [pages(node) for node in both.nodes]
+    for own in (True, False):
+        client = primary.connect(own)
+        client.pwrite(b'x' * 12 * MIB, 4 * MIB)
+        client.trim(4096, 4 * MIB)
+        client.zero(6 * MIB - 4096, 4 * MIB + 4096)
+        client.trim(22 * MIB, 10 * MIB)
+        pair.check(not any(client.pread(12 * MIB, 4 * MIB)), 'trimmed content')
+        pair.equal(extents(client, 28 * MIB, 4 * MIB), [(28 * MIB, True)],
+                   'extents')
+        client.pwrite(b'y', 5 * MIB)
+        pair.equal(bytes(client.pread(4096, 5 * MIB)), b'y' + bytes(4095),
+                   'a block that is written in part')
+        client.shutdown()
+        pair.equal([pages(node) for node in both.nodes], before, 'the pages')
+        pair.equal([resident(node) for node in both.nodes], [32 * MIB] * 2,
+                   f'resident-bytes after a trim on {primary.door(own)}')
+
+
+def test_log_keeps_its_memory():
+    """Known by takeover=, or by its label; also after a resync."""
+    for takeover in ('on', 'off'):
+        both = pair.Pair(size='32M', takeover=takeover).create()
+        if takeover == 'off':
+            client = both.a.connect()
+            label(client, MIB)
+            client.shutdown()
+        keeps_memory(both, both.a)
+        both.b.kill()
+        both.b.start()
+        both.wait_complete(both.a)
+        keeps_memory(both, both.a)
+        both.a.twinlog('switchover', expect=pair.DONE)
+        both.wait_complete(both.b)
+        keeps_memory(both, both.b)
+
+
+def test_log_takes_memory_back():
+    """The volume was discarded before it became a log, and is afterwards."""
+    both = pair.Pair(size='32M').create()
+    client = both.a.connect()
+
+    def have(size):
+        pair.wait_for(lambda: [resident(n) for n in both.nodes] == [size] * 2,
+                      f'both nodes have {size} bytes', 60)
+    client.trim(32 * MIB, 0)
+    have(0)
+    client.pwrite(b'x' * 4096, 9 * MIB)
+    label(client)
+    have(32 * MIB)
+    pair.equal([pages(node)[0] for node in both.nodes], [32 << 10] * 2,
+               'locked KiB')
+    pair.equal(bytes(client.pread(8192, 9 * MIB)), b'x' * 4096 + bytes(4096),
+               'the content')
+    for _ in range(2):  # the first trim removes the label
+        client.trim(32 * MIB, 0)
+    have(0)
+
+
 def test_fresh_is_empty():
     both = pair.Pair(size='64M').create()
     client = both.a.connect()
@@ -132,5 +211,6 @@ def test_resync_copies_what_exists():
 
 if __name__ == '__main__':
     pair.main(test_memory_is_given_back, test_anonymous_memory,
+              test_log_keeps_its_memory, test_log_takes_memory_back,
               test_fresh_is_empty, test_hole_is_certain,
               test_resync_copies_what_exists)

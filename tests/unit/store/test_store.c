@@ -452,6 +452,35 @@ START_TEST (larger_than_memory)
 }
 END_TEST
 
+START_TEST (wipe_keeps_memory_and_refill_takes_it)
+{
+  const uint64_t size = 5 * MIB + TL_BLOCK;
+  struct tl_store *store = open_store (size, NULL, true);
+  unsigned char *bytes = malloc (size);
+  unsigned pieces = 0;
+
+  memset (bytes, 1, size);
+  tl_store_write (store, 0, size, bytes);
+  tl_store_wipe (store, 1, size - 1);
+  ck_assert_uint_eq (tl_store_resident (store), size);
+  ck_assert_uint_eq (tl_store_allocated (store)->count, 1);
+  ck_assert (!tl_store_refill (store));
+  tl_store_write (store, size - 1, 1, "");
+  tl_store_read (store, 0, size, bytes);
+  ck_assert (bytes[0] == 1 && all_zero (bytes + 1, size - 1));
+
+  tl_store_zero (store, TL_BLOCK, size - TL_BLOCK);
+  ck_assert (tl_store_lacks_memory (store));
+  while (tl_store_refill (store))
+    pieces++;
+  ck_assert_uint_eq (pieces, 3);
+  ck_assert_uint_eq (tl_store_resident (store), size);
+  ck_assert_uint_eq (tl_store_allocated (store)->count, 1);
+  free (bytes);
+  tl_store_close (store);
+}
+END_TEST
+
 START_TEST (many_small_stores)
 {
   for (int i = 0; i < 2000; i++) { /* none of them leaves anything open */
@@ -466,7 +495,8 @@ END_TEST
 UNIT_MAIN ("store", memory_agrees_with_a_plain_array,
            file_agrees_with_a_plain_array,
            locked_memory_agrees_with_a_plain_array, nothing_of_no_length,
-           zero_gives_memory_back, memory_had_again_is_mapped,
+           zero_gives_memory_back, wipe_keeps_memory_and_refill_takes_it,
+           memory_had_again_is_mapped,
            small_store_takes_no_memory_before_it_is_used,
            rest_of_a_block_is_zero, prefault_shows_progress, filling_gives_up,
            large_pages_are_asked_for, lock_and_relock,
