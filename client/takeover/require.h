@@ -16,6 +16,7 @@ struct requirements {
   json_t *list;    /* NULL: none */
   uint64_t digest; /* of the whole list */
   size_t total;    /* LIST is shorter while it is on its way */
+  size_t bytes;    /* that were received */
 };
 
 /* One inspection. */
@@ -91,6 +92,16 @@ void require_mountpoint (const struct requiring *r, const char *path,
 /* The symbolic link, if any, by which PATH leads into the pools. */
 void require_link (const struct requiring *r, const char *path);
 void require_check_paths (const struct requiring *r);
+
+/* ---- require_rights.c ---- */
+
+/* Take the rights with which a PATH from the peer may be examined.  False: it
+ * may not be.  Either way, require_leave must follow.
+ */
+bool require_enter (const struct requiring *r, const char *path);
+
+/* Return to the agent's rights.  Unless PATH was EXAMINED, it is a finding. */
+void require_leave (const struct requiring *r, const char *path, bool examined);
 
 /* ---- require_services.c ---- */
 

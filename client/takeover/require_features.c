@@ -76,7 +76,8 @@ require_check_features (const struct requiring *r)
   if (access (host_path (FEATURES), F_OK) == -1)
     return; /* there is no module, which is a finding of its own */
   FOR_REQUIRED (r->list, "feature", feature)
-    if (access (host_path (FEATURES "/%s", require_text (feature, 1)), F_OK))
+    if (strchr (require_text (feature, 1), '/') ||
+        access (host_path (FEATURES "/%s", require_text (feature, 1)), F_OK))
       inspect_found (r->into,
                      json_is_true (json_array_get (feature, 3))
                          ? TL_FINDING_FEATURE_MISSING

@@ -1,9 +1,11 @@
 /* ["key", FILE, DATASET, FORMAT, CHECK] for each key file in use.  ZFS tries
  * the file on the serving machine, and the standby's file must have the same
- * CHECK.  FORMAT is raw, hex, or for a passphrase its pbkdf2iters.
+ * CHECK.  FORMAT is raw, hex, or for a passphrase its pbkdf2iters, up to
+ * ITERATIONS.
  *
  * CHECK travels in the reports.  It has 16 bits, so it cannot confirm a guess,
- * and for a passphrase it costs as much as a guess against ZFS itself.
+ * and for a passphrase it costs as much as a guess against ZFS itself, up to
+ * that limit.
  */
 #include "takeover/require.h"
 #include "lib/clock.h"
@@ -12,31 +14,42 @@
 #include "control/status_json.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <gnutls/crypto.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>
 
-#define BLOCKS 2          /* of SHA-1, in the key that ZFS derives */
-#define KEY_MAX 1024      /* bytes; a passphrase has at most 512 */
-#define TRIAL_LIMIT 80000 /* milliseconds */
+#define BLOCKS 2           /* of SHA-1, in the key that ZFS derives */
+#define KEY_MAX 1024       /* bytes; a passphrase has at most 512 */
+#define TRIAL_LIMIT 80000  /* milliseconds */
+#define ITERATIONS 2000000 /* a few seconds; the default of ZFS is 350,000 */
 #define UNUSABLE (-1)
 #define LATER (-2)
+#define DENIED (-3)
 
 typedef int question (const char *file, const char *word);
+
+static bool
+is_too_slow (const char *format)
+{
+  return strtoull (format, NULL, 10) > ITERATIONS;
+}
 
 /* ZFS takes all of a raw key, and the first line of any other. */
 static int
 compute_check (const char *file, const char *format)
 {
-  int fd = open (host_path ("%s", file), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  int fd = open (host_path ("%s", file),
+                 O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
   unsigned char key[KEY_MAX + 1] = "", check[2];
   ssize_t n = fd == -1 ? -1 : read (fd, key, KEY_MAX);
   bool done;
 
-  if (fd != -1)
-    close (fd);
+  if (fd == -1)
+    return errno == EACCES ? DENIED : UNUSABLE;
+  close (fd);
   if (n > 0 && strcmp (format, "raw") != 0)
     n = (ssize_t)strcspn ((char *)key, "\n");
   for (ssize_t i = 0; i < n && strcmp (format, "hex") == 0; i++)
@@ -77,7 +90,9 @@ ask (const struct requiring *r, question *function, const char *file,
   struct stat st;
   int answer;
 
-  if (stat (host_path ("%s", file), &st) == -1 || S_ISDIR (st.st_mode))
+  if (stat (host_path ("%s", file), &st) == -1)
+    return errno == EACCES ? DENIED : UNUSABLE;
+  if (S_ISDIR (st.st_mode))
     return UNUSABLE;
   if (!S_ISREG (st.st_mode))
     return 0;
@@ -100,9 +115,12 @@ require_key (const struct requiring *r, const char *dataset, const char *file,
              const char *format)
 {
   int check = ask (r, try_key, file, dataset);
-  char holder[POOL_NAME_SIZE];
+  char holder[POOL_NAME_SIZE], most[16];
 
-  if (check == UNUSABLE)
+  snprintf (most, sizeof most, "%d", ITERATIONS);
+  if (is_too_slow (format))
+    format = most;
+  if (check == UNUSABLE || check == DENIED)
     inspect_found (r->into, TL_FINDING_KEY_MISSING,
                    "%s; put its key into %s on both machines", dataset, file);
   if (require_dataset_of (r->m, file, holder)) {
@@ -124,8 +142,21 @@ require_check_keys (const struct requiring *r)
   FOR_REQUIRED (r->list, "key", key) {
     const char *file = require_text (key, 1), *dataset = require_text (key, 2);
     json_int_t theirs = json_integer_value (json_array_get (key, 4));
-    int ours = ask (r, compute_check, file, require_text (key, 3));
+    const char *format = require_text (key, 3);
+    int ours;
 
+    if (is_too_slow (format)) {
+      inspect_found (r->into, TL_FINDING_PATH_UNCHECKED,
+                     "%.200s, for which the peer asks for more than %d "
+                     "iterations; upgrade the serving machine",
+                     file, ITERATIONS);
+      continue;
+    }
+    ours =
+        require_enter (r, file) ? ask (r, compute_check, file, format) : DENIED;
+    require_leave (r, file, ours != DENIED);
+    if (ours == DENIED)
+      continue;
     if (ours == UNUSABLE && theirs == UNUSABLE)
       inspect_found (r->into, TL_FINDING_KEY_MISSING,
                      "%s; put its key into %s on both machines", dataset, file);

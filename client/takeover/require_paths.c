@@ -7,6 +7,7 @@
 #include "control/status_json.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <libgen.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,7 +21,7 @@ is_inside_pools (const struct requiring *r, const char *path)
   return require_dataset_of (r->m, dirname (copy), dataset);
 }
 
-/* Empty if PATH is no link. */
+/* Empty, with errno, if PATH is no link. */
 static const char *
 target_of (const char *path, char target[PATH_MAX])
 {
@@ -65,50 +66,77 @@ require_mountpoint (const struct requiring *r, const char *path, bool overlay)
                                                tl_json_string (path), overlay));
 }
 
-static bool
+static enum tl_fact
 has_entries (const char *path)
 {
   DIR *directory = opendir (host_path ("%s", path));
   unsigned n = 0;
 
   if (!directory)
-    return false;
+    return errno == EACCES ? TL_UNKNOWN : TL_NO;
   while (n <= 2 && readdir (directory))
     n++;
   closedir (directory);
-  return n > 2;
+  return n > 2 ? TL_YES : TL_NO;
 }
 
-/* zfs_mount_at of OpenZFS creates the directories that are missing. */
-static void
+/* zfs_mount_at of OpenZFS creates the directories that are missing.  This and
+ * the next function return false if they lack the permission to find out.
+ */
+static bool
 check_mountpoint (const struct requiring *r, const char *path, bool overlay)
 {
+  enum tl_fact blocked = TL_NO;
   char at[PATH_MAX];
   struct stat st;
 
   snprintf (at, sizeof at, "%s", path);
   while (lstat (host_path ("%s", at), &st) == -1)
-    if (!go_up (at))
-      return;
-  if (stat (host_path ("%s", at), &st) == -1 || !S_ISDIR (st.st_mode) ||
-      (!overlay && has_entries (path)))
+    if (errno == EACCES || !go_up (at))
+      return errno != EACCES;
+  if (stat (host_path ("%s", at), &st) == -1)
+    blocked = errno == EACCES ? TL_UNKNOWN : TL_YES;
+  else if (!S_ISDIR (st.st_mode))
+    blocked = TL_YES;
+  else if (!overlay)
+    blocked = has_entries (path);
+  if (blocked == TL_YES)
     inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
                    "ZFS could not mount %s; move %s out of the way", path, at);
+  return blocked != TL_UNKNOWN;
+}
+
+static bool
+check_link (const struct requiring *r, const char *path, const char *wanted)
+{
+  char target[PATH_MAX];
+
+  if (!target_of (path, target)[0] && errno == EACCES)
+    return false;
+  if (strcmp (target, wanted) != 0)
+    inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
+                   "make %s a symbolic link to %s", path, wanted);
+  return true;
 }
 
 void
 require_check_paths (const struct requiring *r)
 {
-  char target[PATH_MAX];
   const json_t *item;
 
-  FOR_REQUIRED (r->list, "mountpoint", item)
-    check_mountpoint (r, require_text (item, 1),
-                      json_is_true (json_array_get (item, 2)));
-  FOR_REQUIRED (r->list, "link", item)
-    if (strcmp (target_of (require_text (item, 1), target),
-                require_text (item, 2)) != 0)
-      inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
-                     "make %s a symbolic link to %s", require_text (item, 1),
-                     require_text (item, 2));
+  FOR_REQUIRED (r->list, "mountpoint", item) {
+    const char *path = require_text (item, 1);
+    bool overlay = json_is_true (json_array_get (item, 2));
+
+    require_leave (r, path,
+                   require_enter (r, path) &&
+                       check_mountpoint (r, path, overlay));
+  }
+  FOR_REQUIRED (r->list, "link", item) {
+    const char *path = require_text (item, 1);
+
+    require_leave (r, path,
+                   require_enter (r, path) &&
+                       check_link (r, path, require_text (item, 2)));
+  }
 }

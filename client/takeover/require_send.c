@@ -9,7 +9,8 @@
 
 #include <xxhash.h>
 
-#define PIECE 4096 /* bytes */
+#define PIECE 4096       /* bytes */
+#define MOST (16u << 20) /* bytes; a longer list never becomes complete */
 
 static const json_t *
 field (const json_t *peer, const char *key)
@@ -25,7 +26,7 @@ require_set (struct requirements *own, json_t *list)
   json_decref (own->list);
   *own = (struct requirements){json_incref (list),
                                text ? XXH64 (text, strlen (text), 0) | 1 : 0,
-                               json_array_size (list)};
+                               json_array_size (list), 0};
   free (text);
 }
 
@@ -41,12 +42,14 @@ require_receive (struct requirements *received, const json_t *peer)
     json_decref (received->list);
     *received = (struct requirements){
         offered ? json_array () : NULL, offered,
-        (size_t)json_integer_value (field (peer, "total"))};
+        (size_t)json_integer_value (field (peer, "total")), 0};
   }
   has = json_array_size (received->list);
   if (json_array_size (piece) == 0 ||
-      (size_t)json_integer_value (field (peer, "from")) != has)
+      (size_t)json_integer_value (field (peer, "from")) != has ||
+      has + json_array_size (piece) > received->total || received->bytes > MOST)
     return changed;
+  received->bytes += json_dumpb (piece, NULL, 0, TL_JSON_FORM);
   return json_array_extend (received->list, (json_t *)piece) == 0 || changed;
 }
 

@@ -1,13 +1,16 @@
 """The standby is compared with all that the pools and their clients need."""
 
+import itertools
+import json
 import os
 import shutil
 import socket
+import subprocess
 
 from lib import agents, file_disks, pair
 from lib.agents import GUID, KSTAT
 from lib.pair import check, contains, equal
-from lib.verdicts import WAIT, prepared, verdict
+from lib.verdicts import WAIT, prepared, run_check, verdict
 
 FEATURES = 'sys/module/zfs/features.pool'
 ZFS = agents.TELLS + '''cd "$TWINLOG_SYSROOT"
@@ -84,6 +87,11 @@ def test_keys():
     verdict(a, 'not-ready', ['key-missing@b'])
     b.write('etc/key', 'c0ffee')
     verdict(a, 'ready')
+    has_datasets(a, secret.replace('hex', 'passphrase')
+                 .replace('100000', '4000000000'))
+    pair.wait_for(lambda: json.loads(run_check(a, '--json').stdout)
+                  ['takeover']['fresh'], 'the slow hashes', 5 * WAIT)
+    verdict(a, 'ready')
     for machine in (a, b):
         machine.write('etc/key', 'wrong')
     verdict(a, 'unknown', ['key-missing@a'])
@@ -93,6 +101,92 @@ def test_keys():
     names(verdict(a, 'not-ready', ['export-unmounted@a'],
                   ['dataset-unmounted@a'])['problems'],
           'tank/p/data;', 'keylocation=file://FILE tank/p')
+
+
+def test_private_paths():
+    """Only what root has listed on the standby is examined as root."""
+    a, b = prepared().start().nodes
+    listed = 'etc/twinlog/slog0.paths'
+
+    def uses(path):
+        has_datasets(a, dataset('tank/s', root='tank/s',
+                                location=f'file://{path}'))
+
+    def unchecked(*words):
+        names(verdict(a, 'unknown', ['path-unchecked@b'])['problems'], *words)
+
+    for machine in (a, b):
+        machine.write('root/keys/other', '')
+        os.chmod(machine.write('root/key', 'c0ffee\n'), 0o600)
+    uses('/root/key')
+    b.write(listed, '/root\n/root/ke\n/root/keys/\n#/root/key\n')
+    unchecked('/root/key;', f'/{listed}')
+    uses('/root/keys/../key')
+    unchecked('/root/keys/../key')
+    uses('/root/key')
+    os.chmod(b.write(listed, '# Keys\n/root/key'), 0o666)
+    unchecked('is refused', 'chmod')
+    os.chmod(b.root / listed, 0o644)
+    verdict(a, 'ready')
+    b.write(listed, '/root/\n')
+    os.chmod(b.write('root/key', 'decade\n'), 0o600)
+    verdict(a, 'not-ready', ['key-missing@b'])
+
+    os.unlink(b.root / listed)
+    os.chmod(b.root / 'root', 0o700)
+    has_datasets(a, dataset('tank/x', point='/root/key/x'))
+    unchecked('/root/key/x')
+    b.write(listed, '/root/key/x\n')
+    names(verdict(a, 'not-ready', ['setup-differs@b'])['problems'],
+          'move /root/key out')
+
+
+def test_bad_requirements():
+    """The test reports in place of the serving machine's agent."""
+    a, b = prepared().start().nodes
+    verdict(a, 'ready')
+    report = a.node.get('machine')
+    a.stop_agent()
+    digests = itertools.count(1)
+
+    def findings(*items):
+        digest = str(next(digests))
+        report['requirements'] = {'offered': digest, 'from': 0, 'piece': items,
+                                  'total': len(items)}
+
+        def inspection():
+            a.node.ask({'command': 'report', 'report': report})
+            found = b.node.get('machine').get('inspection', {})
+            return found.get('checked') == digest and found
+        pair.wait_for(inspection, f'the inspection of {items}', WAIT)
+        return b.node.get('machine')['inspection']['findings']
+
+    b.write('etc/key', 'c0ffee\n')
+    b.write('etc/twinlog/slog0.paths', '/etc/\n')
+    for count in ('2000001', '2147483647', '4294967297', '-1'):
+        contains(findings(['key', '/etc/key', 'tank', count, 0])
+                 ['path-unchecked'], ['iterations'], 'the finding')
+    check('path-unchecked' in findings(['key', 'etc/key', 'tank', 'raw', 0]),
+          'a relative path was examined')
+
+    b.write(f'{FEATURES}/org.example:used/uname', 'used\n')
+    check('feature-missing' in findings(
+        ['feature', '../../../../etc/key', 'tank', True]), 'a path as feature')
+
+    os.symlink('/tank', b.root / 'bin/link')
+    os.chmod(b.root / 'bin', 0o700)
+    equal(list(findings(['link', '/bin/link', '/tank'])), ['path-unchecked'],
+          'the findings about a private link')
+
+    # The writer of a FIFO waits until somebody opens it.
+    os.mkfifo(b.root / 'etc/fifo')
+    with subprocess.Popen(['sh', '-c', ': >etc/fifo'], cwd=b.root) as writer:
+        try:
+            findings(['key', '/etc/fifo', 'tank', 'raw', 0],
+                     ['mountpoint', '/etc/fifo', False])
+            equal(writer.poll(), None, 'the exit status of the writer')
+        finally:
+            writer.kill()
 
 
 def test_exports():
@@ -275,5 +369,6 @@ def test_one_shelf():
 
 if __name__ == '__main__':
     pair.main(test_features_and_importers, test_keys, test_exports, test_vdevs,
+              test_private_paths, test_bad_requirements,
               test_mounts, test_nfs_server, test_name_taken,
               test_sizes_and_draid, test_removed_vdev, test_one_shelf)

@@ -47,6 +47,7 @@ class Machine:
         self.node = node
         self.name = node.name
         self.root = Path(pair.make_directory())
+        self.root.chmod(0o755)
         self.agent = None
         for path in (KSTAT, 'var/lib/twinlog', 'run/systemd/system',
                      'run/twinlog', 'sys/module/nbd', 'tmp',
@@ -114,7 +115,6 @@ class Machine:
             first = words.index(pair.PLUGIN) + 1
             file = self.write(name, '\n'.join([*words[first:], '']))
             words[first:] = [f'config={file}']
-        self.root.chmod(0o755)
         confine.give(str(self.root / 'run/twinlog'))
         node.spawn(['env', f'TWINLOG_SYSROOT={self.root}', *words]).wait_up()
         return name

@@ -38,6 +38,7 @@ def test_names():
     takeover.set_up(site)
     for machine in site.nodes:
         machine.run(f'(umask 077 && printf %064d 7 >{KEY})')
+        machine.write(f'/etc/twinlog/{VOLUME}.paths', f'{KEY}\n')
         takeover.configure(machine, 'slog1', 10811, (4,))
     a.run('zfs create -o encryption=on -o keyformat=hex'
           f' -o keylocation=file://{KEY} tank/secret')
