@@ -266,6 +266,7 @@ serve_sources = files(
   'serve/nfs_look.c',
   'serve/nfs_ram.c',
   'serve/nfs_state.c',
+  'serve/nfs_times.c',
   'serve/packets.c',
   'serve/stock.c')
 # Its start is part of the clients' pause, so it links few libraries.

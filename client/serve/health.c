@@ -97,20 +97,33 @@ is_recent (const char *record)
          clock_since_boot () - VALID < strtoll (text, NULL, 10);
 }
 
+/* Their number is under KEY, and their names under PREFIX0 and so on. */
+static unsigned
+read_names (const char *record, const char *key, const char *prefix,
+            char names[HEALTH_NAMES][HEALTH_NAME_SIZE])
+{
+  char text[32];
+  unsigned count;
+
+  record_value (record, key, text, sizeof text);
+  count = (unsigned)strtoul (text, NULL, 10);
+  for (unsigned i = 0; i < count && i < HEALTH_NAMES; i++) {
+    snprintf (text, sizeof text, "%s%u", prefix, i);
+    record_value (record, text, names[i], HEALTH_NAME_SIZE);
+  }
+  return count;
+}
+
 static void
-read_grace (struct health_grace *grace)
+read_grace (struct health_grace *grace, struct health_silent *silent)
 {
   char *record = record_load (open (host_path (GRACE), O_RDONLY | O_CLOEXEC));
   char text[32];
 
   if (is_recent (record) && record_value (record, "ended", text, sizeof text)) {
     grace->ended = strcmp (text, "yes") == 0 ? TL_YES : TL_NO;
-    record_value (record, "awaited", text, sizeof text);
-    grace->awaited = (unsigned)strtoul (text, NULL, 10);
-    for (unsigned i = 0; i < grace->awaited && i < HEALTH_NAMES; i++) {
-      snprintf (text, sizeof text, "client%u", i);
-      record_value (record, text, grace->names[i], HEALTH_NAME_SIZE);
-    }
+    grace->awaited = read_names (record, "awaited", "client", grace->names);
+    silent->count = read_names (record, "silent", "silent", silent->names);
   }
   free (record);
 }
@@ -139,14 +152,15 @@ health_read (const char *volume, enum service service, bool configured)
   free (record);
   if (service == SERVICE_NFS && (health.is.state == TL_SERVICE_UP ||
                                  health.is.state == TL_SERVICE_DEGRADED))
-    read_grace (&health.grace);
+    read_grace (&health.grace, &health.silent);
   return health;
 }
 
 /* ---- The grace period ---- */
 
 void
-health_write_grace (const struct health_grace *grace)
+health_write_grace (const struct health_grace *grace,
+                    const struct health_silent *silent)
 {
   FILE *record = fopen (host_path (GRACE ".new"), "we");
 
@@ -158,6 +172,10 @@ health_write_grace (const struct health_grace *grace)
     fprintf (record, "ended=%s\n", grace->ended == TL_YES ? "yes" : "no");
   for (unsigned i = 0; i < grace->awaited && i < HEALTH_NAMES; i++)
     fprintf (record, "client%u=%s\n", i, grace->names[i]);
+  if (silent->count > 0)
+    fprintf (record, "silent=%u\n", silent->count);
+  for (unsigned i = 0; i < silent->count && i < HEALTH_NAMES; i++)
+    fprintf (record, "silent%u=%s\n", i, silent->names[i]);
   if (fclose (record) == 0)
     rename (host_path (GRACE ".new"), host_path (GRACE));
 }
@@ -168,15 +186,30 @@ health_remove_grace (void)
   unlink (host_path (GRACE));
 }
 
+static void
+list_names (char *end, const char *before, unsigned count,
+            const char names[HEALTH_NAMES][HEALTH_NAME_SIZE])
+{
+  unsigned i;
+
+  for (i = 0; i < count && i < NAMES_IN_TEXT; i++)
+    end = stpcpy (stpcpy (end, i ? ", " : before), names[i]);
+  if (i < count)
+    snprintf (end, 32, " and %u more", count - i);
+}
+
 void
 health_grace_text (const struct health_grace *grace,
                    char text[HEALTH_GRACE_SIZE])
 {
-  char *end = stpcpy (text, "grace period");
-  unsigned i;
+  list_names (stpcpy (text, "grace period"), ": waiting for ", grace->awaited,
+              grace->names);
+}
 
-  for (i = 0; i < grace->awaited && i < NAMES_IN_TEXT; i++)
-    end = stpcpy (stpcpy (end, i ? ", " : ": waiting for "), grace->names[i]);
-  if (i < grace->awaited)
-    snprintf (end, 32, " and %u more", grace->awaited - i);
+void
+health_silent_text (const struct health_silent *silent,
+                    char text[HEALTH_GRACE_SIZE])
+{
+  list_names (stpcpy (text, "silent lock holders"), ": ", silent->count,
+              silent->names);
 }

@@ -19,10 +19,17 @@ struct health_grace {
   char names[HEALTH_NAMES][HEALTH_NAME_SIZE]; /* of the first ones */
 };
 
+/* NFSv4 clients whose lease has run out, and that may hold locks. */
+struct health_silent {
+  unsigned count;
+  char names[HEALTH_NAMES][HEALTH_NAME_SIZE]; /* of the first ones */
+};
+
 struct health {
   struct tl_service_seen is;
   char detail[96];
   struct health_grace grace;
+  struct health_silent silent;
 };
 
 /* Failures of one part of a service, each soon after the previous one. */
@@ -45,12 +52,16 @@ struct health health_read (const char *volume, enum service service,
                            bool configured);
 
 /* It has a record of its own, because its writer may wait for the pool. */
-void health_write_grace (const struct health_grace *grace);
+void health_write_grace (const struct health_grace *grace,
+                         const struct health_silent *silent);
 void health_remove_grace (void);
 
 /* Describe a grace period that has not ended. */
 void health_grace_text (const struct health_grace *grace,
                         char text[HEALTH_GRACE_SIZE]);
+
+void health_silent_text (const struct health_silent *silent,
+                         char text[HEALTH_GRACE_SIZE]);
 
 const char *health_word (enum tl_service_state state);
 const char *health_name (enum service service);

@@ -20,13 +20,6 @@
 
 #define SLICE "/sys/fs/cgroup/system.slice"
 
-/* Seconds, unless nfs.conf says otherwise.  An idle client notices the move at
- * its next renewal, within two thirds of the lease.  The grace period must
- * cover the previous server's lease, which is 30 in earlier releases.
- */
-#define LEASE "10"
-#define GRACE "60"
-
 #define RECORDERS (PART (NFS_STATD) | PART (NFS_NFSDCLD))
 
 /* -1 after a complaint. */
@@ -232,19 +225,18 @@ end_daemons (unsigned parts)
  * of every other server.
  */
 static int
-start_threads (const struct serve_config *config)
+start_threads (const struct serve_config *config, struct tl_nfs_times times)
 {
-  char name[HOST_NAME_MAX + 1];
+  char name[HOST_NAME_MAX + 1], grace[24];
 
   snprintf (name, sizeof name, "twinlog-%s", config->address.text);
   if (unshare (CLONE_NEWUTS) == -1 || sethostname (name, strlen (name)) == -1)
     return serve_complain (TL_FAILED, "cannot name the NFS server: %m");
-  /* Each is missing from a kernel without that version of NFS. */
-  serve_write (NFS_LEASE, LEASE "\n");
-  serve_write ("/proc/fs/nfsd/nfsv4gracetime", GRACE "\n");
-  serve_write ("/proc/sys/fs/nfs/nlm_grace_period", GRACE "\n");
-  return succeeds (start (WORDS ("rpc.nfsd"))) ? TL_DONE
-                                               : failed (config, "rpc.nfsd");
+  nfs_times_set (times);
+  snprintf (grace, sizeof grace, "%lld", (long long)times.grace);
+  return succeeds (start (WORDS ("rpc.nfsd", "--grace-time", grace)))
+             ? TL_DONE
+             : failed (config, "rpc.nfsd");
 }
 
 static bool
@@ -287,9 +279,12 @@ static int
 start_server (const struct serve_config *config, bool v3)
 {
   int status = serve_state_prepare (config);
+  struct tl_nfs_times times;
 
-  if (status == TL_DONE)
-    status = replace_stock_server (config);
+  if (status != TL_DONE)
+    return status;
+  times = nfs_times_choose (config);
+  status = replace_stock_server (config);
   if (status == TL_DONE)
     status = start_prerequisites (config, v3);
   if (status == TL_DONE)
@@ -298,7 +293,7 @@ start_server (const struct serve_config *config, bool v3)
     status = start_daemons (config, PART (NFS_EXPORTS) | PART (NFS_MOUNTD) |
                                         recorders (v3));
   if (status == TL_DONE)
-    status = start_threads (config);
+    status = start_threads (config, times);
   /* Only clients that send names instead of ids need it, so nothing waits. */
   if (status == TL_DONE)
     start (WORDS ("rpc.idmapd", "-S"));
@@ -374,9 +369,11 @@ serve_nfs_stop (const struct serve_config *config)
                                        "nfsd.export"};
   char owner[NAME_MAX + 1], path[PATH_MAX];
   int status;
+  bool ran;
 
   if (strcmp (read_owner (owner), config->volume) != 0)
     return TL_DONE;
+  ran = exists (NFS_THREADS) && !is_stopped ();
   status = stop_threads ();
   /* An entry of these caches keeps its dataset busy. */
   for (size_t i = 0; i < sizeof caches / sizeof *caches; i++) {
@@ -385,5 +382,7 @@ serve_nfs_stop (const struct serve_config *config)
   }
   unlink (SERVE_NFS_OWNER);
   health_remove (config->volume, SERVICE_NFS);
+  if (ran)
+    nfs_times_leave (config);
   return status;
 }

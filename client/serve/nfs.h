@@ -6,6 +6,7 @@
 #include "serve/serve.h"
 
 #include "core/takeover/expiry.h"
+#include "core/takeover/lease.h"
 
 #define NFS_THREADS "/proc/fs/nfsd/threads"
 #define NFS_LEASE "/proc/fs/nfsd/nfsv4leasetime"
@@ -68,16 +69,42 @@ enum nfs_part nfs_look (struct nfs_known *known, unsigned skip,
 /* Leave a process behind that restores lost parts.  False with errno. */
 bool nfs_keep (const struct serve_config *config, bool v3);
 
-/* ---- nfs_leases.c, nfs_grace.c: STATE is from serve_state_open ---- */
+/* ---- nfs_clients.c: here and below, STATE is from serve_state_open ---- */
 
-#define NFS_ADDRESSES "nfsv4-clients" /* in STATE: lines of ADDRESS ID */
-#define NFS_ID_SIZE (4 * 1024 + 1)    /* a client's identifier, escaped */
+/* Replace the file NAME, and flush it.  False with errno. */
+bool nfs_store (int state, const char *name, const char *text);
 
-/* Expire the clients that are due.  The new text of NFS_ADDRESSES, to be freed;
- * or NULL.
+/* ---- nfs_times.c ---- */
+
+#define NFS_TIMES "times" /* in STATE */
+
+/* Call this before nfsdcld starts, and nfs_times_set before the threads. */
+struct tl_nfs_times nfs_times_choose (const struct serve_config *config);
+void nfs_times_set (struct tl_nfs_times times);
+
+/* The kernel's, in seconds; 0: unknown. */
+int64_t nfs_lease (void);
+
+/* The grace period has ended, so every client has this server's lease. */
+void nfs_times_settle (const struct serve_config *config, int state);
+
+/* A server has stopped.  If an earlier release started it, record that this
+ * machine has been upgraded since.
+ */
+void nfs_times_leave (const struct serve_config *config);
+
+/* ---- nfs_leases.c, nfs_grace.c ---- */
+
+#define NFS_DATABASE "cld/main.sqlite" /* in STATE */
+#define NFS_ADDRESSES "nfsv4-clients"  /* in STATE: lines of ADDRESS ID */
+#define NFS_ID_SIZE (4 * 1024 + 1)     /* a client's identifier, escaped */
+
+/* Expire the clients that are due, and list the SILENT ones that may hold
+ * locks.  The new text of NFS_ADDRESSES, to be freed; or NULL.
  */
 char *nfs_check_leases (const struct serve_config *config,
-                        struct tl_expiry *expiry, int state);
+                        struct tl_expiry *expiry, int state,
+                        struct health_silent *silent);
 
 /* The kernel does not serialize an expiry with the stop of its server.  The
  * file to close afterwards, or -1.

@@ -154,8 +154,8 @@ list_connections (const struct serve_address *address)
   return text;
 }
 
-static bool
-store (int directory, const char *name, const char *text)
+bool
+nfs_store (int directory, const char *name, const char *text)
 {
   int fd =
       openat (directory, FRESH, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -175,7 +175,7 @@ record (const struct serve_address *address, int directory, const char *name,
 {
   /* The removal of the address closes the connections, but only here. */
   if (text && (!*stored || strcmp (text, *stored) != 0) &&
-      serve_address_is_here (address) && store (directory, name, text)) {
+      serve_address_is_here (address) && nfs_store (directory, name, text)) {
     free (*stored);
     *stored = text;
   } else
@@ -191,17 +191,19 @@ has_new_holders (int directory)
          is.st_mtime >= time (NULL) - RECORD_SECONDS;
 }
 
-static void
-report_grace (int directory, bool aloud)
+/* Has it ended? */
+static bool
+report_grace (int directory, const struct health_silent *silent, bool aloud)
 {
   struct health_grace grace = nfs_look_at_grace (directory);
   char text[HEALTH_GRACE_SIZE];
 
-  health_write_grace (&grace);
+  health_write_grace (&grace, silent);
   if (aloud && grace.awaited > 0) {
     health_grace_text (&grace, text);
     serve_complain (TL_DONE, "%s", text);
   }
+  return grace.ended == TL_YES;
 }
 
 void
@@ -209,7 +211,9 @@ serve_clients (const struct serve_config *config, bool notify)
 {
   const struct serve_address *address = &config->address;
   char *connections = NULL, *addresses = NULL;
+  struct health_silent silent = {0};
   struct tl_expiry expiry = {0};
+  bool settled = false;
 
   signal (SIGCHLD, SIG_IGN);
   while (!serve_address_is_here (address))
@@ -224,7 +228,10 @@ serve_clients (const struct serve_config *config, bool notify)
       continue;
     if (second < TICKLES)
       tickle_all (address, directory);
-    report_grace (directory, second == LONG_GRACE);
+    if (report_grace (directory, &silent, second == LONG_GRACE) && !settled) {
+      nfs_times_settle (config, directory);
+      settled = true;
+    }
     if (second % FORGET_SECONDS == 0)
       serve_state_forget (directory);
     if (second % FORGET_SECONDS == 0 || has_new_holders (directory))
@@ -234,7 +241,8 @@ serve_clients (const struct serve_config *config, bool notify)
               &connections);
     if (second % LEASE_SECONDS == 1)
       record (address, directory, NFS_ADDRESSES,
-              nfs_check_leases (config, &expiry, directory), &addresses);
+              nfs_check_leases (config, &expiry, directory, &silent),
+              &addresses);
     close (directory);
     serve_state_measure (config);
   }

@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DATABASE "cld/main.sqlite"
 #define COPY SERVE_NFS_RUN "/cld.sqlite"
 #define DATABASE_MAX (64 << 20)
 #define HEADER 100 /* bytes, with a counter of the commits */
@@ -81,7 +80,7 @@ name_awaited (char name[HEALTH_NAME_SIZE], const char *id, int state)
 static bool
 is_committing (int state)
 {
-  return faccessat (state, DATABASE "-journal", F_OK, 0) == 0;
+  return faccessat (state, NFS_DATABASE "-journal", F_OK, 0) == 0;
 }
 
 /* A reader's lock could make nfsdcld fail to record a client.  So take a copy
@@ -90,7 +89,7 @@ is_committing (int state)
 static bool
 copy_database (int state)
 {
-  int fd = openat (state, DATABASE, O_RDONLY | O_CLOEXEC), copy = -1;
+  int fd = openat (state, NFS_DATABASE, O_RDONLY | O_CLOEXEC), copy = -1;
   unsigned char before[HEADER], after[HEADER];
   struct stat is;
   bool whole;

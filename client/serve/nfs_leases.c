@@ -35,16 +35,12 @@ nfs_lock_clients (void)
 static struct tl_nfs_server
 look_at_server (const struct serve_config *config)
 {
-  char lease[16];
-
-  return (struct tl_nfs_server){
-      .now = clock_since_boot () / 1000,
-      .lease = host_line (NFS_LEASE, lease, sizeof lease)
-                   ? strtol (lease, NULL, 10)
-                   : 0,
-      .grace_ended = nfs_grace_has_ended () == TL_YES,
-      .has_address = serve_address_is_here (&config->address),
-      .records_on_pool = !nfs_is_in_ram ()};
+  return (struct tl_nfs_server){.now = clock_since_boot () / 1000,
+                                .lease = nfs_lease (),
+                                .grace_ended = nfs_grace_has_ended () == TL_YES,
+                                .has_address =
+                                    serve_address_is_here (&config->address),
+                                .records_on_pool = !nfs_is_in_ram ()};
 }
 
 static const char *
@@ -83,6 +79,36 @@ is_remote (const char *address, const struct ifaddrs *ours)
   return true;
 }
 
+/* Does the client hold more than open files?  The format is that of states_show
+ * in fs/nfsd/nfs4state.c.  Each line begins with "- 0xSTATEID: ".  A file name
+ * can add lines, but cannot hide one.
+ */
+static enum tl_fact
+read_holdings (const char *directory)
+{
+  char path[PATH_MAX], *line = NULL;
+  enum tl_fact holds = TL_NO;
+  size_t size;
+  FILE *states;
+
+  snprintf (path, sizeof path, "%s/states", directory);
+  states = fopen (path, "re");
+  if (!states)
+    return TL_UNKNOWN;
+  while (holds == TL_NO && getline (&line, &size, states) > 0) {
+    int end = 0;
+
+    sscanf (line, "- %*s { type: open, access: %*[-rw], deny: --,%n", &end);
+    if (end == 0)
+      holds = TL_YES;
+  }
+  if (holds == TL_NO && !feof (states))
+    holds = TL_UNKNOWN;
+  free (line);
+  fclose (states);
+  return holds;
+}
+
 /* The format is that of client_info_show in fs/nfsd/nfs4state.c, which escapes
  * newlines and quotes in a client's own words.
  */
@@ -107,8 +133,10 @@ read_client (struct client *client, const char *directory)
     return;
   if (strstr (info, "\nstatus: confirmed\n"))
     client->is.lease = TL_LEASE_CONFIRMED;
-  else if (strstr (info, "\nstatus: courtesy\n"))
+  else if (strstr (info, "\nstatus: courtesy\n")) {
     client->is.lease = TL_LEASE_COURTESY;
+    client->is.holds = read_holdings (directory);
+  }
 }
 
 /* SQLite commits by deleting its journal, and does not flush the deletion. */
@@ -154,13 +182,14 @@ expire (const struct serve_config *config, const struct tl_expiry *expiry,
   nfs_name_client (name, client.id, client.address);
   serve_complain (TL_DONE,
                   "expired the NFSv4 client %s after %lld s of silence; it "
-                  "loses any locks",
+                  "held no lock",
                   name, (long long)(server.now - client.is.renewed));
 }
 
-/* Fills ALL.  The text of NFS_ADDRESSES, to be freed; or NULL. */
+/* Fills ALL and SILENT.  The text of NFS_ADDRESSES, to be freed; or NULL. */
 static char *
-read_clients (const glob_t *found, struct tl_nfs_client *all)
+read_clients (const glob_t *found, struct tl_nfs_client *all,
+              struct health_silent *silent)
 {
   char *text = NULL;
   struct ifaddrs *ours;
@@ -177,6 +206,9 @@ read_clients (const glob_t *found, struct tl_nfs_client *all)
     read_client (&client, found->gl_pathv[i]);
     all[i] = client.is;
     all[i].remote = is_remote (client.address, ours);
+    if (tl_expiry_is_spared (&client.is) && silent->count++ < HEALTH_NAMES)
+      nfs_name_client (silent->names[silent->count - 1], client.id,
+                       client.address);
     if (client.address[0])
       fprintf (list, "%s %s\n", client.address, client.id);
   }
@@ -188,19 +220,20 @@ read_clients (const glob_t *found, struct tl_nfs_client *all)
 
 char *
 nfs_check_leases (const struct serve_config *config, struct tl_expiry *expiry,
-                  int state)
+                  int state, struct health_silent *silent)
 {
   struct tl_nfs_server server = look_at_server (config);
   struct tl_nfs_client *all;
   glob_t found = {0};
   char *text = NULL;
 
+  silent->count = 0;
   glob ("/proc/fs/nfsd/clients/*", 0, NULL, &found);
   all = calloc (found.gl_pathc + 1, sizeof *all);
   if (all) {
     /* In a grace period the old list has the awaited clients' addresses. */
     if (server.grace_ended)
-      text = read_clients (&found, all);
+      text = read_clients (&found, all, silent);
     server.now = clock_since_boot () / 1000;
     tl_expiry_note (expiry, &server, all, found.gl_pathc);
     for (size_t i = 0; i < found.gl_pathc; i++)

@@ -111,7 +111,7 @@ copy_state (int from, int to)
     if (!copy_directory (from, to, all[i]))
       return false;
   return copy_file (from, to, SERVE_CONNECTIONS) &&
-         copy_file (from, to, NFS_ADDRESSES);
+         copy_file (from, to, NFS_TIMES) && copy_file (from, to, NFS_ADDRESSES);
 }
 
 static int

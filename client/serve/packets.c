@@ -86,9 +86,9 @@ send_v6 (const struct serve_address *address, const char *hardware, bool probe)
                                  (struct sockaddr *)&all, sizeof all) != -1);
 }
 
-/* The Ethernet address of the interface.  False with errno. */
-static bool
-find_hardware (const struct serve_address *address, char hardware[ETH_ALEN])
+bool
+serve_find_hardware (const struct serve_address *address,
+                     char hardware[ETH_ALEN])
 {
   int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   struct ifreq request = {0};
@@ -109,7 +109,7 @@ send_to_all (const struct serve_address *address, bool probe)
 {
   char hardware[ETH_ALEN];
 
-  return find_hardware (address, hardware) &&
+  return serve_find_hardware (address, hardware) &&
          (address->ip.any.sa_family == AF_INET
               ? send_v4 (address, hardware, probe)
               : send_v6 (address, hardware, probe));
@@ -159,7 +159,7 @@ serve_listen (const struct serve_address *address)
   char hardware[ETH_ALEN];
   int fd;
 
-  if (!find_hardware (address, hardware))
+  if (!serve_find_hardware (address, hardware))
     return -1;
   fd = v4 ? socket (AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)
           : socket (AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);

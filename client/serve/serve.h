@@ -9,6 +9,7 @@
 #include "core/exit.h"
 
 #include <limits.h>
+#include <net/ethernet.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdbool.h>
@@ -118,6 +119,10 @@ void serve_keep (const struct serve_config *config, int note)
 
 /* Does an interface of this machine have ADDRESS? */
 bool serve_address_is_here (const struct serve_address *address);
+
+/* The Ethernet address of its interface.  False with errno. */
+bool serve_find_hardware (const struct serve_address *address,
+                          char hardware[ETH_ALEN]);
 
 /* Tell the neighbours that ADDRESS is on this machine.  False with errno. */
 bool serve_announce (const struct serve_address *address);

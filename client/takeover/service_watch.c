@@ -21,7 +21,8 @@ services_look (struct watcher *w)
 
     if (now.is.state != w->services[s].is.state ||
         now.grace.ended != w->services[s].grace.ended ||
-        now.grace.awaited != w->services[s].grace.awaited)
+        now.grace.awaited != w->services[s].grace.awaited ||
+        now.silent.count != w->services[s].silent.count)
       w->report_at = 0;
     w->services[s] = now;
     seen[s] = now.is;
@@ -69,28 +70,41 @@ add_findings (const struct watcher *w, json_t *report)
   }
 }
 
+static json_t *
+names_json (unsigned count, const char names[HEALTH_NAMES][HEALTH_NAME_SIZE])
+{
+  json_t *list = json_array ();
+
+  for (unsigned i = 0; i < count && i < HEALTH_NAMES; i++)
+    json_array_append_new (list, tl_json_string (names[i]));
+  return list;
+}
+
 static void
-add_grace (const struct health *nfs, json_t *report)
+add_clients (const struct health *nfs, json_t *report)
 {
   const struct health_grace *grace = &nfs->grace;
   char words[HEALTH_GRACE_SIZE], text[sizeof nfs->detail + sizeof words + 2];
-  json_t *names;
 
   if (grace->ended == TL_UNKNOWN)
     return;
-  names = json_array ();
-  for (unsigned i = 0; i < grace->awaited && i < HEALTH_NAMES; i++)
-    json_array_append_new (names, tl_json_string (grace->names[i]));
-  json_object_set_new (report, "nfs-grace",
-                       json_pack ("{s:b, s:o, s:o}", "active",
-                                  grace->ended == TL_NO, "awaited",
-                                  grace->ended == TL_NO && grace->awaited == 0
-                                      ? json_null ()
-                                      : json_integer (grace->awaited),
-                                  "clients", names));
-  if (grace->ended == TL_YES)
+  json_object_set_new (
+      report, "nfs-grace",
+      json_pack ("{s:b, s:o, s:o}", "active", grace->ended == TL_NO, "awaited",
+                 grace->ended == TL_NO && grace->awaited == 0
+                     ? json_null ()
+                     : json_integer (grace->awaited),
+                 "clients", names_json (grace->awaited, grace->names)));
+  json_object_set_new (
+      report, "nfs-silent",
+      json_pack ("{s:I, s:o}", "count", (json_int_t)nfs->silent.count,
+                 "clients", names_json (nfs->silent.count, nfs->silent.names)));
+  if (grace->ended == TL_NO)
+    health_grace_text (grace, words);
+  else if (nfs->silent.count > 0)
+    health_silent_text (&nfs->silent, words);
+  else
     return;
-  health_grace_text (grace, words);
   snprintf (text, sizeof text, "%s%s%s", nfs->detail,
             nfs->detail[0] ? "; " : "", words);
   json_object_set_new (report, "nfs-text", tl_json_string (text));
@@ -111,7 +125,7 @@ services_report (const struct watcher *w, json_t *report)
     if (health->detail[0])
       json_object_set_new (report, key, tl_json_string (health->detail));
   }
-  add_grace (&w->services[SERVICE_NFS], report);
+  add_clients (&w->services[SERVICE_NFS], report);
   if (t->fence != TL_FENCE_OFF && t->node.role == TL_PRIMARY && t->serving &&
       !t->busy)
     add_findings (w, report);

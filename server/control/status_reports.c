@@ -68,6 +68,7 @@ service_json (const json_t *report, bool current, uint64_t age)
                                                                      : NULL;
   json_t *pools = known ? json_array () : json_null (), *pool;
   json_t *grace = json_object_get (known, "nfs-grace");
+  json_t *silent = json_object_get (known, "nfs-silent");
   size_t i;
 
   json_array_foreach (json_object_get (known, "pools"), i, pool)
@@ -76,12 +77,13 @@ service_json (const json_t *report, bool current, uint64_t age)
           pools, json_pack ("{s:o, s:o, s:o}", "name", word_at (pool, "name"),
                             "place", word_at (pool, "place"), "health",
                             word_at (pool, "health")));
-  return json_pack ("{s:o, s:o, s:o, s:o, s:o, s:O?}", "pools", pools,
+  return json_pack ("{s:o, s:o, s:o, s:o, s:o, s:O?, s:O?}", "pools", pools,
                     "address", word_at (known, "address"), "address-text",
                     tl_json_string (text_at (known, "address-text")), "nfs",
                     word_at (known, "nfs"), "nfs-text",
                     tl_json_string (text_at (known, "nfs-text")), "nfs-grace",
-                    json_is_object (grace) ? grace : NULL);
+                    json_is_object (grace) ? grace : NULL, "nfs-silent",
+                    json_is_object (silent) ? silent : NULL);
 }
 
 static void

@@ -99,9 +99,10 @@ resize = static_library('twinlog-resize', 'resize.c',
   include_directories: inc, pic: true)
 resize_dep = declare_dependency(link_with: resize, dependencies: core_dep)
 
-# The expiry of NFS clients.  Only twinlog-serve links it: a unit test runs it
+# The leases of NFS clients.  Only twinlog-serve links it: a unit test runs it
 # under random outages.
 expiry = static_library('twinlog-expiry', 'takeover/expiry.c',
+  'takeover/lease.c',
   include_directories: inc)
 expiry_dep = declare_dependency(link_with: expiry, include_directories: inc)
 

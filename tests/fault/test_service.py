@@ -34,6 +34,12 @@ def shows_grace(a, b):
                   f' nfs:up{text}')
             pair.wait_for(lambda: a.node.get('service')['nfs-grace'] == grace,
                           f'nfs-grace is {grace}', WAIT, 0.2)
+        a.write('run/twinlog-nfs/grace', f'format=1\ntime={2 ** 60}\n'
+                'ended=yes\nsilent=2\nsilent0=db\nsilent1=web\n')
+        shows(b, 'peer-service: pool:tank (ONLINE) address:off'
+              ' nfs:up (silent lock holders: db, web)')
+        equal(b.node.get('peer-service')['nfs-silent'],
+              {'count': 2, 'clients': ['db', 'web']}, 'nfs-silent')
 
 
 def test_status():

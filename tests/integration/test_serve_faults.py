@@ -13,6 +13,9 @@ from lib.serving import CLIENTS, FLOATING, STATE, connected, nfs_server
 WAIT = 20  # seconds
 NFSD = '/proc/fs/nfsd'
 RAM = '/run/twinlog-nfs/ram'
+OPEN = 'open, access: rw, deny: --, '
+HOLDERS = {'delegate': ['deleg, access: r, '], 'locker': [OPEN, 'lock, ', OPEN],
+           'sharer': ['open, access: r-, deny: -w, '], 'unreadable': None}
 SCRIPT = '''#!/bin/sh
 echo "${0##*/} $*" >>/run/ran
 [ ! -e "/run/broken-${0##*/}" ] || exit 1
@@ -23,7 +26,7 @@ PROGRAMS = {
     'rpc.nfsd': f'''echo 8 >{NFSD}/threads; echo tcp 2049 >{NFSD}/portlist
 rm -f /run/unregistered''',
     'exportfs': 'cat /run/exports >/var/lib/nfs/etab',
-    'nfsconf': 'cat /run/vers3',
+    'nfsconf': 'cat /run/$3 2>/dev/null',
     'systemctl': 'case $* in *rpcbind.service) rpcbind ;; esac'}
 NFSDCLD = '''#!/usr/bin/python3 -S
 import ctypes, os, time
@@ -274,17 +277,68 @@ def test_no_needless_stop():
               f'the stop is skipped with the listeners {listeners!r}')
 
 
-def add_client(server, name, address, status, seconds):
+def restart(server):
+    """The lease and the grace period of a new server."""
+    restores(server, f'echo 0 >{NFSD}/threads', 'rpc.nfsd')
+    lease, grace = (int(read(server, f'{NFSD}/nfsv4{name}time'))
+                    for name in ('lease', 'grace'))
+    pair.contains(read(server, '/run/ran'), [f'--grace-time {grace}\n'],
+                  'the option that overrides nfs.conf')
+    return lease, grace
+
+
+def test_times():
+    """The grace period covers the previous lease until it has once ended."""
+    server = prepared()
+    start(server)
+    equal(restart(server), (90, 90), 'the defaults')
+    sh(server, 'echo 10 >/run/lease-time; echo 20 >/run/grace-time')
+    for _ in range(2):
+        equal(restart(server), (10, 90), 'the times after a longer lease')
+    server.write(f'{NFSD}/v4_end_grace', 'Y\n')
+    pair.wait_for(lambda: 'lease=10\n' in read(server, f'{STATE}/times'),
+                  'the short lease is recorded', WAIT)
+    equal(restart(server), (10, 20), 'the times of nfs.conf')
+
+
+def test_earlier_release():
+    """Its grace period is 60 seconds, and it leaves no record of its lease.
+    Another Ethernet address stands for the other machine."""
+    move = 'ip link set eth0 address 02:00:00:00:00:01'
+    server, upgraded = prepared(), prepared()
+    for machine in (server, upgraded):
+        sh(machine, f'mkdir -p {STATE}/cld; touch {STATE}/cld/main.sqlite')
+    start(server)
+    equal(restart(server), (60, 90), 'the times with an earlier peer')
+    sh(server, move)
+    for _ in range(2):
+        equal(restart(server), (90, 90), 'the times after a move')
+
+    # The package is replaced while the earlier release's server runs.
+    sh(upgraded, 'mkdir /run/twinlog-nfs; ln -s slog0 /run/twinlog-nfs/volume;'
+       f' echo 8 >{NFSD}/threads; echo 10 >{NFSD}/nfsv4leasetime')
+    upgraded.serve('stop-nfs')
+    sh(upgraded, move)
+    start(upgraded)
+    equal(read(upgraded, f'{NFSD}/nfsv4leasetime'), '90\n', 'the lease')
+
+
+def add_client(server, name, address, status, seconds, states=(OPEN,)):
     sh(server, f'mkdir -p /proc/fs/new {NFSD}/clients; : >/proc/fs/new/ctl')
     server.write('/proc/fs/new/info', f'clientid: 0x1\n'
                  f'address: "{address}:700"\nstatus: {status}\n'
                  f'seconds from last renew: {seconds}\n'
                  f'name: "Linux NFSv4.2 {name}"\nminor version: 2\n')
+    if states is not None:
+        server.write('/proc/fs/new/states', ''.join(
+            f'- 0x0000000{n}a1b2c3d4: {{ type: {state}superblock: "00:2a:7",'
+            f' filename: "data/{OPEN}" }}\n' for n, state in enumerate(states)))
     sh(server, f'mv /proc/fs/new {NFSD}/clients/{name}')
 
 
 def test_expiry():
-    """A server that hears only itself expires nobody."""
+    """A server that hears only itself expires nobody, and no server expires a
+    client that may hold a lock."""
     alone, server = prepared(), prepared()
     for machine in (alone, server):
         add_client(machine, 'own4', FLOATING[4], 'confirmed', 0)
@@ -292,17 +346,23 @@ def test_expiry():
         add_client(machine, 'busy', '192.0.2.5', 'confirmed', 500)
         add_client(machine, 'garbled', '192.0.2.6', 'courtesy', '?')
         add_client(machine, 'gone', '192.0.2.7', 'courtesy', 500)
+        add_client(machine, 'vanished', '192.0.2.8', 'courtesy', 500, ())
+        for name, states in HOLDERS.items():
+            add_client(machine, name, '192.0.2.9', 'courtesy', 500, states)
         start(machine)
-        equal(read(machine, f'{NFSD}/nfsv4leasetime'), '10\n', 'the lease')
         sh(machine, f'cd {NFSD}; echo 2 >nfsv4leasetime; echo Y >v4_end_grace')
     pair.wait_for(lambda: '192.0.2.7 Linux NFSv4.2 gone\n' in
                   read(alone, f'{STATE}/nfsv4-clients'), 'the addresses', WAIT)
     add_client(server, 'idle', '[fd00::8]', 'confirmed', 0)
-    pair.wait_for(lambda: 'expired the NFSv4 client gone at 192.0.2.7'
+    pair.wait_for(lambda: 'expired the NFSv4 client vanished at 192.0.2.8'
                   in server.said(), 'the expiry', 6 * WAIT, 0.2)
-    for machine, expired in ((alone, ''), (server, 'gone/ctl:expire\n')):
+    for machine, expired in (
+            (alone, ''), (server, 'gone/ctl:expire\nvanished/ctl:expire\n')):
         sh(machine, f'cd {NFSD}/clients; grep . */ctl >/run/ctl || :')
         equal(read(machine, '/run/ctl'), expired, 'expired clients')
+        equal(read(machine, '/run/twinlog-nfs/grace').splitlines()[4:],
+              ['silent=4', *(f'silent{n}={name} at 192.0.2.9'
+                             for n, name in enumerate(HOLDERS))], 'the report')
 
 
 def test_awaited():
@@ -341,4 +401,5 @@ def test_awaited():
 if __name__ == '__main__':
     pair.main(test_address, test_nfs, test_full, test_full_at_first_start,
               test_two_faults, test_two_interfaces, test_private_rpcbind,
-              test_only_v4, test_no_needless_stop, test_expiry, test_awaited)
+              test_only_v4, test_no_needless_stop, test_expiry, test_awaited,
+              test_times, test_earlier_release)

@@ -31,6 +31,12 @@ tl_expiry_note (struct tl_expiry *expiry, const struct tl_nfs_server *server,
 }
 
 bool
+tl_expiry_is_spared (const struct tl_nfs_client *client)
+{
+  return client->lease == TL_LEASE_COURTESY && client->holds != TL_NO;
+}
+
+bool
 tl_expiry_is_due (const struct tl_expiry *expiry,
                   const struct tl_nfs_server *server,
                   const struct tl_nfs_client *client)
@@ -38,6 +44,8 @@ tl_expiry_is_due (const struct tl_expiry *expiry,
   int64_t since =
       client->renewed > expiry->first ? client->renewed : expiry->first;
 
+  if (tl_expiry_is_spared (client))
+    return false;
   /* With the records in RAM, the next server would still wait for it. */
   if (!serves (server) || !server->records_on_pool)
     return false;

@@ -1,11 +1,14 @@
 /* When the NFS server forgets a silent NFSv4 client, so that the next grace
- * period does not wait for it.  The client loses its locks, so its silence
- * counts only while the server demonstrably answers other machines.
+ * period does not wait for it.  I/O under a lost lock fails for good, so a
+ * client that may hold a lock is never forgotten.  The silence of any other
+ * client counts only while the server demonstrably answers other machines.
  *
  * All times are in seconds, on the clock of the kernel's leases.
  */
 #ifndef TWINLOG_CORE_EXPIRY_H
 #define TWINLOG_CORE_EXPIRY_H
+
+#include "core/fact.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -21,6 +24,8 @@ struct tl_nfs_client {
   enum tl_lease lease;
   int64_t renewed;
   bool remote; /* its address is known not to be the server's own */
+  /* Anything but open files.  A delegation hides the client's locks. */
+  enum tl_fact holds;
 };
 
 struct tl_nfs_server {
@@ -38,6 +43,9 @@ struct tl_expiry {
 void tl_expiry_note (struct tl_expiry *expiry,
                      const struct tl_nfs_server *server,
                      const struct tl_nfs_client *clients, size_t n);
+
+/* Is it silent, but kept for its locks? */
+bool tl_expiry_is_spared (const struct tl_nfs_client *client);
 
 bool tl_expiry_is_due (const struct tl_expiry *expiry,
                        const struct tl_nfs_server *server,

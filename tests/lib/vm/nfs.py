@@ -8,6 +8,7 @@ of all machines.
 import re
 from collections import namedtuple
 
+from lib import printed
 from lib.harness import address
 from lib.pair import check, equal, wait_for
 from lib.vm import debian, machines, storage
@@ -42,30 +43,41 @@ class Client(machines.Machine):
 class Bystanders:
     """Two more NFSv4.2 clients in namespaces of the client's machine.  Each
     opens a file as soon as the site serves.  Then `idle` only renews its lease,
-    and `vanished` leaves the network."""
+    and `vanished` leaves the network, with a lock unless LOCKS is false.  Both
+    open the same file, so that neither has a delegation."""
 
     JOIN = '''set -e; hostname $1
 nsenter -t 1 -n ip link set $1 netns $$
 ip address add $2/24 dev $1; ip link set $1 up; mkdir -p /mnt/$1
+until [ $1 = idle -o -e /tmp/idle.ready ]; do sleep 1; done
 until ping -c 1 -W 2 {address} >/dev/null &&
   mount.nfs {address}:{data} /mnt/$1 -o hard,vers=4.2; do sleep 1; done
-exec 3>/mnt/$1/$1
+exec 3>/mnt/$1/idle
+[ $1 = idle ] || $3 3
 [ $1 = idle ] || ip link set $1 down
 touch /tmp/$1.ready; exec sleep 100000'''.format(address=ADDRESS,
                                                  data=storage.DATA)
 
-    def __init__(self, client):
+    def __init__(self, client, locks=True):
         self.client = client
+        self.holds_lock = locks
         client.run('cat >/tmp/join && modprobe macvlan',
                    data=self.JOIN.encode())
         for name, host in (('idle', '192.0.2.21'), ('vanished', '192.0.2.22')):
             client.run(f'ip link add link eth0 name {name} type macvlan')
-            client.spawn(f'unshare -n -u -m sh /tmp/join {name} {host}',
-                         '/dev/console')
+            client.spawn(f'unshare -n -u -m sh /tmp/join {name} {host}'
+                         f' {"flock" if locks else "true"}', '/dev/console')
 
     def await_expiry(self, server, state):
-        """Until SERVER has only `idle` in its directory STATE."""
+        """Until SERVER has only `idle` in its directory STATE.  A lock holder
+        must be named in the status, and is then expired by hand."""
         self.client.wait('ls /tmp/idle.ready /tmp/vanished.ready')
+        if self.holds_lock:
+            server.wait('grep "^status: court" /proc/fs/nfsd/clients/*/info')
+            server.wait(f'twinlog status {storage.VOLUME} | grep -F'
+                        ' "silent lock holders: vanished at 192.0.2.22)"', 120)
+            server.run(printed.examples('twinlog-nfs', 'Silent clients')[1])
+            self.holds_lock = False
         server.wait(f'grep idle {state}/nfsv4-clients && ! grep vanished'
                     f' {state}/nfsv4-clients /proc/fs/nfsd/clients/*/info')
 

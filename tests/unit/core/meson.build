@@ -48,6 +48,8 @@ unit_programs += {'core-resize': executable('test_resize',
 
 unit_programs += {'core-expiry': executable('test_expiry',
   'test_expiry.c', dependencies: [unit_dep, expiry_dep])}
+unit_programs += {'core-lease': executable('test_lease',
+  'test_lease.c', dependencies: [unit_dep, expiry_dep])}
 
 # It lets allocations fail.
 unit_programs += {'core-room': executable('test_room',

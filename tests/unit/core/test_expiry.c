@@ -30,7 +30,8 @@ begin (int64_t lease)
   expiry = (struct tl_expiry){0};
   server = (struct tl_nfs_server){1000, lease, true, true, true};
   for (int i = 0; i < CLIENTS; i++)
-    clients[i] = (struct tl_nfs_client){TL_LEASE_CONFIRMED, server.now, true};
+    clients[i] =
+        (struct tl_nfs_client){TL_LEASE_CONFIRMED, server.now, true, TL_NO};
   tl_expiry_note (&expiry, &server, clients, CLIENTS);
 }
 
@@ -65,6 +66,20 @@ START_TEST (after_nine_leases)
 }
 END_TEST
 
+START_TEST (holder_is_kept)
+{
+  const enum tl_fact holdings[] = {TL_YES, TL_UNKNOWN};
+
+  for (size_t i = 0; i < sizeof holdings / sizeof *holdings; i++) {
+    begin (10);
+    clients[SILENT].holds = holdings[i];
+    ck_assert (!tl_expiry_is_spared (&clients[SILENT]));
+    ck_assert_int_eq (pass (9999, 1), 0);
+    ck_assert (tl_expiry_is_spared (&clients[SILENT]));
+  }
+}
+END_TEST
+
 START_TEST (server_cut_off)
 {
   begin (10);
@@ -91,7 +106,8 @@ START_TEST (no_evidence)
   ck_assert_int_eq (pass (999, 1), 0);
   begin (10);
   ck_assert_int_eq (pass (89, 1), 0);
-  clients[OTHER] = (struct tl_nfs_client){TL_LEASE_UNKNOWN, ++server.now, true};
+  clients[OTHER] =
+      (struct tl_nfs_client){TL_LEASE_UNKNOWN, ++server.now, true, TL_NO};
   ck_assert_int_eq (pass (999, 0), 0);
   begin (0);
   ck_assert_int_eq (pass (999, 1), 0);
@@ -148,5 +164,6 @@ START_TEST (random_outages)
 }
 END_TEST
 
-UNIT_MAIN ("expiry", after_nine_leases, server_cut_off, server_stands_still,
-           no_evidence, client_returns, server_not_ready, random_outages)
+UNIT_MAIN ("expiry", after_nine_leases, holder_is_kept, server_cut_off,
+           server_stands_still, no_evidence, client_returns, server_not_ready,
+           random_outages)
