@@ -1,5 +1,6 @@
 /* `twinlog check`. */
 #include "arguments.h"
+#include "acks/acks.h"
 #include "check_arbiter.h"
 #include "check_fence.h"
 #include "check_log.h"
@@ -267,6 +268,8 @@ check_node (const struct arguments *arguments)
     tl_node_check (&written, running, spool[0] ? spool : NULL, add_problem,
                    &report);
     warn_of_resize (&written, &report);
+    if (running && written.fence == TL_FENCE_OFF)
+      acks_warn (&parameters.config, report.warnings);
     if (written.arbiter)
       record = check_arbiter_record (&parameters.config, error);
     if (record == TL_UNKNOWN)

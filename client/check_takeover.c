@@ -1,4 +1,5 @@
 #include "check_takeover.h"
+#include "acks/acks.h"
 #include "lib/clock.h"
 #include "control.h"
 #include "show.h"
@@ -145,6 +146,8 @@ check_pair (const struct tl_node_config *config, json_t *takeover)
   }
   take_verdict (node, fresh, takeover);
   take_write_through (node, takeover);
+  if (on)
+    acks_expand (config, node, json_object_get (takeover, "warnings"));
   if (!on || !inspect_is_offered (json_object_get (node, "machine")))
     add_own_warnings (config, takeover);
   else if (!fresh)

@@ -14,6 +14,11 @@ libm = cc.find_library('m')
 client_needs = [lib_dep, node_dep, probes_dep, proof_dep, jansson, libm, libnbd,
   setup_dep, netlink, threads, dependency('blkid')]
 client = static_library('twinlog-client',
+  'acks/datasets.c',
+  'acks/report.c',
+  'acks/shares.c',
+  'acks/targets.c',
+  'acks/tgt.c',
   'arbiter/command.c',
   'arguments.c',
   'attach/agent.c',

@@ -1,6 +1,7 @@
 /* The command line, the question, and the loop over the steps. */
 #include "setup/command.h"
 #include "setup/setup.h"
+#include "acks/acks.h"
 #include "arguments.h"
 #include "check_takeover.h"
 #include "facts.h"
@@ -348,6 +349,8 @@ command_setup (const struct arguments *arguments)
   setup_next (&job);
   setup_require_start (&job);
   changes = tl_setup_changes (&job.facts);
+  acks_print (&job.parameters.config,
+              job.facts.imported == TL_YES ? job.pool : NULL);
   show_changes (&job, changes);
   if (job.dry_run)
     return command_written ();

@@ -144,6 +144,16 @@ add_line (const char **text, json_t *exports)
 }
 
 void
+exports_find_files (glob_t *files)
+{
+  glob (host_path ("/etc/exports"), GLOB_NOCHECK, NULL, files);
+  glob (host_path ("/etc/exports.d/*.exports"), GLOB_APPEND, NULL, files);
+  for (size_t i = 0; i < files->gl_pathc; i++)
+    if (strcmp (files->gl_pathv[i], host_path (ZFS_EXPORTS)) == 0)
+      files->gl_pathv[i][0] = '\0';
+}
+
+void
 exports_read (const char *file, json_t *exports)
 {
   FILE *stream = fopen (file, "re");

@@ -2,10 +2,15 @@
 #ifndef TWINLOG_CLIENT_TAKEOVER_EXPORTS_H
 #define TWINLOG_CLIENT_TAKEOVER_EXPORTS_H
 
+#include <glob.h>
 #include <jansson.h>
 #include <stdbool.h>
 
 #define ZFS_EXPORTS "/etc/exports.d/zfs.exports" /* written from sharenfs */
+#define EXPORTS_IN_FORCE "/var/lib/nfs/etab"
+
+/* The files that exportfs reads.  The name of ZFS_EXPORTS is left empty. */
+void exports_find_files (glob_t *files);
 
 /* Add the exports in FILE, if it exists, to the object EXPORTS.  That has an
  * object for each directory, with a text for each client: the options that are

@@ -1,5 +1,6 @@
 /* The part of an inspection that concerns the pools and their disks. */
 #include "takeover/inspect.h"
+#include "acks/acks.h"
 #include "disks/block.h"
 #include "lib/clock.h"
 #include "takeover/watcher.h"
@@ -240,6 +241,7 @@ inspect_pools (struct machine *m, json_t *required, const json_t *cache,
   r.end = clock_milliseconds () + SLOW_WORK;
   if (serves && !required)
     list_requirements (&r);
+  acks_inspect (m, serves, into);
   for (unsigned p = 0; p < m->facts.n_pools; p++)
     movable = judge_disks (&r, p) && movable;
   if (!required)

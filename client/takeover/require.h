@@ -66,6 +66,9 @@ bool require_datasets (const struct requiring *r);
 /* The dataset of each mount point; empty for another file system. */
 json_t *require_mounts (void);
 
+/* The dataset that has PATH; empty for another file system. */
+const char *require_mount_of (const char *path);
+
 /* Is PATH on a mounted dataset of the pools?  Then DATASET is its name. */
 bool require_dataset_of (const struct machine *m, const char *path,
                          char dataset[POOL_NAME_SIZE]);

@@ -48,20 +48,27 @@ require_mounts (void)
   return points;
 }
 
-bool
-require_dataset_of (const struct machine *m, const char *path,
-                    char dataset[POOL_NAME_SIZE])
+const char *
+require_mount_of (const char *path)
 {
   char real[PATH_MAX], *slash;
   const json_t *mount;
-  size_t length;
 
   if (!realpath (path, real))
     snprintf (real, sizeof real, "%s", path);
   while (!(mount = json_object_get (require_mounts (), real)) &&
          (slash = strrchr (real, '/')))
     *slash = '\0';
-  snprintf (dataset, POOL_NAME_SIZE, "%s", json_string_value (mount) ?: "");
+  return json_string_value (mount) ?: "";
+}
+
+bool
+require_dataset_of (const struct machine *m, const char *path,
+                    char dataset[POOL_NAME_SIZE])
+{
+  size_t length;
+
+  snprintf (dataset, POOL_NAME_SIZE, "%s", require_mount_of (path));
   length = strcspn (dataset, "/");
   for (unsigned p = 0; p < m->facts.n_pools; p++)
     if (strlen (m->pools[p].is.name) == length &&

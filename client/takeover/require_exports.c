@@ -11,19 +11,15 @@
 #include <glob.h>
 #include <unistd.h>
 
-#define IN_FORCE "/var/lib/nfs/etab"
-
 static json_t *
 configured (void)
 {
   json_t *exports = json_object ();
   glob_t files = {0};
 
-  exports_read (host_path ("/etc/exports"), exports);
-  glob (host_path ("/etc/exports.d/*.exports"), 0, NULL, &files);
+  exports_find_files (&files);
   for (size_t i = 0; i < files.gl_pathc; i++)
-    if (strcmp (files.gl_pathv[i], host_path (ZFS_EXPORTS)) != 0)
-      exports_read (files.gl_pathv[i], exports);
+    exports_read (files.gl_pathv[i], exports);
   globfree (&files);
   return exports;
 }
@@ -87,7 +83,7 @@ add_unconfigured (const struct requiring *r, json_t *exports,
 
   if (r->m->config && r->m->config->serve_nfs &&
       strcmp (r->m->options.share, ZFS_SHARE) == 0)
-    exports_read (host_path (IN_FORCE), in_force);
+    exports_read (host_path (EXPORTS_IN_FORCE), in_force);
   exports_read (host_path (ZFS_EXPORTS), of_zfs);
   add_known (known, of_zfs);
   add_known (known, exports);

@@ -128,6 +128,13 @@ foreach name, functions : {
     timeout: 960)
 endforeach
 
+test('early_acks', python,
+  args: files('test_early_acks.py'),
+  env: test_environment,
+  depends: fault_depends,
+  suite: 'fault',
+  timeout: 960)
+
 test('requirements', python,
   args: files('test_requirements.py'),
   env: test_environment,

@@ -225,6 +225,8 @@ static const struct {
          "a disk is outside the reservation, so a takeover could not abort a "
          "write that is stuck in it",
          ""},
+    [TL_FINDING_EARLY_ACK] = {"early-ack", "acknowledged writes can be lost",
+                              ""},
 };
 
 const char *
