@@ -83,6 +83,7 @@ site_tests = {
   'plug_lio': ['plug', 'lio'],
   'plug_nvmet': ['plug', 'nvmet'],
   'plug_etcd': ['plug', 'etcd'],
+  'recipes': ['recipes', 'recipes'],
   'resize': ['resize', 'ram'],
   'resize_spools': ['resize', 'spools'],
   'pacemaker_crm': ['pacemaker', 'crm'],
