@@ -5,6 +5,7 @@
 #include "serve/serve.h"
 
 #include "control/status_json.h"
+#include "node/saved.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -140,6 +141,17 @@ inspect_zfs (json_t *into)
     inspect_found (into, TL_FINDING_NO_ZFS, "%s", "");
 }
 
+/* S14.  In time, ZFS writes to every block of its log. */
+static void
+inspect_room (const struct tl_node_config *config, json_t *into)
+{
+  char why[DETAIL];
+
+  if (!config->spool &&
+      tl_saved_lacks_room (config, config->size, why, sizeof why))
+    inspect_found (into, TL_FINDING_NO_ROOM, "%s", why);
+}
+
 void
 inspect_host (const struct tl_node_config *config, json_t *into)
 {
@@ -153,6 +165,7 @@ inspect_host (const struct tl_node_config *config, json_t *into)
   if (config->file && (config->serve_address || config->serve_nfs))
     serve_check (config->file, add_service_problem, into);
   inspect_units (config, into);
+  inspect_room (config, into);
 }
 
 /* ---- The arbiter ---- */

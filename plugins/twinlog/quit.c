@@ -97,16 +97,20 @@ void
 tl_quit_finish (void)
 {
   struct timespec then;
-  bool ok;
+  bool ok, saves;
 
   if (!watched)
     return;
   then = after (tl_node_has_spool (watched) ? (TL_LAST_CHECKPOINT + 2) * 1000
                                             : 1000);
+  saves = tl_node_may_save (watched);
   /* With -s nbdkit ends when its client does, and nothing has quit yet. */
   nbdkit_shutdown ();
   pthread_mutex_lock (&lock);
-  ok = wait_until (&then, &stopped);
+  while (!(ok = wait_until (&then, &stopped)) && saves) {
+    saves = tl_node_may_save (watched);
+    then = after (1000);
+  }
   pthread_mutex_unlock (&lock);
   if (!ok)
     _exit (tl_node_unclean (watched));

@@ -44,6 +44,7 @@ struct tl_status_more {
   const char *arbiter_failure;      /* empty: it answered; NULL: not known */
   int64_t arbiter_read_at; /* by a reload, nanoseconds since 1970; 0: none */
   const char *trouble;     /* all of it; NULL: the core's is */
+  const char *saved;       /* the saved copy, if the start has read one */
   uint64_t spool_left;     /* bytes that the spool has not got yet */
   /* Bytes that were read back of it, and that are still to be. */
   uint64_t spool_read, spool_unread;

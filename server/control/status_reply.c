@@ -48,6 +48,7 @@ tl_control_status (const struct tl_control_client *client, unsigned flags)
   more.waits = node->waits;
   more.saturation = node->saturation;
   more.resident = tl_store_resident (node->store);
+  more.saved = node->saved.read ? node->saved.path : NULL;
   more.spool_left = tl_store_changed_bytes (node->store);
   more.spool_read = node->follow.done;
   more.spool_unread = node->follow.left;

@@ -42,12 +42,15 @@ tl_spool_json (const struct tl_status *status,
 {
   enum tl_spool_state state = status->spool;
   bool reads = state == TL_SPOOL_READING;
+  const char *path = more->config->spool;
   json_t *spool;
 
-  if (!more->config->spool)
+  if (!path && state != TL_SPOOL_NONE)
+    path = more->saved;
+  if (!path)
     return json_null ();
   spool = json_object ();
-  json_object_set_new (spool, "path", tl_json_string (more->config->spool));
+  json_object_set_new (spool, "path", tl_json_string (path));
   json_object_set_new (spool, "state", tl_json_string (tl_spool_word (state)));
   json_object_set_new (spool, "seconds-behind",
                        state == TL_SPOOL_FOLLOWS

@@ -60,6 +60,7 @@ tl_core_new (const struct tl_core_config *config,
     memcpy (c->record.node, c->node, sizeof c->node);
     c->record.size = config->size;
   }
+  saved_begin (c);
   c->agree.retry_at = NEVER;
   c->backoff = BACKOFF_MIN;
   c->promote_at = NEVER;
@@ -133,6 +134,7 @@ wake (const struct tl_core *c)
 static void
 stop (struct tl_core *c)
 {
+  c->left_a_primary = c->phase == PHASE_TARGET && c->peer.role == TL_PRIMARY;
   session_end (c, true, PROCESS_ENDS);
   handshake_abort (c);
   c->stopped = true;
@@ -217,6 +219,7 @@ tl_core_step (struct tl_core *c, const struct tl_event *event,
     break;
   }
 
+  saved_pump (c);
   restored_settle (c);
   if (c->draining)
     switchover_drained (c);

@@ -59,6 +59,7 @@ struct tl_core_config {
   uint64_t deadline;    /* microseconds */
   uint64_t arbiter_timeout; /* microseconds for the arbiter, beyond that */
   bool spool;               /* there is one; never together with `kept` */
+  bool saved;               /* a saved copy is read in place of it (S14) */
   uint64_t spool_lag;       /* microseconds by which it may be behind */
   bool spool_required;      /* writes fail rather than do without a spool */
   uint64_t incarnation;     /* of the RAM, random, not 0; unused with `kept` */
@@ -333,6 +334,19 @@ void tl_core_spool_progress (struct tl_core *core, uint64_t now);
 
 /* May other work go before the spool's, since nothing waits for that yet? */
 bool tl_core_spool_has_time (const struct tl_core *core, uint64_t now);
+
+/* S14, after TL_EV_STOP: may the store have to be saved?  And has it, as
+ * MOMENT, now that the state file has STORED?
+ */
+bool tl_core_may_save (const struct tl_core *core);
+bool tl_core_saves (const struct tl_core *core, const struct tl_record *stored,
+                    struct tl_moment *moment);
+
+/* S14, before tl_core_new: is the saved copy with this ID to be read?  If not,
+ * it has to be removed before the node starts.
+ */
+bool tl_saved_is_current (uint64_t id, const struct tl_record *record,
+                          const struct tl_kept *kept);
 
 /* Why a reload with CHANGE would be refused now, or NULL. */
 const char *tl_core_refuses (const struct tl_core *core,

@@ -149,19 +149,11 @@ keep_spool (struct tl_core *c)
 void
 respool_stored (struct tl_core *c)
 {
-  uint64_t changes = c->spool.changes;
-  enum tl_spool_state reported = c->spool.reported;
-
   if (c->command.wait != WAIT_RELOAD || c->reload.applied) {
     keep_spool (c); /* it took too long */
     return;
   }
-  memset (&c->spool, 0, sizeof c->spool);
-  c->spool.changes = changes;
-  c->spool.since = c->now;
-  c->spool.reported = reported;
-  c->config.spool = c->reload.change.spool;
-  spool_tell (c);
+  spool_replace (c, c->reload.change.spool);
   apply (c);
 }
 

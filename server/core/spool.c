@@ -200,6 +200,21 @@ spool_renewed (struct tl_core *c)
   c->recheck = true;
 }
 
+/* From now on the node has another spool, or not ANY. */
+void
+spool_replace (struct tl_core *c, bool any)
+{
+  uint64_t changes = c->spool.changes;
+  enum tl_spool_state reported = c->spool.reported;
+
+  memset (&c->spool, 0, sizeof c->spool);
+  c->spool.changes = changes;
+  c->spool.since = c->now;
+  c->spool.reported = reported;
+  c->config.spool = any;
+  spool_tell (c);
+}
+
 /* What the record is to say with the view that is about to be stored.  MEMBER:
  * of it.  Content that did not come by way of the spool has to be there whole
  * before it counts.
@@ -209,6 +224,8 @@ spool_next_id (struct tl_core *c, bool member)
 {
   bool same = is_member (c) || restored_member (c);
 
+  if (c->config.saved)
+    return saved_next_id (c, member);
   if (!c->config.spool || !member)
     return 0;
   if (same && c->record.spool != 0 && !c->spool.left_out)

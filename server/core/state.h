@@ -153,6 +153,8 @@ struct tl_core {
   uint64_t epoch;
   uint64_t changed;
   bool started, stopped;
+  bool left_a_primary;     /* it stopped while its peer served */
+  bool own_spool;          /* config.spool, once config.saved is over */
   bool standalone;         /* split brain: an operator decides */
   bool demoted;            /* by an operator: it does not resume by itself */
   bool handed_over;        /* the role came from the peer, or by create */

@@ -63,6 +63,9 @@ void tl_persist_turn (struct tl_node *node);
 /* Leave a save that hangs to itself. */
 void tl_persist_end (struct tl_node *node);
 
+/* The node has stopped: give that save more time to end. */
+void tl_persist_await (struct tl_node *node);
+
 /* ---- Files that disappear ---- */
 
 /* A file that was there when the node started, and cannot be made again. */

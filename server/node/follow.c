@@ -40,10 +40,10 @@ int
 tl_follow_open (struct tl_node *node, const struct tl_record *record,
                 char *error, size_t error_size)
 {
+  node->follow.restores = node->config.spool || node->saved.read;
   if (!node->config.spool)
     return 0;
   node->follow.path = node->config.spool;
-  node->follow.restores = true;
   if (allocate (node, error, error_size) == -1)
     return -1;
   return tl_spooling_open (node, record, error, error_size);
@@ -81,19 +81,30 @@ take (void *opaque, uint64_t offset, uint64_t length, const void *bytes)
   return goes_on;
 }
 
+/* What is read back, or NULL. */
+static struct tl_spool *
+source (const struct tl_node *node)
+{
+  return node->saved.read ? node->saved.spool : node->follow.spool;
+}
+
 static void
 read_back (struct tl_node *node)
 {
   struct tl_event event = {.type = TL_EV_RESTORED};
+  struct tl_spool *spool = source (node);
   struct tl_spool_moment found;
-  bool any = node->follow.spool && tl_spool_moment (node->follow.spool, &found);
+  bool any = spool && tl_spool_moment (spool, &found);
   char why[900];
 
-  if (any &&
-      tl_spool_read (node->follow.spool, take, node, why, sizeof why) == -1) {
+  if (any && tl_spool_read (spool, take, node, why, sizeof why) == -1) {
     any = false;
-    tl_trouble (node, TL_AT_SPOOL, "spool=%s", why);
-    tl_spooling_drop (node);
+    if (node->saved.read) {
+      tl_saved_unreadable (node, why);
+    } else {
+      tl_trouble (node, TL_AT_SPOOL, "spool=%s", why);
+      tl_spooling_drop (node);
+    }
   }
   tl_lock (node);
   any = any && node->follow.reading;
@@ -105,11 +116,15 @@ read_back (struct tl_node *node)
                                       .position = found.position,
                                       .closed = found.closed,
                                       .lossless = found.lossless};
-    event.moment.number = tl_spool_number (node->follow.spool);
+    event.moment.number = tl_spool_number (spool);
   }
+  if (node->saved.read)
+    tl_store_changed_all (node->store); /* a spool has none of it */
   node->follow.reading = false;
   tl_step (node, &event);
   tl_send_and_unlock (node);
+  tl_spool_close (node->saved.spool);
+  node->saved.spool = NULL;
 }
 
 /* ---- The next moment ---- */
@@ -263,7 +278,7 @@ follow (void *opaque)
         tl_spooling_change (node);
       else if (node->follow.wanted || node->follow.ending)
         break;
-      else
+      else if (!tl_saved_tidy (node))
         tl_spooling_idle (node);
     ending = node->follow.ending;
     node->follow.wanted = false;
@@ -287,7 +302,7 @@ start (struct tl_node *node)
 
   if (r != 0)
     return r;
-  f->left = f->spool ? tl_spool_bytes (f->spool) : 0;
+  f->left = source (node) ? tl_spool_bytes (source (node)) : 0;
   r = pthread_create (&f->thread, NULL, follow, node);
   f->running = r == 0;
   f->reading = f->running && f->restores;
@@ -363,6 +378,7 @@ tl_follow_close (struct tl_node *node)
   if (f->thread)
     pthread_join (f->thread, NULL);
   tl_spool_close (f->spool);
+  tl_spool_close (node->saved.spool);
   tl_spooling_unmake (&f->next);
   free (f->buffer);
 }

@@ -43,6 +43,7 @@ enum tl_matter {
   TL_AT_STORE,   /* the file of store=: it is gone */
   TL_AT_SPOOL,   /* spool=: it is missing or damaged */
   TL_AT_MEDIUM,  /* spool=: it is in RAM */
+  TL_AT_SAVED,   /* the saved copy: it cannot be read or removed */
   TL_AT_SIZE,    /* size=: it is not in force */
   TL_AT_CONTROL, /* the control socket: it is gone */
   TL_AT_NBD,     /* the node's own NBD socket: it is gone */

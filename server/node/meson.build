@@ -25,6 +25,7 @@ rooms += files(
   'request.c',
   'resize.c',
   'review.c',
+  'saved.c',
   'socket.c',
   'spooling.c',
   'trace.c',

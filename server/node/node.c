@@ -123,6 +123,9 @@ open_core (struct tl_node *node, const struct tl_record *record, char *error,
   if (tl_store_open (&node->store, &store_config, error, error_size) == -1)
     return -1;
   core_config.kept = tl_store_kept (node->store, &core_config.kept_map);
+  if (tl_saved_open (node, record, core_config.kept, error, error_size) == -1)
+    return -1;
+  core_config.saved = node->saved.read;
   while (!core_config.incarnation)
     tl_random_bytes (&core_config.incarnation, sizeof core_config.incarnation);
   core_config.allocated = tl_store_allocated (node->store);
@@ -323,7 +326,7 @@ start_thread (struct tl_node *node, char *error, size_t error_size)
   /* Signals are nbdkit's affair; libuv's pool inherits this too. */
   sigfillset (&all);
   pthread_sigmask (SIG_SETMASK, &all, &before);
-  r = node->config.spool ? tl_follow_start (node) : 0;
+  r = node->config.spool || node->saved.lingers ? tl_follow_start (node) : 0;
   if (r == 0)
     r = pthread_create (&node->thread, NULL, tl_loop_main, node);
   pthread_sigmask (SIG_SETMASK, &before, NULL);
@@ -401,7 +404,7 @@ tl_node_stop (struct tl_node *node)
 {
   struct tl_event event = {.type = TL_EV_STOP};
   uint64_t until = tl_now () + STOP_WAIT;
-  bool ended, hangs;
+  bool ended, hangs, spooled;
 
   tl_lock (node);
   if (!node->over) {
@@ -427,7 +430,13 @@ tl_node_stop (struct tl_node *node)
   ended = !node->thread_running || node->loop_ended;
   hangs = !ended && node->trouble[TL_AT_DISK][0];
   tl_unlock (node);
-  if (!tl_follow_end (node) || !tl_checkpoint_end (node))
+  spooled = tl_follow_end (node);
+  if (!tl_saved_write (node)) {
+    tl_lock (node);
+    node->follow.unclean = true;
+    tl_unlock (node);
+  }
+  if (!spooled || !tl_checkpoint_end (node))
     return false;
   /* Of many GiB this takes longest.  It need not wait for the clients to go. */
   if (ended)

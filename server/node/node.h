@@ -50,14 +50,18 @@ int tl_node_start (struct tl_node *node, char *error, size_t error_size);
 /* Fail all waiting requests with ESHUTDOWN and every later one at once, say
  * bye to the peer, remove the sockets, give the memory back.  Returns within a
  * second, and one more for each 8 GiB.  False where a disk hangs: tl_node_close
- * would wait for it.  Called from a thread of the plugin's own; harmless twice.
+ * would wait for it.  A saved copy (S14) has no time limit.  Called from a
+ * thread of the plugin's own; harmless twice.
  */
 bool tl_node_stop (struct tl_node *node);
 
 /* Does tl_node_stop have a spool to wait for? */
 bool tl_node_has_spool (struct tl_node *node);
 
-/* After tl_node_stop: did the last checkpoint fail or time out? */
+/* May tl_node_stop still have to write a saved copy? */
+bool tl_node_may_save (struct tl_node *node);
+
+/* After tl_node_stop: did the last checkpoint, or the saved copy, fail? */
 bool tl_node_unclean (struct tl_node *node);
 
 /* Join the loop thread and free everything.  tl_node_stop came before it, if

@@ -28,6 +28,7 @@
 
 /* How long a node that ends waits for a save. */
 #define LEAVE_MS 250
+#define LAST_SAVE 10000000 /* microseconds, before a saved copy */
 
 /* Microseconds: between two touches at most, and how late a timer may be. */
 #define TOUCH_MOST 10000000
@@ -338,6 +339,23 @@ tl_persist_end (struct tl_node *node)
     return;
   persist->leaving = true;
   uv_timer_start (&persist->late, on_late, LEAVE_MS, 0);
+}
+
+void
+tl_persist_await (struct tl_node *node)
+{
+  uint64_t until = tl_now () + LAST_SAVE;
+  bool ended;
+  int status;
+
+  tl_lock (node);
+  while (!node->loop_ended && tl_wait_until (node, &node->changed, until))
+    ;
+  ended = node->loop_ended;
+  tl_unlock (node);
+  while (ended && node->persist.child > 0 && tl_now () < until &&
+         tl_reap (node->persist.child, &status) == 0)
+    usleep (10000);
 }
 
 /* ---- Its memory ---- */

@@ -112,6 +112,8 @@ discard_copy (const struct tl_node_config *config, struct tl_record *record,
   if (config->store &&
       tl_store_erase (config->store, record->size, error, error_size) == -1)
     return -1;
+  if (tl_saved_remove (config, error, error_size) == -1)
+    return -1;
   record->size = config->size;
   record->spool = 0;
   return tl_state_save (config->state, record, error, error_size);

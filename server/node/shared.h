@@ -29,6 +29,7 @@
 #include "node/latency.h"
 #include "node/log.h"
 #include "node/node.h"
+#include "node/saved.h"
 #include "node/socket.h"
 #include "node/trim.h"
 #include "outside/outside.h"
@@ -133,6 +134,7 @@ struct tl_node {
   struct tl_nbd nbd;
   struct tl_follow follow;
   struct tl_checkpoint checkpoint;
+  struct tl_saved_copy saved;
   struct tl_waits waits;
   struct tl_saturation saturation;
   struct tl_latency write_latency, read_latency; /* atomic */

@@ -60,8 +60,8 @@ check_own_name (const struct tl_node_config *config, char *error,
                 size_t error_size)
 {
   static const char *const ends[] = {
-      "",          ".new",        ".lock",          ".peer",
-      ".peer.new", ".checkpoint", ".checkpoint.new"};
+      "",          ".new",        ".lock",           ".peer",
+      ".peer.new", ".checkpoint", ".checkpoint.new", TL_SAVED_SUFFIX};
   struct tl_place spool;
   char why[TL_WHY];
   bool taken;
@@ -270,7 +270,10 @@ tl_spooling_idle (struct tl_node *node)
   int r;
 
   if (!f->spool) {
-    pthread_cond_wait (&f->work, &node->lock);
+    if (node->saved.lingers)
+      tl_wait_until (node, &f->work, tl_now () + PROBE);
+    else
+      pthread_cond_wait (&f->work, &node->lock);
     return;
   }
   if (!f->place.verifies && tl_now () < f->place.probe_at) {

@@ -211,7 +211,8 @@ tl_spool_reserve (struct tl_spool *spool, char *error, size_t error_size)
 
   if (fstat (spool->disk.fd, &st) == 0 && S_ISBLK (st.st_mode))
     return tl_spool_fits (spool, error, error_size);
-  if (tl_disk_reserve (&spool->disk, needed) == 0 &&
+  if ((spool->sparse ? ftruncate (spool->disk.fd, (off_t)needed)
+                     : tl_disk_reserve (&spool->disk, needed)) == 0 &&
       flush_directory (spool->path) == 0) {
     spool->size = spool->size < needed ? needed : spool->size;
     return 0;

@@ -33,6 +33,7 @@ struct tl_spool {
   uint64_t log_last; /* the block at which the last record begins */
   bool failed;
   bool was_blank;
+  bool sparse;          /* as in its configuration */
   struct tl_uuid label; /* for the next superblock */
 
   struct timespec written; /* the file's mtime after our last write */

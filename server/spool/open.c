@@ -72,6 +72,16 @@ tl_spool_write_ahead (struct tl_spool *spool)
   return write_zeroes (spool, from, from + n);
 }
 
+/* The last MiB is for the file system's own blocks. */
+uint64_t
+tl_spool_sparse_space (uint64_t size, uint64_t bytes)
+{
+  struct tl_spool_layout at;
+
+  tl_spool_lay_out (&at, size);
+  return (at.content + AHEAD) * TL_BLOCK + bytes + TL_SPOOL_RUN;
+}
+
 /* NULL with one line in ERROR. */
 static struct tl_spool *
 new_spool (const struct tl_spool_config *config, char *error, size_t error_size)
@@ -82,6 +92,7 @@ new_spool (const struct tl_spool_config *config, char *error, size_t error_size)
   if (spool != NULL) {
     spool->disk.fd = -1;
     spool->user = geteuid ();
+    spool->sparse = config->sparse;
     spool->path = strdup (config->path);
     tl_spool_lay_out (&spool->at, config->size);
   }

@@ -38,6 +38,7 @@ struct tl_spool_config {
   uint64_t known;      /* a tl_spool_id that is accepted with any UUID */
   bool existing;       /* make no file */
   bool replace;        /* format a damaged spool again */
+  bool sparse;         /* a file gets its blocks as they are written */
 };
 
 /* Why a spool was not opened. */
@@ -48,6 +49,9 @@ enum {
 
 /* Bytes that the spool of a volume of SIZE bytes needs. */
 uint64_t tl_spool_space (uint64_t size);
+
+/* The same of a sparse one, whose only moment has BYTES of content. */
+uint64_t tl_spool_sparse_space (uint64_t size, uint64_t bytes);
 
 /* Open it, lock it against a second user, and make it where there is nothing
  * yet.  What is there and is no spool, or another one's, is refused and stays

@@ -42,6 +42,7 @@ fault_tests = {
   'replay': 90,
   'reserving': 180,
   'saturated': 180,
+  'saved': 240,
   'split_brain': 90,
   'spool_disk': 180,
   'spool_last': 90,

@@ -53,7 +53,7 @@ blackout_turn (struct sim *sim)
     return;
   first = &sim->nodes[rng_below (rng, NODES)];
   second = node_other (sim, first);
-  stop = rng_percent (rng, 30);
+  stop = rng_percent (rng, sim->spools.of[0].saves ? 90 : 30);
   sim_count (sim, T_BLACKOUTS);
   TRACE (sim, "fault: both machines go off");
   blackout_strikes (sim, first, stop);
@@ -122,6 +122,7 @@ blackout_survived (const struct sim *sim, const struct node *node,
 {
   const struct spool *spool = &sim->spools.of[node->index];
   const struct tl_record *record = &node->record;
+  uint64_t id = spool->saves ? record->incarnation : record->spool;
   /* Without an arbiter only the other one knows whether it went on alone. */
   bool told = node->uses.core.arbiter || record->view.n_members == 1 ||
               sim->nodes[!node->index].record.view.number != 0;
@@ -131,9 +132,9 @@ blackout_survived (const struct sim *sim, const struct node *node,
   if (record->proposal.number != 0 && record->n_waived == TL_WAIVED)
     return false;
   /* Both may have gone on by force, each alone. */
-  return !sim->forks && told && node->alive && spool->restored &&
-         record->spool != 0 && !spool->copies[spool->durable].put_back &&
-         spool->copies[spool->durable].moment.id == record->spool &&
+  return !sim->forks && told && node->alive && spool->restored && id != 0 &&
+         !spool->copies[spool->durable].put_back &&
+         spool->copies[spool->durable].moment.id == id &&
          record->incarnation != 0 && record->incarnation != TL_NO_RECORD &&
          tl_view_has (newest, node->name) &&
          (record->view.id == newest->id || record->view.id == newest->parent);

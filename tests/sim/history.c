@@ -65,7 +65,7 @@ from_node (struct sim *sim, struct node *node, struct history *history)
   const struct spool *spool = &sim->spools.of[node->index];
   const struct copy *copy = &spool->copies[spool->durable];
 
-  if (spool->there && copy->moment.id != 0 &&
+  if ((spool->there || spool->saves) && copy->moment.id != 0 &&
       (!node->alive || node_status (sim, node)->spool == TL_SPOOL_READING))
     from_bytes (sim, copy->bytes, history);
   else if (node->store)

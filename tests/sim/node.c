@@ -76,6 +76,7 @@ node_start (struct sim *sim, struct node *node)
       .kept_map = sim->ram_kept ? node->kept_map : NULL,
       .allocated = tl_store_allocated (node->store),
       .spool = uses->spool,
+      .saved = spool_is_saved (sim, node),
       .spool_lag = uses->spool_lag,
       .spool_required = uses->spool_required,
       .checkpoint = sim->spools.of[node->index].checkpoint,

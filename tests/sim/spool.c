@@ -13,6 +13,17 @@
 /* What comes next for a node's spool; see spool_goes_on. */
 enum next { MOMENT, WRITTEN, FAILED, READ_PART, READ, IDLE_FAILURE };
 
+/* Neither node has a spool, and both save their stores when they stop. */
+static void
+save_instead (struct spools *spools)
+{
+  spools->backups = spools->required = false;
+  for (unsigned i = 0; i < NODES; i++) {
+    spools->of[i].there = false;
+    spools->of[i].saves = true;
+  }
+}
+
 void
 spool_reset (struct sim *sim)
 {
@@ -31,6 +42,7 @@ spool_reset (struct sim *sim)
     struct spool *spool = &spools->of[i];
 
     spool->there = spools->wanted;
+    spool->saves = false;
     spool->copies[0].moment.id = spool->copies[1].moment.id = 0;
     spool->copies[spool->durable].moment.number = 0;
     spool->copies[spool->durable].put_back = false;
@@ -61,7 +73,9 @@ spool_reset (struct sim *sim)
     spools->backups = false;
     if (spools->required && rng_percent (rng, 70))
       spools->lag = 0;
-  } else if (rng_percent (rng, 15))
+  } else if (sim->with_arbiter && !sim->reloads.wanted && sim->seed % 4 == 1)
+    save_instead (spools);
+  else if (rng_percent (rng, 15))
     spools->of[rng_below (rng, NODES)].there = false;
 }
 
@@ -82,7 +96,7 @@ land (struct sim *sim, struct spool *spool)
   copy->moment.number = spool->copies[spool->durable].moment.number + 1;
   copy->put_back = false;
   spool->durable = !spool->durable;
-  sim_count (sim, T_MOMENTS);
+  sim_count (sim, spool->saves ? T_SAVED : T_MOMENTS);
   rollback_landed (sim, spool);
 }
 
@@ -104,7 +118,9 @@ cut (struct sim *sim, struct node *node)
 
   copy->moment.id = 0;
   copy->lacks = 0;
-  if (!tl_core_moment (node->core, sim->now + node->clock, &copy->moment)) {
+  if (spool->saves ? !tl_core_saves (node->core, &node->record, &copy->moment)
+                   : !tl_core_moment (node->core, sim->now + node->clock,
+                                      &copy->moment)) {
     copy->moment.id = 0;
     return;
   }
@@ -135,7 +151,7 @@ spool_changes (struct sim *sim, struct node *node, bool clear)
 {
   struct spool *spool = &sim->spools.of[node->index];
 
-  if (!spool->there)
+  if (!spool->there && !spool->saves)
     return;
   if (spool->reading && !clear)
     sim_violate (sim, "%s changes its store while the spool is read into it",
@@ -256,7 +272,7 @@ spool_crash (struct sim *sim, struct node *node, bool orderly)
   struct rng *rng = &sim->spools.rng;
   bool waits = orderly && spool->work != SPOOL_HANGS;
 
-  if (!spool->there)
+  if (!spool->there && !spool->saves)
     return;
   if (spool_is_cut (spool) && (waits || rng_percent (rng, 50))) {
     land (sim, spool);
@@ -275,6 +291,17 @@ spool_crash (struct sim *sim, struct node *node, bool orderly)
 
 /* ---- Reading ---- */
 
+/* S14.  An outdated copy stays, as if its removal had failed. */
+bool
+spool_is_saved (const struct sim *sim, const struct node *node)
+{
+  const struct spool *spool = &sim->spools.of[node->index];
+
+  return spool->saves && node->has_record &&
+         tl_saved_is_current (spool->copies[spool->durable].moment.id,
+                              &node->record, NULL);
+}
+
 /* The node starts: what the spool holds is read into its RAM. */
 void
 spool_start (struct sim *sim, struct node *node)
@@ -283,7 +310,7 @@ spool_start (struct sim *sim, struct node *node)
   struct rng *rng = &sim->spools.rng;
   uint64_t time = 20 * MS;
 
-  if (!spool->there)
+  if (!spool->there && !spool_is_saved (sim, node))
     return;
   spool->reading = true;
   spool->has_failed = spool->took_filling = spool->resyncing = false;

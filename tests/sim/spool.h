@@ -26,6 +26,7 @@ enum spool_work {
 
 struct spool {
   bool there; /* the node has one */
+  bool saves; /* it has none, and the durable copy is the saved one (S14) */
   struct copy copies[2];
   unsigned durable; /* this one is; the other one is being written */
   struct copy backup;

@@ -62,6 +62,7 @@ static const struct {
     {T_SWAPS_LOST, "swaps that lost", false},
     {T_MOMENTS, "moments written to a spool", false},
     {T_READ_BACK, "spools read back", false},
+    {T_SAVED, "copies saved at a stop", false},
     {T_RESTORED, "promotions with what a spool held", false},
     {T_CONSENTS, "of these with --restored", false},
     {T_CONSENTS_LOST, "of these with acknowledged writes missing", false},

@@ -92,6 +92,7 @@ enum tl_finding {
   /* Advisories: see below. */
   TL_FINDING_NOT_HELD,
   TL_FINDING_EARLY_ACK,
+  TL_FINDING_NO_ROOM,
   TL_FINDINGS
 };
 

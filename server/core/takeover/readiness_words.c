@@ -227,6 +227,11 @@ static const struct {
          ""},
     [TL_FINDING_EARLY_ACK] = {"early-ack", "acknowledged writes can be lost",
                               ""},
+    [TL_FINDING_NO_ROOM] =
+        {"no-room",
+         "a shutdown without write-through could not save the volume, and "
+         "would lose its writes",
+         "free space there, or set up a spool"},
 };
 
 const char *

@@ -125,7 +125,7 @@ execute (struct cluster *c, unsigned i)
     case TL_DO_CLEAR:
       memset (n->bytes, 0, SIZE);
       tl_map_clear (&n->allocated, 0, BLOCKS);
-      n->reading = false;
+      n->reading = NULL;
       break;
     case TL_DO_SEND:
       send_packet (c, i, a);
@@ -302,15 +302,16 @@ static bool
 carry_read (struct cluster *c, unsigned i)
 {
   struct node *n = &c->nodes[i];
-  struct tl_event event = {.type = TL_EV_RESTORED, .moment = n->spool.moment};
+  struct tl_event event = {.type = TL_EV_RESTORED};
 
   if (!n->reading || (c->hold_reads >> i & 1))
     return false;
-  n->reading = false;
-  if (n->spool.moment.id != 0) {
-    memcpy (n->bytes, n->spool.bytes, SIZE);
+  event.moment = n->reading->moment;
+  if (event.moment.id != 0) {
+    memcpy (n->bytes, n->reading->bytes, SIZE);
     tl_map_set (&n->allocated, 0, BLOCKS);
   }
+  n->reading = NULL;
   cluster_step (c, i, &event);
   return true;
 }
@@ -463,7 +464,7 @@ cluster_start (struct cluster *c, unsigned i)
   config.reads_local = c->extra.reads_local;
   config.auto_promote = c->extra.auto_promote;
   config.resync_rate = c->extra.resync_rate;
-  config.spool = n->reading = c->extra.spool;
+  config.spool = c->extra.spool;
   config.spool_lag = c->extra.spool_lag;
   config.spool_required = c->extra.spool_required;
   config.checkpoint = n->checkpoint;
@@ -471,6 +472,11 @@ cluster_start (struct cluster *c, unsigned i)
     config.kept = &n->kept;
     config.kept_map = n->kept_map;
   }
+  config.saved =
+      tl_saved_is_current (n->saved.moment.id, &n->record, config.kept);
+  if (!config.saved)
+    n->saved.moment.id = 0;
+  n->reading = config.saved ? &n->saved : config.spool ? &n->spool : NULL;
   config.allocated = &n->allocated;
   n->core = tl_core_new (&config, n->has_record ? &n->record : NULL);
   ck_assert_ptr_nonnull (n->core);
@@ -511,7 +517,9 @@ cluster_stop (struct cluster *c, unsigned i)
   struct node *n = &c->nodes[i];
 
   cluster_step (c, i, &event);
-  if (cut (c, i))
+  if (c->saves && tl_core_saves (n->core, &n->record, &n->saved.moment))
+    memcpy (n->saved.bytes, n->bytes, SIZE);
+  if (!c->saves && cut (c, i))
     commit (n);
   cluster_crash (c, i);
 }

@@ -42,10 +42,11 @@ struct node {
   uint64_t incarnation;
   struct tl_kept kept; /* with the cluster's `keep` */
   uint64_t kept_map[BLOCKS / 64 + 1];
-  bool killed;               /* its RAM is there still */
-  struct copy spool, cut;    /* durable; and being written */
-  bool reading;              /* it, at the start */
-  struct tl_past checkpoint; /* the checkpoint file */
+  bool killed;                /* its RAM is there still */
+  struct copy spool, cut;     /* durable; and being written */
+  struct copy saved;          /* S14 */
+  const struct copy *reading; /* one of them, at the start; or NULL */
+  struct tl_past checkpoint;  /* the checkpoint file */
   struct tl_update update;
   uint64_t wake;
   bool store_wanted, ask_wanted, dial_wanted, spool_wanted;
@@ -69,6 +70,7 @@ struct cluster {
   struct tl_core_config extra; /* reads_local, auto_promote, resync_rate,
                                 * spool, spool_lag, spool_required, deadline */
   bool keep;            /* the RAM outlives the process, as with store= */
+  bool saves;           /* cluster_stop writes a saved copy */
   bool link;            /* dials succeed, frames travel */
   bool hold_acks;       /* acknowledgements stay on the way */
   bool hold_frames;     /* all frames do */
