@@ -12,7 +12,7 @@ endif
 
 libm = cc.find_library('m')
 client_needs = [lib_dep, node_dep, probes_dep, proof_dep, jansson, libm, libnbd,
-  setup_dep, netlink, threads, dependency('blkid')]
+  replay_dep, setup_dep, netlink, threads, dependency('blkid')]
 client = static_library('twinlog-client',
   'acks/datasets.c',
   'acks/report.c',
@@ -146,6 +146,7 @@ client = static_library('twinlog-client',
   'takeover/pools_imported.c',
   'takeover/pools_marked.c',
   'takeover/release.c',
+  'takeover/replay.c',
   'takeover/report.c',
   'takeover/require_datasets.c',
   'takeover/require_exports.c',
@@ -167,6 +168,7 @@ client = static_library('twinlog-client',
   'takeover/worker.c',
   'takeover/write_through.c',
   'takeover/zfs.c',
+  'takeover/zfs_replay.c',
   'verify.c',
   'volumes.c',
   'wait.c',

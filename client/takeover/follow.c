@@ -218,6 +218,7 @@ goal_follow (struct machine *m)
     m->facts.running_for = (uint64_t)(w.now - began) * 1000;
     next = decide (&w);
     idle = next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT;
+    replay_turn (&w, idle);
     write_through_turn (&w, idle);
     proof_turn (&w, idle);
     if (idle)

@@ -64,6 +64,7 @@ add_vdev (struct parser *p, size_t depth, const char *name, const char *rest)
   leaf->open = begins (rest, "ONLINE") || begins (rest, "DEGRADED") ||
                begins (rest, "AVAIL") || begins (rest, "INUSE");
   leaf->offline = begins (rest, "OFFLINE");
+  leaf->faulted = begins (rest, "FAULTED");
   leaf->resilvering = !was && strstr (rest, "resilver");
   *APPEND (p->listing->leaves, p->listing->n) = *leaf;
   p->depth = depth;

@@ -17,7 +17,7 @@ struct listed_leaf {
    * only for a cache or a spare.
    */
   uint32_t vdev, child, needed;
-  bool open, offline, resilvering;
+  bool open, offline, faulted, resilvering;
 };
 
 struct listing {

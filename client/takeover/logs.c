@@ -120,6 +120,22 @@ name_locked_dataset (struct change *c, const char *pool)
   return false;
 }
 
+/* W10.  ZFS never refuses a forced fault, which outlasts an import too.  But it
+ * hides the state OFFLINE.
+ */
+static bool
+discard (struct change *c, const struct log *log, const char *guid)
+{
+  const char *pool = log->leaf->pool;
+
+  if (execute (c, log, WORDS ("zpool", "offline", pool, guid)))
+    return !log->leaf->faulted ||
+           execute (c, log, WORDS ("zpool", "clear", pool, guid));
+  if (!log->leaf->faulted)
+    execute (c, log, WORDS ("zpool", "offline", "-f", pool, guid));
+  return name_locked_dataset (c, pool);
+}
+
 /* The offline commits the log, and ZFS allocates no more blocks on it. */
 static bool
 take_offline (struct change *c, const struct log *log, const char *guid)
@@ -129,6 +145,10 @@ take_offline (struct change *c, const struct log *log, const char *guid)
 
   if (facts->state != TL_LOG_OFFLINE)
     tell (c, "taking", log, " offline");
+  if (c->facts.goal == TL_LOGS_DISCARD ||
+      (c->facts.goal != TL_LOGS_PAUSE && c->node.mark.kind == TL_MARK_LOST &&
+       facts->state == TL_LOG_FAILED))
+    return discard (c, log, guid);
   if (c->facts.goal != TL_LOGS_PAUSE)
     return execute (c, log, WORDS ("zpool", "offline", pool, guid)) ||
            name_locked_dataset (c, pool);

@@ -1,5 +1,6 @@
 /* The steps of an attempt that accepts the loss of the log. */
 #include "takeover/loss.h"
+#include "takeover/zfs_replay.h"
 #include "control.h"
 #include "disks/label_reads.h"
 
@@ -142,7 +143,7 @@ has_other_logs (struct machine *m, const char *pool, const struct listing *all)
 {
   for (unsigned i = 0; i < all->n; i++) {
     const struct listed_leaf *log = &all->leaves[i];
-    bool missing = log->class == VDEV_LOG && !log->offline &&
+    bool missing = log->class == VDEV_LOG && !log->offline && !log->faulted &&
                    strcmp (log->pool, pool) == 0;
 
     for (unsigned k = 0; k < all->n && missing; k++)
@@ -157,13 +158,94 @@ has_other_logs (struct machine *m, const char *pool, const struct listing *all)
   return true;
 }
 
+/* Would the next import -m drop the intent logs on the pool's disks too?  It
+ * does if it misses a log that is neither offline nor faulted.
+ */
+static bool
+misses_log (const struct machine *m, const char *pool,
+            const struct listing *all)
+{
+  for (const struct listed_leaf *log = all->leaves; log < all->leaves + all->n;
+       log++)
+    if (log->class == VDEV_LOG && strcmp (log->pool, pool) == 0 && !log->open &&
+        !log->offline && !log->faulted && pools_is_log (m, log->path))
+      return true;
+  return false;
+}
+
+/* Z2.  Only the locked datasets that need a prompt are noted. */
+static void
+note_stale_headers (struct machine *m, unsigned p)
+{
+  struct datasets all;
+
+  zfs_load_keys (m, p);
+  if (!datasets_list (m, p, &all))
+    lack (m, "zfs does not list the datasets of pool %s", m->pools[p].is.name);
+  for (const struct dataset *one = all.at; one < all.at + all.n; one++)
+    if (tl_replay_may_be_stale (&one->facts) && !one->facts.stale &&
+        !dataset_note_stale (m, one))
+      lack (m, "%s may keep the header of the lost log: %s", one->name,
+            m->failure);
+  datasets_clear (&all);
+}
+
+/* ZFS does not say which datasets it objects to.  True if any was reset. */
+static bool
+reset_headers (struct machine *m, unsigned p)
+{
+  struct datasets all;
+  bool any = false;
+
+  inform ("resetting the intent logs of pool %s", m->pools[p].is.name);
+  datasets_list (m, p, &all);
+  for (const struct dataset *one = all.at; one < all.at + all.n; one++) {
+    if (!tl_replay_can_reset (&one->facts))
+      continue;
+    if (dataset_reset (m, one, -1)) {
+      any = true;
+      continue;
+    }
+    inform ("cannot reset the intent log of %s: %s", one->name, m->failure);
+    dataset_note_stale (m, one);
+  }
+  datasets_clear (&all);
+  return any;
+}
+
+/* After a refusal, logs_discard has tried to fault the log.  DROPS: the import
+ * has just dropped it.  Any import resets, since the first may have been cut
+ * short.
+ */
+static bool
+discard (struct machine *m, unsigned p, bool drops)
+{
+  const char *name = m->pools[p].is.name;
+  bool keeps = zfs_keeps_headers (), faulted;
+  char refusal[sizeof m->failure];
+  struct listing listing;
+
+  if (drops && keeps)
+    note_stale_headers (m, p);
+  if (logs_discard (m, p))
+    return true;
+  memcpy (refusal, m->failure, sizeof refusal);
+  faulted = listing_with_guids (m->options.timeout, &listing) &&
+            !misses_log (m, name, &listing);
+  listing_clear (&listing);
+  if (faulted && keeps && reset_headers (m, p) && logs_discard (m, p))
+    return true;
+  if (faulted)
+    inform ("%s; the log stays faulted, and the pool writes through", refusal);
+  return faulted;
+}
+
 enum tl_result
 loss_retire_log (struct machine *m, unsigned p)
 {
   const struct labelled *pool = &m->pools[p].is;
   struct listing listing;
-  struct log_count logs;
-  bool done;
+  bool drops, done;
 
   if (!announce (m, "taking the lost log of pool %s offline", pool->name))
     return TL_RESULT_DONE;
@@ -171,13 +253,13 @@ loss_retire_log (struct machine *m, unsigned p)
     lack (m, "pool %s is not served: zpool status fails", pool->name);
     return TL_RESULT_FAILED;
   }
-  logs = pool_count_logs (m, p, &listing);
-  if (logs.offline < logs.all && m->pool_facts[p].label != TL_LABEL_EXPORTED) {
+  drops = misses_log (m, pool->name, &listing);
+  if (drops) {
     loss.dropped = true;
     if (!loss.recorded) /* the machine that has accepted may be dead */
       record (m);
   }
-  done = logs_discard (m, p) && has_other_logs (m, pool->name, &listing);
+  done = discard (m, p, drops) && has_other_logs (m, pool->name, &listing);
   if (!done)
     lack (m, "pool %s is not served: %s", pool->name, m->failure);
   for (unsigned i = 0; i < pool->n && m->pool_facts[p].log_dropped; i++)
@@ -187,6 +269,7 @@ loss_retire_log (struct machine *m, unsigned p)
   return done ? TL_RESULT_DONE : TL_RESULT_FAILED;
 }
 
+/* An export proves nothing: it keeps the log of a dataset without a replay. */
 static bool
 needed_no_log (const struct machine *m)
 {
@@ -197,9 +280,8 @@ needed_no_log (const struct machine *m)
   for (unsigned p = 0; p < m->facts.n_pools && unused; p++) {
     struct log_count logs = pool_count_logs (m, p, &listing);
 
-    unused = m->pool_facts[p].usable &&
-             (m->pool_facts[p].label == TL_LABEL_EXPORTED ||
-              (logs.all > 0 && logs.offline == logs.all));
+    unused =
+        m->pool_facts[p].usable && logs.all > 0 && logs.offline == logs.all;
   }
   listing_clear (&listing);
   return unused;
@@ -212,7 +294,7 @@ loss_conclude (struct machine *m)
     return;
   if (loss.accepted && !loss.dropped && needed_no_log (m)) {
     withdraw (m);
-    inform ("nothing was lost: each pool was exported, or had its log offline");
+    inform ("nothing was lost: each pool had its log offline");
   } else
     inform (
         "the loss stays in twinlog status until you run twinlog failover %s "

@@ -334,6 +334,9 @@ enum tl_result zfs_import (struct machine *m, struct tl_decision decision);
 enum tl_result zfs_mount (struct machine *m, unsigned p);
 enum tl_result zfs_export (struct machine *m, unsigned p);
 
+/* Load the keys of pool P that need no prompt. */
+void zfs_load_keys (struct machine *m, unsigned p);
+
 /* Split the next line of *REST, from zfs list -H, into N fields. */
 bool zfs_next_row (char **rest, char **fields, unsigned n);
 

@@ -322,6 +322,7 @@ report_send (struct watcher *w, struct tl_decision next)
   add_facts (m, report);
   inspector_report (w, report);
   services_report (w, report);
+  replay_report (w, report);
   proof_report (w, report);
   keys_report (w, report);
   write_through_report (w, report);

@@ -58,6 +58,16 @@ struct holder {
   int64_t announce_at, pause, registering_until;
 };
 
+/* The passes of replay.c. */
+struct replayer {
+  pid_t child;
+  int fd;
+  uint64_t pools; /* the sum of their GUIDs */
+  bool outdated;  /* they have changed since the child began */
+  json_t *left;   /* by the last pass; NULL: there was none */
+  int64_t due_at;
+};
+
 /* Times are those of clock_milliseconds; 0: never, or not now. */
 struct watcher {
   struct machine *m;
@@ -105,6 +115,7 @@ struct watcher {
 
   struct inspector inspector;
   struct changer changer;
+  struct replayer replayer;
   int64_t resize_until; /* the request of a resize ends */
   struct prover prover;
   struct prober probes;
@@ -163,6 +174,16 @@ void write_through_report (const struct watcher *w, json_t *report);
 enum tl_fact write_through_survey (const struct watcher *w,
                                    const struct listing *listing);
 void write_through_take_survey (struct watcher *w, enum tl_fact found);
+
+/* ---- replay.c ---- */
+
+/* Take the result of a pass that has ended.  If the watcher is IDLE, start one
+ * that is due.
+ */
+void replay_turn (struct watcher *w, bool idle);
+
+/* Add the findings to REPORT, which has the others already. */
+void replay_report (const struct watcher *w, json_t *report);
 
 /* ---- worker.c ---- */
 

@@ -65,9 +65,8 @@ for_dataset (struct machine *m, const char *doing, const char *const argv[4])
   run_clear (&run);
 }
 
-/* The keys that need no prompt. */
-static void
-load_keys (struct machine *m, unsigned p)
+void
+zfs_load_keys (struct machine *m, unsigned p)
 {
   struct run run = list (m, p, "keystatus,keylocation,name");
   char *rest = run.output, *field[3];
@@ -147,7 +146,7 @@ mount_rest (struct machine *m, unsigned p)
   unsigned n = 0;
 
   if (strstr (run.output, "\tunavailable\t") && !m->serves_again) {
-    load_keys (m, p);
+    zfs_load_keys (m, p);
     run_clear (&run);
     run = list (m, p, columns);
   }
@@ -166,10 +165,10 @@ mount_rest (struct machine *m, unsigned p)
     if (!rows[i].wanted)
       continue;
     if (is (field[KEY], "unavailable"))
-      lack (m,
-            "%s is not mounted, since its key is not loaded: run zfs mount "
-            "-l on it",
-            field[NAME]);
+      lack (m, "%s is not mounted, since its key is not loaded: %s",
+            field[NAME],
+            m->pool_facts[p].log_retired ? "see twinlog check"
+                                         : "run zfs mount -l on it");
     else if (is (field[MOUNTPOINT], "legacy"))
       for_dataset (m, "mounting",
                    (const char *[]){"mount", "--source", field[NAME], NULL});

@@ -95,6 +95,12 @@ proof = static_library('twinlog-proof', 'takeover/proof.c',
   include_directories: inc)
 proof_dep = declare_dependency(link_with: proof, dependencies: core_dep)
 
+# The replay of unmounted datasets.  The simulator has no datasets: a unit test
+# checks it.
+replay = static_library('twinlog-replay', 'takeover/replay.c',
+  include_directories: inc)
+replay_dep = declare_dependency(link_with: replay, include_directories: inc)
+
 # A node applies this rule before it has a core: a unit test checks it.
 resize = static_library('twinlog-resize', 'resize.c',
   include_directories: inc, pic: true)

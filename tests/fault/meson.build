@@ -57,6 +57,7 @@ fault_tests = {
   'swizzle': 600,
   'times': 900,
   'tools': 60,
+  'unmounted': 300,
 }
 fault_quick = ['clients', 'hot_restart', 'judge', 'kept_ram', 'loser',
   'nbd_rules', 'no_memory', 'options', 'rejoin', 'replay', 'split_brain',

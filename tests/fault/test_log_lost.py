@@ -217,7 +217,8 @@ def test_unattended():
 
 
 def test_pool_lives():
-    """Only the nodes crash, so ZFS has the writes until the export."""
+    """Only the nodes crash, so ZFS has the writes until the export.  But an
+    export does not prove that each dataset has them."""
     site = Site(on_log_loss='accept').start()
     for action in ('pause', 'kill', 'start'):
         for node in site.pair.nodes:
@@ -227,7 +228,7 @@ def test_pool_lives():
         advises(machine, 'lacks-writes', 'export the pool there')
         machine.run(*ACCEPT, '--fenced', expect=REFUSED)
     site.a.run('pools', '--leave')
-    pair.wait_for(lambda: any('nothing was lost' in machine.read('said')
+    pair.wait_for(lambda: any('the loss stays' in machine.read('said')
                               for machine in site.nodes), 'the recovery', WAIT)
 
 

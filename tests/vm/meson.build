@@ -97,6 +97,7 @@ foreach script, functions : {
   'pools': ['names', 'without_fence'],
   'release': ['plain', 'plugs', 'upgrade'],
   'service': ['faults'],
+  'shutdown': ['checkpoint', 'lost_log', 'unmounted'],
   'serving': ['busy', 'command', 'load', 'moves', 'spools', 'volumes'],
   'through': ['changes', 'faults', 'poweroff', 'refused', 'second', 'speed',
     'times'],

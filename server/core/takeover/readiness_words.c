@@ -232,6 +232,17 @@ static const struct {
          "a shutdown without write-through could not save the volume, and "
          "would lose its writes",
          "free space there, or set up a spool"},
+    [TL_FINDING_UNREPLAYED] =
+        {"unreplayed",
+         "ZFS cannot replay a dataset, so its last writes before a takeover "
+         "may exist only in RAM",
+         "run zfs load-key or zfs set volmode=dev on it, or mount it"},
+    [TL_FINDING_STALE_LOG] =
+        {"stale-log",
+         "a dataset may keep the header of the lost log, and lose its last "
+         "writes in a crash",
+         "load its key, and leave it unmounted until this warning ends; see "
+         "\"A loss was accepted\" in twinlog-recovery(7)"},
 };
 
 const char *

@@ -63,7 +63,7 @@ def open_all(pool, may_miss):
         return
     leaves = load()
     for leaf in of(pool, leaves):
-        if leaf['state'] != 'OFFLINE' or leaf.get('temporary'):
+        if leaf['state'] not in ('OFFLINE', 'FAULTED') or leaf.get('temporary'):
             reopen(leaf)
         if leaf['state'] == 'UNAVAIL' and not may_miss:
             sys.exit('cannot import: one or more devices is currently '
@@ -108,6 +108,12 @@ def create(leaf, leaves, name, path):
     return leaf
 
 
+def unreplayed():
+    """See tests/lib/datasets.py."""
+    import glob
+    return glob.glob(f'{FILE}.datasets/*/unreplayed')
+
+
 def change(verb, pool, operands, temporary):
     name, which, *path = operands
     leaves = load()
@@ -118,6 +124,14 @@ def change(verb, pool, operands, temporary):
         leaves.append(create({'pool': pool, 'vdev': vdev}, leaves, name, *path))
     elif not leaf:
         sys.exit(f'cannot {verb} {which}: no such device in pool')
+    elif verb == 'fault':
+        leaf.update(state='FAULTED', temporary=False, below=leaf['state'])
+    elif verb == 'clear':
+        leaf['state'] = leaf.pop('below', leaf['state'])
+    elif verb == 'offline' and leaf['state'] != 'OFFLINE' and unreplayed():
+        sys.exit(f'cannot offline {which}: no valid replicas')
+    elif verb == 'offline' and 'below' in leaf:
+        leaf['below'] = 'OFFLINE'
     elif verb == 'offline':
         leaf.update(state='OFFLINE', temporary=temporary)
     elif verb == 'online':

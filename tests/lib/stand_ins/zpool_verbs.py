@@ -128,6 +128,8 @@ def status(guids):
 
 def change_log(verb, words):
     operands = [word for word in words if not re.match('-|ashift=', word)]
+    if verb == 'offline' and '-f' in words:
+        verb = 'fault'
     if not os.path.exists(f'{ROOT}/logs'):
         log_vdevs.change(verb, guid_of(operands[0]), operands, '-t' in words)
 
@@ -143,7 +145,7 @@ def main(verb, *words):
         import_pool(words)
     elif verb == 'status':
         status('-g' in words)
-    elif verb in ('offline', 'online', 'add', 'remove', 'replace'):
+    elif verb in ('offline', 'online', 'clear', 'add', 'remove', 'replace'):
         change_log(verb, words)
     elif words[0] == '-Hpvg':
         log_vdevs.show_sizes(guid_of(words[1]))

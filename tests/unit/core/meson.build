@@ -43,6 +43,9 @@ unit_programs += {'core-proof': executable('test_proof',
 unit_programs += {'core-probes': executable('test_probes',
   'test_probes.c', dependencies: [unit_dep, cores_dep, probes_dep])}
 
+unit_programs += {'core-replay': executable('test_replay',
+  'test_replay.c', dependencies: [unit_dep, replay_dep])}
+
 unit_programs += {'core-resize': executable('test_resize',
   'test_resize.c', dependencies: [unit_dep, resize_dep])}
 

@@ -1,0 +1,166 @@
+"""Datasets that nobody mounts after a takeover keep their fsynced files through
+a shutdown of both machines, and do not keep a pool from being served after a
+lost log.
+
+ZFS commits no transaction group by itself, so the files are only in the log.
+"""
+
+from lib import pair
+from lib.pair import check, equal, wait_for
+from lib.vm import storage, takeover, write_through
+from lib.vm.machines import SLOW
+from lib.vm.site import Site
+from lib.vm.storage import VOLUME
+
+SAVED = f'/var/lib/twinlog/{VOLUME}.state.saved'
+KEY = 'printf %064d 7 |'
+LOAD_KEY = f'{KEY} zfs load-key tank/locked'
+DATASETS = {
+    'noauto': 'canmount=noauto',
+    'legacy': 'mountpoint=legacy',
+    'none': 'mountpoint=none',
+    'off': 'canmount=off',
+    'locked': 'encryption=on -o keyformat=hex',
+}
+FILES = 20
+
+
+def new_site():
+    site = takeover.install(Site())
+    takeover.each(site.nodes, write_through.hold_txgs)
+    takeover.set_up(site)
+    for name, options in DATASETS.items():
+        site.a.run(f'{KEY} zfs create -u -o {options} tank/{name}')
+    return site
+
+
+def mount(machine, names):
+    machine.run(f'for d in {" ".join(names)}; do mkdir -p /run/m/$d &&'
+                ' mount -i -t zfs tank/$d /run/m/$d || exit; done')
+
+
+def unmount(machine):
+    machine.run('umount /run/m/* && rmdir /run/m/*')
+
+
+def write(machine, names, text):
+    """The first fsync of a dataset commits a transaction group."""
+    each = f'set -e; for d in {" ".join(names)}; do cd /run/m/$d;'
+    mount(machine, names)
+    machine.run(f'{each} echo >start; sync start; done; zpool sync')
+    txg = write_through.txg(machine)
+    machine.run(f'{each} for n in $(seq {FILES}); do echo {text} >{text}$n;'
+                f' done; sync {text}* .; done')
+    equal(write_through.txg(machine), txg, 'the open transaction group')
+
+
+def has_files(machine, names, text):
+    mount(machine, names)
+    equal({name: int(machine.text(
+        f'grep -lsx {text} /run/m/{name}/* | wc -l')) for name in names},
+        dict.fromkeys(names, FILES), 'the files')
+    unmount(machine)
+
+
+def server(site):
+    return wait_for(lambda: next(
+        (machine for machine in site.nodes
+         if machine.is_on() and takeover.has_address(machine)), None),
+        'a machine serves', SLOW / 2, 2)
+
+
+def warning(machine, reason):
+    return next((one['text'] for one in
+                 takeover.status(machine)['takeover-warnings']
+                 if one['reason'] == reason), '')
+
+
+def await_warning(machine, reason):
+    text = wait_for(lambda: warning(machine, reason), reason, SLOW / 4, 3)
+    print(text, flush=True)
+    check('tank/locked (locked)' in text and text.count('tank/') == 1, text)
+
+
+def power_off(site, groups):
+    for group in groups:
+        takeover.each(group, lambda machine: machine.turn_off('poweroff'))
+    takeover.each(site.nodes, lambda machine: machine.start())
+    active = server(site)
+    takeover.await_pair(active)
+    equal(takeover.status(active)['log-loss'], '', 'the reported loss')
+    for machine in site.nodes:
+        machine.wait(f'test ! -e {SAVED}')
+    return active
+
+
+def test_unmounted():
+    site = new_site()
+    a, b = site.nodes
+    write(a, DATASETS, 'first')
+    a.power_cut()
+    takeover.await_service(b)
+    await_warning(b, 'unreplayed')
+    a.start()
+    takeover.await_pair(b)
+    active = power_off(site, [[b], [a]])
+    await_warning(active, 'unreplayed')
+
+    # Nobody has mounted any of them.
+    active.run(LOAD_KEY)
+    wait_for(lambda: not warning(active, 'unreplayed'), 'a replay', SLOW / 4, 3)
+    write_through.switch(active, 'on')
+    has_files(active, DATASETS, 'first')
+
+
+def test_checkpoint():
+    site = new_site()
+    site.a.run('echo >/tank/data/file && sync /tank/data/file &&'
+               ' zpool checkpoint tank')
+    active = power_off(site, [site.nodes])
+    power_off(site, [[site.other(active)], [active]])
+
+
+def test_lost_log():
+    site = new_site()
+    a, b = site.nodes
+    write(a, DATASETS, 'lost')
+    # As if b had no time for the replay.
+    b.run('mount --bind /bin/false "$(command -v unshare)"')
+    a.power_cut()
+    takeover.await_service(b)
+    b.power_cut()
+    takeover.each(site.nodes, lambda machine: machine.start())
+    wait_for(lambda: all('--accept-loss' in takeover.status(one)['next-text']
+                         for one in site.nodes), 'the refusal', SLOW / 4, 3)
+    said = b.run(f'{write_through.ACCEPT} 2>&1', may_fail=True).output.decode()
+    print(said, flush=True)
+    active = server(site)
+    equal([log[0] for log in storage.logs_of_pool(active)], ['FAULTED'],
+          'the states of the logs')
+    await_warning(active, 'stale-log')
+    takeover.await_pair(active)
+
+    # Neither the next import -m nor a stale header drops these.
+    unlocked = [name for name in DATASETS if name != 'locked']
+    write(active, unlocked, 'second')
+    active.power_cut()
+    active = site.other(active)
+    takeover.await_service(active)
+    has_files(active, unlocked, 'second')
+
+    active.run(LOAD_KEY)
+    site.other(active).start()
+    takeover.await_pair(active)
+    takeover.await_log(active)
+    equal(warning(active, 'stale-log'), '', 'the warning')
+    takeover.await_ready(active)
+    write(active, ['locked'], 'third')
+    active.power_cut()
+    active = site.other(active)
+    takeover.await_service(active)
+    active.run(LOAD_KEY)
+    has_files(active, ['locked'], 'third')
+
+
+if __name__ == '__main__':
+    pair.main(test_unmounted, test_checkpoint, test_lost_log)
