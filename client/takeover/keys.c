@@ -23,8 +23,15 @@
 /* Milliseconds. */
 #define IN_FLIGHT 60000 /* a command without an answer may reach its disk */
 #define AFTER_FAILURE 10000
-#define HOLD_MOST                                                              \
-  600000 /* between two tries, each of which delays a takeover */
+#define PAUSE_MOST 600000
+
+/* Double the *PAUSE, and return its end. */
+static int64_t
+back_off (int64_t *pause)
+{
+  *pause = *pause ? earlier (2 * *pause, PAUSE_MOST) : AFTER_FAILURE;
+  return clock_milliseconds () + *pause;
+}
 
 /* ---- The admission ---- */
 
@@ -54,15 +61,6 @@ admit (struct machine *m)
 
 /* ---- The serving machine reserves ---- */
 
-static void
-try_later (struct watcher *w)
-{
-  struct holder *h = &w->holder;
-
-  h->pause = h->pause ? earlier (2 * h->pause, HOLD_MOST) : AFTER_FAILURE;
-  h->announce_at = clock_milliseconds () + h->pause;
-}
-
 /* A reservation must not lock out a path of this machine. */
 static bool
 can_hold (struct watcher *w, unsigned p)
@@ -89,7 +87,7 @@ announce_registration (struct watcher *w)
     if (!can_hold (w, p)) {
       inform ("cannot reserve the disks of pool %s: %s", m->pools[p].is.name,
               w->holder.why);
-      try_later (w);
+      w->holder.announce_at = back_off (&w->holder.pause);
       return;
     }
   if (getrandom (&id, sizeof id, 0) != sizeof id)
@@ -105,15 +103,14 @@ hold (struct watcher *w, struct tl_decision decision)
   int64_t began = clock_milliseconds ();
   int note = open (host_path (REGISTERING, volume),
                    O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-  bool registered = false, reserved = false;
 
   w->holder.why[0] = '\0';
   if (note == -1) {
     inform ("cannot reserve the disks: cannot write to /run: %m");
   } else {
     close (note);
-    registered = fence_disks (m, decision);
-    if (!registered && clock_milliseconds () >= began + DISK_LIMIT * 2 / 3)
+    if (!fence_disks (m, decision) &&
+        clock_milliseconds () >= began + DISK_LIMIT * 2 / 3)
       w->holder.registering_until = clock_milliseconds () + IN_FLIGHT;
     else if (!w->holder.registering_until)
       unlink (host_path (REGISTERING, volume));
@@ -123,10 +120,10 @@ hold (struct watcher *w, struct tl_decision decision)
   m->facts.registering = w->holder.registering_until != 0;
   report_send (w, decision);
   decision.step = TL_STEP_RESERVE;
-  reserved = note != -1 && fence_disks (m, decision);
-  try_later (w); /* also for a disk that accepts the commands without effect */
-  if (registered && reserved && w->holder.pause == AFTER_FAILURE)
-    w->holder.announce_at = 0;
+  if (note != -1)
+    fence_disks (m, decision);
+  /* Until the keys show progress: each try would delay a takeover. */
+  w->holder.announce_at = back_off (&w->holder.pause);
 }
 
 /* ---- The steps ---- */
@@ -161,6 +158,9 @@ act_locked (struct watcher *w, struct tl_decision decision)
   }
   if (decision.step == TL_STEP_GIVE_BACK)
     m->pools[decision.pool].registered_at = w->now;
+  if (decision.step == TL_STEP_EVICT && !m->facts.node.connected &&
+      decision.pool + 1 == m->facts.n_pools)
+    w->evict_at = back_off (&w->evict_pause);
   forget_keys (&m->pool_facts[decision.pool]);
   w->keys_are_new = false;
   w->keys_at = clock_milliseconds () + pause;
@@ -201,27 +201,35 @@ look_at_registration (struct watcher *w)
   w->m->facts.registering = h->registering_until != 0;
 }
 
-/* The last disk that the keys show outside of this machine's reservation. */
+/* The worst disk that the keys show outside of this machine's reservation. */
 static void
 look_for_gap (struct watcher *w)
 {
   const struct machine *m = w->m;
   struct holder *h = &w->holder;
+  unsigned before = h->unreserved;
 
   h->gap[0] = '\0';
   h->gap_matters = false;
+  h->unreserved = 0;
   for (unsigned p = 0; p < m->facts.n_pools; p++)
-    for (unsigned i = 0; i < m->pools[p].is.n && !h->gap_matters; i++) {
+    for (unsigned i = 0; i < m->pools[p].is.n; i++) {
       const struct tl_leaf *leaf = &m->pools[p].is.leaves[i];
 
       if (m->pool_facts[p].place != TL_POOL_HERE || !leaf->read ||
           leaf->keys.holder == TL_HOLDER_SELF)
         continue;
+      h->unreserved += tl_takeover_is_unreserved (leaf);
+      if (h->gap_matters)
+        continue;
       memcpy (h->gap, m->pools[p].is.disks[i].whole, sizeof h->gap);
       h->gap_matters = leaf->needed > 0 && tl_takeover_is_unreserved (leaf);
+      h->gap_is_foreign = leaf->keys.holder != TL_HOLDER_NONE;
     }
-  if (!h->gap[0])
-    *h = (struct holder){.registering_until = h->registering_until};
+  if (h->unreserved < before) {
+    h->announce_at = h->pause = 0;
+    h->why[0] = '\0';
+  }
 }
 
 void
@@ -242,6 +250,9 @@ keys_look (struct watcher *w)
   look_at_registration (w);
   if (w->keys_are_new && !t->busy)
     look_for_gap (w);
+  if (t->node.connected)
+    w->evict_at = w->evict_pause = 0;
+  t->evicted = w->now < w->evict_at;
   t->may_announce = w->now >= w->holder.announce_at;
   /* The standby has had its key until now. */
   if (t->peer.report.needs_key != w->peer_needs_key)
@@ -260,9 +271,16 @@ add_findings (const struct watcher *w, json_t *report)
 
   if (t->admitted && !w->turn.primary)
     inspect_found (report, TL_FINDING_BUSY, "%s", "");
-  if (!h->gap[0] || !w->turn.primary || t->fence != TL_FENCE_RESERVATION)
+  if (!h->gap[0] || !w->turn.primary || t->fence != TL_FENCE_RESERVATION ||
+      t->peer.other_fence)
     return;
-  if (earlier)
+  if (h->gap_is_foreign)
+    inspect_found (report, TL_FINDING_NOT_HELD,
+                   "%.200s, which another machine has reserved, so that this "
+                   "one may be unable to write to it; start the peer, or see "
+                   "\"Clearing a reservation\" in twinlog-recovery(7)",
+                   h->gap);
+  else if (earlier)
     inspect_found (report, TL_FINDING_NOT_HELD,
                    "%.200s; upgrade the standby, and restart it", h->gap);
   else if (h->gap_matters)

@@ -1,8 +1,9 @@
 /* The end of a reservation: rule F8 of twinlog-takeover(7).  A note in /run
- * lists the disks that this machine may release.  Its keys are their devices,
- * and its values the GUIDs of their pools.
+ * has an entry for each device that this machine holds, with the GUID of its
+ * "pool", and whether it is "releasable".
  */
 #include "takeover/watcher.h"
+#include "facts.h"
 
 #include "control/status_json.h"
 
@@ -17,6 +18,20 @@ load (const struct machine *m)
 {
   return json_load_file (host_path (NOTE, m->options.volume), 0, NULL)
              ?: json_object ();
+}
+
+static uint64_t
+pool_of (const json_t *entry)
+{
+  return report_number_of (json_object_get (entry, "pool"));
+}
+
+static void
+set_entry (json_t *note, const char *device, uint64_t pool, bool releasable)
+{
+  json_object_set_new (note, device,
+                       json_pack ("{s:o, s:b}", "pool", tl_decimal_json (pool),
+                                  "releasable", releasable));
 }
 
 /* An outdated note could release a fence, so no note is better. */
@@ -37,13 +52,15 @@ store (const struct machine *m, const json_t *note)
 void
 release_forget (const struct machine *m, uint64_t pool)
 {
-  json_t *note = load (m), *guid;
+  json_t *note = load (m), *entry;
   const char *device;
   void *next;
 
-  json_object_foreach_safe (note, next, device,
-                            guid) if (report_number_of (guid) == pool)
+  json_object_foreach_safe (note, next, device, entry)
+  {
+    if (pool_of (entry) == pool)
       json_object_del (note, device);
+  }
   store (m, note);
   json_decref (note);
 }
@@ -69,10 +86,11 @@ unused_disks (const struct machine *m, json_t *note)
 {
   struct labelled unused = {0};
   const char *device;
-  json_t *guid;
+  json_t *entry;
 
-  json_object_foreach (note, device, guid)
-    if (!is_in_use (m, device, report_number_of (guid)))
+  json_object_foreach (note, device, entry)
+    if (status_is_true (entry, "releasable") &&
+        !is_in_use (m, device, pool_of (entry)))
       snprintf (APPEND (unused.disks, unused.n)->whole, DISK_PATH_SIZE, "%s",
                 device);
   return unused;
@@ -124,19 +142,36 @@ release_disks (const struct machine *m)
 }
 
 static void
+note_disk (const struct machine *m, unsigned p, unsigned i, json_t *note)
+{
+  const struct labelled *pool = &m->pools[p].is;
+  const struct tl_leaf *leaf = &pool->leaves[i];
+  const char *device = pool->disks[i].whole;
+
+  if (!leaf->read)
+    return;
+  if (leaf->keys.holder != TL_HOLDER_SELF)
+    json_object_del (note, device);
+  else if (tl_takeover_fences_nobody (&m->facts, &m->pool_facts[p], leaf))
+    set_entry (note, device, pool->guid, true);
+  else if (!json_object_get (note, device))
+    set_entry (note, device, pool->guid, false);
+}
+
+/* A disk may have left its pool before the peer has returned. */
+static void
 note_disks (const struct machine *m, json_t *note)
 {
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    for (unsigned i = 0; i < m->pools[p].is.n; i++) {
-      const struct labelled *pool = &m->pools[p].is;
-      const struct tl_leaf *leaf = &pool->leaves[i];
+  const char *device;
+  json_t *entry;
 
-      if (tl_takeover_fences_nobody (&m->facts, &m->pool_facts[p], leaf))
-        json_object_set_new (note, pool->disks[i].whole,
-                             tl_decimal_json (pool->guid));
-      else if (leaf->read && leaf->keys.holder != TL_HOLDER_SELF)
-        json_object_del (note, pool->disks[i].whole);
-    }
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    for (unsigned i = 0; i < m->pools[p].is.n; i++)
+      note_disk (m, p, i, note);
+  json_object_foreach (note, device, entry)
+    if (tl_takeover_peer_lacked_in (
+            &m->facts, &(struct tl_pool_facts){.guid = pool_of (entry)}))
+      json_object_set_new (entry, "releasable", json_true ());
 }
 
 /* Under the lock, since a fence voids the note. */
@@ -160,7 +195,7 @@ release_turn (struct watcher *w)
     return;
   w->release_at = w->now + AGAIN;
   note = load (m);
-  old = json_copy (note);
+  old = json_deep_copy (note);
   note_disks (m, note);
   unused = unused_disks (m, note);
   if (unused.n > 0 || !json_equal (note, old))

@@ -54,7 +54,9 @@ struct changer {
 struct holder {
   char gap[DISK_PATH_SIZE]; /* a disk outside of it, when the keys were read */
   bool gap_matters;         /* ... with data, and free to be reserved */
+  bool gap_is_foreign;      /* ... or reserved by another machine */
   char why[DISK_WHY];       /* it cannot be reserved */
+  unsigned unreserved;      /* disks */
   int64_t announce_at, pause, registering_until;
 };
 
@@ -103,6 +105,7 @@ struct watcher {
   bool keys_are_new; /* they were read since the last turn */
   enum tl_fact peer_needs_key;
   struct holder holder;
+  int64_t evict_at, evict_pause; /* while the peer is disconnected */
   int64_t release_at;
   int64_t link_down_since;
   bool link_was_up;

@@ -12,6 +12,7 @@ from lib.agents import GUID, POOLS, REQUEST, WAIT
 from lib.pair import check, contains, equal, wait_for
 
 READY = '# A crash now would be taken over'
+HELD = 'run/twinlog-slog0.held'
 ARBITER = '''#!/bin/sh
 [ "$1" = read ] || flock -s {disk} jq -e --arg me "$TWINLOG_NODE" \\
   '.holder == null or .keys[$me]' {disk} >/dev/null ||
@@ -43,6 +44,11 @@ def forget(site):
     """The disks lose their reservations, as with their power."""
     for disk in site.disks:
         disk.change(keys={}, holder=None)
+
+
+def may_release(machine):
+    wait_for(lambda: (machine.root / HELD).exists()
+             and 'false' not in machine.read(HELD), 'the note', WAIT)
 
 
 def is_free(site):
@@ -224,7 +230,7 @@ def test_release():
     site.b.follow()
     site.a.boot()
     site.settle(site.b)
-    wait_for((site.b.root / 'run/twinlog-slog0.held').exists, 'the note', WAIT)
+    may_release(site.b)
     site.a.power_cut()
     site.b.node.wait(WAIT, copies=1, suspended=False)
     site.b.stop_agent()
@@ -233,12 +239,19 @@ def test_release():
 
 
 def test_log_removed():
-    site = Site(deadline=2).start()
-    wait_for((site.a.root / 'run/twinlog-slog0.held').exists, 'the note', WAIT)
+    """The disks stay reserved until the fenced machine has reported."""
+    site = Site(deadline=2, write_through='off').start()
+    site.a.power_cut()
+    site.b.serves()
+    wait_for((site.b.root / HELD).exists, 'the note', WAIT)
     site.set_log_vdevs([])
-    site.a.verdict()
+    site.b.verdict()
+    wait_for(lambda: not site.b.node.get('machine')['pools'],
+             'b forgets the pool', 2 * WAIT)
+    equal(site.holders(), {'b'}, 'the holders')
+    site.a.boot()
     is_free(site)
-    check(site.a.has(), 'a has lost the pool')
+    check(site.b.has(), 'b has lost the pool')
 
 
 def test_leftover_is_named():

@@ -38,10 +38,11 @@ has_stranger (const struct tl_leaf *leaf)
          (leaf->keys.stranger || leaf->keys.holder == TL_HOLDER_STRANGER);
 }
 
+/* A fence removes the key.  A pool that was imported by hand may have one. */
 static bool
 is_held_by_peer (const struct tl_leaf *leaf)
 {
-  return leaf->read && leaf->keys.holder == TL_HOLDER_PEER;
+  return leaf->read && leaf->keys.holder == TL_HOLDER_PEER && !leaf->keys.own;
 }
 
 static bool

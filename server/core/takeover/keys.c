@@ -41,7 +41,8 @@ takeover_needs_key (const struct tl_takeover *t)
 
 /* Reservations that cover no vdev fence nobody: they remain of a fence that was
  * not finished, or on disks that did not answer during the peer's fence.  While
- * that fence runs, any part of them may be left.
+ * that fence runs, any part of them may be left.  Nor does a reservation fence
+ * a peer that serves the pool with a key, after an import by hand.
  */
 static bool
 is_needless (const struct tl_takeover *t, const struct tl_pool_facts *pool,
@@ -50,7 +51,11 @@ is_needless (const struct tl_takeover *t, const struct tl_pool_facts *pool,
   bool peer_fences = peer_serves (&t->node) && tl_takeover_peer_has_agent (t) &&
                      !t->peer.report.tried;
 
-  return is_held (leaf) && !peer_fences && !cover_a_vdev (pool, may_be_held);
+  if (!is_held (leaf) || peer_fences)
+    return false;
+  return !cover_a_vdev (pool, may_be_held) ||
+         (leaf->keys.peer && peer_serves (&t->node) &&
+          tl_takeover_peer_has (t, pool) == TL_YES);
 }
 
 /* A key belongs to an initiator, and an iSCSI machine may be a new one after
@@ -98,7 +103,8 @@ serves (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 }
 
 /* A peer that is removed from the view may have crashed with its key.  One that
- * is taking over nevertheless only has to register again.
+ * is taking over nevertheless only has to register again.  One that is merely
+ * cut off from the arbiter does so too, hence the pause.
  */
 static bool
 peer_needs_no_key (const struct tl_takeover *t)
@@ -107,7 +113,7 @@ peer_needs_no_key (const struct tl_takeover *t)
     return false;
   if (t->node.connected)
     return tl_takeover_peer_reports (t) && t->peer.report.needs_key == TL_NO;
-  return t->node.members == 1 && !t->node.arbiter_fails;
+  return t->node.members == 1 && !t->node.arbiter_fails && !t->evicted;
 }
 
 /* ---- F7: disks that the serving machine does not hold yet ---- */

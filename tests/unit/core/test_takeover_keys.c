@@ -123,6 +123,9 @@ START_TEST (evicts_a_key_without_a_use)
 
   t.node = primary_alone ();
   next_is (EVICT);
+  t.evicted = true;
+  next_is (NOTHING);
+  t.evicted = false;
   t.node.arbiter_fails = true;
   next_is (NOTHING);
   t.node = primary_alone ();
@@ -148,6 +151,25 @@ START_TEST (releases_what_fences_nobody)
   leaves[0][1].read = false;
   next_is (NOTHING);
   set_keys (3, TL_HOLDER_SELF, true, false);
+  next_is (NOTHING);
+}
+END_TEST
+
+/* The other machine has crashed as the holder, and this one had registered. */
+START_TEST (import_by_hand)
+{
+  watch (primary_of_two, TL_POOL_HERE);
+  set_keys (7, TL_HOLDER_PEER, true, true);
+  next_is (NOTHING);
+  set_keys (7, TL_HOLDER_PEER, false, true);
+  because (RESET, FENCED);
+
+  watch (secondary_of_two (), TL_POOL_AWAY);
+  set_keys (7, TL_HOLDER_SELF, true, true);
+  next_is (NOTHING);
+  t.peer.report.imports.pools[t.peer.report.imports.n++].guid = GUID;
+  next_is (RELEASE);
+  set_keys (7, TL_HOLDER_SELF, true, false); /* the peer is fenced */
   next_is (NOTHING);
 }
 END_TEST
@@ -291,7 +313,7 @@ END_TEST
 UNIT_MAIN ("takeover_keys", standby_has_no_key, registers_for_the_arbiter,
            never_registers_with_the_pool, registers_first_after_a_handover,
            failover_registers_first, evicts_a_key_without_a_use,
-           releases_what_fences_nobody, holds_only_when_admitted,
-           announces_only_in_a_healthy_pair, admits_without_a_pool,
-           admission_needs_evidence, release_needs_evidence,
-           keeps_disks_for_a_takeover)
+           releases_what_fences_nobody, import_by_hand,
+           holds_only_when_admitted, announces_only_in_a_healthy_pair,
+           admits_without_a_pool, admission_needs_evidence,
+           release_needs_evidence, keeps_disks_for_a_takeover)
