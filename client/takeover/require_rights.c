@@ -16,6 +16,8 @@
 
 #define LIST TL_CONFIG_DIRECTORY "/%s.paths"
 #define NOBODY 65534
+#define BOM "\xef\xbb\xbf"
+#define BLANKS " \t\r\n"
 
 /* Read once, since an inspection is a process of its own. */
 static struct {
@@ -54,11 +56,15 @@ leads_up (const char *path)
 static bool
 is_listed (const char *path)
 {
-  size_t length;
+  const char *line = list.text ?: "";
 
-  for (const char *line = list.text ?: ""; *line;
-       line += length + (line[length] == '\n')) {
-    length = strcspn (line, "\n");
+  if (strncmp (line, BOM, strlen (BOM)) == 0)
+    line += strlen (BOM);
+  for (; *(line += strspn (line, BLANKS)); line = strchrnul (line, '\n')) {
+    size_t length = strcspn (line, "\n");
+
+    while (strchr (BLANKS, line[length - 1]))
+      length--;
     if (line[0] == '/' && strncmp (line, path, length) == 0 &&
         (path[length] == '\0' ||
          (line[length - 1] == '/' && !leads_up (path + length - 1))))

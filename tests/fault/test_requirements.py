@@ -128,7 +128,7 @@ def test_private_paths():
     unchecked('is refused', 'chmod')
     os.chmod(b.root / listed, 0o644)
     verdict(a, 'ready')
-    b.write(listed, '/root/\n')
+    b.write(listed, '\ufeff\t/root/ \r\n \r\n')
     os.chmod(b.write('root/key', 'decade\n'), 0o600)
     verdict(a, 'not-ready', ['key-missing@b'])
 
