@@ -47,7 +47,8 @@ judge (const struct search *s, const char *target, const char *path,
 
 /* The formats are those of *_show_configfs_dev_params in drivers/target.  A
  * block backstore sets FUA only if the initiator does, whatever
- * emulate_write_cache says.  An unbuffered fileio backstore uses O_DSYNC.
+ * emulate_write_cache says.  So does fileio with aio, which bypasses the page
+ * cache (fd_execute_rw_aio).  Any other unbuffered fileio uses O_DSYNC.
  */
 static void
 judge_lio (const struct search *s, const char *backstore)
@@ -55,7 +56,9 @@ judge_lio (const struct search *s, const char *backstore)
   char info[PATH_MAX], device[64];
 
   attribute (backstore, "info", info);
-  if (strstr (info, "  Mode: Buffered-WCE"))
+  if (strstr (info, " Async: 1"))
+    judge (s, "LIO", between (info, " File: ", "  Size: "), false, "");
+  else if (strstr (info, "  Mode: Buffered-WCE"))
     judge (s, "LIO", between (info, " File: ", "  Size: "), true,
            "use a block backstore and sync=always, or set write_back=false");
   else if (strstr (info, "  readonly: 0\n")) {

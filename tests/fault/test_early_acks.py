@@ -148,6 +148,8 @@ def test_targets():
                              ('c', '/tank/files/a  b', 'Buffered-WCE')):
         a.write(f'{LIO}/fileio_1/{name}/info', 'TCM FILEIO ID: 0        File:'
                 f' {path}  Size: 4096  Mode: {mode} Async: 0\n')
+    a.write(f'{LIO}/fileio_1/d/info', 'TCM FILEIO ID: 1        File: /dev/zd16'
+            '  Size: 4096  Mode: O_DSYNC Async: 1\n')
     for n, values in enumerate(((1, '/dev/zd16', 0), (0, '/dev/zd0', 0),
                                 (1, '/dev/zd32', 0), (1, '/dev/zd32', 1))):
         for name, value in zip(('enable', 'device_path', 'buffered_io'),
@@ -155,7 +157,8 @@ def test_targets():
             a.write(f'{NVMET}/{n}/{name}', f'{value}\n')
     names(a, 'LIO exports tank/a b with a write cache; run zfs set sync=always'
           " 'tank/a b'", 'LIO exports tank/always through the page cache',
-          'LIO exports tank/files with', 'nvmet exports tank/plain with',
+          'LIO exports tank/files with', 'LIO exports tank/plain with',
+          'nvmet exports tank/plain with',
           'nvmet exports tank/always through the page cache')
 
     os.rename(a.root / 'sys/kernel/config', a.root / 'unloaded')
