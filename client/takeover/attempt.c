@@ -20,6 +20,7 @@ skip (struct machine *m, struct tl_decision decision)
   }
   m->obstacle = decision.reason;
   if (decision.reason == TL_BECAUSE_NO_DISKS ||
+      decision.reason == TL_BECAUSE_NO_LABEL ||
       decision.reason == TL_BECAUSE_LOG_IN_DOUBT)
     lack (m, "pool %s is not imported: %s", name,
           tl_reason_text (decision.reason));

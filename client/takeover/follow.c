@@ -122,7 +122,10 @@ tell_manager (struct watcher *w, struct tl_decision decision, int64_t began)
   bool ready = decision.step == TL_STEP_NOTHING || w->now > began + READY_AFTER;
   char line[sizeof told];
 
-  if (decision.reason == TL_BECAUSE_SERVES)
+  if (decision.reason == TL_BECAUSE_SERVES && w->m->facts.n_pools == 0 &&
+      w->m->facts.fence != TL_FENCE_OFF)
+    text = "this node is Primary, but the volume names no pool";
+  else if (decision.reason == TL_BECAUSE_SERVES)
     text = w->turn.unserved || w->incomplete
                ? "this machine serves, but not everything: see the log"
                : "this machine serves";

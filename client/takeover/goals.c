@@ -187,7 +187,9 @@ goal_serve (struct machine *m)
   for (unsigned p = 0; p < m->facts.n_pools; p++)
     snprintf (names + strlen (names), sizeof names - strlen (names), "%s %s",
               p ? "," : " the pools", m->pools[p].is.name);
-  if (!m->options.dry_run)
+  if (!m->options.dry_run && !names[0] && m->facts.fence != TL_FENCE_OFF)
+    inform ("the volume is attached, but names no pool: nothing is imported");
+  else if (!m->options.dry_run)
     inform ("this machine serves%s", names);
   return TL_DONE;
 }
@@ -247,6 +249,11 @@ goal_give (struct machine *m, enum tl_goal goal)
   /* Before the list, which shows a pool only after its import. */
   m->facts.importing = host_is_importing (m->options.volume);
   m->facts.listed = list_pools (m);
+  /* T14 needs the GUIDs. */
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    if (m->facts.node.peer_role == TL_PRIMARY && m->facts.peer.current)
+      m->pool_facts[p].guid = m->pools[p].is.guid =
+          pool_guid (m, m->pools[p].is.name);
   if (m->facts.named && m->facts.n_pools > named)
     return stop (TL_FAILED,
                  "pool %s also has its log on the volume: name it too, or omit "

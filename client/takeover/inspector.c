@@ -56,6 +56,7 @@ circumstances (const struct watcher *w)
         t->pools[p].marked && t->pools[p].imported_txg == 0};
 
     sum = XXH64 (facts, sizeof facts, sum);
+    sum = XXH64 (pool->health, strlen (pool->health), sum);
     for (unsigned i = 0; i < pool->is.n; i++)
       sum += pool->is.leaves[i].found ? pool->is.disks[i].guid : 0;
   }

@@ -196,6 +196,21 @@ renew (struct change *c, const struct log *log, const char *replaced)
                          replaced, path));
 }
 
+/* A fault from offline -f lasts through an import, which would ignore the log.
+ * Its clearing has the same gap as zpool online, unless the fault is temporary.
+ */
+static bool
+reopen (struct change *c, const struct log *log, const char *guid)
+{
+  const char *pool = log->leaf->pool;
+
+  tell (c, "reopening the failed log", log, "");
+  return (!log->leaf->faulted ||
+          (execute (c, log, WORDS ("zpool", "offline", "-ft", pool, guid)) &&
+           execute (c, log, WORDS ("zpool", "clear", pool, guid)))) &&
+         execute (c, log, WORDS ("zpool", "online", pool, guid));
+}
+
 static bool
 log_step (struct change *c, enum tl_logs_step step, const struct log *log)
 {
@@ -213,6 +228,10 @@ log_step (struct change *c, enum tl_logs_step step, const struct log *log)
     return execute (c, log, WORDS ("zpool", "offline", "-t", pool, guid));
   case TL_LOGS_ONLINE:
     return execute (c, log, WORDS ("zpool", "online", pool, guid));
+  case TL_LOGS_CLEAR:
+    return execute (c, log, WORDS ("zpool", "clear", pool, guid));
+  case TL_LOGS_REOPEN:
+    return reopen (c, log, guid);
   case TL_LOGS_PARTITION:
     return partition (c, log);
   case TL_LOGS_ADD:

@@ -73,7 +73,7 @@ const struct tl_import *logs_find_pool (const struct change *c, uint64_t guid);
 
 /* ---- logs_volume.c ---- */
 
-/* Set READABLE, OTHER_DATA, and the PLACE of each log. */
+/* Set READABLE, OTHER_DATA, and PLACE and EMPTY of each log. */
 void logs_look_at_volume (struct change *c);
 
 /* The shell command that divides the device $1 among the logs; to be freed.  No

@@ -189,11 +189,51 @@ find_other_users (struct change *c)
   OTHER_DATA (c, "%s", who);
 }
 
+/* In bytes; all 0 unless zpool has told. */
+struct space {
+  uint64_t allocated, free;
+};
+
+/* Only a top-level vdev has figures, and it precedes its leaves. */
+static struct space
+space_of (const struct change *c, const struct log *log)
+{
+  struct run run = {
+      .argv = (const char *[]){"zpool", "list", "-Hpvg", log->leaf->pool, NULL},
+      .limit = c->m->options.timeout,
+      .patient = true};
+  struct space vdev = {0}, found = {0};
+  char *field[5]; /* indent, GUID, SIZE, ALLOC, FREE */
+
+  run_one (&run);
+  for (char *rest = run.output; zfs_next_row (&rest, field, 5);) {
+    if (field[3][0] != '-')
+      vdev = (struct space){strtoull (field[3], NULL, 10),
+                            strtoull (field[4], NULL, 10)};
+    if (strtoull (field[1], NULL, 10) == log->guid)
+      found = vdev;
+  }
+  run_clear (&run);
+  return found;
+}
+
+static void
+find_empty_logs (struct change *c)
+{
+  for (unsigned i = 0; i < c->facts.n; i++)
+    if (c->log_facts[i].state == TL_LOG_FAILED) {
+      struct space space = space_of (c, &c->logs[i]);
+
+      c->log_facts[i].empty = space.allocated == 0 && space.free != 0;
+    }
+}
+
 void
 logs_look_at_volume (struct change *c)
 {
   struct parts parts = {0};
 
+  logs_unlink_partitions (c->m);
   find_parts (c->m->log_device, &parts);
   parts.reads = allocate (parts.n, sizeof *parts.reads);
   for (unsigned k = 0; k < parts.n; k++)
@@ -206,6 +246,7 @@ logs_look_at_volume (struct change *c)
   if (c->facts.readable) {
     c->facts.other_data = TL_NO;
     find_places (c, &parts);
+    find_empty_logs (c);
     find_other_data (c, &parts);
     find_other_users (c);
   }
@@ -215,27 +256,13 @@ logs_look_at_volume (struct change *c)
   free (parts.at);
 }
 
-/* In MiB: how much more than LOG_LEAST the old log needs.  Only a top-level
- * vdev has figures for ALLOC and FREE, and it precedes its leaves.
- */
+/* In MiB: how much more than LOG_LEAST the old log needs. */
 static uint64_t
 excess_of (const struct change *c, const struct log *log)
 {
-  struct run run = {
-      .argv = (const char *[]){"zpool", "list", "-Hpvg", log->leaf->pool, NULL},
-      .limit = c->m->options.timeout,
-      .patient = true};
-  uint64_t room = 0, needed = 0;
-  char *field[5]; /* indent, GUID, SIZE, ALLOC, FREE */
+  struct space space = space_of (c, log);
+  uint64_t needed = (space.allocated + space.free) / MIB + LABELS;
 
-  run_one (&run);
-  for (char *rest = run.output; zfs_next_row (&rest, field, 5);) {
-    if (field[3][0] != '-')
-      room = strtoull (field[3], NULL, 10) + strtoull (field[4], NULL, 10);
-    if (strtoull (field[1], NULL, 10) == log->guid)
-      needed = room / MIB + LABELS;
-  }
-  run_clear (&run);
   return needed > LOG_LEAST ? needed - LOG_LEAST : 0;
 }
 

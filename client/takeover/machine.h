@@ -261,8 +261,8 @@ bool pools_add_imported (struct machine *m, struct listing *listing);
 /* Is PATH the volume's device or a partition of it, under any name? */
 bool pools_is_log (const struct machine *m, const char *path);
 
-/* Remove the pools that are elsewhere, and that neither the LOG nor a mark
- * names. */
+/* Remove the pools that are elsewhere, and that neither the LOG, nor a mark,
+ * nor the lost peer names. */
 void pools_keep_labelled (struct machine *m, const struct scan *log);
 
 /* TL_STEP_READ_LOG. */
@@ -315,7 +315,9 @@ bool pools_add_marked (struct machine *m);
 int goal_forget_pool (struct machine *m);
 bool pool_is_given_up (const struct machine *m, unsigned p);
 
-/* A pool whose log is open has its label on the volume again. */
+/* A pool whose log is open has its label on the volume again.  One without an
+ * open log and without a label is marked, so that both machines remember it.
+ */
 void pools_note_open_logs (struct machine *m, const struct listing *listing);
 
 /* The logs of pool P that are on the volume. */
@@ -324,6 +326,9 @@ struct log_count {
 };
 struct log_count pool_count_logs (const struct machine *m, unsigned p,
                                   const struct listing *listing);
+
+/* Was the volume read, and has it no label of pool P? */
+bool pool_lacks_label (const struct machine *m, unsigned p);
 
 /* claims.c: add the pools that twinlog-pools --follow has stored. */
 void claims_recall (struct machine *m);
@@ -401,6 +406,12 @@ enum tl_obstacle write_through_now (struct machine *m);
  * W7 renews them.  False with FAILURE.
  */
 bool logs_discard (struct machine *m, unsigned p);
+
+/* logs_links.c: the import of pool P has reported an error.  True if the links
+ * exist now, and a second try could succeed.
+ */
+bool logs_offer_partitions (struct machine *m, unsigned p);
+void logs_unlink_partitions (const struct machine *m);
 
 /* Before the pools leave: W1.  False if a change of the logs does not end. */
 bool leave_settle_logs (struct machine *m, enum tl_goal goal);

@@ -187,13 +187,18 @@ void
 pools_keep_labelled (struct machine *m, const struct scan *log)
 {
   for (unsigned p = m->facts.n_pools; p-- > 0;) {
+    struct tl_pool_facts *pool = &m->pool_facts[p];
     unsigned i = 0;
 
     while (i < log->n && log->pools[i].guid != m->pools[p].is.guid)
       i++;
-    if ((i == log->n || m->facts.node.mark.kind != TL_MARK_NONE) &&
-        m->pool_facts[p].place == TL_POOL_AWAY && !m->pool_facts[p].marked)
-      pools_remove (m, p);
+    pool->unlabelled = i == log->n || m->facts.node.mark.kind != TL_MARK_NONE;
+    if (!pool->unlabelled || pool->place != TL_POOL_AWAY || pool->marked ||
+        tl_takeover_remembers (&m->facts, pool))
+      continue;
+    inform ("forgetting pool %s: the volume does not name it",
+            m->pools[p].is.name);
+    pools_remove (m, p);
   }
 }
 

@@ -45,10 +45,29 @@ look_at_mark (struct watcher *w)
 void
 pools_note_open_logs (struct machine *m, const struct listing *listing)
 {
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    if (m->pools[p].listed && m->facts.node.role == TL_PRIMARY &&
-        pool_count_logs (m, p, listing).open > 0)
-      m->pool_facts[p].marked = false;
+  for (unsigned p = 0; p < m->facts.n_pools; p++) {
+    struct log_count count = pool_count_logs (m, p, listing);
+    bool *marked = &m->pool_facts[p].marked;
+
+    if (m->pools[p].listed && m->facts.node.role == TL_PRIMARY)
+      *marked = count.open == 0 &&
+                (*marked || (count.all > 0 && pool_lacks_label (m, p)));
+  }
+}
+
+bool
+pool_lacks_label (const struct machine *m, unsigned p)
+{
+  struct scan log = {0};
+  char why[DISK_WHY];
+  bool lacks = m->facts.fence != TL_FENCE_OFF && m->facts.device &&
+               !m->facts.node.suspended &&
+               scan_log (m->log_device, SCAN_LIMIT, &log, why);
+
+  for (unsigned i = 0; i < log.n; i++)
+    lacks = lacks && log.pools[i].guid != m->pools[p].is.guid;
+  scan_clear (&log);
+  return lacks;
 }
 
 struct log_count

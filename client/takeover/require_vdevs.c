@@ -68,6 +68,25 @@ state_of (const struct machine *m, const struct listed_leaf *leaf)
   return state;
 }
 
+/* A survivor finds a pool by its label, which ZFS seldom writes or reads. */
+static void
+inspect_logs (const struct requiring *r, unsigned p,
+              const struct listing *listing)
+{
+  const struct machine *m = r->m;
+  const char *name = m->pools[p].is.name;
+  struct log_count count = pool_count_logs (m, p, listing);
+
+  if (m->facts.node.role != TL_PRIMARY)
+    return;
+  if (tl_logs_are_unused (count.all, count.open, count.offline,
+                          m->facts.node.mark.kind))
+    inspect_found (r->into, TL_FINDING_LOG_UNUSED, "pool %s, %s", name,
+                   count.offline == count.all ? "offline" : "failed");
+  else if (count.open > 0 && pool_lacks_label (m, p))
+    inspect_found (r->into, TL_FINDING_LOG_UNLABELLED, "%s", name);
+}
+
 bool
 require_vdevs (const struct requiring *r)
 {
@@ -86,6 +105,8 @@ require_vdevs (const struct requiring *r)
                                         state_of (r->m, leaf), (int)leaf->vdev,
                                         (int)leaf->child, (int)leaf->needed));
   }
+  for (unsigned p = 0; p < r->m->facts.n_pools; p++)
+    inspect_logs (r, p, &listing);
   listing_clear (&listing);
   return true;
 }

@@ -326,7 +326,8 @@ take_survey (struct watcher *w)
   json_decref (result);
 }
 
-/* The imported pools, the view, and whether the volume is in use. */
+/* The imported pools, their health, the view, and whether the volume is in use.
+ */
 static uint64_t
 surroundings (const struct machine *m)
 {
@@ -338,6 +339,8 @@ surroundings (const struct machine *m)
   if (device >= 0 && m->facts.n_pools == 0 &&
       device_in_use (device, who, sizeof who))
     sum += 4;
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    sum = XXH64 (m->pools[p].health, strlen (m->pools[p].health), sum);
   return sum;
 }
 

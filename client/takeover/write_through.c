@@ -134,6 +134,12 @@ write_through_survey (const struct watcher *w, const struct listing *listing)
 {
   if (w->m->facts.fence == TL_FENCE_OFF || w->changer.unrestored)
     return TL_NO;
+  for (unsigned p = 0; p < w->m->facts.n_pools; p++) {
+    struct log_count count = pool_count_logs (w->m, p, listing);
+
+    if (count.open + count.offline < count.all)
+      return TL_YES;
+  }
   for (unsigned i = 0; i < listing->n; i++)
     if (listing->leaves[i].class == VDEV_LOG && listing->leaves[i].offline)
       return logs_are_noted (w->m);

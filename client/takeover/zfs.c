@@ -293,6 +293,12 @@ zfs_import (struct machine *m, struct tl_decision decision)
   if (!exports_drop_stale ())
     inform ("cannot remove old shares from " ZFS_EXPORTS ": %m");
   run = run_import (m, decision, lock);
+  if (run.status != 0 && run.status != RUN_HUNG &&
+      logs_offer_partitions (m, p)) {
+    run_clear (&run);
+    run = run_import (m, decision, lock);
+    logs_unlink_partitions (m);
+  }
   close (lock);
   pool_look (m, p, false);
   if (facts->place == TL_POOL_AWAY && facts->imported_txg != txg)

@@ -50,9 +50,10 @@ mark_json (const struct tl_status *status)
   json_t *json = tl_mark_json (&status->mark);
 
   json_object_update_new (
-      json, json_pack ("{s:b, s:o, s:b}", "drained", status->drained, "stamp",
-                       tl_decimal_json (status->stamp), "peer-is-earlier",
-                       status->peer_is_earlier));
+      json,
+      json_pack ("{s:b, s:b, s:o, s:b}", "drained", status->drained, "sealed",
+                 status->sealed, "stamp", tl_decimal_json (status->stamp),
+                 "peer-is-earlier", status->peer_is_earlier));
   return json;
 }
 

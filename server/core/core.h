@@ -55,6 +55,7 @@ struct tl_core_config {
   enum tl_policy policy;
   bool reads_local;     /* reads need no confirmation (V6) */
   bool auto_promote;    /* a secondary that lost its primary asks the arbiter */
+  bool seals;           /* a drained volume refuses writes (W3) */
   uint64_t resync_rate; /* bytes a second at most, 0: no limit */
   uint64_t deadline;    /* microseconds */
   uint64_t arbiter_timeout; /* microseconds for the arbiter, beyond that */
@@ -415,6 +416,7 @@ struct tl_status {
   bool restored_lossless;    /* confirmed, and marked lossless (S13) */
   struct tl_mark mark;       /* of the view, or as last read from the arbiter */
   bool drained;              /* the arbiter is known to have TL_MARK_DRAINED */
+  bool sealed;               /* it refuses writes because of that mark */
   uint64_t stamp;            /* changes with each write */
   bool may_accept_loss;      /* TL_ACCEPT_LOSS is needed, and enough */
   bool peer_is_earlier;      /* connected, and its release knows no marks */

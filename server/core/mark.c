@@ -29,6 +29,28 @@ mark_holds_writes (const struct tl_core *c)
          (c->agree.stage != STAGE_IDLE && c->agree.kind == KIND_MARK);
 }
 
+/* W3.  ZFS tests a log with a write before it uses the log, and treats the log
+ * as faulted if that write fails: vdev_open and vdev_probe of OpenZFS.
+ */
+static bool
+is_sealed (const struct tl_core *c)
+{
+  return c->config.seals && (c->record.view.mark.kind == TL_MARK_DRAINED ||
+                             (c->agree.stage != STAGE_IDLE &&
+                              c->agree.view.mark.kind == TL_MARK_DRAINED));
+}
+
+bool
+mark_refuses_write (struct tl_core *c)
+{
+  if (!is_sealed (c))
+    return false;
+  if (c->refused_in != c->record.view.id)
+    say (c, "a write is refused: the volume takes none during write-through");
+  c->refused_in = c->record.view.id;
+  return true;
+}
+
 static bool
 has_write (const struct list *list)
 {
@@ -165,6 +187,7 @@ mark_status (const struct tl_core *c, struct tl_status *s)
   }
   s->drained =
       s->mark.kind == TL_MARK_DRAINED && (read != NULL || mark_stands (c));
+  s->sealed = is_sealed (c);
   s->stamp = c->stamp;
   s->peer_is_earlier = c->phase != PHASE_NONE && !peer_knows_marks (c);
 }

@@ -203,7 +203,8 @@ struct tl_core {
   uint64_t promote_at; /* secondary: when to ask for the role, NEVER: not */
   uint64_t propose_at; /* nothing is proposed before */
 
-  uint64_t stamp; /* changes when a write ends */
+  uint64_t stamp;      /* changes when a write ends */
+  uint64_t refused_in; /* the id of the last view that has refused a write */
 
   /* The arbiter's record, as a node that is no member reads it (W5). */
   struct {

@@ -113,7 +113,8 @@ def test_arbiters():
         (site.b.root / REQUEST).unlink()
         is_back(site.a)
     equal(changes(sites[1].a)[1:],
-          ['add -f -o ashift=12 tank log LOG', f'remove tank {LEAF}'],
+          [f'offline tank {LEAF}', 'add -f -o ashift=12 tank log LOG',
+           f'remove tank {LEAF}'],
           'the renewal')
 
 
@@ -147,7 +148,7 @@ def test_obstacles():
     log, = site.log_vdevs()
     site.set_log_vdevs([{**log, 'path': str(site.log.resolve())}])
     refused('log-name', f'from pool tank, and add it as {a.root}/{LOG}')
-    site.set_log_vdevs([{**log, 'state': 'FAULTED'}])
+    site.set_log_vdevs([{**log, 'guid': '7', 'state': 'FAULTED', 'used': 1}])
     refused('log-fails', 'zpool status')
     equal(changes(a), [], 'commands for a dead log')
     a.write('fail-offline', '')
@@ -187,12 +188,8 @@ def test_by_hand():
 
     switch_on(a)
     a.zpool('online', 'tank', LEAF)
-    client = a.node.connect()
-    client.pwrite(b'label'.ljust(pair.BLOCK), 0)
-    equal(drained(a), False, 'drained after a write')
-    client.shutdown()
-    pair.wait_for(lambda: drained(a), 'drained again', WAIT)
-    equal(site.logs(), ['OFFLINE'], 'the logs')
+    pair.wait_for(lambda: site.logs() == ['OFFLINE'] and drained(a),
+                  'drained again', WAIT)
 
     a.zpool('export', 'tank')
     (a.root / REQUEST).unlink()
@@ -210,8 +207,9 @@ def test_mirror():
     equal(changes(a), ['offline tank 7', f'offline tank {LEAF}'], 'the order')
     site.blank_log()
     switch_off(a, ['ONLINE'] * 2)
-    equal(changes(a), ['offline -t tank 7', 'online tank 7',
-                       f'replace -f tank {LEAF} LOG'], 'the way back')
+    equal(changes(a), [f'offline tank {LEAF}', 'offline -t tank 7',
+                       'online tank 7', f'replace -f tank {LEAF} LOG'],
+          'the way back')
 
 
 def test_partitions():

@@ -316,7 +316,7 @@ clients_done (struct sim *sim, struct op *op)
   if (op->client == FINAL) {
     sim->schedule.final_reads--;
     sim->schedule.final_failed += error != 0;
-  } else if (op->client == POOL && error == 0) {
+  } else if (op->client == POOL && (error == 0 || error == EROFS)) {
     machines_written (sim, op);
   } else if (op->client >= 0 && (error == ESHUTDOWN ||
                                  (error != 0 && rng_percent (&sim->rng, 30)))) {

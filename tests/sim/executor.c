@@ -189,7 +189,8 @@ finish (struct sim *sim, struct node *node)
                    node->name);
       return;
     }
-    if (r->error != 0 && r->error != EIO && r->error != ESHUTDOWN) {
+    if (r->error != 0 && r->error != EIO && r->error != ESHUTDOWN &&
+        !(r->error == EROFS && sim->machines.files)) {
       sim_violate (sim, "%s fails %s with errno %d", node->name,
                    sim_op_text (op), r->error);
       return;

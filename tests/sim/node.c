@@ -70,6 +70,7 @@ node_start (struct sim *sim, struct node *node)
       .arbiter_timeout = uses->arbiter_timeout,
       .auto_promote = uses->auto_promote,
       .reads_local = uses->reads_local,
+      .seals = sim->machines.files,
       .resync_rate = uses->resync_rate,
       .incarnation = node->incarnation,
       .kept = sim->ram_kept ? &node->kept : NULL,

@@ -173,7 +173,9 @@ static const struct {
     {T_LOSSES, "views marked lost", false},
     {T_FILES_LOST, "imports that lost files, as accepted", false},
     {T_SCENES, "scenes of write-through survived", false},
-    {T_RUSHED, "seeds given up, a crash after an online by hand", false},
+    {T_ONLINES_REFUSED, "onlines that a sealed volume refused", false},
+    {T_SEALED_IMPORTS, "needed logs that an import found sealed", false},
+    {T_RUSHED, "seeds given up, an online by hand in write-back", false},
 };
 
 void

@@ -291,7 +291,21 @@ has_no_log_vdev (const struct tl_pool_facts *pool)
 bool
 tl_takeover_log_removed (const struct tl_pool_facts *pool)
 {
-  return pool->layout.destroyed || (pool->marked && has_no_log_vdev (pool));
+  return pool->layout.destroyed ||
+         ((pool->marked || pool->unlabelled) && has_no_log_vdev (pool));
+}
+
+/* A machine that has had the pool since has seen for itself what became of it.
+ */
+bool
+tl_takeover_remembers (const struct tl_takeover *t,
+                       const struct tl_pool_facts *pool)
+{
+  const struct tl_import *there =
+      find_import (&t->peer.report.imports, pool->guid);
+
+  return there && there->uses_log && pool->claim == 0 && !t->node.handed_over &&
+         !is_marked (&t->node);
 }
 
 /* ZFS cannot erase the label of a log that is dead or offline when it leaves

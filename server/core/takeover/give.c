@@ -52,6 +52,8 @@ takeover_give (const struct tl_takeover *t)
 {
   const struct tl_node_facts *node = &t->node;
 
+  if (takeover_intrudes (t)) /* an export writes */
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_POOL_ON_BOTH);
   if (!t->progress.withdrawn)
     return begin_giving (t);
   for (unsigned p = 0; p < t->n_pools; p++)

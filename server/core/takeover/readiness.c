@@ -27,6 +27,8 @@ weight_of (enum tl_finding finding, bool serves)
   case TL_FINDING_NO_RECORD:
   case TL_FINDING_ARBITER_LOST:
   case TL_FINDING_NO_POOL:
+  case TL_FINDING_LOG_UNUSED:
+  case TL_FINDING_LOG_UNLABELLED:
   case TL_FINDING_FENCE_IGNORED:
   case TL_FINDING_NFS_OFF_POOL:
   case TL_FINDING_EXPORT_UNMOUNTED:

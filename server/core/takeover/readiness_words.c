@@ -66,6 +66,13 @@ static const struct {
         {"pool-on-standby",
          "a pool is imported although the node is not Primary",
          "see next: in twinlog status VOLUME"},
+    [TL_FINDING_LOG_UNUSED] =
+        {"log-unused", "ZFS does not use its log on the volume",
+         "see write-through: in twinlog status VOLUME; if you took the log "
+         "offline, run zpool offline -t and then zpool online on it"},
+    [TL_FINDING_LOG_UNLABELLED] =
+        {"log-unlabelled", "the volume lacks the ZFS label of a pool's log",
+         "run twinlog write-through VOLUME on, and then off"},
     [TL_FINDING_NAME_TAKEN] =
         {"name-taken", "another pool has the name of the shared pool",
          "export that pool there, and import it under a new name"},

@@ -141,6 +141,15 @@ struct tl_decision takeover_accept_loss (const struct tl_takeover *takeover);
 bool takeover_loss_done (struct tl_takeover *takeover,
                          struct tl_decision decision, enum tl_result result);
 
+/* both.c */
+
+/* Has this machine, as the standby, a pool that the serving machine has? */
+bool takeover_intrudes (const struct tl_takeover *t);
+
+/* The watcher's decision IDLE, unless there is a second import to report. */
+struct tl_decision takeover_second_import (const struct tl_takeover *t,
+                                           struct tl_decision idle);
+
 /* give.c */
 struct tl_decision takeover_give (const struct tl_takeover *takeover);
 

@@ -123,6 +123,8 @@ objection (const struct tl_takeover *t, const struct tl_pool_facts *pool,
 
   if (uses_log == TL_NO)
     return TL_BECAUSE_LOG_REMOVED;
+  if (pool->unlabelled && !pool->marked && !t->named)
+    return TL_BECAUSE_NO_LABEL;
   if (t->fence == TL_FENCE_OFF || off)
     return TL_BECAUSE_NONE;
   if (pool->layout.txg == 0)

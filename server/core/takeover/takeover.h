@@ -152,6 +152,7 @@ struct tl_pool_facts {
   enum tl_label label;
   struct tl_layout layout;
   struct tl_label_entry log; /* by the label on the volume; all 0: none */
+  bool unlabelled;           /* the volume was read, and has no label of it */
   bool old_key;   /* F5: this machine's key may be of an earlier boot */
   bool marked;    /* W6: a mark has named it, and its log was not open since */
   uint64_t claim; /* the last view in which this machine had it; 0: none */
@@ -257,6 +258,10 @@ void tl_takeover_note_mark (struct tl_takeover *takeover);
 
 /* T8: do the labels of its disks show that POOL has no log on the volume? */
 bool tl_takeover_log_removed (const struct tl_pool_facts *pool);
+
+/* T8: must POOL stay known, although the volume has no label of it? */
+bool tl_takeover_remembers (const struct tl_takeover *takeover,
+                            const struct tl_pool_facts *pool);
 
 /* Has a pool of the volume lost its disks?  TL_UNKNOWN: a pool of its name has.
  */

@@ -201,6 +201,12 @@ takeover_watch (const struct tl_takeover *t)
   for (unsigned p = 0; p < t->n_pools; p++)
     if (is_fenced (t, &t->pools[p]))
       return fenced (t, &t->pools[p]);
+  /* A primary that does not serve may have the outdated import of the two. */
+  if (takeover_intrudes (t) && t->peer.report.tried && !t->peer.report.failed)
+    return has_only_copy (t) ? stay_up (t, TL_BECAUSE_ONLY_COPY)
+                             : decide (TL_STEP_RESET, TL_BECAUSE_POOL_ON_BOTH);
+  if (next.step == TL_STEP_NOTHING)
+    next = takeover_second_import (t, next);
   if (t->lost_for >= TL_LOST_FOR)
     next = disks_lost (t);
   disks = takeover_keys_next (t);

@@ -179,6 +179,16 @@ static const struct {
     [TL_BECAUSE_LOG_IN_DOUBT] = {"log-in-doubt",
                                  "the other machine last reported the pool "
                                  "without a log on the volume"},
+    [TL_BECAUSE_NO_LABEL] =
+        {"no-label",
+         "the volume lacks the label of the pool's log; see \"A pool "
+         "is not imported\" in twinlog-recovery(7)"},
+    [TL_BECAUSE_POOL_ON_STANDBY] =
+        {"pool-on-standby", "this machine has a pool although the peer is "
+                            "Primary, and resets if the peer has it too"},
+    [TL_BECAUSE_POOL_ON_BOTH] =
+        {"pool-on-both", "both machines have imported a pool, so the standby "
+                         "must reset without an export"},
     [TL_BECAUSE_NO_DISKS] = {"no-disks",
                              "this machine finds no disk of the pool"},
     [TL_BECAUSE_NOT_LISTED] =

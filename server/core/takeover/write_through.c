@@ -160,6 +160,15 @@ tl_write_through_ended (struct tl_write_through *w, enum tl_obstacle obstacle,
   }
 }
 
+/* An offline log beside an open one is an old log that awaits its removal. */
+bool
+tl_logs_are_unused (unsigned all, unsigned open, unsigned offline,
+                    enum tl_mark_kind mark)
+{
+  return open + offline < all ||
+         (open == 0 && all > 0 && mark != TL_MARK_DRAINED);
+}
+
 /* ---- Words ---- */
 
 struct words {

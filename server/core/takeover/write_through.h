@@ -88,6 +88,12 @@ bool tl_write_through_before_leaving (const struct tl_write_through *through,
 bool tl_write_through_may_end (const struct tl_write_through *through,
                                const struct tl_takeover *takeover);
 
+/* A pool has ALL logs on the volume, of which some are OPEN or OFFLINE.  Does
+ * it lack a working log that it should have in a view with this MARK?
+ */
+bool tl_logs_are_unused (unsigned all, unsigned open, unsigned offline,
+                         enum tl_mark_kind mark);
+
 const char *tl_cause_word (enum tl_cause cause);
 const char *tl_cause_text (enum tl_cause cause);
 const char *tl_obstacle_word (enum tl_obstacle obstacle);
@@ -113,6 +119,7 @@ struct tl_pool_log {
   enum tl_log_state state;
   enum tl_log_place place;
   bool noted;    /* the pool records that the agent takes it offline */
+  bool empty;    /* it has failed, and ZFS counts no block on its vdev */
   bool misnamed; /* by a path that a blank or renumbered device would lack */
 
   /* Of one change; all 0 at first.  tl_logs_done changes it. */
@@ -163,6 +170,8 @@ enum tl_logs_step {
   TL_LOGS_REMOVE,
   TL_LOGS_REPLACE, /* in a mirror */
   TL_LOGS_FORGET,  /* the note */
+  TL_LOGS_CLEAR,   /* the fault, which hides that the log is offline */
+  TL_LOGS_REOPEN,  /* a failed log, after the pool has recorded it as needed */
 };
 
 struct tl_logs_decision {

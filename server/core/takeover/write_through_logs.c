@@ -2,41 +2,9 @@
  * Each step leaves a state from which either machine can continue in either
  * direction.
  */
-#include "core/takeover/write_through.h"
+#include "write_through_terms.h"
 
 #define OFFLINES_MOST 4 /* of one log, while something writes to the volume */
-
-static struct tl_logs_decision
-end (enum tl_obstacle obstacle)
-{
-  return (struct tl_logs_decision){TL_LOGS_END, obstacle, 0};
-}
-
-static bool
-has (unsigned taken, enum tl_logs_step step)
-{
-  return taken & 1U << step;
-}
-
-/* A step that is needed again has had no effect. */
-static struct tl_logs_decision
-once (unsigned taken, enum tl_logs_step step, enum tl_obstacle otherwise)
-{
-  return has (taken, step) ? end (otherwise)
-                           : (struct tl_logs_decision){.step = step};
-}
-
-static struct tl_logs_decision
-for_log (const struct tl_pool_log *log, enum tl_logs_step step)
-{
-  return once (log->progress.taken, step, TL_OBSTACLE_REFUSED);
-}
-
-static bool
-is_reached (struct tl_logs_decision decision)
-{
-  return decision.step == TL_LOGS_END && decision.obstacle == TL_OBSTACLE_NONE;
-}
 
 static bool
 serves (const struct tl_logs *l)
@@ -53,98 +21,40 @@ change_view (const struct tl_logs *l, enum tl_logs_step step)
                TL_OBSTACLE_NODE);
 }
 
-/* ---- Sets of logs ---- */
+/* ---- Failed logs ---- */
 
-typedef bool log_test (const struct tl_pool_log *log);
-typedef struct tl_logs_decision log_rule (const struct tl_logs *l,
-                                          const struct tl_pool_log *log);
-
-/* The logs that pass TEST: in the vdev of BESIDE, or all if that is NULL. */
-static unsigned
-count (const struct tl_logs *l, const struct tl_pool_log *beside,
-       log_test *test)
-{
-  unsigned n = 0;
-
-  for (unsigned i = 0; i < l->n; i++)
-    n += (!beside || l->logs[i].vdev == beside->vdev) && test (&l->logs[i]);
-  return n;
-}
-
-/* The first step that RULE has for a log; else its first obstacle. */
 static struct tl_logs_decision
-each (const struct tl_logs *l, log_rule *rule)
+offline (const struct tl_pool_log *log, enum tl_obstacle otherwise)
 {
-  struct tl_logs_decision last = end (TL_OBSTACLE_NONE);
+  return log->progress.offlines < OFFLINES_MOST
+             ? (struct tl_logs_decision){.step = TL_LOGS_OFFLINE}
+             : end (otherwise);
+}
 
-  for (unsigned i = 0; i < l->n; i++) {
-    struct tl_logs_decision next = l->logs[i].progress.refused
-                                       ? end (TL_OBSTACLE_REFUSED)
-                                       : rule (l, &l->logs[i]);
+/* The note comes first, so that the log returns later. */
+static struct tl_logs_decision
+take_out (const struct tl_pool_log *log)
+{
+  if (!log->noted)
+    return for_log (log, TL_LOGS_NOTE);
+  if (has_failed (log) && log->progress.offlines > 0 &&
+      !has (log->progress.taken, TL_LOGS_CLEAR))
+    return for_log (log, TL_LOGS_CLEAR);
+  return offline (log, TL_OBSTACLE_REFUSED);
+}
 
-    next.log = i;
-    if (next.step != TL_LOGS_END)
-      return next;
-    if (is_reached (last))
-      last = next;
-  }
-  return last;
+/* W3: a log that someone has tried to open on a drained volume has no block. */
+static struct tl_logs_decision
+take_out_failed (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  return has_failed (log) ? take_out (log) : end (TL_OBSTACLE_NONE);
 }
 
 static bool
-is_any (const struct tl_pool_log *log)
+may_reopen (const struct tl_pool_log *log)
 {
-  return true;
-}
-
-static bool
-is_noted (const struct tl_pool_log *log)
-{
-  return log->noted;
-}
-
-static bool
-is_misnamed (const struct tl_pool_log *log)
-{
-  return log->misnamed;
-}
-
-static bool
-is_online (const struct tl_pool_log *log)
-{
-  return log->state == TL_LOG_ONLINE;
-}
-
-static bool
-is_in_use (const struct tl_pool_log *log)
-{
-  return log->state != TL_LOG_OFFLINE;
-}
-
-static bool
-is_online_side (const struct tl_pool_log *log)
-{
-  return log->side && is_online (log);
-}
-
-static bool
-is_failed_side (const struct tl_pool_log *log)
-{
-  return log->side && log->state == TL_LOG_FAILED;
-}
-
-/* It was offline, and ZFS has not opened it since: it holds no block. */
-static bool
-never_opened (const struct tl_pool_log *log)
-{
-  return log->noted && (log->place > TL_PLACE_LABELLED ||
-                        has (log->progress.taken, TL_LOGS_ONLINE));
-}
-
-static bool
-is_dead (const struct tl_pool_log *log)
-{
-  return !log->side && log->state == TL_LOG_FAILED && !never_opened (log);
+  return is_dead (log) && log->place == TL_PLACE_LABELLED &&
+         !has (log->progress.taken, TL_LOGS_REOPEN);
 }
 
 /* ---- Away from the volume ---- */
@@ -187,26 +97,17 @@ discard_log (const struct tl_logs *l, const struct tl_pool_log *log)
   return for_log (log, log->noted ? TL_LOGS_OFFLINE : TL_LOGS_NOTE);
 }
 
-static struct tl_logs_decision
-offline (const struct tl_pool_log *log, enum tl_obstacle otherwise)
-{
-  return log->progress.offlines < OFFLINES_MOST
-             ? (struct tl_logs_decision){.step = TL_LOGS_OFFLINE}
-             : end (otherwise);
-}
-
 /* An import misses a mirror unless all sides are offline, also a failed side.
  */
 static struct tl_logs_decision
 drain_log (const struct tl_logs *l, const struct tl_pool_log *log)
 {
+  if (may_reopen (log))
+    return for_log (log, TL_LOGS_REOPEN);
   if (!is_in_use (log) || waits_for_side (l, log) ||
       (is_online (log) && count (l, log, is_failed_side) > 0))
     return end (TL_OBSTACLE_NONE);
-  if (!works (l, log))
-    return end (TL_OBSTACLE_LOG_FAILS);
-  return log->noted ? offline (log, TL_OBSTACLE_REFUSED)
-                    : for_log (log, TL_LOGS_NOTE);
+  return works (l, log) ? take_out (log) : end (TL_OBSTACLE_LOG_FAILS);
 }
 
 /* zpool status says OFFLINE also after offline -t, and before the state is on
@@ -236,8 +137,10 @@ drain (const struct tl_logs *l)
   struct tl_logs_decision next;
 
   /* The node does not notice that another side of a mirror is online again. */
-  if (drained && count (l, NULL, is_in_use) > 0)
+  if (drained && count (l, NULL, is_in_use) > count (l, NULL, has_failed))
     return change_view (l, TL_LOGS_UNMARK);
+  if (drained && count (l, NULL, has_failed) > 0)
+    return each (l, take_out_failed);
   if (drained && (l->pool_away || !l->pool_has_left))
     return each (l, repeat_offline);
   if (drained && l->n == 0)
@@ -342,7 +245,9 @@ renew_log (const struct tl_logs *l, const struct tl_pool_log *log)
 static struct tl_logs_decision
 restore_log (const struct tl_logs *l, const struct tl_pool_log *log)
 {
-  if (!log->noted)
+  if (may_reopen (log))
+    return for_log (log, TL_LOGS_REOPEN);
+  if (!log->noted && !has_failed (log))
     return end (TL_OBSTACLE_NONE);
   if (log->side)
     return restore_side (l, log);
@@ -351,29 +256,46 @@ restore_log (const struct tl_logs *l, const struct tl_pool_log *log)
   if (!works (l, log) || log->place == TL_PLACE_UNKNOWN)
     return end (TL_OBSTACLE_LOG_FAILS);
   if (is_in_use (log))
-    return for_log (log, TL_LOGS_OFFLINE);
+    return take_out (log);
   return log->place == TL_PLACE_LABELLED ? bring_online (log)
                                          : renew_log (l, log);
 }
 
-/* The mark goes first, so that no write of ZFS waits for the arbiter.  On a
- * blank volume only the mark names a pool that is not imported.
+/* Only a drained volume lets an import pass a blank log that is not recorded as
+ * offline, and someone may have run offline -t.
+ */
+static struct tl_logs_decision
+secure_log (const struct tl_logs *l, const struct tl_pool_log *log)
+{
+  if (has_failed (log))
+    return take_out (log);
+  return is_in_use (log) || log->place <= TL_PLACE_LABELLED
+             ? end (TL_OBSTACLE_NONE)
+             : once (log->progress.taken, TL_LOGS_OFFLINE, TL_OBSTACLE_NONE);
+}
+
+/* The mark goes first, since the volume takes no write before.  On a blank
+ * volume only the mark names a pool that is not imported.
  */
 static struct tl_logs_decision
 restore (const struct tl_logs *l)
 {
   bool marked = l->node->mark.kind != TL_MARK_NONE;
+  bool awaited = marked || count (l, NULL, is_noted) > 0;
 
-  if (!marked && count (l, NULL, is_noted) == 0)
+  if (!awaited && count (l, NULL, has_failed) == 0)
     return end (TL_OBSTACLE_NONE);
   if (!l->may_end)
     return end (TL_OBSTACLE_NODE);
   if (marked && l->pool_away)
     return end (TL_OBSTACLE_POOL_AWAY);
-  if (!l->device)
+  if (!l->device && awaited)
     return once (l->taken, TL_LOGS_ATTACH, TL_OBSTACLE_LOG_FAILS);
   if (!l->readable)
     return end (TL_OBSTACLE_LOG_FAILS);
+  if (l->node->mark.kind == TL_MARK_DRAINED &&
+      !is_reached (each (l, secure_log)))
+    return each (l, secure_log);
   return marked ? change_view (l, TL_LOGS_UNMARK) : each (l, restore_log);
 }
 
@@ -428,7 +350,8 @@ tl_logs_done (struct tl_logs *l, struct tl_logs_decision decision,
   progress = &l->logs[decision.log].progress;
   progress->taken |= 1U << decision.step;
   /* The exit status of zpool online says little; the next listing tells. */
-  progress->refused = !succeeded && decision.step != TL_LOGS_ONLINE;
+  progress->refused = !succeeded && decision.step != TL_LOGS_ONLINE &&
+                      decision.step != TL_LOGS_REOPEN;
   if (decision.step == TL_LOGS_OFFLINE) {
     progress->offlines++;
     progress->stamp = l->node->stamp;

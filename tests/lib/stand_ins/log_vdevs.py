@@ -1,7 +1,8 @@
 """The log vdevs of the stand-in zpool, which both machines see.
 
 They are in a file beside the volume's, once a command or a test has changed
-them.  Until then the label on the volume describes the only log.
+them.  Until then the label on the volume describes the only log.  While a file
+`.sealed` is beside it, the volume refuses writes.
 """
 
 import os
@@ -47,7 +48,10 @@ def device(leaf):
 def reopen(leaf):
     opens = 'LOG' not in leaf['path'] or \
         labelled(device(leaf), 'guid') == leaf['guid']
-    leaf.update(state='ONLINE' if opens else 'UNAVAIL', temporary=False)
+    sealed = 'LOG' in leaf['path'] and os.path.exists(device(leaf)) and \
+        os.path.exists(f'{os.path.realpath(LOG)}.sealed')
+    leaf.update(state='FAULTED' if sealed else 'ONLINE' if opens else 'UNAVAIL',
+                temporary=False)
 
 
 def written(pool):
@@ -87,7 +91,9 @@ def show(pool, guids):
 def show_sizes(pool):
     for leaf in of(pool):
         room = leaf.get('room', 48) << 20
-        print('', leaf['guid'], room, 0, room, '-', leaf['state'], sep='\t')
+        used = leaf.get('used', 0)
+        print('', leaf['guid'], room, used, room - used, '-', leaf['state'],
+              sep='\t')
 
 
 def create(leaf, leaves, name, path):

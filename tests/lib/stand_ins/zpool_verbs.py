@@ -128,7 +128,7 @@ def status(guids):
 
 def change_log(verb, words):
     operands = [word for word in words if not re.match('-|ashift=', word)]
-    if verb == 'offline' and '-f' in words:
+    if verb == 'offline' and {'-f', '-ft'} & set(words):
         verb = 'fault'
     if not os.path.exists(f'{ROOT}/logs'):
         log_vdevs.change(verb, guid_of(operands[0]), operands, '-t' in words)

@@ -50,9 +50,7 @@ admin_accept_loss (struct sim *sim, struct machine *machine, bool fenced)
   }
 }
 
-/* Nobody brings a log online that the agent would not renew if it is blank, or
- * while the imports may still need the mark LOST.
- */
+/* Nobody brings a log online while the imports may still need the mark LOST. */
 static void
 type_zpool (struct sim *sim, struct machine *machine, unsigned p)
 {
@@ -63,8 +61,10 @@ type_zpool (struct sim *sim, struct machine *machine, unsigned p)
     if (slog->state == TL_LOG_ONLINE) {
       verb = rng_percent (&sim->rng, 50) ? TL_LOGS_OFFLINE : TL_LOGS_ENLIST;
       sim->machines.pools[p].meddled = true;
-    } else if (!slog->noted || sim->arbiter.view.mark.kind == TL_MARK_LOST) {
+    } else if (slog->id == 0 || sim->arbiter.view.mark.kind == TL_MARK_LOST) {
       continue;
+    } else if (slog->noted && rng_percent (&sim->rng, 30)) {
+      verb = TL_LOGS_ENLIST;
     }
     TRACE (sim, "operator: zpool %s%s of log %u on %s",
            verb == TL_LOGS_ONLINE ? "online" : "offline",

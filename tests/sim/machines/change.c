@@ -12,7 +12,7 @@ static const char *const step_names[] = {
     [TL_LOGS_OFFLINE] = "offline", [TL_LOGS_ENLIST] = "offline -t",
     [TL_LOGS_ONLINE] = "online",   [TL_LOGS_PARTITION] = "partition",
     [TL_LOGS_ADD] = "add",         [TL_LOGS_REMOVE] = "remove",
-    [TL_LOGS_FORGET] = "forget",
+    [TL_LOGS_FORGET] = "forget",   [TL_LOGS_CLEAR] = "clear",
 };
 
 static bool
@@ -82,8 +82,11 @@ list_pool (struct sim *sim, struct machine *machine, struct change *change,
   facts->pool_suspended |= machine->imports[p].suspended;
   for (unsigned i = 0; i < SLOGS; i++) {
     const struct slog *slog = &machine->imports[p].slogs.of[i];
-    struct tl_pool_log log = {
-        .vdev = slog->id, .state = slog->state, .noted = slog->noted};
+    struct tl_pool_log log = {.vdev = slog->id,
+                              .state = slog->state,
+                              .noted = slog->noted,
+                              .empty = facts->readable &&
+                                       slog->state == TL_LOG_FAILED};
 
     if (slog->id == 0)
       continue;
@@ -265,6 +268,20 @@ change_continues (struct sim *sim, struct machine *machine,
 
 /* ---- Who begins a change ---- */
 
+/* The survey of client/takeover/write_through.c. */
+static void
+look_for_failed_logs (struct machine *machine)
+{
+  for (unsigned p = 0; p < POOLS; p++)
+    for (unsigned i = 0; i < SLOGS; i++) {
+      const struct slog *slog = &machine->imports[p].slogs.of[i];
+
+      if (slog->id != 0 && slog->state == TL_LOG_FAILED &&
+          machine->through.due_at == UINT64_MAX)
+        tl_write_through_retry (&machine->through);
+    }
+}
+
 void
 change_watch (struct sim *sim, struct machine *machine)
 {
@@ -274,6 +291,7 @@ change_watch (struct sim *sim, struct machine *machine)
   struct tl_takeover facts = watcher->facts;
   enum tl_logs_goal goal;
 
+  look_for_failed_logs (machine);
   facts.busy = facts.busy || watcher->decision.step > TL_STEP_WAIT;
   goal = tl_write_through_watch (rules, &facts, observe_since (sim->now, 0));
   if (goal == TL_LOGS_KEEP)

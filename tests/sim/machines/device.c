@@ -1,5 +1,6 @@
 /* The volume as a block device of a machine, with one block for each pool.
- * Writes go through the node, and wait until they succeed (T11).
+ * Writes go through the node, and wait until they succeed (T11), unless the
+ * volume is sealed (W3).
  */
 #include "files.h"
 
@@ -26,6 +27,13 @@ device_answers (struct sim *sim, const struct machine *machine)
 {
   return is_connected (sim, machine) &&
          machine_node (sim, machine)->era == sim->oracle.era;
+}
+
+bool
+device_is_sealed (struct sim *sim, const struct machine *machine)
+{
+  return is_connected (sim, machine) &&
+         node_status (sim, machine_node (sim, machine))->sealed;
 }
 
 struct version
@@ -90,8 +98,11 @@ machines_written (struct sim *sim, const struct op *op)
   machine->writes[p].sector = LOG_IDLE;
   if (write.import != machine->imports[p].serial)
     return;
-  if (write.sector == LOG_BLOCK)
+  if (write.sector != LOG_BLOCK)
+    zpool_opened (sim, machine, p, op->request.error != 0);
+  else if (op->request.error == 0)
     files_logged (sim, machine, p, &write);
-  else
-    zpool_opened (sim, machine, p);
+  else if (!machine->imports[p].stale)
+    sim_violate (sim, "W3: %s refuses a write to the open log of pool %u",
+                 machine->name, p);
 }

@@ -84,7 +84,9 @@ opens_at_import (const struct slog *slog)
   return slog->id != 0 && (slog->state != TL_LOG_OFFLINE || slog->temporary);
 }
 
-/* G10 is not promised for a crash just after a zpool online by hand. */
+/* Nothing is promised for a crash just after a zpool online by hand in
+ * write-back.
+ */
 static void
 end_rushed (struct sim *sim)
 {
@@ -106,6 +108,12 @@ files_open_logs (struct sim *sim, struct machine *machine, unsigned p)
       continue;
     if (machine->device && !device_answers (sim, machine))
       return false;
+    if (device_is_sealed (sim, machine)) {
+      sim_count (sim, T_SEALED_IMPORTS);
+      slog->state = TL_LOG_FAILED;
+      slog->parked = false;
+      continue;
+    }
     found = machine->device &&
             device_read (sim, machine, p, LOG_LABEL).slog == slog->id;
     if (found)
@@ -200,11 +208,13 @@ machines_swap (struct sim *sim, const struct tl_view *view)
 
 /* ---- Write-through ---- */
 
+/* An import passes a log on a sealed volume, but only operators rely on that.
+ */
 static bool
 needs_volume (const struct pool *pool)
 {
   for (unsigned i = 0; i < SLOGS; i++)
-    if (opens_at_import (&pool->slogs.of[i]))
+    if (opens_at_import (&pool->slogs.of[i]) && !pool->slogs.of[i].typed)
       return true;
   return pool->intent.slog != 0;
 }

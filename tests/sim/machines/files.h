@@ -9,6 +9,7 @@
 
 /* device.c */
 bool device_answers (struct sim *sim, const struct machine *machine);
+bool device_is_sealed (struct sim *sim, const struct machine *machine);
 /* The last write to a sector of a device that answers; all 0: it is blank. */
 struct version device_read (struct sim *sim, const struct machine *machine,
                             unsigned pool, enum log_sector sector);
@@ -26,7 +27,8 @@ void zpool_run (struct sim *sim, struct machine *machine,
                 unsigned pool, unsigned slog);
 void zpool_continues (struct sim *sim, struct machine *machine,
                       enum caller caller);
-void zpool_opened (struct sim *sim, struct machine *machine, unsigned pool);
+void zpool_opened (struct sim *sim, struct machine *machine, unsigned pool,
+                   bool refused);
 /* Does a command hold the pool's configuration lock, or use the pool at all? */
 bool zpool_opens (const struct machine *machine, unsigned pool);
 bool zpool_uses (const struct machine *machine, unsigned pool);

@@ -16,7 +16,8 @@ struct slogs {
     bool temporary; /* offline -t */
     bool noted;
     bool parked; /* an operator took it offline */
-    bool rushed; /* an operator brought it online, which is not crash-safe */
+    bool typed;  /* an operator's online or offline -t has made it needed */
+    bool rushed; /* ... outside of write-through, which is not crash-safe */
   } of[SLOGS];
   unsigned removed; /* the id of the last one */
 };
@@ -48,6 +49,7 @@ struct zpool {
   unsigned pool, slog;
   uint64_t import, caller; /* their serials */
   enum { ZPOOL_BEGINS, ZPOOL_OPENS, ZPOOL_SYNCS } stage;
+  bool failed; /* its write to the device */
 };
 
 enum caller { BY_AGENT, BY_HAND, CALLERS };

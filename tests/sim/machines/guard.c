@@ -91,6 +91,18 @@ has_ailing_pool (const struct sim *sim, const struct machine *machine)
   return false;
 }
 
+/* The other machine may have crashed since its report. */
+static bool
+has_second_import (struct sim *sim, const struct machine *machine)
+{
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (machine->imports[p].place != TL_POOL_AWAY &&
+        (machine->imports[p].stale || machine->imports[p].txg == 0 ||
+         machine_peer (sim, machine)->imports[p].place != TL_POOL_AWAY))
+      return true;
+  return false;
+}
+
 /* T3 and T4: a healthy machine does not reset itself.  T8: a pool whose log was
  * removed is neither fenced nor imported.
  */
@@ -104,9 +116,13 @@ guard_decision (struct sim *sim, const struct machine *actor,
       ((next.step == TL_STEP_IMPORT || next.step == TL_STEP_IMPORT_FORCED) &&
        used_disks (process) != 0);
 
-  if (next.step == TL_STEP_RESET &&
-      !(next.reason == TL_BECAUSE_FENCED ? machine_has_pool (sim, actor)
-                                         : has_ailing_pool (sim, actor)))
+  if (next.step == TL_STEP_RESET && next.reason == TL_BECAUSE_POOL_ON_BOTH) {
+    if (!has_second_import (sim, actor))
+      sim_violate (sim, "T14: %s resets itself without a second import",
+                   actor->name);
+  } else if (next.step == TL_STEP_RESET &&
+             !(next.reason == TL_BECAUSE_FENCED ? machine_has_pool (sim, actor)
+                                                : has_ailing_pool (sim, actor)))
     sim_violate (sim, "T4: %s is healthy, and resets itself", actor->name);
   if (next.step == TL_STEP_ACCEPT_LOSS ||
       next.step == TL_STEP_ACCEPT_LOSS_FENCED)

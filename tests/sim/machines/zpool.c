@@ -72,9 +72,21 @@ zpool_run (struct sim *sim, struct machine *machine,
   take_time (sim, machine, caller);
 }
 
-/* ZFS has written to the device, and now reads its label. */
+/* G10 ends when the agent begins to bring the logs back. */
+static bool
+is_ending (const struct machine *machine)
+{
+  const struct process *changer = &machine->processes[CHANGER];
+
+  return changer->runs && changer->change.facts.goal == TL_LOGS_RESTORE;
+}
+
+/* ZFS has written to the device, and now reads its label.  If the write was
+ * REFUSED, the log is faulted.
+ */
 void
-zpool_opened (struct sim *sim, struct machine *machine, unsigned p)
+zpool_opened (struct sim *sim, struct machine *machine, unsigned p,
+              bool refused)
 {
   for (unsigned i = 0; i < CALLERS; i++) {
     struct zpool *zpool = &machine->zpools[i];
@@ -83,25 +95,32 @@ zpool_opened (struct sim *sim, struct machine *machine, unsigned p)
     if (!runs_on (zpool, p) || zpool->stage != ZPOOL_OPENS)
       continue;
     zpool->stage = ZPOOL_SYNCS;
+    zpool->failed = refused;
     if (zpool->verb != TL_LOGS_ONLINE)
       continue;
-    slog->state = device_read (sim, machine, p, LOG_LABEL).slog == slog->id
-                      ? TL_LOG_ONLINE
-                      : TL_LOG_FAILED;
+    slog->state =
+        !refused && device_read (sim, machine, p, LOG_LABEL).slog == slog->id
+            ? TL_LOG_ONLINE
+            : TL_LOG_FAILED;
     slog->parked = false;
-    slog->rushed = i == BY_HAND;
+    slog->typed = i == BY_HAND;
+    slog->rushed = slog->typed && (!refused || is_ending (machine));
+    if (refused)
+      sim_count (sim, T_ONLINES_REFUSED);
     sim_count (sim, i == BY_HAND ? T_ONLINES_BY_HAND : T_ONLINES);
   }
 }
 
-/* An operator leaves a log alone that is offline already. */
 static bool
 offline (struct sim *sim, struct machine *machine, enum caller caller,
          struct slog *slog)
 {
   const struct zpool *zpool = &machine->zpools[caller];
+  enum tl_log_state was = slog->state;
 
-  if (caller == BY_HAND && slog->state != TL_LOG_ONLINE)
+  /* An operator does not undo the agent's offline -t. */
+  if (caller == BY_HAND && slog->state != TL_LOG_ONLINE &&
+      zpool->verb == TL_LOGS_OFFLINE)
     return false;
   if (slog->state == TL_LOG_ONLINE) {
     if (sim->machines.pools[zpool->pool].refuses_until > sim->now) {
@@ -116,7 +135,9 @@ offline (struct sim *sim, struct machine *machine, enum caller caller,
   }
   slog->state = TL_LOG_OFFLINE;
   slog->temporary = zpool->verb == TL_LOGS_ENLIST;
-  slog->rushed = false;
+  slog->typed = slog->temporary && caller == BY_HAND;
+  slog->rushed = slog->typed && was != TL_LOG_ONLINE &&
+                 (!device_is_sealed (sim, machine) || is_ending (machine));
   return true;
 }
 
@@ -156,6 +177,8 @@ begin (struct sim *sim, struct machine *machine, enum caller caller)
   case TL_LOGS_ONLINE:
   case TL_LOGS_PARTITION:
     return slog->state == TL_LOG_ONLINE || open_device (sim, machine, zpool);
+  case TL_LOGS_CLEAR:
+    return true;
   case TL_LOGS_REMOVE:
     if (sim->machines.pools[zpool->pool].refuses_until > sim->now)
       return false;
@@ -172,6 +195,8 @@ begin (struct sim *sim, struct machine *machine, enum caller caller)
 static bool
 finish (struct sim *sim, struct machine *machine, const struct zpool *zpool)
 {
+  if (zpool->failed && zpool->verb != TL_LOGS_ONLINE)
+    return false;
   if (zpool->verb == TL_LOGS_ADD) {
     sim_count (sim, T_RENEWED_LOGS);
     *slog_find (&machine->imports[zpool->pool].slogs, 0) =

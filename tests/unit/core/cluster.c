@@ -463,6 +463,7 @@ cluster_start (struct cluster *c, unsigned i)
   config.sum_opaque = n;
   config.reads_local = c->extra.reads_local;
   config.auto_promote = c->extra.auto_promote;
+  config.seals = c->extra.seals;
   config.resync_rate = c->extra.resync_rate;
   config.spool = c->extra.spool;
   config.spool_lag = c->extra.spool_lag;

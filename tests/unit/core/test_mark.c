@@ -1,6 +1,8 @@
 /* The mark of a view: rules W2, W3 and W9. */
 #include "marks.h"
 
+#include <errno.h>
+
 static struct unit_request held;
 
 START_TEST (write_withdraws_the_mark_first)
@@ -23,6 +25,39 @@ START_TEST (write_withdraws_the_mark_first)
   ck_assert (held.done && held.core.error == 0);
   ck_assert (!tl_view_marked (&c.arbiter_view) && !status_of (1)->drained);
   ck_assert_uint_eq (status_of (0)->copies, 2);
+  cluster_free (&c);
+}
+END_TEST
+
+static void
+is_refused (void)
+{
+  cluster_write (&c, 0, &held, 0, TL_BLOCK, 'y');
+  cluster_run (&c);
+  ck_assert (held.done && held.core.error == EROFS && status_of (0)->sealed);
+  ck_assert_int_eq (c.nodes[0].bytes[0], 'x');
+}
+
+/* From the proposal of the mark until its removal is stored. */
+START_TEST (sealed_volume_refuses_writes)
+{
+  cluster_init (&c, TL_POLICY_ARBITER);
+  c.extra.seals = true;
+  cluster_create (&c);
+  ck_assert (writes (0, 'x') && !status_of (0)->sealed);
+  c.arbiter_hold = true;
+  ck_assert_int_eq (drain (0), -1);
+  is_refused ();
+  c.arbiter_hold = false;
+  cluster_run (&c);
+  is_refused ();
+  ck_assert (status_of (0)->drained);
+  c.arbiter_hold = true;
+  ck_assert_int_eq (give (0, TL_CMD_UNDRAIN, 0, 0), -1);
+  is_refused ();
+  c.arbiter_hold = false;
+  cluster_run (&c);
+  ck_assert (writes (0, 'z') && !status_of (0)->sealed);
   cluster_free (&c);
 }
 END_TEST
@@ -216,8 +251,8 @@ START_TEST (malformed_marks)
 END_TEST
 
 UNIT_MAIN ("mark", no_mark_beside_a_change_of_arbiter,
-           write_withdraws_the_mark_first, write_after_the_look_refuses,
-           undrain_by_command, needs_an_arbiter, mark_in_doubt_holds_writes,
-           proposal_that_may_be_stored_holds_writes, mark_outlasts_other_views,
-           old_arbiter_keeps_no_mark_unasked,
+           write_withdraws_the_mark_first, sealed_volume_refuses_writes,
+           write_after_the_look_refuses, undrain_by_command, needs_an_arbiter,
+           mark_in_doubt_holds_writes, proposal_that_may_be_stored_holds_writes,
+           mark_outlasts_other_views, old_arbiter_keeps_no_mark_unasked,
            earlier_release_is_no_member_under_a_mark, malformed_marks)

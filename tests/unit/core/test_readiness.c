@@ -158,6 +158,8 @@ static const struct {
     {"arbiter-disk", "warning", "warning"},
     {"arbiter-place", "warning", "warning"},
     {"no-pool", "no", NULL},
+    {"log-unused", "no", NULL},
+    {"log-unlabelled", "no", NULL},
     {"pool-away", "unknown", NULL},
     {"pool-on-standby", NULL, "no"},
     {"no-reservations", "warning", "no"},

@@ -10,7 +10,8 @@ static struct tl_node_facts node;
 static struct tl_pool_log logs[3];
 static struct tl_logs l;
 static enum tl_logs_step failing;
-static bool writer; /* something else writes to the volume */
+static bool faulted; /* zed has recorded a fault, which hides the offline */
+static bool writer;  /* something else writes to the volume */
 
 /* N logs: the volume, and the other sides of its mirror. */
 static void
@@ -36,7 +37,7 @@ begin (enum tl_logs_goal goal, unsigned n)
         .place = i > 0 ? TL_PLACE_UNKNOWN : TL_PLACE_LABELLED,
         .noted = back};
   failing = TL_LOGS_END;
-  writer = false;
+  writer = faulted = false;
 }
 
 static void
@@ -55,8 +56,11 @@ take_effect (enum tl_logs_step step, struct tl_pool_log *log)
     set_mark (step == TL_LOGS_MARK);
   else if (step == TL_LOGS_OFFLINE) {
     node.stamp += log->state == TL_LOG_ONLINE || writer;
+    log->state = faulted ? TL_LOG_FAILED : TL_LOG_OFFLINE;
+  } else if (step == TL_LOGS_CLEAR) {
+    faulted = false;
     log->state = TL_LOG_OFFLINE;
-  } else if (step == TL_LOGS_ONLINE)
+  } else if (step == TL_LOGS_ONLINE || step == TL_LOGS_REOPEN)
     log->state = TL_LOG_ONLINE;
   else if (step == TL_LOGS_PARTITION)
     log->place = TL_PLACE_BLANK;
@@ -71,10 +75,10 @@ take_effect (enum tl_logs_step step, struct tl_pool_log *log)
 static const char *
 change (void)
 {
-  static const char *const words[] = {"",       "attach",  "confirm",   "mark",
-                                      "unmark", "note",    "offline",   "sync",
-                                      "enlist", "online",  "partition", "add",
-                                      "remove", "replace", "forget"};
+  static const char *const words[] = {
+      "",        "attach",  "confirm", "mark",   "unmark",    "note",
+      "offline", "sync",    "enlist",  "online", "partition", "add",
+      "remove",  "replace", "forget",  "clear",  "reopen"};
   static char text[512];
   FILE *trace = fmemopen (text, sizeof text, "w");
   struct tl_logs_decision next;
@@ -119,7 +123,8 @@ START_TEST (drain)
   expect (DRAIN, 1, node.suspended = true, "-> node");
   expect (DRAIN, 1, node.peer_is_earlier = true, "-> earlier-release");
   expect (DRAIN, 1, l.readable = false, "-> log-fails");
-  expect (DRAIN, 2, logs->state = TL_LOG_FAILED, "-> log-fails");
+  expect (DRAIN, 2, (logs->state = TL_LOG_FAILED, failing = TL_LOGS_REOPEN),
+          "reopen -> log-fails");
   expect (DRAIN, 1, failing = TL_LOGS_NOTE, "note -> refused");
   expect (DRAIN, 1, failing = TL_LOGS_CONFIRM,
           "note offline offline confirm -> arbiter");
@@ -154,8 +159,6 @@ START_TEST (stay_drained)
       "confirm unmark note1 offline1 offline offline1 confirm mark -> none");
   expect (DRAIN, 2, (is_drained (), logs[1].state = TL_LOG_FAILED),
           "confirm unmark -> log-fails");
-  expect (DRAIN, 1, (is_drained (), fails_to_open ()),
-          "confirm unmark offline confirm mark -> none");
   expect (DRAIN, 1, (is_drained (), l.pool_has_left = true),
           "offline confirm mark -> none");
   expect (DRAIN, 0, (is_drained (), l.pool_has_left = true),
@@ -178,7 +181,8 @@ START_TEST (restore)
   expect (RESTORE, 1, (set_mark (true), failing = TL_LOGS_UNMARK),
           "confirm unmark -> node");
   expect (RESTORE, 1, l.may_end = false, "-> node");
-  expect (RESTORE, 1, logs->state = TL_LOG_FAILED, "-> log-fails");
+  expect (RESTORE, 1, (logs->state = TL_LOG_FAILED, failing = TL_LOGS_REOPEN),
+          "reopen -> log-fails");
   expect (RESTORE, 1, logs->place = TL_PLACE_UNKNOWN, "-> log-fails");
   expect (RESTORE, 2, failing = TL_LOGS_ONLINE,
           "enlist online offline -> refused");
@@ -200,6 +204,72 @@ START_TEST (renew)
           "-> pool-away");
   expect (RESTORE, 1, (logs->place = TL_PLACE_BLANK, failing = TL_LOGS_ADD),
           "add -> refused");
+}
+END_TEST
+
+static void
+meets_the_seal (void)
+{
+  is_drained ();
+  logs->state = TL_LOG_FAILED;
+}
+
+/* The mark stays until the pool has recorded the log as offline again. */
+START_TEST (by_hand_while_drained)
+{
+  expect (DRAIN, 1, meets_the_seal (), "offline -> none");
+  expect (DRAIN, 1, (meets_the_seal (), logs->noted = false),
+          "note offline -> none");
+  expect (DRAIN, 1, (meets_the_seal (), faulted = true),
+          "offline clear -> none");
+  expect (DRAIN, 1, (meets_the_seal (), failing = TL_LOGS_OFFLINE),
+          "offline -> refused");
+  expect (RESTORE, 1, meets_the_seal (),
+          "offline confirm unmark enlist online forget -> none");
+  expect (RESTORE, 1, (meets_the_seal (), failing = TL_LOGS_OFFLINE),
+          "offline -> refused");
+  expect (RESTORE, 1, (is_drained (), logs->place = TL_PLACE_BLANK),
+          "offline confirm unmark add remove -> none");
+}
+END_TEST
+
+static void
+fails (enum tl_log_place place, bool empty)
+{
+  *logs = (struct tl_pool_log){
+      .state = TL_LOG_FAILED, .place = place, .empty = empty};
+}
+
+START_TEST (failed_in_write_back)
+{
+  expect (RESTORE, 1, fails (TL_PLACE_LABELLED, false), "reopen -> none");
+  expect (RESTORE, 1, (fails (TL_PLACE_LABELLED, true), faulted = true),
+          "note offline clear enlist online forget -> none");
+  expect (RESTORE, 1, fails (TL_PLACE_BLANK, true),
+          "note offline add remove -> none");
+  expect (RESTORE, 1, fails (TL_PLACE_BLANK, false), "-> log-fails");
+  expect (RESTORE, 1,
+          (fails (TL_PLACE_UNKNOWN, false), l.device = l.readable = false),
+          "-> log-fails");
+  expect (DRAIN, 1, fails (TL_PLACE_LABELLED, false),
+          "reopen note offline offline confirm mark -> none");
+  expect (DRAIN, 1, fails (TL_PLACE_BLANK, true),
+          "note offline confirm mark -> none");
+  expect (DRAIN, 1, fails (TL_PLACE_BLANK, false), "-> log-fails");
+}
+END_TEST
+
+/* The counts are of all, the open and the offline logs. */
+START_TEST (unused)
+{
+  ck_assert (!tl_logs_are_unused (1, 1, 0, TL_MARK_NONE));
+  ck_assert (!tl_logs_are_unused (2, 1, 1, TL_MARK_NONE));
+  ck_assert (!tl_logs_are_unused (1, 0, 1, TL_MARK_DRAINED));
+  ck_assert (!tl_logs_are_unused (0, 0, 0, TL_MARK_NONE));
+  ck_assert (tl_logs_are_unused (1, 0, 1, TL_MARK_NONE));
+  ck_assert (tl_logs_are_unused (1, 0, 1, TL_MARK_LOST));
+  ck_assert (tl_logs_are_unused (2, 1, 0, TL_MARK_NONE));
+  ck_assert (tl_logs_are_unused (1, 0, 0, TL_MARK_DRAINED));
 }
 END_TEST
 
@@ -232,4 +302,5 @@ START_TEST (after_a_loss)
 END_TEST
 
 UNIT_MAIN ("write_through_logs", drain, stay_drained, restore, renew,
+           by_hand_while_drained, failed_in_write_back, unused,
            pause_and_discard, after_a_loss)
