@@ -14,14 +14,16 @@
 static const char usage[] =
     "usage: twinlog-unit prepare FILE USER | reload FILE USER |\n"
     "                    record FILE | release FILE | failover FILE |\n"
-    "                    tables VOLUME USER\n\n"
+    "                    tables VOLUME USER | import CACHEFILE\n\n"
     "The units run these steps as root for the node that FILE configures.\n\n"
     "  prepare   give USER the files and devices that the node has to open\n"
     "  reload    the same for a node that runs, and takes nothing back\n"
     "  record    remember the settings with which the node runs\n"
     "  release   take back the partitions of its spool and its arbiter\n"
     "  failover  run the command of notify=, if that runs twinlog failover\n"
-    "  tables    check partition tables for the arbiter; prepare starts this\n";
+    "  tables    check partition tables for the arbiter; prepare starts this\n"
+    "  import    at boot, import the pools that twinlog-pools does not "
+    "import\n";
 
 static int
 configure (struct tl_parameters *parameters, const char *file)
@@ -132,6 +134,8 @@ main (int argc, char **argv)
     status = unit_serve_tables (words[1], words[2]);
   else if (n == 2 && strcmp (command, "release") == 0)
     status = unit_release (file);
+  else if (n == 2 && strcmp (command, "import") == 0)
+    status = unit_import (strcmp (file, "none") == 0 ? NULL : file);
   else if (n == 2 && strcmp (command, "failover") == 0)
     status = failover (&parameters, file);
   else

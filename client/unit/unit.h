@@ -51,6 +51,13 @@ void unit_start_tables (const char *volume, const struct passwd *user);
 int unit_release (const char *file);
 int unit_release_arbiter (const char *file);
 
+/* The ExecCondition= of the units of OpenZFS that import all pools of the file
+ * CACHE, or of all disks if that is NULL.  0: the unit may run.  1: this
+ * function has done its work, without the pools of twinlog-pools.  255: one of
+ * those imports has failed.
+ */
+int unit_import (const char *cache);
+
 /* Become the command of notify=, if it is one for a failover.  TOLD is what the
  * node sent; it is changed.
  */

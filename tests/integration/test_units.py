@@ -201,7 +201,7 @@ def cycles(units):
     """
     directory = pair.make_directory()
     texts = {}
-    for name in os.listdir(UNITS):
+    for name in (name for name in os.listdir(UNITS) if name[-2:] != '.d'):
         with open(os.path.join(UNITS, name)) as file:  # no program is installed
             texts[name] = re.sub(r'(?m)^(Exec\w+)=\+?', r'\1=/bin/true ',
                                  file.read())

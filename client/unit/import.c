@@ -1,0 +1,143 @@
+/* Keeps zfs-import-scan and zfs-import-cache away from the pools that an agent
+ * imports.  zpool import -a cannot leave a pool out, so the other pools are
+ * imported here, one by one, and the unit is skipped.
+ */
+#include "unit/unit.h"
+#include "lib/allocate.h"
+#include "lib/host.h"
+#include "lib/run.h"
+
+#include "state/mark.h"
+
+#include <glob.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define AGENTS "/etc/systemd/system/*/twinlog-pools@*.service"
+
+/* Of an ExecCondition=. */
+enum { UNIT_RUNS, UNIT_IS_SKIPPED, UNIT_FAILS = 255 };
+
+struct candidates {
+  struct candidate {
+    uint64_t guid;
+    bool shared; /* an agent imports it */
+  } * at;
+  unsigned n;
+};
+
+/* With the unit's own options.  Without GUID, zpool only lists the pools. */
+static struct run
+zpool_import (const char *cache, const char *guid)
+{
+  struct run run = {
+      .argv =
+          WORDS ("sh", "-c", "exec zpool import \"$@\" $ZPOOL_IMPORT_OPTS $0",
+                 guid, "-N", cache ? "-c" : "-o", cache ?: "cachefile=none")};
+
+  run_one (&run);
+  run.argv = NULL;
+  return run;
+}
+
+/* Does LINE of a pool's configuration name VOLUME, or a partition of it? */
+static bool
+names_volume (const char *line, const char *volume)
+{
+  char device[256] = "", name[TL_NAME_SIZE + 16];
+  size_t length = (size_t)snprintf (name, sizeof name, "twinlog-%s", volume);
+  const char *base;
+
+  sscanf (line, "%255s", device);
+  base = basename (device);
+  return line[0] == '\t' && strncmp (base, name, length) == 0 &&
+         (!base[length] || strncmp (base + length, "-part", 5) == 0);
+}
+
+/* The agent's file is missing on a new machine, or while /var is unmounted. */
+static bool
+is_recorded (uint64_t guid, const char *volume)
+{
+  json_t *file =
+      json_load_file (host_path ("/var/lib/twinlog/%s.pools", volume), 0, NULL);
+  const json_t *entry;
+  bool recorded = false;
+  uint64_t other;
+  size_t i;
+
+  json_array_foreach (json_object_get (file, "pools"), i, entry)
+    recorded |=
+        tl_decimal_parse (json_object_get (entry, "guid"), &other) == 0 &&
+        other == guid;
+  json_decref (file);
+  return recorded;
+}
+
+static void
+read_line (const char *line, const glob_t *agents, struct candidates *pools)
+{
+  const char *id = line + strspn (line, " ");
+  bool begins = strncmp (id, "id: ", 4) == 0;
+  struct candidate *pool;
+
+  if (begins)
+    *APPEND (pools->at, pools->n) =
+        (struct candidate){.guid = strtoull (id + 4, NULL, 10)};
+  if (pools->n == 0)
+    return;
+  pool = &pools->at[pools->n - 1];
+  for (size_t i = 0; i < agents->gl_pathc; i++) {
+    const char *instance = strrchr (agents->gl_pathv[i], '@') + 1;
+    char volume[TL_NAME_SIZE];
+
+    snprintf (volume, sizeof volume, "%.*s",
+              (int)(strrchr (instance, '.') - instance), instance);
+    pool->shared |=
+        begins ? is_recorded (pool->guid, volume) : names_volume (line, volume);
+  }
+}
+
+static bool
+import_unless_shared (const char *cache, const struct candidate *pool)
+{
+  char guid[24];
+  struct run run;
+
+  snprintf (guid, sizeof guid, "%" PRIu64, pool->guid);
+  if (pool->shared) {
+    printf ("pool %s is left to twinlog-pools\n", guid);
+    return true;
+  }
+  run = zpool_import (cache, guid);
+  fputs (run.output, stdout);
+  run_clear (&run);
+  return run.status == 0;
+}
+
+/* A scan never runs beside an agent, since a shared disk may appear late. */
+int
+unit_import (const char *cache)
+{
+  struct candidates pools = {0};
+  int status = cache ? UNIT_RUNS : UNIT_IS_SKIPPED;
+  glob_t agents = {0};
+  struct run list;
+
+  if (glob (host_path (AGENTS), 0, NULL, &agents) != 0)
+    return UNIT_RUNS;
+  list = zpool_import (cache, "");
+  if (list.status != 0)
+    fputs (list.output, stdout);
+  for (char *rest = list.output, *line; (line = strsep (&rest, "\n"));)
+    read_line (line, &agents, &pools);
+  for (unsigned i = 0; i < pools.n; i++)
+    if (pools.at[i].shared)
+      status = UNIT_IS_SKIPPED;
+  for (unsigned i = 0; i < pools.n && status != UNIT_RUNS; i++)
+    if (!import_unless_shared (cache, &pools.at[i]))
+      status = UNIT_FAILS;
+  run_clear (&list);
+  globfree (&agents);
+  free (pools.at);
+  return status;
+}
