@@ -5,6 +5,7 @@
 #include "pacemaker.h"
 #include "serve/serve.h"
 #include "size.h"
+#include "takeover/inspect.h"
 
 #include "node/node.h"
 #include "state/state.h"
@@ -160,6 +161,9 @@ setup_look (struct setup_job *job)
   f->arbiter = job->parameters.config.arbiter_disks ? look_at_disks (job)
                                                     : look_at_command (job);
   look_at_state (job);
+  f->same_host_id = job->disks->label == TL_LABEL_ACTIVE &&
+                    job->disks->hostid != 0 &&
+                    job->disks->hostid == inspect_host_id ();
   f->units = unit_is_up ("twinlog", job->volume) &&
              unit_is_up ("twinlog-pools", job->volume);
   setup_look_at_node (job);

@@ -52,9 +52,9 @@ inspect_offline_warning (json_t *into, const char *what, const char *name,
 
 /* ---- The machine ---- */
 
-/* As ZFS reads it.  gethostid(3) would invent one. */
-static uint32_t
-host_id (void)
+/* gethostid(3) would invent one. */
+uint32_t
+inspect_host_id (void)
 {
   char line[32];
   uint32_t id;
@@ -155,7 +155,7 @@ inspect_room (const struct tl_node_config *config, json_t *into)
 void
 inspect_host (const struct tl_node_config *config, json_t *into)
 {
-  json_object_set_new (into, "host-id", json_integer (host_id ()));
+  json_object_set_new (into, "host-id", json_integer (inspect_host_id ()));
   if (access (host_path ("/sys/module/nbd"), F_OK) == -1 &&
       !run_succeeds (INSPECT_LIMIT,
                      (const char *[]){"modprobe", "--dry-run", "nbd", NULL}))
@@ -327,7 +327,7 @@ inspect_all (struct machine *m, json_t *required, const json_t *cache)
   if (!m->config) {
     inspect_found (into, TL_FINDING_BAD_FILE, "see twinlog check %s",
                    m->options.config ?: m->options.volume);
-    json_object_set_new (into, "host-id", json_integer (host_id ()));
+    json_object_set_new (into, "host-id", json_integer (inspect_host_id ()));
   } else {
     struct ucred who;
 

@@ -35,6 +35,9 @@ void inspect_offline_warning (json_t *into, const char *what, const char *name,
  */
 json_t *inspect_all (struct machine *m, json_t *required, const json_t *cache);
 
+/* As ZFS reads it; 0: none. */
+uint32_t inspect_host_id (void);
+
 /* The checks that need neither a node nor the pools. */
 void inspect_zfs (json_t *into);
 void inspect_host (const struct tl_node_config *config, json_t *into);

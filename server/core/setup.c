@@ -45,8 +45,10 @@ refusal (const struct tl_setup_facts *f)
     return TL_SETUP_DONE;
   if (f->arbiter == TL_SETUP_ARBITER_BLANK)
     return TL_SETUP_NOT_FIRST;
-  return f->arbiter == TL_SETUP_ARBITER_UNKNOWN ? TL_SETUP_BAD_ARBITER
-                                                : TL_SETUP_DONE;
+  if (f->arbiter == TL_SETUP_ARBITER_UNKNOWN)
+    return TL_SETUP_BAD_ARBITER;
+  /* A machine that has the file may have left those labels itself. */
+  return f->same_host_id && !f->file ? TL_SETUP_SAME_HOST_ID : TL_SETUP_DONE;
 }
 
 unsigned

@@ -24,9 +24,10 @@ struct tl_setup_facts {
   enum tl_fact created;   /* the state file has a view */
   bool proposed;          /* ... or a proposal */
   enum tl_setup_arbiter arbiter;
-  bool named; /* the machine has its node name, or needs none */
-  bool file;  /* the volume has its configuration file */
-  bool units; /* both are enabled and active */
+  bool same_host_id; /* the pool's labels say that this host id has it */
+  bool named;        /* the machine has its node name, or needs none */
+  bool file;         /* the volume has its configuration file */
+  bool units;        /* both are enabled and active */
   bool connected, primary, peer_primary, two_copies;
 };
 
@@ -53,6 +54,7 @@ enum tl_setup_step {
   TL_SETUP_OLD_ARBITER,
   TL_SETUP_NOT_FIRST,
   TL_SETUP_NOT_PRIMARY,
+  TL_SETUP_SAME_HOST_ID,
 };
 
 enum tl_setup_step tl_setup_next (const struct tl_setup_facts *facts);

@@ -139,9 +139,9 @@ def test_machines():
     cache.parent.mkdir()
     cache.write_bytes(b'pool_guid' + GUID.to_bytes(8, sys.byteorder) + b'more')
     (b.root / 'enabled/twinlog-pools@slog0.service').unlink()
-    all_agree(site, verdict(a, 'ready', [], [
-        'cachefile@b', 'import-scan@a', 'not-enabled@b', 'same-host-id@pair',
-        'failmode@a', 'multihost-on@a', 'file-differs@b']))
+    all_agree(site, verdict(a, 'not-ready', ['same-host-id@pair'], [
+        'cachefile@b', 'import-scan@a', 'not-enabled@b', 'failmode@a',
+        'multihost-on@a', 'file-differs@b']))
 
     a.write(f'{KSTAT}/tank/failmode', 'wait\n')
     (a.root / 'enabled/zfs-import-scan.service').unlink()

@@ -5,6 +5,7 @@ each step.
 import os
 import shutil
 import signal
+import sys
 
 from lib import file_disks, fresh, pair
 from lib.agents import GUID, KSTAT
@@ -32,6 +33,10 @@ def test_two_commands():
     a, b = site.nodes
     a.begin(*site.words)
     words = a.for_peer()
+    (b.root / 'etc/hostid').write_bytes((1).to_bytes(4, sys.byteorder))
+    contains(b.setup(*words, expect=REFUSED), ['zgenhostid -f'], 'a clone')
+    check(not (b.root / FILE).exists(), 'the clone has the file')
+    b.write('etc/hostid', 'bbbb')
     is_ready(b.setup(*words))
     is_ready(a.end())
     equal(a.read(FILE), b.read(FILE), 'the files')

@@ -200,7 +200,8 @@ static const struct {
         {"same-host-id",
          "the machines have the same host id, so ZFS would not refuse a "
          "mistaken import",
-         "run zgenhostid -f on the standby, and reboot it"},
+         "run zgenhostid -f on the standby; if it has the module option "
+         "spl_hostid, remove that and reboot"},
     [TL_FINDING_FAILMODE] = {"failmode", "a pool's failmode is not wait",
                              "run zpool set failmode=wait POOL"},
     [TL_FINDING_MULTIHOST_ON] =

@@ -120,7 +120,7 @@ START_TEST (comparisons)
   after ((standby->disks = 4,
           standby->findings = TL_FOUND (TL_FINDING_DISK_MISSING)),
          "unknown disks-differ@standby, warning disk-missing@standby");
-  after (standby->host_id = serving->host_id, "warning same-host-id");
+  after (standby->host_id = serving->host_id, "no same-host-id");
   after (standby->host_id = 0, "warning no-host-id@standby");
   after (serving->multihost = true, "");
   after ((serving->multihost = true, standby->host_id = 0),

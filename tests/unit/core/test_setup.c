@@ -18,9 +18,9 @@ combine (unsigned number, struct tl_setup_facts *f)
 {
   enum tl_fact *facts[] = {&f->imported, &f->logged,   &f->other_log,
                            &f->taken,    &f->labelled, &f->created};
-  bool *flags[] = {&f->proposed,     &f->named,     &f->file,
-                   &f->units,        &f->connected, &f->primary,
-                   &f->peer_primary, &f->two_copies};
+  bool *flags[] = {&f->proposed,     &f->named,      &f->file,
+                   &f->units,        &f->connected,  &f->primary,
+                   &f->peer_primary, &f->two_copies, &f->same_host_id};
 
   for (int i = 0; i < (int)UNIT_COUNT (facts); i++)
     *facts[i] = digit (&number, 3);
@@ -38,6 +38,8 @@ is_harmless (const struct tl_setup_facts *f, enum tl_setup_step step)
                 f->named;
 
   if (f->imported == TL_YES && f->logged != TL_NO && f->created != TL_YES)
+    return step > TL_SETUP_DONE;
+  if (f->imported == TL_NO && f->same_host_id && !f->file)
     return step > TL_SETUP_DONE;
   switch (step) {
   case TL_SETUP_NAME:
@@ -73,7 +75,7 @@ START_TEST (test_all)
       ck_abort_msg ("step %d does harm in combination %u", step, number);
     seen |= 1U << step;
   }
-  ck_assert_uint_eq (seen, (2U << TL_SETUP_NOT_PRIMARY) - 1);
+  ck_assert_uint_eq (seen, (2U << TL_SETUP_SAME_HOST_ID) - 1);
 }
 END_TEST
 
