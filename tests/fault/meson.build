@@ -210,7 +210,7 @@ foreach name, function : {'service': 'status', 'service-move': 'moves_once'}
 endforeach
 
 # What an administrator, or a UPS, asks of write-through and sees of it.
-foreach name : ['write_through_status', 'ups']
+foreach name : ['write_through_status', 'ups', 'by_hand']
   test(name, python,
     args: files('test_@0@.py'.format(name)),
     env: test_environment,

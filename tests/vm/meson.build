@@ -31,6 +31,7 @@ vm_tests = {
   'power_cut': 2400,
   'reboot': 1800,
   'remove_log': 1800,
+  'sealed': 1800,
   'spool': 2400,
   'stale': 1200,
   'throughput': 1800,
@@ -100,7 +101,7 @@ foreach script, functions : {
   'shutdown': ['checkpoint', 'lost_log', 'unmounted'],
   'serving': ['busy', 'command', 'load', 'moves', 'spools', 'volumes'],
   'through': ['changes', 'faults', 'poweroff', 'refused', 'second', 'speed',
-    'times'],
+    'times', 'by_hand', 'stock_import'],
 }
   foreach function : functions
     site_tests += {script + '_' + function: [script, function]}

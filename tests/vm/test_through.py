@@ -13,9 +13,11 @@ from lib import pair
 from lib.pair import check, equal, stays, wait_for
 from lib.vm import debian, storage, takeover, write_through
 from lib.vm.machines import SLOW, Lab
+from lib.vm.site import Site
 from lib.vm.storage import VOLUME
 from lib.vm.takeover import PROMOTED
-from lib.vm.write_through import BEGINS, DRAINED, state, switch, txg
+from lib.vm.write_through import (BEGINS, DRAINED, ENDED, UNDRAINED, state,
+                                  switch, txg)
 
 CHANGES = int(os.environ.get('TWINLOG_CHANGES', '50'))
 COMMIT = 'dd if=/dev/urandom count=1 conv=fsync status=none of='
@@ -124,6 +126,92 @@ def test_faults():
     pool_moves(service)
     stands_still(service)
     nbdkit_dies(service)
+
+
+# ---- Someone else runs zpool ----
+
+def by_hand(machine, *commands):
+    """Each may fail.  LOG is the log's name."""
+    for command in commands:
+        said = machine.text(f'zpool {command.replace("LOG", storage.NAME)} 2>&1'
+                            '; true')
+        print(f'zpool {command}: {said}; {storage.logs_of_pool(machine)}',
+              flush=True)
+
+
+def verdict_becomes(machine, reason):
+    def said():
+        return json.loads(machine.text(f'twinlog check {VOLUME} --json'
+                                       ' 2>/dev/null; true'))['takeover']
+    wait_for(lambda: said()['reason'] == reason, reason, SLOW / 4, 3)
+
+
+def log_is_renewed(service):
+    machine = service.active
+    service.begin('the log is faulted by hand')
+    by_hand(machine, 'offline -f tank LOG')
+    service.await_logged(machine, ENDED)
+    takeover.await_ready(machine)
+    service.begin('the log is offline, blank, and then unavailable')
+    by_hand(machine, 'offline tank LOG')
+    verdict_becomes(machine, 'log-unused')
+    machine.run(f'dd if=/dev/zero of={storage.NAME} bs=1M count={storage.SIZE}'
+                ' oflag=direct status=none')
+    by_hand(machine, 'offline -t tank LOG', 'online tank LOG')
+    service.await_logged(machine, ENDED)
+    takeover.await_ready(machine)
+    service.rejoins()
+
+
+def online_in_write_through(service):
+    """The agent is stopped, so it cannot undo the commands in time."""
+    machine = service.active
+    service.begin('zpool commands in write-through')
+    service.standby.power_cut()
+    service.await_write_through()
+    by_hand(machine, 'online tank LOG')
+    wait_for(lambda: storage.log_of_pool(machine)[0] == 'OFFLINE',
+             'the agent undoes the online', SLOW / 4, 3)
+    machine.run(f'systemctl kill -s STOP twinlog-pools@{VOLUME}')
+    by_hand(machine, 'offline -t tank LOG', 'online tank LOG', 'clear tank',
+            'reopen tank', 'replace -f tank LOG', 'add -f tank log LOG')
+    check(not service.logged(machine, UNDRAINED), 'the volume takes writes')
+    service.blackout('a power cut after those commands')
+    service.start(service.standby)
+    service.await_server()
+    service.report()
+    service.await_logged(service.active, 'of pool tank offline')
+    service.restart_standby()
+
+
+def test_by_hand():
+    service = write_through.new_service()
+    online_in_write_through(service)
+    log_is_renewed(service)
+
+
+def test_stock_import():
+    """A clone with a pool of its own boots, and no reservation stops it."""
+    site = takeover.install(Site())
+    a, b = site.nodes
+    takeover.set_up(site, takeover='/bin/false')
+    b.run('cat >/etc/hostid', data=a.run('cat /etc/hostid').output)
+    verdict_becomes(a, 'same-host-id')
+    b.run('truncate -s 64M /root/own && zpool create -o cachefile=none own'
+          ' /root/own && mkdir /etc/systemd/system/zfs-import-scan.service.d &&'
+          ' systemctl enable zfs-import-scan && rm -f /etc/zfs/zpool.cache')
+    b.write('/etc/systemd/system/zfs-import-scan.service.d/paths.conf',
+            '[Service]\nEnvironment=ZPOOL_IMPORT_PATH=/root:/dev/disk/by-id\n')
+    b.turn_off('poweroff')
+    takeover.await_state(a, 'WriteThrough')
+    switch(a, 'on')
+    b.start()
+    b.wait('systemctl is-active zfs-import.target')
+    print(b.text('journalctl -b -o cat -u zfs-import-scan'), flush=True)
+    equal((list(takeover.pools(b)), b.resets), (['own'], 0), 'pools and resets')
+    b.run('zgenhostid -f')
+    takeover.await_pair(a)
+    verdict_becomes(a, '')
 
 
 # ---- Both machines shut down ----
@@ -336,4 +424,5 @@ def test_speed():
 
 if __name__ == '__main__':
     pair.main(test_second, test_faults, test_poweroff, test_refused,
-              test_changes, test_times, test_speed)
+              test_changes, test_times, test_speed, test_by_hand,
+              test_stock_import)
