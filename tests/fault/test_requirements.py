@@ -113,7 +113,7 @@ def test_private_paths():
                                 location=f'file://{path}'))
 
     def unchecked(*words):
-        names(verdict(a, 'unknown', ['path-unchecked@b'])['problems'], *words)
+        names(verdict(a, 'ready', [], ['path-unchecked@b'])['warnings'], *words)
 
     for machine in (a, b):
         machine.write('root/keys/other', '')
@@ -159,7 +159,8 @@ def test_bad_requirements():
             found = b.node.get('machine').get('inspection', {})
             return found.get('checked') == digest and found
         pair.wait_for(inspection, f'the inspection of {items}', WAIT)
-        return b.node.get('machine')['inspection']['findings']
+        found = b.node.get('machine')['inspection']
+        return found['findings'] | found['advisories']
 
     b.write('etc/key', 'c0ffee\n')
     b.write('etc/twinlog/slog0.paths', '/etc/\n')

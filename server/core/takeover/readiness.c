@@ -18,7 +18,6 @@ weight_of (enum tl_finding finding, bool serves)
   case TL_FINDING_POOL_AWAY:
   case TL_FINDING_DISKS_DIFFER:
   case TL_FINDING_UNRESERVED:
-  case TL_FINDING_PATH_UNCHECKED:
     return TL_WEIGHT_UNKNOWN;
   case TL_FINDING_NO_AGENT:
   case TL_FINDING_NO_ZFS:
@@ -173,7 +172,7 @@ tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
 /* With these a standby would serve the pools, but not to every client. */
 #define PARTIAL                                                                \
   (TL_FOUND (TL_FINDING_KEY_MISSING) | TL_FOUND (TL_FINDING_EXPORTS_DIFFER) |  \
-   TL_FOUND (TL_FINDING_SETUP_DIFFERS) | TL_FOUND (TL_FINDING_PATH_UNCHECKED))
+   TL_FOUND (TL_FINDING_SETUP_DIFFERS))
 
 tl_findings
 tl_readiness_tolerated (const struct tl_takeover *t)

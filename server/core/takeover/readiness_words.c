@@ -130,8 +130,11 @@ static const struct {
          "give it the same line in /etc/exports on both machines"},
     [TL_FINDING_SETUP_DIFFERS] = {"setup-differs",
                                   "some clients would not be served", ""},
-    [TL_FINDING_PATH_UNCHECKED] =
-        {"path-unchecked", "a path of the serving machine was not checked", ""},
+    [TL_FINDING_PATH_UNCHECKED] = {"path-unchecked",
+                                   "a dataset might stay locked or unmounted, "
+                                   "since a path of the serving "
+                                   "machine was not checked",
+                                   ""},
     [TL_FINDING_SERVICES] = {"services", "a service could not start", ""},
     [TL_FINDING_NFS_OFF_POOL] =
         {"nfs-off-pool",

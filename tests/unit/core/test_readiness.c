@@ -171,7 +171,7 @@ static const struct {
     {"key-missing", "unknown", "no"},
     {"export-unmounted", "no", NULL},
     {"exports-differ", NULL, "no"},
-    {"path-unchecked", NULL, "unknown"},
+    {"path-unchecked", NULL, "warning"},
     {"local-disk", NULL, "warning"},
     {"move-only", NULL, "warning"},
     {"feature-enabled", NULL, "warning"},
@@ -310,7 +310,7 @@ START_TEST (standby_alone)
       {TL_FINDING_DISKS_DIFFER, TL_YES, TL_YES},
       {TL_FINDING_NO_HOST_ID, TL_YES, TL_YES},
       {TL_FINDING_EXPORTS_DIFFER, TL_YES, TL_NO},
-      {TL_FINDING_PATH_UNCHECKED, TL_YES, TL_UNKNOWN},
+      {TL_FINDING_PATH_UNCHECKED, TL_YES, TL_YES},
       {TL_FINDING_TOO_FEW_DISKS, TL_NO, TL_NO},
   };
   static const struct tl_takeover outages[] = {
