@@ -134,7 +134,9 @@ wake (const struct tl_core *c)
 static void
 stop (struct tl_core *c)
 {
-  c->left_a_primary = c->phase == PHASE_TARGET && c->peer.role == TL_PRIMARY;
+  /* A primary that has proposed a handover cannot use its own copy. */
+  c->left_a_primary = c->phase == PHASE_TARGET && c->peer.role == TL_PRIMARY &&
+                      c->offered_view != c->record.view.id;
   session_end (c, true, PROCESS_ENDS);
   handshake_abort (c);
   c->stopped = true;

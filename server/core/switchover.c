@@ -38,6 +38,7 @@ proof_stored (struct tl_core *c)
   } else if (c->agree.peer_takes) {
     handover_asked (c, true);
   } else if (c->agree.takes) {
+    c->offered_view = c->record.view.id;
     if (!c->told.waiting) /* it may be given to us already */
       send_frame (c, TL_HANDOVER, 0);
   } else if (c->role == TL_PRIMARY) {

@@ -181,6 +181,35 @@ START_TEST (stopped_during_a_handover)
 }
 END_TEST
 
+/* The primary's proposal names its peer, so its own copy is void.  The arbiter
+ * has granted the handover or not.
+ */
+START_TEST (stopped_while_the_arbiter_is_asked)
+{
+  for (unsigned n = 0; n < 2; n++) {
+    saving_pair (RAM_ONLY);
+    c.hold_stores = 1;
+    cluster_command (&c, 0, TL_CMD_SWITCHOVER, 0);
+    while (tl_core_pending (c.nodes[0].core)->proposal.number == 0) {
+      cluster_store (&c, 0);
+      cluster_run (&c);
+    }
+    c.arbiter_hold = true;
+    c.hold_stores = 0;
+    cluster_run (&c);
+    ck_assert_str_eq (c.nodes[0].record.proposal.primary, "b");
+    if (n == 1)
+      c.arbiter_view = c.nodes[0].record.proposal;
+    cluster_stop (&c, 1);
+    cluster_stop (&c, 0);
+    c.arbiter_hold = false;
+    start_both ();
+    returns_with (1, 'x');
+    cluster_free (&c);
+  }
+}
+END_TEST
+
 /* spool= was added to the file before the shutdown. */
 START_TEST (spool_follows_afterwards)
 {
@@ -199,4 +228,4 @@ END_TEST
 
 UNIT_MAIN ("saved", every_order, needs_no_copy, superseded, used_once,
            kept_ram_first, stopped_while_resuming, stopped_during_a_handover,
-           spool_follows_afterwards)
+           stopped_while_the_arbiter_is_asked, spool_follows_afterwards)
