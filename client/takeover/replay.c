@@ -88,7 +88,11 @@ obstacle (const struct tl_dataset *facts)
     return "locked";
   if (facts->zvol)
     return facts->hidden ? "volmode=none" : "a zvol";
-  return facts->mounted ? "mounted" : "read-only";
+  if (facts->mounted)
+    return "mounted";
+  if (facts->receiving)
+    return "partly received";
+  return facts->unlogged ? "sync=disabled" : "read-only";
 }
 
 static bool

@@ -10,7 +10,19 @@
  */
 #define MOUNT "mount -n -i -t zfs \"$1\" /tmp -o "
 
-enum { TYPE, MOUNTED, READONLY, KEY, VOLMODE, TOKEN, GUID, NOTE, NAME, FIELDS };
+enum {
+  TYPE,
+  MOUNTED,
+  READONLY,
+  KEY,
+  VOLMODE,
+  SYNC,
+  TOKEN,
+  GUID,
+  NOTE,
+  NAME,
+  FIELDS
+};
 
 static bool
 is (const char *field, const char *word)
@@ -21,7 +33,7 @@ is (const char *field, const char *word)
 bool
 datasets_list (const struct machine *m, unsigned p, struct datasets *all)
 {
-  static const char columns[] = "type,mounted,readonly,keystatus,volmode,"
+  static const char columns[] = "type,mounted,readonly,keystatus,volmode,sync,"
                                 "receive_resume_token,guid," STALE ",name";
   char *field[FIELDS];
 
@@ -46,6 +58,7 @@ datasets_list (const struct machine *m, unsigned p, struct datasets *all)
                           .readonly = is (field[READONLY], "on"),
                           .locked = is (field[KEY], "unavailable"),
                           .hidden = zvol && is (field[VOLMODE], "none"),
+                          .unlogged = is (field[SYNC], "disabled"),
                           .receiving = !is (field[TOKEN], "-"),
                           .stale = is (field[NOTE], field[GUID])}};
   }

@@ -59,8 +59,8 @@ class Datasets:
         self.set(name, *states, **{
             'name': f'tank/{name}', 'guid': guid, 'type': 'filesystem',
             'mounted': 'no', 'readonly': 'off', 'keystatus': '-',
-            'volmode': '-', 'receive_resume_token': '-', NOTE: '-',
-            **properties})
+            'volmode': '-', 'sync': 'standard', 'receive_resume_token': '-',
+            NOTE: '-', **properties})
 
     def set(self, name, /, *states, **properties):
         for key, value in (dict.fromkeys(states, '') | properties).items():

@@ -1,10 +1,13 @@
 #include "replay.h"
 
-/* The reset needs a logged write, and a first mount. */
+/* The reset needs a logged write, and a first mount.  The write would keep a
+ * receive from being resumed.
+ */
 bool
 tl_replay_can_reset (const struct tl_dataset *d)
 {
-  return !d->zvol && !d->mounted && !d->locked && !d->readonly;
+  return !d->zvol && !d->mounted && !d->locked && !d->readonly &&
+         !d->unlogged && !d->receiving;
 }
 
 bool

@@ -10,6 +10,7 @@ struct tl_dataset {
   bool zvol, mounted, readonly;
   bool locked;    /* its key is not loaded */
   bool hidden;    /* volmode=none */
+  bool unlogged;  /* sync=disabled */
   bool receiving; /* a receive is incomplete */
   bool replayed;  /* known, since the import */
   bool stale;     /* its header may describe a log that was dropped */

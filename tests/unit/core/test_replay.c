@@ -31,6 +31,8 @@ START_TEST (resets)
   next_is (STALE, .stale = true, .locked = true);
   next_is (STALE, .stale = true, .readonly = true);
   next_is (STALE, .stale = true, .zvol = true);
+  next_is (STALE, .stale = true, .unlogged = true);
+  next_is (STALE, .stale = true, .receiving = true);
   ck_assert (may_be_stale (.locked = true));
   ck_assert (may_be_stale (.zvol = true, .hidden = true));
   ck_assert (!may_be_stale (.locked = true, .readonly = true));
