@@ -159,3 +159,18 @@ answer_nvme_report (const void *data, size_t length, bool extended,
   *facts = found;
   return true;
 }
+
+uint64_t
+answer_nvme_key_of (const void *data, size_t length, bool extended,
+                    const void *id)
+{
+  const size_t size = extended ? 64 : 24;
+  const unsigned char *bytes = data;
+  size_t n = length < size ? 0 : bytes[5] | bytes[6] << 8;
+  uint64_t key = 0;
+
+  for (size_t i = 1; i <= n && (i + 1) * size <= length && !key; i++)
+    if (memcmp (bytes + i * size + (extended ? 16 : 8), id, 8 << extended) == 0)
+      memcpy (&key, bytes + i * size + (extended ? 8 : 16), sizeof key);
+  return le64toh (key);
+}

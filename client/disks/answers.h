@@ -40,4 +40,10 @@ bool answer_nvme_report (const void *data, size_t length, bool extended,
                          struct reservation_keys keys,
                          struct tl_keys_facts *facts);
 
+/* The key of the host ID in such a report, or 0.  ID has 16 bytes if EXTENDED,
+ * or else 8.
+ */
+uint64_t answer_nvme_key_of (const void *data, size_t length, bool extended,
+                             const void *id);
+
 #endif

@@ -14,6 +14,10 @@
 #define DISK_PATH_SIZE 512
 #define DISK_WHY 256
 
+#define SAME_HOST                                                              \
+  "both machines have the same NVMe host identifier; write a new UUID to "     \
+  "/etc/nvme/hostid on one, and connect again"
+
 /* One leaf vdev of a pool. */
 struct disk {
   uint64_t guid;
@@ -21,6 +25,7 @@ struct disk {
   char whole[DISK_PATH_SIZE]; /* the disk or multipath device that PATH is on */
   char twin[32]; /* another path to WHOLE in the search path, such as sdc */
   char why[DISK_WHY]; /* how the last command failed, for people */
+  bool same_host;     /* RESERVATION_READ: it takes this machine for the peer */
   bool no_abort; /* the last RESERVATION_PREEMPT was done without the abort */
   bool no_aptpl; /* ... and RESERVATION_REGISTER not to survive a power loss */
 };

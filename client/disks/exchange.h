@@ -38,7 +38,7 @@ struct exchange {
   enum outcome outcome;
   bool hung;   /* LIMIT has passed */
   bool absent; /* it has no path that can be opened */
-  bool no_abort, no_aptpl;
+  bool no_abort, no_aptpl, same_host;
   bool cached; /* the disk says that it has a write cache */
   struct tl_keys_facts facts;
   struct blocks left_out; /* the paths on which a registration has failed */

@@ -11,10 +11,6 @@
 
 #define PAGE 4096
 
-#define SAME_HOST                                                              \
-  "both machines have the same NVMe host identifier; write a new one to "      \
-  "/etc/nvme/hostid on one of them"
-
 enum { IDENTIFY = 0x06, GET_FEATURES = 0x0a };
 enum { REGISTER = 0x0d, REPORT, ACQUIRE = 0x11, RELEASE = 0x15 };
 
@@ -56,6 +52,25 @@ command_of (uint8_t opcode, uint32_t dword10, uint32_t dword11)
 
 /* ---- Questions ---- */
 
+static bool
+ask_host_id (struct exchange *exchange, bool extended, uint64_t id[2])
+{
+  return submit (exchange, command_of (GET_FEATURES, HOST_ID, extended), id,
+                 8 << extended) == OUTCOME_GOOD;
+}
+
+/* Does the report DATA list the peer's key for this host? */
+static bool
+is_taken_for_peer (struct exchange *exchange, const void *data, size_t length,
+                   bool extended)
+{
+  uint64_t id[2] = {0};
+
+  return exchange->facts.peer && ask_host_id (exchange, extended, id) &&
+         (id[0] || id[1]) &&
+         answer_nvme_key_of (data, length, extended, id) == exchange->keys.peer;
+}
+
 /* EXTENDED is for host identifiers of 128 bits. */
 static enum outcome
 report (struct exchange *exchange, bool extended)
@@ -69,6 +84,10 @@ report (struct exchange *exchange, bool extended)
 
     needed = 64 * (1 + (data[5] | data[6] << 8));
     exchange->no_aptpl = !(data[9] & 1); /* PTPLS */
+    if (outcome == OUTCOME_GOOD && parsed &&
+        exchange->command == RESERVATION_READ)
+      exchange->same_host =
+          is_taken_for_peer (exchange, data, length, extended);
     free (data);
     if (outcome != OUTCOME_GOOD || parsed)
       return outcome;
@@ -104,8 +123,7 @@ lacks_host_id (struct exchange *exchange)
       !(data[98] & 4))
     return false;
   for (unsigned extended = 0; extended < 2 && !id[0]; extended++)
-    told |= submit (exchange, command_of (GET_FEATURES, HOST_ID, extended), id,
-                    8 << extended) == OUTCOME_GOOD;
+    told |= ask_host_id (exchange, extended, id);
   return told && !id[0] && !id[1];
 }
 

@@ -131,6 +131,7 @@ send_all (enum reservation_command command, struct reservation_keys keys,
     if (command == RESERVATION_REGISTER)
       pool->disks[i].no_aptpl = done && exchange->no_aptpl;
     if (command == RESERVATION_READ) {
+      pool->disks[i].same_host = done && exchange->same_host;
       pool->leaves[i].read = done;
       pool->leaves[i].keys =
           done ? exchange->facts : (struct tl_keys_facts){TL_HOLDER_NONE};

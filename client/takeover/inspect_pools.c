@@ -73,6 +73,11 @@ read_keys (struct machine *m, unsigned p, json_t *into)
   for (unsigned i = 0; i < pool->n; i++)
     pool->leaves[i].found = must_be_fenced (m, p, i, any);
   supported = reservation_supported (pool, DISK_LIMIT, why);
+  for (unsigned i = 0; i < pool->n && supported; i++)
+    if (pool->leaves[i].found && pool->disks[i].same_host) {
+      snprintf (why, sizeof why, "%.110s: " SAME_HOST, pool->disks[i].whole);
+      supported = false;
+    }
   if (!supported)
     inspect_found (into, TL_FINDING_NO_RESERVATIONS, "%s", why);
   for (unsigned i = 0; i < pool->n; i++)

@@ -95,6 +95,10 @@ try_answer (const char *text, const struct tl_reader *in)
            (facts[1].holder == TL_HOLDER_PEER));
   }
   answer_scsi_capable (in->at, in->left, &capable);
+  for (int wide = 0; wide < 2; wide++) {
+    answer_scsi_cache (in->at, in->left, wide, &capable);
+    answer_nvme_key_of (in->at, in->left, wide, (char[16]){0});
+  }
   answer_mpath_key_file (text, "35");
 }
 

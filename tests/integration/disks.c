@@ -1,6 +1,6 @@
 /* Calls one function of client/disks/disks.h, and prints its result as JSON.
  *
- *   twinlog-disks LIMIT log DEVICE
+ *   twinlog-disks LIMIT log|resize DEVICE
  *   twinlog-disks LIMIT scan|reread SEARCH
  *   twinlog-disks LIMIT supported|read|register|preempt|reserve|clear|evict|
  *                 aborting|tend
@@ -9,8 +9,10 @@
  * The disks form a raidz1.  A DISK that begins with "-" is not used.
  */
 #include "disks/disks.h"
+#include "disks/block.h"
 #include "lib/clock.h"
 #include "lib/allocate.h"
+#include "lib/run.h"
 
 #include <inttypes.h>
 #include <jansson.h>
@@ -50,7 +52,7 @@ disk_json (const struct labelled *pool, unsigned i, enum tl_result result)
   static const char *const holders[] = {"none", "self", "peer", "stranger"};
   const struct tl_keys_facts *keys = &pool->leaves[i].keys;
 
-  return json_pack ("{ss ss so* so* so*}", "result", results[result], "why",
+  return json_pack ("{ss ss so* so* so* so*}", "result", results[result], "why",
                     pool->disks[i].why, "keys",
                     !pool->leaves[i].read
                         ? NULL
@@ -58,6 +60,7 @@ disk_json (const struct labelled *pool, unsigned i, enum tl_result result)
                                         keys->own ? " own" : "",
                                         keys->peer ? " peer" : "",
                                         keys->stranger ? " stranger" : ""),
+                    "same_host", pool->disks[i].same_host ? json_true () : NULL,
                     "no_abort", pool->disks[i].no_abort ? json_true () : NULL,
                     "no_aptpl", pool->disks[i].no_aptpl ? json_true () : NULL);
 }
@@ -107,6 +110,17 @@ reserve (int64_t limit, unsigned n, char **argv)
   return out;
 }
 
+static json_t *
+resize (const char *disk, int64_t limit)
+{
+  struct run run = {
+      .argv = WORDS ("resize", disk), .function = refresh_size, .limit = limit};
+
+  run_one (&run);
+  run_clear (&run);
+  return json_integer (run.status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -122,6 +136,8 @@ main (int argc, char **argv)
   limit = strtoll (argv[1], NULL, 10);
   if (argc > 4)
     out = reserve (limit, argc - 5, argv + 2);
+  else if (strcmp (argv[2], "resize") == 0)
+    out = resize (argv[3], limit);
   else if (strcmp (argv[2], "log") == 0)
     out = scan_log (argv[3], limit, &scan, why) ? pools_json (&scan)
                                                 : json_string (why);

@@ -64,6 +64,21 @@ START_TEST (scsi)
 }
 END_TEST
 
+START_TEST (cache)
+{
+  unsigned char six[15] = {[3] = 8, [12] = 0x88, [14] = 4};
+  unsigned char ten[11] = {[8] = 8, [10] = 1};
+  bool cached = false;
+
+  ck_assert (answer_scsi_cache (six, sizeof six, false, &cached));
+  ck_assert (cached);
+  ck_assert (answer_scsi_cache (ten, sizeof ten, true, &cached));
+  ck_assert (!cached);
+  ck_assert (!answer_scsi_cache (six, sizeof six - 1, false, &cached));
+  ck_assert (!answer_scsi_cache (ten, sizeof ten, false, &cached));
+}
+END_TEST
+
 #define DEFAULTS(key) "defaults {\n\treservation_key " key "\n}\n"
 #define MAP(wwid, key)                                                         \
   "multipaths {\n\tmultipath {\n\t\twwid \"" wwid "\"\n"                       \
@@ -93,7 +108,7 @@ END_TEST
 START_TEST (nvme)
 {
   for (int extended = 0; extended < 2; extended++) {
-    unsigned char data[4096] = {0};
+    unsigned char data[4096] = {0}, id[16] = {'b'};
     size_t size = extended ? 64 : 24, key = extended ? 8 : 16;
     struct tl_keys_facts facts;
 
@@ -103,6 +118,10 @@ START_TEST (nvme)
     data[5] = 2;
     data[size + key] = 0xa;
     data[2 * size + key] = 0xb;
+    data[2 * size + (extended ? 16 : 8)] = 'b';
+    ck_assert_uint_eq (answer_nvme_key_of (data, 3 * size, extended, id), 0xb);
+    ck_assert_uint_eq (answer_nvme_key_of (data, 3 * size - 1, extended, id),
+                       0);
     data[4] = 3; /* a type without a holder */
     ck_assert (!answer_nvme_report (data, sizeof data, extended, a, &facts));
     data[2 * size + 2] = 1;
@@ -116,4 +135,4 @@ START_TEST (nvme)
 }
 END_TEST
 
-UNIT_MAIN ("answers", scsi, key_file, nvme)
+UNIT_MAIN ("answers", scsi, cache, key_file, nvme)
