@@ -100,13 +100,15 @@ flushes (struct block block)
   return strcmp (text, WRITE_BACK) == 0;
 }
 
-/* The table that is loaded again is the present one. */
+/* The table that is loaded again is the present one.  A flush would fail the
+ * requests that wait for a path.
+ */
 static bool
 reload (struct block block)
 {
   static const char script[] =
       "table=$(dmsetup table \"$1\") && printf '%s\\n' \"$table\" | "
-      "dmsetup reload \"$1\" && dmsetup resume \"$1\"";
+      "dmsetup reload \"$1\" && dmsetup resume --noflush \"$1\"";
   char name[256];
   struct run run = {.argv = WORDS ("sh", "-c", script, "sh", name)};
 
