@@ -357,13 +357,13 @@ batch_run (struct exchange *const *exchanges, unsigned n)
   unsigned n_jobs = 0;
   void *shared;
 
-  if (n == 0)
-    return;
   for (unsigned i = 0; i < n; i++) {
     add_jobs (exchanges[i], &jobs, &n_jobs);
     if (run.limit < exchanges[i]->limit + SLACK)
       run.limit = exchanges[i]->limit + SLACK;
   }
+  if (n_jobs == 0)
+    return;
   shared = mmap (NULL, n_jobs * sizeof *jobs, PROT_READ | PROT_WRITE,
                  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   batch.jobs = memcpy (allocated (shared == MAP_FAILED ? NULL : shared), jobs,

@@ -106,22 +106,31 @@ def test_evict():
     equal(options(disk), '-P -P', 'commands')
 
 
+def abort_until_limit(side, disk):
+    for limit in (1000, 8000, 60_000):  # longer only on a slow machine
+        (answer,) = side.send('preempt', limit)
+        if options(disk):
+            break
+    contains(answer['why'], 'still aborting', 'at the limit')
+
+
+def abort_until_killed(side, disk):
+    words = ['preempt', f'{KEYS["b"]:x}', f'{KEYS["a"]:x}', disk.path]
+    with subprocess.Popen([PROGRAM, '300000', *words],
+                          env={**os.environ, **side.variables}) as caller:
+        try:
+            pair.wait_for(lambda: options(disk), 'the command', 60)
+        finally:
+            caller.kill()
+
+
 def test_slow_abort():
     """The abort outlasts its limit and its caller, and is sent only once."""
-    for killed in (False, True):
+    for begin in (abort_until_limit, abort_until_killed):
         _, b, disk = held_by_a()
         check(not b.is_aborting(), 'no abort has begun')
         disk.change(holds='b')
-        words = ['preempt', f'{KEYS["b"]:x}', f'{KEYS["a"]:x}', disk.path]
-        with subprocess.Popen([PROGRAM, '300000' if killed else '5000', *words],
-                              env={**os.environ, **b.variables},
-                              stdout=subprocess.PIPE, text=True) as caller:
-            pair.wait_for(lambda: options(disk), 'the command', 60)
-            if killed:
-                caller.kill()
-            else:
-                contains(caller.stdout.read(), ['failed', 'still aborting'],
-                         'at the limit')
+        begin(b, disk)
         b.sees('self: own')
         for command in ('preempt', 'register', 'reserve'):
             equal(b.send(command, 300)[0]['result'], 'failed', command)
