@@ -1,20 +1,18 @@
 #include "disks/aborts.h"
 
-#include "disks/disks.h"
+#include "disks/passthrough.h"
 #include "lib/clock.h"
 #include "lib/host.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <stdatomic.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define DOUBT 300000 /* milliseconds */
 #define PAUSE 20     /* milliseconds */
-
-static atomic_uint held;
 
 /* It exists only while it is locked or has a doubt, or after a SIGKILL. */
 static const char *
@@ -28,6 +26,20 @@ read_note (int fd, struct abort_note *note)
 {
   if (pread (fd, note, sizeof *note, 0) != sizeof *note)
     *note = (struct abort_note){0};
+}
+
+static bool
+write_note (int fd, const struct abort_note *note)
+{
+  return pwrite (fd, note, sizeof *note, 0) == sizeof *note;
+}
+
+static void
+restore_timeout (struct abort_note *note)
+{
+  if (note->timeout[0])
+    block_put (note->slowed, "device/timeout", note->timeout);
+  note->timeout[0] = '\0';
 }
 
 static bool
@@ -65,9 +77,9 @@ abort_begin (const char *disk, int64_t until, struct abort_note *note)
     }
     if (st.st_nlink > 0) {
       read_note (fd, note);
+      restore_timeout (note);
       note->done = last.done;
       note->no_abort = last.no_abort;
-      held++;
       return fd;
     }
     read_note (fd, &last);
@@ -76,13 +88,25 @@ abort_begin (const char *disk, int64_t until, struct abort_note *note)
 }
 
 void
-abort_end (const char *disk, int lock, const struct abort_note *note)
+abort_end (const char *disk, int lock, struct abort_note *note)
 {
-  if (pwrite (lock, note, sizeof *note, 0) != sizeof *note ||
-      !abort_is_doubted (note))
+  restore_timeout (note);
+  if (!write_note (lock, note) || !abort_is_doubted (note))
     unlink (lock_file (disk));
   close (lock);
-  held--;
+}
+
+void
+abort_slow_down (int lock, struct abort_note *note, struct block path)
+{
+  char seconds[16];
+
+  snprintf (seconds, sizeof seconds, "%d", ABORT_TIMEOUT / 1000);
+  note->slowed = path;
+  if (block_text (path, "device/timeout", note->timeout,
+                  sizeof note->timeout) &&
+      write_note (lock, note))
+    block_put (path, "device/timeout", seconds);
 }
 
 void
@@ -118,16 +142,25 @@ look (const char *disk, struct abort_note *note)
   return locked;
 }
 
+bool
+abort_is_doubted_on (const char *disk, struct block path)
+{
+  struct abort_note note;
+
+  look (disk, &note);
+  return abort_is_doubted (&note) && block_same (note.path, path);
+}
+
 void
-abort_forget (const char *disk, int64_t asked_at)
+abort_tidy (const char *disk, int64_t ended)
 {
   struct abort_note note;
   int lock;
 
-  if (look (disk, &note) || !note.lost_at ||
+  if (look (disk, &note) || !(note.lost_at || note.timeout[0]) ||
       (lock = abort_begin (disk, 0, &note)) < 0)
     return;
-  if (note.lost_at <= asked_at)
+  if (note.lost_at <= ended)
     note.lost_at = 0;
   abort_end (disk, lock, &note);
 }
@@ -136,12 +169,6 @@ bool
 abort_runs (const char *disk)
 {
   return look (disk, &(struct abort_note){0});
-}
-
-bool
-abort_runs_here (void)
-{
-  return held > 0;
 }
 
 bool

@@ -12,24 +12,35 @@ struct abort_note {
   int64_t lost_at;   /* when its answer was lost, or 0; by clock_milliseconds */
   struct block path; /* ... on this path */
   bool done, no_abort; /* it has succeeded while the reader was waiting */
+  struct block slowed; /* the path of abort_slow_down */
+  char timeout[16];    /* ... and its usual timeout; or empty */
 };
 
 /* The descriptor of the lock.  -1 with errno, which is ETIMEDOUT if another
  * sender has held the lock until UNTIL.
  */
 int abort_begin (const char *disk, int64_t until, struct abort_note *note);
-void abort_end (const char *disk, int lock, const struct abort_note *note);
+void abort_end (const char *disk, int lock, struct abort_note *note);
+
+/* LIO answers nothing in a session while it holds an abort.  The timeout of any
+ * read would end the session, and the abort's answer would be lost.  So PATH
+ * gets the abort's timeout until abort_end, or after a SIGKILL abort_tidy.
+ */
+void abort_slow_down (int lock, struct abort_note *note, struct block path);
 
 /* Note that the disk may still work on a command that was sent through PATH. */
 void abort_doubt (struct abort_note *note, struct block path);
 bool abort_is_doubted (const struct abort_note *note);
 
-/* A read of ASKED_AT has shown the peer's key, so no earlier command has run.
- */
-void abort_forget (const char *disk, int64_t asked_at);
+/* The same for the note of DISK, and only if it concerns PATH. */
+bool abort_is_doubted_on (const char *disk, struct block path);
 
-/* Does any process hold the lock?  Does a thread of this process hold one? */
+/* Clean up after a sender.  No command whose answer was lost up to ENDED still
+ * runs; that may be 0.
+ */
+void abort_tidy (const char *disk, int64_t ended);
+
+/* Does any process hold the lock? */
 bool abort_runs (const char *disk);
-bool abort_runs_here (void);
 
 #endif

@@ -1,8 +1,8 @@
 /* Sends commands to many disks at once.  A sender process has a thread for each
  * path.  A thread that waits for a dead disk keeps its process from exiting, so
  * the sender's parent keeps the time.  The sender dies with that parent: no
- * command may start after the caller has released its lock.  A sender that
- * aborts first waits for the commands in flight, and records their results.
+ * command may start after the caller has released its lock.  A sender of
+ * aborts stays until it knows that they have ended.
  */
 #include "disks/exchange.h"
 
@@ -36,6 +36,7 @@ struct job {
   struct exchange copy;
   bool alone;          /* the disk has no other path */
   atomic_bool engaged; /* the path has passed its test, and gets the change */
+  atomic_bool needed;  /* the sender stays for it, if it aborts */
   atomic_bool ended;   /* COPY has the result */
 
   /* For SPREAD_ONE, in the first job of the disk. */
@@ -120,7 +121,7 @@ try_path (struct job *job)
     outcome = exchange_protocol (exchange)->read (exchange);
   if (outcome != OUTCOME_GOOD)
     return outcome;
-  job->engaged = true;
+  job->engaged = job->needed = true;
   outcome =
       spread == SPREAD_ONE ? take_turn (job) : exchange_on_path (exchange);
   job->engaged = outcome != OUTCOME_FAILED;
@@ -134,7 +135,8 @@ persist (struct job *job)
   enum outcome outcome;
 
   exchange->tries = (struct tries){.until = batch.began + exchange->limit,
-                                   .parent = batch.parent};
+                                   .parent = batch.parent,
+                                   .aborts = abort_runs (exchange->disk)};
   while ((outcome = try_path (job)) == OUTCOME_FAILED &&
          exchange->tries.passing && !job->first->settled) {
     exchange->hung =
@@ -146,16 +148,26 @@ persist (struct job *job)
   return outcome;
 }
 
+static void
+end_job (struct job *job, enum outcome outcome)
+{
+  job->copy.outcome = outcome;
+  job->ended = true;
+  if (write (batch.bell[1], "", 1) != 1)
+    _exit (EXIT_FAILURE);
+}
+
 /* Read-only, because udev reads the partition table again when a writer closes
  * a disk.
  */
-static enum outcome
+static void
 open_and_send (struct job *job)
 {
   struct exchange *exchange = &job->copy;
   enum outcome outcome = OUTCOME_FAILED;
   int slot = await_scsi_slot (job);
   char node[DISK_PATH_SIZE];
+  bool lingers;
 
   block_node (exchange->path, node, sizeof node);
   exchange->fd = open (exchange->path.name[0] ? node : exchange->disk,
@@ -167,11 +179,20 @@ open_and_send (struct job *job)
     if (slot < 0)
       await_slot (exchange->fd, F_RDLCK);
     outcome = persist (job);
-    close (exchange->fd);
   }
+  lingers = batch.aborts && job->needed &&
+            abort_is_doubted_on (exchange->disk, exchange->path);
+  if (lingers) {
+    end_job (job, outcome);
+    exchange_linger (*exchange);
+  }
+  if (!exchange->absent)
+    close (exchange->fd);
   if (slot >= 0)
     close (slot);
-  return outcome;
+  job->needed = false;
+  if (!lingers)
+    end_job (job, outcome);
 }
 
 /* With descriptors of its own, a thread that hangs keeps no other disk open. */
@@ -179,16 +200,13 @@ static void *
 do_job (void *opaque)
 {
   struct job *job = opaque;
-  struct exchange *exchange = &job->copy;
 
   unshare (CLONE_FILES);
-  if (exchange->command != COMMAND_WRITE_BACK)
-    exchange->outcome = open_and_send (job);
-  else if (!write_cache_assume (exchange->path))
-    exchange->outcome = OUTCOME_FAILED;
-  job->ended = true;
-  if (write (batch.bell[1], "", 1) != 1)
-    _exit (EXIT_FAILURE);
+  if (job->copy.command != COMMAND_WRITE_BACK)
+    open_and_send (job);
+  else
+    end_job (job, write_cache_assume (job->copy.path) ? OUTCOME_GOOD
+                                                      : OUTCOME_FAILED);
   return NULL;
 }
 
@@ -220,8 +238,9 @@ be_sender (void)
            pthread_create (&thread, &attributes, do_job, job) != 0)
       poll (NULL, 0, SLOT_PAUSE); /* until another thread has ended */
   sigwait (&signals, &(int){0});
-  while (abort_runs_here ())
-    poll (NULL, 0, SLOT_PAUSE);
+  for (const struct job *job = batch.jobs; job < batch.end; job++)
+    while (job->needed)
+      poll (NULL, 0, SLOT_PAUSE);
   _exit (EXIT_SUCCESS);
 }
 
@@ -310,7 +329,7 @@ keep_time (const char *const *argv)
     }
   kill (sender, last_signal ());
   for (const struct job *job = batch.jobs; job < batch.end; job++)
-    all = all && job->ended;
+    all = all && job->ended && !(batch.aborts && job->needed);
   waitpid (sender, NULL, all ? 0 : WNOHANG);
   return EXIT_SUCCESS;
 }
@@ -331,7 +350,6 @@ add_jobs (struct exchange *exchange, struct job **jobs, unsigned *n)
                         .alone = paths.n == 1,
                         .turn = PTHREAD_MUTEX_INITIALIZER};
     job->copy.path = paths.at[i];
-    job->copy.outcome = OUTCOME_GOOD;
   }
   free (paths.at);
 }

@@ -92,6 +92,21 @@ block_text (struct block block, const char *file, char *text, size_t size)
   return host_line (path, text, size);
 }
 
+bool
+block_put (struct block block, const char *file, const char *text)
+{
+  char path[PATH_MAX];
+  bool done;
+  int fd;
+
+  snprintf (path, sizeof path, CLASS "/%s/%s", block.name, file);
+  if ((fd = open (path, O_WRONLY | O_CLOEXEC)) < 0)
+    return false;
+  done = write (fd, text, strlen (text)) > 0;
+  close (fd);
+  return done;
+}
+
 uint64_t
 block_number (struct block block, const char *file)
 {

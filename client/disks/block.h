@@ -39,6 +39,9 @@ void block_node (struct block block, char *path, size_t size);
 /* The first line of a file in its sysfs directory; false and empty if none. */
 bool block_text (struct block block, const char *file, char *text, size_t size);
 
+/* Write to such a file, which may wait for the disk. */
+bool block_put (struct block block, const char *file, const char *text);
+
 uint64_t block_number (struct block block, const char *file);
 
 /* The devices in "holders" or "slaves". */
@@ -96,11 +99,6 @@ int refresh_partitions (const char *const *argv);
  * if other processes have marked them all.
  */
 bool take_pile_slot (int fd, off_t first, short type);
-
-/* The kernel reads the size and cache mode of a SCSI path again, which must be
- * ready.  False if it cannot.
- */
-bool block_rescan (struct block block);
 
 /* ARGV[1] is a whole disk.  The kernel asks again for its size. */
 int refresh_size (const char *const *argv);

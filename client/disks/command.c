@@ -7,7 +7,9 @@
 #include <errno.h>
 #include <poll.h>
 
-#define PAUSE 20 /* milliseconds */
+/* Milliseconds. */
+#define PAUSE 20
+#define LINGER_PAUSE 500
 
 const struct protocol *
 exchange_protocol (const struct exchange *exchange)
@@ -199,11 +201,29 @@ preempt (struct exchange *exchange)
     snprintf (exchange->why, DISK_WHY, "no lock can be created in /run: %m");
     return OUTCOME_FAILED;
   }
+  abort_slow_down (lock, &note, exchange->path);
   outcome = abort_peer (exchange, &note);
   note.done = outcome == OUTCOME_GOOD;
   note.no_abort = exchange->no_abort;
   abort_end (exchange->disk, lock, &note);
   return outcome;
+}
+
+/* The caller may have released its lock, so the repeat is a command that
+ * changes nothing, but that a disk orders after the abort.  LIO accepts a new
+ * session only when the commands of the old one have ended.
+ */
+void
+exchange_linger (struct exchange exchange)
+{
+  while (abort_is_doubted_on (exchange.disk, exchange.path)) {
+    int64_t asked_at = clock_milliseconds ();
+
+    exchange.tries = (struct tries){.brief = true, .aborts = true};
+    if (exchange_protocol (&exchange)->renew_key (&exchange) != OUTCOME_FAILED)
+      abort_tidy (exchange.disk, asked_at);
+    poll (NULL, 0, LINGER_PAUSE);
+  }
 }
 
 /* ---- Any command ---- */
@@ -254,7 +274,7 @@ exchange_on_path (struct exchange *exchange)
   case COMMAND_TEND:
     return tend (exchange);
   case COMMAND_RESCAN:
-    return block_rescan (exchange->path)
+    return block_put (exchange->path, "device/rescan", "1")
                ? OUTCOME_GOOD
                : exchange_fail (exchange, "the kernel cannot rescan it");
   default:

@@ -125,9 +125,9 @@ void reservation_hurry (enum reservation_command command,
 /* May DISK still be aborting the peer's writes for any process of this machine,
  * alive or not?  Its keys do not tell: the peer's key goes first.  True from
  * before the command is sent until it has returned.  If its answer was lost,
- * true for five more minutes, unless a repeat is answered or a read shows the
- * peer's key.  While the command runs, other changes to the disk wait for it,
- * within their limits.  Never waits.
+ * true for five more minutes, unless that path answers again or a read shows
+ * the peer's key.  While the command runs, other changes to the disk wait for
+ * it, within their limits.  Never waits.
  */
 bool reservation_is_aborting (const struct disk *disk);
 

@@ -78,11 +78,17 @@ void batch_run (struct exchange *const *exchanges, unsigned n);
 /* command.c: carry out the command on this path. */
 enum outcome exchange_on_path (struct exchange *exchange);
 
+/* After RESERVATION_PREEMPT, if an answer was lost on this path: wait until the
+ * path answers again, for minutes.
+ */
+void exchange_linger (struct exchange exchange);
+
 /* What scsi.c and nvme.c provide. */
 struct protocol {
   enum outcome (*read) (struct exchange *); /* sets FACTS */
   enum outcome (*probe) (struct exchange *);
-  enum outcome (*add_key) (struct exchange *); /* sets NO_APTPL */
+  enum outcome (*add_key) (struct exchange *);   /* sets NO_APTPL */
+  enum outcome (*renew_key) (struct exchange *); /* a conflict without one */
   enum outcome (*reserve) (struct exchange *);
   enum outcome (*preempt) (struct exchange *, bool aborts);
   enum outcome (*clear) (struct exchange *);

@@ -184,6 +184,14 @@ add_key (struct exchange *exchange)
 }
 
 static enum outcome
+renew_key (struct exchange *exchange)
+{
+  uint64_t own = exchange->keys.own;
+
+  return change (exchange, REGISTER, REPLACE, own, own);
+}
+
+static enum outcome
 reserve (struct exchange *exchange)
 {
   return change (exchange, ACQUIRE, RESERVE, exchange->keys.own, 0);
@@ -211,6 +219,7 @@ release (struct exchange *exchange)
 const struct protocol nvme_protocol = {.read = read_state,
                                        .probe = probe,
                                        .add_key = add_key,
+                                       .renew_key = renew_key,
 
                                        .reserve = reserve,
                                        .preempt = preempt,

@@ -19,7 +19,6 @@
 /* Milliseconds. */
 #define PAUSE 10 /* times the number of the repeat */
 #define LONGEST_PAUSE 250
-#define ABORT_TIMEOUT 300000
 
 enum { /* SCSI status */
        GOOD,

@@ -9,6 +9,8 @@
 #include <linux/nvme_ioctl.h>
 #include <sys/types.h>
 
+#define ABORT_TIMEOUT 300000 /* milliseconds */
+
 #define CONFLICT "reservation conflict"
 #define NO_HOST_ID                                                             \
   "its controller has no NVMe host identifier; set one as in "                 \
@@ -34,7 +36,7 @@ struct tries {
   int64_t until; /* by clock_milliseconds; no command starts later */
   pid_t parent;  /* ... nor after this parent of the process has exited */
   bool brief;    /* a few times, since another path may work */
-  bool aborts;   /* the disk may hold it for as long as another command */
+  bool aborts;   /* it is an abort, or may wait for one: ABORT_TIMEOUT */
 
   /* The result. */
   bool lost;      /* set if a command may have run without an answer */

@@ -49,15 +49,6 @@ put (const char *path, const char *text)
 
 /* ---- Sizes ---- */
 
-bool
-block_rescan (struct block block)
-{
-  char path[PATH_MAX];
-
-  snprintf (path, sizeof path, "/sys/class/block/%s/device/rescan", block.name);
-  return put (path, "1");
-}
-
 /* Linux follows the size of an NVMe or virtio disk by itself. */
 static bool
 resize (const char *disk, struct block block)

@@ -73,9 +73,9 @@ carry_out (enum reservation_command command, struct exchange *exchanges,
       silence_begin (at->disk, SILENCE_COMMAND, began);
     else if (at->disk)
       silence_end (at->disk, SILENCE_COMMAND);
-    if (command == RESERVATION_READ && at->facts.peer &&
-        at->outcome == OUTCOME_GOOD)
-      abort_forget (at->disk, began);
+    /* With the peer's key still there, no earlier abort has run. */
+    if (at->disk && command == RESERVATION_READ && at->outcome == OUTCOME_GOOD)
+      abort_tidy (at->disk, at->facts.peer ? began : 0);
     free (at->left_out.at);
   }
   free (all.at);

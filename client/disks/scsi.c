@@ -21,7 +21,7 @@ enum {
   RESERVE_OUT
 };
 enum { READ_KEYS, READ_RESERVATION, REPORT_CAPABILITIES };
-enum { RESERVE = 1, CLEAR = 3, PREEMPT, PREEMPT_ABORT, REGISTER_IGNORE };
+enum { REGISTER, RESERVE, CLEAR = 3, PREEMPT, PREEMPT_ABORT, REGISTER_IGNORE };
 
 struct answer {
   unsigned char bytes[MOST];
@@ -158,8 +158,9 @@ static enum outcome
 change (struct exchange *exchange, unsigned action, uint64_t action_key,
         unsigned flags)
 {
-  bool registers = action == REGISTER_IGNORE;
-  uint64_t list[] = {registers ? 0 : htobe64 (exchange->keys.own),
+  bool registers = action == REGISTER || action == REGISTER_IGNORE;
+  uint64_t list[] = {action == REGISTER_IGNORE ? 0
+                                               : htobe64 (exchange->keys.own),
                      htobe64 (action_key), htobe64 ((uint64_t)flags << 24)};
   struct scsi_command command = {
       .cdb = {RESERVE_OUT, action,
@@ -193,6 +194,14 @@ add_key (struct exchange *exchange)
 }
 
 static enum outcome
+renew_key (struct exchange *exchange)
+{
+  enum outcome outcome = change (exchange, REGISTER, exchange->keys.own, APTPL);
+
+  return exchange->tries.sense == NOT_STORED ? OUTCOME_GOOD : outcome;
+}
+
+static enum outcome
 reserve (struct exchange *exchange)
 {
   return change (exchange, RESERVE, 0, 0);
@@ -214,6 +223,7 @@ clear (struct exchange *exchange)
 const struct protocol scsi_protocol = {.read = read_state,
                                        .probe = probe,
                                        .add_key = add_key,
+                                       .renew_key = renew_key,
 
                                        .reserve = reserve,
                                        .preempt = preempt,

@@ -10,7 +10,6 @@
 #include "lib/allocate.h"
 #include "lib/run.h"
 
-#include <fcntl.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/sysinfo.h>
@@ -21,32 +20,30 @@
 
 /* ---- Paths ---- */
 
-/* Unlike queue/write_cache, this file can be read while the queue is frozen. */
-static int
-open_cache_type (struct block path, int flags)
+/* Unlike queue/write_cache, this file can be read while the queue is frozen.
+ * Only a SCSI disk has it.
+ */
+static bool
+find_cache_type (struct block path, char file[NAME_MAX])
 {
   struct blocks unit = block_list (path, "device/scsi_disk");
-  char file[PATH_MAX] = "";
 
   if (unit.n > 0)
-    snprintf (file, sizeof file,
-              "/sys/class/block/%s/device/scsi_disk/%s/cache_type", path.name,
+    snprintf (file, NAME_MAX, "device/scsi_disk/%s/cache_type",
               unit.at[0].name);
   free (unit.at);
-  return open (file, flags | O_CLOEXEC);
+  return unit.n > 0;
 }
 
-/* Unknown unless it is a SCSI disk. */
 static enum tl_fact
 path_flushes (struct block path)
 {
-  int fd = open_cache_type (path, O_RDONLY);
-  char text[sizeof WRITE_BACK] = "";
-  bool known = fd >= 0 && read (fd, text, sizeof text - 1) > 0;
+  char file[NAME_MAX], text[64];
 
-  if (fd >= 0)
-    close (fd);
-  return !known ? TL_UNKNOWN : strcmp (text, WRITE_BACK) == 0 ? TL_YES : TL_NO;
+  if (!find_cache_type (path, file) ||
+      !block_text (path, file, text, sizeof text))
+    return TL_UNKNOWN;
+  return strncmp (text, WRITE_BACK, strlen (WRITE_BACK)) == 0 ? TL_YES : TL_NO;
 }
 
 static bool
@@ -76,17 +73,11 @@ write_cache_in_doubt (const char *disk)
 bool
 write_cache_assume (struct block path)
 {
-  static const char text[] = "temporary " WRITE_BACK;
-  bool done;
-  int fd;
+  char file[NAME_MAX];
 
-  if (!write_cache_denied (path))
-    return true;
-  fd = open_cache_type (path, O_WRONLY);
-  done = fd >= 0 && write (fd, text, strlen (text)) > 0;
-  if (fd >= 0)
-    close (fd);
-  return done;
+  return !write_cache_denied (path) ||
+         (find_cache_type (path, file) &&
+          block_put (path, file, "temporary " WRITE_BACK));
 }
 
 /* ---- Maps ---- */

@@ -10,6 +10,7 @@ import socket
 import stat
 import struct
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from lib import disk_layer, file_disks, pair
@@ -18,6 +19,7 @@ from lib.pair import check, contains, equal
 
 CLONE_NEWNET = 0x40000000
 CHANGE = 0x5f  # PERSISTENT RESERVE OUT
+TIMEOUT = 'sys/class/block/path0/device/timeout'
 ENTER = '''set -e
 mount --bind /dev/null "$0/dev/null"
 mount --rbind "$0/dev" /dev
@@ -192,9 +194,21 @@ def test_path_fails_in_abort():
     for runs, result in ((0, 'done'), (1, 'failed')):
         maps, disk = held_by_b()
         maps.expect('register')
-        disk.change(replies=[{'opcode': CHANGE, 'host': 15, 'runs': runs}] * 5)
-        maps.expect('preempt', result)
+        maps.write(TIMEOUT, '123')
+        disk.change(replies=[{'opcode': CHANGE, 'host': 15, 'runs': runs}],
+                    holds='a0', attention={'a1': 10 ** 6})
+        with ThreadPoolExecutor() as pool:
+            preempt = pool.submit(maps.expect, 'preempt', result)
+            pair.wait_for(lambda: ('a0', '-A') in commands(disk), 'the abort',
+                          60)
+            meanwhile = (maps.root / TIMEOUT).read_text()
+            disk.change(holds=None, faults={'a0': 2}, attention={})
+        preempt.result()
+        equal((meanwhile, (maps.root / TIMEOUT).read_text()), ('300', '123'),
+              "the path's timeout")
         equal(maps.is_aborting(), bool(runs), 'the abort may still run')
+        disk.change(faults={})
+        pair.wait_for(lambda: not maps.is_aborting(), 'the path is back', 60)
 
 
 def test_cache_mode():

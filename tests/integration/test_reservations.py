@@ -152,11 +152,14 @@ def test_lost_answers():
     check(not b.is_aborting(), 'the repeat was answered')
     for runs in (0, 1):  # and no repeat is answered
         _, b, disk = held_by_a()
-        disk.change(replies=[{'host': 1, 'runs': runs}] * 5)
+        disk.change(replies=[{**LOST, 'host': 1, 'runs': runs}]
+                    + [{**LOST, 'host': 1, 'runs': 0}] * 999)
         b.expect('preempt', 'failed')
         check(b.is_aborting(), 'the result is unknown')
         b.sees('self: own' if runs else 'peer: own peer')
         equal(b.is_aborting(), bool(runs), 'after a read')
+        disk.change(replies=[])
+        pair.wait_for(lambda: not b.is_aborting(), 'the path is back', 60)
 
 
 def test_lost_data():
