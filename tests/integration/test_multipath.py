@@ -1,4 +1,4 @@
-"""Reservations of multipath devices.  In a mount namespace, two maps have files
+"""Reservations of multipath devices.  In a mount namespace, maps have files
 as their paths.  A script stands in for the program multipathd, and a thread for
 its socket, in a network namespace of the test.
 """
@@ -19,6 +19,7 @@ from lib.pair import check, contains, equal
 
 CLONE_NEWNET = 0x40000000
 CHANGE = 0x5f  # PERSISTENT RESERVE OUT
+HELD = {'keys': {'b': KEYS['b']}, 'holder': 'b', 'type': 5}
 TIMEOUT = 'sys/class/block/path0/device/timeout'
 ENTER = '''set -e
 mount --bind /dev/null "$0/dev/null"
@@ -29,17 +30,18 @@ KEY_FILE = 'defaults {\n\treservation_key "file"\n}\n'
 
 
 class Maps(disk_layer.Side):
-    def __init__(self):
+    def __init__(self, n=2):
         pair.requires_root()
         if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
             pair.skip('no network namespace')
-        super().__init__('a', ['/dev/dm-0', '/dev/dm-1'])
+        super().__init__('a', [f'/dev/dm-{i}' for i in range(n)])
         self.root = root = Path(pair.make_directory())
         self.write('dev/null', '')
         (root / 'run').mkdir()
         (root / 'sys/dev/block').mkdir(parents=True)
-        self.paths = [file_disks.Disk(f'{root}/dev/path{i}') for i in range(4)]
-        for i in range(2):  # no driver has the major number 0
+        self.paths = [file_disks.Disk(f'{root}/dev/path{i}')
+                      for i in range(2 * n)]
+        for i in range(n):  # no driver has the major number 0
             block = f'class/block/dm-{i}'
             os.mknod(root / f'dev/dm-{i}', stat.S_IFBLK, os.makedev(0, i + 1))
             os.symlink(f'../../{block}', root / f'sys/dev/block/0:{i + 1}')
@@ -47,13 +49,13 @@ class Maps(disk_layer.Side):
             for path in (2 * i, 2 * i + 1):
                 self.write(f'sys/{block}/slaves/path{path}', '')
 
-    def one_disk(self, **state):
-        """Only the first map, whose paths are the initiators a0 and a1."""
-        disk, other = self.paths[:2]
-        self.disks.pop()
+    def join_paths(self, i, **state):
+        """The paths of map I become the initiators a0 and a1 of one disk."""
+        disk, other = self.paths[2 * i:2 * i + 2]
         os.unlink(other.scsi)
         os.symlink(os.path.basename(disk.scsi), other.scsi)
-        disk.change(paths={'path0': 'a0', 'path1': 'a1'}, **state)
+        disk.change(paths={f'path{2 * i + k}': f'a{k}' for k in (0, 1)},
+                    **state)
         return disk
 
     def listen(self, answers=True):
@@ -133,12 +135,18 @@ def test_key_file():
 
 
 def held_by_b():
-    maps = Maps()
-    return maps, maps.one_disk(keys={'b': KEYS['b']}, holder='b', type=5)
+    maps = Maps(1)
+    return maps, maps.join_paths(0, **HELD)
 
 
 def commands(disk):
     return [(who, option) for who, option, _ in disk.state()['commands']]
+
+
+def register_both(maps, disk):
+    """A path that is half a second late is left to multipathd."""
+    pair.wait_for(lambda: maps.send('register')[0]['result'] == 'done'
+                  and {'a0', 'a1'} <= set(disk.state()['keys']), 'the keys', 60)
 
 
 def test_fence():
@@ -146,17 +154,35 @@ def test_fence():
         maps, disk = held_by_b()
         requests = maps.listen()
         disk.change(aptpl=aptpl)
-        for command in ('register', 'preempt', 'reserve', 'reserve'):
+        register_both(maps, disk)
+        for command in ('preempt', 'reserve', 'reserve'):
             maps.expect(command)
         equal(disk.state()['keys'], {'a0': KEYS['a'], 'a1': KEYS['a']}, 'keys')
         check(not maps.is_aborting(), 'the abort has ended')
         equal([option for _, option in commands(disk)].count('-A'), 1, 'aborts')
-        maps.send('tend')
-        equal(requests, [f'setprkey map dm-0 key {KEYS["a"]:#x}'
-                         + ':aptpl' * aptpl, 'setprstatus map dm-0'] * 2,
-              'requests to multipathd')
+        key = f'{KEYS["a"]:#x}' + ':aptpl' * aptpl
+        for command in ('register', 'tend'):
+            requests.clear()
+            pair.wait_for(lambda: maps.send(command) is not None and
+                          'setprstatus map dm-0' in requests, command, 60)
+            equal(set(requests), {f'setprkey map dm-0 key {key}',
+                                  'setprstatus map dm-0'}, 'the requests')
         maps.expect('clear')
         maps.sees('none:')
+
+
+def test_many():
+    """The steps of a takeover start no program."""
+    maps = Maps(240)
+    disks = [maps.join_paths(i, **HELD) for i in range(240)]
+    requests, times, before = maps.listen(), [], sum(os.times()[2:4])
+    for command in ('register', 'read', 'preempt', 'read'):
+        maps.expect(command)
+        times.append(maps.milliseconds)
+    print(f'  240 maps are fenced in {sum(times)} ms {times}, with'
+          f' {sum(os.times()[2:4]) - before:.2f} s of CPU')
+    check(not any(disk.accepts_writes('b') for disk in disks), 'b is fenced')
+    check(requests, 'multipathd is told')
 
 
 def test_silent_multipathd():
@@ -185,7 +211,8 @@ def test_path_without_key():
     for path in ('a0', 'a1'):
         maps, disk = held_by_b()
         disk.change(keys={'b': KEYS['b'], path: KEYS['a']})
-        maps.expect('preempt')
+        pair.wait_for(lambda: maps.send('preempt')[0]['result'] == 'done',
+                      'the preemption', 60)
         equal(disk.state()['holder'], path, 'the holder')
 
 
@@ -193,7 +220,7 @@ def test_path_fails_in_abort():
     """The conflict on the other path does not prove the end of the abort."""
     for runs, result in ((0, 'done'), (1, 'failed')):
         maps, disk = held_by_b()
-        maps.expect('register')
+        register_both(maps, disk)
         maps.write(TIMEOUT, '123')
         disk.change(replies=[{'opcode': CHANGE, 'host': 15, 'runs': runs}],
                     holds='a0', attention={'a1': 10 ** 6})
@@ -214,8 +241,8 @@ def test_path_fails_in_abort():
 def test_cache_mode():
     """A path that is down gets the mode of the other one, without a rescan."""
     for command in ('register', 'tend'):
-        maps = Maps()
-        maps.one_disk(faults={'a1': 2}, keys={'a0': KEYS['a']})
+        maps = Maps(1)
+        maps.join_paths(0, faults={'a1': 2}, keys={'a0': KEYS['a']})
         mode = 'sys/class/block/path{}/device/scsi_disk/0:0:0:0/cache_type'
         rescan = 'sys/class/block/path1/device/rescan'
         maps.write(mode.format(0), 'write back\n')
@@ -243,6 +270,6 @@ def test_no_multipathd():
 
 
 if __name__ == '__main__':
-    pair.main(test_paths, test_pile, test_key_file, test_fence,
+    pair.main(test_paths, test_pile, test_key_file, test_fence, test_many,
               test_silent_multipathd, test_one_bad_path, test_path_without_key,
               test_path_fails_in_abort, test_cache_mode, test_no_multipathd)
