@@ -53,6 +53,7 @@ endforeach
 
 # One guest with the kernel of array-kernel, whose targets are the disks.
 foreach name, what : {
+  'disk_paths': ['disk_paths', 'paths'],
   'late_write_lio': ['late_write', 'lio'],
   'late_write_nvmet': ['late_write', 'nvmet'],
   'targets': ['targets', 'targets'],
