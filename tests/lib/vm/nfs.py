@@ -73,9 +73,12 @@ touch /tmp/$1.ready; exec sleep 100000'''.format(address=ADDRESS,
         must be named in the status, and is then expired by hand."""
         self.client.wait('ls /tmp/idle.ready /tmp/vanished.ready')
         if self.holds_lock:
-            server.wait('grep "^status: court" /proc/fs/nfsd/clients/*/info')
-            server.wait(f'twinlog status {storage.VOLUME} | grep -F'
-                        ' "silent lock holders: vanished at 192.0.2.22)"', 120)
+            # Linux itself drops a silent client if memory is short.
+            infos = '/proc/fs/nfsd/clients/*/info'
+            gone = f'! grep vanished {infos}'
+            server.wait(f'grep -x "status: courtesy" {infos} || {gone}')
+            server.wait(f'twinlog status {storage.VOLUME} | grep -F "silent'
+                        f' lock holders: vanished at 192.0.2.22)" || {gone}')
             server.run(printed.examples('twinlog-nfs', 'Silent clients')[1])
             self.holds_lock = False
         server.wait(f'grep idle {state}/nfsv4-clients && ! grep vanished'
