@@ -5,7 +5,7 @@ machine d, at 10.0.1.4 on the storage network, and have a fixed set of LUNs.
 import os
 
 from lib import pair, reservation_checks
-from lib.vm import machines, scsi, targets
+from lib.vm import scsi, targets
 
 ADDRESS = '10.0.1.4'
 CONNECT = '''[Unit]
@@ -27,12 +27,8 @@ WantedBy=sysinit.target
 '''
 
 
-class Machine(machines.Machine):
+class Machine(targets.Machine):
 
-    kernel = 'array.vmlinuz'
-    initrd = 'array.initrd'
-    cpu = machines.CHEAP_CPU
-    kernel_options = machines.CHEAP_OPTIONS
     network = 'storage'
 
     def make_disk(self):

@@ -68,12 +68,8 @@ echo "export TWINLOG_SYSROOT=$PWD TMPDIR=$PWD/tmp PATH=$PWD/bin:$PATH" \
 '''
 
 
-class Guest(machines.Machine):
+class Guest(targets.Machine):
 
-    kernel = 'array.vmlinuz'
-    initrd = 'array.initrd'
-    cpu = machines.CHEAP_CPU
-    kernel_options = machines.CHEAP_OPTIONS
     disks = pairs = 0
 
     def put(self, file, path):

@@ -7,7 +7,7 @@ STORES, a dictionary from the number of a LUN or namespace to a block device.
 import os
 
 from lib import pair
-from lib.vm import scsi
+from lib.vm import machines, scsi
 
 BUILDER = os.path.join(pair.SOURCE, 'tests/vm/array-kernel')
 LIO, NVMET = '/sys/kernel/config/target', '/sys/kernel/config/nvmet'
@@ -21,6 +21,16 @@ def build(lab):
     """array.vmlinuz and array.initrd, in the lab's directory."""
     built = pair.run([BUILDER, lab.directory], timeout=3600)
     pair.check(built.returncode == 0, f'{BUILDER}: {built.stderr.strip()}')
+
+
+class Machine(machines.Machine):
+
+    kernel = 'array.vmlinuz'
+    initrd = 'array.initrd'
+    cpu = machines.CHEAP_CPU
+    # With high resolution, this kernel programs the emulated timer at each
+    # context switch.
+    kernel_options = machines.CHEAP_OPTIONS + ' highres=off'
 
 
 def iqn(name):
