@@ -35,9 +35,10 @@ mark_holds_writes (const struct tl_core *c)
 static bool
 is_sealed (const struct tl_core *c)
 {
-  return c->config.seals && (c->record.view.mark.kind == TL_MARK_DRAINED ||
-                             (c->agree.stage != STAGE_IDLE &&
-                              c->agree.view.mark.kind == TL_MARK_DRAINED));
+  return c->config.seals &&
+         (c->record.view.mark.kind == TL_MARK_DRAINED ||
+          (c->agree.stage != STAGE_IDLE && c->agree.kind == KIND_MARK &&
+           c->agree.view.mark.kind == TL_MARK_DRAINED));
 }
 
 bool

@@ -62,6 +62,23 @@ START_TEST (sealed_volume_refuses_writes)
 }
 END_TEST
 
+/* The agreement keeps the view of a mark that has failed. */
+START_TEST (failed_mark_seals_nothing)
+{
+  cluster_init (&c, TL_POLICY_ARBITER);
+  c.extra.seals = true;
+  cluster_create (&c);
+  c.fail_stores = 1;
+  ck_assert_int_eq (drain (0), TL_FAILED);
+  c.fail_stores = 0;
+  pass_seconds (1);
+  c.hold_stores = 1;
+  ck_assert_int_eq (give (0, TL_CMD_SWITCHOVER, 0, 0), -1);
+  ck_assert (!status_of (0)->sealed);
+  cluster_free (&c);
+}
+END_TEST
+
 START_TEST (write_after_the_look_refuses)
 {
   uint64_t stamp;
@@ -252,7 +269,8 @@ END_TEST
 
 UNIT_MAIN ("mark", no_mark_beside_a_change_of_arbiter,
            write_withdraws_the_mark_first, sealed_volume_refuses_writes,
-           write_after_the_look_refuses, undrain_by_command, needs_an_arbiter,
-           mark_in_doubt_holds_writes, proposal_that_may_be_stored_holds_writes,
-           mark_outlasts_other_views, old_arbiter_keeps_no_mark_unasked,
+           failed_mark_seals_nothing, write_after_the_look_refuses,
+           undrain_by_command, needs_an_arbiter, mark_in_doubt_holds_writes,
+           proposal_that_may_be_stored_holds_writes, mark_outlasts_other_views,
+           old_arbiter_keeps_no_mark_unasked,
            earlier_release_is_no_member_under_a_mark, malformed_marks)
