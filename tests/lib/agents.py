@@ -294,7 +294,7 @@ class Site:
 
     def settle(self, active):
         """ACTIVE serves, the other machine could take over, and with
-        takeover=on only ACTIVE can write to the disks.
+        takeover=on only ACTIVE can write to the disks that work.
         """
         active.serves()
         self.pair.wait_complete(active.node, WAIT)
@@ -304,11 +304,13 @@ class Site:
                 machine.knows_the_disks()
         reserves = active.node.get('takeover') == 'reservation'
         holder = active.name if reserves else None
-        pair.wait_for(
-            lambda: self.holders() == {holder} and not (reserves and any(
-                disk.accepts_writes(self.other(active).name)
-                for disk in self.disks)),
-            f'the disks are reserved by {holder}', WAIT)
+
+        def is_settled(disk):
+            state = disk.state()
+            return state['faults'] or (state['holder'] == holder and not (
+                reserves and self.other(active).name in state['keys']))
+        pair.wait_for(lambda: all(map(is_settled, self.disks)),
+                      f'the disks are reserved by {holder}', WAIT)
 
     def stop(self):
         for machine in self.nodes:
