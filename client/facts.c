@@ -99,6 +99,7 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
     if (status_says (node, "policy", tl_policy_name (p)))
       facts->policy = p;
   tl_mark_parse (mark, &facts->mark);
+  tl_decimal_parse (json_object_get (mark, "renewals"), &facts->mark.renewals);
   tl_decimal_parse (json_object_get (mark, "stamp"), &facts->stamp);
   add_earlier_facts (node, facts);
 }

@@ -252,6 +252,11 @@ keys_look (struct watcher *w)
     look_for_gap (w);
   if (t->node.connected)
     w->evict_at = w->evict_pause = 0;
+  if (t->node.connected || t->node.mark.renewals != w->renewals ||
+      !w->renewed_at)
+    w->renewed_at = w->now;
+  w->renewals = t->node.mark.renewals;
+  t->unrenewed_for = (uint64_t)(w->now - w->renewed_at) * 1000;
   t->evicted = w->now < w->evict_at;
   t->may_announce = w->now >= w->holder.announce_at;
   /* The standby has had its key until now. */

@@ -106,6 +106,8 @@ struct watcher {
   enum tl_fact peer_needs_key;
   struct holder holder;
   int64_t evict_at, evict_pause; /* while the peer is disconnected */
+  uint64_t renewals;             /* of the mark, since RENEWED_AT */
+  int64_t renewed_at;
   int64_t release_at;
   int64_t link_down_since;
   bool link_was_up;

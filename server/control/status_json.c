@@ -54,6 +54,8 @@ mark_json (const struct tl_status *status)
       json_pack ("{s:b, s:b, s:o, s:b}", "drained", status->drained, "sealed",
                  status->sealed, "stamp", tl_decimal_json (status->stamp),
                  "peer-is-earlier", status->peer_is_earlier));
+  json_object_set_new (json, "renewals",
+                       tl_decimal_json (status->mark.renewals));
   return json;
 }
 

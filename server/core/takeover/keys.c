@@ -5,6 +5,9 @@
  */
 #include "rules.h"
 
+/* Three renewals of W5, and less than a node waits before it succeeds. */
+#define UNRENEWED (6 * TL_SECOND_US)
+
 static bool
 is_held (const struct tl_leaf *leaf)
 {
@@ -19,7 +22,9 @@ may_be_held (const struct tl_leaf *leaf)
 
 /* ---- F5: a machine without the pool ---- */
 
-/* The arbiter may be on the reserved disks, and a swap writes to it. */
+/* The arbiter may be on the reserved disks, and a swap writes to it.  The key
+ * should precede the swap, whose failure delays the takeover.
+ */
 static bool
 may_swap (const struct tl_takeover *t)
 {
@@ -30,7 +35,10 @@ may_swap (const struct tl_takeover *t)
     return true;
   if (node->connected)
     return !peer_serves (node);
-  return node->may_promote || node->may_promote_unknown;
+  if (is_marked (node) && t->unrenewed_for >= UNRENEWED)
+    return true;
+  return node->disk == TL_DISK_CONSISTENT || node->disk == TL_DISK_UPTODATE ||
+         node->may_promote || node->may_promote_unknown;
 }
 
 bool

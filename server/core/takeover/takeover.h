@@ -225,9 +225,10 @@ struct tl_takeover {
    * unless tl_takeover_would_hold, and the second unless ADMITTED.
    */
   uint64_t announced, admits;
-  bool evicted;      /* F5: it has recently removed a disconnected peer's key */
-  bool may_announce; /* no recent try has failed */
-  bool registering;  /* a registration that was given up may yet arrive */
+  bool evicted; /* F5: it has recently removed a disconnected peer's key */
+  uint64_t unrenewed_for; /* F5: disconnected, with the same mark.renewals */
+  bool may_announce;      /* no recent try has failed */
+  bool registering;       /* a registration that was given up may yet arrive */
   bool due;          /* the worker has not served everything, and may try */
   bool serving;      /* the services were started, and not withdrawn */
   uint64_t lost_for; /* tl_takeover_lost has not been TL_NO */

@@ -149,7 +149,7 @@ struct machine {
 
   /* In the RAM of its watcher. */
   struct tl_listing listing;
-  uint64_t announced, admits, peer_lacked_in[POOLS];
+  uint64_t renewals, renewed_at, announced, admits, peer_lacked_in[POOLS];
   bool identified[POOLS];
   unsigned scanned[POOLS]; /* the disks that its last useful scan found */
   enum tl_fact ready;      /* by its last inspection ... */

@@ -15,6 +15,10 @@ keys_observe (struct sim *sim, struct machine *machine,
   facts->announced = machine->announced;
   facts->admits = machine->admits;
   facts->may_announce = true;
+  if (facts->node.connected || facts->node.mark.renewals != machine->renewals)
+    machine->renewed_at = sim->now;
+  machine->renewals = facts->node.mark.renewals;
+  facts->unrenewed_for = sim->now - machine->renewed_at; /* the nodes' clock */
   for (unsigned p = 0; p < facts->n_pools; p++) {
     struct tl_pool_facts *pool = &facts->pools[p];
 

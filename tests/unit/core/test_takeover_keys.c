@@ -70,6 +70,21 @@ START_TEST (registers_for_the_arbiter)
 }
 END_TEST
 
+/* While it asks, a node says that it may not be promoted. */
+START_TEST (registers_before_the_swap)
+{
+  watch (secondary_alone (), TL_POOL_AWAY);
+  t.node.may_promote_unknown = false;
+  next_is (GIVE_BACK);
+
+  watch (marked (empty_alone (), TL_MARK_DRAINED), TL_POOL_AWAY);
+  t.unrenewed_for = 3 * TL_SECOND_US;
+  next_is (WAIT);
+  t.unrenewed_for = 6 * TL_SECOND_US;
+  next_is (GIVE_BACK);
+}
+END_TEST
+
 /* One reserved disk does not fence a Primary, nor does it register there. */
 START_TEST (never_registers_with_the_pool)
 {
@@ -311,9 +326,10 @@ START_TEST (keeps_disks_for_a_takeover)
 END_TEST
 
 UNIT_MAIN ("takeover_keys", standby_has_no_key, registers_for_the_arbiter,
-           never_registers_with_the_pool, registers_first_after_a_handover,
-           failover_registers_first, evicts_a_key_without_a_use,
-           releases_what_fences_nobody, import_by_hand,
-           holds_only_when_admitted, announces_only_in_a_healthy_pair,
-           admits_without_a_pool, admission_needs_evidence,
-           release_needs_evidence, keeps_disks_for_a_takeover)
+           registers_before_the_swap, never_registers_with_the_pool,
+           registers_first_after_a_handover, failover_registers_first,
+           evicts_a_key_without_a_use, releases_what_fences_nobody,
+           import_by_hand, holds_only_when_admitted,
+           announces_only_in_a_healthy_pair, admits_without_a_pool,
+           admission_needs_evidence, release_needs_evidence,
+           keeps_disks_for_a_takeover)
