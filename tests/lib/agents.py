@@ -304,11 +304,13 @@ class Site:
                 machine.knows_the_disks()
         reserves = active.node.get('takeover') == 'reservation'
         holder = active.name if reserves else None
+        standby = self.other(active)
 
         def is_settled(disk):
             state = disk.state()
-            return state['faults'] or (state['holder'] == holder and not (
-                reserves and self.other(active).name in state['keys']))
+            return state['faults'] or (state['holder'] == holder and (
+                not reserves or standby.name not in state['keys']
+                or standby.node.get('arbiter-answers') is False))  # F5
         pair.wait_for(lambda: all(map(is_settled, self.disks)),
                       f'the disks are reserved by {holder}', WAIT)
 

@@ -39,7 +39,10 @@ fi
 pwd >"$TWINLOG_SYSROOT/mounted"
 [ -e dropped ] && [ ! -e logged ] || rm -f unreplayed dropped logged
 '''
-SYNC = '#!/bin/sh\n: >"$(cat "$TWINLOG_SYSROOT/mounted")/logged"\n'
+SYNC = '''#!/bin/sh
+[ "$*" = /tmp ] || exec /bin/sync "$@"  # the arbiter's
+: >"$(cat "$TWINLOG_SYSROOT/mounted")/logged"
+'''
 
 
 class Datasets:
