@@ -62,6 +62,8 @@ def test_other_name():
     pair.stays(lambda: not site.b.has(), 2, 'b waits')
     (site.a.root / 'fail-status').unlink()
     site.a.verdict()
+    pair.wait_for(lambda: site.b.told('power'), 'the power command', WAIT)
+    site.a.power_cut()
     site.b.serves()
     told = site.b.read('told')
     check(0 <= told.find('power') < told.find('zpool import'), told)

@@ -67,7 +67,9 @@ def open_all(pool, may_miss):
         return
     leaves = load()
     for leaf in of(pool, leaves):
-        if leaf['state'] not in ('OFFLINE', 'FAULTED') or leaf.get('temporary'):
+        # Of the faults, only that of offline -f outlasts an import.
+        lasts = leaf['state'] == 'OFFLINE' or 'below' in leaf
+        if not lasts or leaf.get('temporary'):
             reopen(leaf)
         if leaf['state'] == 'UNAVAIL' and not may_miss:
             sys.exit('cannot import: one or more devices is currently '
