@@ -22,6 +22,12 @@ def drain(node):
         'pools': ['1']})['status'] == DONE, 'the volume is drained')
 
 
+def undrain(node):
+    """As the agent does before it brings the log back."""
+    pair.wait_for(lambda: node.ask({'command': 'undrain'})['status'] == DONE,
+                  'the volume takes writes')
+
+
 def restart(node, size):
     node.terminate()
     node.parameters['size'] = size
@@ -39,6 +45,7 @@ def resize(both, size):
     for own in (False, True):
         equal(both.a.connect(own).get_size(), size, 'size of the export')
     check(both.a.connect().pread(size, 0) == bytes(size), 'the volume is blank')
+    undrain(both.a)
     spooled.write(both.a, b'2', size // BLOCK - 1)
     both.a.twinlog('verify', expect=DONE)
     spooled.catch_up(both)
@@ -131,6 +138,7 @@ def test_mark_removed_meanwhile():
     drain(both.a)
     pair.wait_for(lambda: both.b.get('mark')['drained'], 'b has the mark')
     both.b.terminate()
+    undrain(both.a)
     spooled.write(both.a, b'2')
     keeps_size(both.b.start(size=LARGER), 'not drained')
     both.wait_complete(both.a)
