@@ -8,8 +8,8 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-#define GRACE 500 /* milliseconds for a silent path, if another has answered   \
-                   */
+/* Milliseconds for a silent path, if another has answered. */
+#define GRACE 500
 
 /* An exchange on one path.  The jobs of a disk are adjacent. */
 struct job {
