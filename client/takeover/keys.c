@@ -158,10 +158,10 @@ act_locked (struct watcher *w, struct tl_decision decision)
   }
   if (decision.step == TL_STEP_GIVE_BACK)
     m->pools[decision.pool].registered_at = w->now;
-  if (decision.step == TL_STEP_EVICT && !m->facts.node.connected &&
-      decision.pool + 1 == m->facts.n_pools)
-    w->evict_at = back_off (&w->evict_pause);
   forget_keys (&m->pool_facts[decision.pool]);
+  if (decision.step == TL_STEP_EVICT && !m->facts.node.connected &&
+      tl_takeover_next (&m->facts).step != TL_STEP_EVICT)
+    w->evict_at = back_off (&w->evict_pause);
   w->keys_are_new = false;
   w->keys_at = clock_milliseconds () + pause;
 }
@@ -207,26 +207,25 @@ look_for_gap (struct watcher *w)
 {
   const struct machine *m = w->m;
   struct holder *h = &w->holder;
-  unsigned before = h->unreserved;
+  unsigned before = h->held;
 
   h->gap[0] = '\0';
   h->gap_matters = false;
-  h->unreserved = 0;
+  h->held = 0;
   for (unsigned p = 0; p < m->facts.n_pools; p++)
     for (unsigned i = 0; i < m->pools[p].is.n; i++) {
       const struct tl_leaf *leaf = &m->pools[p].is.leaves[i];
 
-      if (m->pool_facts[p].place != TL_POOL_HERE || !leaf->read ||
-          leaf->keys.holder == TL_HOLDER_SELF)
+      if (m->pool_facts[p].place != TL_POOL_HERE || !leaf->read)
         continue;
-      h->unreserved += tl_takeover_is_unreserved (leaf);
-      if (h->gap_matters)
+      h->held += leaf->keys.holder == TL_HOLDER_SELF;
+      if (leaf->keys.holder == TL_HOLDER_SELF || h->gap_matters)
         continue;
       memcpy (h->gap, m->pools[p].is.disks[i].whole, sizeof h->gap);
       h->gap_matters = leaf->needed > 0 && tl_takeover_is_unreserved (leaf);
       h->gap_is_foreign = leaf->keys.holder != TL_HOLDER_NONE;
     }
-  if (h->unreserved < before) {
+  if (h->held > before) {
     h->announce_at = h->pause = 0;
     h->why[0] = '\0';
   }

@@ -56,7 +56,7 @@ struct holder {
   bool gap_matters;         /* ... with data, and free to be reserved */
   bool gap_is_foreign;      /* ... or reserved by another machine */
   char why[DISK_WHY];       /* it cannot be reserved */
-  unsigned unreserved;      /* disks */
+  unsigned held;            /* disks inside of it */
   int64_t announce_at, pause, registering_until;
 };
 
