@@ -198,6 +198,8 @@ renew_key (struct exchange *exchange)
 {
   enum outcome outcome = change (exchange, REGISTER, exchange->keys.own, APTPL);
 
+  if (outcome == OUTCOME_ILLEGAL)
+    outcome = change (exchange, REGISTER, exchange->keys.own, 0);
   return exchange->tries.sense == NOT_STORED ? OUTCOME_GOOD : outcome;
 }
 
