@@ -172,7 +172,7 @@ def test_fence():
 
 
 def test_many():
-    """The steps of a takeover start no program."""
+    """The steps of a takeover on 240 maps."""
     maps = Maps(240)
     disks = [maps.join_paths(i, **HELD) for i in range(240)]
     requests, times, before = maps.listen(), [], sum(os.times()[2:4])

@@ -114,10 +114,11 @@ def test_unmounted():
 
 def test_checkpoint():
     site = new_site()
-    site.a.run('echo >/tank/data/file && sync /tank/data/file &&'
-               ' zpool checkpoint tank')
+    site.a.run('zpool checkpoint tank && echo kept >/tank/data/file &&'
+               ' sync /tank/data/file')
     active = power_off(site, [site.nodes])
-    power_off(site, [[site.other(active)], [active]])
+    active = power_off(site, [[site.other(active)], [active]])
+    active.run('grep -x kept /tank/data/file')
 
 
 def test_lost_log():
