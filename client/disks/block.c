@@ -93,18 +93,23 @@ block_text (struct block block, const char *file, char *text, size_t size)
 }
 
 bool
+sysfs_put (const char *path, const char *text)
+{
+  int fd = open (path, O_WRONLY | O_CLOEXEC);
+  bool done = fd != -1 && write (fd, text, strlen (text)) > 0;
+
+  if (fd != -1)
+    close (fd);
+  return done;
+}
+
+bool
 block_put (struct block block, const char *file, const char *text)
 {
   char path[PATH_MAX];
-  bool done;
-  int fd;
 
   snprintf (path, sizeof path, CLASS "/%s/%s", block.name, file);
-  if ((fd = open (path, O_WRONLY | O_CLOEXEC)) < 0)
-    return false;
-  done = write (fd, text, strlen (text)) > 0;
-  close (fd);
-  return done;
+  return sysfs_put (path, text);
 }
 
 uint64_t

@@ -39,8 +39,9 @@ void block_node (struct block block, char *path, size_t size);
 /* The first line of a file in its sysfs directory; false and empty if none. */
 bool block_text (struct block block, const char *file, char *text, size_t size);
 
-/* Write to such a file, which may wait for the disk. */
+/* Write to such a file, or to any PATH in sysfs.  That may wait for a disk. */
 bool block_put (struct block block, const char *file, const char *text);
+bool sysfs_put (const char *path, const char *text);
 
 uint64_t block_number (struct block block, const char *file);
 

@@ -220,7 +220,6 @@ const struct protocol nvme_protocol = {.read = read_state,
                                        .probe = probe,
                                        .add_key = add_key,
                                        .renew_key = renew_key,
-
                                        .reserve = reserve,
                                        .preempt = preempt,
                                        .clear = clear,

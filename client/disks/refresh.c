@@ -36,17 +36,6 @@ fill (int fd, uint64_t offset)
   return pread (fd, buffer, sizeof buffer, (off_t)offset) == sizeof buffer;
 }
 
-static bool
-put (const char *path, const char *text)
-{
-  int fd = open (path, O_WRONLY | O_CLOEXEC);
-  bool done = fd != -1 && write (fd, text, strlen (text)) > 0;
-
-  if (fd != -1)
-    close (fd);
-  return done;
-}
-
 /* ---- Sizes ---- */
 
 /* Linux follows the size of an NVMe or virtio disk by itself. */
@@ -254,7 +243,7 @@ scan_adapter (struct block block, uint64_t *scanned)
       return;
   *scanned = host + UINT64_C (1);
   snprintf (path, sizeof path, "/sys/class/scsi_host/host%u/scan", host);
-  put (path, "- - -");
+  sysfs_put (path, "- - -");
 }
 
 int

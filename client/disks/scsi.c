@@ -226,7 +226,6 @@ const struct protocol scsi_protocol = {.read = read_state,
                                        .probe = probe,
                                        .add_key = add_key,
                                        .renew_key = renew_key,
-
                                        .reserve = reserve,
                                        .preempt = preempt,
                                        .clear = clear};
