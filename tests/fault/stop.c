@@ -201,7 +201,9 @@ read (int fd, void *bytes, size_t n)
   return result;
 }
 
-/* ... and this is how the node does so on its own NBD socket. */
+/* ... and this is how the node does so on its own NBD socket.  It also reads
+ * the mirror this way when it wants a timestamp: on a quiet link, every time.
+ */
 EXPORT ssize_t
 recvmsg (int fd, struct msghdr *message, int flags)
 {
@@ -211,7 +213,9 @@ recvmsg (int fd, struct msghdr *message, int flags)
   if (!real)
     real = dlsym (RTLD_NEXT, "recvmsg");
   result = real (fd, message, flags);
-  if (result > 0 && family (fd) == AF_UNIX)
+  if (result > 0 && of_mirror (fd))
+    come_to ("heard");
+  else if (result > 0 && family (fd) == AF_UNIX)
     come_to ("asked");
   return result;
 }
