@@ -28,6 +28,28 @@ START_TEST (other_file_systems_fail)
 }
 END_TEST
 
+static bool
+is_log (enum tl_content content, enum tl_automation own,
+        enum tl_automation peer)
+{
+  return tl_hold_is_log (
+      &(struct tl_hold_facts){.content = content, .own = own, .peer = peer});
+}
+
+START_TEST (evidence_of_a_log)
+{
+  enum tl_automation none = TL_AUTOMATION_NONE, pools = TL_AUTOMATION_POOLS;
+
+  ck_assert (is_log (TL_CONTENT_ZFS, none, none));
+  ck_assert (is_log (TL_CONTENT_OTHER, TL_AUTOMATION_TAKEOVER, none));
+  ck_assert (is_log (TL_CONTENT_UNKNOWN, pools, none));
+  ck_assert (is_log (TL_CONTENT_UNKNOWN, none, pools));
+  ck_assert (!is_log (TL_CONTENT_OTHER, pools, pools));
+  ck_assert (!is_log (TL_CONTENT_UNKNOWN, none, none));
+  ck_assert (!is_log (TL_CONTENT_UNKNOWN, none, TL_AUTOMATION_UNKNOWN));
+}
+END_TEST
+
 START_TEST (unknown_peer_may_take_over)
 {
   pair_with ((struct tl_hold_facts){.peer = TL_AUTOMATION_UNKNOWN}, false);
@@ -90,6 +112,6 @@ START_TEST (freeze_beside_an_explicit_error)
 }
 END_TEST
 
-UNIT_MAIN ("hold", other_file_systems_fail, unknown_peer_may_take_over,
-           late_spool_fails_nothing, failed_spool_needs_the_peer,
-           freeze_beside_an_explicit_error)
+UNIT_MAIN ("hold", other_file_systems_fail, evidence_of_a_log,
+           unknown_peer_may_take_over, late_spool_fails_nothing,
+           failed_spool_needs_the_peer, freeze_beside_an_explicit_error)
