@@ -91,15 +91,21 @@ has_ailing_pool (const struct sim *sim, const struct machine *machine)
   return false;
 }
 
-/* The other machine may have crashed since its report. */
+/* The other machine may have crashed since its report.  Of two imports, the one
+ * of the newer view is rightful.
+ */
 static bool
 has_second_import (struct sim *sim, const struct machine *machine)
 {
-  for (unsigned p = 0; p < sim->machines.n_pools; p++)
-    if (machine->imports[p].place != TL_POOL_AWAY &&
-        (machine->imports[p].stale || machine->imports[p].txg == 0 ||
-         machine_peer (sim, machine)->imports[p].place != TL_POOL_AWAY))
+  for (unsigned p = 0; p < sim->machines.n_pools; p++) {
+    const struct import *own = &machine->imports[p];
+    const struct import *other = &machine_peer (sim, machine)->imports[p];
+
+    if (own->place != TL_POOL_AWAY &&
+        (own->stale || own->txg == 0 ||
+         (other->place != TL_POOL_AWAY && other->view >= own->view)))
       return true;
+  }
   return false;
 }
 
