@@ -176,9 +176,12 @@ add_configured (const struct search *s, json_t *lacking)
   struct share preset = {0}, share = {0}, *current = &preset;
   char word[8];
 
-  if (run_one (&run) == RUN_HUNG)
-    acks_add (s, "Samba's shares are unknown, because testparm is too slow; "
-                 "give their datasets sync=always");
+  /* Samba's server needs the package with testparm; its clients do not. */
+  if (run_one (&run) != 0 && run.status != RUN_MISSING)
+    acks_add (s,
+              "Samba's shares are unknown, because testparm %s; "
+              "give their datasets sync=always",
+              run.status == RUN_HUNG ? "is too slow" : "fails");
   for (char *rest = run.output, *line; (line = strsep (&rest, "\n"));)
     if (line[0] == '[' && strcasecmp (line, "[global]") != 0) {
       add_share (s, &share, lacking);

@@ -108,7 +108,7 @@ read_files (struct reader *r, const char *pattern, unsigned depth)
  * come in this order: tgt_target_show_all in usr/target.c.
  */
 static void
-add_running (json_t *luns)
+add_running (const struct search *s, json_t *luns)
 {
   struct run run = {.argv =
                         WORDS ("tgtadm", "--mode", "target", "--op", "show"),
@@ -117,7 +117,10 @@ add_running (json_t *luns)
   char readonly[8] = "", type[16] = "", path[PATH_MAX] = "";
   const char *flags;
 
-  run_one (&run);
+  /* It fails if tgtd has stopped and left its socket. */
+  if (run_one (&run) == RUN_HUNG)
+    acks_add (s, "tgt's LUNs are unknown, because tgtadm is too slow; give "
+                 "each backing-store write-cache off");
   for (char *rest = run.output, *line; (line = strsep (&rest, "\n"));) {
     sscanf (line, " Readonly: %7s", readonly);
     sscanf (line, " Backing store type: %15s", type);
@@ -170,7 +173,7 @@ acks_of_tgt (const struct search *s)
   read_files (&r, "targets.conf", 0);
   end_target (&r);
   if (access (host_path ("/var/run/tgtd/socket.0"), F_OK) == 0)
-    add_running (r.luns);
+    add_running (s, r.luns);
   json_object_foreach (r.luns, path, lun)
     judge (s, path, lun);
   json_decref (r.luns);

@@ -131,6 +131,9 @@ printf '[safe]\\n\\tpath = /tank/safe\\n'
     names(b, *(f'Samba exports tank/{name} with a write cache; run zfs set'
                f' sync=always tank/{name}'
                for name in ('home', 'safe/x', 'user', 'smb')))
+    a.write('bin/testparm', '#!/bin/sh\nexit 1\n')
+    names(b, "Samba's shares are unknown, because testparm fails",
+          'Samba exports tank/user', 'Samba exports tank/smb')
 
 
 def test_targets():
