@@ -6,11 +6,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <poll.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define FILES "/run/twinlog.abort."
 #define DOUBT 300000 /* milliseconds */
 #define PAUSE 20     /* milliseconds */
 
@@ -18,7 +20,7 @@
 static const char *
 lock_file (const char *disk)
 {
-  return host_path ("/run/twinlog.abort.%s", block_identity (disk).name);
+  return host_path (FILES "%s", block_identity (disk).name);
 }
 
 static void
@@ -96,17 +98,22 @@ abort_end (const char *disk, int lock, struct abort_note *note)
   close (lock);
 }
 
-void
-abort_slow_down (int lock, struct abort_note *note, struct block path)
+bool
+abort_prepare (int lock, struct abort_note *note, uint64_t key,
+               struct block path)
 {
   char seconds[16];
 
   snprintf (seconds, sizeof seconds, "%d", ABORT_TIMEOUT / 1000);
   note->slowed = path;
-  if (block_text (path, "device/timeout", note->timeout,
-                  sizeof note->timeout) &&
-      write_note (lock, note))
+  note->key = key;
+  if (!block_text (path, "device/timeout", note->timeout, sizeof note->timeout))
+    note->timeout[0] = '\0';
+  if (!write_note (lock, note))
+    return false;
+  if (note->timeout[0])
     block_put (path, "device/timeout", seconds);
+  return true;
 }
 
 void
@@ -125,15 +132,14 @@ abort_is_doubted (const struct abort_note *note)
          now - note->lost_at < DOUBT;
 }
 
-/* A file that cannot be examined counts as locked. */
+/* A file that cannot be opened counts as locked, and leaves NOTE as it is. */
 static bool
-look (const char *disk, struct abort_note *note)
+look (const char *file, struct abort_note *note)
 {
-  int fd = open (lock_file (disk), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+  int fd = open (file, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
   struct flock lock = {.l_type = F_RDLCK};
   bool locked;
 
-  *note = (struct abort_note){0};
   if (fd < 0)
     return errno != ENOENT;
   locked = fcntl (fd, F_OFD_GETLK, &lock) != 0 || lock.l_type != F_UNLCK;
@@ -145,19 +151,19 @@ look (const char *disk, struct abort_note *note)
 bool
 abort_is_doubted_on (const char *disk, struct block path)
 {
-  struct abort_note note;
+  struct abort_note note = {0};
 
-  look (disk, &note);
+  look (lock_file (disk), &note);
   return abort_is_doubted (&note) && block_same (note.path, path);
 }
 
 void
 abort_tidy (const char *disk, int64_t ended)
 {
-  struct abort_note note;
+  struct abort_note note = {0};
   int lock;
 
-  if (look (disk, &note) || !(note.lost_at || note.timeout[0]) ||
+  if (look (lock_file (disk), &note) || !(note.lost_at || note.timeout[0]) ||
       (lock = abort_begin (disk, 0, &note)) < 0)
     return;
   if (note.lost_at <= ended)
@@ -168,13 +174,21 @@ abort_tidy (const char *disk, int64_t ended)
 bool
 abort_runs (const char *disk)
 {
-  return look (disk, &(struct abort_note){0});
+  return look (lock_file (disk), &(struct abort_note){0});
 }
 
 bool
-reservation_is_aborting (const struct disk *disk)
+reservation_is_aborting (struct reservation_keys keys)
 {
-  struct abort_note note;
+  glob_t files = {0};
+  bool aborting = glob (host_path (FILES "*"), 0, NULL, &files) == GLOB_NOSPACE;
 
-  return look (disk->whole, &note) || abort_is_doubted (&note);
+  for (size_t i = 0; i < files.gl_pathc && !aborting; i++) {
+    struct abort_note note = {.key = keys.own};
+
+    aborting = (look (files.gl_pathv[i], &note) || abort_is_doubted (&note)) &&
+               note.key == keys.own;
+  }
+  globfree (&files);
+  return aborting;
 }

@@ -9,10 +9,11 @@
 
 /* What the previous sender has left. */
 struct abort_note {
+  uint64_t key;      /* of the sender */
   int64_t lost_at;   /* when its answer was lost, or 0; by clock_milliseconds */
   struct block path; /* ... on this path */
   bool done, no_abort; /* it has succeeded while the reader was waiting */
-  struct block slowed; /* the path of abort_slow_down */
+  struct block slowed; /* the path of abort_prepare */
   char timeout[16];    /* ... and its usual timeout; or empty */
 };
 
@@ -22,11 +23,14 @@ struct abort_note {
 int abort_begin (const char *disk, int64_t until, struct abort_note *note);
 void abort_end (const char *disk, int lock, struct abort_note *note);
 
-/* LIO answers nothing in a session while it holds an abort.  The timeout of any
+/* Before the command, which must not be sent if this fails, with errno.
+ *
+ * LIO answers nothing in a session while it holds an abort.  The timeout of any
  * read would end the session, and the abort's answer would be lost.  So PATH
  * gets the abort's timeout until abort_end, or after a SIGKILL abort_tidy.
  */
-void abort_slow_down (int lock, struct abort_note *note, struct block path);
+bool abort_prepare (int lock, struct abort_note *note, uint64_t key,
+                    struct block path);
 
 /* Note that the disk may still work on a command that was sent through PATH. */
 void abort_doubt (struct abort_note *note, struct block path);

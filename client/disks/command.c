@@ -193,7 +193,7 @@ preempt (struct exchange *exchange)
 {
   struct abort_note note;
   int lock = abort_begin (exchange->disk, exchange->tries.until, &note);
-  enum outcome outcome;
+  enum outcome outcome = OUTCOME_FAILED;
 
   if (lock < 0 && errno == ETIMEDOUT)
     return exchange_fail (exchange, ABORT_RUNS);
@@ -201,8 +201,10 @@ preempt (struct exchange *exchange)
     snprintf (exchange->why, DISK_WHY, "no lock can be created in /run: %m");
     return OUTCOME_FAILED;
   }
-  abort_slow_down (lock, &note, exchange->path);
-  outcome = abort_peer (exchange, &note);
+  if (abort_prepare (lock, &note, exchange->keys.own, exchange->path))
+    outcome = abort_peer (exchange, &note);
+  else
+    snprintf (exchange->why, DISK_WHY, "no note can be written in /run: %m");
   note.done = outcome == OUTCOME_GOOD;
   note.no_abort = exchange->no_abort;
   abort_end (exchange->disk, lock, &note);

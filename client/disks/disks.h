@@ -122,14 +122,14 @@ void reservation_hurry (enum reservation_command command,
                         const bool *use, int64_t limit,
                         enum tl_result *results);
 
-/* May DISK still be aborting the peer's writes for any process of this machine,
- * alive or not?  Its keys do not tell: the peer's key goes first.  True from
- * before the command is sent until it has returned.  If its answer was lost,
- * true for five more minutes, unless that path answers again or a read shows
- * the peer's key.  While the command runs, other changes to the disk wait for
- * it, within their limits.  Never waits.
+/* May any disk still be aborting the peer's writes for a process with these
+ * KEYS, alive or not?  The disk does not tell: the peer's key goes first.  True
+ * from before the command is sent until it has returned.  If its answer was
+ * lost, true for five more minutes, unless that path answers again or a read
+ * shows the peer's key.  While the command runs, other changes to the disk wait
+ * for it, within their limits.  Asks no disk.
  */
-bool reservation_is_aborting (const struct disk *disk);
+bool reservation_is_aborting (struct reservation_keys keys);
 
 /* For the disks of POOL whose leaves show this machine's key: multipathd learns
  * the key again, and new paths get the right cache mode.  Changes no key.

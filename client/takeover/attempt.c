@@ -124,13 +124,10 @@ decide (struct machine *m)
   tl_takeover_note_mark (t);
   if (t->power == TL_POWER_COMMAND || t->fence == TL_FENCE_COMMAND)
     node_look_at_others (m);
-  for (unsigned p = 0; p < t->n_pools; p++) {
-    if (t->pools[p].settled)
-      continue;
-    pool_look (m, p, false);
-    if (t->fence == TL_FENCE_RESERVATION)
-      fence_look (m, p);
-  }
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (!t->pools[p].settled)
+      pool_look (m, p, false);
+  t->aborting = reservation_is_aborting (m->keys);
   return tl_takeover_next (t);
 }
 

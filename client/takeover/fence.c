@@ -139,16 +139,6 @@ fence_power_off (struct machine *m)
 }
 
 void
-fence_look (struct machine *m, unsigned p)
-{
-  struct labelled *pool = &m->pools[p].is;
-
-  for (unsigned i = 0; i < pool->n; i++)
-    pool->leaves[i].aborting =
-        pool->leaves[i].found && reservation_is_aborting (&pool->disks[i]);
-}
-
-void
 fence_name_gaps (const struct machine *m, unsigned p)
 {
   const struct labelled *pool = &m->pools[p].is;

@@ -231,6 +231,25 @@ look_for_gap (struct watcher *w)
   }
 }
 
+/* The takeover continues as soon as an abort has ended.  A scan from that time
+ * may lack the disk.
+ */
+static void
+look_at_abort (struct watcher *w)
+{
+  struct machine *m = w->m;
+  bool before = m->facts.aborting;
+
+  if (w->worker)
+    return;
+  m->facts.aborting = w->turn.unserved && reservation_is_aborting (m->keys);
+  if (!before || m->facts.aborting || !w->turn.unserved)
+    return;
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    m->pools[p].fresh = false;
+  w->retry_at = w->now;
+}
+
 void
 keys_look (struct watcher *w)
 {
@@ -247,6 +266,7 @@ keys_look (struct watcher *w)
     w->report_at = 0;
   }
   look_at_registration (w);
+  look_at_abort (w);
   if (w->keys_are_new && !t->busy)
     look_for_gap (w);
   if (t->node.connected)

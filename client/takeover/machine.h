@@ -366,9 +366,6 @@ struct run fence_ask_arbiter (const struct tl_node_config *config,
  */
 bool fence_disks (struct machine *m, struct tl_decision decision);
 
-/* Read ABORTING of the leaves of pool P. */
-void fence_look (struct machine *m, unsigned p);
-
 /* Before an import: log the disks of pool P that the fence has missed. */
 void fence_name_gaps (const struct machine *m, unsigned p);
 

@@ -97,7 +97,8 @@ def test_key_of_a_dead_standby():
 
 
 def test_abort():
-    """Neither a second attempt nor a second agent trusts the keys."""
+    """Neither a second attempt nor a second agent trusts the keys, or
+    overlooks a disk whose labels wait behind the abort."""
     site = Site(deadline=2).start()
     site.disks[2].change(holds='b')
     site.a.power_cut()
@@ -106,9 +107,13 @@ def test_abort():
              'b waits for the abort', 2 * WAIT)
     site.b.stop_agent()
     site.b.write('said', '')
+    Path(site.disks[2].path).write_text('hang')
     site.b.follow()
     site.b.says('still aborting')
     equal(site.b.told('zpool import'), 0, 'imports')
+    site.disks[2].relabel()
+    site.disks[2].change(holds=None)
+    site.b.serves()
 
 
 def test_weak_disks():

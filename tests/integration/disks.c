@@ -93,9 +93,8 @@ reserve (int64_t limit, unsigned n, char **argv)
       for (unsigned i = 0; i < n; i++)
         json_array_append_new (out, disk_json (&pool, i, results[i]));
     }
-  for (unsigned i = 0; i < n && strcmp (argv[0], "aborting") == 0; i++)
-    json_array_append_new (
-        out, json_boolean (reservation_is_aborting (&pool.disks[i])));
+  if (strcmp (argv[0], "aborting") == 0)
+    json_array_append_new (out, json_boolean (reservation_is_aborting (keys)));
   if (strcmp (argv[0], "tend") == 0) {
     reservation_send (RESERVATION_READ, keys, &pool, use, limit, results);
     reservation_tend (keys, &pool, limit);

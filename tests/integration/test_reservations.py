@@ -135,6 +135,7 @@ def test_slow_abort():
         for command in ('preempt', 'register', 'reserve'):
             equal(b.send(command, 300)[0]['result'], 'failed', command)
         check(b.is_aborting(), 'the abort runs')
+        equal(b.call('aborting', 'c', 'd', *b.disks), [False], 'another volume')
         equal((options(disk), disk.state()['timeout']), ('-A', 300_000),
               'the command and its timeout')
         disk.change(holds=None)

@@ -46,12 +46,6 @@ is_held_by_peer (const struct tl_leaf *leaf)
 }
 
 static bool
-is_aborting (const struct tl_leaf *leaf)
-{
-  return leaf->aborting;
-}
-
-static bool
 any (const struct tl_pool_facts *pool, leaf_test *test)
 {
   for (unsigned i = 0; i < pool->n_leaves; i++)
@@ -146,11 +140,6 @@ takeover_fence_next (const struct tl_takeover *t,
   enum tl_fence_stage stage = pool->stage;
   enum tl_fact enough = suffice (t, pool);
 
-  /* F3.  The keys change before the aborted writes have ended.  The pool waits,
-   * since ZFS may open even a disk that the import does not name.
-   */
-  if (any (pool, is_aborting))
-    return decide (TL_STEP_SKIP, TL_BECAUSE_ABORTING);
   if (pool->fences >= FENCES)
     return decide (TL_STEP_SKIP, TL_BECAUSE_FENCE_FAILS);
   if (enough == TL_UNKNOWN && t->node.connected && !t->progress.report_awaited)

@@ -167,6 +167,11 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
     return keep_pool (t, pool);
   if (pool->log_dropped) /* and exported since, so its fence is void */
     return decide (TL_STEP_SKIP, TL_BECAUSE_FENCE_FAILS);
+  /* F3.  The keys change before the aborted writes have ended.  Such a disk may
+   * answer no scan, so it may be of any pool, and ZFS may open it unasked.
+   */
+  if (t->aborting)
+    return decide (TL_STEP_SKIP, TL_BECAUSE_ABORTING);
   if (!pool->scanned && !(off && t->named && t->fence != TL_FENCE_RESERVATION))
     return decide (TL_STEP_SCAN, TL_BECAUSE_NONE);
   reason = objection (t, pool, off);

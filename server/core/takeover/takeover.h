@@ -123,7 +123,6 @@ struct tl_leaf {
   bool read;        /* KEYS is the answer to the last question */
   struct tl_keys_facts keys;
   enum tl_fact readable; /* TL_NO: a direct read has failed, or hangs */
-  bool aborting; /* a preempt of this machine has not returned from it */
   bool in_fence; /* progress: each command of this fence has succeeded on it */
 };
 
@@ -214,6 +213,7 @@ struct tl_takeover {
   struct tl_peer_seen peer;
   /* F7: tl_takeover_stays_admitted, from before the attempt's fence. */
   bool admitted;
+  bool aborting; /* F3: a preempt with this node's key has not returned */
 
   /* TL_GOAL_WATCH only. */
   struct tl_imports imports; /* see tl_takeover_imports */

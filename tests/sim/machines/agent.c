@@ -170,6 +170,7 @@ read_facts (struct sim *sim, struct machine *machine, struct process *process)
   agent_node_facts (sim, machine, &facts->node);
   second_facts (sim, machine->index, &process->other);
   facts->device = machine->device;
+  facts->aborting = false;
   observe_peer (sim, machine, facts);
   for (unsigned p = 0; p < facts->n_pools; p++) {
     struct tl_pool_facts *pool = &process->pools[p];
@@ -180,8 +181,8 @@ read_facts (struct sim *sim, struct machine *machine, struct process *process)
     if (is_watcher (process) && pool->place != before)
       for (unsigned d = 0; d < pool->n_leaves; d++)
         pool->leaves[d].read = false;
-    for (unsigned d = 0; d < pool->n_leaves; d++)
-      pool->leaves[d].aborting =
+    for (unsigned d = 0; d < sim->machines.pools[p].n; d++)
+      facts->aborting |=
           sim->machines.pools[p].disks[d].aborts_until[machine->index] >
           sim->now;
     pool->claim = machine->claims[p];

@@ -138,15 +138,21 @@ START_TEST (awaits_the_abort)
   reads (TL_HOLDER_PEER, true, true);
   next_is (PREEMPT);
   ck_assert (disks_end (4, 0));
-  leaves[0][2].aborting = true;
+  t.aborting = true;
   because (SKIP, ABORTING);
 
   begin_fence ();
   set_keys (7, TL_HOLDER_SELF, true, false);
-  leaves[0][2].aborting = true;
+  t.aborting = true;
   because (SKIP, ABORTING);
-  leaves[0][2].aborting = false;
+  t.aborting = false;
   next_is (REGISTER);
+
+  /* LIO holds the reads of the labels too. */
+  t.aborting = true;
+  pools[0].scanned = false;
+  pools[0].n_leaves = 0;
+  because (SKIP, ABORTING);
 }
 END_TEST
 
