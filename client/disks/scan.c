@@ -47,14 +47,20 @@ struct job {
   const char *argv[4];
 };
 
-/* Names that follow a disk wherever it is plugged in come first. */
+/* Names that follow a disk wherever it is plugged in come first.  The last
+ * three are the forms of an NVMe WWID. udev's nvme-MODEL_SERIAL moves among all
+ * namespaces of a controller.
+ */
+static const char *const stable[] = {"/dm-uuid-", "/wwn-", "/nvme-eui.",
+                                     "/nvme-uuid.", "/nvme-nvme."};
+#define STABLE (sizeof stable / sizeof *stable)
+
 static unsigned
 rank_in_directory (const char *path)
 {
-  static const char *const best[] = {"/dm-uuid-", "/wwn-", "/nvme-eui."};
   unsigned rank = 0;
 
-  while (rank < 3 && strstr (path, best[rank]) == NULL)
+  while (rank < STABLE && strstr (path, stable[rank]) == NULL)
     rank++;
   return rank;
 }
@@ -184,7 +190,7 @@ list (const char *search, struct names *names)
       add_matches (names, word, word[length - 1] == '/' ? "*" : "/*", rank);
     else
       add_name (names, word, rank);
-    rank += 4;
+    rank += STABLE + 1;
   }
   free (words);
   return add_unlinked (names);

@@ -43,6 +43,19 @@ def test_search():
     equal(A.call('scan', ''), [], 'an empty path')
 
 
+def test_nvme_names():
+    """The name without a namespace sorts first, and may move to another one."""
+    links = pair.make_directory()
+    wwids = ['nvme-eui.1', 'nvme-uuid.2', 'nvme-nvme.3']
+    disks = make_pool(pair.make_directory(), 'tank', 1, n=len(wwids))
+    for number, (disk, wwid) in enumerate(zip(disks, wwids)):
+        for name in (f'nvme-Array_{number}', wwid):
+            os.symlink(disk.path, f'{links}/{name}')
+    (pool,) = A.call('scan', links)
+    equal([os.path.basename(leaf['whole']) for leaf in pool['leaves']], wwids,
+          'the names for the fence and the arbiter')
+
+
 def test_hanging_disk():
     directory, root = pair.make_directory(), Path(pair.make_directory())
     (root / 'run').mkdir()
@@ -167,5 +180,5 @@ def test_log():
 
 
 if __name__ == '__main__':
-    pair.main(test_search, test_hanging_disk, test_descriptors, test_image,
-              test_log, test_tables)
+    pair.main(test_search, test_nvme_names, test_hanging_disk,
+              test_descriptors, test_image, test_log, test_tables)
