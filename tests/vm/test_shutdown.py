@@ -44,14 +44,19 @@ def unmount(machine):
 
 
 def write(machine, names, text):
-    """The first fsync of a dataset commits a transaction group."""
+    """The first fsync of a dataset commits a transaction group.  So does each
+    offline that ZFS refuses to the agent."""
     each = f'set -e; for d in {" ".join(names)}; do cd /run/m/$d;'
+
+    def written():
+        machine.run(f'{each} rm -f {text}*; echo >start; sync start; done;'
+                    ' zpool sync')
+        txg = write_through.txg(machine)
+        machine.run(f'{each} for n in $(seq {FILES}); do echo {text} >{text}$n;'
+                    f' done; sync {text}* .; done')
+        return write_through.txg(machine) == txg
     mount(machine, names)
-    machine.run(f'{each} echo >start; sync start; done; zpool sync')
-    txg = write_through.txg(machine)
-    machine.run(f'{each} for n in $(seq {FILES}); do echo {text} >{text}$n;'
-                f' done; sync {text}* .; done')
-    equal(write_through.txg(machine), txg, 'the open transaction group')
+    wait_for(written, 'the files stay in the intent log', SLOW / 4)
 
 
 def has_files(machine, names, text):
