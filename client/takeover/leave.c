@@ -85,7 +85,9 @@ goal_leave (struct machine *m)
   resize_prepare (m);
   if (goal_give (m, TL_GOAL_LEAVE) != TL_DONE)
     return TL_FAILED;
-  release_disks (m);
+  /* This process has not scanned the disks of the pools that it handed over. */
+  if (!tl_takeover_keeps_disks (&m->facts) || m->facts.n_pools == 0)
+    release_disks (m);
   if (!m->facts.progress.given || m->options.dry_run)
     return TL_DONE;
   close (m->lock); /* the agent lists nothing beside an attempt */
