@@ -77,8 +77,7 @@ is_in_use (const struct machine *m, const char *device, uint64_t guid)
     for (unsigned i = 0; i < m->pools[p].is.n; i++)
       if (strcmp (m->pools[p].is.disks[i].whole, device) == 0)
         return true;
-  return own != -1 &&
-         !(m->pool_facts[own].place == TL_POOL_HERE && m->pools[own].all_found);
+  return own != -1 && !m->pools[own].all_found;
 }
 
 static struct labelled
