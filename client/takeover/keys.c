@@ -61,7 +61,9 @@ admit (struct machine *m)
 
 /* ---- The serving machine reserves ---- */
 
-/* A reservation must not lock out a path of this machine. */
+/* A reservation must not lock out a path of this machine.  But as in a fence,
+ * no spare or cache holds up the disks with data.
+ */
 static bool
 can_hold (struct watcher *w, unsigned p)
 {
@@ -70,7 +72,9 @@ can_hold (struct watcher *w, unsigned p)
   bool can;
 
   for (unsigned i = 0; i < pool.n; i++)
-    leaves[i].found = tl_takeover_is_unreserved (&pool.leaves[i]);
+    leaves[i].found =
+        tl_takeover_is_unreserved (&pool.leaves[i]) &&
+        !(w->holder.gap_matters && pool.leaves[i].vdev == UINT32_MAX);
   pool.leaves = leaves;
   can = reservation_supported (&pool, DISK_LIMIT / 3, w->holder.why);
   free (leaves);

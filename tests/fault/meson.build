@@ -165,7 +165,8 @@ foreach name, functions : {
   'holding': ['test_arbiter_needs_a_key', 'test_key_of_a_dead_standby',
     'test_abort', 'test_weak_disks', 'test_release', 'test_log_removed'],
   'holding-faults': ['test_peer_stops_after_a_move', 'test_earlier_standby',
-    'test_new_and_forgetful_disks', 'test_leftover_is_named'],
+    'test_new_and_forgetful_disks', 'test_unfit_spare',
+    'test_disk_leaves_before_a_move', 'test_leftover_is_named'],
   'holding-admitted': ['test_pause_when_admitted', 'test_crash_when_admitted',
     'test_killed_while_registering'],
 }

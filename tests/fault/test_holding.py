@@ -80,8 +80,10 @@ def test_arbiter_needs_a_key():
 
 def test_peer_stops_after_a_move():
     site = Site(deadline=2).start()
+    may_release(site.a)
     site.b.agent.send_signal(signal.SIGSTOP)
     site.a.run('pools', '--leave')
+    equal(site.holders(), {'a'}, 'the holders after the handover')
     site.a.power_cut()
     site.b.agent.send_signal(signal.SIGCONT)
     site.b.serves()
@@ -142,6 +144,41 @@ def test_new_and_forgetful_disks():
              'the problems')
     site.disks[1].change(types=types)
     wait_for(lambda: site.holders() == {'a'}, 'a tries again', 4 * WAIT)
+
+
+def add_spare(site):
+    """Before the start.  Only a's zpool lists it."""
+    spare = file_disks.Disk(f'{site.shelf}/spare',
+                            {'state': file_disks.SPARE, 'guid': 77})
+    site.a.write('more', f'spares|\n  {spare.path}  AVAIL|77\n')
+    return spare
+
+
+def test_unfit_spare():
+    site = Site(deadline=5)
+    add_spare(site).change(types=[1])
+    site.start()
+    site.a.says('cannot reserve')
+    forget(site)
+    wait_for(lambda: site.holders() == {'a'}, 'the reservations', 4 * WAIT)
+
+
+def test_disk_leaves_before_a_move():
+    """The machine that has reserved it learns that only as the standby."""
+    site = Site(deadline=5)
+    spare = add_spare(site)
+    site.start()
+    wait_for(lambda: (site.a.root / HELD).exists()
+             and spare.path in site.a.read(HELD), 'a holds the spare', 2 * WAIT)
+    may_release(site.a)
+    site.a.stop_agent()
+    Path(spare.path).write_text('')
+    site.a.run('pools', '--leave')
+    site.b.serves()
+    equal(spare.state()['holder'], 'a', 'the holder after the move')
+    site.a.follow()
+    wait_for(lambda: not spare.state()['keys'], 'the release', 2 * WAIT)
+    site.settle(site.b)
 
 
 def admit(site):
@@ -270,7 +307,8 @@ def test_leftover_is_named():
 if __name__ == '__main__':
     pair.main(test_arbiter_needs_a_key, test_peer_stops_after_a_move,
               test_key_of_a_dead_standby, test_abort, test_weak_disks,
-              test_new_and_forgetful_disks, test_pause_when_admitted,
+              test_new_and_forgetful_disks, test_unfit_spare,
+              test_disk_leaves_before_a_move, test_pause_when_admitted,
               test_crash_when_admitted, test_killed_while_registering,
               test_earlier_standby, test_release, test_log_removed,
               test_leftover_is_named)
