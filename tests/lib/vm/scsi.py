@@ -98,9 +98,9 @@ class Luns:
             disk.truncate(size)
 
     def erase(self, lun):
-        """The disk becomes blank, like a replacement."""
+        """The disk becomes blank and unreserved, like a replacement."""
         os.truncate(self.file(lun), 0)
-        os.truncate(self.file(lun), SIZE)
+        self.grow(lun, SIZE)
 
 
 class Target(Luns):

@@ -88,7 +88,8 @@ def no_agent(life):
         machine.run(f'systemctl enable --now {unit}')
         life.await_standby()
     life.expect(enable, problem=f'no-agent@{machine.name}',
-                implies=['not-fresh', f'not-enabled@{machine.name}'])
+                implies=['not-fresh', f'not-enabled@{machine.name}',
+                         'unreserved', 'not-held'])
 
 
 def no_nfs(life):

@@ -64,9 +64,11 @@ class Pool:
             else scsi.SIZE
 
     def shared_disk(self, size=scsi.SIZE):
-        """A disk that the pool has given up, or else a new one."""
+        """A disk that the pool has given up, or else a new one.  A crash may
+        have left a reservation on the former."""
         for disk in self.retired:
-            if self.size(disk) == size:
+            if self.size(disk) == size and not any(
+                    takeover.is_reserved(self.life.active, [disk.lun])):
                 self.retired.remove(disk)
                 return Disk(disk.path, disk.lun)
         lun = self.site.add_disk(size)
@@ -167,11 +169,12 @@ class Pool:
             f'twinlog arbiter add {takeover.VOLUME} {disk.path}-part9')
 
     def restore(self, disks):
-        """They are connected again, and resilvered."""
+        """They are connected again, reserved, and resilvered."""
         luns = [disk.lun for disk in disks]
         for machine in self.site.nodes:
             machine.plug(*luns)
         takeover.each(self.site.nodes, lambda node: node.await_disks(luns))
+        takeover.await_free_disks(self.life.standby, luns)
         self.zpool(f'online tank {" ".join(disk.guid for disk in disks)}')
         self.zpool('clear tank')
         self.zpool('wait -t resilver tank')

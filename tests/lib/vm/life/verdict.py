@@ -11,6 +11,7 @@ from lib.vm.storage import VOLUME
 
 # The remedy of these findings is to wait.
 PASSING = {'busy', 'not-inspected', 'one-copy', 'arbiter-unproven'}
+RESERVING = {'unreserved', 'not-held'}  # the same, if both agents run
 
 
 @dataclass(eq=False)
@@ -45,6 +46,13 @@ def label(finding):
     return '@'.join(filter(None, (finding['reason'], finding['node'])))
 
 
+def must_wait(answer):
+    problems, warnings = ({finding['reason'] for finding in answer[kind]}
+                          for kind in ('problems', 'warnings'))
+    return PASSING & problems or (
+        RESERVING & (problems | warnings) and 'no-agent' not in problems)
+
+
 def ask(machine):
     """The first answer that does not advise to wait."""
     end = time.monotonic() + SLOW / 4
@@ -55,7 +63,7 @@ def ask(machine):
         answer = said['takeover']
         machine.note(f'checks: {answer}')
         equal(result.status, int(not answer['ready']), 'status of the check')
-        if not PASSING & {finding['reason'] for finding in answer['problems']}:
+        if not must_wait(answer):
             equal(said['problems'] + said.get('warnings', []), [],
                   'findings about the file')
             return answer
