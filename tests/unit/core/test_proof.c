@@ -75,7 +75,8 @@ command (int me, enum tl_step step)
 {
   bool preempts = step == TL_STEP_PREEMPT || step == TL_STEP_EVICT;
 
-  ck_assert_int_ne (step, TL_STEP_RELEASE);
+  if (step == TL_STEP_RELEASE) /* each ck_assert would cost a system call */
+    ck_abort_msg ("a reservation is released");
   if (step == TL_STEP_REGISTER || step == TL_STEP_GIVE_BACK) {
     disk.keys[me] = true;
   } else if (preempts && disk.keys[me] && disk.keys[!me]) {

@@ -77,6 +77,22 @@ START_TEST (needs_no_copy)
 }
 END_TEST
 
+/* The primary has crashed, and the secondary stops before its promotion. */
+START_TEST (only_the_secondary_stops)
+{
+  saving_pair (RAM_ONLY);
+  c.arbiter_up = false;
+  cluster_crash (&c, 0);
+  pass_seconds (4);
+  stop (1);
+  ck_assert (has_saved (1));
+  c.arbiter_up = true;
+  start_both ();
+  returns_with (1, 'x');
+  cluster_free (&c);
+}
+END_TEST
+
 /* The peer has taken a write since, and crashed. */
 START_TEST (superseded)
 {
@@ -226,6 +242,7 @@ START_TEST (spool_follows_afterwards)
 }
 END_TEST
 
-UNIT_MAIN ("saved", every_order, needs_no_copy, superseded, used_once,
-           kept_ram_first, stopped_while_resuming, stopped_during_a_handover,
-           stopped_while_the_arbiter_is_asked, spool_follows_afterwards)
+UNIT_MAIN ("saved", every_order, needs_no_copy, only_the_secondary_stops,
+           superseded, used_once, kept_ram_first, stopped_while_resuming,
+           stopped_during_a_handover, stopped_while_the_arbiter_is_asked,
+           spool_follows_afterwards)
