@@ -176,6 +176,7 @@ static const struct {
     {T_ONLINES_REFUSED, "onlines that a sealed volume refused", false},
     {T_SEALED_IMPORTS, "needed logs that an import found sealed", false},
     {T_RUSHED, "seeds given up, an online by hand in write-back", false},
+    {T_TOO_NEW, "seeds given up, a checkpoint older than the log", false},
 };
 
 void

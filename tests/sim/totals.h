@@ -175,6 +175,7 @@ enum total {
   T_ONLINES_REFUSED,
   T_SEALED_IMPORTS,
   T_RUSHED,
+  T_TOO_NEW,
   TOTALS
 };
 

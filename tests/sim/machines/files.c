@@ -31,6 +31,7 @@ write_file (struct sim *sim, struct machine *machine, unsigned p)
   struct import *import = &machine->imports[p];
   const struct slog *slog = slog_online (&import->slogs);
 
+  pool->written_at = sim->now;
   if (slog) {
     device_write (sim, machine, p, LOG_BLOCK, slog->id);
   } else if (shelf_suffice (
@@ -84,14 +85,18 @@ opens_at_import (const struct slog *slog)
   return slog->id != 0 && (slog->state != TL_LOG_OFFLINE || slog->temporary);
 }
 
-/* Nothing is promised for a crash just after a zpool online by hand in
- * write-back.
+/* The accepted checkpoint of a spool may be older than the log's label.  That
+ * takes an operator: see "WITH ZFS" in twinlog-spool(7).
  */
-static void
-end_rushed (struct sim *sim)
+static bool
+is_too_new (const struct sim *sim, unsigned p, const struct slog *slog)
 {
-  sim_count (sim, T_RUSHED);
-  sim->schedule.stage = HEAL_DONE;
+  const struct pool *pool = &sim->machines.pools[p];
+
+  return sim->spools.wanted && pool->intent.given_up &&
+         sim->arbiter.view.mark.kind == TL_MARK_NONE &&
+         slog->state == TL_LOG_ONLINE &&
+         pool->written_at < slog->added_at + sim->spools.lag;
 }
 
 bool
@@ -123,7 +128,9 @@ files_open_logs (struct sim *sim, struct machine *machine, unsigned p)
     if (!found && !import->without_log) {
       TRACE (sim, "%s: pool %u misses log %u", machine->name, p, slog->id);
       if (slog->rushed)
-        end_rushed (sim);
+        rounds_end (sim, T_RUSHED);
+      else if (is_too_new (sim, p, slog))
+        rounds_end (sim, T_TOO_NEW);
       return false;
     }
     slog->state = found ? TL_LOG_ONLINE : TL_LOG_FAILED;
@@ -146,7 +153,7 @@ replay (struct sim *sim, struct machine *machine, unsigned p)
   else if (intent->given_up)
     sim_count (sim, T_FILES_LOST);
   else if (intent->rushed)
-    end_rushed (sim);
+    rounds_end (sim, T_RUSHED);
   else
     sim_violate (sim, "G10: %s imports pool %u without acknowledged writes %s",
                  machine->name, p,

@@ -18,6 +18,7 @@ struct slogs {
     bool parked; /* an operator took it offline */
     bool typed;  /* an operator's online or offline -t has made it needed */
     bool rushed; /* ... outside of write-through, which is not crash-safe */
+    uint64_t added_at;
   } of[SLOGS];
   unsigned removed; /* the id of the last one */
 };

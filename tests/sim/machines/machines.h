@@ -227,6 +227,9 @@ bool machines_lossless (const struct sim *sim);
 struct machine *rounds_server (struct sim *sim);
 void rounds_violate (struct sim *sim, const char *what);
 
+/* The seed ends without a violation, and counts as WHY. */
+void rounds_end (struct sim *sim, enum total why);
+
 /* rows.c */
 /* False if the row that was drawn does not apply to this pair. */
 bool row_begin (struct sim *sim);

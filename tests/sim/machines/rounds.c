@@ -174,8 +174,8 @@ is_settled (struct sim *sim)
          (!sim->machines.files || files_write_back (sim));
 }
 
-static void
-end_run (struct sim *sim, enum total why)
+void
+rounds_end (struct sim *sim, enum total why)
 {
   sim_count (sim, why);
   sim->schedule.stage = HEAL_DONE;
@@ -192,7 +192,7 @@ next_round (struct sim *sim)
   }
   sim_count (sim, T_SETTLED);
   if (all->rounds-- == 0) {
-    end_run (sim, T_SERVED);
+    rounds_end (sim, T_SERVED);
     return;
   }
   all->switched = all->consent = false;
@@ -282,15 +282,15 @@ settle (struct sim *sim)
   if (all->resets > RESETS_MAX && all->fence != TL_FENCE_OFF)
     rounds_violate (sim, "resets without end");
   else if (!any_copy (sim) && !sim->spools.wanted)
-    end_run (sim, T_LOST);
+    rounds_end (sim, T_LOST);
   else if (sim->now < all->phase_until)
     return;
   else if (!any_copy (sim))
-    end_run (sim, T_LOST);
+    rounds_end (sim, T_LOST);
   else if (all->fence == TL_FENCE_OFF)
-    end_run (sim, T_LEFT_TO_OPERATOR);
+    rounds_end (sim, T_LEFT_TO_OPERATOR);
   else if (is_trapped (sim))
-    end_run (sim, T_TRAPPED);
+    rounds_end (sim, T_TRAPPED);
   else
     rounds_violate (sim, "does not settle");
 }

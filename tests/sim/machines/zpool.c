@@ -199,8 +199,8 @@ finish (struct sim *sim, struct machine *machine, const struct zpool *zpool)
     return false;
   if (zpool->verb == TL_LOGS_ADD) {
     sim_count (sim, T_RENEWED_LOGS);
-    *slog_find (&machine->imports[zpool->pool].slogs, 0) =
-        (struct slog){.id = zpool->slog, .state = TL_LOG_ONLINE};
+    *slog_find (&machine->imports[zpool->pool].slogs, 0) = (struct slog){
+        .id = zpool->slog, .state = TL_LOG_ONLINE, .added_at = sim->now};
   }
   return zfs_commit (sim, machine, zpool->pool);
 }
