@@ -91,19 +91,22 @@ has_ailing_pool (const struct sim *sim, const struct machine *machine)
   return false;
 }
 
-/* The other machine may have crashed since its report.  Of two imports, the one
- * of the newer view is rightful.
+/* The other machine may have crashed since its report.  The newer of two
+ * imports is rightful, unless its node has been superseded since.
  */
 static bool
 has_second_import (struct sim *sim, const struct machine *machine)
 {
+  bool superseded = sim->arbiter.view.primary[0] != machine->name[0];
+
   for (unsigned p = 0; p < sim->machines.n_pools; p++) {
     const struct import *own = &machine->imports[p];
     const struct import *other = &machine_peer (sim, machine)->imports[p];
 
     if (own->place != TL_POOL_AWAY &&
         (own->stale || own->txg == 0 ||
-         (other->place != TL_POOL_AWAY && other->view >= own->view)))
+         (other->place != TL_POOL_AWAY &&
+          (superseded || other->view >= own->view))))
       return true;
   }
   return false;
