@@ -162,7 +162,8 @@ goal_end (struct machine *m, struct tl_decision end)
   if (count_usable (m) > 0 && !m->share_failed)
     return stop (PARTLY, "the pools are served, except for this: %s",
                  m->missing);
-  return stop (TL_FAILED, "correct this, and run the command again: %s",
+  return stop (TL_FAILED, "%s, and run the command again: %s",
+               m->obstacle == TL_BECAUSE_ABORTING ? "wait" : "correct this",
                m->missing);
 }
 
@@ -263,6 +264,9 @@ goal_give (struct machine *m, enum tl_goal goal)
     return stop (TL_FAILED, "a change of the logs has not finished: see "
                             "twinlog status. Nothing was changed");
   end = attempt (m, goal);
+  if (end.step == TL_STEP_NOTHING && end.reason == TL_BECAUSE_ABORTING)
+    return stop (TL_DONE, "%s: the role stays here",
+                 tl_reason_text (end.reason));
   if (end.step == TL_STEP_NOTHING)
     return end.reason == TL_BECAUSE_PEER_BEHIND
                ? stop (TL_DONE,

@@ -69,34 +69,55 @@ finish_takeover (struct machine *m)
   close (m->lock);
 }
 
+/* F8: only a report of the new view shows that the peer's agent runs. */
+static bool
+awaits_successor (const struct machine *m)
+{
+  return m->facts.fence == TL_FENCE_RESERVATION && m->facts.node.connected &&
+         !tl_takeover_peer_reports (&m->facts);
+}
+
 /* The agent ends next.  Only its list keeps the other machine from fencing a
  * pool that has just replaced its log, and stays here (T8).
  */
+static void
+await_reports (struct machine *m, bool move_only)
+{
+  int64_t end = clock_milliseconds () + (move_only ? IMPORT_LIMIT : LIST_LIMIT);
+
+  close (m->lock); /* the agent lists nothing beside an attempt */
+  do {
+    poll (NULL, 0, 100);
+    node_look (m);
+  } while ((owes_list (m) || awaits_successor (m) ||
+            (move_only && peer_imports (m))) &&
+           clock_milliseconds () < end);
+  m->facts.progress.report_awaited = true;
+}
+
 int
 goal_leave (struct machine *m)
 {
-  bool move_only;
-  int64_t end;
+  bool move_only, served;
 
   finish_takeover (m);
   if (goal_begin (m) != TL_DONE)
     return TL_FAILED;
   move_only = report_move_only (m);
+  served = status_is_true (report_of_own_agent (m), "served");
   resize_prepare (m);
   if (goal_give (m, TL_GOAL_LEAVE) != TL_DONE)
     return TL_FAILED;
-  /* This process has not scanned the disks of the pools that it handed over. */
-  if (!tl_takeover_keeps_disks (&m->facts) || m->facts.n_pools == 0)
+  /* The agent may not have noticed that its pools have left the volume. */
+  if (!tl_takeover_keeps_disks (&m->facts) || (served && m->facts.n_pools == 0))
     release_disks (m);
   if (!m->facts.progress.given || m->options.dry_run)
     return TL_DONE;
-  close (m->lock); /* the agent lists nothing beside an attempt */
-  end = clock_milliseconds () + (move_only ? IMPORT_LIMIT : LIST_LIMIT);
-  do {
-    poll (NULL, 0, 100);
-    node_look (m);
-  } while ((owes_list (m) || (move_only && peer_imports (m))) &&
-           clock_milliseconds () < end);
+  await_reports (m, move_only);
+  if (m->facts.fence == TL_FENCE_RESERVATION &&
+      !tl_takeover_keeps_disks (&m->facts) &&
+      host_lock (m->options.volume, "lock", LIST_LIMIT) != -1)
+    release_disks (m);
   return TL_DONE;
 }
 

@@ -2,6 +2,7 @@
 an arbiter that a machine without a key cannot write to.
 """
 
+import fcntl
 import os
 import shlex
 import signal
@@ -81,12 +82,22 @@ def test_arbiter_needs_a_key():
 def test_peer_stops_after_a_move():
     site = Site(deadline=2).start()
     may_release(site.a)
-    site.b.agent.send_signal(signal.SIGSTOP)
-    site.a.run('pools', '--leave')
-    equal(site.holders(), {'a'}, 'the holders after the handover')
-    site.a.power_cut()
-    site.b.agent.send_signal(signal.SIGCONT)
+    with open(site.b.root / 'run/twinlog-slog0.lock', 'a') as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # b reports, but does not fence
+        for role in ('primary', 'standby'):
+            site.a.run('pools', '--leave')
+            equal(site.holders(), {'a'}, f'the holders after a stop as {role}')
+        site.a.power_cut()
     site.b.serves()
+
+
+def test_both_agents_stop():
+    """The standby's last report is still valid at the primary's stop."""
+    site = Site(deadline=2).start()
+    may_release(site.a)
+    site.b.stop_agent()
+    site.a.run('pools', '--leave')
+    equal(keys(site), [set()] * 3, 'the keys')
 
 
 def test_key_of_a_dead_standby():
@@ -112,8 +123,12 @@ def test_abort():
     Path(site.disks[2].path).write_text('hang')
     site.b.follow()
     site.b.says('still aborting')
-    equal(site.b.told('zpool import'), 0, 'imports')
     site.disks[2].relabel()
+    site.a.boot()
+    site.pair.wait_complete(site.b.node, WAIT)
+    contains(site.b.run('move', '--force', expect=pair.REFUSED),
+             ['still aborting'], 'the refusal')
+    equal(site.b.told('zpool import'), 0, 'imports')
     site.disks[2].change(holds=None)
     site.b.serves()
 
@@ -311,4 +326,4 @@ if __name__ == '__main__':
               test_disk_leaves_before_a_move, test_pause_when_admitted,
               test_crash_when_admitted, test_killed_while_registering,
               test_earlier_standby, test_release, test_log_removed,
-              test_leftover_is_named)
+              test_leftover_is_named, test_both_agents_stop)

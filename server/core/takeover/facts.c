@@ -129,8 +129,9 @@ tl_takeover_note_failure (struct tl_takeover *t, struct tl_turn *turn,
   /* An agent that starts much later does not want its move undone. */
   if (turn->tried && (!turn->unserved || t->peer.age >= TL_REPORT_VALID))
     turn->moved_in = 0;
-  /* An import that outlives its attempt may still succeed. */
-  if (!turn->tried || !turn->unserved || (t->importing && !t->busy))
+  /* An import or an abort that outlives its attempt may still succeed. */
+  if (!turn->tried || !turn->unserved || (t->importing && !t->busy) ||
+      t->aborting)
     turn->failed_since = 0;
   else if (turn->failed_since == 0)
     turn->failed_since = now;

@@ -54,6 +54,11 @@ takeover_give (const struct tl_takeover *t)
 
   if (takeover_intrudes (t)) /* an export writes */
     return decide (TL_STEP_REFUSE, TL_BECAUSE_POOL_ON_BOTH);
+  /* F3.  The peer knows nothing of this machine's abort, and would not wait. */
+  if (t->aborting && node->role == TL_PRIMARY &&
+      (t->goal == TL_GOAL_MOVE || t->progress.detached))
+    return decide (t->goal == TL_GOAL_MOVE ? TL_STEP_REFUSE : TL_STEP_NOTHING,
+                   TL_BECAUSE_ABORTING);
   if (!t->progress.withdrawn)
     return begin_giving (t);
   for (unsigned p = 0; p < t->n_pools; p++)

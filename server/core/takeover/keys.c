@@ -201,10 +201,22 @@ tl_takeover_fences_nobody (const struct tl_takeover *t,
          is_held (leaf);
 }
 
+/* The last report of a stopped agent stays valid for a while, so the role may
+ * have gone to a machine on which nobody takes the disks.
+ */
+static bool
+has_successor (const struct tl_takeover *t)
+{
+  bool unattended = t->progress.report_awaited && t->node.connected &&
+                    !tl_takeover_peer_reports (t);
+
+  return (t->progress.given || peer_serves (&t->node)) && !unattended;
+}
+
 bool
 tl_takeover_keeps_disks (const struct tl_takeover *t)
 {
-  if (t->goal == TL_GOAL_LEAVE && !t->progress.given)
+  if (t->goal == TL_GOAL_LEAVE && !t->aborting && !has_successor (t))
     return false;
   return t->node.presence != TL_NODE_ANSWERS ||
          (t->fence == TL_FENCE_RESERVATION && !t->peer.other_fence);

@@ -153,6 +153,9 @@ watch_primary (const struct tl_takeover *t)
     return decide (TL_STEP_WAIT, TL_BECAUSE_SUSPENDED);
   if (t->busy)
     return decide (TL_STEP_WAIT, TL_BECAUSE_BUSY);
+  if (t->aborting) /* the role stays: see takeover_give */
+    return t->due ? decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE)
+                  : decide (TL_STEP_WAIT, TL_BECAUSE_ABORTING);
   if (t->serving && t->link_down_for >= TL_LOST_FOR) {
     if (!peer_has_all (&t->node) || !tl_takeover_peer_reports (t))
       return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_BEHIND);

@@ -50,7 +50,7 @@ struct pool {
   /* With --files. */
   struct slogs slogs;
   struct intent intent;
-  uint64_t written_at;    /* of the users' last write */
+  uint64_t served_at;     /* when a running machine last had it */
   uint64_t refuses_until; /* it has a checkpoint */
   bool meddled;           /* an operator has run zpool offline */
 };

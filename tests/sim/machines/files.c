@@ -31,7 +31,6 @@ write_file (struct sim *sim, struct machine *machine, unsigned p)
   struct import *import = &machine->imports[p];
   const struct slog *slog = slog_online (&import->slogs);
 
-  pool->written_at = sim->now;
   if (slog) {
     device_write (sim, machine, p, LOG_BLOCK, slog->id);
   } else if (shelf_suffice (
@@ -53,6 +52,8 @@ files_tick (struct sim *sim)
       const struct import *import = &machine->imports[p];
 
       device_retry (sim, machine, p);
+      if (import->place == TL_POOL_HERE)
+        sim->machines.pools[p].served_at = sim->now;
       if (import->mounted && !import->suspended && !import->stale &&
           rng_percent (&sim->rng, 40))
         write_file (sim, machine, p);
@@ -96,7 +97,7 @@ is_too_new (const struct sim *sim, unsigned p, const struct slog *slog)
   return sim->spools.wanted && pool->intent.given_up &&
          sim->arbiter.view.mark.kind == TL_MARK_NONE &&
          slog->state == TL_LOG_ONLINE &&
-         pool->written_at < slog->added_at + sim->spools.lag;
+         pool->served_at < slog->added_at + sim->spools.lag;
 }
 
 bool

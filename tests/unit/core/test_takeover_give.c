@@ -92,5 +92,31 @@ START_TEST (move_is_undone)
 }
 END_TEST
 
-UNIT_MAIN ("takeover_give", move_needs_a_standby, role_stays_without_an_agent,
-           failed_primary_hands_back, move_is_undone)
+START_TEST (role_stays_during_an_abort)
+{
+  struct tl_turn turn = {.tried = true, .unserved = true, .failed_since = 1};
+
+  begin_serving (TL_GOAL_MOVE);
+  t.aborting = t.forced = true;
+  because (REFUSE, ABORTING);
+  t.goal = TL_GOAL_LEAVE;
+  does (WITHDRAW);
+  does (EXPORT);
+  does (DETACH);
+  because (NOTHING, ABORTING);
+  ck_assert (tl_takeover_keeps_disks (&t));
+
+  begin_failing ();
+  t.aborting = true;
+  next_is (TAKE_OVER);
+  t.due = false;
+  because (WAIT, ABORTING);
+  /* The next attempt comes before T12. */
+  tl_takeover_note_failure (&t, &turn, 2 * TL_FAILED_FOR);
+  ck_assert_uint_eq (t.failed_for, 0);
+}
+END_TEST
+
+UNIT_MAIN ("takeover_give", role_stays_during_an_abort, move_needs_a_standby,
+           role_stays_without_an_agent, failed_primary_hands_back,
+           move_is_undone)

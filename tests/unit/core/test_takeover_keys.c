@@ -322,6 +322,15 @@ START_TEST (keeps_disks_for_a_takeover)
   t.peer.other_fence = false;
   t.fence = TL_FENCE_COMMAND;
   ck_assert (!tl_takeover_keeps_disks (&t));
+
+  watch (secondary_of_two (), TL_POOL_AWAY);
+  peer_reports ();
+  t.goal = TL_GOAL_LEAVE;
+  ck_assert (tl_takeover_keeps_disks (&t));
+  t.progress.given = t.progress.report_awaited = true;
+  ck_assert (tl_takeover_keeps_disks (&t));
+  t.peer.report.view--; /* its agent has stopped */
+  ck_assert (!tl_takeover_keeps_disks (&t));
 }
 END_TEST
 
