@@ -254,11 +254,12 @@ static bool
 is_trapped (struct sim *sim)
 {
   for (int m = 0; m < NODES; m++)
-    if (sim->machines.only_since[FIRST][m] != NEVER &&
-        sim->machines.of[m].imports[0].place != TL_POOL_AWAY &&
-        guard_locked_out (sim, &sim->machines.of[m], 0) &&
-        !machines_reach_arbiter (sim, m, true))
-      return true;
+    for (unsigned p = 0; p < sim->machines.n_pools; p++)
+      if (sim->machines.only_since[FIRST][m] != NEVER &&
+          sim->machines.of[m].imports[p].place != TL_POOL_AWAY &&
+          guard_locked_out (sim, &sim->machines.of[m], p) &&
+          !machines_reach_arbiter (sim, m, true))
+        return true;
   return false;
 }
 
