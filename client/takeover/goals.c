@@ -265,7 +265,9 @@ goal_give (struct machine *m, enum tl_goal goal)
                             "twinlog status. Nothing was changed");
   end = attempt (m, goal);
   if (end.step == TL_STEP_NOTHING && end.reason == TL_BECAUSE_ABORTING)
-    return stop (TL_DONE, "%s: the role stays here",
+    return stop (TL_DONE,
+                 "%s: the role stays here, and nobody imports until "
+                 "twinlog-pools runs here again",
                  tl_reason_text (end.reason));
   if (end.step == TL_STEP_NOTHING)
     return end.reason == TL_BECAUSE_PEER_BEHIND

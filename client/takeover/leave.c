@@ -19,6 +19,7 @@ owes_list (const struct machine *m)
 
   return imports && m->facts.node.peer_role == TL_PRIMARY &&
          (!status_is_true (imports, "complete") ||
+          !status_is_true (report, "quiet") ||
           (uint64_t)json_integer_value (json_object_get (report, "view")) !=
               m->facts.node.view);
 }

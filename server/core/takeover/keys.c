@@ -210,7 +210,9 @@ has_successor (const struct tl_takeover *t)
   bool unattended = t->progress.report_awaited && t->node.connected &&
                     !tl_takeover_peer_reports (t);
 
-  return (t->progress.given || peer_serves (&t->node)) && !unattended;
+  return t->progress.given
+             ? !unattended
+             : peer_serves (&t->node) && tl_takeover_peer_has_agent (t);
 }
 
 bool

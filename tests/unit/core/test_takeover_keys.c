@@ -327,6 +327,9 @@ START_TEST (keeps_disks_for_a_takeover)
   peer_reports ();
   t.goal = TL_GOAL_LEAVE;
   ck_assert (tl_takeover_keeps_disks (&t));
+  t.peer.age = TL_REPORT_VALID;
+  ck_assert (!tl_takeover_keeps_disks (&t));
+  t.peer.age = 0;
   t.progress.given = t.progress.report_awaited = true;
   ck_assert (tl_takeover_keeps_disks (&t));
   t.peer.report.view--; /* its agent has stopped */
