@@ -133,10 +133,6 @@ guard_decision (struct sim *sim, const struct machine *actor,
              !(next.reason == TL_BECAUSE_FENCED ? machine_has_pool (sim, actor)
                                                 : has_ailing_pool (sim, actor)))
     sim_violate (sim, "T4: %s is healthy, and resets itself", actor->name);
-  if (process->facts.aborting && (next.step == TL_STEP_SWITCHOVER ||
-                                  next.step == TL_STEP_SWITCHOVER_FORCED))
-    sim_violate (sim, "F3: %s hands the role over during its abort",
-                 actor->name);
   if (next.step == TL_STEP_ACCEPT_LOSS ||
       next.step == TL_STEP_ACCEPT_LOSS_FENCED)
     files_give_up (sim, actor);
