@@ -212,6 +212,12 @@ class Machine:
             return pools and pools[0]['disks']
         pair.wait_for(knows, f'machine {self.name} knows the disks', WAIT)
 
+    def has_peer_report(self):
+        def has():
+            report = self.node.get('peer-machine') or {}
+            return report.get('current') and report.get('next')
+        pair.wait_for(has, f"machine {self.name} has its peer's report", WAIT)
+
     # For those who show the logs of a test that failed.
     volume = 'twinlog-pools'
 
@@ -302,6 +308,8 @@ class Site:
         if active.node.get('takeover') != 'off':
             for machine in self.nodes:
                 machine.knows_the_disks()
+                if machine.agent:
+                    self.other(machine).has_peer_report()
         reserves = active.node.get('takeover') == 'reservation'
         holder = active.name if reserves else None
         standby = self.other(active)
