@@ -266,8 +266,8 @@ goal_give (struct machine *m, enum tl_goal goal)
   end = attempt (m, goal);
   if (end.step == TL_STEP_NOTHING && end.reason == TL_BECAUSE_ABORTING)
     return stop (TL_DONE,
-                 "%s: the role stays here, and nobody imports until "
-                 "twinlog-pools runs here again",
+                 "%s: the role stays here; keep this node running, and start "
+                 "twinlog-pools again",
                  tl_reason_text (end.reason));
   if (end.step == TL_STEP_NOTHING)
     return end.reason == TL_BECAUSE_PEER_BEHIND
