@@ -107,8 +107,7 @@ abort_prepare (int lock, struct abort_note *note, uint64_t key,
   snprintf (seconds, sizeof seconds, "%d", ABORT_TIMEOUT / 1000);
   note->slowed = path;
   note->key = key;
-  if (!block_text (path, "device/timeout", note->timeout, sizeof note->timeout))
-    note->timeout[0] = '\0';
+  block_text (path, "device/timeout", note->timeout, sizeof note->timeout);
   if (!write_note (lock, note))
     return false;
   if (note->timeout[0])
