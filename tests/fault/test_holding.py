@@ -161,17 +161,9 @@ def test_new_and_forgetful_disks():
     wait_for(lambda: site.holders() == {'a'}, 'a tries again', 4 * WAIT)
 
 
-def add_spare(site):
-    """Before the start.  Only a's zpool lists it."""
-    spare = file_disks.Disk(f'{site.shelf}/spare',
-                            {'state': file_disks.SPARE, 'guid': 77})
-    site.a.write('more', f'spares|\n  {spare.path}  AVAIL|77\n')
-    return spare
-
-
 def test_unfit_spare():
     site = Site(deadline=5)
-    add_spare(site).change(types=[1])
+    site.add_spare().change(types=[1])
     site.start()
     site.a.says('cannot reserve')
     forget(site)
@@ -181,7 +173,7 @@ def test_unfit_spare():
 def test_disk_leaves_before_a_move():
     """The machine that has reserved it learns that only as the standby."""
     site = Site(deadline=5)
-    spare = add_spare(site)
+    spare = site.add_spare()
     site.start()
     wait_for(lambda: (site.a.root / HELD).exists()
              and spare.path in site.a.read(HELD), 'a holds the spare', 2 * WAIT)

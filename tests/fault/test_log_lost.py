@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 
-from lib import file_disks, pair
+from lib import pair
 from lib.agents import GUID, POOLS, POWER, Site
 from lib.pair import FAILED, REFUSED, check, contains, equal
 
@@ -151,9 +151,7 @@ def test_nothing_lost():
 def test_spare():
     """The stand-in drops it, as OpenZFS 2.1 does."""
     site = Site()
-    spare = file_disks.Disk(f'{site.shelf}/spare',
-                            {'state': file_disks.SPARE, 'guid': 77})
-    site.a.write('more', f'spares|\n  {spare.path}  AVAIL|77\n')
+    spare = site.add_spare()
     site.start()
     pair.wait_for(lambda: '"77"' in site.a.read(POOLS), 'the spare', WAIT)
     site.blackout()

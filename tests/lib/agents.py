@@ -290,6 +290,13 @@ class Site:
         if blank:
             self.blank_log()
 
+    def add_spare(self):
+        """Before the start.  Only a's zpool lists it."""
+        spare = file_disks.Disk(f'{self.shelf}/spare',
+                                {'state': file_disks.SPARE, 'guid': 77})
+        self.a.write('more', f'spares|\n  {spare.path}  AVAIL|77\n')
+        return spare
+
     def holders(self):
         return {disk.state()['holder'] for disk in self.disks}
 
