@@ -1,9 +1,9 @@
 #include "check_fence.h"
 #include "check_takeover.h"
-#include "control.h"
-#include "facts.h"
+#include "lib/control.h"
+#include "lib/facts.h"
 #include "lib/clock.h"
-#include "proof/proof.h"
+#include "agent/proof.h"
 
 #include "control/status_json.h"
 

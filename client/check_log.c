@@ -1,5 +1,5 @@
 #include "check_log.h"
-#include "facts.h"
+#include "lib/facts.h"
 
 #include "node/hold.h"
 

@@ -1,10 +1,10 @@
 #include "check_takeover.h"
-#include "acks/acks.h"
+#include "machine/acks/acks.h"
 #include "lib/clock.h"
-#include "control.h"
+#include "lib/control.h"
 #include "show.h"
-#include "facts.h"
-#include "takeover/inspect.h"
+#include "lib/facts.h"
+#include "machine/inspect/inspect.h"
 
 #include "control/status_json.h"
 

@@ -1,5 +1,5 @@
 #include "command_table.h"
-#include "arbiter/command.h"
+#include "arbiter.h"
 #include "attach/attach.h"
 #include "bench/bench.h"
 #include "commands.h"

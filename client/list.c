@@ -1,7 +1,7 @@
 #include "list.h"
 #include "arguments.h"
 #include "commands.h"
-#include "control.h"
+#include "lib/control.h"
 #include "show.h"
 #include "volumes.h"
 

@@ -1,5 +1,5 @@
 #include "live.h"
-#include "control.h"
+#include "lib/control.h"
 #include "show.h"
 
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 #include "metrics.h"
 #include "arguments.h"
 #include "commands.h"
-#include "control.h"
+#include "lib/control.h"
 #include "volumes.h"
 
 #include "core/exit.h"

@@ -1,5 +1,5 @@
 #include "metrics.h"
-#include "facts.h"
+#include "lib/facts.h"
 #include "lib/status.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
 #include "saturated.h"
-#include "control.h"
+#include "lib/control.h"
 #include "lib/host.h"
 
 #include <stdlib.h>

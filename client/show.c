@@ -1,6 +1,6 @@
 #include "show.h"
-#include "control.h"
-#include "facts.h"
+#include "lib/control.h"
+#include "lib/facts.h"
 #include "saturated.h"
 
 #include <stdbool.h>

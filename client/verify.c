@@ -1,7 +1,7 @@
 #include "verify.h"
 #include "arguments.h"
 #include "commands.h"
-#include "control.h"
+#include "lib/control.h"
 
 #include "core/exit.h"
 

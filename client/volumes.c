@@ -1,6 +1,6 @@
 #include "volumes.h"
 #include "commands.h"
-#include "control.h"
+#include "lib/control.h"
 
 #include "control/status_json.h"
 #include "core/exit.h"

@@ -2,7 +2,7 @@
 #include "arguments.h"
 #include "lib/clock.h"
 #include "commands.h"
-#include "control.h"
+#include "lib/control.h"
 
 #include "core/exit.h"
 

@@ -2,7 +2,7 @@
 #include "arguments.h"
 #include "commands.h"
 #include "lib/clock.h"
-#include "control.h"
+#include "lib/control.h"
 #include "live.h"
 #include "show.h"
 

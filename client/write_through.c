@@ -3,11 +3,11 @@
  */
 #include "arguments.h"
 #include "commands.h"
-#include "control.h"
-#include "facts.h"
+#include "lib/control.h"
+#include "lib/facts.h"
 #include "lib/clock.h"
 #include "show.h"
-#include "takeover/watcher.h"
+#include "agent/watcher.h"
 
 #include "control/status_json.h"
 

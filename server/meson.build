@@ -16,3 +16,6 @@ subdir('mirror')
 subdir('control')
 subdir('outside')
 subdir('node')
+
+# What the programs share.
+subdir('lib')

@@ -2,7 +2,7 @@
 #include "arguments.h"
 #include "bench/pair.h"
 #include "bench/report.h"
-#include "control.h"
+#include "lib/control.h"
 
 #include "core/exit.h"
 

@@ -1,6 +1,6 @@
 #include "bench/pair.h"
 #include "lib/clock.h"
-#include "control.h"
+#include "lib/control.h"
 #include "wait.h"
 
 #include "core/exit.h"

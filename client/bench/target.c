@@ -1,7 +1,7 @@
 #include "bench/bench.h"
 #include "arguments.h"
 #include "lib/clock.h"
-#include "control.h"
+#include "lib/control.h"
 #include "wait.h"
 
 #include "core/exit.h"

@@ -1,10 +1,10 @@
 /* The command line, the question, and the loop over the steps. */
 #include "setup/command.h"
 #include "setup/setup.h"
-#include "acks/acks.h"
+#include "machine/acks/acks.h"
 #include "arguments.h"
 #include "check_takeover.h"
-#include "facts.h"
+#include "lib/facts.h"
 #include "lib/clock.h"
 #include "lib/options.h"
 

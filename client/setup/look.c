@@ -1,11 +1,11 @@
 /* The facts for core/setup.h, and the checks before the first change. */
 #include "setup/setup.h"
-#include "check_arbiter.h"
-#include "facts.h"
-#include "pacemaker.h"
+#include "arbiter/check.h"
+#include "lib/facts.h"
+#include "lib/pacemaker.h"
 #include "serve/serve.h"
 #include "size.h"
-#include "takeover/inspect.h"
+#include "machine/inspect/inspect.h"
 
 #include "node/node.h"
 #include "state/state.h"

@@ -1,7 +1,7 @@
 /* The pool, its logs, and its disks. */
 #include "setup/setup.h"
-#include "disks/block.h"
-#include "takeover/listing.h"
+#include "machine/disks/block.h"
+#include "machine/zfs/listing.h"
 
 #include "core/disk_arbiter/format.h"
 #include "file/file.h"

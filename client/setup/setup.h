@@ -6,7 +6,7 @@
 #ifndef TWINLOG_CLIENT_SETUP_SETUP_H
 #define TWINLOG_CLIENT_SETUP_SETUP_H
 
-#include "disks/disks.h"
+#include "machine/disks/disks.h"
 #include "lib/allocate.h"
 #include "lib/host.h"
 #include "lib/run.h"

@@ -1,8 +1,8 @@
 /* What `twinlog failover`, `move` and `pools` do around their attempt. */
 #include "takeover/command.h"
-#include "takeover/loss.h"
+#include "agent/loss.h"
 #include "arguments.h"
-#include "pacemaker.h"
+#include "lib/pacemaker.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

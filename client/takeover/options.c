@@ -1,5 +1,5 @@
 /* The command lines of `twinlog failover`, `move` and `pools`. */
-#include "takeover/machine.h"
+#include "agent/agent.h"
 #include "lib/say.h"
 #include "lib/options.h"
 

@@ -1,6 +1,6 @@
 /* A node registers itself, so that the commands find it whatever has happened
  * to its configuration file.  The format is in nbdkit-twinlog-plugin(1), FILES;
- * client/lib/volume.c reads it.
+ * server/lib/volume.c reads it.
  */
 #ifndef TWINLOG_CONFIG_REGISTRATION_H
 #define TWINLOG_CONFIG_REGISTRATION_H

@@ -4,8 +4,8 @@
  */
 #include "fuzz.h"
 
-#include "disks/answers.h"
-#include "disks/labels.h"
+#include "machine/disks/answers.h"
+#include "machine/disks/labels.h"
 #include "label_pack.h"
 
 enum kind { BYTES, ANSWER, KINDS };

@@ -1,4 +1,5 @@
-/* Calls one function of client/disks/disks.h, and prints its result as JSON.
+/* Calls one function of server/machine/disks/disks.h, and prints its result as
+ * JSON.
  *
  *   twinlog-disks LIMIT log|resize DEVICE
  *   twinlog-disks LIMIT scan|reread SEARCH
@@ -8,8 +9,8 @@
  *
  * The disks form a raidz1.  A DISK that begins with "-" is not used.
  */
-#include "disks/disks.h"
-#include "disks/block.h"
+#include "machine/disks/disks.h"
+#include "machine/disks/block.h"
 #include "lib/clock.h"
 #include "lib/allocate.h"
 #include "lib/run.h"

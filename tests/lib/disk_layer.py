@@ -1,4 +1,4 @@
-"""client/disks/disks.h through twinlog-disks, here or in a virtual machine.
+"""server/machine/disks/disks.h through twinlog-disks, here or in a virtual machine.
 """
 
 import json

@@ -24,7 +24,7 @@ def environment(managed=True, unit='none'):
 
 
 def agent(name, action, unit='none', **parameters):
-    return pair.run([Path(pair.BUILD, 'client/ocf', name), action], env={
+    return pair.run([Path(pair.BUILD, 'server/ocf', name), action], env={
         **environment(unit=unit),
         **{f'OCF_RESKEY_{key}': value for key, value in parameters.items()}})
 

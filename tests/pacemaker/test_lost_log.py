@@ -62,7 +62,7 @@ class Server:
             'env', '-C', self.root, f'PATH={self.root}:{os.environ["PATH"]}',
             *(f'OCF_RESKEY_{key}={value}' for key, value in parameters.items()),
             'unshare', '--mount', 'sh', '-ec', NAMESPACE, 'sh',
-            Path(pair.BUILD, 'client/ocf/twinlog').resolve(), action],
+            Path(pair.BUILD, 'server/ocf/twinlog').resolve(), action],
             timeout=120)
         equal(result.returncode, status, f'{action} after {result.stderr!r}')
         return result.stderr

@@ -23,7 +23,7 @@ def command(action, driver='auto', timeout=600):
 
 
 def install(machine):
-    program = Path(pair.BUILD, 'client/ocf/device')
+    program = Path(pair.BUILD, 'server/ocf/device')
     expat, = (word for word in pair.run(['ldd', program]).stdout.split()
               if '/libexpat' in word)
     for file in (program, Path(expat)):

@@ -1,4 +1,4 @@
-/* An agent changes the logs: the counterpart of client/takeover/logs.c.  Time
+/* An agent changes the logs: the counterpart of server/agent/logs.c.  Time
  * passes between reading the node, listing the pools, and taking a step.
  */
 #include "files.h"
@@ -268,7 +268,7 @@ change_continues (struct sim *sim, struct machine *machine,
 
 /* ---- Who begins a change ---- */
 
-/* The survey of client/takeover/write_through.c. */
+/* The survey of server/agent/write_through.c. */
 static void
 look_for_failed_logs (struct machine *machine)
 {

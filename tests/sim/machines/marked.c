@@ -1,5 +1,5 @@
 /* W6: how an agent knows the pools of a volume that may be blank.  The
- * counterpart of client/takeover/pools_marked.c.
+ * counterpart of server/agent/pools_marked.c.
  */
 #include "files.h"
 

@@ -1,5 +1,5 @@
-/* client/disks/answers.c */
-#include "disks/answers.h"
+/* server/machine/disks/answers.c */
+#include "machine/disks/answers.h"
 #include "unit.h"
 
 static const struct reservation_keys a = {0xa, 0xb}, b = {0xb, 0xc},

@@ -3,7 +3,7 @@
  */
 #include "arguments.h"
 #include "commands.h"
-#include "control.h"
+#include "lib/control.h"
 #include "list.h"
 
 #include "core/core.h"

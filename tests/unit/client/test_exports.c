@@ -1,7 +1,7 @@
-/* client/takeover/exports.c */
+/* server/machine/zfs/exports.c */
 #include "unit.h"
 
-#include "takeover/exports.h"
+#include "machine/zfs/exports.h"
 
 #include <sys/mman.h>
 #include <unistd.h>

@@ -1,8 +1,8 @@
-/* labels.c, label_bytes.c and leaves.c of client/disks.  The files in the
- * folder "labels" are from `zdb -l` of OpenZFS 2.1.  raidz2.bytes is the label
- * of raidz2.txt, without the zeroes before its checksum.
+/* labels.c, label_bytes.c and leaves.c of server/machine/disks.  The files in
+ * the folder "labels" are from `zdb -l` of OpenZFS 2.1.  raidz2.bytes is the
+ * label of raidz2.txt, without the zeroes before its checksum.
  */
-#include "disks/labels.h"
+#include "machine/disks/labels.h"
 #include "label_pack.h"
 #include "unit.h"
 

@@ -1,7 +1,7 @@
-/* client/takeover/listing.c */
+/* server/machine/zfs/listing.c */
 #include "unit.h"
 
-#include "takeover/listing.h"
+#include "machine/zfs/listing.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* client/lib/run.c */
+/* server/lib/run.c */
 #include "lib/clock.h"
 #include "lib/run.h"
 #include "unit.h"

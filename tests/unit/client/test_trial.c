@@ -4,8 +4,8 @@
  */
 #include "unit.h"
 
-#include "disks/labels.h"
-#include "disks/trial.h"
+#include "machine/disks/labels.h"
+#include "machine/disks/trial.h"
 
 #include <endian.h>
 #include <gnutls/crypto.h>

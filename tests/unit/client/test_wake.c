@@ -1,5 +1,5 @@
 /* The watcher's sleep.  A test that misses its event never ends. */
-#include "takeover/wake.h"
+#include "machine/wake.h"
 #include "lib/clock.h"
 #include "unit.h"
 

@@ -1,0 +1,353 @@
+/* Inspects the machine in a process of its own, so that a slow answer delays
+ * neither the watcher nor its survey, and puts the findings into the report.
+ */
+#include "machine/inspect/inspect.h"
+#include "agent/watcher.h"
+#include "lib/status.h"
+#include "lib/task.h"
+
+#include <signal.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+/* Milliseconds. */
+#define EVERY 60000
+#define SOON 15000       /* ... after the findings have changed */
+#define ALERT 600000     /* ... for this long, unless there is none */
+#define MOST 120000      /* for one inspection */
+#define FOR_SURVEY 10000 /* an inspection waits for a survey that runs */
+#define QUIET 60000      /* after the peer was lost, when a takeover may run */
+
+static bool
+is_requested (struct watcher *w)
+{
+  struct inspector *in = &w->inspector;
+  const json_t *peer = json_object_get (node_peer_report (w->m), "requests");
+  int64_t own = in->requests, theirs = in->peer_requests;
+
+  in->requests = inspect_last_request (w->m->options.volume);
+  if (peer)
+    in->peer_requests = json_integer_value (peer);
+  return own != in->requests || theirs != in->peer_requests;
+}
+
+/* ---- The process ---- */
+
+/* An inspection is valid for as long as this stays the same. */
+static uint64_t
+circumstances (const struct watcher *w)
+{
+  const struct machine *m = w->m;
+  const struct tl_takeover *t = &m->facts;
+  const uint64_t node[] = {t->node.presence,  t->node.view, t->node.role,
+                           t->node.connected, t->fence,     t->busy};
+  uint64_t sum = XXH64 (node, sizeof node, w->inspector.received.digest);
+
+  for (unsigned p = 0; p < t->n_pools; p++) {
+    const struct pool *pool = &m->pools[p];
+    const uint64_t facts[] = {
+        pool->is.guid,
+        pool->layout,
+        pool->scanned_layout,
+        t->pools[p].place,
+        t->pools[p].suspended,
+        t->pools[p].marked && t->pools[p].imported_txg == 0};
+
+    sum = XXH64 (facts, sizeof facts, sum);
+    sum = XXH64 (pool->health, strlen (pool->health), sum);
+    for (unsigned i = 0; i < pool->is.n; i++)
+      sum += pool->is.leaves[i].found ? pool->is.disks[i].guid : 0;
+  }
+  return sum;
+}
+
+/* What the watcher's own look at the keys says of the disks. */
+static uint64_t
+symptoms (const struct machine *m)
+{
+  uint64_t sum = 0;
+
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    for (unsigned i = 0; i < m->pool_facts[p].n_leaves; i++) {
+      const struct tl_leaf *leaf = &m->pool_facts[p].leaves[i];
+
+      sum += leaf->read + ((uint64_t)(leaf->read && leaf->keys.stranger) << 32);
+    }
+  return sum;
+}
+
+static void
+start (struct watcher *w)
+{
+  struct inspector *in = &w->inspector;
+
+  in->due_at = w->now + SOON;
+  in->child_requested = in->requested;
+  in->requested = in->overtaken = false;
+  in->child = task_fork (&in->fd, SIGKILL);
+  if (in->child == 0) {
+    json_t *result;
+
+    result = inspect_all (w->m, in->received.list, in->cache);
+    json_object_set_new (result, "checked",
+                         tl_decimal_json (in->received.digest));
+    json_object_set_new (result, "requests", json_integer (in->requests));
+    json_object_set_new (result, "peer-requests",
+                         json_integer (in->peer_requests));
+    /* Without the node's status it has compared nothing. */
+    _exit (w->m->status && json_dumpfd (result, in->fd, 0) == 0 ? TL_DONE
+                                                                : TL_FAILED);
+  }
+  in->child_began = w->now;
+  if (in->child == -1)
+    in->child = 0;
+}
+
+/* A machine that cannot list its pools any more keeps its last requirements. */
+static void
+take_private_parts (struct inspector *in, json_t *result)
+{
+  if (json_object_get (result, "requirements"))
+    require_set (&in->own, json_object_get (result, "requirements"));
+  if (json_object_size (json_object_get (result, "cache")) > 0) {
+    json_decref (in->cache);
+    in->cache = json_incref (json_object_get (result, "cache"));
+  }
+  json_object_del (result, "requirements");
+  json_object_del (result, "cache");
+}
+
+static bool
+is_new (const struct inspector *in, const json_t *result,
+        enum tl_finding finding)
+{
+  const char *word = tl_finding_word (finding);
+
+  return json_object_get (json_object_get (result, "findings"), word) &&
+         !json_object_get (json_object_get (in->result, "findings"), word);
+}
+
+/* A disk that has just left its pool looks lost, until this machine has scanned
+ * again, and the serving one has listed its vdevs.  A request causes both.
+ */
+static bool
+asks_again (struct watcher *w, const json_t *result)
+{
+  struct inspector *in = &w->inspector;
+  bool doubtful =
+      is_new (in, result, TL_FINDING_VDEV_MISSING) ||
+      (!in->child_requested && (is_new (in, result, TL_FINDING_TOO_FEW_DISKS) ||
+                                is_new (in, result, TL_FINDING_DISK_MISSING) ||
+                                is_new (in, result, TL_FINDING_LOCAL_DISK)));
+
+  if (!doubtful || !in->result || !w->m->facts.node.connected ||
+      inspect_request (w->m->options.volume) == -1)
+    return false;
+  in->scan_after = w->now + 1;
+  in->peer_first = w->now + SOON;
+  in->due_at = w->now; /* the next turn sees the request first */
+  return true;
+}
+
+static void
+reap (struct watcher *w)
+{
+  struct inspector *in = &w->inspector;
+  json_t *result, *findings;
+  int status = -1;
+
+  if (in->overtaken || w->now > in->child_began + MOST)
+    kill (in->child, SIGKILL);
+  if (waitpid (in->child, &status, WNOHANG) == 0)
+    return;
+  in->child = 0;
+  result = task_result (in->fd);
+  if (!result || status != 0 || in->overtaken) {
+    json_decref (result);
+    return;
+  }
+  take_private_parts (in, result);
+  findings = json_object_get (result, "findings");
+  if (!json_equal (findings, json_object_get (in->result, "findings")))
+    in->changed_at = w->now;
+  in->valid = !asks_again (w, result);
+  json_decref (in->result);
+  in->result = result;
+  in->began = in->child_began;
+  if (in->valid && !in->requested &&
+      (json_object_size (findings) == 0 || w->now > in->changed_at + ALERT))
+    in->due_at = in->began + EVERY;
+  w->report_at = 0;
+}
+
+/* Is a takeover, or the primary's own question to the arbiter, to be expected?
+ */
+static bool
+must_be_quiet (const struct watcher *w)
+{
+  if (w->turn.primary)
+    return w->m->facts.node.suspended;
+  return w->primary_lost_at && w->now < w->primary_lost_at + QUIET;
+}
+
+static bool
+may_start (const struct watcher *w)
+{
+  const struct inspector *in = &w->inspector;
+  const struct machine *m = w->m;
+
+  if (in->child || m->facts.busy || !m->status || w->now <= in->due_at)
+    return false;
+  if (w->surveyor && w->now < in->due_at + FOR_SURVEY)
+    return false;
+  if (!in->requested && must_be_quiet (w))
+    return false;
+  if (m->facts.fence == TL_FENCE_OFF)
+    return m->config && m->config->arbiter_disks;
+  if (!w->turn.primary && w->now < in->peer_first &&
+      inspect_peer_owes (m->status, in->requests))
+    return false;
+  if (!require_is_complete (&in->received) ||
+      (m->facts.n_pools > 0 && w->scan_began < in->scan_after))
+    return false;
+  /* Before the survey's scan, a pool would seem to have no disks. */
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    if (m->pools[p].layout != m->pools[p].scanned_layout)
+      return false;
+  return true;
+}
+
+static void
+exchange_requirements (struct watcher *w)
+{
+  struct inspector *in = &w->inspector;
+  const struct machine *m = w->m;
+  const json_t *peer = node_peer_report (m);
+
+  if (!w->turn.primary || m->facts.n_pools == 0)
+    require_set (&in->own, NULL);
+  if (require_is_owed (&in->own, peer))
+    w->report_at = 0;
+  if (!require_receive (&in->received, w->turn.primary ? NULL : peer))
+    return;
+  w->report_at = 0;
+  if (require_is_complete (&in->received) &&
+      require_lacks_disk (m, in->received.list, 0)) {
+    in->scan_after = w->now + 1;
+    w->scan_wanted = w->luns_wanted = true;
+    w->survey_at = 0;
+  }
+}
+
+void
+inspector_turn (struct watcher *w)
+{
+  struct inspector *in = &w->inspector;
+  uint64_t now, seen = symptoms (w->m);
+
+  exchange_requirements (w);
+  now = circumstances (w);
+  if (now != in->circumstances) {
+    in->circumstances = now;
+    in->valid = false;
+    in->overtaken = true;
+    in->due_at = w->now;
+    w->report_at = 0;
+  }
+  if (w->m->facts.fence != TL_FENCE_OFF && is_requested (w)) {
+    in->requested = true;
+    in->due_at = w->now;
+    w->scan_wanted = w->luns_wanted = true;
+    w->survey_at = w->report_at = 0;
+  }
+  if (in->child)
+    reap (w);
+  if (!in->child && seen != in->symptoms) {
+    in->symptoms = seen;
+    in->due_at = in->due_at < w->now ? in->due_at : w->now;
+  }
+  if (may_start (w))
+    start (w);
+}
+
+/* ---- The report ---- */
+
+/* The pool has no log on the volume, and the primary has left it alone. */
+static bool
+is_independent (const struct machine *m, unsigned p)
+{
+  const struct tl_agent_report *peer = &m->facts.peer.report;
+
+  for (unsigned i = 0; i < peer->n_pools; i++)
+    if (peer->pools[i].guid == m->pool_facts[p].guid)
+      return false;
+  return !m->pools[p].listed && tl_takeover_peer_reports (&m->facts);
+}
+
+static void
+add_pool_state (const struct watcher *w, json_t *report)
+{
+  const struct machine *m = w->m;
+  bool primary = m->facts.node.role == TL_PRIMARY;
+
+  if (primary && m->facts.n_pools == 0)
+    inspect_found (report, TL_FINDING_NO_POOL, "%s", "");
+  for (unsigned p = 0; p < m->facts.n_pools; p++) {
+    const struct tl_pool_facts *pool = &m->pool_facts[p];
+    const char *name = m->pools[p].is.name;
+
+    if (primary && (pool->place != TL_POOL_HERE || pool->suspended))
+      inspect_found (report, TL_FINDING_POOL_AWAY, "%s", name);
+    else if (primary && (w->turn.unserved || w->incomplete))
+      inspect_found (report, TL_FINDING_NOT_SERVED, "%s", "");
+    else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (m, p))
+      inspect_found (report, TL_FINDING_POOL_ON_STANDBY, "%s", name);
+  }
+}
+
+/* The findings that the watcher has anyway. */
+static void
+add_state (const struct watcher *w, json_t *report)
+{
+  const struct machine *m = w->m;
+  const json_t *inspected = json_object_get (w->inspector.result, "findings");
+
+  if (m->facts.busy)
+    inspect_found (report, TL_FINDING_BUSY, "%s", "");
+  else if (w->surveyed)
+    add_pool_state (w, report);
+  if (m->facts.node.role == TL_PRIMARY && m->facts.node.suspended)
+    inspect_found (report, TL_FINDING_SUSPENDED, "%s", "");
+  if (json_is_false (json_object_get (m->status, "arbiter-answers")) &&
+      !(w->inspector.valid &&
+        json_object_get (inspected, tl_finding_word (TL_FINDING_NO_RECORD))))
+    inspect_found (report, TL_FINDING_ARBITER_LOST, "%s",
+                   command_word (m->status, "arbiter-reason"));
+  if (m->facts.link_down && m->config)
+    inspect_found (report, TL_FINDING_LINK_DOWN, "%s", m->config->watch_link);
+}
+
+void
+inspector_report (const struct watcher *w, json_t *report)
+{
+  const struct inspector *in = &w->inspector;
+  json_t *inspection = json_copy (in->result);
+
+  json_object_set_new (report, "requests", json_integer (in->requests));
+  json_object_set_new (
+      report, "requirements",
+      require_report (&in->own, &in->received, node_peer_report (w->m)));
+  json_object_set_new (report, "findings", json_object ());
+  if (w->m->facts.fence != TL_FENCE_OFF)
+    add_state (w, report);
+  if (!w->surveyed)
+    inspect_found (report, TL_FINDING_NOT_INSPECTED, "%s", "");
+  if (!inspection)
+    return;
+  json_object_set_new (inspection, "valid", json_boolean (in->valid));
+  json_object_set_new (inspection, "seconds-old",
+                       json_real ((double)(w->now - in->began) / 1000));
+  json_object_set_new (report, "inspection", inspection);
+}

@@ -1,0 +1,360 @@
+/* The watcher's steps on the reservations, and their part of the reports: rules
+ * F5 and F7 of twinlog-takeover(7).
+ */
+#include "agent/watcher.h"
+#include "machine/inspect/inspect.h"
+#include "lib/clock.h"
+#include "lib/facts.h"
+
+#include "control/status_json.h"
+#include "file/file.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+/* The standby's admission.  It survives a reboot. */
+#define ADMITTED "/var/lib/twinlog/%s.admitted"
+/* The serving machine has sent a registration, and has no answer. */
+#define REGISTERING "/run/twinlog-%s.registering"
+
+/* Milliseconds. */
+#define IN_FLIGHT 60000 /* a command without an answer may reach its disk */
+#define AFTER_FAILURE 10000
+#define PAUSE_MOST 600000
+
+/* Double the *PAUSE, and return its end. */
+static int64_t
+back_off (int64_t *pause)
+{
+  *pause = *pause ? earlier (2 * *pause, PAUSE_MOST) : AFTER_FAILURE;
+  return clock_milliseconds () + *pause;
+}
+
+/* ---- The admission ---- */
+
+void
+keys_look_at_admission (struct machine *m, bool ends)
+{
+  const char *path = host_path (ADMITTED, m->options.volume);
+  bool stored = access (path, F_OK) == 0;
+
+  m->facts.admitted = stored && tl_takeover_stays_admitted (&m->facts);
+  if (stored && ends && !m->facts.admitted)
+    tl_file_remove (path, 0);
+}
+
+static bool
+admit (struct machine *m)
+{
+  const char *path = host_path (ADMITTED, m->options.volume);
+
+  m->facts.admitted = host_replace (path, "");
+  if (m->facts.admitted)
+    m->facts.admits = m->facts.peer.report.announced;
+  else
+    inform ("the peer may not reserve its disks: cannot write %s: %m", path);
+  return m->facts.admitted;
+}
+
+/* ---- The serving machine reserves ---- */
+
+/* A reservation must not lock out a path of this machine.  But as in a fence,
+ * no spare or cache holds up the disks with data.
+ */
+static bool
+can_hold (struct watcher *w, unsigned p)
+{
+  struct labelled pool = w->m->pools[p].is;
+  struct tl_leaf *leaves = allocate (pool.n, sizeof *leaves);
+  bool can;
+
+  for (unsigned i = 0; i < pool.n; i++)
+    leaves[i].found =
+        tl_takeover_is_unreserved (&pool.leaves[i]) &&
+        !(w->holder.gap_matters && pool.leaves[i].vdev == UINT32_MAX);
+  pool.leaves = leaves;
+  can = reservation_supported (&pool, DISK_LIMIT / 3, w->holder.why);
+  free (leaves);
+  return can;
+}
+
+static void
+announce_registration (struct watcher *w)
+{
+  struct machine *m = w->m;
+  uint64_t id;
+
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    if (!can_hold (w, p)) {
+      inform ("cannot reserve the disks of pool %s: %s", m->pools[p].is.name,
+              w->holder.why);
+      w->holder.announce_at = back_off (&w->holder.pause);
+      return;
+    }
+  if (getrandom (&id, sizeof id, 0) != sizeof id)
+    id = (uint64_t)w->now << 1;
+  m->facts.announced = id | 1;
+}
+
+static void
+hold (struct watcher *w, struct tl_decision decision)
+{
+  struct machine *m = w->m;
+  const char *volume = m->options.volume;
+  int64_t began = clock_milliseconds ();
+  int note = open (host_path (REGISTERING, volume),
+                   O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+  w->holder.why[0] = '\0';
+  if (note == -1) {
+    inform ("cannot reserve the disks: cannot write to /run: %m");
+  } else {
+    close (note);
+    if (!fence_disks (m, decision) &&
+        clock_milliseconds () >= began + DISK_LIMIT * 2 / 3)
+      w->holder.registering_until = clock_milliseconds () + IN_FLIGHT;
+    else if (!w->holder.registering_until)
+      unlink (host_path (REGISTERING, volume));
+  }
+  /* The standby waits for this report. */
+  m->facts.announced = 0;
+  m->facts.registering = w->holder.registering_until != 0;
+  report_send (w, decision);
+  decision.step = TL_STEP_RESERVE;
+  if (note != -1)
+    fence_disks (m, decision);
+  /* Until the keys show progress: each try would delay a takeover. */
+  w->holder.announce_at = back_off (&w->holder.pause);
+}
+
+/* ---- The steps ---- */
+
+/* Under the lock: no import may begin between the look and the command. */
+static void
+act_locked (struct watcher *w, struct tl_decision decision)
+{
+  struct machine *m = w->m;
+  struct tl_decision again;
+  int64_t pause = KEYS_ALERT;
+
+  look_at_node (w);
+  look_at_pools (w);
+  if (decision.step != TL_STEP_ADMIT && decision.step != TL_STEP_GIVE_BACK) {
+    w->keys_at = 0;
+    look_at_disks (w);
+  }
+  again = tl_takeover_next (&m->facts);
+  if (again.step != decision.step || again.pool != decision.pool)
+    return;
+  if (decision.step == TL_STEP_ADMIT) {
+    if (!admit (m))
+      poll (NULL, 0, KEYS_ALERT);
+    return;
+  }
+  if (decision.step == TL_STEP_HOLD) {
+    hold (w, decision);
+    pause = 0;
+  } else if (!fence_disks (m, decision) && decision.step != TL_STEP_GIVE_BACK) {
+    pause = AFTER_FAILURE;
+  }
+  if (decision.step == TL_STEP_GIVE_BACK)
+    m->pools[decision.pool].registered_at = w->now;
+  forget_keys (&m->pool_facts[decision.pool]);
+  if (decision.step == TL_STEP_EVICT && !m->facts.node.connected &&
+      tl_takeover_next (&m->facts).step != TL_STEP_EVICT)
+    w->evict_at = back_off (&w->evict_pause);
+  w->keys_are_new = false;
+  w->keys_at = clock_milliseconds () + pause;
+}
+
+void
+keys_act (struct watcher *w, struct tl_decision decision)
+{
+  int lock;
+
+  w->report_at = 0;
+  if (decision.step == TL_STEP_ANNOUNCE) {
+    announce_registration (w);
+    return;
+  }
+  lock = host_lock (w->m->options.volume, "lock", 0);
+  if (lock == -1)
+    return;
+  act_locked (w, decision);
+  close (lock);
+}
+
+/* ---- The facts ---- */
+
+static void
+look_at_registration (struct watcher *w)
+{
+  struct holder *h = &w->holder;
+  const char *path = host_path (REGISTERING, w->m->options.volume);
+
+  /* An earlier agent was killed while it registered. */
+  if (!h->registering_until && access (path, F_OK) == 0)
+    h->registering_until = w->now + IN_FLIGHT;
+  if (h->registering_until && w->now >= h->registering_until) {
+    h->registering_until = 0;
+    unlink (path);
+  }
+  w->m->facts.registering = h->registering_until != 0;
+}
+
+/* The worst disk that the keys show outside of this machine's reservation. */
+static void
+look_for_gap (struct watcher *w)
+{
+  const struct machine *m = w->m;
+  struct holder *h = &w->holder;
+  unsigned before = h->held;
+
+  h->gap[0] = '\0';
+  h->gap_matters = false;
+  h->held = 0;
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    for (unsigned i = 0; i < m->pools[p].is.n; i++) {
+      const struct tl_leaf *leaf = &m->pools[p].is.leaves[i];
+
+      if (m->pool_facts[p].place != TL_POOL_HERE || !leaf->read)
+        continue;
+      h->held += leaf->keys.holder == TL_HOLDER_SELF;
+      if (leaf->keys.holder == TL_HOLDER_SELF || h->gap_matters)
+        continue;
+      memcpy (h->gap, m->pools[p].is.disks[i].whole, sizeof h->gap);
+      h->gap_matters = leaf->needed > 0 && tl_takeover_is_unreserved (leaf);
+      h->gap_is_foreign = leaf->keys.holder != TL_HOLDER_NONE;
+    }
+  if (h->held > before) {
+    h->announce_at = h->pause = 0;
+    h->why[0] = '\0';
+  }
+}
+
+/* The takeover continues as soon as an abort has ended.  A scan from that time
+ * may lack the disk.
+ */
+static void
+look_at_abort (struct watcher *w)
+{
+  struct machine *m = w->m;
+  bool before = m->facts.aborting;
+
+  if (w->worker)
+    return;
+  m->facts.aborting = w->turn.unserved && reservation_is_aborting (m->keys);
+  if (!before || m->facts.aborting || !w->turn.unserved)
+    return;
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    m->pools[p].fresh = false;
+  w->retry_at = w->now;
+}
+
+void
+keys_look (struct watcher *w)
+{
+  struct tl_takeover *t = &w->m->facts;
+  bool admitted = t->admitted;
+
+  keys_look_at_admission (w->m, true);
+  if (admitted && !t->admitted && w->turn.primary)
+    w->retry_at = w->now;
+  if (!t->admitted)
+    t->admits = 0;
+  if (t->announced && !tl_takeover_would_hold (t)) {
+    t->announced = 0;
+    w->report_at = 0;
+  }
+  look_at_registration (w);
+  look_at_abort (w);
+  if (w->keys_are_new && !t->busy)
+    look_for_gap (w);
+  if (t->node.connected)
+    w->evict_at = w->evict_pause = 0;
+  if (t->node.connected || t->node.mark.renewals != w->renewals ||
+      !w->renewed_at)
+    w->renewed_at = w->now;
+  w->renewals = t->node.mark.renewals;
+  t->unrenewed_for = (uint64_t)(w->now - w->renewed_at) * 1000;
+  t->evicted = w->now < w->evict_at;
+  t->may_announce = w->now >= w->holder.announce_at;
+  /* The standby has had its key until now. */
+  if (t->peer.report.needs_key != w->peer_needs_key)
+    w->keys_at = 0;
+  w->peer_needs_key = t->peer.report.needs_key;
+}
+
+/* ---- The reports ---- */
+
+static void
+add_findings (const struct watcher *w, json_t *report)
+{
+  const struct tl_takeover *t = &w->m->facts;
+  const struct holder *h = &w->holder;
+  bool earlier = tl_takeover_peer_reports (t) && !tl_takeover_peer_admits (t);
+
+  if (t->admitted && !w->turn.primary)
+    inspect_found (report, TL_FINDING_BUSY, "%s", "");
+  if (!h->gap[0] || !w->turn.primary || t->fence != TL_FENCE_RESERVATION ||
+      t->peer.other_fence)
+    return;
+  if (h->gap_is_foreign)
+    inspect_found (report, TL_FINDING_NOT_HELD,
+                   "%.200s, which another machine has reserved, so that this "
+                   "one may be unable to write to it; start the peer, or see "
+                   "\"Clearing a reservation\" in twinlog-recovery(7)",
+                   h->gap);
+  else if (earlier)
+    inspect_found (report, TL_FINDING_NOT_HELD,
+                   "%.200s; upgrade the standby, and restart it", h->gap);
+  else if (h->gap_matters)
+    inspect_found (report, TL_FINDING_UNRESERVED, "%.250s",
+                   h->why[0] ? h->why : h->gap);
+  else
+    inspect_found (report, TL_FINDING_NOT_HELD,
+                   "%.200s; if that lasts, see the log of twinlog-pools on "
+                   "both machines",
+                   h->gap);
+}
+
+/* Earlier releases read "registers" and "registering" in "proof". */
+void
+keys_report (const struct watcher *w, json_t *report)
+{
+  struct tl_agent_report own;
+  json_t *proof = json_object_get (report, "proof");
+
+  tl_takeover_report (&w->m->facts, &own);
+  add_findings (w, report);
+  json_object_set_new (proof, "registers",
+                       json_boolean (own.registering == TL_YES));
+  json_object_set_new (proof, "registering",
+                       json_boolean (own.registering == TL_YES));
+  if (own.needs_key != TL_UNKNOWN)
+    json_object_set_new (report, "keys",
+                         json_pack ("{s:b, s:o, s:o}", "needed",
+                                    own.needs_key == TL_YES, "announced",
+                                    tl_decimal_json (own.announced), "admits",
+                                    tl_decimal_json (own.admits)));
+}
+
+void
+keys_of_report (const json_t *theirs, struct tl_agent_report *report)
+{
+  const json_t *keys = json_object_get (theirs, "keys");
+
+  if (json_object_get (theirs, "next"))
+    report->registering =
+        status_is_true (json_object_get (theirs, "proof"), "registering")
+            ? TL_YES
+            : TL_NO;
+  if (!keys)
+    return;
+  report->needs_key = status_is_true (keys, "needed") ? TL_YES : TL_NO;
+  report->announced = report_number_of (json_object_get (keys, "announced"));
+  report->admits = report_number_of (json_object_get (keys, "admits"));
+}

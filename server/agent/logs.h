@@ -1,0 +1,84 @@
+/* One change of the logs on the volume, by
+ * server/core/takeover/write_through.h.  logs_look.c and logs_volume.c gather
+ * the facts, and logs.c takes the steps.
+ */
+#ifndef TWINLOG_AGENT_LOGS_H
+#define TWINLOG_AGENT_LOGS_H
+
+#include "agent/agent.h"
+
+#define LOGS_MAX 128
+#define LOGS_TEXT 768
+#define LOGS_LIMIT 600000 /* milliseconds for a change that somebody awaits */
+#define WRITE_THROUGH_IS_ON                                                    \
+  "write-through is on: no write depends on the volume"
+#define LOGS_LOCK "logs" /* for host_lock; zpool inherits it */
+
+/* What a change tells the watcher while it runs. */
+struct logs_news {
+  bool changes;     /* it has found something to do */
+  char doing[512];  /* the present step */
+  char detail[512]; /* of its obstacle, such as ZFS's message */
+};
+
+struct log {
+  const struct listed_leaf *leaf;
+  uint64_t guid, pool;
+  unsigned partition; /* 0: the whole volume */
+};
+
+struct change {
+  /* Set by the caller, as are GOAL and REPEATS of FACTS. */
+  struct machine *m;
+  struct logs_news *news;
+  const char *only; /* the name of one pool; NULL: all */
+  int64_t until;    /* by clock_milliseconds; 0: ZFS may take any time */
+  bool yields;      /* to the holder of the volume's lock */
+
+  struct tl_logs facts;
+  struct tl_node_facts node;
+  struct listing listing;
+  struct log logs[LOGS_MAX];
+  struct tl_pool_log log_facts[LOGS_MAX];
+  struct tl_imports imports; /* in the order of LISTING */
+  bool divided;              /* the logs are on several partitions */
+  bool partitioned;          /* by this change */
+  char other_data[256];      /* what that is */
+  int lock;
+};
+
+/* ---- logs.c ---- */
+
+/* Take steps until the goal is reached or cannot be. */
+enum tl_obstacle logs_change (struct change *c);
+
+/* For people; valid until the next call. */
+const char *logs_obstacle_text (enum tl_obstacle obstacle,
+                                const struct logs_news *news);
+
+/* ---- logs_look.c ---- */
+
+void logs_look (struct change *c);
+
+/* The user property in which a pool notes the logs that the agent takes
+ * offline.
+ */
+const char *logs_property (const struct machine *m);
+
+/* Does that property name a log of an imported pool? */
+enum tl_fact logs_are_noted (struct machine *m);
+
+/* NULL unless the pool is imported here. */
+const struct tl_import *logs_find_pool (const struct change *c, uint64_t guid);
+
+/* ---- logs_volume.c ---- */
+
+/* Set READABLE, OTHER_DATA, and PLACE and EMPTY of each log. */
+void logs_look_at_volume (struct change *c);
+
+/* The shell command that divides the device $1 among the logs; to be freed.  No
+ * log shrinks unless the volume has, since a mirror refuses a smaller side.
+ */
+char *logs_partition_command (const struct change *c);
+
+#endif

@@ -1,0 +1,244 @@
+/* The logs on the volume, as ZFS lists them. */
+#include "agent/logs.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define READ_LIMIT 20000 /* milliseconds */
+#define REPLACED "/old"  /* ZFS appends this to the path during a replace */
+
+/* The name of a property has no capitals. */
+const char *
+logs_property (const struct machine *m)
+{
+  static char name[TL_NAME_SIZE + 32];
+
+  snprintf (name, sizeof name, "twinlog:offline.%s", m->options.volume);
+  for (char *at = name; *at; at++)
+    *at = (char)tolower ((unsigned char)*at);
+  return name;
+}
+
+const struct tl_import *
+logs_find_pool (const struct change *c, uint64_t guid)
+{
+  for (unsigned i = 0; i < c->imports.n; i++)
+    if (c->imports.pools[i].guid == guid)
+      return &c->imports.pools[i];
+  return NULL;
+}
+
+static bool
+is_by_id (const struct machine *m, const char *path)
+{
+  return strncmp (path, m->log_device, strlen (m->log_device)) == 0;
+}
+
+/* The partition of the volume that LEAF is on; 0: the whole; -1: none. */
+static int
+partition_of (const struct machine *m, const struct listed_leaf *leaf)
+{
+  char path[PATH_MAX], real[PATH_MAX], *end;
+
+  snprintf (path, sizeof path, "%s", leaf->path);
+  end = strrchr (path, '/');
+  if (end && strcmp (end, REPLACED) == 0)
+    *end = '\0';
+  if (!pools_is_log (m, path))
+    return -1;
+  if (is_by_id (m, path))
+    end = strchr (path + strlen (m->log_device), 't'); /* -partN */
+  else
+    end = strchr (basename (realpath (path, real) ?: path), 'p');
+  return end ? (int)strtol (end + 1, NULL, 10) : 0;
+}
+
+static bool
+is_concerned (const struct change *c, const struct listed_leaf *leaf)
+{
+  const struct listing *all = &c->listing;
+
+  if (leaf->class != VDEV_LOG || (c->only && strcmp (c->only, leaf->pool) != 0))
+    return false;
+  for (unsigned i = 0; i < all->n; i++)
+    if (all->leaves[i].vdev == leaf->vdev &&
+        partition_of (c->m, &all->leaves[i]) != -1)
+      return true;
+  return false;
+}
+
+/* A log keeps its progress from the last listing. */
+static bool
+list_logs (struct change *c)
+{
+  const struct change was = *c;
+
+  listing_clear (&c->listing);
+  c->facts.n = 0;
+  if (!listing_with_guids (c->m->options.timeout, &c->listing))
+    return false;
+  for (unsigned i = 0; i < c->listing.n; i++) {
+    const struct listed_leaf *leaf = &c->listing.leaves[i];
+    struct tl_pool_log *log = &c->log_facts[c->facts.n];
+    int partition;
+
+    if (!is_concerned (c, leaf))
+      continue;
+    if (c->facts.n == LOGS_MAX)
+      return false;
+    partition = partition_of (c->m, leaf);
+    c->logs[c->facts.n++] = (struct log){
+        .leaf = leaf, .guid = leaf->guid, .partition = (unsigned)partition};
+    *log = (struct tl_pool_log){.vdev = leaf->vdev,
+                                .side = partition == -1,
+                                .state = leaf->offline ? TL_LOG_OFFLINE
+                                         : leaf->open  ? TL_LOG_ONLINE
+                                                       : TL_LOG_FAILED};
+    log->misnamed = !log->side && !is_by_id (c->m, leaf->path);
+    for (unsigned k = 0; k < was.facts.n; k++)
+      if (was.logs[k].guid == leaf->guid)
+        log->progress = was.log_facts[k].progress;
+  }
+  return true;
+}
+
+static bool
+read_note (struct change *c, const char *pool)
+{
+  struct run run = {.argv = (const char *[]){"zfs", "get", "-H", "-o", "value",
+                                             logs_property (c->m), pool, NULL},
+                    .limit = c->m->options.timeout,
+                    .patient = true,
+                    .stderr_apart = true};
+
+  run_one (&run);
+  for (char *rest = run.output, *word; (word = strsep (&rest, ","));)
+    for (unsigned i = 0; i < c->facts.n; i++)
+      if (c->logs[i].leaf->pool == pool &&
+          c->logs[i].guid == strtoull (word, NULL, 10))
+        c->log_facts[i].noted = true;
+  run_clear (&run);
+  return run.status == 0;
+}
+
+/* Another pool matters only if it has given up its log on the volume. */
+static bool
+look_at_pool (struct change *c, const char *name, struct tl_import *pool)
+{
+  char health[32];
+  bool suspended;
+
+  host_line (host_path (KSTAT "/%s/state", name), health, sizeof health);
+  suspended = strcmp (health, "SUSPENDED") == 0;
+  *pool = (struct tl_import){.guid = suspended ? 0 : pool_guid (c->m, name)};
+  for (unsigned i = 0; i < c->facts.n; i++)
+    if (c->logs[i].leaf->pool == name) {
+      c->logs[i].pool = pool->guid;
+      pool->uses_log = true;
+    }
+  if (!pool->uses_log)
+    return true;
+  c->facts.n_pools++;
+  c->facts.pool_suspended |= suspended;
+  return suspended || (pool->guid != 0 && read_note (c, name));
+}
+
+static bool
+look_at_pools (struct change *c)
+{
+  if (c->listing.n_pools > TL_POOLS_MAX)
+    return false;
+  c->imports.n = c->listing.n_pools;
+  for (unsigned i = 0; i < c->imports.n; i++)
+    if (!look_at_pool (c, c->listing.pools[i], &c->imports.pools[i]))
+      return false;
+  return true;
+}
+
+enum tl_fact
+logs_are_noted (struct machine *m)
+{
+  struct change c = {.m = m};
+  bool known = list_logs (&c) && look_at_pools (&c) && !c.facts.pool_suspended;
+  enum tl_fact noted = known ? TL_NO : TL_UNKNOWN;
+
+  for (unsigned i = 0; i < c.facts.n; i++)
+    if (c.log_facts[i].noted)
+      noted = TL_YES;
+  listing_clear (&c.listing);
+  return noted;
+}
+
+/* Only the watcher can know that a pool of the mark was destroyed. */
+static void
+compare_pools (struct change *c)
+{
+  const struct machine *m = c->m;
+  const struct tl_mark *mark = &c->node.mark;
+
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    c->facts.pool_away |=
+        m->pools[p].is.guid && !logs_find_pool (c, m->pools[p].is.guid);
+  for (unsigned i = 0; i < mark->n_pools; i++) {
+    const struct tl_import *pool = logs_find_pool (c, mark->pools[i]);
+
+    c->facts.pool_away |= !pool && !m->options.follow;
+    c->facts.pool_has_left |= !pool || !pool->uses_log;
+  }
+}
+
+/* In the two steady states the volume is not read. */
+static bool
+is_steady (const struct change *c)
+{
+  struct tl_logs facts = c->facts;
+  struct tl_logs_decision next;
+
+  facts.repeats = false;
+  next = tl_logs_next (&facts);
+  return next.step == TL_LOGS_END && next.obstacle == TL_OBSTACLE_NONE;
+}
+
+void
+logs_look (struct change *c)
+{
+  struct machine *m = c->m;
+  struct tl_logs *l = &c->facts;
+  struct tl_write_through through = {0};
+  bool serves;
+
+  node_look (m);
+  c->node = m->facts.node;
+  serves = c->node.role == TL_PRIMARY && !c->node.suspended;
+  *l = (struct tl_logs){.goal = l->goal,
+                        .node = &c->node,
+                        .repeats = l->repeats,
+                        .listed = l->listed,
+                        .logs = c->log_facts,
+                        .n = l->n,
+                        .device = m->facts.device,
+                        .taken = l->taken,
+                        .failure = l->failure};
+  if (l->goal == TL_LOGS_PAUSE) {
+    l->listed = l->listed || list_logs (c);
+    l->readable = serves && !is_steady (c) &&
+                  tl_logs_next (l).step != TL_LOGS_OFFLINE &&
+                  probe_device (m->log_device, READ_LIMIT) == TL_YES;
+    return;
+  }
+  /* zpool may hang beside a log that waits. */
+  if (!serves && l->goal != TL_LOGS_DISCARD)
+    return;
+  l->listed = list_logs (c) && look_at_pools (c);
+  if (!l->listed || l->goal == TL_LOGS_DISCARD)
+    return;
+  compare_pools (c);
+  if (is_steady (c))
+    return;
+  c->news->changes = true;
+  if (l->device)
+    logs_look_at_volume (c);
+  write_through_facts (m, &through);
+  through.stopping = l->goal == TL_LOGS_RESTORE && host_is_stopping ();
+  l->may_end = tl_write_through_may_end (&through, &m->facts);
+}

@@ -1,0 +1,80 @@
+/* The agents' part of twinlog check --prove-fence; server/core/takeover/proof.h
+ * decides.  It runs in the watcher, under the volume's lock, like F5.
+ *
+ * session.c serves the command, and begins a round for each disk.  round.c
+ * takes the steps, message.c passes the round to the peer, and record.c
+ * remembers the disks that do not fence.
+ */
+#ifndef TWINLOG_AGENT_PROOF_H
+#define TWINLOG_AGENT_PROOF_H
+
+#include "machine/disks/trial.h"
+#include "agent/agent.h"
+
+#include "core/takeover/proof.h"
+
+/* The command creates this file, and keeps it locked.  The agent appends one
+ * line of JSON for each disk, and a last one with "stopped".
+ */
+#define PROOF_REQUEST "/run/twinlog-%s.proof"
+
+#define PROOF_LIMIT (DISK_LIMIT / 3) /* milliseconds for a command */
+
+struct watcher;
+
+/* A round, with what people need to know about it. */
+struct round {
+  struct tl_proof_round is;
+  bool unrecorded; /* the standby could not store the outcome */
+  char why[DISK_WHY];
+  struct {
+    char name[BLOCK_NAME_SIZE], why[TRIAL_WHY];
+  } paths[TL_PROOF_PATHS];
+};
+
+/* Times are those of clock_milliseconds. */
+struct prover {
+  struct round round;
+  struct disk disk; /* of the round, as this machine names it */
+
+  /* On the serving machine, while a command waits. */
+  FILE *request;
+  json_t *tested; /* the keys are the disks' GUIDs */
+  int64_t progress_at;
+};
+
+/* ---- session.c ---- */
+
+/* At each turn of the watcher.  Only if it is IDLE are commands sent. */
+void proof_turn (struct watcher *w, bool idle);
+
+/* ---- round.c ---- */
+
+/* Take the steps that are this machine's.  The caller holds the lock. */
+void proof_steps (struct watcher *w, bool serves);
+
+/* ---- message.c ---- */
+
+void proof_report (const struct watcher *w, json_t *report);
+
+/* Can the agent of this REPORT take part? */
+bool proof_is_spoken (const json_t *report);
+
+/* The round in REPORT; all 0 if there is none. */
+void proof_of_report (const json_t *report, struct round *round);
+
+/* The result of a round, for the command. */
+json_t *proof_result (const struct round *round, const char *pool,
+                      const struct disk *disk);
+
+const char *proof_objection_text (enum tl_proof_objection objection);
+
+/* ---- record.c ---- */
+
+/* Store whether the disk GUID fences this machine.  False if that failed. */
+bool proof_record (const struct machine *m, uint64_t guid, enum tl_fact fences);
+
+/* Add the finding to an inspection. */
+void proof_inspect (const struct machine *m, json_t *into);
+
+#endif

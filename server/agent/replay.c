@@ -1,0 +1,244 @@
+/* The watcher has the datasets replayed that a takeover has not mounted: rules
+ * Z1 and Z2 of twinlog-takeover(7).  A child does that in passes, until no
+ * dataset is left.
+ */
+#include "machine/inspect/inspect.h"
+#include "agent/watcher.h"
+#include "machine/zfs/datasets.h"
+#include "lib/clock.h"
+#include "lib/task.h"
+
+#include <signal.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Milliseconds between two passes. */
+#define PAUSE 5000
+#define AFTER_FAILURE 60000
+#define IDLE_PART 20 /* times as long as the listing, at least */
+
+#define NAMED 8 /* datasets in a finding */
+
+/* ---- A pass ---- */
+
+/* LEFT maps the GUID of each dataset that is not done to its obstacle: an
+ * object with NAME, WHY and STALE, or null if there is nothing to report.
+ */
+struct pass {
+  struct machine *m;
+  const json_t *before; /* LEFT of the last pass; NULL: this is the first */
+  json_t *left;
+  int lock;
+  unsigned mounted;
+  bool failed;
+  int64_t listing; /* milliseconds */
+};
+
+/* A read-only dataset gets no synchronous writes; it may be a locked backup. */
+static void
+leave (struct pass *pass, const struct dataset *dataset, const char *why)
+{
+  const struct tl_dataset *facts = &dataset->facts;
+
+  json_object_set_new (pass->left, dataset->guid,
+                       !why || (facts->readonly && !facts->stale)
+                           ? json_null ()
+                           : json_pack ("{s:s, s:s, s:b}", "name",
+                                        dataset->name, "why", why, "stale",
+                                        facts->stale));
+}
+
+/* A move takes the two locks in the other order, so one of the two sees the
+ * other, and no export finds a dataset busy.
+ */
+static bool
+may_mount (struct pass *pass)
+{
+  const char *volume = pass->m->options.volume;
+
+  if (pass->lock == -1 && !host_is_locked (volume, "lock"))
+    pass->lock = host_lock (volume, LOGS_LOCK, LOGS_LIMIT);
+  return pass->lock != -1 && !host_is_locked (volume, "lock");
+}
+
+static void
+mount (struct pass *pass, const struct dataset *dataset, bool resets)
+{
+  struct machine *m = pass->m;
+
+  if (!may_mount (pass)) {
+    leave (pass, dataset, NULL);
+  } else if (resets ? dataset_reset (m, dataset, pass->lock)
+                    : dataset_replay (m, dataset, pass->lock)) {
+    pass->mounted++;
+  } else {
+    if (!json_is_object (json_object_get (pass->before, dataset->guid)))
+      inform ("cannot replay the intent log of %s: %s", dataset->name,
+              m->failure);
+    leave (pass, dataset, "cannot be mounted");
+    pass->failed = true;
+  }
+}
+
+static const char *
+obstacle (const struct tl_dataset *facts)
+{
+  if (facts->locked)
+    return "locked";
+  if (facts->zvol)
+    return facts->hidden ? "volmode=none" : "a zvol";
+  if (facts->mounted)
+    return "mounted";
+  if (facts->receiving)
+    return "partly received";
+  return facts->unlogged ? "sync=disabled" : "read-only";
+}
+
+static bool
+pass_pool (struct pass *pass, unsigned p)
+{
+  struct datasets all;
+  bool listed = datasets_list (pass->m, p, &all);
+
+  pass->listing += all.run.took;
+  for (struct dataset *one = all.at; listed && one < all.at + all.n; one++) {
+    enum tl_replay next;
+
+    one->facts.replayed =
+        pass->before && !json_object_get (pass->before, one->guid);
+    next = tl_replay_next (&one->facts);
+    if (next == TL_REPLAY_MOUNT || next == TL_REPLAY_RESET)
+      mount (pass, one, next == TL_REPLAY_RESET);
+    else if (next != TL_REPLAY_DONE)
+      leave (pass, one, obstacle (&one->facts));
+  }
+  datasets_clear (&all);
+  return listed;
+}
+
+static bool
+is_usable (const struct tl_pool_facts *pool)
+{
+  return pool->place == TL_POOL_HERE && pool->identified && !pool->suspended;
+}
+
+/* NULL if ZFS does not list a pool. */
+static json_t *
+run_pass (struct machine *m, const json_t *before)
+{
+  struct pass pass = {m, before, json_object (), .lock = -1};
+  int64_t pause;
+
+  m->options.timeout = 0; /* or each pass would leave a mount that hangs */
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    if (is_usable (&m->pool_facts[p]) && !pass_pool (&pass, p))
+      return NULL;
+  if (pass.mounted > 0)
+    inform ("replayed the intent log of %u unmounted dataset%s", pass.mounted,
+            pass.mounted == 1 ? "" : "s");
+  pause = (pass.failed ? AFTER_FAILURE : PAUSE) + IDLE_PART * pass.listing;
+  return json_pack ("{s:o, s:I}", "left", pass.left, "pause",
+                    (json_int_t)pause);
+}
+
+/* ---- The watcher ---- */
+
+static void
+reap (struct watcher *w)
+{
+  struct replayer *r = &w->replayer;
+  json_t *result, *left;
+
+  if (!r->child || waitpid (r->child, NULL, WNOHANG) == 0)
+    return;
+  r->child = 0;
+  result = task_result (r->fd);
+  left = json_object_get (result, "left");
+  if (!r->outdated && !left) {
+    r->due_at = w->now + AFTER_FAILURE;
+  } else if (!r->outdated) {
+    /* ZFS may have refused the offline because of these datasets. */
+    if (w->changer.rules.obstacle == TL_OBSTACLE_REFUSED &&
+        !json_equal (left, r->left))
+      tl_write_through_retry (&w->changer.rules);
+    json_decref (r->left);
+    r->left = json_incref (left);
+    r->due_at = w->now + json_integer_value (json_object_get (result, "pause"));
+    w->report_at = 0;
+  }
+  json_decref (result);
+}
+
+/* Each import begins again with all datasets. */
+static void
+look_at_imports (struct watcher *w)
+{
+  const struct tl_takeover *t = &w->m->facts;
+  struct replayer *r = &w->replayer;
+  uint64_t pools = 0;
+
+  for (unsigned p = 0; p < t->n_pools; p++)
+    pools += is_usable (&t->pools[p]) ? t->pools[p].guid : 0;
+  if (pools == r->pools)
+    return;
+  json_decref (r->left);
+  r->left = NULL;
+  r->pools = pools;
+  r->outdated = true;
+  r->due_at = 0;
+}
+
+void
+replay_turn (struct watcher *w, bool idle)
+{
+  const struct tl_takeover *t = &w->m->facts;
+  struct replayer *r = &w->replayer;
+
+  look_at_imports (w);
+  reap (w);
+  if (r->child || r->pools == 0 || w->now < r->due_at ||
+      (r->left && json_object_size (r->left) == 0))
+    return;
+  if (!idle || t->fence == TL_FENCE_OFF || t->node.role != TL_PRIMARY ||
+      t->node.suspended || t->busy || t->importing || !t->tried)
+    return;
+  r->outdated = false;
+  r->due_at = w->now + PAUSE;
+  r->child = task_fork (&r->fd, SIGKILL);
+  if (r->child == 0)
+    _exit (json_dumpfd (run_pass (w->m, r->left), r->fd, 0) == 0 ? TL_DONE
+                                                                 : TL_FAILED);
+  if (r->child == -1)
+    r->child = 0;
+}
+
+static void
+add_finding (json_t *left, bool stale, json_t *report, enum tl_finding finding)
+{
+  char names[360] = "", more[32] = "";
+  const json_t *entry;
+  const char *guid;
+  unsigned n = 0;
+
+  json_object_foreach (left, guid, entry)
+    if (json_is_object (entry) &&
+        json_is_true (json_object_get (entry, "stale")) == stale && n++ < NAMED)
+      snprintf (names + strlen (names), sizeof names - strlen (names),
+                "%s%s (%s)", n > 1 ? ", " : "",
+                json_string_value (json_object_get (entry, "name")),
+                json_string_value (json_object_get (entry, "why")));
+  if (n > NAMED)
+    snprintf (more, sizeof more, " and %u more", n - NAMED);
+  if (n > 0)
+    inspect_found (report, finding, "%s%s", names, more);
+}
+
+/* In a marked view, no intent log is on the volume. */
+void
+replay_report (const struct watcher *w, json_t *report)
+{
+  if (w->m->facts.node.mark.kind == TL_MARK_NONE)
+    add_finding (w->replayer.left, false, report, TL_FINDING_UNREPLAYED);
+  add_finding (w->replayer.left, true, report, TL_FINDING_STALE_LOG);
+}

@@ -1,0 +1,342 @@
+/* What the two machines tell each other, through their nodes. */
+#include "agent/loss.h"
+#include "lib/control.h"
+#include "lib/facts.h"
+
+#include "control/status_json.h"
+#include "core/takeover/readiness.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+uint64_t
+report_number_of (const json_t *text)
+{
+  return strtoull (json_string_value (text) ?: "", NULL, 10);
+}
+
+json_t *
+report_pool (const struct machine *m, unsigned p)
+{
+  const struct pool *pool = &m->pools[p];
+  json_t *spares = json_array ();
+
+  for (unsigned i = 0; i < pool->n_spares; i++)
+    json_array_append_new (spares, tl_decimal_json (pool->spares[i]));
+  return json_pack ("{s:o, s:o, s:o, s:o, s:o*}", "guid",
+                    tl_decimal_json (pool->is.guid), "name",
+                    tl_json_string (pool->is.name), "layout",
+                    tl_decimal_json (pool->layout), "spares", spares, "marked",
+                    m->pool_facts[p].marked ? json_true () : NULL);
+}
+
+int
+report_take_pool (struct machine *m, const json_t *entry)
+{
+  const char *name = json_string_value (json_object_get (entry, "name"));
+  uint64_t guid = report_number_of (json_object_get (entry, "guid"));
+  const json_t *spares = json_object_get (entry, "spares");
+  struct pool *pool;
+  int p;
+
+  if (!guid || !name || !name[0] || strchr ("-.", name[0]) ||
+      strchr (name, '/'))
+    return -1;
+  p = pools_add (m, guid, name);
+  if (p == -1)
+    return -1;
+  m->pool_facts[p].marked = status_is_true (entry, "marked");
+  pool = &m->pools[p];
+  pool->layout = report_number_of (json_object_get (entry, "layout"));
+  for (pool->n_spares = 0;
+       pool->n_spares < SPARES_MAX && pool->n_spares < json_array_size (spares);
+       pool->n_spares++)
+    pool->spares[pool->n_spares] =
+        report_number_of (json_array_get (spares, pool->n_spares));
+  return p;
+}
+
+void
+report_keep_pools (struct machine *m, const json_t *list)
+{
+  for (unsigned p = m->facts.n_pools; p-- > 0;) {
+    bool keep = m->pool_facts[p].place != TL_POOL_AWAY;
+    const json_t *entry;
+    size_t i;
+
+    json_array_foreach (list, i, entry)
+      keep = keep || report_number_of (json_object_get (entry, "guid")) ==
+                         m->pools[p].is.guid;
+    if (!keep)
+      pools_remove (m, p);
+  }
+}
+
+/* The PROBLEM of the node's verdict as a set, if it is the other machine's. */
+static tl_findings
+finding_of_peer (const struct machine *m, const json_t *problem)
+{
+  enum tl_finding finding =
+      tl_finding_of_word (command_word (problem, "reason"));
+
+  /* That finding of the pair replaces those about the peer's arbiter. */
+  if (finding != TL_FINDING_TWO_ARBITERS &&
+      !status_says (problem, "node", command_word (m->status, "peer-node")))
+    return 0;
+  return TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding) &
+         ~tl_readiness_tolerated (&m->facts);
+}
+
+/* KEY has the problems or the warnings. */
+static tl_findings
+findings_of_peer (const struct machine *m, const char *key)
+{
+  const json_t *entry;
+  tl_findings findings = 0;
+  size_t i;
+
+  json_array_foreach (json_object_get (m->status, key), i, entry)
+    findings |= finding_of_peer (m, entry);
+  return findings;
+}
+
+/* The warning that changes the meaning of a problem. */
+static tl_findings
+qualifier (const struct machine *m)
+{
+  return findings_of_peer (m, "takeover-warnings") &
+         TL_FOUND (TL_FINDING_MOVE_ONLY);
+}
+
+bool
+report_move_only (const struct machine *m)
+{
+  return qualifier (m) != 0;
+}
+
+const char *
+report_obstacle_to_move (const struct machine *m)
+{
+  const json_t *problem;
+  size_t i;
+
+  json_array_foreach (json_object_get (m->status, "takeover-problems"), i,
+                      problem)
+    if (tl_readiness_of_standby (finding_of_peer (m, problem) | qualifier (m),
+                                 true) == TL_NO)
+      return command_word (problem, "text");
+  return "see twinlog check";
+}
+
+const json_t *
+report_of_own_agent (const struct machine *m)
+{
+  const json_t *report = json_object_get (m->status, "machine");
+
+  return tl_json_age (report) < TL_REPORT_VALID ? report : NULL;
+}
+
+static void
+look_at_readiness (struct machine *m, const json_t *theirs)
+{
+  struct tl_peer_seen *peer = &m->facts.peer;
+  tl_findings findings =
+      findings_of_peer (m, "takeover-problems") | qualifier (m);
+  const json_t *parameters = json_object_get (m->status, "peer-parameters");
+
+  if (!json_object_get (m->status, "takeover-problems"))
+    findings = TL_FOUND (TL_FINDING_NOT_INSPECTED);
+  peer->takes_over = fence_of_status (parameters) != TL_FENCE_OFF;
+  peer->other_fence = json_is_object (parameters) &&
+                      !status_says (m->status, "peer-role", "Unknown") &&
+                      fence_of_status (parameters) != TL_FENCE_RESERVATION;
+  peer->ready_for_crash = tl_readiness_of_standby (findings, false);
+  peer->ready_for_move = tl_readiness_of_standby (findings, true);
+  peer->inspection_age =
+      peer->age + tl_json_age (json_object_get (theirs, "inspection"));
+}
+
+void
+report_look (struct machine *m)
+{
+  const json_t *theirs = json_object_get (m->status, "peer-machine"), *entry;
+  const json_t *imports = json_object_get (theirs, "imports");
+  struct tl_agent_report *report = &m->facts.peer.report;
+  size_t i;
+
+  m->facts.peer = (struct tl_peer_seen){.earlier = !imports,
+                                        .current = node_peer_report (m) != NULL,
+                                        .age = tl_json_age (theirs)};
+  report->view =
+      (uint64_t)json_integer_value (json_object_get (theirs, "view"));
+  report->quiet = status_is_true (theirs, imports ? "quiet" : "idle");
+  report->link_down = status_is_true (theirs, "link-down");
+  report->gave_up = status_is_true (theirs, "gave-up");
+  report->accepts_loss = status_is_true (theirs, LOSS_ACCEPTS);
+  keys_of_report (theirs, report);
+  report->tried = status_is_true (theirs, "tried");
+  report->failed = imports
+                       ? status_is_true (theirs, "failed")
+                       : report->tried && !status_is_true (theirs, "served");
+  imports_of_json (imports, &report->imports);
+  json_array_foreach (json_object_get (theirs, "pools"), i, entry)
+    if (report->n_pools < TL_POOLS_MAX)
+      report->pools[report->n_pools++] = (struct tl_reported_pool){
+          .guid = report_number_of (json_object_get (entry, "guid")),
+          .imported_txg =
+              report_number_of (json_object_get (entry, "imported-txg")),
+          .away = status_says (entry, "place", "away"),
+          .importing = status_says (entry, "place", "importing"),
+          .vdevs =
+              (unsigned)json_integer_value (json_object_get (entry, "vdevs"))};
+  look_at_readiness (m, theirs);
+}
+
+void
+report_borrow_pools (struct machine *m)
+{
+  const struct tl_takeover *t = &m->facts;
+  /* A pool may have got its log while this machine was away. */
+  bool served_last =
+      t->node.named_primary && t->node.view >= t->peer.report.view;
+  const json_t *entry;
+  size_t i;
+
+  if (!tl_takeover_lacks_writes (&t->node) || (t->n_pools > 0 && served_last))
+    return;
+  json_array_foreach (json_object_get (node_peer_report (m), "pools"), i, entry)
+    if (pools_find (m, report_number_of (json_object_get (entry, "guid"))) ==
+        -1)
+      report_take_pool (m, entry);
+}
+
+void
+report_read (struct watcher *w)
+{
+  struct machine *m = w->m;
+  const json_t *list = json_object_get (node_peer_report (m), "pools"), *entry;
+  size_t i;
+
+  report_borrow_pools (m);
+  if (m->facts.node.peer_role != TL_PRIMARY || !json_is_array (list))
+    return;
+  json_array_foreach (list, i, entry) {
+    int p = pools_find (m, report_number_of (json_object_get (entry, "guid")));
+
+    /* A pool that is here keeps the name by which the kernel knows it. */
+    if (p == -1 || m->pool_facts[p].place == TL_POOL_AWAY)
+      report_take_pool (m, entry);
+  }
+  report_keep_pools (m, list);
+}
+
+static json_t *
+pools_json (const struct machine *m, const struct tl_agent_report *report)
+{
+  static const char *const places[] = {[TL_POOL_AWAY] = "away",
+                                       [TL_POOL_IMPORTING] = "importing",
+                                       [TL_POOL_HERE] = "here"};
+  json_t *list = json_array ();
+
+  for (unsigned p = 0; p < m->facts.n_pools; p++) {
+    const struct tl_pool_facts *facts = &m->pool_facts[p];
+    json_t *entry = report_pool (m, p);
+    unsigned found = 0;
+
+    for (unsigned i = 0; i < facts->n_leaves; i++)
+      found += facts->leaves[i].found;
+    json_object_set_new (entry, "place", json_string (places[facts->place]));
+    if (facts->place == TL_POOL_HERE && m->pools[p].health[0])
+      json_object_set_new (entry, "health",
+                           tl_json_string (m->pools[p].health));
+    json_object_set_new (entry, "disks", json_integer (found));
+    json_object_set_new (entry, "vdevs", json_integer (report->pools[p].vdevs));
+    json_object_set_new (entry, "imported-txg",
+                         tl_decimal_json (report->pools[p].imported_txg));
+    json_array_append_new (list, entry);
+  }
+  return list;
+}
+
+/* An earlier release imports any pool without a fence if it reads "idle". */
+static void
+add_facts (const struct machine *m, json_t *into)
+{
+  struct tl_agent_report report;
+
+  tl_takeover_report (&m->facts, &report);
+  if (report.gave_up)
+    json_object_set_new (into, "gave-up", json_true ());
+  json_object_update_new (
+      into, json_pack ("{s:I, s:b, s:b, s:b, s:b, s:b, s:o, s:o}", "view",
+                       (json_int_t)report.view, "idle",
+                       report.quiet && report.imports.complete &&
+                           report.imports.n == 0,
+                       "quiet", report.quiet, "link-down", report.link_down,
+                       "tried", report.tried, "failed", report.failed,
+                       "imports", imports_json (&report.imports), "pools",
+                       pools_json (m, &report)));
+}
+
+/* See TL_FINDING_IS_ADVISORY.  The findings of OBJECT may be shared. */
+static void
+set_advisories_apart (json_t *object)
+{
+  json_t *findings = json_object (), *advisories = json_object (), *detail;
+  const char *word;
+
+  json_object_foreach (json_object_get (object, "findings"), word, detail)
+    json_object_set (TL_FINDING_IS_ADVISORY (tl_finding_of_word (word))
+                         ? advisories
+                         : findings,
+                     word, detail);
+  json_object_set_new (object, "findings", findings);
+  json_object_set_new (object, "advisories", advisories);
+}
+
+void
+report_send (struct watcher *w, struct tl_decision next)
+{
+  const struct machine *m = w->m;
+  char path[CONTROL_PATH_SIZE], error[1024];
+  json_t *request, *report, *answer = NULL;
+  const char *text;
+
+  if (!json_object_get (m->status, "machine"))
+    return; /* the node is away, or of an earlier release */
+  if (next.step == TL_STEP_WAIT && next.reason == TL_BECAUSE_NO_PRIMARY)
+    next = tl_takeover_advice (&m->facts.node, m->facts.fence);
+  text = tl_reason_text (next.reason);
+  /* Scripts know a lost log by the node's words. */
+  if (next.reason == TL_BECAUSE_POOL_LIVES)
+    next = tl_takeover_advice (&m->facts.node, m->facts.fence);
+  if (next.reason == TL_BECAUSE_SERVES && (w->turn.unserved || w->incomplete)) {
+    next = (struct tl_decision){TL_STEP_WAIT,
+                                w->obstacle ?: TL_BECAUSE_NOT_SERVED, 0};
+    text = tl_reason_text (next.reason);
+  }
+  request = json_pack ("{s:s, s:{s:s, s:s, s:s}}", "command", "report",
+                       "report", "next", tl_step_word (next.step), "reason",
+                       tl_reason_word (next.reason), "text", text);
+  report = json_object_get (request, "report");
+  add_facts (m, report);
+  inspector_report (w, report);
+  services_report (w, report);
+  replay_report (w, report);
+  proof_report (w, report);
+  keys_report (w, report);
+  write_through_report (w, report);
+  loss_report (m, report);
+  prober_report (&w->probes, report);
+  set_advisories_apart (report);
+  set_advisories_apart (json_object_get (report, "inspection"));
+  json_object_set_new (
+      report, "served",
+      json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));
+  if (volume_socket (m->options.control, m->options.volume, path, error,
+                     sizeof error) == TL_DONE)
+    control_ask (path, request, CONTROL_ASK_TIMEOUT, &answer, error,
+                 sizeof error);
+  json_decref (answer);
+  json_decref (request);
+}

@@ -1,0 +1,93 @@
+#include "arbiter/check.h"
+#include "lib/clock.h"
+#include "lib/control.h"
+#include "lib/facts.h"
+
+#include "core/takeover/readiness.h"
+#include "lib/in_force.h"
+#include "lib/run.h"
+
+#include "outside/outside.h"
+
+#include <unistd.h>
+#include <poll.h>
+
+/* Milliseconds. */
+#define INTERVAL 20
+#define MOST 10000
+
+static json_t *
+ask (const struct tl_node_config *config, bool again)
+{
+  return status_of (config->control, NULL, again ? "read-arbiter" : NULL);
+}
+
+json_t *
+check_arbiter (const struct tl_node_config *config)
+{
+  int64_t end = clock_milliseconds () + MOST;
+  json_t *node = ask (config, false);
+
+  if (!json_object_get (node, "arbiter-comparing"))
+    return node; /* of an earlier release */
+  for (bool first = true;; first = false) {
+    json_decref (node);
+    node = ask (config, first);
+    if (!status_is_true (node, "arbiter-comparing") ||
+        clock_milliseconds () >= end)
+      return node;
+    poll (NULL, 0, INTERVAL);
+  }
+}
+
+bool
+check_arbiter_doubt (const json_t *node, char *line, size_t size)
+{
+  const json_t *shared = json_object_get (node, "arbiter-shared");
+  char reason[256];
+
+  if (!shared || json_is_true (shared) || !status_is_true (node, "arbiter"))
+    return false;
+  control_clean (command_word (node, "arbiter-shared-reason"), reason,
+                 sizeof reason);
+  tl_finding_line (json_is_false (shared) ? TL_FINDING_TWO_ARBITERS
+                                          : TL_FINDING_ARBITER_UNPROVEN,
+                   "", NULL, reason, line, size);
+  return true;
+}
+
+static const struct tl_node_config *checked; /* for the child below */
+
+static int
+read_record (const char *const *argv)
+{
+  struct tl_change record;
+  char error[1024];
+
+  if (tl_arbiter_check (checked, &record, error, sizeof error) == 0)
+    return record.known && dprintf (STDOUT_FILENO, "record") < 0;
+  dprintf (STDOUT_FILENO, "%s", error);
+  return TL_FAILED;
+}
+
+enum tl_fact
+check_arbiter_record (const struct tl_node_config *config, char error[1024])
+{
+  struct run run = {.argv = (const char *[]){"arbiter", NULL},
+                    .env = "TWINLOG_CHECK=1",
+                    .function = read_record};
+  enum tl_fact record = TL_UNKNOWN;
+  struct ucred who;
+
+  if (!in_force_user (config, &who, error))
+    return TL_UNKNOWN;
+  checked = config;
+  run.user = who.uid;
+  run.group = who.gid;
+  if (run_one (&run) == TL_DONE)
+    record = run.length ? TL_YES : TL_NO;
+  else
+    snprintf (error, 1024, "%s", run.output);
+  run_clear (&run);
+  return record;
+}

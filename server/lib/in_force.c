@@ -1,0 +1,335 @@
+#include "in_force.h"
+#include "control.h"
+#include "facts.h"
+#include "lib/record.h"
+#include "agent/agent.h"
+
+#include "control/status_json.h"
+#include "file/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define AT(field) offsetof (struct tl_node_config, field)
+
+static const struct key {
+  const char *name;
+  size_t at;
+  enum {
+    CONFIRMED, /* by root's file or record */
+    NAME,      /* the same, or any harmless word */
+    SERVICE,   /* twinlog-serve loads it from the file, not the node */
+  } kind;
+} keys[IN_FORCE_KEYS] = {
+    {"node", AT (node), NAME},
+    {"state", AT (state), CONFIRMED},
+    {"store", AT (store), CONFIRMED},
+    {"arbiter", AT (arbiter), CONFIRMED},
+    {"arbiter-disks", AT (arbiter_disks), CONFIRMED},
+    {"takeover", AT (fence_command), CONFIRMED},
+    {"notify", AT (notify), CONFIRMED},
+    {"watch-link", AT (watch_link), NAME},
+    {"serve-address", AT (serve_address), SERVICE},
+    {"serve-nfs", AT (serve_nfs), SERVICE},
+};
+
+struct sources {
+  const struct tl_node_config *file;
+  const json_t *told; /* by the node */
+  char *record;
+  bool record_first; /* for a value that the node does not tell */
+};
+
+/* -1 if RECORD lacks it. */
+static int64_t
+recorded_number (const char *record, const char *key)
+{
+  char text[32];
+
+  return record_value (record, key, text, sizeof text)
+             ? strtoll (text, NULL, 10)
+             : -1;
+}
+
+/* NULL unless it is about the node at CONTROL. */
+static char *
+record_for (const char *volume, const char *control)
+{
+  char *record = record_of_settings (volume), path[PATH_MAX];
+
+  record_value (record, "control", path, sizeof path);
+  if (strcmp (path, control) == 0)
+    return record;
+  free (record);
+  return NULL;
+}
+
+static bool
+is_told (const json_t *told, const char *text)
+{
+  json_t *value = text ? tl_json_string (text) : NULL;
+  bool equal = json_equal (told, value);
+
+  json_decref (value);
+  return equal;
+}
+
+/* Fill in VALUE.  It is empty if root cannot confirm the node's. */
+static void
+choose (const struct key *key, const struct sources *from, char *value)
+{
+  const json_t *told = json_object_get (from->told, key->name);
+  const char *text = NULL;
+  bool known = true;
+
+  if (from->file)
+    memcpy (&text, (const char *)from->file + key->at, sizeof text);
+  if (from->record) /* else the value of the last call stands in for it */
+    record_value (from->record, key->name, value, IN_FORCE_VALUE);
+  if (!told) {
+    /* A reload of notify= leaves no trace in an earlier release's status. */
+    if (!from->file ||
+        (from->record_first && key->kind != SERVICE && key->at != AT (notify)))
+      return;
+  } else if (is_told (told, value))
+    return;
+  else if (!is_told (told, text)) {
+    text = json_string_value (told);
+    known = !text || (key->kind == NAME && tl_name_valid (text));
+  }
+  if (text && (strlen (text) >= IN_FORCE_VALUE || strchr (text, '\n')))
+    known = false;
+  snprintf (value, IN_FORCE_VALUE, "%s", known && text ? text : "");
+}
+
+int64_t
+in_force_loaded (const char *control, const json_t *status)
+{
+  return json_integer_value (json_object_get (status, "arbiter-reloaded-ns"))
+             ?: control_process (control);
+}
+
+/* An earlier release tells no command.  Those of the record then count until
+ * the node restarts or takes another arbiter.
+ */
+static json_t *
+told_by (const json_t *node)
+{
+  const json_t *parameters = json_object_get (node, "parameters");
+
+  return json_incref (json_object_get (node, "settings"))
+             ?: json_pack ("{s:O*, s:O*}", "node",
+                           json_object_get (node, "node"), "watch-link",
+                           json_object_get (parameters, "watch-link"));
+}
+
+static bool
+is_older (const char *file, int64_t time)
+{
+  struct stat st;
+
+  return stat (file, &st) == 0 &&
+         st.st_mtim.tv_sec * INT64_C (1000000000) + st.st_mtim.tv_nsec <= time;
+}
+
+void
+in_force_read (struct in_force *s, const char *volume, const char *control,
+               const struct tl_node_config *file)
+{
+  json_t *node = status_of (control, volume, "settings"),
+         *told = told_by (node);
+  struct sources from = {file, told, record_for (volume, control), false};
+  struct tl_node_config *config = &s->config;
+
+  s->answers = node != NULL;
+  s->exact = json_object_get (node, "settings") != NULL;
+  s->loaded = node ? in_force_loaded (control, node) : 0;
+  from.record_first =
+      from.record &&
+      (node ? recorded_number (from.record, "loaded") == s->loaded
+            : volume_listener (control, NULL) != LISTENER_NO);
+  *config = file ? *file : (struct tl_node_config){0};
+  tl_config_drop_strings (config);
+  config->tls = (struct tl_tls_config){0};
+  snprintf (s->volume, sizeof s->volume, "%s", volume);
+  snprintf (s->control, sizeof s->control, "%s", control);
+  if (file && file->file)
+    snprintf (s->file, sizeof s->file, "%s", file->file);
+  else
+    record_value (from.record, "file", s->file, sizeof s->file);
+  s->proven =
+      s->exact || from.record_first || (file && is_older (s->file, s->loaded));
+  config->volume = s->volume;
+  config->control = s->control;
+  config->file = file && s->file[0] ? s->file : NULL;
+  for (unsigned i = 0; i < IN_FORCE_KEYS; i++) {
+    const char *value = s->values[i];
+
+    choose (&keys[i], &from, s->values[i]);
+    if (value[0])
+      memcpy ((char *)config + keys[i].at, &value, sizeof value);
+  }
+  if (node) {
+    config->fence = fence_of_status (node);
+    config->size =
+        (uint64_t)json_integer_value (json_object_get (node, "size"));
+  }
+  free (from.record);
+  json_decref (told);
+  json_decref (node);
+}
+
+bool
+in_force_find (struct in_force *settings, const char *volume,
+               const char *control, const char *file,
+               struct tl_parameters *parameters, char error[1024])
+{
+  bool usable = volume_read (parameters, volume_file (file, volume), volume,
+                             true, error, 1024);
+  char path[PATH_MAX];
+
+  if (usable && file && !control)
+    volume_socket_of (&parameters->config, path);
+  else
+    volume_socket (control, volume, path, NULL, 0);
+  in_force_read (settings, volume, path, usable ? &parameters->config : NULL);
+  return usable;
+}
+
+/* ---- The record ---- */
+
+bool
+in_force_record (const struct in_force *s)
+{
+  char path[PATH_MAX], fresh[PATH_MAX + 8];
+  struct ucred who;
+  bool written;
+  int fd;
+
+  if (!s->answers || strchr (s->control, '\n') ||
+      !in_force_node_user (s->control, &who))
+    return true;
+  snprintf (path, sizeof path, "%s", host_path (RECORD_OF_SETTINGS, s->volume));
+  snprintf (fresh, sizeof fresh, "%s.XXXXXX", path);
+  fd = mkostemp (fresh, O_CLOEXEC);
+  if (fd == -1)
+    return false;
+  written = dprintf (fd,
+                     RECORD_FORMAT "file=%s\ncontrol=%s\nloaded=%" PRId64
+                                   "\nuser=%u\ngroup=%u\n",
+                     s->file, s->control, s->proven ? s->loaded : 0, who.uid,
+                     who.gid) > 0;
+  for (unsigned i = 0; written && i < IN_FORCE_KEYS; i++)
+    written = dprintf (fd, "%s=%s\n", keys[i].name, s->values[i]) > 0;
+  written = close (fd) == 0 && written && rename (fresh, path) == 0;
+  if (!written)
+    unlink (fresh);
+  return written;
+}
+
+void
+in_force_reloaded (const char *control)
+{
+  static struct in_force settings;
+  json_t *node = status_of (control, NULL, "settings");
+  const char *volume = command_word (node, "name");
+  char *record = tl_name_valid (volume) ? record_for (volume, control) : NULL;
+  struct tl_parameters parameters;
+  char error[1024], file[PATH_MAX];
+
+  if (record_value (record, "file", file, sizeof file)) {
+    in_force_find (&settings, volume, control, file, &parameters, error);
+    in_force_record (&settings);
+    tl_parameters_clear (&parameters);
+  }
+  free (record);
+  json_decref (node);
+}
+
+/* ---- The user ---- */
+
+static void
+take_unit_user (const char *volume, struct ucred *who)
+{
+  char unit[128], text[1024], value[256];
+  struct run run = {.argv = (const char *[]){"systemctl", "show",
+                                             "--property=User,UnitFileState",
+                                             unit, NULL},
+                    .limit = CONTROL_ASK_TIMEOUT};
+  const struct passwd *entry = NULL;
+
+  snprintf (unit, sizeof unit, "twinlog@%s.service", volume);
+  run_one (&run);
+  snprintf (text, sizeof text, "\n%s", run.output);
+  run_clear (&run);
+  record_value (text, "UnitFileState", value, sizeof value);
+  if (strcmp (value, "enabled") == 0 &&
+      record_value (text, "User", value, sizeof value))
+    entry = getpwnam (value);
+  if (entry)
+    *who = (struct ucred){.uid = entry->pw_uid, .gid = entry->pw_gid};
+}
+
+static void
+take_last_user (const struct tl_node_config *config, struct ucred *who)
+{
+  char *record = record_for (config->volume, config->control);
+
+  if (recorded_number (record, "user") != -1) {
+    who->uid = (uid_t)recorded_number (record, "user");
+    who->gid = (gid_t)recorded_number (record, "group");
+  } else if (host_has_systemd ())
+    take_unit_user (config->volume, who);
+  free (record);
+}
+
+/* The unit gives the node's user its disks only at a start or a reload.  Until
+ * then only root can read or write them.
+ */
+static bool
+are_roots_alone (const char *disks)
+{
+  char copy[IN_FORCE_VALUE], *rest = copy;
+  const char *disk;
+  struct stat st;
+
+  snprintf (copy, sizeof copy, "%s", disks);
+  while ((disk = strsep (&rest, " ")))
+    if (stat (disk, &st) == 0 && (st.st_uid != 0 || !S_ISBLK (st.st_mode)))
+      return false;
+  return true;
+}
+
+bool
+in_force_node_user (const char *control, struct ucred *who)
+{
+  /* nbdkit -u gives up root after the node has begun to listen. */
+  return volume_listener (control, who) == LISTENER_YES &&
+         (who->uid != 0 || status_sender (control, who));
+}
+
+bool
+in_force_user (const struct tl_node_config *config, struct ucred *who,
+               char error[1024])
+{
+  *who = (struct ucred){.uid = geteuid (), .gid = getegid ()};
+  if (who->uid != 0 ||
+      (config->arbiter_disks && are_roots_alone (config->arbiter_disks)) ||
+      in_force_node_user (config->control, who))
+    return true;
+  if (volume_listener (config->control, NULL) != LISTENER_NO)
+    return command_explain (
+        false, error, 1024,
+        "the user for the arbiter's command is unknown, because the node at %s "
+        "does not answer; see twinlog status",
+        config->control);
+  take_last_user (config, who);
+  return true;
+}

@@ -1,0 +1,283 @@
+/* The properties of the datasets, and the parameters of the ZFS module. */
+#include "machine/acks/acks.h"
+#include "machine/acks/search.h"
+#include "lib/clock.h"
+#include "lib/say.h"
+#include "machine/inspect/require.h"
+
+#include "control/status_json.h"
+
+#include <fnmatch.h>
+#include <stdarg.h>
+
+#define INHERITED "inherited from "
+#define HEIRS 200 /* bytes of their names in one line */
+
+void
+acks_add (const struct search *s, const char *format, ...)
+{
+  char line[1024], clean[sizeof line];
+  va_list list;
+
+  va_start (list, format);
+  vsnprintf (line, sizeof line, format, list);
+  va_end (list);
+  json_array_append_new (
+      s->lines, tl_json_string (control_clean (line, clean, sizeof clean)));
+}
+
+const char *
+acks_quote (const char *text, char word[ACKS_WORD])
+{
+  if (fnmatch ("*[!A-Za-z0-9@%_+=:,./-]*", text, 0) != 0)
+    return text;
+  snprintf (word, ACKS_WORD, "'%s'", text);
+  return word;
+}
+
+/* ---- The table ---- */
+
+static const char *
+field (const struct search *s, const char *dataset, const char *property,
+       size_t index)
+{
+  return require_text (
+      json_object_get (json_object_get (s->datasets, dataset), property),
+      index);
+}
+
+const char *
+acks_value (const struct search *s, const char *dataset, const char *property)
+{
+  return field (s, dataset, property, 0);
+}
+
+const char *
+acks_origin (const struct search *s, const char *dataset, const char *property)
+{
+  const char *source = field (s, dataset, property, 1);
+
+  return strncmp (source, INHERITED, strlen (INHERITED)) == 0
+             ? source + strlen (INHERITED)
+             : dataset;
+}
+
+bool
+acks_has_own (const struct search *s, const char *dataset, const char *property)
+{
+  return acks_origin (s, dataset, property) == dataset &&
+         strcmp (field (s, dataset, property, 1), "default") != 0;
+}
+
+/* udev's link has a plus for each blank. */
+static void
+add_zvol (const struct search *s, const char *name)
+{
+  char link[PATH_MAX], real[PATH_MAX];
+
+  snprintf (link, sizeof link, "/dev/zvol/%s", name);
+  for (char *blank; (blank = strchr (link, ' '));)
+    *blank = '+';
+  json_object_set_new_nocheck (s->zvols,
+                               realpath (host_path ("%s", link), real) ?: link,
+                               json_string_nocheck (name));
+}
+
+static bool
+list (const struct search *s, const char *pool, int64_t limit)
+{
+  struct run run = {.argv = WORDS ("zfs", "get", "-H", "-r", "-t",
+                                   "filesystem,volume", "-o",
+                                   "name,property,value,source",
+                                   "type,sync,sharenfs,sharesmb", pool),
+                    .limit = limit > 0 ? limit : 1,
+                    .stderr_apart = true};
+  char *row[4];
+
+  run_one (&run);
+  for (char *rest = run.output; zfs_next_row (&rest, row, 4);) {
+    if (!json_object_get (s->datasets, row[0]))
+      json_object_set_new_nocheck (s->datasets, row[0], json_object ());
+    json_object_set_new (json_object_get (s->datasets, row[0]), row[1],
+                         json_pack ("[o, o]", json_string_nocheck (row[2]),
+                                    json_string_nocheck (row[3])));
+    if (strcmp (row[1], "type") == 0 && strcmp (row[2], "volume") == 0)
+      add_zvol (s, row[0]);
+  }
+  run_clear (&run);
+  return run.status == 0;
+}
+
+/* The partition zd16p1 belongs to zd16. */
+const char *
+acks_zvol_of (const struct search *s, const char *path)
+{
+  char real[PATH_MAX];
+
+  if (!realpath (host_path ("%s", path), real))
+    snprintf (real, sizeof real, "%s", path);
+  if (fnmatch ("*/zd+([0-9])p+([0-9])", real, FNM_EXTMATCH) == 0)
+    *strrchr (real, 'p') = '\0';
+  return json_string_value (json_object_get (s->zvols, real));
+}
+
+const char *
+acks_file_system_of (const struct search *s, const char *path)
+{
+  const char *dataset = require_mount_of (path);
+
+  return json_object_get (s->datasets, dataset) ? dataset : NULL;
+}
+
+/* ---- sync=always ---- */
+
+bool
+acks_is_always (const struct search *s, const char *dataset)
+{
+  return strcmp (acks_value (s, dataset, "sync"), "always") == 0;
+}
+
+static bool
+add_lacking (const struct search *s, const char *dataset, json_t *lacking)
+{
+  if (!dataset || !json_object_get (s->datasets, dataset) ||
+      acks_is_always (s, dataset))
+    return false;
+  json_object_set_new_nocheck (lacking, dataset, json_true ());
+  return true;
+}
+
+bool
+acks_lacking (const struct search *s, const char *directory, bool below,
+              json_t *lacking)
+{
+  bool any = add_lacking (s, acks_file_system_of (s, directory), lacking);
+  char real[PATH_MAX];
+  const char *point;
+  json_t *dataset;
+
+  if (!below)
+    return any;
+  directory = realpath (directory, real) ?: directory;
+  directory += strcmp (directory, "/") == 0;
+  json_object_foreach (require_mounts (), point, dataset)
+    if (host_is_below (point, directory))
+      any = add_lacking (s, json_string_value (dataset), lacking) || any;
+  return any;
+}
+
+void
+acks_need_always (const struct search *s, const char *server,
+                  const char *dataset)
+{
+  char word[ACKS_WORD];
+
+  if (!acks_is_always (s, dataset))
+    acks_add (s, "%s exports %s with a write cache; run zfs set sync=always %s",
+              server, dataset, acks_quote (dataset, word));
+}
+
+/* ---- sync=disabled ---- */
+
+static void
+name_disabled (const struct search *s, const char *origin, const json_t *heirs,
+               bool has_state)
+{
+  char names[HEIRS + 64] = "", *end = names, word[ACKS_WORD];
+  size_t n = json_array_size (heirs), i;
+
+  for (i = 0; i < n && end - names + strlen (require_text (heirs, i)) < HEIRS;
+       i++)
+    end = stpcpy (stpcpy (end, i ? ", " : ", inherited by "),
+                  require_text (heirs, i));
+  if (i < n)
+    snprintf (end, 48, i ? " and %zu more" : ", inherited by %zu more", n - i);
+  acks_add (s, "%s has sync=disabled%s%s; run zfs set sync=standard %s", origin,
+            names,
+            has_state ? ", so the NFS clients' locks can be lost too" : "",
+            acks_quote (origin, word));
+}
+
+static void
+find_disabled (const struct search *s, const char *nfs_state)
+{
+  const char *state = nfs_state ? acks_file_system_of (s, nfs_state) : NULL;
+  json_t *origins = json_object (), *value;
+  const char *name;
+
+  json_object_foreach (s->datasets, name, value) {
+    const char *origin = acks_origin (s, name, "sync");
+
+    if (strcmp (acks_value (s, name, "sync"), "disabled") != 0)
+      continue;
+    if (!json_object_get (origins, origin))
+      json_object_set_new_nocheck (origins, origin, json_array ());
+    if (origin != name)
+      json_array_append_new (json_object_get (origins, origin),
+                             json_string_nocheck (name));
+  }
+  json_object_foreach (origins, name, value)
+    name_disabled (s, name, value,
+                   state && strcmp (acks_origin (s, state, "sync"), name) == 0);
+  json_decref (origins);
+}
+
+/* ---- The module ---- */
+
+/* See zfs(4). */
+static void
+find_parameters (const struct search *s)
+{
+  static const struct {
+    const char *name, *effect;
+    bool safe;
+  } parameters[] = {
+      {"zil_replay_disable", "ZFS discards the log instead of replaying it",
+       false},
+      {"zil_nocacheflush", "a commit does not flush the disks' caches", false},
+      {"zfs_nocacheflush", "ZFS never flushes the disks' caches", false},
+      {"zfs_zil_saxattr", "ZFS does not log extended attributes", true}};
+  char path[96], value[16];
+
+  for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++) {
+    snprintf (path, sizeof path, "/sys/module/zfs/parameters/%s",
+              parameters[i].name);
+    if (host_line (host_path ("%s", path), value, sizeof value) && value[0] &&
+        (strcmp (value, "0") != 0) != parameters[i].safe)
+      acks_add (s,
+                "with %s=%s, %s; remove it from /etc/modprobe.d, and run echo "
+                "%d >%s",
+                parameters[i].name, value, parameters[i].effect,
+                parameters[i].safe, path);
+  }
+}
+
+/* sync=standard is advised before sync=always, so that the last remedy wins. */
+bool
+acks_find (const json_t *pools, const char *nfs_state, int64_t limit,
+           json_t *lines)
+{
+  struct search s = {lines, json_object (), json_object ()};
+  int64_t end = clock_milliseconds () + limit;
+  bool listed = true;
+
+  find_parameters (&s);
+  for (size_t i = 0; i < json_array_size (pools); i++)
+    if (!list (&s, require_text (pools, i), end - clock_milliseconds ())) {
+      acks_add (&s,
+                "the settings of %s are unknown, because zfs get fails or is "
+                "too slow; see zpool status",
+                require_text (pools, i));
+      listed = false;
+    }
+  if (json_object_size (s.datasets) > 0) {
+    find_disabled (&s, nfs_state);
+    acks_of_nfs (&s);
+    acks_of_samba (&s);
+    acks_of_targets (&s);
+    acks_of_tgt (&s);
+  }
+  json_decref (s.datasets);
+  json_decref (s.zvols);
+  return listed;
+}

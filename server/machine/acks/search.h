@@ -1,0 +1,69 @@
+/* What the parts of acks_find share. */
+#ifndef TWINLOG_MACHINE_ACKS_SEARCH_H
+#define TWINLOG_MACHINE_ACKS_SEARCH_H
+
+#include "lib/allocate.h"
+#include "lib/host.h"
+#include "lib/run.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#define ACKS_LIMIT 20000 /* milliseconds for a program other than zfs */
+#define ACKS_WORD 520    /* a dataset's name or a short value, quoted */
+
+struct search {
+  json_t *lines;
+  json_t *datasets; /* by name, parents first: {PROPERTY: [VALUE, SOURCE]} */
+  json_t *zvols;    /* the name for each path of a zvol's device */
+};
+
+/* ---- datasets.c ---- */
+
+void acks_add (const struct search *s, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+
+/* TEXT as one word of a shell. */
+const char *acks_quote (const char *text, char word[ACKS_WORD]);
+
+/* Empty if DATASET is not of the pools. */
+const char *acks_value (const struct search *s, const char *dataset,
+                        const char *property);
+
+/* The dataset from which DATASET inherits PROPERTY, or else DATASET. */
+const char *acks_origin (const struct search *s, const char *dataset,
+                         const char *property);
+
+/* Is PROPERTY set on DATASET itself? */
+bool acks_has_own (const struct search *s, const char *dataset,
+                   const char *property);
+
+/* The zvol that has the device PATH, or the file system that has the file PATH.
+ * NULL if it is not of the pools.
+ */
+const char *acks_zvol_of (const struct search *s, const char *path);
+const char *acks_file_system_of (const struct search *s, const char *path);
+
+bool acks_is_always (const struct search *s, const char *dataset);
+
+/* Add to the object LACKING each file system without sync=always that has
+ * DIRECTORY, or with BELOW is mounted below it.  Is there any?
+ */
+bool acks_lacking (const struct search *s, const char *directory, bool below,
+                   json_t *lacking);
+
+/* SERVER acknowledges writes to DATASET that only sync=always would log. */
+void acks_need_always (const struct search *s, const char *server,
+                       const char *dataset);
+
+/* ---- shares.c, targets.c ---- */
+
+void acks_of_nfs (const struct search *s);
+void acks_of_samba (const struct search *s);
+void acks_of_targets (const struct search *s);
+
+/* ---- tgt.c ---- */
+
+void acks_of_tgt (const struct search *s);
+
+#endif

@@ -1,0 +1,180 @@
+/* The LUNs of tgt.  tgtd does not show whether a LUN's write cache is on, so
+ * that comes from targets.conf(5), as tgt-admin reads it.
+ */
+#include "machine/acks/search.h"
+
+#include <glob.h>
+#include <unistd.h>
+
+#define DEPTH 8 /* of includes */
+#define BLANKS " \t\r\n"
+
+struct reader {
+  json_t *luns;   /* the options of each, by its path */
+  json_t *target; /* the options of the present target, or NULL */
+  json_t *own;    /* its LUNs */
+  json_t *lun;    /* the options of the present LUN, or NULL */
+};
+
+static const char *
+option (const json_t *lun, const char *name)
+{
+  return json_string_value (json_object_get (lun, name)) ?: "";
+}
+
+/* Without the blanks, quotes and equals sign around it. */
+static char *
+trim (char *text)
+{
+  char *end;
+
+  text += strspn (text, BLANKS "=\"");
+  for (end = strchr (text, '\0'); end > text && strchr (BLANKS "\">", end[-1]);)
+    *--end = '\0';
+  return text;
+}
+
+/* A target's options apply to those of its LUNs that lack their own. */
+static void
+end_target (struct reader *r)
+{
+  const char *path;
+  json_t *lun;
+
+  json_object_foreach (r->own, path, lun) {
+    json_object_update_missing (lun, r->target);
+    json_object_set_nocheck (r->luns, path, lun);
+  }
+  json_decref (r->own);
+  json_decref (r->target);
+  r->own = r->target = r->lun = NULL;
+}
+
+static void
+take_line (struct reader *r, const char *key, const char *value)
+{
+  const char *name = key + (key[0] == '<');
+
+  if (strcmp (key, "<target") == 0) {
+    end_target (r);
+    r->target = json_object ();
+    r->own = json_object ();
+  } else if (strncmp (key, "</target", strlen ("</target")) == 0)
+    end_target (r);
+  else if (name[0] == '/')
+    r->lun = NULL;
+  else if (r->target && (strcmp (name, "backing-store") == 0 ||
+                         strcmp (name, "direct-store") == 0)) {
+    if (!json_object_get (r->own, value))
+      json_object_set_new_nocheck (r->own, value, json_object ());
+    r->lun = key[0] == '<' ? json_object_get (r->own, value) : NULL;
+  } else if (r->target)
+    json_object_set_new_nocheck (r->lun ?: r->target, key,
+                                 json_string_nocheck (value));
+}
+
+static void
+read_files (struct reader *r, const char *pattern, unsigned depth)
+{
+  glob_t files = {0};
+  char *line = NULL;
+  size_t size;
+
+  glob (host_path (pattern[0] == '/' ? "%s" : "/etc/tgt/%s", pattern), 0, NULL,
+        &files);
+  for (size_t i = 0; i < files.gl_pathc && depth < DEPTH; i++) {
+    FILE *file = fopen (files.gl_pathv[i], "re");
+
+    while (file && getline (&line, &size, file) > 0) {
+      char *rest = line + strspn (line, BLANKS);
+      const char *key, *value;
+
+      *strchrnul (rest, '#') = '\0';
+      key = strsep (&rest, BLANKS "=");
+      value = rest ? trim (rest) : "";
+      if (strcasecmp (key, "include") == 0 || strcmp (key, "<<include") == 0)
+        read_files (r, value, depth + 1);
+      else if (key[0])
+        take_line (r, key, value);
+    }
+    if (file)
+      fclose (file);
+  }
+  free (line);
+  globfree (&files);
+}
+
+/* What tgtd shows overrides the files, and may have further LUNs.  These lines
+ * come in this order: tgt_target_show_all in usr/target.c.
+ */
+static void
+add_running (const struct search *s, json_t *luns)
+{
+  struct run run = {.argv =
+                        WORDS ("tgtadm", "--mode", "target", "--op", "show"),
+                    .limit = ACKS_LIMIT,
+                    .stderr_apart = true};
+  char readonly[8] = "", type[16] = "", path[PATH_MAX] = "";
+  const char *flags;
+
+  /* It fails if tgtd has stopped and left its socket. */
+  if (run_one (&run) == RUN_HUNG)
+    acks_add (s, "tgt's LUNs are unknown, because tgtadm is too slow; give "
+                 "each backing-store write-cache off");
+  for (char *rest = run.output, *line; (line = strsep (&rest, "\n"));) {
+    sscanf (line, " Readonly: %7s", readonly);
+    sscanf (line, " Backing store type: %15s", type);
+    sscanf (line, " Backing store path: %4095[^\n]", path);
+    flags = strstr (line, " Backing store flags:");
+    if (!flags || path[0] != '/')
+      continue;
+    if (!json_object_get (luns, path))
+      json_object_set_new_nocheck (luns, path, json_object ());
+    json_object_update_new (
+        json_object_get (luns, path),
+        json_pack ("{s:s, s:o, s:o}", "readonly",
+                   strcmp (readonly, "Yes") == 0 ? "1" : "0", "bs-type",
+                   json_string_nocheck (type), "bsoflags",
+                   json_string_nocheck (flags)));
+  }
+  run_clear (&run);
+}
+
+/* usr/bs_rdwr.c flushes each write if the cache is off.  usr/bs_aio.c never
+ * does, but always bypasses the page cache.
+ */
+static void
+judge (const struct search *s, const char *path, const json_t *lun)
+{
+  bool aio = strcmp (option (lun, "bs-type"), "aio") == 0;
+  bool flushes = strstr (option (lun, "bsoflags"), "sync") ||
+                 (!aio && strcmp (option (lun, "write-cache"), "off") == 0);
+  const char *zvol = acks_zvol_of (s, path);
+  const char *dataset = zvol ?: acks_file_system_of (s, path);
+
+  if (!dataset || flushes || strcmp (option (lun, "readonly"), "1") == 0)
+    return;
+  if (zvol && !aio && !strstr (option (lun, "bsoflags"), "direct"))
+    acks_add (s,
+              "tgt exports %s through the page cache; give its backing-store "
+              "write-cache off in /etc/tgt on both machines, and restart tgt",
+              zvol);
+  else
+    acks_need_always (s, "tgt", dataset);
+}
+
+void
+acks_of_tgt (const struct search *s)
+{
+  struct reader r = {.luns = json_object ()};
+  const char *path;
+  json_t *lun;
+
+  read_files (&r, "targets.conf", 0);
+  end_target (&r);
+  if (access (host_path ("/var/run/tgtd/socket.0"), F_OK) == 0)
+    add_running (s, r.luns);
+  json_object_foreach (r.luns, path, lun)
+    judge (s, path, lun);
+  json_decref (r.luns);
+}

@@ -1,0 +1,252 @@
+/* Which of the datasets in use would a takeover bring back, and with what?  It
+ * loads the keys that need no prompt, and mounts what has canmount=on: zfs.c.
+ */
+#include "machine/inspect/require.h"
+#include "machine/inspect/inspect.h"
+
+#include <mntent.h>
+
+#define LIST_LIMIT 80000 /* milliseconds: a pool may have many datasets */
+#define FILE_URI "file://"
+
+enum {
+  NAME,
+  IS_MOUNTED,
+  CANMOUNT,
+  SHARENFS,
+  ROOT,
+  KEY,
+  FORMAT,
+  LOCATION,
+  MOUNTPOINT,
+  OVERLAY,
+  ITERATIONS,
+  COLUMNS
+};
+
+static const char columns[] =
+    "name,mounted,canmount,sharenfs,encryptionroot,"
+    "keystatus,keyformat,keylocation,mountpoint,overlay,pbkdf2iters";
+
+/* Read once, since an inspection is a process of its own. */
+json_t *
+require_mounts (void)
+{
+  static json_t *points;
+  FILE *mounts;
+
+  if (points)
+    return points;
+  points = json_object ();
+  mounts = setmntent (host_path ("/proc/self/mounts"), "re");
+  for (const struct mntent *mount; mounts && (mount = getmntent (mounts));)
+    json_object_set_new_nocheck (
+        points, mount->mnt_dir,
+        json_string (strcmp (mount->mnt_type, "zfs") ? "" : mount->mnt_fsname));
+  if (mounts)
+    endmntent (mounts);
+  return points;
+}
+
+const char *
+require_mount_of (const char *path)
+{
+  char real[PATH_MAX], *slash;
+  const json_t *mount;
+
+  if (!realpath (path, real))
+    snprintf (real, sizeof real, "%s", path);
+  while (!(mount = json_object_get (require_mounts (), real)) &&
+         (slash = strrchr (real, '/')))
+    *slash = '\0';
+  return json_string_value (mount) ?: "";
+}
+
+bool
+require_dataset_of (const struct machine *m, const char *path,
+                    char dataset[POOL_NAME_SIZE])
+{
+  size_t length;
+
+  snprintf (dataset, POOL_NAME_SIZE, "%s", require_mount_of (path));
+  length = strcspn (dataset, "/");
+  for (unsigned p = 0; p < m->facts.n_pools; p++)
+    if (strlen (m->pools[p].is.name) == length &&
+        strncmp (m->pools[p].is.name, dataset, length) == 0)
+      return true;
+  return false;
+}
+
+/* Add the row of each dataset to ALL, by its name. */
+static bool
+list (const char *pool, json_t *all)
+{
+  struct run run = {.argv = (const char *[]){"zfs", "list", "-Hp", "-r", "-t",
+                                             "filesystem,volume", "-o", columns,
+                                             pool, NULL},
+                    .limit = LIST_LIMIT,
+                    .stderr_apart = true};
+  char *field[COLUMNS];
+
+  run_one (&run);
+  for (char *rest = run.output; zfs_next_row (&rest, field, COLUMNS);) {
+    json_t *row = json_array ();
+
+    for (unsigned i = 0; i < COLUMNS; i++)
+      json_array_append_new (row, json_string_nocheck (field[i]));
+    json_object_set_new (all, field[NAME], row);
+  }
+  run_clear (&run);
+  return run.status == 0;
+}
+
+static bool
+is (const json_t *row, size_t column, const char *word)
+{
+  return strcmp (require_text (row, column), word) == 0;
+}
+
+/* Of an encryption root; NULL if the key comes from elsewhere. */
+static const char *
+key_file (const json_t *row)
+{
+  const char *location = require_text (row, LOCATION);
+
+  return strncmp (location, FILE_URI, strlen (FILE_URI)) == 0
+             ? location + strlen (FILE_URI)
+             : NULL;
+}
+
+/* The keys of a pool are loaded right after its import. */
+static bool
+is_mounted_first (const json_t *holder, const json_t *root)
+{
+  const char *one = require_text (holder, NAME),
+             *other = require_text (root, NAME);
+  size_t pool = strcspn (one, "/");
+
+  return pool == strcspn (other, "/") && strncmp (one, other, pool) == 0 &&
+         !is (holder, KEY, "available") && is (holder, CANMOUNT, "on") &&
+         !is (holder, MOUNTPOINT, "legacy");
+}
+
+static bool
+stays_locked (const struct requiring *r, const json_t *all, const json_t *root)
+{
+  char holder[POOL_NAME_SIZE];
+
+  return is (root, LOCATION, "prompt") ||
+         (key_file (root) &&
+          require_dataset_of (r->m, key_file (root), holder) &&
+          !is_mounted_first (json_object_get (all, holder), root));
+}
+
+/* A unit of the serving target may mount a legacy dataset. */
+static void
+judge (const struct requiring *r, const json_t *all, const json_t *row,
+       bool shared)
+{
+  const char *name = require_text (row, NAME), *root = require_text (row, ROOT);
+  enum tl_finding finding =
+      shared ? TL_FINDING_EXPORT_UNMOUNTED : TL_FINDING_DATASET_UNMOUNTED;
+
+  if (is (row, KEY, "available") && key_file (row))
+    require_key (r, name, key_file (row),
+                 require_text (row, is (row, FORMAT, "passphrase") ? ITERATIONS
+                                                                   : FORMAT));
+  if (is (row, IS_MOUNTED, "no"))
+    return;
+  if (require_text (row, MOUNTPOINT)[0] == '/')
+    require_mountpoint (r, require_text (row, MOUNTPOINT),
+                        !is (row, OVERLAY, "off"));
+  if (is (row, KEY, "available") &&
+      stays_locked (r, all, json_object_get (all, root)))
+    inspect_found (r->into, finding,
+                   "%s; put its key into a file on both machines, and run zfs "
+                   "set keylocation=file://FILE %s",
+                   name, root);
+  else if (is (row, MOUNTPOINT, "legacy"))
+    inspect_found (r->into,
+                   require_has_hook (r->m) ? TL_FINDING_DATASET_UNMOUNTED
+                                           : finding,
+                   "%s; unless a unit of twinlog-serving@%s.target mounts it, "
+                   "give it a mountpoint",
+                   name, r->m->options.volume);
+  else if (is (row, CANMOUNT, "noauto"))
+    inspect_found (r->into, finding, "%s; run zfs set canmount=on %s", name,
+                   name);
+}
+
+/* DIRECTORY is exported, perhaps through a bind mount of the dataset in ROW. */
+static void
+judge_place (const struct requiring *r, const json_t *row,
+             const char *directory)
+{
+  const char *point = require_text (row, MOUNTPOINT), *path;
+  char real_point[PATH_MAX], real[PATH_MAX];
+
+  if (point[0] != '/')
+    return;
+  point = realpath (point, real_point) ?: point;
+  path = realpath (directory, real) ?: directory;
+  if (strcmp (path, point) != 0 && !host_is_below (path, point) &&
+      !require_has_hook (r->m))
+    inspect_found (r->into, TL_FINDING_EXPORT_UNMOUNTED,
+                   "%s at %s; add a unit for that bind mount to "
+                   "twinlog-serving@%s.target on both machines",
+                   require_text (row, NAME), directory, r->m->options.volume);
+}
+
+/* No property says whether a dataset has an intent log.  One that only receives
+ * raw streams has none, and is usually read-only.
+ */
+static void
+warn_of_locked (const struct requiring *r, const char *pool)
+{
+  struct run run = {
+      .argv = (const char *[]){"zfs", "list", "-H", "-r", "-t",
+                               "filesystem,volume", "-o",
+                               "keystatus,readonly,encryptionroot", pool, NULL},
+      .limit = INSPECT_LIMIT,
+      .stderr_apart = true};
+  char *field[3];
+
+  run_one (&run);
+  for (char *rest = run.output; zfs_next_row (&rest, field, 3);)
+    if (strcmp (field[0], "unavailable") == 0 && strcmp (field[1], "off") == 0)
+      inspect_offline_warning (r->into, "is locked", field[2],
+                               "set readonly=on if it only receives raw "
+                               "streams, or else run zfs load-key");
+  run_clear (&run);
+}
+
+bool
+require_datasets (const struct requiring *r)
+{
+  json_t *all = json_object (), *shared = json_object (), *row;
+  bool listed = true, locked = false;
+  const char *name;
+
+  for (unsigned p = 0; p < r->m->facts.n_pools && listed; p++)
+    listed = list (r->m->pools[p].is.name, all);
+  if (listed) {
+    json_object_foreach (all, name, row)
+      if (is (row, IS_MOUNTED, "yes") && !is (row, SHARENFS, "off"))
+        json_object_set_new (shared, name, json_object ());
+    require_exports (r, shared);
+    json_object_foreach (all, name, row) {
+      json_t *directories = json_object_get (shared, name), *value;
+      const char *directory;
+
+      locked = locked || is (row, KEY, "unavailable");
+      judge (r, all, row, directories != NULL);
+      json_object_foreach (directories, directory, value)
+        judge_place (r, row, directory);
+    }
+  }
+  for (unsigned p = 0; p < r->m->facts.n_pools && locked; p++)
+    warn_of_locked (r, r->m->pools[p].is.name);
+  json_decref (all);
+  json_decref (shared);
+  return listed;
+}

@@ -1,0 +1,142 @@
+/* The way into the pools, through a machine's own file systems:
+ * ["mountpoint", PATH, OVERLAY] and ["link", PATH, TARGET].
+ */
+#include "machine/inspect/require.h"
+#include "machine/inspect/inspect.h"
+
+#include "control/status_json.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <libgen.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static bool
+is_inside_pools (const struct requiring *r, const char *path)
+{
+  char copy[PATH_MAX], dataset[POOL_NAME_SIZE];
+
+  snprintf (copy, sizeof copy, "%s", path);
+  return require_dataset_of (r->m, dirname (copy), dataset);
+}
+
+/* Empty, with errno, if PATH is no link. */
+static const char *
+target_of (const char *path, char target[PATH_MAX])
+{
+  ssize_t n = readlink (host_path ("%s", path), target, PATH_MAX - 1);
+
+  while (n > 1 && target[n - 1] == '/')
+    n--;
+  target[n > 0 ? n : 0] = '\0';
+  return target;
+}
+
+/* Shorten PATH to its parent; false if that is the root. */
+static bool
+go_up (char *path)
+{
+  char *slash = strrchr (path, '/');
+
+  if (slash)
+    *slash = '\0';
+  return slash && path[0];
+}
+
+void
+require_link (const struct requiring *r, const char *path)
+{
+  char at[PATH_MAX], target[PATH_MAX];
+
+  snprintf (at, sizeof at, "%s", path);
+  do
+    if (target_of (at, target)[0] && !is_inside_pools (r, at))
+      json_array_append_new (r->list, json_pack ("[s, o, o]", "link",
+                                                 tl_json_string (at),
+                                                 tl_json_string (target)));
+  while (go_up (at));
+}
+
+void
+require_mountpoint (const struct requiring *r, const char *path, bool overlay)
+{
+  if (!is_inside_pools (r, path))
+    json_array_append_new (r->list, json_pack ("[s, o, b]", "mountpoint",
+                                               tl_json_string (path), overlay));
+}
+
+static enum tl_fact
+has_entries (const char *path)
+{
+  DIR *directory = opendir (host_path ("%s", path));
+  unsigned n = 0;
+
+  if (!directory)
+    return errno == EACCES ? TL_UNKNOWN : TL_NO;
+  while (n <= 2 && readdir (directory))
+    n++;
+  closedir (directory);
+  return n > 2 ? TL_YES : TL_NO;
+}
+
+/* zfs_mount_at of OpenZFS creates the directories that are missing.  This and
+ * the next function return false if they lack the permission to find out.
+ */
+static bool
+check_mountpoint (const struct requiring *r, const char *path, bool overlay)
+{
+  enum tl_fact blocked = TL_NO;
+  char at[PATH_MAX];
+  struct stat st;
+
+  snprintf (at, sizeof at, "%s", path);
+  while (lstat (host_path ("%s", at), &st) == -1)
+    if (errno == EACCES || !go_up (at))
+      return errno != EACCES;
+  if (stat (host_path ("%s", at), &st) == -1)
+    blocked = errno == EACCES ? TL_UNKNOWN : TL_YES;
+  else if (!S_ISDIR (st.st_mode))
+    blocked = TL_YES;
+  else if (!overlay)
+    blocked = has_entries (path);
+  if (blocked == TL_YES)
+    inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
+                   "ZFS could not mount %s; move %s out of the way", path, at);
+  return blocked != TL_UNKNOWN;
+}
+
+static bool
+check_link (const struct requiring *r, const char *path, const char *wanted)
+{
+  char target[PATH_MAX];
+
+  if (!target_of (path, target)[0] && errno == EACCES)
+    return false;
+  if (strcmp (target, wanted) != 0)
+    inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
+                   "make %s a symbolic link to %s", path, wanted);
+  return true;
+}
+
+void
+require_check_paths (const struct requiring *r)
+{
+  const json_t *item;
+
+  FOR_REQUIRED (r->list, "mountpoint", item) {
+    const char *path = require_text (item, 1);
+    bool overlay = json_is_true (json_array_get (item, 2));
+
+    require_leave (r, path,
+                   require_enter (r, path) &&
+                       check_mountpoint (r, path, overlay));
+  }
+  FOR_REQUIRED (r->list, "link", item) {
+    const char *path = require_text (item, 1);
+
+    require_leave (r, path,
+                   require_enter (r, path) &&
+                       check_link (r, path, require_text (item, 2)));
+  }
+}

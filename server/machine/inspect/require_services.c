@@ -1,0 +1,148 @@
+/* ["unit", NAME] for each unit that the user has added to the serving target,
+ * and ["nfs", SETTING, VALUE] for what clients notice of nfs.conf(5).
+ */
+#include "machine/inspect/require.h"
+#include "machine/inspect/inspect.h"
+
+#include "control/status_json.h"
+
+#include <ctype.h>
+#include <glob.h>
+
+#define TARGET                                                                 \
+  "/{etc,run,lib,usr/lib}/systemd/{system,generator}/"                         \
+  "twinlog-serving@{,%s}.target"
+
+static const struct {
+  const char *name, *preset;
+  bool offer; /* no client minds if only the standby has it */
+} settings[] = {
+    {"nfsd vers3", "y", true},       {"nfsd vers4", "y", true},
+    {"nfsd vers4.0", "y", true},     {"nfsd vers4.1", "y", true},
+    {"nfsd vers4.2", "y", true},     {"nfsd tcp", "y", true},
+    {"nfsd udp", "n", true},         {"nfsd rdma", "n", true},
+    {"nfsd port", "2049", false},    {"mountd manage-gids", "n", false},
+    {"exports rootdir", "/", false},
+};
+
+#define SETTINGS (sizeof settings / sizeof *settings)
+
+/* The names of the user's files in the target's directories of these KINDS. */
+static json_t *
+added_to_target (const struct machine *m, const char *kinds)
+{
+  json_t *names = json_object ();
+  glob_t files = {0};
+
+  glob (host_path (TARGET ".{%s}/*", m->options.volume, kinds), GLOB_BRACE,
+        NULL, &files);
+  for (size_t i = 0; i < files.gl_pathc; i++)
+    if (strncmp (basename (files.gl_pathv[i]), "twinlog", strlen ("twinlog")) !=
+        0)
+      json_object_set_new (names, basename (files.gl_pathv[i]), json_true ());
+  globfree (&files);
+  return names;
+}
+
+bool
+require_has_hook (const struct machine *m)
+{
+  json_t *added = added_to_target (m, "wants,requires,d");
+  bool any = json_object_size (added) > 0;
+
+  json_decref (added);
+  return any ||
+         (m->options.share[0] && strcmp (m->options.share, ZFS_SHARE) != 0);
+}
+
+static const char *
+normalize (const char *value)
+{
+  static const char *const words[] = {"n",     "y",    "no",  "yes", "f", "t",
+                                      "false", "true", "off", "on",  "0", "1"};
+
+  for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+    if (strcasecmp (value, words[i]) == 0)
+      return words[i % 2];
+  return value;
+}
+
+/* The value of each setting; NULL if nfsconf does not tell. */
+static json_t *
+read_settings (const struct requiring *r)
+{
+  struct run run = {.argv = (const char *[]){"nfsconf", "--dump", NULL},
+                    .limit = INSPECT_LIMIT,
+                    .stderr_apart = true};
+  char section[32] = "", key[32], value[256], name[64];
+  json_t *values;
+
+  if (!r->m->config || !r->m->config->serve_nfs)
+    return NULL;
+  run_one (&run);
+  if (run.status == RUN_HUNG)
+    inspect_found (r->into, TL_FINDING_NOT_INSPECTED,
+                   "nfsconf does not finish");
+  /* It fails if there is no file, and then the defaults apply. */
+  values = run.status == 0 || run.status == 1 ? json_object () : NULL;
+  for (size_t i = 0; i < SETTINGS; i++)
+    json_object_set_new (values, settings[i].name,
+                         json_string (settings[i].preset));
+  for (char *rest = run.output, *line; (line = strsep (&rest, "\n"));)
+    if (sscanf (line, "[%31[^]]", section) != 1 &&
+        sscanf (line, "%31s = %255[^\n]", key, value) == 2) {
+      snprintf (name, sizeof name, "%s %s", section, key);
+      for (char *c = name; *c; c++)
+        *c = (char)tolower ((unsigned char)*c);
+      json_object_set_new (values, name, tl_json_string (normalize (value)));
+    }
+  run_clear (&run);
+  return values;
+}
+
+void
+require_services (const struct requiring *r)
+{
+  json_t *units = added_to_target (r->m, "wants,requires");
+  json_t *values = read_settings (r), *value;
+  const char *name;
+
+  json_object_foreach (units, name, value)
+    json_array_append_new (r->list, json_pack ("[s, s]", "unit", name));
+  for (size_t i = 0; i < SETTINGS; i++) {
+    value = json_object_get (values, settings[i].name);
+    if (value &&
+        !(settings[i].offer && strcmp (json_string_value (value), "n") == 0))
+      json_array_append_new (
+          r->list, json_pack ("[s, s, O]", "nfs", settings[i].name, value));
+  }
+  json_decref (units);
+  json_decref (values);
+}
+
+void
+require_check_services (const struct requiring *r)
+{
+  json_t *units = added_to_target (r->m, "wants,requires");
+  json_t *values = read_settings (r);
+  const json_t *item, *value;
+
+  FOR_REQUIRED (r->list, "unit", item)
+    if (!json_object_get (units, require_text (item, 1)))
+      inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
+                     "set up %s, and run systemctl add-wants "
+                     "twinlog-serving@%s.target '%s'",
+                     require_text (item, 1), r->m->options.volume,
+                     require_text (item, 1));
+  FOR_REQUIRED (r->list, "nfs", item) {
+    value = json_object_get (values, require_text (item, 1));
+    if (value && !json_equal (value, json_array_get (item, 2)))
+      inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
+                     "%s is %s, but %s on the serving machine; copy "
+                     "/etc/nfs.conf and /etc/nfs.conf.d from there",
+                     require_text (item, 1), json_string_value (value),
+                     require_text (item, 2));
+  }
+  json_decref (units);
+  json_decref (values);
+}

@@ -1,0 +1,27 @@
+/* The lines of exports(5), in a form that ignores how they were typed. */
+#ifndef TWINLOG_MACHINE_ZFS_EXPORTS_H
+#define TWINLOG_MACHINE_ZFS_EXPORTS_H
+
+#include <glob.h>
+#include <jansson.h>
+#include <stdbool.h>
+
+#define ZFS_EXPORTS "/etc/exports.d/zfs.exports" /* written from sharenfs */
+#define EXPORTS_IN_FORCE "/var/lib/nfs/etab"
+
+/* The files that exportfs reads.  The name of ZFS_EXPORTS is left empty. */
+void exports_find_files (glob_t *files);
+
+/* Add the exports in FILE, if it exists, to the object EXPORTS.  That has an
+ * object for each directory, with a text for each client: the options that are
+ * no defaults, sorted, each between commas.
+ */
+void exports_read (const char *file, json_t *exports);
+
+/* Remove the lines of ZFS_EXPORTS whose datasets are not mounted.  A crash
+ * leaves them, and before OpenZFS 2.2 they outlive sharenfs=off on the other
+ * machine.  False with errno.
+ */
+bool exports_drop_stale (void);
+
+#endif

@@ -1,0 +1,151 @@
+/* The watcher keeps the process running, and tells it what the node knows. */
+#include "probes/probes.h"
+#include "lib/status.h"
+#include "lib/facts.h"
+#include "lib/clock.h"
+#include "lib/task.h"
+#include "serve/serve.h"
+
+#include "mirror/address.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Milliseconds. */
+#define RESTART 1000
+#define OVERDUE 2000 /* news, beyond a round */
+
+struct tl_probe_facts
+probe_facts (const struct probe_orders *orders, const struct probe_news *news)
+{
+  struct tl_probe_facts facts = orders->facts;
+
+  facts.own_ports = orders->clients[0] ? news->ends.ports : TL_PORTS_NO_NETWORK;
+  facts.witness = news->has_witness;
+  facts.peer_armed &= clock_milliseconds () < orders->peer_valid_until;
+  return facts;
+}
+
+/* ---- Orders ---- */
+
+/* A node of an earlier release has no such parameter. */
+static enum tl_detection
+detection_of (const json_t *parameters)
+{
+  enum tl_detection by = TL_BY_CARRIER;
+
+  while (parameters && by < TL_BY_DEADLINE &&
+         !status_says (parameters, "detection", tl_detection_word (by)))
+    by++;
+  return by;
+}
+
+static void
+read_parameters (struct probe_orders *orders, const json_t *parameters)
+{
+  const char *served =
+      json_string_value (json_object_get (parameters, "serve-address"));
+  const char *name =
+      json_string_value (json_object_get (parameters, "watch-link"));
+  double deadline =
+      json_number_value (json_object_get (parameters, "deadline"));
+  struct serve_address address;
+
+  orders->floating = in6addr_any;
+  if (served && serve_parse_address (&address, served)) {
+    orders->floating = probe_host_of (&address.ip.any);
+    name = address.interface;
+  }
+  snprintf (orders->clients, sizeof orders->clients, "%s", name ?: "");
+  orders->interval = tl_probe_interval ((uint64_t)(deadline * 1e6));
+  orders->facts.own = detection_of (parameters);
+}
+
+/* The peer's address stays when the connection ends. */
+static void
+read_status (struct probe_orders *orders, const json_t *status)
+{
+  const json_t *theirs = json_object_get (status, "peer-parameters");
+  struct tl_address peer;
+  char error[256];
+
+  read_parameters (orders, json_object_get (status, "parameters"));
+  if (fence_of_status (status) == TL_FENCE_OFF)
+    orders->facts.own = TL_BY_DEADLINE;
+  orders->facts.peer = detection_of (json_is_object (theirs) ? theirs : NULL);
+  if (tl_address_parse (command_word (status, "peer-address"), &peer, error,
+                        sizeof error) == 0) {
+    orders->peer[TL_NET_LINK] = probe_host_of ((void *)&peer.storage);
+    orders->zone = tl_address_zone (&peer);
+  }
+  prober_read_report (orders, json_object_get (status, "peer-machine"));
+  /* A primary with longer rounds might not reach the arbiter first. */
+  orders->facts.peer_armed &=
+      tl_probe_interval (
+          (uint64_t)(json_number_value (json_object_get (theirs, "deadline")) *
+                     1e6)) <= orders->interval;
+}
+
+/* ---- The process ---- */
+
+/* It must not keep the watcher's locks and disks open. */
+static void
+start (struct prober *p)
+{
+  int ends[2], unused;
+
+  p->start_at = clock_milliseconds () + RESTART;
+  if (socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == -1)
+    return;
+  p->child = task_fork (&unused, SIGKILL);
+  if (p->child == 0) {
+    dup2 (ends[1], STDIN_FILENO);
+    closefrom (STDERR_FILENO + 1);
+    probe_rounds (STDIN_FILENO);
+  }
+  close (ends[1]);
+  p->fd = ends[0];
+  close (p->child == -1 ? p->fd : unused);
+  if (p->child == -1)
+    p->child = 0;
+}
+
+static void
+exchange (struct prober *p)
+{
+  send (p->fd, &p->orders, sizeof p->orders, MSG_DONTWAIT | MSG_NOSIGNAL);
+  while (recv (p->fd, &p->news, sizeof p->news, MSG_DONTWAIT) > 0)
+    p->news_at = clock_milliseconds ();
+  if (clock_milliseconds () >
+      p->news_at + (int64_t)p->orders.interval / 1000 + OVERDUE)
+    p->news.probes.armed = false;
+  if (waitpid (p->child, NULL, WNOHANG) == 0)
+    return;
+  close (p->fd);
+  p->child = 0;
+  memset (&p->news, 0, sizeof p->news);
+}
+
+bool
+prober_turn (struct prober *p, const json_t *status, const char *control)
+{
+  const struct tl_probe_facts *facts = &p->orders.facts;
+  bool armed = p->news.probes.armed, wanted;
+
+  if (status) {
+    read_status (&p->orders, status);
+    snprintf (p->orders.control, sizeof p->orders.control, "%s", control);
+  }
+  wanted = p->orders.clients[0] && facts->own != TL_BY_DEADLINE &&
+           facts->peer != TL_BY_DEADLINE;
+  if (wanted && !p->child && clock_milliseconds () >= p->start_at)
+    start (p);
+  if (!wanted && p->child)
+    kill (p->child, SIGKILL);
+  if (p->child)
+    exchange (p);
+  return armed != p->news.probes.armed;
+}

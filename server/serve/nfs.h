@@ -1,0 +1,130 @@
+/* The parts of the NFS server, for its start and for its keeper. */
+#ifndef TWINLOG_SERVE_NFS_H
+#define TWINLOG_SERVE_NFS_H
+
+#include "serve/health.h"
+#include "serve/serve.h"
+
+#include "core/takeover/expiry.h"
+#include "core/takeover/lease.h"
+
+#define NFS_THREADS "/proc/fs/nfsd/threads"
+#define NFS_LEASE "/proc/fs/nfsd/nfsv4leasetime"
+#define NFS_RAM SERVE_NFS_RUN "/ram"   /* the state, while it is off the pool */
+#define NFS_FULL SERVE_NFS_RUN "/full" /* exists while the pool has no room */
+
+enum nfs_part {
+  NFS_MOUNTD,
+  NFS_STATD,
+  NFS_NFSDCLD,
+  NFS_IDMAPD,
+  NFS_DAEMONS,
+  NFS_SERVER = NFS_DAEMONS, /* the kernel's, and with it all other parts */
+  NFS_RPCBIND,
+  NFS_EXPORTS,
+  NFS_STATE, /* its place: the pool or RAM */
+  NFS_PARTS
+};
+
+#define PART(part) (1u << (part)) /* as a set */
+
+/* ---- nfs.c ---- */
+
+/* Start or restart PART in a child process, which may wait for the pool and
+ * exits with 0 on success.  V3: NFSv3 is served.  The child, or -1.
+ */
+pid_t nfs_restore (const struct serve_config *config, enum nfs_part part,
+                   bool v3);
+
+/* ---- nfs_look.c: nothing here waits for the pool ---- */
+
+#define NFS_PROGRAMS 4 /* that NFSv3 registers with rpcbind */
+
+/* The server as it was when it worked. */
+struct nfs_known {
+  bool v3;
+  pid_t daemons[NFS_DAEMONS];
+  int ports[NFS_PROGRAMS]; /* 0: not known */
+  ssize_t listeners;       /* the length of their list */
+  ino_t instance;          /* changes with each start of the kernel's server */
+  bool exports;
+};
+
+const char *nfs_daemon_name (enum nfs_part daemon);
+
+/* End all processes of DAEMON in this unit, and wait for that. */
+void nfs_end_daemon (enum nfs_part daemon);
+
+/* PART has just started. */
+void nfs_learn (struct nfs_known *known, enum nfs_part part);
+
+/* The first part that needs nfs_restore, and WHY; or NFS_PARTS.  The daemons
+ * and rpcbind are passed over if they are in the set SKIP.
+ */
+enum nfs_part nfs_look (struct nfs_known *known, unsigned skip,
+                        const char **why);
+
+/* ---- nfs_keeper.c ---- */
+
+/* Leave a process behind that restores lost parts.  False with errno. */
+bool nfs_keep (const struct serve_config *config, bool v3);
+
+/* ---- nfs_clients.c: here and below, STATE is from serve_state_open ---- */
+
+/* Replace the file NAME, and flush it.  False with errno. */
+bool nfs_store (int state, const char *name, const char *text);
+
+/* ---- nfs_times.c ---- */
+
+#define NFS_TIMES "times" /* in STATE */
+
+/* Call this before nfsdcld starts, and nfs_times_set before the threads. */
+struct tl_nfs_times nfs_times_choose (const struct serve_config *config);
+void nfs_times_set (struct tl_nfs_times times);
+
+/* The kernel's, in seconds; 0: unknown. */
+int64_t nfs_lease (void);
+
+/* The grace period has ended, so every client has this server's lease. */
+void nfs_times_settle (const struct serve_config *config, int state);
+
+/* A server has stopped.  If an earlier release started it, record that this
+ * machine has been upgraded since.
+ */
+void nfs_times_leave (const struct serve_config *config);
+
+/* ---- nfs_leases.c, nfs_grace.c ---- */
+
+#define NFS_DATABASE "cld/main.sqlite" /* in STATE */
+#define NFS_ADDRESSES "nfsv4-clients"  /* in STATE: lines of ADDRESS ID */
+#define NFS_ID_SIZE (4 * 1024 + 1)     /* a client's identifier, escaped */
+
+/* Expire the clients that are due, and list the SILENT ones that may hold
+ * locks.  The new text of NFS_ADDRESSES, to be freed; or NULL.
+ */
+char *nfs_check_leases (const struct serve_config *config,
+                        struct tl_expiry *expiry, int state,
+                        struct health_silent *silent);
+
+/* The kernel does not serialize an expiry with the stop of its server.  The
+ * file to close afterwards, or -1.
+ */
+int nfs_lock_clients (void);
+
+enum tl_fact nfs_grace_has_ended (void);
+struct health_grace nfs_look_at_grace (int state);
+
+/* For people.  ID is escaped; ADDRESS may be empty. */
+void nfs_name_client (char name[HEALTH_NAME_SIZE], const char *id,
+                      const char *address);
+
+/* ---- nfs_ram.c: the daemons must not run.  False with errno ---- */
+
+bool nfs_is_in_ram (void);
+
+/* POOL is the directory of serve-nfs=, or -1 if it does not exist yet. */
+bool nfs_ram_enter (int pool);
+bool nfs_ram_leave (int pool);
+void nfs_ram_discard (void);
+
+#endif

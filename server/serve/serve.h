@@ -1,0 +1,200 @@
+/* The services that move with the pools: the floating address and the NFS
+ * server.  The units that twinlog-serving@.target wants run these functions
+ * through twinlog-serve.  An int is an exit status; after a failure, one line
+ * is on standard error.
+ */
+#ifndef TWINLOG_SERVE_SERVE_H
+#define TWINLOG_SERVE_SERVE_H
+
+#include "core/exit.h"
+
+#include <limits.h>
+#include <net/ethernet.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+#define SERVE_WHY 1024
+
+/* Exists while an NFS server of ours may run. */
+#define SERVE_NFS_RUN "/run/twinlog-nfs"
+#define SERVE_NFS_OWNER SERVE_NFS_RUN "/volume" /* a link to its name */
+#define SERVE_ADDRESS_NOTE "/run/twinlog-%s.address"
+#define SERVE_CONNECTIONS "connections" /* in the directory of serve-nfs= */
+
+union serve_socket {
+  struct sockaddr any;
+  struct sockaddr_in v4;
+  struct sockaddr_in6 v6;
+};
+
+struct serve_address {
+  union serve_socket ip;
+  unsigned prefix;
+  char text[INET6_ADDRSTRLEN]; /* empty: there is no address */
+  char interface[IF_NAMESIZE];
+};
+
+struct serve_config {
+  const char *file;
+  char volume[NAME_MAX + 1]; /* the name of FILE, without .conf */
+  struct serve_address address;
+  char nfs[PATH_MAX]; /* empty: NFS is not served */
+};
+
+/* ---- config.c ---- */
+
+/* Read serve-address= and serve-nfs= only, so that a mistake in another line
+ * does not stop a takeover.  False: WHY says what is wrong.
+ */
+bool serve_configure (struct serve_config *config, const char *file,
+                      char why[SERVE_WHY]);
+
+/* The same from root's record of the last usable FILE; false without one. */
+bool serve_recall (struct serve_config *config, const char *file);
+
+/* TEXT is "ADDRESS/PREFIX INTERFACE". */
+bool serve_parse_address (struct serve_address *address, const char *text);
+
+/* Find a file in DIRECTORY, other than that of the volume EXCEPT, that has
+ * serve-nfs=.  EXCEPT may be NULL.
+ */
+bool serve_find_nfs (const char *directory, const char *except,
+                     char file[PATH_MAX]);
+
+/* Print one line on standard error, and return STATUS. */
+int serve_complain (int status, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+
+/* Replace the contents of PATH, or create it.  False with errno. */
+bool serve_write (const char *path, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+
+/* ---- check.c ---- */
+
+/* Call PROBLEM with one line for each reason why the services that FILE
+ * configures could not start on this machine.  Changes nothing, and does not
+ * touch the pool.  Returns the number of problems.
+ */
+unsigned serve_check (const char *file,
+                      void (*problem) (void *opaque, const char *line),
+                      void *opaque);
+unsigned serve_check_config (const struct serve_config *config,
+                             void (*problem) (void *opaque, const char *line),
+                             void *opaque);
+
+/* The part of these checks that a start needs.  Complains about the first
+ * problem.
+ */
+int serve_can_start (const struct serve_config *config);
+
+/* False only if nfs.conf turns NFSv3 off. */
+bool serve_nfs_has_v3 (void);
+
+/* On its local socket, which no firewall covers. */
+bool serve_rpcbind_listens (void);
+
+/* The IFF_ flags of the address's interface, or -1. */
+int serve_link_flags (const struct serve_address *address);
+
+/* ---- address.c, keeper.c, packets.c ---- */
+
+int serve_address_start (const struct serve_config *config);
+
+/* Remove the address that the start added, whatever the file says by now. */
+int serve_address_stop (const struct serve_config *config);
+
+/* 0, or an error of libnl. */
+int serve_address_add (const struct serve_address *address);
+int serve_address_remove (const struct serve_address *address);
+
+/* Repeat the announcement, restore a lost address, and give way to another
+ * machine after a standstill.  Runs until it is killed or the open file NOTE is
+ * deleted.
+ */
+void serve_keep (const struct serve_config *config, int note)
+    __attribute__ ((noreturn));
+
+/* Does an interface of this machine have ADDRESS? */
+bool serve_address_is_here (const struct serve_address *address);
+
+/* The Ethernet address of its interface.  False with errno. */
+bool serve_find_hardware (const struct serve_address *address,
+                          char hardware[ETH_ALEN]);
+
+/* Tell the neighbours that ADDRESS is on this machine.  False with errno. */
+bool serve_announce (const struct serve_address *address);
+
+/* Ask whether another machine has ADDRESS.  False with errno. */
+bool serve_probe (const struct serve_address *address);
+
+/* A socket for serve_hear; -1 if the interface cannot announce or probe. */
+int serve_listen (const struct serve_address *address);
+
+/* What another machine has said about an address. */
+enum serve_heard { SERVE_HEARD_NOTHING, SERVE_HEARD_PROBE, SERVE_HEARD_CLAIM };
+
+/* Read one packet. */
+enum serve_heard serve_hear (const struct serve_address *address, int listener);
+
+/* Make CLIENT notice that its TCP connection to SERVER is gone.  False with
+ * errno.
+ */
+bool serve_tickle (const union serve_socket *server,
+                   const union serve_socket *client);
+
+/* ---- nfs.c, nfs_state.c, nfs_clients.c, stock.c ---- */
+
+/* Stop the distribution's server now, instead of during a takeover. */
+int serve_nfs_prepare (const struct serve_config *config);
+
+int serve_nfs_start (const struct serve_config *config);
+
+/* Run after the service manager has ended the daemons of the start. */
+int serve_nfs_stop (const struct serve_config *config);
+
+/* Create the directories of serve-nfs=, and queue the NFSv3 lock holders for
+ * their notification.  If the pool is full, this happens in a copy in RAM.
+ */
+int serve_state_prepare (const struct serve_config *config);
+
+/* Move the state from the pool to RAM, or back.  The daemons must not run. */
+int serve_state_move (const struct serve_config *config);
+
+/* Note for the keeper whether the pool is full. */
+void serve_state_measure (const struct serve_config *config);
+
+/* The directory that has the state now, or -1. */
+int serve_state_open (const struct serve_config *config);
+
+/* Keep a second link to the record of each NFSv3 lock holder. */
+void serve_state_remember (int directory);
+
+/* Drop those links, for hosts that have had their time to reclaim. */
+void serve_state_forget (int directory);
+
+/* Enter a mount namespace that has the state in SERVE_NFS_RUN/cld and
+ * SERVE_NFS_RUN/statd.  False with errno.
+ */
+bool serve_state_mount (const struct serve_config *config);
+
+/* Wait for the address, call the clients back, and then keep the state current.
+ * NOTIFY: a grace period of NFSv3 has begun.  Runs until it is killed.
+ */
+void serve_clients (const struct serve_config *config, bool notify)
+    __attribute__ ((noreturn));
+
+/* The distribution's units that run the same daemons. */
+#define SERVE_STOCK_UNITS                                                      \
+  "nfs-server.service", "nfs-mountd.service", "nfs-idmapd.service",            \
+      "nfsdcld.service", "rpc-statd.service", "rpc-statd-notify.service"
+#define SERVE_STOCK_DROP_IN "twinlog.conf"
+
+/* If a file in CONFIGURATION has serve-nfs=, write drop-ins into OUTPUT that
+ * keep those units from starting.
+ */
+int serve_generate (const char *configuration, const char *output);
+
+#endif
