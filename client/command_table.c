@@ -1,6 +1,5 @@
 #include "command_table.h"
 #include "arbiter.h"
-#include "attach/attach.h"
 #include "bench/bench.h"
 #include "commands.h"
 #include "metrics.h"
@@ -262,7 +261,7 @@ const struct command command_table[] = {
         .operands = "[VOLUME]",
         .help = "Attach the volume as a block device of this machine",
         .example = "slog0 --reconnect 120s",
-        .check = attach_check_options,
+        .check = command_attach_check,
         .run = command_attach,
         .options =
             {{OPTION_DEVICE,
@@ -285,7 +284,7 @@ const struct command command_table[] = {
         .operands = "[VOLUME]",
         .help = "Remove the volume's block device",
         .example = "slog0",
-        .check = attach_check_options,
+        .check = command_attach_check,
         .run = command_detach,
         .options = {{OPTION_DEVICE,
                      .help = "the device to remove, if the name of the volume "

@@ -37,6 +37,12 @@ int command_size (const struct arguments *arguments);
 
 int command_write_through (const struct arguments *arguments);
 
+/* attach.c.  The check of their options returns 0, or -1 with ERROR. */
+int command_attach (const struct arguments *arguments);
+int command_detach (const struct arguments *arguments);
+int command_attach_check (const struct arguments *arguments, char *error,
+                          size_t error_size);
+
 /* ---- What they have in common ---- */
 
 struct status_question {

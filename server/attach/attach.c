@@ -1,5 +1,4 @@
 #include "attach/attach.h"
-#include "arguments.h"
 #include "attach/connect.h"
 #include "attach/device.h"
 #include "attach/hold.h"
@@ -36,10 +35,10 @@ parse_reconnect (const char *text)
 }
 
 enum driver
-attach_driver (const struct arguments *arguments)
+attach_driver (const struct attach_options *options)
 {
-  const char *device = arguments->value[OPTION_DEVICE];
-  const char *driver = arguments->value[OPTION_DRIVER];
+  const char *device = options->device;
+  const char *driver = options->driver;
 
   if (driver && strcasecmp (driver, "nbd") == 0)
     return DRIVER_NBD;
@@ -53,13 +52,13 @@ attach_driver (const struct arguments *arguments)
 }
 
 int
-attach_check_options (const struct arguments *arguments, char *error,
+attach_check_options (const struct attach_options *options, char *error,
                       size_t error_size)
 {
-  const char *device = arguments->value[OPTION_DEVICE];
-  const char *reconnect = arguments->value[OPTION_RECONNECT];
-  const char *word = arguments->value[OPTION_DRIVER];
-  enum driver driver = attach_driver (arguments);
+  const char *device = options->device;
+  const char *reconnect = options->reconnect;
+  const char *word = options->driver;
+  enum driver driver = attach_driver (options);
   char why[64];
 
   if (device && device_parse (device) == DEVICE_NONE) {
@@ -102,8 +101,8 @@ show_attached (const char *volume, int index)
 static bool
 is_wanted (const struct attaching *a, int index)
 {
-  const char *device = a->arguments->value[OPTION_DEVICE];
-  enum driver driver = attach_driver (a->arguments);
+  const char *device = a->options->device;
+  enum driver driver = attach_driver (a->options);
 
   return (!device || device_parse (device) == index) &&
          driver != (device_is_ublk (index) ? DRIVER_NBD : DRIVER_UBLK);
@@ -122,7 +121,7 @@ attached_already (const struct attaching *a, const char *error)
     return command_complain (
         TL_REFUSED, "%s is attached as /dev/%s already; detach it first",
         a->volume, device_word (content.index).text);
-  if (a->arguments->given[OPTION_FOREGROUND])
+  if (a->options->foreground)
     return command_complain (
         TL_REFUSED,
         "%s is attached as /dev/%s already, and process %d is its agent: stop "
@@ -134,7 +133,7 @@ attached_already (const struct attaching *a, const char *error)
 static void
 set_times (struct attaching *a)
 {
-  const char *reconnect = a->arguments->value[OPTION_RECONNECT];
+  const char *reconnect = a->options->reconnect;
 
   a->agent.reconnect =
       reconnect ? parse_reconnect (reconnect) : RECONNECT_DEFAULT;
@@ -202,7 +201,7 @@ start_agent (struct attaching *a)
   int index = a->agent.content.index;
   pid_t pid;
 
-  a->agent.foreground = a->arguments->given[OPTION_FOREGROUND];
+  a->agent.foreground = a->options->foreground;
   if (a->agent.foreground)
     return agent_run (&a->agent);
   pid = fork ();
@@ -269,9 +268,9 @@ make_absolute (char path[CONTROL_PATH_SIZE])
 static int
 set_names (struct attaching *a, char *error, size_t error_size)
 {
-  const char *socket = a->arguments->value[OPTION_SOCKET];
-  int status = volume_socket (a->arguments->value[OPTION_CONTROL], a->volume,
-                              a->control, error, error_size);
+  const char *socket = a->options->socket;
+  int status = volume_socket (a->options->control, a->volume, a->control, error,
+                              error_size);
 
   if (status != TL_DONE)
     return status;
@@ -294,25 +293,24 @@ take_lock (struct attaching *a, char *error, size_t error_size)
 {
   int status = lock_take (&a->agent.lock, a->volume, error, error_size);
 
-  if (status == TL_REFUSED && a->arguments->given[OPTION_FOREGROUND] &&
-      tl_manager_listens ())
+  if (status == TL_REFUSED && a->options->foreground && tl_manager_listens ())
     status = lock_take_over (&a->agent.lock, a->volume, device_find (a->volume),
                              error, error_size);
   return status;
 }
 
 int
-command_attach (const struct arguments *arguments)
+attach_volume (const struct attach_options *options)
 {
-  struct attaching a = {.arguments = arguments};
+  struct attaching a = {.options = options};
   char error[1024];
   int status;
 
   /* What the caller left open would stay open with the agent. */
-  if (!arguments->given[OPTION_FOREGROUND])
+  if (!options->foreground)
     close_range (3, ~0U, 0);
-  status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &a.node, error,
-                               sizeof error);
+  status = status_ask (options->control, options->volume, NULL,
+                       CONTROL_ASK_TIMEOUT, &a.node, error, sizeof error);
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
   a.volume = strdupa (command_word (a.node, "name"));

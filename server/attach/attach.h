@@ -9,26 +9,27 @@
  * kernel.c speaks netlink to the kernel's NBD client, and export.c NBD to the
  * node.  device.c reads what sysfs has of a device; device_name.c makes its
  * name in /dev/disk/by-id.  ublk.h has what a ublk device needs besides.
- *
- * This room may call the files directly in client and lib/run.h, but not
- * bench.  From server it takes the names of volumes, the exit statuses, the
- * queue of a ublk device, and what tells a service manager.  Other rooms call
- * only what is declared here.
  */
 #ifndef TWINLOG_ATTACH_ATTACH_H
 #define TWINLOG_ATTACH_ATTACH_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
-struct arguments;
+/* As in twinlog(1).  A string is NULL if it was not given. */
+struct attach_options {
+  const char *volume, *control, *device, *driver, *socket, *reconnect;
+  bool foreground, disconnect;
+};
 
-int command_attach (const struct arguments *arguments);
-int command_detach (const struct arguments *arguments);
+/* Both print their result, and return the exit status. */
+int attach_volume (const struct attach_options *options);
+int detach_volume (const struct attach_options *options);
 
 /* Are the values of --device, --driver and --reconnect what they should be?  0,
  * or -1 with one line in ERROR.
  */
-int attach_check_options (const struct arguments *arguments, char *error,
+int attach_check_options (const struct attach_options *options, char *error,
                           size_t error_size);
 
 #endif

@@ -1,5 +1,4 @@
 #include "attach/connect.h"
-#include "arguments.h"
 #include "attach/hold.h"
 #include "attach/kernel.h"
 #include "attach/ublk.h"
@@ -35,8 +34,8 @@ ask_again (struct attaching *a)
   int status;
 
   json_decref (a->node);
-  status = command_ask_status (a->arguments, CONTROL_ASK_TIMEOUT, &a->node,
-                               error, sizeof error);
+  status = status_ask (a->options->control, a->options->volume, NULL,
+                       CONTROL_ASK_TIMEOUT, &a->node, error, sizeof error);
   return status == TL_DONE ? TL_DONE : command_complain (status, "%s", error);
 }
 
@@ -159,7 +158,7 @@ static int
 connect_ublk (struct attaching *a, const struct kernel_device *wanted,
               const struct export *export, bool own)
 {
-  enum driver driver = attach_driver (a->arguments);
+  enum driver driver = attach_driver (a->options);
   char error[512];
   int status;
 
@@ -181,7 +180,7 @@ connect_ublk (struct attaching *a, const struct kernel_device *wanted,
 static int
 connect_device (struct attaching *a, const struct export *export, bool own)
 {
-  const char *device = a->arguments->value[OPTION_DEVICE];
+  const char *device = a->options->device;
   const struct kernel_device wanted = {
       .index = device ? device_parse (device) : KERNEL_ANY_DEVICE,
       .fd = export->fd,

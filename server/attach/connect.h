@@ -3,16 +3,15 @@
 #define TWINLOG_ATTACH_CONNECT_H
 
 #include "attach/agent.h"
+#include "attach/attach.h"
 #include "attach/device.h"
 #include "lib/control.h"
 
 #include <jansson.h>
 
-struct arguments;
-
 /* One attachment under way. */
 struct attaching {
-  const struct arguments *arguments;
+  const struct attach_options *options;
   const char *volume;
   char control[CONTROL_PATH_SIZE];
   char socket[CONTROL_PATH_SIZE]; /* of --socket */
@@ -24,7 +23,7 @@ struct attaching {
 enum driver { DRIVER_AUTO, DRIVER_NBD, DRIVER_UBLK, DRIVER_UNKNOWN };
 
 /* The one that --driver or --device asks for. */
-enum driver attach_driver (const struct arguments *arguments);
+enum driver attach_driver (const struct attach_options *options);
 
 /* Connect the volume to the kernel, if the node is primary and nobody else is
  * attached to it; fills the agent's descriptor and what is known.  An exit

@@ -1,4 +1,3 @@
-#include "arguments.h"
 #include "attach/agent.h"
 #include "attach/attach.h"
 #include "attach/device.h"
@@ -26,12 +25,13 @@ report (const char *volume, const char *what)
 
 /* Which device and volume are meant? */
 static int
-find (const struct arguments *arguments, int *index, char *volume, size_t size)
+find (const struct attach_options *options, int *index, char *volume,
+      size_t size)
 {
-  const char *device = arguments->value[OPTION_DEVICE];
+  const char *device = options->device;
 
-  if (arguments->volume)
-    snprintf (volume, size, "%s", arguments->volume);
+  if (options->volume)
+    snprintf (volume, size, "%s", options->volume);
   if (!device) {
     *index = device_find (volume);
     if (*index == DEVICE_SEVERAL)
@@ -44,16 +44,16 @@ find (const struct arguments *arguments, int *index, char *volume, size_t size)
   }
   *index = device_parse (device);
   if (!device_volume (*index, volume, size)) {
-    if (arguments->volume && !device_size (*index)) {
+    if (options->volume && !device_size (*index)) {
       *index = DEVICE_NONE;
       return TL_DONE;
     }
     return command_complain (
         TL_REFUSED, "%s is not a device that twinlog attached", device);
   }
-  if (arguments->volume && strcmp (volume, arguments->volume) != 0)
+  if (options->volume && strcmp (volume, options->volume) != 0)
     return command_complain (TL_REFUSED, "%s has the volume %s, not %s", device,
-                             volume, arguments->volume);
+                             volume, options->volume);
   return TL_DONE;
 }
 
@@ -114,22 +114,21 @@ warn_of_removal (void)
 }
 
 int
-command_detach (const struct arguments *arguments)
+detach_volume (const struct attach_options *options)
 {
   char volume[TL_NAME_SIZE] = "", who[128], error[512];
   struct lock lock;
   int index, status;
 
-  if (!arguments->volume && !arguments->given[OPTION_DEVICE])
+  if (!options->volume && !options->device)
     return command_complain (TL_USAGE,
                              "detach needs the name of a volume or --device");
-  status = find (arguments, &index, volume, sizeof volume);
+  status = find (options, &index, volume, sizeof volume);
   if (status != TL_DONE)
     return status;
   if (index == DEVICE_NONE)
     return report (volume, "not attached");
-  if (!arguments->given[OPTION_DISCONNECT] &&
-      device_in_use (index, who, sizeof who))
+  if (!options->disconnect && device_in_use (index, who, sizeof who))
     return command_complain (TL_REFUSED,
                              "/dev/%s is in use: %s. Release it first: umount, "
                              "zpool export or zpool remove; --disconnect fails "
@@ -144,7 +143,7 @@ command_detach (const struct arguments *arguments)
    */
   if (device_is_of (index, volume))
     status = disconnect (volume, index, &lock);
-  if (arguments->given[OPTION_DISCONNECT])
+  if (options->disconnect)
     warn_of_removal ();
   lock_release (&lock, status == TL_DONE || status == TL_TIMED_OUT);
   return status == TL_DONE ? report (volume, "detached") : status;

@@ -1,7 +1,6 @@
 /* The resource agent ocf:twinlog:device: `twinlog attach` and `twinlog detach`.
  */
 #include "ocf/resource.h"
-#include "arguments.h"
 #include "attach/attach.h"
 #include "attach/device.h"
 #include "attach/lock.h"
@@ -52,9 +51,8 @@ static const char meta_data[] =
 static int
 validate (const char *volume)
 {
-  struct arguments options = {.value[OPTION_DRIVER] = ocf_parameter ("driver"),
-                              .value[OPTION_RECONNECT] =
-                                  ocf_parameter ("reconnect")};
+  struct attach_options options = {.driver = ocf_parameter ("driver"),
+                                   .reconnect = ocf_parameter ("reconnect")};
   char error[OCF_LINE];
 
   if (attach_check_options (&options, error, sizeof error) == -1)
