@@ -185,8 +185,8 @@ client_dep = declare_dependency(link_with: client,
 
 # The table is above the commands, and only `twinlog` links it.
 table_dep = declare_dependency(dependencies: client_dep,
-  link_with: static_library('twinlog-table', 'command_line.c',
-    'command_table.c', 'help.c', dependencies: client_dep))
+  link_with: static_library('twinlog-table', 'main/command_line.c',
+    'main/command_table.c', 'main/help.c', dependencies: client_dep))
 
 subdir('cockpit')
 
@@ -198,7 +198,7 @@ arbiter = custom_target(input: '../scripts/twinlog-arbiter-file',
   install: true,
   install_dir: get_option('bindir'))
 
-twinlog = executable('twinlog', 'main.c',
+twinlog = executable('twinlog', 'main/main.c',
   dependencies: table_dep,
   link_depends: arbiter,
   install: true)

@@ -118,7 +118,7 @@ uses() {
 # client/lib uses no other part of the client, and only main.c uses the command
 # table, its parser and its help.
 check_layout() {
-  local all table='^(command_line|command_table|help|main)\.'
+  local all table=^main/
   all=$(sources | sed -n 's,^\(\./\)\?client/\(.*\.[ch]\)$,\2,p')
   cd "$ROOT/client" || return
   ! {

@@ -1,5 +1,5 @@
 /* The arguments of the `twinlog` command. */
-#include "command_table.h"
+#include "main/command_table.h"
 #include "commands.h"
 
 #include "unit.h"

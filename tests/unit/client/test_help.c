@@ -1,6 +1,6 @@
 /* The text of --help, against what the parser takes. */
-#include "command_table.h"
-#include "help.h"
+#include "main/command_table.h"
+#include "main/help.h"
 #include "size.h"
 
 #include "unit.h"

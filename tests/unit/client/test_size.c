@@ -1,5 +1,5 @@
 /* `twinlog size`, in a folder that stands for "/", with a zpool of its own. */
-#include "command_table.h"
+#include "main/command_table.h"
 #include "commands.h"
 #include "size.h"
 

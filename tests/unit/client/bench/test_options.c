@@ -1,5 +1,5 @@
 /* The options of `twinlog bench`, from the command line on. */
-#include "command_table.h"
+#include "main/command_table.h"
 #include "bench/options.h"
 
 #include "unit.h"

@@ -1,5 +1,5 @@
-#include "help.h"
-#include "command_table.h"
+#include "main/help.h"
+#include "main/command_table.h"
 
 #include <string.h>
 

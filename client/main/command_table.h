@@ -1,8 +1,8 @@
 /* The commands of `twinlog`.  The table calls the commands, so no command may
  * use the table: only main.c, the parser and the help include this header.
  */
-#ifndef TWINLOG_CLIENT_COMMAND_TABLE_H
-#define TWINLOG_CLIENT_COMMAND_TABLE_H
+#ifndef TWINLOG_CLIENT_MAIN_COMMAND_TABLE_H
+#define TWINLOG_CLIENT_MAIN_COMMAND_TABLE_H
 
 #include "arguments.h"
 

@@ -1,6 +1,6 @@
 /* The text of `twinlog --help`, made from command_table.h. */
-#ifndef TWINLOG_CLIENT_HELP_H
-#define TWINLOG_CLIENT_HELP_H
+#ifndef TWINLOG_CLIENT_MAIN_HELP_H
+#define TWINLOG_CLIENT_MAIN_HELP_H
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "command_table.h"
+#include "main/command_table.h"
 #include "arbiter.h"
 #include "bench/bench.h"
 #include "commands.h"

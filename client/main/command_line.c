@@ -1,6 +1,6 @@
 /* Parses the command line of `twinlog` by the table. */
-#include "command_table.h"
-#include "help.h"
+#include "main/command_table.h"
+#include "main/help.h"
 #include "lib/options.h"
 #include "lib/say.h"
 
