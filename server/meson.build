@@ -17,5 +17,17 @@ subdir('control')
 subdir('outside')
 subdir('node')
 
-# What the programs share.
+# The daemons, their helpers and their libraries, again layer by layer.  Except
+# for the resource agents, client/meson.build links the executables.
 subdir('lib')
+subdir('attach')
+subdir('serve')
+subdir('probes')
+subdir('machine')
+subdir('agent')
+# machine calls the agent, and lib/in_force.c calls machine.
+machine_dep = agent_dep
+facts_dep = agent_dep
+subdir('arbiter')
+subdir('unit')
+subdir('ocf', if_found: expat)

@@ -1,8 +1,10 @@
-# Shared by all programs.  It is compiled without client/ in its include path.
-client_lib = static_library('twinlog-client-lib',
+# Shared by all programs.
+common_lib = static_library('twinlog-lib',
   'clock.c',
+  'control.c',
   'host.c',
   'options.c',
+  'pacemaker.c',
   'record.c',
   'run.c',
   'say.c',
@@ -13,5 +15,13 @@ client_lib = static_library('twinlog-client-lib',
   'volume_socket.c',
   c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
   dependencies: [parameters_dep, jansson])
-lib_dep = declare_dependency(link_with: client_lib,
+lib_dep = declare_dependency(link_with: common_lib,
   dependencies: [parameters_dep, jansson])
+
+# These files need the node's code, which the small programs do not link.
+facts_needs = [lib_dep, node_dep]
+facts_lib = static_library('twinlog-facts',
+  'facts.c',
+  'in_force.c',
+  dependencies: facts_needs)
+facts_dep = declare_dependency(link_with: facts_lib, dependencies: facts_needs)

@@ -5,7 +5,7 @@ fuzz_targets = {
   'ballot': {},
   'config': {'wraps': ['access', 'getgrnam', 'getpwnam', 'if_nametoindex']},
   'control': {'wraps': ['accept4', 'tl_reload_begin', 'tl_step', 'tl_turn']},
-  'disks': {'needs': [client_dep, labels_dep]},
+  'disks': {'needs': [machine_dep, labels_dep]},
   'frames': {'wraps': ['tl_core_hold_facts', 'tl_poke', 'tl_step',
     'tl_store_reserve', 'tl_store_take']},
   'fs_probe': {},

@@ -90,15 +90,13 @@ integration_quick = ['addresses', 'arbiter_away', 'command', 'control', 'dump',
 
 integration_depends = [plugin, twinlog, twinlog_serve, twinlog_unit, stand_ins]
 integration_depends += executable('twinlog-disks', 'disks.c',
-  dependencies: client_dep)
+  dependencies: machine_dep)
 integration_depends += executable('raw-command', 'raw_command.c')
 integration_depends += [twinlog_arbiter_disk, twinlog_arbiter_seed,
   twinlog_arbiter_test, shared_module('faulty-disk', 'faulty_disk.c',
     override_options: 'b_sanitize=none')]
 integration_depends += executable('twinlog-serve-clients', 'serve_clients.c',
-  objects: twinlog_serve.extract_objects(serve_sources),
-  include_directories: include_directories('../../client'),
-  dependencies: serve_needs)
+  dependencies: serve_dep)
 integration_depends += [twinlog_arbiter_etcd, ocf_agents, rdma_stand_in]
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()

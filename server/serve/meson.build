@@ -1,0 +1,30 @@
+# Other programs also read the services' settings and health.
+services_needs = [lib_dep]
+services_lib = static_library('twinlog-services',
+  'check.c',
+  'config.c',
+  'health.c',
+  dependencies: services_needs)
+services_dep = declare_dependency(link_with: services_lib,
+  dependencies: services_needs)
+
+# The start of twinlog-serve is part of the clients' pause, so it links few
+# libraries.
+serve_needs = [services_dep, expiry_dep, netlink, dependency('sqlite3')]
+serve_lib = static_library('twinlog-serve',
+  'address.c',
+  'keeper.c',
+  'nfs.c',
+  'nfs_clients.c',
+  'nfs_grace.c',
+  'nfs_keeper.c',
+  'nfs_leases.c',
+  'nfs_look.c',
+  'nfs_ram.c',
+  'nfs_state.c',
+  'nfs_times.c',
+  'packets.c',
+  'stock.c',
+  dependencies: serve_needs)
+serve_dep = declare_dependency(link_with: serve_lib, dependencies: serve_needs)
+serve_main = files('main.c')
