@@ -9,8 +9,8 @@ with_tmpfs = find_program('with-tmpfs.sh')
 on_tmpfs = ['spool-file', 'store-full', 'store-holes']
 
 foreach folder : ['core', 'file', 'store', 'state', 'spool', 'tls', 'nbd',
-  'mirror', 'control', 'outside', 'node', 'config', 'client', 'client/attach',
-  'client/bench', 'scripts']
+  'mirror', 'control', 'outside', 'node', 'config', 'lib', 'attach', 'machine',
+  'machine/disks', 'machine/zfs', 'ocf', 'client', 'client/bench', 'scripts']
   subdir(folder)
 endforeach
 
