@@ -51,7 +51,8 @@ TARGETS = {
     "ballot": Target("blocks of the arbiter disks, and a command on them",
                      10000, 8192, "server/core/disk_arbiter/*.c"),
     "disks": Target("ZFS labels, and answers about reservations", 10000, 6000,
-                    "server/machine/disks/label*.c server/machine/disks/leaves.c "
+                    "server/machine/disks/label*.c "
+                    "server/machine/disks/leaves.c "
                     "server/machine/disks/answers.c"),
     "peer": Target("any frames and events into one core", 3000, 4096,
                    "server/core/**/*.c"),

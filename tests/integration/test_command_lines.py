@@ -18,8 +18,9 @@ OTHERS = ('twinlog-unit', 'twinlog-serve', 'twinlog-arbiter-file',
 
 
 def run(name, *words):
+    built = 'server' if name.startswith('ocf/') else 'client'
     folder = f'{pair.SOURCE}/scripts' if name in SCRIPTS \
-        else f'{os.environ["TWINLOG_BUILD"]}/client'
+        else f'{os.environ["TWINLOG_BUILD"]}/{built}'
     return pair.run([f'{folder}/{name}', *words],
                     env={**pair.environment(), 'TWINLOG_COMMAND': pair.TWINLOG})
 

@@ -1,4 +1,5 @@
-"""server/machine/disks/disks.h through twinlog-disks, here or in a virtual machine.
+"""server/machine/disks/disks.h through twinlog-disks, here or in a virtual
+machine.
 """
 
 import json

@@ -1,4 +1,4 @@
-/* The agent of a machine, the counterpart of client/takeover: a watcher, and
+/* The agent of a machine, the counterpart of server/agent: a watcher, and
  * one attempt at a time under the volume's lock.  Each reads the facts, asks
  * tl_takeover_next, and has steps.c carry the step out some time later.
  */

@@ -1,5 +1,5 @@
 /* What the watcher keeps for F7 and F8: the counterpart of keys.c and release.c
- * in client/takeover.
+ * in server/agent.
  */
 #include "machines.h"
 
