@@ -115,15 +115,44 @@ uses() {
     { last = $0 }' $2 | LC_ALL=C grep -HnEf - $1
 }
 
-# client/lib uses no other part of the client, and only main.c uses the command
-# table, its parser and its help.
+# Prints "FILE HEADER" for each include of one product file by another.  Any
+# folder above FILE can be in its include path, as can server and client.
+includes() {
+  sources | sed 's,^\./,,' | grep -E '^(client|plugins|server)/.*\.[ch]$' |
+    (cd "$ROOT" && awk '
+    function found(folder,  path) {
+      path = folder "/" word[2]
+      while (sub(/\/\.\//, "/", path) || sub(/[^\/.]+\/\.\.\//, "", path)) {}
+      if (path in files) print file, path
+      return path in files
+    }
+    function search(folder) {
+      while (sub(/\/[^\/]*$/, "", folder)) if (found(folder)) return
+      if (!found("server")) found("client")
+    }
+    { files[$0] }
+    END {
+      for (file in files) {
+        while ((getline <file) > 0)
+          if (/^ *# *include/ && split($0, word, /["<>]/)) search(file)
+        close(file)
+      }
+    }')
+}
+
+# Only client includes client, no folders include each other in a circle, and no
+# command uses the command table, its parser or its help, in client/main.
+# The node's five folders count as server/node: they call each other under one
+# lock, and struct tl_node embeds the state of each.
 check_layout() {
-  local all table=^main/
+  local all node='server/(nbd|mirror|control|outside)( |$)'
   all=$(sources | sed -n 's,^\(\./\)\?client/\(.*\.[ch]\)$,\2,p')
   cd "$ROOT/client" || return
   ! {
-    uses "$(grep ^lib/ <<<"$all")" "$(grep -v ^lib/ <<<"$all")"
-    uses "$(grep -vE "$table" <<<"$all")" "$(grep -E "$table" <<<"$all")"
+    includes | sed -n '/^client/!s, client/, must not include&,p'
+    includes | sed -E "s,/[^/ ]*( |\$),\1,g; s,$node,server/node\2,g" |
+      sort -u | tsort >/dev/null
+    uses "$(grep -v ^main/ <<<"$all")" "$(grep ^main/ <<<"$all")"
     true
   } 2>&1 | grep .
 }
