@@ -1,5 +1,5 @@
 /* Neither node has a valid copy: which has the better one to force?  Rule H2 of
- * twinlog-views(7).  Only advice and W10 depend on it.
+ * twinlog-views(7).  Only advice and W13 depend on it.
  */
 #include "internal.h"
 

@@ -56,7 +56,7 @@ check_record (const struct tl_core *c, const char **broken)
   expect (broken,
           kept->seen[0].position <= kept->position &&
               kept->seen[1].position <= kept->position,
-          "P1: a node has not seen its peer beyond its own position");
+          "N1: a node has not seen its peer beyond its own position");
 }
 
 static void
@@ -108,9 +108,9 @@ static void
 check_session (const struct tl_core *c, const char **broken)
 {
   expect (broken, (c->phase == PHASE_NONE) == (c->session == 0),
-          "F1: a session has a connection and a phase, or neither");
+          "L1: a session has a connection and a phase, or neither");
   expect (broken, !c->candidate || c->accept != 0,
-          "F1: a hello is answered on an accepted connection");
+          "L1: a hello is answered on an accepted connection");
   expect (broken, !c->peer_stored || c->peer_member,
           "V4: only a member counts as having stored the view");
   if (c->phase == PHASE_NONE) {
@@ -120,7 +120,7 @@ check_session (const struct tl_core *c, const char **broken)
   }
   expect (broken,
           c->tx_acked <= c->tx_sequence && c->rx_acked <= c->rx_sequence,
-          "F1: only frames that were sent or applied are acknowledged");
+          "L1: only frames that were sent or applied are acknowledged");
   expect (broken,
           !c->peer_member || tl_view_has (&c->record.view, c->peer.node),
           "V4: the stored view names a peer that counts as a member");
@@ -176,7 +176,7 @@ check_in_flight (const struct tl_core *c, const char **broken)
     expect (broken,
             r->state == REQ_IN_FLIGHT && r->sequence >= sequence &&
                 r->sequence <= c->tx_sequence,
-            "F1: requests in flight await acknowledgements, in order");
+            "L1: requests in flight await acknowledgements, in order");
     sequence = r->sequence;
     count++;
     parts += r->entered < r->sent;

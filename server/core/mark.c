@@ -1,4 +1,4 @@
-/* The mark of a view, from the primary's side: rules W2, W3 and W9 of
+/* The mark of a view, from the primary's side: rules W3, W9 and W12 of
  * twinlog-views(7).  For the other node's side see succeed.c.
  */
 #include "internal.h"
@@ -115,7 +115,7 @@ drain_objection (const struct tl_core *c)
   return NULL;
 }
 
-/* W2. */
+/* W12. */
 void
 run_drain (struct tl_core *c)
 {

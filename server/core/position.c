@@ -1,7 +1,7 @@
 /* Has a node woken up with an earlier state of its memory?  A virtual machine
  * that is put back to a snapshot with its memory has the bytes of then and the
- * incarnation of now: of itself it cannot know, but its partner can.  Rules P1
- * and P2 of twinlog-views(7).
+ * incarnation of now: of itself it cannot know, but its partner can.  Rules N1
+ * and N2 of twinlog-views(7).
  *
  * Every frame that changes a store, or that counts on it, has a number, its
  * position.  It goes on from session to session, from the higher one of both

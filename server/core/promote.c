@@ -60,7 +60,7 @@ promote_check (const struct tl_core *c, unsigned flags, char *why,
   return TL_REFUSED;
 }
 
-/* W10. */
+/* W13. */
 static void
 propose_loss (struct tl_core *c)
 {

@@ -174,7 +174,7 @@ struct tl_core {
     struct tl_uuid uuid;
     bool member;       /* adopt: this node is a member of it */
     bool forced;       /* promote */
-    bool succeeds;     /* promote: without a valid copy, by W4 or W10 */
+    bool succeeds;     /* promote: without a valid copy, by W4 or W13 */
     bool blanks;       /* ... and what the store has is given up */
     bool acknowledge;  /* adopt: the peer waits for view-ack */
     bool create;       /* adopt: the store is born with it */

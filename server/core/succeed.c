@@ -1,4 +1,4 @@
-/* How a node without the data becomes primary: rules W4, W5 and W10 of
+/* How a node without the data becomes primary: rules W4, W5 and W13 of
  * twinlog-views(7).  The arbiter's swap makes that safe.  The renewals only
  * keep the role with a primary that is alive.
  */
@@ -197,7 +197,7 @@ watch_pump (struct tl_core *c)
 
 /* ---- Who may be promoted ---- */
 
-/* W10: why may the last writes still exist? */
+/* W13: why may the last writes still exist? */
 static const char *
 loss_objection (const struct tl_core *c, unsigned flags)
 {

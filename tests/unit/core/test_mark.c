@@ -1,4 +1,4 @@
-/* The mark of a view: rules W2, W3 and W9. */
+/* The mark of a view: rules W3, W9 and W12. */
 #include "marks.h"
 
 #include <errno.h>

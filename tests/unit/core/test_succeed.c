@@ -1,4 +1,4 @@
-/* A node without the data becomes primary: rules W4, W5 and W10. */
+/* A node without the data becomes primary: rules W4, W5 and W13. */
 #include "marks.h"
 
 static bool
