@@ -1,6 +1,5 @@
 /* Rule T11 of twinlog-takeover(7): hold.h. */
 #include "internal.h"
-#include "takeover/takeover.h"
 
 /* A program that imports pools is evidence of ZFS where no label can be seen,
  * as below dm-crypt.
@@ -78,17 +77,6 @@ tl_core_hold (const struct tl_core *c)
   if (c->peer_stopped && c->config.policy == TL_POLICY_ERROR)
     return TL_FAILS_PEER_STOPPED;
   return hold;
-}
-
-bool
-tl_core_withholds (const struct tl_core *c, uint64_t now)
-{
-  struct tl_node_facts node;
-
-  if (!tl_hold_waits (tl_core_hold (c)))
-    return false;
-  tl_core_facts (c, now, &node);
-  return c->stopped || tl_takeover_holds_log (&node);
 }
 
 /* The node loses the primary role, or is demoted without having it. */

@@ -65,9 +65,4 @@ void tl_core_hold_facts (struct tl_core *core,
  */
 enum tl_hold tl_core_hold (const struct tl_core *core);
 
-/* A request has ended with ESHUTDOWN.  Must its client be left without an
- * answer for now?  Afterwards the owner submits the request again.
- */
-bool tl_core_withholds (const struct tl_core *core, uint64_t now);
-
 #endif

@@ -1,6 +1,8 @@
 #include "node/shared.h"
 #include "node/fs_probe.h"
 
+#include "core/takeover/withhold.h"
+
 #include <string.h>
 
 /* Microseconds: the shortest deadline, so that no request expires on the

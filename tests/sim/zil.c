@@ -8,6 +8,8 @@
  */
 #include "sim.h"
 
+#include "core/takeover/withhold.h"
+
 #include <errno.h>
 #include <string.h>
 
