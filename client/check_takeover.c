@@ -99,10 +99,11 @@ take_write_through (const json_t *node, json_t *takeover)
   json_object_set (takeover, "write-through", is);
   json_object_set (takeover, "log-loss", json_object_get (node, "log-loss"));
   if (json_string_length (warning) > 0)
-    json_array_append_new (json_object_get (takeover, "warnings"),
-                           json_pack ("{s:s, s:n, s:O}", "reason",
-                                      "no-write-through", "node", "text",
-                                      warning));
+    json_array_append_new (
+        json_object_get (takeover, "warnings"),
+        json_pack ("{s:s, s:n, s:O}", "reason",
+                   tl_finding_word (TL_FINDING_NO_WRITE_THROUGH), "node",
+                   "text", warning));
 }
 
 static void
@@ -132,6 +133,19 @@ take_verdict (const json_t *node, bool fresh, json_t *takeover)
 }
 
 static void
+add_not_fresh (const struct tl_node_config *config, json_t *takeover)
+{
+  char line[1024];
+
+  tl_finding_line (TL_FINDING_NOT_FRESH, config->volume, NULL, "", line,
+                   sizeof line);
+  json_array_append_new (json_object_get (takeover, "warnings"),
+                         json_pack ("{s:s, s:n, s:s}", "reason",
+                                    tl_finding_word (TL_FINDING_NOT_FRESH),
+                                    "node", "text", line));
+}
+
+static void
 check_pair (const struct tl_node_config *config, json_t *takeover)
 {
   json_t *node = ask (config);
@@ -151,11 +165,7 @@ check_pair (const struct tl_node_config *config, json_t *takeover)
   if (!on || !inspect_is_offered (json_object_get (node, "machine")))
     add_own_warnings (config, takeover);
   else if (!fresh)
-    json_array_append_new (
-        json_object_get (takeover, "warnings"),
-        json_pack ("{s:s, s:n, s:s}", "reason", "not-fresh", "node", "text",
-                   "the machines were not inspected again, so a finding may be "
-                   "minutes old; run this as root, and not during a takeover"));
+    add_not_fresh (config, takeover);
   json_decref (node);
 }
 

@@ -51,8 +51,8 @@ pool_record_import (struct machine *m, unsigned p)
   if (m->facts.fence == TL_FENCE_OFF || pool->label != TL_LABEL_EXPORTED ||
       pool->layout.txg <= pool->imported_txg ||
       pool_store_txg (m, p, pool->layout.txg) ||
-      !(tl_readiness_of_disks (m->facts.fence, pool) &
-        TL_FOUND (TL_FINDING_TOO_FEW_DISKS)))
+      !tl_readiness_of_disks (m->facts.fence, pool)
+           .has[TL_FINDING_TOO_FEW_DISKS])
     return true;
   lack (m, "pool %s is not imported: make %s writable", m->pools[p].is.name,
         path_of (m, p));

@@ -73,7 +73,7 @@ report_keep_pools (struct machine *m, const json_t *list)
 }
 
 /* The PROBLEM of the node's verdict as a set, if it is the other machine's. */
-static tl_findings
+static struct tl_findings
 finding_of_peer (const struct machine *m, const json_t *problem)
 {
   enum tl_finding finding =
@@ -82,36 +82,39 @@ finding_of_peer (const struct machine *m, const json_t *problem)
   /* That finding of the pair replaces those about the peer's arbiter. */
   if (finding != TL_FINDING_TWO_ARBITERS &&
       !status_says (problem, "node", command_word (m->status, "peer-node")))
-    return 0;
-  return TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding) &
-         ~tl_readiness_tolerated (&m->facts);
+    return (struct tl_findings){0};
+  if (finding == TL_FINDINGS)
+    finding = TL_FINDING_NEWER_AGENT;
+  if (tl_readiness_tolerated (&m->facts).has[finding])
+    return (struct tl_findings){0};
+  return tl_findings_only (finding);
 }
 
 /* KEY has the problems or the warnings. */
-static tl_findings
+static struct tl_findings
 findings_of_peer (const struct machine *m, const char *key)
 {
   const json_t *entry;
-  tl_findings findings = 0;
+  struct tl_findings findings = {0};
   size_t i;
 
   json_array_foreach (json_object_get (m->status, key), i, entry)
-    findings |= finding_of_peer (m, entry);
+    findings = tl_findings_union (findings, finding_of_peer (m, entry));
   return findings;
 }
 
 /* The warning that changes the meaning of a problem. */
-static tl_findings
+static struct tl_findings
 qualifier (const struct machine *m)
 {
-  return findings_of_peer (m, "takeover-warnings") &
-         TL_FOUND (TL_FINDING_MOVE_ONLY);
+  return report_move_only (m) ? tl_findings_only (TL_FINDING_MOVE_ONLY)
+                              : (struct tl_findings){0};
 }
 
 bool
 report_move_only (const struct machine *m)
 {
-  return qualifier (m) != 0;
+  return findings_of_peer (m, "takeover-warnings").has[TL_FINDING_MOVE_ONLY];
 }
 
 const char *
@@ -122,8 +125,9 @@ report_obstacle_to_move (const struct machine *m)
 
   json_array_foreach (json_object_get (m->status, "takeover-problems"), i,
                       problem)
-    if (tl_readiness_of_standby (finding_of_peer (m, problem) | qualifier (m),
-                                 true) == TL_NO)
+    if (tl_readiness_of_standby (
+            tl_findings_union (finding_of_peer (m, problem), qualifier (m)),
+            true) == TL_NO)
       return command_word (problem, "text");
   return "see twinlog check";
 }
@@ -140,12 +144,12 @@ static void
 look_at_readiness (struct machine *m, const json_t *theirs)
 {
   struct tl_peer_seen *peer = &m->facts.peer;
-  tl_findings findings =
-      findings_of_peer (m, "takeover-problems") | qualifier (m);
+  struct tl_findings findings = tl_findings_union (
+      findings_of_peer (m, "takeover-problems"), qualifier (m));
   const json_t *parameters = json_object_get (m->status, "peer-parameters");
 
   if (!json_object_get (m->status, "takeover-problems"))
-    findings = TL_FOUND (TL_FINDING_NOT_INSPECTED);
+    findings = tl_findings_only (TL_FINDING_NOT_INSPECTED);
   peer->takes_over = fence_of_status (parameters) != TL_FENCE_OFF;
   peer->other_fence = json_is_object (parameters) &&
                       !status_says (m->status, "peer-role", "Unknown") &&
@@ -278,7 +282,7 @@ add_facts (const struct machine *m, json_t *into)
                        pools_json (m, &report)));
 }
 
-/* See TL_FINDING_IS_ADVISORY.  The findings of OBJECT may be shared. */
+/* See TL_IS_ADVISORY.  The findings of OBJECT may be shared. */
 static void
 set_advisories_apart (json_t *object)
 {
@@ -286,7 +290,7 @@ set_advisories_apart (json_t *object)
   const char *word;
 
   json_object_foreach (json_object_get (object, "findings"), word, detail)
-    json_object_set (TL_FINDING_IS_ADVISORY (tl_finding_of_word (word))
+    json_object_set (tl_finding_is (tl_finding_of_word (word), TL_IS_ADVISORY)
                          ? advisories
                          : findings,
                      word, detail);

@@ -95,22 +95,21 @@ compare_parameters (struct judging *j)
 
 /* ---- Reports ---- */
 
-static tl_findings
+static struct tl_findings
 findings_of (const json_t *object)
 {
-  tl_findings found = 0;
+  struct tl_findings found = {0};
   const char *word;
   json_t *detail;
 
   json_object_foreach (json_object_get (object, "findings"), word, detail) {
     enum tl_finding finding = tl_finding_of_word (word);
 
-    found |=
-        TL_FOUND (finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding);
+    found.has[finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding] = true;
   }
   json_object_foreach (json_object_get (object, "advisories"), word, detail)
-    if (TL_FINDING_IS_ADVISORY (tl_finding_of_word (word)))
-      found |= TL_FOUND (tl_finding_of_word (word));
+    if (tl_finding_is (tl_finding_of_word (word), TL_IS_ADVISORY))
+      found.has[tl_finding_of_word (word)] = true;
   return found;
 }
 
@@ -189,8 +188,9 @@ detail_of (const struct judging *j, const struct tl_verdict_entry *entry,
            char counts[64])
 {
   const char *word = tl_finding_word (entry->finding), *detail;
-  const char *key =
-      TL_FINDING_IS_ADVISORY (entry->finding) ? "advisories" : "findings";
+  const char *key = tl_finding_is (entry->finding, TL_IS_ADVISORY)
+                        ? "advisories"
+                        : "findings";
   const json_t *report;
 
   if (entry->finding == TL_FINDING_PARAMETERS_CONFLICT)

@@ -79,8 +79,8 @@ ballot_dep = declare_dependency(link_with: ballot, dependencies: core_dep)
 # The verdicts in the status.  They decide nothing, so the simulator does not
 # link them: the unit tests check them.
 readiness = static_library('twinlog-readiness',
+  'takeover/findings.c',
   'takeover/readiness.c',
-  'takeover/readiness_words.c',
   'survival.c',
   dependencies: core_dep, include_directories: inc, pic: true)
 readiness_dep = declare_dependency(link_with: readiness, dependencies: core_dep)

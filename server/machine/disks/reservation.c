@@ -157,7 +157,7 @@ suffice (const struct labelled *pool, const bool *use,
 {
   struct tl_pool_facts rest = {
       .leaves = allocate (pool->n, sizeof *rest.leaves), .n_leaves = pool->n};
-  tl_findings findings;
+  struct tl_findings findings;
 
   for (unsigned i = 0; i < pool->n; i++) {
     rest.leaves[i] = pool->leaves[i];
@@ -165,7 +165,7 @@ suffice (const struct labelled *pool, const bool *use,
   }
   findings = tl_readiness_of_disks (TL_FENCE_RESERVATION, &rest);
   free (rest.leaves);
-  return !(findings & TL_FOUND (TL_FINDING_TOO_FEW_DISKS));
+  return !findings.has[TL_FINDING_TOO_FEW_DISKS];
 }
 
 /* A registration is never cut short.  A healthy disk may be slow to store it,

@@ -125,30 +125,31 @@ judge_disks (const struct requiring *r, unsigned p)
 {
   const struct machine *m = r->m;
   const struct labelled *pool = &m->pools[p].is;
-  tl_findings found = tl_readiness_of_disks (m->facts.fence, &m->pool_facts[p]);
+  struct tl_findings found =
+      tl_readiness_of_disks (m->facts.fence, &m->pool_facts[p]);
   unsigned answering = 0, failed = 0;
 
   for (unsigned i = 0; i < pool->n; i++) {
     const struct disk *disk = &pool->disks[i];
-    tl_findings one = tl_readiness_of_disks (
+    struct tl_findings one = tl_readiness_of_disks (
         m->facts.fence,
         &(struct tl_pool_facts){.leaves = &pool->leaves[i], .n_leaves = 1});
 
     answering += pool->leaves[i].found;
-    failed += one & TL_FOUND (TL_FINDING_DISK_MISSING) &&
+    failed += one.has[TL_FINDING_DISK_MISSING] &&
               !require_lacks_disk (m, r->list, disk->guid);
-    if (one & TL_FOUND (TL_FINDING_STRANGER_KEY))
+    if (one.has[TL_FINDING_STRANGER_KEY])
       inspect_found (r->into, TL_FINDING_STRANGER_KEY, "%s", disk->whole);
-    if (one & TL_FOUND (TL_FINDING_DISK_TOO_SMALL))
+    if (one.has[TL_FINDING_DISK_TOO_SMALL])
       inspect_found (r->into, TL_FINDING_DISK_TOO_SMALL, "%s", disk->whole);
   }
-  if (found & TL_FOUND (TL_FINDING_MOVE_ONLY) && r->list &&
+  if (found.has[TL_FINDING_MOVE_ONLY] && r->list &&
       m->pool_facts[p].place == TL_POOL_AWAY)
     inspect_found (r->into, TL_FINDING_MOVE_ONLY, "pool %s", pool->name);
-  if (found & TL_FOUND (TL_FINDING_TOO_FEW_DISKS)) {
+  if (found.has[TL_FINDING_TOO_FEW_DISKS]) {
     inspect_found (r->into, TL_FINDING_TOO_FEW_DISKS, "%u of pool %s",
                    answering, pool->name);
-    return found & TL_FOUND (TL_FINDING_MOVE_ONLY);
+    return found.has[TL_FINDING_MOVE_ONLY];
   }
   if (failed > 0)
     inspect_found (r->into, TL_FINDING_DISK_MISSING,

@@ -133,15 +133,15 @@ struct vdev {
 static bool
 judge (const struct requiring *r, struct vdev *vdev)
 {
-  tl_findings found = tl_readiness_of_vdev (&vdev->facts);
+  struct tl_findings found = tl_readiness_of_vdev (&vdev->facts);
 
-  if (found & TL_FOUND (TL_FINDING_VDEV_MISSING))
+  if (found.has[TL_FINDING_VDEV_MISSING])
     inspect_found (r->into, TL_FINDING_VDEV_MISSING, "%s", vdev->absent);
   else if (vdev->works)
     inspect_found (r->into, TL_FINDING_LOCAL_DISK, "%s", vdev->absent);
   free (vdev->facts.leaves);
   *vdev = (struct vdev){.absent = ""};
-  return !(found & TL_FOUND (TL_FINDING_VDEV_MISSING));
+  return !found.has[TL_FINDING_VDEV_MISSING];
 }
 
 static bool

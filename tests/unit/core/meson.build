@@ -27,7 +27,7 @@ foreach name : ['ballot', 'seed']
     'test_' + name + '.c', dependencies: [unit_dep, ballot_dep])}
 endforeach
 
-foreach name : ['readiness', 'survival']
+foreach name : ['findings', 'readiness', 'survival']
   unit_programs += {'core-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, readiness_dep])}
 endforeach

@@ -51,6 +51,21 @@ verdict (void)
   return text;
 }
 
+static const char *
+words_of (struct tl_findings set)
+{
+  static char text[256];
+  size_t used = 0;
+
+  text[0] = '\0';
+  TL_FOR_FINDINGS (f, &set)
+    used += (size_t)snprintf (text + used, sizeof text - used, "%s%s",
+                              used ? " " : "", tl_finding_word (f));
+  return text;
+}
+
+#define finds(set, expected) ck_assert_str_eq (words_of (set), expected)
+
 /* Whichever machine serves. */
 #define after(change, expected)                                                \
   for (unsigned serves = 0; serves < 2; serves++) {                            \
@@ -83,8 +98,8 @@ END_TEST
 START_TEST (disconnected)
 {
   after ((pair.connected = false, standby->distant = true,
-          standby->findings = TL_FOUND (TL_FINDING_NO_ZFS),
-          serving->findings = TL_FOUND (TL_FINDING_ARBITER_DISK)),
+          standby->findings = tl_findings_only (TL_FINDING_NO_ZFS),
+          serving->findings = tl_findings_only (TL_FINDING_ARBITER_DISK)),
          "no disconnected, warning arbiter-disk@serving");
 }
 END_TEST
@@ -95,20 +110,20 @@ START_TEST (old_reports)
   after (serving->reports = false, "unknown no-agent@serving");
   after (standby->report_age = TL_REPORT_VALID - 1, "");
   after ((standby->report_age = TL_REPORT_VALID,
-          standby->state = TL_FOUND (TL_FINDING_LINK_DOWN)),
+          standby->state = tl_findings_only (TL_FINDING_LINK_DOWN)),
          "no no-agent@standby");
   after (standby->inspection_age = TL_INSPECTION_VALID - 1, "");
   after (standby->inspection_age = TL_INSPECTION_VALID,
          "unknown not-inspected@standby");
   after ((serving->inspected = false, serving->disks = 9, serving->host_id = 0,
-          serving->findings = TL_FOUND (TL_FINDING_NO_RECORD)),
+          serving->findings = tl_findings_only (TL_FINDING_NO_RECORD)),
          "unknown not-inspected@serving");
   after ((standby->inspected = false,
-          standby->state = TL_FOUND (TL_FINDING_LINK_DOWN)),
+          standby->state = tl_findings_only (TL_FINDING_LINK_DOWN)),
          "no link-down@standby, unknown not-inspected@standby");
-  after (
-      (serving->inspected = false, serving->state = TL_FOUND (TL_FINDING_BUSY)),
-      "unknown busy@serving");
+  after ((serving->inspected = false,
+          serving->state = tl_findings_only (TL_FINDING_BUSY)),
+         "unknown busy@serving");
 }
 END_TEST
 
@@ -118,7 +133,7 @@ START_TEST (comparisons)
   after (standby->disks_digest = 78, "unknown disks-differ@standby");
   after (standby->disks = 4, "");
   after ((standby->disks = 4,
-          standby->findings = TL_FOUND (TL_FINDING_DISK_MISSING)),
+          standby->findings = tl_findings_only (TL_FINDING_DISK_MISSING)),
          "unknown disks-differ@standby, warning disk-missing@standby");
   after (standby->host_id = serving->host_id, "no same-host-id");
   after (standby->host_id = 0, "warning no-host-id@standby");
@@ -161,7 +176,7 @@ static const struct {
     {"log-unused", "no", NULL},
     {"log-unlabelled", "no", NULL},
     {"pool-away", "unknown", NULL},
-    {"pool-on-standby", NULL, "no"},
+    {"pool-on-standby", "warning", "no"},
     {"no-reservations", "warning", "no"},
     {"too-few-disks", "warning", "no"},
     {"foreign-key", "warning", "no"},
@@ -189,7 +204,7 @@ START_TEST (each_finding)
 {
   for (size_t i = 0; i < sizeof effects / sizeof *effects; i++) {
     const char *word = effects[i].word;
-    tl_findings found = TL_FOUND (tl_finding_of_word (word));
+    struct tl_findings found = tl_findings_only (tl_finding_of_word (word));
     char text[128];
 
     if (effects[i].serving) {
@@ -208,7 +223,8 @@ END_TEST
 START_TEST (all_findings_at_once)
 {
   begin (0);
-  serving->findings = standby->findings = ~(tl_findings)0;
+  for (enum tl_finding f = 0; f < TL_FINDINGS; f++)
+    serving->findings.has[f] = standby->findings.has[f] = true;
   pair.two_copies = false;
   pair.parameters_conflict = pair.parameters_differ = true;
   ck_assert_ptr_nonnull (strstr (verdict (), "no one-copy, "));
@@ -220,28 +236,25 @@ START_TEST (disks)
   struct tl_leaf leaves[3];
   const struct tl_pool_facts pool = {.leaves = leaves, .n_leaves = 3},
                              none = {0};
-  const tl_findings missing = TL_FOUND (TL_FINDING_DISK_MISSING);
-  const tl_findings few = TL_FOUND (TL_FINDING_TOO_FEW_DISKS);
   const enum tl_fence on = TL_FENCE_RESERVATION, command = TL_FENCE_COMMAND;
 
   for (uint32_t i = 0; i < 3; i++) /* a raidz1 */
     leaves[i] =
         (struct tl_leaf){.child = i, .needed = 2, .found = true, .read = true};
-  ck_assert_uint_eq (tl_readiness_of_disks (on, &pool), 0);
+  finds (tl_readiness_of_disks (on, &pool), "");
   leaves[1].keys = (struct tl_keys_facts){TL_HOLDER_PEER, .peer = true};
-  ck_assert_uint_eq (tl_readiness_of_disks (on, &pool), 0);
+  finds (tl_readiness_of_disks (on, &pool), "");
   leaves[0].keys.stranger = true;
-  ck_assert_uint_eq (tl_readiness_of_disks (on, &pool),
-                     TL_FOUND (TL_FINDING_STRANGER_KEY));
+  finds (tl_readiness_of_disks (on, &pool), "foreign-key");
   leaves[0].found = false;
-  ck_assert_uint_eq (tl_readiness_of_disks (on, &pool), missing);
-  ck_assert_uint_eq (tl_readiness_of_disks (command, &pool), missing);
+  finds (tl_readiness_of_disks (on, &pool), "disk-missing");
+  finds (tl_readiness_of_disks (command, &pool), "disk-missing");
   leaves[1].found = false;
-  ck_assert_uint_eq (tl_readiness_of_disks (on, &pool), missing | few);
-  ck_assert_uint_eq (tl_readiness_of_disks (command, &pool), missing | few);
+  finds (tl_readiness_of_disks (on, &pool), "too-few-disks disk-missing");
+  finds (tl_readiness_of_disks (command, &pool), "too-few-disks disk-missing");
   leaves[2].found = false;
-  ck_assert_uint_eq (tl_readiness_of_disks (command, &pool), missing | few);
-  ck_assert_uint_eq (tl_readiness_of_disks (on, &none), few);
+  finds (tl_readiness_of_disks (command, &pool), "too-few-disks disk-missing");
+  finds (tl_readiness_of_disks (on, &none), "too-few-disks");
 }
 END_TEST
 
@@ -268,22 +281,19 @@ START_TEST (a_mirror)
                             {.needed = 2, .found = true, .child = 1}};
   struct tl_pool_facts mirror = {.leaves = sides, .n_leaves = 2};
   const enum tl_fence on = TL_FENCE_RESERVATION;
-  tl_findings found;
+  struct tl_findings found;
 
   sides[1].too_small = true;
-  ck_assert_uint_eq (tl_readiness_of_disks (on, &mirror),
-                     TL_FOUND (TL_FINDING_DISK_TOO_SMALL));
+  finds (tl_readiness_of_disks (on, &mirror), "disk-too-small");
   sides[0].offline = sides[1].offline = true;
-  ck_assert_uint_eq (tl_readiness_of_disks (on, &mirror), 0);
-  ck_assert_uint_eq (tl_readiness_of_vdev (&mirror), 0);
+  finds (tl_readiness_of_disks (on, &mirror), "");
+  finds (tl_readiness_of_vdev (&mirror), "");
   sides[1].found = sides[1].offline = false;
-  ck_assert_uint_eq (tl_readiness_of_vdev (&mirror),
-                     TL_FOUND (TL_FINDING_VDEV_MISSING));
+  finds (tl_readiness_of_vdev (&mirror), "vdev-missing");
   sides[0].offline = false;
-  ck_assert_uint_eq (tl_readiness_of_vdev (&mirror),
-                     TL_FOUND (TL_FINDING_LOCAL_DISK));
+  finds (tl_readiness_of_vdev (&mirror), "local-disk");
   sides[1].offline = true;
-  ck_assert_uint_eq (tl_readiness_of_vdev (&mirror), 0);
+  finds (tl_readiness_of_vdev (&mirror), "");
   found = tl_readiness_of_disks (on, &mirror);
   ck_assert_int_eq (tl_readiness_of_standby (found, false), TL_NO);
   ck_assert_int_eq (tl_readiness_of_standby (found, true), TL_YES);
@@ -294,7 +304,7 @@ START_TEST (a_mirror)
   found = tl_readiness_of_disks (on, &mirror);
   ck_assert_int_eq (tl_readiness_of_standby (found, true), TL_YES);
   sides[1].distributed = true;
-  ck_assert_uint_eq (tl_readiness_of_disks (TL_FENCE_COMMAND, &mirror), 0);
+  finds (tl_readiness_of_disks (TL_FENCE_COMMAND, &mirror), "");
 }
 END_TEST
 
@@ -319,13 +329,13 @@ START_TEST (standby_alone)
       {.outage_for = TL_LOST_FOR}};
 
   for (int i = 0; i < UNIT_COUNT (outages); i++) {
-    tl_findings tolerated = tl_readiness_tolerated (&outages[i]);
+    struct tl_findings tolerated = tl_readiness_tolerated (&outages[i]);
 
-    ck_assert_int_eq (!!(tolerated & TL_FOUND (TL_FINDING_KEY_MISSING)), i > 0);
+    ck_assert_int_eq (tolerated.has[TL_FINDING_KEY_MISSING], i > 0);
     ck_assert_int_eq (tl_readiness_of_standby (tolerated, false), TL_YES);
   }
   for (int i = 0; i < UNIT_COUNT (cases); i++) {
-    tl_findings found = TL_FOUND (cases[i].finding);
+    struct tl_findings found = tl_findings_only (cases[i].finding);
 
     ck_assert_int_eq (tl_readiness_of_standby (found, false), cases[i].crash);
     ck_assert_int_eq (tl_readiness_of_standby (found, true), cases[i].move);
@@ -347,24 +357,6 @@ START_TEST (other_volumes)
 }
 END_TEST
 
-START_TEST (words)
-{
-  char line[256];
-
-  for (enum tl_finding f = 0; f < TL_FINDINGS; f++) {
-    ck_assert_int_eq (tl_finding_of_word (tl_finding_word (f)), f);
-    tl_finding_line (f, "v", NULL, "", line, sizeof line);
-    ck_assert_ptr_null (strstr (line, "VOLUME"));
-  }
-  ck_assert_int_eq (tl_finding_of_word ("later"), TL_FINDINGS);
-  tl_finding_line (TL_FINDING_NOT_ENABLED, "v", "b", "u", line, sizeof line);
-  ck_assert_str_eq (line, "on b, a unit would not start after a reboot: u; run "
-                          "systemctl enable twinlog@v twinlog-pools@v");
-  tl_finding_line (TL_FINDING_NOT_ENABLED, "v", "b", "u", line, 8);
-  ck_assert_str_eq (line, "on b, a");
-}
-END_TEST
-
 START_TEST (one_arbiter)
 {
   begin (0);
@@ -372,7 +364,7 @@ START_TEST (one_arbiter)
   ck_assert_str_eq (verdict (), "unknown arbiter-unproven");
   pair.proof_impossible = true;
   ck_assert_str_eq (verdict (), "warning arbiter-unproven");
-  serving->findings = TL_FOUND (TL_FINDING_NO_RECORD);
+  serving->findings = tl_findings_only (TL_FINDING_NO_RECORD);
   ck_assert_str_eq (verdict (), "no no-record@serving");
   pair.arbiter_shared = TL_NO;
   ck_assert_str_eq (verdict (), "no two-arbiters");
@@ -381,4 +373,4 @@ END_TEST
 
 UNIT_MAIN ("readiness", requirements, a_mirror, one_arbiter, the_nodes,
            disconnected, old_reports, comparisons, each_finding,
-           all_findings_at_once, disks, standby_alone, other_volumes, words)
+           all_findings_at_once, disks, standby_alone, other_volumes)
