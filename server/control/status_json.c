@@ -8,21 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-json_t *
-tl_json_string (const char *text)
-{
-  json_t *value = json_string (text);
-  char clean[4096];
-  size_t i;
-
-  if (value)
-    return value;
-  for (i = 0; text[i] && i < sizeof clean - 1; i++)
-    clean[i] = text[i] >= ' ' && text[i] <= '~' ? text[i] : '?';
-  clean[i] = 0;
-  return json_string (clean);
-}
-
 static json_t *
 seconds_since (uint64_t then, uint64_t now)
 {

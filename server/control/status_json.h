@@ -10,6 +10,7 @@
 #include "node/hold.h"
 #include "node/history.h"
 #include "node/latency.h"
+#include "state/report.h"
 
 #include <jansson.h>
 #include <stddef.h>
@@ -117,14 +118,5 @@ bool tl_parameter_equal (const json_t *one, const json_t *other);
 
 /* {"status":STATUS,"text":TEXT}, the same. */
 char *tl_answer_json (int status, const char *text);
-
-/* A string whatever its bytes: what a peer, a command or a user said need not
- * be UTF-8.
- */
-json_t *tl_json_string (const char *text);
-
-/* The "seconds-old" of OBJECT in microseconds; very old if missing or absurd.
- */
-uint64_t tl_json_age (const json_t *object);
 
 #endif

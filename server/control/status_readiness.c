@@ -22,17 +22,6 @@ struct judging {
   struct tl_pair_facts facts;
 };
 
-uint64_t
-tl_json_age (const json_t *object)
-{
-  const json_t *age = json_object_get (object, "seconds-old");
-  double seconds = json_number_value (age);
-
-  return json_is_number (age) && seconds >= 0 && seconds < 1e9
-             ? (uint64_t)(seconds * 1e6)
-             : UINT64_MAX / 2;
-}
-
 /* ---- Parameters ---- */
 
 /* A number has lost digits on its way from the peer. */
@@ -95,51 +84,6 @@ compare_parameters (struct judging *j)
 
 /* ---- Reports ---- */
 
-static struct tl_findings
-findings_of (const json_t *object)
-{
-  struct tl_findings found = {0};
-  const char *word;
-  json_t *detail;
-
-  json_object_foreach (json_object_get (object, "findings"), word, detail) {
-    enum tl_finding finding = tl_finding_of_word (word);
-
-    found.has[finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding] = true;
-  }
-  json_object_foreach (json_object_get (object, "advisories"), word, detail)
-    if (tl_finding_is (tl_finding_of_word (word), TL_IS_ADVISORY))
-      found.has[tl_finding_of_word (word)] = true;
-  return found;
-}
-
-static void
-read_report (const json_t *node, const json_t *report,
-             struct tl_machine_facts *facts)
-{
-  const json_t *inspection = json_object_get (report, "inspection");
-  const json_t *requirements = json_object_get (report, "requirements");
-
-  facts->report_age = tl_json_age (report);
-  facts->state = findings_of (report);
-  facts->inspected =
-      json_is_true (json_object_get (inspection, "valid")) &&
-      json_equal (json_object_get (report, "view"),
-                  json_object_get (json_object_get (node, "view"), "number"));
-  facts->inspection_age = facts->report_age + tl_json_age (inspection);
-  facts->findings = findings_of (inspection);
-  facts->host_id =
-      (uint32_t)json_integer_value (json_object_get (inspection, "host-id"));
-  facts->disks =
-      (unsigned)json_integer_value (json_object_get (inspection, "disks"));
-  facts->disks_digest =
-      strtoull (text_at (inspection, "disks-digest"), NULL, 10);
-  facts->multihost = json_is_true (json_object_get (inspection, "multihost"));
-  facts->compares = requirements != NULL;
-  facts->required = strtoull (text_at (requirements, "offered"), NULL, 10);
-  facts->checked = strtoull (text_at (inspection, "checked"), NULL, 10);
-}
-
 /* The machines are in the order of their names, so both nodes list the same. */
 static void
 gather (struct judging *j)
@@ -150,9 +94,10 @@ gather (struct judging *j)
   unsigned own =
       strcmp (text_at (node, "node"), text_at (node, "peer-node")) > 0;
   unsigned peer = !own;
+  uint64_t view = (uint64_t)json_integer_value (
+      json_object_get (json_object_get (node, "view"), "number"));
 
-  facts->created = json_integer_value (json_object_get (
-                       json_object_get (node, "view"), "number")) != 0;
+  facts->created = view != 0;
   facts->connected = !says (node, "peer-role", "Unknown");
   facts->two_copies =
       json_integer_value (json_object_get (node, "copies")) == 2 &&
@@ -178,7 +123,8 @@ gather (struct judging *j)
       .distant = !facts->connected,
       .reports = json_is_true (json_object_get (j->reports[peer], "current"))};
   for (unsigned i = 0; i < 2; i++)
-    read_report (node, j->reports[i], &facts->machines[i]);
+    tl_report_facts (j->reports[i], tl_json_age (j->reports[i]), view,
+                     &facts->machines[i]);
 }
 
 /* ---- The verdict ---- */

@@ -35,7 +35,8 @@ rooms += files(
 
 # The rooms call each other, so that they are one library.
 node_needs = [core_dep, readiness_dep, store_dep, state_dep, spool_dep, tls_dep,
-  resize_dep, parameters_dep, uv, uring, jansson, lz4, netlink, threads]
+  report_facts_dep, resize_dep, parameters_dep, uv, uring, jansson, lz4,
+  netlink, threads]
 node = static_library('twinlog-node', rooms,
   c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
   dependencies: [node_needs, xxhash,

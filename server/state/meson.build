@@ -7,3 +7,9 @@ state = static_library('twinlog-state',
   include_directories: inc, pic: true)
 state_dep = declare_dependency(link_with: state, dependencies: core_dep,
   include_directories: inc)
+
+# The facts in a machine's report.  It needs no file and no node.
+report_facts = static_library('twinlog-report-facts', 'report.c',
+  dependencies: [readiness_dep, jansson], pic: true)
+report_facts_dep = declare_dependency(link_with: report_facts,
+  dependencies: [readiness_dep, jansson])

@@ -1,0 +1,85 @@
+#include "state/report.h"
+
+#include <stdlib.h>
+
+json_t *
+tl_json_string (const char *text)
+{
+  json_t *value = json_string (text);
+  char clean[4096];
+  size_t i;
+
+  if (value)
+    return value;
+  for (i = 0; text[i] && i < sizeof clean - 1; i++)
+    clean[i] = text[i] >= ' ' && text[i] <= '~' ? text[i] : '?';
+  clean[i] = 0;
+  return json_string (clean);
+}
+
+uint64_t
+tl_json_age (const json_t *object)
+{
+  const json_t *age = json_object_get (object, "seconds-old");
+  double seconds = json_number_value (age);
+
+  return json_is_number (age) && seconds >= 0 && seconds < 1e9
+             ? (uint64_t)(seconds * 1e6)
+             : UINT64_MAX / 2;
+}
+
+/* A digest is sent as text, because JSON's numbers have 53 bits. */
+static uint64_t
+digest_at (const json_t *object, const char *key)
+{
+  const char *text = json_string_value (json_object_get (object, key));
+
+  return text ? strtoull (text, NULL, 10) : 0;
+}
+
+static struct tl_findings
+findings_of (const json_t *object)
+{
+  struct tl_findings found = {0};
+  const char *word;
+  json_t *detail;
+
+  json_object_foreach (json_object_get (object, "findings"), word, detail) {
+    enum tl_finding finding = tl_finding_of_word (word);
+
+    found.has[finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding] = true;
+  }
+  json_object_foreach (json_object_get (object, "advisories"), word, detail) {
+    enum tl_finding finding = tl_finding_of_word (word);
+
+    if (tl_finding_is (finding, TL_IS_ADVISORY))
+      found.has[finding] = true;
+  }
+  return found;
+}
+
+void
+tl_report_facts (const json_t *report, uint64_t age, uint64_t view,
+                 struct tl_machine_facts *facts)
+{
+  const json_t *inspection = json_object_get (report, "inspection");
+  const json_t *requirements = json_object_get (report, "requirements");
+  const json_t *its_view = json_object_get (report, "view");
+
+  facts->report_age = age;
+  facts->state = findings_of (report);
+  facts->inspected = json_is_true (json_object_get (inspection, "valid")) &&
+                     json_is_integer (its_view) &&
+                     (uint64_t)json_integer_value (its_view) == view;
+  facts->inspection_age = age + tl_json_age (inspection);
+  facts->findings = findings_of (inspection);
+  facts->host_id =
+      (uint32_t)json_integer_value (json_object_get (inspection, "host-id"));
+  facts->disks =
+      (unsigned)json_integer_value (json_object_get (inspection, "disks"));
+  facts->disks_digest = digest_at (inspection, "disks-digest");
+  facts->multihost = json_is_true (json_object_get (inspection, "multihost"));
+  facts->compares = requirements != NULL;
+  facts->required = digest_at (requirements, "offered");
+  facts->checked = digest_at (inspection, "checked");
+}

@@ -1,0 +1,28 @@
+/* Reads the report of a machine's agent.  Pure functions, any thread.  They
+ * need only jansson and the core, so a program can link them without the node.
+ */
+#ifndef TWINLOG_STATE_REPORT_H
+#define TWINLOG_STATE_REPORT_H
+
+#include "core/takeover/readiness.h"
+
+#include <jansson.h>
+
+/* Fill FACTS from a REPORT that is AGE microseconds old, and may be NULL or
+ * malformed.  Its inspection is valid only if the report is of the view with
+ * the number VIEW.  The fields primary, distant and reports are left to the
+ * caller.
+ */
+void tl_report_facts (const json_t *report, uint64_t age, uint64_t view,
+                      struct tl_machine_facts *facts);
+
+/* The "seconds-old" of OBJECT in microseconds; very old if missing or absurd.
+ */
+uint64_t tl_json_age (const json_t *object);
+
+/* A new string from any bytes: text from a peer, a command or a user need not
+ * be UTF-8.
+ */
+json_t *tl_json_string (const char *text);
+
+#endif
