@@ -1,6 +1,6 @@
 /* The metrics that are plain keys of the status.  Only for metrics_write.c. */
-#ifndef TWINLOG_METRICS_TABLE_H
-#define TWINLOG_METRICS_TABLE_H
+#ifndef TWINLOG_CLIENT_METRICS_TABLE_H
+#define TWINLOG_CLIENT_METRICS_TABLE_H
 
 #include <stddef.h>
 

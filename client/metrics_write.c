@@ -3,6 +3,8 @@
 #include "lib/facts.h"
 #include "lib/status.h"
 
+#include "core/takeover/findings.h"
+
 #include <math.h>
 #include <stdbool.h>
 #include <string.h>
@@ -105,6 +107,41 @@ write_pools (struct writer *w, const json_t *node)
   }
 }
 
+/* MACHINE is NULL for a finding of the pair. */
+static void
+write_finding (struct writer *w, const json_t *node, const char *reason,
+               const char *machine, const char *weight)
+{
+  static const struct family family = {
+      "takeover_finding", "gauge",
+      "A problem or warning that twinlog check reports."};
+
+  begin (w, &family, "", node);
+  label (w, ",", "reason", reason);
+  label (w, ",", "machine", machine ?: "");
+  label (w, ",", "weight", weight);
+  fputs ("} 1\n", w->stream);
+}
+
+static void
+write_findings (struct writer *w, const json_t *node)
+{
+  const json_t *entry;
+  size_t i;
+
+  json_array_foreach (json_object_get (node, "takeover-problems"), i, entry)
+    write_finding (w, node, command_word (entry, "reason"),
+                   json_string_value (json_object_get (entry, "node")),
+                   "problem");
+  json_array_foreach (json_object_get (node, "takeover-warnings"), i, entry)
+    write_finding (w, node, command_word (entry, "reason"),
+                   json_string_value (json_object_get (entry, "node")),
+                   "warning");
+  if (json_string_length (find (node, "write-through", "warning")) > 0)
+    write_finding (w, node, tl_finding_word (TL_FINDING_NO_WRITE_THROUGH), NULL,
+                   "warning");
+}
+
 static void
 write_versions (struct writer *w, const json_t *node)
 {
@@ -181,6 +218,8 @@ metrics_write (const json_t *nodes, FILE *stream)
       write_states (&w, &states[row], json_array_get (nodes, i));
   for (size_t i = 0; i < n; i++)
     write_pools (&w, json_array_get (nodes, i));
+  for (size_t i = 0; i < n; i++)
+    write_findings (&w, json_array_get (nodes, i));
   for (size_t i = 0; i < n; i++)
     write_versions (&w, json_array_get (nodes, i));
   for (size_t row = 0; row < COUNT (values); row++)

@@ -62,6 +62,17 @@ groups:
             The takeover: line of twinlog status {{ $labels.volume }} says why.
             See twinlog-takeover(7), "FINDINGS".
 
+      # To accept a warning, exclude it, as with reason!="multihost-off".
+      - alert: TwinlogTakeoverWarning
+        expr: twinlog_takeover_finding{weight="warning"} == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.volume }}: twinlog check warns of {{ $labels.reason }}"
+          description: >-
+            twinlog check {{ $labels.volume }} prints the cause and the remedy.
+            See twinlog-takeover(7), "FINDINGS".
+
       - alert: TwinlogWriteThrough
         expr: >-
           sum without (state)

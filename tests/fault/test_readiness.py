@@ -4,6 +4,7 @@ with real nodes and agents.
 
 import json
 import os
+import re
 import shutil
 import sys
 
@@ -18,6 +19,7 @@ LINES = {'ready': '# A crash now would be taken over: ',
          'unknown':
          '# It is not known whether a crash now would be taken over: '}
 KEYS = ('ready', 'verdict', 'reason', 'text', 'problems', 'warnings')
+FINDING = r'takeover_finding{.*reason="(.*)",machine="(.*)",weight="(.*)"} 1'
 
 
 def all_agree(site, answer):
@@ -29,9 +31,14 @@ def all_agree(site, answer):
                  [f'  takeover: {answer["verdict"]} ({answer["text"]})\n',
                   *(f'  takeover-warning: {warning["text"]}\n'
                     for warning in answer['warnings'])], 'status')
-        contains(node.twinlog('metrics').stdout,
+        metrics = node.twinlog('metrics').stdout
+        contains(metrics,
                  [f'twinlog_takeover_ready{{volume="slog0",node="{node.name}"}}'
                   f' {int(answer["ready"])}\n'], 'metrics')
+        equal(re.findall(FINDING, metrics),
+              [(one['reason'], one['node'] or '', weight)
+               for weight in ('problem', 'warning')
+               for one in answer[f'{weight}s']], 'findings in the metrics')
         waited = node.twinlog(
             'wait', '--for', 'TakeoverReady', '--timeout', '0',
             expect=DONE if answer['ready'] else pair.TIMED_OUT)

@@ -41,6 +41,8 @@ CASES = (
      {**SECONDARY, 'peer_role.*Primary': becomes(1, 0)}),
     ('TwinlogOneCopy', 15, {'copies': becomes(2, 1)}),
     ('TwinlogTakeoverNotReady', 15, {'takeover_ready': becomes(1, 0)}),
+    (None, 40, {'finding.*failmode': '_x10 1x9 stale'}),
+    ('TwinlogTakeoverWarning', 25, {'finding.*failmode': '_x10 1x30'}),
     (None, 40, {'through.*"on"': '0x9 1x20 0x9'}),
     ('TwinlogWriteThrough', 40, {'through.*"on"': '0x9 1x9 0x20',
                                  'through.*stopping': '0x19 1x20'}),
@@ -96,6 +98,8 @@ def test_alerts():
     healthy[FILE] = '0+60x40'
     pool, = (name for name in healthy if 'pool_info' in name)
     healthy[pool.replace('ONLINE', 'SUSPENDED')] = '_x40'
+    warning, = (name for name in healthy if 'takeover_finding' in name)
+    healthy[warning] = '_x40'
     promtool.test([
         (changed(healthy, changes), {'promql_expr_test': [
             firing(minute - 1, None), firing(minute, alert)]})

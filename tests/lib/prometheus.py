@@ -63,7 +63,7 @@ class Promtool:
 
 def with_all_metrics():
     """A pair whose nodes have every optional metric, and are ready for a
-    takeover.
+    takeover.  Machine a has one warning.
     """
     both = pair.Pair(spool=True, takeover='/bin/true').create()
     for node in both.nodes:
@@ -78,6 +78,7 @@ def with_all_metrics():
                     {'name': 'tank', 'place': 'here', 'health': 'ONLINE'}],
                 'view': node.get('view')['number'], 'inspection': {
                     'seconds-old': 0, 'valid': True, 'host-id': number + 1,
+                    'findings': {'failmode': 'tank'} if node is both.a else {},
                     'arbiter-disks': {'total': 3, 'answering': 3}}}})
         return all(node.get('takeover-ready') for node in both.nodes)
     pair.wait_for(ready, 'the pair is ready for a takeover', pause=0.2)

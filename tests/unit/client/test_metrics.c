@@ -76,5 +76,17 @@ START_TEST (buckets_end_where_they_say)
 }
 END_TEST
 
+START_TEST (write_through_warns)
+{
+  char *text = text_of (
+      "[{\"name\": \"v\", \"write-through\": {\"warning\": \"why\"}}]");
+
+  has (text,
+       "twinlog_takeover_finding{volume=\"v\","
+       "reason=\"no-write-through\",machine=\"\",weight=\"warning\"} 1\n");
+  free (text);
+}
+END_TEST
+
 UNIT_MAIN ("metrics", labels_are_escaped, what_is_not_known_is_left_out,
-           buckets_end_where_they_say)
+           buckets_end_where_they_say, write_through_warns)
