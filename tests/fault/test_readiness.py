@@ -106,10 +106,11 @@ def test_disks():
     verdict(a, 'ready', [], ['local-disk@b'])
     first.change(faults={'b': 3})
     verdict(a, 'ready', [], ['local-disk@b'])
-    first.change(faults={}, keys={'c': 99})
+    keys = first.state()['keys']
+    first.change(faults={}, keys={**keys, 'c': 99})
     answer = verdict(a, 'not-ready', ['foreign-key@b'], ['foreign-key@a'])
     contains(answer['text'], [first.path], 'the text')
-    first.change(keys={}, types=[1, 3])
+    first.change(keys=keys, types=[1, 3])
     answer = verdict(a, 'not-ready', ['no-reservations@b'],
                      ['no-reservations@a'])
     contains(answer['text'], [first.path, 'takeover=COMMAND'], 'the text')
