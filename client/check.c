@@ -1,6 +1,6 @@
 /* `twinlog check`. */
 #include "arguments.h"
-#include "machine/acks/acks.h"
+#include "machine/inspect/acks.h"
 #include "arbiter/check.h"
 #include "check_fence.h"
 #include "check_log.h"

@@ -1,5 +1,5 @@
 #include "check_takeover.h"
-#include "machine/acks/acks.h"
+#include "machine/inspect/acks.h"
 #include "lib/clock.h"
 #include "lib/control.h"
 #include "show.h"

@@ -1,7 +1,7 @@
 /* The command line, the question, and the loop over the steps. */
 #include "setup/command.h"
 #include "setup/setup.h"
-#include "machine/acks/acks.h"
+#include "machine/inspect/acks.h"
 #include "arguments.h"
 #include "check_takeover.h"
 #include "lib/facts.h"

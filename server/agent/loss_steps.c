@@ -1,6 +1,6 @@
 /* The steps of an attempt that accepts the loss of the log. */
 #include "agent/loss.h"
-#include "machine/zfs/datasets.h"
+#include "machine/datasets.h"
 #include "lib/control.h"
 #include "machine/disks/label_reads.h"
 

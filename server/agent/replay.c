@@ -4,7 +4,7 @@
  */
 #include "machine/inspect/inspect.h"
 #include "agent/watcher.h"
-#include "machine/zfs/datasets.h"
+#include "machine/datasets.h"
 #include "lib/clock.h"
 #include "lib/task.h"
 

@@ -1,6 +1,6 @@
 /* The part of an inspection that concerns the pools and their disks. */
 #include "machine/inspect/inspect.h"
-#include "machine/acks/acks.h"
+#include "machine/inspect/acks.h"
 #include "machine/disks/block.h"
 #include "lib/clock.h"
 #include "agent/watcher.h"

@@ -1,5 +1,5 @@
 /* The kernel's block targets, LIO and nvmet, as configfs shows them. */
-#include "machine/acks/search.h"
+#include "machine/inspect/acks_search.h"
 
 #include <glob.h>
 

@@ -1,6 +1,6 @@
 /* What the parts of acks_find share. */
-#ifndef TWINLOG_MACHINE_ACKS_SEARCH_H
-#define TWINLOG_MACHINE_ACKS_SEARCH_H
+#ifndef TWINLOG_MACHINE_INSPECT_ACKS_SEARCH_H
+#define TWINLOG_MACHINE_INSPECT_ACKS_SEARCH_H
 
 #include "lib/allocate.h"
 #include "lib/host.h"

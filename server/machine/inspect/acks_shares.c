@@ -1,7 +1,7 @@
 /* NFS exports with the option async, and Samba's shares.  On a dataset with
  * sync=always, neither acknowledges a write early.
  */
-#include "machine/acks/search.h"
+#include "machine/inspect/acks_search.h"
 #include "machine/zfs/exports.h"
 
 #include <glob.h>

@@ -1,7 +1,7 @@
 /* The LUNs of tgt.  tgtd does not show whether a LUN's write cache is on, so
  * that comes from targets.conf(5), as tgt-admin reads it.
  */
-#include "machine/acks/search.h"
+#include "machine/inspect/acks_search.h"
 
 #include <glob.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 /* The lines of acks_find in an inspection, in twinlog check and in setup. */
-#include "machine/acks/acks.h"
+#include "machine/inspect/acks.h"
 #include "lib/control.h"
 #include "lib/facts.h"
 #include "machine/inspect/inspect.h"

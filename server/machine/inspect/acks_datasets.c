@@ -1,6 +1,6 @@
 /* The properties of the datasets, and the parameters of the ZFS module. */
-#include "machine/acks/acks.h"
-#include "machine/acks/search.h"
+#include "machine/inspect/acks.h"
+#include "machine/inspect/acks_search.h"
 #include "lib/clock.h"
 #include "lib/say.h"
 #include "machine/inspect/require.h"

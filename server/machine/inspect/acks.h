@@ -2,8 +2,8 @@
  * is not replayed from there; see twinlog-nfs(7).  Nothing here
  * changes a setting.
  */
-#ifndef TWINLOG_MACHINE_ACKS_ACKS_H
-#define TWINLOG_MACHINE_ACKS_ACKS_H
+#ifndef TWINLOG_MACHINE_INSPECT_ACKS_H
+#define TWINLOG_MACHINE_INSPECT_ACKS_H
 
 #include "config/config.h"
 

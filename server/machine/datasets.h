@@ -1,6 +1,6 @@
 /* The ZFS commands of server/core/takeover/replay.h. */
-#ifndef TWINLOG_MACHINE_ZFS_DATASETS_H
-#define TWINLOG_MACHINE_ZFS_DATASETS_H
+#ifndef TWINLOG_MACHINE_DATASETS_H
+#define TWINLOG_MACHINE_DATASETS_H
 
 #include "agent/agent.h"
 

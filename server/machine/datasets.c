@@ -1,4 +1,4 @@
-#include "machine/zfs/datasets.h"
+#include "machine/datasets.h"
 
 #include <string.h>
 
