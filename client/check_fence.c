@@ -1,110 +1,57 @@
 #include "check_fence.h"
 #include "check_takeover.h"
+#include "agent/run.h"
 #include "lib/control.h"
-#include "lib/facts.h"
-#include "lib/clock.h"
-#include "agent/proof.h"
+#include "machine/node_status.h"
+#include "machine/requests.h"
 
-#include "control/status_json.h"
-
-#include <fcntl.h>
-#include <poll.h>
-#include <sys/file.h>
-#include <sys/stat.h>
+#include <errno.h>
 #include <unistd.h>
 
-/* Milliseconds. */
-#define INTERVAL 100
-#define FOR_REQUEST 3000 /* the agent removes the file of a killed command */
+#define INTERVAL 1000 /* milliseconds */
 
-#define NO_AGENT "twinlog-pools does not report on this machine; start it"
-
-static json_t *
-ask (const struct tl_node_config *config, struct tl_node_facts *facts)
+static void
+ask (const struct tl_node_config *config, struct node_status *status)
 {
-  json_t *node = NULL;
-  char error[1024];
+  json_t *node = status_of (config->control, config->volume, NULL);
 
-  node_ask (config->volume, config->control, &node, facts, error);
-  return node;
-}
-
-static bool
-reports (const json_t *node, const char *key)
-{
-  const json_t *report = json_object_get (node, key);
-
-  return json_is_object (report) && tl_json_age (report) < TL_REPORT_VALID;
-}
-
-/* Why there is no point in asking the agent, or NULL. */
-static const char *
-refusal (const struct tl_node_config *config)
-{
-  struct tl_takeover t = {0};
-  json_t *node = ask (config, &t.node);
-  enum tl_proof_objection objection;
-  const char *why = NULL;
-
-  t.fence = fence_of_status (node);
-  objection = tl_proof_objection (&t, true);
-  if (!node)
-    why = "the node does not answer; run this as root on the serving machine";
-  else if (objection != TL_PROOF_NO_PEER_AGENT || /* T has no report */
-           !reports (node, "peer-machine"))
-    why = proof_objection_text (objection);
-  else if (!reports (node, "machine"))
-    why = NO_AGENT;
-  else if (!proof_is_spoken (json_object_get (node, "machine")) ||
-           !proof_is_spoken (json_object_get (node, "peer-machine")))
-    why = "a machine runs twinlog-pools of another release; upgrade both "
-          "machines, and restart each while it is the standby";
+  node_status_parse (node, status);
   json_decref (node);
-  return why;
-}
-
-/* A new and locked request; or NULL, and *WHY. */
-static FILE *
-request (const char *volume, const char **why)
-{
-  int64_t end = clock_milliseconds () + FOR_REQUEST;
-
-  for (; clock_milliseconds () < end; poll (NULL, 0, INTERVAL)) {
-    int fd = open (host_path (PROOF_REQUEST, volume),
-                   O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-    struct stat st;
-
-    if (fd == -1) {
-      *why = "cannot write to /run; run this as root";
-      return NULL;
-    }
-    if (flock (fd, LOCK_EX | LOCK_NB) == 0 && fstat (fd, &st) == 0 &&
-        st.st_size == 0 && st.st_nlink > 0)
-      return allocated (fdopen (fd, "r"));
-    close (fd);
-  }
-  *why = "another proof is in progress; wait until it has ended";
-  return NULL;
 }
 
 /* The agent's next line; NULL if the agent is gone. */
 static json_t *
-await_line (const struct tl_node_config *config, FILE *file)
+await_line (const struct tl_node_config *config, int agent)
 {
-  long at = ftell (file);
+  struct node_status status = {0};
+  json_t *line = NULL;
 
-  for (bool lives = true;; poll (NULL, 0, INTERVAL)) {
-    json_t *node, *line = json_loadf (file, JSON_DISABLE_EOF_CHECK, NULL);
-    struct tl_node_facts facts;
-    struct stat st;
-
-    if (line || !lives || fseek (file, at, SEEK_SET) == -1)
-      return line;
-    node = ask (config, &facts);
-    lives = reports (node, "machine") && fstat (fileno (file), &st) == 0 &&
-            st.st_nlink > 0;
-    json_decref (node);
+  for (bool open = true; open && !line && status.own.age < TL_REPORT_VALID;) {
+    line = request_receive (agent, INTERVAL, &open);
+    ask (config, &status);
   }
+  node_status_clear (&status);
+  return line;
+}
+
+/* The connection to the agent; or -1, and *WHY. */
+static int
+request (const struct tl_node_config *config, const char **why)
+{
+  struct node_status status = {0};
+  int agent;
+
+  ask (config, &status);
+  *why = proof_refusal (&status);
+  node_status_clear (&status);
+  if (*why)
+    return -1;
+  json_decref (check_takeover (config, true)); /* both scan their disks */
+  agent = request_send (config->volume, REQUEST_PROOF, 0);
+  *why = errno == EACCES
+             ? "cannot reach twinlog-pools; run this as root"
+             : "twinlog-pools does not listen on this machine; see its log";
+  return agent;
 }
 
 static void
@@ -170,28 +117,22 @@ json_t *
 check_fence (const struct tl_node_config *config, bool show)
 {
   json_t *disks = json_array (), *line, *proof;
-  const char *why = refusal (config);
-  FILE *file = NULL;
+  const char *why;
+  int agent = request (config, &why);
 
-  if (!why) {
-    json_decref (check_takeover (config, true)); /* both scan their disks */
-    file = request (config->volume, &why);
-  }
-  if (!file)
+  if (agent == -1)
     return conclude (disks, why);
-  while ((line = await_line (config, file)) &&
+  while ((line = await_line (config, agent)) &&
          !json_object_get (line, "stopped")) {
-    if (json_object_get (line, "result")) {
-      json_array_append (disks, line);
-      if (show)
-        show_disk (line);
-    }
-    json_decref (line);
+    json_array_append_new (disks, line);
+    if (show)
+      show_disk (line);
   }
-  fclose (file);
+  close (agent);
   proof = conclude (disks,
                     line ? json_string_value (json_object_get (line, "stopped"))
-                         : NO_AGENT);
+                         : "twinlog-pools has restarted, or does not report; "
+                           "see its log, and run this again");
   json_decref (line);
   return proof;
 }

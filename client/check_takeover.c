@@ -4,7 +4,10 @@
 #include "lib/control.h"
 #include "show.h"
 #include "lib/facts.h"
+#include "agent/run.h"
 #include "machine/inspect/inspect.h"
+#include "machine/node_status.h"
+#include "machine/requests.h"
 
 #include "control/status_json.h"
 
@@ -31,9 +34,12 @@ await_inspections (const struct tl_node_config *config, int64_t request,
 
   for (;; poll (NULL, 0, INTERVAL)) {
     int64_t now = clock_milliseconds ();
+    struct node_status status = {0};
     json_t *node = ask (config);
 
-    *fresh = !inspect_is_awaited (node, request);
+    node_status_parse (node, &status);
+    *fresh = !inspect_is_awaited (&status, request);
+    node_status_clear (&status);
     if (now >= end ||
         (*fresh && !status_says (node, "takeover-verdict", "unknown")))
       return node;
@@ -145,14 +151,25 @@ add_not_fresh (const struct tl_node_config *config, json_t *takeover)
                                     "node", "text", line));
 }
 
+static bool
+has_agent (json_t *node)
+{
+  struct node_status status = {0};
+  bool has;
+
+  node_status_parse (node, &status);
+  has = inspect_is_offered (&status.own);
+  node_status_clear (&status);
+  return has;
+}
+
 static void
 check_pair (const struct tl_node_config *config, json_t *takeover)
 {
   json_t *node = ask (config);
   bool fresh = false, on = fence_of_status (node) != TL_FENCE_OFF;
-  int64_t request = on && inspect_is_offered (json_object_get (node, "machine"))
-                        ? inspect_request (config->volume)
-                        : -1;
+  int64_t request =
+      on && has_agent (node) ? request_inspection (config->volume) : -1;
 
   if (request != -1) {
     json_decref (node);
@@ -162,7 +179,7 @@ check_pair (const struct tl_node_config *config, json_t *takeover)
   take_write_through (node, takeover);
   if (on)
     acks_expand (config, node, json_object_get (takeover, "warnings"));
-  if (!on || !inspect_is_offered (json_object_get (node, "machine")))
+  if (!on || !has_agent (node))
     add_own_warnings (config, takeover);
   else if (!fresh)
     add_not_fresh (config, takeover);

@@ -7,7 +7,8 @@
 #include "lib/facts.h"
 #include "lib/clock.h"
 #include "show.h"
-#include "agent/watcher.h"
+#include "lib/host.h"
+#include "machine/requests.h"
 
 #include "control/status_json.h"
 

@@ -25,9 +25,6 @@ subdir('serve')
 subdir('probes')
 subdir('machine')
 subdir('agent')
-# machine calls the agent, and lib/in_force.c calls machine.
-machine_dep = agent_dep
-facts_dep = agent_dep
 subdir('arbiter')
 subdir('unit')
 subdir('ocf', if_found: expat)

@@ -1,6 +1,8 @@
 /* What `twinlog failover`, `move` and `pools` do around their attempt. */
 #include "takeover/command.h"
-#include "agent/loss.h"
+#include "agent/run.h"
+#include "lib/host.h"
+#include "machine/machine.h"
 #include "arguments.h"
 #include "lib/pacemaker.h"
 
@@ -30,7 +32,7 @@ is_own_variable (const char *assignment)
  * notify= again: twinlog-guide(7).
  */
 static int
-ask_root (const struct machine *m, const char *fifo)
+ask_root (const struct options *o, const char *fifo)
 {
   int fd = open (fifo, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
   char told[PIPE_BUF] = "";
@@ -45,11 +47,11 @@ ask_root (const struct machine *m, const char *fifo)
     return stop (TL_DONE,
                  "the primary is lost: the failover continues as root in "
                  "twinlog-failover@%s",
-                 m->options.volume);
+                 o->volume);
   return stop (TL_FAILED,
                "cannot write to %s: run this as root, and see systemctl status "
                "twinlog-failover@%s.socket",
-               fifo, m->options.volume);
+               fifo, o->volume);
 }
 
 /* Continue in a unit of our own.  The agent of the device would otherwise end
@@ -57,7 +59,7 @@ ask_root (const struct machine *m, const char *fifo)
  * Returns if there is no systemd.
  */
 static void
-leave_unit (const struct machine *m)
+leave_unit (const struct options *o)
 {
   const char *argv[512] = {"systemd-run", "--quiet", "--collect",
                            "--property=ExitType=cgroup", "true"};
@@ -78,101 +80,66 @@ leave_unit (const struct machine *m)
   argv[n++] = realpath ("/proc/self/exe", NULL) ?: "twinlog";
   argv[n++] = "takeover";
   argv[n++] = "failover";
-  for (char **word = m->options.words; *word && n < 511; word++)
+  for (char **word = o->words; *word && n < 511; word++)
     argv[n++] = *word;
   execvp (argv[0], (char *const *)(void *)argv);
 }
 
-static int
-failover (struct machine *m)
+static bool
+lacks_fence (const struct options *o)
 {
-  const struct options *o = &m->options;
-  const char *fifo = getenv ("TWINLOG_FAILOVER");
-  int status;
+  struct node_status node = {0};
+  char error[1024];
+  bool lacks;
 
-  if (o->forget_pool)
-    return goal_forget_pool (m);
-  if (o->acknowledge_loss)
-    return goal_acknowledge_loss (m);
-  if (!o->fenced && !o->fence && !o->accept_loss) {
-    node_configure (m);
-    if (m->facts.fence == TL_FENCE_OFF)
-      return options_refuse (o, "--fence COMMAND or --fenced is required "
-                                "without takeover=: two machines that import "
-                                "a pool destroy it");
-  }
-  if (o->notify) {
-    if (!variable_is ("TWINLOG_OLD_ROLE", "Secondary") ||
-        !variable_is ("TWINLOG_OLD_PEER_ROLE", "Primary") ||
-        !variable_is ("TWINLOG_PEER_ROLE", "Unknown"))
-      return TL_DONE;
-    if (fifo && fifo[0] && getuid () != 0)
-      return ask_root (m, fifo);
-    leave_unit (m);
-  }
-  status = goal_begin (m);
-  if (status != TL_DONE)
-    return status;
-  if (o->accept_loss && m->facts.fence == TL_FENCE_OFF)
-    return stop (TL_USAGE, "--accept-loss needs takeover=: see \"BOTH MACHINES "
-                           "FAIL\" in twinlog-recovery(7)");
-  m->facts.grace = o->grace > 0;
-  m->facts.power = o->fenced  ? TL_POWER_OFF
-                   : o->fence ? TL_POWER_COMMAND
-                              : TL_POWER_UNTOLD;
-  if (m->facts.node.role == TL_PRIMARY)
-    inform ("this node is Primary already");
-  if (o->fenced)
-    inform ("the other machine is off, as --fenced says");
-  /* F5 needs the pools before the promotion. */
-  if (m->facts.fence == TL_FENCE_RESERVATION && !m->facts.named &&
-      m->facts.node.role != TL_PRIMARY)
-    claims_recall (m);
-  return o->accept_loss ? goal_accept_loss (m)
-                        : goal_take (m, TL_GOAL_FAILOVER);
+  if (o->program != PROGRAM_FAILOVER || o->fenced || o->fence ||
+      o->accept_loss || o->forget_pool || o->acknowledge_loss)
+    return false;
+  machine_configure (error);
+  machine_node (&node);
+  lacks = node.fence == TL_FENCE_OFF;
+  node_status_clear (&node);
+  return lacks;
 }
 
 static int
-pools (struct machine *m)
+notified (const struct options *o)
 {
-  if (!host_has_program ("zpool"))
-    return m->options.drain ? TL_DONE
-                            : stop (TL_FAILED, "zpool is not installed here");
-  if (m->options.prepare)
-    return goal_prepare (m);
-  if (m->options.drain)
-    return goal_drain (m);
-  return m->options.follow ? goal_follow (m) : goal_leave (m);
+  const char *fifo = getenv ("TWINLOG_FAILOVER");
+
+  if (!variable_is ("TWINLOG_OLD_ROLE", "Secondary") ||
+      !variable_is ("TWINLOG_OLD_PEER_ROLE", "Primary") ||
+      !variable_is ("TWINLOG_PEER_ROLE", "Unknown"))
+    return TL_DONE;
+  if (fifo && fifo[0] && getuid () != 0)
+    return ask_root (o, fifo);
+  leave_unit (o);
+  return agent_run (o);
 }
 
 static int
 run_verb (const struct arguments *arguments, const char *verb, char **words,
           bool by_script)
 {
-  static struct machine machine;
-  struct machine *m = &machine;
-  int status;
+  struct options o = {.control = arguments->value[OPTION_CONTROL],
+                      .by_script = by_script};
+  int status = options_parse (&o, verb, words);
 
-  m->options.control = arguments->value[OPTION_CONTROL];
-  m->options.by_script = by_script;
-  status = options_parse (&m->options, verb, words);
   if (status != -1)
     return status;
-  say_begin (&m->options);
-  if (pacemaker_has_started (m->options.volume))
+  machine_open (&o);
+  if (pacemaker_has_started (o.volume))
     return stop (TL_REFUSED,
                  "Pacemaker manages %s: move the pools with pcs or crm, and "
                  "keep twinlog-pools@%s disabled; see twinlog-pacemaker(7)",
-                 m->options.volume, m->options.volume);
-  m->facts.dry_run = m->options.dry_run;
-  switch (m->options.program) {
-  case PROGRAM_FAILOVER:
-    return failover (m);
-  case PROGRAM_MOVE:
-    return goal_move (m);
-  default:
-    return pools (m);
-  }
+                 o.volume, o.volume);
+  if (o.program == PROGRAM_POOLS && !host_has_program ("zpool"))
+    return o.drain ? TL_DONE : stop (TL_FAILED, "zpool is not installed here");
+  if (lacks_fence (&o))
+    return options_refuse (
+        &o, "--fence COMMAND or --fenced is required without takeover=: two "
+            "machines that import a pool destroy it");
+  return o.notify ? notified (&o) : agent_run (&o);
 }
 
 int

@@ -1,5 +1,6 @@
 /* The command lines of `twinlog failover`, `move` and `pools`. */
-#include "agent/agent.h"
+#include "takeover/command.h"
+#include "agent/run.h"
 #include "lib/say.h"
 #include "lib/options.h"
 
@@ -15,7 +16,6 @@
 #define POOLS (1U << PROGRAM_POOLS)
 #define ALL (FAILOVER | MOVE | POOLS)
 #define AT(field) offsetof (struct options, field)
-#define NO_BREAK_SPACE "\xc2\xa0"
 #define EXPECTED_POOLS "expected follow, leave, prepare or drain, then a volume"
 
 enum kind { FLAG, TEXT, TEXT_OR_EMPTY, SECONDS, SOME_SECONDS, POOL };
@@ -168,32 +168,6 @@ help (const struct options *o)
   printf ("\nExit status: 0 done; 1 a step failed; 2 wrong usage%s.\n",
           programs[o->program].statuses);
   return command_written ();
-}
-
-static size_t
-separator (const char *text)
-{
-  if (strncmp (text, NO_BREAK_SPACE, 2) == 0)
-    return 2;
-  return *text && strchr (", \t\r\n", *text) ? 1 : 0;
-}
-
-/* A dataset or its directory stands for its pool. */
-const char *
-options_next_pool (const char **text, char name[POOL_NAME_SIZE])
-{
-  const char *word;
-
-  while (separator (*text))
-    *text += separator (*text);
-  if (!**text)
-    return NULL;
-  word = *text + (**text == '/');
-  while (**text && !separator (*text))
-    ++*text;
-  snprintf (name, POOL_NAME_SIZE, "%.*s", (int)(*text - word), word);
-  name[strcspn (name, "/")] = '\0';
-  return name;
 }
 
 static bool

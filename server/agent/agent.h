@@ -1,63 +1,27 @@
-/* The agent behind twinlog-failover, twinlog-move and twinlog-pools.  It
- * gathers facts, asks server/core/takeover/takeover.h for the next step, and
- * carries it out.
+/* The agent behind twinlog failover, move and pools.  It gathers facts, asks
+ * core/takeover/takeover.h for the next step, and has machine/machine.h carry
+ * it out.  It does no I/O and has no static state, so the simulator links it as
+ * it is.
  *
- * command.c has the three programs, and goals.c their attempts.  attempt.c is
- * the loop of one attempt, with the facts of node.c and pools.c, and the steps
- * of role.c, fence.c, zfs.c and services.c.  For twinlog-pools --follow see
- * watcher.h.  One thread.
+ * run.c has the three commands, and goals.c their attempts.  attempt.c is the
+ * loop of one attempt, with the facts of node.c and pools.c, and the steps of
+ * role.c, fence.c, zfs.c and services.c.  For the daemon see watcher.h.
  */
 #ifndef TWINLOG_AGENT_AGENT_H
 #define TWINLOG_AGENT_AGENT_H
 
-#include "lib/in_force.h"
-#include "machine/zfs/listing.h"
-#include "lib/host.h"
-#include "lib/allocate.h"
-#include "machine/disks/disks.h"
-#include "lib/run.h"
+#include "agent/run.h"
+#include "machine/machine.h"
+#include "state/mark.h"
+#include "state/report.h"
 
-#include "config/parameters.h"
-#include "core/exit.h"
-#include "core/takeover/write_through.h"
-
-#include <jansson.h>
-#include <limits.h>
-
-#define PARTLY 6 /* exit status: the pools are served, but not as a whole */
-
-#define POOLS_MAX TL_POOLS_MAX
 #define SPARES_MAX 64
-#define VOLUMES_MAX 64
-#define PATIENCE 60000   /* milliseconds for the lock, and for the arbiter */
-#define SCAN_LIMIT 8000  /* ... for the labels of all disks */
-#define DISK_LIMIT 15000 /* ... for a command to a disk */
-#define KSTAT "/proc/spl/kstat/zfs"
-#define WRITE_THROUGH_REQUEST "/run/twinlog-%s.write-through"
-#define ZFS_SHARE "zfs share -a"
-
-enum program { PROGRAM_FAILOVER, PROGRAM_MOVE, PROGRAM_POOLS };
-
-struct options {
-  enum program program;
-  const char *name; /* of the program, as in the journal */
-  bool by_script;   /* of that name */
-  char **words;     /* after the name */
-  const char *volume, *control, *config, *socket, *device;
-  const char *search, *share, *fence, *other;
-  const char *pools[POOLS_MAX]; /* as typed */
-  unsigned n_pools;
-  int64_t timeout, grace; /* milliseconds */
-  bool control_given; /* to the script, and not by the file or to `twinlog` */
-  bool dry_run, fenced, notify, take, force, follow, leave, drain, prepare;
-  bool accept_loss, acknowledge_loss;
-  const char *forget_pool;
-};
+#define LOSS_SIZE 512
 
 struct pool {
   struct labelled is; /* its GUID is 0 if only the name is known */
-  char health[32];
-  ino_t checked;         /* the kstat directory for which zpool was asked ... */
+  char health[PROPERTY_SIZE];
+  uint64_t checked; /* the serial of the import for which zpool was asked ... */
   uint64_t checked_guid; /* ... and its answer, or 0 */
   bool listed;           /* by zpool, as imported with its log on the volume */
   bool served;           /* by a worker of twinlog-pools --follow */
@@ -71,28 +35,13 @@ struct pool {
   uint64_t scanned_layout;
   bool all_found; /* by the last scan */
   bool fresh;     /* the disks were scanned after the peer was lost */
-  char *mounted;  /* before an export: the datasets, each between newlines */
+  char *mounted;  /* machine_mounted, before an export */
 };
 
-struct others {
-  struct tl_node_facts facts[VOLUMES_MAX];
-  unsigned n;
-  char unknown[512];          /* the volumes that count as silent, and why */
-  char stopped[TL_NAME_SIZE]; /* a volume without a process */
-};
-
-struct machine {
+struct agent {
   struct options options;
-  struct tl_parameters parameters; /* the file as it is, if FILE_USABLE */
-  struct in_force settings;
-  const struct tl_node_config *config; /* in force; NULL: there is no file */
-  bool file_usable;
-  bool control_by_name; /* so a restarted node may have another socket */
-  char log_device[DISK_PATH_SIZE];
-
-  json_t *status;               /* of the node; NULL: it does not answer */
-  int unreachable;              /* then the exit status ... */
-  char trouble[1024];           /* ... and the reason */
+  struct node_status node;
+  struct requests requests;     /* to the watcher */
   struct reservation_keys keys; /* 0 until the node has named the volume */
 
   struct tl_takeover facts;
@@ -104,351 +53,260 @@ struct machine {
 
   /* Of one attempt. */
   int lock;
-  struct run attach;
-  struct child *attaching; /* NULL: no attach runs */
+  bool attaching;
   int64_t inspected_since; /* both machines, on request; 0: not requested */
   bool serves_again, share_failed, detach_tried;
   bool beside_survey; /* which may be changing the kernel's partitions */
   bool must_drain;    /* --leave, whatever write-through= says */
-  char missing[4096]; /* what is not served, for the last line */
-  char failure[2048]; /* why a step failed */
+  char missing[MISSING_SIZE]; /* what is not served, for the last line */
+  char failure[2048];         /* why a step failed */
   int failure_status;
   enum tl_reason obstacle; /* why the core last refused a pool or an attempt */
   int64_t spent[TL_STEPS]; /* milliseconds */
+
+  /* What this process has found before it wrote the record of a loss. */
+  struct {
+    bool recorded;
+    bool accepted; /* by this process, so no earlier one has dropped a log */
+    bool dropped;  /* a log that ZFS had in use */
+    char before[LOSS_SIZE];
+  } loss;
 };
-
-/* ---- options.c ---- */
-
-/* -1: continue.  Else the exit status; the help or one line was printed. */
-int options_parse (struct options *options, const char *verb, char **words);
-int options_refuse (const struct options *options, const char *format, ...)
-    __attribute__ ((format (printf, 2, 3)));
-
-/* Split the value of --pool at commas and blanks: the next name, or NULL. */
-const char *options_next_pool (const char **text, char name[POOL_NAME_SIZE]);
 
 /* ---- say.c ---- */
 
-void say_begin (const struct options *options);
-
-/* A line for the operator and the system's log. */
-void inform (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
-
-/* The same; STATUS is returned. */
-int stop (int status, const char *format, ...)
-    __attribute__ ((format (printf, 2, 3)));
-
 /* Announce a step.  False in a dry run, which must not take it. */
-bool announce (const struct machine *m, const char *format, ...)
-    __attribute__ ((format (printf, 2, 3)));
-
-/* Add to what is MISSING. */
-void lack (struct machine *m, const char *format, ...)
+bool announce (const struct agent *a, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
 
 /* Record the FAILURE of a step; TL_RESULT_FAILED. */
-enum tl_result fail (struct machine *m, int status, const char *format, ...)
+enum tl_result fail (struct agent *a, int status, const char *format, ...)
     __attribute__ ((format (printf, 3, 4)));
-
-/* Run a program and repeat its output, which then becomes one line. */
-int run_aloud (struct run *run);
-
-/* The same for a PROGRAM that has ended. */
-int say_output (struct run *run, const char *program);
-
-/* ---- host.c ---- */
-
-bool host_has_systemd (void);
-bool host_is_stopping (void);
-
-/* Lock the file twinlog-VOLUME.SUFFIX within WAIT milliseconds.  A descriptor,
- * or -1 with errno; EWOULDBLOCK: another process has the lock.
- */
-int host_lock (const char *volume, const char *suffix, int64_t wait);
-
-/* True also if that cannot be found out. */
-bool host_is_locked (const char *volume, const char *suffix);
-
-/* The same, for the import lock of any pool. */
-bool host_is_importing (const char *volume);
-
-/* True only if a process is known to hold the lock. */
-bool host_is_requested (const char *volume, const char *suffix);
-
-/* Give the file PATH the line TEXT, atomically and durably.  False with errno.
- */
-bool host_replace (const char *path, const char *text);
-bool host_remove (const char *path);
-
-/* Restart the machine at once.  Returns only if that fails, or in a test. */
-void host_reset (void);
 
 /* ---- node.c ---- */
 
 /* Read the node's file and its status.  False, with FAILURE, if the file is
  * needed and unusable; CONFIG may still be known from root's record.
  */
-bool node_configure (struct machine *m);
+bool node_configure (struct agent *a);
 
 /* Read the facts of the node. */
-void node_look (struct machine *m);
+void node_look (struct agent *a);
 
-/* The same of any node.  An exit status; *NODE is the caller's. */
-int node_ask (const char *volume, const char *control, json_t **node,
-              struct tl_node_facts *facts, char error[1024]);
+/* The same of the other volumes; one that is unknown is logged. */
+void node_look_at_others (struct agent *a);
 
 /* The peer machine's report, if it came on this connection; or NULL. */
-json_t *node_peer_report (const struct machine *m);
+json_t *node_peer_report (const struct agent *a);
 
 /* ---- report.c ---- */
 
 /* Read PEER of the facts from the node's status. */
-void report_look (struct machine *m);
+void report_look (struct agent *a);
 
 /* The report of twinlog-pools --follow on this machine; NULL if none runs. */
-const json_t *report_of_own_agent (const struct machine *m);
+const json_t *report_of_own_agent (const struct agent *a);
 
 /* Do the other machine's disks suffice only for a planned move? */
-bool report_move_only (const struct machine *m);
+bool report_move_only (const struct agent *a);
 
 /* The other machine's first finding that prevents a move, with its remedy. */
-const char *report_obstacle_to_move (const struct machine *m);
+const char *report_obstacle_to_move (const struct agent *a);
 
-/* ---- imports.c ---- */
+/* ---- requests.c ---- */
 
-struct tl_kernel_pools imports_of_kernel (void);
-
-/* ---- others.c ---- */
-
-/* Ask the nodes of all volumes but OWN.  Their answers are appended to the
- * array STATUSES, unless that is NULL.
- */
-void others_find (struct others *others, const char *own, json_t *statuses);
-
-/* The same into the facts; an unknown volume is logged. */
-void node_look_at_others (struct machine *m);
+/* Does a command wait with this request?  POOL is 0 unless its kind has one. */
+bool request_stands (const struct agent *a, enum request_kind kind,
+                     uint64_t pool);
 
 /* ---- role.c ---- */
 
 /* A step that concerns the node or its device. */
-enum tl_result role_step (struct machine *m, enum tl_step step);
+enum tl_result role_step (struct agent *a, enum tl_step step);
 
-/* Wait for an attach that still runs; false if it fails. */
-bool role_await_attach (struct machine *m);
+/* Wait for an attach that still runs. */
+struct outcome role_await_attach (struct agent *a);
 
 /* Before a move takes the lock, beside which this machine is not inspected. */
-void role_inspect_both (struct machine *m);
+void role_inspect_both (struct agent *a);
 
 /* ---- pools.c ---- */
 
 /* The index of the pool with this GUID, or else name; it is added if it is new.
  * -1: there are too many.
  */
-int pools_add (struct machine *m, uint64_t guid, const char *name);
-void pools_remove (struct machine *m, unsigned p);
+int pools_add (struct agent *a, uint64_t guid, const char *name);
+void pools_remove (struct agent *a, unsigned p);
+void pools_remove_all (struct agent *a);
 
 /* The index of the pool with this GUID, or -1. */
-int pools_find (const struct machine *m, uint64_t guid);
+int pools_find (const struct agent *a, uint64_t guid);
 
 /* Add the pools of --pool. */
-void pools_add_typed (struct machine *m);
+void pools_add_typed (struct agent *a);
 
 /* Add the imported pools that have their log on the volume.  False if zpool
- * does not tell.  *LISTING, if given, gets its answer, to be cleared.
+ * does not tell.
  */
-bool pools_add_imported (struct machine *m, struct listing *listing);
+bool pools_add_imported (struct agent *a);
+bool pool_uses_volume (const struct listing *listing, const char *name);
 
-/* Is PATH the volume's device or a partition of it, under any name? */
-bool pools_is_log (const struct machine *m, const char *path);
+/* The pools, as an inspection takes them. */
+struct subject pools_as_subject (struct agent *a);
 
 /* Remove the pools that are elsewhere, and that neither the LOG, nor a mark,
  * nor the lost peer names. */
-void pools_keep_labelled (struct machine *m, const struct scan *log);
+void pools_keep_labelled (struct agent *a, const struct scan *log);
 
 /* TL_STEP_READ_LOG. */
-enum tl_result pools_read_log (struct machine *m);
+enum tl_result pools_read_log (struct agent *a);
 
 /* Read the PLACE of pool P.  With QUICK no program is run if the kernel tells.
  */
-void pool_look (struct machine *m, unsigned p, bool quick);
+void pool_look (struct agent *a, unsigned p, bool quick);
 
 /* Of the imported pool NAME; 0 if zpool does not tell. */
-uint64_t pool_guid (const struct machine *m, const char *name);
+uint64_t pool_guid (const char *name);
 
-/* The suffix of the lock that an import of pool P holds. */
-const char *pool_import_lock (const struct machine *m, unsigned p);
+/* The lock that an import of pool P holds. */
+struct import_lock {
+  char name[160];
+} pool_import_lock (const struct agent *a, unsigned p);
 
 /* ---- pools_disks.c ---- */
 
 /* Take the disks of pool P out of SCAN; false if one is missing or too small.
  */
-bool pool_take_disks (struct machine *m, unsigned p, const struct scan *scan);
+bool pool_take_disks (struct agent *a, unsigned p, const struct scan *scan);
 
-/* Ask the disks of pool P that are too small for their size again.  True if
- * another scan could find more.
- */
-bool pool_refresh_sizes (const struct machine *m, unsigned p, int64_t limit);
-
-void pool_add_disk (struct machine *m, unsigned p, const struct disk *disk,
+void pool_add_disk (struct agent *a, unsigned p, const struct disk *disk,
                     const struct tl_leaf *leaf);
 
 /* ---- pools_imported.c ---- */
 
-uint64_t pool_load_txg (const struct machine *m, unsigned p);
+uint64_t pool_load_txg (const struct agent *a, unsigned p);
 
 /* False if the old value remains.  A file that cannot be written is removed. */
-bool pool_store_txg (const struct machine *m, unsigned p, uint64_t txg);
+bool pool_store_txg (const struct agent *a, unsigned p, uint64_t txg);
 
 /* Before an import.  False, with MISSING, if it must not begin. */
-bool pool_record_import (struct machine *m, unsigned p);
+bool pool_record_import (struct agent *a, unsigned p);
 
 /* ---- pools_marked.c ---- */
 
 /* Add the pools of the node's mark; true if one is new.  Until a scan has found
  * it, such a pool has its GUID as its name, which no real pool can have.
  */
-bool pools_add_marked (struct machine *m);
+bool pools_add_marked (struct agent *a);
 
 /* twinlog-failover --forget-pool, with its exit status; and whether that
  * command is waiting for pool P now.
  */
-int goal_forget_pool (struct machine *m);
-bool pool_is_given_up (const struct machine *m, unsigned p);
+int goal_forget_pool (struct agent *a);
+bool pool_is_given_up (const struct agent *a, unsigned p);
 
 /* A pool whose log is open has its label on the volume again.  One without an
  * open log and without a label is marked, so that both machines remember it.
  */
-void pools_note_open_logs (struct machine *m, const struct listing *listing);
-
-/* The logs of pool P that are on the volume. */
-struct log_count {
-  unsigned all, open, offline;
-};
-struct log_count pool_count_logs (const struct machine *m, unsigned p,
-                                  const struct listing *listing);
-
-/* Was the volume read, and has it no label of pool P? */
-bool pool_lacks_label (const struct machine *m, unsigned p);
+void pools_note_open_logs (struct agent *a, const struct listing *listing);
 
 /* claims.c: add the pools that twinlog-pools --follow has stored. */
-void claims_recall (struct machine *m);
+void claims_recall (struct agent *a);
 
 /* ---- zfs.c: each returns the result of its step ---- */
 
-enum tl_result zfs_import (struct machine *m, struct tl_decision decision);
-enum tl_result zfs_mount (struct machine *m, unsigned p);
-enum tl_result zfs_export (struct machine *m, unsigned p);
-
-/* Load the keys of pool P that need no prompt. */
-void zfs_load_keys (struct machine *m, unsigned p);
-
-/* Split the next line of *REST, from zfs list -H, into N fields. */
-bool zfs_next_row (char **rest, char **fields, unsigned n);
+enum tl_result zfs_import (struct agent *a, struct tl_decision decision);
+enum tl_result zfs_mount (struct agent *a, unsigned p);
+enum tl_result zfs_export (struct agent *a, unsigned p);
 
 /* ---- services.c ---- */
 
-enum tl_result services_start (struct machine *m);
-enum tl_result services_stop (struct machine *m, bool wait);
+enum tl_result services_start (struct agent *a);
+enum tl_result services_stop (struct agent *a, bool wait);
 
 /* ---- fence.c ---- */
 
-enum tl_result fence_scan (struct machine *m, unsigned p);
-enum tl_result fence_confirm (struct machine *m);
-enum tl_result fence_power_off (struct machine *m);
-
-/* Run the arbiter's command as WHO.  The caller clears the result. */
-struct run fence_ask_arbiter (const struct tl_node_config *config,
-                              const struct ucred *who, const char *verb,
-                              const char *option, int64_t limit);
+enum tl_result fence_scan (struct agent *a, unsigned p);
+enum tl_result fence_confirm (struct agent *a);
+enum tl_result fence_power_off (struct agent *a);
 
 /* Send the decision's command to its disks, and tell the core the results.
  * False if a disk has failed.
  */
-bool fence_disks (struct machine *m, struct tl_decision decision);
+bool fence_disks (struct agent *a, struct tl_decision decision);
 
 /* Before an import: log the disks of pool P that the fence has missed. */
-void fence_name_gaps (const struct machine *m, unsigned p);
+void fence_name_gaps (const struct agent *a, unsigned p);
 
 /* ---- keys.c ---- */
 
 /* Set ADMITTED of the facts.  The watcher also ENDS an admission that is over.
  */
-void keys_look_at_admission (struct machine *m, bool ends);
+void keys_look_at_admission (struct agent *a, bool ends);
 
 /* ---- release.c ---- */
 
 /* Under the lock: clear the reservations that fence nobody, and that no pool
  * needs (F8).
  */
-void release_disks (const struct machine *m);
+void release_disks (const struct agent *a);
 
 /* Before F1: from now on the reservations of POOL may fence the peer. */
-void release_forget (const struct machine *m, uint64_t pool);
+void release_forget (uint64_t pool);
 
 /* ---- Write-through: write_through.c, logs.c and leave.c ---- */
 
-/* The id of this machine's request, which each `twinlog write-through on`
- * changes.  0: none.
- */
-uint64_t write_through_request (const char *volume);
-
 /* Set the facts of THROUGH, except for STOPPING. */
-void write_through_facts (const struct machine *m,
+void write_through_facts (const struct agent *a,
                           struct tl_write_through *through);
 
 /* Drain the volume, and say how that ended. */
-enum tl_obstacle write_through_now (struct machine *m);
+enum tl_obstacle write_through_now (struct agent *a);
 
 /* After import -m: take the logs of pool P that did not open offline, so that
  * W7 renews them.  False with FAILURE.
  */
-bool logs_discard (struct machine *m, unsigned p);
-
-/* logs_links.c: the import of pool P has reported an error.  True if the links
- * exist now, and a second try could succeed.
- */
-bool logs_offer_partitions (struct machine *m, unsigned p);
-void logs_unlink_partitions (const struct machine *m);
+bool logs_discard (struct agent *a, unsigned p);
 
 /* Before the pools leave: W1.  False if a change of the logs does not end. */
-bool leave_settle_logs (struct machine *m, enum tl_goal goal);
+bool leave_settle_logs (struct agent *a, enum tl_goal goal);
 
 /* ---- attempt.c ---- */
 
 /* Take steps until GOAL is reached or cannot be.  The caller holds the lock.
  * The last decision; if its step failed, FAILURE says why.
  */
-struct tl_decision attempt (struct machine *m, enum tl_goal goal);
+struct tl_decision attempt (struct agent *a, enum tl_goal goal);
 
 /* If the attempt has imported a pool, how long each part took. */
-void attempt_say_times (const struct machine *m);
+void attempt_say_times (const struct agent *a);
 
 /* ---- goals.c: each says its last line, and returns an exit status ---- */
 
 /* Take the lock, and check what every attempt needs. */
-int goal_begin (struct machine *m);
+int goal_begin (struct agent *a);
 
-int goal_take (struct machine *m, enum tl_goal goal);
-int goal_end (struct machine *m, struct tl_decision end); /* of its attempt */
-int goal_serve (struct machine *m);
-int goal_give (struct machine *m, enum tl_goal goal);
-int goal_follow (struct machine *m);  /* follow.c */
-int goal_move (struct machine *m);    /* move.c */
-int goal_leave (struct machine *m);   /* leave.c */
-int goal_prepare (struct machine *m); /* leave.c */
-int goal_drain (struct machine *m);   /* leave.c */
+int goal_take (struct agent *a, enum tl_goal goal);
+int goal_end (struct agent *a, struct tl_decision end); /* of its attempt */
+int goal_serve (struct agent *a);
+int goal_give (struct agent *a, enum tl_goal goal);
+int goal_follow (struct agent *a);  /* follow.c */
+int goal_move (struct agent *a);    /* move.c */
+int goal_leave (struct agent *a);   /* leave.c */
+int goal_prepare (struct agent *a); /* leave.c */
+int goal_drain (struct agent *a);   /* leave.c */
 
 /* move.c: wait for the agent of the Primary; true if it serves everything. */
-bool move_await_service (struct machine *m);
+bool move_await_service (struct agent *a);
 
 /* After goal_give: serve here again.  MISSING says what is not served. */
-void goal_take_back (struct machine *m);
+void goal_take_back (struct agent *a);
 
 /* ---- resize.c ---- */
 
 /* If the file has another size= than the node, request write-through until this
  * process exits.  A secondary also waits for the result.
  */
-void resize_prepare (struct machine *m);
+void resize_prepare (struct agent *a);
 
 #endif

@@ -1,15 +1,12 @@
 /* One attempt: read the facts, ask the core, take the step, and again. */
 #include "agent/loss.h"
-#include "machine/disks/leftover.h"
-#include "lib/clock.h"
 
 #include <string.h>
-#include <unistd.h>
 
 static void
-skip (struct machine *m, struct tl_decision decision)
+skip (struct agent *a, struct tl_decision decision)
 {
-  struct pool *pool = &m->pools[decision.pool];
+  struct pool *pool = &a->pools[decision.pool];
   const char *name = pool->is.name, *quote = strchr (name, ' ') ? "'" : "";
 
   if (decision.reason == TL_BECAUSE_LOG_REMOVED) {
@@ -18,85 +15,85 @@ skip (struct machine *m, struct tl_decision decision)
     pool->log_removed = true;
     return;
   }
-  m->obstacle = decision.reason;
+  a->obstacle = decision.reason;
   if (decision.reason == TL_BECAUSE_NO_DISKS ||
       decision.reason == TL_BECAUSE_NO_LABEL ||
       decision.reason == TL_BECAUSE_LOG_IN_DOUBT)
-    lack (m, "pool %s is not imported: %s", name,
+    lack (a->missing, "pool %s is not imported: %s", name,
           tl_reason_text (decision.reason));
   else if (decision.reason == TL_BECAUSE_POOL_SUSPENDED)
-    lack (m, "pool %s is %s: see zpool status", name, pool->health);
+    lack (a->missing, "pool %s is %s: see zpool status", name, pool->health);
   else if (decision.reason == TL_BECAUSE_NOT_EXPORTED)
-    lack (m,
+    lack (a->missing,
           "pool %s was not exported by %s; once the other machine is off, run "
           "twinlog failover %s --fenced --pool %s%s%s",
           name, pool->is.hostname[0] ? pool->is.hostname : "its last machine",
-          m->options.volume, quote, name, quote);
+          a->options.volume, quote, name, quote);
   else
-    lack (m, "pool %s is not served: %s", name,
+    lack (a->missing, "pool %s is not served: %s", name,
           tl_reason_text (decision.reason));
 }
 
 static enum tl_result
-import (struct machine *m, struct tl_decision decision)
+import (struct agent *a, struct tl_decision decision)
 {
-  bool reserves = m->facts.fence == TL_FENCE_RESERVATION;
+  bool reserves = a->facts.fence == TL_FENCE_RESERVATION;
   char line[DISK_PATH_SIZE];
   enum tl_result result;
 
   if (reserves)
-    fence_name_gaps (m, decision.pool);
-  result = zfs_import (m, decision);
+    fence_name_gaps (a, decision.pool);
+  result = zfs_import (a, decision);
   if (result != TL_RESULT_DONE && !reserves &&
-      leftover_find (m->keys, &m->pools[decision.pool].is, DISK_LIMIT / 3,
-                     line))
-    lack (m, "%s", line);
+      machine_find_leftover (a->keys, &a->pools[decision.pool].is,
+                             DISK_LIMIT / 3, line))
+    lack (a->missing, "%s", line);
   return result;
 }
 
 static enum tl_result
-take_step (struct machine *m, struct tl_decision decision)
+take_step (struct agent *a, struct tl_decision decision)
 {
   switch (decision.step) {
   case TL_STEP_SKIP:
-    skip (m, decision);
+    skip (a, decision);
     return TL_RESULT_DONE;
   case TL_STEP_CONFIRM:
-    return fence_confirm (m);
+    return fence_confirm (a);
   case TL_STEP_POWER_OFF:
-    return fence_power_off (m);
+    return fence_power_off (a);
   case TL_STEP_READ_LOG:
-    return pools_read_log (m);
+    return pools_read_log (a);
   case TL_STEP_SCAN:
-    return fence_scan (m, decision.pool);
+    return fence_scan (a, decision.pool);
   case TL_STEP_IMPORT:
   case TL_STEP_IMPORT_FORCED:
-    return import (m, decision);
+    return import (a, decision);
   case TL_STEP_ACCEPT_LOSS:
   case TL_STEP_ACCEPT_LOSS_FENCED:
-    return loss_accept (m, decision.step == TL_STEP_ACCEPT_LOSS_FENCED);
+    return loss_accept (a, decision.step == TL_STEP_ACCEPT_LOSS_FENCED);
   case TL_STEP_RETIRE_LOG:
-    return loss_retire_log (m, decision.pool);
+    return loss_retire_log (a, decision.pool);
   case TL_STEP_MOUNT:
-    return zfs_mount (m, decision.pool);
+    return zfs_mount (a, decision.pool);
   case TL_STEP_EXPORT:
-    return zfs_export (m, decision.pool);
+    return zfs_export (a, decision.pool);
   case TL_STEP_SERVE:
-    return services_start (m);
+    return services_start (a);
   case TL_STEP_WITHDRAW:
-    return services_stop (m, true);
+    return services_stop (a, true);
   default:
-    if (decision.reason == TL_BECAUSE_PRIMARY_AWAY && m->options.dry_run)
+    if (decision.reason == TL_BECAUSE_PRIMARY_AWAY && a->options.dry_run)
       inform (
           "only the arbiter knows whether this node may take over: it is not "
           "asked");
-    return role_step (m, decision.step);
+    return role_step (a, decision.step);
   }
 }
 
 /* False: the attempt has failed. */
 static bool
-step (struct machine *m, struct tl_decision decision)
+step (struct agent *a, struct tl_decision decision)
 {
   switch (decision.step) {
   case TL_STEP_REGISTER:
@@ -104,57 +101,55 @@ step (struct machine *m, struct tl_decision decision)
   case TL_STEP_PREEMPT:
   case TL_STEP_RESERVE:
   case TL_STEP_GIVE_BACK:
-    fence_disks (m, decision);
+    fence_disks (a, decision);
     return true;
   default:
-    return tl_takeover_done (&m->facts, decision, take_step (m, decision),
+    return tl_takeover_done (&a->facts, decision, take_step (a, decision),
                              NULL);
   }
 }
 
 static struct tl_decision
-decide (struct machine *m)
+decide (struct agent *a)
 {
-  struct tl_takeover *t = &m->facts;
+  struct tl_takeover *t = &a->facts;
 
   for (unsigned p = t->n_pools; p-- > 0;)
-    if (m->pools[p].log_removed)
-      pools_remove (m, p);
-  node_look (m);
+    if (a->pools[p].log_removed)
+      pools_remove (a, p);
+  node_look (a);
   tl_takeover_note_mark (t);
   if (t->power == TL_POWER_COMMAND || t->fence == TL_FENCE_COMMAND)
-    node_look_at_others (m);
+    node_look_at_others (a);
   for (unsigned p = 0; p < t->n_pools; p++)
     if (!t->pools[p].settled)
-      pool_look (m, p, false);
-  t->aborting = reservation_is_aborting (m->keys);
+      pool_look (a, p, false);
+  t->aborting = machine_is_aborting (a->keys);
   return tl_takeover_next (t);
 }
 
 /* The lock file carries POWERED_OFF_IN to the next attempt, until a reboot. */
 static void
-carry_power (struct machine *m)
+carry_power (struct agent *a)
 {
-  uint64_t *view = &m->facts.powered_off_in, noted[2] = {m->keys.own, *view};
+  uint64_t *view = &a->facts.powered_off_in;
 
-  if (*view == 0) {
-    if (pread (m->lock, noted, sizeof noted, 0) == sizeof noted &&
-        noted[0] == m->keys.own)
-      *view = noted[1];
-  } else if (!m->options.dry_run &&
-             pwrite (m->lock, noted, sizeof noted, 0) == -1)
+  if (*view == 0)
+    *view = machine_load_power_off (a->lock, a->keys.own);
+  else if (!a->options.dry_run &&
+           !machine_store_power_off (a->lock, a->keys.own, *view))
     inform ("cannot write to the lock file: %m");
 }
 
 struct tl_decision
-attempt (struct machine *m, enum tl_goal goal)
+attempt (struct agent *a, enum tl_goal goal)
 {
   struct tl_decision decision;
 
-  m->facts.goal = goal;
-  carry_power (m);
-  for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    struct tl_pool_facts *pool = &m->pool_facts[p];
+  a->facts.goal = goal;
+  carry_power (a);
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    struct tl_pool_facts *pool = &a->pool_facts[p];
 
     *pool = (struct tl_pool_facts){.guid = pool->guid,
                                    .identified = pool->identified,
@@ -168,35 +163,35 @@ attempt (struct machine *m, enum tl_goal goal)
                                    .n_leaves = pool->n_leaves};
   }
   for (bool done = true; done;) {
-    int64_t began = clock_milliseconds ();
+    int64_t began = machine_now ();
 
-    decision = decide (m);
-    m->failure_status = TL_DONE;
+    decision = decide (a);
+    a->failure_status = TL_DONE;
     if (decision.step == TL_STEP_WAIT || decision.step == TL_STEP_REFUSE)
-      m->obstacle = decision.reason;
+      a->obstacle = decision.reason;
     if (decision.step == TL_STEP_NOTHING || decision.step == TL_STEP_WAIT ||
         decision.step == TL_STEP_REFUSE)
       break;
-    done = step (m, decision);
+    done = step (a, decision);
     if (decision.step == TL_STEP_POWER_OFF)
-      carry_power (m);
-    m->spent[decision.step] += clock_milliseconds () - began;
+      carry_power (a);
+    a->spent[decision.step] += machine_now () - began;
   }
-  role_await_attach (m); /* it must not outlive the lock */
+  role_await_attach (a); /* it must not outlive the lock */
   return decision;
 }
 
 void
-attempt_say_times (const struct machine *m)
+attempt_say_times (const struct agent *a)
 {
-  const int64_t *spent = m->spent;
+  const int64_t *spent = a->spent;
   int64_t all = 0, fence = 0;
 
   if (spent[TL_STEP_IMPORT] + spent[TL_STEP_IMPORT_FORCED] == 0 ||
-      m->options.dry_run)
+      a->options.dry_run)
     return;
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    if (!m->pool_facts[p].usable)
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    if (!a->pool_facts[p].usable)
       return;
   for (enum tl_step s = 0; s < TL_STEPS; s++) {
     all += spent[s];

@@ -3,36 +3,28 @@
  */
 #include "agent/watcher.h"
 
-#include "file/file.h"
-
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define VERSION 1
 
-static const char *
-path_of (const struct machine *m)
-{
-  return host_path ("/var/lib/twinlog/%s.pools", m->options.volume);
-}
-
 static char *
 format (const struct watcher *w)
 {
-  const struct machine *m = w->m;
+  const struct agent *a = w->a;
   json_t *pools = json_array (), *all;
   char *text;
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    json_t *entry = report_pool (m, p);
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    json_t *entry = report_pool (a, p);
 
     json_object_set_new (entry, "claim",
-                         tl_decimal_json (m->pool_facts[p].claim));
+                         tl_decimal_json (a->pool_facts[p].claim));
     json_array_append_new (pools, entry);
   }
   all = json_pack ("{s:i, s:o, s:I, s:o}", "version", VERSION, "key",
-                   tl_decimal_json (m->keys.own), "reset",
+                   tl_decimal_json (a->keys.own), "reset",
                    (json_int_t)w->reset_at, "pools", pools);
   text = json_dumps (all, JSON_INDENT (2));
   json_decref (all);
@@ -43,40 +35,38 @@ format (const struct watcher *w)
  * nothing.  Without it the machine only knows less.
  */
 static json_t *
-load (struct machine *m)
+load (struct agent *a)
 {
-  char why[TL_WHY];
-  FILE *file = tl_file_stream (path_of (m), TL_FILE_OWN, why);
-  json_t *all = file ? json_loadf (file, 0, NULL) : NULL, *entry;
+  char *text = machine_load (RECORD_POOLS, 0);
+  json_t *all = json_loads (text, 0, NULL), *entry;
   size_t i;
 
-  if (file)
-    fclose (file);
+  free (text);
   if (json_integer_value (json_object_get (all, "version")) == VERSION &&
-      report_number_of (json_object_get (all, "key")) == m->keys.own)
+      report_number_of (json_object_get (all, "key")) == a->keys.own)
     json_array_foreach (json_object_get (all, "pools"), i, entry) {
-      int p = report_take_pool (m, entry);
+      int p = report_take_pool (a, entry);
 
       if (p == -1)
         continue;
-      m->pool_facts[p].claim =
+      a->pool_facts[p].claim =
           report_number_of (json_object_get (entry, "claim"));
       /* An agent that restarts beside a suspended pool may get no GUID. */
-      m->pool_facts[p].identified |= m->pool_facts[p].claim != 0;
+      a->pool_facts[p].identified |= a->pool_facts[p].claim != 0;
     }
   return all;
 }
 
 void
-claims_recall (struct machine *m)
+claims_recall (struct agent *a)
 {
-  json_decref (load (m));
+  json_decref (load (a));
 }
 
 void
 claims_load (struct watcher *w)
 {
-  json_t *all = load (w->m);
+  json_t *all = load (w->a);
 
   w->reset_at = json_integer_value (json_object_get (all, "reset"));
   json_decref (all);
@@ -92,9 +82,9 @@ claims_store (struct watcher *w)
   if (!text)
     return false;
   if (strcmp (text, w->stored) != 0)
-    done = host_replace (path_of (w->m), text);
-  if (!done && (w->m->config || errno != ENOENT))
-    inform ("cannot write %s: %m", path_of (w->m));
+    done = machine_store (RECORD_POOLS, 0, text);
+  if (!done && (w->a->node.config || errno != ENOENT))
+    inform ("cannot write %s: %m", machine_record_name (RECORD_POOLS, 0));
   free (w->stored);
   w->stored = text;
   return done;

@@ -1,17 +1,6 @@
 /* twinlog-pools --follow: rules T2 to T6, T12 and T13 of twinlog-takeover(7).
  */
 #include "agent/loss.h"
-#include "lib/clock.h"
-#include "machine/wake.h"
-
-#include "node/manager.h"
-
-#include <fcntl.h>
-#include <poll.h>
-#include <stdlib.h>
-#include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 /* Milliseconds. */
 #define TURN 200          /* for the facts that come without an event */
@@ -20,25 +9,12 @@
 #define READY_AFTER 60000 /* a start waits this long for a Primary */
 
 static void
-run_briefly (const char *const *argv)
-{
-  struct run run = {.argv = argv, .limit = 1000};
-
-  if (!host_has_systemd ())
-    return;
-  run_one (&run);
-  run_clear (&run);
-}
-
-/* The line goes to the kernel's log too: the journal may not reach its disk. */
-static void
 reset (struct watcher *w, enum tl_reason reason)
 {
   int64_t last = w->reset_at;
-  int fd;
 
   if (reason == TL_BECAUSE_DISKS_LOST) {
-    w->reset_at = time (NULL);
+    w->reset_at = machine_calendar ();
     if (!claims_store (w)) {
       inform ("not resetting this machine: without a record of the reset, it "
               "could repeat for ever");
@@ -46,31 +22,20 @@ reset (struct watcher *w, enum tl_reason reason)
     }
   }
   inform ("resetting this machine: %s", tl_reason_text (reason));
-  fd = open (host_path ("/dev/kmsg"), O_WRONLY | O_CLOEXEC);
-  if (fd != -1) {
-    dprintf (fd, "<2>twinlog-pools: resetting this machine: %s\n",
-             tl_reason_text (reason));
-    close (fd);
-  }
-  run_briefly ((const char *[]){"journalctl", "--sync", NULL});
+  machine_prepare_reset (tl_reason_text (reason));
   /* That took time, and T4 and T5 must hold now. */
-  node_look (w->m);
-  node_look_at_others (w->m);
+  node_look (w->a);
+  node_look_at_others (w->a);
   look_at_pools (w);
   if (w->lost_since)
-    w->m->facts.lost_for =
-        (uint64_t)(clock_milliseconds () - w->lost_since) * 1000;
-  if (tl_takeover_next (&w->m->facts).step != TL_STEP_RESET) {
+    w->a->facts.lost_for = (uint64_t)(machine_now () - w->lost_since) * 1000;
+  if (tl_takeover_next (&w->a->facts).step != TL_STEP_RESET) {
     inform (
         "not resetting this machine: the state of a node or pool has changed");
     w->reset_at = last;
     return;
   }
-  /* A closed connection saves each peer the wait for its deadline. */
-  run_briefly ((const char *[]){"systemctl", "kill", "--signal=KILL",
-                                "twinlog@*.service", NULL});
-  poll (NULL, 0, TURN);
-  host_reset ();
+  machine_reset ();
 }
 
 static void
@@ -91,7 +56,7 @@ act (struct watcher *w, struct tl_decision decision)
     return;
   case TL_STEP_WITHDRAW:
     inform ("%s", tl_reason_text (decision.reason));
-    services_stop (w->m, false);
+    services_stop (w->a, false);
     w->withdrawn = true;
     w->retry_at = w->now;
     return;
@@ -107,9 +72,9 @@ act (struct watcher *w, struct tl_decision decision)
     reset (w, decision.reason);
     break;
   default:
-    role_step (w->m, decision.step);
+    role_step (w->a, decision.step);
   }
-  poll (NULL, 0, RETRY_FIRST); /* in case it has failed */
+  machine_sleep (RETRY_FIRST); /* in case it has failed */
 }
 
 /* The state for `systemctl status`.  The unit is ready once a machine serves.
@@ -117,13 +82,11 @@ act (struct watcher *w, struct tl_decision decision)
 static void
 tell_manager (struct watcher *w, struct tl_decision decision, int64_t began)
 {
-  static char told[512];
   const char *text = tl_reason_text (decision.reason);
   bool ready = decision.step == TL_STEP_NOTHING || w->now > began + READY_AFTER;
-  char line[sizeof told];
 
-  if (decision.reason == TL_BECAUSE_SERVES && w->m->facts.n_pools == 0 &&
-      w->m->facts.fence != TL_FENCE_OFF)
+  if (decision.reason == TL_BECAUSE_SERVES && w->a->facts.n_pools == 0 &&
+      w->a->facts.fence != TL_FENCE_OFF)
     text = "this node is Primary, but the volume names no pool";
   else if (decision.reason == TL_BECAUSE_SERVES)
     text = w->turn.unserved || w->incomplete
@@ -131,26 +94,23 @@ tell_manager (struct watcher *w, struct tl_decision decision, int64_t began)
                : "this machine serves";
   else if (decision.reason == TL_BECAUSE_PEER_SERVES)
     text = "the other machine serves";
-  else if (w->worker && w->worker_goal == TL_GOAL_FOLLOW)
+  else if (w->worker.job.id && w->worker_goal == TL_GOAL_FOLLOW)
     text = "this machine is taking over";
-  snprintf (line, sizeof line, "%sSTATUS=%s",
-            ready || w->turn.tried ? TL_MANAGER_READY "\n" : "", text);
-  if (text[0] && strcmp (line, told) != 0 && tl_manager_tell (line))
-    memcpy (told, line, sizeof told);
+  machine_tell_manager (ready || w->turn.tried, text);
 }
 
 static struct tl_decision
 decide (struct watcher *w)
 {
-  struct machine *m = w->m;
+  struct agent *a = w->a;
   struct tl_decision decision;
 
-  m->facts.n_others = 0;
-  decision = tl_takeover_next (&m->facts);
+  a->facts.n_others = 0;
+  decision = tl_takeover_next (&a->facts);
   /* The other nodes are asked only when they matter (T5). */
   if (decision.step == TL_STEP_RESET) {
-    node_look_at_others (m);
-    decision = tl_takeover_next (&m->facts);
+    node_look_at_others (a);
+    decision = tl_takeover_next (&a->facts);
   }
   return decision;
 }
@@ -166,59 +126,48 @@ node_tells (enum tl_reason reason)
 static int
 dry_run (struct watcher *w)
 {
-  struct machine *m = w->m;
-  struct tl_decision next = tl_takeover_advice (&m->facts.node, m->facts.fence);
+  struct agent *a = w->a;
+  struct tl_decision next = tl_takeover_advice (&a->facts.node, a->facts.fence);
 
   claims_load (w);
   if (next.step == TL_STEP_DEGRADE)
-    role_step (m, next.step);
-  if (m->facts.node.role == TL_PRIMARY)
-    return run_worker (m, TL_GOAL_FOLLOW) == TL_DONE ? TL_DONE : TL_FAILED;
+    role_step (a, next.step);
+  if (a->facts.node.role == TL_PRIMARY)
+    return run_worker (a, TL_GOAL_FOLLOW) == TL_DONE ? TL_DONE : TL_FAILED;
   return stop (TL_DONE, "nothing to do: %s", tl_reason_text (next.reason));
-}
-
-/* In microseconds; 0: unknown. */
-static uint64_t
-uptime (void)
-{
-  char text[64];
-
-  host_line (host_path ("/proc/uptime"), text, sizeof text);
-  return (uint64_t)(strtod (text, NULL) * TL_SECOND_US);
 }
 
 static int
 turn_after (struct watcher *w, struct tl_decision decision)
 {
-  if (w->m->facts.announced || decision.step == TL_STEP_GIVE_BACK ||
+  if (w->a->facts.announced || decision.step == TL_STEP_GIVE_BACK ||
       decision.step == TL_STEP_ADMIT)
     return SHORT_TURN;
-  return w->worker && w->worker_goal == TL_GOAL_FOLLOW && !w->turn.tried &&
-                 decision.reason == TL_BECAUSE_BUSY
+  return w->worker.job.id && w->worker_goal == TL_GOAL_FOLLOW &&
+                 !w->turn.tried && decision.reason == TL_BECAUSE_BUSY
              ? LONG_TURN
              : TURN;
 }
 
 int
-goal_follow (struct machine *m)
+goal_follow (struct agent *a)
 {
-  struct watcher w = {.m = m, .retry_pause = RETRY_FIRST};
+  struct watcher w = {.a = a, .retry_pause = RETRY_FIRST};
   struct tl_decision last = {TL_STEP_NOTHING, TL_BECAUSE_NONE, 0};
-  int64_t began = clock_milliseconds ();
-  struct wake wake = {0};
+  int64_t began = machine_now ();
 
-  if (!node_configure (m) && !m->config)
-    return stop (TL_FAILED, "%s", m->failure);
-  if (m->options.dry_run)
+  if (!node_configure (a) && !a->node.config)
+    return stop (TL_FAILED, "%s", a->failure);
+  if (a->options.dry_run)
     return dry_run (&w);
-  m->facts.node = (struct tl_node_facts){0};
-  m->facts.started_at = uptime ();
+  a->facts.node = (struct tl_node_facts){0};
+  a->facts.started_at = machine_uptime ();
   for (;;) {
     struct tl_decision next;
     bool changed, idle;
 
     look_all (&w);
-    m->facts.running_for = (uint64_t)(w.now - began) * 1000;
+    a->facts.running_for = (uint64_t)(w.now - began) * 1000;
     next = decide (&w);
     idle = next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT;
     replay_turn (&w, idle);
@@ -227,7 +176,7 @@ goal_follow (struct machine *m)
     if (idle)
       release_turn (&w);
     w.keys_are_new = false;
-    if (prober_turn (&w.probes, m->status, m->settings.config.control))
+    if (machine_probe_peer (&a->node))
       w.report_at = 0;
     changed = next.step != last.step || next.reason != last.reason;
     if (changed && next.step == TL_STEP_WAIT && !node_tells (next.reason))
@@ -240,7 +189,6 @@ goal_follow (struct machine *m)
     loss_turn (&w, next);
     act (&w, next);
     last = next;
-    wake_await (&wake, m->settings.config.control, w.worker,
-                turn_after (&w, next));
+    machine_await (&w.worker.job, turn_after (&w, next));
   }
 }

@@ -2,67 +2,63 @@
  * their ends become a last line and an exit status.
  */
 #include "agent/loss.h"
-#include "lib/control.h"
 
 #include <errno.h>
 #include <string.h>
 
 int
-goal_begin (struct machine *m)
+goal_begin (struct agent *a)
 {
-  struct run run = {
-      .argv = (const char *[]){"zpool", "list", "-H", "-o", "name", NULL},
-      .limit = m->options.timeout,
-      .patient = true};
-  bool by_hand = m->options.program != PROGRAM_POOLS;
+  bool by_hand = a->options.program != PROGRAM_POOLS;
 
-  m->lock = host_lock (m->options.volume, "lock", PATIENCE);
-  if (m->lock == -1)
+  a->lock = machine_lock (VOLUME_LOCK, PATIENCE);
+  if (a->lock == -1)
     return errno == EWOULDBLOCK
                ? stop (TL_FAILED,
                        "another twinlog failover, move or pools "
                        "of %s is in progress",
-                       m->options.volume)
+                       a->options.volume)
                : stop (TL_FAILED, "cannot lock /run/twinlog-%s.lock: %m",
-                       m->options.volume);
-  if (by_hand && m->options.n_pools > 0) {
-    run_one (&run);
-    run_clear (&run);
-    if (run.status == RUN_MISSING)
+                       a->options.volume);
+  if (by_hand && a->options.n_pools > 0) {
+    char name[PROPERTY_SIZE];
+    int status = machine_pool_property (NULL, "name", name);
+
+    if (status == RUN_MISSING)
       return stop (TL_FAILED,
                    "zpool is not installed here, and --pool asks for it");
-    if (run.status == RUN_HUNG)
+    if (status == RUN_HUNG)
       return stop (TL_FAILED, "zpool does not answer, so this machine cannot "
                               "import a pool: see the kernel's log. Nothing "
                               "was changed");
   }
   /* A mistake in an edit must not stop the takeover of an agent that runs. */
-  if (!node_configure (m)) {
-    if (!m->config && !m->options.leave)
-      return stop (TL_FAILED, "%s", m->failure);
-    inform ("%s%s", m->failure,
-            m->config ? "; using the file as it was before" : "");
+  if (!node_configure (a)) {
+    if (!a->node.config && !a->options.leave)
+      return stop (TL_FAILED, "%s", a->failure);
+    inform ("%s%s", a->failure,
+            a->node.config ? "; using the file as it was before" : "");
   }
-  if (by_hand && !m->status)
-    return stop (m->unreachable == TL_UNREACHABLE ? TL_UNREACHABLE : TL_FAILED,
-                 "%s", m->trouble);
-  m->facts.named =
-      by_hand && (m->options.n_pools > 0 || m->facts.fence == TL_FENCE_OFF);
-  pools_add_typed (m);
+  if (by_hand && !a->node.answers)
+    return stop (a->node.trouble.status == TL_UNREACHABLE ? TL_UNREACHABLE
+                                                          : TL_FAILED,
+                 "%s", a->node.trouble.text);
+  a->facts.named =
+      by_hand && (a->options.n_pools > 0 || a->facts.fence == TL_FENCE_OFF);
+  pools_add_typed (a);
   return TL_DONE;
 }
 
 /* The attempt ended without reaching its goal. */
 static int
-explain (struct machine *m, struct tl_decision end)
+explain (struct agent *a, struct tl_decision end)
 {
-  const struct tl_progress *done = &m->facts.progress;
-  const struct pool *pool = &m->pools[end.pool];
+  const struct tl_progress *done = &a->facts.progress;
+  const struct pool *pool = &a->pools[end.pool];
   bool unchanged = !done->promoted && !done->attached && !done->powered_off;
-  char clean[1024];
 
   if (end.step != TL_STEP_REFUSE && end.step != TL_STEP_WAIT)
-    return stop (m->failure_status, "%s", m->failure);
+    return stop (a->failure_status, "%s", a->failure);
   switch (end.reason) {
   case TL_BECAUSE_PRIMARY_LIVES:
     return stop (TL_REFUSED, "the peer is Primary and connected: for a planned "
@@ -76,17 +72,17 @@ explain (struct machine *m, struct tl_decision end)
                  tl_reason_text (end.reason));
   case TL_BECAUSE_BETTER_COPY:
     return stop (TL_REFUSED, "this node must not accept the loss: %s",
-                 command_word (m->status, "may-promote-reason"));
+                 command_word (a->node.json, "may-promote-reason"));
   case TL_BECAUSE_NO_DISKS:
     return stop (TL_FAILED, "pool %s: %s; check its name, and --search",
                  pool->is.name, tl_reason_text (end.reason));
   case TL_BECAUSE_LACKS_WRITES:
-    if (m->facts.fence != TL_FENCE_OFF &&
-        tl_takeover_lacks_writes (&m->facts.node))
-      return loss_refuse (m);
-    if (m->options.dry_run)
+    if (a->facts.fence != TL_FENCE_OFF &&
+        tl_takeover_lacks_writes (&a->facts.node))
+      return loss_refuse (a);
+    if (a->options.dry_run)
       inform ("%s", json_string_value (
-                        json_object_get (m->status, "may-promote-reason"))
+                        json_object_get (a->node.json, "may-promote-reason"))
                         ?: "");
     return stop (TL_REFUSED,
                  "this node must not take over: nothing was changed");
@@ -108,10 +104,9 @@ explain (struct machine *m, struct tl_decision end)
     return stop (TL_FAILED,
                  "the import of a pool has not finished. Nothing was changed");
   case TL_BECAUSE_PEER_NOT_READY:
-    return stop (
-        TL_REFUSED, "%s: %s. Nothing was changed; --force moves anyway",
-        tl_reason_text (end.reason),
-        control_clean (report_obstacle_to_move (m), clean, sizeof clean));
+    return stop (TL_REFUSED,
+                 "%s: %s. Nothing was changed; --force moves anyway",
+                 tl_reason_text (end.reason), report_obstacle_to_move (a));
   case TL_BECAUSE_NOT_LISTED:
     return stop (TL_FAILED, "%s: see the kernel's log. Nothing was changed",
                  tl_reason_text (end.reason));
@@ -121,7 +116,7 @@ explain (struct machine *m, struct tl_decision end)
                  "off already, run twinlog failover with --fenced",
                  tl_reason_text (end.reason));
   case TL_BECAUSE_NOT_PRIMARY:
-    if (unchanged && m->options.take)
+    if (unchanged && a->options.take)
       return stop (TL_REFUSED, "this node is not Primary: first run "
                                "twinlog move on the primary's machine");
     /* fall through */
@@ -133,64 +128,64 @@ explain (struct machine *m, struct tl_decision end)
 }
 
 static unsigned
-count_usable (const struct machine *m)
+count_usable (const struct agent *a)
 {
   unsigned n = 0;
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    n += m->pool_facts[p].usable;
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    n += a->pool_facts[p].usable;
   return n;
 }
 
 int
-goal_take (struct machine *m, enum tl_goal goal)
+goal_take (struct agent *a, enum tl_goal goal)
 {
-  return goal_end (m, attempt (m, goal));
+  return goal_end (a, attempt (a, goal));
 }
 
 int
-goal_end (struct machine *m, struct tl_decision end)
+goal_end (struct agent *a, struct tl_decision end)
 {
   if (end.step != TL_STEP_NOTHING)
-    return explain (m, end);
+    return explain (a, end);
   if (end.reason == TL_BECAUSE_PEER_SERVES)
     return stop (TL_DONE, "the peer is Primary and connected: nothing to do");
-  attempt_say_times (m);
-  loss_conclude (m);
-  if (!m->missing[0])
+  attempt_say_times (a);
+  loss_conclude (a);
+  if (!a->missing[0])
     return stop (TL_DONE, "done");
-  if (count_usable (m) > 0 && !m->share_failed)
+  if (count_usable (a) > 0 && !a->share_failed)
     return stop (PARTLY, "the pools are served, except for this: %s",
-                 m->missing);
+                 a->missing);
   return stop (TL_FAILED, "%s, and run the command again: %s",
-               m->obstacle == TL_BECAUSE_ABORTING ? "wait" : "correct this",
-               m->missing);
+               a->obstacle == TL_BECAUSE_ABORTING ? "wait" : "correct this",
+               a->missing);
 }
 
 /* PARTLY: another attempt would not serve more. */
 int
-goal_serve (struct machine *m)
+goal_serve (struct agent *a)
 {
   char names[2048] = "";
-  struct tl_decision end = attempt (m, TL_GOAL_FOLLOW);
+  struct tl_decision end = attempt (a, TL_GOAL_FOLLOW);
 
   if (end.step != TL_STEP_NOTHING) {
-    explain (m, end);
+    explain (a, end);
     return TL_FAILED;
   }
-  attempt_say_times (m);
-  loss_conclude (m);
-  if (m->missing[0])
-    return stop (count_usable (m) == m->facts.n_pools && !m->share_failed
+  attempt_say_times (a);
+  loss_conclude (a);
+  if (a->missing[0])
+    return stop (count_usable (a) == a->facts.n_pools && !a->share_failed
                      ? PARTLY
                      : TL_FAILED,
-                 "%s", m->missing);
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
+                 "%s", a->missing);
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
     snprintf (names + strlen (names), sizeof names - strlen (names), "%s %s",
-              p ? "," : " the pools", m->pools[p].is.name);
-  if (!m->options.dry_run && !names[0] && m->facts.fence != TL_FENCE_OFF)
+              p ? "," : " the pools", a->pools[p].is.name);
+  if (!a->options.dry_run && !names[0] && a->facts.fence != TL_FENCE_OFF)
     inform ("the volume is attached, but names no pool: nothing is imported");
-  else if (!m->options.dry_run)
+  else if (!a->options.dry_run)
     inform ("this machine serves%s", names);
   return TL_DONE;
 }
@@ -199,71 +194,71 @@ goal_serve (struct machine *m)
  * what was exported.
  */
 void
-goal_take_back (struct machine *m)
+goal_take_back (struct agent *a)
 {
-  m->serves_again = m->facts.named = true;
-  for (unsigned p = m->facts.n_pools; p-- > 0;)
-    if (m->pools[p].export_hangs)
-      pools_remove (m, p);
-  if (m->facts.node.role == TL_PRIMARY && !host_is_stopping ()) {
-    m->facts.progress =
-        (struct tl_progress){.attached = !m->detach_tried, .log_read = true};
-    if (attempt (m, TL_GOAL_TAKE).step != TL_STEP_NOTHING && m->failure_status)
-      lack (m, "%s", m->failure);
+  a->serves_again = a->facts.named = true;
+  for (unsigned p = a->facts.n_pools; p-- > 0;)
+    if (a->pools[p].export_hangs)
+      pools_remove (a, p);
+  if (a->facts.node.role == TL_PRIMARY && !machine_is_stopping ()) {
+    a->facts.progress =
+        (struct tl_progress){.attached = !a->detach_tried, .log_read = true};
+    if (attempt (a, TL_GOAL_TAKE).step != TL_STEP_NOTHING && a->failure_status)
+      lack (a->missing, "%s", a->failure);
   } else {
     bool any = false;
 
-    for (unsigned p = 0; p < m->facts.n_pools; p++) {
-      pool_look (m, p, false);
-      if (m->pool_facts[p].place == TL_POOL_HERE)
-        any = zfs_mount (m, p) == TL_RESULT_DONE;
+    for (unsigned p = 0; p < a->facts.n_pools; p++) {
+      pool_look (a, p, false);
+      if (a->pool_facts[p].place == TL_POOL_HERE)
+        any = zfs_mount (a, p) == TL_RESULT_DONE;
     }
     if (any)
-      services_start (m);
+      services_start (a);
   }
 }
 
 /* Without takeover=, --pool decides: nobody fences a machine that keeps a pool.
  */
 static bool
-list_pools (struct machine *m)
+list_pools (struct agent *a)
 {
   struct tl_kernel_pools kernel;
 
-  if ((m->facts.named && m->facts.fence == TL_FENCE_OFF) ||
-      pools_add_imported (m, NULL))
+  if ((a->facts.named && a->facts.fence == TL_FENCE_OFF) ||
+      pools_add_imported (a))
     return true;
-  kernel = imports_of_kernel ();
+  kernel = machine_kernel_pools ();
   return kernel.read && kernel.n == 0;
 }
 
 int
-goal_give (struct machine *m, enum tl_goal goal)
+goal_give (struct agent *a, enum tl_goal goal)
 {
-  char failure[sizeof m->failure];
+  char failure[sizeof a->failure];
   struct tl_decision end;
-  unsigned named = m->facts.n_pools;
+  unsigned named = a->facts.n_pools;
   int status;
 
-  m->facts.forced = m->options.force;
-  m->facts.needs_agent = !m->options.other && report_of_own_agent (m);
+  a->facts.forced = a->options.force;
+  a->facts.needs_agent = !a->options.other && report_of_own_agent (a);
   /* Before the list, which shows a pool only after its import. */
-  m->facts.importing = host_is_importing (m->options.volume);
-  m->facts.listed = list_pools (m);
+  a->facts.importing = machine_is_importing ();
+  a->facts.listed = list_pools (a);
   /* T14 needs the GUIDs. */
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    if (m->facts.node.peer_role == TL_PRIMARY && m->facts.peer.current)
-      m->pool_facts[p].guid = m->pools[p].is.guid =
-          pool_guid (m, m->pools[p].is.name);
-  if (m->facts.named && m->facts.n_pools > named)
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    if (a->facts.node.peer_role == TL_PRIMARY && a->facts.peer.current)
+      a->pool_facts[p].guid = a->pools[p].is.guid =
+          pool_guid (a->pools[p].is.name);
+  if (a->facts.named && a->facts.n_pools > named)
     return stop (TL_FAILED,
                  "pool %s also has its log on the volume: name it too, or omit "
                  "--pool. Nothing was changed",
-                 m->pools[named].is.name);
-  if (!leave_settle_logs (m, goal))
+                 a->pools[named].is.name);
+  if (!leave_settle_logs (a, goal))
     return stop (TL_FAILED, "a change of the logs has not finished: see "
                             "twinlog status. Nothing was changed");
-  end = attempt (m, goal);
+  end = attempt (a, goal);
   if (end.step == TL_STEP_NOTHING && end.reason == TL_BECAUSE_ABORTING)
     return stop (TL_DONE,
                  "%s: the role stays here; keep this node running, and start "
@@ -275,14 +270,14 @@ goal_give (struct machine *m, enum tl_goal goal)
                        "the peer cannot take over: the role stays here")
                : TL_DONE;
   if (end.step == TL_STEP_REFUSE ||
-      (m->facts.progress.detached &&
-       (m->facts.node.role != TL_PRIMARY || m->facts.node.suspended)))
-    return explain (m, end);
-  status = m->failure_status;
-  memcpy (failure, m->failure, sizeof failure);
+      (a->facts.progress.detached &&
+       (a->facts.node.role != TL_PRIMARY || a->facts.node.suspended)))
+    return explain (a, end);
+  status = a->failure_status;
+  memcpy (failure, a->failure, sizeof failure);
   inform ("the role was not handed over; serving everything here again");
-  goal_take_back (m);
+  goal_take_back (a);
   return stop (status, "%s%s%s%s",
                goal == TL_GOAL_MOVE ? "nothing has moved: " : "", failure,
-               m->missing[0] ? "; this is not served again: " : "", m->missing);
+               a->missing[0] ? "; this is not served again: " : "", a->missing);
 }

@@ -1,31 +1,5 @@
 /* All pools that this machine has imported, whatever their log is. */
 #include "agent/watcher.h"
-#include "lib/facts.h"
-
-#include <dirent.h>
-#include <errno.h>
-#include <string.h>
-#include <xxhash.h>
-
-/* The directory exists while the zfs module is loaded. */
-struct tl_kernel_pools
-imports_of_kernel (void)
-{
-  DIR *directory = opendir (host_path (KSTAT));
-  struct tl_kernel_pools pools = {.read = directory || errno == ENOENT};
-
-  if (!directory)
-    return pools;
-  errno = 0;
-  for (const struct dirent *e; (e = readdir (directory));)
-    if (e->d_type == DT_DIR && e->d_name[0] != '.') {
-      pools.stamp += XXH64 (e->d_name, strlen (e->d_name), e->d_ino);
-      pools.n++;
-    }
-  pools.read = errno == 0;
-  closedir (directory);
-  return pools;
-}
 
 static void
 add (struct tl_imports *imports, struct tl_import pool)
@@ -39,28 +13,28 @@ add (struct tl_imports *imports, struct tl_import pool)
 /* A pool of the volume may have been imported under another name.  One that is
  * suspended cannot have given up its log meanwhile. */
 static struct tl_import
-identify (struct machine *m, const char *name)
+identify (struct agent *a, const char *name)
 {
   uint64_t guid;
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    if ((m->pools[p].listed ||
-         (m->pool_facts[p].suspended && m->pool_facts[p].identified)) &&
-        strcmp (m->pools[p].is.name, name) == 0)
-      return (struct tl_import){m->pools[p].is.guid, true};
-  guid = pool_guid (m, name);
-  if (pools_find (m, guid) != -1)
-    pools_add (m, guid, name);
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    if ((a->pools[p].listed ||
+         (a->pool_facts[p].suspended && a->pool_facts[p].identified)) &&
+        strcmp (a->pools[p].is.name, name) == 0)
+      return (struct tl_import){a->pools[p].is.guid, true};
+  guid = pool_guid (name);
+  if (pools_find (a, guid) != -1)
+    pools_add (a, guid, name);
   return (struct tl_import){guid, false};
 }
 
 void
-imports_of_listing (struct machine *m, const struct listing *listing,
+imports_of_listing (struct agent *a, const struct listing *listing,
                     struct tl_imports *imports)
 {
   *imports = (struct tl_imports){.complete = true};
   for (unsigned i = 0; i < listing->n_pools; i++)
-    add (imports, identify (m, listing->pools[i]));
+    add (imports, identify (a, listing->pools[i]));
 }
 
 json_t *

@@ -1,15 +1,9 @@
-/* Inspects the machine in a process of its own, so that a slow answer delays
+/* Inspects the machine in a job, so that a slow answer delays
  * neither the watcher nor its survey, and puts the findings into the report.
  */
-#include "machine/inspect/inspect.h"
 #include "agent/watcher.h"
-#include "lib/status.h"
-#include "lib/task.h"
 
-#include <signal.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 #include <xxhash.h>
 
 /* Milliseconds. */
@@ -24,29 +18,29 @@ static bool
 is_requested (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
-  const json_t *peer = json_object_get (node_peer_report (w->m), "requests");
+  const json_t *peer = json_object_get (node_peer_report (w->a), "requests");
   int64_t own = in->requests, theirs = in->peer_requests;
 
-  in->requests = inspect_last_request (w->m->options.volume);
+  in->requests = machine_count_inspections (false);
   if (peer)
     in->peer_requests = json_integer_value (peer);
   return own != in->requests || theirs != in->peer_requests;
 }
 
-/* ---- The process ---- */
+/* ---- The job ---- */
 
 /* An inspection is valid for as long as this stays the same. */
 static uint64_t
 circumstances (const struct watcher *w)
 {
-  const struct machine *m = w->m;
-  const struct tl_takeover *t = &m->facts;
+  const struct agent *a = w->a;
+  const struct tl_takeover *t = &a->facts;
   const uint64_t node[] = {t->node.presence,  t->node.view, t->node.role,
                            t->node.connected, t->fence,     t->busy};
   uint64_t sum = XXH64 (node, sizeof node, w->inspector.received.digest);
 
   for (unsigned p = 0; p < t->n_pools; p++) {
-    const struct pool *pool = &m->pools[p];
+    const struct pool *pool = &a->pools[p];
     const uint64_t facts[] = {
         pool->is.guid,
         pool->layout,
@@ -65,44 +59,56 @@ circumstances (const struct watcher *w)
 
 /* What the watcher's own look at the keys says of the disks. */
 static uint64_t
-symptoms (const struct machine *m)
+symptoms (const struct agent *a)
 {
   uint64_t sum = 0;
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    for (unsigned i = 0; i < m->pool_facts[p].n_leaves; i++) {
-      const struct tl_leaf *leaf = &m->pool_facts[p].leaves[i];
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    for (unsigned i = 0; i < a->pool_facts[p].n_leaves; i++) {
+      const struct tl_leaf *leaf = &a->pool_facts[p].leaves[i];
 
       sum += leaf->read + ((uint64_t)(leaf->read && leaf->keys.stranger) << 32);
     }
   return sum;
 }
 
+/* Without the node's status it has compared nothing. */
+static json_t *
+inspect (void *state)
+{
+  struct watcher *w = state;
+  struct agent *a = w->a;
+  const struct inspector *in = &w->inspector;
+  json_t *into = json_pack ("{s:{}, s:{}, s:o, s:I, s:I}", "findings", "cache",
+                            "checked", tl_decimal_json (in->received.digest),
+                            "requests", (json_int_t)in->requests,
+                            "peer-requests", (json_int_t)in->peer_requests);
+  struct subject subject;
+
+  if (!node_configure (a) && a->node.config)
+    inspect_found (into, TL_FINDING_FILE_INVALID, "%s", "");
+  subject = pools_as_subject (a);
+  subject.required = in->received.list;
+  subject.cache = in->cache;
+  machine_inspect (&subject, into);
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    if (a->facts.fence != TL_FENCE_OFF &&
+        a->pool_facts[p].place == TL_POOL_AWAY && a->pools[p].checked)
+      inspect_found (into, TL_FINDING_NAME_TAKEN, "%s", a->pools[p].is.name);
+  proof_inspect (a, into);
+  return a->node.answers ? into : NULL;
+}
+
 static void
 start (struct watcher *w)
 {
+  static const struct job_kind kind = {"the inspection", inspect, MOST, false};
   struct inspector *in = &w->inspector;
 
   in->due_at = w->now + SOON;
-  in->child_requested = in->requested;
+  in->job_requested = in->requested;
   in->requested = in->overtaken = false;
-  in->child = task_fork (&in->fd, SIGKILL);
-  if (in->child == 0) {
-    json_t *result;
-
-    result = inspect_all (w->m, in->received.list, in->cache);
-    json_object_set_new (result, "checked",
-                         tl_decimal_json (in->received.digest));
-    json_object_set_new (result, "requests", json_integer (in->requests));
-    json_object_set_new (result, "peer-requests",
-                         json_integer (in->peer_requests));
-    /* Without the node's status it has compared nothing. */
-    _exit (w->m->status && json_dumpfd (result, in->fd, 0) == 0 ? TL_DONE
-                                                                : TL_FAILED);
-  }
-  in->child_began = w->now;
-  if (in->child == -1)
-    in->child = 0;
+  work_start (w, &in->work, &kind);
 }
 
 /* A machine that cannot list its pools any more keeps its last requirements. */
@@ -138,12 +144,12 @@ asks_again (struct watcher *w, const json_t *result)
   struct inspector *in = &w->inspector;
   bool doubtful =
       is_new (in, result, TL_FINDING_VDEV_MISSING) ||
-      (!in->child_requested && (is_new (in, result, TL_FINDING_TOO_FEW_DISKS) ||
-                                is_new (in, result, TL_FINDING_DISK_MISSING) ||
-                                is_new (in, result, TL_FINDING_LOCAL_DISK)));
+      (!in->job_requested && (is_new (in, result, TL_FINDING_TOO_FEW_DISKS) ||
+                              is_new (in, result, TL_FINDING_DISK_MISSING) ||
+                              is_new (in, result, TL_FINDING_LOCAL_DISK)));
 
-  if (!doubtful || !in->result || !w->m->facts.node.connected ||
-      inspect_request (w->m->options.volume) == -1)
+  if (!doubtful || !in->result || !w->a->facts.node.connected ||
+      machine_count_inspections (true) == -1)
     return false;
   in->scan_after = w->now + 1;
   in->peer_first = w->now + SOON;
@@ -156,15 +162,12 @@ reap (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
   json_t *result, *findings;
-  int status = -1;
 
-  if (in->overtaken || w->now > in->child_began + MOST)
-    kill (in->child, SIGKILL);
-  if (waitpid (in->child, &status, WNOHANG) == 0)
+  if (in->overtaken || in->work.overdue)
+    machine_cancel_job (&in->work.job);
+  if (!work_has_ended (w, &in->work, &result))
     return;
-  in->child = 0;
-  result = task_result (in->fd);
-  if (!result || status != 0 || in->overtaken) {
+  if (!result || in->overtaken) {
     json_decref (result);
     return;
   }
@@ -175,7 +178,7 @@ reap (struct watcher *w)
   in->valid = !asks_again (w, result);
   json_decref (in->result);
   in->result = result;
-  in->began = in->child_began;
+  in->began = in->work.began;
   if (in->valid && !in->requested &&
       (json_object_size (findings) == 0 || w->now > in->changed_at + ALERT))
     in->due_at = in->began + EVERY;
@@ -188,7 +191,7 @@ static bool
 must_be_quiet (const struct watcher *w)
 {
   if (w->turn.primary)
-    return w->m->facts.node.suspended;
+    return w->a->facts.node.suspended;
   return w->primary_lost_at && w->now < w->primary_lost_at + QUIET;
 }
 
@@ -196,45 +199,60 @@ static bool
 may_start (const struct watcher *w)
 {
   const struct inspector *in = &w->inspector;
-  const struct machine *m = w->m;
+  const struct agent *a = w->a;
 
-  if (in->child || m->facts.busy || !m->status || w->now <= in->due_at)
+  if (in->work.job.id || a->facts.busy || !a->node.answers ||
+      w->now <= in->due_at)
     return false;
-  if (w->surveyor && w->now < in->due_at + FOR_SURVEY)
+  if (w->surveyor.job.id && w->now < in->due_at + FOR_SURVEY)
     return false;
   if (!in->requested && must_be_quiet (w))
     return false;
-  if (m->facts.fence == TL_FENCE_OFF)
-    return m->config && m->config->arbiter_disks;
+  if (a->facts.fence == TL_FENCE_OFF)
+    return a->node.config && a->node.config->arbiter_disks;
   if (!w->turn.primary && w->now < in->peer_first &&
-      inspect_peer_owes (m->status, in->requests))
+      inspect_peer_owes (&a->node, in->requests))
     return false;
   if (!require_is_complete (&in->received) ||
-      (m->facts.n_pools > 0 && w->scan_began < in->scan_after))
+      (a->facts.n_pools > 0 && w->scan_began < in->scan_after))
     return false;
   /* Before the survey's scan, a pool would seem to have no disks. */
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    if (m->pools[p].layout != m->pools[p].scanned_layout)
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    if (a->pools[p].layout != a->pools[p].scanned_layout)
       return false;
   return true;
+}
+
+bool
+inspector_lacks_disk (const struct watcher *w)
+{
+  struct subject own = pools_as_subject (w->a);
+
+  return require_lacks_disk (&own, w->inspector.received.list, 0);
+}
+
+/* An agent that has stopped reporting gets no more pieces. */
+static const json_t *
+listener (const struct agent *a)
+{
+  return tl_takeover_peer_has_agent (&a->facts) ? node_peer_report (a) : NULL;
 }
 
 static void
 exchange_requirements (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
-  const struct machine *m = w->m;
-  const json_t *peer = node_peer_report (m);
+  const struct agent *a = w->a;
+  const json_t *peer = node_peer_report (a);
 
-  if (!w->turn.primary || m->facts.n_pools == 0)
+  if (!w->turn.primary || a->facts.n_pools == 0)
     require_set (&in->own, NULL);
-  if (require_is_owed (&in->own, peer))
+  if (require_is_owed (&in->own, listener (a)))
     w->report_at = 0;
   if (!require_receive (&in->received, w->turn.primary ? NULL : peer))
     return;
   w->report_at = 0;
-  if (require_is_complete (&in->received) &&
-      require_lacks_disk (m, in->received.list, 0)) {
+  if (require_is_complete (&in->received) && inspector_lacks_disk (w)) {
     in->scan_after = w->now + 1;
     w->scan_wanted = w->luns_wanted = true;
     w->survey_at = 0;
@@ -245,7 +263,7 @@ void
 inspector_turn (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
-  uint64_t now, seen = symptoms (w->m);
+  uint64_t now, seen = symptoms (w->a);
 
   exchange_requirements (w);
   now = circumstances (w);
@@ -256,15 +274,14 @@ inspector_turn (struct watcher *w)
     in->due_at = w->now;
     w->report_at = 0;
   }
-  if (w->m->facts.fence != TL_FENCE_OFF && is_requested (w)) {
+  if (w->a->facts.fence != TL_FENCE_OFF && is_requested (w)) {
     in->requested = true;
     in->due_at = w->now;
     w->scan_wanted = w->luns_wanted = true;
     w->survey_at = w->report_at = 0;
   }
-  if (in->child)
-    reap (w);
-  if (!in->child && seen != in->symptoms) {
+  reap (w);
+  if (!in->work.job.id && seen != in->symptoms) {
     in->symptoms = seen;
     in->due_at = in->due_at < w->now ? in->due_at : w->now;
   }
@@ -276,33 +293,33 @@ inspector_turn (struct watcher *w)
 
 /* The pool has no log on the volume, and the primary has left it alone. */
 static bool
-is_independent (const struct machine *m, unsigned p)
+is_independent (const struct agent *a, unsigned p)
 {
-  const struct tl_agent_report *peer = &m->facts.peer.report;
+  const struct tl_agent_report *peer = &a->facts.peer.report;
 
   for (unsigned i = 0; i < peer->n_pools; i++)
-    if (peer->pools[i].guid == m->pool_facts[p].guid)
+    if (peer->pools[i].guid == a->pool_facts[p].guid)
       return false;
-  return !m->pools[p].listed && tl_takeover_peer_reports (&m->facts);
+  return !a->pools[p].listed && tl_takeover_peer_reports (&a->facts);
 }
 
 static void
 add_pool_state (const struct watcher *w, json_t *report)
 {
-  const struct machine *m = w->m;
-  bool primary = m->facts.node.role == TL_PRIMARY;
+  const struct agent *a = w->a;
+  bool primary = a->facts.node.role == TL_PRIMARY;
 
-  if (primary && m->facts.n_pools == 0)
+  if (primary && a->facts.n_pools == 0)
     inspect_found (report, TL_FINDING_NO_POOL, "%s", "");
-  for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    const struct tl_pool_facts *pool = &m->pool_facts[p];
-    const char *name = m->pools[p].is.name;
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    const struct tl_pool_facts *pool = &a->pool_facts[p];
+    const char *name = a->pools[p].is.name;
 
     if (primary && (pool->place != TL_POOL_HERE || pool->suspended))
       inspect_found (report, TL_FINDING_POOL_AWAY, "%s", name);
     else if (primary && (w->turn.unserved || w->incomplete))
       inspect_found (report, TL_FINDING_NOT_SERVED, "%s", "");
-    else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (m, p))
+    else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (a, p))
       inspect_found (report, TL_FINDING_POOL_ON_STANDBY, "%s", name);
   }
 }
@@ -311,22 +328,23 @@ add_pool_state (const struct watcher *w, json_t *report)
 static void
 add_state (const struct watcher *w, json_t *report)
 {
-  const struct machine *m = w->m;
+  const struct agent *a = w->a;
   const json_t *inspected = json_object_get (w->inspector.result, "findings");
 
-  if (m->facts.busy)
+  if (a->facts.busy)
     inspect_found (report, TL_FINDING_BUSY, "%s", "");
   else if (w->surveyed)
     add_pool_state (w, report);
-  if (m->facts.node.role == TL_PRIMARY && m->facts.node.suspended)
+  if (a->facts.node.role == TL_PRIMARY && a->facts.node.suspended)
     inspect_found (report, TL_FINDING_SUSPENDED, "%s", "");
-  if (json_is_false (json_object_get (m->status, "arbiter-answers")) &&
+  if (a->facts.node.arbiter_fails &&
       !(w->inspector.valid &&
         json_object_get (inspected, tl_finding_word (TL_FINDING_NO_RECORD))))
     inspect_found (report, TL_FINDING_ARBITER_LOST, "%s",
-                   command_word (m->status, "arbiter-reason"));
-  if (m->facts.link_down && m->config)
-    inspect_found (report, TL_FINDING_LINK_DOWN, "%s", m->config->watch_link);
+                   command_word (a->node.json, "arbiter-reason"));
+  if (a->facts.link_down && a->node.config)
+    inspect_found (report, TL_FINDING_LINK_DOWN, "%s",
+                   a->node.config->watch_link);
 }
 
 void
@@ -338,9 +356,9 @@ inspector_report (const struct watcher *w, json_t *report)
   json_object_set_new (report, "requests", json_integer (in->requests));
   json_object_set_new (
       report, "requirements",
-      require_report (&in->own, &in->received, node_peer_report (w->m)));
+      require_report (&in->own, &in->received, listener (w->a)));
   json_object_set_new (report, "findings", json_object ());
-  if (w->m->facts.fence != TL_FENCE_OFF)
+  if (w->a->facts.fence != TL_FENCE_OFF)
     add_state (w, report);
   if (!w->surveyed)
     inspect_found (report, TL_FINDING_NOT_INSPECTED, "%s", "");

@@ -2,23 +2,8 @@
  * F5 and F7 of twinlog-takeover(7).
  */
 #include "agent/watcher.h"
-#include "machine/inspect/inspect.h"
-#include "lib/clock.h"
-#include "lib/facts.h"
 
-#include "control/status_json.h"
-#include "file/file.h"
-
-#include <fcntl.h>
-#include <poll.h>
 #include <string.h>
-#include <sys/random.h>
-#include <unistd.h>
-
-/* The standby's admission.  It survives a reboot. */
-#define ADMITTED "/var/lib/twinlog/%s.admitted"
-/* The serving machine has sent a registration, and has no answer. */
-#define REGISTERING "/run/twinlog-%s.registering"
 
 /* Milliseconds. */
 #define IN_FLIGHT 60000 /* a command without an answer may reach its disk */
@@ -30,33 +15,31 @@ static int64_t
 back_off (int64_t *pause)
 {
   *pause = *pause ? earlier (2 * *pause, PAUSE_MOST) : AFTER_FAILURE;
-  return clock_milliseconds () + *pause;
+  return machine_now () + *pause;
 }
 
 /* ---- The admission ---- */
 
 void
-keys_look_at_admission (struct machine *m, bool ends)
+keys_look_at_admission (struct agent *a, bool ends)
 {
-  const char *path = host_path (ADMITTED, m->options.volume);
-  bool stored = access (path, F_OK) == 0;
+  bool stored = machine_has_record (RECORD_ADMITTED, 0);
 
-  m->facts.admitted = stored && tl_takeover_stays_admitted (&m->facts);
-  if (stored && ends && !m->facts.admitted)
-    tl_file_remove (path, 0);
+  a->facts.admitted = stored && tl_takeover_stays_admitted (&a->facts);
+  if (stored && ends && !a->facts.admitted)
+    machine_store (RECORD_ADMITTED, 0, NULL);
 }
 
 static bool
-admit (struct machine *m)
+admit (struct agent *a)
 {
-  const char *path = host_path (ADMITTED, m->options.volume);
-
-  m->facts.admitted = host_replace (path, "");
-  if (m->facts.admitted)
-    m->facts.admits = m->facts.peer.report.announced;
+  a->facts.admitted = machine_store (RECORD_ADMITTED, 0, "");
+  if (a->facts.admitted)
+    a->facts.admits = a->facts.peer.report.announced;
   else
-    inform ("the peer may not reserve its disks: cannot write %s: %m", path);
-  return m->facts.admitted;
+    inform ("the peer may not reserve its disks: cannot write %s: %m",
+            machine_record_name (RECORD_ADMITTED, 0));
+  return a->facts.admitted;
 }
 
 /* ---- The serving machine reserves ---- */
@@ -67,7 +50,7 @@ admit (struct machine *m)
 static bool
 can_hold (struct watcher *w, unsigned p)
 {
-  struct labelled pool = w->m->pools[p].is;
+  struct labelled pool = w->a->pools[p].is;
   struct tl_leaf *leaves = allocate (pool.n, sizeof *leaves);
   bool can;
 
@@ -76,7 +59,7 @@ can_hold (struct watcher *w, unsigned p)
         tl_takeover_is_unreserved (&pool.leaves[i]) &&
         !(w->holder.gap_matters && pool.leaves[i].vdev == UINT32_MAX);
   pool.leaves = leaves;
-  can = reservation_supported (&pool, DISK_LIMIT / 3, w->holder.why);
+  can = machine_can_reserve (&pool, DISK_LIMIT / 3, w->holder.why);
   free (leaves);
   return can;
 }
@@ -84,48 +67,40 @@ can_hold (struct watcher *w, unsigned p)
 static void
 announce_registration (struct watcher *w)
 {
-  struct machine *m = w->m;
-  uint64_t id;
+  struct agent *a = w->a;
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (!can_hold (w, p)) {
-      inform ("cannot reserve the disks of pool %s: %s", m->pools[p].is.name,
+      inform ("cannot reserve the disks of pool %s: %s", a->pools[p].is.name,
               w->holder.why);
       w->holder.announce_at = back_off (&w->holder.pause);
       return;
     }
-  if (getrandom (&id, sizeof id, 0) != sizeof id)
-    id = (uint64_t)w->now << 1;
-  m->facts.announced = id | 1;
+  a->facts.announced = machine_random ();
 }
 
 static void
 hold (struct watcher *w, struct tl_decision decision)
 {
-  struct machine *m = w->m;
-  const char *volume = m->options.volume;
-  int64_t began = clock_milliseconds ();
-  int note = open (host_path (REGISTERING, volume),
-                   O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+  struct agent *a = w->a;
+  int64_t began = machine_now ();
+  bool noted = machine_store (RECORD_REGISTERING, 0, "");
 
   w->holder.why[0] = '\0';
-  if (note == -1) {
+  if (!noted)
     inform ("cannot reserve the disks: cannot write to /run: %m");
-  } else {
-    close (note);
-    if (!fence_disks (m, decision) &&
-        clock_milliseconds () >= began + DISK_LIMIT * 2 / 3)
-      w->holder.registering_until = clock_milliseconds () + IN_FLIGHT;
-    else if (!w->holder.registering_until)
-      unlink (host_path (REGISTERING, volume));
-  }
+  else if (!fence_disks (a, decision) &&
+           machine_now () >= began + DISK_LIMIT * 2 / 3)
+    w->holder.registering_until = machine_now () + IN_FLIGHT;
+  else if (!w->holder.registering_until)
+    machine_store (RECORD_REGISTERING, 0, NULL);
   /* The standby waits for this report. */
-  m->facts.announced = 0;
-  m->facts.registering = w->holder.registering_until != 0;
+  a->facts.announced = 0;
+  a->facts.registering = w->holder.registering_until != 0;
   report_send (w, decision);
   decision.step = TL_STEP_RESERVE;
-  if (note != -1)
-    fence_disks (m, decision);
+  if (noted)
+    fence_disks (a, decision);
   /* Until the keys show progress: each try would delay a takeover. */
   w->holder.announce_at = back_off (&w->holder.pause);
 }
@@ -136,7 +111,7 @@ hold (struct watcher *w, struct tl_decision decision)
 static void
 act_locked (struct watcher *w, struct tl_decision decision)
 {
-  struct machine *m = w->m;
+  struct agent *a = w->a;
   struct tl_decision again;
   int64_t pause = KEYS_ALERT;
 
@@ -146,28 +121,28 @@ act_locked (struct watcher *w, struct tl_decision decision)
     w->keys_at = 0;
     look_at_disks (w);
   }
-  again = tl_takeover_next (&m->facts);
+  again = tl_takeover_next (&a->facts);
   if (again.step != decision.step || again.pool != decision.pool)
     return;
   if (decision.step == TL_STEP_ADMIT) {
-    if (!admit (m))
-      poll (NULL, 0, KEYS_ALERT);
+    if (!admit (a))
+      machine_sleep (KEYS_ALERT);
     return;
   }
   if (decision.step == TL_STEP_HOLD) {
     hold (w, decision);
     pause = 0;
-  } else if (!fence_disks (m, decision) && decision.step != TL_STEP_GIVE_BACK) {
+  } else if (!fence_disks (a, decision) && decision.step != TL_STEP_GIVE_BACK) {
     pause = AFTER_FAILURE;
   }
   if (decision.step == TL_STEP_GIVE_BACK)
-    m->pools[decision.pool].registered_at = w->now;
-  forget_keys (&m->pool_facts[decision.pool]);
-  if (decision.step == TL_STEP_EVICT && !m->facts.node.connected &&
-      tl_takeover_next (&m->facts).step != TL_STEP_EVICT)
+    a->pools[decision.pool].registered_at = w->now;
+  forget_keys (&a->pool_facts[decision.pool]);
+  if (decision.step == TL_STEP_EVICT && !a->facts.node.connected &&
+      tl_takeover_next (&a->facts).step != TL_STEP_EVICT)
     w->evict_at = back_off (&w->evict_pause);
   w->keys_are_new = false;
-  w->keys_at = clock_milliseconds () + pause;
+  w->keys_at = machine_now () + pause;
 }
 
 void
@@ -180,11 +155,11 @@ keys_act (struct watcher *w, struct tl_decision decision)
     announce_registration (w);
     return;
   }
-  lock = host_lock (w->m->options.volume, "lock", 0);
+  lock = machine_lock (VOLUME_LOCK, 0);
   if (lock == -1)
     return;
   act_locked (w, decision);
-  close (lock);
+  machine_unlock (lock);
 }
 
 /* ---- The facts ---- */
@@ -193,39 +168,38 @@ static void
 look_at_registration (struct watcher *w)
 {
   struct holder *h = &w->holder;
-  const char *path = host_path (REGISTERING, w->m->options.volume);
 
   /* An earlier agent was killed while it registered. */
-  if (!h->registering_until && access (path, F_OK) == 0)
+  if (!h->registering_until && machine_has_record (RECORD_REGISTERING, 0))
     h->registering_until = w->now + IN_FLIGHT;
   if (h->registering_until && w->now >= h->registering_until) {
     h->registering_until = 0;
-    unlink (path);
+    machine_store (RECORD_REGISTERING, 0, NULL);
   }
-  w->m->facts.registering = h->registering_until != 0;
+  w->a->facts.registering = h->registering_until != 0;
 }
 
 /* The worst disk that the keys show outside of this machine's reservation. */
 static void
 look_for_gap (struct watcher *w)
 {
-  const struct machine *m = w->m;
+  const struct agent *a = w->a;
   struct holder *h = &w->holder;
   unsigned before = h->held;
 
   h->gap[0] = '\0';
   h->gap_matters = false;
   h->held = 0;
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    for (unsigned i = 0; i < m->pools[p].is.n; i++) {
-      const struct tl_leaf *leaf = &m->pools[p].is.leaves[i];
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    for (unsigned i = 0; i < a->pools[p].is.n; i++) {
+      const struct tl_leaf *leaf = &a->pools[p].is.leaves[i];
 
-      if (m->pool_facts[p].place != TL_POOL_HERE || !leaf->read)
+      if (a->pool_facts[p].place != TL_POOL_HERE || !leaf->read)
         continue;
       h->held += leaf->keys.holder == TL_HOLDER_SELF;
       if (leaf->keys.holder == TL_HOLDER_SELF || h->gap_matters)
         continue;
-      memcpy (h->gap, m->pools[p].is.disks[i].whole, sizeof h->gap);
+      memcpy (h->gap, a->pools[p].is.disks[i].whole, sizeof h->gap);
       h->gap_matters = leaf->needed > 0 && tl_takeover_is_unreserved (leaf);
       h->gap_is_foreign = leaf->keys.holder != TL_HOLDER_NONE;
     }
@@ -241,26 +215,26 @@ look_for_gap (struct watcher *w)
 static void
 look_at_abort (struct watcher *w)
 {
-  struct machine *m = w->m;
-  bool before = m->facts.aborting;
+  struct agent *a = w->a;
+  bool before = a->facts.aborting;
 
-  if (w->worker)
+  if (w->worker.job.id)
     return;
-  m->facts.aborting = w->turn.unserved && reservation_is_aborting (m->keys);
-  if (!before || m->facts.aborting || !w->turn.unserved)
+  a->facts.aborting = w->turn.unserved && machine_is_aborting (a->keys);
+  if (!before || a->facts.aborting || !w->turn.unserved)
     return;
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    m->pools[p].fresh = false;
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    a->pools[p].fresh = false;
   w->retry_at = w->now;
 }
 
 void
 keys_look (struct watcher *w)
 {
-  struct tl_takeover *t = &w->m->facts;
+  struct tl_takeover *t = &w->a->facts;
   bool admitted = t->admitted;
 
-  keys_look_at_admission (w->m, true);
+  keys_look_at_admission (w->a, true);
   if (admitted && !t->admitted && w->turn.primary)
     w->retry_at = w->now;
   if (!t->admitted)
@@ -293,7 +267,7 @@ keys_look (struct watcher *w)
 static void
 add_findings (const struct watcher *w, json_t *report)
 {
-  const struct tl_takeover *t = &w->m->facts;
+  const struct tl_takeover *t = &w->a->facts;
   const struct holder *h = &w->holder;
   bool earlier = tl_takeover_peer_reports (t) && !tl_takeover_peer_admits (t);
 
@@ -328,7 +302,7 @@ keys_report (const struct watcher *w, json_t *report)
   struct tl_agent_report own;
   json_t *proof = json_object_get (report, "proof");
 
-  tl_takeover_report (&w->m->facts, &own);
+  tl_takeover_report (&w->a->facts, &own);
   add_findings (w, report);
   json_object_set_new (proof, "registers",
                        json_boolean (own.registering == TL_YES));

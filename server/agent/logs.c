@@ -1,16 +1,5 @@
 /* The steps that take the logs off the volume, and bring them back. */
 #include "agent/logs.h"
-#include "machine/zfs/offline.h"
-#include "lib/clock.h"
-#include "lib/control.h"
-
-#include "state/mark.h"
-
-#include <inttypes.h>
-#include <string.h>
-#include <unistd.h>
-
-#define GUID_SIZE 24
 
 static bool
 explain (struct change *c, const char *text)
@@ -22,42 +11,47 @@ explain (struct change *c, const char *text)
 static int64_t
 time_left (const struct change *c)
 {
-  int64_t left = c->until - clock_milliseconds ();
+  int64_t left = c->until - machine_now ();
 
   return c->until == 0 ? 0 : left > 0 ? left : 1;
 }
 
 /* The program inherits the lock, since it may outlive this process. */
 static bool
-execute (struct change *c, const struct log *log, const char *const *argv)
+submit (struct change *c, const struct log *log, struct log_order order)
 {
   bool pauses = c->facts.goal == TL_LOGS_PAUSE;
-  bool offline = strcmp (argv[1], "offline") == 0;
-  struct run run = {.argv = argv,
-                    .limit = pauses ? c->m->options.timeout : time_left (c),
-                    .patient = c->until == 0,
-                    .keep_fd = c->lock};
+  struct outcome end;
 
-  if (c->m->options.dry_run)
+  if (c->a->options.dry_run)
     return true;
-  if (offline)
-    offline_run (&run, log->leaf->pool);
+  order.pool = log->leaf->pool;
+  order.guid = log->guid;
+  order.partition = c->divided ? log->partition : 0;
+  order.limit = pauses ? c->a->options.timeout : time_left (c);
+  order.patient = c->until == 0;
+  order.lock = c->lock;
+  end = machine_change_log (&order);
+  if (end.status == 0)
+    return true;
+  snprintf (c->news->detail, sizeof c->news->detail, "pool %s: %.500s",
+            order.pool,
+            end.status == RUN_HUNG ? "the command does not finish" : end.text);
+  if (!pauses || order.verb == ZPOOL_SYNC)
+    return false;
+  if (end.status == RUN_HUNG)
+    inform ("zpool offline does not finish for pool %s: see twinlog status",
+            order.pool);
   else
-    run_one (&run);
-  if (say_output (&run, argv[0]) != 0)
-    snprintf (
-        c->news->detail, sizeof c->news->detail, "pool %s: %s", log->leaf->pool,
-        run.status == RUN_HUNG ? "the command does not finish" : run.output);
-  if (run.status != 0 && pauses && offline) {
-    if (run.status == RUN_HUNG)
-      inform ("zpool offline does not finish for pool %s: see twinlog status",
-              log->leaf->pool);
-    else
-      inform ("pool %s keeps its log: %s; export the pool if you can",
-              log->leaf->pool, run.output);
-  }
-  run_clear (&run);
-  return run.status == 0;
+    inform ("pool %s keeps its log: %s; export the pool if you can", order.pool,
+            end.text);
+  return false;
+}
+
+static bool
+execute (struct change *c, const struct log *log, enum log_verb verb)
+{
+  return submit (c, log, (struct log_order){.verb = verb});
 }
 
 static void
@@ -66,34 +60,28 @@ tell (struct change *c, const char *verb, const struct log *log,
 {
   snprintf (c->news->doing, sizeof c->news->doing, "%s %s of pool %s%s", verb,
             log->leaf->path, log->leaf->pool, rest);
-  announce (c->m, "%s", c->news->doing);
+  announce (c->a, "%s", c->news->doing);
 }
 
-/* zfs set returns when the property is on the pool's disks. */
 static bool
 write_note (struct change *c, const struct log *log, bool noted)
 {
-  const char *property = logs_property (c->m), *pool = log->leaf->pool;
-  char text[256 + LOGS_MAX * GUID_SIZE], separator = '=';
-  int used = snprintf (text, sizeof text, "%s", property);
+  uint64_t guids[LOGS_MAX];
+  struct log_order order = {.verb = ZPOOL_NOTE, .numbers = guids};
 
   for (unsigned i = 0; i < c->facts.n; i++)
-    if (c->logs[i].leaf->pool == pool &&
-        (&c->logs[i] == log ? noted : c->log_facts[i].noted)) {
-      used += snprintf (text + used, GUID_SIZE, "%c%" PRIu64, separator,
-                        c->logs[i].guid);
-      separator = ',';
-    }
-  return execute (
-      c, log, WORDS ("zfs", separator == '=' ? "inherit" : "set", text, pool));
+    if (c->logs[i].leaf->pool == log->leaf->pool &&
+        (&c->logs[i] == log ? noted : c->log_facts[i].noted))
+      guids[order.n++] = c->logs[i].guid;
+  return submit (c, log, order);
 }
 
 /* This closes the holes that errors have left in the log. */
 static bool
 sync_pool (struct change *c, const struct log *log)
 {
-  announce (c->m, "syncing pool %s", log->leaf->pool);
-  execute (c, log, WORDS ("zpool", "sync", log->leaf->pool));
+  announce (c->a, "syncing pool %s", log->leaf->pool);
+  execute (c, log, ZPOOL_SYNC);
   return true;
 }
 
@@ -101,22 +89,13 @@ sync_pool (struct change *c, const struct log *log)
 static bool
 name_locked_dataset (struct change *c, const char *pool)
 {
-  struct run run = {.argv = WORDS ("zfs", "list", "-H", "-r", "-t",
-                                   "filesystem,volume", "-o", "keystatus,name",
-                                   pool),
-                    .limit = SCAN_LIMIT};
+  char *name = machine_locked_dataset (pool);
   size_t used = strlen (c->news->detail);
-  char *field[2];
 
-  run_one (&run);
-  for (char *rest = run.output; zfs_next_row (&rest, field, 2);)
-    if (strcmp (field[0], "unavailable") == 0) {
-      snprintf (c->news->detail + used, sizeof c->news->detail - used,
-                "; the cause may be the locked dataset %s: load its key",
-                field[1]);
-      break;
-    }
-  run_clear (&run);
+  if (name)
+    snprintf (c->news->detail + used, sizeof c->news->detail - used,
+              "; the cause may be the locked dataset %s: load its key", name);
+  free (name);
   return false;
 }
 
@@ -124,21 +103,20 @@ name_locked_dataset (struct change *c, const char *pool)
  * hides the state OFFLINE.
  */
 static bool
-discard (struct change *c, const struct log *log, const char *guid)
+discard (struct change *c, const struct log *log)
 {
   const char *pool = log->leaf->pool;
 
-  if (execute (c, log, WORDS ("zpool", "offline", pool, guid)))
-    return !log->leaf->faulted ||
-           execute (c, log, WORDS ("zpool", "clear", pool, guid));
+  if (execute (c, log, ZPOOL_OFFLINE))
+    return !log->leaf->faulted || execute (c, log, ZPOOL_CLEAR);
   if (!log->leaf->faulted)
-    execute (c, log, WORDS ("zpool", "offline", "-f", pool, guid));
+    execute (c, log, ZPOOL_FAULT);
   return name_locked_dataset (c, pool);
 }
 
 /* The offline commits the log, and ZFS allocates no more blocks on it. */
 static bool
-take_offline (struct change *c, const struct log *log, const char *guid)
+take_offline (struct change *c, const struct log *log)
 {
   struct tl_pool_log *facts = &c->log_facts[log - c->logs];
   const char *pool = log->leaf->pool;
@@ -148,11 +126,10 @@ take_offline (struct change *c, const struct log *log, const char *guid)
   if (c->facts.goal == TL_LOGS_DISCARD ||
       (c->facts.goal != TL_LOGS_PAUSE && c->node.mark.kind == TL_MARK_LOST &&
        facts->state == TL_LOG_FAILED))
-    return discard (c, log, guid);
+    return discard (c, log);
   if (c->facts.goal != TL_LOGS_PAUSE)
-    return execute (c, log, WORDS ("zpool", "offline", pool, guid)) ||
-           name_locked_dataset (c, pool);
-  if (execute (c, log, WORDS ("zpool", "offline", "-t", pool, guid)))
+    return execute (c, log, ZPOOL_OFFLINE) || name_locked_dataset (c, pool);
+  if (execute (c, log, ZPOOL_OFFLINE_TEMPORARY))
     facts->state = TL_LOG_OFFLINE;
   else
     sync_pool (c, log);
@@ -162,132 +139,105 @@ take_offline (struct change *c, const struct log *log, const char *guid)
 static bool
 partition (struct change *c, const struct log *log)
 {
-  char *command = logs_partition_command (c);
+  uint64_t sizes[LOGS_MAX + 1];
 
+  logs_divide_volume (c, sizes);
   inform ("dividing the blank volume among its logs");
-  c->partitioned =
-      execute (c, log, WORDS ("sh", "-c", command, "sh", c->m->log_device));
-  free (command);
+  c->partitioned = submit (c, log,
+                           (struct log_order){.verb = ZPOOL_PARTITION,
+                                              .numbers = sizes,
+                                              .n = LOGS_MAX + 1});
   return c->partitioned;
 }
 
-/* -f allows another sector size and redundancy than the pool's.  A side of a
- * mirror must not have a larger ashift than the mirror.
- */
 static bool
-renew (struct change *c, const struct log *log, const char *replaced)
+renew (struct change *c, const struct log *log, enum log_verb verb)
 {
-  const char *pool = log->leaf->pool;
-  char path[DISK_PATH_SIZE + 16];
-
-  if (c->divided && log->partition != 0)
-    snprintf (path, sizeof path, "%s-part%u", c->m->log_device, log->partition);
-  else
-    snprintf (path, sizeof path, "%s", c->m->log_device);
   tell (c, "renewing the blank log", log, "");
-  if (!replaced)
-    return execute (
-        c, log,
-        WORDS ("zpool", "add", "-f", "-o", "ashift=12", pool, "log", path));
-  return execute (c, log,
-                  WORDS ("zpool", "replace", "-f", pool, replaced, path)) ||
-         execute (c, log,
-                  WORDS ("zpool", "replace", "-f", "-o", "ashift=9", pool,
-                         replaced, path));
+  return execute (c, log, verb);
 }
 
 /* A fault from offline -f lasts through an import, which would ignore the log.
  * Its clearing has the same gap as zpool online, unless the fault is temporary.
  */
 static bool
-reopen (struct change *c, const struct log *log, const char *guid)
+reopen (struct change *c, const struct log *log)
 {
-  const char *pool = log->leaf->pool;
-
   tell (c, "reopening the failed log", log, "");
-  return (!log->leaf->faulted ||
-          (execute (c, log, WORDS ("zpool", "offline", "-ft", pool, guid)) &&
-           execute (c, log, WORDS ("zpool", "clear", pool, guid)))) &&
-         execute (c, log, WORDS ("zpool", "online", pool, guid));
+  return (!log->leaf->faulted || (execute (c, log, ZPOOL_FAULT_TEMPORARY) &&
+                                  execute (c, log, ZPOOL_CLEAR))) &&
+         execute (c, log, ZPOOL_ONLINE);
 }
 
 static bool
 log_step (struct change *c, enum tl_logs_step step, const struct log *log)
 {
-  const char *pool = log->leaf->pool;
-  char guid[GUID_SIZE]; /* zpool does not find a whole disk by its path */
-
-  snprintf (guid, sizeof guid, "%" PRIu64, log->guid);
   switch (step) {
   case TL_LOGS_OFFLINE:
-    return take_offline (c, log, guid);
+    return take_offline (c, log);
   case TL_LOGS_SYNC:
     return sync_pool (c, log);
   case TL_LOGS_ENLIST:
     tell (c, "bringing", log, " online");
-    return execute (c, log, WORDS ("zpool", "offline", "-t", pool, guid));
+    return execute (c, log, ZPOOL_OFFLINE_TEMPORARY);
   case TL_LOGS_ONLINE:
-    return execute (c, log, WORDS ("zpool", "online", pool, guid));
+    return execute (c, log, ZPOOL_ONLINE);
   case TL_LOGS_CLEAR:
-    return execute (c, log, WORDS ("zpool", "clear", pool, guid));
+    return execute (c, log, ZPOOL_CLEAR);
   case TL_LOGS_REOPEN:
-    return reopen (c, log, guid);
+    return reopen (c, log);
   case TL_LOGS_PARTITION:
     return partition (c, log);
   case TL_LOGS_ADD:
-    return renew (c, log, NULL);
+    return renew (c, log, ZPOOL_ADD);
   case TL_LOGS_REPLACE:
-    return renew (c, log, guid) && write_note (c, log, false);
+    return renew (c, log, ZPOOL_REPLACE) && write_note (c, log, false);
   case TL_LOGS_REMOVE:
     tell (c, "removing the old log", log, "");
-    return execute (c, log, WORDS ("zpool", "remove", pool, guid)) &&
-           write_note (c, log, false);
+    return execute (c, log, ZPOOL_REMOVE) && write_note (c, log, false);
   default:
     return write_note (c, log, step == TL_LOGS_NOTE);
   }
 }
 
 static bool
-ask_node (struct change *c, json_t *request)
+ask_node (struct change *c, struct tl_operation operation)
 {
-  json_t *answer = NULL;
-  char error[1024];
-  int status =
-      control_request (c->m->settings.config.control, c->m->options.volume,
-                       request, CONTROL_TIMEOUT, &answer, error, sizeof error);
+  struct outcome end = machine_command (&operation, false);
 
-  json_decref (answer);
-  return status == TL_DONE || explain (c, error);
+  return end.status == TL_DONE || explain (c, end.text);
 }
 
 static bool
 mark (struct change *c)
 {
-  json_t *pools = json_array ();
+  struct tl_operation drain = {.command = TL_CMD_DRAIN, .stamp = c->node.stamp};
 
-  for (unsigned i = 0; i < c->imports.n; i++)
-    if (c->imports.pools[i].uses_log)
-      json_array_append_new (pools, tl_decimal_json (c->imports.pools[i].guid));
-  return ask_node (c,
-                   json_pack ("{s:s, s:o, s:o}", "command", "drain", "stamp",
-                              tl_decimal_json (c->node.stamp), "pools", pools));
+  for (unsigned i = 0; i < c->imports.n; i++) {
+    if (!c->imports.pools[i].uses_log)
+      continue;
+    if (drain.mark.n_pools == TL_MARK_POOLS)
+      return explain (c, "too many pools");
+    drain.mark.pools[drain.mark.n_pools++] = c->imports.pools[i].guid;
+  }
+  return ask_node (c, drain);
 }
 
 static bool
 take_step (struct change *c, struct tl_logs_decision next)
 {
-  struct machine *m = c->m;
+  struct agent *a = c->a;
 
   switch (next.step) {
   case TL_LOGS_ATTACH:
-    return role_step (m, TL_STEP_ATTACH) == TL_RESULT_DONE ||
-           explain (c, m->failure);
+    return role_step (a, TL_STEP_ATTACH) == TL_RESULT_DONE ||
+           explain (c, a->failure);
   case TL_LOGS_CONFIRM:
-    return fence_confirm (m) == TL_RESULT_DONE || explain (c, m->failure);
+    return fence_confirm (a) == TL_RESULT_DONE || explain (c, a->failure);
   case TL_LOGS_MARK:
     return mark (c);
   case TL_LOGS_UNMARK:
-    return ask_node (c, json_pack ("{s:s}", "command", "undrain"));
+    return ask_node (c, (struct tl_operation){.command = TL_CMD_UNDRAIN});
   default:
     return log_step (c, next.step, &c->logs[next.log]);
   }
@@ -299,10 +249,8 @@ take_step (struct change *c, struct tl_logs_decision next)
 static bool
 lock (struct change *c)
 {
-  const char *volume = c->m->options.volume;
-
-  c->lock = host_lock (volume, LOGS_LOCK, time_left (c));
-  return c->lock != -1 && !(c->yields && host_is_locked (volume, "lock"));
+  c->lock = machine_lock (LOGS_LOCK, time_left (c));
+  return c->lock != -1 && !(c->yields && machine_is_locked (VOLUME_LOCK));
 }
 
 /* Looking needs no lock, so a zpool status that hangs delays no move. */
@@ -310,7 +258,7 @@ static struct tl_logs_decision
 take_steps (struct change *c)
 {
   bool locks = c->facts.goal != TL_LOGS_PAUSE;
-  bool contended = locks && host_is_locked (c->m->options.volume, LOGS_LOCK);
+  bool contended = locks && machine_is_locked (LOGS_LOCK);
   struct tl_logs_decision next = {0};
 
   if (!contended) {
@@ -344,7 +292,7 @@ end_pause (struct change *c)
     const struct listed_leaf *leaf = &c->listing.leaves[i];
 
     if (leaf->class == VDEV_LOG && !leaf->open && !leaf->offline &&
-        !pools_is_log (c->m, leaf->path))
+        !leaf->on_volume)
       sync_pool (c, &(struct log){.leaf = leaf});
   }
 }
@@ -358,7 +306,7 @@ explain_name (struct change *c)
     if (c->log_facts[i].misnamed)
       snprintf (c->news->detail, sizeof c->news->detail,
                 "remove %s from pool %s, and add it as %.255s%s%.0u",
-                log->leaf->path, log->leaf->pool, c->m->log_device,
+                log->leaf->path, log->leaf->pool, machine_volume_path (),
                 log->partition ? "-part" : "", log->partition);
   }
 }
@@ -377,36 +325,35 @@ logs_change (struct change *c)
     explain_name (c);
   if (c->facts.goal == TL_LOGS_PAUSE)
     end_pause (c);
-  if (c->lock != -1)
-    close (c->lock);
+  machine_unlock (c->lock);
   listing_clear (&c->listing);
   return obstacle;
 }
 
 const char *
-logs_obstacle_text (enum tl_obstacle obstacle, const struct logs_news *news)
+logs_obstacle_text (enum tl_obstacle obstacle, const struct logs_news *news,
+                    char text[LOGS_TEXT])
 {
-  static char text[LOGS_TEXT];
-
-  snprintf (text, sizeof text, "%s%s%s", tl_obstacle_text (obstacle),
+  snprintf (text, LOGS_TEXT, "%s%s%s", tl_obstacle_text (obstacle),
             news->detail[0] ? ": " : "", news->detail);
   return text;
 }
 
 bool
-logs_discard (struct machine *m, unsigned p)
+logs_discard (struct agent *a, unsigned p)
 {
   struct logs_news news = {0};
-  struct change c = {.m = m,
+  char text[LOGS_TEXT];
+  struct change c = {.a = a,
                      .news = &news,
-                     .only = m->pools[p].is.name,
-                     .until = clock_milliseconds () + LOGS_LIMIT,
+                     .only = a->pools[p].is.name,
+                     .until = machine_now () + LOGS_LIMIT,
                      .facts.goal = TL_LOGS_DISCARD};
   enum tl_obstacle obstacle =
-      m->options.dry_run ? TL_OBSTACLE_NONE : logs_change (&c);
+      a->options.dry_run ? TL_OBSTACLE_NONE : logs_change (&c);
 
   if (obstacle != TL_OBSTACLE_NONE)
-    fail (m, TL_FAILED, "the lost log of pool %s is not offline: %s", c.only,
-          logs_obstacle_text (obstacle, &news));
+    fail (a, TL_FAILED, "the lost log of pool %s is not offline: %s", c.only,
+          logs_obstacle_text (obstacle, &news, text));
   return obstacle == TL_OBSTACLE_NONE;
 }

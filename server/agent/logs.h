@@ -7,12 +7,10 @@
 
 #include "agent/agent.h"
 
-#define LOGS_MAX 128
 #define LOGS_TEXT 768
 #define LOGS_LIMIT 600000 /* milliseconds for a change that somebody awaits */
 #define WRITE_THROUGH_IS_ON                                                    \
   "write-through is on: no write depends on the volume"
-#define LOGS_LOCK "logs" /* for host_lock; zpool inherits it */
 
 /* What a change tells the watcher while it runs. */
 struct logs_news {
@@ -29,10 +27,10 @@ struct log {
 
 struct change {
   /* Set by the caller, as are GOAL and REPEATS of FACTS. */
-  struct machine *m;
+  struct agent *a;
   struct logs_news *news;
   const char *only; /* the name of one pool; NULL: all */
-  int64_t until;    /* by clock_milliseconds; 0: ZFS may take any time */
+  int64_t until;    /* by machine_now; 0: ZFS may take any time */
   bool yields;      /* to the holder of the volume's lock */
 
   struct tl_logs facts;
@@ -52,21 +50,17 @@ struct change {
 /* Take steps until the goal is reached or cannot be. */
 enum tl_obstacle logs_change (struct change *c);
 
-/* For people; valid until the next call. */
+/* For people.  The result is TEXT. */
 const char *logs_obstacle_text (enum tl_obstacle obstacle,
-                                const struct logs_news *news);
+                                const struct logs_news *news,
+                                char text[LOGS_TEXT]);
 
 /* ---- logs_look.c ---- */
 
 void logs_look (struct change *c);
 
-/* The user property in which a pool notes the logs that the agent takes
- * offline.
- */
-const char *logs_property (const struct machine *m);
-
-/* Does that property name a log of an imported pool? */
-enum tl_fact logs_are_noted (struct machine *m);
+/* Has an imported pool a note of a log that the agent took offline? */
+enum tl_fact logs_are_noted (struct agent *a);
 
 /* NULL unless the pool is imported here. */
 const struct tl_import *logs_find_pool (const struct change *c, uint64_t guid);
@@ -76,9 +70,9 @@ const struct tl_import *logs_find_pool (const struct change *c, uint64_t guid);
 /* Set READABLE, OTHER_DATA, and PLACE and EMPTY of each log. */
 void logs_look_at_volume (struct change *c);
 
-/* The shell command that divides the device $1 among the logs; to be freed.  No
- * log shrinks unless the volume has, since a mirror refuses a smaller side.
+/* Divide the volume among the logs: the MiB of each partition, by its number.
+ * No log shrinks unless the volume has, since a mirror refuses a smaller side.
  */
-char *logs_partition_command (const struct change *c);
+void logs_divide_volume (const struct change *c, uint64_t sizes[LOGS_MAX + 1]);
 
 #endif

@@ -1,23 +1,7 @@
 /* The logs on the volume, as ZFS lists them. */
 #include "agent/logs.h"
 
-#include <ctype.h>
-#include <string.h>
-
 #define READ_LIMIT 20000 /* milliseconds */
-#define REPLACED "/old"  /* ZFS appends this to the path during a replace */
-
-/* The name of a property has no capitals. */
-const char *
-logs_property (const struct machine *m)
-{
-  static char name[TL_NAME_SIZE + 32];
-
-  snprintf (name, sizeof name, "twinlog:offline.%s", m->options.volume);
-  for (char *at = name; *at; at++)
-    *at = (char)tolower ((unsigned char)*at);
-  return name;
-}
 
 const struct tl_import *
 logs_find_pool (const struct change *c, uint64_t guid)
@@ -29,31 +13,6 @@ logs_find_pool (const struct change *c, uint64_t guid)
 }
 
 static bool
-is_by_id (const struct machine *m, const char *path)
-{
-  return strncmp (path, m->log_device, strlen (m->log_device)) == 0;
-}
-
-/* The partition of the volume that LEAF is on; 0: the whole; -1: none. */
-static int
-partition_of (const struct machine *m, const struct listed_leaf *leaf)
-{
-  char path[PATH_MAX], real[PATH_MAX], *end;
-
-  snprintf (path, sizeof path, "%s", leaf->path);
-  end = strrchr (path, '/');
-  if (end && strcmp (end, REPLACED) == 0)
-    *end = '\0';
-  if (!pools_is_log (m, path))
-    return -1;
-  if (is_by_id (m, path))
-    end = strchr (path + strlen (m->log_device), 't'); /* -partN */
-  else
-    end = strchr (basename (realpath (path, real) ?: path), 'p');
-  return end ? (int)strtol (end + 1, NULL, 10) : 0;
-}
-
-static bool
 is_concerned (const struct change *c, const struct listed_leaf *leaf)
 {
   const struct listing *all = &c->listing;
@@ -61,8 +20,7 @@ is_concerned (const struct change *c, const struct listed_leaf *leaf)
   if (leaf->class != VDEV_LOG || (c->only && strcmp (c->only, leaf->pool) != 0))
     return false;
   for (unsigned i = 0; i < all->n; i++)
-    if (all->leaves[i].vdev == leaf->vdev &&
-        partition_of (c->m, &all->leaves[i]) != -1)
+    if (all->leaves[i].vdev == leaf->vdev && all->leaves[i].partition != -1)
       return true;
   return false;
 }
@@ -75,18 +33,17 @@ list_logs (struct change *c)
 
   listing_clear (&c->listing);
   c->facts.n = 0;
-  if (!listing_with_guids (c->m->options.timeout, &c->listing))
+  if (!machine_list (true, &c->listing))
     return false;
   for (unsigned i = 0; i < c->listing.n; i++) {
     const struct listed_leaf *leaf = &c->listing.leaves[i];
     struct tl_pool_log *log = &c->log_facts[c->facts.n];
-    int partition;
+    int partition = leaf->partition;
 
     if (!is_concerned (c, leaf))
       continue;
     if (c->facts.n == LOGS_MAX)
       return false;
-    partition = partition_of (c->m, leaf);
     c->logs[c->facts.n++] = (struct log){
         .leaf = leaf, .guid = leaf->guid, .partition = (unsigned)partition};
     *log = (struct tl_pool_log){.vdev = leaf->vdev,
@@ -94,7 +51,7 @@ list_logs (struct change *c)
                                 .state = leaf->offline ? TL_LOG_OFFLINE
                                          : leaf->open  ? TL_LOG_ONLINE
                                                        : TL_LOG_FAILED};
-    log->misnamed = !log->side && !is_by_id (c->m, leaf->path);
+    log->misnamed = !log->side && !leaf->by_id;
     for (unsigned k = 0; k < was.facts.n; k++)
       if (was.logs[k].guid == leaf->guid)
         log->progress = was.log_facts[k].progress;
@@ -105,32 +62,24 @@ list_logs (struct change *c)
 static bool
 read_note (struct change *c, const char *pool)
 {
-  struct run run = {.argv = (const char *[]){"zfs", "get", "-H", "-o", "value",
-                                             logs_property (c->m), pool, NULL},
-                    .limit = c->m->options.timeout,
-                    .patient = true,
-                    .stderr_apart = true};
+  uint64_t guids[LOGS_MAX];
+  int n = machine_noted_logs (pool, guids);
 
-  run_one (&run);
-  for (char *rest = run.output, *word; (word = strsep (&rest, ","));)
+  for (int k = 0; k < n; k++)
     for (unsigned i = 0; i < c->facts.n; i++)
-      if (c->logs[i].leaf->pool == pool &&
-          c->logs[i].guid == strtoull (word, NULL, 10))
+      if (c->logs[i].leaf->pool == pool && c->logs[i].guid == guids[k])
         c->log_facts[i].noted = true;
-  run_clear (&run);
-  return run.status == 0;
+  return n != -1;
 }
 
 /* Another pool matters only if it has given up its log on the volume. */
 static bool
 look_at_pool (struct change *c, const char *name, struct tl_import *pool)
 {
-  char health[32];
-  bool suspended;
+  struct pool_state state = machine_pool_state (name);
+  bool suspended = strcmp (state.health, "SUSPENDED") == 0;
 
-  host_line (host_path (KSTAT "/%s/state", name), health, sizeof health);
-  suspended = strcmp (health, "SUSPENDED") == 0;
-  *pool = (struct tl_import){.guid = suspended ? 0 : pool_guid (c->m, name)};
+  *pool = (struct tl_import){.guid = suspended ? 0 : pool_guid (name)};
   for (unsigned i = 0; i < c->facts.n; i++)
     if (c->logs[i].leaf->pool == name) {
       c->logs[i].pool = pool->guid;
@@ -156,9 +105,9 @@ look_at_pools (struct change *c)
 }
 
 enum tl_fact
-logs_are_noted (struct machine *m)
+logs_are_noted (struct agent *a)
 {
-  struct change c = {.m = m};
+  struct change c = {.a = a};
   bool known = list_logs (&c) && look_at_pools (&c) && !c.facts.pool_suspended;
   enum tl_fact noted = known ? TL_NO : TL_UNKNOWN;
 
@@ -173,16 +122,16 @@ logs_are_noted (struct machine *m)
 static void
 compare_pools (struct change *c)
 {
-  const struct machine *m = c->m;
+  const struct agent *a = c->a;
   const struct tl_mark *mark = &c->node.mark;
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
     c->facts.pool_away |=
-        m->pools[p].is.guid && !logs_find_pool (c, m->pools[p].is.guid);
+        a->pools[p].is.guid && !logs_find_pool (c, a->pools[p].is.guid);
   for (unsigned i = 0; i < mark->n_pools; i++) {
     const struct tl_import *pool = logs_find_pool (c, mark->pools[i]);
 
-    c->facts.pool_away |= !pool && !m->options.follow;
+    c->facts.pool_away |= !pool && !a->options.follow;
     c->facts.pool_has_left |= !pool || !pool->uses_log;
   }
 }
@@ -202,13 +151,13 @@ is_steady (const struct change *c)
 void
 logs_look (struct change *c)
 {
-  struct machine *m = c->m;
+  struct agent *a = c->a;
   struct tl_logs *l = &c->facts;
   struct tl_write_through through = {0};
   bool serves;
 
-  node_look (m);
-  c->node = m->facts.node;
+  node_look (a);
+  c->node = a->facts.node;
   serves = c->node.role == TL_PRIMARY && !c->node.suspended;
   *l = (struct tl_logs){.goal = l->goal,
                         .node = &c->node,
@@ -216,14 +165,14 @@ logs_look (struct change *c)
                         .listed = l->listed,
                         .logs = c->log_facts,
                         .n = l->n,
-                        .device = m->facts.device,
+                        .device = a->facts.device,
                         .taken = l->taken,
                         .failure = l->failure};
   if (l->goal == TL_LOGS_PAUSE) {
     l->listed = l->listed || list_logs (c);
     l->readable = serves && !is_steady (c) &&
                   tl_logs_next (l).step != TL_LOGS_OFFLINE &&
-                  probe_device (m->log_device, READ_LIMIT) == TL_YES;
+                  machine_volume_is_readable (READ_LIMIT);
     return;
   }
   /* zpool may hang beside a log that waits. */
@@ -238,7 +187,7 @@ logs_look (struct change *c)
   c->news->changes = true;
   if (l->device)
     logs_look_at_volume (c);
-  write_through_facts (m, &through);
-  through.stopping = l->goal == TL_LOGS_RESTORE && host_is_stopping ();
-  l->may_end = tl_write_through_may_end (&through, &m->facts);
+  write_through_facts (a, &through);
+  through.stopping = l->goal == TL_LOGS_RESTORE && machine_is_stopping ();
+  l->may_end = tl_write_through_may_end (&through, &a->facts);
 }

@@ -1,66 +1,57 @@
 /* The record of an accepted loss, until an operator acknowledges it. */
 #include "agent/loss.h"
-#include "lib/facts.h"
-
-#include "control/status_json.h"
 
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 /* Milliseconds. */
 #define REFUSE_AFTER 10000 /* a node that has just started lacks writes too */
 #define COPY_AGAIN 60000   /* after a failure */
 #define REMIND_EVERY 3600000
 
-static const char *
-path_of (const struct machine *m, enum loss_record which)
-{
-  return host_path ("/var/lib/twinlog/%s.%s", m->options.volume,
-                    which == LOSS_OWN ? "loss" : "peer-loss");
-}
-
 bool
-loss_read (const struct machine *m, enum loss_record which,
-           char text[LOSS_SIZE])
+loss_read (enum record which, char text[LOSS_SIZE])
 {
-  host_line (path_of (m, which), text, LOSS_SIZE);
+  char *all = machine_load (which, 0);
+
+  snprintf (text, LOSS_SIZE, "%s", all ?: "");
+  text[strcspn (text, "\n")] = '\0';
+  free (all);
   return text[0];
 }
 
 bool
-loss_write (const struct machine *m, enum loss_record which, const char *text)
+loss_write (enum record which, const char *text)
 {
-  if (text[0] ? host_replace (path_of (m, which), text)
-              : host_remove (path_of (m, which)))
+  if (machine_store (which, 0, text[0] ? text : NULL))
     return true;
-  inform ("cannot write %s: %m", path_of (m, which));
+  inform ("cannot write %s: %m", machine_record_name (which, 0));
   return false;
 }
 
 const char *
-loss_of_peer (const struct machine *m)
+loss_of_peer (const struct agent *a)
 {
-  return json_string_value (json_object_get (node_peer_report (m), LOSS_KEY));
+  return json_string_value (json_object_get (node_peer_report (a), LOSS_KEY));
 }
 
 static void
 update_copy (struct watcher *w)
 {
-  const char *record = loss_of_peer (w->m) ?: "";
+  const char *record = loss_of_peer (w->a) ?: "";
   char copy[LOSS_SIZE];
 
-  if (!node_peer_report (w->m) || w->now < w->copy_at)
+  if (!node_peer_report (w->a) || w->now < w->copy_at)
     return;
-  loss_read (w->m, LOSS_COPY, copy);
-  if (strcmp (copy, record) != 0 && !loss_write (w->m, LOSS_COPY, record))
+  loss_read (RECORD_PEER_LOSS, copy);
+  if (strcmp (copy, record) != 0 && !loss_write (RECORD_PEER_LOSS, record))
     w->copy_at = w->now + COPY_AGAIN;
 }
 
 static void
 log_refusal (struct watcher *w, struct tl_decision next)
 {
-  const struct tl_takeover *t = &w->m->facts;
+  const struct tl_takeover *t = &w->a->facts;
 
   if (next.reason != TL_BECAUSE_NO_PRIMARY || t->fence == TL_FENCE_OFF ||
       !tl_takeover_lacks_writes (&t->node) ||
@@ -69,7 +60,7 @@ log_refusal (struct watcher *w, struct tl_decision next)
   else if (w->refuse_at == 0)
     w->refuse_at = w->now + REFUSE_AFTER;
   else if (w->now >= w->refuse_at) {
-    loss_refuse (w->m);
+    loss_refuse (w->a);
     w->refuse_at = w->now + REMIND_EVERY;
   }
 }
@@ -77,38 +68,38 @@ log_refusal (struct watcher *w, struct tl_decision next)
 void
 loss_turn (struct watcher *w, struct tl_decision next)
 {
-  const struct machine *m = w->m;
+  const struct agent *a = w->a;
   char text[LOSS_SIZE];
-  bool own = loss_read (m, LOSS_OWN, text);
+  bool own = loss_read (RECORD_LOSS, text);
 
   log_refusal (w, next);
   update_copy (w);
-  if (m->facts.busy ||
-      !(own || (!m->facts.node.connected && loss_read (m, LOSS_COPY, text))))
+  if (a->facts.busy || !(own || (!a->facts.node.connected &&
+                                 loss_read (RECORD_PEER_LOSS, text))))
     return;
-  if (own && tl_takeover_peer_has_agent (&m->facts) &&
-      status_is_true (node_peer_report (m), LOSS_ACKNOWLEDGES)) {
-    if (loss_write (m, LOSS_OWN, ""))
+  if (own && tl_takeover_peer_has_agent (&a->facts) &&
+      status_is_true (node_peer_report (a), LOSS_ACKNOWLEDGES)) {
+    if (loss_write (RECORD_LOSS, ""))
       inform ("acknowledged on the other machine: %s", text);
   } else if (w->now >= w->remind_at) {
     inform ("%s; to acknowledge this, run twinlog failover %s "
             "--acknowledge-loss",
-            text, m->options.volume);
+            text, a->options.volume);
     w->remind_at = w->now + REMIND_EVERY;
   }
 }
 
 void
-loss_report (const struct machine *m, json_t *report)
+loss_report (const struct agent *a, json_t *report)
 {
   char text[LOSS_SIZE];
 
-  if (loss_read (m, LOSS_OWN, text))
+  if (loss_read (RECORD_LOSS, text))
     json_object_set_new (report, LOSS_KEY, tl_json_string (text));
-  if (loss_read (m, LOSS_COPY, text))
+  if (loss_read (RECORD_PEER_LOSS, text))
     json_object_set_new (report, "peer-" LOSS_KEY, tl_json_string (text));
-  if (host_is_requested (m->options.volume, LOSS_ACCEPTS))
+  if (request_stands (a, REQUEST_ACCEPT_LOSS, 0))
     json_object_set_new (report, LOSS_ACCEPTS, json_true ());
-  if (host_is_requested (m->options.volume, LOSS_ACKNOWLEDGES))
+  if (request_stands (a, REQUEST_ACKNOWLEDGE_LOSS, 0))
     json_object_set_new (report, LOSS_ACKNOWLEDGES, json_true ());
 }

@@ -1,93 +1,100 @@
 /* Which pools have their log on the volume, and where they are (T8). */
 #include "agent/agent.h"
-#include "attach/device.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 int
-pools_find (const struct machine *m, uint64_t guid)
+pools_find (const struct agent *a, uint64_t guid)
 {
-  for (unsigned p = 0; p < m->facts.n_pools && guid != 0; p++)
-    if (m->pools[p].is.guid == guid)
+  for (unsigned p = 0; p < a->facts.n_pools && guid != 0; p++)
+    if (a->pools[p].is.guid == guid)
       return (int)p;
   return -1;
 }
 
 int
-pools_add (struct machine *m, uint64_t guid, const char *name)
+pools_add (struct agent *a, uint64_t guid, const char *name)
 {
-  unsigned p = 0, *n = &m->facts.n_pools;
+  unsigned p = 0, *n = &a->facts.n_pools;
 
-  while (p < *n && (guid && m->pools[p].is.guid
-                        ? m->pools[p].is.guid != guid
-                        : strcmp (m->pools[p].is.name, name) != 0))
+  while (p < *n && (guid && a->pools[p].is.guid
+                        ? a->pools[p].is.guid != guid
+                        : strcmp (a->pools[p].is.name, name) != 0))
     p++;
   if (p == POOLS_MAX)
     return -1;
   if (p == *n) {
-    m->pools[p] = (struct pool){0};
-    m->pool_facts[(*n)++] = (struct tl_pool_facts){0};
+    a->pools[p] = (struct pool){0};
+    a->pool_facts[(*n)++] = (struct tl_pool_facts){0};
   }
   if (guid)
-    m->pool_facts[p].guid = m->pools[p].is.guid = guid;
-  if (!isdigit ((unsigned char)name[0]) || !m->pools[p].is.name[0])
-    snprintf (m->pools[p].is.name, POOL_NAME_SIZE, "%s", name);
-  m->facts.pools = m->pool_facts;
+    a->pool_facts[p].guid = a->pools[p].is.guid = guid;
+  if (!isdigit ((unsigned char)name[0]) || !a->pools[p].is.name[0])
+    snprintf (a->pools[p].is.name, POOL_NAME_SIZE, "%s", name);
+  a->facts.pools = a->pool_facts;
   return (int)p;
 }
 
 void
-pools_remove (struct machine *m, unsigned p)
+pools_remove (struct agent *a, unsigned p)
 {
-  unsigned after = --m->facts.n_pools - p;
+  unsigned after = --a->facts.n_pools - p;
 
-  free (m->pools[p].is.disks);
-  free (m->pools[p].is.leaves);
-  free (m->pools[p].mounted);
-  free (m->pool_facts[p].layout.entries);
-  memmove (&m->pools[p], &m->pools[p + 1], after * sizeof *m->pools);
-  memmove (&m->pool_facts[p], &m->pool_facts[p + 1],
-           after * sizeof *m->pool_facts);
+  free (a->pools[p].is.disks);
+  free (a->pools[p].is.leaves);
+  free (a->pools[p].mounted);
+  free (a->pool_facts[p].layout.entries);
+  memmove (&a->pools[p], &a->pools[p + 1], after * sizeof *a->pools);
+  memmove (&a->pool_facts[p], &a->pool_facts[p + 1],
+           after * sizeof *a->pool_facts);
 }
 
-static void
-remove_all (struct machine *m)
+void
+pools_remove_all (struct agent *a)
 {
-  while (m->facts.n_pools > 0)
-    pools_remove (m, 0);
-}
-
-/* zpool list -H -o PROPERTY NAME, into VALUE; its exit status. */
-static int
-ask (const struct machine *m, const char *property, const char *name,
-     char value[32])
-{
-  struct run run = {.argv = (const char *[]){"zpool", "list", "-H", "-o",
-                                             property, name, NULL},
-                    .limit = m->options.timeout,
-                    .patient = true,
-                    .stderr_apart = true};
-
-  run_one (&run);
-  snprintf (value, 32, "%.*s",
-            run.status == 0 ? (int)strcspn (run.output, "\n") : 0, run.output);
-  run_clear (&run);
-  return run.status;
+  while (a->facts.n_pools > 0)
+    pools_remove (a, 0);
 }
 
 uint64_t
-pool_guid (const struct machine *m, const char *name)
+pool_guid (const char *name)
 {
-  char value[32];
+  char value[PROPERTY_SIZE];
 
-  ask (m, "guid", name, value);
+  machine_pool_property (name, "guid", value);
   return strtoull (value, NULL, 10);
+}
+
+#define NO_BREAK_SPACE "\xc2\xa0"
+
+static size_t
+separator (const char *text)
+{
+  if (strncmp (text, NO_BREAK_SPACE, 2) == 0)
+    return 2;
+  return *text && strchr (", \t\r\n", *text) ? 1 : 0;
+}
+
+/* A dataset or its directory stands for its pool. */
+const char *
+options_next_pool (const char **text, char name[POOL_NAME_SIZE])
+{
+  const char *word;
+
+  while (separator (*text))
+    *text += separator (*text);
+  if (!**text)
+    return NULL;
+  word = *text + (**text == '/');
+  while (**text && !separator (*text))
+    ++*text;
+  snprintf (name, POOL_NAME_SIZE, "%.*s", (int)(*text - word), word);
+  name[strcspn (name, "/")] = '\0';
+  return name;
 }
 
 static bool
@@ -103,102 +110,78 @@ is_named (const struct scan *scan, const char *name)
  * imported, or that the labels of the LOG name.
  */
 static void
-add_typed (struct machine *m, const struct scan *log)
+add_typed (struct agent *a, const struct scan *log)
 {
-  char name[POOL_NAME_SIZE], value[32];
+  char name[POOL_NAME_SIZE], value[PROPERTY_SIZE];
 
-  for (unsigned i = 0; i < m->options.n_pools; i++) {
-    const char *text = m->options.pools[i];
+  for (unsigned i = 0; i < a->options.n_pools; i++) {
+    const char *text = a->options.pools[i];
 
     if (strchr (text, ' ') && isalpha ((unsigned char)text[0]) &&
-        (is_named (log, text) || ask (m, "health", text, value) == 0))
-      pools_add (m, 0, text);
+        (is_named (log, text) ||
+         machine_pool_property (text, "health", value) == 0))
+      pools_add (a, 0, text);
     else
       while (options_next_pool (&text, name))
-        pools_add (m, 0, name);
+        pools_add (a, 0, name);
   }
 }
 
 void
-pools_add_typed (struct machine *m)
+pools_add_typed (struct agent *a)
 {
-  add_typed (m, NULL);
-}
-
-/* Does LINE name DEVICE, or a partition: DEVICE, then PART and a number? */
-static bool
-names_device (const char *line, const char *device, const char *part)
-{
-  const char *end = strstr (line, device);
-
-  if (!end)
-    return false;
-  end += strlen (device);
-  if (strncmp (end, part, strlen (part)) == 0)
-    end += strlen (part) + strspn (end + strlen (part), "0123456789");
-  return !*end || isspace ((unsigned char)*end);
-}
-
-/* A disconnected device loses its link, but stays while a pool has it open. */
-static bool
-find_device (const struct machine *m, char path[PATH_MAX])
-{
-  int index;
-
-  if (realpath (m->log_device, path))
-    return true;
-  index = device_find (m->options.volume);
-  if (index >= 0)
-    snprintf (path, PATH_MAX, "/dev/%s", device_word (index).text);
-  return index >= 0;
+  add_typed (a, NULL);
 }
 
 bool
-pools_is_log (const struct machine *m, const char *path)
+pool_uses_volume (const struct listing *listing, const char *name)
 {
-  char device[PATH_MAX], real[PATH_MAX];
-
-  return names_device (path, m->log_device, "-part") ||
-         (find_device (m, device) &&
-          names_device (realpath (path, real) ?: path, device, "p"));
+  for (unsigned i = 0; i < listing->n; i++)
+    if (listing->leaves[i].on_volume &&
+        strcmp (listing->leaves[i].pool, name) == 0)
+      return true;
+  return false;
 }
 
 /* The kernel knows the pools even if the device is dead. */
 bool
-pools_add_imported (struct machine *m, struct listing *listing)
+pools_add_imported (struct agent *a)
 {
-  char real[PATH_MAX];
   struct listing all;
-  bool found = find_device (m, real);
-  bool told = listing_read (m->options.timeout, &all);
+  bool told = machine_list (false, &all);
 
-  for (unsigned i = 0; i < all.n; i++)
-    if (names_device (all.leaves[i].path, m->log_device, "-part") ||
-        (found && names_device (all.leaves[i].path, real, "p")))
-      pools_add (m, 0, all.leaves[i].pool);
-  if (listing)
-    *listing = all;
-  else
-    listing_clear (&all);
+  for (unsigned i = 0; i < all.n_pools; i++)
+    if (pool_uses_volume (&all, all.pools[i]))
+      pools_add (a, 0, all.pools[i]);
+  listing_clear (&all);
   return told;
 }
 
-void
-pools_keep_labelled (struct machine *m, const struct scan *log)
+struct subject
+pools_as_subject (struct agent *a)
 {
-  for (unsigned p = m->facts.n_pools; p-- > 0;) {
-    struct tl_pool_facts *pool = &m->pool_facts[p];
-    unsigned i = 0;
+  struct subject subject = {
+      .facts = &a->facts, .keys = a->keys, .status = a->node.json};
 
-    while (i < log->n && log->pools[i].guid != m->pools[p].is.guid)
-      i++;
-    pool->unlabelled = i == log->n || m->facts.node.mark.kind != TL_MARK_NONE;
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    subject.pools[p] = &a->pools[p].is;
+  return subject;
+}
+
+void
+pools_keep_labelled (struct agent *a, const struct scan *log)
+{
+  for (unsigned p = a->facts.n_pools; p-- > 0;) {
+    struct tl_pool_facts *pool = &a->pool_facts[p];
+
+    pool->unlabelled = !scan_has_pool (log, a->pools[p].is.guid) ||
+                       a->facts.node.mark.kind != TL_MARK_NONE;
     if (!pool->unlabelled || pool->place != TL_POOL_AWAY || pool->marked ||
-        tl_takeover_remembers (&m->facts, pool))
+        tl_takeover_remembers (&a->facts, pool))
       continue;
     inform ("forgetting pool %s: the volume does not name it",
-            m->pools[p].is.name);
-    pools_remove (m, p);
+            a->pools[p].is.name);
+    pools_remove (a, p);
   }
 }
 
@@ -206,120 +189,120 @@ pools_keep_labelled (struct machine *m, const struct scan *log)
  * all pools.
  */
 enum tl_result
-pools_read_log (struct machine *m)
+pools_read_log (struct agent *a)
 {
-  enum tl_mark_kind mark = m->facts.node.mark.kind;
+  enum tl_mark_kind mark = a->facts.node.mark.kind;
   struct scan log = {0};
   char why[DISK_WHY];
 
-  if (m->facts.named && m->facts.n_pools == 0)
+  if (a->facts.named && a->facts.n_pools == 0)
     return TL_RESULT_DONE;
-  if (m->options.dry_run && m->facts.accepts_loss)
+  if (a->options.dry_run && a->facts.accepts_loss)
     return TL_RESULT_DONE;
   if (mark != TL_MARK_LOST &&
-      !scan_log (m->log_device, m->options.timeout, &log, why) &&
-      !m->facts.named)
-    return fail (m, TL_FAILED, "cannot read the ZFS labels of the volume: %s",
+      !machine_scan_volume (a->options.timeout, &log, why) && !a->facts.named)
+    return fail (a, TL_FAILED, "cannot read the ZFS labels of the volume: %s",
                  why);
-  if (!m->facts.named) {
-    if (!m->options.follow)
-      claims_recall (m);
-    pools_add_marked (m);
-    pools_keep_labelled (m, &log);
+  if (!a->facts.named) {
+    if (!a->options.follow)
+      claims_recall (a);
+    pools_add_marked (a);
+    pools_keep_labelled (a, &log);
   } else {
-    remove_all (m);
-    add_typed (m, &log);
+    pools_remove_all (a);
+    add_typed (a, &log);
   }
   for (unsigned i = 0; i < log.n; i++) {
-    bool wanted = !m->facts.named && mark == TL_MARK_NONE;
+    bool wanted = !a->facts.named && mark == TL_MARK_NONE;
     int p;
 
-    for (unsigned k = 0; k < m->facts.n_pools && m->facts.named; k++)
-      wanted = wanted || strcmp (m->pools[k].is.name, log.pools[i].name) == 0;
-    p = pools_find (m, log.pools[i].guid);
-    if (wanted && (p == -1 || !m->pool_facts[p].marked))
-      p = pools_add (m, log.pools[i].guid, log.pools[i].name);
+    for (unsigned k = 0; k < a->facts.n_pools && a->facts.named; k++)
+      wanted = wanted || strcmp (a->pools[k].is.name, log.pools[i].name) == 0;
+    p = pools_find (a, log.pools[i].guid);
+    if (wanted && (p == -1 || !a->pool_facts[p].marked))
+      p = pools_add (a, log.pools[i].guid, log.pools[i].name);
     if (p != -1) {
-      m->pools[p].is.log_label = log.pools[i].log_label;
-      m->pool_facts[p].log = log.pools[i].log;
-      m->pools[p].is.txg = log.pools[i].txg;
-      memcpy (m->pools[p].is.hostname, log.pools[i].hostname, POOL_NAME_SIZE);
+      a->pools[p].is.log_label = log.pools[i].log_label;
+      a->pool_facts[p].log = log.pools[i].log;
+      a->pools[p].is.txg = log.pools[i].txg;
+      memcpy (a->pools[p].is.hostname, log.pools[i].hostname, POOL_NAME_SIZE);
       /* As in pool_take_disks, if the scan came first. */
-      if (m->pool_facts[p].scanned &&
-          m->pool_facts[p].layout.txg < log.pools[i].txg)
-        m->pool_facts[p].label = log.pools[i].log_label;
+      if (a->pool_facts[p].scanned &&
+          a->pool_facts[p].layout.txg < log.pools[i].txg)
+        a->pool_facts[p].label = log.pools[i].log_label;
     }
   }
   scan_clear (&log);
   return TL_RESULT_DONE;
 }
 
-const char *
-pool_import_lock (const struct machine *m, unsigned p)
+struct import_lock
+pool_import_lock (const struct agent *a, unsigned p)
 {
-  static char suffix[POOL_NAME_SIZE];
+  struct import_lock lock;
 
-  snprintf (suffix, sizeof suffix, "import.%.128s", m->pools[p].is.name);
-  for (char *c = suffix; *c; c++)
+  snprintf (lock.name, sizeof lock.name, IMPORT_LOCK "%.128s",
+            a->pools[p].is.name);
+  for (char *c = lock.name; *c; c++)
     if (*c == '/')
       *c = '_';
-  return suffix;
+  return lock;
 }
 
 /* Without the kernel's statistics. */
 static struct tl_pool_seen
-ask_zpool (const struct machine *m, struct pool *pool, bool quick)
+ask_zpool (struct pool *pool, bool quick)
 {
   const char *name = pool->is.name;
-  int status = quick ? !pool->listed : ask (m, "health", name, pool->health);
+  int status = quick ? !pool->listed
+                     : machine_pool_property (name, "health", pool->health);
 
   if (status == 1 || status == RUN_MISSING)
     return (struct tl_pool_seen){.named = TL_NO};
   return (struct tl_pool_seen){
       .named = status == 0 ? TL_YES : TL_UNKNOWN,
-      .guid = quick || !pool->is.guid ? pool->is.guid : pool_guid (m, name)};
+      .guid = quick || !pool->is.guid ? pool->is.guid : pool_guid (name)};
 }
 
 /* The kernel's statistics answer while zpool hangs, but have no GUID. */
 static struct tl_pool_seen
-look_for (const struct machine *m, struct pool *pool, bool quick)
+look_for (struct pool *pool, bool quick)
 {
-  const char *name = pool->is.name;
-  struct stat st;
+  struct pool_state state = machine_pool_state (pool->is.name);
 
-  if (access (host_path (KSTAT), F_OK) == -1)
-    return ask_zpool (m, pool, quick);
-  if (stat (host_path (KSTAT "/%s", name), &st) == -1) {
+  if (!state.statistics)
+    return ask_zpool (pool, quick);
+  if (state.named == TL_YES && !quick && pool->is.guid &&
+      pool->checked != state.serial) {
+    pool->checked_guid = pool_guid (pool->is.name);
+    pool->checked = state.serial;
+    state = machine_pool_state (pool->is.name); /* that took time */
+  }
+  memcpy (pool->health, state.health, sizeof pool->health);
+  if (state.named != TL_YES) {
     pool->checked = 0;
-    pool->health[0] = '\0';
-    return (struct tl_pool_seen){.named = errno == ENOENT ? TL_NO : TL_UNKNOWN};
+    return (struct tl_pool_seen){.named = state.named};
   }
-  if (!quick && pool->is.guid && pool->checked != st.st_ino) {
-    pool->checked_guid = pool_guid (m, name);
-    pool->checked = st.st_ino;
-  }
-  host_line (host_path (KSTAT "/%s/state", name), pool->health,
-             sizeof pool->health);
   return (struct tl_pool_seen){
       .named = TL_YES,
-      .guid = pool->checked == st.st_ino ? pool->checked_guid : 0};
+      .guid = pool->checked == state.serial ? pool->checked_guid : 0};
 }
 
 void
-pool_look (struct machine *m, unsigned p, bool quick)
+pool_look (struct agent *a, unsigned p, bool quick)
 {
-  struct tl_pool_facts *facts = &m->pool_facts[p];
-  struct pool *pool = &m->pools[p];
+  struct tl_pool_facts *facts = &a->pool_facts[p];
+  struct pool *pool = &a->pools[p];
   /* First: an import that ends in between is then seen as imported. */
-  bool importing = host_is_locked (m->options.volume, pool_import_lock (m, p));
-  struct tl_pool_seen seen = look_for (m, pool, quick);
+  bool importing = machine_is_locked (pool_import_lock (a, p).name);
+  struct tl_pool_seen seen = look_for (pool, quick);
 
   seen.importing = importing;
   seen.ailing = strcmp (pool->health, "SUSPENDED") == 0 ||
                 strcmp (pool->health, "FAULTED") == 0 ||
                 strcmp (pool->health, "UNAVAIL") == 0;
   tl_takeover_place (facts, seen, quick);
-  facts->claim = tl_takeover_claim (&m->facts.node, facts);
-  if (m->facts.fence != TL_FENCE_OFF)
-    facts->imported_txg = pool_load_txg (m, p);
+  facts->claim = tl_takeover_claim (&a->facts.node, facts);
+  if (a->facts.fence != TL_FENCE_OFF)
+    facts->imported_txg = pool_load_txg (a, p);
 }

@@ -1,22 +1,21 @@
 /* The disks of each pool, from a scan. */
 #include "agent/agent.h"
-#include "machine/disks/block.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 void
-pool_add_disk (struct machine *m, unsigned p, const struct disk *disk,
+pool_add_disk (struct agent *a, unsigned p, const struct disk *disk,
                const struct tl_leaf *leaf)
 {
-  struct labelled *is = &m->pools[p].is;
+  struct labelled *is = &a->pools[p].is;
   unsigned n = is->n;
 
   *APPEND (is->disks, n) = *disk;
   *APPEND (is->leaves, is->n) = *leaf;
-  m->pool_facts[p].leaves = is->leaves;
-  m->pool_facts[p].n_leaves = is->n;
+  a->pool_facts[p].leaves = is->leaves;
+  a->pool_facts[p].n_leaves = is->n;
 }
 
 /* By its GUID; else by its name, if only one pool has that. */
@@ -42,28 +41,28 @@ is_complete (const struct tl_leaf *leaf)
 }
 
 bool
-pool_take_disks (struct machine *m, unsigned p, const struct scan *scan)
+pool_take_disks (struct agent *a, unsigned p, const struct scan *scan)
 {
-  struct pool *pool = &m->pools[p];
+  struct pool *pool = &a->pools[p];
   const struct labelled *found = find (scan, &pool->is);
-  struct tl_layout *layout = &m->pool_facts[p].layout;
+  struct tl_layout *layout = &a->pool_facts[p].layout;
   bool complete = found != NULL;
 
   *layout = (struct tl_layout){.entries = layout->entries};
-  m->pool_facts[p].n_leaves = pool->is.n = 0;
+  a->pool_facts[p].n_leaves = pool->is.n = 0;
   /* The log's label counts if this machine sees no disk with a newer one. */
-  m->pool_facts[p].label =
+  a->pool_facts[p].label =
       found && found->txg >= pool->is.txg ? found->label : pool->is.log_label;
   for (unsigned i = 0; i < scan->n_destroyed; i++)
     layout->destroyed |= scan->destroyed[i] == pool->is.guid;
   if (!found) {
-    layout->destroyed |= pool_is_given_up (m, p);
+    layout->destroyed |= pool_is_given_up (a, p);
     return false;
   }
   if (isdigit ((unsigned char)pool->is.name[0]) ||
-      (m->pool_facts[p].marked && m->pool_facts[p].place == TL_POOL_AWAY))
+      (a->pool_facts[p].marked && a->pool_facts[p].place == TL_POOL_AWAY))
     memcpy (pool->is.name, found->name, sizeof found->name);
-  m->pool_facts[p].guid = pool->is.guid = found->guid;
+  a->pool_facts[p].guid = pool->is.guid = found->guid;
   layout->txg = found->layout.txg;
   layout->vdevs = found->layout.vdevs;
   for (unsigned i = 0; i < found->layout.n; i++)
@@ -76,32 +75,8 @@ pool_take_disks (struct machine *m, unsigned p, const struct scan *scan)
       for (unsigned k = 0; l->guid == 0 && k < pool->n_spares; k++)
         own = own || pool->spares[k] == l->disks[i].guid;
       if (own)
-        pool_add_disk (m, p, &l->disks[i], &l->leaves[i]);
+        pool_add_disk (a, p, &l->disks[i], &l->leaves[i]);
       complete = complete && (!own || is_complete (&l->leaves[i]));
     }
   return complete;
-}
-
-bool
-pool_refresh_sizes (const struct machine *m, unsigned p, int64_t limit)
-{
-  const struct labelled *pool = &m->pools[p].is;
-  const char *(*argv)[3] = allocate (pool->n, sizeof *argv);
-  struct run *runs = allocate (pool->n, sizeof *runs);
-  unsigned n = 0;
-
-  for (unsigned i = 0; i < pool->n; i++)
-    if (pool->leaves[i].found && pool->leaves[i].too_small) {
-      argv[n][0] = "resize";
-      argv[n][1] = pool->disks[i].whole;
-      runs[n] = (struct run){
-          .argv = argv[n], .function = refresh_size, .limit = limit};
-      n++;
-    }
-  run_all (runs, n);
-  for (unsigned i = 0; i < n; i++)
-    run_clear (&runs[i]);
-  free (runs);
-  free (argv);
-  return n > 0;
 }

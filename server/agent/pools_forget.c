@@ -1,41 +1,25 @@
-/* W6: without its disks, only an operator knows that a marked pool is gone. The
- * request is a lock, which cannot be left behind.
- */
+/* W6: without its disks, only an operator knows that a marked pool is gone. */
 #include "agent/watcher.h"
-#include "lib/clock.h"
-#include "lib/facts.h"
-
-#include <inttypes.h>
-#include <poll.h>
 
 #define FORGET_WAIT 120000 /* milliseconds */
 
-static const char *
-lock_of (uint64_t guid)
-{
-  static char suffix[32];
-
-  snprintf (suffix, sizeof suffix, "forgets.%" PRIu64, guid);
-  return suffix;
-}
-
 bool
-pool_is_given_up (const struct machine *m, unsigned p)
+pool_is_given_up (const struct agent *a, unsigned p)
 {
-  return m->pool_facts[p].marked && m->pool_facts[p].place == TL_POOL_AWAY &&
-         host_is_requested (m->options.volume, lock_of (m->pools[p].is.guid));
+  return a->pool_facts[p].marked && a->pool_facts[p].place == TL_POOL_AWAY &&
+         request_stands (a, REQUEST_FORGET_POOL, a->pools[p].is.guid);
 }
 
 /* The pool in the agent's report, if it has no disk. */
 static const json_t *
-find_missing (const struct machine *m)
+find_missing (const struct agent *a)
 {
   const json_t *entry;
   size_t i;
 
-  json_array_foreach (json_object_get (report_of_own_agent (m), "pools"), i,
+  json_array_foreach (json_object_get (report_of_own_agent (a), "pools"), i,
                       entry)
-    if (status_says (entry, "name", m->options.forget_pool) &&
+    if (status_says (entry, "name", a->options.forget_pool) &&
         status_is_true (entry, "marked") &&
         status_says (entry, "place", "away") &&
         json_integer_value (json_object_get (entry, "disks")) == 0)
@@ -44,45 +28,43 @@ find_missing (const struct machine *m)
 }
 
 static bool
-is_forgotten (const struct machine *m, uint64_t guid)
+is_forgotten (const struct agent *a, uint64_t guid)
 {
-  const struct tl_mark *mark = &m->facts.node.mark;
+  const struct tl_mark *mark = &a->facts.node.mark;
 
   for (unsigned i = 0; i < mark->n_pools; i++)
     if (mark->pools[i] == guid)
       return false;
-  return report_of_own_agent (m) && !find_missing (m);
+  return report_of_own_agent (a) && !find_missing (a);
 }
 
 int
-goal_forget_pool (struct machine *m)
+goal_forget_pool (struct agent *a)
 {
-  int64_t until = clock_milliseconds () + FORGET_WAIT;
-  const char *name = m->options.forget_pool;
+  int64_t until = machine_now () + FORGET_WAIT;
+  const char *name = a->options.forget_pool;
   uint64_t guid;
 
-  node_configure (m);
-  if (!m->status)
-    return stop (TL_UNREACHABLE, "%s", m->trouble);
-  if (m->facts.node.role != TL_PRIMARY || !report_of_own_agent (m))
+  node_configure (a);
+  if (!a->node.answers)
+    return stop (TL_UNREACHABLE, "%s", a->node.trouble.text);
+  if (a->facts.node.role != TL_PRIMARY || !report_of_own_agent (a))
     return stop (
         TL_REFUSED,
         "run this on the primary's machine, while twinlog-pools runs there");
-  guid = report_number_of (json_object_get (find_missing (m), "guid"));
+  guid = report_number_of (json_object_get (find_missing (a), "guid"));
   if (guid == 0)
     return stop (
         TL_REFUSED,
         "write-through waits for no pool %s without disks: see twinlog status",
         name);
-  if (!announce (m, "waiting until twinlog-pools has forgotten pool %s", name))
+  if (!announce (a, "waiting until twinlog-pools has forgotten pool %s", name))
     return TL_DONE;
-  m->lock = host_lock (m->options.volume, lock_of (guid), 1000);
-  if (m->lock == -1)
-    return stop (TL_FAILED, "cannot lock /run/twinlog-%s.%s: %m",
-                 m->options.volume, lock_of (guid));
-  for (; clock_milliseconds () < until; poll (NULL, 0, 200)) {
-    node_look (m);
-    if (is_forgotten (m, guid))
+  for (; machine_now () < until; machine_sleep (200)) {
+    if (!machine_request (REQUEST_FORGET_POOL, guid))
+      return stop (TL_FAILED, "cannot reach twinlog-pools: %m");
+    node_look (a);
+    if (is_forgotten (a, guid))
       return stop (TL_DONE, "done");
   }
   return stop (TL_FAILED, "the volume still names pool %s: see twinlog status",

@@ -6,19 +6,19 @@
 #include <xxhash.h>
 
 bool
-pools_add_marked (struct machine *m)
+pools_add_marked (struct agent *a)
 {
-  const struct tl_mark *mark = &m->facts.node.mark;
-  unsigned known = m->facts.n_pools;
+  const struct tl_mark *mark = &a->facts.node.mark;
+  unsigned known = a->facts.n_pools;
   char name[24];
 
   for (unsigned i = 0; i < mark->n_pools; i++) {
     snprintf (name, sizeof name, "%" PRIu64, mark->pools[i]);
     if (mark->pools[i] != 0)
-      pools_add (m, mark->pools[i], name);
+      pools_add (a, mark->pools[i], name);
   }
-  tl_takeover_note_mark (&m->facts);
-  return m->facts.n_pools > known;
+  tl_takeover_note_mark (&a->facts);
+  return a->facts.n_pools > known;
 }
 
 /* A serving peer knows better than the mark.  The pools are added only once,
@@ -27,65 +27,45 @@ pools_add_marked (struct machine *m)
 void
 look_at_mark (struct watcher *w)
 {
-  struct machine *m = w->m;
-  const struct tl_mark *mark = &m->facts.node.mark;
+  struct agent *a = w->a;
+  const struct tl_mark *mark = &a->facts.node.mark;
   uint64_t digest =
-      m->facts.node.peer_role == TL_PRIMARY && m->facts.peer.current
+      a->facts.node.peer_role == TL_PRIMARY && a->facts.peer.current
           ? 0
           : XXH64 (mark->pools, mark->n_pools * sizeof *mark->pools, 0);
 
-  if (digest != 0 && digest != w->mark_digest && pools_add_marked (m)) {
+  if (digest != 0 && digest != w->mark_digest && pools_add_marked (a)) {
     w->scan_wanted = w->survey_stale = true;
     w->survey_at = 0;
   }
   w->mark_digest = digest;
-  tl_takeover_note_mark (&m->facts);
+  tl_takeover_note_mark (&a->facts);
 }
 
-void
-pools_note_open_logs (struct machine *m, const struct listing *listing)
-{
-  for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    struct log_count count = pool_count_logs (m, p, listing);
-    bool *marked = &m->pool_facts[p].marked;
-
-    if (m->pools[p].listed && m->facts.node.role == TL_PRIMARY)
-      *marked = count.open == 0 &&
-                (*marked || (count.all > 0 && pool_lacks_label (m, p)));
-  }
-}
-
-bool
-pool_lacks_label (const struct machine *m, unsigned p)
+/* Was the volume read, and has it no label of pool P? */
+static bool
+pool_lacks_label (const struct agent *a, unsigned p)
 {
   struct scan log = {0};
   char why[DISK_WHY];
-  bool lacks = m->facts.fence != TL_FENCE_OFF && m->facts.device &&
-               !m->facts.node.suspended &&
-               scan_log (m->log_device, SCAN_LIMIT, &log, why);
+  bool lacks = a->facts.fence != TL_FENCE_OFF && a->facts.device &&
+               !a->facts.node.suspended &&
+               machine_scan_volume (SCAN_LIMIT, &log, why) &&
+               !scan_has_pool (&log, a->pools[p].is.guid);
 
-  for (unsigned i = 0; i < log.n; i++)
-    lacks = lacks && log.pools[i].guid != m->pools[p].is.guid;
   scan_clear (&log);
   return lacks;
 }
 
-struct log_count
-pool_count_logs (const struct machine *m, unsigned p,
-                 const struct listing *listing)
+void
+pools_note_open_logs (struct agent *a, const struct listing *listing)
 {
-  struct log_count count = {0};
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    struct log_count count = listing_count_logs (listing, a->pools[p].is.name);
+    bool *marked = &a->pool_facts[p].marked;
 
-  for (unsigned i = 0; i < listing->n; i++) {
-    const struct listed_leaf *leaf = &listing->leaves[i];
-
-    if (leaf->class != VDEV_LOG ||
-        strcmp (leaf->pool, m->pools[p].is.name) != 0 ||
-        !pools_is_log (m, leaf->path))
-      continue;
-    count.all++;
-    count.open += leaf->open;
-    count.offline += leaf->offline;
+    if (a->pools[p].listed && a->facts.node.role == TL_PRIMARY)
+      *marked = count.open == 0 &&
+                (*marked || (count.all > 0 && pool_lacks_label (a, p)));
   }
-  return count;
 }

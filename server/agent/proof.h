@@ -1,22 +1,16 @@
 /* The agents' part of twinlog check --prove-fence; server/core/takeover/proof.h
  * decides.  It runs in the watcher, under the volume's lock, like F5.
  *
- * session.c serves the command, and begins a round for each disk.  round.c
- * takes the steps, message.c passes the round to the peer, and record.c
- * remembers the disks that do not fence.
+ * proof_session.c serves the command, and begins a round for each disk.
+ * proof_round.c takes the steps, proof_message.c passes the round to the peer,
+ * and proof_record.c remembers the disks that do not fence.
  */
 #ifndef TWINLOG_AGENT_PROOF_H
 #define TWINLOG_AGENT_PROOF_H
 
-#include "machine/disks/trial.h"
 #include "agent/agent.h"
 
 #include "core/takeover/proof.h"
-
-/* The command creates this file, and keeps it locked.  The agent appends one
- * line of JSON for each disk, and a last one with "stopped".
- */
-#define PROOF_REQUEST "/run/twinlog-%s.proof"
 
 #define PROOF_LIMIT (DISK_LIMIT / 3) /* milliseconds for a command */
 
@@ -32,33 +26,30 @@ struct round {
   } paths[TL_PROOF_PATHS];
 };
 
-/* Times are those of clock_milliseconds. */
+/* Times are those of machine_now. */
 struct prover {
   struct round round;
   struct disk disk; /* of the round, as this machine names it */
 
   /* On the serving machine, while a command waits. */
-  FILE *request;
+  uint64_t request;
   json_t *tested; /* the keys are the disks' GUIDs */
   int64_t progress_at;
 };
 
-/* ---- session.c ---- */
+/* ---- proof_session.c ---- */
 
 /* At each turn of the watcher.  Only if it is IDLE are commands sent. */
 void proof_turn (struct watcher *w, bool idle);
 
-/* ---- round.c ---- */
+/* ---- proof_round.c ---- */
 
 /* Take the steps that are this machine's.  The caller holds the lock. */
 void proof_steps (struct watcher *w, bool serves);
 
-/* ---- message.c ---- */
+/* ---- proof_message.c ---- */
 
 void proof_report (const struct watcher *w, json_t *report);
-
-/* Can the agent of this REPORT take part? */
-bool proof_is_spoken (const json_t *report);
 
 /* The round in REPORT; all 0 if there is none. */
 void proof_of_report (const json_t *report, struct round *round);
@@ -69,12 +60,12 @@ json_t *proof_result (const struct round *round, const char *pool,
 
 const char *proof_objection_text (enum tl_proof_objection objection);
 
-/* ---- record.c ---- */
+/* ---- proof_record.c ---- */
 
 /* Store whether the disk GUID fences this machine.  False if that failed. */
-bool proof_record (const struct machine *m, uint64_t guid, enum tl_fact fences);
+bool proof_record (uint64_t guid, enum tl_fact fences);
 
 /* Add the finding to an inspection. */
-void proof_inspect (const struct machine *m, json_t *into);
+void proof_inspect (const struct agent *a, json_t *into);
 
 #endif

@@ -1,8 +1,5 @@
 /* A round as JSON: for the peer, and as a result for people. */
 #include "agent/watcher.h"
-#include "machine/inspect/inspect.h"
-
-#include "control/status_json.h"
 
 /* ---- In a report ---- */
 
@@ -38,7 +35,8 @@ proof_report (const struct watcher *w, json_t *report)
                  p->round.is.id ? round_json (&p->round) : NULL));
 }
 
-bool
+/* Can the agent of this REPORT take part? */
+static bool
 proof_is_spoken (const json_t *report)
 {
   return json_integer_value (json_object_get (json_object_get (report, "proof"),
@@ -187,4 +185,24 @@ proof_objection_text (enum tl_proof_objection objection)
           "the standby has restarted or left the proof; run this again"};
 
   return texts[objection];
+}
+
+const char *
+proof_refusal (const struct node_status *status)
+{
+  struct tl_takeover t = {.node = status->facts, .fence = status->fence};
+  enum tl_proof_objection objection = tl_proof_objection (&t, true);
+
+  if (!status->answers)
+    return "the node does not answer; run this as root on the serving machine";
+  if (objection != TL_PROOF_NO_PEER_AGENT || /* T has no report */
+      status->peer.age >= TL_REPORT_VALID)
+    return proof_objection_text (objection);
+  if (status->own.age >= TL_REPORT_VALID)
+    return "twinlog-pools does not report on this machine; start it";
+  if (!proof_is_spoken (status->own.json) ||
+      !proof_is_spoken (status->peer.json))
+    return "a machine runs twinlog-pools of another release; upgrade both "
+           "machines, and restart each while it is the standby";
+  return NULL;
 }

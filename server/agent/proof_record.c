@@ -2,48 +2,32 @@
  * to fence this machine.
  */
 #include "agent/proof.h"
-#include "machine/inspect/inspect.h"
-
-#include "file/file.h"
-
-#include <errno.h>
-#include <inttypes.h>
-#include <unistd.h>
-
-static const char *
-path_of (const struct machine *m, uint64_t guid)
-{
-  return host_path ("/var/lib/twinlog/%s.unfenced.%" PRIu64, m->options.volume,
-                    guid);
-}
 
 bool
-proof_record (const struct machine *m, uint64_t guid, enum tl_fact fences)
+proof_record (uint64_t guid, enum tl_fact fences)
 {
-  const char *path = path_of (m, guid);
-  bool done = true;
+  bool done =
+      fences == TL_UNKNOWN ||
+      machine_store (RECORD_UNFENCED, guid, fences == TL_NO ? "" : NULL);
 
-  if (fences == TL_YES)
-    done = tl_file_remove (path, 0) == 0 || errno == ENOENT;
-  else if (fences == TL_NO)
-    done = host_replace (path, "");
-  if (fences == TL_NO)
-    inspect_request (m->options.volume);
   if (!done)
-    inform ("cannot update %s: %m", path);
+    inform ("cannot update %s: %m",
+            machine_record_name (RECORD_UNFENCED, guid));
+  if (fences == TL_NO)
+    machine_count_inspections (true);
   return done;
 }
 
 void
-proof_inspect (const struct machine *m, json_t *into)
+proof_inspect (const struct agent *a, json_t *into)
 {
-  if (m->facts.fence != TL_FENCE_RESERVATION)
+  if (a->facts.fence != TL_FENCE_RESERVATION)
     return;
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    for (unsigned i = 0; i < m->pools[p].is.n; i++) {
-      const struct disk *disk = &m->pools[p].is.disks[i];
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    for (unsigned i = 0; i < a->pools[p].is.n; i++) {
+      const struct disk *disk = &a->pools[p].is.disks[i];
 
-      if (access (path_of (m, disk->guid), F_OK) == 0)
+      if (machine_has_record (RECORD_UNFENCED, disk->guid))
         inspect_found (into, TL_FINDING_FENCE_IGNORED, "%s", disk->whole);
     }
 }

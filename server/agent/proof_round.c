@@ -1,28 +1,27 @@
 /* The steps of one round: rules P2 and P3 of twinlog-takeover(7). */
 #include "agent/watcher.h"
-#include "lib/status.h"
 
 #include <string.h>
 
 /* Send COMMAND to DISK alone, which gets its WHY. */
 static struct tl_proof_seen
-send_command (const struct machine *m, struct disk *disk,
+send_command (const struct agent *a, struct disk *disk,
               enum reservation_command command)
 {
   struct tl_leaf leaf = {.found = true};
   struct labelled alone = {.disks = disk, .leaves = &leaf, .n = 1};
   enum tl_result result = TL_RESULT_FAILED;
 
-  reservation_send (command, m->keys, &alone, &leaf.found, PROOF_LIMIT,
-                    &result);
+  machine_reserve (command, a->keys, &alone, &leaf.found, false, PROOF_LIMIT,
+                   &result);
   return (struct tl_proof_seen){.result = result, .keys = leaf.keys};
 }
 
 static enum tl_result
-find (const struct machine *m, struct prover *prover)
+find (const struct agent *a, struct prover *prover)
 {
-  for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    const struct labelled *pool = &m->pools[p].is;
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    const struct labelled *pool = &a->pools[p].is;
 
     for (unsigned i = 0; i < pool->n; i++)
       if (pool->disks[i].guid == prover->round.is.disk &&
@@ -69,7 +68,8 @@ take_trial (struct round *round, struct trial_paths paths)
 static enum tl_result
 write_paths (struct prover *p)
 {
-  struct trial_paths paths = trial_send (TRIAL_WRITE, &p->disk, 0, PROOF_LIMIT);
+  struct trial_paths paths =
+      machine_try_paths (TRIAL_WRITE, &p->disk, 0, PROOF_LIMIT);
   bool control = p->round.is.step == TL_PROOF_CONTROL;
   bool taken = (control ? take_control : take_trial) (&p->round, paths);
 
@@ -82,10 +82,10 @@ write_paths (struct prover *p)
 }
 
 static enum tl_result
-check_paths (const struct machine *m, struct disk *disk)
+check_paths (const struct agent *a, struct disk *disk)
 {
   struct trial_paths paths =
-      trial_send (TRIAL_CHECK_KEY, disk, m->keys.own, PROOF_LIMIT);
+      machine_try_paths (TRIAL_CHECK_KEY, disk, a->keys.own, PROOF_LIMIT);
   enum tl_result result = TL_RESULT_DONE;
 
   for (unsigned i = 0; i < paths.n && result == TL_RESULT_DONE; i++) {
@@ -102,28 +102,28 @@ check_paths (const struct machine *m, struct disk *disk)
 static struct tl_proof_seen
 take_step (struct watcher *w)
 {
-  const struct machine *m = w->m;
+  const struct agent *a = w->a;
   struct prover *p = &w->prover;
   struct round *round = &p->round;
 
   switch (round->is.step) {
   case TL_PROOF_FIND:
-    return (struct tl_proof_seen){.result = find (m, p)};
+    return (struct tl_proof_seen){.result = find (a, p)};
   case TL_PROOF_CONTROL:
   case TL_PROOF_TRY:
     return (struct tl_proof_seen){.result = write_paths (p)};
   case TL_PROOF_JOIN:
-    return send_command (m, &p->disk, RESERVATION_REGISTER);
+    return send_command (a, &p->disk, RESERVATION_REGISTER);
   case TL_PROOF_PREEMPT:
-    return send_command (m, &p->disk, RESERVATION_PREEMPT);
+    return send_command (a, &p->disk, RESERVATION_PREEMPT);
   case TL_PROOF_CHECK_PATHS:
-    return (struct tl_proof_seen){.result = check_paths (m, &p->disk)};
+    return (struct tl_proof_seen){.result = check_paths (a, &p->disk)};
   case TL_PROOF_RECORD:
     round->unrecorded =
-        !proof_record (m, round->is.disk, tl_proof_fences (round->is.outcome));
+        !proof_record (round->is.disk, tl_proof_fences (round->is.outcome));
     return (struct tl_proof_seen){.result = TL_RESULT_DONE};
   default:
-    return send_command (m, &p->disk, RESERVATION_READ);
+    return send_command (a, &p->disk, RESERVATION_READ);
   }
 }
 
@@ -151,7 +151,7 @@ proof_steps (struct watcher *w, bool serves)
       snprintf (round->why, DISK_WHY, "but the disk lacks PREEMPT AND ABORT");
     if (round->is.step == TL_PROOF_RECORD && (step != TL_PROOF_TRY || why[0]))
       snprintf (round->why, DISK_WHY, "on %.63s%s%s%.150s",
-                command_word (w->m->status, "node"), commands[step] ?: "",
+                command_word (w->a->node.json, "node"), commands[step] ?: "",
                 why[0] ? ": " : "", why);
   }
 }

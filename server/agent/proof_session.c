@@ -2,35 +2,26 @@
  * other, for as long as the command waits for the results.
  */
 #include "agent/watcher.h"
-#include "lib/clock.h"
 
 #include <inttypes.h>
-#include <sys/file.h>
-#include <sys/random.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #define STALL 45000 /* milliseconds without progress */
 
 /* ---- The command ---- */
 
 static bool
-is_awaited (FILE *request)
+is_awaited (const struct watcher *w)
 {
-  return flock (fileno (request), LOCK_SH | LOCK_NB) == -1;
+  for (unsigned i = 0; i < w->a->requests.n; i++)
+    if (w->a->requests.all[i].id == w->prover.request)
+      return true;
+  return false;
 }
 
-/* Takes the reference to LINE. */
-static bool
-tell (struct prover *p, json_t *line)
+static void
+dismiss (uint64_t request, const char *why)
 {
-  char *text = allocated (json_dumps (line, JSON_COMPACT));
-  bool told = dprintf (fileno (p->request), "%s\n", text) > 0;
-
-  free (text);
-  json_decref (line);
-  p->progress_at = clock_milliseconds ();
-  return told;
+  machine_reply (request, json_pack ("{s:s?}", "stopped", why), true);
 }
 
 /* WHY is NULL after the last disk. */
@@ -39,36 +30,36 @@ finish (struct watcher *w, const char *why)
 {
   struct prover *p = &w->prover;
 
-  if (p->tested)
-    inform ("the proof of the fence has ended%s%s", why ? ": " : "", why ?: "");
-  tell (p, json_pack ("{s:s?}", "stopped", why));
-  unlink (host_path (PROOF_REQUEST, w->m->options.volume));
-  fclose (p->request);
+  inform ("the proof of the fence has ended%s%s", why ? ": " : "", why ?: "");
+  dismiss (p->request, why);
   json_decref (p->tested);
-  p->request = NULL;
+  p->request = 0;
   p->tested = NULL;
   w->keys_at = 0; /* F5 removes the key of an unfinished round */
   p->round = (struct round){0};
 }
 
 static void
-accept_request (struct watcher *w)
+take_requests (struct watcher *w)
 {
+  const struct requests *requests = &w->a->requests;
   struct prover *p = &w->prover;
-  struct stat st;
 
-  p->request = fopen (host_path (PROOF_REQUEST, w->m->options.volume), "r+e");
-  if (!p->request)
-    return;
-  lseek (fileno (p->request), 0, SEEK_END);
-  if (!is_awaited (p->request) || fstat (fileno (p->request), &st) == -1 ||
-      st.st_size > 0 || !tell (p, json_object ())) {
-    finish (w, "twinlog-pools has restarted; run this again");
-    return;
+  if (p->request && !is_awaited (w))
+    finish (w, "the command has exited");
+  for (unsigned i = 0; i < requests->n; i++) {
+    uint64_t id = requests->all[i].id;
+
+    if (requests->all[i].kind != REQUEST_PROOF || id == p->request)
+      continue;
+    if (p->request) {
+      dismiss (id, "another proof is in progress; wait until it has ended");
+      continue;
+    }
+    inform ("proving the fence");
+    *p = (struct prover){
+        .request = id, .tested = json_object (), .progress_at = w->now};
   }
-  inform ("proving the fence");
-  p->round = (struct round){0};
-  p->tested = json_object ();
 }
 
 /* ---- The rounds of the serving machine ---- */
@@ -77,11 +68,13 @@ static void
 end_round (struct watcher *w)
 {
   struct prover *p = &w->prover;
-  int pool = pools_find (w->m, p->round.is.pool);
-  const char *name = pool == -1 ? "" : w->m->pools[pool].is.name;
+  int pool = pools_find (w->a, p->round.is.pool);
+  const char *name = pool == -1 ? "" : w->a->pools[pool].is.name;
 
-  if (!tell (p, proof_result (&p->round, name, &p->disk)))
-    finish (w, "cannot write to /run");
+  p->progress_at = machine_now ();
+  if (!machine_reply (p->request, proof_result (&p->round, name, &p->disk),
+                      false))
+    finish (w, "the command does not read the results");
   else if (p->round.unrecorded)
     finish (w, "the standby could not store the last result; see the log of "
                "twinlog-pools there");
@@ -92,13 +85,10 @@ static void
 begin_round (struct watcher *w, const struct labelled *pool, unsigned i)
 {
   struct prover *p = &w->prover;
-  uint64_t id;
 
-  if (getrandom (&id, sizeof id, 0) != sizeof id)
-    id = (uint64_t)w->now << 1;
   p->disk = pool->disks[i];
-  p->round = (struct round){.is = {.id = id | 1,
-                                   .view = w->m->facts.node.view,
+  p->round = (struct round){.is = {.id = machine_random (),
+                                   .view = w->a->facts.node.view,
                                    .pool = pool->guid,
                                    .disk = p->disk.guid,
                                    .optional = pool->leaves[i].needed == 0}};
@@ -111,12 +101,12 @@ begin_round (struct watcher *w, const struct labelled *pool, unsigned i)
 static void
 next_round (struct watcher *w)
 {
-  const struct machine *m = w->m;
+  const struct agent *a = w->a;
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    const struct labelled *pool = &m->pools[p].is;
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    const struct labelled *pool = &a->pools[p].is;
 
-    if (pool->n == 0 || m->pools[p].layout != m->pools[p].scanned_layout)
+    if (pool->n == 0 || a->pools[p].layout != a->pools[p].scanned_layout)
       return; /* until the survey has its disks */
     for (unsigned i = 0; i < pool->n; i++) {
       char guid[24];
@@ -141,9 +131,9 @@ follow_peer (struct watcher *w, bool serves)
   enum tl_proof_objection objection;
   struct round peer;
 
-  proof_of_report (node_peer_report (w->m), &peer);
+  proof_of_report (node_peer_report (w->a), &peer);
   objection =
-      tl_proof_follow (&w->m->facts, serves, (uint64_t)w->now, &next, &peer.is);
+      tl_proof_follow (&w->a->facts, serves, (uint64_t)w->now, &next, &peer.is);
   if (next.id == p->round.is.id && next.step == p->round.is.step)
     return objection;
   p->round = peer;
@@ -156,13 +146,11 @@ static void
 lead (struct watcher *w)
 {
   struct prover *p = &w->prover;
-  const struct tl_takeover *t = &w->m->facts;
+  const struct tl_takeover *t = &w->a->facts;
   enum tl_proof_objection objection =
       p->round.is.id ? follow_peer (w, true) : tl_proof_objection (t, true);
 
-  if (!is_awaited (p->request))
-    finish (w, "the command has exited");
-  else if (objection != TL_PROOF_ALLOWED)
+  if (objection != TL_PROOF_ALLOWED)
     finish (w, proof_objection_text (objection));
   else if (w->now > p->progress_at + STALL)
     finish (w, "a machine is not ready; see twinlog check, and the log of "
@@ -179,14 +167,14 @@ lead (struct watcher *w)
 static void
 act (struct watcher *w, bool serves)
 {
-  int lock = host_lock (w->m->options.volume, "lock", 0);
+  int lock = machine_lock (VOLUME_LOCK, 0);
 
   if (lock == -1)
     return;
   look_at_pools (w);
-  if (tl_proof_objection (&w->m->facts, serves) == TL_PROOF_ALLOWED)
+  if (tl_proof_objection (&w->a->facts, serves) == TL_PROOF_ALLOWED)
     proof_steps (w, serves);
-  close (lock);
+  machine_unlock (lock);
 }
 
 void
@@ -197,15 +185,14 @@ proof_turn (struct watcher *w, bool idle)
   uint64_t id = round->id;
   enum tl_proof_step step = round->step;
 
-  if (!p->request)
-    accept_request (w);
+  take_requests (w);
   if (p->request)
     lead (w);
   else
     follow_peer (w, false);
-  w->m->facts.on_trial = round->id != 0 || p->request;
-  if (idle && tl_proof_is_due (round, p->request))
-    act (w, p->request);
+  w->a->facts.on_trial = round->id != 0 || p->request;
+  if (idle && tl_proof_is_due (round, p->request != 0))
+    act (w, p->request != 0);
   if (round->id != id || round->step != step)
     w->report_at = 0;
 }

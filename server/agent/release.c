@@ -3,21 +3,19 @@
  * "pool", and whether it is "releasable".
  */
 #include "agent/watcher.h"
-#include "lib/facts.h"
-
-#include "control/status_json.h"
 
 #include <string.h>
-#include <unistd.h>
 
-#define NOTE "/run/twinlog-%s.held"
 #define AGAIN 10000 /* milliseconds */
 
 static json_t *
-load (const struct machine *m)
+load (void)
 {
-  return json_load_file (host_path (NOTE, m->options.volume), 0, NULL)
-             ?: json_object ();
+  char *text = machine_load (RECORD_HELD, 0);
+  json_t *note = json_loads (text, 0, NULL);
+
+  free (text);
+  return note ?: json_object ();
 }
 
 static uint64_t
@@ -36,23 +34,22 @@ set_entry (json_t *note, const char *device, uint64_t pool, bool releasable)
 
 /* An outdated note could release a fence, so no note is better. */
 static void
-store (const struct machine *m, const json_t *note)
+store (const json_t *note)
 {
-  json_t *old = load (m);
+  json_t *old = load ();
   char *text = allocated (json_dumps (note, 0));
 
   if (!json_equal (old, note) &&
-      (json_object_size (note) == 0 ||
-       !host_replace (host_path (NOTE, m->options.volume), text)))
-    unlink (host_path (NOTE, m->options.volume));
+      (json_object_size (note) == 0 || !machine_store (RECORD_HELD, 0, text)))
+    machine_store (RECORD_HELD, 0, NULL);
   free (text);
   json_decref (old);
 }
 
 void
-release_forget (const struct machine *m, uint64_t pool)
+release_forget (uint64_t pool)
 {
-  json_t *note = load (m), *entry;
+  json_t *note = load (), *entry;
   const char *device;
   void *next;
 
@@ -61,27 +58,27 @@ release_forget (const struct machine *m, uint64_t pool)
     if (pool_of (entry) == pool)
       json_object_del (note, device);
   }
-  store (m, note);
+  store (note);
   json_decref (note);
 }
 
 /* A pool whose disks are not all known may still have any disk. */
 static bool
-is_in_use (const struct machine *m, const char *device, uint64_t guid)
+is_in_use (const struct agent *a, const char *device, uint64_t guid)
 {
-  int own = pools_find (m, guid);
+  int own = pools_find (a, guid);
 
-  if (!tl_takeover_keeps_disks (&m->facts))
+  if (!tl_takeover_keeps_disks (&a->facts))
     return false;
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    for (unsigned i = 0; i < m->pools[p].is.n; i++)
-      if (strcmp (m->pools[p].is.disks[i].whole, device) == 0)
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    for (unsigned i = 0; i < a->pools[p].is.n; i++)
+      if (strcmp (a->pools[p].is.disks[i].whole, device) == 0)
         return true;
-  return own != -1 && !m->pools[own].all_found;
+  return own != -1 && !a->pools[own].all_found;
 }
 
 static struct labelled
-unused_disks (const struct machine *m, json_t *note)
+unused_disks (const struct agent *a, json_t *note)
 {
   struct labelled unused = {0};
   const char *device;
@@ -89,7 +86,7 @@ unused_disks (const struct machine *m, json_t *note)
 
   json_object_foreach (note, device, entry)
     if (status_is_true (entry, "releasable") &&
-        !is_in_use (m, device, pool_of (entry)))
+        !is_in_use (a, device, pool_of (entry)))
       snprintf (APPEND (unused.disks, unused.n)->whole, DISK_PATH_SIZE, "%s",
                 device);
   return unused;
@@ -97,29 +94,31 @@ unused_disks (const struct machine *m, json_t *note)
 
 /* A disk that does not answer keeps its entry. */
 static void
-clear (const struct machine *m, struct labelled *unused, json_t *note)
+clear (const struct agent *a, struct labelled *unused, json_t *note)
 {
   enum tl_result *results = allocate (unused->n, sizeof *results);
   bool *use = allocate (unused->n, sizeof *use);
 
   unused->leaves = allocate (unused->n, sizeof *unused->leaves);
   memset (use, true, unused->n);
-  reservation_hurry (RESERVATION_READ, m->keys, unused, use, DISK_LIMIT / 3,
-                     results);
+  machine_reserve (RESERVATION_READ, a->keys, unused, use, true, DISK_LIMIT / 3,
+                   results);
   for (unsigned i = 0; i < unused->n; i++)
     use[i] = unused->leaves[i].keys.holder == TL_HOLDER_SELF;
-  reservation_send (RESERVATION_CLEAR, m->keys, unused, use, DISK_LIMIT / 3,
-                    results);
+  machine_reserve (RESERVATION_CLEAR, a->keys, unused, use, false,
+                   DISK_LIMIT / 3, results);
   for (unsigned i = 0; i < unused->n; i++) {
     const struct disk *disk = &unused->disks[i];
+    char *device = machine_resolve (disk->whole);
 
     if (use[i] && results[i] == TL_RESULT_DONE)
       inform ("released the reservation of %s", disk->whole);
     else if (use[i])
       inform ("cannot release the reservation of %s: %s", disk->whole,
               disk->why);
-    if (results[i] == TL_RESULT_DONE || access (disk->whole, F_OK) == -1)
+    if (results[i] == TL_RESULT_DONE || !device)
       json_object_del (note, disk->whole);
+    free (device);
   }
   free (unused->leaves);
   free (results);
@@ -127,23 +126,23 @@ clear (const struct machine *m, struct labelled *unused, json_t *note)
 }
 
 void
-release_disks (const struct machine *m)
+release_disks (const struct agent *a)
 {
-  json_t *note = load (m);
-  struct labelled unused = unused_disks (m, note);
+  json_t *note = load ();
+  struct labelled unused = unused_disks (a, note);
 
-  if (unused.n > 0 && m->keys.own && !m->options.dry_run) {
-    clear (m, &unused, note);
-    store (m, note);
+  if (unused.n > 0 && a->keys.own && !a->options.dry_run) {
+    clear (a, &unused, note);
+    store (note);
   }
   free (unused.disks);
   json_decref (note);
 }
 
 static void
-note_disk (const struct machine *m, unsigned p, unsigned i, json_t *note)
+note_disk (const struct agent *a, unsigned p, unsigned i, json_t *note)
 {
-  const struct labelled *pool = &m->pools[p].is;
+  const struct labelled *pool = &a->pools[p].is;
   const struct tl_leaf *leaf = &pool->leaves[i];
   const char *device = pool->disks[i].whole;
 
@@ -151,7 +150,7 @@ note_disk (const struct machine *m, unsigned p, unsigned i, json_t *note)
     return;
   if (leaf->keys.holder != TL_HOLDER_SELF)
     json_object_del (note, device);
-  else if (tl_takeover_fences_nobody (&m->facts, &m->pool_facts[p], leaf))
+  else if (tl_takeover_fences_nobody (&a->facts, &a->pool_facts[p], leaf))
     set_entry (note, device, pool->guid, true);
   else if (!json_object_get (note, device))
     set_entry (note, device, pool->guid, false);
@@ -159,17 +158,17 @@ note_disk (const struct machine *m, unsigned p, unsigned i, json_t *note)
 
 /* A disk may have left its pool before the peer has returned. */
 static void
-note_disks (const struct machine *m, json_t *note)
+note_disks (const struct agent *a, json_t *note)
 {
   const char *device;
   json_t *entry;
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    for (unsigned i = 0; i < m->pools[p].is.n; i++)
-      note_disk (m, p, i, note);
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    for (unsigned i = 0; i < a->pools[p].is.n; i++)
+      note_disk (a, p, i, note);
   json_object_foreach (note, device, entry)
     if (tl_takeover_peer_lacked_in (
-            &m->facts, &(struct tl_pool_facts){.guid = pool_of (entry)}))
+            &a->facts, &(struct tl_pool_facts){.guid = pool_of (entry)}))
       json_object_set_new (entry, "releasable", json_true ());
 }
 
@@ -177,37 +176,37 @@ note_disks (const struct machine *m, json_t *note)
 void
 release_turn (struct watcher *w)
 {
-  struct machine *m = w->m;
+  struct agent *a = w->a;
   bool due = w->keys_are_new || w->now >= w->release_at;
   json_t *note, *old;
   struct labelled unused;
   int lock = -1;
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    struct tl_pool_facts *pool = &m->pool_facts[p];
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    struct tl_pool_facts *pool = &a->pool_facts[p];
     bool known = pool->peer_lacked_in != 0;
 
-    pool->peer_lacked_in = tl_takeover_peer_lacked_in (&m->facts, pool);
+    pool->peer_lacked_in = tl_takeover_peer_lacked_in (&a->facts, pool);
     due = due || (!known && pool->peer_lacked_in);
   }
-  if (!due || m->facts.busy || !w->surveyed)
+  if (!due || a->facts.busy || !w->surveyed)
     return;
   w->release_at = w->now + AGAIN;
-  note = load (m);
+  note = load ();
   old = json_deep_copy (note);
-  note_disks (m, note);
-  unused = unused_disks (m, note);
+  note_disks (a, note);
+  unused = unused_disks (a, note);
   if (unused.n > 0 || !json_equal (note, old))
-    lock = host_lock (m->options.volume, "lock", 0);
+    lock = machine_lock (VOLUME_LOCK, 0);
   if (lock != -1) {
     look_at_node (w);
     look_at_pools (w);
     json_decref (note);
-    note = load (m);
-    note_disks (m, note);
-    store (m, note);
-    release_disks (m);
-    close (lock);
+    note = load ();
+    note_disks (a, note);
+    store (note);
+    release_disks (a);
+    machine_unlock (lock);
   }
   free (unused.disks);
   json_decref (note);

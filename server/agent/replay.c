@@ -1,17 +1,10 @@
 /* The watcher has the datasets replayed that a takeover has not mounted: rules
- * Z1 and Z2 of twinlog-takeover(7).  A child does that in passes, until no
+ * Z1 and Z2 of twinlog-takeover(7).  A job does that in passes, until no
  * dataset is left.
  */
-#include "machine/inspect/inspect.h"
 #include "agent/watcher.h"
-#include "machine/datasets.h"
-#include "lib/clock.h"
-#include "lib/task.h"
 
-#include <signal.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 /* Milliseconds between two passes. */
 #define PAUSE 5000
@@ -26,7 +19,7 @@
  * object with NAME, WHY and STALE, or null if there is nothing to report.
  */
 struct pass {
-  struct machine *m;
+  struct agent *a;
   const json_t *before; /* LEFT of the last pass; NULL: this is the first */
   json_t *left;
   int lock;
@@ -55,30 +48,30 @@ leave (struct pass *pass, const struct dataset *dataset, const char *why)
 static bool
 may_mount (struct pass *pass)
 {
-  const char *volume = pass->m->options.volume;
-
-  if (pass->lock == -1 && !host_is_locked (volume, "lock"))
-    pass->lock = host_lock (volume, LOGS_LOCK, LOGS_LIMIT);
-  return pass->lock != -1 && !host_is_locked (volume, "lock");
+  if (pass->lock == -1 && !machine_is_locked (VOLUME_LOCK))
+    pass->lock = machine_lock (LOGS_LOCK, LOGS_LIMIT);
+  return pass->lock != -1 && !machine_is_locked (VOLUME_LOCK);
 }
 
 static void
 mount (struct pass *pass, const struct dataset *dataset, bool resets)
 {
-  struct machine *m = pass->m;
+  struct outcome end;
 
   if (!may_mount (pass)) {
     leave (pass, dataset, NULL);
-  } else if (resets ? dataset_reset (m, dataset, pass->lock)
-                    : dataset_replay (m, dataset, pass->lock)) {
-    pass->mounted++;
-  } else {
-    if (!json_is_object (json_object_get (pass->before, dataset->guid)))
-      inform ("cannot replay the intent log of %s: %s", dataset->name,
-              m->failure);
-    leave (pass, dataset, "cannot be mounted");
-    pass->failed = true;
+    return;
   }
+  end = machine_change_dataset (resets ? DATASET_RESET : DATASET_REPLAY,
+                                dataset, pass->lock);
+  if (end.status == 0) {
+    pass->mounted++;
+    return;
+  }
+  if (!json_is_object (json_object_get (pass->before, dataset->guid)))
+    inform ("cannot replay the intent log of %s: %s", dataset->name, end.text);
+  leave (pass, dataset, "cannot be mounted");
+  pass->failed = true;
 }
 
 static const char *
@@ -98,10 +91,11 @@ obstacle (const struct tl_dataset *facts)
 static bool
 pass_pool (struct pass *pass, unsigned p)
 {
+  int64_t began = machine_now ();
   struct datasets all;
-  bool listed = datasets_list (pass->m, p, &all);
+  bool listed = machine_datasets (pass->a->pools[p].is.name, &all);
 
-  pass->listing += all.run.took;
+  pass->listing += machine_now () - began;
   for (struct dataset *one = all.at; listed && one < all.at + all.n; one++) {
     enum tl_replay next;
 
@@ -125,14 +119,15 @@ is_usable (const struct tl_pool_facts *pool)
 
 /* NULL if ZFS does not list a pool. */
 static json_t *
-run_pass (struct machine *m, const json_t *before)
+run_pass (void *state)
 {
-  struct pass pass = {m, before, json_object (), .lock = -1};
+  struct watcher *w = state;
+  struct agent *a = w->a;
+  struct pass pass = {a, w->replayer.left, json_object (), .lock = -1};
   int64_t pause;
 
-  m->options.timeout = 0; /* or each pass would leave a mount that hangs */
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    if (is_usable (&m->pool_facts[p]) && !pass_pool (&pass, p))
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    if (is_usable (&a->pool_facts[p]) && !pass_pool (&pass, p))
       return NULL;
   if (pass.mounted > 0)
     inform ("replayed the intent log of %u unmounted dataset%s", pass.mounted,
@@ -150,10 +145,8 @@ reap (struct watcher *w)
   struct replayer *r = &w->replayer;
   json_t *result, *left;
 
-  if (!r->child || waitpid (r->child, NULL, WNOHANG) == 0)
+  if (!work_has_ended (w, &r->work, &result))
     return;
-  r->child = 0;
-  result = task_result (r->fd);
   left = json_object_get (result, "left");
   if (!r->outdated && !left) {
     r->due_at = w->now + AFTER_FAILURE;
@@ -174,7 +167,7 @@ reap (struct watcher *w)
 static void
 look_at_imports (struct watcher *w)
 {
-  const struct tl_takeover *t = &w->m->facts;
+  const struct tl_takeover *t = &w->a->facts;
   struct replayer *r = &w->replayer;
   uint64_t pools = 0;
 
@@ -192,12 +185,14 @@ look_at_imports (struct watcher *w)
 void
 replay_turn (struct watcher *w, bool idle)
 {
-  const struct tl_takeover *t = &w->m->facts;
+  static const struct job_kind kind = {"the replay of unmounted datasets",
+                                       run_pass, LOGS_LIMIT, true};
+  const struct tl_takeover *t = &w->a->facts;
   struct replayer *r = &w->replayer;
 
   look_at_imports (w);
   reap (w);
-  if (r->child || r->pools == 0 || w->now < r->due_at ||
+  if (r->work.job.id || r->pools == 0 || w->now < r->due_at ||
       (r->left && json_object_size (r->left) == 0))
     return;
   if (!idle || t->fence == TL_FENCE_OFF || t->node.role != TL_PRIMARY ||
@@ -205,12 +200,7 @@ replay_turn (struct watcher *w, bool idle)
     return;
   r->outdated = false;
   r->due_at = w->now + PAUSE;
-  r->child = task_fork (&r->fd, SIGKILL);
-  if (r->child == 0)
-    _exit (json_dumpfd (run_pass (w->m, r->left), r->fd, 0) == 0 ? TL_DONE
-                                                                 : TL_FAILED);
-  if (r->child == -1)
-    r->child = 0;
+  work_start (w, &r->work, &kind);
 }
 
 static void
@@ -238,7 +228,7 @@ add_finding (json_t *left, bool stale, json_t *report, enum tl_finding finding)
 void
 replay_report (const struct watcher *w, json_t *report)
 {
-  if (w->m->facts.node.mark.kind == TL_MARK_NONE)
+  if (w->a->facts.node.mark.kind == TL_MARK_NONE)
     add_finding (w->replayer.left, false, report, TL_FINDING_UNREPLAYED);
   add_finding (w->replayer.left, true, report, TL_FINDING_STALE_LOG);
 }

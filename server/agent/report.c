@@ -1,24 +1,15 @@
 /* What the two machines tell each other, through their nodes. */
 #include "agent/loss.h"
-#include "lib/control.h"
-#include "lib/facts.h"
 
-#include "control/status_json.h"
 #include "core/takeover/readiness.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-uint64_t
-report_number_of (const json_t *text)
-{
-  return strtoull (json_string_value (text) ?: "", NULL, 10);
-}
-
 json_t *
-report_pool (const struct machine *m, unsigned p)
+report_pool (const struct agent *a, unsigned p)
 {
-  const struct pool *pool = &m->pools[p];
+  const struct pool *pool = &a->pools[p];
   json_t *spares = json_array ();
 
   for (unsigned i = 0; i < pool->n_spares; i++)
@@ -27,11 +18,11 @@ report_pool (const struct machine *m, unsigned p)
                     tl_decimal_json (pool->is.guid), "name",
                     tl_json_string (pool->is.name), "layout",
                     tl_decimal_json (pool->layout), "spares", spares, "marked",
-                    m->pool_facts[p].marked ? json_true () : NULL);
+                    a->pool_facts[p].marked ? json_true () : NULL);
 }
 
 int
-report_take_pool (struct machine *m, const json_t *entry)
+report_take_pool (struct agent *a, const json_t *entry)
 {
   const char *name = json_string_value (json_object_get (entry, "name"));
   uint64_t guid = report_number_of (json_object_get (entry, "guid"));
@@ -42,11 +33,11 @@ report_take_pool (struct machine *m, const json_t *entry)
   if (!guid || !name || !name[0] || strchr ("-.", name[0]) ||
       strchr (name, '/'))
     return -1;
-  p = pools_add (m, guid, name);
+  p = pools_add (a, guid, name);
   if (p == -1)
     return -1;
-  m->pool_facts[p].marked = status_is_true (entry, "marked");
-  pool = &m->pools[p];
+  a->pool_facts[p].marked = status_is_true (entry, "marked");
+  pool = &a->pools[p];
   pool->layout = report_number_of (json_object_get (entry, "layout"));
   for (pool->n_spares = 0;
        pool->n_spares < SPARES_MAX && pool->n_spares < json_array_size (spares);
@@ -57,103 +48,69 @@ report_take_pool (struct machine *m, const json_t *entry)
 }
 
 void
-report_keep_pools (struct machine *m, const json_t *list)
+report_keep_pools (struct agent *a, const json_t *list)
 {
-  for (unsigned p = m->facts.n_pools; p-- > 0;) {
-    bool keep = m->pool_facts[p].place != TL_POOL_AWAY;
+  for (unsigned p = a->facts.n_pools; p-- > 0;) {
+    bool keep = a->pool_facts[p].place != TL_POOL_AWAY;
     const json_t *entry;
     size_t i;
 
     json_array_foreach (list, i, entry)
       keep = keep || report_number_of (json_object_get (entry, "guid")) ==
-                         m->pools[p].is.guid;
+                         a->pools[p].is.guid;
     if (!keep)
-      pools_remove (m, p);
+      pools_remove (a, p);
   }
 }
 
-/* The PROBLEM of the node's verdict as a set, if it is the other machine's. */
+/* Those that count now. */
 static struct tl_findings
-finding_of_peer (const struct machine *m, const json_t *problem)
+findings_of_peer (const struct agent *a)
 {
-  enum tl_finding finding =
-      tl_finding_of_word (command_word (problem, "reason"));
+  struct tl_findings findings = a->node.peer_findings;
+  struct tl_findings tolerated = tl_readiness_tolerated (&a->facts);
 
-  /* That finding of the pair replaces those about the peer's arbiter. */
-  if (finding != TL_FINDING_TWO_ARBITERS &&
-      !status_says (problem, "node", command_word (m->status, "peer-node")))
-    return (struct tl_findings){0};
-  if (finding == TL_FINDINGS)
-    finding = TL_FINDING_NEWER_AGENT;
-  if (tl_readiness_tolerated (&m->facts).has[finding])
-    return (struct tl_findings){0};
-  return tl_findings_only (finding);
-}
-
-/* KEY has the problems or the warnings. */
-static struct tl_findings
-findings_of_peer (const struct machine *m, const char *key)
-{
-  const json_t *entry;
-  struct tl_findings findings = {0};
-  size_t i;
-
-  json_array_foreach (json_object_get (m->status, key), i, entry)
-    findings = tl_findings_union (findings, finding_of_peer (m, entry));
+  TL_FOR_FINDINGS (finding, &tolerated)
+    findings.has[finding] = false;
   return findings;
 }
 
-/* The warning that changes the meaning of a problem. */
-static struct tl_findings
-qualifier (const struct machine *m)
-{
-  return report_move_only (m) ? tl_findings_only (TL_FINDING_MOVE_ONLY)
-                              : (struct tl_findings){0};
-}
-
 bool
-report_move_only (const struct machine *m)
+report_move_only (const struct agent *a)
 {
-  return findings_of_peer (m, "takeover-warnings").has[TL_FINDING_MOVE_ONLY];
+  return a->node.peer_findings.has[TL_FINDING_MOVE_ONLY];
 }
 
 const char *
-report_obstacle_to_move (const struct machine *m)
+report_obstacle_to_move (const struct agent *a)
 {
-  const json_t *problem;
-  size_t i;
+  struct tl_findings findings = findings_of_peer (a);
 
-  json_array_foreach (json_object_get (m->status, "takeover-problems"), i,
-                      problem)
-    if (tl_readiness_of_standby (
-            tl_findings_union (finding_of_peer (m, problem), qualifier (m)),
-            true) == TL_NO)
-      return command_word (problem, "text");
+  TL_FOR_FINDINGS (finding, &findings) {
+    struct tl_findings one = tl_findings_only (finding);
+
+    one.has[TL_FINDING_MOVE_ONLY] = report_move_only (a);
+    if (tl_readiness_of_standby (one, true) == TL_NO)
+      return a->node.peer_texts[finding];
+  }
   return "see twinlog check";
 }
 
 const json_t *
-report_of_own_agent (const struct machine *m)
+report_of_own_agent (const struct agent *a)
 {
-  const json_t *report = json_object_get (m->status, "machine");
-
-  return tl_json_age (report) < TL_REPORT_VALID ? report : NULL;
+  return a->node.own.age < TL_REPORT_VALID ? a->node.own.json : NULL;
 }
 
 static void
-look_at_readiness (struct machine *m, const json_t *theirs)
+look_at_readiness (struct agent *a, const json_t *theirs)
 {
-  struct tl_peer_seen *peer = &m->facts.peer;
-  struct tl_findings findings = tl_findings_union (
-      findings_of_peer (m, "takeover-problems"), qualifier (m));
-  const json_t *parameters = json_object_get (m->status, "peer-parameters");
+  struct tl_peer_seen *peer = &a->facts.peer;
+  struct tl_findings findings = findings_of_peer (a);
 
-  if (!json_object_get (m->status, "takeover-problems"))
-    findings = tl_findings_only (TL_FINDING_NOT_INSPECTED);
-  peer->takes_over = fence_of_status (parameters) != TL_FENCE_OFF;
-  peer->other_fence = json_is_object (parameters) &&
-                      !status_says (m->status, "peer-role", "Unknown") &&
-                      fence_of_status (parameters) != TL_FENCE_RESERVATION;
+  peer->takes_over = a->node.peer_fence != TL_FENCE_OFF;
+  peer->other_fence = a->node.has_peer_parameters && a->facts.node.connected &&
+                      a->node.peer_fence != TL_FENCE_RESERVATION;
   peer->ready_for_crash = tl_readiness_of_standby (findings, false);
   peer->ready_for_move = tl_readiness_of_standby (findings, true);
   peer->inspection_age =
@@ -161,16 +118,16 @@ look_at_readiness (struct machine *m, const json_t *theirs)
 }
 
 void
-report_look (struct machine *m)
+report_look (struct agent *a)
 {
-  const json_t *theirs = json_object_get (m->status, "peer-machine"), *entry;
+  const json_t *theirs = a->node.peer.json, *entry;
   const json_t *imports = json_object_get (theirs, "imports");
-  struct tl_agent_report *report = &m->facts.peer.report;
+  struct tl_agent_report *report = &a->facts.peer.report;
   size_t i;
 
-  m->facts.peer = (struct tl_peer_seen){.earlier = !imports,
-                                        .current = node_peer_report (m) != NULL,
-                                        .age = tl_json_age (theirs)};
+  a->facts.peer = (struct tl_peer_seen){.earlier = !imports,
+                                        .current = node_peer_report (a) != NULL,
+                                        .age = a->node.peer.age};
   report->view =
       (uint64_t)json_integer_value (json_object_get (theirs, "view"));
   report->quiet = status_is_true (theirs, imports ? "quiet" : "idle");
@@ -193,13 +150,13 @@ report_look (struct machine *m)
           .importing = status_says (entry, "place", "importing"),
           .vdevs =
               (unsigned)json_integer_value (json_object_get (entry, "vdevs"))};
-  look_at_readiness (m, theirs);
+  look_at_readiness (a, theirs);
 }
 
 void
-report_borrow_pools (struct machine *m)
+report_borrow_pools (struct agent *a)
 {
-  const struct tl_takeover *t = &m->facts;
+  const struct tl_takeover *t = &a->facts;
   /* A pool may have got its log while this machine was away. */
   bool served_last =
       t->node.named_primary && t->node.view >= t->peer.report.view;
@@ -208,51 +165,51 @@ report_borrow_pools (struct machine *m)
 
   if (!tl_takeover_lacks_writes (&t->node) || (t->n_pools > 0 && served_last))
     return;
-  json_array_foreach (json_object_get (node_peer_report (m), "pools"), i, entry)
-    if (pools_find (m, report_number_of (json_object_get (entry, "guid"))) ==
+  json_array_foreach (json_object_get (node_peer_report (a), "pools"), i, entry)
+    if (pools_find (a, report_number_of (json_object_get (entry, "guid"))) ==
         -1)
-      report_take_pool (m, entry);
+      report_take_pool (a, entry);
 }
 
 void
 report_read (struct watcher *w)
 {
-  struct machine *m = w->m;
-  const json_t *list = json_object_get (node_peer_report (m), "pools"), *entry;
+  struct agent *a = w->a;
+  const json_t *list = json_object_get (node_peer_report (a), "pools"), *entry;
   size_t i;
 
-  report_borrow_pools (m);
-  if (m->facts.node.peer_role != TL_PRIMARY || !json_is_array (list))
+  report_borrow_pools (a);
+  if (a->facts.node.peer_role != TL_PRIMARY || !json_is_array (list))
     return;
   json_array_foreach (list, i, entry) {
-    int p = pools_find (m, report_number_of (json_object_get (entry, "guid")));
+    int p = pools_find (a, report_number_of (json_object_get (entry, "guid")));
 
     /* A pool that is here keeps the name by which the kernel knows it. */
-    if (p == -1 || m->pool_facts[p].place == TL_POOL_AWAY)
-      report_take_pool (m, entry);
+    if (p == -1 || a->pool_facts[p].place == TL_POOL_AWAY)
+      report_take_pool (a, entry);
   }
-  report_keep_pools (m, list);
+  report_keep_pools (a, list);
 }
 
 static json_t *
-pools_json (const struct machine *m, const struct tl_agent_report *report)
+pools_json (const struct agent *a, const struct tl_agent_report *report)
 {
   static const char *const places[] = {[TL_POOL_AWAY] = "away",
                                        [TL_POOL_IMPORTING] = "importing",
                                        [TL_POOL_HERE] = "here"};
   json_t *list = json_array ();
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    const struct tl_pool_facts *facts = &m->pool_facts[p];
-    json_t *entry = report_pool (m, p);
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    const struct tl_pool_facts *facts = &a->pool_facts[p];
+    json_t *entry = report_pool (a, p);
     unsigned found = 0;
 
     for (unsigned i = 0; i < facts->n_leaves; i++)
       found += facts->leaves[i].found;
     json_object_set_new (entry, "place", json_string (places[facts->place]));
-    if (facts->place == TL_POOL_HERE && m->pools[p].health[0])
+    if (facts->place == TL_POOL_HERE && a->pools[p].health[0])
       json_object_set_new (entry, "health",
-                           tl_json_string (m->pools[p].health));
+                           tl_json_string (a->pools[p].health));
     json_object_set_new (entry, "disks", json_integer (found));
     json_object_set_new (entry, "vdevs", json_integer (report->pools[p].vdevs));
     json_object_set_new (entry, "imported-txg",
@@ -264,11 +221,11 @@ pools_json (const struct machine *m, const struct tl_agent_report *report)
 
 /* An earlier release imports any pool without a fence if it reads "idle". */
 static void
-add_facts (const struct machine *m, json_t *into)
+add_facts (const struct agent *a, json_t *into)
 {
   struct tl_agent_report report;
 
-  tl_takeover_report (&m->facts, &report);
+  tl_takeover_report (&a->facts, &report);
   if (report.gave_up)
     json_object_set_new (into, "gave-up", json_true ());
   json_object_update_new (
@@ -279,7 +236,7 @@ add_facts (const struct machine *m, json_t *into)
                        "quiet", report.quiet, "link-down", report.link_down,
                        "tried", report.tried, "failed", report.failed,
                        "imports", imports_json (&report.imports), "pools",
-                       pools_json (m, &report)));
+                       pools_json (a, &report)));
 }
 
 /* See TL_IS_ADVISORY.  The findings of OBJECT may be shared. */
@@ -301,46 +258,37 @@ set_advisories_apart (json_t *object)
 void
 report_send (struct watcher *w, struct tl_decision next)
 {
-  const struct machine *m = w->m;
-  char path[CONTROL_PATH_SIZE], error[1024];
-  json_t *request, *report, *answer = NULL;
+  const struct agent *a = w->a;
+  json_t *report;
   const char *text;
 
-  if (!json_object_get (m->status, "machine"))
+  if (!a->node.takes_reports)
     return; /* the node is away, or of an earlier release */
   if (next.step == TL_STEP_WAIT && next.reason == TL_BECAUSE_NO_PRIMARY)
-    next = tl_takeover_advice (&m->facts.node, m->facts.fence);
+    next = tl_takeover_advice (&a->facts.node, a->facts.fence);
   text = tl_reason_text (next.reason);
   /* Scripts know a lost log by the node's words. */
   if (next.reason == TL_BECAUSE_POOL_LIVES)
-    next = tl_takeover_advice (&m->facts.node, m->facts.fence);
+    next = tl_takeover_advice (&a->facts.node, a->facts.fence);
   if (next.reason == TL_BECAUSE_SERVES && (w->turn.unserved || w->incomplete)) {
     next = (struct tl_decision){TL_STEP_WAIT,
                                 w->obstacle ?: TL_BECAUSE_NOT_SERVED, 0};
     text = tl_reason_text (next.reason);
   }
-  request = json_pack ("{s:s, s:{s:s, s:s, s:s}}", "command", "report",
-                       "report", "next", tl_step_word (next.step), "reason",
-                       tl_reason_word (next.reason), "text", text);
-  report = json_object_get (request, "report");
-  add_facts (m, report);
+  report = json_pack ("{s:s, s:s, s:s}", "next", tl_step_word (next.step),
+                      "reason", tl_reason_word (next.reason), "text", text);
+  add_facts (a, report);
   inspector_report (w, report);
   services_report (w, report);
   replay_report (w, report);
   proof_report (w, report);
   keys_report (w, report);
   write_through_report (w, report);
-  loss_report (m, report);
-  prober_report (&w->probes, report);
+  loss_report (a, report);
   set_advisories_apart (report);
   set_advisories_apart (json_object_get (report, "inspection"));
   json_object_set_new (
       report, "served",
       json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));
-  if (volume_socket (m->options.control, m->options.volume, path, error,
-                     sizeof error) == TL_DONE)
-    control_ask (path, request, CONTROL_ASK_TIMEOUT, &answer, error,
-                 sizeof error);
-  json_decref (answer);
-  json_decref (request);
+  machine_report (report);
 }

@@ -2,10 +2,7 @@
  * machine offers their digest, the standby says how many of them it has, and
  * the serving machine adds the next piece to its reports.
  */
-#include "machine/inspect/require.h"
 #include "agent/watcher.h"
-
-#include "control/status_json.h"
 
 #include <xxhash.h>
 
@@ -49,7 +46,7 @@ require_receive (struct requirements *received, const json_t *peer)
       (size_t)json_integer_value (field (peer, "from")) != has ||
       has + json_array_size (piece) > received->total || received->bytes > MOST)
     return changed;
-  received->bytes += json_dumpb (piece, NULL, 0, TL_JSON_FORM);
+  received->bytes += json_dumpb (piece, NULL, 0, JSON_COMPACT);
   return json_array_extend (received->list, (json_t *)piece) == 0 || changed;
 }
 
@@ -80,8 +77,7 @@ count_at_peer (const struct requirements *own, const json_t *peer)
 bool
 require_is_owed (const struct requirements *own, const json_t *peer)
 {
-  return field (peer, "count") && tl_json_age (peer) < TL_REPORT_VALID &&
-         count_at_peer (own, peer) < own->total;
+  return field (peer, "count") && count_at_peer (own, peer) < own->total;
 }
 
 static json_t *
@@ -90,7 +86,7 @@ piece_from (const json_t *list, size_t index)
   json_t *piece = json_array (), *item;
 
   for (size_t bytes = 0; (item = json_array_get (list, index)); index++) {
-    bytes += json_dumpb (item, NULL, 0, TL_JSON_FORM);
+    bytes += json_dumpb (item, NULL, 0, JSON_COMPACT);
     if (bytes > PIECE && json_array_size (piece) > 0)
       break;
     json_array_append (piece, item);

@@ -1,15 +1,8 @@
 /* A node takes a new size= only if the volume is drained: rule W11 of
  * twinlog-views(7).  So twinlog-pools --leave requests write-through, while
- * there are still two copies.  The request is a lock, which cannot be left
- * behind.
+ * there are still two copies.  The request ends with that command.
  */
 #include "agent/watcher.h"
-#include "lib/clock.h"
-#include "lib/facts.h"
-
-#include <poll.h>
-
-#define LOCK "resize"
 
 /* Milliseconds. */
 #define DRAIN_LIMIT 90000
@@ -23,40 +16,41 @@ write_through_of (const json_t *report)
 
 /* Can the primary's agent answer the request, and has it yet to do so? */
 static bool
-is_awaited (const struct machine *m)
+is_awaited (const struct agent *a)
 {
-  const json_t *own = write_through_of (report_of_own_agent (m));
-  const json_t *peer = write_through_of (node_peer_report (m));
+  const json_t *own = write_through_of (report_of_own_agent (a));
+  const json_t *peer = write_through_of (node_peer_report (a));
 
-  if (!own || !peer || m->facts.node.peer_role != TL_PRIMARY ||
-      !tl_takeover_peer_has_agent (&m->facts))
+  if (!own || !peer || a->facts.node.peer_role != TL_PRIMARY ||
+      !tl_takeover_peer_has_agent (&a->facts))
     return false;
   return report_number_of (json_object_get (peer, "peer-request")) == 0 ||
-         !(m->facts.node.drained || status_says (peer, "state", "refused"));
+         !(a->facts.node.drained || status_says (peer, "state", "refused"));
 }
 
 void
-resize_prepare (struct machine *m)
+resize_prepare (struct agent *a)
 {
-  int64_t until = clock_milliseconds () + DRAIN_LIMIT;
+  int64_t until = machine_now () + DRAIN_LIMIT;
 
-  if (m->facts.fence == TL_FENCE_OFF || !m->file_usable || !m->status ||
-      m->parameters.config.size == m->config->size ||
-      !announce (m, "size= has changed: requesting write-through"))
+  if (a->facts.fence == TL_FENCE_OFF || !a->node.answers || !a->node.resized ||
+      !announce (a, "size= has changed: requesting write-through"))
     return;
-  m->must_drain = true;
-  if (host_lock (m->options.volume, LOCK, 1000) == -1) {
+  a->must_drain = true;
+  if (!machine_request (REQUEST_RESIZE, 0)) {
     inform ("cannot request write-through: %m");
     return;
   }
-  for (; is_awaited (m) && clock_milliseconds () < until; node_look (m))
-    poll (NULL, 0, 200);
+  for (; is_awaited (a) && machine_now () < until; node_look (a)) {
+    machine_request (REQUEST_RESIZE, 0);
+    machine_sleep (200);
+  }
 }
 
 bool
 resize_is_requested (struct watcher *w)
 {
-  if (w->m->facts.busy && host_is_locked (w->m->options.volume, LOCK))
+  if (w->a->facts.busy && request_stands (w->a, REQUEST_RESIZE, 0))
     w->resize_until = w->now + LINGER;
   return w->now < w->resize_until;
 }

@@ -1,79 +1,31 @@
-/* The steps that concern the node's role and its device.  They run the command
- * `twinlog`, so that they say what it says.
- */
+/* The steps that concern the node's role and its device. */
 #include "agent/agent.h"
-#include "lib/clock.h"
-#include "machine/inspect/inspect.h"
 
-#include <errno.h>
-#include <poll.h>
-#include <stdlib.h>
-#include <string.h>
-
-#define COMMAND_LIMIT 900000 /* milliseconds; each has a limit of its own */
+/* Milliseconds. */
 #define INSPECTION_WAIT (3 * INSPECT_LIMIT) /* a zpool that hangs is found */
 #define REPORT_WAIT 5000
 
-#define MOST_WORDS 12
-
-/* twinlog VERB VOLUME [FLAG], in ARGV, which is all NULL. */
-static struct run
-command (const struct machine *m, const char *verb, const char *flag,
-         const char *argv[MOST_WORDS])
-{
-  const struct options *o = &m->options;
-  const char *program = getenv ("TWINLOG_COMMAND");
-  bool attaches = strcmp (verb, "attach") == 0;
-  unsigned n = 1;
-
-  argv[0] = program && program[0] ? program : program_invocation_name;
-  if (o->control_given) {
-    argv[n++] = "--control";
-    argv[n++] = o->control;
-  }
-  argv[n++] = verb;
-  argv[n++] = o->volume;
-  if (o->control && !o->control_given) {
-    argv[n++] = "--control";
-    argv[n++] = o->control;
-  }
-  if (o->device && (attaches || strcmp (verb, "detach") == 0)) {
-    argv[n++] = "--device";
-    argv[n++] = o->device;
-  }
-  if (o->socket && attaches) {
-    argv[n++] = "--socket";
-    argv[n++] = o->socket;
-  }
-  argv[n] = flag;
-  return (struct run){
-      .argv = argv, .limit = COMMAND_LIMIT, .stderr_apart = true};
-}
-
-/* Run that command; its exit status. */
+/* Its exit status. */
 static int
-tell (const struct machine *m, const char *verb, const char *flag, bool aloud)
+tell (enum tl_command command, unsigned flags, bool aloud)
 {
-  const char *argv[MOST_WORDS] = {NULL};
-  struct run run = command (m, verb, flag, argv);
+  struct tl_operation operation = {.command = command, .flags = flags};
 
-  (aloud ? run_aloud : run_one) (&run);
-  run_clear (&run);
-  return run.status;
+  return machine_command (&operation, aloud).status;
 }
 
 typedef bool condition (const struct tl_takeover *t);
 
 /* Until HOLDS, for at most LIMIT milliseconds. */
 static bool
-await (struct machine *m, condition *holds, int64_t limit)
+await (struct agent *a, condition *holds, int64_t limit)
 {
-  int64_t until = clock_milliseconds () + limit;
+  int64_t until = machine_now () + limit;
 
-  for (node_look (m); !holds (&m->facts); node_look (m)) {
-    if (clock_milliseconds () >= until)
+  for (node_look (a); !holds (&a->facts); node_look (a)) {
+    if (machine_now () >= until)
       return false;
-    poll (NULL, 0, 100);
+    machine_sleep (100);
   }
   return true;
 }
@@ -126,34 +78,34 @@ peer_has_reported (const struct tl_takeover *t)
 
 /* The request travels in the report of this machine's agent.  Its number. */
 static int64_t
-request_inspections (struct machine *m)
+request_inspections (struct agent *a)
 {
-  int64_t now = clock_milliseconds ();
-  int64_t request = report_of_own_agent (m) && m->facts.fence != TL_FENCE_OFF
-                        ? inspect_request (m->options.volume)
+  int64_t now = machine_now ();
+  int64_t request = report_of_own_agent (a) && a->facts.fence != TL_FENCE_OFF
+                        ? machine_request_inspection ()
                         : -1;
 
   if (request != -1) {
-    m->inspected_since = now;
+    a->inspected_since = now;
     inform ("checking that the other machine is ready");
   }
   return request;
 }
 
 void
-role_inspect_both (struct machine *m)
+role_inspect_both (struct agent *a)
 {
   int64_t request;
 
-  node_configure (m);
-  if (!is_primary (&m->facts) || !m->facts.node.connected ||
-      host_is_locked (m->options.volume, "lock"))
+  node_configure (a);
+  if (!is_primary (&a->facts) || !a->facts.node.connected ||
+      machine_is_locked (VOLUME_LOCK))
     return;
-  request = request_inspections (m);
-  while (request != -1 && inspect_is_awaited (m->status, request) &&
-         clock_milliseconds () < m->inspected_since + INSPECTION_WAIT) {
-    poll (NULL, 0, 100);
-    node_look (m);
+  request = request_inspections (a);
+  while (request != -1 && inspect_is_awaited (&a->node, request) &&
+         machine_now () < a->inspected_since + INSPECTION_WAIT) {
+    machine_sleep (100);
+    node_look (a);
   }
 }
 
@@ -161,198 +113,171 @@ role_inspect_both (struct machine *m)
  * for one.
  */
 static void
-await_inspection (struct machine *m)
+await_inspection (struct agent *a)
 {
-  const struct tl_peer_seen *peer = &m->facts.peer;
+  const struct tl_peer_seen *peer = &a->facts.peer;
   int64_t began, took = 0;
 
-  if (!m->inspected_since && request_inspections (m) == -1)
+  if (!a->inspected_since && request_inspections (a) == -1)
     return;
-  began = m->inspected_since;
-  for (; took < INSPECTION_WAIT; took = clock_milliseconds () - began) {
-    node_look (m);
-    if (tl_takeover_peer_reports (&m->facts)
+  began = a->inspected_since;
+  for (; took < INSPECTION_WAIT; took = machine_now () - began) {
+    node_look (a);
+    if (tl_takeover_peer_reports (&a->facts)
             ? peer->ready_for_move != TL_UNKNOWN &&
                   peer->inspection_age < (uint64_t)took * 1000
             : took > REPORT_WAIT)
       return;
-    poll (NULL, 0, 100);
+    machine_sleep (100);
   }
 }
 
 /* After a promote that timed out, the node keeps trying. */
 static enum tl_result
-promote (struct machine *m, const char *flag, bool aloud)
+promote (struct agent *a, unsigned flags, bool aloud)
 {
-  int status = tell (m, "promote", flag, aloud);
+  int status = tell (TL_CMD_PROMOTE, flags, aloud);
 
   if (status == TL_TIMED_OUT) {
     inform ("the promotion is not decided yet: waiting for it");
-    if (!await (m, is_primary, PATIENCE))
-      return fail (m, TL_FAILED,
+    if (!await (a, is_primary, PATIENCE))
+      return fail (a, TL_FAILED,
                    "this node is not Primary yet, but may become so: see "
                    "twinlog status, and run this again");
     status = TL_DONE;
   }
   if (status == TL_DONE)
     return TL_RESULT_DONE;
-  fail (m, TL_FAILED,
+  fail (a, TL_FAILED,
         "this node was not promoted; see above, and run this again");
   return status == TL_REFUSED ? TL_RESULT_REFUSED : TL_RESULT_FAILED;
 }
 
-/* Under systemd the agent of the device lives in a unit of its own. */
-static bool
-attaches_by_unit (const struct machine *m)
-{
-  return m->options.follow && getenv ("NOTIFY_SOCKET") && host_has_systemd ();
-}
-
 static void
-begin_attach (struct machine *m)
+begin_attach (struct agent *a)
 {
-  char unit[128];
-  const char *argv[MOST_WORDS] = {NULL};
-  const char *const start[] = {"systemctl", "start", unit, NULL};
-
-  if (m->attaching || !announce (m, "attaching the volume"))
+  if (a->attaching || !announce (a, "attaching the volume"))
     return;
-  snprintf (unit, sizeof unit, "twinlog-attach@%s", m->options.volume);
-  m->attach = attaches_by_unit (m)
-                  ? (struct run){.argv = start, .limit = COMMAND_LIMIT}
-                  : command (m, "attach", NULL, argv);
-  m->attaching = run_start (&m->attach);
-  m->attach.argv = NULL;
+  machine_begin_attach ();
+  a->attaching = true;
 }
 
-bool
-role_await_attach (struct machine *m)
+struct outcome
+role_await_attach (struct agent *a)
 {
-  if (!m->attaching)
-    return true;
-  run_wait (&m->attach, m->attaching);
-  m->attaching = NULL;
-  say_output (&m->attach, "the attach");
-  run_clear (&m->attach);
-  return m->attach.status == 0;
+  if (!a->attaching)
+    return (struct outcome){0};
+  a->attaching = false;
+  return machine_await_attach ();
 }
 
 static enum tl_result
-attach (struct machine *m)
+attach (struct agent *a)
 {
-  begin_attach (m);
-  if (role_await_attach (m))
-    return TL_RESULT_DONE;
-  if (attaches_by_unit (m))
-    return fail (
-        m, TL_FAILED,
-        "the volume is not attached: see systemctl status twinlog-attach@%s",
-        m->options.volume);
-  return fail (m, TL_FAILED,
-               "the volume could not be attached; see above. Nothing was "
-               "imported; correct that, and run this again");
+  struct outcome end;
+
+  begin_attach (a);
+  end = role_await_attach (a);
+  return end.status == 0 ? TL_RESULT_DONE : fail (a, TL_FAILED, "%s", end.text);
 }
 
 static enum tl_result
-detach (struct machine *m)
+detach (struct agent *a)
 {
-  if (!announce (m, "detaching the volume"))
+  if (!announce (a, "detaching the volume"))
     return TL_RESULT_DONE;
-  m->detach_tried = true; /* it may take effect after it has timed out */
-  return tell (m, "detach", NULL, true) == TL_DONE
-             ? TL_RESULT_DONE
-             : fail (m, TL_FAILED, "the volume stays here");
+  a->detach_tried = true; /* it may take effect after it has timed out */
+  return machine_detach () ? TL_RESULT_DONE
+                           : fail (a, TL_FAILED, "the volume stays here");
 }
 
 /* A switchover that failed or timed out may still take effect: nobody serves
  * until the arbiter or the peer has answered.
  */
 static enum tl_result
-switch_over (struct machine *m, const char *flag)
+switch_over (struct agent *a, unsigned flags)
 {
   int status;
 
-  if (!announce (m, "switching over to the peer"))
+  if (!announce (a, "switching over to the peer"))
     return TL_RESULT_DONE;
-  status = tell (m, "switchover", flag, true);
+  status = tell (TL_CMD_SWITCHOVER, flags, true);
   if (status == TL_DONE)
     return TL_RESULT_DONE;
   inform ("checking which node has the role");
-  if (!await (m, somebody_serves, PATIENCE))
-    return fail (m, TL_FAILED,
+  if (!await (a, somebody_serves, PATIENCE))
+    return fail (a, TL_FAILED,
                  "neither machine serves the volume: see twinlog status for "
                  "the reason, and run this again");
-  if (peer_is_primary (&m->facts))
+  if (peer_is_primary (&a->facts))
     return TL_RESULT_DONE;
-  return fail (m, status == TL_REFUSED ? TL_REFUSED : TL_FAILED,
+  return fail (a, status == TL_REFUSED ? TL_REFUSED : TL_FAILED,
                "the role was not handed over");
 }
 
 static void
-await_step (struct machine *m, enum tl_step step)
+await_step (struct agent *a, enum tl_step step)
 {
-  double deadline =
-      json_number_value (json_object_get (m->status, "deadline-seconds"));
-  int spool = m->facts.goal == TL_GOAL_MOVE ? 600 : 60;
+  int spool = a->facts.goal == TL_GOAL_MOVE ? 600 : 60;
 
   if (step == TL_STEP_AWAIT_SILENCE) {
     inform ("the peer seems to be connected: waiting for its next heartbeat");
-    await (m, peer_is_not_primary, (int64_t)(deadline * 1000) + 3000);
+    await (a, peer_is_not_primary, a->node.deadline + 3000);
   } else if (step == TL_STEP_AWAIT_GRACE) {
-    inform ("the peer has %g s to come back", (double)m->options.grace / 1000);
-    await (m, peer_is_primary, m->options.grace);
+    inform ("the peer has %g s to come back", (double)a->options.grace / 1000);
+    await (a, peer_is_primary, a->options.grace);
   } else if (step == TL_STEP_AWAIT_INSPECTION) {
-    await_inspection (m);
+    await_inspection (a);
   } else if (step == TL_STEP_AWAIT_REPORT) {
-    if (announce (m, "waiting until the other machine reports its pools") &&
-        await (m, is_connected, REPORT_WAIT))
-      await (m, peer_has_reported, PATIENCE);
-  } else if (announce (m,
+    if (announce (a, "waiting until the other machine reports its pools") &&
+        await (a, is_connected, REPORT_WAIT))
+      await (a, peer_has_reported, PATIENCE);
+  } else if (announce (a,
                        "waiting up to %d s until the peer's spool is in sync",
                        spool) &&
-             !await (m, spool_is_filled, spool * INT64_C (1000)))
+             !await (a, spool_is_filled, spool * INT64_C (1000)))
     inform (
         "the peer's spool is not in sync yet: until it is, the peer has the "
         "volume in RAM only");
 }
 
 enum tl_result
-role_step (struct machine *m, enum tl_step step)
+role_step (struct agent *a, enum tl_step step)
 {
-  const char *fenced = m->facts.power == TL_POWER_OFF ? "--fenced" : NULL;
+  unsigned fenced = a->facts.power == TL_POWER_OFF ? TL_FENCED : 0;
 
   switch (step) {
   case TL_STEP_DEGRADE:
-    if (announce (m, "the peer was stopped: running degraded, with one copy"))
-      tell (m, "degrade", "--fenced", true);
+    if (announce (a, "the peer was stopped: running degraded, with one copy"))
+      tell (TL_CMD_DEGRADE, TL_FENCED, true);
     return TL_RESULT_DONE;
   case TL_STEP_PROBE:
     inform (
         "the peer seems to be connected: asking it, to take over if it is not");
-    return promote (m, fenced, false);
+    return promote (a, fenced, false);
   case TL_STEP_PROMOTE:
   case TL_STEP_PROMOTE_FENCED:
-    if (!announce (m, "promoting this node"))
+    if (!announce (a, "promoting this node"))
       return TL_RESULT_DONE;
-    return promote (m, step == TL_STEP_PROMOTE ? NULL : "--fenced", true);
+    return promote (a, step == TL_STEP_PROMOTE ? 0 : TL_FENCED, true);
   case TL_STEP_PROMOTE_RESTORED:
-    if (announce (m, "both machines were down: promoting this node, whose "
+    if (announce (a, "both machines were down: promoting this node, whose "
                      "spool has every acknowledged write"))
-      tell (m, "promote", "--restored", true);
+      tell (TL_CMD_PROMOTE, TL_RESTORED, true);
     return TL_RESULT_DONE;
   case TL_STEP_BEGIN_ATTACH:
-    begin_attach (m);
+    begin_attach (a);
     return TL_RESULT_DONE;
   case TL_STEP_ATTACH:
-    return attach (m);
+    return attach (a);
   case TL_STEP_DETACH:
-    return detach (m);
+    return detach (a);
   case TL_STEP_SWITCHOVER:
-    return switch_over (m, NULL);
+    return switch_over (a, 0);
   case TL_STEP_SWITCHOVER_FORCED:
-    return switch_over (m, "--force");
+    return switch_over (a, TL_FORCE);
   default:
-    await_step (m, step);
+    await_step (a, step);
     return TL_RESULT_DONE;
   }
 }

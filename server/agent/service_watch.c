@@ -1,23 +1,20 @@
 /* The floating address and the NFS server, as their keepers describe them. */
-#include "machine/inspect/inspect.h"
 #include "agent/watcher.h"
-
-#include "control/status_json.h"
 
 #define BRIEF (10 * TL_SECOND_US) /* most outages end sooner */
 
 void
 services_look (struct watcher *w)
 {
-  struct machine *m = w->m;
+  struct agent *a = w->a;
   const bool configured[SERVICES] = {
-      [SERVICE_ADDRESS] = m->config && m->config->serve_address,
-      [SERVICE_NFS] = m->config && m->config->serve_nfs};
+      [SERVICE_ADDRESS] = a->node.config && a->node.config->serve_address,
+      [SERVICE_NFS] = a->node.config && a->node.config->serve_nfs};
   struct tl_service_seen seen[SERVICES];
-  uint64_t before = m->facts.outage_for;
+  uint64_t before = a->facts.outage_for;
 
   for (enum service s = 0; s < SERVICES; s++) {
-    struct health now = health_read (m->options.volume, s, configured[s]);
+    struct health now = machine_health (s, configured[s]);
 
     if (now.is.state != w->services[s].is.state ||
         now.grace.ended != w->services[s].grace.ended ||
@@ -27,18 +24,18 @@ services_look (struct watcher *w)
     w->services[s] = now;
     seen[s] = now.is;
   }
-  tl_takeover_note_services (&m->facts, &w->turn, seen, SERVICES,
+  tl_takeover_note_services (&a->facts, &w->turn, seen, SERVICES,
                              (uint64_t)w->now * 1000);
-  if (before < BRIEF && m->facts.outage_for >= BRIEF &&
-      m->facts.fence != TL_FENCE_OFF)
-    inspect_request (m->options.volume);
+  if (before < BRIEF && a->facts.outage_for >= BRIEF &&
+      a->facts.fence != TL_FENCE_OFF)
+    machine_count_inspections (true);
 }
 
 /* The NFS server comes first, since the address needs it. */
 static void
 add_findings (const struct watcher *w, json_t *report)
 {
-  const char *volume = w->m->options.volume;
+  const char *volume = w->a->options.volume;
 
   if (w->services[SERVICE_NFS].is.state == TL_SERVICE_DEGRADED)
     inspect_found (report, TL_FINDING_NFS_STATE_FULL, "%s", "");
@@ -113,7 +110,7 @@ add_clients (const struct health *nfs, json_t *report)
 void
 services_report (const struct watcher *w, json_t *report)
 {
-  const struct tl_takeover *t = &w->m->facts;
+  const struct tl_takeover *t = &w->a->facts;
 
   for (enum service s = 0; s < SERVICES; s++) {
     const struct health *health = &w->services[s];
@@ -133,5 +130,5 @@ services_report (const struct watcher *w, json_t *report)
     inspect_found (report, TL_FINDING_SERVICE_DOWN,
                    "it failed there; after the repair, run systemctl restart "
                    "twinlog-pools@%s there",
-                   w->m->options.volume);
+                   w->a->options.volume);
 }

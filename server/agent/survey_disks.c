@@ -1,8 +1,6 @@
 /* The scan of one pool as JSON, on its way from the survey to the watcher. */
 #include "agent/watcher.h"
 
-#include "control/status_json.h"
-
 static json_t *
 disks_json (const struct labelled *pool)
 {
@@ -24,9 +22,9 @@ disks_json (const struct labelled *pool)
 }
 
 json_t *
-survey_disks_json (const struct machine *m, unsigned p)
+survey_disks_json (const struct agent *a, unsigned p)
 {
-  const struct tl_layout *layout = &m->pool_facts[p].layout;
+  const struct tl_layout *layout = &a->pool_facts[p].layout;
   json_t *entries = json_array ();
 
   for (unsigned i = 0; i < layout->n; i++)
@@ -36,18 +34,18 @@ survey_disks_json (const struct machine *m, unsigned p)
                    tl_decimal_json (layout->entries[i].vdev),
                    tl_decimal_json (layout->entries[i].leaf)));
   return json_pack ("{s:o, s:o, s:o, s:o}", "disks",
-                    disks_json (&m->pools[p].is), "txg",
+                    disks_json (&a->pools[p].is), "txg",
                     tl_decimal_json (layout->txg), "vdevs",
                     tl_decimal_json (layout->vdevs), "entries", entries);
 }
 
 static void
-take_disks (struct machine *m, unsigned p, json_t *list)
+take_disks (struct agent *a, unsigned p, json_t *list)
 {
   json_t *entry, *guid;
   size_t i;
 
-  m->pool_facts[p].n_leaves = m->pools[p].is.n = 0;
+  a->pool_facts[p].n_leaves = a->pools[p].is.n = 0;
   json_array_foreach (list, i, entry) {
     const char *path, *whole, *twin;
     int vdev, child, needed, found, too_small, distributed, offline, log;
@@ -61,7 +59,7 @@ take_disks (struct machine *m, unsigned p, json_t *list)
     snprintf (disk.path, sizeof disk.path, "%s", path);
     snprintf (disk.whole, sizeof disk.whole, "%s", whole);
     snprintf (disk.twin, sizeof disk.twin, "%s", twin);
-    pool_add_disk (m, p, &disk,
+    pool_add_disk (a, p, &disk,
                    &(struct tl_leaf){.vdev = (uint32_t)vdev,
                                      .child = (uint32_t)child,
                                      .needed = (uint32_t)needed,
@@ -74,13 +72,13 @@ take_disks (struct machine *m, unsigned p, json_t *list)
 }
 
 void
-survey_take_disks (struct machine *m, unsigned p, json_t *scan)
+survey_take_disks (struct agent *a, unsigned p, json_t *scan)
 {
-  struct tl_layout *layout = &m->pool_facts[p].layout;
+  struct tl_layout *layout = &a->pool_facts[p].layout;
   const json_t *entry;
   size_t i;
 
-  take_disks (m, p, json_object_get (scan, "disks"));
+  take_disks (a, p, json_object_get (scan, "disks"));
   layout->txg = report_number_of (json_object_get (scan, "txg"));
   layout->vdevs = report_number_of (json_object_get (scan, "vdevs"));
   layout->n = 0;

@@ -1,29 +1,40 @@
-/* The watcher of twinlog-pools --follow.  It never waits for zpool: workers and
- * the survey are processes of their own.
+/* The watcher of twinlog-pools --follow.  It never waits for zpool: whatever
+ * may wait for a pool is a job.
  */
 #ifndef TWINLOG_AGENT_WATCHER_H
 #define TWINLOG_AGENT_WATCHER_H
 
 #include "agent/logs.h"
-#include "machine/inspect/require.h"
-#include "probes/probes.h"
 #include "agent/proof.h"
-#include "serve/health.h"
-
-#include "state/mark.h"
+#include "agent/require_send.h"
 
 /* Milliseconds. */
 #define KEYS_ALERT 1000 /* between two looks at the disks around a takeover */
 #define RETRY_FIRST 1000
 
-/* The inspections of inspect.h. */
+/* A job gets a copy of the watcher, and returns JSON.  One that is overdue may
+ * still take effect, so it counts as running until it has ended.
+ */
+struct job_kind {
+  const char *name;
+  job_function *function;
+  int64_t limit;
+  bool outwaits; /* see machine_start_job */
+};
+
+struct work {
+  const struct job_kind *kind;
+  struct job job;
+  int64_t began;
+  bool overdue;
+};
+
 struct inspector {
-  pid_t child;
-  int fd;
-  int64_t child_began, due_at;
-  bool overtaken; /* the circumstances have changed since the child began */
+  struct work work;
+  int64_t due_at;
+  bool overtaken; /* the circumstances have changed since the job began */
   bool requested; /* by twinlog check, on either machine */
-  bool child_requested;
+  bool job_requested;
   int64_t requests, peer_requests;
   uint64_t circumstances, symptoms;
 
@@ -40,8 +51,8 @@ struct inspector {
 /* The changes of logs.h. */
 struct changer {
   struct tl_write_through rules;
-  pid_t child;
-  struct logs_news *news; /* shared with the child */
+  struct work work;
+  struct logs_news *news; /* shared with the job */
   uint64_t request, peer_request;
   bool unrestored;          /* a log may wait for W7 */
   bool surveyed;            /* the last survey could tell whether one does */
@@ -62,22 +73,20 @@ struct holder {
 
 /* The passes of replay.c. */
 struct replayer {
-  pid_t child;
-  int fd;
+  struct work work;
   uint64_t pools; /* the sum of their GUIDs */
-  bool outdated;  /* they have changed since the child began */
+  bool outdated;  /* they have changed since the job began */
   json_t *left;   /* by the last pass; NULL: there was none */
   int64_t due_at;
 };
 
-/* Times are those of clock_milliseconds; 0: never, or not now. */
+/* Times are those of machine_now; 0: never, or not now. */
 struct watcher {
-  struct machine *m;
+  struct agent *a;
   int64_t now;
 
-  pid_t worker;
+  struct work worker;
   enum tl_goal worker_goal;
-  int worker_fd;
   bool node_changed; /* since the worker started */
   struct tl_turn turn;
   bool incomplete; /* the last worker has left something for an operator */
@@ -88,13 +97,12 @@ struct watcher {
   int64_t retry_at, retry_pause;
   int64_t primary_lost_at;
 
-  pid_t surveyor;
-  int survey_fd;
+  struct work surveyor;
   bool surveyed; /* at least once */
   bool scan_wanted;
   bool luns_wanted;  /* look for new LUNs, if a disk is missing */
   bool survey_stale; /* an attempt ran beside it */
-  int64_t survey_at, survey_began, scan_began, scanned_at;
+  int64_t survey_at, scan_began, scanned_at;
   uint64_t surroundings; /* changes when a pool or a user of the log comes */
   struct tl_listing listing;
   uint64_t mark_digest; /* of the pools that were last taken from a mark */
@@ -123,8 +131,22 @@ struct watcher {
   struct replayer replayer;
   int64_t resize_until; /* the request of a resize ends */
   struct prover prover;
-  struct prober probes;
 };
+
+/* ---- work.c ---- */
+
+/* False, after a message, if there is no process for it. */
+bool work_start (struct watcher *w, struct work *work,
+                 const struct job_kind *kind);
+
+/* True once for each job.  *RESULT is the caller's, and NULL after a failure.
+ */
+bool work_has_ended (struct watcher *w, struct work *work, json_t **result);
+
+/* ---- requests.c ---- */
+
+/* Read the requests of commands, and number those for an inspection. */
+void requests_look (struct watcher *w);
 
 /* ---- look.c ---- */
 
@@ -196,7 +218,7 @@ void start_worker (struct watcher *w, enum tl_goal goal);
 void reap_worker (struct watcher *w);
 
 /* What a worker does; its exit status. */
-int run_worker (struct machine *m, enum tl_goal goal);
+int run_worker (struct agent *a, enum tl_goal goal);
 
 /* ---- survey.c ---- */
 
@@ -205,8 +227,8 @@ void survey_turn (struct watcher *w);
 
 /* ---- imports.c ---- */
 
-/* From the LISTING of pools_add_imported, whose pools are marked LISTED. */
-void imports_of_listing (struct machine *m, const struct listing *listing,
+/* The volume's pools in LISTING are marked LISTED. */
+void imports_of_listing (struct agent *a, const struct listing *listing,
                          struct tl_imports *imports);
 json_t *imports_json (const struct tl_imports *imports);
 void imports_of_json (const json_t *object, struct tl_imports *imports);
@@ -214,13 +236,16 @@ void imports_of_json (const json_t *object, struct tl_imports *imports);
 /* ---- survey_disks.c: the scan of pool P, from the survey to the watcher ----
  */
 
-json_t *survey_disks_json (const struct machine *m, unsigned p);
-void survey_take_disks (struct machine *m, unsigned p, json_t *scan);
+json_t *survey_disks_json (const struct agent *a, unsigned p);
+void survey_take_disks (struct agent *a, unsigned p, json_t *scan);
 
 /* ---- inspector.c ---- */
 
 /* Start an inspection if one is due, and take its result if one has ended. */
 void inspector_turn (struct watcher *w);
+
+/* Does the serving machine use a disk that the last scan has not found? */
+bool inspector_lacks_disk (const struct watcher *w);
 
 /* Add the machine's findings to its REPORT. */
 void inspector_report (const struct watcher *w, json_t *report);
@@ -243,20 +268,17 @@ void look_at_txgs (struct watcher *w);
 void report_read (struct watcher *w);
 
 /* A machine that knows no pool learns them from any peer. */
-void report_borrow_pools (struct machine *m);
+void report_borrow_pools (struct agent *a);
 
 /* Tell the node, and through it the peer machine, what comes NEXT. */
 void report_send (struct watcher *w, struct tl_decision next);
 
-/* The inverse of tl_decimal_json; 0 if TEXT is no string. */
-uint64_t report_number_of (const json_t *text);
-
 /* A pool's GUID, name, layout and spares; and the reverse: its index, or -1. */
-json_t *report_pool (const struct machine *m, unsigned p);
-int report_take_pool (struct machine *m, const json_t *entry);
+json_t *report_pool (const struct agent *a, unsigned p);
+int report_take_pool (struct agent *a, const json_t *entry);
 
 /* Forget the pools that are not in LIST, unless they are on this machine. */
-void report_keep_pools (struct machine *m, const json_t *list);
+void report_keep_pools (struct agent *a, const json_t *list);
 
 /* ---- resize.c ---- */
 

@@ -1,101 +1,92 @@
-/* The watcher's attempts, each in a process of its own. */
+/* The watcher's attempts, each in a job. */
 #include "agent/watcher.h"
-#include "lib/task.h"
 
-#include <signal.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
-#define RETRY_MOST 30000 /* milliseconds */
+/* Milliseconds. */
+#define RETRY_MOST 30000
+#define ATTEMPT_LIMIT 900000
 
 int
-run_worker (struct machine *m, enum tl_goal goal)
+run_worker (struct agent *a, enum tl_goal goal)
 {
-  if (goal_begin (m) != TL_DONE)
+  if (goal_begin (a) != TL_DONE)
     return TL_FAILED;
   if (goal == TL_GOAL_FOLLOW)
-    return goal_serve (m);
-  return goal_give (m, goal);
+    return goal_serve (a);
+  return goal_give (a, goal);
 }
 
 /* The worker tells the watcher of the pools that the log names, and of its
  * obstacle. */
-static void
-write_served (const struct watcher *w)
+static json_t *
+work (void *state)
 {
+  struct watcher *w = state;
+  int status = run_worker (w->a, w->worker_goal);
   json_t *list = json_array ();
 
-  for (unsigned p = 0; p < w->m->facts.n_pools; p++) {
-    json_t *entry = report_pool (w->m, p);
+  for (unsigned p = 0; p < w->a->facts.n_pools; p++) {
+    json_t *entry = report_pool (w->a, p);
 
     json_object_set_new (entry, "usable",
-                         json_boolean (w->m->pool_facts[p].usable));
+                         json_boolean (w->a->pool_facts[p].usable));
     json_array_append_new (list, entry);
   }
-  list = json_pack ("[o, i, b]", list, (int)w->m->obstacle, w->m->share_failed);
-  json_dumpfd (list, w->worker_fd, 0);
-  json_decref (list);
+  return json_pack ("[o, i, b, i]", list, (int)w->a->obstacle,
+                    w->a->share_failed, status);
 }
 
-static void
-read_served (struct watcher *w)
+/* The exit status of the attempt. */
+static int
+read_served (struct watcher *w, const json_t *list)
 {
-  json_t *list, *entry;
+  json_t *entry;
   size_t i;
 
-  list = task_result (w->worker_fd);
   w->obstacle = (enum tl_reason)json_integer_value (json_array_get (list, 1));
   w->turn.start_failed = json_is_true (json_array_get (list, 2));
   json_array_foreach (json_array_get (list, 0), i, entry) {
-    int p = report_take_pool (w->m, entry);
+    int p = report_take_pool (w->a, entry);
 
     if (p != -1 && json_is_true (json_object_get (entry, "usable")))
-      w->m->pools[p].served = w->m->pools[p].listed =
-          w->m->pool_facts[p].identified = true;
+      w->a->pools[p].served = w->a->pools[p].listed =
+          w->a->pool_facts[p].identified = true;
   }
   if (list && w->worker_goal == TL_GOAL_FOLLOW)
-    report_keep_pools (w->m, json_array_get (list, 0));
-  json_decref (list);
+    report_keep_pools (w->a, json_array_get (list, 0));
+  return list ? (int)json_integer_value (json_array_get (list, 3)) : TL_FAILED;
 }
 
 void
 start_worker (struct watcher *w, enum tl_goal goal)
 {
-  struct machine *m = w->m;
+  static const struct job_kind kind = {"the attempt", work, ATTEMPT_LIMIT,
+                                       false};
+  struct agent *a = w->a;
   bool recent = w->now < w->scanned_at + PATIENCE &&
-                m->facts.fence == TL_FENCE_RESERVATION;
-  int status;
+                a->facts.fence == TL_FENCE_RESERVATION;
 
   w->worker_goal = goal;
   w->withdrawn = w->node_changed = false;
   w->survey_stale = true;
-  w->retry_at = 0;
-  w->worker = task_fork (&w->worker_fd, SIGTERM);
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    m->pools[p].fresh = m->pools[p].fresh && recent && w->worker == 0;
-  if (w->worker == 0) {
-    m->beside_survey = w->surveyor != 0;
-    status = run_worker (m, goal);
-    write_served (w);
-    _exit (status);
-  }
-  if (w->worker == -1) {
-    inform ("cannot start a process: %m");
-    w->worker = 0;
-    w->retry_at = w->now + RETRY_FIRST;
-  }
+  a->beside_survey = w->surveyor.job.id != 0;
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    a->pools[p].fresh = a->pools[p].fresh && recent;
+  w->retry_at = work_start (w, &w->worker, &kind) ? 0 : w->now + RETRY_FIRST;
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    a->pools[p].fresh = false; /* a scan serves one attempt */
 }
 
 /* Without takeover= only a change of the node makes another attempt useful. */
 void
 reap_worker (struct watcher *w)
 {
+  json_t *result;
   int status;
 
-  if (!w->worker || waitpid (w->worker, &status, WNOHANG) <= 0)
+  if (!work_has_ended (w, &w->worker, &result))
     return;
-  w->worker = 0;
-  read_served (w);
+  status = read_served (w, result);
+  json_decref (result);
   w->survey_at = w->keys_at = 0;
   if (w->worker_goal != TL_GOAL_FOLLOW) {
     if (w->turn.unserved || !w->turn.tried) /* the role may have stayed here */
@@ -103,10 +94,10 @@ reap_worker (struct watcher *w)
     return;
   }
   w->turn.tried = w->turn.primary;
-  w->incomplete = WIFEXITED (status) && WEXITSTATUS (status) == PARTLY;
+  w->incomplete = status == PARTLY;
   w->turn.unserved = status != 0 && !w->incomplete;
   if (!w->turn.unserved ||
-      (w->m->facts.fence == TL_FENCE_OFF && !w->node_changed))
+      (w->a->facts.fence == TL_FENCE_OFF && !w->node_changed))
     return;
   w->scan_wanted = w->luns_wanted = true;
   w->retry_at = w->now + w->retry_pause;

@@ -1,50 +1,24 @@
 /* Write-through in the watcher: rules W1 and W7 of twinlog-takeover(7). */
 #include "agent/watcher.h"
-#include "lib/task.h"
-#include "lib/facts.h"
 
-#include "control/status_json.h"
-
-#include <signal.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
-uint64_t
-write_through_request (const char *volume)
-{
-  struct stat st;
-
-  if (stat (host_path (WRITE_THROUGH_REQUEST, volume), &st) == -1)
-    return 0;
-  return (uint64_t)st.st_mtim.tv_sec * 1000000000 +
-         (uint64_t)st.st_mtim.tv_nsec;
-}
 
 static uint64_t
-peer_request (const struct machine *m)
+peer_request (const struct agent *a)
 {
   return report_number_of (json_object_get (
-      json_object_get (node_peer_report (m), "write-through"), "request"));
+      json_object_get (node_peer_report (a), "write-through"), "request"));
 }
 
 void
-write_through_facts (const struct machine *m, struct tl_write_through *through)
+write_through_facts (const struct agent *a, struct tl_write_through *through)
 {
-  const json_t *parameters = json_object_get (m->status, "parameters");
-  const json_t *spool = json_object_get (m->status, "spool");
-
-  for (enum tl_write_through_mode mode = 0; mode <= TL_WRITE_THROUGH_OFF;
-       mode++)
-    if (status_says (parameters, "write-through", tl_write_through_word (mode)))
-      through->mode = mode;
-  through->earlier_node = !json_object_get (m->status, "mark");
-  through->spool_protects = status_says (spool, "state", "follows") &&
-                            !status_is_true (spool, "ram-only");
-  through->requested = write_through_request (m->options.volume) != 0;
-  through->peer_requested = peer_request (m) != 0;
+  if (a->node.answers)
+    through->mode = a->node.mode;
+  through->earlier_node = !a->node.knows_marks;
+  through->spool_protects = a->node.spool_protects;
+  through->requested = machine_write_through_request () != 0;
+  through->peer_requested = peer_request (a) != 0;
 }
 
 static bool
@@ -59,9 +33,9 @@ ended (struct watcher *w, enum tl_obstacle obstacle)
 {
   struct changer *c = &w->changer;
   bool restores = c->rules.running == TL_LOGS_RESTORE;
-  const char *text = logs_obstacle_text (obstacle, c->news);
+  char text[LOGS_TEXT];
 
-  c->child = 0;
+  logs_obstacle_text (obstacle, c->news, text);
   c->unrestored = (c->unrestored || c->news->changes) &&
                   !(restores && obstacle == TL_OBSTACLE_NONE);
   if (c->news->changes && obstacle == TL_OBSTACLE_NONE)
@@ -79,33 +53,25 @@ ended (struct watcher *w, enum tl_obstacle obstacle)
   w->report_at = 0;
 }
 
-static void
-start (struct watcher *w, enum tl_logs_goal goal)
+static json_t *
+change (void *state)
 {
-  struct changer *c = &w->changer;
-  int fd;
+  struct watcher *w = state;
+  const struct changer *c = &w->changer;
+  struct change change = {
+      .a = w->a,
+      .news = c->news,
+      .yields = true,
+      .facts = {.goal = c->rules.running, .repeats = c->rules.repeats}};
 
-  c->child = task_fork (&fd, SIGKILL);
-  if (c->child == 0) {
-    /* Or each change would leave a zpool that hangs. */
-    w->m->options.timeout = 0;
-    _exit ((int)logs_change (&(struct change){
-        .m = w->m,
-        .news = c->news,
-        .yields = true,
-        .facts = {.goal = goal, .repeats = c->rules.repeats}}));
-  }
-  if (c->child == -1)
-    ended (w, TL_OBSTACLE_BUSY);
-  else
-    close (fd);
+  return json_pack ("[i]", (int)logs_change (&change));
 }
 
 static enum tl_obstacle
 obstacle_of (const struct watcher *w)
 {
   const struct tl_write_through *rules = &w->changer.rules;
-  const struct tl_node_facts *node = &w->m->facts.node;
+  const struct tl_node_facts *node = &w->a->facts.node;
 
   if (w->turn.primary && node->mark.kind == TL_MARK_DRAINED && !node->drained)
     return TL_OBSTACLE_NODE; /* its own status says why */
@@ -120,7 +86,7 @@ state_of (const struct watcher *w)
 {
   const struct changer *c = &w->changer;
 
-  if (w->m->facts.node.drained)
+  if (w->a->facts.node.drained)
     return "on";
   if (c->rules.cause != TL_CAUSE_NONE)
     return is_lasting (obstacle_of (w)) ? "refused" : "starting";
@@ -132,17 +98,18 @@ state_of (const struct watcher *w)
 enum tl_fact
 write_through_survey (const struct watcher *w, const struct listing *listing)
 {
-  if (w->m->facts.fence == TL_FENCE_OFF || w->changer.unrestored)
+  if (w->a->facts.fence == TL_FENCE_OFF || w->changer.unrestored)
     return TL_NO;
-  for (unsigned p = 0; p < w->m->facts.n_pools; p++) {
-    struct log_count count = pool_count_logs (w->m, p, listing);
+  for (unsigned p = 0; p < w->a->facts.n_pools; p++) {
+    struct log_count count =
+        listing_count_logs (listing, w->a->pools[p].is.name);
 
     if (count.open + count.offline < count.all)
       return TL_YES;
   }
   for (unsigned i = 0; i < listing->n; i++)
     if (listing->leaves[i].class == VDEV_LOG && listing->leaves[i].offline)
-      return logs_are_noted (w->m);
+      return logs_are_noted (w->a);
   return TL_NO;
 }
 
@@ -163,8 +130,7 @@ static void
 look_at_requests (struct watcher *w)
 {
   struct changer *c = &w->changer;
-  uint64_t own = write_through_request (w->m->options.volume),
-           peer = peer_request (w->m);
+  uint64_t own = machine_write_through_request (), peer = peer_request (w->a);
 
   if (own == 0)
     own = resize_is_requested (w);
@@ -180,33 +146,33 @@ look_at_requests (struct watcher *w)
 void
 write_through_turn (struct watcher *w, bool idle)
 {
+  static const struct job_kind kind = {"the change of the logs", change,
+                                       LOGS_LIMIT, true};
   struct changer *c = &w->changer;
-  struct tl_takeover facts = w->m->facts;
+  struct tl_takeover facts = w->a->facts;
   enum tl_cause cause = c->rules.cause;
   enum tl_logs_goal goal;
-  int status;
+  json_t *result;
 
-  if (!c->news) {
-    void *shared = mmap (NULL, sizeof *c->news, PROT_READ | PROT_WRITE,
-                         MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-
-    c->news = allocated (shared == MAP_FAILED ? NULL : shared);
-  }
+  if (!c->news)
+    c->news = machine_shared_memory (sizeof *c->news);
   c->unrestored = w->turn.primary && (c->unrestored || c->news->changes ||
                                       facts.node.mark.kind != TL_MARK_NONE);
-  if (c->child && waitpid (c->child, &status, WNOHANG) > 0)
-    ended (w, WIFEXITED (status) && WEXITSTATUS (status) < TL_OBSTACLES
-                  ? (enum tl_obstacle)WEXITSTATUS (status)
-                  : TL_OBSTACLE_BUSY);
-  write_through_facts (w->m, &c->rules);
+  if (work_has_ended (w, &c->work, &result)) {
+    ended (w, result ? (enum tl_obstacle)json_integer_value (
+                           json_array_get (result, 0))
+                     : TL_OBSTACLE_BUSY);
+    json_decref (result);
+  }
+  write_through_facts (w->a, &c->rules);
   look_at_requests (w);
   facts.busy = facts.busy || !idle;
   goal = tl_write_through_watch (&c->rules, &facts, (uint64_t)w->now * 1000);
   if (c->rules.cause != TL_CAUSE_NONE && cause == TL_CAUSE_NONE &&
       !facts.node.drained)
     inform ("changing to write-through: %s", tl_cause_text (c->rules.cause));
-  if (goal != TL_LOGS_KEEP)
-    start (w, goal);
+  if (goal != TL_LOGS_KEEP && !work_start (w, &c->work, &kind))
+    ended (w, TL_OBSTACLE_BUSY);
   if (c->state != state_of (w)) {
     c->state = state_of (w);
     c->state_since = w->now;
@@ -219,10 +185,10 @@ write_through_report (const struct watcher *w, json_t *report)
 {
   const struct changer *c = &w->changer;
   enum tl_obstacle obstacle = obstacle_of (w);
-  const struct logs_news news = *c->news; /* the child may be writing */
+  const struct logs_news news = *c->news; /* the job may be writing */
   const char *text = news.doing;
 
-  if (w->m->facts.fence == TL_FENCE_OFF)
+  if (w->a->facts.fence == TL_FENCE_OFF)
     return;
   if (obstacle != TL_OBSTACLE_NONE && (is_lasting (obstacle) || !text[0]))
     text = obstacle == c->rules.obstacle ? c->obstacle

@@ -1,23 +1,12 @@
 #include "facts.h"
 #include "lib/status.h"
+#include "lib/volume.h"
 
 #include "state/mark.h"
 
 #include "control/report_json.h"
 
 #include <string.h>
-
-bool
-status_is_true (const json_t *object, const char *key)
-{
-  return json_is_true (json_object_get (object, key));
-}
-
-bool
-status_says (const json_t *object, const char *key, const char *word)
-{
-  return strcmp (command_word (object, key), word) == 0;
-}
 
 enum tl_fence
 fence_of_status (const json_t *node)
@@ -113,4 +102,22 @@ version_of_status (const json_t *node, bool peer)
   if (!version && !peer)
     return TL_VERSION_UNSENT;
   return json_string_value (version) ?: "unknown";
+}
+
+int
+node_ask (const char *volume, const char *control, json_t **node,
+          struct tl_node_facts *facts, char error[1024])
+{
+  int status = status_ask (control, volume, NULL, CONTROL_ASK_TIMEOUT, node,
+                           error, 1024);
+
+  if (status == TL_DONE)
+    facts_of_status (*node, facts);
+  else
+    *facts = (struct tl_node_facts){
+        .presence = status == TL_UNREACHABLE &&
+                            volume_listener (control, NULL) == LISTENER_NO
+                        ? TL_NODE_ABSENT
+                        : TL_NODE_SILENT};
+  return status;
 }

@@ -4,6 +4,7 @@
 #define TWINLOG_LIB_FACTS_H
 
 #include "core/takeover/takeover.h"
+#include "lib/fields.h"
 
 #include <jansson.h>
 
@@ -15,8 +16,8 @@ enum tl_fence fence_of_status (const json_t *node);
 /* The version of the node or of its PEER, or "unknown". */
 const char *version_of_status (const json_t *node, bool peer);
 
-/* Is the member KEY of OBJECT true; is it the text WORD? */
-bool status_is_true (const json_t *object, const char *key);
-bool status_says (const json_t *object, const char *key, const char *word);
+/* Ask the node at CONTROL.  An exit status; *NODE is the caller's. */
+int node_ask (const char *volume, const char *control, json_t **node,
+              struct tl_node_facts *facts, char error[1024]);
 
 #endif

@@ -139,3 +139,9 @@ host_at_work (pid_t session)
   globfree (&threads);
   return found;
 }
+
+bool
+host_has_systemd (void)
+{
+  return access (host_path ("/run/systemd/system"), F_OK) == 0;
+}

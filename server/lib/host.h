@@ -28,6 +28,7 @@ bool host_line (const char *path, char *line, size_t size);
 bool host_find_program (const char *name, const char *more,
                         char file[PATH_MAX]);
 bool host_has_program (const char *name);
+bool host_has_systemd (void);
 
 /* Continue as USER with its groups, or with GROUP if it has no name.  User 0
  * changes nothing.  False with errno.

@@ -2,7 +2,8 @@
 #include "control.h"
 #include "facts.h"
 #include "lib/record.h"
-#include "agent/agent.h"
+#include "lib/allocate.h"
+#include "lib/host.h"
 
 #include "control/status_json.h"
 #include "file/file.h"
@@ -332,4 +333,26 @@ in_force_user (const struct tl_node_config *config, struct ucred *who,
         config->control);
   take_last_user (config, who);
   return true;
+}
+
+struct run
+in_force_ask_arbiter (const struct tl_node_config *config,
+                      const struct ucred *who, const char *verb,
+                      const char *option, int64_t limit)
+{
+  char script[IN_FORCE_VALUE + 16], node[128];
+  struct run run = {.argv = (const char *[]){"sh", "-c", script, "sh", verb,
+                                             config->volume, option, NULL},
+                    .limit = limit,
+                    .stderr_apart = true,
+                    .user = who->uid,
+                    .group = who->gid,
+                    .env = node};
+
+  snprintf (script, sizeof script, "exec %s \"$@\"", config->arbiter);
+  snprintf (node, sizeof node, "TWINLOG_NODE=%s", config->node);
+  run_one (&run);
+  run.argv = NULL;
+  run.env = NULL;
+  return run;
 }

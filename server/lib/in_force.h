@@ -7,6 +7,7 @@
 #ifndef TWINLOG_LIB_IN_FORCE_H
 #define TWINLOG_LIB_IN_FORCE_H
 
+#include "lib/run.h"
 #include "lib/volume.h"
 
 #include <jansson.h>
@@ -63,5 +64,10 @@ bool in_force_node_user (const char *control, struct ucred *who);
  */
 bool in_force_user (const struct tl_node_config *config, struct ucred *who,
                     char error[1024]);
+
+/* Run the arbiter's command as WHO.  The caller clears the result. */
+struct run in_force_ask_arbiter (const struct tl_node_config *config,
+                                 const struct ucred *who, const char *verb,
+                                 const char *option, int64_t limit);
 
 #endif

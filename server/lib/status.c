@@ -302,11 +302,3 @@ status_sender (const char *control, struct ucred *who)
   memcpy (who, CMSG_DATA (header), sizeof *who);
   return true;
 }
-
-const char *
-command_word (const json_t *node, const char *key)
-{
-  const char *text = json_string_value (json_object_get (node, key));
-
-  return text ? text : "?";
-}

@@ -4,7 +4,8 @@
 #ifndef TWINLOG_LIB_STATUS_H
 #define TWINLOG_LIB_STATUS_H
 
-#include <jansson.h>
+#include "lib/fields.h"
+
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -48,8 +49,5 @@ json_t *status_of (const char *control, const char *volume, const char *option);
 
 /* The kernel says WHO has sent the status; see SO_PASSCRED in unix(7). */
 bool status_sender (const char *control, struct ucred *who);
-
-/* The text of NODE at KEY, "?" where there is none. */
-const char *command_word (const json_t *node, const char *key);
 
 #endif

@@ -1,6 +1,5 @@
-#include "machine/datasets.h"
-
-#include <string.h>
+/* The ZFS commands of core/takeover/replay.h. */
+#include "machine/here.h"
 
 /* Its value is the dataset's GUID, since children inherit a property. */
 #define STALE "twinlog:stale-log"
@@ -24,28 +23,20 @@ enum {
   FIELDS
 };
 
-static bool
-is (const char *field, const char *word)
-{
-  return strcmp (field, word) == 0;
-}
-
 bool
-datasets_list (const struct machine *m, unsigned p, struct datasets *all)
+machine_datasets (const char *pool, struct datasets *all)
 {
   static const char columns[] = "type,mounted,readonly,keystatus,volmode,sync,"
                                 "receive_resume_token,guid," STALE ",name";
+  struct run run = patient (WORDS ("zfs", "list", "-H", "-r", "-t",
+                                   "filesystem,volume", "-o", columns, pool));
   char *field[FIELDS];
 
-  *all =
-      (struct datasets){.run = {.argv = WORDS ("zfs", "list", "-H", "-r", "-t",
-                                               "filesystem,volume", "-o",
-                                               columns, m->pools[p].is.name),
-                                .limit = m->options.timeout,
-                                .patient = true,
-                                .stderr_apart = true}};
-  run_one (&all->run);
-  for (char *rest = all->run.output; zfs_next_row (&rest, field, FIELDS);) {
+  run.stderr_apart = true;
+  run_one (&run);
+  *all = (struct datasets){.text = allocated (strdup (run.output))};
+  run_clear (&run);
+  for (char *rest = all->text; zfs_next_row (&rest, field, FIELDS);) {
     bool zvol = is (field[TYPE], "volume");
 
     if (!zvol && !is (field[TYPE], "filesystem"))
@@ -62,38 +53,27 @@ datasets_list (const struct machine *m, unsigned p, struct datasets *all)
                           .receiving = !is (field[TOKEN], "-"),
                           .stale = is (field[NOTE], field[GUID])}};
   }
-  return all->run.status == 0;
-}
-
-void
-datasets_clear (struct datasets *all)
-{
-  free (all->at);
-  run_clear (&all->run);
-}
-
-static bool
-execute (struct machine *m, const char *const *argv, int lock)
-{
-  struct run run = {.argv = argv,
-                    .limit = m->options.timeout,
-                    .patient = true,
-                    .keep_fd = lock};
-
-  if (run_one (&run) != 0)
-    fail (m, TL_FAILED, "%.*s", (int)strcspn (run.output, "\n"),
-          run.output[0] ? run.output : "the command fails or hangs");
-  run_clear (&run);
   return run.status == 0;
 }
 
-/* As a slave, the namespace keeps no mount that the machine removes. */
-static bool
-in_private (struct machine *m, const struct dataset *dataset,
-            const char *script, int lock)
+static struct outcome
+execute (const char *const *argv, int lock)
 {
-  return execute (m,
-                  WORDS ("unshare", "--mount", "--propagation", "slave", "sh",
+  struct run run = patient (argv);
+
+  run.keep_fd = lock;
+  if (run_one (&run) != 0 && !run.output[0])
+    return (struct outcome){outcome_of (&run).status,
+                            "the command fails or hangs"};
+  run.output[strcspn (run.output, "\n")] = '\0';
+  return outcome_of (&run);
+}
+
+/* As a slave, the namespace keeps no mount that the machine removes. */
+static struct outcome
+in_private (const struct dataset *dataset, const char *script, int lock)
+{
+  return execute (WORDS ("unshare", "--mount", "--propagation", "slave", "sh",
                          "-c", script, "sh", dataset->name),
                   lock);
 }
@@ -102,10 +82,10 @@ in_private (struct machine *m, const struct dataset *dataset,
  * have the same mode (zpl_mount_impl).  So this has the mode of zfs mount,
  * which may run meanwhile; the other mode joins the mount of a container.
  */
-bool
-dataset_replay (struct machine *m, const struct dataset *dataset, int lock)
+static struct outcome
+replay (const struct dataset *dataset, int lock)
 {
-  return in_private (m, dataset,
+  return in_private (dataset,
                      dataset->facts.readonly ? MOUNT "ro || " MOUNT "rw"
                                              : MOUNT "rw || " MOUNT "ro",
                      lock);
@@ -114,28 +94,34 @@ dataset_replay (struct machine *m, const struct dataset *dataset, int lock)
 /* zil_destroy clears a header only if that has a log block.  The read-only
  * mount fails if another mount has kept the file system open.
  */
-bool
-dataset_reset (struct machine *m, const struct dataset *dataset, int lock)
+static struct outcome
+reset (const struct dataset *dataset, int lock)
 {
-  return in_private (m, dataset,
-                     MOUNT "rw && touch -c -r /tmp /tmp && sync /tmp", lock) &&
-         in_private (m, dataset, MOUNT "ro", lock) &&
-         (!dataset->facts.stale ||
-          execute (m, WORDS ("zfs", "inherit", STALE, dataset->name), lock));
+  struct outcome end = in_private (
+      dataset, MOUNT "rw && touch -c -r /tmp /tmp && sync /tmp", lock);
+
+  if (end.status == 0)
+    end = in_private (dataset, MOUNT "ro", lock);
+  if (end.status == 0 && dataset->facts.stale)
+    end = execute (WORDS ("zfs", "inherit", STALE, dataset->name), lock);
+  return end;
 }
 
-bool
-dataset_note_stale (struct machine *m, const struct dataset *dataset)
+struct outcome
+machine_change_dataset (enum dataset_verb verb, const struct dataset *dataset,
+                        int lock)
 {
   char note[sizeof STALE + 24];
 
+  if (verb != DATASET_NOTE_STALE)
+    return (verb == DATASET_RESET ? reset : replay) (dataset, lock);
   snprintf (note, sizeof note, STALE "=%s", dataset->guid);
-  return execute (m, WORDS ("zfs", "set", note, dataset->name), -1);
+  return execute (WORDS ("zfs", "set", note, dataset->name), lock);
 }
 
 /* See zil_claim.  A development version ends in .99. */
 bool
-zfs_keeps_headers (void)
+machine_keeps_headers (void)
 {
   char version[64];
 

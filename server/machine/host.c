@@ -1,28 +1,71 @@
-/* The machine itself: its kernel's files, its locks, and its reset. */
-#include "agent/agent.h"
-#include "lib/clock.h"
+/* The machine itself: its clocks, its service manager, and its power. */
+#include "machine/here.h"
+#include "attach/device.h"
+#include "node/manager.h"
 
-#include "file/file.h"
-
-#include <errno.h>
-#include <fcntl.h>
-#include <glob.h>
 #include <poll.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/file.h>
+#include <sys/random.h>
 #include <sys/reboot.h>
-#include <sys/stat.h>
-#include <unistd.h>
+#include <time.h>
 
-bool
-host_has_systemd (void)
+#define CLOSING 200 /* milliseconds for the connections of a killed node */
+
+struct here here;
+
+void
+machine_open (const struct options *options)
 {
-  return access (host_path ("/run/systemd/system"), F_OK) == 0;
+  char name[DEVICE_NAME_SIZE];
+
+  here.options = *options;
+  device_name_path (options->volume, name);
+  snprintf (here.log_device, sizeof here.log_device, "%s",
+            host_path ("%s", name));
+  journal_begin (options->name, options->volume,
+                 options->program == PROGRAM_POOLS);
 }
 
+int64_t
+machine_now (void)
+{
+  return clock_milliseconds ();
+}
+
+int64_t
+machine_calendar (void)
+{
+  return time (NULL);
+}
+
+uint64_t
+machine_uptime (void)
+{
+  char text[64];
+
+  host_line (host_path ("/proc/uptime"), text, sizeof text);
+  return (uint64_t)(strtod (text, NULL) * TL_SECOND_US);
+}
+
+uint64_t
+machine_random (void)
+{
+  uint64_t id;
+
+  if (getrandom (&id, sizeof id, 0) != sizeof id)
+    id = (uint64_t)clock_milliseconds () << 1;
+  return id | 1;
+}
+
+void
+machine_sleep (int time)
+{
+  poll (NULL, 0, time);
+}
+
+/* ---- systemd ---- */
+
 bool
-host_is_stopping (void)
+machine_is_stopping (void)
 {
   struct run run = {
       .argv = (const char *[]){"systemctl", "is-system-running", NULL},
@@ -35,137 +78,84 @@ host_is_stopping (void)
   return stopping;
 }
 
-/* A command and a unit have different environments, and must meet here. */
+bool
+machine_units_are_ending (void)
+{
+  struct run run = {
+      .argv = (const char *[]){"systemctl", "list-jobs", "--no-legend", NULL},
+      .limit = PATIENCE};
+  char *rest, *line, unit[256], type[16], state[16];
+  bool ending = false;
+
+  run_one (&run);
+  for (rest = run.output; (line = strsep (&rest, "\n"));)
+    if (sscanf (line, "%*s %255s %15s %15s", unit, type, state) == 3 &&
+        strncmp (unit, "twinlog", 7) != 0 && is (type, "stop") &&
+        is (state, "running"))
+      ending = true;
+  run_clear (&run);
+  return ending;
+}
+
+void
+machine_tell_manager (bool ready, const char *text)
+{
+  static char told[512];
+  char line[sizeof told];
+
+  snprintf (line, sizeof line, "%sSTATUS=%s",
+            ready ? TL_MANAGER_READY "\n" : "", text);
+  if (text[0] && strcmp (line, told) != 0 && tl_manager_tell (line))
+    memcpy (told, line, sizeof told);
+}
+
+/* ---- Power ---- */
+
 static void
-lock_path (const char *volume, const char *suffix, char path[PATH_MAX])
+run_briefly (const char *const *argv)
 {
-  snprintf (path, PATH_MAX, "%s",
-            host_path ("/run/twinlog-%s.%s", volume, suffix));
+  if (host_has_systemd ())
+    run_succeeds (1000, argv);
 }
 
-static int
-open_lock (const char *path, int flags)
+/* The line goes to the kernel's log too: the journal may not reach its disk. */
+void
+machine_prepare_reset (const char *reason)
 {
-  return open (path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | flags, 0600);
-}
+  int fd = open (host_path ("/dev/kmsg"), O_WRONLY | O_CLOEXEC);
 
-int
-host_lock (const char *volume, const char *suffix, int64_t wait)
-{
-  int64_t until = clock_milliseconds () + wait;
-  char path[PATH_MAX];
-  int fd;
-
-  if (host_root ()[0])
-    mkdir (host_path ("/run"), 0755);
-  lock_path (volume, suffix, path);
-  fd = open_lock (path, O_CREAT);
-  while (fd != -1 && flock (fd, LOCK_EX | LOCK_NB) == -1) {
-    int error = errno;
-
-    if (error != EWOULDBLOCK || clock_milliseconds () >= until) {
-      close (fd);
-      errno = error;
-      return -1;
-    }
-    poll (NULL, 0, 20);
+  if (fd != -1) {
+    dprintf (fd, "<2>twinlog-pools: resetting this machine: %s\n", reason);
+    close (fd);
   }
-  return fd;
-}
-
-static bool
-is_locked (const char *path)
-{
-  int fd = open_lock (path, 0);
-  bool locked =
-      fd == -1 ? errno != ENOENT : flock (fd, LOCK_SH | LOCK_NB) == -1;
-
-  if (fd != -1)
-    close (fd);
-  return locked;
-}
-
-bool
-host_is_locked (const char *volume, const char *suffix)
-{
-  char path[PATH_MAX];
-
-  lock_path (volume, suffix, path);
-  return is_locked (path);
-}
-
-bool
-host_is_importing (const char *volume)
-{
-  char pattern[PATH_MAX];
-  glob_t locks = {0};
-  bool locked;
-  int status;
-
-  lock_path (volume, "import.*", pattern);
-  status = glob (pattern, GLOB_ERR, NULL, &locks);
-  locked = status != 0 && status != GLOB_NOMATCH;
-  for (size_t i = 0; i < locks.gl_pathc && !locked; i++)
-    locked = is_locked (locks.gl_pathv[i]);
-  globfree (&locks);
-  return locked;
-}
-
-bool
-host_is_requested (const char *volume, const char *suffix)
-{
-  return host_is_locked (volume, suffix) && errno == EWOULDBLOCK;
-}
-
-static bool
-sync_directory (const char *path)
-{
-  char why[TL_WHY];
-  int fd = tl_file_directory (path, why);
-  bool done = fd != -1 && fsync (fd) == 0;
-
-  if (fd != -1)
-    close (fd);
-  return done;
-}
-
-bool
-host_replace (const char *path, const char *text)
-{
-  char fresh[PATH_MAX], why[TL_WHY];
-  bool done;
-  int fd;
-
-  snprintf (fresh, sizeof fresh, "%s.new", path);
-  tl_file_remove (fresh, 0);
-  fd = tl_file_open (fresh, O_WRONLY | O_CREAT | O_EXCL, TL_FILE_OWN, why);
-  if (fd == -1)
-    return false;
-  done = dprintf (fd, "%s\n", text) > 0 && fsync (fd) == 0 &&
-         rename (fresh, path) == 0;
-  close (fd);
-  return done && sync_directory (path);
-}
-
-/* An earlier call may have removed the file, and then failed to sync. */
-bool
-host_remove (const char *path)
-{
-  if (unlink (path) == -1 && errno != ENOENT)
-    return false;
-  return sync_directory (path) || errno == ENOENT;
+  run_briefly (WORDS ("journalctl", "--sync"));
 }
 
 /* Unlike reboot(2), the SysRq key waits for no driver to shut down. */
 void
-host_reset (void)
+machine_reset (void)
 {
-  int fd = open (host_path ("/proc/sysrq-trigger"), O_WRONLY | O_CLOEXEC);
+  int fd;
 
+  /* A closed connection saves each peer the wait for its deadline. */
+  run_briefly (
+      WORDS ("systemctl", "kill", "--signal=KILL", "twinlog@*.service"));
+  machine_sleep (CLOSING);
+  fd = open (host_path ("/proc/sysrq-trigger"), O_WRONLY | O_CLOEXEC);
   if (fd == -1 || write (fd, "b", 1) != 1)
     inform ("cannot write to /proc/sysrq-trigger: %m");
   if (fd != -1)
     close (fd);
   if (!host_root ()[0] && reboot (RB_AUTOBOOT) == -1)
     inform ("cannot reset this machine: %m");
+}
+
+int
+machine_power_off (const char *command, int64_t limit)
+{
+  struct run run = {.argv = WORDS ("sh", "-c", command), .limit = limit};
+
+  run_aloud (&run);
+  run_clear (&run);
+  return run.status;
 }

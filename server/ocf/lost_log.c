@@ -4,7 +4,7 @@
 #include "ocf/resource.h"
 #include "attach/device.h"
 #include "lib/status.h"
-#include "agent/agent.h"
+#include "machine/inspect/inspect.h"
 
 #include <sys/param.h>
 

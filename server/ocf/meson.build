@@ -2,9 +2,7 @@
 ocf_needs = [attach_dep, machine_dep, pacemaker_dep, expat]
 ocf_dep = declare_dependency(dependencies: ocf_needs,
   link_with: static_library('twinlog-ocf', 'fencing.c', 'lost_log.c', 'ocf.c',
-    'resource.c',
-    '../../client/takeover/options.c',  # agent/pools.c calls options_next_pool
-    dependencies: ocf_needs))
+    'resource.c', dependencies: ocf_needs))
 ocf_agents = []
 foreach name, source : {'twinlog': 'volume.c', 'device': 'device.c'}
   ocf_agents += executable(name, source,

@@ -1,5 +1,9 @@
+# Pure, so the agent can link it without the rest.
+health_words_dep = declare_dependency(link_with: static_library(
+  'twinlog-health-words', 'health_words.c', include_directories: inc))
+
 # Other programs also read the services' settings and health.
-services_needs = [lib_dep]
+services_needs = [health_words_dep, lib_dep]
 services_lib = static_library('twinlog-services',
   'check.c',
   'config.c',

@@ -10,6 +10,11 @@
 
 #include "core/takeover/takeover.h"
 
+#include <stdlib.h>
+
+#define SCAN_LIMIT 8000  /* milliseconds for the labels of all disks */
+#define DISK_LIMIT 15000 /* ... for a command to a disk */
+
 #define POOL_NAME_SIZE 256
 #define DISK_PATH_SIZE 512
 #define DISK_WHY 256
@@ -76,7 +81,27 @@ bool scan_log (const char *device, int64_t limit, struct scan *scan,
 void scan_disks (const char *search, bool reread, int64_t limit,
                  struct scan *scan);
 
-void scan_clear (struct scan *scan);
+static inline void
+scan_clear (struct scan *scan)
+{
+  for (unsigned i = 0; i < scan->n; i++) {
+    free (scan->pools[i].disks);
+    free (scan->pools[i].leaves);
+    free (scan->pools[i].layout.entries);
+  }
+  free (scan->pools);
+  free (scan->destroyed);
+  *scan = (struct scan){0};
+}
+
+static inline bool
+scan_has_pool (const struct scan *scan, uint64_t guid)
+{
+  for (unsigned i = 0; i < scan->n; i++)
+    if (scan->pools[i].guid == guid)
+      return true;
+  return false;
+}
 
 /* Can PATH be read? */
 enum tl_fact probe_device (const char *path, int64_t limit);

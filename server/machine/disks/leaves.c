@@ -197,16 +197,3 @@ labels_assemble (const struct sighting *at, unsigned n, struct scan *scan)
   }
   add_auxiliaries (seen, scan);
 }
-
-void
-scan_clear (struct scan *scan)
-{
-  for (unsigned i = 0; i < scan->n; i++) {
-    free (scan->pools[i].disks);
-    free (scan->pools[i].leaves);
-    free (scan->pools[i].layout.entries);
-  }
-  free (scan->pools);
-  free (scan->destroyed);
-  *scan = (struct scan){0};
-}

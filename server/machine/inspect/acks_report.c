@@ -20,7 +20,7 @@
 /* ---- The agent ---- */
 
 static void
-add_finding (const struct machine *m, const json_t *lines, json_t *into)
+add_finding (const struct subject *m, const json_t *lines, json_t *into)
 {
   const char *first = require_text (lines, 0);
   size_t n = json_array_size (lines);
@@ -29,20 +29,20 @@ add_finding (const struct machine *m, const json_t *lines, json_t *into)
     inspect_found (into, TL_FINDING_EARLY_ACK, "%s", first);
   else if (n > 0)
     inspect_found (into, TL_FINDING_EARLY_ACK,
-                   "twinlog check %s names %zu setting%s", m->options.volume, n,
+                   "twinlog check %s names %zu setting%s", m->volume, n,
                    n == 1 ? "" : "s");
 }
 
 void
-acks_inspect (const struct machine *m, bool serves, json_t *into)
+acks_inspect (const struct subject *m, bool serves, json_t *into)
 {
   json_t *pools = json_array (), *lines = json_array (), *some = json_array ();
   size_t used = 0, i;
   bool complete;
   json_t *line;
 
-  for (unsigned p = 0; serves && p < m->facts.n_pools; p++)
-    json_array_append_new (pools, json_string (m->pools[p].is.name));
+  for (unsigned p = 0; serves && p < m->facts->n_pools; p++)
+    json_array_append_new (pools, json_string (m->pools[p]->name));
   complete = acks_find (pools, m->config ? m->config->serve_nfs : NULL,
                         INSPECT_LIMIT, lines);
   add_finding (m, lines, into);

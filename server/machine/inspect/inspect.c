@@ -1,7 +1,6 @@
 #include "machine/inspect/inspect.h"
 #include "lib/control.h"
 #include "lib/facts.h"
-#include "agent/proof.h"
 #include "serve/serve.h"
 
 #include "control/status_json.h"
@@ -11,37 +10,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define DETAIL 400 /* bytes; all findings must fit into one report */
-
-void
-inspect_found (json_t *into, enum tl_finding finding, const char *format, ...)
-{
-  json_t *findings = json_object_get (into, "findings");
-  char detail[DETAIL];
-  va_list list;
-
-  if (json_object_get (findings, tl_finding_word (finding)))
-    return;
-  va_start (list, format);
-  vsnprintf (detail, sizeof detail, format, list);
-  va_end (list);
-  detail[strcspn (detail, "\n")] = '\0';
-  json_object_set_new (findings, tl_finding_word (finding),
-                       tl_json_string (detail));
-}
-
-void
-inspect_withdraw (json_t *into, enum tl_finding finding)
-{
-  json_object_del (json_object_get (into, "findings"),
-                   tl_finding_word (finding));
-}
-
 void
 inspect_offline_warning (json_t *into, const char *what, const char *name,
                          const char *remedy)
 {
-  char line[2 * DETAIL];
+  char line[2 * INSPECT_DETAIL];
 
   snprintf (line, sizeof line,
             "ZFS may refuse write-through, because %s %s; %s %s", name, what,
@@ -145,7 +118,7 @@ inspect_zfs (json_t *into)
 static void
 inspect_room (const struct tl_node_config *config, json_t *into)
 {
-  char why[DETAIL];
+  char why[INSPECT_DETAIL];
 
   if (!config->spool &&
       tl_saved_lacks_room (config, config->size, why, sizeof why))
@@ -199,8 +172,9 @@ inspect_arbiter (const struct tl_node_config *config, const struct ucred *who,
 {
   struct run run =
       config->arbiter_disks
-          ? fence_ask_arbiter (config, who, "status", "--json", INSPECT_LIMIT)
-          : fence_ask_arbiter (config, who, "read", NULL, INSPECT_LIMIT);
+          ? in_force_ask_arbiter (config, who, "status", "--json",
+                                  INSPECT_LIMIT)
+          : in_force_ask_arbiter (config, who, "read", NULL, INSPECT_LIMIT);
   bool usable = run.status == 0;
   bool record = run.output[strspn (run.output, " \t\r\n")];
 
@@ -222,7 +196,7 @@ inspect_arbiter (const struct tl_node_config *config, const struct ucred *who,
 /* ---- The node's file, and the other volumes ---- */
 
 static void
-add_key (char list[DETAIL], const char *key)
+add_key (char list[INSPECT_DETAIL], const char *key)
 {
   size_t used = strlen (list);
 
@@ -232,16 +206,16 @@ add_key (char list[DETAIL], const char *key)
     if (strstr (list, key))
       return;
   }
-  snprintf (list + used, DETAIL - used, "%s%s", used ? ", " : "", key);
+  snprintf (list + used, INSPECT_DETAIL - used, "%s%s", used ? ", " : "", key);
 }
 
 static void
-compare_file (const struct machine *m, json_t *into)
+compare_file (const struct subject *m, json_t *into)
 {
-  const struct tl_node_config *file = &m->parameters.config;
+  const struct tl_node_config *file = m->file;
   const json_t *running = json_object_get (m->status, "parameters");
   json_t *written = tl_parameters_json (file), *value;
-  char list[DETAIL] = "";
+  char list[INSPECT_DETAIL] = "";
   const char *key;
 
   json_object_foreach (written, key, value) {
@@ -261,14 +235,14 @@ compare_file (const struct machine *m, json_t *into)
 }
 
 static void
-inspect_file (const struct machine *m, json_t *into)
+inspect_file (const struct subject *m, json_t *into)
 {
-  if (m->file_usable)
+  if (m->file)
     compare_file (m, into);
   if (!m->config->arbiter)
     inspect_found (into, TL_FINDING_BAD_FILE,
                    "it lacks the arbiter with which the node runs");
-  if (m->facts.fence == TL_FENCE_COMMAND && !m->config->fence_command)
+  if (m->facts->fence == TL_FENCE_COMMAND && !m->config->fence_command)
     inspect_found (into, TL_FINDING_BAD_FILE,
                    "it lacks the takeover=COMMAND with which the node runs");
 }
@@ -286,9 +260,9 @@ would_wait (const json_t *node)
 }
 
 static void
-inspect_volume (struct machine *m, const json_t *node, json_t *into)
+inspect_volume (struct subject *m, const json_t *node, json_t *into)
 {
-  if (m->facts.fence == TL_FENCE_COMMAND && would_wait (node))
+  if (m->facts->fence == TL_FENCE_COMMAND && would_wait (node))
     inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s",
                    command_word (node, "name"));
   if (m->config->arbiter_disks &&
@@ -298,48 +272,42 @@ inspect_volume (struct machine *m, const json_t *node, json_t *into)
 }
 
 static void
-inspect_other_volumes (struct machine *m, json_t *into)
+inspect_other_volumes (struct subject *m, json_t *into)
 {
   json_t *nodes = json_array (), *node;
   struct others others;
   size_t i;
 
-  others_find (&others, m->options.volume, nodes);
+  others_find (&others, m->volume, nodes);
   json_array_foreach (nodes, i, node)
     inspect_volume (m, node, into);
   json_decref (nodes);
   if (others.unknown[0])
     inspect_found (into, TL_FINDING_UNKNOWN_VOLUME, "%s", others.unknown);
-  if (m->facts.fence == TL_FENCE_COMMAND &&
+  if (m->facts->fence == TL_FENCE_COMMAND &&
       !tl_readiness_may_power_off (others.facts, others.n))
     inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s",
                    others.unknown[0] ? others.unknown : others.stopped);
 }
 
-json_t *
-inspect_all (struct machine *m, json_t *required, const json_t *cache)
+void
+inspect_all (struct subject *m, json_t *into)
 {
-  json_t *into = json_pack ("{s:{}, s:{}}", "findings", "cache");
-
-  if (!node_configure (m) && m->config)
-    inspect_found (into, TL_FINDING_FILE_INVALID, "%s", "");
   /* The parser's message may quote a password. */
   if (!m->config) {
     inspect_found (into, TL_FINDING_BAD_FILE, "see twinlog check %s",
-                   m->options.config ?: m->options.volume);
+                   m->file_name ?: m->volume);
     json_object_set_new (into, "host-id", json_integer (inspect_host_id ()));
   } else {
     struct ucred who;
 
     if (m->config->arbiter && in_force_node_user (m->config->control, &who))
-      inspect_arbiter (m->config, &who, m->facts.node.view != 0, into);
-    if (m->facts.fence == TL_FENCE_OFF)
-      return into;
+      inspect_arbiter (m->config, &who, m->facts->node.view != 0, into);
+    if (m->facts->fence == TL_FENCE_OFF)
+      return;
     inspect_file (m, into);
     inspect_host (m->config, into);
     inspect_other_volumes (m, into);
   }
-  inspect_pools (m, required, cache, into);
-  proof_inspect (m, into);
-  return into;
+  inspect_pools (m, into);
 }

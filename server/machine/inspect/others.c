@@ -1,7 +1,7 @@
 /* This machine's other volumes.  They guard a reset and a power-off (G9), so a
  * volume that may exist but cannot be asked is TL_NODE_SILENT.
  */
-#include "agent/agent.h"
+#include "machine/inspect/inspect.h"
 #include "lib/status.h"
 #include "lib/facts.h"
 
@@ -122,17 +122,4 @@ others_find (struct others *others, const char *own, json_t *statuses)
   json_decref (running);
   free (answers);
   volume_list_clear (&list);
-}
-
-void
-node_look_at_others (struct machine *m)
-{
-  char before[sizeof m->others.unknown];
-
-  memcpy (before, m->others.unknown, sizeof before);
-  others_find (&m->others, m->options.volume, NULL);
-  m->facts.others = m->others.facts;
-  m->facts.n_others = m->others.n;
-  if (m->others.unknown[0] && strcmp (before, m->others.unknown) != 0)
-    inform ("the state of another volume is unknown: %s", m->others.unknown);
 }

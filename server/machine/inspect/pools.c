@@ -3,7 +3,6 @@
 #include "machine/inspect/acks.h"
 #include "machine/disks/block.h"
 #include "lib/clock.h"
-#include "agent/watcher.h"
 
 #include <string.h>
 
@@ -15,16 +14,16 @@
  * disks of the machine may want to sleep.
  */
 static void
-scan_known_disks (const struct machine *m, struct scan *scan)
+scan_known_disks (const struct subject *m, struct scan *scan)
 {
   char *search = NULL;
   size_t size;
   FILE *list = allocated (open_memstream (&search, &size));
 
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    for (unsigned i = 0; i < m->pools[p].is.n; i++)
-      if (m->pools[p].is.leaves[i].found)
-        fprintf (list, "%s ", m->pools[p].is.disks[i].path);
+  for (unsigned p = 0; p < m->facts->n_pools; p++)
+    for (unsigned i = 0; i < m->pools[p]->n; i++)
+      if (m->pools[p]->leaves[i].found)
+        fprintf (list, "%s ", m->pools[p]->disks[i].path);
   fclose (list);
   if (size > 0)
     scan_disks (search, false, SCAN_LIMIT, scan);
@@ -46,19 +45,19 @@ has_disk (const struct scan *scan, uint64_t guid)
  * mirror. If it is shared, the standby names it.
  */
 static bool
-must_be_fenced (const struct machine *m, unsigned p, unsigned i, bool others)
+must_be_fenced (const struct subject *m, unsigned p, unsigned i, bool others)
 {
-  const struct tl_leaf *leaf = &m->pools[p].is.leaves[i];
+  const struct tl_leaf *leaf = &m->pools[p]->leaves[i];
 
   return leaf->found && leaf->vdev != UINT32_MAX &&
-         !(m->pool_facts[p].place == TL_POOL_HERE && others && !leaf->read);
+         !(m->facts->pools[p].place == TL_POOL_HERE && others && !leaf->read);
 }
 
 /* A disk whose keys cannot be read would leave the fence. */
 static void
-read_keys (struct machine *m, unsigned p, json_t *into)
+read_keys (struct subject *m, unsigned p, json_t *into)
 {
-  struct labelled *pool = &m->pools[p].is;
+  struct labelled *pool = m->pools[p];
   enum tl_result *results = allocate (pool->n, sizeof *results);
   bool *use = allocate (pool->n, sizeof *use), any = false, supported;
   char why[DISK_WHY];
@@ -66,7 +65,7 @@ read_keys (struct machine *m, unsigned p, json_t *into)
   for (unsigned i = 0; i < pool->n; i++)
     use[i] = pool->leaves[i].found;
   reservation_send (RESERVATION_READ, m->keys, pool, use, DISK_LIMIT, results);
-  if (m->pool_facts[p].place == TL_POOL_HERE)
+  if (m->facts->pools[p].place == TL_POOL_HERE)
     reservation_tend (m->keys, pool, DISK_LIMIT);
   for (unsigned i = 0; i < pool->n; i++)
     any = any || pool->leaves[i].read;
@@ -88,16 +87,16 @@ read_keys (struct machine *m, unsigned p, json_t *into)
 }
 
 static void
-inspect_disks (struct machine *m, json_t *into)
+inspect_disks (struct subject *m, json_t *into)
 {
-  bool reserves = m->facts.fence == TL_FENCE_RESERVATION;
+  bool reserves = m->facts->fence == TL_FENCE_RESERVATION;
   struct scan scan = {0};
   uint64_t digest = 0;
   int count = 0;
 
   scan_known_disks (m, &scan);
-  for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    struct labelled *pool = &m->pools[p].is;
+  for (unsigned p = 0; p < m->facts->n_pools; p++) {
+    struct labelled *pool = m->pools[p];
 
     for (unsigned i = 0; i < pool->n; i++) {
       pool->leaves[i].found =
@@ -123,16 +122,16 @@ inspect_disks (struct machine *m, json_t *into)
 static bool
 judge_disks (const struct requiring *r, unsigned p)
 {
-  const struct machine *m = r->m;
-  const struct labelled *pool = &m->pools[p].is;
+  const struct subject *m = r->m;
+  const struct labelled *pool = m->pools[p];
   struct tl_findings found =
-      tl_readiness_of_disks (m->facts.fence, &m->pool_facts[p]);
+      tl_readiness_of_disks (m->facts->fence, &m->facts->pools[p]);
   unsigned answering = 0, failed = 0;
 
   for (unsigned i = 0; i < pool->n; i++) {
     const struct disk *disk = &pool->disks[i];
     struct tl_findings one = tl_readiness_of_disks (
-        m->facts.fence,
+        m->facts->fence,
         &(struct tl_pool_facts){.leaves = &pool->leaves[i], .n_leaves = 1});
 
     answering += pool->leaves[i].found;
@@ -144,7 +143,7 @@ judge_disks (const struct requiring *r, unsigned p)
       inspect_found (r->into, TL_FINDING_DISK_TOO_SMALL, "%s", disk->whole);
   }
   if (found.has[TL_FINDING_MOVE_ONLY] && r->list &&
-      m->pool_facts[p].place == TL_POOL_AWAY)
+      m->facts->pools[p].place == TL_POOL_AWAY)
     inspect_found (r->into, TL_FINDING_MOVE_ONLY, "pool %s", pool->name);
   if (found.has[TL_FINDING_TOO_FEW_DISKS]) {
     inspect_found (r->into, TL_FINDING_TOO_FEW_DISKS, "%u of pool %s",
@@ -177,7 +176,7 @@ differs (const char *name, const char *property, const char *value)
 }
 
 static void
-inspect_properties (const struct machine *m, const char *name, json_t *into)
+inspect_properties (const struct subject *m, const char *name, json_t *into)
 {
   bool multihost = differs (name, "multihost", "off");
 
@@ -189,9 +188,9 @@ inspect_properties (const struct machine *m, const char *name, json_t *into)
         "when you no longer need it, run zpool checkpoint -d");
   if (multihost)
     json_object_set_new (into, "multihost", json_true ());
-  if (multihost && m->facts.fence == TL_FENCE_RESERVATION)
+  if (multihost && m->facts->fence == TL_FENCE_RESERVATION)
     inspect_found (into, TL_FINDING_MULTIHOST_ON, "%s", name);
-  if (!multihost && m->facts.fence == TL_FENCE_COMMAND)
+  if (!multihost && m->facts->fence == TL_FENCE_COMMAND)
     inspect_found (into, TL_FINDING_MULTIHOST_OFF, "%s", name);
 }
 
@@ -200,7 +199,7 @@ inspect_properties (const struct machine *m, const char *name, json_t *into)
 static void
 list_requirements (struct requiring *r)
 {
-  const struct machine *m = r->m;
+  const struct subject *m = r->m;
   char dataset[POOL_NAME_SIZE];
   bool listed;
 
@@ -211,8 +210,8 @@ list_requirements (struct requiring *r)
   r->list = json_array ();
   require_services (r);
   listed = require_vdevs (r);
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    listed = listed && require_features (r, m->pools[p].is.name);
+  for (unsigned p = 0; p < m->facts->n_pools; p++)
+    listed = listed && require_features (r, m->pools[p]->name);
   if (listed && require_datasets (r))
     json_object_set (r->into, "requirements", r->list);
   else
@@ -221,26 +220,24 @@ list_requirements (struct requiring *r)
 }
 
 void
-inspect_pools (struct machine *m, json_t *required, const json_t *cache,
-               json_t *into)
+inspect_pools (struct subject *m, json_t *into)
 {
-  bool serves = m->facts.n_pools > 0, suspended = false, movable = true;
-  struct requiring r = {m, into, required, cache, 0};
+  json_t *required = m->required;
+  bool serves = m->facts->n_pools > 0, suspended = false, movable = true;
+  struct requiring r = {m, into, required, m->cache, 0};
 
-  if (m->facts.fence == TL_FENCE_OFF)
+  if (m->facts->fence == TL_FENCE_OFF)
     return;
   /* Beside a suspended pool, each zpool may hang where it cannot be killed. */
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    suspended = suspended || m->pool_facts[p].suspended;
+  for (unsigned p = 0; p < m->facts->n_pools; p++)
+    suspended = suspended || m->facts->pools[p].suspended;
   if (!suspended)
     inspect_zfs (into);
   inspect_disks (m, into);
-  for (unsigned p = 0; p < m->facts.n_pools; p++) {
-    inspect_importers (&m->pools[p].is, into);
-    if (m->pool_facts[p].place == TL_POOL_AWAY && m->pools[p].checked)
-      inspect_found (into, TL_FINDING_NAME_TAKEN, "%s", m->pools[p].is.name);
-    if (m->pool_facts[p].place == TL_POOL_HERE && !suspended)
-      inspect_properties (m, m->pools[p].is.name, into);
+  for (unsigned p = 0; p < m->facts->n_pools; p++) {
+    inspect_importers (m->pools[p], into);
+    if (m->facts->pools[p].place == TL_POOL_HERE && !suspended)
+      inspect_properties (m, m->pools[p]->name, into);
     else
       serves = false;
   }
@@ -248,7 +245,7 @@ inspect_pools (struct machine *m, json_t *required, const json_t *cache,
   if (serves && !required)
     list_requirements (&r);
   acks_inspect (m, serves, into);
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
+  for (unsigned p = 0; p < m->facts->n_pools; p++)
     movable = judge_disks (&r, p) && movable;
   if (!required)
     return;
@@ -290,7 +287,7 @@ scan_neighbours (const char *path, struct scan *scan)
 }
 
 void
-inspect_arbiter_place (const struct machine *m, const json_t *pools,
+inspect_arbiter_place (const struct subject *m, const json_t *pools,
                        json_t *into)
 {
   char *disks = allocated (strdup (m->config->arbiter_disks)), *rest = disks;

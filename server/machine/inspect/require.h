@@ -1,5 +1,5 @@
 /* What the import and the services need on the other machine.  The inspection
- * of the serving machine lists these requirements, require_send.c passes the
+ * of the serving machine lists these requirements, the agent passes the
  * list on, and the inspection of the standby checks it.
  *
  * A requirement is a JSON array that begins with its kind.  Each kind has one
@@ -8,35 +8,29 @@
 #ifndef TWINLOG_MACHINE_INSPECT_REQUIRE_H
 #define TWINLOG_MACHINE_INSPECT_REQUIRE_H
 
-#include "agent/agent.h"
+#include "machine/inspect/findings.h"
+#include "core/exit.h"
+#include "core/takeover/write_through.h"
+#include "lib/allocate.h"
+#include "lib/fields.h"
+#include "lib/host.h"
+#include "lib/in_force.h"
+#include "machine/zfs/listing.h"
+#include "state/mark.h"
+
+#include <stdio.h>
+#include <string.h>
 
 #include <string.h>
 
-struct requirements {
-  json_t *list;    /* NULL: none */
-  uint64_t digest; /* of the whole list */
-  size_t total;    /* LIST is shorter while it is on its way */
-  size_t bytes;    /* that were received */
-};
-
 /* One inspection. */
 struct requiring {
-  const struct machine *m;
+  const struct subject *m;
   json_t *into;        /* its result */
   json_t *list;        /* to be written, or checked */
   const json_t *cache; /* "cache" of the result before */
   int64_t end;         /* slow work that remains then is left to the next */
 };
-
-static inline const char *
-require_text (const json_t *requirement, size_t index)
-{
-  return json_string_value (json_array_get (requirement, index)) ?: "";
-}
-
-#define FOR_REQUIRED(list, kind, item)                                         \
-  for (size_t i_ = 0; ((item) = json_array_get (list, i_)); i_++)              \
-    if (strcmp (require_text (item, 0), kind) == 0)
 
 /* A function that adds requirements returns false if ZFS does not answer. */
 
@@ -46,12 +40,6 @@ bool require_vdevs (const struct requiring *r);
 
 /* False if a planned move needs more than the labels show. */
 bool require_check_vdevs (const struct requiring *r);
-
-/* Does LIST have a disk that works on the serving machine, and was not found
- * here?  With a GUID other than 0, only that disk counts.
- */
-bool require_lacks_disk (const struct machine *m, const json_t *list,
-                         uint64_t guid);
 
 /* ---- require_features.c ---- */
 
@@ -70,7 +58,7 @@ json_t *require_mounts (void);
 const char *require_mount_of (const char *path);
 
 /* Is PATH on a mounted dataset of the pools?  Then DATASET is its name. */
-bool require_dataset_of (const struct machine *m, const char *path,
+bool require_dataset_of (const struct subject *m, const char *path,
                          char dataset[POOL_NAME_SIZE]);
 
 /* ---- require_keys.c ---- */
@@ -112,27 +100,6 @@ void require_services (const struct requiring *r);
 void require_check_services (const struct requiring *r);
 
 /* Does a takeover run a unit or command of the user, which might mount? */
-bool require_has_hook (const struct machine *m);
-
-/* ---- require_send.c: PEER is the other machine's report, or NULL ---- */
-
-/* OWN becomes LIST, which may be NULL. */
-void require_set (struct requirements *own, json_t *list);
-
-/* Add the next piece to RECEIVED.  True if that has changed. */
-bool require_receive (struct requirements *received, const json_t *peer);
-
-bool require_is_complete (const struct requirements *received);
-
-/* Has the agent of REPORT yet to check what PEER offers? */
-bool require_is_unchecked (const json_t *report, const json_t *peer);
-
-/* Has the peer yet to receive a piece of OWN? */
-bool require_is_owed (const struct requirements *own, const json_t *peer);
-
-/* The object "requirements" of this machine's report. */
-json_t *require_report (const struct requirements *own,
-                        const struct requirements *received,
-                        const json_t *peer);
+bool require_has_hook (const struct subject *m);
 
 #endif

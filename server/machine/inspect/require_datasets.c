@@ -63,16 +63,16 @@ require_mount_of (const char *path)
 }
 
 bool
-require_dataset_of (const struct machine *m, const char *path,
+require_dataset_of (const struct subject *m, const char *path,
                     char dataset[POOL_NAME_SIZE])
 {
   size_t length;
 
   snprintf (dataset, POOL_NAME_SIZE, "%s", require_mount_of (path));
   length = strcspn (dataset, "/");
-  for (unsigned p = 0; p < m->facts.n_pools; p++)
-    if (strlen (m->pools[p].is.name) == length &&
-        strncmp (m->pools[p].is.name, dataset, length) == 0)
+  for (unsigned p = 0; p < m->facts->n_pools; p++)
+    if (strlen (m->pools[p]->name) == length &&
+        strncmp (m->pools[p]->name, dataset, length) == 0)
       return true;
   return false;
 }
@@ -171,7 +171,7 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
                                            : finding,
                    "%s; unless a unit of twinlog-serving@%s.target mounts it, "
                    "give it a mountpoint",
-                   name, r->m->options.volume);
+                   name, r->m->volume);
   else if (is (row, CANMOUNT, "noauto"))
     inspect_found (r->into, finding, "%s; run zfs set canmount=on %s", name,
                    name);
@@ -194,7 +194,7 @@ judge_place (const struct requiring *r, const json_t *row,
     inspect_found (r->into, TL_FINDING_EXPORT_UNMOUNTED,
                    "%s at %s; add a unit for that bind mount to "
                    "twinlog-serving@%s.target on both machines",
-                   require_text (row, NAME), directory, r->m->options.volume);
+                   require_text (row, NAME), directory, r->m->volume);
 }
 
 /* No property says whether a dataset has an intent log.  One that only receives
@@ -227,8 +227,8 @@ require_datasets (const struct requiring *r)
   bool listed = true, locked = false;
   const char *name;
 
-  for (unsigned p = 0; p < r->m->facts.n_pools && listed; p++)
-    listed = list (r->m->pools[p].is.name, all);
+  for (unsigned p = 0; p < r->m->facts->n_pools && listed; p++)
+    listed = list (r->m->pools[p]->name, all);
   if (listed) {
     json_object_foreach (all, name, row)
       if (is (row, IS_MOUNTED, "yes") && !is (row, SHARENFS, "off"))
@@ -244,8 +244,8 @@ require_datasets (const struct requiring *r)
         judge_place (r, row, directory);
     }
   }
-  for (unsigned p = 0; p < r->m->facts.n_pools && locked; p++)
-    warn_of_locked (r, r->m->pools[p].is.name);
+  for (unsigned p = 0; p < r->m->facts->n_pools && locked; p++)
+    warn_of_locked (r, r->m->pools[p]->name);
   json_decref (all);
   json_decref (shared);
   return listed;

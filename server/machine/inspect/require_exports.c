@@ -82,7 +82,7 @@ add_unconfigured (const struct requiring *r, json_t *exports,
   const char *directory;
 
   if (r->m->config && r->m->config->serve_nfs &&
-      strcmp (r->m->options.share, ZFS_SHARE) == 0)
+      strcmp (r->m->share, ZFS_SHARE) == 0)
     exports_read (host_path (EXPORTS_IN_FORCE), in_force);
   exports_read (host_path (ZFS_EXPORTS), of_zfs);
   add_known (known, of_zfs);

@@ -92,7 +92,7 @@ bool
 require_enter (const struct requiring *r, const char *path)
 {
   if (!list.read)
-    read_list (r->m->options.volume);
+    read_list (r->m->volume);
   if (path[0] != '/' || strlen (path) >= PATH_MAX / 2)
     return false;
   if (geteuid () != 0 || is_listed (path))
@@ -106,7 +106,7 @@ require_enter (const struct requiring *r, const char *path)
 void
 require_leave (const struct requiring *r, const char *path, bool examined)
 {
-  const char *volume = r->m->options.volume;
+  const char *volume = r->m->volume;
 
   if (dropped && !act_as (0, own_group))
     _exit (TL_FAILED);

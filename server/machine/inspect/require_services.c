@@ -29,13 +29,13 @@ static const struct {
 
 /* The names of the user's files in the target's directories of these KINDS. */
 static json_t *
-added_to_target (const struct machine *m, const char *kinds)
+added_to_target (const struct subject *m, const char *kinds)
 {
   json_t *names = json_object ();
   glob_t files = {0};
 
-  glob (host_path (TARGET ".{%s}/*", m->options.volume, kinds), GLOB_BRACE,
-        NULL, &files);
+  glob (host_path (TARGET ".{%s}/*", m->volume, kinds), GLOB_BRACE, NULL,
+        &files);
   for (size_t i = 0; i < files.gl_pathc; i++)
     if (strncmp (basename (files.gl_pathv[i]), "twinlog", strlen ("twinlog")) !=
         0)
@@ -45,14 +45,13 @@ added_to_target (const struct machine *m, const char *kinds)
 }
 
 bool
-require_has_hook (const struct machine *m)
+require_has_hook (const struct subject *m)
 {
   json_t *added = added_to_target (m, "wants,requires,d");
   bool any = json_object_size (added) > 0;
 
   json_decref (added);
-  return any ||
-         (m->options.share[0] && strcmp (m->options.share, ZFS_SHARE) != 0);
+  return any || (m->share[0] && strcmp (m->share, ZFS_SHARE) != 0);
 }
 
 static const char *
@@ -132,7 +131,7 @@ require_check_services (const struct requiring *r)
       inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
                      "set up %s, and run systemctl add-wants "
                      "twinlog-serving@%s.target '%s'",
-                     require_text (item, 1), r->m->options.volume,
+                     require_text (item, 1), r->m->volume,
                      require_text (item, 1));
   FOR_REQUIRED (r->list, "nfs", item) {
     value = json_object_get (values, require_text (item, 1));

@@ -159,11 +159,16 @@ listing_with_guids (int64_t limit, struct listing *listing)
   return told;
 }
 
-void
-listing_clear (struct listing *listing)
+bool
+zfs_next_row (char **rest, char **fields, unsigned n)
 {
-  free (listing->text);
-  free (listing->pools);
-  free (listing->leaves);
-  *listing = (struct listing){0};
+  for (char *line; (line = strsep (rest, "\n"));) {
+    unsigned i = 0;
+
+    while (i < n && (fields[i] = strsep (&line, "\t")))
+      i++;
+    if (i == n)
+      return true;
+  }
+  return false;
 }

@@ -4,6 +4,8 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
 
 /* A special or dedup vdev counts as data. */
 enum vdev_class { VDEV_DATA, VDEV_LOG, VDEV_CACHE, VDEV_SPARE };
@@ -18,6 +20,11 @@ struct listed_leaf {
    */
   uint32_t vdev, child, needed;
   bool open, offline, faulted, resilvering;
+
+  /* Only from listing_find_volume. */
+  bool on_volume; /* on its device or a partition, under any name */
+  bool by_id;     /* ... under the name that both machines have */
+  int partition;  /* 0: the whole volume; -1: none, not even before a replace */
 };
 
 struct listing {
@@ -39,6 +46,43 @@ bool listing_read (int64_t limit, struct listing *listing);
 /* With the paths that ZFS uses.  False also if the pools change meanwhile. */
 bool listing_with_guids (int64_t limit, struct listing *listing);
 
-void listing_clear (struct listing *listing);
+/* Find the leaves on VOLUME, whose device has the name LINK. */
+void listing_find_volume (struct listing *listing, const char *volume,
+                          const char *link);
+
+/* Split the next line of *REST, from zfs list -H, into N fields. */
+bool zfs_next_row (char **rest, char **fields, unsigned n);
+
+struct log_count {
+  unsigned all, open, offline;
+};
+
+/* The logs of POOL that are on the volume. */
+static inline struct log_count
+listing_count_logs (const struct listing *listing, const char *pool)
+{
+  struct log_count count = {0};
+
+  for (unsigned i = 0; i < listing->n; i++) {
+    const struct listed_leaf *leaf = &listing->leaves[i];
+
+    if (leaf->class != VDEV_LOG || strcmp (leaf->pool, pool) != 0 ||
+        !leaf->on_volume)
+      continue;
+    count.all++;
+    count.open += leaf->open;
+    count.offline += leaf->offline;
+  }
+  return count;
+}
+
+static inline void
+listing_clear (struct listing *listing)
+{
+  free (listing->text);
+  free (listing->pools);
+  free (listing->leaves);
+  *listing = (struct listing){0};
+}
 
 #endif

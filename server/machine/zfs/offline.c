@@ -1,5 +1,6 @@
 #include "machine/zfs/offline.h"
-#include "agent/agent.h"
+#include "lib/host.h"
+#include "lib/journal.h"
 
 #include <string.h>
 

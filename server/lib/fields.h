@@ -1,0 +1,37 @@
+/* The members of a status or a report.  Any object may be NULL. */
+#ifndef TWINLOG_LIB_FIELDS_H
+#define TWINLOG_LIB_FIELDS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* The text at KEY, or "?". */
+static inline const char *
+command_word (const json_t *object, const char *key)
+{
+  return json_string_value (json_object_get (object, key)) ?: "?";
+}
+
+static inline bool
+status_is_true (const json_t *object, const char *key)
+{
+  return json_is_true (json_object_get (object, key));
+}
+
+static inline bool
+status_says (const json_t *object, const char *key, const char *word)
+{
+  return strcmp (command_word (object, key), word) == 0;
+}
+
+/* The inverse of tl_decimal_json; 0 if TEXT is no string. */
+static inline uint64_t
+report_number_of (const json_t *text)
+{
+  return strtoull (json_string_value (text) ?: "", NULL, 10);
+}
+
+#endif

@@ -1,0 +1,107 @@
+/* The shared disks. */
+#include "machine/here.h"
+#include "machine/disks/leftover.h"
+
+void
+machine_scan (bool reread, int64_t limit, struct scan *scan)
+{
+  scan_disks (here.options.search, reread, limit, scan);
+}
+
+void
+machine_probe_disks (struct labelled *pool, int64_t limit)
+{
+  probe_disks (pool, limit);
+}
+
+void
+machine_reserve (enum reservation_command command, struct reservation_keys keys,
+                 struct labelled *pool, const bool *use, bool hurry,
+                 int64_t limit, enum tl_result *results)
+{
+  (hurry ? reservation_hurry : reservation_send) (command, keys, pool, use,
+                                                  limit, results);
+}
+
+bool
+machine_can_reserve (struct labelled *pool, int64_t limit, char why[DISK_WHY])
+{
+  return reservation_supported (pool, limit, why);
+}
+
+bool
+machine_is_aborting (struct reservation_keys keys)
+{
+  return reservation_is_aborting (keys);
+}
+
+bool
+machine_find_leftover (struct reservation_keys keys, struct labelled *pool,
+                       int64_t limit, char line[DISK_PATH_SIZE])
+{
+  return leftover_find (keys, pool, limit, line);
+}
+
+struct trial_paths
+machine_try_paths (enum trial_command command, const struct disk *disk,
+                   uint64_t key, int64_t limit)
+{
+  return trial_send (command, disk, key, limit);
+}
+
+bool
+machine_refresh_sizes (const struct labelled *pool, int64_t limit)
+{
+  const char *(*argv)[3] = allocate (pool->n, sizeof *argv);
+  struct run *runs = allocate (pool->n, sizeof *runs);
+  unsigned n = 0;
+
+  for (unsigned i = 0; i < pool->n; i++)
+    if (pool->leaves[i].found && pool->leaves[i].too_small) {
+      argv[n][0] = "resize";
+      argv[n][1] = pool->disks[i].whole;
+      runs[n] = (struct run){
+          .argv = argv[n], .function = refresh_size, .limit = limit};
+      n++;
+    }
+  run_all (runs, n);
+  for (unsigned i = 0; i < n; i++)
+    run_clear (&runs[i]);
+  free (runs);
+  free (argv);
+  return n > 0;
+}
+
+/* Linux does not look for a LUN that a SAN has mapped since the boot. */
+bool
+machine_find_luns (struct labelled *const *pools, unsigned n, int64_t limit)
+{
+  struct run run = {.function = refresh_adapters, .limit = limit};
+  const char **argv = NULL;
+  unsigned words = 0;
+
+  *APPEND (argv, words) = "scan";
+  for (unsigned p = 0; p < n; p++)
+    for (unsigned i = 0; i < pools[p]->n; i++)
+      *APPEND (argv, words) = pools[p]->disks[i].whole;
+  *APPEND (argv, words) = NULL;
+  run.argv = argv;
+  run_one (&run);
+  run_clear (&run);
+  free (argv);
+  return run.status == 0;
+}
+
+char *
+machine_resolve (const char *path)
+{
+  return realpath (path, NULL);
+}
+
+uint64_t
+machine_sectors (const char *path)
+{
+  struct block block;
+
+  return block_find (path, &block) ? block_number (block, "size") : 0;
+}

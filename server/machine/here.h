@@ -1,0 +1,49 @@
+/* What the Linux implementation of machine.h knows of its process. */
+#ifndef TWINLOG_MACHINE_HERE_H
+#define TWINLOG_MACHINE_HERE_H
+
+#include "machine/machine.h"
+#include "lib/host.h"
+#include "lib/in_force.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+struct here {
+  struct options options;
+  struct in_force settings;
+  char log_device[DISK_PATH_SIZE];
+};
+
+extern struct here here;
+
+/* A ZFS command, within --timeout. */
+static inline struct run
+patient (const char *const *argv)
+{
+  return (struct run){
+      .argv = argv, .limit = here.options.timeout, .patient = true};
+}
+
+/* RUN is cleared. */
+static inline struct outcome
+outcome_of (struct run *run)
+{
+  struct outcome outcome = {run->status, ""};
+
+  snprintf (outcome.text, sizeof outcome.text, "%s", run->output);
+  run_clear (run);
+  return outcome;
+}
+
+static inline bool
+is (const char *field, const char *word)
+{
+  return strcmp (field, word) == 0;
+}
+
+/* In a new job: a command must notice the watcher's death. */
+void listener_close (void);
+
+#endif

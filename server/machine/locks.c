@@ -1,0 +1,108 @@
+/* The locks: flock(2) on files in /run, which a program can inherit. */
+#include "machine/here.h"
+
+#include <glob.h>
+#include <poll.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+
+/* A command and a unit have different environments, and must meet here. */
+static void
+lock_path (const char *name, char path[PATH_MAX])
+{
+  snprintf (path, PATH_MAX, "%s",
+            host_path ("/run/twinlog-%s.%s", here.options.volume, name));
+}
+
+static int
+open_lock (const char *path, int flags)
+{
+  return open (path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | flags, 0600);
+}
+
+int
+machine_lock (const char *name, int64_t limit)
+{
+  int64_t until = clock_milliseconds () + limit;
+  char path[PATH_MAX];
+  int fd;
+
+  if (host_root ()[0])
+    mkdir (host_path ("/run"), 0755);
+  lock_path (name, path);
+  fd = open_lock (path, O_CREAT);
+  while (fd != -1 && flock (fd, LOCK_EX | LOCK_NB) == -1) {
+    int error = errno;
+
+    if (error != EWOULDBLOCK || clock_milliseconds () >= until) {
+      close (fd);
+      errno = error;
+      return -1;
+    }
+    poll (NULL, 0, 20);
+  }
+  return fd;
+}
+
+static bool
+is_locked (const char *path)
+{
+  int fd = open_lock (path, 0);
+  bool locked =
+      fd == -1 ? errno != ENOENT : flock (fd, LOCK_SH | LOCK_NB) == -1;
+
+  if (fd != -1)
+    close (fd);
+  return locked;
+}
+
+bool
+machine_is_locked (const char *name)
+{
+  char path[PATH_MAX];
+
+  lock_path (name, path);
+  return is_locked (path);
+}
+
+bool
+machine_is_importing (void)
+{
+  char pattern[PATH_MAX];
+  glob_t locks = {0};
+  bool locked;
+  int status;
+
+  lock_path (IMPORT_LOCK "*", pattern);
+  status = glob (pattern, GLOB_ERR, NULL, &locks);
+  locked = status != 0 && status != GLOB_NOMATCH;
+  for (size_t i = 0; i < locks.gl_pathc && !locked; i++)
+    locked = is_locked (locks.gl_pathv[i]);
+  globfree (&locks);
+  return locked;
+}
+
+void
+machine_unlock (int lock)
+{
+  if (lock != -1)
+    close (lock);
+}
+
+uint64_t
+machine_load_power_off (int lock, uint64_t key)
+{
+  uint64_t noted[2];
+
+  return pread (lock, noted, sizeof noted, 0) == sizeof noted && noted[0] == key
+             ? noted[1]
+             : 0;
+}
+
+bool
+machine_store_power_off (int lock, uint64_t key, uint64_t view)
+{
+  const uint64_t noted[] = {key, view};
+
+  return pwrite (lock, noted, sizeof noted, 0) != -1;
+}

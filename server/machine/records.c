@@ -1,0 +1,123 @@
+/* The agent's files in /var/lib/twinlog and /run. */
+#include "machine/here.h"
+#include "machine/requests.h"
+#include "file/file.h"
+
+#include <inttypes.h>
+
+const char *
+machine_record_name (enum record record, uint64_t guid)
+{
+  static const char *const suffixes[RECORDS] = {
+      [RECORD_POOLS] = "pools", [RECORD_ADMITTED] = "admitted",
+      [RECORD_LOSS] = "loss",   [RECORD_PEER_LOSS] = "peer-loss",
+      [RECORD_HELD] = "held",   [RECORD_REGISTERING] = "registering"};
+  const char *volume = here.options.volume;
+
+  if (record == RECORD_TXG)
+    return host_path ("/var/lib/twinlog/%s.%" PRIu64 ".txg", volume, guid);
+  if (record == RECORD_UNFENCED)
+    return host_path ("/var/lib/twinlog/%s.unfenced.%" PRIu64, volume, guid);
+  return host_path (record < RECORD_HELD ? "/var/lib/twinlog/%s.%s"
+                                         : "/run/twinlog-%s.%s",
+                    volume, suffixes[record]);
+}
+
+bool
+machine_has_record (enum record record, uint64_t guid)
+{
+  return access (machine_record_name (record, guid), F_OK) == 0;
+}
+
+/* Root imports the pools that RECORD_POOLS names, so that must be root's. */
+char *
+machine_load (enum record record, uint64_t guid)
+{
+  const char *path = machine_record_name (record, guid);
+  char why[TL_WHY], *text = NULL;
+  FILE *file = record == RECORD_POOLS ? tl_file_stream (path, TL_FILE_OWN, why)
+                                      : fopen (path, "re");
+  size_t size;
+  ssize_t length = file ? getdelim (&text, &size, '\0', file) : -1;
+
+  if (file)
+    fclose (file);
+  if (length == -1) {
+    free (text);
+    return NULL;
+  }
+  if (text[length - 1] == '\n')
+    text[length - 1] = '\0';
+  return text;
+}
+
+static bool
+sync_directory (const char *path)
+{
+  char why[TL_WHY];
+  int fd = tl_file_directory (path, why);
+  bool done = fd != -1 && fsync (fd) == 0;
+
+  if (fd != -1)
+    close (fd);
+  return done;
+}
+
+static bool
+replace (const char *path, const char *text)
+{
+  char fresh[PATH_MAX], why[TL_WHY];
+  bool done;
+  int fd;
+
+  snprintf (fresh, sizeof fresh, "%s.new", path);
+  tl_file_remove (fresh, 0);
+  fd = tl_file_open (fresh, O_WRONLY | O_CREAT | O_EXCL, TL_FILE_OWN, why);
+  if (fd == -1)
+    return false;
+  done = dprintf (fd, "%s\n", text) > 0 && fsync (fd) == 0 &&
+         rename (fresh, path) == 0;
+  close (fd);
+  return done && sync_directory (path);
+}
+
+/* An earlier call may have removed the file, and then failed to sync. */
+static bool
+erase (const char *path)
+{
+  if (unlink (path) == -1 && errno != ENOENT)
+    return false;
+  return sync_directory (path) || errno == ENOENT;
+}
+
+/* Even a full /run has room for an empty file. */
+static bool
+create_empty (const char *path)
+{
+  int fd = open (path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+  return fd != -1 && close (fd) == 0;
+}
+
+bool
+machine_store (enum record record, uint64_t guid, const char *text)
+{
+  const char *path = machine_record_name (record, guid);
+
+  if (!text)
+    return erase (path);
+  return record == RECORD_REGISTERING ? create_empty (path)
+                                      : replace (path, text);
+}
+
+uint64_t
+machine_write_through_request (void)
+{
+  return write_through_request (here.options.volume);
+}
+
+int64_t
+machine_count_inspections (bool adding)
+{
+  return request_count_inspections (here.options.volume, adding);
+}

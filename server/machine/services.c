@@ -1,0 +1,52 @@
+/* What makes the pools available to clients. */
+#include "machine/here.h"
+
+#define UNIT_LIMIT 180000 /* milliseconds */
+#define NO_SUCH_UNIT 5    /* exit status of systemctl */
+
+bool
+machine_has_services (void)
+{
+  return host_has_systemd ();
+}
+
+bool
+machine_set_services (enum services_verb verb)
+{
+  char unit[128];
+  struct run run = {
+      .argv = WORDS ("systemctl", verb == SERVICES_START ? "start" : "stop",
+                     unit, verb == SERVICES_BEGIN_STOP ? "--no-block" : NULL),
+      .limit = UNIT_LIMIT};
+
+  snprintf (unit, sizeof unit, "twinlog-serving@%s.target",
+            here.options.volume);
+  run_aloud (&run);
+  run_clear (&run);
+  return run.status == 0 || run.status == NO_SUCH_UNIT;
+}
+
+struct outcome
+machine_share (const char *command)
+{
+  struct run run = patient (WORDS ("sh", "-c", command));
+
+  run_aloud (&run);
+  return outcome_of (&run);
+}
+
+struct health
+machine_health (enum service service, bool configured)
+{
+  return health_read (here.options.volume, service, configured);
+}
+
+bool
+machine_has_carrier (const char *interface)
+{
+  char carrier[8];
+
+  host_line (host_path ("/sys/class/net/%s/carrier", interface), carrier,
+             sizeof carrier);
+  return carrier[0] == '1';
+}
