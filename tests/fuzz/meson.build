@@ -16,7 +16,7 @@ fuzz_targets = {
     '../unit/core/strange/peer.c', '../unit/core/strange/shell.c')},
   'psk': {},
   'report': {},
-  'sim': {'sources': sim_sources},
+  'sim': {'sources': sim_sources, 'needs': [sim_needs]},
   'spool': {'wraps': ['getrandom'],
     'sources': files('../unit/spool/pieces.c')},
   'state': {},

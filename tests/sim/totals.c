@@ -140,6 +140,7 @@ static const struct {
     {T_RELEASES, "reservations cleared", false},
     {T_EVICTIONS, "keys of a standby removed", false},
     {T_HOLDS, "registrations that a standby has admitted", false},
+    {T_PROOFS, "disks that a proof has tried", false},
     {T_LATE_WRITES, "writes stuck in a disk", false},
     {T_ABORTS, "of those, aborted by a fence", false},
     {T_RESETS_FENCED, "resets of a fenced machine", false},

@@ -6,7 +6,7 @@
 static bool
 advises (struct sim *sim, const struct machine *machine, const char *words)
 {
-  struct node *node = machine_node (sim, machine);
+  struct node *node = node_of (sim, machine);
 
   return node_connected (sim, node) &&
          strstr (node->status.may_promote_reason, words);
@@ -36,18 +36,15 @@ void
 admin_accept_loss (struct sim *sim, struct machine *machine, bool fenced)
 {
   struct machine *peer = machine_peer (sim, machine);
-  struct process *process = agent_attempt (sim, machine, TL_GOAL_FAILOVER);
+  struct options options = {.program = PROGRAM_FAILOVER,
+                            .accept_loss = true,
+                            .fenced = fenced && !peer->on && !peer->held_off,
+                            .force = needs_force (sim, machine)};
 
-  if (!process)
+  if (!units_are_idle (machine) || !units_command (sim, machine, options))
     return;
-  TRACE (sim, "operator: --accept-loss on %s", machine->name);
-  sim->machines.consent = process->facts.accepts_loss = true;
-  process->facts.forced = needs_force (sim, machine);
-  machine->accepts_until = sim->now + 10 * SECOND;
-  if (fenced && !peer->on) {
-    process->facts.power = TL_POWER_OFF;
-    peer->held_off = true;
-  }
+  sim->machines.consent = true;
+  peer->held_off |= options.fenced;
 }
 
 /* Nobody brings a log online while the imports may still need the mark LOST. */
@@ -56,20 +53,26 @@ type_zpool (struct sim *sim, struct machine *machine, unsigned p)
 {
   for (unsigned i = 0; i < SLOGS && machine->imports[p].mounted; i++) {
     const struct slog *slog = &machine->imports[p].slogs.of[i];
-    enum tl_logs_step verb = TL_LOGS_ONLINE;
+    enum log_verb verb = ZPOOL_ONLINE;
 
     if (slog->state == TL_LOG_ONLINE) {
-      verb = rng_percent (&sim->rng, 50) ? TL_LOGS_OFFLINE : TL_LOGS_ENLIST;
+      verb =
+          rng_percent (&sim->rng, 50) ? ZPOOL_OFFLINE : ZPOOL_OFFLINE_TEMPORARY;
       sim->machines.pools[p].meddled = true;
-    } else if (slog->id == 0 || sim->arbiter.view.mark.kind == TL_MARK_LOST) {
+    } else if (slog->id == 0 || slog->faulted ||
+               sim->arbiter.view.mark.kind == TL_MARK_LOST) {
       continue;
     } else if (slog->noted && rng_percent (&sim->rng, 30)) {
-      verb = TL_LOGS_ENLIST;
+      verb = ZPOOL_OFFLINE_TEMPORARY;
     }
     TRACE (sim, "operator: zpool %s%s of log %u on %s",
-           verb == TL_LOGS_ONLINE ? "online" : "offline",
-           verb == TL_LOGS_ENLIST ? " -t" : "", slog->id, machine->name);
-    zpool_run (sim, machine, NULL, verb, p, slog->id);
+           verb == ZPOOL_ONLINE ? "online" : "offline",
+           verb == ZPOOL_OFFLINE_TEMPORARY ? " -t" : "", slog->id,
+           machine->name);
+    zpool_run (machine, BY_HAND,
+               &(struct log_order){.verb = verb,
+                                   .pool = name_of (p),
+                                   .guid = FIRST_SLOG + slog->id});
   }
 }
 
@@ -82,7 +85,7 @@ admin_meddle (struct sim *sim, struct machine *machine)
   if (!machine_runs (sim, machine))
     return;
   if (draw < 45) {
-    machine->requested = !machine->requested;
+    machine->requested = machine->requested ? 0 : sim->now;
     TRACE (sim, "operator: write-through %s on %s",
            machine->requested ? "on" : "off", machine->name);
   } else if (draw < 70) {
@@ -92,25 +95,14 @@ admin_meddle (struct sim *sim, struct machine *machine)
     sim->machines.pools[p].refuses_until =
         sim->now + rng_below (&sim->rng, 20 * DEADLINE);
   } else if (draw < 87) {
-    machine->stopping = true;
+    machine->resized = draw < 80;
+    units_stop (sim, machine, draw > 78);
+  } else if (draw < 92) {
+    units_command (sim, machine,
+                   (struct options){.program = PROGRAM_FAILOVER,
+                                    .acknowledge_loss = true});
   } else {
     admin_accept_loss (sim, machine, rng_percent (&sim->rng, 50));
-  }
-}
-
-/* A shutdown waits for the volume's lock.  The watcher runs meanwhile. */
-void
-admin_tick (struct sim *sim)
-{
-  for (unsigned m = 0; m < NODES; m++) {
-    struct machine *machine = &sim->machines.of[m];
-    struct process *process =
-        machine->stopping ? agent_attempt (sim, machine, TL_GOAL_LEAVE) : NULL;
-
-    if (process) {
-      TRACE (sim, "operator: poweroff on %s", machine->name);
-      process->then_off = true;
-    }
   }
 }
 
@@ -118,7 +110,7 @@ void
 admin_repair (struct sim *sim)
 {
   for (unsigned m = 0; m < NODES; m++)
-    sim->machines.of[m].requested = false;
+    sim->machines.of[m].requested = 0;
   for (unsigned p = 0; p < POOLS; p++)
     sim->machines.pools[p].refuses_until = 0;
 }
@@ -134,7 +126,7 @@ admin_recover (struct sim *sim)
 
   if (!rng_percent (&sim->rng, 5))
     return;
-  agent_node_facts (sim, machine, &node);
+  facts_of_node (sim, machine, &node);
   if (!node.connected || !tl_takeover_lacks_writes (&node) ||
       node.restored_lossless || node.peer_reads_spool ||
       tl_takeover_advice (&node, sim->machines.fence).step != TL_STEP_REFUSE)
@@ -142,7 +134,7 @@ admin_recover (struct sim *sim)
   if (machine_has_pool (sim, machine) ||
       (machine->reason == TL_BECAUSE_BETTER_COPY &&
        has_unread_spool (sim, machine)))
-    machine->stopping = true;
+    units_stop (sim, machine, true);
   else if (!sim->machines.accepts_loss || needs_force (sim, machine))
     admin_accept_loss (sim, machine, false);
 }
@@ -166,7 +158,6 @@ admin_unpark (struct sim *sim)
       slog->parked = false;
       slog->noted = any = true;
       zfs_commit (sim, server, p);
-      tl_write_through_retry (&server->through);
     }
   }
   return any;

@@ -5,18 +5,16 @@
 #define TWINLOG_SIM_MACHINES_DATA_H
 
 #include "files_data.h"
+#include "core/takeover/replay.h"
 
 #define LEAVES 5
-#define FIRST_LOG LEAVES /* the top-level vdev of a pool's first log */
+#define FIRST_LOG LEAVES /* plus its id: the top-level vdev of a log */
 #define NO_HOLDER (-1)
 #define STRANGER NODES /* the index of a third host's key */
 #define NEVER UINT64_MAX
 
-/* The agents' clocks run five times as fast as the nodes' clocks, so that their
- * times relate to the deadline as they do to the default of 5 seconds.
- */
-#define DEADLINE (1000 * MS)
-#define SECOND (DEADLINE / 5)
+#define SECOND (1000 * MS)
+#define DEADLINE (5 * SECOND)
 #define HOUR (3600 * SECOND)
 
 /* shelf.c */
@@ -27,6 +25,7 @@ struct shared_disk {
   uint64_t silent_until[NODES];
   uint64_t lands_at[NODES];     /* a write that it has admitted; 0: none */
   uint64_t aborts_until[NODES]; /* the machine's preempt has not returned */
+  bool fails_proof;             /* it accepts the proof's write without a key */
 
   /* Its label. */
   uint64_t txg;
@@ -35,6 +34,7 @@ struct shared_disk {
 };
 
 enum log_use {
+  LOG_NONE, /* before the setup */
   LOG_USED,
   LOG_REMOVED,
   LOG_REPLACED, /* by a disk that is not shared, so no label shows it */
@@ -42,10 +42,12 @@ enum log_use {
 
 struct pool {
   enum log_use log;
-  unsigned logs_added; /* after the first */
-  uint64_t log_txg;    /* of the last import or export */
+  unsigned log_id;         /* on the volume, without --files; 0: none */
+  uint64_t log_txg;        /* of the last import or export ... */
+  enum tl_label log_label; /* ... and which that was */
   struct shared_disk disks[LEAVES];
   unsigned n;
+  struct tl_dataset dataset; /* one that no import mounts */
 
   /* With --files. */
   struct slogs slogs;
@@ -62,7 +64,8 @@ struct import {
   unsigned disks; /* a bit for each disk that it was imported from */
   uint64_t view;  /* that its fence confirmed */
   uint64_t txg;
-  bool suspended, mounted;
+  bool forced, suspended, mounted;
+  bool replayed; /* the unmounted dataset */
   bool stale;    /* the other machine has written since this one read */
   bool trusting; /* it relies on the labels alone: see guard.c */
 
@@ -73,46 +76,12 @@ struct import {
   uint64_t replays; /* the index of the last block that its log had */
 };
 
-#define OUTBOX 8 /* reports of one machine in flight */
-
-struct report {
-  struct tl_peer_seen seen;
-  bool requested, marked[POOLS];
-  unsigned number;
-};
-
-/* The watcher, or an attempt: agent.c and steps.c */
-struct process {
-  bool runs;
-  uint64_t serial; /* of the event that it waits for; others are void */
-  struct tl_takeover facts;
-  struct tl_node_facts other;
-  struct tl_pool_facts pools[POOLS];
-  struct tl_leaf leaves[POOLS][LEAVES];
-  struct tl_label_entry holes[POOLS];
-  struct tl_decision decision;
-  enum tl_result results[LEAVES];
-  unsigned waiting; /* commands to disks that have not ended */
-  unsigned steps;
-  enum tl_fact attached; /* by an attach that has ended beside other steps */
-  uint64_t until;        /* the end of a step that waits */
-  uint64_t looked;       /* when the facts of DECISION were read */
-  uint64_t confirmed;    /* when the node was read for F2; 0: not yet */
-  struct tl_view view;   /* ... and its view */
-  bool spooled;          /* at LOOKED the victim's spool had every write */
-  bool unaware;  /* ... and the second volume's node was silent or deluded */
-  bool then_off; /* the machine shuts down afterwards */
-  unsigned labels[POOLS]; /* the logs that the volume named */
-  struct change change;
-};
-
-enum { WATCHER, ATTEMPT, CHANGER, PROCESSES };
-
 struct machine {
   int index;
   const char *name;
   bool on;
-  uint64_t boots;
+  bool enabled; /* twinlog-pools starts at boot */
+  uint64_t boots, booted_at;
   uint64_t still_until;
   bool held_off;  /* it does not boot ... */
   bool node_held; /* ... or its node does not start, until it is repaired */
@@ -124,44 +93,19 @@ struct machine {
   uint64_t no_keys_until;  /* reservation commands fail, and the disks work */
   uint64_t namesake_until; /* it has a broken pool with the name of pool 0 */
   bool earlier;            /* it reports as an earlier release does */
-  struct report outbox[OUTBOX];
-  unsigned reports_sent;
+  uint64_t records_fail_until;
+  uint64_t reset_at;  /* by T4, on the wall clock; NEVER */
+  uint64_t ailing_at; /* when one of its pools last lacked its disks */
 
-  /* On its own disk. */
-  uint64_t claims[POOLS];
-  bool marked[POOLS];
-  bool admitted;
-  uint64_t reset_at; /* by T4, on the wall clock; NEVER */
-
-  /* In its RAM. */
+  /* In its RAM; system.h has the rest. */
   struct import imports[POOLS];
   bool device, serving;
-  unsigned releasable[POOLS]; /* F8: a bit for each disk */
-  struct report report;       /* the peer's, which the node keeps ... */
-  uint32_t report_life;       /* ... in this life */
-  uint64_t report_at;
-  struct process processes[PROCESSES];
-  struct process *lock;
   struct log_write writes[POOLS];
   struct zpool zpools[CALLERS];
-  bool requested; /* twinlog write-through on */
+  uint64_t requested; /* the id of twinlog write-through on; 0: off */
   bool stopping;
-  uint64_t accepts_until; /* --accept-loss waits for the peer's agent */
-
-  /* In the RAM of its watcher. */
-  struct tl_listing listing;
-  uint64_t renewals, renewed_at, announced, admits, peer_lacked_in[POOLS];
-  bool identified[POOLS];
-  unsigned scanned[POOLS]; /* the disks that its last useful scan found */
-  enum tl_fact ready;      /* by its last inspection ... */
-  uint64_t inspected_at;   /* ... at this time */
-  enum tl_reason reason;   /* of its last decision */
-  bool served;             /* the worker has served everything */
-  struct tl_turn turn;
-  struct tl_write_through through;
-  enum tl_presence presence; /* of its node, at the last look */
-  uint64_t retry_at, lost_since, powered_off_in;
-  uint64_t link_up_at; /* last seen up while serving; NEVER */
+  bool resized;          /* the node's file has another size= */
+  enum tl_reason reason; /* of the watcher's last decision */
 };
 
 /* A second volume, without a core: second.c */
@@ -180,7 +124,7 @@ struct second {
 
 enum volume { FIRST, SECOND_VOLUME, VOLUMES };
 
-enum phase { PHASE_CREATE, PHASE_SETTLE, PHASE_STORM, PHASE_ROW, PHASE_SCENE };
+enum phase { PHASE_SETUP, PHASE_SETTLE, PHASE_STORM, PHASE_ROW, PHASE_SCENE };
 
 #define MISHAPS 32
 
@@ -189,6 +133,8 @@ struct machines {
   bool files;  /* --files */
   enum tl_fence fence;
   bool watch_link;
+  bool keeps_headers;     /* the version of ZFS does */
+  unsigned drowsiness;    /* a sleep takes up to so many times as long */
   bool root_pools;        /* each machine also has a pool of its own */
   unsigned arbiter_disks; /* the first so many of pool 0; 0: it is elsewhere */
   struct pool pools[POOLS];
@@ -211,8 +157,9 @@ struct machines {
   unsigned pace;           /* percent of the ticks that bring a fault */
   unsigned taste[MISHAPS]; /* the weight of each fault */
   unsigned row;
-  bool switched; /* by hand in this round, and some label was not current */
-  int active;    /* the machine that served when the round began */
+  int exit_status; /* of the last command; -1: it runs */
+  bool switched;   /* by hand in this round, and some label was not current */
+  int active;      /* the machine that served when the round began */
 
   /* With --files. */
   enum tl_write_through_mode mode;

@@ -13,7 +13,7 @@ sector_of (unsigned p, enum log_sector sector)
 static bool
 is_connected (struct sim *sim, const struct machine *machine)
 {
-  const struct node *node = machine_node (sim, machine);
+  const struct node *node = node_of (sim, machine);
   char why[256];
 
   return machine->device && node->alive && !node->halted &&
@@ -26,14 +26,14 @@ bool
 device_answers (struct sim *sim, const struct machine *machine)
 {
   return is_connected (sim, machine) &&
-         machine_node (sim, machine)->era == sim->oracle.era;
+         node_of (sim, machine)->era == sim->oracle.era;
 }
 
 bool
 device_is_sealed (struct sim *sim, const struct machine *machine)
 {
   return is_connected (sim, machine) &&
-         node_status (sim, machine_node (sim, machine))->sealed;
+         node_status (sim, node_of (sim, machine))->sealed;
 }
 
 struct version
@@ -44,8 +44,8 @@ device_read (struct sim *sim, const struct machine *machine, unsigned p,
   unsigned char bytes[SECTOR];
   struct seen seen;
 
-  tl_store_read (machine_node (sim, machine)->store, (uint64_t)at * SECTOR,
-                 SECTOR, bytes);
+  tl_store_read (node_of (sim, machine)->store, (uint64_t)at * SECTOR, SECTOR,
+                 bytes);
   if (!content_see (sim, bytes, at, 1, NULL, &seen, "log") || !seen.version)
     return (struct version){0};
   return sim->oracle.versions[seen.version - 1];
@@ -55,7 +55,7 @@ void
 device_retry (struct sim *sim, struct machine *machine, unsigned p)
 {
   struct log_write *write = &machine->writes[p];
-  struct node *node = machine_node (sim, machine);
+  struct node *node = node_of (sim, machine);
 
   if (write->sector == LOG_IDLE || machine->imports[p].stale ||
       (write->op && write->op->used && write->op->version == write->version))

@@ -4,7 +4,6 @@
  */
 #include "files.h"
 
-/* The volume is blank at first, so the first agent renews the logs. */
 void
 files_reset (struct sim *sim)
 {
@@ -15,11 +14,6 @@ files_reset (struct sim *sim)
                                             : TL_WRITE_THROUGH_ALWAYS;
   all->accepts_loss = rng_percent (&sim->rng, 35);
   all->of[0].earlier = all->of[1].earlier = false;
-  for (unsigned p = 0; p < all->n_pools; p++) {
-    all->pools[p].slogs.of[0] = (struct slog){
-        .id = ++all->slogs, .state = TL_LOG_OFFLINE, .noted = true};
-    all->of[0].marked[p] = all->of[1].marked[p] = true;
-  }
 }
 
 /* ---- Writes ---- */
@@ -83,7 +77,8 @@ files_logged (struct sim *sim, struct machine *machine, unsigned p,
 static bool
 opens_at_import (const struct slog *slog)
 {
-  return slog->id != 0 && (slog->state != TL_LOG_OFFLINE || slog->temporary);
+  return slog->id != 0 && !slog->faulted &&
+         (slog->state != TL_LOG_OFFLINE || slog->temporary);
 }
 
 /* The accepted checkpoint of a spool may be older than the log's label.  That

@@ -21,12 +21,9 @@ void device_retry (struct sim *sim, struct machine *machine, unsigned pool);
 /* zpool.c */
 struct slog *slog_find (struct slogs *slogs, unsigned id);
 struct slog *slog_online (struct slogs *slogs);
-/* TL_LOGS_ENLIST is offline -t.  CALLER is NULL for an operator. */
-void zpool_run (struct sim *sim, struct machine *machine,
-                const struct process *caller, enum tl_logs_step verb,
-                unsigned pool, unsigned slog);
-void zpool_continues (struct sim *sim, struct machine *machine,
-                      enum caller caller);
+/* A program; NULL while the CALLER's last one runs. */
+struct process *zpool_run (struct machine *machine, enum caller caller,
+                           const struct log_order *order);
 void zpool_opened (struct sim *sim, struct machine *machine, unsigned pool,
                    bool refused);
 /* Does a command hold the pool's configuration lock, or use the pool at all? */
@@ -46,27 +43,9 @@ void files_give_up (struct sim *sim, const struct machine *machine);
 void files_check (struct sim *sim);
 bool files_write_back (struct sim *sim);
 
-/* change.c */
-void change_begin (struct sim *sim, struct machine *machine,
-                   struct process *process, enum tl_logs_goal goal);
-void change_continues (struct sim *sim, struct machine *machine,
-                       struct process *process, enum happening what,
-                       unsigned detail);
-void change_watch (struct sim *sim, struct machine *machine);
-/* True if PROCESS must see to the logs before it gives the pools away. */
-bool change_comes_first (struct sim *sim, struct machine *machine,
-                         struct process *process);
-
-/* marked.c */
-void marked_observe (struct sim *sim, struct machine *machine,
-                     struct process *process);
-bool marked_read_log (struct sim *sim, struct machine *machine,
-                      struct process *process);
-
 /* admin.c */
 void admin_meddle (struct sim *sim, struct machine *machine);
 void admin_accept_loss (struct sim *sim, struct machine *machine, bool fenced);
-void admin_tick (struct sim *sim);
 void admin_repair (struct sim *sim);
 void admin_recover (struct sim *sim);
 /* True if there was a log that an operator had taken offline. */

@@ -14,6 +14,7 @@ struct slogs {
     unsigned id; /* 0: the slot is free */
     enum tl_log_state state;
     bool temporary; /* offline -t */
+    bool faulted;   /* offline -f, which hides the state */
     bool noted;
     bool parked; /* an operator took it offline */
     bool typed;  /* an operator's online or offline -t has made it needed */
@@ -44,26 +45,15 @@ struct log_write {
   uint32_t version;
 };
 
-/* A zpool command.  It continues if its caller dies. */
+/* A zpool command for a log.  It continues if its caller dies. */
 struct zpool {
-  enum tl_logs_step verb; /* TL_LOGS_END: none runs */
+  bool runs;
   unsigned pool, slog;
-  uint64_t import, caller; /* their serials */
-  enum { ZPOOL_BEGINS, ZPOOL_OPENS, ZPOOL_SYNCS } stage;
-  bool failed; /* its write to the device */
+  bool onlines;
+  bool opens;  /* it waits for its write to the device ... */
+  bool failed; /* ... which was refused */
 };
 
 enum caller { BY_AGENT, BY_HAND, CALLERS };
-
-/* One change of the logs: change.c */
-struct change {
-  bool runs, locked, partitioned;
-  uint64_t until; /* an attempt gives it up */
-  struct tl_node_facts node;
-  struct tl_logs facts;
-  struct tl_pool_log logs[POOLS * SLOGS];
-  unsigned ids[POOLS * SLOGS], pools[POOLS * SLOGS];
-  struct tl_logs_decision decision;
-};
 
 #endif

@@ -77,8 +77,8 @@ guard_preempted (struct sim *sim, const struct machine *actor,
                  (unsigned long long)import->view);
 }
 
-static bool
-has_ailing_pool (const struct sim *sim, const struct machine *machine)
+bool
+guard_is_ailing (const struct sim *sim, const struct machine *machine)
 {
   for (unsigned p = 0; p < sim->machines.n_pools; p++) {
     const struct pool *pool = &sim->machines.pools[p];
@@ -89,62 +89,6 @@ has_ailing_pool (const struct sim *sim, const struct machine *machine)
       return true;
   }
   return false;
-}
-
-/* The other machine may have crashed since its report.  The newer of two
- * imports is rightful, unless its node has been superseded since.
- */
-static bool
-has_second_import (struct sim *sim, const struct machine *machine)
-{
-  bool superseded = sim->arbiter.view.primary[0] != machine->name[0];
-
-  for (unsigned p = 0; p < sim->machines.n_pools; p++) {
-    const struct import *own = &machine->imports[p];
-    const struct import *other = &machine_peer (sim, machine)->imports[p];
-
-    if (own->place != TL_POOL_AWAY &&
-        (own->stale || own->txg == 0 ||
-         (other->place != TL_POOL_AWAY &&
-          (superseded || other->view >= own->view))))
-      return true;
-  }
-  return false;
-}
-
-/* T3 and T4: a healthy machine does not reset itself.  T8: a pool whose log was
- * removed is neither fenced nor imported.
- */
-void
-guard_decision (struct sim *sim, const struct machine *actor,
-                const struct process *process)
-{
-  struct tl_decision next = process->decision;
-  bool takes =
-      next.step == TL_STEP_REGISTER || next.step == TL_STEP_CONFIRM ||
-      ((next.step == TL_STEP_IMPORT || next.step == TL_STEP_IMPORT_FORCED) &&
-       used_disks (process) != 0);
-
-  if (next.step == TL_STEP_RESET && next.reason == TL_BECAUSE_POOL_ON_BOTH) {
-    if (!has_second_import (sim, actor))
-      sim_violate (sim, "T14: %s resets itself without a second import",
-                   actor->name);
-  } else if (next.step == TL_STEP_RESET &&
-             !(next.reason == TL_BECAUSE_FENCED ? machine_has_pool (sim, actor)
-                                                : has_ailing_pool (sim, actor)))
-    sim_violate (sim, "T4: %s is healthy, and resets itself", actor->name);
-  if (next.step == TL_STEP_ACCEPT_LOSS ||
-      next.step == TL_STEP_ACCEPT_LOSS_FENCED)
-    files_give_up (sim, actor);
-  if (process->facts.goal == TL_GOAL_FOLLOW &&
-      !process->facts.progress.log_read &&
-      (takes || next.step == TL_STEP_PREEMPT || next.step == TL_STEP_RESERVE ||
-       next.step == TL_STEP_POWER_OFF))
-    sim_violate (sim, "T2: %s fences before it has read the log: %s",
-                 actor->name, step_name (next.step));
-  if (takes && sim->machines.pools[next.pool].log == LOG_REMOVED)
-    sim_violate (sim, "T8: %s takes pool %u, whose log was removed: %s",
-                 actor->name, next.pool, step_name (next.step));
 }
 
 /* ---- G9 ---- */
@@ -206,7 +150,7 @@ static uint64_t
 noticed_by (struct sim *sim, const struct machine *actor, enum volume volume,
             uint64_t lost)
 {
-  const struct node *node = machine_node (sim, actor);
+  const struct node *node = node_of (sim, actor);
 
   if (volume == FIRST && node->alive) {
     lost = later (lost, later (node->frozen_until, node->deaf_until));
@@ -221,7 +165,7 @@ noticed_by (struct sim *sim, const struct machine *actor, enum volume volume,
 static bool
 is_ordered (const struct process *process)
 {
-  return process->facts.power == TL_POWER_COMMAND && process->unaware;
+  return process->options.fence && process->unaware;
 }
 
 /* The second copy may be lost after the facts were read, or too shortly before
@@ -233,7 +177,7 @@ is_second_failure (struct sim *sim, const struct machine *actor,
                    uint64_t lost)
 {
   if (volume == FIRST && process->decision.step == TL_STEP_POWER_OFF &&
-      process->facts.power == TL_POWER_UNTOLD)
+      !process->options.fence)
     return lost >= (process->confirmed ? process->confirmed : process->looked);
   return noticed_by (sim, actor, volume, lost) >= process->looked;
 }
@@ -247,8 +191,8 @@ guard_power (struct sim *sim, struct machine *actor,
 
     if (since == NEVER)
       continue;
-    if (volume == FIRST &&
-        (process->spooled || guard_spooled (sim, machine_node (sim, victim))))
+    if (volume == FIRST && (process->spooled[victim->index] ||
+                            guard_spooled (sim, node_of (sim, victim))))
       sim_count (sim, T_SPOOLED_RESETS);
     else if (is_second_failure (sim, actor, process, volume, since))
       sim_count (sim, T_SECOND_FAILURES);
@@ -283,6 +227,8 @@ machines_check (struct sim *sim)
   }
   if (sim->machines.files)
     files_check (sim);
+  for (unsigned m = 0; m < NODES; m++)
+    machine_notify (sim, &sim->machines.of[m]);
   note_only_copy (sim, FIRST, has_needed_copy (sim, &sim->nodes[0]),
                   has_needed_copy (sim, &sim->nodes[1]));
   note_only_copy (sim, SECOND_VOLUME, second->there && second->of[0].copy,

@@ -7,7 +7,7 @@
 
 void
 machine_at (struct sim *sim, const struct machine *machine, uint64_t delay,
-            enum happening what, unsigned who, unsigned detail, uint64_t serial)
+            enum happening what, unsigned who, uint64_t serial)
 {
   struct entry entry = {
       .time = sim->now + delay,
@@ -15,7 +15,6 @@ machine_at (struct sim *sim, const struct machine *machine, uint64_t delay,
       .node = -1,
       .a = (uint64_t)machine->index | who << 8 | what << 16,
       .b = serial,
-      .c = detail,
   };
 
   queue_push (&sim->queue, &entry);
@@ -25,7 +24,7 @@ static void
 start_node (struct sim *sim, const struct machine *machine)
 {
   sim_at (sim, sim->now + rng_below (&sim->rng, 2 * SECOND), K_RESTART, NULL,
-          (uint64_t)machine->index, machine_node (sim, machine)->life);
+          (uint64_t)machine->index, node_of (sim, machine)->life);
 }
 
 static void
@@ -35,20 +34,35 @@ boot (struct sim *sim, struct machine *machine)
     return;
   TRACE (sim, "%s: boots", machine->name);
   machine->on = true;
+  machine->booted_at = sim->now;
   machine->boots++;
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
     late_end (sim, machine, p);
   start_node (sim, machine);
-  machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0, 0,
+  machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0,
               machine->boots);
-  machine_at (sim, machine, SECOND, H_SYNC, 0, 0, machine->boots);
+  machine_at (sim, machine, SECOND, H_SYNC, 0, machine->boots);
+}
+
+/* Only the durable records remain. */
+static void
+end_system (struct system *system)
+{
+  for (unsigned i = 0; i < PROCESSES; i++)
+    process_kill (&system->processes[i]);
+  for (enum record record = RECORD_HELD; record < RECORDS; record++)
+    system->records[record][0] = NULL;
+  system->powered_off_in = 0;
+  system->inspections = 0;
+  system->leaves = false;
+  system->own.json = system->coming.json = NULL;
 }
 
 /* The machine loses its RAM, and boots again unless it is held off. */
 void
 machine_off (struct sim *sim, struct machine *machine, const char *how)
 {
-  struct node *node = machine_node (sim, machine);
+  struct node *node = node_of (sim, machine);
   uint64_t most = rng_percent (&sim->rng, 30) ? DEADLINE : 6 * DEADLINE;
 
   if (!machine->on)
@@ -64,15 +78,13 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
   machine->on = machine->device = machine->serving = false;
   machine->boots++;
   machine->still_until = 0;
-  machine->requested = machine->stopping = false;
-  machine->accepts_until = 0;
-  memset (machine->releasable, 0, sizeof machine->releasable);
+  machine->requested = 0;
+  machine->stopping = false;
   memset (machine->writes, 0, sizeof machine->writes);
   memset (machine->zpools, 0, sizeof machine->zpools);
   memset (machine->imports, 0, sizeof machine->imports);
-  for (unsigned i = 0; i < PROCESSES; i++)
-    agent_kill (sim, machine, &machine->processes[i]);
-  machine_at (sim, machine, rng_between (&sim->rng, SECOND, most), H_BOOT, 0, 0,
+  end_system (&systems[machine->index]);
+  machine_at (sim, machine, rng_between (&sim->rng, SECOND, most), H_BOOT, 0,
               machine->boots);
 }
 
@@ -80,21 +92,20 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
 void
 machine_shut_down (struct sim *sim, struct machine *machine)
 {
-  struct node *node = machine_node (sim, machine);
+  struct node *node = node_of (sim, machine);
 
-  agent_kill (sim, machine, &machine->processes[WATCHER]);
   if (node->alive && !node->stopping && !node->halted &&
       node->frozen_until <= sim->now) {
     sim_count (sim, T_STOPS);
     node_stop (sim, node);
   }
-  machine_at (sim, machine, SECOND, H_OFF, 0, 0, machine->boots);
+  machine_at (sim, machine, SECOND, H_OFF, 0, machine->boots);
 }
 
 void
 machine_stand_still (struct sim *sim, struct machine *machine, uint64_t time)
 {
-  struct node *node = machine_node (sim, machine);
+  struct node *node = node_of (sim, machine);
 
   if (!machine_runs (sim, machine))
     return;
@@ -112,7 +123,7 @@ void
 machine_repair (struct sim *sim, struct machine *machine)
 {
   if (machine->held_off)
-    machine_at (sim, machine, rng_below (&sim->rng, DEADLINE), H_BOOT, 0, 0,
+    machine_at (sim, machine, rng_below (&sim->rng, DEADLINE), H_BOOT, 0,
                 machine->boots);
   if (machine->node_held)
     start_node (sim, machine);
@@ -142,54 +153,23 @@ machines_let_start (struct sim *sim, const struct node *node)
 }
 
 static void
-to_machine (struct sim *sim, struct machine *machine, enum happening what,
-            uint64_t detail)
+to_machine (struct sim *sim, struct machine *machine, enum happening what)
 {
   switch (what) {
   case H_BOOT:
     boot (sim, machine);
     break;
   case H_AGENT:
-    agent_start (sim, machine);
+    units_start_watcher (sim, machine);
     break;
   case H_SYNC:
     zfs_sync (sim, machine);
     break;
-  case H_ZPOOL:
-    zpool_continues (sim, machine, (enum caller)detail);
-    break;
   case H_REPORT:
-    observe_receive_report (sim, machine, (unsigned)detail);
+    reports_arrive (sim, machine);
     break;
   default:
     machine_off (sim, machine, "has shut down");
-    break;
-  }
-}
-
-static void
-to_process (struct sim *sim, struct machine *machine, struct process *process,
-            enum happening what, unsigned detail)
-{
-  if (process->change.runs && what != H_ARBITER) {
-    change_continues (sim, machine, process, what, detail);
-    return;
-  }
-  switch (what) {
-  case H_LOOK:
-    agent_look (sim, machine, process);
-    break;
-  case H_ACT:
-    step_act (sim, machine, process);
-    break;
-  case H_DISK:
-    step_disk (sim, machine, process, detail);
-    break;
-  case H_ARBITER:
-    step_arbiter (sim, machine, process);
-    break;
-  default:
-    agent_done (sim, machine, process, (enum tl_result)detail);
     break;
   }
 }
@@ -207,17 +187,23 @@ machines_event (struct sim *sim, const struct entry *entry)
     /* Any process may be the first to run when the machine wakes. */
     again.time = machine->still_until + rng_below (&sim->rng, SECOND / 4);
     queue_push (&sim->queue, &again);
-  } else if (what < H_IMPORT_READS) {
-    if (entry->b == machine->boots)
-      to_machine (sim, machine, what, entry->c);
-  } else if (what >= H_LOOK) {
-    if (entry->b == machine->processes[who].serial)
-      to_process (sim, machine, &machine->processes[who], what,
-                  (unsigned)entry->c);
-  } else if (entry->b == machine->imports[who].serial) {
-    if (what == H_IMPORT_READS)
-      zfs_import_reads (sim, machine, who, entry->c != 0);
-    else
-      zfs_import_writes (sim, machine, who);
+  } else if (what == H_WAKE) {
+    if (entry->b == systems[machine->index].processes[who].serial)
+      process_resume (&systems[machine->index].processes[who]);
+  } else if (entry->b == machine->boots) {
+    to_machine (sim, machine, what);
   }
+}
+
+void
+machine_notify (struct sim *sim, const struct machine *machine)
+{
+  struct system *system = &systems[machine->index];
+  const struct node *node = node_of (sim, machine);
+
+  if (!system->watcher || !system->watcher->wakes_early || !node->alive ||
+      system->node_changed == tl_core_changed (node->core))
+    return;
+  system->node_changed = tl_core_changed (node->core);
+  process_wake (system->watcher);
 }

@@ -1,32 +1,22 @@
-/* twinlog-sim --machines: each node runs on a machine with an agent, which
- * carries out the decisions of core/takeover/takeover.h on shared disks and
- * pools.  guard.c checks G8 and G9; rounds.c and rows.c check that service
- * returns.
+/* twinlog-sim --machines: each node runs on a machine with the agent of
+ * server/agent, shared disks and pools.  The files op_*.c implement
+ * machine/machine.h on this model.  guard.c checks G8 and G9; rounds.c and
+ * rows.c check that service returns.
  */
 #ifndef TWINLOG_SIM_MACHINES_H
 #define TWINLOG_SIM_MACHINES_H
 
 #include "../sim.h"
+#include "system.h"
 
 /* What an entry of kind K_MACHINE brings. */
 enum happening {
-  /* To a machine, in one of its boots. */
   H_BOOT,
   H_AGENT,  /* the watcher starts */
   H_SYNC,   /* the pools write a transaction group */
   H_REPORT, /* the peer's report arrives */
-  H_ZPOOL,  /* a zpool command continues */
   H_OFF,    /* the end of a shutdown */
-  /* To an import. */
-  H_IMPORT_READS,
-  H_IMPORT_WRITES,
-  /* To a process. */
-  H_LOOK,
-  H_LIST, /* a change lists the logs */
-  H_ACT,
-  H_DISK, /* a command reaches a disk, or its time is up */
-  H_ARBITER,
-  H_ENDS, /* a step ends */
+  H_WAKE,   /* a process continues */
 };
 
 static inline struct machine *
@@ -36,7 +26,7 @@ machine_peer (struct sim *sim, const struct machine *machine)
 }
 
 static inline struct node *
-machine_node (struct sim *sim, const struct machine *machine)
+node_of (struct sim *sim, const struct machine *machine)
 {
   return &sim->nodes[machine->index];
 }
@@ -59,16 +49,38 @@ guid_of (unsigned pool)
   return 1 + pool;
 }
 
-/* machine.c.  WHO is a process or a pool.  The event is void unless SERIAL is
- * still that of the machine's boot, the import or the process.
+#define ROOT_POOL 99 /* the GUID of a pool that is not the pair's */
+#define NAMESAKE 98
+#define FIRST_DISK 100 /* GUIDs of disks, and of logs by their ids */
+#define FIRST_SLOG 1000
+#define VOLUME_PATH "/dev/disk/by-id/twinlog-slog0"
+
+static inline const char *
+name_of (unsigned pool)
+{
+  return pool ? "data" : "tank";
+}
+
+/* POOLS if the name is another pool's. */
+static inline unsigned
+pool_named (const char *name)
+{
+  return strcmp (name, "tank") == 0   ? 0
+         : strcmp (name, "data") == 0 ? 1
+                                      : POOLS;
+}
+
+/* machine.c.  The event is void unless SERIAL is still that of the machine's
+ * boot, or for H_WAKE of the process WHO.
  */
 void machine_at (struct sim *sim, const struct machine *machine, uint64_t delay,
-                 enum happening what, unsigned who, unsigned detail,
-                 uint64_t serial);
+                 enum happening what, unsigned who, uint64_t serial);
 void machine_off (struct sim *sim, struct machine *machine, const char *how);
 void machine_shut_down (struct sim *sim, struct machine *machine);
 void machine_stand_still (struct sim *sim, struct machine *machine,
                           uint64_t time);
+/* Wake the watcher if its node has changed. */
+void machine_notify (struct sim *sim, const struct machine *machine);
 void machine_repair (struct sim *sim, struct machine *machine);
 bool machine_has_pool (const struct sim *sim, const struct machine *machine);
 
@@ -82,7 +94,7 @@ unsigned shelf_answering (const struct sim *sim, const struct pool *pool,
 unsigned shelf_accepting (const struct pool *pool, int machine);
 bool shelf_suffice (const struct pool *pool, unsigned disks);
 enum tl_result shelf_command (struct sim *sim, struct shared_disk *disk,
-                              int machine, enum tl_step step,
+                              int machine, enum reservation_command command,
                               struct tl_keys_facts *keys);
 /* Does MACHINE hold every disk, and has its peer no key? */
 bool shelf_held (const struct sim *sim, int machine);
@@ -94,95 +106,58 @@ uint64_t late_abort (struct sim *sim, struct shared_disk *disk, int machine);
 void late_end (struct sim *sim, const struct machine *machine, unsigned pool);
 void late_check (struct sim *sim, unsigned pool);
 
-/* keys.c */
-void keys_observe (struct sim *sim, struct machine *machine,
-                   struct tl_takeover *facts);
-void keys_release (struct sim *sim, struct machine *machine, unsigned pool,
-                   unsigned disks);
-bool keys_continue (struct sim *sim, struct machine *machine,
-                    struct process *process);
-
 /* zfs.c */
 const struct shared_disk *zfs_newest (const struct pool *pool, unsigned disks);
-void zfs_import (struct sim *sim, struct machine *machine, unsigned pool,
-                 unsigned disks, bool forced, bool trusting);
-void zfs_import_reads (struct sim *sim, struct machine *machine, unsigned pool,
-                       bool forced);
-void zfs_import_writes (struct sim *sim, struct machine *machine,
-                        unsigned pool);
-bool zfs_export (struct sim *sim, struct machine *machine, unsigned pool);
+/* In a process, since it takes time.  The caller has filled in the import. */
+bool zfs_load (struct sim *sim, struct machine *machine, unsigned pool);
+bool zfs_unload (struct sim *sim, struct machine *machine, unsigned pool);
 /* Write a transaction group.  False: the pool is suspended. */
 bool zfs_commit (struct sim *sim, struct machine *machine, unsigned pool);
+void zfs_label_log (struct sim *sim, struct machine *machine, unsigned pool,
+                    enum tl_label label);
 void zfs_sync (struct sim *sim, struct machine *machine);
 
-/* agent.c */
-void agent_start (struct sim *sim, struct machine *machine);
-/* NULL if the lock is taken. */
-struct process *agent_attempt (struct sim *sim, struct machine *machine,
-                               enum tl_goal goal);
-void agent_kill (struct sim *sim, struct machine *machine,
-                 struct process *process);
-/* The process waits for one new event; earlier ones are void. */
-void agent_await (struct sim *sim, struct machine *machine,
-                  struct process *process, uint64_t delay, enum happening what,
-                  unsigned detail);
-void agent_node_facts (struct sim *sim, const struct machine *machine,
-                       struct tl_node_facts *facts);
-void agent_look (struct sim *sim, struct machine *machine,
-                 struct process *process);
-void agent_decide (struct sim *sim, struct machine *machine,
-                   struct process *process);
-void agent_done (struct sim *sim, struct machine *machine,
-                 struct process *process, enum tl_result result);
+/* units.c: who starts the agent */
+void units_start_watcher (struct sim *sim, struct machine *machine);
+void units_kill_watcher (struct sim *sim, struct machine *machine);
+/* systemctl restart twinlog-pools, or with OFF a shutdown. */
+void units_stop (struct sim *sim, struct machine *machine, bool off);
+/* An operator types a command.  NULL if the machine is too busy for that. */
+struct process *units_command (struct sim *sim, struct machine *machine,
+                               struct options options);
+void units_prove (struct sim *sim, struct machine *machine);
+bool units_are_idle (const struct machine *machine);
 
-/* observe.c */
-/* A time since START, on the agent's clock. */
-uint64_t observe_since (uint64_t now, uint64_t start);
-void observe_log (struct sim *sim, struct process *process, unsigned p);
-void observe_labels (struct sim *sim, struct process *process, unsigned pool,
-                     const struct shared_disk *newest);
-void observe_imports (struct sim *sim, struct machine *machine,
-                      struct tl_takeover *facts);
-void observe_pool (struct sim *sim, struct machine *machine,
-                   struct process *process, unsigned pool);
-void observe_disks (struct sim *sim, const struct machine *machine,
-                    struct process *process, unsigned pool);
-void observe_pools_to_give (struct sim *sim, struct machine *machine,
-                            struct process *process);
-void observe_send_report (struct sim *sim, struct machine *machine,
-                          const struct tl_takeover *facts);
-void observe_receive_report (struct sim *sim, struct machine *machine,
-                             unsigned slot);
-void observe_peer (struct sim *sim, const struct machine *machine,
-                   struct tl_takeover *facts);
+/* reports.c: the nodes hold the agents' reports, and judge them */
+void reports_put (struct sim *sim, struct machine *machine, json_t *report);
+void reports_tick (struct sim *sim, struct machine *machine);
+void reports_arrive (struct sim *sim, struct machine *machine);
+/* Complete STATUS, which has its facts.  True if the verdict is "ready". */
+bool reports_show (struct sim *sim, const struct machine *machine,
+                   struct node_status *status);
+bool reports_say_ready (struct sim *sim, const struct machine *machine);
+const json_t *reports_own (const struct machine *machine, const char *key);
+
+/* op_node.c */
+void facts_of_node (struct sim *sim, const struct machine *machine,
+                    struct tl_node_facts *facts);
+bool arbiter_answers (const struct sim *sim, const struct machine *machine);
+
+/* op_disks.c */
+const char *path_of_disk (unsigned pool, unsigned disk);
+
+/* op_pools.c.  A program that only asks ZFS runs; its status. */
+int zfs_asked (void);
+/* NULL unless that pool of the pair is imported. */
+struct import *imported (const char *name);
+
+/* adopt.c: twinlog setup.  True once every pool has its log on the volume. */
+void adopt_reset (struct sim *sim);
+bool adopt_tick (struct sim *sim);
 
 /* mislead.c */
 void mislead (struct sim *sim, struct machine *machine);
 void mislead_repair (struct sim *sim);
-
-/* steps.c */
-void step_act (struct sim *sim, struct machine *machine,
-               struct process *process);
-void step_request (struct sim *sim, struct machine *machine,
-                   struct process *process, struct tl_operation operation);
-void step_confirm (struct sim *sim, struct machine *machine,
-                   struct process *process);
-bool step_attach (struct sim *sim, struct machine *machine);
-void step_arbiter (struct sim *sim, struct machine *machine,
-                   struct process *process);
-void step_import_ended (struct sim *sim, struct machine *machine, unsigned pool,
-                        bool ok);
-const char *step_name (enum tl_step step);
-
-/* commands.c */
-unsigned used_disks (const struct process *process);
-void step_scan (struct sim *sim, struct machine *machine,
-                struct process *process, unsigned pool);
-/* Send the decision's command to the disks of POOL; false if it uses none. */
-bool step_send (struct sim *sim, struct machine *machine,
-                struct process *process, unsigned pool);
-void step_disk (struct sim *sim, struct machine *machine,
-                struct process *process, unsigned detail);
 
 /* second.c */
 void second_reset (struct sim *sim);
@@ -197,9 +172,7 @@ bool guard_has_copy (struct sim *sim, const struct node *node);
 bool guard_spooled (struct sim *sim, struct node *node);
 bool guard_locked_out (const struct sim *sim, const struct machine *machine,
                        unsigned pool);
-/* PROCESS of ACTOR has made a decision. */
-void guard_decision (struct sim *sim, const struct machine *actor,
-                     const struct process *process);
+bool guard_is_ailing (const struct sim *sim, const struct machine *machine);
 /* PROCESS of ACTOR has removed the peer's key from a disk. */
 void guard_preempted (struct sim *sim, const struct machine *actor,
                       const struct process *process, unsigned pool,
@@ -211,9 +184,8 @@ void guard_power (struct sim *sim, struct machine *actor,
 /* storm.c */
 void storm_reset (struct sim *sim);
 void storm_tick (struct sim *sim);
-/* PROCESS has decided on a step: how long until it acts? */
-uint64_t storm_aim (struct sim *sim, struct machine *machine,
-                    struct process *process);
+/* A process of MACHINE is about to change something: how long until it does? */
+uint64_t storm_aim (struct sim *sim, struct machine *machine, bool telling);
 void storm_silence (struct sim *sim, int machine, uint64_t until);
 void storm_failover (struct sim *sim, struct machine *machine,
                      enum tl_power power);

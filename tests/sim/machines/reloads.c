@@ -54,14 +54,14 @@ machines_reloads_tick (struct sim *sim)
     sim_count (sim, T_BLACKOUTS);
   for (unsigned m = 0; m < NODES && !sim->violated; m++) {
     struct machine *machine = &sim->machines.of[m];
-    struct node *node = machine_node (sim, machine);
+    struct node *node = node_of (sim, machine);
 
     if (rng_percent (rng, 85))
       edit (sim, node, lossless);
     if (reloads && reload_listens (sim, node))
       reload_submit (sim, node);
     if (blackout && sim->now + delay < sim->machines.phase_until)
-      machine_at (sim, machine, delay, H_OFF, 0, 0, machine->boots);
+      machine_at (sim, machine, delay, H_OFF, 0, machine->boots);
   }
 }
 

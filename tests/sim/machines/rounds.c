@@ -22,7 +22,12 @@ machines_configure (struct sim *sim)
   uint64_t draw = rng_below (&sim->rng, files ? 80 : 100);
 
   memset (all, 0, sizeof *all);
+  processes_reset (sim);
   all->wanted = true;
+  all->mode = TL_WRITE_THROUGH_OFF;
+  all->drowsiness = rng_percent (&sim->rng, 3) ? 1 : 5;
+  all->keeps_headers = rng_percent (&sim->rng, 50);
+  all->phase_until = SETTLES_IN;
   all->files = files;
   all->fence = draw < 55   ? TL_FENCE_RESERVATION
                : draw < 80 ? TL_FENCE_COMMAND
@@ -51,8 +56,9 @@ machines_configure (struct sim *sim)
     all->of[m].name = sim->nodes[m].name;
     all->of[m].earlier = rng_percent (&sim->rng, 15);
     all->of[m].reset_at = NEVER;
-    machine_at (sim, &all->of[m], 0, H_BOOT, 0, 0, 0);
+    machine_at (sim, &all->of[m], 0, H_BOOT, 0, 0);
   }
+  adopt_reset (sim);
   if (files)
     files_reset (sim);
 }
@@ -60,7 +66,7 @@ machines_configure (struct sim *sim)
 static bool
 serves (struct sim *sim, const struct machine *machine)
 {
-  struct node *node = machine_node (sim, machine);
+  struct node *node = node_of (sim, machine);
 
   if (!machine_runs (sim, machine) || !machine->serving || !machine->device ||
       !node_primary (sim, node) || node_status (sim, node)->suspended)
@@ -100,7 +106,10 @@ rounds_violate (struct sim *sim, const char *what)
     const struct machine *machine = &sim->machines.of[m];
     struct tl_node_facts node;
 
-    agent_node_facts (sim, machine, &node);
+    facts_of_node (sim, machine, &node);
+    TRACE (sim, "%s: findings %s, inspection %s", machine->name,
+           json_dumps (reports_own (machine, "findings"), JSON_COMPACT),
+           json_dumps (reports_own (machine, "inspection"), JSON_COMPACT));
     snprintf (text[m], sizeof text[m], "%s: %s %s%s%s%s, next: %s",
               machine->name, tl_role_name (node.role), tl_disk_name (node.disk),
               machine_has_pool (sim, machine) ? ", has a pool" : "",
@@ -142,17 +151,13 @@ repair (struct sim *sim)
 static bool
 is_quiet (struct sim *sim, const struct machine *machine)
 {
-  struct node *node = machine_node (sim, machine);
-  const struct process *watcher = &machine->processes[WATCHER];
+  struct node *node = node_of (sim, machine);
+  const struct process *watcher = systems[machine->index].watcher;
   const struct second *second = &sim->machines.second;
 
-  return machine_runs (sim, machine) && !machine->lock && watcher->runs &&
-         !machine->stopping && !machine->processes[CHANGER].runs &&
-         machine->zpools[BY_HAND].verb == TL_LOGS_END &&
-         machine->accepts_until <= sim->now &&
-         (watcher->decision.step == TL_STEP_NOTHING ||
-          watcher->decision.step == TL_STEP_READ_KEYS) &&
-         machine->reason != TL_BECAUSE_BUSY && node->alive && !node->halted &&
+  return machine_runs (sim, machine) && watcher &&
+         watcher->decision.step == TL_STEP_NOTHING &&
+         units_are_idle (machine) && node->alive && !node->halted &&
          node->frozen_until <= sim->now &&
          sim->network.down_until[machine->index] <= sim->now &&
          node_status (sim, node)->copies == 2 &&
@@ -171,7 +176,8 @@ is_settled (struct sim *sim)
          shelf_held (sim, server->index) &&
          is_quiet (sim, &sim->machines.of[0]) &&
          is_quiet (sim, &sim->machines.of[1]) &&
-         (!sim->machines.files || files_write_back (sim));
+         (!sim->machines.files || files_write_back (sim)) &&
+         reports_say_ready (sim, server);
 }
 
 void
@@ -219,7 +225,7 @@ operate (struct sim *sim)
   struct tl_node_facts node;
   struct tl_decision advice;
 
-  agent_node_facts (sim, machine, &node);
+  facts_of_node (sim, machine, &node);
   advice = tl_takeover_advice (&node, sim->machines.fence);
   if (sim->machines.fence != TL_FENCE_OFF || !rng_percent (&sim->rng, 10))
     return;
@@ -268,7 +274,7 @@ settle (struct sim *sim)
 {
   struct machines *all = &sim->machines;
 
-  if (!is_settled (sim))
+  if (!adopt_tick (sim) || !is_settled (sim))
     all->settled_since = sim->now;
   if (sim->now - all->settled_since > DEADLINE) {
     next_round (sim);
@@ -307,18 +313,21 @@ machines_tick (struct sim *sim)
   second_tick (sim);
   machines_check (sim); /* before a fault of this tick */
   machines_reloads_tick (sim);
-  if (all->files) {
-    files_tick (sim);
-    admin_tick (sim);
+  for (unsigned m = 0; m < NODES; m++) {
+    reports_tick (sim, &all->of[m]);
+    if (guard_is_ailing (sim, &all->of[m]))
+      all->of[m].ailing_at = sim->now;
   }
+  if (all->files)
+    files_tick (sim);
   switch (all->phase) {
-  case PHASE_CREATE:
+  case PHASE_SETUP:
     if (sim->schedule.stage == HEAL_NO)
       heal_cease (sim);
-    if (sim->schedule.created)
+    if (adopt_tick (sim))
       repair (sim);
-    else if (!operators_wait (sim))
-      create_volume (sim);
+    else if (sim->now >= all->phase_until)
+      rounds_violate (sim, "the setup does not end");
     break;
   case PHASE_SETTLE:
     settle (sim);

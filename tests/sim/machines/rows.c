@@ -72,7 +72,8 @@ applies (const struct sim *sim, enum row row)
   if (row == ACTIVE_CLIENTS || row == BOTH_CLIENTS)
     return all->watch_link;
   if (row >= SERVICE_DOWN)
-    return !all->of[0].turn.gave_up && !all->of[1].turn.gave_up;
+    return !reports_own (&all->of[0], "gave-up") &&
+           !reports_own (&all->of[1], "gave-up");
   if (row == MOVE_HALF)
     return all->pools[0].n == 2 && all->of[all->active].imports[0].disks == 3;
   if (row == ONE_ARBITER_DISK)
@@ -118,7 +119,7 @@ row_begin (struct sim *sim)
     machine_stand_still (sim, active, until - sim->now);
     break;
   case ACTIVE_NBDKIT:
-    schedule_crash (sim, machine_node (sim, active), "dies alone", false);
+    schedule_crash (sim, node_of (sim, active), "dies alone", false);
     /* With store=, a node that restarts in time may continue as Primary. */
     active->node_held = sim->ram_kept || rng_percent (&sim->rng, 50);
     break;
@@ -139,12 +140,12 @@ row_begin (struct sim *sim)
   case MOVE_FAILS:
     *(row == MOVE_FAILS ? &standby->imports_fail_until
                         : &standby->zpool_fails_until) = until;
-    agent_attempt (sim, active, TL_GOAL_MOVE);
+    units_command (sim, active, (struct options){.program = PROGRAM_MOVE});
     break;
   case MOVE_HALF:
     for (unsigned m = 0; m < NODES; m++)
       all->pools[0].disks[1].silent_until[m] = until;
-    agent_attempt (sim, active, TL_GOAL_MOVE);
+    units_command (sim, active, (struct options){.program = PROGRAM_MOVE});
     break;
   case ALL_DISKS:
     storm_silence (sim, standby->index, until);

@@ -142,14 +142,13 @@ scene_begin (struct sim *sim)
 static void
 reinstall (struct sim *sim, struct machine *machine)
 {
-  struct node *node = machine_node (sim, machine);
+  struct node *node = node_of (sim, machine);
   struct spool *spool = &sim->spools.of[node->index];
 
   node->has_record = node->has_durable = false;
   memset (&node->record, 0, sizeof node->record);
   memset (&node->durable, 0, sizeof node->durable);
-  memset (machine->claims, 0, sizeof machine->claims);
-  memset (machine->marked, 0, sizeof machine->marked);
+  memset (systems[machine->index].records, 0, sizeof systems->records);
   spool->copies[spool->durable].moment.id = spool->checkpoint.id = 0;
 }
 
@@ -162,7 +161,8 @@ happen (struct sim *sim, enum verb verb, struct machine *machine)
     machine->held_off = true;
     break;
   case POWEROFF:
-    machine->stopping = machine->held_off = true;
+    units_stop (sim, machine, true);
+    machine->held_off = true;
     break;
   case START:
     machine_repair (sim, machine);
@@ -175,7 +175,7 @@ happen (struct sim *sim, enum verb verb, struct machine *machine)
     break;
   case REQUEST:
   case WITHDRAW_REQUEST:
-    machine->requested = verb == REQUEST;
+    machine->requested = verb == REQUEST ? sim->now : 0;
     break;
   case KILL_NODES:
     for (unsigned m = 0; m < NODES; m++)
@@ -197,7 +197,7 @@ await (struct sim *sim, enum verb verb, struct machine *machine)
   struct tl_node_facts node;
   bool done;
 
-  agent_node_facts (sim, machine, &node);
+  facts_of_node (sim, machine, &node);
   switch (verb) {
   case SOME_TIME:
     done = time + SECOND / 2 >= all->pause;
@@ -215,7 +215,9 @@ await (struct sim *sim, enum verb verb, struct machine *machine)
     done = all->pools[0].intent.slog != 0;
     break;
   case IS_REFUSED:
-    done = machine->through.obstacle == TL_OBSTACLE_REFUSED && !node.drained;
+    done = status_says (reports_own (machine, "write-through"), "obstacle",
+                        tl_obstacle_word (TL_OBSTACLE_REFUSED)) &&
+           !node.drained;
     break;
   case ACCEPTS_LOSS:
     done = all->accepts_loss || all->consent;

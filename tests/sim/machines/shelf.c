@@ -110,36 +110,39 @@ read_keys (const struct shared_disk *disk, int machine,
     keys->holder = disk->holder == machine ? TL_HOLDER_SELF : TL_HOLDER_PEER;
 }
 
-/* The command of STEP reaches DISK. */
+/* COMMAND reaches DISK. */
 enum tl_result
 shelf_command (struct sim *sim, struct shared_disk *disk, int machine,
-               enum tl_step step, struct tl_keys_facts *keys)
+               enum reservation_command command, struct tl_keys_facts *keys)
 {
-  if (step == TL_STEP_READ_KEYS) {
+  if (command == RESERVATION_READ) {
     read_keys (disk, machine, keys);
     return TL_RESULT_DONE;
   }
-  if (step == TL_STEP_REGISTER || step == TL_STEP_GIVE_BACK ||
-      step == TL_STEP_HOLD) {
+  if (command == RESERVATION_REGISTER) {
     disk->keys[machine] = true;
     return TL_RESULT_DONE;
   }
+  if (command == RESERVATION_EVICT && !disk->keys[!machine])
+    return TL_RESULT_DONE;
   if (!disk->keys[machine] ||
-      (step == TL_STEP_PREEMPT && !disk->keys[!machine]) ||
-      (step == TL_STEP_RESERVE && disk->holder != NO_HOLDER &&
+      (command == RESERVATION_EVICT && disk->holder == !machine) ||
+      (command == RESERVATION_PREEMPT && !disk->keys[!machine]) ||
+      (command == RESERVATION_RESERVE && disk->holder != NO_HOLDER &&
        disk->holder != machine)) {
     sim_count (sim, T_CONFLICTS);
     return TL_RESULT_REFUSED;
   }
-  if (step == TL_STEP_PREEMPT || step == TL_STEP_EVICT) {
-    sim_count (sim, step == TL_STEP_EVICT ? T_EVICTIONS : T_PREEMPTIONS);
+  if (command == RESERVATION_PREEMPT || command == RESERVATION_EVICT) {
+    sim_count (sim, command == RESERVATION_EVICT ? T_EVICTIONS : T_PREEMPTIONS);
     disk->keys[!machine] = false;
     if (disk->holder == !machine)
       disk->holder = machine;
-  } else if (step == TL_STEP_RESERVE) {
+  } else if (command == RESERVATION_RESERVE) {
     disk->holder = machine;
   } else {
     sim_count (sim, T_RELEASES);
+    disk->lands_at[machine] = 0;
     disk->keys[0] = disk->keys[1] = disk->keys[STRANGER] = false;
     disk->holder = NO_HOLDER;
   }

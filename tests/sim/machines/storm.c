@@ -16,7 +16,7 @@ span (struct sim *sim)
 static bool
 may_lose (struct sim *sim, const struct machine *machine)
 {
-  struct node *node = machine_node (sim, machine);
+  struct node *node = node_of (sim, machine);
 
   return machine_runs (sim, machine) &&
          (guard_has_copy (sim, node_other (sim, node)) ||
@@ -55,7 +55,7 @@ stand_still (struct sim *sim, struct machine *machine)
 static void
 kill_node (struct sim *sim, struct machine *machine)
 {
-  struct node *node = machine_node (sim, machine);
+  struct node *node = node_of (sim, machine);
 
   if (!node->alive || node->stopping ||
       !(sim->ram_kept ? machine_runs (sim, machine) : may_lose (sim, machine)))
@@ -71,26 +71,29 @@ freeze_node (struct sim *sim, struct machine *machine)
     sim->machines.second.of[machine->index].silent_until =
         sim->now + span (sim);
   else if (rng_percent (&sim->rng, 30))
-    fault_halt (sim, machine_node (sim, machine));
+    fault_halt (sim, node_of (sim, machine));
   else
-    fault_freeze (sim, machine_node (sim, machine));
+    fault_freeze (sim, node_of (sim, machine));
 }
 
 static void
 kill_agent (struct sim *sim, struct machine *machine)
 {
-  struct process *attempt = &machine->processes[ATTEMPT];
+  struct process *any =
+      &systems[machine->index].processes[rng_below (&sim->rng, 4)];
 
-  if (!machine_runs (sim, machine) || attempt->then_off)
+  if (!machine_runs (sim, machine))
     return;
+  if (any->runs && any->options.volume && any->kind != P_WATCHER) {
+    TRACE (sim, "fault: process %d of %s dies", any->id, machine->name);
+    process_kill (any);
+    return;
+  }
   TRACE (sim, "fault: the agent of %s dies", machine->name);
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
     if (machine->imports[p].place == TL_POOL_IMPORTING)
       sim_count (sim, T_ORPHAN_IMPORTS);
-  agent_kill (sim, machine, attempt);
-  agent_kill (sim, machine, &machine->processes[WATCHER]);
-  machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0, 0,
-              machine->boots);
+  units_kill_watcher (sim, machine);
 }
 
 /* ---- Links and disks ---- */
@@ -127,7 +130,7 @@ lose_arbiter (struct sim *sim, struct machine *machine)
 static void
 lose_state_disk (struct sim *sim, struct machine *machine)
 {
-  fault_disk (sim, machine_node (sim, machine));
+  fault_disk (sim, node_of (sim, machine));
 }
 
 static void
@@ -202,27 +205,54 @@ pass_an_hour (struct sim *sim, struct machine *machine)
 static void
 move (struct sim *sim, struct machine *machine)
 {
-  agent_attempt (sim, machine, TL_GOAL_MOVE);
+  struct options options = {.program = PROGRAM_MOVE};
+
+  options.force = rng_percent (&sim->rng, 40);
+  options.dry_run = rng_percent (&sim->rng, 5);
+  options.other = rng_percent (&sim->rng, 25) ? "ssh" : NULL;
+  units_command (sim, machine, options);
 }
 
 static void
 take (struct sim *sim, struct machine *machine)
 {
-  agent_attempt (sim, machine, TL_GOAL_TAKE);
+  units_command (sim, machine,
+                 (struct options){.program = PROGRAM_MOVE, .take = true});
 }
 
 static void
 reboot (struct sim *sim, struct machine *machine)
 {
-  struct process *process = may_lose (sim, machine)
-                                ? agent_attempt (sim, machine, TL_GOAL_LEAVE)
-                                : NULL;
+  units_stop (sim, machine,
+              may_lose (sim, machine) && rng_percent (&sim->rng, 70));
+}
 
-  if (!process)
-    return;
-  process->then_off = true;
-  machine->stopping = sim->machines.files;
-  agent_kill (sim, machine, &machine->processes[WATCHER]);
+static void
+rehearse (struct sim *sim, struct machine *machine)
+{
+  uint64_t draw = rng_below (&sim->rng, 6);
+
+  units_command (
+      sim, machine,
+      (struct options){.program = draw < 3 ? PROGRAM_POOLS : PROGRAM_FAILOVER,
+                       .follow = draw == 0,
+                       .leave = draw == 1,
+                       .drain = draw == 2,
+                       .accept_loss = draw == 3,
+                       .fence = draw == 4 ? "power off" : NULL,
+                       .dry_run = true});
+}
+
+static bool
+fails_over (const struct machine *machine)
+{
+  const struct process *all = systems[machine->index].processes;
+
+  for (unsigned i = 0; i < PROCESSES; i++)
+    if (all[i].runs && all[i].options.volume &&
+        all[i].options.program == PROGRAM_FAILOVER)
+      return true;
+  return false;
 }
 
 /* One operator runs one failover at a time.  What --fenced asserts is true: the
@@ -232,21 +262,18 @@ void
 storm_failover (struct sim *sim, struct machine *machine, enum tl_power power)
 {
   struct machine *peer = machine_peer (sim, machine);
-  const struct process *theirs = &peer->processes[ATTEMPT];
-  struct process *process;
+  struct options options = {.program = PROGRAM_FAILOVER,
+                            .fenced = power == TL_POWER_OFF,
+                            .fence =
+                                power == TL_POWER_COMMAND ? "power off" : NULL,
+                            .grace = rng_percent (&sim->rng, 20) ? 6000 : 0};
 
-  if (theirs->runs && theirs->facts.goal == TL_GOAL_FAILOVER)
+  if (fails_over (machine) || fails_over (peer))
     return;
   if (power == TL_POWER_OFF && peer->on &&
-      !guard_has_copy (sim, machine_node (sim, machine)))
+      !guard_has_copy (sim, node_of (sim, machine)))
     return;
-  process = agent_attempt (sim, machine, TL_GOAL_FAILOVER);
-  if (!process)
-    return;
-  TRACE (sim, "%s: twinlog-failover, power %d", machine->name, power);
-  process->facts.power = power;
-  process->facts.grace = rng_percent (&sim->rng, 20);
-  if (power == TL_POWER_OFF) {
+  if (units_command (sim, machine, options) && options.fenced) {
     sim_count (sim, T_FENCED);
     machine_off (sim, peer, "is switched off by the operator");
     peer->held_off = true;
@@ -261,14 +288,15 @@ failover (struct sim *sim, struct machine *machine)
 
   storm_failover (sim, machine,
                   plain ? TL_POWER_UNTOLD
-                        : (enum tl_power)rng_below (&sim->rng, 3));
+                        : (enum tl_power)rng_between (&sim->rng, TL_POWER_OFF,
+                                                      TL_POWER_COMMAND));
 }
 
 /* The role moves by hand, and the pools stay where they are. */
 static void
 switch_over (struct sim *sim, struct machine *machine)
 {
-  struct node *node = machine_node (sim, machine);
+  struct node *node = node_of (sim, machine);
 
   if (!node->alive)
     return;
@@ -306,6 +334,8 @@ static const struct {
     {switch_over, 3},
     {crash_both, 2},
     {mislead, 10},
+    {units_prove, 4},
+    {rehearse, 2},
 };
 
 #define N_MISHAPS (sizeof mishaps / sizeof *mishaps)
@@ -354,7 +384,7 @@ storm_tick (struct sim *sim)
 
   if (!rng_percent (&sim->rng, sim->machines.pace))
     return;
-  if (!node_primary (sim, machine_node (sim, machine)) &&
+  if (!node_primary (sim, node_of (sim, machine)) &&
       rng_percent (&sim->rng, 40))
     machine = machine_peer (sim, machine);
   if (sim->machines.fence == TL_FENCE_OFF && rng_percent (&sim->rng, 15))
@@ -367,12 +397,9 @@ storm_tick (struct sim *sim)
  * still, or only the process does, long enough for the peer to take over.
  */
 uint64_t
-storm_aim (struct sim *sim, struct machine *machine, struct process *process)
+storm_aim (struct sim *sim, struct machine *machine, bool telling)
 {
   struct machine *peer = machine_peer (sim, machine);
-  enum tl_step step = process->decision.step;
-  bool telling = step == TL_STEP_IMPORT_FORCED || step == TL_STEP_PREEMPT ||
-                 step == TL_STEP_RESERVE || step == TL_STEP_POWER_OFF;
   uint64_t time;
 
   if (!in_storm (sim) ||
@@ -397,7 +424,7 @@ storm_aim (struct sim *sim, struct machine *machine, struct process *process)
     lose_disk (sim, machine);
     return 0;
   case 5:
-    if (process->runs && rng_percent (&sim->rng, 50))
+    if (rng_percent (&sim->rng, 50))
       kill_agent (sim, machine);
     return 0;
   case 6: /* its node cannot learn that it has lost */

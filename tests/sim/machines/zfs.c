@@ -61,42 +61,22 @@ zfs_commit (struct sim *sim, struct machine *machine, unsigned p)
 }
 
 /* ZFS does not update the label of a log that is offline. */
-static void
-label_log (struct sim *sim, struct import *import, unsigned p)
-{
-  if (!sim->machines.files || slog_online (&import->slogs))
-    sim->machines.pools[p].log_txg = import->txg;
-}
-
-/* zpool import starts.  It continues if the process that started it dies. */
 void
-zfs_import (struct sim *sim, struct machine *machine, unsigned p,
-            unsigned disks, bool forced, bool trusting)
+zfs_label_log (struct sim *sim, struct machine *machine, unsigned p,
+               enum tl_label label)
 {
+  struct pool *pool = &sim->machines.pools[p];
   struct import *import = &machine->imports[p];
 
-  *import = (struct import){
-      .place = TL_POOL_IMPORTING,
-      .serial = ++sim->machines.serial,
-      .disks = disks,
-      .trusting = trusting,
-  };
-  machine_at (sim, machine, rng_below (&sim->rng, SECOND), H_IMPORT_READS, p,
-              forced, import->serial);
+  if (sim->machines.files ? !slog_online (&import->slogs)
+                          : pool->log != LOG_USED)
+    return;
+  pool->log_txg = import->txg;
+  pool->log_label = label;
 }
 
-static void
-import_fails (struct sim *sim, struct machine *machine, unsigned p)
-{
-  TRACE (sim, "%s: the import of pool %u fails", machine->name, p);
-  sim_count (sim, T_IMPORTS_FAILED);
-  machine->imports[p] = (struct import){.place = TL_POOL_AWAY};
-  step_import_ended (sim, machine, p, false);
-}
-
-void
-zfs_import_reads (struct sim *sim, struct machine *machine, unsigned p,
-                  bool forced)
+static bool
+read_labels (struct sim *sim, struct machine *machine, unsigned p)
 {
   const struct pool *pool = &sim->machines.pools[p];
   struct import *import = &machine->imports[p];
@@ -107,54 +87,65 @@ zfs_import_reads (struct sim *sim, struct machine *machine, unsigned p,
   newest = zfs_newest (pool, import->disks);
   if (!shelf_suffice (pool, import->disks) ||
       machine->imports_fail_until > sim->now ||
-      (!forced && newest->host == !machine->index)) {
-    import_fails (sim, machine, p);
-    return;
-  }
+      (!import->forced && newest->host == !machine->index))
+    return false;
   TRACE (sim, "%s: the import has read the labels of pool %u, disks %#x",
          machine->name, p, import->disks);
   import->txg = newest->txg + 1;
   /* Labels can mislead only if the other machine has begun to take the pool. */
-  import->trusting &= peer->imports[p].place != TL_POOL_AWAY || peer->lock;
-  machine_at (sim, machine,
-              rng_below (&sim->rng, 3 * SECOND) +
-                  storm_aim (sim, machine, &machine->processes[ATTEMPT]),
-              H_IMPORT_WRITES, p, 0, import->serial);
+  import->trusting &= peer->imports[p].place != TL_POOL_AWAY ||
+                      systems[peer->index].holders[LOCK_OF_VOLUME];
+  return true;
 }
 
 /* If the first writes fail, the import fails or leaves a suspended pool. */
-void
-zfs_import_writes (struct sim *sim, struct machine *machine, unsigned p)
+static bool
+write_labels (struct sim *sim, struct machine *machine, unsigned p)
 {
   struct import *import = &machine->imports[p];
   bool ok;
 
-  if (!files_open_logs (sim, machine, p)) {
-    import_fails (sim, machine, p);
-    return;
-  }
+  if (!files_open_logs (sim, machine, p))
+    return false;
   ok = write_group (sim, machine, p, machine->index);
   if (!ok && guard_locked_out (sim, machine, p))
     sim_count (sim, T_OLD_IMPORTS);
-  if (!ok && rng_percent (&sim->rng, 50)) {
-    import_fails (sim, machine, p);
-    return;
-  }
+  if (!ok && rng_percent (&sim->rng, 50))
+    return false;
   TRACE (sim, "%s: has pool %u", machine->name, p);
   import->place = TL_POOL_HERE;
   if (ok)
-    label_log (sim, import, p);
+    zfs_label_log (sim, machine, p, TL_LABEL_ACTIVE);
   if (ok)
     sim_count (sim, T_IMPORTS);
   else
     suspend (sim, machine, p);
   if (ok && import->disks != (1u << sim->machines.pools[p].n) - 1)
     sim_count (sim, T_IMPORTS_DEGRADED);
-  step_import_ended (sim, machine, p, ok);
+  import->mounted = ok && !import->without_log;
+  return true;
 }
 
 bool
-zfs_export (struct sim *sim, struct machine *machine, unsigned p)
+zfs_load (struct sim *sim, struct machine *machine, unsigned p)
+{
+  process_work (SECOND);
+  if (read_labels (sim, machine, p)) {
+    process_act (true);
+    process_work (3 * SECOND);
+    if (write_labels (sim, machine, p)) {
+      process_work (SECOND); /* it mounts and shares */
+      return true;
+    }
+  }
+  TRACE (sim, "%s: the import of pool %u fails", machine->name, p);
+  sim_count (sim, T_IMPORTS_FAILED);
+  machine->imports[p] = (struct import){.place = TL_POOL_AWAY};
+  return false;
+}
+
+bool
+zfs_unload (struct sim *sim, struct machine *machine, unsigned p)
 {
   struct import *import = &machine->imports[p];
 
@@ -169,7 +160,7 @@ zfs_export (struct sim *sim, struct machine *machine, unsigned p)
   }
   sim_count (sim, T_EXPORTS);
   late_end (sim, machine, p);
-  label_log (sim, import, p);
+  zfs_label_log (sim, machine, p, TL_LABEL_EXPORTED);
   *import = (struct import){.place = TL_POOL_AWAY};
   return true;
 }
@@ -182,5 +173,5 @@ zfs_sync (struct sim *sim, struct machine *machine)
     if (machine->imports[p].place == TL_POOL_HERE)
       zfs_commit (sim, machine, p);
   machine_at (sim, machine, rng_between (&sim->rng, SECOND, 5 * SECOND), H_SYNC,
-              0, 0, machine->boots);
+              0, machine->boots);
 }

@@ -25,7 +25,7 @@ slog_online (struct slogs *slogs)
 static bool
 runs_on (const struct zpool *zpool, unsigned p)
 {
-  return zpool->verb != TL_LOGS_END && zpool->pool == p;
+  return zpool->runs && zpool->pool == p;
 }
 
 bool
@@ -39,46 +39,18 @@ bool
 zpool_opens (const struct machine *machine, unsigned p)
 {
   for (unsigned i = 0; i < CALLERS; i++)
-    if (runs_on (&machine->zpools[i], p) &&
-        machine->zpools[i].stage == ZPOOL_OPENS)
+    if (runs_on (&machine->zpools[i], p) && machine->zpools[i].opens)
       return true;
   return false;
-}
-
-static void
-take_time (struct sim *sim, struct machine *machine, enum caller caller)
-{
-  bool slow = in_storm (sim) && rng_percent (&sim->rng, 10);
-
-  machine_at (sim, machine, rng_below (&sim->rng, (slow ? 20 : 1) * SECOND),
-              H_ZPOOL, 0, caller, machine->boots);
-}
-
-void
-zpool_run (struct sim *sim, struct machine *machine,
-           const struct process *process, enum tl_logs_step verb, unsigned p,
-           unsigned slog)
-{
-  enum caller caller = process ? BY_AGENT : BY_HAND;
-
-  if (machine->zpools[caller].verb != TL_LOGS_END)
-    return;
-  machine->zpools[caller] =
-      (struct zpool){.verb = verb,
-                     .pool = p,
-                     .slog = slog,
-                     .import = machine->imports[p].serial,
-                     .caller = process ? process->serial : NEVER};
-  take_time (sim, machine, caller);
 }
 
 /* G10 ends when the agent begins to bring the logs back. */
 static bool
 is_ending (const struct machine *machine)
 {
-  const struct process *changer = &machine->processes[CHANGER];
-
-  return changer->runs && changer->change.facts.goal == TL_LOGS_RESTORE;
+  return !status_says (reports_own (machine, "write-through"), "state", "on") ||
+         status_says (reports_own (machine, "write-through"), "cause",
+                      tl_cause_word (TL_CAUSE_NONE));
 }
 
 /* ZFS has written to the device, and now reads its label.  If the write was
@@ -92,11 +64,11 @@ zpool_opened (struct sim *sim, struct machine *machine, unsigned p,
     struct zpool *zpool = &machine->zpools[i];
     struct slog *slog = slog_find (&machine->imports[p].slogs, zpool->slog);
 
-    if (!runs_on (zpool, p) || zpool->stage != ZPOOL_OPENS)
+    if (!runs_on (zpool, p) || !zpool->opens)
       continue;
-    zpool->stage = ZPOOL_SYNCS;
+    zpool->opens = false;
     zpool->failed = refused;
-    if (zpool->verb != TL_LOGS_ONLINE)
+    if (!zpool->onlines)
       continue;
     slog->state =
         !refused && device_read (sim, machine, p, LOG_LABEL).slog == slog->id
@@ -113,14 +85,13 @@ zpool_opened (struct sim *sim, struct machine *machine, unsigned p,
 
 static bool
 offline (struct sim *sim, struct machine *machine, enum caller caller,
-         struct slog *slog)
+         struct slog *slog, bool temporary)
 {
   const struct zpool *zpool = &machine->zpools[caller];
   enum tl_log_state was = slog->state;
 
   /* An operator does not undo the agent's offline -t. */
-  if (caller == BY_HAND && slog->state != TL_LOG_ONLINE &&
-      zpool->verb == TL_LOGS_OFFLINE)
+  if (caller == BY_HAND && slog->state != TL_LOG_ONLINE && !temporary)
     return false;
   if (slog->state == TL_LOG_ONLINE) {
     if (sim->machines.pools[zpool->pool].refuses_until > sim->now) {
@@ -130,104 +101,158 @@ offline (struct sim *sim, struct machine *machine, enum caller caller,
     if (!zfs_commit (sim, machine, zpool->pool))
       return false;
     slog->parked = caller == BY_HAND && !slog->noted &&
-                   !machine->processes[CHANGER].runs && !machine->lock &&
-                   machine->zpools[BY_AGENT].verb == TL_LOGS_END;
+                   !systems[machine->index].holders[LOCK_OF_LOGS];
   }
   slog->state = TL_LOG_OFFLINE;
-  slog->temporary = zpool->verb == TL_LOGS_ENLIST;
+  slog->temporary = temporary;
   slog->typed = slog->temporary && caller == BY_HAND;
   slog->rushed = slog->typed && was != TL_LOG_ONLINE &&
                  (!device_is_sealed (sim, machine) || is_ending (machine));
   return true;
 }
 
-static bool
-open_device (struct sim *sim, struct machine *machine, struct zpool *zpool)
-{
-  bool adds = zpool->verb == TL_LOGS_ADD;
+struct command_line {
+  enum caller caller;
+  enum log_verb verb;
+  unsigned noted[SLOGS];
+  uint64_t import; /* its serial */
+};
 
-  if (adds)
-    zpool->slog = ++sim->machines.slogs;
-  zpool->stage = ZPOOL_OPENS;
+static bool
+open_device (struct sim *sim, struct machine *machine, struct zpool *zpool,
+             enum log_sector sector)
+{
+  zpool->opens = true;
   return machine->device &&
-         device_write (sim, machine, zpool->pool, adds ? LOG_LABEL : LOG_PROBE,
-                       zpool->slog);
+         device_write (sim, machine, zpool->pool, sector, zpool->slog);
+}
+
+static void
+note (struct slogs *slogs, const unsigned noted[SLOGS])
+{
+  for (unsigned i = 0; i < SLOGS; i++)
+    slogs->of[i].noted = false;
+  for (unsigned i = 0; i < SLOGS && noted[i]; i++)
+    if (slog_find (slogs, noted[i]))
+      slog_find (slogs, noted[i])->noted = true;
 }
 
 /* False if the command fails. */
 static bool
-begin (struct sim *sim, struct machine *machine, enum caller caller)
+begin (struct sim *sim, struct machine *machine,
+       const struct command_line *line)
 {
-  struct zpool *zpool = &machine->zpools[caller];
+  struct zpool *zpool = &machine->zpools[line->caller];
   struct slogs *slogs = &machine->imports[zpool->pool].slogs;
   struct slog *slog = slog_find (slogs, zpool->slog);
 
-  if (!slog)
-    return false;
-  if (slog->parked && caller == BY_AGENT && zpool->verb != TL_LOGS_OFFLINE)
+  if (line->verb == ZPOOL_NOTE)
+    note (slogs, line->noted);
+  if (slog && slog->parked && line->caller == BY_AGENT &&
+      line->verb != ZPOOL_OFFLINE && !machine->stopping)
     sim_violate (sim, "W7: %s changes a log that an operator took offline",
                  machine->name);
-  zpool->stage = ZPOOL_SYNCS;
-  switch (zpool->verb) {
-  case TL_LOGS_OFFLINE:
-  case TL_LOGS_ENLIST:
-    return offline (sim, machine, caller, slog);
-  case TL_LOGS_ADD:
-    return slog_find (slogs, 0) && open_device (sim, machine, zpool);
-  case TL_LOGS_ONLINE:
-  case TL_LOGS_PARTITION:
-    return slog->state == TL_LOG_ONLINE || open_device (sim, machine, zpool);
-  case TL_LOGS_CLEAR:
+  if (line->verb == ZPOOL_ADD) {
+    zpool->slog = ++sim->machines.slogs;
+    return slog_find (slogs, 0) && open_device (sim, machine, zpool, LOG_LABEL);
+  }
+  if (!slog)
+    return line->verb == ZPOOL_NOTE || line->verb == ZPOOL_SYNC;
+  switch (line->verb) {
+  case ZPOOL_OFFLINE:
+  case ZPOOL_OFFLINE_TEMPORARY:
+    return offline (sim, machine, line->caller, slog,
+                    line->verb != ZPOOL_OFFLINE);
+  case ZPOOL_ONLINE:
+  case ZPOOL_PARTITION:
+    return slog->state == TL_LOG_ONLINE ||
+           open_device (sim, machine, zpool, LOG_PROBE);
+  case ZPOOL_FAULT:
+  case ZPOOL_FAULT_TEMPORARY:
+  case ZPOOL_CLEAR:
+    slog->faulted = line->verb != ZPOOL_CLEAR;
     return true;
-  case TL_LOGS_REMOVE:
+  case ZPOOL_REMOVE:
     if (sim->machines.pools[zpool->pool].refuses_until > sim->now)
       return false;
     slogs->removed = slog->id;
     *slog = (struct slog){0};
     return true;
   default:
-    slog->noted = zpool->verb == TL_LOGS_NOTE;
-    return true;
+    return line->verb != ZPOOL_REPLACE; /* no log is a mirror */
   }
 }
 
 /* ZFS uses a new log only when the pool's disks name it. */
 static bool
-finish (struct sim *sim, struct machine *machine, const struct zpool *zpool)
+finish (struct sim *sim, struct machine *machine, const struct zpool *zpool,
+        bool adds)
 {
-  if (zpool->failed && zpool->verb != TL_LOGS_ONLINE)
+  if (zpool->failed && !zpool->onlines)
     return false;
-  if (zpool->verb == TL_LOGS_ADD) {
-    sim_count (sim, T_RENEWED_LOGS);
-    *slog_find (&machine->imports[zpool->pool].slogs, 0) = (struct slog){
-        .id = zpool->slog, .state = TL_LOG_ONLINE, .added_at = sim->now};
-  }
-  return zfs_commit (sim, machine, zpool->pool);
+  if (!adds)
+    return zfs_commit (sim, machine, zpool->pool);
+  sim_count (sim, T_RENEWED_LOGS);
+  *slog_find (&machine->imports[zpool->pool].slogs, 0) = (struct slog){
+      .id = zpool->slog, .state = TL_LOG_ONLINE, .added_at = sim->now};
+  if (!zfs_commit (sim, machine, zpool->pool))
+    return false;
+  sim->machines.pools[zpool->pool].log = LOG_USED;
+  zfs_label_log (sim, machine, zpool->pool, TL_LABEL_ACTIVE);
+  return true;
 }
 
-static void
-end (struct sim *sim, struct machine *machine, struct zpool *zpool, bool ok)
+/* A command waits for a suspended pool, and for the log's last write. */
+static bool
+await_pool (const struct machine *machine, unsigned p, uint64_t serial)
 {
-  TRACE (sim, "%s: zpool %s for log %u", machine->name, ok ? "ends" : "fails",
-         zpool->slog);
-  zpool->verb = TL_LOGS_END;
-  machines_reply (sim, machine_node (sim, machine), zpool->caller,
-                  ok ? TL_DONE : TL_FAILED);
+  const struct import *import = &machine->imports[p];
+
+  do
+    process_work (SECOND);
+  while (import->serial == serial &&
+         (import->suspended || machine->writes[p].sector != LOG_IDLE));
+  return import->serial == serial;
 }
 
-void
-zpool_continues (struct sim *sim, struct machine *machine, enum caller caller)
+static int
+run (void *argument)
 {
-  struct zpool *zpool = &machine->zpools[caller];
-  const struct import *import = &machine->imports[zpool->pool];
-  bool waits =
-      import->suspended || machine->writes[zpool->pool].sector != LOG_IDLE;
-  bool here = import->serial == zpool->import;
+  const struct command_line *line = argument;
+  struct sim *sim = self.sim;
+  struct machine *machine = self.machine;
+  struct zpool *zpool = &machine->zpools[line->caller];
+  bool ok = await_pool (machine, zpool->pool, line->import) &&
+            begin (sim, machine, line) &&
+            await_pool (machine, zpool->pool, line->import) &&
+            finish (sim, machine, zpool, line->verb == ZPOOL_ADD);
 
-  if (here && !waits && zpool->stage == ZPOOL_SYNCS)
-    end (sim, machine, zpool, finish (sim, machine, zpool));
-  else if (here && (waits || begin (sim, machine, caller)))
-    take_time (sim, machine, caller);
-  else
-    end (sim, machine, zpool, false);
+  TRACE (sim, "%s: zpool command %d %s for log %u", machine->name, line->verb,
+         ok ? "ends" : "fails", zpool->slog);
+  zpool->runs = false;
+  return !ok;
+}
+
+struct process *
+zpool_run (struct machine *machine, enum caller caller,
+           const struct log_order *order)
+{
+  unsigned p = pool_named (order->pool) % POOLS;
+  struct command_line line = {
+      caller, order->verb, {0}, machine->imports[p].serial};
+  struct process *process;
+
+  if (machine->zpools[caller].runs)
+    return NULL;
+  for (unsigned i = 0; order->verb == ZPOOL_NOTE && i < order->n && i < SLOGS;
+       i++)
+    line.noted[i] = (unsigned)(order->numbers[i] - FIRST_SLOG);
+  process =
+      process_start (machine, P_PROGRAM, run, heap_copy (&line, sizeof line));
+  machine->zpools[caller] =
+      (struct zpool){.runs = process != NULL,
+                     .pool = p,
+                     .slog = (unsigned)(order->guid - FIRST_SLOG),
+                     .onlines = order->verb == ZPOOL_ONLINE};
+  return process;
 }

@@ -1,0 +1,131 @@
+/* The oracle overhears each decision of the agent: the linker leads the agent's
+ * calls of tl_takeover_next here.
+ */
+#include "files.h"
+
+#define STEPS_MAX 400 /* of one process */
+
+/* The other machine may have crashed since its report.  The newer of two
+ * imports is rightful, unless its node has been superseded since.
+ */
+static bool
+has_second_import (struct sim *sim, const struct machine *machine)
+{
+  bool superseded = sim->arbiter.view.primary[0] != machine->name[0];
+
+  for (unsigned p = 0; p < sim->machines.n_pools; p++) {
+    const struct import *own = &machine->imports[p];
+    const struct import *other = &machine_peer (sim, machine)->imports[p];
+
+    if (own->place != TL_POOL_AWAY &&
+        (own->stale || own->txg == 0 ||
+         (other->place != TL_POOL_AWAY &&
+          (superseded || other->view >= own->view))))
+      return true;
+  }
+  return false;
+}
+
+/* T3, T4 and T14: a healthy machine does not reset itself. */
+static void
+check_reset (struct sim *sim, const struct process *process, enum tl_reason why)
+{
+  const struct machine *actor = process->machine;
+
+  if (why == TL_BECAUSE_POOL_ON_BOTH) {
+    if (!has_second_import (sim, actor))
+      sim_violate (sim, "T14: %s resets itself without a second import",
+                   actor->name);
+  } else if (why == TL_BECAUSE_FENCED
+                 ? !machine_has_pool (sim, actor)
+                 : !guard_is_ailing (sim, actor) &&
+                       actor->ailing_at + SECOND < process->keys_read) {
+    sim_violate (sim, "T4: %s is healthy, and resets itself", actor->name);
+  }
+}
+
+/* T2 and T8: only the log's label makes a pool the volume's. */
+static void
+check_fence (struct sim *sim, const struct tl_takeover *t,
+             struct tl_decision next)
+{
+  bool imports =
+      next.step == TL_STEP_IMPORT || next.step == TL_STEP_IMPORT_FORCED;
+  bool takes = next.step == TL_STEP_REGISTER || next.step == TL_STEP_CONFIRM ||
+               (imports && t->pools[next.pool].n_leaves > 0);
+  uint64_t p = takes ? t->pools[next.pool].guid - 1 : POOLS;
+
+  if (t->goal == TL_GOAL_FOLLOW && !t->progress.log_read &&
+      (takes || next.step == TL_STEP_PREEMPT || next.step == TL_STEP_RESERVE ||
+       next.step == TL_STEP_POWER_OFF))
+    sim_violate (sim, "T2: %s fences before it has read the log",
+                 self.machine->name);
+  if (p < POOLS && !t->named && sim->machines.pools[p].log == LOG_REMOVED)
+    sim_violate (sim, "T8: %s takes pool %d, whose log was removed",
+                 self.machine->name, (int)p);
+}
+
+static void
+count (struct sim *sim, struct tl_decision next)
+{
+  if (next.reason == TL_BECAUSE_ONLY_COPY)
+    sim_count (sim, T_RESETS_WITHHELD);
+  if (next.reason == TL_BECAUSE_PEER_HAS_ONLY_COPY ||
+      next.reason == TL_BECAUSE_OTHER_UNDECIDED)
+    sim_count (sim, T_POWER_OFFS_WITHHELD);
+  if (next.step == TL_STEP_GIVE_BACK || next.step == TL_STEP_HOLD)
+    sim_count (sim, next.step == TL_STEP_HOLD ? T_HOLDS : T_GIVE_BACKS);
+  if (next.step != TL_STEP_MOVE)
+    return;
+  sim->machines.moves++;
+  sim_count (sim, next.reason == TL_BECAUSE_LINK_DOWN       ? T_LINK_MOVES
+                  : next.reason == TL_BECAUSE_SERVICE_FAILS ? T_SERVICE_MOVES
+                                                            : T_HAND_BACKS);
+}
+
+static void
+overhear (struct sim *sim, struct process *process, const struct tl_takeover *t,
+          struct tl_decision next)
+{
+  if (next.step != process->decision.step ||
+      next.reason != process->decision.reason) {
+    TRACE (sim, "%s: [%d] decides on step %d, %s (%s)", self.machine->name,
+           process->id, next.step, tl_step_word (next.step),
+           tl_reason_word (next.reason));
+    count (sim, next);
+  }
+  process->decision = next;
+  process->looked = process->node_read;
+  if (process->kind == P_WATCHER) {
+    self.machine->reason = next.reason;
+  } else if (next.step > TL_STEP_REFUSE) {
+    if (process->decisions++ == 0)
+      sim_count (sim, T_ATTEMPTS);
+    if (process->decisions > STEPS_MAX)
+      sim_violate (sim, "an attempt of %s does not end", self.machine->name);
+  }
+  if (t->dry_run)
+    return;
+  if (next.step == TL_STEP_RESET)
+    check_reset (sim, process, next.reason);
+  if (next.step == TL_STEP_ACCEPT_LOSS ||
+      next.step == TL_STEP_ACCEPT_LOSS_FENCED)
+    files_give_up (sim, self.machine);
+  check_fence (sim, t, next);
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+struct tl_decision __real_tl_takeover_next (const struct tl_takeover *t);
+
+struct tl_decision
+__wrap_tl_takeover_next (const struct tl_takeover *t)
+{
+  struct tl_decision next = __real_tl_takeover_next (t);
+
+  if (self.process)
+    overhear (self.sim, self.process, t, next);
+  if (self.process && self.sim->violated)
+    process_sleep (0); /* the seed ends */
+  return next;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

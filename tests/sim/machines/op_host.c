@@ -1,0 +1,246 @@
+/* The operations for clocks, power, jobs and services. */
+#include "machines.h"
+
+#define BOOT_TAKES (20 * SECOND)
+#define EPOCH 1700000000
+
+void
+inform (const char *format, ...)
+{
+  char text[TRACE_WIDTH];
+
+  if (!self.sim->tracing)
+    return;
+  FORMAT_INTO (text, format);
+  sim_trace (self.sim, "%s: [%d] %s", self.machine->name, self.process->id,
+             text);
+}
+
+void
+machine_open (const struct options *options)
+{
+  self.process->options = *options;
+}
+
+uint64_t
+machine_uptime (void)
+{
+  return self.sim->now - self.machine->booted_at + BOOT_TAKES;
+}
+
+int64_t
+machine_now (void)
+{
+  return (int64_t)(machine_uptime () / MS);
+}
+
+int64_t
+machine_calendar (void)
+{
+  return EPOCH + (int64_t)((self.sim->now + self.sim->machines.hours) / SECOND);
+}
+
+uint64_t
+machine_random (void)
+{
+  return rng_next (&self.sim->rng) | 1;
+}
+
+/* Most seeds oversleep, because nearly all polls find nothing new. */
+static uint64_t
+overslept (int time)
+{
+  uint64_t asked = (uint64_t)time * MS;
+
+  return asked < SECOND / 2 ? asked * self.sim->machines.drowsiness : asked;
+}
+
+void
+machine_sleep (int time)
+{
+  process_sleep (overslept (time));
+}
+
+bool
+machine_is_stopping (void)
+{
+  process_yield ();
+  return self.machine->stopping;
+}
+
+bool
+machine_units_are_ending (void)
+{
+  return self.machine->stopping && process_fails (50);
+}
+
+void
+machine_tell_manager (bool ready, const char *text)
+{
+}
+
+/* ---- Power ---- */
+
+void
+machine_prepare_reset (const char *reason)
+{
+  process_act (true);
+  process_work (SECOND);
+}
+
+void
+machine_reset (void)
+{
+  struct sim *sim = self.sim;
+  struct machine *machine = self.machine;
+  struct process *process = self.process;
+  bool lost = process->decision.reason == TL_BECAUSE_DISKS_LOST;
+
+  process_act (false);
+  guard_power (sim, machine, process, machine);
+  sim_count (sim, lost ? T_RESETS_LOST : T_RESETS_FENCED);
+  sim->machines.resets++;
+  if (lost && machine->reset_at != NEVER &&
+      sim->now + sim->machines.hours < machine->reset_at + HOUR)
+    sim_violate (sim, "T4: %s resets twice within an hour", machine->name);
+  if (lost)
+    machine->reset_at = process->keys_read - SECOND + sim->machines.hours;
+  machine_off (sim, machine, "resets itself");
+  process_sleep (0);
+}
+
+/* A command that fails may have cut the power all the same. */
+int
+machine_power_off (const char *command, int64_t limit)
+{
+  struct sim *sim = self.sim;
+  struct machine *peer = machine_peer (sim, self.machine);
+  bool ok = !process_fails (10);
+
+  process_act (true);
+  if (peer->on && (ok || rng_percent (&sim->rng, 50))) {
+    guard_power (sim, self.machine, self.process, peer);
+    sim_count (sim, T_POWER_OFFS);
+    sim->machines.resets++;
+    machine_off (sim, peer, "is powered off");
+  }
+  process_work (SECOND / 4);
+  return !ok;
+}
+
+/* ---- Jobs ---- */
+
+static int
+run_job (void *state)
+{
+  self.process->result = self.process->job (state);
+  fork_free (state);
+  return 0;
+}
+
+bool
+machine_start_job (struct job *job, job_function *function, void *state,
+                   bool outwaits)
+{
+  struct process *child =
+      process_fails (1) ? NULL
+                        : process_start (self.machine, P_JOB, run_job, NULL);
+
+  errno = EAGAIN;
+  if (!child)
+    return false;
+  child->argument = fork_copy (state);
+  child->job = function;
+  child->waiter = self.process->id;
+  child->options = self.process->options;
+  if (outwaits)
+    child->options.timeout = 0;
+  *job = (struct job){child->id, (int)(child - self.system->processes)};
+  return true;
+}
+
+bool
+machine_job_has_ended (struct job *job, json_t **result)
+{
+  struct process *child = &self.system->processes[job->channel];
+
+  if (child->runs)
+    return false;
+  *result = child->result;
+  child->waiter = child->id = job->id = 0;
+  return true;
+}
+
+void
+machine_cancel_job (const struct job *job)
+{
+  if (job->id && !process_fails (50))
+    process_kill (&self.system->processes[job->channel]);
+}
+
+void *
+machine_shared_memory (size_t size)
+{
+  return allocate (1, size);
+}
+
+/* machines_check wakes the watcher when its node changes. */
+void
+machine_await (const struct job *job, int limit)
+{
+  process_doze (job->id && !self.system->processes[job->channel].runs
+                    ? MS
+                    : overslept (limit));
+}
+
+/* ---- Services ---- */
+
+bool
+machine_has_services (void)
+{
+  return true;
+}
+
+/* A shutdown starts no unit. */
+bool
+machine_set_services (enum services_verb verb)
+{
+  process_act (false);
+  if (verb == SERVICES_START && (self.machine->stopping || process_fails (3)))
+    return false;
+  self.machine->serving = verb == SERVICES_START;
+  process_work (SECOND / 4);
+  return true;
+}
+
+struct outcome
+machine_share (const char *command)
+{
+  process_act (false);
+  return (struct outcome){process_fails (3), ""};
+}
+
+struct health
+machine_health (enum service service, bool configured)
+{
+  struct health health = {.is.state =
+                              configured ? TL_SERVICE_STOPPED : TL_SERVICE_OFF};
+
+  if (!configured || !self.machine->serving)
+    return health;
+  health.is.state = TL_SERVICE_UP;
+  if (self.machine->outage_until > self.sim->now)
+    health.is = self.machine->outage;
+  if (process_fails (2)) {
+    health.grace.ended = process_fails (50) ? TL_YES : TL_NO;
+    health.grace.awaited = process_fails (50);
+    health.silent.count = process_fails (50);
+  }
+  return health;
+}
+
+bool
+machine_has_carrier (const char *interface)
+{
+  return self.machine->link_down_until <= self.sim->now;
+}

@@ -1,0 +1,144 @@
+/* Each node holds its agent's report, passes it on, and judges both reports. */
+#include "machines.h"
+#include "state/report.h"
+
+#define REPEAT (2500 * MS)
+
+void
+reports_put (struct sim *sim, struct machine *machine, json_t *report)
+{
+  struct system *system = &systems[machine->index];
+
+  json_decref (system->own.json);
+  system->own =
+      (struct kept_report){report, sim->now, node_of (sim, machine)->life, 0};
+  system->report_due = 0;
+  reports_tick (sim, machine);
+}
+
+const json_t *
+reports_own (const struct machine *machine, const char *key)
+{
+  return json_object_get (systems[machine->index].own.json, key);
+}
+
+/* That release forgets a pool that has given up its log, and is then "idle". */
+static json_t *
+as_earlier_release (json_t *report)
+{
+  json_t *old = json_copy (report), *pool;
+  bool idle = status_is_true (report, "quiet");
+  size_t i;
+
+  json_array_foreach (json_object_get (report, "pools"), i, pool)
+    idle = idle && status_says (pool, "place", "away");
+  json_object_set_new (old, "idle", json_boolean (idle));
+  json_object_del (old, "imports");
+  return old;
+}
+
+/* One report travels at a time, so they keep their order. */
+void
+reports_tick (struct sim *sim, struct machine *machine)
+{
+  struct machine *peer = machine_peer (sim, machine);
+  struct system *system = &systems[machine->index];
+  struct kept_report *coming = &systems[peer->index].coming;
+  struct node *from = node_of (sim, machine), *to = node_other (sim, from);
+
+  if (sim->now < system->report_due || coming->json || !system->own.json ||
+      system->own.life != from->life || !node_connected (sim, from) ||
+      !node_connected (sim, to) || from->frozen_until > sim->now ||
+      sim->network.down_until[machine->index] > sim->now)
+    return;
+  *coming = (struct kept_report){
+      machine->earlier ? as_earlier_release (system->own.json)
+                       : json_incref (system->own.json),
+      system->own.made, to->life, to->status.connections};
+  system->report_due = sim->now + REPEAT;
+  machine_at (sim, peer, network_delay (sim), H_REPORT, 0, peer->boots);
+}
+
+static bool
+is_current (struct sim *sim, struct node *node, const struct kept_report *kept)
+{
+  return node_connected (sim, node) && kept->life == node->life &&
+         kept->connection == node->status.connections;
+}
+
+void
+reports_arrive (struct sim *sim, struct machine *machine)
+{
+  struct system *system = &systems[machine->index];
+
+  if (is_current (sim, node_of (sim, machine), &system->coming)) {
+    json_decref (system->peer.json);
+    system->peer = system->coming;
+  }
+  system->coming.json = NULL;
+}
+
+static void
+show (struct sim *sim, struct node *node, const struct kept_report *kept,
+      bool current, struct held_report *held)
+{
+  if (kept->json && kept->life == node->life)
+    *held = (struct held_report){json_incref (kept->json),
+                                 sim->now - kept->made, current};
+}
+
+bool
+reports_show (struct sim *sim, const struct machine *machine,
+              struct node_status *status)
+{
+  const struct system *system = &systems[machine->index];
+  const struct tl_node_facts *is = &status->facts;
+  struct node *node = node_of (sim, machine);
+  struct tl_pair_facts pair = {.created = is->view != 0,
+                               .connected = is->connected,
+                               .two_copies = is->copies == 2 &&
+                                             is->disk == TL_DISK_UPTODATE &&
+                                             is->peer_disk == TL_DISK_UPTODATE,
+                               .drained = is->drained,
+                               .peer_parameters = true,
+                               .arbiter_shared = TL_YES};
+  struct tl_verdict verdict;
+
+  show (sim, node, &system->own, true, &status->own);
+  show (sim, node, &system->peer, is_current (sim, node, &system->peer),
+        &status->peer);
+  if (sim->machines.fence == TL_FENCE_OFF)
+    return true;
+  tl_report_facts (status->own.json, status->own.age, is->view,
+                   &pair.machines[0]);
+  tl_report_facts (status->peer.json, status->peer.age, is->view,
+                   &pair.machines[1]);
+  pair.machines[0].primary = is->role == TL_PRIMARY;
+  pair.machines[0].reports = status->own.current;
+  pair.machines[1].primary = is->peer_role == TL_PRIMARY;
+  pair.machines[1].reports = status->peer.current;
+  pair.machines[1].distant = !is->connected;
+  tl_readiness (&pair, &verdict);
+  for (unsigned i = 0; i < verdict.n; i++) {
+    struct tl_verdict_entry entry = verdict.entries[i];
+
+    if (entry.machine == 1 && (entry.weight > TL_WEIGHT_WARNING ||
+                               entry.finding == TL_FINDING_MOVE_ONLY)) {
+      status->peer_findings.has[entry.finding] = true;
+      status->peer_texts[entry.finding] = tl_finding_word (entry.finding);
+    }
+  }
+  return verdict.entries[0].weight < TL_WEIGHT_UNKNOWN;
+}
+
+bool
+reports_say_ready (struct sim *sim, const struct machine *machine)
+{
+  struct node_status status = {0};
+  bool ready;
+
+  facts_of_node (sim, machine, &status.facts);
+  ready = reports_show (sim, machine, &status);
+  node_status_clear (&status);
+  return ready;
+}
