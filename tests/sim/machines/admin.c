@@ -47,6 +47,23 @@ admin_accept_loss (struct sim *sim, struct machine *machine, bool fenced)
   peer->held_off |= options.fenced;
 }
 
+void
+admin_acknowledge (struct sim *sim, struct machine *machine)
+{
+  sim->machines.acknowledges = true;
+  sim->machines.unacknowledged = false;
+  units_command (
+      sim, machine,
+      (struct options){.program = PROGRAM_FAILOVER, .acknowledge_loss = true});
+}
+
+bool
+admin_sees_loss (const struct sim *sim)
+{
+  return reports_own (&sim->machines.of[0], "log-loss") ||
+         reports_own (&sim->machines.of[1], "log-loss");
+}
+
 /* Nobody brings a log online while the imports may still need the mark LOST. */
 static void
 type_zpool (struct sim *sim, struct machine *machine, unsigned p)
@@ -98,9 +115,7 @@ admin_meddle (struct sim *sim, struct machine *machine)
     machine->resized = draw < 80;
     units_stop (sim, machine, draw > 78);
   } else if (draw < 92) {
-    units_command (sim, machine,
-                   (struct options){.program = PROGRAM_FAILOVER,
-                                    .acknowledge_loss = true});
+    admin_acknowledge (sim, machine);
   } else {
     admin_accept_loss (sim, machine, rng_percent (&sim->rng, 50));
   }

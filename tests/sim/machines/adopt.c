@@ -111,6 +111,7 @@ set_up (struct sim *sim, struct machine *machine, unsigned p)
     break;
   case TL_SETUP_NOT_PRIMARY:
     zfs_unload (sim, machine, p);
+    machine->serving = false;
     break;
   default:
     if (facts.primary && facts.two_copies && facts.imported == TL_NO)
@@ -133,7 +134,12 @@ adopt_tick (struct sim *sim)
     if (machine_runs (sim, machine) && units_are_idle (machine) &&
         (!machine->enabled || machine_peer (sim, machine)->enabled))
       set_up (sim, machine, p);
+    all->adopts = true;
     return false;
   }
+  /* The setup ends with twinlog check. */
+  for (unsigned m = 0; m < NODES && all->adopts; m++)
+    systems[m].inspections++;
+  all->adopts = false;
   return true;
 }

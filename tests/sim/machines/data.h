@@ -55,6 +55,7 @@ struct pool {
   uint64_t served_at;     /* when a running machine last had it */
   uint64_t refuses_until; /* it has a checkpoint */
   bool meddled;           /* an operator has run zpool offline */
+  bool gone;              /* its disks are, for good */
 };
 
 /* A pool in the kernel of one machine: zfs.c */
@@ -93,7 +94,7 @@ struct machine {
   uint64_t no_keys_until;  /* reservation commands fail, and the disks work */
   uint64_t namesake_until; /* it has a broken pool with the name of pool 0 */
   bool earlier;            /* it reports as an earlier release does */
-  uint64_t records_fail_until;
+  uint64_t records_fail_until, exports_fail_until, imports_slow_until;
   uint64_t reset_at;  /* by T4, on the wall clock; NEVER */
   uint64_t ailing_at; /* when one of its pools last lacked its disks */
 
@@ -132,6 +133,7 @@ struct machines {
   bool wanted; /* --machines */
   bool files;  /* --files */
   enum tl_fence fence;
+  bool adopts; /* twinlog setup runs */
   bool watch_link;
   bool keeps_headers;     /* the version of ZFS does */
   unsigned drowsiness;    /* a sleep takes up to so many times as long */
@@ -163,9 +165,11 @@ struct machines {
 
   /* With --files. */
   enum tl_write_through_mode mode;
-  bool accepts_loss; /* on-log-loss=accept */
-  bool consent;      /* an operator has given --accept-loss in this round */
-  unsigned slogs;    /* the last id */
+  bool accepts_loss;   /* on-log-loss=accept */
+  bool consent;        /* an operator has given --accept-loss in this round */
+  bool acknowledges;   /* ... or --acknowledge-loss */
+  bool unacknowledged; /* files were lost, and no operator has noticed */
+  unsigned slogs;      /* the last id */
 
   /* scenes.c */
   unsigned cue;

@@ -26,12 +26,21 @@ has_second_import (struct sim *sim, const struct machine *machine)
   return false;
 }
 
+/* zpool could start at any moment while its lock is held. */
+static bool
+has_begun_import (const struct process *process)
+{
+  return process->import_seen >= process->node_read;
+}
+
 /* T3, T4 and T14: a healthy machine does not reset itself. */
 static void
 check_reset (struct sim *sim, const struct process *process, enum tl_reason why)
 {
   const struct machine *actor = process->machine;
 
+  if (why != TL_BECAUSE_DISKS_LOST && has_begun_import (process))
+    return;
   if (why == TL_BECAUSE_POOL_ON_BOTH) {
     if (!has_second_import (sim, actor))
       sim_violate (sim, "T14: %s resets itself without a second import",

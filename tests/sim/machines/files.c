@@ -137,6 +137,13 @@ files_open_logs (struct sim *sim, struct machine *machine, unsigned p)
 }
 
 static void
+lose (struct sim *sim)
+{
+  sim_count (sim, T_FILES_LOST);
+  sim->machines.unacknowledged = !sim->machines.acknowledges;
+}
+
+static void
 replay (struct sim *sim, struct machine *machine, unsigned p)
 {
   const struct intent *intent = &sim->machines.pools[p].intent;
@@ -147,7 +154,7 @@ replay (struct sim *sim, struct machine *machine, unsigned p)
   if (!import->clears && import->replays >= intent->index)
     sim_count (sim, T_REPLAYS);
   else if (intent->given_up)
-    sim_count (sim, T_FILES_LOST);
+    lose (sim);
   else if (intent->rushed)
     rounds_end (sim, T_RUSHED);
   else
@@ -240,7 +247,8 @@ files_check (struct sim *sim)
                    primary->name);
     return;
   }
-  if (record->mark.n_pools != sim->machines.n_pools)
+  if (record->mark.n_pools + sim->machines.pools[1].gone <
+      sim->machines.n_pools)
     sim_violate (sim, "G10: the drained view does not name every pool");
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
     if (needs_volume (&sim->machines.pools[p]))

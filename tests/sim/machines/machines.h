@@ -205,6 +205,8 @@ void rounds_end (struct sim *sim, enum total why);
 /* rows.c */
 /* False if the row that was drawn does not apply to this pair. */
 bool row_begin (struct sim *sim);
+void row_tick (struct sim *sim);
+bool row_kills_move (const struct sim *sim);
 void row_check (struct sim *sim);
 
 #endif

@@ -76,5 +76,5 @@ mislead_repair (struct sim *sim)
   for (unsigned m = 0; m < NODES; m++)
     all->of[m].zpool_fails_until = all->of[m].imports_fail_until =
         all->of[m].no_keys_until = all->of[m].namesake_until =
-            all->of[m].records_fail_until = 0;
+            all->of[m].records_fail_until = all->of[m].exports_fail_until = 0;
 }

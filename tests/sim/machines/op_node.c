@@ -261,6 +261,8 @@ machine_detach (void)
 {
   char who[256];
 
+  if (row_kills_move (self.sim))
+    process_kill (self.process);
   process_act (false);
   if (machine_volume_use (who) == DEVICE_IN_USE || process_fails (2))
     return false;

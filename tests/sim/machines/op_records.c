@@ -40,8 +40,12 @@ machine_unlock (int lock)
 bool
 machine_is_locked (const char *name)
 {
+  int lock = lock_named (name);
+
   process_yield ();
-  return self.system->holders[lock_named (name)] > 0;
+  if (lock > LOCK_OF_LOGS && self.system->holders[lock] > 0)
+    self.process->import_seen = self.sim->now;
+  return self.system->holders[lock] > 0;
 }
 
 bool

@@ -139,6 +139,9 @@ repair (struct sim *sim)
   all->resets = 0;
   for (int m = 0; m < NODES; m++) {
     machine_repair (sim, &all->of[m]);
+    if (!all->of[m].enabled)
+      machine_at (sim, &all->of[m], 0, H_AGENT, 0, all->of[m].boots);
+    all->of[m].enabled = true;
     all->of[m].link_down_until = all->of[m].outage_until = sim->now;
     for (unsigned p = 0; p < all->n_pools; p++)
       for (unsigned d = 0; d < all->pools[p].n; d++) {
@@ -167,6 +170,20 @@ is_quiet (struct sim *sim, const struct machine *machine)
            second->of[machine->index].silent_until <= sim->now));
 }
 
+/* Both agents know each pool, and Z1 has replayed what can be. */
+static bool
+is_complete (struct sim *sim, const struct machine *server)
+{
+  const struct machines *all = &sim->machines;
+
+  for (unsigned p = 0; p < all->n_pools && all->fence != TL_FENCE_OFF; p++)
+    if (tl_replay_next (&all->pools[p].dataset) == TL_REPLAY_MOUNT &&
+        !server->imports[p].replayed)
+      return false;
+  return json_array_size (reports_own (&all->of[0], "pools")) == all->n_pools &&
+         json_array_size (reports_own (&all->of[1], "pools")) == all->n_pools;
+}
+
 static bool
 is_settled (struct sim *sim)
 {
@@ -177,7 +194,7 @@ is_settled (struct sim *sim)
          is_quiet (sim, &sim->machines.of[0]) &&
          is_quiet (sim, &sim->machines.of[1]) &&
          (!sim->machines.files || files_write_back (sim)) &&
-         reports_say_ready (sim, server);
+         is_complete (sim, server) && reports_say_ready (sim, server);
 }
 
 void
@@ -197,11 +214,15 @@ next_round (struct sim *sim)
     return;
   }
   sim_count (sim, T_SETTLED);
+  if (all->unacknowledged && !admin_sees_loss (sim))
+    sim_violate (sim, "W10: files were lost, and no status says so");
   if (all->rounds-- == 0) {
     rounds_end (sim, T_SERVED);
     return;
   }
-  all->switched = all->consent = false;
+  all->switched = all->consent = all->acknowledges = all->unacknowledged =
+      false;
+  all->exit_status = -1;
   all->active = rounds_server (sim)->index;
   all->resets = 0;
   all->phase = PHASE_ROW;
@@ -343,6 +364,7 @@ machines_tick (struct sim *sim)
       repair (sim);
     break;
   case PHASE_ROW:
+    row_tick (sim);
     if (sim->now < all->phase_until)
       break;
     row_check (sim);

@@ -24,6 +24,13 @@ enum row {
   MOVE_NOT_READY,
   MOVE_FAILS,
   MOVE_HALF,
+  MOVE,
+  MOVE_BUSY,
+  MOVE_SLOW,
+  MOVE_KILLED,
+  ACTIVE_REBOOTS,
+  AGENTS_STOP,
+  PROOF,
   ONE_ARBITER_DISK,
   SERVICE_DOWN,
   SERVICE_DIES,
@@ -56,6 +63,13 @@ static const struct {
     [MOVE_NOT_READY] = {"a move to a standby that is not ready", ACTIVE, 0, 0},
     [MOVE_FAILS] = {"a move to a standby that fails to import", ACTIVE, 0, 0},
     [MOVE_HALF] = {"a move with half of the only mirror", STANDBY, 0, 0},
+    [MOVE] = {"a move", STANDBY, 0, 0},
+    [MOVE_BUSY] = {"a move of a busy pool", ACTIVE, 0, 0},
+    [MOVE_SLOW] = {"a move with a slow import", STANDBY, 0, 0},
+    [MOVE_KILLED] = {"a move is killed after its export", ACTIVE, 0, 0},
+    [ACTIVE_REBOOTS] = {"the active machine reboots", STANDBY, 0, 0},
+    [AGENTS_STOP] = {"both agents are stopped", NEITHER, 0, 0},
+    [PROOF] = {"a proof of the fence", ACTIVE, 0, 0},
     [ONE_ARBITER_DISK] = {"one of three arbiter disks fails", ACTIVE, 0, 0},
     [SERVICE_DOWN] = {"NFS cannot be restored", STANDBY, 0, 0},
     [SERVICE_DIES] = {"NFS keeps dying", STANDBY, 0, 0},
@@ -74,6 +88,8 @@ applies (const struct sim *sim, enum row row)
   if (row >= SERVICE_DOWN)
     return !reports_own (&all->of[0], "gave-up") &&
            !reports_own (&all->of[1], "gave-up");
+  if (row == PROOF)
+    return all->fence == TL_FENCE_RESERVATION;
   if (row == MOVE_HALF)
     return all->pools[0].n == 2 && all->of[all->active].imports[0].disks == 3;
   if (row == ONE_ARBITER_DISK)
@@ -91,6 +107,30 @@ fail_service (struct machine *machine, enum row row, uint64_t until)
       .state = row == SERVICE_STOPPED ? TL_SERVICE_STOPPED : TL_SERVICE_DOWN};
   if (row == SERVICE_DIES)
     machine->outage = (struct tl_service_seen){TL_SERVICE_UP, TL_FAILURES};
+}
+
+static void
+begin_move (struct sim *sim, enum row row, struct machine *active,
+            uint64_t until)
+{
+  struct machine *standby = machine_peer (sim, active);
+
+  if (row == MOVE_NOT_READY)
+    standby->zpool_fails_until = until;
+  if (row == MOVE_FAILS)
+    standby->imports_fail_until = until;
+  if (row == MOVE_BUSY)
+    active->exports_fail_until = until;
+  if (row == MOVE_SLOW)
+    standby->imports_slow_until = sim->now + 55 * SECOND;
+  for (unsigned m = 0; m < NODES && row == MOVE_HALF; m++)
+    sim->machines.pools[0].disks[1].silent_until[m] = until;
+  units_command (
+      sim, active,
+      (struct options){.program = PROGRAM_MOVE,
+                       .other = row != MOVE_SLOW && rng_percent (&sim->rng, 30)
+                                    ? "ssh"
+                                    : NULL});
 }
 
 bool
@@ -136,16 +176,19 @@ row_begin (struct sim *sim)
     standby->zpool_fails_until = until;
     storm_silence (sim, active->index, until);
     break;
-  case MOVE_NOT_READY:
-  case MOVE_FAILS:
-    *(row == MOVE_FAILS ? &standby->imports_fail_until
-                        : &standby->zpool_fails_until) = until;
-    units_command (sim, active, (struct options){.program = PROGRAM_MOVE});
+  case MOVE_NOT_READY ... MOVE_KILLED:
+    begin_move (sim, row, active, until);
     break;
-  case MOVE_HALF:
-    for (unsigned m = 0; m < NODES; m++)
-      all->pools[0].disks[1].silent_until[m] = until;
-    units_command (sim, active, (struct options){.program = PROGRAM_MOVE});
+  case ACTIVE_REBOOTS:
+    units_stop (sim, active, true);
+    break;
+  case AGENTS_STOP:
+    active->enabled = standby->enabled = false;
+    units_stop (sim, &all->of[rng_below (&sim->rng, NODES)], false);
+    break;
+  case PROOF:
+    all->pools[0].disks[0].fails_proof = rng_percent (&sim->rng, 30);
+    units_prove (sim, active);
     break;
   case ALL_DISKS:
     storm_silence (sim, standby->index, until);
@@ -179,6 +222,48 @@ row_begin (struct sim *sim)
 }
 
 void
+row_tick (struct sim *sim)
+{
+  struct machines *all = &sim->machines;
+
+  for (unsigned m = 0; m < NODES && all->row == AGENTS_STOP; m++)
+    if (systems[m].watcher && !systems[!m].watcher &&
+        rng_percent (&sim->rng, 10))
+      units_stop (sim, &all->of[m], false);
+}
+
+bool
+row_kills_move (const struct sim *sim)
+{
+  return sim->machines.phase == PHASE_ROW && sim->machines.row == MOVE_KILLED;
+}
+
+/* What the command has said, and what a stop has left on the disks (F8). */
+static bool
+has_ended_well (struct sim *sim, const struct machine *active)
+{
+  const struct machines *all = &sim->machines;
+
+  switch (all->row) {
+  case MOVE:
+    return all->exit_status == TL_DONE || all->pools[0].dataset.locked ||
+           all->pools[1].dataset.locked;
+  case MOVE_NOT_READY:
+  case MOVE_FAILS:
+  case MOVE_BUSY:
+    return all->exit_status == TL_FAILED || all->exit_status == TL_REFUSED;
+  case AGENTS_STOP:
+    return all->pools[0].disks[0].holder == NO_HOLDER;
+  case PROOF:
+    return all->exit_status == TL_DONE &&
+           reports_say_ready (sim, active) !=
+               all->pools[0].disks[0].fails_proof;
+  default:
+    return true;
+  }
+}
+
+void
 row_check (struct sim *sim)
 {
   struct machines *all = &sim->machines;
@@ -192,8 +277,11 @@ row_check (struct sim *sim)
       (all->row < SERVICE_DOWN ||
        all->moves == (rows[all->row].server == STANDBY)) &&
       (all->resets >= rows[all->row].least || kept) &&
-      all->resets <= rows[all->row].most) {
+      all->resets <= rows[all->row].most && has_ended_well (sim, active)) {
     sim_count (sim, T_ROWS);
+    if (all->pools[0].disks[0].fails_proof)
+      units_prove (sim, active);
+    all->pools[0].disks[0].fails_proof = false;
     return;
   }
   snprintf (what, sizeof what, "%s was active, %s, %u resets", active->name,

@@ -23,6 +23,10 @@ enum verb {
   CHECKPOINT,
   DISCARD_CHECKPOINT,
   KILL_NODES,
+  LOSE_POOL,
+  FORGET_POOL,
+  RESIZE,
+
   /* These are awaited. */
   SOME_TIME,
   IS_OFF,
@@ -31,6 +35,9 @@ enum verb {
   USES_LOG,
   IS_REFUSED,
   ACCEPTS_LOSS,
+  SUCCEEDS,
+  SHOWS_NO_LOSS,
+  MISSES_POOL,
   SERVES,
   KEEPS_SERVING,
   NOBODY_SERVES,
@@ -40,7 +47,7 @@ enum verb {
 /* FIRST_DRAWN and LAST_DRAWN are drawn for each scene, ANY for each cue. */
 enum role { ACTIVE, STANDBY, FIRST_DRAWN, LAST_DRAWN, ANY };
 
-enum need { NOTHING, AUTOMATIC, NO_SPOOL, NO_STORE };
+enum need { NOTHING, AUTOMATIC, NO_SPOOL, NO_STORE, TWO_POOLS };
 
 static const struct scene {
   const char *name;
@@ -88,7 +95,14 @@ static const struct scene {
     {"both machines lose power", NO_SPOOL,
      {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, FIRST_DRAWN},
       {NOBODY_SERVES, ANY}, {START, LAST_DRAWN}, {ACCEPTS_LOSS, FIRST_DRAWN},
-      {SOMEBODY_SERVES, ANY}}},
+    {SOMEBODY_SERVES, ANY}, {SHOWS_NO_LOSS, ANY}}},
+  {"a pool is gone after a power failure", TWO_POOLS,
+   {{REQUEST, ANY}, {WRITES_THROUGH, ACTIVE}, {UNPLUG, ACTIVE},
+    {UNPLUG, STANDBY}, {LOSE_POOL, ANY}, {START, FIRST_DRAWN},
+    {MISSES_POOL, FIRST_DRAWN}, {START, LAST_DRAWN}, {FORGET_POOL, FIRST_DRAWN},
+    {SUCCEEDS, ANY}}},
+  {"a restart with another size=", NOTHING,
+   {{RESIZE, ANY}, {WRITES_THROUGH, ACTIVE}, {SUCCEEDS, ANY}}},
     {"both nodes die, and the pools stay imported", NO_STORE,
      {{KILL_NODES, ANY}, {NOBODY_SERVES, ANY}}},
     /* clang-format on */
@@ -106,6 +120,8 @@ applies (const struct sim *sim, const struct scene *scene)
   case AUTOMATIC:
     return all->mode == TL_WRITE_THROUGH_ALWAYS ||
            (all->mode == TL_WRITE_THROUGH_AUTO && !sim->spools.wanted);
+  case TWO_POOLS:
+    return all->n_pools == 2;
   case NO_SPOOL:
     return !sim->spools.wanted;
   case NO_STORE:
@@ -177,6 +193,20 @@ happen (struct sim *sim, enum verb verb, struct machine *machine)
   case WITHDRAW_REQUEST:
     machine->requested = verb == REQUEST ? sim->now : 0;
     break;
+  case LOSE_POOL:
+    sim->machines.pools[1].gone = true;
+    for (unsigned i = 0; i < LEAVES * NODES; i++)
+      sim->machines.pools[1].disks[i / NODES].silent_until[i % NODES] = NEVER;
+    break;
+  case FORGET_POOL:
+    units_command (sim, machine,
+                   (struct options){.program = PROGRAM_FAILOVER,
+                                    .forget_pool = name_of (1)});
+    break;
+  case RESIZE:
+    machine->resized = true;
+    units_stop (sim, machine, false);
+    break;
   case KILL_NODES:
     for (unsigned m = 0; m < NODES; m++)
       schedule_crash (sim, &sim->nodes[m], "dies alone", false);
@@ -224,6 +254,20 @@ await (struct sim *sim, enum verb verb, struct machine *machine)
     if (!done && node.connected && time > 3 * DEADLINE)
       admin_accept_loss (sim, machine, false);
     break;
+  case SUCCEEDS:
+    done = all->exit_status == TL_DONE;
+    break;
+  case SHOWS_NO_LOSS:
+    if (!all->acknowledges && time > 3 * DEADLINE) {
+      if (all->unacknowledged && !admin_sees_loss (sim))
+        return TL_NO;
+      admin_acknowledge (sim, machine);
+    }
+    done = all->acknowledges && !admin_sees_loss (sim);
+    break;
+  case MISSES_POOL:
+    done = json_is_true (reports_own (machine, "tried"));
+    break;
   case KEEPS_SERVING:
   case NOBODY_SERVES:
     if (server != (verb == KEEPS_SERVING ? machine : NULL) || all->resets > 0)
@@ -268,6 +312,10 @@ scene_continues (struct sim *sim)
     }
     if (done != TL_YES)
       return true;
+  }
+  if (all->pools[1].gone) {
+    rounds_end (sim, T_SCENES);
+    return true;
   }
   sim_count (sim, T_SCENES);
   all->cable_cut = false;

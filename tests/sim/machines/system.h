@@ -51,12 +51,12 @@ struct process {
   /* For guard.c. */
   struct tl_decision decision;
   unsigned decisions;
-  uint64_t node_read, keys_read; /* when it last did that */
-  uint64_t looked;               /* when the facts of DECISION were read */
-  uint64_t confirmed;            /* when the arbiter was read; 0: not yet */
-  struct tl_view view;           /* ... and its record */
-  bool spooled[NODES];           /* at NODE_READ that spool had every write */
-  bool unaware; /* the second volume's node was silent or deluded */
+  uint64_t node_read, keys_read, import_seen; /* when it last did that */
+  uint64_t looked;     /* when the facts of DECISION were read */
+  uint64_t confirmed;  /* when the arbiter was read; 0: not yet */
+  struct tl_view view; /* ... and its record */
+  bool spooled[NODES]; /* at NODE_READ that spool had every write */
+  bool unaware;        /* the second volume's node was silent or deluded */
 };
 
 /* A report in a node, or on its way to one. */

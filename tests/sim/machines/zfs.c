@@ -133,6 +133,8 @@ zfs_load (struct sim *sim, struct machine *machine, unsigned p)
   if (read_labels (sim, machine, p)) {
     process_act (true);
     process_work (3 * SECOND);
+    if (machine->imports_slow_until > sim->now)
+      process_sleep (machine->imports_slow_until - sim->now);
     if (write_labels (sim, machine, p)) {
       process_work (SECOND); /* it mounts and shares */
       return true;
@@ -150,7 +152,7 @@ zfs_unload (struct sim *sim, struct machine *machine, unsigned p)
   struct import *import = &machine->imports[p];
 
   if (import->place != TL_POOL_HERE || import->suspended ||
-      zpool_uses (machine, p) ||
+      zpool_uses (machine, p) || machine->exports_fail_until > sim->now ||
       (in_storm (sim) && rng_percent (&sim->rng, 5))) /* a dataset is busy */
     return false;
   if (!write_group (sim, machine, p, machine->index) ||
