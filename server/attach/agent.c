@@ -64,7 +64,7 @@ wait_for_news (struct watch *watch)
 }
 
 int
-agent_run (struct agent *agent)
+attach_run_agent (struct agent *agent)
 {
   struct watch watch = {.agent = agent,
                         .ublk = device_is_ublk (agent->content.index),

@@ -27,7 +27,7 @@ struct agent {
 /* Stay until the device is detached or must not go on.  Closes what AGENT
  * holds and returns the exit status of the process.
  */
-int agent_run (struct agent *agent);
+int attach_run_agent (struct agent *agent);
 
 /* detach.c: as kernel_disconnect, for a device of either kind. */
 int attach_disconnect (int index, char *error, size_t error_size);

@@ -203,13 +203,13 @@ start_agent (struct attaching *a)
 
   a->agent.foreground = a->options->foreground;
   if (a->agent.foreground)
-    return agent_run (&a->agent);
+    return attach_run_agent (&a->agent);
   pid = fork ();
   if (pid == -1)
     return command_complain (TL_FAILED, "cannot start the agent: %m");
   if (pid == 0) {
     become_daemon ();
-    _exit (agent_run (&a->agent));
+    _exit (attach_run_agent (&a->agent));
   }
   /* The child has them now, the lock as well; it need not have written yet. */
   a->agent.content.pid = pid;

@@ -70,6 +70,7 @@ integration_tests = {
   'state_file': 90,
   'status_waits': 60,
   'status_watch': 60,
+  'symbols': 30,
   'takeover': 120,
   'tls': 120,
   'trace': 60,
