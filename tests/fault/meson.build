@@ -167,7 +167,7 @@ foreach name, functions : {
   'holding-faults': ['test_peer_stops_after_a_move', 'test_earlier_standby',
     'test_new_and_forgetful_disks', 'test_unfit_spare',
     'test_disk_leaves_before_a_move', 'test_leftover_is_named',
-    'test_both_agents_stop'],
+    'test_both_agents_stop', 'test_full_run'],
   'holding-admitted': ['test_pause_when_admitted', 'test_crash_when_admitted',
     'test_killed_while_registering'],
 }

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from lib import agents, file_disks, pair
 from lib.agents import GUID, POOLS, REQUEST, WAIT
+from lib.disks import full
 from lib.pair import check, contains, equal, wait_for
 
 READY = '# A crash now would be taken over'
@@ -131,6 +132,14 @@ def test_abort():
     equal(site.b.told('zpool import'), 0, 'imports')
     site.disks[2].change(holds=None)
     site.b.serves()
+
+
+def test_full_run():
+    site = Site(deadline=2).start()
+    with full(f'{site.b.root}/run'):
+        site.a.power_cut()
+        site.b.serves()
+        equal(keys(site), [{'b'}] * 3, 'the keys')
 
 
 def test_weak_disks():
@@ -318,4 +327,5 @@ if __name__ == '__main__':
               test_disk_leaves_before_a_move, test_pause_when_admitted,
               test_crash_when_admitted, test_killed_while_registering,
               test_earlier_standby, test_release, test_log_removed,
-              test_leftover_is_named, test_both_agents_stop)
+              test_leftover_is_named, test_both_agents_stop,
+              test_full_run)

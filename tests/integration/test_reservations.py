@@ -7,6 +7,7 @@ from pathlib import Path
 
 from lib import file_disks, pair
 from lib.disk_layer import KEYS, PROGRAM, Side, take_and_give_back
+from lib.disks import full
 from lib.pair import check, contains, equal
 
 CHANGE = 0x5f  # PERSISTENT RESERVE OUT
@@ -163,6 +164,20 @@ def test_lost_answers():
         pair.wait_for(lambda: not b.is_aborting(), 'the path is back', 60)
 
 
+def test_full_run():
+    """The abort is sent, and its lost answer is not forgotten."""
+    _, b, disk = held_by_a()
+    with full(f'{b.variables["TWINLOG_SYSROOT"]}/run'):
+        disk.change(replies=[{**LOST, 'host': 1}]
+                    + [{**LOST, 'host': 1, 'runs': 0}] * 999)
+        b.expect('preempt', 'failed')
+        b.sees('self: own')
+        check(b.is_aborting(), 'the result is unknown')
+        equal(b.call('aborting', 'c', 'd', *b.disks), [False], 'another volume')
+        disk.change(replies=[])
+        pair.wait_for(lambda: not b.is_aborting(), 'the path is back', 60)
+
+
 def test_lost_data():
     """None of these means that the disk has no keys."""
     a, _, (disk,) = sides()
@@ -291,7 +306,7 @@ def test_failures():
 if __name__ == '__main__':
     pair.main(test_fence, test_fallbacks, test_unit_attention, test_strangers,
               test_replies, test_lasting_errors, test_not_stored, test_evict,
-              test_slow_abort, test_lost_answers,
+              test_slow_abort, test_lost_answers, test_full_run,
               test_lost_data, test_many_keys, test_pile,
               test_one_command_for_each_disk, test_hanging_disk,
               test_known_to_hang, test_recovered, test_failed_probe,

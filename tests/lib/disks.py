@@ -112,6 +112,14 @@ def mounted(place, *words):
         pair.run(['umount', '--lazy', place])
 
 
+@contextlib.contextmanager
+def full(place):
+    """PLACE is a tmpfs without a free block."""
+    with mounted(place, '-t', 'tmpfs', '-o', 'size=64k,mode=755', 'none'):
+        fill(place)
+        yield
+
+
 def image_of(kind):
     """The words that mount a new file system of that KIND."""
     pair.requires_program(f'mkfs.{kind}')

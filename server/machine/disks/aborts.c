@@ -10,9 +10,11 @@
 #include <poll.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #define FILES "/run/twinlog.abort."
+#define ATTRIBUTE "trusted.twinlog"
 #define DOUBT 300000 /* milliseconds */
 #define PAUSE 20     /* milliseconds */
 
@@ -26,14 +28,17 @@ lock_file (const char *disk)
 static void
 read_note (int fd, struct abort_note *note)
 {
-  if (pread (fd, note, sizeof *note, 0) != sizeof *note)
+  if (pread (fd, note, sizeof *note, 0) != sizeof *note &&
+      fgetxattr (fd, ATTRIBUTE, note, sizeof *note) != sizeof *note)
     *note = (struct abort_note){0};
 }
 
+/* An extended attribute needs no free block in a tmpfs. */
 static bool
 write_note (int fd, const struct abort_note *note)
 {
-  return pwrite (fd, note, sizeof *note, 0) == sizeof *note;
+  return pwrite (fd, note, sizeof *note, 0) == sizeof *note ||
+         fsetxattr (fd, ATTRIBUTE, note, sizeof *note, 0) == 0;
 }
 
 static void
