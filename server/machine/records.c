@@ -5,6 +5,8 @@
 
 #include <inttypes.h>
 
+#define JSON_MAX (4 << 20) /* bytes */
+
 const char *
 machine_record_name (enum record record, uint64_t guid)
 {
@@ -29,26 +31,38 @@ machine_has_record (enum record record, uint64_t guid)
   return access (machine_record_name (record, guid), F_OK) == 0;
 }
 
-/* Root imports the pools that RECORD_POOLS names, so that must be root's. */
+/* Root imports the pools that RECORD_POOLS names, so its owner is checked. */
+static char *
+load_json (enum record record)
+{
+  const char *path = machine_record_name (record, 0);
+  char why[TL_WHY], *text;
+  FILE *file = record == RECORD_POOLS ? tl_file_stream (path, TL_FILE_OWN, why)
+                                      : fopen (path, "re");
+  size_t length;
+
+  if (!file)
+    return NULL;
+  text = allocated (malloc (JSON_MAX + 1));
+  length = fread (text, 1, JSON_MAX, file);
+  fclose (file);
+  text[length] = '\0';
+  if (length > 0 && text[length - 1] == '\n')
+    text[length - 1] = '\0';
+  return text;
+}
+
+/* The node's user can create files of any size in /var/lib/twinlog. */
 char *
 machine_load (enum record record, uint64_t guid)
 {
-  const char *path = machine_record_name (record, guid);
-  char why[TL_WHY], *text = NULL;
-  FILE *file = record == RECORD_POOLS ? tl_file_stream (path, TL_FILE_OWN, why)
-                                      : fopen (path, "re");
-  size_t size;
-  ssize_t length = file ? getdelim (&text, &size, '\0', file) : -1;
+  char line[1024];
 
-  if (file)
-    fclose (file);
-  if (length == -1) {
-    free (text);
-    return NULL;
-  }
-  if (text[length - 1] == '\n')
-    text[length - 1] = '\0';
-  return text;
+  if (record == RECORD_POOLS || record == RECORD_HELD)
+    return load_json (record);
+  return host_line (machine_record_name (record, guid), line, sizeof line)
+             ? allocated (strdup (line))
+             : NULL;
 }
 
 static bool
