@@ -29,7 +29,7 @@ read_findings (const json_t *node, bool warnings, struct node_status *status)
                *entry;
   size_t i;
 
-  if (!list)
+  if (!list && !warnings)
     status->peer_findings.has[TL_FINDING_NOT_INSPECTED] = true;
   json_array_foreach (list, i, entry) {
     enum tl_finding finding =
