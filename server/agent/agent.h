@@ -93,7 +93,7 @@ bool node_configure (struct agent *a);
 /* Read the facts of the node. */
 void node_look (struct agent *a);
 
-/* The same of the other volumes; one that is unknown is logged. */
+/* Read the facts of the other volumes, and log any unknown volume. */
 void node_look_at_others (struct agent *a);
 
 /* The peer machine's report, if it came on this connection; or NULL. */

@@ -1,5 +1,5 @@
-/* Inspects the machine in a job, so that a slow answer delays
- * neither the watcher nor its survey, and puts the findings into the report.
+/* Inspects the machine in a job, so that a slow answer delays neither the
+ * watcher nor its survey, and puts the findings into the report.
  */
 #include "agent/watcher.h"
 
@@ -72,7 +72,7 @@ symptoms (const struct agent *a)
   return sum;
 }
 
-/* Without the node's status it has compared nothing. */
+/* NULL if the node does not answer, since nothing was compared then. */
 static json_t *
 inspect (void *state)
 {

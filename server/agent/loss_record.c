@@ -1,7 +1,6 @@
 /* The record of an accepted loss, until an operator acknowledges it. */
 #include "agent/loss.h"
 
-#include <errno.h>
 #include <string.h>
 
 /* Milliseconds. */

@@ -5,7 +5,6 @@
 
 #include "core/takeover/readiness.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 

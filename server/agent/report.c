@@ -63,7 +63,7 @@ report_keep_pools (struct agent *a, const json_t *list)
   }
 }
 
-/* Those that count now. */
+/* The peer's findings, without the tolerated ones. */
 static struct tl_findings
 findings_of_peer (const struct agent *a)
 {

@@ -1,5 +1,5 @@
-/* The slow questions of the watcher, asked in a job: which
- * imported pools use the volume, and which disks each pool has.
+/* The slow questions of the watcher, asked in a job: which imported pools use
+ * the volume, and which disks each pool has.
  */
 #include "agent/watcher.h"
 

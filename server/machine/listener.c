@@ -16,7 +16,7 @@ static struct caller {
   struct agent_request request;
 } callers[REQUESTS_MAX];
 
-/* The socket may have been removed, or be that of an agent that was killed. */
+/* The socket may have been removed, or be left from a killed agent. */
 static void
 keep_listening (void)
 {

@@ -9,8 +9,7 @@
 
 static struct tl_parameters parameters; /* the file as it is, if FILE_USABLE */
 static bool file_usable;
-static const struct tl_node_config
-    *config;                 /* in force; NULL: there is no file */
+static const struct tl_node_config *config; /* in force; NULL: no file */
 static bool control_by_name; /* so a restarted node may have another socket */
 static struct prober prober;
 

@@ -1,8 +1,7 @@
 /* A command's end of the agent's socket.
  *
  * An upgrade restarts nothing, so the agent may be of a release without a
- * socket. That one takes a locked file for a request, and only this file knows
- * so.
+ * socket.  A request to such an agent is a locked file.
  */
 #include "machine/here.h"
 #include "machine/requests.h"
@@ -155,7 +154,7 @@ request_count_inspections (const char *volume, bool adding)
   return number;
 }
 
-/* Each release notices a new number, also after it has waited for a disk. */
+/* Without a reply, add to the counter directly: every release reads it. */
 int64_t
 request_inspection (const char *volume)
 {

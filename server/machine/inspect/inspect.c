@@ -6,7 +6,6 @@
 #include "control/status_json.h"
 #include "node/saved.h"
 
-#include <stdarg.h>
 #include <string.h>
 #include <unistd.h>
 

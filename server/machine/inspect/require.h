@@ -21,8 +21,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <string.h>
-
 /* One inspection. */
 struct requiring {
   const struct subject *m;
