@@ -64,7 +64,7 @@ def test_scripts_wait():
                  '--control', both.a.control, '--dry-run', *words[1:]],
                 env=dict(pair.environment(), TWINLOG_COMMAND=pair.TWINLOG,
                          PATH=f'{tools}:{os.environ["PATH"]}',
-                         TMPDIR=pair.make_directory())).stderr
+                         TWINLOG_SYSROOT=pair.make_directory())).stderr
             pair.check(0 <= said.find('spool is in sync')
                        < said.find('detaching'), said)
             both.a.twinlog('switchover', 'slog0', '--force', expect=pair.DONE)
