@@ -147,7 +147,7 @@ test('requirements', python,
 # The proof of the fence; and each interruption at each of its stages.
 foreach name, functions : {
   'proof': ['test_good_disks', 'test_ignored_reservation', 'test_broken_paths',
-    'test_interruptions'],
+    'test_interruptions', 'test_two_at_once'],
   'proof-faults': ['test_foreign_key', 'test_without_abort',
     'test_replaced_disk', 'test_power_command', 'test_earlier_agent'],
   'proof-stages': ['test_every_stage'],

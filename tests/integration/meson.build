@@ -115,3 +115,16 @@ foreach name, seconds : integration_tests
     is_parallel: name != 'cpu_latency',
     timeout: 4 * seconds)
 endforeach
+
+# The earlier release is built from the history.
+foreach name, functions : {
+  'agent_socket': ['test_callers', 'test_restart'],
+  'agent_socket-earlier': ['test_earlier_agent'],
+}
+  test(name, python,
+    args: [files('test_agent_socket.py'), functions],
+    env: test_environment,
+    depends: integration_depends,
+    suite: name == 'agent_socket' ? 'integration' : ['integration', 'long'],
+    timeout: 1800)
+endforeach

@@ -10,6 +10,7 @@ import json
 import os
 import shutil
 import signal
+import socket
 import subprocess
 from pathlib import Path
 
@@ -20,6 +21,7 @@ LOG = 'dev/disk/by-id/twinlog-slog0'
 KSTAT = 'proc/spl/kstat/zfs'
 POOLS = 'var/lib/twinlog/slog0.pools'
 REQUEST = 'run/twinlog-slog0.write-through'
+SOCKET = 'run/twinlog-slog0.agent'
 WAIT = 20  # seconds
 POWER = 'sh -c \'echo power >>"$TWINLOG_SYSROOT/told"\''
 TELLS = '#!/bin/sh\necho "${0##*/} $*" >>"$TWINLOG_SYSROOT/told"\n'
@@ -37,6 +39,11 @@ TWINLOG = f'''#!/bin/sh
 case " $* " in *" attach "* | *" detach "*) exit 0 ;; esac
 exec {pair.TWINLOG} "$@"
 '''
+
+
+def replies(connection):
+    """The agent's messages, until it closes the connection."""
+    return list(map(json.loads, iter(lambda: connection.recv(65536), b'')))
 
 
 class Machine:
@@ -101,6 +108,15 @@ class Machine:
         """The last line of twinlog check, which inspects both machines."""
         return pair.run([pair.TWINLOG, 'check', self.config], timeout=6 * WAIT,
                         env=self.environment()).stdout.splitlines()[-1]
+
+    def request(self, word, version=1):
+        """A connection to the agent.  Bytes are sent unchanged."""
+        connection = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        connection.settimeout(WAIT)
+        connection.connect(str(self.root / SOCKET))
+        connection.send(word if isinstance(word, bytes) else json.dumps(
+            {'version': version, 'request': word}).encode())
+        return connection
 
     def zpool(self, *words):
         result = pair.run([f'{file_disks.STAND_INS}/zpool', *words],
