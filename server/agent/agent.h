@@ -32,10 +32,10 @@ struct pool {
   unsigned n_spares;
   uint64_t
       layout; /* changes with its set of disks, by the machine that has it */
-  uint64_t scanned_layout;
-  bool all_found; /* by the last scan */
-  bool fresh;     /* the disks were scanned after the peer was lost */
-  char *mounted;  /* machine_mounted, before an export */
+  uint64_t scanned_layout; /* at first, unlike any LAYOUT */
+  bool all_found;          /* by the last scan */
+  bool fresh;              /* the disks were scanned after the peer was lost */
+  char *mounted;           /* machine_mounted, before an export */
 };
 
 struct agent {

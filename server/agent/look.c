@@ -96,8 +96,8 @@ look_at_pools (struct watcher *w)
       /* F4 needs the labels after an import by hand. */
       w->scan_wanted |= !a->facts.busy && a->facts.fence != TL_FENCE_OFF;
     }
-    if (place == TL_POOL_HERE && pool->place == TL_POOL_AWAY && a->facts.busy &&
-        a->facts.fence != TL_FENCE_OFF)
+    if (place == TL_POOL_HERE && pool->place == TL_POOL_AWAY &&
+        (a->facts.busy || w->was_busy) && a->facts.fence != TL_FENCE_OFF)
       w->exported = true;
     /* A pool that got its log on the volume, or was imported by hand. */
     if (pool->place != TL_POOL_HERE)
@@ -196,6 +196,7 @@ look_at_link (struct watcher *w)
 static void
 look_after_attempt (struct watcher *w)
 {
+  w->was_busy = w->a->facts.busy;
   if (w->a->facts.busy) {
     w->by_hand = !w->worker.job.id;
     return;

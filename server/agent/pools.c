@@ -26,7 +26,7 @@ pools_add (struct agent *a, uint64_t guid, const char *name)
   if (p == POOLS_MAX)
     return -1;
   if (p == *n) {
-    a->pools[p] = (struct pool){0};
+    a->pools[p] = (struct pool){.scanned_layout = UINT64_MAX};
     a->pool_facts[(*n)++] = (struct tl_pool_facts){0};
   }
   if (guid)
@@ -197,6 +197,16 @@ pools_read_log (struct agent *a)
     return TL_RESULT_DONE;
   if (a->options.dry_run && a->facts.accepts_loss)
     return TL_RESULT_DONE;
+  /* A dry run attaches nothing, so no label is missing.  Before a move, the
+   * other machine has not exported its pools yet.
+   */
+  if (a->options.dry_run && !a->facts.device && !a->facts.named) {
+    if (a->facts.goal != TL_GOAL_TAKE) {
+      claims_recall (a);
+      pools_add_marked (a);
+    }
+    return TL_RESULT_DONE;
+  }
   if (mark != TL_MARK_LOST &&
       !machine_scan_volume (a->options.timeout, &log, why) && !a->facts.named)
     return fail (a, TL_FAILED, "cannot read the ZFS labels of the volume: %s",

@@ -43,16 +43,37 @@ has_device (const struct listing *listing, const char *name, const char *path)
   return has;
 }
 
+static bool
+has_disk (const struct scan *scan, uint64_t guid)
+{
+  for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
+    for (unsigned i = 0; i < l->n; i++)
+      if (l->disks[i].guid == guid)
+        return true;
+  return false;
+}
+
+/* A spare that misses one scan must not miss the next fence. */
 static void
 find_spares (struct pool *pool, const struct listing *listing,
              const struct scan *scan)
 {
+  unsigned before = pool->n_spares, listed = 0;
+  uint64_t known[SPARES_MAX];
+
+  memcpy (known, pool->spares, sizeof known);
   pool->n_spares = 0;
   for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
     for (unsigned i = 0; !l->guid && i < l->n; i++)
       if (pool->n_spares < SPARES_MAX &&
           has_device (listing, pool->is.name, l->disks[i].path))
         pool->spares[pool->n_spares++] = l->disks[i].guid;
+  for (unsigned i = 0; i < listing->n && listed < SPARES_MAX; i++)
+    listed += listing->leaves[i].class >= VDEV_CACHE &&
+              strcmp (listing->leaves[i].pool, pool->is.name) == 0;
+  for (unsigned k = 0; k < before && pool->n_spares < listed; k++)
+    if (!has_disk (scan, known[k]))
+      pool->spares[pool->n_spares++] = known[k];
 }
 
 /* Mark the pools that are imported here; false if zpool does not tell. */
@@ -290,6 +311,23 @@ surroundings (const struct agent *a)
   return sum;
 }
 
+/* No label names a vdev whose disks have all missed the scan. */
+static bool
+lacks_vdev (const struct agent *a)
+{
+  const struct tl_agent_report *peer = &a->facts.peer.report;
+  struct tl_agent_report own;
+
+  tl_takeover_report (&a->facts, &own);
+  for (unsigned i = 0; i < peer->n_pools; i++) {
+    int p = pools_find (a, peer->pools[i].guid);
+
+    if (p != -1 && own.pools[p].vdevs < peer->pools[i].vdevs)
+      return a->facts.peer.current;
+  }
+  return false;
+}
+
 static bool
 is_due (struct watcher *w)
 {
@@ -330,7 +368,8 @@ survey_turn (struct watcher *w)
     return;
   w->survey_at =
       w->now + (awaits_pool || !w->surveyed ? SURVEY_SOON / 3 : SURVEY_EVERY);
-  w->scan_wanted = w->scan_wanted || w->now >= w->scanned_at + SCAN_EVERY;
+  w->scan_wanted = w->scan_wanted || w->now >= w->scanned_at + SCAN_EVERY ||
+                   lacks_vdev (w->a);
   w->survey_stale = false;
   if (work_start (w, &w->surveyor, &kind))
     w->scan_wanted = w->luns_wanted = false;

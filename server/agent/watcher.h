@@ -90,6 +90,7 @@ struct watcher {
   bool node_changed; /* since the worker started */
   struct tl_turn turn;
   bool incomplete; /* the last worker has left something for an operator */
+  bool was_busy;   /* at the last turn */
   bool exported;   /* a pool, by the attempt that holds the lock */
   bool by_hand;    /* that attempt is not a worker */
   enum tl_reason obstacle; /* ... and why */
