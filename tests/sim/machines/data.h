@@ -105,6 +105,7 @@ struct machine {
   struct zpool zpools[CALLERS];
   uint64_t requested; /* the id of twinlog write-through on; 0: off */
   bool stopping;
+  bool abandoned;        /* a move was killed, or has not awaited its export */
   bool resized;          /* the node's file has another size= */
   enum tl_reason reason; /* of the watcher's last decision */
 };
@@ -152,6 +153,7 @@ struct machines {
   /* rounds.c, storm.c and rows.c */
   enum phase phase;
   uint64_t phase_until, settled_since;
+  bool extended;           /* the time to settle was */
   unsigned rounds;         /* that are still to come */
   unsigned resets;         /* in this phase, power-offs included */
   unsigned moves;          /* by watchers, in this row */

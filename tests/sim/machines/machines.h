@@ -97,7 +97,7 @@ enum tl_result shelf_command (struct sim *sim, struct shared_disk *disk,
                               int machine, enum reservation_command command,
                               struct tl_keys_facts *keys);
 /* Does MACHINE hold every disk, and has its peer no key? */
-bool shelf_held (const struct sim *sim, int machine);
+bool shelf_held (const struct sim *sim, int machine, bool spares);
 
 /* late.c */
 void late_begin (struct sim *sim, const struct machine *machine);

@@ -9,9 +9,9 @@ lose_log (struct sim *sim, struct machine *machine, unsigned p,
   struct pool *pool = &sim->machines.pools[p];
   const struct import *import = &machine->imports[p];
 
-  if (sim->machines.files || pool->log != LOG_USED ||
-      import->place != TL_POOL_HERE || import->suspended ||
-      !units_are_idle (machine) ||
+  if (sim->machines.files || !machine_runs (sim, machine) ||
+      pool->log != LOG_USED || import->place != TL_POOL_HERE ||
+      import->suspended || !units_are_idle (machine) ||
       !units_are_idle (machine_peer (sim, machine)) ||
       (import->disks & shelf_accepting (pool, machine->index) &
        shelf_answering (sim, pool, machine->index)) != (1u << pool->n) - 1)

@@ -261,6 +261,8 @@ machine_detach (void)
 {
   char who[256];
 
+  while (row_kills_move (self.sim) && self.machine->reason != TL_BECAUSE_BUSY)
+    process_sleep (SECOND);
   if (row_kills_move (self.sim))
     process_kill (self.process);
   process_act (false);

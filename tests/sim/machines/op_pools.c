@@ -233,6 +233,7 @@ export_pool (void *argument)
 
   import->mounted = false;
   process_work (SECOND);
+  self.machine->abandoned |= !self.process->waiter;
   return import->serial != serial ||
          !zfs_unload (self.sim, self.machine,
                       (unsigned)(import - self.machine->imports));

@@ -54,6 +54,8 @@ machine_scan_volume (int64_t limit, struct scan *scan, char why[DISK_WHY])
 {
   *scan = (struct scan){0};
   snprintf (why, DISK_WHY, "no answer");
+  if (!self.machine->device)
+    return true;
   if (!machine_volume_is_readable (limit))
     return false;
   for (unsigned p = 0; p < self.sim->machines.n_pools; p++) {

@@ -4,14 +4,31 @@
 
 #define REPEAT (2500 * MS)
 
+/* -1 unless the first pool is here. */
+static int
+count_spares (const json_t *report)
+{
+  const json_t *pool = json_array_get (json_object_get (report, "pools"), 0);
+
+  return status_says (pool, "place", "here") &&
+                 status_says (pool, "name", name_of (0))
+             ? (int)json_array_size (json_object_get (pool, "spares"))
+             : -1;
+}
+
 void
 reports_put (struct sim *sim, struct machine *machine, json_t *report)
 {
   struct system *system = &systems[machine->index];
 
+  if (system->own.connection == (uint64_t)self.process->id &&
+      sim->machines.pools[0].n == LEAVES && count_spares (report) == 0 &&
+      count_spares (system->own.json) > 0)
+    sim_violate (sim, "F1: %s forgets a spare", machine->name);
   json_decref (system->own.json);
   system->own =
-      (struct kept_report){report, sim->now, node_of (sim, machine)->life, 0};
+      (struct kept_report){report, sim->now, node_of (sim, machine)->life,
+                           (uint64_t)self.process->id};
   system->report_due = 0;
   reports_tick (sim, machine);
 }

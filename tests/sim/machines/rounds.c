@@ -117,10 +117,11 @@ rounds_violate (struct sim *sim, const char *what)
               guard_locked_out (sim, machine, 0) ? ", locked out" : "",
               tl_reason_word (machine->reason));
   }
-  sim_violate (
-      sim, "%s: takeover %d; %s; %s%s", what, sim->machines.fence, text[0],
-      text[1],
-      shelf_held (sim, 0) || shelf_held (sim, 1) ? "" : "; the keys are wrong");
+  sim_violate (sim, "%s: takeover %d; %s; %s%s", what, sim->machines.fence,
+               text[0], text[1],
+               shelf_held (sim, 0, true) || shelf_held (sim, 1, true)
+                   ? ""
+                   : "; the keys are wrong");
 }
 
 /* ---- Settling ---- */
@@ -134,6 +135,7 @@ repair (struct sim *sim)
   mislead_repair (sim);
   admin_repair (sim);
   all->phase = PHASE_SETTLE;
+  all->extended = false;
   all->phase_until = sim->now + (all->files ? 2 : 1) * SETTLES_IN;
   all->settled_since = sim->now;
   all->resets = 0;
@@ -190,7 +192,7 @@ is_settled (struct sim *sim)
   struct machine *server = rounds_server (sim);
 
   return server && !machine_has_pool (sim, machine_peer (sim, server)) &&
-         shelf_held (sim, server->index) &&
+         shelf_held (sim, server->index, true) &&
          is_quiet (sim, &sim->machines.of[0]) &&
          is_quiet (sim, &sim->machines.of[1]) &&
          (!sim->machines.files || files_write_back (sim)) &&
@@ -237,7 +239,8 @@ next_round (struct sim *sim)
   sim->arbiter.unknown = 2;
 }
 
-/* Without takeover= an operator is needed.  The status tells where. */
+/* An operator is needed without takeover=, and after an abandoned move.  The
+ * status tells where. */
 static void
 operate (struct sim *sim)
 {
@@ -248,6 +251,10 @@ operate (struct sim *sim)
 
   facts_of_node (sim, machine, &node);
   advice = tl_takeover_advice (&node, sim->machines.fence);
+  if (machine->abandoned && node.copies == 2 && units_are_idle (machine) &&
+      units_command (sim, machine,
+                     (struct options){.program = PROGRAM_MOVE, .take = true}))
+    machine->abandoned = false;
   if (sim->machines.fence != TL_FENCE_OFF || !rng_percent (&sim->rng, 10))
     return;
   if (advice.step == TL_STEP_PROMOTE || advice.step == TL_STEP_POWER_OFF ||
@@ -290,6 +297,19 @@ is_trapped (struct sim *sim)
   return false;
 }
 
+/* A spare that has missed a scan is reserved after the next one, which may be
+ * ten minutes later.  A shutdown may wait as long for a zpool that hangs.
+ */
+static bool
+needs_longer (struct sim *sim)
+{
+  const struct machine *server = rounds_server (sim);
+
+  return systems[0].leaves || systems[1].leaves ||
+         (server && shelf_held (sim, server->index, false) &&
+          !shelf_held (sim, server->index, true));
+}
+
 static void
 settle (struct sim *sim)
 {
@@ -307,6 +327,10 @@ settle (struct sim *sim)
   for (unsigned m = 0; m < NODES; m++)
     if (all->of[m].reason == TL_BECAUSE_RESET_RECENTLY)
       all->hours += HOUR;
+  if (sim->now >= all->phase_until && !all->extended && needs_longer (sim)) {
+    all->phase_until += 3 * SETTLES_IN;
+    all->extended = true;
+  }
   if (all->resets > RESETS_MAX && all->fence != TL_FENCE_OFF)
     rounds_violate (sim, "resets without end");
   else if (!any_copy (sim) && !sim->spools.wanted)

@@ -228,7 +228,9 @@ row_tick (struct sim *sim)
 
   for (unsigned m = 0; m < NODES && all->row == AGENTS_STOP; m++)
     if (systems[m].watcher && !systems[!m].watcher &&
-        rng_percent (&sim->rng, 10))
+        (m == (unsigned)all->active ||
+         sim->now + LASTS / 2 > all->phase_until) &&
+        rng_percent (&sim->rng, 30))
       units_stop (sim, &all->of[m], false);
 }
 

@@ -150,12 +150,14 @@ shelf_command (struct sim *sim, struct shared_disk *disk, int machine,
 }
 
 bool
-shelf_held (const struct sim *sim, int machine)
+shelf_held (const struct sim *sim, int machine, bool spares)
 {
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
     for (unsigned d = 0; d < sim->machines.pools[p].n; d++) {
       const struct shared_disk *disk = &sim->machines.pools[p].disks[d];
 
+      if (disk->needed == 0 && !spares)
+        continue;
       if (sim->machines.fence == TL_FENCE_RESERVATION
               ? disk->holder != machine || disk->keys[!machine]
               : disk->holder != NO_HOLDER)

@@ -86,6 +86,8 @@ kill_agent (struct sim *sim, struct machine *machine)
     return;
   if (any->runs && any->options.volume && any->kind != P_WATCHER) {
     TRACE (sim, "fault: process %d of %s dies", any->id, machine->name);
+    machine->abandoned |=
+        any->options.program == PROGRAM_MOVE || any->options.leave;
     process_kill (any);
     return;
   }

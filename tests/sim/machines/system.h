@@ -62,9 +62,9 @@ struct process {
 /* A report in a node, or on its way to one. */
 struct kept_report {
   json_t *json;
-  uint64_t made; /* when the agent sent it */
-  uint32_t life; /* of the node */
-  uint64_t connection;
+  uint64_t made;       /* when the agent sent it */
+  uint32_t life;       /* of the node */
+  uint64_t connection; /* on which it came: from the peer, or a watcher */
 };
 
 struct system {
