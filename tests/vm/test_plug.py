@@ -59,7 +59,7 @@ def cut(service, default, second_failure=False, bystanders=None):
 
 
 def test_plug():
-    site = takeover.install(Site())
+    site = takeover.install(Site(), fresh=True)
     bystanders = nfs.Bystanders(site.client)
     cut(write_through.serve(site, set_up=takeover.set_up_as_printed), 1,
         second_failure=True, bystanders=bystanders)

@@ -85,7 +85,7 @@ class Site(site.Site):
         for machine in self.nodes:
             self.add_tap(f'backup-{machine.name}', 'clients')
 
-    def start(self):
-        super().start()
+    def start(self, package=None, fresh=False):
+        super().start(package, fresh)
         self.client.prepare()
         return self

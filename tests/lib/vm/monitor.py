@@ -5,7 +5,7 @@ import json
 import queue
 import socket
 
-from lib.pair import Failure, check
+from lib.pair import Failure, check, wait_for
 from lib.vm.machines import SLOW
 
 
@@ -34,6 +34,23 @@ class Monitor:
         except queue.Empty:
             raise Failure(f'qemu does not answer {name}') from None
         check('return' in reply, f'qemu, {name} {arguments}: {reply}')
+        return reply['return']
+
+    def save(self, path):
+        """Stop the guest, and write its RAM and devices to a file."""
+        self.command('stop')
+        with open(path, 'wb') as file:
+            socket.send_fds(self.ours, [b' '], [file.fileno()])
+        self.command('getfd', {'fdname': 'state'})
+        self.command('migrate-set-parameters', {'max-bandwidth': 1 << 40})
+        self.command('migrate', {'uri': 'fd:state'})
+
+        def is_saved():
+            said = self.command('query-migrate')
+            check(said['status'] != 'failed', f'qemu cannot save: {said}')
+            return self.command('query-status')['status'] == 'postmigrate' \
+                and said['status'] == 'completed'
+        wait_for(is_saved, 'qemu saves the machine', SLOW, 0.1)
 
     def read_until_shutdown(self):
         """qemu's reason, such as guest-reset; None if the process was killed.
@@ -48,4 +65,5 @@ class Monitor:
                     return message['data']['reason']
                 if 'id' in message:
                     self.replies.put(message)
+        self.replies.put({'error': 'the process has exited'})
         return None

@@ -9,15 +9,18 @@ TWINLOG_TARGET: what exports the disks: tgt (the default), lio or nvmet.
 
 import contextlib
 import json
+import shlex
+import shutil
 import socket
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from lib import pair
 from lib.pair import MIB
-from lib.vm import array, debian, nfs, scsi
+from lib.vm import array, debian, nfs, saved, scsi
 from lib.vm.journal import Journal
-from lib.vm.machines import READY, SLOW
+from lib.vm.machines import DRIVERS, READY, SLOW
 from lib.vm.monitor import Monitor
 
 
@@ -38,6 +41,7 @@ class Server(debian.Machine):
         self.has_link = True
         self.power = threading.RLock()
         self.monitor = self.journal = None
+        self.incoming = []      # qemu's arguments for a saved state
 
     def devices(self):
         words = [
@@ -52,7 +56,7 @@ class Server(debian.Machine):
         for node, device in self.local_disks:
             words += ['-blockdev', json.dumps(node),
                       '-device', json.dumps(device)]
-        return words
+        return words + self.incoming
 
     def routes(self, luns=(), paths=()):
         """Each (LUN, path) of these, by default of all."""
@@ -155,6 +159,34 @@ class Server(debian.Machine):
         pair.wait_for(lambda: self.resets >= count,
                       f'machine {self.name} resets itself', SLOW / 4, 0.1)
 
+    # ---- Saved state ----
+
+    def save(self, folder):
+        self.monitor.save(folder / f'{self.name}.ram')
+        shutil.copy(self.disk, folder)
+        shutil.copy(self.log_path, folder)
+        self.proceed()
+
+    def restore(self, folder):
+        for suffix in ('disk', 'log'):
+            shutil.copy(folder / f'{self.name}.{suffix}', self.lab.directory)
+        ram = shlex.quote(f'{folder}/{self.name}.ram')
+        self.incoming = ['-incoming', f'exec:cat {ram}']
+        self.switch_on()
+        self.incoming, self.started_at = [], 0
+        pair.wait_for(lambda: self.monitor.command('query-status')['status']
+                      == 'paused', f'machine {self.name} loads', SLOW, 0.1)
+        self.proceed()
+        # Each new session begins with a unit attention.
+        self.run('for disk in /dev/sg*; do'
+                 ' sg_turs $disk || sg_turs $disk || exit; done')
+
+    def proceed(self):
+        """The guest's clocks have stood still with it."""
+        self.monitor.command('cont')
+        self.await_agent()
+        self.run(f'date -s @{time.time()}')
+
     # ---- Faults ----
 
     def unplug(self, *luns, paths=()):
@@ -224,14 +256,29 @@ class Site(debian.Lab):
         self.target.export()
         pair.stop_at_end(self.journal)
 
-    def start(self):
+    def start(self, package=None, fresh=False):
+        """With the bytes of PACKAGE installed on the servers.  Unless FRESH,
+        they continue from the state that an earlier test has saved."""
         self.client.switch_on()
-        super().start()
+        if fresh or not (package and saved.IS_ON
+                         and isinstance(self.target, scsi.Target)):
+            self.boot_servers(package)
+        else:
+            state = saved.path(self, package, self.machine, self.memory,
+                               self.target.luns, DRIVERS)
+            if not saved.restore(self.nodes, state):
+                self.boot_servers(package)
+                saved.save(self.nodes, state)
         self.client.wait_ready()
+        return self
+
+    def boot_servers(self, package):
+        super().start()
         with ThreadPoolExecutor() as threads:
             list(threads.map(self.target.prepare, self.nodes))
             list(threads.map(self.machine.prepare, self.nodes))
-        return self
+            if package:
+                list(threads.map(debian.by_dpkg, self.nodes, [package] * 2))
 
     def add_disk(self, size=scsi.SIZE):
         """A new LUN, which each running server has yet to `plug`."""

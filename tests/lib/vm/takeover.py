@@ -85,11 +85,8 @@ def create_volume(machine, volume=VOLUME):
     machine.wait(f'test -b /dev/disk/by-id/twinlog-{volume}')
 
 
-def install(site):
-    debian.package()  # before the machines compete for the CPUs
-    site.start()
-    each(site.nodes, debian.by_dpkg)
-    return site
+def install(site, fresh=False):
+    return site.start(debian.package(), fresh)
 
 
 def set_up(site, **changes):
