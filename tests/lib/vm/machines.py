@@ -12,6 +12,7 @@ shared disk, and what is in /var/lib/twinlog outlives a power cut.  At port 1 of
 """
 
 import ctypes
+import lzma
 import os
 import signal
 import socket
@@ -59,6 +60,20 @@ def write_partition(path, size):
         disk.write(entry)
         disk.seek(510)
         disk.write(b'\x55\xaa')
+
+
+def unpack_kernel(path):
+    """An emulated CPU needs seconds for xz.  qemu can boot the unpacked kernel
+    if it has the ELF note of a PVH entry point."""
+    with open(path, 'r+b') as file:
+        image = file.read()
+        offset, = struct.unpack_from('<I', image, 0x248)  # x86 boot protocol
+        payload = image[(image[0x1f1] + 1) * SECTOR + offset:]
+        if payload.startswith(b'\xfd7zXZ'):
+            elf = lzma.LZMADecompressor().decompress(payload)
+            if b'\x12\0\0\0Xen\0' in elf:
+                file.seek(0)
+                file.write(elf)
 
 
 class Machine:
@@ -297,6 +312,7 @@ class Lab:
         self.space = None
         pair.stop_at_end(self)
         self.build()
+        unpack_kernel(self.path('vmlinuz'))
         ticks = pair.run([TSC]).stdout.strip()
         self.clock = f' tsc_early_khz={ticks}' if int(ticks) else ''
         self.arbiter = self.path('arbiter')

@@ -31,7 +31,7 @@ class Server(debian.Machine):
     ipv6 = True
     paths = (0,)  # to each shared disk
     kernel_options = debian.Machine.kernel_options + ' twinlog.server' \
-        ' noreplace-smp systemd.show_status=0'
+        ' noreplace-smp systemd.show_status=0 nbd.nbds_max=4'
 
     def __init__(self, lab, name):
         super().__init__(lab, name)
