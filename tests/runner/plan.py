@@ -73,12 +73,14 @@ def meson_tests(build: Path, *options: str) -> Iterator[tuple[int, Job]]:
     for test in tests:
         suites = [suite.partition(':')[2] for suite in test['suite']]
         computes = suites[0] in COMPUTING_SUITES and test['is_parallel']
+        if suites[0] == 'vm':  # one CPU, or two for a site
+            slots = 2 if test['is_parallel'] else 4
+        else:
+            slots = 1 if test['is_parallel'] else ALONE
         yield size_of(suites), Job(
             test['name'], suites[0], test['cmd'],
             test['timeout'] * (IDLE_PATIENCE if computes else PATIENCE),
-            computes=computes,
-            slots=ALONE if not test['is_parallel'] else
-            2 if suites[0] == 'vm' else 1,
+            computes=computes, slots=slots,
             needs=['build-vm'] if suites[0] == 'vm' else [],
             environment={'CK_TIMEOUT_MULTIPLIER': str(PATIENCE),
                          'MALLOC_PERTURB_': '165', **test['env']},
@@ -168,7 +170,7 @@ def main_build() -> Job:
 def jobs(size: int) -> list[Job]:
     """In the order in which to start them: builds, which other jobs wait for;
     then the longest first, so that no long job is the last to run; and last the
-    jobs that need a whole lane.
+    jobs that need two CPUs or a whole lane.
     """
     found = list(other_jobs(size))
     found += [job for least, job in meson_tests(BUILD) if least <= size]
@@ -179,4 +181,4 @@ def jobs(size: int) -> list[Job]:
     if size == ALL:
         by_name['fuzz-mutations'].needs = ['fuzz']  # they share a build
     return sorted(found, key=lambda job: (
-        job.group != 'build', job.slots == ALONE, -job.timeout))
+        job.group != 'build', max(job.slots, 2), -job.timeout))
