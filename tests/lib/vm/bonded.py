@@ -86,6 +86,7 @@ class Site(site.Site):
             self.add_tap(f'backup-{machine.name}', 'clients')
 
     def start(self, package=None, fresh=False):
-        super().start(package, fresh)
+        # The client cannot reach restored servers on the VLAN.
+        super().start(package, fresh=True)
         self.client.prepare()
         return self
