@@ -160,7 +160,6 @@ goal_follow (struct agent *a)
     return stop (TL_FAILED, "%s", a->failure);
   if (a->options.dry_run)
     return dry_run (&w);
-  a->facts.node = (struct tl_node_facts){0};
   a->facts.started_at = machine_uptime ();
   for (;;) {
     struct tl_decision next;

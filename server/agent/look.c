@@ -24,12 +24,13 @@ void
 look_at_node (struct watcher *w)
 {
   struct agent *a = w->a;
-  const struct tl_node_facts was = a->facts.node, *is = &a->facts.node;
+  const struct tl_node_facts was = w->node, *is = &a->facts.node;
   enum tl_fence fence = a->facts.fence;
 
   node_look (a);
   if (a->facts.fence != fence && !node_configure (a))
     inform ("%s", a->failure);
+  w->node = *is;
   a->facts.accepts_loss = a->node.accepts_loss;
   if (!w->stored && a->keys.own)
     claims_load (w);

@@ -197,10 +197,11 @@ pools_read_log (struct agent *a)
     return TL_RESULT_DONE;
   if (a->options.dry_run && a->facts.accepts_loss)
     return TL_RESULT_DONE;
-  /* A dry run attaches nothing, so no label is missing.  Before a move, the
-   * other machine has not exported its pools yet.
+  /* A dry run neither promotes nor attaches, so it misses no label.  Before a
+   * move, the other machine has not exported its pools yet.
    */
-  if (a->options.dry_run && !a->facts.device && !a->facts.named) {
+  if (a->options.dry_run && !a->facts.named &&
+      (!a->facts.device || a->facts.node.role != TL_PRIMARY)) {
     if (a->facts.goal != TL_GOAL_TAKE) {
       claims_recall (a);
       pools_add_marked (a);

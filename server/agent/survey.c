@@ -111,7 +111,7 @@ scan_once (struct agent *a, const struct listing *listing, bool refresh)
 
   machine_scan (refresh, SURVEY_LIMIT, &scan);
   for (unsigned p = 0; p < a->facts.n_pools; p++) {
-    if (a->pools[p].listed)
+    if (a->pools[p].listed && listing->n > 0) /* zpool has told */
       find_spares (&a->pools[p], listing, &scan);
     a->pools[p].fresh = pool_take_disks (a, p, &scan);
   }

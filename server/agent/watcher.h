@@ -84,6 +84,7 @@ struct replayer {
 struct watcher {
   struct agent *a;
   int64_t now;
+  struct tl_node_facts node; /* at the last look_at_node; others look too */
 
   struct work worker;
   enum tl_goal worker_goal;

@@ -107,9 +107,11 @@ rounds_violate (struct sim *sim, const char *what)
     struct tl_node_facts node;
 
     facts_of_node (sim, machine, &node);
-    TRACE (sim, "%s: findings %s, inspection %s", machine->name,
-           json_dumps (reports_own (machine, "findings"), JSON_COMPACT),
-           json_dumps (reports_own (machine, "inspection"), JSON_COMPACT));
+    for (const char **key =
+             WORDS ("findings", "inspection", "pools", "write-through");
+         *key; key++)
+      TRACE (sim, "%s: reports %s %s", machine->name, *key,
+             json_dumps (reports_own (machine, *key), JSON_COMPACT));
     snprintf (text[m], sizeof text[m], "%s: %s %s%s%s%s, next: %s",
               machine->name, tl_role_name (node.role), tl_disk_name (node.disk),
               machine_has_pool (sim, machine) ? ", has a pool" : "",
