@@ -105,8 +105,8 @@ struct machine {
   struct zpool zpools[CALLERS];
   uint64_t requested; /* the id of twinlog write-through on; 0: off */
   bool stopping;
-  bool abandoned;        /* a move was killed, or has not awaited its export */
-  bool resized;          /* the node's file has another size= */
+  bool abandoned; /* a move was killed, or the watcher missed its export */
+  bool resized;   /* the node's file has another size= */
   enum tl_reason reason; /* of the watcher's last decision */
 };
 

@@ -37,7 +37,8 @@ machine_now (void)
 int64_t
 machine_calendar (void)
 {
-  return EPOCH + (int64_t)((self.sim->now + self.sim->machines.hours) / SECOND);
+  self.process->calendar = self.sim->now + self.sim->machines.hours;
+  return EPOCH + (int64_t)(self.process->calendar / SECOND);
 }
 
 uint64_t
@@ -104,7 +105,7 @@ machine_reset (void)
       sim->now + sim->machines.hours < machine->reset_at + HOUR)
     sim_violate (sim, "T4: %s resets twice within an hour", machine->name);
   if (lost)
-    machine->reset_at = process->keys_read - SECOND + sim->machines.hours;
+    machine->reset_at = process->calendar - SECOND;
   machine_off (sim, machine, "resets itself");
   process_sleep (0);
 }

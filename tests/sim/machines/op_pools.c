@@ -233,7 +233,10 @@ export_pool (void *argument)
 
   import->mounted = false;
   process_work (SECOND);
-  self.machine->abandoned |= !self.process->waiter;
+  self.machine->abandoned |=
+      !self.process->waiter ||
+      (self.system->watcher &&
+       self.system->watcher->node_read + 2 * SECOND < self.sim->now);
   return import->serial != serial ||
          !zfs_unload (self.sim, self.machine,
                       (unsigned)(import - self.machine->imports));

@@ -52,6 +52,7 @@ struct process {
   struct tl_decision decision;
   unsigned decisions;
   uint64_t node_read, keys_read, import_seen; /* when it last did that */
+  uint64_t calendar;                          /* as it last read that */
   uint64_t looked;     /* when the facts of DECISION were read */
   uint64_t confirmed;  /* when the arbiter was read; 0: not yet */
   struct tl_view view; /* ... and its record */

@@ -39,7 +39,8 @@ bool
 zpool_opens (const struct machine *machine, unsigned p)
 {
   for (unsigned i = 0; i < CALLERS; i++)
-    if (runs_on (&machine->zpools[i], p) && machine->zpools[i].opens)
+    if (runs_on (&machine->zpools[i], p) && machine->zpools[i].opens &&
+        !machine->imports[p].stale)
       return true;
   return false;
 }
