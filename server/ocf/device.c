@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define SCAN_LIMIT 20000 /* milliseconds */
+#define LEFTOVER_LIMIT 20000 /* milliseconds */
 #define KEYS_LIMIT 2000
 
 static const char meta_data[] =
@@ -103,7 +103,7 @@ name_reservations (const char *volume, struct scan *scan)
 static void
 look_at_disks (const char *volume)
 {
-  int64_t limit = earlier (ocf_time_left () / 2, SCAN_LIMIT);
+  int64_t limit = earlier (ocf_time_left () / 2, LEFTOVER_LIMIT);
   struct scan scan = {0};
   char said[OCF_LINE];
 
