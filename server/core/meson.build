@@ -76,8 +76,7 @@ ballot = static_library('twinlog-ballot',
   dependencies: xxhash, include_directories: inc)
 ballot_dep = declare_dependency(link_with: ballot, dependencies: core_dep)
 
-# The verdicts in the status.  They decide nothing, so the simulator does not
-# link them: the unit tests check them.
+# The verdicts in the status.  The unit tests check them.
 readiness = static_library('twinlog-readiness',
   'takeover/findings.c',
   'takeover/readiness.c',
@@ -97,8 +96,7 @@ proof = static_library('twinlog-proof', 'takeover/proof.c',
   include_directories: inc)
 proof_dep = declare_dependency(link_with: proof, dependencies: core_dep)
 
-# The replay of unmounted datasets.  The simulator has no datasets: a unit test
-# checks it.
+# The replay of unmounted datasets.  No node links it.
 replay = static_library('twinlog-replay', 'takeover/replay.c',
   include_directories: inc)
 replay_dep = declare_dependency(link_with: replay, include_directories: inc)

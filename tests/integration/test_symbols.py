@@ -1,14 +1,46 @@
-"""If two static libraries define a name, the linker silently takes the first.
-"""
+"""What the static libraries define, and what they call."""
 
 import json
+import re
 from pathlib import Path
 
 from lib import pair
 
+# Computation and memory.  perror and exit follow a failed allocation.
+PURE = re.compile(
+    r'_.*|XXH.*|json_(?!load_file|(load|dump)fd?$|dump_file).*|mem.*|str.*|'
+    r'stpcpy|bcmp|v?snprintf|calloc|reallocarray|free|gmtime_r|perror|exit')
+
+
+def symbols(file):
+    """The name and kind of each."""
+    pair.requires_program('nm')
+    return re.findall(r'(?m)^(\S+) (\w)\b',
+                      pair.run(['nm', '-P', str(file)]).stdout)
+
+
+def test_agent_has_no_io():
+    """Apart from machine.h it calls only pure code."""
+    server = Path(pair.BUILD, 'server')
+    agent = symbols(server / 'agent/libtwinlog-agent.a')
+    pure = [server / 'machine/libtwinlog-findings.a',
+            server / 'serve/libtwinlog-health-words.a',
+            server / 'state/libtwinlog-report-facts.a',
+            *server.glob('core/*.a')]
+    known = {name for name, kind in sum(map(symbols, pure), agent)
+             if kind != 'U'} | {'inform', 'tl_decimal_json'}
+    header = Path(pair.SOURCE, 'server/machine/machine.h').read_text()
+    called = {name for name, kind in agent if kind == 'U'} - known
+    pair.check('machine_import' in called, 'the library was read')
+    pair.equal(sorted(name for name in called if not PURE.fullmatch(name)
+                      and name not in re.findall(r'machine_\w+', header)), [],
+               'calls beside machine.h')
+    pair.equal([name for name, kind in agent
+                if kind in 'bB' and name[0] not in '_.$'], [], 'static state')
+
 
 def test_unique():
-    pair.requires_program('nm')
+    """If two libraries define a name, the linker silently takes the first."""
     targets = Path(pair.BUILD, 'meson-info/intro-targets.json').read_text()
     owners = {}
     for target in json.loads(targets):
@@ -16,8 +48,7 @@ def test_unique():
         if file.suffix != '.a' or not file.exists() or Path(
                 target['defined_in']).is_relative_to(f'{pair.SOURCE}/tests'):
             continue
-        for line in pair.run(['nm', '-gP', str(file)]).stdout.splitlines():
-            name, kind, *_ = *line.split(), '', ''
+        for name, kind in symbols(file):
             if kind in ('T', 'D', 'B', 'R') and not name.startswith('_'):
                 owners.setdefault(name, []).append(file.name)
     pair.check('agent_run' in owners, 'the libraries were read')
@@ -26,4 +57,4 @@ def test_unique():
 
 
 if __name__ == '__main__':
-    pair.main(test_unique)
+    pair.main(test_agent_has_no_io, test_unique)
