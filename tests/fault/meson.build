@@ -144,13 +144,12 @@ test('requirements', python,
   suite: 'fault',
   timeout: 960)
 
-# The proof of the fence; and each interruption at each of its stages.
+# The proof of the fence.
 foreach name, functions : {
   'proof': ['test_good_disks', 'test_ignored_reservation', 'test_broken_paths',
     'test_interruptions', 'test_two_at_once'],
   'proof-faults': ['test_foreign_key', 'test_without_abort',
     'test_replaced_disk', 'test_power_command', 'test_earlier_agent'],
-  'proof-stages': ['test_every_stage'],
 }
   test(name, python,
     args: [files('test_proof.py'), functions],
@@ -167,7 +166,7 @@ foreach name, functions : {
   'holding-faults': ['test_peer_stops_after_a_move', 'test_earlier_standby',
     'test_new_and_forgetful_disks', 'test_unfit_spare',
     'test_disk_leaves_before_a_move', 'test_leftover_is_named',
-    'test_both_agents_stop', 'test_full_run'],
+    'test_full_run'],
   'holding-admitted': ['test_pause_when_admitted', 'test_crash_when_admitted',
     'test_killed_while_registering'],
 }

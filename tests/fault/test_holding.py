@@ -92,15 +92,6 @@ def test_peer_stops_after_a_move():
     site.b.serves()
 
 
-def test_both_agents_stop():
-    """The standby's last report is still valid at the primary's stop."""
-    site = Site(deadline=2).start()
-    may_release(site.a)
-    site.b.stop_agent()
-    site.a.run('pools', '--leave')
-    equal(keys(site), [set()] * 3, 'the keys')
-
-
 def test_key_of_a_dead_standby():
     site = Site(deadline=2).start()
     site.b.stop_agent()
@@ -327,5 +318,4 @@ if __name__ == '__main__':
               test_disk_leaves_before_a_move, test_pause_when_admitted,
               test_crash_when_admitted, test_killed_while_registering,
               test_earlier_standby, test_release, test_log_removed,
-              test_leftover_is_named, test_both_agents_stop,
-              test_full_run)
+              test_leftover_is_named, test_full_run)

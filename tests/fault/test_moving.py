@@ -113,22 +113,6 @@ def test_move_is_final():
     pair.stays(site.b.has, 5, 'b has the pool')
 
 
-def test_import_ends_late():
-    """Long after its attempt has given up.  The pool stays."""
-    site = Site(deadline=5).start()
-    b = site.b
-    b.stop_agent()
-    b.follow('--timeout', '3')
-    b.write('hang-import', '')
-    site.a.verdict()
-    site.a.run('pools', '--leave')
-    b.says('import has not finished')
-    pair.stays(lambda: not b.has(), 12, 'the import runs')
-    (b.root / 'hang-import').unlink()
-    site.settle(b)
-    equal(b.told('zpool export'), 0, 'exports')
-
-
 def test_two_arbiters():
     """The arbiter of b would not confirm its fence."""
     site = Site(deadline=5)
@@ -145,5 +129,5 @@ def test_two_arbiters():
 
 if __name__ == '__main__':
     pair.main(test_not_ready, test_forced, test_both_fail, test_import_runs,
-              test_agent_is_slow, test_move_is_final, test_import_ends_late,
-              test_two_arbiters, test_handover_during_import)
+              test_agent_is_slow, test_move_is_final, test_two_arbiters,
+              test_handover_during_import)

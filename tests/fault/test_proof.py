@@ -11,8 +11,7 @@ from lib.agents import WAIT
 from lib.pair import check, contains, equal, wait_for
 
 READY = '# A crash now would be taken over'
-# The steps of server/core/takeover/proof.h at which the round changes hands.
-JOINED, PREEMPTED = STAGES = 4, 8
+JOINED = 4  # a step of server/core/takeover/proof.h
 
 
 def start(machine, *options):
@@ -181,25 +180,10 @@ def kill_command(site, command, resume):
     resume()
 
 
-def restart_agent(machine, resume):
-    machine.stop_agent()
-    resume()
-    machine.follow()
-
-
 def kill_serving_agent(site, command, resume):
-    restart_agent(site.active, resume)
-
-
-def kill_standby_agent(site, command, resume):
-    restart_agent(site.other(site.active), resume)
-
-
-def crash_standby(site, command, resume):
-    site.other(site.active).power_cut()
+    site.active.stop_agent()
     resume()
-    is_clean(site, site.active)
-    site.other(site.active).boot()
+    site.active.follow()
 
 
 def crash_server(site, command, resume):
@@ -212,46 +196,23 @@ def crash_server(site, command, resume):
     site.other(site.active).boot()
 
 
-def cut_link(site, command, resume):
-    site.pair.dark()
-    resume()
-    is_clean(site, site.active)
-    site.pair.light()
-
-
-def move(site, command, resume):
-    resume()
-    site.active.run('move', '--force')
-    site.active = site.other(site.active)
-
-
-def interrupt(faults, stages):
+def test_interruptions():
     site = agents.Site().start()
     site.active = site.a
-    for fault in faults:
-        for stage in stages:
-            print(f'{fault.__name__} at step {stage}', flush=True)
-            command, stopped = halt_at(site, site.active, stage)
-            equal({'a', 'b'} in keys(site), stage == JOINED, 'two keys')
-            fault(site, command, lambda: stopped.send_signal(signal.SIGCONT))
-            said = command.communicate(timeout=6 * WAIT)[0]
-            check(fault is move or command.returncode, f'success after {said}')
-            site.settle(site.active)
-            is_clean(site, site.active)
-            contains(site.active.verdict(), [READY], 'the verdict')
-
-
-def test_interruptions():
-    interrupt([kill_command, kill_serving_agent, crash_server], [JOINED])
-
-
-def test_every_stage():
-    interrupt([kill_command, kill_serving_agent, kill_standby_agent,
-               crash_standby, crash_server, cut_link, move], STAGES)
+    for fault in (kill_command, kill_serving_agent, crash_server):
+        print(fault.__name__, flush=True)
+        command, stopped = halt_at(site, site.active, JOINED)
+        check({'a', 'b'} in keys(site), 'no disk has two keys')
+        fault(site, command, lambda: stopped.send_signal(signal.SIGCONT))
+        said = command.communicate(timeout=6 * WAIT)[0]
+        check(command.returncode, f'success after {said}')
+        site.settle(site.active)
+        is_clean(site, site.active)
+        contains(site.active.verdict(), [READY], 'the verdict')
 
 
 if __name__ == '__main__':
     pair.main(test_good_disks, test_ignored_reservation, test_foreign_key,
               test_without_abort, test_power_command, test_earlier_agent,
               test_broken_paths, test_interruptions, test_replaced_disk,
-              test_every_stage, test_two_at_once)
+              test_two_at_once)

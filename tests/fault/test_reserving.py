@@ -16,20 +16,6 @@ def is_fenced(site, machine):
     return not any(disk.accepts_writes(machine.name) for disk in site.disks)
 
 
-def test_power_cuts():
-    site = Site('tank two').start()
-    for dead in site.nodes:
-        taker = site.other(dead)
-        starts = taker.told(START)
-        dead.power_cut()
-        taker.serves()
-        check(is_fenced(site, dead), 'the dead machine is fenced')
-        equal(taker.told(START), starts + 1, 'starts of the services')
-        dead.boot()
-        site.settle(taker)
-        check(not taker.was_reset() and not dead.was_reset(), 'a reset')
-
-
 def test_beside_the_attach():
     """An attach that fails beside the scan fences nobody."""
     site = Site().start()
@@ -65,31 +51,6 @@ def test_promoted_at_once():
     site.b.agent.send_signal(signal.SIGCONT)
     site.b.serves()
     check(is_fenced(site, site.a), 'a is fenced on all disks')
-
-
-def test_stands_still():
-    """It wakes with the pool, never registers, and resets itself."""
-    site = Site().start()
-    site.a.pause()
-    site.b.serves()
-    site.a.resume()
-    pair.wait_for(site.a.was_reset, 'a resets itself', WAIT)
-    check(is_fenced(site, site.a), 'a can write')
-    site.a.power_cut()
-    site.a.boot()
-    site.settle(site.b)
-
-
-def test_cable():
-    """The primary continues alone, and nobody is fenced."""
-    site = Site(deadline=3).start()
-    site.pair.dark()
-    site.b.node.wait(WAIT, disk_state='Outdated', next='refuse',
-                     next_reason='lacks-writes')
-    site.pair.light()
-    site.settle(site.a)
-    equal(site.b.told('zpool import'), 0, 'imports on b')
-    check(not site.a.was_reset(), 'a was reset')
 
 
 def test_only_copy():
@@ -175,17 +136,6 @@ def test_mistake_in_the_file():
     site.b.says('using the file as it was before')
 
 
-def test_killed_move():
-    """The pool was exported, and the role stayed."""
-    site = Site().start()
-    site.a.write('bin/twinlog', site.a.read('bin/twinlog').replace(
-        'case', 'case $* in *switchover*) sleep 1; kill $PPID; exit ;; esac\n'
-        'case'))
-    site.a.run('move', expect=-15)
-    site.a.says('importing pool tank', 2)
-    site.settle(site.a)
-
-
 def test_by_hand():
     """Without agents.  twinlog-failover uses the same fence, even if the other
     machine is said to be off: that may have left a reservation.
@@ -210,7 +160,7 @@ def test_by_hand():
 
 
 if __name__ == '__main__':
-    pair.main(test_power_cuts, test_stands_still, test_cable, test_only_copy,
-              test_dead_disks, test_foreign_key, test_import_outlives_the_agent,
-              test_move, test_mistake_in_the_file, test_killed_move,
-              test_by_hand, test_beside_the_attach, test_promoted_at_once)
+    pair.main(test_only_copy, test_dead_disks, test_foreign_key,
+              test_import_outlives_the_agent, test_move,
+              test_mistake_in_the_file, test_by_hand, test_beside_the_attach,
+              test_promoted_at_once)

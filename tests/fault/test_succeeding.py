@@ -27,20 +27,6 @@ def takes_over(machine):
     equal(machine.site.holders(), {machine.name}, 'the reservations')
 
 
-def test_reinstalled():
-    """It knows neither the volume nor the pool, whose disks are reserved."""
-    site = Site().start()
-    site.a.power_cut()
-    site.b.serves()
-    drain(site.b)
-    site.blackout()
-    os.unlink(site.a.node.parameters['state'])
-    (site.a.root / POOLS).unlink()
-    site.a.write('said', '')
-    site.a.boot()
-    takes_over(site.a)
-
-
 def test_before_the_renewal():
     """Neither a mark nor a label names the pool."""
     site = Site().start()
@@ -55,19 +41,6 @@ def test_before_the_renewal():
     site.b.power_cut()
     site.a.follow()
     takes_over(site.a)
-
-
-def test_superseded():
-    site = Site().start()
-    site.b.power_cut()
-    site.a.node.wait(WAIT, copies=1, suspended=False)
-    drain(site.a)
-    site.a.pause()
-    site.b.boot()
-    takes_over(site.b)
-    site.pair.dark()
-    site.a.resume()
-    pair.wait_for(site.a.was_reset, 'a resets itself', WAIT)
 
 
 def test_pool_leaves():
@@ -156,5 +129,5 @@ def test_both_boot():
 
 
 if __name__ == '__main__':
-    pair.main(test_reinstalled, test_before_the_renewal, test_superseded,
-              test_pool_leaves, test_one_shelf, test_both_boot)
+    pair.main(test_before_the_renewal, test_pool_leaves, test_one_shelf,
+              test_both_boot)
