@@ -62,6 +62,8 @@ fault_tests = {
 fault_quick = ['clients', 'hot_restart', 'judge', 'kept_ram', 'loser',
   'nbd_rules', 'no_memory', 'options', 'rejoin', 'replay', 'split_brain',
   'spool_last']
+# In the default run, the simulator checks these decisions of the agent.
+fault_long = ['log_lost', 'moving', 'succeeding', 'unmounted']
 
 # What stops a node at one place, what counts its allocations or refuses it
 # memory, disks that fail, and what the packets of a bad network go through.
@@ -78,12 +80,26 @@ if queue.found()
 endif
 
 foreach name, seconds : fault_tests
+  size = name in fault_long ? ['long'] : []
+  size += name in fault_quick ? ['quick'] : []
   test(name, python,
     args: files('test_@0@.py'.format(name)),
     env: test_environment,
     depends: fault_depends,
-    suite: name in fault_quick ? ['fault', 'quick'] : 'fault',
+    suite: ['fault'] + size,
     timeout: 4 * seconds)
+endforeach
+
+# One function of these scripts stays in the default run, for its messages.
+foreach name, function : {
+  'log_lost': 'command', 'moving': 'not_ready', 'unmounted': 'takeover',
+}
+  test(name + '-' + function, python,
+    args: [files('test_@0@.py'.format(name)), 'test_' + function],
+    env: test_environment,
+    depends: fault_depends,
+    suite: 'fault',
+    timeout: 600)
 endforeach
 
 # Rules that wait for 30 seconds.
@@ -92,7 +108,7 @@ foreach name, function : {'watching': 'test_lost', 'resets': 'test_no_evidence'}
     args: [files('test_watching.py'), function],
     env: test_environment,
     depends: fault_depends,
-    suite: name == 'resets' ? 'fault' : ['fault', 'long'],
+    suite: ['fault', 'long'],
     timeout: 960)
 endforeach
 
@@ -222,8 +238,8 @@ endforeach
 
 # Each way back waits for the 10 seconds of rule W7.
 foreach name, functions : {
-  'draining': ['test_one_copy', 'test_arbiters', 'test_obstacles',
-    'test_poweroff', 'test_poweroff_before_import'],
+  'draining': ['test_one_copy', 'test_arbiters', 'test_obstacles'],
+  'draining-poweroff': ['test_poweroff', 'test_poweroff_before_import'],
   'draining-more': ['test_by_hand', 'test_mirror', 'test_partitions',
     'test_restarts', 'test_move', 'test_shutdown', 'test_etcd_successor'],
 }
