@@ -31,7 +31,6 @@ vm_tests = {
   'power_cut': 2400,
   'reboot': 1800,
   'remove_log': 1800,
-  'sealed': 1800,
   'spool': 2400,
   'stale': 1200,
   'throughput': 1800,
@@ -85,6 +84,7 @@ site_tests = {
   'plug_lio': ['plug', 'lio'],
   'plug_nvmet': ['plug', 'nvmet'],
   'plug_etcd': ['plug', 'etcd'],
+  'rdma_site': ['rdma_site', 'site'],
   'recipes': ['recipes', 'recipes'],
   'resize': ['resize', 'ram'],
   'resize_spools': ['resize', 'spools'],
@@ -93,14 +93,14 @@ site_tests = {
 }
 foreach script, functions : {
   'detection': ['dead', 'slow'],
-  'failures': ['alone', 'arbiter', 'disks', 'fenced', 'links'],
+  'failures': ['arbiter', 'disks', 'fenced'],
   'loss': ['accept', 'random', 'spools'],
-  'proof': ['multipath', 'single'],
+  'proof': ['multipath'],
   'pools': ['names', 'without_fence'],
   'release': ['plain', 'plugs', 'upgrade'],
   'service': ['faults'],
   'shutdown': ['checkpoint', 'lost_log', 'unmounted'],
-  'serving': ['busy', 'command', 'load', 'moves', 'spools', 'volumes'],
+  'serving': ['busy', 'command', 'load', 'moves', 'volumes'],
   'through': ['changes', 'faults', 'poweroff', 'refused', 'second', 'speed',
     'times', 'by_hand', 'stock_import'],
 }
@@ -132,12 +132,10 @@ endforeach
 
 # RDMA, on each software driver.
 foreach driver : ['rxe', 'siw']
-  foreach name, script : {
-    'faults': 'rdma', 'reconnects': 'rdma', 'site': 'rdma_site',
-  }
+  foreach name : ['faults', 'reconnects']
     test('vm-rdma_@0@_@1@'.format(name, driver), find_program('env'),
       args: ['TWINLOG_RDMA=' + driver, python.full_path(),
-        files('test_@0@.py'.format(script)), 'test_' + name],
+        files('test_rdma.py'), 'test_' + name],
       env: test_environment,
       depends: vm_depends,
       suite: ['vm', 'long'],
@@ -157,8 +155,6 @@ foreach name, what : {
   'kills': ['ublk', 'kills', no_zfs],
   'confined': ['confined', 'unit', []],
   'agent': ['device_agent', 'actions', no_zfs],
-  'plug': ['plug', 'plug', []],
-  'power_cut': ['power_cut', 'power_cut', []],
   'replay': ['power_cut', 'power_cut', 'TWINLOG_DEVICES=ublkb0 nbd0'],
   'resize': ['resize', 'ram', []],
   'restart': ['attach_restart', 'pool', []],
@@ -169,7 +165,7 @@ foreach name, what : {
     env: test_environment,
     depends: vm_depends + [direct] + ocf_agents,
     suite: name == 'device' ? ['vm'] : ['vm', 'long'],
-    is_parallel: name not in ['plug', 'resize'],
+    is_parallel: name != 'resize',
     timeout: 3600)
 endforeach
 

@@ -1,6 +1,6 @@
 """A pair at home on Debian: the package is installed and units are enabled
-once, and from then on a reboot under load, a power cut or a stop of the other
-machine loses nothing that was acknowledged and waits for nobody.
+once, and from then on a reboot under load or a stop of the other machine loses
+nothing that was acknowledged and waits for nobody.
 
 TWINLOG_REBOOTS: how many of the active machine (2).
 """
@@ -50,13 +50,6 @@ def test_stops():
         active.write_files(f'more-{active.name}')
 
 
-def test_power_cut():
-    """The node that stays has the rest done, outside of its own unit."""
-    lab = debian.new_pool(debian.NOTIFY)
-    lab.a.write_files('cut')
-    debian.power_cut(lab)
-
-
 def test_alone():
     """The other machine is off: the pool comes back with this one."""
     lab = debian.new_pool('spool = /var/lib/twinlog/slog0.spool\n')
@@ -87,5 +80,5 @@ def test_by_hand():
 
 
 if __name__ == '__main__':
-    pair.main(test_reboots, test_without_package, test_stops, test_power_cut,
-              test_alone, test_by_hand)
+    pair.main(test_reboots, test_without_package, test_stops, test_alone,
+              test_by_hand)

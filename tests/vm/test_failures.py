@@ -1,5 +1,5 @@
-"""The table of failures in twinlog-takeover(7), under NFS load; vm-plug has its
-first row.  Each test has one lab for several rows.
+"""The failures of twinlog-takeover(7) whose outcome depends on ZFS, the kernel
+or the disks, under NFS load.  tests/sim/machines/rows.c has the whole table.
 """
 
 import time
@@ -24,6 +24,23 @@ def without_write_through(service):
             service.moves()
         service.rejoins()
         takeover.await_ready(service.active)
+
+
+def cut_cable(service):
+    service.site.cable('down')
+    service.await_logged(service.active, ALONE)
+    wait_for(lambda: takeover.status(service.standby)['disk-state'] ==
+             'Outdated', 'the standby learns that it has lost', SLOW / 4, 3)
+    service.stays()
+    check(all(takeover.is_reserved(service.active)), 'the disks are reserved')
+
+
+def unwatched_link_fails(service):
+    service.begin('the link to the clients fails, without watch-link')
+    service.active.link(False)
+    time.sleep(LOST_FOR + 10)
+    service.active.link(True)
+    service.stays()
 
 
 # ---- The active machine lives, and is fenced ----
@@ -87,6 +104,8 @@ def only_nbdkit_dies(service):
 
 def test_fenced():
     service = takeover.new_service()
+    unwatched_link_fails(service)
+    takeover.await_ready(service.active)
     stands_still(service)
     nbdkit_dies(service)
     primary_is_too_slow(service)
@@ -94,58 +113,7 @@ def test_fenced():
     only_nbdkit_dies(service)
 
 
-# ---- The active machine continues alone ----
-
-def standby_dies(service):
-    service.begin('the standby loses its power')
-    service.standby.power_cut()
-    service.await_logged(service.active, ALONE)
-    service.stays()
-    service.restart_standby()
-
-
-def cut_cable(service):
-    service.site.cable('down')
-    service.await_logged(service.active, ALONE)
-    wait_for(lambda: takeover.status(service.standby)['disk-state'] ==
-             'Outdated', 'the standby learns that it has lost', SLOW / 4, 3)
-    service.stays()
-    check(all(takeover.is_reserved(service.active)), 'the disks are reserved')
-
-
-def cable_fails(service):
-    service.begin('the cable is cut')
-    cut_cable(service)
-    service.site.cable('up')
-    service.rejoins()
-
-
-def unwatched_link_fails(service):
-    service.begin('the link to the clients fails, without watch-link')
-    service.active.link(False)
-    time.sleep(LOST_FOR + 10)
-    service.active.link(True)
-    service.stays()
-
-
-def only_copy_dies(service):
-    service.begin('the active machine dies with the only copy')
-    cut_cable(service)
-    service.active.power_cut()
-    service.site.cable('up')
-    service.nobody_serves(service.standby)
-
-
-def test_alone():
-    service = takeover.new_service()
-    standby_dies(service)
-    cable_fails(service)
-    unwatched_link_fails(service)
-    without_write_through(service)
-    only_copy_dies(service)
-
-
-# ---- The disks ----
+# ---- The disks and the clients' network ----
 
 def active_loses_disks(service):
     service.begin('the active machine loses its disks')
@@ -157,41 +125,6 @@ def active_loses_disks(service):
     service.rejoins(resets=1)
 
 
-def both_lose_disks(service):
-    service.begin('both machines lose all disks')
-    old, other = service.active, service.standby
-    for machine in (other, old):
-        machine.unplug()
-    wait_for(lambda: takeover.status(old)['next-reason'] == 'no-standby',
-             'the machine waits for its standby', SLOW / 4, 5)
-    stays(lambda: (service.new_resets(old), service.new_resets(other)) ==
-          (0, 0), LOST_FOR, 'a reset', 1)
-    for machine in (old, other):
-        machine.plug()
-    service.moves()
-    service.await_reset(old)
-    service.rejoins(resets=1)
-
-
-def test_disks():
-    service = takeover.new_service()
-    active_loses_disks(service)
-    both_lose_disks(service)
-
-
-# ---- The clients' network ----
-
-def both_links_fail(service):
-    service.begin('both links to the clients fail')
-    for machine in (service.standby, service.active):
-        machine.link(False)
-    wait_for(lambda: takeover.status(service.active)['next-reason'] ==
-             'both-links-down', 'the machine knows of both', SLOW / 4, 5)
-    for machine in (service.active, service.standby):
-        machine.link(True)
-    service.stays()
-
-
 def watched_link_fails(service):
     service.begin('the link to the clients fails')
     service.active.link(False)
@@ -200,20 +133,11 @@ def watched_link_fails(service):
     service.rejoins()
 
 
-def winner_dies(service):
-    service.pull_the_plug('the active machine dies')
-    service.begin('the winner dies before its peer has resynced')
-    service.active.power_cut()
-    service.standby.start()
-    service.nobody_serves(service.standby)
-
-
-def test_links():
+def test_disks():
     service = takeover.new_service(watch_link='eth2')
+    active_loses_disks(service)
+    takeover.await_ready(service.active)
     watched_link_fails(service)
-    both_links_fail(service)
-    without_write_through(service)
-    winner_dies(service)
 
 
 # ---- The arbiter's disks ----
@@ -274,4 +198,4 @@ def test_arbiter():
 
 
 if __name__ == '__main__':
-    pair.main(test_fenced, test_alone, test_disks, test_links, test_arbiter)
+    pair.main(test_fenced, test_disks, test_arbiter)

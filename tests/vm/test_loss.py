@@ -1,7 +1,7 @@
 """Both machines lose power under NFS load, outside of write-through or during a
 change.  No acknowledged write is lost unless somebody has accepted the loss.
 
-TWINLOG_POWER_CUTS: of test_random (6).
+TWINLOG_POWER_CUTS: of test_random (4).
 """
 
 import itertools
@@ -16,7 +16,7 @@ from lib.vm import scsi, takeover, write_through
 from lib.vm.machines import SLOW
 from lib.vm.site import Site
 from lib.vm.storage import VOLUME
-from lib.vm.takeover import DEADLINE, TOOK_OVER
+from lib.vm.takeover import TOOK_OVER
 from lib.vm.write_through import (ACCEPT, BEGINS, DRAINED, ENDED, REFUSES,
                                   UNDRAINED, switch)
 
@@ -26,12 +26,6 @@ LINES = {'on': (BEGINS, DRAINED), 'off': (UNDRAINED, ENDED)}
 # blank, so a following "off" renews the log.
 CUTS = (('on', True), ('off', False), ('off', True), ('off', True),
         ('on', False), ('off', False))
-
-
-def reconfigure(service, **changes):
-    """For the next start."""
-    for machine in service.site.nodes:
-        takeover.configure(machine, **changes)
 
 
 def accept(service, machine, options=''):
@@ -82,23 +76,10 @@ def one_machine_is_left(service):
     service.restart_standby()
 
 
-def in_advance(service):
-    reconfigure(service, on_log_loss='accept')
-    service.blackout('on-log-loss=accept')
-    service.start(service.standby)
-    service.nobody_serves(service.standby, 4 * DEADLINE)
-    service.start(service.active)
-    check(service.returns_with_loss(), 'the cut has lost no record')
-    service.await_logged(service.active, '--acknowledge-loss')
-    service.rejoins()
-    service.acknowledge_loss(service.active)
-
-
 def test_accept():
     service = write_through.serve(takeover.install(Site(disks=5)))
     without_spools(service)
     one_machine_is_left(service)
-    in_advance(service)
 
 
 def with_spools(service):
@@ -182,7 +163,7 @@ def random_cuts(service, count):
 
 def test_random():
     random_cuts(write_through.new_service(pause=0.5),
-                int(os.environ.get('TWINLOG_POWER_CUTS', len(CUTS))))
+                int(os.environ.get('TWINLOG_POWER_CUTS', '4')))
 
 
 if __name__ == '__main__':

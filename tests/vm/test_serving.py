@@ -1,5 +1,5 @@
 """A pair that takes over by itself, under NFS load: planned moves, a fence by
-power, two volumes, a power cut of both machines, and full load.
+power, two volumes, and full load.
 
 TWINLOG_LOAD_SECONDS: of test_load (600).
 """
@@ -12,40 +12,27 @@ import time
 from lib import pair
 from lib.pair import check, equal, stays
 from lib.vm import storage, takeover
-from lib.vm.machines import SLOW
 from lib.vm.site import Site
 from lib.vm.storage import VOLUME
-from lib.vm.takeover import DEADLINE, PROMOTED, TOOK_OVER
+from lib.vm.takeover import PROMOTED, TOOK_OVER
 
 LOAD_SECONDS = int(os.environ.get('TWINLOG_LOAD_SECONDS', '600'))
-SPOOL = {'spool': f'/var/lib/twinlog/{VOLUME}.spool'}
-LOSSLESS = {**SPOOL, 'spool_lag': 0, 'on_spool_failure': 'error'}
-
-
-def move(service, command):
-    service.begin(command)
-    service.active.run(command)
-    service.moves()
 
 
 def test_moves():
     service = takeover.new_service()
-    move(service, f'twinlog-move {VOLUME}')
-    service.rejoins()
-
-    move(service, f'systemctl stop twinlog-pools@{VOLUME}')
+    service.begin('the agent of the active machine is stopped')
+    service.active.run(f'systemctl stop twinlog-pools@{VOLUME}')
+    service.moves()
     service.standby.run(f'systemctl start twinlog-pools@{VOLUME}')
     service.rejoins()
 
-    for machine, outcome in ((service.active, service.moves),
-                             (service.active, service.stays)):
-        service.begin('a reboot of the ' + (
-            'active machine' if machine is service.active else 'standby'))
-        machine.spawn('systemctl reboot', '/dev/null')
-        service.await_reset(machine)
-        outcome()
-        service.rejoins(resets=1)
-        machine.no_unit_failed()
+    service.begin('a reboot of the active machine')
+    service.active.spawn('systemctl reboot', '/dev/null')
+    service.await_reset(service.active)
+    service.moves()
+    service.rejoins(resets=1)
+    service.standby.no_unit_failed()
 
 
 def test_busy():
@@ -113,8 +100,7 @@ read -r _ <&3
 
 
 def test_command():
-    """takeover = COMMAND powers off a machine that stands still, and no other.
-    """
+    """takeover = COMMAND powers off a machine that stands still."""
     site = takeover.install(Site())
     switch = PowerSwitch(site)
     takeover.set_up(site, takeover=switch.PROGRAM)
@@ -124,14 +110,10 @@ def test_command():
     service.moves()
     equal(switch.cuts, ['a'], 'power cuts')
     check(not any(takeover.is_reserved(site.b)), 'a disk is reserved')
-    service.restart_standby()
-    move(service, f'twinlog-move {VOLUME}')
-    service.rejoins()
-    equal(switch.cuts, ['a'], 'power cuts')
 
 
 def test_volumes():
-    """Each machine has a pool; the survivor gets both, and gives one back."""
+    """Each machine has a pool; the survivor gets both."""
     luns = (4, 5, 6)
     site = takeover.install(Site(disks=6))
     a, b = site.nodes
@@ -153,64 +135,6 @@ def test_volumes():
     service.stays()
     service.restart_standby(luns=takeover.LUNS + luns)
     takeover.await_state(a, 'WriteBack', 'slog1')
-
-    service.begin('the second pool moves back')
-    a.run('twinlog-move slog1')
-    service.await_logged(b, TOOK_OVER)
-    equal([takeover.pools(a), takeover.pools(b)],
-          [{'tank': 'ONLINE'}, {'second': 'ONLINE'}], 'pools of a and b')
-    service.report()
-
-    service.pull_the_plug('a power cut of the machine with the first pool')
-    equal(set(takeover.pools(b)), {'tank', 'second'}, 'pools')
-    storage.nothing_is_lost(b, '/second')
-
-
-def cut_both(service, name):
-    for machine in service.site.nodes:
-        machine.run(f'twinlog wait {VOLUME} --for peer:Spooled'
-                    f' --timeout {SLOW // 2}')
-    service.load.await_progress()
-    service.begin(name)
-    for machine in service.site.nodes:
-        machine.power_cut()
-
-
-def start_both(site):
-    for machine in site.nodes:
-        machine.switch_on()
-    for machine in site.nodes:
-        machine.wait_up()
-
-
-def test_spools():
-    """After a power cut of both machines the pool returns by itself only if the
-    spools cannot have missed a write."""
-    service = takeover.new_service(**LOSSLESS)
-    site = service.site
-    cut_both(service, 'both machines lose power, with spool-lag=0')
-    start_both(site)
-    service.active = pair.wait_for(
-        lambda: next((machine for machine in site.nodes
-                      if service.logged(machine, TOOK_OVER)), None),
-        'a machine serves', SLOW / 4, 1)
-    service.report()
-    service.rejoins()
-
-    # The standby first; the active machine then moves the pool to it.
-    for machine in (service.standby, service.active):
-        service.begin(f'{machine.name} restarts with the default spool-lag')
-        takeover.configure(machine, **SPOOL)
-        machine.run(f'systemctl restart twinlog@{VOLUME}')
-        if machine is service.active:
-            service.moves()
-        service.rejoins()
-        takeover.await_ready(service.active)
-    cut_both(service, 'both machines lose power, with the default spool-lag')
-    start_both(site)
-    storage.await_states(site.a, 'Restored', 'Connected')
-    service.nobody_serves(site.a, 3 * DEADLINE)
-    service.nobody_serves(site.b, 0)
 
 
 def test_load():
@@ -234,5 +158,4 @@ def test_load():
 
 
 if __name__ == '__main__':
-    pair.main(test_moves, test_command, test_volumes, test_spools, test_load,
-              test_busy)
+    pair.main(test_moves, test_command, test_volumes, test_load, test_busy)

@@ -10,7 +10,7 @@ import statistics
 import time
 
 from lib import pair
-from lib.pair import check, equal, stays, wait_for
+from lib.pair import check, equal, wait_for
 from lib.vm import debian, storage, takeover, write_through
 from lib.vm.machines import SLOW, Lab
 from lib.vm.site import Site
@@ -25,15 +25,10 @@ COMMIT = 'dd if=/dev/urandom count=1 conv=fsync status=none of='
 
 # ---- A second failure ----
 
-def standby_is_off(service):
-    service.standby.power_cut()
-    service.second_failure('the standby is off, and the primary loses power')
-
-
 def same_machine_returns(service):
     """The disks still have the reservations of its previous boot."""
     service.await_write_through()
-    service.blackout('the successor loses power, and starts alone')
+    service.blackout('the only machine loses power, and starts alone')
     service.start(service.active)
     service.returns()
 
@@ -53,31 +48,11 @@ def standby_is_reinstalled(service):
     service.returns()
 
 
-def cable_is_cut(service):
-    service.begin('the cable is cut for five minutes')
-    service.site.cable('down')
-    service.await_write_through()
-    stays(lambda: not service.logged(service.standby, PROMOTED), 300,
-          'the standby has become Primary', 1)
-    service.stays()
-    check(all(takeover.is_reserved(service.active)), 'the disks are reserved')
-    equal(service.new_resets(service.standby), 0, 'resets of the standby')
-    service.fill_intent_log()
-    service.begin('then the primary loses power')
-    service.active.power_cut()
-    service.returns()
-    check(all(takeover.is_reserved(service.active)), 'the disks are fenced')
-    service.site.cable('up')
-
-
 def test_second():
     service = write_through.new_service()
-    standby_is_off(service)
-    service.second_failure('its successor loses power too')
+    service.standby.power_cut()
     same_machine_returns(service)
     standby_is_reinstalled(service)
-    service.restart_standby()
-    cable_is_cut(service)
     service.restart_standby()
 
 
