@@ -79,8 +79,6 @@ endforeach
 site_tests = {
   'plug': ['plug', 'plug'],
   'plug_series': ['plug', 'series'],
-  'plug_judge': ['plug', 'judge'],
-  'plug_multipath': ['plug', 'multipath'],
   'plug_lio': ['plug', 'lio'],
   'plug_nvmet': ['plug', 'nvmet'],
   'plug_etcd': ['plug', 'etcd'],
@@ -101,8 +99,8 @@ foreach script, functions : {
   'service': ['faults'],
   'shutdown': ['checkpoint', 'lost_log', 'unmounted'],
   'serving': ['busy', 'command', 'load', 'moves', 'volumes'],
-  'through': ['changes', 'faults', 'poweroff', 'refused', 'second', 'speed',
-    'times', 'by_hand', 'stock_import'],
+  'through': ['faults', 'poweroff', 'second', 'speed', 'times', 'by_hand',
+    'stock_import'],
 }
   foreach function : functions
     site_tests += {script + '_' + function: [script, function]}
@@ -114,8 +112,8 @@ foreach name, what : site_tests
     env: test_environment,
     depends: vm_depends + ocf_agents,
     suite: name == 'plug' ? ['vm'] : ['vm', 'long'],
-    # Two sites on two CPUs miss their deadlines.
-    is_parallel: name == 'plug',
+    # Two sites on two CPUs miss their deadlines. through_speed has no site.
+    is_parallel: name in ['plug', 'through_speed'],
     timeout: 3600)
 endforeach
 
@@ -171,10 +169,7 @@ endforeach
 
 # Debian 13 guests, with its own kernel and OpenZFS and with those of backports.
 foreach kind, linux : {'trixie': '6.12', 'backports': 'backports'}
-  foreach function, script : {
-    'plug': 'plug', 'changes': 'through', 'faults': 'through',
-    'refused': 'through',
-  }
+  foreach function, script : {'plug': 'plug', 'faults': 'through'}
     test('vm-@0@_@1@'.format(kind, function), find_program('env'),
       args: ['TWINLOG_DEBIAN=13', 'TWINLOG_LINUX=' + linux, python.full_path(),
         files('test_@0@.py'.format(script)), 'test_' + function],

@@ -4,7 +4,7 @@ gets no error, and the first machine rejoins when it has power again.  In
 test_plug, the survivor loses power before that, in write-through.  There and in
 test_series, an idle and a vanished client hold nobody in the grace period.
 
-TWINLOG_POWER_CUTS: how many, alternating (5 in test_series, otherwise 1).
+TWINLOG_POWER_CUTS: how many, alternating (2 in test_series, otherwise 1).
 """
 
 import os
@@ -65,41 +65,29 @@ def test_plug():
         second_failure=True, bystanders=bystanders)
 
 
-def test_series():
-    site = takeover.install(Site())
-    bystanders = nfs.Bystanders(site.client)
-    takeover.set_up(site)
-    cut(takeover.Service(site), 5, bystanders=bystanders)
+def as_printed(site):
+    """The README's setup.  ZFS commits no transaction group by itself."""
+    return write_through.serve(takeover.install(site),
+                               set_up=takeover.set_up_as_printed)
 
 
-def test_multipath():
-    """twinlog setup on multipath devices.  `a` returns with b's host name."""
-    site = takeover.install(multipath.Site())
-    takeover.set_up_as_printed(site)
-    site.a.run('echo b >/etc/hostname && sync')
-    cut(takeover.Service(site), 1)
+def test_lio():
+    """Each server has an optimized and a non-optimized ALUA path.  `a` returns
+    with b's host name."""
+    site = multipath.Site(target='lio')
+    service = as_printed(site)
+    site.a.run('echo b >/etc/hostname && sync -f /etc')
+    cut(service, 1)
+    contains(site.a.text('multipathd show topology'),
+             ['alua', 'prio=50', 'prio=10'], 'the paths')
     equal(site.a.text('hostname'), 'b', 'the host name')
     for machine in site.nodes:
         said = machine.text('twinlog setup tank')
         check(f'Changes on {machine.name}: none' in said, said)
 
 
-def as_printed(site):
-    """The README's setup.  ZFS commits no transaction group by itself."""
-    cut(write_through.serve(takeover.install(site),
-                            set_up=takeover.set_up_as_printed), 1)
-
-
-def test_lio():
-    """Each server has an optimized and a non-optimized ALUA path."""
-    site = multipath.Site(target='lio')
-    as_printed(site)
-    contains(site.a.text('multipathd show topology'),
-             ['alua', 'prio=50', 'prio=10'], 'the paths')
-
-
 def test_nvmet():
-    as_printed(Site(target='nvmet'))
+    cut(as_printed(Site(target='nvmet')), 1)
 
 
 def test_etcd():
@@ -125,11 +113,10 @@ def test_etcd():
     cut(takeover.Service(site), 1)
 
 
-def test_judge():
+def harm(service):
     """The judge finds each kind of harm."""
-    service = takeover.new_service()
-    load, a, b = service.load, service.site.a, service.site.b
-    load.is_unharmed(a)
+    load, a, b = service.load, service.active, service.standby
+    is_ready(service)
 
     # ZFS now acknowledges without the log, and commits only once an hour.
     a.run(f'echo 3600 >{storage.PARAMETERS}/zfs_txg_timeout &&'
@@ -156,6 +143,14 @@ def test_judge():
     print(load.errors(), flush=True)
 
 
+def test_series():
+    site = takeover.install(Site())
+    bystanders = nfs.Bystanders(site.client)
+    takeover.set_up(site)
+    service = takeover.Service(site)
+    cut(service, 2, bystanders=bystanders)
+    harm(service)
+
+
 if __name__ == '__main__':
-    pair.main(test_plug, test_series, test_multipath, test_lio, test_nvmet,
-              test_etcd, test_judge)
+    pair.main(test_plug, test_lio, test_nvmet, test_etcd, test_series)

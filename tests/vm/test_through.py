@@ -1,7 +1,7 @@
 """Write-through under NFS load, without a spool: a second failure loses
 nothing, and the site returns without a command.
 
-TWINLOG_CHANGES: of test_changes (50).
+TWINLOG_CHANGES: of test_faults (50).
 """
 
 import json
@@ -94,13 +94,6 @@ def nbdkit_dies(service):
     service.await_write_through()
     service.stays()
     service.restart_standby()
-
-
-def test_faults():
-    service = write_through.new_service()
-    pool_moves(service)
-    stands_still(service)
-    nbdkit_dies(service)
 
 
 # ---- Someone else runs zpool ----
@@ -304,13 +297,6 @@ def idle_datasets(service):
     service.rejoins()
 
 
-def test_refused():
-    service = write_through.new_service()
-    idle_datasets(service)
-    locked_dataset(service)
-    checkpoint(service)
-
-
 # ---- Many changes, and their time ----
 
 def changes(service):
@@ -337,8 +323,14 @@ def changes(service):
     service.rejoins()
 
 
-def test_changes():
-    changes(write_through.new_service())
+def test_faults():
+    """All that depends on the version of OpenZFS."""
+    service = write_through.new_service()
+    for group in ((changes,), (pool_moves, stands_still, nbdkit_dies),
+                  (idle_datasets, locked_dataset, checkpoint)):
+        takeover.await_ready(service.active)
+        for scenario in group:
+            scenario(service)
 
 
 def time_to_write_through(service, datasets):
@@ -398,6 +390,5 @@ def test_speed():
 
 
 if __name__ == '__main__':
-    pair.main(test_second, test_faults, test_poweroff, test_refused,
-              test_changes, test_times, test_speed, test_by_hand,
-              test_stock_import)
+    pair.main(test_second, test_poweroff, test_times, test_speed, test_by_hand,
+              test_stock_import, test_faults)
