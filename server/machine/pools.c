@@ -11,6 +11,20 @@
 
 #define KSTAT "/proc/spl/kstat/zfs"
 
+/* /proc reuses inode numbers, so add the time at which ZFS created the pool's
+ * statistics: the sixth field of their header.
+ */
+static uint64_t
+serial_of (const char *pool, ino_t inode)
+{
+  char header[128];
+  int at = 0;
+
+  host_line (host_path (KSTAT "/%s/iostats", pool), header, sizeof header);
+  sscanf (header, "%*s %*s %*s %*s %*s %n", &at);
+  return inode + strtoull (header + at, NULL, 10);
+}
+
 /* The directory exists while the zfs module is loaded. */
 struct tl_kernel_pools
 machine_kernel_pools (void)
@@ -23,8 +37,10 @@ machine_kernel_pools (void)
   errno = 0;
   for (const struct dirent *e; (e = readdir (directory));)
     if (e->d_type == DT_DIR && e->d_name[0] != '.') {
-      pools.stamp += XXH64 (e->d_name, strlen (e->d_name), e->d_ino);
+      pools.stamp += XXH64 (e->d_name, strlen (e->d_name),
+                            serial_of (e->d_name, e->d_ino));
       pools.n++;
+      errno = 0;
     }
   pools.read = errno == 0;
   closedir (directory);
@@ -43,7 +59,7 @@ machine_pool_state (const char *pool)
     return state;
   }
   state.named = TL_YES;
-  state.serial = st.st_ino;
+  state.serial = serial_of (pool, st.st_ino);
   host_line (host_path (KSTAT "/%s/state", pool), state.health,
              sizeof state.health);
   return state;
