@@ -154,6 +154,9 @@ machine_start_job (struct job *job, job_function *function, void *state,
   child->job = function;
   child->waiter = self.process->id;
   child->options = self.process->options;
+  for (int lock = 0; lock < LOCKS; lock++)
+    if (self.process->locks >> lock & 1)
+      process_hold (child, lock);
   if (outwaits)
     child->options.timeout = 0;
   *job = (struct job){child->id, (int)(child - self.system->processes)};
