@@ -32,7 +32,7 @@ adopt_reset (struct sim *sim)
                                         .txg = 1,
                                         .mounted = true};
     for (unsigned d = 0; d < pool->n; d++) {
-      pool->disks[d].txg = 1;
+      pool->disks[d].txg = pool->disks[d].label_txg = 1;
       pool->disks[d].host = first->index;
     }
   }
@@ -50,6 +50,8 @@ add_log (struct sim *sim, struct machine *machine, unsigned p)
   } else if (zfs_commit (sim, machine, p)) {
     pool->log = LOG_USED;
     pool->log_id = ++sim->machines.slogs;
+    zfs_relabel (&machine->imports[p]);
+    zfs_commit (sim, machine, p);
     zfs_label_log (sim, machine, p, TL_LABEL_ACTIVE);
   }
 }

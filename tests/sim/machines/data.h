@@ -28,9 +28,10 @@ struct shared_disk {
   bool fails_proof;             /* it accepts the proof's write without a key */
 
   /* Its label. */
-  uint64_t txg;
-  uint64_t hole; /* the vdev that was removed last; 0: none */
-  int host;      /* that has the pool; NO_HOLDER: the pool was exported */
+  uint64_t txg;       /* of the uberblock */
+  uint64_t label_txg; /* of the configuration, which a scan reads */
+  uint64_t hole;      /* the vdev that was removed last; 0: none */
+  int host;           /* that has the pool; NO_HOLDER: the pool was exported */
 };
 
 enum log_use {
@@ -64,7 +65,7 @@ struct import {
   uint64_t serial;
   unsigned disks; /* a bit for each disk that it was imported from */
   uint64_t view;  /* that its fence confirmed */
-  uint64_t txg;
+  uint64_t txg, label_txg;
   bool forced, suspended, mounted;
   bool replayed; /* the unmounted dataset */
   bool stale;    /* the other machine has written since this one read */

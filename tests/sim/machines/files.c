@@ -77,8 +77,8 @@ files_logged (struct sim *sim, struct machine *machine, unsigned p,
 static bool
 opens_at_import (const struct slog *slog)
 {
-  return slog->id != 0 && !slog->faulted &&
-         (slog->state != TL_LOG_OFFLINE || slog->temporary);
+  return slog->id != 0 &&
+         (slog->temporary || (!slog->faulted && slog->state != TL_LOG_OFFLINE));
 }
 
 /* The accepted checkpoint of a spool may be older than the log's label.  That
@@ -109,7 +109,9 @@ files_open_logs (struct sim *sim, struct machine *machine, unsigned p)
       continue;
     if (machine->device && !device_answers (sim, machine))
       return false;
-    if (device_is_sealed (sim, machine)) {
+    slog->faulted = false;
+    slog->refused = device_is_sealed (sim, machine);
+    if (slog->refused) {
       sim_count (sim, T_SEALED_IMPORTS);
       slog->state = TL_LOG_FAILED;
       slog->parked = false;

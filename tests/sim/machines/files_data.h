@@ -13,15 +13,18 @@ struct slogs {
   struct slog {
     unsigned id; /* 0: the slot is free */
     enum tl_log_state state;
-    bool temporary; /* offline -t */
+    bool temporary; /* offline -t or -ft */
     bool faulted;   /* offline -f, which hides the state */
+    bool refused; /* it has failed for a refused write, and is listed as FAULTED
+                   */
     bool noted;
     bool parked; /* an operator took it offline */
     bool typed;  /* an operator's online or offline -t has made it needed */
     bool rushed; /* ... outside of write-through, which is not crash-safe */
     uint64_t added_at;
   } of[SLOGS];
-  unsigned removed; /* the id of the last one */
+  unsigned removed;   /* the id of the last one */
+  bool removed_noted; /* the note still names that log */
 };
 
 /* Acknowledged writes that no transaction group has committed: files.c */

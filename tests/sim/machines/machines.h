@@ -111,6 +111,8 @@ const struct shared_disk *zfs_newest (const struct pool *pool, unsigned disks);
 /* In a process, since it takes time.  The caller has filled in the import. */
 bool zfs_load (struct sim *sim, struct machine *machine, unsigned pool);
 bool zfs_unload (struct sim *sim, struct machine *machine, unsigned pool);
+/* The next transaction group changes the configuration in the labels. */
+void zfs_relabel (struct import *import);
 /* Write a transaction group.  False: the pool is suspended. */
 bool zfs_commit (struct sim *sim, struct machine *machine, unsigned pool);
 void zfs_label_log (struct sim *sim, struct machine *machine, unsigned pool,

@@ -18,6 +18,7 @@ lose_log (struct sim *sim, struct machine *machine, unsigned p,
     return false;
   TRACE (sim, "%s: pool %u gives up its log (%d)", machine->name, p, how);
   sim_count (sim, T_LOGS_REMOVED);
+  zfs_relabel (&machine->imports[p]);
   zfs_commit (sim, machine, p);
   pool->log = how;
   for (unsigned d = 0; d < pool->n && how == LOG_REMOVED; d++) {

@@ -96,12 +96,12 @@ scan_pool (struct scan *scan, unsigned p)
   if (!newest)
     return false;
   found = add_pool (scan, p);
-  found->txg = found->layout.txg = newest->txg;
+  found->txg = found->layout.txg = newest->label_txg;
   found->label =
       newest->host == NO_HOLDER ? TL_LABEL_EXPORTED : TL_LABEL_ACTIVE;
   if (newest->hole)
     *APPEND (found->layout.entries, found->layout.n) =
-        (struct tl_label_entry){newest->txg, newest->hole, 0};
+        (struct tl_label_entry){newest->label_txg, newest->hole, 0};
   for (unsigned d = 0; d < pool->n; d++)
     if (vdevs >> pool->disks[d].vdev & 1)
       add_disk (found, p, d);

@@ -17,6 +17,14 @@ imported (const char *name)
              : NULL;
 }
 
+/* The kernel has a pool before its import ends, even if the import fails. */
+static bool
+is_loading (unsigned p)
+{
+  return p < POOLS && self.machine->imports[p].place == TL_POOL_IMPORTING &&
+         self.machine->imports[p].txg != 0;
+}
+
 struct tl_kernel_pools
 machine_kernel_pools (void)
 {
@@ -26,7 +34,7 @@ machine_kernel_pools (void)
   kernel.stamp = has_namesake ();
   kernel.n = self.sim->machines.root_pools + has_namesake ();
   for (unsigned p = 0; p < POOLS; p++)
-    if (self.machine->imports[p].place == TL_POOL_HERE) {
+    if (self.machine->imports[p].place == TL_POOL_HERE || is_loading (p)) {
       kernel.n++;
       kernel.stamp += self.machine->imports[p].serial * 0x9e3779b97f4a7c15u;
     }
@@ -38,6 +46,13 @@ state_of (const char *name)
 {
   const struct import *import = imported (name);
 
+  if (is_loading (pool_named (name)))
+    return (struct pool_state){true, TL_YES,
+                               self.machine->imports[pool_named (name)].serial,
+                               "TRANSITIONING"};
+  for (unsigned i = 0; i < SLOGS && import && !import->suspended; i++)
+    if (import->slogs.of[i].id && import->slogs.of[i].state != TL_LOG_ONLINE)
+      return (struct pool_state){true, TL_YES, import->serial, "DEGRADED"};
   if (import && !import->suspended)
     return (struct pool_state){true, TL_YES, import->serial, "ONLINE"};
   if (import || (pool_named (name) == 0 && has_namesake ()))
@@ -55,7 +70,7 @@ machine_pool_state (const char *pool)
   return state_of (pool);
 }
 
-/* It waits while a command opens a log.  A broken zpool hangs, or fails. */
+/* It waits while ZFS opens a pool or a log.  A broken zpool hangs, or fails. */
 int
 zfs_asked (void)
 {
@@ -66,6 +81,7 @@ zfs_asked (void)
 
   process_work (SECOND / 10);
   while (zpool_opens (machine, 0) || zpool_opens (machine, 1) ||
+         is_loading (0) || is_loading (1) ||
          (hangs && machine->zpool_fails_until > sim->now)) {
     if (limit && machine_now () >= began + limit)
       return RUN_HUNG;
@@ -82,6 +98,9 @@ machine_pool_property (const char *pool, const char *property,
   struct pool_state state;
 
   value[0] = '\0';
+  for (unsigned p = 0; p < POOLS && !pool; p++)
+    if (imported (name_of (p)))
+      pool = name_of (p);
   if (status != 0 || !pool)
     return status;
   state = state_of (pool);
@@ -93,7 +112,8 @@ machine_pool_property (const char *pool, const char *property,
               : pool_named (pool) == 0 ? NAMESAKE
                                        : ROOT_POOL);
   else
-    memcpy (value, state.health, PROPERTY_SIZE);
+    snprintf (value, PROPERTY_SIZE, "%s",
+              strcmp (property, "name") == 0 ? pool : state.health);
   process_yield ();
   return 0;
 }
@@ -112,7 +132,7 @@ list_log (struct listing *listing, unsigned p, struct slog slog)
       .needed = 1,
       .open = slog.state == TL_LOG_ONLINE && !slog.faulted,
       .offline = slog.state == TL_LOG_OFFLINE && !slog.faulted,
-      .faulted = slog.faulted,
+      .faulted = slog.faulted || (slog.state == TL_LOG_FAILED && slog.refused),
       .on_volume = true,
       .by_id = true,
       .partition = self.sim->machines.n_pools > 1 ? 1 + (int)p : 0};
@@ -160,6 +180,8 @@ machine_list (bool guids, struct listing *listing)
   for (unsigned p = 0; p < POOLS; p++)
     if (self.machine->imports[p].place == TL_POOL_HERE)
       list_pool (listing, p);
+  for (unsigned i = 0; i < listing->n && !guids; i++)
+    listing->leaves[i].guid = 0;
   process_work (SECOND / 10);
   return true;
 }
@@ -291,6 +313,8 @@ machine_noted_logs (const char *pool, uint64_t guids[LOGS_MAX])
   for (unsigned i = 0; i < SLOGS && import; i++)
     if (import->slogs.of[i].noted)
       guids[n++] = FIRST_SLOG + import->slogs.of[i].id;
+  if (import && import->slogs.removed_noted)
+    guids[n++] = FIRST_SLOG + import->slogs.removed;
   return import ? n : -1;
 }
 

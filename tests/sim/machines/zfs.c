@@ -15,6 +15,12 @@ zfs_newest (const struct pool *pool, unsigned disks)
   return newest;
 }
 
+void
+zfs_relabel (struct import *import)
+{
+  import->label_txg = import->txg + 1;
+}
+
 /* Write a transaction group, whose labels name HOST.  False if a top-level vdev
  * fails; the other disks are written all the same.
  */
@@ -27,10 +33,13 @@ write_group (struct sim *sim, struct machine *machine, unsigned p, int host)
   unsigned disks = import->disks & shelf_accepting (pool, machine->index) &
                    shelf_answering (sim, pool, machine->index);
 
+  if (import->label_txg == 0 || host == NO_HOLDER)
+    zfs_relabel (import);
   import->txg++;
   for (unsigned d = 0; d < pool->n; d++)
     if (disks >> d & 1) {
       pool->disks[d].txg = import->txg;
+      pool->disks[d].label_txg = import->label_txg;
       pool->disks[d].host = host;
       if (import->slogs.removed != 0)
         pool->disks[d].hole = FIRST_LOG + import->slogs.removed;

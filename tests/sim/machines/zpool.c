@@ -75,6 +75,7 @@ zpool_opened (struct sim *sim, struct machine *machine, unsigned p,
         !refused && device_read (sim, machine, p, LOG_LABEL).slog == slog->id
             ? TL_LOG_ONLINE
             : TL_LOG_FAILED;
+    slog->refused = refused;
     slog->parked = false;
     slog->typed = i == BY_HAND;
     slog->rushed = slog->typed && (!refused || is_ending (machine));
@@ -101,6 +102,7 @@ offline (struct sim *sim, struct machine *machine, enum caller caller,
     }
     if (!zfs_commit (sim, machine, zpool->pool))
       return false;
+    zfs_label_log (sim, machine, zpool->pool, TL_LABEL_ACTIVE);
     slog->parked = caller == BY_HAND && !slog->noted &&
                    !systems[machine->index].holders[LOCK_OF_LOGS];
   }
@@ -131,11 +133,25 @@ open_device (struct sim *sim, struct machine *machine, struct zpool *zpool,
 static void
 note (struct slogs *slogs, const unsigned noted[SLOGS])
 {
+  slogs->removed_noted = false;
   for (unsigned i = 0; i < SLOGS; i++)
     slogs->of[i].noted = false;
   for (unsigned i = 0; i < SLOGS && noted[i]; i++)
     if (slog_find (slogs, noted[i]))
       slog_find (slogs, noted[i])->noted = true;
+}
+
+/* Without the device the command succeeds, and the log has failed. */
+static bool
+reopen (struct sim *sim, struct machine *machine, struct zpool *zpool,
+        struct slog *slog)
+{
+  zpool->onlines = true;
+  if (machine->device && !slog->faulted)
+    return open_device (sim, machine, zpool, LOG_PROBE);
+  slog->state = TL_LOG_FAILED;
+  slog->refused = false;
+  return true;
 }
 
 /* False if the command fails. */
@@ -155,7 +171,8 @@ begin (struct sim *sim, struct machine *machine,
                  machine->name);
   if (line->verb == ZPOOL_ADD) {
     zpool->slog = ++sim->machines.slogs;
-    return slog_find (slogs, 0) && open_device (sim, machine, zpool, LOG_LABEL);
+    return slog_find (slogs, 0) && !slog_online (slogs) &&
+           open_device (sim, machine, zpool, LOG_LABEL);
   }
   if (!slog)
     return line->verb == ZPOOL_NOTE || line->verb == ZPOOL_SYNC;
@@ -165,17 +182,27 @@ begin (struct sim *sim, struct machine *machine,
     return offline (sim, machine, line->caller, slog,
                     line->verb != ZPOOL_OFFLINE);
   case ZPOOL_ONLINE:
+    return slog->state == TL_LOG_ONLINE || reopen (sim, machine, zpool, slog);
   case ZPOOL_PARTITION:
     return slog->state == TL_LOG_ONLINE ||
            open_device (sim, machine, zpool, LOG_PROBE);
   case ZPOOL_FAULT:
   case ZPOOL_FAULT_TEMPORARY:
-  case ZPOOL_CLEAR:
-    slog->faulted = line->verb != ZPOOL_CLEAR;
+    slog->faulted = true;
+    slog->temporary = line->verb == ZPOOL_FAULT_TEMPORARY;
+    if (slog->state == TL_LOG_ONLINE)
+      slog->state = TL_LOG_FAILED;
     return true;
+  case ZPOOL_CLEAR:
+    slog->faulted = false;
+    return slog->state != TL_LOG_FAILED || reopen (sim, machine, zpool, slog);
   case ZPOOL_REMOVE:
     if (sim->machines.pools[zpool->pool].refuses_until > sim->now)
       return false;
+    if (slog->state == TL_LOG_ONLINE)
+      device_write (sim, machine, zpool->pool, LOG_LABEL, 0);
+    zfs_relabel (&machine->imports[zpool->pool]);
+    slogs->removed_noted = slog->noted;
     slogs->removed = slog->id;
     *slog = (struct slog){0};
     return true;
@@ -191,14 +218,18 @@ finish (struct sim *sim, struct machine *machine, const struct zpool *zpool,
 {
   if (zpool->failed && !zpool->onlines)
     return false;
+  if (zpool->onlines)
+    zfs_label_log (sim, machine, zpool->pool, TL_LABEL_ACTIVE);
   if (!adds)
     return zfs_commit (sim, machine, zpool->pool);
+  zfs_relabel (&machine->imports[zpool->pool]);
   sim_count (sim, T_RENEWED_LOGS);
   *slog_find (&machine->imports[zpool->pool].slogs, 0) = (struct slog){
       .id = zpool->slog, .state = TL_LOG_ONLINE, .added_at = sim->now};
   if (!zfs_commit (sim, machine, zpool->pool))
     return false;
   sim->machines.pools[zpool->pool].log = LOG_USED;
+  zfs_commit (sim, machine, zpool->pool); /* it creates the metaslabs */
   zfs_label_log (sim, machine, zpool->pool, TL_LABEL_ACTIVE);
   return true;
 }
@@ -253,7 +284,6 @@ zpool_run (struct machine *machine, enum caller caller,
   machine->zpools[caller] =
       (struct zpool){.runs = process != NULL,
                      .pool = p,
-                     .slog = (unsigned)(order->guid - FIRST_SLOG),
-                     .onlines = order->verb == ZPOOL_ONLINE};
+                     .slog = (unsigned)(order->guid - FIRST_SLOG)};
   return process;
 }
