@@ -70,6 +70,7 @@ def open_all(pool, may_miss):
         # Of the faults, only that of offline -f outlasts an import.
         lasts = leaf['state'] == 'OFFLINE' or 'below' in leaf
         if not lasts or leaf.get('temporary'):
+            leaf.pop('below', None)
             reopen(leaf)
         if leaf['state'] == 'UNAVAIL' and not may_miss:
             sys.exit('cannot import: one or more devices is currently '
@@ -103,7 +104,8 @@ def create(leaf, leaves, name, path):
         sys.exit(f"cannot open '{path}': no such device")
     if labelled(path, 'guid') in [other['guid'] for other in leaves]:
         sys.exit(f"{path} is part of active pool '{name}'")
-    guid = 1 + max(int(other['guid']) for other in leaves)
+    guid = 1 + max((int(other['guid']) for other in leaves),
+                   default=os.getpid() << 32)
     leaf.update(guid=str(guid), path=path.replace(LOG, 'LOG'), state='ONLINE')
     with open(f'{FILE}.label', 'w') as file:
         file.write(f"""----\nLABEL 0\n----
@@ -128,12 +130,13 @@ def change(verb, pool, operands, temporary):
     leaf = next((leaf for leaf in of(pool, leaves)
                  if which in (leaf['guid'], device(leaf))), None)
     if verb == 'add':
-        vdev = 1 + max(other['vdev'] for other in leaves)
+        vdev = 1 + max((other['vdev'] for other in leaves), default=0)
         leaves.append(create({'pool': pool, 'vdev': vdev}, leaves, name, *path))
     elif not leaf:
         sys.exit(f'cannot {verb} {which}: no such device in pool')
     elif verb == 'fault':
-        leaf.update(state='FAULTED', temporary=False, below=leaf['state'])
+        leaf.setdefault('below', leaf['state'])
+        leaf.update(state='FAULTED', temporary=temporary)
     elif verb == 'clear':
         leaf['state'] = leaf.pop('below', leaf['state'])
     elif verb == 'offline' and leaf['state'] != 'OFFLINE' and unreplayed():
@@ -148,4 +151,8 @@ def change(verb, pool, operands, temporary):
         create(leaf, leaves, name, *path)
     else:
         leaves.remove(leaf)
+        if leaf['state'] == 'ONLINE' and \
+                labelled(device(leaf), 'guid') == leaf['guid']:
+            with open(device(leaf), 'wb') as file:
+                file.truncate(1 << 20)
     store(leaves)

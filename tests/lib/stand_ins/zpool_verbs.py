@@ -64,6 +64,7 @@ def import_pool(words):
     os.mkdir(f'{ROOT}/pool')
     for name, text in (('guid', guid), ('state', 'ONLINE'),
                        ('cachefile', 'none'), ('failmode', 'wait'),
+                       ('iostats', f'1 1 0x01 0 0 {time.monotonic_ns()} 0'),
                        ('multihost', 'off'), ('disks', '\n'.join(paths))):
         write(f'{ROOT}/pool/{name}', f'{text}\n')
     os.rename(f'{ROOT}/pool', pool)
@@ -131,7 +132,8 @@ def change_log(verb, words):
     if verb == 'offline' and {'-f', '-ft'} & set(words):
         verb = 'fault'
     if not os.path.exists(f'{ROOT}/logs'):
-        log_vdevs.change(verb, guid_of(operands[0]), operands, '-t' in words)
+        log_vdevs.change(verb, guid_of(operands[0]), operands,
+                         '-t' in words or '-ft' in words)
 
 
 def main(verb, *words):
