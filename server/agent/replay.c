@@ -9,7 +9,8 @@
 /* Milliseconds between two passes. */
 #define PAUSE 5000
 #define AFTER_FAILURE 60000
-#define IDLE_PART 20 /* times as long as the listing, at least */
+#define IDLE_PART 20     /* times as long as the listing ... */
+#define IDLE_MOST 120000 /* ... which may only have waited for a disk */
 
 #define NAMED 8 /* datasets in a finding */
 
@@ -132,7 +133,8 @@ run_pass (void *state)
   if (pass.mounted > 0)
     inform ("replayed the intent log of %u unmounted dataset%s", pass.mounted,
             pass.mounted == 1 ? "" : "s");
-  pause = (pass.failed ? AFTER_FAILURE : PAUSE) + IDLE_PART * pass.listing;
+  pause = (pass.failed ? AFTER_FAILURE : PAUSE) +
+          earlier (IDLE_PART * pass.listing, IDLE_MOST);
   return json_pack ("{s:o, s:I}", "left", pass.left, "pause",
                     (json_int_t)pause);
 }
