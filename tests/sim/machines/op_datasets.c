@@ -53,21 +53,42 @@ machine_datasets (const char *pool, struct datasets *all)
   return true;
 }
 
+struct dataset_order {
+  enum dataset_verb verb;
+  const char *pool;
+};
+
+static int
+change_dataset (void *argument)
+{
+  const struct dataset_order *order = argument;
+  struct import *import;
+
+  do {
+    process_work (SECOND);
+    import = imported (order->pool);
+  } while (import && import->suspended);
+  if (!import || process_fails (10))
+    return 1;
+  import->replayed |= order->verb != DATASET_NOTE_STALE;
+  if (order->verb != DATASET_REPLAY)
+    dataset_of (order->pool)->stale = order->verb == DATASET_NOTE_STALE;
+  return 0;
+}
+
 struct outcome
 machine_change_dataset (enum dataset_verb verb, const struct dataset *dataset,
                         int lock)
 {
-  struct import *import;
+  struct dataset_order order = {verb, name_of (pool_named (dataset->name))};
+  struct process *zfs;
 
   process_act (false);
-  process_work (SECOND / 2);
-  import = imported (dataset->name);
-  if (!import || import->suspended || process_fails (10))
-    return (struct outcome){1, "the command fails"};
-  import->replayed |= verb != DATASET_NOTE_STALE;
-  if (verb != DATASET_REPLAY)
-    dataset_of (dataset->name)->stale = verb == DATASET_NOTE_STALE;
-  return (struct outcome){0};
+  zfs = process_start (self.machine, P_PROGRAM, change_dataset,
+                       heap_copy (&order, sizeof order));
+  process_hold (zfs, lock);
+  return (struct outcome){process_await (zfs, self.process->options.timeout),
+                          "the command fails"};
 }
 
 bool

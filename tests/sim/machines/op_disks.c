@@ -12,6 +12,7 @@ path_of_disk (unsigned p, unsigned d)
       {"/0.0", "/0.1", "/0.2", "/0.3", "/0.4"},
       {"/1.0", "/1.1", "/1.2", "/1.3", "/1.4"}};
 
+  assert (p < POOLS && d < LEAVES);
   return paths[p][d];
 }
 

@@ -125,8 +125,8 @@ machine_power_off (const char *command, int64_t limit)
     sim->machines.resets++;
     machine_off (sim, peer, "is powered off");
   }
-  process_work (SECOND / 4);
-  return !ok;
+  process_work (ok ? SECOND / 4 : 2 * SECOND);
+  return ok ? 0 : rng_percent (&sim->rng, 50) ? RUN_HUNG : 1;
 }
 
 /* ---- Jobs ---- */
@@ -199,6 +199,15 @@ machine_await (const struct job *job, int limit)
 
 /* ---- Services ---- */
 
+static bool
+hangs (void)
+{
+  if (!process_fails (1))
+    return false;
+  process_sleep (30 * SECOND);
+  return true;
+}
+
 bool
 machine_has_services (void)
 {
@@ -214,14 +223,14 @@ machine_set_services (enum services_verb verb)
     return false;
   self.machine->serving = verb == SERVICES_START;
   process_work (SECOND / 4);
-  return true;
+  return verb == SERVICES_BEGIN_STOP || !hangs ();
 }
 
 struct outcome
 machine_share (const char *command)
 {
   process_act (false);
-  return (struct outcome){process_fails (3), ""};
+  return (struct outcome){hangs () ? RUN_HUNG : process_fails (3), ""};
 }
 
 struct health

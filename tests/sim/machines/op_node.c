@@ -197,6 +197,8 @@ machine_command (const struct tl_operation *operation, bool aloud)
     while (process->command && node->alive && node->life == life &&
            sim->now < until)
       process_doze (SECOND);
+  if (process->command && sim->now >= until)
+    process->answer = TL_TIMED_OUT;
   process_work (SECOND / 10);
   return (struct outcome){process->answer, ""};
 }

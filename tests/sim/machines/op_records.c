@@ -16,7 +16,8 @@ machine_lock (const char *name, int64_t limit)
 {
   int64_t until = machine_now () + limit;
 
-  while (machine_is_locked (name)) {
+  /* Whoever tests a lock holds it for a moment. */
+  while (machine_is_locked (name) || (limit == 0 && process_fails (2))) {
     errno = EWOULDBLOCK;
     if (machine_now () >= until)
       return -1;
