@@ -71,13 +71,15 @@ zpool_opened (struct sim *sim, struct machine *machine, unsigned p,
     zpool->failed = refused;
     if (!zpool->onlines)
       continue;
+    /* The agent's clear leaves a log as needed as an operator has made it. */
+    slog->typed = i == BY_HAND ||
+                  (slog->typed && slog->state == TL_LOG_FAILED && refused);
     slog->state =
         !refused && device_read (sim, machine, p, LOG_LABEL).slog == slog->id
             ? TL_LOG_ONLINE
             : TL_LOG_FAILED;
     slog->refused = refused;
     slog->parked = false;
-    slog->typed = i == BY_HAND;
     slog->rushed = slog->typed && (!refused || is_ending (machine));
     if (refused)
       sim_count (sim, T_ONLINES_REFUSED);
