@@ -14,24 +14,8 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
-# The smallest project; the folders that are built follow.
-PROJECT = """project('mutation', 'c', default_options: ['c_std=gnu11',
-  'warning_level=2', 'buildtype=debugoptimized'])
-add_project_arguments('-D_GNU_SOURCE', '-Wno-unused-parameter', language: 'c')
-threads = dependency('threads')
-xxhash = dependency('libxxhash')
-"""
-
-# The unit tests of the core, for such a project: what to copy, and to add.
+FOLDERS = ("client", "man", "plugins", "scripts", "server", "tests")
 CORE_TESTS = "tests/unit/core"
-CORE_TESTS_FILES = ["tests/unit/unit.h"] + sorted(
-    str(file.relative_to(ROOT)) for file in (ROOT / CORE_TESTS).rglob("*")
-    if file.is_file())
-CORE_TESTS_BUILD = f"""unit_programs = {{}}
-unit_dep = declare_dependency(dependencies: dependency('check'),
-  include_directories: include_directories('tests/unit'))
-subdir('{CORE_TESTS}')
-"""
 
 
 class Failed(Exception):
@@ -60,37 +44,28 @@ def look(command, cwd):
     return done.returncode, done.stdout
 
 
-def copy(work, folders, files=(), before="", after="", options=()):
-    """Set up, in work/build, a project of copies: folders are built in their
-    order, between the lines of before and after; files are only copied;
-    options are for meson setup.
-    """
-    for folder in folders:
-        shutil.copytree(ROOT / folder, work / folder)
-    for file in files:
-        (work / file).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(ROOT / file, work / file)
-    (work / "meson.build").write_text(
-        PROJECT + before + "inc = include_directories('server')\n" +
-        "".join(f"subdir('{folder}')\n" for folder in folders) + after)
-    run(["meson", "setup", "build", *options], work, "meson setup")
+def copy(work, options=()):
+    """Copy the project, and set up work/build with these options of meson."""
+    for folder in FOLDERS:
+        shutil.copytree(ROOT / folder, work / folder, symlinks=True)
+    for file in ("LICENSE", "README.md", "meson.build"):
+        shutil.copy(ROOT / file, work)
+    run(["meson", "setup", "build", "-Ddebug=false", *options], work,
+        "meson setup")
 
 
 class Subject:
     """What is damaged and who is to notice.
 
-    damaged is the folder that the patches change; the rest is as in copy. A
+    damaged is the folder that the patches change; options are as in copy. A
     class of its own says, of a patch or of None where no bug is planted:
     programs(patch), what to build, and look(work, patch): what was caught, and
     who should have caught the bug and did not.
     """
 
-    def __init__(self, folders, damaged, files=(), before="", after=""):
-        self.folders = folders
+    def __init__(self, damaged, options=()):
         self.damaged = damaged
-        self.files = files
-        self.before = before
-        self.after = after
+        self.build_options = options
 
     def build(self, work, patch):
         run(["ninja", "-C", "build", *self.programs(patch)], work,
@@ -128,7 +103,7 @@ class Subject:
         with work_directory("twinlog-mutate-") as name:
             work = pathlib.Path(name)
             try:
-                copy(work, self.folders, self.files, self.before, self.after)
+                copy(work, self.build_options)
                 self.build(work, None)
                 found, _ = self.look(work, None)
                 if found:
