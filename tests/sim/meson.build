@@ -39,6 +39,7 @@ sim_sources = files(
   'machines/second.c',
   'machines/shelf.c',
   'machines/storm.c',
+  'machines/typed.c',
   'machines/units.c',
   'machines/zfs.c',
   'machines/zpool.c',

@@ -189,8 +189,15 @@ void storm_tick (struct sim *sim);
 /* A process of MACHINE is about to change something: how long until it does? */
 uint64_t storm_aim (struct sim *sim, struct machine *machine, bool telling);
 void storm_silence (struct sim *sim, int machine, uint64_t until);
-void storm_failover (struct sim *sim, struct machine *machine,
-                     enum tl_power power);
+
+/* typed.c */
+void typed_move (struct sim *sim, struct machine *machine);
+void typed_take (struct sim *sim, struct machine *machine);
+void typed_rehearse (struct sim *sim, struct machine *machine);
+void typed_failover (struct sim *sim, struct machine *machine);
+void typed_switch_over (struct sim *sim, struct machine *machine);
+void typed_failover_with (struct sim *sim, struct machine *machine,
+                          enum tl_power power);
 
 /* reloads.c */
 void machines_reloads_tick (struct sim *sim);

@@ -261,7 +261,7 @@ operate (struct sim *sim)
     return;
   if (advice.step == TL_STEP_PROMOTE || advice.step == TL_STEP_POWER_OFF ||
       (node.role == TL_PRIMARY && !rounds_server (sim)))
-    storm_failover (sim, machine, TL_POWER_COMMAND);
+    typed_failover_with (sim, machine, TL_POWER_COMMAND);
   for (unsigned p = 0; p < sim->machines.n_pools; p++)
     if (peer->imports[p].suspended && node.copies == 2)
       machine_off (sim, peer, "is reset by the operator");

@@ -98,6 +98,13 @@ kill_agent (struct sim *sim, struct machine *machine)
   units_kill_watcher (sim, machine);
 }
 
+static void
+reboot (struct sim *sim, struct machine *machine)
+{
+  units_stop (sim, machine,
+              may_lose (sim, machine) && rng_percent (&sim->rng, 70));
+}
+
 /* ---- Links and disks ---- */
 
 static void
@@ -202,113 +209,6 @@ pass_an_hour (struct sim *sim, struct machine *machine)
   sim->machines.hours += HOUR;
 }
 
-/* ---- Operators ---- */
-
-static void
-move (struct sim *sim, struct machine *machine)
-{
-  struct options options = {.program = PROGRAM_MOVE};
-
-  options.force = rng_percent (&sim->rng, 40);
-  options.dry_run = rng_percent (&sim->rng, 5);
-  options.other = rng_percent (&sim->rng, 25) ? "ssh" : NULL;
-  units_command (sim, machine, options);
-}
-
-static void
-take (struct sim *sim, struct machine *machine)
-{
-  units_command (sim, machine,
-                 (struct options){.program = PROGRAM_MOVE, .take = true});
-}
-
-static void
-reboot (struct sim *sim, struct machine *machine)
-{
-  units_stop (sim, machine,
-              may_lose (sim, machine) && rng_percent (&sim->rng, 70));
-}
-
-static void
-rehearse (struct sim *sim, struct machine *machine)
-{
-  uint64_t draw = rng_below (&sim->rng, 6);
-
-  units_command (
-      sim, machine,
-      (struct options){.program = draw < 3 ? PROGRAM_POOLS : PROGRAM_FAILOVER,
-                       .follow = draw == 0,
-                       .leave = draw == 1,
-                       .drain = draw == 2,
-                       .accept_loss = draw == 3,
-                       .fence = draw == 4 ? "power off" : NULL,
-                       .dry_run = true});
-}
-
-static bool
-fails_over (const struct machine *machine)
-{
-  const struct process *all = systems[machine->index].processes;
-
-  for (unsigned i = 0; i < PROCESSES; i++)
-    if (all[i].runs && all[i].options.volume &&
-        all[i].options.program == PROGRAM_FAILOVER)
-      return true;
-  return false;
-}
-
-/* One operator runs one failover at a time.  What --fenced asserts is true: the
- * other machine stays off until the command has ended.
- */
-void
-storm_failover (struct sim *sim, struct machine *machine, enum tl_power power)
-{
-  struct machine *peer = machine_peer (sim, machine);
-  struct options options = {.program = PROGRAM_FAILOVER,
-                            .fenced = power == TL_POWER_OFF,
-                            .fence =
-                                power == TL_POWER_COMMAND ? "power off" : NULL,
-                            .grace = rng_percent (&sim->rng, 20) ? 6000 : 0};
-
-  if (fails_over (machine) || fails_over (peer))
-    return;
-  if (power == TL_POWER_OFF && peer->on &&
-      !guard_has_copy (sim, node_of (sim, machine)))
-    return;
-  if (units_command (sim, machine, options) && options.fenced) {
-    sim_count (sim, T_FENCED);
-    machine_off (sim, peer, "is switched off by the operator");
-    peer->held_off = true;
-  }
-}
-
-static void
-failover (struct sim *sim, struct machine *machine)
-{
-  bool plain =
-      sim->machines.fence != TL_FENCE_OFF && rng_percent (&sim->rng, 70);
-
-  storm_failover (sim, machine,
-                  plain ? TL_POWER_UNTOLD
-                        : (enum tl_power)rng_between (&sim->rng, TL_POWER_OFF,
-                                                      TL_POWER_COMMAND));
-}
-
-/* The role moves by hand, and the pools stay where they are. */
-static void
-switch_over (struct sim *sim, struct machine *machine)
-{
-  struct node *node = node_of (sim, machine);
-
-  if (!node->alive)
-    return;
-  for (unsigned p = 0; p < sim->machines.n_pools; p++)
-    if (machine->imports[p].place != TL_POOL_HERE ||
-        machine->imports[p].disks != (1u << sim->machines.pools[p].n) - 1)
-      sim->machines.switched = true;
-  operators_send (sim, node, TL_CMD_SWITCHOVER, TL_DISCONNECT, 0);
-}
-
 /* ---- When they strike ---- */
 
 static const struct {
@@ -329,15 +229,15 @@ static const struct {
     {lose_disk, 10},
     {register_stranger, 1},
     {pass_an_hour, 2},
-    {move, 8},
-    {take, 4},
+    {typed_move, 8},
+    {typed_take, 4},
     {reboot, 4},
-    {failover, 6},
-    {switch_over, 3},
+    {typed_failover, 6},
+    {typed_switch_over, 3},
     {crash_both, 2},
     {mislead, 10},
     {units_prove, 4},
-    {rehearse, 2},
+    {typed_rehearse, 2},
 };
 
 #define N_MISHAPS (sizeof mishaps / sizeof *mishaps)
@@ -390,7 +290,7 @@ storm_tick (struct sim *sim)
       rng_percent (&sim->rng, 40))
     machine = machine_peer (sim, machine);
   if (sim->machines.fence == TL_FENCE_OFF && rng_percent (&sim->rng, 15))
-    failover (sim, machine_peer (sim, machine));
+    typed_failover (sim, machine_peer (sim, machine));
   else
     strike (sim, machine);
 }

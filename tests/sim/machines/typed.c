@@ -1,0 +1,101 @@
+/* The commands that operators type, with random options. */
+#include "machines.h"
+
+void
+typed_move (struct sim *sim, struct machine *machine)
+{
+  struct options options = {.program = PROGRAM_MOVE};
+
+  options.force = rng_percent (&sim->rng, 40);
+  options.dry_run = rng_percent (&sim->rng, 5);
+  options.other = rng_percent (&sim->rng, 25) ? "ssh" : NULL;
+  units_command (sim, machine, options);
+}
+
+void
+typed_take (struct sim *sim, struct machine *machine)
+{
+  units_command (sim, machine,
+                 (struct options){.program = PROGRAM_MOVE, .take = true});
+}
+
+void
+typed_rehearse (struct sim *sim, struct machine *machine)
+{
+  uint64_t draw = rng_below (&sim->rng, 6);
+
+  units_command (
+      sim, machine,
+      (struct options){.program = draw < 3 ? PROGRAM_POOLS : PROGRAM_FAILOVER,
+                       .follow = draw == 0,
+                       .leave = draw == 1,
+                       .drain = draw == 2,
+                       .accept_loss = draw == 3,
+                       .fence = draw == 4 ? "power off" : NULL,
+                       .dry_run = true});
+}
+
+static bool
+fails_over (const struct machine *machine)
+{
+  const struct process *all = systems[machine->index].processes;
+
+  for (unsigned i = 0; i < PROCESSES; i++)
+    if (all[i].runs && all[i].options.volume &&
+        all[i].options.program == PROGRAM_FAILOVER)
+      return true;
+  return false;
+}
+
+/* One operator runs one failover at a time.  What --fenced asserts is true: the
+ * other machine stays off until the command has ended.
+ */
+void
+typed_failover_with (struct sim *sim, struct machine *machine,
+                     enum tl_power power)
+{
+  struct machine *peer = machine_peer (sim, machine);
+  struct options options = {.program = PROGRAM_FAILOVER,
+                            .fenced = power == TL_POWER_OFF,
+                            .fence =
+                                power == TL_POWER_COMMAND ? "power off" : NULL,
+                            .grace = rng_percent (&sim->rng, 20) ? 6000 : 0};
+
+  if (fails_over (machine) || fails_over (peer))
+    return;
+  if (power == TL_POWER_OFF && peer->on &&
+      !guard_has_copy (sim, node_of (sim, machine)))
+    return;
+  if (units_command (sim, machine, options) && options.fenced) {
+    sim_count (sim, T_FENCED);
+    machine_off (sim, peer, "is switched off by the operator");
+    peer->held_off = true;
+  }
+}
+
+void
+typed_failover (struct sim *sim, struct machine *machine)
+{
+  bool plain =
+      sim->machines.fence != TL_FENCE_OFF && rng_percent (&sim->rng, 70);
+
+  typed_failover_with (sim, machine,
+                       plain ? TL_POWER_UNTOLD
+                             : (enum tl_power)rng_between (
+                                   &sim->rng, TL_POWER_OFF, TL_POWER_COMMAND));
+}
+
+/* The role moves by hand, and the pools stay where they are. */
+void
+typed_switch_over (struct sim *sim, struct machine *machine)
+{
+  struct node *node = node_of (sim, machine);
+
+  if (!node->alive)
+    return;
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (machine->imports[p].place != TL_POOL_HERE ||
+        machine->imports[p].disks != (1u << sim->machines.pools[p].n) - 1)
+      sim->machines.switched = true;
+  operators_send (sim, node, TL_CMD_SWITCHOVER, TL_DISCONNECT, 0);
+}
