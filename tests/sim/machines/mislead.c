@@ -28,13 +28,36 @@ lose_log (struct sim *sim, struct machine *machine, unsigned p,
   return true;
 }
 
+/* F8, as when takeover=on ends for a while, so that F7 runs in a storm.  The
+ * agent's own note says which disks it would release.
+ */
+static void
+release (struct sim *sim, struct machine *machine, unsigned p)
+{
+  const struct system *system = &systems[machine->index];
+  const json_t *note = json_loads (system->records[RECORD_HELD][0], 0, NULL);
+  struct pool *pool = &sim->machines.pools[p];
+
+  if (!machine_runs (sim, machine) || system->holders[LOCK_OF_VOLUME])
+    return;
+  for (unsigned d = 0; d < pool->n; d++)
+    if (pool->disks[d].holder == machine->index &&
+        status_is_true (json_object_get (note, path_of_disk (p, d)),
+                        "releasable") &&
+        rng_percent (&sim->rng, 70)) {
+      TRACE (sim, "fault: %s releases disk %u.%u", machine->name, p, d);
+      shelf_command (sim, &pool->disks[d], machine->index, RESERVATION_CLEAR,
+                     NULL);
+    }
+}
+
 void
 mislead (struct sim *sim, struct machine *machine)
 {
   uint64_t until = sim->now + rng_below (&sim->rng, 20 * DEADLINE);
   unsigned p = (unsigned)rng_below (&sim->rng, sim->machines.n_pools);
 
-  switch (rng_below (&sim->rng, 6)) {
+  switch (rng_below (&sim->rng, 9)) {
   case 0:
     if (lose_log (sim, machine, p,
                   rng_percent (&sim->rng, 50) ? LOG_REMOVED : LOG_REPLACED) &&
@@ -52,6 +75,9 @@ mislead (struct sim *sim, struct machine *machine)
   case 5:
     TRACE (sim, "fault: the system disk of %s is full", machine->name);
     machine->records_fail_until = until;
+    break;
+  case 6 ... 8:
+    release (sim, machine, p);
     break;
   case 3:
     machine = machine_peer (sim, machine);

@@ -42,7 +42,7 @@ bool
 machine_configure (char error[1024])
 {
   snprintf (error, 1024, "the file has a mistake");
-  return !process_fails (2);
+  return self.machine->typo_until <= self.sim->now && !process_fails (2);
 }
 
 static const struct tl_node_config *

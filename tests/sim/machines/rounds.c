@@ -232,7 +232,7 @@ next_round (struct sim *sim)
   all->phase = PHASE_ROW;
   if (all->files && rng_percent (&sim->rng, 40) && scene_begin (sim))
     return;
-  if (rng_percent (&sim->rng, 30) && row_begin (sim))
+  if (rng_percent (&sim->rng, 45) && row_begin (sim))
     return;
   TRACE (sim, "---- a storm begins ----");
   all->phase = PHASE_STORM;

@@ -13,6 +13,7 @@ enum row {
   ACTIVE_STILL,
   ACTIVE_NBDKIT,
   STANDBY_OFF,
+  STANDBY_BLIND,
   CABLE,
   CABLE_AND_SLOW,
   ACTIVE_DISKS,
@@ -22,11 +23,13 @@ enum row {
   ACTIVE_NO_KEYS,
   ACTIVE_DISKS_NO_STANDBY,
   MOVE_NOT_READY,
+  MOVE_NAMESAKE,
   MOVE_FAILS,
   MOVE_HALF,
   MOVE,
   MOVE_BUSY,
   MOVE_SLOW,
+  MOVE_BACK_EARLY,
   MOVE_KILLED,
   ACTIVE_REBOOTS,
   AGENTS_STOP,
@@ -51,6 +54,8 @@ static const struct {
     [ACTIVE_STILL] = {"the active machine stands still", STANDBY, 0, 1},
     [ACTIVE_NBDKIT] = {"the active nbdkit dies", STANDBY, 1, 1},
     [STANDBY_OFF] = {"the other machine fails", ACTIVE, 0, 0},
+    [STANDBY_BLIND] = {"a vdev is silent while the other agent starts", ACTIVE,
+                       0, 0},
     [CABLE] = {"the cable is cut", ACTIVE, 0, 0},
     [CABLE_AND_SLOW] = {"the cable is cut, the primary slow", STANDBY, 0, 1},
     [ACTIVE_DISKS] = {"the active machine loses the disks", STANDBY, 1, 2},
@@ -61,11 +66,13 @@ static const struct {
     [ACTIVE_DISKS_NO_STANDBY] = {"the disks are lost, the standby has no ZFS",
                                  NEITHER, 0, 0},
     [MOVE_NOT_READY] = {"a move to a standby that is not ready", ACTIVE, 0, 0},
+    [MOVE_NAMESAKE] = {"a move to a pool of the same name", ACTIVE, 0, 0},
     [MOVE_FAILS] = {"a move to a standby that fails to import", ACTIVE, 0, 0},
     [MOVE_HALF] = {"a move with half of the only mirror", STANDBY, 0, 0},
     [MOVE] = {"a move", STANDBY, 0, 0},
     [MOVE_BUSY] = {"a move of a busy pool", ACTIVE, 0, 0},
     [MOVE_SLOW] = {"a move with a slow import", STANDBY, 0, 0},
+    [MOVE_BACK_EARLY] = {"a move back during the import", STANDBY, 0, 0},
     [MOVE_KILLED] = {"a move is killed after its export", ACTIVE, 0, 0},
     [ACTIVE_REBOOTS] = {"the active machine reboots", STANDBY, 0, 0},
     [AGENTS_STOP] = {"both agents are stopped", NEITHER, 0, 0},
@@ -109,28 +116,40 @@ fail_service (struct machine *machine, enum row row, uint64_t until)
     machine->outage = (struct tl_service_seen){TL_SERVICE_UP, TL_FAILURES};
 }
 
+/* A move waits beyond a failed attempt only for a peer of this release, and
+ * then requires that every dataset is served.
+ */
+static bool
+outwaits_import (const struct machines *all)
+{
+  return !all->of[!all->active].earlier && !all->pools[0].dataset.locked &&
+         !all->pools[1].dataset.locked;
+}
+
 static void
 begin_move (struct sim *sim, enum row row, struct machine *active,
             uint64_t until)
 {
   struct machine *standby = machine_peer (sim, active);
+  bool slow = row == MOVE_SLOW || row == MOVE_BACK_EARLY;
+  bool other = rng_percent (&sim->rng, 60) &&
+               (!slow || outwaits_import (&sim->machines));
 
+  if (row == MOVE_NAMESAKE)
+    standby->namesake_until = until;
   if (row == MOVE_NOT_READY)
     standby->zpool_fails_until = until;
   if (row == MOVE_FAILS)
     standby->imports_fail_until = until;
   if (row == MOVE_BUSY)
     active->exports_fail_until = until;
-  if (row == MOVE_SLOW)
+  if (slow)
     standby->imports_slow_until = sim->now + 55 * SECOND;
   for (unsigned m = 0; m < NODES && row == MOVE_HALF; m++)
     sim->machines.pools[0].disks[1].silent_until[m] = until;
   units_command (
       sim, active,
-      (struct options){.program = PROGRAM_MOVE,
-                       .other = row != MOVE_SLOW && rng_percent (&sim->rng, 30)
-                                    ? "ssh"
-                                    : NULL});
+      (struct options){.program = PROGRAM_MOVE, .other = other ? "ssh" : NULL});
 }
 
 bool
@@ -149,7 +168,20 @@ row_begin (struct sim *sim)
   all->moves = 0;
   all->phase_until = sim->now + LASTS;
   all->hours += HOUR;
+  /* A mistake in the file does not keep a running agent from its work. */
+  if (rows[row].server == STANDBY && row < ACTIVE_DISKS &&
+      rng_percent (&sim->rng, 30))
+    standby->typo_until = until;
   switch (row) {
+  case STANDBY_BLIND:
+    for (unsigned i = 0; i < POOLS * LEAVES; i++) {
+      struct shared_disk *disk = &all->pools[i / LEAVES].disks[i % LEAVES];
+
+      if (disk->vdev == 1)
+        disk->silent_until[standby->index] = until;
+    }
+    units_kill_watcher (sim, standby);
+    break;
   case ACTIVE_OFF:
   case STANDBY_OFF:
     machine_off (sim, row == ACTIVE_OFF ? active : standby, "crashes");
@@ -221,11 +253,30 @@ row_begin (struct sim *sim)
   return true;
 }
 
+/* F8: no planned handover leaves a disk unreserved. */
+static void
+check_reserved (struct sim *sim)
+{
+  const struct machines *all = &sim->machines;
+
+  if (all->fence == TL_FENCE_RESERVATION && all->row >= MOVE &&
+      all->row <= ACTIVE_REBOOTS && all->pools[0].disks[0].holder == NO_HOLDER)
+    rounds_violate (sim, "F8: a handover releases a disk");
+}
+
 void
 row_tick (struct sim *sim)
 {
   struct machines *all = &sim->machines;
+  struct machine *standby = &all->of[!all->active];
 
+  check_reserved (sim);
+  if (all->row == MOVE_BACK_EARLY &&
+      standby->imports[all->n_pools - 1].place == TL_POOL_IMPORTING &&
+      !systems[standby->index].holders[LOCK_OF_VOLUME] &&
+      sim->now + DEADLINE < standby->imports_slow_until)
+    units_command (sim, standby,
+                   (struct options){.program = PROGRAM_MOVE, .force = true});
   for (unsigned m = 0; m < NODES && all->row == AGENTS_STOP; m++)
     if (systems[m].watcher && !systems[!m].watcher &&
         (m == (unsigned)all->active ||
@@ -250,6 +301,10 @@ has_ended_well (struct sim *sim, const struct machine *active)
   case MOVE:
     return all->exit_status == TL_DONE || all->pools[0].dataset.locked ||
            all->pools[1].dataset.locked;
+  case MOVE_SLOW:
+    return all->exit_status == TL_DONE || !outwaits_import (all);
+  case MOVE_NAMESAKE:
+    return !reports_say_ready (sim, active);
   case MOVE_NOT_READY:
   case MOVE_FAILS:
   case MOVE_BUSY:

@@ -8,7 +8,7 @@
 
 #define CUE_LIMIT (70 * DEADLINE)
 #define LASTS (30 * DEADLINE) /* three times as long as W5 waits */
-#define CUES 12
+#define CUES 16
 
 enum verb {
   END,
@@ -36,6 +36,8 @@ enum verb {
   IS_REFUSED,
   ACCEPTS_LOSS,
   SUCCEEDS,
+  REHEARSES,
+  SHOWS_LOSS,
   SHOWS_NO_LOSS,
   MISSES_POOL,
   SERVES,
@@ -95,14 +97,20 @@ static const struct scene {
     {"both machines lose power", NO_SPOOL,
      {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, FIRST_DRAWN},
       {NOBODY_SERVES, ANY}, {START, LAST_DRAWN}, {ACCEPTS_LOSS, FIRST_DRAWN},
-    {SOMEBODY_SERVES, ANY}, {SHOWS_NO_LOSS, ANY}}},
-  {"a pool is gone after a power failure", TWO_POOLS,
-   {{REQUEST, ANY}, {WRITES_THROUGH, ACTIVE}, {UNPLUG, ACTIVE},
-    {UNPLUG, STANDBY}, {LOSE_POOL, ANY}, {START, FIRST_DRAWN},
-    {MISSES_POOL, FIRST_DRAWN}, {START, LAST_DRAWN}, {FORGET_POOL, FIRST_DRAWN},
-    {SUCCEEDS, ANY}}},
-  {"a restart with another size=", NOTHING,
-   {{RESIZE, ANY}, {WRITES_THROUGH, ACTIVE}, {SUCCEEDS, ANY}}},
+      {SOMEBODY_SERVES, ANY}, {SHOWS_NO_LOSS, ANY}}},
+    {"a machine fails after an accepted loss", NO_SPOOL,
+     {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, ACTIVE}, {START, STANDBY},
+      {REHEARSES, ANY}, {ACCEPTS_LOSS, ANY}, {SOMEBODY_SERVES, ANY},
+      {USES_LOG, ANY}, {REHEARSES, ANY}, {UNPLUG, FIRST_DRAWN},
+      {SERVES, LAST_DRAWN}, {REHEARSES, ANY}, {SHOWS_LOSS, LAST_DRAWN},
+      {SHOWS_NO_LOSS, LAST_DRAWN}}},
+    {"a pool is gone after a power failure", TWO_POOLS,
+     {{REQUEST, ANY}, {WRITES_THROUGH, ACTIVE}, {UNPLUG, ACTIVE},
+      {UNPLUG, STANDBY}, {LOSE_POOL, ANY}, {START, FIRST_DRAWN},
+      {MISSES_POOL, FIRST_DRAWN}, {START, LAST_DRAWN},
+      {FORGET_POOL, FIRST_DRAWN}, {SUCCEEDS, ANY}}},
+    {"a restart with another size=", NOTHING,
+     {{RESIZE, ANY}, {WRITES_THROUGH, ACTIVE}, {SUCCEEDS, ANY}}},
     {"both nodes die, and the pools stay imported", NO_STORE,
      {{KILL_NODES, ANY}, {NOBODY_SERVES, ANY}}},
     /* clang-format on */
@@ -257,9 +265,19 @@ await (struct sim *sim, enum verb verb, struct machine *machine)
   case SUCCEEDS:
     done = all->exit_status == TL_DONE;
     break;
+  case REHEARSES:
+    if (time < 3 * DEADLINE && rng_percent (&sim->rng, 30))
+      typed_rehearse (sim, machine);
+    done = time > 4 * DEADLINE;
+    break;
+  case SHOWS_LOSS:
+    done = !all->unacknowledged || reports_own (machine, "log-loss") ||
+           reports_own (machine, "peer-log-loss");
+    break;
   case SHOWS_NO_LOSS:
     if (!all->acknowledges && time > 3 * DEADLINE) {
-      if (all->unacknowledged && !admin_sees_loss (sim))
+      if (all->unacknowledged && !admin_sees_loss (sim) &&
+          machine_peer (sim, machine)->on)
         return TL_NO;
       admin_acknowledge (sim, machine);
     }
