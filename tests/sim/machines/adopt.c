@@ -22,9 +22,11 @@ adopt_reset (struct sim *sim)
     uint64_t kind = rng_below (&sim->rng, 20);
 
     pool->dataset = (struct tl_dataset){.locked = kind == 0,
-                                        .zvol = kind == 1,
+                                        .zvol = kind == 1 || kind == 5,
                                         .hidden = kind == 1,
                                         .readonly = kind == 2,
+                                        .receiving = kind == 3,
+                                        .unlogged = kind == 4,
                                         .mounted = kind > 9};
     first->imports[p] = (struct import){.place = TL_POOL_HERE,
                                         .serial = ++all->serial,

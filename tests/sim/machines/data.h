@@ -140,6 +140,7 @@ struct machines {
   bool watch_link;
   bool keeps_headers;     /* the version of ZFS does */
   unsigned drowsiness;    /* a sleep takes up to so many times as long */
+  bool weak_disks;        /* they lack PREEMPT AND ABORT, and APTPL */
   bool root_pools;        /* each machine also has a pool of its own */
   unsigned arbiter_disks; /* the first so many of pool 0; 0: it is elsewhere */
   struct pool pools[POOLS];

@@ -3,7 +3,7 @@
  */
 #include "machines.h"
 
-/* G8 covers a write only if its machine holds the disk. */
+/* G8 covers a write only if its machine holds the disk, which can abort. */
 void
 late_begin (struct sim *sim, const struct machine *machine)
 {
@@ -13,9 +13,9 @@ late_begin (struct sim *sim, const struct machine *machine)
     unsigned d = (unsigned)rng_below (&sim->rng, pool->n);
     struct shared_disk *disk = &pool->disks[d];
 
-    if (import->place != TL_POOL_HERE || !(import->disks >> d & 1) ||
-        disk->holder != machine->index || disk->lands_at[machine->index] != 0 ||
-        !rng_percent (&sim->rng, 50))
+    if (sim->machines.weak_disks || import->place != TL_POOL_HERE ||
+        !(import->disks >> d & 1) || disk->holder != machine->index ||
+        disk->lands_at[machine->index] != 0 || !rng_percent (&sim->rng, 50))
       continue;
     TRACE (sim, "fault: a write of %s is stuck in disk %u.%u", machine->name, p,
            d);

@@ -231,6 +231,8 @@ machine_reserve (enum reservation_command command, struct reservation_keys keys,
       continue;
     results[i] =
         deliver (command, pool->disks[i].whole, &pool->leaves[i], &end);
+    pool->disks[i].no_abort = pool->disks[i].no_aptpl =
+        sim->machines.weak_disks;
     if (end > sim->now + (uint64_t)limit * MS) {
       end = sim->now + (uint64_t)limit * MS;
       results[i] = TL_RESULT_FAILED;

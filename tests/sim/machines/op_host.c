@@ -245,6 +245,13 @@ machine_health (enum service service, bool configured)
   if (self.machine->outage_until > self.sim->now)
     health.is = self.machine->outage;
   if (process_fails (2)) {
+    static const enum tl_service_state passing[] = {
+        TL_SERVICE_DEGRADED, TL_SERVICE_UNREACHABLE, TL_SERVICE_UNKNOWN};
+
+    if (process_fails (20)) {
+      health.is.state = passing[rng_below (&self.sim->rng, 3)];
+      snprintf (health.detail, sizeof health.detail, "the server is slow");
+    }
     health.grace.ended = process_fails (50) ? TL_YES : TL_NO;
     health.grace.awaited = process_fails (50);
     health.silent.count = process_fails (50);

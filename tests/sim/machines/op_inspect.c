@@ -56,6 +56,7 @@ machine_inspect (struct subject *subject, json_t *into)
   if (process_fails (1))
     process_sleep (rng_below (&self.sim->rng, 200 * SECOND));
   json_object_set_new (into, "host-id", json_integer (1 + self.machine->index));
+  json_object_set_new (json_object_get (into, "cache"), "keys", json_true ());
   if (!arbiter_answers (self.sim, self.machine))
     inspect_found (into, TL_FINDING_ARBITER_LOST, "%s", "");
   if (zfs_asked () != 0)

@@ -67,7 +67,7 @@ read_status (struct sim *sim, struct node *node, struct node_status *status)
   status->size = UINT64_C (1) << 30;
   status->keys.own = tl_takeover_key (&is->uuid, node->name);
   status->keys.peer = tl_takeover_key (&is->uuid, node_other (sim, node)->name);
-  status->clients = self.machine->device;
+  status->clients = self.machine->device + process_fails (1);
   status->deadline = DEADLINE / MS;
   if (is->heard)
     status->since_peer = (int64_t)((sim->now + node->clock - is->heard) / MS);

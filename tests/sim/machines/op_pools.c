@@ -254,7 +254,7 @@ export_pool (void *argument)
   uint64_t serial = import->serial;
 
   import->mounted = false;
-  process_work (SECOND);
+  process_work (process_fails (5) ? 60 * SECOND : SECOND);
   self.machine->abandoned |=
       !self.process->waiter ||
       (self.system->watcher &&

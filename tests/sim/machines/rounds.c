@@ -45,6 +45,7 @@ machines_configure (struct sim *sim)
                                                      : T_WITH_FAILOVER);
   all->watch_link = rng_percent (&sim->rng, 50);
   all->root_pools = rng_percent (&sim->rng, 50);
+  all->weak_disks = rng_percent (&sim->rng, 5);
   all->rounds = (unsigned)rng_between (&sim->rng, 1, 4);
   shelf_reset (sim);
   sim->arbiter_timeout =

@@ -237,7 +237,7 @@ static const struct {
     {crash_both, 2},
     {mislead, 10},
     {units_prove, 4},
-    {typed_rehearse, 2},
+    {typed_rehearse, 5},
 };
 
 #define N_MISHAPS (sizeof mishaps / sizeof *mishaps)

@@ -9,6 +9,7 @@ typed_move (struct sim *sim, struct machine *machine)
   options.force = rng_percent (&sim->rng, 40);
   options.dry_run = rng_percent (&sim->rng, 5);
   options.other = rng_percent (&sim->rng, 25) ? "ssh" : NULL;
+  options.share = rng_percent (&sim->rng, 20) ? "exportfs -r" : NULL;
   units_command (sim, machine, options);
 }
 
@@ -22,17 +23,27 @@ typed_take (struct sim *sim, struct machine *machine)
 void
 typed_rehearse (struct sim *sim, struct machine *machine)
 {
-  uint64_t draw = rng_below (&sim->rng, 6);
+  static const struct options all[] = {
+      {.program = PROGRAM_POOLS, .follow = true},
+      {.program = PROGRAM_POOLS, .leave = true},
+      {.program = PROGRAM_POOLS, .prepare = true},
+      {.program = PROGRAM_POOLS, .drain = true},
+      {.program = PROGRAM_MOVE, .pools = {"tank"}, .n_pools = 1},
+      {.program = PROGRAM_MOVE, .take = true, .share = ""},
+      {.program = PROGRAM_FAILOVER, .config = "/root/slog0.conf"},
+      {.program = PROGRAM_FAILOVER, .fence = "power off"},
+      {.program = PROGRAM_FAILOVER, .accept_loss = true},
+      {.program = PROGRAM_FAILOVER,
+       .accept_loss = true,
+       .pools = {"/tank data"},
+       .n_pools = 1},
+      {.program = PROGRAM_FAILOVER, .acknowledge_loss = true},
+      {.program = PROGRAM_FAILOVER, .forget_pool = "data"},
+  };
+  struct options options = all[rng_below (&sim->rng, sizeof all / sizeof *all)];
 
-  units_command (
-      sim, machine,
-      (struct options){.program = draw < 3 ? PROGRAM_POOLS : PROGRAM_FAILOVER,
-                       .follow = draw == 0,
-                       .leave = draw == 1,
-                       .drain = draw == 2,
-                       .accept_loss = draw == 3,
-                       .fence = draw == 4 ? "power off" : NULL,
-                       .dry_run = true});
+  options.dry_run = true;
+  units_command (sim, machine, options);
 }
 
 static bool

@@ -87,6 +87,16 @@ zpool_opened (struct sim *sim, struct machine *machine, unsigned p,
   }
 }
 
+/* Z2: after import -m, an unmounted dataset still names the lost log. */
+static bool
+keeps_header (const struct sim *sim, const struct machine *machine, unsigned p)
+{
+  const struct tl_dataset *dataset = &sim->machines.pools[p].dataset;
+
+  return sim->machines.keeps_headers && machine->imports[p].clears &&
+         !machine->imports[p].replayed && tl_replay_can_reset (dataset);
+}
+
 static bool
 offline (struct sim *sim, struct machine *machine, enum caller caller,
          struct slog *slog, bool temporary)
@@ -96,6 +106,8 @@ offline (struct sim *sim, struct machine *machine, enum caller caller,
 
   /* An operator does not undo the agent's offline -t. */
   if (caller == BY_HAND && slog->state != TL_LOG_ONLINE && !temporary)
+    return false;
+  if (was == TL_LOG_FAILED && keeps_header (sim, machine, zpool->pool))
     return false;
   if (slog->state == TL_LOG_ONLINE) {
     if (sim->machines.pools[zpool->pool].refuses_until > sim->now) {
