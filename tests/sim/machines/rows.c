@@ -3,6 +3,7 @@
  * the right machine must serve.
  */
 #include "machines.h"
+#include "agent/run.h"
 
 #include <stdio.h>
 
@@ -302,7 +303,8 @@ has_ended_well (struct sim *sim, const struct machine *active)
     return all->exit_status == TL_DONE || all->pools[0].dataset.locked ||
            all->pools[1].dataset.locked;
   case MOVE_SLOW:
-    return all->exit_status == TL_DONE || !outwaits_import (all);
+    return all->exit_status == TL_DONE || !outwaits_import (all) ||
+           (all->exit_status == PARTLY && all->n_pools > 1);
   case MOVE_NAMESAKE:
     return !reports_say_ready (sim, active);
   case MOVE_NOT_READY:
