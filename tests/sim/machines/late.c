@@ -21,7 +21,7 @@ late_begin (struct sim *sim, const struct machine *machine)
            d);
     sim_count (sim, T_LATE_WRITES);
     disk->lands_at[machine->index] =
-        sim->now + 1 + rng_below (&sim->rng, 8 * DEADLINE);
+        sim->now + 1 + rng_below (&sim->rng, 13 * DEADLINE);
   }
 }
 

@@ -12,6 +12,7 @@
 enum row {
   ACTIVE_OFF,
   ACTIVE_STILL,
+  HOLDER_STILL,
   ACTIVE_NBDKIT,
   STANDBY_OFF,
   STANDBY_BLIND,
@@ -53,6 +54,7 @@ static const struct {
 } rows[ROWS] = {
     [ACTIVE_OFF] = {"the active machine fails", STANDBY, 0, 0},
     [ACTIVE_STILL] = {"the active machine stands still", STANDBY, 0, 1},
+    [HOLDER_STILL] = {"it stands still before it registers", STANDBY, 0, 1},
     [ACTIVE_NBDKIT] = {"the active nbdkit dies", STANDBY, 1, 1},
     [STANDBY_OFF] = {"the other machine fails", ACTIVE, 0, 0},
     [STANDBY_BLIND] = {"a vdev is silent while the other agent starts", ACTIVE,
@@ -96,7 +98,7 @@ applies (const struct sim *sim, enum row row)
   if (row >= SERVICE_DOWN)
     return !reports_own (&all->of[0], "gave-up") &&
            !reports_own (&all->of[1], "gave-up");
-  if (row == PROOF)
+  if (row == PROOF || row == HOLDER_STILL)
     return all->fence == TL_FENCE_RESERVATION;
   if (row == MOVE_HALF)
     return all->pools[0].n == 2 && all->of[all->active].imports[0].disks == 3;
@@ -191,6 +193,11 @@ row_begin (struct sim *sim)
   case ACTIVE_STILL:
     machine_stand_still (sim, active, until - sim->now);
     break;
+  case HOLDER_STILL:
+    for (unsigned d = 0; d < all->pools[0].n; d++)
+      shelf_command (sim, &all->pools[0].disks[d], active->index,
+                     RESERVATION_CLEAR, NULL);
+    break;
   case ACTIVE_NBDKIT:
     schedule_crash (sim, node_of (sim, active), "dies alone", false);
     /* With store=, a node that restarts in time may continue as Primary. */
@@ -284,6 +291,17 @@ row_tick (struct sim *sim)
          sim->now + LASTS / 2 > all->phase_until) &&
         rng_percent (&sim->rng, 30))
       units_stop (sim, &all->of[m], false);
+}
+
+void
+row_aim (struct sim *sim, const struct process *process)
+{
+  const struct machines *all = &sim->machines;
+
+  if (all->phase == PHASE_ROW && all->row == HOLDER_STILL &&
+      process->decision.step == TL_STEP_HOLD &&
+      process->machine->still_until + LASTS < all->phase_until)
+    machine_stand_still (sim, process->machine, 6 * DEADLINE);
 }
 
 bool
