@@ -65,8 +65,8 @@ admin_sees_loss (const struct sim *sim)
 }
 
 /* Nobody brings a log online while the imports may still need the mark LOST. */
-static void
-type_zpool (struct sim *sim, struct machine *machine, unsigned p)
+void
+admin_toggle_logs (struct sim *sim, struct machine *machine, unsigned p)
 {
   for (unsigned i = 0; i < SLOGS && machine->imports[p].mounted; i++) {
     const struct slog *slog = &machine->imports[p].slogs.of[i];
@@ -106,7 +106,7 @@ admin_meddle (struct sim *sim, struct machine *machine)
     TRACE (sim, "operator: write-through %s on %s",
            machine->requested ? "on" : "off", machine->name);
   } else if (draw < 70) {
-    type_zpool (sim, machine, p);
+    admin_toggle_logs (sim, machine, p);
   } else if (draw < 77) {
     TRACE (sim, "fault: pool %u has a checkpoint", p);
     sim->machines.pools[p].refuses_until =

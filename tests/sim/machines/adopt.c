@@ -17,6 +17,7 @@ adopt_reset (struct sim *sim)
   struct machines *all = &sim->machines;
   struct machine *first = &all->of[sim->schedule.creator];
 
+  all->keeps_headers = rng_percent (&sim->rng, 50);
   for (unsigned p = 0; p < all->n_pools; p++) {
     struct pool *pool = &all->pools[p];
     uint64_t kind = rng_below (&sim->rng, 20);

@@ -44,6 +44,8 @@ void files_check (struct sim *sim);
 bool files_write_back (struct sim *sim);
 
 /* admin.c */
+void admin_toggle_logs (struct sim *sim, struct machine *machine,
+                        unsigned pool);
 void admin_meddle (struct sim *sim, struct machine *machine);
 void admin_accept_loss (struct sim *sim, struct machine *machine, bool fenced);
 void admin_acknowledge (struct sim *sim, struct machine *machine);

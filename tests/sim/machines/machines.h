@@ -215,8 +215,8 @@ void rounds_end (struct sim *sim, enum total why);
 /* False if the row that was drawn does not apply to this pair. */
 bool row_begin (struct sim *sim);
 void row_tick (struct sim *sim);
-/* PROCESS is about to change something. */
-void row_aim (struct sim *sim, const struct process *process);
+/* As storm_aim. */
+uint64_t row_aim (struct sim *sim, const struct process *process);
 bool row_kills_move (const struct sim *sim);
 void row_check (struct sim *sim);
 

@@ -264,6 +264,6 @@ process_act (bool telling)
   if (self.process->options.dry_run)
     sim_violate (self.sim, "a dry run on %s changes something",
                  self.machine->name);
-  row_aim (self.sim, self.process);
-  process_sleep (storm_aim (self.sim, self.machine, telling) + 1);
+  process_sleep (storm_aim (self.sim, self.machine, telling) +
+                 row_aim (self.sim, self.process) + 1);
 }

@@ -26,7 +26,6 @@ machines_configure (struct sim *sim)
   all->wanted = true;
   all->mode = TL_WRITE_THROUGH_OFF;
   all->drowsiness = rng_percent (&sim->rng, 3) ? 1 : 5;
-  all->keeps_headers = rng_percent (&sim->rng, 50);
   all->phase_until = SETTLES_IN;
   all->files = files;
   all->fence = draw < 55   ? TL_FENCE_RESERVATION
@@ -45,7 +44,6 @@ machines_configure (struct sim *sim)
                                                      : T_WITH_FAILOVER);
   all->watch_link = rng_percent (&sim->rng, 50);
   all->root_pools = rng_percent (&sim->rng, 50);
-  all->weak_disks = rng_percent (&sim->rng, 5);
   all->rounds = (unsigned)rng_between (&sim->rng, 1, 4);
   shelf_reset (sim);
   sim->arbiter_timeout =

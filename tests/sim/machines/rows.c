@@ -15,7 +15,6 @@ enum row {
   HOLDER_STILL,
   ACTIVE_NBDKIT,
   STANDBY_OFF,
-  STANDBY_BLIND,
   CABLE,
   CABLE_AND_SLOW,
   ACTIVE_DISKS,
@@ -24,9 +23,11 @@ enum row {
   ALL_DISKS,
   ACTIVE_NO_KEYS,
   ACTIVE_DISKS_NO_STANDBY,
+  RESET_NO_STANDBY,
   MOVE_NOT_READY,
   MOVE_NAMESAKE,
   MOVE_FAILS,
+  MOVE_STILL,
   MOVE_HALF,
   MOVE,
   MOVE_BUSY,
@@ -57,8 +58,6 @@ static const struct {
     [HOLDER_STILL] = {"it stands still before it registers", STANDBY, 0, 1},
     [ACTIVE_NBDKIT] = {"the active nbdkit dies", STANDBY, 1, 1},
     [STANDBY_OFF] = {"the other machine fails", ACTIVE, 0, 0},
-    [STANDBY_BLIND] = {"a vdev is silent while the other agent starts", ACTIVE,
-                       0, 0},
     [CABLE] = {"the cable is cut", ACTIVE, 0, 0},
     [CABLE_AND_SLOW] = {"the cable is cut, the primary slow", STANDBY, 0, 1},
     [ACTIVE_DISKS] = {"the active machine loses the disks", STANDBY, 1, 2},
@@ -68,9 +67,11 @@ static const struct {
     [ACTIVE_NO_KEYS] = {"the active machine reads no keys", ACTIVE, 0, 0},
     [ACTIVE_DISKS_NO_STANDBY] = {"the disks are lost, the standby has no ZFS",
                                  NEITHER, 0, 0},
+    [RESET_NO_STANDBY] = {"the standby fails before a reset", NEITHER, 0, 0},
     [MOVE_NOT_READY] = {"a move to a standby that is not ready", ACTIVE, 0, 0},
     [MOVE_NAMESAKE] = {"a move to a pool of the same name", ACTIVE, 0, 0},
     [MOVE_FAILS] = {"a move to a standby that fails to import", ACTIVE, 0, 0},
+    [MOVE_STILL] = {"a move to a standby that stands still", ACTIVE, 0, 1},
     [MOVE_HALF] = {"a move with half of the only mirror", STANDBY, 0, 0},
     [MOVE] = {"a move", STANDBY, 0, 0},
     [MOVE_BUSY] = {"a move of a busy pool", ACTIVE, 0, 0},
@@ -135,7 +136,7 @@ begin_move (struct sim *sim, enum row row, struct machine *active,
 {
   struct machine *standby = machine_peer (sim, active);
   bool slow = row == MOVE_SLOW || row == MOVE_BACK_EARLY;
-  bool other = rng_percent (&sim->rng, 60) &&
+  bool other = rng_percent (&sim->rng, slow ? 90 : 40) &&
                (!slow || outwaits_import (&sim->machines));
 
   if (row == MOVE_NAMESAKE)
@@ -164,6 +165,8 @@ row_begin (struct sim *sim)
   enum row row = (enum row)rng_below (&sim->rng, ROWS);
   uint64_t until = sim->now + LASTS + DEADLINE;
 
+  if (rng_percent (&sim->rng, 10)) /* these rows have the most races */
+    row = rng_percent (&sim->rng, 60) ? AGENTS_STOP : MOVE_SLOW;
   if (all->fence == TL_FENCE_OFF || !applies (sim, row))
     return false;
   TRACE (sim, "---- %s; %s is active ----", rows[row].name, active->name);
@@ -176,15 +179,6 @@ row_begin (struct sim *sim)
       rng_percent (&sim->rng, 30))
     standby->typo_until = until;
   switch (row) {
-  case STANDBY_BLIND:
-    for (unsigned i = 0; i < POOLS * LEAVES; i++) {
-      struct shared_disk *disk = &all->pools[i / LEAVES].disks[i % LEAVES];
-
-      if (disk->vdev == 1)
-        disk->silent_until[standby->index] = until;
-    }
-    units_kill_watcher (sim, standby);
-    break;
   case ACTIVE_OFF:
   case STANDBY_OFF:
     machine_off (sim, row == ACTIVE_OFF ? active : standby, "crashes");
@@ -234,6 +228,7 @@ row_begin (struct sim *sim)
     storm_silence (sim, standby->index, until);
     /* fall through */
   case ACTIVE_DISKS:
+  case RESET_NO_STANDBY:
     storm_silence (sim, active->index, until);
     break;
   case SERVICE_NO_STANDBY:
@@ -293,15 +288,27 @@ row_tick (struct sim *sim)
       units_stop (sim, &all->of[m], false);
 }
 
-void
+uint64_t
 row_aim (struct sim *sim, const struct process *process)
 {
   const struct machines *all = &sim->machines;
+  struct machine *machine = process->machine,
+                 *peer = machine_peer (sim, machine);
+  enum tl_step step = process->decision.step;
 
-  if (all->phase == PHASE_ROW && all->row == HOLDER_STILL &&
-      process->decision.step == TL_STEP_HOLD &&
-      process->machine->still_until + LASTS < all->phase_until)
-    machine_stand_still (sim, process->machine, 6 * DEADLINE);
+  if (all->phase != PHASE_ROW ||
+      machine->still_until + LASTS > all->phase_until)
+    return 0;
+  if (all->row == HOLDER_STILL && step == TL_STEP_HOLD)
+    machine_stand_still (sim, machine, 6 * DEADLINE);
+  if (all->row == MOVE_STILL && machine->index != all->active &&
+      machine->imports[0].txg != 0)
+    machine_stand_still (sim, machine, LASTS);
+  if (all->row != RESET_NO_STANDBY || step != TL_STEP_RESET || !peer->on)
+    return 0;
+  machine_off (sim, peer, "crashes");
+  peer->held_off = true;
+  return 2 * DEADLINE;
 }
 
 bool

@@ -26,13 +26,17 @@ enum verb {
   LOSE_POOL,
   FORGET_POOL,
   RESIZE,
+  TOGGLE_LOG,
+  HIDE_POOL,
 
   /* These are awaited. */
   SOME_TIME,
   IS_OFF,
   WRITES_THROUGH,
+  STAYS_DRAINED,
   IS_UNMARKED,
   USES_LOG,
+  WRITES_FILE,
   IS_REFUSED,
   ACCEPTS_LOSS,
   SUCCEEDS,
@@ -91,6 +95,15 @@ static const struct scene {
       {START, FIRST_DRAWN}, {SERVES, FIRST_DRAWN}, {START, LAST_DRAWN},
       {IS_UNMARKED, FIRST_DRAWN}, {SOME_TIME, ANY}, {UNPLUG, FIRST_DRAWN},
       {SERVES, LAST_DRAWN}}},
+    {"zpool online by hand in write-through", NOTHING,
+     {{REQUEST, ANY}, {WRITES_THROUGH, ACTIVE}, {STAYS_DRAINED, ACTIVE},
+      {TOGGLE_LOG, ACTIVE}, {STAYS_DRAINED, ACTIVE}}},
+    {"write-through after zpool offline by hand", NOTHING,
+     {{TOGGLE_LOG, ACTIVE}, {SOME_TIME, ANY}, {REQUEST, ANY},
+      {WRITES_THROUGH, ACTIVE}}},
+    {"write-through is requested, and a pool is missing", TWO_POOLS,
+     {{HIDE_POOL, STANDBY}, {UNPLUG, ACTIVE}, {REQUEST, STANDBY},
+      {MISSES_POOL, STANDBY}, {REHEARSES, STANDBY}, {SOME_TIME, ANY}}},
     {"ZFS refuses the offline", AUTOMATIC,
      {{CHECKPOINT, ANY}, {UNPLUG, STANDBY}, {IS_REFUSED, ACTIVE},
       {DISCARD_CHECKPOINT, ANY}, {WRITES_THROUGH, ACTIVE}}},
@@ -98,6 +111,10 @@ static const struct scene {
      {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, FIRST_DRAWN},
       {NOBODY_SERVES, ANY}, {START, LAST_DRAWN}, {ACCEPTS_LOSS, FIRST_DRAWN},
       {SOMEBODY_SERVES, ANY}, {SHOWS_NO_LOSS, ANY}}},
+    {"the power fails again just after an accepted loss", NO_SPOOL,
+     {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, ACTIVE}, {START, STANDBY},
+      {ACCEPTS_LOSS, ANY}, {WRITES_FILE, ANY}, {UNPLUG, ACTIVE},
+      {UNPLUG, STANDBY}}},
     {"a machine fails after an accepted loss", NO_SPOOL,
      {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, ACTIVE}, {START, STANDBY},
       {REHEARSES, ANY}, {ACCEPTS_LOSS, ANY}, {SOMEBODY_SERVES, ANY},
@@ -206,6 +223,13 @@ happen (struct sim *sim, enum verb verb, struct machine *machine)
     for (unsigned i = 0; i < LEAVES * NODES; i++)
       sim->machines.pools[1].disks[i / NODES].silent_until[i % NODES] = NEVER;
     break;
+  case HIDE_POOL:
+    for (unsigned d = 0; d < LEAVES; d++)
+      sim->machines.pools[1].disks[d].silent_until[machine->index] = NEVER;
+    break;
+  case TOGGLE_LOG:
+    admin_toggle_logs (sim, machine, 0);
+    break;
   case FORGET_POOL:
     units_command (sim, machine,
                    (struct options){.program = PROGRAM_FAILOVER,
@@ -246,11 +270,20 @@ await (struct sim *sim, enum verb verb, struct machine *machine)
   case WRITES_THROUGH:
     done = node.drained;
     break;
+  case STAYS_DRAINED:
+    if (!node.drained)
+      return TL_NO;
+    done = time > 2 * DEADLINE;
+    break;
   case IS_UNMARKED:
     done = node.mark.kind == TL_MARK_NONE && node.copies == 2;
     break;
   case USES_LOG:
     done = all->pools[0].intent.slog != 0;
+    break;
+  case WRITES_FILE:
+    done =
+        server && (all->pools[0].intent.on_disks || all->pools[0].intent.slog);
     break;
   case IS_REFUSED:
     done = status_says (reports_own (machine, "write-through"), "obstacle",

@@ -24,6 +24,7 @@ shelf_reset (struct sim *sim)
 {
   struct machines *all = &sim->machines;
 
+  all->weak_disks = rng_percent (&sim->rng, 5);
   all->n_pools = rng_percent (&sim->rng, 30) ? 2 : 1;
   for (unsigned p = 0; p < all->n_pools; p++) {
     uint64_t pick = rng_below (&sim->rng, sizeof layouts / sizeof *layouts);
