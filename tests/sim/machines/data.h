@@ -96,6 +96,7 @@ struct machine {
   uint64_t namesake_until; /* it has a broken pool with the name of pool 0 */
   bool earlier;            /* it reports as an earlier release does */
   uint64_t records_fail_until, exports_fail_until, imports_slow_until;
+  uint64_t inspection_hangs_until;
   uint64_t typo_until; /* the node's file has a mistake */
   uint64_t reset_at;   /* by T4, on the wall clock; NEVER */
   uint64_t ailing_at;  /* when one of its pools last lacked its disks */

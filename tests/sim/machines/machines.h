@@ -122,6 +122,8 @@ void zfs_sync (struct sim *sim, struct machine *machine);
 /* units.c: who starts the agent */
 void units_start_watcher (struct sim *sim, struct machine *machine);
 void units_kill_watcher (struct sim *sim, struct machine *machine);
+/* The watcher and the commands, but not their programs. */
+void units_kill_agents (struct sim *sim, struct machine *machine);
 /* systemctl restart twinlog-pools, or with OFF a shutdown. */
 void units_stop (struct sim *sim, struct machine *machine, bool off);
 /* An operator types a command.  NULL if the machine is too busy for that. */

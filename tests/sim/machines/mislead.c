@@ -91,6 +91,8 @@ mislead (struct sim *sim, struct machine *machine)
   default:
     TRACE (sim, "fault: zpool fails on %s", machine->name);
     machine->zpool_fails_until = until;
+    /* An operator may run twinlog check meanwhile. */
+    systems[machine->index].inspections += rng_percent (&sim->rng, 50);
     break;
   }
 }

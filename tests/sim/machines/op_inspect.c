@@ -53,6 +53,8 @@ machine_inspect (struct subject *subject, json_t *into)
   bool serves = facts->n_pools > 0;
 
   process_work (SECOND);
+  if (self.machine->inspection_hangs_until > self.sim->now)
+    process_sleep (self.machine->inspection_hangs_until - self.sim->now);
   if (process_fails (1))
     process_sleep (rng_below (&self.sim->rng, 200 * SECOND));
   json_object_set_new (into, "host-id", json_integer (1 + self.machine->index));

@@ -90,6 +90,10 @@ machine_read_parts (int64_t limit, struct parts *parts)
     parts->at[first + p] = (struct part){first + p, id ? FIRST_SLOG + id : 0,
                                          id ? guid_of (p) : 0, id != 0, ""};
   }
+  /* The kernel may still have the partitions of a blank volume. */
+  if (first && !labelled_log (0) && !labelled_log (1) &&
+      rng_percent (&self.sim->rng, 70))
+    parts->n = 1;
   return true;
 }
 

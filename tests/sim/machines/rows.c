@@ -178,6 +178,9 @@ row_begin (struct sim *sim)
   if (rows[row].server == STANDBY && row < ACTIVE_DISKS &&
       rng_percent (&sim->rng, 30))
     standby->typo_until = until;
+  if ((row == ACTIVE_DISKS_NO_STANDBY || row == SERVICE_NO_STANDBY) &&
+      rng_percent (&sim->rng, 50))
+    standby->inspection_hangs_until = until;
   switch (row) {
   case ACTIVE_OFF:
   case STANDBY_OFF:
@@ -274,6 +277,10 @@ row_tick (struct sim *sim)
   struct machine *standby = &all->of[!all->active];
 
   check_reserved (sim);
+  /* F8: the fence outlasts a restart of the agent. */
+  if (all->row == ACTIVE_STILL && rounds_server (sim) == standby &&
+      sim->now + LASTS / 2 < all->phase_until && rng_percent (&sim->rng, 2))
+    units_stop (sim, standby, false);
   if (all->row == MOVE_BACK_EARLY &&
       standby->imports[all->n_pools - 1].place == TL_POOL_IMPORTING &&
       !systems[standby->index].holders[LOCK_OF_VOLUME] &&

@@ -37,6 +37,7 @@ enum verb {
   IS_UNMARKED,
   USES_LOG,
   WRITES_FILE,
+  DIES_IN_IMPORT,
   IS_REFUSED,
   ACCEPTS_LOSS,
   SUCCEEDS,
@@ -101,9 +102,10 @@ static const struct scene {
     {"write-through after zpool offline by hand", NOTHING,
      {{TOGGLE_LOG, ACTIVE}, {SOME_TIME, ANY}, {REQUEST, ANY},
       {WRITES_THROUGH, ACTIVE}}},
-    {"write-through is requested, and a pool is missing", TWO_POOLS,
-     {{HIDE_POOL, STANDBY}, {UNPLUG, ACTIVE}, {REQUEST, STANDBY},
-      {MISSES_POOL, STANDBY}, {REHEARSES, STANDBY}, {SOME_TIME, ANY}}},
+    {"a pool is missing after both machines have lost power", TWO_POOLS,
+     {{REQUEST, ANY}, {WRITES_THROUGH, ACTIVE}, {UNPLUG, ACTIVE},
+      {UNPLUG, STANDBY}, {HIDE_POOL, FIRST_DRAWN}, {START, FIRST_DRAWN},
+      {MISSES_POOL, FIRST_DRAWN}, {REHEARSES, FIRST_DRAWN}, {SOME_TIME, ANY}}},
     {"ZFS refuses the offline", AUTOMATIC,
      {{CHECKPOINT, ANY}, {UNPLUG, STANDBY}, {IS_REFUSED, ACTIVE},
       {DISCARD_CHECKPOINT, ANY}, {WRITES_THROUGH, ACTIVE}}},
@@ -111,10 +113,10 @@ static const struct scene {
      {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, FIRST_DRAWN},
       {NOBODY_SERVES, ANY}, {START, LAST_DRAWN}, {ACCEPTS_LOSS, FIRST_DRAWN},
       {SOMEBODY_SERVES, ANY}, {SHOWS_NO_LOSS, ANY}}},
-    {"the power fails again just after an accepted loss", NO_SPOOL,
+    {"a recovery is interrupted, and the power fails again", NO_SPOOL,
      {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, ACTIVE}, {START, STANDBY},
-      {ACCEPTS_LOSS, ANY}, {WRITES_FILE, ANY}, {UNPLUG, ACTIVE},
-      {UNPLUG, STANDBY}}},
+      {ACCEPTS_LOSS, ANY}, {DIES_IN_IMPORT, ANY}, {WRITES_FILE, ANY},
+      {UNPLUG, ACTIVE}, {UNPLUG, STANDBY}}},
     {"a machine fails after an accepted loss", NO_SPOOL,
      {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, ACTIVE}, {START, STANDBY},
       {REHEARSES, ANY}, {ACCEPTS_LOSS, ANY}, {SOMEBODY_SERVES, ANY},
@@ -280,6 +282,11 @@ await (struct sim *sim, enum verb verb, struct machine *machine)
     break;
   case USES_LOG:
     done = all->pools[0].intent.slog != 0;
+    break;
+  case DIES_IN_IMPORT:
+    done = machine_has_pool (sim, machine);
+    if (done)
+      units_kill_agents (sim, machine);
     break;
   case WRITES_FILE:
     done =

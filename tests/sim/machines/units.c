@@ -63,6 +63,17 @@ units_kill_watcher (struct sim *sim, struct machine *machine)
               machine->boots);
 }
 
+void
+units_kill_agents (struct sim *sim, struct machine *machine)
+{
+  struct process *all = systems[machine->index].processes;
+
+  for (unsigned i = 0; i < PROCESSES; i++)
+    if (all[i].kind == P_COMMAND && all[i].options.volume)
+      process_kill (&all[i]);
+  units_kill_watcher (sim, machine);
+}
+
 static void
 run_pools (struct options options)
 {
