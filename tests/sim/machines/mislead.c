@@ -57,8 +57,9 @@ mislead (struct sim *sim, struct machine *machine)
   uint64_t until = sim->now + rng_below (&sim->rng, 20 * DEADLINE);
   unsigned p = (unsigned)rng_below (&sim->rng, sim->machines.n_pools);
 
-  switch (rng_below (&sim->rng, 9)) {
+  switch (rng_below (&sim->rng, 11)) {
   case 0:
+  case 9 ... 10:
     if (lose_log (sim, machine, p,
                   rng_percent (&sim->rng, 50) ? LOG_REMOVED : LOG_REPLACED) &&
         rng_percent (&sim->rng, 50))

@@ -331,6 +331,8 @@ has_ended_well (struct sim *sim, const struct machine *active)
   const struct machines *all = &sim->machines;
 
   switch (all->row) {
+  case ACTIVE_NBDKIT: /* T5 */
+    return !sim->ram_kept || all->fence == TL_FENCE_COMMAND || all->resets == 0;
   case MOVE:
     return all->exit_status == TL_DONE || all->pools[0].dataset.locked ||
            all->pools[1].dataset.locked;
