@@ -31,6 +31,7 @@ enum verb {
 
   /* These are awaited. */
   SOME_TIME,
+  A_MINUTE,
   IS_OFF,
   WRITES_THROUGH,
   STAYS_DRAINED,
@@ -105,8 +106,7 @@ static const struct scene {
     {"a pool is missing after an accepted loss", NO_SPOOL,
      {{UNPLUG, ACTIVE}, {UNPLUG, STANDBY}, {START, ACTIVE}, {START, STANDBY},
       {ACCEPTS_LOSS, ANY}, {DIES_IN_IMPORT, ANY}, {HIDE_POOL, ACTIVE},
-      {HIDE_POOL, STANDBY}, {REQUEST, ANY}, {REHEARSES, ANY},
-      {SOME_TIME, ANY}}},
+      {HIDE_POOL, STANDBY}, {REQUEST, ANY}, {A_MINUTE, ANY}}},
     {"ZFS refuses the offline", AUTOMATIC,
      {{CHECKPOINT, ANY}, {UNPLUG, STANDBY}, {IS_REFUSED, ACTIVE},
       {DISCARD_CHECKPOINT, ANY}, {WRITES_THROUGH, ACTIVE}}},
@@ -266,6 +266,9 @@ await (struct sim *sim, enum verb verb, struct machine *machine)
   switch (verb) {
   case SOME_TIME:
     done = time + SECOND / 2 >= all->pause;
+    break;
+  case A_MINUTE:
+    done = time >= 60 * SECOND;
     break;
   case IS_OFF:
     done = !machine->on;
