@@ -70,6 +70,7 @@ claims_load (struct watcher *w)
 
   w->reset_at = json_integer_value (json_object_get (all, "reset"));
   json_decref (all);
+  w->survey_stale = true; /* it has begun without these pools and spares */
   w->stored = all ? strdup ("") : format (w);
 }
 
