@@ -7,6 +7,9 @@
 void
 late_begin (struct sim *sim, const struct machine *machine)
 {
+  /* A reset has already taken a part of the time that a row allows. */
+  uint64_t most = (sim->machines.resets ? 8 : 13) * DEADLINE;
+
   for (unsigned p = 0; p < sim->machines.n_pools; p++) {
     struct pool *pool = &sim->machines.pools[p];
     const struct import *import = &machine->imports[p];
@@ -20,8 +23,7 @@ late_begin (struct sim *sim, const struct machine *machine)
     TRACE (sim, "fault: a write of %s is stuck in disk %u.%u", machine->name, p,
            d);
     sim_count (sim, T_LATE_WRITES);
-    disk->lands_at[machine->index] =
-        sim->now + 1 + rng_below (&sim->rng, 13 * DEADLINE);
+    disk->lands_at[machine->index] = sim->now + 1 + rng_below (&sim->rng, most);
   }
 }
 

@@ -254,7 +254,9 @@ export_pool (void *argument)
   uint64_t serial = import->serial;
 
   import->mounted = false;
-  process_work (process_fails (5) ? 60 * SECOND : SECOND);
+  process_work (SECOND);
+  if (process_fails (5))
+    process_sleep (rng_below (&self.sim->rng, 60 * SECOND));
   self.machine->abandoned |=
       !self.process->waiter ||
       (self.system->watcher &&

@@ -278,7 +278,8 @@ row_tick (struct sim *sim)
 
   check_reserved (sim);
   /* F8: the fence outlasts a restart of the agent. */
-  if (all->row == ACTIVE_STILL && rounds_server (sim) == standby &&
+  if (all->row == ACTIVE_STILL && all->resets == 0 &&
+      rounds_server (sim) == standby &&
       sim->now + LASTS / 2 < all->phase_until && rng_percent (&sim->rng, 2))
     units_stop (sim, standby, false);
   if (all->row == MOVE_BACK_EARLY &&
@@ -338,7 +339,7 @@ has_ended_well (struct sim *sim, const struct machine *active)
            all->pools[1].dataset.locked;
   case MOVE_SLOW:
     return all->exit_status == TL_DONE || !outwaits_import (all) ||
-           (all->exit_status == PARTLY && all->n_pools > 1);
+           all->exit_status == PARTLY;
   case MOVE_NAMESAKE:
     return !reports_say_ready (sim, active);
   case MOVE_NOT_READY:

@@ -139,6 +139,9 @@ bool
 zfs_load (struct sim *sim, struct machine *machine, unsigned p)
 {
   process_work (SECOND);
+  /* Either the search for the disks is slow, or the load. */
+  if (machine->imports_slow_until > sim->now && rng_percent (&sim->rng, 70))
+    process_sleep (machine->imports_slow_until - sim->now);
   if (read_labels (sim, machine, p)) {
     process_act (true);
     process_work (3 * SECOND);
