@@ -90,6 +90,18 @@ offer_partitions (struct agent *a, unsigned p)
   return machine_link_partitions ();
 }
 
+/* The look at a pool waits while ZFS loads it, so an import that has timed out
+ * may be about to exit.
+ */
+static bool
+import_ends (const struct agent *a, unsigned p)
+{
+  int lock = machine_lock (pool_import_lock (a, p).name, 2000);
+
+  machine_unlock (lock);
+  return lock != -1;
+}
+
 /* The exit status of zpool says little.  If a dataset could not be mounted, it
  * is 1 up to OpenZFS 2.1, and 0 from 2.2 on.
  */
@@ -140,7 +152,7 @@ zfs_import (struct agent *a, struct tl_decision decision)
           a->pools[p].health);
   else {
     result = TL_RESULT_DONE;
-    if (run.status == RUN_HUNG)
+    if (run.status == RUN_HUNG && !import_ends (a, p))
       lack (a->missing,
             "pool %s is imported, but zpool import has not finished", name);
     else if (!drops)
