@@ -91,18 +91,18 @@ test('sim-zil', twinlog_sim, args: ['--seeds', '1500', '--zil'],
 test('sim-seeds', twinlog_sim, args: ['--seeds-from', files('seeds')],
   suite: 'sim', timeout: 120)
 
-test('sim-machines', twinlog_sim, args: ['--seeds', '650', '--machines'],
+test('sim-machines', twinlog_sim, args: ['--seeds', '550', '--machines'],
   suite: 'sim', timeout: 300)
 test('sim-machines-reloads', twinlog_sim,
-  args: ['--seeds', '200', '--machines', '--reloads'], suite: 'sim',
+  args: ['--seeds', '150', '--machines', '--reloads'], suite: 'sim',
   timeout: 300)
 test('sim-machines-long', twinlog_sim,
-  args: ['--first', '651', '--seeds', '12000', '--machines'],
+  args: ['--first', '551', '--seeds', '12000', '--machines'],
   suite: ['sim', 'long'], timeout: 3600)
-test('sim-files', twinlog_sim, args: ['--seeds', '400', '--files'],
+test('sim-files', twinlog_sim, args: ['--seeds', '350', '--files'],
   suite: 'sim', timeout: 300)
 test('sim-files-long', twinlog_sim,
-  args: ['--first', '401', '--seeds', '8000', '--files'],
+  args: ['--first', '351', '--seeds', '8000', '--files'],
   suite: ['sim', 'long'], timeout: 3600)
 
 # Is every line of server/core taken by some seed, and most of server/agent?

@@ -260,9 +260,20 @@ START_TEST (namesake_resets_nobody)
 }
 END_TEST
 
+START_TEST (silence_ends_no_turn)
+{
+  const struct tl_node_facts silent = {.presence = TL_NODE_SILENT};
+  struct tl_turn turn = {.primary = true, .tried = true};
+
+  tl_takeover_note_role (&turn, &silent, TL_NODE_ANSWERS);
+  ck_assert (turn.primary && turn.tried);
+}
+END_TEST
+
 UNIT_MAIN ("takeover_facts", loss_needs_failed_reads, reset_needs_a_standby,
            namesake_resets_nobody, listing_must_be_current,
            kernel_without_pools, report_is_about_this_pool,
            earlier_release_must_name_the_pool, log_has_left_the_pool,
            log_was_replaced_by_a_local_disk, no_power_off_for_an_unseen_pool,
-           role_stays_with_unknown_pools, hung_zpool_delays_no_fence)
+           role_stays_with_unknown_pools, hung_zpool_delays_no_fence,
+           silence_ends_no_turn)
