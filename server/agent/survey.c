@@ -286,10 +286,13 @@ take_survey (struct watcher *w, json_t *result)
     imports_of_json (json_object_get (result, "imports"), &w->listing.imports);
     w->listing.stamp = report_number_of (json_object_get (result, "stamp"));
     w->listing.view = report_number_of (json_object_get (result, "view"));
-    /* A pool that has given up its log is none of ours any more. */
+    /* A pool that has given up its log is none of ours any more.  But an
+     * import that has outlived its attempt may have ended since the listing.
+     */
     for (unsigned p = a->facts.n_pools; p-- > 0;)
       if (a->pool_facts[p].place == TL_POOL_HERE && !a->pools[p].listed &&
-          a->facts.node.role == TL_PRIMARY && !a->pool_facts[p].suspended)
+          a->facts.node.role == TL_PRIMARY && !a->pool_facts[p].suspended &&
+          w->listing.stamp == machine_kernel_pools ().stamp)
         pools_remove (a, p);
   }
   json_decref (result);
