@@ -1,7 +1,7 @@
 /* What a machine does next for a volume and the pools that have their log on
  * it: the rules F1 to F8 and T1 to T13 of twinlog-takeover(7).  Pure: the agent
- * in client/takeover and the simulator gather the facts, ask for a decision,
- * carry out its step, and report the result with tl_takeover_done.
+ * in server/agent gathers the facts, asks for a decision, carries out its
+ * step, and reports the result with tl_takeover_done.
  */
 #ifndef TWINLOG_CORE_TAKEOVER_H
 #define TWINLOG_CORE_TAKEOVER_H
