@@ -21,7 +21,8 @@
 struct pool {
   struct labelled is; /* its GUID is 0 if only the name is known */
   char health[PROPERTY_SIZE];
-  uint64_t checked; /* the serial of the import for which zpool was asked ... */
+  uint64_t serial;       /* of its import, at the last look; 0: unknown */
+  uint64_t checked;      /* the serial for which zpool was asked ... */
   uint64_t checked_guid; /* ... and its answer, or 0 */
   bool listed;           /* by zpool, as imported with its log on the volume */
   bool served;           /* by a worker of twinlog-pools --follow */

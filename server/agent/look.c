@@ -41,6 +41,8 @@ look_at_node (struct watcher *w)
     return;
   w->keys_at = w->refuse_at = 0;
   w->node_changed = true;
+  /* A watcher that was delayed may have missed a move there and back. */
+  w->was_busy |= is->role == TL_PRIMARY && is->view > was.view + 1;
   if (is->role == TL_PRIMARY && (!w->turn.primary || w->turn.unserved)) {
     w->retry_at = w->now;
     w->retry_pause = RETRY_FIRST;

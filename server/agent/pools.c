@@ -287,6 +287,7 @@ look_for (struct pool *pool, bool quick)
     pool->checked = state.serial;
     state = machine_pool_state (pool->is.name); /* that took time */
   }
+  pool->serial = state.serial;
   memcpy (pool->health, state.health, sizeof pool->health);
   if (state.named != TL_YES) {
     pool->checked = 0;

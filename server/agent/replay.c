@@ -174,7 +174,8 @@ look_at_imports (struct watcher *w)
   uint64_t pools = 0;
 
   for (unsigned p = 0; p < t->n_pools; p++)
-    pools += is_usable (&t->pools[p]) ? t->pools[p].guid : 0;
+    if (is_usable (&t->pools[p]))
+      pools += t->pools[p].guid + w->a->pools[p].serial;
   if (pools == r->pools)
     return;
   json_decref (r->left);

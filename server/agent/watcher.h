@@ -74,7 +74,7 @@ struct holder {
 /* The passes of replay.c. */
 struct replayer {
   struct work work;
-  uint64_t pools; /* the sum of their GUIDs */
+  uint64_t pools; /* the sum of their GUIDs and serials */
   bool outdated;  /* they have changed since the job began */
   json_t *left;   /* by the last pass; NULL: there was none */
   int64_t due_at;
@@ -91,7 +91,7 @@ struct watcher {
   bool node_changed; /* since the worker started */
   struct tl_turn turn;
   bool incomplete; /* the last worker has left something for an operator */
-  bool was_busy;   /* at the last turn */
+  bool was_busy;   /* an attempt may have run since the last turn */
   bool exported;   /* a pool, by the attempt that holds the lock */
   bool by_hand;    /* that attempt is not a worker */
   enum tl_reason obstacle; /* ... and why */

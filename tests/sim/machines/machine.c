@@ -54,7 +54,7 @@ end_system (struct system *system)
     system->records[record][0] = NULL;
   system->powered_off_in = 0;
   system->inspections = 0;
-  system->leaves = false;
+  system->leaves = system->scanned = false;
   system->own.json = system->coming.json = NULL;
 }
 

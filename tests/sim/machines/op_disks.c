@@ -115,6 +115,7 @@ machine_scan (bool reread, int64_t limit, struct scan *scan)
   bool all = true;
 
   *scan = (struct scan){0};
+  self.system->scanned = true;
   process_work (SECOND / 8);
   for (unsigned p = 0; p < self.sim->machines.n_pools; p++)
     all &= scan_pool (scan, p);

@@ -52,6 +52,9 @@ machine_inspect (struct subject *subject, json_t *into)
   const struct tl_takeover *facts = subject->facts;
   bool serves = facts->n_pools > 0;
 
+  if (facts->n_pools > 0 && !self.system->scanned)
+    sim_violate (self.sim, "%s judges its disks without a scan",
+                 self.machine->name);
   process_work (SECOND);
   if (self.machine->inspection_hangs_until > self.sim->now)
     process_sleep (self.machine->inspection_hangs_until - self.sim->now);

@@ -25,6 +25,9 @@ reports_put (struct sim *sim, struct machine *machine, json_t *report)
       sim->machines.pools[0].n == LEAVES && count_spares (report) == 0 &&
       count_spares (system->own.json) > 0)
     sim_violate (sim, "F1: %s forgets a spare", machine->name);
+  if (status_is_true (report, "quiet") && status_is_true (report, "tried"))
+    sim_violate (sim, "T12: %s has not noticed the end of its turn",
+                 machine->name);
   json_decref (system->own.json);
   system->own =
       (struct kept_report){report, sim->now, node_of (sim, machine)->life,

@@ -96,6 +96,10 @@ applies (const struct sim *sim, enum row row)
 
   if (row == ACTIVE_CLIENTS || row == BOTH_CLIENTS)
     return all->watch_link;
+  /* An earlier release reports a locked dataset as a failure to serve. */
+  if (row >= SERVICE_DOWN && all->of[all->active].earlier &&
+      json_is_true (reports_own (&all->of[!all->active], "failed")))
+    return false;
   if (row >= SERVICE_DOWN)
     return !reports_own (&all->of[0], "gave-up") &&
            !reports_own (&all->of[1], "gave-up");

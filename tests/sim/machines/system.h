@@ -72,6 +72,7 @@ struct system {
   struct process processes[PROCESSES];
   struct process *watcher;
   uint64_t node_changed; /* as the watcher last saw it */
+  bool scanned;          /* the disks, since the boot */
   bool leaves;           /* systemd is stopping twinlog-pools */
   unsigned holders[LOCKS];
   char *records[RECORDS][RECORD_GUIDS];
