@@ -42,7 +42,7 @@ look_at_node (struct watcher *w)
   w->keys_at = w->refuse_at = 0;
   w->node_changed = true;
   /* A watcher that was delayed may have missed a move there and back. */
-  w->was_busy |= is->role == TL_PRIMARY && is->view > was.view + 1;
+  w->was_busy |= is->role == TL_PRIMARY && was.view && is->view > was.view + 1;
   if (is->role == TL_PRIMARY && (!w->turn.primary || w->turn.unserved)) {
     w->retry_at = w->now;
     w->retry_pause = RETRY_FIRST;
@@ -99,8 +99,9 @@ look_at_pools (struct watcher *w)
       /* F4 needs the labels after an import by hand. */
       w->scan_wanted |= !a->facts.busy && a->facts.fence != TL_FENCE_OFF;
     }
-    if (place == TL_POOL_HERE && pool->place == TL_POOL_AWAY &&
-        (a->facts.busy || w->was_busy) && a->facts.fence != TL_FENCE_OFF)
+    if ((place == TL_POOL_HERE || a->pools[p].served) &&
+        pool->place == TL_POOL_AWAY && (a->facts.busy || w->was_busy) &&
+        a->facts.fence != TL_FENCE_OFF)
       w->exported = true;
     /* A pool that got its log on the volume, or was imported by hand. */
     if (pool->place != TL_POOL_HERE)

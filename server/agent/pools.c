@@ -311,7 +311,10 @@ pool_look (struct agent *a, unsigned p, bool quick)
   seen.ailing = strcmp (pool->health, "SUSPENDED") == 0 ||
                 strcmp (pool->health, "FAULTED") == 0 ||
                 strcmp (pool->health, "UNAVAIL") == 0;
-  tl_takeover_place (facts, seen, quick);
+  /* The kernel names a pool while ZFS loads it, and the load may still fail.
+   * zpool gives the GUID only afterwards.
+   */
+  tl_takeover_place (facts, seen, quick || (pool->is.guid && !seen.guid));
   facts->claim = tl_takeover_claim (&a->facts.node, facts);
   if (a->facts.fence != TL_FENCE_OFF)
     facts->imported_txg = pool_load_txg (a, p);
