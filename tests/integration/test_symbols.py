@@ -8,7 +8,8 @@ from lib import pair
 
 # Computation and memory.  perror and exit follow a failed allocation.
 PURE = re.compile(
-    r'_.*|XXH.*|json_(?!load_file|(load|dump)fd?$|dump_file).*|mem.*|str.*|'
+    r'_GLOBAL.*|__(ctype|errno|stack|isoc.._str|v?snprintf|mem|str).*|XXH.*|'
+    r'json_(?!load_file|(load|dump)fd?$|dump_file).*|mem.*|str.*|'
     r'stpcpy|bcmp|v?snprintf|calloc|reallocarray|free|gmtime_r|perror|exit')
 
 
@@ -22,7 +23,8 @@ def symbols(file):
 def test_agent_has_no_io():
     """Apart from machine.h it calls only pure code."""
     server = Path(pair.BUILD, 'server')
-    agent = symbols(server / 'agent/libtwinlog-agent.a')
+    library = server / 'agent/libtwinlog-agent.a'
+    agent = symbols(library)
     pure = [server / 'machine/libtwinlog-findings.a',
             server / 'serve/libtwinlog-health-words.a',
             server / 'state/libtwinlog-report-facts.a',
@@ -35,8 +37,9 @@ def test_agent_has_no_io():
     pair.equal(sorted(name for name in called if not PURE.fullmatch(name)
                       and name not in re.findall(r'machine_\w+', header)), [],
                'calls beside machine.h')
-    pair.equal([name for name, kind in agent
-                if kind in 'bB' and name[0] not in '_.$'], [], 'static state')
+    sections = pair.run(['nm', '-f', 'sysv', str(library)]).stdout
+    pair.equal(re.findall(r'(?m)^([a-z]\S*).*\|\.t?(?:bss|data(?!\.rel\.ro))',
+                          sections), [], 'static state')
 
 
 def test_unique():

@@ -177,3 +177,16 @@ admin_unpark (struct sim *sim)
   }
   return any;
 }
+
+/* A spare that has missed a scan is reserved after the next one, which may be
+ * ten minutes later.  An attempt may wait as long for a zpool that hangs.
+ */
+bool
+admin_waits_longer (struct sim *sim)
+{
+  const struct machine *server = rounds_server (sim);
+
+  return systems[0].leaves || systems[1].leaves || sim->machines.hung ||
+         (server && shelf_held (sim, server->index, false) &&
+          !shelf_held (sim, server->index, true));
+}

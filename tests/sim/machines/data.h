@@ -108,6 +108,7 @@ struct machine {
   struct zpool zpools[CALLERS];
   uint64_t requested; /* the id of twinlog write-through on; 0: off */
   bool stopping;
+  uint64_t exported_at;
   bool abandoned; /* a move was killed, or the watcher missed its export */
   bool resized;   /* the node's file has another size= */
   enum tl_reason reason; /* of the watcher's last decision */
@@ -157,12 +158,13 @@ struct machines {
   /* rounds.c, storm.c and rows.c */
   enum phase phase;
   uint64_t phase_until, settled_since;
-  bool extended;           /* the time to settle was */
-  unsigned rounds;         /* that are still to come */
-  unsigned resets;         /* in this phase, power-offs included */
-  unsigned moves;          /* by watchers, in this row */
-  unsigned aim;            /* percent of an attempt's steps that are struck */
-  unsigned pace;           /* percent of the ticks that bring a fault */
+  bool hung;       /* a zpool has, on a suspended pool, since the repair */
+  bool extended;   /* the time to settle was */
+  unsigned rounds; /* that are still to come */
+  unsigned resets; /* in this phase, power-offs included */
+  unsigned moves;  /* by watchers, in this row */
+  unsigned aim;    /* percent of an attempt's steps that are struck */
+  unsigned pace;   /* percent of the ticks that bring a fault */
   unsigned taste[MISHAPS]; /* the weight of each fault */
   unsigned row;
   int exit_status; /* of the last command; -1: it runs */

@@ -50,6 +50,7 @@ void admin_meddle (struct sim *sim, struct machine *machine);
 void admin_accept_loss (struct sim *sim, struct machine *machine, bool fenced);
 void admin_acknowledge (struct sim *sim, struct machine *machine);
 bool admin_sees_loss (const struct sim *sim);
+bool admin_waits_longer (struct sim *sim);
 void admin_repair (struct sim *sim);
 void admin_recover (struct sim *sim);
 /* True if there was a log that an operator had taken offline. */

@@ -51,6 +51,21 @@ release (struct sim *sim, struct machine *machine, unsigned p)
     }
 }
 
+/* An agent that starts with a claim takes a pool of that name for its own. */
+static bool
+has_claim (const struct machine *machine)
+{
+  json_t *file =
+      json_loads (systems[machine->index].records[RECORD_POOLS][0], 0, NULL);
+  const json_t *pool;
+  size_t i;
+
+  json_array_foreach (json_object_get (file, "pools"), i, pool)
+    if (report_number_of (json_object_get (pool, "claim")))
+      return true;
+  return false;
+}
+
 void
 mislead (struct sim *sim, struct machine *machine)
 {
@@ -83,7 +98,7 @@ mislead (struct sim *sim, struct machine *machine)
   case 3:
     machine = machine_peer (sim, machine);
     if (!units_are_idle (machine) || machine_has_pool (sim, machine) ||
-        !systems[machine->index].watcher ||
+        !systems[machine->index].watcher || has_claim (machine) ||
         machine->reason != TL_BECAUSE_PEER_SERVES)
       break;
     TRACE (sim, "fault: %s has a namesake of pool 0", machine->name);

@@ -92,6 +92,11 @@ machine_node (struct node_status *status)
   status->device = self.machine->device;
   status->trouble.status = node ? TL_DONE : TL_UNREACHABLE;
   status->peer_findings.has[TL_FINDING_NOT_INSPECTED] = !node;
+  if (self.process == self.system->watcher &&
+      self.process->node_read + 2 * SECOND < sim->now &&
+      self.process->node_read &&
+      self.process->node_read <= self.machine->exported_at)
+    self.machine->abandoned = true;
   self.process->node_read = sim->now;
   if (node)
     read_status (sim, node, status);

@@ -257,10 +257,8 @@ export_pool (void *argument)
   process_work (SECOND);
   if (process_fails (5))
     process_sleep (rng_below (&self.sim->rng, 60 * SECOND));
-  self.machine->abandoned |=
-      !self.process->waiter ||
-      (self.system->watcher &&
-       self.system->watcher->node_read + 2 * SECOND < self.sim->now);
+  self.machine->abandoned |= !self.process->waiter;
+  self.machine->exported_at = self.sim->now;
   return import->serial != serial ||
          !zfs_unload (self.sim, self.machine,
                       (unsigned)(import - self.machine->imports));

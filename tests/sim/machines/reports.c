@@ -16,6 +16,13 @@ count_spares (const json_t *report)
              : -1;
 }
 
+/* One such report is possible, if the role is lost during a turn. */
+static bool
+claims_turn (const json_t *report)
+{
+  return status_is_true (report, "quiet") && status_is_true (report, "tried");
+}
+
 void
 reports_put (struct sim *sim, struct machine *machine, json_t *report)
 {
@@ -25,7 +32,7 @@ reports_put (struct sim *sim, struct machine *machine, json_t *report)
       sim->machines.pools[0].n == LEAVES && count_spares (report) == 0 &&
       count_spares (system->own.json) > 0)
     sim_violate (sim, "F1: %s forgets a spare", machine->name);
-  if (status_is_true (report, "quiet") && status_is_true (report, "tried"))
+  if (claims_turn (report) && claims_turn (system->own.json))
     sim_violate (sim, "T12: %s has not noticed the end of its turn",
                  machine->name);
   json_decref (system->own.json);

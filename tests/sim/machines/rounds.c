@@ -136,7 +136,7 @@ repair (struct sim *sim)
   mislead_repair (sim);
   admin_repair (sim);
   all->phase = PHASE_SETTLE;
-  all->extended = false;
+  all->extended = all->hung = false;
   all->phase_until = sim->now + (all->files ? 2 : 1) * SETTLES_IN;
   all->settled_since = sim->now;
   all->resets = 0;
@@ -298,19 +298,6 @@ is_trapped (struct sim *sim)
   return false;
 }
 
-/* A spare that has missed a scan is reserved after the next one, which may be
- * ten minutes later.  A shutdown may wait as long for a zpool that hangs.
- */
-static bool
-needs_longer (struct sim *sim)
-{
-  const struct machine *server = rounds_server (sim);
-
-  return systems[0].leaves || systems[1].leaves ||
-         (server && shelf_held (sim, server->index, false) &&
-          !shelf_held (sim, server->index, true));
-}
-
 static void
 settle (struct sim *sim)
 {
@@ -328,7 +315,8 @@ settle (struct sim *sim)
   for (unsigned m = 0; m < NODES; m++)
     if (all->of[m].reason == TL_BECAUSE_RESET_RECENTLY)
       all->hours += HOUR;
-  if (sim->now >= all->phase_until && !all->extended && needs_longer (sim)) {
+  if (sim->now >= all->phase_until && !all->extended &&
+      admin_waits_longer (sim)) {
     all->phase_until += 3 * SETTLES_IN;
     all->extended = true;
   }

@@ -254,10 +254,11 @@ await_pool (const struct machine *machine, unsigned p, uint64_t serial)
 {
   const struct import *import = &machine->imports[p];
 
-  do
+  do {
     process_work (SECOND);
-  while (import->serial == serial &&
-         (import->suspended || machine->writes[p].sector != LOG_IDLE));
+    self.sim->machines.hung |= import->suspended;
+  } while (import->serial == serial &&
+           (import->suspended || machine->writes[p].sector != LOG_IDLE));
   return import->serial == serial;
 }
 
