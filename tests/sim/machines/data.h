@@ -158,13 +158,13 @@ struct machines {
   /* rounds.c, storm.c and rows.c */
   enum phase phase;
   uint64_t phase_until, settled_since;
-  bool hung;       /* a zpool has, on a suspended pool, since the repair */
-  bool extended;   /* the time to settle was */
-  unsigned rounds; /* that are still to come */
-  unsigned resets; /* in this phase, power-offs included */
-  unsigned moves;  /* by watchers, in this row */
-  unsigned aim;    /* percent of an attempt's steps that are struck */
-  unsigned pace;   /* percent of the ticks that bring a fault */
+  bool hung;     /* a zpool has waited in a shutdown, or for a suspended pool */
+  bool extended; /* the time to settle was */
+  unsigned rounds;         /* that are still to come */
+  unsigned resets;         /* in this phase, power-offs included */
+  unsigned moves;          /* by watchers, in this row */
+  unsigned aim;            /* percent of an attempt's steps that are struck */
+  unsigned pace;           /* percent of the ticks that bring a fault */
   unsigned taste[MISHAPS]; /* the weight of each fault */
   unsigned row;
   int exit_status; /* of the last command; -1: it runs */

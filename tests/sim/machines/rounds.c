@@ -163,6 +163,7 @@ is_quiet (struct sim *sim, const struct machine *machine)
 
   return machine_runs (sim, machine) && watcher &&
          watcher->decision.step == TL_STEP_NOTHING &&
+         watcher->node_read + 2 * DEADLINE > sim->now &&
          units_are_idle (machine) && node->alive && !node->halted &&
          node->frozen_until <= sim->now &&
          sim->network.down_until[machine->index] <= sim->now &&
@@ -252,6 +253,12 @@ operate (struct sim *sim)
 
   facts_of_node (sim, machine, &node);
   advice = tl_takeover_advice (&node, sim->machines.fence);
+  /* Each machine has one pool: see LIMITS in twinlog-takeover(7). */
+  if (sim->machines.fence == TL_FENCE_COMMAND && sim->machines.n_pools > 1 &&
+      machine->reason == TL_BECAUSE_POOL_ON_STANDBY &&
+      peer->reason == TL_BECAUSE_PEER_CANNOT_HELP &&
+      sim->now + SETTLES_IN / 2 > sim->machines.phase_until)
+    units_stop (sim, machine, false);
   if (machine->abandoned && node.copies == 2 && units_are_idle (machine) &&
       units_command (sim, machine,
                      (struct options){.program = PROGRAM_MOVE, .take = true}))

@@ -180,7 +180,7 @@ is_judged (struct sim *sim, const json_t *line)
 
 /* twinlog check --prove-fence.  It succeeds if each disk has its verdict. */
 static int
-prove (void *unused)
+prove_once (void)
 {
   struct machines *all = &self.sim->machines;
   const struct connection *agent = NULL;
@@ -197,6 +197,17 @@ prove (void *unused)
   json_array_foreach (agent ? agent->replies : NULL, i, line)
     judged += json_object_get (line, "result") && is_judged (self.sim, line);
   return all->exit_status = judged != all->pools[0].n + all->pools[1].n;
+}
+
+/* A disk may have missed the last scan, which an inspection repeats. */
+static int
+prove (void *unused)
+{
+  if (prove_once () == 0 || self.sim->machines.phase != PHASE_ROW)
+    return 0;
+  machine_request_inspection ();
+  process_sleep (2 * DEADLINE);
+  return prove_once ();
 }
 
 void

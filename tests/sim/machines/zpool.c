@@ -256,7 +256,7 @@ await_pool (const struct machine *machine, unsigned p, uint64_t serial)
 
   do {
     process_work (SECOND);
-    self.sim->machines.hung |= import->suspended;
+    self.sim->machines.hung |= import->suspended || machine->stopping;
   } while (import->serial == serial &&
            (import->suspended || machine->writes[p].sector != LOG_IDLE));
   return import->serial == serial;
