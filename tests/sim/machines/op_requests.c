@@ -1,16 +1,17 @@
 /* The operations for the agent's socket. */
 #include "machines.h"
 
-#define FOR_CONNECTIONS(c, system)                                             \
+/* Each is C. */
+#define FOR_CONNECTIONS(system)                                                \
   for (struct connection *c = (system)->connections;                           \
-       (c) < (system)->connections + REQUESTS_MAX; (c)++)
+       c < (system)->connections + REQUESTS_MAX; c++)
 
 /* NULL if no watcher listens. */
 struct connection *
 requests_connect (enum request_kind kind, uint64_t pool)
 {
   machine_withdraw (kind);
-  FOR_CONNECTIONS (c, self.system)
+  FOR_CONNECTIONS (self.system)
   {
     if (c->request.id || !self.system->watcher)
       continue;
@@ -26,7 +27,7 @@ requests_connect (enum request_kind kind, uint64_t pool)
 void
 requests_end (const struct process *process)
 {
-  FOR_CONNECTIONS (c, &systems[process->machine->index])
+  FOR_CONNECTIONS (&systems[process->machine->index])
   {
     c->closed |= process->kind == P_WATCHER;
     if (c->from == process)
@@ -38,7 +39,7 @@ bool
 machine_request (enum request_kind kind, uint64_t pool)
 {
   process_yield ();
-  FOR_CONNECTIONS (c, self.system)
+  FOR_CONNECTIONS (self.system)
   {
     if (c->from == self.process && c->request.kind == kind && !c->closed)
       return true;
@@ -50,7 +51,7 @@ machine_request (enum request_kind kind, uint64_t pool)
 void
 machine_withdraw (enum request_kind kind)
 {
-  FOR_CONNECTIONS (c, self.system)
+  FOR_CONNECTIONS (self.system)
   {
     if (c->from == self.process && c->request.kind == kind)
       *c = (struct connection){0};
@@ -76,7 +77,7 @@ void
 machine_requests (struct requests *requests)
 {
   requests->n = 0;
-  FOR_CONNECTIONS (c, self.system)
+  FOR_CONNECTIONS (self.system)
   {
     if (c->request.id && !c->closed)
       requests->all[requests->n++] = c->request;
@@ -86,7 +87,7 @@ machine_requests (struct requests *requests)
 bool
 machine_reply (uint64_t request, json_t *line, bool last)
 {
-  FOR_CONNECTIONS (c, self.system)
+  FOR_CONNECTIONS (self.system)
   {
     if (c->request.id != request || c->closed)
       continue;
