@@ -93,7 +93,7 @@ foreach script, functions : {
   'detection': ['dead', 'slow'],
   'failures': ['arbiter', 'disks', 'fenced'],
   'loss': ['accept', 'random', 'spools'],
-  'proof': ['multipath'],
+  'proof': ['multipath', 'single'],
   'pools': ['names', 'without_fence'],
   'release': ['plain', 'plugs', 'upgrade'],
   'service': ['faults'],

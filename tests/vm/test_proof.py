@@ -5,6 +5,7 @@ import time
 from lib import pair
 from lib.pair import check, equal
 from lib.vm import multipath, scsi, storage, takeover
+from lib.vm.site import Site
 
 PROVE = f'twinlog check /etc/twinlog/{storage.VOLUME}.conf --prove-fence'
 AGENT = f'twinlog-pools@{storage.VOLUME}'
@@ -44,8 +45,7 @@ def hold_proof(service):
         done''')
 
 
-def test_multipath():
-    site = multipath.Site()
+def live(site):
     takeover.set_up(takeover.install(site))
     service = takeover.Service(site, pause=0.2)
     proves(service)
@@ -59,5 +59,13 @@ def test_multipath():
     proves(service)
 
 
+def test_single():
+    live(Site())
+
+
+def test_multipath():
+    live(multipath.Site())
+
+
 if __name__ == '__main__':
-    pair.main(test_multipath)
+    pair.main(test_single, test_multipath)
