@@ -1,12 +1,13 @@
 #include "task.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 pid_t
-task_fork (int *fd, int death_signal)
+task_fork (int *fd)
 {
   pid_t parent = getpid (), child;
 
@@ -16,7 +17,7 @@ task_fork (int *fd, int death_signal)
   if (child == -1)
     close (*fd);
   if (child == 0 &&
-      (prctl (PR_SET_PDEATHSIG, death_signal) == -1 || getppid () != parent))
+      (prctl (PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid () != parent))
     _exit (EXIT_FAILURE);
   return child;
 }

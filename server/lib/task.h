@@ -7,10 +7,10 @@
 #include <jansson.h>
 #include <sys/types.h>
 
-/* As fork.  The child writes its result to *FD, and gets DEATH_SIGNAL when the
+/* As fork.  The child writes its result to *FD, and is killed when the
  * parent dies.
  */
-pid_t task_fork (int *fd, int death_signal);
+pid_t task_fork (int *fd);
 
 /* The result of a child that has exited, or NULL.  FD is closed. */
 json_t *task_result (int fd);

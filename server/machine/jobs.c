@@ -11,7 +11,7 @@ bool
 machine_start_job (struct job *job, job_function *function, void *state,
                    bool outwaits)
 {
-  pid_t child = task_fork (&job->channel, SIGKILL);
+  pid_t child = task_fork (&job->channel);
 
   if (child == 0) {
     int channel = job->channel;

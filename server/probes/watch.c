@@ -100,7 +100,7 @@ start (struct prober *p)
   p->start_at = clock_milliseconds () + RESTART;
   if (socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == -1)
     return;
-  p->child = task_fork (&unused, SIGKILL);
+  p->child = task_fork (&unused);
   if (p->child == 0) {
     dup2 (ends[1], STDIN_FILENO);
     closefrom (STDERR_FILENO + 1);
