@@ -41,6 +41,8 @@ struct tl_node_config {
   const char *watch_link;    /* name of a network interface */
   const char *serve_address; /* ADDRESS/PREFIX, one space, INTERFACE */
   const char *serve_nfs;     /* absolute path, without a slash at its end */
+  const char *serve_check;   /* for a shell */
+  const char *watchdog;      /* auto, off or /dev/watchdogN */
 
   uint64_t size;     /* bytes */
   bool nbd_standard; /* nbd was not given: the node starts without it, too */
@@ -59,12 +61,14 @@ struct tl_node_config {
   enum tl_write_through_mode write_through;
   enum tl_compress_mode compress;
   enum tl_detection detection;
-  bool accepts_loss;    /* on-log-loss=accept */
-  uint64_t resync_rate; /* bytes a second, 0: no limit */
-  bool flush;           /* offer it to NBD clients */
-  bool rdma;            /* auto */
-  bool mptcp;           /* multipath TCP, with a peer that has it too */
-  uint64_t busy_poll;   /* microseconds to look for a frame before sleeping */
+  bool accepts_loss;     /* on-log-loss=accept */
+  bool moves_on_hang;    /* on-hang=move */
+  uint64_t hang_timeout; /* microseconds */
+  uint64_t resync_rate;  /* bytes a second, 0: no limit */
+  bool flush;            /* offer it to NBD clients */
+  bool rdma;             /* auto */
+  bool mptcp;            /* multipath TCP, with a peer that has it too */
+  uint64_t busy_poll;    /* microseconds to look for a frame before sleeping */
   bool limits_latency;
   int32_t cpu_latency; /* if so, microseconds that a CPU may take to wake */
   struct tl_tls_config tls; /* its strings are used by tl_node_open only */

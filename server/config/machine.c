@@ -148,6 +148,24 @@ tl_parse_takeover (struct tl_parameters *p, const char *text, char *space,
   return bad;
 }
 
+/* /dev/watchdog is another name of the first device. */
+const char *
+tl_parse_watchdog (struct tl_parameters *p, const char *text, char *space,
+                   size_t space_size)
+{
+  bool on = true;
+  int end = 0;
+
+  sscanf (text, "/dev/watchdog%n%*2[0-9]%n", &end, &end);
+  if (end > 0 && !text[end])
+    p->config.watchdog = text;
+  else if (strcasecmp (text, "auto") == 0 || !tl_on_or_off (&on, text))
+    p->config.watchdog = on ? "auto" : "off";
+  else
+    return "expected auto, off, or a device such as /dev/watchdog1";
+  return NULL;
+}
+
 /* ---- The way to the clients ---- */
 
 /* What Linux allows, without the characters of lists and of quoting. */

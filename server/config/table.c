@@ -189,6 +189,10 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
                           .type = TL_TYPE_TEXT, .field = FIELD (serve_nfs),
                           .common = true, .parse = tl_parse_serve_nfs,
                           .mistake = tl_mistaken_nfs},
+    [TL_KEY_SERVE_CHECK] = {"serve-check", "COMMAND",
+                            "Health check for the site's own services.",
+                            .type = TL_TYPE_TEXT, .field = FIELD (serve_check),
+                            .reload = TL_LIVE, .command = true},
     [TL_KEY_WRITE_THROUGH] =
         {"write-through", "auto|always|off",
          "Take ZFS logs offline while one copy exists (auto).",
@@ -208,6 +212,22 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
          WORDS ([TL_BY_CARRIER] = "carrier", [TL_BY_SILENCE] = "silence",
                 [TL_BY_DEADLINE] = "deadline"),
          .reload = TL_LIVE, .shown = TL_IF_TAKEOVER},
+    [TL_KEY_HANG] = {"on-hang", "warn|move",
+                     "When NFS, a pool or the agent hangs; move may reset the "
+                     "machine (warn).",
+                     .type = TL_TYPE_WORD, .field = FIELD (moves_on_hang),
+                     WORDS ("warn", "move"), .reload = TL_LIVE,
+                     .shown = TL_IF_TAKEOVER},
+    [TL_KEY_HANG_TIMEOUT] =
+        {"hang-timeout", "SECONDS",
+         "Time without any progress that is a hang, 20 to 3600 (40).",
+         .type = TL_TYPE_SECONDS, .field = FIELD (hang_timeout),
+         .least = 20 * SECOND, .most = 3600 * SECOND, .reload = TL_LIVE,
+         .shown = TL_IF_TAKEOVER},
+    [TL_KEY_WATCHDOG] = {"watchdog", "auto|off|DEVICE",
+                         "Watchdog that on-hang=move uses (auto).",
+                         .type = TL_TYPE_TEXT, .field = FIELD (watchdog),
+                         .parse = tl_parse_watchdog, .reload = TL_LIVE},
     [TL_KEY_TLS] = {"tls", "off|on|require",
                     "With on, also accept a peer without TLS (require if keys "
                     "are configured).",

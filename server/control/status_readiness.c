@@ -37,17 +37,29 @@ tl_parameter_equal (const json_t *one, const json_t *other)
   return equal;
 }
 
-/* Each machine has its own names for its interfaces, and its own notify=.  An
- * earlier release has fewer parameters, and compress=none as its default.
+static bool
+is_recent (const char *key)
+{
+  static const char *const keys[] = {"write-through", "on-log-loss",
+                                     "detection",     "serve-check",
+                                     "on-hang",       "hang-timeout"};
+
+  for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+    if (strcmp (key, keys[i]) == 0)
+      return true;
+  return false;
+}
+
+/* Each machine has its own names for its interfaces, and its own notify= and
+ * watchdog=.  An earlier release has fewer parameters, and compress=none as its
+ * default.
  */
 static bool
 is_alike (const char *key, const json_t *ours, const json_t *theirs)
 {
   const char *a = json_string_value (ours), *b = json_string_value (theirs);
 
-  if ((!theirs &&
-       (strcmp (key, "write-through") == 0 ||
-        strcmp (key, "on-log-loss") == 0 || strcmp (key, "detection") == 0)) ||
+  if ((!theirs && is_recent (key)) || strcmp (key, "watchdog") == 0 ||
       strcmp (key, "notify") == 0 || strcmp (key, "compress-auto") == 0 ||
       (a && b && strcmp (key, "watch-link") == 0))
     return true;

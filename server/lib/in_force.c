@@ -39,6 +39,7 @@ static const struct key {
     {"watch-link", AT (watch_link), NAME},
     {"serve-address", AT (serve_address), SERVICE},
     {"serve-nfs", AT (serve_nfs), SERVICE},
+    {"serve-check", AT (serve_check), SERVICE},
 };
 
 struct sources {

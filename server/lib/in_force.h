@@ -12,7 +12,7 @@
 
 #include <jansson.h>
 
-#define IN_FORCE_KEYS 10
+#define IN_FORCE_KEYS 11
 #define IN_FORCE_VALUE (4 * PATH_MAX)
 
 struct in_force {

@@ -67,7 +67,8 @@ static const struct {
      "deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, rdma, busy-poll, "
      "cpu-latency, notify, takeover, watch-link, "
-     "serve-address, serve-nfs, write-through, on-log-loss, detection, "
+     "serve-address, serve-nfs, serve-check, write-through, on-log-loss, "
+     "detection, on-hang, hang-timeout, watchdog, "
      "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
     {"config = /x\n",
@@ -78,7 +79,8 @@ static const struct {
      "deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, rdma, busy-poll, "
      "cpu-latency, notify, takeover, watch-link, "
-     "serve-address, serve-nfs, write-through, on-log-loss, detection, "
+     "serve-address, serve-nfs, serve-check, write-through, on-log-loss, "
+     "detection, on-hang, hang-timeout, watchdog, "
      "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
     {"node = a\n\nnode = b\n", "%s:3: node=b: given twice, line 1 says node=a"},
@@ -99,7 +101,8 @@ static const struct {
      "deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, rdma, busy-poll, "
      "cpu-latency, notify, takeover, watch-link, "
-     "serve-address, serve-nfs, write-through, on-log-loss, detection, "
+     "serve-address, serve-nfs, serve-check, write-through, on-log-loss, "
+     "detection, on-hang, hang-timeout, watchdog, "
      "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel"},
     {"name = a\001b\n", "%s:1: name=: the value holds a control character"},

@@ -243,7 +243,8 @@ static const struct {
      "deadline, reads, auto-promote, resync-rate, "
      "compress, mptcp, rdma, busy-poll, "
      "cpu-latency, notify, takeover, watch-link, "
-     "serve-address, serve-nfs, write-through, on-log-loss, detection, "
+     "serve-address, serve-nfs, serve-check, write-through, on-log-loss, "
+     "detection, on-hang, hang-timeout, watchdog, "
      "tls, tls-psk, "
      "tls-certificates, tls-peer, tls-kernel, config"},
     {"spool", "/x/", "spool=/x/: " FILE_ALLOWED},
