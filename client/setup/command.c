@@ -172,8 +172,8 @@ show_changes (const struct setup_job *job, unsigned changes)
       setup_show_step (job, "  ", step);
   if (changes & (1U << TL_SETUP_ADD | 1U << TL_SETUP_UNITS))
     printf ("\ntwinlog then imports and exports %s; do not do so by hand.\nA "
-            "machine that loses the pool's disks resets itself.\n",
-            job->pool);
+            "machine that %sloses the pool's disks resets itself.\n",
+            job->pool, job->parameters.config.moves_on_hang ? "hangs or " : "");
   if (changes & 1U << TL_SETUP_UNITS && job->parameters.config.serve_nfs)
     puts ("This machine's nfs-server stops now.  NFS returns when both "
           "machines are\n"

@@ -143,6 +143,8 @@ propose (struct setup_job *job)
     setup_propose_arbiter (job);
   if (!lines_find (lines, TL_KEY_TAKEOVER))
     lines_add (lines, "takeover", NULL, "on");
+  if (!lines_find (lines, TL_KEY_HANG))
+    lines_add (lines, "on-hang", NULL, "move");
   if (job->nfs && !lines_find (lines, TL_KEY_SERVE_NFS))
     propose_nfs (job);
 }

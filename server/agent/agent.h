@@ -37,6 +37,7 @@ struct pool {
   bool all_found;          /* by the last scan */
   bool fresh;              /* the disks were scanned after the peer was lost */
   char *mounted;           /* machine_mounted, before an export */
+  struct tl_pool_progress progress;
 };
 
 struct agent {

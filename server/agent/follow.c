@@ -9,36 +9,6 @@
 #define READY_AFTER 60000 /* a start waits this long for a Primary */
 
 static void
-reset (struct watcher *w, enum tl_reason reason)
-{
-  int64_t last = w->reset_at;
-
-  if (reason == TL_BECAUSE_DISKS_LOST) {
-    w->reset_at = machine_calendar ();
-    if (!claims_store (w)) {
-      inform ("not resetting this machine: without a record of the reset, it "
-              "could repeat for ever");
-      return;
-    }
-  }
-  inform ("resetting this machine: %s", tl_reason_text (reason));
-  machine_prepare_reset (tl_reason_text (reason));
-  /* That took time, and T4 and T5 must hold now. */
-  node_look (w->a);
-  node_look_at_others (w->a);
-  look_at_pools (w);
-  if (w->lost_since)
-    w->a->facts.lost_for = (uint64_t)(machine_now () - w->lost_since) * 1000;
-  if (tl_takeover_next (&w->a->facts).step != TL_STEP_RESET) {
-    inform (
-        "not resetting this machine: the state of a node or pool has changed");
-    w->reset_at = last;
-    return;
-  }
-  machine_reset ();
-}
-
-static void
 act (struct watcher *w, struct tl_decision decision)
 {
   switch (decision.step) {
@@ -69,7 +39,7 @@ act (struct watcher *w, struct tl_decision decision)
     keys_act (w, decision);
     return;
   case TL_STEP_RESET:
-    reset (w, decision.reason);
+    reset_machine (w, decision.reason);
     break;
   default:
     role_step (w->a, decision.step);
@@ -160,6 +130,7 @@ goal_follow (struct agent *a)
     return stop (TL_FAILED, "%s", a->failure);
   if (a->options.dry_run)
     return dry_run (&w);
+  machine_lock_memory ();
   a->facts.started_at = machine_uptime ();
   for (;;) {
     struct tl_decision next;
@@ -186,7 +157,9 @@ goal_follow (struct agent *a)
     }
     tell_manager (&w, next, began);
     loss_turn (&w, next);
+    sentinel_beat (&w);
     act (&w, next);
+    sentinel_turn (&w);
     last = next;
     machine_await (&w.worker.job, turn_after (&w, next));
   }

@@ -91,6 +91,7 @@ inspect (void *state)
   subject.required = in->received.list;
   subject.cache = in->cache;
   machine_inspect (&subject, into);
+  hang_inspect (&subject, into);
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (a->facts.fence != TL_FENCE_OFF &&
         a->pool_facts[p].place == TL_POOL_AWAY && a->pools[p].checked)
@@ -163,7 +164,7 @@ reap (struct watcher *w)
   struct inspector *in = &w->inspector;
   json_t *result, *findings;
 
-  if (in->overtaken || in->work.overdue)
+  if (in->overtaken || in->work.overdue || w->hangs.hushed)
     machine_cancel_job (&in->work.job);
   if (!work_has_ended (w, &in->work, &result))
     return;
@@ -206,7 +207,7 @@ may_start (const struct watcher *w)
     return false;
   if (w->surveyor.job.id && w->now < in->due_at + FOR_SURVEY)
     return false;
-  if (!in->requested && must_be_quiet (w))
+  if (w->hangs.hushed || (!in->requested && must_be_quiet (w)))
     return false;
   if (a->facts.fence == TL_FENCE_OFF)
     return a->node.config && a->node.config->arbiter_disks;

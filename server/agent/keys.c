@@ -61,6 +61,7 @@ can_hold (struct watcher *w, unsigned p)
   pool.leaves = leaves;
   can = machine_can_reserve (&pool, DISK_LIMIT / 3, w->holder.why);
   free (leaves);
+  sentinel_beat (w);
   return can;
 }
 

@@ -147,6 +147,7 @@ look_at_disks (struct watcher *w)
       continue;
     fence_disks (a,
                  (struct tl_decision){TL_STEP_READ_KEYS, TL_BECAUSE_NONE, p});
+    sentinel_beat (w);
     for (unsigned i = 0; i < pool->n_leaves; i++) {
       const struct tl_leaf *leaf = &pool->leaves[i];
 
@@ -159,6 +160,7 @@ look_at_disks (struct watcher *w)
       silent = true;
       if (!pool->suspended)
         machine_probe_disks (&a->pools[p].is, DISK_LIMIT);
+      sentinel_beat (w);
     }
     alert = alert || (!away && (node->role != TL_PRIMARY || node->suspended));
   }
@@ -228,7 +230,8 @@ look_all (struct watcher *w)
   report_read (w);
   survey_turn (w);
   look_at_mark (w);
-  tl_takeover_imports (t, &w->listing, machine_kernel_pools ());
+  w->kernel = machine_kernel_pools ();
+  tl_takeover_imports (t, &w->listing, w->kernel);
   look_at_pools (w);
   look_at_txgs (w);
   look_after_attempt (w);
@@ -242,6 +245,7 @@ look_all (struct watcher *w)
   tl_takeover_note_failure (t, &w->turn, (uint64_t)w->now * 1000);
   look_at_link (w);
   services_look (w);
+  hang_look (w, false);
   inspector_turn (w);
   t->link_down_for = microseconds_since (w, w->link_down_since);
   /* A clock that was set back by more than an hour does not block T4. */

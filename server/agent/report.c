@@ -151,6 +151,7 @@ report_look (struct agent *a)
           .vdevs =
               (unsigned)json_integer_value (json_object_get (entry, "vdevs"))};
   look_at_readiness (a, theirs);
+  hang_of_report (theirs, &a->facts.peer);
 }
 
 void
@@ -280,6 +281,8 @@ report_send (struct watcher *w, struct tl_decision next)
   add_facts (a, report);
   inspector_report (w, report);
   services_report (w, report);
+  hang_report (w, report);
+  sentinel_report (w, report);
   replay_report (w, report);
   proof_report (w, report);
   keys_report (w, report);

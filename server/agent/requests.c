@@ -47,17 +47,25 @@ owes (const struct held_report *report, const struct held_report *other,
            require_is_unchecked (report->json, other->json)));
 }
 
+static bool
+hangs (const struct held_report *report)
+{
+  return status_is_true (json_object_get (report->json, "hang"), "active");
+}
+
 bool
 inspect_peer_owes (const struct node_status *status, int64_t request)
 {
   return inspect_is_offered (&status->own) && status->has_peer_parameters &&
-         status->peer_fence == status->fence &&
+         status->peer_fence == status->fence && !hangs (&status->peer) &&
          owes (&status->peer, &status->own, "peer-requests", request);
 }
 
+/* A machine that hangs may never finish its own. */
 bool
 inspect_is_awaited (const struct node_status *status, int64_t request)
 {
-  return owes (&status->own, &status->peer, "requests", request) ||
+  return (!hangs (&status->own) &&
+          owes (&status->own, &status->peer, "requests", request)) ||
          inspect_peer_owes (status, request);
 }

@@ -184,7 +184,8 @@ survey (void *state)
   drop_unlabelled (a);
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     scans = scans || may_have_left (a, p);
-  scans = scans && a->facts.fence != TL_FENCE_OFF && a->facts.n_pools > 0;
+  scans = scans && !w->hangs.hushed && a->facts.fence != TL_FENCE_OFF &&
+          a->facts.n_pools > 0;
   if (scans)
     scan_pools (w, &listing);
   for (unsigned p = a->facts.n_pools; p-- > 0;)
@@ -212,6 +213,7 @@ survey (void *state)
   if (listed)
     json_object_set_new (result, "unrestored",
                          json_integer (write_through_survey (w, &listing)));
+  json_object_set_new (result, "devices", hang_devices (&listing));
   listing_clear (&listing);
   return result;
 }
@@ -281,6 +283,8 @@ take_survey (struct watcher *w, json_t *result)
   }
   if (json_is_true (json_object_get (result, "listed"))) {
     w->surveyed = true;
+    json_decref (w->hangs.devices);
+    w->hangs.devices = json_incref (json_object_get (result, "devices"));
     write_through_take_survey (w, (enum tl_fact)json_integer_value (
                                       json_object_get (result, "unrestored")));
     imports_of_json (json_object_get (result, "imports"), &w->listing.imports);
@@ -338,7 +342,7 @@ is_due (struct watcher *w)
   uint64_t now = surroundings (a);
 
   for (unsigned p = 0; p < a->facts.n_pools; p++)
-    if (a->facts.fence != TL_FENCE_OFF &&
+    if (a->facts.fence != TL_FENCE_OFF && !w->hangs.hushed &&
         (a->pools[p].layout != a->pools[p].scanned_layout ||
          w->scan_began < w->inspector.scan_after) &&
         w->now >= w->surveyor.began + 1000) {
@@ -374,6 +378,6 @@ survey_turn (struct watcher *w)
   w->scan_wanted = w->scan_wanted || w->now >= w->scanned_at + SCAN_EVERY ||
                    lacks_vdev (w->a);
   w->survey_stale = false;
-  if (work_start (w, &w->surveyor, &kind))
+  if (work_start (w, &w->surveyor, &kind) && !w->hangs.hushed)
     w->scan_wanted = w->luns_wanted = false;
 }

@@ -80,6 +80,24 @@ struct replayer {
   int64_t due_at;
 };
 
+/* The signs of life of the pools and of NFS: hang.c. */
+struct hangs {
+  uint64_t looked_at; /* microseconds */
+  json_t *devices;    /* of each pool by its name, from the survey */
+  struct tl_nfs_progress nfs;
+  uint64_t unreached_for; /* NFS is up, but takes no call */
+  bool no_history;        /* of a pool's transaction groups */
+  bool hushed;   /* the agent's own reads must not look like progress */
+  char text[96]; /* what hangs; empty: nothing */
+};
+
+struct sentinel {
+  struct job job;
+  volatile struct pulse *pulse; /* shared with the job */
+  int64_t start_at, others_at;
+  enum watchdog_state watchdog;
+};
+
 /* Times are those of machine_now; 0: never, or not now. */
 struct watcher {
   struct agent *a;
@@ -107,6 +125,7 @@ struct watcher {
   int64_t survey_at, scan_began, scanned_at;
   uint64_t surroundings; /* changes when a pool or a user of the log comes */
   struct tl_listing listing;
+  struct tl_kernel_pools kernel; /* before the last look at the pools */
   uint64_t mark_digest; /* of the pools that were last taken from a mark */
   int64_t refuse_at, remind_at; /* the next lines of loss_turn */
   int64_t copy_at; /* the next try to store the peer's record of a loss */
@@ -123,8 +142,10 @@ struct watcher {
   bool link_was_up;
   struct health services[SERVICES];
 
-  int64_t reset_at; /* seconds of the calendar: the last reset by T4 */
-  char *stored;     /* the content of the claims file */
+  int64_t reset_at;    /* seconds of the calendar: the last reset by T4 or H4 */
+  struct job recorder; /* of that */
+  bool unrecordable;   /* the last one has failed */
+  char *stored;        /* the content of the claims file */
   int64_t report_at;
   int64_t txg_at; /* no txg is stored before, since a write has failed */
 
@@ -133,6 +154,8 @@ struct watcher {
   struct replayer replayer;
   int64_t resize_until; /* the request of a resize ends */
   struct prover prover;
+  struct hangs hangs;
+  struct sentinel sentinel;
 };
 
 /* ---- work.c ---- */
@@ -190,6 +213,36 @@ void services_look (struct watcher *w);
 
 /* Add their states to REPORT, which has the other findings already. */
 void services_report (const struct watcher *w, json_t *report);
+
+/* ---- hang.c ---- */
+
+/* Take on-hang= and hang-timeout= from the node's status. */
+void hang_configure (struct agent *a);
+
+/* After the services.  The counters are read if that is due, or AT_ONCE. */
+void hang_look (struct watcher *w, bool at_once);
+
+/* Add to the own REPORT, after the services; and read the peer's. */
+void hang_report (const struct watcher *w, json_t *report);
+void hang_of_report (const json_t *theirs, struct tl_peer_seen *peer);
+
+/* In the survey, for DEVICES; and after the inspection of SUBJECT. */
+json_t *hang_devices (const struct listing *listing);
+void hang_inspect (const struct subject *subject, json_t *into);
+
+/* ---- reset.c ---- */
+
+/* TL_STEP_RESET.  It returns if the reset is cancelled, or has failed. */
+void reset_machine (struct watcher *w, enum tl_reason reason);
+
+/* ---- sentinel.c ---- */
+
+/* The watcher is alive, and must say so again within tl_hang_agent_limit. */
+void sentinel_beat (const struct watcher *w);
+
+/* Start or end the sentinel, and tell it what to guard.  Without any lock. */
+void sentinel_turn (struct watcher *w);
+void sentinel_report (const struct watcher *w, json_t *report);
 
 /* ---- write_through.c ---- */
 

@@ -244,15 +244,23 @@ choose (struct volume *all, size_t n)
 }
 
 void
-volume_list (struct volume_list *list, const char *name)
+volume_list_running (struct volume_list *list, const char *name)
 {
   struct search search = {list, name};
-  char file[PATH_MAX];
 
   *list = (struct volume_list){0};
   scan (&search, TL_RUN_DIRECTORY, "", ".ctl", add_socket);
   scan (&search, TL_RUN_DIRECTORY, "", ".node", add_registration);
   scan (&search, "/run", "twinlog-", ".settings", add_record);
+}
+
+void
+volume_list (struct volume_list *list, const char *name)
+{
+  struct search search = {list, name};
+  char file[PATH_MAX];
+
+  volume_list_running (list, name);
   scan (&search, TL_CONFIG_DIRECTORY, "", ".conf", add_file);
   if (!name)
     scan (&search, "/etc/systemd/system", "", ".wants", add_units);

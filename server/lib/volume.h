@@ -37,6 +37,9 @@ struct volume_list {
 
 /* List the places of the volume NAME, or of all volumes if it is NULL. */
 void volume_list (struct volume_list *list, const char *name);
+
+/* Only the places that /run names, and none is CHOSEN. */
+void volume_list_running (struct volume_list *list, const char *name);
 void volume_list_clear (struct volume_list *list);
 
 /* ---- volume_socket.c ---- */

@@ -46,4 +46,15 @@ is (const char *field, const char *word)
 /* In a new job: a command must notice the watcher's death. */
 void listener_close (void);
 
+/* Close the connection of machine_await. */
+void jobs_close (void);
+
+/* Disarm the watchdog.  A signal handler may call this. */
+void watchdog_close (void);
+
+/* The nanoseconds for which the kernel threads with one of these PREFIXES have
+ * run, or have waited for a CPU.  0 if there is none, or it is not known.
+ */
+uint64_t kernel_threads_time (const char *const *prefixes);
+
 #endif

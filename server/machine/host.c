@@ -5,10 +5,7 @@
 
 #include <poll.h>
 #include <sys/random.h>
-#include <sys/reboot.h>
 #include <time.h>
-
-#define CLOSING 200 /* milliseconds for the connections of a killed node */
 
 struct here here;
 
@@ -109,46 +106,24 @@ machine_tell_manager (bool ready, const char *text)
     memcpy (told, line, sizeof told);
 }
 
+/* WatchdogSec= in the unit would also apply to a daemon of an earlier release.
+ */
+void
+machine_keep_alive (int64_t limit)
+{
+  static int64_t told, again_at;
+  char line[64];
+
+  if (limit == told && (limit == 0 || machine_now () < again_at))
+    return;
+  snprintf (line, sizeof line, "WATCHDOG_USEC=%lld\nWATCHDOG=1",
+            (long long)limit * 1000);
+  if (tl_manager_tell (line))
+    told = limit;
+  again_at = machine_now () + 3000;
+}
+
 /* ---- Power ---- */
-
-static void
-run_briefly (const char *const *argv)
-{
-  if (host_has_systemd ())
-    run_succeeds (1000, argv);
-}
-
-/* The line goes to the kernel's log too: the journal may not reach its disk. */
-void
-machine_prepare_reset (const char *reason)
-{
-  int fd = open (host_path ("/dev/kmsg"), O_WRONLY | O_CLOEXEC);
-
-  if (fd != -1) {
-    dprintf (fd, "<2>twinlog-pools: resetting this machine: %s\n", reason);
-    close (fd);
-  }
-  run_briefly (WORDS ("journalctl", "--sync"));
-}
-
-/* Unlike reboot(2), the SysRq key waits for no driver to shut down. */
-void
-machine_reset (void)
-{
-  int fd;
-
-  /* A closed connection saves each peer the wait for its deadline. */
-  run_briefly (
-      WORDS ("systemctl", "kill", "--signal=KILL", "twinlog@*.service"));
-  machine_sleep (CLOSING);
-  fd = open (host_path ("/proc/sysrq-trigger"), O_WRONLY | O_CLOEXEC);
-  if (fd == -1 || write (fd, "b", 1) != 1)
-    inform ("cannot write to /proc/sysrq-trigger: %m");
-  if (fd != -1)
-    close (fd);
-  if (!host_root ()[0] && reboot (RB_AUTOBOOT) == -1)
-    inform ("cannot reset this machine: %m");
-}
 
 int
 machine_power_off (const char *command, int64_t limit)

@@ -7,6 +7,8 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 
+static struct wake wake;
+
 bool
 machine_start_job (struct job *job, job_function *function, void *state,
                    bool outwaits)
@@ -55,7 +57,14 @@ machine_shared_memory (size_t size)
 void
 machine_await (const struct job *job, int limit)
 {
-  static struct wake wake;
 
   wake_await (&wake, here.settings.config.control, job->id, limit);
+}
+
+void
+jobs_close (void)
+{
+  if (wake.connected)
+    close (wake.fd);
+  wake.connected = false;
 }

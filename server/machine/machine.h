@@ -28,14 +28,44 @@ bool machine_units_are_ending (void);
 /* The state for systemctl status. */
 void machine_tell_manager (bool ready, const char *text);
 
-/* Flush the logs with this REASON for a reset, which takes time. */
+/* Have the caller restarted unless it calls again within LIMIT; 0: never. */
+void machine_keep_alive (int64_t limit);
+
+/* Run the COMMAND that powers the other machine off; its exit status. */
+int machine_power_off (const char *command, int64_t limit);
+
+/* ---- reset.c and watchdog.c: these need no disk and no new process ---- */
+
+/* Keep the memory of this process in RAM, with some to spare. */
+void machine_lock_memory (void);
+
+/* Log this REASON for a reset, and give the line time to reach a disk. */
 void machine_prepare_reset (const char *reason);
 
 /* Restart the machine at once.  Returns only if that fails. */
 void machine_reset (void);
 
-/* Run the COMMAND that powers the other machine off; its exit status. */
-int machine_power_off (const char *command, int64_t limit);
+/* The calling job runs ahead of all others, and outlives its parent. */
+void machine_become_sentinel (void);
+bool machine_is_orphan (void);
+
+/* DEVICE, as in struct node_status, resets the machine unless this is called
+ * again within LIMIT.  0 disarms it, also after the death of an earlier caller.
+ */
+enum watchdog_state machine_watchdog (int device, int64_t limit);
+
+/* ---- progress.c and nfs_call.c: these never wait ---- */
+
+/* Set *TXG as in struct tl_pool_progress.  TL_NO: ZFS keeps no history. */
+enum tl_fact machine_pending_txg (const char *pool, uint64_t *txg);
+
+/* Of a pool with these DEVICES, an array of paths. */
+struct tl_pool_work machine_pool_work (const json_t *devices);
+
+/* What has become of the last call to the kernel's NFS server?  Unless that is
+ * still unanswered, send another to PORT.  Port 0 ends the calls.
+ */
+struct tl_nfs_seen machine_call_nfs (unsigned port);
 
 /* ---- jobs.c ---- */
 
@@ -125,6 +155,11 @@ bool machine_configure (char error[1024]);
 void machine_node (struct node_status *status);
 
 void machine_other_volumes (struct others *others);
+
+/* Both of the above without any disk.  A node that does not answer counts as
+ * silent, and a volume whose node has left nothing in /run is missed.
+ */
+void machine_running_nodes (struct node_status *status, struct others *others);
 
 /* Give REPORT to the node, which passes it on to the peer.  It is used up. */
 void machine_report (json_t *report);

@@ -91,6 +91,48 @@ machine_other_volumes (struct others *others)
   others_find (others, here.options.volume, NULL);
 }
 
+/* False if the node is silent, or may have left its RAM behind. */
+static bool
+add_running (struct others *others, const struct volume *volume)
+{
+  struct tl_node_facts *facts = &others->facts[others->n];
+  json_t *node = NULL;
+  char error[1024];
+
+  node_ask (NULL, volume->control, &node, facts, error);
+  json_decref (node);
+  if (facts->presence == TL_NODE_ANSWERS)
+    return ++others->n < VOLUMES_MAX - 1;
+  return facts->presence == TL_NODE_ABSENT && !volume->runs && !volume->kept &&
+         !volume->doubt[0];
+}
+
+/* It waits for one silent node at most, since a watchdog may be running. */
+void
+machine_running_nodes (struct node_status *status, struct others *others)
+{
+  struct tl_node_facts facts;
+  struct volume_list list;
+  json_t *node = NULL;
+  char error[1024];
+  bool known;
+
+  volume_list_running (&list, NULL);
+  known = !list.doubt[0];
+  others->n = 0;
+  for (size_t i = 0; i < list.n && known; i++)
+    known = is (list.all[i].name, here.options.volume) ||
+            add_running (others, &list.all[i]);
+  volume_list_clear (&list);
+  if (known)
+    node_ask (here.options.volume, here.settings.config.control, &node, &facts,
+              error);
+  node_status_parse (node, status);
+  json_decref (node);
+  if (!status->answers)
+    status->facts.presence = TL_NODE_SILENT;
+}
+
 void
 machine_report (json_t *report)
 {

@@ -46,6 +46,17 @@ read_findings (const json_t *node, bool warnings, struct node_status *status)
   }
 }
 
+/* Root opens the device, so it takes only a number from the node. */
+static int
+watchdog_of (const char *value)
+{
+  static const char device[] = "/dev/watchdog";
+
+  if (strncmp (value, device, strlen (device)) == 0)
+    return (uint8_t)strtoul (value + strlen (device), NULL, 10);
+  return strcmp (value, "auto") == 0 ? WATCHDOG_AUTO : WATCHDOG_OFF;
+}
+
 static void
 read_parameters (const json_t *node, struct node_status *status)
 {
@@ -56,6 +67,9 @@ read_parameters (const json_t *node, struct node_status *status)
   status->peer_fence = fence_of_status (peer);
   status->has_peer_parameters = json_is_object (peer);
   status->accepts_loss = status_says (own, "on-log-loss", "accept");
+  status->moves_on_hang = status_says (own, "on-hang", "move");
+  status->hang_timeout = milliseconds (own, "hang-timeout");
+  status->watchdog = watchdog_of (command_word (own, "watchdog"));
   for (enum tl_write_through_mode mode = 0; mode <= TL_WRITE_THROUGH_OFF;
        mode++)
     if (status_says (own, "write-through", tl_write_through_word (mode)))

@@ -3,6 +3,7 @@
 #define TWINLOG_MACHINE_TYPES_H
 
 #include "core/exit.h"
+#include "core/takeover/progress.h"
 #include "core/takeover/replay.h"
 #include "core/takeover/write_through.h"
 #include "lib/allocate.h"
@@ -131,6 +132,9 @@ struct node_status {
   enum tl_fence fence, peer_fence;
   enum tl_write_through_mode mode;
   bool accepts_loss; /* on-log-loss=accept */
+  bool moves_on_hang;
+  int64_t hang_timeout; /* milliseconds; 0: the node has none */
+  int watchdog;         /* the number of a device, or one of the two below */
   bool spool_protects, sealed;
   bool has_peer_parameters;
   bool takes_reports, knows_marks; /* by its release */
@@ -143,6 +147,9 @@ struct node_status {
   const char *peer_texts[TL_FINDINGS];
   json_t *json;
 };
+
+#define WATCHDOG_AUTO (-1)
+#define WATCHDOG_OFF (-2)
 
 static inline void
 node_status_clear (struct node_status *status)
@@ -253,6 +260,16 @@ struct log_order {
 /* In bytes; all 0 unless zpool has told. */
 struct space {
   uint64_t allocated, free;
+};
+
+/* ---- The watchdog ---- */
+
+enum watchdog_state {
+  WATCHDOG_NONE,
+  WATCHDOG_DISARMED,
+  WATCHDOG_ARMED,
+  WATCHDOG_FOREIGN, /* another program has it, or will want it */
+  WATCHDOG_UNUSABLE,
 };
 
 /* ---- Services ---- */

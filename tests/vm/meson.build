@@ -92,6 +92,7 @@ site_tests = {
 foreach script, functions : {
   'detection': ['dead', 'slow'],
   'failures': ['arbiter', 'disks', 'fenced'],
+  'hangs': ['kinds', 'slow'],
   'loss': ['accept', 'random', 'spools'],
   'proof': ['multipath', 'single'],
   'pools': ['names', 'without_fence'],

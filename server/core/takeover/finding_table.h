@@ -149,6 +149,14 @@ FINDING (TL_FINDING_ARBITER_UNPROVEN, "arbiter-unproven", UNKNOWN, UNKNOWN, 0,
 
 /* ---- Warnings ---- */
 
+FINDING (TL_FINDING_HANGS, "hangs", WARNING, WARNING, TL_IS_ADVISORY,
+         "the serving machine hangs",
+         "see next: in twinlog status VOLUME there")
+FINDING (TL_FINDING_SLOW, "slow", WARNING, WARNING, TL_IS_ADVISORY,
+         "clients may be waiting, but no hang is proven",
+         "see zpool iostat -vl 1, and the kernel's log")
+FINDING (TL_FINDING_UNWATCHED, "unwatched", WARNING, WARNING, TL_IS_ADVISORY,
+         "a hang could go unnoticed", "")
 FINDING (TL_FINDING_NOT_SERVED, "not-served", WARNING, WARNING, 0,
          "a dataset or service is not served",
          "see journalctl -u twinlog-pools@VOLUME")

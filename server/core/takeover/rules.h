@@ -153,7 +153,17 @@ struct tl_decision takeover_second_import (const struct tl_takeover *t,
 /* give.c */
 struct tl_decision takeover_give (const struct tl_takeover *takeover);
 
+/* hang.c */
+
+/* The watcher's decision, which is OTHER unless the machine hangs. */
+struct tl_decision takeover_hang (const struct tl_takeover *t,
+                                  struct tl_decision other);
+struct tl_decision takeover_sentinel (const struct tl_takeover *t);
+
 /* watch.c */
+
+/* T5: could a reset lose the only copy of a volume? */
+bool takeover_has_only_copy (const struct tl_takeover *t);
 struct tl_decision takeover_watch (const struct tl_takeover *takeover);
 
 /* T13, for a Primary that is neither suspended nor busy. */

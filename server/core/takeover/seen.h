@@ -90,7 +90,8 @@ struct tl_agent_report {
   bool tried;     /* to serve, in its present turn as Primary */
   bool failed;  /* to serve when it was Primary, and nobody has served since */
   bool gave_up; /* as in struct tl_turn */
-  bool accepts_loss; /* twinlog-failover --accept-loss runs there */
+  bool accepts_loss;    /* twinlog-failover --accept-loss runs there */
+  uint64_t since_reset; /* by T4 or H4; 0: not within TL_RESET_EVERY */
   /* F5.  TL_UNKNOWN: it has another fence, or its release lacks F7. */
   enum tl_fact needs_key;
   uint64_t announced, admits; /* as in struct tl_takeover */
@@ -120,6 +121,7 @@ struct tl_peer_seen {
   bool other_fence; /* it is connected, and runs without takeover=on */
   /* By the findings of its machine: see tl_readiness_of_standby. */
   enum tl_fact ready_for_crash, ready_for_move;
+  enum tl_fact reads_disks; /* all that the pools have open here */
   uint64_t inspection_age;
 };
 
@@ -135,6 +137,10 @@ struct tl_turn {
   bool start_failed; /* the last attempt could not start the services */
   bool gave_up;      /* it has moved the pools, and has not served well since */
   uint64_t outage_since, sound_since; /* 0: not now */
+
+  /* H3 and H4. */
+  bool flees; /* it has begun a move because NFS hangs */
+  uint64_t leaving_since, better_since;
 };
 
 #endif

@@ -39,7 +39,9 @@ void
 tl_takeover_note_move (struct tl_turn *turn, enum tl_reason reason)
 {
   turn->moved_in = turn->failed_since = 0;
-  turn->gave_up = turn->gave_up || reason == TL_BECAUSE_SERVICE_FAILS;
+  turn->flees = reason == TL_BECAUSE_NFS_HANGS;
+  turn->gave_up =
+      turn->gave_up || turn->flees || reason == TL_BECAUSE_SERVICE_FAILS;
 }
 
 /* The cause may have hit both machines, so the peer's inspection must be newer.

@@ -365,6 +365,8 @@ tl_takeover_next (const struct tl_takeover *t)
   switch (t->goal) {
   case TL_GOAL_WATCH:
     return takeover_watch (t);
+  case TL_GOAL_SENTINEL:
+    return takeover_sentinel (t);
   case TL_GOAL_MOVE:
   case TL_GOAL_LEAVE:
     return takeover_give (t);

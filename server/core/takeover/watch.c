@@ -15,13 +15,19 @@ may_be_only_copy (const struct tl_node_facts *node)
          node->copies < 2 && !node->spool_in_sync && !peer_serves (node);
 }
 
-static bool
-has_only_copy (const struct tl_takeover *t)
+bool
+tl_hang_others_object (const struct tl_takeover *t)
 {
   for (unsigned i = 0; i < t->n_others; i++)
     if (may_be_only_copy (&t->others[i]))
       return true;
-  return may_be_only_copy (&t->node);
+  return false;
+}
+
+bool
+takeover_has_only_copy (const struct tl_takeover *t)
+{
+  return tl_hang_others_object (t) || may_be_only_copy (&t->node);
 }
 
 /* T3.  A Primary can find the peer's old reservation on a disk that did not
@@ -53,8 +59,8 @@ fenced (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
   if (!pool->identified)
     return stay_up (t, TL_BECAUSE_UNIDENTIFIED);
-  return has_only_copy (t) ? stay_up (t, TL_BECAUSE_ONLY_COPY)
-                           : decide (TL_STEP_RESET, TL_BECAUSE_FENCED);
+  return takeover_has_only_copy (t) ? stay_up (t, TL_BECAUSE_ONLY_COPY)
+                                    : decide (TL_STEP_RESET, TL_BECAUSE_FENCED);
 }
 
 /* The other machine may have lost the disks at the same time. */
@@ -83,7 +89,7 @@ disks_lost (const struct tl_takeover *t)
                : decide (TL_STEP_WAIT, TL_BECAUSE_UNIDENTIFIED);
   if (!peer_serves (&t->node) && !reset_hands_over (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_CANNOT_HELP);
-  if (has_only_copy (t))
+  if (takeover_has_only_copy (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
   if (t->since_reset < TL_RESET_EVERY)
     return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
@@ -206,10 +212,12 @@ takeover_watch (const struct tl_takeover *t)
       return fenced (t, &t->pools[p]);
   /* A primary that does not serve may have the outdated import of the two. */
   if (takeover_intrudes (t) && t->peer.report.tried && !t->peer.report.failed)
-    return has_only_copy (t) ? stay_up (t, TL_BECAUSE_ONLY_COPY)
-                             : decide (TL_STEP_RESET, TL_BECAUSE_POOL_ON_BOTH);
+    return takeover_has_only_copy (t)
+               ? stay_up (t, TL_BECAUSE_ONLY_COPY)
+               : decide (TL_STEP_RESET, TL_BECAUSE_POOL_ON_BOTH);
   if (next.step == TL_STEP_NOTHING)
     next = takeover_second_import (t, next);
+  next = takeover_hang (t, next);
   if (t->lost_for >= TL_LOST_FOR)
     next = disks_lost (t);
   disks = takeover_keys_next (t);

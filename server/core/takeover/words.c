@@ -126,9 +126,10 @@ static const struct {
     [TL_BECAUSE_ONLY_COPY] = {"only-copy",
                               "the pool is unusable here, but a reset could "
                               "lose the only copy of a volume"},
-    [TL_BECAUSE_RESET_RECENTLY] = {"reset-recently",
-                                   "the pool has lost its disks again within "
-                                   "an hour of the last reset"},
+    [TL_BECAUSE_RESET_RECENTLY] =
+        {"reset-recently",
+         "the pool has lost its disks, or this machine hangs, "
+         "within an hour of the last reset"},
     [TL_BECAUSE_LINK_DOWN] = {"link-down", "the link to the clients is down"},
     [TL_BECAUSE_BOTH_LINKS_DOWN] = {"both-links-down",
                                     "the link to the clients is down on both "
@@ -212,6 +213,25 @@ static const struct {
     [TL_BECAUSE_MOVED_ONCE] = {"moved-once",
                                "the address or NFS keeps failing, and a move "
                                "has been tried already: see twinlog check"},
+    [TL_BECAUSE_NFS_HANGS] = {"nfs-hangs", "the NFS server hangs"},
+    [TL_BECAUSE_POOL_HANGS] =
+        {"pool-hangs", "a pool hangs, and the other machine reads its disks"},
+    [TL_BECAUSE_MOVE_HANGS] = {"move-hangs",
+                               "the NFS server has hung, and so does the move"},
+    [TL_BECAUSE_AGENT_HANGS] = {"agent-hangs",
+                                "twinlog-pools hangs, and has not restarted"},
+    [TL_BECAUSE_HANG_WARNS] =
+        {"hang-warns",
+         "this machine hangs; for a takeover, set on-hang=move and reload"},
+    [TL_BECAUSE_HANG_STAYS] =
+        {"no-standby", "this machine hangs, and the other machine has not "
+                       "shown that it can take over: see twinlog check"},
+    [TL_BECAUSE_SAME_DISKS] = {"same-trouble",
+                               "this machine hangs, and a disk does not answer "
+                               "the other machine: check the disks"},
+    [TL_BECAUSE_SAME_HANG] =
+        {"same-trouble", "this machine hangs, and the other machine has failed "
+                         "with these pools too: see both kernels' logs"},
     [TL_BECAUSE_RESTORED] = {"restored",
                              "this node was restored from its spool: see "
                              "restored: and may-promote:"},

@@ -70,6 +70,7 @@ enum {
 #define LEAF_PARTIAL 2 /* it is being resilvered */
 #define LEAF_NO_DISK 4 /* the import does not look for a shared disk */
 #define LEAF_VOLUME 8
+#define LEAF_OPEN 16 /* ZFS uses it there, whether it works or not */
 
 static inline int
 require_number (const json_t *disk, size_t index)

@@ -33,7 +33,7 @@ state_of (const struct subject *m, const struct listed_leaf *leaf)
   if (leaf->open && (state & LEAF_NO_DISK || inspect_has_disk (m, leaf->guid) ||
                      probe_device (leaf->path, SCAN_LIMIT) == TL_YES))
     state |= LEAF_WORKS;
-  return state;
+  return leaf->open ? state | LEAF_OPEN : state;
 }
 
 static bool

@@ -28,7 +28,7 @@ FILES = {
 def add_modules(machine):
     release = machine.text('uname -r')
     archive = Path(machine.lab.path(f'{machine.name}.modules'))
-    debian.outside(Path(pair.SOURCE, 'tests/vm/network-modules'), release,
+    debian.outside(Path(pair.SOURCE, 'tests/vm/more-modules'), release,
                    archive)
     machine.run(f'tar -C /lib/modules/{release} -x', data=archive.read_bytes())
 

@@ -78,6 +78,34 @@ struct import {
   uint64_t replays; /* the index of the last block that its log had */
 };
 
+/* hangs.c */
+enum ailment {
+  WELL,
+  NFS_HANGS,  /* and so does its stop */
+  NFS_PAUSES, /* until its stop */
+  POOL_HANGS,
+  SLOW_READS, /* in these four, nfsd waits for a long transaction group */
+  SLOW_WRITES,
+  SLOW_CPU,
+  SLOW_UNCOUNTED,
+  NO_HISTORY, /* ... or may do so */
+  NFS_BUSY,
+  NFS_FILTERED,
+  AGENT_HANGS,  /* until it is killed */
+  SYSTEM_HANGS, /* its disk, and so any agent */
+  AILMENTS
+};
+
+struct condition {
+  enum ailment ailment;
+  uint64_t until;
+  bool starved; /* no job can start */
+  bool unmount_hangs;
+  uint64_t hung_for; /* NFS or the pool, in this round */
+  uint64_t reads;    /* of the agent, from the pools' disks */
+  uint64_t older;    /* is added to the uptime */
+};
+
 struct machine {
   int index;
   const char *name;
@@ -103,6 +131,7 @@ struct machine {
 
   /* In its RAM; system.h has the rest. */
   struct import imports[POOLS];
+  struct condition condition;
   bool device, serving;
   struct log_write writes[POOLS];
   struct zpool zpools[CALLERS];
@@ -130,7 +159,14 @@ struct second {
 
 enum volume { FIRST, SECOND_VOLUME, VOLUMES };
 
-enum phase { PHASE_SETUP, PHASE_SETTLE, PHASE_STORM, PHASE_ROW, PHASE_SCENE };
+enum phase {
+  PHASE_SETUP,
+  PHASE_SETTLE,
+  PHASE_STORM,
+  PHASE_ROW,
+  PHASE_HANG,
+  PHASE_SCENE
+};
 
 #define MISHAPS 32
 
@@ -140,6 +176,7 @@ struct machines {
   enum tl_fence fence;
   bool adopts; /* twinlog setup runs */
   bool watch_link;
+  bool moves_on_hang, watchdog, multihost;
   bool keeps_headers;     /* the version of ZFS does */
   unsigned drowsiness;    /* a sleep takes up to so many times as long */
   bool weak_disks;        /* they lack PREEMPT AND ABORT, and APTPL */

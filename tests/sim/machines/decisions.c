@@ -115,7 +115,9 @@ overhear (struct sim *sim, struct process *process, const struct tl_takeover *t,
   }
   if (t->dry_run)
     return;
-  if (next.step == TL_STEP_RESET)
+  if (next.reason >= TL_BECAUSE_NFS_HANGS)
+    hangs_check_decision (sim, process, next);
+  else if (next.step == TL_STEP_RESET)
     check_reset (sim, process, next.reason);
   if (next.step == TL_STEP_ACCEPT_LOSS ||
       next.step == TL_STEP_ACCEPT_LOSS_FENCED)

@@ -52,7 +52,7 @@ end_system (struct system *system)
     process_kill (&system->processes[i]);
   for (enum record record = RECORD_HELD; record < RECORDS; record++)
     system->records[record][0] = NULL;
-  system->powered_off_in = 0;
+  system->powered_off_in = system->watchdog_at = 0;
   system->inspections = 0;
   system->leaves = system->scanned = false;
   system->own.json = system->coming.json = NULL;
@@ -80,6 +80,7 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
   machine->still_until = 0;
   machine->requested = 0;
   machine->stopping = false;
+  machine->condition = (struct condition){0};
   memset (machine->writes, 0, sizeof machine->writes);
   memset (machine->zpools, 0, sizeof machine->zpools);
   memset (machine->imports, 0, sizeof machine->imports);

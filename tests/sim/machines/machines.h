@@ -9,6 +9,9 @@
 #include "../sim.h"
 #include "system.h"
 
+#define TICK (SECOND / 2)
+#define SETTLES_IN (60 * DEADLINE)
+
 /* What an entry of kind K_MACHINE brings. */
 enum happening {
   H_BOOT,
@@ -162,6 +165,18 @@ bool adopt_tick (struct sim *sim);
 /* mislead.c */
 void mislead (struct sim *sim, struct machine *machine);
 void mislead_repair (struct sim *sim);
+
+/* hangs.c */
+enum ailment ailment_of (const struct sim *sim, const struct machine *machine);
+/* The process that runs waits for as long as its machine has AILMENT. */
+void hang_during (enum ailment ailment);
+void hangs_strike (struct sim *sim, struct machine *machine);
+void hangs_tick (struct sim *sim, struct machine *machine);
+void hangs_check_decision (struct sim *sim, const struct process *process,
+                           struct tl_decision next);
+/* As row_begin; and false once the case has ended. */
+bool hang_case_begin (struct sim *sim);
+bool hang_case_continues (struct sim *sim);
 
 /* second.c */
 void second_reset (struct sim *sim);

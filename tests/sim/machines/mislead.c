@@ -122,4 +122,9 @@ mislead_repair (struct sim *sim)
     all->of[m].zpool_fails_until = all->of[m].imports_fail_until =
         all->of[m].no_keys_until = all->of[m].namesake_until =
             all->of[m].records_fail_until = all->of[m].exports_fail_until = 0;
+  for (struct machine *machine = all->of; machine < all->of + NODES;
+       machine++) {
+    machine->condition.until = 0;
+    machine->condition.starved = machine->condition.unmount_hangs = false;
+  }
 }

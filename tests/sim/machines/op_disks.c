@@ -116,6 +116,7 @@ machine_scan (bool reread, int64_t limit, struct scan *scan)
 
   *scan = (struct scan){0};
   self.system->scanned = true;
+  self.machine->condition.reads++;
   process_work (SECOND / 8);
   for (unsigned p = 0; p < self.sim->machines.n_pools; p++)
     all &= scan_pool (scan, p);
@@ -134,6 +135,7 @@ machine_probe_disks (struct labelled *pool, int64_t limit)
                      : is_readable (disk_at (pool->disks[i].whole)) ? TL_YES
                                                                     : TL_NO;
   }
+  self.machine->condition.reads++;
   process_work (SECOND / 4);
 }
 

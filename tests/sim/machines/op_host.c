@@ -25,13 +25,14 @@ machine_open (const struct options *options)
 uint64_t
 machine_uptime (void)
 {
-  return self.sim->now - self.machine->booted_at + BOOT_TAKES;
+  return self.sim->now - self.machine->booted_at + BOOT_TAKES +
+         self.machine->condition.older;
 }
 
 int64_t
 machine_now (void)
 {
-  return (int64_t)(machine_uptime () / MS);
+  return (int64_t)((machine_uptime () - self.machine->condition.older) / MS);
 }
 
 int64_t
@@ -89,23 +90,34 @@ machine_prepare_reset (const char *reason)
   process_work (SECOND);
 }
 
+/* H5: the hourly limit needs a record. */
 void
 machine_reset (void)
 {
   struct sim *sim = self.sim;
   struct machine *machine = self.machine;
   struct process *process = self.process;
-  bool lost = process->decision.reason == TL_BECAUSE_DISKS_LOST;
+  enum tl_reason why = process->decision.reason;
+  bool limited = why != TL_BECAUSE_FENCED && why != TL_BECAUSE_POOL_ON_BOTH;
+  const json_t *record =
+      json_loads (self.system->records[RECORD_POOLS][0], 0, NULL);
+  bool recorded = json_integer_value (json_object_get (record, "reset")) ==
+                  EPOCH + (int64_t)(process->calendar / SECOND);
 
   process_act (false);
   guard_power (sim, machine, process, machine);
-  sim_count (sim, lost ? T_RESETS_LOST : T_RESETS_FENCED);
+  sim_count (sim, !limited                       ? T_RESETS_FENCED
+                  : why == TL_BECAUSE_DISKS_LOST ? T_RESETS_LOST
+                                                 : T_RESETS_HUNG);
   sim->machines.resets++;
-  if (lost && machine->reset_at != NEVER &&
+  if (limited && process->kind == P_WATCHER && machine->reset_at != NEVER &&
       sim->now + sim->machines.hours < machine->reset_at + HOUR)
     sim_violate (sim, "T4: %s resets twice within an hour", machine->name);
-  if (lost)
+  if (limited && recorded)
     machine->reset_at = process->calendar - SECOND;
+  else if (limited && machine_uptime () < 300 * SECOND)
+    sim_violate (sim, "H5: %s resets soon after its boot, without a record",
+                 machine->name);
   machine_off (sim, machine, "resets itself");
   process_sleep (0);
 }
@@ -144,8 +156,9 @@ machine_start_job (struct job *job, job_function *function, void *state,
                    bool outwaits)
 {
   struct process *child =
-      process_fails (1) ? NULL
-                        : process_start (self.machine, P_JOB, run_job, NULL);
+      process_fails (1) || self.machine->condition.starved
+          ? NULL
+          : process_start (self.machine, P_JOB, run_job, NULL);
 
   errno = EAGAIN;
   if (!child)
@@ -222,6 +235,11 @@ machine_set_services (enum services_verb verb)
   if (verb == SERVICES_START && (self.machine->stopping || process_fails (3)))
     return false;
   self.machine->serving = verb == SERVICES_START;
+  if (verb != SERVICES_START &&
+      ailment_of (self.sim, self.machine) == NFS_PAUSES)
+    self.machine->condition.until = 0;
+  if (verb == SERVICES_STOP)
+    hang_during (NFS_HANGS);
   process_work (SECOND / 4);
   return verb == SERVICES_BEGIN_STOP || !hangs ();
 }
@@ -239,6 +257,9 @@ machine_health (enum service service, bool configured)
   struct health health = {.is.state =
                               configured ? TL_SERVICE_STOPPED : TL_SERVICE_OFF};
 
+  if (configured && !self.machine->serving &&
+      ailment_of (self.sim, self.machine) == NFS_HANGS)
+    health.is.state = TL_SERVICE_UNKNOWN;
   if (!configured || !self.machine->serving)
     return health;
   health.is.state = TL_SERVICE_UP;

@@ -37,11 +37,18 @@ list_requirements (const struct subject *subject, json_t *into)
   }
   for (const struct listed_leaf *leaf = all.leaves; leaf < all.leaves + all.n;
        leaf++)
-    if (inspect_has_disk (subject, leaf->guid))
-      json_array_append_new (list,
-                             json_pack ("[s, s, o, i]", "disk", leaf->path,
-                                        tl_decimal_json (leaf->guid),
-                                        leaf->open ? LEAF_WORKS : 0));
+    if (!leaf->on_volume)
+      json_array_append_new (
+          list,
+          json_pack ("[s, s, o, i, i, i, i]", "disk", leaf->path,
+                     tl_decimal_json (leaf->guid),
+                     !leaf->open ? 0
+                     : inspect_has_disk (subject, leaf->guid)
+                         ? LEAF_OPEN | LEAF_WORKS
+                         : LEAF_OPEN,
+                     (int)leaf->vdev, (int)leaf->child, (int)leaf->needed));
+  json_array_append_new (list,
+                         json_pack ("[s, s, s]", "nfs", "nfsd port", "2049"));
   json_object_set_new (into, "requirements", list);
   listing_clear (&all);
 }
@@ -71,6 +78,8 @@ machine_inspect (struct subject *subject, json_t *into)
     serves = serves && facts->pools[p].place == TL_POOL_HERE &&
              !facts->pools[p].suspended;
   }
+  json_object_set_new (into, "multihost",
+                       json_boolean (serves && self.sim->machines.multihost));
   if (serves && !subject->required)
     list_requirements (subject, into);
   if (require_lacks_disk (subject, subject->required, 0))

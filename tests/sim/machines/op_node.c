@@ -72,6 +72,8 @@ read_status (struct sim *sim, struct node *node, struct node_status *status)
   if (is->heard)
     status->since_peer = (int64_t)((sim->now + node->clock - is->heard) / MS);
   status->fence = status->peer_fence = sim->machines.fence;
+  status->moves_on_hang = sim->machines.moves_on_hang;
+  status->watchdog = sim->machines.watchdog ? WATCHDOG_AUTO : WATCHDOG_OFF;
   status->mode = sim->machines.mode;
   status->accepts_loss = sim->machines.accepts_loss;
   status->spool_protects = is->spool == TL_SPOOL_FOLLOWS && !is->spool_ram_only;

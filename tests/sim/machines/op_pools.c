@@ -254,6 +254,7 @@ export_pool (void *argument)
   uint64_t serial = import->serial;
 
   import->mounted = false;
+  hang_during (POOL_HANGS);
   process_work (SECOND);
   if (process_fails (5))
     process_sleep (rng_below (&self.sim->rng, 60 * SECOND));
@@ -268,6 +269,8 @@ struct outcome
 machine_export (const char *pool, bool aloud)
 {
   process_act (false);
+  while (self.machine->condition.unmount_hangs)
+    process_sleep (SECOND);
   if (!imported (pool))
     return (struct outcome){1, "no such pool"};
   return (struct outcome){

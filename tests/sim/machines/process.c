@@ -214,6 +214,7 @@ process_kill (struct process *process)
   if (process != system->watcher)
     return;
   system->watcher = NULL;
+  system->restart_at = 0;
   for (unsigned i = 0; i < PROCESSES; i++)
     if (system->processes[i].runs && system->processes[i].kind == P_JOB)
       end (&system->processes[i]);

@@ -9,58 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TICK (SECOND / 2)
-#define SETTLES_IN (60 * DEADLINE)
 #define RESETS_MAX 4 /* while the pair settles */
-
-/* Called by schedule_reset.  Whatever gives a guarantee up is left out. */
-void
-machines_configure (struct sim *sim)
-{
-  struct machines *all = &sim->machines;
-  bool files = all->files;
-  uint64_t draw = rng_below (&sim->rng, files ? 80 : 100);
-
-  memset (all, 0, sizeof *all);
-  processes_reset (sim);
-  all->wanted = true;
-  all->mode = TL_WRITE_THROUGH_OFF;
-  all->drowsiness = rng_percent (&sim->rng, 3) ? 1 : 5;
-  all->phase_until = SETTLES_IN;
-  all->files = files;
-  all->fence = draw < 55   ? TL_FENCE_RESERVATION
-               : draw < 80 ? TL_FENCE_COMMAND
-                           : TL_FENCE_OFF;
-  if (all->fence != TL_FENCE_OFF)
-    sim->with_arbiter = sim->auto_promote = true;
-  sim->policy = sim->with_arbiter ? TL_POLICY_ARBITER : TL_POLICY_ERROR;
-  sim->deadline = DEADLINE;
-  sim->forceful = sim->forks = sim->reads_local = false;
-  sim->forgetful = sim->network.strange = sim->network.corrupt = 0;
-  sim->schedule.aim = 0;
-  sim->schedule.alone = false;
-  sim_count (sim, all->fence == TL_FENCE_RESERVATION ? T_WITH_RESERVATIONS
-                  : all->fence == TL_FENCE_COMMAND   ? T_WITH_COMMAND
-                                                     : T_WITH_FAILOVER);
-  all->watch_link = rng_percent (&sim->rng, 50);
-  all->root_pools = rng_percent (&sim->rng, 50);
-  all->rounds = (unsigned)rng_between (&sim->rng, 1, 4);
-  shelf_reset (sim);
-  sim->arbiter_timeout =
-      sim->with_arbiter && all->arbiter_disks > 0 ? 2 * DEADLINE : 0;
-  second_reset (sim);
-  storm_reset (sim);
-  for (int m = 0; m < NODES; m++) {
-    all->of[m].index = m;
-    all->of[m].name = sim->nodes[m].name;
-    all->of[m].earlier = rng_percent (&sim->rng, 15);
-    all->of[m].reset_at = NEVER;
-    machine_at (sim, &all->of[m], 0, H_BOOT, 0, 0);
-  }
-  adopt_reset (sim);
-  if (files)
-    files_reset (sim);
-}
 
 static bool
 serves (struct sim *sim, const struct machine *machine)
@@ -232,6 +181,8 @@ next_round (struct sim *sim)
   all->phase = PHASE_ROW;
   if (all->files && rng_percent (&sim->rng, 40) && scene_begin (sim))
     return;
+  if (rng_percent (&sim->rng, all->files ? 10 : 35) && hang_case_begin (sim))
+    return;
   if (rng_percent (&sim->rng, 45) && row_begin (sim))
     return;
   TRACE (sim, "---- a storm begins ----");
@@ -356,6 +307,7 @@ machines_tick (struct sim *sim)
   machines_reloads_tick (sim);
   for (unsigned m = 0; m < NODES; m++) {
     reports_tick (sim, &all->of[m]);
+    hangs_tick (sim, &all->of[m]);
     if (guard_is_ailing (sim, &all->of[m]))
       all->of[m].ailing_at = sim->now;
   }
@@ -379,8 +331,10 @@ machines_tick (struct sim *sim)
     else
       repair (sim);
     break;
+  case PHASE_HANG:
   case PHASE_SCENE:
-    if (!scene_continues (sim))
+    if (!(all->phase == PHASE_HANG ? hang_case_continues
+                                   : scene_continues) (sim))
       repair (sim);
     break;
   case PHASE_ROW:

@@ -238,6 +238,7 @@ static const struct {
     {mislead, 10},
     {units_prove, 4},
     {typed_rehearse, 5},
+    {hangs_strike, 8},
 };
 
 #define N_MISHAPS (sizeof mishaps / sizeof *mishaps)

@@ -1,0 +1,84 @@
+/* The watcher resets its machine: rule H5 of twinlog-takeover(7). */
+#include "agent/watcher.h"
+
+#define RECORD_LIMIT 3000 /* milliseconds */
+
+static json_t *
+store (void *state)
+{
+  return json_pack ("[b]", claims_store (state));
+}
+
+static bool
+await_recorder (struct watcher *w, int64_t limit)
+{
+  int64_t until = machine_now () + limit;
+  json_t *result = NULL;
+  bool stored;
+
+  while (w->recorder.id && !machine_job_has_ended (&w->recorder, &result) &&
+         machine_now () < until)
+    machine_await (&w->recorder, 100);
+  stored = json_is_true (json_array_get (result, 0));
+  json_decref (result);
+  return stored;
+}
+
+/* In a job, since the system disk may hang.  False if the reset has to wait. */
+static bool
+record (struct watcher *w)
+{
+  bool stored;
+
+  await_recorder (w, 0);
+  w->reset_at = machine_calendar ();
+  stored = !w->recorder.id &&
+           machine_start_job (&w->recorder, store, w, false) &&
+           await_recorder (w, RECORD_LIMIT);
+  if (stored || machine_uptime () >= TL_UNRECORDED_AFTER)
+    return true;
+  if (!w->unrecordable)
+    inform ("not resetting this machine until it has run for five minutes: the "
+            "reset cannot be recorded");
+  w->unrecordable = true;
+  return false;
+}
+
+/* The preparations have taken time, and the rules must hold now. */
+static bool
+is_still_due (struct watcher *w)
+{
+  struct agent *a = w->a;
+
+  node_look (a);
+  node_look_at_others (a);
+  look_at_pools (w);
+  hang_look (w, true);
+  if (w->lost_since)
+    a->facts.lost_for = (uint64_t)(machine_now () - w->lost_since) * 1000;
+  return tl_takeover_next (&a->facts).step == TL_STEP_RESET;
+}
+
+void
+reset_machine (struct watcher *w, enum tl_reason reason)
+{
+  bool limited =
+      reason != TL_BECAUSE_FENCED && reason != TL_BECAUSE_POOL_ON_BOTH;
+  int64_t last = w->reset_at;
+
+  if (limited && !record (w)) {
+    w->reset_at = last;
+    return;
+  }
+  machine_prepare_reset (tl_reason_text (reason));
+  if (is_still_due (w)) {
+    machine_reset ();
+    return;
+  }
+  inform (
+      "not resetting this machine: the state of a node or pool has changed");
+  machine_cancel_job (&w->recorder);
+  w->reset_at = last;
+  if (limited && w->stored)
+    w->stored[0] = '\0'; /* the file has the reset */
+}

@@ -1,0 +1,184 @@
+/* The process that watches the watcher, and feeds the watchdog: rules H6 and H7
+ * of twinlog-takeover(7).  It uses no disk, starts nothing, and logs only a
+ * reset.
+ */
+#include "agent/watcher.h"
+
+/* Milliseconds. */
+#define TURN 2000
+#define OTHERS_EVERY 10000
+
+/* Each field has one writer, and makes sense on its own. */
+struct pulse {
+  /* From the watcher. */
+  unsigned beats;
+  bool wanted;
+  bool guards;     /* a pool is here, and no other volume forbids a reset */
+  unsigned others; /* volumes whose nodes answer */
+  uint64_t pools;  /* the stamp of the kernel's */
+  int device;      /* as in struct node_status */
+
+  enum watchdog_state watchdog;
+};
+
+static unsigned
+count_answering (const struct others *others)
+{
+  unsigned n = 0;
+
+  for (unsigned i = 0; i < others->n; i++)
+    n += others->facts[i].presence == TL_NODE_ANSWERS;
+  return n;
+}
+
+/* ---- In the sentinel ---- */
+
+/* What the watcher has told can only forbid a reset.  T5 needs new facts. */
+static enum tl_step
+decide (struct agent *a, const volatile struct pulse *pulse)
+{
+  struct tl_takeover *t = &a->facts;
+
+  if (!pulse->guards || pulse->pools != machine_kernel_pools ().stamp)
+    return TL_STEP_WAIT;
+  machine_running_nodes (&a->node, &a->others);
+  if (count_answering (&a->others) < pulse->others)
+    return TL_STEP_WAIT;
+  t->node = a->node.facts;
+  t->n_others = a->others.n;
+  report_look (a);
+  hang_configure (a);
+  t->hang.uptime = machine_uptime ();
+  /* A new watcher does not share the pulse, but it reports. */
+  if (a->node.own.age < t->hang.agent_for)
+    t->hang.agent_for = a->node.own.age;
+  return tl_takeover_next (t).step;
+}
+
+/* A watcher that was stopped or has crashed is no hang.  One that was killed
+ * for its silence has to be followed by another.
+ */
+static bool
+is_done (const struct tl_hang *hang, const volatile struct pulse *pulse)
+{
+  uint64_t limit = tl_hang_agent_limit (hang);
+
+  if (!machine_is_orphan ())
+    return !pulse->wanted;
+  return !pulse->guards || hang->agent_for < limit / 2 ||
+         hang->agent_for > limit + TL_SOUND_FOR;
+}
+
+static json_t *
+keep_watch (void *state)
+{
+  const struct watcher *w = state;
+  volatile struct pulse *pulse = w->sentinel.pulse;
+  struct agent *a = w->a;
+  struct tl_hang *hang = &a->facts.hang;
+  uint64_t looked_at = (uint64_t)machine_now () * 1000;
+
+  pools_remove_all (a);
+  a->facts =
+      (struct tl_takeover){.goal = TL_GOAL_SENTINEL, .others = a->others.facts};
+  machine_become_sentinel ();
+  for (unsigned seen = 0; !is_done (hang, pulse); machine_sleep (TURN)) {
+    enum tl_step step;
+
+    hang->agent_for +=
+        tl_progress_step (&looked_at, (uint64_t)machine_now () * 1000);
+    if (seen != pulse->beats)
+      hang->agent_for = 0;
+    seen = pulse->beats;
+    step = decide (a, pulse);
+    pulse->watchdog = machine_watchdog (
+        pulse->device,
+        step == TL_STEP_WAIT ? 0 : (int64_t)(hang->timeout / 1000));
+    if (step != TL_STEP_RESET)
+      continue;
+    machine_prepare_reset (tl_reason_text (TL_BECAUSE_AGENT_HANGS));
+    if (decide (a, pulse) == TL_STEP_RESET && seen == pulse->beats)
+      machine_reset ();
+  }
+  machine_watchdog (pulse->device, 0);
+  return json_array ();
+}
+
+/* ---- In the watcher ---- */
+
+static const char *const words[] = {[WATCHDOG_NONE] = "none",
+                                    [WATCHDOG_DISARMED] = "disarmed",
+                                    [WATCHDOG_ARMED] = "armed",
+                                    [WATCHDOG_FOREIGN] = "foreign",
+                                    [WATCHDOG_UNUSABLE] = "unusable"};
+
+void
+sentinel_beat (const struct watcher *w)
+{
+  const struct tl_hang *hang = &w->a->facts.hang;
+
+  if (w->sentinel.pulse)
+    w->sentinel.pulse->beats++;
+  machine_keep_alive (hang->moves ? (int64_t)(tl_hang_agent_limit (hang) / 1000)
+                                  : 0);
+}
+
+/* Only the watcher can read the files that name the other volumes. */
+static void
+tell (struct watcher *w, volatile struct pulse *pulse)
+{
+  struct agent *a = w->a;
+
+  pulse->wanted = a->facts.hang.moves;
+  if (a->node.answers)
+    pulse->device = a->node.watchdog;
+  if (!tl_hang_needs_sentinel (&a->facts)) {
+    pulse->guards = false;
+    w->sentinel.others_at = 0;
+    return;
+  }
+  pulse->pools = w->kernel.stamp;
+  if (w->now < w->sentinel.others_at)
+    return;
+  node_look_at_others (a);
+  w->sentinel.others_at = machine_now () + OTHERS_EVERY;
+  pulse->others = count_answering (&a->others);
+  pulse->guards = !tl_hang_others_object (&a->facts);
+}
+
+void
+sentinel_turn (struct watcher *w)
+{
+  struct sentinel *s = &w->sentinel;
+  json_t *result;
+
+  if (!s->pulse)
+    s->pulse = machine_shared_memory (sizeof *s->pulse);
+  sentinel_beat (w);
+  tell (w, s->pulse);
+  if (s->job.id && machine_job_has_ended (&s->job, &result)) {
+    json_decref (result);
+    s->pulse->watchdog = WATCHDOG_NONE;
+  }
+  if (s->watchdog != s->pulse->watchdog) {
+    s->watchdog = s->pulse->watchdog;
+    inform ("watchdog: %s", words[s->watchdog]);
+  }
+  if (s->job.id || !s->pulse->wanted || w->now < s->start_at)
+    return;
+  s->start_at = w->now + TURN;
+  if (!machine_start_job (&s->job, keep_watch, w, false))
+    inform ("cannot start a process: %m");
+}
+
+void
+sentinel_report (const struct watcher *w, json_t *report)
+{
+  enum watchdog_state state = w->sentinel.watchdog;
+
+  json_object_set_new (report, "watchdog", json_string (words[state]));
+  if (state == WATCHDOG_UNUSABLE)
+    inspect_found (report, TL_FINDING_UNWATCHED,
+                   "the watchdog is missing, has nowayout or is too quick; "
+                   "load its driver with nowayout=0, or set watchdog=off");
+}

@@ -1,0 +1,53 @@
+/* Does a pool or the NFS server make progress?  Rules H1 and H2 of
+ * twinlog-takeover(7).  Pure.  Times are in microseconds.
+ */
+#ifndef TWINLOG_CORE_TAKEOVER_PROGRESS_H
+#define TWINLOG_CORE_TAKEOVER_PROGRESS_H
+
+#include "core/fact.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Counters of the work that a transaction group may be waiting for. */
+struct tl_pool_work {
+  bool known;
+  unsigned disks;
+  uint64_t reads, writes, sectors; /* completed; the sectors of the writes */
+  uint64_t cpu;                    /* of the threads that sync pools */
+};
+
+struct tl_pool_progress {
+  uint64_t txg; /* the oldest that is closed and unfinished; 0: none */
+  uint64_t txg_for;
+  struct tl_pool_work work;
+  uint64_t still_for; /* no work was done for TXG */
+};
+
+struct tl_nfs_seen {
+  enum tl_fact answers; /* TL_NO: it has received a call, and not answered */
+  uint64_t runs;        /* then: changes whenever one of its threads runs */
+};
+
+struct tl_nfs_progress {
+  struct tl_nfs_seen seen;
+  uint64_t silent_for;
+  uint64_t still_for; /* ... and nothing else explains that */
+};
+
+/* The time that a look at NOW adds to the one at *LAST.  A long gap counts as a
+ * short one, because the whole machine may have been paused.
+ */
+uint64_t tl_progress_step (uint64_t *last, uint64_t now);
+
+void tl_progress_of_pool (struct tl_pool_progress *pool, uint64_t txg,
+                          struct tl_pool_work work, bool multihost,
+                          uint64_t step);
+
+/* The server may be waiting for a SLOW_POOL.  If it is being STOPPED after a
+ * hang, that wakes its threads.
+ */
+void tl_progress_of_nfs (struct tl_nfs_progress *nfs, struct tl_nfs_seen seen,
+                         bool slow_pool, bool stopped, uint64_t step);
+
+#endif

@@ -1,0 +1,199 @@
+"""HANGS in twinlog-takeover(7), under NFS load: a server that hangs is taken
+over, and a slow one is not.
+
+TWINLOG_MINUTES: for the slow cases together (30).
+"""
+
+import os
+import time
+from pathlib import Path
+
+from lib import pair, printed
+from lib.packaged import outside
+from lib.pair import check, equal, stays, wait_for
+from lib.vm import hangs, takeover
+from lib.vm.machines import SLOW
+from lib.vm.site import Site
+from lib.vm.storage import PARAMETERS, VOLUME
+
+TIMEOUT = 40  # the default of hang-timeout=
+HANGS = 'this machine hangs: '
+WATCHDOG = '/sys/class/watchdog/watchdog0/state'
+
+
+def next_is(machine, reason):
+    wait_for(lambda: takeover.status(machine)['next-reason'] == reason,
+             f'{machine.name} says {reason}', SLOW / 2, 4)
+
+
+def returns(service):
+    """The standby, after its reset."""
+    service.await_reset(service.standby)
+    service.rejoins(resets=1)
+    hangs.forget(service.standby)
+    takeover.await_ready(service.active)
+
+
+def is_taken_over(service, hang, why):
+    old = service.active
+    hang(old)
+    service.begin(f'hang of the kind "{hang.__name__}"')
+    old.await_reset(service.resets[old] + 1)
+    print(f'{service.name}: reset after'
+          f' {service.site.note("reset") - service.began:.0f} s', flush=True)
+    service.moves()
+    said = [line for line in old.console_since(0).decode(errors='replace')
+            .splitlines() if 'resetting this machine' in line]
+    check(why in said[-1], f'the reasons of the resets: {said}')
+    returns(service)
+
+
+def only_warns(service):
+    service.begin('nfsd hangs, without on-hang=move')
+    hangs.nfsd(service.active)
+    next_is(service.active, 'hang-warns')
+    service.standby.wait(f'twinlog status {VOLUME} | grep "nfs:down (nfsd"')
+    service.active.run(f'twinlog check {VOLUME} | grep "machine hangs"')
+    service.active.run('cd /run/freezer; echo THAWED >nfsd/freezer.state')
+    next_is(service.active, 'serves')
+    service.stays()
+    for machine in service.site.nodes:
+        machine.run(printed.examples('twinlog-takeover', 'HANGS')[0] + 'sync')
+    takeover.await_ready(service.active)
+
+
+def agent_is_restarted(service):
+    service.begin('only the agent hangs')
+    machine = service.active
+    pid = machine.text(f'systemctl show -P MainPID {hangs.AGENT}')
+    machine.run(f'kill -STOP {pid}')
+    service.await_logged(machine, 'this machine serves')
+    machine.wait('[ $(pgrep -cx sentinel) = 1 ]')
+    service.stays()
+    takeover.await_ready(machine)
+
+
+def give_watchdog(machine):
+    modules = Path(pair.make_directory(), 'tar')
+    outside(f'{pair.SOURCE}/tests/vm/more-modules', machine.text('uname -r'),
+            modules)
+    machine.monitor.command('device_add', {'driver': 'i6300esb'})
+    machine.run('cd /run; tar -x && insmod watchdog.ko && insmod i6300esb.ko',
+                data=modules.read_bytes())
+    machine.wait(f'grep -x active {WATCHDOG}')
+
+
+def only_copy_stays(service):
+    service.begin('the sentinel hangs while the machine has the only copy')
+    machine = service.active
+    service.site.cable('down')
+    machine.wait(f'grep -x inactive {WATCHDOG}')
+    sentinel = machine.text('pgrep -x sentinel')
+    machine.run(f'kill -STOP {sentinel}')
+    stays(lambda: service.new_resets(machine) == 0, TIMEOUT + 5,
+          'the watchdog has reset the only copy', 1)
+    machine.run(f'kill -CONT {sentinel}')
+    service.site.cable('up')
+    machine.wait(f'grep -x active {WATCHDOG}')
+    service.stays()
+    takeover.await_ready(machine)
+
+
+def kernel_freezes(service):
+    service.begin('the kernel freezes')
+    hangs.strike(service.active, 'echo 0 >/proc/sys/kernel/panic\n'
+                                 'echo c >/proc/sysrq-trigger')
+    service.moves()
+    service.await_reset(service.standby)
+    service.rejoins(resets=1)
+
+
+def test_kinds():
+    service = takeover.new_service(write_through='off')
+    only_warns(service)
+    is_taken_over(service, hangs.nfsd, 'so does the move')
+    is_taken_over(service, hangs.agent, 'twinlog-pools hangs')
+    is_taken_over(service, hangs.pool, 'a pool hangs')
+    is_taken_over(service, hangs.disks, 'a pool hangs')
+    agent_is_restarted(service)
+    is_taken_over(service, hangs.starved, 'so does the move')
+    give_watchdog(service.active)
+    only_copy_stays(service)
+    kernel_freezes(service)
+
+
+# ---- Slow is not hung ----
+
+FILL = f'''set -e
+head -c 24M /dev/urandom >/run/random
+zfs set reservation=200M tank/data
+zfs create -o recordsize=4k -o dedup=on -o primarycache=none tank/old
+zfs create tank/bulk
+cp /run/random /tank/old; for n in 1 2 3 4; do cp /run/random /tank/bulk/$n; done
+zpool sync
+echo 1000 >{PARAMETERS}/zfs_txg_history'''
+FULL = '''room=$(zfs get -Hpo value available tank/bulk)
+zfs create -o refreservation=$((room - 20000000)) tank/ballast
+while :; do ! cat /run/random /run/random >/tank/bulk/last; sleep 20; done'''
+FLOOD = '''for n in 1 2 3 4 5 6 7 8; do
+  while [ ! -e /tmp/enough ]; do
+    dd if=/dev/urandom of=/mnt/3/flood$n bs=256k count=8 conv=fsync
+  done &
+done; wait'''
+
+
+def endure(service, name, seconds, command, proof):
+    """The server runs COMMAND on slow disks, until PROOF shows its effect."""
+    service.begin(name)
+    machine, still = service.active, 0
+    disks = takeover.disks(service.site.target.luns)
+    machine.run('set -e\n' + hangs.throttle(disks, 150000, 'bps'))
+    machine.run('cat >/run/work && systemd-run -q --collect -u work sh -e'
+                ' /run/work', data=command.encode())
+    for _ in range(int(seconds / 15)):
+        time.sleep(15)
+        hang = takeover.status(service.standby)['peer-machine']['hang']
+        still = max(still, hang['pool-seconds'], hang['nfs-seconds'])
+        check(not service.logged(machine, HANGS), 'slow is taken for hung')
+    machine.run(hangs.throttle(disks, 0, 'bps') + 'systemctl stop work; true')
+    machine.wait(proof)
+    history = '/proc/spl/kstat/zfs/tank/txgs'
+    longest = max(int(line.split()[-1]) for line in machine.text(
+        f'zpool sync && grep " C " {history} && echo 0 >{history}').splitlines())
+    print(f'{name}: the longest transaction group took {longest / 1e9:.0f} s;'
+          f' at most {still} s without progress, sampled', flush=True)
+    service.stays()
+    return longest / 1e9
+
+
+def test_slow():
+    seconds = float(os.environ.get('TWINLOG_MINUTES', '30')) * 60 / 5
+    site = takeover.install(Site(disks=4))
+    takeover.set_up(site, on_hang='move')
+    site.a.run(FILL)
+    service = takeover.Service(site, pause=5.0)
+    site.a.run('systemctl stop zfs-zed')
+    times = [
+        endure(service, 'a scrub', seconds,
+               'while :; do zpool scrub -w tank; done',
+               'zpool status | grep "scrub repaired"'),
+        endure(service, 'a resilver', seconds,
+               f'zpool replace tank {takeover.disks((3, 4))}',
+               'zpool status | grep "resilvered .* in "'),
+        endure(service, 'a large destroy', seconds, 'zfs destroy tank/old',
+               '! zfs list tank/old && zpool wait -t free tank'),
+        endure(service, 'a full pool', seconds, FULL,
+               'journalctl -u work | grep "No space"')]
+    site.a.run('zfs destroy tank/ballast')
+    site.client.run('cat >/tmp/flood', data=FLOOD.encode())
+    site.client.spawn(f'sh /tmp/flood & sleep {seconds:.0f}; touch /tmp/enough',
+                      '/dev/null')
+    times.append(endure(service, 'an overloaded nfsd', seconds,
+                        'echo 1 >/proc/fs/nfsd/threads',
+                        'test -s /tank/data/flood8'))
+    check(max(times) > TIMEOUT, 'no transaction group has outlasted the timeout')
+    equal([machine.resets for machine in site.nodes], [0, 0], 'the resets')
+
+
+if __name__ == '__main__':
+    pair.main(test_kinds, test_slow)
