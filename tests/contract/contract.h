@@ -24,6 +24,7 @@
   ON (a, listing_agrees_with_labels)                                           \
   ON (a, open_log_prevents_detach)                                             \
   ON (a, dataset_keeps_note)                                                   \
+  ON (a, scan_counts_as_work)                                                  \
   ON (a, services_start_and_stop)                                              \
   ON (a, export_changes_labels)                                                \
   ON (a, import_survives_caller)                                               \

@@ -313,3 +313,17 @@ forced_import_opens_log (void)
   EXPECT (attach () && IMPORT (.forced = true));
   listing_agrees_with_labels ();
 }
+
+/* H1.  An idle pool has no pending transaction group for long. */
+void
+scan_counts_as_work (void)
+{
+  json_t *devices = json_pack ("[s]", scanned ().disks[0].path);
+  struct tl_pool_work before = machine_pool_work (devices);
+  uint64_t txg;
+
+  scanned ();
+  EXPECT (before.known && machine_pool_work (devices).reads > before.reads);
+  EXPECT (machine_pending_txg ("none", &txg) == TL_UNKNOWN);
+  EVENTUALLY (machine_pending_txg (POOL, &txg) == TL_YES && txg == 0);
+}

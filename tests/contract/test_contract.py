@@ -16,6 +16,7 @@ LACKING = {
     'import_needs_log': 'block device',
     'sealed_volume_fails_log': 'block device',
     'services_start_and_stop': 'systemd',
+    'scan_counts_as_work': 'transaction groups',
     'log_label_can_be_newer': 'transaction groups',
     'preempted_pool_suspends': 'transaction groups',
     'active_pool_needs_force': 'host ids',

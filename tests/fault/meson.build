@@ -102,6 +102,15 @@ foreach name, function : {
     timeout: 600)
 endforeach
 
+foreach name : ['agent', 'pool', 'watchdog']
+  test('hangs-' + name, python,
+    args: [files('test_hangs.py'), 'test_' + name],
+    env: test_environment,
+    depends: fault_depends,
+    suite: name == 'agent' ? ['fault', 'long'] : ['fault'],
+    timeout: 960)
+endforeach
+
 # Rules that wait for 30 seconds.
 foreach name, function : {'watching': 'test_lost', 'resets': 'test_no_evidence'}
   test(name, python,

@@ -64,6 +64,10 @@ class Machine:
         for name in ('proc/sysrq-trigger', 'told', 'said'):
             self.write(name, '')
         self.write('sys/class/net/eth0/carrier', '1\n')
+        for name, text in (('2/task/2/children', '9 '), ('9/comm', 'txg_sync'),
+                           ('9/schedstat', '1000 0 1')):
+            self.write(f'proc/{name}', text)
+        self.count_reads(1)
         for name in ('systemctl', 'journalctl'):
             self.write(f'bin/{name}', TELLS)
         self.write('bin/zfs', ZFS)
@@ -83,6 +87,12 @@ class Machine:
 
     def read(self, name):
         return (self.root / name).read_text()
+
+    def count_reads(self, reads):
+        """The kernel's statistics of the disks."""
+        for disk in self.site.disks:
+            self.write(f'sys/class/block/file-{Path(disk.path).name}/stat',
+                       f'{reads}{" 0" * 16}\n')
 
     def environment(self):
         """TMPDIR leads the locks of an earlier release to the same place."""
@@ -259,8 +269,9 @@ class Site:
         self.log = Path(pair.make_directory(), 'log')
         self.log.write_text(file_disks.log_label(name, GUID,
                                                  state=file_disks.EXPORTED))
+        parameters = {'takeover': 'on', 'on_hang': 'move', **parameters}
         self.pair = self.pair_type(size=size, deadline=pair.patient(deadline),
-                                   **{'takeover': 'on', **parameters})
+                                   **parameters)
         self.nodes = [self.machine(self, node) for node in self.pair.nodes]
         self.a, self.b = self.nodes
         pair.stop_at_end(self)

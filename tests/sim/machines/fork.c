@@ -20,6 +20,8 @@ fork_copy (const void *watcher)
     a->pool_facts[p].leaves = is->leaves = COPY (is->leaves, is->n);
     layout->entries = COPY (layout->entries, layout->n);
   }
+  if (w->stored)
+    w->stored = COPY (w->stored, strlen (w->stored) + 1);
   json_incref (a->node.own.json);
   json_incref (a->node.peer.json);
   json_incref (w->inspector.cache);

@@ -3,7 +3,8 @@
  */
 #include "machines.h"
 
-#define AIM (90 * SECOND) /* until the standby serves */
+#define SPAN (90 * SECOND)
+#define GIVES_UP (70 * SECOND) /* a hung machine, at the latest */
 
 enum ailment
 ailment_of (const struct sim *sim, const struct machine *machine)
@@ -35,7 +36,7 @@ hangs_strike (struct sim *sim, struct machine *machine)
   if (!machine->on || ailment_of (sim, machine) != WELL)
     return;
   afflict (sim, machine, (enum ailment)rng_below (&sim->rng, AILMENTS),
-           sim->now + rng_below (&sim->rng, 2 * AIM));
+           sim->now + rng_below (&sim->rng, 2 * SPAN));
   machine->condition.older += rng_percent (&sim->rng, 70) ? HOUR : 0;
   sim->machines.moves_on_hang ^= rng_percent (&sim->rng, 5); /* a reload */
 }
@@ -157,7 +158,7 @@ applies (struct sim *sim, enum twist twist, const struct machine *active)
       return false;
   switch (twist) {
   case JUST_BOOTED:
-    return active->condition.older == 0 && sim->now < active->booted_at + AIM;
+    return active->condition.older == 0 && sim->now < active->booted_at + SPAN;
   case NO_DISK:
     return active->imports[0].disks & 1;
   case OTHER_VOLUME:
@@ -189,16 +190,13 @@ hang_case_begin (struct sim *sim)
   all->hours += HOUR;
   all->cue = (unsigned)active->boots;
   all->cue_since = sim->now;
-  all->phase_until = sim->now + (c->twist == RELAPSE                     ? 3
-                                 : c->moves && c->twist <= MOVED_BY_HAND ? 1
-                                                                         : 2) *
-                                    AIM;
+  all->phase_until = sim->now + (c->twist == RELAPSE ? 3 : 2) * SPAN;
   until = all->phase_until + DEADLINE;
   active->condition.hung_for = 0;
   active->condition.starved = c->twist == STARVED;
   active->condition.older += c->twist == JUST_BOOTED ? 0 : HOUR;
   afflict (sim, active, c->ailment,
-           c->twist == PAUSED ? sim->now + AIM : until);
+           c->twist == PAUSED ? sim->now + SPAN : until);
   if (c->twist == JUST_BOOTED)
     active->records_fail_until = until;
   if (c->twist == MOVED_BY_HAND)
@@ -233,7 +231,7 @@ add_twist (struct sim *sim, const struct hang_case *c, struct machine *active)
     all->second.of[active->index].silent_until = until;
   for (unsigned m = 0; m < NODES && c->twist == PAUSED && time == 10 * SECOND;
        m++)
-    machine_stand_still (sim, &all->of[m], AIM - 15 * SECOND);
+    machine_stand_still (sim, &all->of[m], SPAN - 15 * SECOND);
   if (!server || ailment_of (sim, server) != WELL ||
       !reports_say_ready (sim, server))
     return;
@@ -254,6 +252,9 @@ hang_case_continues (struct sim *sim)
   char what[64];
 
   add_twist (sim, c, active);
+  if (c->moves && c->twist <= MOVED_BY_HAND &&
+      sim->now > all->cue_since + GIVES_UP && machine_has_pool (sim, active))
+    rounds_violate (sim, "a hung machine keeps its pools");
   if (sim->now < all->phase_until)
     return true;
   sim_count (sim, T_HANG_CASES);

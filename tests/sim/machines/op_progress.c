@@ -59,9 +59,8 @@ machine_call_nfs (unsigned port)
     return (struct tl_nfs_seen){.answers = TL_UNKNOWN};
   if (ailment () == WELL || ailment () > NFS_BUSY)
     return (struct tl_nfs_seen){.answers = TL_YES};
-  return (struct tl_nfs_seen){TL_NO, ailment () == NFS_BUSY || !serving
-                                         ? self.sim->now / (20 * SECOND)
-                                         : 0};
+  return (struct tl_nfs_seen){
+      TL_NO, ailment () == NFS_BUSY ? self.sim->now / (20 * SECOND) : serving};
 }
 
 void

@@ -1,2 +1,4 @@
-unit_programs += {'machine-wake': executable('test_wake', 'test_wake.c',
-  dependencies: [unit_dep, machine_dep])}
+foreach name : ['progress', 'wake']
+  unit_programs += {'machine-' + name: executable('test_' + name,
+    'test_' + name + '.c', dependencies: [unit_dep, machine_dep])}
+endforeach

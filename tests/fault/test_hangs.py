@@ -1,0 +1,116 @@
+"""HANGS in twinlog-takeover(7), with the stand-ins of lib/agents.py."""
+
+import os
+import signal
+import socket
+from pathlib import Path
+
+from lib import pair
+from lib.agents import KSTAT, Site
+from lib.pair import check, contains, equal, wait_for
+
+WAIT = 240  # seconds
+DEVICE = 'sys/class/watchdog/watchdog0'
+
+
+def ready_site(**parameters):
+    site = Site(deadline=20, hang_timeout=20, **parameters).start()
+    site.a.write('proc/uptime', '1000.0 1000.0\n')
+    return site
+
+
+def stall(machine):
+    machine.write(f'{KSTAT}/tank/txgs',
+                  'txg birth state\n100 1 C\n101 2 S\n102 3 O\n')
+
+
+def watchdog_is(machine, state):
+    wait_for(lambda: machine.node.get('machine')['watchdog'] == state,
+             f'the watchdog is {state}', WAIT)
+
+
+def test_pool():
+    """The reset waits for a disk of the standby, but not for its own record."""
+    warned, site = ready_site(on_hang='warn'), ready_site()
+    site.disks[0].change(faults={'b': 2})
+    (site.a.root / 'var/lib/twinlog/slog0.pools.new/full').mkdir(parents=True)
+    for machine in (warned.a, site.a):
+        stall(machine)
+    warned.a.node.wait(WAIT, next_reason='hang-warns')
+    for machine in warned.nodes:
+        contains(machine.program('twinlog', 'check', machine.config,
+                                 expect=None),
+                 ['machine hangs', 'pool tank makes no progress'], 'the check')
+    site.a.node.wait(WAIT, next_reason='same-trouble')
+    check(not (site.a.was_reset() or warned.a.was_reset()), 'a reset')
+
+    warned.a.count_reads(2)
+    warned.a.says('the hang has ended')
+    site.disks[0].change(faults={})
+    wait_for(site.a.was_reset, 'the reset', WAIT)
+    site.a.says('resetting this machine: a pool hangs')
+
+
+def test_agent():
+    """The sentinel outlives the agent, and spares a volume that is new to it.
+    """
+    shared, site = ready_site(), ready_site()
+    for machine in (shared.a, site.a):
+        machine.verdict()
+        os.kill(machine.agent.pid, signal.SIGSTOP)
+    other = pair.Pair(name='slog1', size='1M').a
+    shared.a.start_node(other)
+    other.pause()
+    wait_for(lambda: site.a.node.get('machine')['seconds-old'] > 40,
+             'the agent is silent', WAIT)
+    site.a.agent.kill()
+    wait_for(site.a.was_reset, 'the reset', WAIT)
+    site.a.says('twinlog-pools hangs')
+    check(not shared.a.was_reset(), 'a reset beside a silent node')
+    other.resume()
+    wait_for(shared.a.was_reset, 'the second reset', WAIT)
+
+
+def test_watchdog():
+    site = ready_site(write_through='off')
+    a = site.a
+    watchdog_is(a, 'none')
+    device = Path(a.write('dev/watchdog0', ''))
+    a.write(f'{DEVICE}/nowayout', '1\n')
+    a.write(f'{DEVICE}/state', 'active\n')
+    watchdog_is(a, 'foreign')
+    a.write(f'{DEVICE}/state', 'inactive\n')
+    watchdog_is(a, 'unusable')
+    equal(device.read_bytes(), b'', 'what such a device has received')
+    a.write(f'{DEVICE}/nowayout', '0\n')
+    watchdog_is(a, 'armed')
+    a.write(f'{DEVICE}/state', 'active\n')
+
+    # Its successor takes the device of a sentinel that was killed.
+    a.stop_agent()
+    device.write_bytes(b'')
+    a.follow()
+    wait_for(device.read_bytes, 'the device is fed or disarmed', WAIT)
+    a.write(f'{DEVICE}/state', 'inactive\n')
+    watchdog_is(a, 'armed')
+    a.write('usr/sbin/sbd', '')
+    a.agent.terminate()
+    wait_for(lambda: device.read_bytes().endswith(b'V'), 'the disarming', WAIT)
+    a.follow()
+    watchdog_is(a, 'foreign')
+
+    with socket.socket(socket.AF_UNIX) as mux:
+        mux.settimeout(WAIT)
+        mux.bind(str(a.root / 'run/watchdog-mux.sock'))
+        mux.listen()
+        with mux.accept()[0] as client:
+            client.settimeout(WAIT)
+            equal(client.recv(1), b'\0', 'the first byte')
+            site.b.power_cut()
+            watchdog_is(a, 'disarmed')
+            equal(client.makefile('rb').read().strip(b'\0'), b'V',
+                  'the last byte, with the only copy')
+
+
+if __name__ == '__main__':
+    pair.main(test_pool, test_agent, test_watchdog)
