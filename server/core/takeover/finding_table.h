@@ -24,7 +24,8 @@ FINDING (TL_FINDING_OLD_PEER, "old-peer", UNKNOWN, UNKNOWN, 0,
          "if it runs an earlier release, upgrade and restart it")
 FINDING (TL_FINDING_PARAMETERS_CONFLICT, "parameters-conflict", PREVENTS, NONE,
          0, "the nodes disagree on a parameter that a takeover needs",
-         "correct the file, and restart that node")
+         "correct the file, and reload that node; restart it if the reload "
+         "asks for that")
 FINDING (TL_FINDING_TWO_ARBITERS, "two-arbiters", PREVENTS, NONE, 0,
          "the nodes use different arbiters",
          "see \"Two arbiters\" in twinlog-arbiter(7)")

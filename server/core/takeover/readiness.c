@@ -175,7 +175,8 @@ tl_readiness_tolerated (const struct tl_takeover *t)
 {
   struct tl_findings tolerated = {0};
 
-  if (t->link_down_for >= TL_LOST_FOR || t->outage_for >= TL_LOST_FOR)
+  if (t->link_down_for >= TL_LOST_FOR ||
+      (t->outage_for >= TL_LOST_FOR && !t->outage_partial))
     for (enum tl_finding f = 0; f < TL_FINDINGS; f++)
       tolerated.has[f] = tl_finding_is (f, TL_IS_PARTIAL);
   return tolerated;

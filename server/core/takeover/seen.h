@@ -78,6 +78,7 @@ enum tl_service_state {
 struct tl_service_seen {
   enum tl_service_state state;
   unsigned failures; /* of one part, in a series that has not ended */
+  bool partial;      /* one address has the fault, and another serves */
 };
 
 /* ---- Reports ---- */
@@ -136,7 +137,7 @@ struct tl_turn {
   /* T13. */
   bool start_failed; /* the last attempt could not start the services */
   bool gave_up;      /* it has moved the pools, and has not served well since */
-  uint64_t outage_since, sound_since; /* 0: not now */
+  uint64_t outage_since, full_outage_since, sound_since; /* 0: not now */
 
   /* H3 and H4. */
   bool flees; /* it has begun a move because NFS hangs */

@@ -24,13 +24,17 @@ tl_takeover_note_services (struct tl_takeover *t, struct tl_turn *turn,
                            uint64_t now)
 {
   bool serves = turn->primary && t->serving, failing = false, sound = true;
+  bool full = false;
   uint64_t sound_for;
 
   for (unsigned i = 0; i < n; i++) {
     failing = failing || is_failing (turn, seen[i]);
+    full = full || (is_failing (turn, seen[i]) && !seen[i].partial);
     sound = sound && is_sound (seen[i]);
   }
   t->outage_for = duration (&turn->outage_since, serves && failing, now);
+  t->outage_partial =
+      duration (&turn->full_outage_since, serves && full, now) < TL_LOST_FOR;
   sound_for = duration (&turn->sound_since, serves && sound, now);
   t->gave_up = turn->gave_up = turn->gave_up && sound_for < TL_SOUND_FOR;
 }

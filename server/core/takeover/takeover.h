@@ -244,6 +244,7 @@ struct tl_takeover {
   uint64_t moved_in;      /* as in struct tl_turn */
   bool gave_up;           /* the same */
   uint64_t outage_for;    /* the address or NFS is down, or keeps failing */
+  bool outage_partial;    /* some clients were served within TL_LOST_FOR */
   struct tl_hang hang;
 
   struct tl_progress progress;

@@ -121,7 +121,8 @@ fail_service (struct machine *machine, enum row row, uint64_t until)
   machine->outage = (struct tl_service_seen){
       .state = row == SERVICE_STOPPED ? TL_SERVICE_STOPPED : TL_SERVICE_DOWN};
   if (row == SERVICE_DIES)
-    machine->outage = (struct tl_service_seen){TL_SERVICE_UP, TL_FAILURES};
+    machine->outage = (struct tl_service_seen){.state = TL_SERVICE_UP,
+                                               .failures = TL_FAILURES};
 }
 
 /* A move waits beyond a failed attempt only for a peer of this release, and

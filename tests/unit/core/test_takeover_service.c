@@ -3,6 +3,7 @@
 
 static struct tl_turn turn;
 static uint64_t now;
+static bool partial;
 
 static void
 begin_serving (void)
@@ -12,14 +13,15 @@ begin_serving (void)
   t.serving = true;
   turn = (struct tl_turn){.primary = true, .tried = true};
   now = 1;
+  partial = false;
   peer_reports ();
 }
 
 static void
 lasts (enum tl_service_state state, unsigned failures, uint64_t time)
 {
-  const struct tl_service_seen seen[] = {{state, failures},
-                                         {TL_SERVICE_OFF, 0}};
+  const struct tl_service_seen seen[] = {{state, failures, partial},
+                                         {TL_SERVICE_OFF, 0, false}};
 
   tl_takeover_note_services (&t, &turn, seen, 2, now);
   now += time;
@@ -104,5 +106,20 @@ START_TEST (does_not_move_back)
 }
 END_TEST
 
+START_TEST (one_address_is_a_partial_outage)
+{
+  begin_serving ();
+  partial = true;
+  lasts (TL_SERVICE_DOWN, 0, TL_LOST_FOR);
+  because (MOVE, SERVICE_FAILS);
+  ck_assert (t.outage_partial);
+  partial = false;
+  lasts (TL_SERVICE_DOWN, 0, TL_LOST_FOR - 1);
+  ck_assert (t.outage_partial);
+  lasts (TL_SERVICE_DOWN, 0, 1);
+  ck_assert (!t.outage_partial);
+}
+END_TEST
+
 UNIT_MAIN ("takeover_service", only_an_outage_moves, needs_a_ready_peer,
-           moves_once, does_not_move_back)
+           moves_once, does_not_move_back, one_address_is_a_partial_outage)
