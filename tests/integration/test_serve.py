@@ -10,7 +10,7 @@ import time
 from lib import network, pair
 from lib.pair import FAILED, USAGE
 from lib.serving import (CLIENTS, FLOATING, SERVE, STATE, Machine, address_line,
-                         await_link, connected, nfs_server)
+                         await_link, connected, keeper_of, nfs_server)
 
 # An idle client, which would never notice a move.
 CONNECT = '''import socket, sys
@@ -49,12 +49,6 @@ def test_announced():
         for _ in range(2):
             pair.equal(server.serve('stop-address'), '', 'output')
             pair.equal(server.addresses(), {}, 'addresses after the stop')
-
-
-def keeper_of(machine):
-    pid, = pair.run(['pgrep', '--ns', machine.pid, '--nslist', 'net', '-x',
-                     'twinlog-serve']).stdout.split()
-    return int(pid)
 
 
 def test_standstill():
@@ -208,6 +202,8 @@ def test_clients():
         pair.wait_for(lambda: server.has(f'{STATE}/connections'), 'a list', 30)
         pair.contains(server.run('cat', f'{STATE}/connections'),
                       [f'2049 {network.ADDRESSES[family][0]} '], 'the list')
+        if family == 4:  # as an earlier release writes it
+            server.run('sed', '-i', '/#/d', f'{STATE}/connections')
         # A new machine at the same cable, with the same pool.
         new = Machine()
         new.run('mkdir', '/run/tank')

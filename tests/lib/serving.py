@@ -3,6 +3,7 @@
 import json
 import os
 import subprocess
+from pathlib import Path
 
 from lib import network, pair
 from lib.pair import DONE, FAILED
@@ -30,6 +31,38 @@ mkdir -p /etc/twinlog && mount -t tmpfs -o mode=755 none /etc/twinlog &&
 for name in /sbin/rpc.nfsd /usr/sbin/rpc.nfsd; do
   [ ! -e $name ] || mount --bind /dev/null $name || exit
 done && echo ready && exec sleep infinity'''
+WAIT = 20  # seconds
+NFSD = '/proc/fs/nfsd'
+SCRIPT = '''#!/bin/sh
+echo "${0##*/} $*" >>/run/ran
+[ ! -e "/run/broken-${0##*/}" ] || exit 1
+'''
+DAEMON = 'read -r _ </run/never & echo $! >"/run/${0##*/}.pid"'
+PROGRAMS = {
+    'rpc.mountd': DAEMON, 'rpc.statd': DAEMON, 'rpc.idmapd': DAEMON,
+    'rpc.nfsd': f'''echo 8 >{NFSD}/threads; echo tcp 2049 >{NFSD}/portlist
+rm -f /run/unregistered''',
+    'exportfs': 'cat /run/exports >/var/lib/nfs/etab',
+    'nfsconf': 'cat /run/$3 2>/dev/null',
+    'systemctl': 'case $* in *rpcbind.service) rpcbind ;; esac'}
+NFSDCLD = '''#!/usr/bin/python3 -S
+import ctypes, os, time
+with open('/run/nfsdcld.pid', 'w') as pid, open('/run/ran', 'a') as ran:
+    print(os.getpid(), file=pid)
+    print('nfsdcld', file=ran)
+ctypes.CDLL(None).inotify_init()
+time.sleep(600)'''
+RPCBIND = '''#!/usr/bin/python3 -S
+import os, socket, struct
+udp = socket.socket(type=socket.SOCK_DGRAM)
+udp.bind(('127.0.0.1', 111))
+child = os.fork()
+while not child:
+    call, sender = udp.recvfrom(99)
+    port = 0 if os.path.exists('/run/unregistered') else 2049
+    udp.sendto(call[:4] + struct.pack('!6I', 1, 0, 0, 0, 0, port), sender)
+with open('/run/rpcbind.pid', 'w') as pid:
+    print(child, file=pid)'''
 
 
 class Machine:
@@ -156,3 +189,39 @@ def nfs_server(family):
     server.write('/run/bin/sm-notify', SM_NOTIFY, 0o755)
     server.start(LISTEN)
     return server, client
+
+
+def keeper_of(machine):
+    pid, = pair.run(['pgrep', '--ns', machine.pid, '--nslist', 'net', '-x',
+                     'twinlog-serve']).stdout.split()
+    return int(pid)
+
+
+def sh(machine, script):
+    return machine.run('sh', '-ec', script)
+
+
+def read(machine, path):
+    return Path(machine.path(path)).read_text() if machine.has(path) else ''
+
+
+def reports(machine, service, *texts):
+    pair.wait_for(lambda: all(
+        text in read(machine, f'/run/twinlog-slog0.{service}-health')
+        for text in texts), f'{service} reports {texts}', WAIT)
+
+
+def prepared():
+    """A server with stand-ins for the daemons and the kernel's nfsd."""
+    server, _ = nfs_server(4)
+    sh(server, f'''mount -t proc none /proc; mkdir /run/tank; mkfifo /run/never
+for path in /proc/fs /proc/sys/fs /var/lib /run/tank; do
+  mount -t tmpfs -o size=4M,mode=755 none $path
+done
+mkdir -p {NFSD} /var/lib/nfs /run/rpc_pipefs/nfsd /run/systemd/system
+touch /run/rpc_pipefs/nfsd/cld; echo /tank >/run/exports''')
+    for name, text in PROGRAMS.items():
+        server.write(f'/run/bin/{name}', SCRIPT + text, 0o755)
+    server.write('/run/bin/nfsdcld', NFSDCLD, 0o755)
+    server.write('/run/bin/rpcbind', RPCBIND, 0o755)
+    return server
