@@ -218,6 +218,12 @@ check_sharing (const struct tl_node_config *config, struct report *report)
   return shared;
 }
 
+static void
+add_service_problem (void *report, const char *line, bool partial)
+{
+  add_problem (report, line);
+}
+
 static int
 check_services (const struct arguments *arguments)
 {
@@ -230,7 +236,7 @@ check_services (const struct arguments *arguments)
     return command_complain (
         TL_USAGE, "--services takes one volume or file, and no other option");
   snprintf (file, sizeof file, "%s", file_of (arguments->words[0]));
-  if (serve_check (file, add_problem, &report) == 0)
+  if (serve_check (file, add_service_problem, &report) == 0)
     puts ("# No problem was found with serve-address= or serve-nfs=.");
   return command_written () == TL_DONE ? report.status : TL_FAILED;
 }

@@ -2,7 +2,9 @@
 #include "arguments.h"
 #include "lib/control.h"
 #include "lib/in_force.h"
+#include "lib/record.h"
 #include "list.h"
+#include "serve/serve.h"
 #include "show.h"
 #include "watch.h"
 
@@ -10,6 +12,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 struct status_question
 command_status_question (const struct arguments *arguments)
@@ -94,15 +97,21 @@ command_plain (const struct arguments *arguments)
   return command_written ();
 }
 
+/* The unit runs this as the node's user, and has root's steps around it. */
 int
 command_reload (const struct arguments *arguments)
 {
-  int status = command_plain (arguments);
-  char path[PATH_MAX];
+  char path[PATH_MAX], file[PATH_MAX];
+  bool found = volume_socket (arguments->value[OPTION_CONTROL],
+                              arguments->volume, path, NULL, 0) == TL_DONE;
+  bool services =
+      found && geteuid () == 0 && record_find_file (path, file, sizeof file);
+  int status = services ? serve_can_reload (file) : TL_DONE;
 
-  if (status == TL_DONE &&
-      volume_socket (arguments->value[OPTION_CONTROL], arguments->volume, path,
-                     NULL, 0) == TL_DONE)
-    in_force_reloaded (path);
-  return status;
+  if (status == TL_DONE)
+    status = command_plain (arguments);
+  if (status != TL_DONE || !found)
+    return status;
+  in_force_reloaded (path);
+  return services ? serve_reload (file) : TL_DONE;
 }

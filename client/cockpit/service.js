@@ -57,7 +57,8 @@ function explained(status, word) {
 
 /** @param {Status} status */
 function address(status) {
-  return ((status.parameters || {})['serve-address'] || '').split('/')[0];
+  return ((status.parameters || {})['serve-address'] || '').split(', ')
+    .map(entry => entry.split('/')[0]).join(', ');
 }
 
 /**

@@ -34,7 +34,7 @@ static const char usage[] =
     "Options:\n"
     "  --peer [NAME=]ADDRESS     the other machine, on the replication link\n"
     "  --node NAME               this machine (default: its host name)\n"
-    "  --address ADDRESS/PREFIX  the clients' address; it moves with the pool\n"
+    "  --address ADDRESS/PREFIX  the floating address, or several with commas\n"
     "  --nfs                     move the NFS server with the pool\n"
     "  --yes                     do not ask\n"
     "  --dry-run                 only show the file and the changes\n"

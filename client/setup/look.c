@@ -179,22 +179,35 @@ complain (void *count, const char *line)
 }
 
 static void
+complain_of_service (void *count, const char *line, bool partial)
+{
+  complain (count, line);
+}
+
+static void
 check_services (const struct setup_job *job, unsigned *problems)
 {
   const struct tl_node_config *config = &job->parameters.config;
   struct serve_config services = {.file = job->file};
+  char list[SERVE_LIST_SIZE];
 
   snprintf (services.volume, sizeof services.volume, "%s", job->volume);
   snprintf (services.nfs, sizeof services.nfs, "%s", config->serve_nfs ?: "");
-  if (config->serve_address &&
-      serve_parse_address (&services.address, config->serve_address) &&
-      serve_link_flags (&services.address) == -1)
-    GIVE_UP (TL_FAILED,
-             "this machine has no interface %s; add serve-address@%s='%s/%u "
-             "INTERFACE' to the %s",
-             services.address.interface, config->node, services.address.text,
-             services.address.prefix, job->facts.file ? "file" : "command");
-  serve_check_config (&services, complain, problems);
+  serve_list_parse (&services.addresses, config->serve_address);
+  SERVE_FOR (one, &services.addresses)
+    if (serve_link_flags (one) == -1) {
+      struct serve_addresses advice = services.addresses;
+
+      for (unsigned i = 0; i < advice.n; i++)
+        if (serve_link_flags (&advice.at[i]) == -1)
+          strcpy (advice.at[i].interface, "INTERFACE");
+      GIVE_UP (TL_FAILED,
+               "this machine has no interface %s; add serve-address@%s='%s' to "
+               "the %s",
+               one->interface, config->node, serve_list_text (&advice, list),
+               job->facts.file ? "file" : "command");
+    }
+  serve_check_config (&services, complain_of_service, problems);
 }
 
 void

@@ -255,29 +255,40 @@ find_interface (const struct serve_address *floating, char name[IF_NAMESIZE])
     name[0] = '\0';
 }
 
-void
-setup_want_address (struct setup_job *job)
+static void
+want_address (struct setup_job *job, const char *entry)
 {
   char value[SETUP_LINE], interface[IF_NAMESIZE];
   struct serve_address floating;
 
-  if (strchr (job->address, ' ')) {
-    lines_add (&job->wanted, "serve-address", NULL, job->address);
+  if (strchr (entry, ' ')) {
+    lines_add (&job->wanted, "serve-address", NULL, entry);
     return;
   }
-  snprintf (value, sizeof value, "%s any", job->address);
+  snprintf (value, sizeof value, "%s any", entry);
   if (!serve_parse_address (&floating, value))
     GIVE_UP (TL_USAGE,
              "--address %s: expected ADDRESS/PREFIX, such as 192.0.2.10/24",
-             job->address);
+             entry);
   find_interface (&floating, interface);
   if (!interface[0])
     GIVE_UP (TL_FAILED,
              "no single interface is in the network of %s; give --address '%s "
              "INTERFACE'",
-             job->address, job->address);
-  snprintf (value, sizeof value, "%s %s", job->address, interface);
+             entry, entry);
+  snprintf (value, sizeof value, "%s %s", entry, interface);
   lines_add (&job->wanted, "serve-address", NULL, value);
+}
+
+void
+setup_want_address (struct setup_job *job)
+{
+  char *copy = allocated (strdup (job->address)), *rest = copy;
+  const char *entry;
+
+  while ((entry = strsep (&rest, ",")))
+    want_address (job, entry + strspn (entry, " "));
+  free (copy);
 }
 
 /* The first move would take such an address away from its machine. */
@@ -285,19 +296,19 @@ void
 setup_require_unused (const struct tl_node_config *config)
 {
   struct tl_address address = {.length = sizeof (struct sockaddr_in6)};
-  struct serve_address floating;
+  struct serve_addresses floating;
   struct tl_addresses peers;
   char error[SETUP_LINE];
 
-  if (!config->serve_address ||
-      !serve_parse_address (&floating, config->serve_address))
-    return;
-  memcpy (&address.storage, &floating.ip, sizeof floating.ip);
-  if (tl_address_local (&address) ||
-      (tl_addresses_parse (config->peer, &peers, error, sizeof error) == 0 &&
-       tl_addresses_find (&peers, &address) != -1))
-    GIVE_UP (TL_REFUSED,
-             "%s is a machine's own address; the address that moves with the "
-             "pool must be unused",
-             floating.text);
+  serve_list_parse (&floating, config->serve_address);
+  SERVE_FOR (one, &floating) {
+    memcpy (&address.storage, &one->ip, sizeof one->ip);
+    if (tl_address_local (&address) ||
+        (tl_addresses_parse (config->peer, &peers, error, sizeof error) == 0 &&
+         tl_addresses_find (&peers, &address) != -1))
+      GIVE_UP (TL_REFUSED,
+               "%s is a machine's own address; the address that moves with the "
+               "pool must be unused",
+               one->text);
+  }
 }

@@ -109,7 +109,7 @@ struct setup_peer setup_parse_peer (const char *text);
 /* Add the lines listen@, and set NAME if it is empty. */
 void setup_propose_link (struct setup_job *job);
 
-/* Add the line of --address to WANTED. */
+/* Add the lines of --address to WANTED. */
 void setup_want_address (struct setup_job *job);
 
 /* Set NAME to the only node whose address this machine has. */

@@ -39,7 +39,7 @@ struct tl_node_config {
   /* For the programs around the node, which only shows them. */
   const char *fence_command; /* for a shell; only with TL_FENCE_COMMAND */
   const char *watch_link;    /* name of a network interface */
-  const char *serve_address; /* ADDRESS/PREFIX, one space, INTERFACE */
+  const char *serve_address; /* for serve_list_parse */
   const char *serve_nfs;     /* absolute path, without a slash at its end */
   const char *serve_check;   /* for a shell */
   const char *watchdog;      /* auto, off or /dev/watchdogN */

@@ -2,6 +2,7 @@
  * shared disks, its fence and its way to the clients.
  */
 #include "config/typed.h"
+#include "config/serve_address.h"
 #include "config/table.h"
 
 #include <arpa/inet.h>
@@ -216,25 +217,65 @@ check_address (const char *text)
   return NULL;
 }
 
-const char *
-tl_parse_serve_address (struct tl_parameters *p, const char *text, char *space,
-                        size_t space_size)
+/* VALUE keeps the spelling of the address, which an earlier release compares.
+ */
+static const char *
+append_address (char value[SERVE_LIST_SIZE], const char *address,
+                const char *interface)
+{
+  size_t used = strlen (value);
+  struct serve_addresses all;
+
+  snprintf (value + used, SERVE_LIST_SIZE - used, "%s%s %s", used ? ", " : "",
+            address, interface);
+  if (!serve_list_parse (&all, value))
+    return "a volume has at most 16 addresses; remove some";
+  if (serve_list_find (&all, &all.at[all.n - 1]) != &all.at[all.n - 1])
+    return "this address is given twice; remove one entry";
+  return NULL;
+}
+
+static const char *
+take_address (char value[SERVE_LIST_SIZE], const char *entry)
 {
   struct words words;
   const char *bad;
 
-  if (!split (&words, text, " \t"))
+  if (!split (&words, entry, " \t"))
     return "out of memory";
   if (words.n == 3 && strcmp (words.word[1], "dev") == 0) /* as for ip(8) */
     words.word[1] = words.word[--words.n];
-  bad = check_address (words.n ? words.word[0] : "");
+  bad = words.n ? check_address (words.word[0])
+                : "expected ADDRESS/PREFIX INTERFACE on both sides of a comma";
+  if (!bad && words.n > 2 && strchr (words.word[2], '/'))
+    bad = "expected a comma before the next address";
   if (!bad && (words.n != 2 || !is_interface (words.word[1])))
     bad = "expected the name of one network interface after the address, such "
           "as 192.0.2.10/24 eth0";
   if (!bad)
-    bad = join (p, TL_KEY_SERVE_ADDRESS, &p->config.serve_address, &words);
+    bad = append_address (value, words.word[0], words.word[1]);
   free (words.text);
   return bad;
+}
+
+const char *
+tl_parse_serve_address (struct tl_parameters *p, const char *text, char *space,
+                        size_t space_size)
+{
+  char value[SERVE_LIST_SIZE] = "", *copy = strdup (text), *rest = copy;
+  const char *bad = copy ? NULL : "out of memory";
+  unsigned n = 0;
+
+  for (; rest && !bad; n++)
+    bad = take_address (value, strsep (&rest, ","));
+  free (copy);
+  if (!bad)
+    return join (p, TL_KEY_SERVE_ADDRESS, &p->config.serve_address,
+                 &(struct words){.word = {value}, .n = 1});
+  if (!strchr (text, ','))
+    return bad;
+  snprintf (space, space_size, "entry %u: %s", n, bad);
+  return space;
 }
 
 const char *

@@ -1,10 +1,9 @@
 /* Values that parse, but that nobody can mean. */
+#include "config/serve_address.h"
 #include "config/table.h"
 
-#include <arpa/inet.h>
 #include <fnmatch.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 const char *
@@ -29,28 +28,45 @@ tl_mistaken_link (const struct tl_parameters *p)
          "remove the line";
 }
 
+/* What ADDRESS is if it is not a host's, or NULL. */
+static const char *
+special_address (const struct serve_address *address)
+{
+  bool v4 = address->ip.any.sa_family == AF_INET;
+  const unsigned char *bytes =
+      v4 ? (const unsigned char *)&address->ip.v4.sin_addr
+         : address->ip.v6.sin6_addr.s6_addr;
+  unsigned bits = v4 ? 32 : 128, ones = 0;
+
+  if (address->prefix + 1 >= bits) /* RFC 3021 and RFC 6164 */
+    return NULL;
+  for (unsigned bit = address->prefix; bit < bits; bit++)
+    ones += bytes[bit / 8] >> (7 - bit % 8) & 1;
+  if (ones == 0)
+    return "the address of a network";
+  return v4 && ones == bits - address->prefix ? "a broadcast address" : NULL;
+}
+
 const char *
 tl_mistaken_address (const struct tl_parameters *p)
 {
-  const char *value = p->config.serve_address;
-  size_t length = strcspn (value, "/");
-  unsigned prefix = (unsigned)strtoul (value + length + 1, NULL, 10);
-  unsigned bits = strchr (value, ':') ? 128 : 32, ones = 0;
-  char text[INET6_ADDRSTRLEN];
-  unsigned char bytes[16];
+  static _Thread_local char cause[128];
+  struct serve_addresses all;
 
-  snprintf (text, sizeof text, "%.*s", (int)length, value);
-  if (prefix + 1 >= bits || /* RFC 3021 and RFC 6164 */
-      inet_pton (bits == 32 ? AF_INET : AF_INET6, text, bytes) != 1)
-    return NULL;
-  for (unsigned bit = prefix; bit < bits; bit++)
-    ones += bytes[bit / 8] >> (7 - bit % 8) & 1;
-  if (ones == 0)
-    return "this is the address of a network; give the address that the "
-           "clients mount";
-  if (bits == 32 && ones == bits - prefix)
-    return "this is a broadcast address; give the address that the clients "
-           "mount";
+  if (tl_effective (p, TL_KEY_SERVE_ADDRESS)->cut)
+    return "\";\" begins a comment; separate addresses with commas, or begin "
+           "the comment with #";
+  serve_list_parse (&all, p->config.serve_address);
+  SERVE_FOR (one, &all) {
+    const char *kind = special_address (one);
+
+    if (kind) {
+      snprintf (cause, sizeof cause,
+                "%s is %s; give the address that the clients mount",
+                all.n > 1 ? one->text : "this", kind);
+      return cause;
+    }
+  }
   return NULL;
 }
 

@@ -1,5 +1,6 @@
 /* The parameters as they are given, one by one. */
 #include "config/typed.h"
+#include "config/serve_address.h"
 #include "config/table.h"
 
 #include <stdarg.h>
@@ -133,6 +134,15 @@ add_value (char *text, char *value)
   return both;
 }
 
+static bool
+looks_like_value (enum tl_key key, const char *comment)
+{
+  struct serve_address address;
+
+  return key == TL_KEY_SERVE_ADDRESS ? serve_parse_address (&address, comment)
+                                     : comment[0] == '/';
+}
+
 /* LINE 0: the command line. */
 static int
 take (struct tl_parameters *p, const char *typed_key, const char *typed,
@@ -161,7 +171,7 @@ take (struct tl_parameters *p, const char *typed_key, const char *typed,
   if (!value)
     return -1;
 
-  given->cut |= line && comment[0] == '/';
+  given->cut |= line && looks_like_value (k, comment);
   if (given->text && strcmp (given->text, value) == 0) {
     free (value);
     return 0;
@@ -181,7 +191,7 @@ take (struct tl_parameters *p, const char *typed_key, const char *typed,
   if (at)
     return 0; /* only its own machine can judge the value */
   bad = tl_parse_value (p, k, given->text, space, sizeof space);
-  return bad ? tl_refuse (error, error_size, "%s%s=%s: %s", where, key,
+  return bad ? tl_refuse (error, error_size, "%s%s=%.600s: %s", where, key,
                           given->text, bad)
              : 0;
 }

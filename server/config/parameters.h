@@ -78,7 +78,7 @@ struct tl_given {
   char *text;    /* NULL: not given */
   unsigned line; /* of the file */
   bool standard; /* it was not, and this is the default */
-  bool cut;      /* a semicolon has turned a path into a comment */
+  bool cut;      /* a semicolon has turned an entry into a comment */
 };
 
 /* The lines KEY@NODE of one node. */

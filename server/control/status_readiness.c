@@ -5,6 +5,7 @@
 #include "control/status_json.h"
 #include "control/status_read.h"
 
+#include "config/serve_address.h"
 #include "core/takeover/readiness.h"
 #include "core/survival.h"
 
@@ -64,7 +65,7 @@ is_alike (const char *key, const json_t *ours, const json_t *theirs)
       (a && b && strcmp (key, "watch-link") == 0))
     return true;
   if (a && b && strcmp (key, "serve-address") == 0)
-    return strncmp (a, b, strcspn (a, " ") + 1) == 0;
+    return serve_lists_alike (a, b);
   return tl_parameter_equal (ours, theirs);
 }
 

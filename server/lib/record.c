@@ -4,6 +4,7 @@
 #include "file/file.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,14 +20,38 @@ record_load (int fd)
   return NULL;
 }
 
-char *
-record_of_settings (const char *volume)
+static char *
+load_roots (const char *path)
 {
   char why[TL_WHY];
 
-  return record_load (tl_file_open (host_path (RECORD_OF_SETTINGS, volume),
-                                    O_RDONLY | O_NONBLOCK, TL_FILE_COMMANDS,
-                                    why));
+  return record_load (
+      tl_file_open (path, O_RDONLY | O_NONBLOCK, TL_FILE_COMMANDS, why));
+}
+
+char *
+record_of_settings (const char *volume)
+{
+  return load_roots (host_path (RECORD_OF_SETTINGS, volume));
+}
+
+bool
+record_find_file (const char *control, char *file, size_t size)
+{
+  bool found = false;
+  glob_t all = {0};
+
+  glob (host_path (RECORD_OF_SETTINGS, "*"), 0, NULL, &all);
+  for (size_t i = 0; i < all.gl_pathc && !found; i++) {
+    char *record = load_roots (all.gl_pathv[i]), path[PATH_MAX];
+
+    found = record_value (record, "control", path, sizeof path) &&
+            strcmp (path, control) == 0 &&
+            record_value (record, "file", file, size);
+    free (record);
+  }
+  globfree (&all);
+  return found;
 }
 
 bool

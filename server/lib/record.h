@@ -16,6 +16,9 @@ char *record_load (int fd);
 /* The same for root's record of VOLUME, unless another user could change it. */
 char *record_of_settings (const char *volume);
 
+/* The configuration FILE in root's record of the node at CONTROL. */
+bool record_find_file (const char *control, char *file, size_t size);
+
 /* Copy the value of KEY.  False, with an empty VALUE, if RECORD is NULL or the
  * value is missing, empty or too long.
  */

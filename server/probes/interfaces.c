@@ -38,6 +38,16 @@ source_for (const struct in6_addr *host)
   return probe_host_of (found ? address : NULL);
 }
 
+bool
+probe_is_floating (const struct probe_orders *orders,
+                   const struct in6_addr *host)
+{
+  for (unsigned i = 0; i < SERVE_ADDRESSES; i++)
+    if (IN6_ARE_ADDR_EQUAL (host, &orders->floating[i]))
+      return !IN6_IS_ADDR_UNSPECIFIED (host);
+  return false;
+}
+
 /* A link-local address outlasts the temporary and floating ones of IPv6. */
 static unsigned
 rank (const struct in6_addr *host)
@@ -56,8 +66,7 @@ fixed_address (const struct ifaddrs *all, const struct probe_orders *orders)
     struct in6_addr own = probe_host_of (all->ifa_addr);
 
     if (strcmp (all->ifa_name, orders->clients) == 0 &&
-        !IN6_ARE_ADDR_EQUAL (&own, &orders->floating) &&
-        rank (&own) > rank (&best))
+        !probe_is_floating (orders, &own) && rank (&own) > rank (&best))
       best = own;
   }
   return best;

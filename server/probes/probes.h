@@ -5,6 +5,7 @@
 #ifndef TWINLOG_PROBES_PROBES_H
 #define TWINLOG_PROBES_PROBES_H
 
+#include "config/serve_address.h"
 #include "core/probes.h"
 
 #include <jansson.h>
@@ -21,7 +22,8 @@
 struct probe_orders {
   char control[PATH_MAX];
   char clients[IF_NAMESIZE];
-  struct in6_addr floating, peer[TL_NETWORKS], peer_witnesses[WITNESSES];
+  struct in6_addr floating[SERVE_ADDRESSES];
+  struct in6_addr peer[TL_NETWORKS], peer_witnesses[WITNESSES];
   unsigned zone;     /* of a link-local address on the replication link */
   uint64_t interval; /* microseconds */
   struct tl_probe_facts facts; /* without those that the process finds */
@@ -109,6 +111,9 @@ bool probe_is_outside (unsigned index, const struct in6_addr *host);
 
 void probe_find_ends (const struct probe_orders *orders,
                       struct probe_ends *ends);
+
+bool probe_is_floating (const struct probe_orders *orders,
+                        const struct in6_addr *host);
 
 /* Is the interface NAME up, and without a carrier? */
 bool probe_carrier_lost (const char *name);

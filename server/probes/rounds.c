@@ -49,7 +49,7 @@ static bool
 is_third_host (const struct rounds *r, const struct in6_addr *host)
 {
   return !IN6_IS_ADDR_UNSPECIFIED (host) &&
-         !IN6_ARE_ADDR_EQUAL (host, &r->orders.floating) &&
+         !probe_is_floating (&r->orders, host) &&
          !IN6_ARE_ADDR_EQUAL (host, &r->peer[TL_NET_CLIENTS]) &&
          !probe_is_local (host);
 }

@@ -4,7 +4,6 @@
 #include "lib/facts.h"
 #include "lib/clock.h"
 #include "lib/task.h"
-#include "serve/serve.h"
 
 #include "mirror/address.h"
 
@@ -43,6 +42,31 @@ detection_of (const json_t *parameters)
   return by;
 }
 
+/* Both machines must choose the same network, whatever the order of their
+ * lists: WATCHED if it has a floating address, or else that of the lowest
+ * address.
+ */
+static void
+choose_network (struct probe_orders *orders, const char *served,
+                const char *watched)
+{
+  struct in6_addr *hosts = orders->floating;
+  struct serve_addresses all;
+  bool has_watched = false;
+  unsigned lowest = 0;
+
+  serve_list_parse (&all, served);
+  memset (orders->floating, 0, sizeof orders->floating);
+  for (unsigned i = 0; i < all.n; i++) {
+    hosts[i] = probe_host_of (&all.at[i].ip.any);
+    has_watched |= strcmp (all.at[i].interface, watched) == 0;
+    if (memcmp (hosts[i].s6_addr, hosts[lowest].s6_addr, 16) < 0)
+      lowest = i;
+  }
+  snprintf (orders->clients, sizeof orders->clients, "%s",
+            has_watched || all.n == 0 ? watched : all.at[lowest].interface);
+}
+
 static void
 read_parameters (struct probe_orders *orders, const json_t *parameters)
 {
@@ -52,14 +76,8 @@ read_parameters (struct probe_orders *orders, const json_t *parameters)
       json_string_value (json_object_get (parameters, "watch-link"));
   double deadline =
       json_number_value (json_object_get (parameters, "deadline"));
-  struct serve_address address;
 
-  orders->floating = in6addr_any;
-  if (served && serve_parse_address (&address, served)) {
-    orders->floating = probe_host_of (&address.ip.any);
-    name = address.interface;
-  }
-  snprintf (orders->clients, sizeof orders->clients, "%s", name ?: "");
+  choose_network (orders, served, name ?: "");
   orders->interval = tl_probe_interval ((uint64_t)(deadline * 1e6));
   orders->facts.own = detection_of (parameters);
 }

@@ -1,4 +1,4 @@
-/* The floating address.  A note in /run says what was added, since the
+/* The floating addresses.  A note in /run says what was added, since the
  * configuration may have changed by the time of the stop.
  */
 #include "serve/health.h"
@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ifaddrs.h>
 #include <linux/rtnetlink.h>
 #include <netlink/attr.h>
 #include <netlink/msg.h>
@@ -17,10 +16,9 @@
 #include <unistd.h>
 
 static const char *
-note_of (const struct serve_config *config, char path[PATH_MAX])
+note_of (const struct serve_config *config)
 {
-  snprintf (path, PATH_MAX, SERVE_ADDRESS_NOTE, config->volume);
-  return path;
+  return host_path (SERVE_ADDRESS_NOTE, config->volume);
 }
 
 static int
@@ -62,75 +60,76 @@ change (const struct serve_address *address, int type, int flags)
   return r;
 }
 
-bool
-serve_address_is_here (const struct serve_address *address)
-{
-  const union serve_socket *ours = &address->ip;
-  struct ifaddrs *all;
-  bool found = false;
-
-  if (getifaddrs (&all) == -1)
-    return false;
-  for (const struct ifaddrs *one = all; one && !found; one = one->ifa_next) {
-    const union serve_socket *ip = (const void *)one->ifa_addr;
-
-    if (ip && ip->any.sa_family == ours->any.sa_family)
-      found = ip->any.sa_family == AF_INET
-                  ? ip->v4.sin_addr.s_addr == ours->v4.sin_addr.s_addr
-                  : IN6_ARE_ADDR_EQUAL (&ip->v6.sin6_addr, &ours->v6.sin6_addr);
-  }
-  freeifaddrs (all);
-  return found;
-}
-
 int
 serve_address_add (const struct serve_address *address)
 {
   return change (address, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE);
 }
 
+/* The stop must not remove an address that this machine needs. */
+static void
+select_unused (const struct serve_config *config, struct serve_addresses *ours)
+{
+  ours->n = 0;
+  SERVE_FOR (one, &config->addresses)
+    if (serve_address_is_here (one))
+      serve_complain (TL_FAILED, SERVE_ALREADY_HAS, config->file, one->text);
+    else
+      ours->at[ours->n++] = *one;
+}
+
+static bool
+add_and_announce (const struct serve_config *config,
+                  const struct serve_address *address)
+{
+  int r = serve_address_add (address);
+
+  if (r < 0)
+    serve_complain (
+        TL_FAILED, "cannot add %s to %s: %s; run twinlog check %s --services",
+        address->text, address->interface, nl_geterror (r), config->file);
+  else if (!serve_announce (address))
+    serve_complain (TL_DONE,
+                    "cannot announce %s on %s: %m; clients will find it when "
+                    "their neighbour caches expire",
+                    address->text, address->interface);
+  return r >= 0;
+}
+
+/* One address is enough; the keeper adds the others when it can. */
 int
 serve_address_start (const struct serve_config *config)
 {
-  const struct serve_address *address = &config->address;
-  char note[PATH_MAX];
+  struct serve_addresses ours;
+  bool any = false;
   int r, fd;
 
-  if (!address->text[0])
+  if (config->addresses.n == 0)
     return TL_DONE;
   r = serve_can_start (config);
   if (r == TL_DONE)
     r = serve_address_stop (config);
   if (r != TL_DONE)
     return r;
-  /* The stop would remove an address that this machine needs. */
-  if (serve_address_is_here (address))
-    return serve_complain (TL_FAILED,
-                           "%s: serve-address: this machine already has %s; "
-                           "choose an unused address, or remove it from the "
-                           "network configuration",
-                           config->file, address->text);
-  if (!serve_write (note_of (config, note), "%s/%u %s\n", address->text,
-                    address->prefix, address->interface))
+  select_unused (config, &ours);
+  if (ours.n == 0)
+    return TL_FAILED;
+  if (!serve_list_store (&ours, note_of (config), true) ||
+      !serve_list_store (&config->addresses,
+                         host_path (SERVE_ADDRESS_LIST, config->volume), true))
     return serve_complain (TL_FAILED, "cannot write %s: %m; run this as root",
-                           note);
-  r = serve_address_add (address);
-  if (r < 0) {
-    unlink (note);
-    return serve_complain (
-        TL_FAILED, "cannot add %s to %s: %s; run twinlog check %s --services",
-        address->text, address->interface, nl_geterror (r), config->file);
+                           note_of (config));
+  SERVE_FOR (one, &ours)
+    any |= add_and_announce (config, one);
+  if (!any) {
+    serve_address_stop (config);
+    return TL_FAILED;
   }
-  if (!serve_announce (address))
-    serve_complain (TL_DONE,
-                    "cannot announce %s on %s: %m; clients will find it when "
-                    "their neighbour caches expire",
-                    address->text, address->interface);
-  fd = open (note, O_PATH | O_CLOEXEC);
+  fd = open (note_of (config), O_PATH | O_CLOEXEC);
   if (fd == -1)
-    return serve_complain (TL_FAILED, "cannot open %s: %m", note);
+    return serve_complain (TL_FAILED, "cannot open %s: %m", note_of (config));
   if (fork () == 0)
-    serve_keep (config, fd);
+    serve_keep (config, &ours, fd);
   close (fd);
   return TL_DONE;
 }
@@ -158,25 +157,29 @@ serve_address_remove (const struct serve_address *address)
 int
 serve_address_stop (const struct serve_config *config)
 {
-  struct serve_address address;
-  char note[PATH_MAX], text[128];
+  struct serve_addresses ours = {0};
+  int status = TL_DONE;
 
-  if (!host_line (note_of (config, note), text, sizeof text))
-    return errno == ENOENT
-               ? TL_DONE
-               : serve_complain (TL_FAILED, "cannot read %s: %m", note);
-  if (serve_parse_address (&address, text)) {
-    int r = serve_address_remove (&address);
+  unlink (host_path (SERVE_ADDRESS_LIST, config->volume));
+  if (!serve_list_load (&ours, note_of (config)) && errno != EINVAL)
+    return errno == ENOENT ? TL_DONE
+                           : serve_complain (TL_FAILED, "cannot read %s: %m",
+                                             note_of (config));
+  SERVE_FOR (one, &ours) {
+    int r = serve_address_remove (one);
 
-    if (r < 0 && serve_address_is_here (&address))
-      return serve_complain (TL_FAILED,
-                             "cannot remove %s from %s: %s; use ip address del",
-                             address.text, address.interface, nl_geterror (r));
+    if (r < 0 && serve_address_is_here (one))
+      status = serve_complain (
+          TL_FAILED, "cannot remove %s from %s: %s; use ip address del",
+          one->text, one->interface, nl_geterror (r));
   }
-  unlink (note);
-  /* A keeper that still runs may have added it before the note was gone. */
-  if (address.text[0] && serve_address_is_here (&address))
-    serve_address_remove (&address);
+  if (status != TL_DONE)
+    return status;
+  unlink (note_of (config));
+  /* A keeper that still runs may have added one before the note was gone. */
+  SERVE_FOR (one, &ours)
+    if (serve_address_is_here (one))
+      serve_address_remove (one);
   health_remove (config->volume, SERVICE_ADDRESS);
   return TL_DONE;
 }

@@ -1,11 +1,11 @@
 /* The two parameters of the services, and the small files that they keep. */
 #include "serve/serve.h"
+#include "lib/host.h"
 #include "lib/record.h"
 #include "lib/volume.h"
 
 #include "config/parameters.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -40,25 +40,6 @@ take (void *opaque, const char *key, const char *value, unsigned line,
 }
 
 bool
-serve_parse_address (struct serve_address *address, const char *text)
-{
-  char ip[INET6_ADDRSTRLEN], prefix[4];
-  void *bytes = &address->ip.v4.sin_addr;
-
-  memset (address, 0, sizeof *address);
-  if (sscanf (text, "%45[^/]/%3[0-9] %15s", ip, prefix, address->interface) !=
-      3)
-    return false;
-  address->prefix = (unsigned)strtoul (prefix, NULL, 10);
-  address->ip.any.sa_family = strchr (ip, ':') ? AF_INET6 : AF_INET;
-  if (address->ip.any.sa_family == AF_INET6)
-    bytes = &address->ip.v6.sin6_addr;
-  return inet_pton (address->ip.any.sa_family, ip, bytes) == 1 &&
-         inet_ntop (address->ip.any.sa_family, bytes, address->text,
-                    sizeof address->text);
-}
-
-bool
 serve_configure (struct serve_config *config, const char *file,
                  char why[SERVE_WHY])
 {
@@ -75,13 +56,8 @@ serve_configure (struct serve_config *config, const char *file,
           tl_parameters_select (&reading.parameters, why, SERVE_WHY) == 0);
   if (good && given->serve_nfs)
     snprintf (config->nfs, sizeof config->nfs, "%s", given->serve_nfs);
-  if (good && given->serve_address &&
-      !serve_parse_address (&config->address, given->serve_address)) {
-    snprintf (why, SERVE_WHY,
-              "%s: serve-address=%s: expected ADDRESS/PREFIX INTERFACE", file,
-              given->serve_address);
-    good = false;
-  }
+  if (good)
+    serve_list_parse (&config->addresses, given->serve_address);
   tl_parameters_clear (&reading.parameters);
   return good;
 }
@@ -99,9 +75,50 @@ serve_recall (struct serve_config *config, const char *file)
          strcmp (text, file) == 0;
   record_value (record, "serve-nfs", config->nfs, sizeof config->nfs);
   if (good && record_value (record, "serve-address", text, sizeof text))
-    good = serve_parse_address (&config->address, text);
+    good = serve_list_parse (&config->addresses, text);
   free (record);
   return good;
+}
+
+bool
+serve_list_load (struct serve_addresses *list, const char *path)
+{
+  char text[SERVE_LIST_SIZE];
+  struct serve_addresses found;
+
+  if (!host_line (path, text, sizeof text))
+    return false;
+  if (!serve_list_parse (&found, text)) {
+    errno = EINVAL;
+    return false;
+  }
+  *list = found;
+  return true;
+}
+
+bool
+serve_list_store (const struct serve_addresses *list, const char *path,
+                  bool create)
+{
+  char text[SERVE_LIST_SIZE], fresh[PATH_MAX];
+  bool stored;
+  int error;
+
+  snprintf (fresh, sizeof fresh, "%s.%d", path, getpid ());
+  stored = serve_write (fresh, "%s\n", serve_list_text (list, text)) &&
+           renameat2 (AT_FDCWD, fresh, AT_FDCWD, path,
+                      create ? 0 : RENAME_EXCHANGE) == 0;
+  error = errno;
+  unlink (fresh);
+  errno = error;
+  return stored;
+}
+
+void
+serve_refresh (struct serve_config *config)
+{
+  serve_list_load (&config->addresses,
+                   host_path (SERVE_ADDRESS_LIST, config->volume));
 }
 
 struct nfs_search {

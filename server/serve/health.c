@@ -36,17 +36,49 @@ path_of (const char *volume, enum service service, const char *suffix)
                     health_name (service), suffix);
 }
 
+static void
+write_record (const char *volume, enum service service,
+              struct tl_service_seen is, const char *detail, const char *more)
+{
+  const char *fresh = path_of (volume, service, ".new");
+
+  if (serve_write (fresh,
+                   RECORD_FORMAT
+                   "time=%lld\nstate=%s\nfailures=%u\ndetail=%.*s\n%s%s",
+                   (long long)clock_since_boot (), health_word (is.state),
+                   is.failures, HEALTH_DETAIL_SIZE - 1, detail,
+                   is.partial ? "partial=yes\n" : "", more))
+    rename (fresh, path_of (volume, service, ""));
+}
+
 void
 health_write (const char *volume, enum service service,
               struct tl_service_seen is, const char *detail)
 {
-  const char *fresh = path_of (volume, service, ".new");
+  write_record (volume, service, is, detail, "");
+}
 
-  if (serve_write (
-          fresh, RECORD_FORMAT "time=%lld\nstate=%s\nfailures=%u\ndetail=%s\n",
-          (long long)clock_since_boot (), health_word (is.state), is.failures,
-          detail))
-    rename (fresh, path_of (volume, service, ""));
+void
+health_write_addresses (const char *volume, struct tl_service_seen is,
+                        const char *detail, const char *applied)
+{
+  char line[SERVE_LIST_SIZE + 16] = "";
+
+  if (applied)
+    snprintf (line, sizeof line, "applied=%s\n", applied[0] ? applied : "none");
+  write_record (volume, SERVICE_ADDRESS, is, detail, line);
+}
+
+bool
+health_has_applied (const char *volume, const char *list)
+{
+  char *record = record_load (
+      open (path_of (volume, SERVICE_ADDRESS, ""), O_RDONLY | O_CLOEXEC));
+  char applied[SERVE_LIST_SIZE];
+
+  record_value (record, "applied", applied, sizeof applied);
+  free (record);
+  return strcmp (applied, list[0] ? list : "none") == 0;
 }
 
 void
@@ -126,6 +158,7 @@ health_read (const char *volume, enum service service, bool configured)
         health.is.state = state;
     record_value (record, "failures", text, sizeof text);
     health.is.failures = (unsigned)strtoul (text, NULL, 10);
+    health.is.partial = record_value (record, "partial", text, sizeof text);
     record_value (record, "detail", health.detail, sizeof health.detail);
   }
   free (record);

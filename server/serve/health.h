@@ -8,6 +8,7 @@
 
 enum service { SERVICE_ADDRESS, SERVICE_NFS, SERVICES };
 
+#define HEALTH_DETAIL_SIZE 96
 #define HEALTH_NAMES 8
 #define HEALTH_NAME_SIZE 128
 #define HEALTH_GRACE_SIZE 512
@@ -27,7 +28,7 @@ struct health_silent {
 
 struct health {
   struct tl_service_seen is;
-  char detail[96];
+  char detail[HEALTH_DETAIL_SIZE];
   struct health_grace grace;
   struct health_silent silent;
 };
@@ -46,6 +47,11 @@ unsigned health_failures (const struct health_series *series);
 void health_write (const char *volume, enum service service,
                    struct tl_service_seen is, const char *detail);
 void health_remove (const char *volume, enum service service);
+
+/* APPLIED is the list that the keeper has finished applying, or NULL. */
+void health_write_addresses (const char *volume, struct tl_service_seen is,
+                             const char *detail, const char *applied);
+bool health_has_applied (const char *volume, const char *list);
 
 /* A service that does not run is stopped if it is CONFIGURED, and else off. */
 struct health health_read (const char *volume, enum service service,

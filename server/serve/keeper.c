@@ -1,46 +1,19 @@
-/* Watches over the floating address.  A machine that has stood still may have
+/* Watches over a floating address.  A machine that has stood still may have
  * been replaced, and its node needs seconds to find out.  NFS clients that
  * reach it meanwhile lose their locks.  So it drops the address when it wakes,
  * and adds it again only if no other machine answers for it.  An address that
  * a network manager has removed returns in the same way.  A short standstill
  * seldom causes a takeover, so the address stays unless a probe is answered.
  */
-#include "serve/health.h"
-#include "serve/serve.h"
-#include "lib/clock.h"
+#include "serve/keeper.h"
 
 #include <errno.h>
-#include <poll.h>
-#include <sched.h>
-#include <stdio.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Milliseconds. */
-#define TURN 1000
-#define TICK 250
-#define STANDSTILL 4000 /* between two turns */
-#define STALL 1500      /* between two ticks: the fastest detection */
-#define DOUBT 300000    /* the peer may need this long to add the address */
-
-#define REPEATS 4 /* of an announcement, one each turn */
-#define PROBES 3  /* without an answer, one each turn */
-
-struct keeper {
-  const struct serve_address *address;
-  const char *volume;
-  int note, listener;
-  unsigned index; /* of the interface, when LISTENER was opened */
-  int flags;      /* of the interface; -1: it does not exist */
-  bool mute;      /* it is no Ethernet interface, and cannot probe */
-  struct health_series losses;
-  int64_t doubt_until;
-  bool dropped;
-  bool taken;       /* another machine has answered since the drop */
-  unsigned repeats; /* still to be sent */
-  unsigned probes;  /* sent since the last answer */
-};
+#define DOUBT 300000 /* ms; the peer may need this long to add the address */
+#define REPEATS 4    /* of an announcement, one each turn */
+#define PROBES 3     /* without an answer, one each turn */
 
 static void
 drop (struct keeper *keeper, const char *why)
@@ -48,18 +21,18 @@ drop (struct keeper *keeper, const char *why)
   keeper->probes = 0;
   if (keeper->dropped)
     return;
-  serve_address_remove (keeper->address);
+  serve_address_remove (&keeper->address);
   keeper->dropped = true;
   serve_complain (TL_DONE, "%s: dropped %s until no other machine has it", why,
-                  keeper->address->text);
+                  keeper->address.text);
 }
 
-static bool
-is_wanted (const struct keeper *keeper)
+bool
+keeper_is_wanted (int note)
 {
-  struct stat note;
+  struct stat is;
 
-  return fstat (keeper->note, &note) == 0 && note.st_nlink > 0;
+  return fstat (note, &is) == 0 && is.st_nlink > 0;
 }
 
 static bool
@@ -74,27 +47,28 @@ has_carrier (const struct keeper *keeper)
 static void
 follow_interface (struct keeper *keeper)
 {
-  unsigned index = if_nametoindex (keeper->address->interface);
+  unsigned index = if_nametoindex (keeper->address.interface);
 
-  keeper->flags = serve_link_flags (keeper->address);
+  keeper->flags = serve_link_flags (&keeper->address);
   if (!has_carrier (keeper) || index != keeper->index) {
     keeper->probes = 0;
     keeper->repeats = REPEATS;
   }
   if (keeper->listener != -1) {
-    if (index == keeper->index && !(keeper->dropped && keeper->probes == 0))
+    if (index == keeper->index &&
+        !(keeper->dropped && keeper->probes == 0 && has_carrier (keeper)))
       return;
     close (keeper->listener);
   }
   keeper->index = index;
-  keeper->listener = serve_listen (keeper->address);
+  keeper->listener = serve_listen (&keeper->address);
   keeper->mute = keeper->listener == -1 && errno == EOPNOTSUPP;
 }
 
 static void
-restore (struct keeper *keeper, int64_t now)
+restore (struct keeper *keeper, int note, int64_t now)
 {
-  const struct serve_address *address = keeper->address;
+  const struct serve_address *address = &keeper->address;
 
   if (keeper->probes < PROBES && !keeper->mute) {
     keeper->probes += keeper->listener != -1 && serve_probe (address);
@@ -104,46 +78,45 @@ restore (struct keeper *keeper, int64_t now)
   keeper->taken = false;
   if (serve_address_add (address) < 0)
     return;
-  if (!is_wanted (keeper)) {
+  if (!keeper_is_wanted (note)) {
     serve_address_remove (address);
     return;
   }
   keeper->dropped = false;
   keeper->doubt_until = now + DOUBT;
   keeper->repeats = 1 + REPEATS;
-  serve_complain (TL_DONE, "no other machine has %s: added it again",
-                  address->text);
+  serve_complain (TL_DONE, "no other machine has %s: added it%s", address->text,
+                  keeper->held ? " again" : "");
+  keeper->held = true;
 }
 
-static void
-publish (const struct keeper *keeper)
+enum tl_service_state
+keeper_state (const struct keeper *keeper, const char **fault)
 {
-  struct tl_service_seen is = {TL_SERVICE_DOWN,
-                               health_failures (&keeper->losses)};
-  const char *fault = "has lost the address";
-  char detail[64] = "";
-
-  if (keeper->flags == -1)
-    fault = "does not exist";
+  if (keeper->foreign)
+    *fault = "cannot get this machine's own address";
+  else if (keeper->flags == -1)
+    *fault = "does not exist";
   else if (!(keeper->flags & IFF_UP))
-    fault = "is down";
+    *fault = "is down";
   else if (!has_carrier (keeper) || keeper->taken) {
-    is.state = TL_SERVICE_UNREACHABLE;
-    fault = has_carrier (keeper) ? "sees another machine with the address"
-                                 : "has no carrier";
-  } else if (!keeper->dropped)
-    is.state = TL_SERVICE_UP;
-  if (is.state != TL_SERVICE_UP)
-    snprintf (detail, sizeof detail, "%s %s", keeper->address->interface,
-              fault);
-  health_write (keeper->volume, SERVICE_ADDRESS, is, detail);
+    *fault = has_carrier (keeper) ? "sees another machine with the address"
+                                  : "has no carrier";
+    return TL_SERVICE_UNREACHABLE;
+  } else if (keeper->dropped)
+    *fault = keeper->held ? "has lost the address" : "lacks the address";
+  else
+    *fault = NULL;
+  return *fault ? TL_SERVICE_DOWN : TL_SERVICE_UP;
 }
 
-static void
-turn (struct keeper *keeper, int64_t now)
+void
+keeper_turn (struct keeper *keeper, int note, int64_t now)
 {
-  const struct serve_address *address = keeper->address;
+  const struct serve_address *address = &keeper->address;
 
+  if (keeper->foreign)
+    return;
   if (!keeper->dropped && !serve_address_is_here (address)) {
     keeper->dropped = true;
     health_count (&keeper->losses);
@@ -153,21 +126,23 @@ turn (struct keeper *keeper, int64_t now)
   }
   follow_interface (keeper);
   if (keeper->dropped && has_carrier (keeper))
-    restore (keeper, now);
+    restore (keeper, note, now);
   if (!keeper->dropped && keeper->repeats > 0) {
     keeper->repeats--;
     serve_announce (address);
   }
-  publish (keeper);
+  if (keeper->newcomer > 0)
+    keeper->newcomer =
+        keeper->dropped && !keeper->taken ? keeper->newcomer - 1 : 0;
 }
 
 /* A machine that probes may have answered for the address as it woke, so the
  * neighbours need a correction.
  */
-static void
-hear (struct keeper *keeper, int64_t now)
+void
+keeper_hear (struct keeper *keeper, int64_t now)
 {
-  enum serve_heard heard = serve_hear (keeper->address, keeper->listener);
+  enum serve_heard heard = serve_hear (&keeper->address, keeper->listener);
 
   if (heard == SERVE_HEARD_CLAIM &&
       (keeper->dropped || now < keeper->doubt_until)) {
@@ -176,47 +151,49 @@ hear (struct keeper *keeper, int64_t now)
   }
   if (heard == SERVE_HEARD_PROBE && !keeper->dropped) {
     if (keeper->repeats == 0)
-      serve_announce (keeper->address);
+      serve_announce (&keeper->address);
     keeper->repeats = REPEATS;
   }
 }
 
 void
-serve_keep (const struct serve_config *config, int note)
+keeper_stood_still (struct keeper *keeper)
 {
-  const struct sched_param first = {.sched_priority = 1};
-  struct keeper keeper = {.address = &config->address,
-                          .volume = config->volume,
-                          .note = note,
-                          .listener = -1};
-  int64_t last = clock_since_boot (), now = last;
+  if (!keeper->mute)
+    drop (keeper, "this machine has stood still");
+}
 
-  /* It must run before the NFS server does, and load is no standstill. */
-  sched_setscheduler (0, SCHED_FIFO, &first);
-  mlockall (MCL_CURRENT | MCL_ONFAULT);
-  follow_interface (&keeper);
-  publish (&keeper);
-  for (;;) {
-    struct pollfd listener = {.fd = keeper.listener, .events = POLLIN};
-    int64_t tick = now;
-    bool readable =
-        poll (&listener, 1, (int)earlier (last + TURN - now, TICK)) == 1;
+void
+keeper_stalled (struct keeper *keeper, int64_t now)
+{
+  if (keeper->dropped)
+    return;
+  keeper->doubt_until = now + DOUBT;
+  serve_probe (&keeper->address);
+}
 
-    now = clock_since_boot ();
-    if (!is_wanted (&keeper))
-      break;
-    if (now - last > STANDSTILL && !keeper.mute)
-      drop (&keeper, "this machine has stood still");
-    if (now - tick >= STALL && !keeper.dropped) {
-      keeper.doubt_until = now + DOUBT;
-      serve_probe (keeper.address);
-    }
-    if (readable)
-      hear (&keeper, now);
-    if (now - last >= TURN) {
-      last = now;
-      turn (&keeper, now);
-    }
-  }
-  _exit (0);
+void
+keeper_begin (struct keeper *keeper, const struct serve_address *address,
+              bool foreign)
+{
+  bool held = !foreign && serve_address_is_here (address);
+
+  *keeper = (struct keeper){.address = *address,
+                            .listener = -1,
+                            .foreign = foreign,
+                            .held = held,
+                            .dropped = !held};
+  if (!foreign)
+    follow_interface (keeper);
+}
+
+bool
+keeper_end (struct keeper *keeper)
+{
+  if (!keeper->foreign && serve_address_remove (&keeper->address) < 0 &&
+      serve_address_is_here (&keeper->address))
+    return false;
+  if (keeper->listener != -1)
+    close (keeper->listener);
+  return true;
 }

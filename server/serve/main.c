@@ -21,12 +21,13 @@ static const char usage[] =
     "The units of twinlog-serving@VOLUME.target call this; see "
     "twinlog-nfs(7).\n"
     "\n"
-    "  check          print why the services could not start on this machine\n"
-    "  start-address  add the floating address, and announce it\n"
-    "  stop-address   remove it\n"
-    "  prepare-nfs    stop the distribution's NFS server\n"
-    "  start-nfs      start the NFS server, with its state on the pool\n"
-    "  stop-nfs       stop it, once its daemons have exited\n";
+    "  check           print why the services could not start on this machine\n"
+    "  start-address   add the floating addresses, and announce them\n"
+    "  reload-address  add and remove addresses, if this machine serves\n"
+    "  stop-address    remove them\n"
+    "  prepare-nfs     stop the distribution's NFS server\n"
+    "  start-nfs       start the NFS server, with its state on the pool\n"
+    "  stop-nfs        stop it, once its daemons have exited\n";
 
 static int
 written (void)
@@ -37,7 +38,7 @@ written (void)
 }
 
 static void
-print_problem (void *opaque, const char *line)
+print_problem (void *opaque, const char *line, bool partial)
 {
   puts (line);
 }
@@ -114,6 +115,8 @@ main (int argc, char **argv)
     return check (file);
   if (strcmp (command, "start-address") == 0)
     return start (serve_address_start, file);
+  if (strcmp (command, "reload-address") == 0)
+    return serve_reload (file);
   if (strcmp (command, "stop-address") == 0)
     return stop (serve_address_stop, file);
   if (strcmp (command, "prepare-nfs") == 0)

@@ -221,15 +221,14 @@ end_daemons (unsigned parts)
 }
 
 /* The host name of the process that starts the threads becomes the NFSv4 server
- * owner and scope.  They must be equal on both machines, and differ from those
- * of every other server.
+ * owner and scope.
  */
 static int
 start_threads (const struct serve_config *config, struct tl_nfs_times times)
 {
   char name[HOST_NAME_MAX + 1], grace[24];
 
-  snprintf (name, sizeof name, "twinlog-%s", config->address.text);
+  nfs_name_choose (config, name);
   if (unshare (CLONE_NEWUTS) == -1 || sethostname (name, strlen (name)) == -1)
     return serve_complain (TL_FAILED, "cannot name the NFS server: %m");
   nfs_times_set (times);
@@ -351,6 +350,7 @@ serve_nfs_start (const struct serve_config *config)
   if (status != TL_DONE)
     return status;
   nfs_ram_discard (); /* the peer may have served since */
+  nfs_name_forget ();
   v3 = serve_nfs_has_v3 ();
   child = fork ();
   if (child == 0)

@@ -10,6 +10,7 @@
 
 #define NFS_THREADS "/proc/fs/nfsd/threads"
 #define NFS_LEASE "/proc/fs/nfsd/nfsv4leasetime"
+#define NFS_NLM_GRACE "/proc/sys/fs/nfs/nlm_grace_period"
 #define NFS_RAM SERVE_NFS_RUN "/ram"   /* the state, while it is off the pool */
 #define NFS_FULL SERVE_NFS_RUN "/full" /* exists while the pool has no room */
 
@@ -74,6 +75,56 @@ bool nfs_keep (const struct serve_config *config, bool v3);
 /* Replace the file NAME, and flush it.  False with errno. */
 bool nfs_store (int state, const char *name, const char *text);
 
+/* ---- nfs_name.c: the NFSv4 owner and scope ---- */
+
+#define NFS_NAME "name" /* in STATE */
+
+/* Choose and record the name.  A restart inside the unit keeps it. */
+void nfs_name_choose (const struct serve_config *config,
+                      char name[HOST_NAME_MAX + 1]);
+
+/* Record the present addresses beside the name, if they have changed. */
+void nfs_name_record (const struct serve_config *config, int state);
+
+/* The unit starts, so the next choice is made from the record. */
+void nfs_name_forget (void);
+
+/* ---- nfs_notify.c ---- */
+
+struct nfs_notices {
+  struct serve_addresses
+      others; /* than the first; each has a copy of the queue */
+  bool sent[SERVE_ADDRESSES];
+  pid_t first;
+  int64_t until; /* the end of the grace period, by clock_since_boot */
+};
+
+/* Notify the NFSv3 lock holders from FIRST.  The server started at BEGAN. */
+void nfs_notify_begin (struct nfs_notices *notices,
+                       const struct serve_config *config,
+                       const struct serve_address *first, int64_t began);
+
+/* Once a second: notify from the other addresses as they arrive. */
+void nfs_notify_turn (struct nfs_notices *notices,
+                      const struct serve_config *config, int state);
+
+/* ---- nfs_tickles.c ---- */
+
+#define NFS_TICKLES 3 /* for each connection, one a second */
+
+struct nfs_tickles {
+  struct serve_addresses addresses; /* at the start */
+  unsigned sent[SERVE_ADDRESSES];
+};
+
+/* Once a second: tickle the old connections of each address that has arrived.
+ */
+void nfs_tickle (struct nfs_tickles *tickles, int state);
+
+/* The new text of SERVE_CONNECTIONS, to be freed; or NULL. */
+char *nfs_list_connections (const struct nfs_tickles *tickles,
+                            const struct serve_addresses *addresses, int state);
+
 /* ---- nfs_times.c ---- */
 
 #define NFS_TIMES "times" /* in STATE */
@@ -126,5 +177,8 @@ bool nfs_is_in_ram (void);
 bool nfs_ram_enter (int pool);
 bool nfs_ram_leave (int pool);
 void nfs_ram_discard (void);
+
+/* Give the directory NAME in TO the same files as in FROM. */
+bool nfs_copy_directory (int from, int to, const char *name);
 
 #endif

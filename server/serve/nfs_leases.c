@@ -39,7 +39,8 @@ look_at_server (const struct serve_config *config)
                                 .lease = nfs_lease (),
                                 .grace_ended = nfs_grace_has_ended () == TL_YES,
                                 .has_address =
-                                    serve_address_is_here (&config->address),
+                                    serve_count_here (&config->addresses) ==
+                                    config->addresses.n,
                                 .records_on_pool = !nfs_is_in_ram ()};
 }
 

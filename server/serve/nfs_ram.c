@@ -85,8 +85,8 @@ each_file (int directory, int other, bool (*act) (int, int, const char *))
 }
 
 /* The removal comes first: an old journal must not meet a new database. */
-static bool
-copy_directory (int from, int to, const char *name)
+bool
+nfs_copy_directory (int from, int to, const char *name)
 {
   int in = openat (from, name, READ | O_DIRECTORY), out = -1;
 
@@ -108,10 +108,11 @@ copy_state (int from, int to)
                                     "statd/sm.bak"};
 
   for (size_t i = 0; i < sizeof all / sizeof *all; i++)
-    if (!copy_directory (from, to, all[i]))
+    if (!nfs_copy_directory (from, to, all[i]))
       return false;
   return copy_file (from, to, SERVE_CONNECTIONS) &&
-         copy_file (from, to, NFS_TIMES) && copy_file (from, to, NFS_ADDRESSES);
+         copy_file (from, to, NFS_NAME) && copy_file (from, to, NFS_TIMES) &&
+         copy_file (from, to, NFS_ADDRESSES);
 }
 
 static int

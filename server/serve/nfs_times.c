@@ -22,17 +22,21 @@ struct past {
   char upgraded[TEXT]; /* this machine's name; empty if the peer is upgraded */
 };
 
-/* Unlike a host name or a machine id, this differs between two clones. */
+/* Unlike a host name or a machine id, this differs between two clones.  Any of
+ * the interfaces may have given the RECORDED name.
+ */
 static void
-name_machine (const struct serve_config *config, char name[TEXT])
+name_machine (const struct serve_config *config, const char *recorded,
+              char name[TEXT])
 {
   unsigned char bytes[ETH_ALEN];
 
-  if (!serve_find_hardware (&config->address, (char *)bytes))
-    host_line ("/proc/sys/kernel/random/boot_id", name, TEXT);
-  else
-    snprintf (name, TEXT, "%02x:%02x:%02x:%02x:%02x:%02x", bytes[0], bytes[1],
-              bytes[2], bytes[3], bytes[4], bytes[5]);
+  host_line ("/proc/sys/kernel/random/boot_id", name, TEXT);
+  for (unsigned i = config->addresses.n;
+       i-- > 0 && strcmp (name, recorded) != 0;)
+    if (serve_find_hardware (&config->addresses.at[i], (char *)bytes))
+      snprintf (name, TEXT, "%02x:%02x:%02x:%02x:%02x:%02x", bytes[0], bytes[1],
+                bytes[2], bytes[3], bytes[4], bytes[5]);
 }
 
 static char *
@@ -49,8 +53,8 @@ read_past (const struct serve_config *config, int state)
 
   record_value (record, "lease", value, sizeof value);
   past.lease = strtol (value, NULL, 10);
-  name_machine (config, past.upgraded);
   record_value (record, "upgraded", value, sizeof value);
+  name_machine (config, value, past.upgraded);
   if (record ? strcmp (value, past.upgraded) != 0
              : faccessat (state, NFS_DATABASE, F_OK, 0) == -1)
     past.upgraded[0] = '\0';
@@ -127,7 +131,7 @@ nfs_times_set (struct tl_nfs_times times)
   serve_write (NFS_LEASE, "%lld\n", (long long)times.lease);
   serve_write ("/proc/fs/nfsd/nfsv4gracetime", "%lld\n",
                (long long)times.grace);
-  serve_write ("/proc/sys/fs/nfs/nlm_grace_period", "%lld\n",
+  serve_write (NFS_NLM_GRACE, "%lld\n",
                (long long)(times.grace < NLM_MOST ? times.grace : NLM_MOST));
 }
 

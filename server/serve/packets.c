@@ -37,16 +37,18 @@ send_v4 (const struct serve_address *address, const char *hardware, bool probe)
                             .sll_ifindex =
                                 (int)if_nametoindex (address->interface),
                             .sll_halen = ETH_ALEN};
-  int fd = socket (AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  /* It stays open, because closing a packet socket waits for all CPUs. */
+  static int fd = -1;
 
+  if (fd == -1)
+    fd = socket (AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   memset (all.sll_addr, 0xff, ETH_ALEN);
   memcpy (arp.arp_sha, hardware, ETH_ALEN);
   if (!probe)
     memcpy (arp.arp_spa, &address->ip.v4.sin_addr, sizeof arp.arp_spa);
   memcpy (arp.arp_tpa, &address->ip.v4.sin_addr, sizeof arp.arp_tpa);
-  return fd != -1 &&
-         finish (fd, sendto (fd, &arp, sizeof arp, 0, (struct sockaddr *)&all,
-                             sizeof all) != -1);
+  return fd != -1 && sendto (fd, &arp, sizeof arp, 0, (struct sockaddr *)&all,
+                             sizeof all) != -1;
 }
 
 /* An unsolicited neighbour advertisement: RFC 4861, section 7.2.6.  The kernel

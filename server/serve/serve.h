@@ -1,4 +1,4 @@
-/* The services that move with the pools: the floating address and the NFS
+/* The services that move with the pools: the floating addresses and the NFS
  * server.  The units that twinlog-serving@.target wants run these functions
  * through twinlog-serve.  An int is an exit status; after a failure, one line
  * is on standard error.
@@ -6,12 +6,11 @@
 #ifndef TWINLOG_SERVE_SERVE_H
 #define TWINLOG_SERVE_SERVE_H
 
+#include "config/serve_address.h"
 #include "core/exit.h"
 
 #include <limits.h>
 #include <net/ethernet.h>
-#include <net/if.h>
-#include <netinet/in.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
@@ -21,26 +20,16 @@
 /* Exists while an NFS server of ours may run. */
 #define SERVE_NFS_RUN "/run/twinlog-nfs"
 #define SERVE_NFS_OWNER SERVE_NFS_RUN "/volume" /* a link to its name */
-#define SERVE_ADDRESS_NOTE "/run/twinlog-%s.address"
 #define SERVE_CONNECTIONS "connections" /* in the directory of serve-nfs= */
 
-union serve_socket {
-  struct sockaddr any;
-  struct sockaddr_in v4;
-  struct sockaddr_in6 v6;
-};
-
-struct serve_address {
-  union serve_socket ip;
-  unsigned prefix;
-  char text[INET6_ADDRSTRLEN]; /* empty: there is no address */
-  char interface[IF_NAMESIZE];
-};
+/* Each has one line in the form of serve-address=. */
+#define SERVE_ADDRESS_NOTE "/run/twinlog-%s.address"  /* for the stop */
+#define SERVE_ADDRESS_LIST SERVE_ADDRESS_NOTE "-list" /* for the keepers */
 
 struct serve_config {
   const char *file;
   char volume[NAME_MAX + 1]; /* the name of FILE, without .conf */
-  struct serve_address address;
+  struct serve_addresses addresses;
   char nfs[PATH_MAX]; /* empty: NFS is not served */
 };
 
@@ -55,8 +44,18 @@ bool serve_configure (struct serve_config *config, const char *file,
 /* The same from root's record of the last usable FILE; false without one. */
 bool serve_recall (struct serve_config *config, const char *file);
 
-/* TEXT is "ADDRESS/PREFIX INTERFACE". */
-bool serve_parse_address (struct serve_address *address, const char *text);
+/* False with errno, and then LIST is unchanged. */
+bool serve_list_load (struct serve_addresses *list, const char *path);
+
+/* Atomically.  Unless CREATE, PATH must exist, so that no stop is undone. False
+ * with errno.
+ */
+bool serve_list_store (const struct serve_addresses *list, const char *path,
+                       bool create);
+
+/* Update CONFIG to the addresses of the last start or reload, if they are
+ * served. */
+void serve_refresh (struct serve_config *config);
 
 /* Find a file in DIRECTORY, other than that of the volume EXCEPT, that has
  * serve-nfs=.  EXCEPT may be NULL.
@@ -74,21 +73,30 @@ bool serve_write (const char *path, const char *format, ...)
 
 /* ---- check.c ---- */
 
+#define SERVE_ALREADY_HAS                                                      \
+  "%s: serve-address: this machine already has %s; choose an unused address, " \
+  "or remove it from the network configuration"
+
+/* PARTIAL: the clients of other addresses would be served. */
+typedef void serve_problem (void *opaque, const char *line, bool partial);
+
 /* Call PROBLEM with one line for each reason why the services that FILE
  * configures could not start on this machine.  Changes nothing, and does not
  * touch the pool.  Returns the number of problems.
  */
-unsigned serve_check (const char *file,
-                      void (*problem) (void *opaque, const char *line),
-                      void *opaque);
+unsigned serve_check (const char *file, serve_problem *problem, void *opaque);
 unsigned serve_check_config (const struct serve_config *config,
-                             void (*problem) (void *opaque, const char *line),
-                             void *opaque);
+                             serve_problem *problem, void *opaque);
 
 /* The part of these checks that a start needs.  Complains about the first
- * problem.
+ * problem that is not partial.
  */
 int serve_can_start (const struct serve_config *config);
+
+/* The same for a reload from the addresses BEFORE: each new one must be usable.
+ */
+int serve_can_change (const struct serve_config *config,
+                      const struct serve_addresses *before);
 
 /* False only if nfs.conf turns NFSv3 off. */
 bool serve_nfs_has_v3 (void);
@@ -99,26 +107,38 @@ bool serve_rpcbind_listens (void);
 /* The IFF_ flags of the address's interface, or -1. */
 int serve_link_flags (const struct serve_address *address);
 
-/* ---- address.c, keeper.c, packets.c ---- */
+/* Does an interface of this machine have ADDRESS? */
+bool serve_address_is_here (const struct serve_address *address);
+
+/* How many of LIST does this machine have? */
+unsigned serve_count_here (const struct serve_addresses *list);
+
+/* ---- reload.c: for root; a machine that does not serve is left alone ---- */
+
+/* Would serve_reload accept FILE?  Changes nothing. */
+int serve_can_reload (const char *file);
+
+/* Give the keeper the addresses of FILE, and wait for the result. */
+int serve_reload (const char *file);
+
+/* ---- address.c, keeper_loop.c, packets.c ---- */
 
 int serve_address_start (const struct serve_config *config);
 
-/* Remove the address that the start added, whatever the file says by now. */
+/* Remove the addresses that were added, whatever the file says by now. */
 int serve_address_stop (const struct serve_config *config);
 
 /* 0, or an error of libnl. */
 int serve_address_add (const struct serve_address *address);
 int serve_address_remove (const struct serve_address *address);
 
-/* Repeat the announcement, restore a lost address, and give way to another
- * machine after a standstill.  Runs until it is killed or the open file NOTE is
- * deleted.
+/* Repeat the announcements, restore lost addresses, give way to another machine
+ * after a standstill, and follow reloads.  Runs until it is killed or the open
+ * file NOTE is deleted.  OURS is the content of NOTE.
  */
-void serve_keep (const struct serve_config *config, int note)
+void serve_keep (const struct serve_config *config,
+                 const struct serve_addresses *ours, int note)
     __attribute__ ((noreturn));
-
-/* Does an interface of this machine have ADDRESS? */
-bool serve_address_is_here (const struct serve_address *address);
 
 /* The Ethernet address of its interface.  False with errno. */
 bool serve_find_hardware (const struct serve_address *address,
@@ -180,7 +200,7 @@ void serve_state_forget (int directory);
  */
 bool serve_state_mount (const struct serve_config *config);
 
-/* Wait for the address, call the clients back, and then keep the state current.
+/* Wait for an address, call the clients back, and then keep the state current.
  * NOTIFY: a grace period of NFSv3 has begun.  Runs until it is killed.
  */
 void serve_clients (const struct serve_config *config, bool notify)

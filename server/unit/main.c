@@ -5,6 +5,7 @@
 #include "lib/host.h"
 #include "lib/options.h"
 #include "lib/record.h"
+#include "serve/serve.h"
 
 #include "node/resize.h"
 
@@ -42,6 +43,8 @@ prepare (struct tl_parameters *parameters, const char *file, const char *name,
   int status = configure (parameters, file);
   const struct passwd *user;
 
+  if (status == TL_DONE && runs)
+    status = serve_can_reload (file);
   if (status != TL_DONE)
     return status;
   user = getpwnam (name[0] ? name : "root"); /* a unit without User= */

@@ -100,9 +100,10 @@ inspect_power_command (const char *command, json_t *into)
 }
 
 static void
-add_service_problem (void *into, const char *line)
+add_service_problem (void *into, const char *line, bool partial)
 {
-  inspect_found (into, TL_FINDING_SERVICES, "%s", line);
+  inspect_found (into, partial ? TL_FINDING_SETUP_DIFFERS : TL_FINDING_SERVICES,
+                 "%s", line);
 }
 
 void

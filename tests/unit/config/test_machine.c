@@ -40,6 +40,9 @@ static const struct {
     {"watchdog = /dev/watchdog1\n", TL_KEY_WATCHDOG, "/dev/watchdog1"},
     {"serve-address = 192.0.2.1/24  dev eth0\n", TL_KEY_SERVE_ADDRESS,
      "192.0.2.1/24 eth0"},
+    {"serve-address = 192.0.2.1/24 a ,FD00::1/64 dev b\nserve-address = "
+     "10.0.0.1/8 c\n",
+     TL_KEY_SERVE_ADDRESS, "192.0.2.1/24 a, FD00::1/64 b, 10.0.0.1/8 c"},
     {"serve-address = 2001:db8::1/128 eth0\n", TL_KEY_SERVE_ADDRESS,
      "2001:db8::1/128 eth0"},
     {"serve-nfs = /tank/nfs//\n", TL_KEY_SERVE_NFS, "/tank/nfs"},
@@ -87,6 +90,13 @@ static const struct {
     {"serve-address = 192.0.2.1/33 eth0\n", "from 1 to 32"},
     {"serve-address = 192.0.2.1/ eth0\n", "from 1 to 32"},
     {"serve-address = 192.0.2.1/24\n", "interface after the address"},
+    {"serve-address = 192.0.2.1/24 a,\n", "both sides of a comma"},
+    {"serve-address = 192.0.2.1/24 a fd00::1/64 a\n", "a comma before"},
+    {"serve-address = fd00::1/64 a, FD00:0::1/80 b\n", "given twice"},
+    {"serve-address = ::2/9 a, ::3/9 a, ::4/9 a, ::5/9 a, ::6/9 a, ::7/9 a, "
+     "::8/9 a, ::9/9 a, ::10/9 a, ::11/9 a, ::12/9 a, ::13/9 a, ::14/9 a, "
+     "::15/9 a, ::16/9 a, ::17/9 a, ::18/9 a\n",
+     "entry 17: a volume has at most 16"},
     {"serve-address = nfs.example/24 eth0\n", "numeric"},
     {"serve-address = 224.0.0.1/24 eth0\n", "address of a host"},
     {"serve-nfs = tank/nfs\n", "absolute path"},
@@ -120,6 +130,9 @@ static const struct {
     {"serve-address = 192.0.2.0/24 eth0", "of a network"},
     {"serve-address = 2001:db8::/64 eth0", "of a network"},
     {"serve-address = 192.0.2.127/25 eth0", "broadcast"},
+    {"serve-address = fd00::1/64 a, 10.0.0.0/8 a", "10.0.0.0 is the address"},
+    {"serve-address = fd00::1/64 a ; 10.0.0.1/8 a", "with commas"},
+    {"serve-address = fd00::1/64 a ; /tank is here", NULL},
     {"serve-address = 192.0.2.0/31 eth0", NULL},
     {"serve-address = 192.0.2.0/22 eth0", NULL},
     {"watch-link = Off", "remove the line"},
