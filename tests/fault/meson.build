@@ -226,7 +226,8 @@ test('cases', python,
   timeout: 30)
 
 # The move waits twice for the 30 seconds of rule T13.
-foreach name, function : {'service': 'status', 'service-move': 'moves_once'}
+foreach name, function : {'service': 'status', 'service-move': 'moves_once',
+  'service-address': 'both_lack_an_interface'}
   test(name, python,
     args: [files('test_service.py'), 'test_' + function],
     env: test_environment,
@@ -261,7 +262,7 @@ foreach name, functions : {
 endforeach
 
 # Probes count after a minute.
-foreach name : ['deaths', 'lookalikes', 'limits']
+foreach name : ['deaths', 'lookalikes', 'limits', 'several_addresses']
   test('detection-' + name, python,
     args: [files('test_detection.py'), 'test_' + name],
     env: test_environment,

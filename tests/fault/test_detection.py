@@ -73,8 +73,8 @@ class Site(agents.Site):
     def __init__(self, family=4, **parameters):
         network.requires_network()
         pair.requires_program('nft')
-        super().__init__(deadline=DEADLINE, family=family, watch_link='clients',
-                         **parameters)
+        super().__init__(deadline=DEADLINE, family=family,
+                         **{'watch_link': 'clients', **parameters})
         # A busy host gets a longer deadline.
         self.round = float(self.a.node.parameters['deadline']) / 50
         self.switch = network.Namespace()
@@ -199,5 +199,14 @@ def test_limits():
     a.detects('no-report', 'silence')
 
 
+def test_several_addresses():
+    """The watched interface is probed, or else that of the lowest address."""
+    for watched, other in (('clients', '10.0.0.9'), (None, '203.0.113.200')):
+        site = Site(watch_link=watched, serve_address=f'{other}/24 cable,'
+                    f' {CLIENTS[4].format(10)}/24 clients, fd07::9/64 cable')
+        wait_for(lambda: site.a.node.get('machine')['probes']['address']
+                 == CLIENTS[4].format(1), "the clients' network", ARMED, 0.5)
+
+
 if __name__ == '__main__':
-    pair.main(test_deaths, test_lookalikes, test_limits)
+    pair.main(test_deaths, test_lookalikes, test_limits, test_several_addresses)

@@ -279,6 +279,10 @@ def test_parameters():
                     'deadline': '100.000001'},
                    {'watch_link': 'en1', 'serve_address': '192.0.2.1/24 en1'}),
           [], 'with other interfaces')
+    for theirs, found in (('FD00:0::1/64 c, 192.0.2.1/24 d', []),
+                          ('192.0.2.1/24 a', ['serve-address'])):
+        equal(findings({'serve_address': '192.0.2.1/24 a, fd00::1/64 b'},
+                       {'serve_address': theirs}), found, f'with {theirs}')
     equal(findings({}, {'compress': 'none'}), [], 'with the earlier default')
     equal(findings({'serve_address': '192.0.2.1/2 eth0'},
                    {'serve_address': '192.0.2.1/24 eth0', 'takeover': 'off',

@@ -90,5 +90,21 @@ def test_moves_once():
                   'the mark ends', WAIT, 0.2)
 
 
+def test_both_lack_an_interface():
+    """The pool stays for one address, and moves once no address is served."""
+    a, b = Site(deadline=5, serve_address='192.0.2.10/24 nosuch0,'
+                ' 127.0.0.9/8 lo').start().nodes
+    detail = '192.0.2.10: nosuch0 does not exist'
+    with a.service('address', 'down', f'{detail}\npartial=yes'):
+        shows(b, 'peer-service: pool:tank (ONLINE) address:down'
+              f' ({detail}) nfs:off')
+        a.node.wait(3 * WAIT, next_reason='service-stays')
+        pair.stays(a.has, 5, 'the pool has moved')
+        equal([one['reason'] for one in a.node.get('takeover-problems')],
+              ['setup-differs'], 'problems')
+        with a.service('address', 'down'):
+            pair.wait_for(b.has, 'the move', 3 * WAIT, 0.5)
+
+
 if __name__ == '__main__':
-    pair.main(test_status, test_moves_once)
+    pair.main(test_status, test_moves_once, test_both_lack_an_interface)

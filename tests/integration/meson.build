@@ -57,6 +57,7 @@ integration_tests = {
   'scan': 60,
   'serve': 120,
   'serve_faults': 300,
+  'serve_several': 180,
   'setup': 240,
   'sigterm': 120,
   'spool': 90,

@@ -222,6 +222,9 @@ def test_refusals():
             (['notify=a\nb'], USAGE, 'line break'),
             (['--guid', '5'], REFUSED, 'another pool named tank')):
         changes_nothing(a, [*site.short, *more], status, cause)
+    changes_nothing(a, [*site.words, '--address', f'fd00::9/64 lo, {own}/24'],
+                    REFUSED, 'serve-address = fd00::9/64 lo\n',
+                    f'serve-address = {own}/24 cable\n', f'{own} is a machine')
     changes_nothing(a, [*site.words, '--address', f'{own}/24'], REFUSED,
                     "machine's own address")
     changes_nothing(b, site.words, FAILED, 'not imported here')
