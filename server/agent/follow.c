@@ -78,7 +78,8 @@ decide (struct watcher *w)
   a->facts.n_others = 0;
   decision = tl_takeover_next (&a->facts);
   /* The other nodes are asked only when they matter (T5). */
-  if (decision.step == TL_STEP_RESET) {
+  if (decision.step == TL_STEP_RESET ||
+      decision.reason == TL_BECAUSE_NFS_HANGS) {
     node_look_at_others (a);
     decision = tl_takeover_next (&a->facts);
   }

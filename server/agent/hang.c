@@ -3,11 +3,8 @@
  */
 #include "agent/watcher.h"
 
-#include <inttypes.h>
-
 #define EVERY (3 * TL_SECOND_US / 2)
 #define HUSH_AFTER (3 * TL_SECOND_US)
-#define SLOW_TXG 4 /* hang-timeouts */
 #define NFS_PORT 2049
 
 /* ---- In other jobs ---- */
@@ -19,13 +16,14 @@ hang_devices (const struct listing *listing)
   json_t *devices = json_object ();
 
   for (unsigned i = 0; i < listing->n_pools; i++)
-    json_object_set_new (devices, listing->pools[i], json_array ());
+    json_object_set_new (devices, listing->pools[i], json_object ());
   for (unsigned i = 0; i < listing->n; i++) {
     const struct listed_leaf *leaf = &listing->leaves[i];
 
     if (!leaf->on_volume && leaf->path[0] == '/')
-      json_array_append_new (json_object_get (devices, leaf->pool),
-                             tl_json_string (leaf->path));
+      json_object_set_new (
+          json_object_get (devices, leaf->pool), leaf->path,
+          json_boolean (leaf->open && leaf->class < VDEV_CACHE));
   }
   return devices;
 }
@@ -63,6 +61,7 @@ look_at_pool (struct watcher *w, unsigned p, bool judged, uint64_t step)
   const struct tl_pool_facts *facts = &w->a->pool_facts[p];
   struct tl_hang *hang = &w->a->facts.hang;
   struct pool *pool = &w->a->pools[p];
+  json_t *devices = json_object_get (w->hangs.devices, pool->is.name);
   struct tl_pool_work work = {0};
   enum tl_fact history = TL_YES;
   uint64_t txg = 0;
@@ -70,8 +69,9 @@ look_at_pool (struct watcher *w, unsigned p, bool judged, uint64_t step)
   if (judged && facts->place == TL_POOL_HERE && facts->identified)
     history = machine_pending_txg (pool->is.name, &txg);
   if (txg != 0 && txg == pool->progress.txg)
-    work =
-        machine_pool_work (json_object_get (w->hangs.devices, pool->is.name));
+    work = machine_pool_work (devices, pool->progress.work.awaited);
+  if (devices && history == TL_YES && w->hangs.counted_at == w->now)
+    w->hangs.uncounted |= !machine_pool_work (devices, work.awaited).known;
   tl_progress_of_pool (&pool->progress, txg, work,
                        status_is_true (w->inspector.result, "multihost"), step);
   w->hangs.no_history |= history == TL_NO;
@@ -81,6 +81,26 @@ look_at_pool (struct watcher *w, unsigned p, bool judged, uint64_t step)
     snprintf (w->hangs.text, sizeof w->hangs.text,
               "pool %.60s makes no progress", pool->is.name);
   return history == TL_YES && pool->progress.txg_for < hang->timeout / 4;
+}
+
+/* nfsd may also wait for a pool that is not the volume's. */
+static bool
+is_any_pool_slow (struct watcher *w, uint64_t step)
+{
+  struct tl_pool_progress *pool = w->hangs.all;
+  const json_t *devices;
+  const char *name;
+  bool slow = false;
+
+  json_object_foreach (w->hangs.devices, name, devices) {
+    uint64_t txg;
+
+    machine_pending_txg (name, &txg);
+    tl_progress_of_pool (pool, txg, (struct tl_pool_work){0}, false, step);
+    slow = slow || pool->txg_for >= w->a->facts.hang.timeout / 4;
+    pool += pool + 1 < w->hangs.all + POOLS_MAX;
+  }
+  return slow;
 }
 
 static unsigned
@@ -104,15 +124,19 @@ look_at_nfs (struct watcher *w, bool judged, bool slow_pool, uint64_t step)
   struct tl_hang *hang = &w->a->facts.hang;
   struct hangs *h = &w->hangs;
   bool calls = judged && (runs || h->nfs.seen.answers == TL_NO);
-  struct tl_nfs_seen seen = machine_call_nfs (calls ? nfs_port (w) : 0);
+  struct tl_nfs_seen seen;
 
+  h->port = calls ? nfs_port (w) : 0;
+  seen = machine_call_nfs (h->port);
+
+  slow_pool |= seen.answers == TL_NO && is_any_pool_slow (w, step);
   tl_progress_of_nfs (&h->nfs, seen, slow_pool, hang->leaving, step);
   hang->nfs_for = h->nfs.still_for;
   h->unreached_for =
       calls && state == TL_SERVICE_UP && seen.answers == TL_UNKNOWN
           ? h->unreached_for + step
           : 0;
-  if (!h->text[0] && tl_hang_is_long (hang, hang->nfs_for))
+  if (!h->text[0] && tl_hang_of_nfs (hang))
     snprintf (h->text, sizeof h->text, "nfsd does not answer");
 }
 
@@ -127,6 +151,10 @@ read_counters (struct watcher *w, uint64_t now)
 
   t->hang.pool_for = 0;
   h->no_history = false;
+  if (judged && w->now >= h->counted_at + PATIENCE) {
+    h->counted_at = w->now;
+    h->uncounted = false;
+  }
   h->text[0] = '\0';
   for (unsigned p = 0; p < t->n_pools; p++)
     quick &= look_at_pool (w, p, judged, step);
@@ -164,76 +192,4 @@ hang_look (struct watcher *w, bool at_once)
   if (at_once || now >= w->hangs.looked_at + EVERY)
     read_counters (w, now);
   tl_hang_note (t, &w->turn, now);
-}
-
-/* ---- The reports ---- */
-
-static void
-add_findings (const struct watcher *w, json_t *report)
-{
-  const struct agent *a = w->a;
-  const struct tl_hang *hang = &a->facts.hang;
-  const struct hangs *h = &w->hangs;
-
-  if (h->text[0]) {
-    inspect_found (report, TL_FINDING_HANGS, "%s", h->text);
-    return;
-  }
-  for (const struct pool *pool = a->pools; pool < a->pools + a->facts.n_pools;
-       pool++)
-    if (tl_hang_is_long (hang, pool->progress.txg_for / SLOW_TXG))
-      inspect_found (
-          report, TL_FINDING_SLOW,
-          "transaction group %" PRIu64 " of pool %s has not ended, and %s",
-          pool->progress.txg, pool->is.name,
-          pool->progress.work.known ? "its disks or threads are at work"
-                                    : "its work cannot be counted");
-  if (tl_hang_is_long (hang, h->nfs.silent_for))
-    inspect_found (report, TL_FINDING_SLOW, "nfsd has no free thread");
-  if (h->no_history)
-    inspect_found (report, TL_FINDING_UNWATCHED,
-                   "set the zfs module's zfs_txg_history to 100");
-  if (tl_hang_is_long (hang, h->unreached_for))
-    inspect_found (report, TL_FINDING_UNWATCHED,
-                   "let nfsd answer TCP port %u of 127.0.0.1", nfs_port (w));
-}
-
-static json_int_t
-seconds (uint64_t time)
-{
-  return (json_int_t)(time / TL_SECOND_US);
-}
-
-void
-hang_report (const struct watcher *w, json_t *report)
-{
-  const struct tl_takeover *t = &w->a->facts;
-  const struct hangs *h = &w->hangs;
-
-  add_findings (w, report);
-  json_object_set_new (report, "hang",
-                       json_pack ("{s:b, s:I, s:I}", "active", h->text[0],
-                                  "pool-seconds", seconds (t->hang.pool_for),
-                                  "nfs-seconds", seconds (t->hang.nfs_for)));
-  if (t->since_reset < TL_RESET_EVERY)
-    json_object_set_new (report, "reset-seconds",
-                         json_integer (seconds (t->since_reset) + 1));
-  if (h->text[0] && h->nfs.seen.answers != TL_UNKNOWN) {
-    json_object_set_new (report, "nfs",
-                         json_string (health_word (TL_SERVICE_DOWN)));
-    json_object_set_new (report, "nfs-text", tl_json_string (h->text));
-  }
-}
-
-void
-hang_of_report (const json_t *theirs, struct tl_peer_seen *peer)
-{
-  const json_t *reads =
-      json_object_get (json_object_get (theirs, "inspection"), "reads-disks");
-
-  if (reads)
-    peer->reads_disks = json_is_true (reads) ? TL_YES : TL_NO;
-  peer->report.since_reset =
-      (uint64_t)json_integer_value (json_object_get (theirs, "reset-seconds")) *
-      TL_SECOND_US;
 }

@@ -1,7 +1,9 @@
 /* The watcher resets its machine: rule H5 of twinlog-takeover(7). */
 #include "agent/watcher.h"
 
-#define RECORD_LIMIT 3000 /* milliseconds */
+/* Milliseconds. */
+#define RECORD_LIMIT 3000
+#define FRESH 5000
 
 static json_t *
 store (void *state)
@@ -44,11 +46,13 @@ record (struct watcher *w)
   return false;
 }
 
-/* The preparations have taken time, and the rules must hold now. */
+/* The preparations have taken time, and the rules must hold now.  This look may
+ * wait for the system disk, and is then outdated too. */
 static bool
 is_still_due (struct watcher *w)
 {
   struct agent *a = w->a;
+  int64_t began = machine_now ();
 
   node_look (a);
   node_look_at_others (a);
@@ -56,7 +60,8 @@ is_still_due (struct watcher *w)
   hang_look (w, true);
   if (w->lost_since)
     a->facts.lost_for = (uint64_t)(machine_now () - w->lost_since) * 1000;
-  return tl_takeover_next (&a->facts).step == TL_STEP_RESET;
+  return machine_now () < began + FRESH &&
+         tl_takeover_next (&a->facts).step == TL_STEP_RESET;
 }
 
 void

@@ -84,9 +84,13 @@ struct replayer {
 struct hangs {
   uint64_t looked_at; /* microseconds */
   json_t *devices;    /* of each pool by its name, from the survey */
+  struct tl_pool_progress all[POOLS_MAX]; /* of these, for nfsd */
   struct tl_nfs_progress nfs;
+  unsigned port;          /* of nfsd; 0: it is not called */
   uint64_t unreached_for; /* NFS is up, but takes no call */
   bool no_history;        /* of a pool's transaction groups */
+  bool uncounted;         /* the work of a pool, at COUNTED_AT */
+  int64_t counted_at;
   bool hushed;   /* the agent's own reads must not look like progress */
   char text[96]; /* what hangs; empty: nothing */
 };
@@ -214,7 +218,7 @@ void services_look (struct watcher *w);
 /* Add their states to REPORT, which has the other findings already. */
 void services_report (const struct watcher *w, json_t *report);
 
-/* ---- hang.c ---- */
+/* ---- hang.c and hang_report.c ---- */
 
 /* Take on-hang= and hang-timeout= from the node's status. */
 void hang_configure (struct agent *a);

@@ -7,9 +7,9 @@
 
 #define DEADLINE_DEFAULT "5"       /* seconds */
 #define ARBITER_DISKS_TIMEOUT "10" /* seconds; they may be busy */
-#define HANG_TIMEOUT_DEFAULT "40"
-#define SPOOL_LAG_DEFAULT "1"   /* seconds */
-#define BUSY_POLL_DEFAULT "200" /* microseconds */
+#define HANG_TIMEOUT_DEFAULT "40"  /* seconds */
+#define SPOOL_LAG_DEFAULT "1"      /* seconds */
+#define BUSY_POLL_DEFAULT "200"    /* microseconds */
 
 const char *
 tl_cite (const struct tl_parameters *p, enum tl_key key, char *space,
@@ -130,9 +130,6 @@ check_takeover (struct tl_parameters *p, char *error, size_t error_size)
                       tl_cite (p, TL_KEY_DETECTION, one, sizeof one));
   if (p->config.fence == TL_FENCE_OFF)
     return 0;
-  if (fill_default (p, TL_KEY_HANG_TIMEOUT, "%s", HANG_TIMEOUT_DEFAULT, error,
-                    error_size) == -1)
-    return -1;
   if (!p->config.arbiter)
     return needs_arbiter (p, TL_KEY_TAKEOVER, error, error_size);
   if (!p->config.nbd)
@@ -271,6 +268,8 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
       (p->config.spool &&
        fill_default (p, TL_KEY_SPOOL_LAG, "%s", SPOOL_LAG_DEFAULT, error,
                      error_size) == -1) ||
+      fill_default (p, TL_KEY_HANG_TIMEOUT, "%s", HANG_TIMEOUT_DEFAULT, error,
+                    error_size) == -1 ||
       fill_default (p, TL_KEY_BUSY_POLL, "%s", BUSY_POLL_DEFAULT, error,
                     error_size) == -1)
     return -1;

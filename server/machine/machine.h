@@ -59,8 +59,11 @@ enum watchdog_state machine_watchdog (int device, int64_t limit);
 /* Set *TXG as in struct tl_pool_progress.  TL_NO: ZFS keeps no history. */
 enum tl_fact machine_pending_txg (const char *pool, uint64_t *txg);
 
-/* Of a pool with these DEVICES, an array of paths. */
-struct tl_pool_work machine_pool_work (const json_t *devices);
+/* DEVICES has the paths of a pool as keys, with true if it needs their writes.
+ * The disk that was AWAITED stays so until it completes a request.
+ */
+struct tl_pool_work machine_pool_work (json_t *devices,
+                                       struct tl_awaited_disk awaited);
 
 /* What has become of the last call to the kernel's NFS server?  Unless that is
  * still unanswered, send another to PORT.  Port 0 ends the calls.

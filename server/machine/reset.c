@@ -1,6 +1,7 @@
 /* The reset of a machine whose disks, memory or systemd may have failed. */
 #include "machine/here.h"
 #include "lib/volume.h"
+#include "file/file.h"
 
 #include <fcntl.h>
 #include <malloc.h>
@@ -13,7 +14,8 @@
 #include <unistd.h>
 
 /* Milliseconds. */
-#define LOGGING 500
+#define LOGGING 100
+#define SYNCING 500
 #define CLOSING 200 /* for the connections of a killed node */
 
 /* Bytes. */
@@ -48,9 +50,26 @@ machine_lock_memory (void)
   free (spare);
 }
 
-/* journald syncs at once after a critical line from the kernel's log.  If it
- * hangs, standard error may be full.
- */
+/* journald syncs at once after a critical message that has no facility. */
+static void
+sync_journal (void)
+{
+  static const char message[] =
+      "PRIORITY=2\nSYSLOG_IDENTIFIER=twinlog-pools\nMESSAGE=writing the "
+      "journal to its disk\n";
+  int fd = socket (AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  char why[TL_WHY];
+
+  if (fd == -1)
+    return;
+  if (volume_connect (fd, host_path ("/run/systemd/journal/socket"), why) ==
+          0 &&
+      write (fd, message, strlen (message)) > 0)
+    machine_sleep (SYNCING);
+  close (fd);
+}
+
+/* If journald hangs, standard error may be full. */
 void
 machine_prepare_reset (const char *reason)
 {
@@ -64,6 +83,7 @@ machine_prepare_reset (const char *reason)
             reason);
   if (write (kernel_log, line, strlen (line)) > 0)
     machine_sleep (LOGGING);
+  sync_journal ();
 }
 
 static void

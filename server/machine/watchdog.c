@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/watchdog.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -16,12 +17,18 @@
 #define NOTE "/run/twinlog.watchdog%d" /* twinlog may have armed the device */
 #define TIMEOUT_LEAST 15 /* seconds: a node may take 5 to answer */
 
+/* The multiplexer feeds its device only after a second without any message.  So
+ * only one sentinel connects, and it writes seldom.
+ */
+#define MUX_LOCK "/run/twinlog.watchdog-mux"
+#define MUX_EVERY 10000 /* milliseconds */
+
 static struct {
   volatile int fd;
-  int device;
-  int64_t limit;
+  int mux_lock, device;
+  int64_t limit, feed_at;
   char note[PATH_MAX];
-} armed = {.fd = -1};
+} armed = {.fd = -1, .mux_lock = -1};
 
 static bool
 exists (const char *path)
@@ -58,6 +65,10 @@ shows (int number, const char *file, const char *value)
 void
 watchdog_close (void)
 {
+  if (armed.mux_lock != -1)
+    close (armed.mux_lock);
+  armed.mux_lock = -1;
+  armed.feed_at = 0;
   if (armed.fd == -1)
     return;
   if (write (armed.fd, "V", 1) == 1)
@@ -69,12 +80,15 @@ watchdog_close (void)
 static enum watchdog_state
 connect_mux (void)
 {
-  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   char why[TL_WHY];
 
   armed.note[0] = '\0';
-  armed.fd = fd;
-  return fd != -1 && volume_connect (fd, host_path (MUX), why) == 0
+  armed.mux_lock = open (host_path (MUX_LOCK),
+                         O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+  if (flock (armed.mux_lock, LOCK_EX | LOCK_NB) == -1)
+    return WATCHDOG_FOREIGN;
+  armed.fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  return armed.fd != -1 && volume_connect (armed.fd, host_path (MUX), why) == 0
              ? WATCHDOG_ARMED
              : WATCHDOG_UNUSABLE;
 }
@@ -135,8 +149,10 @@ machine_watchdog (int device, int64_t limit)
   armed.limit = limit;
   if (armed.fd == -1)
     state = take (device, limit);
-  if (state == WATCHDOG_ARMED && write (armed.fd, "", 1) != 1)
-    state = WATCHDOG_UNUSABLE;
+  if (state == WATCHDOG_ARMED && machine_now () >= armed.feed_at) {
+    armed.feed_at = armed.mux_lock == -1 ? 0 : machine_now () + MUX_EVERY;
+    state = write (armed.fd, "", 1) == 1 ? state : WATCHDOG_UNUSABLE;
+  }
   if (state != WATCHDOG_ARMED)
     watchdog_close ();
   return state;

@@ -318,12 +318,14 @@ forced_import_opens_log (void)
 void
 scan_counts_as_work (void)
 {
-  json_t *devices = json_pack ("[s]", scanned ().disks[0].path);
-  struct tl_pool_work before = machine_pool_work (devices);
+  json_t *devices = json_pack ("{s:b}", scanned ().disks[0].path, true);
+  struct tl_pool_work before =
+      machine_pool_work (devices, (struct tl_awaited_disk){0});
   uint64_t txg;
 
   scanned ();
-  EXPECT (before.known && machine_pool_work (devices).reads > before.reads);
+  EXPECT (before.known &&
+          machine_pool_work (devices, before.awaited).reads > before.reads);
   EXPECT (machine_pending_txg ("none", &txg) == TL_UNKNOWN);
   EVENTUALLY (machine_pending_txg (POOL, &txg) == TL_YES && txg == 0);
 }

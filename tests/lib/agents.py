@@ -91,7 +91,7 @@ class Machine:
     def count_reads(self, reads):
         """The kernel's statistics of the disks."""
         for disk in self.site.disks:
-            self.write(f'sys/class/block/file-{Path(disk.path).name}/stat',
+            self.write(f'sys/class/block/{Path(disk.path).name}-file/stat',
                        f'{reads}{" 0" * 16}\n')
 
     def environment(self):

@@ -11,7 +11,7 @@ from pathlib import Path
 from lib import pair, printed
 from lib.packaged import outside
 from lib.pair import check, equal, stays, wait_for
-from lib.vm import hangs, takeover
+from lib.vm import addresses, hangs, takeover
 from lib.vm.machines import SLOW
 from lib.vm.site import Site
 from lib.vm.storage import PARAMETERS, VOLUME
@@ -108,10 +108,19 @@ def kernel_freezes(service):
     service.rejoins(resets=1)
 
 
+class DualStack(Site):
+
+    client_machine = addresses.Client
+
+
 def test_kinds():
-    service = takeover.new_service(write_through='off')
+    site = takeover.install(DualStack())
+    takeover.set_up(site, write_through='off')
+    service = takeover.Service(site)
     only_warns(service)
+    addresses.add(service.active)
     is_taken_over(service, hangs.nfsd, 'so does the move')
+    addresses.check_and_remove(service.active)
     is_taken_over(service, hangs.agent, 'twinlog-pools hangs')
     is_taken_over(service, hangs.pool, 'a pool hangs')
     is_taken_over(service, hangs.disks, 'a pool hangs')

@@ -3,6 +3,13 @@
 #define BETTER_FOR (6 * TL_SECOND_US)
 #define AGENT_LEAST (30 * TL_SECOND_US) /* it may wait 15 s for a disk */
 
+bool
+tl_hang_of_nfs (const struct tl_hang *hang)
+{
+  return tl_hang_is_long (hang, hang->nfs_for) &&
+         hang->nfs_for >= TL_HANG_TIMEOUT;
+}
+
 static bool
 has_pool (const struct tl_takeover *t)
 {
@@ -54,7 +61,7 @@ void
 tl_hang_note (struct tl_takeover *t, struct tl_turn *turn, uint64_t now)
 {
   struct tl_hang *hang = &t->hang;
-  bool nfs = tl_hang_is_long (hang, hang->nfs_for);
+  bool nfs = tl_hang_of_nfs (hang);
 
   turn->flees = turn->flees && tl_hang_is_judged (t) && (nfs || t->busy);
   hang->leaving = turn->flees || (nfs && t->busy);
@@ -67,7 +74,7 @@ tl_hang_note (struct tl_takeover *t, struct tl_turn *turn, uint64_t now)
 static struct tl_decision
 remedy (const struct tl_hang *hang)
 {
-  bool nfs = tl_hang_is_long (hang, hang->nfs_for);
+  bool nfs = tl_hang_of_nfs (hang);
 
   if (tl_hang_is_long (hang, hang->pool_for))
     return decide (TL_STEP_RESET, TL_BECAUSE_POOL_HANGS);
@@ -80,9 +87,11 @@ remedy (const struct tl_hang *hang)
   return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
 }
 
-/* Disks that return for both machines may do so first for the other one. */
+/* Disks that return for both machines may do so first for the other one.  A
+ * move that hangs ends all services, so it begins only if a reset may follow.
+ */
 static enum tl_reason
-obstacle (const struct tl_takeover *t, enum tl_step step)
+obstacle (const struct tl_takeover *t)
 {
   if (!t->hang.moves)
     return TL_BECAUSE_HANG_WARNS;
@@ -90,8 +99,6 @@ obstacle (const struct tl_takeover *t, enum tl_step step)
     return objection (t);
   if (t->hang.better_for < BETTER_FOR)
     return TL_BECAUSE_HANG_STAYS;
-  if (step != TL_STEP_RESET)
-    return TL_BECAUSE_NONE;
   if (takeover_has_only_copy (t))
     return TL_BECAUSE_ONLY_COPY;
   return t->since_reset < TL_RESET_EVERY ? TL_BECAUSE_RESET_RECENTLY
@@ -106,7 +113,7 @@ takeover_hang (const struct tl_takeover *t, struct tl_decision other)
 
   if (next.step == TL_STEP_NOTHING || !tl_hang_is_judged (t))
     return other;
-  reason = obstacle (t, next.step);
+  reason = obstacle (t);
   if (reason != TL_BECAUSE_NONE)
     next = decide (TL_STEP_WAIT, reason);
   return next.step == TL_STEP_WAIT && other.step > TL_STEP_WAIT ? other : next;

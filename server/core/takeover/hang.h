@@ -35,6 +35,9 @@ tl_hang_is_long (const struct tl_hang *hang, uint64_t time)
   return hang->timeout != 0 && time >= hang->timeout;
 }
 
+/* nfsd waits up to 30 seconds for a client that has stopped reading. */
+bool tl_hang_of_nfs (const struct tl_hang *hang);
+
 /* Of the pools and NFS, the longer time without progress. */
 static inline uint64_t
 tl_hang_lasts (const struct tl_hang *hang)

@@ -28,28 +28,33 @@ has_written (struct tl_pool_work was, struct tl_pool_work is, bool multihost,
          is.sectors - was.sectors > writes * UBERBLOCK_MOST;
 }
 
-/* An idle pool beside this one needs far less than a twentieth of a CPU. */
-static bool
-stands_still (struct tl_pool_work was, struct tl_pool_work is, bool multihost,
-              uint64_t step)
-{
-  return was.known && is.known && is.reads == was.reads &&
-         !has_written (was, is, multihost, step) &&
-         is.cpu <= was.cpu + step / 20;
-}
-
+/* Other pools share the count of CPU time, which falls when a thread exits. */
 void
 tl_progress_of_pool (struct tl_pool_progress *pool, uint64_t txg,
                      struct tl_pool_work work, bool multihost, uint64_t step)
 {
-  bool same = txg != 0 && txg == pool->txg;
-  bool still = same && stands_still (pool->work, work, multihost, step);
+  const struct tl_pool_progress was = *pool;
+  uint64_t cpu =
+      was.cpu + (work.cpu > was.work.cpu ? work.cpu - was.work.cpu : 0);
 
-  *pool = (struct tl_pool_progress){.txg = txg,
-                                    .txg_for = same ? pool->txg_for + step : 0,
-                                    .work = work,
-                                    .still_for =
-                                        still ? pool->still_for + step : 0};
+  *pool = (struct tl_pool_progress){.txg = txg, .work = work};
+  if (txg == 0 || txg != was.txg)
+    return;
+  pool->txg_for = was.txg_for + step;
+  if (!work.known || !was.work.known)
+    return;
+  if (work.reads == was.work.reads &&
+      !has_written (was.work, work, multihost, step) &&
+      cpu < TL_SECOND_US + was.idle_for / 40) {
+    pool->idle_for = was.idle_for + step;
+    pool->cpu = cpu;
+  }
+  if (work.awaited.number != 0 &&
+      work.awaited.number == was.work.awaited.number &&
+      work.awaited.completed == was.work.awaited.completed)
+    pool->awaited_for = was.awaited_for + step;
+  pool->still_for =
+      pool->idle_for > pool->awaited_for ? pool->idle_for : pool->awaited_for;
 }
 
 void

@@ -15,13 +15,21 @@ struct tl_pool_work {
   unsigned disks;
   uint64_t reads, writes, sectors; /* completed; the sectors of the writes */
   uint64_t cpu;                    /* of the threads that sync pools */
+
+  /* One disk with writes in flight, from 1, and its completed requests. */
+  struct tl_awaited_disk {
+    unsigned number;
+    uint64_t completed;
+  } awaited;
 };
 
 struct tl_pool_progress {
   uint64_t txg; /* the oldest that is closed and unfinished; 0: none */
   uint64_t txg_for;
   struct tl_pool_work work;
-  uint64_t still_for; /* no work was done for TXG */
+  uint64_t idle_for, cpu; /* no work was done for TXG, but for so much CPU */
+  uint64_t awaited_for;   /* that disk has completed nothing */
+  uint64_t still_for;     /* the longer of the two */
 };
 
 struct tl_nfs_seen {

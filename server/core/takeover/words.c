@@ -221,8 +221,8 @@ static const struct {
     [TL_BECAUSE_AGENT_HANGS] = {"agent-hangs",
                                 "twinlog-pools hangs, and has not restarted"},
     [TL_BECAUSE_HANG_WARNS] =
-        {"hang-warns",
-         "this machine hangs; for a takeover, set on-hang=move and reload"},
+        {"hang-warns", "this machine hangs, and a takeover needs on-hang=move: "
+                       "see HANGS in twinlog-takeover(7)"},
     [TL_BECAUSE_HANG_STAYS] =
         {"no-standby", "this machine hangs, and the other machine has not "
                        "shown that it can take over: see twinlog check"},

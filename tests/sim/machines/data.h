@@ -84,11 +84,13 @@ enum ailment {
   NFS_HANGS,  /* and so does its stop */
   NFS_PAUSES, /* until its stop */
   POOL_HANGS,
+  DISK_HANGS, /* while the others are read */
   SLOW_READS, /* in these four, nfsd waits for a long transaction group */
   SLOW_WRITES,
   SLOW_CPU,
   SLOW_UNCOUNTED,
   NO_HISTORY, /* ... or may do so */
+  SLOW_ROOT,  /* nfsd waits for that pool */
   NFS_BUSY,
   NFS_FILTERED,
   AGENT_HANGS,  /* until it is killed */

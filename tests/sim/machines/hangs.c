@@ -26,7 +26,8 @@ afflict (struct sim *sim, struct machine *machine, enum ailment ailment,
 {
   TRACE (sim, "fault: %s has ailment %d until %.0f", machine->name, ailment,
          (double)until / 1000);
-  machine->condition.ailment = ailment;
+  machine->condition.ailment =
+      ailment == SLOW_ROOT && !sim->machines.root_pools ? WELL : ailment;
   machine->condition.until = until;
 }
 
@@ -48,7 +49,7 @@ hangs_tick (struct sim *sim, struct machine *machine)
   struct system *system = &systems[machine->index];
   enum ailment ailment = ailment_of (sim, machine);
 
-  if (ailment != WELL && ailment <= POOL_HANGS && machine_runs (sim, machine))
+  if (ailment != WELL && ailment <= DISK_HANGS && machine_runs (sim, machine))
     machine->condition.hung_for += TICK;
   if (system->restart_at && system->restart_at < sim->now &&
       machine_runs (sim, machine)) {
@@ -73,11 +74,11 @@ hangs_check_decision (struct sim *sim, const struct process *process,
                       struct tl_decision next)
 {
   const struct machine *machine = process->machine;
+  uint64_t reported = systems[machine->index].own.made;
 
   if (next.reason == TL_BECAUSE_AGENT_HANGS
-          ? systems[machine->index].beat_at < process->node_read - SECOND &&
-                systems[machine->index].beat_at + TL_HANG_TIMEOUT >
-                    process->node_read
+          ? reported < process->node_read &&
+                reported + TL_HANG_TIMEOUT > process->node_read
           : machine->condition.hung_for < TL_HANG_TIMEOUT / 2)
     sim_violate (sim, "%s has not hung, and says %s", machine->name,
                  tl_reason_word (next.reason));
@@ -114,6 +115,7 @@ static const struct hang_case {
     {NFS_HANGS, MOVED_BY_HAND, true, true, TL_BECAUSE_NONE},
     {NFS_HANGS, WARNS, false, false, TL_BECAUSE_HANG_WARNS},
     {NFS_HANGS, NO_ZFS, false, false, TL_BECAUSE_HANG_STAYS},
+    {NFS_HANGS, OTHER_VOLUME, false, false, TL_BECAUSE_ONLY_COPY},
     {NFS_PAUSES, PLAIN, true, false, TL_BECAUSE_SERVES},
     {NFS_PAUSES, EXPORT_HANGS, true, true, TL_BECAUSE_NONE},
     {NFS_PAUSES, CONTAGIOUS, true, false, TL_BECAUSE_SAME_HANG},
@@ -129,6 +131,8 @@ static const struct hang_case {
     {POOL_HANGS, OTHER_VOLUME, false, false, TL_BECAUSE_ONLY_COPY},
     {POOL_HANGS, PAUSED, false, false, TL_BECAUSE_NONE},
     {POOL_HANGS, RELAPSE, false, true, TL_BECAUSE_RESET_RECENTLY},
+    {DISK_HANGS, PLAIN, true, true, TL_BECAUSE_NONE},
+    {SLOW_ROOT, PLAIN, false, false, TL_BECAUSE_SERVES},
     {SLOW_READS, PLAIN, false, false, TL_BECAUSE_SERVES},
     {SLOW_WRITES, PLAIN, false, false, TL_BECAUSE_SERVES},
     {SLOW_CPU, PLAIN, false, false, TL_BECAUSE_SERVES},

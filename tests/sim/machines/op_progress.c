@@ -11,9 +11,9 @@ ailment (void)
 enum tl_fact
 machine_pending_txg (const char *pool, uint64_t *txg)
 {
-  *txg = 0;
+  *txg = ailment () == SLOW_ROOT && strcmp (pool, "rpool") == 0;
   if (!imported (pool))
-    return TL_UNKNOWN;
+    return *txg ? TL_YES : TL_UNKNOWN;
   if (ailment () == NO_HISTORY)
     return TL_NO;
   if (ailment () >= POOL_HANGS && ailment () <= SLOW_UNCOUNTED &&
@@ -26,12 +26,12 @@ machine_pending_txg (const char *pool, uint64_t *txg)
 
 /* A slow disk completes one request in half a minute. */
 struct tl_pool_work
-machine_pool_work (const json_t *devices)
+machine_pool_work (json_t *devices, struct tl_awaited_disk awaited)
 {
   uint64_t now = self.sim->now, trickle = now / (30 * SECOND);
-  struct tl_pool_work work = {.known = json_array_size (devices) > 0 &&
+  struct tl_pool_work work = {.known = json_object_size (devices) > 0 &&
                                        ailment () != SLOW_UNCOUNTED,
-                              .disks = (unsigned)json_array_size (devices),
+                              .disks = (unsigned)json_object_size (devices),
                               .reads = self.machine->condition.reads,
                               .cpu = ailment () == SLOW_CPU ? now : now / 100};
 
@@ -40,10 +40,14 @@ machine_pool_work (const json_t *devices)
   if (ailment () == SLOW_READS)
     work.reads += trickle;
   if (ailment () == SLOW_WRITES) {
+    work.awaited = (struct tl_awaited_disk){1, trickle};
     work.writes += trickle;
     work.sectors += 2048 * trickle;
   }
-  if (ailment () < POOL_HANGS || ailment () > SLOW_UNCOUNTED)
+  if (ailment () == DISK_HANGS)
+    work.awaited.number = 1;
+  if (ailment () < POOL_HANGS || ailment () == DISK_HANGS ||
+      ailment () > SLOW_UNCOUNTED)
     work.reads += now;
   return work;
 }
@@ -72,7 +76,6 @@ machine_lock_memory (void)
 void
 machine_keep_alive (int64_t limit)
 {
-  self.system->beat_at = self.sim->now;
   self.system->restart_at = limit ? self.sim->now + (uint64_t)limit * MS : 0;
   hang_during (AGENT_HANGS);
   hang_during (SYSTEM_HANGS);

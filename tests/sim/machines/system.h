@@ -79,9 +79,9 @@ struct system {
   char *records[RECORDS][RECORD_GUIDS];
   uint64_t powered_off_by, powered_off_in;
   int64_t inspections;
-  uint64_t beat_at, restart_at; /* machine_keep_alive; 0: never */
-  uint64_t watchdog_at;         /* it fires; 0: it is disarmed */
-  struct process feeder;        /* as it was when it fed the watchdog */
+  uint64_t restart_at;   /* machine_keep_alive; 0: never */
+  uint64_t watchdog_at;  /* it fires; 0: it is disarmed */
+  struct process feeder; /* as it was when it fed the watchdog */
   struct connection {
     struct agent_request request; /* its id is 0 if the place is free */
     const struct process *from;
