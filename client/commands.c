@@ -1,6 +1,7 @@
 #include "commands.h"
 #include "arguments.h"
 #include "lib/control.h"
+#include "lib/host.h"
 #include "lib/in_force.h"
 #include "lib/record.h"
 #include "list.h"
@@ -97,15 +98,18 @@ command_plain (const struct arguments *arguments)
   return command_written ();
 }
 
-/* The unit runs this as the node's user, and has root's steps around it. */
+/* The unit has its own steps for the addresses.  It runs this with a read-only
+ * /run, even if the node's user is root.
+ */
 int
 command_reload (const struct arguments *arguments)
 {
   char path[PATH_MAX], file[PATH_MAX];
   bool found = volume_socket (arguments->value[OPTION_CONTROL],
                               arguments->volume, path, NULL, 0) == TL_DONE;
-  bool services =
-      found && geteuid () == 0 && record_find_file (path, file, sizeof file);
+  bool services = found && geteuid () == 0 &&
+                  access (host_path ("/run"), W_OK) == 0 &&
+                  record_find_file (path, file, sizeof file);
   int status = services ? serve_can_reload (file) : TL_DONE;
 
   if (status == TL_DONE)

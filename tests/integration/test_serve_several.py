@@ -150,17 +150,20 @@ def test_as_printed():
     """With a real node, by the unit's commands and by root's twinlog reload."""
     lines, reload = printed.examples('twinlog-nfs', 'Several addresses')
     unit = Path(pair.SOURCE, 'scripts/systemd/twinlog@.service').read_text()
-    steps = '\n'.join(re.findall('^ExecReload=[-+]*(.*)', unit, re.M))
+    steps = '\n'.join(
+        step if plus else  # as under ProtectSystem=strict
+        f'unshare -m sh -ec "mount -o remount,bind,ro /run; {step}"'
+        for plus, step in re.findall(r'^ExecReload=-?(\+?)(.*)', unit, re.M))
     server, client = connected()
     add_network(server, client)
-    # The node's user cannot read root's record.
     server.write('/run/bin/systemctl', '#!/bin/sh -e\nUSER=root\n'
-                 '[ "$*" = "reload twinlog@slog0" ]; rm -f /run/*.settings\n'
+                 '[ "$*" = "reload twinlog@slog0" ]\n'
                  + steps.replace('%i', 'slog0'), 0o755)
     server.configure(*NODE, line(ONE))
     sh(server, f'mount -t proc none /proc; mkdir /run/twinlog; ln -s'
        f' {pair.BUILD}/client/twinlog* /run/bin; ip address add 192.0.2.2/24'
-       f' dev eth0; nbdkit -U /run/nbd {pair.PLUGIN} config={FILE}')
+       f' dev eth0; nbdkit -U /run/nbd {pair.PLUGIN} config={FILE};'
+       f' twinlog-unit record {FILE}')
     server.serve('start-address')
 
     def has(command, expect, addresses):
