@@ -21,6 +21,13 @@ note_of (const struct serve_config *config)
   return host_path (SERVE_ADDRESS_NOTE, config->volume);
 }
 
+/* It outlasts the note, because a note alone means an earlier release. */
+static const char *
+list_of (const struct serve_config *config)
+{
+  return host_path (SERVE_ADDRESS_LIST, config->volume);
+}
+
 static int
 describe (struct nl_msg *message, const struct serve_address *address)
 {
@@ -114,9 +121,8 @@ serve_address_start (const struct serve_config *config)
   select_unused (config, &ours);
   if (ours.n == 0)
     return TL_FAILED;
-  if (!serve_list_store (&ours, note_of (config), true) ||
-      !serve_list_store (&config->addresses,
-                         host_path (SERVE_ADDRESS_LIST, config->volume), true))
+  if (!serve_list_store (&config->addresses, list_of (config), true) ||
+      !serve_list_store (&ours, note_of (config), true))
     return serve_complain (TL_FAILED, "cannot write %s: %m; run this as root",
                            note_of (config));
   SERVE_FOR (one, &ours)
@@ -160,7 +166,6 @@ serve_address_stop (const struct serve_config *config)
   struct serve_addresses ours = {0};
   int status = TL_DONE;
 
-  unlink (host_path (SERVE_ADDRESS_LIST, config->volume));
   if (!serve_list_load (&ours, note_of (config)) && errno != EINVAL)
     return errno == ENOENT ? TL_DONE
                            : serve_complain (TL_FAILED, "cannot read %s: %m",
@@ -176,6 +181,7 @@ serve_address_stop (const struct serve_config *config)
   if (status != TL_DONE)
     return status;
   unlink (note_of (config));
+  unlink (list_of (config));
   /* A keeper that still runs may have added one before the note was gone. */
   SERVE_FOR (one, &ours)
     if (serve_address_is_here (one))

@@ -41,13 +41,14 @@ prepare (struct reload *r, const char *file)
   const char *volume = r->config.volume;
   char why[SERVE_WHY];
   bool usable = serve_configure (&r->config, file, why);
-  bool follows =
-      serve_list_load (&r->before, host_path (SERVE_ADDRESS_LIST, volume));
+  bool follows;
   int fd;
 
+  /* The stop of an earlier release leaves the list behind. */
   r->started =
-      follows ||
       serve_list_load (&r->before, host_path (SERVE_ADDRESS_NOTE, volume));
+  follows =
+      serve_list_load (&r->before, host_path (SERVE_ADDRESS_LIST, volume));
   if (!r->started)
     return TL_DONE;
   if (!usable)

@@ -103,6 +103,8 @@ def test_one_is_missing():
 def test_reload():
     server, client = connected()
     add_network(server, client)
+    # The stop of an earlier release leaves this file.
+    server.write('/run/twinlog-slog0.address-list', f'{ENTRIES[SIX]}\n')
     server.serve('reload-address')
     equal(held(server), set(), 'addresses of a standby')
     server.serve('start-address')
