@@ -26,20 +26,10 @@ struct reload {
 };
 
 static int
-keeper_is_deaf (const char *volume, const char *why)
-{
-  return serve_complain (
-      TL_FAILED,
-      "serve-address: twinlog-address@%s %s; run systemctl restart "
-      "twinlog-serving@%s.target, which pauses the clients, and reload again",
-      volume, why, volume);
-}
-
-static int
 prepare (struct reload *r, const char *file)
 {
   const char *volume = r->config.volume;
-  char why[SERVE_WHY];
+  char why[SERVE_WHY], list[SERVE_LIST_SIZE];
   bool usable = serve_configure (&r->config, file, why);
   bool follows;
   int fd;
@@ -62,8 +52,14 @@ prepare (struct reload *r, const char *file)
   if (fd == -1)
     return serve_complain (TL_FAILED, "%s: %s", file, why);
   close (fd);
+  /* It has recorded no NFSv4 scope, so the next start needs the old line. */
   if (!follows)
-    return keeper_is_deaf (volume, "was started by an earlier release");
+    return serve_complain (
+        TL_FAILED,
+        "%s: serve-address: an earlier release still serves %s; restore that "
+        "value on both machines, and change it after you have upgraded and "
+        "restarted both nodes",
+        file, serve_list_text (&r->before, list));
   return serve_can_change (&r->config, &r->before);
 }
 
@@ -136,5 +132,8 @@ serve_reload (const char *file)
       return judge (&r);
     poll (NULL, 0, LOOK);
   }
-  return keeper_is_deaf (r.config.volume, "has not applied the list");
+  return serve_complain (TL_FAILED,
+                         "%s: serve-address: the change was not applied; run "
+                         "systemctl try-restart twinlog-address@%s",
+                         file, r.config.volume);
 }

@@ -143,7 +143,7 @@ def test_without_a_keeper():
        f' echo {ENTRIES[ONE]} >/run/twinlog-slog0.address')
     server.serve('reload-address')
     server.configure(line(ONE, SIX))
-    server.refuses('reload-address', 'earlier release')
+    server.refuses('reload-address', f'still serves {ENTRIES[ONE]}; restore')
     server.serve('stop-address')
     equal(held(server), set(), 'addresses after the stop')
 
