@@ -84,6 +84,11 @@ start_first (const struct serve_config *config)
   if (config->addresses.n == 0 || !host_has_systemd () ||
       !run_succeeds (LIMIT, WORDS ("systemctl", "--quiet", "is-active", unit)))
     return TL_DONE;
+  if (config->nfs[0]) /* which must start before the addresses */
+    return serve_complain (TL_DONE,
+                           "to start NFS and add its addresses, run systemctl "
+                           "restart twinlog-serving@%s.target",
+                           config->volume);
   if (serve_can_change (config, &none) != TL_DONE)
     return TL_FAILED;
   return run_succeeds (

@@ -139,6 +139,9 @@ def test_without_a_keeper():
         server.serve('reload-address')
         contains(read(server, '/run/ran'), [command], 'the last command')
         server.write('/run/active', '')
+    server.configure(line(ONE), NFS)
+    contains(server.serve('reload-address'), ['to start NFS'], 'the advice')
+    contains(read(server, '/run/ran'), ['is-active'], 'the last command')
     sh(server, f'ip address add {ONE}/24 dev eth0;'
        f' echo {ENTRIES[ONE]} >/run/twinlog-slog0.address')
     server.serve('reload-address')
