@@ -138,7 +138,8 @@ head -c 24M /dev/urandom >/run/random
 zfs set reservation=200M tank/data
 zfs create -o recordsize=4k -o dedup=on -o primarycache=none tank/old
 zfs create tank/bulk
-cp /run/random /tank/old; for n in 1 2 3 4; do cp /run/random /tank/bulk/$n; done
+cp /run/random /tank/old
+for n in 1 2 3 4; do cp /run/random /tank/bulk/$n; done
 zpool sync
 echo 1000 >{PARAMETERS}/zfs_txg_history'''
 FULL = '''room=$(zfs get -Hpo value available tank/bulk)
@@ -167,8 +168,8 @@ def endure(service, name, seconds, command, proof):
     machine.run(hangs.throttle(disks, 0, 'bps') + 'systemctl stop work; true')
     machine.wait(proof)
     history = '/proc/spl/kstat/zfs/tank/txgs'
-    longest = max(int(line.split()[-1]) for line in machine.text(
-        f'zpool sync && grep " C " {history} && echo 0 >{history}').splitlines())
+    rows = machine.text(f'zpool sync; grep " C " {history}; echo 0 >{history}')
+    longest = max(int(row.split()[-1]) for row in rows.splitlines())
     print(f'{name}: the longest transaction group took {longest / 1e9:.0f} s;'
           f' at most {still} s without progress, sampled', flush=True)
     service.stays()
@@ -200,7 +201,7 @@ def test_slow():
     times.append(endure(service, 'an overloaded nfsd', seconds,
                         'echo 1 >/proc/fs/nfsd/threads',
                         'test -s /tank/data/flood8'))
-    check(max(times) > TIMEOUT, 'no transaction group has outlasted the timeout')
+    check(max(times) > TIMEOUT, 'each transaction group was quick')
     equal([machine.resets for machine in site.nodes], [0, 0], 'the resets')
 
 

@@ -15,7 +15,7 @@ foreach name : ['acknowledge', 'advice', 'crossed', 'filling', 'frame',
   'takeover_attach', 'takeover_both',
   'takeover_facts', 'takeover_give',
   'takeover_keys',
-  'takeover_loss', 'takeover_marked', 'takeover_service',
+  'takeover_hang', 'takeover_loss', 'takeover_marked', 'takeover_service',
   'takeover_watch', 'versions', 'view', 'views', 'waive', 'write_through',
   'write_through_logs']
   unit_programs += {'core-' + name: executable('test_' + name,

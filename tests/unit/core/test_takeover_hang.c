@@ -1,0 +1,111 @@
+/* The limits of rules H1 to H6 of twinlog-takeover(7).  The simulator has their
+ * course.
+ */
+#include "facts.h"
+#include "core/takeover/progress.h"
+
+#define SECOND TL_SECOND_US
+
+/* After a minute in which each second adds this work on 100 disks. */
+static uint64_t
+still_seconds (uint64_t writes, uint64_t sectors, uint64_t cpu, bool multihost)
+{
+  struct tl_pool_progress pool = {0};
+
+  for (uint64_t i = 0; i <= 60; i++)
+    tl_progress_of_pool (&pool, 7,
+                         (struct tl_pool_work){.known = true,
+                                               .disks = 100,
+                                               .writes = i * writes,
+                                               .sectors = i * sectors,
+                                               .cpu = i * cpu},
+                         multihost, SECOND);
+  return pool.still_for / SECOND;
+}
+
+START_TEST (work_is_progress)
+{
+  ck_assert_uint_eq (still_seconds (0, 0, SECOND / 50, false), 60);
+  ck_assert_uint_lt (still_seconds (0, 0, SECOND / 10, false), 20);
+  ck_assert_uint_eq (still_seconds (1, 8, 0, false), 0);
+  ck_assert_uint_eq (still_seconds (100, 1600, 0, true), 60);
+  ck_assert_uint_eq (still_seconds (101, 1856, 0, true), 0);
+  ck_assert_uint_eq (still_seconds (150, 1200, 0, true), 0);
+}
+END_TEST
+
+START_TEST (pause_is_no_hang)
+{
+  uint64_t looked_at = SECOND;
+
+  ck_assert_uint_eq (tl_progress_step (&looked_at, 900 * SECOND), 8 * SECOND);
+  ck_assert_uint_eq (tl_progress_step (&looked_at, 901 * SECOND), SECOND);
+}
+END_TEST
+
+static void
+begin_hanging (enum tl_goal goal)
+{
+  begin (goal, TL_FENCE_RESERVATION, primary_of_two);
+  peer_reports ();
+  pools[0].place = TL_POOL_HERE;
+  t.peer.reads_disks = TL_YES;
+  t.hang = (struct tl_hang){.moves = true,
+                            .timeout = 20 * SECOND,
+                            .pool_for = 20 * SECOND,
+                            .better_for = 6 * SECOND,
+                            .agent_for = 50 * SECOND,
+                            .uptime = 300 * SECOND};
+  next_is (RESET);
+}
+
+START_TEST (needs_evidence)
+{
+  for (unsigned fault = 0; fault < 5; fault++) {
+    begin_hanging (TL_GOAL_WATCH);
+    t.peer.reads_disks = fault == 0 ? TL_UNKNOWN : TL_YES;
+    t.peer.inspection_age = fault == 1 ? 19 * SECOND : 0;
+    t.node.peer_disk = fault == 2 ? TL_DISK_INCONSISTENT : TL_DISK_UPTODATE;
+    t.hang.better_for -= fault == 3;
+    t.aborting = fault == 4;
+    because (WAIT, HANG_STAYS);
+  }
+  begin_hanging (TL_GOAL_WATCH);
+  t.node.suspended = true;
+  because (WAIT, SUSPENDED);
+}
+END_TEST
+
+START_TEST (nfs_gets_forty_seconds)
+{
+  begin_hanging (TL_GOAL_WATCH);
+  t.hang.pool_for = 0;
+  t.hang.nfs_for = 40 * SECOND - 1;
+  because (NOTHING, SERVES);
+  t.hang.nfs_for++;
+  because (MOVE, NFS_HANGS);
+  t.hang.moves = false;
+  t.due = true;
+  next_is (TAKE_OVER);
+}
+END_TEST
+
+START_TEST (sentinel_needs_a_successor)
+{
+  for (unsigned fault = 0; fault < 4; fault++) {
+    begin_hanging (TL_GOAL_SENTINEL);
+    t.hang.agent_for -= fault == 0;
+    t.hang.uptime -= fault == 1;
+    t.peer.report.failed = fault == 2;
+    t.peer.inspection_age = fault == 3 ? t.hang.agent_for : 0;
+    next_is (NOTHING);
+  }
+  t.node = secondary_of_two ();
+  because (RESET, AGENT_HANGS);
+  t.node = primary_alone ();
+  next_is (WAIT);
+}
+END_TEST
+
+UNIT_MAIN ("takeover_hang", work_is_progress, pause_is_no_hang, needs_evidence,
+           nfs_gets_forty_seconds, sentinel_needs_a_successor)
