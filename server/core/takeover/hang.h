@@ -58,7 +58,7 @@ uint64_t tl_hang_agent_limit (const struct tl_hang *hang);
 /* H6: has this machine a pool that the sentinel has to guard? */
 bool tl_hang_needs_sentinel (const struct tl_takeover *takeover);
 
-/* T5: may any other volume have its only copy here? */
+/* T5: may a volume that the sentinel cannot ask have its only copy here? */
 bool tl_hang_others_object (const struct tl_takeover *takeover);
 
 #endif

@@ -16,18 +16,22 @@ may_be_only_copy (const struct tl_node_facts *node)
 }
 
 bool
-tl_hang_others_object (const struct tl_takeover *t)
+takeover_has_only_copy (const struct tl_takeover *t)
 {
   for (unsigned i = 0; i < t->n_others; i++)
     if (may_be_only_copy (&t->others[i]))
       return true;
-  return false;
+  return may_be_only_copy (&t->node);
 }
 
 bool
-takeover_has_only_copy (const struct tl_takeover *t)
+tl_hang_others_object (const struct tl_takeover *t)
 {
-  return tl_hang_others_object (t) || may_be_only_copy (&t->node);
+  for (const struct tl_node_facts *node = t->others;
+       node < t->others + t->n_others; node++)
+    if (node->presence != TL_NODE_ANSWERS && may_be_only_copy (node))
+      return true;
+  return false;
 }
 
 /* T3.  A Primary can find the peer's old reservation on a disk that did not
