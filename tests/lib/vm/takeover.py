@@ -134,6 +134,14 @@ def status(machine, volume=VOLUME):
     return json.loads(machine.text(f'twinlog status {volume} --json'))
 
 
+def warnings(machine, *reasons):
+    """Their texts in a fresh twinlog check."""
+    answer = json.loads(machine.run(f'twinlog check {VOLUME} --json',
+                                    may_fail=True).output)['takeover']
+    return [warning['text'] for warning in answer['warnings']
+            if warning['reason'] in reasons]
+
+
 def pools(machine):
     """Their names and states, without a command that a pool could block."""
     said = machine.text('cd /proc/spl/kstat/zfs && grep -Hs . */state; true')
