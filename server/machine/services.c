@@ -1,8 +1,8 @@
 /* What makes the pools available to clients. */
 #include "machine/here.h"
+#include "serve/units.h"
 
-#define UNIT_LIMIT 180000 /* milliseconds */
-#define NO_SUCH_UNIT 5    /* exit status of systemctl */
+#define NO_SUCH_UNIT 5 /* exit status of systemctl */
 
 bool
 machine_has_services (void)
@@ -10,8 +10,8 @@ machine_has_services (void)
   return host_has_systemd ();
 }
 
-bool
-machine_set_services (enum services_verb verb)
+static bool
+set_target (enum services_verb verb)
 {
   char unit[128];
   struct run run = {
@@ -24,6 +24,16 @@ machine_set_services (enum services_verb verb)
   run_aloud (&run);
   run_clear (&run);
   return run.status == 0 || run.status == NO_SUCH_UNIT;
+}
+
+/* A stop of the target would wait for an added service that cannot stop. */
+bool
+machine_set_services (enum services_verb verb)
+{
+  if (verb != SERVICES_STOP || units_stop_added (here.options.volume))
+    return set_target (verb);
+  return set_target (SERVICES_BEGIN_STOP) &&
+         units_stop_rest (here.options.volume);
 }
 
 struct outcome

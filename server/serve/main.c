@@ -2,6 +2,7 @@
 #include "serve/serve.h"
 #include "lib/options.h"
 #include "lib/volume.h"
+#include "serve/units.h"
 
 #include "file/file.h"
 
@@ -27,7 +28,10 @@ static const char usage[] =
     "  stop-address    remove them\n"
     "  prepare-nfs     stop the distribution's NFS server\n"
     "  start-nfs       start the NFS server, with its state on the pool\n"
-    "  stop-nfs        stop it, once its daemons have exited\n";
+    "  stop-nfs        stop it, once its daemons have exited\n"
+    "  start-units     start the target's units; wait for NFS and the address\n"
+    "  stop-added      stop the services that were added to the target\n"
+    "  stop-units      stop all its units\n";
 
 static int
 written (void)
@@ -100,6 +104,15 @@ stop (int (*service) (const struct serve_config *), const char *file)
   return service (&config);
 }
 
+static int
+for_units (bool (*function) (const char *volume), const char *file)
+{
+  char volume[NAME_MAX + 1];
+
+  volume_of_file (file, volume);
+  return function (volume) ? TL_DONE : TL_FAILED;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -125,6 +138,12 @@ main (int argc, char **argv)
     return start (serve_nfs_start, file);
   if (strcmp (command, "stop-nfs") == 0)
     return stop (serve_nfs_stop, file);
+  if (strcmp (command, "start-units") == 0)
+    return for_units (units_start, file);
+  if (strcmp (command, "stop-added") == 0)
+    return for_units (units_stop_added, file);
+  if (strcmp (command, "stop-units") == 0)
+    return for_units (units_stop, file);
   return serve_complain (TL_USAGE, "expected a command and its FILE; see "
                                    "twinlog-serve --help");
 }

@@ -9,6 +9,8 @@ services_lib = static_library('twinlog-services',
   'config.c',
   'health.c',
   'reload.c',
+  'units.c',
+  'units_list.c',
   dependencies: services_needs)
 services_dep = declare_dependency(link_with: services_lib,
   dependencies: services_needs)

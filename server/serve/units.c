@@ -1,0 +1,218 @@
+/* Starts and stops the units of the serving target. */
+#include "serve/units.h"
+#include "lib/allocate.h"
+#include "lib/clock.h"
+#include "lib/run.h"
+#include "serve/serve.h"
+
+#include <string.h>
+
+/* Milliseconds. */
+#define ROUND 2000
+#define AFTER_KILL 10000
+
+#define ANY (~0U)
+#define RUNNING (UNIT_ACTIVE | UNIT_CHANGING)
+#define UNNEEDED (UNIT_ADDED | UNIT_MOUNT)
+
+/* This also frees a job that is already queued from its ordering. */
+#define AT_ONCE "--job-mode=ignore-dependencies"
+/* A start must not cancel a stop. */
+#define UNLESS_STOPPING "--job-mode=fail"
+
+static bool
+has (const struct units *units, unsigned kinds, unsigned states)
+{
+  for (unsigned i = 0; i < units->n; i++)
+    if ((units->at[i].kind & kinds) && (units->at[i].state & states))
+      return true;
+  return false;
+}
+
+/* systemctl with WORDS, for the units of these KINDS and STATES.  It queues one
+ * job after the other, and a job only waits for those that exist already.
+ */
+static const char **
+command (const char *const *words, const struct units *units, unsigned kinds,
+         unsigned states)
+{
+  bool backwards = strcmp (words[0], "stop") == 0;
+  const char **argv = NULL;
+  unsigned n = 0;
+
+  *APPEND (argv, n) = "systemctl";
+  for (; *words; words++)
+    *APPEND (argv, n) = *words;
+  *APPEND (argv, n) = "--";
+  for (unsigned i = 0; i < units->n; i++) {
+    const struct unit *unit = &units->at[backwards ? units->n - 1 - i : i];
+
+    if ((unit->kind & kinds) && (unit->state & states))
+      *APPEND (argv, n) = unit->name;
+  }
+  *APPEND (argv, n) = NULL;
+  return argv;
+}
+
+static int
+finish (struct run *run)
+{
+  fputs (run->output, stderr);
+  run_clear (run);
+  free ((void *)run->argv);
+  return run->status;
+}
+
+/* Run that command, if there is such a unit; its status. */
+static int
+tell (const char *const *words, const struct units *units, unsigned kinds,
+      unsigned states, int64_t limit)
+{
+  struct run run = {.limit = limit};
+
+  if (!has (units, kinds, states))
+    return 0;
+  run.argv = command (words, units, kinds, states);
+  run_one (&run);
+  return finish (&run);
+}
+
+static bool
+list (const char *volume, struct units *units)
+{
+  if (units_list (volume, units))
+    return true;
+  serve_complain (TL_FAILED,
+                  "systemctl does not list the units of twinlog-serving@%s."
+                  "target; see systemctl status",
+                  volume);
+  return false;
+}
+
+bool
+units_start (const char *volume)
+{
+  const char *const *start = WORDS ("start", UNLESS_STOPPING);
+  struct units u;
+  bool started;
+
+  if (!list (volume, &u))
+    return false;
+  if (!has (&u, UNNEEDED, ANY))
+    started = tell (start, &u, ANY, ANY, 0) == 0;
+  else
+    started = tell (start, &u, UNIT_NFS | UNIT_NEEDED, ANY, 0) == 0 &&
+              tell (WORDS ("start", AT_ONCE), &u, UNIT_ADDRESS, ANY, 0) == 0;
+  /* After a restart of the target, they have no jobs. */
+  for (unsigned i = 0; i < u.n; i++)
+    tell (WORDS ("start", UNLESS_STOPPING, "--no-block"),
+          &(struct units){&u.at[i], 1}, UNNEEDED, ~RUNNING, 0);
+  units_clear (&u);
+  return started;
+}
+
+/* LIMIT is for the mounts, which an added service may hold up. */
+static bool
+stop_rest (const char *volume, const struct units *u, int64_t limit)
+{
+  const char *const *stop = WORDS ("stop", AT_ONCE);
+  int64_t own_limit = limit ? UNIT_LIMIT : 0;
+  char starter[UNIT_NAME_SIZE];
+  int status;
+
+  /* Otherwise a start that still runs could add the address again. */
+  snprintf (starter, sizeof starter, "twinlog-serving-start@%s.service",
+            volume);
+  run_succeeds (UNIT_LIMIT, WORDS ("systemctl", "kill", starter));
+  status = tell (stop, u, UNIT_ADDRESS, ANY, own_limit);
+  if (status == 0)
+    status = tell (stop, u, UNIT_NFS, ANY, own_limit);
+  if (status == 0)
+    status = tell (WORDS ("stop"), u, UNIT_NEEDED | UNIT_MOUNT, ANY, limit);
+  return status == 0;
+}
+
+/* The added services get their jobs first.  A new start of the target then
+ * cancels those jobs, and so ends the wait for them.
+ */
+bool
+units_stop (const char *volume)
+{
+  struct run added = {0};
+  struct child *child = NULL;
+  struct units u;
+  bool stopped;
+
+  if (!list (volume, &u))
+    return false;
+  if (has (&u, UNIT_ADDED, RUNNING)) {
+    added.argv = command (WORDS ("stop"), &u, UNIT_ADDED, RUNNING);
+    child = run_start (&added);
+  }
+  stopped = has (&u, UNNEEDED, ANY)
+                ? stop_rest (volume, &u, 0)
+                : tell (WORDS ("stop"), &u, ANY, ANY, 0) == 0;
+  if (child) {
+    run_wait (&added, child);
+    finish (&added);
+  }
+  units_clear (&u);
+  return stopped;
+}
+
+bool
+units_stop_rest (const char *volume)
+{
+  struct units u;
+  bool stopped = list (volume, &u) && stop_rest (volume, &u, AFTER_KILL);
+
+  units_clear (&u);
+  return stopped;
+}
+
+/* At a shutdown the address has a job too, for which a service that is ordered
+ * before it would wait.  The services keep their order among themselves.
+ */
+static void
+overtake_address (const struct units *u)
+{
+  for (unsigned i = 0; i < u->n; i++)
+    if (units_precedes (u, &u->at[i], UNIT_ADDRESS | UNIT_MOUNT,
+                        UNIT_CHANGING) &&
+        !units_precedes (u, &u->at[i], UNIT_ADDED, RUNNING))
+      tell (WORDS ("stop", AT_ONCE, "--no-block"),
+            &(struct units){&u->at[i], 1}, UNIT_ADDED, RUNNING, AFTER_KILL);
+}
+
+static bool
+kill_added (const struct units *u)
+{
+  for (unsigned i = 0; i < u->n; i++)
+    if (u->at[i].kind == UNIT_ADDED && (u->at[i].state & RUNNING))
+      serve_complain (TL_FAILED, "killing %s, which has not stopped in %d s",
+                      u->at[i].name, UNIT_LIMIT / 1000);
+  tell (WORDS ("kill", "--signal=KILL"), u, UNIT_ADDED, RUNNING, AFTER_KILL);
+  return tell (WORDS ("stop"), u, UNIT_ADDED, RUNNING, AFTER_KILL) != RUN_HUNG;
+}
+
+bool
+units_stop_added (const char *volume)
+{
+  int64_t end = clock_milliseconds () + UNIT_LIMIT, left = UNIT_LIMIT;
+  bool ended = false;
+  struct units u;
+
+  while (!ended && left > 0) {
+    list (volume, &u);
+    left = end - clock_milliseconds ();
+    overtake_address (&u);
+    if (left <= 0)
+      ended = kill_added (&u);
+    else
+      ended = tell (WORDS ("stop"), &u, UNIT_ADDED, RUNNING,
+                    has (&u, UNIT_ADDRESS, UNIT_CHANGING) ? ROUND : left) !=
+              RUN_HUNG;
+    units_clear (&u);
+  }
+  return ended;
+}
