@@ -162,6 +162,13 @@ test('early_acks', python,
   suite: 'fault',
   timeout: 960)
 
+test('added', python,
+  args: files('test_added.py'),
+  env: test_environment,
+  depends: fault_depends,
+  suite: 'fault',
+  timeout: 960)
+
 test('requirements', python,
   args: files('test_requirements.py'),
   env: test_environment,

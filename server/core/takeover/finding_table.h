@@ -236,6 +236,13 @@ FINDING (TL_FINDING_PATH_UNCHECKED, "path-unchecked", WARNING, WARNING,
          "a dataset might stay locked or unmounted, since a path of the "
          "serving machine was not checked",
          "")
+FINDING (TL_FINDING_UNIT_DOWN, "unit-down", WARNING, WARNING, TL_IS_ADVISORY,
+         "an added unit needs attention", "")
+FINDING (TL_FINDING_LUN_MISSING, "lun-missing", WARNING, WARNING,
+         TL_IS_ADVISORY, "a LUN is missing, or would be after a takeover", "")
+FINDING (TL_FINDING_CHECK_FAILED, "check-failed", WARNING, WARNING,
+         TL_IS_ADVISORY, "the command of serve-check= fails",
+         "see journalctl -u twinlog-pools@VOLUME")
 FINDING (TL_FINDING_EARLY_ACK, "early-ack", WARNING, WARNING, TL_IS_ADVISORY,
          "acknowledged writes can be lost", "")
 FINDING (TL_FINDING_NO_ROOM, "no-room", WARNING, WARNING, TL_IS_ADVISORY,

@@ -66,4 +66,7 @@ void acks_of_targets (const struct search *s);
 
 void acks_of_tgt (const struct search *s);
 
+/* Is tgtd known to run without a LUN that its files configure? */
+bool acks_tgt_lacks (char missing[PATH_MAX]);
+
 #endif

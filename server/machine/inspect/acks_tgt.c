@@ -6,7 +6,8 @@
 #include <glob.h>
 #include <unistd.h>
 
-#define DEPTH 8 /* of includes */
+#define DEPTH 8    /* of includes */
+#define BRIEF 5000 /* milliseconds; acks_of_tgt reports a slow tgtadm */
 #define BLANKS " \t\r\n"
 
 struct reader {
@@ -105,22 +106,22 @@ read_files (struct reader *r, const char *pattern, unsigned depth)
 }
 
 /* What tgtd shows overrides the files, and may have further LUNs.  These lines
- * come in this order: tgt_target_show_all in usr/target.c.
+ * come in this order: tgt_target_show_all in usr/target.c.  The result is the
+ * status of tgtadm, which fails if tgtd has stopped and left its socket.
  */
-static void
-add_running (const struct search *s, json_t *luns)
+static int
+add_running (json_t *luns, int64_t limit)
 {
   struct run run = {.argv =
                         WORDS ("tgtadm", "--mode", "target", "--op", "show"),
-                    .limit = ACKS_LIMIT,
+                    .limit = limit,
                     .stderr_apart = true};
   char readonly[8] = "", type[16] = "", path[PATH_MAX] = "";
   const char *flags;
 
-  /* It fails if tgtd has stopped and left its socket. */
-  if (run_one (&run) == RUN_HUNG)
-    acks_add (s, "tgt's LUNs are unknown, because tgtadm is too slow; give "
-                 "each backing-store write-cache off");
+  if (access (host_path ("/var/run/tgtd/socket.0"), F_OK) == -1)
+    return RUN_MISSING;
+  run_one (&run);
   for (char *rest = run.output, *line; (line = strsep (&rest, "\n"));) {
     sscanf (line, " Readonly: %7s", readonly);
     sscanf (line, " Backing store type: %15s", type);
@@ -138,6 +139,7 @@ add_running (const struct search *s, json_t *luns)
                    json_string_nocheck (flags)));
   }
   run_clear (&run);
+  return run.status;
 }
 
 /* usr/bs_rdwr.c flushes each write if the cache is off.  usr/bs_aio.c never
@@ -163,18 +165,42 @@ judge (const struct search *s, const char *path, const json_t *lun)
     acks_need_always (s, "tgt", dataset);
 }
 
-void
-acks_of_tgt (const struct search *s)
+static json_t *
+configured_luns (void)
 {
   struct reader r = {.luns = json_object ()};
-  const char *path;
-  json_t *lun;
 
   read_files (&r, "targets.conf", 0);
   end_target (&r);
-  if (access (host_path ("/var/run/tgtd/socket.0"), F_OK) == 0)
-    add_running (s, r.luns);
-  json_object_foreach (r.luns, path, lun)
+  return r.luns;
+}
+
+void
+acks_of_tgt (const struct search *s)
+{
+  json_t *luns = configured_luns (), *lun;
+  const char *path;
+
+  if (add_running (luns, ACKS_LIMIT) == RUN_HUNG)
+    acks_add (s, "tgt's LUNs are unknown, because tgtadm is too slow; give "
+                 "each backing-store write-cache off");
+  json_object_foreach (luns, path, lun)
     judge (s, path, lun);
-  json_decref (r.luns);
+  json_decref (luns);
+}
+
+bool
+acks_tgt_lacks (char missing[PATH_MAX])
+{
+  json_t *luns = configured_luns (), *running = json_object (), *lun;
+  const char *path;
+
+  missing[0] = '\0';
+  if (json_object_size (luns) > 0 && add_running (running, BRIEF) == 0)
+    json_object_foreach (luns, path, lun)
+      if (path[0] == '/' && !json_object_get (running, path))
+        snprintf (missing, PATH_MAX, "%s", path);
+  json_decref (luns);
+  json_decref (running);
+  return missing[0];
 }

@@ -38,6 +38,11 @@ void inspect_pools (struct subject *m, json_t *into);
 void inspect_arbiter_place (const struct subject *m, const json_t *pools,
                             json_t *into);
 
+/* ---- added.c, luns.c: only for the machine that serves ---- */
+
+void inspect_added (const struct subject *m, json_t *into);
+void inspect_luns (json_t *into);
+
 /* ---- importers.c ---- */
 
 void inspect_importers (const struct labelled *pool, json_t *into);

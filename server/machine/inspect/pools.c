@@ -245,6 +245,8 @@ inspect_pools (struct subject *m, json_t *into)
   if (serves && !required)
     list_requirements (&r);
   acks_inspect (m, serves, into);
+  if (serves && m->facts->node.role == TL_PRIMARY)
+    inspect_added (m, into);
   for (unsigned p = 0; p < m->facts->n_pools; p++)
     movable = judge_disks (&r, p) && movable;
   if (!required)

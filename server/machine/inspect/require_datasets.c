@@ -166,12 +166,13 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
                    "set keylocation=file://FILE %s",
                    name, root);
   else if (is (row, MOUNTPOINT, "legacy"))
-    inspect_found (r->into,
-                   require_has_hook (r->m) ? TL_FINDING_DATASET_UNMOUNTED
-                                           : finding,
-                   "%s; unless a unit of twinlog-serving@%s.target mounts it, "
-                   "give it a mountpoint",
-                   name, r->m->volume);
+    inspect_found (
+        r->into,
+        shared && require_has_hook (r->m) ? TL_FINDING_DATASET_UNMOUNTED
+                                          : finding,
+        "%s; unless a unit of twinlog-serving@%s.target mounts it "
+        "and has Before=twinlog-nfs@%s.service, give it a mountpoint",
+        name, r->m->volume, r->m->volume);
   else if (is (row, CANMOUNT, "noauto"))
     inspect_found (r->into, finding, "%s; run zfs set canmount=on %s", name,
                    name);
@@ -193,8 +194,10 @@ judge_place (const struct requiring *r, const json_t *row,
       !require_has_hook (r->m))
     inspect_found (r->into, TL_FINDING_EXPORT_UNMOUNTED,
                    "%s at %s; add a unit for that bind mount to "
-                   "twinlog-serving@%s.target on both machines",
-                   require_text (row, NAME), directory, r->m->volume);
+                   "twinlog-serving@%s.target on both machines, with "
+                   "Before=twinlog-nfs@%s.service",
+                   require_text (row, NAME), directory, r->m->volume,
+                   r->m->volume);
 }
 
 /* No property says whether a dataset has an intent log.  One that only receives

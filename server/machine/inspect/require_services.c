@@ -3,6 +3,7 @@
  */
 #include "machine/inspect/require.h"
 #include "machine/inspect/inspect.h"
+#include "serve/units.h"
 
 #include "control/status_json.h"
 
@@ -45,13 +46,34 @@ added_to_target (const struct subject *m, const char *kinds)
 }
 
 bool
-require_has_hook (const struct subject *m)
+require_has_units (const struct subject *m)
 {
   json_t *added = added_to_target (m, "wants,requires,d");
   bool any = json_object_size (added) > 0;
 
   json_decref (added);
-  return any || (m->share[0] && strcmp (m->share, ZFS_SHARE) != 0);
+  return any;
+}
+
+/* Clients would arrive before any other service has mounted anything. */
+bool
+require_has_hook (const struct subject *m)
+{
+  struct units units;
+  bool any;
+
+  if (m->share[0] && strcmp (m->share, ZFS_SHARE) != 0)
+    return true;
+  if (!require_has_units (m))
+    return false;
+  if (!m->config || !m->config->serve_nfs)
+    return true;
+  units_list (m->volume, &units);
+  any = units.n == 0; /* unknown */
+  for (unsigned i = 0; i < units.n; i++)
+    any = any || (units.at[i].kind & (UNIT_NEEDED | UNIT_MOUNT));
+  units_clear (&units);
+  return any;
 }
 
 static const char *

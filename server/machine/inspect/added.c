@@ -1,0 +1,112 @@
+/* The site's own services on the serving machine: units and serve-check=. */
+#include "machine/inspect/inspect.h"
+#include "lib/journal.h"
+#include "serve/units.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define CHECK_LIMIT 10000 /* milliseconds */
+
+static void
+name_units (const struct units *units, enum unit_state state, const char *is,
+            const char *remedy, json_t *into)
+{
+  for (unsigned i = 0; i < units->n; i++) {
+    const struct unit *unit = &units->at[i];
+    const char *quote = strchr (unit->name, '\\') ? "'" : "";
+
+    if (!(unit->kind & (UNIT_ADDRESS | UNIT_NFS)) && unit->state == state)
+      inspect_found (into, TL_FINDING_UNIT_DOWN, "%s %s; %s %s%s%s", unit->name,
+                     is, remedy, quote, unit->name, quote);
+  }
+}
+
+/* Is none starting or stopping? */
+static bool
+inspect_units (const struct subject *m, json_t *into)
+{
+  struct units units = {0};
+  bool settled = true;
+
+  if (require_has_units (m) && host_has_systemd () &&
+      !units_list (m->volume, &units))
+    inspect_found (into, TL_FINDING_UNIT_DOWN,
+                   "its state is unknown; see systemctl list-dependencies "
+                   "twinlog-serving@%s.target",
+                   m->volume);
+  name_units (&units, UNIT_FAILED, "has failed", "see journalctl -u", into);
+  name_units (&units, UNIT_STOPPED, "is stopped", "run systemctl start", into);
+  name_units (&units, UNIT_CHANGING, "is still starting or stopping",
+              "if this lasts, see systemctl status", into);
+  for (unsigned i = 0; i < units.n; i++)
+    if (units.at[i].kind == UNIT_ADDED && units.at[i].state == UNIT_CHANGING)
+      settled = false;
+  units_clear (&units);
+  return settled;
+}
+
+static void
+kill_group (int number)
+{
+  kill (0, SIGKILL);
+}
+
+/* ARGV is a lock file and the command.  A move kills the inspection, and no
+ * child of the shell may then keep the pool busy.  All inherit the lock, so
+ * checks that cannot be killed do not pile up.
+ */
+static int
+supervise (const char *const *argv)
+{
+  int lock = open (argv[0], O_RDWR | O_CREAT | O_NOFOLLOW, 0600), status;
+  pid_t shell;
+
+  signal (SIGTERM, kill_group);
+  prctl (PR_SET_PDEATHSIG, SIGTERM);
+  flock (lock, LOCK_EX);
+  shell = fork ();
+  if (shell == 0)
+    execl ("/bin/sh", "sh", "-c", argv[1], NULL);
+  if (shell <= 0 || waitpid (shell, &status, 0) == -1)
+    return RUN_MISSING;
+  flock (lock, LOCK_UN);
+  return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
+}
+
+/* The output may have a password, so only the journal gets it. */
+static void
+run_check (const struct subject *m, json_t *into)
+{
+  char lock[PATH_MAX], volume[TL_NAME_SIZE + 16];
+  struct run run = {.argv = WORDS (lock, m->config->serve_check),
+                    .function = supervise,
+                    .limit = CHECK_LIMIT,
+                    .env = volume};
+
+  snprintf (lock, sizeof lock, "%s",
+            host_path ("/run/twinlog-%s.check.lock", m->volume));
+  snprintf (volume, sizeof volume, "TWINLOG_VOLUME=%s", m->volume);
+  if (run_one (&run) == RUN_HUNG && run.took >= CHECK_LIMIT)
+    inspect_found (into, TL_FINDING_CHECK_FAILED, "no result in %d seconds",
+                   CHECK_LIMIT / 1000);
+  else if (run.status != 0)
+    inspect_found (into, TL_FINDING_CHECK_FAILED, "exit status %d", run.status);
+  if (run.status != 0)
+    inform ("serve-check= has failed: %.400s",
+            run.output[0] ? run.output : "no output");
+  run_clear (&run);
+}
+
+void
+inspect_added (const struct subject *m, json_t *into)
+{
+  if (inspect_units (m, into))
+    inspect_luns (into);
+  if (m->config && m->config->serve_check)
+    run_check (m, into);
+}

@@ -1,0 +1,121 @@
+"""The warnings about a site's own services: its units, its LUNs and
+serve-check=.  None of them prevents a move.
+"""
+
+import fcntl
+import json
+import os
+
+from lib import pair
+from lib.pair import check, contains, equal, wait_for
+from lib.verdicts import SYSTEMCTL, WAIT, prepared, run_check, verdict
+
+SHOW = '''#!/bin/sh
+case $* in
+  "show -P Wants"*) echo twinlog-nfs@slog0.service db.service; exit ;;
+  show*db.service) printf 'ActiveState=active\\n\\n'
+    exec cat "$TWINLOG_SYSROOT/db" ;;
+esac
+'''
+SAVED = 'etc/rtslib-fb-target/saveconfig.json'
+LUNS = 'sys/kernel/config/target/iscsi/iqn.x/tpgt_1/lun'
+
+
+def warns(machine, reason, words):
+    """Of `a`; without WORDS, there is no warning."""
+    answer = verdict(machine, 'ready', warnings=[f'{reason}@a'] * bool(words))
+    if words:
+        contains(answer['warnings'][0]['text'], [words], 'the warning')
+    return str(answer)
+
+
+def is_locked(path):
+    with open(path, 'a') as file:
+        try:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return True
+    return False
+
+
+def test_command():
+    site = prepared(serve_check='health')
+    a, b = site.nodes
+    a.write('bin/health', '#!/bin/sh\n[ "$TWINLOG_VOLUME" = slog0 ]\n')
+    b.write('bin/health', '#!/bin/sh\nexit 1\n')
+    site.start()
+    warns(b, 'check-failed', None)
+    a.write('bin/health', '#!/bin/sh\necho secret; exit 3\n')
+    check('secret' not in warns(b, 'check-failed', 'exit status 3'),
+          'the status has the output')
+    a.says('serve-check= has failed: secret')
+
+    held = a.root / 'held'
+    a.write('bin/health', f'#!/bin/sh\nflock {held} sleep 1000\n')
+    warns(a, 'check-failed', 'no result in 10 seconds')
+    wait_for(lambda: not is_locked(held), 'the check is killed', WAIT)
+    wait_for(lambda: is_locked(held), 'the agent repeats the check', 2 * WAIT)
+    a.run('move', '--force')
+    wait_for(lambda: not is_locked(held), 'the move kills the check', WAIT)
+    site.settle(b)
+    verdict(b, 'ready', warnings=['check-failed@b'])
+    b.run('move')
+
+
+def test_untrusted_file():
+    a, b = prepared().start().nodes
+    os.chmod(a.config, 0o666)
+    with open(a.config, 'a') as file:
+        file.write(f'serve-check = touch {a.root}/ran\n')
+    run_check(b)
+    equal((a.root / 'ran').exists(), False, "anyone's command has run")
+    os.chmod(a.config, 0o644)
+    run_check(b)
+    equal((a.root / 'ran').exists(), True, "root's command has run")
+
+
+def test_units():
+    site = prepared().start()
+    for machine in site.nodes:
+        machine.write('bin/systemctl', SHOW + SYSTEMCTL)
+        machine.write('etc/systemd/system/twinlog-serving@slog0.target.wants/'
+                      'db.service', '')
+    skipped = 'inactive ConditionResult=no ConditionTimestampMonotonic='
+    warns(site.b, 'unit-down', 'its state is unknown')
+    for state, words in (
+            ('active Job=', None), (skipped + '7', None),
+            ('inactive Type=oneshot RemainAfterExit=no AssertResult=yes', None),
+            (skipped + '0', 'run systemctl start db.service'),
+            ('inactive Job=7', 'db.service is still starting'),
+            ('failed', 'db.service has failed')):
+        site.a.write('db', f'ActiveState={state} '.replace(' ', '\n'))
+        warns(site.b, 'unit-down', words)
+    site.a.run('move')
+
+
+def test_luns():
+    a, b = prepared().start().nodes
+    saved = json.dumps({
+        'storage_objects': [{'dev': '/dev/zvol/tank/d'}],
+        'targets': [{'fabric': 'iscsi', 'wwn': 'iqn.x', 'tpgs': [{
+            'tag': 1, 'luns': [{'index': 0, 'storage_object': '/block/d'}]}]}]})
+    tgtadm = ('#!/bin/sh\necho " Backing store path: /dev/{}"\n'
+              'echo " Backing store flags:"\n')
+    a.write(f'{LUNS}/lun_1/alias', '')
+    a.write('var/run/tgtd/socket.0', '')
+    a.write('bin/tgtadm', tgtadm.format('old'))
+    for path, text, words in (
+            (SAVED, saved[:50], 'is unreadable'),
+            (SAVED, saved, '/dev/zvol/tank/d does not exist'),
+            ('dev/zvol/tank/d', '', 'LIO lacks the saved LUN of /block/d'),
+            (f'{LUNS}/lun_0/alias', '', 'lun_1 is not saved'),
+            (SAVED, saved.replace('"luns": [', '"luns": [{"index": 1}, '), None),
+            ('etc/tgt/targets.conf', '<target x>\nbacking-store /dev/new\n',
+             'tgt lacks /dev/new'),
+            ('bin/tgtadm', tgtadm.format('new'), None)):
+        a.write(path, text)
+        warns(b, 'lun-missing', words)
+
+
+if __name__ == '__main__':
+    pair.main(test_command, test_untrusted_file, test_units, test_luns)
