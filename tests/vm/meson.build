@@ -82,6 +82,8 @@ site_tests = {
   'plug_lio': ['plug', 'lio'],
   'plug_nvmet': ['plug', 'nvmet'],
   'plug_etcd': ['plug', 'etcd'],
+  'added': ['added', 'added'],
+  'iscsi': ['iscsi', 'iscsi'],
   'rdma_site': ['rdma_site', 'site'],
   'recipes': ['recipes', 'recipes'],
   'resize': ['resize', 'ram'],
