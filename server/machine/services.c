@@ -2,7 +2,8 @@
 #include "machine/here.h"
 #include "serve/units.h"
 
-#define NO_SUCH_UNIT 5 /* exit status of systemctl */
+#define OUTAGE_LIMIT 30000 /* milliseconds */
+#define NO_SUCH_UNIT 5     /* exit status of systemctl */
 
 bool
 machine_has_services (void)
@@ -26,11 +27,16 @@ set_target (enum services_verb verb)
   return run.status == 0 || run.status == NO_SUCH_UNIT;
 }
 
-/* A stop of the target would wait for an added service that cannot stop. */
+/* A stop of the target would wait for an added service that cannot stop.  The
+ * watcher moves the pools only when clients are already waiting. */
 bool
 machine_set_services (enum services_verb verb)
 {
-  if (verb != SERVICES_STOP || units_stop_added (here.options.volume))
+  int64_t limit = here.options.follow ? OUTAGE_LIMIT : UNIT_LIMIT;
+
+  if (verb == SERVICES_STOP_ADDED)
+    return units_stop_added (here.options.volume, limit);
+  if (verb != SERVICES_STOP || units_stop_added (here.options.volume, limit))
     return set_target (verb);
   return set_target (SERVICES_BEGIN_STOP) &&
          units_stop_rest (here.options.volume);

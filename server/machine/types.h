@@ -274,6 +274,11 @@ enum watchdog_state {
 
 /* ---- Services ---- */
 
-enum services_verb { SERVICES_START, SERVICES_STOP, SERVICES_BEGIN_STOP };
+enum services_verb {
+  SERVICES_START,
+  SERVICES_STOP,
+  SERVICES_BEGIN_STOP,
+  SERVICES_STOP_ADDED, /* only the site's own, while NFS is served */
+};
 
 #endif

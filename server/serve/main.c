@@ -104,6 +104,12 @@ stop (int (*service) (const struct serve_config *), const char *file)
   return service (&config);
 }
 
+static bool
+stop_added (const char *volume)
+{
+  return units_stop_added (volume, UNIT_LIMIT);
+}
+
 static int
 for_units (bool (*function) (const char *volume), const char *file)
 {
@@ -141,7 +147,7 @@ main (int argc, char **argv)
   if (strcmp (command, "start-units") == 0)
     return for_units (units_start, file);
   if (strcmp (command, "stop-added") == 0)
-    return for_units (units_stop_added, file);
+    return for_units (stop_added, file);
   if (strcmp (command, "stop-units") == 0)
     return for_units (units_stop, file);
   return serve_complain (TL_USAGE, "expected a command and its FILE; see "

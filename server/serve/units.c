@@ -185,20 +185,20 @@ overtake_address (const struct units *u)
 }
 
 static bool
-kill_added (const struct units *u)
+kill_added (const struct units *u, int64_t limit)
 {
   for (unsigned i = 0; i < u->n; i++)
     if (u->at[i].kind == UNIT_ADDED && (u->at[i].state & RUNNING))
       serve_complain (TL_FAILED, "killing %s, which has not stopped in %d s",
-                      u->at[i].name, UNIT_LIMIT / 1000);
+                      u->at[i].name, (int)(limit / 1000));
   tell (WORDS ("kill", "--signal=KILL"), u, UNIT_ADDED, RUNNING, AFTER_KILL);
   return tell (WORDS ("stop"), u, UNIT_ADDED, RUNNING, AFTER_KILL) != RUN_HUNG;
 }
 
 bool
-units_stop_added (const char *volume)
+units_stop_added (const char *volume, int64_t limit)
 {
-  int64_t end = clock_milliseconds () + UNIT_LIMIT, left = UNIT_LIMIT;
+  int64_t end = clock_milliseconds () + limit, left = limit;
   bool ended = false;
   struct units u;
 
@@ -207,7 +207,7 @@ units_stop_added (const char *volume)
     left = end - clock_milliseconds ();
     overtake_address (&u);
     if (left <= 0)
-      ended = kill_added (&u);
+      ended = kill_added (&u, limit);
     else
       ended = tell (WORDS ("stop"), &u, UNIT_ADDED, RUNNING,
                     has (&u, UNIT_ADDRESS, UNIT_CHANGING) ? ROUND : left) !=

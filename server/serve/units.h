@@ -31,7 +31,8 @@ struct unit {
   char name[UNIT_NAME_SIZE];
   enum unit_kind kind;
   enum unit_state state; /* only known if the site has added any unit */
-  char *before;          /* names, each between blanks */
+  bool oneshot;
+  char *before; /* names, each between blanks */
 };
 
 struct units {
@@ -57,10 +58,10 @@ bool units_start (const char *volume);
 /* Stop all, and await them.  The address goes at once. */
 bool units_stop (const char *volume);
 
-/* Stop the added services while NFS is still served, and kill them after
- * UNIT_LIMIT.  False: one is still stopping.
+/* Stop the added services while NFS is still served, and kill them after LIMIT.
+ * False: one is still stopping.
  */
-bool units_stop_added (const char *volume);
+bool units_stop_added (const char *volume, int64_t limit);
 
 /* Stop all other units, without waiting for such a service. */
 bool units_stop_rest (const char *volume);

@@ -71,6 +71,7 @@ take_properties (struct unit *unit, const char *text)
   before = strstr (own, "\nBefore=");
   unit->before = names_in (before ? strchr (before, '=') + 1 : "");
   unit->state = state_in (own);
+  unit->oneshot = says (own, "Type", "oneshot");
   free (own);
   return end + strspn (end, "\n");
 }
@@ -113,7 +114,7 @@ units_precedes (const struct units *units, const struct unit *unit,
 }
 
 /* Earlier manuals ordered every added unit before the address, so that ordering
- * shows a need only for a mount.
+ * shows a need only for a mount, or a script that may mount.
  */
 static bool
 mark_one_needed (struct units *units)
@@ -121,7 +122,8 @@ mark_one_needed (struct units *units)
   for (unsigned i = 0; i < units->n; i++) {
     struct unit *unit = &units->at[i];
     unsigned users =
-        UNIT_NFS | UNIT_NEEDED | (unit->kind == UNIT_MOUNT ? UNIT_ADDRESS : 0);
+        UNIT_NFS | UNIT_NEEDED |
+        (unit->kind == UNIT_MOUNT || unit->oneshot ? UNIT_ADDRESS : 0);
 
     if ((unit->kind & (UNIT_MOUNT | UNIT_ADDED)) &&
         units_precedes (units, unit, users, ~0U)) {

@@ -163,10 +163,17 @@ test('early_acks', python,
   timeout: 960)
 
 test('added', python,
-  args: files('test_added.py'),
+  args: [files('test_added.py'), 'test_command', 'test_untrusted_file',
+    'test_units', 'test_luns'],
   env: test_environment,
   depends: fault_depends,
   suite: 'fault',
+  timeout: 960)
+test('added-stuck', python,
+  args: [files('test_added.py'), 'test_stuck'],
+  env: test_environment,
+  depends: fault_depends,
+  suite: ['fault', 'long'],
   timeout: 960)
 
 test('requirements', python,

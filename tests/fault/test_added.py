@@ -93,23 +93,47 @@ def test_units():
     site.a.run('move')
 
 
+def test_stuck():
+    """A service that cannot stop ends a move before NFS has paused.  A script
+    that is ordered before NFS or the address is no such service."""
+    a = prepared().start().a
+    a.write('bin/systemctl', SHOW.replace('-nfs@', '-address@') +
+            '[ "$*" != "stop -- db.service" ] || exec sleep 600\n' + SYSTEMCTL)
+    unit = 'ActiveState=active\nBefore=twinlog-address@slog0.service\n'
+    a.write('db', unit)
+    result = pair.run(a.words('move'), env=a.environment(), timeout=600)
+    contains(result.stderr, ['killing db.service', 'nothing has moved'],
+             'the move')
+    equal((result.returncode, a.has(), a.told('stop twinlog-serving')),
+          (1, True, 0), 'its status, the pool, and the stops of the target')
+    a.write('db', unit + 'Type=oneshot\n')
+    a.run('move')
+    equal(a.told('stop twinlog-serving'), 1, 'the stops of the target')
+
+
 def test_luns():
     a, b = prepared().start().nodes
     saved = json.dumps({
         'storage_objects': [{'dev': '/dev/zvol/tank/d'}],
         'targets': [{'fabric': 'iscsi', 'wwn': 'iqn.x', 'tpgs': [{
             'tag': 1, 'luns': [{'index': 0, 'storage_object': '/block/d'}]}]}]})
+    both = saved.replace('"luns": [', '"luns": [{"index": 1}, ')
+    mapped = both.replace('"tag"', '"node_acls": [{"node_wwn": "iqn.c",'
+                          ' "mapped_luns": [{"index": 0}]}], "tag"')
     tgtadm = ('#!/bin/sh\necho " Backing store path: /dev/{}"\n'
               'echo " Backing store flags:"\n')
-    a.write(f'{LUNS}/lun_1/alias', '')
+    a.write(f'{LUNS}/none', '')
     a.write('var/run/tgtd/socket.0', '')
     a.write('bin/tgtadm', tgtadm.format('old'))
     for path, text, words in (
             (SAVED, saved[:50], 'is unreadable'),
             (SAVED, saved, '/dev/zvol/tank/d does not exist'),
             ('dev/zvol/tank/d', '', 'LIO lacks the saved LUN of /block/d'),
-            (f'{LUNS}/lun_0/alias', '', 'lun_1 is not saved'),
-            (SAVED, saved.replace('"luns": [', '"luns": [{"index": 1}, '), None),
+            (f'{LUNS}/lun_1/alias', '', 'compare targetcli ls'),
+            (f'{LUNS}/lun_0/alias', '', 'lun_1 is not saved; run'),
+            (SAVED, both, None),
+            (f'{LUNS}/../acls/iqn.c/lun_0/alias', '', 'iqn.c/lun_0 is not'),
+            (SAVED, mapped, None),
             ('etc/tgt/targets.conf', '<target x>\nbacking-store /dev/new\n',
              'tgt lacks /dev/new'),
             ('bin/tgtadm', tgtadm.format('new'), None)):
@@ -118,4 +142,5 @@ def test_luns():
 
 
 if __name__ == '__main__':
-    pair.main(test_command, test_untrusted_file, test_units, test_luns)
+    pair.main(test_command, test_untrusted_file, test_units, test_stuck,
+              test_luns)

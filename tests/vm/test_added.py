@@ -12,24 +12,25 @@ TARGET = f'twinlog-serving@{VOLUME}.target'
 ADDRESS = f'twinlog-address@{VOLUME}.service'
 NFS = f'twinlog-nfs@{VOLUME}.service'
 MOUNT = r'srv-my\x2ddata.mount'
-ONESHOT = '[Service]\nType=oneshot\nRemainAfterExit=yes\nTimeoutSec=infinity\n'
-SLOW = f'''{ONESHOT}WorkingDirectory={DATA}
+SERVICE = ('[Service]\nType=forking\nGuessMainPID=no\nRemainAfterExit=yes\n'
+           'TimeoutSec=infinity\n')
+SLOW = f'''{SERVICE}WorkingDirectory={DATA}
 ExecStart=rm -f %N.gate
 ExecStop=sh -c 'echo %N waits; until [ -e %N.gate ]; do sleep 2; done'
 '''
 # It fails if NFS is served without it.
 ALONE = '! test -e /run/twinlog-nfs/volume -o -L /run/twinlog-nfs/volume'
 UNITS = {
-    'hangs.service': f'Before={ADDRESS}\n{ONESHOT}ExecStart=sleep infinity',
-    'fails.service': f'Before={ADDRESS}\n{ONESHOT}ExecStart=false',
+    'hangs.service': f'Before={ADDRESS}\n{SERVICE}ExecStart=sleep infinity',
+    'fails.service': f'Before={ADDRESS}\n{SERVICE}ExecStart=false',
     'early.service': f'Before={ADDRESS}\n{SLOW}',
     'late.service': f'After={ADDRESS}\n{SLOW}',
-    'needed.service': f'Before={NFS}\n{ONESHOT}ExecStart=sh -c "{ALONE}"\n'
+    'needed.service': f'Before={NFS}\n{SERVICE}ExecStart=sh -c "{ALONE}"\n'
                       f'ExecStop=sh -c "{ALONE} && echo needed is last"',
     MOUNT: f'Before={ADDRESS}\n[Mount]\nWhat={DATA}\nWhere=/srv/my-data\n'
            'Options=bind',
     # With /run/stuck, a SIGKILL does not end its stop.
-    'stuck.service': f'After={ADDRESS}\n{ONESHOT}ExecStart=true\n' + ''.join(
+    'stuck.service': f'After={ADDRESS}\n{SERVICE}ExecStart=true\n' + ''.join(
         f'{key}=sh -c "! test -e /run/stuck || sleep infinity"\n'
         for key in ('ExecStop', 'ExecStopPost')),
 }
@@ -75,7 +76,8 @@ def move(service, name, stuck=False):
     old = service.active
     service.begin(name)
     old.run('rm -f /run/status' + stuck * '; touch /run/stuck')
-    old.spawn(f'twinlog move {VOLUME}; echo $? >/run/status', '/run/said')
+    old.spawn(f'twinlog move {VOLUME}{stuck * " --force"};'
+              ' echo $? >/run/status', '/run/said')
     let_stop(service)
     if stuck:
         service.load.await_progress()

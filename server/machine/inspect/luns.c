@@ -8,7 +8,8 @@
 #include <glob.h>
 #include <unistd.h>
 
-#define SAVED "/etc/rtslib-fb-target/saveconfig.json"
+#define FOLDER "/etc/rtslib-fb-target"
+#define SAVED FOLDER "/saveconfig.json"
 #define LIO "/sys/kernel/config/target"
 #define ISCSI LIO "/iscsi/"
 
@@ -30,68 +31,100 @@ is_absent (const char *path)
   return access (path, F_OK) == -1 && errno == ENOENT;
 }
 
-/* Add the backstore of each LUN to LUNS, under the LUN's path below ISCSI. */
+/* Add each of the LUNS in DIRECTORY to ALL, under its path below ISCSI. */
+static void
+add_luns (json_t *all, const char *directory, const json_t *luns)
+{
+  char path[PATH_MAX + 32];
+  const json_t *lun;
+  size_t i;
+
+  json_array_foreach (luns, i, lun) {
+    const char *backstore = text_at (lun, "storage_object");
+
+    snprintf (path, sizeof path, "%s/lun_%d", directory,
+              number_at (lun, "index"));
+    json_object_set_new (all, path,
+                         json_string (backstore[0] ? backstore : directory));
+  }
+}
+
+/* An initiator gets only the LUNs that are mapped in its ACL. */
 static void
 list_saved (const json_t *target, json_t *luns)
 {
-  const json_t *group, *lun;
-  char path[PATH_MAX];
+  const json_t *group, *acl;
+  char base[512], path[PATH_MAX];
   size_t i, k;
 
-  json_array_foreach (json_object_get (target, "tpgs"), i, group)
-    json_array_foreach (json_object_get (group, "luns"), k, lun) {
-      snprintf (path, sizeof path, "%s/tpgt_%d/lun/lun_%d",
-                text_at (target, "wwn"), number_at (group, "tag"),
-                number_at (lun, "index"));
-      json_object_set_new (luns, path,
-                           json_string (text_at (lun, "storage_object")));
+  json_array_foreach (json_object_get (target, "tpgs"), i, group) {
+    snprintf (base, sizeof base, "%s/tpgt_%d", text_at (target, "wwn"),
+              number_at (group, "tag"));
+    snprintf (path, sizeof path, "%s/lun", base);
+    add_luns (luns, path, json_object_get (group, "luns"));
+    json_array_foreach (json_object_get (group, "node_acls"), k, acl) {
+      snprintf (path, sizeof path, "%s/acls/%s", base,
+                text_at (acl, "node_wwn"));
+      add_luns (luns, path, json_object_get (acl, "mapped_luns"));
     }
+  }
 }
 
 static void
-find_unsaved (const json_t *luns, json_t *into)
+find_unsaved (const json_t *luns, char path[INSPECT_DETAIL])
 {
   size_t prefix = strlen (host_path (ISCSI));
   glob_t found = {0};
 
-  glob (host_path (ISCSI "*/tpgt_*/lun/lun_*"), 0, NULL, &found);
-  for (size_t i = 0; i < found.gl_pathc; i++)
+  glob (host_path (ISCSI "*/tpgt_*/{lun,acls/*}/lun_*"), GLOB_BRACE, NULL,
+        &found);
+  for (size_t i = 0; i < found.gl_pathc && !path[0]; i++)
     if (!json_object_get (luns, found.gl_pathv[i] + prefix))
-      inspect_found (into, TL_FINDING_LUN_MISSING,
-                     "%s is not saved; run targetcli saveconfig",
-                     found.gl_pathv[i] + prefix);
+      snprintf (path, INSPECT_DETAIL, "%s", found.gl_pathv[i] + prefix);
   globfree (&found);
 }
 
-/* The first finding stays.  The advice to save comes last, since saving would
- * discard a missing LUN.
- */
+/* A restart discards what is not saved, and saving discards what is missing. */
 static void
 compare_lio (const json_t *saved, json_t *into)
 {
+  const char *path, *gone = NULL, *lacking = NULL;
   json_t *luns = json_object (), *item;
-  const char *path;
+  char unsaved[INSPECT_DETAIL] = "";
   size_t i;
 
   /* LIO keeps a renamed zvol open, but would not find it again. */
   json_array_foreach (json_object_get (saved, "storage_objects"), i, item) {
     path = text_at (item, "dev");
     if (path[0] == '/' && is_absent (host_path ("%s", path)))
-      inspect_found (into, TL_FINDING_LUN_MISSING,
-                     "%s does not exist; restore it or correct " SAVED
-                     ", and run systemctl restart rtslib-fb-targetctl",
-                     path);
+      gone = path;
   }
   json_array_foreach (json_object_get (saved, "targets"), i, item)
     if (strcmp (text_at (item, "fabric"), "iscsi") == 0)
       list_saved (item, luns);
   json_object_foreach (luns, path, item)
-    if (is_absent (host_path (ISCSI "%s", path)))
-      inspect_found (into, TL_FINDING_LUN_MISSING,
-                     "LIO lacks the saved LUN of %s; see journalctl -u "
-                     "rtslib-fb-targetctl, and restart that unit",
-                     json_string_value (item));
-  find_unsaved (luns, into);
+    if (!lacking && is_absent (host_path (ISCSI "%s", path)))
+      lacking = json_string_value (item);
+  find_unsaved (luns, unsaved);
+  if (unsaved[0] && (gone || lacking))
+    inspect_found (
+        into, TL_FINDING_LUN_MISSING,
+        "%s is missing, and %s is not saved; compare targetcli ls with " SAVED,
+        gone ?: lacking, unsaved);
+  else if (unsaved[0])
+    inspect_found (into, TL_FINDING_LUN_MISSING,
+                   "%s is not saved; run targetcli saveconfig", unsaved);
+  else if (gone)
+    inspect_found (into, TL_FINDING_LUN_MISSING,
+                   "%s does not exist; restore it or correct " SAVED
+                   ", and run systemctl restart rtslib-fb-targetctl",
+                   gone);
+  else if (lacking)
+    inspect_found (
+        into, TL_FINDING_LUN_MISSING,
+        "LIO lacks the saved LUN of %s; unless you have deleted it, see "
+        "journalctl -u rtslib-fb-targetctl, and restart that unit",
+        lacking);
   json_decref (luns);
 }
 
@@ -100,10 +133,10 @@ inspect_lio (json_t *into)
 {
   json_t *saved;
 
-  if (is_absent (host_path (LIO)) || is_absent (host_path (SAVED)))
+  if (is_absent (host_path (LIO)) || is_absent (host_path (FOLDER)))
     return;
   saved = json_load_file (host_path (SAVED), JSON_ALLOW_NUL, NULL);
-  if (saved)
+  if (saved || is_absent (host_path (SAVED)))
     compare_lio (saved, into);
   else
     inspect_found (into, TL_FINDING_LUN_MISSING,

@@ -50,7 +50,10 @@ def add_disk(server, name):
 def set_up(server, disks=1):
     """On the site whose pool SERVER serves."""
     prepare(server.lab.nodes)
+    server.lab.other(server).run(f'systemctl restart {UNIT}')  # as apt does
     server.run(recipe('Setting up the target', 1))
+    if ':' in server.lab.floating:
+        server.run(f'iqn={TARGET}\n' + recipe('Setting up the target', 2))
     for number in range(disks):
         add_disk(server, f'disk{number}')
 

@@ -232,6 +232,8 @@ bool
 machine_set_services (enum services_verb verb)
 {
   process_act (false);
+  if (verb == SERVICES_STOP_ADDED)
+    return !hangs ();
   if (verb == SERVICES_START && (self.machine->stopping || process_fails (3)))
     return false;
   self.machine->serving = verb == SERVICES_START;
