@@ -86,6 +86,7 @@ class Machine:
     kernel_options = ''
     ipv6 = False
     network = 'cable'  # the bridge of eth0
+    own_pools = ()  # on its own disk
 
     def __init__(self, lab, name):
         self.lab = lab

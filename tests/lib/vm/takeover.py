@@ -143,9 +143,12 @@ def warnings(machine, *reasons):
 
 
 def pools(machine):
-    """Their names and states, without a command that a pool could block."""
+    """The names and states of its shared pools, without a command that a pool
+    could block."""
     said = machine.text('cd /proc/spl/kstat/zfs && grep -Hs . */state; true')
-    return dict(line.split('/state:') for line in said.splitlines())
+    found = (line.split('/state:') for line in said.splitlines())
+    return {name: state for name, state in found
+            if name not in machine.own_pools}
 
 
 def has_address(machine):

@@ -2,7 +2,7 @@
 
 import random
 
-from lib.vm import bonded, multipath, site
+from lib.vm import bonded, multipath, site, zfs_root
 from lib.vm.life import data_work, disk_work, machine_work
 from lib.vm.life.disk_work import adding, removing
 
@@ -68,12 +68,14 @@ HAND = 16  # steps on each site
 # Each site, and the steps that it always gets.
 SITES = {
     'mirrors': (site.Site, ['remove-vdev', 'grow', 'lose-shelf']),
-    'raidz': (site.Site, ['add-raidz', 'add-draid', 'lose-path']),
+    'raidz': (zfs_root.Site, ['add-raidz', 'add-draid', 'lose-path']),
     'multipath': (multipath.Site, ['add-mirror', 'grow', 'lose-path']),
     'bonded': (bonded.Site, ['restart-network', 'lose-port', 'export']),
 }
 # Not for every site: ZFS removes no vdev from a pool with raidz or dRAID.
 RESERVED = ('remove-vdev', 'add-raidz', 'add-draid', 'lose-port')
+# Not with a root on ZFS.
+UNLOADING = {'no-zfs', 'old-zfs'}
 
 
 def hands(seed):
@@ -86,7 +88,8 @@ def hands(seed):
         for index, (_, own) in enumerate(SITES.values()):
             cut = index * len(deck) // len(SITES)
             dealt += [list(dict.fromkeys(own + deck[cut:] + deck))[:HAND]]
-        if all(has_room(hand, len(FAILURES)) for hand in dealt):
+        if all(has_room(hand, len(FAILURES)) for hand in dealt) and \
+                not UNLOADING & set(dealt[list(SITES).index('raidz')]):
             assert set().union(*dealt) == set(STEPS), 'HAND is too small'
             return dict(zip(SITES, dealt))
 

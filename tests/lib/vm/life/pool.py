@@ -90,7 +90,8 @@ class Pool:
 
     def rows(self):
         def read():
-            said = self.life.active.text('zpool status -g; zpool status')
+            said = self.life.active.text(
+                'zpool status -g tank; zpool status tank')
             guids, names = (
                 [line.split() for line in part.split('\n\n')[0].splitlines()]
                 for part in said.split('config:\n\n')[1:])
