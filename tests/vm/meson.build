@@ -128,7 +128,7 @@ foreach name : ['mirrors', 'raidz', 'multipath', 'bonded']
     depends: vm_depends,
     suite: ['vm', 'long'],
     is_parallel: false,
-    timeout: 3600)
+    timeout: 5400)
 endforeach
 
 # RDMA, on each software driver.

@@ -1,4 +1,4 @@
-"""A pair lives through an administrator's work, under an NFS client.  After a
+"""A pair lives through an administrator's work, under real programs.  After a
 few steps comes `twinlog check`, and then a failure.  "Ready" must be followed
 by a service with nothing lost.  "Not ready" must name a true cause, and its
 advice must lead to "ready".  Any finding without a cause fails the test.
@@ -13,7 +13,7 @@ import os
 
 from lib import pair
 from lib.vm import takeover
-from lib.vm.life import deck
+from lib.vm.life import deck, harm
 from lib.vm.life.rounds import Life
 
 
@@ -30,10 +30,11 @@ def live(site_name):
                          ('true verdicts', life.verdicts)):
         print(f'{counts.total()} {name}:', ', '.join(
             f'{count} {word}' for word, count in sorted(counts.items())))
+    return life
 
 
 def test_mirrors():
-    live('mirrors')
+    harm.is_noticed(live('mirrors'))
 
 
 def test_raidz():

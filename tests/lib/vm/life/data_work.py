@@ -124,8 +124,8 @@ def export(life):
 
 
 def fill(life):
-    """Only the NFS load has room left, in its reservation.  The ballast saves
-    the time to write gigabytes."""
+    """Only the clients have room left, in their reservations.  The ballast
+    saves the time to write gigabytes."""
     said = life.active.text(
         'zfs set reservation=200M tank/data && zpool sync && zfs create -o'
         ' refreservation=$(($(zfs get -Hpo value available tank) - 4000000))'

@@ -1,6 +1,6 @@
 """Steps with the machines: their software, services and network."""
 
-from lib.vm import debian, takeover
+from lib.vm import debian, iscsi, takeover
 from lib.vm.life import data_work
 from lib.vm.machines import SLOW
 
@@ -33,6 +33,7 @@ def reinstall(life):
     machine.prepare()
     debian.by_dpkg(machine)
     life.configure(machine)
+    iscsi.prepare([machine])
     machine.run(f'systemctl enable --now {machine.units("", "-pools")}')
     life.await_standby()
     for path in life.files:

@@ -6,15 +6,18 @@ import time
 from collections import Counter
 
 from lib.pair import check, equal
-from lib.vm import nfs, storage, takeover
+from lib.vm import iscsi, nfs, storage, takeover
 from lib.vm.life import deck, verdict
 from lib.vm.life.pool import Pool
+from lib.vm.life.programs import Programs
 from lib.vm.machines import SLOW
 from lib.vm.storage import VOLUME
 
 
 class Life:
     """Sets the pair up on SITE, which has the package and four disks."""
+
+    zvol = 'tank/disk0'  # of the iSCSI recipe
 
     def __init__(self, site, seed):
         self.site = site
@@ -37,7 +40,19 @@ class Life:
         site.a.run(f'zpool add tank log {storage.NAME}')
         takeover.await_service(site.a)
         takeover.await_ready(site.a)
+        self.export_zvol()
+        self.programs = Programs(site).start(site.a)
+        self.initiator = iscsi.Initiator(site).start()
         self.load = nfs.Load(site.client, address=site.floating).start()
+
+    def export_zvol(self):
+        """Its reservation is for the time when the pool is full."""
+        iscsi.set_up(self.active)
+        self.active.run(f'zfs set reservation=100M {self.zvol}')
+        if ':' in self.site.floating:
+            portals = f'targetcli /iscsi/{iscsi.TARGET}/tpg1/portals'
+            self.active.run(f'{portals} delete 0.0.0.0 3260 && {portals}'
+                            ' create ::0 && targetcli saveconfig')
 
     @property
     def standby(self):
@@ -138,12 +153,15 @@ class Life:
     def is_served(self):
         self.active.wait(f'ip -o address | grep -F {self.site.floating}',
                          SLOW // 2)
-        count = self.load.is_unharmed(self.active)
+        counts = {'NFS': self.load.is_unharmed(self.active),
+                  'iSCSI': self.initiator.is_unharmed(),
+                  **self.programs.are_unharmed(self.active)}
         for holding in self.holdings:
             holding.verify()
         takeover.log_has_not_failed(self.active)
         self.pool.is_complete()
-        self.say(f'  {self.active.name} serves {count} records and'
+        records = ', '.join(f'{name} {count}' for name, count in counts.items())
+        self.say(f'  {self.active.name} serves the records ({records}) and'
                  f' {len(self.holdings)} other datasets; 0 lost')
 
     def plug(self):
