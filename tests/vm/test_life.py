@@ -4,7 +4,7 @@ by a service with nothing lost.  "Not ready" must name a true cause, and its
 advice must lead to "ready".  Any finding without a cause fails the test.
 
 TWINLOG_SEED: deals the work (0).  With any seed, the four sites together get
-every kind of work.
+every kind of work and of hang.
 TWINLOG_STEPS: the steps and failures to run instead, such as
 "add-mirror grow plug"; tests/lib/vm/life/deck.py has the names.
 """

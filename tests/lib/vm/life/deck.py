@@ -2,7 +2,7 @@
 
 import random
 
-from lib.vm import bonded, multipath, site, zfs_root
+from lib.vm import bonded, hangs, multipath, site, zfs_root
 from lib.vm.life import data_work, disk_work, machine_work
 from lib.vm.life.disk_work import adding, removing
 
@@ -62,7 +62,8 @@ STANDBY_FAULTS = {
 # Their order in a round.  A restart after a change would hide a stale standby.
 SUITS = (RESTARTS, CHANGES, DISK_FAULTS, TROUBLES, STANDBY_FAULTS)
 STEPS = {name: step for suit in SUITS for name, step in suit.items()}
-FAILURES = ('plug', 'plug', 'plug', 'cut', 'move')
+COMMON = ('plug', 'plug', 'plug', 'cut', 'move')  # each site also gets a hang
+FAILURES = {*COMMON, *hangs.KINDS}
 HAND = 16  # steps on each site
 
 # Each site, and the steps that it always gets.
@@ -88,7 +89,7 @@ def hands(seed):
         for index, (_, own) in enumerate(SITES.values()):
             cut = index * len(deck) // len(SITES)
             dealt += [list(dict.fromkeys(own + deck[cut:] + deck))[:HAND]]
-        if all(has_room(hand, len(FAILURES)) for hand in dealt) and \
+        if all(has_room(hand, len(COMMON)) for hand in dealt) and \
                 not UNLOADING & set(dealt[list(SITES).index('raidz')]):
             assert set().union(*dealt) == set(STEPS), 'HAND is too small'
             return dict(zip(SITES, dealt))
@@ -100,18 +101,25 @@ def has_room(names, rounds):
                for suit in (DISK_FAULTS, STANDBY_FAULTS))
 
 
+def hangs_of(site_name, seed):
+    """Together the sites have every kind."""
+    kinds = random.Random(seed).sample(list(hangs.KINDS), len(hangs.KINDS))
+    return kinds[list(SITES).index(site_name)::len(SITES)]
+
+
 def deal(site_name, seed):
     """The class of the site, and its steps and failures in order."""
     hand = hands(seed)[site_name]
     shuffler = random.Random(f'{site_name} {seed}')
-    count = len(FAILURES)
+    failures = [*COMMON, *hangs_of(site_name, seed)]
+    count = len(failures)
     while True:
         shuffler.shuffle(hand)
         rounds = [hand[first::count] for first in range(count)]
         if all(has_room(names, 1) for names in rounds):
             break
     words = []
-    for names, failure in zip(rounds, shuffler.sample(FAILURES, count)):
+    for names, failure in zip(rounds, shuffler.sample(failures, count)):
         words += [name for suit in SUITS for name in names if name in suit]
         words += [failure]
     return SITES[site_name][0], words

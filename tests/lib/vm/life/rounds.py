@@ -5,8 +5,8 @@ import random
 import time
 from collections import Counter
 
-from lib.pair import check, equal
-from lib.vm import iscsi, nfs, storage, takeover
+from lib.pair import check, equal, wait_for
+from lib.vm import hangs, iscsi, nfs, storage, takeover
 from lib.vm.life import deck, verdict
 from lib.vm.life.pool import Pool
 from lib.vm.life.programs import Programs
@@ -64,7 +64,8 @@ class Life:
 
     def configure(self, machine):
         takeover.configure(machine, deadline=f'{self.deadline:g}',
-                           luns=[disk.lun for disk in self.pool.arbiter])
+                           luns=[disk.lun for disk in self.pool.arbiter],
+                           on_hang='move')
 
     def expect(self, remedy, **keywords):
         self.causes.append(verdict.Cause(remedy, **keywords))
@@ -138,7 +139,10 @@ class Life:
         if not self.is_full:
             for holding in self.holdings:
                 holding.append()
-        getattr(self, how)()
+        if how in hangs.KINDS:
+            self.hang(hangs.KINDS[how])
+        else:
+            getattr(self, how)()
         self.failures[how] += 1
         self.await_standby()
         takeover.await_free_disks(self.standby, [
@@ -169,6 +173,24 @@ class Life:
         self.active = self.standby
         self.is_served()
         self.standby.start()
+
+    def hang(self, strike):
+        """The machine must reset itself."""
+        machine = self.active
+        machine.run('sync -f /')
+        if machine.own_pools and strike is hangs.pool:
+            hangs.await_uptime(machine)  # its root hangs too
+        strike(machine)
+        self.say(f'  {machine.name} hangs')
+        self.resets[machine] += 1
+        wait_for(lambda: machine.resets >= self.resets[machine],
+                 f'machine {machine.name} resets itself', SLOW, 0.5)
+        self.say(f'  {machine.name} has reset itself')
+        self.active = self.standby
+        self.is_served()
+        machine.wait_up()
+        self.await_standby()
+        hangs.forget(machine)
 
     def move(self):
         self.active.run(f'twinlog-move {VOLUME}')
