@@ -52,11 +52,12 @@ setup_refuse (const struct setup_job *job, enum tl_setup_step refusal)
              "restart twinlog-pools@%s on the peer, and then this again",
              pool, volume);
   case TL_SETUP_SAME_HOST_ID:
-    GIVE_UP (TL_REFUSED,
-             "the machine that has %s has the same host id, so ZFS would not "
-             "refuse a second import; run zgenhostid -f here, and then this "
-             "again",
-             pool);
+    GIVE_UP (
+        TL_REFUSED,
+        "the machine that has %s has the same host id, so ZFS would not "
+        "refuse a second import; run zgenhostid -f here, and then this again "
+        "(with a root on ZFS, first read \"Root on ZFS\" in twinlog-zfs(7))",
+        pool);
   default:
     GIVE_UP (TL_FAILED,
              "zpool status fails, or the state file is unreadable; see twinlog "

@@ -65,7 +65,10 @@ def test_features_and_importers():
         b.write(f'{FEATURES}/org.example:{name}/uname', f'{name}\n')
     os.rename(unit, f'{a.root}/{wants}/zfs-import@tank2.service')
     b.write('etc/pve/storage.cfg', storages.format('no.such'))
+    a.write('proc/cmdline', 'ro root=ZFS=rpool/ROOT/debian\n')
     verdict(a, 'ready')
+    b.write('proc/cmdline', 'ro root=zfs:AUTO\n')
+    verdict(a, 'ready', warnings=['importer@b'])
 
 
 def test_keys():

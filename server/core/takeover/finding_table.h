@@ -33,7 +33,8 @@ FINDING (TL_FINDING_SAME_HOST_ID, "same-host-id", PREVENTS, NONE, 0,
          "the machines have the same host id, so ZFS would not refuse a "
          "mistaken import",
          "run zgenhostid -f on the standby; if it has the module option "
-         "spl_hostid, remove that and reboot")
+         "spl_hostid, remove that and reboot; with a root on ZFS, first read "
+         "\"Root on ZFS\" in twinlog-zfs(7)")
 
 /* ---- The state of a machine's report ---- */
 

@@ -107,6 +107,19 @@ inspect_proxmox (const char *pool, json_t *into)
         pool, id, id);
 }
 
+/* zfs-initramfs then imports each pool that it sees, to look for a bootfs. */
+static void
+inspect_initrd (json_t *into)
+{
+  char line[4096];
+
+  host_line (host_path ("/proc/cmdline"), line, sizeof line);
+  if (strstr (line, "root=zfs:AUTO"))
+    inspect_found (into, TL_FINDING_IMPORTER,
+                   "the initrd; replace the kernel's root=zfs:AUTO with "
+                   "root=ZFS= and the dataset of /");
+}
+
 void
 inspect_importers (const struct labelled *pool, json_t *into)
 {
@@ -114,4 +127,5 @@ inspect_importers (const struct labelled *pool, json_t *into)
     inspect_found (into, TL_FINDING_CACHEFILE, "%s", pool->name);
   inspect_units (pool->name, into);
   inspect_proxmox (pool->name, into);
+  inspect_initrd (into);
 }

@@ -49,10 +49,6 @@ class Life:
         """Its reservation is for the time when the pool is full."""
         iscsi.set_up(self.active)
         self.active.run(f'zfs set reservation=100M {self.zvol}')
-        if ':' in self.site.floating:
-            portals = f'targetcli /iscsi/{iscsi.TARGET}/tpg1/portals'
-            self.active.run(f'{portals} delete 0.0.0.0 3260 && {portals}'
-                            ' create ::0 && targetcli saveconfig')
 
     @property
     def standby(self):
@@ -134,8 +130,10 @@ class Life:
         if how == 'plug':
             # The work on its own disk is old; the last writes are only in the
             # log.
-            self.active.run('sync -f / && echo 60'
-                            f' >{storage.PARAMETERS}/zfs_txg_timeout')
+            self.active.run(f'sync -f / && echo 60 >{storage.PARAMETERS}'
+                            '/zfs_txg_timeout && zpool sync')
+            self.programs.await_progress()
+            self.initiator.await_progress()
         if not self.is_full:
             for holding in self.holdings:
                 holding.append()
