@@ -115,7 +115,7 @@ class DualStack(Site):
 
 def test_kinds():
     site = takeover.install(DualStack())
-    takeover.set_up(site, write_through='off')
+    takeover.set_up(site, on_hang=None, write_through='off')
     service = takeover.Service(site)
     only_warns(service)
     addresses.add(service.active)
@@ -179,7 +179,7 @@ def endure(service, name, seconds, command, proof):
 def test_slow():
     seconds = float(os.environ.get('TWINLOG_MINUTES', '30')) * 60 / 5
     site = takeover.install(Site(disks=4))
-    takeover.set_up(site, on_hang='move')
+    takeover.set_up(site)
     site.a.run(FILL)
     service = takeover.Service(site, pause=5.0)
     site.a.run('systemctl stop zfs-zed')

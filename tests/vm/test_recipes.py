@@ -1,9 +1,7 @@
-"""The short lease of twinlog-nfs(7), and Samba and tgt as its earlier releases
-set them up.  Writes that were acknowledged but never flushed survive a power
-cut.  Then twinlog check must name the unsafe settings of the real servers.
+"""The recipes of twinlog-nfs(7) for tgt and a short lease, and Samba as earlier
+releases set it up.  Writes that were acknowledged but never flushed survive a
+power cut.  Then twinlog check must name the unsafe settings of the servers.
 """
-
-import secrets
 
 from lib import pair, printed
 from lib.pair import check, contains, equal
@@ -21,10 +19,6 @@ state directory = /tank/samba/state
 path = /tank/data
 read only = no
 '''
-TGT = f'<target {iscsi.TARGET}>\n' + ''.join(
-    f'<backing-store /dev/zvol/tank/{zvol}>\nwrite-cache off\nlun {lun}\n'
-    f'scsi_id {secrets.token_hex(16)[1:]}\n</backing-store>\n'
-    for lun, zvol in enumerate(ZVOLS, 1)) + '</target>\n'
 UNSAFE = f'''set -e
 zfs create -o sync=disabled 'tank/my vms'; zfs create 'tank/my vms/one'
 zfs create -V 8M 'tank/lio disk'; zfs create -V 8M tank/nvme
@@ -51,8 +45,9 @@ NAMED = ('zil_replay_disable=1', "tank/my vms/one; run zfs set sync=standard '",
          'tgt exports tank/cached through the page cache')
 
 
-def recipe(heading):
-    return printed.examples('twinlog-nfs', heading)[0]
+def recipe(heading, number=0, zvol='disk0'):
+    return printed.examples('twinlog-nfs', heading)[number].replace('disk0',
+                                                                    zvol)
 
 
 def install(site):
@@ -68,7 +63,9 @@ def install(site):
 
 def add_services(machine):
     machine.write('/etc/samba/smb.conf', SAMBA)
-    machine.write('/etc/tgt/conf.d/tank.conf', TGT)
+    first, second = (recipe('An iSCSI target', 0, zvol).splitlines(True)
+                     for zvol in ZVOLS)
+    machine.write('/etc/tgt/conf.d/tank.conf', ''.join(first[:-1] + second[1:]))
     for service, more in (('smbd', ''), ('tgt', 'ExecStartPre=zvol_wait')):
         directory = f'/etc/systemd/system/{service}.service.d'
         machine.run(f'mkdir -p {directory}')
@@ -81,7 +78,8 @@ def add_services(machine):
 
 def set_up_pool(machine):
     for zvol in ZVOLS:
-        machine.run(f'zfs create -V 8M -o sync=always tank/{zvol}')
+        machine.run(f'set -e; zfs create -V 8M tank/{zvol}\n' + recipe(
+            'An iSCSI target', 1, zvol).replace('systemctl start tgt', ''))
     machine.run('set -e; zfs set sync=always tank/data;'
                 ' mkdir -p /tank/samba/state; mkdir -m 700 /tank/samba/private;'
                 r' printf "lab\nlab\n" | smbpasswd -s -a root;'
@@ -99,6 +97,7 @@ def test_recipes():
     equal(a.text('cd /proc/fs/nfsd; cat nfsv4leasetime nfsv4gracetime')
           .split(), ['10', '60'], 'the lease and the grace period')
     initiator = iscsi.Initiator(site, len(ZVOLS)).start()
+    equal(len(set(initiator.first_wwids)), len(ZVOLS), 'different WWIDs')
     equal(takeover.warnings(a, 'early-ack', 'lun-missing', 'unit-down'), [],
           'warnings about the recipes')
     bystanders.await_expiry(a, takeover.SERVICES['serve-nfs'])

@@ -21,7 +21,7 @@ def old_service(commit):
     debian.package()
     site.start()
     takeover.each(site.nodes, lambda machine: debian.by_dpkg(machine, old))
-    takeover.set_up(site)
+    takeover.set_up(site, on_hang=None)
     service = takeover.Service(site)
     service.is_mixed = True
     return service

@@ -210,7 +210,7 @@ takeover_watch (const struct tl_takeover *t)
   if (may_degrade (&t->node))
     return decide (TL_STEP_DEGRADE, TL_BECAUSE_PEER_STOPPED);
   if (t->fence == TL_FENCE_OFF)
-    return next;
+    return takeover_hang (t, next);
   for (unsigned p = 0; p < t->n_pools; p++)
     if (is_fenced (t, &t->pools[p]))
       return fenced (t, &t->pools[p]);

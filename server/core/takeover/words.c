@@ -128,8 +128,7 @@ static const struct {
                               "lose the only copy of a volume"},
     [TL_BECAUSE_RESET_RECENTLY] =
         {"reset-recently",
-         "the pool has lost its disks, or this machine hangs, "
-         "within an hour of the last reset"},
+         "the pool is unusable here again, within an hour of the last reset"},
     [TL_BECAUSE_LINK_DOWN] = {"link-down", "the link to the clients is down"},
     [TL_BECAUSE_BOTH_LINKS_DOWN] = {"both-links-down",
                                     "the link to the clients is down on both "

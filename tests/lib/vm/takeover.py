@@ -52,7 +52,7 @@ def configure(machine, volume=VOLUME, port=10810, luns=LUNS, **changes):
         'listen': addresses[machine.name],
         'peer': addresses[machine.lab.other(machine).name],
         'arbiter-disks': disks(luns, '-part9', machine.lab), 'takeover': 'on',
-        'deadline': f'{DEADLINE:g}', 'busy-poll': 0,
+        'on-hang': 'move', 'deadline': f'{DEADLINE:g}', 'busy-poll': 0,
         **(SERVICES | machine.lab.parameters if volume == VOLUME else {}),
         **{key.replace('_', '-'): value for key, value in changes.items()}}
     machine.write(f'/etc/twinlog/{volume}.conf', ''.join(

@@ -85,6 +85,8 @@ START_TEST (nfs_gets_forty_seconds)
   t.hang.nfs_for++;
   because (MOVE, NFS_HANGS);
   t.hang.moves = false;
+  t.fence = TL_FENCE_OFF;
+  because (WAIT, HANG_WARNS);
   t.due = true;
   next_is (TAKE_OVER);
 }

@@ -60,8 +60,7 @@ class Life:
 
     def configure(self, machine):
         takeover.configure(machine, deadline=f'{self.deadline:g}',
-                           luns=[disk.lun for disk in self.pool.arbiter],
-                           on_hang='move')
+                           luns=[disk.lun for disk in self.pool.arbiter])
 
     def expect(self, remedy, **keywords):
         self.causes.append(verdict.Cause(remedy, **keywords))
