@@ -55,18 +55,25 @@ decide (struct agent *a, const volatile struct pulse *pulse)
   return tl_takeover_next (t).step;
 }
 
-/* A watcher that was stopped or has crashed is no hang.  One that was killed
- * for its silence has to be followed by another.
+/* A watcher that has failed, or was ended for its silence, has to be followed
+ * by another.  It had exited by *ENDED_AT.
  */
 static bool
-is_done (const struct tl_hang *hang, const volatile struct pulse *pulse)
+is_done (const struct agent *a, const volatile struct pulse *pulse,
+         int64_t *ended_at)
 {
-  uint64_t limit = tl_hang_agent_limit (hang);
+  uint64_t limit = tl_hang_agent_limit (&a->facts.hang),
+           silent_for = a->facts.hang.agent_for;
+  enum parent_state parent = machine_parent ();
 
-  if (!machine_is_orphan ())
+  if (parent == PARENT_LIVES)
     return !pulse->wanted;
-  return !pulse->guards || hang->agent_for < limit / 2 ||
-         hang->agent_for > limit + TL_SOUND_FOR;
+  *ended_at = *ended_at ?: machine_now ();
+  if (parent == PARENT_ENDED && silent_for < limit / 2)
+    return true;
+  return !pulse->guards || silent_for > limit + TL_SOUND_FOR ||
+         (a->node.answers && (int64_t)(a->node.own.age / 1000) + TURN <
+                                 machine_now () - *ended_at);
 }
 
 static json_t *
@@ -76,13 +83,14 @@ keep_watch (void *state)
   volatile struct pulse *pulse = w->sentinel.pulse;
   struct agent *a = w->a;
   struct tl_hang *hang = &a->facts.hang;
+  int64_t ended_at = 0;
   uint64_t looked_at = (uint64_t)machine_now () * 1000;
 
   pools_remove_all (a);
   a->facts =
       (struct tl_takeover){.goal = TL_GOAL_SENTINEL, .others = a->others.facts};
   machine_become_sentinel ();
-  for (unsigned seen = 0; !is_done (hang, pulse); machine_sleep (TURN)) {
+  for (unsigned seen = 0;; machine_sleep (TURN)) {
     enum tl_step step;
 
     hang->agent_for +=
@@ -91,6 +99,8 @@ keep_watch (void *state)
       hang->agent_for = 0;
     seen = pulse->beats;
     step = decide (a, pulse);
+    if (is_done (a, pulse, &ended_at))
+      break;
     pulse->watchdog = machine_watchdog (
         pulse->device,
         step == TL_STEP_WAIT ? 0 : (int64_t)(hang->timeout / 1000));

@@ -47,7 +47,7 @@ void machine_reset (void);
 
 /* The calling job runs ahead of all others, and outlives its parent. */
 void machine_become_sentinel (void);
-bool machine_is_orphan (void);
+enum parent_state machine_parent (void);
 
 /* DEVICE, as in struct node_status, resets the machine unless this is called
  * again within LIMIT.  0 disarms it, also after the death of an earlier caller.

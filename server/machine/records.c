@@ -39,12 +39,16 @@ load_json (enum record record)
   char why[TL_WHY], *text;
   FILE *file = record == RECORD_POOLS ? tl_file_stream (path, TL_FILE_OWN, why)
                                       : fopen (path, "re");
+  struct stat st;
   size_t length;
 
   if (!file)
     return NULL;
-  text = allocated (malloc (JSON_MAX + 1));
-  length = fread (text, 1, JSON_MAX, file);
+  length = fstat (fileno (file), &st) == 0
+               ? (size_t)earlier (st.st_size, JSON_MAX)
+               : 0;
+  text = allocated (malloc (length + 1));
+  length = fread (text, 1, length, file);
   fclose (file);
   text[length] = '\0';
   if (length > 0 && text[length - 1] == '\n')

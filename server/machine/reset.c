@@ -2,6 +2,7 @@
 #include "machine/here.h"
 #include "lib/volume.h"
 #include "file/file.h"
+#include "node/manager.h"
 
 #include <fcntl.h>
 #include <malloc.h>
@@ -24,6 +25,8 @@
 
 static int trigger = -1, kernel_log = -1;
 static pid_t watcher;
+static volatile sig_atomic_t
+    *stopped; /* it has got SIGTERM; shared with jobs */
 
 static void
 open_files (void)
@@ -34,13 +37,28 @@ open_files (void)
     kernel_log = open (host_path ("/dev/kmsg"), O_WRONLY | O_CLOEXEC);
 }
 
+static void
+on_stop (int number)
+{
+  if (getpid () == watcher)
+    *stopped = true;
+  raise (number);
+}
+
 void
 machine_lock_memory (void)
 {
   char stack[SPARE_STACK];
   void *volatile spare;
 
-  watcher = watcher ?: getpid ();
+  if (!watcher) {
+    watcher = getpid ();
+    stopped = machine_shared_memory (sizeof *stopped);
+    sigaction (SIGTERM,
+               &(struct sigaction){.sa_handler = on_stop,
+                                   .sa_flags = (int)SA_RESETHAND},
+               NULL);
+  }
   open_files ();
   explicit_bzero (stack, sizeof stack);
   mallopt (M_MMAP_THRESHOLD, 8 * SPARE_HEAP);
@@ -141,8 +159,10 @@ machine_become_sentinel (void)
   sched_setscheduler (0, SCHED_RR, &(struct sched_param){.sched_priority = 1});
 }
 
-bool
-machine_is_orphan (void)
+enum parent_state
+machine_parent (void)
 {
-  return getppid () != watcher;
+  if (getppid () == watcher)
+    return PARENT_LIVES;
+  return *stopped || !tl_manager_listens () ? PARENT_ENDED : PARENT_FAILED;
 }

@@ -262,7 +262,13 @@ struct space {
   uint64_t allocated, free;
 };
 
-/* ---- The watchdog ---- */
+/* ---- The sentinel and the watchdog ---- */
+
+enum parent_state {
+  PARENT_LIVES,
+  PARENT_ENDED, /* on request, or without a manager that would restart it */
+  PARENT_FAILED,
+};
 
 enum watchdog_state {
   WATCHDOG_NONE,

@@ -102,12 +102,12 @@ foreach name, function : {
     timeout: 600)
 endforeach
 
-foreach name : ['agent', 'pool', 'watchdog']
+foreach name : ['agent', 'crash', 'pool', 'watchdog']
   test('hangs-' + name, python,
     args: [files('test_hangs.py'), 'test_' + name],
     env: test_environment,
     depends: fault_depends,
-    suite: name == 'agent' ? ['fault', 'long'] : ['fault'],
+    suite: name in ['agent', 'crash'] ? ['fault', 'long'] : ['fault'],
     timeout: 960)
 endforeach
 

@@ -71,6 +71,19 @@ def test_agent():
     wait_for(shared.a.was_reset, 'the second reset', WAIT)
 
 
+def test_crash():
+    """Under systemd, only an agent that was told to stop needs no successor."""
+    sites = stopped, crashed = ready_site(), ready_site()
+    for site, number in zip(sites, (signal.SIGTERM, signal.SIGKILL)):
+        site.a.stop_agent()
+        site.a.follow(NOTIFY_SOCKET=f'{site.a.root}/run/notify')
+        site.a.says('this machine serves', 2)
+        site.a.verdict()
+        site.a.agent.send_signal(number)
+    wait_for(crashed.a.was_reset, 'the reset', WAIT)
+    pair.stays(lambda: not stopped.a.was_reset(), 10, 'a reset after a stop')
+
+
 def test_watchdog():
     site = ready_site(write_through='off')
     a = site.a
@@ -113,4 +126,4 @@ def test_watchdog():
 
 
 if __name__ == '__main__':
-    pair.main(test_pool, test_agent, test_watchdog)
+    pair.main(test_pool, test_agent, test_crash, test_watchdog)

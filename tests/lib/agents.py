@@ -170,12 +170,12 @@ class Machine:
 
     # ---- Power ----
 
-    def follow(self, *options):
+    def follow(self, *options, **variables):
         with open(self.root / 'said', 'a') as said:
             self.agent = subprocess.Popen(
                 self.words('pools', '--follow', *options),
-                env=self.environment(), stderr=said, start_new_session=True,
-                preexec_fn=pair.die_with_parent)
+                env=self.environment() | variables, stderr=said,
+                start_new_session=True, preexec_fn=pair.die_with_parent)
 
     def stop_agent(self):
         if self.agent:

@@ -94,7 +94,7 @@ site_tests = {
 foreach script, functions : {
   'detection': ['dead', 'slow'],
   'failures': ['arbiter', 'disks', 'fenced'],
-  'hangs': ['kinds', 'slow'],
+  'hangs': ['kinds', 'resets', 'slow'],
   'loss': ['accept', 'random', 'spools'],
   'proof': ['multipath', 'single'],
   'pools': ['names', 'without_fence'],

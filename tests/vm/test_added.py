@@ -66,7 +66,8 @@ def arrives(service):
     service.moves()
     check(service.logged(service.standby, 'needed is last'),
           'a unit that NFS needs has stopped before it')
-    check(not service.logged(service.active, 'has not started|moving the pools'),
+    check(not service.logged(service.active,
+                             'has not started|moving the pools'),
           'the agent minds an added service')
     await_units(service.active)
     service.active.run(f'rm -f {DATA}/*.gate')

@@ -124,8 +124,13 @@ def test_kinds():
     is_taken_over(service, hangs.agent, 'twinlog-pools hangs')
     is_taken_over(service, hangs.pool, 'a pool hangs')
     is_taken_over(service, hangs.disks, 'a pool hangs')
+
+
+def test_resets():
+    """Without memory, either the agent or its sentinel resets."""
+    service = takeover.new_service(write_through='off')
     agent_is_restarted(service)
-    is_taken_over(service, hangs.starved, 'so does the move')
+    is_taken_over(service, hangs.starved, '')
     give_watchdog(service.active)
     only_copy_stays(service)
     kernel_freezes(service)
@@ -206,4 +211,4 @@ def test_slow():
 
 
 if __name__ == '__main__':
-    pair.main(test_kinds, test_slow)
+    pair.main(test_kinds, test_resets, test_slow)

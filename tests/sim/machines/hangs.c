@@ -142,6 +142,7 @@ static const struct hang_case {
     {NFS_FILTERED, PLAIN, false, false, TL_BECAUSE_SERVES},
     {AGENT_HANGS, PLAIN, false, false, TL_BECAUSE_SERVES},
     {SYSTEM_HANGS, PLAIN, true, true, TL_BECAUSE_NONE},
+    {SYSTEM_HANGS, STARVED, true, true, TL_BECAUSE_NONE},
     {SYSTEM_HANGS, WARNS, false, false, TL_BECAUSE_NONE},
     {SYSTEM_HANGS, JUST_BOOTED, false, false, TL_BECAUSE_NONE},
     {SYSTEM_HANGS, NO_ZFS, false, false, TL_BECAUSE_NONE},
@@ -201,6 +202,8 @@ hang_case_begin (struct sim *sim)
   active->condition.older += c->twist == JUST_BOOTED ? 0 : HOUR;
   afflict (sim, active, c->ailment,
            c->twist == PAUSED ? sim->now + SPAN : until);
+  if (c->twist == STARVED && c->ailment == SYSTEM_HANGS)
+    units_kill_watcher (sim, active);
   if (c->twist == JUST_BOOTED)
     active->records_fail_until = until;
   if (c->twist == MOVED_BY_HAND)

@@ -90,10 +90,12 @@ machine_become_sentinel (void)
   self.process->kind = P_SENTINEL;
 }
 
-bool
-machine_is_orphan (void)
+enum parent_state
+machine_parent (void)
 {
-  return !self.process->waiter;
+  if (self.process->waiter)
+    return PARENT_LIVES;
+  return self.process->dismissed ? PARENT_ENDED : PARENT_FAILED;
 }
 
 void

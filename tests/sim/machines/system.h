@@ -43,6 +43,7 @@ struct process {
 
   /* Of the agent. */
   struct options options;
+  bool dismissed; /* a sentinel's watcher was stopped on request */
   job_function *job;
   json_t *result;
   struct process *attach;

@@ -95,6 +95,8 @@ stop_units (void *unused)
   if (machine->stopping && rng_percent (&sim->rng, 50))
     run_pools ((struct options){.prepare = true});
   run_pools ((struct options){.leave = true});
+  for (unsigned i = 0; i < PROCESSES; i++)
+    self.system->processes[i].dismissed = true;
   units_kill_watcher (sim, machine);
   machine->resized = false;
   if (!machine->stopping) {
