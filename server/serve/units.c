@@ -111,6 +111,22 @@ units_start (const char *volume)
   return started;
 }
 
+/* At a shutdown, a mount already has a job.  That job waits for
+ * local-fs.target, and so for twinlog-pools@, which waits for this stop.
+ */
+static bool
+stop_needed (const struct units *u, int64_t limit)
+{
+  bool stopped = true;
+
+  for (unsigned i = u->n; i-- > 0;)
+    if (tell (WORDS ("stop", u->at[i].state == UNIT_CHANGING ? AT_ONCE : NULL),
+              &(struct units){&u->at[i], 1}, UNIT_NEEDED | UNIT_MOUNT, ANY,
+              limit) != 0)
+      stopped = false;
+  return stopped;
+}
+
 /* LIMIT is for the mounts, which an added service may hold up. */
 static bool
 stop_rest (const char *volume, const struct units *u, int64_t limit)
@@ -127,9 +143,7 @@ stop_rest (const char *volume, const struct units *u, int64_t limit)
   status = tell (stop, u, UNIT_ADDRESS, ANY, own_limit);
   if (status == 0)
     status = tell (stop, u, UNIT_NFS, ANY, own_limit);
-  if (status == 0)
-    status = tell (WORDS ("stop"), u, UNIT_NEEDED | UNIT_MOUNT, ANY, limit);
-  return status == 0;
+  return status == 0 && stop_needed (u, limit);
 }
 
 /* The added services get their jobs first.  A new start of the target then
@@ -149,7 +163,7 @@ units_stop (const char *volume)
     added.argv = command (WORDS ("stop"), &u, UNIT_ADDED, RUNNING);
     child = run_start (&added);
   }
-  stopped = has (&u, UNNEEDED, ANY)
+  stopped = has (&u, UNNEEDED | UNIT_NEEDED, ANY)
                 ? stop_rest (volume, &u, 0)
                 : tell (WORDS ("stop"), &u, ANY, ANY, 0) == 0;
   if (child) {

@@ -118,6 +118,8 @@ def reboot(service):
     service.active.spawn('systemctl reboot', '/dev/null')
     let_stop(service)
     arrives(service)
+    check(not service.logged(service.standby, 'systemctl has not finished'),
+          'the stop of the target has waited for the shutdown')
     service.await_reset(service.standby)
     service.rejoins(resets=1)
 

@@ -26,7 +26,7 @@ name_units (const struct units *units, enum unit_state state, const char *is,
   }
 }
 
-/* Is none starting or stopping? */
+/* Is no iSCSI target starting or stopping? */
 static bool
 inspect_units (const struct subject *m, json_t *into)
 {
@@ -44,7 +44,9 @@ inspect_units (const struct subject *m, json_t *into)
   name_units (&units, UNIT_CHANGING, "is still starting or stopping",
               "if this lasts, see systemctl status", into);
   for (unsigned i = 0; i < units.n; i++)
-    if (units.at[i].kind == UNIT_ADDED && units.at[i].state == UNIT_CHANGING)
+    if (units.at[i].state == UNIT_CHANGING &&
+        (strcmp (units.at[i].name, "rtslib-fb-targetctl.service") == 0 ||
+         strcmp (units.at[i].name, "tgt.service") == 0))
       settled = false;
   units_clear (&units);
   return settled;
