@@ -165,7 +165,8 @@ def endure(service, name, seconds, command, proof):
     machine.run('set -e\n' + hangs.throttle(disks, 150000, 'bps'))
     machine.run('cat >/run/work && systemd-run -q --collect -u work sh -e'
                 ' /run/work', data=command.encode())
-    for _ in range(int(seconds / 15)):
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
         time.sleep(15)
         hang = takeover.status(service.standby)['peer-machine']['hang']
         still = max(still, hang['pool-seconds'], hang['nfs-seconds'])
@@ -183,17 +184,18 @@ def endure(service, name, seconds, command, proof):
 
 def test_slow():
     seconds = float(os.environ.get('TWINLOG_MINUTES', '30')) * 60 / 5
-    site = takeover.install(Site(disks=4))
+    site = takeover.install(Site())
     takeover.set_up(site)
     site.a.run(FILL)
     service = takeover.Service(site, pause=5.0)
-    site.a.run('systemctl stop zfs-zed')
-    times = [
-        endure(service, 'a scrub', seconds,
-               'while :; do zpool scrub -w tank; done',
-               'zpool status | grep "scrub repaired"'),
-        endure(service, 'a resilver', seconds,
-               f'zpool replace tank {takeover.disks((3, 4))}',
+    times = [endure(service, 'a scrub', seconds,
+                    'while :; do zpool scrub -w tank; done',
+                    'zpool status | grep "scrub repaired"')]
+    disk = takeover.disks([3])
+    site.a.run(f'zpool offline tank {disk} && for n in 1 2 3; do'
+               ' cp /run/random /tank/bulk/$n; done && zpool sync')
+    times += [
+        endure(service, 'a resilver', seconds, f'zpool online tank {disk}',
                'zpool status | grep "resilvered .* in "'),
         endure(service, 'a large destroy', seconds, 'zfs destroy tank/old',
                '! zfs list tank/old && zpool wait -t free tank'),
