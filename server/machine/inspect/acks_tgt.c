@@ -2,6 +2,7 @@
  * that comes from targets.conf(5), as tgt-admin reads it.
  */
 #include "machine/inspect/acks_search.h"
+#include "file/file.h"
 
 #include <glob.h>
 #include <unistd.h>
@@ -189,6 +190,20 @@ acks_of_tgt (const struct search *s)
   json_decref (luns);
 }
 
+/* A device may be served under another of its names. */
+static bool
+is_served (json_t *running, const char *path)
+{
+  const json_t *lun;
+  const char *other;
+
+  json_object_foreach (running, other, lun)
+    if (strcmp (path, other) == 0 ||
+        tl_file_same (host_path ("%s", path), host_path ("%s", other)))
+      return true;
+  return false;
+}
+
 bool
 acks_tgt_lacks (char missing[PATH_MAX])
 {
@@ -198,7 +213,7 @@ acks_tgt_lacks (char missing[PATH_MAX])
   missing[0] = '\0';
   if (json_object_size (luns) > 0 && add_running (running, BRIEF) == 0)
     json_object_foreach (luns, path, lun)
-      if (path[0] == '/' && !json_object_get (running, path))
+      if (path[0] == '/' && !is_served (running, path))
         snprintf (missing, PATH_MAX, "%s", path);
   json_decref (luns);
   json_decref (running);
