@@ -1,4 +1,4 @@
-/* Do the pools and the NFS server make progress?  The facts for rules H1 to H4
+/* Do the pools and the NFS server make progress?  The facts for rules U1 to U4
  * of twinlog-takeover(7).
  */
 #include "agent/watcher.h"

@@ -1,4 +1,4 @@
-/* The process that watches the watcher, and feeds the watchdog: rules H6 and H7
+/* The process that watches the watcher, and feeds the watchdog: rules U6 and U7
  * of twinlog-takeover(7).  It uses no disk, starts nothing, and logs only a
  * reset.
  */

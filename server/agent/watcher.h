@@ -146,7 +146,7 @@ struct watcher {
   bool link_was_up;
   struct health services[SERVICES];
 
-  int64_t reset_at;    /* seconds of the calendar: the last reset by T4 or H4 */
+  int64_t reset_at;    /* seconds of the calendar: the last reset by T4 or U4 */
   struct job recorder; /* of that */
   bool unrecordable;   /* the last one has failed */
   char *stored;        /* the content of the claims file */

@@ -314,7 +314,7 @@ forced_import_opens_log (void)
   listing_agrees_with_labels ();
 }
 
-/* H1.  An idle pool has no pending transaction group for long. */
+/* U1.  An idle pool has no pending transaction group for long. */
 void
 scan_counts_as_work (void)
 {

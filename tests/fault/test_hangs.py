@@ -41,7 +41,7 @@ def test_pool():
         contains(machine.program('twinlog', 'check', machine.config,
                                  expect=None),
                  ['machine hangs', 'pool tank makes no progress'], 'the check')
-    site.a.node.wait(WAIT, next_reason='same-trouble')
+    site.a.node.wait(WAIT, next_reason='same-disks')
     check(not (site.a.was_reset() or warned.a.was_reset()), 'a reset')
 
     warned.a.count_reads(2)

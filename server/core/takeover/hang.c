@@ -34,7 +34,7 @@ peer_would_take_over (const struct tl_takeover *t)
          takeover_peer_ready (t, false) == TL_YES;
 }
 
-/* H3: why is the other machine not known to do better?  The cause may have hit
+/* U3: why is the other machine not known to do better?  The cause may have hit
  * both machines, so its inspection must have begun well after the hang.
  */
 static enum tl_reason
@@ -70,7 +70,7 @@ tl_hang_note (struct tl_takeover *t, struct tl_turn *turn, uint64_t now)
       duration (&turn->better_since, objection (t) == TL_BECAUSE_NONE, now);
 }
 
-/* H4.  An export would wait for the transaction group that does not end. */
+/* U4.  An export would wait for the transaction group that does not end. */
 static struct tl_decision
 remedy (const struct tl_hang *hang)
 {

@@ -1,4 +1,4 @@
-/* A machine that hangs: rules H3 to H7 of twinlog-takeover(7).  Pure. */
+/* A machine that hangs: rules U3 to U7 of twinlog-takeover(7).  Pure. */
 #ifndef TWINLOG_CORE_TAKEOVER_HANG_H
 #define TWINLOG_CORE_TAKEOVER_HANG_H
 
@@ -9,7 +9,7 @@
   (40 * TL_SECOND_US) /* of a node without the parameter */
 #define TL_MOVE_HANGS (10 * TL_SECOND_US)
 #define TL_RESTART_TAKES (20 * TL_SECOND_US)     /* of the agent */
-#define TL_UNRECORDED_AFTER (300 * TL_SECOND_US) /* H5: of uptime */
+#define TL_UNRECORDED_AFTER (300 * TL_SECOND_US) /* U5: of uptime */
 
 struct tl_takeover;
 struct tl_turn;
@@ -52,10 +52,10 @@ bool tl_hang_is_judged (const struct tl_takeover *takeover);
 void tl_hang_note (struct tl_takeover *takeover, struct tl_turn *turn,
                    uint64_t now);
 
-/* H6: a watcher that is silent for so long is restarted. */
+/* U6: a watcher that is silent for so long is restarted. */
 uint64_t tl_hang_agent_limit (const struct tl_hang *hang);
 
-/* H6: has this machine a pool that the sentinel has to guard? */
+/* U6: has this machine a pool that the sentinel has to guard? */
 bool tl_hang_needs_sentinel (const struct tl_takeover *takeover);
 
 /* T5: may a volume that the sentinel cannot ask have its only copy here? */

@@ -1,4 +1,4 @@
-/* Does a pool or the NFS server make progress?  Rules H1 and H2 of
+/* Does a pool or the NFS server make progress?  Rules U1 and U2 of
  * twinlog-takeover(7).  Pure.  Times are in microseconds.
  */
 #ifndef TWINLOG_CORE_TAKEOVER_PROGRESS_H

@@ -92,7 +92,7 @@ struct tl_agent_report {
   bool failed;  /* to serve when it was Primary, and nobody has served since */
   bool gave_up; /* as in struct tl_turn */
   bool accepts_loss;    /* twinlog-failover --accept-loss runs there */
-  uint64_t since_reset; /* by T4 or H4; 0: not within TL_RESET_EVERY */
+  uint64_t since_reset; /* by T4 or U4; 0: not within TL_RESET_EVERY */
   /* F5.  TL_UNKNOWN: it has another fence, or its release lacks F7. */
   enum tl_fact needs_key;
   uint64_t announced, admits; /* as in struct tl_takeover */
@@ -139,7 +139,7 @@ struct tl_turn {
   bool gave_up;      /* it has moved the pools, and has not served well since */
   uint64_t outage_since, full_outage_since, sound_since; /* 0: not now */
 
-  /* H3 and H4. */
+  /* U3 and U4. */
   bool flees; /* it has begun a move because NFS hangs */
   uint64_t leaving_since, better_since;
 };

@@ -37,7 +37,7 @@ enum tl_goal {
   TL_GOAL_TAKE,     /* twinlog-move --take */
   TL_GOAL_MOVE,     /* twinlog-move */
   TL_GOAL_LEAVE,    /* twinlog-pools --leave */
-  TL_GOAL_SENTINEL, /* H6 and H7: TL_STEP_WAIT disarms the watchdog */
+  TL_GOAL_SENTINEL, /* U6 and U7: TL_STEP_WAIT disarms the watchdog */
 };
 
 /* takeover= */
@@ -237,7 +237,7 @@ struct tl_takeover {
   uint64_t
       started_at; /* the machine's uptime at the agent's start; 0: unknown */
   uint64_t running_for;   /* since that start */
-  uint64_t since_reset;   /* by T4 or H4; UINT64_MAX: never */
+  uint64_t since_reset;   /* by T4 or U4; UINT64_MAX: never */
   uint64_t link_down_for; /* watch-link=, after it was up here; 0 once moved */
   bool tried, failed;     /* as in struct tl_agent_report ... */
   uint64_t failed_for;    /* ... and for how long in this turn as Primary */

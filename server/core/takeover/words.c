@@ -223,14 +223,14 @@ static const struct {
         {"hang-warns", "this machine hangs, and a takeover needs on-hang=move: "
                        "see HANGS in twinlog-takeover(7)"},
     [TL_BECAUSE_HANG_STAYS] =
-        {"no-standby", "this machine hangs, and the other machine has not "
+        {"hang-stays", "this machine hangs, and the other machine has not "
                        "shown that it can take over: see twinlog check"},
-    [TL_BECAUSE_SAME_DISKS] = {"same-trouble",
+    [TL_BECAUSE_SAME_DISKS] = {"same-disks",
                                "this machine hangs, and a disk does not answer "
                                "the other machine: check the disks"},
     [TL_BECAUSE_SAME_HANG] =
-        {"same-trouble", "this machine hangs, and the other machine has failed "
-                         "with these pools too: see both kernels' logs"},
+        {"same-hang", "this machine hangs, and the other machine has failed "
+                      "with these pools too: see both kernels' logs"},
     [TL_BECAUSE_RESTORED] = {"restored",
                              "this node was restored from its spool: see "
                              "restored: and may-promote:"},

@@ -4,7 +4,7 @@
 from lib.vm import takeover
 from lib.vm.storage import PARAMETERS, VOLUME
 
-UNRECORDED_AFTER = 300  # seconds of uptime, in rule H5
+UNRECORDED_AFTER = 300  # seconds of uptime, in rule U5
 AGENT = f'twinlog-pools@{VOLUME}'
 # Only the first version of cgroups can freeze or throttle kernel threads.
 FREEZE_NFSD = '''mkdir -p /run/freezer

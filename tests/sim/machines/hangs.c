@@ -1,4 +1,4 @@
-/* Machines that hang, or are only slow: rules H1 to H7 of twinlog-takeover(7).
+/* Machines that hang, or are only slow: rules U1 to U7 of twinlog-takeover(7).
  * As in rows.c, a case begins and lasts, and then the right machine must serve.
  */
 #include "machines.h"
@@ -62,7 +62,7 @@ hangs_tick (struct sim *sim, struct machine *machine)
     return;
   if (machine_runs (sim, machine) &&
       (sim->machines.phase == PHASE_ROW || sim->machines.phase == PHASE_HANG))
-    sim_violate (sim, "H7: nobody feeds the watchdog of %s", machine->name);
+    sim_violate (sim, "U7: nobody feeds the watchdog of %s", machine->name);
   guard_power (sim, machine, &system->feeder, machine);
   sim_count (sim, T_WATCHDOG_RESETS);
   machine_off (sim, machine, "is reset by its watchdog");

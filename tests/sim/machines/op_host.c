@@ -90,7 +90,7 @@ machine_prepare_reset (const char *reason)
   process_work (SECOND);
 }
 
-/* H5: the hourly limit needs a record. */
+/* U5: the hourly limit needs a record. */
 void
 machine_reset (void)
 {
@@ -116,7 +116,7 @@ machine_reset (void)
   if (limited && recorded)
     machine->reset_at = process->calendar - SECOND;
   else if (limited && machine_uptime () < 300 * SECOND)
-    sim_violate (sim, "H5: %s resets soon after its boot, without a record",
+    sim_violate (sim, "U5: %s resets soon after its boot, without a record",
                  machine->name);
   machine_off (sim, machine, "resets itself");
   process_sleep (0);

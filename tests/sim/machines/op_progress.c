@@ -85,7 +85,7 @@ void
 machine_become_sentinel (void)
 {
   if (self.process->locks)
-    sim_violate (self.sim, "H6: the sentinel of %s has a lock",
+    sim_violate (self.sim, "U6: the sentinel of %s has a lock",
                  self.machine->name);
   self.process->kind = P_SENTINEL;
 }

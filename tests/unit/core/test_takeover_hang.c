@@ -1,4 +1,4 @@
-/* The limits of rules H1 to H6 of twinlog-takeover(7).  The simulator has their
+/* The limits of rules U1 to U6 of twinlog-takeover(7).  The simulator has their
  * course.
  */
 #include "facts.h"
