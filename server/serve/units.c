@@ -112,15 +112,17 @@ units_start (const char *volume)
 }
 
 /* At a shutdown, a mount already has a job.  That job waits for
- * local-fs.target, and so for twinlog-pools@, which waits for this stop.
- */
+ * local-fs.target, and so for twinlog-pools@, which waits for this stop.  But
+ * an added service that is awaited stops first. */
 static bool
 stop_needed (const struct units *u, int64_t limit)
 {
-  bool stopped = true;
+  bool stopped = true, may_overtake = limit || !has (u, UNIT_ADDED, RUNNING);
 
   for (unsigned i = u->n; i-- > 0;)
-    if (tell (WORDS ("stop", u->at[i].state == UNIT_CHANGING ? AT_ONCE : NULL),
+    if (tell (WORDS ("stop", may_overtake && u->at[i].state == UNIT_CHANGING
+                                 ? AT_ONCE
+                                 : NULL),
               &(struct units){&u->at[i], 1}, UNIT_NEEDED | UNIT_MOUNT, ANY,
               limit) != 0)
       stopped = false;
