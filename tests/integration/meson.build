@@ -76,7 +76,7 @@ integration_tests = {
   'tls': 120,
   'trace': 60,
   'trim': 90,
-  'undo': 240,
+  'undo': 300,
   'units': 90,
   'user': 60,
   'verbs': 180,

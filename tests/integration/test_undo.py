@@ -180,6 +180,27 @@ def test_each_step_resumed():
     site.is_as_before(a)
 
 
+def test_silent_spare():
+    """It answers only after the import, when the other disks are free."""
+    site = Site()
+    a, b = site.nodes
+    site.join()
+    site.finish()
+    b.setup(*site.undo)
+    interrupt(a, site.undo, 'remove')
+    power_cycle(a)
+    spare = site.add_spare()
+    spare.change(**site.disks[0].state())
+    check(spare.state()['keys'] and not a.has(), 'no key, or an early import')
+    healthy = shutil.copy(spare.scsi, a.root / 'healthy')
+    spare.change(faults={'a': 3})
+    a.write('bin/zpool', a.read('bin/zpool').replace(
+        '\n', f'\n[ "$2" != -l ] || cp {healthy} {spare.scsi}\n', 1))
+    equal(a.setup(*site.undo).count('+ clear the reservations'), 2, 'releases')
+    equal(spare.state()['keys'], {}, "the spare's keys")
+    site.is_as_before(a)
+
+
 def test_dead_peer():
     """It returns after all, when the pool has another log."""
     site = Site()
@@ -244,4 +265,4 @@ def test_dead_arbiter():
 
 if __name__ == '__main__':
     pair.main(test_each_step_undone, test_each_step_resumed, test_dead_peer,
-              test_dead_arbiter)
+              test_dead_arbiter, test_silent_spare)
