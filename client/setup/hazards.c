@@ -110,6 +110,24 @@ print_finding (const json_t *into, enum tl_finding finding)
 }
 
 static void
+describe_host (const char *name, const char *answer, char line[SETUP_LINE])
+{
+  bool group = name[0] == '@';
+  const char *file = group ? "netgroup" : "hosts";
+
+  if (strncmp (answer, REQUIRE_HASHED, strlen (REQUIRE_HASHED)) == 0)
+    snprintf (line, SETUP_LINE,
+              "getent %s %s must list the same %s as here; if it does not, "
+              "correct /etc/%s",
+              group ? "netgroup" : "ahosts", name + group,
+              group ? "hosts" : "addresses", file);
+  else
+    snprintf (line, SETUP_LINE,
+              "%s must resolve to %s; if it does not, add it to /etc/%s", name,
+              answer, file);
+}
+
+static void
 print_needs (const json_t *list)
 {
   json_t *needs = json_object (), *value;
@@ -122,10 +140,7 @@ print_needs (const json_t *list)
     const char *kind = require_text (item, 0), *name = require_text (item, 1);
 
     if (strcmp (kind, "host") == 0 && require_text (item, 2)[0])
-      snprintf (line, sizeof line,
-                "%s must resolve to %s; if it does not, add it to /etc/%s",
-                name, require_text (item, 2),
-                name[0] == '@' ? "netgroup" : "hosts");
+      describe_host (name, require_text (item, 2), line);
     else if (strcmp (kind, "export") == 0 && require_text (item, 3)[0])
       snprintf (line, sizeof line, "%s needs the same line in /etc/exports",
                 name);

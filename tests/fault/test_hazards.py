@@ -162,5 +162,23 @@ def test_setup():
     check('\x1b' not in said, 'a control character is printed')
 
 
+def test_long_answers():
+    site = mounts.install(fresh.Site())
+    a = site.a
+    zfs(a, 'create tank/data', 'mount -a')
+    a.write('etc/exports', '/tank/data render(rw) @farm(rw)\n')
+    a.write('bin/getent', """#!/bin/sh
+case "$1 $2" in
+  'ahosts render') seq -f 192.0.2.%g 20 ;;
+  'netgroup farm') echo farm $(seq -f '(render%g,,)' 20) ;;
+esac
+""")
+    said = a.setup(*site.words, '--dry-run')
+    contains(said, ['getent ahosts render must list the same addresses',
+                    'getent netgroup farm must list the same hosts'], 'setup')
+    check('must resolve to' not in said, f'a hash is the advice: {said}')
+
+
 if __name__ == '__main__':
-    pair.main(test_fstab_and_names, test_clients_and_exports, test_setup)
+    pair.main(test_fstab_and_names, test_clients_and_exports, test_setup,
+              test_long_answers)

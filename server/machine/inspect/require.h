@@ -82,6 +82,9 @@ void require_check_exports (const struct requiring *r);
 
 /* ---- require_hosts.c ---- */
 
+/* Begins an answer that is too long to pass on.  The machines compare it. */
+#define REQUIRE_HASHED "a long list with the hash "
+
 /* The clients of the exports; LIST must have the exports already. */
 void require_hosts (const struct requiring *r);
 void require_check_hosts (const struct requiring *r);

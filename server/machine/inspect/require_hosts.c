@@ -58,8 +58,7 @@ answer_of (char *output, bool group)
     if (i == 0 || strcmp (words[i], words[i - 1]) != 0)
       end = stpcpy (stpcpy (end, i ? " " : ""), words[i]);
   if (end - text > SHOWN)
-    snprintf (text, SHOWN, "a long list with the hash %08x",
-              XXH32 (text, end - text, 0));
+    snprintf (text, SHOWN, REQUIRE_HASHED "%08x", XXH32 (text, end - text, 0));
   answer = tl_json_string (text);
   free (words);
   free (text);
