@@ -64,7 +64,7 @@ services_stop (struct agent *a, bool wait)
   if (a->options.program == PROGRAM_MOVE && !a->options.force &&
       !machine_set_services (SERVICES_STOP_ADDED))
     return fail (a, TL_FAILED,
-                 "an added service does not stop, and may keep the pool busy; "
+                 "an added service may still run, and keep the pool busy; "
                  "--force pauses the clients and tries anyway");
   machine_set_services (wait ? SERVICES_STOP : SERVICES_BEGIN_STOP);
   return TL_RESULT_DONE;

@@ -35,8 +35,10 @@ machine_set_services (enum services_verb verb)
   int64_t limit = here.options.follow ? OUTAGE_LIMIT : UNIT_LIMIT;
 
   if (verb == SERVICES_STOP_ADDED)
-    return units_stop_added (here.options.volume, limit);
-  if (verb != SERVICES_STOP || units_stop_added (here.options.volume, limit))
+    return units_stop_added (here.options.volume, limit) == TL_YES;
+  /* Without a list of the units, only the target can wait for NFS. */
+  if (verb != SERVICES_STOP ||
+      units_stop_added (here.options.volume, limit) != TL_NO)
     return set_target (verb);
   return set_target (SERVICES_BEGIN_STOP) &&
          units_stop_rest (here.options.volume);

@@ -107,7 +107,7 @@ stop (int (*service) (const struct serve_config *), const char *file)
 static bool
 stop_added (const char *volume)
 {
-  return units_stop_added (volume, UNIT_LIMIT);
+  return units_stop_added (volume, UNIT_LIMIT) == TL_YES;
 }
 
 static int

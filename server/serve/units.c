@@ -216,7 +216,7 @@ overtake_address (const struct units *u)
             &(struct units){&u->at[i], 1}, UNIT_ADDED, RUNNING, AFTER_KILL);
 }
 
-static bool
+static int
 kill_added (const struct units *u, int64_t limit)
 {
   for (unsigned i = 0; i < u->n; i++)
@@ -224,27 +224,29 @@ kill_added (const struct units *u, int64_t limit)
       serve_complain (TL_FAILED, "killing %s, which has not stopped in %d s",
                       u->at[i].name, (int)(limit / 1000));
   tell (WORDS ("kill", "--signal=KILL"), u, UNIT_ADDED, RUNNING, AFTER_KILL);
-  return tell (WORDS ("stop"), u, UNIT_ADDED, RUNNING, AFTER_KILL) != RUN_HUNG;
+  return tell (WORDS ("stop"), u, UNIT_ADDED, RUNNING, AFTER_KILL);
 }
 
-bool
+enum tl_fact
 units_stop_added (const char *volume, int64_t limit)
 {
   int64_t end = clock_milliseconds () + limit, left = limit;
-  bool ended = false;
+  int status = RUN_HUNG;
   struct units u;
 
-  while (!ended && left > 0) {
-    list (volume, &u);
+  while (status == RUN_HUNG && left > 0) {
+    if (!list (volume, &u))
+      return TL_UNKNOWN;
     left = end - clock_milliseconds ();
     overtake_address (&u);
     if (left <= 0)
-      ended = kill_added (&u, limit);
+      status = kill_added (&u, limit);
     else
-      ended = tell (WORDS ("stop"), &u, UNIT_ADDED, RUNNING,
-                    has (&u, UNIT_ADDRESS, UNIT_CHANGING) ? ROUND : left) !=
-              RUN_HUNG;
+      status = tell (WORDS ("stop"), &u, UNIT_ADDED, RUNNING,
+                     has (&u, UNIT_ADDRESS, UNIT_CHANGING) ? ROUND : left);
     units_clear (&u);
   }
-  return ended;
+  if (status == RUN_HUNG)
+    return TL_NO;
+  return status == 0 ? TL_YES : TL_UNKNOWN;
 }

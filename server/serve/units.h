@@ -4,6 +4,8 @@
 #ifndef TWINLOG_SERVE_UNITS_H
 #define TWINLOG_SERVE_UNITS_H
 
+#include "core/fact.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -63,10 +65,9 @@ bool units_start (const char *volume);
 bool units_stop (const char *volume);
 
 /* Stop the added services while NFS is still served, and kill them after LIMIT.
- * False: one is still stopping.  Those that systemctl does not list are left to
- * the stop of the target.
+ * TL_NO: one is still stopping.  TL_UNKNOWN: systemctl has failed.
  */
-bool units_stop_added (const char *volume, int64_t limit);
+enum tl_fact units_stop_added (const char *volume, int64_t limit);
 
 /* Stop all other units, without waiting for such a service. */
 bool units_stop_rest (const char *volume);

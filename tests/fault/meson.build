@@ -179,7 +179,7 @@ endforeach
 
 test('added', python,
   args: [files('test_added.py'), 'test_command', 'test_untrusted_file',
-    'test_units', 'test_luns'],
+    'test_units', 'test_systemctl_fails', 'test_luns'],
   env: test_environment,
   depends: fault_depends,
   suite: 'fault',

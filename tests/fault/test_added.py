@@ -111,6 +111,32 @@ def test_stuck():
     equal(a.told('stop twinlog-serving'), 1, 'the stops of the target')
 
 
+def test_systemctl_fails():
+    """The service may still run, so only a forced move pauses NFS."""
+    a = prepared().start().a
+    a.write('db', 'ActiveState=active\n')
+
+    def stop_added():
+        return pair.run([f'{pair.BUILD}/client/twinlog-serve', 'stop-added',
+                         a.config], env=a.environment()).returncode
+    for script in (SYSTEMCTL, SHOW + SYSTEMCTL):
+        a.write('bin/systemctl', script)
+        equal(stop_added(), pair.DONE, 'stop-added')
+    for words in ('stop*db.service', 'show*db.service', 'show*Wants*'):
+        a.write('bin/systemctl',
+                f'#!/bin/sh\ncase $* in {words}) exit 1; esac\n'
+                + SHOW + SYSTEMCTL)
+        equal(stop_added(), pair.FAILED, f'stop-added, if {words} fails')
+        result = pair.run(a.words('move'), env=a.environment(), timeout=600)
+        contains(result.stderr, ['may still run', 'nothing has moved'], words)
+        equal((result.returncode, a.has(), a.told('stop twinlog-serving')),
+              (1, True, 0), 'its status, the pool, and the stops of the target')
+        a.site.settle(a)
+    a.run('move', '--force')
+    equal((a.told('stop twinlog-serving'), a.told('target --no-block')), (1, 0),
+          'the stops of the target, and those that do not wait')
+
+
 def test_luns():
     a, b = prepared().start().nodes
     saved = json.dumps({
@@ -143,4 +169,4 @@ def test_luns():
 
 if __name__ == '__main__':
     pair.main(test_command, test_untrusted_file, test_units, test_stuck,
-              test_luns)
+              test_systemctl_fails, test_luns)
