@@ -77,11 +77,13 @@ claim (const struct serve_config *config)
   if (errno != EEXIST)
     return serve_complain (TL_FAILED, "cannot create " SERVE_NFS_OWNER
                                       ": %m; run this as root");
+  if (strcmp (read_owner (owner), config->volume) == 0)
+    return TL_DONE; /* its last stop was killed */
   return serve_complain (TL_FAILED,
                          "%s: serve-nfs: this machine already serves NFS for "
                          "%s, and can do so for one volume only; move one of "
                          "the volumes to the peer",
-                         config->file, read_owner (owner));
+                         config->file, owner);
 }
 
 /* Cheaper than asking systemd.  Without the unified hierarchy of control groups
@@ -242,35 +244,6 @@ start_threads (const struct serve_config *config, struct tl_nfs_times times)
              : failed (config, "rpc.nfsd");
 }
 
-static bool
-is_stopped (void)
-{
-  char text[16];
-
-  return host_line (NFS_THREADS, text, sizeof text) &&
-         strcmp (text, "0") == 0 &&
-         host_text ("/proc/fs/nfsd/portlist", text, sizeof text) == 0;
-}
-
-/* Threads that run already would keep their name, and skip the grace period.
- * If no server runs, Linux 6.12 would first start one, and wait a second for
- * nfsdcld.
- */
-static int
-stop_threads (void)
-{
-  int lock = nfs_lock_clients (), status = TL_DONE;
-
-  health_remove_grace ();
-  if (exists (NFS_THREADS) && !is_stopped () &&
-      !serve_write (NFS_THREADS, "0\n"))
-    status = serve_complain (TL_FAILED,
-                             "cannot stop the NFS server: " NFS_THREADS ": %m");
-  if (lock != -1)
-    close (lock);
-  return status;
-}
-
 static unsigned
 recorders (bool v3)
 {
@@ -290,8 +263,9 @@ start_server (const struct serve_config *config, bool v3)
   status = replace_stock_server (config);
   if (status == TL_DONE)
     status = start_prerequisites (config, v3);
+  /* Threads that run already would keep their name, and skip the grace. */
   if (status == TL_DONE)
-    status = stop_threads ();
+    status = nfs_threads_stop ();
   if (status == TL_DONE)
     status = start_daemons (config, PART (NFS_EXPORTS) | PART (NFS_MOUNTD) |
                                         recorders (v3));
@@ -311,7 +285,7 @@ restore (const struct serve_config *config, enum nfs_part part, bool v3)
   switch (part) {
   case NFS_SERVER:
     end_daemons (~0u);
-    status = stop_threads ();
+    status = nfs_threads_stop ();
     return status == TL_DONE ? start_server (config, v3) : status;
   case NFS_RPCBIND:
     return succeeds (start (WORDS ("systemctl", "start", "--job-mode=fail",
@@ -377,8 +351,8 @@ serve_nfs_stop (const struct serve_config *config)
 
   if (strcmp (read_owner (owner), config->volume) != 0)
     return TL_DONE;
-  ran = exists (NFS_THREADS) && !is_stopped ();
-  status = stop_threads ();
+  ran = nfs_threads_may_run ();
+  status = nfs_threads_stop ();
   /* An entry of these caches keeps its dataset busy. */
   for (size_t i = 0; i < sizeof caches / sizeof *caches; i++) {
     snprintf (path, sizeof path, "/proc/net/rpc/%s/flush", caches[i]);

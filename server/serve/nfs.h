@@ -37,6 +37,13 @@ enum nfs_part {
 pid_t nfs_restore (const struct serve_config *config, enum nfs_part part,
                    bool v3);
 
+/* ---- nfs_threads.c ---- */
+
+bool nfs_threads_may_run (void);
+
+/* The daemons must have exited.  An exit status. */
+int nfs_threads_stop (void);
+
 /* ---- nfs_look.c: nothing here waits for the pool ---- */
 
 #define NFS_PROGRAMS 4 /* that NFSv3 registers with rpcbind */

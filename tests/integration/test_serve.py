@@ -160,7 +160,8 @@ def test_nfs_refused():
         server.refuses(command, 'add serve-address=')
     server.configure(*lines)
     pair.equal(server.serve('check'), '', 'problems')
-    server.refuses('start-nfs', 'not on a mounted ZFS dataset')
+    for _ in range(2):  # as after a stop that was killed
+        server.refuses('start-nfs', 'not on a mounted ZFS dataset')
     pair.check(not server.has('/run/tank'), 'it was created')
 
     # Until its stop, the first volume has the server.

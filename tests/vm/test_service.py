@@ -6,6 +6,7 @@ from lib import pair
 from lib.pair import equal, stays, wait_for
 from lib.vm import nfs, takeover
 from lib.vm.machines import SLOW
+from lib.vm.site import Site
 from lib.vm.storage import DATA, VOLUME
 
 TARGET = f'twinlog-serving@{VOLUME}.target'
@@ -29,7 +30,16 @@ def await_nfs(service, state):
     for machine, key in ((service.active, 'service'),
                          (service.standby, 'peer-service')):
         wait_for(lambda: takeover.status(machine)[key]['nfs'] == state,
-                 f'NFS is {state}', SLOW / 8, 1)
+                 f'NFS is {state}', SLOW / 4, 1)
+
+
+def released_lock_delays_nothing(site):
+    """The kernel calls rpc.statd for such a client, after that has exited."""
+    in_new_mount(site, 'touch once && flock once true', 'vers=3')
+    site.a.run(f'systemctl stop {TARGET} && dmesg | grep "cannot unmonitor"')
+    site.a.no_unit_failed()
+    equal(site.a.text('cat /proc/fs/nfsd/threads'), '0', 'threads of nfsd')
+    site.a.run(f'systemctl start {TARGET}')
 
 
 def faults_are_restored(service):
@@ -142,7 +152,10 @@ def serves_only_v4(service):
 
 
 def test_faults():
-    service = takeover.new_service()
+    site = takeover.install(Site())
+    takeover.set_up(site)
+    released_lock_delays_nothing(site)
+    service = takeover.Service(site)
     for scenario in (faults_are_restored, quota_is_survived, moves_once,
                      foreign_server_is_replaced, full_pool_is_served,
                      serves_only_v4, exports_return):
