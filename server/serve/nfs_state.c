@@ -343,6 +343,11 @@ serve_state_move (const struct serve_config *config)
   else if (pool != -1 && nfs_ram_leave (pool))
     serve_complain (TL_DONE, "the clients' records are in %s again",
                     config->nfs);
+  else if (lacked_space ())
+    status = serve_complain (TL_FAILED,
+                             "%s still has no space, so the clients' records "
+                             "stay in RAM for now",
+                             config->nfs);
   else
     status = unusable (config);
   if (pool != -1)
