@@ -17,8 +17,8 @@ next_or_refuse (const struct undo *u, unsigned made)
   case TL_UNDO_UNKNOWN:
     if (u->facts.reserved == TL_UNKNOWN)
       GIVE_UP (TL_FAILED,
-               "cannot read the reservation of %s; repair the disk or take it "
-               "offline, and run this again",
+               "cannot read the reservation of %s; repair the disk, take it "
+               "offline or, if it is a spare, remove it, and run this again",
                u->disk);
     setup_refuse (u->job, TL_SETUP_UNKNOWN);
   case TL_UNDO_NO_FILE:
