@@ -18,6 +18,13 @@ SLOW = f'''{SERVICE}WorkingDirectory={DATA}
 ExecStart=rm -f %N.gate
 ExecStop=sh -c 'echo %N waits; until [ -e %N.gate ]; do sleep 2; done'
 '''
+JOB = f'''[Unit]
+PartOf=job.timer
+[Service]
+TimeoutStopSec=5
+WorkingDirectory={DATA}
+ExecStart=sleep infinity
+'''
 # It fails if NFS is served without it.
 ALONE = '! test -e /run/twinlog-nfs/volume -o -L /run/twinlog-nfs/volume'
 UNITS = {
@@ -29,6 +36,7 @@ UNITS = {
                       f'ExecStop=sh -c "{ALONE} && echo needed is last"',
     MOUNT: f'Before={ADDRESS}\n[Mount]\nWhat={DATA}\nWhere=/srv/my-data\n'
            'Options=bind',
+    'job.timer': '[Timer]\nOnActiveSec=1\nAccuracySec=1',
     # With /run/stuck, a SIGKILL does not end its stop.
     'stuck.service': f'After={ADDRESS}\n{SERVICE}ExecStart=true\n' + ''.join(
         f'{key}=sh -c "! test -e /run/stuck || sleep infinity"\n'
@@ -37,6 +45,7 @@ UNITS = {
 
 
 def add_units(machine):
+    machine.write('/etc/systemd/system/job.service', JOB)
     for name, text in UNITS.items():
         machine.write(f"'/etc/systemd/system/{name}'", f'[Unit]\n{text}\n')
     machine.run('set -e\n' + printed.examples('twinlog-nfs', 'ADDING A SERVICE')
@@ -45,8 +54,8 @@ def add_units(machine):
 
 
 def await_units(machine):
-    machine.wait(f"! systemctl is-active early late needed stuck '{MOUNT}' |"
-                 ' grep -vx active')
+    machine.wait(f"! systemctl is-active early late needed stuck job '{MOUNT}'"
+                 ' | grep -vx active')
     equal(machine.text('systemctl is-active hangs; true'), 'activating',
           'the unit that hangs')
 
@@ -86,6 +95,7 @@ def move(service, name, stuck=False):
     old.wait('test -s /run/status')
     said = old.text('cat /run/said; exit $(cat /run/status)')
     equal('killing stuck.service' in said, stuck, f'a kill in: {said}')
+    old.run('! systemctl is-active job.service job.timer')
     arrives(service)
     service.rejoins()
 
