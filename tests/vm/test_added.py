@@ -111,21 +111,21 @@ def restart(service):
 
 
 def withdraw(service):
-    """As the agent does when its node is no longer Primary, and is again."""
+    """As the agent does when its node is no longer Primary, and is again.  A
+    start that crosses a step of the stop fails, and the agent repeats it."""
     server = service.active
     service.begin('the target stops and starts beside slow services')
     server.run(f'systemctl stop --no-block {TARGET}')
     server.wait(f'systemctl is-active {NFS} | grep -x inactive')
     check(not takeover.has_address(server), 'the address has stayed')
     service.await_logged(server, 'early waits')
-    server.run(f'systemctl start {TARGET}')
+    server.wait(f'systemctl start {TARGET}')
     let_stop(service)
     await_units(server)
     service.stays()
 
 
 def withdraw_briefly(service):
-    """The start may fail, and the agent would then repeat it."""
     server = service.active
     service.begin('a start of the target overtakes its stop')
     server.run(f'systemctl stop --no-block {TARGET}')
