@@ -77,7 +77,8 @@ claim (const struct serve_config *config)
   if (errno != EEXIST)
     return serve_complain (TL_FAILED, "cannot create " SERVE_NFS_OWNER
                                       ": %m; run this as root");
-  if (strcmp (read_owner (owner), config->volume) == 0)
+  if (strcmp (read_owner (owner), config->volume) == 0 &&
+      !nfs_threads_may_run ())
     return TL_DONE; /* its last stop was killed */
   return serve_complain (TL_FAILED,
                          "%s: serve-nfs: this machine already serves NFS for "

@@ -205,7 +205,8 @@ def test_only_v4():
 
 
 def test_no_needless_stop():
-    """Only a server that has threads or listeners is stopped at the start."""
+    """Only a server that has threads or listeners is stopped at the start, and
+    never twinlog's own."""
     for listeners in ('', 'tcp 2049\n'):
         server = prepared()
         server.write(f'{NFSD}/threads', '0\nuntouched\n')
@@ -215,6 +216,8 @@ def test_no_needless_stop():
         start(server)
         equal('untouched' in read(server, '/run/threads'), not listeners,
               f'the stop is skipped with the listeners {listeners!r}')
+        pair.contains(server.serve('start-nfs', 'slog0', pair.FAILED),
+                      ['already serves NFS for slog0'], 'a second start')
 
 
 def restart(server):
