@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <glob.h>
 #include <sched.h>
+#include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
@@ -77,14 +78,18 @@ claim (const struct serve_config *config)
   if (errno != EEXIST)
     return serve_complain (TL_FAILED, "cannot create " SERVE_NFS_OWNER
                                       ": %m; run this as root");
-  if (strcmp (read_owner (owner), config->volume) == 0 &&
-      !nfs_threads_may_run ())
-    return TL_DONE; /* its last stop was killed */
-  return serve_complain (TL_FAILED,
-                         "%s: serve-nfs: this machine already serves NFS for "
-                         "%s, and can do so for one volume only; move one of "
-                         "the volumes to the peer",
-                         config->file, owner);
+  if (strcmp (read_owner (owner), config->volume) != 0)
+    return serve_complain (TL_FAILED,
+                           "%s: serve-nfs: this machine already serves NFS for "
+                           "%s, and can do so for one volume only; move one of "
+                           "the volumes to the peer",
+                           config->file, owner);
+  if (nfs_threads_may_run ())
+    return serve_complain (TL_FAILED,
+                           "this machine already serves NFS for %s; see "
+                           "systemctl status twinlog-nfs@%s",
+                           owner, owner);
+  return TL_DONE; /* its last stop was killed */
 }
 
 /* Cheaper than asking systemd.  Without the unified hierarchy of control groups
@@ -353,7 +358,12 @@ serve_nfs_stop (const struct serve_config *config)
   if (strcmp (read_owner (owner), config->volume) != 0)
     return TL_DONE;
   ran = nfs_threads_may_run ();
+  /* An upcall to the absent nfsdcld holds the kernel beyond TimeoutStopSec=.
+   * systemd has to wait for that in any case, and nothing repeats the rest.
+   */
+  signal (SIGTERM, SIG_IGN);
   status = nfs_threads_stop ();
+  signal (SIGTERM, SIG_DFL);
   /* An entry of these caches keeps its dataset busy. */
   for (size_t i = 0; i < sizeof caches / sizeof *caches; i++) {
     snprintf (path, sizeof path, "/proc/net/rpc/%s/flush", caches[i]);

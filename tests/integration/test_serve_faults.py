@@ -8,7 +8,7 @@ from pathlib import Path
 
 from lib import network, pair
 from lib.pair import check, equal
-from lib.serving import (CLIENTS, FLOATING, NFSD, SCRIPT, STATE, WAIT,
+from lib.serving import (CLIENTS, FLOATING, NFSD, SCRIPT, SERVE, STATE, WAIT,
                          connected, prepared, read, reports, sh)
 
 RAM = '/run/twinlog-nfs/ram'
@@ -217,7 +217,21 @@ def test_no_needless_stop():
         equal('untouched' in read(server, '/run/threads'), not listeners,
               f'the stop is skipped with the listeners {listeners!r}')
         pair.contains(server.serve('start-nfs', 'slog0', pair.FAILED),
-                      ['already serves NFS for slog0'], 'a second start')
+                      ['already serves NFS for slog0; see systemctl status'],
+                      'a second start')
+
+
+def test_slow_stop():
+    """It releases the server, although systemd has sent SIGTERM."""
+    server = prepared()
+    server.refuses('start-nfs', 'not on a mounted ZFS dataset')
+    server.write(f'{NFSD}/threads', '8\n')
+    sh(server, f'''cd /run/twinlog-nfs; test -L volume; exec 3>lock; flock 3
+        {SERVE} stop-nfs /etc/twinlog/slog0.conf 3>&- &
+        until grep -q twinlog /proc/$!/comm && ls -l /proc/$!/fd | grep -q lock$
+        do sleep 0.1; kill -0 $!; done
+        kill $!; flock -u 3; wait $!; test ! -L volume''')
+    equal(read(server, f'{NFSD}/threads'), '0\n', 'the threads')
 
 
 def restart(server):
@@ -345,4 +359,4 @@ if __name__ == '__main__':
     pair.main(test_address, test_nfs, test_full, test_full_at_first_start,
               test_two_faults, test_two_interfaces, test_private_rpcbind,
               test_only_v4, test_no_needless_stop, test_expiry, test_awaited,
-              test_times, test_earlier_release)
+              test_times, test_slow_stop, test_earlier_release)
