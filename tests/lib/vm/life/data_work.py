@@ -74,7 +74,7 @@ def dataset(life):
 
 
 def zvol(life):
-    name = new_name(life, 'disk')
+    name = new_name(life, 'zvol')
     life.active.run(f'zfs create -V 8M {name}')
     Holding(life, f'/dev/zvol/{name}', remote=False)
 
