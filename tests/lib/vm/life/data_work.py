@@ -124,18 +124,18 @@ def export(life):
 
 
 def fill(life):
-    """Only the clients have room left, in their reservations.  The ballast
-    saves the time to write gigabytes."""
+    """Only the clients have room left, in their reservations.  These must be
+    large: ZFS counts a write in flight 24 times (spa_asize_inflation)."""
     said = life.active.text(
-        'zfs set reservation=200M tank/data && zpool sync && zfs create -o'
-        ' refreservation=$(($(zfs get -Hpo value available tank) - 4000000))'
-        ' tank/ballast && for n in 1 2 3; do'
+        'zfs set reservation=200M tank/data && zpool sync && zfs set'
+        ' reservation=$(($(zfs get -Hpo value available tank) + (196 << 20)))'
+        ' tank/data && for n in 1 2 3; do'
         ' dd if=/dev/urandom of=/tank/fill$n bs=128k; zpool sync; done')
     contains(said, 'No space left', 'the pool is full')
     life.is_full = True
 
     def make_room():
-        life.active.run('zfs destroy tank/ballast && rm /tank/fill?')
+        life.active.run('zfs set reservation=none tank/data && rm /tank/fill?')
         life.is_full = False
         life.await_end_of('nfs-state-full')
     life.expect(make_room, implies=['nfs-state-full'], lasts=True)
