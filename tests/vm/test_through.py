@@ -250,10 +250,9 @@ def is_refused(service, word):
 
 
 def check_warns(machine, word):
-    said = json.loads(machine.text(
-        f'twinlog check /etc/twinlog/{VOLUME}.conf --json 2>/dev/null'))
-    check(any(one['reason'] == 'no-write-through' and word in one['text']
-              for one in said['takeover']['warnings']), f'no warning: {said}')
+    said = takeover.warnings(machine, 'no-write-through')
+    check(any(word in text for text in said), f'no warning: {said}')
+    machine.run(f'twinlog check /etc/twinlog/{VOLUME}.conf')
 
 
 def locked_dataset(service):

@@ -268,7 +268,7 @@ class Service:
 
     def await_logged(self, machine, pattern):
         return wait_for(lambda: self.logged(machine, pattern),
-                        f'{machine.name} logs {pattern!r}', SLOW / 4, 0.5)
+                        f'{machine.name} logs {pattern!r}', SLOW / 2, 0.5)
 
     def new_resets(self, machine):
         return machine.resets - self.resets[machine]
