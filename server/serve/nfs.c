@@ -358,12 +358,12 @@ serve_nfs_stop (const struct serve_config *config)
   if (strcmp (read_owner (owner), config->volume) != 0)
     return TL_DONE;
   ran = nfs_threads_may_run ();
-  /* An upcall to the absent nfsdcld holds the kernel beyond TimeoutStopSec=.
-   * systemd has to wait for that in any case, and nothing repeats the rest.
+  /* An upcall to the absent nfsdcld can outlast TimeoutStopSec=.  Ignore
+   * systemd's SIGTERM, because nothing else flushes the caches and removes the
+   * claim.  SIGKILL follows after the same time again.
    */
   signal (SIGTERM, SIG_IGN);
   status = nfs_threads_stop ();
-  signal (SIGTERM, SIG_DFL);
   /* An entry of these caches keeps its dataset busy. */
   for (size_t i = 0; i < sizeof caches / sizeof *caches; i++) {
     snprintf (path, sizeof path, "/proc/net/rpc/%s/flush", caches[i]);
@@ -371,6 +371,7 @@ serve_nfs_stop (const struct serve_config *config)
   }
   unlink (SERVE_NFS_OWNER);
   health_remove (config->volume, SERVICE_NFS);
+  signal (SIGTERM, SIG_DFL);
   if (ran)
     nfs_times_leave (config);
   return status;

@@ -222,7 +222,7 @@ def test_no_needless_stop():
 
 
 def test_slow_stop():
-    """It releases the server, although systemd has sent SIGTERM."""
+    """stop-nfs removes its claim, although systemd has sent SIGTERM."""
     server = prepared()
     server.refuses('start-nfs', 'not on a mounted ZFS dataset')
     server.write(f'{NFSD}/threads', '8\n')
