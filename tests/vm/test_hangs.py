@@ -148,7 +148,7 @@ for n in 1 2 3 4; do cp /run/random /tank/bulk/$n; done
 zpool sync
 echo 1000 >{PARAMETERS}/zfs_txg_history'''
 FULL = '''room=$(zfs get -Hpo value available tank/bulk)
-zfs create -o refreservation=$((room - 20000000)) tank/ballast
+zfs set reservation=$(((200 << 20) + room - 20000000)) tank/data
 while :; do ! cat /run/random /run/random >/tank/bulk/last; sleep 20; done'''
 FLOOD = '''for n in 1 2 3 4 5 6 7 8; do
   while [ ! -e /tmp/enough ]; do
@@ -201,7 +201,7 @@ def test_slow():
                '! zfs list tank/old && zpool wait -t free tank'),
         endure(service, 'a full pool', seconds, FULL,
                'journalctl -u work | grep "No space"')]
-    site.a.run('zfs destroy tank/ballast')
+    site.a.run('zfs set reservation=none tank/data')
     site.client.run('cat >/tmp/flood', data=FLOOD.encode())
     site.client.spawn(f'sh /tmp/flood & sleep {seconds:.0f}; touch /tmp/enough',
                       '/dev/null')

@@ -124,8 +124,9 @@ def export(life):
 
 
 def fill(life):
-    """Only the clients have room left, in their reservations.  These must be
-    large: ZFS counts a write in flight 24 times (spa_asize_inflation)."""
+    """Only the clients have room left, in their reservations.  tank/data gets
+    all but 4 MiB of the free space, because ZFS counts a write in flight 24
+    times (spa_asize_inflation)."""
     said = life.active.text(
         'zfs set reservation=200M tank/data && zpool sync && zfs set'
         ' reservation=$(($(zfs get -Hpo value available tank) + (196 << 20)))'
