@@ -266,6 +266,10 @@ class Machine:
         pair.wait_for(lambda: self.run(command, may_fail=True).status == 0,
                       f'machine {self.name}: {command}', seconds, 0.1)
 
+    def await_udev(self):
+        """The clients can leave it little of an emulated CPU."""
+        self.run(f'udevadm settle --timeout={SLOW - 60}')
+
     def nbd_client(self, server):
         """A libnbd handle to the command SERVER, which runs inside and speaks
         NBD on its standard input and output."""

@@ -28,12 +28,15 @@ class Server(site.Server):
     def await_disks(self, luns):
         names = ' '.join(map(scsi.by_id, set(luns)))
         self.wait(f'ls {names} && ! realpath {names} | grep -v /dm-')
-        self.run('udevadm settle')
+        self.await_udev()
 
     def rescan(self, lun):
-        self.run(f'cd /sys/block/$(basename $(realpath {scsi.by_id(lun)})) &&'
-                 ' for path in slaves/*; do echo 1 >$path/device/rescan; done'
-                 ' && multipathd resize map $(cat dm/name) && udevadm settle')
+        folder = f'/sys/block/$(basename $(realpath {scsi.by_id(lun)}))'
+        self.run(f'for path in {folder}/slaves/*; do'
+                 ' echo 1 >$path/device/rescan; done')
+        # A busy multipathd answers "timeout", and the exit status is 0.
+        self.wait(f'multipathd resize map $(cat {folder}/dm/name) | grep -x ok')
+        self.await_udev()
 
 
 class Site(site.Site):

@@ -73,7 +73,8 @@ class Server(debian.Machine):
     def rescan(self, lun):
         """The kernel reads the size of a LUN that has grown."""
         self.run(f'echo 1 >/sys/block/$(basename $(realpath {scsi.by_id(lun)}))'
-                 '/device/rescan && udevadm settle')
+                 '/device/rescan')
+        self.await_udev()
 
     def add_local_disk(self, size=scsi.SIZE):
         """A new disk of this machine alone, without reservations; its name."""

@@ -111,7 +111,8 @@ def on_whole_disks(machine, command):
                         'sh -c', shlex.quote(command)])
     limit = f'{PARAMETERS}/zfs_vdev_open_timeout_ms'
     machine.run(f'usual=$(cat {limit}) && echo 60000 >{limit} && {command} &&'
-                f' echo $usual >{limit} && udevadm settle')
+                f' echo $usual >{limit}')
+    machine.await_udev()
 
 
 def create_pool(machine, log=NAME):
