@@ -48,7 +48,7 @@ explore (const struct scenario *s, uint64_t states, uint64_t seconds,
   search (s, states, (double)seconds, trace, &t);
 
   printf ("%s: states %llu, transitions %llu, depth %u, %s, violations %d, "
-          "%.1f s\n",
+          "CPU %.1f s\n",
           s->name, (unsigned long long)t.states,
           (unsigned long long)t.transitions, t.depth,
           t.violated   ? "stopped"

@@ -100,7 +100,8 @@ integration_depends += [twinlog_arbiter_disk, twinlog_arbiter_seed,
     override_options: 'b_sanitize=none')]
 integration_depends += executable('twinlog-serve-clients', 'serve_clients.c',
   dependencies: serve_dep)
-integration_depends += [twinlog_arbiter_etcd, ocf_agents, rdma_stand_in]
+integration_depends += [twinlog_arbiter_etcd, ocf_agents, rdma_stand_in,
+  twinlog_explore]
 seccomp = dependency('libseccomp', required: false)
 if seccomp.found()
   integration_depends += executable('twinlog-filter', 'filter.c',

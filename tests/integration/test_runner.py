@@ -6,7 +6,9 @@ import contextlib
 import io
 import os
 import pathlib
+import signal
 import subprocess
+import time
 
 from lib import pair
 from lib.shutdown import gone
@@ -98,6 +100,23 @@ def test_resume():
     pair.equal((logs / 'passes').read_text(), '\n\n', 'runs without --resume')
 
 
+def test_starved_explorer():
+    """At idle priority it waits for a CPU, which must not end its search."""
+    with subprocess.Popen(
+            [os.path.join(pair.BUILD, 'tests/explore/twinlog-explore'),
+             '--scenario', 'split', '--states', '2000', '--seconds', '3',
+             '--trace'], stdout=subprocess.PIPE, text=True) as explorer:
+        explorer.stdout.readline()
+        explorer.send_signal(signal.SIGSTOP)
+        try:
+            time.sleep(3)
+        finally:
+            explorer.send_signal(signal.SIGCONT)
+        total = explorer.stdout.readlines()[-1]
+    pair.check(int(total.split()[1].rstrip(',')) >= 2000,
+               f'the search ended early: {total}')
+
+
 def test_usage():
     for words in (['--quick', '--all'], ['--fast']):
         done = subprocess.run(
@@ -108,4 +127,5 @@ def test_usage():
 
 
 if __name__ == '__main__':
-    pair.main(test_outcomes, test_slots, test_resume, test_usage)
+    pair.main(test_outcomes, test_slots, test_resume, test_starved_explorer,
+              test_usage)

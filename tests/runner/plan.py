@@ -73,16 +73,16 @@ def meson_tests(build: Path, *options: str) -> Iterator[tuple[int, Job]]:
     for test in tests:
         suites = [suite.partition(':')[2] for suite in test['suite']]
         computes = suites[0] in COMPUTING_SUITES and test['is_parallel']
+        patience = IDLE_PATIENCE if computes else PATIENCE
         if suites[0] == 'vm':  # one CPU, or two for a site
             slots = 2 if test['is_parallel'] else 4
         else:
             slots = 1 if test['is_parallel'] else ALONE
         yield size_of(suites), Job(
-            test['name'], suites[0], test['cmd'],
-            test['timeout'] * (IDLE_PATIENCE if computes else PATIENCE),
+            test['name'], suites[0], test['cmd'], test['timeout'] * patience,
             computes=computes, slots=slots,
             needs=['build-vm'] if suites[0] == 'vm' else [],
-            environment={'CK_TIMEOUT_MULTIPLIER': str(PATIENCE),
+            environment={'CK_TIMEOUT_MULTIPLIER': str(patience),
                          'MALLOC_PERTURB_': '165', **test['env']},
             directory=test['workdir'] or str(build))
 

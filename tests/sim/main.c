@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -17,7 +18,7 @@
 #define REPORTS 3u /* per worker; later violations get one line */
 #define ENOUGH 20u /* seeds, of which some must have a reload */
 #define MANY (UINT64_C (1) << 40)
-#define SEED_SECONDS 60 /* a seed that takes longer hangs */
+#define SEED_SECONDS 60 /* of CPU time; a seed that takes longer hangs */
 
 struct options {
   uint64_t first;
@@ -126,6 +127,18 @@ over (void)
   return (uint64_t)now.tv_sec >= until;
 }
 
+/* SIGPROF ends a seed that loops.  Waiting for a CPU does not count. */
+static void
+limit_seed (void)
+{
+  static const struct itimerval limit = {.it_value.tv_sec = SEED_SECONDS};
+
+  if (setitimer (ITIMER_PROF, &limit, NULL) != 0) {
+    perror ("twinlog-sim: setitimer");
+    _exit (3);
+  }
+}
+
 static void
 work (struct worker *worker)
 {
@@ -133,7 +146,7 @@ work (struct worker *worker)
        worker->at += options.jobs) {
     uint64_t seed = seed_at (worker->at);
 
-    alarm (SEED_SECONDS);
+    limit_seed ();
     sim.totals = worker->totals;
     sim.tracing = options.trace;
     sim_run (&sim, seed);
@@ -183,7 +196,7 @@ died (struct worker *worker, int status)
   pid_t pid = fork ();
 
   if (pid == 0) {
-    alarm (SEED_SECONDS);
+    limit_seed ();
     rerun (seed, &worker->ring);
     _exit (0);
   }
