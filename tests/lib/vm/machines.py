@@ -201,9 +201,11 @@ class Machine:
 
     def must_run(self):
         if not self.is_on():
+            # Only the console: a subclass's log_lines may ask the guest.
             with open(self.lab.path(f'{self.name}.qemu')) as log:
-                raise Failure(f'machine {self.name} has ended:'
-                              f' {log.read().strip()}')
+                raise Failure('\n'.join([
+                    f'machine {self.name} has ended: {log.read().strip()}',
+                    *Machine.log_lines(self)[-40:]]))
 
     def power_cut(self):
         """At once, in the middle of whatever it does."""

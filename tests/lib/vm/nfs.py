@@ -37,7 +37,8 @@ class Client(machines.Machine):
         return []
 
     def memory(self):
-        return 512
+        """The initrd is unpacked into at most half of the remaining RAM."""
+        return 768
 
 
 class Bystanders:
