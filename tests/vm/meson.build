@@ -187,6 +187,6 @@ foreach kind, linux : {'trixie': '6.12', 'backports': 'backports'}
       depends: vm_depends,
       suite: ['vm', 'long'],
       is_parallel: false,
-      timeout: 3600)
+      timeout: function == 'faults' ? 7200 : 3600)
   endforeach
 endforeach
