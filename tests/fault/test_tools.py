@@ -172,20 +172,33 @@ def test_duration():
     pair.check(own < 1.5, f'{own} s, with a standstill of 3 s')
 
 
-def test_busy():
-    """... nor of what has something to do for all that time."""
+def spin(seconds):
+    """The command of a process that uses so much CPU time."""
+    return [sys.executable, '-c',
+            f'import time\nwhile time.process_time() < {seconds}: pass']
+
+
+def test_spinning():
+    """A node that spins is late, even while another one waits for its CPU."""
+    pinned = ['taskset', '-c', str(min(os.sched_getaffinity(0)))]
     work = Duration()
-    child = os.fork()
-    if child == 0:
-        pair.die_with_parent()
-        end = time.monotonic() + 1
-        while time.monotonic() < end:
-            pass
-        os._exit(0)
-    os.waitpid(child, 0)
-    work.end()
-    pair.check(work.seconds >= 1, f'{work.seconds} s of work')
-    pair.check(work.own() < 0.5, f'waited for {work.own()} s of them')
+    with subprocess.Popen(pinned + spin(1)), subprocess.Popen(pinned + spin(1)):
+        pass
+    try:
+        work.end().at_most(0.5)
+    except pair.Failure:
+        return
+    raise pair.Failure(f'a second of work counts as {work.own()} s')
+
+
+def test_starved():
+    """The wait for a CPU does not count.  The rivals are orphans, so they do
+    not belong to the test."""
+    work = Duration()
+    pair.run(['taskset', '-c', min(os.sched_getaffinity(0)), 'sh', '-c',
+              '(for n in $(seq 7); do while kill -0 $$; do :; done & done)'
+              ' >/dev/null 2>&1; exec "$@"', 'sh', *spin(0.3)])
+    work.end().at_most(work.seconds / 2)
 
 
 def test_outcome():
@@ -235,5 +248,5 @@ if __name__ == '__main__':
     if sys.argv[1:] and sys.argv[1].startswith('inner_'):
         pair.main(*INNER)
     pair.main(test_crash, test_skip, test_server_gone,
-              test_no_namespace, test_duration, test_busy, test_outcome,
-              test_left_overs)
+              test_no_namespace, test_duration, test_spinning, test_starved,
+              test_outcome, test_left_overs)

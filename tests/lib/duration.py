@@ -1,30 +1,33 @@
-"""How long something waited, whatever else this machine has to do: no test
+"""How long something took, apart from the delays of a busy machine: no test
 fails because a clock was slow.
 
-Where it takes long only because the machine is busy, something of the test is
-ready and has no CPU, or waits for a disk.  Where it takes long because a node
-waits, for a timer or for one that stands still, everything sleeps.  Only that
-counts.  What computes for long is not seen by it.
+The clock stops while a thread of the test, or of a process that it started,
+waits for a CPU or a disk.  It runs while all of them sleep or compute.  One
+thread's wait cannot hide a node that spins: the clock runs at least as long as
+the busiest thread outside of the test's own process.
 """
 
+import contextlib
 import mmap
 import os
 import random
 import signal
 import struct
 import time
+from collections import namedtuple
 
 from lib import pair
 
-NAP = 0.02  # s
+NAP = 0.04  # s
 LONG = 0.1  # s, no nap takes that long by itself
-PAST = struct.Struct('dd')  # seconds with something to do, and until when
+PAST = struct.Struct('dd')  # seconds of delay, and until when
+
+# The seconds on a CPU and in a run queue are those of /proc/PID/schedstat.
+Thread = namedtuple('Thread', 'is_test state ran queued')
 
 
 class Watch:
-    """A process that adds up for how long this one, or one that it started,
-    had something to do.
-    """
+    """A process that adds up the delays."""
 
     def __init__(self):
         self.shared = mmap.mmap(-1, PAST.size)
@@ -48,41 +51,55 @@ class Watch:
         return busy + max(0.0, time.monotonic() - looked - LONG)
 
     def run(self, test):
-        busy, looked = 0.0, time.monotonic()
+        busy, looked, before = 0.0, time.monotonic(), dict(threads(test))
         while os.getppid() == test:
             # Never in step with a test that looks for something now and then.
             time.sleep(random.uniform(0.5, 1.5) * NAP)
-            at_work = has_work(test)
-            now = time.monotonic()
-            slept, looked = now - looked, now
-            busy += slept if at_work else max(0.0, slept - LONG)
+            after, now = dict(threads(test)), time.monotonic()
+            busy += delay(before, after, now - looked)
+            before, looked = after, now
             self.tell(busy, now)
 
 
-def has_work(process):
-    """Does a thread of it run, or wait for a CPU or a disk?  Or one of a
-    process that it started, other than this one?
-    """
-    tasks = f'/proc/{process}/task'
-    try:
-        for task in os.listdir(tasks):
-            with open(f'{tasks}/{task}/stat', 'rb', 0) as file:
-                if file.read().rpartition(b') ')[2][:1] in b'RD':
-                    return True
-            with open(f'{tasks}/{task}/children', 'rb', 0) as file:
-                if any(has_work(int(child)) for child in file.read().split()
-                       if int(child) != os.getpid()):
-                    return True
-    except (FileNotFoundError, ProcessLookupError):
-        return True  # one has just ended
-    return False
+def delay(before, after, seconds):
+    """The part of the SECONDS between two samples that does not count."""
+    waits, computed = 0.0, 0.0
+    for task, new in after.items():
+        old = before.get(task, new._replace(ran=0.0, queued=0.0))
+        # Linux adds a wait to `queued` only when the thread gets a CPU.
+        if new.state == b'D' or new.state == b'R' and new.ran == old.ran:
+            waits += seconds
+        waits += new.queued - old.queued
+        if not new.is_test:
+            computed = max(computed, new.ran - old.ran)
+    return max(0.0, min(max(waits, seconds - LONG), seconds - computed))
+
+
+def read(path):
+    with open(path, 'rb', 0) as file:
+        return file.read(65536)
+
+
+def threads(process, is_test=True):
+    """(id, Thread) for the process and its descendants, except for this one."""
+    has_exited = contextlib.suppress(FileNotFoundError, ProcessLookupError)
+    with has_exited:
+        for task in os.listdir(f'/proc/{process}/task'):
+            folder = f'/proc/{process}/task/{task}'
+            with has_exited:
+                ran, queued, _ = map(int, read(f'{folder}/schedstat').split())
+                state = read(f'{folder}/stat').rpartition(b') ')[2][:1]
+                yield task, Thread(is_test, state, ran / 1e9, queued / 1e9)
+                for child in map(int, read(f'{folder}/children').split()):
+                    if child != os.getpid():
+                        yield from threads(child, False)
 
 
 WATCH = Watch()
 
 
 def waited():
-    """A clock that stands while something has work to do."""
+    """A clock that stops during the delays of a busy machine."""
     return time.monotonic() - WATCH.seconds()
 
 
@@ -100,7 +117,7 @@ class Duration:
         return self
 
     def own(self):
-        """For how long nothing of it had anything to do, once it has ended."""
+        """Its seconds without those delays, once it has ended."""
         return max(0.0, min(self.seconds, self.waited))
 
     def at_most(self, limit, what='it'):
