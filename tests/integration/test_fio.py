@@ -73,7 +73,8 @@ def test_image_round_trip():
 
 
 def export(node):
-    result = pair.run(['nbdinfo', '--json', node.uri()])
+    # Without file(1), nbdinfo 1.14 prints arbitrary bytes as the content.
+    result = pair.run(['nbdinfo', '--no-content', '--json', node.uri()])
     pair.equal(result.returncode, 0, f'nbdinfo: {result.stderr}')
     exports = json.loads(result.stdout)['exports']
     pair.equal(len(exports), 1, 'number of exports')

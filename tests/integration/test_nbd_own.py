@@ -259,7 +259,7 @@ def test_nbdinfo():
     uri = both.a.uri(own=True)
 
     def ask(*words):
-        result = pair.run(['nbdinfo', *words, uri])
+        result = pair.run(['nbdinfo', '--no-content', *words, uri])
         pair.equal(result.returncode, 0, f'nbdinfo {words}: {result.stderr}')
         return result.stdout
     pair.equal(int(ask('--size')), SIZE, 'size')

@@ -9,6 +9,7 @@ a mount namespace of its own, and /dev is a plain folder with a few nodes.
 import os
 
 from lib import pair
+from lib.vm.debian import PATH
 
 SIZE = '16M'
 INSIDE = 'mount -t proc proc "$0/proc" && exec chroot "$0" "$@"'
@@ -42,7 +43,7 @@ class Machine:
     def inside(self, *words):
         return ['unshare', '--mount', '--propagation', 'private', 'sh', '-c',
                 INSIDE, self.root, 'env', 'DEBIAN_FRONTEND=noninteractive',
-                'LC_ALL=C', *words]
+                'LC_ALL=C', f'PATH={PATH}', *words]
 
     def run(self, *words, expect=0):
         """Run a command there; what it printed."""
