@@ -2,17 +2,18 @@
 link between them, for one test.
 
 A Lab lives in one directory and one network namespace of its own.  A Machine
-is one qemu process (TCG: nothing of this machine's kernel is used); commands
-run inside it through its agent.  However the test ends, the processes, the
-namespace and the directory are gone.
+is one qemu process with a kernel of its own; commands run inside it through its
+agent.  However the test ends, the processes, the namespace and the directory
+are gone.
 
 In a machine 10.0.0.1 is a and 10.0.0.2 is b, /dev/vda1 is a partition of the
 shared disk, and what is in /var/lib/twinlog outlives a power cut.  At port 1 of
 10.0.2.100 is tests/vm/arbiter, outside of both.
+
+The machines use KVM if a trial boot works, unless TWINLOG_KVM=no.
 """
 
 import ctypes
-import lzma
 import os
 import signal
 import socket
@@ -23,11 +24,11 @@ from collections import namedtuple
 
 from lib import network, pair
 from lib.pair import MIB, Failure, check
+from lib.vm.qemu import QEMU, accelerator, unpack_kernel
 
 ARBITER = os.path.join(pair.SOURCE, 'tests/vm/arbiter')
 TSC = os.path.join(pair.BUILD, 'tests/vm/tsc')
 BUILDER = os.path.join(pair.SOURCE, 'tests/vm/build')
-QEMU = 'qemu-system-x86_64'
 AGENT_PORT = 1          # in each machine
 WAYS_IN = {'a': 1001, 'b': 1002, 'c': 1003, 'd': 1004}  # to it, from outside
 READY = b'twinlog-agent: ready'
@@ -60,20 +61,6 @@ def write_partition(path, size):
         disk.write(entry)
         disk.seek(510)
         disk.write(b'\x55\xaa')
-
-
-def unpack_kernel(path):
-    """An emulated CPU needs seconds for xz.  qemu can boot the unpacked kernel
-    if it has the ELF note of a PVH entry point."""
-    with open(path, 'r+b') as file:
-        image = file.read()
-        offset, = struct.unpack_from('<I', image, 0x248)  # x86 boot protocol
-        payload = image[(image[0x1f1] + 1) * SECTOR + offset:]
-        if payload.startswith(b'\xfd7zXZ'):
-            elf = lzma.LZMADecompressor().decompress(payload)
-            if b'\x12\0\0\0Xen\0' in elf:
-                file.seek(0)
-                file.write(elf)
 
 
 class Machine:
@@ -116,7 +103,7 @@ class Machine:
         lab, name = self.lab, self.name
         return [
             QEMU, '-name', f'twinlog-{name}', '-machine', 'pc',
-            '-accel', 'tcg,thread=multi', '-cpu', self.cpu, '-smp', '1',
+            '-accel', lab.accelerator, '-cpu', self.cpu, '-smp', '1',
             '-m', str(self.memory()), '-nodefaults', '-no-user-config',
             '-no-reboot', '-display', 'none',
             '-kernel', lab.path(self.kernel), '-initrd', lab.path(self.initrd),
@@ -213,8 +200,6 @@ class Machine:
             self.process.kill()
             self.process.wait()
             self.process = None
-
-    clean_up = power_cut
 
     def pause(self):
         self.process.send_signal(signal.SIGSTOP)
@@ -320,6 +305,7 @@ class Lab:
         pair.stop_at_end(self)
         self.build()
         unpack_kernel(self.path('vmlinuz'))
+        self.accelerator = accelerator(self.directory, self.machine.cpu)
         ticks = pair.run([TSC]).stdout.strip()
         self.clock = f' tsc_early_khz={ticks}' if int(ticks) else ''
         self.arbiter = self.path('arbiter')

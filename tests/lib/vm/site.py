@@ -266,7 +266,7 @@ class Site(debian.Lab):
             self.boot_servers(package)
         else:
             state = saved.path(self, package, self.machine, self.memory,
-                               self.target.luns, DRIVERS)
+                               self.target.luns, DRIVERS, self.accelerator)
             if not saved.restore(self.nodes, state):
                 self.boot_servers(package)
                 saved.save(self.nodes, state)
