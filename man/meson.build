@@ -78,12 +78,10 @@ test('manual', python,
   env: test_environment,
   depends: [plugin, twinlog, twinlog_explore, twinlog_sim, twinlog_threads,
     twinlog_arbiter_disk, twinlog_arbiter_seed, twinlog_arbiter_test],
-  suite: ['integration', 'quick'],
-  timeout: 120)
+  suite: 'integration')
 test('installed', python,
   args: files('../tests/man/check-installed'),
   env: test_environment,
   depends: [plugin, twinlog, twinlog_serve, twinlog_unit, pages, twinlog_arbiter_disk,
     twinlog_arbiter_etcd, twinlog_arbiter_seed, twinlog_arbiter_test],
-  suite: 'integration',
-  timeout: 120)
+  suite: 'integration')

@@ -1,8 +1,9 @@
-# A test is in the suite of its folder.  With the suite `quick` beside that, it
-# is part of `scripts/run-tests --quick`; with `long`, only of `--all`.  A name
-# is unique across all suites.
-add_test_setup('default', is_default: true,
-  exclude_suites: ['long', 'vm'])
+# A test's first suite is that of its folder.  Any further suite names a job of
+# runner/builds.py that it needs.  The file `times` gives each test its tier.
+# The multiplier turns meson's 30 seconds into the runner's 25 minutes.
+add_test_setup('default', is_default: true, timeout_multiplier: 50,
+  exclude_suites: ['coverage', 'explore', 'mutation', 'pacemaker', 'seeds',
+    'vm'])
 
 test_variables = {
   'TWINLOG_BUILD': meson.project_build_root(),
@@ -12,12 +13,16 @@ test_variables = {
 }
 test_environment = environment(test_variables)
 
+# scripts/quickstart needs these programs, but not Check.
+subdir('integration/oracle')
+if not with_tests
+  subdir_done()
+endif
 subdir('lib/stand_ins')
 subdir('unit')
 subdir('sim')
 subdir('explore')
 subdir('ballot')
-subdir('integration/oracle')
 if not with_all_tests
   message('The tests with real nodes need etcd, pacemaker and ublk: left out')
   subdir_done()

@@ -2,6 +2,8 @@
 # The checks of scripts/run-tests that are not tests of a suite. To be sourced;
 # the caller sets ROOT.
 
+LAST_RELEASE=ad9cda83
+
 # configure DIR [MESON OPTION...]: afterwards meson's list of tests is current.
 # Only --reconfigure finds the libraries that were installed in the meantime.
 configure() {
@@ -11,9 +13,10 @@ configure() {
   meson setup "$@" "$dir" "$ROOT"
 }
 
-# build DIR [MESON OPTION...]: configures, then builds all.
+# build DIR TARGETS [MESON OPTION...]: configures, then builds.
+# shellcheck disable=SC2086  # TARGETS is a list
 build() {
-  configure "$@" && ninja -C "$1"
+  configure "$1" "${@:3}" && ninja -C "$1" $2
 }
 
 # Files of the checkout, with or without git.
@@ -23,11 +26,20 @@ sources() {
       find . \( -path ./build -o -path ./.git \) -prune -o -type f -print; }
 }
 
-# digest_of_sources [FOLDER]: it leaves out the top-level FOLDER.
+# digest_of_sources PATH: it leaves out the file or folder PATH.
 digest_of_sources() {
   cd "$ROOT" || return
-  sources | grep -vE "^(\./)?${1:-}/" | sort |
+  sources | grep -vE "^(\./)?$1(/|$)" | sort |
     xargs -d '\n' sha256sum 2>/dev/null | sha256sum | cut -c 1-16
+}
+
+# current_commit PATH: with a + if any file but PATH has changed since.
+current_commit() {
+  local commit changes
+  cd "$ROOT" || return
+  commit=$(git rev-parse --short=8 HEAD 2>/dev/null) &&
+    changes=$(git status --porcelain -- ":!$1")
+  echo "${commit:-unknown}${changes:++}"
 }
 
 # Version 14 defines the format. Later versions differ in spaces and in macros,
@@ -73,27 +85,60 @@ check_javascript() {
     NODE_PATH=/usr/share/nodejs /usr/bin/eslint --format unix . && /usr/bin/tsc
 }
 
-# check_tidy BUILD [STEPS]: clang-tidy on every C file that is compiled there.
+# The files whose content is not in the last release, under any name. Without
+# the history, these are all files.
+changed_sources() {
+  local released files
+  cd "$ROOT" || return
+  files=$(sources | sed 's,^\./,,' | xargs -d '\n' ls -d -- 2>/dev/null)
+  if released=$(git ls-tree -r --object-only "$LAST_RELEASE" 2>/dev/null); then
+    paste <(git hash-object --stdin-paths <<<"$files") - <<<"$files" |
+      grep -vFf <(echo "$released") | cut -f 2
+  else
+    echo "$files"
+  fi
+}
+
+# changed_c_files BUILD: also one C file that includes each changed header. A
+# change of the checks selects all files.
+changed_c_files() {
+  local changed
+  changed=$(changed_sources)
+  ! grep -qx .clang-tidy <<<"$changed" || changed=$(sources)
+  {
+    echo "$changed"
+    ninja -C "$1" -t deps | awk 'NR == FNR { wanted[$0]; next }
+      /^[^ ]/ { file = ""; next }
+      { sub(/^ *\.\.\//, ""); while (sub(/[^\/.]+\/\.\.\//, "")) {} }
+      file == "" { file = $0 }
+      $0 in wanted { print file; delete wanted[$0] }' <(echo "$changed") -
+  } | grep '\.c$' | sort -u
+}
+
+# c_files K N: every Nth, starting with the Kth.
+c_files() {
+  sources | grep '\.c$' | sed -n "$1~$2p"
+}
+
+# check_tidy BUILD STEPS COMMAND...: clang-tidy on the files that COMMAND lists.
 # The analyzer leaves a function after so many STEPS. Each version of clang has
 # different false alarms, so only version 14 runs it.  Each process gets one
 # file and one compile command: given more, the analyzer can mistake any
 # call for va_start.
-check_tidy() {
-  local log=$1/meson-logs/clang-tidy${2:-}.txt less=()
-  local database=$1/clang-tidy${2:-}
-  [ -z "${2:-}" ] ||
-    less=("--extra-arg="{-Xclang,-analyzer-config,-Xclang,"max-nodes=$2"})
+check_tidy() (
+  less=("--extra-arg="{-Xclang,-analyzer-config,-Xclang,"max-nodes=$2"})
   [[ $(clang-tidy --version) = *" version 14."* ]] ||
     less=('--checks=-clang-analyzer-*' --extra-arg=-Wno-error)
-  cd "$ROOT" && mkdir -p "$database" || return
+  cd "$ROOT" && work=$(mktemp -d "$1/clang-tidy.XXXXXX") || exit
+  trap 'rm -rf "$work"' EXIT
   jq 'unique_by(.file)' "$1/compile_commands.json" \
-    >"$database/compile_commands.json" || return
-  sources | grep '\.c$' |
-    xargs -d '\n' -n 1 -P "$(nproc)" clang-tidy -p "$database" --quiet \
-      "${less[@]}" 2>"$log" && return
-  grep -E 'error|rror while' "$log"
-  return 1
-}
+    >"$work/compile_commands.json" && "${@:3}" >"$work/files" || exit
+  echo "$(wc -l <"$work/files") files"
+  xargs -r -a "$work/files" -d '\n' -n 1 -P "$(nproc)" clang-tidy -p "$work" \
+    --quiet "${less[@]}" 2>"$work/log" && exit
+  grep -E 'error|rror while' "$work/log"
+  exit 1
+)
 
 # What tests share is in tests/lib: no file imports a test.
 check_imports() {

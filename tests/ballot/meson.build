@@ -7,20 +7,17 @@ explore_ballot = executable('twinlog-explore-ballot',
   'world.c',
   dependencies: [ballot_dep, xxhash])
 
-test('ballot-one', explore_ballot, args: 'one', suite: ['explore', 'quick'],
-  timeout: 300)
+test('ballot-one', explore_ballot, args: 'one', suite: 'explore')
 foreach name : ['one-long', 'reboots', 'three', 'wrap']
-  test('ballot-' + name, explore_ballot, args: name, suite: ['explore', 'long'],
-    timeout: 1800)
+  test('ballot-' + name, explore_ballot, args: name, suite: 'explore')
 endforeach
 
 foreach name : ['walk-lost', 'walk-one', 'walk-places', 'walk-replaced',
   'walk-small', 'walk-three']
   test('ballot-' + name, explore_ballot, args: [name, '500'],
-    suite: ['explore', 'quick'], timeout: 300)
+    suite: 'explore')
   test('ballot-' + name + '-long', explore_ballot, args: [name, '30000', '501'],
-    suite: ['explore', 'long'], timeout: 1800)
+    suite: 'explore')
 endforeach
 
-test('ballot-mutations', find_program('mutate'), suite: ['mutation', 'long'],
-  timeout: 1800)
+test('ballot-mutations', find_program('mutate'), suite: 'mutation')

@@ -1,6 +1,6 @@
 """The cost of many disks, with real agents and the disks of lib/file_disks.py.
 
-    meson test -C build --suite long -v disk_cost
+    scripts/run-tests disk_cost
 
 TWINLOG_DISKS has the sizes of the pools, and TWINLOG_IDLE the seconds at idle.
 The sites idle side by side, and take over one after the other.

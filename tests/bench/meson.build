@@ -10,14 +10,13 @@ bench_depends += shared_module('nbdkit-bare-plugin', 'bare.c',
     threads,
   ])
 
-foreach name, seconds : {'bench_command': 120, 'bench_rdma': 240,
-  'bench_installed': 120, 'compare': 240, 'gain': 60}
+foreach name : ['bench_command', 'bench_rdma', 'bench_installed', 'compare',
+  'gain']
   test(name, python,
     args: files('test_@0@.py'.format(name)),
     env: test_environment,
     depends: bench_depends,
-    suite: 'integration',
-    timeout: seconds)
+    suite: 'integration')
 endforeach
 
 # scripts/bench-mirrors, in virtual machines.
@@ -26,16 +25,14 @@ test('vm-mirrors', python,
   args: files('test_mirrors.py'),
   env: test_environment,
   depends: vm_depends + [bench_writer],
-  suite: ['vm', 'long'],
-  timeout: 3600)
+  suite: ['vm', 'build-vm'])
 
 # The table "Replay of a full log" of twinlog-results(7).
 test('vm-replay', python,
   args: files('replay.py'),
   env: test_environment,
   depends: vm_depends + [bench_writer],
-  suite: ['vm', 'long'],
-  timeout: 3600)
+  suite: ['vm', 'build-vm'])
 
 # The table "Many disks" of twinlog-results(7).
 test('disk_cost', python,
@@ -43,8 +40,7 @@ test('disk_cost', python,
   env: test_environment,
   depends: integration_depends + [shared_module('forks', 'forks.c',
     name_prefix: '', override_options: 'b_sanitize=none')],
-  suite: ['integration', 'long'],
-  timeout: 1800)
+  suite: 'integration')
 
 test('bench_pool', python,
   args: files('test_bench_pool.py'),
@@ -52,5 +48,4 @@ test('bench_pool', python,
   depends: integration_depends + [shared_module('scratch-fs', 'scratch_fs.c',
     name_prefix: '', c_args: '-fvisibility=default',
     override_options: 'b_sanitize=none')],
-  suite: 'integration',
-  timeout: 600)
+  suite: 'integration')

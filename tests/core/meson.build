@@ -1,8 +1,12 @@
 # Planted bugs, each of which the simulator, the exploration or a unit test
 # must catch.
-test('core-mutations', find_program('mutate'), suite: ['mutation', 'long'],
-  timeout: 1800)
-# 2,000 seeds take about a minute.
-test('agent-mutations', find_program('mutate'),
-  args: ['--agent', '--seeds', '2000'], suite: ['mutation', 'long'],
-  timeout: 1800)
+foreach name, what : {
+  'core': [10, []],
+  'agent': [6, ['--agent', '--seeds', '2000']],
+}
+  foreach part : range(1, what[0] + 1)
+    test('@0@-mutations-@1@'.format(name, part), find_program('mutate'),
+      args: [what[1], '--part', part.to_string(), what[0].to_string()],
+      suite: 'mutation')
+  endforeach
+endforeach

@@ -1,70 +1,64 @@
 # Real nbdkit processes to which bad things are done.  Each script has one
-# subject and a bound in seconds, which is multiplied: it ends a test that
-# hangs, and none that this machine has no time for.
-fault_tests = {
-  'ahead': 120,
-  'arbiter_faults': 120,
-  'cables': 180,
-  'clients': 60,
-  'compress': 180,
-  'double_crash': 240,
-  'evidence': 180,
-  'failovers': 900,
-  'frozen': 90,
-  'frozen_disk': 120,
-  'full_disk': 90,
-  'half_open': 180,
-  'hot_restart': 300,
-  'judge': 30,
-  'kept_ram': 900,
-  'link': 180,
-  'log_lost': 400,
-  'log_waits': 180,
-  'long_requests': 60,
-  'loser': 60,
-  'memory_use': 180,
-  'moving': 420,
-  'nbd_rules': 90,
-  'nbd_stuck': 90,
-  'new_keys': 120,
-  'nfqueue': 240,
-  'no_data': 240,
-  'no_memory': 120,
-  'options': 60,
-  'partial_resync': 300,
-  'paths': 180,
-  'promotions': 180,
-  'padding': 120,
-  'page': 300,
-  'proxy': 240,
-  'rdma': 240,
-  'rdma_cards': 240,
-  'rejoin': 60,
-  'replay': 90,
-  'reserving': 180,
-  'saturated': 180,
-  'saved': 240,
-  'split_brain': 90,
-  'spool_disk': 180,
-  'spool_last': 90,
-  'spool_sync': 120,
-  'stalled_clients': 60,
-  'start': 60,
-  'state_lost': 90,
-  'strangers': 120,
-  'succeeding': 600,
-  'suspended': 180,
-  'switchover': 120,
-  'swizzle': 600,
-  'times': 900,
-  'tools': 60,
-  'unmounted': 300,
-}
-fault_quick = ['clients', 'hot_restart', 'judge', 'kept_ram', 'loser',
-  'nbd_rules', 'no_memory', 'options', 'rejoin', 'replay', 'split_brain',
-  'spool_last']
-# In the default run, the simulator checks these decisions of the agent.
-fault_long = ['log_lost', 'moving', 'succeeding', 'unmounted']
+# subject.
+fault_tests = [
+  'ahead',
+  'arbiter_faults',
+  'cables',
+  'clients',
+  'compress',
+  'double_crash',
+  'evidence',
+  'failovers',
+  'frozen',
+  'frozen_disk',
+  'full_disk',
+  'half_open',
+  'hot_restart',
+  'judge',
+  'kept_ram',
+  'link',
+  'log_lost',
+  'log_waits',
+  'long_requests',
+  'loser',
+  'memory_use',
+  'moving',
+  'nbd_rules',
+  'nbd_stuck',
+  'new_keys',
+  'nfqueue',
+  'no_data',
+  'no_memory',
+  'options',
+  'partial_resync',
+  'paths',
+  'promotions',
+  'padding',
+  'page',
+  'proxy',
+  'rdma',
+  'rdma_cards',
+  'rejoin',
+  'replay',
+  'reserving',
+  'saturated',
+  'saved',
+  'split_brain',
+  'spool_disk',
+  'spool_last',
+  'spool_sync',
+  'stalled_clients',
+  'start',
+  'state_lost',
+  'strangers',
+  'succeeding',
+  'suspended',
+  'switchover',
+  'swizzle',
+  'times',
+  'tools',
+  'unmounted',
+]
 
 # What stops a node at one place, what counts its allocations or refuses it
 # memory, disks that fail, and what the packets of a bad network go through.
@@ -80,18 +74,16 @@ if queue.found()
     dependencies: queue)
 endif
 
-foreach name, seconds : fault_tests
-  size = name in fault_long ? ['long'] : []
-  size += name in fault_quick ? ['quick'] : []
+foreach name : fault_tests
   test(name, python,
     args: files('test_@0@.py'.format(name)),
     env: test_environment,
     depends: fault_depends,
-    suite: ['fault'] + size,
-    timeout: 4 * seconds)
+    suite: 'fault')
 endforeach
 
-# One function of these scripts stays in the default run, for its messages.
+# One function of these scripts runs in CI, for its messages.  There, the
+# simulator checks the agent's decisions.
 foreach name, function : {
   'log_lost': 'command', 'moving': 'not_ready', 'unmounted': 'takeover',
 }
@@ -99,8 +91,7 @@ foreach name, function : {
     args: [files('test_@0@.py'.format(name)), 'test_' + function],
     env: test_environment,
     depends: fault_depends,
-    suite: 'fault',
-    timeout: 600)
+    suite: 'fault')
 endforeach
 
 foreach name : ['agent', 'crash', 'pool', 'watchdog']
@@ -108,8 +99,7 @@ foreach name : ['agent', 'crash', 'pool', 'watchdog']
     args: [files('test_hangs.py'), 'test_' + name],
     env: test_environment,
     depends: fault_depends,
-    suite: name in ['agent', 'crash'] ? ['fault', 'long'] : ['fault'],
-    timeout: 960)
+    suite: 'fault')
 endforeach
 
 foreach name, functions : {
@@ -120,8 +110,7 @@ foreach name, functions : {
     args: [files('test_history.py'), functions],
     env: test_environment,
     depends: fault_depends,
-    suite: name == 'history' ? 'fault' : ['fault', 'long'],
-    timeout: 960)
+    suite: 'fault')
 endforeach
 
 # Rules that wait for 30 seconds.
@@ -130,8 +119,7 @@ foreach name, function : {'watching': 'test_lost', 'resets': 'test_no_evidence'}
     args: [files('test_watching.py'), function],
     env: test_environment,
     depends: fault_depends,
-    suite: ['fault', 'long'],
-    timeout: 960)
+    suite: 'fault')
 endforeach
 
 # etcd as the arbiter; the short test is integration/test_etcd.py.
@@ -148,9 +136,8 @@ foreach name, functions : {
     args: [files('test_etcd_faults.py'), functions],
     env: test_environment,
     depends: fault_depends,
-    suite: ['fault', 'long'],
-    is_parallel: name != 'many',
-    timeout: 3600)
+    suite: 'fault',
+    is_parallel: name != 'many')
 endforeach
 
 # The verdict on a takeover; and each kind of finding, which takes a minute.
@@ -164,8 +151,7 @@ foreach name, functions : {
     args: [files('test_readiness.py'), functions],
     env: test_environment,
     depends: fault_depends,
-    suite: name == 'readiness' ? 'fault' : ['fault', 'long'],
-    timeout: 960)
+    suite: 'fault')
 endforeach
 
 foreach name : ['early_acks', 'hazards', 'mounts']
@@ -173,8 +159,7 @@ foreach name : ['early_acks', 'hazards', 'mounts']
     args: files('test_@0@.py'.format(name)),
     env: test_environment,
     depends: fault_depends,
-    suite: 'fault',
-    timeout: 960)
+    suite: 'fault')
 endforeach
 
 test('added', python,
@@ -182,21 +167,18 @@ test('added', python,
     'test_units', 'test_systemctl_fails', 'test_luns'],
   env: test_environment,
   depends: fault_depends,
-  suite: 'fault',
-  timeout: 960)
+  suite: 'fault')
 test('added-stuck', python,
   args: [files('test_added.py'), 'test_stuck'],
   env: test_environment,
   depends: fault_depends,
-  suite: ['fault', 'long'],
-  timeout: 960)
+  suite: 'fault')
 
 test('requirements', python,
   args: files('test_requirements.py'),
   env: test_environment,
   depends: fault_depends,
-  suite: 'fault',
-  timeout: 960)
+  suite: 'fault')
 
 # The proof of the fence.
 foreach name, functions : {
@@ -209,8 +191,7 @@ foreach name, functions : {
     args: [files('test_proof.py'), functions],
     env: test_environment,
     depends: fault_depends,
-    suite: name == 'proof' ? 'fault' : ['fault', 'long'],
-    timeout: 1800)
+    suite: 'fault')
 endforeach
 
 # The standing reservation.
@@ -228,8 +209,7 @@ foreach name, functions : {
     args: [files('test_holding.py'), functions],
     env: test_environment,
     depends: fault_depends,
-    suite: name == 'holding' ? 'fault' : ['fault', 'long'],
-    timeout: 1800)
+    suite: 'fault')
 endforeach
 
 # These functions again, with all clients on the built-in NBD server.
@@ -244,15 +224,14 @@ foreach script, functions : {
     args: [files('..' / script), functions],
     env: test_variables + {'TWINLOG_SOCKET': 'own'},
     depends: fault_depends,
-    suite: 'fault',
-    timeout: 360)
+    suite: 'fault')
 endforeach
 
 # What users of neighbouring systems ran into is tested here.
 test('cases', python,
   args: [files('../check-cases'), '--prove'],
-  suite: ['fault', 'quick'],
-  timeout: 30)
+  env: test_environment,
+  suite: 'fault')
 
 # The move waits twice for the 30 seconds of rule T13.
 foreach name, function : {'service': 'status', 'service-move': 'moves_once',
@@ -261,8 +240,7 @@ foreach name, function : {'service': 'status', 'service-move': 'moves_once',
     args: [files('test_service.py'), 'test_' + function],
     env: test_environment,
     depends: fault_depends,
-    suite: name == 'service' ? 'fault' : ['fault', 'long'],
-    timeout: 300)
+    suite: 'fault')
 endforeach
 
 # What an administrator, or a UPS, asks of write-through and sees of it.
@@ -271,8 +249,7 @@ foreach name : ['write_through_status', 'ups', 'by_hand']
     args: files('test_@0@.py'.format(name)),
     env: test_environment,
     depends: fault_depends,
-    suite: name == 'ups' ? ['fault', 'long'] : 'fault',
-    timeout: 960)
+    suite: 'fault')
 endforeach
 
 # Each way back waits for the 10 seconds of rule W7.
@@ -286,8 +263,7 @@ foreach name, functions : {
     args: [files('test_draining.py'), functions],
     env: test_environment,
     depends: fault_depends,
-    suite: name == 'draining' ? 'fault' : ['fault', 'long'],
-    timeout: 900)
+    suite: 'fault')
 endforeach
 
 # Probes count after a minute.
@@ -296,6 +272,5 @@ foreach name : ['deaths', 'lookalikes', 'limits', 'several_addresses']
     args: [files('test_detection.py'), 'test_' + name],
     env: test_environment,
     depends: fault_depends,
-    suite: name == 'deaths' ? 'fault' : ['fault', 'long'],
-    timeout: 900)
+    suite: 'fault')
 endforeach

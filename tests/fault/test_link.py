@@ -64,7 +64,7 @@ def test_long_down():
         try:
             probe.setsockopt(socket.IPPROTO_TCP, TCP_RTO_MAX_MS, 1000)
         except OSError:
-            pair.skip('Linux 6.15 is needed for shorter pauses of TCP')
+            pair.not_applicable('shorter pauses of TCP need Linux 6.15')
     load = Load(arbiter=False, deadline=10)
     view = load.both.a.get('view')
     load.both.cable('down')

@@ -81,7 +81,7 @@ def build(folder, names):
     for program in ("meson", "clang", "llvm-cov"):
         if not shutil.which(program):
             raise Failed(f"there is no {program}; install it with "
-                         "scripts/install-packages run test")
+                         "scripts/install-packages run fuzz")
     if not (folder / "build.ninja").exists():
         # Without a path, each program leaves its counts where it was started.
         counts = shlex.quote(f"-fprofile-instr-generate={folder}/last.profraw")

@@ -63,7 +63,7 @@ class Device:
 def new_pair(**parameters):
     pair.requires_root()
     if os.path.exists('/sys/module/nbd'):
-        pair.skip('the kernel of this machine has NBD: tests/vm has these')
+        pair.not_applicable('this kernel has NBD: tests/vm has these')
     both = pair.Pair(volume=f'left-{os.getpid()}', **parameters)
     return both, Device(both.directory, both.volume)
 

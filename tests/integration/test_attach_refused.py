@@ -28,7 +28,7 @@ def refused(node, expect, words, *options):
 def test_attach():
     pair.requires_root()
     if os.path.exists('/sys/module/nbd'):
-        pair.skip('the kernel of this machine has NBD: tests/vm has these')
+        pair.not_applicable('this kernel has NBD: tests/vm has these')
     both = pair.Pair(volume=f'attach-{os.getpid()}')
     refused(both.a, pair.UNREACHABLE, ['no node'])
     both.create()

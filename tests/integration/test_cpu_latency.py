@@ -66,5 +66,5 @@ if __name__ == '__main__':
     if not os.path.exists(DEVICE):
         pair.skip(f'this kernel has no {DEVICE}')
     if now() <= ASKED:
-        pair.skip('another program keeps the CPUs awake')
+        pair.not_applicable('another program keeps the CPUs awake')
     pair.main(test_asked_for_while_written, test_not_to_be_had)

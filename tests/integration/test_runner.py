@@ -4,6 +4,7 @@ slots, ends what hangs, and resumes an interrupted run.
 
 import contextlib
 import io
+import math
 import os
 import pathlib
 import signal
@@ -20,13 +21,14 @@ def job(name, script, timeout=60, **more):
     return Job(name, 'some', ['sh', '-c', script], timeout, **more)
 
 
-def run(logs, *jobs, resume=False, sources='first', tick=None):
+def run(logs, *jobs, resume=False, sources='first', tick=None, strict=False,
+        until=math.inf):
     """As on one CPU.  The lines that it prints, and whether all went well."""
-    report = Report(logs, Journal(logs / 'journal', sources))
+    report = Report(logs, Journal(logs / 'journal', sources), strict)
     for one in jobs:
         one.directory = str(logs)
     with contextlib.redirect_stdout(io.StringIO()) as text:
-        Lanes(report.remaining(jobs, resume), 1, logs).run(
+        Lanes(report.remaining(jobs, resume), 1, logs, until).run(
             report.add, tick or report.tick)
         good = report.finish()
     return text.getvalue().splitlines(), good
@@ -91,13 +93,37 @@ def test_resume():
     with contextlib.suppress(KeyboardInterrupt):
         run(logs, *jobs, tick=interrupt)
     pair.check(gone(int((logs / 'pid').read_text())), 'the job still runs')
-    lines, _ = run(logs, *jobs, resume=True, sources='second')
+    lines, _ = run(logs, *jobs, resume=True)
     pair.equal(lines[-2:], [
-        '1 passed before this run was resumed, 1 of them with other sources.',
+        '1 passed before this run was resumed.',
         '2 passed, 0 failed, 0 skipped'], 'the summary')
     pair.equal((logs / 'passes').read_text(), '\n', 'runs of the first job')
     run(logs, *jobs)
     pair.equal((logs / 'passes').read_text(), '\n\n', 'runs without --resume')
+    run(logs, *jobs, resume=True, sources='second')
+    pair.equal((logs / 'passes').read_text(), '\n' * 3, 'runs after an edit')
+
+
+def test_strict():
+    logs = new_logs()
+    for resume in (False, True):
+        lines, good = run(
+            logs, job('skips', 'exit 77'), job('part', 'echo skipped: no tun'),
+            job('other', 'echo not applicable: old kernel'), strict=True,
+            resume=resume)
+        pair.equal((lines[-1], good), ('1 passed, 2 failed, 0 skipped', False),
+                   'the outcome')
+
+
+def test_limits():
+    lines, _ = run(
+        new_logs(), job('sleeps', 'sleep 600', 0.1, computes=True),
+        job('spins', 'chrt --other -p 0 $$; (while :; do :; done); true', 0.05,
+            computes=True))
+    pair.contains('\n'.join(lines), ['failed: sleeps (timed out)',
+                                     'failed: spins (timed out)'], 'the report')
+    lines, _ = run(new_logs(), job('late', 'false'), until=0)
+    pair.equal(lines[-1], '0 passed, 0 failed, 0 skipped', 'after the soak')
 
 
 def test_starved_explorer():
@@ -118,7 +144,8 @@ def test_starved_explorer():
 
 
 def test_usage():
-    for words in (['--quick', '--all'], ['--fast']):
+    for words in (['--quick', '--all'], ['--fast'], ['--soak'],
+                  ['--soak', '1h'], ['--ci', '--soak=5']):
         done = subprocess.run(
             [os.path.join(pair.SOURCE, 'scripts/run-tests'), *words], text=True,
             capture_output=True, timeout=60, check=False)
@@ -127,5 +154,5 @@ def test_usage():
 
 
 if __name__ == '__main__':
-    pair.main(test_outcomes, test_slots, test_resume, test_starved_explorer,
-              test_usage)
+    pair.main(test_outcomes, test_slots, test_resume, test_strict, test_limits,
+              test_starved_explorer, test_usage)

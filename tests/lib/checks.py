@@ -43,6 +43,13 @@ def skip(reason):
     raise Skipped(SKIPPED)
 
 
+def not_applicable(reason):
+    """The test is about another kind of kernel or machine than this one.
+    Unlike a skip, that is no failure in CI, because nothing is missing."""
+    print(f'not applicable: {reason}', flush=True)
+    raise Skipped(0)
+
+
 def requires_root():
     if os.geteuid() != 0:
         skip('needs root')

@@ -211,8 +211,9 @@ def main(*tests):
         for step in (test, clean_up):
             try:
                 step()
-            except Skipped:
+            except Skipped as skip:
                 ran = False
+                skipped += skip.code == SKIPPED
             except Exception as error:
                 traceback.print_exc()
                 show_logs()
@@ -224,6 +225,4 @@ def main(*tests):
             print(f'ok {test.__name__} ({time.monotonic() - began:.1f} s)',
                   flush=True)
             passed += 1
-        else:
-            skipped += 1
     sys.exit(1 if failed else SKIPPED if skipped and not passed else 0)

@@ -8,8 +8,7 @@ foreach name : ['power_cut', 'series', 'cables', 'frozen', 'moves',
     args: [files('test_cluster.py'), 'test_' + name],
     env: test_environment,
     depends: pacemaker_depends,
-    suite: name == 'power_cut' ? 'pacemaker' : ['pacemaker', 'long'],
-    timeout: 1800)
+    suite: 'pacemaker')
 endforeach
 
 # Without a cluster.
@@ -18,6 +17,5 @@ foreach name : ['agents', 'lost_log']
     args: files('test_' + name + '.py'),
     env: test_environment,
     depends: pacemaker_depends,
-    suite: ['pacemaker', 'quick'],
-    timeout: 120)
+    suite: 'pacemaker')
 endforeach

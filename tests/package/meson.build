@@ -4,16 +4,14 @@ test('package', python,
   args: files('test_package.py'),
   env: test_environment,
   depends: [bench_depends, twinlog_serve, twinlog_unit],
-  suite: 'integration',
-  timeout: 1200)
+  suite: ['integration', 'build-package'])
 
 foreach name : ['options', 'minimal', 'debug', 'minsize', 'release']
   test('builds-' + name, python,
     args: [files('test_builds.py'), 'test_' + name],
     env: test_environment,
     depends: [plugin, twinlog],
-    suite: ['integration', 'long'],
+    suite: 'integration',
     # The compilers would make other tests miss their deadlines.
-    is_parallel: name == 'options',
-    timeout: 3600)
+    is_parallel: name == 'options')
 endforeach

@@ -6,6 +6,7 @@ the time that the tests leave, and do not delay a node.
 """
 
 import contextlib
+import math
 import os
 import signal
 import subprocess
@@ -15,6 +16,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 SKIP_STATUS = 77
+LIMIT = 25 * 60  # seconds, for each test
+SAMPLE = 5.0  # seconds between two looks at a job with idle priority
 GRACE = 60.0  # seconds for a job to clean up after SIGTERM
 POLL = 0.02  # seconds
 ALONE = 1000  # slots: the whole lane
@@ -26,12 +29,14 @@ class Job:
     name: str
     group: str  # its row in the table of times
     command: Sequence[str]
-    timeout: float  # seconds; it ends a hang, and is no measure of speed
+    timeout: float = LIMIT  # seconds; see Process.spent
     computes: bool = False  # it reads no clock, and can wait for a CPU
     slots: int = 1
     needs: Sequence[str] = ()  # the jobs that must pass first
     environment: dict[str, str] = field(default_factory=dict)
     directory: str | None = None
+    packages: Sequence[str] = ()  # groups of scripts/packages
+    targets: Sequence[str] = ()  # for ninja, in the first job of `needs`
 
     def log(self, folder: Path) -> Path:
         return folder / f'{self.name}.log'
@@ -46,12 +51,27 @@ class Result:
     cpu_seconds: float = 0.0
 
 
+def activity(session: int) -> tuple[float, bool]:
+    """The CPU seconds of its processes and of the children that they have
+    reaped, and whether any of them is runnable.
+    """
+    ticks, runnable = 0, False
+    for path in Path('/proc').glob('[0-9]*'):
+        with contextlib.suppress(OSError, IndexError):  # it has exited
+            fields = (path / 'stat').read_bytes().rpartition(b')')[2].split()
+            if int(fields[3]) == session:
+                ticks += sum(map(int, fields[11:15]))
+                runnable |= fields[0] == b'R'
+    return ticks / os.sysconf('SC_CLK_TCK'), runnable
+
+
 class Process:
     """A running job, in a session of its own."""
 
     def __init__(self, job: Job, logs: Path) -> None:
         self.job = job
-        self.began = time.monotonic()
+        self.began = self.sampled = time.monotonic()
+        self.computed = self.slept = 0.0
         self.terminated: float | None = None
         idle = ['chrt', '--idle', '0'] if job.computes else []
         with open(job.log(logs), 'wb') as log:
@@ -82,6 +102,19 @@ class Process:
             self.terminated = time.monotonic()
             self.send(signal.SIGTERM)
 
+    def spent(self, now: float) -> float:
+        """Seconds of its timeout.  At idle priority these are its CPU time and
+        its sleep, but not its wait for a CPU.
+        """
+        if not self.job.computes:
+            return now - self.began
+        if now - self.sampled >= min(SAMPLE, self.job.timeout / 5):
+            self.computed, runnable = activity(self.child.pid)
+            if not runnable:
+                self.slept += now - self.sampled
+            self.sampled = now
+        return self.computed + self.slept
+
     def poll(self) -> Result | None:
         """The result, if the job has exited.  Enforces the timeout."""
         now = time.monotonic()
@@ -91,7 +124,7 @@ class Process:
                 self.yield_cpu()
             if self.terminated is not None and now > self.terminated + GRACE:
                 self.send(signal.SIGKILL)
-            elif now > self.began + self.job.timeout:
+            elif self.spent(now) > self.job.timeout:
                 self.terminate()
             return None
         status = self.child.returncode = os.waitstatus_to_exitcode(status)
@@ -109,9 +142,13 @@ class Process:
 
 
 class Lanes:
-    """Starts jobs in the order given, as their needs and the slots allow."""
+    """Starts jobs in the order given, as their needs and the slots allow, but
+    none after the monotonic time UNTIL.
+    """
 
-    def __init__(self, jobs: Sequence[Job], cpus: int, logs: Path) -> None:
+    def __init__(self, jobs: Sequence[Job], cpus: int, logs: Path,
+                 until: float = math.inf) -> None:
+        self.until = until
         self.waiting = list(jobs)
         self.running: list[Process] = []
         self.failed: set[str] = set()
@@ -129,6 +166,8 @@ class Lanes:
 
     def start_some(self) -> Iterator[Result]:
         """Yields the jobs that fail without a start."""
+        if time.monotonic() > self.until:
+            self.waiting.clear()
         full = set()  # no job overtakes one that waits for several slots
         for job in list(self.waiting):
             if broken := self.failed.intersection(job.needs):
@@ -148,7 +187,7 @@ class Lanes:
                 self.running.remove(process)
                 yield result
 
-    def run(self, report: Callable[[Result], None],
+    def run(self, report: Callable[[Result], object],
             tick: Callable[[list[Job]], None]) -> None:
         """Until all jobs are done, or an exception has ended those that ran.
 

@@ -81,34 +81,27 @@ twinlog_sim = executable('twinlog-sim', 'main.c', sim_sources,
   dependencies: sim_needs,
   override_options: ['optimization=3'])
 
-test('sim', twinlog_sim, args: ['--seeds', '2000'], suite: 'sim',
-  timeout: 300)
-test('sim-unrest', twinlog_sim, args: ['--seeds', '2000', '--unrest'],
-  suite: 'sim', timeout: 300)
-test('sim-reloads', twinlog_sim, args: ['--seeds', '2000', '--reloads'],
-  suite: 'sim', timeout: 300)
-test('sim-reloads-long', twinlog_sim,
-  args: ['--seeds', '30000', '--reloads', '--unrest'],
-  suite: ['sim', 'long'], timeout: 3600)
-test('sim-zil', twinlog_sim, args: ['--seeds', '1500', '--zil'],
-  suite: 'sim', timeout: 300)
+# Fixed seeds: the first quarter, and the rest.
+foreach name, mode : {
+  'plain': [2000, []],
+  'unrest': [2000, ['--unrest']],
+  'reloads': [2000, ['--reloads']],
+  'zil': [1500, ['--zil']],
+  'machines': [550, ['--machines']],
+  'machines-reloads': [150, ['--machines', '--reloads']],
+  'files': [350, ['--files']],
+}
+  quarter = mode[0] / 4
+  test('sim-' + name, twinlog_sim,
+    args: [mode[1], '--seeds', quarter.to_string()], suite: 'sim')
+  test('sim-' + name + '-rest', twinlog_sim,
+    args: [mode[1], '--first', (quarter + 1).to_string(),
+      '--seeds', (mode[0] - quarter).to_string()], suite: 'sim')
+endforeach
 test('sim-seeds', twinlog_sim, args: ['--seeds-from', files('seeds')],
-  suite: 'sim', timeout: 120)
+  suite: 'sim')
 
-test('sim-machines', twinlog_sim, args: ['--seeds', '550', '--machines'],
-  suite: 'sim', timeout: 300)
-test('sim-machines-reloads', twinlog_sim,
-  args: ['--seeds', '150', '--machines', '--reloads'], suite: 'sim',
-  timeout: 300)
-test('sim-machines-long', twinlog_sim,
-  args: ['--first', '551', '--seeds', '12000', '--machines'],
-  suite: ['sim', 'long'], timeout: 3600)
-test('sim-files', twinlog_sim, args: ['--seeds', '350', '--files'],
-  suite: 'sim', timeout: 300)
-test('sim-files-long', twinlog_sim,
-  args: ['--first', '351', '--seeds', '8000', '--files'],
-  suite: ['sim', 'long'], timeout: 3600)
+test('seeds', find_program('new-seeds'), args: twinlog_sim, suite: 'seeds')
 
 # Is every line of server/core taken by some seed, and most of server/agent?
-test('coverage', find_program('coverage'), suite: ['coverage', 'long'],
-  timeout: 1800)
+test('coverage', find_program('coverage'), suite: 'coverage')

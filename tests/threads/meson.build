@@ -22,17 +22,16 @@ test_judge = executable('test_judge', 'test_judge.c', 'blocks.c', 'history.c',
   'judge.c', 'times.c',
   dependencies: [check, node_dep],
   include_directories: include_directories('..'))
-test('threads-judge', test_judge, suite: ['threads', 'quick'], timeout: 60)
-alias_target('threads-tests', twinlog_threads, test_judge)
+test('threads-judge', test_judge, suite: 'threads')
 
 foreach seed, more : {'1': [], '2': [], '3': ['--spool'], '4': ['--tls'],
     '8': ['--spool']}
   test('threads-' + seed, twinlog_threads,
     args: more + ['--seed', seed, '--seconds', '5',
       meson.project_source_root() / 'scripts/twinlog-arbiter-file'],
-    suite: ['threads', 'quick'], timeout: 90)
+    suite: 'threads')
 endforeach
 
 # Planted bugs, each of which this test must find.
 test('threads-mutations', find_program('mutate'),
-  suite: ['mutation', 'long'], timeout: 900, is_parallel: false)
+  suite: 'mutation', is_parallel: false)

@@ -15,15 +15,10 @@ foreach folder : ['core', 'file', 'store', 'state', 'spool', 'tls', 'nbd',
   subdir(folder)
 endforeach
 
-unit_targets = [twinlog]  # for scripts-completion
 foreach name, program : unit_programs
-  unit_targets += program
   if name in on_tmpfs
-    test(name, with_tmpfs, args: ['8m', program], suite: 'unit', timeout: 300)
+    test(name, with_tmpfs, args: ['8m', program], suite: 'unit')
   else
-    test(name, program, suite: 'unit', timeout: 300)
+    test(name, program, suite: 'unit')
   endif
 endforeach
-# The test of the completion asks these for their commands.
-alias_target('unit-tests', unit_targets, twinlog_arbiter_disk,
-  twinlog_arbiter_etcd, twinlog_arbiter_seed)

@@ -1,7 +1,4 @@
-# Two virtual machines with real OpenZFS and the kernel's NBD client. Each
-# script has one subject and a bound in seconds, beside the first one's on a
-# machine where tests/vm/build still has to compile ZFS. They run with
-# `meson test --suite vm`; `scripts/run-tests` without `--all` runs plug.
+# Virtual machines with real OpenZFS and the kernel's block devices.
 agent = executable('twinlog-agent', 'agent.c')
 nfs_writer = executable('nfs-writer', 'nfs-writer.c')
 nvme_mock = shared_module('nvme-mock', 'nvme_mock.c', name_prefix: '')
@@ -9,184 +6,165 @@ direct = shared_module('direct', 'direct.c', name_prefix: '',
   dependencies: nbdkit.partial_dependency(compile_args: true, includes: true))
 tsc = executable('tsc', 'tsc.c')
 
-vm_tests = {
-  'arc': 1800,
-  'attach_device': 1800,
-  'attach_restart': 2400,
-  'bench_pool': 1800,
-  'boot': 1200,
-  'confined': 3600,
-  'debian': 3600,
-  'debian_upgrade': 3600,
-  'disks': 2400,
-  'double_crash': 1800,
-  'lab': 3600,
-  'log_gone': 1800,
-  'log_hole': 3600,
-  'log_size': 1800,
-  'memory': 1800,
-  'move': 1800,
-  'nbd_client': 1200,
-  'old_primary': 1200,
-  'partner': 2400,
-  'power_cut': 2400,
-  'reboot': 1800,
-  'remove_log': 1800,
-  'spool': 2400,
-  'stale': 1200,
-  'throughput': 1800,
-  'tls': 1800,
-  'zfs_manual': 3600,
-}
-
 vm_depends = integration_depends + oracle_tools + [agent, nfs_writer, tsc]
 # For scripts/zfs-lab.
 alias_target('lab', plugin, twinlog, oracle_tools, agent, nfs_writer, tsc)
-foreach name, seconds : vm_tests
-  test('vm-' + name, python,
-    args: files('test_@0@.py'.format(name)),
-    env: test_environment,
-    depends: vm_depends + [nvme_mock],
-    suite: ['vm', 'long'],
-    timeout: seconds)
-endforeach
 
-# One guest with the kernel of array-kernel, whose targets are the disks.
-foreach name, what : {
-  'disk_paths': ['disk_paths', 'paths'],
-  'late_write_lio': ['late_write', 'lio'],
-  'late_write_nvmet': ['late_write', 'nvmet'],
-  'targets': ['targets', 'targets'],
+# Each test is vm-NAME, with these keys, which are all optional:
+#   script     test_SCRIPT.py; by default NAME
+#   functions  without test_; by default all
+#   env        variables
+#   system     a key of `systems`; by default the host's release
+#   builds     further jobs of runner/builds.py
+systems = {
+  '': {},
+  '-6.12': {'TWINLOG_LINUX': '6.12'},
+  '-ublk': {'TWINLOG_LINUX': '6.12', 'TWINLOG_ZFS': 'none'},
+  '-trixie': {'TWINLOG_DEBIAN': '13', 'TWINLOG_LINUX': '6.12'},
+  '-backports': {'TWINLOG_DEBIAN': '13', 'TWINLOG_LINUX': 'backports'},
 }
-  test('vm-' + name, python,
-    args: [files('test_@0@.py'.format(what[0])), 'test_' + what[1]],
-    env: test_environment,
-    depends: vm_depends,
-    suite: ['vm', 'long'],
-    timeout: 3600)
+# These compare the speed of a guest's CPU with that of its disk or link.
+emulated = {'TWINLOG_KVM': 'no'}
+one_hold = {'TWINLOG_HOLDS': '15'}
+
+# Small guests, which run from an initrd.
+small_tests = {
+  'agent_partitions': {'script': 'device_agent', 'functions': ['partitions']},
+  'agent_peer_stopped': {'script': 'device_agent',
+    'functions': ['peer_stopped']},
+  'lab_shell': {'script': 'lab', 'functions': ['lab']},
+  'log_hole': {'functions': ['cable']},
+  'log_hole_more': {'script': 'log_hole', 'functions': ['explicit_error',
+    'node_dies', 'lossless', 'ways_out', 'unprivileged']},
+  'log_size': {'env': emulated},
+  'partner': {'functions': ['error']},
+  'partner_more': {'script': 'partner',
+    'functions': ['arbiter', 'continue', 'freeze']},
+  'spool': {'functions': ['power_cuts']},
+  'spool_more': {'script': 'spool',
+    'functions': ['one_comes_back', 'switched_off']},
+  'through_speed': {'script': 'through_cost', 'functions': ['speed'],
+    'env': emulated},
+  'throughput': {'env': emulated},
+  'tls': {'functions': ['pool']},
+  'tls_cost': {'script': 'tls', 'functions': ['cost'], 'env': emulated},
+  'ublk_agent': {'script': 'device_agent', 'functions': ['actions'],
+    'system': '-ublk'},
+  'ublk_frozen': {'script': 'ublk', 'functions': ['role_lost_and_frozen'],
+    'system': '-ublk'},
+  'ublk_held': {'script': 'ublk', 'functions': ['held'], 'system': '-ublk'},
+  'ublk_replay': {'script': 'power_cut', 'system': '-6.12',
+    'env': {'TWINLOG_DEVICES': 'ublkb0 nbd0'}},
+  'ublk_restart': {'script': 'attach_restart', 'functions': ['pool'],
+    'system': '-6.12'},
+}
+foreach name : ['arc', 'attach_device', 'attach_restart', 'bench_pool',
+  'disk_paths', 'disks', 'double_crash', 'log_gone', 'memory',
+  'move', 'old_primary', 'reboot', 'remove_log', 'stale', 'targets',
+  'trial', 'zfs_manual']
+  small_tests += {name: {}}
+endforeach
+foreach name : ['lio', 'nvmet']
+  what = {'script': 'late_write', 'functions': [name]}
+  small_tests += {'late_write_' + name: what + {'env': one_hold},
+    'late_write_' + name + '_long': what}
+endforeach
+# The recovery of ublk was reworked from Linux 6.15.
+foreach name : ['device', 'history', 'kills']
+  what = {'script': 'ublk', 'functions': [name], 'system': '-ublk'}
+  small_tests += {'ublk_' + name: what,
+    'ublk_newest_' + name: what + {'env': {'TWINLOG_NEWEST': 'yes'}}}
 endforeach
 
-foreach name : ['partitions', 'peer_stopped']
-  test('vm-agent_' + name, python,
-    args: [files('test_device_agent.py'), 'test_' + name],
-    env: test_environment,
-    depends: vm_depends + ocf_agents,
-    suite: ['vm', 'long'],
-    timeout: 1800)
+# Small guests that need two CPUs: RDMA, on each software driver.
+rdma_tests = {}
+foreach driver : ['rxe', 'siw']
+  foreach name : ['faults', 'reconnects']
+    rdma_tests += {'rdma_@0@_@1@'.format(name, driver): {'script': 'rdma',
+      'functions': [name], 'env': {'TWINLOG_RDMA': driver}}}
+  endforeach
 endforeach
 
-# Automatic takeover under an NFS client. Each function of these scripts is a
-# test of its own, so that an interrupted run has little to repeat.
+# Debian with systemd and the package.
+debian_tests = {
+  'confined': {},
+  'debian': {'functions': ['reboots']},
+  'debian_upgrade': {},
+  'release_plain': {'script': 'release', 'functions': ['plain']},
+  'ublk_confined': {'script': 'confined', 'system': '-6.12'},
+}
+foreach name : ['alone', 'by_hand', 'stops', 'without_package']
+  debian_tests += {'debian_' + name: {'script': 'debian', 'functions': [name]}}
+endforeach
+
+# Automatic takeover under an NFS client.
 site_tests = {
-  'plug': ['plug', 'plug'],
-  'plug_series': ['plug', 'series'],
-  'plug_lio': ['plug', 'lio'],
-  'plug_nvmet': ['plug', 'nvmet'],
-  'plug_etcd': ['plug', 'etcd'],
-  'added': ['added', 'added'],
-  'iscsi': ['iscsi', 'iscsi'],
-  'mounts': ['mounts', 'mounts'],
-  'rdma_site': ['rdma_site', 'site'],
-  'recipes': ['recipes', 'recipes'],
-  'resize': ['resize', 'ram'],
-  'resize_spools': ['resize', 'spools'],
-  'pacemaker_crm': ['pacemaker', 'crm'],
-  'pacemaker_pcs': ['pacemaker', 'pcs'],
+  'added': {},
+  'iscsi': {},
+  'lab': {'functions': ['takeover']},
+  'mounts': {},
+  'plug': {'functions': ['plug']},
+  'rdma_rejoin': {'script': 'rdma_site', 'functions': ['rejoin']},
+  'rdma_site': {'functions': ['site']},
+  'recipes': {},
+  'release_plugs': {'script': 'release', 'functions': ['plugs'],
+    'builds': ['build-previous']},
+  'release_previous': {'script': 'release', 'functions': ['previous'],
+    'builds': ['build-previous']},
+  'resize': {'functions': ['ram']},
+  'through_times': {'script': 'through_cost', 'functions': ['times'],
+    'env': emulated},
+  'ublk_resize': {'script': 'resize', 'functions': ['ram'], 'system': '-6.12'},
 }
 foreach script, functions : {
   'adoption': ['multipath', 'partitions', 'stock'],
   'detection': ['dead', 'slow'],
-  'failures': ['arbiter', 'disks', 'fenced'],
-  'hangs': ['kinds', 'resets', 'slow'],
+  'failures': ['arbiter', 'cable', 'disks', 'fenced'],
+  'hangs': ['pool', 'resets', 'services', 'slow'],
+  'life': ['bonded', 'mirrors', 'multipath', 'raidz'],
   'loss': ['accept', 'random', 'spools'],
-  'proof': ['multipath', 'single'],
+  'pacemaker': ['crm', 'moves', 'pcs'],
+  'plug': ['etcd', 'lio', 'nvmet', 'second', 'series'],
   'pools': ['names', 'without_fence'],
-  'release': ['plain', 'plugs', 'previous', 'upgrade'],
-  'service': ['faults'],
+  'proof': ['multipath', 'single'],
+  'release': ['upgrade'],
+  'resize': ['spools'],
+  'service': ['faults', 'moves'],
+  'serving': ['busy', 'command', 'moves', 'volumes'],
   'shutdown': ['checkpoint', 'lost_log', 'unmounted'],
-  'serving': ['busy', 'command', 'load', 'moves', 'volumes'],
-  'through': ['faults', 'poweroff', 'second', 'speed', 'times', 'by_hand',
-    'stock_import'],
+  'through': ['battery', 'by_hand', 'changes', 'member', 'poweroff',
+    'refusals', 'second', 'stock_import'],
 }
   foreach function : functions
-    site_tests += {script + '_' + function: [script, function]}
+    site_tests += {
+      script + '_' + function: {'script': script, 'functions': [function]}}
   endforeach
 endforeach
-foreach name, what : site_tests
+foreach kind : ['trixie', 'backports']
+  site_tests += {kind + '_plug': {'script': 'plug', 'functions': ['second'],
+    'system': '-' + kind}}
+  foreach name : ['changes', 'faults', 'member', 'refusals']
+    site_tests += {kind + '_' + name: {'script': 'through', 'functions': [name],
+      'system': '-' + kind}}
+  endforeach
+endforeach
+
+site_builds = ['build-vm', 'build-disk', 'build-package']
+foreach name, what : small_tests + rdma_tests + debian_tests + site_tests
+  system = what.get('system', '')
+  builds = ['build-vm' + system] + what.get('builds', [])
+  if name in debian_tests or name in site_tests
+    builds += ['build-disk' + system, 'build-package']
+  endif
+  functions = []
+  foreach function : what.get('functions', [])
+    functions += 'test_' + function
+  endforeach
   test('vm-' + name, python,
-    args: [files('test_@0@.py'.format(what[0])), 'test_' + what[1]],
-    env: test_environment,
-    depends: vm_depends + ocf_agents,
-    suite: name == 'plug' ? ['vm'] : ['vm', 'long'],
-    # Two sites on two CPUs miss their deadlines. through_speed has no site.
-    is_parallel: name in ['plug', 'through_speed'],
-    timeout: 3600)
-endforeach
-
-# An administrator's work; the four sites together get every kind of it.
-foreach name : ['mirrors', 'raidz', 'multipath', 'bonded']
-  test('vm-life_' + name, python,
-    args: [files('test_life.py'), 'test_' + name],
-    env: test_environment,
-    depends: vm_depends,
-    suite: ['vm', 'long'],
-    is_parallel: false,
-    timeout: 5400)
-endforeach
-
-# RDMA, on each software driver.
-foreach driver : ['rxe', 'siw']
-  foreach name : ['faults', 'reconnects']
-    test('vm-rdma_@0@_@1@'.format(name, driver), find_program('env'),
-      args: ['TWINLOG_RDMA=' + driver, python.full_path(),
-        files('test_rdma.py'), 'test_' + name],
-      env: test_environment,
-      depends: vm_depends,
-      suite: ['vm', 'long'],
-      is_parallel: false,
-      timeout: 3600)
-  endforeach
-endforeach
-
-# Linux 6.12, where `twinlog attach` takes ublk: its own tests, which need no
-# ZFS, and others once more. Each is a script, a function, and more environment.
-no_zfs = 'TWINLOG_ZFS=none'
-newest = [no_zfs, 'TWINLOG_NEWEST=yes']
-foreach name, what : {
-  'device': ['ublk', 'device', no_zfs],
-  'frozen': ['ublk', 'role_lost_and_frozen', no_zfs],
-  'held': ['ublk', 'held', no_zfs],
-  'history': ['ublk', 'history', no_zfs],
-  'kills': ['ublk', 'kills', no_zfs],
-  'newest_device': ['ublk', 'device', newest],
-  'newest_history': ['ublk', 'history', newest],
-  'newest_kills': ['ublk', 'kills', newest],
-  'confined': ['confined', 'unit', []],
-  'agent': ['device_agent', 'actions', no_zfs],
-  'replay': ['power_cut', 'power_cut', 'TWINLOG_DEVICES=ublkb0 nbd0'],
-  'resize': ['resize', 'ram', []],
-  'restart': ['attach_restart', 'pool', []],
-}
-  test('vm-ublk_' + name, find_program('env'),
-    args: ['TWINLOG_LINUX=6.12', what[2], python.full_path(),
-      files('test_@0@.py'.format(what[0])), 'test_' + what[1]],
-    env: test_environment,
-    depends: vm_depends + [direct] + ocf_agents,
-    suite: name == 'device' ? ['vm'] : ['vm', 'long'],
-    is_parallel: name != 'resize',
-    timeout: 3600)
-endforeach
-
-# Debian 13 guests, with its own kernel and OpenZFS and with those of backports.
-foreach kind, linux : {'trixie': '6.12', 'backports': 'backports'}
-  foreach function, script : {'plug': 'plug', 'faults': 'through'}
-    test('vm-@0@_@1@'.format(kind, function), find_program('env'),
-      args: ['TWINLOG_DEBIAN=13', 'TWINLOG_LINUX=' + linux, python.full_path(),
-        files('test_@0@.py'.format(script)), 'test_' + function],
-      env: test_environment,
-      depends: vm_depends,
-      suite: ['vm', 'long'],
-      is_parallel: false,
-      timeout: function == 'faults' ? 7200 : 3600)
-  endforeach
+    args: [files('test_@0@.py'.format(what.get('script', name))), functions],
+    env: test_variables + systems[system] + what.get('env', {}),
+    depends: vm_depends + [direct, nvme_mock],
+    suite: ['vm'] + builds,
+    # Two sites on two CPUs miss their deadlines.
+    is_parallel: name in small_tests or name in debian_tests)
 endforeach

@@ -6,7 +6,7 @@ import re
 
 from lib import pair, printed
 from lib.pair import REFUSED, TIMED_OUT, check, contains, equal
-from lib.vm import iscsi, mail, multipath, nfs, takeover
+from lib.vm import iscsi, mail, multipath, nfs, proof, takeover
 from lib.vm.site import Site
 
 OWN = '192.0.2.1'  # of a
@@ -95,7 +95,9 @@ def has_no_keys(machine, luns):
 
 
 def test_stock():
+    """With the default deadline and polling."""
     site = takeover.install(Site())
+    site.parameters = {'deadline': None, 'busy-poll': None}
     a, b = site.nodes
     mail.install(site.nodes)
     stock_server(site, f'raidz1 {takeover.disks()}')
@@ -114,6 +116,9 @@ def test_stock():
     old.survive('a power cut after the typo', a)
     takeover.adopt(site, command)
     old.survive('the setup', a)
+    proof.fence_is_proven(a)
+    old.survive('the proof', a)
+    takeover.await_ready(a)
 
     # Linux would put an NFSv4 mount on the connection to the old address.
     new = Writers(site, 'new', site.floating, ['3'])

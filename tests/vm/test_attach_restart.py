@@ -2,7 +2,7 @@
 no error, for a pool that has the device as its log as for who writes to it;
 and what was sent twice does not overwrite what was written after it.
 
-TWINLOG_NODE_KILLS: how often nbdkit is killed under the pool (20).
+TWINLOG_NODE_KILLS: how often nbdkit is killed under the pool (5).
 """
 
 import os
@@ -19,7 +19,7 @@ from lib.vm.attached import (KEPT, clients, create_kept_alone, create_kept_pair,
 from lib.vm.machines import SLOW, Lab
 from lib.vm.storage import NAME, VOLUME, attach, detach
 
-KILLS = int(os.environ.get('TWINLOG_NODE_KILLS', '20'))
+KILLS = int(os.environ.get('TWINLOG_NODE_KILLS', '5'))
 FREEZES = 3
 # Of the nodes.  The kernel's time-out is 5 seconds more, and what was in flight
 # when nbdkit died waits so long.

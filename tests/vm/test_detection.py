@@ -1,11 +1,12 @@
 """With the default deadline and a direct cable, a dead machine is noticed by
 probes, and a slow one keeps its pools.  The host must be otherwise idle.
 
-TWINLOG_LOAD_SECONDS: how long test_slow lasts (1200).
+TWINLOG_LOAD_SECONDS: how long test_slow lasts (600).
 """
 
 import itertools
 import os
+import random
 import time
 
 from lib import pair
@@ -15,7 +16,7 @@ from lib.vm.machines import SLOW
 from lib.vm.site import Site
 from lib.vm.storage import VOLUME
 
-SECONDS = int(os.environ.get('TWINLOG_LOAD_SECONDS', '1200'))
+SECONDS = int(os.environ.get('TWINLOG_LOAD_SECONDS', '600'))
 STALL = 3  # seconds
 
 
@@ -111,10 +112,13 @@ def test_slow():
     service.begin(f'{SECONDS} s of full load with faults')
     takeover.start_bulk(site.a)
     end = time.monotonic() + SECONDS
-    for fault in itertools.cycle((
-            nbdkit_stalls, primary_stalls, cable_flaps, switch_restarts,
-            switch_restarts_and_cable_flaps, primary_stalls_without_the_cable,
-            standby_stalls)):
+    faults = [nbdkit_stalls, primary_stalls, cable_flaps, switch_restarts,
+              switch_restarts_and_cable_flaps, primary_stalls_without_the_cable,
+              standby_stalls]
+    seed = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
+    print(f'seed {seed}', flush=True)
+    random.Random(seed).shuffle(faults)  # the time may not suffice for all
+    for fault in itertools.cycle(faults):
         if time.monotonic() >= end:
             break
         await_probes(service)

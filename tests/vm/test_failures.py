@@ -6,7 +6,7 @@ import time
 
 from lib import pair
 from lib.pair import check, equal, stays, wait_for
-from lib.vm import scsi, storage, takeover
+from lib.vm import hangs, scsi, storage, takeover
 from lib.vm.machines import SLOW
 from lib.vm.storage import VOLUME
 from lib.vm.takeover import DEADLINE, LOST_FOR, PROMOTED
@@ -105,12 +105,36 @@ def only_nbdkit_dies(service):
     equal(service.new_resets(service.active), 0, 'resets of the active machine')
 
 
+def only_copy_stays(service):
+    service.begin('the sentinel hangs while the machine has the only copy')
+    machine = service.active
+    service.site.cable('down')
+    machine.wait(f'grep -x inactive {hangs.WATCHDOG}')
+    sentinel = machine.text('pgrep -x sentinel')
+    machine.run(f'kill -STOP {sentinel}')
+    stays(lambda: service.new_resets(machine) == 0, hangs.TIMEOUT + 5,
+          'the watchdog has reset the only copy', 1)
+    machine.run(f'kill -CONT {sentinel}')
+    service.site.cable('up')
+    machine.wait(f'grep -x active {hangs.WATCHDOG}')
+    service.stays()
+    takeover.await_ready(machine)
+
+
 def test_fenced():
+    """Without write-through, a cut cable leaves the log on the only copy."""
+    service = takeover.new_service(write_through='off')
+    hangs.is_taken_over(service, hangs.nfsd, 'so does the move')
+    stands_still(service)
+    nbdkit_dies(service)
+    hangs.give_watchdog(service.active)
+    only_copy_stays(service)
+
+
+def test_cable():
     service = takeover.new_service()
     unwatched_link_fails(service)
     takeover.await_ready(service.active)
-    stands_still(service)
-    nbdkit_dies(service)
     primary_is_too_slow(service)
     without_write_through(service)
     only_nbdkit_dies(service)
@@ -201,4 +225,4 @@ def test_arbiter():
 
 
 if __name__ == '__main__':
-    pair.main(test_fenced, test_disks, test_arbiter)
+    pair.main(test_fenced, test_cable, test_disks, test_arbiter)

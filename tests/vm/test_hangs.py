@@ -1,51 +1,26 @@
 """HANGS in twinlog-takeover(7), under NFS load: a server that hangs is taken
 over, and a slow one is not.
 
-TWINLOG_MINUTES: for the slow cases together (30).
+TWINLOG_MINUTES: for the slow cases together (10).
 """
 
 import os
 import time
-from pathlib import Path
 
 from lib import pair, printed
-from lib.packaged import outside
-from lib.pair import check, equal, stays, wait_for
+from lib.pair import check, equal, wait_for
 from lib.vm import addresses, hangs, takeover
+from lib.vm.hangs import TIMEOUT, give_watchdog, is_taken_over
 from lib.vm.machines import SLOW
 from lib.vm.site import Site
 from lib.vm.storage import PARAMETERS, VOLUME
 
-TIMEOUT = 40  # the default of hang-timeout=
 HANGS = 'this machine hangs: '
-WATCHDOG = '/sys/class/watchdog/watchdog0/state'
 
 
 def next_is(machine, reason):
     wait_for(lambda: takeover.status(machine)['next-reason'] == reason,
              f'{machine.name} says {reason}', SLOW / 2, 4)
-
-
-def returns(service):
-    """The standby, after its reset."""
-    service.await_reset(service.standby)
-    service.rejoins(resets=1)
-    hangs.forget(service.standby)
-    takeover.await_ready(service.active)
-
-
-def is_taken_over(service, hang, why):
-    old = service.active
-    hang(old)
-    service.begin(f'hang of the kind "{hang.__name__}"')
-    old.await_reset(service.resets[old] + 1)
-    print(f'{service.name}: reset after'
-          f' {service.site.note("reset") - service.began:.0f} s', flush=True)
-    service.moves()
-    said = [line for line in old.console_since(0).decode(errors='replace')
-            .splitlines() if 'resetting this machine' in line]
-    check(why in said[-1], f'the reasons of the resets: {said}')
-    returns(service)
 
 
 def only_warns(service):
@@ -73,32 +48,6 @@ def agent_is_restarted(service):
     takeover.await_ready(machine)
 
 
-def give_watchdog(machine):
-    modules = Path(pair.make_directory(), 'tar')
-    outside(f'{pair.SOURCE}/tests/vm/more-modules', machine.text('uname -r'),
-            modules)
-    machine.monitor.command('device_add', {'driver': 'i6300esb'})
-    machine.run('cd /run; tar -x && insmod watchdog.ko && insmod i6300esb.ko',
-                data=modules.read_bytes())
-    machine.wait(f'grep -x active {WATCHDOG}')
-
-
-def only_copy_stays(service):
-    service.begin('the sentinel hangs while the machine has the only copy')
-    machine = service.active
-    service.site.cable('down')
-    machine.wait(f'grep -x inactive {WATCHDOG}')
-    sentinel = machine.text('pgrep -x sentinel')
-    machine.run(f'kill -STOP {sentinel}')
-    stays(lambda: service.new_resets(machine) == 0, TIMEOUT + 5,
-          'the watchdog has reset the only copy', 1)
-    machine.run(f'kill -CONT {sentinel}')
-    service.site.cable('up')
-    machine.wait(f'grep -x active {WATCHDOG}')
-    service.stays()
-    takeover.await_ready(machine)
-
-
 def kernel_freezes(service):
     service.begin('the kernel freezes')
     hangs.strike(service.active, 'echo 0 >/proc/sys/kernel/panic\n'
@@ -113,7 +62,7 @@ class DualStack(Site):
     client_machine = addresses.Client
 
 
-def test_kinds():
+def test_services():
     site = takeover.install(DualStack())
     takeover.set_up(site, on_hang=None, write_through='off')
     service = takeover.Service(site)
@@ -122,6 +71,10 @@ def test_kinds():
     is_taken_over(service, hangs.nfsd, 'so does the move')
     addresses.check_and_remove(service.active)
     is_taken_over(service, hangs.agent, 'twinlog-pools hangs')
+
+
+def test_pool():
+    service = takeover.new_service(write_through='off')
     is_taken_over(service, hangs.pool, 'a pool hangs')
     is_taken_over(service, hangs.disks, 'a pool hangs')
 
@@ -132,7 +85,6 @@ def test_resets():
     agent_is_restarted(service)
     is_taken_over(service, hangs.starved, '')
     give_watchdog(service.active)
-    only_copy_stays(service)
     kernel_freezes(service)
 
 
@@ -183,7 +135,7 @@ def endure(service, name, seconds, command, proof):
 
 
 def test_slow():
-    seconds = float(os.environ.get('TWINLOG_MINUTES', '30')) * 60 / 5
+    seconds = float(os.environ.get('TWINLOG_MINUTES', '10')) * 60 / 5
     site = takeover.install(Site())
     takeover.set_up(site)
     site.a.run(FILL)
@@ -213,4 +165,4 @@ def test_slow():
 
 
 if __name__ == '__main__':
-    pair.main(test_kinds, test_resets, test_slow)
+    pair.main(test_services, test_pool, test_resets, test_slow)

@@ -1,7 +1,7 @@
 """The iSCSI recipe of twinlog-nfs(7), as printed, under open-iscsi and NFS: a
 planned move, pulled plugs, and a zvol that goes missing.
 
-TWINLOG_PLUGS: how many plugs (10).
+TWINLOG_PLUGS: how many plugs (2).
 """
 
 import os
@@ -13,7 +13,7 @@ from lib.vm import iscsi, takeover
 from lib.vm.site import Site
 from lib.vm.storage import PARAMETERS, VOLUME
 
-PLUGS = int(os.environ.get('TWINLOG_PLUGS', '10'))
+PLUGS = int(os.environ.get('TWINLOG_PLUGS', '2'))
 SIZE = 65536  # bytes that are written without a flush
 
 

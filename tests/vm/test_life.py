@@ -3,13 +3,15 @@ few steps comes `twinlog check`, and then a failure.  "Ready" must be followed
 by a service with nothing lost.  "Not ready" must name a true cause, and its
 advice must lead to "ready".  Any finding without a cause fails the test.
 
-TWINLOG_SEED: deals the work (0).  With any seed, the four sites together get
-every kind of work and of hang.
+TWINLOG_SEED: deals the work; random by default.  With any seed, the four
+sites together get every kind of work and of hang, in six rounds each.
+TWINLOG_ROUNDS: how many of these rounds run (1).
 TWINLOG_STEPS: the steps and failures to run instead, such as
 "add-mirror grow plug"; tests/lib/vm/life/deck.py has the names.
 """
 
 import os
+import random
 
 from lib import pair
 from lib.vm import takeover
@@ -18,9 +20,11 @@ from lib.vm.life.rounds import Life
 
 
 def live(site_name):
-    seed = int(os.environ.get('TWINLOG_SEED', '0'))
-    site, words = deck.deal(site_name, seed)
-    words = os.environ.get('TWINLOG_STEPS', '').split() or words
+    seed = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
+    site, rounds = deck.deal(site_name, seed)
+    count = int(os.environ.get('TWINLOG_ROUNDS', '1'))
+    words = os.environ.get('TWINLOG_STEPS', '').split() \
+        or sum(rounds[:count], [])
     pair.equal(sorted(set(words) - {*deck.STEPS, *deck.FAILURES}), [],
                'unknown words in TWINLOG_STEPS')
     print(f'TWINLOG_SEED={seed} TWINLOG_STEPS="{" ".join(words)}"', flush=True)

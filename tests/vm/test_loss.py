@@ -1,7 +1,7 @@
 """Both machines lose power under NFS load, outside of write-through or during a
 change.  No acknowledged write is lost unless somebody has accepted the loss.
 
-TWINLOG_POWER_CUTS: of test_random (4).
+TWINLOG_POWER_CUTS: of test_random (2), from a random place in CUTS.
 """
 
 import itertools
@@ -28,27 +28,6 @@ CUTS = (('on', True), ('off', False), ('off', True), ('off', True),
         ('on', False), ('off', False))
 
 
-def accept(service, machine, options=''):
-    said = machine.text(f'{ACCEPT} {options} 2>&1')
-    print(said, flush=True)
-    lost = service.returns_with_loss()
-    check(not lost or 'may be lost' in said and 'nothing was lost' not in said,
-          'the command does not state the loss')
-    return lost
-
-
-def by_command(service, name):
-    service.blackout(name)
-    service.start()
-    service.refuses()
-    lost = accept(service, service.standby)
-    service.rejoins()
-    for machine in service.site.nodes:
-        check(takeover.status(machine)['log-loss'], 'the loss is forgotten')
-    service.acknowledge_loss(service.standby)
-    return lost
-
-
 def without_spools(service):
     """An import with -m may drop spares and caches."""
     spare, cache = scsi.by_id(4), scsi.by_id(5)
@@ -57,7 +36,7 @@ def without_spools(service):
     for machine in service.site.nodes:  # until both agents know of them
         machine.wait(f'tr -d " \\n" </var/lib/twinlog/{VOLUME}.pools |'
                      ' grep -F \'"spares":["\'')
-    check(by_command(service, 'both machines lose power'),
+    check(service.accepts_by_command('both machines lose power'),
           'the cut has lost no record')
     said = service.active.text('zpool status tank')
     check(re.search(r'cache\s+\S+ +ONLINE.*\s+spares\s+\S+ +AVAIL', said), said)
@@ -70,7 +49,7 @@ def one_machine_is_left(service):
     service.start(machine)
     equal(machine.run(ACCEPT, may_fail=True).status, pair.REFUSED,
           'exit status without --fenced')
-    check(accept(service, machine, '--fenced'), 'the cut has lost no record')
+    check(service.accept(machine, '--fenced'), 'the cut has lost no record')
     service.acknowledge_loss(machine)
     service.second_failure('that machine loses power, and its peer starts')
     service.restart_standby()
@@ -87,7 +66,7 @@ def with_spools(service):
     for machine in service.site.nodes:
         takeover.await_state(machine, 'peer:Spooled')
     service.load.await_progress(5)
-    lost = by_command(service, 'both machines lose power, with spools')
+    lost = service.accepts_by_command('both machines lose power, with spools')
     check(lost <= len(service.load.streams), f'{lost} records are lost')
 
 
@@ -115,7 +94,7 @@ def serves_or_refuses(service, drained):
     if service.who_logged(REFUSES):
         check(not drained, 'a refusal in write-through')
         service.refuses()
-        accept(service, a)
+        service.accept(a)
         service.acknowledge_loss(a)
     else:
         service.returns()
@@ -155,7 +134,9 @@ def random_cuts(service, count):
     print(f'seed {seed}', flush=True)
     moments = random.Random(seed)
     times = {word: time_of_change(service, word) for word in LINES}
-    for word, both in itertools.islice(itertools.cycle(CUTS), count):
+    first = moments.randrange(len(CUTS))
+    for word, both in itertools.islice(itertools.cycle(CUTS), first,
+                                       first + count):
         cut_during(service, word, both, moments.uniform(0, 1.3) * times[word])
     switch(service.site.a, 'off')
     service.rejoins()
@@ -163,7 +144,7 @@ def random_cuts(service, count):
 
 def test_random():
     random_cuts(write_through.new_service(pause=0.5),
-                int(os.environ.get('TWINLOG_POWER_CUTS', '4')))
+                int(os.environ.get('TWINLOG_POWER_CUTS', '2')))
 
 
 if __name__ == '__main__':

@@ -1,8 +1,8 @@
 """The whole chain of twinlog-pacemaker(7), with the page's commands for crm or
-pcs: the kernel's device, ZFS, NFS and the address, through a power cut, a
-planned move and a reboot.  The NFS client loses no acknowledged write and no
-lock.  The pool is made after the standby has booted, so the standby's kernel
-does not know the pool's partitions.
+pcs: the kernel's device, ZFS, NFS and the address, through a power cut.  With
+crm, there are also a planned move and a reboot.  The NFS client loses no
+acknowledged write and no lock.  The pool is made after the standby has booted,
+so the standby's kernel does not know the pool's partitions.
 """
 
 import os
@@ -93,9 +93,9 @@ def has_moved(service):
     storage.log_is_whole(service.active)
 
 
-def chain(tool):
+def new_service(tool):
     site = takeover.install(ClusterSite())
-    a, b = site.nodes
+    a = site.a
     site.add_switch()
     takeover.each(site.nodes, prepare)
     takeover.create_pool(a)
@@ -115,8 +115,11 @@ def chain(tool):
                  ['# Pacemaker manages this volume.'], 'twinlog check')
     driver = 'ublkb' if UBLK else 'nbd'
     equal(a.text(f'readlink -f {storage.NAME}'), f'/dev/{driver}0', 'device')
-    service = takeover.Service(site)
+    return takeover.Service(site)
 
+
+def power_cut(service):
+    site, a = service.site, service.active
     service.begin("the device's agent is killed")
     agent = 'head -n 1 /run/twinlog/slog0.attach'
     old = a.text(agent)
@@ -128,37 +131,47 @@ def chain(tool):
     a.power_cut()
     has_moved(service)
     equal(site.switch.fenced, ['a'], 'fenced machines')
-    a.start()
-    settle(b)
 
+
+def planned_move(service, tool):
+    old = service.active
     service.begin('planned move')
-    away, back = page.standby(tool, 'b')
-    b.run(away)
+    away, back = page.standby(tool, old.name)
+    old.run(away)
     has_moved(service)
-    b.run(back)
-    settle(a)
+    old.run(back)
+    settle(service.active)
 
+
+def test_pcs():
+    power_cut(new_service('pcs'))
+
+
+def test_crm():
+    service = new_service('crm')
+    power_cut(service)
+    service.standby.start()
+    settle(service.active)
+    planned_move(service, 'crm')
+    equal(service.site.switch.fenced, ['a'], 'fenced machines')
+
+
+def test_moves():
+    service = new_service('crm')
+    (a, b), switch = service.site.nodes, service.site.switch
     service.begin('reboot')
     a.spawn('systemctl reboot', '/dev/null')
     has_moved(service)
     service.await_reset(a)
     settle(b)
-    equal(site.switch.fenced, ['a'], 'fenced machines')
+    equal(switch.fenced, [], 'fenced machines')
 
     service.begin("the primary's process is killed")
     b.run('systemctl kill --signal=KILL twinlog@slog0')
     service.await_logged(b, 'only the peer has the log')
     has_moved(service)
-    equal(set(site.switch.fenced[1:]), {'b'}, 'fenced machines')
-
-
-def test_crm():
-    chain('crm')
-
-
-def test_pcs():
-    chain('pcs')
+    equal(set(switch.fenced), {'b'}, 'fenced machines')
 
 
 if __name__ == '__main__':
-    pair.main(test_crm, test_pcs)
+    pair.main(test_pcs, test_crm, test_moves)

@@ -1,8 +1,10 @@
 """Pull the plug of the machine that serves NFS.  Nobody types anything: the
 other machine takes over, the client loses no acknowledged write and no lock and
 gets no error, and the first machine rejoins when it has power again.  In
-test_plug, the survivor loses power before that, in write-through.  There and in
-test_series, an idle and a vanished client hold nobody in the grace period.
+test_second, the survivor loses power before that, in write-through.  There and
+in test_series, an idle and a vanished client hold nobody in the grace period.
+
+test_plug and test_etcd end with the verdict on the last takeover.
 
 TWINLOG_POWER_CUTS: how many, alternating (2 in test_series, otherwise 1).
 """
@@ -34,11 +36,12 @@ def is_ready(service):
           ' over', 'the last line of twinlog check')
 
 
-def cut(service, default, second_failure=False, bystanders=None):
+def cut(service, default, second_failure=False, bystanders=None, rejoin=True):
     seed = int(os.environ.get('TWINLOG_SEED', random.randrange(1 << 30)))
     print(f'seed {seed}', flush=True)
     moments = random.Random(seed)
-    for number in range(int(os.environ.get('TWINLOG_POWER_CUTS', default))):
+    count = int(os.environ.get('TWINLOG_POWER_CUTS', default))
+    for number in range(count):
         is_ready(service)
         if bystanders:
             began = time.monotonic()
@@ -53,21 +56,27 @@ def cut(service, default, second_failure=False, bystanders=None):
         check(all(takeover.is_reserved(service.active)), 'the disks are fenced')
         if second_failure and number == 0:
             service.second_failure('the survivor loses power too')
+        if number == count - 1 and not rejoin:
+            return
         service.restart_standby()
         check(storage.pool_is_healthy(service.active), 'the pool is healthy')
     service.load.is_unharmed(service.active)
 
 
 def test_plug():
-    site = takeover.install(Site(), fresh=True)
+    cut(as_printed(Site(), fresh=True), 1, rejoin=False)
+
+
+def test_second():
+    site = takeover.install(Site())
     bystanders = nfs.Bystanders(site.client)
     cut(write_through.serve(site, set_up=takeover.set_up_as_printed), 1,
         second_failure=True, bystanders=bystanders)
 
 
-def as_printed(site):
+def as_printed(site, fresh=False):
     """The README's setup.  ZFS commits no transaction group by itself."""
-    return write_through.serve(takeover.install(site),
+    return write_through.serve(takeover.install(site, fresh),
                                set_up=takeover.set_up_as_printed)
 
 
@@ -92,7 +101,7 @@ def test_nvmet():
 
 def test_etcd():
     """The arbiter is etcd, with the files and lines of its manual page."""
-    site = takeover.install(Site())
+    site = takeover.install(Site(target='lio'))
     site.space.run('ip', 'address', 'add', f'{ETCD}/24', 'dev', 'clients')
     cluster = etcd.Cluster(cost=10, host=ETCD, inside=site.space.inside)
     (cluster.client / 'config').write_text(cluster.settings())
@@ -110,7 +119,7 @@ def test_etcd():
         said = machine.text(etcd.example('Configure the volume', 1))
         check(': ok, key' in said and 'record: none' not in said, said)
     cluster.leader().kill()
-    cut(takeover.Service(site), 1)
+    cut(takeover.Service(site), 1, rejoin=False)
 
 
 def harm(service):
@@ -153,4 +162,5 @@ def test_series():
 
 
 if __name__ == '__main__':
-    pair.main(test_plug, test_lio, test_nvmet, test_etcd, test_series)
+    pair.main(test_plug, test_second, test_lio, test_nvmet, test_etcd,
+              test_series)

@@ -1,36 +1,17 @@
 """twinlog check --prove-fence on real SCSI reservations, under NFS load."""
 
-import time
-
 from lib import pair
-from lib.pair import check, equal
 from lib.vm import multipath, scsi, storage, takeover
+from lib.vm.proof import PROVE, fence_is_proven, has_no_errors
 from lib.vm.site import Site
 
-PROVE = f'twinlog check /etc/twinlog/{storage.VOLUME}.conf --prove-fence'
 AGENT = f'twinlog-pools@{storage.VOLUME}'
-
-
-def is_clean(machine):
-    takeover.await_free_disks(machine)
-    has_no_errors(machine)
-
-
-def has_no_errors(machine):
-    equal(machine.text('zpool scrub -w tank && zpool status -x'),
-          'all pools are healthy', 'the pool')
 
 
 def proves(service):
     service.begin('the proof')
-    began = time.monotonic()
-    said = service.active.text(f'{PROVE} 2>&1; echo status $?')
-    print(f'{said}\nafter {time.monotonic() - began:.0f} s', flush=True)
-    check(said.endswith('3 of 3 disks refused the standby on every path\n'
-                        'status 0'), 'the fence is proven')
-    equal(said.count('\n  path sd'), 3 * len(service.standby.paths), 'paths')
+    fence_is_proven(service.active)
     service.stays()
-    is_clean(service.active)
 
 
 def hold_proof(service):

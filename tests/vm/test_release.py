@@ -5,15 +5,18 @@ plain nbdkit.
 TWINLOG_OLD_PACKAGE: the release to upgrade from (built from the history).
 """
 
+import re
 import subprocess
 
 from lib import pair, printed
 from lib.pair import check, equal
 from lib.releases import UNRESERVED, previous_package
-from lib.vm import debian, storage, takeover
+from lib.vm import debian, iscsi, storage, takeover, write_through
 from lib.vm.site import Site
 
 FIRST_TAKEOVER = '8e642de'  # 0.1.0
+TOLD = '/tmp/told'
+NO_WRITES = 0x80000  # PF_MEMALLOC_NOIO of the kernel, by PR_SET_IO_FLUSHER
 
 
 def old_service(commit):
@@ -71,13 +74,18 @@ def test_upgrade():
 
 
 def test_previous():
+    """The upgraded pair then gets the iSCSI recipe of twinlog-nfs(7)."""
     service = upgrade(UNRESERVED, '0.9.0')
     for machine in service.site.nodes:
         equal(takeover.status(machine)['parameters']['on-hang'], 'warn',
               'on-hang after the upgrade')
         machine.run(printed.examples('twinlog-takeover', 'HANGS')[0] + 'sync')
+    iscsi.set_up(service.active)
+    initiator = iscsi.Initiator(service.site, disks=1, pause=1).start()
+    write_through.hold_txgs(service.active)
     takeover.await_ready(service.active)
     service.pull_the_plug('a power cut after the upgrade')
+    print(f'{initiator.is_unharmed()} iSCSI blocks flushed, 0 lost')
 
 
 def test_plugs():
@@ -103,6 +111,30 @@ def test_plugs():
     check(storage.pool_is_healthy(a), 'the pool is healthy')
 
 
+def is_io_flusher(machine, stat):
+    """STAT is the path of the process's /proc/PID/stat, or of a copy."""
+    return int(machine.text(f'cut -d " " -f 9 {stat}')) & NO_WRITES != 0
+
+
+def check_privileges(machine):
+    machine.wait(f'test -s {TOLD}')
+    check(is_io_flusher(machine, '/proc/$(pidof nbdkit)/stat'),
+          'the node lacks PR_SET_IO_FLUSHER')
+    check(not is_io_flusher(machine, TOLD),
+          'the notify= command inherits PR_SET_IO_FLUSHER')
+
+
+def check_nbd_client(lab, attach):
+    """Only the primary can be attached, and it can be detached again."""
+    equal(lab.a.text('blockdev --getsize64 /dev/nbd0'),
+          str(storage.SIZE * pair.MIB), 'size of the device')
+    equal(lab.b.run(attach, may_fail=True).status, 1, 'status on the secondary')
+    lab.a.run('zpool export tank && udevadm settle && nbd-client -d /dev/nbd0')
+    lab.a.wait('nbd-client -c /dev/nbd0; [ $? = 1 ]', 30)
+    lab.a.run(f'{attach} && zpool import -o cachefile=none tank')
+    check(storage.pool_is_healthy(lab.a), 'the pool is healthy')
+
+
 def test_plain():
     """Only the size differs, because a guest has less memory."""
     debian.package()
@@ -111,7 +143,9 @@ def test_plain():
     client = subprocess.check_output(  # the small guests have it
         ['cpio', '--quiet', '-i', '--to-stdout', '-F', lab.path('initrd'),
          'usr/bin/nbd-client'])
-    lab.a.run('cat >/sbin/nbd-client && chmod +x /sbin/nbd-client', data=client)
+    for machine in lab.nodes:
+        machine.run('cd /sbin; cat >nbd-client && chmod +x nbd-client',
+                    data=client)
     lab.a.run(f'zpool create -o ashift=12 tank {debian.DATA_DISK}'
               ' && zfs create tank/data')
     recipe = printed.readme('Plain nbdkit')[0].replace('8G', f'{storage.SIZE}M')
@@ -119,6 +153,7 @@ def test_plain():
                               for part in recipe.split('# on ')[1:])
     lab.b.run(on_b)
     lab.a.run(on_a)
+    check_nbd_client(lab, re.search('nbd-client .*', on_a)[0])
     lab.a.run(f'echo 3600 >{storage.PARAMETERS}/zfs_txg_timeout; zpool sync')
     lab.a.write_files('plain')
     check(storage.log_writes(lab.a) >= 15, 'the files went through the log')
@@ -126,6 +161,10 @@ def test_plain():
     lab.b.run(afterwards)
     lab.b.await_pool()
     print(f'{storage.nothing_is_lost(lab.b)} files acknowledged, 0 lost')
+    lab.a.start()
+    lab.a.run(re.search('nbdkit .*', on_a)[0]
+              + f' notify="cat /proc/self/stat >{TOLD}"')
+    check_privileges(lab.a)
 
 
 if __name__ == '__main__':

@@ -156,11 +156,16 @@ def test_faults():
     takeover.set_up(site)
     released_lock_delays_nothing(site)
     service = takeover.Service(site)
-    for scenario in (faults_are_restored, quota_is_survived, moves_once,
-                     foreign_server_is_replaced, full_pool_is_served,
-                     serves_only_v4, exports_return):
+    for scenario in (faults_are_restored, foreign_server_is_replaced,
+                     full_pool_is_served, serves_only_v4, exports_return):
         scenario(service)
 
 
+def test_moves():
+    service = takeover.new_service()
+    quota_is_survived(service)
+    moves_once(service)
+
+
 if __name__ == '__main__':
-    pair.main(test_faults)
+    pair.main(test_faults, test_moves)

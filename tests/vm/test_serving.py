@@ -1,22 +1,16 @@
 """A pair that takes over by itself, under NFS load: planned moves, a fence by
-power, two volumes, and full load.
-
-TWINLOG_LOAD_SECONDS: of test_load (600).
+power, and two volumes.
 """
 
-import os
 import socket
 import threading
-import time
 
 from lib import pair
-from lib.pair import check, equal, stays
+from lib.pair import check, equal
 from lib.vm import storage, takeover
 from lib.vm.site import Site
 from lib.vm.storage import VOLUME
-from lib.vm.takeover import PROMOTED, TOOK_OVER
-
-LOAD_SECONDS = int(os.environ.get('TWINLOG_LOAD_SECONDS', '600'))
+from lib.vm.takeover import TOOK_OVER
 
 
 def test_moves():
@@ -137,25 +131,5 @@ def test_volumes():
     takeover.await_state(a, 'WriteBack', 'slog1')
 
 
-def test_load():
-    """Unthrottled writers on the client and on the server cause no takeover."""
-    site = takeover.install(Site())
-    takeover.set_up(site)
-    service = takeover.Service(site, pause=0)
-    view = takeover.status(site.a)['view']
-    service.begin(f'{LOAD_SECONDS} s of full load')
-    takeover.start_bulk(site.a)
-    began = time.monotonic(), storage.log_writes(site.a)
-    stays(lambda: not service.logged(site.b, PROMOTED), LOAD_SECONDS,
-          'the standby has become Primary', 1)
-    rate = (storage.log_writes(site.a) - began[1]) / \
-        (time.monotonic() - began[0])
-    print(f'{rate:.0f} writes to the log each second', flush=True)
-    takeover.stop_bulk(site.a)
-    service.stays()
-    equal(takeover.status(site.a)['view'], view, 'the view')
-    service.rejoins()
-
-
 if __name__ == '__main__':
-    pair.main(test_moves, test_command, test_volumes, test_load, test_busy)
+    pair.main(test_moves, test_command, test_volumes, test_busy)

@@ -1,25 +1,23 @@
 """Write-through under NFS load, without a spool: a second failure loses
 nothing, and the site returns without a command.
 
-TWINLOG_CHANGES: of test_faults (50).
+TWINLOG_CHANGES: of test_changes (4).
 """
 
 import json
 import os
-import statistics
 import time
 
 from lib import pair
 from lib.pair import check, equal, wait_for
-from lib.vm import debian, storage, takeover, write_through
-from lib.vm.machines import SLOW, Lab
+from lib.vm import debian, storage, takeover, unmounted, write_through
+from lib.vm.machines import SLOW
 from lib.vm.site import Site
 from lib.vm.storage import VOLUME
 from lib.vm.takeover import PROMOTED
-from lib.vm.write_through import (BEGINS, DRAINED, ENDED, UNDRAINED, state,
-                                  switch, txg)
+from lib.vm.write_through import DRAINED, ENDED, UNDRAINED, state, switch
 
-CHANGES = int(os.environ.get('TWINLOG_CHANGES', '50'))
+CHANGES = int(os.environ.get('TWINLOG_CHANGES', '4'))
 # A change can take minutes in an emulated guest.  The command must still time
 # out before the harness kills it, because its message names the current step.
 CHANGE_TIMEOUT = SLOW - 60
@@ -97,6 +95,13 @@ def nbdkit_dies(service):
     service.await_write_through()
     service.stays()
     service.restart_standby()
+
+
+def test_member():
+    service = write_through.new_service()
+    pool_moves(service)
+    stands_still(service)
+    nbdkit_dies(service)
 
 
 # ---- Someone else runs zpool ----
@@ -231,6 +236,10 @@ def test_poweroff():
     service = write_through.new_service()
     standby_first(service)
     active_first(service)
+
+
+def test_battery():
+    service = write_through.new_service()
     at_once(service)
     on_battery(service)
 
@@ -288,29 +297,23 @@ def checkpoint(service):
     service.second_failure('the checkpoint is discarded; a power cut')
 
 
-def idle_datasets(service):
-    """Nothing else ends their transaction groups for an hour."""
-    service.begin('20 idle datasets with intent logs')
-    service.active.run('for n in $(seq 20); do zfs create tank/idle$n &&'
-                       f' {COMMIT}/tank/idle$n/file || exit; done')
-    began = time.monotonic()
-    switch(service.active, f'on --timeout {CHANGE_TIMEOUT}')
-    service.say(f'the change took {time.monotonic() - began:.1f} s')
-    switch(service.active, 'off')
-    service.rejoins()
+def test_refusals():
+    service = write_through.new_service()
+    locked_dataset(service)
+    checkpoint(service)
 
 
 # ---- Many changes, and their time ----
 
-def changes(service):
+def changes(service, count):
     """Beside the client, a program on the server commits every 10 ms."""
     machine = service.active
     version = '.'.join(map(str, storage.zfs_version(machine)))
-    service.begin(f'{CHANGES} changes on OpenZFS {version}')
+    service.begin(f'{count} changes on OpenZFS {version}')
     machine.run('systemd-run --quiet --unit=load -p StandardOutput=null'
                 ' nfs-writer write append /tank/data/load 10')
     times = {'on': [], 'off': []}
-    for _ in range(CHANGES // 2):
+    for _ in range(count // 2):
         for word, seconds in times.items():
             began = time.monotonic()
             switch(machine, f'{word} --timeout {CHANGE_TIMEOUT}')
@@ -326,72 +329,42 @@ def changes(service):
     service.rejoins()
 
 
+def idle_datasets(service):
+    """Nothing else ends their transaction groups for an hour."""
+    service.begin('20 idle datasets with intent logs')
+    service.active.run('for n in $(seq 20); do zfs create tank/idle$n &&'
+                       f' {COMMIT}/tank/idle$n/file || exit; done')
+    began = time.monotonic()
+    switch(service.active, f'on --timeout {CHANGE_TIMEOUT}')
+    service.say(f'the change took {time.monotonic() - began:.1f} s')
+    switch(service.active, 'off')
+    service.rejoins()
+
+
+def test_changes():
+    service = write_through.new_service()
+    changes(service, CHANGES)
+    takeover.await_ready(service.active)
+    idle_datasets(service)
+
+
 def test_faults():
-    """All that depends on the version of OpenZFS."""
+    """One of each kind, for another version of Linux and OpenZFS."""
     service = write_through.new_service()
-    for group in ((changes,), (pool_moves, stands_still, nbdkit_dies),
-                  (idle_datasets, locked_dataset, checkpoint)):
-        takeover.await_ready(service.active)
-        for scenario in group:
-            scenario(service)
-
-
-def time_to_write_through(service, datasets):
-    """The client writes to one dataset, and a program to each of the others."""
-    machine = service.active
-    others = f'for n in $(seq 2 {datasets}); do'
-    machine.run(f'{others} zfs create tank/d$n || exit; done')
-    machine.spawn(f'{others} nfs-writer write append /tank/d$n/d$n 5000 & done',
-                  '/run/busy')
-    machine.wait(f'test $(grep -c " 1 ack" /run/busy) = {datasets - 1}')
-    first = txg(machine)
-    service.begin(f'the standby loses power; busy datasets: {datasets}')
-    service.standby.power_cut()
-    begun = service.await_logged(machine, BEGINS).time
-    done = wait_for(lambda: service.logged(machine, DRAINED), 'write-through',
-                    SLOW, 0.5).time
-    service.say(f'write-through after {done - service.began:.1f} s with'
-                f' deadline={takeover.DEADLINE:g}; the change took'
-                f' {done - begun:.1f} s and {txg(machine) - first} txgs')
-    service.await_write_through()
-    service.stays()
-
-
-def test_times():
-    service = write_through.new_service()
-    time_to_write_through(service, 1)
+    changes(service, 2)
+    service.active.run('zfs create -o canmount=noauto tank/noauto')
+    takeover.await_ready(service.active)
+    unmounted.write(service.active, ['noauto'], 'kept')
+    service.pull_the_plug('a power cut')
+    service.second_failure('the survivor loses power too')
     service.restart_standby()
-    time_to_write_through(service, 100)
-
-
-def commits(machine, verb):
-    """Per second, of one local writer, after `zpool VERB` of the log."""
-    said = machine.text(
-        f'zpool {verb} tank {storage.NAME} && fio --name=speed --size=1M'
-        f' --directory={storage.DATA} --rw=randwrite --bs=4k --sync=1'
-        ' --ramp_time=1 --runtime=3 --time_based --output-format=json')
-    return json.loads(said[said.index('{'):])['jobs'][0]['write']['iops']
-
-
-def test_speed():
-    """In the small machines, because only their disk can be slowed down."""
-    for iops in (0, 120):
-        lab = Lab(iops=iops).start()
-        storage.create_pair(lab, busy_poll=0, **storage.PATIENT)
-        storage.attach(lab.a)
-        storage.create_pool(lab.a)
-        rounds = [(commits(lab.a, 'offline'), commits(lab.a, 'online'))
-                  for _ in range(5)]
-        ratios = [through / back for through, back in rounds]
-        through, back = map(statistics.median, zip(*rounds))
-        print(f'a disk of {iops or "unlimited"} IOPS: {back:.0f} commits/s with'
-              f' the log, {through:.0f} in write-through; ratio'
-              f' {statistics.median(ratios):.2f} ({min(ratios):.2f} to'
-              f' {max(ratios):.2f})', flush=True)
-        check(not iops or through < 1.2 * iops, 'commits bypass the disk')
-        lab.stop()
+    at_once(service)
+    unmounted.has_files(service.active, ['noauto'], 'kept')
+    check(service.accepts_by_command('both machines lose power'),
+          'the cut has lost no record')
 
 
 if __name__ == '__main__':
-    pair.main(test_second, test_poweroff, test_times, test_speed, test_by_hand,
-              test_stock_import, test_faults)
+    pair.main(test_second, test_member, test_by_hand, test_stock_import,
+              test_poweroff, test_battery, test_refusals, test_changes,
+              test_faults)

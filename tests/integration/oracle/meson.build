@@ -9,12 +9,19 @@ foreach name : ['fsync-writer', 'record-writer', 'kill-and-promote']
     dependencies: [libnbd, threads, xxhash])
 endforeach
 
-foreach name, seconds : {'compare': 60, 'double_crash': 240, 'interrupt': 180,
-    'stale': 180, 'usage': 60}
+alias_target('quickstart', oracle_tools, plugin, twinlog)
+
+foreach name : ['compare', 'double_crash', 'interrupt', 'stale', 'usage']
   test('oracle-' + name, find_program('bash'),
     args: files('test_@0@.sh'.format(name)),
     env: test_environment,
     depends: [oracle_tools, plugin, twinlog],
-    suite: 'integration',
-    timeout: seconds)
+    suite: 'integration')
 endforeach
+
+test('quickstart', find_program('sh'),
+  args: ['-c', 'exec "$@" --rounds "${TWINLOG_QUICKSTART_ROUNDS:-2}"', 'sh',
+    meson.project_source_root() / 'scripts/quickstart',
+    '--built', meson.project_build_root()],
+  depends: [oracle_tools, plugin, twinlog],
+  suite: 'integration')

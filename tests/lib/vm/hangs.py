@@ -1,9 +1,16 @@
 """Ways in which a server of a site hangs, or is only slow.  A reboot ends each.
 """
 
+from pathlib import Path
+
+from lib import pair
+from lib.packaged import outside
+from lib.pair import check
 from lib.vm import takeover
 from lib.vm.storage import PARAMETERS, VOLUME
 
+TIMEOUT = 40  # the default of hang-timeout=
+WATCHDOG = '/sys/class/watchdog/watchdog0/state'
 UNRECORDED_AFTER = 300  # seconds of uptime, in rule U5
 AGENT = f'twinlog-pools@{VOLUME}'
 # Only the first version of cgroups can freeze or throttle kernel threads.
@@ -78,3 +85,37 @@ def forget(standby):
     standby.run(f'systemctl stop {AGENT} && sed -i \'s/"reset": [0-9]*/"reset":'
                 f" 0/' /var/lib/twinlog/{VOLUME}.pools &&"
                 f' systemctl start {AGENT}')
+
+
+# ---- What the pair must do about them ----
+
+def returns(service):
+    """The standby, after its reset."""
+    service.await_reset(service.standby)
+    service.rejoins(resets=1)
+    forget(service.standby)
+    takeover.await_ready(service.active)
+
+
+def is_taken_over(service, hang, why):
+    old = service.active
+    hang(old)
+    service.begin(f'hang of the kind "{hang.__name__}"')
+    old.await_reset(service.resets[old] + 1)
+    print(f'{service.name}: reset after'
+          f' {service.site.note("reset") - service.began:.0f} s', flush=True)
+    service.moves()
+    said = [line for line in old.console_since(0).decode(errors='replace')
+            .splitlines() if 'resetting this machine' in line]
+    check(why in said[-1], f'the reasons of the resets: {said}')
+    returns(service)
+
+
+def give_watchdog(machine):
+    modules = Path(pair.make_directory(), 'tar')
+    outside(f'{pair.SOURCE}/tests/vm/more-modules', machine.text('uname -r'),
+            modules)
+    machine.monitor.command('device_add', {'driver': 'i6300esb'})
+    machine.run('cd /run; tar -x && insmod watchdog.ko && insmod i6300esb.ko',
+                data=modules.read_bytes())
+    machine.wait(f'grep -x active {WATCHDOG}')

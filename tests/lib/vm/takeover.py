@@ -114,7 +114,8 @@ def setup_command(site):
     address, and an emulator's times."""
     more = {'deadline': f'{DEADLINE:g}', 'busy-poll': 0, **site.parameters}
     return readme_blocks()[0].replace('192.0.2.10/', f'{site.floating}/') + \
-        ''.join(f' {key}={value}' for key, value in more.items())
+        ''.join(f' {key}={value}' for key, value in more.items()
+                if value is not None)
 
 
 def set_up_as_printed(site):

@@ -125,6 +125,26 @@ class Service(takeover.Service):
         self.load.is_unharmed(self.active)
         return lost
 
+    def accept(self, machine, options=''):
+        said = machine.text(f'{ACCEPT} {options} 2>&1')
+        print(said, flush=True)
+        lost = self.returns_with_loss()
+        check(not lost
+              or 'may be lost' in said and 'nothing was lost' not in said,
+              'the command does not state the loss')
+        return lost
+
+    def accepts_by_command(self, name):
+        self.blackout(name)
+        self.start()
+        self.refuses()
+        lost = self.accept(self.standby)
+        self.rejoins()
+        for machine in self.site.nodes:
+            check(takeover.status(machine)['log-loss'], 'the loss is forgotten')
+        self.acknowledge_loss(self.standby)
+        return lost
+
     def acknowledge_loss(self, machine):
         machine.run(f'twinlog failover {VOLUME} --acknowledge-loss')
         wait_for(lambda: not any(takeover.status(one)['log-loss']

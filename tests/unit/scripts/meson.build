@@ -1,9 +1,9 @@
 arbiter_file = meson.project_source_root() / 'scripts/twinlog-arbiter-file'
 test('scripts-arbiter-file', find_program('test-arbiter-file.sh'),
-  args: [arbiter_file], suite: 'unit', timeout: 300)
+  args: [arbiter_file], suite: 'unit')
 test('scripts-arbiter-file-full', with_tmpfs,
   args: ['64k', files('test-arbiter-file-full.sh'), arbiter_file],
-  suite: 'unit', timeout: 300)
+  suite: 'unit')
 if not curl.found()
   subdir_done()
 endif

@@ -110,7 +110,7 @@ def hangs_of(site_name, seed):
 
 
 def deal(site_name, seed):
-    """The class of the site, and its steps and failures in order."""
+    """The class of the site, and its rounds: steps, and then a failure."""
     hand = hands(seed)[site_name]
     shuffler = random.Random(f'{site_name} {seed}')
     failures = [*COMMON, *hangs_of(site_name, seed)]
@@ -124,8 +124,6 @@ def deal(site_name, seed):
         if not any(failure in hangs.KINDS and ONE_SIDED & set(names)
                    for names, failure in plan):
             break
-    words = []
-    for names, failure in plan:
-        words += [name for suit in SUITS for name in names if name in suit]
-        words += [failure]
-    return SITES[site_name][0], words
+    return SITES[site_name][0], [
+        [name for suit in SUITS for name in names if name in suit] + [failure]
+        for names, failure in plan]
