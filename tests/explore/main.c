@@ -1,4 +1,4 @@
-/* twinlog-explore: see tests/README.md. */
+/* twinlog-explore: see tests/methods.md. */
 #include "explore.h"
 
 #include <errno.h>
