@@ -66,9 +66,9 @@ def sanitized(name: str, tests: Sequence[Job]) -> Iterator[Job]:
         ['setarch', '-R', 'true'], stderr=subprocess.DEVNULL) == 0 else []
 
     def moved(word: str) -> str:
-        """Meson gives a source file relative to the build."""
-        if word.startswith('../'):
-            return f'../{word}'
+        """Meson names a source file by a path through the build."""
+        if word.startswith(f'{BUILD}/../'):
+            return word
         return word.replace(f'{BUILD}/', f'{BUILD}/{name}/')
     for job in tests:
         if job.group in SANITIZED_SUITES[name] \
