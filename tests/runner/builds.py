@@ -57,13 +57,13 @@ def build(name: str, users: Sequence[Job]) -> Job:
     targets = sorted({target for user in users for target in user.targets})
     if name == MAIN:
         return replace(job, command=['ninja', '-C', str(BUILD), *targets],
-                       slots=ALONE)
+                       slots=ALONE)  # for the estimate: it runs before all else
     if kind in SANITIZERS:
         return replace(job, computes=True, command=shell(
             'build', BUILD / kind, ' '.join(targets), FEATURES, '-Dwerror=true',
             f'-Db_sanitize={SANITIZERS[kind]}', '-Db_lundef=false',
             '-Doptimization=1'))
-    return replace(job, command=PROGRAMS[kind], needs=[MAIN],
+    return replace(job, command=PROGRAMS[kind],
                    computes=name not in URGENT, slots=1 + (name in URGENT),
                    environment=users[0].environment,
                    packages=['lab' if kind in ('vm', 'disk') else 'package'])
@@ -72,6 +72,5 @@ def build(name: str, users: Sequence[Job]) -> Job:
 def needed_by(tests: Sequence[Job]) -> Iterator[Job]:
     """A guest's build gets its system from the environment of its first test.
     """
-    for name in {name for test in tests for name in test.needs
-                 if name.startswith('build-')}:
+    for name in {name for test in tests for name in test.needs}:
         yield build(name, [test for test in tests if name in test.needs])
