@@ -229,6 +229,9 @@ void mounts_note_last (const struct agent *a);
 
 /* ---- services.c ---- */
 
+/* T2: SET or remove RECORD_DISTURBED or RECORD_STOPPED. */
+void services_note (const struct agent *a, enum record record, bool set);
+
 enum tl_result services_start (struct agent *a);
 enum tl_result services_stop (struct agent *a, bool wait);
 

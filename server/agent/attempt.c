@@ -81,6 +81,7 @@ take_step (struct agent *a, struct tl_decision decision)
   case TL_STEP_SERVE:
     return services_start (a);
   case TL_STEP_WITHDRAW:
+    services_note (a, RECORD_DISTURBED, true);
     mounts_note_last (a);
     return services_stop (a, true);
   default:

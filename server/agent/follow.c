@@ -14,6 +14,7 @@ act (struct watcher *w, struct tl_decision decision)
   switch (decision.step) {
   case TL_STEP_NOTHING:
   case TL_STEP_WAIT:
+  case TL_STEP_ANNOUNCE_RESET:
     return;
   case TL_STEP_TAKE_OVER:
     start_worker (w, TL_GOAL_FOLLOW);
@@ -78,12 +79,16 @@ decide (struct watcher *w)
 
   a->facts.n_others = 0;
   decision = tl_takeover_next (&a->facts);
-  /* The other nodes are asked only when they matter (T5). */
-  if (decision.step == TL_STEP_RESET ||
+  /* The other nodes are asked only when they matter (T5), and last (T15). */
+  if (decision.step >= TL_STEP_ANNOUNCE_RESET ||
       decision.reason == TL_BECAUSE_NFS_HANGS) {
     node_look_at_others (a);
     decision = tl_takeover_next (&a->facts);
   }
+  if (decision.step < TL_STEP_ANNOUNCE_RESET)
+    a->facts.reset = 0;
+  else if (decision.step == TL_STEP_ANNOUNCE_RESET && !a->facts.reset)
+    a->facts.reset = machine_random ();
   return decision;
 }
 
@@ -145,6 +150,8 @@ goal_follow (struct agent *a)
     replay_turn (&w, idle);
     write_through_turn (&w, idle);
     proof_turn (&w, idle);
+    proof_record_again (&w.prover);
+    keys_turn (&w, idle);
     if (idle)
       release_turn (&w);
     w.keys_are_new = false;

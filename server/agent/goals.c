@@ -146,6 +146,9 @@ goal_take (struct agent *a, enum tl_goal goal)
 int
 goal_end (struct agent *a, struct tl_decision end)
 {
+  /* The watcher checks the result, and does what remains. */
+  if (a->facts.progress.attached)
+    services_note (a, RECORD_DISTURBED, true);
   if (end.step != TL_STEP_NOTHING)
     return explain (a, end);
   if (end.reason == TL_BECAUSE_PEER_SERVES)

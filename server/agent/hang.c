@@ -104,6 +104,19 @@ is_any_pool_slow (struct watcher *w, uint64_t step)
   return slow;
 }
 
+static uint64_t
+count_reads (const struct watcher *w)
+{
+  uint64_t reads = 0;
+
+  for (unsigned p = 0; p < w->a->facts.n_pools; p++)
+    reads += machine_pool_work (
+                 json_object_get (w->hangs.devices, w->a->pools[p].is.name),
+                 (struct tl_awaited_disk){0})
+                 .reads;
+  return reads;
+}
+
 static unsigned
 nfs_port (const struct watcher *w)
 {
@@ -130,9 +143,13 @@ look_at_nfs (struct watcher *w, bool judged, bool slow_pool, uint64_t step)
   h->port = calls ? nfs_port (w) : 0;
   seen = machine_call_nfs (h->port);
 
-  slow_pool |= seen.answers == TL_NO && is_any_pool_slow (w, step);
+  if (seen.answers == TL_NO) {
+    slow_pool |= is_any_pool_slow (w, step);
+    seen.reads = count_reads (w);
+  }
   tl_progress_of_nfs (&h->nfs, seen, slow_pool, hang->leaving, step);
   hang->nfs_for = h->nfs.still_for;
+  hang->nfs_idle_for = h->nfs.idle_for;
   h->unreached_for =
       calls && state == TL_SERVICE_UP && seen.answers == TL_UNKNOWN
           ? h->unreached_for + step

@@ -56,6 +56,10 @@ hang_report (const struct watcher *w, json_t *report)
                        json_pack ("{s:b, s:I, s:I}", "active", h->text[0],
                                   "pool-seconds", seconds (t->hang.pool_for),
                                   "nfs-seconds", seconds (t->hang.nfs_for)));
+  json_object_set_new (report, "reset",
+                       json_pack ("{s:o, s:o}", "announced",
+                                  tl_decimal_json (t->reset), "seen",
+                                  tl_decimal_json (t->peer.report.reset)));
   if (t->since_reset < TL_RESET_EVERY)
     json_object_set_new (report, "reset-seconds",
                          json_integer (seconds (t->since_reset) + 1));
@@ -71,7 +75,11 @@ hang_of_report (const json_t *theirs, struct tl_peer_seen *peer)
 {
   const json_t *reads =
       json_object_get (json_object_get (theirs, "inspection"), "reads-disks");
+  const json_t *reset = json_object_get (theirs, "reset");
 
+  peer->report.heeds_resets = reset != NULL;
+  peer->report.reset = report_number_of (json_object_get (reset, "announced"));
+  peer->report.seen = report_number_of (json_object_get (reset, "seen"));
   if (reads)
     peer->reads_disks = json_is_true (reads) ? TL_YES : TL_NO;
   peer->report.since_reset =

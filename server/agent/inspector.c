@@ -126,6 +126,23 @@ take_private_parts (struct inspector *in, json_t *result)
   json_object_del (result, "cache");
 }
 
+/* ... and its findings about them, which the node keeps for a new agent too. */
+static void
+keep_findings (const struct watcher *w, json_t *result)
+{
+  const json_t *last =
+      w->inspector.result
+          ?: json_object_get (w->a->node.own.json, "inspection");
+  const char *word;
+  json_t *detail;
+
+  if (!w->turn.primary || json_object_get (result, "requirements"))
+    return;
+  json_object_foreach (json_object_get (last, "findings"), word, detail)
+    if (tl_finding_is (tl_finding_of_word (word), TL_IS_OF_POOLS))
+      json_object_set (json_object_get (result, "findings"), word, detail);
+}
+
 static bool
 is_new (const struct inspector *in, const json_t *result,
         enum tl_finding finding)
@@ -172,6 +189,7 @@ reap (struct watcher *w)
     json_decref (result);
     return;
   }
+  keep_findings (w, result);
   take_private_parts (in, result);
   findings = json_object_get (result, "findings");
   if (!json_equal (findings, json_object_get (in->result, "findings")))
@@ -250,6 +268,10 @@ exchange_requirements (struct watcher *w)
     require_set (&in->own, NULL);
   if (require_is_owed (&in->own, listener (a)))
     w->report_at = 0;
+  /* An agent that hangs, or has restarted in a hang, cannot send them again. */
+  if (!w->turn.primary && tl_report_has_pool (a->node.peer.json) &&
+      !require_is_offered (peer) && require_is_complete (&in->received))
+    return;
   if (!require_receive (&in->received, w->turn.primary ? NULL : peer))
     return;
   w->report_at = 0;
@@ -292,62 +314,6 @@ inspector_turn (struct watcher *w)
 
 /* ---- The report ---- */
 
-/* The pool has no log on the volume, and the primary has left it alone. */
-static bool
-is_independent (const struct agent *a, unsigned p)
-{
-  const struct tl_agent_report *peer = &a->facts.peer.report;
-
-  for (unsigned i = 0; i < peer->n_pools; i++)
-    if (peer->pools[i].guid == a->pool_facts[p].guid)
-      return false;
-  return !a->pools[p].listed && tl_takeover_peer_reports (&a->facts);
-}
-
-static void
-add_pool_state (const struct watcher *w, json_t *report)
-{
-  const struct agent *a = w->a;
-  bool primary = a->facts.node.role == TL_PRIMARY;
-
-  if (primary && a->facts.n_pools == 0)
-    inspect_found (report, TL_FINDING_NO_POOL, "%s", "");
-  for (unsigned p = 0; p < a->facts.n_pools; p++) {
-    const struct tl_pool_facts *pool = &a->pool_facts[p];
-    const char *name = a->pools[p].is.name;
-
-    if (primary && (pool->place != TL_POOL_HERE || pool->suspended))
-      inspect_found (report, TL_FINDING_POOL_AWAY, "%s", name);
-    else if (primary && (w->turn.unserved || w->incomplete))
-      inspect_found (report, TL_FINDING_NOT_SERVED, "%s", "");
-    else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (a, p))
-      inspect_found (report, TL_FINDING_POOL_ON_STANDBY, "%s", name);
-  }
-}
-
-/* The findings that the watcher has anyway. */
-static void
-add_state (const struct watcher *w, json_t *report)
-{
-  const struct agent *a = w->a;
-  const json_t *inspected = json_object_get (w->inspector.result, "findings");
-
-  if (a->facts.busy)
-    inspect_found (report, TL_FINDING_BUSY, "%s", "");
-  else if (w->surveyed)
-    add_pool_state (w, report);
-  if (a->facts.node.role == TL_PRIMARY && a->facts.node.suspended)
-    inspect_found (report, TL_FINDING_SUSPENDED, "%s", "");
-  if (a->facts.node.arbiter_fails &&
-      !(w->inspector.valid &&
-        json_object_get (inspected, tl_finding_word (TL_FINDING_NO_RECORD))))
-    inspect_found (report, TL_FINDING_ARBITER_LOST, "%s",
-                   command_word (a->node.json, "arbiter-reason"));
-  if (a->facts.link_down && a->node.config)
-    inspect_found (report, TL_FINDING_LINK_DOWN, "%s",
-                   a->node.config->watch_link);
-}
-
 void
 inspector_report (const struct watcher *w, json_t *report)
 {
@@ -361,11 +327,17 @@ inspector_report (const struct watcher *w, json_t *report)
   mounts_report (report);
   json_object_set_new (report, "findings", json_object ());
   if (w->a->facts.fence != TL_FENCE_OFF)
-    add_state (w, report);
+    state_findings (w, report);
   if (!w->surveyed)
     inspect_found (report, TL_FINDING_NOT_INSPECTED, "%s", "");
-  if (!inspection)
-    return;
+  if (!inspection) {
+    inspection = json_pack ("{s:{}}", "findings");
+    keep_findings (w, inspection);
+    if (json_object_size (json_object_get (inspection, "findings")) == 0) {
+      json_decref (inspection);
+      return;
+    }
+  }
   json_object_set_new (inspection, "valid", json_boolean (in->valid));
   json_object_set_new (inspection, "seconds-old",
                        json_real ((double)(w->now - in->began) / 1000));

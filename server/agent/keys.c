@@ -6,7 +6,6 @@
 #include <string.h>
 
 /* Milliseconds. */
-#define IN_FLIGHT 60000 /* a command without an answer may reach its disk */
 #define AFTER_FAILURE 10000
 #define PAUSE_MOST 600000
 
@@ -163,6 +162,25 @@ keys_act (struct watcher *w, struct tl_decision decision)
   machine_unlock (lock);
 }
 
+void
+keys_turn (struct watcher *w, bool idle)
+{
+  static const struct job_kind kind = {"the fence of a returned disk", refence,
+                                       PAUSE_MOST, false};
+  struct holder *h = &w->holder;
+  json_t *result;
+
+  if (work_has_ended (w, &h->refencer, &result)) {
+    json_decref (result);
+    w->keys_at = 0;
+  } else if (idle && !h->refencer.job.id && w->keys_are_new &&
+             w->now >= h->refence_at &&
+             tl_takeover_would_refence (&w->a->facts)) {
+    h->refence_at = back_off (&h->refence_pause);
+    work_start (w, &h->refencer, &kind);
+  }
+}
+
 /* ---- The facts ---- */
 
 static void
@@ -205,7 +223,7 @@ look_for_gap (struct watcher *w)
       h->gap_is_foreign = leaf->keys.holder != TL_HOLDER_NONE;
     }
   if (h->held > before) {
-    h->announce_at = h->pause = 0;
+    h->announce_at = h->pause = h->refence_at = h->refence_pause = 0;
     h->why[0] = '\0';
   }
 }
@@ -280,8 +298,8 @@ add_findings (const struct watcher *w, json_t *report)
   if (h->gap_is_foreign)
     inspect_found (report, TL_FINDING_NOT_HELD,
                    "%.200s, which another machine has reserved, so that this "
-                   "one may be unable to write to it; start the peer, or see "
-                   "\"Clearing a reservation\" in twinlog-recovery(7)",
+                   "one may be unable to write to it; if that lasts, see the "
+                   "log of twinlog-pools",
                    h->gap);
   else if (earlier)
     inspect_found (report, TL_FINDING_NOT_HELD,

@@ -104,6 +104,10 @@ goal_leave (struct agent *a)
   resize_prepare (a);
   if (goal_give (a, TL_GOAL_LEAVE) != TL_DONE)
     return TL_FAILED;
+  if (!a->facts.progress.given) {
+    services_note (a, RECORD_STOPPED, true);
+    services_note (a, RECORD_DISTURBED, false);
+  }
   /* The agent may not have noticed that its pools have left the volume. */
   if (!tl_takeover_keeps_disks (&a->facts) || (served && a->facts.n_pools == 0))
     release_disks (a);

@@ -2,8 +2,7 @@
 #include "agent/watcher.h"
 
 /* Milliseconds. */
-#define KEYS_QUIET 10000 /* between two looks at a healthy pair's disks */
-#define RETRY_AFTER_MOVE 5000
+#define KEYS_QUIET 10000  /* between two looks at a healthy pair's disks */
 #define KEY_TRUSTED 60000 /* an iSCSI session may have been replaced since */
 
 static uint64_t
@@ -41,8 +40,6 @@ look_at_node (struct watcher *w)
     return;
   w->keys_at = w->refuse_at = 0;
   w->node_changed = true;
-  /* A watcher that was delayed may have missed a move there and back. */
-  w->was_busy |= is->role == TL_PRIMARY && was.view && is->view > was.view + 1;
   if (is->role == TL_PRIMARY && (!w->turn.primary || w->turn.unserved)) {
     w->retry_at = w->now;
     w->retry_pause = RETRY_FIRST;
@@ -99,17 +96,7 @@ look_at_pools (struct watcher *w)
       /* F4 needs the labels after an import by hand. */
       w->scan_wanted |= !a->facts.busy && a->facts.fence != TL_FENCE_OFF;
     }
-    if ((place == TL_POOL_HERE || a->pools[p].served) &&
-        pool->place == TL_POOL_AWAY && (a->facts.busy || w->was_busy) &&
-        a->facts.fence != TL_FENCE_OFF)
-      w->exported = true;
-    /* A pool that got its log on the volume, or was imported by hand. */
-    if (pool->place != TL_POOL_HERE)
-      a->pools[p].served = false;
-    else if (a->pools[p].listed && !a->pools[p].served && !a->facts.busy) {
-      a->pools[p].served = true;
-      w->retry_at = w->now;
-    }
+    a->pools[p].served &= pool->place == TL_POOL_HERE;
     here = here || pool->place == TL_POOL_HERE;
   }
   a->facts.serving = here && !w->withdrawn;
@@ -195,24 +182,6 @@ look_at_link (struct watcher *w)
   track (w, &w->link_down_since, w->link_was_up && a->facts.link_down);
 }
 
-/* Serve again after an attempt has released the lock.  An operator may have
- * added what was missing; or a move ended after its export, and this node stays
- * Primary.  A unit that stops has ended before the retry.
- */
-static void
-look_after_attempt (struct watcher *w)
-{
-  w->was_busy = w->a->facts.busy;
-  if (w->a->facts.busy) {
-    w->by_hand = !w->worker.job.id;
-    return;
-  }
-  if (w->exported || (w->by_hand && w->a->facts.serving &&
-                      (w->incomplete || w->turn.unserved)))
-    w->retry_at = w->now + RETRY_AFTER_MOVE;
-  w->exported = w->by_hand = false;
-}
-
 void
 look_all (struct watcher *w)
 {
@@ -225,7 +194,8 @@ look_all (struct watcher *w)
   look_at_node (w);
   /* After the node and before the pools, so that the report misses no import.
    */
-  t->busy = w->worker.job.id || machine_is_locked (VOLUME_LOCK);
+  t->busy = w->worker.job.id || machine_is_locked (VOLUME_LOCK) ||
+            machine_is_locked (EXPORT_LOCK);
   t->importing = machine_is_importing ();
   report_read (w);
   survey_turn (w);
@@ -234,8 +204,7 @@ look_all (struct watcher *w)
   tl_takeover_imports (t, &w->listing, w->kernel);
   look_at_pools (w);
   look_at_txgs (w);
-  look_after_attempt (w);
-  t->due = w->retry_at != 0 && w->now >= w->retry_at;
+  look_at_duty (w);
   /* After a handover, F5 precedes the worker. */
   if (!t->due || t->node.role != TL_PRIMARY || t->serving ||
       t->node.suspended || t->node.members > 1)
@@ -252,5 +221,6 @@ look_all (struct watcher *w)
   since_reset = machine_calendar () - w->reset_at;
   t->since_reset =
       (uint64_t)(since_reset < 0 ? -since_reset : since_reset) * TL_SECOND_US;
-  claims_store (w);
+  if (w->now >= w->store_at)
+    claims_store (w);
 }

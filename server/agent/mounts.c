@@ -71,7 +71,7 @@ run_pass (void *state)
   if (pass.lock == -1 || machine_is_locked (VOLUME_LOCK))
     return NULL;
   pass.facts = (struct tl_mounting){
-      .complete = !w->turn.unserved && !w->incomplete && w->retry_at == 0,
+      .complete = !w->turn.unserved && !w->incomplete && !a->facts.owed,
       .settled = n->requested || pass.stamp == n->stamp,
       .peer_ignores = n->peer_ignores};
   for (unsigned p = 0; p < a->facts.n_pools; p++)

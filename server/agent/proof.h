@@ -31,6 +31,9 @@ struct prover {
   struct round round;
   struct disk disk; /* of the round, as this machine names it */
 
+  json_t *unrecorded; /* by GUID: does that disk fence? */
+  int64_t record_at;
+
   /* On the serving machine, while a command waits. */
   uint64_t request;
   json_t *tested; /* the keys are the disks' GUIDs */
@@ -63,7 +66,8 @@ const char *proof_objection_text (enum tl_proof_objection objection);
 /* ---- proof_record.c ---- */
 
 /* Store whether the disk GUID fences this machine.  False if that failed. */
-bool proof_record (uint64_t guid, enum tl_fact fences);
+bool proof_record (struct prover *prover, uint64_t guid, enum tl_fact fences);
+void proof_record_again (struct prover *prover);
 
 /* Add the finding to an inspection. */
 void proof_inspect (const struct agent *a, json_t *into);

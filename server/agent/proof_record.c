@@ -1,21 +1,51 @@
 /* Rule P4 of twinlog-takeover(7): an empty file for each disk that has failed
  * to fence this machine.
  */
-#include "agent/proof.h"
+#include "agent/watcher.h"
+
+#include <inttypes.h>
+
+static bool
+store (uint64_t guid, bool fences)
+{
+  if (!machine_store (RECORD_UNFENCED, guid, fences ? NULL : ""))
+    return false;
+  if (!fences)
+    machine_count_inspections (true);
+  return true;
+}
 
 bool
-proof_record (uint64_t guid, enum tl_fact fences)
+proof_record (struct prover *prover, uint64_t guid, enum tl_fact fences)
 {
-  bool done =
-      fences == TL_UNKNOWN ||
-      machine_store (RECORD_UNFENCED, guid, fences == TL_NO ? "" : NULL);
+  char key[32];
 
-  if (!done)
-    inform ("cannot update %s: %m",
-            machine_record_name (RECORD_UNFENCED, guid));
-  if (fences == TL_NO)
-    machine_count_inspections (true);
-  return done;
+  if (fences == TL_UNKNOWN)
+    return true;
+  snprintf (key, sizeof key, "%" PRIu64, guid);
+  json_object_del (prover->unrecorded, key);
+  if (store (guid, fences == TL_YES))
+    return true;
+  inform ("cannot update %s: %m", machine_record_name (RECORD_UNFENCED, guid));
+  prover->unrecorded = prover->unrecorded ?: json_object ();
+  json_object_set_new (prover->unrecorded, key,
+                       json_boolean (fences == TL_YES));
+  return false;
+}
+
+void
+proof_record_again (struct prover *prover)
+{
+  void *first = json_object_iter (prover->unrecorded);
+  const char *key = json_object_iter_key (first);
+
+  if (!first || machine_now () < prover->record_at)
+    return;
+  if (store (strtoull (key, NULL, 10),
+             json_is_true (json_object_iter_value (first))))
+    json_object_del (prover->unrecorded, key);
+  else
+    prover->record_at = machine_now () + STORE_AGAIN;
 }
 
 void

@@ -120,7 +120,7 @@ take_step (struct watcher *w)
     return (struct tl_proof_seen){.result = check_paths (a, &p->disk)};
   case TL_PROOF_RECORD:
     round->unrecorded =
-        !proof_record (round->is.disk, tl_proof_fences (round->is.outcome));
+        !proof_record (p, round->is.disk, tl_proof_fences (round->is.outcome));
     return (struct tl_proof_seen){.result = TL_RESULT_DONE};
   default:
     return send_command (a, &p->disk, RESERVATION_READ);

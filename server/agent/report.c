@@ -90,7 +90,7 @@ report_obstacle_to_move (const struct agent *a)
     struct tl_findings one = tl_findings_only (finding);
 
     one.has[TL_FINDING_MOVE_ONLY] = report_move_only (a);
-    if (tl_readiness_of_standby (one, true) == TL_NO)
+    if (tl_readiness_for_move (one) == TL_NO)
       return a->node.peer_texts[finding];
   }
   return "see twinlog check";
@@ -106,13 +106,12 @@ static void
 look_at_readiness (struct agent *a, const json_t *theirs)
 {
   struct tl_peer_seen *peer = &a->facts.peer;
-  struct tl_findings findings = findings_of_peer (a);
 
   peer->takes_over = a->node.peer_fence != TL_FENCE_OFF;
   peer->other_fence = a->node.has_peer_parameters && a->facts.node.connected &&
                       a->node.peer_fence != TL_FENCE_RESERVATION;
-  peer->ready_for_crash = tl_readiness_of_standby (findings, false);
-  peer->ready_for_move = tl_readiness_of_standby (findings, true);
+  peer->ready_for_crash = node_status_verdict (&a->node);
+  peer->ready_for_move = tl_readiness_for_move (findings_of_peer (a));
   peer->inspection_age =
       peer->age + tl_json_age (json_object_get (theirs, "inspection"));
 }

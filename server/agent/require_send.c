@@ -51,6 +51,12 @@ require_receive (struct requirements *received, const json_t *peer)
 }
 
 bool
+require_is_offered (const json_t *peer)
+{
+  return report_number_of (field (peer, "offered")) != 0;
+}
+
+bool
 require_is_complete (const struct requirements *received)
 {
   return json_array_size (received->list) >= received->total;

@@ -19,6 +19,7 @@ void require_set (struct requirements *own, json_t *list);
 /* Add the next piece to RECEIVED.  True if that has changed. */
 bool require_receive (struct requirements *received, const json_t *peer);
 
+bool require_is_offered (const json_t *peer);
 bool require_is_complete (const struct requirements *received);
 
 /* Has the agent of REPORT yet to check what PEER offers? */

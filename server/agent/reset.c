@@ -46,12 +46,6 @@ record (struct watcher *w)
   return false;
 }
 
-static bool
-is_limited (enum tl_reason reason)
-{
-  return reason != TL_BECAUSE_FENCED && reason != TL_BECAUSE_POOL_ON_BOTH;
-}
-
 /* The preparations have taken time, and the rules must hold now.  This look may
  * wait for the system disk, and is then outdated too. */
 static bool
@@ -70,13 +64,14 @@ is_still_due (struct watcher *w, bool recorded)
   if (machine_now () >= began + FRESH)
     return false;
   next = tl_takeover_next (&a->facts);
-  return next.step == TL_STEP_RESET && (recorded || !is_limited (next.reason));
+  return next.step == TL_STEP_RESET &&
+         (recorded || tl_takeover_reset_is_forced (next.reason));
 }
 
 void
 reset_machine (struct watcher *w, enum tl_reason reason)
 {
-  bool limited = is_limited (reason);
+  bool limited = !tl_takeover_reset_is_forced (reason);
   int64_t last = w->reset_at;
 
   if (limited && !record (w)) {

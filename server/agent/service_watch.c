@@ -56,7 +56,7 @@ add_findings (const struct watcher *w, json_t *report)
       inspect_found (report, TL_FINDING_SERVICE_DOWN,
                      "it keeps failing; see journalctl -u twinlog-%s@%s", name,
                      volume);
-    else if (state == TL_SERVICE_STOPPED && w->turn.tried && !w->retry_at)
+    else if (state == TL_SERVICE_STOPPED && !w->a->facts.owed)
       inspect_found (report, TL_FINDING_SERVICE_DOWN,
                      "twinlog-%s@%s is stopped; run systemctl start "
                      "twinlog-serving@%s.target",

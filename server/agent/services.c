@@ -5,6 +5,14 @@
 
 #include <string.h>
 
+void
+services_note (const struct agent *a, enum record record, bool set)
+{
+  if (!a->options.dry_run && machine_has_record (record, 0) != set &&
+      !machine_store (record, 0, set ? "" : NULL))
+    inform ("cannot update %s: %m", machine_record_name (record, 0));
+}
+
 static bool
 share (struct agent *a, const char *command)
 {

@@ -11,6 +11,8 @@
 /* Milliseconds. */
 #define KEYS_ALERT 1000 /* between two looks at the disks around a takeover */
 #define RETRY_FIRST 1000
+#define STORE_AGAIN 10000 /* after a record could not be written */
+#define IN_FLIGHT 60000   /* a command without an answer may reach its disk */
 
 /* A job gets a copy of the watcher, and returns JSON.  One that is overdue may
  * still take effect, so it counts as running until it has ended.
@@ -61,7 +63,7 @@ struct changer {
   int64_t state_since;
 };
 
-/* The serving machine's reservation: F7. */
+/* The serving machine's reservation: F7 and F9. */
 struct holder {
   char gap[DISK_PATH_SIZE]; /* a disk outside of it, when the keys were read */
   bool gap_matters;         /* ... with data, and free to be reserved */
@@ -69,6 +71,8 @@ struct holder {
   char why[DISK_WHY];       /* it cannot be reserved */
   unsigned held;            /* disks inside of it */
   int64_t announce_at, pause, registering_until;
+  struct work refencer;
+  int64_t refence_at, refence_pause;
 };
 
 /* The passes of replay.c. */
@@ -122,13 +126,10 @@ struct watcher {
   bool node_changed; /* since the worker started */
   struct tl_turn turn;
   bool incomplete; /* the last worker has left something for an operator */
-  bool was_busy;   /* an attempt may have run since the last turn */
-  bool exported;   /* a pool, by the attempt that holds the lock */
-  bool by_hand;    /* that attempt is not a worker */
-  enum tl_reason obstacle; /* ... and why */
-  bool withdrawn;          /* the services were stopped */
-  int64_t withdraw_at;     /* again, if they still run without a pool */
-  int64_t retry_at, retry_pause;
+  enum tl_reason obstacle;       /* ... and why */
+  bool withdrawn;                /* the services were stopped */
+  int64_t withdraw_at;           /* again, if they still run without a pool */
+  int64_t retry_at, retry_pause; /* no failed attempt is repeated before */
   int64_t primary_lost_at;
 
   struct work surveyor;
@@ -160,6 +161,7 @@ struct watcher {
   struct job recorder; /* of that */
   bool unrecordable;   /* the last one has failed */
   char *stored;        /* the content of the claims file */
+  int64_t store_at;    /* after a failure */
   int64_t report_at;
   int64_t txg_at; /* no txg is stored before, since a write has failed */
 
@@ -216,6 +218,10 @@ void keys_act (struct watcher *w, struct tl_decision decision);
 /* Add to the own REPORT, which has its "proof" already; and read the peer's. */
 void keys_report (const struct watcher *w, json_t *report);
 void keys_of_report (const json_t *theirs, struct tl_agent_report *report);
+
+/* Start the job of F9 if the watcher is IDLE, and a disk needs it. */
+void keys_turn (struct watcher *w, bool idle);
+job_function refence; /* refence.c */
 
 /* ---- release.c ---- */
 
@@ -293,6 +299,9 @@ void mounts_report (json_t *report);
 void start_worker (struct watcher *w, enum tl_goal goal);
 void reap_worker (struct watcher *w);
 
+/* T2: is a worker needed?  After the look at the pools. */
+void look_at_duty (struct watcher *w);
+
 /* What a worker does; its exit status. */
 int run_worker (struct agent *a, enum tl_goal goal);
 
@@ -325,6 +334,9 @@ bool inspector_lacks_disk (const struct watcher *w);
 
 /* Add the machine's findings to its REPORT. */
 void inspector_report (const struct watcher *w, json_t *report);
+
+/* state_findings.c: its part of that. */
+void state_findings (const struct watcher *w, json_t *report);
 
 /* ---- claims.c: the pools that the machine knows, across a reboot ---- */
 

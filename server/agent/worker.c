@@ -10,9 +10,11 @@ run_worker (struct agent *a, enum tl_goal goal)
 {
   if (goal_begin (a) != TL_DONE)
     return TL_FAILED;
-  if (goal == TL_GOAL_FOLLOW)
-    return goal_serve (a);
-  return goal_give (a, goal);
+  if (goal != TL_GOAL_FOLLOW)
+    return goal_give (a, goal);
+  services_note (a, RECORD_STOPPED, false);
+  services_note (a, RECORD_DISTURBED, false);
+  return goal_serve (a);
 }
 
 /* The worker tells the watcher of the pools that the log names, and of its
@@ -56,6 +58,32 @@ read_served (struct watcher *w, const json_t *list)
   return list ? (int)json_integer_value (json_array_get (list, 3)) : TL_FAILED;
 }
 
+/* It got its log on the volume, or was imported by another process. */
+static bool
+is_new (const struct agent *a, unsigned p)
+{
+  return a->pool_facts[p].place == TL_POOL_HERE && a->pools[p].listed &&
+         !a->pools[p].served;
+}
+
+/* Without takeover=, a refused import waits for an operator or for the node. */
+void
+look_at_duty (struct watcher *w)
+{
+  struct tl_takeover *t = &w->a->facts;
+  bool hopeful =
+      t->fence != TL_FENCE_OFF || w->node_changed || w->turn.start_failed;
+  struct tl_duty_seen seen = {.retries =
+                                  w->withdrawn || (w->turn.unserved && hopeful),
+                              .pauses = w->now < w->retry_at};
+
+  for (unsigned p = 0; p < t->n_pools; p++)
+    seen.new_pool |= is_new (w->a, p);
+  t->disturbed = machine_has_record (RECORD_DISTURBED, 0);
+  t->stopped = machine_has_record (RECORD_STOPPED, 0);
+  tl_takeover_note_duty (t, &w->turn, seen, (uint64_t)w->now * 1000);
+}
+
 void
 start_worker (struct watcher *w, enum tl_goal goal)
 {
@@ -66,42 +94,41 @@ start_worker (struct watcher *w, enum tl_goal goal)
                 a->facts.fence == TL_FENCE_RESERVATION;
 
   w->worker_goal = goal;
-  w->withdrawn = w->node_changed = false;
-  w->survey_stale = w->was_busy = true;
+  w->survey_stale = true;
+  w->retry_at = w->now + RETRY_FIRST;
+  w->turn.lapsed_since = 0;
   a->beside_survey = w->surveyor.job.id != 0;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     a->pools[p].fresh = a->pools[p].fresh && recent;
-  w->retry_at = work_start (w, &w->worker, &kind) ? 0 : w->now + RETRY_FIRST;
-  for (unsigned p = 0; p < a->facts.n_pools; p++)
+  if (!work_start (w, &w->worker, &kind))
+    return;
+  w->withdrawn = w->node_changed = false;
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
     a->pools[p].fresh = false; /* a scan serves one attempt */
+    a->pools[p].served |= goal == TL_GOAL_FOLLOW && is_new (a, p);
+  }
 }
 
-/* Without takeover= only a change of the node makes another attempt useful. */
 void
 reap_worker (struct watcher *w)
 {
   json_t *result;
-  bool killed;
   int status;
 
   if (!work_has_ended (w, &w->worker, &result))
     return;
-  killed = !result;
   status = read_served (w, result);
   json_decref (result);
   w->survey_at = w->keys_at = 0;
-  if (w->worker_goal != TL_GOAL_FOLLOW) {
-    /* The role may have stayed here. */
-    if (killed || w->turn.unserved || !w->turn.tried)
-      w->retry_at = w->now + RETRY_FIRST;
+  if (w->worker_goal != TL_GOAL_FOLLOW)
     return;
-  }
   w->turn.tried = w->turn.primary;
   w->incomplete = status == PARTLY;
   w->turn.unserved = status != 0 && !w->incomplete;
-  if (!w->turn.unserved ||
-      (w->a->facts.fence == TL_FENCE_OFF && !w->node_changed))
+  if (!w->turn.unserved) {
+    w->retry_pause = RETRY_FIRST;
     return;
+  }
   w->scan_wanted = w->luns_wanted = true;
   w->retry_at = w->now + w->retry_pause;
   w->retry_pause =

@@ -180,8 +180,11 @@ zfs_export (struct agent *a, unsigned p)
   free (a->pools[p].mounted);
   a->pools[p].mounted = machine_mounted (name);
   for (bool first = true;; first = false) {
-    struct outcome run = machine_export (name, first);
+    /* The watcher must not serve a pool whose export outlives this process. */
+    int lock = machine_lock (EXPORT_LOCK, 1000);
+    struct outcome run = machine_export (name, first, lock);
 
+    machine_unlock (lock);
     fail (a, TL_FAILED, "pool %s stays here: %.*s", name,
           (int)strcspn (run.text, "\n"),
           run.status == RUN_HUNG ? "" : run.text);

@@ -14,6 +14,13 @@ machine_probe_disks (struct labelled *pool, int64_t limit)
   probe_disks (pool, limit);
 }
 
+/* ZFS opens its vdevs exclusively too: vdev_disk_open of OpenZFS. */
+bool
+machine_claim_disk (const struct disk *disk)
+{
+  return open (disk->path, O_RDONLY | O_EXCL | O_CLOEXEC) != -1;
+}
+
 void
 machine_reserve (enum reservation_command command, struct reservation_keys keys,
                  struct labelled *pool, const bool *use, bool hurry,

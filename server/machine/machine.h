@@ -228,6 +228,11 @@ void machine_unlink_partitions (void);
 void machine_scan (bool reread, int64_t limit, struct scan *scan);
 void machine_probe_disks (struct labelled *pool, int64_t limit);
 
+/* ZFS cannot open DISK until this process has ended.  False with errno, as when
+ * ZFS has it open.
+ */
+bool machine_claim_disk (const struct disk *disk);
+
 /* reservation_send, or with HURRY reservation_hurry. */
 void machine_reserve (enum reservation_command command,
                       struct reservation_keys keys, struct labelled *pool,
@@ -272,7 +277,7 @@ bool machine_list (bool guids, struct listing *listing);
  * import does not tell whether the pool is imported.
  */
 struct outcome machine_import (const struct import_order *order);
-struct outcome machine_export (const char *pool, bool aloud);
+struct outcome machine_export (const char *pool, bool aloud, int lock);
 
 /* A pool in the cache file would be imported at boot, without any fence. */
 void machine_keep_out_of_cache (const char *pool);

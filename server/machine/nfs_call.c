@@ -73,7 +73,8 @@ unanswered (void)
 
   ioctl (connection, SIOCOUTQ, &unacknowledged);
   return (struct tl_nfs_seen){
-      runs > 0 && unacknowledged == 0 ? TL_NO : TL_UNKNOWN, runs};
+      .answers = runs > 0 && unacknowledged == 0 ? TL_NO : TL_UNKNOWN,
+      .runs = runs};
 }
 
 struct tl_nfs_seen

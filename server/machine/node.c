@@ -86,10 +86,27 @@ machine_node (struct node_status *status)
   status->device = access (here.log_device, F_OK) == 0;
 }
 
+static void
+add_reports (json_t *node, struct tl_node_facts *facts)
+{
+  bool first = strcmp (command_word (node, "name"), here.options.volume) < 0;
+  struct node_status status = {0};
+
+  node_status_parse (node, &status);
+  node_status_as_other (&status, first, facts);
+  node_status_clear (&status);
+}
+
 void
 machine_other_volumes (struct others *others)
 {
-  others_find (others, here.options.volume, NULL);
+  json_t *answers = json_array ();
+
+  others_find (others, here.options.volume, answers);
+  for (unsigned i = 0, k = 0; i < others->n; i++)
+    if (others->facts[i].presence == TL_NODE_ANSWERS)
+      add_reports (json_array_get (answers, k++), &others->facts[i]);
+  json_decref (answers);
 }
 
 /* False if the node is silent, or may have left its RAM behind. */
@@ -101,6 +118,7 @@ add_running (struct others *others, const struct volume *volume)
   char error[1024];
 
   node_ask (NULL, volume->control, &node, facts, error);
+  add_reports (node, facts);
   json_decref (node);
   if (facts->presence == TL_NODE_ANSWERS)
     return ++others->n < VOLUMES_MAX - 1;

@@ -35,12 +35,15 @@ read_findings (const json_t *node, bool warnings, struct node_status *status)
     enum tl_finding finding =
         tl_finding_of_word (command_word (entry, "reason"));
 
-    if ((warnings && finding != TL_FINDING_MOVE_ONLY) ||
-        (finding != TL_FINDING_TWO_ARBITERS &&
-         !status_says (entry, "node", command_word (node, "peer-node"))))
+    if (warnings && finding != TL_FINDING_MOVE_ONLY)
       continue;
     if (finding == TL_FINDINGS)
       finding = TL_FINDING_NEWER_AGENT;
+    if (finding != TL_FINDING_TWO_ARBITERS &&
+        !status_says (entry, "node", command_word (node, "peer-node"))) {
+      status->own_findings.has[finding] = true;
+      continue;
+    }
     status->peer_findings.has[finding] = true;
     status->peer_texts[finding] = command_word (entry, "text");
   }

@@ -144,10 +144,11 @@ machine_import (const struct import_order *order)
 }
 
 struct outcome
-machine_export (const char *pool, bool aloud)
+machine_export (const char *pool, bool aloud, int lock)
 {
   struct run run = patient (WORDS ("zpool", "export", pool));
 
+  run.keep_fd = lock;
   (aloud ? run_aloud : run_one) (&run);
   return outcome_of (&run);
 }

@@ -11,9 +11,10 @@ const char *
 machine_record_name (enum record record, uint64_t guid)
 {
   static const char *const suffixes[RECORDS] = {
-      [RECORD_POOLS] = "pools", [RECORD_ADMITTED] = "admitted",
-      [RECORD_LOSS] = "loss",   [RECORD_PEER_LOSS] = "peer-loss",
-      [RECORD_HELD] = "held",   [RECORD_REGISTERING] = "registering"};
+      [RECORD_POOLS] = "pools",         [RECORD_ADMITTED] = "admitted",
+      [RECORD_LOSS] = "loss",           [RECORD_PEER_LOSS] = "peer-loss",
+      [RECORD_HELD] = "held",           [RECORD_REGISTERING] = "registering",
+      [RECORD_DISTURBED] = "disturbed", [RECORD_STOPPED] = "stopped"};
   const char *volume = here.options.volume;
 
   if (record == RECORD_TXG)
@@ -124,7 +125,7 @@ machine_store (enum record record, uint64_t guid, const char *text)
 
   if (!text)
     return erase (path);
-  return record == RECORD_REGISTERING ? create_empty (path)
+  return record >= RECORD_REGISTERING ? create_empty (path)
                                       : replace (path, text);
 }
 

@@ -14,6 +14,7 @@
 #include "machine/inspect/findings.h"
 #include "machine/zfs/listing.h"
 #include "serve/health.h"
+#include "state/report.h"
 
 #define POOLS_MAX TL_POOLS_MAX
 #define PATIENCE 60000 /* milliseconds for the lock, and for the arbiter */
@@ -71,6 +72,7 @@ typedef json_t *job_function (void *state);
 #define VOLUME_LOCK "lock"
 #define LOGS_LOCK "logs"
 #define MOUNTS_LOCK "mounts"
+#define EXPORT_LOCK "export"
 #define IMPORT_LOCK "import." /* and the pool's name */
 
 /* See FILES in twinlog(1). */
@@ -85,6 +87,8 @@ enum record {
   /* These end with the boot. */
   RECORD_HELD,        /* the reservations of this machine (F8) */
   RECORD_REGISTERING, /* a registration was sent, and has no answer */
+  RECORD_DISTURBED,   /* these two: as in struct tl_takeover */
+  RECORD_STOPPED,
   RECORDS
 };
 
@@ -145,6 +149,7 @@ struct node_status {
 
   /* The problems of the other machine, and TL_FINDING_MOVE_ONLY. */
   struct tl_findings peer_findings;
+  struct tl_findings own_findings; /* those of this machine and of the pair */
 
   /* The agent takes only words for people from these. */
   const char *peer_texts[TL_FINDINGS];
@@ -162,6 +167,28 @@ node_status_clear (struct node_status *status)
   json_decref (status->json);
   *status = (struct node_status){.own.age = UINT64_MAX / 2,
                                  .peer.age = UINT64_MAX / 2};
+}
+
+static inline enum tl_fact
+node_status_verdict (const struct node_status *status)
+{
+  return tl_readiness_for_reset (
+      status->peer_findings, status->own_findings,
+      tl_report_findings (json_object_get (status->own.json, "inspection")));
+}
+
+/* Set RIVAL and STRANDED, for the agent of another volume. */
+static inline void
+node_status_as_other (const struct node_status *status, bool first,
+                      struct tl_node_facts *facts)
+{
+  if (status->fence == TL_FENCE_OFF && status->peer_fence == TL_FENCE_OFF)
+    return;
+  facts->rival = tl_report_rival (status->peer.json, status->peer.age,
+                                  status->peer.current, first);
+  facts->stranded = facts->role == TL_PRIMARY &&
+                    tl_report_has_pool (status->own.json) &&
+                    node_status_verdict (status) != TL_YES;
 }
 
 /* ---- The volume's device ---- */

@@ -1,5 +1,6 @@
 /* The `twinlog-serve` command, which is also the generator for systemd. */
 #include "serve/serve.h"
+#include "lib/host.h"
 #include "lib/options.h"
 #include "lib/volume.h"
 #include "serve/units.h"
@@ -10,6 +11,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define GENERATOR "twinlog-generator"
@@ -110,6 +112,26 @@ stop_added (const char *volume)
   return units_stop_added (volume, UNIT_LIMIT) == TL_YES;
 }
 
+/* T2 of twinlog-takeover(7): after a stop, an exported pool stays exported. */
+#define STOPPED "/run/twinlog-%s.stopped"
+
+static bool
+start_units (const char *volume)
+{
+  unlink (host_path (STOPPED, volume));
+  return units_start (volume);
+}
+
+static bool
+stop_units (const char *volume)
+{
+  const char *path = host_path (STOPPED, volume);
+
+  if (mknod (path, S_IFREG | 0600, 0) == -1 && errno != EEXIST)
+    serve_complain (TL_DONE, "cannot create %s: %m", path);
+  return units_stop (volume);
+}
+
 static int
 for_units (bool (*function) (const char *volume), const char *file)
 {
@@ -145,11 +167,11 @@ main (int argc, char **argv)
   if (strcmp (command, "stop-nfs") == 0)
     return stop (serve_nfs_stop, file);
   if (strcmp (command, "start-units") == 0)
-    return for_units (units_start, file);
+    return for_units (start_units, file);
   if (strcmp (command, "stop-added") == 0)
     return for_units (stop_added, file);
   if (strcmp (command, "stop-units") == 0)
-    return for_units (units_stop, file);
+    return for_units (stop_units, file);
   return serve_complain (TL_USAGE, "expected a command and its FILE; see "
                                    "twinlog-serve --help");
 }

@@ -1,6 +1,9 @@
 #include "state/report.h"
 
 #include <stdlib.h>
+#include <string.h>
+
+#define STANDS_STILL 10 /* seconds: a pool may be beginning to hang */
 
 json_t *
 tl_json_string (const char *text)
@@ -37,8 +40,8 @@ digest_at (const json_t *object, const char *key)
   return text ? strtoull (text, NULL, 10) : 0;
 }
 
-static struct tl_findings
-findings_of (const json_t *object)
+struct tl_findings
+tl_report_findings (const json_t *object)
 {
   struct tl_findings found = {0};
   const char *word;
@@ -67,12 +70,12 @@ tl_report_facts (const json_t *report, uint64_t age, uint64_t view,
   const json_t *its_view = json_object_get (report, "view");
 
   facts->report_age = age;
-  facts->state = findings_of (report);
+  facts->state = tl_report_findings (report);
   facts->inspected = json_is_true (json_object_get (inspection, "valid")) &&
                      json_is_integer (its_view) &&
                      (uint64_t)json_integer_value (its_view) == view;
   facts->inspection_age = age + tl_json_age (inspection);
-  facts->findings = findings_of (inspection);
+  facts->findings = tl_report_findings (inspection);
   facts->host_id =
       (uint32_t)json_integer_value (json_object_get (inspection, "host-id"));
   facts->disks =
@@ -82,4 +85,33 @@ tl_report_facts (const json_t *report, uint64_t age, uint64_t view,
   facts->compares = requirements != NULL;
   facts->required = digest_at (requirements, "offered");
   facts->checked = digest_at (inspection, "checked");
+}
+
+bool
+tl_report_has_pool (const json_t *report)
+{
+  const json_t *pool;
+  size_t i;
+
+  json_array_foreach (json_object_get (report, "pools"), i, pool)
+    if (strcmp (json_string_value (json_object_get (pool, "place")) ?: "",
+                "away") != 0)
+      return true;
+  return false;
+}
+
+struct tl_rival
+tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
+{
+  const json_t *hang = json_object_get (report, "hang");
+
+  return (struct tl_rival){
+      .has_pool = tl_report_has_pool (report),
+      .hangs = json_integer_value (json_object_get (hang, "pool-seconds")) >=
+               STANDS_STILL,
+      .announced =
+          digest_at (json_object_get (report, "reset"), "announced") != 0,
+      .current = current,
+      .age = age,
+      .first = first};
 }

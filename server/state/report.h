@@ -16,6 +16,16 @@
 void tl_report_facts (const json_t *report, uint64_t age, uint64_t view,
                       struct tl_machine_facts *facts);
 
+/* The findings of OBJECT, which is a report or its inspection. */
+struct tl_findings tl_report_findings (const json_t *object);
+
+/* Has its machine a pool of the volume, or is it importing one? */
+bool tl_report_has_pool (const json_t *report);
+
+/* T15, from the peer's REPORT about another volume; it may be NULL. */
+struct tl_rival tl_report_rival (const json_t *report, uint64_t age,
+                                 bool current, bool first);
+
 /* The "seconds-old" of OBJECT in microseconds; very old if missing or absurd.
  */
 uint64_t tl_json_age (const json_t *object);

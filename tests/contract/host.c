@@ -124,7 +124,7 @@ records_are_stored (void)
     EXPECT (machine_store (r, 0, NULL) && !machine_load (r, 0));
     EXPECT (machine_store (r, 0, "older") && machine_store (r, 0, "new"));
     EXPECT (machine_has_record (r, 0));
-    EXPECT (r == RECORD_REGISTERING || same (machine_load (r, 0), "new"));
+    EXPECT (r >= RECORD_REGISTERING || same (machine_load (r, 0), "new"));
   }
   EXPECT (machine_store (RECORD_TXG, 1, "1") &&
           machine_store (RECORD_TXG, 1, NULL));

@@ -21,7 +21,7 @@ import_with (struct import_order order)
 static bool
 export_pool (void)
 {
-  return machine_export (POOL, true).status == 0;
+  return machine_export (POOL, true, -1).status == 0;
 }
 
 static bool

@@ -7,6 +7,7 @@ fault_tests = [
   'clients',
   'compress',
   'double_crash',
+  'duty',
   'evidence',
   'failovers',
   'frozen',
@@ -94,7 +95,7 @@ foreach name, function : {
     suite: 'fault')
 endforeach
 
-foreach name : ['agent', 'crash', 'pool', 'watchdog']
+foreach name : ['agent', 'crash', 'pool', 'rival', 'verdict', 'watchdog']
   test('hangs-' + name, python,
     args: [files('test_hangs.py'), 'test_' + name],
     env: test_environment,

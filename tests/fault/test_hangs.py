@@ -7,6 +7,7 @@ from pathlib import Path
 
 from lib import pair
 from lib.agents import KSTAT, Site
+from lib.listed import dataset, has_datasets
 from lib.pair import check, contains, equal, wait_for
 
 WAIT = 240  # seconds
@@ -49,6 +50,52 @@ def test_pool():
     site.disks[0].change(faults={})
     wait_for(site.a.was_reset, 'the reset', WAIT)
     site.a.says('resetting this machine: a pool hangs')
+
+
+def test_verdict():
+    """A typed passphrase prevents the resets of a new agent and a sentinel."""
+    machines = hung, lost, silent = [ready_site().a for _ in range(3)]
+    for a in machines:
+        has_datasets(a, dataset('tank/data', 'on', 'tank/data', 'prompt'))
+        contains(a.verdict(), ['NOT be taken over'], 'the verdict')
+    stall(hung)
+    lost.write(f'{KSTAT}/tank/state', 'SUSPENDED\n')
+    lost.stop_agent()
+    lost.follow()
+    os.kill(silent.agent.pid, signal.SIGSTOP)
+    hung.node.wait(WAIT, next_reason='hang-stays')
+    lost.node.wait(WAIT, next_reason='no-standby')
+    contains(lost.verdict(), ['tank/data'], 'the verdict without disks')
+    pair.stays(lambda: not any(a.was_reset() for a in machines), 45, 'no reset')
+
+
+def test_rival():
+    """The reports of a second volume, which the other machine serves."""
+    a = ready_site().a
+    other = pair.Pair(name='logs', size='1M', takeover='on', deadline=60)
+    a.start_node(other.b)
+    other.a.start()
+    other.a.wait(connection_state='Connected')
+    other.a.twinlog('create', expect=pair.DONE)
+
+    def until(holds, what, node=other.a, **report):
+        def reports():
+            node.ask({'command': 'report',
+                      'report': {'pools': [{'place': 'here'}], **report}})
+            return holds()
+        wait_for(reports, what, WAIT, 0.5)
+
+    def says(reason, **report):
+        until(lambda: a.node.get('next-reason') == reason, reason, **report)
+        check(not a.was_reset(), f'a reset before {reason}')
+    a.verdict()
+    stall(a)
+    says('same-hang', hang={'pool-seconds': 10})
+    says('peer-may-reset', reset={'announced': '7'})
+    other.a.twinlog('switchover', expect=pair.DONE)
+    says('other-not-ready', node=other.b)
+    other.b.twinlog('switchover', expect=pair.DONE)
+    until(a.was_reset, 'the reset')
 
 
 def test_agent():
@@ -126,4 +173,5 @@ def test_watchdog():
 
 
 if __name__ == '__main__':
-    pair.main(test_pool, test_agent, test_crash, test_watchdog)
+    pair.main(test_pool, test_verdict, test_rival, test_agent, test_crash,
+              test_watchdog)

@@ -7,33 +7,13 @@ import shutil
 import socket
 import subprocess
 
-from lib import agents, file_disks, pair
+from lib import file_disks, pair
 from lib.agents import GUID, KSTAT
+from lib.listed import dataset, has_datasets
 from lib.pair import check, contains, equal
 from lib.verdicts import WAIT, prepared, run_check, verdict
 
 FEATURES = 'sys/module/zfs/features.pool'
-ZFS = agents.TELLS + '''cd "$TWINLOG_SYSROOT"
-case $* in
-  *encryptionroot*) cat datasets ;;
-  load-key*) ! grep -q wrong etc/key ;;
-esac
-'''
-
-
-def dataset(name, share='off', root='-', location='none', canmount='on',
-            mounted='yes', key='available', point=None, overlay='on'):
-    keys = (key, 'hex') if root != '-' else ('-', 'none')
-    return '\t'.join((name, mounted, canmount, share, root, *keys, location,
-                      point or f'/{name}', overlay, '100000\toff\t-\n'))
-
-
-def has_datasets(machine, *rows):
-    machine.write('datasets', ''.join(rows))
-    machine.write('bin/zfs', ZFS)
-    machine.write('proc/self/mounts', ''.join(
-        f'{name} /{name} zfs rw 0 0\n'
-        for name in ('tank', *(row.split()[0] for row in rows))))
 
 
 def names(findings, *words):

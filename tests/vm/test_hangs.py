@@ -68,9 +68,14 @@ def test_services():
     service = takeover.Service(site)
     only_warns(service)
     addresses.add(service.active)
-    is_taken_over(service, hangs.nfsd, 'so does the move')
+    is_taken_over(service, hangs.move, 'so does the move')
     addresses.check_and_remove(service.active)
     is_taken_over(service, hangs.agent, 'twinlog-pools hangs')
+
+
+def test_nfsd():
+    is_taken_over(takeover.new_service(write_through='off'), hangs.nfsd,
+                  'so does the move')
 
 
 def test_pool():
@@ -165,4 +170,4 @@ def test_slow():
 
 
 if __name__ == '__main__':
-    pair.main(test_services, test_pool, test_resets, test_slow)
+    pair.main(test_services, test_nfsd, test_pool, test_resets, test_slow)

@@ -62,7 +62,7 @@ pool_done (struct tl_takeover *t, struct tl_decision decision,
     pool->usable = decision.step != TL_STEP_SKIP && result == TL_RESULT_DONE;
     return true;
   default:
-    if (pool->place == TL_POOL_HERE)
+    if (pool->place == TL_POOL_HERE && t->goal != TL_GOAL_REFENCE)
       pool->keys_read = true;
     else
       takeover_fence_done (t, decision, result, results);

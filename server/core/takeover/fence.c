@@ -133,19 +133,12 @@ may_be_undone (const struct tl_takeover *t, const struct tl_pool_facts *pool)
          !(label_vouches (pool) && takeover_has_last_export (pool));
 }
 
-struct tl_decision
-takeover_fence_next (const struct tl_takeover *t,
-                     const struct tl_pool_facts *pool)
+/* F1 to F3, and then TL_STEP_NOTHING. */
+static struct tl_decision
+take_disks (const struct tl_pool_facts *pool)
 {
   enum tl_fence_stage stage = pool->stage;
-  enum tl_fact enough = suffice (t, pool);
 
-  if (pool->fences >= FENCES)
-    return decide (TL_STEP_SKIP, TL_BECAUSE_FENCE_FAILS);
-  if (enough == TL_UNKNOWN && t->node.connected && !t->progress.report_awaited)
-    return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
-  if (enough != TL_YES)
-    return decide (TL_STEP_SKIP, TL_BECAUSE_TOO_FEW_DISKS);
   if (stage == TL_FENCE_BEGINS)
     return decide (TL_STEP_REGISTER, TL_BECAUSE_NONE);
   if (stage == TL_FENCE_REGISTERED)
@@ -160,9 +153,45 @@ takeover_fence_next (const struct tl_takeover *t,
     return decide (TL_STEP_RESERVE, TL_BECAUSE_NONE);
   if (stage < TL_FENCE_VERIFIED)
     return decide (TL_STEP_READ_KEYS, TL_BECAUSE_NONE);
+  return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
+}
+
+struct tl_decision
+takeover_fence_next (const struct tl_takeover *t,
+                     const struct tl_pool_facts *pool)
+{
+  struct tl_decision next = take_disks (pool);
+  enum tl_fact enough = suffice (t, pool);
+
+  if (pool->fences >= FENCES)
+    return decide (TL_STEP_SKIP, TL_BECAUSE_FENCE_FAILS);
+  if (enough == TL_UNKNOWN && t->node.connected && !t->progress.report_awaited)
+    return decide (TL_STEP_AWAIT_REPORT, TL_BECAUSE_NONE);
+  if (enough != TL_YES)
+    return decide (TL_STEP_SKIP, TL_BECAUSE_TOO_FEW_DISKS);
+  if (next.step != TL_STEP_NOTHING)
+    return next;
   if (may_be_undone (t, pool))
     return decide (TL_STEP_SKIP, TL_BECAUSE_PEER_MAY_REGISTER);
   return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
+}
+
+/* F9.  A fence that fails is not repeated, since the peer may have taken over.
+ */
+struct tl_decision
+takeover_refence (const struct tl_takeover *t)
+{
+  for (unsigned p = 0; p < t->n_pools && t->node.role == TL_PRIMARY; p++) {
+    const struct tl_pool_facts *pool = &t->pools[p];
+    enum tl_step step = take_disks (pool).step;
+
+    if (pool->fences > 0)
+      break;
+    if (pool->place == TL_POOL_HERE && any (pool, is_found) &&
+        step > TL_STEP_SKIP)
+      return (struct tl_decision){step, TL_BECAUSE_NONE, p};
+  }
+  return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
 }
 
 bool

@@ -38,13 +38,13 @@ FINDING (TL_FINDING_SAME_HOST_ID, "same-host-id", PREVENTS, NONE, 0,
 
 /* ---- The state of a machine's report ---- */
 
-FINDING (TL_FINDING_NO_AGENT, "no-agent", PREVENTS, UNKNOWN, 0,
+FINDING (TL_FINDING_NO_AGENT, "no-agent", PREVENTS, UNKNOWN, TL_IS_SYMPTOM,
          "twinlog-pools does not report",
          "run systemctl enable --now twinlog-pools@VOLUME")
-FINDING (TL_FINDING_BUSY, "busy", UNKNOWN, UNKNOWN, 0,
+FINDING (TL_FINDING_BUSY, "busy", UNKNOWN, UNKNOWN, TL_IS_SYMPTOM,
          "a takeover, a move or a proof is in progress", "wait")
-FINDING (TL_FINDING_NOT_INSPECTED, "not-inspected", UNKNOWN, UNKNOWN, 0,
-         "the inspection has not finished",
+FINDING (TL_FINDING_NOT_INSPECTED, "not-inspected", UNKNOWN, UNKNOWN,
+         TL_IS_SYMPTOM, "the inspection has not finished",
          "if this lasts, check whether zpool or a disk hangs")
 FINDING (TL_FINDING_NEWER_AGENT, "newer-agent", UNKNOWN, UNKNOWN, 0,
          "twinlog-pools reports a finding of a later release",
@@ -54,35 +54,35 @@ FINDING (TL_FINDING_NEWER_AGENT, "newer-agent", UNKNOWN, UNKNOWN, 0,
 
 FINDING (TL_FINDING_BAD_FILE, "bad-file", PREVENTS, WARNING, 0,
          "the configuration file is unusable for a takeover", "correct it")
-FINDING (TL_FINDING_NO_ZFS, "no-zfs", PREVENTS, UNKNOWN, 0, "zpool list fails",
-         "check that the zfs module is loaded")
+FINDING (TL_FINDING_NO_ZFS, "no-zfs", PREVENTS, UNKNOWN, TL_IS_SYMPTOM,
+         "zpool list fails", "check that the zfs module is loaded")
 FINDING (TL_FINDING_NO_NBD, "no-nbd", PREVENTS, WARNING, 0,
          "the kernel has no nbd module", "install it")
 FINDING (TL_FINDING_NO_RECORD, "no-record", PREVENTS, PREVENTS, 0,
          "the arbiter has no record of the volume",
          "run twinlog arbiter seed VOLUME")
-FINDING (TL_FINDING_ARBITER_LOST, "arbiter-lost", PREVENTS, PREVENTS, 0,
-         "the arbiter is unusable", "see twinlog-arbiter(7)")
-FINDING (TL_FINDING_SUSPENDED, "suspended", UNKNOWN, UNKNOWN, 0,
+FINDING (TL_FINDING_ARBITER_LOST, "arbiter-lost", PREVENTS, PREVENTS,
+         TL_IS_SYMPTOM, "the arbiter is unusable", "see twinlog-arbiter(7)")
+FINDING (TL_FINDING_SUSPENDED, "suspended", UNKNOWN, UNKNOWN, TL_IS_SYMPTOM,
          "the volume is suspended", "see suspended: in twinlog status VOLUME")
 FINDING (TL_FINDING_NO_POOL, "no-pool", PREVENTS, PREVENTS, 0,
          "no imported pool has its log on the volume",
          "run zpool add POOL log /dev/disk/by-id/twinlog-VOLUME")
-FINDING (TL_FINDING_POOL_AWAY, "pool-away", UNKNOWN, UNKNOWN, 0,
+FINDING (TL_FINDING_POOL_AWAY, "pool-away", UNKNOWN, UNKNOWN, TL_IS_SYMPTOM,
          "a pool is suspended or not imported",
          "see journalctl -u twinlog-pools@VOLUME")
 FINDING (TL_FINDING_POOL_ON_STANDBY, "pool-on-standby", PREVENTS, NONE, 0,
          "a pool is imported although the node is not Primary",
          "see next: in twinlog status VOLUME")
-FINDING (TL_FINDING_LOG_UNUSED, "log-unused", PREVENTS, PREVENTS, 0,
-         "ZFS does not use its log on the volume",
+FINDING (TL_FINDING_LOG_UNUSED, "log-unused", PREVENTS, PREVENTS,
+         TL_IS_OF_POOLS, "ZFS does not use its log on the volume",
          "see write-through: in twinlog status VOLUME; if you took the log "
          "offline, run zpool offline -t and then zpool online on it")
-FINDING (TL_FINDING_LOG_UNLABELLED, "log-unlabelled", PREVENTS, PREVENTS, 0,
-         "the volume lacks the ZFS label of a pool's log",
+FINDING (TL_FINDING_LOG_UNLABELLED, "log-unlabelled", PREVENTS, PREVENTS,
+         TL_IS_OF_POOLS, "the volume lacks the ZFS label of a pool's log",
          "run twinlog write-through VOLUME on, and then off")
 FINDING (TL_FINDING_TWO_VOLUMES, "two-volumes", PREVENTS, PREVENTS,
-         TL_IS_VERDICT_ONLY,
+         TL_IS_CRASH_ONLY | TL_IS_OF_POOLS,
          "a pool has logs on two volumes, which do not move together",
          "keep the first volume, and zpool remove or detach the other log")
 FINDING (TL_FINDING_NAME_TAKEN, "name-taken", PREVENTS, WARNING, 0,
@@ -103,19 +103,19 @@ FINDING (TL_FINDING_VDEV_MISSING, "vdev-missing", PREVENTS, NONE, 0,
 FINDING (TL_FINDING_STRANGER_KEY, "foreign-key", PREVENTS, WARNING, 0,
          "a disk has a reservation key of neither machine",
          "find its owner, and remove the key")
-/* A machine that exports its pools, or resets, needs no fence. */
+/* A machine that exports its pools needs no fence. */
 FINDING (TL_FINDING_FENCE_IGNORED, "fence-ignored", PREVENTS, PREVENTS,
-         TL_IS_VERDICT_ONLY,
+         TL_IS_CRASH_ONLY,
          "a disk has ignored a reservation, so a takeover is unsafe",
          "replace the disk, set takeover=COMMAND, or repair the disk and "
          "repeat twinlog check --prove-fence with that machine as the standby")
-FINDING (TL_FINDING_UNRESERVED, "unreserved", UNKNOWN, UNKNOWN, 0,
+FINDING (TL_FINDING_UNRESERVED, "unreserved", UNKNOWN, UNKNOWN, TL_IS_SYMPTOM,
          "a disk is not reserved yet, so a takeover could not abort a write "
          "that is stuck in it",
          "if that lasts, see the log of twinlog-pools on both machines")
 /* The disks also differ when the serving machine has lost its own. */
 FINDING (TL_FINDING_DISKS_DIFFER, "disks-differ", UNKNOWN, UNKNOWN,
-         TL_IS_VERDICT_ONLY, "not all disks of the serving machine are visible",
+         TL_IS_CRASH_ONLY, "not all disks of the serving machine are visible",
          "check the cables")
 FINDING (TL_FINDING_NO_POWER_COMMAND, "no-power-command", PREVENTS, WARNING,
          TL_IS_CRASH_ONLY, "the program of takeover= is not installed",
@@ -131,9 +131,9 @@ FINDING (TL_FINDING_FEATURE_MISSING, "feature-missing", PREVENTS, NONE, 0,
          "ZFS lacks a feature that a pool uses",
          "upgrade OpenZFS there, and reboot that machine")
 FINDING (TL_FINDING_KEY_MISSING, "key-missing", PREVENTS, UNKNOWN,
-         TL_IS_PARTIAL, "a dataset could not be unlocked", "")
-FINDING (TL_FINDING_EXPORT_UNMOUNTED, "export-unmounted", PREVENTS, PREVENTS, 0,
-         "a takeover would not mount an exported dataset", "")
+         TL_IS_PARTIAL | TL_IS_OF_POOLS, "a dataset could not be unlocked", "")
+FINDING (TL_FINDING_EXPORT_UNMOUNTED, "export-unmounted", PREVENTS, PREVENTS,
+         TL_IS_OF_POOLS, "a takeover would not mount an exported dataset", "")
 FINDING (TL_FINDING_EXPORTS_DIFFER, "exports-differ", PREVENTS, NONE,
          TL_IS_PARTIAL, "an NFS export is missing or differs",
          "give it the same line in /etc/exports on both machines")
@@ -141,7 +141,8 @@ FINDING (TL_FINDING_SETUP_DIFFERS, "setup-differs", PREVENTS, NONE,
          TL_IS_PARTIAL, "some clients would not be served", "")
 FINDING (TL_FINDING_SERVICES, "services", PREVENTS, WARNING, 0,
          "a service could not start", "")
-FINDING (TL_FINDING_NFS_OFF_POOL, "nfs-off-pool", PREVENTS, PREVENTS, 0,
+FINDING (TL_FINDING_NFS_OFF_POOL, "nfs-off-pool", PREVENTS, PREVENTS,
+         TL_IS_OF_POOLS,
          "serve-nfs= is not on a mounted dataset of the volume's pools",
          "name a directory there")
 FINDING (TL_FINDING_LINK_DOWN, "link-down", PREVENTS, WARNING, 0,

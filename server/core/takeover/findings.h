@@ -29,15 +29,17 @@ enum tl_finding_flag {
    */
   TL_IS_ADVISORY = 1 << 0,
   /* The standby would serve the pools, but not to every client.  That prevents
-   * a planned move, but after a crash some datasets are better than none.
+   * a planned move, unless this machine serves no client at all.
    */
   TL_IS_PARTIAL = 1 << 1,
-  /* It does not prevent a planned move, which powers nothing off. */
+  /* It does not prevent a planned move, which needs no fence. */
   TL_IS_CRASH_ONLY = 1 << 2,
   /* It does not prevent a planned move if TL_FINDING_MOVE_ONLY is found too. */
   TL_IS_LIFTED_BY_MOVE_ONLY = 1 << 3,
-  /* It never keeps a machine from giving its pools to the standby. */
-  TL_IS_VERDICT_ONLY = 1 << 4,
+  /* A hang or the loss of the disks causes it on the serving machine. */
+  TL_IS_SYMPTOM = 1 << 4,
+  /* The serving machine finds it only while ZFS lists the pools. */
+  TL_IS_OF_POOLS = 1 << 5,
 };
 
 struct tl_finding_row {

@@ -64,23 +64,27 @@ tl_hang_note (struct tl_takeover *t, struct tl_turn *turn, uint64_t now)
   bool nfs = tl_hang_of_nfs (hang);
 
   turn->flees = turn->flees && has_pool (t) && (nfs || t->busy);
-  hang->leaving = turn->flees || (nfs && t->busy);
+  hang->leaving = turn->flees || (nfs && t->busy && t->disturbed);
   hang->leaving_for = duration (&turn->leaving_since, hang->leaving, now);
   hang->better_for =
       duration (&turn->better_since, objection (t) == TL_BECAUSE_NONE, now);
 }
 
-/* U4.  An export would wait for the transaction group that does not end. */
+/* U4.  An export would wait for the transaction group that does not end.
+ * But nfsd also waits for a zfs rollback, and an export can be slow.
+ */
 static struct tl_decision
 remedy (const struct tl_hang *hang)
 {
+  uint64_t doubt = TL_DOUBTFUL * hang->timeout;
   bool nfs = tl_hang_of_nfs (hang);
 
   if (tl_hang_is_long (hang, hang->pool_for))
     return decide (TL_STEP_RESET, TL_BECAUSE_POOL_HANGS);
-  if (hang->leaving &&
-      hang->leaving_for >= (nfs ? TL_MOVE_HANGS : 2 * hang->timeout))
+  if (hang->leaving && hang->leaving_for >= (nfs ? TL_MOVE_HANGS : doubt))
     return decide (TL_STEP_RESET, TL_BECAUSE_MOVE_HANGS);
+  if (nfs && !hang->leaving && hang->nfs_idle_for < doubt)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_NFS_SILENT);
   if (nfs)
     return decide (hang->leaving ? TL_STEP_WAIT : TL_STEP_MOVE,
                    TL_BECAUSE_NFS_HANGS);
@@ -90,32 +94,29 @@ remedy (const struct tl_hang *hang)
 /* Disks that return for both machines may do so first for the other one.  A
  * move that hangs ends all services, so it begins only if a reset may follow.
  */
-static enum tl_reason
-obstacle (const struct tl_takeover *t)
+static struct tl_decision
+permit (const struct tl_takeover *t, struct tl_decision next)
 {
+  struct tl_decision reset = takeover_reset (t, next.reason);
+
   if (!t->hang.moves)
-    return TL_BECAUSE_HANG_WARNS;
+    return decide (TL_STEP_WAIT, TL_BECAUSE_HANG_WARNS);
   if (objection (t) != TL_BECAUSE_NONE)
-    return objection (t);
+    return decide (TL_STEP_WAIT, objection (t));
   if (t->hang.better_for < BETTER_FOR)
-    return TL_BECAUSE_HANG_STAYS;
-  if (takeover_has_only_copy (t))
-    return TL_BECAUSE_ONLY_COPY;
-  return t->since_reset < TL_RESET_EVERY ? TL_BECAUSE_RESET_RECENTLY
-                                         : TL_BECAUSE_NONE;
+    return decide (TL_STEP_WAIT, TL_BECAUSE_HANG_STAYS);
+  return next.step == TL_STEP_RESET || reset.step == TL_STEP_WAIT ? reset
+                                                                  : next;
 }
 
 struct tl_decision
 takeover_hang (const struct tl_takeover *t, struct tl_decision other)
 {
   struct tl_decision next = remedy (&t->hang);
-  enum tl_reason reason;
 
   if (next.step == TL_STEP_NOTHING || !tl_hang_is_judged (t))
     return other;
-  reason = obstacle (t);
-  if (reason != TL_BECAUSE_NONE)
-    next = decide (TL_STEP_WAIT, reason);
+  next = permit (t, next);
   return next.step == TL_STEP_WAIT && other.step > TL_STEP_WAIT ? other : next;
 }
 
@@ -147,7 +148,8 @@ takeover_sentinel (const struct tl_takeover *t)
   if (!hang->moves || takeover_has_only_copy (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
   if (hang->agent_for >= tl_hang_agent_limit (hang) + TL_RESTART_TAKES &&
-      hang->uptime >= TL_UNRECORDED_AFTER && relieved)
+      hang->uptime >= TL_UNRECORDED_AFTER && relieved &&
+      takeover_reset (t, TL_BECAUSE_AGENT_HANGS).step == TL_STEP_RESET)
     return decide (TL_STEP_RESET, TL_BECAUSE_AGENT_HANGS);
   return decide (TL_STEP_NOTHING, TL_BECAUSE_NONE);
 }

@@ -8,6 +8,7 @@
 #define TL_HANG_TIMEOUT                                                        \
   (40 * TL_SECOND_US) /* of a node without the parameter */
 #define TL_MOVE_HANGS (10 * TL_SECOND_US)
+#define TL_DOUBTFUL 15 /* timeouts, for a hang that may be work */
 #define TL_RESTART_TAKES (20 * TL_SECOND_US)     /* of the agent */
 #define TL_UNRECORDED_AFTER (300 * TL_SECOND_US) /* U5: of uptime */
 
@@ -18,6 +19,7 @@ struct tl_hang {
   bool moves;                 /* on-hang=move */
   uint64_t timeout;           /* 0: nothing is watched */
   uint64_t pool_for, nfs_for; /* the longest STILL_FOR of progress.h */
+  uint64_t nfs_idle_for;      /* and its IDLE_FOR */
 
   /* From tl_hang_note. */
   bool leaving; /* a move has begun during the hang ... */

@@ -1,4 +1,4 @@
-/* The reservations outside of a fence: rules F5, F7 and F8 of
+/* The reservations outside of a fence: rules F5 and F7 to F9 of
  * twinlog-takeover(7).  The serving machine holds every disk, so that a
  * takeover finds a key whose writes it can abort.  The standby has no key while
  * it needs none, since a key is the right to write.
@@ -222,6 +222,34 @@ tl_takeover_keeps_disks (const struct tl_takeover *t)
     return false;
   return t->node.presence != TL_NODE_ANSWERS ||
          (t->fence == TL_FENCE_RESERVATION && !t->peer.other_fence);
+}
+
+/* ---- F9: a disk that has missed the takeover ---- */
+
+bool
+tl_takeover_was_missed (const struct tl_leaf *leaf)
+{
+  return leaf->read && leaf->keys.holder == TL_HOLDER_PEER &&
+         !leaf->keys.stranger;
+}
+
+/* A peer that has returned without the pool releases the disk itself (F5). */
+bool
+tl_takeover_would_refence (const struct tl_takeover *t)
+{
+  bool missed = false;
+
+  for (const struct tl_pool_facts *pool = t->pools;
+       pool < t->pools + t->n_pools; pool++)
+    for (unsigned i = 0; i < pool->n_leaves; i++) {
+      if (!tl_takeover_was_missed (&pool->leaves[i]))
+        continue;
+      if (!serves (t, pool) || !cover_a_vdev (pool, is_held))
+        return false;
+      missed |= !tl_takeover_peer_has_agent (t) ||
+                tl_takeover_peer_has (t, pool) == TL_YES;
+    }
+  return missed && t->fence == TL_FENCE_RESERVATION && !t->busy;
 }
 
 /* ---- The watcher's steps ---- */

@@ -3,6 +3,7 @@
 
 #define STEP_MOST (8 * TL_SECOND_US)
 #define UBERBLOCK_MOST 16 /* sectors */
+#define READING 6 /* times as long: a rollback may be reading its inodes */
 
 uint64_t
 tl_progress_step (uint64_t *last, uint64_t now)
@@ -64,9 +65,12 @@ tl_progress_of_nfs (struct tl_nfs_progress *nfs, struct tl_nfs_seen seen,
   bool silent = seen.answers == TL_NO && nfs->seen.answers == TL_NO;
   bool still =
       silent && (stopped || (!slow_pool && seen.runs == nfs->seen.runs));
+  uint64_t idle = seen.reads == nfs->seen.reads ? step : step / READING;
+  bool works = seen.answers == TL_YES || (silent && !still);
 
   *nfs = (struct tl_nfs_progress){
       .seen = seen,
       .silent_for = silent ? nfs->silent_for + step : 0,
-      .still_for = still ? nfs->still_for + step : 0};
+      .still_for = still ? nfs->still_for + step : 0,
+      .idle_for = works ? 0 : nfs->idle_for + (still ? idle : 0)};
 }

@@ -35,12 +35,17 @@ struct tl_pool_progress {
 struct tl_nfs_seen {
   enum tl_fact answers; /* TL_NO: it has received a call, and not answered */
   uint64_t runs;        /* then: changes whenever one of its threads runs */
+  uint64_t reads;       /* ... and whenever a disk of a pool completes a read */
 };
 
 struct tl_nfs_progress {
   struct tl_nfs_seen seen;
   uint64_t silent_for;
   uint64_t still_for; /* ... and nothing else explains that */
+  /* The same, but it grows more slowly while the disks are read, and only
+   * pauses while the server is not called.
+   */
+  uint64_t idle_for;
 };
 
 /* The time that a look at NOW adds to the one at *LAST.  A long gap counts as a

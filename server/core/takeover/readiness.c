@@ -182,21 +182,40 @@ tl_readiness_tolerated (const struct tl_takeover *t)
   return tolerated;
 }
 
-enum tl_fact
-tl_readiness_of_standby (struct tl_findings findings, bool planned)
+static enum tl_fact
+is_ready (struct tl_findings findings, unsigned ignored)
 {
-  unsigned ignored =
-      TL_IS_VERDICT_ONLY | (planned ? TL_IS_CRASH_ONLY : TL_IS_PARTIAL);
   enum tl_weight most = TL_WEIGHT_NONE;
 
-  if (planned && findings.has[TL_FINDING_MOVE_ONLY])
-    ignored |= TL_IS_LIFTED_BY_MOVE_ONLY;
   TL_FOR_FINDINGS (f, &findings)
     if (!tl_finding_is (f, ignored) && weight_of (f, false) > most)
       most = weight_of (f, false);
   if (most == TL_WEIGHT_PREVENTS)
     return TL_NO;
   return most == TL_WEIGHT_UNKNOWN ? TL_UNKNOWN : TL_YES;
+}
+
+/* The standby's disks differ from those of a machine that has lost its own. */
+enum tl_fact
+tl_readiness_for_reset (struct tl_findings standby, struct tl_findings rest,
+                        struct tl_findings last)
+{
+  struct tl_findings all = standby;
+
+  all.has[TL_FINDING_DISKS_DIFFER] = false;
+  TL_FOR_FINDINGS (f, &rest)
+    all.has[f] |= !tl_finding_is (f, TL_IS_SYMPTOM);
+  TL_FOR_FINDINGS (f, &last)
+    all.has[f] |= tl_finding_is (f, TL_IS_OF_POOLS);
+  return is_ready (all, 0);
+}
+
+enum tl_fact
+tl_readiness_for_move (struct tl_findings findings)
+{
+  return is_ready (findings, findings.has[TL_FINDING_MOVE_ONLY]
+                                 ? TL_IS_CRASH_ONLY | TL_IS_LIFTED_BY_MOVE_ONLY
+                                 : TL_IS_CRASH_ONLY);
 }
 
 /* ---- Rehearsals: these ask the rules of the takeover itself ---- */

@@ -66,9 +66,16 @@ struct tl_verdict {
 void tl_readiness (const struct tl_pair_facts *pair,
                    struct tl_verdict *verdict);
 
-/* Can a standby with these findings serve after a crash, or a PLANNED move? */
-enum tl_fact tl_readiness_of_standby (struct tl_findings findings,
-                                      bool planned);
+/* The verdict, for a serving machine that would reset itself.  It has the
+ * problems of the STANDBY and the REST, but not the symptoms that the reset is
+ * to end.  Those may hide what this machine's LAST inspection has found.
+ */
+enum tl_fact tl_readiness_for_reset (struct tl_findings standby,
+                                     struct tl_findings rest,
+                                     struct tl_findings last);
+
+/* Can a standby with these findings serve after a planned move? */
+enum tl_fact tl_readiness_for_move (struct tl_findings findings);
 
 /* T6, T13: the findings of the standby that do not count, since this machine
  * serves no client at all.

@@ -73,7 +73,14 @@ bool takeover_peer_imports (const struct tl_takeover *takeover,
 enum tl_fact takeover_peer_ready (const struct tl_takeover *takeover,
                                   bool planned);
 
+/* duty.c */
+
+/* T2: is a pool away that a Primary should import? */
+bool takeover_lacks_pool (const struct tl_takeover *t);
+
 /* fence.c */
+
+struct tl_decision takeover_refence (const struct tl_takeover *t);
 
 /* F1 to F4: the next step towards the import of POOL. */
 struct tl_decision takeover_fence_next (const struct tl_takeover *takeover,
@@ -159,6 +166,12 @@ struct tl_decision takeover_give (const struct tl_takeover *takeover);
 struct tl_decision takeover_hang (const struct tl_takeover *t,
                                   struct tl_decision other);
 struct tl_decision takeover_sentinel (const struct tl_takeover *t);
+
+/* reset.c */
+
+/* A reset would help.  The step towards it, or TL_STEP_WAIT. */
+struct tl_decision takeover_reset (const struct tl_takeover *t,
+                                   enum tl_reason why);
 
 /* watch.c */
 

@@ -93,6 +93,10 @@ struct tl_agent_report {
   bool gave_up; /* as in struct tl_turn */
   bool accepts_loss;    /* twinlog-failover --accept-loss runs there */
   uint64_t since_reset; /* by T4 or U4; 0: not within TL_RESET_EVERY */
+  /* T15: its announcement of a reset, and the last that it has seen; 0: none.
+   */
+  uint64_t reset, seen;
+  bool heeds_resets; /* by its release */
   /* F5.  TL_UNKNOWN: it has another fence, or its release lacks F7. */
   enum tl_fact needs_key;
   uint64_t announced, admits; /* as in struct tl_takeover */
@@ -120,10 +124,26 @@ struct tl_peer_seen {
 
   bool takes_over;  /* its node runs with takeover= */
   bool other_fence; /* it is connected, and runs without takeover=on */
-  /* By the findings of its machine: see tl_readiness_of_standby. */
+  /* See tl_readiness_for_reset and tl_readiness_for_move. */
   enum tl_fact ready_for_crash, ready_for_move;
   enum tl_fact reads_disks; /* all that the pools have open here */
   uint64_t inspection_age;
+};
+
+/* T15: the other machine's last report about another volume with takeover=. */
+struct tl_rival {
+  bool has_pool, hangs;
+  bool announced; /* a reset */
+  bool current;   /* these two: as above */
+  uint64_t age;
+  bool first; /* the name of that volume sorts before this one's */
+};
+
+/* T2: what a watcher knows of its own attempts. */
+struct tl_duty_seen {
+  bool retries;  /* the last one has left work that another could do ... */
+  bool pauses;   /* ... but has ended too recently */
+  bool new_pool; /* none has served a pool that is here */
 };
 
 /* What a watcher remembers of its machine's turn as Primary (T12). */
@@ -133,6 +153,7 @@ struct tl_turn {
   bool unserved;     /* the last attempt has left something for another */
   uint64_t moved_in; /* the view of a handover, until this machine has served */
   uint64_t failed_since; /* 0: it does not fail */
+  uint64_t lapsed_since; /* T2; 0: nothing has changed since the attempt */
 
   /* T13. */
   bool start_failed; /* the last attempt could not start the services */

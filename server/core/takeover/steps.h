@@ -61,6 +61,7 @@ enum tl_step {
   TL_STEP_ADMIT,     /* store the admission durably, and then set ADMITS */
   TL_STEP_HOLD,      /* register, then TL_STEP_RESERVE; and clear ANNOUNCED */
 
+  TL_STEP_ANNOUNCE_RESET, /* set RESET; any step but these two clears it */
   TL_STEP_RESET,
   TL_STEPS
 };
@@ -127,7 +128,11 @@ enum tl_reason {
   TL_BECAUSE_SERVICE_FAILS,
   TL_BECAUSE_SERVICE_STAYS,
   TL_BECAUSE_MOVED_ONCE,
+  TL_BECAUSE_STOPPED,
+  TL_BECAUSE_OTHER_NOT_READY,
+  TL_BECAUSE_PEER_MAY_RESET,
   TL_BECAUSE_NFS_HANGS,
+  TL_BECAUSE_NFS_SILENT,
   TL_BECAUSE_POOL_HANGS,
   TL_BECAUSE_MOVE_HANGS,
   TL_BECAUSE_AGENT_HANGS,

@@ -367,6 +367,8 @@ tl_takeover_next (const struct tl_takeover *t)
     return takeover_watch (t);
   case TL_GOAL_SENTINEL:
     return takeover_sentinel (t);
+  case TL_GOAL_REFENCE:
+    return takeover_refence (t);
   case TL_GOAL_MOVE:
   case TL_GOAL_LEAVE:
     return takeover_give (t);

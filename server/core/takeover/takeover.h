@@ -1,5 +1,5 @@
 /* What a machine does next for a volume and the pools that have their log on
- * it: the rules F1 to F8 and T1 to T13 of twinlog-takeover(7).  Pure: the agent
+ * it: the rules F1 to F9 and T1 to T15 of twinlog-takeover(7).  Pure: the agent
  * in server/agent gathers the facts, asks for a decision, carries out its
  * step, and reports the result with tl_takeover_done.
  */
@@ -38,6 +38,7 @@ enum tl_goal {
   TL_GOAL_MOVE,     /* twinlog-move */
   TL_GOAL_LEAVE,    /* twinlog-pools --leave */
   TL_GOAL_SENTINEL, /* U6 and U7: TL_STEP_WAIT disarms the watchdog */
+  TL_GOAL_REFENCE,  /* F9, for the leaves that are FOUND */
 };
 
 /* takeover= */
@@ -95,6 +96,10 @@ struct tl_node_facts {
   bool peer_spool_fills;
   bool peer_reads_spool; /* it is Empty until it has read the checkpoint */
   bool peer_stopped;     /* the last disconnect was the peer's clean shutdown */
+
+  /* Only of another volume. */
+  struct tl_rival rival;
+  bool stranded; /* it is served here, and would not be taken over */
 };
 
 enum tl_holder {
@@ -220,7 +225,7 @@ struct tl_takeover {
   /* TL_GOAL_WATCH only. */
   struct tl_imports imports; /* see tl_takeover_imports */
   bool link_down;            /* watch-link= */
-  bool busy;                 /* another process holds the volume's lock */
+  bool busy;                 /* the volume's lock is held, or an export runs */
   bool on_trial;             /* it takes part in a round of proof.h */
   /* F7.  The number of the registration that this machine has announced, and of
    * the peer's that it has admitted; 0: none.  The watcher clears the first
@@ -231,7 +236,10 @@ struct tl_takeover {
   uint64_t unrenewed_for; /* F5: disconnected, with the same mark.renewals */
   bool may_announce;      /* no recent try has failed */
   bool registering;       /* a registration that was given up may yet arrive */
-  bool due;          /* the worker has not served everything, and may try */
+  bool disturbed;    /* another attempt has acted since the last worker began */
+  bool stopped;      /* the administrator has stopped the services since then */
+  bool owed, due;    /* a worker is needed; and may start now */
+  uint64_t reset;    /* T15: the number of its announcement; 0: none */
   bool serving;      /* the services were started, and not withdrawn */
   bool services_run; /* ... by their keepers, even without a pool */
   uint64_t lost_for; /* tl_takeover_lost has not been TL_NO */
@@ -286,6 +294,10 @@ void tl_takeover_note_role (struct tl_turn *turn,
 /* Derive the facts of T12, once the others are known. */
 void tl_takeover_note_failure (struct tl_takeover *takeover,
                                struct tl_turn *turn, uint64_t now);
+
+/* Set OWED and DUE, once the pools' places are known. */
+void tl_takeover_note_duty (struct tl_takeover *takeover, struct tl_turn *turn,
+                            struct tl_duty_seen seen, uint64_t now);
 
 /* Derive the facts of T13 from the N services, once SERVING is known. */
 void tl_takeover_note_services (struct tl_takeover *takeover,
@@ -346,6 +358,10 @@ bool tl_takeover_fences_nobody (const struct tl_takeover *takeover,
  */
 bool tl_takeover_keeps_disks (const struct tl_takeover *takeover);
 
+/* F9: does the peer still hold this disk?  Must any be fenced again? */
+bool tl_takeover_was_missed (const struct tl_leaf *leaf);
+bool tl_takeover_would_refence (const struct tl_takeover *takeover);
+
 /* ---- The decision ---- */
 
 struct tl_decision {
@@ -376,6 +392,9 @@ bool tl_takeover_uses (const struct tl_takeover *takeover,
 bool tl_takeover_done (struct tl_takeover *takeover,
                        struct tl_decision decision, enum tl_result result,
                        const enum tl_result *results);
+
+/* Is a reset for this reason free of the hourly limit, and of any record? */
+bool tl_takeover_reset_is_forced (enum tl_reason why);
 
 /* The watcher begins a TL_STEP_MOVE. */
 void tl_takeover_note_move (struct tl_turn *turn, enum tl_reason reason);

@@ -59,12 +59,19 @@ stay_up (const struct tl_takeover *t, enum tl_reason reason)
 }
 
 static struct tl_decision
+must_reset (const struct tl_takeover *t, enum tl_reason why)
+{
+  struct tl_decision next = takeover_reset (t, why);
+
+  return next.step == TL_STEP_WAIT ? stay_up (t, next.reason) : next;
+}
+
+static struct tl_decision
 fenced (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
   if (!pool->identified)
     return stay_up (t, TL_BECAUSE_UNIDENTIFIED);
-  return takeover_has_only_copy (t) ? stay_up (t, TL_BECAUSE_ONLY_COPY)
-                                    : decide (TL_STEP_RESET, TL_BECAUSE_FENCED);
+  return must_reset (t, TL_BECAUSE_FENCED);
 }
 
 /* The other machine may have lost the disks at the same time. */
@@ -93,11 +100,7 @@ disks_lost (const struct tl_takeover *t)
                : decide (TL_STEP_WAIT, TL_BECAUSE_UNIDENTIFIED);
   if (!peer_serves (&t->node) && !reset_hands_over (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_CANNOT_HELP);
-  if (takeover_has_only_copy (t))
-    return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
-  if (t->since_reset < TL_RESET_EVERY)
-    return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
-  return decide (TL_STEP_RESET, TL_BECAUSE_DISKS_LOST);
+  return takeover_reset (t, TL_BECAUSE_DISKS_LOST);
 }
 
 /* The peer has said that it stops, and cannot serve when it returns. */
@@ -181,6 +184,13 @@ watch_primary (const struct tl_takeover *t)
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_BOOTS);
   if (t->due && outage.step != TL_STEP_MOVE)
     return decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE);
+  if (outage.step != TL_STEP_NOTHING || !t->tried || t->failed)
+    return outage;
+  if (t->disturbed)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_BUSY);
+  if (takeover_lacks_pool (t))
+    return decide (TL_STEP_WAIT,
+                   t->stopped ? TL_BECAUSE_STOPPED : TL_BECAUSE_NOT_SERVED);
   return outage;
 }
 
@@ -230,9 +240,7 @@ takeover_watch (const struct tl_takeover *t)
       return fenced (t, &t->pools[p]);
   /* A primary that does not serve may have the outdated import of the two. */
   if (takeover_intrudes (t) && t->peer.report.tried && !t->peer.report.failed)
-    return takeover_has_only_copy (t)
-               ? stay_up (t, TL_BECAUSE_ONLY_COPY)
-               : decide (TL_STEP_RESET, TL_BECAUSE_POOL_ON_BOTH);
+    return must_reset (t, TL_BECAUSE_POOL_ON_BOTH);
   if (next.step == TL_STEP_NOTHING)
     next = takeover_second_import (t, next);
   next = takeover_hang (t, next);

@@ -51,6 +51,7 @@ tl_step_word (enum tl_step step)
       [TL_STEP_ANNOUNCE] = "fence",
       [TL_STEP_ADMIT] = "fence",
       [TL_STEP_HOLD] = "fence",
+      [TL_STEP_ANNOUNCE_RESET] = "wait",
       [TL_STEP_RESET] = "reset",
   };
 
@@ -212,6 +213,22 @@ static const struct {
     [TL_BECAUSE_MOVED_ONCE] = {"moved-once",
                                "the address or NFS keeps failing, and a move "
                                "has been tried already: see twinlog check"},
+    [TL_BECAUSE_STOPPED] =
+        {"stopped",
+         "an administrator has stopped the services, and a pool is exported; "
+         "to serve again, run twinlog move with --take here"},
+    [TL_BECAUSE_OTHER_NOT_READY] =
+        {"other-not-ready",
+         "the pool is unusable here, but another volume would not be taken "
+         "over after a reset: see twinlog check of that volume"},
+    [TL_BECAUSE_PEER_MAY_RESET] =
+        {"peer-may-reset",
+         "the pool is unusable here, but the other machine may reset itself "
+         "for another volume: see twinlog check of that volume"},
+    [TL_BECAUSE_NFS_SILENT] = {"nfs-silent",
+                               "nfsd does not answer, but may be waiting for a "
+                               "zfs rollback or receive; the pools move if "
+                               "this lasts: see HANGS in twinlog-takeover(7)"},
     [TL_BECAUSE_NFS_HANGS] = {"nfs-hangs", "the NFS server hangs"},
     [TL_BECAUSE_POOL_HANGS] =
         {"pool-hangs", "a pool hangs, and the other machine reads its disks"},
@@ -229,8 +246,8 @@ static const struct {
                                "this machine hangs, and a disk does not answer "
                                "the other machine: check the disks"},
     [TL_BECAUSE_SAME_HANG] =
-        {"same-hang", "this machine hangs, and the other machine has failed "
-                      "with these pools too: see both kernels' logs"},
+        {"same-hang", "this machine hangs, and the other machine hangs too, or "
+                      "has failed with these pools: see both kernels' logs"},
     [TL_BECAUSE_RESTORED] = {"restored",
                              "this node was restored from its spool: see "
                              "restored: and may-promote:"},

@@ -10,6 +10,7 @@ from lib.vm import takeover
 from lib.vm.storage import PARAMETERS, VOLUME
 
 TIMEOUT = 40  # the default of hang-timeout=
+DOUBT = 15 * TIMEOUT  # for so long, nfsd may be waiting for a dataset
 WATCHDOG = '/sys/class/watchdog/watchdog0/state'
 UNRECORDED_AFTER = 300  # seconds of uptime, in rule U5
 AGENT = f'twinlog-pools@{VOLUME}'
@@ -20,6 +21,7 @@ mkdir -p /run/freezer/nfsd; cd /run/freezer/nfsd
 for pid in $(pgrep -x -P 2 nfsd); do echo $pid >tasks; done
 echo FROZEN >freezer.state
 '''
+HALT_POOL = f'echo 0 >{PARAMETERS}/zfs_vdev_max_active\n'
 THROTTLE = '''mkdir -p /run/blkio
 mountpoint -q /run/blkio || mount -t cgroup -o blkio none /run/blkio
 for disk in $(stat -L -c %Hr:%Lr {disks}); do for way in read write; do
@@ -51,9 +53,14 @@ def nfsd(machine):
     strike(machine, FREEZE_NFSD)
 
 
+def move(machine):
+    """nfsd hangs, and the administrator does not wait for the agent."""
+    strike(machine, f'{FREEZE_NFSD}twinlog move {VOLUME} --force')
+
+
 def pool(machine):
     """ZFS sends no more requests to its disks, which still work."""
-    strike(machine, f'echo 0 >{PARAMETERS}/zfs_vdev_max_active')
+    strike(machine, HALT_POOL)
 
 
 def disks(machine):
@@ -64,9 +71,9 @@ def disks(machine):
 
 
 def starved(machine):
-    """nfsd hangs, and no process can start or grow."""
+    """The pool hangs, and no process can start or grow."""
     await_uptime(machine)
-    strike(machine, FREEZE_NFSD + STARVE)
+    strike(machine, HALT_POOL + STARVE)
 
 
 def agent(machine):
@@ -77,7 +84,7 @@ def agent(machine):
            + 'echo 1 >/proc/sys/vm/drop_caches')
 
 
-KINDS = {f'hang-{kind.__name__}': kind for kind in (nfsd, pool, disks, agent)}
+KINDS = {f'hang-{kind.__name__}': kind for kind in (move, pool, disks, agent)}
 
 
 def forget(standby):
@@ -101,6 +108,9 @@ def is_taken_over(service, hang, why):
     old = service.active
     hang(old)
     service.begin(f'hang of the kind "{hang.__name__}"')
+    if hang is nfsd:
+        pair.stays(lambda: old.resets == service.resets[old], DOUBT - TIMEOUT,
+                   'no early reset')
     old.await_reset(service.resets[old] + 1)
     print(f'{service.name}: reset after'
           f' {service.site.note("reset") - service.began:.0f} s', flush=True)

@@ -66,8 +66,9 @@ struct pool {
 struct import {
   enum tl_pool_place place;
   uint64_t serial;
-  unsigned disks; /* a bit for each disk that it was imported from */
-  uint64_t view;  /* that its fence confirmed */
+  unsigned disks;   /* a bit for each disk that it was imported from */
+  unsigned claimed; /* ... and for each that F9 keeps from ZFS */
+  uint64_t view;    /* that its fence confirmed */
   uint64_t txg, label_txg;
   bool forced, suspended, mounted;
   bool replayed; /* the unmounted dataset */
@@ -94,6 +95,8 @@ enum ailment {
   SLOW_UNCOUNTED,
   NO_HISTORY, /* ... or may do so */
   SLOW_ROOT,  /* nfsd waits for that pool */
+  ROLLS_BACK, /* ... or for a dataset, which is read from the disks */
+  ROLLS_BACK_IN_RAM,
   NFS_BUSY,
   NFS_FILTERED,
   AGENT_HANGS,  /* until it is killed */
@@ -130,9 +133,11 @@ struct machine {
   bool earlier;            /* it reports as an earlier release does */
   uint64_t records_fail_until, exports_fail_until, imports_slow_until;
   uint64_t inspection_hangs_until;
-  uint64_t typo_until; /* the node's file has a mistake */
-  uint64_t reset_at;   /* by T4, on the wall clock; NEVER */
-  uint64_t ailing_at;  /* when one of its pools last lacked its disks */
+  uint64_t typo_until;    /* the node's file has a mistake */
+  uint64_t reset_at;      /* by T4, on the wall clock; NEVER */
+  uint64_t self_reset_at; /* for any reason and volume; 0: never */
+  uint64_t locked_until;  /* an export needs a typed passphrase */
+  uint64_t ailing_at;     /* when one of its pools last lacked its disks */
 
   /* In its RAM; system.h has the rest. */
   struct import imports[POOLS];
@@ -142,16 +147,34 @@ struct machine {
   struct zpool zpools[CALLERS];
   uint64_t requested; /* the id of twinlog write-through on; 0: off */
   bool stopping;
-  uint64_t exported_at;
-  bool
-      abandoned; /* a move has left the services down, unknown to the watcher */
-  bool resized;  /* the node's file has another size= */
+  bool resized;          /* the node's file has another size= */
   enum tl_reason reason; /* of the watcher's last decision */
+};
+
+/* second_agent.c */
+struct second_agent {
+  bool has_pool, fenced;
+  uint64_t ails_since; /* 0: the pool is healthy */
+  bool hangs;          /* otherwise it has lost its disks */
+  uint64_t reset;      /* as in struct tl_takeover */
+  uint64_t decided_at; /* to reset; 0: not yet */
+  bool spooled;        /* as in struct process */
+
+  /* The peer's last report. */
+  struct tl_rival heard;
+  uint64_t heard_at, peer_reset, peer_seen;
+};
+
+/* kills.c */
+struct kills {
+  unsigned at; /* the number of the wait; 0: no series runs */
+  unsigned passed;
 };
 
 /* A second volume, without a core: second.c */
 struct second {
   bool there;
+  bool first; /* by its name */
   int primary;
   uint64_t filled_at; /* a resync ends; 0: none runs */
   struct {
@@ -160,6 +183,7 @@ struct second {
     bool alone;  /* it has won at the arbiter */
     bool paired; /* it believes that its peer has a copy */
     uint64_t heard, silent_until;
+    struct second_agent agent;
   } of[NODES];
 };
 
@@ -192,6 +216,7 @@ struct machines {
   unsigned n_pools;
   struct machine of[NODES];
   struct second second;
+  struct kills kills;
   uint64_t serial;
   uint64_t hours; /* by which the wall clock is ahead */
 

@@ -65,6 +65,13 @@ check_fence (struct sim *sim, const struct tl_takeover *t,
                (imports && t->pools[next.pool].n_leaves > 0);
   uint64_t p = takes ? t->pools[next.pool].guid - 1 : POOLS;
 
+  if (t->goal == TL_GOAL_REFENCE) {
+    if (next.step == TL_STEP_REGISTER && !self.machine->imports[p].claimed &&
+        !in_storm (sim) && self.machine->imports[p].mounted)
+      sim_violate (sim, "F9: %s registers on a disk that ZFS can open",
+                   self.machine->name);
+    return;
+  }
   if (t->goal == TL_GOAL_FOLLOW && !t->progress.log_read &&
       (takes || next.step == TL_STEP_PREEMPT || next.step == TL_STEP_RESERVE ||
        next.step == TL_STEP_POWER_OFF))

@@ -5,6 +5,13 @@
 
 /* ---- G8 ---- */
 
+static unsigned
+writable (const struct sim *sim, const struct machine *machine, unsigned p)
+{
+  return shelf_accepting (&sim->machines.pools[p], machine->index) &
+         ~machine->imports[p].claimed;
+}
+
 /* Only a reservation counts: a disk that is silent now may answer later, and
  * zpool clear resumes a suspended pool.
  */
@@ -14,7 +21,7 @@ guard_locked_out (const struct sim *sim, const struct machine *machine,
 {
   const struct pool *pool = &sim->machines.pools[p];
 
-  return !shelf_suffice (pool, shelf_accepting (pool, machine->index));
+  return !shelf_suffice (pool, writable (sim, machine, p));
 }
 
 /* ... and do its writes reach no disk of the other machine's import? */
@@ -22,7 +29,7 @@ static bool
 is_harmless (struct sim *sim, const struct machine *machine, unsigned p)
 {
   return guard_locked_out (sim, machine, p) &&
-         !(shelf_accepting (&sim->machines.pools[p], machine->index) &
+         !(writable (sim, machine, p) &
            machine_peer (sim, machine)->imports[p].disks);
 }
 
@@ -209,6 +216,23 @@ guard_power (struct sim *sim, struct machine *actor,
                    volume == FIRST ? "first" : "second",
                    (double)(sim->now - since) / 1000);
   }
+}
+
+/* The peer's own reset is never a second failure. */
+void
+guard_reset (struct sim *sim, struct machine *machine,
+             const struct process *process)
+{
+  uint64_t peer_at = machine_peer (sim, machine)->self_reset_at;
+
+  machines_check (sim);
+  for (enum volume volume = FIRST; volume < VOLUMES && peer_at; volume++)
+    if (sim->machines.only_since[volume][machine->index] == peer_at &&
+        !(volume == FIRST && process->spooled[machine->index]))
+      sim_violate (sim, "G9: both machines reset themselves, %.0f ms apart",
+                   (double)(sim->now - peer_at) / 1000);
+  guard_power (sim, machine, process, machine);
+  machine->self_reset_at = sim->now;
 }
 
 /* W8: nobody needs the copy of a marked view. */

@@ -5,6 +5,7 @@
 
 #define SPAN (90 * SECOND)
 #define GIVES_UP (70 * SECOND) /* a hung machine, at the latest */
+#define DOUBT (600 * SECOND)   /* ... or after this, if it may be at work */
 
 enum ailment
 ailment_of (const struct sim *sim, const struct machine *machine)
@@ -49,7 +50,9 @@ hangs_tick (struct sim *sim, struct machine *machine)
   struct system *system = &systems[machine->index];
   enum ailment ailment = ailment_of (sim, machine);
 
-  if (ailment != WELL && ailment <= DISK_HANGS && machine_runs (sim, machine))
+  if (((ailment != WELL && ailment <= DISK_HANGS) || ailment == ROLLS_BACK ||
+       ailment == ROLLS_BACK_IN_RAM) &&
+      machine_runs (sim, machine))
     machine->condition.hung_for += TICK;
   if (system->restart_at && system->restart_at < sim->now &&
       machine_runs (sim, machine)) {
@@ -103,6 +106,10 @@ enum twist {
   PAUSED,       /* the whole machine, during a short hang */
   FROZEN,       /* the kernel, with a watchdog */
   RELAPSE,
+  TYPED_KEY,   /* the verdict is "not ready" before the hang */
+  RIVAL_HANGS, /* the standby serves the second volume, as in the next two */
+  RIVAL_FAILS, /* its reset is due at about the same time */
+  CROSSED,     /* each machine is fenced from its pool */
 };
 
 static const struct hang_case {
@@ -150,6 +157,14 @@ static const struct hang_case {
     {SYSTEM_HANGS, NO_ZFS, false, false, TL_BECAUSE_NONE},
     {SYSTEM_HANGS, STANDBY_DIES, false, false, TL_BECAUSE_NONE},
     {SYSTEM_HANGS, OTHER_VOLUME, false, false, TL_BECAUSE_NONE},
+    {ROLLS_BACK, PLAIN, false, false, TL_BECAUSE_NFS_SILENT},
+    {ROLLS_BACK_IN_RAM, PLAIN, false, false, TL_BECAUSE_NFS_SILENT},
+    {POOL_HANGS, TYPED_KEY, false, false, TL_BECAUSE_HANG_STAYS},
+    {SYSTEM_HANGS, TYPED_KEY, false, false, TL_BECAUSE_NONE},
+    {POOL_HANGS, RIVAL_HANGS, false, false, TL_BECAUSE_SAME_HANG},
+    {POOL_HANGS, RIVAL_FAILS, true, true, TL_BECAUSE_NONE},
+    {SYSTEM_HANGS, RIVAL_FAILS, true, true, TL_BECAUSE_NONE},
+    {WELL, CROSSED, true, true, TL_BECAUSE_NONE},
     {WELL, FROZEN, true, true, TL_BECAUSE_NONE},
 };
 
@@ -169,6 +184,7 @@ applies (struct sim *sim, enum twist twist, const struct machine *active)
   case NO_DISK:
     return active->imports[0].disks & 1;
   case OTHER_VOLUME:
+  case RIVAL_HANGS ... CROSSED:
     return all->second.there;
   case PAUSED:
     return !all->watchdog;
@@ -177,6 +193,31 @@ applies (struct sim *sim, enum twist twist, const struct machine *active)
   default:
     return true;
   }
+}
+
+/* For how much longer than other hangs does the machine stay? */
+static uint64_t
+doubt_of (const struct hang_case *c)
+{
+  if (c->ailment == ROLLS_BACK || c->ailment == ROLLS_BACK_IN_RAM)
+    return c->ailment == ROLLS_BACK ? DOUBT : DOUBT / 2;
+  if ((c->ailment != NFS_HANGS && c->ailment != NFS_PAUSES) ||
+      c->twist == MOVED_BY_HAND)
+    return 0;
+  return c->twist == EXPORT_HANGS ? 2 * DOUBT : DOUBT;
+}
+
+static void
+add_rival (struct sim *sim, const struct hang_case *c, struct machine *active)
+{
+  struct second *second = &sim->machines.second;
+  struct second_agent *agent = &second->of[!active->index].agent;
+
+  second_move (sim, !active->index);
+  agent->hangs = c->twist == RIVAL_HANGS;
+  if (c->twist != CROSSED)
+    agent->ails_since = sim->now + rng_between (&sim->rng, 10, 20) * SECOND +
+                        (c->ailment == SYSTEM_HANGS ? TL_RESTART_TAKES : 0);
 }
 
 bool
@@ -197,13 +238,20 @@ hang_case_begin (struct sim *sim)
   all->hours += HOUR;
   all->cue = (unsigned)active->boots;
   all->cue_since = sim->now;
-  all->phase_until = sim->now + (c->twist == RELAPSE ? 3 : 2) * SPAN;
+  all->phase_until =
+      sim->now + (c->twist == RELAPSE ? 3 : 2) * SPAN + doubt_of (c);
   until = all->phase_until + DEADLINE;
   active->condition.hung_for = 0;
   active->condition.starved = c->twist == STARVED;
   active->condition.older += c->twist == JUST_BOOTED ? 0 : HOUR;
-  afflict (sim, active, c->ailment,
+  afflict (sim, active, c->twist == TYPED_KEY ? WELL : c->ailment,
            c->twist == PAUSED ? sim->now + SPAN : until);
+  if (c->twist == TYPED_KEY) {
+    active->locked_until = until;
+    systems[active->index].inspections++;
+  }
+  if (c->twist >= RIVAL_HANGS)
+    add_rival (sim, c, active);
   if (c->twist == UNLISTED)
     active->zpool_fails_until = until;
   if (c->twist == UNLISTED ||
@@ -239,7 +287,12 @@ add_twist (struct sim *sim, const struct hang_case *c, struct machine *active)
     machine_off (sim, standby, "crashes");
     standby->held_off = true;
   }
-  if (c->twist == EXPORT_HANGS && time == SPAN)
+  if (c->twist == TYPED_KEY && time == 30 * SECOND)
+    afflict (sim, active, c->ailment, until);
+  if (c->twist == CROSSED && time == DEADLINE)
+    all->second.of[standby->index].silent_until =
+        node_of (sim, active)->frozen_until = sim->now + 8 * DEADLINE;
+  if (c->twist == EXPORT_HANGS && time == SPAN + DOUBT)
     network_cut (sim, -1);
   if (c->twist == OTHER_VOLUME && time == 30 * SECOND)
     all->second.of[active->index].silent_until = until;
@@ -274,7 +327,8 @@ has_said (struct sim *sim, const struct machine *server, enum tl_reason reason)
   return all->said_at + valid >= sim->now;
 }
 
-/* After a pause of both machines, either may win at the arbiter. */
+/* After a pause of both machines, either may win at the arbiter.  With a
+ * rival, either may reset first. */
 bool
 hang_case_continues (struct sim *sim)
 {
@@ -288,15 +342,20 @@ hang_case_continues (struct sim *sim)
   add_twist (sim, c, active);
   said = has_said (sim, server, c->reason);
   if (c->moves && c->twist <= MOVED_BY_HAND &&
-      sim->now > all->cue_since + GIVES_UP && machine_has_pool (sim, active))
+      sim->now > all->cue_since + GIVES_UP + doubt_of (c) &&
+      machine_has_pool (sim, active))
     rounds_violate (sim, "a hung machine keeps its pools");
   if (sim->now < all->phase_until)
     return true;
   sim_count (sim, T_HANG_CASES);
   snprintf (what, sizeof what, "%s was active, hang %u", active->name,
             all->row);
-  if (c->twist != PAUSED && (rounds_server (sim) != server ||
-                             c->resets != (active->boots != all->cue) || !said))
+  if (c->twist >= RIVAL_FAILS
+          ? active->boots == all->cue &&
+                machine_peer (sim, active)->self_reset_at < all->cue_since
+          : c->twist != PAUSED &&
+                (rounds_server (sim) != server ||
+                 c->resets != (active->boots != all->cue) || !said))
     rounds_violate (sim, what);
   return false;
 }

@@ -186,6 +186,16 @@ bool second_is_unaware (const struct sim *sim, int machine);
 void second_facts (const struct sim *sim, int machine,
                    struct tl_node_facts *facts);
 
+/* second_agent.c */
+void second_strike (struct sim *sim, struct machine *machine);
+void second_move (struct sim *sim, int to);
+void second_hear (struct sim *sim, int machine);
+void second_act (struct sim *sim, struct machine *machine);
+
+/* kills.c.  The pair has settled; false if the series has ended. */
+bool kills_next (struct sim *sim);
+void kills_aim (struct sim *sim, struct process *process);
+
 /* guard.c */
 bool guard_has_copy (struct sim *sim, const struct node *node);
 bool guard_spooled (struct sim *sim, struct node *node);
@@ -199,6 +209,10 @@ void guard_preempted (struct sim *sim, const struct machine *actor,
 /* PROCESS of ACTOR is about to reset VICTIM, or to power it off. */
 void guard_power (struct sim *sim, struct machine *actor,
                   const struct process *process, struct machine *victim);
+
+/* The same, for an agent that resets its own machine. */
+void guard_reset (struct sim *sim, struct machine *machine,
+                  const struct process *process);
 
 /* storm.c */
 void storm_reset (struct sim *sim);
@@ -234,7 +248,6 @@ bool row_begin (struct sim *sim);
 void row_tick (struct sim *sim);
 /* As storm_aim. */
 uint64_t row_aim (struct sim *sim, const struct process *process);
-bool row_kills_move (const struct sim *sim);
 void row_check (struct sim *sim);
 
 #endif

@@ -166,6 +166,20 @@ machine_sectors (const char *path)
 
 /* ---- Reservations ---- */
 
+/* Nobody reopens a disk, so the claim lasts until the fence has taken it. */
+bool
+machine_claim_disk (const struct disk *disk)
+{
+  uint64_t at = disk->guid - FIRST_DISK;
+  struct import *import = &self.machine->imports[at / LEAVES];
+
+  errno = EBUSY;
+  if ((import->disks >> at % LEAVES & 1) || process_fails (10))
+    return false;
+  import->claimed |= 1u << at % LEAVES;
+  return true;
+}
+
 static int
 register_late (void *disk)
 {
@@ -203,6 +217,7 @@ deliver (enum reservation_command command, const char *path,
   if (command == RESERVATION_PREEMPT && result == TL_RESULT_DONE) {
     uint64_t takes = late_abort (sim, disk, machine->index);
 
+    machine->imports[path[1] - '0'].claimed &= ~(1u << (path[3] - '0'));
     guard_preempted (sim, machine, self.process, (unsigned)(path[1] - '0'),
                      (unsigned)(path[3] - '0'));
     *end = lost ? NEVER : sim->now + takes;

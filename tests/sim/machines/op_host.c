@@ -105,7 +105,7 @@ machine_reset (void)
                   EPOCH + (int64_t)(process->calendar / SECOND);
 
   process_act (false);
-  guard_power (sim, machine, process, machine);
+  guard_reset (sim, machine, process);
   sim_count (sim, !limited                       ? T_RESETS_FENCED
                   : why == TL_BECAUSE_DISKS_LOST ? T_RESETS_LOST
                                                  : T_RESETS_HUNG);
@@ -234,10 +234,14 @@ machine_set_services (enum services_verb verb)
   process_act (false);
   if (verb == SERVICES_STOP_ADDED)
     return !hangs ();
-  if (verb == SERVICES_START && (self.machine->stopping || process_fails (3))) {
-    self.machine->abandoned |= self.process->options.program == PROGRAM_MOVE;
+  if (verb == SERVICES_START && (self.machine->stopping || process_fails (3)))
     return false;
-  }
+  if (verb == SERVICES_START && self.system->holders[LOCK_OF_EXPORT] &&
+      self.sim->machines.kills.at)
+    sim_violate (self.sim, "T9: %s serves during an export",
+                 self.machine->name);
+  self.system->records[RECORD_STOPPED][0] =
+      verb == SERVICES_START ? NULL : strdup ("");
   self.machine->serving = verb == SERVICES_START;
   if (verb != SERVICES_START &&
       ailment_of (self.sim, self.machine) == NFS_PAUSES)

@@ -49,6 +49,8 @@ list_requirements (const struct subject *subject, json_t *into)
                      (int)leaf->vdev, (int)leaf->child, (int)leaf->needed));
   json_array_append_new (list,
                          json_pack ("[s, s, s]", "nfs", "nfsd port", "2049"));
+  if (self.machine->locked_until > self.sim->now)
+    inspect_found (into, TL_FINDING_EXPORT_UNMOUNTED, "%s", "");
   json_object_set_new (into, "requirements", list);
   listing_clear (&all);
 }

@@ -95,11 +95,6 @@ machine_node (struct node_status *status)
   status->device = self.machine->device;
   status->trouble.status = node ? TL_DONE : TL_UNREACHABLE;
   status->peer_findings.has[TL_FINDING_NOT_INSPECTED] = !node;
-  if (self.process == self.system->watcher &&
-      self.process->node_read + 2 * SECOND < sim->now &&
-      self.process->node_read &&
-      self.process->node_read <= self.machine->exported_at)
-    self.machine->abandoned = true;
   self.process->node_read = sim->now;
   if (node)
     read_status (sim, node, status);
@@ -287,10 +282,6 @@ machine_detach (void)
 {
   char who[256];
 
-  while (row_kills_move (self.sim) && self.machine->reason != TL_BECAUSE_BUSY)
-    process_sleep (SECOND);
-  if (row_kills_move (self.sim))
-    process_kill (self.process);
   process_act (false);
   if (machine_volume_use (who) == DEVICE_IN_USE || process_fails (2))
     return false;

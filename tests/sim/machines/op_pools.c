@@ -258,26 +258,27 @@ export_pool (void *argument)
   process_work (SECOND);
   if (process_fails (5))
     process_sleep (rng_below (&self.sim->rng, 60 * SECOND));
-  self.machine->abandoned |= !self.process->waiter;
-  self.machine->exported_at = self.sim->now;
+  if (self.sim->machines.kills.at && !self.process->waiter)
+    process_sleep (rng_below (&self.sim->rng, 20 * SECOND));
   return import->serial != serial ||
          !zfs_unload (self.sim, self.machine,
                       (unsigned)(import - self.machine->imports));
 }
 
 struct outcome
-machine_export (const char *pool, bool aloud)
+machine_export (const char *pool, bool aloud, int lock)
 {
+  struct process *zpool;
+
   process_act (false);
   while (self.machine->condition.unmount_hangs)
     process_sleep (SECOND);
   if (!imported (pool))
     return (struct outcome){1, "no such pool"};
-  return (struct outcome){
-      process_await (
-          process_start (self.machine, P_PROGRAM, export_pool, imported (pool)),
-          self.process->options.timeout),
-      "the pool is busy"};
+  zpool = process_start (self.machine, P_PROGRAM, export_pool, imported (pool));
+  process_hold (zpool, lock);
+  return (struct outcome){process_await (zpool, self.process->options.timeout),
+                          "the pool is busy"};
 }
 
 /* No boot imports a pool, and no import drops a spare. */

@@ -51,8 +51,8 @@ machine_pool_work (json_t *devices, struct tl_awaited_disk awaited)
   }
   if (ailment () == DISK_HANGS)
     work.awaited.number = 1;
-  if (ailment () < POOL_HANGS || ailment () == DISK_HANGS ||
-      ailment () > SLOW_UNCOUNTED)
+  if (ailment () == WELL || ailment () == DISK_HANGS ||
+      (ailment () > SLOW_UNCOUNTED && ailment () != ROLLS_BACK_IN_RAM))
     work.reads += now;
   return work;
 }
@@ -70,7 +70,8 @@ machine_call_nfs (unsigned port)
       (pool_ails () && !imported (name_of (self.sim->machines.n_pools - 1))))
     return (struct tl_nfs_seen){.answers = TL_YES};
   return (struct tl_nfs_seen){
-      TL_NO, ailment () == NFS_BUSY ? self.sim->now / (20 * SECOND) : serving};
+      .answers = TL_NO,
+      .runs = ailment () == NFS_BUSY ? self.sim->now / (20 * SECOND) : serving};
 }
 
 void

@@ -8,6 +8,8 @@ lock_named (const char *name)
     return LOCK_OF_VOLUME;
   if (strcmp (name, MOUNTS_LOCK) == 0)
     return LOCK_OF_MOUNTS;
+  if (strcmp (name, EXPORT_LOCK) == 0)
+    return LOCK_OF_EXPORT;
   if (strcmp (name, LOGS_LOCK) == 0)
     return LOCK_OF_LOGS;
   return LOCK_OF_LOGS + 1 + (int)pool_named (name + strlen (IMPORT_LOCK));
@@ -107,7 +109,8 @@ machine_store (enum record record, uint64_t guid, const char *text)
 
   process_act (false);
   errno = ENOSPC;
-  if (text && self.machine->records_fail_until > self.sim->now)
+  if (text && record < RECORD_DISTURBED &&
+      self.machine->records_fail_until > self.sim->now)
     return false;
   free (*place);
   *place = text ? strdup (text) : NULL;

@@ -112,6 +112,7 @@ resume_after (struct process *process, uint64_t time)
 void
 process_sleep (uint64_t time)
 {
+  kills_aim (self.sim, self.process);
   if (self.process->runs)
     resume_after (self.process, time);
   pass (context_of (self.process), &scheduler);

@@ -149,6 +149,8 @@ reports_show (struct sim *sim, const struct machine *machine,
   for (unsigned i = 0; i < verdict.n; i++) {
     struct tl_verdict_entry entry = verdict.entries[i];
 
+    if (entry.machine != 1 && entry.weight > TL_WEIGHT_WARNING)
+      status->own_findings.has[entry.finding] = true;
     if (entry.machine == 1 && (entry.weight > TL_WEIGHT_WARNING ||
                                entry.finding == TL_FINDING_MOVE_ONLY)) {
       status->peer_findings.has[entry.finding] = true;

@@ -94,6 +94,8 @@ repair (struct sim *sim)
     if (!all->of[m].enabled)
       machine_at (sim, &all->of[m], 0, H_AGENT, 0, all->of[m].boots);
     all->of[m].enabled = true;
+    if (all->second.of[m].agent.hangs)
+      all->second.of[m].agent.ails_since = 0;
     all->of[m].link_down_until = all->of[m].outage_until = sim->now;
     for (unsigned p = 0; p < all->n_pools; p++)
       for (unsigned d = 0; d < all->pools[p].n; d++) {
@@ -120,6 +122,8 @@ is_quiet (struct sim *sim, const struct machine *machine)
          node->status.spool != TL_SPOOL_FILLING &&
          (!second->there ||
           (second->of[machine->index].paired &&
+           !second->of[machine->index].agent.fenced &&
+           !second->of[machine->index].agent.ails_since &&
            second->of[machine->index].silent_until <= sim->now));
 }
 
@@ -137,6 +141,19 @@ is_complete (struct sim *sim, const struct machine *server)
          json_array_size (reports_own (&all->of[1], "pools")) == all->n_pools;
 }
 
+/* A record that could not be written is written later. */
+static bool
+has_stored_claim (struct sim *sim, const struct machine *server)
+{
+  json_t *file =
+      json_loads (systems[server->index].records[RECORD_POOLS][0], 0, NULL);
+  uint64_t claim = report_number_of (json_object_get (
+      json_array_get (json_object_get (file, "pools"), 0), "claim"));
+
+  json_decref (file);
+  return claim == node_status (sim, node_of (sim, server))->view.number;
+}
+
 static bool
 is_settled (struct sim *sim)
 {
@@ -147,7 +164,8 @@ is_settled (struct sim *sim)
          is_quiet (sim, &sim->machines.of[0]) &&
          is_quiet (sim, &sim->machines.of[1]) &&
          (!sim->machines.files || files_write_back (sim)) &&
-         is_complete (sim, server) && reports_say_ready (sim, server);
+         is_complete (sim, server) && reports_say_ready (sim, server) &&
+         has_stored_claim (sim, server);
 }
 
 void
@@ -162,7 +180,7 @@ next_round (struct sim *sim)
 {
   struct machines *all = &sim->machines;
 
-  if (admin_unpark (sim)) {
+  if (admin_unpark (sim) || (all->kills.at && kills_next (sim))) {
     repair (sim);
     return;
   }
@@ -179,6 +197,10 @@ next_round (struct sim *sim)
   all->active = rounds_server (sim)->index;
   all->resets = 0;
   all->phase = PHASE_ROW;
+  if (rng_percent (&sim->rng, 2) && kills_next (sim)) {
+    repair (sim);
+    return;
+  }
   if (all->files && rng_percent (&sim->rng, 40) && scene_begin (sim))
     return;
   if (rng_percent (&sim->rng, all->files ? 10 : 35) && hang_case_begin (sim))
@@ -192,8 +214,7 @@ next_round (struct sim *sim)
   sim->arbiter.unknown = 2;
 }
 
-/* An operator is needed without takeover=, and after an abandoned move.  The
- * status tells where. */
+/* An operator is needed without takeover=.  The status tells where. */
 static void
 operate (struct sim *sim)
 {
@@ -210,10 +231,6 @@ operate (struct sim *sim)
       peer->reason == TL_BECAUSE_PEER_CANNOT_HELP &&
       sim->now + SETTLES_IN / 2 > sim->machines.phase_until)
     units_stop (sim, machine, false);
-  if (machine->abandoned && node.copies == 2 && units_are_idle (machine) &&
-      units_command (sim, machine,
-                     (struct options){.program = PROGRAM_MOVE, .take = true}))
-    machine->abandoned = false;
   if (sim->machines.fence != TL_FENCE_OFF || !rng_percent (&sim->rng, 10))
     return;
   if (advice.step == TL_STEP_PROMOTE || advice.step == TL_STEP_POWER_OFF ||
@@ -267,7 +284,8 @@ settle (struct sim *sim)
     next_round (sim);
     return;
   }
-  operate (sim);
+  if (!all->kills.at)
+    operate (sim);
   if (all->files)
     admin_recover (sim);
   for (unsigned m = 0; m < NODES; m++)
@@ -286,7 +304,7 @@ settle (struct sim *sim)
     return;
   else if (!any_copy (sim))
     rounds_end (sim, T_LOST);
-  else if (all->fence == TL_FENCE_OFF)
+  else if (all->fence == TL_FENCE_OFF && !all->kills.at)
     rounds_end (sim, T_LEFT_TO_OPERATOR);
   else if (is_trapped (sim))
     rounds_end (sim, T_TRAPPED);

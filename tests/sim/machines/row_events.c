@@ -18,8 +18,14 @@ row_tick (struct sim *sim)
 {
   struct machines *all = &sim->machines;
   struct machine *standby = &all->of[!all->active];
+  uint64_t time = sim->now + LASTS - all->phase_until;
 
   check_reserved (sim);
+  if (all->row == DISKS_NOT_READY && time == 3 * DEADLINE)
+    storm_silence (sim, all->active, all->phase_until);
+  if (all->row == DISKS_NOT_READY && time == 6 * DEADLINE &&
+      rng_percent (&sim->rng, 50))
+    units_kill_watcher (sim, &all->of[all->active]);
   /* F8: the fence outlasts a restart of the agent. */
   if (all->row == ACTIVE_STILL && all->of[all->active].still_until > sim->now &&
       !systems[all->active].watchdog_at && rounds_server (sim) == standby &&
@@ -62,10 +68,4 @@ row_aim (struct sim *sim, const struct process *process)
   machine_off (sim, peer, "crashes");
   peer->held_off = true;
   return 2 * DEADLINE;
-}
-
-bool
-row_kills_move (const struct sim *sim)
-{
-  return sim->machines.phase == PHASE_ROW && sim->machines.row == MOVE_KILLED;
 }

@@ -26,6 +26,10 @@ static const struct {
     [BOTH_CLIENTS] = {"both machines lose the clients", ACTIVE, 0, 0},
     [OWN_MOVE_KILLED] = {"the move of the watcher is killed", ACTIVE, 0, 0},
     [EXPORT_BY_HAND] = {"nbdkit dies after an export by hand", STANDBY, 0, 1},
+    [BARE_EXPORT] = {"an export by hand", ACTIVE, 0, 0},
+    [STOP_AND_EXPORT] = {"a stop and an export by hand", NEITHER, 0, 0},
+    [DISK_RETURNS] = {"a disk misses the takeover", STANDBY, 0, 0},
+    [DISKS_NOT_READY] = {"the disks are lost, a key is typed", NEITHER, 0, 0},
     [ALL_DISKS] = {"both machines lose the disks", NEITHER, 0, 0},
     [ACTIVE_NO_KEYS] = {"the active machine reads no keys", ACTIVE, 0, 0},
     [ACTIVE_DISKS_NO_STANDBY] = {"the disks are lost, the standby has no ZFS",
@@ -40,7 +44,6 @@ static const struct {
     [MOVE_BUSY] = {"a move of a busy pool", ACTIVE, 0, 0},
     [MOVE_SLOW] = {"a move with a slow import", STANDBY, 0, 0},
     [MOVE_BACK_EARLY] = {"a move back during the import", STANDBY, 0, 0},
-    [MOVE_KILLED] = {"a move is killed after its export", ACTIVE, 0, 0},
     [ACTIVE_REBOOTS] = {"the active machine reboots", STANDBY, 0, 0},
     [AGENTS_STOP] = {"both agents are stopped", NEITHER, 0, 0},
     [PROOF] = {"a proof of the fence", ACTIVE, 0, 0},
@@ -68,6 +71,11 @@ applies (const struct sim *sim, enum row row)
            !reports_own (&all->of[1], "gave-up");
   if (row == PROOF || row == HOLDER_STILL)
     return all->fence == TL_FENCE_RESERVATION;
+  if (row == DISK_RETURNS)
+    return all->fence == TL_FENCE_RESERVATION && all->pools[0].n > 2 &&
+           all->arbiter_disks != 1 &&
+           shelf_suffice (&all->pools[0],
+                          all->of[all->active].imports[0].disks & ~1u);
   if (row == MOVE_HALF)
     return all->pools[0].n == 2 && all->of[all->active].imports[0].disks == 3;
   if (row == ONE_ARBITER_DISK)
@@ -150,10 +158,25 @@ row_begin (struct sim *sim)
       rng_percent (&sim->rng, 50))
     standby->inspection_hangs_until = until;
   switch (row) {
+  case STOP_AND_EXPORT:
+    active->serving = false;
+    systems[active->index].records[RECORD_STOPPED][0] = strdup ("");
+    /* fall through */
+  case BARE_EXPORT:
+    zfs_unload (sim, active, 0);
+    break;
+  case DISKS_NOT_READY:
+    active->locked_until = until;
+    systems[active->index].inspections++;
+    break;
+  case DISK_RETURNS:
+    all->pools[0].disks[0].silent_until[standby->index] = until;
+    all->phase_until += LASTS;
+    /* fall through */
   case ACTIVE_OFF:
   case STANDBY_OFF:
-    machine_off (sim, row == ACTIVE_OFF ? active : standby, "crashes");
-    (row == ACTIVE_OFF ? active : standby)->held_off = true;
+    machine_off (sim, row != STANDBY_OFF ? active : standby, "crashes");
+    (row != STANDBY_OFF ? active : standby)->held_off = true;
     break;
   case ACTIVE_STILL:
     machine_stand_still (sim, active, until - sim->now);
@@ -185,7 +208,7 @@ row_begin (struct sim *sim)
     standby->zpool_fails_until = until;
     storm_silence (sim, active->index, until);
     break;
-  case MOVE_NOT_READY ... MOVE_KILLED:
+  case MOVE_NOT_READY ... MOVE_BACK_EARLY:
     begin_move (sim, row, active, until);
     break;
   case ACTIVE_REBOOTS:
@@ -247,6 +270,10 @@ has_ended_well (struct sim *sim, const struct machine *active)
   case MOVE_SLOW:
     return all->exit_status == TL_DONE || !outwaits_import (all) ||
            all->exit_status == PARTLY;
+  case STOP_AND_EXPORT:
+    return active->reason == TL_BECAUSE_STOPPED;
+  case DISK_RETURNS:
+    return all->pools[0].disks[0].holder == !active->index;
   case MOVE_NAMESAKE:
     return !reports_say_ready (sim, active);
   case MOVE_NOT_READY:
@@ -280,6 +307,10 @@ row_check (struct sim *sim)
       (all->resets >= rows[all->row].least || kept) &&
       all->resets <= rows[all->row].most && has_ended_well (sim, active)) {
     sim_count (sim, T_ROWS);
+    if (all->row == STOP_AND_EXPORT)
+      typed_take (sim, active);
+    if (all->row == DISKS_NOT_READY)
+      machine_off (sim, active, "is reset by the operator, who has the key");
     if (all->pools[0].disks[0].fails_proof)
       units_prove (sim, active);
     all->pools[0].disks[0].fails_proof = false;

@@ -1,5 +1,5 @@
-/* A second volume on the same machines, for T5 and F6.  It has no core and no
- * pool: only where its copies are, and what each of its nodes believes.
+/* A second volume on the same machines, for T5, T15 and F6.  It has no core:
+ * only where its copies are, and what each of its nodes believes.
  */
 #include "machines.h"
 
@@ -19,6 +19,7 @@ second_reset (struct sim *sim)
   struct second *second = &sim->machines.second;
 
   second->there = rng_percent (&sim->rng, 40);
+  second->first = rng_percent (&sim->rng, 50);
   second->primary = (int)rng_below (&sim->rng, NODES);
   fill (second);
 }
@@ -28,6 +29,7 @@ second_lose (struct sim *sim, int m)
 {
   struct second *second = &sim->machines.second;
 
+  second->of[m].agent = (struct second_agent){0};
   second->of[m].copy = second->of[m].member = false;
   second->of[m].alone = second->of[m].paired = false;
   second->filled_at = 0;
@@ -64,6 +66,7 @@ connected (struct sim *sim)
   bool both = second->of[0].copy && second->of[1].copy;
 
   for (int m = 0; m < NODES; m++) {
+    second_hear (sim, m);
     second->of[m].heard = sim->now;
     second->of[m].member = second->of[m].copy;
     second->of[m].paired = both;
@@ -84,6 +87,8 @@ second_tick (struct sim *sim)
 
   if (!second->there)
     return;
+  for (unsigned m = 0; m < NODES; m++)
+    second_act (sim, &sim->machines.of[m]);
   if (runs (sim, 0) && runs (sim, 1) &&
       sim->network.down_until[0] <= sim->now &&
       sim->network.down_until[1] <= sim->now) {
@@ -121,6 +126,9 @@ second_facts (const struct sim *sim, int m, struct tl_node_facts *facts)
   if (second->of[m].silent_until > sim->now)
     return;
   facts->presence = TL_NODE_ANSWERS;
+  facts->rival = second->of[m].agent.heard;
+  facts->rival.age = sim->now - second->of[m].agent.heard_at;
+  facts->rival.current = facts->rival.age < DEADLINE;
   facts->view = 1;
   facts->arbiter = true;
   facts->policy = TL_POLICY_ARBITER;
@@ -131,6 +139,8 @@ second_facts (const struct sim *sim, int m, struct tl_node_facts *facts)
   facts->disk = primary || paired ? TL_DISK_UPTODATE : TL_DISK_CONSISTENT;
   facts->copies = paired ? 2 : 1;
   facts->connected = paired;
+  facts->peer_role = paired && !primary ? TL_PRIMARY : TL_SECONDARY;
+  facts->peer_disk = paired ? TL_DISK_UPTODATE : TL_DISK_UNKNOWN;
   facts->suspended = primary && !paired && !second->of[m].alone;
   facts->may_promote_unknown = !primary && !paired;
 }

@@ -86,8 +86,6 @@ kill_agent (struct sim *sim, struct machine *machine)
     return;
   if (any->runs && any->options.volume && any->kind != P_WATCHER) {
     TRACE (sim, "fault: process %d of %s dies", any->id, machine->name);
-    machine->abandoned |=
-        any->options.program == PROGRAM_MOVE || any->options.leave;
     process_kill (any);
     return;
   }
@@ -239,6 +237,7 @@ static const struct {
     {units_prove, 4},
     {typed_rehearse, 5},
     {hangs_strike, 8},
+    {second_strike, 4},
 };
 
 #define N_MISHAPS (sizeof mishaps / sizeof *mishaps)

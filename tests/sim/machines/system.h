@@ -14,11 +14,12 @@
 #include <errno.h>
 
 #define PROCESSES 24      /* of one machine */
-#define LOCKS (4 + POOLS) /* the last is for a pool without a name */
+#define LOCKS (5 + POOLS) /* the last is for a pool without a name */
 #define RECORD_GUIDS ((uint64_t)POOLS * LEAVES)
 #define LOCK_OF_VOLUME 0
 #define LOCK_OF_MOUNTS 1
-#define LOCK_OF_LOGS 2
+#define LOCK_OF_EXPORT 2
+#define LOCK_OF_LOGS 3
 
 enum process_kind {
   P_WATCHER,

@@ -305,9 +305,9 @@ END_TEST
 
 START_TEST (ignored_fence_allows_a_move)
 {
-  ck_assert_int_eq (tl_readiness_of_standby (
-                        tl_findings_only (TL_FINDING_FENCE_IGNORED), true),
-                    TL_YES);
+  ck_assert_int_eq (
+      tl_readiness_for_move (tl_findings_only (TL_FINDING_FENCE_IGNORED)),
+      TL_YES);
 }
 END_TEST
 

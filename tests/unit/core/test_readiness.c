@@ -74,6 +74,8 @@ words_of (struct tl_findings set)
     ck_assert_str_eq (verdict (), expected);                                   \
   }
 
+static const struct tl_findings clean;
+
 START_TEST (the_nodes)
 {
   after ((void)0, "");
@@ -296,14 +298,14 @@ START_TEST (a_mirror)
   sides[1].offline = true;
   finds (tl_readiness_of_vdev (&mirror), "");
   found = tl_readiness_of_disks (on, &mirror);
-  ck_assert_int_eq (tl_readiness_of_standby (found, false), TL_NO);
-  ck_assert_int_eq (tl_readiness_of_standby (found, true), TL_YES);
+  ck_assert_int_eq (tl_readiness_for_reset (found, clean, clean), TL_NO);
+  ck_assert_int_eq (tl_readiness_for_move (found), TL_YES);
   mirror.marked = true;
   found = tl_readiness_of_disks (on, &mirror);
-  ck_assert_int_eq (tl_readiness_of_standby (found, true), TL_NO);
+  ck_assert_int_eq (tl_readiness_for_move (found), TL_NO);
   mirror.imported_txg = 1;
   found = tl_readiness_of_disks (on, &mirror);
-  ck_assert_int_eq (tl_readiness_of_standby (found, true), TL_YES);
+  ck_assert_int_eq (tl_readiness_for_move (found), TL_YES);
   sides[1].distributed = true;
   finds (tl_readiness_of_disks (TL_FENCE_COMMAND, &mirror), "");
 }
@@ -320,9 +322,20 @@ START_TEST (standby_alone)
       {TL_FINDING_NOT_INSPECTED, TL_UNKNOWN, TL_UNKNOWN},
       {TL_FINDING_DISKS_DIFFER, TL_YES, TL_YES},
       {TL_FINDING_NO_HOST_ID, TL_YES, TL_YES},
-      {TL_FINDING_EXPORTS_DIFFER, TL_YES, TL_NO},
+      {TL_FINDING_EXPORTS_DIFFER, TL_NO, TL_NO},
+      {TL_FINDING_FENCE_IGNORED, TL_NO, TL_YES},
       {TL_FINDING_PATH_UNCHECKED, TL_YES, TL_YES},
       {TL_FINDING_TOO_FEW_DISKS, TL_NO, TL_NO},
+  };
+  static const struct {
+    enum tl_finding finding;
+    enum tl_fact now, last;
+  } own[] = {
+      {TL_FINDING_EXPORT_UNMOUNTED, TL_NO, TL_NO},
+      {TL_FINDING_PARAMETERS_CONFLICT, TL_NO, TL_YES},
+      {TL_FINDING_NEWER_AGENT, TL_UNKNOWN, TL_YES},
+      {TL_FINDING_POOL_AWAY, TL_YES, TL_YES},
+      {TL_FINDING_NO_AGENT, TL_YES, TL_YES},
   };
   static const struct tl_takeover outages[] = {
       {.link_down_for = TL_LOST_FOR - 1, .outage_for = TL_LOST_FOR - 1},
@@ -333,13 +346,20 @@ START_TEST (standby_alone)
     struct tl_findings tolerated = tl_readiness_tolerated (&outages[i]);
 
     ck_assert_int_eq (tolerated.has[TL_FINDING_KEY_MISSING], i > 0);
-    ck_assert_int_eq (tl_readiness_of_standby (tolerated, false), TL_YES);
   }
   for (int i = 0; i < UNIT_COUNT (cases); i++) {
     struct tl_findings found = tl_findings_only (cases[i].finding);
 
-    ck_assert_int_eq (tl_readiness_of_standby (found, false), cases[i].crash);
-    ck_assert_int_eq (tl_readiness_of_standby (found, true), cases[i].move);
+    ck_assert_int_eq (tl_readiness_for_reset (found, clean, clean),
+                      cases[i].crash);
+    ck_assert_int_eq (tl_readiness_for_move (found), cases[i].move);
+  }
+  for (int i = 0; i < UNIT_COUNT (own); i++) {
+    struct tl_findings found = tl_findings_only (own[i].finding);
+
+    ck_assert_int_eq (tl_readiness_for_reset (clean, found, clean), own[i].now);
+    ck_assert_int_eq (tl_readiness_for_reset (clean, clean, found),
+                      own[i].last);
   }
 }
 END_TEST

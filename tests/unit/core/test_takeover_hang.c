@@ -1,5 +1,5 @@
-/* The limits of rules U1 to U6 of twinlog-takeover(7).  The simulator has their
- * course.
+/* The limits of rules T15 and U1 to U6 of twinlog-takeover(7).  The simulator
+ * has their course.
  */
 #include "facts.h"
 #include "core/takeover/progress.h"
@@ -83,6 +83,9 @@ START_TEST (nfs_gets_forty_seconds)
   t.hang.nfs_for = 40 * SECOND - 1;
   because (NOTHING, SERVES);
   t.hang.nfs_for++;
+  t.hang.nfs_idle_for = 300 * SECOND - 1;
+  because (WAIT, NFS_SILENT);
+  t.hang.nfs_idle_for++;
   because (MOVE, NFS_HANGS);
   t.hang.moves = false;
   t.fence = TL_FENCE_OFF;
@@ -109,5 +112,79 @@ START_TEST (sentinel_needs_a_successor)
 }
 END_TEST
 
+static struct tl_node_facts other;
+
+/* The peer serves another volume, and has seen this machine's announcement. */
+static void
+begin_with_rival (enum tl_goal goal)
+{
+  begin_hanging (goal);
+  other = secondary_of_two ();
+  other.rival = (struct tl_rival){.has_pool = true, .current = true};
+  t.others = &other;
+  t.n_others = 1;
+  t.peer.report.heeds_resets = true;
+  t.reset = t.peer.report.seen = 7;
+  next_is (RESET);
+}
+
+START_TEST (reset_is_announced)
+{
+  begin_with_rival (TL_GOAL_WATCH);
+  t.reset++;
+  next_is (ANNOUNCE_RESET);
+  t.reset = t.peer.report.seen = 0;
+  next_is (ANNOUNCE_RESET);
+
+  begin_with_rival (TL_GOAL_WATCH);
+  other.rival.announced = true;
+  next_is (ANNOUNCE_RESET);
+  other.rival.first = true;
+  because (WAIT, PEER_MAY_RESET);
+  other.rival.current = false;
+  because (WAIT, PEER_MAY_RESET);
+  other.rival.age = 600 * SECOND;
+  next_is (RESET);
+}
+END_TEST
+
+START_TEST (choice_gives_way)
+{
+  for (unsigned i = 0; i < 10; i++) {
+    unsigned sign = i / 2;
+
+    begin_with_rival (i % 2 ? TL_GOAL_SENTINEL : TL_GOAL_WATCH);
+    other.rival.announced = sign == 0;
+    other.rival.age = sign == 1 ? 15 * SECOND : 0;
+    other.role = sign == 2 ? TL_PRIMARY : TL_SECONDARY;
+    other.stranded = sign == 3;
+    t.peer.report.heeds_resets = sign != 4;
+    ck_assert_int_ne (tl_takeover_next (&t).step, TL_STEP_RESET);
+  }
+}
+END_TEST
+
+START_TEST (fenced_machine_does_not_ask)
+{
+  begin_with_rival (TL_GOAL_WATCH);
+  t.node = secondary_of_two ();
+  t.reset = 0;
+  t.peer.ready_for_crash = TL_NO;
+  pools[0].leaves[0].read = true;
+  pools[0].leaves[0].keys.holder = TL_HOLDER_PEER;
+  other.role = TL_PRIMARY;
+  other.stranded = true;
+  other.rival.age = 60 * SECOND;
+  because (RESET, FENCED);
+  other.rival.first = true;
+  because (WAIT, PEER_MAY_RESET);
+  other.role = TL_SECONDARY;
+  because (RESET, FENCED);
+  other.rival.announced = true;
+  because (WAIT, PEER_MAY_RESET);
+}
+END_TEST
+
 UNIT_MAIN ("takeover_hang", work_is_progress, pause_is_no_hang, needs_evidence,
-           nfs_gets_forty_seconds, sentinel_needs_a_successor)
+           nfs_gets_forty_seconds, sentinel_needs_a_successor,
+           reset_is_announced, choice_gives_way, fenced_machine_does_not_ask)

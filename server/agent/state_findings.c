@@ -1,0 +1,57 @@
+/* The findings that the watcher has without an inspection. */
+#include "agent/watcher.h"
+
+/* The pool has no log on the volume, and the primary has left it alone. */
+static bool
+is_independent (const struct agent *a, unsigned p)
+{
+  const struct tl_agent_report *peer = &a->facts.peer.report;
+
+  for (unsigned i = 0; i < peer->n_pools; i++)
+    if (peer->pools[i].guid == a->pool_facts[p].guid)
+      return false;
+  return !a->pools[p].listed && tl_takeover_peer_reports (&a->facts);
+}
+
+static void
+add_pool_state (const struct watcher *w, json_t *report)
+{
+  const struct agent *a = w->a;
+  bool primary = a->facts.node.role == TL_PRIMARY;
+
+  if (primary && a->facts.n_pools == 0)
+    inspect_found (report, TL_FINDING_NO_POOL, "%s", "");
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    const struct tl_pool_facts *pool = &a->pool_facts[p];
+    const char *name = a->pools[p].is.name;
+
+    if (primary && (pool->place != TL_POOL_HERE || pool->suspended))
+      inspect_found (report, TL_FINDING_POOL_AWAY, "%s", name);
+    else if (primary && (w->turn.unserved || w->incomplete))
+      inspect_found (report, TL_FINDING_NOT_SERVED, "%s", "");
+    else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (a, p))
+      inspect_found (report, TL_FINDING_POOL_ON_STANDBY, "%s", name);
+  }
+}
+
+void
+state_findings (const struct watcher *w, json_t *report)
+{
+  const struct agent *a = w->a;
+  const json_t *inspected = json_object_get (w->inspector.result, "findings");
+
+  if (a->facts.busy)
+    inspect_found (report, TL_FINDING_BUSY, "%s", "");
+  else if (w->surveyed)
+    add_pool_state (w, report);
+  if (a->facts.node.role == TL_PRIMARY && a->facts.node.suspended)
+    inspect_found (report, TL_FINDING_SUSPENDED, "%s", "");
+  if (a->facts.node.arbiter_fails &&
+      !(w->inspector.valid &&
+        json_object_get (inspected, tl_finding_word (TL_FINDING_NO_RECORD))))
+    inspect_found (report, TL_FINDING_ARBITER_LOST, "%s",
+                   command_word (a->node.json, "arbiter-reason"));
+  if (a->facts.link_down && a->node.config)
+    inspect_found (report, TL_FINDING_LINK_DOWN, "%s",
+                   a->node.config->watch_link);
+}

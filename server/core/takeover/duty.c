@@ -1,0 +1,30 @@
+/* A Primary that does not serve tries to: rule T2 of twinlog-takeover(7). */
+#include "rules.h"
+
+#define CHANGED_FOR TL_SECOND_US
+#define AWAY_FOR (5 * TL_SECOND_US) /* a script's next command may follow */
+
+/* Without takeover=, imports and exports by hand are routine. */
+bool
+takeover_lacks_pool (const struct tl_takeover *t)
+{
+  for (unsigned p = 0; p < t->n_pools; p++)
+    if (t->pools[p].place == TL_POOL_AWAY)
+      return t->fence != TL_FENCE_OFF;
+  return false;
+}
+
+void
+tl_takeover_note_duty (struct tl_takeover *t, struct tl_turn *turn,
+                       struct tl_duty_seen seen, uint64_t now)
+{
+  bool unfinished = !turn->tried || seen.retries;
+  bool changed = t->disturbed || seen.new_pool;
+  bool away = !unfinished && !t->stopped && takeover_lacks_pool (t);
+  uint64_t lapse = duration (
+      &turn->lapsed_since, turn->primary && !t->busy && (changed || away), now);
+
+  t->owed = unfinished || changed || away;
+  t->due = (unfinished && !seen.pauses) ||
+           lapse >= (changed ? CHANGED_FOR : AWAY_FOR);
+}

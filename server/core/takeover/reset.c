@@ -1,0 +1,81 @@
+/* May this machine reset itself now?  Every reset passes through here: rules
+ * T5 and T15 of twinlog-takeover(7).
+ *
+ * A dying node can look alive for any time, so two copies do not prove that the
+ * other machine stays up.  A machine therefore resets only after its peer can
+ * see that it may, and only if it sees no such sign of the peer.
+ */
+#include "rules.h"
+
+/* The signs that the other machine may reset itself for another volume. */
+struct signs {
+  bool has_pool, hangs;
+  bool announced, announced_first; /* by its watcher */
+  bool ousted, ousted_first;       /* it has a pool without the role */
+  bool silent;                     /* so its sentinel may act */
+};
+
+static void
+add_signs (const struct tl_node_facts *node, struct signs *signs)
+{
+  const struct tl_rival *rival = &node->rival;
+  bool ousted =
+      node->role == TL_PRIMARY || (node->connected && !peer_serves (node));
+
+  /* A machine's nodes die one by one, so a sign outlasts its connection. */
+  if (!rival->has_pool || (!rival->current && rival->age >= TL_BOOT_TAKES))
+    return;
+  signs->has_pool = true;
+  signs->hangs |= rival->hangs;
+  signs->announced |= rival->announced;
+  signs->announced_first |= rival->announced && rival->first;
+  signs->ousted |= ousted;
+  signs->ousted_first |= ousted && rival->first;
+  signs->silent |= rival->age >= TL_REPORT_VALID;
+}
+
+/* A machine that has a choice gives way to one that has none. */
+static struct tl_decision
+by_choice (const struct tl_takeover *t, struct signs signs, enum tl_reason why)
+{
+  bool announces = t->goal == TL_GOAL_WATCH;
+  bool heeded = t->peer.report.heeds_resets;
+
+  for (unsigned i = 0; i < t->n_others; i++)
+    if (t->others[i].stranded)
+      return decide (TL_STEP_WAIT, TL_BECAUSE_OTHER_NOT_READY);
+  if (signs.hangs && announces && why != TL_BECAUSE_DISKS_LOST)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_SAME_HANG);
+  if (signs.ousted || signs.silent || (signs.has_pool && !heeded) ||
+      (announces ? signs.announced_first : signs.announced))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);
+  if (announces && heeded &&
+      (signs.announced || t->reset == 0 || t->peer.report.seen != t->reset))
+    return decide (TL_STEP_ANNOUNCE_RESET, why);
+  return decide (TL_STEP_RESET, why);
+}
+
+bool
+tl_takeover_reset_is_forced (enum tl_reason why)
+{
+  return why == TL_BECAUSE_FENCED || why == TL_BECAUSE_POOL_ON_BOTH;
+}
+
+struct tl_decision
+takeover_reset (const struct tl_takeover *t, enum tl_reason why)
+{
+  bool forced = tl_takeover_reset_is_forced (why);
+  struct signs signs = {0};
+
+  if (takeover_has_only_copy (t))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
+  if (!forced && t->goal == TL_GOAL_WATCH && t->since_reset < TL_RESET_EVERY)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
+  for (unsigned i = 0; i < t->n_others; i++)
+    add_signs (&t->others[i], &signs);
+  if (!forced && !peer_serves (&t->node))
+    return by_choice (t, signs, why);
+  if (signs.announced || signs.ousted_first)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);
+  return decide (TL_STEP_RESET, why);
+}
