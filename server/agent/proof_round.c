@@ -110,8 +110,11 @@ take_step (struct watcher *w)
   case TL_PROOF_FIND:
     return (struct tl_proof_seen){.result = find (a, p)};
   case TL_PROOF_CONTROL:
-  case TL_PROOF_TRY:
     return (struct tl_proof_seen){.result = write_paths (p)};
+  case TL_PROOF_TRY:
+    return write_paths (p) == TL_RESULT_DONE
+               ? send_command (a, &p->disk, RESERVATION_READ)
+               : (struct tl_proof_seen){.result = TL_RESULT_FAILED};
   case TL_PROOF_JOIN:
     return send_command (a, &p->disk, RESERVATION_REGISTER);
   case TL_PROOF_PREEMPT:

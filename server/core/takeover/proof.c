@@ -125,8 +125,9 @@ after_step (const struct tl_proof_round *round, struct tl_proof_seen seen)
   switch (round->step) {
   case TL_PROOF_CONTROL:
     return after_control (round);
-  case TL_PROOF_TRY:
-    return after_trial (round);
+  case TL_PROOF_TRY: /* the reservation may have ended before the write */
+    return seen.keys.holder == TL_HOLDER_PEER ? after_trial (round)
+                                              : TL_PROOF_NOT_RESERVED;
   case TL_PROOF_READ_ALONE:
   case TL_PROOF_READ_BOTH:
   case TL_PROOF_READ_HELD:

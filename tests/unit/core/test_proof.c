@@ -292,13 +292,14 @@ START_TEST (outcomes_of_steps)
          .keys = {TL_HOLDER_SELF, true, true, false});
   round.paths[0] = (struct tl_proof_path){TL_RESULT_REFUSED, TL_RESULT_REFUSED};
   gives (CONTROL, PATH_FAILED, 0);
-  gives (TRY, PATH_FAILED, 0);
+  gives (TRY, PATH_FAILED, .keys.holder = TL_HOLDER_PEER);
   round.paths[0] = round.paths[2] =
       (struct tl_proof_path){TL_RESULT_DONE, TL_RESULT_FAILED};
-  gives (TRY, PATH_FAILED, 0);
+  gives (TRY, PATH_FAILED, .keys.holder = TL_HOLDER_PEER);
   ck_assert_int_eq (tl_proof_fences (round.outcome), TL_UNKNOWN);
   round.n_paths = 3;
-  gives (TRY, WRITE_ACCEPTED, 0);
+  gives (TRY, NOT_RESERVED, .keys.holder = TL_HOLDER_NONE);
+  gives (TRY, WRITE_ACCEPTED, .keys.holder = TL_HOLDER_PEER);
   ck_assert_int_eq (tl_proof_fences (round.outcome), TL_NO);
 }
 END_TEST
