@@ -253,7 +253,30 @@ def test_servers_after_pools():
                    f'a cycle with {line} is not noticed')
 
 
+def test_disks_stay():
+    """The order is that of Debian 12 and 13.  A unit outlasts ours at a
+    shutdown if the opposite order would be a cycle."""
+    pair.requires_program('systemd-analyze')
+    early = 'DefaultDependencies=no\n'
+    remote = 'Before=remote-fs-pre.target\nAfter=network-online.target'
+    units = {
+        'network-online.target': '',
+        'remote-fs-pre.target': '',
+        'iscsid.service': early + remote,
+        'open-iscsi.service': early + remote + ' iscsid.service',
+        'nvmf-autoconnect.service': remote,
+        'blk-availability.service': early + 'After=open-iscsi.service',
+        'multipathd.service': early + 'Before=local-fs-pre.target'
+                                      ' blk-availability.service',
+    }
+    pair.equal(cycles(units), [], 'cycles')
+    for name in ('open-iscsi', 'nvmf-autoconnect', 'blk-availability'):
+        unit = f'{name}.service'
+        late = f'{units[unit]}\nAfter=twinlog@slog0.service'
+        pair.check(cycles({**units, unit: late}), f'{name} may stop first')
+
+
 if __name__ == '__main__':
     pair.main(test_reboot, test_not_exported, test_busy, test_late_switchover,
               test_dry_run, test_units, test_stop_outlasts_move,
-              test_agent_exits, test_servers_after_pools)
+              test_agent_exits, test_servers_after_pools, test_disks_stay)
