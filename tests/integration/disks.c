@@ -100,6 +100,8 @@ reserve (int64_t limit, unsigned n, char **argv)
     reservation_send (RESERVATION_READ, keys, &pool, use, limit, results);
     reservation_tend (keys, &pool, limit);
   }
+  if (strcmp (argv[0], "flushes") == 0)
+    reservation_keep_flushes (&pool, limit);
   if (strcmp (argv[0], "supported") == 0 &&
       !reservation_supported (&pool, limit, why))
     json_array_append_new (out, json_string (why));

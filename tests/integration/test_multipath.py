@@ -254,6 +254,23 @@ def test_cache_mode():
               ['write back\n', 'temporary write back', ''], f'after {command}')
 
 
+def test_standby_flushes():
+    """MODE SENSE gets a conflict, or the disk has no caching page."""
+    for reply, expected in (
+            ({'status': 0x18}, 'temporary write back'),
+            ({'status': 2, 'sense': 0x052400}, 'write through')):
+        maps = Maps(1)
+        disk = maps.join_paths(0, replies=[reply] * 4, **HELD)
+        modes = [f'sys/class/block/path{i}/device/scsi_disk/0:0:0:0/cache_type'
+                 for i in (0, 1)]
+        for mode in modes:
+            maps.write(mode, 'write through')
+        maps.send('flushes')
+        equal([(maps.root / mode).read_text() for mode in modes],
+              [expected] * 2, f'the modes after {reply}')
+        equal(list(commands(disk)), [], 'changes of the keys')
+
+
 def test_no_multipathd():
     """sdb is a second path to the disk sda, or another disk."""
     maps = Maps()
@@ -272,4 +289,5 @@ def test_no_multipathd():
 if __name__ == '__main__':
     pair.main(test_paths, test_pile, test_key_file, test_fence, test_many,
               test_silent_multipathd, test_one_bad_path, test_path_without_key,
-              test_path_fails_in_abort, test_cache_mode, test_no_multipathd)
+              test_path_fails_in_abort, test_cache_mode, test_standby_flushes,
+              test_no_multipathd)

@@ -236,7 +236,7 @@ exchange_spread (const struct exchange *exchange)
   enum reservation_command command = exchange->command;
 
   if (command == RESERVATION_READ || command == COMMAND_PROBE ||
-      command == COMMAND_TEND)
+      command == COMMAND_TEND || command == COMMAND_ASK_CACHE)
     return SPREAD_ASK;
   return command == RESERVATION_REGISTER || command == COMMAND_WRITE_BACK ||
                  command == COMMAND_RESCAN
@@ -275,6 +275,8 @@ exchange_on_path (struct exchange *exchange)
     return after_abort (exchange, evict);
   case COMMAND_TEND:
     return tend (exchange);
+  case COMMAND_ASK_CACHE:
+    return scsi_ask_cache (exchange);
   case COMMAND_RESCAN:
     return block_put (exchange->path, "device/rescan", "1")
                ? OUTCOME_GOOD

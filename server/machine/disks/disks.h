@@ -162,6 +162,11 @@ bool reservation_is_aborting (struct reservation_keys keys);
 void reservation_tend (struct reservation_keys keys,
                        const struct labelled *pool, int64_t limit);
 
+/* For the disks of POOL that were found, before any import: the kernel sends
+ * flushes unless a disk says that it has no write cache.  Needs no key.
+ */
+void reservation_keep_flushes (const struct labelled *pool, int64_t limit);
+
 /* Could each disk of POOL that was found be fenced?  Changes nothing.  If not,
  * WHY names the first disk and the cause; no such pool may be reserved.  A disk
  * that hangs or fails is no such cause: the read of its keys shows that it is

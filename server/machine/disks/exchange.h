@@ -12,9 +12,10 @@
 #define COMMAND_PROBE OWN_COMMAND (1) /* of reservation_supported */
 #define COMMAND_TEND OWN_COMMAND (2)  /* sets CACHED and NO_APTPL */
 #define COMMAND_WRITE_BACK                                                     \
-  OWN_COMMAND (3)                      /* write_cache_assume on each path      \
-                                        */
-#define COMMAND_RESCAN OWN_COMMAND (4) /* each path that is ready */
+  OWN_COMMAND (3)                         /* write_cache_assume on each path   \
+                                           */
+#define COMMAND_RESCAN OWN_COMMAND (4)    /* each path that is ready */
+#define COMMAND_ASK_CACHE OWN_COMMAND (5) /* sets CACHED */
 
 /* For WHY. */
 #define UNSUPPORTED "it does not support persistent reservations"

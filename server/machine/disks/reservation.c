@@ -242,6 +242,43 @@ reservation_tend (struct reservation_keys keys, const struct labelled *pool,
   free (exchanges);
 }
 
+void
+reservation_keep_flushes (const struct labelled *pool, int64_t limit)
+{
+  struct exchange *exchanges = allocate (pool->n, sizeof *exchanges);
+  struct list all = new_list (pool->n), doubted = new_list (pool->n);
+  bool *use = allocate (pool->n, sizeof *use);
+
+  for (unsigned i = 0; i < pool->n; i++) {
+    const char *disk = pool->disks[i].whole;
+
+    use[i] = pool->leaves[i].found;
+    if (!use[i] || first_on_disk (pool, use, i) != i)
+      continue;
+    exchanges[i] = (struct exchange){.disk = disk,
+                                     .kind = block_kind (disk),
+                                     .command = COMMAND_ASK_CACHE,
+                                     .limit = limit};
+    if (exchanges[i].kind == BLOCK_OTHER)
+      continue;
+    all.at[all.n++] = &exchanges[i];
+    if (write_cache_in_doubt (disk))
+      doubted.at[doubted.n++] = &exchanges[i];
+  }
+  batch_run (doubted.at, doubted.n);
+  /* A reserved disk may not tell, and a needless flush does no harm. */
+  for (unsigned i = 0; i < doubted.n; i++)
+    if (doubted.at[i]->outcome == OUTCOME_CONFLICT) {
+      doubted.at[i]->outcome = OUTCOME_GOOD;
+      doubted.at[i]->cached = true;
+    }
+  write_cache_mend (all.at, all.n);
+  free (use);
+  free (doubted.at);
+  free (all.at);
+  free (exchanges);
+}
+
 bool
 reservation_supported (struct labelled *pool, int64_t limit, char why[DISK_WHY])
 {

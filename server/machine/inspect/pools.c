@@ -103,6 +103,9 @@ inspect_disks (struct subject *m, json_t *into)
           pool->leaves[i].found && has_disk (&scan, pool->disks[i].guid);
       pool->leaves[i].read = false;
     }
+    /* With any fence, since the disks may have been reserved at boot. */
+    if (m->facts->pools[p].place == TL_POOL_AWAY)
+      reservation_keep_flushes (pool, DISK_LIMIT);
     if (reserves)
       read_keys (m, p, into);
     for (unsigned i = 0; i < pool->n; i++)
