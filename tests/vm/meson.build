@@ -100,6 +100,7 @@ endforeach
 # Automatic takeover under an NFS client.
 site_tests = {
   'added': {},
+  'initiator': {},
   'iscsi': {},
   'lab': {'functions': ['takeover']},
   'mounts': {},
