@@ -14,6 +14,10 @@ loss_refuse (const struct agent *a)
   if (tl_takeover_spool_is_read (node))
     return stop (TL_REFUSED, "%s: wait for that, and see twinlog status",
                  tl_reason_text (TL_BECAUSE_READS_SPOOL));
+  if (node->connected && !tl_takeover_loss_is_known (node))
+    return stop (TL_REFUSED,
+                 "a spool or the peer may have the last acknowledged writes: "
+                 "see twinlog status on both machines");
   if (node->connected)
     return stop (TL_REFUSED,
                  "both nodes have lost the synchronous writes of the last "

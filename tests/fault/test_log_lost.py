@@ -184,7 +184,9 @@ def test_spools():
     spooled(site)
     site.a.node.connect().pwrite(b'1', 0)
     site.blackout(blank=False)
-    both_refuse(site, 'restored')
+    both_refuse(site, 'restored', 'was restored')
+    pair.wait_for(lambda: any('--accept-loss' in machine.node.get('next-text')
+                              for machine in site.nodes), 'the advice', WAIT)
     worse, = (machine for machine in site.nodes
               if not machine.node.get('may-accept-loss'))
     contains(site.other(worse).node.get('may-promote-reason'),
@@ -198,6 +200,29 @@ def test_spools():
              'the loss')
     site.settle(site.other(worse))
     equal(imports(site), [' -f'], 'the imports')
+
+
+def test_peer_has_saved_copy():
+    """After a clean shutdown, the arbiter delays the node that has the data."""
+    site = Site(deadline=5, write_through='off').start()
+    a, b = site.nodes
+    a.node.connect().pwrite(b'1', 0)
+    b.power_cut()
+    a.node.wait(WAIT, copies=1, suspended=False)
+    a.stop_agent()
+    a.node.terminate()
+    site.blackout(blank=False)
+    arbiter = site.pair.arbiter_directory
+    os.rename(arbiter, f'{arbiter}.away')
+    for machine in site.nodes:
+        machine.boot()
+    b.node.wait(WAIT, peer_disk_state='Restored')
+    pair.stays(lambda: not any('--accept-loss' in node.twinlog('status').stdout
+                               for node in site.pair.nodes), 3, 'no advice')
+    said = b.run('failover', expect=REFUSED)
+    check('have lost' not in said + b.read('said'), said)
+    os.rename(f'{arbiter}.away', arbiter)
+    a.serves()
 
 
 def test_spools_missing():
@@ -334,4 +359,5 @@ if __name__ == '__main__':
               test_spare, test_spools, test_spools_missing, test_unattended,
               test_pool_lives, test_record_outlives_its_machine,
               test_outdated_pools, test_no_pool, test_usage,
-              test_late_agent, test_late_report, test_failed_export)
+              test_late_agent, test_late_report, test_failed_export,
+              test_peer_has_saved_copy)

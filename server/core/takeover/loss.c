@@ -36,6 +36,12 @@ takeover_log_is_lost (const struct tl_node_facts *node)
          !tl_takeover_spool_is_read (node) && !node->restored_lossless;
 }
 
+bool
+tl_takeover_loss_is_known (const struct tl_node_facts *node)
+{
+  return takeover_log_is_lost (node) && node->may_accept_loss;
+}
+
 /* If only the nodes have crashed, ZFS still has the writes in its memory. */
 static enum tl_fact
 peer_has_a_pool (const struct tl_takeover *t)

@@ -411,6 +411,11 @@ bool tl_takeover_holds_log (const struct tl_node_facts *node);
 /* W10: does every node in reach lack writes that the pools may need? */
 bool tl_takeover_lacks_writes (const struct tl_node_facts *node);
 
+/* W10: may this node report the loss, and advise accepting it?  Only the node
+ * with the best copy can tell: its peer does not learn what that copy lacks.
+ */
+bool tl_takeover_loss_is_known (const struct tl_node_facts *node);
+
 /* W10: may the next import of the pools be one without their logs? */
 bool tl_takeover_may_drop_log (const struct tl_takeover *takeover);
 

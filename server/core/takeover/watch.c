@@ -276,7 +276,7 @@ tl_takeover_advice (const struct tl_node_facts *node, enum tl_fence fence)
   /* With `continue` the peer may have newer writes. */
   if (node->may_promote_fenced && node->policy != TL_POLICY_CONTINUE)
     return decide (TL_STEP_POWER_OFF, TL_BECAUSE_PRIMARY_LOST);
-  if (fence != TL_FENCE_OFF && takeover_log_is_lost (node))
+  if (fence != TL_FENCE_OFF && tl_takeover_loss_is_known (node))
     return decide (TL_STEP_REFUSE, node->disk == TL_DISK_RESTORED
                                        ? TL_BECAUSE_LOG_BEHIND
                                        : TL_BECAUSE_LOG_LOST);

@@ -107,11 +107,12 @@ class Service(takeover.Service):
     # ---- A lost log ----
 
     def refuses(self):
-        """Both machines run, neither serves, and both name the loss."""
+        """Both machines run, neither serves, and one names the loss."""
+        wait_for(lambda: any('--accept-loss' in
+                             takeover.status(one)['next-text']
+                             for one in self.site.nodes),
+                 'a machine names the loss', SLOW / 4, 3)
         for machine in self.site.nodes:
-            wait_for(lambda: '--accept-loss' in
-                     takeover.status(machine)['next-text'],
-                     f'{machine.name} names the loss', SLOW / 4, 3)
             said = self.nobody_serves(machine, 0)
             check(said['next-reason'] in ('lacks-writes', 'restored'), 'reason')
 

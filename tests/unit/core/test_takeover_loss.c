@@ -234,6 +234,11 @@ START_TEST (peer_has_more)
   next_is (SCAN);
   t.node.peer_disk = TL_DISK_RESTORED;
   because (WAIT, BETTER_COPY);
+  ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
+                    TL_BECAUSE_LACKS_WRITES);
+  t.node.disk = TL_DISK_RESTORED;
+  ck_assert_int_eq (tl_takeover_advice (&t.node, t.fence).reason,
+                    TL_BECAUSE_RESTORED);
   t.node.peer_is_earlier = true;
   because (REFUSE, PEER_IS_EARLIER);
   t.node = secondary_of_two ();
