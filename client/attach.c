@@ -1,7 +1,9 @@
 #include "arguments.h"
+#include "by_hand.h"
 #include "commands.h"
 
 #include "attach/attach.h"
+#include "attach/device.h"
 
 static struct attach_options
 options_of (const struct arguments *arguments)
@@ -38,6 +40,14 @@ int
 command_detach (const struct arguments *arguments)
 {
   struct attach_options options = options_of (arguments);
+  const char *volume = options.volume;
+  char name[TL_NAME_SIZE];
+  int status = TL_DONE;
 
-  return detach_volume (&options);
+  if (!volume && options.device &&
+      device_volume (device_parse (options.device), name, sizeof name))
+    volume = name;
+  if (volume && options.disconnect)
+    status = by_hand_check (TL_MANUAL_DISCONNECT, volume, arguments);
+  return status ?: detach_volume (&options);
 }

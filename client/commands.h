@@ -38,6 +38,10 @@ int command_size (const struct arguments *arguments);
 int command_write_through (const struct arguments *arguments);
 int command_bug_report (const struct arguments *arguments);
 
+/* by_hand.c */
+int command_demote (const struct arguments *arguments);
+int command_discard (const struct arguments *arguments);
+
 /* history.c */
 int command_history (const struct arguments *arguments);
 int command_test_alert (const struct arguments *arguments);

@@ -1,5 +1,6 @@
 #include "wait.h"
 #include "arguments.h"
+#include "by_hand.h"
 #include "lib/clock.h"
 #include "commands.h"
 #include "lib/control.h"
@@ -250,5 +251,6 @@ command_switchover (const struct arguments *arguments)
     poll (NULL, 0, INTERVAL);
     waited = clock_milliseconds () - began;
   }
-  return command_plain (arguments);
+  return by_hand_check (TL_MANUAL_SWITCHOVER, arguments->volume, arguments)
+             ?: command_plain (arguments);
 }

@@ -291,7 +291,7 @@ const struct command command_table[] = {
         .operands = "[VOLUME]",
         .help = "Discard this node's data to resolve a split brain",
         .example = "slog0",
-        .run = command_plain,
+        .run = command_discard,
         .options = {{OPTION_DISCONNECT,
                      .help = "discard even if NBD clients are "
                              "attached; their requests then fail"}},
@@ -359,7 +359,7 @@ const struct command command_table[] = {
         .operands = "[VOLUME]",
         .help = "Make this node a secondary",
         .example = "slog0",
-        .run = command_plain,
+        .run = command_demote,
         .options = {{OPTION_DISCONNECT,
                      .help = "demote even if NBD clients are "
                              "attached; their requests then fail"}},

@@ -52,12 +52,31 @@ def test_log_replaced():
     is_left_alone(site)
 
 
+def names_move(machine, *words):
+    said = machine.program('twinlog', '--control', machine.node.control, *words,
+                           'slog0', expect=pair.REFUSED)
+    check('twinlog move slog0' in said and 'switchover' not in said
+          and '--disconnect' not in said, f'{words}: {said}')
+
+
+def keeps_its_log(site):
+    """No command takes the log from the pool, with or without a device."""
+    a = site.a
+    names_move(a, 'switchover')
+    device = a.node.connect()
+    for command in ('switchover', 'demote', 'detach'):
+        names_move(a, command, '--disconnect')
+    device.shutdown()
+    a.node.wait(WAIT, role='Primary', clients=0)
+
+
 def test_other_name():
     """The machine that has the pool under another name is not idle."""
     site = Site(takeover=POWER).start()
+    keeps_its_log(site)
     site.a.write('fail-status', '')
     (site.a.root / KSTAT / 'tank').rename(site.a.root / KSTAT / 'other')
-    site.a.node.twinlog('switchover', expect=pair.DONE)
+    site.a.node.ask({'command': 'switchover'})
     site.b.says('waiting until the other machine reports')
     pair.stays(lambda: not site.b.has(), 2, 'b waits')
     (site.a.root / 'fail-status').unlink()

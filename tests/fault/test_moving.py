@@ -78,7 +78,7 @@ def test_handover_during_import():
                   == 'importing', 'b reports its import', 2 * WAIT)
     b.stop_agent()
     imports = a.told('zpool import')
-    b.node.twinlog('switchover', expect=pair.DONE)
+    b.node.ask({'command': 'switchover'})
     a.says('waiting until the other machine reports')
     pair.stays(lambda: a.told('zpool import') == imports, 3, 'a waits')
     equal(a.told('power'), 0, 'power commands')

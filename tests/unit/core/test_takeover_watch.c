@@ -3,6 +3,8 @@
  */
 #include "facts.h"
 
+#include "core/takeover/by_hand.h"
+
 static void
 watch (struct tl_node_facts node, enum tl_pool_place place)
 {
@@ -237,6 +239,43 @@ START_TEST (advice)
 }
 END_TEST
 
+/* One bit for each command, from TL_MANUAL_SWITCHOVER. */
+static unsigned
+refused_commands (const struct tl_manual_facts *facts)
+{
+  unsigned bits = 0;
+
+  for (enum tl_manual i = 0; i <= TL_MANUAL_DISCONNECT; i++)
+    bits |= (unsigned)tl_manual_is_refused (i, facts) << i;
+  return bits;
+}
+
+START_TEST (commands_by_hand)
+{
+  struct tl_manual_facts f = {
+      .node = primary_of_two, .has_pool = TL_YES, .has_clients = true};
+
+  ck_assert_uint_eq (refused_commands (&f), 0);
+  f.fence = TL_FENCE_COMMAND;
+  ck_assert_uint_eq (refused_commands (&f), 0xf);
+  f.has_pool = TL_NO;
+  ck_assert_uint_eq (refused_commands (&f), 0);
+  f.has_pool = TL_UNKNOWN;
+  f.stopping = true;
+  ck_assert_uint_eq (refused_commands (&f), 0x7);
+  f.stopping = false;
+  f.node.suspended = true;
+  ck_assert_uint_eq (refused_commands (&f), 0x7);
+  f.has_clients = f.node.suspended = false;
+  ck_assert_uint_eq (refused_commands (&f), 0);
+  f.has_pool = TL_YES;
+  f.moves = true;
+  ck_assert_uint_eq (refused_commands (&f), 0x6);
+  f.node.role = TL_SECONDARY;
+  ck_assert_uint_eq (refused_commands (&f), 0);
+}
+END_TEST
+
 /* Programs compare these words. */
 START_TEST (words)
 {
@@ -266,7 +305,7 @@ START_TEST (words)
 }
 END_TEST
 
-UNIT_MAIN ("takeover_watch", takes_over_as_primary,
+UNIT_MAIN ("takeover_watch", commands_by_hand, takes_over_as_primary,
            degrades_after_a_clean_shutdown, restores_only_without_loss,
            fenced_resets, lost_disks_reset, lost_disks_need_a_peer,
            only_copy_stays, log_waits_for_a_takeover, link_down_moves, advice,

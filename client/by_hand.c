@@ -1,0 +1,120 @@
+#include "by_hand.h"
+#include "arguments.h"
+#include "commands.h"
+#include "lib/clock.h"
+#include "lib/facts.h"
+#include "lib/host.h"
+#include "machine/machine.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#define REPORT_WAIT 2000 /* milliseconds for the agent to notice an export */
+#define INTERVAL 100     /* milliseconds between questions */
+
+static enum tl_fact
+has_pool (const json_t *node)
+{
+  const json_t *pools =
+      json_object_get (json_object_get (node, "service"), "pools");
+  const json_t *pool;
+  size_t i;
+
+  json_array_foreach (pools, i, pool)
+    if (!status_says (pool, "place", "away"))
+      return TL_YES;
+  return json_is_array (pools) ? TL_NO : TL_UNKNOWN;
+}
+
+static bool
+is_locked (const char *volume)
+{
+  int fd = open (host_path ("/run/twinlog-%s." VOLUME_LOCK, volume),
+                 O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+  bool locked = fd != -1 && flock (fd, LOCK_SH | LOCK_NB) == -1;
+
+  if (fd != -1)
+    close (fd);
+  return locked;
+}
+
+static void
+learn (struct tl_manual_facts *facts, const json_t *node)
+{
+  facts_of_status (node, &facts->node);
+  facts->fence = fence_of_status (node);
+  facts->has_pool = has_pool (node);
+  facts->has_clients =
+      json_integer_value (json_object_get (node, "clients")) > 0;
+}
+
+static int
+refuse (enum tl_manual command, const json_t *node)
+{
+  const char *is = has_pool (node) == TL_YES ? "is" : "may be";
+
+  if (command == TL_MANUAL_DISCARD)
+    return command_complain (
+        TL_REFUSED,
+        "a pool %s imported here, and needs this copy of its log: see \"Split "
+        "brain\" in twinlog-recovery(7)",
+        is);
+  return command_complain (
+      TL_REFUSED,
+      "a pool %s imported here, and would lose its log: to serve from the "
+      "other machine, run twinlog move %s",
+      is, command_word (node, "name"));
+}
+
+int
+by_hand_check (enum tl_manual command, const char *volume,
+               const struct arguments *arguments)
+{
+  const char *control = arguments->value[OPTION_CONTROL];
+  int64_t until = clock_milliseconds () + REPORT_WAIT;
+  struct tl_manual_facts facts = {0};
+  json_t *node, *later;
+  char error[1024];
+  int status = status_ask (control, volume, NULL, CONTROL_ASK_TIMEOUT, &node,
+                           error, sizeof error);
+
+  /* A slow node would still obey.  The command reports the other failures. */
+  if (status == TL_TIMED_OUT && command != TL_MANUAL_DISCONNECT)
+    return command_complain (status, "%s", error);
+  if (status != TL_DONE)
+    return TL_DONE;
+  learn (&facts, node);
+  if (tl_manual_is_refused (command, &facts)) {
+    facts.moves = !arguments->given[OPTION_DISCONNECT] &&
+                  is_locked (command_word (node, "name"));
+    facts.stopping = command == TL_MANUAL_DISCONNECT && machine_is_stopping ();
+  }
+  while (tl_manual_is_refused (command, &facts) && !facts.has_clients &&
+         clock_milliseconds () < until &&
+         (later = status_of (control, volume, NULL))) {
+    json_decref (node);
+    node = later;
+    learn (&facts, node);
+    poll (NULL, 0, INTERVAL);
+  }
+  status =
+      tl_manual_is_refused (command, &facts) ? refuse (command, node) : TL_DONE;
+  json_decref (node);
+  return status;
+}
+
+int
+command_demote (const struct arguments *arguments)
+{
+  return by_hand_check (TL_MANUAL_DEMOTE, arguments->volume, arguments)
+             ?: command_plain (arguments);
+}
+
+int
+command_discard (const struct arguments *arguments)
+{
+  return by_hand_check (TL_MANUAL_DISCARD, arguments->volume, arguments)
+             ?: command_plain (arguments);
+}
