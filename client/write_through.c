@@ -172,7 +172,8 @@ find_volume (const struct arguments *arguments, struct request *r)
         TL_FAILED, r->why, sizeof r->why, "%s",
         json_object_get (node, KEY)
             ? "write-through needs takeover=; see twinlog-guide(7)"
-            : "the node runs an earlier release: upgrade and restart it");
+            : "the node runs an earlier release: upgrade and restart it while "
+              "it is the standby");
   json_decref (node);
   return status;
 }

@@ -4,6 +4,7 @@
 #include "attach/hold.h"
 #include "attach/agent.h"
 #include "attach/ublk.h"
+#include "lib/facts.h"
 #include "lib/control.h"
 
 #include "config/typed.h"
@@ -165,6 +166,12 @@ adopt (struct attaching *a, int index)
       verdict =
           rules_disconnected (&content->known, a->node, 0, why, sizeof why);
   }
+  if (verdict == RULES_LOST && fence_of_status (a->node) != TL_FENCE_OFF)
+    return command_complain (
+        TL_REFUSED,
+        "/dev/%s is stale and cannot be resumed: %s. See \"The log device is "
+        "dead\" in twinlog-recovery(7)",
+        device_word (index).text, why);
   if (verdict == RULES_LOST)
     return command_complain (
         TL_REFUSED,

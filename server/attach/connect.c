@@ -2,6 +2,7 @@
 #include "attach/hold.h"
 #include "attach/kernel.h"
 #include "attach/ublk.h"
+#include "lib/facts.h"
 #include "lib/say.h"
 #include "lib/status.h"
 #include "lib/run.h"
@@ -44,6 +45,12 @@ check_primary (const struct attaching *a)
 {
   if (strcmp (command_word (a->node, "role"), "Primary") == 0)
     return TL_DONE;
+  if (fence_of_status (a->node) != TL_FENCE_OFF)
+    return command_complain (TL_REFUSED,
+                             "node %s is not the primary of %s: to serve from "
+                             "this machine, run twinlog move %s on the primary",
+                             command_word (a->node, "node"), a->volume,
+                             a->volume);
   return command_complain (
       TL_REFUSED,
       "node %s is not the primary of %s: only the primary serves. Attach on "

@@ -4,7 +4,9 @@
 #include "attach/kernel.h"
 #include "attach/lock.h"
 #include "attach/ublk.h"
+#include "lib/facts.h"
 #include "lib/say.h"
+#include "lib/status.h"
 
 #include "core/exit.h"
 
@@ -113,6 +115,31 @@ warn_of_removal (void)
                  "\"The log device is dead\" in twinlog-recovery(7)");
 }
 
+#define STANDS_STILL "see \"The pool stands still\" in twinlog-recovery(7)"
+
+static int
+refuse_in_use (const char *control, const char *volume, int index,
+               const char *who)
+{
+  json_t *node = status_of (control, volume, NULL);
+  bool takeover = fence_of_status (node) != TL_FENCE_OFF, known = node != NULL;
+
+  json_decref (node);
+  if (takeover)
+    return command_complain (
+        TL_REFUSED,
+        "/dev/%s is in use: %s. To release it, run twinlog move %s; if its "
+        "requests wait, " STANDS_STILL,
+        device_word (index).text, who, volume);
+  return command_complain (
+      TL_REFUSED,
+      "/dev/%s is in use: %s. %s it first: umount, zpool export or zpool "
+      "remove; --disconnect fails its requests, and then zpool remove may hang",
+      device_word (index).text, who,
+      known ? "Release"
+            : "With takeover=, " STANDS_STILL ". Otherwise release");
+}
+
 int
 detach_volume (const struct attach_options *options)
 {
@@ -129,11 +156,7 @@ detach_volume (const struct attach_options *options)
   if (index == DEVICE_NONE)
     return report (volume, "not attached");
   if (!options->disconnect && device_in_use (index, who, sizeof who))
-    return command_complain (TL_REFUSED,
-                             "/dev/%s is in use: %s. Release it first: umount, "
-                             "zpool export or zpool remove; --disconnect fails "
-                             "its requests, and then zpool remove may hang",
-                             device_word (index).text, who);
+    return refuse_in_use (options->control, volume, index, who);
   /* Its agent would connect the device again. */
   status = lock_take_over (&lock, volume, index, error, sizeof error);
   if (status != TL_DONE)

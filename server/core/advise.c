@@ -9,6 +9,26 @@
 static const char standalone[] =
     "it is StandAlone: the last disconnect says how to resolve that first";
 
+/* With takeover=, a change of the role alone makes the new primary fence a
+ * machine that may be serving.
+ */
+bool
+advise_has_agent (const struct tl_core *c)
+{
+  return c->hold.facts.own == TL_AUTOMATION_TAKEOVER;
+}
+
+/* How this node gets the role from a running Primary. */
+struct advice
+advise_move (const struct tl_core *c)
+{
+  struct advice command = {"switchover"};
+
+  if (advise_has_agent (c))
+    snprintf (command.text, sizeof command.text, "twinlog move %s", c->volume);
+  return command;
+}
+
 /* Would a promotion that this node allows still depend on what the arbiter
  * says?  The peer may have continued alone, unless it is there to deny that.
  */
@@ -40,8 +60,11 @@ advise_promotion (const struct tl_core *c, struct tl_status *s)
   if (s->may_promote_unknown)
     snprintf (
         reason, sizeof why,
-        "%s: twinlog promote %s asks it; leave the other machine on "
-        "until that succeeds",
+        advise_has_agent (c)
+            ? "%s: wait, and leave the other machine on; if neither machine "
+              "serves after a minute, run twinlog failover %s"
+            : "%s: twinlog promote %s asks it; leave the other machine on "
+              "until that succeeds",
         c->arbiter_away
             ? "the arbiter does not answer"
             : "only the arbiter knows whether the peer continued degraded",

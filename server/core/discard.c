@@ -76,8 +76,10 @@ run_forget_peer (struct tl_core *c)
            "node %s is a member: it may have acknowledged writes. Remove it "
            "from the view first: %s",
            c->record.peer,
-           c->role == TL_PRIMARY ? "power it off, then degrade --fenced"
-                                 : "promote this node");
+           advise_has_agent (c)
+               ? "wait until the arbiter has decided; see twinlog status"
+           : c->role == TL_PRIMARY ? "power it off, then degrade --fenced"
+                                   : "promote this node");
     return;
   }
   agree_without_view (c, KIND_FORGET);

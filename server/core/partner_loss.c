@@ -36,8 +36,9 @@ run_degrade (struct tl_core *c)
   if (c->role != TL_PRIMARY) {
     reply (c, WAIT_RUN, TL_REFUSED,
            "node %s is Secondary: degrade lets a Primary run without its peer. "
-           "To make this node Primary, use promote",
-           c->node);
+           "To make this node Primary, %s",
+           c->node,
+           advise_has_agent (c) ? "see twinlog status" : "use promote");
     return;
   }
   if (c->record.view.n_members == 1) {

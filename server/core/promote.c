@@ -26,10 +26,10 @@ promote_check (const struct tl_core *c, unsigned flags, char *why,
     return TL_FAILED;
   }
   if (session && c->peer.role == TL_PRIMARY) {
-    snprintf (why, why_size, "node %s is Primary and %s: use switchover there",
+    snprintf (why, why_size, "node %s is Primary and %s: use %s there",
               c->peer.node,
-              flags & (TL_FENCED | TL_FORCE) ? "is still running"
-                                             : "connected");
+              flags & (TL_FENCED | TL_FORCE) ? "is still running" : "connected",
+              advise_move (c).text);
     return TL_REFUSED;
   }
   if (session && !is_member (c) && c->peer.member &&

@@ -249,8 +249,8 @@ tl_core_admit (const struct tl_core *c, char *why, size_t why_size)
               c->peer.node);
   else
     snprintf (why, why_size,
-              "node %s is Secondary and its data is %s: see twinlog status, "
-              "and twinlog promote",
-              c->node, tl_disk_name (disk (c)));
+              "node %s is Secondary and its data is %s: see twinlog status%s",
+              c->node, tl_disk_name (disk (c)),
+              advise_has_agent (c) ? "" : ", and twinlog promote");
   return -1;
 }

@@ -97,6 +97,12 @@ refused_for_spool (struct tl_core *c)
 void
 run_switchover (struct tl_core *c)
 {
+  if (c->role != TL_PRIMARY && advise_has_agent (c)) {
+    reply (c, WAIT_RUN, TL_REFUSED,
+           "node %s is Secondary: run %s on the Primary", c->node,
+           advise_move (c).text);
+    return;
+  }
   if (c->role != TL_PRIMARY) {
     reply (c, WAIT_RUN, TL_REFUSED, "node %s is Secondary: %s", c->node,
            advise_primary (c));

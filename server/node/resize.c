@@ -134,7 +134,7 @@ tl_resize_open (struct tl_node *node, struct tl_record *record, char *error,
     tl_trouble (node, TL_AT_SIZE,
                 "size=%" PRIu64
                 " is not in force, and the volume keeps %" PRIu64
-                " bytes: %s; then restart this node",
+                " bytes: %s; then restart this node while it is the standby",
                 config->size, old, why);
     node->config.size = node->first_config.size = old;
     return 0;

@@ -61,7 +61,9 @@ def names_move(machine, *words):
 
 def keeps_its_log(site):
     """No command takes the log from the pool, with or without a device."""
-    a = site.a
+    a, b = site.nodes
+    for command in ('promote', 'switchover'):
+        names_move(b, command)
     names_move(a, 'switchover')
     device = a.node.connect()
     for command in ('switchover', 'demote', 'detach'):

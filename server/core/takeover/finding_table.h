@@ -21,11 +21,12 @@ FINDING (TL_FINDING_ONE_COPY, "one-copy", PREVENTS, NONE, 0,
          "only one node has every acknowledged write", "wait for the resync")
 FINDING (TL_FINDING_OLD_PEER, "old-peer", UNKNOWN, UNKNOWN, 0,
          "the peer has not sent its parameters",
-         "if it runs an earlier release, upgrade and restart it")
+         "if it runs an earlier release, upgrade and restart it while it is "
+         "the standby (twinlog move)")
 FINDING (TL_FINDING_PARAMETERS_CONFLICT, "parameters-conflict", PREVENTS, NONE,
          0, "the nodes disagree on a parameter that a takeover needs",
-         "correct the file, and reload that node; restart it if the reload "
-         "asks for that")
+         "correct the file, and reload that node; if that asks for a restart, "
+         "restart it while it is the standby (twinlog move)")
 FINDING (TL_FINDING_TWO_ARBITERS, "two-arbiters", PREVENTS, NONE, 0,
          "the nodes use different arbiters",
          "see \"Two arbiters\" in twinlog-arbiter(7)")
@@ -48,7 +49,7 @@ FINDING (TL_FINDING_NOT_INSPECTED, "not-inspected", UNKNOWN, UNKNOWN,
          "if this lasts, check whether zpool or a disk hangs")
 FINDING (TL_FINDING_NEWER_AGENT, "newer-agent", UNKNOWN, UNKNOWN, 0,
          "twinlog-pools reports a finding of a later release",
-         "upgrade and restart this node")
+         "upgrade and restart this node while it is the standby (twinlog move)")
 
 /* ---- A machine ---- */
 
@@ -87,7 +88,7 @@ FINDING (TL_FINDING_TWO_VOLUMES, "two-volumes", PREVENTS, PREVENTS,
          "keep the first volume, and zpool remove or detach the other log")
 FINDING (TL_FINDING_NAME_TAKEN, "name-taken", PREVENTS, WARNING, 0,
          "another pool has the name of the shared pool",
-         "export that pool there, and import it under a new name")
+         "export that other pool there, and import it under a new name")
 FINDING (TL_FINDING_NO_RESERVATIONS, "no-reservations", PREVENTS, WARNING, 0,
          "a disk cannot be fenced by a persistent reservation",
          "if the disks have none, set takeover=COMMAND")
@@ -102,7 +103,7 @@ FINDING (TL_FINDING_VDEV_MISSING, "vdev-missing", PREVENTS, NONE, 0,
          "connect the disk to both machines, or replace it with a shared one")
 FINDING (TL_FINDING_STRANGER_KEY, "foreign-key", PREVENTS, WARNING, 0,
          "a disk has a reservation key of neither machine",
-         "find its owner, and remove the key")
+         "find its owner; see \"The fence fails\" in twinlog-recovery(7)")
 /* A machine that exports its pools needs no fence. */
 FINDING (TL_FINDING_FENCE_IGNORED, "fence-ignored", PREVENTS, PREVENTS,
          TL_IS_CRASH_ONLY,
@@ -192,9 +193,10 @@ FINDING (TL_FINDING_LOCAL_DISK, "local-disk", WARNING, WARNING, 0,
 FINDING (TL_FINDING_MOVE_ONLY, "move-only", WARNING, WARNING, 0,
          "the disks suffice for a planned move, but not for a fence",
          "run twinlog move VOLUME before you stop the serving machine")
-FINDING (TL_FINDING_FEATURE_ENABLED, "feature-enabled", WARNING, WARNING, 0,
-         "ZFS lacks a feature that a pool may begin to use",
-         "upgrade OpenZFS there, and reboot that machine")
+FINDING (
+    TL_FINDING_FEATURE_ENABLED, "feature-enabled", WARNING, WARNING, 0,
+    "ZFS lacks a feature that a pool may begin to use",
+    "upgrade OpenZFS there, and reboot that machine while it is the standby")
 FINDING (TL_FINDING_DATASET_UNMOUNTED, "dataset-unmounted", WARNING, WARNING, 0,
          "a takeover would not unlock or mount a dataset", "")
 FINDING (
@@ -231,7 +233,7 @@ FINDING (TL_FINDING_FILE_INVALID, "file-invalid", WARNING, WARNING, 0,
 FINDING (TL_FINDING_FILE_DIFFERS, "file-differs", WARNING, WARNING, 0,
          "the node runs with other parameters than its file has",
          "reload the node; if that asks for a restart, restart the node while "
-         "it is the standby")
+         "it is the standby (twinlog move)")
 FINDING (TL_FINDING_PARAMETERS_DIFFER, "parameters-differ", WARNING, WARNING, 0,
          "the nodes have different parameters",
          "use the same file on both machines")

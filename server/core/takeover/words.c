@@ -156,15 +156,15 @@ static const struct {
                                  "the loss of the log is being accepted"},
     [TL_BECAUSE_POOL_LIVES] =
         {"pool-lives",
-         "the log is lost, but a machine still has a pool imported, with its "
-         "writes: export the pool there first"},
+         "no node serves the log, but a machine still has a pool imported, "
+         "with its writes: to export the pool there, restart twinlog-pools"},
     [TL_BECAUSE_PEER_UNREPORTED] =
         {"peer-unreported", "the other machine has not reported its imported "
                             "pools: start twinlog-pools there"},
     [TL_BECAUSE_PEER_IS_EARLIER] =
         {"peer-is-earlier",
          "the other machine runs an earlier release, which cannot take part in "
-         "accepting a loss: upgrade it, and restart its node"},
+         "accepting a loss: see \"The log is lost\" in twinlog-recovery(7)"},
     [TL_BECAUSE_READS_SPOOL] = {"reads-spool",
                                 "a node is still reading its spool"},
     [TL_BECAUSE_BETTER_COPY] =

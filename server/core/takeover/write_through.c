@@ -190,7 +190,7 @@ static const struct words obstacles[TL_OBSTACLES] = {
                              "the arbiter does not confirm this node's view"},
     [TL_OBSTACLE_EARLIER_RELEASE] = {"earlier-release",
                                      "a node runs an earlier release: upgrade "
-                                     "and restart it"},
+                                     "and restart it while it is the standby"},
     [TL_OBSTACLE_NOT_LISTED] = {"not-listed", "ZFS does not list the pools: "
                                               "see the kernel's log"},
     [TL_OBSTACLE_BUSY] = {"busy", "an earlier zpool command has not finished"},

@@ -112,6 +112,29 @@ START_TEST (freeze_beside_an_explicit_error)
 }
 END_TEST
 
-UNIT_MAIN ("hold", other_file_systems_fail, evidence_of_a_log,
-           unknown_peer_may_take_over, late_spool_fails_nothing,
-           failed_spool_needs_the_peer, freeze_beside_an_explicit_error)
+/* A promotion could win against a live primary, whose machine then resets. */
+START_TEST (takeover_advises_no_promotion)
+{
+  const struct tl_hold_facts facts = {.own = TL_AUTOMATION_TAKEOVER};
+
+  cluster_pair (&c, TL_POLICY_ARBITER);
+  tl_core_hold_facts (c.nodes[1].core, &facts);
+  refuses (1, 0, "twinlog move");
+  ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_SWITCHOVER, 0), TL_REFUSED);
+  ck_assert_ptr_nonnull (strstr (cluster_reply (&c, 1), "twinlog move"));
+  cluster_cut (&c, false);
+  ck_assert (status_of (1)->may_promote_unknown);
+  ck_assert_ptr_null (strstr (s.may_promote_reason, "promote"));
+  ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_FORGET_PEER, 0), TL_REFUSED);
+  ck_assert_ptr_null (strstr (cluster_reply (&c, 1), "promote"));
+  ck_assert_int_eq (cluster_command (&c, 1, TL_CMD_DEGRADE, TL_FENCED),
+                    TL_REFUSED);
+  ck_assert_ptr_null (strstr (cluster_reply (&c, 1), "promote"));
+  cluster_free (&c);
+}
+END_TEST
+
+UNIT_MAIN ("hold", takeover_advises_no_promotion, other_file_systems_fail,
+           evidence_of_a_log, unknown_peer_may_take_over,
+           late_spool_fails_nothing, failed_spool_needs_the_peer,
+           freeze_beside_an_explicit_error)
