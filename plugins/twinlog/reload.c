@@ -92,6 +92,21 @@ list_mistakes (const struct tl_parameters *next, char *text, size_t text_size)
                 "; warning: %s", line);
 }
 
+/* The restart of a primary with a busy pool ends in a takeover. */
+static void
+list_restart (const struct tl_parameters *started,
+              const struct tl_parameters *next, char *text, size_t text_size)
+{
+  size_t before = strlen (text), used;
+
+  list ("; only a restart changes ", needs_restart, started, next, text,
+        text_size);
+  used = strlen (text);
+  if (used > before && started->config.fence != TL_FENCE_OFF)
+    snprintf (text + used, text_size - used,
+              " (on the primary, run twinlog move first)");
+}
+
 /* The file must do for the next start, and also together with the parameters
  * that stay until then.
  */
@@ -104,8 +119,7 @@ read_twice (const struct tl_parameters *started, struct tl_parameters *next,
     return -1;
   if (tl_parameters_again (now, started, reloads, text, text_size) == 0)
     return 0;
-  list ("; only a restart changes ", needs_restart, started, next, text,
-        text_size);
+  list_restart (started, next, text, text_size);
   return -1;
 }
 
@@ -131,8 +145,7 @@ tl_reload (const struct tl_parameters *started, struct tl_node_config *config,
   if (r == 0) {
     config->size = started->config.size; /* size= may not be in force */
     text[0] = '\0';
-    list ("; only a restart changes ", needs_restart, started, &next, text,
-          text_size);
+    list_restart (started, &next, text, text_size);
     list ("; the command line of nbdkit overrides ", is_overridden, started,
           &next, text, text_size);
     if (next.config.size != config->size)
