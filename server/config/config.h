@@ -62,6 +62,7 @@ struct tl_node_config {
   bool reads_local;
   bool auto_promote;
   enum tl_fence fence; /* takeover= */
+  bool fence_in_doubt; /* a comment may have cut fence_command short */
   enum tl_write_through_mode write_through;
   enum tl_compress_mode compress;
   enum tl_detection detection;

@@ -1,5 +1,6 @@
 parameters = static_library('twinlog-parameters',
   'config.c',
+  'doubt.c',
   'ini_file.c',
   'machine.c',
   'mistakes.c',

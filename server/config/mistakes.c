@@ -7,16 +7,6 @@
 #include <string.h>
 
 const char *
-tl_mistaken_disks (const struct tl_parameters *p)
-{
-  if (!tl_effective (p, TL_KEY_ARBITER_DISKS)->cut ||
-      strchr (p->config.arbiter_disks, ' '))
-    return NULL;
-  return "\";\" begins a comment, so this is one disk; separate disks with "
-         "spaces, or remove the comment if the arbiter is initialized already";
-}
-
-const char *
 tl_mistaken_link (const struct tl_parameters *p)
 {
   bool on;
@@ -53,9 +43,6 @@ tl_mistaken_address (const struct tl_parameters *p)
   static _Thread_local char cause[128];
   struct serve_addresses all;
 
-  if (tl_effective (p, TL_KEY_SERVE_ADDRESS)->cut)
-    return "\";\" begins a comment; separate addresses with commas, or begin "
-           "the comment with #";
   serve_list_parse (&all, p->config.serve_address);
   SERVE_FOR (one, &all) {
     const char *kind = special_address (one);
@@ -94,6 +81,8 @@ tl_value_mistake (const struct tl_parameters *p, enum tl_key key, char *text,
       mistake && tl_effective (p, key)->text ? mistake (p) : NULL;
   char value[512];
 
+  if (tl_value_in_doubt (p, key, text, text_size))
+    return true;
   if (cause)
     snprintf (text, text_size, "%s: %s", tl_cite (p, key, value, sizeof value),
               cause);

@@ -30,7 +30,7 @@ begin (struct tl_parameters *other, const struct tl_parameters *p)
                       &(struct tl_host){.absolute_path = strdup,
                                         .check_link = p->host.check_link});
   other->foreign = true;
-  other->path = strdup (p->path);
+  other->path = p->path ? strdup (p->path) : NULL;
 }
 
 /* ---- One line ---- */

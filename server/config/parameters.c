@@ -1,6 +1,5 @@
 /* The parameters as they are given, one by one. */
 #include "config/typed.h"
-#include "config/serve_address.h"
 #include "config/table.h"
 
 #include <stdarg.h>
@@ -134,15 +133,6 @@ add_value (char *text, char *value)
   return both;
 }
 
-static bool
-looks_like_value (enum tl_key key, const char *comment)
-{
-  struct serve_address address;
-
-  return key == TL_KEY_SERVE_ADDRESS ? serve_parse_address (&address, comment)
-                                     : comment[0] == '/';
-}
-
 /* LINE 0: the command line. */
 static int
 take (struct tl_parameters *p, const char *typed_key, const char *typed,
@@ -150,8 +140,7 @@ take (struct tl_parameters *p, const char *typed_key, const char *typed,
 {
   char where[300] = "", before[32] = "before as", space[256], *value;
   unsigned k = line ? tl_parameters_key (typed_key) : find (typed_key);
-  const char *at = strchr (typed_key, '@'),
-             *comment = tl_typed_after_semicolon (typed);
+  const char *at = strchr (typed_key, '@');
   struct tl_given *given;
   const char *bad, *key;
 
@@ -171,7 +160,10 @@ take (struct tl_parameters *p, const char *typed_key, const char *typed,
   if (!value)
     return -1;
 
-  given->cut |= line && looks_like_value (k, comment);
+  if (!is_there (k, typed) && !tl_note_rest (p, k, given, typed, value, line)) {
+    free (value);
+    return tl_refuse (error, error_size, "out of memory");
+  }
   if (given->text && strcmp (given->text, value) == 0) {
     free (value);
     return 0;
@@ -254,13 +246,21 @@ tl_parameters_set (struct tl_parameters *p, const char *key, const char *value,
   return r;
 }
 
+static void
+given_free (struct tl_given *given)
+{
+  free (given->text);
+  free (given->rest);
+}
+
 int
 tl_given_copy (struct tl_given *given, const struct tl_given *old)
 {
-  free (given->text);
+  given_free (given);
   *given = *old;
   given->text = old->text ? strdup (old->text) : NULL;
-  return old->text && !given->text ? -1 : 0;
+  given->rest = old->rest ? strdup (old->rest) : NULL;
+  return (old->text && !given->text) || (old->rest && !given->rest) ? -1 : 0;
 }
 
 int
@@ -270,11 +270,9 @@ tl_parameters_again (struct tl_parameters *p,
                      size_t error_size)
 {
   for (unsigned k = 0; k < TL_KEYS; k++)
-    if (started->command[k].text && !started->command[k].standard) {
-      p->command[k].text = strdup (started->command[k].text);
-      if (!p->command[k].text)
-        return tl_refuse (error, error_size, "out of memory");
-    }
+    if (started->command[k].text && !started->command[k].standard &&
+        tl_given_copy (&p->command[k], &started->command[k]) == -1)
+      return tl_refuse (error, error_size, "out of memory");
   if (started->path) {
     p->path = p->host.absolute_path (started->path);
     if (!p->path)
@@ -303,11 +301,11 @@ void
 tl_parameters_clear (struct tl_parameters *p)
 {
   for (unsigned k = 0; k < TL_KEYS; k++) {
-    free (p->command[k].text);
-    free (p->file[k].text);
-    free (p->plain[k].text);
-    free (p->sides[0].given[k].text);
-    free (p->sides[1].given[k].text);
+    given_free (&p->command[k]);
+    given_free (&p->file[k]);
+    given_free (&p->plain[k]);
+    given_free (&p->sides[0].given[k]);
+    given_free (&p->sides[1].given[k]);
     free (p->paths[k]);
   }
   free (p->path);

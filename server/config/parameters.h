@@ -84,7 +84,8 @@ struct tl_given {
   char *text;    /* NULL: not given */
   unsigned line; /* of the file */
   bool standard; /* it was not, and this is the default */
-  bool cut;      /* a semicolon has turned an entry into a comment */
+  char *rest;    /* the first comment that could belong to the value, or NULL */
+  unsigned rest_line;
 };
 
 /* The lines KEY@NODE of one node. */

@@ -103,8 +103,8 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
         {"arbiter-disks", "PARTITIONS",
          "Keep the arbiter on one or three shared partitions.",
          .type = TL_TYPE_TEXT, .field = FIELD (arbiter_disks),
-         .parse = tl_parse_arbiter_disks, .mistake = tl_mistaken_disks,
-         .several = true, .reload = TL_WITH_ARBITER},
+         .parse = tl_parse_arbiter_disks, .several = true,
+         .reload = TL_WITH_ARBITER},
     /* At its maximum and the default deadline, `twinlog` still waits for the
        answer to a command. */
     [TL_KEY_ARBITER_TIMEOUT] =
@@ -187,7 +187,7 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
                               .reload = TL_LIVE},
     [TL_KEY_SERVE_NFS] = {"serve-nfs", "DIR",
                           "Directory on the pool for the NFS server's state.",
-                          .type = TL_TYPE_TEXT, .field = FIELD (serve_nfs),
+                          .type = TL_TYPE_DIRECTORY, .field = FIELD (serve_nfs),
                           .common = true, .parse = tl_parse_serve_nfs,
                           .mistake = tl_mistaken_nfs},
     [TL_KEY_SERVE_CHECK] = {"serve-check", "COMMAND",
@@ -232,7 +232,8 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
     [TL_KEY_ALERT_MAIL] = {"alert-mail", "ADDRESS,...|off",
                            "Recipients of the agent's alerts (root).",
                            .type = TL_TYPE_TEXT, .field = FIELD (alert_mail),
-                           .parse = tl_parse_alert_mail, .reload = TL_LIVE},
+                           .parse = tl_parse_alert_mail, .list = true,
+                           .reload = TL_LIVE},
     [TL_KEY_ALERT_COMMAND] =
         {"alert-command", "COMMAND", "Also give each alert to COMMAND.",
          .type = TL_TYPE_TEXT, .field = FIELD (alert_command),

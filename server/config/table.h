@@ -28,7 +28,7 @@ enum tl_type {
   TL_TYPE_TEXT,    /* this and the rest are strings */
   TL_TYPE_NAME,
   TL_TYPE_ADDRESSES,
-  TL_TYPE_FILE,
+  TL_TYPE_FILE, /* this and the rest are paths */
   TL_TYPE_DIRECTORY,
   TL_TYPE_SOCKET,
 };
@@ -63,6 +63,7 @@ struct tl_parameter {
   bool required;
   bool command; /* for a shell, whose quotes it keeps */
   bool several; /* given again, it adds to what there is */
+  bool list;    /* has entries with commas between them, even without SEVERAL */
 };
 
 extern const struct tl_parameter tl_parameter_table[TL_KEYS];
@@ -110,11 +111,20 @@ bool tl_is_invalid_anywhere (const struct tl_parameters *p, enum tl_key key,
 bool tl_other_mistake (const struct tl_parameters *p, unsigned which,
                        char *text, size_t text_size);
 
+/* doubt.c: keep the comment of TYPED in GIVEN if it could belong to VALUE, the
+ * cleaned text.  False if memory is short.
+ */
+bool tl_note_rest (const struct tl_parameters *p, enum tl_key key,
+                   struct tl_given *given, const char *typed, const char *value,
+                   unsigned line);
+/* Has the value of KEY such a comment?  If so, one line is in TEXT. */
+bool tl_value_in_doubt (const struct tl_parameters *p, enum tl_key key,
+                        char *text, size_t text_size);
+
 /* mistakes.c */
 bool tl_value_mistake (const struct tl_parameters *p, enum tl_key key,
                        char *text, size_t text_size);
-tl_mistake tl_mistaken_disks, tl_mistaken_link, tl_mistaken_address,
-    tl_mistaken_nfs;
+tl_mistake tl_mistaken_link, tl_mistaken_address, tl_mistaken_nfs;
 
 /* together.c: KEY=VALUE, with its line if it is from the file. */
 const char *tl_cite (const struct tl_parameters *p, enum tl_key key,

@@ -292,6 +292,7 @@ tl_parameters_check (struct tl_parameters *p, char *error, size_t error_size)
     return -1;
   p->config.explicit_error = p->config.policy == TL_POLICY_ERROR &&
                              !tl_effective (p, TL_KEY_POLICY)->standard;
+  p->config.fence_in_doubt = tl_value_in_doubt (p, TL_KEY_TAKEOVER, NULL, 0);
   p->config.nbd_standard = p->command[TL_KEY_NBD].standard;
   if (p->config.nbd_standard && is_taken (p, p->config.nbd))
     p->config.nbd = NULL;

@@ -102,16 +102,6 @@ is_comment (const char *text, const char *c, bool in_file)
          tl_typed_blank (c[-1]);
 }
 
-const char *
-tl_typed_after_semicolon (const char *text)
-{
-  const char *c = text;
-
-  while (*c && !is_comment (text, c, true))
-    c++;
-  return *c == ';' ? c + strspn (c, "; \t\"'") : "";
-}
-
 static void
 trim_end (char *text)
 {
@@ -134,29 +124,24 @@ trim (char *text)
 }
 
 static const char *
-clean_plain (char *text, bool in_file)
+clean_plain (char *text, bool in_file, size_t *comment)
 {
-  char *begin = text, *end;
+  char *begin = text, *end = NULL, *c;
 
   while (tl_typed_blank (*begin))
     begin++;
-  if (*begin != '"' && *begin != '\'') {
-    for (end = begin; *end && !is_comment (text, end, in_file); end++)
-      ;
-    *end = '\0';
-    return NULL;
+  if (*begin == '"' || *begin == '\'') {
+    end = strchr (begin + 1, *begin);
+    if (!end)
+      return "the quote is not closed";
   }
-  end = strchr (begin + 1, *begin);
-  if (!end)
-    return "the quote is not closed";
-  for (const char *rest = end + 1; *rest; rest++) {
-    if (is_comment (text, rest, in_file))
-      break;
-    if (!tl_typed_blank (*rest))
+  for (c = end ? end + 1 : begin; *c && !is_comment (text, c, in_file); c++)
+    if (end && !tl_typed_blank (*c))
       return "there is text after the quotes";
-  }
-  *end = '\0';
-  memmove (text, begin + 1, (size_t)(end - begin));
+  *comment = (size_t)(c - text);
+  *(end ?: c) = '\0';
+  if (end)
+    memmove (text, begin + 1, (size_t)(end - begin));
   return NULL;
 }
 
@@ -201,7 +186,7 @@ unwrap (char *text)
 }
 
 static const char *
-clean_command (char *text, bool in_file)
+clean_command (char *text, bool in_file, size_t *comment)
 {
   char *c;
 
@@ -215,6 +200,7 @@ clean_command (char *text, bool in_file)
         return "a quote is not closed";
     }
   }
+  *comment = (size_t)(c - text);
   *c = '\0';
   trim (text);
   return unwrap (text);
@@ -225,10 +211,27 @@ tl_typed_clean (char *text, bool command, bool in_file, char *space,
                 size_t space_size)
 {
   const char *bad;
+  size_t comment;
 
   /* What stands before the value tells a comment from one that begins so. */
   trim_end (text);
-  bad = command ? clean_command (text, in_file) : clean_plain (text, in_file);
+  bad = (command ? clean_command : clean_plain) (text, in_file, &comment);
   trim (text);
   return bad ? bad : tl_typed_odd (text, space, space_size);
+}
+
+const char *
+tl_typed_rest (const char *text, bool command, bool in_file)
+{
+  size_t comment = strlen (text);
+  char *copy = strdup (text);
+  const char *c;
+
+  if (!copy)
+    return strpbrk (text, ";#");
+  (command ? clean_command : clean_plain) (copy, in_file, &comment);
+  free (copy);
+  c = text + comment + strspn (text + comment, "; \t\v\f");
+  c += strspn (c, "#");
+  return *c && !tl_typed_blank (*c) ? text + comment : NULL;
 }

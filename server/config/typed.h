@@ -18,8 +18,13 @@
 const char *tl_typed_clean (char *text, bool command, bool in_file, char *space,
                             size_t space_size);
 
-/* The comment that a semicolon begins in TEXT, a value in a file; or "". */
-const char *tl_typed_after_semicolon (const char *text);
+/* The comment in TEXT, from its ';' or '#' on, which may be meant as the rest
+ * of the value.  NULL if it is missing or empty, or begins with "# ".
+ */
+const char *tl_typed_rest (const char *text, bool command, bool in_file);
+
+/* The characters between the start of such a comment and its first word. */
+#define TL_TYPED_LEAD ";# \t\"'"
 
 /* The first character of TEXT that is there by mistake, as it looks like a
  * space, a quote or nothing, but is something else.  NULL: there is none.

@@ -170,16 +170,18 @@ def test_input():
         config.write_text(text)
         check('hunter2' not in fails(config, 'read slog0', reason),
               f'the password is shown for {text!r}')
-    for rest in (' ; 127.0.0.2:1', ' ;http://[::1]', ' ; two ; three'):
+    for rest in (' ; 127.0.0.2:1', ' ;http://[::1]', ' ; two ; three',
+                 ' #127.0.0.2:1'):
         config.write_text(good.replace(member, member + rest))
-        fails(config, 'status slog0', ':1: endpoints: ";" begins a comment')
+        fails(config, 'status slog0',
+              f':1: endpoints: "{rest[1]}" begins a comment')
         fails(config, 'read slog0', 'Connection refused')
     said = pair.run([pair.TWINLOG, 'check', 'size=1M', 'name=slog0', 'node=a',
                      f'listen={member}', 'peer=127.0.0.2:1',
                      f'control={directory}/control', f'state={directory}/state',
                      f'arbiter={pair.BUILD}/client/twinlog-arbiter-etcd'
                      f' --config {config}']).stderr
-    check('";" begins a comment' in said, said)
+    check('"#" begins a comment' in said, said)
     config.write_text(user)
     for content in (b'', b'one\ntwo\n', 'hunter2'.encode('utf-16'), b'a\0b'):
         secret.write_bytes(content)

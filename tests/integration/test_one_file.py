@@ -49,9 +49,10 @@ def test_readers():
 
 
 def test_mistakes():
-    both, file = started('watch-link = off\n')
+    both, file = started('watch-link = off\nserve-check = true ; false\n')
     a, text = both.a, file.read_text()
     a.says('warning: watch-link=off', 'remove the line')
+    a.says('could belong to the value of serve-check')
     result = run(a, 'twinlog', 'check', '--json', *(
         f'{key}={value}' for key, value in a.parameters.items() if value))
     equal(result.returncode, FAILED, 'check')
@@ -60,13 +61,14 @@ def test_mistakes():
     file.write_text(text + 'deadline = 7\n')
     a.twinlog('reload', expect=DONE)
     for changed, cause in ((text + 'serve-nfs = /a, /b', 'one directory'),
+                           (text + 'notify = a #b', 'could belong'),
                            (text.replace('off', 'no'), 'watch-link=no')):
         file.write_text(changed)
         contains(a.twinlog('reload', expect=FAILED).stderr, [cause], 'a reload')
     equal(a.get('deadline-seconds'), 7, 'the deadline')
 
 
-LISTEN = 'listen@a = 127.0.0.1:1\nlisten@b = 127.0.0.2:1\n'
+LISTEN = 'listen@a = 127.0.0.1:1 ; eth1\nlisten@b = 127.0.0.2:1\n'
 # The first line is the mistake.
 WRONG = {
     'deadline@b = soon': 'expected seconds',
@@ -79,6 +81,8 @@ WRONG = {
     'serve-address@b = 127.0.0.9 lo': 'prefix length',
     'arbiter-disks@b = /a /b': 'one or three',
     'auto-promote@b = on': 'needs an arbiter',
+    'notify@b = one ; two': 'could belong',
+    'peer@b = 127.0.0.1:1 ; 127.0.0.3:1': 'could belong',
     'peer@b = alpha:1': 'not a numeric',
     'peer@b = [::1]:0\npeer@b = 127.0.0.1:1': 'not a numeric',
     'peer@b = [::1]:1': 'the other IPv6',

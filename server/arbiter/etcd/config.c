@@ -59,7 +59,7 @@ set (void *opaque, const char *name, const char *value, unsigned line,
 {
   struct etcd_config *config = opaque;
   enum key key = 0;
-  const char *bad;
+  const char *bad, *rest = tl_typed_rest (value, false, true);
 
   while (key < KEYS && tl_typed_compare (name, names[key]) != 0)
     key++;
@@ -68,8 +68,11 @@ set (void *opaque, const char *name, const char *value, unsigned line,
                   "cacert, cert, key, user and password-file",
                   given.file, line, name);
   given.line[key] = line;
-  if (key == ENDPOINTS && has_endpoints (tl_typed_after_semicolon (value)))
+  if (key == ENDPOINTS && rest &&
+      has_endpoints (rest + strspn (rest, TL_TYPED_LEAD))) {
     config->cut = line;
+    config->mark = rest[0];
+  }
   if (given.value[key])
     refuse (key, "it is given twice; keep one line");
   given.value[key] = allocated (strdup (value));

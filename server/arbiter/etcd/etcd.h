@@ -21,7 +21,8 @@ struct etcd_config {
   char *prefix; /* ends with a slash */
   /* Each of these may be NULL. */
   char *cacert, *cert, *key, *user, *password;
-  unsigned cut; /* the line on which a semicolon hides endpoints, or 0 */
+  unsigned cut; /* the line on which a comment hides endpoints, or 0 */
+  char mark;    /* ... and its first character */
 };
 
 /* Read FILE, or exit with one line. */

@@ -85,9 +85,9 @@ main (int argc, char **argv)
   /* A node still gets its answers, from the first endpoint. */
   if (config.cut &&
       (words_command_is (&words, "status") || getenv ("TWINLOG_CHECK")))
-    arbiter_fail ("%s:%u: endpoints: \";\" begins a comment; separate the "
-                  "endpoints with commas",
-                  file, config.cut);
+    arbiter_fail ("%s:%u: endpoints: \"%c\" begins a comment; separate the "
+                  "endpoints with commas, or begin the comment with \"# \"",
+                  file, config.cut, config.mark);
   task.prefix = config.prefix;
   if (words_command_is (&words, "status"))
     return words_finish (show_status (&task, &config, timeout));
