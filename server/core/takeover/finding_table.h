@@ -119,8 +119,8 @@ FINDING (TL_FINDING_DISKS_DIFFER, "disks-differ", UNKNOWN, UNKNOWN,
          TL_IS_CRASH_ONLY, "not all disks of the serving machine are visible",
          "check the cables")
 FINDING (TL_FINDING_NO_POWER_COMMAND, "no-power-command", PREVENTS, WARNING,
-         TL_IS_CRASH_ONLY, "the program of takeover= is not installed",
-         "install it")
+         TL_IS_CRASH_ONLY, "the power command is unusable",
+         "install its program, or correct its line")
 FINDING (TL_FINDING_OTHER_VOLUME, "other-volume", PREVENTS, WARNING,
          TL_IS_CRASH_ONLY, "another volume forbids powering the peer off",
          "each volume needs a running node that is UpToDate, and "
