@@ -175,6 +175,10 @@ in_force_read (struct in_force *s, const char *volume, const char *control,
     const char *value = s->values[i];
 
     choose (&keys[i], &from, s->values[i]);
+    /* Half of a power command may succeed while the peer still runs. */
+    if (keys[i].at == AT (fence_command) && file && file->fence_in_doubt &&
+        !tl_text_differs (value, file->fence_command))
+      s->values[i][0] = '\0';
     if (value[0])
       memcpy ((char *)config + keys[i].at, &value, sizeof value);
   }

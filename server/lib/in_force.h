@@ -18,8 +18,8 @@
 struct in_force {
   /* Its strings are the volume, the control socket, the file, and those that
    * in_force.c lists.  They point into this struct; one that root cannot
-   * confirm is NULL.  Apart from SIZE and FENCE, the numbers are those of the
-   * file.
+   * confirm is NULL, and so is a power command in doubt.  Apart from SIZE and
+   * FENCE, the numbers are those of the file.
    */
   struct tl_node_config config;
   bool answers;   /* the node does */

@@ -69,6 +69,19 @@ def test_unconfirmed_command():
     pair.check(site.b.has(), 'the advice does not import the pool')
 
 
+def test_command_in_doubt():
+    """Not even root's record makes half of a power command a fence."""
+    site = Site(deadline=2, takeover=POWER).start()
+    site.b.stop_agent()
+    edit(site.b, POWER, f'{POWER} ; false')
+    site.b.follow()
+    for machine in site.nodes:
+        machine.node.wait(WAIT, takeover_reason='no-power-command')
+    site.a.power_cut()
+    site.b.says('its file lacks that command')
+    pair.equal(site.b.told('-power'), 0, 'power commands')
+
+
 def test_notify():
     machine = Site(takeover='off', notify='echo twinlog-failover first').a
 
@@ -176,5 +189,6 @@ def test_user_after_nbdkit_u():
 
 if __name__ == '__main__':
     pair.main(test_edited_file, test_removed_file, test_unconfirmed_command,
-              test_notify, test_services, test_status_group_sees_no_command,
+              test_command_in_doubt, test_notify, test_services,
+              test_status_group_sees_no_command,
               test_user_of_the_arbiter, test_user_after_nbdkit_u)

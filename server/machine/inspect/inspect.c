@@ -95,7 +95,8 @@ inspect_power_command (const char *command, json_t *into)
               "sh", "-c",
               "case $1 in */*) test -x \"$1\" ;; *) command -v \"$1\" ;; esac",
               "sh", program, NULL}))
-    inspect_found (into, TL_FINDING_NO_POWER_COMMAND, "%s", program);
+    inspect_found (into, TL_FINDING_NO_POWER_COMMAND, "%s is not installed",
+                   program);
   free (program);
 }
 
@@ -225,7 +226,7 @@ compare_file (const struct subject *m, json_t *into)
     if (!tl_parameter_equal (value, json_object_get (running, key)) ||
         (strcmp (key, "arbiter") == 0 && !file->arbiter_disks &&
          tl_text_differs (file->arbiter, m->config->arbiter)) ||
-        (strcmp (key, "takeover") == 0 &&
+        (strcmp (key, "takeover") == 0 && !file->fence_in_doubt &&
          tl_text_differs (file->fence_command, m->config->fence_command)))
       add_key (list, key);
   }
@@ -242,7 +243,12 @@ inspect_file (const struct subject *m, json_t *into)
   if (!m->config->arbiter)
     inspect_found (into, TL_FINDING_BAD_FILE,
                    "it lacks the arbiter with which the node runs");
-  if (m->facts->fence == TL_FENCE_COMMAND && !m->config->fence_command)
+  if (m->facts->fence != TL_FENCE_COMMAND || m->config->fence_command)
+    return;
+  if (m->config->fence_in_doubt)
+    inspect_found (into, TL_FINDING_NO_POWER_COMMAND,
+                   "a comment may have cut it short, as twinlog check shows");
+  else
     inspect_found (into, TL_FINDING_BAD_FILE,
                    "it lacks the takeover=COMMAND with which the node runs");
 }
