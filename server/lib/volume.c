@@ -84,13 +84,11 @@ take_place (void *parameters, const char *key, const char *value, unsigned line,
             char *error, size_t error_size)
 {
   static const char *const keys[] = {"name", "control", "store", "state"};
-  char text[PATH_MAX];
 
-  snprintf (text, sizeof text, "%s", value);
   for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-    if (tl_typed_compare (key, keys[i]) == 0 &&
-        !tl_typed_clean (text, false, true, error, error_size))
-      tl_parameters_set (parameters, key, text, error, error_size);
+    if (tl_typed_compare (key, keys[i]) == 0)
+      tl_parameters_line (parameters, "file", key, value, line, error,
+                          error_size);
   return 0;
 }
 

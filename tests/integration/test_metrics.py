@@ -111,9 +111,12 @@ def test_stopped():
     node.terminate()
     machine.expect(pair.UNREACHABLE, slog0=0)
 
-    moved = pair.Pair(volume='moved').a.start()
+    moved = pair.Pair(volume='moved').a
+    moved.control = moved.path('node #2.ctl')
+    moved.parameters['control'] = f'"{moved.control}"'
+    moved.start()
     (files / 'moved.conf').write_text(
-        f'\ufeffname = "moved"\r\ncontrol = {moved.control}\r\n')
+        f'\ufeffname = "moved"\r\ncontrol = "{moved.control}"\r\n')
     (files / 'broken.conf').write_text('nmae = broken\n')
     (files / 'no name.conf').write_text('')
     (files / '../systemd/system/multi-user.target.wants'
