@@ -18,6 +18,7 @@
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -78,6 +79,18 @@ twinlog_config_complete (void)
     return -1;
   }
   return 0;
+}
+
+/* nbdkit 1.32 aborts if a client disconnects while two threads have replies for
+ * it.  A plugin cannot ask for nbdkit's version, but 1.34 has both the fix and
+ * this function.  Separate connections run in parallel in either model.
+ */
+static int
+twinlog_thread_model (void)
+{
+  return dlsym (RTLD_DEFAULT, "nbdkit_disconnect")
+             ? NBDKIT_THREAD_MODEL_PARALLEL
+             : NBDKIT_THREAD_MODEL_SERIALIZE_REQUESTS;
 }
 
 static void
@@ -386,6 +399,7 @@ static struct nbdkit_plugin plugin = {
     .config_complete = twinlog_config_complete,
     .config_help = help,
     .magic_config_key = "size",
+    .thread_model = twinlog_thread_model,
     .dump_plugin = twinlog_dump_plugin,
     .get_ready = twinlog_get_ready,
     .after_fork = twinlog_after_fork,

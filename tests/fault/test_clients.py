@@ -1,11 +1,12 @@
 """spdk/spdk 3343: NBD clients attach and detach in every phase of a resync.
 The resync is held up at each kind of its frames in turn, and meanwhile one
-client leaves, one comes and goes, and one comes and stays.
+client leaves, one comes and goes, and one comes and stays.  A client that
+disconnects with requests in flight does not harm the node.
 """
 
 import threading
 
-from lib import pair
+from lib import pair, raw
 from lib.proxy import PASS, RESYNC, ProxiedPair
 from lib.rounds import all_equal, forget_ram, same_stores
 
@@ -88,5 +89,18 @@ def test_in_full_resync():
     run_visits(True)
 
 
+def test_interrupted_reader():
+    node = pair.Pair(size='1M').create().a
+    for _ in range(5):
+        reader = raw.Raw(node, path=node.socket)
+        reader.send(raw.request(raw.READ, 0, pair.MIB) * 16)
+        reader.answer(pair.MIB)
+        reader.close()
+        pair.wait_for(lambda: not (node.status() or {}).get('clients'),
+                      'the reader has left')
+        pair.check(node.running(), 'the node has died')
+
+
 if __name__ == '__main__':
-    pair.main(test_in_partial_resync, test_in_full_resync)
+    pair.main(test_in_partial_resync, test_in_full_resync,
+              test_interrupted_reader)

@@ -1,6 +1,6 @@
 """What `nbdkit --dump-plugin` and `--help` tell of the plugin."""
 
-from lib import pair
+from lib import nodes, pair
 
 
 def dump():
@@ -15,7 +15,8 @@ def dump():
 def test_keys():
     keys = dump()
     pair.equal(keys.get('name'), 'twinlog', 'name')
-    pair.equal(keys.get('thread_model'), 'parallel', 'thread_model')
+    model = 'parallel' if nodes.nbdkit_is_parallel() else 'serialize_requests'
+    pair.equal(keys.get('thread_model'), model, 'thread_model')
     pair.equal(keys.get('magic_config_key'), 'size', 'magic_config_key')
     own = {key: value for key, value in keys.items()
            if key.startswith('twinlog_')}

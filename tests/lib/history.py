@@ -156,7 +156,7 @@ class Client:
 
     def __init__(self, node, history, depth=16, seed=0):
         self.random = random.Random(seed)
-        self.handle = node.connect(either_socket(self.random))
+        self.handle = node.connect(either_socket(self.random, depth > 1))
         self.history = history
         self.depth = depth
         self.in_flight = 0

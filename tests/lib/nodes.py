@@ -9,6 +9,7 @@ own NBD socket.
 
 import contextlib
 import errno
+import functools
 import json
 import os
 import signal
@@ -51,8 +52,6 @@ GOES_ON = {
 # The exit status of a node that was sent this.
 ENDS = {signal.SIGKILL: -signal.SIGKILL, signal.SIGTERM: 0, signal.SIGINT: 0,
         signal.SIGHUP: 0, signal.SIGQUIT: 0}
-# Said by an nbdkit with the fault that nbdkit-twinlog-plugin(1) tells of.
-KNOWN_ABORT = 'raw_send_socket: Assertion'
 
 # Clients use the node's own socket unless a test says otherwise.
 own_socket = os.environ.get('TWINLOG_SOCKET') == 'own'
@@ -71,9 +70,19 @@ def failed_with(result, messages):
         and any(message in result.stderr for message in messages)
 
 
-def either_socket(chance):
-    """Is it to be the node's own one, or nbdkit's?"""
-    return chance.random() < 0.5 or own_socket
+@functools.cache
+def nbdkit_is_parallel():
+    """May the plugin serve a connection's requests in parallel?"""
+    version = subprocess.check_output(['nbdkit', '--version']).split()[1]
+    return [int(part) for part in version.split(b'.')[:2]] >= [1, 34]
+
+
+def either_socket(chance, parallel=False):
+    """Is it to be the node's own one, or nbdkit's?  PARALLEL: the client's
+    requests must reach the node together.
+    """
+    return chance.random() < 0.5 or own_socket \
+        or (parallel and not nbdkit_is_parallel())
 
 
 def new_client():
@@ -196,9 +205,7 @@ class Node:
         if self.process is None:
             return
         status, self.process = self.process.returncode, None
-        if status == -signal.SIGABRT and KNOWN_ABORT in self.log():
-            print(f'  nbdkit of node {self.name} aborted', flush=True)
-        elif status not in self.ends:
+        if status not in self.ends:
             ended_badly(self, f'with status {status},'
                         f' expected {sorted(self.ends) or "none"}')
 

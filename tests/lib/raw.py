@@ -39,13 +39,13 @@ def request(command, offset=0, length=0, cookie=0, flags=0):
 
 class Raw:
     """A connection to the node's own socket; unless it is only GREETED, the
-    node has let it in.
+    node has let it in.  PATH names another socket.
     """
 
-    def __init__(self, node, greeted=False):
+    def __init__(self, node, greeted=False, path=None):
         self.socket = socket.socket(socket.AF_UNIX)
         self.socket.settimeout(10 * pair.PATIENCE)
-        self.socket.connect(node.nbd)
+        self.socket.connect(path or node.nbd)
         pair.equal(self.take(GREETING)[:16], b'NBDMAGICIHAVEOPT', 'greeting')
         self.send(FLAGS)
         if not greeted:

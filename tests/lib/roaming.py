@@ -305,7 +305,7 @@ class Roamer(threading.Thread):
             attempt = self.attempts.get(node)
             if attempt is None:
                 attempt = self.attempts[node] = Attempt(
-                    node, node.door(pair.either_socket(self.chance)))
+                    node, node.door(pair.either_socket(self.chance, True)))
             if attempt.turn():
                 self.visits += 1
                 self.current = Attached(node, attempt.handle, self,
