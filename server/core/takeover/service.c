@@ -42,7 +42,7 @@ tl_takeover_note_services (struct tl_takeover *t, struct tl_turn *turn,
 void
 tl_takeover_note_move (struct tl_turn *turn, enum tl_reason reason)
 {
-  turn->moved_in = turn->failed_since = 0;
+  turn->moved_in = turn->failed_since = turn->sound_since = 0;
   turn->flees = reason == TL_BECAUSE_NFS_HANGS;
   turn->gave_up =
       turn->gave_up || turn->flees || reason == TL_BECAUSE_SERVICE_FAILS;
