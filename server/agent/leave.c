@@ -91,6 +91,19 @@ await_reports (struct agent *a, bool move_only)
   a->facts.progress.report_awaited = true;
 }
 
+/* T15: the agent's last report stays in the nodes, and must not show a pool. */
+static void
+await_last_report (struct agent *a)
+{
+  int64_t end = machine_now () + LIST_LIMIT;
+
+  while (tl_report_has_pool (report_of_own_agent (a)) && a->facts.n_pools > 0 &&
+         !a->options.dry_run && machine_now () < end) {
+    machine_sleep (100);
+    node_look (a);
+  }
+}
+
 int
 goal_leave (struct agent *a)
 {
@@ -107,6 +120,7 @@ goal_leave (struct agent *a)
   if (!a->facts.progress.given) {
     services_note (a, RECORD_STOPPED, true);
     services_note (a, RECORD_DISTURBED, false);
+    await_last_report (a);
   }
   /* The agent may not have noticed that its pools have left the volume. */
   if (!tl_takeover_keeps_disks (&a->facts) || (served && a->facts.n_pools == 0))

@@ -111,6 +111,7 @@ tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
                STANDS_STILL,
       .announced =
           digest_at (json_object_get (report, "reset"), "announced") != 0,
+      .earlier = !json_object_get (report, "reset"),
       .current = current,
       .age = age,
       .first = first};

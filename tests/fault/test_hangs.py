@@ -95,7 +95,8 @@ def test_rival():
     other.a.twinlog('switchover', expect=pair.DONE)
     says('other-not-ready', node=other.b)
     other.b.twinlog('switchover', expect=pair.DONE)
-    until(a.was_reset, 'the reset')
+    says('peer-may-reset')  # as an earlier release
+    until(a.was_reset, 'the reset', reset={'announced': '0'})
 
 
 def test_agent():

@@ -24,6 +24,8 @@ def test_not_ready():
                   ['on a, twinlog-pools does not report'], 'the refusal')
     pair.contains(site.b.run('pools', '--leave'), ['the role stays here'],
                   'the end of --leave')
+    equal(site.b.node.get('machine')['pools'][0]['place'], 'away',
+          'the pool in the last report')
 
 
 def test_forced():

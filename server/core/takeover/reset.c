@@ -12,7 +12,7 @@ struct signs {
   bool has_pool, hangs;
   bool announced, announced_first; /* by its watcher */
   bool ousted, ousted_first;       /* it has a pool without the role */
-  bool silent;                     /* so its sentinel may act */
+  bool silent;                     /* so it may reset unannounced */
 };
 
 static void
@@ -31,7 +31,7 @@ add_signs (const struct tl_node_facts *node, struct signs *signs)
   signs->announced_first |= rival->announced && rival->first;
   signs->ousted |= ousted;
   signs->ousted_first |= ousted && rival->first;
-  signs->silent |= rival->age >= TL_REPORT_VALID;
+  signs->silent |= rival->age >= TL_REPORT_VALID || rival->earlier;
 }
 
 /* A machine that has a choice gives way to one that has none. */

@@ -134,6 +134,7 @@ struct tl_peer_seen {
 struct tl_rival {
   bool has_pool, hangs;
   bool announced; /* a reset */
+  bool earlier;   /* its release announces none */
   bool current;   /* these two: as above */
   uint64_t age;
   bool first; /* the name of that volume sorts before this one's */
