@@ -97,6 +97,11 @@ inspect (void *state)
         a->pool_facts[p].place == TL_POOL_AWAY && a->pools[p].checked)
       inspect_found (into, TL_FINDING_NAME_TAKEN, "%s", a->pools[p].is.name);
   proof_inspect (a, into);
+  /* A log is offline without a mark during each change of write-through. */
+  if ((w->changer.work.job.id || machine_is_locked (LOGS_LOCK)) &&
+      json_object_del (json_object_get (into, "findings"),
+                       tl_finding_word (TL_FINDING_LOG_UNUSED)) == 0)
+    inspect_found (into, TL_FINDING_BUSY, "a change of the logs");
   return a->node.answers ? into : NULL;
 }
 
@@ -126,21 +131,32 @@ take_private_parts (struct inspector *in, json_t *result)
   json_object_del (result, "cache");
 }
 
-/* ... and its findings about them, which the node keeps for a new agent too. */
-static void
+/* Without requirements, neither machine can repeat its findings about the
+ * pools.  The last ones stay, and the node keeps them for a new agent too.
+ */
+static bool
 keep_findings (const struct watcher *w, json_t *result)
 {
+  const struct inspector *in = &w->inspector;
+  const json_t *peer = w->a->node.peer.json;
   const json_t *last =
-      w->inspector.result
-          ?: json_object_get (w->a->node.own.json, "inspection");
-  const char *word;
+      in->result ?: json_object_get (w->a->node.own.json, "inspection");
+  const char *role = w->turn.primary ? "primary" : "standby", *word;
+  bool knows = w->turn.primary ? json_object_get (result, "requirements")
+                               : in->received.list;
+  bool keeps = !knows && status_says (last, "required-as", role) &&
+               (w->turn.primary || tl_report_has_pool (peer));
   json_t *detail;
 
-  if (!w->turn.primary || json_object_get (result, "requirements"))
-    return;
+  if (knows || keeps)
+    json_object_set_new (result, "required-as", json_string (role));
+  if (!keeps)
+    return false;
+  json_object_set (result, "multihost", json_object_get (last, "multihost"));
   json_object_foreach (json_object_get (last, "findings"), word, detail)
     if (tl_finding_is (tl_finding_of_word (word), TL_IS_OF_POOLS))
       json_object_set (json_object_get (result, "findings"), word, detail);
+  return true;
 }
 
 static bool
@@ -332,8 +348,7 @@ inspector_report (const struct watcher *w, json_t *report)
     inspect_found (report, TL_FINDING_NOT_INSPECTED, "%s", "");
   if (!inspection) {
     inspection = json_pack ("{s:{}}", "findings");
-    keep_findings (w, inspection);
-    if (json_object_size (json_object_get (inspection, "findings")) == 0) {
+    if (!keep_findings (w, inspection)) {
       json_decref (inspection);
       return;
     }

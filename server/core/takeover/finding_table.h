@@ -106,7 +106,7 @@ FINDING (TL_FINDING_STRANGER_KEY, "foreign-key", PREVENTS, WARNING, 0,
          "find its owner; see \"The fence fails\" in twinlog-recovery(7)")
 /* A machine that exports its pools needs no fence. */
 FINDING (TL_FINDING_FENCE_IGNORED, "fence-ignored", PREVENTS, PREVENTS,
-         TL_IS_CRASH_ONLY,
+         TL_IS_CRASH_ONLY | TL_IS_OF_POOLS,
          "a disk has ignored a reservation, so a takeover is unsafe",
          "replace the disk, set takeover=COMMAND, or repair the disk and "
          "repeat twinlog check --prove-fence with that machine as the standby")
@@ -128,15 +128,15 @@ FINDING (TL_FINDING_OTHER_VOLUME, "other-volume", PREVENTS, WARNING,
 FINDING (TL_FINDING_MULTIHOST_NEEDS_ID, "multihost-needs-id", PREVENTS, NONE, 0,
          "ZFS cannot import a pool with multihost=on without a host id",
          "run zgenhostid")
-FINDING (TL_FINDING_FEATURE_MISSING, "feature-missing", PREVENTS, NONE, 0,
-         "ZFS lacks a feature that a pool uses",
+FINDING (TL_FINDING_FEATURE_MISSING, "feature-missing", PREVENTS, NONE,
+         TL_IS_OF_POOLS, "ZFS lacks a feature that a pool uses",
          "upgrade OpenZFS there, and reboot that machine")
 FINDING (TL_FINDING_KEY_MISSING, "key-missing", PREVENTS, UNKNOWN,
          TL_IS_PARTIAL | TL_IS_OF_POOLS, "a dataset could not be unlocked", "")
 FINDING (TL_FINDING_EXPORT_UNMOUNTED, "export-unmounted", PREVENTS, PREVENTS,
          TL_IS_OF_POOLS, "a takeover would not mount an exported dataset", "")
 FINDING (TL_FINDING_EXPORTS_DIFFER, "exports-differ", PREVENTS, NONE,
-         TL_IS_PARTIAL, "an NFS export is missing or differs",
+         TL_IS_PARTIAL | TL_IS_OF_POOLS, "an NFS export is missing or differs",
          "give it the same line in /etc/exports on both machines")
 FINDING (TL_FINDING_SETUP_DIFFERS, "setup-differs", PREVENTS, NONE,
          TL_IS_PARTIAL, "some clients would not be served", "")

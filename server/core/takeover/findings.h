@@ -38,7 +38,7 @@ enum tl_finding_flag {
   TL_IS_LIFTED_BY_MOVE_ONLY = 1 << 3,
   /* A hang or the loss of the disks causes it on the serving machine. */
   TL_IS_SYMPTOM = 1 << 4,
-  /* The serving machine finds it only while ZFS lists the pools. */
+  /* It stands for as long as the serving machine cannot list its pools. */
   TL_IS_OF_POOLS = 1 << 5,
 };
 

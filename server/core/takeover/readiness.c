@@ -65,12 +65,12 @@ of_machine (const struct tl_machine_facts *machine,
   found = tl_findings_union (found, machine->findings);
   if (machine->host_id == 0)
     found.has[TL_FINDING_NO_HOST_ID] = true;
+  if (other->primary && other->multihost && machine->host_id == 0)
+    found.has[TL_FINDING_MULTIHOST_NEEDS_ID] = true;
   if (!other->primary || !is_inspected (other))
     return found;
   if (!checks && !sees_the_disks (machine, other))
     found.has[TL_FINDING_DISKS_DIFFER] = true;
-  if (other->multihost && machine->host_id == 0)
-    found.has[TL_FINDING_MULTIHOST_NEEDS_ID] = true;
   return found;
 }
 
@@ -101,8 +101,8 @@ of_pair (const struct tl_pair_facts *pair)
     found.has[TL_FINDING_PARAMETERS_CONFLICT] = true;
   if (pair->parameters_differ)
     found.has[TL_FINDING_PARAMETERS_DIFFER] = true;
-  if (is_inspected (a) && is_inspected (b) && a->host_id != 0 &&
-      a->host_id == b->host_id)
+  if ((a->primary || is_inspected (a)) && (b->primary || is_inspected (b)) &&
+      a->host_id != 0 && a->host_id == b->host_id)
     found.has[TL_FINDING_SAME_HOST_ID] = true;
   return found;
 }
