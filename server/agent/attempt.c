@@ -174,6 +174,7 @@ attempt (struct agent *a, enum tl_goal goal)
                                    .marked = pool->marked,
                                    .old_key = true,
                                    .claim = pool->claim,
+                                   .kept = pool->kept,
                                    .leaves = pool->leaves,
                                    .n_leaves = pool->n_leaves};
   }

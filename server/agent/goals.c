@@ -146,9 +146,12 @@ goal_take (struct agent *a, enum tl_goal goal)
 int
 goal_end (struct agent *a, struct tl_decision end)
 {
-  /* The watcher checks the result, and does what remains. */
-  if (a->facts.progress.attached)
-    services_note (a, RECORD_DISTURBED, true);
+  if (a->facts.progress.attached) {
+    services_note (a, RECORD_STOPPED, false);
+    /* The watcher does what remains, or finds that nothing does. */
+    if (a->missing[0] || !status_is_true (report_of_own_agent (a), "served"))
+      services_note (a, RECORD_DISTURBED, true);
+  }
   if (end.step != TL_STEP_NOTHING)
     return explain (a, end);
   if (end.reason == TL_BECAUSE_PEER_SERVES)

@@ -97,6 +97,8 @@ look_at_pools (struct watcher *w)
       w->scan_wanted |= !a->facts.busy && a->facts.fence != TL_FENCE_OFF;
     }
     a->pools[p].served &= pool->place == TL_POOL_HERE;
+    pool->kept =
+        pool->claim != 0 && (pool->kept || pool->place == TL_POOL_HERE);
     here = here || pool->place == TL_POOL_HERE;
   }
   a->facts.serving = here && !w->withdrawn;
@@ -194,8 +196,9 @@ look_all (struct watcher *w)
   look_at_node (w);
   /* After the node and before the pools, so that the report misses no import.
    */
-  t->busy = w->worker.job.id || machine_is_locked (VOLUME_LOCK) ||
-            machine_is_locked (EXPORT_LOCK);
+  t->busy = w->worker.job.id || machine_is_locked (VOLUME_LOCK);
+  t->exporting = !t->busy && machine_is_locked (EXPORT_LOCK);
+  t->busy |= t->exporting;
   t->importing = machine_is_importing ();
   report_read (w);
   survey_turn (w);

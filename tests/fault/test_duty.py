@@ -6,7 +6,7 @@ import signal
 import subprocess
 
 from lib import pair
-from lib.agents import POOLS, TELLS, WAIT, Site
+from lib.agents import POOLS, POWER, TELLS, WAIT, Site
 from lib.pair import FAILED, check, equal, wait_for
 
 START = 'systemctl start twinlog-serving@'
@@ -22,6 +22,7 @@ def test_killed_move():
                               env=a.environment()) as move:
             wait_for(lambda: a.told('zpool export'), 'the export', WAIT)
             move.send_signal(signal.SIGKILL)
+        a.node.wait(WAIT, next_reason='exporting')
         starts = a.told(START)
         pair.stays(lambda: a.told(START) == starts, 3, 'no service starts')
         (a.root / 'hang-export').unlink()
@@ -53,6 +54,17 @@ def test_export_by_hand():
     a.serves()
 
 
+def test_own_export_needs_no_fence():
+    site = Site(deadline=2, takeover=POWER, write_through='off').start()
+    site.a.power_cut()
+    site.b.serves()
+    site.a.node.start()
+    site.pair.wait_complete(site.b.node, WAIT)
+    site.b.zpool('export', 'tank')
+    site.b.serves()
+    equal(site.b.told('power'), 1, 'power commands')
+
+
 def test_unwritten_record():
     site = Site(deadline=5)
     obstacle = site.a.root / f'{POOLS}.new/full'
@@ -77,4 +89,5 @@ def test_missed_disk():
 
 if __name__ == '__main__':
     pair.main(test_killed_move, test_failed_restart, test_export_by_hand,
-              test_unwritten_record, test_missed_disk)
+              test_own_export_needs_no_fence, test_unwritten_record,
+              test_missed_disk)

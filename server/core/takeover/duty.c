@@ -18,9 +18,10 @@ void
 tl_takeover_note_duty (struct tl_takeover *t, struct tl_turn *turn,
                        struct tl_duty_seen seen, uint64_t now)
 {
+  bool stopped = t->stopped && t->fence != TL_FENCE_OFF;
   bool unfinished = !turn->tried || seen.retries;
-  bool changed = t->disturbed || seen.new_pool;
-  bool away = !unfinished && !t->stopped && takeover_lacks_pool (t);
+  bool changed = t->disturbed || (seen.new_pool && !stopped);
+  bool away = !unfinished && !stopped && takeover_lacks_pool (t);
   uint64_t lapse = duration (
       &turn->lapsed_since, turn->primary && !t->busy && (changed || away), now);
 

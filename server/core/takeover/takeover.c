@@ -63,8 +63,9 @@ import_by_command (const struct tl_takeover *t,
                    const struct tl_pool_facts *pool)
 {
   enum tl_fact there = tl_takeover_peer_has (t, pool);
+  bool own = pool->kept && takeover_claim_holds (&t->node, pool->claim);
 
-  if (pool->label == TL_LABEL_EXPORTED && t->node.handed_over &&
+  if (pool->label == TL_LABEL_EXPORTED && (t->node.handed_over || own) &&
       there != TL_YES && !takeover_peer_imports (t, pool))
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   if (there == TL_NO)

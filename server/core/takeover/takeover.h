@@ -162,6 +162,7 @@ struct tl_pool_facts {
   bool old_key;   /* F5: this machine's key may be of an earlier boot */
   bool marked;    /* W6: a mark has named it, and its log was not open since */
   uint64_t claim; /* the last view in which this machine had it; 0: none */
+  bool kept; /* this watcher has seen it here, and the claim has held since */
   /* F8: the last view in which the peer is known to lack it; 0: none. */
   uint64_t peer_lacked_in;
   /* F4: this machine has imported no export of a later transaction group, and
@@ -226,6 +227,7 @@ struct tl_takeover {
   struct tl_imports imports; /* see tl_takeover_imports */
   bool link_down;            /* watch-link= */
   bool busy;                 /* the volume's lock is held, or an export runs */
+  bool exporting;            /* ... and has outlived its command */
   bool on_trial;             /* it takes part in a round of proof.h */
   /* F7.  The number of the registration that this machine has announced, and of
    * the peer's that it has admitted; 0: none.  The watcher clears the first

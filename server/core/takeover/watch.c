@@ -165,7 +165,8 @@ watch_primary (const struct tl_takeover *t)
   if (t->node.suspended)
     return decide (TL_STEP_WAIT, TL_BECAUSE_SUSPENDED);
   if (t->busy)
-    return decide (TL_STEP_WAIT, TL_BECAUSE_BUSY);
+    return decide (TL_STEP_WAIT,
+                   t->exporting ? TL_BECAUSE_EXPORTING : TL_BECAUSE_BUSY);
   if (t->aborting) /* the role stays: see takeover_give */
     return t->due ? decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE)
                   : decide (TL_STEP_WAIT, TL_BECAUSE_ABORTING);

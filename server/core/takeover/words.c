@@ -213,6 +213,10 @@ static const struct {
     [TL_BECAUSE_MOVED_ONCE] = {"moved-once",
                                "the address or NFS keeps failing, and a move "
                                "has been tried already: see twinlog check"},
+    [TL_BECAUSE_EXPORTING] =
+        {"exporting",
+         "this machine serves again when zpool export has ended; if that "
+         "hangs, see \"A machine hangs\" in twinlog-recovery(7)"},
     [TL_BECAUSE_STOPPED] =
         {"stopped",
          "an administrator has stopped the services, and a pool is exported; "
