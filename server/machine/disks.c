@@ -2,6 +2,8 @@
 #include "machine/here.h"
 #include "machine/disks/leftover.h"
 
+#include <sys/prctl.h>
+
 void
 machine_scan (bool reread, int64_t limit, struct scan *scan)
 {
@@ -18,6 +20,8 @@ machine_probe_disks (struct labelled *pool, int64_t limit)
 bool
 machine_claim_disk (const struct disk *disk)
 {
+  prctl (PR_SET_PDEATHSIG, 0);
+  jobs_close ();
   return open (disk->path, O_RDONLY | O_EXCL | O_CLOEXEC) != -1;
 }
 

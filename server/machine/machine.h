@@ -228,8 +228,8 @@ void machine_unlink_partitions (void);
 void machine_scan (bool reread, int64_t limit, struct scan *scan);
 void machine_probe_disks (struct labelled *pool, int64_t limit);
 
-/* ZFS cannot open DISK until this process has ended.  False with errno, as when
- * ZFS has it open.
+/* ZFS cannot open DISK until this process has ended, which now outlives its
+ * parent.  False with errno, as when ZFS has the disk open.
  */
 bool machine_claim_disk (const struct disk *disk);
 

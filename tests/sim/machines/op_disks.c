@@ -173,6 +173,7 @@ machine_claim_disk (const struct disk *disk)
   uint64_t at = disk->guid - FIRST_DISK;
   struct import *import = &self.machine->imports[at / LEAVES];
 
+  self.process->kind = P_PROGRAM;
   errno = EBUSY;
   if ((import->disks >> at % LEAVES & 1) || process_fails (10))
     return false;
