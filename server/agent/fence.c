@@ -75,7 +75,8 @@ fence_power_off (struct agent *a)
   if (!command)
     return fail (a, TL_FAILED,
                  "the node runs with takeover=COMMAND, but its file lacks that "
-                 "command: restore the line, or run twinlog failover --fence");
+                 "command, or a comment may cut it short: see twinlog check, "
+                 "or run twinlog failover --fence");
   /* The command of takeover= may contain a password. */
   if (!announce (a, "fencing the other machine: %s",
                  a->options.fence ? command : "the command of takeover="))
