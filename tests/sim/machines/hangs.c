@@ -216,8 +216,8 @@ add_rival (struct sim *sim, const struct hang_case *c, struct machine *active)
   second_move (sim, !active->index);
   agent->hangs = c->twist == RIVAL_HANGS;
   if (c->twist != CROSSED)
-    agent->ails_since = sim->now + rng_between (&sim->rng, 10, 20) * SECOND +
-                        (c->ailment == SYSTEM_HANGS ? TL_RESTART_TAKES : 0);
+    agent->ails_since = sim->now + rng_between (&sim->rng, 11, 15) * SECOND +
+                        (c->ailment == SYSTEM_HANGS ? 16 * SECOND : 0);
 }
 
 bool
@@ -230,6 +230,10 @@ hang_case_begin (struct sim *sim)
   uint64_t until;
 
   all->row = (unsigned)rng_below (&sim->rng, sizeof cases / sizeof *cases);
+  /* These cases are races. */
+  if (all->second.there && rng_percent (&sim->rng, 30))
+    while (cases[all->row].twist != RIVAL_FAILS)
+      all->row = (unsigned)rng_below (&sim->rng, sizeof cases / sizeof *cases);
   c = &cases[all->row];
   if (!applies (sim, c->twist, active))
     return false;

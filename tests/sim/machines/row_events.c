@@ -21,6 +21,9 @@ row_tick (struct sim *sim)
   uint64_t time = sim->now + LASTS - all->phase_until;
 
   check_reserved (sim);
+  if (all->row == MOVE_BUSY && all->exit_status == TL_FAILED &&
+      !all->of[all->active].serving)
+    rounds_violate (sim, "a failed move leaves the services to the agent");
   if (all->row == DISKS_NOT_READY && time == 3 * DEADLINE)
     storm_silence (sim, all->active, all->phase_until);
   if (all->row == DISKS_NOT_READY && time == 6 * DEADLINE &&
