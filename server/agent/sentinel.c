@@ -167,6 +167,7 @@ sentinel_turn (struct watcher *w)
   sentinel_beat (w);
   tell (w, s->pulse);
   if (s->job.id && machine_job_has_ended (&s->job, &result)) {
+    s->was_killed = !result;
     json_decref (result);
     s->pulse->watchdog = WATCHDOG_NONE;
   }
@@ -174,7 +175,7 @@ sentinel_turn (struct watcher *w)
     s->watchdog = s->pulse->watchdog;
     inform ("watchdog: %s", words[s->watchdog]);
   }
-  if (s->job.id || !s->pulse->wanted || w->now < s->start_at)
+  if (s->job.id || !(s->pulse->wanted || s->was_killed) || w->now < s->start_at)
     return;
   s->start_at = w->now + TURN;
   if (!machine_start_job (&s->job, keep_watch, w, false))

@@ -111,6 +111,7 @@ struct hangs {
 struct sentinel {
   struct job job;
   volatile struct pulse *pulse; /* shared with the job */
+  bool was_killed;              /* so another one has to disarm the watchdog */
   int64_t start_at, others_at;
   enum watchdog_state watchdog;
 };
