@@ -39,8 +39,9 @@ await_agents (struct agent *a)
     node_look (a);
     here = a->facts.node.role == TL_PRIMARY;
     report = here ? a->node.own.json : node_peer_report (a);
-    if (!report || (here ? a->node.own.age : a->node.peer.age) >
-                       PATIENCE * UINT64_C (1000))
+    /* The nodes may only be reconnecting. */
+    if ((here ? a->node.own.age : a->node.peer.age) >
+        (report ? PATIENCE * UINT64_C (1000) : TL_REPORT_VALID))
       break;
     if (!has_tried (a, report))
       continue;
