@@ -148,7 +148,7 @@ look_at_nfs (struct watcher *w, bool judged, bool slow_pool, uint64_t step)
     seen.reads = count_reads (w);
   }
   tl_progress_of_nfs (&h->nfs, seen, slow_pool, hang->leaving, step);
-  hang->nfs_for = h->nfs.still_for;
+  hang->nfs_for = h->nfs.silent_for ? h->nfs.still_for : 0;
   hang->nfs_idle_for = h->nfs.idle_for;
   h->unreached_for =
       calls && state == TL_SERVICE_UP && seen.answers == TL_UNKNOWN

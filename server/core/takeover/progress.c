@@ -71,6 +71,6 @@ tl_progress_of_nfs (struct tl_nfs_progress *nfs, struct tl_nfs_seen seen,
   *nfs = (struct tl_nfs_progress){
       .seen = seen,
       .silent_for = silent ? nfs->silent_for + step : 0,
-      .still_for = still ? nfs->still_for + step : 0,
+      .still_for = works ? 0 : nfs->still_for + (still ? step : 0),
       .idle_for = works ? 0 : nfs->idle_for + (still ? idle : 0)};
 }

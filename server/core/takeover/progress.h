@@ -41,11 +41,9 @@ struct tl_nfs_seen {
 struct tl_nfs_progress {
   struct tl_nfs_seen seen;
   uint64_t silent_for;
-  uint64_t still_for; /* ... and nothing else explains that */
-  /* The same, but it grows more slowly while the disks are read, and only
-   * pauses while the server is not called.
-   */
-  uint64_t idle_for;
+  /* These only pause while the server is not called. */
+  uint64_t still_for; /* nothing else explains the silence */
+  uint64_t idle_for;  /* the same, but slower while the disks are read */
 };
 
 /* The time that a look at NOW adds to the one at *LAST.  A long gap counts as a
