@@ -19,16 +19,31 @@ is_list (const struct tl_parameter *row)
 static char *
 extend (const struct tl_parameter *row, const char *value, const char *rest)
 {
+  const char *ends = "";
   char *whole;
 
-  if (is_list (row))
+  if (is_list (row)) {
     rest += strspn (rest, TL_TYPED_LEAD);
+    /* A remark may follow an entry that is clearly one. */
+    ends =
+        strcspn (rest, "/:@") < strcspn (rest, " \t") ? ";#\"' \t," : ";#\"'";
+  }
   if (asprintf (&whole, "%s%c%.*s", value, is_list (row) ? ',' : ' ',
-                (int)strcspn (rest, is_list (row) ? ";#\"'" : ""), rest) == -1)
+                (int)strcspn (rest, ends), rest) == -1)
     return NULL;
   for (size_t n = strlen (whole); tl_typed_blank (whole[n - 1]); n--)
     whole[n - 1] = '\0';
   return whole;
+}
+
+/* The shell would refuse ";;", and a lone apostrophe. */
+static bool
+is_prose (const char *rest)
+{
+  const char *quote = strchr (rest, '\'');
+
+  return strncmp (rest, ";;", 2) == 0 ||
+         (quote && !strchr (quote + 1, '\'') && !strpbrk (rest, "\"\\#"));
 }
 
 static bool
@@ -42,6 +57,8 @@ could_belong (const struct tl_parameters *p, enum tl_key key, const char *value,
 
   if (row->parse && !tl_on_or_off (&on, value))
     return false; /* a keyword in place of a command, list or path */
+  if (row->command && is_prose (rest))
+    return false;
   if (key == TL_KEY_SERVE_ADDRESS) /* even without its interface */
     return serve_parse_address (&address, rest + strspn (rest, TL_TYPED_LEAD));
   whole = extend (row, value, rest);
@@ -94,8 +111,12 @@ remedy (enum tl_key key, char mark)
   if (mark == '#')
     return "put that word in quotes";
   /* The arbiter is one program, to which the node appends arguments. */
-  return key == TL_KEY_ARBITER ? "put the commands into a script"
-                               : "remove the white space before the \";\"";
+  if (key == TL_KEY_ARBITER)
+    return "put the commands into a script";
+  /* After a ";", only the exit status of the last command would count. */
+  return key == TL_KEY_TAKEOVER || key == TL_KEY_SERVE_CHECK
+             ? "join the commands with \"&&\""
+             : "remove the white space before the \";\"";
 }
 
 /* The line quotes neither part, because a command may contain a password. */

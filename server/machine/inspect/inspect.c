@@ -249,8 +249,10 @@ inspect_file (const struct subject *m, json_t *into)
     inspect_found (into, TL_FINDING_NO_POWER_COMMAND,
                    "a comment may have cut it short, as twinlog check shows");
   else
-    inspect_found (into, TL_FINDING_BAD_FILE,
-                   "it lacks the takeover=COMMAND with which the node runs");
+    inspect_found (
+        into, TL_FINDING_BAD_FILE,
+        "it lacks the takeover=COMMAND with which the node runs (if the file "
+        "is right, only restart the node while it is the standby)");
 }
 
 /* Would this node stay undecided after a crash of its peer? */
