@@ -61,6 +61,12 @@ refuse (enum tl_manual command, const json_t *node)
         "a pool %s imported here, and needs this copy of its log: see \"Split "
         "brain\" in twinlog-recovery(7)",
         is);
+  if (status_says (node, "peer-role", "Unknown"))
+    return command_complain (
+        TL_REFUSED,
+        "a pool %s imported here, and would lose its log: see \"EXPORTING A "
+        "POOL BY HAND\" in twinlog-takeover(7)",
+        is);
   return command_complain (
       TL_REFUSED,
       "a pool %s imported here, and would lose its log: to serve from the "

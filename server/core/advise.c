@@ -192,8 +192,11 @@ advise_force (const struct tl_core *c, const char *left, char *why, size_t size)
   else if (better == BETTER_OURS)
     snprintf (why, size,
               "node %.32s has no better copy: %s continues with %s; see first "
-              "\"No node has all the data\" in twinlog-recovery(7)",
-              node, command.text, left);
+              "%s",
+              node, command.text, left,
+              advise_has_agent (c)
+                  ? "\"The log is lost\" in twinlog-recovery(7)"
+                  : "\"No node has all the data\" in twinlog-recovery(7)");
   else if (c->peer.restored.id != 0)
     snprintf (why, size,
               "node %.32s has a better copy, from its spool: promote it there, "
