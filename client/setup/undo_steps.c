@@ -272,7 +272,8 @@ forget (const struct setup_job *job)
   setup_delete (host_path ("/var/lib/twinlog/%s.%" PRIu64, volume, job->guid),
                 ".txg{,.new}");
   setup_delete (host_path ("/run/twinlog-%s.", volume),
-                "{settings,write-through,held,registering,stopped,disturbed}");
+                "{settings,write-through,held,registering,stopped,disturbed,"
+                "serial.[0-9]*}");
   if (job->facts.file)
     setup_delete (job->parameters.config.state,
                   "{.saved,.peer,.checkpoint,.lock,}{.new,}");

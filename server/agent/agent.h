@@ -168,6 +168,9 @@ enum tl_result pools_read_log (struct agent *a);
  */
 void pool_look (struct agent *a, unsigned p, bool quick);
 
+/* After an import and that look: tell the watcher which pool this is. */
+void pool_record_serial (const struct pool *pool);
+
 /* Of the imported pool NAME; 0 if zpool does not tell. */
 uint64_t pool_guid (const char *name);
 

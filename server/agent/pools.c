@@ -2,6 +2,7 @@
 #include "agent/agent.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -273,6 +274,27 @@ ask_zpool (struct pool *pool, bool quick)
       .guid = quick || !pool->is.guid ? pool->is.guid : pool_guid (name)};
 }
 
+/* Once the pool is suspended, zpool may not give the watcher its GUID. */
+void
+pool_record_serial (const struct pool *pool)
+{
+  char text[32];
+
+  snprintf (text, sizeof text, "%" PRIu64, pool->checked);
+  if (pool->checked_guid)
+    machine_store (RECORD_SERIAL, pool->checked_guid, text);
+}
+
+static bool
+is_recorded (const struct pool *pool)
+{
+  char *text = machine_load (RECORD_SERIAL, pool->is.guid);
+  bool same = text && pool->serial && strtoull (text, NULL, 10) == pool->serial;
+
+  free (text);
+  return same;
+}
+
 /* The kernel's statistics answer while zpool hangs, but have no GUID. */
 static struct tl_pool_seen
 look_for (struct pool *pool, bool quick)
@@ -293,6 +315,8 @@ look_for (struct pool *pool, bool quick)
     pool->checked = 0;
     return (struct tl_pool_seen){.named = state.named};
   }
+  if (pool->checked != state.serial && is_recorded (pool))
+    return (struct tl_pool_seen){.named = TL_YES, .guid = pool->is.guid};
   return (struct tl_pool_seen){
       .named = TL_YES,
       .guid = pool->checked == state.serial ? pool->checked_guid : 0};

@@ -21,6 +21,8 @@ machine_record_name (enum record record, uint64_t guid)
     return host_path ("/var/lib/twinlog/%s.%" PRIu64 ".txg", volume, guid);
   if (record == RECORD_UNFENCED)
     return host_path ("/var/lib/twinlog/%s.unfenced.%" PRIu64, volume, guid);
+  if (record == RECORD_SERIAL)
+    return host_path ("/run/twinlog-%s.serial.%" PRIu64, volume, guid);
   return host_path (record < RECORD_HELD ? "/var/lib/twinlog/%s.%s"
                                          : "/run/twinlog-%s.%s",
                     volume, suffixes[record]);

@@ -86,6 +86,7 @@ enum record {
 
   /* These end with the boot. */
   RECORD_HELD,        /* the reservations of this machine (F8) */
+  RECORD_SERIAL,      /* of an attempt's import, with the GUID of the pool */
   RECORD_REGISTERING, /* a registration was sent, and has no answer */
   RECORD_DISTURBED,   /* these two: as in struct tl_takeover */
   RECORD_STOPPED,
