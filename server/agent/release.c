@@ -32,15 +32,18 @@ set_entry (json_t *note, const char *device, uint64_t pool, bool releasable)
                                   "releasable", releasable));
 }
 
-/* An outdated note could release a fence, so no note is better. */
+/* If the change VOIDS an entry, the old note could release a fence, and no note
+ * is better.  Any other change is repeated after a failure.
+ */
 static void
-store (const json_t *note)
+store (const json_t *note, bool voids)
 {
   json_t *old = load ();
   char *text = allocated (json_dumps (note, 0));
 
   if (!json_equal (old, note) &&
-      (json_object_size (note) == 0 || !machine_store (RECORD_HELD, 0, text)))
+      (json_object_size (note) == 0 ||
+       (!machine_store (RECORD_HELD, 0, text) && voids)))
     machine_store (RECORD_HELD, 0, NULL);
   free (text);
   json_decref (old);
@@ -58,7 +61,7 @@ release_forget (uint64_t pool)
     if (pool_of (entry) == pool)
       json_object_del (note, device);
   }
-  store (note);
+  store (note, true);
   json_decref (note);
 }
 
@@ -133,7 +136,7 @@ release_disks (const struct agent *a)
 
   if (unused.n > 0 && a->keys.own && !a->options.dry_run) {
     clear (a, &unused, note);
-    store (note);
+    store (note, true);
   }
   free (unused.disks);
   json_decref (note);
@@ -204,7 +207,7 @@ release_turn (struct watcher *w)
     json_decref (note);
     note = load ();
     note_disks (a, note);
-    store (note);
+    store (note, false);
     release_disks (a);
     machine_unlock (lock);
   }
