@@ -141,9 +141,12 @@ goal_follow (struct agent *a)
   a->facts.started_at = machine_uptime ();
   for (;;) {
     struct tl_decision next;
-    bool changed, idle;
+    bool changed, idle, had_pool = a->facts.serving;
 
     look_all (&w);
+    /* The role may have arrived between the looks at the node and the pools. */
+    if (a->facts.serving && !had_pool && a->facts.node.peer_role == TL_PRIMARY)
+      look_all (&w);
     a->facts.running_for = (uint64_t)(w.now - began) * 1000;
     next = decide (&w);
     idle = next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT;

@@ -38,6 +38,7 @@ static enum tl_step
 decide (struct agent *a, const volatile struct pulse *pulse)
 {
   struct tl_takeover *t = &a->facts;
+  bool had_report = a->node.own.json;
 
   if (!pulse->guards || pulse->pools != machine_kernel_pools ().stamp)
     return TL_STEP_WAIT;
@@ -52,6 +53,9 @@ decide (struct agent *a, const volatile struct pulse *pulse)
   /* A new watcher does not share the pulse, but it reports. */
   if (a->node.own.age < t->hang.agent_for)
     t->hang.agent_for = a->node.own.age;
+  /* A newer report may have been lost with the node. */
+  if (!a->node.answers || (had_report && !a->node.own.json))
+    t->hang.agent_for = 0;
   return tl_takeover_next (t).step;
 }
 
