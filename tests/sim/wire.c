@@ -150,7 +150,9 @@ note_view (struct sim *sim, struct node *node, const struct tl_frame *frame,
     node->hello_view = tl_hello_decode (&hello, payload, frame->payload) == 0
                            ? hello.view.id
                            : 0;
-    node->misled = false;
+    /* It may refuse this hello too.  A real split brain would never heal. */
+    node->misled &=
+        !sim->forks && node_status (sim, node)->link == TL_LINK_STANDALONE;
     node->counts = node_status (sim, node)->disk >= TL_DISK_OUTDATED;
     return;
   }
