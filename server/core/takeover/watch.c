@@ -34,16 +34,23 @@ tl_hang_others_object (const struct tl_takeover *t)
   return false;
 }
 
+static bool
+is_held (const struct tl_leaf *leaf)
+{
+  return leaf->read && leaf->keys.holder == TL_HOLDER_SELF;
+}
+
 /* T3.  A Primary can find the peer's old reservation on a disk that did not
  * answer during its own fence; that is no takeover.  A silent node may be
- * Primary.
+ * Primary, and a machine that still holds a vdev has been.
  */
 static bool
 is_fenced (const struct tl_takeover *t, const struct tl_pool_facts *pool)
 {
   if (pool->place == TL_POOL_AWAY)
     return false;
-  if (t->node.role == TL_PRIMARY || t->node.presence == TL_NODE_SILENT)
+  if (t->node.role == TL_PRIMARY || t->node.presence == TL_NODE_SILENT ||
+      cover_a_vdev (pool, is_held))
     return takeover_fenced_out (pool);
   for (unsigned i = 0; i < pool->n_leaves; i++)
     if (pool->leaves[i].read && pool->leaves[i].keys.holder == TL_HOLDER_PEER)
