@@ -9,12 +9,6 @@
 #define UNRENEWED (6 * TL_SECOND_US)
 
 static bool
-is_held (const struct tl_leaf *leaf)
-{
-  return leaf->read && leaf->keys.holder == TL_HOLDER_SELF;
-}
-
-static bool
 may_be_held (const struct tl_leaf *leaf)
 {
   return !leaf->read || is_held (leaf);

@@ -7,13 +7,21 @@
  */
 #include "rules.h"
 
-/* The signs that the other machine may reset itself for another volume. */
+/* What the other volumes say against a reset, mostly about the peer. */
 struct signs {
+  bool stranded;
   bool has_pool, hangs;
   bool announced, announced_first; /* by its watcher */
   bool ousted, ousted_first;       /* it has a pool without the role */
   bool silent;                     /* so it may reset unannounced */
 };
+
+/* A machine's nodes die one by one, so a report outlasts its connection. */
+static bool
+counts (bool current, uint64_t age)
+{
+  return current || age < TL_BOOT_TAKES;
+}
 
 static void
 add_signs (const struct tl_node_facts *node, struct signs *signs)
@@ -22,8 +30,8 @@ add_signs (const struct tl_node_facts *node, struct signs *signs)
   bool ousted =
       node->role == TL_PRIMARY || (node->connected && !peer_serves (node));
 
-  /* A machine's nodes die one by one, so a sign outlasts its connection. */
-  if (!rival->has_pool || (!rival->current && rival->age >= TL_BOOT_TAKES))
+  signs->stranded |= node->stranded;
+  if (!rival->has_pool || !counts (rival->current, rival->age))
     return;
   signs->has_pool = true;
   signs->hangs |= rival->hangs;
@@ -34,6 +42,20 @@ add_signs (const struct tl_node_facts *node, struct signs *signs)
   signs->silent |= rival->age >= TL_REPORT_VALID || rival->earlier;
 }
 
+/* The peer's announcement for this volume, or 0. */
+static uint64_t
+peers_reset (const struct tl_takeover *t)
+{
+  return counts (t->peer.current, t->peer.age) ? t->peer.report.reset : 0;
+}
+
+static bool
+is_confirmed (const struct tl_takeover *t)
+{
+  return t->reset != 0 && t->peer.report.seen == t->reset &&
+         peers_reset (t) == 0;
+}
+
 /* A machine that has a choice gives way to one that has none. */
 static struct tl_decision
 by_choice (const struct tl_takeover *t, struct signs signs, enum tl_reason why)
@@ -41,16 +63,44 @@ by_choice (const struct tl_takeover *t, struct signs signs, enum tl_reason why)
   bool announces = t->goal == TL_GOAL_WATCH;
   bool heeded = t->peer.report.heeds_resets;
 
-  for (unsigned i = 0; i < t->n_others; i++)
-    if (t->others[i].stranded)
-      return decide (TL_STEP_WAIT, TL_BECAUSE_OTHER_NOT_READY);
+  if (signs.stranded)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_OTHER_NOT_READY);
   if (signs.hangs && announces && why != TL_BECAUSE_DISKS_LOST)
     return decide (TL_STEP_WAIT, TL_BECAUSE_SAME_HANG);
   if (signs.ousted || signs.silent || (signs.has_pool && !heeded) ||
       (announces ? signs.announced_first : signs.announced))
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);
-  if (announces && heeded &&
-      (signs.announced || t->reset == 0 || t->peer.report.seen != t->reset))
+  if (announces && heeded && (signs.announced || !is_confirmed (t)))
+    return decide (TL_STEP_ANNOUNCE_RESET, why);
+  return decide (TL_STEP_RESET, why);
+}
+
+/* The role has left the peer, and its pools may not have.  It would then reset
+ * without a confirmation.
+ */
+static bool
+peer_may_be_ousted (const struct tl_takeover *t)
+{
+  const struct tl_agent_report *report = &t->peer.report;
+  bool may = !t->peer.current || report->view != t->node.view;
+
+  for (unsigned p = 0; p < report->n_pools; p++)
+    may = may || !report->pools[p].away;
+  return may && t->peer.takes_over && t->node.connected &&
+         !peer_serves (&t->node);
+}
+
+static struct tl_decision
+without_choice (const struct tl_takeover *t, struct signs signs,
+                enum tl_reason why)
+{
+  bool asks = peer_may_be_ousted (t);
+
+  if (signs.announced || signs.ousted_first ||
+      peers_reset (t) > (asks ? t->reset : 0) ||
+      (asks && !tl_takeover_peer_has_agent (t)))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);
+  if (asks && t->peer.report.heeds_resets && !is_confirmed (t))
     return decide (TL_STEP_ANNOUNCE_RESET, why);
   return decide (TL_STEP_RESET, why);
 }
@@ -73,9 +123,6 @@ takeover_reset (const struct tl_takeover *t, enum tl_reason why)
     return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
   for (unsigned i = 0; i < t->n_others; i++)
     add_signs (&t->others[i], &signs);
-  if (!forced && !peer_serves (&t->node))
-    return by_choice (t, signs, why);
-  if (signs.announced || signs.ousted_first)
-    return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);
-  return decide (TL_STEP_RESET, why);
+  return forced || peer_serves (&t->node) ? without_choice (t, signs, why)
+                                          : by_choice (t, signs, why);
 }

@@ -22,6 +22,12 @@ peer_has_all (const struct tl_node_facts *node)
   return node->connected && node->peer_disk == TL_DISK_UPTODATE;
 }
 
+static inline bool
+is_held (const struct tl_leaf *leaf)
+{
+  return leaf->read && leaf->keys.holder == TL_HOLDER_SELF;
+}
+
 /* W3: the volume holds no write that a pool needs. */
 static inline bool
 is_marked (const struct tl_node_facts *node)

@@ -34,12 +34,6 @@ tl_hang_others_object (const struct tl_takeover *t)
   return false;
 }
 
-static bool
-is_held (const struct tl_leaf *leaf)
-{
-  return leaf->read && leaf->keys.holder == TL_HOLDER_SELF;
-}
-
 /* T3.  A Primary can find the peer's old reservation on a disk that did not
  * answer during its own fence; that is no takeover.  A silent node may be
  * Primary, and a machine that still holds a vdev has been.

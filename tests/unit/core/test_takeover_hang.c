@@ -199,7 +199,37 @@ START_TEST (fenced_machine_does_not_ask)
 }
 END_TEST
 
+START_TEST (pool_of_one_volume_on_both)
+{
+  begin_with_rival (TL_GOAL_WATCH);
+  t.n_others = t.reset = 0;
+  t.peer.takes_over = true;
+  for (unsigned i = 0; i < pools[0].n_leaves; i++) {
+    pools[0].leaves[i].read = true;
+    pools[0].leaves[i].keys.holder = TL_HOLDER_PEER;
+  }
+  t.peer.age = 60 * SECOND; /* this machine was paused */
+  because (RESET, FENCED);
+  t.peer.report.pools[0].away = false;
+  because (WAIT, PEER_MAY_RESET);
+  t.peer.age = 0;
+  because (ANNOUNCE_RESET, FENCED);
+  t.reset = t.peer.report.seen;
+  because (RESET, FENCED);
+  t.peer.report.reset = t.reset - 1;
+  because (ANNOUNCE_RESET, FENCED);
+  t.peer.report.reset = t.reset + 1;
+  because (WAIT, PEER_MAY_RESET);
+
+  t.node = secondary_of_two ();
+  t.peer.report.reset = t.reset - 1;
+  because (WAIT, PEER_MAY_RESET);
+  t.peer.report.reset = t.reset = 0;
+  because (RESET, FENCED);
+}
+END_TEST
+
 UNIT_MAIN ("takeover_hang", work_is_progress, pause_is_no_hang, needs_evidence,
            nfs_gets_forty_seconds, move_for_a_hang_is_remembered,
            sentinel_needs_a_successor, reset_is_announced, choice_gives_way,
-           fenced_machine_does_not_ask)
+           fenced_machine_does_not_ask, pool_of_one_volume_on_both)
