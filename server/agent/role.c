@@ -249,7 +249,7 @@ role_step (struct agent *a, enum tl_step step)
   switch (step) {
   case TL_STEP_DEGRADE:
     if (announce (a, "the peer was stopped: running degraded, with one copy"))
-      tell (TL_CMD_DEGRADE, TL_FENCED, true);
+      tell (TL_CMD_DEGRADE, TL_FENCED | TL_IF_STOPPED, true);
     return TL_RESULT_DONE;
   case TL_STEP_PROBE:
     inform (

@@ -166,6 +166,7 @@ enum tl_command {
 #define TL_DISCONNECT 8u   /* demote, switchover, discard */
 #define TL_RESTORED 16u    /* promote */
 #define TL_ACCEPT_LOSS 32u /* promote */
+#define TL_IF_STOPPED 64u  /* degrade */
 
 struct tl_operation {
   enum tl_command command;

@@ -46,6 +46,10 @@ run_degrade (struct tl_core *c)
            c->record.view.number);
     return;
   }
+  if (c->command.operation.flags & TL_IF_STOPPED && !c->peer_stopped) {
+    reply (c, WAIT_RUN, TL_REFUSED, "the peer may have started again");
+    return;
+  }
   if (presence_unknown (c))
     return;
   if (c->phase != PHASE_NONE) {

@@ -98,6 +98,21 @@ ask_node (json_t *request)
   return end;
 }
 
+/* A node of an earlier release rejects the condition. */
+static struct outcome
+degrade (bool if_stopped)
+{
+  struct outcome end =
+      ask_node (json_pack ("{s:s, s:b, s:b}", "command", "degrade", "fenced",
+                           true, "if-stopped", if_stopped));
+
+  if (end.status == TL_USAGE)
+    end.status = tell ("degrade", "--fenced", true);
+  else if (end.status != TL_DONE)
+    inform ("not running degraded: %s", end.text);
+  return end;
+}
+
 struct outcome
 machine_command (const struct tl_operation *operation, bool aloud)
 {
@@ -115,7 +130,7 @@ machine_command (const struct tl_operation *operation, bool aloud)
   case TL_CMD_UNDRAIN:
     return ask_node (json_pack ("{s:s}", "command", "undrain"));
   case TL_CMD_DEGRADE:
-    return (struct outcome){tell ("degrade", flag, aloud), ""};
+    return degrade (flags & TL_IF_STOPPED);
   case TL_CMD_SWITCHOVER:
     return (struct outcome){tell ("switchover", flag, aloud), ""};
   case TL_CMD_PROMOTE:

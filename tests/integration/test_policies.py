@@ -160,6 +160,9 @@ def test_degrade():
     answer = both.a.twinlog('degrade')
     pair.check(answer.returncode in (pair.USAGE, pair.REFUSED),
                f'degrade without --fenced: {answer.returncode}')
+    answer = both.a.ask({'command': 'degrade', 'fenced': True,
+                         'if-stopped': True})
+    pair.equal(answer['status'], pair.REFUSED, 'if-stopped after a crash')
     pair.equal(both.a.get('suspended'), True, 'suspended')
     both.a.twinlog('degrade', '--fenced', expect=pair.DONE)
     pair.equal(write(client, b'4')[1], 0, 'a write after degrade')
