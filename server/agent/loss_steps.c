@@ -280,7 +280,8 @@ loss_conclude (struct agent *a)
     return;
   if (a->loss.accepted && !a->loss.dropped && needed_no_log (a)) {
     withdraw (a);
-    inform ("nothing was lost: each pool had its log offline");
+    inform ("nothing was lost: each pool had its log offline. Only a zpool "
+            "online that was running at the crash could have hidden a loss");
   } else
     inform ("the loss stays in twinlog status until you run twinlog "
             "acknowledge-loss %s",
