@@ -51,6 +51,17 @@ device_read (struct sim *sim, const struct machine *machine, unsigned p,
   return sim->oracle.versions[seen.version - 1];
 }
 
+/* T11: `twinlog attach` fails the requests once no node can serve them. */
+static bool
+is_given_up (struct sim *sim, const struct machine *machine)
+{
+  struct tl_node_facts node;
+
+  facts_of_node (sim, machine, &node);
+  return node.presence == TL_NODE_ANSWERS && node.disk == TL_DISK_OUTDATED &&
+         !tl_takeover_holds_log (&node);
+}
+
 void
 device_retry (struct sim *sim, struct machine *machine, unsigned p)
 {
@@ -64,8 +75,13 @@ device_retry (struct sim *sim, struct machine *machine, unsigned p)
     write->sector = LOG_IDLE;
     return;
   }
-  if (!is_connected (sim, machine))
+  if (!is_connected (sim, machine)) {
+    if (zpool_uses (machine, p) && is_given_up (sim, machine)) {
+      write->sector = LOG_IDLE;
+      zpool_opened (sim, machine, p, true);
+    }
     return;
+  }
   write->op = clients_log_write (sim, node, sector_of (p, write->sector));
   if (!write->op)
     return;
