@@ -146,6 +146,7 @@ report_look (struct agent *a)
           .imported_txg =
               report_number_of (json_object_get (entry, "imported-txg")),
           .away = status_says (entry, "place", "away"),
+          .suspended = status_says (entry, "health", "SUSPENDED"),
           .importing = status_says (entry, "place", "importing"),
           .vdevs =
               (unsigned)json_integer_value (json_object_get (entry, "vdevs"))};

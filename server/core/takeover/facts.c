@@ -163,6 +163,7 @@ tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
         .guid = t->pools[p].guid,
         .imported_txg = t->pools[p].imported_txg,
         .away = t->pools[p].place == TL_POOL_AWAY,
+        .suspended = t->pools[p].suspended,
         .importing = t->pools[p].place == TL_POOL_IMPORTING,
         .vdevs = count_vdevs (&t->pools[p])};
 }
@@ -188,6 +189,16 @@ find_reported (const struct tl_agent_report *report, uint64_t guid)
     if (report->pools[p].guid == guid)
       return &report->pools[p];
   return NULL;
+}
+
+bool
+takeover_peer_is_stuck (const struct tl_takeover *t,
+                        const struct tl_pool_facts *pool)
+{
+  const struct tl_reported_pool *known =
+      find_reported (&t->peer.report, pool->guid);
+
+  return known && (known->importing || known->suspended);
 }
 
 bool

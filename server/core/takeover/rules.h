@@ -75,6 +75,11 @@ enum tl_fact takeover_peer_objects (const struct tl_takeover *takeover,
 bool takeover_peer_imports (const struct tl_takeover *takeover,
                             const struct tl_pool_facts *pool);
 
+/* ... or a suspended pool?  Neither can be exported, or need show in a label.
+ */
+bool takeover_peer_is_stuck (const struct tl_takeover *takeover,
+                             const struct tl_pool_facts *pool);
+
 /* Could the other machine serve the pools after a crash, or a PLANNED move? */
 enum tl_fact takeover_peer_ready (const struct tl_takeover *takeover,
                                   bool planned);

@@ -108,7 +108,7 @@ struct tl_agent_report {
   struct tl_reported_pool {
     uint64_t guid;
     uint64_t imported_txg; /* as in struct tl_pool_facts */
-    bool away;
+    bool away, suspended;
     bool importing; /* its import has begun there, and has not finished */
     unsigned
         vdevs; /* top-level vdevs with data, of which it has found a disk */

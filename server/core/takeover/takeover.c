@@ -66,7 +66,7 @@ import_by_command (const struct tl_takeover *t,
   bool own = pool->kept && takeover_claim_holds (&t->node, pool->claim);
 
   if (pool->label == TL_LABEL_EXPORTED && (t->node.handed_over || own) &&
-      there != TL_YES && !takeover_peer_imports (t, pool))
+      there != TL_YES && !takeover_peer_is_stuck (t, pool))
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   if (there == TL_NO)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);

@@ -112,6 +112,8 @@ START_TEST (handover_waits_for_the_peers_import)
   does (AWAIT_REPORT);
   t.peer.report.pools[0].importing = false;
   next_is (IMPORT);
+  t.peer.report.pools[0].suspended = true;
+  next_is (CONFIRM);
 
   handed_over_during_import ();
   t.node.connected = t.peer.current = false;
