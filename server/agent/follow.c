@@ -30,7 +30,8 @@ act (struct watcher *w, struct tl_decision decision)
     services_stop (w->a, false);
     w->withdrawn = true;
     w->withdraw_at = w->now + PATIENCE / 2;
-    w->retry_at = w->now;
+    if (!w->turn.unserved)
+      w->retry_at = w->now;
     return;
   case TL_STEP_GIVE_BACK:
   case TL_STEP_RELEASE:

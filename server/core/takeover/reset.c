@@ -7,6 +7,8 @@
  */
 #include "rules.h"
 
+#define ANSWERS (5 * TL_SECOND_US) /* an agent whose last report is newer */
+
 /* What the other volumes say against a reset, mostly about the peer. */
 struct signs {
   bool stranded;
@@ -75,9 +77,7 @@ by_choice (const struct tl_takeover *t, struct signs signs, enum tl_reason why)
   return decide (TL_STEP_RESET, why);
 }
 
-/* The role has left the peer, and its pools may not have.  It would then reset
- * without a confirmation.
- */
+/* The role has left the peer, and its pools may not have. */
 static bool
 peer_may_be_ousted (const struct tl_takeover *t)
 {
@@ -90,17 +90,29 @@ peer_may_be_ousted (const struct tl_takeover *t)
          !peer_serves (&t->node);
 }
 
+/* A serving peer resets for this volume only after a confirmation. */
+static bool
+must_ask (const struct tl_takeover *t, struct signs signs)
+{
+  return t->peer.current && t->peer.age < ANSWERS &&
+         t->peer.report.heeds_resets &&
+         (!peer_serves (&t->node) || signs.has_pool);
+}
+
+/* The peer cannot see that a Primary is fenced, so that one gives way. */
 static struct tl_decision
 without_choice (const struct tl_takeover *t, struct signs signs,
                 enum tl_reason why)
 {
-  bool asks = peer_may_be_ousted (t);
+  bool asks = must_ask (t, signs);
+  bool yields =
+      asks ? signs.announced_first || peers_reset (t) > t->reset
+           : signs.announced || peers_reset (t) != 0 || peer_may_be_ousted (t);
 
-  if (signs.announced || signs.ousted_first ||
-      peers_reset (t) > (asks ? t->reset : 0) ||
-      (asks && !tl_takeover_peer_has_agent (t)))
+  if (yields || signs.ousted_first ||
+      (signs.ousted && t->node.role == TL_PRIMARY))
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);
-  if (asks && t->peer.report.heeds_resets && !is_confirmed (t))
+  if (asks && (signs.announced || !is_confirmed (t)))
     return decide (TL_STEP_ANNOUNCE_RESET, why);
   return decide (TL_STEP_RESET, why);
 }

@@ -64,7 +64,8 @@ must_reset (const struct tl_takeover *t, enum tl_reason why)
 {
   struct tl_decision next = takeover_reset (t, why);
 
-  return next.step == TL_STEP_WAIT ? stay_up (t, next.reason) : next;
+  return next.step != TL_STEP_RESET && t->serving ? stay_up (t, next.reason)
+                                                  : next;
 }
 
 static struct tl_decision

@@ -228,7 +228,8 @@ static const struct {
     [TL_BECAUSE_PEER_MAY_RESET] =
         {"peer-may-reset",
          "the pool is unusable here, but the other machine may reset itself: "
-         "see twinlog check of each volume"},
+         "start twinlog-pools there if it is stopped, and see twinlog check of "
+         "each volume"},
     [TL_BECAUSE_NFS_SILENT] = {"nfs-silent",
                                "nfsd does not answer, but may be waiting for a "
                                "zfs rollback or receive; the pools move if "

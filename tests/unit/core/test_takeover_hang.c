@@ -178,7 +178,7 @@ START_TEST (choice_gives_way)
 }
 END_TEST
 
-START_TEST (fenced_machine_does_not_ask)
+START_TEST (fenced_machine_needs_no_verdict)
 {
   begin_with_rival (TL_GOAL_WATCH);
   t.node = secondary_of_two ();
@@ -189,6 +189,8 @@ START_TEST (fenced_machine_does_not_ask)
   other.role = TL_PRIMARY;
   other.stranded = true;
   other.rival.age = 60 * SECOND;
+  because (ANNOUNCE_RESET, FENCED);
+  t.peer.age = 5 * SECOND;
   because (RESET, FENCED);
   other.rival.first = true;
   because (WAIT, PEER_MAY_RESET);
@@ -208,6 +210,10 @@ START_TEST (pool_of_one_volume_on_both)
     pools[0].leaves[i].read = true;
     pools[0].leaves[i].keys.holder = TL_HOLDER_PEER;
   }
+  because (ANNOUNCE_RESET, FENCED);
+  t.serving = true;
+  because (WITHDRAW, FENCED);
+  t.serving = false;
   t.peer.age = 60 * SECOND; /* this machine was paused */
   because (RESET, FENCED);
   t.peer.report.pools[0].away = false;
@@ -216,6 +222,10 @@ START_TEST (pool_of_one_volume_on_both)
   because (ANNOUNCE_RESET, FENCED);
   t.reset = t.peer.report.seen;
   because (RESET, FENCED);
+  other.role = TL_PRIMARY;
+  t.n_others = 1;
+  because (WAIT, PEER_MAY_RESET);
+  t.n_others = 0;
   t.peer.report.reset = t.reset - 1;
   because (ANNOUNCE_RESET, FENCED);
   t.peer.report.reset = t.reset + 1;
@@ -232,4 +242,4 @@ END_TEST
 UNIT_MAIN ("takeover_hang", work_is_progress, pause_is_no_hang, needs_evidence,
            nfs_gets_forty_seconds, move_for_a_hang_is_remembered,
            sentinel_needs_a_successor, reset_is_announced, choice_gives_way,
-           fenced_machine_does_not_ask, pool_of_one_volume_on_both)
+           fenced_machine_needs_no_verdict, pool_of_one_volume_on_both)
