@@ -163,6 +163,9 @@ switch_over (struct tl_core *c)
   sharing_switched (c, c->agree.migrates);
   c->migrate.old_answer = c->probing;
   c->migrate.seed = 0;
+  if (c->arbiter_away && c->role != TL_PRIMARY &&
+      (c->config.auto_promote || c->promotion_wanted))
+    c->promote_at = c->now + c->config.deadline; /* it has waited for the old */
   c->arbiter_away = false;
   if (c->trouble_at_arbiter)
     agree_trouble (c, "");

@@ -256,6 +256,28 @@ START_TEST (without_the_peer_only_by_force)
 }
 END_TEST
 
+/* The promotion has fallen due while the old arbiter's record was wrong. */
+START_TEST (promotion_resumes_with_the_new_arbiter)
+{
+  cluster_init (&c, TL_POLICY_ARBITER);
+  c.extra.auto_promote = true;
+  cluster_create (&c);
+  c.second_view = c.arbiter_view;
+  c.arbiter_view.id++;
+  c.arbiter_uuid.bytes[0] ^= 1;
+  cluster_crash (&c, 0);
+  cluster_pass (&c, 3 * DEADLINE);
+  ck_assert_int_eq (status_of (1)->role, TL_SECONDARY);
+  edit (1, SECOND_ONE)->forced = true;
+  c.nodes[1].change.auto_promote = true;
+  c.arbiter_uuid.bytes[0] ^= 1;
+  ck_assert_int_eq (reload (1), TL_DONE);
+  cluster_pass (&c, 2 * DEADLINE);
+  ck_assert_int_eq (status_of (1)->role, TL_PRIMARY);
+  cluster_free (&c);
+}
+END_TEST
+
 START_TEST (wrong_record)
 {
   cluster_pair (&c, TL_POLICY_ARBITER);
@@ -357,4 +379,5 @@ UNIT_MAIN ("migrate", proof_with_an_earlier_release, seed_needs_the_primary,
            not_resumed_below_a_waived_view, added, addition_is_resumed,
            interrupted_removal_is_not_shared, only_member,
            no_join_below_a_waived_view, without_the_peer_only_by_force,
-           wrong_record, peer_of_an_earlier_release, removed_by_a_restart)
+           promotion_resumes_with_the_new_arbiter, wrong_record,
+           peer_of_an_earlier_release, removed_by_a_restart)
