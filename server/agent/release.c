@@ -136,7 +136,7 @@ release_disks (const struct agent *a)
 
   if (unused.n > 0 && a->keys.own && !a->options.dry_run) {
     clear (a, &unused, note);
-    store (note, true);
+    store (note, false);
   }
   free (unused.disks);
   json_decref (note);
