@@ -183,3 +183,10 @@ disk_power_cut (struct sim *sim, struct node *node)
   if (node->has_record)
     learn_gone (node);
 }
+
+void
+disk_put_back (struct node *node, const struct tl_record *record)
+{
+  node->record = node->durable = *record;
+  learn_gone (node);
+}

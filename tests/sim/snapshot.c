@@ -72,7 +72,7 @@ put_back (struct sim *sim, struct node *node)
   if (from->record.view.n_members == 2 &&
       comes_before (&from->record, node_other (sim, node)) &&
       rng_percent (&sim->snapshots.rng, 50))
-    node->record = node->durable = from->record;
+    disk_put_back (node, &from->record);
 }
 
 /* The other node has everything, and will be heard. */
