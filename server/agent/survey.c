@@ -220,6 +220,18 @@ survey (void *state)
 
 /* ---- In the watcher ---- */
 
+/* No label names a spare or cache, so only ZFS shows that one is missing. */
+static bool
+lacks_spare (const struct pool *pool)
+{
+  unsigned found = 0;
+
+  for (unsigned k = 0; k < pool->n_spares; k++)
+    for (unsigned i = 0; i < pool->is.n; i++)
+      found += pool->is.disks[i].guid == pool->spares[k];
+  return pool->listed && found < pool->n_spares;
+}
+
 static void
 take_pool (struct watcher *w, const json_t *entry)
 {
@@ -247,10 +259,10 @@ take_pool (struct watcher *w, const json_t *entry)
       (json_array_size (disks) > 0 && !a->pool_facts[p].suspended))
     survey_take_disks (a, (unsigned)p, scan);
   pool->scanned_layout = pool->layout;
-  pool->all_found = complete;
+  pool->all_found = complete && !lacks_spare (pool);
   pool->fresh = complete && w->primary_lost_at != 0 &&
                 w->surveyor.began >= w->primary_lost_at;
-  if (!complete) {
+  if (!pool->all_found) {
     w->scan_wanted = true;
     if (w->survey_at > w->now + SURVEY_SOON)
       w->survey_at = w->now + SURVEY_SOON;
