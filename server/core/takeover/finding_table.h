@@ -151,8 +151,8 @@ FINDING (TL_FINDING_LINK_DOWN, "link-down", PREVENTS, WARNING, 0,
 
 /* ---- The pair, often as the effect of another finding ---- */
 
-FINDING (TL_FINDING_ARBITER_UNPROVEN, "arbiter-unproven", UNKNOWN, UNKNOWN, 0,
-         "it is not proven that the nodes use one arbiter",
+FINDING (TL_FINDING_ARBITER_UNPROVEN, "arbiter-unproven", UNKNOWN, UNKNOWN,
+         TL_IS_SYMPTOM, "it is not proven that the nodes use one arbiter",
          "if this lasts, see \"Two arbiters\" in twinlog-arbiter(7)")
 
 /* ---- Warnings ---- */

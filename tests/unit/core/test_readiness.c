@@ -331,6 +331,8 @@ START_TEST (standby_alone)
     enum tl_finding finding;
     enum tl_fact now, last;
   } own[] = {
+      {TL_FINDING_ARBITER_UNPROVEN, TL_YES, TL_YES},
+
       {TL_FINDING_EXPORT_UNMOUNTED, TL_NO, TL_NO},
       {TL_FINDING_PARAMETERS_CONFLICT, TL_NO, TL_YES},
       {TL_FINDING_NEWER_AGENT, TL_UNKNOWN, TL_YES},
