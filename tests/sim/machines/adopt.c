@@ -83,7 +83,8 @@ clear_reservations (struct sim *sim, unsigned p)
 
   for (unsigned m = 0; m < NODES; m++)
     if (machine_has_pool (sim, &sim->machines.of[m]) ||
-        node_primary (sim, &sim->nodes[m]) ||
+        (node_primary (sim, &sim->nodes[m]) &&
+         machines_reach_arbiter (sim, (int)m, true)) ||
         !units_are_idle (&sim->machines.of[m]))
       return;
   for (unsigned d = 0; d < pool->n; d++)
