@@ -124,7 +124,7 @@ def only_copy_stays(service):
 def test_fenced():
     """Without write-through, a cut cable leaves the log on the only copy."""
     service = takeover.new_service(write_through='off')
-    hangs.is_taken_over(service, hangs.nfsd, 'so does the move')
+    hangs.is_taken_over(service, hangs.move, 'so does the move')
     stands_still(service)
     nbdkit_dies(service)
     hangs.give_watchdog(service.active)
