@@ -175,6 +175,23 @@ START_TEST (full_history_drops_the_oldest)
 }
 END_TEST
 
+START_TEST (last_view_of_both_stays)
+{
+  struct tl_record record = grow (5);
+  struct tl_view both, view;
+
+  record.peer_view = 102;
+  tl_view_next (&both, &record.view, 999, "a", "b");
+  tl_record_push (&record, &both);
+  for (unsigned i = 0; i < 2 * TL_HISTORY; i++) {
+    tl_view_next (&view, &record.view, 1000 + i, "a", NULL);
+    tl_record_push (&record, &view);
+  }
+  ck_assert_int_eq (tl_view_compare (&record, &both, NULL, 0), TL_AHEAD);
+  ck_assert_uint_eq (record.history[TL_HISTORY - 1].id, 102);
+}
+END_TEST
+
 START_TEST (what_the_peer_has_stays)
 {
   struct tl_record record = grow (5);
@@ -263,5 +280,6 @@ END_TEST
 
 UNIT_MAIN ("view", names, uuids, well_formed, successors,
            equality_sees_every_field, history_has_the_newest_first,
-           full_history_drops_the_oldest, what_the_peer_has_stays, order,
-           order_needs_number_and_id, record_of_another)
+           full_history_drops_the_oldest, last_view_of_both_stays,
+           what_the_peer_has_stays, order, order_needs_number_and_id,
+           record_of_another)
