@@ -33,7 +33,8 @@ promote_check (const struct tl_core *c, unsigned flags, char *why,
     return TL_REFUSED;
   }
   if (session && !is_member (c) && c->peer.member &&
-      c->peer.view.number >= c->record.view.number) {
+      c->peer.view.number >= c->record.view.number &&
+      meet_order (c, &c->peer) != TL_AHEAD) {
     snprintf (why, why_size,
               "node %s is connected and has the data: promote it there",
               c->peer.node);
