@@ -5,6 +5,7 @@
 #include "lib/facts.h"
 #include "lib/host.h"
 #include "machine/machine.h"
+#include "state/report.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -17,15 +18,11 @@
 static enum tl_fact
 has_pool (const json_t *node)
 {
-  const json_t *pools =
-      json_object_get (json_object_get (node, "service"), "pools");
-  const json_t *pool;
-  size_t i;
+  const json_t *service = json_object_get (node, "service");
 
-  json_array_foreach (pools, i, pool)
-    if (!status_says (pool, "place", "away"))
-      return TL_YES;
-  return json_is_array (pools) ? TL_NO : TL_UNKNOWN;
+  if (!json_is_array (json_object_get (service, "pools")))
+    return TL_UNKNOWN;
+  return tl_report_has_pool (service) ? TL_YES : TL_NO;
 }
 
 static bool

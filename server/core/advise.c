@@ -79,7 +79,7 @@ advise_restored (const struct tl_core *c)
 {
   struct advice command;
 
-  if (c->hold.facts.own == TL_AUTOMATION_TAKEOVER && !c->spool.found.lossless &&
+  if (advise_has_agent (c) && !c->spool.found.lossless &&
       (c->phase == PHASE_NONE || peer_knows_marks (c)))
     snprintf (command.text, sizeof command.text,
               "twinlog failover %s --accept-loss", c->volume);
@@ -99,7 +99,7 @@ last_resort (const struct tl_core *c)
                 (c->phase != PHASE_NONE && peer_may_have_more (c));
   struct advice command;
 
-  if (c->hold.facts.own == TL_AUTOMATION_TAKEOVER)
+  if (advise_has_agent (c))
     snprintf (command.text, sizeof command.text,
               "twinlog failover %s --accept-loss%s", c->volume,
               unread ? " --force" : "");
@@ -251,8 +251,7 @@ advise_data (const struct tl_core *c, char *why, size_t size)
         c->phase == PHASE_NONE
             ? "start the peer, which may have the data; if that lost it too, "
             : "");
-  else if (c->phase == PHASE_NONE &&
-           c->hold.facts.own == TL_AUTOMATION_TAKEOVER)
+  else if (c->phase == PHASE_NONE && advise_has_agent (c))
     snprintf (why, size,
               "start the peer, which may have the data; if it is off for good, "
               "%s --fenced gives up the last writes",
