@@ -169,14 +169,29 @@ unknown (struct tl_core *c, const char *why)
     c->agree.retry_at = agree_retry (c);
 }
 
+/* C3: the primary has agreed another view in place of this node's.  So the
+ * arbiter never had this node's view, and has granted no successor of it.
+ */
+static bool
+has_rival (const struct tl_core *c, const struct tl_event *event)
+{
+  const struct tl_view *own = &c->record.view, *theirs = &event->answer.view;
+
+  return event->answer.known && theirs->number == own->number &&
+         theirs->parent == own->parent && theirs->id != own->id &&
+         !tl_view_has (theirs, c->node) && own->parent != 0;
+}
+
 /* That is an answer: this try made no swap, and where no earlier one is in
  * doubt the proposal is over.  The pair may connect again meanwhile, and the
  * arbiter is asked until its record is right.
  */
 static void
-astray (struct tl_core *c, const char *why)
+astray (struct tl_core *c, const struct tl_event *event, const char *why)
 {
-  if (c->agree.doubtful || c->agree.kind == KIND_PROVE) {
+  bool over = c->record.n_waived == TL_WAIVED && has_rival (c, event);
+
+  if ((c->agree.doubtful && !over) || c->agree.kind == KIND_PROVE) {
     unknown (c, why);
     return;
   }
@@ -278,7 +293,7 @@ arbiter_answered (struct tl_core *c, const struct tl_event *event)
     return;
   case TL_ANSWER_LOST:
     if (!event->answer.known) {
-      astray (c, wrong);
+      astray (c, event, wrong);
       return;
     }
     if (tl_uuid_equal (&event->answer.uuid, &c->agree.uuid) &&
@@ -301,7 +316,7 @@ arbiter_answered (struct tl_core *c, const struct tl_event *event)
       return;
     }
     if (!tl_uuid_equal (&event->answer.uuid, &c->agree.uuid)) {
-      astray (c, wrong);
+      astray (c, event, wrong);
       return;
     }
     if (!c->agree.forced && is_waived (c, winner)) {
@@ -311,7 +326,7 @@ arbiter_answered (struct tl_core *c, const struct tl_event *event)
       return;
     }
     if (wrong != NULL && !c->agree.forced) {
-      astray (c, wrong);
+      astray (c, event, wrong);
       return;
     }
     overtaken (c, winner);

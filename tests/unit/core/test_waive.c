@@ -184,6 +184,33 @@ START_TEST (no_room_for_more)
 }
 END_TEST
 
+/* Only the secondary has stored the view that changes the arbiter, and has no
+ * room to waive its promotion.  The primary has gone on without it.
+ */
+START_TEST (no_room_beside_a_rival)
+{
+  struct tl_record *record = &c.nodes[1].record;
+  struct tl_view first;
+
+  cluster_init (&c, TL_POLICY_ARBITER);
+  c.keep = true;
+  cluster_create (&c);
+  cluster_kill (&c, 1);
+  ck_assert (writes ('w'));
+  first = record->view;
+  tl_view_next (&record->view, &first, 70, first.primary, record->node);
+  tl_view_next (&record->proposal, &record->view, 71, record->node, NULL);
+  for (unsigned i = 0; i < TL_WAIVED; i++)
+    record->waived[i] = (struct tl_past){.number = 3, .id = 90 + i};
+  record->n_waived = TL_WAIVED;
+  cluster_start (&c, 1);
+  cluster_pass (&c, 8 * DEADLINE);
+  ck_assert_uint_eq (status_of (0)->copies, 2);
+  ck_assert (equal ());
+  cluster_free (&c);
+}
+END_TEST
+
 /* The partner remembers all that it can, and this node one more: it is the only
  * member, and leaves nothing in doubt once the arbiter is there.
  */
@@ -510,7 +537,7 @@ END_TEST
 UNIT_MAIN ("waive", waived_after_a_view_without_this_node,
            switchover_behind_a_late_swap, arbiter_hangs,
            blip_without_the_arbiter, late_swap_counts_for_nothing, many_blips,
-           no_room_for_more, partner_without_room,
+           no_room_for_more, no_room_beside_a_rival, partner_without_room,
            partner_restarts_without_the_arbiter, partner_that_has_nothing,
            partner_without_its_record, promotion_of_a_node_that_lost_its_ram,
            promotion_is_still_wanted, promotion_for_a_partner_that_is_back,
