@@ -167,6 +167,8 @@ read_counters (struct watcher *w, uint64_t now)
   uint64_t before = tl_hang_lasts (&t->hang), doubt = t->hang.timeout / 4;
   bool judged = tl_hang_is_judged (t), hung = h->text[0], quick = true;
 
+  /* A link that drops ends no hang, and the other machine must not think so. */
+  judged |= hung && t->node.role == TL_PRIMARY && t->node.suspended;
   t->hang.pool_for = 0;
   h->no_history = false;
   if (judged && w->now >= h->counted_at + PATIENCE) {

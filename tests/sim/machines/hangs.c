@@ -331,18 +331,6 @@ has_said (struct sim *sim, const struct machine *server, enum tl_reason reason)
   return all->said_at + valid >= sim->now;
 }
 
-/* U1 then starts its timing again, and the rival sees no hang for a while. */
-static bool
-has_lost_link (struct sim *sim, const struct machine *active)
-{
-  const struct machines *all = &sim->machines;
-
-  return all->said_at > all->cue_since && active->on &&
-         active->boots == all->cue &&
-         machine_peer (sim, active)->self_reset_at < all->cue_since &&
-         sim->arbiter.view.number > all->said_in;
-}
-
 /* After a pause of both machines, either may win at the arbiter.  With a
  * rival, either may reset first. */
 bool
@@ -355,8 +343,6 @@ hang_case_continues (struct sim *sim)
   char what[64];
   bool said;
 
-  if (c->twist == RIVAL_HANGS && has_lost_link (sim, active))
-    return false;
   add_twist (sim, c, active);
   said = has_said (sim, server, c->reason);
   if (c->moves && c->twist <= MOVED_BY_HAND &&
