@@ -278,14 +278,13 @@ loss_conclude (struct agent *a)
 {
   if (!a->loss.recorded || !a->facts.progress.served)
     return;
-  if (a->loss.accepted && !a->loss.dropped && needed_no_log (a)) {
-    withdraw (a);
-    inform ("nothing was lost: each pool had its log offline. Only a zpool "
-            "online that was running at the crash could have hidden a loss");
-  } else
-    inform ("the loss stays in twinlog status until you run twinlog "
-            "acknowledge-loss %s",
-            a->options.volume);
+  /* ZFS uses a log before it records a zpool online, so the record stays. */
+  if (a->loss.accepted && !a->loss.dropped && needed_no_log (a))
+    inform ("each pool had its log offline, so nothing was lost, unless a "
+            "zpool online was running at the crash");
+  inform ("the loss stays in twinlog status until you run twinlog "
+          "acknowledge-loss %s",
+          a->options.volume);
   if (a->facts.node.mark.kind != TL_MARK_NONE)
     inform ("twinlog-pools renews the log when the volume has two copies");
 }

@@ -160,7 +160,7 @@ def test_nothing_lost():
     site.blackout()
     both_refuse(site)
     contains(site.a.run(*ACCEPT), ['nothing was lost'], 'the last lines')
-    pair.wait_for(lambda: not loss(site.a), 'no record', WAIT)
+    pair.wait_for(lambda: loss(site.a), 'the record stays', WAIT)
     equal(site.a.told('power'), 0, 'power commands')
 
 

@@ -155,7 +155,7 @@ replay (struct sim *sim, struct machine *machine, unsigned p)
     return;
   if (!import->clears && import->replays >= intent->index)
     sim_count (sim, T_REPLAYS);
-  else if (intent->given_up && (import->clears || !intent->rushed))
+  else if (intent->given_up)
     lose (sim);
   else if (intent->rushed)
     rounds_end (sim, T_RUSHED);
