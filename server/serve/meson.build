@@ -37,6 +37,7 @@ serve_lib = static_library('twinlog-serve',
   'nfs_threads.c',
   'nfs_tickles.c',
   'nfs_times.c',
+  'nfs_warm.c',
   'packets.c',
   dependencies: serve_needs)
 serve_dep = declare_dependency(link_with: serve_lib, dependencies: serve_needs)

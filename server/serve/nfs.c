@@ -277,6 +277,8 @@ start_server (const struct serve_config *config, bool v3)
                                         recorders (v3));
   if (status == TL_DONE)
     status = start_threads (config, times);
+  if (status == TL_DONE && v3)
+    nfs_warm_begin (config);
   /* Only clients that send names instead of ids need it, so nothing waits. */
   if (status == TL_DONE)
     start (WORDS ("rpc.idmapd", "-S"));

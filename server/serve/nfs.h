@@ -132,6 +132,25 @@ void nfs_tickle (struct nfs_tickles *tickles, int state);
 char *nfs_list_connections (const struct nfs_tickles *tickles,
                             const struct serve_addresses *addresses, int state);
 
+/* The connections to nfsd: in the record, and now. */
+unsigned nfs_count_recorded (const struct serve_addresses *addresses,
+                             int state);
+unsigned nfs_count_connected (const struct serve_addresses *addresses);
+
+/* ---- nfs_warm.c ---- */
+
+struct nfs_warming {
+  int64_t began, busy_at;
+};
+
+/* The server has just started.  Leave it one thread if clients will return. */
+void nfs_warm_begin (const struct serve_config *config);
+
+/* Undo that when it is time, or at once without WARMING.  True: call it again.
+ */
+bool nfs_warm_turn (struct nfs_warming *warming,
+                    const struct serve_config *config);
+
 /* ---- nfs_times.c ---- */
 
 #define NFS_TIMES "times" /* in STATE */

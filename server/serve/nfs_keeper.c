@@ -13,6 +13,7 @@
 /* Milliseconds. */
 #define TURN 1000
 #define BUSY_TURN 100
+#define WARM_TURN 250
 #define RETRY 3000
 #define RETRY_STATE 60000
 
@@ -30,6 +31,7 @@ struct keeper {
   int64_t retry_at[NFS_PARTS];
   struct health_series series[NFS_PARTS];
   struct health_series moves;
+  struct nfs_warming warming;
 };
 
 /* An administrator may have removed the last export. */
@@ -93,6 +95,7 @@ end_job (struct keeper *k, bool done)
   if (k->job_part != NFS_SERVER)
     return;
   k->half_started = !done;
+  k->warming.began = 0;
   if (done)
     start_clients (k, k->known.v3);
 }
@@ -167,6 +170,18 @@ start_job (struct keeper *k)
   k->job = nfs_restore (k->config, part, k->known.v3);
 }
 
+static void
+await_turn (struct keeper *k)
+{
+  int left = k->job > 0 ? BUSY_TURN : TURN;
+
+  for (; k->job <= 0 && left > WARM_TURN &&
+         nfs_warm_turn (&k->warming, k->config);
+       left -= WARM_TURN)
+    poll (NULL, 0, WARM_TURN);
+  poll (NULL, 0, left);
+}
+
 bool
 nfs_keep (const struct serve_config *config, bool v3)
 {
@@ -180,7 +195,7 @@ nfs_keep (const struct serve_config *config, bool v3)
     return keeper != -1;
   start_clients (&k, v3);
   for (;;) {
-    poll (NULL, 0, k.job > 0 ? BUSY_TURN : TURN);
+    await_turn (&k);
     reap (&k);
     if (k.job <= 0) {
       look (&k);

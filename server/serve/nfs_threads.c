@@ -55,6 +55,7 @@ nfs_threads_stop (void)
     error = nfs_threads_may_run () ? write_zero () : 0;
   if (lock != -1)
     close (lock);
+  nfs_warm_turn (NULL, NULL);
   if (error == 0)
     return TL_DONE;
   return serve_complain (TL_FAILED,

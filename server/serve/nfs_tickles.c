@@ -12,6 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define NFS_PORT 2049
+
 static void
 each_recorded (const struct serve_address *address, int state,
                connection_visitor *visit, void *opaque)
@@ -105,4 +107,38 @@ nfs_list_connections (const struct nfs_tickles *tickles,
   free (tables[0]);
   free (tables[1]);
   return text;
+}
+
+/* ---- Who has returned ---- */
+
+static void
+count (struct connection *c, void *n)
+{
+  *(unsigned *)n += ntohs (c->server.v4.sin_port) == NFS_PORT;
+}
+
+unsigned
+nfs_count_recorded (const struct serve_addresses *addresses, int state)
+{
+  unsigned n = 0;
+
+  SERVE_FOR (one, addresses)
+    each_recorded (one, state, count, &n);
+  return n;
+}
+
+unsigned
+nfs_count_connected (const struct serve_addresses *addresses)
+{
+  unsigned n = 0;
+
+  SERVE_FOR (one, addresses) {
+    char *table = connections_load (
+        one->ip.any.sa_family == AF_INET6 ? CONNECTIONS_V6 : CONNECTIONS_V4);
+
+    if (table)
+      connections_each (table, one, count, &n);
+    free (table);
+  }
+  return n;
 }
