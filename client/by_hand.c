@@ -4,16 +4,15 @@
 #include "lib/clock.h"
 #include "lib/facts.h"
 #include "lib/host.h"
+#include "lib/wake.h"
 #include "machine/machine.h"
 #include "state/report.h"
 
 #include <fcntl.h>
-#include <poll.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #define REPORT_WAIT 2000 /* milliseconds for the agent to notice an export */
-#define INTERVAL 100     /* milliseconds between questions */
 
 static enum tl_fact
 has_pool (const json_t *node)
@@ -100,7 +99,7 @@ by_hand_check (enum tl_manual command, const char *volume,
     json_decref (node);
     node = later;
     learn (&facts, node);
-    poll (NULL, 0, INTERVAL);
+    wake_for_node (control, volume, WAKE_PATIENCE);
   }
   status =
       tl_manual_is_refused (command, &facts) ? refuse (command, node) : TL_DONE;

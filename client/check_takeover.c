@@ -4,6 +4,7 @@
 #include "lib/control.h"
 #include "show.h"
 #include "lib/facts.h"
+#include "lib/wake.h"
 #include "agent/run.h"
 #include "machine/inspect/inspect.h"
 #include "machine/node_status.h"
@@ -11,11 +12,9 @@
 
 #include "control/status_json.h"
 
-#include <poll.h>
 #include <string.h>
 
 /* Milliseconds. */
-#define INTERVAL 100
 #define MOST 60000  /* for the inspections */
 #define SETTLE 5000 /* ... and for those that their results cause */
 
@@ -32,7 +31,7 @@ await_inspections (const struct tl_node_config *config, int64_t request,
 {
   int64_t end = clock_milliseconds () + MOST;
 
-  for (;; poll (NULL, 0, INTERVAL)) {
+  for (;; wake_for_node (config->control, config->volume, WAKE_PATIENCE)) {
     int64_t now = clock_milliseconds ();
     struct node_status status = {0};
     json_t *node = ask (config);

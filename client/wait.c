@@ -4,13 +4,12 @@
 #include "lib/clock.h"
 #include "commands.h"
 #include "lib/control.h"
+#include "lib/wake.h"
 
 #include "core/exit.h"
 
-#include <poll.h>
 #include <string.h>
 
-#define INTERVAL 100     /* milliseconds between questions */
 #define ONE_ANSWER 10000 /* milliseconds for one answer */
 
 /* Milliseconds that a switchover waits for the spool, without --timeout. */
@@ -206,7 +205,8 @@ command_wait (const struct arguments *arguments)
     left = end - clock_milliseconds ();
     if (left <= 0)
       break;
-    poll (NULL, 0, left < INTERVAL ? (int)left : INTERVAL);
+    wake_for_node (arguments->value[OPTION_CONTROL], arguments->volume,
+                   left < WAKE_PATIENCE ? left : WAKE_PATIENCE);
   }
   return command_complain (TL_TIMED_OUT, "not %s after %.10g s: %s", state,
                            arguments->timeout / 1000.0, last);
@@ -248,7 +248,8 @@ command_switchover (const struct arguments *arguments)
       command_complain (0, "waiting until the peer's spool is in sync");
       said = true;
     }
-    poll (NULL, 0, INTERVAL);
+    wake_for_node (arguments->value[OPTION_CONTROL], arguments->volume,
+                   WAKE_PATIENCE);
     waited = clock_milliseconds () - began;
   }
   return by_hand_check (TL_MANUAL_SWITCHOVER, arguments->volume, arguments)

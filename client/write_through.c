@@ -8,19 +8,18 @@
 #include "lib/clock.h"
 #include "show.h"
 #include "lib/host.h"
+#include "lib/wake.h"
 #include "machine/requests.h"
 
 #include "control/status_json.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 /* Milliseconds. */
-#define INTERVAL 100
 #define TIMEOUT 600000 /* without --timeout */
 #define GRACE 3000     /* for a handover, or an agent's first report */
 
@@ -120,7 +119,8 @@ await_result (const struct arguments *arguments, struct request *r)
       arguments->given[OPTION_TIMEOUT] ? arguments->timeout : TIMEOUT;
   int64_t began = clock_milliseconds (), reached = began;
 
-  for (;; poll (NULL, 0, INTERVAL)) {
+  for (;; wake_for_node (arguments->value[OPTION_CONTROL], arguments->volume,
+                         WAKE_PATIENCE)) {
     json_t *node = NULL;
     int status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node,
                                      r->why, sizeof r->why);

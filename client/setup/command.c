@@ -4,6 +4,7 @@
 #include "arguments.h"
 #include "lib/clock.h"
 #include "lib/options.h"
+#include "lib/wake.h"
 
 #include "config/table.h"
 #include "config/typed.h"
@@ -221,7 +222,7 @@ await_node (struct setup_job *job, enum tl_setup_step step)
           "gave up waiting for %s; see twinlog status %s, and run this again, "
           "corrected if need be",
           what, job->volume);
-    poll (NULL, 0, SETUP_INTERVAL);
+    wake_for_node (job->parameters.config.control, job->volume, WAKE_PATIENCE);
   }
   setup_look (job);
 }

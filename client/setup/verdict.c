@@ -3,10 +3,9 @@
 #include "check_takeover.h"
 #include "history/alert.h"
 #include "lib/clock.h"
+#include "lib/wake.h"
 
 #include "core/takeover/readiness.h"
-
-#include <poll.h>
 
 #define SETTLE 60000 /* milliseconds for a new pool's problems to clear */
 
@@ -77,7 +76,9 @@ setup_conclude (const struct setup_job *job)
   if (waits && job->no_wait)
     return TL_DONE;
   puts ("Waiting until a crash would be taken over.");
-  for (;; poll (NULL, 0, SETUP_INTERVAL), waits = is_peers_turn (job)) {
+  for (;; wake_for_node (job->parameters.config.control, job->volume,
+                         WAKE_PATIENCE),
+          waits = is_peers_turn (job)) {
     now = clock_milliseconds ();
     if (waits && job->no_wait) { /* a passing finding had hidden it */
       name_peers_turn (job);

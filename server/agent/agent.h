@@ -274,8 +274,11 @@ void release_forget (uint64_t pool);
 void write_through_facts (const struct agent *a,
                           struct tl_write_through *through);
 
-/* Drain the volume, and say how that ended. */
-enum tl_obstacle write_through_now (struct agent *a);
+/* Drain the volume within LIMIT milliseconds, and say how that ended.  While
+ * the view cannot be changed, try AGAIN for so long.
+ */
+enum tl_obstacle write_through_now (struct agent *a, int64_t limit,
+                                    int64_t again);
 
 /* After import -m: take the logs of pool P that did not open offline, so that
  * W7 renews them.  False with FAILURE.

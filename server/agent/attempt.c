@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#define DRAIN_LEAST 20000 /* milliseconds */
+#define DRAIN_DEADLINES 4
+
 static void
 skip (struct agent *a, struct tl_decision decision)
 {
@@ -51,6 +54,16 @@ import (struct agent *a, struct tl_decision decision)
   return result;
 }
 
+/* The clients wait meanwhile.  The watcher finishes what is left. */
+static enum tl_result
+drain (struct agent *a)
+{
+  int64_t limit = DRAIN_DEADLINES * a->node.deadline;
+
+  write_through_now (a, limit > DRAIN_LEAST ? limit : DRAIN_LEAST, 0);
+  return TL_RESULT_DONE;
+}
+
 static enum tl_result
 take_step (struct agent *a, struct tl_decision decision)
 {
@@ -78,6 +91,8 @@ take_step (struct agent *a, struct tl_decision decision)
     return zfs_mount (a, decision.pool);
   case TL_STEP_EXPORT:
     return zfs_export (a, decision.pool);
+  case TL_STEP_DRAIN:
+    return drain (a);
   case TL_STEP_SERVE:
     return services_start (a);
   case TL_STEP_WITHDRAW:
@@ -126,6 +141,7 @@ static struct tl_decision
 decide (struct agent *a)
 {
   struct tl_takeover *t = &a->facts;
+  struct tl_write_through through = {0};
 
   for (unsigned p = t->n_pools; p-- > 0;)
     if (a->pools[p].log_removed)
@@ -140,6 +156,8 @@ decide (struct agent *a)
     if (!t->pools[p].settled)
       pool_look (a, p, false);
   t->aborting = machine_is_aborting (a->keys);
+  write_through_facts (a, &through);
+  t->drains = tl_write_through_before_serving (&through, t);
   return tl_takeover_next (t);
 }
 
@@ -214,9 +232,9 @@ attempt_say_times (const struct agent *a)
     fence += s >= TL_STEP_REGISTER && s <= TL_STEP_POWER_OFF ? spent[s] : 0;
   }
   inform ("took over in %d ms: attach %d, labels %d, fence %d, import %d, "
-          "services %d",
+          "services %d, write-through %d",
           (int)all, (int)(spent[TL_STEP_BEGIN_ATTACH] + spent[TL_STEP_ATTACH]),
           (int)(spent[TL_STEP_READ_LOG] + spent[TL_STEP_SCAN]), (int)fence,
           (int)(spent[TL_STEP_IMPORT] + spent[TL_STEP_IMPORT_FORCED]),
-          (int)spent[TL_STEP_SERVE]);
+          (int)spent[TL_STEP_SERVE], (int)spent[TL_STEP_DRAIN]);
 }

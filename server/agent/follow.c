@@ -2,11 +2,7 @@
  */
 #include "agent/loss.h"
 
-/* Milliseconds. */
-#define TURN 200          /* for the facts that come without an event */
-#define SHORT_TURN 20     /* while a crash would not be taken over (F7) */
-#define LONG_TURN 1000    /* beside a takeover, which needs the CPU */
-#define READY_AFTER 60000 /* a start waits this long for a Primary */
+#define READY_AFTER 60000 /* milliseconds that a start waits for a Primary */
 
 static void
 act (struct watcher *w, struct tl_decision decision)
@@ -31,7 +27,7 @@ act (struct watcher *w, struct tl_decision decision)
     w->withdrawn = true;
     w->withdraw_at = w->now + PATIENCE / 2;
     if (!w->turn.unserved)
-      w->retry_at = w->now;
+      worker_soon (w, false);
     return;
   case TL_STEP_GIVE_BACK:
   case TL_STEP_RELEASE:
@@ -115,22 +111,10 @@ dry_run (struct watcher *w)
   return stop (TL_DONE, "nothing to do: %s", tl_reason_text (next.reason));
 }
 
-static int
-turn_after (struct watcher *w, struct tl_decision decision)
-{
-  if (w->a->facts.announced || decision.step == TL_STEP_GIVE_BACK ||
-      decision.step == TL_STEP_ADMIT)
-    return SHORT_TURN;
-  return w->worker.job.id && w->worker_goal == TL_GOAL_FOLLOW &&
-                 !w->turn.tried && decision.reason == TL_BECAUSE_BUSY
-             ? LONG_TURN
-             : TURN;
-}
-
 int
 goal_follow (struct agent *a)
 {
-  struct watcher w = {.a = a, .retry_pause = RETRY_FIRST};
+  struct watcher w = {.a = a};
   struct tl_decision last = {TL_STEP_NOTHING, TL_BECAUSE_NONE, 0};
   int64_t began = machine_now ();
 
@@ -159,21 +143,17 @@ goal_follow (struct agent *a)
     if (idle)
       release_turn (&w);
     w.keys_are_new = false;
-    if (machine_probe_peer (&a->node))
-      w.report_at = 0;
     changed = next.step != last.step || next.reason != last.reason;
     if (changed && next.step == TL_STEP_WAIT && !node_tells (next.reason))
       inform ("waiting: %s", tl_reason_text (next.reason));
-    if (changed || w.now >= w.report_at) {
+    if (changed || w.now >= w.report_at)
       report_send (&w, next);
-      w.report_at = w.now + 1000;
-    }
     tell_manager (&w, next, began);
     loss_turn (&w, next);
     sentinel_beat (&w);
     act (&w, next);
     sentinel_turn (&w);
     last = next;
-    machine_await (&w.worker.job, turn_after (&w, next));
+    await_turn (&w, next);
   }
 }

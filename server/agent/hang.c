@@ -3,7 +3,7 @@
  */
 #include "agent/watcher.h"
 
-#define EVERY (3 * TL_SECOND_US / 2)
+#define EVERY (9 * TL_SECOND_US / 10) /* each turn of an idle watcher */
 #define HUSH_AFTER (3 * TL_SECOND_US)
 #define NFS_PORT 2049
 
@@ -185,7 +185,7 @@ read_counters (struct watcher *w, uint64_t now)
     inform ("the hang has ended");
   /* The pool may be waiting for a disk that it has only just got. */
   if (!h->hushed && t->hang.pool_for >= HUSH_AFTER)
-    w->survey_at = 0;
+    survey_soon (w, SURVEY_POOLS);
   h->hushed = t->hang.pool_for >= HUSH_AFTER;
   if (t->hang.moves && before < doubt && tl_hang_lasts (&t->hang) >= doubt)
     machine_count_inspections (true);

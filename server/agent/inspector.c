@@ -217,7 +217,7 @@ reap (struct watcher *w)
   if (in->valid && !in->requested &&
       (json_object_size (findings) == 0 || w->now > in->changed_at + ALERT))
     in->due_at = in->began + EVERY;
-  w->report_at = 0;
+  report_soon (w);
 }
 
 /* Is a takeover, or the primary's own question to the arbiter, to be expected?
@@ -236,7 +236,7 @@ may_start (const struct watcher *w, bool notes_change)
   const struct inspector *in = &w->inspector;
   const struct agent *a = w->a;
 
-  if (in->work.job.id || a->facts.busy || !a->node.answers ||
+  if (in->work.job.id || !work_may_start (w) || !a->node.answers ||
       w->now <= in->due_at)
     return false;
   if ((w->surveyor.job.id || notes_change) && w->now < in->due_at + FOR_SURVEY)
@@ -283,19 +283,24 @@ exchange_requirements (struct watcher *w)
   if (!w->turn.primary || a->facts.n_pools == 0)
     require_set (&in->own, NULL);
   if (require_is_owed (&in->own, listener (a)))
-    w->report_at = 0;
+    report_soon (w);
   /* An agent that hangs, or has restarted in a hang, cannot send them again. */
   if (!w->turn.primary && tl_report_has_pool (a->node.peer.json) &&
       !require_is_offered (peer) && require_is_complete (&in->received))
     return;
   if (!require_receive (&in->received, w->turn.primary ? NULL : peer))
     return;
-  w->report_at = 0;
+  report_soon (w);
   if (require_is_complete (&in->received) && inspector_lacks_disk (w)) {
     in->scan_after = w->now + 1;
-    w->scan_wanted = w->luns_wanted = true;
-    w->survey_at = 0;
+    survey_soon (w, SURVEY_LUNS);
   }
+}
+
+void
+inspector_soon (struct watcher *w)
+{
+  w->inspector.due_at = earlier (w->inspector.due_at, w->now);
 }
 
 void
@@ -311,18 +316,18 @@ inspector_turn (struct watcher *w)
     in->valid = false;
     in->overtaken = true;
     in->due_at = w->now;
-    w->report_at = 0;
+    report_soon (w);
   }
   if (w->a->facts.fence != TL_FENCE_OFF && is_requested (w)) {
     in->requested = w->noter.requested = true;
     in->due_at = w->now;
-    w->scan_wanted = w->luns_wanted = true;
-    w->survey_at = w->report_at = 0;
+    survey_soon (w, SURVEY_LUNS);
+    report_soon (w);
   }
   reap (w);
   if (!in->work.job.id && seen != in->symptoms) {
     in->symptoms = seen;
-    in->due_at = in->due_at < w->now ? in->due_at : w->now;
+    inspector_soon (w);
   }
   if (may_start (w, mounts_turn (w)))
     start (w);

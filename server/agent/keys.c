@@ -9,12 +9,10 @@
 #define AFTER_FAILURE 10000
 #define PAUSE_MOST 600000
 
-/* Double the *PAUSE, and return its end. */
-static int64_t
-back_off (int64_t *pause)
+static void
+back_off (struct timer *timer)
 {
-  *pause = *pause ? earlier (2 * *pause, PAUSE_MOST) : AFTER_FAILURE;
-  return machine_now () + *pause;
+  timer_back_off (timer, machine_now (), AFTER_FAILURE, PAUSE_MOST);
 }
 
 /* ---- The admission ---- */
@@ -73,7 +71,7 @@ announce_registration (struct watcher *w)
     if (!can_hold (w, p)) {
       inform ("cannot reserve the disks of pool %s: %s", a->pools[p].is.name,
               w->holder.why);
-      w->holder.announce_at = back_off (&w->holder.pause);
+      back_off (&w->holder.announce);
       return;
     }
   a->facts.announced = machine_random ();
@@ -98,11 +96,12 @@ hold (struct watcher *w, struct tl_decision decision)
   a->facts.announced = 0;
   a->facts.registering = w->holder.registering_until != 0;
   report_send (w, decision);
+  report_soon (w);
   decision.step = TL_STEP_RESERVE;
   if (noted)
     fence_disks (a, decision);
   /* Until the keys show progress: each try would delay a takeover. */
-  w->holder.announce_at = back_off (&w->holder.pause);
+  back_off (&w->holder.announce);
 }
 
 /* ---- The steps ---- */
@@ -118,7 +117,7 @@ act_locked (struct watcher *w, struct tl_decision decision)
   look_at_node (w);
   look_at_pools (w);
   if (decision.step != TL_STEP_ADMIT && decision.step != TL_STEP_GIVE_BACK) {
-    w->keys_at = 0;
+    look_at_disks_soon (w, 0);
     look_at_disks (w);
   }
   again = tl_takeover_next (&a->facts);
@@ -140,9 +139,9 @@ act_locked (struct watcher *w, struct tl_decision decision)
   forget_keys (&a->pool_facts[decision.pool]);
   if (decision.step == TL_STEP_EVICT && !a->facts.node.connected &&
       tl_takeover_next (&a->facts).step != TL_STEP_EVICT)
-    w->evict_at = back_off (&w->evict_pause);
+    back_off (&w->holder.evict);
   w->keys_are_new = false;
-  w->keys_at = machine_now () + pause;
+  look_at_disks_soon (w, pause);
 }
 
 void
@@ -150,7 +149,7 @@ keys_act (struct watcher *w, struct tl_decision decision)
 {
   int lock;
 
-  w->report_at = 0;
+  report_soon (w);
   if (decision.step == TL_STEP_ANNOUNCE) {
     announce_registration (w);
     return;
@@ -172,11 +171,11 @@ keys_turn (struct watcher *w, bool idle)
 
   if (work_has_ended (w, &h->refencer, &result)) {
     json_decref (result);
-    w->keys_at = 0;
-  } else if (idle && !h->refencer.job.id && w->keys_are_new &&
-             w->now >= h->refence_at &&
+    look_at_disks_soon (w, 0);
+  } else if (idle && work_may_start (w) && !h->refencer.job.id &&
+             w->keys_are_new && w->now >= h->refence.at &&
              tl_takeover_would_refence (&w->a->facts)) {
-    h->refence_at = back_off (&h->refence_pause);
+    back_off (&h->refence);
     work_start (w, &h->refencer, &kind);
   }
 }
@@ -223,7 +222,7 @@ look_for_gap (struct watcher *w)
       h->gap_is_foreign = leaf->keys.holder != TL_HOLDER_NONE;
     }
   if (h->held > before) {
-    h->announce_at = h->pause = h->refence_at = h->refence_pause = 0;
+    h->announce = h->refence = (struct timer){0};
     h->why[0] = '\0';
   }
 }
@@ -244,7 +243,7 @@ look_at_abort (struct watcher *w)
     return;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     a->pools[p].fresh = false;
-  w->retry_at = w->now;
+  worker_soon (w, false);
 }
 
 void
@@ -255,29 +254,29 @@ keys_look (struct watcher *w)
 
   keys_look_at_admission (w->a, true);
   if (admitted && !t->admitted && w->turn.primary)
-    w->retry_at = w->now;
+    worker_soon (w, false);
   if (!t->admitted)
     t->admits = 0;
   if (t->announced && !tl_takeover_would_hold (t)) {
     t->announced = 0;
-    w->report_at = 0;
+    report_soon (w);
   }
   look_at_registration (w);
   look_at_abort (w);
   if (w->keys_are_new && !t->busy)
     look_for_gap (w);
   if (t->node.connected)
-    w->evict_at = w->evict_pause = 0;
+    w->holder.evict = (struct timer){0};
   if (t->node.connected || t->node.mark.renewals != w->renewals ||
       !w->renewed_at)
     w->renewed_at = w->now;
   w->renewals = t->node.mark.renewals;
   t->unrenewed_for = (uint64_t)(w->now - w->renewed_at) * 1000;
-  t->evicted = w->now < w->evict_at;
-  t->may_announce = w->now >= w->holder.announce_at;
+  t->evicted = w->now < w->holder.evict.at;
+  t->may_announce = w->now >= w->holder.announce.at;
   /* The standby has had its key until now. */
   if (t->peer.report.needs_key != w->peer_needs_key)
-    w->keys_at = 0;
+    look_at_disks_soon (w, 0);
   w->peer_needs_key = t->peer.report.needs_key;
 }
 

@@ -2,7 +2,6 @@
 #include "agent/logs.h"
 
 #define LIST_LIMIT 10000 /* milliseconds */
-#define VIEW_LIMIT 30000
 #define IMPORT_LIMIT 60000
 
 /* Has this machine's agent yet to list its pools in the present view? */
@@ -83,7 +82,7 @@ await_reports (struct agent *a, bool move_only)
 
   machine_unlock (a->lock); /* the agent lists nothing beside an attempt */
   do {
-    machine_sleep (100);
+    machine_await_node ();
     node_look (a);
   } while ((owes_list (a) || awaits_successor (a) ||
             (move_only && peer_imports (a))) &&
@@ -99,7 +98,7 @@ await_last_report (struct agent *a)
 
   while (tl_report_has_pool (report_of_own_agent (a)) && a->facts.n_pools > 0 &&
          !a->options.dry_run && machine_now () < end) {
-    machine_sleep (100);
+    machine_await_node ();
     node_look (a);
   }
 }
@@ -135,11 +134,10 @@ goal_leave (struct agent *a)
   return TL_DONE;
 }
 
-/* The peer may be stopping too, which changes the view for a moment. */
 enum tl_obstacle
-write_through_now (struct agent *a)
+write_through_now (struct agent *a, int64_t limit, int64_t again)
 {
-  int64_t until = machine_now () + LOGS_LIMIT, retry_until = 0;
+  int64_t until = machine_now () + limit, retry_until = 0;
   bool repeats = a->facts.node.mark.kind == TL_MARK_DRAINED;
   enum tl_obstacle obstacle;
   struct logs_news news;
@@ -154,7 +152,7 @@ write_through_now (struct agent *a)
                          .news = &news,
                          .until = until,
                          .facts = {.goal = TL_LOGS_DRAIN, .repeats = repeats}});
-    retry_until = retry_until ?: machine_now () + VIEW_LIMIT;
+    retry_until = retry_until ?: machine_now () + again;
     if ((obstacle != TL_OBSTACLE_NODE && obstacle != TL_OBSTACLE_ARBITER) ||
         a->facts.node.role != TL_PRIMARY || machine_now () >= retry_until)
       break;
@@ -183,7 +181,7 @@ leave_settle_logs (struct agent *a, enum tl_goal goal)
   if (tl_takeover_next (&a->facts).step == TL_STEP_REFUSE)
     return true;
   if (a->options.leave && a->facts.n_pools > 0 && must_drain (a)) {
-    write_through_now (a);
+    write_through_now (a, LOGS_LIMIT, VIEW_LIMIT);
     return true;
   }
   if (!machine_is_locked (LOGS_LOCK) ||
@@ -201,7 +199,9 @@ goal_prepare (struct agent *a)
   node_configure (a);
   if (!must_drain (a))
     return TL_DONE;
-  return write_through_now (a) == TL_OBSTACLE_NONE ? TL_DONE : TL_FAILED;
+  return write_through_now (a, LOGS_LIMIT, VIEW_LIMIT) == TL_OBSTACLE_NONE
+             ? TL_DONE
+             : TL_FAILED;
 }
 
 /* Without the lock, which an export that hangs may hold. */

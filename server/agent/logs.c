@@ -34,6 +34,7 @@ submit (struct change *c, const struct log *log, struct log_order order)
   end = machine_change_log (&order);
   if (end.status == 0)
     return true;
+  c->known.pools = false;
   snprintf (c->news->detail, sizeof c->news->detail, "pool %s: %.500s",
             order.pool,
             end.status == RUN_HUNG ? "the command does not finish" : end.text);
@@ -73,6 +74,7 @@ write_note (struct change *c, const struct log *log, bool noted)
     if (c->logs[i].leaf->pool == log->leaf->pool &&
         (&c->logs[i] == log ? noted : c->log_facts[i].noted))
       guids[order.n++] = c->logs[i].guid;
+  c->log_facts[log - c->logs].noted = noted;
   return submit (c, log, order);
 }
 
@@ -253,7 +255,16 @@ lock (struct change *c)
   return c->lock != -1 && !(c->yields && machine_is_locked (VOLUME_LOCK));
 }
 
-/* Looking needs no lock, so a zpool status that hangs delays no move. */
+/* By the mark alone. */
+static bool
+expects_work (const struct change *c)
+{
+  bool drained = c->a->facts.node.mark.kind == TL_MARK_DRAINED;
+
+  return c->facts.goal == (drained ? TL_LOGS_RESTORE : TL_LOGS_DRAIN);
+}
+
+/* A routine look takes no lock, so a zpool status that hangs delays no move. */
 static struct tl_logs_decision
 take_steps (struct change *c)
 {
@@ -261,7 +272,7 @@ take_steps (struct change *c)
   bool contended = locks && machine_is_locked (LOGS_LOCK);
   struct tl_logs_decision next = {0};
 
-  if (!contended) {
+  if (!contended && !expects_work (c)) {
     logs_look (c);
     next = tl_logs_next (&c->facts);
     if (next.step == TL_LOGS_END)
@@ -273,8 +284,10 @@ take_steps (struct change *c)
     logs_look (c);
   while ((next = tl_logs_next (&c->facts)).step != TL_LOGS_END) {
     tl_logs_done (&c->facts, next, take_step (c, next));
-    if (next.step != TL_LOGS_CONFIRM || c->facts.goal == TL_LOGS_RESTORE)
+    if (next.step != TL_LOGS_CONFIRM)
       logs_look (c);
+    else if (c->facts.goal == TL_LOGS_RESTORE)
+      logs_look_at_node (c);
   }
   return next;
 }

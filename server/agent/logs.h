@@ -9,6 +9,9 @@
 
 #define LOGS_TEXT 768
 #define LOGS_LIMIT 600000 /* milliseconds for a change that somebody awaits */
+#define VIEW_LIMIT                                                             \
+  30000 /* ... for the view, if the peer may be stopping too                   \
+         */
 #define WRITE_THROUGH_IS_ON                                                    \
   "write-through is on: no write depends on the volume"
 
@@ -43,6 +46,13 @@ struct change {
   bool partitioned;          /* by this change */
   char other_data[256];      /* what that is */
   int lock;
+
+  /* What cannot change under the lock, unless a step fails or a pool leaves. */
+  struct {
+    bool pools;            /* IMPORTS' GUIDs, and the notes ... */
+    uint64_t stamp;        /* ... for these pools of the kernel */
+    enum tl_fact stopping; /* a later shutdown waits for the lock */
+  } known;
 };
 
 /* ---- logs.c ---- */
@@ -58,6 +68,9 @@ const char *logs_obstacle_text (enum tl_obstacle obstacle,
 /* ---- logs_look.c ---- */
 
 void logs_look (struct change *c);
+
+/* After a step that has touched neither a pool nor the volume. */
+void logs_look_at_node (struct change *c);
 
 /* Has an imported pool a note of a log that the agent took offline? */
 enum tl_fact logs_are_noted (struct agent *a);

@@ -25,16 +25,19 @@ is_concerned (const struct change *c, const struct listed_leaf *leaf)
   return false;
 }
 
-/* A log keeps its progress from the last listing. */
+/* A log keeps its progress and its note from the last listing. */
 static bool
 list_logs (struct change *c)
 {
   const struct change was = *c;
 
-  listing_clear (&c->listing);
   c->facts.n = 0;
-  if (!machine_list (true, &c->listing))
-    return false;
+  if (!c->known.pools || !machine_list_again (&c->listing)) {
+    c->known.pools = false;
+    listing_clear (&c->listing);
+    if (!machine_list (true, &c->listing))
+      return false;
+  }
   for (unsigned i = 0; i < c->listing.n; i++) {
     const struct listed_leaf *leaf = &c->listing.leaves[i];
     struct tl_pool_log *log = &c->log_facts[c->facts.n];
@@ -53,8 +56,10 @@ list_logs (struct change *c)
                                                        : TL_LOG_FAILED};
     log->misnamed = !log->side && !leaf->by_id;
     for (unsigned k = 0; k < was.facts.n; k++)
-      if (was.logs[k].guid == leaf->guid)
+      if (was.logs[k].guid == leaf->guid) {
         log->progress = was.log_facts[k].progress;
+        log->noted = was.log_facts[k].noted;
+      }
   }
   return true;
 }
@@ -65,11 +70,24 @@ read_note (struct change *c, const char *pool)
   uint64_t guids[LOGS_MAX];
   int n = machine_noted_logs (pool, guids);
 
+  for (unsigned i = 0; i < c->facts.n; i++)
+    c->log_facts[i].noted &= c->logs[i].leaf->pool != pool;
   for (int k = 0; k < n; k++)
     for (unsigned i = 0; i < c->facts.n; i++)
       if (c->logs[i].leaf->pool == pool && c->logs[i].guid == guids[k])
         c->log_facts[i].noted = true;
   return n != -1;
+}
+
+/* The agent has asked already, if this is still the same import. */
+static uint64_t
+guid_of (const struct agent *a, const char *name, uint64_t serial)
+{
+  for (const struct pool *p = a->pools; p < a->pools + a->facts.n_pools; p++)
+    if (serial != 0 && p->checked == serial && p->checked_guid != 0 &&
+        strcmp (p->is.name, name) == 0)
+      return p->checked_guid;
+  return pool_guid (name);
 }
 
 /* Another pool matters only if it has given up its log on the volume. */
@@ -79,7 +97,10 @@ look_at_pool (struct change *c, const char *name, struct tl_import *pool)
   struct pool_state state = machine_pool_state (name);
   bool suspended = strcmp (state.health, "SUSPENDED") == 0;
 
-  *pool = (struct tl_import){.guid = suspended ? 0 : pool_guid (name)};
+  *pool = (struct tl_import){.guid = suspended ? 0
+                                     : c->known.pools
+                                         ? pool->guid
+                                         : guid_of (c->a, name, state.serial)};
   for (unsigned i = 0; i < c->facts.n; i++)
     if (c->logs[i].leaf->pool == name) {
       c->logs[i].pool = pool->guid;
@@ -89,14 +110,20 @@ look_at_pool (struct change *c, const char *name, struct tl_import *pool)
     return true;
   c->facts.n_pools++;
   c->facts.pool_suspended |= suspended;
-  return suspended || (pool->guid != 0 && read_note (c, name));
+  return suspended ||
+         (pool->guid != 0 && (c->known.pools || read_note (c, name)));
 }
 
 static bool
 look_at_pools (struct change *c)
 {
+  struct tl_kernel_pools kernel = machine_kernel_pools ();
+
   if (c->listing.n_pools > TL_POOLS_MAX)
     return false;
+  c->known.pools &= kernel.read && kernel.stamp == c->known.stamp &&
+                    c->imports.n == c->listing.n_pools;
+  c->known.stamp = kernel.stamp;
   c->imports.n = c->listing.n_pools;
   for (unsigned i = 0; i < c->imports.n; i++)
     if (!look_at_pool (c, c->listing.pools[i], &c->imports.pools[i]))
@@ -148,12 +175,32 @@ is_steady (const struct change *c)
   return next.step == TL_LOGS_END && next.obstacle == TL_OBSTACLE_NONE;
 }
 
+static void
+look_at_causes (struct change *c)
+{
+  struct tl_write_through through = {0};
+
+  if (c->facts.goal == TL_LOGS_RESTORE && c->lock != -1 &&
+      c->known.stopping == TL_UNKNOWN)
+    c->known.stopping = machine_is_stopping () ? TL_YES : TL_NO;
+  write_through_facts (c->a, &through);
+  through.stopping = c->known.stopping == TL_YES;
+  c->facts.may_end = tl_write_through_may_end (&through, &c->a->facts);
+}
+
+void
+logs_look_at_node (struct change *c)
+{
+  node_look (c->a);
+  c->node = c->a->facts.node;
+  look_at_causes (c);
+}
+
 void
 logs_look (struct change *c)
 {
   struct agent *a = c->a;
   struct tl_logs *l = &c->facts;
-  struct tl_write_through through = {0};
   bool serves;
 
   node_look (a);
@@ -179,6 +226,7 @@ logs_look (struct change *c)
   if (!serves && l->goal != TL_LOGS_DISCARD)
     return;
   l->listed = list_logs (c) && look_at_pools (c);
+  c->known.pools = l->listed && !l->pool_suspended && c->lock != -1;
   if (!l->listed || l->goal == TL_LOGS_DISCARD)
     return;
   compare_pools (c);
@@ -187,7 +235,5 @@ logs_look (struct change *c)
   c->news->changes = true;
   if (l->device)
     logs_look_at_volume (c);
-  write_through_facts (a, &through);
-  through.stopping = l->goal == TL_LOGS_RESTORE && machine_is_stopping ();
-  l->may_end = tl_write_through_may_end (&through, &a->facts);
+  look_at_causes (c);
 }

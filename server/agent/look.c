@@ -40,10 +40,8 @@ look_at_node (struct watcher *w)
     return;
   w->keys_at = w->refuse_at = 0;
   w->node_changed = true;
-  if (is->role == TL_PRIMARY && (!w->turn.primary || w->turn.unserved)) {
-    w->retry_at = w->now;
-    w->retry_pause = RETRY_FIRST;
-  }
+  if (is->role == TL_PRIMARY && (!w->turn.primary || w->turn.unserved))
+    worker_soon (w, true);
   tl_takeover_note_role (&w->turn, is, was.presence);
   /* Scan the disks while the node waits for its turn to ask the arbiter.  A
    * primary that returns may add a disk, and may be lost again between two
@@ -55,8 +53,7 @@ look_at_node (struct watcher *w)
       a->pools[p].fresh = false;
   } else if (was.peer_role == TL_PRIMARY) {
     w->primary_lost_at = w->now;
-    w->scan_wanted = true;
-    w->survey_at = 0;
+    survey_soon (w, SURVEY_DISKS);
   }
 }
 
@@ -111,6 +108,12 @@ static bool
 peer_is_late (const struct agent *a)
 {
   return a->facts.node.connected && 2 * a->node.since_peer > a->node.deadline;
+}
+
+void
+look_at_disks_soon (struct watcher *w, int64_t pause)
+{
+  w->keys_at = pause ? machine_now () + pause : 0;
 }
 
 /* A worker's fence changes the keys, and is not to be slowed down. */
@@ -194,6 +197,8 @@ look_all (struct watcher *w)
   reap_worker (w);
   requests_look (w);
   look_at_node (w);
+  if (machine_probe_peer (&w->a->node, &t->silence))
+    report_soon (w);
   /* After the node and before the pools, so that the report misses no import.
    */
   t->busy = w->worker.job.id || machine_is_locked (VOLUME_LOCK);

@@ -70,7 +70,7 @@ await_change (struct agent *a, struct tl_decision *end)
 
     if (!starting)
       machine_request (REQUEST_ACCEPT_LOSS, 0);
-    machine_sleep (100);
+    machine_await_node ();
     node_look (a);
     next = tl_takeover_next (&a->facts);
     /* A node disconnects for a moment when it is promoted. */
@@ -91,7 +91,7 @@ await_peer (struct agent *a)
 
   machine_unlock (a->lock);
   for (; !a->facts.peer.current && machine_now () < until; node_look (a))
-    machine_sleep (100);
+    machine_await_node ();
   if (!move_await_service (a))
     return stop (TL_FAILED, "the peer is Primary, but not everything is "
                             "served: run this command on the other machine");
@@ -150,7 +150,7 @@ acknowledge_there (struct agent *a)
     return TL_DONE;
   while (machine_request (REQUEST_ACKNOWLEDGE_LOSS, 0) &&
          machine_now () < until) {
-    machine_sleep (100);
+    machine_await_node ();
     node_look (a);
     if (a->facts.peer.current && !loss_of_peer (a))
       return TL_DONE;

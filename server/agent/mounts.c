@@ -117,7 +117,7 @@ reap (struct watcher *w)
     n->due_at = w->now + (status_is_true (result, "done") ? EVERY : SETTLE);
   }
   if (status_is_true (result, "changed"))
-    w->inspector.due_at = earlier (w->inspector.due_at, w->now);
+    inspector_soon (w);
   json_decref (result);
 }
 
@@ -150,7 +150,7 @@ mounts_turn (struct watcher *w)
     return false;
   }
   n->stirred = n->stirred || changed == TL_YES;
-  if (!n->work.job.id &&
+  if (!n->work.job.id && work_may_start (w) &&
       (n->requested || ((n->stirred || w->now >= n->due_at) &&
                         w->now >= n->work.began + PAUSE))) {
     work_start (w, &n->work, &kind);

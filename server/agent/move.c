@@ -32,7 +32,7 @@ await_agents (struct agent *a)
   int64_t until = machine_now () + SERVICE_WAIT, failed_at = 0;
 
   inform ("waiting until the other machine serves");
-  for (; machine_now () < until; machine_sleep (100)) {
+  for (; machine_now () < until; machine_await_node ()) {
     const json_t *report;
     bool here;
 

@@ -60,7 +60,7 @@ goal_forget_pool (struct agent *a)
         name);
   if (!announce (a, "waiting until twinlog-pools has forgotten pool %s", name))
     return TL_DONE;
-  for (; machine_now () < until; machine_sleep (200)) {
+  for (; machine_now () < until; machine_await_node ()) {
     if (!machine_request (REQUEST_FORGET_POOL, guid))
       return stop (TL_FAILED, "cannot reach twinlog-pools: %m");
     node_look (a);

@@ -35,8 +35,8 @@ look_at_mark (struct watcher *w)
           : XXH64 (mark->pools, mark->n_pools * sizeof *mark->pools, 0);
 
   if (digest != 0 && digest != w->mark_digest && pools_add_marked (a)) {
-    w->scan_wanted = w->survey_stale = true;
-    w->survey_at = 0;
+    w->survey_stale = true;
+    survey_soon (w, SURVEY_DISKS);
   }
   w->mark_digest = digest;
   tl_takeover_note_mark (&a->facts);

@@ -35,7 +35,7 @@ finish (struct watcher *w, const char *why)
   json_decref (p->tested);
   p->request = 0;
   p->tested = NULL;
-  w->keys_at = 0; /* F5 removes the key of an unfinished round */
+  look_at_disks_soon (w, 0); /* F5 removes the key of an unfinished round */
   p->round = (struct round){0};
 }
 
@@ -194,5 +194,5 @@ proof_turn (struct watcher *w, bool idle)
   if (idle && tl_proof_is_due (round, p->request != 0))
     act (w, p->request != 0);
   if (round->id != id || round->step != step)
-    w->report_at = 0;
+    report_soon (w);
 }

@@ -160,7 +160,7 @@ reap (struct watcher *w)
     json_decref (r->left);
     r->left = json_incref (left);
     r->due_at = w->now + json_integer_value (json_object_get (result, "pause"));
-    w->report_at = 0;
+    report_soon (w);
   }
   json_decref (result);
 }
@@ -199,7 +199,7 @@ replay_turn (struct watcher *w, bool idle)
       (r->left && json_object_size (r->left) == 0))
     return;
   if (!idle || t->fence == TL_FENCE_OFF || t->node.role != TL_PRIMARY ||
-      t->node.suspended || t->busy || t->importing || !t->tried)
+      t->node.suspended || !work_may_start (w) || t->importing || !t->tried)
     return;
   r->outdated = false;
   r->due_at = w->now + PAUSE;

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define EVERY 1000 /* milliseconds */
+
 json_t *
 report_pool (const struct agent *a, unsigned p)
 {
@@ -257,12 +259,19 @@ set_advisories_apart (json_t *object)
 }
 
 void
+report_soon (struct watcher *w)
+{
+  w->report_at = 0;
+}
+
+void
 report_send (struct watcher *w, struct tl_decision next)
 {
   const struct agent *a = w->a;
   json_t *report;
   const char *text;
 
+  w->report_at = w->now + EVERY;
   if (!a->node.takes_reports)
     return; /* the node is away, or of an earlier release */
   if (next.step == TL_STEP_WAIT && next.reason == TL_BECAUSE_NO_PRIMARY)

@@ -20,7 +20,7 @@ await_recorder (struct watcher *w, int64_t limit)
 
   while (w->recorder.id && !machine_job_has_ended (&w->recorder, &result) &&
          machine_now () < until)
-    machine_await (&w->recorder, 100);
+    machine_sleep (10);
   stored = json_is_true (json_array_get (result, 0));
   json_decref (result);
   return stored;

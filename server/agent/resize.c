@@ -43,7 +43,7 @@ resize_prepare (struct agent *a)
   }
   for (; is_awaited (a) && machine_now () < until; node_look (a)) {
     machine_request (REQUEST_RESIZE, 0);
-    machine_sleep (200);
+    machine_await_node ();
   }
 }
 

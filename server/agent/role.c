@@ -25,7 +25,7 @@ await (struct agent *a, condition *holds, int64_t limit)
   for (node_look (a); !holds (&a->facts); node_look (a)) {
     if (machine_now () >= until)
       return false;
-    machine_sleep (100);
+    machine_await_node ();
   }
   return true;
 }
@@ -104,7 +104,7 @@ role_inspect_both (struct agent *a)
   request = request_inspections (a);
   while (request != -1 && inspect_is_awaited (&a->node, request) &&
          machine_now () < a->inspected_since + INSPECTION_WAIT) {
-    machine_sleep (100);
+    machine_await_node ();
     node_look (a);
   }
 }
@@ -128,7 +128,7 @@ await_inspection (struct agent *a)
                   peer->inspection_age < (uint64_t)took * 1000
             : took > REPORT_WAIT)
       return;
-    machine_sleep (100);
+    machine_await_node ();
   }
 }
 

@@ -21,7 +21,7 @@ services_look (struct watcher *w)
         now.grace.ended != w->services[s].grace.ended ||
         now.grace.awaited != w->services[s].grace.awaited ||
         now.silent.count != w->services[s].silent.count)
-      w->report_at = 0;
+      report_soon (w);
     w->services[s] = now;
     seen[s] = now.is;
     run = run || (now.is.state != TL_SERVICE_OFF &&

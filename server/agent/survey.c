@@ -267,7 +267,7 @@ take_pool (struct watcher *w, const json_t *entry)
     if (w->survey_at > w->now + SURVEY_SOON)
       w->survey_at = w->now + SURVEY_SOON;
   }
-  w->keys_at = 0;
+  look_at_disks_soon (w, 0);
 }
 
 static void
@@ -370,6 +370,14 @@ is_due (struct watcher *w)
 }
 
 void
+survey_soon (struct watcher *w, enum survey_depth depth)
+{
+  w->survey_at = 0;
+  w->scan_wanted |= depth >= SURVEY_DISKS;
+  w->luns_wanted |= depth >= SURVEY_LUNS;
+}
+
+void
 survey_turn (struct watcher *w)
 {
   static const struct job_kind kind = {"the survey of the pools", survey,
@@ -383,8 +391,8 @@ survey_turn (struct watcher *w)
   w->survey_stale = w->survey_stale || t->busy;
   if (work_has_ended (w, &w->surveyor, &result))
     take_survey (w, result);
-  if (w->surveyor.job.id || t->busy || takes_over || may_be_promoted (w) ||
-      !is_due (w))
+  if (w->surveyor.job.id || !work_may_start (w) || takes_over ||
+      may_be_promoted (w) || !is_due (w))
     return;
   w->survey_at =
       w->now + (awaits_pool || !w->surveyed ? SURVEY_SOON / 3 : SURVEY_EVERY);

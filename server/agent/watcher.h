@@ -7,6 +7,7 @@
 #include "agent/logs.h"
 #include "agent/proof.h"
 #include "agent/require_send.h"
+#include "agent/timer.h"
 
 /* Milliseconds. */
 #define KEYS_ALERT 1000 /* between two looks at the disks around a takeover */
@@ -70,9 +71,10 @@ struct holder {
   bool gap_is_foreign;      /* ... or reserved by another machine */
   char why[DISK_WHY];       /* it cannot be reserved */
   unsigned held;            /* disks inside of it */
-  int64_t announce_at, pause, registering_until;
+  int64_t registering_until;
   struct work refencer;
-  int64_t refence_at, refence_pause;
+  struct timer announce, refence;
+  struct timer evict; /* while the peer is disconnected */
 };
 
 /* The passes of replay.c. */
@@ -116,10 +118,13 @@ struct sentinel {
   enum watchdog_state watchdog;
 };
 
-/* Times are those of machine_now; 0: never, or not now. */
+/* Times are those of machine_now.  One file sets each time at which something
+ * is due, and 0 means at once; the others call its function NAME_soon.
+ */
 struct watcher {
   struct agent *a;
   int64_t now;
+  bool woken;                /* by an event, for this turn */
   struct tl_node_facts node; /* at the last look_at_node; others look too */
 
   struct work worker;
@@ -127,10 +132,10 @@ struct watcher {
   bool node_changed; /* since the worker started */
   struct tl_turn turn;
   bool incomplete; /* the last worker has left something for an operator */
-  enum tl_reason obstacle;       /* ... and why */
-  bool withdrawn;                /* the services were stopped */
-  int64_t withdraw_at;           /* again, if they still run without a pool */
-  int64_t retry_at, retry_pause; /* no failed attempt is repeated before */
+  enum tl_reason obstacle; /* ... and why */
+  bool withdrawn;          /* the services were stopped */
+  int64_t withdraw_at;     /* again, if they still run without a pool */
+  struct timer retry;      /* of a failed attempt */
   int64_t primary_lost_at;
 
   struct work surveyor;
@@ -150,8 +155,7 @@ struct watcher {
   bool keys_are_new; /* they were read since the last turn */
   enum tl_fact peer_needs_key;
   struct holder holder;
-  int64_t evict_at, evict_pause; /* while the peer is disconnected */
-  uint64_t renewals;             /* of the mark, since RENEWED_AT */
+  uint64_t renewals; /* of the mark, since RENEWED_AT */
   int64_t renewed_at;
   int64_t release_at;
   int64_t link_down_since;
@@ -178,6 +182,10 @@ struct watcher {
 
 /* ---- work.c ---- */
 
+/* False while an attempt or a change of the logs needs the CPU and the pools.
+ */
+bool work_may_start (const struct watcher *w);
+
 /* False, after a message, if there is no process for it. */
 bool work_start (struct watcher *w, struct work *work,
                  const struct job_kind *kind);
@@ -185,6 +193,11 @@ bool work_start (struct watcher *w, struct work *work,
 /* True once for each job.  *RESULT is the caller's, and NULL after a failure.
  */
 bool work_has_ended (struct watcher *w, struct work *work, json_t **result);
+
+/* ---- pace.c ---- */
+
+/* Sleep until the turn after the one that has made DECISION. */
+void await_turn (struct watcher *w, struct tl_decision decision);
 
 /* ---- requests.c ---- */
 
@@ -206,6 +219,7 @@ void look_at_mark (struct watcher *w); /* pools_marked.c */
 
 /* Read the keys of the pools' disks, if that is due. */
 void look_at_disks (struct watcher *w);
+void look_at_disks_soon (struct watcher *w, int64_t pause);
 void forget_keys (struct tl_pool_facts *pool);
 
 /* ---- keys.c ---- */
@@ -300,6 +314,9 @@ void mounts_report (json_t *report);
 void start_worker (struct watcher *w, enum tl_goal goal);
 void reap_worker (struct watcher *w);
 
+/* End the pause after a failure; AFRESH: and forget how long it has become. */
+void worker_soon (struct watcher *w, bool afresh);
+
 /* T2: is a worker needed?  After the look at the pools. */
 void look_at_duty (struct watcher *w);
 
@@ -310,6 +327,9 @@ int run_worker (struct agent *a, enum tl_goal goal);
 
 /* Start a survey if one is due, and take its result if one has ended. */
 void survey_turn (struct watcher *w);
+
+enum survey_depth { SURVEY_POOLS, SURVEY_DISKS, SURVEY_LUNS };
+void survey_soon (struct watcher *w, enum survey_depth depth);
 
 /* ---- imports.c ---- */
 
@@ -329,6 +349,7 @@ void survey_take_disks (struct agent *a, unsigned p, json_t *scan);
 
 /* Start an inspection if one is due, and take its result if one has ended. */
 void inspector_turn (struct watcher *w);
+void inspector_soon (struct watcher *w);
 
 /* Does the serving machine use a disk that the last scan has not found? */
 bool inspector_lacks_disk (const struct watcher *w);
@@ -361,6 +382,7 @@ void report_borrow_pools (struct agent *a);
 
 /* Tell the node, and through it the peer machine, what comes NEXT. */
 void report_send (struct watcher *w, struct tl_decision next);
+void report_soon (struct watcher *w);
 
 /* A pool's GUID, name, layout and spares; and the reverse: its index, or -1. */
 json_t *report_pool (const struct agent *a, unsigned p);

@@ -1,6 +1,18 @@
 /* The watcher's jobs, and their time limits. */
 #include "agent/watcher.h"
 
+/* A change with many datasets takes minutes, and may hang.  Neither the status
+ * nor an administrator's check waits for that.
+ */
+bool
+work_may_start (const struct watcher *w)
+{
+  const struct work *change = &w->changer.work;
+
+  return !w->a->facts.busy && (!change->job.id || w->inspector.requested ||
+                               w->now >= change->began + PATIENCE);
+}
+
 bool
 work_start (struct watcher *w, struct work *work, const struct job_kind *kind)
 {

@@ -75,7 +75,7 @@ look_at_duty (struct watcher *w)
       t->fence != TL_FENCE_OFF || w->node_changed || w->turn.start_failed;
   struct tl_duty_seen seen = {.retries =
                                   w->withdrawn || (w->turn.unserved && hopeful),
-                              .pauses = w->now < w->retry_at};
+                              .pauses = w->now < w->retry.at};
 
   for (unsigned p = 0; p < t->n_pools; p++)
     seen.new_pool |= is_new (w->a, p);
@@ -95,7 +95,7 @@ start_worker (struct watcher *w, enum tl_goal goal)
 
   w->worker_goal = goal;
   w->survey_stale = true;
-  w->retry_at = w->now + RETRY_FIRST;
+  w->retry.at = w->now + RETRY_FIRST;
   w->turn.lapsed_since = 0;
   a->beside_survey = w->surveyor.job.id != 0;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
@@ -119,18 +119,23 @@ reap_worker (struct watcher *w)
     return;
   status = read_served (w, result);
   json_decref (result);
-  w->survey_at = w->keys_at = 0;
+  survey_soon (w, SURVEY_POOLS);
+  look_at_disks_soon (w, 0);
   if (w->worker_goal != TL_GOAL_FOLLOW)
     return;
   w->turn.tried = w->turn.primary;
   w->incomplete = status == PARTLY;
   w->turn.unserved = status != 0 && !w->incomplete;
   if (!w->turn.unserved) {
-    w->retry_pause = RETRY_FIRST;
+    w->retry.pause = 0;
     return;
   }
-  w->scan_wanted = w->luns_wanted = true;
-  w->retry_at = w->now + w->retry_pause;
-  w->retry_pause =
-      w->retry_pause * 2 > RETRY_MOST ? RETRY_MOST : w->retry_pause * 2;
+  survey_soon (w, SURVEY_LUNS);
+  timer_back_off (&w->retry, w->now, RETRY_FIRST, RETRY_MOST);
+}
+
+void
+worker_soon (struct watcher *w, bool afresh)
+{
+  w->retry = (struct timer){.pause = afresh ? 0 : w->retry.pause};
 }

@@ -46,11 +46,13 @@ ended (struct watcher *w, enum tl_obstacle obstacle)
             text);
   snprintf (c->obstacle, sizeof c->obstacle, "%s", text);
   /* The readiness depends on the state of the logs. */
-  if (c->news->doing[0])
-    w->survey_at = w->inspector.due_at = 0;
+  if (c->news->doing[0]) {
+    survey_soon (w, SURVEY_POOLS);
+    inspector_soon (w);
+  }
   *c->news = (struct logs_news){0};
   tl_write_through_ended (&c->rules, obstacle, (uint64_t)w->now * 1000);
-  w->report_at = 0;
+  report_soon (w);
 }
 
 static json_t *
@@ -136,7 +138,7 @@ look_at_requests (struct watcher *w)
     own = resize_is_requested (w);
   if (own != c->request || peer != c->peer_request) {
     tl_write_through_retry (&c->rules);
-    w->report_at = 0;
+    report_soon (w);
   }
   c->request = own;
   c->peer_request = peer;
@@ -176,7 +178,7 @@ write_through_turn (struct watcher *w, bool idle)
   if (c->state != state_of (w)) {
     c->state = state_of (w);
     c->state_since = w->now;
-    w->report_at = 0;
+    report_soon (w);
   }
 }
 

@@ -130,7 +130,9 @@ tell_changes (struct tl_control_client *client)
   client->told = client->node->changes;
   tl_unlock (client->node);
   if (!client->subscribed)
-    send_line (client, tl_answer_json (TL_DONE, "subscribed"));
+    send_line (
+        client,
+        strdup ("{\"status\":0,\"text\":\"subscribed\",\"reports\":true}"));
   else if (client->told != told)
     send_line (client, tl_answer_json (TL_DONE, "changed"));
   client->subscribed = true;

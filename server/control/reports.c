@@ -3,6 +3,7 @@
  */
 #include "control/status_json.h"
 #include "node/shared.h"
+#include "state/report.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,15 @@
 #define REPEAT 2500000
 
 static void read_peer (struct tl_node *node);
+
+static void
+wake_subscribers (struct tl_node *node)
+{
+  tl_lock (node);
+  node->changes++;
+  tl_poke (node);
+  tl_unlock (node);
+}
 
 /* ---- To the peer ---- */
 
@@ -55,6 +65,12 @@ send_report (struct tl_node *node, uint64_t now)
   free (text);
 }
 
+static void
+on_pause_end (uv_timer_t *timer)
+{
+  tl_turn (timer->data);
+}
+
 void
 tl_reports_turn (struct tl_node *node)
 {
@@ -66,8 +82,12 @@ tl_reports_turn (struct tl_node *node)
   if (!reports->due)
     return;
   now = tl_now ();
-  if (now < reports->sent + PAUSE)
+  if (now < reports->sent + PAUSE) {
+    if (!node->ending)
+      uv_timer_start (&node->report_pause, on_pause_end,
+                      (reports->sent + PAUSE - now) / 1000 + 1, 0);
     return;
+  }
   reports->due = false;
   send_report (node, now);
 }
@@ -77,6 +97,8 @@ tl_reports_put (struct tl_node *node, json_t *machine)
 {
   struct tl_reports *reports = &node->reports;
 
+  if (tl_report_differs (reports->machine, machine))
+    wake_subscribers (node);
   json_decref (reports->machine);
   reports->machine = machine;
   reports->reported = tl_now ();
@@ -92,6 +114,7 @@ tl_reports_silence (struct tl_node *node, const struct tl_silence *silence)
   if (!node->over)
     tl_step (node, &event);
   tl_send_and_unlock (node);
+  wake_subscribers (node);
 }
 
 /* ---- From the peer ---- */
@@ -123,6 +146,7 @@ tl_reports_frame (struct tl_conn *conn, const struct tl_frame *frame,
     reports->conn = conn->id;
     reports->came = tl_now ();
     reports->unread = true;
+    tl_poke (conn->node);
   }
 }
 
@@ -157,6 +181,9 @@ read_peer (struct tl_node *node)
   tl_unlock (node);
   if (!report.machine)
     return;
+  if (conn != reports->machine_conn ||
+      tl_report_differs (reports->peer.machine, report.machine))
+    wake_subscribers (node);
   json_decref (reports->peer.machine);
   reports->peer.machine = report.machine;
   reports->peer.age = report.age;

@@ -11,6 +11,7 @@
 #include "lib/status.h"
 #include "lib/task.h"
 #include "lib/volume.h"
+#include "lib/wake.h"
 #include "serve/serve.h"
 
 #include <inttypes.h>
@@ -21,6 +22,7 @@
 
 /* Milliseconds. */
 #define TURN 1000
+#define REST 4000 /* more, while a ready pair does not change */
 #define CONFIGURE_EVERY 5000
 #define SYNC_AFTER 3000
 #define MARK_EVERY (6 * HOUR)
@@ -338,11 +340,14 @@ publish (const struct historian *h, const json_t *node)
   historian_publish (offer, h->node);
 }
 
-/* After a boot, an alert waits a little until the node knows the state. */
-static void
+/* After a boot, an alert waits a little until the node knows the state.
+ * True if nothing is pending.
+ */
+static bool
 take_turn (struct historian *h)
 {
   json_t *node;
+  bool rests;
 
   if (clock_milliseconds () >= h->configure_at)
     configure (h);
@@ -365,7 +370,11 @@ take_turn (struct historian *h)
     for (enum channel c = 0; c < CHANNELS; c++)
       send_alerts (h, c, node);
   sync_archive (h);
+  rests = status_says (node, "takeover-verdict", "ready") && !h->sync_at;
   json_decref (node);
+  for (enum channel c = 0; c < CHANNELS; c++)
+    rests = rests && !h->senders[c].pid && !h->boxes[c].retry_pause;
+  return rests;
 }
 
 void
@@ -380,6 +389,10 @@ historian_run (const struct historian_order *order, bool again)
   recall (&h, again);
   h.mark_at = h.observer.now + MARK_EVERY;
   h.hold_until = h.observer.now + earlier (h.observer.delay / 5, 60000);
-  for (;; poll (NULL, 0, TURN))
-    take_turn (&h);
+  for (;;) {
+    bool rests = take_turn (&h);
+
+    poll (NULL, 0, TURN);
+    wake_for_node (h.control, order->volume, rests ? REST : 0);
+  }
 }

@@ -14,6 +14,7 @@ common_lib = static_library('twinlog-lib',
   'volume.c',
   'volume_file.c',
   'volume_socket.c',
+  'wake.c',
   c_args: '-DTWINLOG_VERSION="@0@"'.format(meson.project_version()),
   dependencies: [parameters_dep, jansson])
 lib_dep = declare_dependency(link_with: common_lib,

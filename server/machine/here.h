@@ -10,6 +10,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <poll.h>
+
 struct here {
   struct options options;
   struct in_force settings;
@@ -59,5 +61,8 @@ void watchdog_close (void);
  * run, or have waited for a CPU.  0 if there is none, or it is not known.
  */
 uint64_t kernel_threads_time (const char *const *prefixes);
+
+/* listener.c: what machine_requests would read.  Their number. */
+unsigned listener_sockets (struct pollfd fds[REQUESTS_MAX]);
 
 #endif

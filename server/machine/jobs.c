@@ -1,13 +1,28 @@
 /* A job is a fork of the watcher. */
 #include "machine/here.h"
 #include "lib/task.h"
-#include "machine/wake.h"
+#include "lib/wake.h"
 
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
+#define JOBS_MAX 16
+
 static struct wake wake;
+static struct pollfd
+    exits[JOBS_MAX]; /* of the jobs that have woken nobody yet */
+static unsigned n_exits;
+
+static void
+watch_exit (pid_t child)
+{
+  int fd = n_exits < JOBS_MAX ? (int)syscall (SYS_pidfd_open, child, 0) : -1;
+
+  if (fd != -1)
+    exits[n_exits++] = (struct pollfd){fd, POLLIN, 0};
+}
 
 bool
 machine_start_job (struct job *job, job_function *function, void *state,
@@ -19,12 +34,14 @@ machine_start_job (struct job *job, job_function *function, void *state,
     int channel = job->channel;
 
     listener_close ();
+    jobs_close ();
     if (outwaits)
       here.options.timeout = 0;
     _exit (json_dumpfd (function (state), channel, 0) == 0 ? TL_DONE
                                                            : TL_FAILED);
   }
   job->id = child == -1 ? 0 : child;
+  watch_exit (child);
   return child != -1;
 }
 
@@ -54,17 +71,36 @@ machine_shared_memory (size_t size)
   return allocated (shared == MAP_FAILED ? NULL : shared);
 }
 
-void
-machine_await (const struct job *job, int limit)
+bool
+machine_await (int limit)
 {
+  struct pollfd fds[1 + JOBS_MAX + REQUESTS_MAX];
+  unsigned n = 1 + n_exits;
+  bool woken;
+
   reset_retract (); /* the watcher calls this at each turn */
-  wake_await (&wake, here.settings.config.control, job->id, limit);
+  memcpy (fds + 1, exits, n_exits * sizeof *fds);
+  n += listener_sockets (fds + n);
+  woken = wake_await (&wake, here.settings.config.control, fds, n, limit);
+  for (unsigned i = n_exits; i-- > 0;)
+    if (fds[1 + i].revents) {
+      close (exits[i].fd);
+      exits[i] = exits[--n_exits];
+    }
+  return woken;
+}
+
+void
+machine_await_node (void)
+{
+  wake_await (&wake, here.settings.config.control, &(struct pollfd){0}, 1,
+              WAKE_PATIENCE / 2);
 }
 
 void
 jobs_close (void)
 {
-  if (wake.connected)
-    close (wake.fd);
-  wake.connected = false;
+  wake_close (&wake);
+  while (n_exits > 0)
+    close (exits[--n_exits].fd);
 }

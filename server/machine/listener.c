@@ -128,6 +128,19 @@ machine_reply (uint64_t request, json_t *line, bool last)
   return false;
 }
 
+unsigned
+listener_sockets (struct pollfd fds[REQUESTS_MAX])
+{
+  unsigned n = 0;
+
+  for (struct caller *c = callers; c < callers + REQUESTS_MAX; c++)
+    if (c->request.id)
+      fds[n++] = (struct pollfd){c->fd, POLLIN, 0};
+  if (n < REQUESTS_MAX && bound)
+    fds[n++] = (struct pollfd){listener, POLLIN, 0};
+  return n;
+}
+
 void
 listener_close (void)
 {

@@ -89,8 +89,13 @@ void machine_cancel_job (const struct job *job);
 /* Zeroed memory, of which later jobs get no copy: they share it. */
 void *machine_shared_memory (size_t size);
 
-/* Sleep until the node changes or JOB ends, for at most LIMIT. */
-void machine_await (const struct job *job, int limit);
+/* The watcher sleeps until the node or a report changes, a job ends, or a
+ * command calls.  False: LIMIT has passed instead.
+ */
+bool machine_await (int limit);
+
+/* Any other process sleeps until the node or a report may have changed. */
+void machine_await_node (void);
 
 /* ---- locks.c ---- */
 
@@ -171,8 +176,11 @@ void machine_report (json_t *report);
 bool machine_read_arbiter (struct tl_uuid *uuid, struct tl_view *view,
                            char why[1024]);
 
-/* Keep pinging the other machine.  True if that calls for a new report. */
-bool machine_probe_peer (const struct node_status *status);
+/* Keep pinging the other machine.  True if that calls for a new report.
+ * *SILENCE: the rounds without an answer, once they have led to a verdict; or
+ * 0.
+ */
+bool machine_probe_peer (const struct node_status *status, unsigned *silence);
 
 /* Add the "inspection" of twinlog-status(5) to INTO, which has empty "findings"
  * and "cache".  The serving machine also adds its "requirements".  It takes
@@ -272,6 +280,7 @@ int machine_pool_property (const char *pool, const char *property,
 
 /* listing_with_guids or listing_read, and listing_find_volume. */
 bool machine_list (bool guids, struct listing *listing);
+bool machine_list_again (struct listing *listing); /* with listing_update */
 
 /* Both continue after RUN_HUNG, and after the caller's death.  The status of an
  * import does not tell whether the pool is imported.

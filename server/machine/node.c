@@ -196,10 +196,14 @@ machine_read_arbiter (struct tl_uuid *uuid, struct tl_view *view,
 }
 
 bool
-machine_probe_peer (const struct node_status *status)
+machine_probe_peer (const struct node_status *status, unsigned *silence)
 {
+  bool changed =
+      prober_turn (&prober, status->json, here.settings.config.control);
+
   historian_note_turn (); /* only a watcher probes */
-  return prober_turn (&prober, status->json, here.settings.config.control);
+  *silence = prober.news.judged ? tl_probes_silence (&prober.news.probes) : 0;
+  return changed;
 }
 
 void

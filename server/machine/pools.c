@@ -90,6 +90,15 @@ machine_list (bool guids, struct listing *listing)
   return told;
 }
 
+bool
+machine_list_again (struct listing *listing)
+{
+  bool same = listing_update (here.options.timeout, listing);
+
+  listing_find_volume (listing, here.options.volume, here.log_device);
+  return same;
+}
+
 struct outcome
 machine_import (const struct import_order *order)
 {

@@ -225,6 +225,7 @@ end (struct tl_node *node)
       uv_close ((uv_handle_t *)&node->nbd_poll, NULL);
     uv_close ((uv_handle_t *)&node->resume, NULL);
     uv_close ((uv_handle_t *)&node->second, NULL);
+    uv_close ((uv_handle_t *)&node->report_pause, NULL);
     uv_close ((uv_handle_t *)&node->notify.again, NULL);
     uv_close ((uv_handle_t *)&node->dial.timer, NULL);
     if (node->rdma.poll.data)
@@ -303,6 +304,8 @@ tl_loop_init (struct tl_node *node, char *error, size_t error_size)
   uv_timer_init (&node->loop, &node->timer);
   uv_timer_init (&node->loop, &node->resume);
   uv_timer_init (&node->loop, &node->second);
+  uv_timer_init (&node->loop, &node->report_pause);
+  node->report_pause.data = node;
   uv_timer_init (&node->loop, &node->notify.again);
   uv_timer_init (&node->loop, &node->dial.timer);
   uv_timer_init (&node->loop, &node->notify.late);

@@ -111,7 +111,7 @@ struct tl_node {
   struct tl_pool pools[TL_POOLS];
   struct tl_conn *conns;
   uint64_t token;
-  uint64_t changes; /* of the core's state, for subscribers */
+  uint64_t changes; /* of the core's state or a report, for subscribers */
   struct tl_log log_queue;
   char trouble[TL_MATTERS][TL_TROUBLE]; /* empty: none */
   struct tl_registration registration;
@@ -143,7 +143,7 @@ struct tl_node {
   uv_loop_t loop;
   uv_async_t async;
   uv_idle_t scrub;
-  uv_timer_t timer, resume, second;
+  uv_timer_t timer, resume, second, report_pause;
   uv_poll_t listen_poll, control_poll, nbd_poll;
   pthread_t thread;
   bool loop_ready, thread_running; /* start and close only */

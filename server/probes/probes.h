@@ -44,6 +44,7 @@ struct probe_news {
   struct tl_probes probes;
   struct in6_addr witnesses[WITNESSES]; /* those that answer */
   bool has_witness;
+  bool judged; /* the present silence has led to a verdict */
 };
 
 /* ---- watch.c, report.c: in the watcher ---- */

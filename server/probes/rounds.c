@@ -18,6 +18,7 @@
 #define NEIGHBOURS 64u
 
 struct rounds {
+  int watcher;
   struct probe_orders orders;
   struct probe_news news;
   struct probe_ends found; /* by the last review */
@@ -170,6 +171,12 @@ collect_answers (struct rounds *r)
   return answers;
 }
 
+static void
+tell_watcher (const struct rounds *r)
+{
+  send (r->watcher, &r->news, sizeof r->news, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
 /* The next round repeats a verdict that did not arrive. */
 static void
 tell_node (const struct rounds *r, bool dead, uint64_t time)
@@ -194,6 +201,7 @@ judge (struct rounds *r)
   enum tl_probe_verdict verdict;
 
   tl_probes_round (p, &answers, r->orders.interval);
+  r->news.judged &= tl_probes_silence (p) > 0;
   if (!p->armed || tl_probes_silence (p) == 0)
     return;
   ask_witnesses (r);
@@ -201,8 +209,11 @@ judge (struct rounds *r)
       p, &facts,
       tl_probes_silence (p) >= TL_ROUNDS_DEAD &&
           probe_carrier_lost (r->news.ends.name[TL_NET_LINK]));
-  if (verdict != TL_PEER_MAY_LIVE)
-    tell_node (r, verdict == TL_PEER_DEAD, time);
+  if (verdict == TL_PEER_MAY_LIVE)
+    return;
+  r->news.judged = true;
+  tell_watcher (r); /* which the node wakes */
+  tell_node (r, verdict == TL_PEER_DEAD, time);
 }
 
 /* Each probe gets a whole interval, however late it was sent.  So a stall of
@@ -212,7 +223,7 @@ void
 probe_rounds (int watcher)
 {
   const struct sched_param first = {.sched_priority = 1};
-  struct rounds r = {.review_at = 0};
+  struct rounds r = {.watcher = watcher};
 
   sched_setscheduler (0, SCHED_FIFO, &first);
   mlockall (MCL_CURRENT | MCL_ONFAULT);
@@ -223,7 +234,7 @@ probe_rounds (int watcher)
       ;
     if (is_review_due (&r))
       review (&r);
-    send (watcher, &r.news, sizeof r.news, MSG_DONTWAIT | MSG_NOSIGNAL);
+    tell_watcher (&r);
     for (unsigned i = 0; i < TL_NETWORKS && has_networks (&r); i++)
       echo_send (&r.echo[i], &r.peer[i]);
     poll (NULL, 0, (int)(r.orders.interval / 1000));

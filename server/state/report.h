@@ -35,4 +35,7 @@ uint64_t tl_json_age (const json_t *object);
  */
 json_t *tl_json_string (const char *text);
 
+/* In more than the ages and clocks, which change with every report. */
+bool tl_report_differs (json_t *was, json_t *is);
+
 #endif

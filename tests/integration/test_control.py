@@ -160,15 +160,20 @@ def test_subscribe():
         client.sendall(b'{"command":"subscribe"}\n')
         lines = client.makefile()
         pair.equal(json.loads(lines.readline()),
-                   {'status': 0, 'text': 'subscribed'}, 'the reply')
+                   {'status': 0, 'text': 'subscribed', 'reports': True},
+                   'the reply')
         both.a.twinlog('switchover', expect=pair.DONE)
         role = None
         while role != 'Primary':
             pair.equal(json.loads(lines.readline()),
                        {'status': 0, 'text': 'changed'}, 'the event')
             role = both.b.get('role')
+        both.a.ask({'command': 'report', 'report': {'next': 'wait'}})
+        while not both.b.get('peer-machine'):
+            lines.readline()
         writer = both.b.connect()
-        for _ in range(100):
+        for age in range(100):
+            both.b.ask({'command': 'report', 'report': {'seconds': age}})
             writer.pwrite(bytes(pair.BLOCK), 0)
             both.b.status()
         both.b.kill()

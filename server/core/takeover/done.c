@@ -20,6 +20,7 @@ flag_of (struct tl_takeover *t, struct tl_decision decision)
       [TL_STEP_BEGIN_ATTACH] = &done->attach_begun,
       [TL_STEP_ATTACH] = &done->attached,
       [TL_STEP_READ_LOG] = &done->log_read,
+      [TL_STEP_DRAIN] = &done->drained,
       [TL_STEP_SERVE] = &done->served,
       [TL_STEP_WITHDRAW] = &done->withdrawn,
       [TL_STEP_DETACH] = &done->detached,
@@ -60,6 +61,7 @@ pool_done (struct tl_takeover *t, struct tl_decision decision,
   case TL_STEP_MOUNT:
     pool->settled = true;
     pool->usable = decision.step != TL_STEP_SKIP && result == TL_RESULT_DONE;
+    t->progress.imported |= pool->usable && decision.step != TL_STEP_MOUNT;
     return true;
   default:
     if (pool->place == TL_POOL_HERE && t->goal != TL_GOAL_REFENCE)

@@ -28,7 +28,7 @@ may_swap (const struct tl_takeover *t)
       node->arbiter_fails)
     return true;
   if (node->connected)
-    return !peer_serves (node);
+    return !peer_serves (node) || t->silence > 0;
   if (is_marked (node) && t->unrenewed_for >= UNRENEWED)
     return true;
   return node->disk == TL_DISK_CONSISTENT || node->disk == TL_DISK_UPTODATE ||

@@ -41,6 +41,7 @@ enum tl_step {
   TL_STEP_IMPORT_FORCED,
   TL_STEP_RETIRE_LOG, /* take the missing log offline */
   TL_STEP_MOUNT,      /* the pool is here already */
+  TL_STEP_DRAIN,      /* W1; it counts as done even if it fails */
   TL_STEP_SERVE,
 
   /* Away from this machine. */

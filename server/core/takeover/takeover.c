@@ -257,7 +257,9 @@ serve (const struct tl_takeover *t)
   if (!t->progress.attached && !importing)
     return decide (TL_STEP_ATTACH, TL_BECAUSE_NONE);
   if (any_served && !t->progress.served)
-    return decide (TL_STEP_SERVE, TL_BECAUSE_NONE);
+    return decide (t->drains && !t->progress.drained ? TL_STEP_DRAIN
+                                                     : TL_STEP_SERVE,
+                   TL_BECAUSE_NONE);
   return decide (TL_STEP_NOTHING, TL_BECAUSE_SERVES);
 }
 

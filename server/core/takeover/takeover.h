@@ -189,7 +189,7 @@ struct tl_progress {
   bool inspection_awaited;
   bool promoted, promote_refused;
   bool confirmed, powered_off;
-  bool attach_begun, attached, log_read, served;
+  bool attach_begun, attached, log_read, imported, drained, served;
   bool withdrawn, detached, given;
 };
 
@@ -211,6 +211,7 @@ struct tl_takeover {
   bool named; /* they are those of --pool, whatever their log is */
   bool
       listed; /* to give them away: no imported pool of the volume is missing */
+  bool drains;    /* tl_write_through_before_serving */
   bool device;    /* the volume is attached */
   bool importing; /* an import that an attempt has started still runs */
   /* The view in which this machine last powered the other one off; 0: none.
@@ -228,7 +229,8 @@ struct tl_takeover {
   bool link_down;            /* watch-link= */
   bool busy;                 /* the volume's lock is held, or an export runs */
   bool exporting;            /* ... and has outlived its command */
-  bool on_trial;             /* it takes part in a round of proof.h */
+  unsigned silence; /* the probes' unanswered rounds, from their verdict on */
+  bool on_trial;    /* it takes part in a round of proof.h */
   /* F7.  The number of the registration that this machine has announced, and of
    * the peer's that it has admitted; 0: none.  The watcher clears the first
    * unless tl_takeover_would_hold, and the second unless ADMITTED.

@@ -38,6 +38,7 @@ tl_step_word (enum tl_step step)
       [TL_STEP_IMPORT_FORCED] = "import",
       [TL_STEP_RETIRE_LOG] = "import",
       [TL_STEP_MOUNT] = "import",
+      [TL_STEP_DRAIN] = "import",
       [TL_STEP_SERVE] = "import",
       [TL_STEP_MOVE] = "move",
       [TL_STEP_WITHDRAW] = "move",

@@ -2,6 +2,7 @@
  * twinlog-takeover(7).
  */
 #include "core/takeover/write_through.h"
+#include "core/probes.h"
 #include "rules.h"
 
 #define RECHECK (10 * TL_SECOND_US) /* that the logs are still offline */
@@ -58,6 +59,22 @@ tl_write_through_before_leaving (const struct tl_write_through *w,
           (is_automatic (w) && (w->stopping || !hands_over)));
 }
 
+/* Until clients write, no dataset has an intent log that the offline must
+ * close. A node that has only restarted beside its peer soon has two copies
+ * again.
+ */
+bool
+tl_write_through_before_serving (const struct tl_write_through *w,
+                                 const struct tl_takeover *t)
+{
+  const struct tl_node_facts *node = &t->node;
+
+  return is_possible (w, t) && !is_marked (node) &&
+         (t->progress.imported || (!t->tried && !node->connected)) &&
+         (request (w, t) != TL_CAUSE_NONE ||
+          (is_automatic (w) && node->copies < 2));
+}
+
 static void
 choose_goal (struct tl_write_through *w, const struct tl_takeover *t,
              uint64_t now)
@@ -81,6 +98,7 @@ choose_goal (struct tl_write_through *w, const struct tl_takeover *t,
   }
   if (w->cause == TL_CAUSE_NONE &&
       (exposed_for >= TL_ONE_COPY_FOR ||
+       (exposed && !t->node.connected && t->silence >= TL_ROUNDS_DEAD) ||
        (t->node.copies < 2 && t->node.mark.kind != TL_MARK_NONE)))
     w->cause = TL_CAUSE_ONE_COPY;
   if (w->cause != TL_CAUSE_NONE)

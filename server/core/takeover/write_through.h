@@ -84,6 +84,10 @@ void tl_write_through_retry (struct tl_write_through *through);
 bool tl_write_through_before_leaving (const struct tl_write_through *through,
                                       const struct tl_takeover *takeover);
 
+/* Must an attempt drain the volume before it starts the services? */
+bool tl_write_through_before_serving (const struct tl_write_through *through,
+                                      const struct tl_takeover *takeover);
+
 /* By the facts alone: may the logs return to the volume? */
 bool tl_write_through_may_end (const struct tl_write_through *through,
                                const struct tl_takeover *takeover);

@@ -138,25 +138,51 @@ listing_read (int64_t limit, struct listing *listing)
   return ask ("-LP", limit, listing);
 }
 
+static bool
+is_alike (const struct listing *one, const struct listing *other)
+{
+  for (unsigned i = 0; i < one->n && i < other->n; i++) {
+    const struct listed_leaf *leaf = &one->leaves[i], *twin = &other->leaves[i];
+
+    if (strcmp (leaf->pool, twin->pool) != 0 || leaf->class != twin->class ||
+        leaf->vdev != twin->vdev)
+      return false;
+  }
+  return one->n == other->n;
+}
+
+/* The pools may have changed between the two commands. */
 bool
 listing_with_guids (int64_t limit, struct listing *listing)
 {
   struct listing guids = {0};
   bool told = ask ("-P", limit, listing) && ask ("-g", limit, &guids) &&
-              guids.n == listing->n;
+              is_alike (listing, &guids);
 
-  for (unsigned i = 0; told && i < listing->n; i++) {
-    struct listed_leaf *leaf = &listing->leaves[i], *twin = &guids.leaves[i];
-
-    /* The pools may have changed between the two commands. */
-    told = strcmp (leaf->pool, twin->pool) == 0 && leaf->class == twin->class &&
-           leaf->vdev == twin->vdev;
-    leaf->guid = twin->guid;
-  }
+  for (unsigned i = 0; told && i < listing->n; i++)
+    listing->leaves[i].guid = guids.leaves[i].guid;
   listing_clear (&guids);
   if (!told)
     listing_clear (listing);
   return told;
+}
+
+bool
+listing_update (int64_t limit, struct listing *listing)
+{
+  struct listing now;
+  bool same = ask ("-g", limit, &now) && is_alike (listing, &now);
+
+  for (unsigned i = 0; same && i < listing->n; i++) {
+    struct listed_leaf *leaf = &listing->leaves[i], fresh = now.leaves[i];
+
+    same = fresh.guid == leaf->guid;
+    fresh.pool = leaf->pool;
+    fresh.path = leaf->path;
+    *leaf = fresh;
+  }
+  listing_clear (&now);
+  return same;
 }
 
 bool

@@ -46,6 +46,9 @@ bool listing_read (int64_t limit, struct listing *listing);
 /* With the paths that ZFS uses.  False also if the pools change meanwhile. */
 bool listing_with_guids (int64_t limit, struct listing *listing);
 
+/* Read the states of such a LISTING again.  False if its vdevs have changed. */
+bool listing_update (int64_t limit, struct listing *listing);
+
 /* Find the leaves on VOLUME, whose device has the name LINK. */
 void listing_find_volume (struct listing *listing, const char *volume,
                           const char *link);

@@ -2,6 +2,7 @@
  * calls of tl_takeover_next here.
  */
 #include "files.h"
+#include "rows.h"
 
 #define STEPS_MAX 400 /* of one process */
 
@@ -83,6 +84,30 @@ check_fence (struct sim *sim, const struct tl_takeover *t,
                  self.machine->name, (int)p);
 }
 
+/* W1: after an undisturbed takeover, no client writes to a single RAM. */
+static void
+check_service (struct sim *sim, const struct tl_takeover *t)
+{
+  const struct machines *all = &sim->machines;
+  bool complete = true;
+
+  if (!all->files || all->fence == TL_FENCE_OFF || all->phase != PHASE_ROW ||
+      all->row != ACTIVE_OFF || self.machine->serving || t->node.connected ||
+      all->mode == TL_WRITE_THROUGH_OFF ||
+      (all->mode == TL_WRITE_THROUGH_AUTO && sim->spools.wanted))
+    return;
+  for (unsigned p = 0; p < all->n_pools; p++) {
+    struct import *import = &self.machine->imports[p];
+
+    if (import->place != TL_POOL_HERE)
+      complete = false;
+    else if (slog_online (&import->slogs))
+      sim_violate (sim, "W1: %s serves from a single RAM", self.machine->name);
+  }
+  if (complete && !tl_view_marked (&sim->arbiter.view))
+    sim_violate (sim, "W1: %s serves before the mark", self.machine->name);
+}
+
 static void
 count (struct sim *sim, struct tl_decision next)
 {
@@ -131,6 +156,8 @@ overhear (struct sim *sim, struct process *process, const struct tl_takeover *t,
   if (next.step == TL_STEP_ACCEPT_LOSS ||
       next.step == TL_STEP_ACCEPT_LOSS_FENCED)
     files_give_up (sim, self.machine);
+  if (next.step == TL_STEP_SERVE)
+    check_service (sim, t);
   check_fence (sim, t, next);
 }
 

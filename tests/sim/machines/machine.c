@@ -202,7 +202,7 @@ machine_notify (struct sim *sim, const struct machine *machine)
   struct system *system = &systems[machine->index];
   const struct node *node = node_of (sim, machine);
 
-  if (!system->watcher || !system->watcher->wakes_early || !node->alive ||
+  if (!system->watcher || !node->alive ||
       system->node_changed == tl_core_changed (node->core))
     return;
   system->node_changed = tl_core_changed (node->core);

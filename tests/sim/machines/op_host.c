@@ -202,12 +202,24 @@ machine_shared_memory (size_t size)
 }
 
 /* machines_check wakes the watcher when its node changes. */
-void
-machine_await (const struct job *job, int limit)
+/* An event may have come during the turn. */
+bool
+machine_await (int limit)
 {
-  process_doze (job->id && !self.system->processes[job->channel].runs
-                    ? MS
-                    : overslept (limit));
+  struct process *process = self.process;
+  bool woken;
+
+  process_doze (process->has_event ? MS : overslept (limit));
+  woken = process->has_event || self.machine->earlier ||
+          !node_of (self.sim, self.machine)->alive;
+  process->has_event = false;
+  return woken;
+}
+
+void
+machine_await_node (void)
+{
+  machine_sleep (100);
 }
 
 /* ---- Services ---- */

@@ -1,5 +1,6 @@
 /* The operations for the node, its arbiter and its device. */
 #include "rows.h"
+#include "core/probes.h"
 #include "files.h"
 
 #define ASK_LIMIT (5 * SECOND)
@@ -128,8 +129,13 @@ machine_report (json_t *report)
 
 /* silence.c gives the nodes the verdicts of the probes. */
 bool
-machine_probe_peer (const struct node_status *status)
+machine_probe_peer (const struct node_status *status, unsigned *silence)
 {
+  struct sim *sim = self.sim;
+  bool silent = !machine_runs (sim, machine_peer (sim, self.machine));
+
+  *silence =
+      sim->seed % 4 == 3 && (silent || process_fails (2)) ? TL_ROUNDS_DEAD : 0;
   return false;
 }
 

@@ -186,6 +186,13 @@ machine_list (bool guids, struct listing *listing)
   return true;
 }
 
+bool
+machine_list_again (struct listing *listing)
+{
+  listing_clear (listing);
+  return machine_list (true, listing);
+}
+
 /* ---- Import and export ---- */
 
 static int

@@ -131,6 +131,7 @@ process_wake (struct process *process)
   if (process->runs && process->wakes_early)
     resume_after (process, 0);
   process->wakes_early = false;
+  process->has_event = true;
 }
 
 /* ---- Life and death ---- */

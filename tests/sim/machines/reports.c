@@ -99,6 +99,9 @@ reports_arrive (struct sim *sim, struct machine *machine)
   struct system *system = &systems[machine->index];
 
   if (is_current (sim, node_of (sim, machine), &system->coming)) {
+    if (system->watcher &&
+        tl_report_differs (system->peer.json, system->coming.json))
+      process_wake (system->watcher);
     json_decref (system->peer.json);
     system->peer = system->coming;
   }

@@ -41,6 +41,7 @@ struct process {
                */
   uint64_t serial;  /* of the event that it waits for; others are void */
   bool wakes_early; /* at the end of a child, or for the node */
+  bool has_event;   /* since its last machine_await */
   unsigned locks;   /* a bit for each */
 
   /* Of the agent. */

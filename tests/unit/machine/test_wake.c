@@ -1,5 +1,5 @@
-/* The watcher's sleep.  A test that misses its event never ends. */
-#include "machine/wake.h"
+/* The sleep until a node changes.  A test that misses its event never ends. */
+#include "lib/wake.h"
 #include "lib/clock.h"
 #include "unit.h"
 
@@ -7,19 +7,24 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#define FOR_EVER (-1)
+#define FOR_EVER 1000000
 
 static struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+static bool
+await (struct wake *wake, int limit)
+{
+  return wake_await (wake, address.sun_path, &(struct pollfd){0}, 1, limit);
+}
 
 static void
 sleeps_on (struct wake *wake)
 {
   int64_t began = clock_milliseconds ();
 
-  wake_await (wake, address.sun_path, 0, 30);
+  await (wake, 30);
   ck_assert_int_ge (clock_milliseconds () - began, 29);
 }
 
@@ -52,27 +57,27 @@ START_TEST (node_changes_and_restarts)
   for (unsigned start = 0; start < 2; start++) {
     int node = subscribed (&wake);
 
-    ck_assert_int_eq (write (node, "{}\n{}\n", 6), 6);
-    wake_await (&wake, address.sun_path, 0, FOR_EVER);
+    ck_assert (dprintf (node, "{\"reports\":true}\n{}\n") > 0);
+    ck_assert (await (&wake, FOR_EVER));
+    ck_assert (!await (&wake, 1));
+    ck_assert (dprintf (node, "{}\n") > 0);
+    ck_assert (await (&wake, FOR_EVER));
     sleeps_on (&wake);
     close (node);
-    wake_await (&wake, address.sun_path, 0, FOR_EVER);
+    await (&wake, FOR_EVER);
     sleeps_on (&wake);
   }
 }
 END_TEST
 
-START_TEST (worker_exits)
+START_TEST (earlier_node_is_polled)
 {
   struct wake wake = {0};
-  pid_t child = fork ();
 
-  if (child == 0)
-    _exit (0);
-  wake_await (&wake, "/nonexistent", child, FOR_EVER);
-  wake_await (&wake, "/nonexistent", child, FOR_EVER); /* before the sleep */
-  ck_assert_int_eq (waitpid (child, NULL, WNOHANG), child);
+  ck_assert (dprintf (subscribed (&wake), "{\"status\":0}\n") > 0);
+  ck_assert (await (&wake, FOR_EVER));
+  ck_assert (await (&wake, FOR_EVER));
 }
 END_TEST
 
-UNIT_MAIN ("wake", node_changes_and_restarts, worker_exits)
+UNIT_MAIN ("wake", node_changes_and_restarts, earlier_node_is_polled)
