@@ -126,6 +126,7 @@ foreach script, functions : {
   'life': ['bonded', 'mirrors', 'multipath', 'raidz'],
   'loss': ['accept', 'random', 'spools'],
   'pacemaker': ['crm', 'moves', 'pcs'],
+  'pause': ['programs', 'second'],
   'plug': ['etcd', 'lio', 'nvmet', 'second', 'series'],
   'pools': ['names', 'without_fence'],
   'proof': ['multipath', 'single'],

@@ -6,6 +6,7 @@ TWINLOG_PLUGS: how many plugs (2).
 
 import os
 import re
+import time
 
 from lib import pair
 from lib.pair import check, contains, equal
@@ -49,6 +50,24 @@ def move(service, initiator):
     service.rejoins()
 
 
+def print_returns(service, initiator):
+    """From the address to each client's first write, which needs no grace."""
+    address, target = (
+        service.await_logged(service.active, f'Finished {unit}').time
+        for unit in ('twinlog-address@', iscsi.UNIT))
+    promoted = service.logged(service.active, takeover.PROMOTED).time
+    uptime = float(initiator.client.text('cat /proc/uptime').split()[0])
+    boot, notes = time.monotonic() - uptime, service.load.notes()
+    times = {name: min(boot + note.seconds for note in its
+                       if boot + note.seconds > promoted)
+             for name, its in (('NFSv3', notes['v3-append']),
+                               ('NFSv4.2', notes['v4.2-append']),
+                               ('iSCSI', initiator.notes()))}
+    print(f'{service.name}: seconds after the address:', ', '.join(
+        f'{name} {at - address:.1f}'
+        for name, at in (times | {'the target': target}).items()), flush=True)
+
+
 def plug(service, initiator, number):
     """No transaction group may save the writes that only the log should."""
     takeover.await_ready(service.active)
@@ -58,6 +77,7 @@ def plug(service, initiator, number):
     service.pull_the_plug(f'plug {number}')
     service.standby.switch_on()
     judge(service, initiator, since, number + 1)
+    print_returns(service, initiator)
     service.standby.wait_up()
     service.rejoins()
 

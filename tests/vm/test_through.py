@@ -18,9 +18,6 @@ from lib.vm.takeover import PROMOTED
 from lib.vm.write_through import DRAINED, ENDED, UNDRAINED, state, switch
 
 CHANGES = int(os.environ.get('TWINLOG_CHANGES', '4'))
-# A change can take minutes in an emulated guest.  The command must still time
-# out before the harness kills it, because its message names the current step.
-CHANGE_TIMEOUT = SLOW - 60
 COMMIT = 'dd if=/dev/urandom count=1 conv=fsync status=none of='
 
 
@@ -316,7 +313,7 @@ def changes(service, count):
     for _ in range(count // 2):
         for word, seconds in times.items():
             began = time.monotonic()
-            switch(machine, f'{word} --timeout {CHANGE_TIMEOUT}')
+            switch(machine, f'{word} --timeout {SLOW // 4}')
             seconds.append(time.monotonic() - began)
             before = storage.log_writes(machine)
             machine.run(f'for n in 1 2 3; do {COMMIT}/tank/data/file; done')
@@ -335,7 +332,7 @@ def idle_datasets(service):
     service.active.run('for n in $(seq 20); do zfs create tank/idle$n &&'
                        f' {COMMIT}/tank/idle$n/file || exit; done')
     began = time.monotonic()
-    switch(service.active, f'on --timeout {CHANGE_TIMEOUT}')
+    switch(service.active, f'on --timeout {SLOW // 2}')
     service.say(f'the change took {time.monotonic() - began:.1f} s')
     switch(service.active, 'off')
     service.rejoins()

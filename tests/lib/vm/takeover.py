@@ -186,7 +186,7 @@ def await_pair(primary, volume=VOLUME):
 
 def await_state(machine, state, volume=VOLUME):
     machine.run(f'twinlog wait {volume} --for {state}'
-                f' --timeout {SLOW - 60} || {{ twinlog status; exit 1; }}')
+                f' --timeout {SLOW // 2} || {{ twinlog status; exit 1; }}')
 
 
 def await_ready(machine, volume=VOLUME):
@@ -339,7 +339,7 @@ class Service:
         check(asked and promoted, 'the journal lacks the promotion')
         # journald dates a line when it reads it, and may read both at once.
         parts = {'detection and arbiter': promoted.time - self.began}
-        for part, ms in re.findall(r'(\w+) (\d+)',
+        for part, ms in re.findall(r'([\w-]+) (\d+)',
                                    re.search(TOOK_OVER, done.text)[1]):
             parts[part] = int(ms) / 1000
         total = done.time - self.began

@@ -56,7 +56,7 @@ def must_wait(answer):
 
 def ask(machine):
     """The first answer that does not advise to wait."""
-    end = time.monotonic() + SLOW
+    end = time.monotonic() + SLOW / 4
     while True:
         result = machine.run(f'twinlog check /etc/twinlog/{VOLUME}.conf --json'
                              ' 2>/dev/null', may_fail=True)
