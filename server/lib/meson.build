@@ -2,6 +2,7 @@
 common_lib = static_library('twinlog-lib',
   'clock.c',
   'control.c',
+  'exports.c',
   'host.c',
   'journal.c',
   'options.c',

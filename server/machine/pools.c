@@ -1,7 +1,7 @@
 /* The imported pools, by the kernel's statistics and by zpool. */
 #include "machine/here.h"
 #include "machine/disks/label_reads.h"
-#include "machine/zfs/exports.h"
+#include "lib/exports.h"
 
 #include <dirent.h>
 #include <glob.h>

@@ -2,7 +2,7 @@
  * sync=always, neither acknowledges a write early.
  */
 #include "machine/inspect/acks_search.h"
-#include "machine/zfs/exports.h"
+#include "lib/exports.h"
 
 #include <glob.h>
 #include <unistd.h>

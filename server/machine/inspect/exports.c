@@ -1,6 +1,6 @@
 /* The exports that a move would leave behind, and those that it would add. */
 #include "machine/inspect/inspect.h"
-#include "machine/zfs/exports.h"
+#include "lib/exports.h"
 
 #include <unistd.h>
 

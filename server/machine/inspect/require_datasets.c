@@ -3,7 +3,7 @@
  */
 #include "machine/inspect/require.h"
 #include "machine/inspect/inspect.h"
-#include "machine/zfs/exports.h"
+#include "lib/exports.h"
 #include "machine/zfs/file_systems.h"
 
 #include <mntent.h>

@@ -3,7 +3,7 @@
  * for a whole directory also CLIENT.
  */
 #include "machine/inspect/require.h"
-#include "machine/zfs/exports.h"
+#include "lib/exports.h"
 #include "machine/inspect/inspect.h"
 
 #include "control/status_json.h"

@@ -4,7 +4,7 @@
  */
 #include "machine/inspect/require.h"
 #include "lib/clock.h"
-#include "machine/zfs/exports.h"
+#include "lib/exports.h"
 
 #include "control/status_json.h"
 

@@ -1,7 +1,7 @@
-/* server/machine/zfs/exports.c */
+/* server/lib/exports.c */
 #include "unit.h"
 
-#include "machine/zfs/exports.h"
+#include "lib/exports.h"
 
 #include <sys/mman.h>
 #include <unistd.h>

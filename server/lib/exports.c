@@ -1,5 +1,5 @@
 /* The syntax is that of xgettok and getexportent in nfs-utils. */
-#include "machine/zfs/exports.h"
+#include "lib/exports.h"
 
 #include "lib/allocate.h"
 #include "lib/host.h"

@@ -1,6 +1,6 @@
 /* The lines of exports(5), in a form that ignores how they were typed. */
-#ifndef TWINLOG_MACHINE_ZFS_EXPORTS_H
-#define TWINLOG_MACHINE_ZFS_EXPORTS_H
+#ifndef TWINLOG_LIB_EXPORTS_H
+#define TWINLOG_LIB_EXPORTS_H
 
 #include <glob.h>
 #include <jansson.h>
