@@ -36,35 +36,6 @@ report (struct checking *checking, const char *format, ...)
   checking->problems++;
 }
 
-/* The units have the sbin directories in their PATH; a user may not. */
-static bool
-find_program (const char *program, char file[PATH_MAX])
-{
-  return host_find_program (program, "/usr/sbin:/sbin", file);
-}
-
-/* The words for "no" are those of nfs.conf(5). */
-bool
-serve_nfs_has_v3 (void)
-{
-  static const char *const no[] = {"0", "f", "false", "n", "no", "off"};
-  char program[PATH_MAX];
-  struct run run = {
-      .argv = (const char *[]){program, "--get", "nfsd", "vers3", NULL},
-      .limit = 10000,
-      .stderr_apart = true};
-  bool on = true;
-
-  if (!find_program ("nfsconf", program))
-    return true;
-  run_one (&run);
-  run.output[strcspn (run.output, "\n")] = '\0';
-  for (size_t i = 0; i < sizeof no / sizeof *no; i++)
-    on = on && strcasecmp (run.output, no[i]) != 0;
-  run_clear (&run);
-  return on;
-}
-
 static bool
 rpcbind_is_masked (void)
 {
@@ -218,13 +189,13 @@ check_nfs (struct checking *checking)
     return;
   check_nfs_address (checking);
   for (size_t i = 0; i < sizeof programs / sizeof *programs; i++)
-    if (!find_program (programs[i], file)) {
+    if (!serve_find_program (programs[i], file)) {
       report (checking,
               "%s: serve-nfs: %s is not installed; install nfs-kernel-server",
               config->file, programs[i]);
       return;
     }
-  if ((!find_program ("rpcbind", file) || rpcbind_is_masked ()) &&
+  if ((!serve_find_program ("rpcbind", file) || rpcbind_is_masked ()) &&
       !serve_rpcbind_listens () && serve_nfs_has_v3 ())
     report (
         checking,

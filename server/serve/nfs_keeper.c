@@ -165,6 +165,7 @@ start_job (struct keeper *k)
     if (k->clients > 0)
       kill (k->clients, SIGKILL);
     k->clients = 0;
+    serve_settings_read (true);
     k->known.v3 = serve_nfs_has_v3 ();
   }
   k->job = nfs_restore (k->config, part, k->known.v3);

@@ -5,7 +5,6 @@
 #include "serve/nfs.h"
 #include "lib/host.h"
 #include "lib/record.h"
-#include "lib/run.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -78,21 +77,10 @@ write_past (int state, const struct past *past)
 static struct tl_nfs_times
 read_wanted (void)
 {
-  struct run runs[] = {
-      {.argv = WORDS ("nfsconf", "--get", "nfsd", "lease-time"),
-       .limit = 10000,
-       .stderr_apart = true},
-      {.argv = WORDS ("nfsconf", "--get", "nfsd", "grace-time"),
-       .limit = 10000,
-       .stderr_apart = true}};
-  struct tl_nfs_times wanted;
+  long lease = strtol (serve_setting ("nfsd lease-time", ""), NULL, 10);
+  long grace = strtol (serve_setting ("nfsd grace-time", ""), NULL, 10);
 
-  run_all (runs, 2);
-  wanted = (struct tl_nfs_times){strtol (runs[0].output, NULL, 10),
-                                 strtol (runs[1].output, NULL, 10)};
-  run_clear (&runs[0]);
-  run_clear (&runs[1]);
-  return wanted;
+  return (struct tl_nfs_times){lease, grace};
 }
 
 struct tl_nfs_times

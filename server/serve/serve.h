@@ -71,6 +71,26 @@ int serve_complain (int status, const char *format, ...)
 bool serve_write (const char *path, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
 
+/* ---- settings.c ---- */
+
+bool serve_find_program (const char *program, char file[PATH_MAX]);
+
+/* Read nfs.conf once for this process, or AGAIN.  The status of nfsconf. */
+int serve_settings_read (bool again);
+
+/* NAME is "SECTION KEY".  Valid until the next call.  The second function turns
+ * each word for yes or no into "y" or "n".
+ */
+const char *serve_setting (const char *name, const char *preset);
+const char *serve_switch (const char *name, const char *preset);
+
+/* False only if nfs.conf turns NFSv3 off. */
+bool serve_nfs_has_v3 (void);
+
+/* 0 without TCP. */
+uint16_t serve_nfs_port (void);
+bool serve_nfs_would_listen (const struct serve_address *address);
+
 /* ---- check.c ---- */
 
 #define SERVE_ALREADY_HAS                                                      \
@@ -97,9 +117,6 @@ int serve_can_start (const struct serve_config *config);
  */
 int serve_can_change (const struct serve_config *config,
                       const struct serve_addresses *before);
-
-/* False only if nfs.conf turns NFSv3 off. */
-bool serve_nfs_has_v3 (void);
 
 /* On its local socket, which no firewall covers. */
 bool serve_rpcbind_listens (void);

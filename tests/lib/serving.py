@@ -43,7 +43,9 @@ PROGRAMS = {
     'rpc.nfsd': f'''echo 8 >{NFSD}/threads; echo tcp 2049 >{NFSD}/portlist
 rm -f /run/unregistered''',
     'exportfs': 'cat /run/exports >/var/lib/nfs/etab',
-    'nfsconf': 'cat /run/$3 2>/dev/null',
+    'nfsconf': '''cd /run; echo [nfsd]
+grep -s . vers3 lease-time grace-time host port | sed 's/:/ = /'
+cat nfs.conf 2>/dev/null''',
     'systemctl': 'case $* in *rpcbind.service) rpcbind ;; esac'}
 NFSDCLD = '''#!/usr/bin/python3 -S
 import ctypes, os, time

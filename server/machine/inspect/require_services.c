@@ -3,11 +3,11 @@
  */
 #include "machine/inspect/require.h"
 #include "machine/inspect/inspect.h"
+#include "serve/serve.h"
 #include "serve/units.h"
 
 #include "control/status_json.h"
 
-#include <ctype.h>
 #include <glob.h>
 
 #define TARGET                                                                 \
@@ -88,48 +88,25 @@ require_has_hook (const struct subject *m)
   return any;
 }
 
-static const char *
-normalize (const char *value)
-{
-  static const char *const words[] = {"n",     "y",    "no",  "yes", "f", "t",
-                                      "false", "true", "off", "on",  "0", "1"};
-
-  for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-    if (strcasecmp (value, words[i]) == 0)
-      return words[i % 2];
-  return value;
-}
-
 /* The value of each setting; NULL if nfsconf does not tell. */
 static json_t *
 read_settings (const struct requiring *r)
 {
-  struct run run = {.argv = (const char *[]){"nfsconf", "--dump", NULL},
-                    .limit = INSPECT_LIMIT,
-                    .stderr_apart = true};
-  char section[32] = "", key[32], value[256], name[64];
   json_t *values;
+  int status;
 
   if (!r->m->config || !r->m->config->serve_nfs)
     return NULL;
-  run_one (&run);
-  if (run.status == RUN_HUNG)
+  status = serve_settings_read (false);
+  if (status == RUN_HUNG)
     inspect_found (r->into, TL_FINDING_NOT_INSPECTED,
                    "nfsconf does not finish");
   /* It fails if there is no file, and then the defaults apply. */
-  values = run.status == 0 || run.status == 1 ? json_object () : NULL;
+  values = status == 0 || status == 1 ? json_object () : NULL;
   for (size_t i = 0; i < SETTINGS; i++)
-    json_object_set_new (values, settings[i].name,
-                         json_string (settings[i].preset));
-  for (char *rest = run.output, *line; (line = strsep (&rest, "\n"));)
-    if (sscanf (line, "[%31[^]]", section) != 1 &&
-        sscanf (line, "%31s = %255[^\n]", key, value) == 2) {
-      snprintf (name, sizeof name, "%s %s", section, key);
-      for (char *c = name; *c; c++)
-        *c = (char)tolower ((unsigned char)*c);
-      json_object_set_new (values, name, tl_json_string (normalize (value)));
-    }
-  run_clear (&run);
+    json_object_set_new (
+        values, settings[i].name,
+        tl_json_string (serve_switch (settings[i].name, settings[i].preset)));
   return values;
 }
 
