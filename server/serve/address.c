@@ -79,7 +79,7 @@ select_unused (const struct serve_config *config, struct serve_addresses *ours)
 {
   ours->n = 0;
   SERVE_FOR (one, &config->addresses)
-    if (serve_address_is_here (one))
+    if (serve_address_is_taken (config, one))
       serve_complain (TL_FAILED, SERVE_ALREADY_HAS, config->file, one->text);
     else
       ours->at[ours->n++] = *one;

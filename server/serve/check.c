@@ -1,18 +1,14 @@
 /* Whether the services could start on this machine. */
-#include "serve/serve.h"
-#include "lib/run.h"
+#include "serve/nfs.h"
 #include "lib/host.h"
 
 #include <errno.h>
-#include <ifaddrs.h>
 #include <libgen.h>
 #include <mntent.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 struct checking {
@@ -37,85 +33,44 @@ report (struct checking *checking, const char *format, ...)
 }
 
 static bool
-rpcbind_is_masked (void)
+is_masked (const char *unit)
 {
-  static const char *const units[] = {"/etc/systemd/system/rpcbind.socket",
-                                      "/etc/systemd/system/rpcbind.service",
-                                      "/run/systemd/system/rpcbind.socket",
-                                      "/run/systemd/system/rpcbind.service"};
+  static const char *const places[] = {"etc", "run"};
   char target[PATH_MAX];
 
-  for (size_t i = 0; i < sizeof units / sizeof *units; i++)
-    if (realpath (units[i], target) && strcmp (target, "/dev/null") == 0)
+  for (size_t i = 0; i < sizeof places / sizeof *places; i++)
+    if (realpath (host_path ("/%s/systemd/system/%s", places[i], unit),
+                  target) &&
+        strcmp (target, "/dev/null") == 0)
       return true;
   return false;
 }
 
+static bool
+rpcbind_is_masked (void)
+{
+  return is_masked ("rpcbind.socket") || is_masked ("rpcbind.service");
+}
+
+/* The unit may start or stop meanwhile. */
 bool
-serve_rpcbind_listens (void)
+serve_address_is_taken (const struct serve_config *config,
+                        const struct serve_address *address)
 {
-  const struct sockaddr_un name = {AF_UNIX, "/run/rpcbind.sock"};
-  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  bool listens;
+  struct serve_addresses ours = {0};
 
-  if (fd == -1)
-    return false;
-  listens = connect (fd, (const struct sockaddr *)&name, sizeof name) == 0 ||
-            errno == EAGAIN;
-  close (fd);
-  return listens;
+  return serve_address_is_here (address) &&
+         (serve_list_load (&ours,
+                           host_path (SERVE_ADDRESS_NOTE, config->volume)) ||
+          errno == ENOENT) &&
+         !serve_list_find (&ours, address) && serve_address_is_here (address);
 }
 
-int
-serve_link_flags (const struct serve_address *address)
-{
-  int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), flags = -1;
-  struct ifreq request = {0};
-
-  if (fd == -1)
-    return -1;
-  memcpy (request.ifr_name, address->interface, IF_NAMESIZE);
-  if (ioctl (fd, SIOCGIFFLAGS, &request) == 0)
-    flags = (unsigned short)request.ifr_flags;
-  close (fd);
-  return flags;
-}
-
-bool
-serve_address_is_here (const struct serve_address *address)
-{
-  const union serve_socket *ours = &address->ip;
-  struct ifaddrs *all;
-  bool found = false;
-
-  if (getifaddrs (&all) == -1)
-    return false;
-  for (const struct ifaddrs *one = all; one && !found; one = one->ifa_next) {
-    const union serve_socket *ip = (const void *)one->ifa_addr;
-
-    if (ip && ip->any.sa_family == ours->any.sa_family)
-      found = ip->any.sa_family == AF_INET
-                  ? ip->v4.sin_addr.s_addr == ours->v4.sin_addr.s_addr
-                  : IN6_ARE_ADDR_EQUAL (&ip->v6.sin6_addr, &ours->v6.sin6_addr);
-  }
-  freeifaddrs (all);
-  return found;
-}
-
-unsigned
-serve_count_here (const struct serve_addresses *list)
-{
-  unsigned n = 0;
-
-  SERVE_FOR (one, list)
-    n += serve_address_is_here (one);
-  return n;
-}
-
-enum fault { NO_FAULT, LINK_DOWN, NO_IPV6, NO_INTERFACE };
+enum fault { NO_FAULT, LINK_DOWN, NO_LISTENER, TAKEN, NO_IPV6, NO_INTERFACE };
 
 static enum fault
-fault_of (const struct serve_address *address)
+fault_of (const struct serve_config *config,
+          const struct serve_address *address, enum fault least)
 {
   int flags = serve_link_flags (address);
   char path[PATH_MAX], off[8];
@@ -127,6 +82,11 @@ fault_of (const struct serve_address *address)
   if (address->ip.any.sa_family == AF_INET6 &&
       (!host_line (path, off, sizeof off) || strcmp (off, "0") != 0))
     return NO_IPV6;
+  if (serve_address_is_taken (config, address))
+    return TAKEN;
+  if (least <= NO_LISTENER && config->nfs[0] &&
+      !serve_nfs_would_listen (address))
+    return NO_LISTENER;
   return flags & IFF_RUNNING ? NO_FAULT : LINK_DOWN;
 }
 
@@ -144,6 +104,13 @@ report_fault (struct checking *checking, const struct serve_address *address,
   else if (fault == NO_IPV6)
     report (checking, "%s: serve-address %s: IPv6 is off on %s; enable it",
             file, address->text, address->interface);
+  else if (fault == TAKEN)
+    report (checking, SERVE_ALREADY_HAS, file, address->text);
+  else if (fault == NO_LISTENER)
+    report (checking,
+            "%s: serve-nfs: nfsd would not listen on %s; remove host= from "
+            "nfs.conf, and limit the clients by the exports or a firewall",
+            file, address->text);
   else if (fault == LINK_DOWN)
     report (checking,
             "%s: serve-address %s: the link of %s is down; see ip link", file,
@@ -157,9 +124,9 @@ check_addresses (struct checking *checking, enum fault least)
   const struct serve_addresses *all = &checking->config->addresses;
 
   SERVE_FOR (one, all)
-    checking->partial |= fault_of (one) < least;
+    checking->partial |= fault_of (checking->config, one, least) < least;
   SERVE_FOR (one, all) {
-    enum fault fault = fault_of (one);
+    enum fault fault = fault_of (checking->config, one, least);
 
     if (fault >= least)
       report_fault (checking, one, fault);
@@ -205,6 +172,62 @@ check_nfs (struct checking *checking)
                              : "install it");
 }
 
+/* ---- What systemd or rpc.nfsd would refuse ---- */
+
+static void
+check_unit (struct checking *checking, const char *unit)
+{
+  if (is_masked (unit))
+    report (checking, "%s is masked; run systemctl unmask %s", unit, unit);
+}
+
+static void
+check_units (struct checking *checking)
+{
+  static const char *const units[][2] = {{"serving", "target"},
+                                         {"serving-start", "service"},
+                                         {"serving-stop", "service"},
+                                         {"nfs", "service"},
+                                         {"address", "service"}};
+  char unit[NAME_MAX + 64];
+
+  for (size_t i = 0; i < 2 * sizeof units / sizeof *units; i++) {
+    snprintf (unit, sizeof unit, "twinlog-%s@%s.%s", units[i / 2][0],
+              i % 2 ? "" : checking->config->volume, units[i / 2][1]);
+    check_unit (checking, unit);
+  }
+}
+
+static bool
+nfsd_is_stopped (void)
+{
+  char list[16];
+
+  return host_text (host_path (NFS_PORTS), list, sizeof list) == 0;
+}
+
+static void
+check_nfsd (struct checking *checking)
+{
+  const union serve_socket here = {
+      .v4 = {.sin_family = AF_INET, .sin_addr = {htonl (INADDR_LOOPBACK)}}};
+  uint16_t port = serve_nfs_port ();
+
+  check_unit (checking, "proc-fs-nfsd.mount");
+  check_unit (checking, "rpc_pipefs.target");
+  if (strtol (serve_setting ("nfsd threads", "8"), NULL, 10) == 0)
+    report (checking,
+            "nfsd would have no threads; correct threads= in nfs.conf");
+  if (port && nfsd_is_stopped () && serve_accepts (here, port) == TL_YES &&
+      nfsd_is_stopped ())
+    report (checking,
+            "another program has the NFS port %u; find it with ss -ltnp, and "
+            "disable it",
+            port);
+}
+
+/* ---- What would cost clients their service or their locks ---- */
+
 static void
 check_other_volumes (struct checking *checking)
 {
@@ -249,7 +272,10 @@ serve_check_config (const struct serve_config *config, serve_problem *problem,
 
   check_addresses (&checking, LINK_DOWN);
   check_nfs (&checking);
+  if (config->addresses.n > 0)
+    check_units (&checking);
   if (config->nfs[0]) {
+    check_nfsd (&checking);
     check_other_volumes (&checking);
     check_client_mounts (&checking);
   }
@@ -301,6 +327,6 @@ serve_can_change (const struct serve_config *config,
     if (!serve_list_find (before, one) && serve_address_is_here (one))
       report (&checking, SERVE_ALREADY_HAS, config->file, one->text);
     else if (!serve_list_has (before, one))
-      report_fault (&checking, one, fault_of (one));
+      report_fault (&checking, one, fault_of (config, one, LINK_DOWN));
   return status;
 }

@@ -9,6 +9,7 @@
 #include "core/takeover/lease.h"
 
 #define NFS_THREADS "/proc/fs/nfsd/threads"
+#define NFS_PORTS "/proc/fs/nfsd/portlist"
 #define NFS_LEASE "/proc/fs/nfsd/nfsv4leasetime"
 #define NFS_NLM_GRACE "/proc/sys/fs/nfs/nlm_grace_period"
 #define NFS_RAM SERVE_NFS_RUN "/ram"   /* the state, while it is off the pool */

@@ -7,6 +7,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@
 #define TURN 1000
 #define BUSY_TURN 100
 #define WARM_TURN 250
+#define CALL_EVERY 5000
 #define RETRY 3000
 #define RETRY_STATE 60000
 
@@ -32,6 +34,9 @@ struct keeper {
   struct health_series series[NFS_PARTS];
   struct health_series moves;
   struct nfs_warming warming;
+  int64_t call_at;
+  char refused[HEALTH_DETAIL_SIZE]; /* empty: no address refuses clients */
+  bool accepted;                    /* ... and another does not */
 };
 
 /* An administrator may have removed the last export. */
@@ -56,6 +61,10 @@ publish (const struct keeper *k)
     detail = k->why;
   } else if (k->job > 0) {
     return; /* nothing is checked meanwhile, so the record must age */
+  } else if (k->refused[0]) {
+    is.state = TL_SERVICE_DOWN;
+    is.partial = k->accepted;
+    detail = k->refused;
   } else if (nfs_is_in_ram ()) {
     is.state = TL_SERVICE_DEGRADED;
     detail = "no space for the clients' records";
@@ -113,6 +122,35 @@ reap (struct keeper *k)
       start_clients (k, false);
 }
 
+/* Connect as the clients do.  No restart would help against a refusal. */
+static void
+call_addresses (struct keeper *k)
+{
+  struct serve_config present = *k->config;
+  uint16_t port = serve_nfs_port ();
+  bool told = k->refused[0];
+
+  serve_refresh (&present);
+  k->refused[0] = '\0';
+  k->accepted = false;
+  SERVE_FOR (one, &present.addresses) {
+    if (!port || !serve_address_is_here (one))
+      continue;
+    if (serve_accepts (one->ip, port) != TL_NO)
+      k->accepted = true;
+    else
+      snprintf (k->refused, sizeof k->refused, "%.46s refuses NFS connections",
+                one->text);
+  }
+  if (k->refused[0] && !told)
+    serve_complain (TL_DONE,
+                    "%s; check the firewall, or remove host= from "
+                    "nfs.conf and restart twinlog-nfs@%s",
+                    k->refused, present.volume);
+  if (k->accepted && !k->refused[0])
+    k->call_at = clock_milliseconds () + CALL_EVERY;
+}
+
 static void
 look (struct keeper *k)
 {
@@ -132,6 +170,8 @@ look (struct keeper *k)
     serve_complain (TL_DONE, "NFS is served again");
   if (part == NFS_PARTS && nfs_is_in_ram () != (access (NFS_FULL, F_OK) == 0))
     part = NFS_STATE;
+  if (!is_outage (part) && clock_milliseconds () >= k->call_at)
+    call_addresses (k);
   k->part = part;
   k->why = why;
 }

@@ -190,7 +190,7 @@ listeners (void)
 {
   char list[PATH_MAX];
 
-  return host_text ("/proc/fs/nfsd/portlist", list, PATH_MAX);
+  return host_text (NFS_PORTS, list, PATH_MAX);
 }
 
 /* Threads that another program has started have the wrong server scope, and

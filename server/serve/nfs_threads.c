@@ -19,7 +19,7 @@ nfs_threads_may_run (void)
   return access (NFS_THREADS, F_OK) == 0 &&
          !(host_line (NFS_THREADS, text, sizeof text) &&
            strcmp (text, "0") == 0 &&
-           host_text ("/proc/fs/nfsd/portlist", text, sizeof text) == 0);
+           host_text (NFS_PORTS, text, sizeof text) == 0);
 }
 
 /* During this write, lockd asks rpc.statd to forget its clients one by one, and

@@ -8,6 +8,7 @@
 
 #include "config/serve_address.h"
 #include "core/exit.h"
+#include "core/fact.h"
 
 #include <limits.h>
 #include <net/ethernet.h>
@@ -117,6 +118,15 @@ int serve_can_start (const struct serve_config *config);
  */
 int serve_can_change (const struct serve_config *config,
                       const struct serve_addresses *before);
+
+/* Does this machine have ADDRESS, although the unit has not added it? */
+bool serve_address_is_taken (const struct serve_config *config,
+                             const struct serve_address *address);
+
+/* ---- network.c ---- */
+
+/* A TCP connection to this machine's address AT. */
+enum tl_fact serve_accepts (union serve_socket at, uint16_t port);
 
 /* On its local socket, which no firewall covers. */
 bool serve_rpcbind_listens (void);

@@ -126,18 +126,27 @@ inspect_room (const struct tl_node_config *config, json_t *into)
     inspect_found (into, TL_FINDING_NO_ROOM, "%s", why);
 }
 
+static bool
+lacks_module (const char *name)
+{
+  return access (host_path ("/sys/module/%s", name), F_OK) == -1 &&
+         !run_succeeds (INSPECT_LIMIT, WORDS ("modprobe", "--dry-run", name));
+}
+
 void
 inspect_host (const struct tl_node_config *config, json_t *into)
 {
   json_object_set_new (into, "host-id", json_integer (inspect_host_id ()));
-  if (access (host_path ("/sys/module/nbd"), F_OK) == -1 &&
-      !run_succeeds (INSPECT_LIMIT,
-                     (const char *[]){"modprobe", "--dry-run", "nbd", NULL}))
+  if (lacks_module ("nbd"))
     inspect_found (into, TL_FINDING_NO_NBD, "%s", "");
   if (config->fence_command)
     inspect_power_command (config->fence_command, into);
   if (config->file && (config->serve_address || config->serve_nfs))
     serve_check (config->file, add_service_problem, into);
+  if (config->serve_nfs && host_has_systemd () && lacks_module ("nfsd"))
+    inspect_found (
+        into, TL_FINDING_SERVICES,
+        "the running kernel has no nfsd module; install it, or reboot");
   inspect_units (config, into);
   inspect_room (config, into);
 }

@@ -1,0 +1,92 @@
+/* This machine's addresses, links and listeners. */
+#include "serve/serve.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#define CONNECT_LIMIT 50 /* milliseconds */
+
+bool
+serve_rpcbind_listens (void)
+{
+  const struct sockaddr_un name = {AF_UNIX, "/run/rpcbind.sock"};
+  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  bool listens;
+
+  if (fd == -1)
+    return false;
+  listens = connect (fd, (const struct sockaddr *)&name, sizeof name) == 0 ||
+            errno == EAGAIN;
+  close (fd);
+  return listens;
+}
+
+int
+serve_link_flags (const struct serve_address *address)
+{
+  int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), flags = -1;
+  struct ifreq request = {0};
+
+  if (fd == -1)
+    return -1;
+  memcpy (request.ifr_name, address->interface, IF_NAMESIZE);
+  if (ioctl (fd, SIOCGIFFLAGS, &request) == 0)
+    flags = (unsigned short)request.ifr_flags;
+  close (fd);
+  return flags;
+}
+
+bool
+serve_address_is_here (const struct serve_address *address)
+{
+  const union serve_socket *ours = &address->ip;
+  struct ifaddrs *all;
+  bool found = false;
+
+  if (getifaddrs (&all) == -1)
+    return false;
+  for (const struct ifaddrs *one = all; one && !found; one = one->ifa_next) {
+    const union serve_socket *ip = (const void *)one->ifa_addr;
+
+    if (ip && ip->any.sa_family == ours->any.sa_family)
+      found = ip->any.sa_family == AF_INET
+                  ? ip->v4.sin_addr.s_addr == ours->v4.sin_addr.s_addr
+                  : IN6_ARE_ADDR_EQUAL (&ip->v6.sin6_addr, &ours->v6.sin6_addr);
+  }
+  freeifaddrs (all);
+  return found;
+}
+
+unsigned
+serve_count_here (const struct serve_addresses *list)
+{
+  unsigned n = 0;
+
+  SERVE_FOR (one, list)
+    n += serve_address_is_here (one);
+  return n;
+}
+
+/* The kernel answers for a busy server too. */
+enum tl_fact
+serve_accepts (union serve_socket at, uint16_t port)
+{
+  int fd =
+      socket (at.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  int error;
+
+  if (fd == -1)
+    return TL_UNKNOWN;
+  at.v4.sin_port = htons (port);
+  error = connect (fd, &at.any, sizeof at) == 0 ? 0 : errno;
+  if (error == EINPROGRESS &&
+      poll (&(struct pollfd){fd, POLLOUT, 0}, 1, CONNECT_LIMIT) == 1)
+    getsockopt (fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error});
+  close (fd);
+  return error == 0 ? TL_YES : error == ECONNREFUSED ? TL_NO : TL_UNKNOWN;
+}
