@@ -83,8 +83,8 @@ write_trial (int fd)
   return fsync (fd);
 }
 
-static int
-try_beside (const char *path, char why[TL_WHY])
+int
+tl_path_try_beside (const char *path, char why[TL_WHY])
 {
   char trial[PATH_MAX + 8], space[TL_PLACE_PATH];
   struct tl_place place;
@@ -111,7 +111,7 @@ tl_path_check_writable (const char *key, const char *path, char *error,
 {
   char why[TL_WHY];
 
-  if (try_beside (path, why) == 0)
+  if (tl_path_try_beside (path, why) == 0)
     return 0;
   snprintf (error, error_size,
             "%s=%s: cannot write files in that directory: %s", key, path, why);

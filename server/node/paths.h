@@ -2,6 +2,8 @@
 #ifndef TWINLOG_NODE_PATHS_H
 #define TWINLOG_NODE_PATHS_H
 
+#include "file/place.h"
+
 #include "file/file.h"
 
 #include <stddef.h>
@@ -19,5 +21,8 @@ void tl_path_remove_parent (const char *path);
 /* Can files be written beside PATH?  Tries it.  0, or -1 with one line. */
 int tl_path_check_writable (const char *key, const char *path, char *error,
                             size_t error_size);
+
+/* Its test, with only the cause in WHY. */
+int tl_path_try_beside (const char *path, char why[TL_WHY]);
 
 #endif

@@ -55,6 +55,8 @@ FINDING (TL_FINDING_NEWER_AGENT, "newer-agent", UNKNOWN, UNKNOWN, 0,
 
 FINDING (TL_FINDING_BAD_FILE, "bad-file", PREVENTS, WARNING, 0,
          "the configuration file is unusable for a takeover", "correct it")
+FINDING (TL_FINDING_UNWRITABLE, "unwritable", PREVENTS, PREVENTS, TL_IS_SYMPTOM,
+         "twinlog could not store its state", "")
 FINDING (TL_FINDING_NO_ZFS, "no-zfs", PREVENTS, UNKNOWN, TL_IS_SYMPTOM,
          "zpool list fails", "check that the zfs module is loaded")
 FINDING (TL_FINDING_NO_NBD, "no-nbd", PREVENTS, WARNING, 0,

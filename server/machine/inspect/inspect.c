@@ -324,6 +324,7 @@ inspect_all (struct subject *m, json_t *into)
       return;
     inspect_file (m, into);
     inspect_host (m->config, into);
+    inspect_writes (m->config, into);
     inspect_other_volumes (m, into);
   }
   inspect_pools (m, into);

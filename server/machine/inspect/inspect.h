@@ -63,4 +63,8 @@ void inspect_importers (const struct labelled *pool, json_t *into);
  */
 void others_find (struct others *others, const char *own, json_t *statuses);
 
+/* ---- writes.c ---- */
+
+void inspect_writes (const struct tl_node_config *config, json_t *into);
+
 #endif
