@@ -40,9 +40,12 @@ static void
 add_findings (const struct watcher *w, json_t *report)
 {
   const char *volume = w->a->options.volume;
+  const struct health *nfs = &w->services[SERVICE_NFS];
+  enum tl_finding degraded =
+      nfs->advice[0] ? TL_FINDING_NFS_DEGRADED : TL_FINDING_NFS_STATE_FULL;
 
-  if (w->services[SERVICE_NFS].is.state == TL_SERVICE_DEGRADED)
-    inspect_found (report, TL_FINDING_NFS_STATE_FULL, "%s", "");
+  if (nfs->is.state == TL_SERVICE_DEGRADED)
+    inspect_found (report, degraded, "%s", nfs->advice);
   for (enum service s = SERVICES; s-- > 0;) {
     const struct health *health = &w->services[s];
     enum tl_service_state state = health->is.state;

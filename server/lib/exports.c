@@ -169,6 +169,21 @@ exports_read (const char *file, json_t *exports)
   fclose (stream);
 }
 
+json_t *
+exports_configured (bool of_zfs)
+{
+  json_t *exports = json_object ();
+  glob_t files = {0};
+
+  exports_find_files (&files);
+  for (size_t i = 0; i < files.gl_pathc; i++)
+    exports_read (files.gl_pathv[i], exports);
+  globfree (&files);
+  if (of_zfs)
+    exports_read (host_path (ZFS_EXPORTS), exports);
+  return exports;
+}
+
 static bool
 is_mounted (const json_t *points, const char *line)
 {

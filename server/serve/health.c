@@ -59,6 +59,17 @@ health_write (const char *volume, enum service service,
 }
 
 void
+health_write_degraded (const char *volume, struct tl_service_seen is,
+                       const char *detail, const char *advice)
+{
+  char line[HEALTH_ADVICE_SIZE + 16];
+
+  is.state = TL_SERVICE_DEGRADED;
+  snprintf (line, sizeof line, "advice=%s\n", advice);
+  write_record (volume, SERVICE_NFS, is, detail, advice[0] ? line : "");
+}
+
+void
 health_write_addresses (const char *volume, struct tl_service_seen is,
                         const char *detail, const char *applied)
 {
@@ -160,6 +171,7 @@ health_read (const char *volume, enum service service, bool configured)
     health.is.failures = (unsigned)strtoul (text, NULL, 10);
     health.is.partial = record_value (record, "partial", text, sizeof text);
     record_value (record, "detail", health.detail, sizeof health.detail);
+    record_value (record, "advice", health.advice, sizeof health.advice);
   }
   free (record);
   if (service == SERVICE_NFS && (health.is.state == TL_SERVICE_UP ||

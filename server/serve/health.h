@@ -9,6 +9,7 @@
 enum service { SERVICE_ADDRESS, SERVICE_NFS, SERVICES };
 
 #define HEALTH_DETAIL_SIZE 96
+#define HEALTH_ADVICE_SIZE 384
 #define HEALTH_NAMES 8
 #define HEALTH_NAME_SIZE 128
 #define HEALTH_GRACE_SIZE 512
@@ -29,6 +30,7 @@ struct health_silent {
 struct health {
   struct tl_service_seen is;
   char detail[HEALTH_DETAIL_SIZE];
+  char advice[HEALTH_ADVICE_SIZE]; /* if degraded, unless the pool is full */
   struct health_grace grace;
   struct health_silent silent;
 };
@@ -46,6 +48,8 @@ unsigned health_failures (const struct health_series *series);
 
 void health_write (const char *volume, enum service service,
                    struct tl_service_seen is, const char *detail);
+void health_write_degraded (const char *volume, struct tl_service_seen is,
+                            const char *detail, const char *advice);
 void health_remove (const char *volume, enum service service);
 
 /* APPLIED is the list that the keeper has finished applying, or NULL. */

@@ -12,8 +12,12 @@
 #define NFS_PORTS "/proc/fs/nfsd/portlist"
 #define NFS_LEASE "/proc/fs/nfsd/nfsv4leasetime"
 #define NFS_NLM_GRACE "/proc/sys/fs/nfs/nlm_grace_period"
-#define NFS_RAM SERVE_NFS_RUN "/ram"   /* the state, while it is off the pool */
-#define NFS_FULL SERVE_NFS_RUN "/full" /* exists while the pool has no room */
+#define NFS_RAM SERVE_NFS_RUN "/ram" /* the state, while it is off the pool */
+
+/* Exists while the state cannot be on the pool.  It has one line of advice,
+ * which is empty for a full pool.
+ */
+#define NFS_UNUSABLE SERVE_NFS_RUN "/full"
 
 enum nfs_part {
   NFS_MOUNTD,
@@ -196,11 +200,29 @@ struct health_grace nfs_look_at_grace (int state);
 void nfs_name_client (char name[HEALTH_NAME_SIZE], const char *id,
                       const char *address);
 
+/* ---- nfs_place.c ---- */
+
+/* NULL, or why the state is in RAM; then also the line of NFS_UNUSABLE. */
+const char *nfs_state_fault (char advice[HEALTH_ADVICE_SIZE]);
+
+/* ---- nfs_state.c ---- */
+
+#define NFS_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOATIME | O_CLOEXEC)
+
+/* It is opened, and may exist.  -1 with errno, also if PARENT is. */
+int nfs_make_directory (int parent, const char *name, mode_t mode);
+
+/* The owner of the lock holders' records. */
+const struct passwd *nfs_statd_user (void);
+
+/* Create the directories, and queue the lock holders.  False with errno. */
+bool nfs_state_fill (int state);
+
 /* ---- nfs_ram.c: the daemons must not run.  False with errno ---- */
 
 bool nfs_is_in_ram (void);
 
-/* POOL is the directory of serve-nfs=, or -1 if it does not exist yet. */
+/* POOL is the directory of serve-nfs=, or -1 to begin without records. */
 bool nfs_ram_enter (int pool);
 bool nfs_ram_leave (int pool);
 void nfs_ram_discard (void);

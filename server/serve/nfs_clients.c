@@ -24,8 +24,8 @@
 bool
 nfs_store (int directory, const char *name, const char *text)
 {
-  int fd =
-      openat (directory, FRESH, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  int fd = openat (directory, FRESH,
+                   O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
   bool good = fd != -1 && dprintf (fd, "%s", text) >= 0 &&
               renameat (directory, FRESH, directory, name) == 0 &&
               fsync (fd) == 0;
@@ -104,8 +104,10 @@ serve_clients (const struct serve_config *at_start, bool notify)
   for (unsigned second = 0;; second++, sleep (1)) {
     int directory = serve_state_open (config);
 
-    if (directory == -1)
+    if (directory == -1) {
+      serve_state_measure (config);
       continue;
+    }
     serve_refresh (config);
     nfs_tickle (&tickles, directory);
     nfs_notify_turn (&notices, config, directory);

@@ -52,6 +52,8 @@ publish (const struct keeper *k)
 {
   struct tl_service_seen is = {.state = TL_SERVICE_UP};
   const char *detail = k->known.exports ? "" : "nothing is exported";
+  char advice[HEALTH_ADVICE_SIZE];
+  const char *degraded;
 
   for (enum nfs_part part = 0; part < NFS_PARTS; part++)
     if (health_failures (&k->series[part]) > is.failures)
@@ -65,9 +67,9 @@ publish (const struct keeper *k)
     is.state = TL_SERVICE_DOWN;
     is.partial = k->accepted;
     detail = k->refused;
-  } else if (nfs_is_in_ram ()) {
-    is.state = TL_SERVICE_DEGRADED;
-    detail = "no space for the clients' records";
+  } else if ((degraded = nfs_state_fault (advice))) {
+    health_write_degraded (k->config->volume, is, degraded, advice);
+    return;
   }
   health_write (k->config->volume, SERVICE_NFS, is, detail);
 }
@@ -168,7 +170,8 @@ look (struct keeper *k)
   }
   if (is_outage (k->part) && !is_outage (part))
     serve_complain (TL_DONE, "NFS is served again");
-  if (part == NFS_PARTS && nfs_is_in_ram () != (access (NFS_FULL, F_OK) == 0))
+  if (part == NFS_PARTS &&
+      nfs_is_in_ram () != (access (NFS_UNUSABLE, F_OK) == 0))
     part = NFS_STATE;
   if (!is_outage (part) && clock_milliseconds () >= k->call_at)
     call_addresses (k);

@@ -1,6 +1,6 @@
-/* The clients' records in RAM, while the pool is full.  A reserve file would
- * not do: a snapshot keeps its blocks, and clients take any space that is
- * freed.
+/* The clients' records in RAM, while the pool is full or unusable.  A reserve
+ * file would not do: a snapshot keeps its blocks, and clients take any space
+ * that is freed.
  */
 #include "serve/nfs.h"
 
@@ -8,7 +8,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <pwd.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -30,13 +32,26 @@ finish (int one, int other, bool result)
   return result;
 }
 
+/* The original may have been given away by a chown -R. */
 static bool
-copy_owner (int from, int to)
+inherit_owner (int directory, int file)
 {
   struct stat is;
 
-  return fstat (from, &is) == 0 && fchown (to, is.st_uid, is.st_gid) == 0 &&
-         fchmod (to, is.st_mode & 0777) == 0;
+  return fstat (directory, &is) == 0 &&
+         fchown (file, is.st_uid, is.st_gid) == 0 && fchmod (file, 0644) == 0;
+}
+
+/* rpc.statd must reach sm and sm.bak, and owns them. */
+static bool
+set_owner (int directory, const char *name)
+{
+  static const struct passwd root;
+  const struct passwd *user =
+      strncmp (basename (name), "sm", 2) == 0 ? nfs_statd_user () : &root;
+
+  return fchown (directory, user->pw_uid, user->pw_gid) == 0 &&
+         fchmod (directory, strcmp (name, "statd") == 0 ? 0755 : 0700) == 0;
 }
 
 static bool
@@ -56,7 +71,7 @@ copy_file (int from, int to, const char *name)
       break;
   }
   return finish (in, out,
-                 n == 0 && copy_owner (in, out) && fsync (out) == 0 &&
+                 n == 0 && inherit_owner (to, out) && fsync (out) == 0 &&
                      renameat (to, COPY, to, name) == 0);
 }
 
@@ -95,7 +110,7 @@ nfs_copy_directory (int from, int to, const char *name)
   if (mkdirat (to, name, 0700) == 0 || errno == EEXIST)
     out = openat (to, name, READ | O_DIRECTORY);
   return finish (in, out,
-                 out != -1 && copy_owner (in, out) &&
+                 out != -1 && set_owner (out, name) &&
                      each_file (out, in, remove_surplus) &&
                      each_file (in, out, copy_file) && fsync (out) == 0);
 }

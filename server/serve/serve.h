@@ -192,7 +192,7 @@ enum serve_heard serve_hear (const struct serve_address *address, int listener);
 bool serve_tickle (const union serve_socket *server,
                    const union serve_socket *client);
 
-/* ---- nfs.c, nfs_state.c, nfs_clients.c, stock.c ---- */
+/* ---- nfs.c, nfs_state.c, nfs_place.c, nfs_clients.c, stock.c ---- */
 
 /* Stop the distribution's server now, instead of during a takeover. */
 int serve_nfs_prepare (const struct serve_config *config);
@@ -203,14 +203,14 @@ int serve_nfs_start (const struct serve_config *config);
 int serve_nfs_stop (const struct serve_config *config);
 
 /* Create the directories of serve-nfs=, and queue the NFSv3 lock holders for
- * their notification.  If the pool is full, this happens in a copy in RAM.
+ * their notification.  If that is full or unusable, this happens in RAM.
  */
 int serve_state_prepare (const struct serve_config *config);
 
 /* Move the state from the pool to RAM, or back.  The daemons must not run. */
 int serve_state_move (const struct serve_config *config);
 
-/* Note for the keeper whether the pool is full. */
+/* Note for the keeper whether the state can be on the pool. */
 void serve_state_measure (const struct serve_config *config);
 
 /* The directory that has the state now, or -1. */

@@ -176,6 +176,8 @@ FINDING (TL_FINDING_NFS_STATE_FULL, "nfs-state-full", WARNING, WARNING, 0,
          "the dataset of serve-nfs= is full, so new NFS clients would lose "
          "their locks in a takeover",
          "delete files or snapshots, or raise the quota")
+FINDING (TL_FINDING_NFS_DEGRADED, "nfs-degraded", WARNING, WARNING,
+         TL_IS_ADVISORY, "NFS is degraded", "")
 FINDING (TL_FINDING_ARBITER_DISK, "arbiter-disk", WARNING, WARNING, 0,
          "only two of three arbiter disks answer",
          "repair the third, or replace it with twinlog arbiter add")

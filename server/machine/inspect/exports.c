@@ -79,7 +79,7 @@ compare_in_force (const struct requiring *r, const char *directory,
 static void
 find_only_on_standby (const struct requiring *r, const json_t *moving)
 {
-  json_t *exports = require_configured (), *clients, *options;
+  json_t *exports = exports_configured (false), *clients, *options;
   const char *directory, *client;
 
   json_object_foreach (exports, directory, clients) {

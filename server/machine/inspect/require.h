@@ -68,10 +68,7 @@ void require_check_keys (const struct requiring *r);
 
 /* ---- require_exports.c ---- */
 
-/* The exports in the files of this machine, without or with those of sharenfs;
- * see exports_read.  The second has the directories as etab names them.
- */
-json_t *require_configured (void);
+/* All of exports_configured, with the directories as etab names them. */
 json_t *require_all_configured (void);
 
 /* SHARED has the datasets with sharenfs as keys, and gets those that NFS needs

@@ -11,19 +11,6 @@
 #include <glob.h>
 #include <unistd.h>
 
-json_t *
-require_configured (void)
-{
-  json_t *exports = json_object ();
-  glob_t files = {0};
-
-  exports_find_files (&files);
-  for (size_t i = 0; i < files.gl_pathc; i++)
-    exports_read (files.gl_pathv[i], exports);
-  globfree (&files);
-  return exports;
-}
-
 static json_t *
 requirement (const char *directory, const char *client, const char *options)
 {
@@ -57,7 +44,7 @@ json_t *
 require_all_configured (void)
 {
   json_t *known = json_object (), *of_zfs = json_object (),
-         *typed = require_configured ();
+         *typed = exports_configured (false);
 
   exports_read (host_path (ZFS_EXPORTS), of_zfs);
   add_known (known, of_zfs);
@@ -141,7 +128,7 @@ add_below (const struct requiring *r, json_t *shared, const char *directory)
 void
 require_exports (const struct requiring *r, json_t *shared)
 {
-  json_t *exports = require_configured (), *clients, *value;
+  json_t *exports = exports_configured (false), *clients, *value;
   const char *directory, *client;
 
   add_unconfigured (r, shared);
@@ -178,7 +165,7 @@ add_to_set (json_t *set, json_t *export)
 void
 require_check_exports (const struct requiring *r)
 {
-  json_t *exports = require_configured (), *met = json_object (), *clients,
+  json_t *exports = exports_configured (false), *met = json_object (), *clients,
          *value;
   const char *directory, *client;
   const json_t *export;
