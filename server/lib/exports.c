@@ -4,9 +4,11 @@
 #include "lib/allocate.h"
 #include "lib/host.h"
 
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <mntent.h>
 #include <string.h>
 #include <sys/file.h>
@@ -182,6 +184,17 @@ exports_configured (bool of_zfs)
   if (of_zfs)
     exports_read (host_path (ZFS_EXPORTS), exports);
   return exports;
+}
+
+/* See client_gettype in nfs-utils.  A name from the peer may be forged. */
+bool
+exports_is_name (const char *client)
+{
+  struct in_addr ip;
+
+  return strlen (client) < 256 && inet_pton (AF_INET, client, &ip) != 1 &&
+         fnmatch ("?(@)[A-Za-z0-9_]*([A-Za-z0-9_.-])", client, FNM_EXTMATCH) ==
+             0;
 }
 
 static bool

@@ -21,6 +21,9 @@ void exports_read (const char *file, json_t *exports);
 /* Those of all files, with or without those OF_ZFS. */
 json_t *exports_configured (bool of_zfs);
 
+/* Is CLIENT a host name without wildcards, or a netgroup? */
+bool exports_is_name (const char *client);
+
 /* Remove the lines of ZFS_EXPORTS whose datasets are not mounted.  A crash
  * leaves them, and before OpenZFS 2.2 they outlive sharenfs=off on the other
  * machine.  False with errno.

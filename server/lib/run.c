@@ -151,6 +151,11 @@ be_child (const struct run *run, const struct child *child,
       _exit (RUN_MISSING);
     if (run->env)
       putenv ((char *)run->env);
+    if (run->without_dns) {
+      setenv ("RES_OPTIONS", "attempts:0", 1);
+      setenv ("LOCALDOMAIN", ".", 1); /* bypasses nscd */
+      setenv ("SYSTEMD_NSS_RESOLVE_NETWORK", "0", 1);
+    }
     if (run->function)
       _exit (run->function (run->argv));
     execvp (run->argv[0], (char *const *)run->argv);

@@ -31,6 +31,7 @@ struct run {
   uid_t user;        /* it runs as this user, with the user's groups */
   gid_t group;       /* ... or this group, if the user has no name */
   const char *env;   /* one more NAME=VALUE */
+  bool without_dns;  /* a name that needs a name server fails at once */
   /* The child calls this instead of starting ARGV, and exits with the result.
    * It must write with dprintf, not through the buffers of stdio.
    */

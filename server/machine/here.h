@@ -28,6 +28,11 @@ patient (const char *const *argv)
       .argv = argv, .limit = here.options.timeout, .patient = true};
 }
 
+/* ZFS runs exportfs, which would wait for a name server that is away.  True if
+ * nobody needs its result, because twinlog-nfs has yet to start.
+ */
+bool services_export_later (void);
+
 /* RUN is cleared. */
 static inline struct outcome
 outcome_of (struct run *run)

@@ -145,6 +145,7 @@ machine_import (const struct import_order *order)
   argv[n] = pool->guid ? guid : pool->name;
   run.argv = argv;
   run.keep_fd = order->lock;
+  run.without_dns = services_export_later ();
   run_aloud (&run);
   free (argv);
   free (search);
@@ -158,6 +159,7 @@ machine_export (const char *pool, bool aloud, int lock)
   struct run run = patient (WORDS ("zpool", "export", pool));
 
   run.keep_fd = lock;
+  run.without_dns = services_export_later ();
   (aloud ? run_aloud : run_one) (&run);
   return outcome_of (&run);
 }

@@ -1,6 +1,9 @@
 /* What makes the pools available to clients. */
 #include "machine/here.h"
+#include "serve/nfs.h"
 #include "serve/units.h"
+
+#include <fcntl.h>
 
 #define OUTAGE_LIMIT 30000 /* milliseconds */
 #define NO_SUCH_UNIT 5     /* exit status of systemctl */
@@ -44,11 +47,25 @@ machine_set_services (enum services_verb verb)
          units_stop_rest (here.options.volume);
 }
 
+bool
+services_export_later (void)
+{
+  char threads[16];
+
+  host_line (host_path (NFS_THREADS), threads, sizeof threads);
+  return here.settings.config.serve_nfs && host_has_systemd () &&
+         strtol (threads, NULL, 10) == 0 &&
+         faccessat (AT_FDCWD, host_path (SERVE_NFS_OWNER), F_OK,
+                    AT_SYMLINK_NOFOLLOW) == -1;
+}
+
 struct outcome
 machine_share (const char *command)
 {
   struct run run = patient (WORDS ("sh", "-c", command));
 
+  run.without_dns =
+      strcmp (command, ZFS_SHARE) == 0 && services_export_later ();
   run_aloud (&run);
   return outcome_of (&run);
 }

@@ -42,6 +42,17 @@ enum nfs_part {
 pid_t nfs_restore (const struct serve_config *config, enum nfs_part part,
                    bool v3);
 
+/* ---- nfs_exports.c ---- */
+
+/* exportfs -r, without the host names that do not resolve in time. */
+void nfs_exports_apply (void);
+
+/* NULL, or what is wrong, with ADVICE.  It waits for nothing. */
+const char *nfs_exports_fault (char advice[HEALTH_ADVICE_SIZE]);
+
+/* Returns once all those names are exported. */
+void nfs_exports_repair (void);
+
 /* ---- nfs_threads.c ---- */
 
 bool nfs_threads_may_run (void);

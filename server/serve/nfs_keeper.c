@@ -24,7 +24,8 @@
 struct keeper {
   const struct serve_config *config;
   struct nfs_known known;
-  pid_t clients; /* runs serve_clients */
+  pid_t clients;  /* runs serve_clients */
+  pid_t exporter; /* runs nfs_exports_repair */
   pid_t job;
   enum nfs_part job_part;
   enum nfs_part part; /* the first that is lost, or NFS_PARTS */
@@ -67,7 +68,8 @@ publish (const struct keeper *k)
     is.state = TL_SERVICE_DOWN;
     is.partial = k->accepted;
     detail = k->refused;
-  } else if ((degraded = nfs_state_fault (advice))) {
+  } else if ((degraded =
+                  nfs_state_fault (advice) ?: nfs_exports_fault (advice))) {
     health_write_degraded (k->config->volume, is, degraded, advice);
     return;
   }
@@ -120,6 +122,8 @@ reap (struct keeper *k)
   while ((pid = waitpid (-1, &status, WNOHANG)) > 0)
     if (pid == k->job)
       end_job (k, status == 0);
+    else if (pid == k->exporter)
+      k->exporter = 0;
     else if (pid == k->clients)
       start_clients (k, false);
 }
@@ -215,6 +219,20 @@ start_job (struct keeper *k)
 }
 
 static void
+start_exporter (struct keeper *k)
+{
+  char advice[HEALTH_ADVICE_SIZE];
+
+  if (k->exporter > 0 || !nfs_exports_fault (advice))
+    return;
+  k->exporter = fork ();
+  if (k->exporter == 0) {
+    nfs_exports_repair ();
+    _exit (TL_DONE);
+  }
+}
+
+static void
 await_turn (struct keeper *k)
 {
   int left = k->job > 0 ? BUSY_TURN : TURN;
@@ -244,6 +262,7 @@ nfs_keep (const struct serve_config *config, bool v3)
     if (k.job <= 0) {
       look (&k);
       start_job (&k);
+      start_exporter (&k);
     }
     publish (&k);
   }

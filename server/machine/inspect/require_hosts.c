@@ -8,7 +8,6 @@
 
 #include "control/status_json.h"
 
-#include <arpa/inet.h>
 #include <fnmatch.h>
 #include <xxhash.h>
 
@@ -16,17 +15,6 @@
 #define AT_ONCE 16
 #define SHOWN 100 /* bytes of an answer */
 #define CACHE "hosts"
-
-/* See client_gettype in nfs-utils.  A name from the peer may be forged. */
-static bool
-is_name (const char *client)
-{
-  struct in_addr ip;
-
-  return strlen (client) < 256 && inet_pton (AF_INET, client, &ip) != 1 &&
-         fnmatch ("?(@)[A-Za-z0-9_]*([A-Za-z0-9_.-])", client, FNM_EXTMATCH) ==
-             0;
-}
 
 static int
 compare (const void *a, const void *b)
@@ -115,7 +103,7 @@ resolve (json_t *answers)
 static void
 add_name (const struct requiring *r, json_t *answers, const char *client)
 {
-  if (is_name (client))
+  if (exports_is_name (client))
     json_object_set (answers, client,
                      json_object_get (json_object_get (r->cache, CACHE), client)
                          ?: json_null ());
@@ -133,7 +121,7 @@ require_hosts (const struct requiring *r)
   exports_read (host_path (ZFS_EXPORTS), of_zfs);
   json_object_foreach (of_zfs, directory, clients)
     json_object_foreach (clients, name, value)
-      if (is_name (name) && require_is_on_pools (r, directory))
+      if (exports_is_name (name) && require_is_on_pools (r, directory))
         add_name (r, answers, name);
   resolve (answers);
   json_object_foreach (answers, name, value)
@@ -151,7 +139,7 @@ require_is_unresolved (const struct requiring *r, const char *client)
   const json_t *answers =
       json_object_get (json_object_get (r->into, "cache"), CACHE);
 
-  return is_name (client) &&
+  return exports_is_name (client) &&
          json_string_length (json_object_get (answers, client)) == 0;
 }
 
@@ -177,7 +165,7 @@ require_check_hosts (const struct requiring *r)
   const json_t *item;
 
   FOR_REQUIRED (r->list, "host", item)
-    if (is_name (require_text (item, 1)))
+    if (exports_is_name (require_text (item, 1)))
       json_object_set_new (answers, require_text (item, 1), json_null ());
   resolve (answers);
   FOR_REQUIRED (r->list, "host", item) {
