@@ -39,6 +39,26 @@ serve_end_pending (const char *volume)
   return flushed;
 }
 
+#define EXPORTS_UNIT "twinlog-exports.service"
+
+/* systemd starts what a unit wants even if the unit's own condition fails. */
+static bool
+write_exports_unit (const char *path)
+{
+  return serve_write (
+      path, "# A start or restart of nfs-server applies the exports.\n"
+            "[Unit]\n"
+            "Description=Exports of the NFS server of twinlog\n"
+            "Documentation=man:twinlog-nfs(7)\n"
+            "DefaultDependencies=no\n"
+            "Before=nfs-server.service\n"
+            "ConditionPathIsSymbolicLink=" SERVE_NFS_OWNER "\n"
+            "StartLimitIntervalSec=0\n"
+            "[Service]\n"
+            "Type=oneshot\n"
+            "ExecStart=-exportfs -r\n");
+}
+
 int
 serve_generate (const char *configuration, const char *output)
 {
@@ -49,6 +69,9 @@ serve_generate (const char *configuration, const char *output)
   if (!serve_find_nfs (configuration, NULL, file))
     return TL_DONE;
   volume_of_file (file, volume);
+  snprintf (path, sizeof path, "%s/" EXPORTS_UNIT, output);
+  if (!write_exports_unit (path))
+    return serve_complain (TL_FAILED, "cannot write %s: %m", path);
   /* Either condition suffices, so the handover needs no daemon-reload. */
   if (serve_is_pending (volume))
     snprintf (pending, sizeof pending,
@@ -63,8 +86,9 @@ serve_generate (const char *configuration, const char *output)
                       "runs the NFS server.\n"
                       "[Unit]\n"
                       "Documentation=man:twinlog-nfs(7)\n"
-                      "%sConditionPathExists=%s!%s\n",
-                      pending, pending[0] ? "|" : "", file))
+                      "%s%sConditionPathExists=%s!%s\n",
+                      i == 0 ? "Wants=" EXPORTS_UNIT "\n" : "", pending,
+                      pending[0] ? "|" : "", file))
       return serve_complain (TL_FAILED, "cannot write %s: %m", path);
   }
   return TL_DONE;

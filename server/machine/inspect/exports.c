@@ -58,9 +58,22 @@ access_differs (const char *one, const char *other)
 }
 
 /* exportfs renames and merges single hosts, but no other kind of client. */
+static bool
+may_be_renamed (const char *client, json_t *in_force)
+{
+  bool named = exports_is_name (client) || strchr (client, ':');
+  const char *other;
+  json_t *options;
+
+  json_object_foreach (in_force, other, options)
+    if (!strpbrk (other, "*?/@") && (named || exports_is_name (other)))
+      return !strpbrk (client, "*?/@");
+  return false;
+}
+
 static void
 compare_in_force (const struct requiring *r, const char *directory,
-                  json_t *clients, const json_t *in_force)
+                  json_t *clients, json_t *in_force)
 {
   const char *client;
   json_t *options;
@@ -69,7 +82,7 @@ compare_in_force (const struct requiring *r, const char *directory,
     const char *now = json_string_value (json_object_get (in_force, client));
 
     if (now ? access_differs (json_string_value (options), now)
-            : (!in_force || strpbrk (client, "*?/@")) &&
+            : !may_be_renamed (client, in_force) &&
                   !require_is_unresolved (r, client))
       inspect_also (r->into, TL_FINDING_EXTRA_EXPORT, "%s for %s%s", directory,
                     client, now ? " with other options" : "");
