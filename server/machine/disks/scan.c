@@ -2,6 +2,7 @@
 #include "machine/disks/disks.h"
 
 #include "lib/clock.h"
+#include "lib/host.h"
 #include "lib/allocate.h"
 #include "machine/disks/block.h"
 #include "machine/disks/silence.h"
@@ -263,6 +264,20 @@ reread_tables (const char *search, struct names *names, unsigned unlinked,
     poll (NULL, 0, UDEV_INTERVAL);
 }
 
+/* Such as a slot's name in /dev/disk/by-vdev, outside of the search path.  A
+ * name like /dev/sdb could pass to another disk before the import.
+ */
+static bool
+is_link_to (const char *path, const struct name *device)
+{
+  struct block block;
+
+  return (host_is_below (path, "/dev/disk") ||
+          host_is_below (path, "/dev/mapper")) &&
+         strlen (path) < DISK_PATH_SIZE && !strpbrk (path, " \t\n") &&
+         block_find (path, &block) && block_same (block, device->block);
+}
+
 /* The name that ZFS used last keeps the names in `zpool status` as they were.
  */
 static void
@@ -273,6 +288,8 @@ name_disk (const struct names *names, const struct name *device,
   struct name whole = *device;
 
   memcpy (seen->disk.path, (best ? best : device)->path, sizeof best->path);
+  if (is_link_to (seen->label.path, device))
+    memcpy (seen->disk.path, seen->label.path, strlen (seen->label.path) + 1);
   if (!is_file (device))
     whole.block = block_whole (device->block);
   if ((best = best_name (names, &whole, "")) != NULL)
