@@ -13,7 +13,8 @@ static const enum tl_finding warnings[] = {
     TL_FINDING_EXPORTS_DIFFER,   TL_FINDING_EXTRA_EXPORT,
     TL_FINDING_EXPORT_UNMOUNTED, TL_FINDING_DATASET_UNMOUNTED,
     TL_FINDING_EXTRA_MOUNT,      TL_FINDING_LEFT_UNMOUNTED,
-    TL_FINDING_KEY_MISSING,      TL_FINDING_HOST_DIFFERS};
+    TL_FINDING_KEY_MISSING,      TL_FINDING_HOST_DIFFERS,
+    TL_FINDING_LOCAL_ROOT};
 
 /* The second machine can only assume the pool's default mount point. */
 static void

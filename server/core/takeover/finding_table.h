@@ -279,6 +279,16 @@ FINDING (
     TL_FINDING_HOST_DIFFERS, "host-differs", WARNING, WARNING, TL_IS_ADVISORY,
     "a client that an export names may be refused after a takeover",
     "make the name resolve alike on both machines, or export to its address")
+FINDING (
+    TL_FINDING_LOCAL_ROOT, "local-root", WARNING, WARNING, TL_IS_ADVISORY,
+    "an export with fsid=0 or crossmnt is not on the pool, so its clients "
+    "would get stale file handles after a takeover",
+    "make that directory a dataset; see local-root in twinlog-readiness(7)")
+FINDING (
+    TL_FINDING_GROUPS_DIFFER, "groups-differ", WARNING, WARNING, TL_IS_ADVISORY,
+    "NFS users would lose or gain access after a takeover, because a group has "
+    "other members",
+    "give /etc/group and /etc/passwd the same members and ids on both machines")
 FINDING (TL_FINDING_EXTRA_EXPORT, "extra-export", WARNING, WARNING,
          TL_IS_ADVISORY,
          "twinlog would apply an export that is not in force now",

@@ -36,11 +36,14 @@ find_local (const struct requiring *r, json_t *exports, const json_t *moving)
   json_t *clients;
 
   json_object_foreach (exports, directory, clients)
-    if (!json_object_get (moving, directory) &&
-        !require_is_on_pools (r, directory) &&
-        (r->serves ? exists (directory)
-                   : json_object_get (require_mounts (), directory) ||
-                         host_has_entries (directory) == TL_YES))
+    if (require_is_on_pools (r, directory))
+      continue;
+    else if (r->serves && json_object_get (moving, directory))
+      inspect_also (r->into, TL_FINDING_LOCAL_ROOT, "%s", directory);
+    else if (!json_object_get (moving, directory) &&
+             (r->serves ? exists (directory)
+                        : json_object_get (require_mounts (), directory) ||
+                              host_has_entries (directory) == TL_YES))
       inspect_also (r->into, TL_FINDING_LOCAL_EXPORT, "%s", directory);
 }
 

@@ -213,6 +213,7 @@ list_requirements (struct requiring *r)
   r->list = json_array ();
   r->serves = true;
   require_services (r);
+  require_groups (r);
   listed = require_vdevs (r);
   for (unsigned p = 0; p < m->facts->n_pools; p++)
     listed = listed && require_features (r, m->pools[p]->name);
@@ -275,6 +276,7 @@ inspect_pools (struct subject *m, json_t *into)
   require_check_exports (&r);
   require_check_paths (&r);
   require_check_services (&r);
+  require_check_groups (&r);
 }
 
 /* ---- A1 ---- */

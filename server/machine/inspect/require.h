@@ -77,6 +77,11 @@ json_t *require_all_configured (void);
 void require_exports (const struct requiring *r, json_t *shared);
 void require_check_exports (const struct requiring *r);
 
+/* ---- require_groups.c ---- */
+
+void require_groups (const struct requiring *r);
+void require_check_groups (const struct requiring *r);
+
 /* ---- require_hosts.c ---- */
 
 /* Begins an answer that is too long to pass on.  The machines compare it. */
