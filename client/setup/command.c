@@ -172,8 +172,11 @@ show_changes (const struct setup_job *job, unsigned changes)
   printf ("Changes on %s:%s\n", job->parameters.config.node,
           changes ? "\n" : " none.");
   for (enum tl_setup_step step = 0; step <= TL_SETUP_HANDOVER; step++)
-    if (changes & 1U << step)
+    if (changes & 1U << step) {
+      if (step == TL_SETUP_ADD)
+        setup_create_nfs_dataset (job, true);
       setup_show_step (job, "  ", step);
+    }
   if (changes & (1U << TL_SETUP_ADD | 1U << TL_SETUP_UNITS))
     printf ("\ntwinlog then imports and exports %s; do not do so by hand.\nA "
             "machine that %sloses the pool's disks resets itself.\n",

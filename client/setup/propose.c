@@ -84,28 +84,6 @@ propose_size (struct setup_job *job)
 }
 
 static void
-propose_nfs (struct setup_job *job)
-{
-  struct run run = {.argv = WORDS ("zfs", "list", "-H", "-o",
-                                   "mounted,mountpoint", job->pool),
-                    .limit = SETUP_LIMIT,
-                    .stderr_apart = true};
-  char path[PATH_MAX];
-
-  if (run_one (&run) != 0 || strncmp (run.output, "yes\t/", 5) != 0)
-    GIVE_UP (TL_FAILED,
-             "--nfs: ZFS does not mount the dataset %s; add serve-nfs=DIR, "
-             "with a new directory on a mounted dataset",
-             job->pool);
-  *strchrnul (run.output, '\n') = '\0';
-  snprintf (path, sizeof path,
-            strpbrk (run.output, "#;") ? "\"%s/nfs-state\"" : "%s/nfs-state",
-            strchr (run.output, '/'));
-  lines_add (&job->lines, "serve-nfs", NULL, path);
-  run_clear (&run);
-}
-
-static void
 propose (struct setup_job *job)
 {
   struct setup_lines *lines = &job->lines;
@@ -143,7 +121,7 @@ propose (struct setup_job *job)
   if (!lines_find (lines, TL_KEY_HANG))
     lines_add (lines, "on-hang", NULL, "move");
   if (job->nfs && !lines_find (lines, TL_KEY_SERVE_NFS))
-    propose_nfs (job);
+    lines_add (lines, "serve-nfs", NULL, SETUP_NFS_STATE);
 }
 
 /* ---- The parameters ---- */

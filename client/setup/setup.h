@@ -224,4 +224,13 @@ void setup_take_step (struct setup_job *job, enum tl_setup_step step);
 int setup_undo (struct setup_job *job);
 int setup_conclude (const struct setup_job *job);
 
+/* ---- nfs_dataset.c: for this value of serve-nfs= only ---- */
+
+#define SETUP_NFS_STATE "/var/lib/twinlog-nfs"
+
+void setup_create_nfs_dataset (const struct setup_job *job, bool only_shown);
+
+/* Unless it has other files. */
+void setup_destroy_nfs_dataset (const struct setup_job *job);
+
 #endif

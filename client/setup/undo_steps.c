@@ -245,6 +245,7 @@ tidy (const struct setup_job *job)
     setup_delete (state, "/{connections," NFS_NAME "," NFS_TIMES
                          "," NFS_ADDRESSES "}{,.new}");
     setup_delete (state, "{/cld,/statd/{sm,sm.bak,recent},/statd,}");
+    setup_destroy_nfs_dataset (job);
   }
   for (unsigned i = 0; i < job->disks->n; i++)
     if (job->parameters.config.fence == TL_FENCE_RESERVATION &&

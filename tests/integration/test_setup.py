@@ -165,7 +165,7 @@ def test_proposal():
         a, [*site.short, '--peer', site.pair.hosts[1], '--nfs', '--address',
             f'{network}.0/24'], USAGE, 'address of a network', 'size = 4G',
         f'listen@node-{site.pair.hosts[1]} ', '/24 cable\n',
-        'serve-nfs = /srv/tank/nfs-state', f'disks = {site.parts[1]}\n')
+        'serve-nfs = /var/lib/twinlog-nfs', f'disks = {site.parts[1]}\n')
     equal(said.count('arbiter-disks = '), 1, 'partitions')
     for part in site.parts[1:]:
         part.unlink()
@@ -201,10 +201,6 @@ def test_other_pools():
         a.write('zfs-version', f'zfs-{version}\nzfs-kmod-2.3.2-2\n')
         changes_nothing(a, [*site.words, '--dry-run'], 0,
                         f'zpool add{option} -o ashift=12 tank log')
-    a.write('bin/zfs', fresh.MOUNTED.replace('%s', '%s #1'))
-    # The bad size ends the run after the proposal, before the checks of NFS.
-    changes_nothing(a, [*site.words, '--nfs', 'size=0'], USAGE,
-                    'serve-nfs = "/srv/tank #1/nfs-state"')
 
 
 def test_lines_of_the_peer():

@@ -36,9 +36,6 @@ ZPOOL = '''case $1 in add) n=2 ;; remove) n=1 ;; *) exec {0}/zpool "$@" ;; esac
 {0}/zpool "$@" && sed -i "s/vdev_children: .*/vdev_children: $n/" {1}/disk-*-?
 '''
 VERSION = '[ "$1" != version ] || exec cat "$TWINLOG_SYSROOT/zfs-version"\n'
-MOUNTED = '''#!/bin/sh
-[ "$4" != mounted,mountpoint ] || exec printf 'yes\\t/srv/%s\\n' "$5"
-'''
 
 
 class Machine(agents.Machine):
@@ -52,7 +49,6 @@ class Machine(agents.Machine):
         self.write('zfs-version', 'zfs-2.1.11-1\n')
         self.write('bin/zpool', INTERRUPT + VERSION +
                    ZPOOL.format(file_disks.STAND_INS, site.shelf))
-        self.write('bin/zfs', MOUNTED + agents.ZFS)
         self.write('etc/hostid', self.name * 4)
         self.write('proc/meminfo', 'MemTotal: 32000000 kB\n')
         node.confined = False

@@ -175,7 +175,7 @@ def on_partitions(site):
     b.run(' && '.join(both))
     a.run('mkdir /tank/nfs-state && touch /tank/nfs-state/of-the-site')
     pool = properties(a)
-    takeover.adopt(site, f'{command} {in_gaps}')
+    takeover.adopt(site, f'{command} {in_gaps} serve-nfs=/tank/nfs-state')
 
     new = Writers(site, 'new', site.floating)
     a.power_cut()
