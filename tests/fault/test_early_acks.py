@@ -41,7 +41,7 @@ def has_datasets(machine, datasets):
                 name.replace(' ', r'\040')))
     machine.write('get', ''.join('\t'.join(row) + '\n' for row in rows))
     machine.write('proc/self/mounts', ''.join(mounts))
-    machine.write('bin/zfs', ZFS + fresh.MOUNTED + agents.ZFS)
+    machine.write('bin/zfs', ZFS + agents.ZFS)
 
 
 def named(machine):

@@ -103,8 +103,17 @@ def test_clients_and_exports():
              'local-export@a': '/iso', 'local-export@b': '/iso',
              'extra-export@a': 'sharenfs of tank/data,'
              ' /tank/x for * with other options, /tank/y for *'}
-    finds(dict.fromkeys(found))
+    for machine, members in ((a, 'one,two'), (b, 'two,one')):
+        machine.write('bin/nfsconf', '#!/bin/sh\necho "[mountd]\n'
+                      ' manage-gids = y"\n')
+        machine.write('etc/passwd', 'one:x:2001:100::/:\n')
+        machine.write('etc/group', f'team:x:3001:{members}\n'
+                      f'sudo:x:27:{machine.name}\n')
+    found['groups-differ@b'] = 'team, guests'
+    finds(dict.fromkeys(found) | {'local-root@a': '/nfs'})
 
+    b.write('etc/passwd', 'one:x:2002:100::/:\n')
+    b.write('etc/group', 'team:x:3001:one,two\nguests:x:3002:two\n')
     connect(a, 'tcp6', *[('2001:db8::1', 2049, '2001:db8::3', 1)] * 2)
     zfs(a, 'unshare tank/data')
     a.write('var/lib/nfs/etab', '/tank/x *(rw)\n/iso *\n')
@@ -131,6 +140,7 @@ def test_setup():
     floating = site.pair.hosts[0].rsplit('.', 1)[0] + '.99/24'
     contains(a.setup(*site.words, '--nfs', '--address', floating, '--dry-run'),
              ['  192.0.2.3 (at 192.0.2.1)\n  2001:db8::4 (if',
+              '-o readonly=off tank/twinlog-nfs\n  zpool add',
               ':\n  /iso\nRemedy: ', '/tank/x, which only exportfs'], 'setup')
 
     def refuses(machine, words):

@@ -193,6 +193,21 @@ def test_machines():
     verdict(a, 'not-ready', ['no-pool@a'])
 
 
+def test_unwritable():
+    """A move is refused before it stops anything."""
+    a, b = prepared().start().nodes
+    for machine in (a, b):
+        records = machine.root / 'var/lib/twinlog'
+        records.rename(machine.root / 'records')
+        records.symlink_to('/proc')
+        verdict(a, 'not-ready', [f'unwritable@{machine.name}'])
+        pair.contains(a.run('move', expect=pair.REFUSED), [str(records)], 'move')
+        equal(a.told('zpool export'), 0, 'exports')
+        records.unlink()
+        (machine.root / 'records').rename(records)
+    verdict(a, 'ready')
+
+
 def test_arbiter_disks():
     disks = Disks().init()
     site = prepared(arbiter=False, arbiter_disks=disks.list()).start()
@@ -361,5 +376,6 @@ def test_off():
 
 if __name__ == '__main__':
     pair.main(test_life, test_unknown, test_disks, test_machines,
+              test_unwritable,
               test_arbiter_disks, test_command, test_services, test_parameters,
               test_strange_reports, test_no_node, test_off)

@@ -56,6 +56,7 @@ integration_tests = [
   'runner',
   'scan',
   'serve',
+  'serve_degraded',
   'serve_faults',
   'serve_several',
   'setup',

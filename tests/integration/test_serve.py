@@ -240,9 +240,6 @@ def test_lock_holders():
                    f'192.0.2.10 1 sm/* {queued}\n', 'what sm-notify saw')
         server.run('rm', '/run/notified')
         server.serve('stop-address')
-    server.run('chmod', 'o+w', STATE)
-    pair.contains(server.run(CLIENTS, '/etc/twinlog/slog0.conf', expect=FAILED),
-                  ['users other than root'], 'the refusal')
 
 
 def test_generator():
@@ -267,6 +264,10 @@ def test_generator():
         pair.contains(
             server.run('cat', f'/run/units/{unit}.service.d/twinlog.conf'),
             ['\nConditionPathExists=!/etc/twinlog/slog1.conf\n'], unit)
+    pair.contains(
+        server.run('sh', '-c', 'cd /run/units;'
+                   ' cat $(sed -n s/^Wants=//p nfs-server.service.d/*) /dev/null'),
+        ['exportfs -r'], 'what nfs-server starts')
 
 
 if __name__ == '__main__':

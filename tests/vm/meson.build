@@ -132,7 +132,7 @@ foreach script, functions : {
   'proof': ['multipath', 'single'],
   'release': ['upgrade'],
   'resize': ['spools'],
-  'service': ['faults', 'moves'],
+  'service': ['degraded', 'faults', 'moves'],
   'serving': ['busy', 'command', 'moves', 'volumes'],
   'shutdown': ['checkpoint', 'lost_log', 'unmounted'],
   'through': ['battery', 'by_hand', 'changes', 'member', 'poweroff',

@@ -3,7 +3,7 @@ moves the pool once, and a full pool is served.
 """
 
 from lib import pair
-from lib.pair import equal, stays, wait_for
+from lib.pair import contains, equal, stays, wait_for
 from lib.vm import nfs, takeover
 from lib.vm.machines import SLOW
 from lib.vm.site import Site
@@ -17,6 +17,15 @@ FAULTS = (f'ip address del {nfs.ADDRESS}/24 dev eth2',
           'systemctl restart nfs-utils proc-fs-nfsd.mount rpc_pipefs.target',
           'systemctl stop rpcbind.socket rpcbind',
           'rm -f /run/rpcbind/*.xdr; kill -KILL $(pidof rpcbind)')
+LISTEN = ("systemd-run -u %s -p Type=forking perl -MIO::Socket::INET -e"
+          " '@s = IO::Socket::INET->new(%s); fork or sleep'")
+MASKED = 'twinlog-address@.service'
+REFUSALS = (
+    (f'systemctl mask {MASKED}', f'systemctl unmask {MASKED}', 'is masked'),
+    ('nfsconf --set nfsd host 192.0.2.1', 'nfsconf --unset nfsd host', 'host='),
+    ('nfsconf --set nfsd threads 0', 'nfsconf --unset nfsd threads', 'threads'),
+    (LISTEN % ('other', 'LocalPort => 2049, Listen => 9, ReuseAddr => 1'),
+     'systemctl stop other', 'port 2049'))
 
 
 def in_new_mount(site, command='true', options='vers=3,nolock'):
@@ -151,6 +160,58 @@ def serves_only_v4(service):
     takeover.await_ready(service.active)
 
 
+def refusals_are_foretold(site):
+    """Those of systemd and nfsd."""
+    a, file = site.a, f'/etc/twinlog/{VOLUME}.conf'
+    a.run(f'systemctl stop {TARGET}')
+    for fault, repair, words in REFUSALS:
+        a.run(fault)
+        contains(a.text(f'! twinlog-serve check {file}'), [words], fault)
+        a.run(f'systemctl start {TARGET};'
+              f' ! timeout 20 rpcinfo -a {nfs.ADDRESS}.8.1 -T tcp 100003 3')
+        a.run(f'systemctl stop {TARGET}; {repair}')
+    a.run(f'systemctl reset-failed; systemctl start {TARGET}')
+    a.run(f'rpcinfo -a {nfs.ADDRESS}.8.1 -T tcp 100003 3')
+
+
+def names_are_exported_later(service):
+    """With its lookups, each exportfs would take ten minutes."""
+    names = [f'node{number}' for number in range(30)]
+    hosts = ''.join(f'192.0.2.{100 + number} {name}\n'
+                    for number, name in enumerate(names))
+    service.active.write('/etc/hosts', hosts)
+    service.active.run(f'zfs create -o sharenfs=ro={":".join(names)},'
+                       'rw=@192.0.2.0/24 tank/named && zpool sync')
+    takeover.await_ready(service.active)
+    service.standby.run(
+        LISTEN % ('dns', 'LocalAddr => "127.0.0.1:53", Proto => "udp"') +
+        ' && rm -f /etc/resolv.conf && echo nameserver 127.0.0.1'
+        " >/etc/resolv.conf && sed -i 's/^hosts:.*/hosts: files dns/'"
+        ' /etc/nsswitch.conf')
+    service.pull_the_plug('a power cut with a silent name server')
+    new = service.active
+    equal(takeover.status(new)['service']['nfs'], 'degraded', 'NFS')
+    new.run('! grep named /var/lib/nfs/etab')
+    new.write('/etc/hosts', hosts)
+    new.wait('[ $(grep -c named /var/lib/nfs/etab) = 31 ]')
+    wait_for(lambda: takeover.status(new)['service']['nfs'] == 'up', 'NFS is up',
+             SLOW / 4, 1)
+    new.run('echo "/tank 192.0.2.9(ro)" >>/etc/exports && systemctl restart'
+            ' nfs-server && grep -F "192.0.2.9(" /var/lib/nfs/etab')
+
+
+def test_degraded():
+    site = takeover.install(Site())
+    takeover.set_up(site)
+    refusals_are_foretold(site)
+    service = takeover.Service(site, pause=5)
+    for owner, state in (('nobody', 'degraded'), ('root', 'up')):
+        site.a.run(f'chown -R {owner} /tank/nfs-state')
+        await_nfs(service, state)
+        in_new_mount(site, 'touch once && flock once true', 'vers=3')
+    names_are_exported_later(service)
+
+
 def test_faults():
     site = takeover.install(Site())
     takeover.set_up(site)
@@ -168,4 +229,4 @@ def test_moves():
 
 
 if __name__ == '__main__':
-    pair.main(test_faults, test_moves)
+    pair.main(test_degraded, test_faults, test_moves)

@@ -1,0 +1,120 @@
+"""The check names each fault that stops the services, and small defects stop
+nothing.  The daemons are stand-ins; the resolver is the real one."""
+
+from lib import pair
+from lib.pair import check, contains, equal
+from lib.serving import (CLIENTS, FLOATING, NFSD, SCRIPT, STATE, WAIT, prepared,
+                         read, reports, sh)
+
+FILE = '/etc/twinlog/slog0.conf'
+RAM = '/run/twinlog-nfs/ram'
+UNITS = '/run/systemd/system'
+ADDRESS = f'{FLOATING[4]}/24 dev eth0'
+# The fault, its repair, what the check says, and the command that refuses.
+# The refusals of systemd and nfsd are in tests/vm/test_service.py.
+REFUSALS = (
+    (f'sed -i s/eth0/eth9/ {FILE}', f'sed -i s/eth9/eth0/ {FILE}',
+     'no interface eth9', 'start-address'),
+    (f'ip address add {ADDRESS}', f'ip address del {ADDRESS}',
+     'already has', 'start-address'),
+    ('chmod -x bin/rpc.nfsd', 'chmod +x bin/rpc.nfsd',
+     'rpc.nfsd is not installed', 'start-nfs'),
+    (f'ln -s /dev/null {UNITS}/rpcbind.socket', f'rm {UNITS}/*',
+     'needs rpcbind', 'start-nfs'),
+    *((f'ln -s /dev/null {UNITS}/{unit}', f'rm {UNITS}/*', f'unmask {unit}', None)
+      for unit in ('twinlog-nfs@.service', 'twinlog-serving@slog0.target',
+                   'proc-fs-nfsd.mount')),
+    ('echo Threads = 0 >nfs.conf', 'rm nfs.conf', 'no threads', None),
+    (f': >{NFSD}/portlist', f'rm {NFSD}/portlist', 'the NFS port 2049', None),
+    ('echo 192.0.2.1 >host', 'echo \'"::1, 0.0.0.0"\' >host', 'host=', None),
+    (f'echo {FLOATING[4]} >host', 'sysctl -q net.ipv4.ip_nonlocal_bind=1',
+     'host=', None))
+SILENT = """import socket, time
+server = socket.socket(type=socket.SOCK_DGRAM)
+server.bind(('127.0.0.1', 53))
+print(flush=True)
+time.sleep(600)"""
+
+
+def start(server):
+    server.run(CLIENTS, FILE, 'all')
+    server.serve('start-address')
+
+
+def test_refusals():
+    server = prepared()
+    for fault, repair, words, command in REFUSALS:
+        sh(server, f'cd /run; {fault}')
+        server.refuses('check', words)
+        if command:
+            server.refuses(command, words)
+        sh(server, f'cd /run; {repair}')
+        equal(server.serve('check'), '', f'problems after {repair}')
+    server.write('/run/port', '2050\n')
+    start(server)
+    equal(server.serve('check'), '', 'problems of the serving machine')
+    reports(server, 'nfs', 'state=down', f'{FLOATING[4]} refuses')
+
+
+def with_records():
+    server = prepared()
+    sh(server, f'mkdir -p {STATE}/cld; echo old >{STATE}/cld/main.sqlite')
+    return server
+
+
+def test_state_at_start():
+    for fault, repair, words, kept in (
+            (f'chown -R nobody {STATE}', f'chown root {STATE}', 'chown -R', ''),
+            ('mount -o remount,ro /run/tank', 'mount -o remount,rw /run/tank',
+             'Read-only', 'old\n')):
+        server = with_records()
+        sh(server, fault)
+        start(server)
+        reports(server, 'nfs', 'state=degraded', words)
+        equal(read(server, f'{RAM}/cld/main.sqlite'), kept, 'the records')
+        sh(server, repair)
+        reports(server, 'nfs', 'state=up')
+        equal(sh(server, f'find {STATE} -user nobody'), '', "a user's files")
+
+
+def test_state_while_serving():
+    server = with_records()
+    start(server)
+    sh(server, f'chown -R nobody {STATE}')
+    reports(server, 'nfs', 'state=degraded', 'chown -R')
+    equal(sh(server, f'find {RAM} -user nobody'), '', "a user's files")
+    sh(server, f'chown -R root {STATE}')
+    reports(server, 'nfs', 'state=up')
+    equal(read(server, f'{STATE}/cld/main.sqlite'), 'old\n', 'the records')
+    server = with_records()
+    start(server)
+    sh(server, f'mv {STATE} /run/tank/deleted')
+    pair.wait_for(lambda: server.has(f'{STATE}/statd/sm'), 'it returns', WAIT)
+
+
+def test_silent_name_server():
+    server = prepared()
+    sh(server, """cd /etc; rm -f resolv.conf hosts; touch hosts
+        echo hosts: files dns >nsswitch.conf
+        echo nameserver 127.0.0.1 >resolv.conf""")
+    server.start(SILENT)
+    server.write('/etc/exports', '/a guest(ro) 192.0.2.0/24(rw) fd00::/64(rw)\n'
+                 '/b admin(rw) 192.0.2.0/24(ro)\n')
+    # With any wait for DNS, it would take many minutes.
+    server.write('/run/bin/exportfs', SCRIPT + 'getent ahosts'
+                 f'{" guest" * 99} >/var/lib/nfs/etab; true', 0o755)
+    start(server)
+    reports(server, 'nfs', 'state=degraded', 'guest and other names')
+    ran = read(server, '/run/ran').partition('rpc.nfsd')[0]
+    contains(ran, ['-u 192.0.2.0/24:/a\n', '-u [fd00::]/64:/a\n'], 'withheld')
+    check(':/b' not in ran, f'too much is withheld: {ran}')
+    server.write('/etc/hosts', '192.0.2.7 guest\n')
+    reports(server, 'nfs', 'state=degraded', 'to admin, which')
+    contains(read(server, '/var/lib/nfs/etab'), ['192.0.2.7'], 'the exports')
+    server.write('/etc/exports', '/a guest(ro)\n')
+    reports(server, 'nfs', 'state=up')
+
+
+if __name__ == '__main__':
+    pair.main(test_refusals, test_state_at_start, test_state_while_serving,
+              test_silent_name_server)
