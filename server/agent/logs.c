@@ -264,6 +264,20 @@ expects_work (const struct change *c)
   return c->facts.goal == (drained ? TL_LOGS_RESTORE : TL_LOGS_DRAIN);
 }
 
+/* A note changes no vdev.  A mark needs the stamp from before its confirmation.
+ */
+static void
+look_after (struct change *c, enum tl_logs_step step)
+{
+  bool noted =
+      (step == TL_LOGS_NOTE || step == TL_LOGS_FORGET) && c->known.pools;
+
+  if (step != TL_LOGS_CONFIRM && !noted)
+    logs_look (c);
+  else if (noted || c->facts.goal == TL_LOGS_RESTORE)
+    logs_look_at_node (c);
+}
+
 /* A routine look takes no lock, so a zpool status that hangs delays no move. */
 static struct tl_logs_decision
 take_steps (struct change *c)
@@ -284,10 +298,7 @@ take_steps (struct change *c)
     logs_look (c);
   while ((next = tl_logs_next (&c->facts)).step != TL_LOGS_END) {
     tl_logs_done (&c->facts, next, take_step (c, next));
-    if (next.step != TL_LOGS_CONFIRM)
-      logs_look (c);
-    else if (c->facts.goal == TL_LOGS_RESTORE)
-      logs_look_at_node (c);
+    look_after (c, next.step);
   }
   return next;
 }

@@ -9,9 +9,7 @@
 
 #define LOGS_TEXT 768
 #define LOGS_LIMIT 600000 /* milliseconds for a change that somebody awaits */
-#define VIEW_LIMIT                                                             \
-  30000 /* ... for the view, if the peer may be stopping too                   \
-         */
+#define VIEW_LIMIT 30000  /* ... for the view: the peer may be stopping too */
 #define WRITE_THROUGH_IS_ON                                                    \
   "write-through is on: no write depends on the volume"
 
