@@ -57,15 +57,15 @@ def at_most(most, names, what):
 def test_programs():
     service = write_through.new_service(pause=5)
     a, b = service.site.nodes
-    for word, words, most in (('on', 'of pool tank offline', 14),
-                              ('off', 'of pool tank online', 15)):
+    for word, words, most in (('on', 'of pool tank offline', 12),
+                              ('off', 'of pool tank online', 13)):
         agent = trace(a)
         write_through.switch(a, word)
         at_most(most, programs(a, agent, words), f'write-through {word}')
         takeover.await_ready(a)
     agent = trace(b)
     service.pull_the_plug('a power cut')
-    at_most(30, programs(b, agent, 'importing pool'), 'the takeover')
+    at_most(25, programs(b, agent, 'importing pool'), 'the takeover')
 
 
 def two_plugs(service, name):

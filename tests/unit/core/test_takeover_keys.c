@@ -51,8 +51,9 @@ END_TEST
 
 START_TEST (registers_for_the_arbiter)
 {
-  for (int i = 0; i < 3; i++) {
+  for (int i = 0; i < 4; i++) {
     watch (i == 0 ? secondary_alone () : secondary_of_two (), TL_POOL_AWAY);
+    t.silence = i == 3 ? 5 : 0;
     t.node.arbiter_fails = i == 1;
     if (i == 2)
       t.node.peer_role = TL_SECONDARY;

@@ -55,6 +55,34 @@ START_TEST (there_and_back)
 }
 END_TEST
 
+START_TEST (dead_standby_is_not_awaited)
+{
+  begin (1);
+  t.silence = 14;
+  after (0, KEEP);
+  t.silence = 15;
+  after (0, DRAIN);
+}
+END_TEST
+
+START_TEST (before_serving)
+{
+  begin (1);
+  ck_assert (!tl_write_through_before_serving (&w, &t));
+  t.progress.imported = true;
+  ck_assert (tl_write_through_before_serving (&w, &t));
+  w.spool_protects = true;
+  ck_assert (!tl_write_through_before_serving (&w, &t));
+  begin (2);
+  t.progress.imported = true;
+  ck_assert (!tl_write_through_before_serving (&w, &t));
+  w.requested = true;
+  ck_assert (tl_write_through_before_serving (&w, &t));
+  t.node.mark.kind = TL_MARK_DRAINED;
+  ck_assert (!tl_write_through_before_serving (&w, &t));
+}
+END_TEST
+
 START_TEST (offline_is_repeated)
 {
   begin (2);
@@ -192,6 +220,7 @@ START_TEST (words)
 }
 END_TEST
 
-UNIT_MAIN ("write_through", there_and_back, offline_is_repeated, modes,
-           requests, only_an_idle_primary_changes, earlier_release, retries,
-           leaving, words)
+UNIT_MAIN ("write_through", there_and_back, dead_standby_is_not_awaited,
+           before_serving, offline_is_repeated, modes, requests,
+           only_an_idle_primary_changes, earlier_release, retries, leaving,
+           words)
