@@ -39,6 +39,10 @@ static const struct wording {
     {"not-ready", "a crash might not be taken over",
      "Run twinlog check, which names each fault and its remedy. "
      "See \"The pair is not ready\" in twinlog-recovery(7)."},
+    {"finding", "a fault needs attention",
+     "Apply the remedy above, and run twinlog check. No reminder follows. "
+     "Look up the name in brackets under \"FINDINGS\" in "
+     "twinlog-readiness(7)."},
     {"protected", "both machines have a copy again", NULL},
     {"ready", "a crash would be taken over again", NULL},
     {"served", "the pools are served", NULL},
@@ -120,6 +124,7 @@ loss_text (const struct alert *alert)
            "names such settings.";
   if (!wording_of (alert)->advice ||
       strcmp (alert_kind (alert), "not-ready") == 0 ||
+      strcmp (alert_kind (alert), "finding") == 0 ||
       strcmp (alert_kind (alert), "degraded") == 0)
     return "Not by this event.";
   if (status_says (node, "survival-reason", "no-copy"))

@@ -16,6 +16,32 @@ judge_node (const json_t *node, char why[EVENT_TEXT])
   return node ? GOOD : BAD;
 }
 
+/* The serving machine's warning that explains an outage, or NULL. */
+static const json_t *
+outage_finding (const json_t *node)
+{
+  const char *primary = text_in (
+      node, status_says (node, "role", "Primary") ? "node" : "peer-node");
+  const json_t *entry;
+  size_t i;
+
+  json_array_foreach (json_object_get (node, "takeover-warnings"), i, entry)
+    if (status_says (entry, "node", primary) &&
+        tl_finding_is (tl_finding_of_word (text_in (entry, "reason")),
+                       TL_IS_OUTAGE))
+      return entry;
+  return NULL;
+}
+
+static void
+add_cause (char why[EVENT_TEXT], const char *cause)
+{
+  size_t used = strlen (why);
+
+  if (!strstr (why, cause))
+    snprintf (why + used, EVENT_TEXT - used, "%s%s", used ? "; " : "", cause);
+}
+
 static enum health_of
 judge_service (const json_t *node, char why[EVENT_TEXT])
 {
@@ -43,7 +69,18 @@ judge_service (const json_t *node, char why[EVENT_TEXT])
               text_in (service, "address"), text_in (service, "nfs"));
   else
     return GOOD;
+  add_cause (why, text_in (outage_finding (node), "text"));
+  add_cause (why, text_in (service, "address-text"));
+  add_cause (why, text_in (service, "nfs-text"));
   return BAD;
+}
+
+bool
+conditions_see_outage (const json_t *node)
+{
+  char why[EVENT_TEXT];
+
+  return judge_service (node, why) == BAD;
 }
 
 static enum health_of
@@ -70,7 +107,7 @@ judge_readiness (const json_t *node, char why[EVENT_TEXT])
   if (json_is_true (ready))
     return GOOD;
   if (!json_is_false (ready) || number_in (node, "copies") < 2 ||
-      judge_service (node, why) == BAD)
+      conditions_see_outage (node))
     return UNJUDGED;
   snprintf (why, EVENT_TEXT, "%s", text_in (node, "takeover-text"));
   return BAD;
@@ -95,8 +132,8 @@ static const struct rule {
 };
 
 /* Connected machines see the same faults, so only one of them speaks. */
-static bool
-peer_speaks (const json_t *node)
+bool
+conditions_peer_speaks (const json_t *node)
 {
   if (!status_is_true (
           json_object_get (tl_fresh_report (node, "peer-machine"), "events"),
@@ -107,8 +144,8 @@ peer_speaks (const json_t *node)
          strcmp (text_in (node, "peer-node"), text_in (node, "node")) < 0;
 }
 
-static void
-note_alert (struct condition *c, int64_t at)
+void
+condition_alerted (struct condition *c, int64_t at)
 {
   if (!c->remind_at && at >= c->calm_at)
     c->relapses = 0;
@@ -118,24 +155,31 @@ note_alert (struct condition *c, int64_t at)
   c->owes_relief = true;
 }
 
-static void
-end_episode (struct condition *c)
+void
+condition_ended (struct condition *c)
 {
   *c = (struct condition){.relapses = c->relapses, .calm_at = c->calm_at};
 }
 
 static void
-raise_alert (struct observer *o, enum condition_kind kind, const char *why)
+raise_alert (struct observer *o, enum condition_kind kind, const json_t *node,
+             const char *why)
 {
   struct condition *c = &o->conditions[kind];
   char time[32], periods[48] = "";
 
+  if (kind == CONDITION_SERVICE)
+    lasting_cover (o, node, outage_finding (node));
+  else if (kind == CONDITION_READINESS)
+    lasting_cover (
+        o, node,
+        json_array_get (json_object_get (node, "takeover-problems"), 0));
   if (c->failures > 1)
     snprintf (periods, sizeof periods, ", in %u periods", c->failures);
   event_alerts (event_add (o->events, rules[kind].bad,
                            "%s for at least %s%s: %s", rules[kind].bad_text,
                            event_duration (c->bad_for, time), periods, why));
-  note_alert (c, o->now);
+  condition_alerted (c, o->now);
 }
 
 /* Each relapse makes the relief wait four times as long. */
@@ -160,15 +204,15 @@ conditions_look (struct observer *o, const json_t *node, int64_t step)
       c->failures += c->good_for > 0 || c->failures == 0;
       c->good_for = 0;
       if (c->bad_for >= o->delay * rule->fifths / 5 && o->now >= c->remind_at &&
-          !peer_speaks (node))
-        raise_alert (o, kind, why);
+          !conditions_peer_speaks (node))
+        raise_alert (o, kind, node, why);
       c->bad_for += step;
     } else if (health == GOOD && !has_settled (o, c))
       c->good_for += step;
     else if (health == GOOD) {
       if (c->owes_relief)
         event_alerts (event_add (o->events, rule->good, "%s", rule->good_text));
-      end_episode (c);
+      condition_ended (c);
     }
   }
 }
@@ -180,7 +224,7 @@ conditions_recall (struct observer *o, const json_t *event, int64_t age)
     o->conditions[CONDITION_COPIES].owes_relief = true;
   for (enum condition_kind kind = 0; kind < CONDITIONS; kind++)
     if (event_is (event, rules[kind].bad))
-      note_alert (&o->conditions[kind], o->now - age);
+      condition_alerted (&o->conditions[kind], o->now - age);
     else if (event_is (event, rules[kind].good))
-      end_episode (&o->conditions[kind]);
+      condition_ended (&o->conditions[kind]);
 }

@@ -45,8 +45,9 @@ event_add (json_t *events, const char *kind, const char *format, ...)
 json_t *
 event_checked (const json_t *untrusted)
 {
-  static const char *const texts[] = {"id",   "volume", "node", "event",
-                                      "text", "cause",  "loss", "boot"};
+  static const char *const texts[] = {"id",     "volume",  "node", "event",
+                                      "text",   "cause",   "loss", "boot",
+                                      "reason", "machine", "role"};
   json_t *event;
 
   if (!tl_name_valid (text_in (untrusted, "id")) ||

@@ -132,10 +132,10 @@ recall_entry (struct historian *h, const json_t *entry)
   if (status_is_true (event, "peer")) {
     keep (x->copies, event);
     snprintf (x->received, sizeof x->received, "%s", text_in (event, "id"));
-  } else if (event) {
+  } else if (event)
     keep (x->own, event);
+  if (event)
     observer_recall (&h->observer, event, age);
-  }
   json_decref (event);
 }
 
@@ -209,6 +209,7 @@ record_events (struct historian *h, const json_t *node)
   json_array_foreach (copies, i, event) {
     archive_write (event);
     keep (h->exchange.copies, event);
+    observer_recall (&h->observer, event, 0);
   }
   json_decref (copies);
 }

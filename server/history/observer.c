@@ -86,6 +86,9 @@ note_loss (struct observer *o, const json_t *node)
 void
 observer_recall (struct observer *o, const json_t *event, int64_t age)
 {
+  lasting_recall (o, event, age);
+  if (status_is_true (event, "peer"))
+    return;
   if (event_is (event, "loss"))
     event_ascii (text_in (event, "text"), o->loss);
   succession_recall (&o->succession, event);
@@ -106,4 +109,5 @@ observer_look (struct observer *o, json_t *node, int64_t now)
     o->before = json_incref (node);
   }
   conditions_look (o, node, step);
+  lasting_look (o, node, step);
 }

@@ -4,6 +4,7 @@
 #ifndef TWINLOG_HISTORY_OBSERVER_H
 #define TWINLOG_HISTORY_OBSERVER_H
 
+#include "core/takeover/findings.h"
 #include "history/event.h"
 
 /* From the peer's service to this machine's. */
@@ -34,6 +35,15 @@ struct condition {
   int64_t calm_at;   /* RELAPSES ends then */
 };
 
+/* Where a finding is.  The negation of a machine is the other machine. */
+enum place { PLACE_HERE, PLACE_PEER, PLACE_PAIR, PLACES };
+
+struct lasting {
+  struct condition is; /* with the alerts of both machines */
+  bool told_here;
+  bool on_primary; /* when it was reported */
+};
+
 struct observer {
   int64_t now, delay; /* the latter is alert-delay= */
   json_t *before;     /* the last status */
@@ -41,12 +51,13 @@ struct observer {
   bool setting_up;    /* the stock NFS server may still serve */
   struct succession succession;
   struct condition conditions[CONDITIONS];
+  struct lasting findings[TL_FINDINGS][PLACES];
   char loss[EVENT_TEXT]; /* the last accepted one that was told */
   unsigned changes;      /* of the redundancy, until CHANGES_END */
   int64_t changes_end;
 };
 
-/* Continue after an own EVENT of an earlier process, which is AGE old. */
+/* Continue after an EVENT of an earlier process or the peer; it is AGE old. */
 void observer_recall (struct observer *o, const json_t *event, int64_t age);
 
 /* NODE is NULL if it does not answer. */
@@ -58,6 +69,16 @@ void succession_recall (struct succession *s, const json_t *event);
 void succession_look (struct observer *o, const json_t *node);
 void conditions_recall (struct observer *o, const json_t *event, int64_t age);
 void conditions_look (struct observer *o, const json_t *node, int64_t step);
+bool conditions_see_outage (const json_t *node);
+bool conditions_peer_speaks (const json_t *node);
+void condition_alerted (struct condition *c, int64_t at);
+void condition_ended (struct condition *c);
+void lasting_recall (struct observer *o, const json_t *event, int64_t age);
+void lasting_look (struct observer *o, const json_t *node, int64_t step);
+
+/* Another alert quotes the finding ENTRY of NODE.  ENTRY may be NULL. */
+void lasting_cover (struct observer *o, const json_t *node,
+                    const json_t *entry);
 
 /* Are a pool, the address and NFS up, as far as the machine has them? */
 bool observer_serves (const json_t *service);

@@ -6,6 +6,21 @@
 #define SHARE (HOUR / 4)
 #define SINGLY 3 /* more waiting events become a summary */
 
+/* Findings in a row share an alert, and do not count toward a summary. */
+static size_t
+first_alert_size (const json_t *due)
+{
+  size_t findings = 0, others = 0, i;
+  const json_t *event;
+
+  json_array_foreach (due, i, event)
+    if (!event_is (event, "finding"))
+      others++;
+    else if (others == 0)
+      findings++;
+  return others > SINGLY ? json_array_size (due) : findings ?: 1;
+}
+
 json_t *
 outbox_next (const struct outbox *box, const json_t *events, int64_t now,
              int64_t calendar)
@@ -25,9 +40,9 @@ outbox_next (const struct outbox *box, const json_t *events, int64_t now,
     json_decref (due);
     return NULL;
   }
-  if (json_array_size (due) <= SINGLY && credit >= SINGLY * SHARE)
-    while (json_array_size (due) > 1)
-      json_array_remove (due, 1);
+  if (credit >= SINGLY * SHARE)
+    for (size_t n = first_alert_size (due); json_array_size (due) > n;)
+      json_array_remove (due, n);
   return due;
 }
 

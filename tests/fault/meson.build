@@ -105,7 +105,8 @@ endforeach
 
 foreach name, functions : {
   'history': ['test_plug', 'test_reset', 'test_commands', 'test_bug_report'],
-  'history-more': ['test_blackout', 'test_moves', 'test_qualifying'],
+  'history-more': ['test_blackout', 'test_moves', 'test_findings',
+    'test_qualifying'],
 }
   test(name, python,
     args: [files('test_history.py'), functions],

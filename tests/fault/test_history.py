@@ -127,6 +127,33 @@ def test_moves():
           ['takeover'], 'the alerts')
 
 
+def test_findings():
+    """One mail for each, despite a restart of the agent and a move."""
+    site = Site(deadline=10, alert_delay=3).start()
+    a, b = site.nodes
+
+    def mails(reason):
+        return sum(mail.get_payload().count(f'[{reason}]')
+                   for machine in site.nodes for mail in machine.mails())
+    for machine in site.nodes:
+        machine.configure('serve-check = /bin/false\n')
+    a.verdict()
+    wait_for(lambda: mails('check-failed'), 'the mail', WAIT)
+    site.await_look(b)
+    a.stop_agent()
+    pair.stays(lambda: mails('check-failed') == 1, 2, 'one mail')
+    a.follow()
+    site.settle(a)
+    a.run('move', '--force')
+    site.settle(b)
+    b.verdict()
+    contains(str(b.node.get('takeover-warnings')), 'on b, the command of',
+             'the warnings')
+    time.sleep(12)
+    equal([event['machine'] for event in b.history()
+           if event.get('reason') == 'check-failed'], ['a'], 'the events')
+
+
 def test_commands():
     a = Site().a
     command, lines = printed.examples('twinlog-status', 'MAIL')
@@ -218,4 +245,4 @@ def test_qualifying():
 
 if __name__ == '__main__':
     pair.main(test_plug, test_reset, test_blackout, test_moves, test_commands,
-              test_bug_report, test_qualifying)
+              test_findings, test_bug_report, test_qualifying)

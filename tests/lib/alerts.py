@@ -105,10 +105,11 @@ class Machine(agents.Machine):
                      ][number - 1:],
             f'{self.name} has the event {kind} of {name}', WAIT, 0.3)[0]
 
-    def mails(self, kind):
+    def mails(self, kind=None):
         every = (email.message_from_bytes(path.read_bytes())
                  for path in sorted((self.root / 'mail').iterdir()))
-        return [mail for mail in every if mail['X-Twinlog-Event'] == kind]
+        return [mail for mail in every
+                if kind in (None, mail['X-Twinlog-Event'])]
 
     def mail(self, kind):
         """Wait for it; its subject and body as one line."""

@@ -12,12 +12,12 @@
 FINDING (TL_FINDING_NOT_CREATED, "not-created", PREVENTS, NONE, 0,
          "the volume is not created",
          "run twinlog create VOLUME on one machine")
-FINDING (TL_FINDING_DISCONNECTED, "disconnected", PREVENTS, NONE, 0,
-         "the nodes are not connected",
+FINDING (TL_FINDING_DISCONNECTED, "disconnected", PREVENTS, NONE,
+         TL_IS_UNMAILED, "the nodes are not connected",
          "check the peer and the replication link")
-FINDING (TL_FINDING_NO_PRIMARY, "no-primary", PREVENTS, NONE, 0,
+FINDING (TL_FINDING_NO_PRIMARY, "no-primary", PREVENTS, NONE, TL_IS_UNMAILED,
          "neither node is Primary", "see next: in twinlog status VOLUME")
-FINDING (TL_FINDING_ONE_COPY, "one-copy", PREVENTS, NONE, 0,
+FINDING (TL_FINDING_ONE_COPY, "one-copy", PREVENTS, NONE, TL_IS_UNMAILED,
          "only one node has every acknowledged write", "wait for the resync")
 FINDING (TL_FINDING_OLD_PEER, "old-peer", UNKNOWN, UNKNOWN, 0,
          "the peer has not sent its parameters",
@@ -159,19 +159,19 @@ FINDING (TL_FINDING_ARBITER_UNPROVEN, "arbiter-unproven", UNKNOWN, UNKNOWN,
 
 /* ---- Warnings ---- */
 
-FINDING (TL_FINDING_HANGS, "hangs", WARNING, WARNING, TL_IS_ADVISORY,
-         "the serving machine hangs",
+FINDING (TL_FINDING_HANGS, "hangs", WARNING, WARNING,
+         TL_IS_ADVISORY | TL_IS_OUTAGE, "the serving machine hangs",
          "see next: in twinlog status VOLUME there")
 FINDING (TL_FINDING_SLOW, "slow", WARNING, WARNING, TL_IS_ADVISORY,
          "clients may be waiting, but no hang is proven",
          "see zpool iostat -vl 1, and the kernel's log")
 FINDING (TL_FINDING_UNWATCHED, "unwatched", WARNING, WARNING, TL_IS_ADVISORY,
          "a hang could go unnoticed", "")
-FINDING (TL_FINDING_NOT_SERVED, "not-served", WARNING, WARNING, 0,
+FINDING (TL_FINDING_NOT_SERVED, "not-served", WARNING, WARNING, TL_IS_OUTAGE,
          "a dataset or service is not served",
          "see journalctl -u twinlog-pools@VOLUME")
-FINDING (TL_FINDING_SERVICE_DOWN, "service-down", WARNING, WARNING, 0,
-         "a service needs attention", "")
+FINDING (TL_FINDING_SERVICE_DOWN, "service-down", WARNING, WARNING,
+         TL_IS_OUTAGE, "a service needs attention", "")
 FINDING (TL_FINDING_NFS_STATE_FULL, "nfs-state-full", WARNING, WARNING, 0,
          "the dataset of serve-nfs= is full, so new NFS clients would lose "
          "their locks in a takeover",
@@ -194,7 +194,7 @@ FINDING (TL_FINDING_LOCAL_DISK, "local-disk", WARNING, WARNING, 0,
          "machine sees",
          "if it is meant to be shared, check the cables, because a local data "
          "disk also prevents a takeover after a hang")
-FINDING (TL_FINDING_MOVE_ONLY, "move-only", WARNING, WARNING, 0,
+FINDING (TL_FINDING_MOVE_ONLY, "move-only", WARNING, WARNING, TL_IS_UNMAILED,
          "the disks suffice for a planned move, but not for a fence",
          "run twinlog move VOLUME before you stop the serving machine")
 FINDING (
@@ -222,10 +222,12 @@ FINDING (TL_FINDING_NO_HOST_ID, "no-host-id", WARNING, WARNING, 0,
          "run zgenhostid")
 FINDING (TL_FINDING_FAILMODE, "failmode", WARNING, WARNING, 0,
          "a pool's failmode is not wait", "run zpool set failmode=wait POOL")
-FINDING (TL_FINDING_MULTIHOST_ON, "multihost-on", WARNING, WARNING, 0,
+FINDING (TL_FINDING_MULTIHOST_ON, "multihost-on", WARNING, WARNING,
+         TL_IS_UNMAILED,
          "multihost=on delays a takeover, and reservations do not need it",
          "run zpool set multihost=off POOL")
-FINDING (TL_FINDING_MULTIHOST_OFF, "multihost-off", WARNING, WARNING, 0,
+FINDING (TL_FINDING_MULTIHOST_OFF, "multihost-off", WARNING, WARNING,
+         TL_IS_UNMAILED,
          "only the power command protects a pool from a second import",
          "consider zpool set multihost=on POOL")
 FINDING (TL_FINDING_UNKNOWN_VOLUME, "unknown-volume", WARNING, WARNING, 0,
@@ -234,12 +236,13 @@ FINDING (TL_FINDING_UNKNOWN_VOLUME, "unknown-volume", WARNING, WARNING, 0,
 FINDING (TL_FINDING_FILE_INVALID, "file-invalid", WARNING, WARNING, 0,
          "the configuration file has become unusable, so a restart would fail",
          "see twinlog check VOLUME on that machine")
-FINDING (TL_FINDING_FILE_DIFFERS, "file-differs", WARNING, WARNING, 0,
+FINDING (TL_FINDING_FILE_DIFFERS, "file-differs", WARNING, WARNING,
+         TL_IS_UNMAILED,
          "the node runs with other parameters than its file has",
          "reload the node; if that asks for a restart, restart the node while "
          "it is the standby (twinlog move)")
-FINDING (TL_FINDING_PARAMETERS_DIFFER, "parameters-differ", WARNING, WARNING, 0,
-         "the nodes have different parameters",
+FINDING (TL_FINDING_PARAMETERS_DIFFER, "parameters-differ", WARNING, WARNING,
+         TL_IS_UNMAILED, "the nodes have different parameters",
          "use the same file on both machines")
 FINDING (TL_FINDING_NOT_HELD, "not-held", WARNING, WARNING, TL_IS_ADVISORY,
          "a disk is outside the reservation, so a takeover could not abort a "

@@ -40,6 +40,12 @@ enum tl_finding_flag {
   TL_IS_SYMPTOM = 1 << 4,
   /* It stands for as long as the serving machine cannot list its pools. */
   TL_IS_OF_POOLS = 1 << 5,
+  /* It raises no alert of its own, because it costs neither data nor service,
+   * or because "degraded" or "not-served" always reports it.
+   */
+  TL_IS_UNMAILED = 1 << 6,
+  /* The alert "not-served" quotes this warning as its cause. */
+  TL_IS_OUTAGE = 1 << 7,
 };
 
 struct tl_finding_row {

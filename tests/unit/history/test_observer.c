@@ -184,5 +184,102 @@ START_TEST (outages)
 }
 END_TEST
 
+#define ON(node, reason)                                                       \
+  "{'reason':'" reason "','node':'" node "','text':'repair " reason "'}"
+#define WARNS(list) "'takeover-warnings':[" list "]"
+#define PREVENTS(list) "'takeover-ready':false,'takeover-problems':[" list "]"
+#define CHECK ON ("b", "check-failed")
+
+/* A new observer on b reads the events, as if AUTHOR had recorded them. */
+static void
+restart (const char *author, const char *status)
+{
+  json_t *events = json_incref (o.events), *event;
+  size_t i;
+
+  begin (status);
+  json_array_foreach (events, i, event) {
+    event_set (merged (event, "'id':'x','time-ms':1"), "node", author);
+    json_object_set_new (event, "peer", json_boolean (author[0] == 'a'));
+    event = event_checked (event);
+    observer_recall (&o, event, 0);
+    json_decref (event);
+  }
+  json_decref (events);
+}
+
+START_TEST (findings_once)
+{
+  begin (PRIMARY);
+  pass (400, WARNS (ON ("b", "multihost-on")));
+  pass (290, WARNS (CHECK));
+  ck_assert_str_eq (alerts (), "");
+  pass (20, "");
+  assert_says (last_text (), "[check-failed] repair check-failed");
+  o.now += 2 * DAY;
+  pass (400, WARNS (CHECK "," ON ("a", "fstab")));
+  ck_assert_str_eq (alerts (), "finding finding ");
+  restart ("b", PRIMARY);
+  pass (400, CUT "," WARNS (CHECK));
+  pass (400, JOINED "," WARNS (CHECK "," ON ("a", "fstab")));
+  ck_assert_str_eq (alerts (), "degraded protected ");
+  pass (400, WARNS (CHECK "," ON ("b", "fstab")));
+  pass (400, "'write-through':{'warning':'a checkpoint'}");
+  ck_assert_str_eq (alerts (), "degraded protected finding finding ");
+}
+END_TEST
+
+START_TEST (findings_flap)
+{
+  begin (PRIMARY);
+  for (int i = 0; i < 6; i++) {
+    pass (400, WARNS (CHECK));
+    pass (400, WARNS (""));
+  }
+  ck_assert_str_eq (alerts (), "finding finding ");
+  pass (900, "");
+  restart ("b", PRIMARY);
+  for (int i = 0; i < 50; i++) {
+    pass (20, WARNS (CHECK));
+    pass (20, WARNS (""));
+  }
+  ck_assert_str_eq (alerts (), "finding ");
+}
+END_TEST
+
+START_TEST (findings_of_two_machines)
+{
+  begin (STANDBY);
+  pass (400, WARNS (CHECK));
+  ck_assert_str_eq (alerts (), "");
+  begin (PRIMARY ",'node':'a','peer-node':'b'");
+  pass (400, WARNS (ON ("a", "check-failed") "," ON ("a", "fstab")));
+  restart ("a", PRIMARY);
+  pass (900, WARNS (CHECK "," ON ("a", "fstab")));
+  ck_assert_str_eq (alerts (), "");
+  pass (400, "'peer-machine':{'events':{'alerts':false}}");
+  ck_assert_str_eq (alerts (), "finding finding ");
+}
+END_TEST
+
+START_TEST (findings_in_other_alerts)
+{
+  begin (PRIMARY);
+  pass (400, PREVENTS (ON ("a", "no-nbd")));
+  ck_assert_str_eq (alerts (), "not-ready ");
+  pass (400, PREVENTS (ON ("a", "no-nbd") "," ON ("a", "key-missing")));
+  ck_assert_str_eq (alerts (), "not-ready finding ");
+  begin (PRIMARY "," PREVENTS (ON ("b", "pool-away")));
+  pass (1, WARNS (ON ("b", "service-down")));
+  pass (400, "'service':{'nfs':'down','nfs-text':'no threads'}");
+  ck_assert_str_eq (alerts (), "not-served ");
+  assert_says (last_text (), "repair service-down; no threads");
+  pass (400, WARNS (ON ("b", "service-down") "," CHECK));
+  ck_assert_str_eq (alerts (), "not-served finding ");
+}
+END_TEST
+
 UNIT_MAIN ("observer", takeovers, stall, earlier_peer_moves, unseen_beginning,
-           one_machine_for_days, flapping, one_machine_speaks, outages)
+           one_machine_for_days, flapping, one_machine_speaks, outages,
+           findings_once, findings_flap, findings_of_two_machines,
+           findings_in_other_alerts)

@@ -142,4 +142,18 @@ START_TEST (text_stays_text)
 }
 END_TEST
 
-UNIT_MAIN ("sending", backlog, strange_peer, order, storm, text_stays_text)
+START_TEST (findings_share_a_mail)
+{
+  json_t *all = json_array (), *next;
+
+  for (int i = 0; i < 4; i++)
+    event_alerts (event_add (all, i == 2 ? "takeover" : "finding", "text"));
+  next = outbox_next (&(struct outbox){.through = "none"}, all, DAY, 0);
+  ck_assert_uint_eq (json_array_size (next), 2);
+  json_decref (next);
+  json_decref (all);
+}
+END_TEST
+
+UNIT_MAIN ("sending", findings_share_a_mail, backlog, strange_peer, order,
+           storm, text_stays_text)
