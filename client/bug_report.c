@@ -17,29 +17,38 @@
 
 /* ZFS lists no user properties here, and no keylocation=, which may be a URL.
  */
-static const char *const programs[][12] = {
-    {SELF, "--version"},
-    {"date", "--iso-8601=seconds"},
-    {"uname", "-a"},
-    {"cat", "/etc/os-release", "/proc/uptime", "/proc/loadavg",
-     "/proc/meminfo"},
-    {"nbdkit", "--version"},
-    {"zfs", "version"},
-    {SELF, "history"},
-    {SELF, "status", "--all", "--json"},
-    {"systemctl", "list-units", "--all", "--full", "twinlog*", "nfs*", "zfs*"},
-    {"zpool", "status", "-P"},
-    {"zpool", "get", "size,capacity,cachefile,multihost,failmode,ashift"},
-    {"zfs", "list", "-o",
-     "name,used,mounted,mountpoint,canmount,sync,logbias,keystatus,sharenfs"},
-    {"cat", "/var/lib/nfs/etab"},
-    {"lsblk", "-o", "NAME,TYPE,SIZE,TRAN,VENDOR,MODEL,REV"},
-    {"ip", "-brief", "address"},
-    {JOURNAL, "--lines=5000", "--unit=twinlog*"},
-    {JOURNAL, "--lines=500", "-ttwinlog", "-ttwinlog-move",
-     "-ttwinlog-failover", "-ttwinlog-ocf", "_UID=0"},
-    {JOURNAL, "--lines=500", "--dmesg", "--boot=-1"},
-    {JOURNAL, "--lines=500", "--dmesg"},
+static const struct {
+  enum redact_text kind;
+  const char *argv[12];
+} programs[] = {
+    {REDACT_LISTING, {SELF, "--version"}},
+    {REDACT_LISTING, {"date", "--iso-8601=seconds"}},
+    {REDACT_LISTING, {"uname", "-a"}},
+    {REDACT_LISTING,
+     {"cat", "/etc/os-release", "/proc/uptime", "/proc/loadavg",
+      "/proc/meminfo"}},
+    {REDACT_LISTING, {"nbdkit", "--version"}},
+    {REDACT_LISTING, {"zfs", "version"}},
+    {REDACT_LOG, {SELF, "history"}},
+    {REDACT_STATUS, {SELF, "status", "--all", "--json"}},
+    {REDACT_LOG,
+     {"systemctl", "list-units", "--all", "--full", "twinlog*", "nfs*",
+      "zfs*"}},
+    {REDACT_LISTING, {"zpool", "status", "-P"}},
+    {REDACT_LISTING,
+     {"zpool", "get", "size,capacity,cachefile,multihost,failmode,ashift"}},
+    {REDACT_LISTING,
+     {"zfs", "list", "-o",
+      "name,used,mounted,mountpoint,canmount,sync,logbias,keystatus,sharenfs"}},
+    {REDACT_LISTING, {"cat", "/var/lib/nfs/etab"}},
+    {REDACT_LISTING, {"lsblk", "-o", "NAME,TYPE,SIZE,TRAN,VENDOR,MODEL,REV"}},
+    {REDACT_LISTING, {"ip", "-brief", "address"}},
+    {REDACT_LOG, {JOURNAL, "--lines=5000", "--unit=twinlog*"}},
+    {REDACT_LOG,
+     {JOURNAL, "--lines=500", "-ttwinlog", "-ttwinlog-move",
+      "-ttwinlog-failover", "-ttwinlog-ocf", "_UID=0"}},
+    {REDACT_LOG, {JOURNAL, "--lines=500", "--dmesg", "--boot=-1"}},
+    {REDACT_LOG, {JOURNAL, "--lines=500", "--dmesg"}},
 };
 #define PROGRAMS (sizeof programs / sizeof *programs)
 
@@ -103,13 +112,14 @@ write_file (void *opaque, const char *path, const char *stem)
 }
 
 static void
-write_run (const struct report *report, const struct run *run)
+write_run (const struct report *report, const struct run *run,
+           enum redact_text kind)
 {
   fputs ("\n====", report->out);
   for (const char *const *word = run->argv; *word; word++)
     fprintf (report->out, " %s", strcmp (*word, SELF) == 0 ? "twinlog" : *word);
   fputc ('\n', report->out);
-  redact_write (report->secrets, run->output, report->out);
+  redact_write (report->secrets, run->output, kind, report->out);
   if (run->status == RUN_HUNG)
     fputs ("(it did not finish in time)\n", report->out);
   else if (run->status != 0)
@@ -156,12 +166,15 @@ write_report (FILE *out, int64_t limit)
 {
   struct report report = {json_object (), out};
   struct run runs[PROGRAMS];
+  char kernel[8192];
 
   for (size_t i = 0; i < PROGRAMS; i++)
-    runs[i] = (struct run){.argv = programs[i], .limit = limit};
+    runs[i] = (struct run){.argv = programs[i].argv, .limit = limit};
   run_some (runs, PROGRAMS, 4);
   for (size_t i = 0; i < PROGRAMS; i++)
     redact_learn (report.secrets, runs[i].output, true);
+  if (host_line (host_path ("/proc/cmdline"), kernel, sizeof kernel))
+    redact_learn_kernel (report.secrets, kernel);
   learn_files (&report);
   fputs ("twinlog bug report.  Commands and keys are hidden; names and "
          "addresses are not.\n",
@@ -169,7 +182,7 @@ write_report (FILE *out, int64_t limit)
   volume_each_file (host_path (TL_CONFIG_DIRECTORY), "", ".conf", write_file,
                     &report);
   for (size_t i = 0; i < PROGRAMS; i++) {
-    write_run (&report, &runs[i]);
+    write_run (&report, &runs[i], programs[i].kind);
     run_clear (&runs[i]);
   }
   json_decref (report.secrets);

@@ -4,6 +4,7 @@
 #include "lib/allocate.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <string.h>
 
 #define HIDDEN "[hidden]"
@@ -96,12 +97,18 @@ find_command (const char *line, bool prose)
   return NULL;
 }
 
+/* PASSWORD: its place in the command says that WORD is one. */
 static void
-add_secret (json_t *secrets, const char *word)
+add_secret (json_t *secrets, const char *word, bool password)
 {
-  if (strlen (word) >= SHORTEST && strcmp (word, "off") != 0 &&
-      strcmp (word, "power") != 0 && strcmp (word, "twinlog") != 0)
-    json_object_set_new_nocheck (secrets, word, json_true ());
+  bool plain = !password && fnmatch ("*[!A-Za-z/._ -]*", word, 0) != 0;
+
+  if (strlen (word) < SHORTEST || strcmp (word, "off") == 0 ||
+      strcmp (word, "power") == 0 || strcmp (word, "twinlog") == 0 ||
+      (!password && redact_is_ordinary (word)))
+    return;
+  if (!plain || !json_object_get (secrets, word))
+    json_object_set_new_nocheck (secrets, word, json_boolean (!plain));
 }
 
 /* A program may repeat an argument, or a part of one, in its error message.  An
@@ -111,15 +118,55 @@ static void
 learn_words (json_t *secrets, const char *command, const char *separators)
 {
   char *copy = allocated (strdup (command)), *rest = copy, *word;
+  bool password = false;
 
-  while ((word = strsep (&rest, separators)))
+  while ((word = strsep (&rest, separators))) {
+    bool is_p = strncasecmp (word, "-p", 2) == 0;
+
+    if (!word[0])
+      continue;
     if (word[0] != '-')
-      add_secret (secrets, word);
+      add_secret (secrets, word,
+                  password || (word > copy && command[word - copy - 1] == ':'));
     else if (word[1] && word[1] != '-') {
-      add_secret (secrets, word);
-      add_secret (secrets, word + 2);
+      add_secret (secrets, word, password);
+      add_secret (secrets, word + 2, is_p);
     }
+    password = is_p && !word[2];
+    if ((word[0] == '-' && !strchr (word, '=')) ||
+        (rest && command[rest - copy - 1] == '='))
+      password |= redact_names_secret (word, strlen (word));
+  }
   free (copy);
+}
+
+/* A passphrase can consist of ordinary words. */
+static void
+learn_phrases (json_t *secrets, const char *command)
+{
+  for (const char *at = command, *end;
+       (at = strpbrk (at, "'\"")) && (end = strchr (at + 1, *at));
+       at = end + 1) {
+    char *phrase = allocated (strndup (at + 1, (size_t)(end - at - 1)));
+
+    add_secret (secrets, phrase, false);
+    free (phrase);
+  }
+}
+
+void
+redact_learn_kernel (json_t *secrets, const char *line)
+{
+  size_t n;
+
+  for (const char *at = line; (at = redact_next_password (line, at, &n));
+       at += n) {
+    char *copy = allocated (strndup (at, n)), *rest = copy, *word;
+
+    while ((word = strsep (&rest, ":'\"\n")))
+      add_secret (secrets, word, false);
+    free (copy);
+  }
 }
 
 void
@@ -130,12 +177,15 @@ redact_learn (json_t *secrets, const char *text, bool log)
   while ((line = strsep (&rest, "\r\n"))) {
     const char *command = find_command (line, false);
 
+    if (strcasestr (line, "command line"))
+      redact_learn_kernel (secrets, line);
     if (!command || strncmp (command, "twinlog-arbiter-disk ", 21) == 0)
       continue;
     if (log && strstr (command, ": ")) /* an explanation follows */
       line[strstr (command, ": ") - line] = '\0';
     if (strcspn (command, BLANKS) <= strcspn (command, "='\""))
       command += strcspn (command, BLANKS); /* the program's name */
+    learn_phrases (secrets, command);
     learn_words (secrets, command, BLANKS "'\"");
     learn_words (secrets, command, BLANKS "'\"\\=:@,;&|?()<>");
   }
@@ -153,11 +203,16 @@ mark_word (const char *line, const char *word, bool *hidden)
       memset (hidden + (at - line), true, n);
 }
 
-/* Keys in hexadecimal, and the user and password of a URL. */
+/* Keys in hexadecimal, named passwords, and the user and password of a URL. */
 static void
 mark_patterns (const char *line, bool *hidden)
 {
-  for (size_t i = 0, n; line[i]; i += n ?: 1) {
+  size_t n;
+
+  for (const char *at = line; (at = redact_next_password (line, at, &n));
+       at += n)
+    memset (hidden + (at - line), true, n);
+  for (size_t i = 0; line[i]; i += n ?: 1) {
     n = strspn (line + i, "0123456789abcdefABCDEF");
     if (n >= KEY_DIGITS && (i == 0 || !strchr ("-.x", line[i - 1])))
       memset (hidden + i, true, n); /* otherwise it is a disk's name */
@@ -172,17 +227,29 @@ mark_patterns (const char *line, bool *hidden)
   }
 }
 
+/* Of the indented "KEY": that begins LINE, or 0. */
+static size_t
+json_key_length (const char *line)
+{
+  int n = 0;
+
+  sscanf (line, " \"%*[a-z0-9-]\":%n", &n);
+  return (size_t)n;
+}
+
 static void
-write_line (json_t *secrets, const char *line, FILE *out)
+write_line (json_t *secrets, const char *line, enum redact_text kind, FILE *out)
 {
   bool *hidden = allocate (strlen (line), sizeof *hidden);
   const char *command = find_command (line, true), *word;
-  json_t *unused;
+  size_t key = kind == REDACT_STATUS ? json_key_length (line) : 0;
+  json_t *everywhere;
 
   if (command)
     memset (hidden + (command - line), true, strlen (command));
-  json_object_foreach (secrets, word, unused)
-    mark_word (line, word, hidden);
+  json_object_foreach (secrets, word, everywhere)
+    if (kind != REDACT_LISTING || json_is_true (everywhere))
+      mark_word (line + key, word, hidden + key);
   mark_patterns (line, hidden);
   for (size_t i = 0; line[i]; i++)
     if (!hidden[i])
@@ -196,12 +263,13 @@ write_line (json_t *secrets, const char *line, FILE *out)
 }
 
 void
-redact_write (json_t *secrets, const char *text, FILE *out)
+redact_write (json_t *secrets, const char *text, enum redact_text kind,
+              FILE *out)
 {
   char *copy = allocated (strdup (text)), *rest = copy, *line;
 
   while ((line = strsep (&rest, "\n")) && (rest || line[0]))
-    write_line (secrets, line, out);
+    write_line (secrets, line, kind, out);
   free (copy);
 }
 
@@ -234,7 +302,7 @@ redact_write_file (json_t *secrets, const char *text, FILE *out)
     line += strspn (line, BLANKS);
     line[strcspn (line, "#;")] = '\0';
     if (is_accepted (line))
-      write_line (secrets, line, out);
+      write_line (secrets, line, REDACT_LISTING, out);
     else if (line[0])
       fputs (HIDDEN " (a line that this machine refuses)\n", out);
   }

@@ -194,7 +194,16 @@ def test_bug_report():
                 '# notify = tell secret5\n# the password is secret6\n'
                 'takover = off secret7\n  -P secret8\nalert-mail = u:secretE\n')
     a.write('run/twinlog-slog0.settings', 'format=1\narbiter=ask secret9\n')
-    for line in ('login with secret1, secret2 or "secret3 secret4" failed',
+    a.write('run/twinlog-slog1.settings',
+            'notify=page secretive Linux -P cable "the node is not ready"\n')
+    a.write('proc/cmdline', 'ro rd.iscsi.password=secretF\n')
+    a.log_event('the node is the primary')
+    for line in ('bad: secretive, cable, secretF, secretG.',
+                 'Command line: iscsi_password=secretG iommu.passthrough=1',
+                 'using netroot=iscsi:u:secretH:v:a@secretI@192.0.2.1::::iqn',
+                 'with rd.iscsi.in.password="a secretJ" "rootpw=b secretK" ro',
+                 '  ISCSI_IN_PASSWORD=secretL root="iscsi:u:c secretM@h"',
+                 'login with secret1, secret2 or "secret3 secret4" failed',
                  'tried secret5 and secret9', f'read {key}',
                  'fencing the other machine: pdu secretA', 'bad word secretA',
                  'line 3: alert-command=page secretB: given twice',
@@ -211,7 +220,9 @@ def test_bug_report():
            if 'secret' in line or key in line], [], 'secrets')
     contains(report, ['size = 1M', 'takeover = [hidden]', 'login with [hidden]',
                       'needs takeover=on, and a pool', 'something happened',
-                      os.uname().release], 'the report')
+                      'the node is the primary', 'iommu.passthrough=1',
+                      'bad: [hidden], [hidden], ', '@192.0.2.1::::iqn', '" ro',
+                      'uname -a\nLinux', os.uname().release], 'the report')
     equal(file.stat().st_mode & 0o777, 0o600, 'its mode')
     contains(a.program('twinlog', 'bug-report', '--output', file,
                        expect=FAILED), 'name a new file', 'a second report')
