@@ -182,6 +182,10 @@ look_at_link (struct watcher *w)
   struct agent *a = w->a;
   const char *link = a->node.config ? a->node.config->watch_link : NULL;
 
+  if (strncmp (w->link, link ?: "", sizeof w->link - 1) != 0) {
+    snprintf (w->link, sizeof w->link, "%s", link ?: "");
+    w->link_was_up = false;
+  }
   a->facts.link_down = link && !machine_has_carrier (link);
   w->link_was_up = a->facts.serving && (w->link_was_up || !a->facts.link_down);
   track (w, &w->link_down_since, w->link_was_up && a->facts.link_down);

@@ -159,6 +159,7 @@ struct watcher {
   int64_t renewed_at;
   int64_t release_at;
   int64_t link_down_since;
+  char link[16]; /* watch-link= at the last look */
   bool link_was_up;
   struct health services[SERVICES];
 

@@ -177,7 +177,7 @@ const struct tl_parameter tl_parameter_table[TL_KEYS] = {
                            "Move the pools away when this link stays down.",
                            .type = TL_TYPE_TEXT, .field = FIELD (watch_link),
                            .parse = tl_parse_watch_link,
-                           .mistake = tl_mistaken_link},
+                           .mistake = tl_mistaken_link, .reload = TL_LIVE},
     [TL_KEY_SERVE_ADDRESS] = {"serve-address", "'ADDRESS/PREFIX INTERFACE,...'",
                               "Floating addresses, which move with the pools.",
                               .type = TL_TYPE_TEXT,

@@ -14,9 +14,29 @@ def suspend(machine):
     machine.write(f'{KSTAT}/tank/state', 'SUSPENDED\n')
 
 
+def reloadable():
+    site = Site(deadline=10)
+    for machine in site.nodes:
+        machine.node.confined = False  # the file stays root's
+        machine.node.parameters['config'] = machine.config
+    return site.start()
+
+
+def watch(machine, interface):
+    text = machine.read(machine.config)
+    machine.write(machine.config, f'{text}watch-link = {interface}\n')
+    pair.contains(machine.program('twinlog', 'reload', 'slog0'),
+                  'changed watch-link=', 'the reload')
+    machine.verdict()
+
+
 def test_lost():
-    slow, twice, alone, one_link, both_links = (
-        Site(deadline=10, watch_link='eth0').start() for _ in range(5))
+    slow, twice, alone, both_links = (
+        Site(deadline=10, watch_link='eth0').start() for _ in range(4))
+    mistyped, one_link = reloadable(), reloadable()
+    watch(mistyped.a, 'mistyped0')
+    for machine in one_link.nodes:
+        watch(machine, 'eth0')
     for disk in slow.disks:
         disk.change(delays={'a': 6000})
     suspend(twice.a)
@@ -40,6 +60,7 @@ def test_lost():
     for site in (slow, twice, alone, one_link, both_links):
         check(not site.a.was_reset() and not site.b.was_reset(), 'a reset')
     check(both_links.a.has(), 'the pool has moved to a machine without a link')
+    check(mistyped.a.has(), 'a move for a link that never was up')
 
 
 def test_no_evidence():
