@@ -209,6 +209,12 @@ check_services (const struct setup_job *job, unsigned *problems)
                one->interface, config->node, serve_list_text (&advice, list),
                job->facts.file ? "file" : "command");
     }
+  if (config->watch_link && if_nametoindex (config->watch_link) == 0)
+    GIVE_UP (TL_FAILED,
+             "this machine has no interface %s; add watch-link@%s=INTERFACE to "
+             "the %s",
+             config->watch_link, config->node,
+             job->facts.file ? "file" : "command");
   serve_check_config (&services, complain_of_service, problems);
 }
 

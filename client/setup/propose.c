@@ -268,6 +268,7 @@ take_proposal (struct setup_job *job)
 {
   tl_parameters_init (&job->parameters, &host);
   propose (job);
+  setup_propose_watch (job);
   printf ("Proposal for %s:\n\n", job->file);
   lines_print (job, "  ", stdout);
   putchar ('\n');
@@ -299,7 +300,8 @@ correct (struct setup_job *job)
   before = job->parameters;
   job->lines = (struct setup_lines){0};
   for (unsigned i = 0; i < old.n; i++)
-    if (!is_replaced (job, old.at[i].key))
+    if (!is_replaced (job, old.at[i].key) &&
+        !setup_watch_is_stale (job, &old, &old.at[i]))
       lines_add (&job->lines, old.at[i].key, NULL, old.at[i].value);
   job->corrects = true;
   job->facts.file = false;

@@ -157,6 +157,16 @@ void setup_require_reservations (struct setup_job *job);
 /* Add arbiter-disks=, or exit with the places that the user could choose. */
 void setup_propose_arbiter (struct setup_job *job);
 
+/* ---- watch.c ---- */
+
+/* Add watch-link= to the proposal, for the floating addresses. */
+void setup_propose_watch (struct setup_job *job);
+
+/* Was LINE of OLD proposed for addresses that the command replaces? */
+bool setup_watch_is_stale (const struct setup_job *job,
+                           const struct setup_lines *old,
+                           const struct setup_line *line);
+
 /* ---- network.c ---- */
 
 struct setup_peer {

@@ -222,6 +222,34 @@ def test_lines_of_the_peer():
                     '/etc/twinlog-node')
 
 
+def test_watched_link():
+    site = fresh.Site()
+    a, b = site.nodes
+    for machine, name in ((a, 'eth0'), (a, 'bond0.7'), (b, 'en1')):
+        machine.space.run('sh', '-ec', f'''
+            ip link add {name} type veth peer name to-{name}
+            ip link set {name} up; ip link set to-{name} up''')
+    one, two = '203.0.113.10/24', '198.51.100.10/24'
+    a.setup(*site.words, '--address', f'{one} eth0', '--no-wait')
+    words = [*a.for_peer(), f'serve-address@b={one} en1', '--dry-run']
+    changes_nothing(b, words, 0, 'watch-link = eth0', 'watch-link@b = en1')
+    changes_nothing(b, [*words, 'watch-link@b=en2'], FAILED, 'no interface en2')
+    words.remove('watch-link=eth0')
+    check('watch-link' not in changes_nothing(b, words, 0), 'only b watches')
+    words = [*site.words, '--address', f'{one} bond0.7,{two} eth0',
+             f'serve-address@b={two} en2, {one} en1', '--dry-run']
+    changes_nothing(a, words, 0, 'watch-link = bond0.7', 'watch-link@b = en1')
+    changes_nothing(a, [*words, 'watch-link=eth0'], 0, 'watch-link@b = en2')
+
+    def checked():
+        said = pair.run(a.space.inside([pair.TWINLOG, 'check', a.config]),
+                        env=a.environment())
+        return said.returncode, 'add watch-link = eth0' in said.stdout
+    status, noted = checked()
+    a.write(FILE, a.read(FILE).replace('watch-link = eth0', ''))
+    equal((noted, *checked()), (False, status, True), 'the note of the check')
+
+
 def test_refusals():
     site = fresh.Site()
     a, b = site.nodes
@@ -293,4 +321,4 @@ def test_refusals():
 if __name__ == '__main__':
     pair.main(test_two_commands, test_interrupted, test_peer_became_primary,
               test_slow_inspection, test_proposal, test_other_pools,
-              test_lines_of_the_peer, test_refusals)
+              test_lines_of_the_peer, test_watched_link, test_refusals)
