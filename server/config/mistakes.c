@@ -72,17 +72,38 @@ tl_mistaken_nfs (const struct tl_parameters *p)
   return NULL;
 }
 
+/* A path or a command has no keyword, unless its parser knows one. */
+static const char *
+mistaken_switch (const struct tl_parameter *row, const char *value)
+{
+  bool path = row->type == TL_TYPE_FILE || row->type == TL_TYPE_DIRECTORY ||
+              row->type == TL_TYPE_SOCKET;
+  bool on;
+
+  if (row->parse ||
+      (tl_on_or_off (&on, value) && strcasecmp (value, "none") != 0))
+    return NULL;
+  if (path)
+    return "the value is a path, not a switch; give the full path, or remove "
+           "the line";
+  if (row->command && strcmp (value, "true") != 0 &&
+      strcmp (value, "false") != 0)
+    return "the value is a command, not a switch; to run none, remove the line";
+  return NULL;
+}
+
 bool
 tl_value_mistake (const struct tl_parameters *p, enum tl_key key, char *text,
                   size_t text_size)
 {
-  tl_mistake *mistake = tl_parameter_table[key].mistake;
-  const char *cause =
-      mistake && tl_effective (p, key)->text ? mistake (p) : NULL;
+  const struct tl_parameter *row = &tl_parameter_table[key];
+  const char *given = tl_effective (p, key)->text, *cause = NULL;
   char value[512];
 
   if (tl_value_in_doubt (p, key, text, text_size))
     return true;
+  if (given)
+    cause = row->mistake ? row->mistake (p) : mistaken_switch (row, given);
   if (cause)
     snprintf (text, text_size, "%s: %s", tl_cite (p, key, value, sizeof value),
               cause);

@@ -66,8 +66,8 @@ bool tl_typed_time (uint64_t *nanoseconds, const char *text, const char *bare);
 bool tl_typed_seconds (uint64_t *result, const char *text, uint64_t least,
                        uint64_t most);
 
-/* The same with m, min and h.  Parameters lack these units, because a peer of
- * an earlier release reads the same file.
+/* The same with m, min and h.  Parameters for short times lack these units,
+ * because there an m is more likely a mistyped ms.
  */
 bool tl_typed_option_seconds (uint64_t *result, const char *text,
                               uint64_t least, uint64_t most);

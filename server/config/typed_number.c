@@ -176,6 +176,8 @@ tl_typed_option_seconds (uint64_t *result, const char *text, uint64_t least,
     return true;
   if (!read_decimal (&unit, &number))
     return false;
+  while (tl_typed_blank (*unit))
+    unit++;
   number.power += 6;
   for (size_t i = 0; i < sizeof units / sizeof *units; i++)
     if (strcmp (unit, units[i].name) == 0 && whole_part (&number, &time) &&

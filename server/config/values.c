@@ -233,7 +233,9 @@ tl_parse_value (struct tl_parameters *p, enum tl_key key, const char *text,
       *(unsigned *)field = index;
     return NULL;
   case TL_TYPE_SECONDS:
-    if (tl_typed_seconds (field, text, row->least, row->most))
+    if (row->most >= 3600 * TL_TYPED_SECOND
+            ? tl_typed_option_seconds (field, text, row->least, row->most)
+            : tl_typed_seconds (field, text, row->least, row->most))
       return NULL;
     snprintf (space, space_size, "expected seconds from %s to %s",
               tl_print_seconds (least, row->least),
