@@ -152,6 +152,7 @@ def test_luns():
     a.write('var/run/tgtd/socket.0', '')
     a.write('bin/tgtadm', tgtadm.format('old'))
     for path, text, words in (
+            ('etc/target/saveconfig.json', saved, 'systemctl restart target'),
             (SAVED, saved[:50], 'is unreadable'),
             (SAVED, saved, '/dev/zvol/tank/d does not exist'),
             ('dev/zvol/tank/d', '', 'LIO lacks the saved LUN of /block/d'),

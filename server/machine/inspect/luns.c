@@ -8,10 +8,15 @@
 #include <glob.h>
 #include <unistd.h>
 
-#define FOLDER "/etc/rtslib-fb-target"
-#define SAVED FOLDER "/saveconfig.json"
 #define LIO "/sys/kernel/config/target"
 #define ISCSI LIO "/iscsi/"
+
+/* Debian renames the directory and the unit of rtslib. */
+static const struct layout {
+  const char *folder, *saved, *unit;
+} debian = {"/etc/rtslib-fb-target", "/etc/rtslib-fb-target/saveconfig.json",
+            "rtslib-fb-targetctl"},
+  upstream = {"/etc/target", "/etc/target/saveconfig.json", "target"};
 
 static const char *
 text_at (const json_t *object, const char *key)
@@ -86,7 +91,7 @@ find_unsaved (const json_t *luns, char path[INSPECT_DETAIL])
 
 /* A restart discards what is not saved, and saving discards what is missing. */
 static void
-compare_lio (const json_t *saved, json_t *into)
+compare_lio (const struct layout *layout, const json_t *saved, json_t *into)
 {
   const char *path, *gone = NULL, *lacking = NULL;
   json_t *luns = json_object (), *item;
@@ -109,39 +114,59 @@ compare_lio (const json_t *saved, json_t *into)
   if (unsaved[0] && (gone || lacking))
     inspect_found (
         into, TL_FINDING_LUN_MISSING,
-        "%s is missing, and %s is not saved; compare targetcli ls with " SAVED,
-        gone ?: lacking, unsaved);
+        "%s is missing, and %s is not saved; compare targetcli ls with %s",
+        gone ?: lacking, unsaved, layout->saved);
   else if (unsaved[0])
     inspect_found (into, TL_FINDING_LUN_MISSING,
                    "%s is not saved; run targetcli saveconfig", unsaved);
   else if (gone)
     inspect_found (into, TL_FINDING_LUN_MISSING,
-                   "%s does not exist; restore it or correct " SAVED
-                   ", and run systemctl restart rtslib-fb-targetctl",
-                   gone);
+                   "%s does not exist; restore it or correct %s, and run "
+                   "systemctl restart %s",
+                   gone, layout->saved, layout->unit);
   else if (lacking)
     inspect_found (
         into, TL_FINDING_LUN_MISSING,
         "LIO lacks the saved LUN of %s; unless you have deleted it, see "
-        "journalctl -u rtslib-fb-targetctl, and restart that unit",
-        lacking);
+        "journalctl -u %s, and restart that unit",
+        lacking, layout->unit);
   json_decref (luns);
+}
+
+static bool
+has (const char *path)
+{
+  return !is_absent (host_path ("%s", path));
+}
+
+/* The kernel uses /etc/target even without rtslib. */
+static const struct layout *
+find_layout (void)
+{
+  if (has (upstream.saved) && !has (debian.saved))
+    return &upstream;
+  if (has (debian.folder))
+    return &debian;
+  return has (upstream.folder) && has ("/usr/bin/targetctl") ? &upstream : NULL;
 }
 
 static void
 inspect_lio (json_t *into)
 {
+  const struct layout *layout = has (LIO) ? find_layout () : NULL;
   json_t *saved;
 
-  if (is_absent (host_path (LIO)) || is_absent (host_path (FOLDER)))
+  if (!layout)
     return;
-  saved = json_load_file (host_path (SAVED), JSON_ALLOW_NUL, NULL);
-  if (saved || is_absent (host_path (SAVED)))
-    compare_lio (saved, into);
+  saved =
+      json_load_file (host_path ("%s", layout->saved), JSON_ALLOW_NUL, NULL);
+  if (saved || !has (layout->saved))
+    compare_lio (layout, saved, into);
   else
     inspect_found (into, TL_FINDING_LUN_MISSING,
-                   SAVED " is unreadable; if this lasts, restore it from the "
-                         "directory backup there");
+                   "%s is unreadable; if this lasts, restore it from the "
+                   "directory backup there",
+                   layout->saved);
   json_decref (saved);
 }
 
