@@ -68,6 +68,6 @@ command_ask_with (const struct arguments *arguments, const char *option,
                            option, timeout, node, error, error_size);
 
   if (status == TL_UNREACHABLE && !arguments->given[OPTION_CONTROL])
-    names_mistaken (arguments->volume, error, error_size);
+    names_explain (arguments->volume, error, error_size);
   return status;
 }

@@ -195,10 +195,9 @@ command_bug_report (const struct arguments *arguments)
   FILE *out = stdout;
   bool failed;
 
-  if (arguments->volume || arguments->given[OPTION_CONTROL])
-    return command_complain (
-        TL_USAGE,
-        "bug-report covers every volume: name none, and no --control");
+  if (arguments->volume)
+    return command_complain (TL_USAGE,
+                             "bug-report covers every volume: name none");
   if (geteuid () != 0)
     return command_complain (TL_FAILED,
                              "run this as root, which can read the logs and "

@@ -8,6 +8,8 @@
 #include "check_takeover.h"
 #include "commands.h"
 #include "lib/control.h"
+#include "lib/facts.h"
+#include "lib/host.h"
 #include "lib/pacemaker.h"
 #include "saturated.h"
 #include "lib/volume.h"
@@ -22,6 +24,7 @@
 #include "state/state.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <jansson.h>
 #include <limits.h>
 #include <signal.h>
@@ -261,6 +264,47 @@ check_services (const struct arguments *arguments)
   return command_written () == TL_DONE ? report.status : TL_FAILED;
 }
 
+static bool
+is_enabled (const char *volume)
+{
+  glob_t found = {0};
+  bool is =
+      glob (host_path ("/etc/systemd/system/*/twinlog@%s.service", volume), 0,
+            NULL, &found) == 0;
+
+  globfree (&found);
+  return is;
+}
+
+/* Is the only word a running volume that has no file, and needs none? */
+static bool
+runs_without_file (const struct arguments *arguments, struct report *report)
+{
+  const char *volume = arguments->words[0];
+  json_t *node;
+  bool plain;
+
+  if (arguments->n_words != 1 || arguments->given[OPTION_PROVE_FENCE] ||
+      !tl_name_valid (volume) || access (volume, F_OK) == 0 ||
+      access (volume_file (NULL, volume), F_OK) == 0 || errno != ENOENT ||
+      is_enabled (volume) || pacemaker_manages (volume))
+    return false;
+  node = status_of (NULL, volume, NULL);
+  plain = node && fence_of_status (node) == TL_FENCE_OFF &&
+          !status_is_true (node, "arbiter");
+  if (plain) {
+    report->warnings = check_log (&(struct tl_node_config){0}, node);
+    saturated_warn (node, report->warnings);
+    json_array_append_new (
+        report->warnings,
+        json_sprintf ("there is no %s, so no parameter was checked; to check "
+                      "them, give twinlog check the node's file or parameters",
+                      volume_file (NULL, volume)));
+  }
+  json_decref (node);
+  return plain;
+}
+
 static int
 check_node (const struct arguments *arguments)
 {
@@ -280,7 +324,9 @@ check_node (const struct arguments *arguments)
 
   signal (SIGCHLD, SIG_DFL); /* else the arbiter's exit status may be lost */
   tl_parameters_init (&parameters, &host);
-  if (read_words (&parameters, arguments, error, sizeof error) == -1)
+  if (runs_without_file (arguments, &report))
+    running = true;
+  else if (read_words (&parameters, arguments, error, sizeof error) == -1)
     add_problem (&report, error);
   else {
     const struct tl_node_config written = parameters.config;

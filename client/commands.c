@@ -5,6 +5,7 @@
 #include "lib/in_force.h"
 #include "lib/record.h"
 #include "list.h"
+#include "names.h"
 #include "serve/serve.h"
 #include "show.h"
 #include "watch.h"
@@ -89,6 +90,8 @@ command_plain (const struct arguments *arguments)
   status =
       control_request (arguments->value[OPTION_CONTROL], arguments->volume,
                        request, CONTROL_TIMEOUT, &answer, error, sizeof error);
+  if (status == TL_UNREACHABLE && !arguments->given[OPTION_CONTROL])
+    names_explain (arguments->volume, error, sizeof error);
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
   text = json_string_value (json_object_get (answer, "text"));

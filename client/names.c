@@ -94,3 +94,26 @@ names_mistaken (const char *name, char *error, size_t error_size)
               volume);
   return volume != NULL;
 }
+
+void
+names_explain (const char *name, char *error, size_t error_size)
+{
+  struct volume_list list;
+  unsigned n = 0;
+
+  if (!name || is_volume (name) || names_mistaken (name, error, error_size))
+    return;
+  volume_list (&list, NULL);
+  for (size_t i = 0; !list.doubt[0] && i < list.n; i++)
+    if (list.all[i].chosen) {
+      size_t used;
+
+      if (n == 0)
+        snprintf (error, error_size, "this machine has no volume %s, only",
+                  name);
+      used = strlen (error);
+      snprintf (error + used, error_size - used, "%s %s", n++ ? "," : "",
+                list.all[i].name);
+    }
+  volume_list_clear (&list);
+}

@@ -21,4 +21,9 @@ const char *names_volume_of (const char *pool);
 /* Is NAME no volume, but the pool of one?  Then ERROR names that volume. */
 bool names_mistaken (const char *name, char *error, size_t error_size);
 
+/* No node of NAME was reached.  Replace ERROR if NAME is a pool, or if this
+ * machine has only other volumes.
+ */
+void names_explain (const char *name, char *error, size_t error_size);
+
 #endif

@@ -123,7 +123,8 @@ check (struct arguments *arguments, char *error, size_t error_size)
   if (!command)
     return command_explain (-1, error, error_size,
                             "a command is missing; see twinlog --help");
-  if (command->takes == TAKES_WORDS && arguments->given[OPTION_CONTROL])
+  if ((command->takes == TAKES_WORDS || command->no_control) &&
+      arguments->given[OPTION_CONTROL])
     return command_explain (-1, error, error_size,
                             "expected: twinlog %s %s, without --control",
                             command->name, help_synopsis (command, synopsis));

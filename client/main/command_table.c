@@ -103,7 +103,7 @@ const struct command command_table[] = {
         .group = GROUP_DAILY,
         .takes = TAKES_SETTING,
         .operands = "[VOLUME] on|off",
-        .help = "Show or set whether the pools log to their own disks",
+        .help = "Set whether the pools log to their own disks",
         .example = "slog0 on",
         .run = command_write_through,
         .options = {{OPTION_TIMEOUT,
@@ -306,6 +306,7 @@ const struct command command_table[] = {
     },
     {
         .name = "bug-report",
+        .no_control = true,
         .group = GROUP_RECOVERY,
         .operands = "",
         .help = "Collect versions, settings and logs, without secrets",

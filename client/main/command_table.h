@@ -36,6 +36,7 @@ struct command {
   const char *name;
   enum command_group group;
   enum command_operands takes;
+  bool no_control;      /* it covers the whole machine */
   const char *operands; /* for the help; in brackets if all are optional */
   const char *help;     /* one line */
   const char *example;  /* the words after the name */

@@ -79,7 +79,8 @@ show_command (const struct command *command, FILE *stream)
     fputs ("\nOptions:\n", stream);
   for (const struct command_option *o = command->options; o->help; o++)
     show_option (o->option, o->help, stream);
-  if (command->takes != TAKES_WORDS && command->takes != TAKES_COMMAND)
+  if (command->takes != TAKES_WORDS && command->takes != TAKES_COMMAND &&
+      !command->no_control)
     show_option (OPTION_CONTROL, option_table[OPTION_CONTROL].general, stream);
   fprintf (stream, "\nExample:\n  twinlog %s %s\n", command->name,
            command->example);

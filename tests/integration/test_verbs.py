@@ -55,6 +55,21 @@ def test_check():
     says(a, 'check slog0 --services', 'No problem')
     Path(a.config).write_text(text + 'serve-address = 127.0.0.9/8 missing0\n')
     says(a, 'check slog0 --services', 'no interface missing0', expect=FAILED)
+    for verb in ('status', 'reload'):
+        says(a, f'{verb} slog1', 'no volume slog1, only slog0',
+             expect=pair.UNREACHABLE)
+    pair.check('--control' not in says(a, 'help bug-report'), 'the help')
+
+
+def test_check_without_a_file():
+    a = Site(takeover='off', arbiter=None).a
+    a.node.control = str(a.root / 'run/twinlog/slog0.ctl')
+    a.node.parameters['control'] = a.node.control
+    a.start_node(a.node, from_file=False)
+    os.unlink(a.config)
+    says(a, 'check', 'no parameter was checked', 'The node runs')
+    a.write('etc/systemd/system/a.target.wants/twinlog@slog0.service', '')
+    says(a, 'check slog0', 'cannot read the file', expect=FAILED)
 
 
 def test_check_means_the_volume():
@@ -276,7 +291,7 @@ def test_other_arbiters():
 
 
 if __name__ == '__main__':
-    pair.main(test_short_forms, test_quiet,
+    pair.main(test_short_forms, test_quiet, test_check_without_a_file,
               test_check, test_pools, test_move_by_hand, test_notify,
               test_disk_arbiter, test_erase_refused, test_trial_on_disks,
               test_other_arbiters, test_check_means_the_volume,
