@@ -239,6 +239,10 @@ may_start (const struct watcher *w, bool notes_change)
   if (in->work.job.id || !work_may_start (w) || !a->node.answers ||
       w->now <= in->due_at)
     return false;
+  /* The clients and the added services need the CPU, and no peer the result. */
+  if (!a->facts.node.connected && !in->requested && w->served_at &&
+      w->now < w->served_at + SOON)
+    return false;
   if ((w->surveyor.job.id || notes_change) && w->now < in->due_at + FOR_SURVEY)
     return false;
   if (w->hangs.hushed || (!in->requested && must_be_quiet (w)))

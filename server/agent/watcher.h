@@ -137,6 +137,7 @@ struct watcher {
   int64_t withdraw_at;     /* again, if they still run without a pool */
   struct timer retry;      /* of a failed attempt */
   int64_t primary_lost_at;
+  int64_t served_at; /* the end of the last attempt that succeeded */
 
   struct work surveyor;
   bool surveyed; /* at least once */

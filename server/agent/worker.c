@@ -127,6 +127,7 @@ reap_worker (struct watcher *w)
   w->incomplete = status == PARTLY;
   w->turn.unserved = status != 0 && !w->incomplete;
   if (!w->turn.unserved) {
+    w->served_at = w->now;
     w->retry.pause = 0;
     return;
   }
