@@ -78,7 +78,9 @@ wake_for_node (const char *control, const char *volume, int64_t limit)
 {
   static struct wake wake;
   char path[CONTROL_PATH_SIZE], error[1024];
-  bool found = !wake.connected && volume_socket (control, volume, path, error, sizeof error) == TL_DONE;
+  bool found = !wake.connected && volume_socket (control, volume, path, error,
+                                                 sizeof error) == TL_DONE;
 
-  return wake_await (&wake, found ? path : NULL, &(struct pollfd){0}, 1, (int)limit);
+  return wake_await (&wake, found ? path : NULL, &(struct pollfd){0}, 1,
+                     (int)limit);
 }

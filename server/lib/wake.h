@@ -1,5 +1,5 @@
-/* Sleep until a node changes.  An event only ends the sleep early, so the caller
- * reads the status afterwards in any case.
+/* Sleep until a node changes.  An event only ends the sleep early, so the
+ * caller reads the status afterwards in any case.
  */
 #ifndef TWINLOG_LIB_WAKE_H
 #define TWINLOG_LIB_WAKE_H
@@ -18,8 +18,8 @@ struct wake {
   int64_t connect_at;
 };
 
-/* Sleep until the node at CONTROL or one of its reports changes, or one of the N
- * FDS is ready.  FDS[0] is reserved for the node.  A node that is absent, or
+/* Sleep until the node at CONTROL or one of its reports changes, or one of the
+ * N FDS is ready.  FDS[0] is reserved for the node.  A node that is absent, or
  * does not tell of every change, counts as changed after a short while.
  * False: LIMIT milliseconds have passed without any of that.
  */

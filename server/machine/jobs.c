@@ -11,8 +11,9 @@
 #define JOBS_MAX 16
 
 static struct wake wake;
-static struct pollfd
-    exits[JOBS_MAX]; /* of the jobs that have woken nobody yet */
+
+/* Of the jobs that have woken nobody yet. */
+static struct pollfd exits[JOBS_MAX];
 static unsigned n_exits;
 
 static void

@@ -97,7 +97,7 @@ def test_late_agent():
 
 def test_alone():
     """The dead machine has left its reservations, and no agent runs."""
-    site = Site().start()
+    site = Site(write_through='off').start()
     site.a.power_cut()
     site.b.serves()
     site.blackout()

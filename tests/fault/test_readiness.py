@@ -79,7 +79,7 @@ def test_life():
 
     a.power_cut()
     b.serves()
-    verdict(b, 'not-ready', ['disconnected@pair'])
+    verdict(b, 'unknown', ['disconnected@pair'])  # it is in write-through
     a.boot()
     site.settle(b)
     becomes(a, '')

@@ -82,7 +82,9 @@ def test_one_is_missing():
     own = '192.0.2.2'
     sh(server, f'ip address add {own}/24 dev eth0')
     server.configure(line(VLAN, f'{own}/24 eth0', ONE))
-    server.refuses('check', f'{VLAN}: this machine has no interface eth1')
+    pair.contains(server.serve('check', expect=pair.FAILED),
+                  [f'{VLAN}: this machine has no interface eth1',
+                   f'already has {own}'], 'the check')
     server.serve('start-address')
     reports(server, 'address', 'state=down', 'partial=yes',
             f'{VLAN}: eth1 does not exist; 1 more')

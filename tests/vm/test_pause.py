@@ -79,7 +79,7 @@ def two_plugs(service, name):
     wait_for(lambda: service.load.counts() != before, 'a write', SLOW / 2, 0.02)
     second.power_cut()
     began, ended = (service.logged(second, line) for line in
-                    (write_through.BEGINS, write_through.DRAINED))
+                    ('of pool tank offline', write_through.DRAINED))
     check(began and ended, 'a client wrote before write-through')
     service.say(f'write-through took {ended.time - began.time:.1f} s')
     service.start(first)
@@ -95,7 +95,8 @@ def test_second():
     each = f'for n in $(seq {DATASETS}); do %s || exit; done'
     service.active.run(each % 'zfs create tank/d$n')
     takeover.await_ready(service.active)
-    service.active.run(each % 'echo $n >/tank/d$n/file' + '; sync /tank/d*/file')
+    service.active.run(each % 'echo $n >/tank/d$n/file'
+                       + '; sync /tank/d*/file')
     two_plugs(service, f'two plugs with {DATASETS} more datasets')
     service.active.run(each % 'read m </tank/d$n/file && [ $m = $n ]')
 
