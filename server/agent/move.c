@@ -136,6 +136,10 @@ goal_move (struct agent *a)
   status = goal_begin (a);
   if (status != TL_DONE || o->take)
     return status == TL_DONE ? goal_take (a, TL_GOAL_TAKE) : status;
+  if (!o->force && a->facts.node.role == TL_PRIMARY &&
+      a->node.own_findings.has[TL_FINDING_UNWRITABLE])
+    return stop (TL_REFUSED, "this machine could not store the handover: see "
+                             "twinlog check. Nothing was changed");
   if (o->other && !o->dry_run &&
       machine_move_there (" --take --dry-run", true) != 0)
     return stop (TL_FAILED,

@@ -184,14 +184,15 @@ check_unit (struct checking *checking, const char *unit)
 static void
 check_units (struct checking *checking)
 {
-  static const char *const units[][2] = {{"serving", "target"},
-                                         {"serving-start", "service"},
-                                         {"serving-stop", "service"},
-                                         {"nfs", "service"},
-                                         {"address", "service"}};
+  static const char *const units[][2] = {
+      {"attach", "service"},        {"serving", "target"},
+      {"serving-start", "service"}, {"serving-stop", "service"},
+      {"nfs", "service"},           {"address", "service"}};
   char unit[NAME_MAX + 64];
+  /* Without an address, no client waits for the services. */
+  size_t n = checking->config->addresses.n ? sizeof units / sizeof *units : 1;
 
-  for (size_t i = 0; i < 2 * sizeof units / sizeof *units; i++) {
+  for (size_t i = 0; i < 2 * n; i++) {
     snprintf (unit, sizeof unit, "twinlog-%s@%s.%s", units[i / 2][0],
               i % 2 ? "" : checking->config->volume, units[i / 2][1]);
     check_unit (checking, unit);
@@ -218,6 +219,10 @@ check_nfsd (struct checking *checking)
   if (strtol (serve_setting ("nfsd threads", "8"), NULL, 10) == 0)
     report (checking,
             "nfsd would have no threads; correct threads= in nfs.conf");
+  if (strcmp (serve_switch ("nfsd vers4", "y"), "n") == 0 ? !serve_nfs_has_v3 ()
+                                                          : !port)
+    report (checking, "rpc.nfsd would not start; correct vers3=, vers4=, tcp= "
+                      "or port= in nfs.conf");
   if (port && nfsd_is_stopped () && serve_accepts (here, port) == TL_YES &&
       nfsd_is_stopped ())
     report (checking,
@@ -272,8 +277,7 @@ serve_check_config (const struct serve_config *config, serve_problem *problem,
 
   check_addresses (&checking, LINK_DOWN);
   check_nfs (&checking);
-  if (config->addresses.n > 0)
-    check_units (&checking);
+  check_units (&checking);
   if (config->nfs[0]) {
     check_nfsd (&checking);
     check_other_volumes (&checking);

@@ -88,7 +88,7 @@ const char *serve_switch (const char *name, const char *preset);
 /* False only if nfs.conf turns NFSv3 off. */
 bool serve_nfs_has_v3 (void);
 
-/* 0 without TCP. */
+/* 0 without TCP, or with an unknown name. */
 uint16_t serve_nfs_port (void);
 bool serve_nfs_would_listen (const struct serve_address *address);
 

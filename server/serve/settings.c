@@ -103,7 +103,9 @@ serve_nfs_port (void)
   if (strtoul (port, NULL, 10) != 0)
     return (uint16_t)strtoul (port, NULL, 10);
   service = getservbyname (port, "tcp");
-  return service ? ntohs ((uint16_t)service->s_port) : 2049;
+  if (service)
+    return ntohs ((uint16_t)service->s_port);
+  return strcmp (port, "nfs") == 0 ? 2049 : 0;
 }
 
 /* nfsd starts before the address exists, which only ip_nonlocal_bind allows.

@@ -8,7 +8,7 @@ import re
 import shutil
 import sys
 
-from lib import file_disks, pair
+from lib import file_disks, pair, serving
 from lib.agents import GUID, KSTAT
 from lib.arbiter_disks import Disks, blank, write_config
 from lib.pair import DONE, FAILED, check, contains, equal
@@ -201,11 +201,39 @@ def test_unwritable():
         records.rename(machine.root / 'records')
         records.symlink_to('/proc')
         verdict(a, 'not-ready', [f'unwritable@{machine.name}'])
-        pair.contains(a.run('move', expect=pair.REFUSED), [str(records)], 'move')
+        contains(a.run('move', expect=pair.REFUSED), ['could not store'], 'move')
         equal(a.told('zpool export'), 0, 'exports')
         records.unlink()
         (machine.root / 'records').rename(records)
     verdict(a, 'ready')
+    directory = os.path.dirname(b.node.state)
+    if pair.run(['chattr', '+i', directory]).returncode == 0:
+        try:
+            answer = verdict(a, 'not-ready', ['unwritable@b'])
+        finally:
+            pair.run(['chattr', '-i', directory])
+        contains(answer['text'], [directory], 'the text')
+
+
+def test_nfs_needs():
+    site = prepared(serve_address='192.0.2.10/24 lo', serve_nfs='/tank/nfs')
+    a, b = site.nodes
+    for name in set(serving.NFS_PROGRAMS) - {'systemctl'}:
+        b.write(f'bin/{name}', '')
+    b.write('bin/modprobe', '#!/bin/sh\n[ $2 != nfsd ]\n')
+    b.write('etc/exports.d', '')
+    mask = b.root / 'etc/systemd/system/twinlog-attach@.service'
+    mask.parent.mkdir(parents=True, exist_ok=True)
+    mask.symlink_to('/dev/null')
+    site.start()
+    for words, repair in (
+            ('twinlog-attach@.service is masked', mask.unlink),
+            ('no nfsd module', lambda: b.write('bin/modprobe', '#!/bin/sh\n')),
+            ('var/lib/nfs/: ', lambda: b.write('var/lib/nfs/etab', '')),
+            ('etc/exports.d/: ', (b.root / 'etc/exports.d').unlink)):
+        contains(run_check(a).stdout.splitlines()[-1], ['on b', words], 'check')
+        repair()
+    check('on b' not in run_check(a).stdout, 'b has a finding')
 
 
 def test_arbiter_disks():
@@ -376,6 +404,6 @@ def test_off():
 
 if __name__ == '__main__':
     pair.main(test_life, test_unknown, test_disks, test_machines,
-              test_unwritable,
+              test_unwritable, test_nfs_needs,
               test_arbiter_disks, test_command, test_services, test_parameters,
               test_strange_reports, test_no_node, test_off)

@@ -25,6 +25,7 @@ REFUSALS = (
       for unit in ('twinlog-nfs@.service', 'twinlog-serving@slog0.target',
                    'proc-fs-nfsd.mount')),
     ('echo Threads = 0 >nfs.conf', 'rm nfs.conf', 'no threads', None),
+    ('echo tcp = no >nfs.conf', 'rm nfs.conf', 'would not start', None),
     (f': >{NFSD}/portlist', f'rm {NFSD}/portlist', 'the NFS port 2049', None),
     ('echo 192.0.2.1 >host', 'echo \'"::1, 0.0.0.0"\' >host', 'host=', None),
     (f'echo {FLOATING[4]} >host', 'sysctl -q net.ipv4.ip_nonlocal_bind=1',

@@ -107,6 +107,15 @@ add_service_problem (void *into, const char *line, bool partial)
                  "%s", line);
 }
 
+static void
+check_without_services (const struct tl_node_config *config, json_t *into)
+{
+  struct serve_config none = {.file = ""};
+
+  snprintf (none.volume, sizeof none.volume, "%s", config->volume);
+  serve_check_config (&none, add_service_problem, into);
+}
+
 void
 inspect_zfs (json_t *into)
 {
@@ -143,6 +152,8 @@ inspect_host (const struct tl_node_config *config, json_t *into)
     inspect_power_command (config->fence_command, into);
   if (config->file && (config->serve_address || config->serve_nfs))
     serve_check (config->file, add_service_problem, into);
+  else
+    check_without_services (config, into);
   if (config->serve_nfs && host_has_systemd () && lacks_module ("nfsd"))
     inspect_found (
         into, TL_FINDING_SERVICES,

@@ -30,13 +30,20 @@ write_beside (const char *file, struct ucred who, enum tl_finding finding,
   int length = (int)(basename (file) - file);
 
   if (run_one (&run) == TL_FAILED)
-    inspect_found (into, finding,
-                   "%.*s: %s; free space there, or make it writable", length,
-                   file, run.output);
+    inspect_found (
+        into, finding,
+        "%.*s: %s; free space there, or make it a writable directory", length,
+        file, run.output);
   else if (run.status != TL_DONE)
     inspect_found (into, TL_FINDING_NOT_INSPECTED,
                    "a write in %.*s does not finish", length, file);
   run_clear (&run);
+}
+
+static bool
+exists (const char *directory)
+{
+  return access (host_path ("%s", directory), F_OK) == 0;
 }
 
 void
@@ -46,10 +53,12 @@ inspect_writes (const struct tl_node_config *config, json_t *into)
     const char *directory;
     bool needed;
     enum tl_finding finding;
-  } places[] = {{"/var/lib/twinlog", true, TL_FINDING_UNWRITABLE},
-                {"/run", true, TL_FINDING_UNWRITABLE},
-                {"/var/lib/nfs", config->serve_nfs, TL_FINDING_SERVICES},
-                {"/etc/exports.d", config->serve_nfs, TL_FINDING_SERVICES}};
+  } places[] = {
+      {"/var/lib/twinlog", exists ("/var/lib/twinlog"), TL_FINDING_UNWRITABLE},
+      {"/run", true, TL_FINDING_UNWRITABLE},
+      {"/var/lib/nfs", config->serve_nfs, TL_FINDING_SERVICES},
+      {"/etc/exports.d", config->serve_nfs && exists ("/etc/exports.d"),
+       TL_FINDING_SERVICES}};
   char file[PATH_MAX];
   struct ucred who;
 
@@ -59,7 +68,7 @@ inspect_writes (const struct tl_node_config *config, json_t *into)
     const char *directory = host_path ("%s", places[i].directory);
 
     snprintf (file, sizeof file, "%s/.twinlog", directory);
-    if (places[i].needed && access (directory, F_OK) == 0)
+    if (places[i].needed)
       write_beside (file, (struct ucred){0}, places[i].finding, into);
   }
 }
