@@ -73,20 +73,38 @@ serve_count_here (const struct serve_addresses *list)
 }
 
 /* The kernel answers for a busy server too. */
-enum tl_fact
-serve_accepts (union serve_socket at, uint16_t port)
+static enum tl_fact
+dial (union serve_socket at, uint16_t port, bool from_loopback)
 {
   int fd =
       socket (at.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  union serve_socket from = {
+      .v6 = {.sin6_family = AF_INET6, .sin6_addr = in6addr_loopback}};
   int error;
 
+  if (at.any.sa_family == AF_INET)
+    from.v4 = (struct sockaddr_in){.sin_family = AF_INET,
+                                   .sin_addr = {htonl (INADDR_LOOPBACK)}};
   if (fd == -1)
     return TL_UNKNOWN;
   at.v4.sin_port = htons (port);
+  if (from_loopback && bind (fd, &from.any, sizeof from) == -1) {
+    close (fd);
+    return TL_UNKNOWN;
+  }
   error = connect (fd, &at.any, sizeof at) == 0 ? 0 : errno;
   if (error == EINPROGRESS &&
       poll (&(struct pollfd){fd, POLLOUT, 0}, 1, CONNECT_LIMIT) == 1)
     getsockopt (fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error});
   close (fd);
   return error == 0 ? TL_YES : error == ECONNREFUSED ? TL_NO : TL_UNKNOWN;
+}
+
+/* A firewall may admit only the clients and the loopback address. */
+enum tl_fact
+serve_accepts (union serve_socket at, uint16_t port)
+{
+  enum tl_fact accepts = dial (at, port, false);
+
+  return accepts == TL_NO ? dial (at, port, true) : accepts;
 }

@@ -142,7 +142,9 @@ call_addresses (struct keeper *k)
   SERVE_FOR (one, &present.addresses) {
     if (!port || !serve_address_is_here (one))
       continue;
-    if (serve_accepts (one->ip, port) != TL_NO)
+    if (serve_accepts (one->ip, port) != TL_NO ||
+        nfs_count_connected (&(struct serve_addresses){.n = 1, .at = {*one}}) >
+            0)
       k->accepted = true;
     else
       snprintf (k->refused, sizeof k->refused, "%.46s refuses NFS connections",
