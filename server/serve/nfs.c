@@ -257,6 +257,24 @@ recorders (bool v3)
   return v3 ? RECORDERS : PART (NFS_NFSDCLD);
 }
 
+/* A damaged database would keep NFS from starting on either machine. */
+static int
+start_all_daemons (const struct serve_config *config, bool v3)
+{
+  int status = start_daemons (config, PART (NFS_EXPORTS) | PART (NFS_MOUNTD) |
+                                          recorders (v3));
+  bool on_pool = !nfs_is_in_ram ();
+
+  if (status == TL_DONE || nfs_daemon_runs (NFS_NFSDCLD))
+    return status;
+  end_daemons (RECORDERS);
+  if (nfs_state_drop_database (config))
+    status = start_daemons (config, recorders (v3));
+  if (status != TL_DONE && on_pool)
+    nfs_ram_discard ();
+  return status;
+}
+
 /* The calling process ends up in namespaces of its own. */
 static int
 start_server (const struct serve_config *config, bool v3)
@@ -274,8 +292,7 @@ start_server (const struct serve_config *config, bool v3)
   if (status == TL_DONE)
     status = nfs_threads_stop ();
   if (status == TL_DONE)
-    status = start_daemons (config, PART (NFS_EXPORTS) | PART (NFS_MOUNTD) |
-                                        recorders (v3));
+    status = start_all_daemons (config, v3);
   if (status == TL_DONE)
     status = start_threads (config, times);
   if (status == TL_DONE && v3)

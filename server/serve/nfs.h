@@ -76,6 +76,8 @@ struct nfs_known {
 
 const char *nfs_daemon_name (enum nfs_part daemon);
 
+bool nfs_daemon_runs (enum nfs_part daemon);
+
 /* End all processes of DAEMON in this unit, and wait for that. */
 void nfs_end_daemon (enum nfs_part daemon);
 
@@ -215,6 +217,9 @@ void nfs_name_client (char name[HEALTH_NAME_SIZE], const char *id,
 
 /* NULL, or why the state is in RAM; then also the line of NFS_UNUSABLE. */
 const char *nfs_state_fault (char advice[HEALTH_ADVICE_SIZE]);
+
+/* Continue in RAM without the database of nfsdcld.  False if there is none. */
+bool nfs_state_drop_database (const struct serve_config *config);
 
 /* ---- nfs_state.c ---- */
 

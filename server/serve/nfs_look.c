@@ -86,6 +86,12 @@ find (enum nfs_part daemon)
   return found;
 }
 
+bool
+nfs_daemon_runs (enum nfs_part daemon)
+{
+  return find (daemon) != 0;
+}
+
 /* After SIGTERM, nfsdcld still answers the upcall that it has read. */
 void
 nfs_end_daemon (enum nfs_part daemon)

@@ -44,26 +44,31 @@ open_existing (char *path, char **rest)
   return fd;
 }
 
-/* The root file system may be ZFS too, but it does not move. */
+/* The system's file systems may be ZFS too, but they do not move. */
 static bool
 is_on_pool (int fd)
 {
-  struct stat here, root;
+  struct stat here, root, var;
   struct statfs system;
 
   return fstatfs (fd, &system) == 0 && system.f_type == ZFS_MAGIC &&
          fstat (fd, &here) == 0 && stat ("/", &root) == 0 &&
-         here.st_dev != root.st_dev;
+         here.st_dev != root.st_dev &&
+         (stat ("/var/lib", &var) == -1 || here.st_dev != var.st_dev);
 }
 
 /* A user who can change the records could redirect root's writes. */
 static bool
 is_foreign (int directory)
 {
+  static const char *const names[] = {".", "cld", "statd", NFS_DATABASE};
   struct stat is;
 
-  return fstat (directory, &is) == -1 || is.st_uid != 0 ||
-         is.st_mode & (S_IWGRP | S_IWOTH);
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+    if (fstatat (directory, names[i], &is, AT_SYMLINK_NOFOLLOW) == 0 &&
+        (is.st_uid != 0 || is.st_mode & (S_IWGRP | S_IWOTH)))
+      return true;
+  return false;
 }
 
 static const char *
@@ -330,6 +335,18 @@ serve_state_move (const struct serve_config *config)
   if (pool != -1)
     close (pool);
   return status;
+}
+
+/* The new database replaces the old one when the records return to the pool. */
+bool
+nfs_state_drop_database (const struct serve_config *config)
+{
+  if (!nfs_is_in_ram () && serve_state_move (config) != TL_DONE)
+    return false;
+  serve_complain (TL_DONE, "trying nfsdcld without its database; NFSv4 clients "
+                           "then lose their locks");
+  unlink (NFS_RAM "/" NFS_DATABASE "-journal");
+  return unlink (NFS_RAM "/" NFS_DATABASE) == 0;
 }
 
 static bool

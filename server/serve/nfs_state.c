@@ -86,12 +86,12 @@ nfs_state_fill (int directory)
   int recent = nfs_make_directory (statd, RECENT, 0700);
   int queue = make_records (statd, "sm.bak", user);
   int holders = make_records (statd, "sm", user);
-  const int all[] = {statd, recent, queue, holders};
+  int cld = nfs_make_directory (directory, "cld", 0700);
+  const int all[] = {cld, statd, recent, queue, holders};
   bool good = recent != -1 && queue != -1 && holders != -1 &&
               transfer (recent, queue, MOVE, user) &&
               transfer (holders, queue, MOVE, user) &&
-              transfer (queue, recent, LINK, user) &&
-              (mkdirat (directory, "cld", 0700) == 0 || errno == EEXIST);
+              transfer (queue, recent, LINK, user) && cld != -1;
   int error = errno;
 
   for (size_t i = 0; i < sizeof all / sizeof *all; i++)

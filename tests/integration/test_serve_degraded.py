@@ -65,7 +65,9 @@ def with_records():
 
 def test_state_at_start():
     for fault, repair, words, kept in (
-            (f'chown -R nobody {STATE}', f'chown root {STATE}', 'chown -R', ''),
+            (f'chown -R nobody {STATE}', f'chown -R root {STATE}', 'chown -R',
+             ''),
+            (f'chmod 777 {STATE}/cld', f'chmod -R go-w {STATE}', 'go-w', ''),
             ('mount -o remount,ro /run/tank', 'mount -o remount,rw /run/tank',
              'Read-only', 'old\n')):
         server = with_records()
@@ -76,6 +78,16 @@ def test_state_at_start():
         sh(server, repair)
         reports(server, 'nfs', 'state=up')
         equal(sh(server, f'find {STATE} -user nobody'), '', "a user's files")
+
+
+def test_damaged_database():
+    server = with_records()
+    server.write('/run/bin/nfsdcld', read(server, '/run/bin/nfsdcld').replace(
+        'with open', "assert not os.listdir('/run/twinlog-nfs/cld')\nwith open"),
+        0o755)
+    start(server)
+    reports(server, 'nfs', 'state=up')
+    equal(read(server, f'{STATE}/cld/main.sqlite'), '', 'the database')
 
 
 def test_state_while_serving():
@@ -118,4 +130,4 @@ def test_silent_name_server():
 
 if __name__ == '__main__':
     pair.main(test_refusals, test_state_at_start, test_state_while_serving,
-              test_silent_name_server)
+              test_damaged_database, test_silent_name_server)
