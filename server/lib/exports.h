@@ -30,4 +30,21 @@ bool exports_is_name (const char *client);
  */
 bool exports_drop_stale (void);
 
+/* ---- exports_names.c: a set is an object whose values are true ---- */
+
+/* All of exports_configured, with the directories as etab names them. */
+json_t *exports_by_real_path (void);
+
+/* The set of their host names. */
+json_t *exports_names (json_t *exports);
+
+/* Add CLIENT:DIRECTORY, as exportfs takes it, to a set. */
+void exports_add_entry (json_t *entries, const char *client,
+                        const char *directory);
+
+/* A host that is left out gets the rights of a network or group that includes
+ * it.  The set of the entries that may allow one of NAMES more than it has.
+ */
+json_t *exports_too_wide (json_t *exports, const json_t *names);
+
 #endif

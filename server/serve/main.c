@@ -3,6 +3,7 @@
 #include "lib/host.h"
 #include "lib/options.h"
 #include "lib/volume.h"
+#include "serve/nfs.h"
 #include "serve/units.h"
 
 #include "file/file.h"
@@ -30,6 +31,7 @@ static const char usage[] =
     "  stop-address    remove them\n"
     "  prepare-nfs     stop the distribution's NFS server\n"
     "  start-nfs       start the NFS server, with its state on the pool\n"
+    "  reload-nfs      apply its exports\n"
     "  stop-nfs        stop it, once its daemons have exited\n"
     "  start-units     start the target's units; wait for NFS and the address\n"
     "  stop-added      stop the services that were added to the target\n"
@@ -164,6 +166,8 @@ main (int argc, char **argv)
     return start (serve_nfs_prepare, file);
   if (strcmp (command, "start-nfs") == 0)
     return start (serve_nfs_start, file);
+  if (strcmp (command, "reload-nfs") == 0)
+    return nfs_exports_apply ();
   if (strcmp (command, "stop-nfs") == 0)
     return stop (serve_nfs_stop, file);
   if (strcmp (command, "start-units") == 0)

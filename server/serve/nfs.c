@@ -201,10 +201,8 @@ start_daemons (const struct serve_config *config, unsigned parts)
   pid_t pids[NFS_PARTS] = {0};
   int status = TL_DONE;
 
-  if (parts & PART (NFS_EXPORTS) && (pids[NFS_EXPORTS] = fork ()) == 0) {
-    nfs_exports_apply ();
-    _exit (TL_DONE);
-  }
+  if (parts & PART (NFS_EXPORTS) && (pids[NFS_EXPORTS] = fork ()) == 0)
+    _exit (nfs_exports_apply ());
   if (parts & PART (NFS_MOUNTD))
     pids[NFS_MOUNTD] = start (WORDS ("rpc.mountd"));
   if (parts & PART (NFS_IDMAPD))
@@ -216,6 +214,7 @@ start_daemons (const struct serve_config *config, unsigned parts)
     pids[NFS_NFSDCLD] = start (WORDS ("nfsdcld", "-F", "-s", cld_state));
   if (parts & PART (NFS_STATD))
     pids[NFS_STATD] = start (WORDS ("rpc.statd", "-L", "-P", statd_state));
+  /* One bad line must not stop the other exports. */
   if (pids[NFS_EXPORTS] && !succeeds (pids[NFS_EXPORTS]))
     serve_complain (TL_DONE, "some exports are missing; run exportfs -r");
   for (enum nfs_part d = 0; d < NFS_DAEMONS; d++)

@@ -44,8 +44,9 @@ pid_t nfs_restore (const struct serve_config *config, enum nfs_part part,
 
 /* ---- nfs_exports.c ---- */
 
-/* exportfs -r, without the host names that do not resolve in time. */
-void nfs_exports_apply (void);
+/* exportfs -r, without the host names that do not resolve in time.  An exit
+ * status. */
+int nfs_exports_apply (void);
 
 /* NULL, or what is wrong, with ADVICE.  It waits for nothing. */
 const char *nfs_exports_fault (char advice[HEALTH_ADVICE_SIZE]);

@@ -12,10 +12,10 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A JSON object of the names that are left out: true if there was no answer. */
-#define RECORD SERVE_NFS_RUN "/unresolved"
-#define QUICK "RES_OPTIONS=timeout:1 attempts:3"
+#define QUICK "RES_OPTIONS=timeout:1 attempts:5"
+#define WITHHELD SERVE_NFS_RUN "/withheld" /* a JSON set of entries */
 #define AT_ONCE 64
+#define SHOWN 96 /* bytes */
 
 /* Milliseconds. */
 #define LOOKUP_LIMIT 12000
@@ -24,6 +24,10 @@
 #define RETRY_SECONDS 5
 
 enum { FOUND, NO_ANSWER, NO_SUCH_NAME };
+
+static const struct run quick = {.env = QUICK, .limit = LOOKUP_LIMIT},
+                        local = {.without_dns = true, .limit = LOOKUP_LIMIT},
+                        patient = {.limit = EXPORT_LIMIT};
 
 struct lookup {
   const char *argv[2];
@@ -40,24 +44,11 @@ look_up (const char *const *argv)
   return error == 0 ? FOUND : NO_ANSWER;
 }
 
-static json_t *
-names_of (json_t *exports)
-{
-  json_t *names = json_object (), *clients, *options;
-  const char *directory, *client;
-
-  json_object_foreach (exports, directory, clients)
-    json_object_foreach (clients, client, options)
-      if (exports_is_name (client) && client[0] != '@')
-        json_object_set_new (names, client, json_true ());
-  return names;
-}
-
-/* Those of NAMES that do not resolve, as in RECORD.  After a batch without any
- * answer, the rest is not asked.
+/* Those of NAMES that do not resolve, as in SERVE_UNRESOLVED.  After a batch
+ * without any answer, the rest is not asked.
  */
 static json_t *
-unresolved (json_t *names)
+unresolved (json_t *names, struct run how)
 {
   json_t *missing = json_copy (names);
   void *next = json_object_iter (names);
@@ -70,16 +61,15 @@ unresolved (json_t *names)
     for (; next && n < AT_ONCE;
          next = json_object_iter_next (names, next), n++) {
       lookups[n] = (struct lookup){{json_object_iter_key (next)}};
-      runs[n] = (struct run){.argv = lookups[n].argv,
-                             .function = look_up,
-                             .env = QUICK,
-                             .limit = LOOKUP_LIMIT};
+      runs[n] = how;
+      runs[n].argv = lookups[n].argv;
+      runs[n].function = look_up;
     }
     run_all (runs, n);
     for (answers = false; n-- > 0; run_clear (&runs[n])) {
       int status = runs[n].status;
 
-      answers |= status == FOUND || status == NO_SUCH_NAME;
+      answers |= how.without_dns || status == FOUND || status == NO_SUCH_NAME;
       if (status == FOUND)
         json_object_del (missing, lookups[n].argv[0]);
       else
@@ -90,70 +80,33 @@ unresolved (json_t *names)
   return missing;
 }
 
-static bool
-allows_more (const char *one, const char *other)
+/* Its status.  ENTRY may be NULL. */
+static int
+exportfs (struct run run, const char *option, const char *entry)
 {
-  return (strstr (one, ",rw,") && !strstr (other, ",rw,")) ||
-         (strstr (one, ",no_root_squash,") &&
-          !strstr (other, ",no_root_squash,")) ||
-         (!strstr (one, ",all_squash,") && strstr (other, ",all_squash,"));
-}
-
-/* A host that is left out gets the rights of a network or group that includes
- * it.  The result has each such entry that allows more, as CLIENT:DIRECTORY.
- */
-static json_t *
-too_wide (json_t *exports, const json_t *missing)
-{
-  json_t *entries = json_object (), *clients, *own, *wide;
-  const char *directory, *name, *client;
-  char entry[2 * PATH_MAX];
-
-  json_object_foreach (exports, directory, clients)
-    json_object_foreach (clients, name, own) {
-      if (!json_is_true (json_object_get (missing, name)))
-        continue;
-      json_object_foreach (clients, client, wide) {
-        int address = (int)strcspn (client, "/");
-
-        if (!strpbrk (client, "*?[/@") ||
-            !allows_more (json_string_value (wide), json_string_value (own)))
-          continue;
-        snprintf (entry, sizeof entry,
-                  strchr (client, ':') ? "[%.*s]%s:%s" : "%.*s%s:%s", address,
-                  client, client + address, directory);
-        json_object_set_new_nocheck (entries, entry, json_true ());
-      }
-    }
-  return entries;
-}
-
-/* False if it has reached its limit.  One bad line stops no other export. */
-static bool
-run_exportfs (struct run run)
-{
-  run.argv = run.argv ?: WORDS ("exportfs", "-r");
+  run.argv = WORDS ("exportfs", option, entry);
   run_one (&run);
   fputs (run.output, stderr);
-  if (run.status != 0 && run.status != RUN_HUNG)
-    serve_complain (TL_DONE, "some exports are missing; run exportfs -r");
   run_clear (&run);
-  return run.status != RUN_HUNG;
+  return run.status;
 }
 
 static void
-record (const json_t *missing)
+store (const char *path, const json_t *object)
 {
-  if (json_object_size (missing) == 0)
-    unlink (RECORD);
-  else if (json_dump_file (missing, RECORD ".new", 0) == 0)
-    rename (RECORD ".new", RECORD);
+  char fresh[PATH_MAX];
+
+  snprintf (fresh, sizeof fresh, "%s.%d", path, (int)getpid ());
+  if (json_object_size (object) == 0)
+    unlink (path);
+  else if (json_dump_file (object, fresh, 0) == 0)
+    rename (fresh, path);
 }
 
 static void
-withhold (json_t *exports, const json_t *missing, bool without_dns)
+leave_out (json_t *exports, const json_t *missing, struct run how)
 {
-  json_t *entries = too_wide (exports, missing), *value;
+  json_t *entries = exports_too_wide (exports, missing), *value;
   const char *entry;
 
   json_object_foreach (entries, entry, value) {
@@ -161,37 +114,44 @@ withhold (json_t *exports, const json_t *missing, bool without_dns)
                     "%s is withheld, because it may include an "
                     "unresolved host that has fewer rights",
                     entry);
-    run_exportfs ((struct run){.argv = WORDS ("exportfs", "-u", entry),
-                               .env = QUICK,
-                               .without_dns = without_dns});
+    exportfs (how, "-u", entry);
   }
+  store (WITHHELD, entries);
+  store (SERVE_UNRESOLVED, missing);
   json_decref (entries);
 }
 
-void
+/* A name server can fail between two lookups, so they follow exportfs too. */
+int
 nfs_exports_apply (void)
 {
-  json_t *exports = exports_configured (true), *names = names_of (exports);
-  json_t *missing = unresolved (names);
-  size_t n = json_object_size (names);
-  bool without_dns = n > 0 && json_object_size (missing) == n;
+  json_t *exports = exports_by_real_path (), *names = exports_names (exports);
+  json_t *remote = unresolved (names, local),
+         *missing = unresolved (remote, quick);
+  size_t n = json_object_size (remote);
+  struct run how = {.env = QUICK, .limit = n ? EXPORT_LIMIT : 0};
   char advice[HEALTH_ADVICE_SIZE];
+  int status = RUN_HUNG;
 
-  if (!without_dns && !run_exportfs ((struct run){
-                          .env = QUICK, .limit = n ? EXPORT_LIMIT : 0})) {
-    json_object_update_missing (missing, names);
-    without_dns = true;
-  }
-  if (without_dns)
-    run_exportfs ((struct run){.without_dns = true});
-  withhold (exports, missing, without_dns);
-  record (missing);
+  if (n == 0 || json_object_size (missing) < n)
+    status = exportfs (how, "-r", NULL);
+  if (status == RUN_HUNG) {
+    how = (struct run){.without_dns = true};
+    status = exportfs (how, "-r", NULL);
+    json_object_update_missing (missing, remote);
+  } else
+    json_object_update_new (missing, unresolved (remote, quick));
+  leave_out (exports, missing, how);
   if (nfs_exports_fault (advice))
     serve_complain (TL_DONE, "%s", advice);
   json_decref (missing);
+  json_decref (remote);
   json_decref (names);
   json_decref (exports);
+  return status == 0 ? TL_DONE : TL_FAILED;
 }
+
+/* ---- Later ---- */
 
 /* Would exportfs leave out less than BEFORE, and nobody who is served now? */
 static bool
@@ -211,16 +171,38 @@ is_better (json_t *missing, const json_t *before)
   return better;
 }
 
+/* exportfs -r would export the entries of WIDE for a moment. */
+static void
+export_singly (json_t *exports, const json_t *before, const json_t *missing,
+               const json_t *wide)
+{
+  json_t *entries = json_object (), *clients, *value;
+  const char *directory, *key;
+
+  json_object_foreach (exports, directory, clients)
+    json_object_foreach (clients, key, value)
+      if (json_object_get (before, key) && !json_object_get (missing, key))
+        exports_add_entry (entries, key, directory);
+  json_object_update_new (entries, exports_too_wide (exports, before));
+  json_object_foreach (entries, key, value)
+    if (!json_object_get (wide, key))
+      exportfs ((struct run){0}, key, NULL);
+  json_decref (entries);
+}
+
 static void
 try_again (json_t *exports, json_t *names, const json_t *before)
 {
-  json_t *missing = unresolved (names), *wide = too_wide (exports, missing);
+  json_t *missing = unresolved (names, patient);
+  json_t *wide = exports_too_wide (exports, missing);
 
-  if (json_object_size (wide) == 0 && is_better (missing, before)) {
-    run_exportfs ((struct run){.env = QUICK});
-    json_object_update_new (missing, unresolved (names)); /* a relapse */
-    withhold (exports, missing, false);
-    record (missing);
+  if (is_better (missing, before)) {
+    if (json_object_size (wide) == 0)
+      exportfs ((struct run){0}, "-r", NULL);
+    else
+      export_singly (exports, before, missing, wide);
+    json_object_update_new (missing, unresolved (names, patient));
+    leave_out (exports, missing, (struct run){0});
     if (json_object_size (missing) == 0)
       serve_complain (TL_DONE, "all host names are exported now");
   }
@@ -232,10 +214,10 @@ try_again (json_t *exports, json_t *names, const json_t *before)
 void
 nfs_exports_repair (void)
 {
-  for (json_t *before; (before = json_load_file (RECORD, 0, NULL));
+  for (json_t *before; (before = json_load_file (SERVE_UNRESOLVED, 0, NULL));
        sleep (RETRY_SECONDS)) {
-    json_t *exports = exports_configured (true), *names = names_of (exports);
-    json_t *still = unresolved (before), *value;
+    json_t *still = unresolved (before, patient), *value;
+    json_t *exports = exports_by_real_path (), *names = exports_names (exports);
     bool changed = !json_equal (still, before);
     const char *name;
 
@@ -250,19 +232,31 @@ nfs_exports_repair (void)
   }
 }
 
+/* False if the file PATH has none. */
+static bool
+first_key (const char *path, char text[SHOWN])
+{
+  json_t *all = json_load_file (path, 0, NULL);
+
+  snprintf (text, SHOWN, "%.80s%s",
+            json_object_iter_key (json_object_iter (all)) ?: "",
+            json_object_size (all) > 1 ? " and others" : "");
+  json_decref (all);
+  return text[0];
+}
+
 const char *
 nfs_exports_fault (char advice[HEALTH_ADVICE_SIZE])
 {
-  json_t *missing = json_load_file (RECORD, 0, NULL);
-  size_t n = json_object_size (missing);
+  char names[SHOWN], entries[SHOWN];
+  bool withholds;
 
-  if (n > 0)
-    snprintf (advice, HEALTH_ADVICE_SIZE,
-              "nothing is exported to %.160s%s; repair the name server, or add "
-              "the name to /etc/hosts on both machines, or correct the export",
-              json_object_iter_key (json_object_iter (missing)),
-              n > 1 ? " and other names that do not resolve"
-                    : ", which does not resolve");
-  json_decref (missing);
-  return n > 0 ? "a host name in the exports does not resolve" : NULL;
+  if (!first_key (SERVE_UNRESOLVED, names))
+    return NULL;
+  withholds = first_key (WITHHELD, entries);
+  snprintf (advice, HEALTH_ADVICE_SIZE,
+            "nothing is exported to %s%s%s; repair the name server, or add "
+            "the name to /etc/hosts on both machines, or correct the export",
+            names, withholds ? ", and so neither is " : "", entries);
+  return "a host name in the exports does not resolve";
 }

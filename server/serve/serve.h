@@ -21,6 +21,10 @@
 /* Exists while an NFS server of ours may run. */
 #define SERVE_NFS_RUN "/run/twinlog-nfs"
 #define SERVE_NFS_OWNER SERVE_NFS_RUN "/volume" /* a link to its name */
+
+/* A JSON object of the names that are not exported; true: without an answer. */
+#define SERVE_UNRESOLVED SERVE_NFS_RUN "/unresolved"
+
 #define SERVE_CONNECTIONS "connections" /* in the directory of serve-nfs= */
 
 /* Each has one line in the form of serve-address=. */

@@ -41,22 +41,25 @@ serve_end_pending (const char *volume)
 
 #define EXPORTS_UNIT "twinlog-exports.service"
 
-/* systemd starts what a unit wants even if the unit's own condition fails. */
+/* systemd starts what a unit requires even if the unit's own condition fails.
+ */
 static bool
-write_exports_unit (const char *path)
+write_exports_unit (const char *path, const char *file)
 {
   return serve_write (
-      path, "# A start or restart of nfs-server applies the exports.\n"
-            "[Unit]\n"
-            "Description=Exports of the NFS server of twinlog\n"
-            "Documentation=man:twinlog-nfs(7)\n"
-            "DefaultDependencies=no\n"
-            "Before=nfs-server.service\n"
-            "ConditionPathIsSymbolicLink=" SERVE_NFS_OWNER "\n"
-            "StartLimitIntervalSec=0\n"
-            "[Service]\n"
-            "Type=oneshot\n"
-            "ExecStart=-exportfs -r\n");
+      path,
+      "# A start or restart of nfs-server applies the exports.\n"
+      "[Unit]\n"
+      "Description=Exports of the NFS server of twinlog\n"
+      "Documentation=man:twinlog-nfs(7)\n"
+      "DefaultDependencies=no\n"
+      "Before=nfs-server.service\n"
+      "ConditionPathIsSymbolicLink=" SERVE_NFS_OWNER "\n"
+      "StartLimitIntervalSec=0\n"
+      "[Service]\n"
+      "Type=oneshot\n"
+      "ExecStart=twinlog-serve reload-nfs \"%s\"\n",
+      file);
 }
 
 int
@@ -70,7 +73,7 @@ serve_generate (const char *configuration, const char *output)
     return TL_DONE;
   volume_of_file (file, volume);
   snprintf (path, sizeof path, "%s/" EXPORTS_UNIT, output);
-  if (!write_exports_unit (path))
+  if (!write_exports_unit (path, file))
     return serve_complain (TL_FAILED, "cannot write %s: %m", path);
   /* Either condition suffices, so the handover needs no daemon-reload. */
   if (serve_is_pending (volume))
@@ -87,7 +90,7 @@ serve_generate (const char *configuration, const char *output)
                       "[Unit]\n"
                       "Documentation=man:twinlog-nfs(7)\n"
                       "%s%sConditionPathExists=%s!%s\n",
-                      i == 0 ? "Wants=" EXPORTS_UNIT "\n" : "", pending,
+                      i == 0 ? "Requires=" EXPORTS_UNIT "\n" : "", pending,
                       pending[0] ? "|" : "", file))
       return serve_complain (TL_FAILED, "cannot write %s: %m", path);
   }

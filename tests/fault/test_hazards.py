@@ -112,6 +112,9 @@ def test_clients_and_exports():
     found['groups-differ@b'] = 'team, guests'
     finds(dict.fromkeys(found) | {'local-root@a': '/nfs'})
 
+    a.write('etc/exports.d/more.exports', '/tank/z guest(ro) *(rw)\n')
+    found['host-differs@a'] = ('guest (not in /etc/hosts, so *:/tank/z needs'
+                               ' DNS too)')
     b.write('etc/passwd', 'one:x:2002:100::/:\n')
     b.write('etc/group', 'team:x:3001:one,two\nguests:x:3002:two\n')
     connect(a, 'tcp6', *[('2001:db8::1', 2049, '2001:db8::3', 1)] * 2)

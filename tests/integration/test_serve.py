@@ -266,8 +266,8 @@ def test_generator():
             ['\nConditionPathExists=!/etc/twinlog/slog1.conf\n'], unit)
     pair.contains(
         server.run('sh', '-c', 'cd /run/units;'
-                   ' cat $(sed -n s/^Wants=//p nfs-server.service.d/*) /dev/null'),
-        ['exportfs -r'], 'what nfs-server starts')
+                   ' cat $(sed -n s/^Requires=//p nfs-server*/*) /dev/null'),
+        ['reload-nfs'], 'what nfs-server starts')
 
 
 if __name__ == '__main__':

@@ -109,20 +109,23 @@ def test_silent_name_server():
     server = prepared()
     sh(server, """cd /etc; rm -f resolv.conf hosts; touch hosts
         echo hosts: files dns >nsswitch.conf
-        echo nameserver 127.0.0.1 >resolv.conf""")
+        echo nameserver 127.0.0.1 >resolv.conf
+        echo options timeout:1 attempts:1 >>resolv.conf""")
     server.start(SILENT)
     server.write('/etc/exports', '/a guest(ro) 192.0.2.0/24(rw) fd00::/64(rw)\n'
-                 '/b admin(rw) 192.0.2.0/24(ro)\n')
+                 '/b admin(rw) 192.0.2.0/24(ro)\n'
+                 '/c *(crossmnt)\n/c/d guest(sec=krb5)\n')
     # With any wait for DNS, it would take many minutes.
     server.write('/run/bin/exportfs', SCRIPT + 'getent ahosts'
                  f'{" guest" * 99} >/var/lib/nfs/etab; true', 0o755)
     start(server)
-    reports(server, 'nfs', 'state=degraded', 'guest and other names')
+    reports(server, 'nfs', 'state=degraded', 'guest and others, and so')
     ran = read(server, '/run/ran').partition('rpc.nfsd')[0]
-    contains(ran, ['-u 192.0.2.0/24:/a\n', '-u [fd00::]/64:/a\n'], 'withheld')
+    contains(ran, ['-u 192.0.2.0/24:/a\n', '-u [fd00::]/64:/a\n', '-u *:/c\n'],
+             'withheld')
     check(':/b' not in ran, f'too much is withheld: {ran}')
     server.write('/etc/hosts', '192.0.2.7 guest\n')
-    reports(server, 'nfs', 'state=degraded', 'to admin, which')
+    reports(server, 'nfs', 'state=degraded', 'to admin; ')
     contains(read(server, '/var/lib/nfs/etab'), ['192.0.2.7'], 'the exports')
     server.write('/etc/exports', '/a guest(ro)\n')
     reports(server, 'nfs', 'state=up')

@@ -1,6 +1,7 @@
 /* The exports that a move would leave behind, and those that it would add. */
 #include "machine/inspect/inspect.h"
 #include "lib/exports.h"
+#include "serve/serve.h"
 
 #include <unistd.h>
 
@@ -112,21 +113,52 @@ find_only_on_standby (const struct requiring *r, const json_t *moving)
   json_decref (exports);
 }
 
+/* What the start of the server would withhold without a name server. */
+static void
+find_dependent (const struct requiring *r, json_t *exports)
+{
+  json_t *names = exports_names (exports), *value;
+  const char *name;
+
+  json_object_foreach (names, name, value) {
+    json_t *one = json_pack ("{s:b}", name, true);
+    json_t *wide = exports_too_wide (exports, one);
+    struct run run = {.argv =
+                          WORDS ("getent", "ahosts", name, "--no-addrconfig"),
+                      .limit = INSPECT_LIMIT,
+                      .without_dns = true};
+
+    if (json_object_size (wide) > 0) {
+      if (run_one (&run) != 0)
+        inspect_also (r->into, TL_FINDING_HOST_DIFFERS,
+                      "%s (not in /etc/hosts, so %s needs DNS too)", name,
+                      json_object_iter_key (json_object_iter (wide)));
+      run_clear (&run);
+    }
+    json_decref (wide);
+    json_decref (one);
+  }
+  json_decref (names);
+}
+
 /* The standby's etab is a leftover, since it runs no server. */
 static void
 inspect_server (const struct requiring *r, const json_t *moving)
 {
-  json_t *exports = require_all_configured (), *in_force = json_object (),
+  json_t *exports = exports_by_real_path (), *in_force = json_object (),
          *clients;
   const char *directory;
 
   if (r->serves || r->m->unadopted)
     exports_read (host_path (EXPORTS_IN_FORCE), in_force);
   json_object_foreach (exports, directory, clients)
-    if (r->serves && json_object_size (in_force) > 0 && exists (directory) &&
+    if (r->serves && !exists (SERVE_UNRESOLVED) &&
+        json_object_size (in_force) > 0 && exists (directory) &&
         require_is_on_pools (r, directory))
       compare_in_force (r, directory, clients,
                         json_object_get (in_force, directory));
+  if (r->serves)
+    find_dependent (r, exports);
   json_object_update (exports, in_force);
   find_local (r, exports, moving);
   json_decref (exports);

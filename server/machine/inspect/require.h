@@ -68,9 +68,6 @@ void require_check_keys (const struct requiring *r);
 
 /* ---- require_exports.c ---- */
 
-/* All of exports_configured, with the directories as etab names them. */
-json_t *require_all_configured (void);
-
 /* SHARED has the datasets with sharenfs as keys, and gets those that NFS needs
  * otherwise.  Each value is an object, with the directories as keys.
  */

@@ -27,33 +27,6 @@ member (json_t *object, const char *key)
   return json_object_get (object, key);
 }
 
-/* Add the clients of EXPORTS to KNOWN, under the names that etab has. */
-static void
-add_known (json_t *known, json_t *exports)
-{
-  char real[PATH_MAX];
-  const char *directory;
-  json_t *clients;
-
-  json_object_foreach (exports, directory, clients)
-    json_object_update (member (known, realpath (directory, real) ?: directory),
-                        clients);
-}
-
-json_t *
-require_all_configured (void)
-{
-  json_t *known = json_object (), *of_zfs = json_object (),
-         *typed = exports_configured (false);
-
-  exports_read (host_path (ZFS_EXPORTS), of_zfs);
-  add_known (known, of_zfs);
-  add_known (known, typed);
-  json_decref (of_zfs);
-  json_decref (typed);
-  return known;
-}
-
 /* etab may have another name for a host, so only a surplus proves anything. */
 static void
 add_surplus (const struct requiring *r, const char *directory, json_t *clients,
@@ -77,7 +50,7 @@ static void
 add_unconfigured (const struct requiring *r, const json_t *shared)
 {
   json_t *in_force = json_object (), *of_zfs = json_object (),
-         *known = require_all_configured (), *clients;
+         *known = exports_by_real_path (), *clients;
   char dataset[POOL_NAME_SIZE];
   const char *directory;
 
