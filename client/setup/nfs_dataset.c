@@ -2,7 +2,7 @@
  * chown, quota, export or rollback of the users' files reaches it.
  */
 #include "setup/setup.h"
-#include "machine/inspect/require.h"
+#include "lib/host.h"
 
 static const char *
 name_of (const struct setup_job *job)
@@ -19,18 +19,24 @@ is_configured (const struct setup_job *job)
   return !tl_text_differs (job->parameters.config.serve_nfs, SETUP_NFS_STATE);
 }
 
-static bool
-exists (const struct setup_job *job)
-{
-  struct run run = {
-      .argv = WORDS ("zfs", "list", "-H", "-o", "mountpoint", name_of (job)),
-      .limit = SETUP_LIMIT,
-      .stderr_apart = true};
-  bool found =
-      run_one (&run) == 0 && strcmp (run.output, SETUP_NFS_STATE "\n") == 0;
+enum state { ABSENT, MOUNTED, OTHER };
 
+static enum state
+state_of (const struct setup_job *job)
+{
+  struct run run = {.argv = WORDS ("zfs", "list", "-H", "-o",
+                                   "name,mounted,mountpoint", name_of (job)),
+                    .limit = SETUP_LIMIT,
+                    .stderr_apart = true};
+  size_t length = strlen (name_of (job));
+  enum state state = ABSENT;
+
+  if (run_one (&run) == 0 && strncmp (run.output, name_of (job), length) == 0)
+    state = strcmp (run.output + length, "\tyes\t" SETUP_NFS_STATE "\n") == 0
+                ? MOUNTED
+                : OTHER;
   run_clear (&run);
-  return found;
+  return state;
 }
 
 void
@@ -41,9 +47,15 @@ setup_create_nfs_dataset (const struct setup_job *job, bool only_shown)
       WORDS ("zfs", "create", "-o", mountpoint, "-o", "reservation=64M", "-o",
              "sharenfs=off", "-o", "sharesmb=off", "-o", "sync=standard", "-o",
              "readonly=off", name_of (job));
+  enum state state = is_configured (job) ? state_of (job) : MOUNTED;
 
-  if (!is_configured (job) || exists (job))
+  if (state == MOUNTED)
     return;
+  if (state == OTHER)
+    GIVE_UP (TL_FAILED,
+             "%s exists, but is not mounted at " SETUP_NFS_STATE
+             "; mount it there, or rename it",
+             name_of (job));
   if (only_shown)
     setup_print_words ("  ", argv);
   else
@@ -54,10 +66,9 @@ setup_create_nfs_dataset (const struct setup_job *job, bool only_shown)
 void
 setup_destroy_nfs_dataset (const struct setup_job *job)
 {
-  if (!is_configured (job) || !exists (job))
+  if (!is_configured (job) || state_of (job) != MOUNTED)
     return;
-  if (strcmp (require_mount_of (SETUP_NFS_STATE), name_of (job)) != 0 ||
-      host_has_entries (SETUP_NFS_STATE) != TL_NO ||
+  if (host_has_entries (SETUP_NFS_STATE) != TL_NO ||
       setup_run (job, WORDS ("zfs", "destroy", name_of (job))) != 0)
     printf ("The dataset %s is now useless; destroy it.\n", name_of (job));
   else

@@ -115,6 +115,7 @@ def test_stock():
     a.start()
     old.survive('a power cut after the typo', a)
     takeover.adopt(site, command)
+    a.run('zfs list tank/twinlog-nfs && ls /var/lib/twinlog-nfs/cld')
     old.survive('the setup', a)
     proof.fence_is_proven(a)
     old.survive('the proof', a)
@@ -138,6 +139,7 @@ def test_stock():
         type_on(machine, UNDO)
     for writers in (old, new):
         writers.survive('leaving', a)
+    a.run('! zfs list tank/twinlog-nfs')
     has_no_keys(a, takeover.LUNS)
     takeover.each(site.nodes, reboot)
     a.run(f'ip address add {site.floating}/24 dev eth2')
