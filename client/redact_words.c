@@ -43,9 +43,9 @@ bool
 redact_names_secret (const char *name, size_t length)
 {
   static const char *const patterns[] = {
-      "*passw*",      "*passphrase*", "*secret*",  "*token*",
-      "*credential*", "pass",         "*[!y]pass", "*pw",
-      "*pwd",         "*[._-]key",    "*apikey",   "*authkey"};
+      "*passw*", "*passphrase*", "*secret*", "*token*", "*credential*",
+      "pass",    "*[!y]pass",    "*pw",      "*pwd",    "*[._-]key",
+      "*apikey", "*authkey",     "*psk"};
   char text[128];
 
   snprintf (text, sizeof text, "%.*s", (int)length, name);
