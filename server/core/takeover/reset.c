@@ -109,6 +109,10 @@ without_choice (const struct tl_takeover *t, struct signs signs,
       asks ? signs.announced_first || peers_reset (t) > t->reset
            : signs.announced || peers_reset (t) != 0 || peer_may_be_ousted (t);
 
+  /* The peer may be resetting for its other pool, and sees no sign of this. */
+  if (!asks && signs.has_pool && t->node.role == TL_PRIMARY &&
+      t->node.connected)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);
   if (yields || signs.ousted_first ||
       (signs.ousted && t->node.role == TL_PRIMARY))
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_MAY_RESET);

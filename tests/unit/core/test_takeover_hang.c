@@ -216,6 +216,9 @@ START_TEST (pool_of_one_volume_on_both)
   t.serving = false;
   t.peer.age = 60 * SECOND; /* this machine was paused */
   because (RESET, FENCED);
+  t.n_others = 1;
+  because (WAIT, PEER_MAY_RESET);
+  t.n_others = 0;
   t.peer.report.pools[0].away = false;
   because (WAIT, PEER_MAY_RESET);
   t.peer.age = 0;
