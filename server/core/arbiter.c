@@ -177,9 +177,11 @@ has_rival (const struct tl_core *c, const struct tl_event *event)
 {
   const struct tl_view *own = &c->record.view, *theirs = &event->answer.view;
 
-  return event->answer.known && theirs->number == own->number &&
-         theirs->parent == own->parent && theirs->id != own->id &&
-         !tl_view_has (theirs, c->node) && own->parent != 0;
+  return event->answer.known &&
+         tl_uuid_equal (&event->answer.uuid, &c->record.uuid) &&
+         theirs->number == own->number && theirs->parent == own->parent &&
+         theirs->id != own->id && !tl_view_has (theirs, c->node) &&
+         own->parent != 0;
 }
 
 /* That is an answer: this try made no swap, and where no earlier one is in
