@@ -264,17 +264,16 @@ expects_work (const struct change *c)
   return c->facts.goal == (drained ? TL_LOGS_RESTORE : TL_LOGS_DRAIN);
 }
 
-/* A note changes no vdev.  A mark needs the stamp from before its confirmation.
+/* A mark needs the stamp from before its confirmation.  A log can fail while
+ * ZFS stores a note, which matters unless that was the last step.
  */
 static void
 look_after (struct change *c, enum tl_logs_step step)
 {
-  bool noted =
-      (step == TL_LOGS_NOTE || step == TL_LOGS_FORGET) && c->known.pools;
-
-  if (step != TL_LOGS_CONFIRM && !noted)
+  if (step != TL_LOGS_CONFIRM &&
+      (step != TL_LOGS_FORGET || !c->known.pools || c->facts.n > 1))
     logs_look (c);
-  else if (noted || c->facts.goal == TL_LOGS_RESTORE)
+  else if (c->facts.goal == TL_LOGS_RESTORE)
     logs_look_at_node (c);
 }
 

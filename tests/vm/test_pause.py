@@ -57,7 +57,7 @@ def at_most(most, names, what):
 def test_programs():
     service = write_through.new_service(pause=5)
     a, b = service.site.nodes
-    for word, words, most in (('on', 'of pool tank offline', 12),
+    for word, words, most in (('on', 'of pool tank offline', 13),
                               ('off', 'of pool tank online', 13)):
         agent = trace(a)
         write_through.switch(a, word)
