@@ -60,7 +60,10 @@ drain (struct agent *a)
 {
   int64_t limit = DRAIN_DEADLINES * a->node.deadline;
 
-  write_through_now (a, limit > DRAIN_LEAST ? limit : DRAIN_LEAST, 0);
+  limit = limit > DRAIN_LEAST ? limit : DRAIN_LEAST;
+  machine_set_deadline (machine_now () + limit);
+  write_through_now (a, limit, 0);
+  machine_set_deadline (0);
   return TL_RESULT_DONE;
 }
 

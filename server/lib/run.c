@@ -41,6 +41,8 @@ struct abandoned {
   char subject[];
 };
 
+static int64_t deadline = INT64_MAX;
+
 static struct abandoned *abandoned;
 
 static void
@@ -180,8 +182,8 @@ static int
 start (struct run *run, struct child *child, const struct rlimit *files)
 {
   int64_t now = clock_milliseconds ();
-  bool late =
-      run->limit > 0 && !run->patient && now > child->started + run->limit;
+  bool late = now >= deadline || (run->limit > 0 && !run->patient &&
+                                  now > child->started + run->limit);
   pid_t parent = getpid ();
   sigset_t all, before;
   char **text;
@@ -235,8 +237,8 @@ check (struct run *run, struct child *child)
     return INT64_MAX;
   }
   if (run->limit == 0)
-    return INT64_MAX;
-  if (run->patient) {
+    end = next = INT64_MAX;
+  else if (run->patient) {
     int64_t every = earlier (LOOK_EVERY, run->limit / 4 + 1);
 
     if (now >= earlier (child->looked + every, child->active + run->limit)) {
@@ -248,8 +250,8 @@ check (struct run *run, struct child *child)
                    child->started + PATIENCE * run->limit);
     next = earlier (end, child->looked + every);
   }
-  if (now < end)
-    return next;
+  if (now < earlier (end, deadline))
+    return earlier (next, deadline);
   if (!run->patient)
     run_kill (child);
   abandon (child->pid, run->subject);
@@ -381,6 +383,12 @@ run_wait (struct run *run, struct child *child)
   }
   free (child);
   return run->status;
+}
+
+void
+run_set_deadline (int64_t at)
+{
+  deadline = at ?: INT64_MAX;
 }
 
 void

@@ -78,6 +78,11 @@ struct child *run_start (struct run *run);
 void run_kill (const struct child *child);
 int run_wait (struct run *run, struct child *child);
 
+/* Until the next call, no program starts or is awaited after AT, a time of
+ * clock_milliseconds; 0: no such limit.
+ */
+void run_set_deadline (int64_t at);
+
 void run_clear (struct run *run);
 
 #endif

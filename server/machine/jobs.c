@@ -99,6 +99,12 @@ machine_await_node (void)
 }
 
 void
+machine_set_deadline (int64_t at)
+{
+  run_set_deadline (at);
+}
+
+void
 jobs_close (void)
 {
   wake_close (&wake);

@@ -97,6 +97,9 @@ bool machine_await (int limit);
 /* Any other process sleeps until the node or a report may have changed. */
 void machine_await_node (void);
 
+/* run_set_deadline, by machine_now. */
+void machine_set_deadline (int64_t at);
+
 /* ---- locks.c ---- */
 
 /* Take a lock within LIMIT.  It ends with machine_unlock or the process, but

@@ -216,6 +216,12 @@ machine_await (int limit)
   return woken;
 }
 
+/* Any simulated program may time out anyway. */
+void
+machine_set_deadline (int64_t at)
+{
+}
+
 void
 machine_await_node (void)
 {
