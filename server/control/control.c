@@ -120,6 +120,21 @@ start_command (struct tl_control_client *client,
     send_line (client, tl_answer_json (TL_FAILED, "the node is shutting down"));
 }
 
+static char *
+welcome (const struct tl_node *node)
+{
+  unsigned n = 0;
+  char line[96];
+
+  for (unsigned i = 0; i < TL_CONTROL_CLIENTS; i++)
+    n += node->control_clients[i].used && node->control_clients[i].subscribed;
+  snprintf (
+      line, sizeof line,
+      "{\"status\":0,\"text\":\"subscribed\",\"reports\":true,\"others\":%u}",
+      n);
+  return strdup (line);
+}
+
 /* One line stands for all changes since the last. */
 static void
 tell_changes (struct tl_control_client *client)
@@ -130,9 +145,7 @@ tell_changes (struct tl_control_client *client)
   client->told = client->node->changes;
   tl_unlock (client->node);
   if (!client->subscribed)
-    send_line (
-        client,
-        strdup ("{\"status\":0,\"text\":\"subscribed\",\"reports\":true}"));
+    send_line (client, welcome (client->node));
   else if (client->told != told)
     send_line (client, tl_answer_json (TL_DONE, "changed"));
   client->subscribed = true;

@@ -14,6 +14,9 @@
 #define CONNECT_EVERY 1000 /* since a refusal is an event too */
 #define POLL 200
 
+/* Each subscriber takes one of few places, and a second after each event. */
+#define CROWD 6
+
 /* The reply causes a turn, which finds any change from before the request.  A
  * node of an earlier release rejects the request, and then stays silent.
  */
@@ -54,6 +57,10 @@ receive (struct wake *wake)
     json_t *reply = json_loadb (lines, (size_t)n, JSON_DISABLE_EOF_CHECK, NULL);
 
     wake->complete = status_is_true (reply, "reports");
+    if (json_integer_value (json_object_get (reply, "others")) >= CROWD) {
+      wake_close (wake);
+      wake->connect_at += 10 * (int64_t)CONNECT_EVERY;
+    }
     json_decref (reply);
   }
 }

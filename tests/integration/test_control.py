@@ -160,8 +160,8 @@ def test_subscribe():
         client.sendall(b'{"command":"subscribe"}\n')
         lines = client.makefile()
         pair.equal(json.loads(lines.readline()),
-                   {'status': 0, 'text': 'subscribed', 'reports': True},
-                   'the reply')
+                   {'status': 0, 'text': 'subscribed', 'reports': True,
+                    'others': 0}, 'the reply')
         both.a.twinlog('switchover', expect=pair.DONE)
         role = None
         while role != 'Primary':
