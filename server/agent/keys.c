@@ -172,8 +172,8 @@ keys_turn (struct watcher *w, bool idle)
   if (work_has_ended (w, &h->refencer, &result)) {
     json_decref (result);
     look_at_disks_soon (w, 0);
-  } else if (idle && work_may_start (w) && !h->refencer.job.id &&
-             w->keys_are_new && w->now >= h->refence.at &&
+  } else if (idle && !h->refencer.job.id && w->keys_are_new &&
+             w->now >= h->refence.at &&
              tl_takeover_would_refence (&w->a->facts)) {
     back_off (&h->refence);
     work_start (w, &h->refencer, &kind);

@@ -1,6 +1,16 @@
 /* The watcher's jobs, and their time limits. */
 #include "agent/watcher.h"
 
+static bool
+has_silent_disk (const struct tl_takeover *t)
+{
+  for (unsigned p = 0; p < t->n_pools; p++)
+    for (unsigned i = 0; i < t->pools[p].n_leaves; i++)
+      if (t->pools[p].leaves[i].found && !t->pools[p].leaves[i].read)
+        return t->fence == TL_FENCE_RESERVATION;
+  return false;
+}
+
 /* A change with many datasets takes minutes, and may hang.  Neither the status
  * nor an administrator's check waits for that.
  */
@@ -9,8 +19,9 @@ work_may_start (const struct watcher *w)
 {
   const struct work *change = &w->changer.work;
 
-  return !w->a->facts.busy && (!change->job.id || w->inspector.requested ||
-                               w->now >= change->began + PATIENCE);
+  return !w->a->facts.busy &&
+         (!change->job.id || w->inspector.requested ||
+          has_silent_disk (&w->a->facts) || w->now >= change->began + PATIENCE);
 }
 
 bool
