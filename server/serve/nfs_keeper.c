@@ -239,8 +239,8 @@ await_turn (struct keeper *k)
 {
   int left = k->job > 0 ? BUSY_TURN : TURN;
 
-  for (; k->job <= 0 && left > WARM_TURN &&
-         nfs_warm_turn (&k->warming, k->config);
+  for (; (k->job <= 0 || k->job_part != NFS_SERVER) &&
+         nfs_warm_turn (&k->warming, k->config) && left > WARM_TURN;
        left -= WARM_TURN)
     poll (NULL, 0, WARM_TURN);
   poll (NULL, 0, left);
