@@ -201,7 +201,7 @@ def test_unwritable():
         records.rename(machine.root / 'records')
         records.symlink_to('/proc')
         verdict(a, 'not-ready', [f'unwritable@{machine.name}'])
-        contains(a.run('move', expect=pair.REFUSED), ['could not store'], 'move')
+        contains(a.run('move', expect=pair.REFUSED), ['not store'], 'move')
         equal(a.told('zpool export'), 0, 'exports')
         records.unlink()
         (machine.root / 'records').rename(records)

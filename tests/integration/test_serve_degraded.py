@@ -21,7 +21,8 @@ REFUSALS = (
      'rpc.nfsd is not installed', 'start-nfs'),
     (f'ln -s /dev/null {UNITS}/rpcbind.socket', f'rm {UNITS}/*',
      'needs rpcbind', 'start-nfs'),
-    *((f'ln -s /dev/null {UNITS}/{unit}', f'rm {UNITS}/*', f'unmask {unit}', None)
+    *((f'ln -s /dev/null {UNITS}/{unit}', f'rm {UNITS}/*', f'unmask {unit}',
+       None)
       for unit in ('twinlog-nfs@.service', 'twinlog-serving@slog0.target',
                    'proc-fs-nfsd.mount')),
     ('echo Threads = 0 >nfs.conf', 'rm nfs.conf', 'no threads', None),
@@ -83,8 +84,8 @@ def test_state_at_start():
 def test_damaged_database():
     server = with_records()
     server.write('/run/bin/nfsdcld', read(server, '/run/bin/nfsdcld').replace(
-        'with open', "assert not os.listdir('/run/twinlog-nfs/cld')\nwith open"),
-        0o755)
+        'with open',
+        "assert not os.listdir('/run/twinlog-nfs/cld')\nwith open"), 0o755)
     start(server)
     reports(server, 'nfs', 'state=up')
     equal(read(server, f'{STATE}/cld/main.sqlite'), '', 'the database')

@@ -194,8 +194,8 @@ def names_are_exported_later(service):
     new.run('! grep named /var/lib/nfs/etab')
     new.write('/etc/hosts', hosts)
     new.wait('[ $(grep -c named /var/lib/nfs/etab) = 31 ]')
-    wait_for(lambda: takeover.status(new)['service']['nfs'] == 'up', 'NFS is up',
-             SLOW / 4, 1)
+    wait_for(lambda: takeover.status(new)['service']['nfs'] == 'up',
+             'NFS is up', SLOW / 4, 1)
     new.run('echo "/tank 192.0.2.9(ro)" >>/etc/exports && systemctl restart'
             ' nfs-server && grep -F "192.0.2.9(" /var/lib/nfs/etab')
 

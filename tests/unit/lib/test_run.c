@@ -59,6 +59,16 @@ START_TEST (results)
 }
 END_TEST
 
+START_TEST (deadline)
+{
+  run_set_deadline (clock_milliseconds () + 100);
+  expect ((struct run){.argv = SHELL ("exec sleep 600")}, RUN_HUNG, "", "");
+  expect ((struct run){.argv = SHELL ("echo a")}, RUN_HUNG, "", "");
+  run_set_deadline (0);
+  expect ((struct run){.argv = SHELL ("echo a")}, 0, "a\n", "");
+}
+END_TEST
+
 START_TEST (inherits_nothing)
 {
   sigset_t set;
@@ -237,6 +247,6 @@ START_TEST (each_has_its_limit)
 }
 END_TEST
 
-UNIT_MAIN ("run", results, each_has_its_limit, sequences, inherits_nothing,
-           user, daemon_does_not_delay, all_at_once, killed_and_reaped,
-           left_running, patience_for_work)
+UNIT_MAIN ("run", results, deadline, each_has_its_limit, sequences,
+           inherits_nothing, user, daemon_does_not_delay, all_at_once,
+           killed_and_reaped, left_running, patience_for_work)
