@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/vfs.h>
-#include <time.h>
 #include <unistd.h>
 
 #define ZFS_MAGIC 0x2fc12fc1
@@ -263,28 +262,12 @@ enter_ram (const struct serve_config *config, int pool)
                          advice[0] ? advice : advice_for (config, FULL));
 }
 
-/* A client ignores a notification with the state number of the previous one,
- * and the number on a full pool does not advance.  It is an odd int.
- */
-static bool
-renumber (int directory)
-{
-  int number = (int)(time (NULL) % (1 << 28)) * 4 + 1;
-  int fd =
-      openat (directory, "statd/state", O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-  bool good = fd != -1 && write (fd, &number, sizeof number) == sizeof number;
-
-  if (fd != -1)
-    close (fd);
-  return good;
-}
-
 static int
 prepare_in_ram (void)
 {
   int fd = open (NFS_RAM, NFS_DIRECTORY), status = TL_DONE;
 
-  if (fd == -1 || !nfs_state_fill (fd) || !renumber (fd))
+  if (fd == -1 || !nfs_state_fill (fd))
     status = serve_complain (TL_FAILED, "cannot prepare " NFS_RAM ": %m");
   if (fd != -1)
     close (fd);

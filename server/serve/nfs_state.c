@@ -74,6 +74,29 @@ transfer (int from, int to, enum transfer how, const struct passwd *user)
   return good;
 }
 
+/* A client ignores a notification with the state number of the previous one.
+ * sm-notify adds 2, but does not flush its rename, and a number in RAM is lost
+ * anyway.  It is an odd int.
+ */
+static bool
+renumber (int statd)
+{
+  int fd =
+      openat (statd, "state", O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+  uint32_t number;
+  bool good;
+
+  if (fd == -1)
+    return false;
+  if (nfs_is_in_ram () || read (fd, &number, sizeof number) != sizeof number)
+    number = (uint32_t)(time (NULL) % (1 << 28)) * 4;
+  number = (number + 4) % (1U << 30) | 1;
+  good = pwrite (fd, &number, sizeof number, 0) == sizeof number &&
+         fsync (fd) == 0;
+  close (fd);
+  return good;
+}
+
 /* rpc.statd runs as the owner of sm, whose id may differ between the machines.
  * sm-notify notifies the hosts in sm.bak, and deletes each record before its
  * host has reclaimed.  RECENT keeps the records in case of another move.
@@ -91,7 +114,8 @@ nfs_state_fill (int directory)
   bool good = recent != -1 && queue != -1 && holders != -1 &&
               transfer (recent, queue, MOVE, user) &&
               transfer (holders, queue, MOVE, user) &&
-              transfer (queue, recent, LINK, user) && cld != -1;
+              transfer (queue, recent, LINK, user) && cld != -1 &&
+              renumber (statd);
   int error = errno;
 
   for (size_t i = 0; i < sizeof all / sizeof *all; i++)

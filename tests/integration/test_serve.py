@@ -230,8 +230,13 @@ def test_lock_holders():
     server, _ = nfs_server(4)
     server.run('mkdir', '-p', f'{STATE}/statd/sm')
     server.write(f'{STATE}/statd/sm/old', '')
+    number = 0
     for queued in ('sm.bak/old', 'sm.bak/old sm.bak/quick'):
         server.run(CLIENTS, '/etc/twinlog/slog0.conf')
+        # A crash can undo the step of sm-notify, which this one leaves out.
+        notified = number + 2
+        number = int(server.run('od', '-An', '-i', f'{STATE}/statd/state'))
+        pair.check(number > notified, f'the state number is {number}')
         server.write(f'{STATE}/statd/sm/quick', '')
         pair.check(not server.has('/run/notified'), 'without the address')
         server.serve('start-address')
