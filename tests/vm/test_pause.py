@@ -83,7 +83,10 @@ def two_plugs(service, name):
     check(began and ended, 'a client wrote before write-through')
     service.say(f'write-through took {ended.time - began.time:.1f} s')
     service.start(first)
-    service.returns()
+    try:
+        service.returns()
+    finally:
+        print(service.site.client.text('dmesg | grep lockd; true'), flush=True)
 
 
 def test_second():
