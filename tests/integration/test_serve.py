@@ -8,7 +8,7 @@ import signal
 import time
 
 from lib import network, pair
-from lib.pair import FAILED, USAGE
+from lib.pair import USAGE
 from lib.serving import (CLIENTS, FLOATING, SERVE, STATE, Machine, address_line,
                          await_link, connected, keeper_of, nfs_server)
 
