@@ -257,7 +257,8 @@ enter_ram (const struct serve_config *config, int pool)
 
   if (!nfs_ram_enter (pool) && !nfs_ram_enter (-1))
     return serve_complain (TL_FAILED, "cannot create " NFS_RAM ": %m");
-  nfs_state_fault (advice);
+  if (!host_line (NFS_UNUSABLE, advice, sizeof advice))
+    return TL_DONE;
   return serve_complain (TL_DONE, "the clients' records are in RAM: %s",
                          advice[0] ? advice : advice_for (config, FULL));
 }

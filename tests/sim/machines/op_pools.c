@@ -189,8 +189,11 @@ machine_list (bool guids, struct listing *listing)
 bool
 machine_list_again (struct listing *listing)
 {
-  listing_clear (listing);
-  return machine_list (true, listing);
+  struct listing old = *listing;
+  bool told = machine_list (true, listing);
+
+  listing_clear (&old);
+  return told;
 }
 
 /* ---- Import and export ---- */
