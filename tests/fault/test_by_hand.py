@@ -9,7 +9,7 @@ import nbd
 from lib import pair
 from lib.agents import GUID, LOG, POWER, REQUEST, Site
 from lib.pair import check, equal
-from lib.verdicts import prepared, verdict
+from lib.verdicts import prepared, run_check, verdict
 
 WAIT = 60  # seconds
 LEAF = f'{GUID}999'
@@ -63,7 +63,8 @@ def test_failed_log():
         a.write('fail-online', '')
         a.write('fail-clear', '')
         fail_log(site, state, used=4096)
-        verdict(site.b, 'not-ready', ['log-unused@a'])
+        pair.wait_for(lambda: 'not use its log' in run_check(site.b).stdout,
+                      'the finding, between two attempts to reopen it', WAIT)
         (a.root / 'fail-clear').unlink()
         (a.root / 'fail-online').unlink()
         await_logs(site, 'ONLINE')
