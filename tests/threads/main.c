@@ -178,6 +178,12 @@ begin (struct test *test)
   while (slot_command (&test->slots[test->seed / 2 % 2],
                        "{\"command\":\"create\"}\n", text,
                        sizeof text) != TL_DONE) {
+    struct tl_status status;
+
+    /* A command that has timed out may still succeed. */
+    if (slot_status (&test->slots[test->seed / 2 % 2], &status) &&
+        status.view.number != 0)
+      break;
     if (now_us () >= until) {
       violation (test, "the volume cannot be created: %s", text);
       return false;
