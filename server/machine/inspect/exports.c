@@ -3,8 +3,6 @@
 #include "lib/exports.h"
 #include "serve/serve.h"
 
-#include <unistd.h>
-
 /* The exports in the list, as exports_read would return them. */
 static json_t *
 required (const struct requiring *r)
@@ -23,12 +21,6 @@ required (const struct requiring *r)
   return exports;
 }
 
-static bool
-exists (const char *directory)
-{
-  return access (host_path ("%s", directory), F_OK) == 0;
-}
-
 /* Without the pools, their mount points may remain as empty directories. */
 static void
 find_local (const struct requiring *r, json_t *exports, const json_t *moving)
@@ -42,7 +34,7 @@ find_local (const struct requiring *r, json_t *exports, const json_t *moving)
     else if (r->serves && json_object_get (moving, directory))
       inspect_also (r->into, TL_FINDING_LOCAL_ROOT, "%s", directory);
     else if (!json_object_get (moving, directory) &&
-             (r->serves ? exists (directory)
+             (r->serves ? inspect_exists (directory)
                         : json_object_get (require_mounts (), directory) ||
                               host_has_entries (directory) == TL_YES))
       inspect_also (r->into, TL_FINDING_LOCAL_EXPORT, "%s", directory);
@@ -152,8 +144,8 @@ inspect_server (const struct requiring *r, const json_t *moving)
   if (r->serves || r->m->unadopted)
     exports_read (host_path (EXPORTS_IN_FORCE), in_force);
   json_object_foreach (exports, directory, clients)
-    if (r->serves && !exists (SERVE_UNRESOLVED) &&
-        json_object_size (in_force) > 0 && exists (directory) &&
+    if (r->serves && !inspect_exists (SERVE_UNRESOLVED) &&
+        json_object_size (in_force) > 0 && inspect_exists (directory) &&
         require_is_on_pools (r, directory))
       compare_in_force (r, directory, clients,
                         json_object_get (in_force, directory));

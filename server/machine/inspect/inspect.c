@@ -24,6 +24,12 @@ inspect_offline_warning (json_t *into, const char *what, const char *name,
 
 /* ---- The machine ---- */
 
+bool
+inspect_exists (const char *path)
+{
+  return access (host_path ("%s", path), F_OK) == 0;
+}
+
 /* gethostid(3) would invent one. */
 uint32_t
 inspect_host_id (void)

@@ -24,6 +24,9 @@ void inspect_all (struct subject *m, json_t *into);
 /* As ZFS reads it; 0: none. */
 uint32_t inspect_host_id (void);
 
+/* PATH is below host_root. */
+bool inspect_exists (const char *path);
+
 /* The checks that need neither a node nor the pools. */
 void inspect_zfs (json_t *into);
 void inspect_host (const struct tl_node_config *config, json_t *into);

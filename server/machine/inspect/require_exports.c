@@ -8,9 +8,6 @@
 
 #include "control/status_json.h"
 
-#include <glob.h>
-#include <unistd.h>
-
 static json_t *
 requirement (const char *directory, const char *client, const char *options)
 {
@@ -59,7 +56,7 @@ add_unconfigured (const struct requiring *r, const json_t *shared)
     exports_read (host_path (EXPORTS_IN_FORCE), in_force);
   exports_read (host_path (ZFS_EXPORTS), of_zfs);
   json_object_foreach (in_force, directory, clients)
-    if (access (host_path ("%s", directory), F_OK) == 0 &&
+    if (inspect_exists (directory) &&
         require_dataset_of (r->m, directory, dataset) &&
         (json_object_size (of_zfs) > 0 || !json_object_get (shared, dataset)))
       add_surplus (r, directory, clients, json_object_get (known, directory));

@@ -40,12 +40,6 @@ write_beside (const char *file, struct ucred who, enum tl_finding finding,
   run_clear (&run);
 }
 
-static bool
-exists (const char *directory)
-{
-  return access (host_path ("%s", directory), F_OK) == 0;
-}
-
 void
 inspect_writes (const struct tl_node_config *config, json_t *into)
 {
@@ -53,12 +47,13 @@ inspect_writes (const struct tl_node_config *config, json_t *into)
     const char *directory;
     bool needed;
     enum tl_finding finding;
-  } places[] = {
-      {"/var/lib/twinlog", exists ("/var/lib/twinlog"), TL_FINDING_UNWRITABLE},
-      {"/run", true, TL_FINDING_UNWRITABLE},
-      {"/var/lib/nfs", config->serve_nfs, TL_FINDING_SERVICES},
-      {"/etc/exports.d", config->serve_nfs && exists ("/etc/exports.d"),
-       TL_FINDING_SERVICES}};
+  } places[] = {{"/var/lib/twinlog", inspect_exists ("/var/lib/twinlog"),
+                 TL_FINDING_UNWRITABLE},
+                {"/run", true, TL_FINDING_UNWRITABLE},
+                {"/var/lib/nfs", config->serve_nfs, TL_FINDING_SERVICES},
+                {"/etc/exports.d",
+                 config->serve_nfs && inspect_exists ("/etc/exports.d"),
+                 TL_FINDING_SERVICES}};
   char file[PATH_MAX];
   struct ucred who;
 
