@@ -86,38 +86,45 @@ may_lock (void)
   return locked;
 }
 
-static bool
-is_free (unsigned port)
+/* 0, or an errno value. */
+static int
+try_port (unsigned port)
 {
   struct sockaddr_in address = {.sin_family = AF_INET,
                                 .sin_addr.s_addr = htonl (INADDR_LOOPBACK),
                                 .sin_port = htons ((uint16_t)port)};
-  int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  bool free;
+  int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), failure = 0;
 
-  free =
-      fd != -1 && bind (fd, (struct sockaddr *)&address, sizeof address) == 0;
-  if (fd != -1)
-    close (fd);
-  return free;
+  if (fd == -1)
+    return errno;
+  if (bind (fd, (struct sockaddr *)&address, sizeof address) == -1)
+    failure = errno;
+  close (fd);
+  return failure;
 }
 
 /* Below those that the kernel hands out. */
-static void
-choose_ports (struct pair_plan *plan)
+static int
+choose_ports (struct pair_plan *plan, char *error, size_t error_size)
 {
+  const unsigned lowest = 12000, count = 20000;
+  unsigned first, found = 0;
   struct timespec now;
-  unsigned next;
+  int failure = 0;
 
   clock_gettime (CLOCK_REALTIME, &now);
-  next = (unsigned)now.tv_nsec / 1000 + (unsigned)getpid ();
-  for (unsigned i = 0; i < 2; i++) {
-    do
-      next = next * 1103515245u + 12345u;
-    while (!is_free (12000 + (next >> 8) % 20000) ||
-           (i == 1 && plan->port[0] == 12000 + (next >> 8) % 20000));
-    plan->port[i] = 12000 + (next >> 8) % 20000;
+  first = (unsigned)now.tv_nsec / 1000 + (unsigned)getpid ();
+  for (unsigned i = 0; i < count && (!failure || failure == EADDRINUSE); i++) {
+    plan->port[found] = lowest + (first + i) % count;
+    failure = try_port (plan->port[found]);
+    if (!failure && ++found == 2)
+      return TL_DONE;
   }
+  snprintf (error, error_size,
+            "the temporary pair cannot listen on 127.0.0.1: %s%s",
+            strerror (failure ?: EADDRINUSE),
+            failure == EADDRNOTAVAIL ? "; run ip link set lo up" : "");
+  return TL_FAILED;
 }
 
 /* ---- The start ---- */
@@ -230,11 +237,12 @@ start_once (struct bench_pair *pair, char *error, size_t error_size)
   struct pair_plan plan = {.directory = pair->directory, .lock = may_lock ()};
   int report = -1, status;
 
-  status = make_directories (pair, error, error_size);
+  status = choose_ports (&plan, error, error_size);
+  if (status == TL_DONE)
+    status = make_directories (pair, error, error_size);
   if (status != TL_DONE)
     return status;
   find_programs (&plan);
-  choose_ports (&plan);
   pair->leash = -1;
   status = keeper_start (pair, &plan, &report, error, error_size);
   if (pair->leash == -1)

@@ -43,5 +43,17 @@ def test_without_checkout():
     pair.equal(result.returncode, pair.DONE, f'twinlog bench: {result.stderr}')
 
 
+def test_without_loopback():
+    pair.requires_root()
+    directory = pair.make_directory()
+    result = pair.run(
+        ['unshare', '-n', 'sh', '-ec', 'ip link set lo up; ip addr flush lo; '
+         'ip link set lo down; TMPDIR=$1 exec "$0" bench',
+         pair.TWINLOG, directory])
+    pair.equal(result.returncode, pair.FAILED, 'the exit status')
+    pair.contains(result.stderr, ['ip link set lo up'], 'the error')
+    pair.equal(os.listdir(directory), [], 'files left behind')
+
+
 if __name__ == '__main__':
-    pair.main(test_without_checkout)
+    pair.main(test_without_checkout, test_without_loopback)
