@@ -63,22 +63,29 @@ def cpu_time(node):
     return time.clock_gettime(~node.pid() << 3 | 2) * 1e6  # its CPU clock
 
 
-def pausing_writer(both, own, size, flush):
-    client, data = both.a.connect(own), os.urandom(size)
+def commits(both, client, count, size, flush):
+    """Yield each node's CPU time for a commit and the pause after it."""
+    data = os.urandom(size)
+    for _ in range(count):
+        before = [cpu_time(node) for node in both.nodes]
+        client.pwrite(data, 0)
+        if flush:
+            client.flush()
+        time.sleep(3 * POLL / 1e6)
+        yield [cpu_time(node) - old for node, old in zip(both.nodes, before)]
+
+
+def pausing_writer(both, sleeping, own, *load):
+    """On a slow CPU, a commit alone can take longer than a poll."""
+    alone = commits(sleeping, sleeping.a.connect(own), 3, *load)
+    limit = max(POLL, 3 * min(map(sum, alone)))
+    client = both.a.connect(own)
 
     def rests():
-        polled = dict.fromkeys(both.nodes, 0)
-        for _ in range(PAUSES):
-            before = {node: cpu_time(node) for node in both.nodes}
-            client.pwrite(data, 0)
-            if flush:
-                client.flush()
-            time.sleep(3 * POLL / 1e6)
-            for node in both.nodes:
-                polled[node] += cpu_time(node) - before[node] > POLL
-        print(f'  {own=} {size=} {flush=}: polled in {[*polled.values()]} '
-              f'of {PAUSES} pauses')
-        return max(polled.values()) < PAUSES / 4
+        polled = [sum(spent > limit for spent in node)
+                  for node in zip(*commits(both, client, PAUSES, *load))]
+        print(f'  {load}: over {limit:.0f} us in {polled} of {PAUSES} pauses')
+        return max(polled) < PAUSES / 4
     rests()  # the nodes learn the pattern
     pair.wait_for(rests, 'the nodes sleep in the pauses', 30)
     client.shutdown()
@@ -87,13 +94,14 @@ def pausing_writer(both, own, size, flush):
 def test_pauses():
     """Short waits within a commit do not make a node poll after it."""
     both = pair.Pair(arbiter=False, busy_poll=POLL).create()
+    sleeping = pair.Pair(arbiter=False, busy_poll=0).create()
     for node in both.nodes:
         os.sched_setscheduler(loop_thread(node)[0], os.SCHED_FIFO,
                               os.sched_param(1))
-    pausing_writer(both, True, 12 << 10, False)
-    pausing_writer(both, True, 12 << 10, True)
-    pausing_writer(both, True, 256 << 10, False)
-    pausing_writer(both, False, 256 << 10, False)
+    pausing_writer(both, sleeping, True, 12 << 10, False)
+    pausing_writer(both, sleeping, True, 12 << 10, True)
+    pausing_writer(both, sleeping, True, 256 << 10, False)
+    pausing_writer(both, sleeping, False, 256 << 10, False)
 
 
 if __name__ == '__main__':
