@@ -1,6 +1,6 @@
 """scripts/bench-mirrors --gain: ZFS with each kind of log, on modelled disks.
 
-README.md has the sources of the models.
+twinlog-results(7) has the sources of the models.
 """
 
 import dataclasses
