@@ -120,11 +120,11 @@ choose_ports (struct pair_plan *plan, char *error, size_t error_size)
     if (!failure && ++found == 2)
       return TL_DONE;
   }
-  snprintf (error, error_size,
-            "the temporary pair cannot listen on 127.0.0.1: %s%s",
-            strerror (failure ?: EADDRINUSE),
-            failure == EADDRNOTAVAIL ? "; run ip link set lo up" : "");
-  return TL_FAILED;
+  return command_explain (TL_FAILED, error, error_size,
+                          "the temporary pair cannot listen on 127.0.0.1: %s%s",
+                          strerror (failure ?: EADDRINUSE),
+                          failure == EADDRNOTAVAIL ? "; run ip link set lo up"
+                                                   : "");
 }
 
 /* ---- The start ---- */
