@@ -84,7 +84,8 @@ def pausing_writer(both, sleeping, own, *load):
     def rests():
         polled = [sum(spent > limit for spent in node)
                   for node in zip(*commits(both, client, PAUSES, *load))]
-        print(f'  {load}: over {limit:.0f} us in {polled} of {PAUSES} pauses')
+        print(f'  {own=} {load}: over {limit:.0f} us in {polled} '
+              f'of {PAUSES} pauses')
         return max(polled) < PAUSES / 4
     rests()  # the nodes learn the pattern
     pair.wait_for(rests, 'the nodes sleep in the pauses', 30)
