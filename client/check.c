@@ -16,10 +16,11 @@
 #include "serve/serve.h"
 
 #include "core/exit.h"
-#include "node/node.h"
+#include "mirror/addresses.h"
+#include "node/check.h"
 #include "node/paths.h"
-#include "node/resize.h"
-#include "control/status_json.h"
+#include "resources/size.h"
+#include "lib/fields.h"
 #include "config/parameters.h"
 #include "state/state.h"
 

@@ -1,7 +1,7 @@
 #include "check_log.h"
 #include "lib/facts.h"
 
-#include "node/hold.h"
+#include "config/automation.h"
 
 #include <stdio.h>
 

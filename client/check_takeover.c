@@ -10,7 +10,7 @@
 #include "machine/node_status.h"
 #include "machine/requests.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 #include <string.h>
 

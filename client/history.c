@@ -7,7 +7,7 @@
 #include "lib/clock.h"
 #include "lib/volume.h"
 
-#include "control/status_json.h"
+#include "state/report.h"
 
 #include <unistd.h>
 

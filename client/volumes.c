@@ -2,7 +2,7 @@
 #include "commands.h"
 #include "lib/control.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 #include "core/exit.h"
 
 #include <pthread.h>

@@ -11,7 +11,7 @@
 #include "lib/wake.h"
 #include "machine/requests.h"
 
-#include "control/status_json.h"
+#include "state/report.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,6 +2,9 @@
 # use only those before it.
 subdir('core')
 subdir('file')
+base_dep = declare_dependency(link_with: static_library('twinlog-base',
+  'lib/clock.c', 'lib/fields.c', dependencies: jansson, pic: true))
+file_dep = declare_dependency(dependencies: [file_dep, base_dep])
 subdir('store')
 subdir('state')
 subdir('spool')
@@ -11,6 +14,7 @@ subdir('config')
 # The rooms around them: what a node speaks with, and the node itself.  Each has
 # a header of its name, which says what it is for and what it may call.
 rooms = []
+subdir('resources')
 subdir('nbd')
 subdir('mirror')
 subdir('control')

@@ -1,7 +1,7 @@
 #include "bench/report.h"
 #include "bench/limit.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "size.h"
 #include "machine/inspect/inspect.h"
 
-#include "node/node.h"
+#include "node/check.h"
 #include "state/state.h"
 
 /* ---- The arbiter ---- */

@@ -4,7 +4,7 @@
 
 #include "file/file.h"
 #include "mirror/addresses.h"
-#include "node/node.h"
+#include "mirror/addresses.h"
 
 #include <fcntl.h>
 

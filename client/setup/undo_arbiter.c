@@ -5,7 +5,7 @@
 #include "arbiter/check.h"
 #include "lib/in_force.h"
 
-#include "outside/outside.h"
+#include "resources/arbiter_call.h"
 #include "state/state.h"
 
 #define STOPPED "the services stay stopped: "

@@ -11,9 +11,11 @@
 
 #include "config/parameters.h"
 #include "core/frame.h"
+#include "mirror/addresses.h"
 #include "mirror/verbs.h"
 #include "node/manager.h"
 #include "node/node.h"
+#include "status/keys.h"
 
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
@@ -142,6 +144,7 @@ twinlog_get_ready (void)
   config.log = tl_log_line;
   config.progress = on_progress;
   config.reload = on_reload;
+  config.status_keys = tl_status_takeover;
   config.in_nbdkit = true;
   config.flush = parameters.flush != TL_FLUSH_OFF;
   tl_log_init (parameters.config.volume);

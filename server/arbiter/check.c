@@ -3,11 +3,10 @@
 #include "lib/control.h"
 #include "lib/facts.h"
 
-#include "core/takeover/readiness.h"
 #include "lib/in_force.h"
 #include "lib/run.h"
 
-#include "outside/outside.h"
+#include "resources/arbiter_call.h"
 
 #include <unistd.h>
 #include <poll.h>
@@ -50,9 +49,11 @@ check_arbiter_doubt (const json_t *node, char *line, size_t size)
     return false;
   control_clean (command_word (node, "arbiter-shared-reason"), reason,
                  sizeof reason);
-  tl_finding_line (json_is_false (shared) ? TL_FINDING_TWO_ARBITERS
-                                          : TL_FINDING_ARBITER_UNPROVEN,
-                   "", NULL, reason, line, size);
+  snprintf (line, size, "%s%s%s; %s",
+            json_is_false (shared) ? TL_TWO_ARBITERS : TL_UNPROVEN,
+            reason[0] ? ": " : "", reason,
+            json_is_false (shared) ? TL_TWO_ARBITERS_REMEDY
+                                   : TL_UNPROVEN_REMEDY);
   return true;
 }
 

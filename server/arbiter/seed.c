@@ -13,8 +13,8 @@
 #include "core/exit.h"
 #include "core/line.h"
 #include "core/seed.h"
-#include "node/resize.h"
-#include "outside/outside.h"
+#include "resources/size.h"
+#include "resources/arbiter_call.h"
 #include "state/state.h"
 
 #include <signal.h>

@@ -2,7 +2,7 @@
 #include "attach/device.h"
 #include "lib/facts.h"
 
-#include "node/hold.h"
+#include "config/automation.h"
 
 #define FOR_EVER 1000000000U /* seconds: the kernel has no such setting */
 /* Seconds that the kernel waits beyond the node's deadline and its time for the

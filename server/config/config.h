@@ -5,7 +5,7 @@
 #define TWINLOG_CONFIG_CONFIG_H
 
 #include "core/core.h"
-#include "core/takeover/takeover.h"
+#include "core/modes.h"
 #include "tls/tls.h"
 
 #include <stdbool.h>
@@ -15,6 +15,9 @@
 #define TL_ALERT_DELAY UINT64_C (300000000) /* microseconds */
 
 enum tl_compress_mode { TL_COMPRESS_AUTO, TL_COMPRESS_NONE, TL_COMPRESS_LZ4 };
+
+struct json_t;
+struct tl_status_input;
 
 struct tl_node_config {
   /* A string that is not given is NULL. */
@@ -94,6 +97,9 @@ struct tl_node_config {
   int (*reload) (void *opaque, struct tl_node_config *config,
                  struct tl_keys **keys, char *text, size_t text_size);
   void *opaque;
+
+  /* Adds further keys to the status NODE, on the loop thread.  May be NULL. */
+  void (*status_keys) (struct json_t *node, const struct tl_status_input *in);
 };
 
 /* The value of compress=. */

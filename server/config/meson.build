@@ -1,4 +1,5 @@
 parameters = static_library('twinlog-parameters',
+  'automation.c',
   'config.c',
   'doubt.c',
   'ini_file.c',

@@ -10,6 +10,7 @@ rooms += files(
   'status_history.c',
   'status_json.c',
   'status_link.c',
+  'status_pair.c',
   'status_readiness.c',
   'status_reply.c',
   'status_reports.c',

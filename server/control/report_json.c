@@ -1,5 +1,7 @@
 #include "control/report_json.h"
-#include "control/status_json.h"
+
+#include "config/automation.h"
+#include "lib/fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -145,6 +147,19 @@ tl_settings_json (const struct tl_node_config *c)
     json_object_set_new (object, all[i][0],
                          all[i][1] ? tl_json_string (all[i][1]) : json_null ());
   return object;
+}
+
+/* A number has lost digits on its way from the peer. */
+bool
+tl_parameter_equal (const json_t *one, const json_t *other)
+{
+  char *a = json_dumps (one, TL_JSON_FORM | JSON_ENCODE_ANY);
+  char *b = json_dumps (other, TL_JSON_FORM | JSON_ENCODE_ANY);
+  bool equal = a && b && strcmp (a, b) == 0;
+
+  free (a);
+  free (b);
+  return equal;
 }
 
 /* ---- Frames ---- */

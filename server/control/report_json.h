@@ -34,6 +34,9 @@ const char *tl_machine_check (const json_t *machine);
  */
 json_t *tl_parameters_json (const struct tl_node_config *config);
 
+/* Are two values of "parameters" the same? */
+bool tl_parameter_equal (const json_t *one, const json_t *other);
+
 /* The payload for REPORT, to be freed: text of at most TL_REPORT_MAX bytes.
  * NULL where memory is short.
  */

@@ -3,7 +3,6 @@
  */
 #include "control/status_json.h"
 #include "node/shared.h"
-#include "state/report.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,9 @@
 /* The key "detection" of the status: how each machine would notice the death of
  * the other, according to its agent.
  */
-#include "control/status_json.h"
+#include "status/keys.h"
 #include "control/status_read.h"
+#include "core/rounds.h"
 
 #include <stdio.h>
 
@@ -14,24 +15,19 @@ is_by (const json_t *way, enum tl_detection by)
 
 /* OURS: this machine is the one that would notice. */
 static json_t *
-death_json (const json_t *node, bool of_primary, bool ours)
+death_json (const struct tl_status_input *in, bool of_primary, bool ours)
 {
-  const json_t *report =
-      json_object_get (node, ours ? "machine" : "peer-machine");
+  const json_t *report = held_fresh (ours ? &in->own : &in->peer);
   const json_t *way = json_object_get (json_object_get (report, "probes"),
                                        of_primary ? "primary" : "standby");
   double deadline = json_number_value (json_object_get (
-      json_object_get (node, ours ? "parameters" : "peer-parameters"),
-      "deadline"));
+      ours ? in->parameters : in->peer_parameters, "deadline"));
   double slow = of_primary ? 2 * deadline : deadline, fast;
   enum tl_detection by = TL_BY_DEADLINE;
   char text[512];
 
   if (deadline <= 0 || deadline > UINT32_MAX)
     return NULL;
-  if (tl_json_age (report) >= TL_REPORT_VALID ||
-      json_is_false (json_object_get (report, "current")))
-    way = NULL;
   fast = (double)tl_probe_interval ((uint64_t)(deadline * 1e6)) / 1e6 *
          (of_primary ? TL_ROUNDS_DEAD : TL_ROUNDS_SILENT);
   if (fast >= slow) {
@@ -58,16 +54,15 @@ death_json (const json_t *node, bool of_primary, bool ours)
 }
 
 void
-tl_status_detection (json_t *node, const struct tl_status *status,
-                     const struct tl_node_config *config)
+tl_status_detection (json_t *node, const struct tl_status_input *in)
 {
+  const struct tl_status *status = in->status;
   bool primary = status->role == TL_PRIMARY;
   json_t *both = NULL;
 
-  if (config->fence != TL_FENCE_OFF && status->peer_known &&
+  if (in->config->fence != TL_FENCE_OFF && status->peer_known &&
       status->peer_role != status->role)
-    both =
-        json_pack ("{s:o, s:o}", "primary", death_json (node, true, !primary),
-                   "standby", death_json (node, false, primary));
+    both = json_pack ("{s:o, s:o}", "primary", death_json (in, true, !primary),
+                      "standby", death_json (in, false, primary));
   json_object_set_new (node, "detection", both ?: json_null ());
 }

@@ -243,16 +243,6 @@ set_tls (json_t *node, const struct tl_status_more *more)
                  tl_json_string (more->strangers ? more->last_stranger : "")));
 }
 
-const char *
-tl_fence_word (enum tl_fence fence)
-{
-  static const char *const words[] = {[TL_FENCE_OFF] = "off",
-                                      [TL_FENCE_RESERVATION] = "reservation",
-                                      [TL_FENCE_COMMAND] = "command"};
-
-  return words[fence];
-}
-
 char *
 tl_status_json (const struct tl_status *status,
                 const struct tl_status_more *more)
@@ -315,12 +305,7 @@ tl_status_json (const struct tl_status *status,
                          tl_history_json (more->history, more->now));
   json_object_set_new (node, "verify", verify_json (status, more->now));
   json_object_set_new (node, "spool", tl_spool_json (status, more));
-  tl_status_sharing (node, &status->sharing);
-  tl_status_reports (node, more);
-  tl_status_survival (node, status, more->config->node);
-  tl_status_write_through (node, status->drained);
-  tl_status_detection (node, status, more->config);
-  tl_status_readiness (node);
+  tl_status_pair (node, status, more);
   answer = json_pack ("{s:i, s:o}", "status", TL_DONE, "node", node);
   line = json_dumps (answer, TL_JSON_FORM);
   json_decref (answer);

@@ -3,14 +3,14 @@
 #define TWINLOG_CONTROL_STATUS_JSON_H
 
 #include "control/report_json.h"
-#include "core/core.h"
+#include "core/node_facts.h"
+#include "lib/fields.h"
 #include "mirror/saturation.h"
 #include "config/config.h"
 #include "node/fs_warning.h"
 #include "node/hold.h"
 #include "node/history.h"
 #include "node/latency.h"
-#include "state/report.h"
 
 #include <jansson.h>
 #include <stddef.h>
@@ -53,8 +53,8 @@ struct tl_status_more {
   bool spool_volatile;
   struct tl_fs_warning fs_warning;
   enum tl_hold hold;
-  int plain_device;             /* N of nbd-client's /dev/nbdN, or -1 */
-  struct tl_decision advice;    /* of the node alone */
+  int plain_device; /* N of nbd-client's /dev/nbdN, or -1 */
+  struct tl_node_facts facts;
   json_t *machine;              /* its last report, or NULL */
   uint64_t machine_age;         /* microseconds */
   struct tl_report peer_report; /* either object may be NULL */
@@ -65,39 +65,17 @@ struct tl_status_more {
 /* The word for it, "" where there is no spool. */
 const char *tl_spool_word (enum tl_spool_state state);
 
-const char *tl_fence_word (enum tl_fence fence);
-
 /* The answer to a status request, {"status":0,"node":{...}}: one line without
  * its end, to be freed.  NULL where memory is short.
  */
 char *tl_status_json (const struct tl_status *status,
                       const struct tl_status_more *more);
 
-/* Add to NODE, the object of that answer, what comes from reports. */
-void tl_status_reports (json_t *node, const struct tl_status_more *more);
-
-/* ... whether the data would survive a crash, as the node NAME knows it, */
-void tl_status_survival (json_t *node, const struct tl_status *status,
-                         const char *name);
-
-/* ... the state of write-through, and an accepted loss, */
-void tl_status_write_through (json_t *node, bool drained);
-
-/* Add "detection" to NODE, which has the reports already. */
-void tl_status_detection (json_t *node, const struct tl_status *status,
-                          const struct tl_node_config *config);
-
-/* ... and then whether a crash would be taken over. */
-void tl_status_readiness (json_t *node);
-
-/* The report at KEY of the status NODE, and the report of the primary's
- * machine.  NULL if it is missing, old, or from an earlier connection.
+/* Add to NODE, the object of that answer, the verdicts on the pair and what
+ * comes from reports.
  */
-const json_t *tl_fresh_report (const json_t *node, const char *key);
-const json_t *tl_serving_report (const json_t *node);
-
-/* Add the keys that say whether the nodes use one arbiter. */
-void tl_status_sharing (json_t *node, const struct tl_sharing *is);
+void tl_status_pair (json_t *node, const struct tl_status *status,
+                     const struct tl_status_more *more);
 
 /* The value of "write-waits-us".  The node has what is left of ALL. */
 json_t *tl_waits_json (uint64_t all, uint64_t link, uint64_t partner,
@@ -112,9 +90,6 @@ json_t *tl_link_json (const struct tl_status_more *more);
 json_t *tl_rdma_json (const struct tl_status_more *more);
 
 json_t *tl_history_json (const struct tl_history *history, uint64_t now);
-
-/* Are two values of "parameters" the same? */
-bool tl_parameter_equal (const json_t *one, const json_t *other);
 
 /* {"status":STATUS,"text":TEXT}, the same. */
 char *tl_answer_json (int status, const char *text);

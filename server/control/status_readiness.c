@@ -1,22 +1,20 @@
-/* The keys of the status that say whether a crash would be survived and taken
- * over.  The facts for the takeover come from the keys that the status has
- * already, and both nodes have the same facts.
+/* The keys of the status that say whether a crash would be taken over.  Both
+ * nodes have the same facts.
  */
-#include "control/status_json.h"
+#include "status/keys.h"
 #include "control/status_read.h"
 
 #include "config/serve_address.h"
+#include "control/report_json.h"
 #include "core/takeover/readiness.h"
-#include "core/survival.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define LINE 1024
 
 struct judging {
-  const json_t *node;
+  const struct tl_status_input *in;
   const char *names[2];
   const json_t *reports[2];
   char conflicting[LINE / 2], differing[LINE / 2]; /* parameters */
@@ -24,19 +22,6 @@ struct judging {
 };
 
 /* ---- Parameters ---- */
-
-/* A number has lost digits on its way from the peer. */
-bool
-tl_parameter_equal (const json_t *one, const json_t *other)
-{
-  char *a = json_dumps (one, TL_JSON_FORM | JSON_ENCODE_ANY);
-  char *b = json_dumps (other, TL_JSON_FORM | JSON_ENCODE_ANY);
-  bool equal = a && b && strcmp (a, b) == 0;
-
-  free (a);
-  free (b);
-  return equal;
-}
 
 static bool
 is_recent (const char *key)
@@ -79,11 +64,11 @@ is_needed (const char *key)
 static void
 compare_parameters (struct judging *j)
 {
-  json_t *theirs = json_object_get (j->node, "peer-parameters"), *value;
+  json_t *theirs = j->in->peer_parameters, *value;
   const char *key;
 
   j->facts.peer_parameters = json_is_object (theirs);
-  json_object_foreach (json_object_get (j->node, "parameters"), key, value) {
+  json_object_foreach (j->in->parameters, key, value) {
     char *list = is_needed (key) ? j->conflicting : j->differing;
     size_t used = strlen (list);
 
@@ -101,43 +86,34 @@ compare_parameters (struct judging *j)
 static void
 gather (struct judging *j)
 {
-  const json_t *node = j->node;
-  const json_t *shared = json_object_get (node, "arbiter-shared");
+  const struct tl_status_input *in = j->in;
+  const struct tl_node_facts *node = in->facts;
+  const struct tl_sharing *sharing = &in->status->sharing;
   struct tl_pair_facts *facts = &j->facts;
-  unsigned own =
-      strcmp (text_at (node, "node"), text_at (node, "peer-node")) > 0;
-  unsigned peer = !own;
-  uint64_t view = (uint64_t)json_integer_value (
-      json_object_get (json_object_get (node, "view"), "number"));
+  unsigned own = strcmp (in->config->node, in->status->peer) > 0, peer = !own;
 
-  facts->created = view != 0;
-  facts->connected = !says (node, "peer-role", "Unknown");
-  facts->two_copies =
-      json_integer_value (json_object_get (node, "copies")) == 2 &&
-      says (node, "disk-state", "UpToDate") &&
-      says (node, "peer-disk-state", "UpToDate");
-  facts->drained =
-      says (json_object_get (node, "write-through"), "state", "on");
-  if (json_is_boolean (shared))
-    facts->arbiter_shared = json_is_true (shared) ? TL_YES : TL_NO;
-  facts->proof_impossible =
-      json_is_true (json_object_get (node, "arbiter-old-peer")) &&
-      !json_is_true (json_object_get (node, "arbiter-comparing"));
+  facts->created = node->view != 0;
+  facts->connected = node->connected;
+  facts->two_copies = node->copies == 2 && node->disk == TL_DISK_UPTODATE &&
+                      node->connected && node->peer_disk == TL_DISK_UPTODATE;
+  facts->drained = node->drained;
+  facts->arbiter_shared = sharing->shared;
+  facts->proof_impossible = sharing->peer_is_earlier && !sharing->pending;
   compare_parameters (j);
-  j->names[own] = text_at (node, "node");
-  j->names[peer] = text_at (node, "peer-node");
-  j->reports[own] = json_object_get (node, "machine");
-  j->reports[peer] = json_object_get (node, "peer-machine");
-  facts->machines[own] =
-      (struct tl_machine_facts){.primary = says (node, "role", "Primary"),
-                                .reports = json_is_object (j->reports[own])};
-  facts->machines[peer] = (struct tl_machine_facts){
-      .primary = says (node, "peer-role", "Primary"),
-      .distant = !facts->connected,
-      .reports = json_is_true (json_object_get (j->reports[peer], "current"))};
-  for (unsigned i = 0; i < 2; i++)
-    tl_report_facts (j->reports[i], tl_json_age (j->reports[i]), view,
-                     &facts->machines[i]);
+  j->names[own] = in->config->node;
+  j->names[peer] = in->status->peer;
+  j->reports[own] = in->own.json;
+  j->reports[peer] = in->peer.json;
+  facts->machines[own] = (struct tl_machine_facts){
+      .primary = node->role == TL_PRIMARY, .reports = in->own.current};
+  facts->machines[peer] =
+      (struct tl_machine_facts){.primary = peer_serves (node),
+                                .distant = !node->connected,
+                                .reports = in->peer.current};
+  tl_report_facts (in->own.json, in->own.age, node->view,
+                   &facts->machines[own]);
+  tl_report_facts (in->peer.json, in->peer.age, node->view,
+                   &facts->machines[peer]);
 }
 
 /* ---- The verdict ---- */
@@ -158,7 +134,7 @@ detail_of (const struct judging *j, const struct tl_verdict_entry *entry,
     return j->differing;
   if (entry->finding == TL_FINDING_TWO_ARBITERS ||
       entry->finding == TL_FINDING_ARBITER_UNPROVEN)
-    return text_at (j->node, "arbiter-shared-reason");
+    return j->in->status->sharing.reason;
   if (entry->finding == TL_FINDING_DISCONNECTED && j->facts.drained)
     return "in write-through the standby needs no copy, but the state of the "
            "other machine is unknown";
@@ -185,7 +161,7 @@ entry_json (const struct judging *j, const struct tl_verdict_entry *entry)
       entry->machine == TL_PAIR ? NULL : j->names[entry->machine];
   char line[LINE], counts[64];
 
-  tl_finding_line (entry->finding, text_at (j->node, "name"), name,
+  tl_finding_line (entry->finding, j->in->config->volume, name,
                    detail_of (j, entry, counts), line, sizeof line);
   return json_pack ("{s:s, s:o, s:o}", "reason",
                     tl_finding_word (entry->finding), "node",
@@ -226,7 +202,7 @@ judge (struct judging *j, json_t *node, json_t *problems, json_t *warnings)
   }
   snprintf (text, sizeof text, "%s serves, and %s can take over%s",
             j->names[serving], j->names[!serving],
-            says (node, "takeover", "command")
+            j->in->config->fence == TL_FENCE_COMMAND
                 ? " if its power command works, which no check tries"
                 : "");
   set_verdict (node, json_true (), "ready", "", text);
@@ -234,54 +210,25 @@ judge (struct judging *j, json_t *node, json_t *problems, json_t *warnings)
 
 /* The numbers of this machine's last inspection, unless that is too old. */
 static json_t *
-arbiter_disks (const json_t *node)
+arbiter_disks (const struct tl_status_input *in)
 {
-  const json_t *report = json_object_get (node, "machine");
-  const json_t *inspection = json_object_get (report, "inspection");
+  const json_t *inspection = json_object_get (in->own.json, "inspection");
   json_t *disks = json_object_get (inspection, "arbiter-disks");
 
   return json_is_object (disks) &&
-                 tl_json_age (report) + tl_json_age (inspection) <
-                     TL_INSPECTION_VALID
+                 in->own.age + tl_json_age (inspection) < TL_INSPECTION_VALID
              ? json_incref (disks)
              : json_null ();
 }
 
 void
-tl_status_sharing (json_t *node, const struct tl_sharing *is)
+tl_status_readiness (json_t *node, const struct tl_status_input *in)
 {
-  json_object_set_new (node, "arbiter-shared",
-                       is->shared == TL_UNKNOWN
-                           ? json_null ()
-                           : json_boolean (is->shared == TL_YES));
-  json_object_set_new (node, "arbiter-shared-reason",
-                       tl_json_string (is->reason));
-  json_object_set_new (node, "arbiter-comparing", json_boolean (is->pending));
-  json_object_set_new (node, "arbiter-old-peer",
-                       json_boolean (is->peer_is_earlier));
-  json_object_set_new (node, "arbiter-seeding",
-                       json_string (tl_seeding_word (is->seeding)));
-}
-
-void
-tl_status_survival (json_t *node, const struct tl_status *status,
-                    const char *name)
-{
-  struct tl_survival is = tl_survival (status, name);
-
-  json_object_set_new (node, "survival-verdict", json_string (is.verdict));
-  json_object_set_new (node, "survival-reason", json_string (is.reason));
-  json_object_set_new (node, "survival-text", tl_json_string (is.text));
-}
-
-void
-tl_status_readiness (json_t *node)
-{
-  const json_t *theirs = json_object_get (node, "peer-parameters");
+  const json_t *theirs = in->peer_parameters;
   json_t *problems = json_array (), *warnings = json_array ();
-  struct judging j = {.node = node};
+  struct judging j = {.in = in};
 
-  if (says (node, "takeover", "off") &&
+  if (in->config->fence == TL_FENCE_OFF &&
       (!json_is_object (theirs) || says (theirs, "takeover", "off")))
     set_verdict (node, json_null (), "off", "",
                  "the node runs without takeover=");
@@ -291,5 +238,5 @@ tl_status_readiness (json_t *node)
   }
   json_object_set_new (node, "takeover-problems", problems);
   json_object_set_new (node, "takeover-warnings", warnings);
-  json_object_set_new (node, "arbiter-disks", arbiter_disks (node));
+  json_object_set_new (node, "arbiter-disks", arbiter_disks (in));
 }

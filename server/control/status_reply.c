@@ -19,7 +19,6 @@ tl_control_status (const struct tl_control_client *client, unsigned flags)
   char connected[TL_ADDRESS_TEXT] = "", trouble[TL_TROUBLE_ALL];
   struct tl_addresses given = node->peer;
   const struct tl_conn *conn;
-  struct tl_node_facts facts;
   struct tl_status status;
   uint32_t session;
 
@@ -42,8 +41,7 @@ tl_control_status (const struct tl_control_client *client, unsigned flags)
   more.now = tl_now ();
   more.nbd = node->nbd_file.path;
   tl_core_status (node->core, more.now, &status);
-  tl_core_facts (node->core, more.now, &facts);
-  more.advice = tl_takeover_advice (&facts, node->config.fence);
+  tl_core_facts (node->core, more.now, &more.facts);
   more.clients = node->clients;
   more.waits = node->waits;
   more.saturation = node->saturation;

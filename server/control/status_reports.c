@@ -1,5 +1,5 @@
-/* The keys of the status that come from reports, and the next step. */
-#include "control/status_json.h"
+/* The keys of the status for the next step and for the services. */
+#include "status/keys.h"
 #include "control/status_read.h"
 
 /* A machine whose agent has been silent for so long no longer says what comes
@@ -7,46 +7,24 @@
  */
 #define FRESH 5000000
 
-/* MACHINE with its age, or null. */
-static json_t *
-aged (json_t *machine, uint64_t age)
-{
-  json_t *copy = json_copy (machine);
-
-  if (!copy)
-    return json_null ();
-  json_object_set_new (copy, "seconds-old", json_real ((double)age / 1e6));
-  return copy;
-}
-
 static void
-set_next (json_t *node, const struct tl_status_more *more)
+set_next (json_t *node, const struct tl_status_input *in)
 {
-  const char *next = text_at (more->machine, "next");
-  const char *reason = text_at (more->machine, "reason");
-  const char *text = text_at (more->machine, "text");
+  const char *next = text_at (in->own.json, "next");
+  const char *reason = text_at (in->own.json, "reason");
+  const char *text = text_at (in->own.json, "text");
 
-  if (!next[0] || more->machine_age >= FRESH) {
-    next = tl_step_word (more->advice.step);
-    reason = tl_reason_word (more->advice.reason);
-    text = tl_reason_text (more->advice.reason);
+  if (!next[0] || in->own.age >= FRESH) {
+    struct tl_decision advice =
+        tl_takeover_advice (in->facts, in->config->fence);
+
+    next = tl_step_word (advice.step);
+    reason = tl_reason_word (advice.reason);
+    text = tl_reason_text (advice.reason);
   }
   json_object_set_new (node, "next", tl_json_string (next));
   json_object_set_new (node, "next-reason", tl_json_string (reason));
   json_object_set_new (node, "next-text", tl_json_string (text));
-}
-
-static void
-set_hold (json_t *node, const struct tl_status_more *more)
-{
-  json_object_set_new (node, "log-waits",
-                       json_boolean (tl_hold_waits (more->hold)));
-  json_object_set_new (node, "log-reason",
-                       json_string (tl_hold_word (more->hold)));
-  json_object_set_new (node, "nbd-client-device",
-                       more->plain_device == -1
-                           ? json_null ()
-                           : json_integer (more->plain_device));
 }
 
 static json_t *
@@ -61,11 +39,10 @@ word_at (const json_t *object, const char *key)
  * "nfs", and may omit an imported pool.
  */
 static json_t *
-service_json (const json_t *report, bool current, uint64_t age)
+service_json (const struct held_report *report)
 {
   const json_t *known =
-      current && age < TL_REPORT_VALID && text_at (report, "nfs")[0] ? report
-                                                                     : NULL;
+      text_at (report->json, "nfs")[0] ? held_fresh (report) : NULL;
   json_t *pools = known ? json_array () : json_null (), *pool;
   json_t *grace = json_object_get (known, "nfs-grace");
   json_t *silent = json_object_get (known, "nfs-silent");
@@ -87,41 +64,23 @@ service_json (const json_t *report, bool current, uint64_t age)
 }
 
 static void
-set_services (json_t *node, const struct tl_status_more *more)
+set_services (json_t *node, const struct tl_status_input *in)
 {
-  const struct tl_report *peer = &more->peer_report;
-  bool expected = more->machine || peer->machine ||
-                  more->config->serve_address ||
-                  more->config->fence != TL_FENCE_OFF;
+  bool expected = in->own.json || in->peer.json || in->config->serve_address ||
+                  in->config->fence != TL_FENCE_OFF;
 
-  json_object_set_new (
-      node, "service",
-      expected ? service_json (more->machine, true, more->machine_age)
-               : json_null ());
-  json_object_set_new (
-      node, "peer-service",
-      expected ? service_json (peer->machine, more->peer_current, peer->age)
-               : json_null ());
+  json_object_set_new (node, "service",
+                       expected ? service_json (&in->own) : json_null ());
+  json_object_set_new (node, "peer-service",
+                       expected ? service_json (&in->peer) : json_null ());
 }
 
 void
-tl_status_reports (json_t *node, const struct tl_status_more *more)
+tl_status_takeover (json_t *node, const struct tl_status_input *in)
 {
-  const struct tl_report *peer = &more->peer_report;
-  json_t *theirs = aged (peer->machine, peer->age);
-
-  set_next (node, more);
-  set_hold (node, more);
-  set_services (node, more);
-  json_object_set_new (node, "version", json_string (TWINLOG_VERSION));
-  json_object_set_new (node, "peer-version",
-                       json_pack ("s?", more->peer_version));
-  json_object_set_new (node, "machine",
-                       aged (more->machine, more->machine_age));
-  if (json_is_object (theirs))
-    json_object_set_new (theirs, "current", json_boolean (more->peer_current));
-  json_object_set_new (node, "peer-machine", theirs);
-  json_object_set_new (node, "parameters", tl_parameters_json (more->config));
-  json_object_set (node, "peer-parameters",
-                   peer->parameters ? peer->parameters : json_null ());
+  set_next (node, in);
+  set_services (node, in);
+  tl_status_write_through (node, in);
+  tl_status_detection (node, in);
+  tl_status_readiness (node, in);
 }

@@ -2,7 +2,7 @@
  * only the node's own knowledge of the mark gives the state "on".  The serving
  * machine's report supplies the other states and the reasons.
  */
-#include "control/status_json.h"
+#include "status/keys.h"
 #include "control/status_read.h"
 
 #include <stdio.h>
@@ -11,32 +11,19 @@
 #define KEY "write-through"
 #define LINE 1024
 
-const json_t *
-tl_fresh_report (const json_t *node, const char *key)
+static const json_t *
+serving_report (const struct tl_status_input *in)
 {
-  const json_t *report = json_object_get (node, key);
-
-  return tl_json_age (report) < TL_REPORT_VALID &&
-                 !json_is_false (json_object_get (report, "current"))
-             ? report
-             : NULL;
-}
-
-const json_t *
-tl_serving_report (const json_t *node)
-{
-  if (says (node, "role", "Primary"))
-    return tl_fresh_report (node, "machine");
-  return says (node, "peer-role", "Primary")
-             ? tl_fresh_report (node, "peer-machine")
-             : NULL;
+  if (in->facts->role == TL_PRIMARY)
+    return held_fresh (&in->own);
+  return peer_serves (in->facts) ? held_fresh (&in->peer) : NULL;
 }
 
 static bool
-requests (const json_t *node, const char *key)
+requests (const struct held_report *report)
 {
   return json_is_true (json_object_get (
-      json_object_get (tl_fresh_report (node, key), KEY), "requested"));
+      json_object_get (held_fresh (report), KEY), "requested"));
 }
 
 static const char *
@@ -58,18 +45,18 @@ obstacle_of (const json_t *told)
 }
 
 static bool
-was_drained (const json_t *node)
+was_drained (const struct tl_status_input *in)
 {
-  return says (json_object_get (node, "mark"), "kind", "drained");
+  return in->facts->mark.kind == TL_MARK_DRAINED;
 }
 
 /* Of a volume that is not known to be drained. */
 static const char *
-state_of (const json_t *node, const json_t *report)
+state_of (const struct tl_status_input *in, const json_t *report)
 {
   const json_t *told = json_object_get (report, KEY);
 
-  if (!report || was_drained (node) || says (told, "state", "unknown"))
+  if (!report || was_drained (in) || says (told, "state", "unknown"))
     return "unknown";
   if (cause_of (told)[0])
     return obstacle_of (told)[0] ? "refused" : "starting";
@@ -86,19 +73,19 @@ add_clause (char line[LINE], const char *text, const char *name)
 }
 
 static json_t *
-explain (const json_t *node, const json_t *told, bool drained)
+explain (const struct tl_status_input *in, const json_t *told, bool drained)
 {
   char line[LINE] = "";
 
-  if (requests (node, "machine"))
-    add_clause (line, "requested on ", text_at (node, "node"));
-  if (requests (node, "peer-machine"))
-    add_clause (line, "requested on ", text_at (node, "peer-node"));
+  if (requests (&in->own))
+    add_clause (line, "requested on ", in->config->node);
+  if (requests (&in->peer))
+    add_clause (line, "requested on ", in->status->peer);
   if (says (told, "cause", "one-copy"))
     add_clause (line, "the volume has one copy", "");
   if (drained)
     add_clause (line, "every acknowledged write is on the pool's disks", "");
-  else if (was_drained (node))
+  else if (was_drained (in))
     add_clause (line, "it was on, but the arbiter does not confirm that now",
                 "");
   /* The report may be older than the mark. */
@@ -108,34 +95,32 @@ explain (const json_t *node, const json_t *told, bool drained)
 }
 
 static json_t *
-write_through_json (const json_t *node, bool drained)
+write_through_json (const struct tl_status_input *in, bool drained)
 {
-  const json_t *report = tl_serving_report (node);
+  const json_t *report = serving_report (in);
   const json_t *told = json_object_get (report, KEY);
   const json_t *inspection = json_object_get (report, "inspection");
   bool reached = drained && cause_of (told)[0];
 
-  return json_pack ("{s:s, s:s, s:s, s:o, s:s, s:b, s:b}", "state",
-                    drained ? "on" : state_of (node, report), "cause",
-                    cause_of (told), "obstacle",
-                    reached ? "" : obstacle_of (told), "text",
-                    explain (node, told, drained), "warning",
-                    drained ? "" : text_at (inspection, "offline-warning"),
-                    "requested", requests (node, "machine"), "peer-requested",
-                    requests (node, "peer-machine"));
+  return json_pack (
+      "{s:s, s:s, s:s, s:o, s:s, s:b, s:b}", "state",
+      drained ? "on" : state_of (in, report), "cause", cause_of (told),
+      "obstacle", reached ? "" : obstacle_of (told), "text",
+      explain (in, told, drained), "warning",
+      drained ? "" : text_at (inspection, "offline-warning"), "requested",
+      requests (&in->own), "peer-requested", requests (&in->peer));
 }
 
 /* Also from an old report: only an acknowledgement ends it.  The agent keeps a
  * copy of the record of a peer that is away.
  */
 static const char *
-accepted_loss (const json_t *node)
+accepted_loss (const struct tl_status_input *in)
 {
-  const json_t *own = json_object_get (node, "machine");
-  const json_t *peer = json_object_get (node, "peer-machine");
-  bool peer_tells =
-      json_is_true (json_object_get (peer, "current")) &&
-      (json_object_get (peer, "next") || json_object_get (peer, "log-loss"));
+  const json_t *own = in->own.json;
+  const json_t *peer = in->peer.json;
+  bool peer_tells = in->peer.current && (json_object_get (peer, "next") ||
+                                         json_object_get (peer, "log-loss"));
 
   if (text_at (own, "log-loss")[0])
     return text_at (own, "log-loss");
@@ -144,13 +129,14 @@ accepted_loss (const json_t *node)
 }
 
 void
-tl_status_write_through (json_t *node, bool drained)
+tl_status_write_through (json_t *node, const struct tl_status_input *in)
 {
-  bool applies = !says (node, "takeover", "off");
-  const char *loss = accepted_loss (node);
+  bool applies = in->config->fence != TL_FENCE_OFF,
+       drained = in->facts->drained;
+  const char *loss = accepted_loss (in);
 
   json_object_set_new (node, KEY,
-                       applies || drained ? write_through_json (node, drained)
+                       applies || drained ? write_through_json (in, drained)
                                           : json_null ());
   json_object_set_new (node, "log-loss",
                        applies || loss[0] ? json_string (loss) : json_null ());

@@ -1,10 +1,10 @@
-/* Big-endian integers and names in a buffer, read with bounds. */
+/* Big-endian integers in a buffer, read with bounds. */
 #ifndef TWINLOG_CORE_BYTE_H
 #define TWINLOG_CORE_BYTE_H
 
-#include "view.h"
-
 #include <endian.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <string.h>
 
 /* BYTES is 1 to 8, here and in tl_get. */
@@ -59,26 +59,6 @@ tl_get_bytes (struct tl_reader *reader, void *bytes, size_t length)
   memcpy (bytes, reader->at, length);
   reader->at += length;
   reader->left -= length;
-}
-
-/* A name field: TL_NAME_SIZE bytes, padded with zeroes and ended by one. */
-static inline void
-tl_get_name (struct tl_reader *reader, char name[TL_NAME_SIZE])
-{
-  tl_get_bytes (reader, name, TL_NAME_SIZE);
-  if (name[TL_NAME_SIZE - 1] != '\0') {
-    reader->failed = true;
-    name[TL_NAME_SIZE - 1] = '\0';
-  }
-}
-
-static inline void
-tl_put_name (unsigned char **at, const char *name)
-{
-  char field[TL_NAME_SIZE] = {0};
-
-  memcpy (field, name, strnlen (name, TL_NAME_SIZE - 1));
-  tl_put_bytes (at, field, sizeof field);
 }
 
 #endif

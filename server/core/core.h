@@ -17,7 +17,6 @@
 #include "frame.h"
 #include "kept.h"
 #include "map.h"
-#include "probes.h"
 #include "sharing.h"
 #include "view.h"
 
@@ -179,7 +178,7 @@ struct tl_operation {
   uint64_t stamp;                 /* drain: from before the logs were seen */
 };
 
-/* A verdict of probes.h. */
+/* The verdict of an agent's probes. */
 struct tl_silence {
   bool dead;     /* TL_PEER_DEAD, else TL_PEER_SILENT */
   uint64_t time; /* of the round */

@@ -6,6 +6,7 @@
  * answer the session is over, as after any other loss of the connection.
  */
 #include "internal.h"
+#include "rounds.h"
 
 /* Asked twice: a node that was itself held up, and has yet to read what came
  * meanwhile, is not to take that for the peer's silence.

@@ -4,19 +4,11 @@
 #ifndef TWINLOG_CORE_PROBES_H
 #define TWINLOG_CORE_PROBES_H
 
+#include "core/modes.h"
+#include "core/rounds.h"
+
 #include <stdbool.h>
 #include <stdint.h>
-
-/* Consecutive rounds without an answer. */
-#define TL_ROUNDS_SILENT 5u
-#define TL_ROUNDS_DEAD 15u
-#define TL_ROUNDS_LAPSE 20u /* later events may have another cause */
-
-#define TL_ROUNDS_PER_DEADLINE 50u
-#define TL_ROUND_MIN 100000u /* microseconds */
-
-/* detection= */
-enum tl_detection { TL_BY_CARRIER, TL_BY_SILENCE, TL_BY_DEADLINE };
 
 enum tl_network { TL_NET_LINK, TL_NET_CLIENTS, TL_NETWORKS };
 
@@ -70,21 +62,6 @@ enum tl_probe_verdict {
   TL_PEER_SILENT, /* enough for a primary */
   TL_PEER_DEAD    /* enough for a secondary */
 };
-
-/* The length of a round; both in microseconds. */
-static inline uint64_t
-tl_probe_interval (uint64_t deadline)
-{
-  uint64_t round = deadline / TL_ROUNDS_PER_DEADLINE;
-
-  return round > TL_ROUND_MIN ? round : TL_ROUND_MIN;
-}
-
-static inline const char *
-tl_detection_word (enum tl_detection detection)
-{
-  return (const char *[]){"carrier", "silence", "deadline"}[detection];
-}
 
 void tl_probes_round (struct tl_probes *p,
                       const struct tl_probe_answers *answers,

@@ -37,4 +37,10 @@ bool tl_core_wants_read (const struct tl_core *core);
 void tl_core_read_begins (struct tl_core *core);
 void tl_core_read_again (struct tl_core *core);
 
+/* For the user, if the nodes do not or may not share their arbiter. */
+#define TL_TWO_ARBITERS "the nodes use different arbiters"
+#define TL_TWO_ARBITERS_REMEDY "see \"Two arbiters\" in twinlog-arbiter(7)"
+#define TL_UNPROVEN "it is not proven that the nodes use one arbiter"
+#define TL_UNPROVEN_REMEDY "if this lasts, " TL_TWO_ARBITERS_REMEDY
+
 #endif

@@ -1,6 +1,6 @@
 /* The faults that raise an alert if they last, and another when they end. */
 #include "history/observer.h"
-#include "control/status_json.h"
+#include "state/report.h"
 
 #include <stdio.h>
 

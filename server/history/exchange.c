@@ -1,5 +1,5 @@
 #include "history/exchange.h"
-#include "control/status_json.h"
+#include "state/report.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
  * "finding-ended" of both machines are the record of what was reported.
  */
 #include "history/observer.h"
-#include "control/status_json.h"
+#include "state/report.h"
 
 /* The findings of one status. */
 struct sight {

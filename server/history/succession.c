@@ -1,6 +1,6 @@
 /* A takeover or a move, as the receiving machine sees it. */
 #include "history/observer.h"
-#include "control/status_json.h"
+#include "state/report.h"
 #include "lib/clock.h"
 
 #include <stdio.h>

@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 int64_t clock_milliseconds (void);
+uint64_t tl_now (void); /* microseconds */
 int64_t clock_nanoseconds (void);
 
 /* Milliseconds, including those for which the machine was suspended. */

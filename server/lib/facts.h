@@ -3,7 +3,8 @@
 #ifndef TWINLOG_LIB_FACTS_H
 #define TWINLOG_LIB_FACTS_H
 
-#include "core/takeover/takeover.h"
+#include "core/node_facts.h"
+#include "core/modes.h"
 #include "lib/fields.h"
 
 #include <jansson.h>

@@ -40,4 +40,16 @@ report_number_of (const json_t *text)
   return strtoull (json_string_value (text) ?: "", NULL, 10);
 }
 
+/* The "seconds-old" of OBJECT in microseconds; very old if missing or absurd.
+ */
+uint64_t tl_json_age (const json_t *object);
+
+/* A new string from any bytes: text from a peer, a command or a user need not
+ * be UTF-8.
+ */
+json_t *tl_json_string (const char *text);
+
+/* Do two reports differ in more than their ages and clocks? */
+bool tl_report_differs (json_t *was, json_t *is);
+
 #endif

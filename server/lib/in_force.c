@@ -5,7 +5,7 @@
 #include "lib/allocate.h"
 #include "lib/host.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 #include "file/file.h"
 
 #include <errno.h>

@@ -1,6 +1,5 @@
 # Shared by all programs.
 common_lib = static_library('twinlog-lib',
-  'clock.c',
   'control.c',
   'exports.c',
   'exports_names.c',

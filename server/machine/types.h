@@ -2,6 +2,7 @@
 #ifndef TWINLOG_MACHINE_TYPES_H
 #define TWINLOG_MACHINE_TYPES_H
 
+#include "control/status_input.h"
 #include "core/exit.h"
 #include "core/takeover/mounts.h"
 #include "core/takeover/progress.h"
@@ -115,13 +116,6 @@ struct requests {
 };
 
 /* ---- The node ---- */
-
-/* An agent's report, as a node holds it. */
-struct held_report {
-  json_t *json; /* NULL: none */
-  uint64_t age; /* microseconds; very old without a report */
-  bool current; /* it is not from an earlier connection */
-};
 
 struct node_status {
   /* These are known also if the node does not answer. */

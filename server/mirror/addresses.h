@@ -36,4 +36,15 @@ int tl_addresses_meet (const struct tl_addresses *listen,
                        const struct tl_addresses *peer, char *error,
                        size_t error_size);
 
+/* Check one numeric ADDRESS:PORT or more.  0.0.0.0 and [::] pass; tl_node_open
+ * refuses them for peer=.  0, or -1 with one line in ERROR.
+ */
+int tl_address_check (const char *text, char *error, size_t error_size);
+
+/* Can a node on any machine have this LISTEN and PEER?  If PEER is NULL, only
+ * the syntax is checked.  Returns the same.
+ */
+int tl_link_check (const char *listen, const char *peer, char *error,
+                   size_t error_size);
+
 #endif

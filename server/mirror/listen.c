@@ -1,6 +1,7 @@
 /* The listening sockets of the mirror channel, and who is let in. */
 #include "node/shared.h"
 #include "mirror/tcp.h"
+#include "resources/listener.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -15,91 +16,6 @@
 #define CONNS_MOST 8
 
 /* ---- Listening ---- */
-
-/* Any IPv4 address comes to [::] too, whatever the system's default; and one
- * that this machine does not have yet can be listened at.
- */
-static void
-set_options (int fd, int family)
-{
-  int one = 1, zero = 0;
-
-  setsockopt (fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-  if (family == AF_INET6) {
-    setsockopt (fd, IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof zero);
-    setsockopt (fd, IPPROTO_IPV6, IPV6_FREEBIND, &one, sizeof one);
-  } else
-    setsockopt (fd, IPPROTO_IP, IP_FREEBIND, &one, sizeof one);
-}
-
-/* While this is on for both, an address can be listened at beside a wildcard of
- * the same port.  The sockets of other nodes and programs still refuse it.
- */
-static void
-share_port (int fd, bool on)
-{
-  int value = on;
-
-  setsockopt (fd, SOL_SOCKET, SO_REUSEPORT, &value, sizeof value);
-}
-
-static int
-listen_at (const struct tl_address *address, bool mptcp, bool shares,
-           char *error, size_t error_size)
-{
-  char text[TL_ADDRESS_TEXT];
-  int fd = tl_tcp_socket (address->storage.ss_family, mptcp);
-
-  tl_address_format (address, text);
-  if (fd == -1) {
-    if (mptcp && tl_tcp_no_mptcp (errno))
-      snprintf (error, error_size,
-                "mptcp=on: the kernel has no multipath TCP, or it is switched "
-                "off: see 'sysctl net.mptcp.enabled', or leave the parameter "
-                "out");
-    else
-      snprintf (error, error_size, "listen=%s: socket: %s", text,
-                strerror (errno));
-    return -1;
-  }
-  set_options (fd, address->storage.ss_family);
-  if (shares)
-    share_port (fd, true);
-  if (bind (fd, (const struct sockaddr *)&address->storage, address->length) ==
-          0 &&
-      listen (fd, 128) == 0)
-    return fd;
-
-  if (errno == EADDRINUSE)
-    snprintf (error, error_size,
-              "listen=%s: the address is in use: another node or program "
-              "listens there; stop it or choose another port",
-              text);
-  else
-    snprintf (error, error_size, "listen=%s: %s", text, strerror (errno));
-  close (fd);
-  return -1;
-}
-
-/* Does one of the others take what comes to the address I, so that the kernel
- * refuses to listen there as well?
- */
-static bool
-covered (const struct tl_addresses *listen, unsigned i)
-{
-  const struct tl_address *one = &listen->at[i];
-
-  for (unsigned j = 0; j < listen->n; j++) {
-    const struct tl_address *all = &listen->at[j];
-
-    if (j != i && tl_address_wildcard (all) &&
-        tl_address_port (all) == tl_address_port (one) &&
-        (all->storage.ss_family == AF_INET6 ||
-         (one->storage.ss_family == AF_INET && !tl_address_wildcard (one))))
-      return true;
-  }
-  return false;
-}
 
 static int
 find (const struct tl_listeners *listeners, const struct tl_address *address)
@@ -120,14 +36,15 @@ add (struct tl_node *node, const struct tl_address *address, char *error,
   int fd;
 
   for (unsigned i = 0; i < old->n; i++)
-    share_port (old->fds[i], true);
-  fd = listen_at (address, node->config.mptcp, old->n > 0, error, error_size);
+    tl_listener_share (old->fds[i], true);
+  fd = tl_listener_open (address, node->config.mptcp, old->n > 0, error,
+                         error_size);
   for (unsigned i = 0; i < old->n; i++)
-    share_port (old->fds[i], false);
+    tl_listener_share (old->fds[i], false);
   if (fd == -1)
     return -1;
   if (old->n > 0)
-    share_port (fd, false);
+    tl_listener_share (fd, false);
   if (epoll_ctl (node->listen_fd, EPOLL_CTL_ADD, fd, &event) == 0)
     return fd;
   snprintf (error, error_size, "listen=: %s", strerror (errno));
@@ -142,7 +59,7 @@ tl_listen_prepare (struct tl_node *node, const struct tl_addresses *listen,
   for (unsigned i = 0; i < listen->n; i++) {
     int fd = find (&node->listeners, &listen->at[i]);
 
-    if (covered (listen, i))
+    if (tl_listener_covered (listen, i))
       continue;
     if (fd == -1)
       fd = add (node, &listen->at[i], error, error_size);

@@ -1,9 +1,15 @@
 /* Would a node start?  This looks at what its start needs, in the same order,
  * and changes nothing.
  */
-#include "node/shared.h"
-#include "node/resize.h"
+#include "node/check.h"
+
 #include "file/file.h"
+#include "node/cpu_latency.h"
+#include "resources/listener.h"
+#include "resources/size.h"
+#include "resources/spool_path.h"
+#include "state/state.h"
+#include "store/store.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,6 +19,29 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+/* Unless the node RUNS, this listens at its addresses for a moment. */
+static int
+check_addresses (const struct tl_node_config *config, bool runs, char *error,
+                 size_t error_size)
+{
+  struct tl_addresses listen, peer;
+
+  if (tl_listener_addresses (config, &listen, &peer, error, error_size) == -1)
+    return -1;
+  for (unsigned i = 0; !runs && i < listen.n; i++) {
+    int fd;
+
+    if (tl_listener_covered (&listen, i))
+      continue;
+    fd = tl_listener_open (&listen.at[i], config->mptcp, false, error,
+                           error_size);
+    if (fd == -1)
+      return -1;
+    close (fd);
+  }
+  return 0;
+}
 
 static bool
 writable (const char *directory)
@@ -147,7 +176,7 @@ tl_node_check (const struct tl_node_config *written, bool runs,
   char error[1024];
 
   present.size = tl_resize_present (written);
-  if (tl_node_check_addresses (config, runs, error, sizeof error) == -1)
+  if (check_addresses (config, runs, error, sizeof error) == -1)
     wrong (opaque, error);
   if (check_keys (config, error, sizeof error) == -1)
     wrong (opaque, error);

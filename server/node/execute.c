@@ -10,15 +10,6 @@
 /* Steps in a row before the loop is left to do the rest. */
 #define STEPS 32
 
-uint64_t
-tl_now (void)
-{
-  struct timespec now;
-
-  clock_gettime (CLOCK_MONOTONIC, &now);
-  return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 void
 tl_random_bytes (void *bytes, size_t length)
 {

@@ -4,8 +4,7 @@
 #ifndef TWINLOG_NODE_HOLD_H
 #define TWINLOG_NODE_HOLD_H
 
-#include "core/hold.h"
-#include "config/config.h"
+#include "config/automation.h"
 
 #include <jansson.h>
 
@@ -18,16 +17,6 @@ struct tl_holding {
   uint64_t probed;         /* time */
   enum tl_automation peer; /* by its last report */
 };
-
-/* The facts that CONFIG alone gives. */
-struct tl_hold_facts tl_hold_facts_of (const struct tl_node_config *config);
-
-/* Does TEXT, a command of notify= or its script, run a failover? */
-bool tl_names_failover (const char *text);
-
-/* The words of the status: "notify" of the parameters, and "log-reason". */
-const char *tl_notify_word (const char *command);
-const char *tl_hold_word (enum tl_hold hold);
 
 /* The peer has reported its PARAMETERS; NULL: it reports none.  This and the
  * next two: lock held, and not within a step.

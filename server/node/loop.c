@@ -77,7 +77,7 @@ on_second (uv_timer_t *timer)
 
   tl_look_begin (node);
   if (!node->arbiter.busy)
-    tl_arbiter_tidy (&node->arbiter);
+    tl_arbiter_tidy (&node->arbiter.call);
   tl_reap_others ();
   tl_registration_try (&node->registration, &node->config);
   tl_renew_look (node);

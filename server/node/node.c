@@ -4,6 +4,7 @@
 #include "node/shared.h"
 #include "node/paths.h"
 #include "node/resize.h"
+#include "resources/listener.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -23,25 +24,6 @@
 #define STOP_WAIT 500000
 
 /* ---- Open ---- */
-
-static int
-open_addresses (struct tl_node *node, char *error, size_t error_size)
-{
-  char why[300];
-
-  if (tl_addresses_parse (node->config.listen, &node->listen, why,
-                          sizeof why) == -1) {
-    snprintf (error, error_size, "listen: %s", why);
-    return -1;
-  }
-  if (tl_addresses_parse (node->config.peer, &node->peer, why, sizeof why) ==
-      -1) {
-    snprintf (error, error_size, "peer: %s", why);
-    return -1;
-  }
-  node->n_given = node->peer.n;
-  return tl_addresses_meet (&node->listen, &node->peer, error, error_size);
-}
 
 /* Take the state file and read it; MADE: its directory was made.  1 where there
  * is none, 0 where RECORD was read.
@@ -168,7 +150,7 @@ make_node (const struct tl_node_config *config)
   node->wake = node->armed = UINT64_MAX;
   pthread_mutex_init (&node->lock, NULL);
   pthread_mutex_init (&node->zero_lock, NULL);
-  pthread_mutex_init (&node->arbiter.child_lock, NULL);
+  pthread_mutex_init (&node->arbiter.call.child_lock, NULL);
   pthread_condattr_init (&attributes);
   pthread_condattr_setclock (&attributes, CLOCK_MONOTONIC);
   pthread_cond_init (&node->changed, &attributes);
@@ -207,7 +189,7 @@ free_node (struct tl_node *node)
   pthread_cond_destroy (&node->changed);
   pthread_cond_destroy (&node->follow.work);
   pthread_cond_destroy (&node->checkpoint.work);
-  pthread_mutex_destroy (&node->arbiter.child_lock);
+  pthread_mutex_destroy (&node->arbiter.call.child_lock);
   pthread_mutex_destroy (&node->zero_lock);
   pthread_mutex_destroy (&node->lock);
   free (node);
@@ -239,7 +221,9 @@ tl_node_open (struct tl_node **result, const struct tl_node_config *config,
     return -1;
   }
   restore_sigchld ();
-  r = open_addresses (node, error, error_size);
+  r = tl_listener_addresses (config, &node->listen, &node->peer, error,
+                             error_size);
+  node->n_given = node->peer.n;
   if (r == 0)
     r = tl_gate_open (node, error, error_size);
   if (r == 0 && config->limits_latency)
@@ -269,24 +253,6 @@ tl_node_open (struct tl_node **result, const struct tl_node_config *config,
   }
   *result = node;
   return 0;
-}
-
-int
-tl_node_check_addresses (const struct tl_node_config *config, bool runs,
-                         char *error, size_t error_size)
-{
-  struct tl_node *node = make_node (config);
-  int r;
-
-  if (!node) {
-    snprintf (error, error_size, "no memory for the node");
-    return -1;
-  }
-  r = open_addresses (node, error, error_size);
-  if (r == 0 && !runs)
-    r = tl_listen_open (node, error, error_size);
-  free_node (node);
-  return r;
 }
 
 /* ---- Start ---- */
@@ -422,7 +388,7 @@ tl_node_stop (struct tl_node *node)
     tl_poke (node);
   }
   tl_send_and_unlock (node);
-  tl_arbiter_end (node);
+  tl_arbiter_end (&node->arbiter.call);
 
   tl_lock (node);
   while (node->thread_running && !node->loop_ended &&

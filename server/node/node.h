@@ -24,16 +24,6 @@ int tl_node_open (struct tl_node **node, const struct tl_node_config *config,
 /* In bytes.  It differs from size= if the node could not resize the volume. */
 uint64_t tl_node_size (const struct tl_node *node);
 
-/* Would tl_node_open succeed?  The arbiter is not asked.  WRONG is called
- * with one line for each thing that is in the way.  Where the node RUNS
- * already, what it has taken is not looked at; SPOOL is the spool= that it runs
- * with, or NULL.  Changes nothing.
- */
-void tl_node_check (const struct tl_node_config *written, bool runs,
-                    const char *spool,
-                    void (*wrong) (void *opaque, const char *what),
-                    void *opaque);
-
 /* Have PRINT told each event and each action of the core, a line each; before
  * tl_node_start.  It must not wait: false where there is no room for the line.
  */
@@ -123,16 +113,5 @@ void tl_node_describe (struct tl_node *node, char *text, size_t size);
 
 /* A snapshot. */
 void tl_node_status (struct tl_node *node, struct tl_status *status);
-
-/* Check one numeric ADDRESS:PORT or more.  0.0.0.0 and [::] pass; tl_node_open
- * refuses them for peer=.  0, or -1 with one line in ERROR.
- */
-int tl_address_check (const char *text, char *error, size_t error_size);
-
-/* Can a node on any machine have this LISTEN and PEER?  If PEER is NULL, only
- * the syntax is checked.  Returns the same.
- */
-int tl_link_check (const char *listen, const char *peer, char *error,
-                   size_t error_size);
 
 #endif

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -16,12 +15,6 @@
 #define PIECE (2 * MIB) /* bytes of one write to the disk */
 #define TELL 5000000    /* microseconds between two messages to systemd */
 #define WHY 900
-
-static void
-name_file (const struct tl_node_config *config, char path[PATH_MAX])
-{
-  snprintf (path, PATH_MAX, "%s" TL_SAVED_SUFFIX, config->state);
-}
 
 static struct tl_spool_config
 spool_config (const struct tl_node *node, const struct tl_record *record)
@@ -40,50 +33,6 @@ log_line (struct tl_node *node, bool error, const char *text, const char *more)
   tl_lock (node);
   tl_log_add (node, error, "%s%s", text, more);
   tl_unlock (node);
-}
-
-int
-tl_saved_remove (const struct tl_node_config *config, char *error,
-                 size_t error_size)
-{
-  char path[PATH_MAX];
-
-  name_file (config, path);
-  if (tl_file_remove (path, 0) == 0)
-    return tl_state_sync (config->state, error, error_size);
-  if (errno == ENOENT)
-    return 0;
-  snprintf (error, error_size,
-            "%.700s: cannot remove the outdated saved copy: %m; remove it",
-            path);
-  return -1;
-}
-
-/* A file that is there already gives its blocks to the next copy. */
-bool
-tl_saved_lacks_room (const struct tl_node_config *config, uint64_t bytes,
-                     char *why, size_t why_size)
-{
-  uint64_t needed = tl_spool_sparse_space (config->size, bytes), room;
-  char path[PATH_MAX], unused[TL_WHY];
-  struct tl_place place;
-  struct statvfs fs;
-  struct stat file;
-  bool known;
-
-  name_file (config, path);
-  if (tl_place_find (&place, path, false, unused) == -1)
-    return false;
-  known = fstatvfs (place.dir, &fs) == 0 && fs.f_blocks > 0;
-  tl_place_close (&place);
-  if (!known)
-    return false;
-  room = (uint64_t)fs.f_bavail * fs.f_frsize +
-         (lstat (path, &file) == 0 ? (uint64_t)file.st_blocks * 512 : 0);
-  snprintf (why, why_size,
-            "%.700s needs %" PRIu64 " MiB, and %" PRIu64 " MiB are free", path,
-            (needed + MIB - 1) / MIB, room / MIB);
-  return room < needed;
 }
 
 /* ---- At the start ---- */
@@ -128,7 +77,7 @@ tl_saved_open (struct tl_node *node, const struct tl_record *record,
   struct tl_saved_copy *saved = &node->saved;
   struct stat file;
 
-  name_file (&node->config, saved->path);
+  tl_saved_name (&node->config, saved->path);
   if (lstat (saved->path, &file) == -1)
     return 0;
   /* A state file that is missing may be put back. */

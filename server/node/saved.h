@@ -7,10 +7,9 @@
 #include "config/config.h"
 #include "core/kept.h"
 #include "core/view.h"
+#include "resources/saved_file.h"
 
 #include <limits.h>
-
-#define TL_SAVED_SUFFIX ".saved"
 
 struct tl_node;
 struct tl_spool;
@@ -46,15 +45,5 @@ bool tl_saved_tidy (struct tl_node *node);
  * takes.  False: it is needed, and has failed.
  */
 bool tl_saved_write (struct tl_node *node);
-
-/* Remove the file of CONFIG durably.  0, or -1 with one line in ERROR. */
-int tl_saved_remove (const struct tl_node_config *config, char *error,
-                     size_t error_size);
-
-/* Is the file system known to be too full for a copy with BYTES of content?
- * Then WHY has the figures.
- */
-bool tl_saved_lacks_room (const struct tl_node_config *config, uint64_t bytes,
-                          char *why, size_t why_size);
 
 #endif

@@ -15,6 +15,7 @@
 #include "control/control.h"
 #include "control/reload.h"
 #include "control/reports.h"
+#include "lib/clock.h"
 #include "mirror/mirror.h"
 #include "nbd/nbd.h"
 #include "nbd/plain.h"
@@ -123,7 +124,7 @@ struct tl_node {
   unsigned trace_lost;              /* lines */
   struct tl_control_client control_clients[TL_CONTROL_CLIENTS];
   struct tl_persist persist;
-  struct tl_arbiter arbiter;
+  struct tl_arbiter_work arbiter;
   struct tl_notify notify;
   struct tl_reports reports;
   struct tl_rdma rdma;
@@ -160,8 +161,6 @@ struct tl_node {
   struct tl_cpu_latency cpu_latency;
   struct tl_history history;
 };
-
-uint64_t tl_now (void); /* monotonic, microseconds */
 
 /* How long a client may keep the node waiting, in microseconds.  The wait
  * delays no other client, and a machine under load is not to lose its device
@@ -237,12 +236,5 @@ void tl_loop_pause (struct tl_node *node);
 /* Listen on the socket that was MADE anew for BOUND.  It is taken over. */
 void tl_loop_listen (struct tl_node *node, struct tl_bound *bound,
                      struct tl_bound *made);
-
-/* Check the addresses of CONFIG; where the node does not RUN, also whether it
- * can listen there, which it does for a moment.  0, or -1 with one line in
- * ERROR.
- */
-int tl_node_check_addresses (const struct tl_node_config *config, bool runs,
-                             char *error, size_t error_size);
 
 #endif

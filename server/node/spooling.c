@@ -12,74 +12,6 @@
 #define READ_AT_START                                                          \
   "only if this node is still Empty, restart it to read the spool"
 
-#define WHY 900 /* bytes of a line of the spool; it begins with the path */
-
-#define IN_RAM                                                                 \
-  "the spool is in RAM (%s) and will not survive a power failure; put it on "  \
-  "a disk"
-
-static int
-fail (const char *path, const char *problem, char *error, size_t error_size)
-{
-  snprintf (error, error_size, "spool=%s: %s", path, problem);
-  return -1;
-}
-
-static struct tl_spool_config
-spool_config (const struct tl_node_config *config, const char *path)
-{
-  return (struct tl_spool_config){.path = path,
-                                  .size = config->size,
-                                  .volume = config->volume,
-                                  .node = config->node};
-}
-
-/* ---- The node's other files ---- */
-
-/* Does PATH, with END behind it, have the name of SPOOL? */
-static bool
-has_name (const struct tl_place *spool, const char *path, const char *end)
-{
-  char whole[PATH_MAX + 16], why[TL_WHY];
-  struct tl_place place;
-
-  if (!path)
-    return false;
-  snprintf (whole, sizeof whole, "%s%s", path, end);
-  if (tl_place_find (&place, whole, true, why) == -1)
-    return false;
-  tl_place_close (&place);
-  return place.directory.st_dev == spool->directory.st_dev &&
-         place.directory.st_ino == spool->directory.st_ino &&
-         strcmp (place.name, spool->name) == 0;
-}
-
-/* The node would replace the spool by one of these, which may not exist yet. */
-static int
-check_own_name (const struct tl_node_config *config, char *error,
-                size_t error_size)
-{
-  static const char *const ends[] = {
-      "",          ".new",        ".lock",           ".peer",
-      ".peer.new", ".checkpoint", ".checkpoint.new", TL_SAVED_SUFFIX};
-  struct tl_place spool;
-  char why[TL_WHY];
-  bool taken;
-
-  if (tl_place_find (&spool, config->spool, true, why) == -1)
-    return 0; /* the open says why */
-  tl_place_close (&spool);
-  taken = has_name (&spool, config->control, "") ||
-          has_name (&spool, config->nbd, "");
-  for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)
-    taken = taken || has_name (&spool, config->state, ends[i]);
-  return taken ? fail (config->spool,
-                       "the node uses this file for state=, control= or nbd=; "
-                       "give the spool a file of its own",
-                       error, error_size)
-               : 0;
-}
-
 /* ---- Open ---- */
 
 static void
@@ -90,15 +22,16 @@ judge_medium (struct tl_node *node)
   const char *ram = tl_site_ram (path, &loop);
 
   if (ram && !loop) {
-    tl_trouble (node, TL_AT_MEDIUM, "spool=%s: " IN_RAM, path, ram);
+    tl_trouble (node, TL_AT_MEDIUM, "spool=%s: " TL_SPOOL_IN_RAM, path, ram);
     return;
   }
   tl_trouble_over (node, TL_AT_MEDIUM, "the spool has moved");
   if (!ram)
     return;
   tl_lock (node);
-  tl_log_add (node, false, "warning: spool=%s: behind a loop device, " IN_RAM,
-              path, ram);
+  tl_log_add (node, false,
+              "warning: spool=%s: behind a loop device, " TL_SPOOL_IN_RAM, path,
+              ram);
   tl_unlock (node);
 }
 
@@ -108,9 +41,9 @@ open_spool (struct tl_node *node, bool member, bool create, char *error,
             size_t error_size)
 {
   struct tl_spool_config config =
-      spool_config (&node->config, node->follow.path);
+      tl_spooling_config (&node->config, node->follow.path);
   struct tl_spooling *place = &node->follow.place;
-  char why[WHY];
+  char why[TL_SPOOL_WHY];
   int r;
 
   config.uuid = place->uuid;
@@ -138,7 +71,7 @@ tl_spooling_open (struct tl_node *node, const struct tl_record *record,
   bool had = record && record->spool != 0;
   int r;
 
-  if (check_own_name (&node->config, error, error_size) == -1)
+  if (tl_spooling_check_name (&node->config, error, error_size) == -1)
     return -1;
   if (record)
     place->uuid = record->uuid;
@@ -172,10 +105,11 @@ reopen (struct tl_node *node, char *error, size_t error_size)
   bool vacant = tl_site_vacant (&site);
 
   if (vacant && was->kind == TL_SITE_DEVICE)
-    return fail (path, "the partition of the spool is missing; attach its disk",
-                 error, error_size);
+    return tl_spooling_fail (
+        path, "the partition of the spool is missing; attach its disk", error,
+        error_size);
   if (vacant && (was->kind == TL_SITE_BARE || was->directory != site.directory))
-    return fail (path, TL_SITE_UNMOUNTED, error, error_size);
+    return tl_spooling_fail (path, TL_SITE_UNMOUNTED, error, error_size);
   /* Nobody knows what the last writes have left there. */
   tl_lock (node);
   tl_store_changed_all (node->store);
@@ -265,7 +199,7 @@ void
 tl_spooling_idle (struct tl_node *node)
 {
   struct tl_follow *f = &node->follow;
-  char why[WHY];
+  char why[TL_SPOOL_WHY];
   struct tl_event event = {.type = TL_EV_SPOOLED, .spooled.reason = why};
   int r;
 
@@ -304,8 +238,8 @@ tl_spooling_make (struct tl_next_spool *next,
 {
   /* As a node that had a spool: none is made under a mount point. */
   const struct tl_record record = {.uuid = *uuid, .spool = 1};
-  struct tl_spool_config spool = spool_config (config, config->spool);
-  char why[WHY];
+  struct tl_spool_config spool = tl_spooling_config (config, config->spool);
+  char why[TL_SPOOL_WHY];
 
   if (tl_spooling_check (config, &record, NULL, error, error_size) == -1)
     return -1;
@@ -346,43 +280,3 @@ tl_spooling_change (struct tl_node *node)
 }
 
 /* ---- twinlog check ---- */
-
-bool
-tl_is_same_file (const char *one, const char *other)
-{
-  struct stat a, b;
-
-  return stat (one, &a) == 0 && stat (other, &b) == 0 &&
-         (S_ISBLK (a.st_mode) && S_ISBLK (b.st_mode)
-              ? a.st_rdev == b.st_rdev
-              : a.st_dev == b.st_dev && a.st_ino == b.st_ino);
-}
-
-int
-tl_spooling_check (const struct tl_node_config *config,
-                   const struct tl_record *record, const char *in_use,
-                   char *error, size_t error_size)
-{
-  struct tl_spool_config spool = spool_config (config, config->spool);
-  const char *ram;
-  char why[WHY];
-  bool loop;
-
-  if (check_own_name (config, error, error_size) == -1)
-    return -1;
-  if (record)
-    spool.uuid = record->uuid;
-  if (record && record->spool != 0 &&
-      tl_site_of (spool.path).kind == TL_SITE_BARE)
-    return fail (spool.path, TL_SITE_UNMOUNTED, error, error_size);
-  if (tl_spool_inspect (&spool, in_use && tl_is_same_file (in_use, spool.path),
-                        why, sizeof why) != 0) {
-    snprintf (error, error_size, "spool=%s", why);
-    return -1;
-  }
-  ram = tl_site_ram (spool.path, &loop);
-  if (!ram || loop)
-    return 0;
-  snprintf (error, error_size, "spool=%s: " IN_RAM, spool.path, ram);
-  return -1;
-}

@@ -6,6 +6,7 @@
 #define TWINLOG_NODE_SPOOLING_H
 
 #include "config/config.h"
+#include "resources/spool_path.h"
 #include "spool/site.h"
 
 struct tl_node;
@@ -55,19 +56,9 @@ void tl_spooling_unmake (struct tl_next_spool *next);
  */
 void tl_spooling_change (struct tl_node *node);
 
-/* Do both paths lead to one file, or one block device? */
-bool tl_is_same_file (const char *one, const char *other);
-
 /* Wait for work, or probe the spool and tell the core if it has failed.  Lock
  * held, and released meanwhile.
  */
 void tl_spooling_idle (struct tl_node *node);
-
-/* What would tl_spooling_open refuse, or show as trouble?  IN_USE: the spool=
- * of the node that runs, or NULL.  Changes nothing.
- */
-int tl_spooling_check (const struct tl_node_config *config,
-                       const struct tl_record *record, const char *in_use,
-                       char *error, size_t error_size);
 
 #endif

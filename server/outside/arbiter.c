@@ -1,154 +1,26 @@
-/* When the node asks the arbiter, and what the answer means.  It asks for each
- * compare-and-swap that the core wants; and to read, when the core compares
- * arbiters, at the start and about once a minute: an arbiter that cannot be
- * read is then known long before it is needed.  arbiter_command.c runs the
- * command.
+/* When the node asks the arbiter.  It asks for each compare-and-swap that the
+ * core wants; and to read, when the core compares arbiters, at the start and
+ * about once a minute: an arbiter that cannot be read is then known long before
+ * it is needed.  The wait is on a thread of libuv's pool.
  */
-#include "core/line.h"
 #include "node/shared.h"
 
-#include <ctype.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
-
-#define LIMIT_MOST 10000000 /* microseconds */
-
-static void unknown (struct tl_arbiter *arbiter, const char *format, ...)
-    __attribute__ ((format (printf, 2, 3)));
-
-static void
-unknown (struct tl_arbiter *arbiter, const char *format, ...)
-{
-  va_list arguments;
-
-  arbiter->result = TL_ANSWER_UNKNOWN;
-  va_start (arguments, format);
-  vsnprintf (arbiter->reason, sizeof arbiter->reason, format, arguments);
-  va_end (arguments);
-  tl_one_line (arbiter->reason);
-}
-
-static const char *
-skip_blanks (const char *text)
-{
-  while (isspace ((unsigned char)*text))
-    text++;
-  return text;
-}
-
-/* What stands is on the standard output. */
-static void
-read_record (struct tl_arbiter *arbiter, const struct tl_output *out)
-{
-  if (strlen (out->text) != out->filled || out->overflow)
-    unknown (arbiter, "the arbiter printed an invalid record");
-  else if (!*skip_blanks (out->text)) {
-    arbiter->result = TL_ANSWER_LOST;
-    arbiter->known = false;
-  } else if (tl_view_parse (out->text, &arbiter->uuid, &arbiter->view) == 0) {
-    arbiter->result = TL_ANSWER_LOST;
-    arbiter->known = true;
-  } else
-    unknown (arbiter, "the arbiter printed an invalid record");
-}
-
-static void
-judge (struct tl_arbiter *arbiter, const struct tl_said *said)
-{
-  const char *err = skip_blanks (said->err.text);
-  int status = said->status;
-
-  if (WIFEXITED (status) && WEXITSTATUS (status) == (arbiter->reading ? 0 : 1))
-    read_record (arbiter, &said->out);
-  else if (WIFEXITED (status) && WEXITSTATUS (status) == 0)
-    arbiter->result = TL_ANSWER_DONE;
-  else if (*err)
-    unknown (arbiter, "%.*s", (int)strcspn (err, "\r\n"), err);
-  else if (WIFEXITED (status))
-    unknown (arbiter, "the arbiter exited with status %d",
-             WEXITSTATUS (status));
-  else
-    unknown (arbiter, "the arbiter was killed by signal %d", WTERMSIG (status));
-}
-
-/* False: the record is the expected view, but was renewed meanwhile. */
-static bool
-ask_once (struct tl_arbiter *arbiter, const char *command, const char *volume,
-          uint64_t limit)
-{
-  char before[TL_VIEW_TEXT] = "none", after[TL_VIEW_TEXT], verb[5] = "cas";
-  char name[TL_NAME_SIZE];
-  char *words[4] = {verb, name, before, after};
-  struct tl_said said = {0};
-  struct tl_view old = arbiter->asking.before, new = arbiter->asking.after;
-
-  if (tl_view_equal (&old, &arbiter->last))
-    old = arbiter->last;
-  if (tl_view_equal (&old, &new) && tl_view_marked (&old)) {
-    new = old;
-    new.mark.renewals += arbiter->asking.renews;
-  }
-  snprintf (name, sizeof name, "%s", volume);
-  if (!arbiter->asking.create)
-    tl_view_format (&arbiter->asking.uuid, &old, before);
-  tl_view_format (&arbiter->asking.uuid, &new, after);
-  if (arbiter->reading) {
-    strcpy (verb, "read");
-    words[2] = NULL;
-  }
-  if (tl_arbiter_command (arbiter, command, words, limit, &said) == 0)
-    judge (arbiter, &said);
-  else
-    arbiter->result = TL_ANSWER_UNKNOWN;
-  if (arbiter->result == TL_ANSWER_DONE)
-    arbiter->last = new;
-  if (arbiter->result != TL_ANSWER_LOST || !arbiter->known)
-    return true;
-  arbiter->last = arbiter->view;
-  return arbiter->reading || !tl_view_equal (&old, &arbiter->view) ||
-         (old.mark.renewals == arbiter->view.mark.renewals &&
-          old.mark.kind == arbiter->view.mark.kind);
-}
-
-void
-tl_arbiter_run (struct tl_arbiter *arbiter, const char *command,
-                const char *volume, uint64_t limit)
-{
-  const struct tl_ask *ask = &arbiter->asking;
-  /* W5: a successor yields to a renewal. */
-  bool yields = !tl_view_has (&ask->before, ask->after.primary);
-
-  for (unsigned tries = yields ? 1 : 2; tries > 0; tries--)
-    if (ask_once (arbiter, command, volume, limit))
-      return;
-  unknown (arbiter, "the peer has just renewed the record");
-}
-
-/* The next command is that of CONFIG. */
-static void
-aim (struct tl_arbiter *arbiter, const struct tl_node_config *config)
-{
-  arbiter->limit = config->arbiter_timeout;
-  if (arbiter->limit == 0)
-    arbiter->limit =
-        config->deadline < LIMIT_MOST ? config->deadline : LIMIT_MOST;
-  arbiter->node = config->node;
-  arbiter->command = config->arbiter;
-}
 
 static void
 run (uv_work_t *work)
 {
   struct tl_node *node = work->data;
-  struct tl_arbiter *arbiter = &node->arbiter;
+  struct tl_arbiter *arbiter = &node->arbiter.call;
 
   if (arbiter->command)
     tl_arbiter_run (arbiter, arbiter->command, node->config.volume,
                     arbiter->limit);
-  else
-    unknown (arbiter, "a reload has removed it");
+  else {
+    arbiter->result = TL_ANSWER_UNKNOWN;
+    strcpy (arbiter->reason, "a reload has removed it");
+  }
 }
 
 /* When to see again whether it can be read: the loop looks every second. */
@@ -160,8 +32,9 @@ next_look (const struct tl_node_config *config)
 {
   uint64_t timeout = config->arbiter_timeout;
 
-  return tl_now () +
-         6 * (timeout && timeout < LIMIT_MOST ? timeout : LIMIT_MOST);
+  return tl_now () + 6 * (timeout && timeout < TL_ARBITER_LIMIT
+                              ? timeout
+                              : TL_ARBITER_LIMIT);
 }
 
 /* Why the answer shows an arbiter that is of no use to this node; or "". */
@@ -185,18 +58,19 @@ failure (const struct tl_arbiter *arbiter)
 
 /* For the status only. */
 static void
-remember (struct tl_arbiter *arbiter)
+remember (struct tl_arbiter_work *arbiter)
 {
   arbiter->asked = true;
-  snprintf (arbiter->failure, sizeof arbiter->failure, "%s", failure (arbiter));
+  snprintf (arbiter->failure, sizeof arbiter->failure, "%s",
+            failure (&arbiter->call));
 }
 
 /* The record was read, and EVENT has it.  No view is agreed by a read. */
 static void
 tried (struct tl_node *node, struct tl_event *event)
 {
-  struct tl_arbiter *arbiter = &node->arbiter;
-  bool fails = arbiter->result == TL_ANSWER_UNKNOWN;
+  struct tl_arbiter_work *arbiter = &node->arbiter;
+  bool fails = arbiter->call.result == TL_ANSWER_UNKNOWN;
 
   tl_lock (node);
   tl_reload_settle (node);
@@ -206,7 +80,7 @@ tried (struct tl_node *node, struct tl_event *event)
 
     trouble[0] = 0;
     if (fails)
-      snprintf (trouble, TL_TROUBLE, "arbiter: %s", arbiter->reason);
+      snprintf (trouble, TL_TROUBLE, "arbiter: %s", arbiter->call.reason);
     if (fails && !failed)
       tl_log_add (node, true, "%s", trouble);
     else if (!fails && failed)
@@ -223,16 +97,16 @@ static void
 after (uv_work_t *work, int status)
 {
   struct tl_node *node = work->data;
-  struct tl_arbiter *arbiter = &node->arbiter;
+  struct tl_arbiter_work *arbiter = &node->arbiter;
   struct tl_event event = {.type = TL_EV_READ};
 
   arbiter->busy = false;
-  event.answer.result = arbiter->result;
-  event.answer.known = arbiter->known;
-  event.answer.uuid = arbiter->uuid;
-  event.answer.view = arbiter->view;
-  event.answer.reason = arbiter->reason;
-  if (arbiter->reading) {
+  event.answer.result = arbiter->call.result;
+  event.answer.known = arbiter->call.known;
+  event.answer.uuid = arbiter->call.uuid;
+  event.answer.view = arbiter->call.view;
+  event.answer.reason = arbiter->call.reason;
+  if (arbiter->call.reading) {
     tried (node, &event);
     tl_turn (node);
     return;
@@ -244,7 +118,7 @@ after (uv_work_t *work, int status)
     arbiter->try_at = next_look (&node->config);
   }
   /* While the record is wrong, probes may leave no time for a read. */
-  if (arbiter->result == TL_ANSWER_LOST)
+  if (arbiter->call.result == TL_ANSWER_LOST)
     tl_step (node, &event);
   event.type = TL_EV_ANSWER;
   tl_step (node, &event);
@@ -255,7 +129,7 @@ after (uv_work_t *work, int status)
 void
 tl_arbiter_turn (struct tl_node *node)
 {
-  struct tl_arbiter *arbiter = &node->arbiter;
+  struct tl_arbiter_work *arbiter = &node->arbiter;
   bool start_one = false, wanted;
 
   tl_lock (node);
@@ -264,14 +138,14 @@ tl_arbiter_turn (struct tl_node *node)
   if (arbiter->busy) {
     tl_unlock (node);
     /* What the core asks does not wait for a trial. */
-    if ((wanted && arbiter->reading) || arbiter->outdated)
-      tl_arbiter_kill (arbiter);
+    if ((wanted && arbiter->call.reading) || arbiter->outdated)
+      tl_arbiter_kill (&arbiter->call);
     return;
   }
   arbiter->read_due = false;
   if (wanted) {
     arbiter->wanted--;
-    arbiter->asking = arbiter->ask;
+    arbiter->call.asking = arbiter->ask;
     node->trouble[TL_AT_ARBITER][0] = 0;
     start_one = true;
   } else if (node->config.arbiter && !node->over &&
@@ -281,9 +155,9 @@ tl_arbiter_turn (struct tl_node *node)
 
     /* The record must not be behind the view that was stored before. */
     tl_core_status (node->core, tl_now (), &status);
-    arbiter->asking = (struct tl_ask){.create = status.view.number == 0,
-                                      .uuid = status.uuid,
-                                      .before = status.view};
+    arbiter->call.asking = (struct tl_ask){.create = status.view.number == 0,
+                                           .uuid = status.uuid,
+                                           .before = status.view};
     start_one = true;
   }
   if (start_one)
@@ -291,11 +165,11 @@ tl_arbiter_turn (struct tl_node *node)
   tl_unlock (node);
   if (!start_one)
     return;
-  aim (arbiter, &node->config);
-  arbiter->reading = !wanted;
-  arbiter->known = arbiter->outdated = false;
-  arbiter->unwanted = false; /* no work runs */
-  arbiter->reason[0] = 0;
+  tl_arbiter_aim (&arbiter->call, &node->config);
+  arbiter->call.reading = !wanted;
+  arbiter->call.known = arbiter->outdated = false;
+  arbiter->call.unwanted = false; /* no work runs */
+  arbiter->call.reason[0] = 0;
   arbiter->work.data = node;
   arbiter->busy = uv_queue_work (&node->loop, &arbiter->work, run, after) == 0;
 }
@@ -303,34 +177,10 @@ tl_arbiter_turn (struct tl_node *node)
 void
 tl_arbiter_forget (struct tl_node *node)
 {
-  struct tl_arbiter *arbiter = &node->arbiter;
+  struct tl_arbiter_work *arbiter = &node->arbiter;
 
   arbiter->outdated = true;
   arbiter->asked = false;
   arbiter->try_at = 0;
   node->trouble[TL_AT_ARBITER][0] = 0;
-}
-
-int
-tl_arbiter_check (const struct tl_node_config *config, struct tl_change *change,
-                  char *error, size_t error_size)
-{
-  struct tl_arbiter arbiter = {.reading = true};
-
-  pthread_mutex_init (&arbiter.child_lock, NULL);
-  aim (&arbiter, config);
-  tl_arbiter_run (&arbiter, arbiter.command, config->volume, arbiter.limit);
-  pthread_mutex_destroy (&arbiter.child_lock);
-  if (change) {
-    change->known = arbiter.known;
-    change->uuid = arbiter.uuid;
-    change->view = arbiter.view;
-  }
-  if (arbiter.result != TL_ANSWER_UNKNOWN)
-    return 0;
-  snprintf (error, error_size, "%s=%s: %s",
-            config->arbiter_disks ? "arbiter-disks" : "arbiter",
-            config->arbiter_disks ? config->arbiter_disks : config->arbiter,
-            arbiter.reason);
-  return -1;
 }

@@ -1,11 +1,14 @@
 /* Runs the command of arbiter=, with a limit to its time, and reads what it
- * prints.  What to ask, and what the answer means, is in arbiter.c.
+ * prints.  What to ask, and what the answer means, is in arbiter_call.c.
  *
- * The wait is on a thread of libuv's pool.  The command is a process group of
- * its own, so that all of it can be killed when the time is up.  It gets the
- * records as arguments, never as text that a shell would read.
+ * The command is a process group of its own, so that all of it can be killed
+ * when the time is up.  It gets the records as arguments, never as text that a
+ * shell would read.
  */
-#include "node/shared.h"
+#include "resources/arbiter_call.h"
+
+#include "lib/clock.h"
+#include "outside/spawn.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -271,10 +274,8 @@ tl_arbiter_tidy (struct tl_arbiter *arbiter)
 }
 
 void
-tl_arbiter_end (struct tl_node *node)
+tl_arbiter_end (struct tl_arbiter *arbiter)
 {
-  struct tl_arbiter *arbiter = &node->arbiter;
-
   pthread_mutex_lock (&arbiter->child_lock);
   arbiter->ended = true;
   if (arbiter->child)

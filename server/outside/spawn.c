@@ -8,12 +8,15 @@
  * given those of others besides, and nbdkit does not look after them: these are
  * reaped here.
  */
-#include "node/shared.h"
+#include "outside/spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdatomic.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>

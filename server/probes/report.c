@@ -3,7 +3,8 @@
 #include "lib/facts.h"
 #include "lib/clock.h"
 
-#include "control/status_json.h"
+#include "state/report.h"
+#include "lib/fields.h"
 #include "core/takeover/readiness.h"
 
 #include <arpa/inet.h>

@@ -1,6 +1,6 @@
 #include "format.h"
 
-#include "core/byte.h"
+#include "core/name_field.h"
 
 #include <xxhash.h>
 

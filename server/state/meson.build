@@ -12,4 +12,4 @@ state_dep = declare_dependency(link_with: state, dependencies: core_dep,
 report_facts = static_library('twinlog-report-facts', 'report.c',
   dependencies: [readiness_dep, jansson], pic: true)
 report_facts_dep = declare_dependency(link_with: report_facts,
-  dependencies: [readiness_dep, jansson])
+  dependencies: [base_dep, readiness_dep, jansson])

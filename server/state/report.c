@@ -5,32 +5,6 @@
 
 #define STANDS_STILL 10 /* seconds: a pool may be beginning to hang */
 
-json_t *
-tl_json_string (const char *text)
-{
-  json_t *value = json_string (text);
-  char clean[4096];
-  size_t i;
-
-  if (value)
-    return value;
-  for (i = 0; text[i] && i < sizeof clean - 1; i++)
-    clean[i] = text[i] >= ' ' && text[i] <= '~' ? text[i] : '?';
-  clean[i] = 0;
-  return json_string (clean);
-}
-
-uint64_t
-tl_json_age (const json_t *object)
-{
-  const json_t *age = json_object_get (object, "seconds-old");
-  double seconds = json_number_value (age);
-
-  return json_is_number (age) && seconds >= 0 && seconds < 1e9
-             ? (uint64_t)(seconds * 1e6)
-             : UINT64_MAX / 2;
-}
-
 /* A digest is sent as text, because JSON's numbers have 53 bits. */
 static uint64_t
 digest_at (const json_t *object, const char *key)
@@ -117,22 +91,23 @@ tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
       .first = first};
 }
 
-static bool
-is_time (const char *key)
+const json_t *
+tl_fresh_report (const json_t *node, const char *key)
 {
-  return strstr (key, "seconds") || strcmp (key, "clock-ms") == 0;
+  const json_t *report = json_object_get (node, key);
+
+  return tl_json_age (report) < TL_REPORT_VALID &&
+                 !json_is_false (json_object_get (report, "current"))
+             ? report
+             : NULL;
 }
 
-bool
-tl_report_differs (json_t *was, json_t *is) /* NOLINT(misc-no-recursion) */
+const json_t *
+tl_serving_report (const json_t *node)
 {
-  const char *key;
-  json_t *value;
-
-  if (!json_is_object (was) || !json_is_object (is))
-    return !json_equal (was, is);
-  json_object_foreach (is, key, value)
-    if (!is_time (key) && tl_report_differs (json_object_get (was, key), value))
-      return true;
-  return json_object_size (was) != json_object_size (is);
+  if (status_says (node, "role", "Primary"))
+    return tl_fresh_report (node, "machine");
+  return status_says (node, "peer-role", "Primary")
+             ? tl_fresh_report (node, "peer-machine")
+             : NULL;
 }

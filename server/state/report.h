@@ -5,6 +5,7 @@
 #define TWINLOG_STATE_REPORT_H
 
 #include "core/takeover/readiness.h"
+#include "lib/fields.h"
 
 #include <jansson.h>
 
@@ -26,16 +27,10 @@ bool tl_report_has_pool (const json_t *report);
 struct tl_rival tl_report_rival (const json_t *report, uint64_t age,
                                  bool current, bool first);
 
-/* The "seconds-old" of OBJECT in microseconds; very old if missing or absurd.
+/* The report at KEY of the status NODE, and the report of the primary's
+ * machine.  NULL if it is missing, old, or from an earlier connection.
  */
-uint64_t tl_json_age (const json_t *object);
-
-/* A new string from any bytes: text from a peer, a command or a user need not
- * be UTF-8.
- */
-json_t *tl_json_string (const char *text);
-
-/* In more than the ages and clocks, which change with every report. */
-bool tl_report_differs (json_t *was, json_t *is);
+const json_t *tl_fresh_report (const json_t *node, const char *key);
+const json_t *tl_serving_report (const json_t *node);
 
 #endif

@@ -6,7 +6,7 @@
 #include "lib/say.h"
 
 #include "file/file.h"
-#include "node/hold.h"
+#include "config/automation.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "lib/record.h"
 #include "serve/serve.h"
 
-#include "node/resize.h"
+#include "resources/size.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -7,7 +7,7 @@
  */
 #include "fuzz.h"
 
-#include "outside/outside.h"
+#include "resources/arbiter_call.h"
 #include "state/state.h"
 
 #include <sys/wait.h>

@@ -6,10 +6,12 @@
 #include "fuzz.h"
 
 #include "control/status_json.h"
+#include "status/keys.h"
 
 #include <stdlib.h>
 
-static const struct tl_node_config config = {.volume = "v", .node = "a"};
+static const struct tl_node_config config = {
+    .volume = "v", .node = "a", .status_keys = tl_status_takeover};
 
 static void
 check_status (const struct tl_report *report)

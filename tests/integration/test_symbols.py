@@ -30,7 +30,8 @@ def test_agent_has_no_io():
             server / 'state/libtwinlog-report-facts.a',
             *server.glob('core/*.a')]
     known = {name for name, kind in sum(map(symbols, pure), agent)
-             if kind != 'U'} | {'inform', 'tl_decimal_json'}
+             if kind != 'U'} | {'inform', 'tl_decimal_json', 'tl_json_age',
+                               'tl_json_string', 'tl_report_differs'}
     header = Path(pair.SOURCE, 'server/machine/machine.h').read_text()
     called = {name for name, kind in agent if kind == 'U'} - known
     pair.check('machine_import' in called, 'the library was read')

@@ -8,7 +8,7 @@
  */
 #include "sim.h"
 
-#include "core/takeover/withhold.h"
+#include "core/node_facts.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* The blocks of the disk arbiter: rule A2 of twinlog-views(7). */
 #include "format.h"
 
-#include "core/byte.h"
+#include "core/name_field.h"
 
 #include <xxhash.h>
 

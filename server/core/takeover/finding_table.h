@@ -28,8 +28,7 @@ FINDING (TL_FINDING_PARAMETERS_CONFLICT, "parameters-conflict", PREVENTS, NONE,
          "correct the file, and reload that node; if that asks for a restart, "
          "restart it while it is the standby (twinlog move)")
 FINDING (TL_FINDING_TWO_ARBITERS, "two-arbiters", PREVENTS, NONE, 0,
-         "the nodes use different arbiters",
-         "see \"Two arbiters\" in twinlog-arbiter(7)")
+         TL_TWO_ARBITERS, TL_TWO_ARBITERS_REMEDY)
 FINDING (TL_FINDING_SAME_HOST_ID, "same-host-id", PREVENTS, NONE, 0,
          "the machines have the same host id, so ZFS would not refuse a "
          "mistaken import",
@@ -155,8 +154,7 @@ FINDING (TL_FINDING_LINK_DOWN, "link-down", PREVENTS, WARNING, 0,
 /* ---- The pair, often as the effect of another finding ---- */
 
 FINDING (TL_FINDING_ARBITER_UNPROVEN, "arbiter-unproven", UNKNOWN, UNKNOWN,
-         TL_IS_SYMPTOM, "it is not proven that the nodes use one arbiter",
-         "if this lasts, see \"Two arbiters\" in twinlog-arbiter(7)")
+         TL_IS_SYMPTOM, TL_UNPROVEN, TL_UNPROVEN_REMEDY)
 
 /* ---- Warnings ---- */
 

@@ -1,5 +1,7 @@
 #include "core/takeover/findings.h"
 
+#include "core/sharing.h"
+
 #include <stdio.h>
 #include <string.h>
 

@@ -11,12 +11,6 @@ decide (enum tl_step step, enum tl_reason reason)
 }
 
 static inline bool
-peer_serves (const struct tl_node_facts *node)
-{
-  return node->connected && node->peer_role == TL_PRIMARY;
-}
-
-static inline bool
 peer_has_all (const struct tl_node_facts *node)
 {
   return node->connected && node->peer_disk == TL_DISK_UPTODATE;

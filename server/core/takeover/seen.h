@@ -130,16 +130,6 @@ struct tl_peer_seen {
   uint64_t inspection_age;
 };
 
-/* T15: the other machine's last report about another volume with takeover=. */
-struct tl_rival {
-  bool has_pool, hangs;
-  bool announced; /* a reset */
-  bool earlier;   /* its release announces none */
-  bool current;   /* these two: as above */
-  uint64_t age;
-  bool first; /* the name of that volume sorts before this one's */
-};
-
 /* T2: what a watcher knows of its own attempts. */
 struct tl_duty_seen {
   bool retries;  /* the last one has left work that another could do ... */

@@ -6,7 +6,8 @@
 #ifndef TWINLOG_CORE_TAKEOVER_H
 #define TWINLOG_CORE_TAKEOVER_H
 
-#include "core/core.h"
+#include "core/node_facts.h"
+#include "core/modes.h"
 #include "core/takeover/hang.h"
 #include "core/takeover/seen.h"
 #include "core/takeover/steps.h"
@@ -41,65 +42,11 @@ enum tl_goal {
   TL_GOAL_REFENCE,  /* F9, for the leaves that are FOUND */
 };
 
-/* takeover= */
-enum tl_fence { TL_FENCE_OFF, TL_FENCE_RESERVATION, TL_FENCE_COMMAND };
-
-/* write-through= */
-enum tl_write_through_mode {
-  TL_WRITE_THROUGH_AUTO,
-  TL_WRITE_THROUGH_ALWAYS, /* also if a spool protects the copy */
-  TL_WRITE_THROUGH_OFF,    /* only on request */
-};
-
 /* What twinlog-failover was told of the other machine's power. */
 enum tl_power {
   TL_POWER_UNTOLD,
   TL_POWER_OFF,     /* --fenced */
   TL_POWER_COMMAND, /* --fence */
-};
-
-enum tl_presence {
-  TL_NODE_ABSENT, /* no process */
-  TL_NODE_SILENT, /* a process that does not answer */
-  TL_NODE_ANSWERS,
-};
-
-/* A node, as its status describes it.  All false unless it answers. */
-struct tl_node_facts {
-  enum tl_presence presence;
-  bool kept;     /* except this: it is absent, and its store= file exists */
-  uint64_t view; /* its number; 0: the volume was not created */
-  unsigned members;
-  bool named_primary; /* the view names this node as its primary */
-  enum tl_role role;
-  enum tl_disk disk;
-  unsigned copies;
-  bool suspended;
-  bool handed_over; /* it is Primary because the peer gave it the role */
-  enum tl_policy policy;
-  bool arbiter;
-  bool arbiter_fails; /* it did not answer, or refused a write, when last asked
-                       */
-  bool may_promote, may_promote_fenced, may_promote_restored;
-  bool may_promote_unknown;
-  bool restored_confirmed; /* its checkpoint is valid, and none is newer */
-  bool restored_lossless;  /* ... and records that it lacks no write (S13) */
-  bool reads_spool;
-  bool spool_in_sync;  /* its spool has all that its RAM has */
-  struct tl_mark mark; /* these five: as in struct tl_status */
-  uint64_t stamp;
-  bool drained, may_accept_loss, peer_is_earlier;
-
-  bool connected;
-  enum tl_role peer_role;
-  enum tl_disk peer_disk;
-  bool peer_spool_fills;
-  bool peer_reads_spool; /* it is Empty until it has read the checkpoint */
-  bool peer_stopped;     /* the last disconnect was the peer's clean shutdown */
-
-  /* Only of another volume. */
-  struct tl_rival rival;
-  bool stranded; /* it is served here, and would not be taken over */
 };
 
 enum tl_holder {
@@ -407,11 +354,6 @@ void tl_takeover_note_move (struct tl_turn *turn, enum tl_reason reason);
 uint64_t tl_takeover_claim (const struct tl_node_facts *node,
                             const struct tl_pool_facts *pool);
 
-/* T11: this machine has a pool, and has lost the pool's log.  Must the log's
- * requests wait, because the peer may take over with its copy?
- */
-bool tl_takeover_holds_log (const struct tl_node_facts *node);
-
 /* W10: does every node in reach lack writes that the pools may need? */
 bool tl_takeover_lacks_writes (const struct tl_node_facts *node);
 
@@ -433,16 +375,11 @@ uint64_t tl_takeover_key (const struct tl_uuid *uuid, const char *node);
 struct tl_decision tl_takeover_advice (const struct tl_node_facts *node,
                                        enum tl_fence fence);
 
-void tl_core_facts (const struct tl_core *core, uint64_t now,
-                    struct tl_node_facts *facts);
-
 /* The word of `next:`, which several steps share; the reason's own word; and
  * the reason as a clause for people.
  */
 const char *tl_step_word (enum tl_step step);
 const char *tl_reason_word (enum tl_reason reason);
 const char *tl_reason_text (enum tl_reason reason);
-
-const char *tl_write_through_word (enum tl_write_through_mode mode);
 
 #endif

@@ -287,18 +287,3 @@ tl_takeover_advice (const struct tl_node_facts *node, enum tl_fence fence)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_RESTORED);
   return decide (TL_STEP_REFUSE, TL_BECAUSE_LACKS_WRITES);
 }
-
-bool
-tl_takeover_holds_log (const struct tl_node_facts *node)
-{
-  bool peer_lacks_writes = node->connected && !peer_serves (node) &&
-                           !node->peer_reads_spool &&
-                           (node->peer_disk == TL_DISK_EMPTY ||
-                            node->peer_disk == TL_DISK_INCONSISTENT ||
-                            node->peer_disk == TL_DISK_OUTDATED);
-
-  if (is_marked (node)) /* W4: any node may take over */
-    return node->role != TL_PRIMARY || node->suspended;
-  return !(node->role == TL_PRIMARY && !node->suspended) &&
-         !(node->named_primary && node->members == 1) && !peer_lacks_writes;
-}

@@ -1,7 +1,5 @@
-/* The words of `next:`, and the facts that a node has itself. */
+/* The words of `next:`. */
 #include "core/takeover/takeover.h"
-
-#include "core/internal.h"
 
 const char *
 tl_step_word (enum tl_step step)
@@ -269,48 +267,4 @@ const char *
 tl_reason_text (enum tl_reason reason)
 {
   return reasons[reason].text;
-}
-
-void
-tl_core_facts (const struct tl_core *c, uint64_t now,
-               struct tl_node_facts *facts)
-{
-  struct tl_status s;
-
-  tl_core_status (c, now, &s);
-  *facts = (struct tl_node_facts){
-      .presence = TL_NODE_ANSWERS,
-      .view = s.view.number,
-      .members = s.view.n_members,
-      .named_primary = strcmp (s.view.primary, c->node) == 0,
-      .role = s.role,
-      .disk = s.disk,
-      .copies = s.copies,
-      .suspended = s.suspended,
-      .handed_over = s.handed_over,
-      .policy = c->config.policy,
-      .arbiter = c->config.arbiter,
-      .arbiter_fails = c->arbiter_away,
-      .may_promote = s.may_promote,
-      .may_promote_fenced = s.may_promote_fenced,
-      .may_promote_restored = s.may_promote_restored,
-      .may_promote_unknown = s.may_promote_unknown,
-      .restored_confirmed = s.restored_counts && s.restored_confirmed,
-      .restored_lossless = s.restored_lossless,
-      .spool_in_sync = s.spool == TL_SPOOL_FOLLOWS && !s.spool_ram_only &&
-                       s.spool_behind == 0,
-      .reads_spool = s.spool == TL_SPOOL_READING,
-      .mark = s.mark,
-      .stamp = s.stamp,
-      .drained = s.drained,
-      .may_accept_loss = s.may_accept_loss,
-      .peer_is_earlier = s.peer_is_earlier,
-      .connected = s.peer_known,
-      .peer_role = s.peer_known ? s.peer_role : TL_SECONDARY,
-      .peer_disk = s.peer_disk,
-      .peer_spool_fills =
-          s.peer_spool == TL_SPOOL_WAITS || s.peer_spool == TL_SPOOL_FILLING,
-      .peer_reads_spool = s.peer_spool == TL_SPOOL_READING,
-      .peer_stopped = s.peer_stopped,
-  };
 }

@@ -230,16 +230,6 @@ static const struct words obstacles[TL_OBSTACLES] = {
 };
 
 const char *
-tl_write_through_word (enum tl_write_through_mode mode)
-{
-  static const char *const words[] = {[TL_WRITE_THROUGH_AUTO] = "auto",
-                                      [TL_WRITE_THROUGH_ALWAYS] = "always",
-                                      [TL_WRITE_THROUGH_OFF] = "off"};
-
-  return words[mode];
-}
-
-const char *
 tl_cause_word (enum tl_cause cause)
 {
   return causes[cause].word;

@@ -5,7 +5,7 @@
 #include "lib/say.h"
 #include "machine/inspect/require.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 #include <fnmatch.h>
 #include <stdarg.h>

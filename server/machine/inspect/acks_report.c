@@ -6,7 +6,7 @@
 #include "machine/zfs/listing.h"
 
 #include "control/report_json.h"
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 #include <fnmatch.h>
 #include <glob.h>

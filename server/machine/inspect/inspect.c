@@ -4,8 +4,9 @@
 #include "lib/module.h"
 #include "serve/serve.h"
 
-#include "control/status_json.h"
-#include "node/saved.h"
+#include "control/report_json.h"
+#include "lib/fields.h"
+#include "resources/saved_file.h"
 
 #include <string.h>
 #include <unistd.h>

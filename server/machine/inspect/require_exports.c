@@ -6,7 +6,7 @@
 #include "lib/exports.h"
 #include "machine/inspect/inspect.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 static json_t *
 requirement (const char *directory, const char *client, const char *options)

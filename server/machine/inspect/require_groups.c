@@ -5,7 +5,7 @@
 #include "machine/inspect/require.h"
 #include "serve/serve.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 #include <grp.h>
 #include <pwd.h>

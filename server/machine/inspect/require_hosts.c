@@ -6,7 +6,7 @@
 #include "lib/clock.h"
 #include "lib/exports.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 #include <fnmatch.h>
 #include <xxhash.h>

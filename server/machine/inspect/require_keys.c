@@ -11,7 +11,7 @@
 #include "lib/clock.h"
 #include "machine/inspect/inspect.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 #include <ctype.h>
 #include <errno.h>

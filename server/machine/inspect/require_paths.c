@@ -4,7 +4,7 @@
 #include "machine/inspect/require.h"
 #include "machine/inspect/inspect.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 #include <errno.h>
 #include <libgen.h>

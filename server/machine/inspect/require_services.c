@@ -6,7 +6,7 @@
 #include "serve/serve.h"
 #include "serve/units.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 #include <glob.h>
 

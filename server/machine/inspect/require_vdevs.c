@@ -5,7 +5,7 @@
 #include "machine/inspect/require.h"
 #include "machine/inspect/inspect.h"
 
-#include "control/status_json.h"
+#include "lib/fields.h"
 
 static bool
 is_ours (const struct subject *m, const char *pool)

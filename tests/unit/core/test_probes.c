@@ -1,5 +1,6 @@
 /* Rules D1 to D5: two cores, each with the probes of its machine. */
 #include "cluster.h"
+#include "core/probes.h"
 #include "sim/rng.h"
 #include "unit.h"
 

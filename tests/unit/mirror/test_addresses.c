@@ -1,5 +1,4 @@
 #include "mirror/addresses.h"
-#include "node/node.h"
 
 #include "unit.h"
 

@@ -1,5 +1,7 @@
-#include "node/shared.h"
+#include "resources/arbiter_call.h"
 
+#include "lib/clock.h"
+#include "state/state.h"
 #include "unit.h"
 
 #include <signal.h>
@@ -223,14 +225,10 @@ END_TEST
 
 START_TEST (none_is_started_after_the_end)
 {
-  static struct tl_node node;
-
   fill (false);
-  pthread_mutex_init (&node.arbiter.child_lock, NULL);
-  node.arbiter.asking = arbiter.asking;
-  tl_arbiter_end (&node);
-  tl_arbiter_run (&node.arbiter, "true", "slog0", SECOND);
-  ck_assert_int_eq (node.arbiter.result, TL_ANSWER_UNKNOWN);
+  tl_arbiter_end (&arbiter);
+  tl_arbiter_run (&arbiter, "true", "slog0", SECOND);
+  ck_assert_int_eq (arbiter.result, TL_ANSWER_UNKNOWN);
 }
 END_TEST
 

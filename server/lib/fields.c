@@ -1,0 +1,47 @@
+#include "fields.h"
+
+json_t *
+tl_json_string (const char *text)
+{
+  json_t *value = json_string (text);
+  char clean[4096];
+  size_t i;
+
+  if (value)
+    return value;
+  for (i = 0; text[i] && i < sizeof clean - 1; i++)
+    clean[i] = text[i] >= ' ' && text[i] <= '~' ? text[i] : '?';
+  clean[i] = 0;
+  return json_string (clean);
+}
+
+uint64_t
+tl_json_age (const json_t *object)
+{
+  const json_t *age = json_object_get (object, "seconds-old");
+  double seconds = json_number_value (age);
+
+  return json_is_number (age) && seconds >= 0 && seconds < 1e9
+             ? (uint64_t)(seconds * 1e6)
+             : UINT64_MAX / 2;
+}
+
+static bool
+is_time (const char *key)
+{
+  return strstr (key, "seconds") || strcmp (key, "clock-ms") == 0;
+}
+
+bool
+tl_report_differs (json_t *was, json_t *is) /* NOLINT(misc-no-recursion) */
+{
+  const char *key;
+  json_t *value;
+
+  if (!json_is_object (was) || !json_is_object (is))
+    return !json_equal (was, is);
+  json_object_foreach (is, key, value)
+    if (!is_time (key) && tl_report_differs (json_object_get (was, key), value))
+      return true;
+  return json_object_size (was) != json_object_size (is);
+}
