@@ -6,6 +6,7 @@
 
 #include "core/exit.h"
 #include "file/file.h"
+#include "file/replace.h"
 
 #include <fcntl.h>
 #include <stdbool.h>
@@ -74,46 +75,51 @@ ask_all (const struct arguments *arguments, json_t *nodes)
   return status;
 }
 
-/* Write to a file beside PATH, and put it in its place.  WAY leads there. */
-static int
-replace_at (const char *path, const char *way, const json_t *nodes)
+static bool
+write_file (int fd, const void *nodes)
 {
-  char beside[CONTROL_PATH_SIZE];
-  struct stat file;
-  FILE *stream;
+  FILE *stream = fdopen (dup (fd), "w");
   bool written;
-  int fd;
 
-  if (lstat (way, &file) == 0 && !S_ISREG (file.st_mode))
-    return command_complain (
-        TL_USAGE, "--output %s: it exists, and is not a regular file", path);
-  snprintf (beside, sizeof beside, "%s.XXXXXX", way);
-  fd = mkostemp (beside, O_CLOEXEC);
-  stream = fd == -1 ? NULL : fdopen (fd, "w");
   if (!stream)
-    return command_complain (TL_FAILED, "cannot write beside %s: %m", path);
+    return false;
   metrics_write (nodes, stream);
   /* Who reads it is no root. */
   written = fchmod (fd, 0644) == 0 && !ferror (stream);
-  written = fclose (stream) == 0 && written && rename (beside, way) == 0;
-  if (!written) {
-    command_complain (TL_FAILED, "cannot write %s: %m", path);
-    unlink (beside);
-  }
-  return written ? TL_DONE : TL_FAILED;
+  return fclose (stream) == 0 && written;
+}
+
+static int
+replace_at (const char *path, const struct tl_place *place, const json_t *nodes)
+{
+  struct tl_replacement with = {
+      .finish = write_file, .context = nodes, .mode = 0600, .concurrent = true};
+  enum tl_replace_result result;
+  struct stat file;
+
+  if (fstatat (place->dir, place->name, &file, AT_SYMLINK_NOFOLLOW) == 0 &&
+      !S_ISREG (file.st_mode))
+    return command_complain (
+        TL_USAGE, "--output %s: it exists, and is not a regular file", path);
+  result = tl_file_replace (place->dir, place->name, &with);
+  if (result == TL_REPLACE_NOT_BEGUN)
+    return command_complain (TL_FAILED, "cannot write beside %s: %m", path);
+  if (result != TL_REPLACE_DONE)
+    return command_complain (TL_FAILED, "cannot write %s: %m", path);
+  return TL_DONE;
 }
 
 static int
 replace (const char *path, const json_t *nodes)
 {
-  char why[TL_WHY], space[TL_PLACE_PATH];
+  char why[TL_WHY];
   struct tl_place place;
   int status;
 
   if (tl_place_find (&place, path, false, why) == -1)
     return command_complain (TL_FAILED, "cannot write beside %s: %s", path,
                              why);
-  status = replace_at (path, tl_place_path (&place, path, space), nodes);
+  status = replace_at (path, &place, nodes);
   tl_place_close (&place);
   return status;
 }

@@ -3,6 +3,7 @@
 
 #include "lib/allocate.h"
 #include "lib/host.h"
+#include "file/replace.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -232,15 +233,22 @@ static bool
 rewrite (void)
 {
   FILE *from = fopen (host_path (ZFS_EXPORTS), "re"), *to;
+  struct tl_replacement with = {.mode = 0666};
+  char *text = NULL;
+  size_t size;
   bool done;
 
   if (!from)
     return errno == ENOENT;
-  to = fopen (host_path (ZFS_EXPORTS ".new"), "we");
-  done = to && copy_mounted (from, to);
+  to = allocated (open_memstream (&text, &size));
+  done = copy_mounted (from, to);
   fclose (from);
-  return to && fclose (to) == 0 && done &&
-         rename (host_path (ZFS_EXPORTS ".new"), host_path (ZFS_EXPORTS)) == 0;
+  fclose (to);
+  with.text = allocated (text);
+  done = done && tl_file_replace (AT_FDCWD, host_path (ZFS_EXPORTS), &with) ==
+                     TL_REPLACE_DONE;
+  free (text);
+  return done;
 }
 
 /* The lock is that of libshare.  A takeover does not wait for it. */

@@ -7,6 +7,7 @@
 
 #include "lib/fields.h"
 #include "file/file.h"
+#include "file/replace.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -211,32 +212,40 @@ in_force_find (struct in_force *settings, const char *volume,
 
 /* ---- The record ---- */
 
+static bool
+write_values (int fd, const void *settings)
+{
+  const struct in_force *s = settings;
+
+  for (unsigned i = 0; i < IN_FORCE_KEYS; i++)
+    if (dprintf (fd, "%s=%s\n", keys[i].name, s->values[i]) < 0)
+      return false;
+  return true;
+}
+
 bool
 in_force_record (const struct in_force *s)
 {
-  char path[PATH_MAX], fresh[PATH_MAX + 8];
+  struct tl_replacement with = {
+      .finish = write_values, .context = s, .mode = 0600, .concurrent = true};
   struct ucred who;
   bool written;
-  int fd;
+  char *head;
 
   if (!s->answers || strchr (s->control, '\n') ||
       !in_force_node_user (s->control, &who))
     return true;
-  snprintf (path, sizeof path, "%s", host_path (RECORD_OF_SETTINGS, s->volume));
-  snprintf (fresh, sizeof fresh, "%s.XXXXXX", path);
-  fd = mkostemp (fresh, O_CLOEXEC);
-  if (fd == -1)
+  if (asprintf (&head,
+                RECORD_FORMAT "file=%s\ncontrol=%s\nloaded=%" PRId64
+                              "\nuser=%u\ngroup=%u\n",
+                s->file, s->control, s->proven ? s->loaded : 0, who.uid,
+                who.gid) == -1)
     return false;
-  written = dprintf (fd,
-                     RECORD_FORMAT "file=%s\ncontrol=%s\nloaded=%" PRId64
-                                   "\nuser=%u\ngroup=%u\n",
-                     s->file, s->control, s->proven ? s->loaded : 0, who.uid,
-                     who.gid) > 0;
-  for (unsigned i = 0; written && i < IN_FORCE_KEYS; i++)
-    written = dprintf (fd, "%s=%s\n", keys[i].name, s->values[i]) > 0;
-  written = close (fd) == 0 && written && rename (fresh, path) == 0;
-  if (!written)
-    unlink (fresh);
+  with.text = head;
+  written =
+      tl_file_replace (AT_FDCWD, host_path (RECORD_OF_SETTINGS, s->volume),
+                       &with) == TL_REPLACE_DONE;
+  free (head);
   return written;
 }
 

@@ -2,6 +2,7 @@
 #include "machine/here.h"
 #include "machine/requests.h"
 #include "file/file.h"
+#include "file/replace.h"
 
 #include <inttypes.h>
 
@@ -87,19 +88,20 @@ sync_directory (const char *path)
 static bool
 replace (const char *path, const char *text)
 {
-  char fresh[PATH_MAX], why[TL_WHY];
+  struct tl_replacement with = {.text = text,
+                                .newline = true,
+                                .mode = 0600,
+                                .durability = TL_DURABLE_FULLY};
+  char why[TL_WHY];
+  int dir = tl_file_directory (path, why);
   bool done;
-  int fd;
 
-  snprintf (fresh, sizeof fresh, "%s.new", path);
-  tl_file_remove (fresh, 0);
-  fd = tl_file_open (fresh, O_WRONLY | O_CREAT | O_EXCL, TL_FILE_OWN, why);
-  if (fd == -1)
+  if (dir == -1)
     return false;
-  done = dprintf (fd, "%s\n", text) > 0 && fsync (fd) == 0 &&
-         rename (fresh, path) == 0;
-  close (fd);
-  return done && sync_directory (path);
+  done =
+      tl_file_replace (dir, strrchr (path, '/') + 1, &with) == TL_REPLACE_DONE;
+  close (dir);
+  return done;
 }
 
 /* An earlier call may have removed the file, and then failed to sync. */

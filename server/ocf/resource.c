@@ -6,6 +6,7 @@
 #include "lib/pacemaker.h"
 
 #include "core/exit.h"
+#include "file/replace.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -64,20 +65,23 @@ resource_save (struct resource *r)
       (json_int_t)r->waits_since, "marked", m->mark.set, "session",
       (json_int_t)m->mark.session, "mark", (json_int_t)m->mark.time, "host-map",
       r->host_map, "fence-delay", (json_int_t)r->fence_delay);
-  char path[256], fresh[256];
+  char path[256], fresh[256], *text;
+  struct tl_replacement with = {.mode = 0644, .temporary = fresh};
   bool ok;
 
   snprintf (path, sizeof path, PACEMAKER_DIRECTORY "/%s", r->volume);
   snprintf (fresh, sizeof fresh, PACEMAKER_DIRECTORY "/.%s", r->volume);
   json_object_set_new (kept, "log-waited", json_boolean (m->log_waited));
+  with.text = text = json_dumps (kept, 0);
   umask (022);
   if (r->started)
-    ok = (mkdir (PACEMAKER_DIRECTORY, 0755) == 0 || errno == EEXIST) &&
-         json_dump_file (kept, fresh, 0) == 0 && rename (fresh, path) == 0;
+    ok = (mkdir (PACEMAKER_DIRECTORY, 0755) == 0 || errno == EEXIST) && text &&
+         tl_file_replace (AT_FDCWD, path, &with) == TL_REPLACE_DONE;
   else
     ok = unlink (path) == 0 || errno == ENOENT;
   if (!ok)
     snprintf (r->trouble, sizeof r->trouble, "cannot write %s: %m", path);
+  free (text);
   json_decref (kept);
   return ok;
 }

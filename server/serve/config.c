@@ -5,6 +5,7 @@
 #include "lib/volume.h"
 
 #include "config/parameters.h"
+#include "file/replace.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -100,18 +101,14 @@ bool
 serve_list_store (const struct serve_addresses *list, const char *path,
                   bool create)
 {
-  char text[SERVE_LIST_SIZE], fresh[PATH_MAX];
-  bool stored;
-  int error;
+  char text[SERVE_LIST_SIZE];
+  struct tl_replacement with = {.text = serve_list_text (list, text),
+                                .newline = true,
+                                .mode = 0644,
+                                .must_exist = !create,
+                                .concurrent = true};
 
-  snprintf (fresh, sizeof fresh, "%s.%d", path, getpid ());
-  stored = serve_write (fresh, "%s\n", serve_list_text (list, text)) &&
-           renameat2 (AT_FDCWD, fresh, AT_FDCWD, path,
-                      create ? 0 : RENAME_EXCHANGE) == 0;
-  error = errno;
-  unlink (fresh);
-  errno = error;
-  return stored;
+  return tl_file_replace (AT_FDCWD, path, &with) == TL_REPLACE_DONE;
 }
 
 void
@@ -178,4 +175,19 @@ serve_write (const char *path, const char *format, ...)
   close (fd);
   errno = error;
   return written >= 0;
+}
+
+void
+serve_publish (const char *path, const char *format, ...)
+{
+  va_list arguments;
+  char *text;
+
+  va_start (arguments, format);
+  if (vasprintf (&text, format, arguments) != -1) {
+    tl_file_replace (AT_FDCWD, path,
+                     &(struct tl_replacement){.text = text, .mode = 0644});
+    free (text);
+  }
+  va_end (arguments);
 }

@@ -30,25 +30,20 @@ health_count (struct health_series *series)
 }
 
 static const char *
-path_of (const char *volume, enum service service, const char *suffix)
+path_of (const char *volume, enum service service)
 {
-  return host_path ("/run/twinlog-%s.%s-health%s", volume,
-                    health_name (service), suffix);
+  return host_path ("/run/twinlog-%s.%s-health", volume, health_name (service));
 }
 
 static void
 write_record (const char *volume, enum service service,
               struct tl_service_seen is, const char *detail, const char *more)
 {
-  const char *fresh = path_of (volume, service, ".new");
-
-  if (serve_write (fresh,
-                   RECORD_FORMAT
-                   "time=%lld\nstate=%s\nfailures=%u\ndetail=%.*s\n%s%s",
-                   (long long)clock_since_boot (), health_word (is.state),
-                   is.failures, HEALTH_DETAIL_SIZE - 1, detail,
-                   is.partial ? "partial=yes\n" : "", more))
-    rename (fresh, path_of (volume, service, ""));
+  serve_publish (
+      path_of (volume, service),
+      RECORD_FORMAT "time=%lld\nstate=%s\nfailures=%u\ndetail=%.*s\n%s%s",
+      (long long)clock_since_boot (), health_word (is.state), is.failures,
+      HEALTH_DETAIL_SIZE - 1, detail, is.partial ? "partial=yes\n" : "", more);
 }
 
 void
@@ -84,7 +79,7 @@ bool
 health_has_applied (const char *volume, const char *list)
 {
   char *record = record_load (
-      open (path_of (volume, SERVICE_ADDRESS, ""), O_RDONLY | O_CLOEXEC));
+      open (path_of (volume, SERVICE_ADDRESS), O_RDONLY | O_CLOEXEC));
   char applied[SERVE_LIST_SIZE];
 
   record_value (record, "applied", applied, sizeof applied);
@@ -95,7 +90,7 @@ health_has_applied (const char *volume, const char *list)
 void
 health_remove (const char *volume, enum service service)
 {
-  unlink (path_of (volume, service, ""));
+  unlink (path_of (volume, service));
 }
 
 /* Also true of a service that an earlier release started, without a record. */
@@ -160,8 +155,7 @@ health_read (const char *volume, enum service service, bool configured)
     health.is.state = configured ? TL_SERVICE_STOPPED : TL_SERVICE_OFF;
     return health;
   }
-  record =
-      record_load (open (path_of (volume, service, ""), O_RDONLY | O_CLOEXEC));
+  record = record_load (open (path_of (volume, service), O_RDONLY | O_CLOEXEC));
   if (is_recent (record)) {
     record_value (record, "state", text, sizeof text);
     for (enum tl_service_state state = 0; state <= TL_SERVICE_DOWN; state++)
@@ -186,7 +180,9 @@ void
 health_write_grace (const struct health_grace *grace,
                     const struct health_silent *silent)
 {
-  FILE *record = fopen (host_path (GRACE ".new"), "we");
+  char *text = NULL;
+  size_t size;
+  FILE *record = open_memstream (&text, &size);
 
   if (!record)
     return;
@@ -200,8 +196,9 @@ health_write_grace (const struct health_grace *grace,
     fprintf (record, "silent=%u\n", silent->count);
   for (unsigned i = 0; i < silent->count && i < HEALTH_NAMES; i++)
     fprintf (record, "silent%u=%s\n", i, silent->names[i]);
-  if (fclose (record) == 0)
-    rename (host_path (GRACE ".new"), host_path (GRACE));
+  if (fclose (record) == 0 && text)
+    serve_publish (host_path (GRACE), "%s", text);
+  free (text);
 }
 
 void

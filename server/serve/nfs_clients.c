@@ -4,6 +4,7 @@
  */
 #include "serve/nfs.h"
 #include "lib/clock.h"
+#include "file/replace.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -18,21 +19,14 @@
 #define LEASE_SECONDS 2
 #define LONG_GRACE 15 /* seconds */
 #define FORGET_SECONDS 60
-#define FRESH                                                                  \
-  SERVE_CONNECTIONS ".new" /* any of our files, while it is written */
 
 bool
 nfs_store (int directory, const char *name, const char *text)
 {
-  int fd = openat (directory, FRESH,
-                   O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-  bool good = fd != -1 && dprintf (fd, "%s", text) >= 0 &&
-              renameat (directory, FRESH, directory, name) == 0 &&
-              fsync (fd) == 0;
+  struct tl_replacement with = {
+      .text = text, .mode = 0600, .durability = TL_DURABLE_FULLY};
 
-  if (fd != -1)
-    close (fd);
-  return good;
+  return tl_file_replace (directory, name, &with) == TL_REPLACE_DONE;
 }
 
 /* Takes over TEXT, which may be NULL. */

@@ -6,6 +6,7 @@
 #include "serve/nfs.h"
 #include "lib/exports.h"
 #include "lib/run.h"
+#include "file/replace.h"
 
 #include <netdb.h>
 #include <stdio.h>
@@ -95,13 +96,14 @@ exportfs (struct run run, const char *option, const char *entry)
 static void
 store (const char *path, const json_t *object)
 {
-  char fresh[PATH_MAX];
+  char *text = json_dumps (object, 0);
+  struct tl_replacement with = {.text = text, .mode = 0666, .concurrent = true};
 
-  snprintf (fresh, sizeof fresh, "%s.%d", path, (int)getpid ());
   if (json_object_size (object) == 0)
     unlink (path);
-  else if (json_dump_file (object, fresh, 0) == 0)
-    rename (fresh, path);
+  else if (text)
+    tl_file_replace (AT_FDCWD, path, &with);
+  free (text);
 }
 
 static void

@@ -161,10 +161,10 @@ note (const struct serve_config *config, enum fault fault)
 {
   if (fault == SOUND)
     unlink (NFS_UNUSABLE);
-  else if (fault == FULL ? serve_write (NFS_UNUSABLE ".new", "\n")
-                         : serve_write (NFS_UNUSABLE ".new", COST "%s\n",
-                                        advice_for (config, fault)))
-    rename (NFS_UNUSABLE ".new", NFS_UNUSABLE);
+  else if (fault == FULL)
+    serve_publish (NFS_UNUSABLE, "\n");
+  else
+    serve_publish (NFS_UNUSABLE, COST "%s\n", advice_for (config, fault));
 }
 
 /* The daemons would keep writing into a directory that was deleted. */

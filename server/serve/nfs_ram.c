@@ -3,6 +3,7 @@
  * that is freed.
  */
 #include "serve/nfs.h"
+#include "file/replace.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -54,25 +55,39 @@ set_owner (int directory, const char *name)
          fchmod (directory, strcmp (name, "statd") == 0 ? 0755 : 0700) == 0;
 }
 
+struct copy {
+  int original, directory; /* the directory is that of the copy */
+};
+
+static bool
+fill_copy (int out, const void *context)
+{
+  const struct copy *copy = context;
+  char block[16384];
+  ssize_t n;
+
+  while ((n = read (copy->original, block, sizeof block)) > 0) {
+    errno = ENOSPC; /* of a short write */
+    if (write (out, block, (size_t)n) != n)
+      return false;
+  }
+  return n == 0 && inherit_owner (copy->directory, out);
+}
+
 static bool
 copy_file (int from, int to, const char *name)
 {
-  int in = openat (from, name, READ), out;
-  char block[16384];
-  ssize_t n = -1;
+  struct copy copy = {openat (from, name, READ), to};
+  struct tl_replacement with = {.finish = fill_copy,
+                                .context = &copy,
+                                .mode = 0600,
+                                .durability = TL_DURABLE_CONTENTS,
+                                .temporary = COPY};
 
-  if (in == -1)
+  if (copy.original == -1)
     return errno == ENOENT; /* sm-notify has deleted it */
-  unlinkat (to, COPY, 0);
-  out = openat (to, COPY, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  while (out != -1 && (n = read (in, block, sizeof block)) > 0) {
-    errno = ENOSPC; /* of a short write */
-    if (write (out, block, (size_t)n) != n)
-      break;
-  }
-  return finish (in, out,
-                 n == 0 && inherit_owner (to, out) && fsync (out) == 0 &&
-                     renameat (to, COPY, to, name) == 0);
+  return finish (copy.original, -1,
+                 tl_file_replace (to, name, &with) == TL_REPLACE_DONE);
 }
 
 static bool

@@ -76,6 +76,10 @@ int serve_complain (int status, const char *format, ...)
 bool serve_write (const char *path, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
 
+/* The same atomically, for a file in /run.  A failure leaves the old file. */
+void serve_publish (const char *path, const char *format, ...)
+    __attribute__ ((format (printf, 2, 3)));
+
 /* ---- settings.c ---- */
 
 bool serve_find_program (const char *program, char file[PATH_MAX]);

@@ -11,6 +11,7 @@
 
 #include "record.h"
 #include "file/file.h"
+#include "file/replace.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -145,69 +146,21 @@ tl_state_load (const char *path, struct tl_record *record, char *error,
 
 /* ---- Save ---- */
 
-static int
-write_all (int fd, const char *text, size_t length)
-{
-  ssize_t r;
-
-  while (length > 0) {
-    r = write (fd, text, length);
-    if (r == -1 && errno == EINTR)
-      continue;
-    if (r == -1)
-      return -1;
-    text += r;
-    length -= (size_t)r;
-  }
-  return 0;
-}
-
-/* Write TEXT to the new file NAME, durably.  0, or -1 and errno. */
-static int
-write_new (int dir, const char *name, const char *text)
-{
-  int fd, number, r;
-
-  /* Left by a crash; the lock says that nobody else is writing it. */
-  if (unlinkat (dir, name, 0) == -1 && errno != ENOENT)
-    return -1;
-  fd = openat (dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (fd == -1)
-    return -1;
-  r = write_all (fd, text, strlen (text));
-  if (r == 0)
-    r = write_all (fd, "\n", 1);
-  if (r == 0)
-    r = fsync (fd);
-  number = errno;
-  if (close (fd) == -1 && r == 0) {
-    number = errno;
-    r = -1;
-  }
-  errno = number;
-  return r;
-}
-
+/* The lock says that nobody else is writing PATH.new. */
 static int
 save_in (int dir, const char *path, const char *base, const char *text,
          char *error, size_t error_size)
 {
-  char new[NAME_MAX + 1];
-  int number;
+  struct tl_replacement with = {.text = text,
+                                .newline = true,
+                                .mode = 0600,
+                                .durability = TL_DURABLE_FULLY};
+  enum tl_replace_result result = tl_file_replace (dir, base, &with);
 
-  if ((size_t)snprintf (new, sizeof new, "%s.new", base) >= sizeof new) {
-    errno = ENAMETOOLONG;
-    return fail (path, "write the state file", error, error_size);
-  }
-  if (write_new (dir, new, text) == -1 ||
-      renameat (dir, new, dir, base) == -1) {
-    number = errno;
-    unlinkat (dir, new, 0);
-    errno = number;
-    return fail (path, "write the state file", error, error_size);
-  }
-  if (fsync (dir) == -1)
+  if (result == TL_REPLACE_NOT_SYNCED)
     return fail (path, "make the state file durable", error, error_size);
+  if (result != TL_REPLACE_DONE)
+    return fail (path, "write the state file", error, error_size);
   return 0;
 }
 

@@ -4,9 +4,11 @@
 #include "unit.h"
 
 #include "file/file.h"
+#include "file/replace.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 
 static char error[1024];
 
@@ -78,4 +80,135 @@ START_TEST (as_the_kernel)
 }
 END_TEST
 
-UNIT_MAIN ("file", secrets, as_the_kernel)
+/* ---- The atomic write ---- */
+
+static char syncs[128];
+static unsigned failing_sync; /* counts down; 0: none fails */
+
+static const char *
+contents (const char *name)
+{
+  static char text[32];
+  int fd = open (name, O_RDONLY);
+
+  memset (text, 0, sizeof text);
+  ck_assert (fd != -1 && read (fd, text, sizeof text - 1) >= 0);
+  close (fd);
+  return text;
+}
+
+/* Notes what is synced, and what a reader of the file "f" finds meanwhile. */
+int
+fsync (int fd)
+{
+  char *end = strchr (syncs, '\0'), path[TL_FD_PATH];
+  struct stat file;
+
+  ck_assert_int_eq (fstat (fd, &file), 0);
+  end = stpcpy (end, S_ISDIR (file.st_mode) ? "directory"
+                                            : contents (tl_fd_path (fd, path)));
+  stpcpy (stpcpy (stpcpy (end, " at "), contents ("f")), ";");
+  errno = EIO;
+  return failing_sync > 0 && --failing_sync == 0 ? -1 : 0;
+}
+
+/* Enter a new directory, in which "f" has the text "old". */
+static int
+enter_directory (void)
+{
+  char name[] = "XXXXXX";
+
+  unit_file ("old", "old");
+  ck_assert (chdir (unit_scratch) == 0 && mkdtemp (name) && chdir (name) == 0 &&
+             rename ("../old", "f") == 0);
+  return open (".", O_RDONLY);
+}
+
+static void
+assert_only_file (const char *text)
+{
+  glob_t all;
+
+  ck_assert_str_eq (contents ("f"), text);
+  ck_assert (glob ("*", 0, NULL, &all) == 0 && all.gl_pathc == 1);
+  globfree (&all);
+}
+
+START_TEST (replace_syncs_before_rename)
+{
+  static const struct {
+    enum tl_durability durability;
+    unsigned failing;
+    enum tl_replace_result result;
+    const char *syncs, *left;
+  } cases[] = {
+      {TL_DURABLE_NOT, 0, TL_REPLACE_DONE, "", "new"},
+      {TL_DURABLE_CONTENTS, 0, TL_REPLACE_DONE, "new at old;", "new"},
+      {TL_DURABLE_FULLY, 0, TL_REPLACE_DONE, "new at old;directory at new;",
+       "new"},
+      {TL_DURABLE_FULLY, 1, TL_REPLACE_FAILED, "new at old;", "old"},
+      {TL_DURABLE_FULLY, 2, TL_REPLACE_NOT_SYNCED,
+       "new at old;directory at new;", "new"},
+  };
+
+  for (int i = 0; i < UNIT_COUNT (cases); i++) {
+    struct tl_replacement with = {
+        .text = "new", .mode = 0600, .durability = cases[i].durability};
+    int dir = enter_directory ();
+
+    syncs[0] = '\0';
+    failing_sync = cases[i].failing;
+    ck_assert (tl_file_replace (dir, "f", &with) == cases[i].result &&
+               (!cases[i].failing || errno == EIO));
+    ck_assert_str_eq (syncs, cases[i].syncs);
+    assert_only_file (cases[i].left);
+    close (dir);
+  }
+}
+END_TEST
+
+START_TEST (replace_follows_no_link)
+{
+  struct tl_replacement with = {.text = "new", .newline = true, .mode = 0666};
+  int dir = enter_directory ();
+  struct stat file;
+
+  umask (027);
+  ck_assert (symlink ("f", "g") == 0 && symlink ("f", "g.new") == 0);
+  ck_assert_int_eq (tl_file_replace (dir, "g", &with), TL_REPLACE_DONE);
+  ck_assert_str_eq (contents ("g"), "new\n");
+  ck_assert (lstat ("g", &file) == 0 && file.st_mode == (S_IFREG | 0640));
+  unlink ("g");
+  assert_only_file ("old");
+}
+END_TEST
+
+static bool
+write_meanwhile (int fd, const void *text)
+{
+  struct tl_replacement with = {.text = text, .mode = 0600, .concurrent = true};
+
+  return tl_file_replace (AT_FDCWD, "f", &with) == TL_REPLACE_DONE;
+}
+
+START_TEST (replace_beside_another_writer)
+{
+  struct tl_replacement with = {.text = "new",
+                                .finish = write_meanwhile,
+                                .context = "other",
+                                .mode = 0600,
+                                .must_exist = true,
+                                .concurrent = true};
+  int dir = enter_directory ();
+
+  ck_assert_int_eq (tl_file_replace (dir, "f", &with), TL_REPLACE_DONE);
+  assert_only_file ("new");
+  ck_assert (tl_file_replace (dir, "g", &with) == TL_REPLACE_FAILED &&
+             errno == ENOENT);
+  ck_assert_int_eq (tl_file_replace (dir, "no/f", &with), TL_REPLACE_NOT_BEGUN);
+  assert_only_file ("other");
+}
+END_TEST
+
+UNIT_MAIN ("file", secrets, as_the_kernel, replace_syncs_before_rename,
+           replace_follows_no_link, replace_beside_another_writer)
