@@ -1,5 +1,6 @@
 file = static_library('twinlog-file',
   'file.c',
+  'mounts.c',
   'place.c',
   'replace.c',
   'rights.c',

@@ -4,13 +4,13 @@
 #include "lib/allocate.h"
 #include "lib/host.h"
 #include "file/replace.h"
+#include "file/mounts.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <mntent.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -210,23 +210,22 @@ is_mounted (const json_t *points, const char *line)
 static bool
 copy_mounted (FILE *from, FILE *to)
 {
-  FILE *mounts = setmntent (host_path ("/proc/self/mounts"), "re");
+  struct tl_mount_table mounts =
+      tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
+  json_t *points = json_object ();
   char *line = NULL;
-  json_t *points;
   size_t size;
+  bool known;
 
-  if (!mounts)
-    return false;
-  points = json_object ();
-  for (const struct mntent *mount; (mount = getmntent (mounts));)
-    json_object_set_new_nocheck (points, mount->mnt_dir, json_true ());
-  endmntent (mounts);
-  while (getline (&line, &size, from) > 0)
+  while (tl_mounts_next (&mounts))
+    json_object_set_new_nocheck (points, mounts.point, json_true ());
+  known = tl_mounts_close (&mounts);
+  while (known && getline (&line, &size, from) > 0)
     if (is_mounted (points, line))
       fputs (line, to);
   free (line);
   json_decref (points);
-  return !ferror (from) && !ferror (to);
+  return known && !ferror (from) && !ferror (to);
 }
 
 static bool

@@ -2,13 +2,11 @@
 #include "machine/here.h"
 #include "machine/inspect/require.h"
 #include "machine/zfs/file_systems.h"
+#include "file/mounts.h"
 
-#include <mntent.h>
 #include <poll.h>
 #include <sys/stat.h>
 #include <xxhash.h>
-
-#define MOUNTS "/proc/self/mounts"
 
 /* A read of the table takes a lock of each dataset, but a poll does not; see
  * proc(5).  A file that stands for the table is replaced instead.
@@ -24,7 +22,7 @@ machine_mounts_changed (void)
       return poll (&table, 1, 0) != 0 ? TL_YES : TL_NO;
     close (table.fd);
   }
-  table.fd = open (host_path (MOUNTS), O_RDONLY | O_CLOEXEC);
+  table.fd = open (host_path (TL_MOUNT_TABLE), O_RDONLY | O_CLOEXEC);
   return table.fd == -1 ? TL_UNKNOWN : TL_YES;
 }
 
@@ -32,16 +30,17 @@ machine_mounts_changed (void)
 static json_t *
 read_table (void)
 {
-  FILE *file = setmntent (host_path (MOUNTS), "re");
+  struct tl_mount_table mounts =
+      tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
   json_t *table = json_object ();
 
-  for (const struct mntent *one; file && (one = getmntent (file));)
-    if (is (one->mnt_type, "zfs") && !strchr (one->mnt_fsname, '@'))
+  while (tl_mounts_next (&mounts))
+    if (is (mounts.type, "zfs") && !strchr (mounts.source, '@'))
       json_object_set_new_nocheck (
-          table, one->mnt_dir,
-          json_pack ("[s, b]", one->mnt_fsname, hasmntopt (one, "ro") != NULL));
-  if (file)
-    endmntent (file);
+          table, mounts.point,
+          json_pack ("[s, b]", mounts.source,
+                     tl_mounts_has_option (mounts.options, "ro")));
+  tl_mounts_close (&mounts);
   return table;
 }
 

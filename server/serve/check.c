@@ -3,9 +3,9 @@
 #include "lib/host.h"
 #include "lib/module.h"
 #include "lib/run.h"
+#include "file/mounts.h"
 
 #include <libgen.h>
-#include <mntent.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -297,20 +297,18 @@ check_other_volumes (struct checking *checking)
 static void
 check_client_mounts (struct checking *checking)
 {
-  FILE *mounts = setmntent ("/proc/self/mounts", "re");
-  const struct mntent *mount;
+  struct tl_mount_table mounts =
+      tl_mounts_open (TL_MOUNT_TABLE, TL_PROC_MOUNTS);
 
-  if (!mounts)
-    return;
-  while ((mount = getmntent (mounts)))
-    if (strcmp (mount->mnt_type, "nfs") == 0 && !hasmntopt (mount, "nolock") &&
-        serve_nfs_has_v3 ())
+  while (tl_mounts_next (&mounts))
+    if (strcmp (mounts.type, "nfs") == 0 &&
+        !tl_mounts_has_option (mounts.options, "nolock") && serve_nfs_has_v3 ())
       report (checking,
               "%s: serve-nfs: %s is an NFSv3 mount with locking, which keeps "
               "clients from reclaiming their locks; mount it with nolock or "
               "vers=4",
-              checking->config->file, mount->mnt_dir);
-  endmntent (mounts);
+              checking->config->file, mounts.point);
+  tl_mounts_close (&mounts);
 }
 
 unsigned

@@ -6,6 +6,7 @@
  */
 #include "claims.h"
 #include "limit.h"
+#include "file/mounts.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -140,41 +141,6 @@ check_up_the_tree (const char *mount, const char *root, const char *path,
   }
 }
 
-/* Undo the octal escapes of mountinfo, in place. */
-static void
-unescape (char *text)
-{
-  char *to = text;
-
-  for (; *text != '\0'; text++) {
-    if (text[0] == '\\' && text[1] >= '0' && text[1] <= '3' && text[2] >= '0' &&
-        text[2] <= '7' && text[3] >= '0' && text[3] <= '7') {
-      *to++ =
-          (char)((text[1] - '0') * 64 + (text[2] - '0') * 8 + text[3] - '0');
-      text += 3;
-    } else
-      *to++ = *text;
-  }
-  *to = '\0';
-}
-
-/* Is WORD one of the words of LIST, which commas part? */
-static bool
-listed (const char *list, const char *word)
-{
-  size_t length = strlen (word);
-
-  while (list != NULL) {
-    if (strncmp (list, word, length) == 0 &&
-        (list[length] == ',' || list[length] == '\0'))
-      return true;
-    list = strchr (list, ',');
-    if (list != NULL)
-      list++;
-  }
-  return false;
-}
-
 /* The path of this process's cgroup, in the unified hierarchy or in the one of
  * the memory controller; empty where there is none.
  */
@@ -196,7 +162,8 @@ own_cgroup (const char *proc, bool unified, char path[PATH_MAX])
       continue;
     controllers++;
     *name++ = '\0';
-    if (unified ? *controllers == '\0' : listed (controllers, "memory")) {
+    if (unified ? *controllers == '\0'
+                : tl_mounts_has_option (controllers, "memory")) {
       snprintf (path, PATH_MAX, "%s", name);
       break;
     }
@@ -209,36 +176,19 @@ own_cgroup (const char *proc, bool unified, char path[PATH_MAX])
  * and what does that leave?
  */
 static int
-check_mount (const char *proc, char *line, const struct tl_demand *demand,
-             char *error, size_t error_size)
+check_mount (const char *proc, const struct tl_mount_table *mount,
+             const struct tl_demand *demand, char *error, size_t error_size)
 {
-  char *save = NULL, *root = NULL, *mount = NULL, *field, *tail;
-  char type[32], options[1024], path[PATH_MAX];
-  unsigned n;
-  bool unified;
+  bool unified = strcmp (mount->type, "cgroup2") == 0;
+  char path[PATH_MAX];
 
-  tail = strstr (line, " - ");
-  if (tail == NULL || sscanf (tail, " - %31s %*s %1023s", type, options) != 2)
+  if (!unified && (strcmp (mount->type, "cgroup") != 0 ||
+                   !tl_mounts_has_option (mount->options, "memory")))
     return 0;
-  unified = strcmp (type, "cgroup2") == 0;
-  if (!unified && (strcmp (type, "cgroup") != 0 || !listed (options, "memory")))
-    return 0;
-  *tail = '\0';
-  field = strtok_r (line, " ", &save);
-  for (n = 0; field != NULL && n < 5; n++) {
-    if (n == 3)
-      root = field;
-    mount = field;
-    field = strtok_r (NULL, " ", &save);
-  }
-  if (n < 5 || root == NULL)
-    return 0;
-  unescape (root);
-  unescape (mount);
   own_cgroup (proc, unified, path);
   if (path[0] == '\0')
     return 0;
-  return check_up_the_tree (mount, root, path,
+  return check_up_the_tree (mount->point, mount->root, path,
                             unified ? &version_2 : &version_1, demand, error,
                             error_size);
 }
@@ -247,16 +197,14 @@ int
 tl_limit_cgroups (const char *proc, const struct tl_demand *demand, char *error,
                   size_t error_size)
 {
-  FILE *file = tl_limit_open (proc, "self/mountinfo");
-  char *line = NULL;
-  size_t space = 0;
+  struct tl_mount_table mounts;
+  char path[PATH_MAX];
   int r = 0;
 
-  if (file == NULL)
-    return 0;
-  while (r == 0 && getline (&line, &space, file) != -1)
-    r = check_mount (proc, line, demand, error, error_size);
-  free (line);
-  fclose (file);
+  snprintf (path, sizeof path, "%s/self/mountinfo", proc);
+  mounts = tl_mounts_open (path, TL_PROC_MOUNTINFO);
+  while (r == 0 && tl_mounts_next (&mounts))
+    r = check_mount (proc, &mounts, demand, error, error_size);
+  tl_mounts_close (&mounts);
   return r;
 }

@@ -5,8 +5,8 @@
 #include "machine/inspect/inspect.h"
 #include "lib/exports.h"
 #include "machine/zfs/file_systems.h"
+#include "file/mounts.h"
 
-#include <mntent.h>
 #include <unistd.h>
 
 #define LIST_LIMIT 80000 /* milliseconds: a pool may have many datasets */
@@ -40,18 +40,17 @@ json_t *
 require_mounts (void)
 {
   static json_t *points;
-  FILE *mounts;
+  struct tl_mount_table mounts;
 
   if (points)
     return points;
   points = json_object ();
-  mounts = setmntent (host_path ("/proc/self/mounts"), "re");
-  for (const struct mntent *mount; mounts && (mount = getmntent (mounts));)
+  mounts = tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
+  while (tl_mounts_next (&mounts))
     json_object_set_new_nocheck (
-        points, mount->mnt_dir,
-        json_string (strcmp (mount->mnt_type, "zfs") ? "" : mount->mnt_fsname));
-  if (mounts)
-    endmntent (mounts);
+        points, mounts.point,
+        json_string (strcmp (mounts.type, "zfs") ? "" : mounts.source));
+  tl_mounts_close (&mounts);
   return points;
 }
 

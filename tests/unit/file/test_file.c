@@ -5,6 +5,7 @@
 
 #include "file/file.h"
 #include "file/replace.h"
+#include "file/mounts.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -210,5 +211,40 @@ START_TEST (replace_beside_another_writer)
 }
 END_TEST
 
+/* ---- The mount table ---- */
+
+START_TEST (mount_table)
+{
+  static const char *const texts[] = {
+      [TL_PROC_MOUNTS] = "tank/a\\040b /a\\134b zfs xattr,ro 0 0\n"
+                         "too short\n"
+                         " /c tmpfs rootcontext=x\\054ro,errors=ro 0 0\n",
+      [TL_PROC_MOUNTINFO] =
+          "2 1 0:2 / /a\\134b rw shared:1 - zfs tank/a\\040b xattr,ro\n"
+          "3 1 0:3 / /short rw - zfs\n"
+          "4 1 0:4 /d /c rw - tmpfs  rootcontext=x\\054ro,errors=ro\n"};
+  struct tl_mount_table table;
+
+  for (int format = 0; format < UNIT_COUNT (texts); format++) {
+    unit_file ("mounts", texts[format]);
+    table = tl_mounts_open (unit_path ("mounts"), format);
+    ck_assert (tl_mounts_next (&table));
+    ck_assert_str_eq (table.source, "tank/a b");
+    ck_assert_str_eq (table.point, "/a\\b");
+    ck_assert (tl_mounts_has_option (table.options, "ro"));
+    ck_assert (tl_mounts_next (&table));
+    ck_assert_str_eq (table.point, "/c");
+    ck_assert_str_eq (table.type, "tmpfs");
+    ck_assert_pstr_eq (table.root, format == TL_PROC_MOUNTS ? NULL : "/d");
+    ck_assert (!tl_mounts_has_option (table.options, "ro"));
+    ck_assert (!tl_mounts_next (&table) && tl_mounts_close (&table));
+  }
+  table = tl_mounts_open (unit_path ("missing"), TL_PROC_MOUNTS);
+  ck_assert (!tl_mounts_next (&table) && !tl_mounts_close (&table));
+  table = tl_mounts_open (unit_scratch, TL_PROC_MOUNTS);
+  ck_assert (!tl_mounts_next (&table) && !tl_mounts_close (&table));
+}
+END_TEST
+
 UNIT_MAIN ("file", secrets, as_the_kernel, replace_syncs_before_rename,
-           replace_follows_no_link, replace_beside_another_writer)
+           replace_follows_no_link, replace_beside_another_writer, mount_table)
