@@ -3,6 +3,7 @@
  */
 #include "setup/setup.h"
 #include "lib/host.h"
+#include "machine/zfs/table.h"
 
 static const char *
 name_of (const struct setup_job *job)
@@ -24,18 +25,19 @@ enum state { ABSENT, MOUNTED, OTHER };
 static enum state
 state_of (const struct setup_job *job)
 {
-  struct run run = {.argv = WORDS ("zfs", "list", "-H", "-o",
-                                   "name,mounted,mountpoint", name_of (job)),
-                    .limit = SETUP_LIMIT,
-                    .stderr_apart = true};
-  size_t length = strlen (name_of (job));
+  struct zfs_query query = {.dataset = name_of (job),
+                            .columns = "name,mounted,mountpoint",
+                            .alone = true,
+                            .limit = SETUP_LIMIT};
+  struct zfs_table table = zfs_table_read (&query, 3);
+  char **row = table.status == 0 && table.n > 0 ? table.rows[0] : NULL;
   enum state state = ABSENT;
 
-  if (run_one (&run) == 0 && strncmp (run.output, name_of (job), length) == 0)
-    state = strcmp (run.output + length, "\tyes\t" SETUP_NFS_STATE "\n") == 0
+  if (row && strcmp (row[0], query.dataset) == 0)
+    state = strcmp (row[1], "yes") == 0 && strcmp (row[2], SETUP_NFS_STATE) == 0
                 ? MOUNTED
                 : OTHER;
-  run_clear (&run);
+  zfs_table_clear (&table);
   return state;
 }
 

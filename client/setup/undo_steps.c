@@ -4,6 +4,7 @@
 #include "machine/zfs/listing.h"
 #include "machine/zfs/notes.h"
 #include "serve/nfs.h"
+#include "machine/zfs/table.h"
 
 #include <fnmatch.h>
 #include <glob.h>
@@ -216,19 +217,19 @@ delete_property (const struct setup_job *job, const char *name,
 static void
 delete_properties (const struct setup_job *job)
 {
-  struct run run = {.argv = WORDS ("zfs", "get", "-Hr", "-t", "filesystem",
-                                   "-s", "local", "-o", "property,name,value",
-                                   "all", job->pool),
-                    .limit = SETUP_LIMIT,
-                    .patient = true,
-                    .stderr_apart = true};
-  char *field[3];
+  struct zfs_query query = {.dataset = job->pool,
+                            .columns = "property,name,value",
+                            .properties = "all",
+                            .local = true,
+                            .patient = true,
+                            .limit = SETUP_LIMIT};
+  struct zfs_table table = zfs_table_read (&query, 3);
 
-  if (run_one (&run) != 0)
+  if (table.status != 0)
     GIVE_UP (TL_FAILED, "zfs get fails; see zpool status, and run this again");
-  for (char *rest = run.output; zfs_next_row (&rest, field, 3);)
-    delete_property (job, field[0], field[1], field[2]);
-  run_clear (&run);
+  for (unsigned i = 0; i < table.n; i++)
+    delete_property (job, table.rows[i][0], table.rows[i][1], table.rows[i][2]);
+  zfs_table_clear (&table);
 }
 
 /* The directory of serve-nfs= may have files of the site too. */

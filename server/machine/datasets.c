@@ -1,6 +1,7 @@
 /* The ZFS commands of core/takeover/replay.h. */
 #include "machine/here.h"
 #include "machine/zfs/notes.h"
+#include "machine/zfs/table.h"
 
 /* Without mount.zfs, any mountpoint= and canmount= will do.  The mount ends
  * with its namespace, so /tmp is covered for nobody else.
@@ -26,15 +27,16 @@ machine_datasets (const char *pool, struct datasets *all)
 {
   static const char columns[] = "type,mounted,readonly,keystatus,volmode,sync,"
                                 "receive_resume_token,guid," STALE_NOTE ",name";
-  struct run run = patient (WORDS ("zfs", "list", "-H", "-r", "-t",
-                                   "filesystem,volume", "-o", columns, pool));
-  char *field[FIELDS];
+  struct zfs_query query = {.dataset = pool,
+                            .columns = columns,
+                            .patient = true,
+                            .limit = here.options.timeout};
+  struct zfs_table table = zfs_table_read (&query, FIELDS);
 
-  run.stderr_apart = true;
-  run_one (&run);
-  *all = (struct datasets){.text = allocated (strdup (run.output))};
-  run_clear (&run);
-  for (char *rest = all->text; zfs_next_row (&rest, field, FIELDS);) {
+  *all = (struct datasets){.text = table.text};
+  table.text = NULL;
+  for (unsigned i = 0; i < table.n; i++) {
+    char **field = table.rows[i];
     bool zvol = is (field[TYPE], "volume");
 
     if (!zvol && !is (field[TYPE], "filesystem"))
@@ -50,7 +52,8 @@ machine_datasets (const char *pool, struct datasets *all)
                   .receiving = !is (field[TOKEN], "-"),
                   .stale = is (field[NOTE], field[GUID])}};
   }
-  return run.status == 0;
+  zfs_table_clear (&table);
+  return table.status == 0;
 }
 
 static struct outcome

@@ -2,6 +2,7 @@
 #include "machine/here.h"
 #include "machine/zfs/notes.h"
 #include "machine/zfs/offline.h"
+#include "machine/zfs/table.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -148,16 +149,20 @@ machine_log_space (const char *pool, uint64_t guid)
 {
   struct run run = patient (WORDS ("zpool", "list", "-Hpvg", pool));
   struct space vdev = {0}, found = {0};
-  char *field[5]; /* indent, GUID, SIZE, ALLOC, FREE */
+  struct zfs_table table;
 
   run_one (&run);
-  for (char *rest = run.output; zfs_next_row (&rest, field, 5);) {
+  table = zfs_table_parse (run.output, 5);
+  for (unsigned i = 0; i < table.n; i++) {
+    char **field = table.rows[i]; /* indent, GUID, SIZE, ALLOC, FREE */
+
     if (field[3][0] != '-')
       vdev = (struct space){strtoull (field[3], NULL, 10),
                             strtoull (field[4], NULL, 10)};
     if (strtoull (field[1], NULL, 10) == guid)
       found = vdev;
   }
+  zfs_table_clear (&table);
   run_clear (&run);
   return found;
 }

@@ -80,6 +80,7 @@ machine_lib = static_library('twinlog-machine',
   'zfs/listing.c',
   'zfs/listing_volume.c',
   'zfs/offline.c',
+  'zfs/table.c',
   dependencies: machine_needs)
 machine_dep = declare_dependency(link_with: machine_lib,
   dependencies: machine_needs)

@@ -1,18 +1,18 @@
 /* The mounts and keys of the datasets of a pool. */
 #include "machine/here.h"
 #include "machine/zfs/file_systems.h"
+#include "machine/zfs/table.h"
 
-/* The COLUMNS of each dataset of POOL; the caller clears the result. */
-static struct run
-list (const char *pool, const char *columns)
+/* The N COLUMNS of each dataset of POOL; the caller clears the result. */
+static struct zfs_table
+list (const char *pool, const char *columns, unsigned n)
 {
-  struct run run = patient ((const char *[]){"zfs", "list", "-H", "-r", "-t",
-                                             "filesystem,volume", "-o", columns,
-                                             pool, NULL});
+  struct zfs_query query = {.dataset = pool,
+                            .columns = columns,
+                            .patient = true,
+                            .limit = here.options.timeout};
 
-  run.stderr_apart = true;
-  run_one (&run);
-  return run;
+  return zfs_table_read (&query, n);
 }
 
 /* The dataset is the last of three or four words. */
@@ -31,14 +31,16 @@ for_dataset (char *missing, const char *doing, const char *const argv[4])
 void
 machine_load_keys (const char *pool, char missing[MISSING_SIZE])
 {
-  struct run run = list (pool, "keystatus,keylocation,name");
-  char *rest = run.output, *field[3];
+  struct zfs_table table = list (pool, "keystatus,keylocation,name", 3);
 
-  while (zfs_next_row (&rest, field, 3))
+  for (unsigned i = 0; i < table.n; i++) {
+    char **field = table.rows[i];
+
     if (is (field[0], "unavailable") && strstr (field[1], "://"))
       for_dataset (missing, "loading the key of",
                    (const char *[]){"zfs", "load-key", field[2], NULL});
-  run_clear (&run);
+  }
+  zfs_table_clear (&table);
 }
 
 /* What a failed export has unmounted, what is noted as mounted, and what an
@@ -142,32 +144,30 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
 char *
 machine_mounted (const char *pool)
 {
-  struct run run = list (pool, "mounted,name");
-  char *rest = run.output, *field[2], *text = NULL;
+  struct zfs_table table = list (pool, "mounted,name", 2);
+  char *text = NULL;
   size_t size;
   FILE *names = allocated (open_memstream (&text, &size));
 
-  while (zfs_next_row (&rest, field, 2))
-    if (is (field[0], "yes"))
-      fprintf (names, "\n%s\n", field[1]);
+  for (unsigned i = 0; i < table.n; i++)
+    if (is (table.rows[i][0], "yes"))
+      fprintf (names, "\n%s\n", table.rows[i][1]);
   fclose (names);
-  run_clear (&run);
+  zfs_table_clear (&table);
   return text;
 }
 
 char *
 machine_locked_dataset (const char *pool)
 {
-  struct run run = {.argv = WORDS ("zfs", "list", "-H", "-r", "-t",
-                                   "filesystem,volume", "-o", "keystatus,name",
-                                   pool),
-                    .limit = SCAN_LIMIT};
-  char *field[2], *name = NULL;
+  struct zfs_query query = {
+      .dataset = pool, .columns = "keystatus,name", .limit = SCAN_LIMIT};
+  struct zfs_table table = zfs_table_read (&query, 2);
+  char *name = NULL;
 
-  run_one (&run);
-  for (char *rest = run.output; !name && zfs_next_row (&rest, field, 2);)
-    if (is (field[0], "unavailable"))
-      name = strdup (field[1]);
-  run_clear (&run);
+  for (unsigned i = 0; i < table.n && !name; i++)
+    if (is (table.rows[i][0], "unavailable"))
+      name = strdup (table.rows[i][1]);
+  zfs_table_clear (&table);
   return name;
 }

@@ -6,6 +6,7 @@
 #include "machine/inspect/require.h"
 
 #include "lib/fields.h"
+#include "machine/zfs/table.h"
 
 #include <fnmatch.h>
 #include <stdarg.h>
@@ -86,16 +87,15 @@ add_zvol (const struct search *s, const char *name)
 static bool
 list (const struct search *s, const char *pool, int64_t limit)
 {
-  struct run run = {.argv = WORDS ("zfs", "get", "-H", "-r", "-t",
-                                   "filesystem,volume", "-o",
-                                   "name,property,value,source",
-                                   "type,sync,sharenfs,sharesmb", pool),
-                    .limit = limit > 0 ? limit : 1,
-                    .stderr_apart = true};
-  char *row[4];
+  struct zfs_query query = {.dataset = pool,
+                            .columns = "name,property,value,source",
+                            .properties = "type,sync,sharenfs,sharesmb",
+                            .limit = limit > 0 ? limit : 1};
+  struct zfs_table table = zfs_table_read (&query, 4);
 
-  run_one (&run);
-  for (char *rest = run.output; zfs_next_row (&rest, row, 4);) {
+  for (unsigned i = 0; i < table.n; i++) {
+    char **row = table.rows[i];
+
     if (!json_object_get (s->datasets, row[0]))
       json_object_set_new_nocheck (s->datasets, row[0], json_object ());
     json_object_set_new (json_object_get (s->datasets, row[0]), row[1],
@@ -104,8 +104,8 @@ list (const struct search *s, const char *pool, int64_t limit)
     if (strcmp (row[1], "type") == 0 && strcmp (row[2], "volume") == 0)
       add_zvol (s, row[0]);
   }
-  run_clear (&run);
-  return run.status == 0;
+  zfs_table_clear (&table);
+  return table.status == 0;
 }
 
 /* The partition zd16p1 belongs to zd16. */

@@ -87,17 +87,16 @@ require_dataset_of (const struct subject *m, const char *path,
 static bool
 list (const char *pool, json_t *all)
 {
-  struct run run = {.argv = (const char *[]){"zfs", "list", "-Hp", "-r", "-t",
-                                             "filesystem,volume", "-o", columns,
-                                             pool, NULL},
-                    .limit = LIST_LIMIT,
-                    .stderr_apart = true};
+  struct zfs_query query = {
+      .dataset = pool, .columns = columns, .exact = true, .limit = LIST_LIMIT};
+  struct zfs_table table = zfs_table_read (&query, COLUMNS);
   json_t *notes = json_object ();
-  char *field[COLUMNS];
-  int status = run_one (&run)
-                   ?: file_systems_notes (pool, run.output, LIST_LIMIT, notes);
+  int status =
+      table.status
+          ?: file_systems_notes (pool, &table, NOTE, LIST_LIMIT, notes);
 
-  for (char *rest = run.output; zfs_next_row (&rest, field, COLUMNS);) {
+  for (unsigned d = 0; d < table.n; d++) {
+    char **field = table.rows[d];
     json_t *row = json_array ();
 
     for (unsigned i = 0; i < COLUMNS; i++)
@@ -105,7 +104,7 @@ list (const char *pool, json_t *all)
     json_array_append (row, json_object_get (notes, field[NAME]));
     json_object_set_new (all, field[NAME], row);
   }
-  run_clear (&run);
+  zfs_table_clear (&table);
   json_decref (notes);
   return status == 0;
 }
@@ -270,21 +269,20 @@ judge_place (const struct requiring *r, const json_t *row,
 static void
 warn_of_locked (const struct requiring *r, const char *pool)
 {
-  struct run run = {
-      .argv = (const char *[]){"zfs", "list", "-H", "-r", "-t",
-                               "filesystem,volume", "-o",
-                               "keystatus,readonly,encryptionroot", pool, NULL},
-      .limit = INSPECT_LIMIT,
-      .stderr_apart = true};
-  char *field[3];
+  struct zfs_query query = {.dataset = pool,
+                            .columns = "keystatus,readonly,encryptionroot",
+                            .limit = INSPECT_LIMIT};
+  struct zfs_table table = zfs_table_read (&query, 3);
 
-  run_one (&run);
-  for (char *rest = run.output; zfs_next_row (&rest, field, 3);)
+  for (unsigned i = 0; i < table.n; i++) {
+    char **field = table.rows[i];
+
     if (strcmp (field[0], "unavailable") == 0 && strcmp (field[1], "off") == 0)
       inspect_offline_warning (r->into, "is locked", field[2],
                                "set readonly=on if it only receives raw "
                                "streams, or else run zfs load-key");
-  run_clear (&run);
+  }
+  zfs_table_clear (&table);
 }
 
 /* After zfs unshare, or a zfs mount without zfs share.  Before OpenZFS 2.0

@@ -1,8 +1,6 @@
 #include "machine/zfs/file_systems.h"
 #include "lib/allocate.h"
-#include "lib/run.h"
 #include "machine/disks/disks.h"
-#include "machine/zfs/listing.h"
 
 #include <string.h>
 
@@ -17,35 +15,44 @@ is (const char *field, const char *word)
   return strcmp (field, word) == 0;
 }
 
+static enum tl_mount_note
+note_of (const char *field)
+{
+  for (int note = TL_MOUNT_NO; field && note < TL_MOUNT_NOTES; note++)
+    if (is (field, mount_note_words[note]))
+      return note;
+  return TL_MOUNT_UNNOTED;
+}
+
 /* An inherited or received note is about another dataset.  Most pools have no
  * note, and their takeover need not wait for a second command.
  */
 int
-file_systems_notes (const char *pool, const char *listing, int64_t limit,
-                    json_t *notes)
+file_systems_notes (const char *pool, const struct zfs_table *listing,
+                    unsigned column, int64_t limit, json_t *notes)
 {
-  struct run run = {.argv = WORDS ("zfs", "get", "-Hr", "-s", "local", "-t",
-                                   "filesystem", "-o", "name,value", MOUNT_NOTE,
-                                   pool),
-                    .limit = limit,
-                    .patient = true,
-                    .stderr_apart = true};
-  char *field[2], ending[8];
+  struct zfs_query query = {.dataset = pool,
+                            .columns = "name,value",
+                            .properties = MOUNT_NOTE,
+                            .local = true,
+                            .patient = true,
+                            .limit = limit};
+  struct zfs_table table;
   bool any = false;
 
-  for (int note = TL_MOUNT_NO; note < TL_MOUNT_NOTES; note++) {
-    snprintf (ending, sizeof ending, "\t%s\n", mount_note_words[note]);
-    any = any || strstr (listing, ending);
-  }
+  for (unsigned i = 0; i < listing->n && !any; i++)
+    any = note_of (listing->rows[i][column]) != TL_MOUNT_UNNOTED;
   if (!any)
     return 0;
-  run_one (&run);
-  for (char *rest = run.output; zfs_next_row (&rest, field, 2);)
-    for (int note = TL_MOUNT_NO; note < TL_MOUNT_NOTES; note++)
-      if (is (field[1], mount_note_words[note]))
-        json_object_set_new (notes, field[0], json_integer (note));
-  run_clear (&run);
-  return run.status;
+  table = zfs_table_read (&query, 2);
+  for (unsigned i = 0; i < table.n; i++) {
+    enum tl_mount_note note = note_of (table.rows[i][1]);
+
+    if (note != TL_MOUNT_UNNOTED)
+      json_object_set_new (notes, table.rows[i][0], json_integer (note));
+  }
+  zfs_table_clear (&table);
+  return table.status;
 }
 
 /* An unfinished incremental receive has a token too, but prevents no mount. */
@@ -84,23 +91,21 @@ file_systems_list (const char *pool, int64_t limit, struct file_systems *all)
   static const char columns[] =
       "mounted,canmount,keystatus,zoned,"
       "receive_resume_token,mountpoint,name," MOUNT_NOTE;
-  struct run run = {.argv = WORDS ("zfs", "list", "-H", "-r", "-t",
-                                   "filesystem,volume", "-o", columns, pool),
-                    .limit = limit,
-                    .patient = true,
-                    .stderr_apart = true};
+  struct zfs_query query = {
+      .dataset = pool, .columns = columns, .patient = true, .limit = limit};
+  struct zfs_table table = zfs_table_read (&query, COLUMNS);
   json_t *notes = json_object ();
-  char *field[COLUMNS];
   int status =
-      run_one (&run) ?: file_systems_notes (pool, run.output, limit, notes);
+      table.status ?: file_systems_notes (pool, &table, COLUMNS, limit, notes);
 
-  *all = (struct file_systems){.text = allocated (strdup (run.output))};
-  for (char *rest = all->text; zfs_next_row (&rest, field, COLUMNS);)
-    *APPEND (all->at, all->n) = parse (field, notes);
+  *all = (struct file_systems){.text = table.text};
+  table.text = NULL;
+  for (unsigned i = 0; i < table.n; i++)
+    *APPEND (all->at, all->n) = parse (table.rows[i], notes);
   if (all->at)
     qsort (all->at, all->n, sizeof *all->at, by_mountpoint);
   json_decref (notes);
-  run_clear (&run);
+  zfs_table_clear (&table);
   return status;
 }
 

@@ -5,6 +5,7 @@
 
 #include "core/takeover/mounts.h"
 #include "machine/zfs/notes.h"
+#include "machine/zfs/table.h"
 
 #include <jansson.h>
 #include <stdint.h>
@@ -31,10 +32,10 @@ int file_systems_list (const char *pool, int64_t limit,
 void file_systems_clear (struct file_systems *all);
 
 /* Add the note of each dataset of POOL to NOTES, as an integer.  LISTING has a
- * line for each dataset that ends with MOUNT_NOTE.  The status of zfs.
+ * row for each dataset, with MOUNT_NOTE in COLUMN.  The status of zfs.
  */
-int file_systems_notes (const char *pool, const char *listing, int64_t limit,
-                        json_t *notes);
+int file_systems_notes (const char *pool, const struct zfs_table *listing,
+                        unsigned column, int64_t limit, json_t *notes);
 
 /* Has another dataset the mountpoint of ONE, now or after an import? */
 bool file_system_has_twin (const struct file_systems *all,

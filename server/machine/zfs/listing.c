@@ -184,17 +184,3 @@ listing_update (int64_t limit, struct listing *listing)
   listing_clear (&now);
   return same;
 }
-
-bool
-zfs_next_row (char **rest, char **fields, unsigned n)
-{
-  for (char *line; (line = strsep (rest, "\n"));) {
-    unsigned i = 0;
-
-    while (i < n && (fields[i] = strsep (&line, "\t")))
-      i++;
-    if (i == n)
-      return true;
-  }
-  return false;
-}

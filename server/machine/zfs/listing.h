@@ -53,9 +53,6 @@ bool listing_update (int64_t limit, struct listing *listing);
 void listing_find_volume (struct listing *listing, const char *volume,
                           const char *link);
 
-/* Split the next line of *REST, from zfs list -H, into N fields. */
-bool zfs_next_row (char **rest, char **fields, unsigned n);
-
 struct log_count {
   unsigned all, open, offline;
 };

@@ -1,9 +1,11 @@
-/* server/machine/zfs/listing.c */
+/* server/machine/zfs/listing.c and table.c */
 #include "unit.h"
 
 #include "machine/zfs/listing.h"
+#include "machine/zfs/table.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 static const char status[] =
     "  pool: logs\n"
@@ -83,4 +85,36 @@ START_TEST (cut_anywhere)
 }
 END_TEST
 
-UNIT_MAIN ("listing", every_kind, cut_anywhere)
+START_TEST (dataset_table)
+{
+  static const struct {
+    struct zfs_query query;
+    const char *words;
+  } cases[] = {
+      {{"tank", "a,b", .exact = true},
+       "list -Hp -r -t filesystem,volume -o a,b tank"},
+      {{"tank/x", "a,b", .alone = true}, "list -H -o a,b tank/x"},
+      {{"tank", "a,b", "all", .local = true},
+       "get -H -r -t filesystem -s local -o a,b all tank"},
+  };
+
+  unit_file ("zfs", "#!/bin/sh\n"
+                    "printf 'an\terror\n' >&2\n"
+                    "printf '%s\t-\nshort\n\ta b\tc\n' \"$*\"\n"
+                    "exit 3\n");
+  ck_assert_int_eq (chmod (unit_path ("zfs"), 0700), 0);
+  setenv ("PATH", unit_scratch, 1);
+  for (int i = 0; i < UNIT_COUNT (cases); i++) {
+    struct zfs_table table = zfs_table_read (&cases[i].query, 2);
+
+    ck_assert (table.status == 3 && table.n == 2);
+    ck_assert_str_eq (table.rows[0][0], cases[i].words);
+    ck_assert_ptr_null (table.rows[0][2]);
+    ck_assert_str_eq (table.rows[1][1], "a b");
+    ck_assert_str_eq (table.rows[1][2], "c");
+    zfs_table_clear (&table);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("listing", every_kind, cut_anywhere, dataset_table)
