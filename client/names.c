@@ -1,10 +1,10 @@
 #include "names.h"
-#include "lib/fields.h"
 #include "lib/host.h"
 #include "lib/say.h"
 #include "lib/volume.h"
+#include "machine/pools_file.h"
 
-#include "file/file.h"
+#include <string.h>
 
 const char *
 names_only_volume (char error[NAMES_ERROR])
@@ -47,18 +47,13 @@ is_volume (const char *name)
 json_t *
 names_pools (const char *volume)
 {
-  char why[TL_WHY];
-  FILE *file = tl_file_stream (host_path ("/var/lib/twinlog/%s.pools", volume),
-                               TL_FILE_OWN, why);
-  json_t *record = file ? json_loadf (file, 0, NULL) : NULL;
-  json_t *names = json_array (), *pool;
-  size_t i;
+  json_t *names = json_array ();
+  struct pools_file file;
 
-  json_array_foreach (json_object_get (record, "pools"), i, pool)
-    json_array_append_new (names, json_string (command_word (pool, "name")));
-  json_decref (record);
-  if (file)
-    fclose (file);
+  pools_file_read (volume, TL_FILE_OWN, &file);
+  for (unsigned i = 0; i < file.n; i++)
+    json_array_append_new (names, json_string (file.pools[i].name));
+  pools_file_clear (&file);
   return names;
 }
 

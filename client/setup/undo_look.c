@@ -5,6 +5,7 @@
 #include "serve/serve.h"
 
 #include "file/file.h"
+#include "machine/pools_file.h"
 
 #include <sys/stat.h>
 
@@ -68,21 +69,18 @@ look_at_labels (struct undo *u)
 static bool
 knows_other_pool (const struct setup_job *job)
 {
-  const char *path = host_path ("/var/lib/twinlog/%s.pools", job->volume);
-  bool exists = setup_exists (path);
-  json_t *file = json_load_file (path, 0, NULL);
-  const json_t *entry;
+  struct pools_file file;
   bool other = false;
-  size_t i;
 
-  if (exists && !json_is_array (json_object_get (file, "pools")))
+  pools_file_read (job->volume, TL_FILE_ANY, &file);
+  if (file.unknown)
     GIVE_UP (TL_FAILED,
              "cannot read %s; if no other pool has its log on %s, on either "
              "machine, delete the file, and run this again",
-             path, job->volume);
-  json_array_foreach (json_object_get (file, "pools"), i, entry)
-    other |= strtoull (command_word (entry, "guid"), NULL, 10) != job->guid;
-  json_decref (file);
+             host_path (POOLS_FILE, job->volume), job->volume);
+  for (unsigned i = 0; i < file.n; i++)
+    other |= file.pools[i].guid != job->guid;
+  pools_file_clear (&file);
   return other;
 }
 

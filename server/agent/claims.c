@@ -2,12 +2,11 @@
  * the last view in which it had each, and its last reset.
  */
 #include "agent/watcher.h"
+#include "machine/pools_file.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define VERSION 1
 
 static char *
 format (const struct watcher *w)
@@ -23,7 +22,7 @@ format (const struct watcher *w)
                          tl_decimal_json (a->pool_facts[p].claim));
     json_array_append_new (pools, entry);
   }
-  all = json_pack ("{s:i, s:o, s:I, s:o}", "version", VERSION, "key",
+  all = json_pack ("{s:i, s:o, s:I, s:o}", "version", POOLS_FILE_VERSION, "key",
                    tl_decimal_json (a->keys.own), "reset",
                    (json_int_t)w->reset_at, "pools", pools);
   text = json_dumps (all, JSON_INDENT (2));
@@ -34,44 +33,43 @@ format (const struct watcher *w)
 /* A file that is damaged, or of a volume that was created again, proves
  * nothing.  Without it the machine only knows less.
  */
-static json_t *
-load (struct agent *a)
+static void
+load (struct agent *a, struct pools_file *file)
 {
   char *text = machine_load (RECORD_POOLS, 0);
-  json_t *all = json_loads (text, 0, NULL), *entry;
-  size_t i;
 
+  pools_file_parse (text, file);
   free (text);
-  if (json_integer_value (json_object_get (all, "version")) == VERSION &&
-      report_number_of (json_object_get (all, "key")) == a->keys.own)
-    json_array_foreach (json_object_get (all, "pools"), i, entry) {
-      int p = report_take_pool (a, entry);
+  for (unsigned i = 0; i < file->n && file->key == a->keys.own; i++) {
+    int p = report_take_pool (a, file->pools[i].entry);
 
-      if (p == -1)
-        continue;
-      a->pool_facts[p].claim =
-          report_number_of (json_object_get (entry, "claim"));
-      /* An agent that restarts beside a suspended pool may get no GUID. */
-      a->pool_facts[p].identified |= a->pool_facts[p].claim != 0;
-    }
-  return all;
+    if (p == -1)
+      continue;
+    a->pool_facts[p].claim = file->pools[i].claim;
+    /* An agent that restarts beside a suspended pool may get no GUID. */
+    a->pool_facts[p].identified |= a->pool_facts[p].claim != 0;
+  }
 }
 
 void
 claims_recall (struct agent *a)
 {
-  json_decref (load (a));
+  struct pools_file file;
+
+  load (a, &file);
+  pools_file_clear (&file);
 }
 
 void
 claims_load (struct watcher *w)
 {
-  json_t *all = load (w->a);
+  struct pools_file file;
 
-  w->reset_at = json_integer_value (json_object_get (all, "reset"));
-  json_decref (all);
+  load (w->a, &file);
+  w->reset_at = file.reset_at;
   w->survey_stale = true; /* it has begun without these pools and spares */
-  w->stored = all ? strdup ("") : format (w);
+  w->stored = file.json ? strdup ("") : format (w);
+  pools_file_clear (&file);
 }
 
 bool

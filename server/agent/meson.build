@@ -1,6 +1,6 @@
 # A program adds one implementation of machine/machine.h.
-agent_needs = [findings_dep, health_words_dep, proof_dep, replay_dep, state_dep,
-  jansson, xxhash]
+agent_needs = [findings_dep, health_words_dep, pools_file_dep, proof_dep,
+  replay_dep, state_dep, jansson, xxhash]
 agent_lib = static_library('twinlog-agent',
   'attempt.c',
   'claims.c',

@@ -1,10 +1,18 @@
-# Pure, so the agent can link it without the rest.
+# Pure, so the agent can link them without the rest.
 findings_dep = declare_dependency(dependencies: report_facts_dep,
   link_with: static_library('twinlog-findings', 'inspect/findings.c',
     dependencies: report_facts_dep))
+pools_file_dep = declare_dependency(dependencies: [state_dep, jansson],
+  link_with: static_library('twinlog-pools-file', 'pools_file.c',
+    dependencies: [state_dep, jansson]))
+
+# twinlog-unit reads the file too.
+pools_read_dep = declare_dependency(dependencies: [lib_dep, pools_file_dep],
+  link_with: static_library('twinlog-pools-read', 'pools_file_read.c',
+    dependencies: [lib_dep, pools_file_dep]))
 
 machine_needs = [attach_dep, facts_dep, findings_dep, history_dep, node_dep,
-  prober_dep, services_dep, blkid, threads]
+  pools_read_dep, prober_dep, services_dep, blkid, threads]
 machine_lib = static_library('twinlog-machine',
   'commands.c',
   'datasets.c',

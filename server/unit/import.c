@@ -6,8 +6,8 @@
 #include "lib/allocate.h"
 #include "lib/host.h"
 #include "lib/run.h"
-
-#include "state/mark.h"
+#include "lib/say.h"
+#include "machine/pools_file.h"
 
 #include <glob.h>
 #include <inttypes.h>
@@ -21,7 +21,8 @@ enum { UNIT_RUNS, UNIT_IS_SKIPPED, UNIT_FAILS = 255 };
 struct candidates {
   struct candidate {
     uint64_t guid;
-    bool shared; /* an agent imports it */
+    bool shared;                /* an agent imports it */
+    char unknown[TL_NAME_SIZE]; /* a volume whose file cannot tell, or "" */
   } * at;
   unsigned n;
 };
@@ -55,22 +56,17 @@ names_volume (const char *line, const char *volume)
 }
 
 /* The agent's file is missing on a new machine, or while /var is unmounted. */
-static bool
-is_recorded (uint64_t guid, const char *volume)
+static void
+look_up (struct candidate *pool, const char volume[TL_NAME_SIZE])
 {
-  json_t *file =
-      json_load_file (host_path ("/var/lib/twinlog/%s.pools", volume), 0, NULL);
-  const json_t *entry;
-  bool recorded = false;
-  uint64_t other;
-  size_t i;
+  struct pools_file file;
 
-  json_array_foreach (json_object_get (file, "pools"), i, entry)
-    recorded |=
-        tl_decimal_parse (json_object_get (entry, "guid"), &other) == 0 &&
-        other == guid;
-  json_decref (file);
-  return recorded;
+  pools_file_read (volume, TL_FILE_ANY, &file);
+  if (file.unknown)
+    memcpy (pool->unknown, volume, sizeof pool->unknown);
+  for (unsigned i = 0; i < file.n; i++)
+    pool->shared |= file.pools[i].guid == pool->guid;
+  pools_file_clear (&file);
 }
 
 static void
@@ -92,8 +88,10 @@ read_line (const char *line, const glob_t *agents, struct candidates *pools)
 
     snprintf (volume, sizeof volume, "%.*s",
               (int)(strrchr (instance, '.') - instance), instance);
-    pool->shared |=
-        begins ? is_recorded (pool->guid, volume) : names_volume (line, volume);
+    if (begins)
+      look_up (pool, volume);
+    else
+      pool->shared |= names_volume (line, volume);
   }
 }
 
@@ -107,6 +105,14 @@ import_unless_shared (const char *cache, const struct candidate *pool)
   if (pool->shared) {
     printf ("pool %s is left to twinlog-pools\n", guid);
     return true;
+  }
+  if (pool->unknown[0]) {
+    command_complain (
+        TL_FAILED,
+        "cannot read " POOLS_FILE
+        "; if pool %s does not use that volume, run zpool import %s",
+        pool->unknown, guid, guid);
+    return false;
   }
   run = zpool_import (cache, guid);
   fputs (run.output, stdout);
@@ -131,7 +137,7 @@ unit_import (const char *cache)
   for (char *rest = list.output, *line; (line = strsep (&rest, "\n"));)
     read_line (line, &agents, &pools);
   for (unsigned i = 0; i < pools.n; i++)
-    if (pools.at[i].shared)
+    if (pools.at[i].shared || pools.at[i].unknown[0])
       status = UNIT_IS_SKIPPED;
   for (unsigned i = 0; i < pools.n && status != UNIT_RUNS; i++)
     if (!import_unless_shared (cache, &pools.at[i]))

@@ -7,4 +7,4 @@ unit_sources = files(
   'prepare.c',
   'rdma.c',
   'tables.c')
-unit_needs = [arbiter_dep, facts_dep, node_dep, services_dep]
+unit_needs = [arbiter_dep, facts_dep, node_dep, pools_read_dep, services_dep]

@@ -204,7 +204,7 @@ def test_refused():
     pool.refuses('tank is DEGRADED', REFUSED)
     (pool.root / 'etc/twinlog/slog0.conf').touch()
     (pool.root / 'var/lib/twinlog/slog0.pools').write_text(
-        '{"pools": [{"name": "tank"}]}')
+        '{"version": 1, "pools": [{"guid": "1", "name": "tank"}]}')
     pool.refuses('the volume slog0', REFUSED)
 
 

@@ -148,7 +148,8 @@ cd "$TWINLOG_SYSROOT"
 case $* in *' '[0-9]) echo "$*" >>told; ! [ -e fail ] ;; *) cat listing ;; esac
 ''')
     machine.write('listing', listing)
-    machine.write('var/lib/twinlog/slog0.pools', '{"pools": [{"guid": "1"}]}')
+    machine.write('var/lib/twinlog/slog0.pools',
+                  '{"version": 1, "pools": [{"guid": "1"}]}')
 
     def imports(cache, status, options, guids):
         machine.write('told', '')
@@ -162,6 +163,12 @@ case $* in *' '[0-9]) echo "$*" >>told; ! [ -e fail ] ;; *) cat listing ;; esac
     imports('none', 1, '-o cachefile=none', [3, 4])
     imports('/cache', 1, '-c /cache', [3, 4])
     machine.write('listing', listing[listing.index('   pool: p3'):])
+    imports('/cache', 0, '', [])
+    record = machine.root / 'var/lib/twinlog/slog0.pools'
+    for text in ('{"version": 1, "po', '{"version": 2, "pools": []}'):
+        record.write_text(text)
+        imports('/cache', 255, '', [])
+    record.unlink()
     imports('/cache', 0, '', [])
     machine.write('fail', '')
     imports('none', 255, '-o cachefile=none', [3, 4])

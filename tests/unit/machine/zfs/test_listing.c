@@ -1,8 +1,9 @@
-/* server/machine/zfs/listing.c and table.c */
+/* The readers of pools and datasets in server/machine. */
 #include "unit.h"
 
 #include "machine/zfs/listing.h"
 #include "machine/zfs/table.h"
+#include "machine/pools_file.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -117,4 +118,32 @@ START_TEST (dataset_table)
 }
 END_TEST
 
-UNIT_MAIN ("listing", every_kind, cut_anywhere, dataset_table)
+START_TEST (recorded_pools)
+{
+  static const char *const unknown[] = {
+      NULL,
+      "",
+      "{\"version\": 1}",
+      "{\"pools\": []}",
+      "{\"version\": 2, \"pools\": [{\"guid\": \"1\"}]}",
+      "{\"version\": 1, \"pools\": [{\"guid\": \"1\"}, {\"guid\": 2}]}"};
+  struct pools_file file;
+
+  for (int i = 0; i < UNIT_COUNT (unknown); i++) {
+    pools_file_parse (unknown[i], &file);
+    ck_assert_msg (file.unknown && file.n == 0, "case %d", i);
+    pools_file_clear (&file);
+  }
+  pools_file_parse ("{\"version\": 1, \"key\": \"7\", \"reset\": 8, "
+                    "\"pools\": [{\"guid\": \"18446744073709551615\", "
+                    "\"name\": \"tank\", \"claim\": \"9\"}]}",
+                    &file);
+  ck_assert (!file.unknown && file.key == 7 && file.reset_at == 8);
+  ck_assert (file.n == 1 && file.pools[0].guid == UINT64_MAX &&
+             file.pools[0].claim == 9);
+  ck_assert_str_eq (file.pools[0].name, "tank");
+  pools_file_clear (&file);
+}
+END_TEST
+
+UNIT_MAIN ("listing", every_kind, cut_anywhere, dataset_table, recorded_pools)
