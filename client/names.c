@@ -78,6 +78,26 @@ names_volume_of (const char *pool)
   return found;
 }
 
+const char *
+names_unreadable (void)
+{
+  static char name[TL_NAME_SIZE];
+  const char *found = NULL;
+  struct volume_list list;
+
+  volume_list (&list, NULL);
+  for (size_t v = 0; v < list.n && !found; v++) {
+    struct pools_file file;
+
+    pools_file_read (list.all[v].name, TL_FILE_OWN, &file);
+    if (file.unknown)
+      found = memcpy (name, list.all[v].name, sizeof name);
+    pools_file_clear (&file);
+  }
+  volume_list_clear (&list);
+  return found;
+}
+
 bool
 names_mistaken (const char *name, char *error, size_t error_size)
 {

@@ -18,6 +18,9 @@ json_t *names_pools (const char *volume);
 /* The volume whose agent remembers POOL, or NULL; valid until the next call. */
 const char *names_volume_of (const char *pool);
 
+/* The same for a volume whose VOLUME.pools exists, but cannot be read. */
+const char *names_unreadable (void);
+
 /* Is NAME no volume, but the pool of one?  Then ERROR names that volume. */
 bool names_mistaken (const char *name, char *error, size_t error_size);
 

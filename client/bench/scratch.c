@@ -6,6 +6,7 @@
 #include "size.h"
 
 #include "core/exit.h"
+#include "machine/pools_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -226,6 +227,13 @@ examine_pool (struct scratch *s)
                              "%s already logs to the volume %s; --pool is for "
                              "a pool without twinlog",
                              s->pool, volume);
+  volume = names_unreadable ();
+  if (volume)
+    return command_complain (TL_REFUSED,
+                             "cannot read " POOLS_FILE
+                             ", so %s may log to that volume; restart "
+                             "twinlog-pools@%s, which writes the file",
+                             volume, s->pool, volume);
   status =
       call (WORDS ("zpool", "list", "-Ho", "health", s->pool), IDLE, &health);
   health[strcspn (health, "\n")] = '\0';

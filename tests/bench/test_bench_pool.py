@@ -206,6 +206,8 @@ def test_refused():
     (pool.root / 'var/lib/twinlog/slog0.pools').write_text(
         '{"version": 1, "pools": [{"guid": "1", "name": "tank"}]}')
     pool.refuses('the volume slog0', REFUSED)
+    (pool.root / 'var/lib/twinlog/slog0.pools').write_text('{"version": 2}')
+    pool.refuses('may log to that volume', REFUSED)
 
 
 if __name__ == '__main__':
