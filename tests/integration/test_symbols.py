@@ -24,14 +24,15 @@ def test_agent_has_no_io():
     """Apart from machine.h it calls only pure code."""
     server = Path(pair.BUILD, 'server')
     library = server / 'agent/libtwinlog-agent.a'
-    agent = symbols(library)
+    parser = server / 'machine/libtwinlog-pools-file.a'
+    agent = symbols(library) + symbols(parser)
     pure = [server / 'machine/libtwinlog-findings.a',
             server / 'serve/libtwinlog-health-words.a',
             server / 'state/libtwinlog-report-facts.a',
             *server.glob('core/*.a')]
     known = {name for name, kind in sum(map(symbols, pure), agent)
-             if kind != 'U'} | {'inform', 'tl_decimal_json', 'tl_json_age',
-                               'tl_json_string', 'tl_report_differs'}
+             if kind != 'U'} | {'inform', 'tl_decimal_json', 'tl_decimal_parse',
+                                'tl_json_age', 'tl_json_string'}
     header = Path(pair.SOURCE, 'server/machine/machine.h').read_text()
     called = {name for name, kind in agent if kind == 'U'} - known
     pair.check('machine_import' in called, 'the library was read')
