@@ -21,7 +21,8 @@ enum { UNIT_RUNS, UNIT_IS_SKIPPED, UNIT_FAILS = 255 };
 struct candidates {
   struct candidate {
     uint64_t guid;
-    bool shared;                /* an agent imports it */
+    bool shared; /* an agent imports it */
+    bool has_log;
     char unknown[TL_NAME_SIZE]; /* a volume whose file cannot tell, or "" */
   } * at;
   unsigned n;
@@ -82,6 +83,7 @@ read_line (const char *line, const glob_t *agents, struct candidates *pools)
   if (pools->n == 0)
     return;
   pool = &pools->at[pools->n - 1];
+  pool->has_log |= strncmp (line, "\tlogs", 5) == 0;
   for (size_t i = 0; i < agents->gl_pathc; i++) {
     const char *instance = strrchr (agents->gl_pathv[i], '@') + 1;
     char volume[TL_NAME_SIZE];
@@ -96,6 +98,12 @@ read_line (const char *line, const glob_t *agents, struct candidates *pools)
 }
 
 static bool
+is_doubtful (const struct candidate *pool)
+{
+  return pool->unknown[0] && pool->has_log;
+}
+
+static bool
 import_unless_shared (const char *cache, const struct candidate *pool)
 {
   char guid[24];
@@ -106,7 +114,7 @@ import_unless_shared (const char *cache, const struct candidate *pool)
     printf ("pool %s is left to twinlog-pools\n", guid);
     return true;
   }
-  if (pool->unknown[0]) {
+  if (is_doubtful (pool)) {
     command_complain (
         TL_FAILED,
         "cannot read " POOLS_FILE
@@ -137,7 +145,7 @@ unit_import (const char *cache)
   for (char *rest = list.output, *line; (line = strsep (&rest, "\n"));)
     read_line (line, &agents, &pools);
   for (unsigned i = 0; i < pools.n; i++)
-    if (pools.at[i].shared || pools.at[i].unknown[0])
+    if (pools.at[i].shared || is_doubtful (&pools.at[i]))
       status = UNIT_IS_SKIPPED;
   for (unsigned i = 0; i < pools.n && status != UNIT_RUNS; i++)
     if (!import_unless_shared (cache, &pools.at[i]))

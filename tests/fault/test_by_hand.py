@@ -168,6 +168,9 @@ case $* in *' '[0-9]) echo "$*" >>told; ! [ -e fail ] ;; *) cat listing ;; esac
     for text in ('{"version": 1, "po', '{"version": 2, "pools": []}'):
         record.write_text(text)
         imports('/cache', 255, '', [])
+    both = machine.read('listing')
+    machine.write('listing', both.replace('\tlogs\t\n', '', 1))
+    imports('/cache', 255, '-c /cache', [3])
     record.unlink()
     imports('/cache', 0, '', [])
     machine.write('fail', '')
