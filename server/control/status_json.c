@@ -150,6 +150,12 @@ set_node (json_t *node, const struct tl_status *status,
   json_object_set_new (node, "peer-stopped",
                        json_boolean (status->peer_stopped));
   json_object_set_new (node, "handed-over", json_boolean (status->handed_over));
+  json_object_set_new (node, "promotion",
+                       status->role == TL_PRIMARY
+                           ? json_pack ("{s:s, s:b}", "loss",
+                                        tl_loss_name (status->promotion.loss),
+                                        "resumed", status->promotion.resumed)
+                           : json_null ());
   json_object_set_new (node, "view", view_json (&status->view));
   json_object_set_new (node, "mark", mark_json (status));
 }

@@ -368,6 +368,14 @@ uint64_t tl_core_bytes_in_flight (const struct tl_core *core);
 
 /* ---- What status shows ---- */
 
+enum tl_loss { TL_LOSS_UNKNOWN, TL_LOSS_NONE, TL_LOSS_POSSIBLE };
+
+/* How a primary got its role. */
+struct tl_promotion {
+  enum tl_loss loss; /* of acknowledged writes, by that step alone */
+  bool resumed;      /* its view named it as the primary already */
+};
+
 struct tl_status {
   enum tl_role role;
   enum tl_disk disk;
@@ -378,6 +386,7 @@ struct tl_status {
   enum tl_disk peer_disk;
   bool peer_stopped; /* the last disconnect was the peer's clean shutdown */
   bool handed_over;  /* it is Primary because the peer gave it the role */
+  struct tl_promotion promotion; /* valid while it is Primary */
   struct tl_uuid uuid;
   struct tl_view view;
   unsigned copies; /* RAMs that hold every acknowledged write, as far as this
@@ -438,5 +447,6 @@ const char *tl_role_name (enum tl_role role);
 const char *tl_disk_name (enum tl_disk disk);
 const char *tl_link_name (enum tl_link link);
 const char *tl_policy_name (enum tl_policy policy);
+const char *tl_loss_name (enum tl_loss loss);
 
 #endif

@@ -152,6 +152,7 @@ create_stored (struct tl_core *c)
   make_blank (c, TL_COMPLETE);
   c->role = TL_PRIMARY;
   c->handed_over = true;
+  c->promotion = (struct tl_promotion){.loss = TL_LOSS_NONE};
   c->connected_view = c->record.view.id;
   c->epoch++;
   c->demoted = false;

@@ -61,6 +61,48 @@ promote_check (const struct tl_core *c, unsigned flags, char *why,
   return TL_REFUSED;
 }
 
+static enum tl_loss
+checkpoint_loss (const struct tl_core *c)
+{
+  const struct tl_moment *found = &c->spool.found;
+  struct tl_status s;
+
+  restored_status (c, &s);
+  if (s.restored_complete || s.restored_lossless)
+    return TL_LOSS_NONE;
+  return found->closed || found->lossless || c->config.spool_lag == 0
+             ? TL_LOSS_UNKNOWN
+             : TL_LOSS_POSSIBLE;
+}
+
+/* One of two members has every write if the arbiter or the peer confirms its
+ * view.  The only member may owe its view to a forced promotion that a restart
+ * has interrupted.
+ */
+static enum tl_loss
+loss_now (const struct tl_core *c)
+{
+  if (is_member (c) && c->record.view.n_members == 2)
+    return c->config.arbiter || peer_confirms (c) ? TL_LOSS_NONE
+                                                  : TL_LOSS_UNKNOWN;
+  if (c->record.view.mark.kind == TL_MARK_LOST)
+    return TL_LOSS_POSSIBLE;
+  if (is_member (c))
+    return TL_LOSS_UNKNOWN;
+  return restored_counts (c) ? checkpoint_loss (c) : TL_LOSS_POSSIBLE;
+}
+
+/* What it means if this node becomes primary with the data that it has now. */
+struct tl_promotion
+promotion_now (const struct tl_core *c, bool forced)
+{
+  enum tl_loss loss = loss_now (c);
+
+  return (struct tl_promotion){
+      .loss = forced && loss == TL_LOSS_NONE ? TL_LOSS_UNKNOWN : loss,
+      .resumed = strcmp (c->record.view.primary, c->node) == 0};
+}
+
 /* W13. */
 static void
 propose_loss (struct tl_core *c)
@@ -81,6 +123,7 @@ promote_view (struct tl_core *c, bool forced)
   bool accepts = lacks && !marked && c->command.wait == WAIT_RUN &&
                  accepts_loss (c, c->command.operation.flags);
 
+  c->agree.promotion = promotion_now (c, forced);
   /* A peer without a record cannot agree, and need not. */
   if (!c->config.arbiter && c->peer.view.number == 0)
     session_end (c, true, "promoted");
@@ -224,6 +267,10 @@ promotion_stored (struct tl_core *c)
     c->kept->map_incarnation = 0;
   }
   become_primary (c);
+  c->promotion = c->agree.promotion;
+  /* W4: the arbiter has confirmed that no pool needs the content. */
+  if (c->config.arbiter && c->record.view.mark.kind == TL_MARK_DRAINED)
+    c->promotion.loss = TL_LOSS_NONE;
   reply (c, WAIT_AGREED, TL_DONE, "Primary in view %" PRIu64,
          c->record.view.number);
 }

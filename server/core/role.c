@@ -16,6 +16,8 @@ become_primary (struct tl_core *c)
   c->lost_at = 0;
   c->connected_view = c->record.view.id; /* nobody else acknowledges in it */
   c->counters.promotions++;
+  c->promotion = c->handed_over ? (struct tl_promotion){.loss = TL_LOSS_NONE}
+                                : promotion_now (c, false);
   c->recheck = true;
   changed (c);
   say (c, "Primary in view %" PRIu64 "%s", c->record.view.number,
@@ -102,6 +104,7 @@ resume (struct tl_core *c)
   c->agree.before = c->record.view;
   c->agree.view = *proposal;
   c->agree.uuid = c->record.uuid;
+  c->agree.promotion = promotion_now (c, false);
   c->agree.doubtful = true;
   agree_ask (c);
 }

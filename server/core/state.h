@@ -153,11 +153,12 @@ struct tl_core {
   uint64_t epoch;
   uint64_t changed;
   bool started, stopped;
-  bool left_a_primary;     /* it stopped while its peer served */
-  bool own_spool;          /* config.spool, once config.saved is over */
-  bool standalone;         /* split brain: an operator decides */
-  bool demoted;            /* by an operator: it does not resume by itself */
-  bool handed_over;        /* the role came from the peer, or by create */
+  bool left_a_primary; /* it stopped while its peer served */
+  bool own_spool;      /* config.spool, once config.saved is over */
+  bool standalone;     /* split brain: an operator decides */
+  bool demoted;        /* by an operator: it does not resume by itself */
+  bool handed_over;    /* the role came from the peer, or by create */
+  struct tl_promotion promotion;
   uint64_t connected_view; /* id of the last view that this incarnation began,
                             * or shared with the peer */
   uint64_t member_of; /* number of the last view that this RAM was a member of,
@@ -172,15 +173,16 @@ struct tl_core {
     struct tl_view before; /* what the arbiter is to replace */
     struct tl_view view;
     struct tl_uuid uuid;
-    bool member;       /* adopt: this node is a member of it */
-    bool forced;       /* promote */
-    bool succeeds;     /* promote: without a valid copy, by W4 or W13 */
-    bool blanks;       /* ... and what the store has is given up */
-    bool acknowledge;  /* adopt: the peer waits for view-ack */
-    bool create;       /* adopt: the store is born with it */
-    bool doubtful;     /* an answer of the arbiter was lost */
-    bool propose;      /* adopt: it will make the peer primary */
-    bool peer_takes;   /* prove: the peer wants the role */
+    bool member;   /* adopt: this node is a member of it */
+    bool forced;   /* promote */
+    bool succeeds; /* promote: without a valid copy, by W4 or W13 */
+    bool blanks;   /* ... and what the store has is given up */
+    struct tl_promotion promotion; /* as it was proposed */
+    bool acknowledge;              /* adopt: the peer waits for view-ack */
+    bool create;                   /* adopt: the store is born with it */
+    bool doubtful;                 /* an answer of the arbiter was lost */
+    bool propose;                  /* adopt: it will make the peer primary */
+    bool peer_takes;               /* prove: the peer wants the role */
     bool migrates;     /* migrate, adopt: the arbiter changes with it */
     bool takes;        /* prove: this node wants it */
     uint64_t change;   /* that the spool needs first */

@@ -48,6 +48,18 @@ tl_policy_name (enum tl_policy policy)
   return names[policy];
 }
 
+const char *
+tl_loss_name (enum tl_loss loss)
+{
+  static const char *const names[] = {
+      [TL_LOSS_UNKNOWN] = "unknown",
+      [TL_LOSS_NONE] = "none",
+      [TL_LOSS_POSSIBLE] = "possible",
+  };
+
+  return names[loss];
+}
+
 static enum tl_disk
 disk (const struct tl_core *c)
 {
@@ -186,6 +198,7 @@ tl_core_status (const struct tl_core *c, uint64_t now, struct tl_status *s)
   s->peer_disk = peer_disk (c);
   s->peer_stopped = c->peer_stopped;
   s->handed_over = c->role == TL_PRIMARY && c->handed_over;
+  s->promotion = c->promotion;
   s->uuid = c->record.uuid;
   s->view = c->record.view;
   s->copies = copies (c);

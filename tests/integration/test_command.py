@@ -40,6 +40,7 @@ STATUS = {
     'log-waits': bool, 'log-reason': str,
     'nbd-client-device': (int, type(None)),
     'ublk': str, 'peer-stopped': bool, 'handed-over': bool,
+    'promotion': (dict, type(None)),
     'next': str, 'next-reason': str, 'next-text': str, 'parameters': dict,
     'machine': (dict, type(None)), 'peer-machine': (dict, type(None)),
     'peer-parameters': (dict, type(None)),

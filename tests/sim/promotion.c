@@ -39,6 +39,27 @@ forced (struct sim *sim, struct node *node, struct history *history,
     sim_count (sim, T_FORCED_LOST);
 }
 
+/* A node that reports no loss has every acknowledged write, whatever an
+ * operator has accepted.  Only the content of a drained volume is needed by
+ * nobody.
+ */
+static void
+check_loss_claim (struct sim *sim, struct node *node, const uint64_t *floors,
+                  const struct seen *seen)
+{
+  const struct tl_status *status = node_status (sim, node);
+
+  if (status->promotion.loss != TL_LOSS_NONE ||
+      status->view.mark.kind == TL_MARK_DRAINED)
+    return;
+  for (unsigned i = 0; i < sim->oracle.n_sectors && !sim->violated; i++)
+    if (seen[i].most < floors[i])
+      sim_violate (sim,
+                   "G2: %s becomes primary without an acknowledged write to "
+                   "sector %u, and reports no loss",
+                   node->name, i);
+}
+
 /* The node has become primary. */
 void
 oracle_promoted (struct sim *sim, struct node *node)
@@ -53,8 +74,9 @@ oracle_promoted (struct sim *sim, struct node *node)
   node->primary_view = node->status.view.id;
   node->forcing = false;
   node->demoted = 0;
-  TRACE (sim, "%s: PRIMARY, %s", node->name,
-         sim_view_text (&node->status.view));
+  TRACE (sim, "%s: PRIMARY, %s, loss: %s", node->name,
+         sim_view_text (&node->status.view),
+         tl_loss_name (node->status.promotion.loss));
   if (sim->with_arbiter && node->era < history->era)
     return; /* overtaken and not aware of it: it can acknowledge nothing */
   if (sim->schedule.stage == HEAL_DONE)
@@ -85,6 +107,11 @@ oracle_promoted (struct sim *sim, struct node *node)
   const uint64_t *floors = history_floors (sim, node);
   bool newest = node->era >= history->acted, first = history->primary < 0;
 
+  check_loss_claim (sim, node, floors, seen);
+  /* A promotion that begins a history leaves the other one's writes behind. */
+  if (first && history->parent >= 0 && node->era == history->fork + 1)
+    check_loss_claim (sim, node, oracle->histories[history->parent].floor,
+                      seen);
   restored_promoted (sim, node, history, seen);
   if (newest && history->primary != node->index)
     memcpy (history->before, history->floor, sizeof history->before);

@@ -19,6 +19,52 @@ expect_pair_under (unsigned i)
   cluster_free (&c);
 }
 
+static void
+expect_promotion (unsigned i, const char *loss, bool resumed)
+{
+  ck_assert (is_primary (i));
+  ck_assert_str_eq (tl_loss_name (status_of (i)->promotion.loss), loss);
+  ck_assert_int_eq (status_of (i)->promotion.resumed, resumed);
+}
+
+START_TEST (loss_of_a_member)
+{
+  begin_pair (RAM_KEPT);
+  expect_promotion (0, "none", false);
+  give (0, TL_CMD_SWITCHOVER, 0, 0);
+  expect_promotion (1, "none", false);
+  cluster_crash (&c, 1);
+  pass_seconds (4);
+  expect_promotion (0, "none", false);
+  cluster_kill (&c, 0);
+  cluster_start (&c, 0);
+  expect_promotion (0, "unknown", true);
+  cluster_free (&c);
+
+  cluster_pair (&c, TL_POLICY_ERROR);
+  cluster_crash (&c, 0);
+  give (1, TL_CMD_PROMOTE, TL_FENCED, 0);
+  expect_promotion (1, "unknown", false);
+  cluster_free (&c);
+}
+END_TEST
+
+START_TEST (loss_of_a_checkpoint)
+{
+  begin_pair (RAM_SPOOLED);
+  crash_both ();
+  cluster_start (&c, 1);
+  pass_seconds (1);
+  give (1, TL_CMD_PROMOTE, TL_RESTORED | TL_FENCED, 0);
+  expect_promotion (1, "possible", false);
+  cluster_stop (&c, 1);
+  cluster_start (&c, 1);
+  pass_seconds (14);
+  expect_promotion (1, "none", true);
+  cluster_free (&c);
+}
+END_TEST
+
 START_TEST (live_primary_keeps_its_role)
 {
   begin_drained_alone ();
@@ -28,6 +74,7 @@ START_TEST (live_primary_keeps_its_role)
   cluster_crash (&c, 0);
   pass_seconds (14);
   ck_assert (is_primary (1) && status_of (1)->drained);
+  expect_promotion (1, "none", false);
   ck_assert_int_eq (c.nodes[1].bytes[0], 0);
   cluster_start (&c, 0);
   pass_seconds (300);
@@ -173,6 +220,7 @@ START_TEST (force_invents_no_mark)
   cluster_crash (&c, 0);
   cluster_start (&c, 1);
   ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_FORCE, 0), TL_DONE);
+  expect_promotion (1, "possible", false);
   ck_assert (!tl_view_marked (&c.arbiter_view));
   cluster_free (&c);
 }
@@ -195,6 +243,7 @@ START_TEST (loss_needs_the_peers_word)
   ck_assert (
       strstr (status_of (1)->may_promote_reason, "--accept-loss continues"));
   ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_DONE);
+  expect_promotion (1, "possible", false);
   ck_assert (status_of (1)->mark.kind == TL_MARK_LOST &&
              !status_of (1)->drained);
   ck_assert_uint_eq (c.arbiter_view.mark.pools[0], POOL);
@@ -230,6 +279,7 @@ START_TEST (loss_goes_to_the_better_copy)
   pass_seconds (3);
   ck_assert_int_eq (give (0, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_REFUSED);
   ck_assert_int_eq (give (1, TL_CMD_PROMOTE, TL_ACCEPT_LOSS, 0), TL_DONE);
+  expect_promotion (1, "possible", false);
   ck_assert_int_eq (c.nodes[1].bytes[0], 'x');
   expect_pair_under (1);
 }
@@ -308,7 +358,8 @@ START_TEST (view_was_stored_by_an_earlier_release)
 END_TEST
 
 UNIT_MAIN ("succeed", only_member_asks_under_a_mark, node_of_another_pair,
-           view_was_stored_by_an_earlier_release, live_primary_keeps_its_role,
+           view_was_stored_by_an_earlier_release, loss_of_a_member,
+           loss_of_a_checkpoint, live_primary_keeps_its_role,
            outage_of_the_arbiter_is_no_lapse, no_successor_without_the_mark,
            record_of_another_volume_or_time, succeeded_primary_steps_down,
            whichever_starts_first_serves, history_begins_at_the_record,
