@@ -165,8 +165,8 @@ erase (const struct job *job)
   json_t *node =
       given[FORCE] ? NULL : status_of (job->config->control, job->volume, NULL);
   bool differs =
-      node && !status_says (json_object_get (node, "parameters"),
-                            "arbiter-disks", job->config->arbiter_disks);
+      node && tl_text_differs (volume_status_of (node).parameters.arbiter_disks,
+                               job->config->arbiter_disks);
 
   json_decref (node);
   if (differs)

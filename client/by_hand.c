@@ -2,27 +2,16 @@
 #include "arguments.h"
 #include "commands.h"
 #include "lib/clock.h"
-#include "lib/facts.h"
+#include "status/read.h"
 #include "lib/host.h"
 #include "lib/wake.h"
 #include "machine/machine.h"
-#include "state/report.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #define REPORT_WAIT 2000 /* milliseconds for the agent to notice an export */
-
-static enum tl_fact
-has_pool (const json_t *node)
-{
-  const json_t *service = json_object_get (node, "service");
-
-  if (!json_is_array (json_object_get (service, "pools")))
-    return TL_UNKNOWN;
-  return tl_report_has_pool (service) ? TL_YES : TL_NO;
-}
 
 static bool
 is_locked (const char *volume)
@@ -39,17 +28,19 @@ is_locked (const char *volume)
 static void
 learn (struct tl_manual_facts *facts, const json_t *node)
 {
-  facts_of_status (node, &facts->node);
-  facts->fence = fence_of_status (node);
-  facts->has_pool = has_pool (node);
-  facts->has_clients =
-      json_integer_value (json_object_get (node, "clients")) > 0;
+  struct takeover_status is = takeover_status_of (node);
+
+  facts->node = is.volume.facts;
+  facts->fence = is.volume.fence;
+  facts->has_pool = is.service.has_pool;
+  facts->has_clients = is.volume.clients > 0;
 }
 
 static int
-refuse (enum tl_manual command, const json_t *node)
+refuse (enum tl_manual command, const struct tl_manual_facts *facts,
+        const json_t *node)
 {
-  const char *is = has_pool (node) == TL_YES ? "is" : "may be";
+  const char *is = facts->has_pool == TL_YES ? "is" : "may be";
 
   if (command == TL_MANUAL_DISCARD)
     return command_complain (
@@ -57,7 +48,7 @@ refuse (enum tl_manual command, const json_t *node)
         "a pool %s imported here, and needs this copy of its log: see \"Split "
         "brain\" in twinlog-recovery(7)",
         is);
-  if (status_says (node, "peer-role", "Unknown"))
+  if (!facts->node.connected)
     return command_complain (
         TL_REFUSED,
         "a pool %s imported here, and would lose its log: see \"Exporting a "
@@ -90,7 +81,7 @@ by_hand_check (enum tl_manual command, const char *volume,
   learn (&facts, node);
   if (tl_manual_is_refused (command, &facts)) {
     facts.moves = !arguments->given[OPTION_DISCONNECT] &&
-                  is_locked (command_word (node, "name"));
+                  is_locked (volume_status_of (node).name);
     facts.stopping = command == TL_MANUAL_DISCONNECT && machine_is_stopping ();
   }
   while (tl_manual_is_refused (command, &facts) && !facts.has_clients &&
@@ -101,8 +92,9 @@ by_hand_check (enum tl_manual command, const char *volume,
     learn (&facts, node);
     wake_for_node (control, volume, WAKE_PATIENCE);
   }
-  status =
-      tl_manual_is_refused (command, &facts) ? refuse (command, node) : TL_DONE;
+  status = tl_manual_is_refused (command, &facts)
+               ? refuse (command, &facts, node)
+               : TL_DONE;
   json_decref (node);
   return status;
 }

@@ -137,17 +137,15 @@ runs (const struct tl_parameters *parameters, char spool[PATH_MAX],
   int status =
       status_ask (parameters->config.control, parameters->config.volume, NULL,
                   CONTROL_ASK_TIMEOUT, &node, error, sizeof error);
-  const char *path = status == TL_TIMED_OUT
-                         ? parameters->config.spool
-                         : json_string_value (json_object_get (
-                               json_object_get (node, "spool"), "path"));
-  const char *no_rdma = json_string_value (
-      json_object_get (json_object_get (node, "rdma"), "reason"));
+  struct volume_status is = volume_status_of (node);
+  const char *path =
+      status == TL_TIMED_OUT ? parameters->config.spool : is.spool_path;
+  const char *no_rdma = is.rdma_failure;
 
   snprintf (spool, PATH_MAX, "%s", path ? path : "");
   report->warnings = check_log (&parameters->config, node);
   saturated_warn (node, report->warnings);
-  if (no_rdma && no_rdma[0])
+  if (no_rdma[0])
     json_array_append_new (
         report->warnings,
         json_sprintf ("the replication link uses TCP, not RDMA: %s", no_rdma));
@@ -233,7 +231,7 @@ check_sharing (const struct tl_node_config *config, struct report *report)
 
   if (config->fence == TL_FENCE_OFF &&
       check_arbiter_doubt (node, line, sizeof line)) {
-    if (json_is_false (shared))
+    if (volume_status_of (node).arbiter.shared == TL_NO)
       add_problem (report, line);
     else
       json_array_append_new (report->warnings, tl_json_string (line));
@@ -292,7 +290,7 @@ runs_without_file (const struct arguments *arguments, struct report *report)
     return false;
   node = status_of (NULL, volume, NULL);
   plain = node && fence_of_status (node) == TL_FENCE_OFF &&
-          !status_is_true (node, "arbiter");
+          !volume_status_of (node).facts.arbiter;
   if (plain) {
     report->warnings = check_log (&(struct tl_node_config){0}, node);
     saturated_warn (node, report->warnings);

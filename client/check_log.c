@@ -22,7 +22,7 @@ check_log (const struct tl_node_config *config, const json_t *node)
                                 .spool_lag = config->spool_lag,
                                 .spool_required = config->spool_required};
   struct tl_hold_facts facts = tl_hold_facts_of (config);
-  const json_t *index = json_object_get (node, "nbd-client-device");
+  struct volume_status is = volume_status_of (node);
   json_t *warnings = json_array ();
   char client[64] = "plain nbd-client";
 
@@ -34,14 +34,13 @@ check_log (const struct tl_node_config *config, const json_t *node)
   if (config->spool_required && !config->spool_freezes)
     warn (warnings, "on-spool-failure=error", "when a spool fails",
           "set on-spool-failure=freeze");
-  if (json_is_integer (index))
+  if (is.plain_device != -1)
     snprintf (client, sizeof client, "plain nbd-client on /dev/nbd%d",
-              (int)json_integer_value (index));
+              is.plain_device);
   /* With takeover=, the agent attaches the volume. */
-  if (json_is_integer (index) ||
+  if (is.plain_device != -1 ||
       (config->fence == TL_FENCE_OFF &&
-       (tl_hold_waits (tl_hold_rule (&facts, &core)) ||
-        status_is_true (node, "log-waits"))))
+       (tl_hold_waits (tl_hold_rule (&facts, &core)) || is.log_waits)))
     warn (warnings, client, "when nbdkit exits or its -timeout expires",
           "use twinlog attach");
   return warnings;

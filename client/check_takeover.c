@@ -3,7 +3,7 @@
 #include "lib/clock.h"
 #include "lib/control.h"
 #include "show.h"
-#include "lib/facts.h"
+#include "status/read.h"
 #include "lib/wake.h"
 #include "agent/run.h"
 #include "machine/inspect/inspect.h"
@@ -40,7 +40,7 @@ await_inspections (const struct tl_node_config *config, int64_t request,
     *fresh = !inspect_is_awaited (&status, request);
     node_status_clear (&status);
     if (now >= end ||
-        (*fresh && !status_says (node, "takeover-verdict", "unknown")))
+        (*fresh && takeover_status_of (node).verdict != VERDICT_UNKNOWN))
       return node;
     if (*fresh && end > now + SETTLE)
       end = now + SETTLE;
@@ -99,14 +99,14 @@ static void
 take_write_through (const json_t *node, json_t *takeover)
 {
   json_t *is = json_object_get (node, "write-through");
-  json_t *warning = json_object_get (is, "warning");
+  const char *warning = takeover_status_of (node).write_through.warning;
 
   json_object_set (takeover, "write-through", is);
   json_object_set (takeover, "log-loss", json_object_get (node, "log-loss"));
-  if (json_string_length (warning) > 0)
+  if (warning[0])
     json_array_append_new (
         json_object_get (takeover, "warnings"),
-        json_pack ("{s:s, s:n, s:O}", "reason",
+        json_pack ("{s:s, s:n, s:s}", "reason",
                    tl_finding_word (TL_FINDING_NO_WRITE_THROUGH), "node",
                    "text", warning));
 }
@@ -126,8 +126,7 @@ take_verdict (const json_t *node, bool fresh, json_t *takeover)
   if (!node)
     set_verdict (takeover, "unknown", "no-node",
                  "the node does not answer; see twinlog-recovery(7)");
-  else if (!json_object_get (node, "takeover-verdict") ||
-           status_says (node, "takeover-verdict", "off"))
+  else if (takeover_status_of (node).verdict == VERDICT_OFF)
     set_verdict (takeover, "not-ready", "off",
                  "the node runs without takeover=; restart each node while it "
                  "is the standby");

@@ -1,6 +1,7 @@
 #include "commands.h"
 #include "arguments.h"
 #include "lib/control.h"
+#include "lib/facts.h"
 #include "lib/host.h"
 #include "lib/in_force.h"
 #include "lib/record.h"
@@ -61,7 +62,7 @@ check_node (const struct arguments *arguments, char *error, size_t error_size)
                                    error_size);
 
   if (status == TL_DONE && arguments->given[OPTION_RESTORED] &&
-      !json_object_get (node, "spool"))
+      !volume_status_of (node).knows_spools)
     status = command_explain (TL_USAGE, error, error_size,
                               "the node is of an earlier release, which has no "
                               "spool and no --restored");

@@ -7,7 +7,7 @@
 #include "lib/clock.h"
 #include "lib/volume.h"
 
-#include "state/report.h"
+#include "status/read.h"
 
 #include <unistd.h>
 
@@ -37,10 +37,10 @@ add_gaps (json_t *notes, const char *control, const char *volume)
 
   if (!node)
     gap = "the node gives no status, so recent events may be missing";
-  else if (!json_object_get (tl_fresh_report (node, "machine"), "events"))
+  else if (!takeover_status_of (node).own.events)
     gap = "no events are recorded here: twinlog-pools@ does not run, or was "
           "started by an earlier release";
-  else if (!json_object_get (tl_fresh_report (node, "peer-machine"), "events"))
+  else if (!takeover_status_of (node).peer.events)
     gap = "the other machine sends no events now, so its latest are missing";
   if (gap)
     json_array_append_new (notes, json_sprintf ("%s: %s", volume, gap));
@@ -193,8 +193,7 @@ command_test_alert (const struct arguments *arguments)
     status = command_complain (TL_FAILED, "%s", error);
   else
     status = send_test (&(struct alert){&file.config, events, node});
-  if (status == TL_DONE &&
-      !json_object_get (tl_fresh_report (node, "machine"), "events"))
+  if (status == TL_DONE && !takeover_status_of (node).own.events)
     printf ("warning: real alerts need twinlog-pools@%s of this release, which "
             "does not report now\n",
             volume);

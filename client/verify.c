@@ -2,6 +2,7 @@
 #include "arguments.h"
 #include "commands.h"
 #include "lib/control.h"
+#include "lib/facts.h"
 
 #include "core/exit.h"
 
@@ -12,45 +13,32 @@
 
 #define INTERVAL 100 /* milliseconds between questions */
 
-static json_int_t
-number (const json_t *node, const char *key)
-{
-  return json_integer_value (
-      json_object_get (json_object_get (node, "verify"), key));
-}
-
-static bool
-truth (const json_t *node, const char *key)
-{
-  return json_is_true (json_object_get (json_object_get (node, "verify"), key));
-}
-
 static void
-progress (const json_t *node)
+progress (const struct volume_status *node)
 {
-  double size = json_number_value (json_object_get (node, "size"));
+  double size = (double)node->size;
 
   if (isatty (STDERR_FILENO) && size > 0)
     fprintf (stderr, "\rcompared %.1f%%, %lld bytes differ ",
-             (int)(1000 * (double)number (node, "checked-bytes") / size) / 10.0,
-             (long long)number (node, "different-bytes"));
+             (int)(1000 * (double)node->verify.checked / size) / 10.0,
+             (long long)node->verify.different);
 }
 
 /* What the verify that has ended found. */
 static int
-conclude (const json_t *node)
+conclude (const struct volume_status *node)
 {
-  json_int_t different = number (node, "different-bytes");
+  json_int_t different = node->verify.different;
 
   if (isatty (STDERR_FILENO))
     fputc ('\n', stderr);
-  if (truth (node, "interrupted"))
+  if (node->verify.interrupted)
     return command_complain (TL_FAILED,
                              "interrupted after %lld bytes: the connection of "
                              "the nodes ended; run it again",
-                             (long long)number (node, "checked-bytes"));
+                             (long long)node->verify.checked);
   printf ("compared %lld bytes, %lld differ%s\n",
-          (long long)number (node, "checked-bytes"), (long long)different,
+          (long long)node->verify.checked, (long long)different,
           different ? "ed and were copied again" : "");
   return command_written () != TL_DONE || different ? TL_FAILED : TL_DONE;
 }
@@ -59,6 +47,7 @@ int
 command_verify (const struct arguments *arguments)
 {
   char error[1024];
+  struct volume_status is;
   json_t *node;
   int status = command_plain (arguments);
 
@@ -67,12 +56,13 @@ command_verify (const struct arguments *arguments)
                                  sizeof error);
     if (status != TL_DONE)
       return command_complain (status, "%s", error);
-    if (!truth (node, "active")) {
-      status = conclude (node);
+    is = volume_status_of (node);
+    if (!is.verify.active) {
+      status = conclude (&is);
       json_decref (node);
       break;
     }
-    progress (node);
+    progress (&is);
     json_decref (node);
     poll (NULL, 0, INTERVAL);
   }

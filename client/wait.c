@@ -5,6 +5,7 @@
 #include "commands.h"
 #include "lib/control.h"
 #include "lib/wake.h"
+#include "status/read.h"
 
 #include "core/exit.h"
 
@@ -15,40 +16,45 @@
 /* Milliseconds that a switchover waits for the spool, without --timeout. */
 #define SPOOL_WAIT 600000
 
-/* UpToDate, and the spool is in sync too if there is one. */
-#define SPOOLED "Spooled"
-
 /* A crash of the serving machine would be taken over. */
 #define READY "TakeoverReady"
 
-/* The volume is drained; the pools' logs are back on the volume. */
-#define THROUGH "WriteThrough"
-#define BACK "WriteBack"
+#define NO_ROLE (-1) /* of a peer that is not connected */
 
-static const struct {
+enum aspect {
+  ROLE,
+  DISK,
+  SPOOLED, /* UpToDate, and the spool is in sync too if there is one */
+  LINK,
+  VERDICT,
+  THROUGH /* the volume is drained, or the pools' logs are back on it */
+};
+
+static const struct state {
   const char *word;
-  const char *key;      /* of the node's object that holds it */
-  const char *peer_key; /* NULL: the peer has none */
+  enum aspect aspect;
+  int value;
+  enum { OWN, PEER, BOTH } of;
 } states[] = {
-    {"Primary", "role", "peer-role"},
-    {"Secondary", "role", "peer-role"},
-    {"Unknown", NULL, "peer-role"},
-    {"UpToDate", "disk-state", "peer-disk-state"},
-    {SPOOLED, "disk-state", "peer-disk-state"},
-    {"Consistent", "disk-state", "peer-disk-state"},
-    {"Outdated", "disk-state", "peer-disk-state"},
-    {"Inconsistent", "disk-state", "peer-disk-state"},
-    {"Empty", "disk-state", "peer-disk-state"},
-    {"Restored", "disk-state", "peer-disk-state"},
-    {"DUnknown", NULL, "peer-disk-state"},
-    {"StandAlone", "connection-state", NULL},
-    {"Connecting", "connection-state", NULL},
-    {"Connected", "connection-state", NULL},
-    {"SyncSource", "connection-state", NULL},
-    {"SyncTarget", "connection-state", NULL},
-    {READY, "takeover-verdict", NULL},
-    {THROUGH, "write-through", NULL},
-    {BACK, "write-through", NULL},
+    {"Primary", ROLE, TL_PRIMARY, BOTH},
+    {"Secondary", ROLE, TL_SECONDARY, BOTH},
+    {"Unknown", ROLE, NO_ROLE, PEER},
+    {"UpToDate", DISK, TL_DISK_UPTODATE, BOTH},
+    {"Spooled", SPOOLED, true, BOTH},
+    {"Consistent", DISK, TL_DISK_CONSISTENT, BOTH},
+    {"Outdated", DISK, TL_DISK_OUTDATED, BOTH},
+    {"Inconsistent", DISK, TL_DISK_INCONSISTENT, BOTH},
+    {"Empty", DISK, TL_DISK_EMPTY, BOTH},
+    {"Restored", DISK, TL_DISK_RESTORED, BOTH},
+    {"DUnknown", DISK, TL_DISK_UNKNOWN, PEER},
+    {"StandAlone", LINK, TL_LINK_STANDALONE, OWN},
+    {"Connecting", LINK, TL_LINK_CONNECTING, OWN},
+    {"Connected", LINK, TL_LINK_CONNECTED, OWN},
+    {"SyncSource", LINK, TL_LINK_SYNCSOURCE, OWN},
+    {"SyncTarget", LINK, TL_LINK_SYNCTARGET, OWN},
+    {READY, VERDICT, VERDICT_READY, OWN},
+    {"WriteThrough", THROUGH, TL_YES, OWN},
+    {"WriteBack", THROUGH, TL_NO, OWN},
 };
 
 #define N_STATES (sizeof states / sizeof states[0])
@@ -59,34 +65,31 @@ is_of_peer (const char *state)
   return strncasecmp (state, "peer:", 5) == 0;
 }
 
-/* The key whose value is to be the word in STATE, NULL: there is none.  WORD
- * gets the table's spelling.
- */
-static const char *
-find (const char *state, const char **word)
+/* NULL: there is no such state. */
+static const struct state *
+find (const char *state)
 {
-  *word = is_of_peer (state) ? state + 5 : state;
-  if (strcasecmp (*word, "ready") == 0)
-    *word = READY;
+  const char *word = is_of_peer (state) ? state + 5 : state;
+
+  if (strcasecmp (word, "ready") == 0)
+    word = READY;
   for (unsigned i = 0; i < N_STATES; i++)
-    if (strcasecmp (states[i].word, *word) == 0) {
-      *word = states[i].word;
-      return is_of_peer (state) ? states[i].peer_key : states[i].key;
-    }
+    if (strcasecmp (states[i].word, word) == 0 &&
+        states[i].of != (is_of_peer (state) ? OWN : PEER))
+      return &states[i];
   return NULL;
 }
 
 int
 wait_check_state (const char *state, char *error, size_t error_size)
 {
-  const char *word;
   size_t used;
 
-  if (find (state, &word))
+  if (find (state))
     return 0;
   used = (size_t)snprintf (error, error_size, "--for %.40s: expected", state);
   for (unsigned i = 0; i < N_STATES; i++)
-    if (states[i].key && used < error_size)
+    if (states[i].of != PEER && used < error_size)
       used += (size_t)snprintf (error + used, error_size - used, " %s",
                                 states[i].word);
   if (used < error_size)
@@ -117,49 +120,66 @@ write_through_of (const json_t *node)
   return json_is_object (is) ? command_word (is, "state") : "off";
 }
 
+static int
+value_of (const struct takeover_status *is, enum aspect aspect, bool peer)
+{
+  const struct volume_status *v = &is->volume;
+  enum tl_disk disk = peer ? v->facts.peer_disk : v->facts.disk;
+  enum tl_spool_state spool = peer ? v->peer_spool : v->spool;
+
+  switch (aspect) {
+  case ROLE:
+    if (peer && !v->facts.connected)
+      return NO_ROLE;
+    return (int)(peer ? v->facts.peer_role : v->facts.role);
+  case DISK:
+    return (int)disk;
+  case SPOOLED:
+    return disk == TL_DISK_UPTODATE &&
+           (spool == TL_SPOOL_FOLLOWS || spool == TL_SPOOL_NONE);
+  case LINK:
+    return (int)v->link;
+  case VERDICT:
+    return (int)is->verdict;
+  default:
+    if (is->write_through.applies != TL_YES || is->write_through.off)
+      return TL_NO;
+    return is->write_through.on ? TL_YES : TL_UNKNOWN;
+  }
+}
+
 bool
 wait_matches (const json_t *node, const char *state)
 {
-  const char *word, *key = find (state, &word), *value;
+  struct takeover_status is = takeover_status_of (node);
+  const struct state *wanted = find (state);
 
-  if (key && strcmp (word, THROUGH) == 0)
-    return strcmp (write_through_of (node), "on") == 0;
-  if (key && strcmp (word, BACK) == 0)
-    return strcmp (write_through_of (node), "off") == 0;
-  value = key ? json_string_value (json_object_get (node, key)) : NULL;
-  if (strcmp (word, SPOOLED) == 0) {
-    const char *spool = spool_of (node, is_of_peer (state));
-
-    if (strcmp (spool, "follows") != 0 && strcmp (spool, "none") != 0)
-      return false;
-    word = "UpToDate";
-  }
-  if (strcmp (word, READY) == 0)
-    word = "ready";
-  return value && strcmp (value, word) == 0;
+  return wanted && is.volume.has_role &&
+         value_of (&is, wanted->aspect, is_of_peer (state)) == wanted->value;
 }
 
 /* Say in TEXT what the node is, as far as that bears on STATE. */
 static void
 describe (const json_t *node, const char *state, char *text, size_t size)
 {
-  const char *word;
+  const struct state *wanted = find (state);
   size_t used = (size_t)snprintf (
       text, size, "it is %s, %s, %s; the peer is %s, %s",
       command_word (node, "role"), command_word (node, "disk-state"),
       command_word (node, "connection-state"), command_word (node, "peer-role"),
       command_word (node, "peer-disk-state"));
 
-  find (state, &word);
-  if (strcmp (word, SPOOLED) == 0 && used < size)
+  if (!wanted)
+    return;
+  if (wanted->aspect == SPOOLED && used < size)
     snprintf (text + used, size - used, "; %sspool:%s",
               is_of_peer (state) ? "peer-" : "",
               spool_of (node, is_of_peer (state)));
-  if (strcmp (word, READY) == 0)
+  if (wanted->aspect == VERDICT)
     control_clean (json_string_value (json_object_get (node, "takeover-text"))
                        ?: "the node runs an earlier release",
                    text, size);
-  if (strcmp (word, THROUGH) == 0 || strcmp (word, BACK) == 0) {
+  if (wanted->aspect == THROUGH) {
     const char *why = json_string_value (json_object_get (
                           json_object_get (node, "write-through"), "text"))
                           ?: "";
@@ -219,19 +239,16 @@ static bool
 peer_spool_fills (const struct arguments *arguments)
 {
   char error[512];
-  const char *spool;
+  struct tl_node_facts facts;
   json_t *node;
-  bool fills;
 
   if (command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node, error,
                           sizeof error) != TL_DONE)
     return false;
-  spool = spool_of (node, true);
-  fills = wait_matches (node, "Primary") &&
-          wait_matches (node, "peer:UpToDate") &&
-          (strcmp (spool, "waiting") == 0 || strcmp (spool, "filling") == 0);
+  facts_of_status (node, &facts);
   json_decref (node);
-  return fills;
+  return facts.role == TL_PRIMARY && facts.peer_disk == TL_DISK_UPTODATE &&
+         facts.peer_spool_fills;
 }
 
 int

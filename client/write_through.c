@@ -4,14 +4,12 @@
 #include "arguments.h"
 #include "commands.h"
 #include "lib/control.h"
-#include "lib/facts.h"
+#include "status/read.h"
 #include "lib/clock.h"
 #include "show.h"
 #include "lib/host.h"
 #include "lib/wake.h"
 #include "machine/requests.h"
-
-#include "state/report.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -54,18 +52,18 @@ file_request (const struct request *r)
 static bool
 is_cut_off (struct request *r, const json_t *node)
 {
-  const json_t *own = tl_fresh_report (node, "machine");
-  const json_t *serving = tl_serving_report (node);
-  bool here = !json_object_get (own, KEY);
-  const char *name = command_word (node, here ? "node" : "peer-node");
+  struct takeover_status is = takeover_status_of (node);
+  struct machine_report serving = serving_report (&is);
+  bool here = !is.own.knows_write_through;
+  const char *name = here ? is.volume.node : is.volume.peer;
 
-  if (!here && json_object_get (serving, KEY))
+  if (!here && serving.knows_write_through)
     return false;
-  if (!here && !status_says (node, "peer-role", "Primary"))
+  if (!here && is.volume.facts.peer_role != TL_PRIMARY)
     return command_explain (true, r->why, sizeof r->why,
                             "this node is not connected to a primary: run the "
                             "command on the serving machine");
-  if (here ? own : serving)
+  if (here ? is.own.fresh : serving.fresh)
     return command_explain (true, r->why, sizeof r->why,
                             "twinlog-pools on %s runs an earlier release: see "
                             "\"Upgrading\" in twinlog-guide(7)",
@@ -80,25 +78,26 @@ is_cut_off (struct request *r, const json_t *node)
 static int
 judge (struct request *r, const json_t *node)
 {
-  const json_t *is = json_object_get (node, KEY);
-  const json_t *seen = json_object_get (
-      json_object_get (tl_serving_report (node), KEY),
-      status_says (node, "role", "Primary") ? "request" : "peer-request");
-  const char *text = command_word (is, "text");
+  struct takeover_status status = takeover_status_of (node);
+  const struct write_through_status *is = &status.write_through;
+  struct machine_report serving = serving_report (&status);
+  uint64_t seen = status.volume.facts.role == TL_PRIMARY ? serving.request
+                                                         : serving.peer_request;
+  const json_t *words = json_object_get (node, KEY);
+  const char *text = command_word (words, "text");
 
   snprintf (r->why, sizeof r->why, "write-through is %s%s%s",
-            command_word (is, "state"), text[0] ? ": " : "", text);
-  if (report_number_of (seen) != r->id)
+            command_word (words, "state"), text[0] ? ": " : "", text);
+  if (seen != r->id)
     return TL_TIMED_OUT;
-  if (!r->on && status_is_true (is, "peer-requested"))
+  if (!r->on && is->peer_requested)
     return command_explain (TL_FAILED, r->why, sizeof r->why,
                             "%s still requests write-through: run twinlog "
                             "write-through %s off there",
-                            command_word (node, "peer-node"), r->volume);
-  if (status_says (is, "state", r->on ? "on" : "off") ||
-      (!r->on && status_says (is, "cause", "one-copy")))
+                            status.volume.peer, r->volume);
+  if (r->on ? is->on : is->off || is->for_one_copy)
     return TL_DONE;
-  return status_says (is, "obstacle", "") ? TL_TIMED_OUT : TL_FAILED;
+  return is->obstructed ? TL_FAILED : TL_TIMED_OUT;
 }
 
 static int
@@ -156,9 +155,10 @@ find_volume (const struct arguments *arguments, struct request *r)
   json_t *node = NULL;
   int status = command_ask_status (arguments, CONTROL_ASK_TIMEOUT, &node,
                                    r->why, sizeof r->why);
+  struct takeover_status is = takeover_status_of (node);
 
   snprintf (r->volume, sizeof r->volume, "%s",
-            arguments->volume ?: command_word (node, "name"));
+            arguments->volume ?: is.volume.name);
   if (status == TL_UNREACHABLE || status == TL_TIMED_OUT) {
     if (arguments->volume &&
         (write_through_request (r->volume) != 0 ||
@@ -167,10 +167,10 @@ find_volume (const struct arguments *arguments, struct request *r)
   } else if (status == TL_DONE && !tl_name_valid (r->volume))
     status = command_explain (TL_FAILED, r->why, sizeof r->why,
                               "the node gives no valid name: name the volume");
-  else if (status == TL_DONE && !json_is_object (json_object_get (node, KEY)))
+  else if (status == TL_DONE && is.write_through.applies != TL_YES)
     status = command_explain (
         TL_FAILED, r->why, sizeof r->why, "%s",
-        json_object_get (node, KEY)
+        is.write_through.applies == TL_NO
             ? "write-through needs takeover=; see nbdkit-twinlog-plugin(1)"
             : "the node runs an earlier release: upgrade and restart it while "
               "it is the standby");

@@ -4,6 +4,7 @@
 #include "history/alert.h"
 #include "lib/clock.h"
 #include "lib/wake.h"
+#include "status/read.h"
 
 #include "core/takeover/readiness.h"
 
@@ -15,8 +16,7 @@ static bool
 is_peers_turn (const struct setup_job *job)
 {
   json_t *node = status_of (job->parameters.config.control, job->volume, NULL);
-  enum tl_finding first =
-      tl_finding_of_word (command_word (node, "takeover-reason"));
+  enum tl_finding first = takeover_status_of (node).reason;
 
   json_decref (node);
   return first == TL_FINDING_NOT_CREATED || first == TL_FINDING_DISCONNECTED ||

@@ -27,12 +27,12 @@ check_arbiter (const struct tl_node_config *config)
   int64_t end = clock_milliseconds () + MOST;
   json_t *node = ask (config, false);
 
-  if (!json_object_get (node, "arbiter-comparing"))
+  if (!volume_status_of (node).arbiter.knows_sharing)
     return node; /* of an earlier release */
   for (bool first = true;; first = false) {
     json_decref (node);
     node = ask (config, first);
-    if (!status_is_true (node, "arbiter-comparing") ||
+    if (!volume_status_of (node).arbiter.comparing ||
         clock_milliseconds () >= end)
       return node;
     poll (NULL, 0, INTERVAL);
@@ -42,18 +42,19 @@ check_arbiter (const struct tl_node_config *config)
 bool
 check_arbiter_doubt (const json_t *node, char *line, size_t size)
 {
-  const json_t *shared = json_object_get (node, "arbiter-shared");
+  struct volume_status is = volume_status_of (node);
   char reason[256];
 
-  if (!shared || json_is_true (shared) || !status_is_true (node, "arbiter"))
+  if (!is.arbiter.knows_sharing || is.arbiter.shared == TL_YES ||
+      !is.facts.arbiter)
     return false;
   control_clean (command_word (node, "arbiter-shared-reason"), reason,
                  sizeof reason);
   snprintf (line, size, "%s%s%s; %s",
-            json_is_false (shared) ? TL_TWO_ARBITERS : TL_UNPROVEN,
+            is.arbiter.shared == TL_NO ? TL_TWO_ARBITERS : TL_UNPROVEN,
             reason[0] ? ": " : "", reason,
-            json_is_false (shared) ? TL_TWO_ARBITERS_REMEDY
-                                   : TL_UNPROVEN_REMEDY);
+            is.arbiter.shared == TL_NO ? TL_TWO_ARBITERS_REMEDY
+                                       : TL_UNPROVEN_REMEDY);
   return true;
 }
 

@@ -76,17 +76,17 @@ static struct in_force in_force;
 
 /* An earlier release reports its arbiter disks, but not a command. */
 static bool
-is_reconfigured (const struct tl_node_config *config, const json_t *node)
+is_reconfigured (const struct tl_node_config *config,
+                 const struct volume_status *node)
 {
-  int64_t read_at =
-      json_integer_value (json_object_get (node, "arbiter-reloaded-ns"));
+  int64_t read_at = node->arbiter.reloaded;
   struct stat file;
 
   if (!config->file) /* CONFIG is from root's record */
     return !in_force.exact;
   if (config->arbiter_disks)
-    return !status_says (json_object_get (node, "parameters"), "arbiter-disks",
-                         config->arbiter_disks);
+    return tl_text_differs (node->parameters.arbiter_disks,
+                            config->arbiter_disks);
   return stat (config->file, &file) == -1 ||
          file.st_mtim.tv_sec * INT64_C (1000000000) + file.st_mtim.tv_nsec >
              (read_at ? read_at : control_process (config->control));
@@ -96,18 +96,17 @@ static void
 ask_node (const struct tl_node_config *config, struct tl_seed_facts *facts)
 {
   json_t *node = check_arbiter (config);
+  struct volume_status is = volume_status_of (node);
   char id[17];
 
   snprintf (id, sizeof id, "%016llx",
             (unsigned long long)facts->state->view.id);
-  facts->running = status_says (json_object_get (node, "view"), "id", id);
-  facts->connected = status_says (node, "connection-state", "Connected") ||
-                     status_says (node, "connection-state", "SyncSource");
-  facts->peer_primary = status_says (node, "peer-role", "Primary");
-  facts->reconfigured = is_reconfigured (config, node);
-  for (enum tl_seeding way = 0; way < TL_SEEDINGS; way++)
-    if (status_says (node, "arbiter-seeding", tl_seeding_word (way)))
-      facts->seeding = way;
+  facts->running = strcmp (is.view_id, id) == 0;
+  facts->connected =
+      is.link == TL_LINK_CONNECTED || is.link == TL_LINK_SYNCSOURCE;
+  facts->peer_primary = is.facts.peer_role == TL_PRIMARY;
+  facts->reconfigured = is_reconfigured (config, &is);
+  facts->seeding = is.arbiter.seeding;
   json_decref (node);
 }
 

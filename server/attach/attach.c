@@ -139,7 +139,7 @@ set_times (struct attaching *a)
 
   a->agent.reconnect =
       reconnect ? parse_reconnect (reconnect) : RECONNECT_DEFAULT;
-  a->agent.times = hold_times (a->node, a->agent.reconnect);
+  a->agent.times = hold_times (&a->node, a->agent.reconnect);
   a->agent.handshake = a->agent.times.answer * 1000;
 }
 
@@ -159,14 +159,14 @@ adopt (struct attaching *a, int index)
         a->volume, device_word (index).text);
   if (device_has (index, a->identifier) && lock_read (a->volume, content) &&
       content->index == index) {
-    if (rules_may_be_connected (a->node, control_process (a->control) ==
-                                             content->process))
-      verdict = rules_connected (&content->known, a->node, why, sizeof why);
+    if (rules_may_be_connected (&a->node, control_process (a->control) ==
+                                              content->process))
+      verdict = rules_connected (&content->known, &a->node, why, sizeof why);
     else
       verdict =
-          rules_disconnected (&content->known, a->node, 0, why, sizeof why);
+          rules_disconnected (&content->known, &a->node, 0, why, sizeof why);
   }
-  if (verdict == RULES_LOST && fence_of_status (a->node) != TL_FENCE_OFF)
+  if (verdict == RULES_LOST && a->node.fence != TL_FENCE_OFF)
     return command_complain (
         TL_REFUSED,
         "/dev/%s is stale and cannot be resumed: %s. See \"The log device is "
@@ -179,7 +179,7 @@ adopt (struct attaching *a, int index)
         "it: twinlog detach %s. If a pool uses it, run zpool export; zpool "
         "remove of a dead log may hang",
         device_word (index).text, why, a->volume);
-  if (rules_learn (&known, a->node))
+  if (rules_learn (&known, &a->node))
     content->known = known;
   a->agent.fd = -1;
   return TL_DONE;
@@ -288,7 +288,7 @@ set_names (struct attaching *a, char *error, size_t error_size)
     make_absolute (a->socket);
     a->agent.socket = a->socket;
   }
-  device_identifier (command_word (a->node, "uuid"), a->volume, a->identifier);
+  device_identifier (a->node.uuid, a->volume, a->identifier);
   a->agent.volume = a->volume;
   a->agent.control = a->control;
   a->agent.identifier = a->identifier;
@@ -318,10 +318,11 @@ attach_volume (const struct attach_options *options)
   if (!options->foreground)
     close_range (3, ~0U, 0);
   status = status_ask (options->control, options->volume, NULL,
-                       CONTROL_ASK_TIMEOUT, &a.node, error, sizeof error);
+                       CONTROL_ASK_TIMEOUT, &a.answer, error, sizeof error);
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
-  a.volume = strdupa (command_word (a.node, "name"));
+  a.node = volume_status_of (a.answer);
+  a.volume = strdupa (a.node.name);
   if (!tl_name_valid (a.volume))
     status =
         command_complain (TL_FAILED, "the node's answer is not understood");
@@ -337,6 +338,6 @@ attach_volume (const struct attach_options *options)
     else
       command_complain (status, "%s", error);
   }
-  json_decref (a.node);
+  json_decref (a.answer);
   return status;
 }

@@ -34,29 +34,29 @@ ask_again (struct attaching *a)
   char error[1024];
   int status;
 
-  json_decref (a->node);
+  json_decref (a->answer);
   status = status_ask (a->options->control, a->options->volume, NULL,
-                       CONTROL_ASK_TIMEOUT, &a->node, error, sizeof error);
+                       CONTROL_ASK_TIMEOUT, &a->answer, error, sizeof error);
+  a->node = volume_status_of (a->answer);
   return status == TL_DONE ? TL_DONE : command_complain (status, "%s", error);
 }
 
 static int
 check_primary (const struct attaching *a)
 {
-  if (strcmp (command_word (a->node, "role"), "Primary") == 0)
+  if (a->node.facts.role == TL_PRIMARY)
     return TL_DONE;
-  if (fence_of_status (a->node) != TL_FENCE_OFF)
+  if (a->node.fence != TL_FENCE_OFF)
     return command_complain (TL_REFUSED,
                              "node %s is not the primary of %s: to serve from "
                              "this machine, run twinlog move %s on the primary",
-                             command_word (a->node, "node"), a->volume,
-                             a->volume);
+                             a->node.node, a->volume, a->volume);
   return command_complain (
       TL_REFUSED,
       "node %s is not the primary of %s: only the primary serves. Attach on "
       "the other machine, or make this node the primary: switchover there, or "
       "promote here",
-      command_word (a->node, "node"), a->volume);
+      a->node.node, a->volume);
 }
 
 /* A suspended volume cannot be read, and its content decides the sector size.
@@ -68,7 +68,7 @@ wait_until_readable (struct attaching *a)
   int status = TL_DONE;
 
   for (unsigned waited = 0; status == TL_DONE && waited < a->agent.handshake &&
-                            rules_resumes_soon (a->node);
+                            rules_resumes_soon (&a->node);
        waited += INTERVAL) {
     poll (NULL, 0, INTERVAL);
     status = ask_again (a);
@@ -86,7 +86,7 @@ wait_until_alone (struct attaching *a)
   int status = TL_DONE;
 
   for (int waited = 0;; waited += INTERVAL) {
-    if (rules_alone (a->node, 0, why, sizeof why) == RULES_GO)
+    if (rules_alone (&a->node, 0, why, sizeof why) == RULES_GO)
       return TL_DONE;
     if (waited >= CLIENTS_TIME)
       return command_complain (
@@ -153,7 +153,7 @@ has_ublk (const struct attaching *a, bool own, char *why, size_t size)
   if (!own)
     return command_explain (false, why, size,
                             "ublk needs the node's built-in NBD server");
-  if (!json_object_get (a->node, "ublk"))
+  if (!a->node.knows_ublk)
     return command_explain (false, why, size,
                             "the node runs a release without ublk");
   return ublk_probe (why, size) == TL_DONE;
@@ -219,12 +219,12 @@ static int
 open_export (struct attaching *a, struct export *export, bool *own)
 {
   char error[1024], socket[CONTROL_PATH_SIZE];
-  bool look = !json_is_true (json_object_get (a->node, "suspended"));
+  bool look = !a->node.facts.suspended;
   int status;
 
   /* Before the answer: of another process than this one it proves nothing. */
   a->agent.content.process = control_process (a->control);
-  *own = control_nbd_socket (a->node, a->agent.socket, socket);
+  *own = control_nbd_socket (a->answer, a->agent.socket, socket);
   status = export_open (export, socket, *own ? a->control : NULL, a->volume,
                         a->agent.handshake, look, error, sizeof error);
   if (status != TL_DONE)
@@ -233,9 +233,9 @@ open_export (struct attaching *a, struct export *export, bool *own)
   if (status == TL_DONE)
     status = check_primary (a);
   if (status == TL_DONE &&
-      rules_alone (a->node, 1, error, sizeof error) != RULES_GO)
+      rules_alone (&a->node, 1, error, sizeof error) != RULES_GO)
     status = command_complain (TL_REFUSED, "%s", error);
-  if (status == TL_DONE && !rules_learn (&a->agent.content.known, a->node))
+  if (status == TL_DONE && !rules_learn (&a->agent.content.known, &a->node))
     status =
         command_complain (TL_FAILED, "the node's answer is not understood");
   if (status == TL_DONE &&

@@ -16,7 +16,8 @@ struct attaching {
   char control[CONTROL_PATH_SIZE];
   char socket[CONTROL_PATH_SIZE]; /* of --socket */
   char identifier[DEVICE_IDENTIFIER_SIZE];
-  json_t *node; /* its status */
+  json_t *answer;
+  struct volume_status node; /* of ANSWER */
   struct agent agent;
 };
 

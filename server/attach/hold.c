@@ -1,7 +1,5 @@
 #include "attach/hold.h"
 #include "attach/device.h"
-#include "lib/facts.h"
-
 #include "config/automation.h"
 
 #define FOR_EVER 1000000000U /* seconds: the kernel has no such setting */
@@ -11,50 +9,39 @@
 #define GRACE 5
 
 struct hold_times
-hold_times (const json_t *node, unsigned reconnect)
+hold_times (const struct volume_status *node, unsigned reconnect)
 {
-  double deadline =
-      json_number_value (json_object_get (node, "deadline-seconds")) +
-      json_number_value (json_object_get (node, "arbiter-timeout-seconds"));
-  bool waits = status_is_true (node, "log-waits");
+  double deadline = node->deadline + node->arbiter_timeout;
+  bool waits = node->log_waits;
   /* With takeover=, a node of an earlier release closes the connection. */
-  struct hold_times times = {.holds = waits ||
-                                      fence_of_status (node) != TL_FENCE_OFF,
+  struct hold_times times = {.holds = waits || node->fence != TL_FENCE_OFF,
                              .answer = (unsigned)(deadline + 0.999) + GRACE};
 
-  if (!waits && !status_says (node, "policy", "freeze") &&
-      !status_says (json_object_get (node, "parameters"), "on-spool-failure",
-                    "freeze"))
+  if (!waits && node->facts.policy != TL_POLICY_FREEZE &&
+      !node->parameters.spool_freezes)
     times.request = times.answer;
   times.reconnect = times.holds ? FOR_EVER : reconnect;
   return times;
 }
 
 bool
-hold_is_known (const json_t *node)
+hold_is_known (const struct volume_status *node)
 {
-  return status_says (node, "role", "Primary") ||
-         status_says (node, "log-reason",
-                      tl_hold_word (TL_FAILS_DISCONNECTED)) ||
-         status_says (node, "log-reason", tl_hold_word (TL_FAILS_EXPLICIT));
+  return node->facts.role == TL_PRIMARY || node->log_fails_on_purpose;
 }
 
 bool
-hold_continues (const json_t *node, int index)
+hold_continues (const struct volume_status *node, int index)
 {
-  struct tl_node_facts facts;
   char who[128];
 
-  facts_of_status (node, &facts);
-  return tl_takeover_holds_log (&facts) &&
+  return tl_takeover_holds_log (&node->facts) &&
          device_in_use (index, who, sizeof who);
 }
 
 bool
-hold_is_needless (const json_t *node)
+hold_is_needless (const struct volume_status *node)
 {
-  struct tl_node_facts facts;
-
-  facts_of_status (node, &facts);
-  return facts.disk == TL_DISK_RESTORED && !tl_takeover_holds_log (&facts);
+  return node->facts.disk == TL_DISK_RESTORED &&
+         !tl_takeover_holds_log (&node->facts);
 }

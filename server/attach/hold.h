@@ -4,7 +4,8 @@
 #ifndef TWINLOG_ATTACH_HOLD_H
 #define TWINLOG_ATTACH_HOLD_H
 
-#include <jansson.h>
+#include "lib/facts.h"
+
 #include <stdbool.h>
 
 /* Seconds. */
@@ -16,21 +17,22 @@ struct hold_times {
 };
 
 /* For a node with the status NODE, and the time of --reconnect. */
-struct hold_times hold_times (const json_t *node, unsigned reconnect);
+struct hold_times hold_times (const struct volume_status *node,
+                              unsigned reconnect);
 
 /* Does NODE's verdict apply to the device?  A node that has restarted no longer
  * knows what the volume held.
  */
-bool hold_is_known (const json_t *node);
+bool hold_is_known (const struct volume_status *node);
 
 /* T11 applies, and the device INDEX cannot continue.  Must its requests still
  * wait?
  */
-bool hold_continues (const json_t *node, int index);
+bool hold_continues (const struct volume_status *node, int index);
 
 /* Has the node only its spool's data, with no peer that could take over?  T11
  * then gives no reason to wait for a promotion beyond --reconnect.
  */
-bool hold_is_needless (const json_t *node);
+bool hold_is_needless (const struct volume_status *node);
 
 #endif

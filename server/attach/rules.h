@@ -6,7 +6,7 @@
 #ifndef TWINLOG_ATTACH_RULES_H
 #define TWINLOG_ATTACH_RULES_H
 
-#include "core/view.h"
+#include "lib/facts.h"
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -29,38 +29,40 @@ enum rules_verdict {
 };
 
 /* Take what is known from a node's status; false: that lacks something. */
-bool rules_learn (struct rules_known *known, const json_t *node);
+bool rules_learn (struct rules_known *known, const struct volume_status *node);
 
 /* The device had no agent for a while: may it be connected to the node still?
  * Only to the process that it was connected to.  That counts its promotions, so
  * that rules_connected then sees whether another node was primary.
  */
-bool rules_may_be_connected (const json_t *node, bool same_process);
+bool rules_may_be_connected (const struct volume_status *node,
+                             bool same_process);
 
 /* Judge the status of the node that the device is connected to now: does it
  * still serve as it did?
  */
 enum rules_verdict rules_connected (const struct rules_known *known,
-                                    const json_t *node, char *why, size_t size);
+                                    const struct volume_status *node, char *why,
+                                    size_t size);
 
 /* Judge the status of a node to which the device has no connection: may it
  * have one?  See rules_alone for OWN.
  */
 enum rules_verdict rules_disconnected (const struct rules_known *known,
-                                       const json_t *node, unsigned own,
-                                       char *why, size_t size);
+                                       const struct volume_status *node,
+                                       unsigned own, char *why, size_t size);
 
 /* Are OWN connections, which are ours, all that the node counts?  More: what
  * was sent on an earlier one may still be on its way into the RAM, where it
  * would land on what is written over the new one.  Less: it is another node
  * that ours lead to.
  */
-enum rules_verdict rules_alone (const json_t *node, unsigned own, char *why,
-                                size_t size);
+enum rules_verdict rules_alone (const struct volume_status *node, unsigned own,
+                                char *why, size_t size);
 
 /* Is the volume suspended only until the node has a view without its peer?
  * The arbiter gives that, or twinlog-pools after the peer's clean shutdown.
  */
-bool rules_resumes_soon (const json_t *node);
+bool rules_resumes_soon (const struct volume_status *node);
 
 #endif

@@ -108,7 +108,8 @@ give_up (struct watch *watch, const char *why)
 
 /* An exit status, or -1: the requests wait. */
 static int
-hold_or_give_up (struct watch *watch, const json_t *node, const char *why)
+hold_or_give_up (struct watch *watch, const struct volume_status *node,
+                 const char *why)
 {
   bool holds = watch->agent->times.holds &&
                hold_continues (node, watch->agent->content.index);
@@ -126,7 +127,7 @@ hold_or_give_up (struct watch *watch, const json_t *node, const char *why)
 
 /* A shorter timeout would not reach the requests that already wait. */
 static bool
-waits_in_vain (const struct watch *watch, const json_t *node)
+waits_in_vain (const struct watch *watch, const struct volume_status *node)
 {
   return watch->agent->times.holds && hold_is_needless (node) &&
          clock_milliseconds () - watch->since >
@@ -138,7 +139,7 @@ waits_in_vain (const struct watch *watch, const json_t *node)
  * was.
  */
 static void
-learn (struct watch *watch, const json_t *node, int64_t process)
+learn (struct watch *watch, const struct volume_status *node, int64_t process)
 {
   struct agent *agent = watch->agent;
   struct rules_known known;
@@ -165,14 +166,15 @@ may_have (struct watch *watch, const struct export *fresh, const char *socket,
   const struct agent *agent = watch->agent;
   int64_t process = control_process (agent->control);
   json_t *node = ask_node (agent, why, size);
+  struct volume_status is = volume_status_of (node);
   bool ok;
 
   if (!node)
     return false;
-  ok = rules_disconnected (&agent->content.known, node, 1, why, size) ==
-       RULES_GO;
+  ok =
+      rules_disconnected (&agent->content.known, &is, 1, why, size) == RULES_GO;
   if (ok)
-    learn (watch, node, process);
+    learn (watch, &is, process);
   json_decref (node);
   if (ok && (fresh->size != (uint64_t)agent->content.known.size ||
              fresh->flags != agent->content.flags)) {
@@ -191,7 +193,8 @@ may_have (struct watch *watch, const struct export *fresh, const char *socket,
 
 /* Give the device the connection FD to the node with the status NODE. */
 static int
-give (struct watch *watch, const json_t *node, int fd, char *why, size_t size)
+give (struct watch *watch, const struct volume_status *node, int fd, char *why,
+      size_t size)
 {
   const struct agent *agent = watch->agent;
 
@@ -200,14 +203,12 @@ give (struct watch *watch, const json_t *node, int fd, char *why, size_t size)
                                agent->identifier, why, size);
   stand_in_stop (watch->stand_in);
   watch->stand_in = 0;
-  return ublk_reconnect (agent->content.index, fd,
-                         strcmp (command_word (node, "ublk"), "holding") == 0,
-                         why, size);
+  return ublk_reconnect (agent->content.index, fd, node->ublk_holds, why, size);
 }
 
 /* NODE is its status: it may have another socket than before. */
 static void
-connect_again (struct watch *watch, const json_t *node)
+connect_again (struct watch *watch, const struct volume_status *node)
 {
   struct agent *agent = watch->agent;
   char why[512], socket[CONTROL_PATH_SIZE];
@@ -217,8 +218,8 @@ connect_again (struct watch *watch, const json_t *node)
   if (!watch->ublk && !watch->noticed &&
       clock_milliseconds () - watch->since < KERNEL_NOTICES)
     return;
-  own = control_nbd_socket (node, agent->socket, socket);
-  if (watch->ublk && (!own || !json_object_get (node, "ublk"))) {
+  own = control_nbd_socket (node->json, agent->socket, socket);
+  if (watch->ublk && (!own || !node->knows_ublk)) {
     wait_because (watch, "the node cannot serve a ublk device: it runs with "
                          "nbd=off, or an older release");
     return;
@@ -243,7 +244,7 @@ connect_again (struct watch *watch, const json_t *node)
 
 /* The times change with a reload, with the peer, and with the content. */
 static void
-retime (struct watch *watch, const json_t *node)
+retime (struct watch *watch, const struct volume_status *node)
 {
   struct agent *agent = watch->agent;
   struct hold_times times = hold_times (node, agent->reconnect);
@@ -262,26 +263,20 @@ retime (struct watch *watch, const json_t *node)
   watch->timed = !failure;
 }
 
-int
-watch_look (struct watch *watch)
+static int
+judge (struct watch *watch, const struct volume_status *node)
 {
   struct agent *agent = watch->agent;
   enum rules_verdict verdict;
   char why[512];
-  json_t *node = ask_node (agent, why, sizeof why);
   int status = -1;
 
-  if (!node) {
-    if (watch->link == LINK_DOWN)
-      wait_because (watch, why);
-    return -1;
-  }
   if (hold_is_known (node))
     retime (watch, node);
   if (watch->link == LINK_UNKNOWN &&
       (!rules_may_be_connected (node, control_process (agent->control) ==
                                           agent->content.process) ||
-       (watch->ublk && strcmp (command_word (node, "ublk"), "serving") != 0)))
+       (watch->ublk && !node->ublk_serves)))
     watch_link_ended (watch);
   /* An answer that came after the end may be that of the next process. */
   if (watch->link == LINK_UP && export_has_ended (agent->fd))
@@ -301,10 +296,23 @@ watch_look (struct watch *watch)
   else if (verdict == RULES_WAIT)
     wait_because (watch, why);
   else if (watch->link == LINK_DOWN && agent->times.holds &&
-           status_is_true (node, "suspended"))
+           node->facts.suspended)
     wait_because (watch, "the volume is suspended");
   else if (watch->link == LINK_DOWN)
     connect_again (watch, node);
+  return status;
+}
+
+int
+watch_look (struct watch *watch)
+{
+  char why[512];
+  json_t *node = ask_node (watch->agent, why, sizeof why);
+  struct volume_status is = volume_status_of (node);
+  int status = node ? judge (watch, &is) : -1;
+
+  if (!node && watch->link == LINK_DOWN)
+    wait_because (watch, why);
   json_decref (node);
   return status;
 }

@@ -62,6 +62,19 @@ tl_machine_check (const json_t *machine)
              : NULL;
 }
 
+const char *
+tl_spool_word (enum tl_spool_state state)
+{
+  static const char *const words[] = {
+      [TL_SPOOL_NONE] = "",           [TL_SPOOL_READING] = "reading",
+      [TL_SPOOL_WAITS] = "waiting",   [TL_SPOOL_FILLING] = "filling",
+      [TL_SPOOL_FOLLOWS] = "follows", [TL_SPOOL_FAILED] = "failed",
+      [TL_SPOOL_UNKNOWN] = "unknown",
+  };
+
+  return words[state];
+}
+
 /* ---- Parameters ---- */
 
 static json_t *

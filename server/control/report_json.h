@@ -29,6 +29,9 @@ struct tl_report {
 /* Is MACHINE a report within the limits?  NULL, or what is wrong with it. */
 const char *tl_machine_check (const json_t *machine);
 
+/* The word for STATE, "" where there is no spool. */
+const char *tl_spool_word (enum tl_spool_state state);
+
 /* The parameters that should be the same on both nodes.  The text of a command
  * is never among them: it may hold a password.
  */

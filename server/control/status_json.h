@@ -62,9 +62,6 @@ struct tl_status_more {
   const char *peer_version;     /* of the connected peer; NULL: unknown */
 };
 
-/* The word for it, "" where there is no spool. */
-const char *tl_spool_word (enum tl_spool_state state);
-
 /* The answer to a status request, {"status":0,"node":{...}}: one line without
  * its end, to be freed.  NULL where memory is short.
  */

@@ -1,6 +1,5 @@
 /* The faults that raise an alert if they last, and another when they end. */
 #include "history/observer.h"
-#include "state/report.h"
 
 #include <stdio.h>
 
@@ -10,27 +9,25 @@
 enum health_of { GOOD, BAD, UNJUDGED };
 
 static enum health_of
-judge_node (const json_t *node, char why[EVENT_TEXT])
+judge_node (const struct takeover_status *node, char why[EVENT_TEXT])
 {
   snprintf (why, EVENT_TEXT, "it is stopped, does not start, or hangs");
-  return node ? GOOD : BAD;
+  return node->volume.json ? GOOD : BAD;
 }
 
-/* The serving machine's warning that explains an outage, or NULL. */
-static const json_t *
-outage_finding (const json_t *node)
+/* The serving machine's warning that explains an outage, or an empty one. */
+static struct status_finding
+outage_finding (const struct takeover_status *node)
 {
-  const char *primary = text_in (
-      node, status_says (node, "role", "Primary") ? "node" : "peer-node");
-  const json_t *entry;
-  size_t i;
+  const char *primary =
+      is_primary (node) ? node->volume.node : node->volume.peer;
+  struct status_finding entry;
 
-  json_array_foreach (json_object_get (node, "takeover-warnings"), i, entry)
-    if (status_says (entry, "node", primary) &&
-        tl_finding_is (tl_finding_of_word (text_in (entry, "reason")),
-                       TL_IS_OUTAGE))
-      return entry;
-  return NULL;
+  for (size_t i = 0; status_finding (node, i, &entry); i++)
+    if (entry.warning && entry.node && strcmp (entry.node, primary) == 0 &&
+        tl_finding_is (entry.kind, TL_IS_OUTAGE))
+      break;
+  return entry;
 }
 
 static void
@@ -43,40 +40,40 @@ add_cause (char why[EVENT_TEXT], const char *cause)
 }
 
 static enum health_of
-judge_service (const json_t *node, char why[EVENT_TEXT])
+judge_service (const struct takeover_status *node, char why[EVENT_TEXT])
 {
-  bool here = status_says (node, "role", "Primary");
-  const json_t *service =
-      json_object_get (node, here ? "service" : "peer-service");
-  const json_t *report = tl_serving_report (node);
+  bool here = is_primary (node);
+  const struct service_status *service =
+      here ? &node->service : &node->peer_service;
+  struct machine_report report = serving_report (node);
 
   if (view_number (node) == 0)
     return UNJUDGED;
-  if (!here && !status_says (node, "peer-role", "Primary"))
+  if (!here && !peer_is_primary (node))
     snprintf (why, EVENT_TEXT, "this node sees no primary%s (%s)",
               is_connected (node) ? "" : ", but its peer may be serving",
-              text_in (node, "next-text"));
-  else if (here && status_is_true (node, "suspended"))
-    snprintf (why, EVENT_TEXT, "%s", text_in (node, "suspended-reason"));
-  else if (!json_is_array (json_object_get (service, "pools")))
+              text_in (node->volume.json, "next-text"));
+  else if (here && node->volume.facts.suspended)
+    snprintf (why, EVENT_TEXT, "%s",
+              text_in (node->volume.json, "suspended-reason"));
+  else if (service->has_pool == TL_UNKNOWN)
     return UNJUDGED;
-  else if (!status_is_true (report, "served") ||
-           status_is_true (json_object_get (report, "hang"), "active"))
-    snprintf (why, EVENT_TEXT, "%s", text_in (report, "text"));
-  else if (!observer_serves (service))
-    snprintf (why, EVENT_TEXT,
-              "a pool or a service is not up (address: %s, NFS: %s)",
-              text_in (service, "address"), text_in (service, "nfs"));
+  else if (!report.served || report.hangs)
+    snprintf (why, EVENT_TEXT, "%s", report.text);
+  else if (!service->up)
+    snprintf (
+        why, EVENT_TEXT, "a pool or a service is not up (address: %s, NFS: %s)",
+        text_in (service->json, "address"), text_in (service->json, "nfs"));
   else
     return GOOD;
-  add_cause (why, text_in (outage_finding (node), "text"));
-  add_cause (why, text_in (service, "address-text"));
-  add_cause (why, text_in (service, "nfs-text"));
+  add_cause (why, outage_finding (node).text);
+  add_cause (why, text_in (service->json, "address-text"));
+  add_cause (why, text_in (service->json, "nfs-text"));
   return BAD;
 }
 
 bool
-conditions_see_outage (const json_t *node)
+conditions_see_outage (const struct takeover_status *node)
 {
   char why[EVENT_TEXT];
 
@@ -84,37 +81,34 @@ conditions_see_outage (const json_t *node)
 }
 
 static enum health_of
-judge_copies (const json_t *node, char why[EVENT_TEXT])
+judge_copies (const struct takeover_status *node, char why[EVENT_TEXT])
 {
-  if (number_in (node, "copies") == 2)
+  if (node->volume.facts.copies == 2)
     return GOOD;
   if (is_connected (node))
     snprintf (why, EVENT_TEXT, "the resync has not finished");
   else
     snprintf (why, EVENT_TEXT, "the peer is not connected (%s)",
-              text_in (node, "disconnect-reason"));
-  return status_says (node, "role", "Primary") ||
-                 status_says (node, "peer-role", "Primary")
-             ? BAD
-             : UNJUDGED;
+              text_in (node->volume.json, "disconnect-reason"));
+  return is_primary (node) || peer_is_primary (node) ? BAD : UNJUDGED;
 }
 
 static enum health_of
-judge_readiness (const json_t *node, char why[EVENT_TEXT])
+judge_readiness (const struct takeover_status *node, char why[EVENT_TEXT])
 {
-  const json_t *ready = json_object_get (node, "takeover-ready");
-
-  if (json_is_true (ready))
+  if (node->ready == TL_YES)
     return GOOD;
-  if (!json_is_false (ready) || number_in (node, "copies") < 2 ||
+  if (node->ready == TL_UNKNOWN || node->volume.facts.copies < 2 ||
       conditions_see_outage (node))
     return UNJUDGED;
-  snprintf (why, EVENT_TEXT, "%s", text_in (node, "takeover-text"));
+  snprintf (why, EVENT_TEXT, "%s",
+            text_in (node->volume.json, "takeover-text"));
   return BAD;
 }
 
 static const struct rule {
-  enum health_of (*judge) (const json_t *node, char why[EVENT_TEXT]);
+  enum health_of (*judge) (const struct takeover_status *node,
+                           char why[EVENT_TEXT]);
   int fifths; /* of alert-delay=, as in scripts/prometheus/alerts.yml */
   const char *bad, *bad_text, *good, *good_text;
 } rules[CONDITIONS] = {
@@ -133,15 +127,12 @@ static const struct rule {
 
 /* Connected machines see the same faults, so only one of them speaks. */
 bool
-conditions_peer_speaks (const json_t *node)
+conditions_peer_speaks (const struct takeover_status *node)
 {
-  if (!status_is_true (
-          json_object_get (tl_fresh_report (node, "peer-machine"), "events"),
-          "alerts") ||
-      status_says (node, "role", "Primary"))
+  if (!node->peer.sends_alerts || is_primary (node))
     return false;
-  return status_says (node, "peer-role", "Primary") ||
-         strcmp (text_in (node, "peer-node"), text_in (node, "node")) < 0;
+  return peer_is_primary (node) ||
+         strcmp (node->volume.peer, node->volume.node) < 0;
 }
 
 void
@@ -162,18 +153,18 @@ condition_ended (struct condition *c)
 }
 
 static void
-raise_alert (struct observer *o, enum condition_kind kind, const json_t *node,
-             const char *why)
+raise_alert (struct observer *o, enum condition_kind kind,
+             const struct takeover_status *node, const char *why)
 {
   struct condition *c = &o->conditions[kind];
+  struct status_finding first;
   char time[32], periods[48] = "";
 
   if (kind == CONDITION_SERVICE)
     lasting_cover (o, node, outage_finding (node));
-  else if (kind == CONDITION_READINESS)
-    lasting_cover (
-        o, node,
-        json_array_get (json_object_get (node, "takeover-problems"), 0));
+  else if (kind == CONDITION_READINESS && status_finding (node, 0, &first) &&
+           !first.warning)
+    lasting_cover (o, node, first);
   if (c->failures > 1)
     snprintf (periods, sizeof periods, ", in %u periods", c->failures);
   event_alerts (event_add (o->events, rules[kind].bad,
@@ -190,7 +181,8 @@ has_settled (const struct observer *o, const struct condition *c)
 }
 
 void
-conditions_look (struct observer *o, const json_t *node, int64_t step)
+conditions_look (struct observer *o, const struct takeover_status *node,
+                 int64_t step)
 {
   for (enum condition_kind kind = 0; kind < CONDITIONS; kind++) {
     const struct rule *rule = &rules[kind];

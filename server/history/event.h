@@ -38,21 +38,6 @@ event_is (const json_t *event, const char *kind)
   return status_says (event, "event", kind);
 }
 
-static inline const char *
-text_in (const json_t *object, const char *key)
-{
-  return json_string_value (json_object_get (object, key)) ?: "";
-}
-
-/* Of the seconds at KEY; 0 if they are missing or absurd. */
-static inline int64_t
-milliseconds_in (const json_t *object, const char *key)
-{
-  double seconds = json_number_value (json_object_get (object, key));
-
-  return seconds > 0 && seconds < 1e9 ? (int64_t)(seconds * 1000) : 0;
-}
-
 static inline bool
 is_time (int64_t milliseconds)
 {

@@ -1,5 +1,4 @@
 #include "history/exchange.h"
-#include "state/report.h"
 
 #include <stdio.h>
 
@@ -8,24 +7,23 @@
 #define SKEW 2000      /* milliseconds; less may be a delay */
 
 static int64_t
-clock_difference (const json_t *report, int64_t calendar)
+clock_difference (const struct machine_report *report, int64_t calendar)
 {
-  int64_t clock = number_in (json_object_get (report, "events"), "clock-ms");
+  int64_t clock = number_in (report->events, "clock-ms");
   int64_t difference;
 
   if (!is_time (clock))
     return 0;
-  difference = calendar - clock - milliseconds_in (report, "seconds-old");
+  difference = calendar - clock - report->age;
   return llabs (difference) > SKEW ? difference : 0;
 }
 
 json_t *
-exchange_receive (struct exchange *x, const json_t *node, int64_t now,
-                  int64_t calendar)
+exchange_receive (struct exchange *x, const struct takeover_status *node,
+                  int64_t now, int64_t calendar)
 {
-  const json_t *report = tl_fresh_report (node, "peer-machine"), *offered;
-  const json_t *next =
-      json_object_get (json_object_get (report, "events"), "next");
+  const struct machine_report *report = &node->peer;
+  const json_t *next = json_object_get (report->events, "next"), *offered;
   json_t *fresh = json_array ();
   size_t i;
 
@@ -39,8 +37,8 @@ exchange_receive (struct exchange *x, const json_t *node, int64_t now,
     if (!event)
       continue;
     snprintf (x->received, sizeof x->received, "%s", text_in (event, "id"));
-    event_set (event, "volume", text_in (node, "name"));
-    event_set (event, "node", text_in (node, "peer-node"));
+    event_set (event, "volume", node->volume.name);
+    event_set (event, "node", node->volume.peer);
     json_object_set_new (event, "peer", json_true ());
     json_object_set_new (event, "time-ms",
                          json_integer (number_in (event, "time-ms") +
@@ -57,10 +55,9 @@ exchange_receive (struct exchange *x, const json_t *node, int64_t now,
 
 /* If the peer names no known event, it gets the recent ones. */
 json_t *
-exchange_offer (const struct exchange *x, const json_t *node)
+exchange_offer (const struct exchange *x, const struct takeover_status *node)
 {
-  const json_t *theirs =
-      json_object_get (tl_fresh_report (node, "peer-machine"), "events");
+  const json_t *theirs = node->peer.events;
   size_t i = event_after (x->own, text_in (theirs, "received")), bytes = 0;
   size_t n = theirs ? json_array_size (x->own) : 0;
   json_t *next = json_array ();

@@ -6,6 +6,7 @@
 #define TWINLOG_HISTORY_EXCHANGE_H
 
 #include "history/event.h"
+#include "status/read.h"
 
 #define EXCHANGE_SIZE 4096 /* bytes of compact JSON, with the NUL */
 
@@ -19,10 +20,12 @@ struct exchange {
 /* The new events in the status NODE, by this machine's CALENDAR.  The caller
  * adds them to COPIES.
  */
-json_t *exchange_receive (struct exchange *x, const json_t *node, int64_t now,
+json_t *exchange_receive (struct exchange *x,
+                          const struct takeover_status *node, int64_t now,
                           int64_t calendar);
 
 /* The object for this machine's report. */
-json_t *exchange_offer (const struct exchange *x, const json_t *node);
+json_t *exchange_offer (const struct exchange *x,
+                        const struct takeover_status *node);
 
 #endif

@@ -192,7 +192,7 @@ recall (struct historian *h, bool again)
 }
 
 static void
-record_events (struct historian *h, const json_t *node)
+record_events (struct historian *h, const struct takeover_status *node)
 {
   int64_t now = h->observer.now;
   json_t *copies =
@@ -331,7 +331,7 @@ send_alerts (struct historian *h, enum channel c, const json_t *node)
 
 /* The peer reports the faults of the pair if this machine cannot. */
 static void
-publish (const struct historian *h, const json_t *node)
+publish (const struct historian *h, const struct takeover_status *node)
 {
   json_t *offer = exchange_offer (&h->exchange, node);
 
@@ -347,31 +347,30 @@ publish (const struct historian *h, const json_t *node)
 static bool
 take_turn (struct historian *h)
 {
+  struct takeover_status status;
   json_t *node;
   bool rests;
 
   if (clock_milliseconds () >= h->configure_at)
     configure (h);
   node = status_of (h->control, h->order.volume, NULL);
-  if (!h->usable && tl_name_valid (text_in (node, "node")))
-    snprintf (h->node, sizeof h->node, "%s", text_in (node, "node"));
-  h->observer.setting_up =
-      status_says (node, "role", "Primary") &&
-      json_array_size (
-          json_object_get (json_object_get (node, "machine"), "pools")) == 0 &&
-      serve_is_pending (h->order.volume);
-  observer_look (&h->observer, node, clock_milliseconds ());
-  record_events (h, node);
-  publish (h, node);
+  status = takeover_status_of (node);
+  if (!h->usable && tl_name_valid (status.volume.node))
+    snprintf (h->node, sizeof h->node, "%s", status.volume.node);
+  h->observer.setting_up = is_primary (&status) && !status.own.has_pools &&
+                           serve_is_pending (h->order.volume);
+  observer_look (&h->observer, &status, clock_milliseconds ());
+  record_events (h, &status);
+  publish (h, &status);
   if (h->observer.now >= h->mark_at)
     mark_boot (h);
-  if (number_in (node, "copies") == 2)
+  if (status.volume.facts.copies == 2)
     h->hold_until = 0;
   if (h->observer.now >= h->hold_until)
     for (enum channel c = 0; c < CHANNELS; c++)
       send_alerts (h, c, node);
   sync_archive (h);
-  rests = status_says (node, "takeover-verdict", "ready") && !h->sync_at;
+  rests = status.verdict == VERDICT_READY && !h->sync_at;
   json_decref (node);
   for (enum channel c = 0; c < CHANNELS; c++)
     rests = rests && !h->senders[c].pid && !h->boxes[c].retry_pause;

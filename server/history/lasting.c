@@ -2,46 +2,36 @@
  * "finding-ended" of both machines are the record of what was reported.
  */
 #include "history/observer.h"
-#include "state/report.h"
 
 /* The findings of one status. */
 struct sight {
-  const json_t *node;
+  const struct takeover_status *node;
   const char *texts[TL_FINDINGS][PLACES]; /* NULL: not found */
   enum place primary;                     /* PLACE_PAIR: there is none */
 };
 
 static enum place
-place_of (const json_t *node, const json_t *entry)
+place_of (const struct takeover_status *node, const char *name)
 {
-  const char *name = text_in (entry, "node");
-
-  if (!name[0])
+  if (!name || !name[0])
     return PLACE_PAIR;
-  return status_says (node, "node", name) ? PLACE_HERE : PLACE_PEER;
+  return strcmp (node->volume.node, name) == 0 ? PLACE_HERE : PLACE_PEER;
 }
 
 static void
-gather (struct sight *s, const json_t *node)
+gather (struct sight *s, const struct takeover_status *node)
 {
-  static const char *const lists[] = {"takeover-problems", "takeover-warnings"};
-  const char *warning =
-      text_in (json_object_get (node, "write-through"), "warning");
-  const json_t *entry;
-  size_t i;
+  const char *warning = node->write_through.warning;
+  struct status_finding entry;
 
   *s = (struct sight){.node = node, .primary = PLACE_PAIR};
-  if (status_says (node, "role", "Primary"))
+  if (is_primary (node))
     s->primary = PLACE_HERE;
-  else if (status_says (node, "peer-role", "Primary"))
+  else if (peer_is_primary (node))
     s->primary = PLACE_PEER;
-  for (size_t k = 0; k < sizeof lists / sizeof *lists; k++)
-    json_array_foreach (json_object_get (node, lists[k]), i, entry) {
-      enum tl_finding f = tl_finding_of_word (text_in (entry, "reason"));
-
-      if (f < TL_FINDINGS)
-        s->texts[f][place_of (node, entry)] = text_in (entry, "text");
-    }
+  for (size_t i = 0; status_finding (node, i, &entry); i++)
+    if (entry.kind < TL_FINDINGS)
+      s->texts[entry.kind][place_of (node, entry.node)] = entry.text;
   if (warning[0] && s->primary != PLACE_PAIR)
     s->texts[TL_FINDING_NO_WRITE_THROUGH][s->primary] = warning;
 }
@@ -82,13 +72,10 @@ mark_ended (struct lasting *l)
 
 /* The peer's event is not enough if its alerts fail or are off. */
 static bool
-is_told (const struct lasting *l, const json_t *node)
+is_told (const struct lasting *l, const struct takeover_status *node)
 {
-  const json_t *offer =
-      json_object_get (tl_fresh_report (node, "peer-machine"), "events");
-
   return l->told_here ||
-         (l->is.remind_at && (!offer || status_is_true (offer, "alerts")));
+         (l->is.remind_at && (!node->peer.events || node->peer.sends_alerts));
 }
 
 static json_t *
@@ -97,7 +84,8 @@ label (json_t *event, const struct sight *s, enum tl_finding f,
 {
   if (place != PLACE_PAIR) {
     event_set (event, "machine",
-               text_in (s->node, place == PLACE_HERE ? "node" : "peer-node"));
+               place == PLACE_HERE ? s->node->volume.node
+                                   : s->node->volume.peer);
     event_set (event, "role", place == s->primary ? "Primary" : "Secondary");
   }
   return event_set (event, "reason", tl_finding_word (f));
@@ -134,10 +122,11 @@ lasting_recall (struct observer *o, const json_t *event, int64_t age)
 }
 
 void
-lasting_cover (struct observer *o, const json_t *node, const json_t *entry)
+lasting_cover (struct observer *o, const struct takeover_status *node,
+               struct status_finding entry)
 {
-  enum tl_finding f = tl_finding_of_word (text_in (entry, "reason"));
-  enum place place = place_of (node, entry);
+  enum tl_finding f = entry.kind;
+  enum place place = place_of (node, entry.node);
   struct sight s;
 
   if (f == TL_FINDINGS || is_told (&o->findings[f][place], node))
@@ -197,7 +186,8 @@ note_absent (struct observer *o, const struct sight *s, enum tl_finding f,
 }
 
 void
-lasting_look (struct observer *o, const json_t *node, int64_t step)
+lasting_look (struct observer *o, const struct takeover_status *node,
+              int64_t step)
 {
   struct sight s;
   bool outage;

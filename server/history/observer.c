@@ -6,27 +6,6 @@
 #define STEP_MOST 10000 /* milliseconds; a longer gap is no evidence */
 #define CHANGES_MOST 24 /* in six hours */
 
-static bool
-is_up (const json_t *service, const char *key)
-{
-  return status_says (service, key, "up") ||
-         status_says (service, key, "off") ||
-         status_says (service, key, "degraded");
-}
-
-bool
-observer_serves (const json_t *service)
-{
-  const json_t *pools = json_object_get (service, "pools"), *pool;
-  bool any = json_array_size (pools) == 0;
-  size_t i;
-
-  json_array_foreach (pools, i, pool)
-    any |= status_says (pool, "place", "here") &&
-           !status_says (pool, "health", "SUSPENDED");
-  return any && is_up (service, "address") && is_up (service, "nfs");
-}
-
 /* A flapping link must not push the takeovers out of the history. */
 static bool
 may_note (struct observer *o)
@@ -46,37 +25,36 @@ may_note (struct observer *o)
 }
 
 static bool
-writes_through (const json_t *node)
+writes_through (const struct volume_status *volume)
 {
-  return status_says (json_object_get (node, "mark"), "kind", "drained");
+  return volume->facts.mark.kind == TL_MARK_DRAINED;
 }
 
 static void
-note_changes (struct observer *o, const json_t *node)
+note_changes (struct observer *o, const struct takeover_status *node)
 {
-  if (is_connected (o->before) && !is_connected (node) && may_note (o))
+  if (o->was.facts.connected && !is_connected (node) && may_note (o))
     event_add (o->events, "disconnected", "lost the connection to %s: %s",
-               text_in (node, "peer-node"),
-               text_in (node, "disconnect-reason"));
-  if (!o->before || !status_says (node, "role", "Primary"))
+               node->volume.peer,
+               text_in (node->volume.json, "disconnect-reason"));
+  if (!o->before || !is_primary (node))
     return;
-  if (number_in (o->before, "copies") < 2 && number_in (node, "copies") == 2 &&
-      may_note (o))
+  if (o->was.facts.copies < 2 && node->volume.facts.copies == 2 && may_note (o))
     event_add (o->events, "in-sync", "both nodes have a copy");
-  if (writes_through (o->before) != writes_through (node) && may_note (o))
+  if (writes_through (&o->was) != writes_through (&node->volume) &&
+      may_note (o))
     event_add (o->events, "write-through", "write-through is %s",
-               writes_through (node) ? "on" : "off");
+               writes_through (&node->volume) ? "on" : "off");
 }
 
 /* The agent withdraws the record if the promotion is refused. */
 static void
-note_loss (struct observer *o, const json_t *node)
+note_loss (struct observer *o, const struct takeover_status *node)
 {
   char loss[EVENT_TEXT];
 
-  event_ascii (text_in (json_object_get (node, "machine"), "log-loss"), loss);
-  if (!loss[0] || !status_says (node, "role", "Primary") ||
-      strcmp (loss, o->loss) == 0)
+  event_ascii (node->own.log_loss, loss);
+  if (!loss[0] || !is_primary (node) || strcmp (loss, o->loss) == 0)
     return;
   memcpy (o->loss, loss, sizeof loss);
   event_set (event_alerts (event_add (o->events, "loss", "%s", loss)), "loss",
@@ -96,17 +74,19 @@ observer_recall (struct observer *o, const json_t *event, int64_t age)
 }
 
 void
-observer_look (struct observer *o, json_t *node, int64_t now)
+observer_look (struct observer *o, const struct takeover_status *node,
+               int64_t now)
 {
   int64_t step = earlier (now - o->now, STEP_MOST);
 
   o->now = now;
-  if (node) {
+  if (node->volume.json) {
+    o->was = volume_status_of (o->before);
     note_changes (o, node);
     succession_look (o, node);
     note_loss (o, node);
     json_decref (o->before);
-    o->before = json_incref (node);
+    o->before = json_incref ((json_t *)node->volume.json);
   }
   conditions_look (o, node, step);
   lasting_look (o, node, step);

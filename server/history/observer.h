@@ -4,8 +4,8 @@
 #ifndef TWINLOG_HISTORY_OBSERVER_H
 #define TWINLOG_HISTORY_OBSERVER_H
 
-#include "core/takeover/findings.h"
 #include "history/event.h"
+#include "status/read.h"
 
 /* From the peer's service to this machine's. */
 struct succession {
@@ -14,7 +14,8 @@ struct succession {
   bool peer_served;  /* at the last look */
   int64_t stalls_at; /* without service; -1: that was told */
   bool handed_over;
-  char cause[EVENT_TEXT], loss[16];
+  char cause[EVENT_TEXT];
+  enum tl_loss loss;
 };
 
 enum condition_kind {
@@ -45,10 +46,11 @@ struct lasting {
 };
 
 struct observer {
-  int64_t now, delay; /* the latter is alert-delay= */
-  json_t *before;     /* the last status */
-  json_t *events;     /* new ones; the caller removes them */
-  bool setting_up;    /* the stock NFS server may still serve */
+  int64_t now, delay;       /* the latter is alert-delay= */
+  json_t *before;           /* the last status */
+  struct volume_status was; /* of BEFORE, until a look replaces that */
+  json_t *events;           /* new ones; the caller removes them */
+  bool setting_up;          /* the stock NFS server may still serve */
   struct succession succession;
   struct condition conditions[CONDITIONS];
   struct lasting findings[TL_FINDINGS][PLACES];
@@ -60,39 +62,54 @@ struct observer {
 /* Continue after an EVENT of an earlier process or the peer; it is AGE old. */
 void observer_recall (struct observer *o, const json_t *event, int64_t age);
 
-/* NODE is NULL if it does not answer. */
-void observer_look (struct observer *o, json_t *node, int64_t now);
+/* Also if the node does not answer. */
+void observer_look (struct observer *o, const struct takeover_status *node,
+                    int64_t now);
 
 /* ---- For the observer's own files ---- */
 
 void succession_recall (struct succession *s, const json_t *event);
-void succession_look (struct observer *o, const json_t *node);
+void succession_look (struct observer *o, const struct takeover_status *node);
 void conditions_recall (struct observer *o, const json_t *event, int64_t age);
-void conditions_look (struct observer *o, const json_t *node, int64_t step);
-bool conditions_see_outage (const json_t *node);
-bool conditions_peer_speaks (const json_t *node);
+void conditions_look (struct observer *o, const struct takeover_status *node,
+                      int64_t step);
+bool conditions_see_outage (const struct takeover_status *node);
+bool conditions_peer_speaks (const struct takeover_status *node);
 void condition_alerted (struct condition *c, int64_t at);
 void condition_ended (struct condition *c);
 void lasting_recall (struct observer *o, const json_t *event, int64_t age);
-void lasting_look (struct observer *o, const json_t *node, int64_t step);
+void lasting_look (struct observer *o, const struct takeover_status *node,
+                   int64_t step);
 
-/* Another alert quotes the finding ENTRY of NODE.  ENTRY may be NULL. */
-void lasting_cover (struct observer *o, const json_t *node,
-                    const json_t *entry);
+/* Another alert quotes the finding ENTRY of NODE.  ENTRY may be empty. */
+void lasting_cover (struct observer *o, const struct takeover_status *node,
+                    struct status_finding entry);
 
-/* Are a pool, the address and NFS up, as far as the machine has them? */
-bool observer_serves (const json_t *service);
+/* For a node that was promoted between the statuses BEFORE and NODE. */
+enum tl_loss earlier_loss (const json_t *before, const json_t *node);
 
 static inline bool
-is_connected (const json_t *node)
+is_connected (const struct takeover_status *node)
 {
-  return node && !status_says (node, "peer-role", "Unknown");
+  return node->volume.facts.connected;
 }
 
-static inline int64_t
-view_number (const json_t *node)
+static inline bool
+is_primary (const struct takeover_status *node)
 {
-  return number_in (json_object_get (node, "view"), "number");
+  return node->volume.facts.role == TL_PRIMARY;
+}
+
+static inline bool
+peer_is_primary (const struct takeover_status *node)
+{
+  return node->volume.facts.peer_role == TL_PRIMARY;
+}
+
+static inline uint64_t
+view_number (const struct takeover_status *node)
+{
+  return node->volume.facts.view;
 }
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "state/mark.h"
 
+#include "config/automation.h"
 #include "control/report_json.h"
 
 #include <string.h>
@@ -91,6 +92,148 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
   tl_decimal_parse (json_object_get (mark, "renewals"), &facts->mark.renewals);
   tl_decimal_parse (json_object_get (mark, "stamp"), &facts->stamp);
   add_earlier_facts (node, facts);
+}
+
+static struct running_parameters
+parameters_of (const json_t *all)
+{
+  struct running_parameters p = {
+      .json = json_is_object (all) ? all : NULL,
+      .fence = fence_of_status (all),
+      .detection = TL_BY_CARRIER,
+      .continues = status_says (all, "on-partner-loss", "continue"),
+      .auto_promote = status_is_true (all, "auto-promote"),
+      .spool_freezes = status_says (all, "on-spool-failure", "freeze"),
+      .accepts_loss = status_says (all, "on-log-loss", "accept"),
+      .moves_on_hang = status_says (all, "on-hang", "move"),
+      .deadline = json_number_value (json_object_get (all, "deadline")),
+      .hang_timeout = json_number_value (json_object_get (all, "hang-timeout")),
+      .arbiter_disks =
+          json_string_value (json_object_get (all, "arbiter-disks")),
+      .serve_address =
+          json_string_value (json_object_get (all, "serve-address")),
+      .watch_link = json_string_value (json_object_get (all, "watch-link")),
+      .watchdog = json_string_value (json_object_get (all, "watchdog")),
+  };
+
+  /* A node of an earlier release has only the deadline. */
+  while (p.json && p.detection < TL_BY_DEADLINE &&
+         !status_says (all, "detection", tl_detection_word (p.detection)))
+    p.detection++;
+  for (enum tl_write_through_mode mode = 0; mode <= TL_WRITE_THROUGH_OFF;
+       mode++)
+    if (status_says (all, "write-through", tl_write_through_word (mode)))
+      p.write_through = mode;
+  return p;
+}
+
+static enum tl_spool_state
+spool_of (const json_t *object, const char *key)
+{
+  for (enum tl_spool_state s = TL_SPOOL_READING; s < TL_SPOOL_UNKNOWN; s++)
+    if (status_says (object, key, tl_spool_word (s)))
+      return s;
+  return status_says (object, key, "none") ? TL_SPOOL_NONE : TL_SPOOL_UNKNOWN;
+}
+
+static void
+read_data (const json_t *node, struct volume_status *s)
+{
+  const json_t *promotion = json_object_get (node, "promotion");
+  const json_t *mark = json_object_get (node, "mark");
+  const json_t *spool = json_object_get (node, "spool");
+  const json_t *verify = json_object_get (node, "verify");
+
+  s->knows_promotion = json_is_object (promotion);
+  s->promotion.resumed = status_is_true (promotion, "resumed");
+  for (enum tl_loss loss = 0; loss <= TL_LOSS_POSSIBLE; loss++)
+    if (status_says (promotion, "loss", tl_loss_name (loss)))
+      s->promotion.loss = loss;
+  s->knows_marks = mark != NULL;
+  s->sealed = status_is_true (mark, "sealed");
+  s->knows_spools = spool != NULL;
+  s->spool = json_is_object (spool) ? spool_of (spool, "state") : TL_SPOOL_NONE;
+  s->spool_ram_only = status_is_true (spool, "ram-only");
+  s->spool_path = json_string_value (json_object_get (spool, "path"));
+  s->peer_spool = spool_of (node, "peer-spool-state");
+  s->verify.active = status_is_true (verify, "active");
+  s->verify.interrupted = status_is_true (verify, "interrupted");
+  s->verify.checked = number_in (verify, "checked-bytes");
+  s->verify.different = number_in (verify, "different-bytes");
+}
+
+static void
+read_device (const json_t *node, struct volume_status *s)
+{
+  const json_t *plain = json_object_get (node, "nbd-client-device");
+
+  s->log_waits = status_is_true (node, "log-waits");
+  s->log_fails_on_purpose =
+      status_says (node, "log-reason", tl_hold_word (TL_FAILS_DISCONNECTED)) ||
+      status_says (node, "log-reason", tl_hold_word (TL_FAILS_EXPLICIT));
+  s->plain_device =
+      json_is_integer (plain) ? (int)json_integer_value (plain) : -1;
+  s->knows_ublk = json_object_get (node, "ublk") != NULL;
+  s->ublk_serves = status_says (node, "ublk", "serving");
+  s->ublk_holds = status_says (node, "ublk", "holding");
+}
+
+static void
+read_arbiter (const json_t *node, struct volume_status *s)
+{
+  const json_t *shared = json_object_get (node, "arbiter-shared");
+
+  s->arbiter.knows_sharing = shared != NULL;
+  if (json_is_boolean (shared))
+    s->arbiter.shared = json_is_true (shared) ? TL_YES : TL_NO;
+  s->arbiter.comparing = status_is_true (node, "arbiter-comparing");
+  s->arbiter.reloaded = number_in (node, "arbiter-reloaded-ns");
+  for (enum tl_seeding way = 0; way < TL_SEEDINGS; way++)
+    if (status_says (node, "arbiter-seeding", tl_seeding_word (way)))
+      s->arbiter.seeding = way;
+}
+
+struct volume_status
+volume_status_of (const json_t *node)
+{
+  const json_t *view = json_object_get (node, "view");
+  const json_t *counters = json_object_get (node, "counters");
+  struct volume_status s = {
+      .json = node,
+      .facts.presence = TL_NODE_SILENT,
+      .has_role = text_in (node, "role")[0] != '\0',
+      .name = command_word (node, "name"),
+      .node = command_word (node, "node"),
+      .peer = command_word (node, "peer-node"),
+      .peer_address = command_word (node, "peer-address"),
+      .uuid = command_word (node, "uuid"),
+      .primary = command_word (view, "primary"),
+      .view_id = command_word (view, "id"),
+      .size = number_in (node, "size"),
+      .promotions = number_in (counters, "promotions"),
+      .connections = number_in (counters, "connections"),
+      .clients = (unsigned)number_in (node, "clients"),
+      .fence = fence_of_status (node),
+      .deadline =
+          json_number_value (json_object_get (node, "deadline-seconds")),
+      .arbiter_timeout =
+          json_number_value (json_object_get (node, "arbiter-timeout-seconds")),
+      .since_peer = milliseconds_in (node, "seconds-since-peer"),
+      .rdma_failure = text_in (json_object_get (node, "rdma"), "reason"),
+      .parameters = parameters_of (json_object_get (node, "parameters")),
+      .peer_parameters =
+          parameters_of (json_object_get (node, "peer-parameters")),
+  };
+
+  if (node)
+    facts_of_status (node, &s.facts);
+  for (enum tl_link link = 0; link <= TL_LINK_SYNCTARGET; link++)
+    if (status_says (node, "connection-state", tl_link_name (link)))
+      s.link = link;
+  read_data (node, &s);
+  read_device (node, &s);
+  read_arbiter (node, &s);
+  return s;
 }
 
 const char *

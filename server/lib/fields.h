@@ -15,6 +15,21 @@ command_word (const json_t *object, const char *key)
   return json_string_value (json_object_get (object, key)) ?: "?";
 }
 
+static inline const char *
+text_in (const json_t *object, const char *key)
+{
+  return json_string_value (json_object_get (object, key)) ?: "";
+}
+
+/* Of the seconds at KEY; 0 if they are missing or absurd. */
+static inline int64_t
+milliseconds_in (const json_t *object, const char *key)
+{
+  double seconds = json_number_value (json_object_get (object, key));
+
+  return seconds > 0 && seconds < 1e9 ? (int64_t)(seconds * 1000) : 0;
+}
+
 static inline int64_t
 number_in (const json_t *object, const char *key)
 {

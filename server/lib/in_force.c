@@ -115,7 +115,7 @@ choose (const struct key *key, const struct sources *from, char *value)
 int64_t
 in_force_loaded (const char *control, const json_t *status)
 {
-  return json_integer_value (json_object_get (status, "arbiter-reloaded-ns"))
+  return volume_status_of (status).arbiter.reloaded
              ?: control_process (control);
 }
 
@@ -185,8 +185,7 @@ in_force_read (struct in_force *s, const char *volume, const char *control,
   }
   if (node) {
     config->fence = fence_of_status (node);
-    config->size =
-        (uint64_t)json_integer_value (json_object_get (node, "size"));
+    config->size = (uint64_t)volume_status_of (node).size;
   }
   free (from.record);
   json_decref (told);
@@ -254,7 +253,7 @@ in_force_reloaded (const char *control)
 {
   static struct in_force settings;
   json_t *node = status_of (control, NULL, "settings");
-  const char *volume = command_word (node, "name");
+  const char *volume = volume_status_of (node).name;
   char *record = tl_name_valid (volume) ? record_for (volume, control) : NULL;
   struct tl_parameters parameters;
   char error[1024], file[PATH_MAX];

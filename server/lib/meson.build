@@ -27,5 +27,6 @@ facts_needs = [lib_dep, node_dep]
 facts_lib = static_library('twinlog-facts',
   'facts.c',
   'in_force.c',
+  '../status/read.c',
   dependencies: facts_needs)
 facts_dep = declare_dependency(link_with: facts_lib, dependencies: facts_needs)

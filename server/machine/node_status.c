@@ -1,51 +1,38 @@
 #include "machine/node_status.h"
-#include "lib/facts.h"
+#include "status/read.h"
 #include "machine/disks/leftover.h"
 #include "state/report.h"
 #include "state/state.h"
 
-static int64_t
-milliseconds (const json_t *node, const char *key)
-{
-  return (int64_t)(json_number_value (json_object_get (node, key)) * 1000);
-}
-
 static struct held_report
-report_at (const json_t *node, const char *key)
+hold_report (const struct machine_report *report)
 {
-  json_t *report = json_object_get (node, key);
-
-  return (struct held_report){
-      json_is_object (report) ? json_incref (report) : NULL,
-      tl_json_age (report), status_is_true (report, "current")};
+  return (struct held_report){json_incref (report->json),
+                              tl_json_age (report->json), report->current};
 }
 
 /* TL_FINDING_TWO_ARBITERS replaces the findings about the peer's arbiter. */
 static void
-read_findings (const json_t *node, bool warnings, struct node_status *status)
+read_findings (const struct takeover_status *node, struct node_status *status)
 {
-  const json_t *list = json_object_get (node, warnings ? "takeover-warnings"
-                                                       : "takeover-problems"),
-               *entry;
-  size_t i;
+  struct status_finding entry;
 
-  if (!list && !warnings)
+  if (!node->lists_findings)
     status->peer_findings.has[TL_FINDING_NOT_INSPECTED] = true;
-  json_array_foreach (list, i, entry) {
-    enum tl_finding finding =
-        tl_finding_of_word (command_word (entry, "reason"));
+  for (size_t i = 0; status_finding (node, i, &entry); i++) {
+    enum tl_finding finding = entry.kind;
 
-    if (warnings && finding != TL_FINDING_MOVE_ONLY)
+    if (entry.warning && finding != TL_FINDING_MOVE_ONLY)
       continue;
     if (finding == TL_FINDINGS)
       finding = TL_FINDING_NEWER_AGENT;
     if (finding != TL_FINDING_TWO_ARBITERS &&
-        !status_says (entry, "node", command_word (node, "peer-node"))) {
+        (!entry.node || strcmp (entry.node, node->volume.peer) != 0)) {
       status->own_findings.has[finding] = true;
       continue;
     }
     status->peer_findings.has[finding] = true;
-    status->peer_texts[finding] = command_word (entry, "text");
+    status->peer_texts[finding] = entry.text;
   }
 }
 
@@ -61,54 +48,47 @@ watchdog_of (const char *value)
 }
 
 static void
-read_parameters (const json_t *node, struct node_status *status)
+read_parameters (const struct volume_status *node, struct node_status *status)
 {
-  const json_t *own = json_object_get (node, "parameters");
-  const json_t *peer = json_object_get (node, "peer-parameters");
+  const struct running_parameters *own = &node->parameters;
 
-  status->fence = fence_of_status (node);
-  status->peer_fence = fence_of_status (peer);
-  status->has_peer_parameters = json_is_object (peer);
-  status->accepts_loss = status_says (own, "on-log-loss", "accept");
-  status->moves_on_hang = status_says (own, "on-hang", "move");
-  status->hang_timeout = milliseconds (own, "hang-timeout");
-  status->watchdog = watchdog_of (command_word (own, "watchdog"));
-  for (enum tl_write_through_mode mode = 0; mode <= TL_WRITE_THROUGH_OFF;
-       mode++)
-    if (status_says (own, "write-through", tl_write_through_word (mode)))
-      status->mode = mode;
+  status->fence = node->fence;
+  status->peer_fence = node->peer_parameters.fence;
+  status->has_peer_parameters = node->peer_parameters.json != NULL;
+  status->accepts_loss = own->accepts_loss;
+  status->moves_on_hang = own->moves_on_hang;
+  status->hang_timeout = (int64_t)(own->hang_timeout * 1000);
+  status->watchdog = watchdog_of (own->watchdog ?: "");
+  status->mode = own->write_through;
 }
 
 void
 node_status_parse (json_t *node, struct node_status *status)
 {
-  const json_t *spool = json_object_get (node, "spool");
-  const json_t *mark = json_object_get (node, "mark");
+  struct takeover_status is = takeover_status_of (node);
+  const struct volume_status *volume = &is.volume;
 
   node_status_clear (status);
-  read_findings (node, false, status);
+  read_findings (&is, status);
   if (!node)
     return;
-  read_findings (node, true, status);
-  read_parameters (node, status);
-  facts_of_status (node, &status->facts);
-  tl_uuid_parse (command_word (node, "uuid"), &status->uuid);
+  read_parameters (volume, status);
+  status->facts = volume->facts;
+  tl_uuid_parse (volume->uuid, &status->uuid);
   status->answers = true;
   status->json = json_incref (node);
-  status->view_id =
-      strtoull (command_word (json_object_get (node, "view"), "id"), NULL, 16);
-  status->size = (uint64_t)json_integer_value (json_object_get (node, "size"));
+  status->view_id = strtoull (volume->view_id, NULL, 16);
+  status->size = (uint64_t)volume->size;
   status->keys = keys_of_status (node);
-  status->clients =
-      (unsigned)json_integer_value (json_object_get (node, "clients"));
-  status->deadline = milliseconds (node, "deadline-seconds");
-  status->since_peer = milliseconds (node, "seconds-since-peer");
-  status->spool_protects = status_says (spool, "state", "follows") &&
-                           !status_is_true (spool, "ram-only");
-  status->sealed = status_is_true (mark, "sealed");
-  status->knows_marks = mark != NULL;
-  status->takes_reports = json_object_get (node, "machine") != NULL;
-  status->own = report_at (node, "machine");
+  status->clients = volume->clients;
+  status->deadline = (int64_t)(volume->deadline * 1000);
+  status->since_peer = volume->since_peer;
+  status->spool_protects =
+      volume->spool == TL_SPOOL_FOLLOWS && !volume->spool_ram_only;
+  status->sealed = volume->sealed;
+  status->knows_marks = volume->knows_marks;
+  status->takes_reports = is.takes_reports;
+  status->own = hold_report (&is.own);
   status->own.current = true;
-  status->peer = report_at (node, "peer-machine");
+  status->peer = hold_report (&is.peer);
 }

@@ -91,21 +91,17 @@ resource_save (struct resource *r)
 static void
 take_facts (struct resource *r, int64_t process)
 {
-  const json_t *peer = json_object_get (r->status, "peer-parameters");
-  const json_t *counters = json_object_get (r->status, "counters");
+  struct volume_status is = volume_status_of (r->status);
   struct tl_managed *m = &r->facts;
 
-  facts_of_status (r->status, &m->node);
+  m->node = is.facts;
   /* PROCESS is in nanoseconds, so no two sessions have the same sum. */
-  m->session = (uint64_t)(process + json_integer_value (json_object_get (
-                                        counters, "connections")));
-  m->clients =
-      (unsigned)json_integer_value (json_object_get (r->status, "clients"));
+  m->session = (uint64_t)(process + is.connections);
+  m->clients = is.clients;
   if (m->node.role == TL_PRIMARY)
-    m->log_waited = status_is_true (r->status, "log-waits");
-  m->peer_waits = !status_says (peer, "on-partner-loss", "continue");
-  if (!fencing_host (r->host_map, command_word (r->status, "peer-node"),
-                     r->peer))
+    m->log_waited = is.log_waits;
+  m->peer_waits = !is.peer_parameters.continues;
+  if (!fencing_host (r->host_map, is.peer, r->peer))
     r->peer[0] = '\0';
 }
 

@@ -5,7 +5,7 @@
 #include "lib/clock.h"
 #include "lib/say.h"
 #include "lib/status.h"
-#include "lib/facts.h"
+#include "status/read.h"
 #include "lib/pacemaker.h"
 
 #include "config/typed.h"
@@ -130,23 +130,20 @@ keep_first (void *opaque, const char *line)
 static bool
 is_manageable (struct resource *r)
 {
-  const char *node = command_word (r->status, "node");
+  struct takeover_status is = takeover_status_of (r->status);
+  const char *node = is.volume.node;
   const char *here = ocf_parameter ("CRM_meta_on_node");
-  const json_t *report = json_object_get (r->status, "machine");
   struct pacemaker_rivals rivals = {
       .volume = r->volume,
-      .policy = command_word (r->status, "policy"),
-      .takeover = fence_of_status (r->status) != TL_FENCE_OFF,
-      .auto_promote = status_is_true (json_object_get (r->status, "parameters"),
-                                      "auto-promote")};
+      .policy = tl_policy_name (is.volume.facts.policy),
+      .takeover = is.volume.fence != TL_FENCE_OFF,
+      .auto_promote = is.volume.parameters.auto_promote};
   char host[FENCING_HOST_SIZE];
 
   r->trouble[0] = '\0';
   if (pacemaker_conflicts (&rivals, keep_first, r) > 0)
     return false;
-  if (json_object_get (report, "next") &&
-      json_number_value (json_object_get (report, "seconds-old")) * 1e6 <
-          (double)TL_REPORT_VALID)
+  if (is.own.has_step && is.own.fresh)
     return command_explain (false, r->trouble, sizeof r->trouble,
                             "twinlog-pools runs, and Pacemaker also manages "
                             "%s: stop twinlog-pools",

@@ -5,7 +5,7 @@
  * to fence a machine say: nothing waits for it, and it outlives the node.
  */
 #include "node/shared.h"
-#include "control/status_json.h"
+#include "control/report_json.h"
 
 #include <errno.h>
 #include <inttypes.h>

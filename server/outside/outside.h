@@ -3,8 +3,7 @@
  * loop.
  *
  * It may call what the rooms share (node/shared.h), which also tells what
- * (lock) and (loop) mean; and it has the words for the spool from the control
- * socket's room.
+ * (lock) and (loop) mean.
  */
 #ifndef TWINLOG_OUTSIDE_H
 #define TWINLOG_OUTSIDE_H

@@ -1,7 +1,7 @@
 /* The watcher keeps the process running, and tells it what the node knows. */
 #include "probes/probes.h"
 #include "lib/status.h"
-#include "lib/facts.h"
+#include "status/read.h"
 #include "lib/clock.h"
 #include "lib/task.h"
 
@@ -30,18 +30,6 @@ probe_facts (const struct probe_orders *orders, const struct probe_news *news)
 
 /* ---- Orders ---- */
 
-/* A node of an earlier release has no such parameter. */
-static enum tl_detection
-detection_of (const json_t *parameters)
-{
-  enum tl_detection by = TL_BY_CARRIER;
-
-  while (parameters && by < TL_BY_DEADLINE &&
-         !status_says (parameters, "detection", tl_detection_word (by)))
-    by++;
-  return by;
-}
-
 /* Both machines must choose the same network, whatever the order of their
  * lists: WATCHED if it has a floating address, or else that of the lowest
  * address.
@@ -68,43 +56,37 @@ choose_network (struct probe_orders *orders, const char *served,
 }
 
 static void
-read_parameters (struct probe_orders *orders, const json_t *parameters)
+read_parameters (struct probe_orders *orders,
+                 const struct running_parameters *own)
 {
-  const char *served =
-      json_string_value (json_object_get (parameters, "serve-address"));
-  const char *name =
-      json_string_value (json_object_get (parameters, "watch-link"));
-  double deadline =
-      json_number_value (json_object_get (parameters, "deadline"));
-
-  choose_network (orders, served, name ?: "");
-  orders->interval = tl_probe_interval ((uint64_t)(deadline * 1e6));
-  orders->facts.own = detection_of (parameters);
+  choose_network (orders, own->serve_address, own->watch_link ?: "");
+  orders->interval = tl_probe_interval ((uint64_t)(own->deadline * 1e6));
+  orders->facts.own = own->detection;
 }
 
 /* The peer's address stays when the connection ends. */
 static void
 read_status (struct probe_orders *orders, const json_t *status)
 {
-  const json_t *theirs = json_object_get (status, "peer-parameters");
+  struct takeover_status is = takeover_status_of (status);
+  const struct running_parameters *theirs = &is.volume.peer_parameters;
   struct tl_address peer;
   char error[256];
 
-  read_parameters (orders, json_object_get (status, "parameters"));
-  if (fence_of_status (status) == TL_FENCE_OFF)
+  read_parameters (orders, &is.volume.parameters);
+  if (is.volume.fence == TL_FENCE_OFF)
     orders->facts.own = TL_BY_DEADLINE;
-  orders->facts.peer = detection_of (json_is_object (theirs) ? theirs : NULL);
-  if (tl_address_parse (command_word (status, "peer-address"), &peer, error,
-                        sizeof error) == 0) {
+  orders->facts.peer = theirs->detection;
+  if (tl_address_parse (is.volume.peer_address, &peer, error, sizeof error) ==
+      0) {
     orders->peer[TL_NET_LINK] = probe_host_of ((void *)&peer.storage);
     orders->zone = tl_address_zone (&peer);
   }
-  prober_read_report (orders, json_object_get (status, "peer-machine"));
+  prober_read_report (orders, is.peer.json);
   /* A primary with longer rounds might not reach the arbiter first. */
   orders->facts.peer_armed &=
-      tl_probe_interval (
-          (uint64_t)(json_number_value (json_object_get (theirs, "deadline")) *
-                     1e6)) <= orders->interval;
+      tl_probe_interval ((uint64_t)(theirs->deadline * 1e6)) <=
+      orders->interval;
 }
 
 /* ---- The process ---- */

@@ -90,24 +90,3 @@ tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
       .age = age,
       .first = first};
 }
-
-const json_t *
-tl_fresh_report (const json_t *node, const char *key)
-{
-  const json_t *report = json_object_get (node, key);
-
-  return tl_json_age (report) < TL_REPORT_VALID &&
-                 !json_is_false (json_object_get (report, "current"))
-             ? report
-             : NULL;
-}
-
-const json_t *
-tl_serving_report (const json_t *node)
-{
-  if (status_says (node, "role", "Primary"))
-    return tl_fresh_report (node, "machine");
-  return status_says (node, "peer-role", "Primary")
-             ? tl_fresh_report (node, "peer-machine")
-             : NULL;
-}

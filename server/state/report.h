@@ -27,10 +27,4 @@ bool tl_report_has_pool (const json_t *report);
 struct tl_rival tl_report_rival (const json_t *report, uint64_t age,
                                  bool current, bool first);
 
-/* The report at KEY of the status NODE, and the report of the primary's
- * machine.  NULL if it is missing, old, or from an earlier connection.
- */
-const json_t *tl_fresh_report (const json_t *node, const char *key);
-const json_t *tl_serving_report (const json_t *node);
-
 #endif

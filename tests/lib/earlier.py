@@ -10,7 +10,8 @@ from lib import pair
 # What release 2109799 lacks.
 NEWER = ('handed-over', 'machine', 'may-promote-unknown', 'next', 'next-reason',
          'next-text', 'parameters', 'peer-machine', 'peer-parameters',
-         'peer-stopped', 'peer-version', 'takeover', 'ublk', 'version')
+         'peer-stopped', 'peer-version', 'promotion', 'takeover', 'ublk',
+         'version')
 
 
 class Earlier:

@@ -1,4 +1,5 @@
 #include "machine/disks/leftover.h"
+#include "lib/facts.h"
 #include "lib/allocate.h"
 #include "lib/status.h"
 
@@ -9,13 +10,13 @@
 struct reservation_keys
 keys_of_status (const json_t *status)
 {
+  struct volume_status is = volume_status_of (status);
   struct tl_uuid uuid;
 
-  if (tl_uuid_parse (command_word (status, "uuid"), &uuid) != 0)
+  if (tl_uuid_parse (is.uuid, &uuid) != 0)
     return (struct reservation_keys){0, 0};
-  return (struct reservation_keys){
-      tl_takeover_key (&uuid, command_word (status, "node")),
-      tl_takeover_key (&uuid, command_word (status, "peer-node"))};
+  return (struct reservation_keys){tl_takeover_key (&uuid, is.node),
+                                   tl_takeover_key (&uuid, is.peer)};
 }
 
 bool

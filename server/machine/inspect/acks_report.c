@@ -1,7 +1,7 @@
 /* The lines of acks_find in an inspection, in twinlog check and in setup. */
 #include "machine/inspect/acks.h"
 #include "lib/control.h"
-#include "lib/facts.h"
+#include "status/read.h"
 #include "machine/inspect/inspect.h"
 #include "machine/zfs/listing.h"
 
@@ -103,34 +103,17 @@ listed_in (const json_t *report)
              : NULL;
 }
 
-/* A command for a suspended pool may hang where it cannot be killed. */
-static json_t *
-served_pools (const json_t *node)
-{
-  const json_t *service = json_object_get (node, "service"), *pool;
-  json_t *pools = json_array ();
-  size_t i;
-
-  json_array_foreach (json_object_get (service, "pools"), i, pool)
-    if (status_says (pool, "place", "here") &&
-        (status_says (pool, "health", "ONLINE") ||
-         status_says (pool, "health", "DEGRADED")))
-      json_array_append (pools, json_object_get (pool, "name"));
-  return pools;
-}
-
 void
 acks_expand (const struct tl_node_config *config, const json_t *node,
              json_t *warnings)
 {
-  const json_t *report = json_object_get (node, "peer-machine");
-  const json_t *own = listed_in (json_object_get (node, "machine"));
-  const json_t *theirs =
-      status_is_true (report, "current") ? listed_in (report) : NULL;
-  const char *peer = command_word (node, "peer-node");
+  struct takeover_status is = takeover_status_of (node);
+  const json_t *own = listed_in (is.own.json);
+  const json_t *theirs = is.peer.current ? listed_in (is.peer.json) : NULL;
+  const char *peer = is.volume.peer;
   json_t *lines = status_is_true (own, "complete")
                       ? json_incref (json_object_get (own, "lines"))
-                      : find_here (config, served_pools (node));
+                      : find_here (config, service_working_pools (&is.service));
 
   for (size_t i = json_array_size (warnings); i-- > 0;)
     if (status_says (json_array_get (warnings, i), "reason",
@@ -165,9 +148,8 @@ pools_answer (void)
 
 /* The pools whose log is the volume's device, or that of a plain nbd-client. */
 static json_t *
-logging_pools (const struct tl_node_config *config, const json_t *node)
+logging_pools (const struct tl_node_config *config, int plain_device)
 {
-  const json_t *plain = json_object_get (node, "nbd-client-device");
   json_t *pools = json_array ();
   const char *last = NULL;
   struct listing listing;
@@ -175,7 +157,7 @@ logging_pools (const struct tl_node_config *config, const json_t *node)
 
   snprintf (pattern, sizeof pattern,
             "*/@(twinlog-%s?(-part+([0-9]))|nbd%d?(p+([0-9])))", config->volume,
-            json_is_integer (plain) ? (int)json_integer_value (plain) : -1);
+            plain_device);
   listing_with_guids (LISTING_LIMIT, &listing);
   for (unsigned i = 0; i < listing.n; i++)
     if (listing.leaves[i].class == VDEV_LOG && listing.leaves[i].pool != last &&
@@ -191,12 +173,12 @@ void
 acks_warn (const struct tl_node_config *config, json_t *warnings)
 {
   json_t *node = status_of (config->control, config->volume, NULL), *lines;
+  struct volume_status is = volume_status_of (node);
   char line[LINE];
 
-  lines = find_here (config,
-                     status_says (node, "role", "Primary") && pools_answer ()
-                         ? logging_pools (config, node)
-                         : json_array ());
+  lines = find_here (config, is.facts.role == TL_PRIMARY && pools_answer ()
+                                 ? logging_pools (config, is.plain_device)
+                                 : json_array ());
   for (size_t i = 0; i < json_array_size (lines); i++)
     json_array_append_new (
         warnings,

@@ -1,6 +1,6 @@
 #include "machine/inspect/inspect.h"
 #include "lib/control.h"
-#include "lib/facts.h"
+#include "status/read.h"
 #include "lib/module.h"
 #include "serve/serve.h"
 
@@ -231,7 +231,7 @@ static void
 compare_file (const struct subject *m, json_t *into)
 {
   const struct tl_node_config *file = m->file;
-  const json_t *running = json_object_get (m->status, "parameters");
+  const json_t *running = volume_status_of (m->status).parameters.json;
   json_t *written = tl_parameters_json (file), *value;
   char list[INSPECT_DETAIL] = "";
   const char *key;
@@ -274,26 +274,22 @@ inspect_file (const struct subject *m, json_t *into)
 
 /* Would this node stay undecided after a crash of its peer? */
 static bool
-would_wait (const json_t *node)
+would_wait (const struct volume_status *node)
 {
-  const json_t *parameters = json_object_get (node, "parameters");
-
-  return json_is_true (json_object_get (node, "arbiter")) &&
-         (json_is_false (json_object_get (node, "arbiter-answers")) ||
-          (strcmp (command_word (node, "role"), "Primary") != 0 &&
-           !json_is_true (json_object_get (parameters, "auto-promote"))));
+  return node->facts.arbiter &&
+         (node->facts.arbiter_fails ||
+          (node->facts.role != TL_PRIMARY && !node->parameters.auto_promote));
 }
 
 static void
 inspect_volume (struct subject *m, const json_t *node, json_t *into)
 {
-  if (m->facts->fence == TL_FENCE_COMMAND && would_wait (node))
-    inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s",
-                   command_word (node, "name"));
-  if (m->config->arbiter_disks &&
-      fence_of_status (node) == TL_FENCE_RESERVATION)
-    inspect_arbiter_place (
-        m, json_object_get (json_object_get (node, "machine"), "pools"), into);
+  struct takeover_status is = takeover_status_of (node);
+
+  if (m->facts->fence == TL_FENCE_COMMAND && would_wait (&is.volume))
+    inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s", is.volume.name);
+  if (m->config->arbiter_disks && is.volume.fence == TL_FENCE_RESERVATION)
+    inspect_arbiter_place (m, json_object_get (is.own.json, "pools"), into);
 }
 
 static void

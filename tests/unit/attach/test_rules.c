@@ -10,6 +10,16 @@
 
 #define UUID "0123abcd-0000-4000-8000-000000000001"
 
+/* The result is valid until the next call. */
+static const struct volume_status *
+typed (const json_t *node)
+{
+  static struct volume_status status;
+
+  status = volume_status_of (node);
+  return &status;
+}
+
 /* A node that serves as it did, with the connections CLIENTS. */
 static json_t *
 serving (int clients)
@@ -27,7 +37,7 @@ known_of (json_t *node)
 {
   struct rules_known known;
 
-  ck_assert (rules_learn (&known, node));
+  ck_assert (rules_learn (&known, typed (node)));
   json_decref (node);
   return known;
 }
@@ -40,11 +50,13 @@ judge (json_t *node, enum rules_verdict connected,
   struct rules_known known = known_of (serving (1));
   char why[256] = "";
 
-  ck_assert_int_eq (rules_connected (&known, node, why, sizeof why), connected);
+  ck_assert_int_eq (rules_connected (&known, typed (node), why, sizeof why),
+                    connected);
   ck_assert_int_eq (why[0] != 0, connected != RULES_GO);
   why[0] = 0;
-  ck_assert_int_eq (rules_disconnected (&known, node, 0, why, sizeof why),
-                    disconnected);
+  ck_assert_int_eq (
+      rules_disconnected (&known, typed (node), 0, why, sizeof why),
+      disconnected);
   ck_assert_int_eq (why[0] != 0, disconnected != RULES_GO);
   json_decref (node);
 }
@@ -123,10 +135,10 @@ START_TEST (without_agent)
 {
   json_t *none = serving (0), *one = serving (1);
 
-  ck_assert (rules_may_be_connected (one, true));
-  ck_assert (!rules_may_be_connected (one, false));
-  ck_assert (!rules_may_be_connected (none, true));
-  ck_assert (!rules_may_be_connected (none, false));
+  ck_assert (rules_may_be_connected (typed (one), true));
+  ck_assert (!rules_may_be_connected (typed (one), false));
+  ck_assert (!rules_may_be_connected (typed (none), true));
+  ck_assert (!rules_may_be_connected (typed (none), false));
   json_decref (none);
   json_decref (one);
 }
@@ -142,9 +154,11 @@ START_TEST (clients)
       json_t *node = serving (n);
       enum rules_verdict expected = n == (int)own ? RULES_GO : RULES_WAIT;
 
-      ck_assert_int_eq (rules_alone (node, own, why, sizeof why), expected);
-      ck_assert_int_eq (rules_disconnected (&known, node, own, why, sizeof why),
+      ck_assert_int_eq (rules_alone (typed (node), own, why, sizeof why),
                         expected);
+      ck_assert_int_eq (
+          rules_disconnected (&known, typed (node), own, why, sizeof why),
+          expected);
       json_decref (node);
     }
 }
@@ -161,13 +175,15 @@ START_TEST (incomplete)
     json_t *node = serving (0);
 
     json_object_del (node, keys[i]);
-    ck_assert_int_ne (rules_disconnected (&known, node, 0, why, sizeof why),
-                      RULES_GO);
+    ck_assert_int_ne (
+        rules_disconnected (&known, typed (node), 0, why, sizeof why),
+        RULES_GO);
     json_decref (node);
   }
-  ck_assert (!rules_learn (&other, NULL));
-  ck_assert_int_eq (rules_disconnected (&known, NULL, 0, why, sizeof why),
-                    RULES_LOST);
+  ck_assert (!rules_learn (&other, typed (NULL)));
+  ck_assert_int_eq (
+      rules_disconnected (&known, typed (NULL), 0, why, sizeof why),
+      RULES_LOST);
 }
 END_TEST
 
@@ -191,7 +207,7 @@ START_TEST (resumes_soon)
                    "peer-role", cases[i].peer, "suspended", cases[i].suspended,
                    "peer-stopped", cases[i].stopped);
 
-    ck_assert_int_eq (rules_resumes_soon (node), cases[i].soon);
+    ck_assert_int_eq (rules_resumes_soon (typed (node)), cases[i].soon);
     json_decref (node);
   }
 }
@@ -217,7 +233,7 @@ START_TEST (restored_waits_only_for_a_takeover)
         cases[i].peer_role, "peer-disk-state", cases[i].peer_disk, "view",
         "primary", "alpha", "members", "alpha", "beta");
 
-    ck_assert_int_eq (hold_is_needless (node), cases[i].needless);
+    ck_assert_int_eq (hold_is_needless (typed (node)), cases[i].needless);
     json_decref (node);
   }
 }

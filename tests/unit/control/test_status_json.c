@@ -1,5 +1,7 @@
 #include "control/status_json.h"
+#include "status/read.h"
 
+#include "status/keys.h"
 #include "unit.h"
 
 #include <jansson.h>
@@ -13,6 +15,8 @@ static void
 fill (void)
 {
   memset (&status, 0, sizeof status);
+  memset (&config, 0, sizeof config);
+  memset (&more, 0, sizeof more);
   status.role = TL_PRIMARY;
   status.disk = TL_DISK_UPTODATE;
   status.link = TL_LINK_SYNCSOURCE;
@@ -300,6 +304,97 @@ START_TEST (any_bytes_make_valid_json)
 }
 END_TEST
 
-UNIT_MAIN ("status_json", all_keys_with_their_values,
-           unknown_things_are_null_or_unknown, any_bytes_make_valid_json,
-           how_long_and_what_for, a_block_is_left, what_the_spool_has)
+/* The values differ from those of a missing key. */
+START_TEST (volume_is_read_back)
+{
+  struct volume_status is;
+  const struct running_parameters *p = &is.parameters;
+  json_t *node;
+
+  fill ();
+  status.promotion = (struct tl_promotion){TL_LOSS_POSSIBLE, true};
+  status.promotions = status.connections = 4;
+  status.verify_checked = status.verify_different = 5;
+  status.verify_active = status.verify_interrupted = true;
+  status.sealed = status.spool_ram_only = status.sharing.pending = true;
+  status.sharing.shared = TL_NO;
+  status.sharing.seeding = TL_SEEDING_PEER;
+  status.spool = status.peer_spool = TL_SPOOL_FILLING;
+  config.spool = config.arbiter_disks = config.watch_link = "x";
+  config.serve_address = "y";
+  config.arbiter_timeout = config.hang_timeout = 2000000;
+  config.auto_promote = config.accepts_loss = config.moves_on_hang = true;
+  config.spool_required = config.spool_freezes = true;
+  config.policy = TL_POLICY_CONTINUE;
+  config.fence = TL_FENCE_COMMAND;
+  config.detection = TL_BY_SILENCE;
+  config.write_through = TL_WRITE_THROUGH_OFF;
+  more.arbiter_read_at = more.plain_device = 6;
+  more.ublk = "holding";
+  is = volume_status_of (node = answer ());
+  ck_assert (is.name[0] == 's' && is.node[0] == 'a' && is.peer[0] == 'b');
+  ck_assert (is.uuid[0] == 'a' && is.primary[0] == 'a' && is.view_id[0] == 'f');
+  ck_assert_str_eq (is.peer_address, more.connected);
+  ck_assert (is.has_role && is.facts.role == TL_PRIMARY && is.facts.view == 7);
+  ck_assert (is.size == 102400 && is.promotions == 4 && is.connections == 4);
+  ck_assert (is.clients == 3 && is.link == status.link && is.since_peer == 100);
+  ck_assert (is.deadline == 0.5 && is.arbiter_timeout == 2 && is.sealed);
+  ck_assert (is.promotion.loss == TL_LOSS_POSSIBLE && is.promotion.resumed);
+  ck_assert (is.spool == status.spool && is.peer_spool == status.spool);
+  ck_assert (is.spool_path && is.spool_ram_only && is.log_fails_on_purpose);
+  ck_assert (is.plain_device == 6 && is.knows_ublk && is.ublk_holds);
+  ck_assert (is.arbiter.shared == TL_NO && is.arbiter.comparing);
+  ck_assert (is.arbiter.seeding == TL_SEEDING_PEER && is.arbiter.reloaded == 6);
+  ck_assert (is.verify.active && is.verify.interrupted);
+  ck_assert (is.verify.checked == 5 && is.verify.different == 5);
+  ck_assert (is.fence == config.fence && p->fence == config.fence);
+  ck_assert (p->detection == TL_BY_SILENCE && p->continues && p->auto_promote);
+  ck_assert (p->write_through == TL_WRITE_THROUGH_OFF && p->watchdog);
+  ck_assert (p->spool_freezes && p->accepts_loss && p->moves_on_hang);
+  ck_assert (p->deadline == 0.5 && p->hang_timeout == 2);
+  ck_assert (p->arbiter_disks && p->serve_address && p->watch_link);
+  json_decref (node);
+}
+END_TEST
+
+START_TEST (takeover_is_read_back)
+{
+  json_t *node, *report = json_pack ("{s:s, s:s, s:[{s:s}], s:{s:s, s:b}}",
+                                     "nfs", "up", "address", "up", "pools",
+                                     "place", "here", "write-through", "cause",
+                                     "one-copy", "requested", true);
+  struct status_finding first;
+  struct takeover_status is;
+
+  fill ();
+  config.fence = TL_FENCE_COMMAND;
+  config.status_keys = tl_status_takeover;
+  more.facts = (struct tl_node_facts){
+      .view = 7, .role = TL_PRIMARY, .connected = true, .drained = true};
+  status.drained = more.peer_current = true;
+  more.machine = more.peer_report.machine = report;
+  more.peer_report.parameters = json_object ();
+  more.machine_age = 1000000;
+  more.hold = TL_WAITS_TAKEOVER;
+  more.ublk = "serving";
+  is = takeover_status_of (node = answer ());
+  ck_assert (is.volume.log_waits && is.volume.ublk_serves);
+  ck_assert (is.volume.peer_parameters.detection == TL_BY_DEADLINE);
+  ck_assert (is.takes_reports && is.lists_findings && is.peer.current);
+  ck_assert_int_eq (serving_report (&is).age, 1000);
+  ck_assert (is.service.has_pool == TL_YES && is.peer_service.up);
+  ck_assert (is.write_through.on && is.write_through.for_one_copy);
+  ck_assert (is.write_through.peer_requested && !is.write_through.obstructed);
+  ck_assert (is.ready == TL_NO && is.verdict == VERDICT_NOT_READY);
+  ck_assert (status_finding (&is, 0, &first) && !first.warning);
+  ck_assert (is.reason < TL_FINDINGS && first.kind == is.reason);
+  json_decref (node);
+  json_decref (report);
+  json_decref (more.peer_report.parameters);
+}
+END_TEST
+
+UNIT_MAIN ("status_json", volume_is_read_back, takeover_is_read_back,
+           all_keys_with_their_values, unknown_things_are_null_or_unknown,
+           any_bytes_make_valid_json, how_long_and_what_for, a_block_is_left,
+           what_the_spool_has)

@@ -1,6 +1,7 @@
 #ifndef TWINLOG_UNIT_QUOTED_H
 #define TWINLOG_UNIT_QUOTED_H
 
+#include "status/read.h"
 #include "unit.h"
 
 #include <jansson.h>
@@ -20,6 +21,16 @@ merged (json_t *object, const char *members)
   json_object_update_recursive (object, more);
   json_decref (more);
   return object;
+}
+
+/* The result is valid until the next call. */
+static inline const struct takeover_status *
+typed (const json_t *node)
+{
+  static struct takeover_status status;
+
+  status = takeover_status_of (node);
+  return &status;
 }
 
 #endif

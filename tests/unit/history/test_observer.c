@@ -26,7 +26,7 @@ pass (int seconds, const char *changes)
   json_t *node = merged (json_deep_copy (o.before) ?: json_object (), changes);
 
   while (seconds-- > 0)
-    observer_look (&o, node, o.now + 1000);
+    observer_look (&o, typed (node), o.now + 1000);
   json_decref (node);
 }
 
@@ -69,6 +69,12 @@ START_TEST (takeovers)
        "'hang':{'active':true,'pool-seconds':40}}",
        "", "a announced its reset: stuck; pause: 45.0 s"},
       {"'peer-stopped':true", "", "the node on a was stopped"},
+      {"", ",'promotion':{'loss':'possible'}", "may be lost"},
+      {"", ",'promotion':{'loss':'unknown'}", "unknown if"},
+      {"'disk-state':'Outdated'", ",'promotion':{'loss':'none'}",
+       "lost no write"},
+      {"", ",'promotion':{'loss':'none','resumed':true}", "unknown if"},
+      /* A node of an earlier release. */
       {"'disk-state':'Outdated'", "", "may be lost"},
       {"'arbiter':false", "", "unknown if writes were lost"},
       {"", ",'view':{'number':6,'primary':'b','members':['b']}", "unknown if"},
@@ -178,7 +184,7 @@ START_TEST (outages)
   o.setting_up = false;
   pass (400, "");
   for (int i = 0; i < 400; i++)
-    observer_look (&o, NULL, o.now + 1000);
+    observer_look (&o, typed (NULL), o.now + 1000);
   pass (100, PRIMARY);
   ck_assert_str_eq (alerts (), "not-served node-down node-up served ");
 }
@@ -207,6 +213,16 @@ restart (const char *author, const char *status)
   }
   json_decref (events);
 }
+
+START_TEST (loss_is_recalled)
+{
+  begin (STANDBY);
+  pass (1, CUT "," PROMOTED ",'promotion':{'loss':'possible'}");
+  restart ("b", PRIMARY ",'promotion':{'loss':'none','resumed':true}");
+  pass (1, "");
+  assert_says (last_text (), "may be lost");
+}
+END_TEST
 
 START_TEST (findings_once)
 {
@@ -281,5 +297,5 @@ END_TEST
 
 UNIT_MAIN ("observer", takeovers, stall, earlier_peer_moves, unseen_beginning,
            one_machine_for_days, flapping, one_machine_speaks, outages,
-           findings_once, findings_flap, findings_of_two_machines,
-           findings_in_other_alerts)
+           loss_is_recalled, findings_once, findings_flap,
+           findings_of_two_machines, findings_in_other_alerts)

@@ -29,7 +29,7 @@ receive (struct exchange *x, json_t *offer, int64_t now)
   json_t *node = status_with (offer);
 
   for (int twice = 0; twice < 2; twice++) {
-    json_t *fresh = exchange_receive (x, node, now, DAY);
+    json_t *fresh = exchange_receive (x, typed (node), now, DAY);
 
     json_array_extend (x->copies, fresh);
     json_decref (fresh);
@@ -47,8 +47,8 @@ START_TEST (backlog)
     add (a.own, DAY);
   for (int hour = 1; hour <= 2; hour++) {
     for (int i = 0; i < 100; i++) {
-      json_t *node = status_with (exchange_offer (&b, NULL));
-      json_t *offer = exchange_offer (&a, node);
+      json_t *node = status_with (exchange_offer (&b, typed (NULL)));
+      json_t *offer = exchange_offer (&a, typed (node));
 
       ck_assert_uint_lt (json_dumpb (offer, NULL, 0, 0), EXCHANGE_SIZE);
       receive (&b, offer, hour * HOUR);
