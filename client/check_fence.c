@@ -130,7 +130,7 @@ check_fence (const struct tl_node_config *config, bool show)
   }
   close (agent);
   proof = conclude (disks,
-                    line ? json_string_value (json_object_get (line, "stopped"))
+                    line ? string_in (line, "stopped")
                          : "twinlog-pools has restarted, or does not report; "
                            "see its log, and run this again");
   json_decref (line);

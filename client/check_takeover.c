@@ -77,7 +77,7 @@ add_own_warnings (const struct tl_node_config *config, json_t *takeover)
     others_find (&others, config->volume, NULL);
     if (others.unknown[0])
       inspect_found (found, TL_FINDING_UNKNOWN_VOLUME, "%s", others.unknown);
-    if (json_integer_value (json_object_get (found, "host-id")) == 0)
+    if (number_in (found, "host-id") == 0)
       inspect_found (found, TL_FINDING_NO_HOST_ID, "%s", "");
   }
   json_object_foreach (json_object_get (found, "findings"), word, detail) {

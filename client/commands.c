@@ -95,7 +95,7 @@ command_plain (const struct arguments *arguments)
     names_explain (arguments->volume, error, sizeof error);
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
-  text = json_string_value (json_object_get (answer, "text"));
+  text = string_in (answer, "text");
   if (text && text[0])
     puts (control_clean (text, error, sizeof error));
   json_decref (answer);

@@ -30,7 +30,7 @@ list_wanted (const struct arguments *arguments)
 static void
 show (const json_t *node, FILE *stream)
 {
-  const char *error = json_string_value (json_object_get (node, "error"));
+  const char *error = string_in (node, "error");
 
   if (error)
     fprintf (stream, "%s does not answer: %s\n", command_word (node, "name"),

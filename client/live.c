@@ -14,7 +14,7 @@ number (const json_t *node, const char *object, const char *key)
 {
   const json_t *in = object ? json_object_get (node, object) : node;
 
-  return json_number_value (json_object_get (in, key));
+  return real_in (in, key);
 }
 
 /* ---- Writes and reads ---- */

@@ -131,12 +131,10 @@ write_findings (struct writer *w, const json_t *node)
 
   json_array_foreach (json_object_get (node, "takeover-problems"), i, entry)
     write_finding (w, node, command_word (entry, "reason"),
-                   json_string_value (json_object_get (entry, "node")),
-                   "problem");
+                   string_in (entry, "node"), "problem");
   json_array_foreach (json_object_get (node, "takeover-warnings"), i, entry)
     write_finding (w, node, command_word (entry, "reason"),
-                   json_string_value (json_object_get (entry, "node")),
-                   "warning");
+                   string_in (entry, "node"), "warning");
   if (json_string_length (find (node, "write-through", "warning")) > 0)
     write_finding (w, node, tl_finding_word (TL_FINDING_NO_WRITE_THROUGH), NULL,
                    "warning");
@@ -190,8 +188,7 @@ write_histogram (struct writer *w, const json_t *node, const char *kind)
   }
   begin (w, &family, "_sum", node);
   label (w, ",", "kind", kind);
-  fprintf (w->stream, "} %.6f\n",
-           json_number_value (json_object_get (latency, "sum")) / 1e6);
+  fprintf (w->stream, "} %.6f\n", real_in (latency, "sum") / 1e6);
   begin (w, &family, "_count", node);
   label (w, ",", "kind", kind);
   fprintf (w->stream, "} %" JSON_INTEGER_FORMAT "\n", seen);

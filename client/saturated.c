@@ -11,12 +11,11 @@ static bool
 describe (const json_t *node, char line[LINE])
 {
   const json_t *link = json_object_get (node, "link");
-  double rate = json_number_value (json_object_get (link, "bytes-per-second"));
-  double age =
-      json_number_value (json_object_get (link, "seconds-since-saturated"));
+  double rate = real_in (link, "bytes-per-second");
+  double age = real_in (link, "seconds-since-saturated");
   char advice[512];
 
-  if (!json_is_true (json_object_get (link, "saturated")))
+  if (!status_is_true (link, "saturated"))
     return false;
   snprintf (
       line, LINE, "saturated %.0f %s ago, at %.0f MB/s; %s",

@@ -11,15 +11,9 @@
 static const char *
 text_at (const json_t *node, const char *key, char *buffer, size_t size)
 {
-  const char *text = json_string_value (json_object_get (node, key));
+  const char *text = string_in (node, key);
 
   return text && text[0] ? control_clean (text, buffer, size) : NULL;
-}
-
-static double
-number_at (const json_t *node, const char *key)
-{
-  return json_number_value (json_object_get (node, key));
 }
 
 static const char *
@@ -58,11 +52,11 @@ show_view (const json_t *node, FILE *stream)
   char buffer[64];
   const char *primary = text_at (view, "primary", buffer, sizeof buffer);
 
-  if (number_at (view, "number") == 0) {
+  if (real_in (view, "number") == 0) {
     fprintf (stream, " view:none (not created yet)");
     return;
   }
-  fprintf (stream, " view:%.0f (primary %s, %s", number_at (view, "number"),
+  fprintf (stream, " view:%.0f (primary %s, %s", real_in (view, "number"),
            primary ? primary : "?",
            json_array_size (members) == 1 ? "member" : "members");
   for (size_t i = 0; i < json_array_size (members); i++) {
@@ -78,11 +72,11 @@ show_view (const json_t *node, FILE *stream)
 static void
 show_copies (const json_t *node, FILE *stream)
 {
-  double copies = number_at (node, "copies");
+  double copies = real_in (node, "copies");
   const char *disk = command_word (node, "disk-state");
 
-  if (number_at (json_object_get (node, "view"), "number") == 0 ||
-      copies >= 2 || status_says (node, "survival-reason", "write-through"))
+  if (real_in (json_object_get (node, "view"), "number") == 0 || copies >= 2 ||
+      status_says (node, "survival-reason", "write-through"))
     return;
   if (copies == 0 &&
       (strcmp (disk, "Restored") == 0 ||
@@ -111,7 +105,7 @@ show_peer (const json_t *node, FILE *stream)
   const char *peer = text_at (node, "peer-node", name, sizeof name);
   const char *connection = command_word (node, "connection-state");
   const char *spool = command_word (node, "peer-spool-state");
-  double paths = number_at (node, "paths");
+  double paths = real_in (node, "paths");
 
   fprintf (stream, "  %s connection:%s", peer ? peer : "peer",
            control_clean (connection, one, sizeof one));
@@ -122,17 +116,17 @@ show_peer (const json_t *node, FILE *stream)
                             sizeof three));
   if (strcmp (spool, "filling") == 0 || strcmp (spool, "failed") == 0)
     fprintf (stream, " peer-spool:%s", spool);
-  if (json_is_true (json_object_get (node, "mptcp")) && paths > 0)
+  if (status_is_true (node, "mptcp") && paths > 0)
     fprintf (stream, " paths:%.0f", paths);
   fputc ('\n', stream);
   if (strncmp (connection, "Sync", 4) == 0 &&
-      number_at (node, "out-of-sync") > 0) {
+      real_in (node, "out-of-sync") > 0) {
     fprintf (stream, "    resync done:%.2f%% left:%s",
-             number_at (node, "percent-in-sync"),
-             show_bytes (number_at (node, "out-of-sync"), one, sizeof one));
+             real_in (node, "percent-in-sync"),
+             show_bytes (real_in (node, "out-of-sync"), one, sizeof one));
     if (json_is_number (json_object_get (node, "estimated-seconds-to-finish")))
       fprintf (stream, " eta:%s",
-               duration (number_at (node, "estimated-seconds-to-finish"), two,
+               duration (real_in (node, "estimated-seconds-to-finish"), two,
                          sizeof two));
     fputc ('\n', stream);
   }
@@ -166,8 +160,8 @@ show_rdma (const json_t *rdma, FILE *stream)
     fprintf (stream, "    replication:tcp (no RDMA: %s)", text);
   else
     return;
-  if (number_at (rdma, "fallbacks") > 0)
-    fprintf (stream, " fallbacks:%.0f", number_at (rdma, "fallbacks"));
+  if (real_in (rdma, "fallbacks") > 0)
+    fprintf (stream, " fallbacks:%.0f", real_in (rdma, "fallbacks"));
   fputc ('\n', stream);
 }
 
@@ -176,7 +170,7 @@ show_transport (const json_t *node, FILE *stream)
 {
   const json_t *tls = json_object_get (node, "tls");
   const json_t *strangers = json_object_get (node, "strangers");
-  time_t expires = (time_t)number_at (tls, "expires");
+  time_t expires = (time_t)real_in (tls, "expires");
   char text[512];
   struct tm utc;
 
@@ -185,7 +179,7 @@ show_transport (const json_t *node, FILE *stream)
   fprintf (stream, "    transport:%s", text);
   if (text_at (tls, "cipher", text, sizeof text))
     fprintf (stream, " cipher:%s%s", text,
-             json_is_true (json_object_get (tls, "kernel")) ? " (kernel)" : "");
+             status_is_true (tls, "kernel") ? " (kernel)" : "");
   if (text_at (tls, "key", text, sizeof text))
     fprintf (stream, " key:%s", text);
   if (expires > 0 && gmtime_r (&expires, &utc) &&
@@ -194,7 +188,7 @@ show_transport (const json_t *node, FILE *stream)
   fputc ('\n', stream);
   if (text_at (strangers, "last", text, sizeof text))
     fprintf (stream, "    strangers:%.0f (the last %s)\n",
-             number_at (strangers, "count"), text);
+             real_in (strangers, "count"), text);
 }
 
 static void
@@ -203,9 +197,9 @@ show_latency (const json_t *node, const char *what, FILE *stream)
   const json_t *latency =
       json_object_get (json_object_get (node, "latency-us"), what);
 
-  if (number_at (latency, "p50") > 0)
+  if (real_in (latency, "p50") > 0)
     fprintf (stream, " %s-p50:%.0fus %s-p99:%.0fus", what,
-             number_at (latency, "p50"), what, number_at (latency, "p99"));
+             real_in (latency, "p50"), what, real_in (latency, "p99"));
 }
 
 static void
@@ -213,10 +207,10 @@ show_clients (const json_t *node, FILE *stream)
 {
   const json_t *counters = json_object_get (node, "counters");
 
-  fprintf (stream, "  clients:%.0f in-flight:%.0f", number_at (node, "clients"),
-           number_at (node, "ap-in-flight"));
-  if (number_at (counters, "failed") > 0)
-    fprintf (stream, " failed:%.0f", number_at (counters, "failed"));
+  fprintf (stream, "  clients:%.0f in-flight:%.0f", real_in (node, "clients"),
+           real_in (node, "ap-in-flight"));
+  if (real_in (counters, "failed") > 0)
+    fprintf (stream, " failed:%.0f", real_in (counters, "failed"));
   show_latency (node, "write", stream);
   show_latency (node, "read", stream);
   fputc ('\n', stream);
@@ -228,16 +222,16 @@ show_clients (const json_t *node, FILE *stream)
 static const char *
 missing (const json_t *restored)
 {
-  if (!json_is_true (json_object_get (restored, "counts")))
+  if (!status_is_true (restored, "counts"))
     return "this node missed later writes";
-  if (!json_is_true (json_object_get (restored, "confirmed")))
-    return json_is_true (json_object_get (restored, "clean")) ||
-                   json_is_true (json_object_get (restored, "complete"))
+  if (!status_is_true (restored, "confirmed"))
+    return status_is_true (restored, "clean") ||
+                   status_is_true (restored, "complete")
                ? "the peer may have served since"
                : "the last writes before the crash may be missing, and the "
                  "peer may have served since";
-  return json_is_true (json_object_get (restored, "complete")) ||
-                 json_is_true (json_object_get (restored, "lossless"))
+  return status_is_true (restored, "complete") ||
+                 status_is_true (restored, "lossless")
              ? "nothing is missing"
              : "the last writes before the crash may be missing";
 }
@@ -259,8 +253,8 @@ static void
 show_spool (const json_t *node, FILE *stream)
 {
   const json_t *spool = json_object_get (node, "spool");
-  double done = number_at (spool, "read-bytes");
-  double left = number_at (spool, "unread-bytes");
+  double done = real_in (spool, "read-bytes");
+  double left = real_in (spool, "unread-bytes");
   char one[512], two[32];
   const char *text = text_at (spool, "state", one, sizeof one);
 
@@ -271,10 +265,10 @@ show_spool (const json_t *node, FILE *stream)
     fprintf (stream, " done:%.0f%%", 100 * done / (done + left));
   if (json_is_number (json_object_get (spool, "seconds-behind")))
     fprintf (stream, " behind:%s",
-             duration (number_at (spool, "seconds-behind"), two, sizeof two));
-  if (number_at (spool, "bytes-behind") > 0)
+             duration (real_in (spool, "seconds-behind"), two, sizeof two));
+  if (real_in (spool, "bytes-behind") > 0)
     fprintf (stream, " left:%s",
-             show_bytes (number_at (spool, "bytes-behind"), two, sizeof two));
+             show_bytes (real_in (spool, "bytes-behind"), two, sizeof two));
   text = text_at (spool, "trouble", one, sizeof one);
   if (text)
     fprintf (stream, " (%s)", text);
@@ -292,13 +286,13 @@ show_reasons (const json_t *node, bool primary, FILE *stream)
   char buffer[512];
   const char *reason;
 
-  if (json_is_true (json_object_get (node, "suspended"))) {
+  if (status_is_true (node, "suspended")) {
     reason = text_at (node, "suspended-reason", buffer, sizeof buffer);
     fprintf (stream, "  suspended: %s\n", reason ? reason : "yes");
   }
   if (!primary) {
-    bool may = json_is_true (json_object_get (node, "may-promote"));
-    bool unknown = json_is_true (json_object_get (node, "may-promote-unknown"));
+    bool may = status_is_true (node, "may-promote");
+    bool unknown = status_is_true (node, "may-promote-unknown");
 
     reason = text_at (node, "may-promote-reason", buffer, sizeof buffer);
     fprintf (stream, "  may-promote:%s",
@@ -367,10 +361,10 @@ show_status (const json_t *node, FILE *stream)
            control_clean (command_word (node, "node"), one, 64));
   fprintf (stream, " role:%s size:%s\n",
            control_clean (command_word (node, "role"), one, 64),
-           show_bytes (number_at (node, "size"), two, sizeof two));
+           show_bytes (real_in (node, "size"), two, sizeof two));
   fprintf (stream, "  disk:%s copies:%.0f",
            control_clean (command_word (node, "disk-state"), one, 64),
-           number_at (node, "copies"));
+           real_in (node, "copies"));
   show_view (node, stream);
   fputc ('\n', stream);
   show_copies (node, stream);
@@ -390,12 +384,12 @@ show_status (const json_t *node, FILE *stream)
   show_takeover (node, stream);
   show_versions (node, stream);
   fprintf (stream, "  last change %s ago",
-           duration (number_at (node, "seconds-since-change"), one, 64));
+           duration (real_in (node, "seconds-since-change"), one, 64));
   if (json_is_number (json_object_get (node, "seconds-since-peer")))
     fprintf (stream, ", last message from the peer %s ago",
-             duration (number_at (node, "seconds-since-peer"), one, 64));
+             duration (real_in (node, "seconds-since-peer"), one, 64));
   fputc ('\n', stream);
   reason = text_at (node, "disconnect-reason", one, sizeof one);
-  if (reason && number_at (node, "copies") < 2) /* it may matter still */
+  if (reason && real_in (node, "copies") < 2) /* it may matter still */
     fprintf (stream, "  last disconnect: %s\n", reason);
 }

@@ -9,7 +9,7 @@ static void
 show_word (FILE *stream, const char *before, const json_t *object,
            const char *key, const char *after)
 {
-  const char *word = json_string_value (json_object_get (object, key));
+  const char *word = string_in (object, key);
   char clean[1024];
 
   if (word && word[0])
@@ -90,9 +90,8 @@ show_working_arbiter (const json_t *node, FILE *stream)
     return;
   fputs ("  arbiter-answers:yes", stream);
   if (json_is_object (disks))
-    fprintf (stream, " disks:%.0f/%.0f",
-             json_number_value (json_object_get (disks, "answering")),
-             json_number_value (json_object_get (disks, "total")));
+    fprintf (stream, " disks:%.0f/%.0f", real_in (disks, "answering"),
+             real_in (disks, "total"));
   fputc ('\n', stream);
 }
 

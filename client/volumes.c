@@ -45,8 +45,7 @@ ask (void *opaque)
   struct asking *asking = opaque;
   const struct status_question *question = asking->question;
   const char *name = command_word (asking->volume, "name");
-  const char *control =
-      json_string_value (json_object_get (asking->volume, "control"));
+  const char *control = string_in (asking->volume, "control");
   char error[1024], clean[1024];
 
   asking->status =

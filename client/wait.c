@@ -176,13 +176,11 @@ describe (const json_t *node, const char *state, char *text, size_t size)
               is_of_peer (state) ? "peer-" : "",
               spool_of (node, is_of_peer (state)));
   if (wanted->aspect == VERDICT)
-    control_clean (json_string_value (json_object_get (node, "takeover-text"))
+    control_clean (string_in (node, "takeover-text")
                        ?: "the node runs an earlier release",
                    text, size);
   if (wanted->aspect == THROUGH) {
-    const char *why = json_string_value (json_object_get (
-                          json_object_get (node, "write-through"), "text"))
-                          ?: "";
+    const char *why = text_in (json_object_get (node, "write-through"), "text");
     char line[512];
 
     snprintf (line, sizeof line, "write-through is %s%s%s",

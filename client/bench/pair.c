@@ -193,7 +193,7 @@ create (const struct bench_pair *pair, char *error, size_t error_size)
   json_decref (request);
   if (status != TL_DONE)
     return status;
-  status = (int)json_integer_value (json_object_get (answer, "status"));
+  status = (int)number_in (answer, "status");
   if (status == TL_TIMED_OUT)
     status = TL_DONE; /* the node keeps trying, and the caller waits for it */
   if (status != TL_DONE)

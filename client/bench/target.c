@@ -33,7 +33,7 @@ check_node (const struct arguments *arguments, struct bench_target *target,
   if (!wait_matches (node, "Primary")) {
     snprintf (error, error_size, "this node is not the primary; run it there");
     status = TL_REFUSED;
-  } else if (json_integer_value (json_object_get (node, "clients")) > 0) {
+  } else if (number_in (node, "clients") > 0) {
     snprintf (error, error_size,
               "another NBD client is attached, whose data this would "
               "overwrite; detach it first");

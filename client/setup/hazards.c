@@ -163,8 +163,8 @@ print_needs (const json_t *list)
 static void
 refuse_fstab (const struct setup_job *job, const json_t *into)
 {
-  const char *detail = json_string_value (json_object_get (
-      json_object_get (into, "findings"), tl_finding_word (TL_FINDING_FSTAB)));
+  const char *detail = string_in (json_object_get (into, "findings"),
+                                  tl_finding_word (TL_FINDING_FSTAB));
   char line[SETUP_LINE], clean[SETUP_LINE];
 
   if (!detail)

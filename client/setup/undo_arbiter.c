@@ -75,7 +75,7 @@ erase_disks (const struct undo *u)
   struct run run = setup_ask_disks (job, "status", "--json");
   json_t *status = json_loads (run.output, 0, NULL), *disk;
   json_t *disks = json_object_get (status, "disks");
-  bool own = is_own (u, json_string_value (json_object_get (status, "record")));
+  bool own = is_own (u, string_in (status, "record"));
   size_t i, left = 0;
 
   if (!status)

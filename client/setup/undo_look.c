@@ -102,8 +102,7 @@ find_importer (struct undo *u)
   const char *text;
 
   inspect_importers (u->job->disks, into);
-  text = json_string_value (
-      json_object_get (found, tl_finding_word (TL_FINDING_IMPORTER)));
+  text = string_in (found, tl_finding_word (TL_FINDING_IMPORTER));
   if (json_object_get (found, tl_finding_word (TL_FINDING_CACHEFILE)))
     text = "/etc/zfs/zpool.cache; delete that file, and run zpool set "
            "cachefile= POOL for each pool that this machine has imported";

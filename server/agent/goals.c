@@ -81,9 +81,7 @@ explain (struct agent *a, struct tl_decision end)
         tl_takeover_lacks_writes (&a->facts.node))
       return loss_refuse (a);
     if (a->options.dry_run)
-      inform ("%s", json_string_value (
-                        json_object_get (a->node.json, "may-promote-reason"))
-                        ?: "");
+      inform ("%s", text_in (a->node.json, "may-promote-reason"));
     return stop (TL_REFUSED,
                  "this node must not take over: nothing was changed");
   case TL_BECAUSE_NO_PRIMARY:

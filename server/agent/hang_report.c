@@ -78,11 +78,10 @@ hang_of_report (const json_t *theirs, struct tl_peer_seen *peer)
   const json_t *reset = json_object_get (theirs, "reset");
 
   peer->report.heeds_resets = reset != NULL;
-  peer->report.reset = report_number_of (json_object_get (reset, "announced"));
-  peer->report.seen = report_number_of (json_object_get (reset, "seen"));
+  peer->report.reset = decimal_in (reset, "announced");
+  peer->report.seen = decimal_in (reset, "seen");
   if (reads)
     peer->reads_disks = json_is_true (reads) ? TL_YES : TL_NO;
   peer->report.since_reset =
-      (uint64_t)json_integer_value (json_object_get (theirs, "reset-seconds")) *
-      TL_SECOND_US;
+      (uint64_t)number_in (theirs, "reset-seconds") * TL_SECOND_US;
 }

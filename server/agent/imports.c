@@ -59,7 +59,6 @@ imports_of_json (const json_t *object, struct tl_imports *imports)
   *imports = (struct tl_imports){
       .complete = json_is_array (list) && status_is_true (object, "complete")};
   json_array_foreach (list, i, entry)
-    add (imports,
-         (struct tl_import){report_number_of (json_object_get (entry, "guid")),
-                            status_is_true (entry, "log")});
+    add (imports, (struct tl_import){decimal_in (entry, "guid"),
+                                     status_is_true (entry, "log")});
 }

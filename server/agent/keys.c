@@ -347,6 +347,6 @@ keys_of_report (const json_t *theirs, struct tl_agent_report *report)
   if (!keys)
     return;
   report->needs_key = status_is_true (keys, "needed") ? TL_YES : TL_NO;
-  report->announced = report_number_of (json_object_get (keys, "announced"));
-  report->admits = report_number_of (json_object_get (keys, "admits"));
+  report->announced = decimal_in (keys, "announced");
+  report->admits = decimal_in (keys, "admits");
 }

@@ -14,8 +14,7 @@ owes_list (const struct agent *a)
   return imports && a->facts.node.peer_role == TL_PRIMARY &&
          (!status_is_true (imports, "complete") ||
           !status_is_true (report, "quiet") ||
-          (uint64_t)json_integer_value (json_object_get (report, "view")) !=
-              a->facts.node.view);
+          (uint64_t)number_in (report, "view") != a->facts.node.view);
 }
 
 /* F4: with too few disks, the import needs this machine's report. */

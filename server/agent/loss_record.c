@@ -31,7 +31,7 @@ loss_write (enum record which, const char *text)
 const char *
 loss_of_peer (const struct agent *a)
 {
-  return json_string_value (json_object_get (node_peer_report (a), LOSS_KEY));
+  return string_in (node_peer_report (a), LOSS_KEY);
 }
 
 static void

@@ -113,7 +113,7 @@ reap (struct watcher *w)
   if (!work_has_ended (w, &n->work, &result))
     return;
   if (!result || json_object_size (result) > 0) {
-    n->stamp = report_number_of (json_object_get (result, "stamp"));
+    n->stamp = decimal_in (result, "stamp");
     n->due_at = w->now + (status_is_true (result, "done") ? EVERY : SETTLE);
   }
   if (status_is_true (result, "changed"))

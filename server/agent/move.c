@@ -12,8 +12,7 @@ static bool
 has_tried (const struct agent *a, const json_t *report)
 {
   return status_is_true (report, "tried") &&
-         json_integer_value (json_object_get (report, "view")) ==
-             (json_int_t)a->facts.node.view;
+         number_in (report, "view") == (json_int_t)a->facts.node.view;
 }
 
 /* T12: will the other machine's agent return the role if it keeps failing? */

@@ -21,8 +21,7 @@ find_missing (const struct agent *a)
                       entry)
     if (status_says (entry, "name", a->options.forget_pool) &&
         status_is_true (entry, "marked") &&
-        status_says (entry, "place", "away") &&
-        json_integer_value (json_object_get (entry, "disks")) == 0)
+        status_says (entry, "place", "away") && number_in (entry, "disks") == 0)
       return entry;
   return NULL;
 }
@@ -52,7 +51,7 @@ goal_forget_pool (struct agent *a)
     return stop (
         TL_REFUSED,
         "run this on the primary's machine, while twinlog-pools runs there");
-  guid = report_number_of (json_object_get (find_missing (a), "guid"));
+  guid = decimal_in (find_missing (a), "guid");
   if (guid == 0)
     return stop (
         TL_REFUSED,

@@ -39,8 +39,8 @@ proof_report (const struct watcher *w, json_t *report)
 static bool
 proof_is_spoken (const json_t *report)
 {
-  return json_integer_value (json_object_get (json_object_get (report, "proof"),
-                                              "version")) == TL_PROOF_VERSION;
+  return number_in (json_object_get (report, "proof"), "version") ==
+         TL_PROOF_VERSION;
 }
 
 static bool

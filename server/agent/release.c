@@ -21,7 +21,7 @@ load (void)
 static uint64_t
 pool_of (const json_t *entry)
 {
-  return report_number_of (json_object_get (entry, "pool"));
+  return decimal_in (entry, "pool");
 }
 
 static void

@@ -159,7 +159,7 @@ reap (struct watcher *w)
       tl_write_through_retry (&w->changer.rules);
     json_decref (r->left);
     r->left = json_incref (left);
-    r->due_at = w->now + json_integer_value (json_object_get (result, "pause"));
+    r->due_at = w->now + number_in (result, "pause");
     report_soon (w);
   }
   json_decref (result);
@@ -215,12 +215,11 @@ add_finding (json_t *left, bool stale, json_t *report, enum tl_finding finding)
   unsigned n = 0;
 
   json_object_foreach (left, guid, entry)
-    if (json_is_object (entry) &&
-        json_is_true (json_object_get (entry, "stale")) == stale && n++ < NAMED)
+    if (json_is_object (entry) && status_is_true (entry, "stale") == stale &&
+        n++ < NAMED)
       snprintf (names + strlen (names), sizeof names - strlen (names),
-                "%s%s (%s)", n > 1 ? ", " : "",
-                json_string_value (json_object_get (entry, "name")),
-                json_string_value (json_object_get (entry, "why")));
+                "%s%s (%s)", n > 1 ? ", " : "", string_in (entry, "name"),
+                string_in (entry, "why"));
   if (n > NAMED)
     snprintf (more, sizeof more, " and %u more", n - NAMED);
   if (n > 0)

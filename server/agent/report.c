@@ -26,8 +26,8 @@ report_pool (const struct agent *a, unsigned p)
 int
 report_take_pool (struct agent *a, const json_t *entry)
 {
-  const char *name = json_string_value (json_object_get (entry, "name"));
-  uint64_t guid = report_number_of (json_object_get (entry, "guid"));
+  const char *name = string_in (entry, "name");
+  uint64_t guid = decimal_in (entry, "guid");
   const json_t *spares = json_object_get (entry, "spares");
   struct pool *pool;
   int p;
@@ -40,7 +40,7 @@ report_take_pool (struct agent *a, const json_t *entry)
     return -1;
   a->pool_facts[p].marked = status_is_true (entry, "marked");
   pool = &a->pools[p];
-  pool->layout = report_number_of (json_object_get (entry, "layout"));
+  pool->layout = decimal_in (entry, "layout");
   for (pool->n_spares = 0;
        pool->n_spares < SPARES_MAX && pool->n_spares < json_array_size (spares);
        pool->n_spares++)
@@ -58,8 +58,7 @@ report_keep_pools (struct agent *a, const json_t *list)
     size_t i;
 
     json_array_foreach (list, i, entry)
-      keep = keep || report_number_of (json_object_get (entry, "guid")) ==
-                         a->pools[p].is.guid;
+      keep = keep || decimal_in (entry, "guid") == a->pools[p].is.guid;
     if (!keep)
       pools_remove (a, p);
   }
@@ -129,8 +128,7 @@ report_look (struct agent *a)
   a->facts.peer = (struct tl_peer_seen){.earlier = !imports,
                                         .current = node_peer_report (a) != NULL,
                                         .age = a->node.peer.age};
-  report->view =
-      (uint64_t)json_integer_value (json_object_get (theirs, "view"));
+  report->view = (uint64_t)number_in (theirs, "view");
   report->quiet = status_is_true (theirs, imports ? "quiet" : "idle");
   report->link_down = status_is_true (theirs, "link-down");
   report->gave_up = status_is_true (theirs, "gave-up");
@@ -144,14 +142,12 @@ report_look (struct agent *a)
   json_array_foreach (json_object_get (theirs, "pools"), i, entry)
     if (report->n_pools < TL_POOLS_MAX)
       report->pools[report->n_pools++] = (struct tl_reported_pool){
-          .guid = report_number_of (json_object_get (entry, "guid")),
-          .imported_txg =
-              report_number_of (json_object_get (entry, "imported-txg")),
+          .guid = decimal_in (entry, "guid"),
+          .imported_txg = decimal_in (entry, "imported-txg"),
           .away = status_says (entry, "place", "away"),
           .suspended = status_says (entry, "health", "SUSPENDED"),
           .importing = status_says (entry, "place", "importing"),
-          .vdevs =
-              (unsigned)json_integer_value (json_object_get (entry, "vdevs"))};
+          .vdevs = (unsigned)number_in (entry, "vdevs")};
   look_at_readiness (a, theirs);
   hang_of_report (theirs, &a->facts.peer);
 }
@@ -169,8 +165,7 @@ report_borrow_pools (struct agent *a)
   if (!tl_takeover_lacks_writes (&t->node) || (t->n_pools > 0 && served_last))
     return;
   json_array_foreach (json_object_get (node_peer_report (a), "pools"), i, entry)
-    if (pools_find (a, report_number_of (json_object_get (entry, "guid"))) ==
-        -1)
+    if (pools_find (a, decimal_in (entry, "guid")) == -1)
       report_take_pool (a, entry);
 }
 
@@ -185,7 +180,7 @@ report_read (struct watcher *w)
   if (a->facts.node.peer_role != TL_PRIMARY || !json_is_array (list))
     return;
   json_array_foreach (list, i, entry) {
-    int p = pools_find (a, report_number_of (json_object_get (entry, "guid")));
+    int p = pools_find (a, decimal_in (entry, "guid"));
 
     /* A pool that is here keeps the name by which the kernel knows it. */
     if (p == -1 || a->pool_facts[p].place == TL_POOL_AWAY)

@@ -42,7 +42,7 @@ owes (const struct held_report *report, const struct held_report *other,
 
   return inspect_is_offered (report) &&
          (!status_is_true (inspection, "valid") ||
-          json_integer_value (json_object_get (inspection, key)) < request ||
+          number_in (inspection, key) < request ||
           (inspect_is_offered (other) &&
            require_is_unchecked (report->json, other->json)));
 }

@@ -69,7 +69,7 @@ require_is_unchecked (const json_t *report, const json_t *peer)
   uint64_t offered = report_number_of (field (peer, "offered"));
 
   return offered != 0 && field (report, "count") &&
-         report_number_of (json_object_get (inspection, "checked")) != offered;
+         decimal_in (inspection, "checked") != offered;
 }
 
 static size_t

@@ -24,7 +24,7 @@ is_awaited (const struct agent *a)
   if (!own || !peer || a->facts.node.peer_role != TL_PRIMARY ||
       !tl_takeover_peer_has_agent (&a->facts))
     return false;
-  return report_number_of (json_object_get (peer, "peer-request")) == 0 ||
+  return decimal_in (peer, "peer-request") == 0 ||
          !(a->facts.node.drained || status_says (peer, "state", "refused"));
 }
 

@@ -238,8 +238,8 @@ take_pool (struct watcher *w, const json_t *entry)
   struct agent *a = w->a;
   json_t *scan = json_object_get (entry, "scan");
   const json_t *disks = json_object_get (scan, "disks");
-  bool complete = json_is_true (json_object_get (entry, "complete"));
-  bool listed = json_is_true (json_object_get (entry, "listed"));
+  bool complete = status_is_true (entry, "complete");
+  bool listed = status_is_true (entry, "listed");
   int p = report_take_pool (a, entry);
   struct pool *pool;
 
@@ -247,11 +247,8 @@ take_pool (struct watcher *w, const json_t *entry)
     return;
   pool = &a->pools[p];
   pool->listed = listed;
-  pool->checked_guid =
-      report_number_of (json_object_get (entry, "checked-guid"));
-  pool->checked = pool->checked_guid
-                      ? report_number_of (json_object_get (entry, "checked"))
-                      : 0;
+  pool->checked_guid = decimal_in (entry, "checked-guid");
+  pool->checked = pool->checked_guid ? decimal_in (entry, "checked") : 0;
   if (!disks)
     return;
   /* A machine that has lost its disks still has to ask them (T3, T4). */
@@ -279,8 +276,7 @@ take_survey (struct watcher *w, json_t *result)
 
   w->scan_wanted |= !result; /* the failed one may have had to scan */
   if (w->survey_stale) {
-    w->scan_wanted =
-        w->scan_wanted || json_is_true (json_object_get (result, "scanned"));
+    w->scan_wanted = w->scan_wanted || status_is_true (result, "scanned");
     w->survey_at = 0;
     json_decref (result);
     return;
@@ -289,20 +285,20 @@ take_survey (struct watcher *w, json_t *result)
     take_pool (w, entry);
   if (result && a->facts.node.role == TL_PRIMARY)
     report_keep_pools (a, json_object_get (result, "pools"));
-  if (json_is_true (json_object_get (result, "scanned"))) {
+  if (status_is_true (result, "scanned")) {
     w->scanned_at = w->now;
     w->scan_began = w->surveyor.began;
     w->scan_wanted = w->scan_wanted || inspector_lacks_disk (w);
   }
-  if (json_is_true (json_object_get (result, "listed"))) {
+  if (status_is_true (result, "listed")) {
     w->surveyed = true;
     json_decref (w->hangs.devices);
     w->hangs.devices = json_incref (json_object_get (result, "devices"));
-    write_through_take_survey (w, (enum tl_fact)json_integer_value (
-                                      json_object_get (result, "unrestored")));
+    write_through_take_survey (w,
+                               (enum tl_fact)number_in (result, "unrestored"));
     imports_of_json (json_object_get (result, "imports"), &w->listing.imports);
-    w->listing.stamp = report_number_of (json_object_get (result, "stamp"));
-    w->listing.view = report_number_of (json_object_get (result, "view"));
+    w->listing.stamp = decimal_in (result, "stamp");
+    w->listing.view = decimal_in (result, "view");
     /* A pool that has given up its log is none of ours any more.  But an
      * import that has outlived its attempt may have ended since the listing.
      */

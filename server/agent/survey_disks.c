@@ -79,8 +79,8 @@ survey_take_disks (struct agent *a, unsigned p, json_t *scan)
   size_t i;
 
   take_disks (a, p, json_object_get (scan, "disks"));
-  layout->txg = report_number_of (json_object_get (scan, "txg"));
-  layout->vdevs = report_number_of (json_object_get (scan, "vdevs"));
+  layout->txg = decimal_in (scan, "txg");
+  layout->vdevs = decimal_in (scan, "vdevs");
   layout->n = 0;
   json_array_foreach (json_object_get (scan, "entries"), i, entry)
     *APPEND (layout->entries, layout->n) =

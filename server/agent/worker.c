@@ -49,7 +49,7 @@ read_served (struct watcher *w, const json_t *list)
   json_array_foreach (json_array_get (list, 0), i, entry) {
     int p = report_take_pool (w->a, entry);
 
-    if (p != -1 && json_is_true (json_object_get (entry, "usable")))
+    if (p != -1 && status_is_true (entry, "usable"))
       w->a->pools[p].served = w->a->pools[p].listed =
           w->a->pool_facts[p].identified = true;
   }

@@ -6,8 +6,8 @@
 static uint64_t
 peer_request (const struct agent *a)
 {
-  return report_number_of (json_object_get (
-      json_object_get (node_peer_report (a), "write-through"), "request"));
+  return decimal_in (json_object_get (node_peer_report (a), "write-through"),
+                     "request");
 }
 
 void

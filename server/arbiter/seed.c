@@ -155,7 +155,7 @@ renew (const struct tl_node_config *config, struct tl_arbiter *arbiter,
   status = control_ask (config->control, request, LIMIT / 1000, &answer, error,
                         sizeof error);
   if (status == TL_DONE) {
-    status = (int)json_integer_value (json_object_get (answer, "status"));
+    status = (int)number_in (answer, "status");
     snprintf (error, sizeof error, "%s", command_word (answer, "text"));
     json_decref (answer);
   }

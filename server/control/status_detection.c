@@ -2,7 +2,6 @@
  * the other, according to its agent.
  */
 #include "status/keys.h"
-#include "control/status_read.h"
 #include "core/rounds.h"
 
 #include <stdio.h>
@@ -10,7 +9,7 @@
 static bool
 is_by (const json_t *way, enum tl_detection by)
 {
-  return says (way, "by", tl_detection_word (by));
+  return status_says (way, "by", tl_detection_word (by));
 }
 
 /* OURS: this machine is the one that would notice. */
@@ -20,8 +19,8 @@ death_json (const struct tl_status_input *in, bool of_primary, bool ours)
   const json_t *report = held_fresh (ours ? &in->own : &in->peer);
   const json_t *way = json_object_get (json_object_get (report, "probes"),
                                        of_primary ? "primary" : "standby");
-  double deadline = json_number_value (json_object_get (
-      ours ? in->parameters : in->peer_parameters, "deadline"));
+  double deadline =
+      real_in (ours ? in->parameters : in->peer_parameters, "deadline");
   double slow = of_primary ? 2 * deadline : deadline, fast;
   enum tl_detection by = TL_BY_DEADLINE;
   char text[512];
@@ -43,13 +42,13 @@ death_json (const struct tl_status_input *in, bool of_primary, bool ours)
     snprintf (text, sizeof text, "%g s, by silence on both networks", fast);
   } else {
     snprintf (text, sizeof text, "%g s, by the deadline: %.400s", slow,
-              way ? text_at (way, "text")
+              way ? text_in (way, "text")
                   : "an agent does not run, or is of an earlier release");
   }
   return json_pack (
       "{s:s, s:f, s:o, s:o}", "by", tl_detection_word (by), "seconds",
       by == TL_BY_DEADLINE ? slow : fast, "reason",
-      tl_json_string (way ? text_at (way, "reason") : "no-report"), "text",
+      tl_json_string (way ? text_in (way, "reason") : "no-report"), "text",
       tl_json_string (text));
 }
 

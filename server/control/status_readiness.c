@@ -2,7 +2,6 @@
  * nodes have the same facts.
  */
 #include "status/keys.h"
-#include "control/status_read.h"
 
 #include "config/serve_address.h"
 #include "control/report_json.h"
@@ -147,10 +146,10 @@ detail_of (const struct judging *j, const struct tl_verdict_entry *entry,
     return counts;
   }
   report = j->reports[entry->machine];
-  detail = text_at (json_object_get (report, key), word);
+  detail = text_in (json_object_get (report, key), word);
   if (detail[0])
     return detail;
-  return text_at (json_object_get (json_object_get (report, "inspection"), key),
+  return text_in (json_object_get (json_object_get (report, "inspection"), key),
                   word);
 }
 
@@ -197,7 +196,7 @@ judge (struct judging *j, json_t *node, json_t *problems, json_t *warnings)
     set_verdict (node, json_false (),
                  verdict.entries[0].weight == TL_WEIGHT_UNKNOWN ? "unknown"
                                                                 : "not-ready",
-                 text_at (first, "reason"), text_at (first, "text"));
+                 text_in (first, "reason"), text_in (first, "text"));
     return;
   }
   snprintf (text, sizeof text, "%s serves, and %s can take over%s",
@@ -229,7 +228,7 @@ tl_status_readiness (json_t *node, const struct tl_status_input *in)
   struct judging j = {.in = in};
 
   if (in->config->fence == TL_FENCE_OFF &&
-      (!json_is_object (theirs) || says (theirs, "takeover", "off")))
+      (!json_is_object (theirs) || status_says (theirs, "takeover", "off")))
     set_verdict (node, json_null (), "off", "",
                  "the node runs without takeover=");
   else {

@@ -1,6 +1,5 @@
 /* The keys of the status for the next step and for the services. */
 #include "status/keys.h"
-#include "control/status_read.h"
 
 /* A machine whose agent has been silent for so long no longer says what comes
  * next; microseconds.
@@ -10,9 +9,9 @@
 static void
 set_next (json_t *node, const struct tl_status_input *in)
 {
-  const char *next = text_at (in->own.json, "next");
-  const char *reason = text_at (in->own.json, "reason");
-  const char *text = text_at (in->own.json, "text");
+  const char *next = text_in (in->own.json, "next");
+  const char *reason = text_in (in->own.json, "reason");
+  const char *text = text_in (in->own.json, "text");
 
   if (!next[0] || in->own.age >= FRESH) {
     struct tl_decision advice =
@@ -30,7 +29,7 @@ set_next (json_t *node, const struct tl_status_input *in)
 static json_t *
 word_at (const json_t *object, const char *key)
 {
-  const char *word = text_at (object, key);
+  const char *word = text_in (object, key);
 
   return tl_json_string (word[0] ? word : "unknown");
 }
@@ -42,7 +41,7 @@ static json_t *
 service_json (const struct held_report *report)
 {
   const json_t *known =
-      text_at (report->json, "nfs")[0] ? held_fresh (report) : NULL;
+      text_in (report->json, "nfs")[0] ? held_fresh (report) : NULL;
   json_t *pools = known ? json_array () : json_null (), *pool;
   json_t *grace = json_object_get (known, "nfs-grace");
   json_t *silent = json_object_get (known, "nfs-silent");
@@ -56,9 +55,9 @@ service_json (const struct held_report *report)
                             word_at (pool, "health")));
   return json_pack ("{s:o, s:o, s:o, s:o, s:o, s:O?, s:O?}", "pools", pools,
                     "address", word_at (known, "address"), "address-text",
-                    tl_json_string (text_at (known, "address-text")), "nfs",
+                    tl_json_string (text_in (known, "address-text")), "nfs",
                     word_at (known, "nfs"), "nfs-text",
-                    tl_json_string (text_at (known, "nfs-text")), "nfs-grace",
+                    tl_json_string (text_in (known, "nfs-text")), "nfs-grace",
                     json_is_object (grace) ? grace : NULL, "nfs-silent",
                     json_is_object (silent) ? silent : NULL);
 }

@@ -3,7 +3,6 @@
  * machine's report supplies the other states and the reasons.
  */
 #include "status/keys.h"
-#include "control/status_read.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -22,26 +21,27 @@ serving_report (const struct tl_status_input *in)
 static bool
 requests (const struct held_report *report)
 {
-  return json_is_true (json_object_get (
-      json_object_get (held_fresh (report), KEY), "requested"));
+  return status_is_true (json_object_get (held_fresh (report), KEY),
+                         "requested");
 }
 
 static const char *
 cause_of (const json_t *told)
 {
-  if (says (told, "cause", "peer-requested"))
+  if (status_says (told, "cause", "peer-requested"))
     return "requested";
-  return says (told, "cause", "none") ? "" : text_at (told, "cause");
+  return status_says (told, "cause", "none") ? "" : text_in (told, "cause");
 }
 
 /* Only one that does not pass by itself. */
 static const char *
 obstacle_of (const json_t *told)
 {
-  return says (told, "obstacle", "none") || says (told, "obstacle", "node") ||
-                 says (told, "obstacle", "busy")
+  return status_says (told, "obstacle", "none") ||
+                 status_says (told, "obstacle", "node") ||
+                 status_says (told, "obstacle", "busy")
              ? ""
-             : text_at (told, "obstacle");
+             : text_in (told, "obstacle");
 }
 
 static bool
@@ -56,11 +56,11 @@ state_of (const struct tl_status_input *in, const json_t *report)
 {
   const json_t *told = json_object_get (report, KEY);
 
-  if (!report || was_drained (in) || says (told, "state", "unknown"))
+  if (!report || was_drained (in) || status_says (told, "state", "unknown"))
     return "unknown";
   if (cause_of (told)[0])
     return obstacle_of (told)[0] ? "refused" : "starting";
-  return !told || says (told, "state", "off") ? "off" : "stopping";
+  return !told || status_says (told, "state", "off") ? "off" : "stopping";
 }
 
 static void
@@ -81,7 +81,7 @@ explain (const struct tl_status_input *in, const json_t *told, bool drained)
     add_clause (line, "requested on ", in->config->node);
   if (requests (&in->peer))
     add_clause (line, "requested on ", in->status->peer);
-  if (says (told, "cause", "one-copy"))
+  if (status_says (told, "cause", "one-copy"))
     add_clause (line, "the volume has one copy", "");
   if (drained)
     add_clause (line, "every acknowledged write is on the pool's disks", "");
@@ -90,7 +90,7 @@ explain (const struct tl_status_input *in, const json_t *told, bool drained)
                 "");
   /* The report may be older than the mark. */
   if (!drained || !cause_of (told)[0])
-    add_clause (line, text_at (told, "text"), "");
+    add_clause (line, text_in (told, "text"), "");
   return tl_json_string (line);
 }
 
@@ -107,7 +107,7 @@ write_through_json (const struct tl_status_input *in, bool drained)
       drained ? "on" : state_of (in, report), "cause", cause_of (told),
       "obstacle", reached ? "" : obstacle_of (told), "text",
       explain (in, told, drained), "warning",
-      drained ? "" : text_at (inspection, "offline-warning"), "requested",
+      drained ? "" : text_in (inspection, "offline-warning"), "requested",
       requests (&in->own), "peer-requested", requests (&in->peer));
 }
 
@@ -122,10 +122,10 @@ accepted_loss (const struct tl_status_input *in)
   bool peer_tells = in->peer.current && (json_object_get (peer, "next") ||
                                          json_object_get (peer, "log-loss"));
 
-  if (text_at (own, "log-loss")[0])
-    return text_at (own, "log-loss");
-  return peer_tells || !json_is_object (own) ? text_at (peer, "log-loss")
-                                             : text_at (own, "peer-log-loss");
+  if (text_in (own, "log-loss")[0])
+    return text_in (own, "log-loss");
+  return peer_tells || !json_is_object (own) ? text_in (peer, "log-loss")
+                                             : text_in (own, "peer-log-loss");
 }
 
 void

@@ -17,7 +17,7 @@ control_process (const char *path)
 bool
 control_nbd_socket (const json_t *node, const char *given, char *path)
 {
-  const char *own = json_string_value (json_object_get (node, "nbd-socket"));
+  const char *own = string_in (node, "nbd-socket");
 
   if (given || own)
     snprintf (path, CONTROL_PATH_SIZE, "%s", given ? given : own);

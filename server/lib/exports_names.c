@@ -1,5 +1,6 @@
 /* What becomes of the exports if host names do not resolve. */
 #include "lib/exports.h"
+#include "lib/fields.h"
 #include "lib/host.h"
 
 #include <stdlib.h>
@@ -102,7 +103,7 @@ exports_too_wide (json_t *exports, const json_t *names)
 
   json_object_foreach (exports, directory, clients)
     json_object_foreach (clients, name, own)
-      if (json_is_true (json_object_get (names, name)))
+      if (status_is_true (names, name))
         add_wider (entries, exports, directory, json_string_value (own));
   return entries;
 }

@@ -49,13 +49,13 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
 
   *facts = (struct tl_node_facts){
       .presence = TL_NODE_ANSWERS,
-      .view = (uint64_t)json_integer_value (json_object_get (view, "number")),
+      .view = (uint64_t)number_in (view, "number"),
       .members = (unsigned)json_array_size (json_object_get (view, "members")),
       .named_primary =
           status_says (view, "primary", command_word (node, "node")),
       .role = status_says (node, "role", "Primary") ? TL_PRIMARY : TL_SECONDARY,
       .disk = disk_of (node, "disk-state"),
-      .copies = (unsigned)json_integer_value (json_object_get (node, "copies")),
+      .copies = (unsigned)number_in (node, "copies"),
       .suspended = status_is_true (node, "suspended"),
       .handed_over = status_is_true (node, "handed-over"),
       .arbiter = status_is_true (node, "arbiter"),
@@ -68,10 +68,9 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
       .restored_confirmed = status_is_true (restored, "counts") &&
                             status_is_true (restored, "confirmed"),
       .restored_lossless = status_is_true (restored, "lossless"),
-      .spool_in_sync =
-          status_says (spool, "state", "follows") &&
-          !status_is_true (spool, "ram-only") &&
-          json_number_value (json_object_get (spool, "seconds-behind")) == 0,
+      .spool_in_sync = status_says (spool, "state", "follows") &&
+                       !status_is_true (spool, "ram-only") &&
+                       real_in (spool, "seconds-behind") == 0,
       .reads_spool = status_says (spool, "state", "reading"),
       .drained = status_is_true (mark, "drained"),
       .may_accept_loss = status_is_true (node, "may-accept-loss"),
@@ -106,14 +105,12 @@ parameters_of (const json_t *all)
       .spool_freezes = status_says (all, "on-spool-failure", "freeze"),
       .accepts_loss = status_says (all, "on-log-loss", "accept"),
       .moves_on_hang = status_says (all, "on-hang", "move"),
-      .deadline = json_number_value (json_object_get (all, "deadline")),
-      .hang_timeout = json_number_value (json_object_get (all, "hang-timeout")),
-      .arbiter_disks =
-          json_string_value (json_object_get (all, "arbiter-disks")),
-      .serve_address =
-          json_string_value (json_object_get (all, "serve-address")),
-      .watch_link = json_string_value (json_object_get (all, "watch-link")),
-      .watchdog = json_string_value (json_object_get (all, "watchdog")),
+      .deadline = real_in (all, "deadline"),
+      .hang_timeout = real_in (all, "hang-timeout"),
+      .arbiter_disks = string_in (all, "arbiter-disks"),
+      .serve_address = string_in (all, "serve-address"),
+      .watch_link = string_in (all, "watch-link"),
+      .watchdog = string_in (all, "watchdog"),
   };
 
   /* A node of an earlier release has only the deadline. */
@@ -154,7 +151,7 @@ read_data (const json_t *node, struct volume_status *s)
   s->knows_spools = spool != NULL;
   s->spool = json_is_object (spool) ? spool_of (spool, "state") : TL_SPOOL_NONE;
   s->spool_ram_only = status_is_true (spool, "ram-only");
-  s->spool_path = json_string_value (json_object_get (spool, "path"));
+  s->spool_path = string_in (spool, "path");
   s->peer_spool = spool_of (node, "peer-spool-state");
   s->verify.active = status_is_true (verify, "active");
   s->verify.interrupted = status_is_true (verify, "interrupted");
@@ -214,10 +211,8 @@ volume_status_of (const json_t *node)
       .connections = number_in (counters, "connections"),
       .clients = (unsigned)number_in (node, "clients"),
       .fence = fence_of_status (node),
-      .deadline =
-          json_number_value (json_object_get (node, "deadline-seconds")),
-      .arbiter_timeout =
-          json_number_value (json_object_get (node, "arbiter-timeout-seconds")),
+      .deadline = real_in (node, "deadline-seconds"),
+      .arbiter_timeout = real_in (node, "arbiter-timeout-seconds"),
       .since_peer = milliseconds_in (node, "seconds-since-peer"),
       .rdma_failure = text_in (json_object_get (node, "rdma"), "reason"),
       .parameters = parameters_of (json_object_get (node, "parameters")),

@@ -1,4 +1,4 @@
-/* The members of a status or a report.  Any object may be NULL. */
+/* The members of a JSON object, such as a status.  Any object may be NULL. */
 #ifndef TWINLOG_LIB_FIELDS_H
 #define TWINLOG_LIB_FIELDS_H
 
@@ -8,24 +8,36 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The text at KEY, or "?". */
+/* The text at KEY, or NULL.  The next two give "?" and "" instead. */
+static inline const char *
+string_in (const json_t *object, const char *key)
+{
+  return json_string_value (json_object_get (object, key));
+}
+
 static inline const char *
 command_word (const json_t *object, const char *key)
 {
-  return json_string_value (json_object_get (object, key)) ?: "?";
+  return string_in (object, key) ?: "?";
 }
 
 static inline const char *
 text_in (const json_t *object, const char *key)
 {
-  return json_string_value (json_object_get (object, key)) ?: "";
+  return string_in (object, key) ?: "";
+}
+
+static inline double
+real_in (const json_t *object, const char *key)
+{
+  return json_number_value (json_object_get (object, key));
 }
 
 /* Of the seconds at KEY; 0 if they are missing or absurd. */
 static inline int64_t
 milliseconds_in (const json_t *object, const char *key)
 {
-  double seconds = json_number_value (json_object_get (object, key));
+  double seconds = real_in (object, key);
 
   return seconds > 0 && seconds < 1e9 ? (int64_t)(seconds * 1000) : 0;
 }
@@ -53,6 +65,13 @@ static inline uint64_t
 report_number_of (const json_t *text)
 {
   return strtoull (json_string_value (text) ?: "", NULL, 10);
+}
+
+/* A digest or a GUID is sent as text, because JSON's numbers have 53 bits. */
+static inline uint64_t
+decimal_in (const json_t *object, const char *key)
+{
+  return report_number_of (json_object_get (object, key));
 }
 
 /* The "seconds-old" of OBJECT in microseconds; very old if missing or absurd.

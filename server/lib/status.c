@@ -198,9 +198,9 @@ control_request (const char *control, const char *volume, json_t *request,
   json_decref (request);
   if (status != TL_DONE)
     return status;
-  status = (int)json_integer_value (json_object_get (*answer, "status"));
+  status = (int)number_in (*answer, "status");
   if (status != TL_DONE) {
-    text = json_string_value (json_object_get (*answer, "text"));
+    text = string_in (*answer, "text");
     control_clean (text ? text : "the node refused and did not say why", error,
                    error_size);
     json_decref (*answer);
@@ -225,7 +225,7 @@ ask_node (const char *control, const char *volume, json_t *request,
     return status;
   *node = json_incref (json_object_get (answer, "node"));
   json_decref (answer);
-  name = json_string_value (json_object_get (*node, "name"));
+  name = string_in (*node, "name");
   if (!name) {
     snprintf (error, error_size,
               "the node's answer is not understood; is it a node of twinlog, "

@@ -57,7 +57,7 @@ receive (struct wake *wake)
     json_t *reply = json_loadb (lines, (size_t)n, JSON_DISABLE_EOF_CHECK, NULL);
 
     wake->complete = status_is_true (reply, "reports");
-    if (json_integer_value (json_object_get (reply, "others")) >= CROWD) {
+    if (number_in (reply, "others") >= CROWD) {
       wake_close (wake);
       wake->connect_at += 10 * (int64_t)CONNECT_EVERY;
     }

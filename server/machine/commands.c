@@ -73,7 +73,7 @@ accept_loss (const struct tl_operation *operation)
   end.status = control_ask (here.settings.config.control, request, PATIENCE,
                             &answer, end.text, sizeof end.text);
   if (end.status == TL_DONE) {
-    end.status = (int)json_integer_value (json_object_get (answer, "status"));
+    end.status = (int)number_in (answer, "status");
     snprintf (end.text, sizeof end.text, "%s%s", command_word (answer, "text"),
               end.status == TL_TIMED_OUT
                   ? ", and the loss takes effect when it succeeds, even if the "

@@ -61,11 +61,10 @@ hang_up (struct caller *caller)
 static bool
 parse (const json_t *message, struct agent_request *request)
 {
-  request->pool = report_number_of (json_object_get (message, "pool"));
+  request->pool = decimal_in (message, "pool");
   for (request->kind = 0; request->kind < REQUEST_KINDS; request->kind++)
     if (status_says (message, "request", request_words[request->kind]))
-      return json_integer_value (json_object_get (message, "version")) ==
-             REQUEST_VERSION;
+      return number_in (message, "version") == REQUEST_VERSION;
   return false;
 }
 

@@ -16,7 +16,7 @@ parse_pools (const json_t *pools, struct pools_file *file)
 
     if (tl_decimal_parse (json_object_get (entry, "guid"), &pool->guid) == -1)
       return false;
-    pool->claim = report_number_of (json_object_get (entry, "claim"));
+    pool->claim = decimal_in (entry, "claim");
     pool->name = command_word (entry, "name");
     pool->entry = entry;
   }
@@ -29,10 +29,9 @@ pools_file_parse (const char *text, struct pools_file *file)
 {
   json_t *json = json_loads (text, 0, NULL);
 
-  *file = (struct pools_file){
-      .key = report_number_of (json_object_get (json, "key")),
-      .reset_at = number_in (json, "reset"),
-      .json = json};
+  *file = (struct pools_file){.key = decimal_in (json, "key"),
+                              .reset_at = number_in (json, "reset"),
+                              .json = json};
   file->unknown = number_in (json, "version") != POOLS_FILE_VERSION ||
                   !parse_pools (json_object_get (json, "pools"), file);
 }

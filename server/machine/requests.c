@@ -165,7 +165,7 @@ request_inspection (const char *volume)
     bool open;
     json_t *reply = request_receive (fd, CONTROL_ASK_TIMEOUT, &open);
 
-    number = json_integer_value (json_object_get (reply, "number"));
+    number = number_in (reply, "number");
     json_decref (reply);
     close (fd);
   }

@@ -2,6 +2,7 @@
 #include "node/fs_probe.h"
 
 #include "core/node_facts.h"
+#include "lib/fields.h"
 
 #include <string.h>
 
@@ -31,13 +32,12 @@ tell_core (struct tl_node *node)
 void
 tl_hold_peer (struct tl_node *node, const json_t *parameters)
 {
-  const char *takeover =
-      json_string_value (json_object_get (parameters, "takeover"));
+  const char *takeover = string_in (parameters, "takeover");
 
-  node->holding.peer = tl_automation_of (
-      takeover && strcmp (takeover, "off") != 0,
-      json_is_true (json_object_get (parameters, "auto-promote")),
-      json_string_value (json_object_get (parameters, "notify")));
+  node->holding.peer =
+      tl_automation_of (takeover && strcmp (takeover, "off") != 0,
+                        status_is_true (parameters, "auto-promote"),
+                        string_in (parameters, "notify"));
   tell_core (node);
 }
 

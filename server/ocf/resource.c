@@ -159,7 +159,7 @@ command (struct resource *r, const char *name, const char *flag)
   status = control_ask (r->control, request, (unsigned)ocf_time_left (),
                         &answer, r->trouble, sizeof r->trouble);
   if (status == TL_DONE) {
-    status = (int)json_integer_value (json_object_get (answer, "status"));
+    status = (int)number_in (answer, "status");
     snprintf (r->trouble, sizeof r->trouble, "%s",
               command_word (answer, "text"));
   }

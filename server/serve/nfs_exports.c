@@ -5,6 +5,7 @@
  */
 #include "serve/nfs.h"
 #include "lib/exports.h"
+#include "lib/fields.h"
 #include "lib/run.h"
 #include "file/replace.h"
 
@@ -270,8 +271,7 @@ fault_of_files (char advice[HEALTH_ADVICE_SIZE])
 {
   json_t *note = json_load_file (BAD_LINE, 0, NULL);
 
-  snprintf (advice, HEALTH_ADVICE_SIZE, "%s",
-            json_string_value (json_object_get (note, "advice")) ?: "");
+  snprintf (advice, HEALTH_ADVICE_SIZE, "%s", text_in (note, "advice"));
   json_decref (note);
   return advice[0] ? "the exports have a bad line" : NULL;
 }

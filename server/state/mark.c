@@ -1,6 +1,8 @@
 /* The mark of a view as JSON: {"kind": "drained", "pools": ["GUID", ...]}. */
 #include "mark.h"
 
+#include "lib/fields.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -71,8 +73,7 @@ tl_mark_json (const struct tl_mark *mark)
 int
 tl_mark_parse (const json_t *json, struct tl_mark *mark)
 {
-  *mark = (struct tl_mark){.kind = tl_mark_kind_of (json_string_value (
-                               json_object_get (json, "kind")))};
+  *mark = (struct tl_mark){.kind = tl_mark_kind_of (string_in (json, "kind"))};
   return mark->kind == TL_MARK_NONE
              ? -1
              : tl_mark_pools_parse (json_object_get (json, "pools"), mark);

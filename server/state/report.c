@@ -5,15 +5,6 @@
 
 #define STANDS_STILL 10 /* seconds: a pool may be beginning to hang */
 
-/* A digest is sent as text, because JSON's numbers have 53 bits. */
-static uint64_t
-digest_at (const json_t *object, const char *key)
-{
-  const char *text = json_string_value (json_object_get (object, key));
-
-  return text ? strtoull (text, NULL, 10) : 0;
-}
-
 struct tl_findings
 tl_report_findings (const json_t *object)
 {
@@ -45,20 +36,18 @@ tl_report_facts (const json_t *report, uint64_t age, uint64_t view,
 
   facts->report_age = age;
   facts->state = tl_report_findings (report);
-  facts->inspected = json_is_true (json_object_get (inspection, "valid")) &&
+  facts->inspected = status_is_true (inspection, "valid") &&
                      json_is_integer (its_view) &&
                      (uint64_t)json_integer_value (its_view) == view;
   facts->inspection_age = age + tl_json_age (inspection);
   facts->findings = tl_report_findings (inspection);
-  facts->host_id =
-      (uint32_t)json_integer_value (json_object_get (inspection, "host-id"));
-  facts->disks =
-      (unsigned)json_integer_value (json_object_get (inspection, "disks"));
-  facts->disks_digest = digest_at (inspection, "disks-digest");
-  facts->multihost = json_is_true (json_object_get (inspection, "multihost"));
+  facts->host_id = (uint32_t)number_in (inspection, "host-id");
+  facts->disks = (unsigned)number_in (inspection, "disks");
+  facts->disks_digest = decimal_in (inspection, "disks-digest");
+  facts->multihost = status_is_true (inspection, "multihost");
   facts->compares = requirements != NULL;
-  facts->required = digest_at (requirements, "offered");
-  facts->checked = digest_at (inspection, "checked");
+  facts->required = decimal_in (requirements, "offered");
+  facts->checked = decimal_in (inspection, "checked");
 }
 
 bool
@@ -68,8 +57,7 @@ tl_report_has_pool (const json_t *report)
   size_t i;
 
   json_array_foreach (json_object_get (report, "pools"), i, pool)
-    if (strcmp (json_string_value (json_object_get (pool, "place")) ?: "",
-                "away") != 0)
+    if (strcmp (text_in (pool, "place"), "away") != 0)
       return true;
   return false;
 }
@@ -81,10 +69,9 @@ tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
 
   return (struct tl_rival){
       .has_pool = tl_report_has_pool (report),
-      .hangs = json_integer_value (json_object_get (hang, "pool-seconds")) >=
-               STANDS_STILL,
+      .hangs = number_in (hang, "pool-seconds") >= STANDS_STILL,
       .announced =
-          digest_at (json_object_get (report, "reset"), "announced") != 0,
+          decimal_in (json_object_get (report, "reset"), "announced") != 0,
       .earlier = !json_object_get (report, "reset"),
       .current = current,
       .age = age,

@@ -35,9 +35,8 @@ report_of (json_t *report)
       .events = events,
       .sends_alerts = status_is_true (events, "alerts"),
       .knows_write_through = through != NULL,
-      .request = report_number_of (json_object_get (through, "request")),
-      .peer_request =
-          report_number_of (json_object_get (through, "peer-request")),
+      .request = decimal_in (through, "request"),
+      .peer_request = decimal_in (through, "peer-request"),
   };
 }
 
@@ -155,7 +154,7 @@ status_finding (const struct takeover_status *status, size_t index,
   *finding = (struct status_finding){
       .kind = tl_finding_of_word (command_word (entry, "reason")),
       .warning = index >= n,
-      .node = json_string_value (json_object_get (entry, "node")),
+      .node = string_in (entry, "node"),
       .text = text_in (entry, "text"),
   };
   return entry != NULL;

@@ -7,6 +7,8 @@
  */
 #include "etcd.h"
 
+#include "lib/fields.h"
+
 #include <string.h>
 
 #define STAGGER 100 /* ms between the probes of two members */
@@ -101,7 +103,7 @@ transact (struct asking *a, struct etcd_member *member)
                           a->config->password),
                NULL))
       return false;
-    token = json_string_value (json_object_get (member->answer, "token"));
+    token = string_in (member->answer, "token");
   }
   request = etcd_transaction (a->task, member);
   if (!request)

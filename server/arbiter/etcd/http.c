@@ -3,6 +3,8 @@
  */
 #include "etcd.h"
 
+#include "lib/fields.h"
+
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -182,8 +184,8 @@ judge_answer (struct etcd_member *member)
 {
   json_t *answer = member->answer =
       json_loadb (member->body, member->length, 0, NULL);
-  const char *text = json_string_value (json_object_get (answer, "message"));
-  json_int_t code = json_integer_value (json_object_get (answer, "code"));
+  const char *text = string_in (answer, "message");
+  json_int_t code = number_in (answer, "code");
   long status = 0;
 
   curl_easy_getinfo (member->handle, CURLINFO_RESPONSE_CODE, &status);

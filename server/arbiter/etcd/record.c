@@ -3,6 +3,8 @@
  */
 #include "etcd.h"
 
+#include "lib/fields.h"
+
 #include <gnutls/gnutls.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -46,8 +48,8 @@ decode (const char *text, char record[TL_BALLOT_RECORD])
 static uint64_t
 cluster_of (const json_t *answer)
 {
-  const char *text = json_string_value (
-      json_object_get (json_object_get (answer, "header"), "cluster_id"));
+  const char *text =
+      string_in (json_object_get (answer, "header"), "cluster_id");
 
   return text ? strtoull (text, NULL, 10) : 0;
 }
@@ -105,7 +107,7 @@ etcd_take_answer (struct etcd_task *task, struct etcd_member *member)
   const json_t *answer = member->answer, *response, *found;
   const char *value;
 
-  task->swapped = json_is_true (json_object_get (answer, "succeeded"));
+  task->swapped = status_is_true (answer, "succeeded");
   task->record[0] = '\0';
   response = json_object_get (
       json_array_get (json_object_get (answer, "responses"), 0),
@@ -116,7 +118,7 @@ etcd_take_answer (struct etcd_task *task, struct etcd_member *member)
     return false;
   }
   found = json_array_get (json_object_get (response, "kvs"), 0);
-  value = json_string_value (json_object_get (found, "value"));
+  value = string_in (found, "value");
   if (found && !(value && decode (value, task->record))) {
     etcd_blame (member, ETCD_FAILED,
                 "the value of %s is not a record; delete the key, and run "

@@ -118,7 +118,7 @@ acks_zvol_of (const struct search *s, const char *path)
     snprintf (real, sizeof real, "%s", path);
   if (fnmatch ("*/zd+([0-9])p+([0-9])", real, FNM_EXTMATCH) == 0)
     *strrchr (real, 'p') = '\0';
-  return json_string_value (json_object_get (s->zvols, real));
+  return string_in (s->zvols, real);
 }
 
 const char *

@@ -3,6 +3,7 @@
  */
 #include "machine/inspect/acks_search.h"
 #include "file/file.h"
+#include "lib/fields.h"
 
 #include <glob.h>
 #include <unistd.h>
@@ -17,12 +18,6 @@ struct reader {
   json_t *own;    /* its LUNs */
   json_t *lun;    /* the options of the present LUN, or NULL */
 };
-
-static const char *
-option (const json_t *lun, const char *name)
-{
-  return json_string_value (json_object_get (lun, name)) ?: "";
-}
 
 /* Without the blanks, quotes and equals sign around it. */
 static char *
@@ -149,15 +144,15 @@ add_running (json_t *luns, int64_t limit)
 static void
 judge (const struct search *s, const char *path, const json_t *lun)
 {
-  bool aio = strcmp (option (lun, "bs-type"), "aio") == 0;
-  bool flushes = strstr (option (lun, "bsoflags"), "sync") ||
-                 (!aio && strcmp (option (lun, "write-cache"), "off") == 0);
+  bool aio = strcmp (text_in (lun, "bs-type"), "aio") == 0;
+  bool flushes = strstr (text_in (lun, "bsoflags"), "sync") ||
+                 (!aio && strcmp (text_in (lun, "write-cache"), "off") == 0);
   const char *zvol = acks_zvol_of (s, path);
   const char *dataset = zvol ?: acks_file_system_of (s, path);
 
-  if (!dataset || flushes || strcmp (option (lun, "readonly"), "1") == 0)
+  if (!dataset || flushes || strcmp (text_in (lun, "readonly"), "1") == 0)
     return;
-  if (zvol && !aio && !strstr (option (lun, "bsoflags"), "direct"))
+  if (zvol && !aio && !strstr (text_in (lun, "bsoflags"), "direct"))
     acks_add (s,
               "tgt exports %s through the page cache; give its backing-store "
               "write-cache off in /etc/tgt on both machines, and restart tgt",

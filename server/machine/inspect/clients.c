@@ -28,7 +28,7 @@ judge (struct connection *c, void *opaque)
   bool stays = true;
 
   if (ntohs (c->server.v4.sin_port) != s->port ||
-      json_is_true (json_object_get (s->seen, text_of (&c->client, client))))
+      status_is_true (s->seen, text_of (&c->client, client)))
     return;
   SERVE_FOR (one, &s->floating)
     stays = stays && !connection_is_to (c, one);

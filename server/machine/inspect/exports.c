@@ -75,7 +75,7 @@ compare_in_force (const struct requiring *r, const char *directory,
   json_t *options;
 
   json_object_foreach (clients, client, options) {
-    const char *now = json_string_value (json_object_get (in_force, client));
+    const char *now = string_in (in_force, client);
 
     if (now ? access_differs (json_string_value (options), now)
             : !may_be_renamed (client, in_force) &&

@@ -11,7 +11,7 @@ add (json_t *into, const char *word, bool joins, const char *format,
 {
   json_t *findings = json_object_get (into, "findings");
   json_t *each = json_object_get (into, "each");
-  const char *before = json_string_value (json_object_get (findings, word));
+  const char *before = string_in (findings, word);
   char detail[INSPECT_DETAIL], joined[2 * INSPECT_DETAIL];
 
   vsnprintf (detail, sizeof detail, format, list);

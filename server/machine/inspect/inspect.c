@@ -165,7 +165,7 @@ inspect_host (const struct tl_node_config *config, json_t *into)
 static bool
 read_arbiter_disks (const json_t *status, json_t *into)
 {
-  bool usable = json_is_true (json_object_get (status, "usable"));
+  bool usable = status_is_true (status, "usable");
   const json_t *disk;
   size_t i;
 
@@ -174,11 +174,11 @@ read_arbiter_disks (const json_t *status, json_t *into)
       json_pack ("{s:O, s:O}", "total", json_object_get (status, "total"),
                  "answering", json_object_get (status, "answering")));
   json_array_foreach (json_object_get (status, "disks"), i, disk)
-    if (usable && !json_is_true (json_object_get (disk, "answers")))
+    if (usable && !status_is_true (disk, "answers"))
       inspect_found (into, TL_FINDING_ARBITER_DISK, "%s: %s",
                      command_word (disk, "path"),
                      command_word (disk, "problem"));
-    else if (json_is_true (json_object_get (disk, "unchecked")))
+    else if (status_is_true (disk, "unchecked"))
       inspect_found (into, TL_FINDING_ARBITER_TABLE, "%s",
                      command_word (disk, "path"));
   return usable;

@@ -18,18 +18,6 @@ static const struct layout {
             "rtslib-fb-targetctl"},
   upstream = {"/etc/target", "/etc/target/saveconfig.json", "target"};
 
-static const char *
-text_at (const json_t *object, const char *key)
-{
-  return json_string_value (json_object_get (object, key)) ?: "";
-}
-
-static int
-number_at (const json_t *object, const char *key)
-{
-  return (int)json_integer_value (json_object_get (object, key));
-}
-
 static bool
 is_absent (const char *path)
 {
@@ -45,10 +33,10 @@ add_luns (json_t *all, const char *directory, const json_t *luns)
   size_t i;
 
   json_array_foreach (luns, i, lun) {
-    const char *backstore = text_at (lun, "storage_object");
+    const char *backstore = text_in (lun, "storage_object");
 
     snprintf (path, sizeof path, "%s/lun_%d", directory,
-              number_at (lun, "index"));
+              (int)number_in (lun, "index"));
     json_object_set_new (all, path,
                          json_string (backstore[0] ? backstore : directory));
   }
@@ -63,13 +51,13 @@ list_saved (const json_t *target, json_t *luns)
   size_t i, k;
 
   json_array_foreach (json_object_get (target, "tpgs"), i, group) {
-    snprintf (base, sizeof base, "%s/tpgt_%d", text_at (target, "wwn"),
-              number_at (group, "tag"));
+    snprintf (base, sizeof base, "%s/tpgt_%d", text_in (target, "wwn"),
+              (int)number_in (group, "tag"));
     snprintf (path, sizeof path, "%s/lun", base);
     add_luns (luns, path, json_object_get (group, "luns"));
     json_array_foreach (json_object_get (group, "node_acls"), k, acl) {
       snprintf (path, sizeof path, "%s/acls/%s", base,
-                text_at (acl, "node_wwn"));
+                text_in (acl, "node_wwn"));
       add_luns (luns, path, json_object_get (acl, "mapped_luns"));
     }
   }
@@ -100,12 +88,12 @@ compare_lio (const struct layout *layout, const json_t *saved, json_t *into)
 
   /* LIO keeps a renamed zvol open, but would not find it again. */
   json_array_foreach (json_object_get (saved, "storage_objects"), i, item) {
-    path = text_at (item, "dev");
+    path = text_in (item, "dev");
     if (path[0] == '/' && is_absent (host_path ("%s", path)))
       gone = path;
   }
   json_array_foreach (json_object_get (saved, "targets"), i, item)
-    if (strcmp (text_at (item, "fabric"), "iscsi") == 0)
+    if (strcmp (text_in (item, "fabric"), "iscsi") == 0)
       list_saved (item, luns);
   json_object_foreach (luns, path, item)
     if (!lacking && is_absent (host_path (ISCSI "%s", path)))

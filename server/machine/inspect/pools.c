@@ -321,8 +321,7 @@ inspect_arbiter_place (const struct subject *m, const json_t *pools,
     scan_neighbours (path, &scan);
     for (unsigned k = 0; k < scan.n; k++)
       json_array_foreach (pools, i, pool)
-        if (report_number_of (json_object_get (pool, "guid")) ==
-            scan.pools[k].guid)
+        if (decimal_in (pool, "guid") == scan.pools[k].guid)
           inspect_found (into, TL_FINDING_ARBITER_PLACE,
                          "%s is on a disk of pool %s", path,
                          scan.pools[k].name);

@@ -39,7 +39,7 @@ add_property (const struct requiring *r, const char *pool, const json_t *known,
   const char *guid = NULL;
 
   if (sscanf (line, "feature@%127s %15s", name, value) == 2)
-    guid = json_string_value (json_object_get (known, name));
+    guid = string_in (known, name);
   else if (sscanf (line, "unsupported@%127s %15s", name, value) == 2)
     guid = name;
   if (guid && strcmp (value, "disabled") != 0)

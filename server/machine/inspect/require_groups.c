@@ -43,8 +43,7 @@ digest_of (const struct group *group, const json_t *users)
   uint32_t digest = 0;
 
   for (char **name = group->gr_mem; *name; name++) {
-    const char *id =
-        json_string_value (json_object_get (users, *name)) ?: *name;
+    const char *id = string_in (users, *name) ?: *name;
 
     digest += XXH32 (id, strlen (id), 0);
   }

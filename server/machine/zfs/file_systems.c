@@ -1,5 +1,6 @@
 #include "machine/zfs/file_systems.h"
 #include "lib/allocate.h"
+#include "lib/fields.h"
 #include "machine/disks/disks.h"
 
 #include <string.h>
@@ -73,8 +74,7 @@ parse (char *const *field, const json_t *notes)
       .facts = {.automatic = by_zfs && is (field[CANMOUNT], "on"),
                 .manual = by_zfs && is (field[CANMOUNT], "noauto"),
                 .mounted = is (field[MOUNTED], "yes"),
-                .note =
-                    json_integer_value (json_object_get (notes, field[NAME]))}};
+                .note = number_in (notes, field[NAME])}};
 }
 
 static int
