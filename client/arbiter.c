@@ -2,17 +2,17 @@
 #include "arbiter/arbiter.h"
 #include "arguments.h"
 #include "names.h"
-#include "lib/facts.h"
-#include "lib/in_force.h"
+#include "query/facts.h"
+#include "query/in_force.h"
 #include "lib/allocate.h"
 #include "lib/host.h"
 #include "lib/options.h"
 #include "lib/run.h"
 #include "lib/say.h"
-#include "lib/status.h"
+#include "query/status.h"
 
 #include "config/typed.h"
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <libgen.h>
 #include <pwd.h>

@@ -1,8 +1,8 @@
 #include "arguments.h"
 #include "names.h"
-#include "lib/status.h"
+#include "query/status.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 const struct option_form option_table[OPTIONS] = {
     [OPTION_CONTROL] = {.name = "control",

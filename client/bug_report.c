@@ -1,11 +1,11 @@
 /* twinlog bug-report.  It changes nothing, and opens no key file. */
 #include "arguments.h"
 #include "commands.h"
-#include "core/exit.h"
+#include "lib/exit.h"
 #include "file/file.h"
 #include "lib/host.h"
 #include "lib/run.h"
-#include "lib/volume.h"
+#include "query/volume.h"
 #include "redact.h"
 
 #include <fcntl.h>

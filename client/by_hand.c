@@ -4,7 +4,7 @@
 #include "lib/clock.h"
 #include "status/read.h"
 #include "lib/host.h"
-#include "lib/wake.h"
+#include "query/wake.h"
 #include "machine/machine.h"
 
 #include <fcntl.h>

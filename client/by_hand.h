@@ -2,7 +2,7 @@
 #ifndef TWINLOG_CLIENT_BY_HAND_H
 #define TWINLOG_CLIENT_BY_HAND_H
 
-#include "core/takeover/by_hand.h"
+#include "rules/by_hand.h"
 
 struct arguments;
 

@@ -1,7 +1,7 @@
 #include "check_fence.h"
 #include "check_takeover.h"
 #include "agent/run.h"
-#include "lib/control.h"
+#include "query/control.h"
 #include "machine/node_status.h"
 #include "machine/requests.h"
 

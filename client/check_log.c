@@ -1,5 +1,5 @@
 #include "check_log.h"
-#include "lib/facts.h"
+#include "query/facts.h"
 
 #include "config/automation.h"
 

@@ -9,7 +9,7 @@
 #define TWINLOG_CLIENT_COMMANDS_H
 
 #include "lib/say.h"
-#include "lib/status.h"
+#include "query/status.h"
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,11 +1,11 @@
 /* twinlog history and twinlog test-alert. */
 #include "arguments.h"
 #include "commands.h"
-#include "core/exit.h"
+#include "lib/exit.h"
 #include "history/alert.h"
 #include "history/archive.h"
 #include "lib/clock.h"
-#include "lib/volume.h"
+#include "query/volume.h"
 
 #include "status/read.h"
 

@@ -1,11 +1,11 @@
 #include "list.h"
 #include "arguments.h"
 #include "commands.h"
-#include "lib/control.h"
+#include "query/control.h"
 #include "show.h"
 #include "volumes.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 bool
 list_wanted (const struct arguments *arguments)

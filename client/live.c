@@ -1,5 +1,5 @@
 #include "live.h"
-#include "lib/control.h"
+#include "query/control.h"
 #include "show.h"
 
 #include <stdbool.h>

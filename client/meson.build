@@ -3,8 +3,14 @@ if not system_wide
   client_args += '-DPLUGIN_DIRECTORY="@0@"'.format(plugin_dir)
 endif
 
+# The steps of twinlog setup: a unit test tries every combination of facts.
+setup_dep = declare_dependency(dependencies: base_headers,
+  include_directories: include_directories('.'),
+  link_with: static_library('twinlog-setup', 'setup/rules/setup.c',
+    'setup/rules/undo.c', dependencies: base_headers))
+
 libm = cc.find_library('m')
-client_needs = [agent_dep, arbiter_dep, attach_dep, machine_dep, node_dep,
+client_needs = [agent_dep, arbiter_dep, attach_dep, machine_dep, rdma_dep,
   ballot_dep, services_dep, setup_dep, libm, libnbd]
 client = static_library('twinlog-client',
   'arbiter.c',
@@ -73,8 +79,7 @@ client = static_library('twinlog-client',
   'watch.c',
   'write_through.c',
   c_args: client_args,
-  dependencies: client_needs,
-  include_directories: inc)
+  dependencies: client_needs)
 client_dep = declare_dependency(link_with: client,
   include_directories: include_directories('.'),
   dependencies: client_needs)
@@ -112,6 +117,6 @@ twinlog_arbiter_etcd = executable('twinlog-arbiter-etcd', arbiter_etcd_sources,
 twinlog_arbiter_seed = executable('twinlog-arbiter-seed', arbiter_seed_sources,
   dependencies: arbiter_seed_needs, kwargs: helper)
 twinlog_arbiter_test = executable('twinlog-arbiter-test', arbiter_test_sources,
-  dependencies: lib_dep, kwargs: helper)
+  dependencies: query_dep, kwargs: helper)
 twinlog_serve = executable('twinlog-serve', serve_main,
   dependencies: serve_dep, kwargs: helper)

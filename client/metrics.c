@@ -1,10 +1,10 @@
 #include "metrics.h"
 #include "arguments.h"
 #include "commands.h"
-#include "lib/control.h"
+#include "query/control.h"
 #include "volumes.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 #include "file/file.h"
 #include "file/replace.h"
 

@@ -1,9 +1,9 @@
 #include "metrics.h"
 #include "metrics_table.h"
-#include "lib/facts.h"
-#include "lib/status.h"
+#include "query/facts.h"
+#include "query/status.h"
 
-#include "core/takeover/findings.h"
+#include "rules/findings.h"
 
 #include <math.h>
 #include <stdbool.h>

@@ -1,7 +1,7 @@
 #include "names.h"
 #include "lib/host.h"
 #include "lib/say.h"
-#include "lib/volume.h"
+#include "query/volume.h"
 #include "machine/pools_file.h"
 
 #include <string.h>

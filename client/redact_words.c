@@ -1,7 +1,7 @@
 /* Tells ordinary words from passwords. */
 #include "redact.h"
 #include "config/table.h"
-#include "core/takeover/findings.h"
+#include "rules/findings.h"
 
 #include <ctype.h>
 #include <fnmatch.h>

@@ -1,5 +1,5 @@
 #include "saturated.h"
-#include "lib/control.h"
+#include "query/control.h"
 #include "lib/host.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 #include "show.h"
-#include "lib/control.h"
-#include "lib/facts.h"
+#include "query/control.h"
+#include "query/facts.h"
 #include "saturated.h"
 
 #include <stdbool.h>

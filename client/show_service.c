@@ -1,7 +1,7 @@
 /* The pools, their logs, the address, NFS, the arbiter and the versions. */
 #include "show.h"
-#include "lib/control.h"
-#include "lib/facts.h"
+#include "query/control.h"
+#include "query/facts.h"
 
 #include <string.h>
 

@@ -15,7 +15,7 @@
 
 #include "config/parameters.h"
 #include "config/typed.h"
-#include "core/exit.h"
+#include "lib/exit.h"
 #include "config/config.h"
 #include "store/limit.h"
 

@@ -4,7 +4,7 @@
 #include "lib/run.h"
 #include "lib/host.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 #include "store/limit.h"
 
 #include <dirent.h>

@@ -1,10 +1,10 @@
 #include "verify.h"
 #include "arguments.h"
 #include "commands.h"
-#include "lib/control.h"
-#include "lib/facts.h"
+#include "query/control.h"
+#include "query/facts.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <jansson.h>
 #include <poll.h>

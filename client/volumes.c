@@ -1,9 +1,9 @@
 #include "volumes.h"
 #include "commands.h"
-#include "lib/control.h"
+#include "query/control.h"
 
 #include "lib/fields.h"
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <pthread.h>
 #include <stdio.h>

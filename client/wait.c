@@ -3,11 +3,11 @@
 #include "by_hand.h"
 #include "lib/clock.h"
 #include "commands.h"
-#include "lib/control.h"
-#include "lib/wake.h"
+#include "query/control.h"
+#include "query/wake.h"
 #include "status/read.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <string.h>
 

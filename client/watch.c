@@ -2,11 +2,11 @@
 #include "arguments.h"
 #include "commands.h"
 #include "lib/clock.h"
-#include "lib/control.h"
+#include "query/control.h"
 #include "live.h"
 #include "show.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <poll.h>
 #include <stdlib.h>

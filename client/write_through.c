@@ -3,12 +3,12 @@
  */
 #include "arguments.h"
 #include "commands.h"
-#include "lib/control.h"
+#include "query/control.h"
 #include "status/read.h"
 #include "lib/clock.h"
 #include "show.h"
 #include "lib/host.h"
-#include "lib/wake.h"
+#include "query/wake.h"
 #include "machine/requests.h"
 
 #include <errno.h>

@@ -3,9 +3,9 @@
 #include "bench/pair.h"
 #include "bench/pool.h"
 #include "bench/report.h"
-#include "lib/control.h"
+#include "query/control.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <sched.h>
 #include <stdio.h>

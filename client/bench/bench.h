@@ -8,8 +8,8 @@
  * --pool.
  *
  * This room may call the files directly in client, but not attach.  From
- * server/core it takes the exit statuses and the size of a frame, and from
- * the rest of server the parsers, the histogram and verbs.h.  Other rooms
+ * server/volume/core it takes the exit statuses and the size of a frame, and
+ * from the rest of server the parsers, the histogram and verbs.h.  Other rooms
  * call only command_bench and bench_check_options.
  */
 #ifndef BENCH_H
@@ -17,7 +17,7 @@
 
 #include "bench/options.h"
 
-#include "node/histogram.h"
+#include "lib/histogram.h"
 
 #include <stdbool.h>
 #include <stddef.h>

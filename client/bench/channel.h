@@ -4,7 +4,7 @@
 #ifndef BENCH_CHANNEL_H
 #define BENCH_CHANNEL_H
 
-#include "mirror/verbs.h"
+#include "rdma/verbs.h"
 
 #define CHANNEL_STALL 10 /* seconds without a byte */
 

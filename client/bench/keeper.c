@@ -1,7 +1,7 @@
 #include "bench/pair.h"
 #include "lib/say.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,8 +3,8 @@
 #include "lib/clock.h"
 #include "lib/say.h"
 
-#include "core/exit.h"
-#include "mirror/address.h"
+#include "lib/exit.h"
+#include "config/address.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
 #include "lib/clock.h"
 #include "lib/say.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 #include "file/file.h"
 
 #include <errno.h>

@@ -3,7 +3,7 @@
 #include "lib/say.h"
 
 #include "config/typed.h"
-#include "mirror/address.h"
+#include "config/address.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 #include "bench/pair.h"
 #include "lib/clock.h"
-#include "lib/control.h"
+#include "query/control.h"
 #include "wait.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

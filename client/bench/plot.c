@@ -3,7 +3,7 @@
 #include "lib/host.h"
 #include "lib/run.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 #include "file/file.h"
 
 #include <errno.h>

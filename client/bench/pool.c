@@ -5,7 +5,7 @@
 #include "lib/clock.h"
 #include "lib/say.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <math.h>
 #include <signal.h>

@@ -5,7 +5,7 @@
 #include "names.h"
 #include "size.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 #include "machine/pools_file.h"
 
 #include <errno.h>

@@ -1,10 +1,10 @@
 #include "bench/bench.h"
 #include "arguments.h"
 #include "lib/clock.h"
-#include "lib/control.h"
+#include "query/control.h"
 #include "wait.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 #include "file/file.h"
 
 #include <libnbd.h>

@@ -2,7 +2,7 @@
 #include "lib/clock.h"
 #include "lib/say.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <errno.h>
 #include <fcntl.h>

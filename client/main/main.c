@@ -4,7 +4,7 @@
 #include "lib/options.h"
 #include "lib/say.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <fcntl.h>
 #include <stdio.h>

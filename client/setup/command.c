@@ -4,7 +4,7 @@
 #include "arguments.h"
 #include "lib/clock.h"
 #include "lib/options.h"
-#include "lib/wake.h"
+#include "query/wake.h"
 
 #include "config/table.h"
 #include "config/typed.h"

@@ -1,7 +1,7 @@
 /* The proposed line cpu-latency=, and its cost. */
 #include "setup/setup.h"
 
-#include "node/cpu_latency.h"
+#include "resources/cpu_latency.h"
 
 #include <fcntl.h>
 

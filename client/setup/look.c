@@ -1,13 +1,13 @@
-/* The facts for core/setup.h, and the checks before the first change. */
+/* The facts for setup/rules/setup.h, and the checks before the first change. */
 #include "setup/setup.h"
 #include "arbiter/check.h"
-#include "lib/facts.h"
-#include "lib/pacemaker.h"
+#include "query/facts.h"
+#include "query/pacemaker.h"
 #include "serve/serve.h"
 #include "size.h"
 #include "machine/inspect/inspect.h"
 
-#include "node/check.h"
+#include "resources/check.h"
 #include "state/state.h"
 
 /* ---- The arbiter ---- */

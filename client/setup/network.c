@@ -2,7 +2,7 @@
 #include "setup/setup.h"
 #include "serve/serve.h"
 
-#include "mirror/addresses.h"
+#include "config/addresses.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>

@@ -3,8 +3,8 @@
 #include "size.h"
 
 #include "file/file.h"
-#include "mirror/addresses.h"
-#include "mirror/addresses.h"
+#include "config/addresses.h"
+#include "config/addresses.h"
 
 #include <fcntl.h>
 

@@ -1,4 +1,5 @@
-/* The parts of `twinlog setup`.  core/setup.h chooses the steps.  One thread.
+/* The parts of `twinlog setup`.  setup/rules/setup.h chooses the steps.  One
+ * thread.
  *
  * A function that cannot continue exits with one line.  Nothing is undone,
  * because the next run continues from what exists.
@@ -11,12 +12,12 @@
 #include "lib/host.h"
 #include "lib/run.h"
 #include "lib/say.h"
-#include "lib/status.h"
-#include "lib/volume.h"
+#include "query/status.h"
+#include "query/volume.h"
 
-#include "core/exit.h"
-#include "core/setup.h"
-#include "mirror/address.h"
+#include "lib/exit.h"
+#include "setup/rules/setup.h"
+#include "config/address.h"
 
 #include <inttypes.h>
 #include <string.h>

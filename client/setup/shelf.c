@@ -2,10 +2,10 @@
  * any other blank device may be someone's.
  */
 #include "setup/setup.h"
-#include "machine/disks/block.h"
+#include "lib/block.h"
 #include "machine/zfs/listing.h"
 
-#include "core/disk_arbiter/format.h"
+#include "arbiter/rules/format.h"
 #include "file/file.h"
 
 #include <ctype.h>

@@ -1,7 +1,7 @@
 /* `twinlog setup --undo`: its refusals, its plan, and the loop over the steps.
  */
 #include "setup/undo.h"
-#include "lib/pacemaker.h"
+#include "query/pacemaker.h"
 
 #define BY_HAND                                                                \
   "; if the peer serves without twinlog, run systemctl disable --now %s %s "   \

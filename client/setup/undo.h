@@ -1,10 +1,11 @@
-/* The parts of `twinlog setup --undo`.  core/undo.h chooses the steps. */
+/* The parts of `twinlog setup --undo`.  setup/rules/undo.h chooses the steps.
+ */
 #ifndef TWINLOG_CLIENT_SETUP_UNDO_H
 #define TWINLOG_CLIENT_SETUP_UNDO_H
 
 #include "setup/setup.h"
 
-#include "core/undo.h"
+#include "setup/rules/undo.h"
 
 struct undo {
   struct setup_job *job;

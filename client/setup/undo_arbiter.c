@@ -3,7 +3,7 @@
  */
 #include "setup/undo.h"
 #include "arbiter/check.h"
-#include "lib/in_force.h"
+#include "query/in_force.h"
 
 #include "resources/arbiter_call.h"
 #include "state/state.h"

@@ -1,6 +1,6 @@
-/* The facts for core/undo.h. */
+/* The facts for setup/rules/undo.h. */
 #include "setup/undo.h"
-#include "lib/facts.h"
+#include "query/facts.h"
 #include "machine/inspect/inspect.h"
 #include "serve/serve.h"
 

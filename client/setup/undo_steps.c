@@ -1,6 +1,6 @@
 /* The changes of `twinlog setup --undo`.  Each can be repeated. */
 #include "setup/undo.h"
-#include "machine/disks/block.h"
+#include "lib/block.h"
 #include "machine/zfs/listing.h"
 #include "machine/zfs/notes.h"
 #include "serve/nfs.h"

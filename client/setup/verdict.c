@@ -3,10 +3,10 @@
 #include "check_takeover.h"
 #include "history/alert.h"
 #include "lib/clock.h"
-#include "lib/wake.h"
+#include "query/wake.h"
 #include "status/read.h"
 
-#include "core/takeover/readiness.h"
+#include "rules/readiness.h"
 
 #define SETTLE 60000 /* milliseconds for a new pool's problems to clear */
 

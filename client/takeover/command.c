@@ -6,7 +6,7 @@
 #include "machine/machine.h"
 #include "arguments.h"
 #include "names.h"
-#include "lib/pacemaker.h"
+#include "query/pacemaker.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -15,9 +15,9 @@ plugin = shared_module('nbdkit-twinlog-plugin',
   dependencies: [
     parameters_dep,
     node_dep,
+    status_dep,
     nbdkit.partial_dependency(compile_args: true, includes: true),
     threads,
   ],
-  include_directories: inc,
   install: true,
   install_dir: plugin_dir)

@@ -2,7 +2,7 @@
 
 #include "log.h"
 
-#include "node/manager.h"
+#include "lib/manager.h"
 
 #include <inttypes.h>
 #include <stdbool.h>

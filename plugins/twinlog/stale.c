@@ -4,7 +4,7 @@
  */
 #include "stale.h"
 
-#include "node/socket.h"
+#include "resources/socket.h"
 
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>

@@ -11,9 +11,9 @@
 
 #include "config/parameters.h"
 #include "core/frame.h"
-#include "mirror/addresses.h"
-#include "mirror/verbs.h"
-#include "node/manager.h"
+#include "config/addresses.h"
+#include "rdma/verbs.h"
+#include "lib/manager.h"
 #include "node/node.h"
 #include "status/keys.h"
 

@@ -161,7 +161,7 @@ uses() {
 }
 
 # Prints "FILE HEADER" for each include of one product file by another.  Any
-# folder above FILE can be in its include path, as can server and client.
+# folder above FILE can be in its include path, as can the roots.
 includes() {
   sources | sed 's,^\./,,' | grep -E '^(client|plugins|server)/.*\.[ch]$' |
     (cd "$ROOT" && awk '
@@ -173,7 +173,8 @@ includes() {
     }
     function search(folder) {
       while (sub(/\/[^\/]*$/, "", folder)) if (found(folder)) return
-      if (!found("server")) found("client")
+      if (!found("server/base") && !found("server/volume") &&
+          !found("server/takeover") && !found("server")) found("client")
     }
     { files[$0] }
     END {
@@ -185,17 +186,38 @@ includes() {
     }')
 }
 
+# Print the includes that go against the order of the folders in the layers'
+# meson.build, or reach the node from elsewhere than the plugin.
+wrong_way() {
+  local order layer
+  order=$(for layer in base volume takeover; do
+    sed -n "s,^subdir('\(.*\)'),server/$layer/\1/,p" \
+      "$ROOT/server/$layer/meson.build"
+  done | xargs)
+  includes | awk -v order="$order" '
+    function rank(file,  i) {
+      for (i = 1; i <= n && index(file, folder[i]) != 1; i++) {}
+      return i
+    }
+    BEGIN { n = split(order, folder); node = rank("server/volume/node/") }
+    rank($1) < rank($2) ||
+        (rank($2) == node && rank($1) != node && $1 !~ /^plugins/) {
+      print $1, "must not include", $2
+    }'
+}
+
 # Only client includes client, no folders include each other in a circle, and no
 # command uses the command table, its parser or its help, in client/main.
-# The node's five folders count as server/node: they call each other under one
-# lock, and struct tl_node embeds the state of each.
+# The node's five folders count as one: they call each other under one lock, and
+# struct tl_node embeds the state of each.
 check_layout() {
-  local all node='server/(nbd|mirror|control|outside)( |$)'
+  local all
   all=$(sources | sed -n 's,^\(\./\)\?client/\(.*\.[ch]\)$,\2,p')
   cd "$ROOT/client" || return
   ! {
     includes | sed -n '/^client/!s, client/, must not include&,p'
-    includes | sed -E "s,/[^/ ]*( |\$),\1,g; s,$node,server/node\2,g" |
+    wrong_way
+    includes | sed -E "s,/[^/ ]*( |\$),\1,g; s,/node/[a-z]*,/node,g" |
       sort -u | tsort >/dev/null
     uses "$(grep -v ^main/ <<<"$all")" "$(grep ^main/ <<<"$all")"
     true

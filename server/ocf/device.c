@@ -7,7 +7,7 @@
 #include "lib/clock.h"
 #include "machine/disks/leftover.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 
 #include <signal.h>
 #include <stdio.h>

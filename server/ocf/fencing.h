@@ -4,7 +4,7 @@
 
 #include "ocf/ocf.h"
 
-#include "core/pacemaker/pacemaker.h"
+#include "ocf/rules.h"
 
 #define FENCING_HOST_SIZE 256
 

@@ -3,7 +3,7 @@
  */
 #include "ocf/resource.h"
 #include "attach/device.h"
-#include "lib/status.h"
+#include "query/status.h"
 #include "machine/inspect/inspect.h"
 
 #include <sys/param.h>

@@ -1,3 +1,12 @@
+# The rules: a unit test runs them on two cores, under random faults.
+pacemaker_dep = declare_dependency(dependencies: rules_dep,
+  include_directories: server_inc,
+  link_with: static_library('twinlog-pacemaker', 'rules.c',
+    dependencies: rules_dep))
+if not expat.found()
+  subdir_done()
+endif
+
 # The resource agents.
 ocf_needs = [attach_dep, machine_dep, pacemaker_dep, expat]
 ocf_dep = declare_dependency(dependencies: ocf_needs,

@@ -1,7 +1,7 @@
 #include "ocf/ocf.h"
 #include "lib/clock.h"
 #include "lib/options.h"
-#include "lib/control.h"
+#include "query/control.h"
 
 #include "core/view.h"
 

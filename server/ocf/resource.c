@@ -1,11 +1,11 @@
 #include "ocf/resource.h"
 #include "lib/clock.h"
 #include "lib/say.h"
-#include "lib/status.h"
-#include "lib/facts.h"
-#include "lib/pacemaker.h"
+#include "query/status.h"
+#include "query/facts.h"
+#include "query/pacemaker.h"
 
-#include "core/exit.h"
+#include "lib/exit.h"
 #include "file/replace.h"
 
 #include <errno.h>

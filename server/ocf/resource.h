@@ -5,7 +5,7 @@
 #define TWINLOG_OCF_RESOURCE_H
 
 #include "ocf/fencing.h"
-#include "lib/control.h"
+#include "query/control.h"
 
 #include <jansson.h>
 

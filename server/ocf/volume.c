@@ -1,15 +1,15 @@
-/* The resource agent ocf:twinlog:twinlog.  core/pacemaker/pacemaker.h decides
+/* The resource agent ocf:twinlog:twinlog.  ocf/rules.h decides
  * its steps.
  */
 #include "ocf/resource.h"
 #include "lib/clock.h"
 #include "lib/say.h"
-#include "lib/status.h"
+#include "query/status.h"
 #include "status/read.h"
-#include "lib/pacemaker.h"
+#include "query/pacemaker.h"
 
 #include "config/typed.h"
-#include "core/takeover/readiness.h"
+#include "rules/readiness.h"
 
 #include <stdio.h>
 #include <string.h>

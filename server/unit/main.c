@@ -1,7 +1,7 @@
 /* The `twinlog-unit` command. */
 #include "unit/unit.h"
 #include "lib/say.h"
-#include "lib/in_force.h"
+#include "query/in_force.h"
 #include "lib/host.h"
 #include "lib/options.h"
 #include "lib/record.h"

@@ -7,4 +7,5 @@ unit_sources = files(
   'prepare.c',
   'rdma.c',
   'tables.c')
-unit_needs = [arbiter_dep, facts_dep, node_dep, pools_read_dep, services_dep]
+unit_needs = declare_dependency(include_directories: server_inc,
+  dependencies: [arbiter_dep, machine_dep, services_dep])

@@ -3,13 +3,13 @@
  * by mistake.  Directories that are there stay root's.
  */
 #include "unit/unit.h"
-#include "lib/control.h"
+#include "query/control.h"
 
 #include "file/file.h"
 #include "file/rights.h"
-#include "node/cpu_latency.h"
-#include "node/paths.h"
-#include "node/socket.h"
+#include "resources/cpu_latency.h"
+#include "resources/paths.h"
+#include "resources/socket.h"
 #include "spool/site.h"
 #include "spool/spool.h"
 #include "state/state.h"

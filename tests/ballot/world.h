@@ -1,5 +1,5 @@
 /* twinlog-explore-ballot: two machines that run the real rules of the disk
- * arbiter (server/core/disk_arbiter/ballot.h), and their disks.
+ * arbiter (server/volume/arbiter/rules/ballot.h), and their disks.
  *
  * A command may be killed at any point.  A write that was begun may land at any
  * later time, more than once, whole or torn, or never; but not after its
@@ -13,7 +13,7 @@
 #ifndef TWINLOG_BALLOT_WORLD_H
 #define TWINLOG_BALLOT_WORLD_H
 
-#include "core/disk_arbiter/ballot.h"
+#include "arbiter/rules/ballot.h"
 
 #define MACHINES 2
 #define DISKS 4 /* the last one is a spare */

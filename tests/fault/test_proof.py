@@ -11,7 +11,7 @@ from lib.agents import WAIT
 from lib.pair import check, contains, equal, wait_for
 
 READY = '# A crash now would be taken over'
-JOINED = 4  # a step of server/core/takeover/proof.h
+JOINED = 4  # a step of server/takeover/rules/proof.h
 
 
 def start(machine, *options):

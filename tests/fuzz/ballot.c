@@ -6,7 +6,7 @@
  */
 #include "fuzz.h"
 
-#include "core/disk_arbiter/format.h"
+#include "arbiter/rules/format.h"
 
 #include <xxhash.h>
 

@@ -5,7 +5,7 @@
  */
 #include "fuzz.h"
 
-#include "mirror/addresses.h"
+#include "config/addresses.h"
 #include "node/node.h"
 #include "config/parameters.h"
 

@@ -5,7 +5,7 @@
 #ifndef TWINLOG_FUZZ_H
 #define TWINLOG_FUZZ_H
 
-#include "core/byte.h"
+#include "lib/byte.h"
 
 #include <stdio.h>
 #include <stdlib.h>

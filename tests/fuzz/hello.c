@@ -4,7 +4,7 @@
 #include "fuzz.h"
 
 #include "core/core.h"
-#include "mirror/features.h"
+#include "node/mirror/features.h"
 
 #define BLOCKS 100000
 

@@ -6,7 +6,7 @@
 #include "fuzz.h"
 
 #include "core/frame.h"
-#include "nbd/handshake.h"
+#include "node/nbd/handshake.h"
 
 /* The longest name and texts that there are, for the longest replies. */
 #define VOLUME "v23456789012345678901234567890123456789012345678901234567890123"

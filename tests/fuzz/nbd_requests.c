@@ -8,7 +8,7 @@
  */
 #include "fuzz.h"
 
-#include "nbd/client.h"
+#include "node/nbd/client.h"
 
 #include <errno.h>
 #include <sys/socket.h>

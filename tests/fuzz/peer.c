@@ -1,12 +1,13 @@
 /* One core, and a peer that says anything that is well formed.  The checks are
- * those of unit/core/strange: what the core does is within the volume, what it
- * says and stores is well formed, and every client and operator gets an answer.
+ * those of unit/volume/core/strange: what the core does is within the volume,
+ * what it says and stores is well formed, and every client and operator gets an
+ * answer.
  *
  * Input: `enum how` 1, then events: `enum what` 1, and what that reads.
  */
 #include "fuzz.h"
 
-#include "unit/core/strange/strange.h"
+#include "unit/volume/core/strange/strange.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  */
 #include "fuzz.h"
 
-#include "control/status_json.h"
+#include "node/control/status_json.h"
 #include "status/keys.h"
 
 #include <stdlib.h>

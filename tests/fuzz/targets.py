@@ -23,41 +23,46 @@ SPEED = {LONG: "-O2", SHORT: "-O0 -fno-sanitize-coverage=trace-cmp"}
 Target = collections.namedtuple("Target", "what runs longest files")
 TARGETS = {
     "frames": Target("frames of the mirror, compressed ones too", 4000, 4096,
-                     "server/core/frame.c server/mirror/receive.c"),
+                     "server/volume/core/frame.c "
+                     "server/volume/node/mirror/receive.c"),
     "hello": Target("payloads: hello, view, bitmap", 40000, 8300,
-                    "server/core/hello.c server/core/byte.h"),
+                    "server/volume/core/hello.c server/base/lib/byte.h"),
     "nbd_options": Target("the handshake of NBD", 15000, 17000,
-                          "server/nbd/handshake.c"),
+                          "server/volume/node/nbd/handshake.c"),
     "nbd_requests": Target("requests of NBD", 4000, 4096,
-                           "server/nbd/input.c server/nbd/memory.c"),
+                           "server/volume/node/nbd/input.c "
+                           "server/volume/node/nbd/memory.c"),
     "control": Target("requests on the control socket", 8000, 21000,
-                      "server/control/command.c server/control/control.c"),
+                      "server/volume/node/control/command.c "
+                      "server/volume/node/control/control.c"),
     "report": Target("the peer's report", 8000, 26000,
-                     "server/control/report_json.c"),
-    "state": Target("the state file", 5000, 8192, "server/state/record.c"),
+                     "server/volume/report/report_json.c"),
+    "state": Target("the state file", 5000, 8192,
+                    "server/volume/state/record.c"),
     "store": Target("the header of store=", 1000, 256,
-                    "server/store/header.c"),
+                    "server/volume/store/header.c"),
     "spool": Target("superblocks, tables and log of spool=", 800, 1300,
-                    "server/spool/find.c server/spool/format.c "
-                    "server/spool/log.c server/spool/read.c "
-                    "server/spool/table.c"),
+                    "server/volume/spool/find.c server/volume/spool/format.c "
+                    "server/volume/spool/log.c server/volume/spool/read.c "
+                    "server/volume/spool/table.c"),
     "fs_probe": Target("partition tables and file systems on the volume", 3000,
-                       4096, "server/node/fs_probe.c"),
+                       4096, "server/volume/node/fs_probe.c"),
     "config": Target("config=, parameters, addresses", 10000, 2048,
-                     "server/config/*.c"),
-    "psk": Target("the key file of tls-psk=", 10000, 4096, "server/tls/psk.c"),
+                     "server/volume/config/*.c"),
+    "psk": Target("the key file of tls-psk=", 10000, 4096,
+                  "server/volume/tls/psk.c"),
     "arbiter": Target("answers of the arbiter", 40000, 4400,
-                      "server/state/text.c"),
+                      "server/volume/state/text.c"),
     "ballot": Target("blocks of the arbiter disks, and a command on them",
-                     10000, 8192, "server/core/disk_arbiter/*.c"),
+                     10000, 8192, "server/volume/arbiter/rules/*.c"),
     "disks": Target("ZFS labels, and answers about reservations", 10000, 6000,
-                    "server/machine/disks/label*.c "
-                    "server/machine/disks/leaves.c "
-                    "server/machine/disks/answers.c"),
+                    "server/takeover/machine/disks/label*.c "
+                    "server/takeover/machine/disks/leaves.c "
+                    "server/takeover/machine/disks/answers.c"),
     "peer": Target("any frames and events into one core", 3000, 4096,
-                   "server/core/**/*.c"),
+                   "server/volume/core/*.c"),
     "sim": Target("a steered simulator, with its checks", 60, 773,
-                  "server/core/**/*.c"),
+                  "server/volume/core/*.c server/takeover/rules/*.c"),
 }
 
 Result = collections.namedtuple("Result",

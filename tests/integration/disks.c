@@ -1,5 +1,5 @@
-/* Calls one function of server/machine/disks/disks.h, and prints its result as
- * JSON.
+/* Calls one function of server/takeover/machine/disks/disks.h, and prints its
+ * result as JSON.
  *
  *   twinlog-disks LIMIT log|resize DEVICE
  *   twinlog-disks LIMIT scan|reread SEARCH
@@ -10,7 +10,7 @@
  * The disks form a raidz1.  A DISK that begins with "-" is not used.
  */
 #include "machine/disks/disks.h"
-#include "machine/disks/block.h"
+#include "lib/block.h"
 #include "lib/clock.h"
 #include "lib/allocate.h"
 #include "lib/run.h"

@@ -102,7 +102,8 @@ def test_descriptors():
 
 def real_label(padding=b''):
     """The beginning of a leaf, as OpenZFS wrote it."""
-    label = Path(pair.SOURCE, 'tests/unit/machine/disks/labels/raidz2.bytes')
+    label = Path(pair.SOURCE,
+                 'tests/unit/takeover/machine/disks/labels/raidz2.bytes')
     pairs, checksum = label.read_bytes()[:-40], label.read_bytes()[-40:]
     start = (bytes(16 << 10) + pairs + padding).ljust((128 << 10) - 40, b'\0')
     return (start + checksum).ljust(1 << 20, b'\0')

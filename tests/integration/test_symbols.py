@@ -22,18 +22,19 @@ def symbols(file):
 
 def test_agent_has_no_io():
     """Apart from machine.h it calls only pure code."""
-    server = Path(pair.BUILD, 'server')
+    server = Path(pair.BUILD, 'server/takeover')
     library = server / 'agent/libtwinlog-agent.a'
     parser = server / 'machine/libtwinlog-pools-file.a'
     agent = symbols(library) + symbols(parser)
     pure = [server / 'machine/libtwinlog-findings.a',
             server / 'serve/libtwinlog-health-words.a',
-            server / 'state/libtwinlog-report-facts.a',
-            *server.glob('core/*.a')]
+            server / 'status/libtwinlog-status.a',
+            *server.glob('rules/*.a'), *server.glob('../volume/core/*.a')]
     known = {name for name, kind in sum(map(symbols, pure), agent)
              if kind != 'U'} | {'inform', 'tl_decimal_json', 'tl_decimal_parse',
                                 'tl_json_age', 'tl_json_string'}
-    header = Path(pair.SOURCE, 'server/machine/machine.h').read_text()
+    header = Path(pair.SOURCE,
+                  'server/takeover/machine/machine.h').read_text()
     called = {name for name, kind in agent if kind == 'U'} - known
     pair.check('machine_import' in called, 'the library was read')
     pair.equal(sorted(name for name in called if not PURE.fullmatch(name)

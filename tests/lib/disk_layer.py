@@ -1,4 +1,4 @@
-"""server/machine/disks/disks.h through twinlog-disks, here or in a virtual
+"""machine/disks/disks.h through twinlog-disks, here or in a virtual
 machine.
 """
 

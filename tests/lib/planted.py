@@ -5,6 +5,7 @@ A bug is a patch; its first line says what it breaks.
 """
 
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -15,7 +16,13 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 FOLDERS = ("client", "man", "plugins", "scripts", "server", "tests")
-CORE_TESTS = "tests/unit/core"
+
+# The programs of the unit tests, by the names that tests/unit gives them.
+UNIT_TESTS = {
+    re.sub(r"^tests/unit/(base/|volume/|takeover/)?|test_", "",
+           program).replace("/", "-"): program
+    for program in (str(file.relative_to(ROOT).with_suffix(""))
+                    for file in ROOT.glob("tests/unit/**/test_*.c"))}
 
 
 class Failed(Exception):
@@ -57,7 +64,7 @@ def copy(work, options=()):
 class Subject:
     """What is damaged and who is to notice.
 
-    damaged is the folder that the patches change; options are as in copy. A
+    damaged has the folders that the patches change; options are as in copy. A
     class of its own says, of a patch or of None where no bug is planted:
     programs(patch), what to build, and look(work, patch): what was caught, and
     who should have caught the bug and did not.
@@ -74,8 +81,8 @@ class Subject:
     def try_patch(self, work, patch):
         """One line of what came of it, and whether all went well."""
         backup = work / "backup"
-        damaged = work / self.damaged
-        shutil.copytree(damaged, backup)
+        for folder in self.damaged:
+            shutil.copytree(work / folder, backup / folder)
         try:
             run(["patch", "-p1", "--force", "--fuzz=0",
                  "--no-backup-if-mismatch", "-i", str(patch)], work,
@@ -87,7 +94,7 @@ class Subject:
         finally:
             # Fresh times, so that the next build sees every file that changed.
             for clean in backup.rglob("*"):
-                file = damaged / clean.relative_to(backup)
+                file = work / clean.relative_to(backup)
                 if clean.is_file() and clean.read_bytes() != file.read_bytes():
                     shutil.copyfile(clean, file)
             shutil.rmtree(backup)

@@ -1,8 +1,9 @@
-/* The disk with a node's state file, as server/state uses it: the new record is
- * written beside the old one, renamed over it, and made durable.  So there is
- * the old record or the new one and never a mix; but what a process reads back
- * after a failure, or a crash between the last two, may not be durable yet, and
- * a power cut may bring the old one back.  Operators have accidents too.
+/* The disk with a node's state file, as server/volume/state uses it: the new
+ * record is written beside the old one, renamed over it, and made durable.  So
+ * there is the old record or the new one and never a mix; but what a process
+ * reads back after a failure, or a crash between the last two, may not be
+ * durable yet, and a power cut may bring the old one back.  Operators have
+ * accidents too.
  */
 #include "sim.h"
 

@@ -1,6 +1,6 @@
 /* Carries out the actions of an update, in their order, as the contract in
  * core.h has them.  The counterpart of this in the plugin is
- * server/node/execute.c.
+ * server/volume/node/execute.c.
  */
 #include "sim.h"
 

@@ -105,5 +105,5 @@ test('sim-seeds', twinlog_sim, args: ['--seeds-from', files('seeds')],
 
 test('seeds', find_program('new-seeds'), args: twinlog_sim, suite: 'seeds')
 
-# Is every line of server/core taken by some seed, and most of server/agent?
+# Is every line of the rules taken by some seed, and most of the agent?
 test('coverage', find_program('coverage'), suite: 'coverage')

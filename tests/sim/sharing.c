@@ -4,7 +4,7 @@
  */
 #include "sim.h"
 
-#include "core/seed.h"
+#include "arbiter/rules/seed.h"
 
 static struct place *
 place_of (struct sim *sim, const struct node *node)

@@ -1,7 +1,7 @@
-/* The disk with a node's copy of the volume (spool=), as server/spool keeps it:
- * it holds the store as it was at one moment, and while the next one is written
- * the last one stays.  A crash leaves either of them, and never a mix: that is
- * for other tests.  It outlives the machine.
+/* The disk with a node's copy of the volume (spool=), as server/volume/spool
+ * keeps it: it holds the store as it was at one moment, and while the next one
+ * is written the last one stays.  A crash leaves either of them, and never a
+ * mix: that is for other tests.  It outlives the machine.
  *
  * All chance here comes from a generator of its own, so that the seeds without
  * a spool take the same course as without this.

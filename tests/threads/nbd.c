@@ -2,7 +2,7 @@
  * middle of them: with a word, without one, or with half a request sent.
  */
 #include "threads.h"
-#include "core/byte.h"
+#include "lib/byte.h"
 #include "wire.h"
 
 #include <stdlib.h>

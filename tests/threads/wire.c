@@ -1,5 +1,5 @@
 #include "wire.h"
-#include "core/byte.h"
+#include "lib/byte.h"
 
 #include <errno.h>
 #include <sys/socket.h>

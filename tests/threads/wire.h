@@ -2,7 +2,7 @@
 #ifndef TWINLOG_THREADS_WIRE_H
 #define TWINLOG_THREADS_WIRE_H
 
-#include "nbd/protocol.h"
+#include "blockdev/protocol.h"
 
 #include <stdbool.h>
 #include <stddef.h>

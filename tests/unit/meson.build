@@ -1,5 +1,6 @@
 # The folders are those of the code that they test.  Each test_NAME.c is one
-# program of Check; its folder adds it to unit_programs as FOLDER-NAME.
+# program of Check; its folder adds it to unit_programs as FOLDER-NAME.  FOLDER
+# omits base/, volume/ and takeover/, as an #include does.
 unit_dep = declare_dependency(dependencies: check,
   include_directories: include_directories('.'))
 unit_programs = {}
@@ -8,10 +9,13 @@ unit_programs = {}
 with_tmpfs = find_program('with-tmpfs.sh')
 on_tmpfs = ['spool-file', 'store-full', 'store-holes']
 
-foreach folder : ['core', 'file', 'store', 'state', 'spool', 'tls', 'nbd',
-  'mirror', 'control', 'outside', 'node', 'config', 'lib', 'attach', 'machine',
-  'machine/disks', 'machine/zfs', 'ocf', 'client', 'client/bench', 'scripts',
-  'history']
+foreach folder : ['base/file', 'base/lib', 'volume/arbiter', 'volume/attach',
+  'volume/config', 'volume/core', 'volume/node', 'volume/node/control',
+  'volume/node/mirror', 'volume/node/nbd', 'volume/query', 'volume/resources',
+  'volume/spool', 'volume/state', 'volume/store', 'volume/tls',
+  'takeover/history', 'takeover/machine', 'takeover/machine/disks',
+  'takeover/machine/zfs', 'takeover/rules', 'takeover/serve', 'takeover/status',
+  'ocf', 'client', 'client/bench', 'scripts']
   subdir(folder)
 endforeach
 

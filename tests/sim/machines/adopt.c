@@ -1,8 +1,9 @@
-/* The operator runs twinlog setup, by the rules of core/setup.h, until each
- * pool has its log on the volume: at first, and after a pool has lost that log.
+/* The operator runs twinlog setup, by the rules of setup/rules/setup.h, until
+ * each pool has its log on the volume: at first, and after a pool has lost that
+ * log.
  */
 #include "files.h"
-#include "core/setup.h"
+#include "setup/rules/setup.h"
 
 static enum tl_fact
 fact (bool holds)

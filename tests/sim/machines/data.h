@@ -5,8 +5,8 @@
 #define TWINLOG_SIM_MACHINES_DATA_H
 
 #include "files_data.h"
-#include "core/takeover/mounts.h"
-#include "core/takeover/replay.h"
+#include "rules/mounts.h"
+#include "rules/replay.h"
 
 #define LEAVES 5
 #define FIRST_LOG LEAVES /* plus its id: the top-level vdev of a log */

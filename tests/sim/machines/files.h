@@ -1,6 +1,6 @@
 /* twinlog-sim --files: the pools keep their intent log on the simulated volume
  * or on their own disks, and the agents change between the two by
- * core/takeover/write_through.h.  files.c checks G10.
+ * rules/write_through.h.  files.c checks G10.
  */
 #ifndef TWINLOG_SIM_MACHINES_FILES_H
 #define TWINLOG_SIM_MACHINES_FILES_H

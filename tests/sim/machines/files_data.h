@@ -3,7 +3,7 @@
 #define TWINLOG_SIM_MACHINES_FILES_DATA_H
 
 #include "../parts.h"
-#include "core/takeover/write_through.h"
+#include "rules/write_through.h"
 
 #define POOLS 2
 #define SLOGS 4 /* of one pool; each interrupted renewal leaves one more */

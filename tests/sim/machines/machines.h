@@ -1,5 +1,5 @@
 /* twinlog-sim --machines: each node runs on a machine with the agent of
- * server/agent, shared disks and pools.  The files op_*.c implement
+ * server/takeover/agent, shared disks and pools.  The files op_*.c implement
  * machine/machine.h on this model.  guard.c checks G8 and G9; rounds.c and
  * rows.c check that service returns.
  */

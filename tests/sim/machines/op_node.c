@@ -1,6 +1,6 @@
 /* The operations for the node, its arbiter and its device. */
 #include "rows.h"
-#include "core/probes.h"
+#include "rules/probes.h"
 #include "files.h"
 
 #define ASK_LIMIT (5 * SECOND)

@@ -1,6 +1,6 @@
 /* Each node holds its agent's report, passes it on, and judges both reports. */
 #include "machines.h"
-#include "state/report.h"
+#include "status/report.h"
 
 #define REPEAT (2500 * MS)
 

@@ -3,11 +3,11 @@
  */
 #include "arguments.h"
 #include "commands.h"
-#include "lib/control.h"
+#include "query/control.h"
 #include "list.h"
 
 #include "core/core.h"
-#include "node/manager.h"
+#include "lib/manager.h"
 
 #include "unit.h"
 

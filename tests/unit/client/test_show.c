@@ -1,7 +1,7 @@
 /* What the `twinlog` command makes of a node's status: the states that `wait`
  * knows, what `status` shows, where NBD is served, and what `watch` reports.
  */
-#include "lib/control.h"
+#include "query/control.h"
 #include "show.h"
 #include "wait.h"
 #include "watch.h"

@@ -1,6 +1,0 @@
-rooms += files(
-  'arbiter.c',
-  'arbiter_command.c',
-  'notify.c',
-  'spawn.c',
-)

@@ -1,0 +1,400 @@
+/* The watcher of twinlog-pools --follow.  It never waits for zpool: whatever
+ * may wait for a pool is a job.
+ */
+#ifndef TWINLOG_AGENT_WATCHER_H
+#define TWINLOG_AGENT_WATCHER_H
+
+#include "agent/logs.h"
+#include "agent/proof.h"
+#include "agent/require_send.h"
+#include "agent/timer.h"
+
+/* Milliseconds. */
+#define KEYS_ALERT 1000 /* between two looks at the disks around a takeover */
+#define RETRY_FIRST 1000
+#define STORE_AGAIN 10000 /* after a record could not be written */
+#define IN_FLIGHT 60000   /* a command without an answer may reach its disk */
+
+/* A job gets a copy of the watcher, and returns JSON.  One that is overdue may
+ * still take effect, so it counts as running until it has ended.
+ */
+struct job_kind {
+  const char *name;
+  job_function *function;
+  int64_t limit;
+  bool outwaits; /* see machine_start_job */
+};
+
+struct work {
+  const struct job_kind *kind;
+  struct job job;
+  int64_t began;
+  bool overdue;
+};
+
+struct inspector {
+  struct work work;
+  int64_t due_at;
+  bool overtaken; /* the circumstances have changed since the job began */
+  bool requested; /* by twinlog check, on either machine */
+  bool job_requested;
+  int64_t requests, peer_requests;
+  uint64_t circumstances, symptoms;
+
+  json_t *result;            /* of the last one that ended */
+  int64_t began, changed_at; /* the latter: its findings */
+  bool valid;
+  json_t *cache; /* what one inspection leaves for the next */
+
+  struct requirements own, received;
+  int64_t scan_after; /* the disks must be scanned from then on, first */
+  int64_t peer_first; /* until then, the serving machine inspects first */
+};
+
+/* The changes of logs.h. */
+struct changer {
+  struct tl_write_through rules;
+  struct work work;
+  struct logs_news *news; /* shared with the job */
+  uint64_t request, peer_request;
+  bool unrestored;          /* a log may wait for W7 */
+  bool surveyed;            /* the last survey could tell whether one does */
+  char obstacle[LOGS_TEXT]; /* of the last change */
+  const char *state;
+  int64_t state_since;
+};
+
+/* The serving machine's reservation: F7 and F9. */
+struct holder {
+  char gap[DISK_PATH_SIZE]; /* a disk outside of it, when the keys were read */
+  bool gap_matters;         /* ... with data, and free to be reserved */
+  bool gap_is_foreign;      /* ... or reserved by another machine */
+  char why[DISK_WHY];       /* it cannot be reserved */
+  unsigned held;            /* disks inside of it */
+  int64_t registering_until;
+  struct work refencer;
+  struct timer announce, refence;
+  struct timer evict; /* while the peer is disconnected */
+};
+
+/* The passes of replay.c. */
+struct replayer {
+  struct work work;
+  uint64_t pools; /* the sum of their GUIDs and serials */
+  bool outdated;  /* they have changed since the job began */
+  json_t *left;   /* by the last pass; NULL: there was none */
+  int64_t due_at;
+};
+
+/* The passes of mounts.c. */
+struct noter {
+  struct work work;
+  uint64_t stamp; /* of the mounts, at the last pass */
+  bool stirred;   /* a mount of any kind has changed since */
+  bool requested, peer_ignores;
+  int64_t due_at;
+};
+
+/* The signs of life of the pools and of NFS: hang.c. */
+struct hangs {
+  uint64_t looked_at; /* microseconds */
+  json_t *devices;    /* of each pool by its name, from the survey */
+  struct tl_pool_progress all[POOLS_MAX]; /* of these, for nfsd */
+  struct tl_nfs_progress nfs;
+  unsigned port;          /* of nfsd; 0: it is not called */
+  uint64_t unreached_for; /* NFS is up, but takes no call */
+  bool no_history;        /* of a pool's transaction groups */
+  bool uncounted;         /* the work of a pool, at COUNTED_AT */
+  int64_t counted_at;
+  bool hushed;   /* the agent's own reads must not look like progress */
+  char text[96]; /* what hangs; empty: nothing */
+};
+
+struct sentinel {
+  struct job job;
+  volatile struct pulse *pulse; /* shared with the job */
+  bool was_killed;              /* so another one has to disarm the watchdog */
+  int64_t start_at, others_at;
+  enum watchdog_state watchdog;
+};
+
+/* Times are those of machine_now.  One file sets each time at which something
+ * is due, and 0 means at once; the others call its function NAME_soon.
+ */
+struct watcher {
+  struct agent *a;
+  int64_t now;
+  bool woken;                /* by an event, for this turn */
+  struct tl_node_facts node; /* at the last look_at_node; others look too */
+
+  struct work worker;
+  enum tl_goal worker_goal;
+  bool node_changed; /* since the worker started */
+  struct tl_turn turn;
+  bool incomplete; /* the last worker has left something for an operator */
+  enum tl_reason obstacle; /* ... and why */
+  bool withdrawn;          /* the services were stopped */
+  int64_t withdraw_at;     /* again, if they still run without a pool */
+  struct timer retry;      /* of a failed attempt */
+  int64_t primary_lost_at;
+  int64_t served_at; /* the end of the last attempt that succeeded */
+
+  struct work surveyor;
+  bool surveyed; /* at least once */
+  bool scan_wanted;
+  bool luns_wanted;  /* look for new LUNs, if a disk is missing */
+  bool survey_stale; /* an attempt ran beside it */
+  int64_t survey_at, scan_began, scanned_at;
+  uint64_t surroundings; /* changes when a pool or a user of the log comes */
+  struct tl_listing listing;
+  struct tl_kernel_pools kernel; /* before the last look at the pools */
+  uint64_t mark_digest; /* of the pools that were last taken from a mark */
+  int64_t refuse_at, remind_at; /* the next lines of loss_turn */
+  int64_t copy_at; /* the next try to store the peer's record of a loss */
+
+  int64_t keys_at, keys_read_at, lost_since;
+  bool keys_are_new; /* they were read since the last turn */
+  enum tl_fact peer_needs_key;
+  struct holder holder;
+  uint64_t renewals; /* of the mark, since RENEWED_AT */
+  int64_t renewed_at;
+  int64_t release_at;
+  int64_t link_down_since;
+  char link[16]; /* watch-link= at the last look */
+  bool link_was_up;
+  struct health services[SERVICES];
+
+  int64_t reset_at;    /* seconds of the calendar: the last reset by T4 or U4 */
+  struct job recorder; /* of that */
+  bool unrecordable;   /* the last one has failed */
+  char *stored;        /* the content of the claims file */
+  int64_t store_at;    /* after a failure */
+  int64_t report_at;
+  int64_t txg_at; /* no txg is stored before, since a write has failed */
+
+  struct inspector inspector;
+  struct changer changer;
+  struct replayer replayer;
+  struct noter noter;
+  int64_t resize_until; /* the request of a resize ends */
+  struct prover prover;
+  struct hangs hangs;
+  struct sentinel sentinel;
+};
+
+/* ---- jobs.c ---- */
+
+/* False while an attempt or a change of the logs needs the CPU and the pools.
+ */
+bool work_may_start (const struct watcher *w);
+
+/* False, after a message, if there is no process for it. */
+bool work_start (struct watcher *w, struct work *work,
+                 const struct job_kind *kind);
+
+/* True once for each job.  *RESULT is the caller's, and NULL after a failure.
+ */
+bool work_has_ended (struct watcher *w, struct work *work, json_t **result);
+
+/* ---- pace.c ---- */
+
+/* Sleep until the turn after the one that has made DECISION. */
+void await_turn (struct watcher *w, struct tl_decision decision);
+
+/* ---- requests.c ---- */
+
+/* Read the requests of commands, and number those for an inspection. */
+void requests_look (struct watcher *w);
+
+/* ---- look.c ---- */
+
+void look_all (struct watcher *w);
+void look_at_node (struct watcher *w);
+void look_at_pools (struct watcher *w);
+
+/* Has the primary only just been lost?  A scan would then slow down a promotion
+ * that follows at once, and end too late for its worker.
+ */
+bool may_be_promoted (const struct watcher *w);
+
+void look_at_mark (struct watcher *w); /* pools_marked.c */
+
+/* Read the keys of the pools' disks, if that is due. */
+void look_at_disks (struct watcher *w);
+void look_at_disks_soon (struct watcher *w, int64_t pause);
+void forget_keys (struct tl_pool_facts *pool);
+
+/* ---- keys.c ---- */
+
+/* Read the facts of F5 and F7, after the keys. */
+void keys_look (struct watcher *w);
+
+/* Take a step of those rules, if it is still due under the lock. */
+void keys_act (struct watcher *w, struct tl_decision decision);
+
+/* Add to the own REPORT, which has its "proof" already; and read the peer's. */
+void keys_report (const struct watcher *w, json_t *report);
+void keys_of_report (const json_t *theirs, struct tl_agent_report *report);
+
+/* Start the job of F9 if the watcher is IDLE, and a disk needs it. */
+void keys_turn (struct watcher *w, bool idle);
+job_function refence; /* refence.c */
+
+/* ---- release.c ---- */
+
+/* Note the reservations that fence nobody, and clear those without a use. */
+void release_turn (struct watcher *w);
+
+/* ---- service_watch.c ---- */
+
+void services_look (struct watcher *w);
+
+/* Add their states to REPORT, which has the other findings already. */
+void services_report (const struct watcher *w, json_t *report);
+
+/* ---- hang.c and hang_report.c ---- */
+
+/* Take on-hang= and hang-timeout= from the node's status. */
+void hang_configure (struct agent *a);
+
+/* After the services.  The counters are read if that is due, or AT_ONCE. */
+void hang_look (struct watcher *w, bool at_once);
+
+/* Add to the own REPORT, after the services; and read the peer's. */
+void hang_report (const struct watcher *w, json_t *report);
+void hang_of_report (const json_t *theirs, struct tl_peer_seen *peer);
+
+/* In the survey, for DEVICES; and after the inspection of SUBJECT. */
+json_t *hang_devices (const struct listing *listing);
+void hang_inspect (const struct subject *subject, json_t *into);
+
+/* ---- reset.c ---- */
+
+/* TL_STEP_RESET.  It returns if the reset is cancelled, or has failed. */
+void reset_machine (struct watcher *w, enum tl_reason reason);
+
+/* ---- sentinel.c ---- */
+
+/* The watcher is alive, and must say so again within tl_hang_agent_limit. */
+void sentinel_beat (const struct watcher *w);
+
+/* Start or end the sentinel, and tell it what to guard.  Without any lock. */
+void sentinel_turn (struct watcher *w);
+void sentinel_report (const struct watcher *w, json_t *report);
+
+/* ---- write_through.c ---- */
+
+/* Take the result of a change that has ended.  If the watcher is IDLE, start
+ * one that is due.
+ */
+void write_through_turn (struct watcher *w, bool idle);
+void write_through_report (const struct watcher *w, json_t *report);
+
+/* In the survey: has an earlier agent left a log of LISTING offline? */
+enum tl_fact write_through_survey (const struct watcher *w,
+                                   const struct listing *listing);
+void write_through_take_survey (struct watcher *w, enum tl_fact found);
+
+/* ---- replay.c ---- */
+
+/* Take the result of a pass that has ended.  If the watcher is IDLE, start one
+ * that is due.
+ */
+void replay_turn (struct watcher *w, bool idle);
+
+/* Add the findings to REPORT, which has the others already. */
+void replay_report (const struct watcher *w, json_t *report);
+
+/* ---- mounts.c ---- */
+
+/* True while a job may be changing the notes. */
+bool mounts_turn (struct watcher *w);
+void mounts_report (json_t *report);
+
+/* ---- worker.c ---- */
+
+void start_worker (struct watcher *w, enum tl_goal goal);
+void reap_worker (struct watcher *w);
+
+/* End the pause after a failure; AFRESH: and forget how long it has become. */
+void worker_soon (struct watcher *w, bool afresh);
+
+/* T2: is a worker needed?  After the look at the pools. */
+void look_at_duty (struct watcher *w);
+
+/* What a worker does; its exit status. */
+int run_worker (struct agent *a, enum tl_goal goal);
+
+/* ---- survey.c ---- */
+
+/* Start a survey if one is due, and take its result if one has ended. */
+void survey_turn (struct watcher *w);
+
+enum survey_depth { SURVEY_POOLS, SURVEY_DISKS, SURVEY_LUNS };
+void survey_soon (struct watcher *w, enum survey_depth depth);
+
+/* ---- imports.c ---- */
+
+/* The volume's pools in LISTING are marked LISTED. */
+void imports_of_listing (struct agent *a, const struct listing *listing,
+                         struct tl_imports *imports);
+json_t *imports_json (const struct tl_imports *imports);
+void imports_of_json (const json_t *object, struct tl_imports *imports);
+
+/* ---- survey_disks.c: the scan of pool P, from the survey to the watcher ----
+ */
+
+json_t *survey_disks_json (const struct agent *a, unsigned p);
+void survey_take_disks (struct agent *a, unsigned p, json_t *scan);
+
+/* ---- inspector.c ---- */
+
+/* Start an inspection if one is due, and take its result if one has ended. */
+void inspector_turn (struct watcher *w);
+void inspector_soon (struct watcher *w);
+
+/* Does the serving machine use a disk that the last scan has not found? */
+bool inspector_lacks_disk (const struct watcher *w);
+
+/* Add the machine's findings to its REPORT. */
+void inspector_report (const struct watcher *w, json_t *report);
+
+/* state_findings.c: its part of that. */
+void state_findings (const struct watcher *w, json_t *report);
+
+/* ---- claims.c: the pools that the machine knows, across a reboot ---- */
+
+void claims_load (struct watcher *w);
+
+/* If they have changed; durably.  False if that failed. */
+bool claims_store (struct watcher *w);
+
+/* ---- pools_imported.c ---- */
+
+/* Record the imports that no attempt of this machine has recorded. */
+void look_at_txgs (struct watcher *w);
+
+/* ---- report.c ---- */
+
+/* Learn the pools from the machine that serves them. */
+void report_read (struct watcher *w);
+
+/* A machine that knows no pool learns them from any peer. */
+void report_borrow_pools (struct agent *a);
+
+/* Tell the node, and through it the peer machine, what comes NEXT. */
+void report_send (struct watcher *w, struct tl_decision next);
+void report_soon (struct watcher *w);
+
+/* A pool's GUID, name, layout and spares; and the reverse: its index, or -1. */
+json_t *report_pool (const struct agent *a, unsigned p);
+int report_take_pool (struct agent *a, const json_t *entry);
+
+/* Forget the pools that are not in LIST, unless they are on this machine. */
+void report_keep_pools (struct agent *a, const json_t *list);
+
+/* ---- resize.c ---- */
+
+bool resize_is_requested (struct watcher *w);
+
+#endif

@@ -1,0 +1,133 @@
+#include "history/archive.h"
+#include "file/file.h"
+#include "lib/allocate.h"
+#include "lib/host.h"
+#include "lib/run.h"
+#include "query/volume.h"
+
+#include <glob.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#define SOCKET "/run/systemd/journal/socket"
+#define LIMIT 60000 /* milliseconds for journalctl */
+
+/* systemd.journal-fields(7).  No value has a newline. */
+#define FIELDS                                                                 \
+  "MESSAGE_ID=" ARCHIVE_ID "\nSYSLOG_IDENTIFIER=twinlog-history\n"             \
+  "PRIORITY=%d\nTWINLOG_VOLUME=%s\n"
+
+bool
+archive_exists (void)
+{
+  return access (host_path (SOCKET), F_OK) == 0;
+}
+
+/* journald leaves /run once it writes to the disk. */
+bool
+archive_is_persistent (void)
+{
+  glob_t files = {0};
+  bool in_ram = glob (host_path ("/run/log/journal/*[0-9a-f]/system.journal"),
+                      0, NULL, &files) == 0;
+
+  globfree (&files);
+  return !in_ram;
+}
+
+static bool
+send_fields (const char *fields, int flags)
+{
+  const struct timeval limit = {.tv_sec = 1};
+  int fd = socket (AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | flags, 0);
+  char why[TL_WHY];
+  bool sent;
+
+  if (fd == -1)
+    return false;
+  setsockopt (fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+  sent = volume_connect (fd, host_path (SOCKET), why) == 0 &&
+         write (fd, fields, strlen (fields)) > 0;
+  close (fd);
+  return sent;
+}
+
+void
+archive_write (const json_t *entry)
+{
+  char *data = allocated (json_dumps (entry, JSON_COMPACT)), *fields;
+
+  if (asprintf (&fields, FIELDS "MESSAGE=%s: %s\nTWINLOG_DATA=%s\n",
+                status_is_true (entry, "alert") ? LOG_NOTICE : LOG_INFO,
+                text_in (entry, "volume"), text_in (entry, "node"),
+                text_in (entry, "text"), data) != -1) {
+    send_fields (fields, 0);
+    free (fields);
+  }
+  free (data);
+}
+
+/* journald syncs after a critical message that has no facility. */
+bool
+archive_note_reset (const char *volume, const char *reason)
+{
+  char fields[1024];
+
+  snprintf (fields, sizeof fields, FIELDS "MESSAGE=%s\nTWINLOG_RESET=%s\n",
+            LOG_CRIT, volume,
+            reason ? "writing the journal to its disk"
+                   : "the reset did not take place",
+            reason ?: "");
+  return send_fields (fields, SOCK_NONBLOCK);
+}
+
+void
+archive_sync (void)
+{
+  run_succeeds (LIMIT, WORDS ("journalctl", "--sync"));
+}
+
+static json_t *
+parse (const char *line)
+{
+  json_t *fields = json_loads (line, 0, NULL), *entry = NULL;
+  json_int_t time =
+      strtoll (text_in (fields, "__REALTIME_TIMESTAMP"), NULL, 10) / 1000;
+
+  if (json_object_get (fields, "TWINLOG_DATA"))
+    entry = json_loads (text_in (fields, "TWINLOG_DATA"), 0, NULL);
+  else if (fields)
+    entry = json_pack ("{s:s, s:I}", "resetting",
+                       text_in (fields, "TWINLOG_RESET"), "time-ms", time);
+  json_decref (fields);
+  return entry;
+}
+
+/* Any user can log such fields, but only journald sets _UID. */
+json_t *
+archive_read (const char *volume, unsigned most, char error[EVENT_TEXT])
+{
+  static const char id[] = "MESSAGE_ID=" ARCHIVE_ID;
+  char lines[32], match[TL_NAME_SIZE + 32], *rest, *line;
+  struct run run = {.argv = WORDS ("journalctl", "--system", "--quiet", "--all",
+                                   "--output=json",
+                                   "--output-fields=TWINLOG_DATA,TWINLOG_RESET",
+                                   lines, id, "_UID=0", volume ? match : NULL),
+                    .limit = LIMIT,
+                    .stderr_apart = true};
+  json_t *entries = NULL;
+
+  snprintf (lines, sizeof lines, "--lines=%u", most);
+  snprintf (match, sizeof match, "TWINLOG_VOLUME=%s", volume ?: "");
+  if (run_one (&run) == 0) {
+    entries = json_array ();
+    for (rest = run.output; (line = strsep (&rest, "\n"));)
+      json_array_append_new (entries, parse (line));
+  } else if (run.errors[0])
+    snprintf (error, EVENT_TEXT, "%.*s", (int)strcspn (run.errors, "\n"),
+              run.errors);
+  else
+    snprintf (error, EVENT_TEXT, "journalctl has status %d", run.status);
+  run_clear (&run);
+  return entries;
+}

@@ -1,0 +1,73 @@
+/* What the Linux implementation of machine.h knows of its process. */
+#ifndef TWINLOG_MACHINE_HERE_H
+#define TWINLOG_MACHINE_HERE_H
+
+#include "machine/machine.h"
+#include "lib/host.h"
+#include "query/in_force.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <poll.h>
+
+struct here {
+  struct options options;
+  struct in_force settings;
+  char log_device[DISK_PATH_SIZE];
+};
+
+extern struct here here;
+
+/* A ZFS command, within --timeout. */
+static inline struct run
+patient (const char *const *argv)
+{
+  return (struct run){
+      .argv = argv, .limit = here.options.timeout, .patient = true};
+}
+
+/* ZFS runs exportfs, which would wait for a name server that is away.  True if
+ * nobody needs its result, because twinlog-nfs has yet to start.
+ */
+bool services_export_later (void);
+
+/* RUN is cleared. */
+static inline struct outcome
+outcome_of (struct run *run)
+{
+  struct outcome outcome = {run->status, ""};
+
+  snprintf (outcome.text, sizeof outcome.text, "%s", run->output);
+  run_clear (run);
+  return outcome;
+}
+
+static inline bool
+is (const char *field, const char *word)
+{
+  return strcmp (field, word) == 0;
+}
+
+/* In a new job: a command must notice the watcher's death. */
+void listener_close (void);
+
+/* Close the connection of machine_await. */
+void jobs_close (void);
+
+/* The caller's loop goes on, so a reset that it prepared was cancelled. */
+void reset_retract (void);
+
+/* Disarm the watchdog.  A signal handler may call this. */
+void watchdog_close (void);
+
+/* The nanoseconds for which the kernel threads with one of these PREFIXES have
+ * run, or have waited for a CPU.  0 if there is none, or it is not known.
+ */
+uint64_t kernel_threads_time (const char *const *prefixes);
+
+/* listener.c: what machine_requests would read.  Their number. */
+unsigned listener_sockets (struct pollfd fds[REQUESTS_MAX]);
+
+#endif

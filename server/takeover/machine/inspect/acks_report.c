@@ -1,0 +1,202 @@
+/* The lines of acks_find in an inspection, in twinlog check and in setup. */
+#include "machine/inspect/acks.h"
+#include "query/control.h"
+#include "status/read.h"
+#include "machine/inspect/inspect.h"
+#include "machine/zfs/listing.h"
+
+#include "report/report_json.h"
+#include "lib/fields.h"
+
+#include <fnmatch.h>
+#include <glob.h>
+
+#define KEY "early-acks"
+#define ROOM 2400  /* bytes of lines in a report */
+#define DETAIL 340 /* ... and in the finding, which must not cut a command */
+#define LINE 1200
+#define LISTING_LIMIT 3000 /* milliseconds */
+
+/* ---- The agent ---- */
+
+static void
+add_finding (const struct subject *m, const json_t *lines, json_t *into)
+{
+  const char *first = require_text (lines, 0);
+  size_t n = json_array_size (lines);
+
+  if (n == 1 && strlen (first) <= DETAIL)
+    inspect_found (into, TL_FINDING_EARLY_ACK, "%s", first);
+  else if (n > 0)
+    inspect_found (into, TL_FINDING_EARLY_ACK,
+                   "twinlog check %s names %zu setting%s", m->volume, n,
+                   n == 1 ? "" : "s");
+}
+
+void
+acks_inspect (const struct subject *m, bool serves, json_t *into)
+{
+  json_t *pools = json_array (), *lines = json_array (), *some = json_array ();
+  size_t used = 0, i;
+  bool complete;
+  json_t *line;
+
+  for (unsigned p = 0; serves && p < m->facts->n_pools; p++)
+    json_array_append_new (pools, json_string (m->pools[p]->name));
+  complete = acks_find (pools, m->config ? m->config->serve_nfs : NULL,
+                        INSPECT_LIMIT, lines);
+  add_finding (m, lines, into);
+  json_array_foreach (lines, i, line) {
+    used += json_dumpb (line, NULL, 0, TL_JSON_FORM | JSON_ENCODE_ANY);
+    if (used <= ROOM)
+      json_array_append (some, line);
+  }
+  json_object_set_new (into, KEY,
+                       json_pack ("{s:o, s:b}", "lines", some, "complete",
+                                  complete && used <= ROOM));
+  json_decref (pools);
+  json_decref (lines);
+}
+
+/* ---- The commands ---- */
+
+static const char *
+sentence (const char *node, const char *text, char line[LINE])
+{
+  tl_finding_line (TL_FINDING_EARLY_ACK, "", node, text, line, LINE);
+  return line;
+}
+
+/* Takes over POOLS. */
+static json_t *
+find_here (const struct tl_node_config *config, json_t *pools)
+{
+  json_t *lines = json_array ();
+
+  acks_find (pools, config->serve_nfs, ACKS_PATIENCE, lines);
+  json_decref (pools);
+  return lines;
+}
+
+static void
+add_entry (json_t *warnings, const char *node, const char *text)
+{
+  char line[LINE];
+
+  json_array_append_new (
+      warnings, json_pack ("{s:s, s:o, s:o}", "reason",
+                           tl_finding_word (TL_FINDING_EARLY_ACK), "node",
+                           tl_json_string (node), "text",
+                           tl_json_string (sentence (node, text, line))));
+}
+
+/* NULL unless REPORT has a valid inspection of a release that lists them. */
+static const json_t *
+listed_in (const json_t *report)
+{
+  const json_t *inspection = json_object_get (report, "inspection");
+
+  return status_is_true (inspection, "valid") &&
+                 tl_json_age (report) + tl_json_age (inspection) <
+                     TL_INSPECTION_VALID
+             ? json_object_get (inspection, KEY)
+             : NULL;
+}
+
+void
+acks_expand (const struct tl_node_config *config, const json_t *node,
+             json_t *warnings)
+{
+  struct takeover_status is = takeover_status_of (node);
+  const json_t *own = listed_in (is.own.json);
+  const json_t *theirs = is.peer.current ? listed_in (is.peer.json) : NULL;
+  const char *peer = is.volume.peer;
+  json_t *lines = status_is_true (own, "complete")
+                      ? json_incref (json_object_get (own, "lines"))
+                      : find_here (config, service_working_pools (&is.service));
+
+  for (size_t i = json_array_size (warnings); i-- > 0;)
+    if (status_says (json_array_get (warnings, i), "reason",
+                     tl_finding_word (TL_FINDING_EARLY_ACK)))
+      json_array_remove (warnings, i);
+  for (size_t i = 0; i < json_array_size (lines); i++)
+    add_entry (warnings, config->node, require_text (lines, i));
+  json_decref (lines);
+  lines = json_object_get (theirs, "lines");
+  for (size_t i = 0; i < json_array_size (lines); i++)
+    add_entry (warnings, peer, require_text (lines, i));
+  if (theirs && !status_is_true (theirs, "complete"))
+    add_entry (warnings, peer,
+               "this list is incomplete; run twinlog check on that machine");
+}
+
+/* False if there is no pool, or if one is suspended. */
+static bool
+pools_answer (void)
+{
+  glob_t files = {0};
+  bool answer =
+      glob (host_path ("/proc/spl/kstat/zfs/*/state"), 0, NULL, &files) == 0;
+  char state[32];
+
+  for (size_t i = 0; i < files.gl_pathc && answer; i++)
+    answer = host_line (files.gl_pathv[i], state, sizeof state) &&
+             strcmp (state, "SUSPENDED") != 0;
+  globfree (&files);
+  return answer;
+}
+
+/* The pools whose log is the volume's device, or that of a plain nbd-client. */
+static json_t *
+logging_pools (const struct tl_node_config *config, int plain_device)
+{
+  json_t *pools = json_array ();
+  const char *last = NULL;
+  struct listing listing;
+  char pattern[160];
+
+  snprintf (pattern, sizeof pattern,
+            "*/@(twinlog-%s?(-part+([0-9]))|nbd%d?(p+([0-9])))", config->volume,
+            plain_device);
+  listing_with_guids (LISTING_LIMIT, &listing);
+  for (unsigned i = 0; i < listing.n; i++)
+    if (listing.leaves[i].class == VDEV_LOG && listing.leaves[i].pool != last &&
+        fnmatch (pattern, listing.leaves[i].path, FNM_EXTMATCH) == 0) {
+      last = listing.leaves[i].pool;
+      json_array_append_new (pools, json_string (last));
+    }
+  listing_clear (&listing);
+  return pools;
+}
+
+void
+acks_warn (const struct tl_node_config *config, json_t *warnings)
+{
+  json_t *node = status_of (config->control, config->volume, NULL), *lines;
+  struct volume_status is = volume_status_of (node);
+  char line[LINE];
+
+  lines = find_here (config, is.facts.role == TL_PRIMARY && pools_answer ()
+                                 ? logging_pools (config, is.plain_device)
+                                 : json_array ());
+  for (size_t i = 0; i < json_array_size (lines); i++)
+    json_array_append_new (
+        warnings,
+        json_sprintf ("%s (see twinlog-services(7))",
+                      sentence (NULL, require_text (lines, i), line)));
+  json_decref (lines);
+  json_decref (node);
+}
+
+void
+acks_print (const struct tl_node_config *config, const char *pool)
+{
+  json_t *lines = find_here (config, json_pack ("[s*]", pool));
+  char line[LINE];
+
+  for (size_t i = 0; i < json_array_size (lines); i++)
+    printf ("Warning: %s\n", sentence (NULL, require_text (lines, i), line));
+  if (json_array_size (lines) > 0)
+    puts ("Setup changes none of these settings.\n");
+  json_decref (lines);
+}

@@ -1,0 +1,73 @@
+/* What a machine finds out about itself, for the verdict of
+ * server/takeover/rules/readiness.h.  Nothing here changes the machine or its
+ * disks.
+ *
+ * inspect.c checks the machine, and pools.c its pools and their disks.
+ * The agent runs these checks beside the watcher, and reports them.
+ */
+#ifndef TWINLOG_MACHINE_INSPECT_INSPECT_H
+#define TWINLOG_MACHINE_INSPECT_INSPECT_H
+
+#include "machine/inspect/require.h"
+
+#include "rules/readiness.h"
+
+/* ZFS may refuse to take the log offline.  That is no finding: it prevents no
+ * takeover, and a node of an earlier release would take it for one that might.
+ */
+void inspect_offline_warning (json_t *into, const char *what, const char *name,
+                              const char *remedy);
+
+/* Everything: see machine_inspect. */
+void inspect_all (struct subject *m, json_t *into);
+
+/* As ZFS reads it; 0: none. */
+uint32_t inspect_host_id (void);
+
+/* PATH is below host_root. */
+bool inspect_exists (const char *path);
+
+/* The checks that need neither a node nor the pools. */
+void inspect_zfs (json_t *into);
+void inspect_host (const struct tl_node_config *config, json_t *into);
+void inspect_arbiter (const struct tl_node_config *config,
+                      const struct ucred *who, bool created, json_t *into);
+
+/* ---- pools.c ---- */
+
+void inspect_pools (struct subject *m, json_t *into);
+
+/* What a move would break, apart from the requirements.  Setup calls it too. */
+void inspect_hazards (const struct requiring *r);
+
+/* A1.  POOLS lists the pools that another volume reserves. */
+void inspect_arbiter_place (const struct subject *m, const json_t *pools,
+                            json_t *into);
+
+/* ---- added.c, luns.c: only for the machine that serves ---- */
+
+void inspect_added (const struct subject *m, json_t *into);
+void inspect_luns (json_t *into);
+
+/* ---- clients.c, exports.c, fstab.c: the parts of inspect_hazards ---- */
+
+void inspect_clients (const struct requiring *r);
+void inspect_exports (const struct requiring *r);
+void inspect_fstab (const struct requiring *r);
+
+/* ---- importers.c ---- */
+
+void inspect_importers (const struct labelled *pool, json_t *into);
+
+/* ---- others.c ---- */
+
+/* Ask the nodes of all volumes but OWN.  Their answers are appended to the
+ * array STATUSES, unless that is NULL.
+ */
+void others_find (struct others *others, const char *own, json_t *statuses);
+
+/* ---- writes.c ---- */
+
+void inspect_writes (const struct tl_node_config *config, json_t *into);
+
+#endif

@@ -1,0 +1,331 @@
+/* The part of an inspection that concerns the pools and their disks. */
+#include "machine/inspect/inspect.h"
+#include "machine/inspect/acks.h"
+#include "lib/block.h"
+#include "lib/clock.h"
+
+#include <string.h>
+
+#define SLOW_WORK 30000 /* milliseconds of one inspection */
+
+/* ---- Disks ---- */
+
+/* Read the labels again, but only on the disks that the survey has found: other
+ * disks of the machine may want to sleep.
+ */
+static void
+scan_known_disks (const struct subject *m, struct scan *scan)
+{
+  char *search = NULL;
+  size_t size;
+  FILE *list = allocated (open_memstream (&search, &size));
+
+  for (unsigned p = 0; p < m->facts->n_pools; p++)
+    for (unsigned i = 0; i < m->pools[p]->n; i++)
+      if (m->pools[p]->leaves[i].found)
+        fprintf (list, "%s ", m->pools[p]->disks[i].path);
+  fclose (list);
+  if (size > 0)
+    scan_disks (search, false, SCAN_LIMIT, scan);
+  free (search);
+}
+
+static bool
+has_disk (const struct scan *scan, uint64_t guid)
+{
+  for (const struct labelled *l = scan->pools; l < scan->pools + scan->n; l++)
+    for (unsigned i = 0; i < l->n; i++)
+      if (l->disks[i].guid == guid && l->leaves[i].found)
+        return true;
+  return false;
+}
+
+/* A pool is imported without its spares and caches.  On the serving machine, a
+ * disk without keys among OTHERS that have them may be a local side of a
+ * mirror. If it is shared, the standby names it.
+ */
+static bool
+must_be_fenced (const struct subject *m, unsigned p, unsigned i, bool others)
+{
+  const struct tl_leaf *leaf = &m->pools[p]->leaves[i];
+
+  return leaf->found && leaf->vdev != UINT32_MAX &&
+         !(m->facts->pools[p].place == TL_POOL_HERE && others && !leaf->read);
+}
+
+/* A disk whose keys cannot be read would leave the fence. */
+static void
+read_keys (struct subject *m, unsigned p, json_t *into)
+{
+  struct labelled *pool = m->pools[p];
+  enum tl_result *results = allocate (pool->n, sizeof *results);
+  bool *use = allocate (pool->n, sizeof *use), any = false, supported;
+  char why[DISK_WHY];
+
+  for (unsigned i = 0; i < pool->n; i++)
+    use[i] = pool->leaves[i].found;
+  reservation_send (RESERVATION_READ, m->keys, pool, use, DISK_LIMIT, results);
+  if (m->facts->pools[p].place == TL_POOL_HERE)
+    reservation_tend (m->keys, pool, DISK_LIMIT);
+  for (unsigned i = 0; i < pool->n; i++)
+    any = any || pool->leaves[i].read;
+  for (unsigned i = 0; i < pool->n; i++)
+    pool->leaves[i].found = must_be_fenced (m, p, i, any);
+  supported = reservation_supported (pool, DISK_LIMIT, why);
+  for (unsigned i = 0; i < pool->n && supported; i++)
+    if (pool->leaves[i].found && pool->disks[i].same_host) {
+      snprintf (why, sizeof why, "%.110s: " SAME_HOST, pool->disks[i].whole);
+      supported = false;
+    }
+  if (!supported)
+    inspect_found (into, TL_FINDING_NO_RESERVATIONS, "%s", why);
+  for (unsigned i = 0; i < pool->n; i++)
+    pool->leaves[i].found =
+        pool->leaves[i].found && supported ? pool->leaves[i].read : use[i];
+  free (results);
+  free (use);
+}
+
+static void
+inspect_disks (struct subject *m, json_t *into)
+{
+  bool reserves = m->facts->fence == TL_FENCE_RESERVATION;
+  struct scan scan = {0};
+  uint64_t digest = 0;
+  int count = 0;
+
+  scan_known_disks (m, &scan);
+  for (unsigned p = 0; p < m->facts->n_pools; p++) {
+    struct labelled *pool = m->pools[p];
+
+    for (unsigned i = 0; i < pool->n; i++) {
+      pool->leaves[i].found =
+          pool->leaves[i].found && has_disk (&scan, pool->disks[i].guid);
+      pool->leaves[i].read = false;
+    }
+    /* With any fence, since the disks may have been reserved at boot. */
+    if (m->facts->pools[p].place == TL_POOL_AWAY)
+      reservation_keep_flushes (pool, DISK_LIMIT);
+    if (reserves)
+      read_keys (m, p, into);
+    for (unsigned i = 0; i < pool->n; i++)
+      if (reserves ? pool->leaves[i].read : pool->leaves[i].found) {
+        count++;
+        digest += pool->disks[i].guid;
+      }
+  }
+  scan_clear (&scan);
+  json_object_set_new (into, "disks", json_integer (count));
+  json_object_set_new (into, "disks-digest", tl_decimal_json (digest));
+}
+
+/* A disk that works on the serving machine has not failed.  False if not even a
+ * planned move would work.
+ */
+static bool
+judge_disks (const struct requiring *r, unsigned p)
+{
+  const struct subject *m = r->m;
+  const struct labelled *pool = m->pools[p];
+  struct tl_findings found =
+      tl_readiness_of_disks (m->facts->fence, &m->facts->pools[p]);
+  unsigned answering = 0, failed = 0;
+
+  for (unsigned i = 0; i < pool->n; i++) {
+    const struct disk *disk = &pool->disks[i];
+    struct tl_findings one = tl_readiness_of_disks (
+        m->facts->fence,
+        &(struct tl_pool_facts){.leaves = &pool->leaves[i], .n_leaves = 1});
+
+    answering += pool->leaves[i].found;
+    failed += one.has[TL_FINDING_DISK_MISSING] &&
+              !require_lacks_disk (m, r->list, disk->guid);
+    if (one.has[TL_FINDING_STRANGER_KEY])
+      inspect_found (r->into, TL_FINDING_STRANGER_KEY, "%s", disk->whole);
+    if (one.has[TL_FINDING_DISK_TOO_SMALL])
+      inspect_found (r->into, TL_FINDING_DISK_TOO_SMALL, "%s", disk->whole);
+  }
+  if (found.has[TL_FINDING_MOVE_ONLY] && r->list &&
+      m->facts->pools[p].place == TL_POOL_AWAY)
+    inspect_found (r->into, TL_FINDING_MOVE_ONLY, "pool %s", pool->name);
+  if (found.has[TL_FINDING_TOO_FEW_DISKS]) {
+    inspect_found (r->into, TL_FINDING_TOO_FEW_DISKS, "%u of pool %s",
+                   answering, pool->name);
+    return found.has[TL_FINDING_MOVE_ONLY];
+  }
+  if (failed > 0)
+    inspect_found (r->into, TL_FINDING_DISK_MISSING,
+                   "%u of %u answer in pool %s", answering, answering + failed,
+                   pool->name);
+  return true;
+}
+
+/* ---- Properties ---- */
+
+/* Is PROPERTY of the imported pool NAME known, and other than VALUE? */
+static bool
+differs (const char *name, const char *property, const char *value)
+{
+  struct run run = {.argv = (const char *[]){"zpool", "list", "-H", "-o",
+                                             property, name, NULL},
+                    .limit = INSPECT_LIMIT,
+                    .stderr_apart = true};
+  bool other = run_one (&run) == 0;
+
+  run.output[strcspn (run.output, "\n")] = '\0';
+  other = other && run.output[0] && strcmp (run.output, value) != 0;
+  run_clear (&run);
+  return other;
+}
+
+static void
+inspect_properties (const struct subject *m, const char *name, json_t *into)
+{
+  bool multihost = differs (name, "multihost", "off");
+
+  if (differs (name, "failmode", "wait"))
+    inspect_found (into, TL_FINDING_FAILMODE, "%s", name);
+  if (differs (name, "checkpoint", "-"))
+    inspect_offline_warning (
+        into, "has a checkpoint", name,
+        "when you no longer need it, run zpool checkpoint -d");
+  if (multihost)
+    json_object_set_new (into, "multihost", json_true ());
+  if (multihost && m->facts->fence == TL_FENCE_RESERVATION)
+    inspect_found (into, TL_FINDING_MULTIHOST_ON, "%s", name);
+  if (!multihost && m->facts->fence == TL_FENCE_COMMAND)
+    inspect_found (into, TL_FINDING_MULTIHOST_OFF, "%s", name);
+}
+
+/* ---- Requirements ---- */
+
+static void
+list_requirements (struct requiring *r)
+{
+  const struct subject *m = r->m;
+  char dataset[POOL_NAME_SIZE];
+  bool listed;
+
+  if (m->config && m->config->serve_nfs &&
+      !require_dataset_of (m, m->config->serve_nfs, dataset))
+    inspect_found (r->into, TL_FINDING_NFS_OFF_POOL, "%s",
+                   m->config->serve_nfs);
+  r->list = json_array ();
+  r->serves = true;
+  require_services (r);
+  require_groups (r);
+  listed = require_vdevs (r);
+  for (unsigned p = 0; p < m->facts->n_pools; p++)
+    listed = listed && require_features (r, m->pools[p]->name);
+  if (listed && require_datasets (r))
+    json_object_set (r->into, "requirements", r->list);
+  else
+    inspect_found (r->into, TL_FINDING_NOT_INSPECTED,
+                   "ZFS does not list the pools");
+}
+
+void
+inspect_hazards (const struct requiring *r)
+{
+  inspect_fstab (r);
+  if (!r->list)
+    return;
+  (r->serves ? require_hosts : require_check_hosts) (r);
+  inspect_exports (r);
+  if (r->serves)
+    inspect_clients (r);
+}
+
+void
+inspect_pools (struct subject *m, json_t *into)
+{
+  json_t *required = m->required;
+  bool serves = m->facts->n_pools > 0, suspended = false, movable = true;
+  struct requiring r = {m, into, required, m->cache, 0, false};
+
+  if (m->facts->fence == TL_FENCE_OFF)
+    return;
+  /* Beside a suspended pool, each zpool may hang where it cannot be killed. */
+  for (unsigned p = 0; p < m->facts->n_pools; p++)
+    suspended = suspended || m->facts->pools[p].suspended;
+  if (!suspended)
+    inspect_zfs (into);
+  inspect_disks (m, into);
+  for (unsigned p = 0; p < m->facts->n_pools; p++) {
+    inspect_importers (m->pools[p], into);
+    if (m->facts->pools[p].place == TL_POOL_HERE && !suspended)
+      inspect_properties (m, m->pools[p]->name, into);
+    else
+      serves = false;
+  }
+  r.end = clock_milliseconds () + SLOW_WORK;
+  if (serves && !required)
+    list_requirements (&r);
+  acks_inspect (m, serves, into);
+  if (serves && m->facts->node.role == TL_PRIMARY)
+    inspect_added (m, into);
+  for (unsigned p = 0; p < m->facts->n_pools; p++)
+    movable = judge_disks (&r, p) && movable;
+  inspect_hazards (&r);
+  if (!required)
+    return;
+  if (!movable || !require_check_vdevs (&r))
+    inspect_withdraw (into, TL_FINDING_MOVE_ONLY);
+  require_check_features (&r);
+  require_check_keys (&r);
+  require_check_exports (&r);
+  require_check_paths (&r);
+  require_check_services (&r);
+  require_check_groups (&r);
+}
+
+/* ---- A1 ---- */
+
+/* The labels on the other partitions of the disk that has the partition PATH.
+ */
+static void
+scan_neighbours (const char *path, struct scan *scan)
+{
+  char *search = NULL, node[DISK_PATH_SIZE];
+  struct blocks partitions;
+  struct block block;
+  size_t size;
+  FILE *list;
+
+  if (!block_find (path, &block))
+    return;
+  partitions = block_partitions (block_whole (block));
+  list = allocated (open_memstream (&search, &size));
+  for (unsigned i = 0; i < partitions.n; i++) {
+    block_node (partitions.at[i], node, sizeof node);
+    fprintf (list, "%s ", node);
+  }
+  fclose (list);
+  if (size > 0)
+    scan_disks (search, false, SCAN_LIMIT, scan);
+  free (partitions.at);
+  free (search);
+}
+
+void
+inspect_arbiter_place (const struct subject *m, const json_t *pools,
+                       json_t *into)
+{
+  char *disks = allocated (strdup (m->config->arbiter_disks)), *rest = disks;
+
+  for (const char *path; (path = strsep (&rest, " "));) {
+    struct scan scan = {0};
+    const json_t *pool;
+    size_t i;
+
+    scan_neighbours (path, &scan);
+    for (unsigned k = 0; k < scan.n; k++)
+      json_array_foreach (pools, i, pool)
+        if (decimal_in (pool, "guid") == scan.pools[k].guid)
+          inspect_found (into, TL_FINDING_ARBITER_PLACE,
+                         "%s is on a disk of pool %s", path,
+                         scan.pools[k].name);
+    scan_clear (&scan);
+  }
+  free (disks);
+}

@@ -1,0 +1,342 @@
+/* Which of the datasets in use would a takeover bring back, and with what?  It
+ * loads the keys that need no prompt, and mounts by canmount= and rule Z3.
+ */
+#include "machine/inspect/require.h"
+#include "machine/inspect/inspect.h"
+#include "serve/exports.h"
+#include "machine/zfs/file_systems.h"
+#include "file/mounts.h"
+
+#include <unistd.h>
+
+#define LIST_LIMIT 80000 /* milliseconds: a pool may have many datasets */
+#define FILE_URI "file://"
+
+enum {
+  NAME,
+  IS_MOUNTED,
+  CANMOUNT,
+  SHARENFS,
+  ROOT,
+  KEY,
+  FORMAT,
+  LOCATION,
+  MOUNTPOINT,
+  OVERLAY,
+  ITERATIONS,
+  ZONED,
+  RECEIVING,
+  COLUMNS,
+  NOTE = COLUMNS /* only that of the dataset itself, as a number */
+};
+
+static const char columns[] =
+    "name,mounted,canmount,sharenfs,encryptionroot,"
+    "keystatus,keyformat,keylocation,mountpoint,overlay,pbkdf2iters,"
+    "zoned,receive_resume_token," MOUNT_NOTE;
+
+/* Read once, since an inspection is a process of its own. */
+json_t *
+require_mounts (void)
+{
+  static json_t *points;
+  struct tl_mount_table mounts;
+
+  if (points)
+    return points;
+  points = json_object ();
+  mounts = tl_mounts_open (host_path (TL_MOUNT_TABLE), TL_PROC_MOUNTS);
+  while (tl_mounts_next (&mounts))
+    json_object_set_new_nocheck (
+        points, mounts.point,
+        json_string (strcmp (mounts.type, "zfs") ? "" : mounts.source));
+  tl_mounts_close (&mounts);
+  return points;
+}
+
+const char *
+require_mount_of (const char *path)
+{
+  char real[PATH_MAX], *slash;
+  const json_t *mount;
+
+  if (!realpath (path, real))
+    snprintf (real, sizeof real, "%s", path);
+  while (!(mount = json_object_get (require_mounts (), real)) &&
+         (slash = strrchr (real, '/')))
+    *slash = '\0';
+  return json_string_value (mount) ?: "";
+}
+
+bool
+require_dataset_of (const struct subject *m, const char *path,
+                    char dataset[POOL_NAME_SIZE])
+{
+  size_t length;
+
+  snprintf (dataset, POOL_NAME_SIZE, "%s", require_mount_of (path));
+  length = strcspn (dataset, "/");
+  for (unsigned p = 0; p < m->facts->n_pools; p++)
+    if (strlen (m->pools[p]->name) == length &&
+        strncmp (m->pools[p]->name, dataset, length) == 0)
+      return true;
+  return false;
+}
+
+/* Add the row of each dataset to ALL, by its name. */
+static bool
+list (const char *pool, json_t *all)
+{
+  struct zfs_query query = {
+      .dataset = pool, .columns = columns, .exact = true, .limit = LIST_LIMIT};
+  struct zfs_table table = zfs_table_read (&query, COLUMNS);
+  json_t *notes = json_object ();
+  int status =
+      table.status
+          ?: file_systems_notes (pool, &table, NOTE, LIST_LIMIT, notes);
+
+  for (unsigned d = 0; d < table.n; d++) {
+    char **field = table.rows[d];
+    json_t *row = json_array ();
+
+    for (unsigned i = 0; i < COLUMNS; i++)
+      json_array_append_new (row, json_string_nocheck (field[i]));
+    json_array_append (row, json_object_get (notes, field[NAME]));
+    json_object_set_new (all, field[NAME], row);
+  }
+  zfs_table_clear (&table);
+  json_decref (notes);
+  return status == 0;
+}
+
+static bool
+is (const json_t *row, size_t column, const char *word)
+{
+  return strcmp (require_text (row, column), word) == 0;
+}
+
+/* Of an encryption root; NULL if the key comes from elsewhere. */
+static const char *
+key_file (const json_t *row)
+{
+  const char *location = require_text (row, LOCATION);
+
+  return strncmp (location, FILE_URI, strlen (FILE_URI)) == 0
+             ? location + strlen (FILE_URI)
+             : NULL;
+}
+
+/* The keys of a pool are loaded right after its import. */
+static bool
+is_mounted_first (const json_t *holder, const json_t *root)
+{
+  const char *one = require_text (holder, NAME),
+             *other = require_text (root, NAME);
+  size_t pool = strcspn (one, "/");
+
+  return pool == strcspn (other, "/") && strncmp (one, other, pool) == 0 &&
+         !is (holder, KEY, "available") && is (holder, CANMOUNT, "on") &&
+         !is (holder, MOUNTPOINT, "legacy");
+}
+
+static bool
+stays_locked (const struct requiring *r, const json_t *all, const json_t *root)
+{
+  char holder[POOL_NAME_SIZE];
+
+  return is (root, LOCATION, "prompt") ||
+         (key_file (root) &&
+          require_dataset_of (r->m, key_file (root), holder) &&
+          !is_mounted_first (json_object_get (all, holder), root));
+}
+
+/* Before the first agent has noted anything, setup asks what it would note. */
+static bool
+is_carried (const struct requiring *r, const json_t *row)
+{
+  if (!r->m->unadopted)
+    return tl_mount_is_noted (require_number (row, NOTE));
+  return is (row, NAME, require_mount_of (require_text (row, MOUNTPOINT))) &&
+         !require_may_mount (r->m);
+}
+
+static bool
+has_export (const struct requiring *r, const json_t *row)
+{
+  const char *point = require_text (row, MOUNTPOINT);
+  const json_t *export;
+
+  FOR_REQUIRED (r->list, "export", export)
+    if (is (export, 1, point) ||
+        host_is_below (require_text (export, 1), point))
+      return true;
+  return !is (row, SHARENFS, "off");
+}
+
+static void
+judge_unmounted (const struct requiring *r, const json_t *all,
+                 const json_t *row)
+{
+  const char *name = require_text (row, NAME),
+             *point = require_text (row, MOUNTPOINT);
+  enum tl_mount_note note = require_number (row, NOTE);
+
+  if (note == TL_MOUNT_NO) {
+    if (has_export (r, row))
+      inspect_also (r->into, TL_FINDING_LEFT_UNMOUNTED, "%s", name);
+  } else if (stays_locked (r, all,
+                           json_object_get (all, require_text (row, ROOT))))
+    return;
+  else if (tl_mount_is_noted (note))
+    inspect_also (r->into, TL_FINDING_EXTRA_MOUNT,
+                  "%s (until zfs inherit " MOUNT_NOTE " %s)", name, name);
+  else if (is (row, CANMOUNT, "on") && point[0] == '/' &&
+           !is (row, ZONED, "on") && is (row, RECEIVING, "-"))
+    inspect_also (r->into, TL_FINDING_EXTRA_MOUNT, "%s at %s", name, point);
+}
+
+/* A unit of the serving target may mount a legacy dataset. */
+static void
+judge (const struct requiring *r, const json_t *all, const json_t *row,
+       bool shared)
+{
+  const char *name = require_text (row, NAME), *root = require_text (row, ROOT);
+  enum tl_finding finding =
+      shared ? TL_FINDING_EXPORT_UNMOUNTED : TL_FINDING_DATASET_UNMOUNTED;
+
+  if (is (row, KEY, "available") && key_file (row))
+    require_key (r, name, key_file (row),
+                 require_text (row, is (row, FORMAT, "passphrase") ? ITERATIONS
+                                                                   : FORMAT));
+  if (is (row, IS_MOUNTED, "no")) {
+    judge_unmounted (r, all, row);
+    return;
+  }
+  if (require_text (row, MOUNTPOINT)[0] == '/')
+    require_mountpoint (r, require_text (row, MOUNTPOINT),
+                        !is (row, OVERLAY, "off"));
+  if (is (row, KEY, "available") &&
+      stays_locked (r, all, json_object_get (all, root)))
+    inspect_found (r->into, finding,
+                   "%s; put its key into a file on both machines, and run zfs "
+                   "set keylocation=file://FILE %s",
+                   name, root);
+  else if (is (row, MOUNTPOINT, "legacy"))
+    inspect_found (
+        r->into,
+        shared && require_has_hook (r->m) ? TL_FINDING_DATASET_UNMOUNTED
+                                          : finding,
+        "%s; unless a unit of twinlog-serving@%s.target mounts it "
+        "and has Before=twinlog-nfs@%s.service, give it a mountpoint",
+        name, r->m->volume, r->m->volume);
+  else if (require_number (row, NOTE) == TL_MOUNT_NO)
+    inspect_found (r->into, finding, "%s; run zfs inherit " MOUNT_NOTE " %s",
+                   name, name);
+  else if (is (row, CANMOUNT, "noauto") && !is_carried (r, row))
+    inspect_found (r->into, finding, "%s; run zfs set canmount=on %s", name,
+                   name);
+  else if (is (row, IS_MOUNTED, "yes") && !is (row, ZONED, "on") &&
+           (is (row, CANMOUNT, "off") || is (row, MOUNTPOINT, "none")))
+    inspect_found (r->into, TL_FINDING_DATASET_UNMOUNTED,
+                   "%s; give it a mountpoint and canmount=on", name);
+}
+
+/* DIRECTORY is exported, perhaps through a bind mount of the dataset in ROW. */
+static void
+judge_place (const struct requiring *r, const json_t *row,
+             const char *directory)
+{
+  const char *point = require_text (row, MOUNTPOINT), *path;
+  char real_point[PATH_MAX], real[PATH_MAX];
+
+  if (point[0] != '/')
+    return;
+  point = realpath (point, real_point) ?: point;
+  path = realpath (directory, real) ?: directory;
+  if (strcmp (path, point) != 0 && !host_is_below (path, point) &&
+      !require_has_hook (r->m))
+    inspect_found (r->into, TL_FINDING_EXPORT_UNMOUNTED,
+                   "%s at %s; add a unit for that bind mount to "
+                   "twinlog-serving@%s.target on both machines, with "
+                   "Before=twinlog-nfs@%s.service",
+                   require_text (row, NAME), directory, r->m->volume,
+                   r->m->volume);
+}
+
+/* No property says whether a dataset has an intent log.  One that only receives
+ * raw streams has none, and is usually read-only.
+ */
+static void
+warn_of_locked (const struct requiring *r, const char *pool)
+{
+  struct zfs_query query = {.dataset = pool,
+                            .columns = "keystatus,readonly,encryptionroot",
+                            .limit = INSPECT_LIMIT};
+  struct zfs_table table = zfs_table_read (&query, 3);
+
+  for (unsigned i = 0; i < table.n; i++) {
+    char **field = table.rows[i];
+
+    if (strcmp (field[0], "unavailable") == 0 && strcmp (field[1], "off") == 0)
+      inspect_offline_warning (r->into, "is locked", field[2],
+                               "set readonly=on if it only receives raw "
+                               "streams, or else run zfs load-key");
+  }
+  zfs_table_clear (&table);
+}
+
+/* After zfs unshare, or a zfs mount without zfs share.  Before OpenZFS 2.0
+ * there is no such file.
+ */
+static void
+find_unshared (const struct requiring *r, json_t *all)
+{
+  json_t *exports, *row;
+  const char *name;
+
+  if (access (host_path (ZFS_EXPORTS), R_OK) == -1)
+    return;
+  exports = json_object ();
+  exports_read (host_path (ZFS_EXPORTS), exports);
+  json_object_foreach (all, name, row) {
+    const char *point = require_text (row, MOUNTPOINT);
+
+    if (is (row, IS_MOUNTED, "yes") && !is (row, SHARENFS, "off") &&
+        !is (row, ZONED, "on") && point[0] == '/' &&
+        !json_object_get (exports, point))
+      inspect_also (r->into, TL_FINDING_EXTRA_EXPORT, "sharenfs of %s", name);
+  }
+  json_decref (exports);
+}
+
+bool
+require_datasets (const struct requiring *r)
+{
+  json_t *all = json_object (), *shared = json_object (), *row;
+  bool listed = true, locked = false;
+  const char *name;
+
+  for (unsigned p = 0; p < r->m->facts->n_pools && listed; p++)
+    listed = list (r->m->pools[p]->name, all);
+  if (listed) {
+    json_object_foreach (all, name, row)
+      if (is (row, IS_MOUNTED, "yes") && !is (row, SHARENFS, "off"))
+        json_object_set_new (shared, name, json_object ());
+    find_unshared (r, all);
+    require_exports (r, shared);
+    json_object_foreach (all, name, row) {
+      json_t *directories = json_object_get (shared, name), *value;
+      const char *directory;
+
+      locked = locked || is (row, KEY, "unavailable");
+      judge (r, all, row, directories != NULL);
+      json_object_foreach (directories, directory, value)
+        judge_place (r, row, directory);
+    }
+  }
+  for (unsigned p = 0; p < r->m->facts->n_pools && locked; p++)
+    warn_of_locked (r, r->m->pools[p]->name);
+  json_decref (all);
+  json_decref (shared);
+  return listed;
+}

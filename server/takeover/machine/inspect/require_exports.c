@@ -1,0 +1,164 @@
+/* ["export", DIRECTORY, CLIENT, OPTIONS] for each export of the pools that is
+ * not stored in them.  If only exportfs was told of it, OPTIONS is empty, and
+ * for a whole directory also CLIENT.
+ */
+#include "machine/inspect/require.h"
+#include "serve/exports.h"
+#include "machine/inspect/inspect.h"
+
+#include "lib/fields.h"
+
+static json_t *
+requirement (const char *directory, const char *client, const char *options)
+{
+  return json_pack ("[s, o, o, o]", "export", tl_json_string (directory),
+                    tl_json_string (client), tl_json_string (options));
+}
+
+/* The object under KEY, which is added if it is new. */
+static json_t *
+member (json_t *object, const char *key)
+{
+  if (!json_object_get (object, key))
+    json_object_set_new_nocheck (object, key, json_object ());
+  return json_object_get (object, key);
+}
+
+/* etab may have another name for a host, so only a surplus proves anything. */
+static void
+add_surplus (const struct requiring *r, const char *directory, json_t *clients,
+             const json_t *known)
+{
+  const char *client;
+  json_t *options;
+
+  if (!known)
+    json_array_append_new (r->list, requirement (directory, "", ""));
+  else if (json_object_size (clients) > json_object_size (known))
+    json_object_foreach (clients, client, options)
+      if (!json_object_get (known, client))
+        json_array_append_new (r->list, requirement (directory, client, ""));
+}
+
+/* With any other NFS server, a script may call exportfs at each takeover.
+ * Before OpenZFS 2.0, so does sharenfs.
+ */
+static void
+add_unconfigured (const struct requiring *r, const json_t *shared)
+{
+  json_t *in_force = json_object (), *of_zfs = json_object (),
+         *known = exports_by_real_path (), *clients;
+  char dataset[POOL_NAME_SIZE];
+  const char *directory;
+
+  if (r->m->config && r->m->config->serve_nfs &&
+      strcmp (r->m->share, ZFS_SHARE) == 0)
+    exports_read (host_path (EXPORTS_IN_FORCE), in_force);
+  exports_read (host_path (ZFS_EXPORTS), of_zfs);
+  json_object_foreach (in_force, directory, clients)
+    if (inspect_exists (directory) &&
+        require_dataset_of (r->m, directory, dataset) &&
+        (json_object_size (of_zfs) > 0 || !json_object_get (shared, dataset)))
+      add_surplus (r, directory, clients, json_object_get (known, directory));
+  json_decref (in_force);
+  json_decref (of_zfs);
+  json_decref (known);
+}
+
+/* NFS needs DIRECTORY.  False if it is not on the pools. */
+static bool
+add_directory (const struct requiring *r, json_t *shared, const char *directory)
+{
+  char dataset[POOL_NAME_SIZE];
+
+  if (!require_dataset_of (r->m, directory, dataset))
+    return false;
+  json_object_set_new_nocheck (member (shared, dataset), directory,
+                               json_true ());
+  require_link (r, directory);
+  return true;
+}
+
+/* crossmnt exports the file systems below DIRECTORY.  Is one on the pools? */
+static bool
+add_below (const struct requiring *r, json_t *shared, const char *directory)
+{
+  const char *point;
+  bool any = false;
+  json_t *dataset;
+
+  json_object_foreach (require_mounts (), point, dataset)
+    if (host_is_below (point, directory) && json_string_length (dataset) > 0 &&
+        !strchr (json_string_value (dataset), '@'))
+      any = add_directory (r, shared, point) || any;
+  return any;
+}
+
+/* NFSv4 clients reach every export through the one with fsid=0. */
+void
+require_exports (const struct requiring *r, json_t *shared)
+{
+  json_t *exports = exports_configured (false), *clients, *value;
+  const char *directory, *client;
+
+  add_unconfigured (r, shared);
+  if (r->m->config && r->m->config->serve_nfs)
+    add_directory (r, shared, r->m->config->serve_nfs);
+  json_object_foreach (exports, directory, clients) {
+    bool ours = add_directory (r, shared, directory);
+
+    json_object_foreach (clients, client, value) {
+      const char *options = json_string_value (value);
+
+      if ((strstr (options, ",crossmnt,") &&
+           add_below (r, shared, directory)) ||
+          ours ||
+          (r->m->config && r->m->config->serve_nfs &&
+           (strstr (options, ",fsid=0,") || strstr (options, ",fsid=root,"))))
+        json_array_append_new (r->list,
+                               requirement (directory, client, options));
+    }
+  }
+  json_decref (exports);
+}
+
+/* SET has requirements as text, so that both sides went through JSON. */
+static void
+add_to_set (json_t *set, json_t *export)
+{
+  char *text = allocated (json_dumps (export, 0));
+
+  json_object_set_new (set, text, export);
+  free (text);
+}
+
+void
+require_check_exports (const struct requiring *r)
+{
+  json_t *exports = exports_configured (false), *met = json_object (), *clients,
+         *value;
+  const char *directory, *client;
+  const json_t *export;
+
+  json_object_foreach (exports, directory, clients) {
+    add_to_set (met, requirement (directory, "", ""));
+    json_object_foreach (clients, client, value) {
+      add_to_set (met, requirement (directory, client, ""));
+      add_to_set (met,
+                  requirement (directory, client, json_string_value (value)));
+    }
+  }
+  FOR_REQUIRED (r->list, "export", export) {
+    char *text = allocated (json_dumps (export, 0));
+
+    client = require_text (export, 2);
+    if (!json_object_get (met, text))
+      inspect_found (
+          r->into, TL_FINDING_EXPORTS_DIFFER, "%s%s%s%s",
+          require_text (export, 1), client[0] ? " for " : "", client,
+          require_text (export, 3)[0] ? "" : ", which only exportfs knows");
+    free (text);
+  }
+  json_decref (exports);
+  json_decref (met);
+}

@@ -1,0 +1,316 @@
+/* The arguments and results of the operations in machine.h. */
+#ifndef TWINLOG_MACHINE_TYPES_H
+#define TWINLOG_MACHINE_TYPES_H
+
+#include "report/status_input.h"
+#include "lib/exit.h"
+#include "rules/mounts.h"
+#include "rules/progress.h"
+#include "rules/replay.h"
+#include "rules/write_through.h"
+#include "lib/allocate.h"
+#include "lib/clock.h"
+#include "lib/journal.h"
+#include "machine/disks/trial.h"
+#include "machine/inspect/findings.h"
+#include "machine/zfs/listing.h"
+#include "serve/health.h"
+#include "status/report.h"
+
+#define POOLS_MAX TL_POOLS_MAX
+#define PATIENCE 60000 /* milliseconds for the lock, and for the arbiter */
+#define MISSING_SIZE 4096
+
+enum program { PROGRAM_FAILOVER, PROGRAM_MOVE, PROGRAM_POOLS };
+
+/* The command line of the process. */
+struct options {
+  enum program program;
+  const char *name; /* of the program, as in the journal */
+  unsigned verb;    /* private to the parser */
+  bool by_script;   /* of NAME */
+  char **words;     /* after the name */
+  const char *volume, *control, *config, *socket, *device;
+  const char *search, *share, *fence, *other;
+  const char *pools[POOLS_MAX]; /* as typed */
+  unsigned n_pools;
+  int64_t timeout, grace; /* milliseconds */
+  bool control_given; /* to the script, and not by the file or to `twinlog` */
+  bool dry_run, fenced, notify, take, force, follow, leave, drain, prepare;
+  bool accept_loss, acknowledge_loss;
+  const char *forget_pool;
+};
+
+/* How a program has ended.  STATUS is as in struct run: after RUN_HUNG the
+ * operation may still take effect.  TEXT is only for people.
+ */
+struct outcome {
+  int status;
+  char text[1024];
+};
+
+/* Add to the list of what is not served. */
+__attribute__ ((format (printf, 2, 3))) static inline void
+lack (char missing[MISSING_SIZE], const char *format, ...)
+{
+  size_t used = strlen (missing);
+  char text[1024];
+
+  FORMAT_INTO (text, format);
+  snprintf (missing + used, MISSING_SIZE - used, "%s%s", used ? "; " : "",
+            text);
+}
+
+/* ---- Jobs, records and requests ---- */
+
+struct job {
+  int id;      /* 0: none runs */
+  int channel; /* private */
+};
+
+typedef json_t *job_function (void *state);
+
+#define VOLUME_LOCK "lock"
+#define LOGS_LOCK "logs"
+#define MOUNTS_LOCK "mounts"
+#define EXPORT_LOCK "export"
+#define IMPORT_LOCK "import." /* and the pool's name */
+
+/* See FILES in twinlog-internals(7). */
+enum record {
+  RECORD_POOLS,
+  RECORD_TXG,      /* with the GUID of a pool */
+  RECORD_UNFENCED, /* with the GUID of a disk */
+  RECORD_ADMITTED, /* the standby's admission (F7) */
+  RECORD_LOSS,
+  RECORD_PEER_LOSS,
+
+  /* These end with the boot. */
+  RECORD_HELD,        /* the reservations of this machine (F8) */
+  RECORD_SERIAL,      /* of an attempt's import, with the GUID of the pool */
+  RECORD_REGISTERING, /* a registration was sent, and has no answer */
+  RECORD_DISTURBED,   /* these two: as in struct tl_takeover */
+  RECORD_STOPPED,
+  RECORDS
+};
+
+enum request_kind {
+  REQUEST_INSPECTION,
+  REQUEST_PROOF,
+  REQUEST_RESIZE,
+  REQUEST_ACCEPT_LOSS,
+  REQUEST_ACKNOWLEDGE_LOSS,
+  REQUEST_FORGET_POOL,
+  REQUEST_KINDS
+};
+
+#define REQUESTS_MAX 16
+
+struct requests {
+  struct agent_request {
+    uint64_t id; /* never 0, and never used again */
+    enum request_kind kind;
+    uint64_t pool; /* its GUID, for REQUEST_FORGET_POOL */
+  } all[REQUESTS_MAX];
+  unsigned n;
+};
+
+/* ---- The node ---- */
+
+struct node_status {
+  /* These are known also if the node does not answer. */
+  struct tl_node_facts facts;
+  const struct tl_node_config *config; /* in force; NULL: there is no file */
+  bool resized;                        /* the file has another size= */
+  bool device;                         /* the volume is attached */
+  bool answers;
+  struct outcome trouble; /* why not, with an exit status */
+
+  struct tl_uuid uuid;
+  uint64_t view_id, size;
+  struct reservation_keys keys;
+  unsigned clients;
+  int64_t deadline, since_peer; /* milliseconds */
+  enum tl_fence fence, peer_fence;
+  enum tl_write_through_mode mode;
+  bool accepts_loss; /* on-log-loss=accept */
+  bool moves_on_hang;
+  int64_t hang_timeout; /* milliseconds; 0: the node has none */
+  int watchdog;         /* the number of a device, or one of the two below */
+  bool spool_protects, sealed;
+  bool has_peer_parameters;
+  bool takes_reports, knows_marks; /* by its release */
+  struct held_report own, peer;
+
+  /* The problems of the other machine, and TL_FINDING_MOVE_ONLY. */
+  struct tl_findings peer_findings;
+  struct tl_findings own_findings; /* those of this machine and of the pair */
+
+  /* The agent takes only words for people from these. */
+  const char *peer_texts[TL_FINDINGS];
+  json_t *json;
+};
+
+#define WATCHDOG_AUTO (-1)
+#define WATCHDOG_OFF (-2)
+
+static inline void
+node_status_clear (struct node_status *status)
+{
+  json_decref (status->own.json);
+  json_decref (status->peer.json);
+  json_decref (status->json);
+  *status = (struct node_status){.own.age = UINT64_MAX / 2,
+                                 .peer.age = UINT64_MAX / 2};
+}
+
+static inline enum tl_fact
+node_status_verdict (const struct node_status *status)
+{
+  return tl_readiness_for_reset (
+      status->peer_findings, status->own_findings,
+      tl_report_findings (json_object_get (status->own.json, "inspection")));
+}
+
+/* Set RIVAL and STRANDED, for the agent of another volume. */
+static inline void
+node_status_as_other (const struct node_status *status, bool first,
+                      struct tl_node_facts *facts)
+{
+  if (status->fence == TL_FENCE_OFF && status->peer_fence == TL_FENCE_OFF)
+    return;
+  facts->rival = tl_report_rival (status->peer.json, status->peer.age,
+                                  status->peer.current, first);
+  facts->stranded = facts->role == TL_PRIMARY &&
+                    tl_report_has_pool (status->own.json) &&
+                    node_status_verdict (status) != TL_YES;
+}
+
+/* ---- The volume's device ---- */
+
+/* The whole volume, and then its partitions.  Free AT. */
+struct parts {
+  struct part {
+    unsigned number;
+    uint64_t leaf, pool; /* by its ZFS label; 0: it has none */
+    bool live;           /* the label is of a pool that was not destroyed */
+    char name[POOL_NAME_SIZE]; /* of that pool */
+  } * at;
+  unsigned n;
+};
+
+enum device_use { DEVICE_ABSENT, DEVICE_IDLE, DEVICE_IN_USE };
+
+/* ---- ZFS ---- */
+
+#define PROPERTY_SIZE 32
+
+/* A pool in the kernel's statistics. */
+struct pool_state {
+  bool statistics; /* false, as in a container: the rest is unknown */
+  enum tl_fact named;
+  uint64_t serial; /* changes with each import */
+  char health[PROPERTY_SIZE];
+};
+
+struct import_order {
+  const struct labelled *pool;
+  const bool *use;   /* for each of its disks; NULL: search for them */
+  bool with_volumes; /* search the twinlog devices too */
+  bool forced;       /* -f */
+  bool without_log;  /* -m, and unmounted */
+  int lock;
+};
+
+struct mount_order {
+  const char *pool;
+  const char *before; /* from machine_mounted, or NULL */
+  bool loads_keys, follows_notes;
+  const char *key_remedy; /* for a dataset that stays locked */
+};
+
+struct dataset {
+  const char *name, *guid;
+  struct tl_dataset facts; /* without REPLAYED */
+  struct tl_mount mount;   /* only from machine_mount_facts */
+};
+
+struct datasets {
+  struct dataset *at;
+  unsigned n;
+  char *text;
+};
+
+static inline void
+datasets_clear (struct datasets *all)
+{
+  free (all->at);
+  free (all->text);
+}
+
+enum dataset_verb {
+  DATASET_REPLAY, /* mount it where no other process sees it */
+  DATASET_RESET,  /* the same with a write; then it is not STALE */
+  DATASET_NOTE_STALE,
+};
+
+#define LOGS_MAX 128
+
+enum log_verb {
+  ZPOOL_OFFLINE,
+  ZPOOL_OFFLINE_TEMPORARY,
+  ZPOOL_FAULT,
+  ZPOOL_FAULT_TEMPORARY,
+  ZPOOL_ONLINE,
+  ZPOOL_CLEAR,
+  ZPOOL_REMOVE,
+  ZPOOL_SYNC,
+  ZPOOL_ADD,
+  ZPOOL_REPLACE,
+  ZPOOL_NOTE,      /* store NUMBERS for machine_noted_logs */
+  ZPOOL_PARTITION, /* NUMBERS has the MiB of each partition, or 0 */
+};
+
+struct log_order {
+  enum log_verb verb;
+  const char *pool;
+  uint64_t guid;      /* of the log */
+  unsigned partition; /* for a new log; 0: the whole volume */
+  const uint64_t *numbers;
+  unsigned n;
+  int64_t limit; /* these two: as in struct run */
+  bool patient;
+  int lock;
+};
+
+/* In bytes; all 0 unless zpool has told. */
+struct space {
+  uint64_t allocated, free;
+};
+
+/* ---- The sentinel and the watchdog ---- */
+
+enum parent_state {
+  PARENT_LIVES,
+  PARENT_ENDED, /* on request, or without a manager that would restart it */
+  PARENT_FAILED,
+};
+
+enum watchdog_state {
+  WATCHDOG_NONE,
+  WATCHDOG_DISARMED,
+  WATCHDOG_ARMED,
+  WATCHDOG_FOREIGN, /* another program has it, or will want it */
+  WATCHDOG_UNUSABLE,
+};
+
+/* ---- Services ---- */
+
+enum services_verb {
+  SERVICES_START,
+  SERVICES_STOP,
+  SERVICES_BEGIN_STOP,
+  SERVICES_STOP_ADDED, /* only the site's own, while NFS is served */
+};
+
+#endif

@@ -1,0 +1,44 @@
+/* The notes by which a takeover mounts what was mounted before: rule Z3 of
+ * twinlog-agent(7).  Pure.
+ */
+#ifndef TWINLOG_RULES_MOUNTS_H
+#define TWINLOG_RULES_MOUNTS_H
+
+#include <stdbool.h>
+
+enum tl_mount_note {
+  TL_MOUNT_UNNOTED, /* canmount= decides */
+  TL_MOUNT_NO,
+  TL_MOUNT_YES,
+  TL_MOUNT_READONLY,
+  TL_MOUNT_NOTES
+};
+
+struct tl_mount {
+  bool automatic; /* an import mounts it */
+  bool manual;    /* only zfs mount DATASET does */
+  bool mounted;
+  bool in_place, readonly; /* ... at its mountpoint, and how */
+  bool covers;             /* mounting it would hide files or another mount */
+  enum tl_mount_note note;
+};
+
+struct tl_mounting {
+  bool complete;     /* the last attempt has mounted all that it should */
+  bool settled;      /* no command seems to be changing the mounts */
+  bool any;          /* the pool has a mount, so it is not being exported */
+  bool site_mounts;  /* a unit or command of the site may run zfs mount */
+  bool peer_ignores; /* its release neither follows nor updates the notes */
+};
+
+/* The note that a dataset should have now. */
+enum tl_mount_note tl_mount_note (const struct tl_mount *dataset,
+                                  const struct tl_mounting *pool);
+
+static inline bool
+tl_mount_is_noted (enum tl_mount_note note)
+{
+  return note == TL_MOUNT_YES || note == TL_MOUNT_READONLY;
+}
+
+#endif

@@ -1,0 +1,15 @@
+# The takeover's keys of the status, and the facts in a report.  Pure.
+status_needs = [more_rules_dep, report_dep]
+status_lib = static_library('twinlog-status',
+  'detection.c',
+  'keys.c',
+  'readiness.c',
+  'report.c',
+  'write_through.c',
+  dependencies: status_needs)
+status_dep = declare_dependency(link_with: status_lib,
+  dependencies: status_needs)
+
+status_read_dep = declare_dependency(dependencies: [facts_dep, status_dep],
+  link_with: static_library('twinlog-status-read', 'read.c',
+    dependencies: [facts_dep, status_dep]))

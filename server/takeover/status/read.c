@@ -1,0 +1,161 @@
+#include "status/read.h"
+#include "status/report.h"
+
+static struct machine_report
+report_of (json_t *report)
+{
+  bool fresh = tl_json_age (report) < TL_REPORT_VALID &&
+               !json_is_false (json_object_get (report, "current"));
+  const json_t *events = fresh ? json_object_get (report, "events") : NULL;
+  const json_t *through =
+      fresh ? json_object_get (report, "write-through") : NULL;
+  const json_t *grace = json_object_get (report, "nfs-grace");
+  const json_t *hang = json_object_get (report, "hang");
+  int64_t pool = milliseconds_in (hang, "pool-seconds");
+  int64_t nfs = milliseconds_in (hang, "nfs-seconds");
+
+  return (struct machine_report){
+      .json = json_is_object (report) ? report : NULL,
+      .age = milliseconds_in (report, "seconds-old"),
+      .current = status_is_true (report, "current"),
+      .fresh = fresh,
+      .has_step = json_object_get (report, "next") != NULL,
+      .resets = status_says (report, "next", "reset"),
+      .tried = status_is_true (report, "tried"),
+      .served = status_is_true (report, "served"),
+      .link_down = status_is_true (report, "link-down"),
+      .has_pools = json_array_size (json_object_get (report, "pools")) > 0,
+      .hangs = status_is_true (hang, "active"),
+      .hung_for = pool > nfs ? pool : nfs,
+      .nfs_off = status_says (report, "nfs", "off"),
+      .grace_ended = json_is_false (json_object_get (grace, "active")),
+      .text = text_in (report, "text"),
+      .moving = text_in (report, "moving"),
+      .log_loss = text_in (report, "log-loss"),
+      .events = events,
+      .sends_alerts = status_is_true (events, "alerts"),
+      .knows_write_through = through != NULL,
+      .request = decimal_in (through, "request"),
+      .peer_request = decimal_in (through, "peer-request"),
+  };
+}
+
+static bool
+is_up (const json_t *service, const char *key)
+{
+  return status_says (service, key, "up") ||
+         status_says (service, key, "off") ||
+         status_says (service, key, "degraded");
+}
+
+static struct service_status
+service_of (const json_t *service)
+{
+  const json_t *pools = json_object_get (service, "pools"), *pool;
+  struct service_status is = {.json = service};
+  bool any = json_array_size (pools) == 0;
+  size_t i;
+
+  json_array_foreach (pools, i, pool)
+    any |= status_says (pool, "place", "here") &&
+           !status_says (pool, "health", "SUSPENDED");
+  is.up = any && is_up (service, "address") && is_up (service, "nfs");
+  if (json_is_array (pools))
+    is.has_pool = tl_report_has_pool (service) ? TL_YES : TL_NO;
+  return is;
+}
+
+json_t *
+service_working_pools (const struct service_status *service)
+{
+  json_t *names = json_array (), *pool;
+  size_t i;
+
+  json_array_foreach (json_object_get (service->json, "pools"), i, pool)
+    if (status_says (pool, "place", "here") &&
+        (status_says (pool, "health", "ONLINE") ||
+         status_says (pool, "health", "DEGRADED")))
+      json_array_append (names, json_object_get (pool, "name"));
+  return names;
+}
+
+static struct write_through_status
+write_through_of (const json_t *is)
+{
+  return (struct write_through_status){
+      .applies = !is                   ? TL_UNKNOWN
+                 : json_is_object (is) ? TL_YES
+                                       : TL_NO,
+      .on = status_says (is, "state", "on"),
+      .off = status_says (is, "state", "off"),
+      .for_one_copy = status_says (is, "cause", "one-copy"),
+      .obstructed = !status_says (is, "obstacle", ""),
+      .peer_requested = status_is_true (is, "peer-requested"),
+      .warning = text_in (is, "warning"),
+  };
+}
+
+static enum takeover_verdict
+verdict_of (const char *word)
+{
+  if (!word[0] || strcmp (word, "off") == 0)
+    return VERDICT_OFF;
+  if (strcmp (word, "unknown") == 0)
+    return VERDICT_UNKNOWN;
+  return strcmp (word, "ready") == 0 ? VERDICT_READY : VERDICT_NOT_READY;
+}
+
+struct takeover_status
+takeover_status_of (const json_t *node)
+{
+  const json_t *ready = json_object_get (node, "takeover-ready");
+
+  return (struct takeover_status){
+      .volume = volume_status_of (node),
+      .takes_reports = json_object_get (node, "machine") != NULL,
+      .lists_findings = json_object_get (node, "takeover-problems") != NULL,
+      .own = report_of (json_object_get (node, "machine")),
+      .peer = report_of (json_object_get (node, "peer-machine")),
+      .service = service_of (json_object_get (node, "service")),
+      .peer_service = service_of (json_object_get (node, "peer-service")),
+      .write_through =
+          write_through_of (json_object_get (node, "write-through")),
+      .ready = json_is_true (ready)    ? TL_YES
+               : json_is_false (ready) ? TL_NO
+                                       : TL_UNKNOWN,
+      .verdict = verdict_of (text_in (node, "takeover-verdict")),
+      .reason = tl_finding_of_word (command_word (node, "takeover-reason")),
+  };
+}
+
+struct machine_report
+serving_report (const struct takeover_status *status)
+{
+  const struct tl_node_facts *facts = &status->volume.facts;
+
+  if (facts->role == TL_PRIMARY)
+    return status->own.fresh ? status->own : report_of (NULL);
+  return facts->peer_role == TL_PRIMARY && status->peer.fresh
+             ? status->peer
+             : report_of (NULL);
+}
+
+bool
+status_finding (const struct takeover_status *status, size_t index,
+                struct status_finding *finding)
+{
+  const json_t *node = status->volume.json;
+  const json_t *problems = json_object_get (node, "takeover-problems");
+  const json_t *warnings = json_object_get (node, "takeover-warnings");
+  size_t n = json_array_size (problems);
+  const json_t *entry = index < n ? json_array_get (problems, index)
+                                  : json_array_get (warnings, index - n);
+
+  *finding = (struct status_finding){
+      .kind = tl_finding_of_word (command_word (entry, "reason")),
+      .warning = index >= n,
+      .node = string_in (entry, "node"),
+      .text = text_in (entry, "text"),
+  };
+  return entry != NULL;
+}

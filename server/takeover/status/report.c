@@ -1,0 +1,79 @@
+#include "status/report.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define STANDS_STILL 10 /* seconds: a pool may be beginning to hang */
+
+struct tl_findings
+tl_report_findings (const json_t *object)
+{
+  struct tl_findings found = {0};
+  const char *word;
+  json_t *detail;
+
+  json_object_foreach (json_object_get (object, "findings"), word, detail) {
+    enum tl_finding finding = tl_finding_of_word (word);
+
+    found.has[finding == TL_FINDINGS ? TL_FINDING_NEWER_AGENT : finding] = true;
+  }
+  json_object_foreach (json_object_get (object, "advisories"), word, detail) {
+    enum tl_finding finding = tl_finding_of_word (word);
+
+    if (tl_finding_is (finding, TL_IS_ADVISORY))
+      found.has[finding] = true;
+  }
+  return found;
+}
+
+void
+tl_report_facts (const json_t *report, uint64_t age, uint64_t view,
+                 struct tl_machine_facts *facts)
+{
+  const json_t *inspection = json_object_get (report, "inspection");
+  const json_t *requirements = json_object_get (report, "requirements");
+  const json_t *its_view = json_object_get (report, "view");
+
+  facts->report_age = age;
+  facts->state = tl_report_findings (report);
+  facts->inspected = status_is_true (inspection, "valid") &&
+                     json_is_integer (its_view) &&
+                     (uint64_t)json_integer_value (its_view) == view;
+  facts->inspection_age = age + tl_json_age (inspection);
+  facts->findings = tl_report_findings (inspection);
+  facts->host_id = (uint32_t)number_in (inspection, "host-id");
+  facts->disks = (unsigned)number_in (inspection, "disks");
+  facts->disks_digest = decimal_in (inspection, "disks-digest");
+  facts->multihost = status_is_true (inspection, "multihost");
+  facts->compares = requirements != NULL;
+  facts->required = decimal_in (requirements, "offered");
+  facts->checked = decimal_in (inspection, "checked");
+}
+
+bool
+tl_report_has_pool (const json_t *report)
+{
+  const json_t *pool;
+  size_t i;
+
+  json_array_foreach (json_object_get (report, "pools"), i, pool)
+    if (strcmp (text_in (pool, "place"), "away") != 0)
+      return true;
+  return false;
+}
+
+struct tl_rival
+tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
+{
+  const json_t *hang = json_object_get (report, "hang");
+
+  return (struct tl_rival){
+      .has_pool = tl_report_has_pool (report),
+      .hangs = number_in (hang, "pool-seconds") >= STANDS_STILL,
+      .announced =
+          decimal_in (json_object_get (report, "reset"), "announced") != 0,
+      .earlier = !json_object_get (report, "reset"),
+      .current = current,
+      .age = age,
+      .first = first};
+}

@@ -1,0 +1,24 @@
+/* One client of the control socket.  Loop thread, lock not held. */
+#ifndef TWINLOG_NODE_CONTROL_CLIENT_H
+#define TWINLOG_NODE_CONTROL_CLIENT_H
+
+#include "node/control/control.h"
+
+/* Serve the connection FD as CLIENT, which is unused.  0, or -1. */
+int tl_control_open (struct tl_control_client *client, int fd, bool looks);
+
+/* The same, but FD is turned away if it cannot be served. */
+void tl_control_seat (struct tl_control_client *client, int fd, bool looks);
+
+/* Is a command of CLIENT under way? */
+bool tl_control_waits (struct tl_control_client *client);
+
+/* The reply to `status`, to be freed; or NULL. */
+char *tl_control_status (const struct tl_control_client *client,
+                         unsigned flags);
+
+/* Close CLIENT with one line. */
+void tl_control_dismiss (struct tl_control_client *client, int status,
+                         const char *text);
+
+#endif

@@ -1,0 +1,15 @@
+node_sources += files(
+  'accept.c',
+  'command.c',
+  'control.c',
+  'reload.c',
+  'reload_apply.c',
+  'reports.c',
+  'status_history.c',
+  'status_json.c',
+  'status_link.c',
+  'status_pair.c',
+  'status_reply.c',
+  'status_spool.c',
+  'who.c',
+)

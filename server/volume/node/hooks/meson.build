@@ -1,0 +1,4 @@
+node_sources += files(
+  'arbiter.c',
+  'notify.c',
+)

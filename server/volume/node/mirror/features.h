@@ -1,0 +1,24 @@
+/* The features of twinlog-protocol(7): what the shell adds to the core's hello.
+ * Pure functions, any thread.
+ */
+#ifndef TWINLOG_NODE_MIRROR_FEATURES_H
+#define TWINLOG_NODE_MIRROR_FEATURES_H
+
+#include "core/frame.h"
+
+#define TL_FEATURE_LZ4 1u     /* it takes compressed frames */
+#define TL_FEATURE_REPORTS 2u /* it takes report frames */
+#define TL_FEATURE_PADDING 4u /* it takes writes with TL_PADDED */
+#define TL_FEATURE_AHEAD 32u  /* it takes ahead frames */
+#define TL_FEATURE_RDMA 64u   /* it answers offers of RDMA */
+
+/* Put FEATURES into the hello FRAME with PAYLOAD: returns what is to be sent
+ * instead of that, in BYTES, of TL_SMALL_MAX bytes.
+ */
+const void *tl_features_offer (struct tl_frame *frame, const void *payload,
+                               void *bytes, uint64_t features);
+
+/* Those that this hello offers; none if it is not well formed. */
+uint64_t tl_features_offered (const void *payload, size_t length);
+
+#endif

@@ -1,0 +1,20 @@
+node_sources += files(
+  'admit.c',
+  'answer.c',
+  'client.c',
+  'early.c',
+  'extents.c',
+  'handshake.c',
+  'input.c',
+  'memory.c',
+  'plain.c',
+  'schedule.c',
+  'server.c',
+  'stall.c',
+  'window.c',
+)
+if uring.found()
+  node_sources += files('ublk.c')
+else
+  node_sources += files('ublk_none.c')
+endif

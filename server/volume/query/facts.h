@@ -1,0 +1,81 @@
+/* The reader of the volume's keys in the JSON status of a node of any release.
+ * Whatever decides takes these types.
+ */
+#ifndef TWINLOG_QUERY_FACTS_H
+#define TWINLOG_QUERY_FACTS_H
+
+#include "core/node_facts.h"
+#include "core/modes.h"
+#include "lib/fields.h"
+
+#include <jansson.h>
+
+/* Some parameters of a running node.  Times are in seconds, and a missing text
+ * is NULL.
+ */
+struct running_parameters {
+  const json_t *json; /* all, as tl_parameters_json has them; NULL: unknown */
+  enum tl_fence fence;
+  enum tl_detection detection;
+  enum tl_write_through_mode write_through;
+  bool continues; /* on-partner-loss=continue */
+  bool auto_promote, spool_freezes, accepts_loss, moves_on_hang;
+  double deadline, hang_timeout;
+  const char *arbiter_disks, *serve_address, *watch_link, *watchdog;
+};
+
+/* A missing text is "?".  Each "knows" is false in an earlier release. */
+struct volume_status {
+  const json_t *json; /* for printing; NULL: the node does not answer */
+  struct tl_node_facts facts;
+  bool has_role; /* as every real status has */
+  const char *name, *node, *peer, *peer_address, *uuid;
+  const char *primary, *view_id; /* of its view */
+  int64_t size, promotions, connections;
+  unsigned clients;
+  enum tl_link link;
+  enum tl_fence fence;
+  double deadline, arbiter_timeout; /* seconds */
+  int64_t since_peer;               /* milliseconds */
+  bool knows_promotion;             /* and it is Primary */
+  struct tl_promotion promotion;
+  bool knows_marks, sealed;
+  bool knows_spools, spool_ram_only;
+  enum tl_spool_state spool, peer_spool;
+  const char *spool_path;   /* or NULL */
+  const char *rdma_failure; /* or empty */
+
+  bool log_waits;
+  bool log_fails_on_purpose; /* by --disconnect or on-partner-loss=error */
+  int plain_device;          /* of a plain nbd-client; -1: none */
+  bool knows_ublk, ublk_serves, ublk_holds;
+
+  struct {
+    bool knows_sharing, comparing;
+    enum tl_fact shared;
+    enum tl_seeding seeding;
+    int64_t reloaded; /* calendar nanoseconds; 0: never */
+  } arbiter;
+  struct {
+    bool active, interrupted;
+    int64_t checked, different; /* bytes */
+  } verify;
+  struct running_parameters parameters, peer_parameters;
+};
+
+/* The result points into NODE, which may be NULL. */
+struct volume_status volume_status_of (const json_t *node);
+
+void facts_of_status (const json_t *node, struct tl_node_facts *facts);
+
+/* The takeover= that the node runs with.  NODE may be NULL. */
+enum tl_fence fence_of_status (const json_t *node);
+
+/* The version of the node or of its PEER, or "unknown". */
+const char *version_of_status (const json_t *node, bool peer);
+
+/* Ask the node at CONTROL.  An exit status; *NODE is the caller's. */
+int node_ask (const char *volume, const char *control, json_t **node,
+              struct tl_node_facts *facts, char error[1024]);
+
+#endif

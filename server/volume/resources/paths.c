@@ -1,0 +1,119 @@
+#include "resources/paths.h"
+#include "file/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* As much as a state file may hold, and more. */
+#define TRIAL_BYTES 32768
+
+/* The directory of an absolute PATH, to be freed. */
+static char *
+parent_of (const char *path)
+{
+  const char *slash = strrchr (path, '/');
+
+  while (slash && slash > path && slash[-1] == '/')
+    slash--;
+  if (!slash || slash == path)
+    return strdup ("/");
+  return strndup (path, (size_t)(slash - path));
+}
+
+static int
+make_directory (const char *path, char why[TL_WHY])
+{
+  struct tl_place place;
+  int r = 1;
+
+  if (tl_place_find (&place, path, false, why) == -1)
+    return -1;
+  if (mkdirat (place.dir, place.name, 0700) == -1)
+    r = errno == EEXIST ? 0 : tl_why_errno (why);
+  tl_place_close (&place);
+  return r;
+}
+
+int
+tl_path_make_parent (const char *key, const char *path, char *error,
+                     size_t error_size)
+{
+  char *directory = parent_of (path), why[TL_WHY];
+  int r;
+
+  if (!directory) {
+    snprintf (error, error_size, "%s=%s: no memory", key, path);
+    return -1;
+  }
+  r = make_directory (directory, why);
+  if (r == -1)
+    snprintf (error, error_size, "%s=%s: cannot make the directory %s: %s", key,
+              path, directory, why);
+  free (directory);
+  return r;
+}
+
+void
+tl_path_remove_parent (const char *path)
+{
+  char *directory = parent_of (path);
+
+  if (directory)
+    tl_file_remove (directory, AT_REMOVEDIR);
+  free (directory);
+}
+
+static int
+write_trial (int fd)
+{
+  static const char zeroes[4096];
+
+  for (size_t done = 0; done < TRIAL_BYTES;) {
+    ssize_t n = write (fd, zeroes, sizeof zeroes);
+
+    if (n == -1)
+      return -1;
+    done += (size_t)n;
+  }
+  return fsync (fd);
+}
+
+int
+tl_path_try_beside (const char *path, char why[TL_WHY])
+{
+  char trial[PATH_MAX + 8], space[TL_PLACE_PATH];
+  struct tl_place place;
+  int fd, r = 0;
+
+  if (tl_place_find (&place, path, false, why) == -1)
+    return -1;
+  snprintf (trial, sizeof trial, "%s.XXXXXX",
+            tl_place_path (&place, path, space));
+  fd = mkostemp (trial, O_CLOEXEC);
+  if (fd == -1 || write_trial (fd) == -1)
+    r = tl_why_errno (why);
+  if (fd != -1) {
+    close (fd);
+    unlink (trial);
+  }
+  tl_place_close (&place);
+  return r;
+}
+
+int
+tl_path_check_writable (const char *key, const char *path, char *error,
+                        size_t error_size)
+{
+  char why[TL_WHY];
+
+  if (tl_path_try_beside (path, why) == 0)
+    return 0;
+  snprintf (error, error_size,
+            "%s=%s: cannot write files in that directory: %s", key, path, why);
+  return -1;
+}

@@ -1,0 +1,17 @@
+store = static_library('twinlog-store',
+  'backing.c',
+  'cgroup.c',
+  'changed.c',
+  'claims.c',
+  'copies.c',
+  'fill.c',
+  'header.c',
+  'journal.c',
+  'limit.c',
+  'memory.c',
+  'open.c',
+  'stale.c',
+  'store.c',
+  dependencies: [core_dep, file_dep, threads], pic: true)
+store_dep = declare_dependency(link_with: store,
+  dependencies: [core_dep, file_dep, threads])

@@ -1,5 +1,0 @@
-foreach name : ['config_file', 'machine', 'numbers', 'parameters', 'sides',
-    'values']
-  unit_programs += {'config-' + name: executable('test_' + name,
-    'test_' + name + '.c', dependencies: [unit_dep, parameters_dep])}
-endforeach

@@ -1,4 +1,0 @@
-foreach name : ['progress', 'wake']
-  unit_programs += {'machine-' + name: executable('test_' + name,
-    'test_' + name + '.c', dependencies: [unit_dep, machine_dep])}
-endforeach

@@ -1,4 +1,0 @@
-foreach name : ['exports', 'listing']
-  unit_programs += {'machine-zfs-' + name: executable('test_' + name,
-    'test_' + name + '.c', dependencies: [unit_dep, machine_dep])}
-endforeach

@@ -1,4 +1,0 @@
-foreach name : ['early', 'handshake', 'input', 'memory', 'window']
-  unit_programs += {'nbd-' + name: executable('test_' + name,
-    'test_' + name + '.c', dependencies: [unit_dep, node_dep])}
-endforeach

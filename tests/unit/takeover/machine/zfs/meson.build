@@ -1,0 +1,4 @@
+foreach name : ['listing']
+  unit_programs += {'machine-zfs-' + name: executable('test_' + name,
+    'test_' + name + '.c', dependencies: [unit_dep, machine_dep])}
+endforeach

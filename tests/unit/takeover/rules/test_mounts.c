@@ -1,0 +1,45 @@
+/* Which mounts are noted in the pool: rule Z3. */
+#include "unit.h"
+
+#include "rules/mounts.h"
+
+#define note_is(expected, ...)                                                 \
+  ck_assert_int_eq (tl_mount_note (&(struct tl_mount){__VA_ARGS__}, &pool),    \
+                    TL_MOUNT_##expected)
+
+START_TEST (exceptions)
+{
+  struct tl_mounting pool = {.complete = true, .settled = true, .any = true};
+
+  note_is (NO, .automatic = true);
+  note_is (UNNOTED, .automatic = true, .covers = true, .note = TL_MOUNT_NO);
+  note_is (UNNOTED, .manual = true, .note = TL_MOUNT_YES);
+  note_is (UNNOTED, .manual = true, .mounted = true);
+  note_is (READONLY, .manual = true, .mounted = true, .in_place = true,
+           .readonly = true);
+  note_is (UNNOTED, .note = TL_MOUNT_NO);
+  pool.site_mounts = true;
+  note_is (UNNOTED, .manual = true, .mounted = true, .in_place = true);
+  note_is (NO, .automatic = true);
+  pool.peer_ignores = true;
+  note_is (UNNOTED, .automatic = true, .note = TL_MOUNT_NO);
+}
+END_TEST
+
+START_TEST (in_doubt_only_mounts_count)
+{
+  for (int doubt = 0; doubt < 3; doubt++) {
+    struct tl_mounting pool = {
+        .complete = doubt != 0, .settled = doubt != 1, .any = doubt != 2};
+
+    note_is (UNNOTED, .automatic = true);
+    note_is (NO, .automatic = true, .note = TL_MOUNT_NO);
+    note_is (UNNOTED, .automatic = true, .mounted = true, .note = TL_MOUNT_NO);
+    note_is (UNNOTED, .manual = true, .covers = true, .note = TL_MOUNT_YES);
+    note_is (YES, .manual = true, .note = TL_MOUNT_YES);
+    note_is (YES, .manual = true, .mounted = true, .in_place = true);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("mounts", exceptions, in_doubt_only_mounts_count)

@@ -1,0 +1,4 @@
+foreach name : ['report']
+  unit_programs += {'status-' + name: executable('test_' + name,
+    'test_' + name + '.c', dependencies: [unit_dep, status_dep])}
+endforeach

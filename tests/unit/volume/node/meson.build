@@ -1,0 +1,6 @@
+foreach name : ['busy', 'fs_warning', 'history', 'latency']
+  unit_programs += {'node-' + name: executable('test_' + name,
+    'test_' + name + '.c', dependencies: [unit_dep, node_dep])}
+endforeach
+unit_programs += {'node-stop': executable('test_stop', 'test_stop.c',
+  '../../../threads/closes.c', dependencies: [unit_dep, node_dep])}
