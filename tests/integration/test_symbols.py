@@ -45,6 +45,40 @@ def test_agent_has_no_io():
                           sections), [], 'static state')
 
 
+def functions(*files):
+    return {name for file in files for name, kind in symbols(file)
+            if kind == 'T'}
+
+
+def contents(program):
+    """The linker may have made a hidden function local."""
+    return {name.split('@')[0] for name, _ in symbols(program)}
+
+
+def test_volume_alone():
+    """The tests `threads` run a pair with this program."""
+    build = Path(pair.BUILD)
+    takeover = {name for name in functions(*build.glob('server/takeover/*/*.a'))
+                if name.startswith('tl_')}
+    linked = contents(build / 'tests/threads/twinlog-threads')
+    pair.check('tl_takeover_next' in takeover and 'tl_loop_main' in linked,
+               'the symbols were read')
+    pair.equal(linked & takeover, set(), 'functions of the takeover')
+
+
+def test_commands_have_no_node():
+    build = Path(pair.BUILD)
+    node = functions(build / 'server/volume/node/libtwinlog-node.a')
+    pair.check('tl_loop_main' in node, 'the library was read')
+    for name in ('client/twinlog', 'client/twinlog-unit',
+                 'client/twinlog-serve', 'client/twinlog-arbiter-seed',
+                 'server/ocf/twinlog', 'server/ocf/device'):
+        linked = contents(build / name)
+        pair.check('main' in linked, f'{name} was read')
+        pair.equal({each for each in linked if each in node
+                    or each.startswith('uv_')}, set(), f'the node in {name}')
+
+
 def test_unique():
     """If two libraries define a name, the linker silently takes the first."""
     targets = Path(pair.BUILD, 'meson-info/intro-targets.json').read_text()
@@ -63,4 +97,5 @@ def test_unique():
 
 
 if __name__ == '__main__':
-    pair.main(test_agent_has_no_io, test_unique)
+    pair.main(test_agent_has_no_io, test_volume_alone,
+              test_commands_have_no_node, test_unique)
