@@ -2,6 +2,7 @@
 #include "rdma/verbs.h"
 
 #include <errno.h>
+#include <stddef.h>
 
 struct tl_verbs *
 tl_verbs_start (int fd, uint16_t port,
