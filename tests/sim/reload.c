@@ -85,6 +85,8 @@ edit (struct sim *sim, struct settings *file, bool whole)
   switch (rng_below (rng, whole ? 30 : 9)) {
   case 0:
     core->deadline = on ? sim->deadline : sim->deadline / 2;
+    if (core->deadline < 200 * MS) /* the least that deadline= accepts */
+      core->deadline = 200 * MS;
     break;
   case 1:
     core->policy = on && (core->arbiter || !sim->with_arbiter)

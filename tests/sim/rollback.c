@@ -5,6 +5,8 @@
  */
 #include "sim.h"
 
+#include <string.h>
+
 static struct copy *
 durable (struct sim *sim, const struct node *node)
 {
@@ -63,6 +65,16 @@ rollback_hidden (const struct sim *sim, const struct node *node)
           spool->checkpoint.number <= copy->moment.number);
 }
 
+/* The members store a new view at different times, so equal checkpoints may
+ * have different views.
+ */
+static bool
+is_tie (const struct sim *sim, const struct copy *one, const struct copy *other)
+{
+  return one->moment.position == other->moment.position &&
+         memcmp (one->bytes, other->bytes, sim->size) == 0;
+}
+
 /* NODE begins to agree a view in which it serves what it has read. */
 void
 rollback_chosen (struct sim *sim, struct node *node)
@@ -81,6 +93,7 @@ rollback_chosen (struct sim *sim, struct node *node)
            node->status.peer_disk == TL_DISK_RESTORED &&
            node->hello_view == node->stored_id &&
            blackout_survived (sim, other, &node->record.view) &&
+           !is_tie (sim, durable (sim, node), durable (sim, other)) &&
            (theirs->view != ours->view ? theirs->view > ours->view
                                        : theirs->position > ours->position))
     sim_violate (sim, "S10: %s takes a spool that is older than that of %s",
