@@ -31,12 +31,13 @@ format (const struct watcher *w)
 }
 
 /* A file that is damaged, or of a volume that was created again, proves
- * nothing.  Without it the machine only knows less.
+ * nothing.  Without it the machine only knows less.  False: there is none.
  */
-static void
+static bool
 load (struct agent *a, struct pools_file *file)
 {
   char *text = machine_load (RECORD_POOLS, 0);
+  bool exists = text != NULL;
 
   pools_file_parse (text, file);
   free (text);
@@ -49,6 +50,7 @@ load (struct agent *a, struct pools_file *file)
     /* An agent that restarts beside a suspended pool may get no GUID. */
     a->pool_facts[p].identified |= a->pool_facts[p].claim != 0;
   }
+  return exists;
 }
 
 void
@@ -64,11 +66,11 @@ void
 claims_load (struct watcher *w)
 {
   struct pools_file file;
+  bool exists = load (w->a, &file);
 
-  load (w->a, &file);
   w->reset_at = file.reset_at;
   w->survey_stale = true; /* it has begun without these pools and spares */
-  w->stored = file.json ? strdup ("") : format (w);
+  w->stored = exists ? strdup ("") : format (w);
   pools_file_clear (&file);
 }
 
