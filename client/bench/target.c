@@ -6,6 +6,7 @@
 
 #include "lib/exit.h"
 #include "file/file.h"
+#include "query/facts.h"
 
 #include <libnbd.h>
 #include <signal.h>
@@ -33,7 +34,7 @@ check_node (const struct arguments *arguments, struct bench_target *target,
   if (!wait_matches (node, "Primary")) {
     snprintf (error, error_size, "this node is not the primary; run it there");
     status = TL_REFUSED;
-  } else if (number_in (node, "clients") > 0) {
+  } else if (volume_status_of (node).clients > 0) {
     snprintf (error, error_size,
               "another NBD client is attached, whose data this would "
               "overwrite; detach it first");

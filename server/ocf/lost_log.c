@@ -3,6 +3,7 @@
  */
 #include "ocf/resource.h"
 #include "attach/device.h"
+#include "query/facts.h"
 #include "query/status.h"
 #include "machine/inspect/inspect.h"
 
@@ -60,7 +61,7 @@ resource_fence_if_stuck (struct resource *r)
   others_find (&others, r->volume, NULL);
   if (!tl_managed_others_survive (others.facts, others.n) ||
       !resource_ask (r) || log_is_lost (r) != TL_YES ||
-      !fencing_host (r->host_map, command_word (r->status, "node"), host))
+      !fencing_host (r->host_map, volume_status_of (r->status).node, host))
     return;
   ocf_log ("only the peer has the log, so the pool cannot be exported: asking "
            "to fence %s",

@@ -147,7 +147,7 @@ goal_end (struct agent *a, struct tl_decision end)
   if (a->facts.progress.attached) {
     services_note (a, RECORD_STOPPED, false);
     /* The watcher does what remains, or finds that nothing does. */
-    if (a->missing[0] || !status_is_true (report_of_own_agent (a), "served"))
+    if (a->missing[0] || !machine_report_of (report_of_own_agent (a)).served)
       services_note (a, RECORD_DISTURBED, true);
   }
   if (end.step != TL_STEP_NOTHING)

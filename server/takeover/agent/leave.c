@@ -8,13 +8,11 @@
 static bool
 owes_list (const struct agent *a)
 {
-  const json_t *report = report_of_own_agent (a);
-  const json_t *imports = json_object_get (report, "imports");
+  struct machine_report own = machine_report_of (report_of_own_agent (a));
 
-  return imports && a->facts.node.peer_role == TL_PRIMARY &&
-         (!status_is_true (imports, "complete") ||
-          !status_is_true (report, "quiet") ||
-          (uint64_t)number_in (report, "view") != a->facts.node.view);
+  return own.lists_imports && a->facts.node.peer_role == TL_PRIMARY &&
+         (!own.imports_complete || !own.quiet ||
+          own.view != a->facts.node.view);
 }
 
 /* F4: with too few disks, the import needs this machine's report. */
@@ -49,7 +47,7 @@ finish_takeover (struct agent *a)
 
   node_configure (a);
   report = report_of_own_agent (a);
-  if (!report || status_is_true (report, "served") ||
+  if (!report || machine_report_of (report).served ||
       a->facts.node.mark.kind == TL_MARK_DRAINED || !must_drain (a) ||
       !machine_is_stopping ())
     return;
@@ -111,7 +109,7 @@ goal_leave (struct agent *a)
   if (goal_begin (a) != TL_DONE)
     return TL_FAILED;
   move_only = report_move_only (a);
-  served = status_is_true (report_of_own_agent (a), "served");
+  served = machine_report_of (report_of_own_agent (a)).served;
   resize_prepare (a);
   if (goal_give (a, TL_GOAL_LEAVE) != TL_DONE)
     return TL_FAILED;

@@ -11,8 +11,9 @@ enum served { SERVED_THERE, UNSERVED_THERE, SERVED_HERE, UNSERVED_HERE };
 static bool
 has_tried (const struct agent *a, const json_t *report)
 {
-  return status_is_true (report, "tried") &&
-         number_in (report, "view") == (json_int_t)a->facts.node.view;
+  struct machine_report is = machine_report_of (report);
+
+  return is.tried && is.view == a->facts.node.view;
 }
 
 /* T12: will the other machine's agent return the role if it keeps failing? */
@@ -21,7 +22,7 @@ may_return (const struct agent *a)
 {
   const json_t *own = report_of_own_agent (a);
 
-  return own && !status_is_true (own, "failed") && a->facts.peer.current &&
+  return own && !machine_report_of (own).failed && a->facts.peer.current &&
          !a->facts.peer.earlier;
 }
 
@@ -44,7 +45,7 @@ await_agents (struct agent *a)
       break;
     if (!has_tried (a, report))
       continue;
-    if (status_is_true (report, "served"))
+    if (machine_report_of (report).served)
       return here ? SERVED_HERE : SERVED_THERE;
     if (here || !a->facts.peer.report.failed || !may_return (a))
       break;

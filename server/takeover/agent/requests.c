@@ -50,7 +50,7 @@ owes (const struct held_report *report, const struct held_report *other,
 static bool
 hangs (const struct held_report *report)
 {
-  return status_is_true (json_object_get (report->json, "hang"), "active");
+  return machine_report_of (report->json).hangs;
 }
 
 bool

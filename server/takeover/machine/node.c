@@ -89,7 +89,7 @@ machine_node (struct node_status *status)
 static void
 add_reports (json_t *node, struct tl_node_facts *facts)
 {
-  bool first = strcmp (command_word (node, "name"), here.options.volume) < 0;
+  bool first = strcmp (volume_status_of (node).name, here.options.volume) < 0;
   struct node_status status = {0};
 
   node_status_parse (node, &status);

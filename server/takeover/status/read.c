@@ -1,44 +1,4 @@
 #include "status/read.h"
-#include "status/report.h"
-
-static struct machine_report
-report_of (json_t *report)
-{
-  bool fresh = tl_json_age (report) < TL_REPORT_VALID &&
-               !json_is_false (json_object_get (report, "current"));
-  const json_t *events = fresh ? json_object_get (report, "events") : NULL;
-  const json_t *through =
-      fresh ? json_object_get (report, "write-through") : NULL;
-  const json_t *grace = json_object_get (report, "nfs-grace");
-  const json_t *hang = json_object_get (report, "hang");
-  int64_t pool = milliseconds_in (hang, "pool-seconds");
-  int64_t nfs = milliseconds_in (hang, "nfs-seconds");
-
-  return (struct machine_report){
-      .json = json_is_object (report) ? report : NULL,
-      .age = milliseconds_in (report, "seconds-old"),
-      .current = status_is_true (report, "current"),
-      .fresh = fresh,
-      .has_step = json_object_get (report, "next") != NULL,
-      .resets = status_says (report, "next", "reset"),
-      .tried = status_is_true (report, "tried"),
-      .served = status_is_true (report, "served"),
-      .link_down = status_is_true (report, "link-down"),
-      .has_pools = json_array_size (json_object_get (report, "pools")) > 0,
-      .hangs = status_is_true (hang, "active"),
-      .hung_for = pool > nfs ? pool : nfs,
-      .nfs_off = status_says (report, "nfs", "off"),
-      .grace_ended = json_is_false (json_object_get (grace, "active")),
-      .text = text_in (report, "text"),
-      .moving = text_in (report, "moving"),
-      .log_loss = text_in (report, "log-loss"),
-      .events = events,
-      .sends_alerts = status_is_true (events, "alerts"),
-      .knows_write_through = through != NULL,
-      .request = decimal_in (through, "request"),
-      .peer_request = decimal_in (through, "peer-request"),
-  };
-}
 
 static bool
 is_up (const json_t *service, const char *key)
@@ -114,8 +74,8 @@ takeover_status_of (const json_t *node)
       .volume = volume_status_of (node),
       .takes_reports = json_object_get (node, "machine") != NULL,
       .lists_findings = json_object_get (node, "takeover-problems") != NULL,
-      .own = report_of (json_object_get (node, "machine")),
-      .peer = report_of (json_object_get (node, "peer-machine")),
+      .own = machine_report_of (json_object_get (node, "machine")),
+      .peer = machine_report_of (json_object_get (node, "peer-machine")),
       .service = service_of (json_object_get (node, "service")),
       .peer_service = service_of (json_object_get (node, "peer-service")),
       .write_through =
@@ -134,10 +94,10 @@ serving_report (const struct takeover_status *status)
   const struct tl_node_facts *facts = &status->volume.facts;
 
   if (facts->role == TL_PRIMARY)
-    return status->own.fresh ? status->own : report_of (NULL);
+    return status->own.fresh ? status->own : machine_report_of (NULL);
   return facts->peer_role == TL_PRIMARY && status->peer.fresh
              ? status->peer
-             : report_of (NULL);
+             : machine_report_of (NULL);
 }
 
 bool

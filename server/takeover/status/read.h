@@ -6,27 +6,7 @@
 
 #include "rules/findings.h"
 #include "query/facts.h"
-
-/* An agent's last report, however old.  A missing text is empty. */
-struct machine_report {
-  json_t *json;          /* NULL: there is none */
-  int64_t age;           /* milliseconds */
-  bool current;          /* the peer's has come in this session */
-  bool fresh;            /* it describes the present */
-  bool has_step, resets; /* what the agent does next */
-  bool tried, served, link_down;
-  bool has_pools;
-  bool hangs;
-  int64_t hung_for; /* milliseconds */
-  bool nfs_off, grace_ended;
-  const char *text, *moving, *log_loss;
-
-  /* These are set only if it is fresh. */
-  const json_t *events; /* the offer of history/exchange.h, or NULL */
-  bool sends_alerts;
-  bool knows_write_through;
-  uint64_t request, peer_request; /* for write-through, as it has seen them */
-};
+#include "status/report.h"
 
 struct service_status {
   const json_t *json;

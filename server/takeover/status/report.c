@@ -77,3 +77,48 @@ tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
       .age = age,
       .first = first};
 }
+
+struct machine_report
+machine_report_of (const json_t *report)
+{
+  bool fresh = tl_json_age (report) < TL_REPORT_VALID &&
+               !json_is_false (json_object_get (report, "current"));
+  const json_t *events = fresh ? json_object_get (report, "events") : NULL;
+  const json_t *through =
+      fresh ? json_object_get (report, "write-through") : NULL;
+  const json_t *grace = json_object_get (report, "nfs-grace");
+  const json_t *hang = json_object_get (report, "hang");
+  const json_t *imports = json_object_get (report, "imports");
+  int64_t pool = milliseconds_in (hang, "pool-seconds");
+  int64_t nfs = milliseconds_in (hang, "nfs-seconds");
+
+  return (struct machine_report){
+      .json = json_is_object (report) ? (json_t *)report : NULL,
+      .age = milliseconds_in (report, "seconds-old"),
+      .current = status_is_true (report, "current"),
+      .fresh = fresh,
+      .has_step = json_object_get (report, "next") != NULL,
+      .resets = status_says (report, "next", "reset"),
+      .view = (uint64_t)number_in (report, "view"),
+      .failed = status_is_true (report, "failed"),
+      .quiet = status_is_true (report, "quiet"),
+      .lists_imports = imports != NULL,
+      .imports_complete = status_is_true (imports, "complete"),
+      .tried = status_is_true (report, "tried"),
+      .served = status_is_true (report, "served"),
+      .link_down = status_is_true (report, "link-down"),
+      .has_pools = json_array_size (json_object_get (report, "pools")) > 0,
+      .hangs = status_is_true (hang, "active"),
+      .hung_for = pool > nfs ? pool : nfs,
+      .nfs_off = status_says (report, "nfs", "off"),
+      .grace_ended = json_is_false (json_object_get (grace, "active")),
+      .text = text_in (report, "text"),
+      .moving = text_in (report, "moving"),
+      .log_loss = text_in (report, "log-loss"),
+      .events = events,
+      .sends_alerts = status_is_true (events, "alerts"),
+      .knows_write_through = through != NULL,
+      .request = decimal_in (through, "request"),
+      .peer_request = decimal_in (through, "peer-request"),
+  };
+}

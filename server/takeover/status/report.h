@@ -9,6 +9,32 @@
 
 #include <jansson.h>
 
+/* An agent's last report, however old.  A missing text is empty. */
+struct machine_report {
+  json_t *json;          /* NULL: there is none */
+  int64_t age;           /* milliseconds */
+  bool current;          /* the peer's has come in this session */
+  bool fresh;            /* it describes the present */
+  bool has_step, resets; /* what the agent does next */
+  uint64_t view;
+  bool tried, served, failed, quiet, link_down;
+  bool lists_imports, imports_complete;
+  bool has_pools;
+  bool hangs;
+  int64_t hung_for; /* milliseconds */
+  bool nfs_off, grace_ended;
+  const char *text, *moving, *log_loss;
+
+  /* These are set only if it is fresh. */
+  const json_t *events; /* the offer of history/exchange.h, or NULL */
+  bool sends_alerts;
+  bool knows_write_through;
+  uint64_t request, peer_request; /* for write-through, as it has seen them */
+};
+
+/* The result points into REPORT, which may be NULL. */
+struct machine_report machine_report_of (const json_t *report);
+
 /* Fill FACTS from a REPORT that is AGE microseconds old, and may be NULL or
  * malformed.  Its inspection is valid only if the report is of the view with
  * the number VIEW.  The fields primary, distant and reports are left to the

@@ -98,7 +98,7 @@ others_find (struct others *others, const char *own, json_t *statuses)
     if (strcmp (list.all[i].name, own) != 0 &&
         node_ask (NULL, list.all[i].control, &answer->status, &answer->facts,
                   error) == TL_DONE)
-      json_object_set (running, command_word (answer->status, "name"),
+      json_object_set (running, volume_status_of (answer->status).name,
                        answer->status);
   }
   for (size_t i = 0; i < list.n; i++) {
@@ -107,7 +107,8 @@ others_find (struct others *others, const char *own, json_t *statuses)
 
     if (strcmp (volume->name, own) == 0)
       continue;
-    if (answer->status && !status_says (answer->status, "name", own)) {
+    if (answer->status &&
+        strcmp (volume_status_of (answer->status).name, own) != 0) {
       add (others, volume->name, answer->facts);
       json_array_append (statuses, answer->status);
     }
