@@ -57,6 +57,18 @@ def test_own_pool():
     check(not site.a.has(), 'both machines have the pool')
 
 
+def test_damaged_record():
+    """The agent replaces it, although it knows no pool."""
+    site = plain()
+    site.pair.create()
+    machine = site.b
+    name = 'var/lib/twinlog/slog0.pools'
+    machine.write(name, '{"pools": [{"gu')
+    machine.follow()
+    pair.wait_for(lambda: '"version": 1' in machine.read(name), 'the new file',
+                  WAIT)
+
+
 def test_dead_log():
     """The export could not write the label of the log."""
     site = plain().start()
@@ -212,4 +224,4 @@ if __name__ == '__main__':
     pair.main(test_not_exported, test_own_pool, test_dead_log,
               test_import_fails, test_two_of_one_name, test_log_is_added,
               test_power_command, test_power_command_fails, test_other_volume,
-              test_both_crash)
+              test_both_crash, test_damaged_record)
