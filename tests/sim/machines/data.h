@@ -176,7 +176,8 @@ struct second {
   bool there;
   bool first; /* by its name */
   int primary;
-  uint64_t filled_at; /* a resync ends; 0: none runs */
+  uint64_t filled_at;   /* a resync ends; 0: none runs */
+  uint64_t degraded_at; /* when a node last lacked its peer */
   struct {
     bool copy;   /* its RAM has every write */
     bool member; /* it believes so */

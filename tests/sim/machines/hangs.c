@@ -4,8 +4,9 @@
 #include "machines.h"
 
 #define SPAN (90 * SECOND)
-#define GIVES_UP (70 * SECOND) /* a hung machine, at the latest */
-#define DOUBT (600 * SECOND)   /* ... or after this, if it may be at work */
+#define GIVES_UP (70 * SECOND)    /* a hung machine, at the latest */
+#define DOUBT (600 * SECOND)      /* ... or after this, if it may be at work */
+#define OTHERS_SEEN (11 * SECOND) /* the watcher has read other volumes */
 
 enum ailment
 ailment_of (const struct sim *sim, const struct machine *machine)
@@ -236,6 +237,10 @@ hang_case_begin (struct sim *sim)
       all->row = (unsigned)rng_below (&sim->rng, sizeof cases / sizeof *cases);
   c = &cases[all->row];
   if (!applies (sim, c->twist, active))
+    return false;
+  /* The sentinel stays disarmed until the watcher has seen a recovery. */
+  if ((c->ailment == SYSTEM_HANGS || c->twist == FROZEN) && c->resets &&
+      all->second.there && sim->now < all->second.degraded_at + OTHERS_SEEN)
     return false;
   TRACE (sim, "---- hang %u; %s is active ----", all->row, active->name);
   all->phase = PHASE_HANG;

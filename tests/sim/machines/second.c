@@ -87,6 +87,9 @@ second_tick (struct sim *sim)
 
   if (!second->there)
     return;
+  for (int m = 0; m < NODES; m++)
+    if (!runs (sim, m) || !second->of[m].paired)
+      second->degraded_at = sim->now;
   for (unsigned m = 0; m < NODES; m++)
     second_act (sim, &sim->machines.of[m]);
   if (runs (sim, 0) && runs (sim, 1) &&
