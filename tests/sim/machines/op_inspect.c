@@ -55,6 +55,16 @@ list_requirements (const struct subject *subject, json_t *into)
   listing_clear (&all);
 }
 
+/* A scene with a typed key needs an inspection before its fault. */
+static void
+stall (uint64_t time)
+{
+  uint64_t until = self.sim->now + time;
+
+  while (self.sim->now < until && self.machine->locked_until <= self.sim->now)
+    process_sleep (SECOND);
+}
+
 void
 machine_inspect (struct subject *subject, json_t *into)
 {
@@ -68,7 +78,7 @@ machine_inspect (struct subject *subject, json_t *into)
   if (self.machine->inspection_hangs_until > self.sim->now)
     process_sleep (self.machine->inspection_hangs_until - self.sim->now);
   if (process_fails (1))
-    process_sleep (rng_below (&self.sim->rng, 200 * SECOND));
+    stall (rng_below (&self.sim->rng, 200 * SECOND));
   json_object_set_new (into, "host-id", json_integer (1 + self.machine->index));
   json_object_set_new (json_object_get (into, "cache"), "keys", json_true ());
   if (!arbiter_answers (self.sim, self.machine))
