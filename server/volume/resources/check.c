@@ -20,27 +20,30 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Unless the node RUNS, this listens at its addresses for a moment. */
+/* Unless the node RUNS, this listens at its addresses for a moment: at all
+ * together, since they may conflict with each other.
+ */
 static int
 check_addresses (const struct tl_node_config *config, bool runs, char *error,
                  size_t error_size)
 {
   struct tl_addresses listen, peer;
+  int fds[TL_ADDRESSES], fd = 0;
+  unsigned n = 0;
 
   if (tl_listener_addresses (config, &listen, &peer, error, error_size) == -1)
     return -1;
-  for (unsigned i = 0; !runs && i < listen.n; i++) {
-    int fd;
-
+  for (unsigned i = 0; !runs && fd != -1 && i < listen.n; i++) {
     if (tl_listener_covered (&listen, i))
       continue;
     fd = tl_listener_open (&listen.at[i], config->mptcp, false, error,
                            error_size);
-    if (fd == -1)
-      return -1;
-    close (fd);
+    if (fd != -1)
+      fds[n++] = fd;
   }
-  return 0;
+  while (n > 0)
+    close (fds[--n]);
+  return fd == -1 ? -1 : 0;
 }
 
 static bool
