@@ -33,14 +33,15 @@ static void
 add_gaps (json_t *notes, const char *control, const char *volume)
 {
   json_t *node = status_of (control, volume, NULL);
+  struct takeover_status is = takeover_status_of (node);
   const char *gap = NULL;
 
   if (!node)
     gap = "the node gives no status, so recent events may be missing";
-  else if (!takeover_status_of (node).own.events)
+  else if (!is.own.events)
     gap = "no events are recorded here: twinlog-pools@ does not run, or was "
           "started by an earlier release";
-  else if (!takeover_status_of (node).peer.events)
+  else if (!is.peer.events)
     gap = "the other machine sends no events now, so its latest are missing";
   if (gap)
     json_array_append_new (notes, json_sprintf ("%s: %s", volume, gap));

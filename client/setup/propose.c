@@ -4,7 +4,6 @@
 
 #include "file/file.h"
 #include "config/addresses.h"
-#include "config/addresses.h"
 
 #include <fcntl.h>
 

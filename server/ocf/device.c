@@ -91,7 +91,8 @@ name_reservations (const char *volume, struct scan *scan)
   resource_open (&r, volume);
   for (unsigned p = 0; p < scan->n; p++)
     if ((r.status || resource_ask (&r)) &&
-        leftover_find (keys_of_status (r.status), &scan->pools[p],
+        leftover_find (keys_of_status (volume_status_of (r.status)),
+                       &scan->pools[p],
                        earlier (ocf_time_left () / 8, KEYS_LIMIT) + 1, line))
       ocf_log ("%s", line);
   resource_close (&r);

@@ -2,6 +2,8 @@
 #ifndef TWINLOG_LIB_LINE_H
 #define TWINLOG_LIB_LINE_H
 
+#define TL_REASON 256 /* why something failed, in one line */
+
 /* Make TEXT one line, with nothing that a terminal would obey: each control
  * character but the tab becomes a '?'.
  */

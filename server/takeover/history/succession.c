@@ -261,9 +261,6 @@ succession_recall (struct succession *s, const json_t *event)
     s->stage = STAGE_PROMOTED;
     s->handed_over = event_is (event, "handover");
     event_ascii (text_in (event, "cause"), s->cause);
-    s->loss = TL_LOSS_POSSIBLE;
-    while (s->loss != TL_LOSS_UNKNOWN &&
-           !status_says (event, "loss", tl_loss_name (s->loss)))
-      s->loss--;
+    s->loss = loss_in (event);
   }
 }

@@ -6,13 +6,8 @@ pools_file_dep = declare_dependency(dependencies: [state_dep, status_dep],
   link_with: static_library('twinlog-pools-file', 'pools_file.c',
     dependencies: [state_dep, status_dep]))
 
-# twinlog-unit reads the file too.
-pools_read_dep = declare_dependency(dependencies: [query_dep, pools_file_dep],
-  link_with: static_library('twinlog-pools-read', 'pools_file_read.c',
-    dependencies: [query_dep, pools_file_dep]))
-
 machine_needs = [attach_dep, facts_dep, findings_dep, history_dep,
-  pools_read_dep, prober_dep, resources_dep, services_dep, blkid, threads]
+  pools_file_dep, prober_dep, resources_dep, services_dep, blkid, threads]
 machine_lib = static_library('twinlog-machine',
   'commands.c',
   'datasets.c',
@@ -77,6 +72,7 @@ machine_lib = static_library('twinlog-machine',
   'node.c',
   'node_status.c',
   'pools.c',
+  'pools_file_read.c',
   'progress.c',
   'records.c',
   'requests.c',

@@ -79,7 +79,7 @@ node_status_parse (json_t *node, struct node_status *status)
   status->json = json_incref (node);
   status->view_id = strtoull (volume->view_id, NULL, 16);
   status->size = (uint64_t)volume->size;
-  status->keys = keys_of_status (node);
+  status->keys = keys_of_status (*volume);
   status->clients = volume->clients;
   status->deadline = (int64_t)(volume->deadline * 1000);
   status->since_peer = volume->since_peer;

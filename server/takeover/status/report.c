@@ -57,7 +57,7 @@ tl_report_has_pool (const json_t *report)
   size_t i;
 
   json_array_foreach (json_object_get (report, "pools"), i, pool)
-    if (strcmp (text_in (pool, "place"), "away") != 0)
+    if (!status_says (pool, "place", "away"))
       return true;
   return false;
 }

@@ -4,13 +4,13 @@
 #ifndef TWINLOG_NODE_LOG_H
 #define TWINLOG_NODE_LOG_H
 
+#include "lib/line.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 
 struct tl_node;
-
-#define TL_REASON 256 /* why something failed, in one line */
 
 #define TL_LOG_LINES 64
 #define TL_LOG_LINE 512

@@ -278,5 +278,3 @@ tl_spooling_change (struct tl_node *node)
   tl_spool_close (old);
   tl_lock (node);
 }
-
-/* ---- twinlog check ---- */

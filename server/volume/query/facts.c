@@ -133,6 +133,15 @@ spool_of (const json_t *object, const char *key)
   return status_says (object, key, "none") ? TL_SPOOL_NONE : TL_SPOOL_UNKNOWN;
 }
 
+enum tl_loss
+loss_in (const json_t *object)
+{
+  for (enum tl_loss loss = 0; loss <= TL_LOSS_POSSIBLE; loss++)
+    if (status_says (object, "loss", tl_loss_name (loss)))
+      return loss;
+  return TL_LOSS_UNKNOWN;
+}
+
 static void
 read_data (const json_t *node, struct volume_status *s)
 {
@@ -143,9 +152,7 @@ read_data (const json_t *node, struct volume_status *s)
 
   s->knows_promotion = json_is_object (promotion);
   s->promotion.resumed = status_is_true (promotion, "resumed");
-  for (enum tl_loss loss = 0; loss <= TL_LOSS_POSSIBLE; loss++)
-    if (status_says (promotion, "loss", tl_loss_name (loss)))
-      s->promotion.loss = loss;
+  s->promotion.loss = loss_in (promotion);
   s->knows_marks = mark != NULL;
   s->sealed = status_is_true (mark, "sealed");
   s->knows_spools = spool != NULL;

@@ -71,6 +71,9 @@ void facts_of_status (const json_t *node, struct tl_node_facts *facts);
 /* The takeover= that the node runs with.  NODE may be NULL. */
 enum tl_fence fence_of_status (const json_t *node);
 
+/* The "loss" of OBJECT, which is a promotion or an event about one. */
+enum tl_loss loss_in (const json_t *object);
+
 /* The version of the node or of its PEER, or "unknown". */
 const char *version_of_status (const json_t *node, bool peer);
 

@@ -3,10 +3,10 @@
 #define TWINLOG_RESOURCES_ARBITER_CALL_H
 
 #include "config/config.h"
+#include "lib/line.h"
 
 #include <pthread.h>
 
-#define TL_ARBITER_REASON 256     /* bytes */
 #define TL_ARBITER_LIMIT 10000000 /* microseconds, without arbiter-timeout= */
 
 struct tl_ask {
@@ -33,7 +33,7 @@ struct tl_arbiter {
   bool known;
   struct tl_uuid uuid;
   struct tl_view view;
-  char reason[TL_ARBITER_REASON];
+  char reason[TL_REASON];
 };
 
 /* The next command, with its limit, is that of CONFIG. */

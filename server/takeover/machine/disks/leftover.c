@@ -1,5 +1,4 @@
 #include "machine/disks/leftover.h"
-#include "query/facts.h"
 #include "lib/allocate.h"
 #include "query/status.h"
 
@@ -8,15 +7,14 @@
 #include <stdio.h>
 
 struct reservation_keys
-keys_of_status (const json_t *status)
+keys_of_status (struct volume_status status)
 {
-  struct volume_status is = volume_status_of (status);
   struct tl_uuid uuid;
 
-  if (tl_uuid_parse (is.uuid, &uuid) != 0)
+  if (tl_uuid_parse (status.uuid, &uuid) != 0)
     return (struct reservation_keys){0, 0};
-  return (struct reservation_keys){tl_takeover_key (&uuid, is.node),
-                                   tl_takeover_key (&uuid, is.peer)};
+  return (struct reservation_keys){tl_takeover_key (&uuid, status.node),
+                                   tl_takeover_key (&uuid, status.peer)};
 }
 
 bool

@@ -144,13 +144,13 @@ add_running (json_t *luns, int64_t limit)
 static void
 judge (const struct search *s, const char *path, const json_t *lun)
 {
-  bool aio = strcmp (text_in (lun, "bs-type"), "aio") == 0;
+  bool aio = status_says (lun, "bs-type", "aio");
   bool flushes = strstr (text_in (lun, "bsoflags"), "sync") ||
-                 (!aio && strcmp (text_in (lun, "write-cache"), "off") == 0);
+                 (!aio && status_says (lun, "write-cache", "off"));
   const char *zvol = acks_zvol_of (s, path);
   const char *dataset = zvol ?: acks_file_system_of (s, path);
 
-  if (!dataset || flushes || strcmp (text_in (lun, "readonly"), "1") == 0)
+  if (!dataset || flushes || status_says (lun, "readonly", "1"))
     return;
   if (zvol && !aio && !strstr (text_in (lun, "bsoflags"), "direct"))
     acks_add (s,

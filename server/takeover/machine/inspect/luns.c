@@ -93,7 +93,7 @@ compare_lio (const struct layout *layout, const json_t *saved, json_t *into)
       gone = path;
   }
   json_array_foreach (json_object_get (saved, "targets"), i, item)
-    if (strcmp (text_in (item, "fabric"), "iscsi") == 0)
+    if (status_says (item, "fabric", "iscsi"))
       list_saved (item, luns);
   json_object_foreach (luns, path, item)
     if (!lacking && is_absent (host_path (ISCSI "%s", path)))

@@ -27,13 +27,13 @@ struct tl_arbiter_work {
   bool busy;         /* (loop) */
   uv_work_t work;
 
-  uint64_t try_at; /* (loop) when to see whether it can be read */
-  bool outdated;   /* (loop) the work asks an arbiter that is gone */
-  bool asked;      /* (loop) a command has ended, and ... */
-  char failure[TL_ARBITER_REASON]; /* (loop) ... this was wrong; empty: nothing
-                                    */
+  uint64_t try_at;         /* (loop) when to see whether it can be read */
+  bool outdated;           /* (loop) the work asks an arbiter that is gone */
+  bool asked;              /* (loop) a command has ended, and ... */
+  char failure[TL_REASON]; /* (loop) ... this was wrong; empty: nothing */
 
-  struct tl_arbiter call; /* the work's; the loop's while none runs */
+  /* The work's, and the loop's while none runs; but see its child_lock. */
+  struct tl_arbiter call;
 };
 
 void tl_arbiter_turn (struct tl_node *node);
