@@ -17,7 +17,7 @@ SIZE = 256 * pair.MIB
 DEPTHS = (1, 16)
 LOG = (16, 'write')  # no block twice in a moment: a spool writes all of it
 LOADS = ((1, 'randwrite'), LOG, (16, 'randwrite'))
-ORDERS = {'write': 'in a row, as a log', 'randwrite': 'all over the volume'}
+ORDERS = {'write': 'sequential like a log', 'randwrite': 'random'}
 LONGER = 5  # times the seconds of other figures: many moments
 FEW = 5  # rounds beside fio, at most: they wear the disk
 SLOW = 120  # seconds that the disk may take
@@ -174,30 +174,32 @@ def measure(arguments, figures, directory='/var/tmp'):
 
 
 def show(figures, report):
-    report.say('\nWith a spool on the disk of this machine: writes of 4 KiB a '
-               'second and\ntheir p50 in us, each with its share of the pair '
-               'without in the same\nround (95 % interval); rounds in which '
-               'the primary waited for its disk')
+    report.say(f'\n{"Relative to a pair without a spool":37}'
+               f'{"write rate":18}p50\n')
 
     def cell(what, name, load):
         share, low, high = figures.share((what, name, load), (what, BASE, load))
-        text = '' if name == BASE else f'{share:.2f} ({low:.2f}-{high:.2f})'
-        return f'{figures.of(what, name, load):7.0f} {text:16}'
+        return f'{share:.2f} ({low:.2f}-{high:.2f})'
+    waits = 0
     for load in LOADS:
-        report.say(f'\nDepth {load[0]}, {ORDERS[load[1]]}')
-        for name in rows(load):
-            report.say(f'  {name:20}{cell("rate", name, load)}'
-                       f'{cell("p50", name, load)}'
-                       f'{sum(figures.lists["behind", name, load]):4}')
-    report.say('\nThe only member, and fio on the same disk\n')
+        report.say(f'Depth {load[0]}, {ORDERS[load[1]]}')
+        report.say(f'  {BASE:35}{figures.of("rate", BASE, load):6.0f} writes/s'
+                   f'{figures.of("p50", BASE, load):7.0f} us')
+        for name in rows(load)[1:]:
+            report.say(f'  {name:35}{cell("rate", name, load):18}'
+                       f'{cell("p50", name, load)}')
+            waits += sum(figures.lists['behind', name, load])
+    report.say(f'\nRounds in which the primary waited for its disk: {waits}')
+    report.say('\nA degraded primary, and fio on the same disk'
+               '   twinlog     fio   ratio\n')
 
-    def row(what, ours, theirs, unit, scale=1):
-        report.say(f'  {what:34} {ours / scale:8.0f} {theirs / scale:8.0f} '
-                   f'{unit}{ours / theirs:7.2f} x')
+    def row(what, ours, theirs, scale=1):
+        report.say(f'  {what:44}{ours / scale:8.0f}{theirs / scale:8.0f}'
+                   f'{ours / theirs:8.2f}')
     for depth in DEPTHS:
-        row(f'durable writes, depth {depth}', figures.of('alone', depth),
-            figures.of('durable', depth), 'a s ')
-    row('filling the spool', figures.of('fill'), figures.of('fio-fill'),
-        'MB/s', 1e6)
-    row('reading it back', figures.of('read'), figures.of('fio-read'), 'MB/s',
+        row(f'durable writes per second, depth {depth}',
+            figures.of('alone', depth), figures.of('durable', depth))
+    row('writing the whole spool, MB/s', figures.of('fill'),
+        figures.of('fio-fill'), 1e6)
+    row('reading it back, MB/s', figures.of('read'), figures.of('fio-read'),
         1e6)

@@ -12,7 +12,8 @@ PEERS = ('the pair', 'the pair, through nbdkit', 'memory, Unix socket',
          'memory, TCP', 'quorum, through its daemon', 'quorum, direct')
 LINK = ('raw TCP', 'the pair, 128 KiB, depth 4', 'the pair, 128 KiB, depth 16',
         'resync', 'resync under writes of 4 KiB, depth 1')
-SPOOLS = ('durable writes, depth 16', 'filling the spool', 'reading it back')
+SPOOLS = ('durable writes per second, depth 16',
+          'writing the whole spool, MB/s', 'reading it back, MB/s')
 
 
 def script(*words, expect, environment=None):
@@ -50,14 +51,14 @@ def test_short():
                                   result.stdout, re.M)), links,
                    f'{row} in {result.stdout}')
     pair.equal(len(re.findall(
-        r'^  both nodes have one( +[1-9]\d* [0-9.]+ \([-0-9.]+\)){2} +[01]$',
+        r'^  both nodes have one( +[0-9.]+ \([-0-9.]+\)){2}$',
         result.stdout, re.M)), 3, f'loads with spools in {result.stdout}')
-    pair.equal(len(re.findall(r'^  the disk alone, (?:one|both) +[1-9]',
+    pair.equal(len(re.findall(r'^  the disk alone, (?:one|both) +\d\.\d',
                               result.stdout, re.M)), 2,
                f'controls in {result.stdout}')
     for row in SPOOLS:
-        pair.check(re.search(rf'^ +{row} +[1-9].* x\b', result.stdout, re.M),
-                   f'{row} in {result.stdout}')
+        pair.check(re.search(rf'^ +{row}( +[1-9]\d*){{2}} +[0-9.]+$',
+                             result.stdout, re.M), f'{row} in {result.stdout}')
     pair.check(re.search(r'^  depth 16 +\d\.\d.* at this pair +\d+\.\d',
                          result.stdout, re.M | re.S), f'TLS in {result.stdout}')
     for name in native.MIRRORS:
