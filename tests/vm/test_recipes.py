@@ -176,8 +176,7 @@ def test_pools():
     service = takeover.Service(site)
     takeover.create_pool(a, 'vault', (4,))
     a.run('set -e\n' + printed.examples(
-        'twinlog-guide', 'Several pools on one volume')[0]
-        .replace('4GiB', '128MiB'))
+        'twinlog-guide', 'Several pools on one volume')[0])
     a.wait(f'twinlog check {storage.VOLUME}')
     logs_are_partitions(a)
 
@@ -189,7 +188,7 @@ def test_pools():
     service.load.is_unharmed(b)
     equal(b.text('cat /vault/file'), 'acknowledged', "vault's file")
 
-    b.wait(f'twinlog status {storage.VOLUME} | grep "write-through: on"')
+    takeover.await_state(b, 'WriteThrough')
     b.power_cut()
     b.start()
     takeover.await_service(b)
