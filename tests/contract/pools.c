@@ -7,6 +7,15 @@ is_imported (void)
   return machine_pool_state (POOL).named == TL_YES;
 }
 
+/* The kernel's statistics take no lock, and show OFFLINE while ZFS reopens the
+ * disks.  zed asks for that after udev's events, as after an import.
+ */
+static bool
+has_health (const char *health)
+{
+  return same (machine_pool_state (POOL).health, health);
+}
+
 static bool
 import_with (struct import_order order)
 {
@@ -78,7 +87,7 @@ listing_agrees_with_labels (void)
   struct part last;
   unsigned n = 0;
 
-  EXPECT (same (machine_pool_state (POOL).health, "ONLINE"));
+  EVENTUALLY (has_health ("ONLINE"));
   EXPECT (machine_pool_property (POOL, "guid", value) == 0 &&
           strtoull (value, NULL, 10) == pool.guid);
   EXPECT (!machine_pool_property (NULL, "name", value) && same (value, POOL));
@@ -252,7 +261,7 @@ sealed_volume_fails_log (void)
   uint64_t log = listed_log ().guid;
 
   EXPECT (CHANGE (OFFLINE, log));
-  EXPECT (same (machine_pool_state (POOL).health, "DEGRADED"));
+  EVENTUALLY (has_health ("DEGRADED"));
   EXPECT (command (TL_CMD_DRAIN) && node_now ().sealed);
   EXPECT (CHANGE (ONLINE, log) && listed_log ().faulted);
   EXPECT (export_pool () && IMPORT (.forced = true) && listed_log ().faulted);
@@ -296,7 +305,7 @@ preempted_pool_suspends (void)
   char value[PROPERTY_SIZE];
 
   EXPECT (change_within (ZPOOL_NOTE, 1, 500) != 0);
-  EVENTUALLY (same (machine_pool_state (POOL).health, "SUSPENDED"));
+  EVENTUALLY (has_health ("SUSPENDED"));
   EXPECT (machine_pool_property (POOL, "health", value) == 0 &&
           same (value, "SUSPENDED"));
 }
