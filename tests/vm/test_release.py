@@ -145,8 +145,8 @@ def test_unreserved_plugs():
 
 
 def is_io_flusher(machine, stat):
-    """STAT is the path of the process's /proc/PID/stat, or of a copy."""
-    return int(machine.text(f'cut -d " " -f 9 {stat}')) & NO_WRITES != 0
+    """STAT is the path of the process's /proc/PID/stat, or of copies."""
+    return int(machine.text(f'cat {stat}').split()[8]) & NO_WRITES != 0
 
 
 def check_privileges(machine):
@@ -196,7 +196,7 @@ def test_plain():
     print(f'{storage.nothing_is_lost(lab.b)} files acknowledged, 0 lost')
     lab.a.start()
     lab.a.run(re.search('nbdkit .*', on_a)[0]
-              + f' notify="cat /proc/self/stat >{TOLD}"')
+              + f' notify="cat /proc/self/stat >>{TOLD}"')
     check_privileges(lab.a)
 
 
