@@ -83,24 +83,38 @@ write_trial (int fd)
   return fsync (fd);
 }
 
+/* The file has no name, so that a crash leaves nothing behind.  Not every file
+ * system has O_TMPFILE.
+ */
+static int
+create_trial (const struct tl_place *place, const char *path)
+{
+  char trial[PATH_MAX + 8], space[TL_PLACE_PATH];
+  int fd = openat (place->dir, ".", O_WRONLY | O_TMPFILE | O_CLOEXEC, 0600);
+
+  if (fd != -1)
+    return fd;
+  snprintf (trial, sizeof trial, "%s.XXXXXX",
+            tl_place_path (place, path, space));
+  fd = mkostemp (trial, O_CLOEXEC);
+  if (fd != -1)
+    unlink (trial);
+  return fd;
+}
+
 int
 tl_path_try_beside (const char *path, char why[TL_WHY])
 {
-  char trial[PATH_MAX + 8], space[TL_PLACE_PATH];
   struct tl_place place;
   int fd, r = 0;
 
   if (tl_place_find (&place, path, false, why) == -1)
     return -1;
-  snprintf (trial, sizeof trial, "%s.XXXXXX",
-            tl_place_path (&place, path, space));
-  fd = mkostemp (trial, O_CLOEXEC);
+  fd = create_trial (&place, path);
   if (fd == -1 || write_trial (fd) == -1)
     r = tl_why_errno (why);
-  if (fd != -1) {
+  if (fd != -1)
     close (fd);
-    unlink (trial);
-  }
   tl_place_close (&place);
   return r;
 }

@@ -3,6 +3,8 @@
 #include "unit.h"
 
 #include <dirent.h>
+#include <fcntl.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 
 START_TEST (relative_ones_become_absolute)
@@ -67,6 +69,22 @@ START_TEST (writable_leaves_nothing_behind)
 }
 END_TEST
 
+/* A crash could otherwise leave the file behind. */
+START_TEST (trial_has_no_name)
+{
+  int nameless = open (unit_scratch, O_WRONLY | O_TMPFILE, 0600);
+  int events = inotify_init1 (IN_NONBLOCK);
+  char why[TL_WHY], event[4096];
+
+  ck_assert_int_ge (inotify_add_watch (events, unit_scratch, IN_CREATE), 0);
+  ck_assert_int_eq (tl_path_try_beside (unit_path ("a.state"), why), 0);
+  ck_assert_int_eq (read (events, event, sizeof event) > 0, nameless == -1);
+  close (events);
+  if (nameless != -1)
+    close (nameless);
+}
+END_TEST
+
 START_TEST (not_writable_is_named)
 {
   char error[512];
@@ -80,4 +98,4 @@ END_TEST
 
 UNIT_MAIN ("paths", relative_ones_become_absolute, directory_is_made_once,
            missing_parents_are_named, writable_leaves_nothing_behind,
-           not_writable_is_named)
+           trial_has_no_name, not_writable_is_named)
