@@ -66,7 +66,7 @@ def test_wrong_file():
     configure(both.a, 'tls-psk = keys.psk\n')
     both.a.spawn(['env', '-C', both.a.directory,
                   *both.a.arguments(config='conf')]).wait_up()
-    for text, words in (('tls-psk = none\n', ['none', 'No such file']),
+    for text, words in (('tls-psk = lost.psk\n', ['lost.psk', 'No such file']),
                         ('tls-pks = keys.psk\n', ['conf:1', 'unknown'])):
         configure(both.a, text)
         pair.contains(both.a.twinlog('reload', expect=pair.FAILED).stderr,
