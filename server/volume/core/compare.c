@@ -18,6 +18,26 @@ own_spare (const struct tl_core *c)
              : TL_SPARE_NONE;
 }
 
+/* A secondary stores a view before its primary does.  If the primary has gone
+ * on without the view NUMBER, all of the secondary's writes are of the view
+ * before it.
+ */
+static uint64_t
+view_of_writes (const struct tl_core *c, uint64_t number)
+{
+  const struct tl_view *next = &c->record.view;
+
+  for (unsigned i = 0; i < c->record.n_history; i++) {
+    const struct tl_view *view = &c->record.history[i];
+
+    if (view->number == number && next->number == number + 1 &&
+        next->parent != view->id && strcmp (view->primary, c->node) != 0)
+      return number - 1;
+    next = view;
+  }
+  return number;
+}
+
 /* The RAM of a member has all that was acknowledged in its view.  A checkpoint
  * of a later view than the record's is of a history that was given up.  So is
  * one that has the number of a view without this node (C3).
@@ -30,7 +50,7 @@ own_age (const struct tl_core *c)
   if (found->id != 0 && (found->view < c->record.view.number ||
                          (found->view == c->record.view.number &&
                           tl_view_has (&c->record.view, c->node))))
-    return (struct tl_age){found->view, found->position};
+    return (struct tl_age){view_of_writes (c, found->view), found->position};
   return (struct tl_age){is_member (c) ? c->record.view.number : c->member_of,
                          UINT64_MAX};
 }

@@ -22,6 +22,23 @@ START_TEST (checkpoint_of_an_abandoned_view)
 }
 END_TEST
 
+/* Node b has since learnt of view 3, whose parent is another view 2. */
+START_TEST (abandoned_view_in_the_history)
+{
+  static struct tl_core b = {
+      .node = "b",
+      .record = {.view = {.number = 3, .id = 30, .parent = 21, .primary = "a"},
+                 .history = {{.number = 2, .id = 20, .primary = "a"}},
+                 .n_history = 1},
+      .spool.found = {.id = 1, .view = 2, .position = 7}};
+
+  ck_assert_uint_eq (own_age (&b).view, 1);
+  ck_assert_uint_eq (own_age (&b).position, 7);
+  b.record.view.parent = 20;
+  ck_assert_uint_eq (own_age (&b).view, 2);
+}
+END_TEST
+
 /* Node a has the later write, in a checkpoint from before it stored view 2. */
 static void
 crash_with_a_late_view (void)
@@ -91,4 +108,5 @@ START_TEST (views_before_a_break)
 END_TEST
 
 UNIT_MAIN ("ranking", views_before_a_break, checkpoint_of_an_abandoned_view,
-           valid_checkpoints, invalid_checkpoints, peer_of_an_earlier_release)
+           abandoned_view_in_the_history, valid_checkpoints,
+           invalid_checkpoints, peer_of_an_earlier_release)
