@@ -56,6 +56,11 @@ def test_short():
     pair.equal(len(re.findall(r'^  the disk alone, (?:one|both) +\d\.\d',
                               result.stdout, re.M)), 2,
                f'controls in {result.stdout}')
+    pair.equal(len(re.findall(
+        r'^  without a spool +[1-9]\d* writes/s +[1-9]\d* us$',
+        result.stdout, re.M)), 3, f'rates without a spool in {result.stdout}')
+    pair.check(re.search(r'waited for its disk: [0-8]$', result.stdout, re.M),
+               f'waits in {result.stdout}')
     for row in SPOOLS:
         pair.check(re.search(rf'^ +{row}( +[1-9]\d*){{2}} +[0-9.]+$',
                              result.stdout, re.M), f'{row} in {result.stdout}')
