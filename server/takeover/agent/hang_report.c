@@ -60,6 +60,8 @@ hang_report (const struct watcher *w, json_t *report)
                        json_pack ("{s:o, s:o}", "announced",
                                   tl_decimal_json (t->reset), "seen",
                                   tl_decimal_json (t->peer.report.reset)));
+  json_object_set_new (report, "uptime-seconds",
+                       json_real ((double)machine_uptime () / TL_SECOND_US));
   if (t->since_reset < TL_RESET_EVERY)
     json_object_set_new (report, "reset-seconds",
                          json_integer (seconds (t->since_reset) + 1));
@@ -80,6 +82,7 @@ hang_of_report (const json_t *theirs, struct tl_peer_seen *peer)
   peer->report.heeds_resets = reset != NULL;
   peer->report.reset = decimal_in (reset, "announced");
   peer->report.seen = decimal_in (reset, "seen");
+  peer->report.uptime = tl_report_uptime (theirs);
   if (reads)
     peer->reads_disks = json_is_true (reads) ? TL_YES : TL_NO;
   peer->report.since_reset =

@@ -121,6 +121,34 @@ without_choice (const struct tl_takeover *t, struct signs signs,
   return decide (TL_STEP_RESET, why);
 }
 
+/* Does a report of that AGE, with that UPTIME, show a boot that a connected
+ * node has missed?
+ */
+static bool
+shows_missed_boot (const struct tl_takeover *t, uint64_t uptime, uint64_t age)
+{
+  uint64_t silence = t->node.connected ? t->node.since_peer : 0;
+
+  for (unsigned i = 0; i < t->n_others; i++)
+    if (t->others[i].connected && t->others[i].since_peer > silence)
+      silence = t->others[i].since_peer;
+  return uptime != 0 && uptime + age < silence;
+}
+
+/* The peer may boot again within a deadline.  Its new report for one volume
+ * then replaces the signs of its reset, while the node of another volume still
+ * counts the copy that is gone.
+ */
+static bool
+has_missed_a_boot (const struct tl_takeover *t)
+{
+  for (unsigned i = 0; i < t->n_others; i++)
+    if (shows_missed_boot (t, t->others[i].rival.uptime,
+                           t->others[i].rival.age))
+      return true;
+  return shows_missed_boot (t, t->peer.report.uptime, t->peer.age);
+}
+
 bool
 tl_takeover_reset_is_forced (enum tl_reason why)
 {
@@ -133,7 +161,7 @@ takeover_reset (const struct tl_takeover *t, enum tl_reason why)
   bool forced = tl_takeover_reset_is_forced (why);
   struct signs signs = {0};
 
-  if (takeover_has_only_copy (t))
+  if (takeover_has_only_copy (t) || has_missed_a_boot (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
   if (!forced && t->goal == TL_GOAL_WATCH && t->since_reset < TL_RESET_EVERY)
     return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);

@@ -93,6 +93,7 @@ struct tl_agent_report {
   bool gave_up; /* as in struct tl_turn */
   bool accepts_loss;    /* twinlog-failover --accept-loss runs there */
   uint64_t since_reset; /* by T4 or U4; 0: not within TL_RESET_EVERY */
+  uint64_t uptime;      /* of its machine; 0: unknown */
   /* T15: its announcement of a reset, and the last that it has seen; 0: none.
    */
   uint64_t reset, seen;

@@ -62,6 +62,12 @@ tl_report_has_pool (const json_t *report)
   return false;
 }
 
+uint64_t
+tl_report_uptime (const json_t *report)
+{
+  return (uint64_t)milliseconds_in (report, "uptime-seconds") * 1000;
+}
+
 struct tl_rival
 tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
 {
@@ -75,6 +81,7 @@ tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
       .earlier = !json_object_get (report, "reset"),
       .current = current,
       .age = age,
+      .uptime = tl_report_uptime (report),
       .first = first};
 }
 

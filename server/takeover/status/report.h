@@ -53,4 +53,7 @@ bool tl_report_has_pool (const json_t *report);
 struct tl_rival tl_report_rival (const json_t *report, uint64_t age,
                                  bool current, bool first);
 
+/* Of the machine, when it made REPORT, in microseconds; 0: unknown. */
+uint64_t tl_report_uptime (const json_t *report);
+
 #endif

@@ -43,6 +43,7 @@ tl_core_facts (const struct tl_core *c, uint64_t now,
           s.peer_spool == TL_SPOOL_WAITS || s.peer_spool == TL_SPOOL_FILLING,
       .peer_reads_spool = s.peer_spool == TL_SPOOL_READING,
       .peer_stopped = s.peer_stopped,
+      .since_peer = s.heard && now > s.heard ? now - s.heard : 0,
   };
 }
 

@@ -13,11 +13,12 @@ enum tl_presence {
 /* T15: the other machine's last report about another volume with takeover=. */
 struct tl_rival {
   bool has_pool, hangs;
-  bool announced; /* a reset */
-  bool earlier;   /* its release announces none */
-  bool current;   /* it came on the present connection */
-  uint64_t age;   /* microseconds */
-  bool first;     /* the name of that volume sorts before this one's */
+  bool announced;  /* a reset */
+  bool earlier;    /* its release announces none */
+  bool current;    /* it came on the present connection */
+  uint64_t age;    /* microseconds */
+  uint64_t uptime; /* of the peer's machine at that time; 0: unknown */
+  bool first;      /* the name of that volume sorts before this one's */
 };
 
 /* A node, as its status describes it.  All false unless it answers. */
@@ -52,6 +53,7 @@ struct tl_node_facts {
   bool peer_spool_fills;
   bool peer_reads_spool; /* it is Empty until it has read the checkpoint */
   bool peer_stopped;     /* the last disconnect was the peer's clean shutdown */
+  uint64_t since_peer;   /* microseconds since its last frame */
 
   /* Only of another volume. */
   struct tl_rival rival;

@@ -83,6 +83,8 @@ facts_of_status (const json_t *node, struct tl_node_facts *facts)
                           status_says (node, "peer-spool-state", "filling"),
       .peer_reads_spool = status_says (node, "peer-spool-state", "reading"),
       .peer_stopped = status_is_true (node, "peer-stopped"),
+      .since_peer =
+          (uint64_t)milliseconds_in (node, "seconds-since-peer") * 1000,
   };
   for (enum tl_policy p = TL_POLICY_ERROR; p <= TL_POLICY_CONTINUE; p++)
     if (status_says (node, "policy", tl_policy_name (p)))

@@ -119,7 +119,7 @@ struct machine {
   const char *name;
   bool on;
   bool enabled; /* twinlog-pools starts at boot */
-  uint64_t boots, booted_at;
+  uint64_t boots, booted_at, off_at;
   uint64_t still_until;
   bool held_off;  /* it does not boot ... */
   bool node_held; /* ... or its node does not start, until it is repaired */

@@ -44,6 +44,17 @@ boot (struct sim *sim, struct machine *machine)
   machine_at (sim, machine, SECOND, H_SYNC, 0, machine->boots);
 }
 
+/* The kernel runs for a while before the services, but not before the reset. */
+uint64_t
+machine_up_for (const struct sim *sim, const struct machine *machine)
+{
+  uint64_t kernel = 20 * SECOND;
+
+  if (machine->off_at && machine->booted_at - machine->off_at < 2 * kernel)
+    kernel = (machine->booted_at - machine->off_at) / 2;
+  return sim->now - machine->booted_at + kernel + machine->condition.older;
+}
+
 /* Only the durable records remain. */
 static void
 end_system (struct system *system)
@@ -76,6 +87,7 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
   ram_lose (sim, node);
   second_lose (sim, machine->index);
   machine->on = machine->device = machine->serving = false;
+  machine->off_at = sim->now;
   machine->boots++;
   machine->still_until = 0;
   machine->requested = 0;

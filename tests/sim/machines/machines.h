@@ -79,6 +79,7 @@ pool_named (const char *name)
 void machine_at (struct sim *sim, const struct machine *machine, uint64_t delay,
                  enum happening what, unsigned who, uint64_t serial);
 void machine_off (struct sim *sim, struct machine *machine, const char *how);
+uint64_t machine_up_for (const struct sim *sim, const struct machine *machine);
 void machine_shut_down (struct sim *sim, struct machine *machine);
 void machine_stand_still (struct sim *sim, struct machine *machine,
                           uint64_t time);

@@ -1,7 +1,6 @@
 /* The operations for clocks, power, jobs and services. */
 #include "machines.h"
 
-#define BOOT_TAKES (20 * SECOND)
 #define EPOCH 1700000000
 
 void
@@ -25,8 +24,7 @@ machine_open (const struct options *options)
 uint64_t
 machine_uptime (void)
 {
-  return self.sim->now - self.machine->booted_at + BOOT_TAKES +
-         self.machine->condition.older;
+  return machine_up_for (self.sim, self.machine);
 }
 
 int64_t

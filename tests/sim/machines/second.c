@@ -132,6 +132,7 @@ second_facts (const struct sim *sim, int m, struct tl_node_facts *facts)
   facts->rival = second->of[m].agent.heard;
   facts->rival.age = sim->now - second->of[m].agent.heard_at;
   facts->rival.current = facts->rival.age < DEADLINE;
+  facts->since_peer = sim->now - second->of[m].heard;
   facts->view = 1;
   facts->arbiter = true;
   facts->policy = TL_POLICY_ARBITER;

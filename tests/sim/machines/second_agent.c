@@ -42,11 +42,12 @@ second_hear (struct sim *sim, int m)
 
   if (own->heard_at + 2 * SECOND > sim->now && rng_percent (&sim->rng, 50))
     return;
-  own->heard = (struct tl_rival){.has_pool = peer->has_pool,
-                                 .hangs = peer->hangs &&
-                                          ails_for (sim, peer) >= 10 * SECOND,
-                                 .announced = peer->reset != 0,
-                                 .first = sim->machines.second.first};
+  own->heard = (struct tl_rival){
+      .has_pool = peer->has_pool,
+      .hangs = peer->hangs && ails_for (sim, peer) >= 10 * SECOND,
+      .announced = peer->reset != 0,
+      .uptime = machine_up_for (sim, &sim->machines.of[!m]),
+      .first = sim->machines.second.first};
   own->heard_at = sim->now;
   own->peer_reset = peer->reset;
   own->peer_seen = peer->peer_reset;
@@ -94,6 +95,7 @@ decide (struct sim *sim, const struct machine *machine)
       .peer = {.report = {.view = 1,
                           .seen = agent->peer_seen,
                           .heeds_resets = true,
+                          .uptime = agent->heard.uptime,
                           .n_pools = 1,
                           .pools = {{.guid = 1, .away = true, .vdevs = 1}}},
                .age = sim->now - agent->heard_at,

@@ -162,6 +162,29 @@ START_TEST (reset_is_announced)
 }
 END_TEST
 
+START_TEST (peer_has_booted_unnoticed)
+{
+  for (unsigned i = 0; i < 2; i++) {
+    struct tl_node_facts *unaware = i ? &other : &t.node;
+    uint64_t *uptime = i ? &t.peer.report.uptime : &other.rival.uptime;
+
+    begin_with_rival (TL_GOAL_WATCH);
+    other.rival.has_pool = false;
+    unaware->since_peer = 4 * SECOND;
+    next_is (RESET);
+    *uptime = 2 * SECOND;
+    because (WAIT, ONLY_COPY);
+    t.peer.age = other.rival.age = 2 * SECOND;
+    next_is (RESET);
+  }
+  other.since_peer = 60 * SECOND;
+  because (WAIT, ONLY_COPY);
+  other.connected = false;
+  other.disk = TL_DISK_EMPTY;
+  next_is (RESET);
+}
+END_TEST
+
 START_TEST (choice_gives_way)
 {
   for (unsigned i = 0; i < 10; i++) {
@@ -244,5 +267,6 @@ END_TEST
 
 UNIT_MAIN ("takeover_hang", work_is_progress, pause_is_no_hang, needs_evidence,
            nfs_gets_forty_seconds, move_for_a_hang_is_remembered,
-           sentinel_needs_a_successor, reset_is_announced, choice_gives_way,
+           sentinel_needs_a_successor, reset_is_announced,
+           peer_has_booted_unnoticed, choice_gives_way,
            fenced_machine_needs_no_verdict, pool_of_one_volume_on_both)

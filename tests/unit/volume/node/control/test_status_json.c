@@ -338,6 +338,7 @@ START_TEST (volume_is_read_back)
   ck_assert (is.has_role && is.facts.role == TL_PRIMARY && is.facts.view == 7);
   ck_assert (is.size == 102400 && is.promotions == 4 && is.connections == 4);
   ck_assert (is.clients == 3 && is.link == status.link && is.since_peer == 100);
+  ck_assert_uint_eq (is.facts.since_peer, 100000);
   ck_assert (is.deadline == 0.5 && is.arbiter_timeout == 2 && is.sealed);
   ck_assert (is.promotion.loss == TL_LOSS_POSSIBLE && is.promotion.resumed);
   ck_assert (is.spool == status.spool && is.peer_spool == status.spool);
