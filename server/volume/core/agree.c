@@ -243,6 +243,8 @@ agree_done (struct tl_core *c)
 void
 agree_stored (struct tl_core *c, bool ok, const char *reason)
 {
+  uint64_t dated = own_age (c).view;
+
   assert (c->agree.stage == STAGE_STORE_PROPOSAL ||
           c->agree.stage == STAGE_STORE_VIEW);
   if (!ok) {
@@ -284,6 +286,10 @@ agree_stored (struct tl_core *c, bool ok, const char *reason)
     return;
   }
   agree_done (c);
+  /* H2: the peer compares the age that the hello has told. */
+  if (c->phase == PHASE_IDLE && c->spool.found.id != 0 &&
+      own_age (c).view != dated)
+    session_end (c, true, "the checkpoint dates from another view");
 }
 
 /* The peer has stored VIEW. */

@@ -18,23 +18,35 @@ own_spare (const struct tl_core *c)
              : TL_SPARE_NONE;
 }
 
+/* Does NEXT, which this node stored after VIEW, show that the primary has gone
+ * on without VIEW?  Not if a checkpoint with that number may be of NEXT.
+ */
+static bool
+is_abandoned (const struct tl_core *c, const struct tl_view *view,
+              const struct tl_view *next)
+{
+  if (strcmp (view->primary, c->node) == 0 || next->parent == 0 ||
+      next->parent == view->id)
+    return false;
+  if (next->number == view->number)
+    return !tl_view_has (next, c->node);
+  return next->number == view->number + 1 || next->parent == view->parent;
+}
+
 /* A secondary stores a view before its primary does.  If the primary has gone
  * on without the view NUMBER, all of the secondary's writes are of the view
- * before it.
+ * that it had before.
  */
 static uint64_t
 view_of_writes (const struct tl_core *c, uint64_t number)
 {
-  const struct tl_view *next = &c->record.view;
+  const struct tl_view *next = &c->record.view, *view = c->record.history;
+  const struct tl_view *end = view + c->record.n_history;
 
-  for (unsigned i = 0; i < c->record.n_history; i++) {
-    const struct tl_view *view = &c->record.history[i];
-
-    if (view->number == number && next->number == number + 1 &&
-        next->parent != view->id && strcmp (view->primary, c->node) != 0)
-      return number - 1;
-    next = view;
-  }
+  for (; view < end; next = view++)
+    if (view->number == number && is_abandoned (c, view, next))
+      return view + 1 < end && view[1].id == view->parent ? view[1].number
+                                                          : number - 1;
   return number;
 }
 

@@ -39,6 +39,51 @@ START_TEST (abandoned_view_in_the_history)
 }
 END_TEST
 
+/* View 3 has skipped a waived number.  Node b has then learnt of another. */
+START_TEST (abandoned_view_has_a_sibling)
+{
+  static struct tl_core b = {
+      .node = "b",
+      .record = {.view = {.number = 4, .id = 40, .parent = 31, .primary = "a"},
+                 .history = {{.number = 3, .id = 31, .parent = 10},
+                             {.number = 3, .id = 30, .parent = 10},
+                             {.number = 1, .id = 10}},
+                 .n_history = 3},
+      .spool.found = {.id = 1, .view = 3}};
+
+  ck_assert_uint_eq (own_age (&b).view, 1);
+  b.record.history[0].n_members = 1;
+  b.record.history[0].members[0][0] = 'b';
+  ck_assert_uint_eq (own_age (&b).view, 3);
+}
+END_TEST
+
+/* Node b learns it only after its hello. */
+START_TEST (abandoned_view_is_told)
+{
+  struct tl_record *record = &c.nodes[1].record;
+  struct tl_view view;
+
+  spooling_pair (TL_POLICY_ARBITER, 0);
+  cluster_crash (&c, 1);
+  cluster_run (&c);
+  tl_view_next (&view, &record->view, 999, "a", "b");
+  tl_record_push (record, &view);
+  spool_of_a_fails ();
+  view = c.nodes[0].record.view;
+  tl_view_next (&view, &c.nodes[0].record.view, 998, "a", NULL);
+  tl_record_push (&c.nodes[0].record, &view);
+  c.arbiter_view = view;
+  c.nodes[0].spool.moment.view = 1;
+  c.nodes[1].spool.moment.view = 2;
+  start_both ();
+  cluster_pass (&c, 2 * DEADLINE);
+  assert_says (status_of (1)->may_promote_reason, "--force there");
+  assert_says (status_of (0)->may_promote_reason, "has no better copy");
+  cluster_free (&c);
+}
+END_TEST
+
 /* Node a has the later write, in a checkpoint from before it stored view 2. */
 static void
 crash_with_a_late_view (void)
@@ -108,5 +153,6 @@ START_TEST (views_before_a_break)
 END_TEST
 
 UNIT_MAIN ("ranking", views_before_a_break, checkpoint_of_an_abandoned_view,
-           abandoned_view_in_the_history, valid_checkpoints,
-           invalid_checkpoints, peer_of_an_earlier_release)
+           abandoned_view_in_the_history, abandoned_view_has_a_sibling,
+           abandoned_view_is_told, valid_checkpoints, invalid_checkpoints,
+           peer_of_an_earlier_release)
