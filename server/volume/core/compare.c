@@ -19,7 +19,7 @@ own_spare (const struct tl_core *c)
 }
 
 /* Does NEXT, which this node stored after VIEW, show that the primary has gone
- * on without VIEW?  Not if a checkpoint with that number may be of NEXT.
+ * on without VIEW?
  */
 static bool
 is_abandoned (const struct tl_core *c, const struct tl_view *view,
@@ -28,9 +28,8 @@ is_abandoned (const struct tl_core *c, const struct tl_view *view,
   if (strcmp (view->primary, c->node) == 0 || next->parent == 0 ||
       next->parent == view->id)
     return false;
-  if (next->number == view->number)
-    return !tl_view_has (next, c->node);
-  return next->number == view->number + 1 || next->parent == view->parent;
+  return next->number == view->number || next->number == view->number + 1 ||
+         next->parent == view->parent;
 }
 
 /* A secondary stores a view before its primary does.  If the primary has gone
@@ -43,10 +42,13 @@ view_of_writes (const struct tl_core *c, uint64_t number)
   const struct tl_view *next = &c->record.view, *view = c->record.history;
   const struct tl_view *end = view + c->record.n_history;
 
-  for (; view < end; next = view++)
+  for (; view < end; next = view++) {
+    if (next->number == number && tl_view_has (next, c->node))
+      break; /* the checkpoint may be of that view */
     if (view->number == number && is_abandoned (c, view, next))
       return view + 1 < end && view[1].id == view->parent ? view[1].number
                                                           : number - 1;
+  }
   return number;
 }
 

@@ -52,6 +52,13 @@ START_TEST (abandoned_view_has_a_sibling)
       .spool.found = {.id = 1, .view = 3}};
 
   ck_assert_uint_eq (own_age (&b).view, 1);
+  b.record.view.number = 3; /* the number is used again, in a view with b */
+  b.record.view.n_members = 1;
+  b.record.view.members[0][0] = 'b';
+  b.record.history[0].number = 2;
+  ck_assert_uint_eq (own_age (&b).view, 3);
+  b.record.view.number = 4;
+  b.record.history[0].number = 3;
   b.record.history[0].n_members = 1;
   b.record.history[0].members[0][0] = 'b';
   ck_assert_uint_eq (own_age (&b).view, 3);
