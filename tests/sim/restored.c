@@ -311,7 +311,9 @@ restored_promoted (struct sim *sim, struct node *node, struct history *history,
       return;
     check_ram (sim, node, history->floor, theirs);
   }
+  /* Positions do not order a checkpoint that was taken during a resync (S9). */
   rival = other->alive && spool->connected &&
+          !spool->copies[spool->durable].resyncing &&
           blackout_survived (sim, other, &other->record.view);
   if (!sim->forks)
     check_loss (sim, node, seen, rival ? theirs : NULL);
