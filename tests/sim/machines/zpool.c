@@ -64,6 +64,7 @@ zpool_opened (struct sim *sim, struct machine *machine, unsigned p,
   for (unsigned i = 0; i < CALLERS; i++) {
     struct zpool *zpool = &machine->zpools[i];
     struct slog *slog = slog_find (&machine->imports[p].slogs, zpool->slog);
+    bool failed_in_a_rush;
 
     if (!runs_on (zpool, p) || !zpool->opens)
       continue;
@@ -72,6 +73,7 @@ zpool_opened (struct sim *sim, struct machine *machine, unsigned p,
     if (!zpool->onlines)
       continue;
     /* The agent's clear leaves a log as needed as an operator has made it. */
+    failed_in_a_rush = slog->rushed && slog->state == TL_LOG_FAILED;
     slog->typed = i == BY_HAND ||
                   (slog->typed && slog->state == TL_LOG_FAILED && refused);
     slog->state =
@@ -80,7 +82,8 @@ zpool_opened (struct sim *sim, struct machine *machine, unsigned p,
             : TL_LOG_FAILED;
     slog->refused = refused;
     slog->parked = false;
-    slog->rushed = slog->typed && (!refused || is_ending (machine));
+    slog->rushed = (slog->typed && (!refused || is_ending (machine))) ||
+                   (failed_in_a_rush && slog->state == TL_LOG_FAILED);
     if (refused)
       sim_count (sim, T_ONLINES_REFUSED);
     sim_count (sim, i == BY_HAND ? T_ONLINES_BY_HAND : T_ONLINES);
