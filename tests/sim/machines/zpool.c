@@ -120,6 +120,8 @@ offline (struct sim *sim, struct machine *machine, enum caller caller,
     if (!zfs_commit (sim, machine, zpool->pool))
       return false;
     zfs_label_log (sim, machine, zpool->pool, TL_LABEL_ACTIVE);
+    /* The log may have come online since the operator typed the command. */
+    sim->machines.pools[zpool->pool].meddled |= caller == BY_HAND;
     slog->parked = caller == BY_HAND && !slog->noted &&
                    !systems[machine->index].holders[LOCK_OF_LOGS];
   }
