@@ -52,10 +52,11 @@ START_TEST (abandoned_view_has_a_sibling)
       .spool.found = {.id = 1, .view = 3}};
 
   ck_assert_uint_eq (own_age (&b).view, 1);
+  b.record.history[0].number = 2; /* the primary has used the waived number */
+  ck_assert_uint_eq (own_age (&b).view, 1);
   b.record.view.number = 3; /* the number is used again, in a view with b */
   b.record.view.n_members = 1;
   b.record.view.members[0][0] = 'b';
-  b.record.history[0].number = 2;
   ck_assert_uint_eq (own_age (&b).view, 3);
   b.record.view.number = 4;
   b.record.history[0].number = 3;
