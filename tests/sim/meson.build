@@ -102,6 +102,10 @@ foreach name, mode : {
 endforeach
 test('sim-seeds', twinlog_sim, args: ['--seeds-from', files('seeds')],
   suite: 'sim')
+# A scan misses a whole vdev, and one of its disks returns after the takeover.
+test('sim-missed-vdev', twinlog_sim,
+  args: ['--machines', '--first', '3290983667000608', '--seeds', '1'],
+  suite: 'sim')
 
 test('seeds', find_program('new-seeds'), args: twinlog_sim, suite: 'seeds')
 

@@ -185,6 +185,10 @@ struct import_lock {
  */
 bool pool_take_disks (struct agent *a, unsigned p, const struct scan *scan);
 
+/* Has the imported POOL more of them than its last scan has found? */
+bool pool_lacks_spare (const struct pool *pool);
+bool pool_lacks_vdev (const struct pool *pool, const struct listing *listing);
+
 void pool_add_disk (struct agent *a, unsigned p, const struct disk *disk,
                     const struct tl_leaf *leaf);
 

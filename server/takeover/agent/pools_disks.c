@@ -80,3 +80,37 @@ pool_take_disks (struct agent *a, unsigned p, const struct scan *scan)
     }
   return complete;
 }
+
+/* No label names a spare or cache, so only ZFS shows that one is missing. */
+bool
+pool_lacks_spare (const struct pool *pool)
+{
+  unsigned found = 0;
+
+  for (unsigned k = 0; k < pool->n_spares; k++)
+    for (unsigned i = 0; i < pool->is.n; i++)
+      found += pool->is.disks[i].guid == pool->spares[k];
+  return pool->listed && found < pool->n_spares;
+}
+
+/* Nor does a label name a vdev whose disks have all missed the scan.  One that
+ * is being removed still counts on both sides.
+ */
+bool
+pool_lacks_vdev (const struct pool *pool, const struct listing *listing)
+{
+  const struct tl_leaf *leaves = pool->is.leaves;
+  unsigned listed = 0, found = 0;
+
+  for (unsigned i = 0; i < listing->n; i++) {
+    const struct listed_leaf *leaf = &listing->leaves[i];
+
+    listed += leaf->class == VDEV_DATA &&
+              strcmp (leaf->pool, pool->is.name) == 0 &&
+              (i == 0 || leaf->vdev != leaf[-1].vdev);
+  }
+  for (unsigned i = 0; i < pool->is.n; i++)
+    found += !leaves[i].log && leaves[i].vdev != UINT32_MAX &&
+             (i == 0 || leaves[i].vdev != leaves[i - 1].vdev);
+  return pool->listed && found < listed;
+}

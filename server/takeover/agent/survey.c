@@ -183,7 +183,8 @@ survey (void *state)
   pools_note_open_logs (a, &listing);
   drop_unlabelled (a);
   for (unsigned p = 0; p < a->facts.n_pools; p++)
-    scans = scans || may_have_left (a, p);
+    scans = scans || may_have_left (a, p) ||
+            pool_lacks_vdev (&a->pools[p], &listing);
   scans = scans && !w->hangs.hushed && a->facts.fence != TL_FENCE_OFF &&
           a->facts.n_pools > 0;
   if (scans)
@@ -201,7 +202,10 @@ survey (void *state)
     json_object_set_new (entry, "checked-guid",
                          tl_decimal_json (pool->checked_guid));
     if (scans) {
-      json_object_set_new (entry, "complete", json_boolean (pool->fresh));
+      bool complete = pool->fresh && (listed || !pool->listed) &&
+                      !pool_lacks_vdev (pool, &listing);
+
+      json_object_set_new (entry, "complete", json_boolean (complete));
       json_object_set_new (entry, "scan", survey_disks_json (a, p));
     }
     json_array_append_new (pools, entry);
@@ -219,18 +223,6 @@ survey (void *state)
 }
 
 /* ---- In the watcher ---- */
-
-/* No label names a spare or cache, so only ZFS shows that one is missing. */
-static bool
-lacks_spare (const struct pool *pool)
-{
-  unsigned found = 0;
-
-  for (unsigned k = 0; k < pool->n_spares; k++)
-    for (unsigned i = 0; i < pool->is.n; i++)
-      found += pool->is.disks[i].guid == pool->spares[k];
-  return pool->listed && found < pool->n_spares;
-}
 
 static void
 take_pool (struct watcher *w, const json_t *entry)
@@ -256,7 +248,7 @@ take_pool (struct watcher *w, const json_t *entry)
       (json_array_size (disks) > 0 && !a->pool_facts[p].suspended))
     survey_take_disks (a, (unsigned)p, scan);
   pool->scanned_layout = pool->layout;
-  pool->all_found = complete && !lacks_spare (pool);
+  pool->all_found = complete && !pool_lacks_spare (pool);
   pool->fresh = complete && w->primary_lost_at != 0 &&
                 w->surveyor.began >= w->primary_lost_at;
   if (!pool->all_found) {
