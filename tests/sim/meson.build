@@ -106,6 +106,10 @@ test('sim-seeds', twinlog_sim, args: ['--seeds-from', files('seeds')],
 test('sim-missed-vdev', twinlog_sim,
   args: ['--machines', '--first', '3290983667000608', '--seeds', '1'],
   suite: 'sim')
+# Both nodes restart without the arbiter, which has granted a proposal.
+test('sim-arbiter-removed', twinlog_sim,
+  args: ['--reloads', '--unrest', '--first', '3937645503000710', '--seeds', '1'],
+  suite: 'sim')
 
 test('seeds', find_program('new-seeds'), args: twinlog_sim, suite: 'seeds')
 
