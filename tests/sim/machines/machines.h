@@ -249,6 +249,8 @@ bool row_begin (struct sim *sim);
 void row_tick (struct sim *sim);
 /* As storm_aim. */
 uint64_t row_aim (struct sim *sim, const struct process *process);
+/* The node has answered a command of PROCESS, which runs. */
+void row_answered (struct sim *sim, const struct process *process);
 void row_check (struct sim *sim);
 
 #endif

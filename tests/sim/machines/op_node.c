@@ -225,6 +225,7 @@ machine_command (const struct tl_operation *operation, bool aloud)
   if (process->command && sim->now >= until)
     process->answer = TL_TIMED_OUT;
   process_work (SECOND / 10);
+  row_answered (sim, process);
   return (struct outcome){process->answer, ""};
 }
 

@@ -72,3 +72,16 @@ row_aim (struct sim *sim, const struct process *process)
   peer->held_off = true;
   return 2 * DEADLINE;
 }
+
+/* F8: the agent's first report after the handover of a stop should sometimes
+ * find the lock still held.
+ */
+void
+row_answered (struct sim *sim, const struct process *process)
+{
+  const struct machines *all = &sim->machines;
+
+  if (all->phase == PHASE_ROW && all->row == AGENTS_STOP &&
+      process->options.leave && rng_percent (&sim->rng, 50))
+    process_work (3 * SECOND);
+}
