@@ -232,6 +232,7 @@ struct machines {
   unsigned rounds;         /* that are still to come */
   unsigned resets;         /* in this phase, power-offs included */
   unsigned moves;          /* by watchers, in this row */
+  uint64_t connections;    /* between the nodes, before this row */
   unsigned aim;            /* percent of an attempt's steps that are struck */
   unsigned pace;           /* percent of the ticks that bring a fault */
   unsigned taste[MISHAPS]; /* the weight of each fault */

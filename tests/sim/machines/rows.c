@@ -132,6 +132,13 @@ begin_move (struct sim *sim, enum row row, struct machine *active,
       (struct options){.program = PROGRAM_MOVE, .other = other ? "ssh" : NULL});
 }
 
+static uint64_t
+count_connections (struct sim *sim)
+{
+  return sim->nodes[0].alive ? node_status (sim, &sim->nodes[0])->connections
+                             : 0;
+}
+
 bool
 row_begin (struct sim *sim)
 {
@@ -148,6 +155,7 @@ row_begin (struct sim *sim)
   TRACE (sim, "---- %s; %s is active ----", rows[row].name, active->name);
   all->row = row;
   all->moves = 0;
+  all->connections = count_connections (sim);
   all->phase_until = sim->now + LASTS;
   all->hours += HOUR;
   /* A mistake in the file does not keep a running agent from its work. */
@@ -280,8 +288,9 @@ has_ended_well (struct sim *sim, const struct machine *active)
   case MOVE_FAILS:
   case MOVE_BUSY:
     return all->exit_status == TL_FAILED || all->exit_status == TL_REFUSED;
-  case AGENTS_STOP:
-    return all->pools[0].disks[0].holder == NO_HOLDER;
+  case AGENTS_STOP: /* a late part of a request can end the connection */
+    return all->pools[0].disks[0].holder == NO_HOLDER ||
+           count_connections (sim) != all->connections;
   case PROOF:
     return all->exit_status == TL_DONE &&
            reports_say_ready (sim, active) !=
