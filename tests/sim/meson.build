@@ -110,6 +110,10 @@ test('sim-missed-vdev', twinlog_sim,
 test('sim-arbiter-removed', twinlog_sim,
   args: ['--reloads', '--unrest', '--first', '3937645503000710', '--seeds', '1'],
   suite: 'sim')
+# A deadline ends the connection in the step that acknowledges a write.
+test('sim-last-ack', twinlog_sim,
+  args: ['--reloads', '--unrest', '--first', '2872833697002323', '--seeds', '1'],
+  suite: 'sim')
 
 test('seeds', find_program('new-seeds'), args: twinlog_sim, suite: 'seeds')
 

@@ -249,6 +249,8 @@ node_step (struct sim *sim, struct node *node, struct tl_event *event)
   if (sim->tracing)
     sim_trace_event (sim, node, event);
   node->status_valid = false;
+  node->acked =
+      event->type == TL_EV_FRAME && event->frame.frame->type == TL_ACK;
   tl_core_step (node->core, event, &sim->update);
   zil_after_step (sim, node, event);
   spool_notices (sim, node, event);

@@ -173,6 +173,7 @@ struct node {
   bool forcing; /* it said that it is promoted by force */
   int history;  /* where its last step left it: history.c */
   bool admits;  /* clients, when last asked */
+  bool acked;   /* its last step began with an acknowledgement of the peer */
   bool status_valid;
   struct tl_status status;
 };

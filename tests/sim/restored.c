@@ -104,7 +104,9 @@ restored_answered (struct sim *sim, struct node *node, const struct op *op,
   const struct copy *copy = &spool->copies[spool->durable];
   const struct tl_view *view = &node_status (sim, node)->view;
   const struct tl_change *uses = &node->uses.core;
-  bool alone = view->n_members < 2, away = !node_connected (sim, node);
+  bool alone = view->n_members < 2;
+  /* A timer can end the connection in the step that brought the ack. */
+  bool away = !node_connected (sim, node) && !node->acked;
   bool valid = copy->moment.id != 0 && (copy->moment.id == node->record.spool ||
                                         copy->moment.id == node->durable.spool);
 
