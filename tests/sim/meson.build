@@ -114,6 +114,10 @@ test('sim-arbiter-removed', twinlog_sim,
 test('sim-last-ack', twinlog_sim,
   args: ['--reloads', '--unrest', '--first', '2872833697002323', '--seeds', '1'],
   suite: 'sim')
+# A client reads the replicated half of a write that has failed.
+test('sim-half-read', twinlog_sim,
+  args: ['--reloads', '--unrest', '--first', '4047489492000310', '--seeds', '1'],
+  suite: 'sim')
 
 test('seeds', find_program('new-seeds'), args: twinlog_sim, suite: 'seeds')
 

@@ -75,7 +75,7 @@ oracle_invoke (struct sim *sim, struct op *op)
   version->index =
       sim->nodes[op->node].era << 32 | (uint32_t)++oracle->sequence;
   version->invoked = sim->now;
-  version->known = 0;
+  version->known = version->known_first = version->known_end = 0;
   version->first = first;
   version->count = count;
   version->zero = op->request.op == TL_OP_ZERO;

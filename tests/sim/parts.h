@@ -285,7 +285,8 @@ struct version {  /* what one write or zero leaves in the sectors it covers */
   uint64_t invoked;
   uint64_t
       known; /* time at which a client first knew that it is there, 0: not */
-  uint32_t first, count; /* sectors */
+  uint32_t first, count;           /* sectors */
+  uint32_t known_first, known_end; /* a read may show part of a failed write */
   bool zero;
   int history;   /* in which it was issued */
   unsigned slog; /* with --files: the log device that ZFS wrote to */

@@ -94,6 +94,17 @@ restored_relied (struct sim *sim, struct node *node)
                  node->name, (double)(sim->now - copy->lacks) / 1000);
 }
 
+static void
+make_known (struct sim *sim, struct version *version, uint32_t sector)
+{
+  if (version->known == 0 || sector < version->known_first)
+    version->known_first = sector;
+  if (version->known == 0 || sector >= version->known_end)
+    version->known_end = sector + 1;
+  if (version->known == 0)
+    version->known = sim->now;
+}
+
 /* NODE has answered OP with success; READ, of a read, is what that saw. */
 void
 restored_answered (struct sim *sim, struct node *node, const struct op *op,
@@ -115,8 +126,9 @@ restored_answered (struct sim *sim, struct node *node, const struct op *op,
   for (uint32_t i = 0; i < op->request.length / SECTOR; i++) {
     uint32_t number = read ? read[i].version : op->version;
 
-    if (number != 0 && sim->oracle.versions[number - 1].known == 0)
-      sim->oracle.versions[number - 1].known = sim->now;
+    if (number != 0)
+      make_known (sim, &sim->oracle.versions[number - 1],
+                  (uint32_t)(op->request.offset / SECTOR) + i);
   }
   if (alone || (!away && other->gone_view != view->id))
     restored_relied (sim, node);
@@ -183,10 +195,11 @@ restored_parts (struct sim *sim, struct node *node)
 
 /* ---- After a crash of both ---- */
 
+/* Is a sector missing that a client knows to be there? */
 static bool
 is_missing (const struct version *version, const struct seen *seen)
 {
-  for (uint32_t i = version->first; i < version->first + version->count; i++)
+  for (uint32_t i = version->known_first; i < version->known_end; i++)
     if (seen[i].most < version->index)
       return true;
   return false;
@@ -196,7 +209,7 @@ is_missing (const struct version *version, const struct seen *seen)
 static bool
 is_there (const struct version *version, const struct seen *seen)
 {
-  for (uint32_t i = version->first; i < version->first + version->count; i++)
+  for (uint32_t i = version->known_first; i < version->known_end; i++)
     if (seen[i].version == 0)
       return false;
   return !is_missing (version, seen);
