@@ -118,6 +118,10 @@ test('sim-last-ack', twinlog_sim,
 test('sim-half-read', twinlog_sim,
   args: ['--reloads', '--unrest', '--first', '4047489492000310', '--seeds', '1'],
   suite: 'sim')
+# The machine that has reset itself is ready before the next import.
+test('sim-handed-back', twinlog_sim,
+  args: ['--machines', '--first', '4047489492000006', '--seeds', '1'],
+  suite: 'sim')
 
 test('seeds', find_program('new-seeds'), args: twinlog_sim, suite: 'seeds')
 

@@ -308,9 +308,12 @@ row_check (struct sim *sim)
   struct machine *const servers[] = {active, machine_peer (sim, active), NULL};
   /* T5: nobody knows what the store= of a dead node holds. */
   bool kept = all->row == ACTIVE_NBDKIT && sim->ram_kept;
+  /* T12: the standby cannot import until the other machine has returned. */
+  bool handed_back = all->row == HOLDER_STILL && all->moves == 1;
+  enum server server = handed_back ? ACTIVE : rows[all->row].server;
   char what[128];
 
-  if (rounds_server (sim) == servers[rows[all->row].server] &&
+  if (rounds_server (sim) == servers[server] &&
       (all->row < SERVICE_DOWN ||
        all->moves == (rows[all->row].server == STANDBY)) &&
       (all->resets >= rows[all->row].least || kept) &&
