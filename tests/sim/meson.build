@@ -122,6 +122,10 @@ test('sim-half-read', twinlog_sim,
 test('sim-handed-back', twinlog_sim,
   args: ['--machines', '--first', '4047489492000006', '--seeds', '1'],
   suite: 'sim')
+# A mount hangs in a suspended pool that has left the volume.
+test('sim-hung-mount', twinlog_sim,
+  args: ['--machines', '--first', '4047489492000776', '--seeds', '1'],
+  suite: 'sim')
 
 test('seeds', find_program('new-seeds'), args: twinlog_sim, suite: 'seeds')
 

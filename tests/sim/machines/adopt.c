@@ -121,6 +121,9 @@ set_up (struct sim *sim, struct machine *machine, unsigned p)
     machine_off (sim, machine, "is reset by the operator");
     return;
   }
+  /* After the reset: a command may hang in the suspended pool. */
+  if (!units_are_idle (machine))
+    return;
   switch (tl_setup_next (&facts)) {
   case TL_SETUP_UNITS:
     machine->enabled = true;
@@ -156,7 +159,7 @@ adopt_tick (struct sim *sim)
       continue;
     clear_reservations (sim, p);
     machine = &all->of[rng_below (&sim->rng, NODES)];
-    if (machine_runs (sim, machine) && units_are_idle (machine) &&
+    if (machine_runs (sim, machine) &&
         (!machine->enabled || machine_peer (sim, machine)->enabled))
       set_up (sim, machine, p);
     all->adopts = true;
