@@ -114,13 +114,13 @@ START_TEST (real_ones)
 {
   int fd = tl_tcp_socket (AF_INET, true);
 
-  one_path_each (false);
   if (fd == -1)
     ck_assert (tl_tcp_no_mptcp (errno));
   else {
     close (fd);
     one_path_each (true);
   }
+  one_path_each (false);
 }
 END_TEST
 
