@@ -156,6 +156,6 @@ def test_kernel_without():
 if __name__ == '__main__':
     requires_network()
     if not has_mptcp():
-        pair.skip('the kernel has no multipath TCP, or it is switched off')
+        pair.skip('the kernel has no multipath TCP, or it cannot be enabled')
     pair.main(test_each_is_cut, test_given_up, test_one_path,
               test_kernel_without)

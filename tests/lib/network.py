@@ -15,6 +15,8 @@ SECOND = ('198.51.100.1', '198.51.100.2')  # of the second cable
 PORT = 10810
 ALL = 'meta l4proto tcp'
 NOBODY = '02:00:00:00:00:99'  # no interface has this address
+# Each namespace has its own setting, and some kernels start it at 0.
+ENABLE_MPTCP = ('sysctl', '-w', 'net.mptcp.enabled=1')
 
 
 class Namespace:
@@ -69,6 +71,7 @@ class NetworkPair(pair.Pair):
         if made.returncode != 0:
             pair.skip(f'no veth: {made.stderr.strip()}')
         for i, (node, space) in enumerate(zip(self.nodes, self.spaces)):
+            space.run(*ENABLE_MPTCP, may_fail=True)
             space.run('ip', 'link', 'set', 'lo', 'up')
             space.run('ip', 'address', 'add',
                       f'{self.hosts[i]}/{LENGTH[family]}', 'dev', 'cable',
@@ -159,8 +162,9 @@ def requires_network():
 
 
 def has_mptcp():
-    result = pair.run(['sysctl', '-n', 'net.mptcp.enabled'])
-    return result.returncode == 0 and result.stdout.strip() == '1'
+    """Can the nodes of a NetworkPair use multipath TCP?"""
+    result = pair.run(['unshare', '--net', *ENABLE_MPTCP])
+    return result.returncode == 0 and not result.stderr
 
 
 def some(percent):
