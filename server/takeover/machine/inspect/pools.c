@@ -239,7 +239,7 @@ inspect_hazards (const struct requiring *r)
 void
 inspect_pools (struct subject *m, json_t *into)
 {
-  json_t *required = m->required;
+  json_t *required = m->required, *lacks;
   bool serves = m->facts->n_pools > 0, suspended = false, movable = true;
   struct requiring r = {m, into, required, m->cache, 0, false};
 
@@ -272,9 +272,12 @@ inspect_pools (struct subject *m, json_t *into)
   if (!movable || !require_check_vdevs (&r))
     inspect_withdraw (into, TL_FINDING_MOVE_ONLY);
   require_check_features (&r);
-  require_check_keys (&r);
-  require_check_exports (&r);
-  require_check_paths (&r);
+  lacks = json_object ();
+  require_check_keys (&r, lacks);
+  require_check_locked (&r, lacks);
+  require_check_paths (&r, lacks);
+  require_check_offers (&r, lacks);
+  json_decref (lacks);
   require_check_services (&r);
   require_check_groups (&r);
 }

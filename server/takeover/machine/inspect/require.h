@@ -31,7 +31,10 @@ struct requiring {
   bool serves; /* the pools are mounted here, and LIST is this machine's */
 };
 
-/* A function that adds requirements returns false if ZFS does not answer. */
+/* A function that adds requirements returns false if ZFS does not answer.
+ * LACKS has the standby's unusable paths, and the DATASET of each "locked" that
+ * it cannot unlock, as keys.
+ */
 
 /* ---- require_vdevs.c ---- */
 
@@ -64,7 +67,14 @@ bool require_dataset_of (const struct subject *m, const char *path,
 
 void require_key (const struct requiring *r, const char *dataset,
                   const char *file, const char *format);
-void require_check_keys (const struct requiring *r);
+void require_check_keys (const struct requiring *r, json_t *lacks);
+
+/* FILE is empty unless the key is in a file outside the pools.  Returns the
+ * DATASET of the requirement, which may be an earlier one.
+ */
+const char *require_locked (const struct requiring *r, const char *dataset,
+                            const char *file, const char *format);
+void require_check_locked (const struct requiring *r, json_t *lacks);
 
 /* ---- require_exports.c ---- */
 
@@ -72,7 +82,17 @@ void require_check_keys (const struct requiring *r);
  * otherwise.  Each value is an object, with the directories as keys.
  */
 void require_exports (const struct requiring *r, json_t *shared);
+
+/* KEYS has the KEY of an offer, or null if no takeover could serve it: for each
+ * dataset, and for each directory that does not follow its mounted dataset.
+ * SHARENFS has the mount point of each dataset that ZFS shares.
+ */
+void require_offers (const struct requiring *r, const json_t *keys,
+                     json_t *sharenfs);
 void require_check_exports (const struct requiring *r);
+
+/* The same, and "serves-some". */
+void require_check_offers (const struct requiring *r, const json_t *lacks);
 
 /* ---- require_groups.c ---- */
 
@@ -101,7 +121,16 @@ void require_mountpoint (const struct requiring *r, const char *path,
 
 /* The symbolic link, if any, by which PATH leads into the pools. */
 void require_link (const struct requiring *r, const char *path);
-void require_check_paths (const struct requiring *r);
+void require_check_paths (const struct requiring *r, json_t *lacks);
+
+/* The mount point or link at which PATH enters the pools, as a new string. */
+json_t *require_entrance (const struct requiring *r, const char *path);
+
+/* The value in OBJECT of PATH, or of the nearest directory above it.  The
+ * search ends at a key of LIMITS.
+ */
+json_t *require_nearest (const json_t *object, const char *path,
+                         const json_t *limits);
 
 /* ---- require_rights.c ---- */
 

@@ -126,6 +126,21 @@ key_file (const json_t *row)
              : NULL;
 }
 
+static const char *
+key_format (const json_t *root)
+{
+  return require_text (root,
+                       is (root, FORMAT, "passphrase") ? ITERATIONS : FORMAT);
+}
+
+static bool
+is_automatic (const json_t *row)
+{
+  return is (row, CANMOUNT, "on") && require_text (row, MOUNTPOINT)[0] == '/' &&
+         !is (row, ZONED, "on") && is (row, RECEIVING, "-") &&
+         require_number (row, NOTE) != TL_MOUNT_NO;
+}
+
 /* The keys of a pool are loaded right after its import. */
 static bool
 is_mounted_first (const json_t *holder, const json_t *root)
@@ -190,13 +205,12 @@ judge_unmounted (const struct requiring *r, const json_t *all,
   else if (tl_mount_is_noted (note))
     inspect_also (r->into, TL_FINDING_EXTRA_MOUNT,
                   "%s (until zfs inherit " MOUNT_NOTE " %s)", name, name);
-  else if (is (row, CANMOUNT, "on") && point[0] == '/' &&
-           !is (row, ZONED, "on") && is (row, RECEIVING, "-"))
+  else if (is_automatic (row))
     inspect_also (r->into, TL_FINDING_EXTRA_MOUNT, "%s at %s", name, point);
 }
 
-/* A unit of the serving target may mount a legacy dataset. */
-static void
+/* Would a takeover mount it?  A unit of the user may mount a legacy dataset. */
+static bool
 judge (const struct requiring *r, const json_t *all, const json_t *row,
        bool shared)
 {
@@ -205,12 +219,11 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
       shared ? TL_FINDING_EXPORT_UNMOUNTED : TL_FINDING_DATASET_UNMOUNTED;
 
   if (is (row, KEY, "available") && key_file (row))
-    require_key (r, name, key_file (row),
-                 require_text (row, is (row, FORMAT, "passphrase") ? ITERATIONS
-                                                                   : FORMAT));
+    require_key (r, name, key_file (row), key_format (row));
   if (is (row, IS_MOUNTED, "no")) {
     judge_unmounted (r, all, row);
-    return;
+    return is_automatic (row) &&
+           !stays_locked (r, all, json_object_get (all, root));
   }
   if (require_text (row, MOUNTPOINT)[0] == '/')
     require_mountpoint (r, require_text (row, MOUNTPOINT),
@@ -221,15 +234,16 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
                    "%s; put its key into a file on both machines, and run zfs "
                    "set keylocation=file://FILE %s",
                    name, root);
-  else if (is (row, MOUNTPOINT, "legacy"))
+  else if (is (row, MOUNTPOINT, "legacy")) {
+    bool hook = shared && require_has_hook (r->m);
+
     inspect_found (
-        r->into,
-        shared && require_has_hook (r->m) ? TL_FINDING_DATASET_UNMOUNTED
-                                          : finding,
+        r->into, hook ? TL_FINDING_DATASET_UNMOUNTED : finding,
         "%s; unless a unit of twinlog-serving@%s.target mounts it "
         "and has Before=twinlog-nfs@%s.service, give it a mountpoint",
         name, r->m->volume, r->m->volume);
-  else if (require_number (row, NOTE) == TL_MOUNT_NO)
+    return hook;
+  } else if (require_number (row, NOTE) == TL_MOUNT_NO)
     inspect_found (r->into, finding, "%s; run zfs inherit " MOUNT_NOTE " %s",
                    name, name);
   else if (is (row, CANMOUNT, "noauto") && !is_carried (r, row))
@@ -239,12 +253,37 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
            (is (row, CANMOUNT, "off") || is (row, MOUNTPOINT, "none")))
     inspect_found (r->into, TL_FINDING_DATASET_UNMOUNTED,
                    "%s; give it a mountpoint and canmount=on", name);
+  else
+    return true;
+  return false;
+}
+
+/* Add ROW to the KEYS of require_offers.  MOUNTS: a takeover would mount it. */
+static void
+add_key (const struct requiring *r, const json_t *root, const json_t *row,
+         bool mounts, json_t *keys)
+{
+  const char *key = key_file (root) ?: "",
+             *point = require_text (row, MOUNTPOINT);
+  char holder[POOL_NAME_SIZE];
+  json_t *value;
+
+  if (is (row, KEY, "unavailable") && is_automatic (row))
+    key = require_locked (
+        r, require_text (row, ROOT),
+        key[0] && require_dataset_of (r->m, key, holder) ? "" : key,
+        key_format (root));
+  value = mounts ? tl_json_string (key) : json_null ();
+  json_object_set_new (keys, require_text (row, NAME), value);
+  if (is (row, IS_MOUNTED, "no") && !is (row, CANMOUNT, "off") &&
+      point[0] == '/' && !json_object_get (require_mounts (), point))
+    json_object_set (keys, point, value);
 }
 
 /* DIRECTORY is exported, perhaps through a bind mount of the dataset in ROW. */
 static void
 judge_place (const struct requiring *r, const json_t *row,
-             const char *directory)
+             const char *directory, json_t *keys)
 {
   const char *point = require_text (row, MOUNTPOINT), *path;
   char real_point[PATH_MAX], real[PATH_MAX];
@@ -254,13 +293,15 @@ judge_place (const struct requiring *r, const json_t *row,
   point = realpath (point, real_point) ?: point;
   path = realpath (directory, real) ?: directory;
   if (strcmp (path, point) != 0 && !host_is_below (path, point) &&
-      !require_has_hook (r->m))
+      !require_has_hook (r->m)) {
+    json_object_set_new (keys, directory, json_null ());
     inspect_found (r->into, TL_FINDING_EXPORT_UNMOUNTED,
                    "%s at %s; add a unit for that bind mount to "
                    "twinlog-serving@%s.target on both machines, with "
                    "Before=twinlog-nfs@%s.service",
                    require_text (row, NAME), directory, r->m->volume,
                    r->m->volume);
+  }
 }
 
 /* No property says whether a dataset has an intent log.  One that only receives
@@ -313,6 +354,7 @@ bool
 require_datasets (const struct requiring *r)
 {
   json_t *all = json_object (), *shared = json_object (), *row;
+  json_t *keys = json_object (), *sharenfs = json_object ();
   bool listed = true, locked = false;
   const char *name;
 
@@ -329,14 +371,21 @@ require_datasets (const struct requiring *r)
       const char *directory;
 
       locked = locked || is (row, KEY, "unavailable");
-      judge (r, all, row, directories != NULL);
+      add_key (r, json_object_get (all, require_text (row, ROOT)), row,
+               judge (r, all, row, directories != NULL), keys);
+      if (!is (row, SHARENFS, "off") &&
+          (is (row, IS_MOUNTED, "yes") || is_automatic (row)))
+        json_object_set (sharenfs, name, json_array_get (row, MOUNTPOINT));
       json_object_foreach (directories, directory, value)
-        judge_place (r, row, directory);
+        judge_place (r, row, directory, keys);
     }
+    require_offers (r, keys, sharenfs);
   }
   for (unsigned p = 0; p < r->m->facts->n_pools && locked; p++)
     warn_of_locked (r, r->m->pools[p]->name);
   json_decref (all);
   json_decref (shared);
+  json_decref (keys);
+  json_decref (sharenfs);
   return listed;
 }

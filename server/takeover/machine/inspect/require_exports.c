@@ -1,6 +1,11 @@
 /* ["export", DIRECTORY, CLIENT, OPTIONS] for each export of the pools that is
  * not stored in them.  If only exportfs was told of it, OPTIONS is empty, and
  * for a whole directory also CLIENT.
+ *
+ * ["offer", PATH, DIRECTORY, KEY] for all exports that a standby would serve if
+ * it has the same three things: the way into the pools at PATH, the export of
+ * DIRECTORY (empty for sharenfs), and the key file or the DATASET of a "locked"
+ * (empty for neither).  ["offer"] stands for the exports that none would serve.
  */
 #include "machine/inspect/require.h"
 #include "serve/exports.h"
@@ -132,8 +137,52 @@ add_to_set (json_t *set, json_t *export)
   free (text);
 }
 
+static void
+add_offer (const struct requiring *r, json_t *offers, const char *path,
+           const char *directory, json_t *key)
+{
+  if (json_is_string (key))
+    add_to_set (offers, json_pack ("[s, o, s, O]", "offer",
+                                   require_entrance (r, path), directory, key));
+  else if (key)
+    add_to_set (offers, json_pack ("[s]", "offer"));
+}
+
+/* NULL if PATH is not on the pools. */
+static json_t *
+key_at (const json_t *keys, const char *path)
+{
+  return require_nearest (keys, path, require_mounts ())
+             ?: json_object_get (keys, require_mount_of (path));
+}
+
 void
-require_check_exports (const struct requiring *r)
+require_offers (const struct requiring *r, const json_t *keys, json_t *sharenfs)
+{
+  json_t *offers = json_object (), *value;
+  const json_t *export;
+  const char *name;
+
+  json_object_foreach (sharenfs, name, value)
+    add_offer (r, offers, json_string_value (value), "",
+               json_object_get (keys, name));
+  FOR_REQUIRED (r->list, "export", export) {
+    const char *directory = require_text (export, 1), *point;
+
+    add_offer (r, offers, directory, directory, key_at (keys, directory));
+    if (strstr (require_text (export, 3), ",crossmnt,"))
+      json_object_foreach (require_mounts (), point, value)
+        if (host_is_below (point, directory))
+          add_offer (r, offers, point, directory, key_at (keys, point));
+  }
+  json_object_foreach (offers, name, value)
+    json_array_append (r->list, value);
+  json_decref (offers);
+}
+
+/* EXPORTED gets the directories that at least one client keeps unchanged. */
+static void
+compare (const struct requiring *r, json_t *exported)
 {
   json_t *exports = exports_configured (false), *met = json_object (), *clients,
          *value;
@@ -152,7 +201,9 @@ require_check_exports (const struct requiring *r)
     char *text = allocated (json_dumps (export, 0));
 
     client = require_text (export, 2);
-    if (!json_object_get (met, text))
+    if (json_object_get (met, text))
+      json_object_set_new (exported, require_text (export, 1), json_true ());
+    else
       inspect_found (
           r->into, TL_FINDING_EXPORTS_DIFFER, "%s%s%s%s",
           require_text (export, 1), client[0] ? " for " : "", client,
@@ -161,4 +212,31 @@ require_check_exports (const struct requiring *r)
   }
   json_decref (exports);
   json_decref (met);
+}
+
+void
+require_check_exports (const struct requiring *r)
+{
+  compare (r, NULL);
+}
+
+void
+require_check_offers (const struct requiring *r, const json_t *lacks)
+{
+  json_t *exported = json_object ();
+  const json_t *offer;
+  bool any = false;
+
+  compare (r, exported);
+  FOR_REQUIRED (r->list, "offer", offer) {
+    const char *path = require_text (offer, 1), *key = require_text (offer, 3),
+               *directory = require_text (offer, 2);
+
+    any = any || (path[0] && !require_nearest (lacks, path, NULL) &&
+                  (!directory[0] || json_object_get (exported, directory)) &&
+                  !(key[0] == '/' ? require_nearest (lacks, key, NULL)
+                                  : json_object_get (lacks, key)));
+    json_object_set_new (r->into, "serves-some", json_boolean (any));
+  }
+  json_decref (exported);
 }

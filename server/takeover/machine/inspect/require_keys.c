@@ -6,6 +6,10 @@
  * CHECK travels in the reports.  It has 16 bits, so it cannot confirm a guess,
  * and for a passphrase it costs as much as a guess against ZFS itself, up to
  * that limit.
+ *
+ * ["locked", FILE, DATASET, FORMAT, CHECK, WORKS] for each key file of datasets
+ * that a takeover would mount, but that are locked.  WORKS: ZFS accepts the
+ * serving machine's file for DATASET, the first encryption root that uses it.
  */
 #include "machine/inspect/require.h"
 #include "lib/clock.h"
@@ -110,16 +114,23 @@ ask (const struct requiring *r, question *function, const char *file,
   return answer;
 }
 
+static const char *
+limited (const char *format)
+{
+  static char most[16];
+
+  snprintf (most, sizeof most, "%d", ITERATIONS);
+  return is_too_slow (format) ? most : format;
+}
+
 void
 require_key (const struct requiring *r, const char *dataset, const char *file,
              const char *format)
 {
   int check = ask (r, try_key, file, dataset);
-  char holder[POOL_NAME_SIZE], most[16];
+  char holder[POOL_NAME_SIZE];
 
-  snprintf (most, sizeof most, "%d", ITERATIONS);
-  if (is_too_slow (format))
-    format = most;
+  format = limited (format);
   if (check == UNUSABLE || check == DENIED)
     inspect_found (r->into, TL_FINDING_KEY_MISSING,
                    "%s; put its key into %s on both machines", dataset, file);
@@ -135,7 +146,7 @@ require_key (const struct requiring *r, const char *dataset, const char *file,
 }
 
 void
-require_check_keys (const struct requiring *r)
+require_check_keys (const struct requiring *r, json_t *lacks)
 {
   const json_t *key;
 
@@ -157,6 +168,8 @@ require_check_keys (const struct requiring *r)
     require_leave (r, file, ours != DENIED);
     if (ours == DENIED)
       continue;
+    if (ours == UNUSABLE || (ours >= 0 && theirs >= 0 && ours != theirs))
+      json_object_set_new (lacks, file, json_true ());
     if (ours == UNUSABLE && theirs == UNUSABLE)
       inspect_found (r->into, TL_FINDING_KEY_MISSING,
                      "%s; put its key into %s on both machines", dataset, file);
@@ -165,5 +178,69 @@ require_check_keys (const struct requiring *r)
                      "%s, since %s %s; copy that file from the serving machine",
                      dataset, file,
                      ours == UNUSABLE ? "is missing" : "differs");
+  }
+}
+
+/* A locked dataset may be locked on purpose, so it causes no finding. */
+static int
+ask_quietly (const struct requiring *r, question *function, const char *file,
+             const char *word)
+{
+  struct requiring quiet = *r;
+  int answer;
+
+  quiet.into =
+      json_pack ("{s:O*}", "cache", json_object_get (r->into, "cache"));
+  answer = file[0] ? ask (&quiet, function, file, word) : UNUSABLE;
+  json_decref (quiet.into);
+  return answer;
+}
+
+const char *
+require_locked (const struct requiring *r, const char *dataset,
+                const char *file, const char *format)
+{
+  const json_t *key;
+  int trial;
+
+  FOR_REQUIRED (r->list, "locked", key)
+    if (strcmp (require_text (key, 1), file) == 0)
+      return require_text (key, 2);
+  format = limited (format);
+  trial = ask_quietly (r, try_key, file, dataset);
+  json_array_append_new (
+      r->list,
+      json_pack ("[s, o, s, s, i, b]", "locked", tl_json_string (file), dataset,
+                 format,
+                 trial == LATER ? LATER
+                                : ask_quietly (r, compute_check, file, format),
+                 trial == 0));
+  return dataset;
+}
+
+/* The standby's file must equal one that works, or differ from one that fails.
+ * Only the second is a gain: the serving machine can load a working key itself.
+ */
+void
+require_check_locked (const struct requiring *r, json_t *lacks)
+{
+  const json_t *key;
+  bool all = true;
+
+  FOR_REQUIRED (r->list, "locked", key) {
+    const char *file = require_text (key, 1), *format = require_text (key, 3);
+    int theirs = require_number (key, 4), ours = UNUSABLE;
+    bool works = json_is_true (json_array_get (key, 5)), fits;
+    struct stat st;
+
+    if (require_enter (r, file) && !is_too_slow (format) &&
+        stat (host_path ("%s", file), &st) == 0 && S_ISREG (st.st_mode))
+      ours = ask_quietly (r, compute_check, file, format);
+    require_leave (r, file, true);
+    fits = ours >= 0 && theirs != LATER && (ours == theirs) == works;
+    if (!fits)
+      json_object_set_new (lacks, require_text (key, 2), json_true ());
+    all = all && fits && !works;
+    json_object_set_new (r->into, "unlocks", json_boolean (all));
   }
 }

@@ -62,6 +62,29 @@ go_up (char *path)
   return slash && path[0];
 }
 
+json_t *
+require_entrance (const struct requiring *r, const char *path)
+{
+  char at[PATH_MAX];
+
+  snprintf (at, sizeof at, "%s", path);
+  while (is_inside_pools (r, at) && go_up (at))
+    continue;
+  return tl_json_string (at[0] ? at : "/");
+}
+
+json_t *
+require_nearest (const json_t *object, const char *path, const json_t *limits)
+{
+  char at[PATH_MAX];
+
+  snprintf (at, sizeof at, "%s", path);
+  while (!json_object_get (object, at))
+    if (json_object_get (limits, at) || !go_up (at))
+      return NULL;
+  return json_object_get (object, at);
+}
+
 void
 require_link (const struct requiring *r, const char *path)
 {
@@ -88,7 +111,8 @@ require_mountpoint (const struct requiring *r, const char *path, bool overlay)
  * the next function return false if they lack the permission to find out.
  */
 static bool
-check_mountpoint (const struct requiring *r, const char *path, bool overlay)
+check_mountpoint (const struct requiring *r, const char *path, bool overlay,
+                  json_t *lacks)
 {
   enum tl_fact blocked = TL_NO;
   char at[PATH_MAX];
@@ -104,27 +128,32 @@ check_mountpoint (const struct requiring *r, const char *path, bool overlay)
     blocked = TL_YES;
   else if (!overlay)
     blocked = host_has_entries (path);
-  if (blocked == TL_YES)
+  if (blocked == TL_YES) {
+    json_object_set_new (lacks, path, json_true ());
     inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
                    "ZFS could not mount %s; move %s out of the way", path, at);
+  }
   return blocked != TL_UNKNOWN;
 }
 
 static bool
-check_link (const struct requiring *r, const char *path, const char *wanted)
+check_link (const struct requiring *r, const char *path, const char *wanted,
+            json_t *lacks)
 {
   char target[PATH_MAX];
 
   if (!target_of (path, target)[0] && errno == EACCES)
     return false;
-  if (strcmp (target, wanted) != 0)
+  if (strcmp (target, wanted) != 0) {
+    json_object_set_new (lacks, path, json_true ());
     inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
                    "make %s a symbolic link to %s", path, wanted);
+  }
   return true;
 }
 
 void
-require_check_paths (const struct requiring *r)
+require_check_paths (const struct requiring *r, json_t *lacks)
 {
   const json_t *item;
 
@@ -134,13 +163,13 @@ require_check_paths (const struct requiring *r)
 
     require_leave (r, path,
                    require_enter (r, path) &&
-                       check_mountpoint (r, path, overlay));
+                       check_mountpoint (r, path, overlay, lacks));
   }
   FOR_REQUIRED (r->list, "link", item) {
     const char *path = require_text (item, 1);
 
     require_leave (r, path,
                    require_enter (r, path) &&
-                       check_link (r, path, require_text (item, 2)));
+                       check_link (r, path, require_text (item, 2), lacks));
   }
 }
