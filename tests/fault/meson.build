@@ -182,6 +182,12 @@ test('requirements', python,
   depends: fault_depends,
   suite: 'fault')
 
+test('offers', python,
+  args: files('test_offers.py'),
+  env: test_environment,
+  depends: fault_depends,
+  suite: 'fault')
+
 # The proof of the fence.
 foreach name, functions : {
   'proof': ['test_good_disks', 'test_ignored_reservation', 'test_broken_paths',
