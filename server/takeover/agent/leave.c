@@ -156,6 +156,10 @@ write_through_now (struct agent *a, int64_t limit, int64_t again)
   }
   if (obstacle == TL_OBSTACLE_NONE)
     inform (WRITE_THROUGH_IS_ON);
+  else if (obstacle != TL_OBSTACLE_BUSY && machine_now () >= until)
+    inform ("continuing without write-through: the change has not finished "
+            "within %d seconds%s%s",
+            (int)(limit / 1000), news.doing[0] ? ", while " : "", news.doing);
   else
     inform ("continuing without write-through: %s",
             logs_obstacle_text (obstacle, &news, text));
