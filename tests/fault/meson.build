@@ -263,7 +263,8 @@ endforeach
 # Each way back waits for the 10 seconds of rule W7.
 foreach name, functions : {
   'draining': ['test_one_copy', 'test_arbiters', 'test_obstacles'],
-  'draining-poweroff': ['test_poweroff', 'test_poweroff_before_import'],
+  'draining-poweroff': ['test_poweroff', 'test_poweroff_before_import',
+    'test_slow_takeover'],
   'draining-more': ['test_by_hand', 'test_mirror', 'test_partitions',
     'test_restarts', 'test_move', 'test_shutdown', 'test_etcd_successor'],
 }

@@ -315,6 +315,23 @@ def test_poweroff_before_import():
               f'the mark, the logs and the pool after {obstacle}')
 
 
+def test_slow_takeover():
+    """Scans yield until the pool is served (Z4), even if ZFS is too slow."""
+    site = Site(deadline=5).start()
+    b = site.b
+    resilver = 'sys/module/zfs/parameters/zfs_resilver_min_time_ms'
+    b.write(resilver, '3000\n')
+    b.write('hang-offline', '')
+    site.a.power_cut()
+    hangs_in(b, 'offline')
+    equal(b.read(resilver).strip(), '100', 'the parameter during the takeover')
+    pair.wait_for(lambda: b.read(resilver).strip() == '3000',
+                  'the parameter is restored', 2 * WAIT)
+    b.says('the change has not finished within 20 seconds, while taking')
+    (b.root / 'hang-offline').unlink()
+    reaches(b, 'on')
+
+
 def test_shutdown():
     """A machine that stops does not go back.  A spool needs no change."""
     a = Site(deadline=5).start().a
@@ -337,4 +354,5 @@ if __name__ == '__main__':
     pair.main(test_etcd_successor,
               test_one_copy, test_arbiters, test_obstacles, test_by_hand,
               test_mirror, test_partitions, test_restarts, test_move,
-              test_poweroff, test_poweroff_before_import, test_shutdown)
+              test_poweroff, test_poweroff_before_import, test_shutdown,
+              test_slow_takeover)

@@ -30,6 +30,7 @@ submit (struct change *c, const struct log *log, struct log_order order)
   order.partition = c->divided ? log->partition : 0;
   order.limit = pauses ? c->a->options.timeout : time_left (c);
   order.patient = c->until == 0;
+  order.routine = c->yields && !c->news->changes;
   order.lock = c->lock;
   end = machine_change_log (&order);
   if (end.status == 0)

@@ -50,6 +50,15 @@ is (const char *field, const char *word)
   return strcmp (field, word) == 0;
 }
 
+/* flock with OPERATION.  FD, or -1 with errno after FD has been closed. */
+int lock_within (int fd, int operation, int64_t limit);
+
+/* Z4: scrubs and resilvers yield until the result, a lock or -1, is passed to
+ * scan_time_restore, or the process ends.
+ */
+int scan_time_lower (void);
+void scan_time_restore (int lock);
+
 /* In a new job: a command must notice the watcher's death. */
 void listener_close (void);
 

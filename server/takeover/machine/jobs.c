@@ -80,6 +80,7 @@ machine_await (int limit)
   bool woken;
 
   reset_retract (); /* the watcher calls this at each turn */
+  scan_time_restore (-1);
   memcpy (fds + 1, exits, n_exits * sizeof *fds);
   n += listener_sockets (fds + n);
   woken = wake_await (&wake, here.settings.config.control, fds, n, limit);

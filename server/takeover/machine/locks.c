@@ -21,17 +21,11 @@ open_lock (const char *path, int flags)
 }
 
 int
-machine_lock (const char *name, int64_t limit)
+lock_within (int fd, int operation, int64_t limit)
 {
   int64_t until = clock_milliseconds () + limit;
-  char path[PATH_MAX];
-  int fd;
 
-  if (host_root ()[0])
-    mkdir (host_path ("/run"), 0755);
-  lock_path (name, path);
-  fd = open_lock (path, O_CREAT);
-  while (fd != -1 && flock (fd, LOCK_EX | LOCK_NB) == -1) {
+  while (fd != -1 && flock (fd, operation | LOCK_NB) == -1) {
     int error = errno;
 
     if (error != EWOULDBLOCK || clock_milliseconds () >= until) {
@@ -42,6 +36,17 @@ machine_lock (const char *name, int64_t limit)
     poll (NULL, 0, 20);
   }
   return fd;
+}
+
+int
+machine_lock (const char *name, int64_t limit)
+{
+  char path[PATH_MAX];
+
+  if (host_root ()[0])
+    mkdir (host_path ("/run"), 0755);
+  lock_path (name, path);
+  return lock_within (open_lock (path, O_CREAT), LOCK_EX, limit);
 }
 
 static bool

@@ -28,11 +28,13 @@ execute (const struct log_order *order, const char *const *argv)
                     .limit = order->limit,
                     .patient = order->patient,
                     .keep_fd = order->lock};
+  int lowered = order->routine ? -1 : scan_time_lower ();
 
   if (is (argv[1], "offline"))
     offline_run (&run, order->pool);
   else
     run_one (&run);
+  scan_time_restore (lowered);
   say_output (&run, argv[0]);
   return outcome_of (&run);
 }

@@ -146,6 +146,9 @@ machine_import (const struct import_order *order)
   run.argv = argv;
   run.keep_fd = order->lock;
   run.without_dns = services_export_later ();
+  /* Until the process ends: mounts and services await transaction groups too.
+   */
+  scan_time_lower ();
   run_aloud (&run);
   free (argv);
   free (search);
@@ -157,10 +160,12 @@ struct outcome
 machine_export (const char *pool, bool aloud, int lock)
 {
   struct run run = patient (WORDS ("zpool", "export", pool));
+  int lowered = scan_time_lower ();
 
   run.keep_fd = lock;
   run.without_dns = services_export_later ();
   (aloud ? run_aloud : run_one) (&run);
+  scan_time_restore (lowered);
   return outcome_of (&run);
 }
 

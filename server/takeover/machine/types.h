@@ -280,6 +280,7 @@ struct log_order {
   unsigned n;
   int64_t limit; /* these two: as in struct run */
   bool patient;
+  bool routine; /* it only repeats a change, and nobody waits */
   int lock;
 };
 

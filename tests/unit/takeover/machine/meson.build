@@ -1,4 +1,5 @@
-foreach name : ['progress']
-  unit_programs += {'machine-' + name: executable('test_' + name,
-    'test_' + name + '.c', dependencies: [unit_dep, machine_dep])}
+foreach name : ['progress', 'scan_time']
+  unit_programs += {'machine-' + name.replace('_', '-'):
+    executable('test_' + name, 'test_' + name + '.c',
+      dependencies: [unit_dep, machine_dep])}
 endforeach
