@@ -169,19 +169,6 @@ warn_of_resize (const struct tl_node_config *config, struct report *report)
                       present));
 }
 
-static void
-note_unwatched_link (const struct tl_node_config *config)
-{
-  struct serve_addresses all;
-
-  if (config->fence != TL_FENCE_OFF && !config->watch_link &&
-      serve_list_parse (&all, config->serve_address) && all.n > 0)
-    printf ("# note: the pools do not move if the clients' link fails.  To "
-            "change that, add watch-link = %s (on the peer, its own "
-            "interface), and run twinlog reload %s on both machines.\n",
-            all.at[0].interface, config->volume);
-}
-
 /* Show them, unless QUIET. */
 static json_t *
 take (const struct tl_parameters *parameters, bool quiet)
@@ -385,8 +372,6 @@ check_node (const struct arguments *arguments)
     check_log_show (report.warnings, "");
     check_takeover_findings (takeover, true);
   } else {
-    if (values)
-      note_unwatched_link (&parameters.config);
     json_decref (values);
     check_log_show (report.warnings, "# ");
     if (managed)

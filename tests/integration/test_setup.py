@@ -241,14 +241,6 @@ def test_watched_link():
     changes_nothing(a, words, 0, 'watch-link = bond0.7', 'watch-link@b = en1')
     changes_nothing(a, [*words, 'watch-link=eth0'], 0, 'watch-link@b = en2')
 
-    def checked():
-        said = pair.run(a.space.inside([pair.TWINLOG, 'check', a.config]),
-                        env=a.environment())
-        return said.returncode, 'add watch-link = eth0' in said.stdout
-    status, noted = checked()
-    a.write(FILE, a.read(FILE).replace('watch-link = eth0', ''))
-    equal((noted, *checked()), (False, status, True), 'the note of the check')
-
 
 def test_cpu_latency():
     """Only a has the device, until both have files without the line."""
