@@ -367,4 +367,7 @@ struct outcome machine_share (const char *command);
 struct health machine_health (enum service service, bool configured);
 bool machine_has_carrier (const char *interface);
 
+/* By serve_carrier, so it never waits.  CONFIG may be NULL. */
+struct tl_links machine_links (const struct tl_node_config *config);
+
 #endif

@@ -76,6 +76,33 @@ machine_health (enum service service, bool configured)
   return health_read (here.options.volume, service, configured);
 }
 
+struct tl_links
+machine_links (const struct tl_node_config *config)
+{
+  const char *watched = config ? config->watch_link : NULL, *first = NULL;
+  struct tl_links links = {.watched = TL_UNKNOWN};
+  struct serve_addresses all;
+
+  if (!config || !serve_list_parse (&all, config->serve_address))
+    all.n = 0;
+  links.addresses = all.n;
+  SERVE_FOR (one, &all) {
+    links.watched_has_address |= watched && is (one->interface, watched);
+    if (serve_carrier (one->interface) == TL_NO && links.dead++ == 0)
+      first = one->interface;
+  }
+  if (watched) {
+    enum tl_fact carrier = serve_carrier (watched);
+
+    links.watched_exists = carrier != TL_UNKNOWN;
+    links.watched = carrier == TL_YES ? TL_YES : TL_NO;
+    if (!first && links.watched == TL_NO)
+      first = watched;
+  }
+  snprintf (links.first_dead, sizeof links.first_dead, "%s", first ?: "");
+  return links;
+}
+
 bool
 machine_has_carrier (const char *interface)
 {

@@ -4,6 +4,7 @@
 
 #include "report/status_input.h"
 #include "lib/exit.h"
+#include "rules/links.h"
 #include "rules/mounts.h"
 #include "rules/progress.h"
 #include "rules/replay.h"

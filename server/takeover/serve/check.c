@@ -76,7 +76,9 @@ fault_of (const struct serve_config *config,
   if (least <= NO_LISTENER && config->nfs[0] &&
       !serve_nfs_would_listen (address))
     return NO_LISTENER;
-  return flags & IFF_RUNNING ? NO_FAULT : LINK_DOWN;
+  return flags & IFF_RUNNING && serve_carrier (address->interface) != TL_NO
+             ? NO_FAULT
+             : LINK_DOWN;
 }
 
 static void

@@ -35,12 +35,6 @@ keeper_is_wanted (int note)
   return fstat (note, &is) == 0 && is.st_nlink > 0;
 }
 
-static bool
-has_carrier (const struct keeper *keeper)
-{
-  return keeper->flags != -1 && keeper->flags & IFF_RUNNING;
-}
-
 /* A socket is deaf once its interface was deleted, even if a new interface has
  * the same index.  So each series of probes gets a new socket.
  */
@@ -50,13 +44,15 @@ follow_interface (struct keeper *keeper)
   unsigned index = if_nametoindex (keeper->address.interface);
 
   keeper->flags = serve_link_flags (&keeper->address);
-  if (!has_carrier (keeper) || index != keeper->index) {
+  keeper->carrier = keeper->flags != -1 && keeper->flags & IFF_RUNNING &&
+                    serve_carrier (keeper->address.interface) != TL_NO;
+  if (!keeper->carrier || index != keeper->index) {
     keeper->probes = 0;
     keeper->repeats = REPEATS;
   }
   if (keeper->listener != -1) {
     if (index == keeper->index &&
-        !(keeper->dropped && keeper->probes == 0 && has_carrier (keeper)))
+        !(keeper->dropped && keeper->probes == 0 && keeper->carrier))
       return;
     close (keeper->listener);
   }
@@ -99,9 +95,9 @@ keeper_state (const struct keeper *keeper, const char **fault)
     *fault = "does not exist";
   else if (!(keeper->flags & IFF_UP))
     *fault = "is down";
-  else if (!has_carrier (keeper) || keeper->taken) {
-    *fault = has_carrier (keeper) ? "sees another machine with the address"
-                                  : "has no carrier";
+  else if (!keeper->carrier || keeper->taken) {
+    *fault = keeper->carrier ? "sees another machine with the address"
+                             : "has no carrier";
     return TL_SERVICE_UNREACHABLE;
   } else if (keeper->dropped)
     *fault = keeper->held ? "has lost the address" : "lacks the address";
@@ -125,7 +121,7 @@ keeper_turn (struct keeper *keeper, int note, int64_t now)
         address->interface, address->text);
   }
   follow_interface (keeper);
-  if (keeper->dropped && has_carrier (keeper))
+  if (keeper->dropped && keeper->carrier)
     restore (keeper, note, now);
   if (!keeper->dropped && keeper->repeats > 0) {
     keeper->repeats--;

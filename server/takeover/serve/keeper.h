@@ -12,6 +12,7 @@ struct keeper {
   int listener;
   unsigned index; /* of the interface, when LISTENER was opened */
   int flags;      /* of the interface; -1: it does not exist */
+  bool carrier;   /* as serve_carrier */
   bool mute;      /* it is no Ethernet interface, and cannot probe */
   struct health_series losses;
   int64_t doubt_until;

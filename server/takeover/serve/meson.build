@@ -11,6 +11,7 @@ expiry_dep = declare_dependency(dependencies: takeover_headers,
 # Other programs also read the services' settings and health.
 services_needs = [health_words_dep, query_dep]
 services_lib = static_library('twinlog-services',
+  'carrier.c',
   'check.c',
   'config.c',
   'exports.c',

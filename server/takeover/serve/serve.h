@@ -155,6 +155,13 @@ bool serve_address_is_here (const struct serve_address *address);
 /* How many of LIST does this machine have? */
 unsigned serve_count_here (const struct serve_addresses *list);
 
+/* ---- carrier.c ---- */
+
+/* TL_NO if INTERFACE is down or has no carrier, or if it has physical ports
+ * below it and none works.  TL_UNKNOWN: it is not in sysfs.  This never waits.
+ */
+enum tl_fact serve_carrier (const char *interface);
+
 /* ---- reload.c: for root; a machine that does not serve is left alone ---- */
 
 /* Would serve_reload accept FILE?  Changes nothing. */

@@ -1,26 +1,10 @@
 /* What Linux shows of the progress of a pool, and of nfsd. */
 #include "machine/machine.h"
-#include "lib/host.h"
-#include "unit.h"
+#include "tree.h"
 
 #include <arpa/inet.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-static void
-put (const char *name, const char *text)
-{
-  char path[PATH_MAX];
-  FILE *file;
-
-  snprintf (path, sizeof path, "%s", host_path ("%s", name));
-  for (char *slash = path; (slash = strchr (slash + 1, '/')); *slash = '/') {
-    *slash = '\0';
-    mkdir (path, 0700);
-  }
-  file = fopen (path, "w");
-  ck_assert (file && fputs (text, file) >= 0 && fclose (file) == 0);
-}
 
 static void
 begin (void)
