@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 
 /* Undo the octal escapes, in place. */
 static void
@@ -32,6 +33,16 @@ next_field (char **rest)
   return field;
 }
 
+dev_t
+tl_mounts_device (const char *text, int base)
+{
+  char *end;
+  unsigned high = (unsigned)strtoul (text, &end, base);
+
+  return *end == ':' ? makedev (high, (unsigned)strtoul (end + 1, NULL, base))
+                     : 0;
+}
+
 static bool
 parse (struct tl_mount_table *table)
 {
@@ -41,8 +52,9 @@ parse (struct tl_mount_table *table)
   if (table->format == TL_PROC_MOUNTINFO) {
     const char *field;
 
-    for (unsigned i = 0; i < 3; i++) /* two mount IDs and the device */
-      next_field (&rest);
+    table->id = (unsigned)strtoul (next_field (&rest) ?: "", NULL, 10);
+    table->parent = (unsigned)strtoul (next_field (&rest) ?: "", NULL, 10);
+    table->device = tl_mounts_device (next_field (&rest) ?: "", 10);
     table->root = next_field (&rest);
     table->point = next_field (&rest);
     while ((field = next_field (&rest)) && strcmp (field, "-") != 0)

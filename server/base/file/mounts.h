@@ -4,6 +4,7 @@
 
 #include <stdbool.h>
 #include <stdio.h>
+#include <sys/types.h>
 
 #define TL_MOUNT_TABLE "/proc/self/mounts"
 
@@ -14,6 +15,8 @@ struct tl_mount_table {
    * OPTIONS are those of the superblock.
    */
   const char *source, *point, *type, *options, *root;
+  unsigned id, parent; /* these three also need mountinfo */
+  dev_t device;
 
   enum tl_mounts_format format;
   FILE *file;
@@ -30,6 +33,9 @@ bool tl_mounts_next (struct tl_mount_table *table);
 
 /* False if TABLE could not be opened or read. */
 bool tl_mounts_close (struct tl_mount_table *table);
+
+/* TEXT is MAJOR:MINOR in BASE; otherwise the result is 0. */
+dev_t tl_mounts_device (const char *text, int base);
 
 /* Is WORD one of OPTIONS, which are separated by commas? */
 bool tl_mounts_has_option (const char *options, const char *word);
