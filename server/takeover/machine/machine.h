@@ -298,6 +298,14 @@ void machine_keep_out_of_cache (const char *pool);
 void machine_add_auxiliary (const char *pool, const struct disk *disk,
                             char missing[MISSING_SIZE]);
 
+/* ---- holders.c ---- */
+
+/* Would an export find POOL busy even after the services have stopped?  False
+ * in doubt.  WHO is a clause that names one holder.  True takes three seconds,
+ * since the holder may go away.
+ */
+bool machine_pool_holder (const char *pool, char who[256]);
+
 /* ---- mounts.c ---- */
 
 /* Mount what an import mounts, and what was mounted before.  True if a dataset

@@ -25,6 +25,7 @@ services_lib = static_library('twinlog-services',
   'stock.c',
   'units.c',
   'units_list.c',
+  'units_stopped.c',
   dependencies: services_needs)
 services_dep = declare_dependency(link_with: services_lib,
   dependencies: services_needs)

@@ -55,6 +55,28 @@ bool units_stop_is_cancelled (const char *volume);
 bool units_precedes (const struct units *units, const struct unit *unit,
                      unsigned kinds, unsigned states);
 
+/* The first line of systemctl's TEXT, between blanks; to be freed. */
+char *units_names_in (const char *text);
+
+/* ---- units_stopped.c: both functions are true in doubt ---- */
+
+/* Set only VOLUME, and free NAMES.  systemd is asked once, when necessary. */
+struct stopped_units {
+  const char *volume;
+  char *names; /* each between blanks */
+  bool added;  /* the site has added a unit other than a timer */
+  bool unknown;
+};
+
+/* Is the process with this name and this /proc/PID/cgroup gone after a stop of
+ * the target, or one of twinlog's own?
+ */
+bool units_may_stop (struct stopped_units *units, const char *comm,
+                     const char *groups);
+
+/* Could the stop remove a mount, or a device such as a loop or a mapping? */
+bool units_may_release (struct stopped_units *units);
+
 /* ---- units.c ---- */
 
 /* Start all.  Only NFS and the address are awaited, and decide the result. */

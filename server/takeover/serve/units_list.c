@@ -9,11 +9,9 @@
 
 #define SHOW_LIMIT 30000 /* milliseconds */
 
-/* The first line of TEXT, between blanks.  In a list, systemctl quotes a name
- * that has a backslash as a shell would.
- */
-static char *
-names_in (const char *text)
+/* In a list, systemctl quotes a name that has a backslash as a shell would. */
+char *
+units_names_in (const char *text)
 {
   char *names = allocate (strlen (text) + 3, 1), *end = names;
   bool quoted = false;
@@ -69,7 +67,7 @@ take_properties (struct unit *unit, const char *text)
 
   sprintf (own, "\n%.*s\n", (int)(end - text), text);
   before = strstr (own, "\nBefore=");
-  unit->before = names_in (before ? strchr (before, '=') + 1 : "");
+  unit->before = units_names_in (before ? strchr (before, '=') + 1 : "");
   unit->state = state_in (own);
   unit->oneshot = says (own, "Type", "oneshot");
   free (own);
@@ -171,7 +169,7 @@ units_list (const char *volume, struct units *units)
   *units = (struct units){0};
   snprintf (target, sizeof target, "twinlog-serving@%s.target", volume);
   run_one (&run);
-  rest = names = names_in (run.output);
+  rest = names = units_names_in (run.output);
   for (const char *name; (name = strsep (&rest, " "));)
     if (name[0]) {
       struct unit unit = {.kind = kind_of (name), .state = UNIT_CHANGING};

@@ -3,3 +3,6 @@ foreach name : ['links', 'progress', 'scan_time']
     executable('test_' + name, 'test_' + name + '.c',
       dependencies: [unit_dep, machine_dep])}
 endforeach
+unit_programs += {'machine-holders': executable('test_holders',
+  'test_holders.c', dependencies: [unit_dep, machine_dep],
+  link_args: '-Wl,--wrap=machine_sleep')}
