@@ -67,8 +67,8 @@ on_volume (void)
 static int
 change_within (enum log_verb verb, uint64_t guid, int64_t limit)
 {
-  struct log_order order = {verb,      POOL,  guid, 0, &guid,
-                            guid != 0, limit, true, -1};
+  struct log_order order = {verb,      POOL,  guid, 0,     &guid,
+                            guid != 0, limit, true, false, -1};
 
   return machine_change_log (&order).status;
 }

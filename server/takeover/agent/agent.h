@@ -38,6 +38,9 @@ struct pool {
   bool fresh;              /* the disks were scanned after the peer was lost */
   char *mounted;           /* machine_mounted, before an export or a share */
   bool withholds;          /* a dataset is noted as unmounted */
+  char *unmounted; /* as in struct mount_result, after this attempt's mounts */
+  bool recalled;   /* an earlier attempt has served this import ... */
+  bool shared;     /* ... and has shared it */
   struct tl_pool_progress progress;
 };
 
@@ -59,6 +62,10 @@ struct agent {
   bool attaching;
   int64_t inspected_since; /* both machines, on request; 0: not requested */
   bool serves_again, share_failed, detach_tried;
+  bool keeps_stop;    /* a move has failed during the administrator's stop */
+  bool unrecorded;    /* RECORD_SERVED could not be written */
+  bool waits;         /* it has ended with TL_STEP_WAIT */
+  char holder[256];   /* what keeps a pool busy */
   bool beside_survey; /* which may be changing the kernel's partitions */
   bool must_drain;    /* --leave, whatever write-through= says */
   char missing[MISSING_SIZE]; /* what is not served, for the last line */
@@ -113,7 +120,7 @@ const json_t *report_of_own_agent (const struct agent *a);
 /* Do the other machine's disks suffice only for a planned move? */
 bool report_move_only (const struct agent *a);
 
-/* The other machine's first finding that prevents a move, with its remedy. */
+/* The first finding that prevents a move, with its remedy. */
 const char *report_obstacle_to_move (const struct agent *a);
 
 /* ---- requests.c ---- */
@@ -220,7 +227,9 @@ bool pool_is_given_up (const struct agent *a, unsigned p);
  */
 void pools_note_open_logs (struct agent *a, const struct listing *listing);
 
-/* claims.c: add the pools that twinlog-pools --follow has stored. */
+/* claims.c: add the pools that twinlog-pools --follow has stored.  If pools are
+ * named, add only their claims.
+ */
 void claims_recall (struct agent *a);
 
 /* ---- zfs.c: each returns the result of its step ---- */
@@ -236,8 +245,21 @@ void mounts_note_last (const struct agent *a);
 
 /* ---- services.c ---- */
 
-/* T2: SET or remove RECORD_DISTURBED or RECORD_STOPPED. */
+/* SET or remove a record without content. */
 void services_note (const struct agent *a, enum record record, bool set);
+
+/* T2: does the administrator's stop of the services stand? */
+bool services_are_stopped (void);
+
+/* RECORD_SERVED; its entry for the present import of POOL, or NULL; and its
+ * replacement, which uses RECORD up.
+ */
+json_t *served_load (void);
+json_t *served_entry (const json_t *record, const struct pool *pool);
+bool served_store (json_t *record);
+
+/* Run COMMAND.  False with MISSING. */
+bool services_share (struct agent *a, const char *command);
 
 enum tl_result services_start (struct agent *a);
 enum tl_result services_stop (struct agent *a, bool wait);

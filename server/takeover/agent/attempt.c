@@ -159,6 +159,7 @@ decide (struct agent *a)
     if (!t->pools[p].settled)
       pool_look (a, p, false);
   t->aborting = machine_is_aborting (a->keys);
+  t->stopped = a->options.follow && services_are_stopped ();
   write_through_facts (a, &through);
   t->drains = tl_write_through_before_serving (&through, t);
   return tl_takeover_next (t);
@@ -195,7 +196,6 @@ attempt (struct agent *a, enum tl_goal goal)
                                    .marked = pool->marked,
                                    .old_key = true,
                                    .claim = pool->claim,
-                                   .kept = pool->kept,
                                    .leaves = pool->leaves,
                                    .n_leaves = pool->n_leaves};
   }
@@ -214,6 +214,7 @@ attempt (struct agent *a, enum tl_goal goal)
       carry_power (a);
     a->spent[decision.step] += machine_now () - began;
   }
+  a->waits = decision.step == TL_STEP_WAIT;
   role_await_attach (a); /* it must not outlive the lock */
   return decision;
 }

@@ -42,7 +42,9 @@ load (struct agent *a, struct pools_file *file)
   pools_file_parse (text, file);
   free (text);
   for (unsigned i = 0; i < file->n && file->key == a->keys.own; i++) {
-    int p = report_take_pool (a, file->pools[i].entry);
+    const json_t *entry = file->pools[i].entry;
+    int p = a->facts.named ? pools_find (a, decimal_in (entry, "guid"))
+                           : report_take_pool (a, entry);
 
     if (p == -1)
       continue;

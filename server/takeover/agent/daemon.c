@@ -1,4 +1,4 @@
-/* twinlog-pools --follow: rules T2 to T6, T12 and T13 of twinlog-agent(7).
+/* twinlog-pools --follow: rules T2 to T6 and T13 of twinlog-agent(7).
  */
 #include "agent/loss.h"
 
@@ -17,13 +17,13 @@ act (struct watcher *w, struct tl_decision decision)
     return;
   case TL_STEP_MOVE:
     inform ("%s: moving the pools", tl_reason_text (decision.reason));
-    w->link_was_up = false;
-    tl_takeover_note_move (&w->turn, decision.reason);
+    tl_served_note_move (&w->turn, decision.reason);
     start_worker (w, TL_GOAL_LEAVE);
     return;
   case TL_STEP_WITHDRAW:
     inform ("%s", tl_reason_text (decision.reason));
-    services_stop (w->a, false);
+    if (!w->a->facts.stopped)
+      services_stop (w->a, false);
     w->withdrawn = true;
     w->withdraw_at = w->now + PATIENCE / 2;
     if (!w->turn.unserved)
@@ -58,7 +58,7 @@ tell_manager (struct watcher *w, struct tl_decision decision, int64_t began)
       w->a->facts.fence != TL_FENCE_OFF)
     text = "this node is Primary, but the volume names no pool";
   else if (decision.reason == TL_BECAUSE_SERVES)
-    text = w->turn.unserved || w->incomplete
+    text = w->turn.unserved || w->a->facts.served.missing
                ? "this machine serves, but not everything: see the log"
                : "this machine serves";
   else if (decision.reason == TL_BECAUSE_PEER_SERVES)
@@ -89,12 +89,13 @@ decide (struct watcher *w)
   return decision;
 }
 
-/* Does the node's own log say so already? */
+/* Does the log of the node or of an attempt say so already? */
 static bool
 node_tells (enum tl_reason reason)
 {
   return reason == TL_BECAUSE_NO_NODE || reason == TL_BECAUSE_NO_PRIMARY ||
-         reason == TL_BECAUSE_SUSPENDED || reason == TL_BECAUSE_BUSY;
+         reason == TL_BECAUSE_SUSPENDED || reason == TL_BECAUSE_BUSY ||
+         reason == TL_BECAUSE_POOL_BUSY;
 }
 
 static int
@@ -123,6 +124,7 @@ goal_follow (struct agent *a)
   if (a->options.dry_run)
     return dry_run (&w);
   machine_lock_memory ();
+  stop_recall (a);
   a->facts.started_at = machine_uptime ();
   for (;;) {
     struct tl_decision next;
@@ -144,7 +146,8 @@ goal_follow (struct agent *a)
       release_turn (&w);
     w.keys_are_new = false;
     changed = next.step != last.step || next.reason != last.reason;
-    if (changed && next.step == TL_STEP_WAIT && !node_tells (next.reason))
+    if (changed && next.step == TL_STEP_WAIT && !node_tells (next.reason) &&
+        !a->facts.leaving)
       inform ("waiting: %s", tl_reason_text (next.reason));
     if (changed || w.now >= w.report_at)
       report_send (&w, next);

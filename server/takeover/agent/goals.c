@@ -105,6 +105,9 @@ explain (struct agent *a, struct tl_decision end)
     return stop (TL_REFUSED,
                  "%s: %s. Nothing was changed; --force moves anyway",
                  tl_reason_text (end.reason), report_obstacle_to_move (a));
+  case TL_BECAUSE_POOL_BUSY:
+    return stop (TL_FAILED, "a pool is busy: %s. Nothing was changed%s",
+                 a->holder, a->options.follow ? "" : "; --force tries anyway");
   case TL_BECAUSE_NOT_LISTED:
     return stop (TL_FAILED, "%s: see the kernel's log. Nothing was changed",
                  tl_reason_text (end.reason));
@@ -166,7 +169,16 @@ goal_end (struct agent *a, struct tl_decision end)
                a->missing);
 }
 
-/* PARTLY: another attempt would not serve more. */
+/* Will the watcher mount what is missing, without another attempt? */
+static bool
+leaves_only_datasets (const struct agent *a)
+{
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    if (!a->pool_facts[p].usable || !a->pools[p].unmounted)
+      return false;
+  return !a->share_failed && !a->unrecorded;
+}
+
 int
 goal_serve (struct agent *a)
 {
@@ -180,10 +192,8 @@ goal_serve (struct agent *a)
   attempt_say_times (a);
   loss_conclude (a);
   if (a->missing[0])
-    return stop (count_usable (a) == a->facts.n_pools && !a->share_failed
-                     ? PARTLY
-                     : TL_FAILED,
-                 "%s", a->missing);
+    return stop (leaves_only_datasets (a) ? PARTLY : TL_FAILED, "%s",
+                 a->missing);
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     snprintf (names + strlen (names), sizeof names - strlen (names), "%s %s",
               p ? "," : " the pools", a->pools[p].is.name);
@@ -250,15 +260,35 @@ list_pools (struct agent *a)
   return kernel.read && kernel.n == 0;
 }
 
+/* A stop of the agent has no choice, and a dry run may precede the holder's
+ * end.
+ */
+static void
+find_holder (struct agent *a, enum tl_goal goal)
+{
+  bool held = false;
+
+  if (a->options.force || (goal == TL_GOAL_LEAVE && !a->options.follow))
+    return;
+  for (unsigned p = 0; p < a->facts.n_pools && !held; p++)
+    held = machine_pool_holder (a->pools[p].is.name, a->holder);
+  if (held && a->options.dry_run)
+    inform ("a pool is busy, and could not move now: %s", a->holder);
+  a->facts.held = held && !a->options.dry_run;
+}
+
 int
 goal_give (struct agent *a, enum tl_goal goal)
 {
   char failure[sizeof a->failure];
   struct tl_decision end;
   unsigned named = a->facts.n_pools;
+  bool stopped = services_are_stopped ();
   int status;
 
   a->facts.forced = a->options.force;
+  a->facts.served.nobody = status_is_true (
+      json_object_get (report_of_own_agent (a), "clients"), "nobody");
   a->facts.needs_agent = !a->options.other && report_of_own_agent (a);
   /* Before the list, which shows a pool only after its import. */
   a->facts.importing = machine_is_importing ();
@@ -273,6 +303,7 @@ goal_give (struct agent *a, enum tl_goal goal)
                  "pool %s also has its log on the volume: name it too, or omit "
                  "--pool. Nothing was changed",
                  a->pools[named].is.name);
+  find_holder (a, goal);
   if (!leave_settle_logs (a, goal))
     return stop (TL_FAILED, "a change of the logs has not finished: see "
                             "twinlog status. Nothing was changed");
@@ -293,7 +324,12 @@ goal_give (struct agent *a, enum tl_goal goal)
     return explain (a, end);
   status = a->failure_status;
   memcpy (failure, a->failure, sizeof failure);
-  inform ("the role was not handed over; serving everything here again");
+  if (end.step == TL_STEP_EXPORT)
+    snprintf (a->holder, sizeof a->holder, "%.255s", failure);
+  a->keeps_stop = stopped;
+  inform ("the role was not handed over; %s",
+          stopped ? "the services stay stopped"
+                  : "serving everything here again");
   goal_take_back (a);
   return stop (status, "%s%s%s%s",
                goal == TL_GOAL_MOVE ? "nothing has moved: " : "", failure,

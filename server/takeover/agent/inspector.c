@@ -35,8 +35,13 @@ circumstances (const struct watcher *w)
 {
   const struct agent *a = w->a;
   const struct tl_takeover *t = &a->facts;
-  const uint64_t node[] = {t->node.presence,  t->node.view, t->node.role,
-                           t->node.connected, t->fence,     t->busy};
+  const uint64_t node[] = {t->node.presence,
+                           t->node.view,
+                           t->node.role,
+                           t->node.connected,
+                           t->fence,
+                           t->busy,
+                           w->turn.primary ? 0 : t->links.dead};
   uint64_t sum = XXH64 (node, sizeof node, w->inspector.received.digest);
 
   for (unsigned p = 0; p < t->n_pools; p++) {
@@ -152,7 +157,8 @@ keep_findings (const struct watcher *w, json_t *result)
     json_object_set_new (result, "required-as", json_string (role));
   if (!keeps)
     return false;
-  json_object_set (result, "multihost", json_object_get (last, "multihost"));
+  for (const char **key = WORDS ("multihost", "serves-some"); *key; key++)
+    json_object_set (result, *key, json_object_get (last, *key));
   json_object_foreach (json_object_get (last, "findings"), word, detail)
     if (tl_finding_is (tl_finding_of_word (word), TL_IS_OF_POOLS))
       json_object_set (json_object_get (result, "findings"), word, detail);

@@ -61,12 +61,19 @@ finish_takeover (struct agent *a)
   machine_unlock (a->lock);
 }
 
-/* F8: only a report of the new view shows that the peer's agent runs. */
+/* F8: only a report of the new view shows that the peer's agent runs, and only
+ * its attempt that it is not being stopped.
+ */
 static bool
 awaits_successor (const struct agent *a)
 {
-  return a->facts.fence == TL_FENCE_RESERVATION && a->facts.node.connected &&
-         !tl_takeover_peer_reports (&a->facts);
+  const struct tl_takeover *t = &a->facts;
+
+  return t->fence == TL_FENCE_RESERVATION && t->node.connected &&
+         (!tl_takeover_peer_reports (t) ||
+          (t->node.peer_role == TL_PRIMARY && !t->peer.report.stops &&
+           !t->peer.report.tried &&
+           !a->node.peer_findings.has[TL_FINDING_BUSY]));
 }
 
 /* The agent ends next.  Only its list keeps the other machine from fencing a
@@ -105,6 +112,10 @@ goal_leave (struct agent *a)
 {
   bool move_only, served;
 
+  /* T2.  The lock ends with this process, and the record with the agent. */
+  if (!a->options.dry_run)
+    machine_lock (LEAVE_LOCK, LIST_LIMIT);
+  services_note (a, RECORD_LEAVING, true);
   finish_takeover (a);
   if (goal_begin (a) != TL_DONE)
     return TL_FAILED;
@@ -115,6 +126,8 @@ goal_leave (struct agent *a)
     return TL_FAILED;
   if (!a->facts.progress.given) {
     services_note (a, RECORD_STOPPED, true);
+    services_note (a, RECORD_SERVED, false);
+    services_note (a, RECORD_STARTED, a->facts.node.role == TL_PRIMARY);
     services_note (a, RECORD_DISTURBED, false);
     await_last_report (a);
   }
@@ -197,6 +210,8 @@ leave_settle_logs (struct agent *a, enum tl_goal goal)
 int
 goal_prepare (struct agent *a)
 {
+  if (machine_is_stopping ())
+    services_note (a, RECORD_LEAVING, true);
   node_configure (a);
   if (!must_drain (a))
     return TL_DONE;

@@ -94,8 +94,6 @@ look_at_pools (struct watcher *w)
       w->scan_wanted |= !a->facts.busy && a->facts.fence != TL_FENCE_OFF;
     }
     a->pools[p].served &= pool->place == TL_POOL_HERE;
-    pool->kept =
-        pool->claim != 0 && (pool->kept || pool->place == TL_POOL_HERE);
     here = here || pool->place == TL_POOL_HERE;
   }
   a->facts.serving = here && !w->withdrawn;
@@ -175,22 +173,6 @@ look_for_loss (struct watcher *w)
   w->a->facts.lost_for = microseconds_since (w, w->lost_since);
 }
 
-/* T6.  The link must have been up while this machine served. */
-static void
-look_at_link (struct watcher *w)
-{
-  struct agent *a = w->a;
-  const char *link = a->node.config ? a->node.config->watch_link : NULL;
-
-  if (strncmp (w->link, link ?: "", sizeof w->link - 1) != 0) {
-    snprintf (w->link, sizeof w->link, "%s", link ?: "");
-    w->link_was_up = false;
-  }
-  a->facts.link_down = link && !machine_has_carrier (link);
-  w->link_was_up = a->facts.serving && (w->link_was_up || !a->facts.link_down);
-  track (w, &w->link_down_since, w->link_was_up && a->facts.link_down);
-}
-
 void
 look_all (struct watcher *w)
 {
@@ -216,6 +198,7 @@ look_all (struct watcher *w)
   tl_takeover_imports (t, &w->listing, w->kernel);
   look_at_pools (w);
   look_at_txgs (w);
+  stop_look (w);
   look_at_duty (w);
   /* After a handover, F5 precedes the worker. */
   if (!t->due || t->node.role != TL_PRIMARY || t->serving ||
@@ -223,12 +206,11 @@ look_all (struct watcher *w)
     look_at_disks (w);
   keys_look (w);
   look_for_loss (w);
-  tl_takeover_note_failure (t, &w->turn, (uint64_t)w->now * 1000);
-  look_at_link (w);
+  tl_takeover_note_failure (t, &w->turn);
   services_look (w);
   hang_look (w, false);
+  served_look (w);
   inspector_turn (w);
-  t->link_down_for = microseconds_since (w, w->link_down_since);
   /* A clock that was set back by more than an hour does not block T4. */
   since_reset = machine_calendar () - w->reset_at;
   t->since_reset =

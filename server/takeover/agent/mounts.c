@@ -1,5 +1,5 @@
-/* The watcher has a job note in the pools which datasets are mounted: rule Z3
- * of twinlog-agent(7).
+/* The watcher has a job mount the datasets that an attempt could not, and note
+ * in the pools which are mounted: rules T2 and Z3 of twinlog-agent(7).
  */
 #include "agent/watcher.h"
 
@@ -7,6 +7,7 @@
 #define LAST 15000  /* a handover starts no command for the notes after this */
 #define PAUSE 1000  /* between two jobs for changed mounts */
 #define SETTLE 5000 /* a rename or a receive unmounts for a moment */
+#define REPAIR_MOST 30000
 #define EVERY 60000 /* a new unmounted dataset changes no mount */
 
 #define FOLLOWS "follows-mount-notes"
@@ -18,7 +19,8 @@ struct pass {
   uint64_t stamp;
   int lock;
   bool changed;
-  int64_t end; /* of a handover's pass; 0 in the job */
+  const char *owed; /* the pool's datasets that await their repair */
+  int64_t end;      /* of a handover's pass; 0 in the job */
 };
 
 /* An export or a shutdown may have unmounted a dataset.  A handover takes the
@@ -32,7 +34,7 @@ is_current (const struct pass *pass)
   if (pass->facts.settled &&
       (machine_is_stopping () || machine_mount_stamp () != pass->stamp))
     return false;
-  return !machine_is_locked (VOLUME_LOCK);
+  return !machine_is_locked (VOLUME_LOCK) && !services_are_stopped ();
 }
 
 /* False: it was interrupted. */
@@ -43,8 +45,10 @@ note_pool (struct pass *pass, const char *pool)
   bool listed = machine_mount_facts (pool, &all, &pass->facts), valid = true;
 
   for (unsigned i = 0; listed && valid && i < all.n; i++) {
-    enum tl_mount_note note = tl_mount_note (&all.at[i].mount, &pass->facts);
+    enum tl_mount_note note;
 
+    all.at[i].mount.owed = dataset_is_in (pass->owed, all.at[i].name);
+    note = tl_mount_note (&all.at[i].mount, &pass->facts);
     if (note == all.at[i].mount.note)
       continue;
     valid = is_current (pass);
@@ -55,12 +59,60 @@ note_pool (struct pass *pass, const char *pool)
   return valid;
 }
 
+/* True if it has served a dataset.  One that it cannot share stays owed. */
+static bool
+repair_pool (struct agent *a, const struct pool *pool, const char *owed)
+{
+  const struct mount_order order = {.pool = pool->is.name,
+                                    .only = owed,
+                                    .loads_keys = true,
+                                    .follows_notes =
+                                        a->facts.fence != TL_FENCE_OFF,
+                                    .key_remedy = ""};
+  const char *command = a->options.share;
+  char *left = machine_mount (&order, a->missing).unmounted;
+  bool served =
+      left && strcmp (left, owed) != 0 &&
+      machine_share_mounted (pool->is.name, owed, a->missing) &&
+      (strcmp (command, ZFS_SHARE) == 0 || services_share (a, command));
+
+  if (served) {
+    json_t *record = served_load ();
+
+    json_object_set_new (served_entry (record, pool), "unmounted",
+                         json_string (left));
+    served_store (record);
+    if (!left[0])
+      inform ("all datasets of pool %s are served now", pool->is.name);
+  }
+  free (left);
+  return served;
+}
+
+/* False: it was interrupted. */
+static bool
+visit_pool (struct pass *pass, struct agent *a, const struct pool *pool)
+{
+  json_t *record = served_load ();
+  const json_t *entry = served_entry (record, pool);
+  bool done = true;
+
+  pass->owed = text_in (entry, "unmounted");
+  pass->facts.complete = entry && !a->facts.disturbed;
+  if (pass->owed[0] && is_current (pass) && repair_pool (a, pool, pass->owed))
+    pass->changed = true;
+  if (a->facts.fence != TL_FENCE_OFF)
+    done = note_pool (pass, pool->is.name);
+  json_decref (record);
+  return done;
+}
+
 /* The result is empty if only other file systems have changed. */
 static json_t *
 run_pass (void *state)
 {
   const struct watcher *w = state;
-  const struct agent *a = w->a;
+  struct agent *a = w->a;
   const struct noter *n = &w->noter;
   struct pass pass = {.stamp = machine_mount_stamp ()};
   bool done = true;
@@ -70,13 +122,12 @@ run_pass (void *state)
   pass.lock = machine_lock (MOUNTS_LOCK, SETTLE);
   if (pass.lock == -1 || machine_is_locked (VOLUME_LOCK))
     return NULL;
-  pass.facts = (struct tl_mounting){
-      .complete = !w->turn.unserved && !w->incomplete && !a->facts.owed,
-      .settled = n->requested || pass.stamp == n->stamp,
-      .peer_ignores = n->peer_ignores};
+  pass.facts =
+      (struct tl_mounting){.settled = n->requested || pass.stamp == n->stamp,
+                           .peer_ignores = n->peer_ignores};
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (a->pools[p].served && a->pools[p].listed && !a->pool_facts[p].suspended)
-      done = note_pool (&pass, a->pools[p].is.name) && done;
+      done = visit_pool (&pass, a, &a->pools[p]) && done;
   return json_pack ("{s:o, s:b, s:b}", "stamp", tl_decimal_json (pass.stamp),
                     "done", done && pass.facts.settled, "changed",
                     pass.changed);
@@ -126,15 +177,15 @@ serves (const struct watcher *w)
 {
   const struct tl_takeover *t = &w->a->facts;
 
-  return t->fence != TL_FENCE_OFF && t->node.role == TL_PRIMARY && t->serving &&
-         t->tried && !t->node.suspended && !t->busy && !t->importing &&
-         !w->hangs.hushed;
+  return (t->fence != TL_FENCE_OFF || w->lacking[0]) && !t->stopped &&
+         !t->leaving && t->node.role == TL_PRIMARY && t->serving && t->tried &&
+         !t->node.suspended && !t->busy && !t->importing && !w->hangs.hushed;
 }
 
 bool
 mounts_turn (struct watcher *w)
 {
-  static const struct job_kind kind = {"the record of the mounts", run_pass,
+  static const struct job_kind kind = {"the check of the mounts", run_pass,
                                        LOGS_LIMIT, true};
   const json_t *peer = node_peer_report (w->a);
   struct noter *n = &w->noter;
@@ -145,11 +196,17 @@ mounts_turn (struct watcher *w)
     n->peer_ignores = !n->peer_ignores;
     n->due_at = earlier (n->due_at, w->now + SETTLE);
   }
+  if (!w->lacking[0])
+    n->repair = (struct timer){0};
   if (changed == TL_UNKNOWN) {
     n->requested = false;
     return false;
   }
   n->stirred = n->stirred || changed == TL_YES;
+  if (w->lacking[0] && !n->work.job.id && w->now >= n->repair.at) {
+    timer_back_off (&n->repair, w->now, PAUSE, REPAIR_MOST);
+    n->due_at = w->now;
+  }
   if (!n->work.job.id && work_may_start (w) &&
       (n->requested || ((n->stirred || w->now >= n->due_at) &&
                         w->now >= n->work.began + PAUSE))) {

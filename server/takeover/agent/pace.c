@@ -34,7 +34,7 @@ times_a_fault (const struct watcher *w)
 {
   const struct tl_takeover *t = &w->a->facts;
 
-  return w->lost_since || w->link_down_since || t->outage_for ||
+  return w->lost_since || t->served.faults ||
          tl_hang_is_long (&t->hang, tl_hang_lasts (&t->hang));
 }
 

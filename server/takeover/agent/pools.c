@@ -46,6 +46,7 @@ pools_remove (struct agent *a, unsigned p)
   free (a->pools[p].is.disks);
   free (a->pools[p].is.leaves);
   free (a->pools[p].mounted);
+  free (a->pools[p].unmounted);
   free (a->pool_facts[p].layout.entries);
   memmove (&a->pools[p], &a->pools[p + 1], after * sizeof *a->pools);
   memmove (&a->pool_facts[p], &a->pool_facts[p + 1],
@@ -242,6 +243,8 @@ pools_read_log (struct agent *a)
         a->pool_facts[p].label = log.pools[i].log_label;
     }
   }
+  if (a->facts.named && a->facts.fence == TL_FENCE_COMMAND)
+    claims_recall (a);
   scan_clear (&log);
   return TL_RESULT_DONE;
 }

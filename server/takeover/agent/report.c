@@ -8,6 +8,9 @@
 
 #define EVERY 1000 /* milliseconds */
 
+static const char *const reaches[] = {
+    [TL_REACH_ALL] = "all", [TL_REACH_SOME] = "some", [TL_REACH_NONE] = "none"};
+
 json_t *
 report_pool (const struct agent *a, unsigned p)
 {
@@ -64,18 +67,6 @@ report_keep_pools (struct agent *a, const json_t *list)
   }
 }
 
-/* The peer's findings, without the tolerated ones. */
-static struct tl_findings
-findings_of_peer (const struct agent *a)
-{
-  struct tl_findings findings = a->node.peer_findings;
-  struct tl_findings tolerated = tl_readiness_tolerated (&a->facts);
-
-  TL_FOR_FINDINGS (finding, &tolerated)
-    findings.has[finding] = false;
-  return findings;
-}
-
 bool
 report_move_only (const struct agent *a)
 {
@@ -85,14 +76,16 @@ report_move_only (const struct agent *a)
 const char *
 report_obstacle_to_move (const struct agent *a)
 {
-  struct tl_findings findings = findings_of_peer (a);
+  struct tl_findings findings = a->node.peer_findings;
 
+  TL_FOR_FINDINGS (finding, &a->node.own_findings)
+    findings.has[finding] |= tl_finding_is (finding, TL_IS_PARTIAL);
   TL_FOR_FINDINGS (finding, &findings) {
     struct tl_findings one = tl_findings_only (finding);
 
     one.has[TL_FINDING_MOVE_ONLY] = report_move_only (a);
     if (tl_readiness_for_move (one) == TL_NO)
-      return a->node.peer_texts[finding];
+      return a->node.finding_texts[finding];
   }
   return "see twinlog check";
 }
@@ -103,18 +96,39 @@ report_of_own_agent (const struct agent *a)
   return a->node.own.age < TL_REPORT_VALID ? a->node.own.json : NULL;
 }
 
+/* What only this machine has, such as a typed key, counts against the peer. */
 static void
 look_at_readiness (struct agent *a, const json_t *theirs)
 {
   struct tl_peer_seen *peer = &a->facts.peer;
+  const json_t *inspection = json_object_get (theirs, "inspection");
+  const json_t *some = json_object_get (inspection, "serves-some");
+  struct tl_findings standby = a->node.peer_findings;
+  struct tl_findings rest = tl_readiness_of_serving (
+      a->node.own_findings,
+      tl_report_findings (json_object_get (a->node.own.json, "inspection")));
 
   peer->takes_over = a->node.peer_fence != TL_FENCE_OFF;
   peer->other_fence = a->node.has_peer_parameters && a->facts.node.connected &&
                       a->node.peer_fence != TL_FENCE_RESERVATION;
-  peer->ready_for_crash = node_status_verdict (&a->node);
-  peer->ready_for_move = tl_readiness_for_move (findings_of_peer (a));
-  peer->inspection_age =
-      peer->age + tl_json_age (json_object_get (theirs, "inspection"));
+  peer->partial = tl_readiness_take_partial (&standby);
+  peer->partial |= tl_readiness_take_partial (&rest);
+  if (some)
+    peer->serves_some = json_is_true (some) ? TL_YES : TL_NO;
+  peer->unlocks = status_is_true (inspection, "unlocks");
+  peer->ready_for_crash = tl_readiness_for_reset (standby, rest);
+  peer->ready_for_move = tl_readiness_for_move (standby);
+  peer->inspection_age = peer->age + tl_json_age (inspection);
+}
+
+/* An earlier release has only "link-down". */
+static enum tl_reach
+reach_of (const json_t *theirs)
+{
+  for (enum tl_reach reach = 0; reach <= TL_REACH_NONE; reach++)
+    if (status_says (theirs, "links", reaches[reach]))
+      return reach;
+  return status_is_true (theirs, "link-down") ? TL_REACH_NONE : TL_REACH_ALL;
 }
 
 void
@@ -131,6 +145,8 @@ report_look (struct agent *a)
   report->view = (uint64_t)number_in (theirs, "view");
   report->quiet = status_is_true (theirs, imports ? "quiet" : "idle");
   report->link_down = status_is_true (theirs, "link-down");
+  report->reach = reach_of (theirs);
+  report->stops = status_is_true (theirs, "leaving");
   report->gave_up = status_is_true (theirs, "gave-up");
   report->accepts_loss = status_is_true (theirs, LOSS_ACCEPTS);
   keys_of_report (theirs, report);
@@ -226,6 +242,9 @@ add_facts (const struct agent *a, json_t *into)
   tl_takeover_report (&a->facts, &report);
   if (report.gave_up)
     json_object_set_new (into, "gave-up", json_true ());
+  if (report.stops)
+    json_object_set_new (into, "leaving", json_true ());
+  json_object_set_new (into, "links", json_string (reaches[report.reach]));
   json_object_update_new (
       into, json_pack ("{s:I, s:b, s:b, s:b, s:b, s:b, s:o, s:o}", "view",
                        (json_int_t)report.view, "idle",
@@ -264,6 +283,7 @@ report_send (struct watcher *w, struct tl_decision next)
 {
   const struct agent *a = w->a;
   json_t *report;
+  char busy[MISSING_SIZE];
   const char *text;
 
   w->report_at = w->now + EVERY;
@@ -275,16 +295,22 @@ report_send (struct watcher *w, struct tl_decision next)
   /* Scripts know a lost log by the node's words. */
   if (next.reason == TL_BECAUSE_POOL_LIVES)
     next = tl_takeover_advice (&a->facts.node, a->facts.fence);
-  if (next.reason == TL_BECAUSE_SERVES && (w->turn.unserved || w->incomplete)) {
+  if (next.reason == TL_BECAUSE_SERVES && (w->turn.unserved || w->lacking[0])) {
     next = (struct tl_decision){TL_STEP_WAIT,
                                 w->obstacle ?: TL_BECAUSE_NOT_SERVED, 0};
     text = tl_reason_text (next.reason);
   }
-  report = json_pack ("{s:s, s:s, s:s}", "next", tl_step_word (next.step),
-                      "reason", tl_reason_word (next.reason), "text", text);
+  if (next.reason == TL_BECAUSE_POOL_BUSY) {
+    snprintf (busy, sizeof busy, "%s: %s", text, w->held_by);
+    text = busy;
+  }
+  report =
+      json_pack ("{s:s, s:s, s:o}", "next", tl_step_word (next.step), "reason",
+                 tl_reason_word (next.reason), "text", tl_json_string (text));
   add_facts (a, report);
   inspector_report (w, report);
   services_report (w, report);
+  served_report (w, report);
   hang_report (w, report);
   sentinel_report (w, report);
   replay_report (w, report);
@@ -296,6 +322,6 @@ report_send (struct watcher *w, struct tl_decision next)
   set_advisories_apart (json_object_get (report, "inspection"));
   json_object_set_new (
       report, "served",
-      json_boolean (w->turn.tried && !w->turn.unserved && !w->incomplete));
+      json_boolean (w->turn.tried && !w->turn.unserved && !w->lacking[0]));
   machine_report (report);
 }

@@ -49,7 +49,7 @@ record (struct watcher *w)
 /* The preparations have taken time, and the rules must hold now.  This look may
  * wait for the system disk, and is then outdated too. */
 static bool
-is_still_due (struct watcher *w, bool recorded)
+is_still_due (struct watcher *w, enum tl_reason reason)
 {
   struct agent *a = w->a;
   int64_t began = machine_now ();
@@ -64,8 +64,21 @@ is_still_due (struct watcher *w, bool recorded)
   if (machine_now () >= began + FRESH)
     return false;
   next = tl_takeover_next (&a->facts);
+  if (reason == TL_BECAUSE_POOL_BUSY || next.reason == TL_BECAUSE_POOL_BUSY)
+    return next.step == TL_STEP_RESET && next.reason == reason;
   return next.step == TL_STEP_RESET &&
-         (recorded || tl_takeover_reset_is_forced (next.reason));
+         (!tl_takeover_reset_is_forced (reason) ||
+          tl_takeover_reset_is_forced (next.reason));
+}
+
+static void
+reboot (struct watcher *w)
+{
+  inform ("rebooting this machine: no client is served, and a pool stays busy: "
+          "%s",
+          w->held_by);
+  services_note (w->a, RECORD_LEAVING, true);
+  machine_reboot ();
 }
 
 void
@@ -78,9 +91,13 @@ reset_machine (struct watcher *w, enum tl_reason reason)
     w->reset_at = last;
     return;
   }
-  machine_prepare_reset (tl_reason_text (reason));
-  if (is_still_due (w, limited)) {
-    machine_reset ();
+  if (reason != TL_BECAUSE_POOL_BUSY)
+    machine_prepare_reset (tl_reason_text (reason));
+  if (is_still_due (w, reason)) {
+    if (reason == TL_BECAUSE_POOL_BUSY)
+      reboot (w);
+    else
+      machine_reset ();
     return;
   }
   inform (

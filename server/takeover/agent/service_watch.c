@@ -1,8 +1,6 @@
 /* The floating address and the NFS server, as their keepers describe them. */
 #include "agent/watcher.h"
 
-#define BRIEF (10 * TL_SECOND_US) /* most outages end sooner */
-
 void
 services_look (struct watcher *w)
 {
@@ -10,8 +8,6 @@ services_look (struct watcher *w)
   const bool configured[SERVICES] = {
       [SERVICE_ADDRESS] = a->node.config && a->node.config->serve_address,
       [SERVICE_NFS] = a->node.config && a->node.config->serve_nfs};
-  struct tl_service_seen seen[SERVICES];
-  uint64_t before = a->facts.outage_for;
   bool run = false;
 
   for (enum service s = 0; s < SERVICES; s++) {
@@ -23,16 +19,10 @@ services_look (struct watcher *w)
         now.silent.count != w->services[s].silent.count)
       report_soon (w);
     w->services[s] = now;
-    seen[s] = now.is;
     run = run || (now.is.state != TL_SERVICE_OFF &&
                   now.is.state != TL_SERVICE_STOPPED);
   }
   a->facts.services_run = run && w->now >= w->withdraw_at;
-  tl_takeover_note_services (&a->facts, &w->turn, seen, SERVICES,
-                             (uint64_t)w->now * 1000);
-  if (before < BRIEF && a->facts.outage_for >= BRIEF &&
-      a->facts.fence != TL_FENCE_OFF)
-    machine_count_inspections (true);
 }
 
 /* The NFS server comes first, since the address needs it. */

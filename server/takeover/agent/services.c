@@ -1,5 +1,6 @@
 /* What makes the pools available to clients: the command of --share, and the
- * units that twinlog-serving@VOLUME.target wants (T9).
+ * units that twinlog-serving@VOLUME.target wants (T9).  RECORD_SERVED lets a
+ * repair skip what is served already (T2).
  */
 #include "agent/agent.h"
 
@@ -13,8 +14,69 @@ services_note (const struct agent *a, enum record record, bool set)
     inform ("cannot update %s: %m", machine_record_name (record, 0));
 }
 
-static bool
-share (struct agent *a, const char *command)
+/* The agent removes RECORD_STARTED before its own stops. */
+bool
+services_are_stopped (void)
+{
+  return machine_has_record (RECORD_STOPPED, 0) &&
+         machine_has_record (RECORD_STARTED, 0);
+}
+
+/* ---- The record of the served pools ---- */
+
+json_t *
+served_load (void)
+{
+  char *text = machine_has_record (RECORD_STARTED, 0)
+                   ? machine_load (RECORD_SERVED, 0)
+                   : NULL;
+  json_t *record = text ? json_loads (text, 0, NULL) : NULL;
+
+  free (text);
+  return record ?: json_object ();
+}
+
+json_t *
+served_entry (const json_t *record, const struct pool *pool)
+{
+  json_t *entry = json_object_get (record, pool->is.name);
+
+  return decimal_in (entry, "serial") == pool->serial ? entry : NULL;
+}
+
+bool
+served_store (json_t *record)
+{
+  char *text = json_dumps (record, JSON_COMPACT);
+  bool stored = text && machine_store (RECORD_SERVED, 0, text);
+
+  if (!stored)
+    inform ("cannot write %s: %m", machine_record_name (RECORD_SERVED, 0));
+  free (text);
+  json_decref (record);
+  return stored;
+}
+
+/* Without the record, only another attempt can mount what is missing. */
+static void
+record_pools (struct agent *a)
+{
+  json_t *record = json_object ();
+
+  for (struct pool *pool = a->pools; pool < a->pools + a->facts.n_pools; pool++)
+    if (pool->unmounted)
+      json_object_set_new (record, pool->is.name,
+                           json_pack ("{s:o, s:s, s:b}", "serial",
+                                      tl_decimal_json (pool->serial),
+                                      "unmounted", pool->unmounted, "shared",
+                                      !a->share_failed));
+  a->unrecorded = !served_store (record);
+}
+
+/* ---- The start ---- */
+
+bool
+services_share (struct agent *a, const char *command)
 {
   struct outcome run;
 
@@ -29,34 +91,79 @@ share (struct agent *a, const char *command)
   return run.status == 0;
 }
 
+/* zfs share -a also mounts what the administrator has unmounted, and shares
+ * what the administrator has unshared.
+ */
+static bool
+share_datasets (struct agent *a)
+{
+  struct pool *end = a->pools + a->facts.n_pools;
+  bool all = true, shared = true;
+
+  for (const struct pool *pool = a->pools; pool < end; pool++)
+    all = all && !pool->withholds && !pool->recalled;
+  if (all)
+    return services_share (a, ZFS_SHARE);
+  for (const struct pool *pool = a->pools; pool < end; pool++)
+    if (pool->unmounted && !pool->shared)
+      shared &= machine_share_mounted (pool->is.name, NULL, a->missing);
+  return shared;
+}
+
 static void
+share (struct agent *a)
+{
+  const char *command = a->options.share;
+  bool own = strcmp (command, ZFS_SHARE) != 0; /* the site's */
+
+  /* The site's command may only start a service, which still runs. */
+  if (!own || (a->serves_again && command[0]))
+    a->share_failed = !share_datasets (a) && !own;
+  if (own && !a->keeps_stop)
+    a->share_failed = !services_share (a, command);
+  /* Z3.  An import cannot leave a dataset out. */
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    if (a->pools[p].withholds)
+      machine_unmount_noted (a->pools[p].is.name, a->pools[p].mounted);
+}
+
+static bool
 start_target (struct agent *a)
 {
-  if (!machine_has_services () || !announce (a, "starting the services"))
-    return;
-  if (machine_set_services (SERVICES_START))
-    return;
+  if (!machine_has_services () || !announce (a, "starting the services") ||
+      machine_set_services (SERVICES_START))
+    return true;
   a->share_failed = true;
   lack (a->missing,
         "a service has not started: see systemctl list-dependencies "
         "twinlog-serving@%s.target",
         a->options.volume);
+  return false;
 }
 
+/* A start of the target would also start what the administrator has stopped. */
 enum tl_result
 services_start (struct agent *a)
 {
-  const char *command = a->options.share;
+  bool recalled = false, fresh = false, shared = true;
 
-  /* The command of --share may only start a service, which still runs. */
-  if (a->serves_again && command[0] && strcmp (command, ZFS_SHARE) != 0)
-    share (a, ZFS_SHARE);
-  a->share_failed = !share (a, command);
-  /* Z3.  Neither an import nor zfs share -a can leave a dataset out. */
-  for (unsigned p = 0; p < a->facts.n_pools; p++)
-    if (a->pools[p].withholds)
-      machine_unmount_noted (a->pools[p].is.name, a->pools[p].mounted);
-  start_target (a);
+  for (struct pool *pool = a->pools; pool < a->pools + a->facts.n_pools;
+       pool++) {
+    recalled |= pool->recalled;
+    fresh |= pool->unmounted && !pool->recalled;
+    shared &= !pool->unmounted || pool->shared;
+  }
+  if (recalled && shared)
+    return TL_RESULT_DONE;
+  if (!recalled) {
+    services_note (a, RECORD_SERVED, false);
+    services_note (a, RECORD_STOPPED, a->keeps_stop);
+    services_note (a, RECORD_STARTED, true);
+  }
+  share (a);
+  if ((a->keeps_stop || (recalled && !fresh) || start_target (a)) &&
+      !a->options.dry_run)
+    record_pools (a);
   return TL_RESULT_DONE;
 }
 
@@ -67,6 +174,7 @@ services_stop (struct agent *a, bool wait)
   /* Without --pool nothing is exported, so the services keep their pools. */
   if (a->options.program == PROGRAM_MOVE && a->facts.n_pools == 0)
     return TL_RESULT_DONE;
+  services_note (a, RECORD_STARTED, false);
   if (!machine_has_services () || !announce (a, "stopping the services"))
     return TL_RESULT_DONE;
   if (a->options.program == PROGRAM_MOVE && !a->options.force &&

@@ -27,8 +27,8 @@ add_pool_state (const struct watcher *w, json_t *report)
 
     if (primary && (pool->place != TL_POOL_HERE || pool->suspended))
       inspect_found (report, TL_FINDING_POOL_AWAY, "%s", name);
-    else if (primary && (w->turn.unserved || w->incomplete))
-      inspect_found (report, TL_FINDING_NOT_SERVED, "%s", "");
+    else if (primary && (w->turn.unserved || w->lacking[0]))
+      inspect_found (report, TL_FINDING_NOT_SERVED, "%s", w->lacking);
     else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (a, p))
       inspect_found (report, TL_FINDING_POOL_ON_STANDBY, "%s", name);
   }
@@ -51,7 +51,9 @@ state_findings (const struct watcher *w, json_t *report)
         json_object_get (inspected, tl_finding_word (TL_FINDING_NO_RECORD))))
     inspect_found (report, TL_FINDING_ARBITER_LOST, "%s",
                    command_word (a->node.json, "arbiter-reason"));
-  if (a->facts.link_down && a->node.config)
+  /* The inspection finds the links of single addresses. */
+  if (a->facts.links.watched == TL_NO && a->node.config &&
+      tl_links_reach (&a->facts.links) == TL_REACH_NONE)
     inspect_found (report, TL_FINDING_LINK_DOWN, "%s",
                    a->node.config->watch_link);
 }

@@ -93,6 +93,7 @@ struct noter {
   bool stirred;   /* a mount of any kind has changed since */
   bool requested, peer_ignores;
   int64_t due_at;
+  struct timer repair; /* while a dataset is missing */
 };
 
 /* The signs of life of the pools and of NFS: hang.c. */
@@ -131,11 +132,13 @@ struct watcher {
   enum tl_goal worker_goal;
   bool node_changed; /* since the worker started */
   struct tl_turn turn;
-  bool incomplete; /* the last worker has left something for an operator */
-  enum tl_reason obstacle; /* ... and why */
-  bool withdrawn;          /* the services were stopped */
-  int64_t withdraw_at;     /* again, if they still run without a pool */
-  struct timer retry;      /* of a failed attempt */
+  enum tl_reason obstacle; /* why the last worker has not served everything */
+  char held_by[256];       /* what held a pool at the last move */
+  char lacking[POOL_NAME_SIZE]; /* a dataset that awaits its repair */
+  int64_t leaves_at;            /* RECORD_LEAVING was last confirmed */
+  bool withdrawn;               /* the services were stopped */
+  int64_t withdraw_at;          /* again, if they still run without a pool */
+  struct timer retry;           /* of a failed attempt */
   int64_t primary_lost_at;
   int64_t served_at; /* the end of the last attempt that succeeded */
 
@@ -159,9 +162,7 @@ struct watcher {
   uint64_t renewals; /* of the mark, since RENEWED_AT */
   int64_t renewed_at;
   int64_t release_at;
-  int64_t link_down_since;
-  char link[16]; /* watch-link= at the last look */
-  bool link_was_up;
+  char link[16]; /* a watch-link= that has existed */
   struct health services[SERVICES];
 
   int64_t reset_at;    /* seconds of the calendar: the last reset by T4 or U4 */
@@ -252,6 +253,16 @@ void services_look (struct watcher *w);
 /* Add their states to REPORT, which has the other findings already. */
 void services_report (const struct watcher *w, json_t *report);
 
+/* ---- served.c ---- */
+
+/* At the agent's start; and in each turn, before look_at_duty. */
+void stop_recall (const struct agent *a);
+void stop_look (struct watcher *w);
+
+/* After the services and the hangs. */
+void served_look (struct watcher *w);
+void served_report (const struct watcher *w, json_t *report);
+
 /* ---- hang.c and hang_report.c ---- */
 
 /* Take on-hang= and hang-timeout= from the node's status. */
@@ -307,7 +318,7 @@ void replay_report (const struct watcher *w, json_t *report);
 
 /* ---- mounts.c ---- */
 
-/* True while a job may be changing the notes. */
+/* True while a job may be changing the mounts or their notes. */
 bool mounts_turn (struct watcher *w);
 void mounts_report (json_t *report);
 

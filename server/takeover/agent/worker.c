@@ -12,41 +12,44 @@ run_worker (struct agent *a, enum tl_goal goal)
     return TL_FAILED;
   if (goal != TL_GOAL_FOLLOW)
     return goal_give (a, goal);
-  services_note (a, RECORD_STOPPED, false);
   services_note (a, RECORD_DISTURBED, false);
   return goal_serve (a);
 }
 
 /* The worker tells the watcher of the pools that the log names, and of its
- * obstacle. */
+ * obstacle.  A move away from a hang must reach the export (U4).
+ */
 static json_t *
 work (void *state)
 {
   struct watcher *w = state;
-  int status = run_worker (w->a, w->worker_goal);
+  struct agent *a = w->a;
   json_t *list = json_array ();
+  int status;
 
-  for (unsigned p = 0; p < w->a->facts.n_pools; p++) {
-    json_t *entry = report_pool (w->a, p);
+  a->options.force = w->turn.flees;
+  status = run_worker (a, w->worker_goal);
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    json_t *entry = report_pool (a, p);
 
     json_object_set_new (entry, "usable",
-                         json_boolean (w->a->pool_facts[p].usable));
+                         json_boolean (a->pool_facts[p].usable));
     json_array_append_new (list, entry);
   }
-  return json_pack ("[o, i, b, i]", list, (int)w->a->obstacle,
-                    w->a->share_failed, status);
+  return json_pack ("{s:o, s:b, s:i, s:b, s:b, s:b, s:o}", "pools", list,
+                    "done", status != TL_FAILED, "obstacle", (int)a->obstacle,
+                    "waits", a->waits, "start-failed", a->share_failed,
+                    "withdrew", a->serves_again || status == TL_DONE, "holder",
+                    tl_json_string (a->holder));
 }
 
-/* The exit status of the attempt. */
-static int
-read_served (struct watcher *w, const json_t *list)
+static void
+read_served (struct watcher *w, const json_t *result)
 {
-  json_t *entry;
+  json_t *list = json_object_get (result, "pools"), *entry;
   size_t i;
 
-  w->obstacle = (enum tl_reason)json_integer_value (json_array_get (list, 1));
-  w->turn.start_failed = json_is_true (json_array_get (list, 2));
-  json_array_foreach (json_array_get (list, 0), i, entry) {
+  json_array_foreach (list, i, entry) {
     int p = report_take_pool (w->a, entry);
 
     if (p != -1 && status_is_true (entry, "usable"))
@@ -54,8 +57,7 @@ read_served (struct watcher *w, const json_t *list)
           w->a->pool_facts[p].identified = true;
   }
   if (list && w->worker_goal == TL_GOAL_FOLLOW)
-    report_keep_pools (w->a, json_array_get (list, 0));
-  return list ? (int)json_integer_value (json_array_get (list, 3)) : TL_FAILED;
+    report_keep_pools (w->a, list);
 }
 
 /* It got its log on the volume, or was imported by another process. */
@@ -80,7 +82,6 @@ look_at_duty (struct watcher *w)
   for (unsigned p = 0; p < t->n_pools; p++)
     seen.new_pool |= is_new (w->a, p);
   t->disturbed = machine_has_record (RECORD_DISTURBED, 0);
-  t->stopped = machine_has_record (RECORD_STOPPED, 0);
   tl_takeover_note_duty (t, &w->turn, seen, (uint64_t)w->now * 1000);
 }
 
@@ -109,23 +110,14 @@ start_worker (struct watcher *w, enum tl_goal goal)
   }
 }
 
-void
-reap_worker (struct watcher *w)
+static void
+note_attempt (struct watcher *w, const json_t *result)
 {
-  json_t *result;
-  int status;
-
-  if (!work_has_ended (w, &w->worker, &result))
-    return;
-  status = read_served (w, result);
-  json_decref (result);
-  survey_soon (w, SURVEY_POOLS);
-  look_at_disks_soon (w, 0);
-  if (w->worker_goal != TL_GOAL_FOLLOW)
-    return;
+  w->obstacle = (enum tl_reason)number_in (result, "obstacle");
+  w->turn.start_failed = status_is_true (result, "start-failed");
+  w->turn.waits = status_is_true (result, "waits");
   w->turn.tried = w->turn.primary;
-  w->incomplete = status == PARTLY;
-  w->turn.unserved = status != 0 && !w->incomplete;
+  w->turn.unserved = !status_is_true (result, "done");
   if (!w->turn.unserved) {
     w->served_at = w->now;
     w->retry.pause = 0;
@@ -133,6 +125,27 @@ reap_worker (struct watcher *w)
   }
   survey_soon (w, SURVEY_LUNS);
   timer_back_off (&w->retry, w->now, RETRY_FIRST, RETRY_MOST);
+}
+
+void
+reap_worker (struct watcher *w)
+{
+  json_t *result;
+
+  if (!work_has_ended (w, &w->worker, &result))
+    return;
+  read_served (w, result);
+  survey_soon (w, SURVEY_POOLS);
+  look_at_disks_soon (w, 0);
+  if (w->worker_goal == TL_GOAL_FOLLOW)
+    note_attempt (w, result);
+  else {
+    snprintf (w->held_by, sizeof w->held_by, "%s", text_in (result, "holder"));
+    tl_served_note_moved (&w->a->facts.way,
+                          !result || status_is_true (result, "withdrew"),
+                          w->held_by[0], (uint64_t)w->now * 1000);
+  }
+  json_decref (result);
 }
 
 void

@@ -8,15 +8,39 @@
 static void
 mount_rest (struct agent *a, unsigned p)
 {
-  struct mount_order order = {.pool = a->pools[p].is.name,
-                              .before = a->pools[p].mounted,
+  struct pool *pool = &a->pools[p];
+  struct mount_order order = {.pool = pool->is.name,
+                              .before = pool->mounted,
                               .loads_keys = !a->serves_again,
                               .follows_notes = a->facts.fence != TL_FENCE_OFF,
                               .key_remedy = a->pool_facts[p].log_retired
                                                 ? "see twinlog check"
                                                 : "run zfs mount -l on it"};
+  struct mount_result result = machine_mount (&order, a->missing);
 
-  a->pools[p].withholds = machine_mount (&order, a->missing);
+  free (pool->unmounted);
+  pool->unmounted = result.unmounted;
+  pool->withholds = result.withholds;
+}
+
+/* T2.  Whatever else has gone since then, the administrator has taken away. */
+static bool
+recall (struct agent *a, unsigned p)
+{
+  struct pool *pool = &a->pools[p];
+  json_t *record = served_load (), *entry = served_entry (record, pool);
+
+  pool->recalled = entry && a->options.follow && !a->serves_again &&
+                   !a->pool_facts[p].log_dropped;
+  if (pool->recalled) {
+    pool->unmounted = allocated (strdup (text_in (entry, "unmounted")));
+    pool->shared = status_is_true (entry, "shared");
+    if (pool->unmounted[0])
+      lack (a->missing, "a dataset of pool %s is still not mounted",
+            pool->is.name);
+  }
+  json_decref (record);
+  return pool->recalled;
 }
 
 enum tl_result
@@ -24,7 +48,7 @@ zfs_mount (struct agent *a, unsigned p)
 {
   if (!a->pool_facts[p].log_dropped)
     inform ("pool %s is imported already", a->pools[p].is.name);
-  if (!a->options.dry_run)
+  if (!a->options.dry_run && !recall (a, p))
     mount_rest (a, p);
   /* Whatever its note says, a mounted dataset may have clients. */
   if (a->pools[p].withholds && !a->pools[p].mounted)

@@ -64,6 +64,8 @@ judge_service (const struct takeover_status *node, char why[EVENT_TEXT])
     snprintf (
         why, EVENT_TEXT, "a pool or a service is not up (address: %s, NFS: %s)",
         text_in (service->json, "address"), text_in (service->json, "nfs"));
+  else if (service->lacks)
+    snprintf (why, EVENT_TEXT, "%s", service->lacking);
   else
     return GOOD;
   add_cause (why, outage_finding (node).text);

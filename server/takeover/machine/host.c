@@ -125,6 +125,15 @@ machine_keep_alive (int64_t limit)
 
 /* ---- Power ---- */
 
+void
+machine_reboot (void)
+{
+  struct run run = {.argv = WORDS ("systemctl", "reboot"), .limit = PATIENCE};
+
+  run_aloud (&run);
+  run_clear (&run);
+}
+
 int
 machine_power_off (const char *command, int64_t limit)
 {

@@ -31,6 +31,9 @@ void machine_tell_manager (bool ready, const char *text);
 /* Have the caller restarted unless it calls again within LIMIT; 0: never. */
 void machine_keep_alive (int64_t limit);
 
+/* Begin an orderly reboot. */
+void machine_reboot (void);
+
 /* Run the COMMAND that powers the other machine off; its exit status. */
 int machine_power_off (const char *command, int64_t limit);
 
@@ -308,11 +311,15 @@ bool machine_pool_holder (const char *pool, char who[256]);
 
 /* ---- mounts.c ---- */
 
-/* Mount what an import mounts, and what was mounted before.  True if a dataset
- * is noted as unmounted.
+/* Mount what an import mounts, and what was mounted before.  The caller frees
+ * UNMOUNTED.  Each list of datasets is as in dataset_is_in.
  */
-bool machine_mount (const struct mount_order *order,
-                    char missing[MISSING_SIZE]);
+struct mount_result machine_mount (const struct mount_order *order,
+                                   char missing[MISSING_SIZE]);
+
+/* Share the mounted datasets of POOL, or ONLY these.  False with MISSING. */
+bool machine_share_mounted (const char *pool, const char *only,
+                            char missing[MISSING_SIZE]);
 
 /* Load the keys that need no prompt. */
 void machine_load_keys (const char *pool, char missing[MISSING_SIZE]);
@@ -373,7 +380,6 @@ bool machine_set_services (enum services_verb verb);
 
 struct outcome machine_share (const char *command);
 struct health machine_health (enum service service, bool configured);
-bool machine_has_carrier (const char *interface);
 
 /* By serve_carrier, so it never waits.  CONFIG may be NULL. */
 struct tl_links machine_links (const struct tl_node_config *config);

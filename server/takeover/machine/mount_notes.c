@@ -151,7 +151,7 @@ machine_unmount_noted (const char *pool, const char *kept)
       struct run run = patient (WORDS ("zfs", "unmount", one->name));
 
       if (one->facts.note != TL_MOUNT_NO || !one->facts.mounted ||
-          file_system_is_in (kept, one->name) || has_dependent (&all, one))
+          dataset_is_in (kept, one->name) || has_dependent (&all, one))
         continue;
       inform ("unmounting %s, which was not mounted before", one->name);
       one->facts.mounted = run_aloud (&run) != 0;

@@ -29,10 +29,12 @@ read_findings (const struct takeover_status *node, struct node_status *status)
     if (finding != TL_FINDING_TWO_ARBITERS &&
         (!entry.node || strcmp (entry.node, node->volume.peer) != 0)) {
       status->own_findings.has[finding] = true;
+      status->finding_texts[finding] =
+          status->finding_texts[finding] ?: entry.text;
       continue;
     }
     status->peer_findings.has[finding] = true;
-    status->peer_texts[finding] = entry.text;
+    status->finding_texts[finding] = entry.text;
   }
 }
 

@@ -15,7 +15,9 @@ machine_record_name (enum record record, uint64_t guid)
       [RECORD_POOLS] = "pools",         [RECORD_ADMITTED] = "admitted",
       [RECORD_LOSS] = "loss",           [RECORD_PEER_LOSS] = "peer-loss",
       [RECORD_HELD] = "held",           [RECORD_REGISTERING] = "registering",
-      [RECORD_DISTURBED] = "disturbed", [RECORD_STOPPED] = "stopped"};
+      [RECORD_DISTURBED] = "disturbed", [RECORD_STOPPED] = "stopped",
+      [RECORD_SERVED] = "served",       [RECORD_LEAVING] = "leaving",
+      [RECORD_STARTED] = "started"};
   const char *volume = here.options.volume;
 
   if (record == RECORD_TXG)
@@ -66,7 +68,8 @@ machine_load (enum record record, uint64_t guid)
 {
   char line[1024];
 
-  if (record == RECORD_POOLS || record == RECORD_HELD)
+  if (record == RECORD_POOLS || record == RECORD_HELD ||
+      record == RECORD_SERVED)
     return load_json (record);
   return host_line (machine_record_name (record, guid), line, sizeof line)
              ? allocated (strdup (line))

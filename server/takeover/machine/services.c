@@ -102,13 +102,3 @@ machine_links (const struct tl_node_config *config)
   snprintf (links.first_dead, sizeof links.first_dead, "%s", first ?: "");
   return links;
 }
-
-bool
-machine_has_carrier (const char *interface)
-{
-  char carrier[8];
-
-  host_line (host_path ("/sys/class/net/%s/carrier", interface), carrier,
-             sizeof carrier);
-  return carrier[0] == '1';
-}

@@ -74,6 +74,7 @@ typedef json_t *job_function (void *state);
 #define VOLUME_LOCK "lock"
 #define LOGS_LOCK "logs"
 #define MOUNTS_LOCK "mounts"
+#define LEAVE_LOCK "leave"
 #define EXPORT_LOCK "export"
 #define IMPORT_LOCK "import." /* and the pool's name */
 
@@ -89,9 +90,12 @@ enum record {
   /* These end with the boot. */
   RECORD_HELD,        /* the reservations of this machine (F8) */
   RECORD_SERIAL,      /* of an attempt's import, with the GUID of the pool */
+  RECORD_SERVED,      /* the imports that are served, and what they lack */
   RECORD_REGISTERING, /* a registration was sent, and has no answer */
   RECORD_DISTURBED,   /* these two: as in struct tl_takeover */
-  RECORD_STOPPED,
+  RECORD_LEAVING,
+  RECORD_STARTED, /* the agent has started the services, and not stopped them */
+  RECORD_STOPPED, /* anyone has stopped them */
   RECORDS
 };
 
@@ -148,7 +152,7 @@ struct node_status {
   struct tl_findings own_findings; /* those of this machine and of the pair */
 
   /* The agent takes only words for people from these. */
-  const char *peer_texts[TL_FINDINGS];
+  const char *finding_texts[TL_FINDINGS];
   json_t *json;
 };
 
@@ -169,8 +173,10 @@ static inline enum tl_fact
 node_status_verdict (const struct node_status *status)
 {
   return tl_readiness_for_reset (
-      status->peer_findings, status->own_findings,
-      tl_report_findings (json_object_get (status->own.json, "inspection")));
+      status->peer_findings,
+      tl_readiness_of_serving (status->own_findings,
+                               tl_report_findings (json_object_get (
+                                   status->own.json, "inspection"))));
 }
 
 /* Set RIVAL and STRANDED, for the agent of another volume. */
@@ -226,9 +232,25 @@ struct import_order {
 struct mount_order {
   const char *pool;
   const char *before; /* from machine_mounted, or NULL */
+  const char *only;   /* for a repair, which is quiet and unmounts nothing */
   bool loads_keys, follows_notes;
   const char *key_remedy; /* for a dataset that stays locked */
 };
+
+struct mount_result {
+  char *unmounted; /* of the wanted datasets; NULL if ZFS has not listed them */
+  bool withholds;  /* a dataset is noted as unmounted */
+};
+
+/* NAMES is NULL, or has each name between newlines. */
+static inline bool
+dataset_is_in (const char *names, const char *dataset)
+{
+  char line[POOL_NAME_SIZE + 2];
+
+  snprintf (line, sizeof line, "\n%s\n", dataset);
+  return names && strstr (names, line);
+}
 
 struct dataset {
   const char *name, *guid;

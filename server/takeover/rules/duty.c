@@ -18,14 +18,14 @@ void
 tl_takeover_note_duty (struct tl_takeover *t, struct tl_turn *turn,
                        struct tl_duty_seen seen, uint64_t now)
 {
-  bool stopped = t->stopped && t->fence != TL_FENCE_OFF;
   bool unfinished = !turn->tried || seen.retries;
-  bool changed = t->disturbed || (seen.new_pool && !stopped);
-  bool away = !unfinished && !stopped && takeover_lacks_pool (t);
-  uint64_t lapse = duration (
-      &turn->lapsed_since, turn->primary && !t->busy && (changed || away), now);
+  bool changed = t->disturbed || seen.new_pool;
+  bool away = !unfinished && takeover_lacks_pool (t);
+  bool idle = turn->primary && !t->busy && !t->stopped;
+  uint64_t lapse =
+      duration (&turn->lapsed_since, idle && (changed || away), now);
 
-  t->owed = unfinished || changed || away;
+  t->owed = !t->stopped && (unfinished || changed || away);
   t->due = (unfinished && !seen.pauses) ||
            lapse >= (changed ? CHANGED_FOR : AWAY_FOR);
 }

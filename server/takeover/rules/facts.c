@@ -59,17 +59,23 @@ has_lost_disks (const struct tl_pool_facts *pool)
 }
 
 enum tl_fact
+takeover_pool_lost (const struct tl_takeover *t,
+                    const struct tl_pool_facts *pool)
+{
+  if (pool->place == TL_POOL_AWAY || has_given_up_log (t, pool) ||
+      !has_lost_disks (pool))
+    return TL_NO;
+  return pool->identified ? TL_YES : TL_UNKNOWN;
+}
+
+enum tl_fact
 tl_takeover_lost (const struct tl_takeover *t)
 {
   enum tl_fact lost = TL_NO;
 
-  for (unsigned p = 0; p < t->n_pools && lost != TL_YES; p++) {
-    const struct tl_pool_facts *pool = &t->pools[p];
-
-    if (pool->place != TL_POOL_AWAY && !has_given_up_log (t, pool) &&
-        has_lost_disks (pool))
-      lost = pool->identified ? TL_YES : TL_UNKNOWN;
-  }
+  for (unsigned p = 0; p < t->n_pools && lost != TL_YES; p++)
+    if (takeover_pool_lost (t, &t->pools[p]) != TL_NO)
+      lost = takeover_pool_lost (t, &t->pools[p]);
   return lost;
 }
 
@@ -120,8 +126,7 @@ tl_takeover_note_role (struct tl_turn *turn, const struct tl_node_facts *node,
 }
 
 void
-tl_takeover_note_failure (struct tl_takeover *t, struct tl_turn *turn,
-                          uint64_t now)
+tl_takeover_note_failure (struct tl_takeover *t, struct tl_turn *turn)
 {
   if (t->node.peer_role == TL_PRIMARY && tl_takeover_peer_reports (t) &&
       t->peer.report.tried && !t->peer.report.failed)
@@ -130,14 +135,10 @@ tl_takeover_note_failure (struct tl_takeover *t, struct tl_turn *turn,
   if (turn->tried && (!turn->unserved || t->peer.age >= TL_REPORT_VALID))
     turn->moved_in = 0;
   /* An import or an abort that outlives its attempt may still succeed. */
-  if (!turn->tried || !turn->unserved || (t->importing && !t->busy) ||
-      t->aborting)
-    turn->failed_since = 0;
-  else if (turn->failed_since == 0)
-    turn->failed_since = now;
+  t->failing = turn->tried && turn->unserved && !turn->waits &&
+               !(t->importing && !t->busy) && !t->aborting;
   t->tried = turn->tried;
   t->failed = turn->unserved;
-  t->failed_for = turn->failed_since != 0 ? now - turn->failed_since : 0;
   t->moved_in = turn->moved_in;
 }
 
@@ -147,12 +148,15 @@ tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
   *report = (struct tl_agent_report){.view = t->node.view,
                                      .quiet = t->node.role != TL_PRIMARY &&
                                               !t->busy && !t->importing,
-                                     .link_down = t->link_down,
+                                     .reach = tl_links_reach (&t->links),
+                                     .stops = t->leaving,
                                      .tried = t->tried,
                                      .failed = t->failed,
                                      .gave_up = t->gave_up,
                                      .imports = t->imports,
                                      .n_pools = t->n_pools};
+  report->link_down =
+      t->links.watched == TL_NO || report->reach == TL_REACH_NONE;
   if (t->fence == TL_FENCE_RESERVATION)
     report->needs_key = takeover_needs_key (t) ? TL_YES : TL_NO;
   report->announced = t->announced;
@@ -242,6 +246,23 @@ tl_takeover_peer_has (const struct tl_takeover *t,
   return report->quiet ? TL_NO : TL_UNKNOWN;
 }
 
+/* Two parts of the clients cannot be compared.  A release that does not tell
+ * whether it would serve any export gets a move, but no reset.  The sentinel
+ * knows nothing of the clients.
+ */
+static enum tl_fact
+suffices (const struct tl_takeover *t, bool planned)
+{
+  const struct tl_peer_seen *peer = &t->peer;
+
+  if (!peer->partial && peer->report.reach == TL_REACH_ALL)
+    return TL_YES;
+  if (!t->served.nobody || t->goal == TL_GOAL_SENTINEL)
+    return TL_NO;
+  return planned && peer->serves_some == TL_UNKNOWN ? TL_YES
+                                                    : peer->serves_some;
+}
+
 /* An inspection finds no fault with a pool or a vdev that it does not know. */
 enum tl_fact
 takeover_peer_ready (const struct tl_takeover *t, bool planned)
@@ -251,6 +272,8 @@ takeover_peer_ready (const struct tl_takeover *t, bool planned)
 
   if (!t->peer.takes_over || !tl_takeover_peer_reports (t))
     return TL_UNKNOWN;
+  if (ready != TL_NO && suffices (t, planned) != TL_YES)
+    ready = suffices (t, planned);
   for (unsigned p = 0; p < t->n_pools && ready == TL_YES; p++) {
     const struct tl_pool_facts *pool = &t->pools[p];
     const struct tl_reported_pool *known =

@@ -136,7 +136,8 @@ FINDING (TL_FINDING_FEATURE_MISSING, "feature-missing", PREVENTS, NONE,
 FINDING (TL_FINDING_KEY_MISSING, "key-missing", PREVENTS, UNKNOWN,
          TL_IS_PARTIAL | TL_IS_OF_POOLS, "a dataset could not be unlocked", "")
 FINDING (TL_FINDING_EXPORT_UNMOUNTED, "export-unmounted", PREVENTS, PREVENTS,
-         TL_IS_OF_POOLS, "a takeover would not mount an exported dataset", "")
+         TL_IS_PARTIAL | TL_IS_OF_POOLS,
+         "a takeover would not mount an exported dataset", "")
 FINDING (TL_FINDING_EXPORTS_DIFFER, "exports-differ", PREVENTS, NONE,
          TL_IS_PARTIAL | TL_IS_OF_POOLS, "an NFS export is missing or differs",
          "give it the same line in /etc/exports on both machines")

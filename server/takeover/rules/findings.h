@@ -29,7 +29,7 @@ enum tl_finding_flag {
    */
   TL_IS_ADVISORY = 1 << 0,
   /* The standby would serve the pools, but not to every client.  That prevents
-   * a planned move, unless this machine serves no client at all.
+   * a move or a reset, unless this machine serves no client at all.
    */
   TL_IS_PARTIAL = 1 << 1,
   /* It does not prevent a planned move, which needs no fence. */

@@ -43,6 +43,8 @@ begin_giving (const struct tl_takeover *t)
     if (is_unattended (t) || takeover_peer_ready (t, true) == TL_NO)
       return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_NOT_READY);
   }
+  if (t->held)
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_POOL_BUSY);
   return decide (TL_STEP_WITHDRAW, TL_BECAUSE_NONE);
 }
 

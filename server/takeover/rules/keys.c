@@ -204,6 +204,8 @@ has_successor (const struct tl_takeover *t)
   bool unattended = t->progress.report_awaited && t->node.connected &&
                     !tl_takeover_peer_reports (t);
 
+  if (t->peer.report.stops && tl_takeover_peer_has_agent (t))
+    return false;
   return t->progress.given
              ? !unattended
              : peer_serves (&t->node) && tl_takeover_peer_has_agent (t);

@@ -6,7 +6,7 @@
 enum tl_mount_note
 tl_mount_note (const struct tl_mount *d, const struct tl_mounting *pool)
 {
-  bool intended = pool->complete && pool->settled && pool->any;
+  bool intended = pool->complete && pool->settled && pool->any && !d->owed;
 
   if (pool->peer_ignores)
     return TL_MOUNT_UNNOTED;

@@ -19,12 +19,14 @@ struct tl_mount {
   bool manual;    /* only zfs mount DATASET does */
   bool mounted;
   bool in_place, readonly; /* ... at its mountpoint, and how */
+  bool owed;               /* an attempt could not mount it */
   bool covers;             /* mounting it would hide files or another mount */
   enum tl_mount_note note;
 };
 
 struct tl_mounting {
-  bool complete;     /* the last attempt has mounted all that it should */
+  bool complete;     /* an attempt has served the pool, and nothing has stopped
+                        since */
   bool settled;      /* no command seems to be changing the mounts */
   bool any;          /* the pool has a mount, so it is not being exported */
   bool site_mounts;  /* a unit or command of the site may run zfs mount */

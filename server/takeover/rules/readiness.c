@@ -170,16 +170,17 @@ tl_readiness (const struct tl_pair_facts *pair, struct tl_verdict *verdict)
       insert (verdict, (struct tl_verdict_entry){f, i, weight_in (pair, f, i)});
 }
 
-struct tl_findings
-tl_readiness_tolerated (const struct tl_takeover *t)
+bool
+tl_readiness_take_partial (struct tl_findings *findings)
 {
-  struct tl_findings tolerated = {0};
+  bool any = false;
 
-  if (t->link_down_for >= TL_LOST_FOR ||
-      (t->outage_for >= TL_LOST_FOR && !t->outage_partial))
-    for (enum tl_finding f = 0; f < TL_FINDINGS; f++)
-      tolerated.has[f] = tl_finding_is (f, TL_IS_PARTIAL);
-  return tolerated;
+  TL_FOR_FINDINGS (f, findings)
+    if (tl_finding_is (f, TL_IS_PARTIAL)) {
+      findings->has[f] = false;
+      any = true;
+    }
+  return any;
 }
 
 static enum tl_fact
@@ -195,19 +196,24 @@ is_ready (struct tl_findings findings, unsigned ignored)
   return most == TL_WEIGHT_UNKNOWN ? TL_UNKNOWN : TL_YES;
 }
 
-/* The standby's disks differ from those of a machine that has lost its own. */
-enum tl_fact
-tl_readiness_for_reset (struct tl_findings standby, struct tl_findings rest,
-                        struct tl_findings last)
+struct tl_findings
+tl_readiness_of_serving (struct tl_findings rest, struct tl_findings last)
 {
-  struct tl_findings all = standby;
+  struct tl_findings all = {0};
 
-  all.has[TL_FINDING_DISKS_DIFFER] = false;
   TL_FOR_FINDINGS (f, &rest)
-    all.has[f] |= !tl_finding_is (f, TL_IS_SYMPTOM);
+    all.has[f] = !tl_finding_is (f, TL_IS_SYMPTOM);
   TL_FOR_FINDINGS (f, &last)
     all.has[f] |= tl_finding_is (f, TL_IS_OF_POOLS);
-  return is_ready (all, 0);
+  return all;
+}
+
+/* The standby's disks differ from those of a machine that has lost its own. */
+enum tl_fact
+tl_readiness_for_reset (struct tl_findings standby, struct tl_findings serving)
+{
+  standby.has[TL_FINDING_DISKS_DIFFER] = false;
+  return is_ready (tl_findings_union (standby, serving), 0);
 }
 
 enum tl_fact

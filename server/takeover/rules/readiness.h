@@ -66,21 +66,22 @@ struct tl_verdict {
 void tl_readiness (const struct tl_pair_facts *pair,
                    struct tl_verdict *verdict);
 
-/* The verdict, for a serving machine that would reset itself.  It has the
- * problems of the STANDBY and the REST, but not the symptoms that the reset is
- * to end.  Those may hide what this machine's LAST inspection has found.
+/* What a serving machine that would leave has against that: the REST of the
+ * problems beside the standby's, but not the symptoms that its leaving is to
+ * end.  Those may hide what its LAST inspection has found.
  */
+struct tl_findings tl_readiness_of_serving (struct tl_findings rest,
+                                            struct tl_findings last);
+
+/* The verdict, for a SERVING machine that would reset itself. */
 enum tl_fact tl_readiness_for_reset (struct tl_findings standby,
-                                     struct tl_findings rest,
-                                     struct tl_findings last);
+                                     struct tl_findings serving);
 
 /* Can a standby with these findings serve after a planned move? */
 enum tl_fact tl_readiness_for_move (struct tl_findings findings);
 
-/* T6, T13: the findings of the standby that do not count, since this machine
- * serves no client at all.
- */
-struct tl_findings tl_readiness_tolerated (const struct tl_takeover *takeover);
+/* Remove the FINDINGS that cost only some clients.  True if there was one. */
+bool tl_readiness_take_partial (struct tl_findings *findings);
 
 /* The findings of a POOL whose leaves are FOUND only if their disks answer.
  * With reservations, their keys have been read.

@@ -163,6 +163,9 @@ takeover_reset (const struct tl_takeover *t, enum tl_reason why)
 
   if (takeover_has_only_copy (t) || has_missed_a_boot (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);
+  /* A shutdown also stops the services, but leaves the pools to the peer. */
+  if (!forced && t->goal == TL_GOAL_WATCH && t->stopped && !t->leaving)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_STOPPED);
   if (!forced && t->goal == TL_GOAL_WATCH && t->since_reset < TL_RESET_EVERY)
     return decide (TL_STEP_WAIT, TL_BECAUSE_RESET_RECENTLY);
   for (unsigned i = 0; i < t->n_others; i++)

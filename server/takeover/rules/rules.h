@@ -47,6 +47,10 @@ duration (uint64_t *since, bool holds, uint64_t now)
 
 /* facts.c */
 
+/* tl_takeover_lost, for one POOL. */
+enum tl_fact takeover_pool_lost (const struct tl_takeover *takeover,
+                                 const struct tl_pool_facts *pool);
+
 /* POOL was scanned, and is not here.  Does it still have its log on the volume?
  */
 enum tl_fact takeover_uses_log (const struct tl_takeover *takeover,
@@ -74,7 +78,9 @@ bool takeover_peer_imports (const struct tl_takeover *takeover,
 bool takeover_peer_is_stuck (const struct tl_takeover *takeover,
                              const struct tl_pool_facts *pool);
 
-/* Could the other machine serve the pools after a crash, or a PLANNED move? */
+/* After a crash or a PLANNED move, would the other machine serve all that is
+ * served here?  If no client is, it must serve some.
+ */
 enum tl_fact takeover_peer_ready (const struct tl_takeover *takeover,
                                   bool planned);
 
@@ -135,6 +141,10 @@ bool takeover_needs_key (const struct tl_takeover *takeover);
 /* Has no other node been Primary since view CLAIM? */
 bool takeover_claim_holds (const struct tl_node_facts *node, uint64_t claim);
 
+/* F6: was POOL exported by this Primary? */
+bool takeover_has_exported (const struct tl_takeover *t,
+                            const struct tl_pool_facts *pool);
+
 /* loss.c */
 
 /* W5: does the node wait for its turn to succeed a marked view? */
@@ -184,7 +194,13 @@ struct tl_decision takeover_reset (const struct tl_takeover *t,
 bool takeover_has_only_copy (const struct tl_takeover *t);
 struct tl_decision takeover_watch (const struct tl_takeover *takeover);
 
-/* T13, for a Primary that is neither suspended nor busy. */
-struct tl_decision takeover_outage (const struct tl_takeover *t);
+/* give_way.c */
+
+/* Set WAY and GAVE_UP, after SERVED.  SOUND: no service has a fault. */
+void takeover_note_way (struct tl_takeover *t, struct tl_turn *turn, bool sound,
+                        uint64_t now);
+
+/* For a Primary that is neither suspended nor busy. */
+struct tl_decision takeover_give_way (const struct tl_takeover *t);
 
 #endif

@@ -81,14 +81,19 @@ struct tl_service_seen {
   bool partial;      /* one address has the fault, and another serves */
 };
 
+/* The clients that a machine's links lead to. */
+enum tl_reach { TL_REACH_ALL, TL_REACH_SOME, TL_REACH_NONE };
+
 /* ---- Reports ---- */
 
 /* What an agent tells the peer's agent each second. */
 struct tl_agent_report {
   uint64_t view;
   bool quiet;     /* it is not Primary, and no attempt or import runs */
-  bool link_down; /* its watch-link= */
-  bool tried;     /* to serve, in its present turn as Primary */
+  bool link_down; /* its watch-link=, or the link of each address */
+  enum tl_reach reach;
+  bool stops;   /* its agent is being stopped */
+  bool tried;   /* to serve, in its present turn as Primary */
   bool failed;  /* to serve when it was Primary, and nobody has served since */
   bool gave_up; /* as in struct tl_turn */
   bool accepts_loss;    /* twinlog-failover --accept-loss runs there */
@@ -127,6 +132,9 @@ struct tl_peer_seen {
   bool other_fence; /* it is connected, and runs without takeover=on */
   /* See tl_readiness_for_reset and tl_readiness_for_move. */
   enum tl_fact ready_for_crash, ready_for_move;
+  bool partial;             /* it would leave out a client all the same ... */
+  enum tl_fact serves_some; /* ... but not every export */
+  bool unlocks;             /* each dataset that is locked here */
   enum tl_fact reads_disks; /* all that the pools have open here */
   uint64_t inspection_age;
 };
@@ -143,14 +151,15 @@ struct tl_turn {
   bool primary;
   bool tried;        /* an attempt to serve has ended in this turn */
   bool unserved;     /* the last attempt has left something for another */
+  bool waits;        /* ... but only because it had to wait */
   uint64_t moved_in; /* the view of a handover, until this machine has served */
-  uint64_t failed_since; /* 0: it does not fail */
   uint64_t lapsed_since; /* T2; 0: nothing has changed since the attempt */
 
-  /* T13. */
+  /* T6 and T13. */
   bool start_failed; /* the last attempt could not start the services */
-  bool gave_up;      /* it has moved the pools, and has not served well since */
-  uint64_t outage_since, full_outage_since, sound_since; /* 0: not now */
+  bool gives_up;     /* it is moving the pools for a failing service */
+  bool gave_up;      /* it has done so, and has not served well since */
+  uint64_t changing_since, sound_since; /* 0: not now */
 
   /* U3 and U4. */
   bool flees; /* it has begun a move because NFS hangs */

@@ -63,7 +63,7 @@ enum tl_step {
   TL_STEP_HOLD,      /* register, then TL_STEP_RESERVE; and clear ANNOUNCED */
 
   TL_STEP_ANNOUNCE_RESET, /* set RESET; any step but these two clears it */
-  TL_STEP_RESET,
+  TL_STEP_RESET,          /* for TL_BECAUSE_POOL_BUSY, an orderly reboot */
   TL_STEPS
 };
 
@@ -131,6 +131,7 @@ enum tl_reason {
   TL_BECAUSE_MOVED_ONCE,
   TL_BECAUSE_EXPORTING,
   TL_BECAUSE_STOPPED,
+  TL_BECAUSE_POOL_BUSY,
   TL_BECAUSE_OTHER_NOT_READY,
   TL_BECAUSE_PEER_MAY_RESET,
   TL_BECAUSE_NFS_HANGS,

@@ -29,6 +29,14 @@ tl_takeover_claim (const struct tl_node_facts *node,
   return 0;
 }
 
+bool
+takeover_has_exported (const struct tl_takeover *t,
+                       const struct tl_pool_facts *pool)
+{
+  return pool->label == TL_LABEL_EXPORTED &&
+         takeover_claim_holds (&t->node, pool->claim);
+}
+
 /* G9: the other machine may have the only copy of another volume. */
 static struct tl_decision
 power_off (const struct tl_takeover *t)
@@ -63,10 +71,10 @@ import_by_command (const struct tl_takeover *t,
                    const struct tl_pool_facts *pool)
 {
   enum tl_fact there = tl_takeover_peer_has (t, pool);
-  bool own = pool->kept && takeover_claim_holds (&t->node, pool->claim);
+  bool handed = pool->label == TL_LABEL_EXPORTED && t->node.handed_over;
 
-  if (pool->label == TL_LABEL_EXPORTED && (t->node.handed_over || own) &&
-      there != TL_YES && !takeover_peer_is_stuck (t, pool))
+  if ((handed || takeover_has_exported (t, pool)) && there != TL_YES &&
+      !takeover_peer_is_stuck (t, pool))
     return decide (TL_STEP_IMPORT, TL_BECAUSE_NONE);
   if (there == TL_NO)
     return decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE);
@@ -191,7 +199,8 @@ get_pool (const struct tl_takeover *t, const struct tl_pool_facts *pool)
     return t->dry_run && pool->stage != TL_FENCE_BEGINS
                ? decide (TL_STEP_IMPORT_FORCED, TL_BECAUSE_NONE)
                : takeover_fence_next (t, pool);
-  /* No claim counts with F6: an old winner that wakes imports without a view.
+  /* With F6 a claim counts only beside an export: an old winner that wakes
+   * imports without a view.
    */
   if (t->fence == TL_FENCE_COMMAND)
     return import_by_command (t, pool);
@@ -349,6 +358,8 @@ take (const struct tl_takeover *t)
 
   if (t->node.presence != TL_NODE_ANSWERS)
     return decide (TL_STEP_WAIT, TL_BECAUSE_NO_NODE);
+  if (t->stopped && t->goal == TL_GOAL_FOLLOW)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_STOPPED);
   if (takeover_accepts_loss (t) && tl_takeover_lacks_writes (&t->node) &&
       t->goal != TL_GOAL_TAKE && !t->progress.promoted && !has_begun (t))
     return takeover_accept_loss (t);

@@ -9,11 +9,12 @@
 #include "core/node_facts.h"
 #include "core/modes.h"
 #include "rules/hang.h"
-#include "rules/seen.h"
-#include "rules/steps.h"
+#include "rules/served.h"
 
 #define TL_SECOND_US UINT64_C (1000000)
-#define TL_LOST_FOR (30 * TL_SECOND_US) /* T4 and T6 wait this long */
+#define TL_LOST_FOR (30 * TL_SECOND_US)  /* T4 and T13 wait this long */
+#define TL_LINK_WAIT (60 * TL_SECOND_US) /* a switch's ports return in turn */
+#define TL_BRIEF (10 * TL_SECOND_US)     /* most outages end sooner */
 #define TL_RESET_EVERY                                                         \
   (3600 * TL_SECOND_US)                   /* T4 resets at most this often      \
                                            */
@@ -109,7 +110,6 @@ struct tl_pool_facts {
   bool old_key;   /* F5: this machine's key may be of an earlier boot */
   bool marked;    /* W6: a mark has named it, and its log was not open since */
   uint64_t claim; /* the last view in which this machine had it; 0: none */
-  bool kept; /* this watcher has seen it here, and the claim has held since */
   /* F8: the last view in which the peer is known to lack it; 0: none. */
   uint64_t peer_lacked_in;
   /* F4: this machine has imported no export of a later transaction group, and
@@ -158,8 +158,11 @@ struct tl_takeover {
   bool named; /* they are those of --pool, whatever their log is */
   bool
       listed; /* to give them away: no imported pool of the volume is missing */
-  bool drains;    /* tl_write_through_before_serving */
-  bool device;    /* the volume is attached */
+  bool held;  /* ... and something that no move stops keeps one busy */
+  bool stopped;            /* the administrator's stop of the services stands */
+  struct tl_served served; /* a move knows only NOBODY */
+  bool drains;             /* tl_write_through_before_serving */
+  bool device;             /* the volume is attached */
   bool importing; /* an import that an attempt has started still runs */
   /* The view in which this machine last powered the other one off; 0: none.
    * tl_takeover_done sets it, and the caller passes it on to the next attempt.
@@ -173,9 +176,9 @@ struct tl_takeover {
 
   /* TL_GOAL_WATCH only. */
   struct tl_imports imports; /* see tl_takeover_imports */
-  bool link_down;            /* watch-link= */
-  bool busy;                 /* the volume's lock is held, or an export runs */
-  bool exporting;            /* ... and has outlived its command */
+  struct tl_links links;
+  bool busy;        /* the volume's lock is held, or an export runs */
+  bool exporting;   /* ... and has outlived its command */
   unsigned silence; /* the probes' unanswered rounds, from their verdict on */
   bool on_trial;    /* it takes part in a round of proof.h */
   /* F7.  The number of the registration that this machine has announced, and of
@@ -188,7 +191,7 @@ struct tl_takeover {
   bool may_announce;      /* no recent try has failed */
   bool registering;       /* a registration that was given up may yet arrive */
   bool disturbed;    /* another attempt has acted since the last worker began */
-  bool stopped;      /* the administrator has stopped the services since then */
+  bool leaving;      /* the agent or the machine is being stopped */
   bool owed, due;    /* a worker is needed; and may start now */
   uint64_t reset;    /* T15: the number of its announcement; 0: none */
   bool serving;      /* the services were started, and not withdrawn */
@@ -196,15 +199,13 @@ struct tl_takeover {
   uint64_t lost_for; /* tl_takeover_lost has not been TL_NO */
   uint64_t
       started_at; /* the machine's uptime at the agent's start; 0: unknown */
-  uint64_t running_for;   /* since that start */
-  uint64_t since_reset;   /* by T4 or U4; UINT64_MAX: never */
-  uint64_t link_down_for; /* watch-link=, after it was up here; 0 once moved */
-  bool tried, failed;     /* as in struct tl_agent_report ... */
-  uint64_t failed_for;    /* ... and for how long in this turn as Primary */
-  uint64_t moved_in;      /* as in struct tl_turn */
-  bool gave_up;           /* the same */
-  uint64_t outage_for;    /* the address or NFS is down, or keeps failing */
-  bool outage_partial;    /* some clients were served within TL_LOST_FOR */
+  uint64_t running_for; /* since that start */
+  uint64_t since_reset; /* by T4 or U4; UINT64_MAX: never */
+  bool tried, failed;   /* as in struct tl_agent_report ... */
+  bool failing;         /* ... in this turn, and not just for a wait */
+  uint64_t moved_in;    /* as in struct tl_turn */
+  bool gave_up;         /* the same */
+  struct tl_way way;
   struct tl_hang hang;
 
   struct tl_progress progress;
@@ -244,17 +245,11 @@ void tl_takeover_note_role (struct tl_turn *turn,
 
 /* Derive the facts of T12, once the others are known. */
 void tl_takeover_note_failure (struct tl_takeover *takeover,
-                               struct tl_turn *turn, uint64_t now);
+                               struct tl_turn *turn);
 
 /* Set OWED and DUE, once the pools' places are known. */
 void tl_takeover_note_duty (struct tl_takeover *takeover, struct tl_turn *turn,
                             struct tl_duty_seen seen, uint64_t now);
-
-/* Derive the facts of T13 from the N services, once SERVING is known. */
-void tl_takeover_note_services (struct tl_takeover *takeover,
-                                struct tl_turn *turn,
-                                const struct tl_service_seen *seen, unsigned n,
-                                uint64_t now);
 
 /* What the watcher tells the peer. */
 void tl_takeover_report (const struct tl_takeover *takeover,
@@ -346,9 +341,6 @@ bool tl_takeover_done (struct tl_takeover *takeover,
 
 /* Is a reset for this reason free of the hourly limit, and of any record? */
 bool tl_takeover_reset_is_forced (enum tl_reason why);
-
-/* The watcher begins a TL_STEP_MOVE. */
-void tl_takeover_note_move (struct tl_turn *turn, enum tl_reason reason);
 
 /* What a machine records as the pool's CLAIM now; 0: it must forget it. */
 uint64_t tl_takeover_claim (const struct tl_node_facts *node,

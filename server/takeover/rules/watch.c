@@ -1,4 +1,4 @@
-/* What a machine does on its own, each second: rules T2 to T6 and T12 of
+/* What a machine does on its own, each second: rules T2 to T5 and T9 of
  * twinlog-agent(7).
  */
 #include "rules.h"
@@ -126,75 +126,48 @@ may_restore (const struct tl_takeover *t)
          node->may_promote_restored && !node->may_promote;
 }
 
-/* T12.  The report must be newer than the failure, since an agent that hands
- * the role over may be about to stop.
+/* W6.  After a power failure both machines boot at about the same time.  This
+ * Primary's own export needs no power command.
  */
-static bool
-hands_back (const struct tl_takeover *t)
-{
-  bool any_here = false;
-
-  if (t->failed_for < TL_FAILED_FOR || !peer_has_all (&t->node) ||
-      !tl_takeover_peer_reports (t) || t->peer.age > TL_FAILED_FOR / 2 ||
-      t->peer.report.failed || t->peer.report.link_down || t->importing)
-    return false;
-  for (unsigned p = 0; p < t->n_pools; p++) {
-    if (t->pools[p].suspended ||
-        tl_takeover_peer_has (t, &t->pools[p]) != TL_NO)
-      return false;
-    any_here = any_here || t->pools[p].place != TL_POOL_AWAY;
-  }
-  return (t->moved_in == t->node.view &&
-          !(any_here && t->peer.report.gave_up)) ||
-         (!any_here && takeover_peer_ready (t, true) == TL_YES);
-}
-
-/* W6.  After a power failure both machines boot at about the same time. */
 static bool
 peer_may_boot (const struct tl_takeover *t)
 {
-  return t->fence == TL_FENCE_COMMAND && is_marked (&t->node) &&
-         !t->node.handed_over && !t->serving && t->peer.report.view == 0 &&
-         t->started_at != 0 && t->started_at < TL_BOOT_TAKES &&
-         t->running_for < TL_BOOT_WAIT;
+  bool exported = t->n_pools > 0;
+
+  for (unsigned p = 0; p < t->n_pools; p++)
+    exported = exported && takeover_has_exported (t, &t->pools[p]);
+  return t->fence == TL_FENCE_COMMAND && !exported && !t->node.handed_over &&
+         !t->serving && t->peer.report.view == 0 && t->started_at != 0 &&
+         t->started_at < TL_BOOT_TAKES && t->running_for < TL_BOOT_WAIT;
 }
 
 static struct tl_decision
 watch_primary (const struct tl_takeover *t)
 {
-  struct tl_decision outage = takeover_outage (t);
+  struct tl_decision way = takeover_give_way (t);
 
   if (t->node.suspended)
     return decide (TL_STEP_WAIT, TL_BECAUSE_SUSPENDED);
   if (t->busy)
     return decide (TL_STEP_WAIT,
                    t->exporting ? TL_BECAUSE_EXPORTING : TL_BECAUSE_BUSY);
+  if (t->stopped || t->leaving)
+    return decide (TL_STEP_WAIT, TL_BECAUSE_STOPPED);
   if (t->aborting) /* the role stays: see takeover_give */
     return t->due ? decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE)
                   : decide (TL_STEP_WAIT, TL_BECAUSE_ABORTING);
-  if (t->serving && t->link_down_for >= TL_LOST_FOR) {
-    if (!peer_has_all (&t->node) || !tl_takeover_peer_reports (t))
-      return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_BEHIND);
-    if (t->peer.report.link_down)
-      return decide (TL_STEP_WAIT, TL_BECAUSE_BOTH_LINKS_DOWN);
-    return takeover_peer_ready (t, true) == TL_NO
-               ? decide (TL_STEP_WAIT, TL_BECAUSE_PEER_NOT_READY)
-               : decide (TL_STEP_MOVE, TL_BECAUSE_LINK_DOWN);
-  }
-  if (hands_back (t))
-    return decide (TL_STEP_MOVE, TL_BECAUSE_CANNOT_SERVE);
+  if (way.step > TL_STEP_WAIT)
+    return way;
   if (peer_may_boot (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_PEER_BOOTS);
-  if (t->due && outage.step != TL_STEP_MOVE)
+  if (t->due)
     return decide (TL_STEP_TAKE_OVER, TL_BECAUSE_NONE);
-  if (outage.step != TL_STEP_NOTHING || !t->tried || t->failed)
-    return outage;
+  if (way.step != TL_STEP_NOTHING || !t->tried || t->failed)
+    return way;
   if (t->disturbed)
     return decide (TL_STEP_WAIT, TL_BECAUSE_BUSY);
-  if (takeover_lacks_pool (t))
-    return decide (TL_STEP_WAIT,
-                   t->stopped ? TL_BECAUSE_STOPPED : TL_BECAUSE_NOT_SERVED);
-  return outage;
+  return takeover_lacks_pool (t) ? decide (TL_STEP_WAIT, TL_BECAUSE_NOT_SERVED)
+                                 : way;
 }
 
 /* T9.  A late export, or one by hand, stops no service. */

@@ -1,4 +1,4 @@
-/* The words of `next:`. */
+/* The words of `next:`, and of the state of the service. */
 #include "rules/takeover.h"
 
 const char *
@@ -129,7 +129,7 @@ static const struct {
     [TL_BECAUSE_RESET_RECENTLY] =
         {"reset-recently",
          "the pool is unusable here again, within an hour of the last reset"},
-    [TL_BECAUSE_LINK_DOWN] = {"link-down", "the link to the clients is down"},
+    [TL_BECAUSE_LINK_DOWN] = {"link-down", "a link to the clients is down"},
     [TL_BECAUSE_BOTH_LINKS_DOWN] = {"both-links-down",
                                     "the link to the clients is down on both "
                                     "machines"},
@@ -206,21 +206,25 @@ static const struct {
     [TL_BECAUSE_CANNOT_SERVE] = {"cannot-serve",
                                  "this machine fails to serve the pools"},
     [TL_BECAUSE_SERVICE_FAILS] =
-        {"service-fails", "the address or NFS keeps failing on this machine"},
-    [TL_BECAUSE_SERVICE_STAYS] = {"service-stays",
-                                  "the address or NFS keeps failing, and the "
-                                  "pools cannot move now: see twinlog check"},
-    [TL_BECAUSE_MOVED_ONCE] = {"moved-once",
-                               "the address or NFS keeps failing, and a move "
-                               "has been tried already: see twinlog check"},
+        {"service-fails",
+         "a service or a dataset keeps failing on this machine"},
+    [TL_BECAUSE_SERVICE_STAYS] =
+        {"service-stays", "a service or a dataset keeps failing, and the "
+                          "pools cannot move now: see twinlog check"},
+    [TL_BECAUSE_MOVED_ONCE] =
+        {"moved-once", "a service or a dataset keeps failing, and a move "
+                       "has been tried already: see twinlog check"},
     [TL_BECAUSE_EXPORTING] =
         {"exporting",
          "this machine serves again when zpool export has ended; if that "
          "hangs, see \"A machine hangs\" in twinlog-recovery(7)"},
     [TL_BECAUSE_STOPPED] =
         {"stopped",
-         "an administrator has stopped the services, and a pool is exported; "
-         "to serve again, run twinlog move with --take here"},
+         "an administrator has stopped the services; to serve again, run "
+         "twinlog move with --take here"},
+    [TL_BECAUSE_POOL_BUSY] = {"pool-busy",
+                              "the other machine would serve more clients, but "
+                              "a pool is busy and cannot move"},
     [TL_BECAUSE_OTHER_NOT_READY] =
         {"other-not-ready",
          "the pool is unusable here, but another volume would not be taken "
@@ -268,4 +272,31 @@ const char *
 tl_reason_text (enum tl_reason reason)
 {
   return reasons[reason].text;
+}
+
+const char *
+tl_clients_word (enum tl_clients state)
+{
+  static const char *const words[TL_CLIENTS_STATES] = {
+      [TL_CLIENTS_UNKNOWN] = "unknown",
+      [TL_CLIENTS_SERVED] = "served",
+      [TL_CLIENTS_IN_PART] = "in-part",
+      [TL_CLIENTS_NOT_SERVED] = "not-served",
+      [TL_CLIENTS_CHANGING] = "changing",
+      [TL_CLIENTS_STOPPED] = "stopped",
+      [TL_CLIENTS_STANDBY] = "standby"};
+
+  return words[state];
+}
+
+const char *
+tl_part_word (enum tl_part part)
+{
+  static const char *const words[TL_PARTS] = {
+      [TL_PART_VOLUME] = "volume",   [TL_PART_POOL] = "pool",
+      [TL_PART_DATASET] = "dataset", [TL_PART_SHARE] = "share",
+      [TL_PART_LINK] = "link",       [TL_PART_ADDRESS] = "address",
+      [TL_PART_NFS] = "nfs",         [TL_PART_UNIT] = "unit"};
+
+  return words[part];
 }

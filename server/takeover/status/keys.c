@@ -34,6 +34,21 @@ word_at (const json_t *object, const char *key)
   return tl_json_string (word[0] ? word : "unknown");
 }
 
+static json_t *
+clients_json (const json_t *clients)
+{
+  json_t *missing = json_array (), *word;
+  size_t i;
+
+  json_array_foreach (json_object_get (clients, "missing"), i, word)
+    if (i < TL_PARTS && json_is_string (word))
+      json_array_append (missing, word);
+  return json_pack ("{s:o, s:o, s:o, s:I}", "state", word_at (clients, "state"),
+                    "missing", missing, "text",
+                    tl_json_string (text_in (clients, "text")), "seconds",
+                    (json_int_t)number_in (clients, "seconds"));
+}
+
 /* An old report says nothing about now.  One of an earlier release has no
  * "nfs", and may omit an imported pool.
  */
@@ -53,8 +68,10 @@ service_json (const struct held_report *report)
           pools, json_pack ("{s:o, s:o, s:o}", "name", word_at (pool, "name"),
                             "place", word_at (pool, "place"), "health",
                             word_at (pool, "health")));
-  return json_pack ("{s:o, s:o, s:o, s:o, s:o, s:O?, s:O?}", "pools", pools,
-                    "address", word_at (known, "address"), "address-text",
+  return json_pack ("{s:o, s:o, s:o, s:o, s:o, s:o, s:O?, s:O?}", "clients",
+                    clients_json (json_object_get (known, "clients")), "pools",
+                    pools, "address", word_at (known, "address"),
+                    "address-text",
                     tl_json_string (text_in (known, "address-text")), "nfs",
                     word_at (known, "nfs"), "nfs-text",
                     tl_json_string (text_in (known, "nfs-text")), "nfs-grace",

@@ -11,7 +11,9 @@
 struct service_status {
   const json_t *json;
   enum tl_fact has_pool; /* TL_UNKNOWN: no agent reports */
-  bool up; /* a pool, the address and NFS, as far as the machine has them */
+  bool up;    /* a pool, the address and NFS, as far as the machine has them */
+  bool lacks; /* the agent's state is in-part or not-served ... */
+  const char *lacking; /* ... for this cause */
 };
 
 struct write_through_status {

@@ -34,7 +34,10 @@ adopt_reset (struct sim *sim)
                                         .serial = ++all->serial,
                                         .disks = (1u << pool->n) - 1,
                                         .txg = 1,
-                                        .mounted = true};
+                                        .mounted = true,
+                                        .keys = pool->shares & KEYED,
+                                        .mounts = pool->shares,
+                                        .exports = pool->shares};
     for (unsigned d = 0; d < pool->n; d++) {
       pool->disks[d].txg = pool->disks[d].label_txg = 1;
       pool->disks[d].host = first->index;

@@ -42,6 +42,17 @@ enum log_use {
   LOG_REPLACED, /* by a disk that is not shared, so no label shows it */
 };
 
+/* The datasets of a pool that clients use, as bits of a set. */
+#define SHARES 4
+#define PLAIN_SHARE 1u
+#define SPARE 2u /* the administrator may unmount it */
+#define KEYED 4u /* each machine has a file with its key */
+#define TYPED 8u /* it has a passphrase */
+#define UNENCRYPTED (PLAIN_SHARE | SPARE)
+
+#define LINKS 2 /* to the clients; watch-link= names the first */
+#define SITE_CLIENTS (POOLS * LINKS * SHARES)
+
 struct pool {
   enum log_use log;
   unsigned log_id;         /* on the volume, without --files; 0: none */
@@ -50,8 +61,11 @@ struct pool {
   uint64_t raced_txg;      /* of its removal, if the peer was lost by then */
   struct shared_disk disks[LEAVES];
   unsigned n;
-  enum tl_mount_note mount_note; /* of DATASET */
-  struct tl_dataset dataset;     /* one that no import mounts */
+  struct tl_dataset dataset;         /* one that no import mounts */
+  unsigned shares;                   /* that exist */
+  unsigned withdrawn;                /* by zfs unmount */
+  unsigned noted;                    /* as unmounted, by the agent */
+  const struct machine *exported_by; /* NULL once its peer has been Primary */
 
   /* With --files. */
   struct slogs slogs;
@@ -71,7 +85,8 @@ struct import {
   uint64_t view;    /* that its fence confirmed */
   uint64_t txg, label_txg;
   bool forced, suspended, mounted;
-  bool replayed; /* the unmounted dataset */
+  unsigned keys, mounts, exports; /* sets of shares */
+  bool replayed;                  /* the unmounted dataset */
   bool stale;    /* the other machine has written since this one read */
   bool trusting; /* it relies on the labels alone: see guard.c */
 
@@ -123,9 +138,13 @@ struct machine {
   uint64_t still_until;
   bool held_off;  /* it does not boot ... */
   bool node_held; /* ... or its node does not start, until it is repaired */
-  uint64_t link_down_until;      /* its link to the clients */
-  struct tl_service_seen outage; /* what its NFS server shows ... */
-  uint64_t outage_until;         /* ... until then */
+  struct cable {
+    uint64_t down_until;
+    bool loose; /* until then, it returns for moments */
+  } links[LINKS];
+  uint64_t key_lost_at, key_away_until; /* its key file */
+  struct tl_service_seen outage;        /* what its NFS server shows ... */
+  uint64_t outage_until;                /* ... until then */
   uint64_t zpool_fails_until;
   uint64_t imports_fail_until; /* for a reason that no inspection finds */
   uint64_t no_keys_until;  /* reservation commands fail, and the disks work */
@@ -139,10 +158,18 @@ struct machine {
   uint64_t locked_until;  /* an export needs a typed passphrase */
   uint64_t ailing_at;     /* when one of its pools last lacked its disks */
 
+  /* needed.c */
+  uint64_t link_down_at;        /* any of its links, for the last time */
+  uint64_t unserved_at;         /* it served no client */
+  uint64_t worse_at, worse_for; /* its peer would have served more */
+
   /* In its RAM; system.h has the rest. */
   struct import imports[POOLS];
   struct condition condition;
   bool device, serving;
+  bool stopped;         /* the administrator's stop stands */
+  uint64_t held_until;  /* a process keeps pool 0 busy */
+  uint64_t mount_stamp; /* at the last machine_mounts_changed */
   struct log_write writes[POOLS];
   struct zpool zpools[CALLERS];
   uint64_t requested; /* the id of twinlog write-through on; 0: off */
@@ -196,7 +223,8 @@ enum phase {
   PHASE_STORM,
   PHASE_ROW,
   PHASE_HANG,
-  PHASE_SCENE
+  PHASE_SCENE,
+  PHASE_OUTAGES
 };
 
 #define MISHAPS 32
@@ -205,8 +233,10 @@ struct machines {
   bool wanted; /* --machines */
   bool files;  /* --files */
   enum tl_fence fence;
-  bool adopts; /* twinlog setup runs */
-  bool watch_link;
+  bool adopts;                /* twinlog setup runs */
+  bool watch_link, addresses; /* the latter: a floating one on each link */
+  bool sees_links;            /* by either */
+  unsigned n_links;
   bool moves_on_hang, watchdog, multihost;
   bool keeps_headers;     /* the version of ZFS does */
   unsigned drowsiness;    /* a sleep takes up to so many times as long */
@@ -240,8 +270,16 @@ struct machines {
   uint64_t said_at; /* the reason that a case of hangs.c expects */
   uint64_t said_in; /* ... and the view at that time */
   int exit_status;  /* of the last command; -1: it runs */
+  bool overlaps;    /* the stops of both agents */
   bool switched;    /* by hand in this round, and some label was not current */
   int active;       /* the machine that served when the round began */
+
+  /* live.c and outages.c */
+  struct waiting {
+    uint64_t time[NODES]; /* for which that machine could have served it */
+    uint64_t served_for;  /* without a break */
+  } waiting[SITE_CLIENTS];
+  uint64_t stop_until, typed_at;
 
   /* With --files. */
   enum tl_write_through_mode mode;

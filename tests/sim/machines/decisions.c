@@ -3,6 +3,7 @@
  */
 #include "files.h"
 #include "rows.h"
+#include "service.h"
 
 #define STEPS_MAX 400 /* of one process */
 
@@ -42,6 +43,8 @@ check_reset (struct sim *sim, const struct process *process, enum tl_reason why)
 
   if (why != TL_BECAUSE_DISKS_LOST && has_begun_import (process))
     return;
+  if (why == TL_BECAUSE_POOL_BUSY)
+    return; /* see needed.c */
   if (why == TL_BECAUSE_POOL_ON_BOTH) {
     if (!has_second_import (sim, actor))
       sim_violate (sim, "T14: %s resets itself without a second import",
@@ -156,6 +159,8 @@ overhear (struct sim *sim, struct process *process, const struct tl_takeover *t,
   if (next.step == TL_STEP_ACCEPT_LOSS ||
       next.step == TL_STEP_ACCEPT_LOSS_FENCED)
     files_give_up (sim, self.machine);
+  needed_check (sim, process, next);
+  obedient_check (sim, process, next);
   if (next.step == TL_STEP_SERVE)
     check_service (sim, t);
   check_fence (sim, t, next);

@@ -91,7 +91,8 @@ machine_off (struct sim *sim, struct machine *machine, const char *how)
   machine->boots++;
   machine->still_until = 0;
   machine->requested = 0;
-  machine->stopping = false;
+  machine->stopping = machine->stopped = false;
+  machine->held_until = 0;
   machine->condition = (struct condition){0};
   memset (machine->writes, 0, sizeof machine->writes);
   memset (machine->zpools, 0, sizeof machine->zpools);

@@ -1,7 +1,7 @@
 /* twinlog-sim --machines: each node runs on a machine with the agent of
  * server/takeover/agent, shared disks and pools.  The files op_*.c implement
  * machine/machine.h on this model.  guard.c checks G8 and G9; rounds.c and
- * rows.c check that service returns.
+ * rows.c check that service returns, and service.h has the clients' checks.
  */
 #ifndef TWINLOG_SIM_MACHINES_H
 #define TWINLOG_SIM_MACHINES_H
@@ -100,6 +100,8 @@ bool shelf_suffice (const struct pool *pool, unsigned disks);
 enum tl_result shelf_command (struct sim *sim, struct shared_disk *disk,
                               int machine, enum reservation_command command,
                               struct tl_keys_facts *keys);
+/* F8: does the agent's note say that the disk's reservation fences nobody? */
+bool shelf_is_releasable (const struct sim *sim, unsigned pool, unsigned disk);
 /* Does MACHINE hold every disk, and has its peer no key? */
 bool shelf_held (const struct sim *sim, int machine, bool spares);
 
@@ -121,6 +123,7 @@ void zfs_relabel (struct import *import);
 bool zfs_commit (struct sim *sim, struct machine *machine, unsigned pool);
 void zfs_label_log (struct sim *sim, struct machine *machine, unsigned pool,
                     enum tl_label label);
+void zfs_forget_unnoted (struct pool *pool);
 void zfs_sync (struct sim *sim, struct machine *machine);
 
 /* units.c: who starts the agent */
@@ -236,6 +239,8 @@ void machines_reloads_tick (struct sim *sim);
 bool machines_lossless (const struct sim *sim);
 
 /* rounds.c */
+bool rounds_serves (struct sim *sim, const struct machine *machine,
+                    unsigned pool);
 /* The machine that serves all pools, if no other one that runs claims to. */
 struct machine *rounds_server (struct sim *sim);
 void rounds_violate (struct sim *sim, const char *what);

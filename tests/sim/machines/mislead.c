@@ -39,16 +39,13 @@ static void
 release (struct sim *sim, struct machine *machine, unsigned p)
 {
   const struct system *system = &systems[machine->index];
-  const json_t *note = json_loads (system->records[RECORD_HELD][0], 0, NULL);
   struct pool *pool = &sim->machines.pools[p];
 
   if (!machine_runs (sim, machine) || system->holders[LOCK_OF_VOLUME])
     return;
   for (unsigned d = 0; d < pool->n; d++)
     if (pool->disks[d].holder == machine->index &&
-        status_is_true (json_object_get (note, path_of_disk (p, d)),
-                        "releasable") &&
-        rng_percent (&sim->rng, 70)) {
+        shelf_is_releasable (sim, p, d) && rng_percent (&sim->rng, 70)) {
       TRACE (sim, "fault: %s releases disk %u.%u", machine->name, p, d);
       shelf_command (sim, &pool->disks[d], machine->index, RESERVATION_CLEAR,
                      NULL);

@@ -1,5 +1,5 @@
 /* The operations for clocks, power, jobs and services. */
-#include "machines.h"
+#include "service.h"
 
 #define EPOCH 1700000000
 
@@ -89,6 +89,16 @@ machine_prepare_reset (const char *reason)
 }
 
 /* U5: the hourly limit needs a record. */
+static bool
+is_recorded (const struct process *process)
+{
+  const json_t *record =
+      json_loads (self.system->records[RECORD_POOLS][0], 0, NULL);
+
+  return json_integer_value (json_object_get (record, "reset")) ==
+         EPOCH + (int64_t)(process->calendar / SECOND);
+}
+
 void
 machine_reset (void)
 {
@@ -97,10 +107,7 @@ machine_reset (void)
   struct process *process = self.process;
   enum tl_reason why = process->decision.reason;
   bool limited = why != TL_BECAUSE_FENCED && why != TL_BECAUSE_POOL_ON_BOTH;
-  const json_t *record =
-      json_loads (self.system->records[RECORD_POOLS][0], 0, NULL);
-  bool recorded = json_integer_value (json_object_get (record, "reset")) ==
-                  EPOCH + (int64_t)(process->calendar / SECOND);
+  bool recorded = is_recorded (process);
 
   process_act (false);
   guard_reset (sim, machine, process);
@@ -118,6 +125,22 @@ machine_reset (void)
                  machine->name);
   machine_off (sim, machine, "resets itself");
   process_sleep (0);
+}
+
+void
+machine_reboot (void)
+{
+  struct sim *sim = self.sim;
+
+  process_act (false);
+  sim_count (sim, T_REBOOTS);
+  if (self.machine->reset_at != NEVER &&
+      sim->now + sim->machines.hours < self.machine->reset_at + HOUR)
+    sim_violate (sim, "T13: %s reboots within an hour of its last reset",
+                 self.machine->name);
+  self.machine->reset_at =
+      is_recorded (self.process) ? self.process->calendar - SECOND : NEVER;
+  units_stop (sim, self.machine, true);
 }
 
 /* A command that fails may have cut the power all the same. */
@@ -228,8 +251,8 @@ machine_await_node (void)
 
 /* ---- Services ---- */
 
-static bool
-hangs (void)
+bool
+process_hangs (void)
 {
   if (!process_fails (1))
     return false;
@@ -249,7 +272,7 @@ machine_set_services (enum services_verb verb)
 {
   process_act (false);
   if (verb == SERVICES_STOP_ADDED)
-    return !hangs ();
+    return !process_hangs ();
   if (verb == SERVICES_START && (self.machine->stopping || process_fails (3)))
     return false;
   if (verb == SERVICES_START && self.system->holders[LOCK_OF_EXPORT] &&
@@ -265,14 +288,7 @@ machine_set_services (enum services_verb verb)
   if (verb == SERVICES_STOP)
     hang_during (NFS_HANGS);
   process_work (SECOND / 4);
-  return verb == SERVICES_BEGIN_STOP || !hangs ();
-}
-
-struct outcome
-machine_share (const char *command)
-{
-  process_act (false);
-  return (struct outcome){hangs () ? RUN_HUNG : process_fails (3), ""};
+  return verb == SERVICES_BEGIN_STOP || !process_hangs ();
 }
 
 struct health
@@ -280,6 +296,7 @@ machine_health (enum service service, bool configured)
 {
   struct health health = {.is.state =
                               configured ? TL_SERVICE_STOPPED : TL_SERVICE_OFF};
+  unsigned links = links_up (self.sim, self.machine);
 
   if (configured && !self.machine->serving &&
       ailment_of (self.sim, self.machine) == NFS_HANGS)
@@ -287,8 +304,11 @@ machine_health (enum service service, bool configured)
   if (!configured || !self.machine->serving)
     return health;
   health.is.state = TL_SERVICE_UP;
-  if (self.machine->outage_until > self.sim->now)
+  if (service == SERVICE_NFS && nfs_fails (self.sim, self.machine))
     health.is = self.machine->outage;
+  if (service == SERVICE_ADDRESS &&
+      links != (1u << self.sim->machines.n_links) - 1)
+    health.is = (struct tl_service_seen){TL_SERVICE_UNREACHABLE, 0, links != 0};
   if (process_fails (2)) {
     static const enum tl_service_state passing[] = {
         TL_SERVICE_DEGRADED, TL_SERVICE_UNREACHABLE, TL_SERVICE_UNKNOWN};
@@ -304,8 +324,17 @@ machine_health (enum service service, bool configured)
   return health;
 }
 
-bool
-machine_has_carrier (const char *interface)
+struct tl_links
+machine_links (const struct tl_node_config *config)
 {
-  return self.machine->link_down_until <= self.sim->now;
+  const struct machines *all = &self.sim->machines;
+  struct tl_links links = {.watched_exists = all->watch_link,
+                           .watched_has_address = all->addresses,
+                           .addresses = all->addresses ? all->n_links : 0};
+
+  if (all->watch_link)
+    links.watched = link_is_up (self.sim, self.machine, 0) ? TL_YES : TL_NO;
+  for (unsigned link = 0; link < links.addresses; link++)
+    links.dead += !link_is_up (self.sim, self.machine, link);
+  return links;
 }

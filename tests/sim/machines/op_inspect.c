@@ -1,5 +1,5 @@
 /* The inspection of a simulated machine: its arbiter, ZFS, and its disks. */
-#include "machines.h"
+#include "service.h"
 #include "state/mark.h"
 
 static void
@@ -23,6 +23,62 @@ inspect_disks (struct subject *subject, unsigned p, json_t *into)
   found = tl_readiness_of_disks (fence, &subject->facts->pools[p]);
   TL_FOR_FINDINGS (finding, &found)
     inspect_found (into, finding, "%s", pool->name);
+}
+
+/* ["share", A TAKEOVER MOUNTS ANY], ["key"], and ["locked", A FILE HELPS]. */
+static void
+require_shares (json_t *list, json_t *into)
+{
+  const struct machines *all = &self.sim->machines;
+  bool typed = self.machine->locked_until > self.sim->now;
+
+  json_array_append_new (list, json_pack ("[s, i]", "share", !typed));
+  for (unsigned p = 0; p < all->n_pools; p++) {
+    const struct import *import = &self.machine->imports[p];
+    unsigned locked = all->pools[p].shares & ~UNENCRYPTED & ~import->keys;
+    bool there = key_is_there (self.sim, self.machine);
+
+    typed |= import->mounts & TYPED;
+    if (import->keys & KEYED && !there)
+      inspect_found (into, TL_FINDING_KEY_MISSING, "%s", "");
+    else if (import->keys & KEYED)
+      json_array_append_new (list, json_pack ("[s]", "key"));
+    if (locked)
+      json_array_append_new (
+          list, json_pack ("[s, i]", "locked", locked == KEYED && !there));
+  }
+  if (typed)
+    inspect_found (into, TL_FINDING_EXPORT_UNMOUNTED, "%s", "");
+}
+
+static void
+check_shares (const struct subject *subject, json_t *into)
+{
+  bool there = key_is_there (self.sim, self.machine);
+  const json_t *entry;
+
+  FOR_REQUIRED (subject->required, "share", entry)
+    json_object_set_new (into, "serves-some",
+                         json_boolean (require_number (entry, 1)));
+  FOR_REQUIRED (subject->required, "key", entry)
+    if (!there)
+      inspect_found (into, TL_FINDING_KEY_MISSING, "%s", "");
+  FOR_REQUIRED (subject->required, "locked", entry)
+    json_object_set_new (
+        into, "unlocks",
+        json_boolean (there && require_number (entry, 1) &&
+                      !json_is_false (json_object_get (into, "unlocks"))));
+}
+
+static void
+inspect_addresses (json_t *into)
+{
+  const struct machines *all = &self.sim->machines;
+  unsigned links = links_up (self.sim, self.machine);
+
+  if (all->addresses && links != (1u << all->n_links) - 1)
+    inspect_found (into, links ? TL_FINDING_SETUP_DIFFERS : TL_FINDING_SERVICES,
+                   "%s", "");
 }
 
 static void
@@ -49,8 +105,7 @@ list_requirements (const struct subject *subject, json_t *into)
                      (int)leaf->vdev, (int)leaf->child, (int)leaf->needed));
   json_array_append_new (list,
                          json_pack ("[s, s, s]", "nfs", "nfsd port", "2049"));
-  if (self.machine->locked_until > self.sim->now)
-    inspect_found (into, TL_FINDING_EXPORT_UNMOUNTED, "%s", "");
+  require_shares (list, into);
   json_object_set_new (into, "requirements", list);
   listing_clear (&all);
 }
@@ -94,6 +149,9 @@ machine_inspect (struct subject *subject, json_t *into)
                        json_boolean (serves && self.sim->machines.multihost));
   if (serves && !subject->required)
     list_requirements (subject, into);
+  check_shares (subject, into);
+  if (!serves)
+    inspect_addresses (into);
   if (require_lacks_disk (subject, subject->required, 0))
     inspect_found (into, TL_FINDING_LOCAL_DISK, "%s", "");
 }

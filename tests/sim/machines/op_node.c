@@ -53,6 +53,7 @@ config_in_force (const struct machines *all)
   static struct tl_node_config config = {.serve_nfs = "/tank/nfs"};
 
   config.watch_link = all->watch_link ? "eth0" : NULL;
+  config.serve_address = all->addresses ? "192.0.2.10/24 eth0" : NULL;
   config.fence_command = all->fence == TL_FENCE_COMMAND ? "power off" : NULL;
   return &config;
 }

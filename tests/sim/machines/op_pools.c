@@ -264,6 +264,9 @@ export_pool (void *argument)
   uint64_t serial = import->serial;
 
   import->mounted = false;
+  import->mounts = import->exports = 0;
+  zfs_forget_unnoted (
+      &self.sim->machines.pools[import - self.machine->imports]);
   hang_during (POOL_HANGS);
   process_work (SECOND);
   if (process_fails (5))
@@ -289,6 +292,18 @@ machine_export (const char *pool, bool aloud, int lock)
   process_hold (zpool, lock);
   return (struct outcome){process_await (zpool, self.process->options.timeout),
                           "the pool is busy"};
+}
+
+/* Only some of what keeps a pool busy can be found. */
+bool
+machine_pool_holder (const char *pool, char who[256])
+{
+  bool held;
+
+  process_work (SECOND / 10);
+  held = pool_named (pool) == 0 && self.machine->held_until > self.sim->now;
+  snprintf (who, 256, "%s", held ? "a shell uses the pool" : "");
+  return held;
 }
 
 /* No boot imports a pool, and no import drops a spare. */

@@ -10,6 +10,8 @@ lock_named (const char *name)
     return LOCK_OF_MOUNTS;
   if (strcmp (name, EXPORT_LOCK) == 0)
     return LOCK_OF_EXPORT;
+  if (strcmp (name, LEAVE_LOCK) == 0)
+    return LOCK_OF_LEAVE;
   if (strcmp (name, LOGS_LOCK) == 0)
     return LOCK_OF_LOGS;
   return LOCK_OF_LOGS + 1 + (int)pool_named (name + strlen (IMPORT_LOCK));

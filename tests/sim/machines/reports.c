@@ -157,8 +157,8 @@ reports_show (struct sim *sim, const struct machine *machine,
     if (entry.machine == 1 && (entry.weight > TL_WEIGHT_WARNING ||
                                entry.finding == TL_FINDING_MOVE_ONLY)) {
       status->peer_findings.has[entry.finding] = true;
-      status->peer_texts[entry.finding] = tl_finding_word (entry.finding);
     }
+    status->finding_texts[entry.finding] = tl_finding_word (entry.finding);
   }
   return verdict.entries[0].weight < TL_WEIGHT_UNKNOWN;
 }

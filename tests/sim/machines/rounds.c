@@ -1,34 +1,38 @@
 /* The course of a run with machines: the set-up, and then some rounds.  A round
- * is a storm or one row of the table of failures.  After each, everything is
- * repaired, and with takeover= the pair must settle while nobody types: one
- * machine serves all pools, both nodes have a copy, and with takeover=on only
- * that machine can write to the disks.
+ * is a storm, some outages, or one row of the table of failures.  After each,
+ * everything is repaired, and with takeover= the pair must settle while nobody
+ * types: one machine serves all pools, both nodes have a copy, and with
+ * takeover=on only that machine can write to the disks.
  */
 #include "files.h"
+#include "service.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define RESETS_MAX 4 /* while the pair settles */
 
+bool
+rounds_serves (struct sim *sim, const struct machine *machine, unsigned p)
+{
+  struct node *node = node_of (sim, machine);
+  const struct pool *pool = &sim->machines.pools[p];
+  const struct import *import = &machine->imports[p];
+
+  return machine_runs (sim, machine) && machine->serving && machine->device &&
+         node_primary (sim, node) && !node_status (sim, node)->suspended &&
+         import->mounted && !import->suspended &&
+         shelf_suffice (pool, import->disks &
+                                  shelf_accepting (pool, machine->index) &
+                                  shelf_answering (sim, pool, machine->index));
+}
+
 static bool
 serves (struct sim *sim, const struct machine *machine)
 {
-  struct node *node = node_of (sim, machine);
-
-  if (!machine_runs (sim, machine) || !machine->serving || !machine->device ||
-      !node_primary (sim, node) || node_status (sim, node)->suspended)
-    return false;
-  for (unsigned p = 0; p < sim->machines.n_pools; p++) {
-    const struct pool *pool = &sim->machines.pools[p];
-    const struct import *import = &machine->imports[p];
-
-    if (!import->mounted || import->suspended ||
-        !shelf_suffice (pool, import->disks &
-                                  shelf_accepting (pool, machine->index) &
-                                  shelf_answering (sim, pool, machine->index)))
+  for (unsigned p = 0; p < sim->machines.n_pools; p++)
+    if (!rounds_serves (sim, machine, p))
       return false;
-  }
   return true;
 }
 
@@ -84,6 +88,7 @@ repair (struct sim *sim)
   heal_cease (sim);
   mislead_repair (sim);
   admin_repair (sim);
+  outages_repair (sim);
   all->phase = PHASE_SETTLE;
   all->extended = all->hung = false;
   all->phase_until = sim->now + (all->files ? 2 : 1) * SETTLES_IN;
@@ -96,7 +101,6 @@ repair (struct sim *sim)
     all->of[m].enabled = true;
     if (all->second.of[m].agent.hangs)
       all->second.of[m].agent.ails_since = 0;
-    all->of[m].link_down_until = all->of[m].outage_until = sim->now;
     for (unsigned p = 0; p < all->n_pools; p++)
       for (unsigned d = 0; d < all->pools[p].n; d++) {
         all->pools[p].disks[d].silent_until[m] = sim->now;
@@ -160,6 +164,7 @@ is_settled (struct sim *sim)
   struct machine *server = rounds_server (sim);
 
   return server && !machine_has_pool (sim, machine_peer (sim, server)) &&
+         clients_served (sim, server) == clients_expected (sim) &&
          shelf_held (sim, server->index, true) &&
          is_quiet (sim, &sim->machines.of[0]) &&
          is_quiet (sim, &sim->machines.of[1]) &&
@@ -201,6 +206,8 @@ next_round (struct sim *sim)
     repair (sim);
     return;
   }
+  if (rng_percent (&sim->rng, all->files ? 10 : 20) && outages_begin (sim))
+    return;
   if (all->files && rng_percent (&sim->rng, 40) && scene_begin (sim))
     return;
   if (rng_percent (&sim->rng, all->files ? 10 : 35) && hang_case_begin (sim))
@@ -326,9 +333,12 @@ machines_tick (struct sim *sim)
   for (unsigned m = 0; m < NODES; m++) {
     reports_tick (sim, &all->of[m]);
     hangs_tick (sim, &all->of[m]);
+    needed_tick (sim, &all->of[m]);
     if (guard_is_ailing (sim, &all->of[m]))
       all->of[m].ailing_at = sim->now;
   }
+  obedient_tick (sim);
+  live_tick (sim);
   if (all->files)
     files_tick (sim);
   switch (all->phase) {
@@ -344,8 +354,9 @@ machines_tick (struct sim *sim)
     settle (sim);
     break;
   case PHASE_STORM:
+  case PHASE_OUTAGES:
     if (sim->now < all->phase_until)
-      storm_tick (sim);
+      (in_storm (sim) ? storm_tick : outages_tick) (sim);
     else
       repair (sim);
     break;

@@ -40,9 +40,10 @@ row_tick (struct sim *sim)
       sim->now + DEADLINE < standby->imports_slow_until)
     units_command (sim, standby,
                    (struct options){.program = PROGRAM_MOVE, .force = true});
+  /* The second stop may begin during the first. */
   for (unsigned m = 0; m < NODES && all->row == AGENTS_STOP; m++)
-    if (systems[m].watcher && !systems[!m].watcher &&
-        (m == (unsigned)all->active ||
+    if (systems[m].watcher && (!systems[!m].watcher || all->overlaps) &&
+        (m == (unsigned)all->active || all->overlaps ||
          sim->now + LASTS / 2 > all->phase_until) &&
         rng_percent (&sim->rng, 30))
       units_stop (sim, &all->of[m], false);
@@ -61,7 +62,7 @@ row_aim (struct sim *sim, const struct process *process)
     return 0;
   if (all->row == HOLDER_STILL && step == TL_STEP_HOLD)
     machine_stand_still (sim, machine, 6 * DEADLINE);
-  if (all->row == OWN_MOVE_KILLED && step == TL_STEP_EXPORT)
+  if (all->row == OWN_MOVE_KILLED && step == TL_STEP_EXPORT && all->moves == 1)
     process_kill (self.process);
   if (all->row == MOVE_STILL && machine->index != all->active &&
       machine->imports[0].txg != 0)

@@ -3,6 +3,7 @@
  * the right machine must serve.
  */
 #include "rows.h"
+#include "service.h"
 #include "agent/run.h"
 
 #include <stdio.h>
@@ -24,7 +25,7 @@ static const struct {
     [ACTIVE_DISKS] = {"the active machine loses the disks", STANDBY, 1, 2},
     [ACTIVE_CLIENTS] = {"the active machine loses the clients", STANDBY, 0, 0},
     [BOTH_CLIENTS] = {"both machines lose the clients", ACTIVE, 0, 0},
-    [OWN_MOVE_KILLED] = {"the move of the watcher is killed", ACTIVE, 0, 0},
+    [OWN_MOVE_KILLED] = {"the move of the watcher is killed", STANDBY, 0, 0},
     [EXPORT_BY_HAND] = {"nbdkit dies after an export by hand", STANDBY, 0, 1},
     [BARE_EXPORT] = {"an export by hand", ACTIVE, 0, 0},
     [STOP_AND_EXPORT] = {"a stop and an export by hand", NEITHER, 0, 0},
@@ -61,7 +62,7 @@ applies (const struct sim *sim, enum row row)
   const struct machines *all = &sim->machines;
 
   if (row >= ACTIVE_CLIENTS && row <= OWN_MOVE_KILLED)
-    return all->watch_link;
+    return all->sees_links;
   /* An earlier release reports a locked dataset as a failure to serve. */
   if (row >= SERVICE_DOWN && all->of[all->active].earlier &&
       json_is_true (reports_own (&all->of[!all->active], "failed")))
@@ -96,14 +97,11 @@ fail_service (struct machine *machine, enum row row, uint64_t until)
                                                .failures = TL_FAILURES};
 }
 
-/* A move waits beyond a failed attempt only for a peer of this release, and
- * then requires that every dataset is served.
- */
+/* A move waits beyond a failed attempt only for a peer of this release. */
 static bool
 outwaits_import (const struct machines *all)
 {
-  return !all->of[!all->active].earlier && !all->pools[0].dataset.locked &&
-         !all->pools[1].dataset.locked;
+  return !all->of[!all->active].earlier;
 }
 
 static void
@@ -167,8 +165,7 @@ row_begin (struct sim *sim)
     standby->inspection_hangs_until = until;
   switch (row) {
   case STOP_AND_EXPORT:
-    active->serving = false;
-    systems[active->index].records[RECORD_STOPPED][0] = strdup ("");
+    stop_services (sim, active);
     /* fall through */
   case BARE_EXPORT:
     zfs_unload (sim, active, 0);
@@ -224,6 +221,7 @@ row_begin (struct sim *sim)
     break;
   case AGENTS_STOP:
     active->enabled = standby->enabled = false;
+    all->overlaps = rng_percent (&sim->rng, 50);
     units_stop (sim, &all->of[rng_below (&sim->rng, NODES)], false);
     break;
   case PROOF:
@@ -249,11 +247,11 @@ row_begin (struct sim *sim)
     fail_service (active, row, until);
     break;
   case BOTH_CLIENTS:
-    standby->link_down_until = until;
+    standby->links[0].down_until = standby->links[1].down_until = until;
     /* fall through */
   case ACTIVE_CLIENTS:
   case OWN_MOVE_KILLED:
-    active->link_down_until = until;
+    active->links[0].down_until = active->links[1].down_until = until;
     break;
   default:
     for (unsigned m = 0; m < NODES; m++)
@@ -273,8 +271,7 @@ has_ended_well (struct sim *sim, const struct machine *active)
   case ACTIVE_NBDKIT: /* T5 */
     return !sim->ram_kept || all->fence == TL_FENCE_COMMAND || all->resets == 0;
   case MOVE:
-    return all->exit_status == TL_DONE || all->pools[0].dataset.locked ||
-           all->pools[1].dataset.locked;
+    return all->exit_status == TL_DONE;
   case MOVE_SLOW:
     return all->exit_status == TL_DONE || !outwaits_import (all) ||
            all->exit_status == PARTLY;
@@ -289,8 +286,11 @@ has_ended_well (struct sim *sim, const struct machine *active)
   case MOVE_BUSY:
     return all->exit_status == TL_FAILED || all->exit_status == TL_REFUSED;
   case AGENTS_STOP: /* a late part of a request can end the connection */
-    return all->pools[0].disks[0].holder == NO_HOLDER ||
-           count_connections (sim) != all->connections;
+    return !machine_has_pool (sim, active) &&
+           !machine_has_pool (sim, machine_peer (sim, active)) &&
+           (all->pools[0].disks[0].holder == NO_HOLDER ||
+            (all->overlaps && !shelf_is_releasable (sim, 0, 0)) ||
+            count_connections (sim) != all->connections);
   case PROOF:
     return all->exit_status == TL_DONE &&
            reports_say_ready (sim, active) !=
@@ -319,8 +319,6 @@ row_check (struct sim *sim)
       (all->resets >= rows[all->row].least || kept) &&
       all->resets <= rows[all->row].most && has_ended_well (sim, active)) {
     sim_count (sim, T_ROWS);
-    if (all->row == STOP_AND_EXPORT)
-      typed_take (sim, active);
     if (all->row == DISKS_NOT_READY)
       machine_off (sim, active, "is reset by the operator, who has the key");
     if (all->pools[0].disks[0].fails_proof)

@@ -183,3 +183,14 @@ machines_reach_arbiter (const struct sim *sim, int machine, bool writes)
     disks &= shelf_accepting (pool, machine);
   return (unsigned)__builtin_popcount (disks) > n / 2;
 }
+
+bool
+shelf_is_releasable (const struct sim *sim, unsigned p, unsigned d)
+{
+  int holder = sim->machines.pools[p].disks[d].holder;
+  const json_t *note =
+      json_loads (systems[holder].records[RECORD_HELD][0], 0, NULL);
+
+  return status_is_true (json_object_get (note, path_of_disk (p, d)),
+                         "releasable");
+}

@@ -31,12 +31,18 @@ machines_configure (struct sim *sim)
                   : all->fence == TL_FENCE_COMMAND   ? T_WITH_COMMAND
                                                      : T_WITH_FAILOVER);
   all->watch_link = rng_percent (&sim->rng, 50);
+  all->addresses = rng_percent (&sim->rng, 70);
+  all->sees_links = all->watch_link || all->addresses;
+  all->n_links = all->addresses && rng_percent (&sim->rng, 40) ? 2 : 1;
   all->moves_on_hang = rng_percent (&sim->rng, 70);
   all->watchdog = rng_percent (&sim->rng, 50);
   all->multihost = rng_percent (&sim->rng, 30);
   all->root_pools = rng_percent (&sim->rng, 50);
   all->rounds = (unsigned)rng_between (&sim->rng, 1, 4);
   shelf_reset (sim);
+  for (unsigned p = 0; p < all->n_pools; p++)
+    all->pools[p].shares =
+        UNENCRYPTED | (rng_percent (&sim->rng, 60) ? KEYED : 0);
   sim->arbiter_timeout =
       sim->with_arbiter && all->arbiter_disks > 0 ? 2 * DEADLINE : 0;
   second_reset (sim);

@@ -3,6 +3,7 @@
  * because a run without one shows little.
  */
 #include "files.h"
+#include "service.h"
 
 typedef void mishap (struct sim *sim, struct machine *machine);
 
@@ -143,12 +144,7 @@ lose_state_disk (struct sim *sim, struct machine *machine)
 static void
 lose_clients (struct sim *sim, struct machine *machine)
 {
-  machine->link_down_until = sim->now + 2 * span (sim);
-  /* A link that nobody watches stands for a lost service. */
-  if (!sim->machines.watch_link) {
-    machine->outage = (struct tl_service_seen){.state = TL_SERVICE_DOWN};
-    machine->outage_until = machine->link_down_until;
-  }
+  outages_strike (sim, machine, 3 * span (sim));
 }
 
 void
@@ -222,7 +218,7 @@ static const struct {
     {cut_connection, 3},
     {lose_arbiter, 3},
     {lose_state_disk, 2},
-    {lose_clients, 4},
+    {lose_clients, 8},
     {lose_disks, 5},
     {lose_disk, 10},
     {register_stranger, 1},

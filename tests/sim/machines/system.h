@@ -14,12 +14,13 @@
 #include <errno.h>
 
 #define PROCESSES 24      /* of one machine */
-#define LOCKS (5 + POOLS) /* the last is for a pool without a name */
+#define LOCKS (6 + POOLS) /* the last is for a pool without a name */
 #define RECORD_GUIDS ((uint64_t)POOLS * LEAVES)
 #define LOCK_OF_VOLUME 0
 #define LOCK_OF_MOUNTS 1
 #define LOCK_OF_EXPORT 2
-#define LOCK_OF_LOGS 3
+#define LOCK_OF_LEAVE 3
+#define LOCK_OF_LOGS 4
 
 enum process_kind {
   P_WATCHER,
@@ -132,6 +133,9 @@ bool process_fails (unsigned percent);
  * that is 0, the status is RUN_HUNG and the child continues.
  */
 int process_await (struct process *child, int64_t limit);
+
+/* op_host.c.  In a storm a program sometimes hangs; true after that wait. */
+bool process_hangs (void);
 
 /* op_requests.c */
 struct connection *requests_connect (enum request_kind kind, uint64_t pool);

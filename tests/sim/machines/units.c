@@ -122,6 +122,7 @@ units_stop (struct sim *sim, struct machine *machine, bool off)
          machine->name);
   system->leaves = true;
   machine->stopping = off;
+  machine->stopped = false;
 }
 
 /* ---- Operators ---- */
@@ -162,8 +163,10 @@ units_command (struct sim *sim, struct machine *machine, struct options options)
       !options.n_pools)
     options.pools[options.n_pools++] =
         sim->machines.n_pools > 1 ? "tank, /data/home" : "tank";
-  return takes_command (sim, machine) ? start (machine, P_COMMAND, options)
-                                      : NULL;
+  if (!takes_command (sim, machine))
+    return NULL;
+  machine->stopped &= options.dry_run;
+  return start (machine, P_COMMAND, options);
 }
 
 /* P3: the proof neither clears a bad disk nor blames a good one. */

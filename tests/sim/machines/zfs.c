@@ -84,6 +84,13 @@ zfs_label_log (struct sim *sim, struct machine *machine, unsigned p,
   pool->log_label = label;
 }
 
+/* Z3: an unmount outlasts the pool's departure only once it is noted. */
+void
+zfs_forget_unnoted (struct pool *pool)
+{
+  pool->withdrawn &= pool->noted;
+}
+
 static bool
 read_labels (struct sim *sim, struct machine *machine, unsigned p)
 {
@@ -132,6 +139,9 @@ write_labels (struct sim *sim, struct machine *machine, unsigned p)
   if (ok && import->disks != (1u << sim->machines.pools[p].n) - 1)
     sim_count (sim, T_IMPORTS_DEGRADED);
   import->mounted = ok && !import->without_log;
+  import->mounts = import->exports = import->mounted ? UNENCRYPTED : 0;
+  sim->machines.pools[p].exported_by = NULL;
+  zfs_forget_unnoted (&sim->machines.pools[p]);
   return true;
 }
 
@@ -165,6 +175,7 @@ zfs_unload (struct sim *sim, struct machine *machine, unsigned p)
 
   if (import->place != TL_POOL_HERE || import->suspended ||
       zpool_uses (machine, p) || machine->exports_fail_until > sim->now ||
+      (p == 0 && machine->held_until > sim->now) ||
       (in_storm (sim) && rng_percent (&sim->rng, 5))) /* a dataset is busy */
     return false;
   if (!write_group (sim, machine, p, machine->index) ||
@@ -173,6 +184,7 @@ zfs_unload (struct sim *sim, struct machine *machine, unsigned p)
     return false;
   }
   sim_count (sim, T_EXPORTS);
+  sim->machines.pools[p].exported_by = machine;
   late_end (sim, machine, p);
   zfs_label_log (sim, machine, p, TL_LABEL_EXPORTED);
   *import = (struct import){.place = TL_POOL_AWAY};

@@ -20,9 +20,12 @@ name_units (const struct units *units, enum unit_state state, const char *is,
     const struct unit *unit = &units->at[i];
     const char *quote = strchr (unit->name, '\\') ? "'" : "";
 
-    if (!(unit->kind & (UNIT_ADDRESS | UNIT_NFS)) && unit->state == state)
-      inspect_found (into, TL_FINDING_UNIT_DOWN, "%s %s; %s %s%s%s", unit->name,
-                     is, remedy, quote, unit->name, quote);
+    if (unit->kind & (UNIT_ADDRESS | UNIT_NFS) || unit->state != state)
+      continue;
+    inspect_found (into, TL_FINDING_UNIT_DOWN, "%s %s; %s %s%s%s", unit->name,
+                   is, remedy, quote, unit->name, quote);
+    if (state == UNIT_FAILED)
+      json_object_set_new (into, "unit-failed", json_true ());
   }
 }
 
@@ -98,9 +101,11 @@ run_check (const struct subject *m, json_t *into)
                    CHECK_LIMIT / 1000);
   else if (run.status != 0)
     inspect_found (into, TL_FINDING_CHECK_FAILED, "exit status %d", run.status);
-  if (run.status != 0)
+  if (run.status != 0) {
     inform ("serve-check= has failed: %.400s",
             run.output[0] ? run.output : "no output");
+    json_object_set_new (into, "unit-failed", json_true ());
+  }
   run_clear (&run);
 }
 

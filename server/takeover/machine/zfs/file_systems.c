@@ -117,15 +117,6 @@ file_systems_clear (struct file_systems *all)
 }
 
 bool
-file_system_is_in (const char *names, const char *dataset)
-{
-  char line[POOL_NAME_SIZE + 2];
-
-  snprintf (line, sizeof line, "\n%s\n", dataset);
-  return names && strstr (names, line);
-}
-
-bool
 file_system_has_twin (const struct file_systems *all,
                       const struct file_system *one)
 {

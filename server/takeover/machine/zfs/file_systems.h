@@ -41,7 +41,4 @@ int file_systems_notes (const char *pool, const struct zfs_table *listing,
 bool file_system_has_twin (const struct file_systems *all,
                            const struct file_system *one);
 
-/* Is DATASET in NAMES, which is NULL or has each name between newlines? */
-bool file_system_is_in (const char *names, const char *dataset);
-
 #endif

@@ -298,7 +298,7 @@ START_TEST (a_mirror)
   sides[1].offline = true;
   finds (tl_readiness_of_vdev (&mirror), "");
   found = tl_readiness_of_disks (on, &mirror);
-  ck_assert_int_eq (tl_readiness_for_reset (found, clean, clean), TL_NO);
+  ck_assert_int_eq (tl_readiness_for_reset (found, clean), TL_NO);
   ck_assert_int_eq (tl_readiness_for_move (found), TL_YES);
   mirror.marked = true;
   found = tl_readiness_of_disks (on, &mirror);
@@ -339,29 +339,27 @@ START_TEST (standby_alone)
       {TL_FINDING_POOL_AWAY, TL_YES, TL_YES},
       {TL_FINDING_NO_AGENT, TL_YES, TL_YES},
   };
-  static const struct tl_takeover outages[] = {
-      {.link_down_for = TL_LOST_FOR - 1, .outage_for = TL_LOST_FOR - 1},
-      {.link_down_for = TL_LOST_FOR},
-      {.outage_for = TL_LOST_FOR}};
+  struct tl_findings mixed = tl_findings_only (TL_FINDING_NO_ZFS);
 
-  for (int i = 0; i < UNIT_COUNT (outages); i++) {
-    struct tl_findings tolerated = tl_readiness_tolerated (&outages[i]);
-
-    ck_assert_int_eq (tolerated.has[TL_FINDING_KEY_MISSING], i > 0);
-  }
+  mixed.has[TL_FINDING_KEY_MISSING] = true;
+  ck_assert (tl_readiness_take_partial (&mixed));
+  ck_assert (!tl_readiness_take_partial (&mixed));
+  ck_assert (mixed.has[TL_FINDING_NO_ZFS]);
   for (int i = 0; i < UNIT_COUNT (cases); i++) {
     struct tl_findings found = tl_findings_only (cases[i].finding);
 
-    ck_assert_int_eq (tl_readiness_for_reset (found, clean, clean),
-                      cases[i].crash);
+    ck_assert_int_eq (tl_readiness_for_reset (found, clean), cases[i].crash);
     ck_assert_int_eq (tl_readiness_for_move (found), cases[i].move);
   }
   for (int i = 0; i < UNIT_COUNT (own); i++) {
     struct tl_findings found = tl_findings_only (own[i].finding);
 
-    ck_assert_int_eq (tl_readiness_for_reset (clean, found, clean), own[i].now);
-    ck_assert_int_eq (tl_readiness_for_reset (clean, clean, found),
-                      own[i].last);
+    ck_assert_int_eq (
+        tl_readiness_for_reset (clean, tl_readiness_of_serving (found, clean)),
+        own[i].now);
+    ck_assert_int_eq (
+        tl_readiness_for_reset (clean, tl_readiness_of_serving (clean, found)),
+        own[i].last);
   }
 }
 END_TEST

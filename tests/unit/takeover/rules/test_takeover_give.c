@@ -1,7 +1,7 @@
 /* A move needs a standby, and is undone if it fails: rule T12 of
  * twinlog-agent(7).
  */
-#include "facts.h"
+#include "served.h"
 
 static void
 begin_serving (enum tl_goal goal)
@@ -30,11 +30,8 @@ START_TEST (move_needs_a_standby)
   t.n_pools = 1;
   t.needs_agent = false;
   next_is (WITHDRAW);
-
-  begin_serving (TL_GOAL_WATCH);
-  t.link_down_for = TL_LOST_FOR;
-  t.peer.ready_for_move = TL_NO;
-  because (WAIT, PEER_NOT_READY);
+  t.held = true;
+  because (REFUSE, POOL_BUSY);
 }
 END_TEST
 
@@ -54,10 +51,13 @@ END_TEST
 static void
 begin_failing (void)
 {
-  begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION, primary_of_two);
-  peer_reports ();
-  t.due = t.failed = true;
-  t.failed_for = TL_FAILED_FOR;
+  begin_watching ();
+  pools[0].place = TL_POOL_AWAY;
+  t.serving = false;
+  t.due = t.failed = t.failing = true;
+  lasts (TL_FAILED_FOR - TL_SECOND_US);
+  next_is (TAKE_OVER);
+  lasts (TL_SECOND_US);
   because (MOVE, CANNOT_SERVE);
 }
 
@@ -66,12 +66,13 @@ START_TEST (failed_primary_hands_back)
   for (unsigned fault = 0; fault < 6; fault++) {
     begin_failing ();
     t.moved_in = t.node.view;
-    t.failed_for -= fault == 0;
+    t.failing = fault != 0;
     t.peer.report.failed = fault == 1;
-    t.peer.age = fault == 2 ? TL_FAILED_FOR : 0;
+    t.peer.age = fault == 2 ? TL_FAILED_FOR / 2 + 1 : 0;
     t.peer.report.imports.complete = fault != 3;
     t.importing = fault == 4;
-    t.peer.report.link_down = fault == 5;
+    t.peer.report.reach = fault == 5 ? TL_REACH_NONE : TL_REACH_ALL;
+    lasts (TL_SECOND_US);
     next_is (TAKE_OVER);
   }
 }
@@ -85,8 +86,10 @@ START_TEST (move_is_undone)
     begin_failing ();
     pools[0].place = partly ? TL_POOL_HERE : TL_POOL_AWAY;
     t.peer.ready_for_move = partly ? TL_YES : TL_NO;
+    lasts (TL_SECOND_US);
     next_is (TAKE_OVER);
     t.moved_in = t.node.view;
+    lasts (TL_FAILED_FOR);
     because (MOVE, CANNOT_SERVE);
   }
 }
@@ -94,8 +97,6 @@ END_TEST
 
 START_TEST (role_stays_during_an_abort)
 {
-  struct tl_turn turn = {.tried = true, .unserved = true, .failed_since = 1};
-
   begin_serving (TL_GOAL_MOVE);
   t.aborting = t.forced = true;
   because (REFUSE, ABORTING);
@@ -112,8 +113,15 @@ START_TEST (role_stays_during_an_abort)
   t.due = false;
   because (WAIT, ABORTING);
   /* The next attempt comes before T12. */
-  tl_takeover_note_failure (&t, &turn, 2 * TL_FAILED_FOR);
-  ck_assert_uint_eq (t.failed_for, 0);
+  turn.unserved = true;
+  tl_takeover_note_failure (&t, &turn);
+  ck_assert (!t.failing);
+  t.aborting = false;
+  tl_takeover_note_failure (&t, &turn);
+  ck_assert (t.failing);
+  turn.waits = true;
+  tl_takeover_note_failure (&t, &turn);
+  ck_assert (!t.failing);
 }
 END_TEST
 

@@ -95,20 +95,6 @@ START_TEST (nfs_gets_forty_seconds)
 }
 END_TEST
 
-/* The keeper calls a hung server up. */
-START_TEST (move_for_a_hang_is_remembered)
-{
-  const struct tl_service_seen up = {.state = TL_SERVICE_UP};
-  struct tl_turn turn = {.primary = true, .sound_since = SECOND};
-
-  begin_hanging (TL_GOAL_WATCH);
-  t.serving = true;
-  tl_takeover_note_move (&turn, TL_BECAUSE_NFS_HANGS);
-  tl_takeover_note_services (&t, &turn, &up, 1, 900 * SECOND);
-  ck_assert (t.gave_up);
-}
-END_TEST
-
 START_TEST (sentinel_needs_a_successor)
 {
   for (unsigned fault = 0; fault < 4; fault++) {
@@ -266,7 +252,6 @@ START_TEST (pool_of_one_volume_on_both)
 END_TEST
 
 UNIT_MAIN ("takeover_hang", work_is_progress, pause_is_no_hang, needs_evidence,
-           nfs_gets_forty_seconds, move_for_a_hang_is_remembered,
-           sentinel_needs_a_successor, reset_is_announced,
-           peer_has_booted_unnoticed, choice_gives_way,
+           nfs_gets_forty_seconds, sentinel_needs_a_successor,
+           reset_is_announced, peer_has_booted_unnoticed, choice_gives_way,
            fenced_machine_needs_no_verdict, pool_of_one_volume_on_both)

@@ -134,6 +134,9 @@ START_TEST (peer_may_be_booting)
   t.due = true;
   t.started_at = TL_BOOT_TAKES - 1;
   t.running_for = TL_BOOT_WAIT - 1;
+  pools[0].claim = t.node.view;
+  because (WAIT, PEER_BOOTS);
+  t.node.mark.kind = TL_MARK_NONE;
   because (WAIT, PEER_BOOTS);
   booted = t;
   for (unsigned change = 0; change < 7; change++, t = booted) {
@@ -142,7 +145,7 @@ START_TEST (peer_may_be_booting)
     t.peer.report.view = change == 2;
     t.serving = change == 3;
     t.node.handed_over = change == 4;
-    t.node.mark.kind = change == 5 ? TL_MARK_NONE : TL_MARK_DRAINED;
+    pools[0].label = change == 5 ? TL_LABEL_EXPORTED : TL_LABEL_ACTIVE;
     t.fence = change == 6 ? TL_FENCE_RESERVATION : TL_FENCE_COMMAND;
     next_is (TAKE_OVER);
   }

@@ -1,52 +1,83 @@
-/* A failing service moves the pools once: rule T13 of twinlog-agent(7). */
-#include "facts.h"
+/* The state of the service, and giving way: rules T6 and T13 of
+ * twinlog-agent(7).
+ */
+#include "served.h"
 
-static struct tl_turn turn;
-static uint64_t now;
-static bool partial;
+#define SECOND TL_SECOND_US
 
-static void
-begin_serving (void)
+#define state_is(word, parts)                                                  \
+  do {                                                                         \
+    lasts (SECOND);                                                            \
+    ck_assert_str_eq (tl_clients_word (t.served.state), word);                 \
+    ck_assert_uint_eq (t.served.missing, parts);                               \
+  } while (0)
+
+#define PART(name) (1u << TL_PART_##name)
+
+START_TEST (states)
 {
-  begin (TL_GOAL_WATCH, TL_FENCE_RESERVATION, primary_of_two);
-  pools[0].place = TL_POOL_HERE;
-  t.serving = true;
-  turn = (struct tl_turn){.primary = true, .tried = true};
-  now = 1;
-  partial = false;
-  peer_reports ();
-}
+  begin_watching ();
+  state_is ("served", 0);
+  seen.nfs.state = TL_SERVICE_UNKNOWN;
+  state_is ("unknown", 0);
+  seen.nfs.state = TL_SERVICE_DEGRADED;
+  seen.lacks_dataset = seen.unit_failed = true;
+  state_is ("in-part", PART (DATASET) | PART (UNIT));
+  seen.lacks_dataset = seen.unit_failed = false;
+  seen.links.dead = 1;
+  seen.address = (struct tl_service_seen){TL_SERVICE_UNREACHABLE, 0, true};
+  state_is ("in-part", PART (LINK));
+  seen.links.dead = 2;
+  state_is ("not-served", PART (LINK));
+  ck_assert_uint_eq (now - t.served.since, 2 * SECOND);
+  seen.links.dead = 0;
+  state_is ("in-part", PART (ADDRESS));
+  seen.address.state = TL_SERVICE_UP;
+  pools[0].suspended = t.node.suspended = true;
+  state_is ("not-served", PART (VOLUME) | PART (POOL));
 
-static void
-lasts (enum tl_service_state state, unsigned failures, uint64_t time)
-{
-  const struct tl_service_seen seen[] = {{state, failures, partial},
-                                         {TL_SERVICE_OFF, 0, false}};
+  begin_watching ();
+  seen.nfs.state = TL_SERVICE_STOPPED;
+  state_is ("stopped", PART (NFS));
+  t.disturbed = true;
+  state_is ("changing", PART (NFS));
+  lasts (120 * SECOND);
+  state_is ("not-served", PART (NFS));
+  seen.nfs.state = TL_SERVICE_UP;
+  state_is ("unknown", 0);
 
-  tl_takeover_note_services (&t, &turn, seen, 2, now);
-  now += time;
-  tl_takeover_note_services (&t, &turn, seen, 2, now);
+  t.node = secondary_of_two ();
+  state_is ("standby", 0);
+  t.node.peer_role = TL_SECONDARY;
+  state_is ("not-served", PART (VOLUME));
+  t.node = secondary_alone ();
+  state_is ("unknown", 0);
+  for (enum tl_part part = 0; part < TL_PARTS; part++)
+    ck_assert_ptr_nonnull (tl_part_word (part));
 }
+END_TEST
 
 START_TEST (only_an_outage_moves)
 {
-  begin_serving ();
   for (enum tl_service_state state = 0; state < TL_SERVICE_DOWN; state++) {
-    lasts (state, TL_FAILURES - 1, TL_LOST_FOR);
-    because (NOTHING, SERVES);
-    lasts (TL_SERVICE_DOWN, 1, TL_LOST_FOR - 1);
+    begin_watching ();
+    seen.nfs = (struct tl_service_seen){state, TL_FAILURES - 1, false};
+    lasts (TL_LINK_WAIT);
     because (NOTHING, SERVES);
   }
-  lasts (TL_SERVICE_DOWN, 1, 1);
-  because (MOVE, SERVICE_FAILS);
-  lasts (TL_SERVICE_UNREACHABLE, TL_FAILURES, TL_LOST_FOR);
+  seen.nfs.failures = TL_FAILURES;
+  lasts (TL_LINK_WAIT);
   because (NOTHING, SERVES);
-  lasts (TL_SERVICE_UP, TL_FAILURES, TL_LOST_FOR);
+  seen.nfs.state = TL_SERVICE_UP;
+  lasts (TL_LOST_FOR - SECOND);
+  because (WAIT, SERVICE_FAILS);
+  lasts (SECOND);
   because (MOVE, SERVICE_FAILS);
 
-  begin_serving ();
+  begin_watching ();
   t.due = turn.start_failed = true;
-  lasts (TL_SERVICE_STOPPED, 0, TL_LOST_FOR);
+  seen.nfs.state = TL_SERVICE_STOPPED;
+  lasts (TL_LOST_FOR);
   because (MOVE, SERVICE_FAILS);
   t.peer.ready_for_move = TL_NO;
   next_is (TAKE_OVER);
@@ -55,71 +86,217 @@ END_TEST
 
 START_TEST (needs_a_ready_peer)
 {
-  for (unsigned fault = 0; fault < 7; fault++) {
-    begin_serving ();
-    lasts (TL_SERVICE_DOWN, 1, TL_LOST_FOR);
+  for (unsigned fault = 0; fault < 8; fault++) {
+    begin_watching ();
+    seen.nfs.state = TL_SERVICE_DOWN;
+    lasts (TL_LOST_FOR);
     t.peer.ready_for_move = fault == 0 ? TL_UNKNOWN : TL_YES;
-    t.peer.inspection_age = TL_LOST_FOR + (fault == 1);
+    t.peer.inspection_age = fault == 1 ? TL_LOST_FOR : 0;
     t.peer.current = fault != 2;
-    t.peer.report.link_down = fault == 3;
+    t.peer.report.reach = fault == 3 ? TL_REACH_NONE : TL_REACH_ALL;
     t.importing = fault == 4;
     pools[0].suspended = fault == 5;
-    if (fault == 6)
+    t.peer.report.stops = fault == 6;
+    if (fault == 7)
       t.node = primary_alone ();
-    because (WAIT, SERVICE_STAYS);
+    next_is (WAIT);
+    ck_assert (last.reason == TL_BECAUSE_SERVICE_STAYS || fault == 1);
   }
 }
 END_TEST
+
+static void
+move_and_return (enum tl_reason reason)
+{
+  tl_served_note_move (&turn, reason);
+  turn.primary = false;
+  lasts (SECOND);
+  turn.primary = true;
+}
 
 START_TEST (moves_once)
 {
   struct tl_agent_report report;
 
-  begin_serving ();
-  tl_takeover_note_move (&turn, TL_BECAUSE_SERVICE_FAILS);
-  t.serving = false;
-  lasts (TL_SERVICE_UP, 0, TL_SOUND_FOR);
-  t.serving = true;
-  lasts (TL_SERVICE_UP, 0, TL_SOUND_FOR - 1);
-  lasts (TL_SERVICE_DOWN, 1, TL_LOST_FOR);
+  begin_watching ();
+  tl_served_note_move (&turn, TL_BECAUSE_SERVICE_FAILS);
+  lasts (SECOND);
+  move_and_return (TL_BECAUSE_LINK_DOWN);
+  ck_assert (!t.gave_up);
+  move_and_return (TL_BECAUSE_SERVICE_FAILS);
+  lasts (TL_SOUND_FOR);
+  seen.nfs.state = TL_SERVICE_DOWN;
+  lasts (TL_LOST_FOR);
   because (WAIT, MOVED_ONCE);
   tl_takeover_report (&t, &report);
   ck_assert (report.gave_up);
-  lasts (TL_SERVICE_UP, 0, TL_SOUND_FOR);
-  lasts (TL_SERVICE_DOWN, 1, TL_LOST_FOR);
+  seen.links.dead = 2;
+  lasts (TL_LINK_WAIT);
+  because (MOVE, LINK_DOWN);
+  seen.links.dead = 0;
+  seen.nfs.state = TL_SERVICE_UP;
+  lasts (TL_SOUND_FOR + SECOND);
+  seen.nfs.state = TL_SERVICE_DOWN;
+  lasts (TL_LOST_FOR);
   because (MOVE, SERVICE_FAILS);
   t.peer.report.failed = true;
   because (WAIT, MOVED_ONCE);
+  move_and_return (TL_BECAUSE_NFS_HANGS);
+  ck_assert (t.gave_up);
 }
 END_TEST
 
 START_TEST (does_not_move_back)
 {
-  begin_serving ();
-  t.peer.report.gave_up = true;
+  begin_watching ();
+  t.peer.report.gave_up = t.failed = t.failing = true;
   t.moved_in = t.node.view;
-  t.failed_for = TL_FAILED_FOR;
-  lasts (TL_SERVICE_DOWN, 1, TL_LOST_FOR);
+  seen.nfs.state = TL_SERVICE_DOWN;
+  lasts (TL_LOST_FOR);
   because (WAIT, MOVED_ONCE);
   pools[0].place = TL_POOL_AWAY;
+  t.serving = false;
+  lasts (TL_FAILED_FOR);
   because (MOVE, CANNOT_SERVE);
 }
 END_TEST
 
-START_TEST (one_address_is_a_partial_outage)
+/* The ports of a switch return one after the other. */
+START_TEST (clock_runs_while_the_peer_is_better)
 {
-  begin_serving ();
-  partial = true;
-  lasts (TL_SERVICE_DOWN, 0, TL_LOST_FOR);
-  because (MOVE, SERVICE_FAILS);
-  ck_assert (t.outage_partial);
-  partial = false;
-  lasts (TL_SERVICE_DOWN, 0, TL_LOST_FOR - 1);
-  ck_assert (t.outage_partial);
-  lasts (TL_SERVICE_DOWN, 0, 1);
-  ck_assert (!t.outage_partial);
+  begin_watching ();
+  seen.links.dead = 2;
+  lasts (TL_LINK_WAIT - SECOND);
+  t.peer.report.reach = TL_REACH_NONE;
+  t.peer.report.link_down = true;
+  lasts (SECOND);
+  because (WAIT, BOTH_LINKS_DOWN);
+  peer_reports ();
+  lasts (TL_LINK_WAIT - SECOND);
+  because (WAIT, LINK_DOWN);
+  t.peer.current = false;
+  lasts (TL_LINK_WAIT);
+  because (WAIT, PEER_BEHIND);
+  t.peer.current = true;
+  lasts (SECOND);
+  because (MOVE, LINK_DOWN);
 }
 END_TEST
 
-UNIT_MAIN ("takeover_service", only_an_outage_moves, needs_a_ready_peer,
-           moves_once, does_not_move_back, one_address_is_a_partial_outage)
+START_TEST (returning_fault_lasts)
+{
+  for (uint64_t gap = 100; gap <= 130; gap += 30) {
+    begin_watching ();
+    for (unsigned i = 0; i < 3; i++) {
+      seen.links.dead = 0;
+      lasts (gap * SECOND);
+      because (NOTHING, SERVES);
+      seen.links.dead = 2;
+      lasts (TL_LINK_WAIT / 3);
+    }
+    ck_assert_int_eq (tl_takeover_next (&t).step == TL_STEP_MOVE, gap == 100);
+  }
+}
+END_TEST
+
+START_TEST (no_client_is_worse_off)
+{
+  begin_watching ();
+  t.peer.partial = true;
+  seen.links.dead = 1;
+  lasts (TL_LINK_WAIT);
+  because (WAIT, PEER_NOT_READY);
+  seen.links.dead = 2;
+  lasts (TL_LINK_WAIT);
+  because (MOVE, LINK_DOWN);
+  t.peer.serves_some = TL_NO;
+  because (WAIT, PEER_NOT_READY);
+
+  begin_watching ();
+  seen.lacks_dataset = true;
+  lasts (TL_LINK_WAIT);
+  because (NOTHING, SERVES);
+  t.peer.unlocks = true;
+  lasts (TL_LOST_FOR);
+  because (MOVE, SERVICE_FAILS);
+}
+END_TEST
+
+START_TEST (reset_must_serve_somebody)
+{
+  begin_watching ();
+  pools[0].suspended = t.peer.partial = true;
+  t.lost_for = TL_LOST_FOR;
+  lasts (SECOND);
+  because (WAIT, PEER_CANNOT_HELP);
+  t.peer.serves_some = TL_YES;
+  because (RESET, DISKS_LOST);
+  t.stopped = true;
+  because (WAIT, STOPPED);
+  t.leaving = true;
+  because (RESET, DISKS_LOST);
+}
+END_TEST
+
+START_TEST (without_takeover_only_the_watched_link)
+{
+  begin_watching ();
+  t.fence = TL_FENCE_OFF;
+  t.peer.takes_over = false;
+  seen.links.dead = 2;
+  lasts (TL_LINK_WAIT);
+  because (NOTHING, SERVES);
+  seen.links.watched = TL_NO;
+  lasts (TL_LINK_WAIT);
+  because (MOVE, LINK_DOWN);
+}
+END_TEST
+
+static void
+move_fails (bool withdrew, uint64_t pause)
+{
+  because (MOVE, LINK_DOWN);
+  tl_served_note_moved (&t.way, withdrew, true, now);
+  lasts ((pause - 1) * SECOND);
+  because (WAIT, POOL_BUSY);
+  lasts (SECOND);
+}
+
+/* A move that stops the services costs the served clients a pause. */
+START_TEST (failed_move_is_repeated)
+{
+  begin_watching ();
+  t.hang.moves = true;
+  seen.links.dead = 1;
+  lasts (TL_LINK_WAIT);
+  for (uint64_t pause = 5; pause <= 320; pause *= 2)
+    move_fails (true, pause);
+  move_fails (true, 600);
+  move_fails (false, 30);
+}
+END_TEST
+
+START_TEST (busy_pool_reboots)
+{
+  for (unsigned obstacle = 0; obstacle < 4; obstacle++) {
+    begin_watching ();
+    t.hang.moves = obstacle != 1;
+    t.since_reset = obstacle == 2 ? 0 : UINT64_MAX;
+    t.peer.ready_for_crash = obstacle == 3 ? TL_NO : TL_YES;
+    seen.links.dead = 2;
+    lasts (TL_LINK_WAIT);
+    move_fails (false, 5);
+    tl_served_note_moved (&t.way, false, true, now);
+    if (obstacle)
+      because (WAIT, POOL_BUSY);
+    else
+      because (RESET, POOL_BUSY);
+  }
+}
+END_TEST
+
+UNIT_MAIN ("takeover_service", states, only_an_outage_moves, needs_a_ready_peer,
+           moves_once, does_not_move_back, clock_runs_while_the_peer_is_better,
+           returning_fault_lasts, no_client_is_worse_off,
+           reset_must_serve_somebody, without_takeover_only_the_watched_link,
+           failed_move_is_repeated, busy_pool_reboots)

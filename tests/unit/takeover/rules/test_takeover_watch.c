@@ -195,22 +195,6 @@ START_TEST (log_waits_for_a_takeover)
 }
 END_TEST
 
-START_TEST (link_down_moves)
-{
-  watch (primary_of_two, TL_POOL_HERE);
-  t.link_down_for = TL_LOST_FOR - 1;
-  next_is (NOTHING);
-  t.link_down_for = TL_LOST_FOR;
-  because (WAIT, PEER_BEHIND);
-  peer_reports ();
-  because (MOVE, LINK_DOWN);
-  t.peer.report.link_down = true;
-  because (WAIT, BOTH_LINKS_DOWN);
-  t.node = primary_alone ();
-  because (WAIT, PEER_BEHIND);
-}
-END_TEST
-
 #define advises(fence, STEP, REASON)                                           \
   do {                                                                         \
     last = tl_takeover_advice (&node, TL_FENCE_##fence);                       \
@@ -308,5 +292,4 @@ END_TEST
 UNIT_MAIN ("takeover_watch", commands_by_hand, takes_over_as_primary,
            degrades_after_a_clean_shutdown, restores_only_without_loss,
            fenced_resets, lost_disks_reset, lost_disks_need_a_peer,
-           only_copy_stays, log_waits_for_a_takeover, link_down_moves, advice,
-           words)
+           only_copy_stays, log_waits_for_a_takeover, advice, words)

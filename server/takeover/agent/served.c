@@ -1,0 +1,145 @@
+/* The watcher's facts for rules/served.h, and that state in its report. */
+#include "agent/watcher.h"
+
+#define LEFT_FOR 5000 /* milliseconds: systemd ends the agent after --leave */
+
+/* ---- Stops ---- */
+
+/* A restart of the unit ends a stop, and a restart after a crash does not. */
+void
+stop_recall (const struct agent *a)
+{
+  if (!machine_has_record (RECORD_LEAVING, 0) ||
+      machine_is_locked (LEAVE_LOCK) || machine_is_stopping ())
+    return;
+  services_note (a, RECORD_STARTED, false);
+  services_note (a, RECORD_LEAVING, false);
+}
+
+/* An agent that outlives --leave was not being stopped. */
+void
+stop_look (struct watcher *w)
+{
+  struct agent *a = w->a;
+  struct tl_takeover *t = &a->facts;
+
+  t->leaving = machine_has_record (RECORD_LEAVING, 0);
+  if (!t->leaving || !w->leaves_at || machine_is_locked (LEAVE_LOCK))
+    w->leaves_at = w->now;
+  if (w->now >= w->leaves_at + LEFT_FOR) {
+    w->leaves_at = w->now;
+    if (!machine_is_stopping () && !machine_is_locked (LEAVE_LOCK))
+      services_note (a, RECORD_LEAVING, false);
+  }
+  t->stopped = services_are_stopped ();
+  if (t->stopped && t->node.presence == TL_NODE_ANSWERS && !t->busy &&
+      t->node.role != TL_PRIMARY) {
+    services_note (a, RECORD_STARTED, false);
+    t->stopped = false;
+  }
+  /* No attempt is owed, and the write-through must not wait for one. */
+  w->turn.tried |= t->stopped && w->turn.primary;
+}
+
+/* ---- The facts ---- */
+
+/* The first that an attempt has left unmounted. */
+static void
+look_at_datasets (struct watcher *w)
+{
+  const struct agent *a = w->a;
+  json_t *record = a->facts.serving ? served_load () : NULL;
+
+  w->lacking[0] = '\0';
+  for (unsigned p = 0; p < a->facts.n_pools && !w->lacking[0]; p++) {
+    const char *names =
+        text_in (served_entry (record, &a->pools[p]), "unmounted");
+
+    if (names[0] && a->pool_facts[p].place == TL_POOL_HERE)
+      snprintf (w->lacking, sizeof w->lacking, "%.*s",
+                (int)strcspn (names + 1, "\n"), names + 1);
+  }
+  json_decref (record);
+}
+
+/* A watch-link= that has never existed may be mistyped, and proves nothing. */
+static struct tl_links
+look_at_links (struct watcher *w)
+{
+  struct agent *a = w->a;
+  const char *name = a->node.config ? a->node.config->watch_link : NULL;
+  struct tl_links links = a->facts.links = machine_links (a->node.config);
+
+  if (name && links.watched_exists)
+    snprintf (w->link, sizeof w->link, "%s", name);
+  else if (name && strcmp (w->link, name) != 0)
+    links.watched = TL_UNKNOWN;
+  return links;
+}
+
+void
+served_look (struct watcher *w)
+{
+  struct tl_takeover *t = &w->a->facts;
+  const struct tl_served was = t->served;
+  uint64_t before = tl_served_fault_lasts (t);
+  struct tl_served_seen seen = {
+      .address = w->services[SERVICE_ADDRESS].is,
+      .nfs = w->services[SERVICE_NFS].is,
+      .links = look_at_links (w),
+      .unit_failed = w->inspector.valid &&
+                     status_is_true (w->inspector.result, "unit-failed"),
+      .starts = w->worker.job.id && w->worker_goal == TL_GOAL_FOLLOW};
+
+  look_at_datasets (w);
+  seen.lacks_dataset = w->lacking[0];
+  tl_served_note (t, &w->turn, &seen, (uint64_t)w->now * 1000);
+  if (t->served.state != was.state || t->served.missing != was.missing)
+    report_soon (w);
+  /* T13 needs an inspection of the other machine from after the fault. */
+  if (before < TL_BRIEF && tl_served_fault_lasts (t) >= TL_BRIEF &&
+      t->fence != TL_FENCE_OFF)
+    machine_count_inspections (true);
+}
+
+/* ---- The report ---- */
+
+static void
+describe (const struct watcher *w, enum tl_part part, char text[MISSING_SIZE])
+{
+  static const char *const texts[TL_PARTS] = {
+      [TL_PART_VOLUME] = "no node serves the volume",
+      [TL_PART_POOL] = "a pool is not imported, or does not work",
+      [TL_PART_SHARE] = "the share command or a unit has failed",
+      [TL_PART_ADDRESS] = "a floating address is not up",
+      [TL_PART_NFS] = "NFS is not up",
+      [TL_PART_UNIT] = "an added unit or serve-check= has failed"};
+
+  if (part == TL_PART_LINK)
+    lack (text, "%s has no link", w->a->facts.links.first_dead);
+  else if (part == TL_PART_DATASET)
+    lack (text, "%s is not mounted", w->lacking);
+  else
+    lack (text, "%s", texts[part]);
+}
+
+void
+served_report (const struct watcher *w, json_t *report)
+{
+  const struct tl_served *is = &w->a->facts.served;
+  uint64_t lasts = is->since ? (uint64_t)w->now * 1000 - is->since : 0;
+  char text[MISSING_SIZE] = "";
+  json_t *parts = json_array ();
+
+  for (enum tl_part part = 0; part < TL_PARTS; part++)
+    if (is->missing >> part & 1) {
+      json_array_append_new (parts, json_string (tl_part_word (part)));
+      describe (w, part, text);
+    }
+  json_object_set_new (report, "clients",
+                       json_pack ("{s:s, s:o, s:o, s:I, s:b}", "state",
+                                  tl_clients_word (is->state), "missing", parts,
+                                  "text", tl_json_string (text), "seconds",
+                                  (json_int_t)(lasts / TL_SECOND_US), "nobody",
+                                  is->nobody));
+}

@@ -1,0 +1,187 @@
+/* The operations for the datasets that clients use.  Share N of a pool is the
+ * dataset POOL/N.
+ */
+#include "service.h"
+
+static struct pool *
+pool_of (const char *name)
+{
+  return &self.sim->machines.pools[name[0] == name_of (1)[0]];
+}
+
+/* Each name is between newlines. */
+static char *
+names_of (const char *pool, unsigned shares)
+{
+  char text[64] = "";
+
+  for (unsigned i = 0; i < SHARES; i++)
+    if (shares >> i & 1)
+      snprintf (text + strlen (text), sizeof text - strlen (text), "\n%s/%u\n",
+                pool, i);
+  return strdup (text);
+}
+
+static unsigned
+shares_in (const char *names)
+{
+  unsigned shares = 0;
+
+  for (; names && (names = strchr (names, '/')); names++)
+    shares |= 1u << (names[1] - '0');
+  return shares;
+}
+
+static unsigned
+unlocked (const struct import *import)
+{
+  return UNENCRYPTED | import->keys;
+}
+
+static void
+load_keys (const char *pool, struct import *import)
+{
+  if (key_is_there (self.sim, self.machine))
+    import->keys |= pool_of (pool)->shares & KEYED;
+}
+
+struct mount_result
+machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
+{
+  const struct pool *pool = pool_of (order->pool);
+  struct import *import;
+  unsigned noted, wanted;
+
+  process_act (false);
+  import = imported (order->pool);
+  if (!import || import->suspended) {
+    lack (missing, "zfs does not list the datasets of pool %s", order->pool);
+    return (struct mount_result){0};
+  }
+  noted = order->follows_notes ? pool->noted : 0;
+  wanted = pool->shares & (~noted | shares_in (order->before)) &
+           (order->only ? shares_in (order->only) : ~0u);
+  if (order->loads_keys)
+    load_keys (order->pool, import);
+  import->mounted |= !order->only;
+  import->mounts |= wanted & unlocked (import);
+  if (wanted & ~import->mounts)
+    lack (missing, "a dataset is locked: %s", order->key_remedy);
+  return (struct mount_result){names_of (order->pool, wanted & ~import->mounts),
+                               noted != 0};
+}
+
+bool
+machine_share_mounted (const char *pool, const char *only,
+                       char missing[MISSING_SIZE])
+{
+  struct import *import;
+
+  process_act (false);
+  import = imported (pool);
+  if (!import || process_fails (3)) {
+    lack (missing, "a dataset of pool %s is not shared", pool);
+    return false;
+  }
+  import->exports |= import->mounts & (only ? shares_in (only) : ~0u);
+  return true;
+}
+
+void
+machine_load_keys (const char *pool, char missing[MISSING_SIZE])
+{
+  process_act (false);
+  if (imported (pool))
+    load_keys (pool, imported (pool));
+}
+
+char *
+machine_mounted (const char *pool)
+{
+  return names_of (pool, imported (pool) ? imported (pool)->mounts : 0);
+}
+
+/* zfs share -a also mounts. */
+struct outcome
+machine_share (const char *command)
+{
+  process_act (false);
+  for (unsigned p = 0; p < POOLS; p++) {
+    struct import *import = &self.machine->imports[p];
+
+    if (import->mounted && strcmp (command, ZFS_SHARE) == 0)
+      import->mounts |= self.sim->machines.pools[p].shares & unlocked (import);
+    import->exports = import->mounts;
+  }
+  return (struct outcome){process_hangs () ? RUN_HUNG : process_fails (3), ""};
+}
+
+/* ---- The notes ---- */
+
+uint64_t
+machine_mount_stamp (void)
+{
+  const struct import *imports = self.machine->imports;
+
+  return (1u << POOLS * SHARES) + (imports[1].mounts << SHARES) +
+         imports[0].mounts;
+}
+
+enum tl_fact
+machine_mounts_changed (void)
+{
+  uint64_t before = self.machine->mount_stamp;
+
+  self.machine->mount_stamp = machine_mount_stamp ();
+  return self.machine->mount_stamp == before ? TL_NO : TL_YES;
+}
+
+bool
+machine_mount_facts (const char *name, struct datasets *all,
+                     struct tl_mounting *facts)
+{
+  static const char *const names[POOLS][SHARES] = {
+      {"tank/0", "tank/1", "tank/2", "tank/3"},
+      {"data/0", "data/1", "data/2", "data/3"}};
+  const struct pool *pool = pool_of (name);
+  const struct import *import = zfs_asked () == 0 ? imported (name) : NULL;
+
+  *all = (struct datasets){0};
+  for (unsigned i = 0; i < SHARES && import; i++)
+    if (pool->shares >> i & 1)
+      *APPEND (all->at, all->n) = (struct dataset){
+          .name = names[pool_named (name)][i],
+          .mount = {.automatic = true,
+                    .mounted = import->mounts >> i & 1,
+                    .note =
+                        pool->noted >> i & 1 ? TL_MOUNT_NO : TL_MOUNT_UNNOTED}};
+  facts->any = import && import->mounts;
+  return import;
+}
+
+bool
+machine_note_mount (const char *dataset, enum tl_mount_note note, int lock)
+{
+  struct pool *pool = pool_of (dataset);
+
+  if (zfs_asked () != 0 ||
+      !imported (name_of ((unsigned)(pool - self.sim->machines.pools))))
+    return false;
+  pool->noted &= ~shares_in (dataset);
+  pool->noted |= note == TL_MOUNT_NO ? shares_in (dataset) : 0;
+  return true;
+}
+
+/* A client that finds a dataset keeps it busy. */
+void
+machine_unmount_noted (const char *pool, const char *kept)
+{
+  struct import *import;
+
+  process_act (false);
+  import = imported (pool);
+  if (!import || self.machine->serving)
+    return;
+  import->mounts &= ~pool_of (pool)->noted | shares_in (kept);
+  import->exports &= import->mounts;
+}

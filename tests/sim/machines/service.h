@@ -1,0 +1,49 @@
+/* The clients of the pair, and the checks of their service. */
+#ifndef TWINLOG_SIM_MACHINES_SERVICE_H
+#define TWINLOG_SIM_MACHINES_SERVICE_H
+
+#include "machines.h"
+
+/* clients.c.  A client uses one share of one pool through one link, and a set
+ * of clients has a bit for each.
+ */
+bool link_is_up (const struct sim *sim, const struct machine *machine,
+                 unsigned link);
+unsigned links_up (const struct sim *sim, const struct machine *machine);
+bool key_is_there (const struct sim *sim, const struct machine *machine);
+bool nfs_fails (const struct sim *sim, const struct machine *machine);
+
+/* Those on these LINKS that use these SHARES of POOL, if they are expected. */
+unsigned clients_of (const struct sim *sim, unsigned pool, unsigned shares,
+                     unsigned links);
+unsigned clients_expected (const struct sim *sim);
+unsigned clients_served (struct sim *sim, const struct machine *machine);
+
+/* Those that MACHINE's links and keys would let it serve. */
+unsigned clients_in_reach (const struct sim *sim, const struct machine *machine,
+                           bool has_key);
+
+/* live.c */
+void live_tick (struct sim *sim);
+
+/* needed.c */
+void needed_tick (struct sim *sim, struct machine *machine);
+void needed_check (struct sim *sim, const struct process *process,
+                   struct tl_decision next);
+
+/* obedient.c */
+void obedient_tick (struct sim *sim);
+void obedient_check (struct sim *sim, const struct process *process,
+                     struct tl_decision next);
+/* systemctl stop twinlog-serving@slog0.target; and what ends that stop. */
+void stop_services (struct sim *sim, struct machine *machine);
+void stop_end (struct sim *sim);
+
+/* outages.c */
+bool outages_begin (struct sim *sim);
+void outages_tick (struct sim *sim);
+void outages_repair (struct sim *sim);
+/* A fault of a link, a key or NFS, or a busy pool. */
+void outages_strike (struct sim *sim, struct machine *machine, uint64_t time);
+
+#endif
