@@ -241,6 +241,17 @@ test('cases', python,
   env: test_environment,
   suite: 'fault')
 
+foreach name, functions : {
+  'giving_way': ['test_repair', 'test_stop_stands', 'test_holder'],
+  'giving_way-link': ['test_lost_link'],
+}
+  test(name, python,
+    args: [files('test_giving_way.py'), functions],
+    env: test_environment,
+    depends: fault_depends,
+    suite: 'fault')
+endforeach
+
 # The move waits twice for the 30 seconds of rule T13.
 foreach name, function : {'service': 'status', 'service-move': 'moves_once',
   'service-address': 'both_lack_an_interface'}

@@ -1,4 +1,4 @@
-"""What the agent does after 30 seconds: rules T4 and T6, with the stand-ins of
+"""What the agent does after a wait: rules T4 and T13, with the stand-ins of
 lib/agents.py.  Several sites wait side by side.
 """
 

@@ -35,8 +35,8 @@ def cut_cable(service):
     check(all(takeover.is_reserved(service.active)), 'the disks are reserved')
 
 
-def unwatched_link_fails(service):
-    service.begin('the link to the clients fails, without watch-link')
+def link_fails_briefly(service):
+    service.begin('the link to the clients fails for less than a minute')
     service.active.link(False)
     time.sleep(LOST_FOR + 10)
     service.active.link(True)
@@ -133,7 +133,7 @@ def test_fenced():
 
 def test_cable():
     service = takeover.new_service()
-    unwatched_link_fails(service)
+    link_fails_briefly(service)
     takeover.await_ready(service.active)
     primary_is_too_slow(service)
     without_write_through(service)

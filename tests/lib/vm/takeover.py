@@ -19,7 +19,7 @@ from lib.vm.site import Site
 from lib.vm.storage import VOLUME
 
 DEADLINE = float(os.environ.get('TWINLOG_DEADLINE', '15'))
-LOST_FOR = 30  # seconds of the rules T4 and T6
+LOST_FOR = 30  # seconds of the rules T4 and T13
 LUNS = (1, 2, 3)
 SERVICES = {'serve-address': f'{nfs.ADDRESS}/24 eth2',
             'serve-nfs': '/tank/nfs-state'}

@@ -1,0 +1,121 @@
+"""The state of the service, repairs, stops and a busy pool: rules T2, T6 and
+T13, with real nodes and the stand-ins of lib/agents.py.
+"""
+
+import os
+
+from lib import mounts, pair
+from lib.agents import POWER, WAIT, Site
+from lib.mounts import zfs
+from lib.pair import FAILED, check, contains, equal, stays, wait_for
+
+CARRIER = 'sys/class/net/eth0/carrier'
+START, STOP = 'start twinlog-serving@', 'stop twinlog-serving@'
+
+
+def clients(machine, key='service'):
+    return machine.node.get(key)['clients']
+
+
+def becomes(machine, state, *missing):
+    def is_there():
+        seen = clients(machine)
+        return (seen['state'], tuple(seen['missing'])) == (state, missing)
+    wait_for(is_there, f'{machine.name} is {state} {missing}', WAIT, 0.1)
+
+
+def hold(machine):
+    """A shell has its working directory on the pool."""
+    machine.write('proc/self/mountinfo', '30 1 0:50 / /tank rw - zfs tank rw\n')
+    machine.write('proc/812/comm', 'bash\n')
+    machine.write('proc/812/cgroup', '0::/user.slice/session-1.scope\n')
+    for link, target in (('root', '/'), ('cwd', '/tank')):
+        os.symlink(target, machine.root / 'proc/812' / link)
+
+
+def test_repair():
+    """Only the missing dataset is mounted, also by a restarted agent."""
+    site = mounts.install(Site(deadline=5))
+    a = site.a
+    for name in ('late', 'closed', 'unshared'):
+        zfs(a, f'create sharenfs=rw=* tank/{name}')
+    blocked = a.write('blocked/tank/late', '')
+    site.start()
+    becomes(a, 'in-part', 'dataset')
+    equal(clients(a)['text'], 'tank/late is not mounted', 'the cause')
+    equal(clients(a, 'peer-service')['state'], 'standby', 'the state of b')
+    a.stop_agent()
+    zfs(a, 'unmount tank/closed', 'unshare tank/unshared')
+    expected = sorted([*mounts.served(a), '/tank/late *(rw)',
+                       'tank/late /tank/late zfs rw 0 0'])
+    a.follow()
+    a.says('is still not mounted')
+    os.unlink(blocked)
+    a.says('all datasets of pool tank are served now')
+    becomes(a, 'served')
+    equal(mounts.served(a), expected, 'mounts and exports')
+    equal(a.told(START), 1, 'starts of the target')
+
+
+def test_stop_stands():
+    """Neither a crash of the agent nor a failed move ends it, and the import
+    of its own export needs no power command."""
+    site = Site(deadline=5, takeover=POWER, write_through='off').start()
+    a, b = site.nodes
+    a.power_cut()
+    b.serves()
+    a.boot()
+    site.settle(b)
+    b.write('run/twinlog-slog0.stopped', '')
+    failing = b.write('fail-export', '')
+    b.run('move', '--force', expect=FAILED)
+    os.unlink(failing)
+    a.stop_agent()
+    b.stop_agent()
+    b.zpool('export', 'tank')
+    b.follow()
+    becomes(b, 'stopped', 'pool')
+    stays(lambda: not b.has() and b.told(START) == 1, 6, 'the stop stands')
+    a.power_cut()
+    b.node.wait(WAIT, copies=1, suspended=False)
+    b.run('move', '--take', '--pool', 'tank')
+    becomes(b, 'served')
+    equal(b.told('power'), 1, 'power commands')
+
+
+def test_holder():
+    a = Site(deadline=5, watch_link='eth0').start().a
+    hold(a)
+    contains(a.run('move', expect=FAILED),
+             ['process 812 (bash) uses /tank', 'Nothing was changed'], 'move')
+    equal(a.told(STOP), 0, 'stops of the target')
+    a.write(CARRIER, '0\n')
+    becomes(a, 'not-served', 'link')
+    equal(clients(a)['text'], 'eth0 has no link', 'the cause')
+
+
+def test_lost_link():
+    """Each waits for the minute of T13."""
+    reboots, warns, switch = (
+        Site(deadline=10, watch_link='eth0', on_hang=on_hang).start()
+        for on_hang in ('move', 'warn', 'move'))
+    for machine in (reboots.a, warns.a):
+        hold(machine)
+    for machine in (*switch.nodes, reboots.a, warns.a):
+        machine.write(CARRIER, '0\n')
+    wait_for(lambda: reboots.a.told('systemctl reboot'), 'the reboot', 8 * WAIT)
+    switch.b.write(CARRIER, '1\n')
+    switch.a.node.wait(WAIT, next_reason='link-down')
+    wait_for(lambda: 'process 812' in warns.a.node.get('next-text'),
+             'the status names the holder', WAIT)
+    stays(lambda: not switch.a.told(STOP), 5, 'the pool stays')
+    switch.a.write(CARRIER, '1\n')
+    equal((warns.a.told('reboot'), warns.a.told(STOP)), (0, 0), 'a has stayed')
+    os.unlink(warns.a.root / 'proc/812/cwd')
+    wait_for(warns.b.has, 'the move is repeated', 3 * WAIT)
+    check(switch.a.has(), 'the pool has moved')
+    check(not reboots.a.was_reset(), 'the reboot was a reset')
+
+
+if __name__ == '__main__':
+    pair.main(test_repair, test_stop_stands, test_holder, test_lost_link)
