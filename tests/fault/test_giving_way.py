@@ -40,8 +40,11 @@ def test_repair():
     for name in ('late', 'closed', 'unshared'):
         zfs(a, f'create sharenfs=rw=* tank/{name}')
     blocked = a.write('blocked/tank/late', '')
-    site.start()
+    site.pair.create()
+    for machine in site.nodes:
+        machine.follow()
     becomes(a, 'in-part', 'dataset')
+    a.has_peer_report()
     equal(clients(a)['text'], 'tank/late is not mounted', 'the cause')
     equal(clients(a, 'peer-service')['state'], 'standby', 'the state of b')
     a.stop_agent()

@@ -161,6 +161,9 @@ void pools_add_typed (struct agent *a);
 bool pools_add_imported (struct agent *a);
 bool pool_uses_volume (const struct listing *listing, const char *name);
 
+/* Would something that no move stops keep a pool busy?  HOLDER names it. */
+bool pools_are_held (struct agent *a);
+
 /* The pools, as an inspection takes them. */
 struct subject pools_as_subject (struct agent *a);
 

@@ -266,12 +266,9 @@ list_pools (struct agent *a)
 static void
 find_holder (struct agent *a, enum tl_goal goal)
 {
-  bool held = false;
+  bool held = !a->options.force &&
+              (goal == TL_GOAL_MOVE || a->options.follow) && pools_are_held (a);
 
-  if (a->options.force || (goal == TL_GOAL_LEAVE && !a->options.follow))
-    return;
-  for (unsigned p = 0; p < a->facts.n_pools && !held; p++)
-    held = machine_pool_holder (a->pools[p].is.name, a->holder);
   if (held && a->options.dry_run)
     inform ("a pool is busy, and could not move now: %s", a->holder);
   a->facts.held = held && !a->options.dry_run;

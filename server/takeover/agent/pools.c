@@ -157,6 +157,15 @@ pools_add_imported (struct agent *a)
   return told;
 }
 
+bool
+pools_are_held (struct agent *a)
+{
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    if (machine_pool_holder (a->pools[p].is.name, a->holder))
+      return true;
+  return false;
+}
+
 struct subject
 pools_as_subject (struct agent *a)
 {

@@ -1,7 +1,9 @@
 /* The watcher's facts for rules/served.h, and that state in its report. */
 #include "agent/watcher.h"
 
-#define LEFT_FOR 5000 /* milliseconds: systemd ends the agent after --leave */
+/* Milliseconds. */
+#define LEFT_FOR 5000 /* systemd ends the agent after --leave */
+#define SEEK_EVERY 5000
 
 /* ---- Stops ---- */
 
@@ -77,6 +79,40 @@ look_at_links (struct watcher *w)
   return links;
 }
 
+static json_t *
+seek_holder (void *state)
+{
+  struct agent *a = ((struct watcher *)state)->a;
+
+  return json_pack ("[o]",
+                    tl_json_string (pools_are_held (a) ? a->holder : ""));
+}
+
+/* The search may wait behind a process that hangs, so it is a job. */
+static void
+look_for_holder (struct watcher *w)
+{
+  static const struct job_kind kind = {"the search for a pool's users",
+                                       seek_holder, PATIENCE, false};
+  json_t *result;
+
+  if (work_has_ended (w, &w->seeker, &result)) {
+    const char *holder = json_string_value (json_array_get (result, 0)) ?: "";
+
+    if (holder[0] && strcmp (holder, w->held_by) != 0)
+      inform ("a pool is busy, and cannot move: %s", holder);
+    if (holder[0])
+      snprintf (w->held_by, sizeof w->held_by, "%s", holder);
+    tl_served_note_holder (&w->a->facts.way, holder[0],
+                           (uint64_t)w->now * 1000);
+    json_decref (result);
+  }
+  if (!w->seeker.job.id && !w->a->facts.busy &&
+      w->now >= w->seeker.began + SEEK_EVERY &&
+      tl_served_seeks_holder (&w->a->facts))
+    work_start (w, &w->seeker, &kind);
+}
+
 void
 served_look (struct watcher *w)
 {
@@ -94,6 +130,7 @@ served_look (struct watcher *w)
   look_at_datasets (w);
   seen.lacks_dataset = w->lacking[0];
   tl_served_note (t, &w->turn, &seen, (uint64_t)w->now * 1000);
+  look_for_holder (w);
   if (t->served.state != was.state || t->served.missing != was.missing)
     report_soon (w);
   /* T13 needs an inspection of the other machine from after the fault. */

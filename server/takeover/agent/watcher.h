@@ -133,7 +133,8 @@ struct watcher {
   bool node_changed; /* since the worker started */
   struct tl_turn turn;
   enum tl_reason obstacle; /* why the last worker has not served everything */
-  char held_by[256];       /* what held a pool at the last move */
+  struct work seeker;      /* of what holds a pool ... */
+  char held_by[256];       /* ... and the last that it or a move has found */
   char lacking[POOL_NAME_SIZE]; /* a dataset that awaits its repair */
   int64_t leaves_at;            /* RECORD_LEAVING was last confirmed */
   bool withdrawn;               /* the services were stopped */

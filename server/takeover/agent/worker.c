@@ -140,10 +140,13 @@ reap_worker (struct watcher *w)
   if (w->worker_goal == TL_GOAL_FOLLOW)
     note_attempt (w, result);
   else {
-    snprintf (w->held_by, sizeof w->held_by, "%s", text_in (result, "holder"));
+    const char *holder = text_in (result, "holder");
+
+    if (holder[0])
+      snprintf (w->held_by, sizeof w->held_by, "%s", holder);
     tl_served_note_moved (&w->a->facts.way,
                           !result || status_is_true (result, "withdrew"),
-                          w->held_by[0], (uint64_t)w->now * 1000);
+                          holder[0], (uint64_t)w->now * 1000);
   }
   json_decref (result);
 }

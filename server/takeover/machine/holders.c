@@ -11,8 +11,10 @@
 #include <stdarg.h>
 #include <sys/syscall.h>
 
-#define LOOKS 6   /* after the first; a holder must be there at each */
-#define PAUSE 500 /* milliseconds */
+/* Milliseconds. */
+#define LASTS 3000 /* a holder must be there at each look in this time */
+#define PAUSE 500
+
 #define WHO 256
 
 struct mounts {
@@ -341,13 +343,16 @@ search (struct search *s)
 bool
 machine_pool_holder (const char *pool, char who[256])
 {
+  int64_t end = machine_now () + LASTS;
   struct search s = {.pool = pool, .stopped.volume = here.options.volume};
   json_t *lasting = search (&s), *clause, *now;
   const char *key;
   void *next;
   bool held;
 
-  for (unsigned i = 0; i < LOOKS && json_object_size (lasting); i++) {
+  for (unsigned i = 0; i < LASTS / PAUSE && json_object_size (lasting) &&
+                       (i == 0 || machine_now () < end);
+       i++) {
     machine_sleep (PAUSE);
     now = search (&s);
     json_object_foreach_safe (now, next, key,

@@ -9,8 +9,11 @@
 #define RETURNS_IN (120 * TL_SECOND_US) /* a fault, so that it has lasted */
 #define PAUSE_FIRST (5 * TL_SECOND_US)  /* after a move */
 #define PAUSE_HARMLESS (30 * TL_SECOND_US)
-#define NOTICES_IN (2 * TL_SECOND_US) /* the peer, its own part of a fault */
-#define BUSY_MOVES 2                  /* then the pool stays busy */
+#define NOTICES_IN (2 * TL_SECOND_US)  /* the peer, its own part of a fault */
+#define BUSY_VALID (15 * TL_SECOND_US) /* the last sign of a holder */
+#define BUSY_FOR (10 * TL_SECOND_US) /* a pool stays busy after this long ...  \
+                                      */
+#define BUSY_MOVES 2                 /* ... or after so many moves */
 
 static const struct {
   uint64_t wait;
@@ -147,6 +150,29 @@ tl_served_note_moved (struct tl_way *way, bool withdrew, bool busy,
   way->busy = busy ? way->busy + 1 : 0;
 }
 
+bool
+tl_served_seeks_holder (const struct tl_takeover *t)
+{
+  for (enum tl_fault fault = 0; fault < TL_FAULTS; fault++)
+    if (has_fault (t, fault) && t->way.clocks[fault].better_for >= TL_BRIEF)
+      return t->serving;
+  return false;
+}
+
+static bool
+is_held_now (const struct tl_way *way, uint64_t now)
+{
+  return way->held_at != 0 && now < way->held_at + BUSY_VALID;
+}
+
+void
+tl_served_note_holder (struct tl_way *way, bool held, uint64_t now)
+{
+  if (!is_held_now (way, now))
+    way->held_since = now;
+  way->held_at = held ? now : 0;
+}
+
 uint64_t
 tl_served_fault_lasts (const struct tl_takeover *t)
 {
@@ -182,22 +208,28 @@ leave (const struct tl_takeover *t, enum tl_reason reason)
   const struct tl_way *way = &t->way;
   uint64_t waited = way->now - way->ended_at;
   bool harmless = t->served.nobody || !way->withdrew;
+  bool held = is_held_now (way, way->now);
+  bool stays_busy = (held && way->held_at - way->held_since >= BUSY_FOR) ||
+                    (way->busy >= BUSY_MOVES && waited < BUSY_FOR);
 
-  if (way->busy >= BUSY_MOVES && waited < 2 * PAUSE_FIRST && t->served.nobody &&
-      t->hang.moves && takeover_peer_ready (t, false) == TL_YES) {
+  if (stays_busy && t->served.nobody && t->hang.moves &&
+      takeover_peer_ready (t, false) == TL_YES) {
     struct tl_decision reboot = takeover_reset (t, TL_BECAUSE_POOL_BUSY);
 
     if (reboot.step != TL_STEP_WAIT)
       return reboot;
   }
-  if (waited >= way->pause || (harmless && waited >= PAUSE_HARMLESS))
+  if (!held && (waited >= way->pause || (harmless && waited >= PAUSE_HARMLESS)))
     return decide (TL_STEP_MOVE, reason);
-  return decide (TL_STEP_WAIT, way->busy ? TL_BECAUSE_POOL_BUSY : reason);
+  return decide (TL_STEP_WAIT,
+                 held || way->busy ? TL_BECAUSE_POOL_BUSY : reason);
 }
 
 static enum tl_reason
 why_it_stays (const struct tl_takeover *t)
 {
+  if (is_held_now (&t->way, t->way.now) && tl_served_seeks_holder (t))
+    return TL_BECAUSE_POOL_BUSY;
   if (has_fault (t, TL_FAULT_LINK)) {
     if (is_tied (t))
       return TL_BECAUSE_PEER_BEHIND;

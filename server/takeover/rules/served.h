@@ -62,6 +62,9 @@ struct tl_way {
     uint64_t better_for, better_at; /* the peer would have served more */
   } clocks[TL_FAULTS];
 
+  /* The first and last of a series of looks that have found a holder. */
+  uint64_t held_since, held_at;
+
   /* The watcher's last move. */
   uint64_t ended_at, pause;
   bool withdrew; /* it has stopped the services */
@@ -76,6 +79,10 @@ void tl_served_note (struct tl_takeover *takeover, struct tl_turn *turn,
 void tl_served_note_move (struct tl_turn *turn, enum tl_reason reason);
 void tl_served_note_moved (struct tl_way *way, bool withdrew, bool busy,
                            uint64_t now);
+
+/* Would a holder of a pool soon matter?  And the result of a look for one. */
+bool tl_served_seeks_holder (const struct tl_takeover *takeover);
+void tl_served_note_holder (struct tl_way *way, bool held, uint64_t now);
 
 /* How long the oldest present fault has lasted. */
 uint64_t tl_served_fault_lasts (const struct tl_takeover *takeover);

@@ -148,6 +148,8 @@ stop (struct sim *sim, struct machine *machine, uint64_t until)
     return;
   stop_services (sim, machine);
   sim->machines.stop_until = until;
+  if (rng_percent (&sim->rng, 30))
+    pull_cable (sim, machine, until);
   if (!is_whole (sim) || machine->held_until > sim->now ||
       rng_percent (&sim->rng, 50))
     return;

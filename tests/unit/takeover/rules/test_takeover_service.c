@@ -295,8 +295,32 @@ START_TEST (busy_pool_reboots)
 }
 END_TEST
 
+/* The look for a holder begins long before the move is due. */
+START_TEST (holder_saves_the_moves)
+{
+  for (unsigned gone = 0; gone < 2; gone++) {
+    begin_watching ();
+    t.hang.moves = true;
+    seen.links.dead = 2;
+    for (unsigned i = 0; i < 12; i++) {
+      ck_assert_int_eq (tl_served_seeks_holder (&t), i >= 2);
+      if (i >= 2)
+        tl_served_note_holder (&t.way, !gone || i != 9, now);
+      lasts (5 * SECOND);
+    }
+    if (!gone) {
+      because (RESET, POOL_BUSY);
+      continue;
+    }
+    because (WAIT, POOL_BUSY);
+    tl_served_note_holder (&t.way, false, now);
+    because (MOVE, LINK_DOWN);
+  }
+}
+END_TEST
+
 UNIT_MAIN ("takeover_service", states, only_an_outage_moves, needs_a_ready_peer,
            moves_once, does_not_move_back, clock_runs_while_the_peer_is_better,
            returning_fault_lasts, no_client_is_worse_off,
            reset_must_serve_somebody, without_takeover_only_the_watched_link,
-           failed_move_is_repeated, busy_pool_reboots)
+           failed_move_is_repeated, busy_pool_reboots, holder_saves_the_moves)
