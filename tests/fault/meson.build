@@ -242,7 +242,8 @@ test('cases', python,
   suite: 'fault')
 
 foreach name, functions : {
-  'giving_way': ['test_repair', 'test_stop_stands', 'test_holder'],
+  'giving_way': ['test_repair', 'test_failed_start', 'test_key_of_no_mount',
+    'test_stop_stands', 'test_holder'],
   'giving_way-link': ['test_lost_link'],
 }
   test(name, python,

@@ -5,7 +5,7 @@ T13, with real nodes and the stand-ins of lib/agents.py.
 import os
 
 from lib import mounts, pair
-from lib.agents import POWER, WAIT, Site
+from lib.agents import POWER, TELLS, WAIT, Site
 from lib.mounts import zfs
 from lib.pair import FAILED, check, contains, equal, stays, wait_for
 
@@ -45,7 +45,7 @@ def test_repair():
         machine.follow()
     becomes(a, 'in-part', 'dataset')
     a.has_peer_report()
-    equal(clients(a)['text'], 'tank/late is not mounted', 'the cause')
+    equal(clients(a)['text'], 'tank/late is locked or not mounted', 'its text')
     equal(clients(a, 'peer-service')['state'], 'standby', 'the state of b')
     a.stop_agent()
     zfs(a, 'unmount tank/closed', 'unshare tank/unshared')
@@ -58,6 +58,36 @@ def test_repair():
     becomes(a, 'served')
     equal(mounts.served(a), expected, 'mounts and exports')
     equal(a.told(START), 1, 'starts of the target')
+
+
+def test_failed_start():
+    """A retry only starts the target."""
+    site = mounts.install(Site(deadline=5))
+    a = site.a
+    zfs(a, 'create sharenfs=rw=* tank/closed')
+    a.write('bin/systemctl', TELLS + '[ "$1" != start ]')
+    site.pair.create()
+    a.follow()
+    becomes(a, 'in-part', 'share')
+    zfs(a, 'unmount tank/closed')
+    expected = mounts.served(a)
+    a.write('bin/systemctl', TELLS)
+    becomes(a, 'served')
+    equal(mounts.served(a), expected, 'mounts and exports')
+
+
+def test_key_of_no_mount():
+    """A root above zvols has no mount that would miss its key."""
+    site = mounts.install(Site(deadline=5))
+    a = site.a
+    zfs(a, 'create canmount=off keystatus=unavailable keylocation=file:///key'
+        ' tank/vm')
+    site.pair.create()
+    a.follow()
+    becomes(a, 'in-part', 'dataset')
+    a.write('key', '')
+    becomes(a, 'served')
+    equal(zfs(a, 'list -o keystatus tank/vm'), 'available\n', 'the key')
 
 
 def test_stop_stands():
@@ -121,4 +151,5 @@ def test_lost_link():
 
 
 if __name__ == '__main__':
-    pair.main(test_repair, test_stop_stands, test_holder, test_lost_link)
+    pair.main(test_repair, test_failed_start, test_key_of_no_mount,
+              test_stop_stands, test_holder, test_lost_link)

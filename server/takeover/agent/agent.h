@@ -40,7 +40,7 @@ struct pool {
   bool withholds;          /* a dataset is noted as unmounted */
   char *unmounted; /* as in struct mount_result, after this attempt's mounts */
   bool recalled;   /* an earlier attempt has served this import ... */
-  bool shared;     /* ... and has shared it */
+  bool shared, started; /* ... and has shared it, and started the target */
   struct tl_pool_progress progress;
 };
 
@@ -62,6 +62,7 @@ struct agent {
   bool attaching;
   int64_t inspected_since; /* both machines, on request; 0: not requested */
   bool serves_again, share_failed, detach_tried;
+  bool start_failed;  /* the target; SHARE_FAILED is set too */
   bool keeps_stop;    /* a move has failed during the administrator's stop */
   bool unrecorded;    /* RECORD_SERVED could not be written */
   bool waits;         /* it has ended with TL_STEP_WAIT */

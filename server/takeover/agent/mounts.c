@@ -19,13 +19,22 @@ struct pass {
   uint64_t stamp;
   int lock;
   bool changed;
+  bool
+      unfailed; /* the last attempt has left nothing, even without its record */
   const char *owed; /* the pool's datasets that await their repair */
   int64_t end;      /* of a handover's pass; 0 in the job */
 };
 
-/* An export or a shutdown may have unmounted a dataset.  A handover takes the
- * two locks in the other order, so one of the two sees the other.
+/* A handover takes the two locks in the other order, so one of the two sees the
+ * other.
  */
+static bool
+is_undisturbed (void)
+{
+  return !machine_is_locked (VOLUME_LOCK) && !services_are_stopped ();
+}
+
+/* An export or a shutdown may have unmounted a dataset. */
 static bool
 is_current (const struct pass *pass)
 {
@@ -34,7 +43,7 @@ is_current (const struct pass *pass)
   if (pass->facts.settled &&
       (machine_is_stopping () || machine_mount_stamp () != pass->stamp))
     return false;
-  return !machine_is_locked (VOLUME_LOCK) && !services_are_stopped ();
+  return is_undisturbed ();
 }
 
 /* False: it was interrupted. */
@@ -72,7 +81,7 @@ repair_pool (struct agent *a, const struct pool *pool, const char *owed)
   const char *command = a->options.share;
   char *left = machine_mount (&order, a->missing).unmounted;
   bool served =
-      left && strcmp (left, owed) != 0 &&
+      left && strcmp (left, owed) != 0 && is_undisturbed () &&
       machine_share_mounted (pool->is.name, owed, a->missing) &&
       (strcmp (command, ZFS_SHARE) == 0 || services_share (a, command));
 
@@ -98,8 +107,8 @@ visit_pool (struct pass *pass, struct agent *a, const struct pool *pool)
   bool done = true;
 
   pass->owed = text_in (entry, "unmounted");
-  pass->facts.complete = entry && !a->facts.disturbed;
-  if (pass->owed[0] && is_current (pass) && repair_pool (a, pool, pass->owed))
+  pass->facts.complete = entry ? !a->facts.disturbed : pass->unfailed;
+  if (pass->owed[0] && is_undisturbed () && repair_pool (a, pool, pass->owed))
     pass->changed = true;
   if (a->facts.fence != TL_FENCE_OFF)
     done = note_pool (pass, pool->is.name);
@@ -122,6 +131,7 @@ run_pass (void *state)
   pass.lock = machine_lock (MOUNTS_LOCK, SETTLE);
   if (pass.lock == -1 || machine_is_locked (VOLUME_LOCK))
     return NULL;
+  pass.unfailed = !w->turn.unserved && !a->facts.owed;
   pass.facts =
       (struct tl_mounting){.settled = n->requested || pass.stamp == n->stamp,
                            .peer_ignores = n->peer_ignores};

@@ -155,7 +155,7 @@ describe (const struct watcher *w, enum tl_part part, char text[MISSING_SIZE])
   if (part == TL_PART_LINK)
     lack (text, "%s has no link", w->a->facts.links.first_dead);
   else if (part == TL_PART_DATASET)
-    lack (text, "%s is not mounted", w->lacking);
+    lack (text, "%s is locked or not mounted", w->lacking);
   else
     lack (text, "%s", texts[part]);
 }

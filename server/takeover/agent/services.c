@@ -59,17 +59,18 @@ served_store (json_t *record)
 
 /* Without the record, only another attempt can mount what is missing. */
 static void
-record_pools (struct agent *a)
+record_pools (struct agent *a, bool shared)
 {
   json_t *record = json_object ();
 
   for (struct pool *pool = a->pools; pool < a->pools + a->facts.n_pools; pool++)
     if (pool->unmounted)
       json_object_set_new (record, pool->is.name,
-                           json_pack ("{s:o, s:s, s:b}", "serial",
+                           json_pack ("{s:o, s:s, s:b, s:b}", "serial",
                                       tl_decimal_json (pool->serial),
                                       "unmounted", pool->unmounted, "shared",
-                                      !a->share_failed));
+                                      shared || pool->shared, "started",
+                                      !a->start_failed));
   a->unrecorded = !served_store (record);
 }
 
@@ -110,7 +111,8 @@ share_datasets (struct agent *a)
   return shared;
 }
 
-static void
+/* False if another attempt has to share. */
+static bool
 share (struct agent *a)
 {
   const char *command = a->options.share;
@@ -125,45 +127,47 @@ share (struct agent *a)
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (a->pools[p].withholds)
       machine_unmount_noted (a->pools[p].is.name, a->pools[p].mounted);
+  return !a->share_failed && !(own && a->keeps_stop);
 }
 
-static bool
+static void
 start_target (struct agent *a)
 {
   if (!machine_has_services () || !announce (a, "starting the services") ||
       machine_set_services (SERVICES_START))
-    return true;
-  a->share_failed = true;
+    return;
+  a->start_failed = a->share_failed = true;
   lack (a->missing,
         "a service has not started: see systemctl list-dependencies "
         "twinlog-serving@%s.target",
         a->options.volume);
-  return false;
 }
 
 /* A start of the target would also start what the administrator has stopped. */
 enum tl_result
 services_start (struct agent *a)
 {
-  bool recalled = false, fresh = false, shared = true;
+  bool recalled = false, shared = true, started = true;
 
   for (struct pool *pool = a->pools; pool < a->pools + a->facts.n_pools;
        pool++) {
     recalled |= pool->recalled;
-    fresh |= pool->unmounted && !pool->recalled;
     shared &= !pool->unmounted || pool->shared;
+    started &= !pool->unmounted || pool->started;
   }
-  if (recalled && shared)
+  if (recalled && shared && started)
     return TL_RESULT_DONE;
   if (!recalled) {
     services_note (a, RECORD_SERVED, false);
     services_note (a, RECORD_STOPPED, a->keeps_stop);
     services_note (a, RECORD_STARTED, true);
   }
-  share (a);
-  if ((a->keeps_stop || (recalled && !fresh) || start_target (a)) &&
-      !a->options.dry_run)
-    record_pools (a);
+  if (!recalled || !shared)
+    shared = share (a);
+  if (!a->keeps_stop && (!recalled || !started))
+    start_target (a);
+  if (!a->options.dry_run)
+    record_pools (a, shared);
   return TL_RESULT_DONE;
 }
 

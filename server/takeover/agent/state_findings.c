@@ -53,7 +53,8 @@ state_findings (const struct watcher *w, json_t *report)
                    command_word (a->node.json, "arbiter-reason"));
   /* The inspection finds the links of single addresses. */
   if (a->facts.links.watched == TL_NO && a->node.config &&
-      tl_links_reach (&a->facts.links) == TL_REACH_NONE)
+      (!a->facts.links.watched_has_address ||
+       tl_links_reach (&a->facts.links) == TL_REACH_NONE))
     inspect_found (report, TL_FINDING_LINK_DOWN, "%s",
                    a->node.config->watch_link);
 }

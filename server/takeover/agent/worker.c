@@ -36,10 +36,11 @@ work (void *state)
                          json_boolean (a->pool_facts[p].usable));
     json_array_append_new (list, entry);
   }
-  return json_pack ("{s:o, s:b, s:i, s:b, s:b, s:b, s:o}", "pools", list,
+  return json_pack ("{s:o, s:b, s:i, s:b, s:b, s:b, s:b, s:o}", "pools", list,
                     "done", status != TL_FAILED, "obstacle", (int)a->obstacle,
-                    "waits", a->waits, "start-failed", a->share_failed,
-                    "withdrew", a->serves_again || status == TL_DONE, "holder",
+                    "waits", a->waits, "start-failed", a->start_failed,
+                    "share-failed", a->share_failed, "withdrew",
+                    a->serves_again || status == TL_DONE, "holder",
                     tl_json_string (a->holder));
 }
 
@@ -74,7 +75,7 @@ look_at_duty (struct watcher *w)
 {
   struct tl_takeover *t = &w->a->facts;
   bool hopeful =
-      t->fence != TL_FENCE_OFF || w->node_changed || w->turn.start_failed;
+      t->fence != TL_FENCE_OFF || w->node_changed || w->turn.share_failed;
   struct tl_duty_seen seen = {.retries =
                                   w->withdrawn || (w->turn.unserved && hopeful),
                               .pauses = w->now < w->retry.at};
@@ -115,6 +116,7 @@ note_attempt (struct watcher *w, const json_t *result)
 {
   w->obstacle = (enum tl_reason)number_in (result, "obstacle");
   w->turn.start_failed = status_is_true (result, "start-failed");
+  w->turn.share_failed = status_is_true (result, "share-failed");
   w->turn.waits = status_is_true (result, "waits");
   w->turn.tried = w->turn.primary;
   w->turn.unserved = !status_is_true (result, "done");

@@ -35,6 +35,7 @@ recall (struct agent *a, unsigned p)
   if (pool->recalled) {
     pool->unmounted = allocated (strdup (text_in (entry, "unmounted")));
     pool->shared = status_is_true (entry, "shared");
+    pool->started = status_is_true (entry, "started");
     if (pool->unmounted[0])
       lack (a->missing, "a dataset of pool %s is still not mounted",
             pool->is.name);

@@ -55,30 +55,31 @@ leads_to (const char *names, const char *root)
   return dataset_is_in (names, root) || strstr (names, start);
 }
 
-/* False if a key file or URL has failed. */
-static bool
-load_keys (const char *pool, const char *only, char *missing)
+/* FAILED, unless it is NULL, gets the roots whose key file or URL has failed.
+ */
+static void
+load_keys (const char *pool, const char *only, FILE *failed, char *missing)
 {
   struct zfs_table table = list (pool, "keystatus,keylocation,name", 3);
-  bool loaded = true;
 
   for (unsigned i = 0; i < table.n; i++) {
     char **field = table.rows[i];
+    const char *const argv[] = {"zfs", "load-key", field[2], NULL};
 
     if (is (field[0], "unavailable") && strstr (field[1], "://") &&
-        (!only || leads_to (only, field[2])))
-      loaded &= (only ? try_dataset : for_dataset) (
-          missing, "loading the key of",
-          (const char *[]){"zfs", "load-key", field[2], NULL});
+        (!only || leads_to (only, field[2])) &&
+        !(only ? try_dataset : for_dataset) (missing, "loading the key of",
+                                             argv) &&
+        failed)
+      fprintf (failed, "\n%s\n", field[2]);
   }
   zfs_table_clear (&table);
-  return loaded;
 }
 
 void
 machine_load_keys (const char *pool, char missing[MISSING_SIZE])
 {
-  load_keys (pool, NULL, missing);
+  load_keys (pool, NULL, NULL, missing);
 }
 
 /* What a failed export has unmounted, what is noted as mounted, and what an
@@ -164,22 +165,18 @@ mount_one (const struct mount_order *order, const struct file_system *one,
   return !owed;
 }
 
-static char *
+static void
 mount_wanted (const struct mount_order *order, const struct file_systems *all,
-              bool keys_failed, char *missing)
+              FILE *failed, char *missing)
 {
-  char *text = NULL;
-  size_t size;
-  FILE *names = allocated (open_memstream (&text, &size));
+  bool keys_failed = ftell (failed) > 0;
 
   if (!order->only)
     make_way (missing, all->at, all->n);
   for (const struct file_system *one = all->at; one < all->at + all->n; one++)
     if (one->wanted && ((order->only && hides_any (all, one)) ||
                         !mount_one (order, one, keys_failed, missing)))
-      fprintf (names, "\n%s\n", one->name);
-  fclose (names);
-  return text;
+      fprintf (failed, "\n%s\n", one->name);
 }
 
 struct mount_result
@@ -189,12 +186,14 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
   struct mount_result result = {0};
   struct file_systems all;
   int status = file_systems_list (pool, here.options.timeout, &all);
-  bool locked = false, keys_failed = false;
+  bool locked = false;
+  size_t size;
+  FILE *failed = allocated (open_memstream (&result.unmounted, &size));
 
   for (unsigned i = 0; i < all.n; i++)
     locked = locked || all.at[i].locked;
   if (locked && order->loads_keys) {
-    keys_failed = !load_keys (pool, order->only, missing);
+    load_keys (pool, order->only, failed, missing);
     file_systems_clear (&all);
     status = file_systems_list (pool, here.options.timeout, &all);
   }
@@ -205,7 +204,8 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
     all.at[i].wanted = is_wanted (order, &all.at[i]);
     result.withholds |= all.at[i].facts.note == TL_MOUNT_NO;
   }
-  result.unmounted = mount_wanted (order, &all, keys_failed, missing);
+  mount_wanted (order, &all, failed, missing);
+  fclose (failed);
   if (status != 0 && status != RUN_MISSING) {
     lack (missing, "zfs does not list the datasets of pool %s", pool);
     free (result.unmounted);

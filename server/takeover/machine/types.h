@@ -238,8 +238,9 @@ struct mount_order {
 };
 
 struct mount_result {
-  char *unmounted; /* of the wanted datasets; NULL if ZFS has not listed them */
-  bool withholds;  /* a dataset is noted as unmounted */
+  char
+      *unmounted; /* or still locked; NULL if ZFS has not listed the datasets */
+  bool withholds; /* a dataset is noted as unmounted */
 };
 
 /* NAMES is NULL, or has each name between newlines. */

@@ -43,6 +43,9 @@ begin_giving (const struct tl_takeover *t)
     if (is_unattended (t) || takeover_peer_ready (t, true) == TL_NO)
       return decide (TL_STEP_REFUSE, TL_BECAUSE_PEER_NOT_READY);
   }
+  /* For the watcher's move, since a stop may have begun after its decision. */
+  if (t->stopped && !t->leaving)
+    return decide (TL_STEP_REFUSE, TL_BECAUSE_STOPPED);
   if (t->held)
     return decide (TL_STEP_REFUSE, TL_BECAUSE_POOL_BUSY);
   return decide (TL_STEP_WITHDRAW, TL_BECAUSE_NONE);

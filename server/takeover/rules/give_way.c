@@ -11,9 +11,10 @@
 #define PAUSE_HARMLESS (30 * TL_SECOND_US)
 #define NOTICES_IN (2 * TL_SECOND_US)  /* the peer, its own part of a fault */
 #define BUSY_VALID (15 * TL_SECOND_US) /* the last sign of a holder */
-#define BUSY_FOR (10 * TL_SECOND_US) /* a pool stays busy after this long ...  \
-                                      */
-#define BUSY_MOVES 2                 /* ... or after so many moves */
+#define BUSY_FOR                                                               \
+  (10 * TL_SECOND_US) /* a pool stays busy after this long ...                 \
+                       */
+#define BUSY_MOVES 2  /* ... or after so many moves */
 
 static const struct {
   uint64_t wait;
@@ -35,17 +36,19 @@ is_tied (const struct tl_takeover *t)
 }
 
 /* The brake against loops, for the faults that no inspection can foresee.  A
- * failed import stops no client, and FAILED is its brake.
+ * failed import stops no client, and FAILED is its brake.  Both machines see a
+ * link, and a peer that has failed in part is better than none.
  */
 static bool
 is_braked (const struct tl_takeover *t, enum tl_fault fault)
 {
   const struct tl_agent_report *peer = &t->peer.report;
 
-  if (fault == TL_FAULT_SERVICE)
-    return peer->failed || peer->gave_up || t->gave_up;
-  return peer->failed ||
-         (fault == TL_FAULT_IMPORT && peer->gave_up && t->serving);
+  if (fault == TL_FAULT_LINK)
+    return peer->failed && !t->served.nobody;
+  if (fault == TL_FAULT_IMPORT)
+    return peer->failed || (peer->gave_up && t->serving);
+  return peer->failed || peer->gave_up || t->gave_up;
 }
 
 /* The report must be newer than a failed import, since an agent that hands the
@@ -235,6 +238,8 @@ why_it_stays (const struct tl_takeover *t)
       return TL_BECAUSE_PEER_BEHIND;
     if (t->peer.report.link_down)
       return TL_BECAUSE_BOTH_LINKS_DOWN;
+    if (is_braked (t, TL_FAULT_LINK))
+      return TL_BECAUSE_MOVED_ONCE;
     return is_better (t, TL_FAULT_LINK) == TL_YES ? TL_BECAUSE_LINK_DOWN
                                                   : TL_BECAUSE_PEER_NOT_READY;
   }

@@ -156,7 +156,8 @@ struct tl_turn {
   uint64_t lapsed_since; /* T2; 0: nothing has changed since the attempt */
 
   /* T6 and T13. */
-  bool start_failed; /* the last attempt could not start the services */
+  bool start_failed; /* the last attempt could not start the target ... */
+  bool share_failed; /* ... or that, or the sharing, has failed */
   bool gives_up;     /* it is moving the pools for a failing service */
   bool gave_up;      /* it has done so, and has not served well since */
   uint64_t changing_since, sound_since; /* 0: not now */

@@ -5,15 +5,13 @@
 
 #define CHANGE_TAKES (120 * TL_SECOND_US)
 
-/* A watch-link= without a floating address is the way to all clients. */
+/* The watched link may be the uplink of every address, or of none. */
 enum tl_reach
 tl_links_reach (const struct tl_links *links)
 {
-  if ((links->watched == TL_NO && !links->watched_has_address) ||
-      (links->dead > 0 && links->dead == links->addresses))
-    return TL_REACH_NONE;
-  return links->watched == TL_NO || links->dead > 0 ? TL_REACH_SOME
-                                                    : TL_REACH_ALL;
+  if (links->watched != TL_NO && links->dead == 0)
+    return TL_REACH_ALL;
+  return links->dead == links->addresses ? TL_REACH_NONE : TL_REACH_SOME;
 }
 
 static void
@@ -94,7 +92,7 @@ judge (const struct tl_takeover *t, const struct tl_turn *turn,
   if (seen->unit_failed)
     lack (&is, TL_PART_UNIT, false);
   if (t->tried && t->failed && !(is.missing & 1u << TL_PART_POOL))
-    lack (&is, turn->start_failed ? TL_PART_SHARE : TL_PART_POOL, false);
+    lack (&is, turn->share_failed ? TL_PART_SHARE : TL_PART_POOL, false);
   return is;
 }
 

@@ -32,6 +32,8 @@ START_TEST (move_needs_a_standby)
   next_is (WITHDRAW);
   t.held = true;
   because (REFUSE, POOL_BUSY);
+  t.stopped = true;
+  because (REFUSE, STOPPED);
 }
 END_TEST
 

@@ -31,6 +31,11 @@ START_TEST (states)
   state_is ("not-served", PART (LINK));
   ck_assert_uint_eq (now - t.served.since, 2 * SECOND);
   seen.links.dead = 0;
+  seen.links.watched = TL_NO;
+  state_is ("in-part", PART (LINK));
+  seen.links = (struct tl_links){.watched = TL_NO};
+  state_is ("not-served", PART (LINK));
+  seen.links.watched = TL_YES;
   state_is ("in-part", PART (ADDRESS));
   seen.address.state = TL_SERVICE_UP;
   pools[0].suspended = t.node.suspended = true;
@@ -39,6 +44,9 @@ START_TEST (states)
   begin_watching ();
   seen.nfs.state = TL_SERVICE_STOPPED;
   state_is ("stopped", PART (NFS));
+  t.failed = turn.share_failed = true;
+  state_is ("stopped", PART (NFS) | PART (SHARE));
+  t.failed = false;
   t.disturbed = true;
   state_is ("changing", PART (NFS));
   lasts (120 * SECOND);
@@ -141,6 +149,13 @@ START_TEST (moves_once)
   because (MOVE, SERVICE_FAILS);
   t.peer.report.failed = true;
   because (WAIT, MOVED_ONCE);
+  seen.nfs.state = TL_SERVICE_UP;
+  seen.links.dead = 1;
+  lasts (TL_LINK_WAIT);
+  because (WAIT, MOVED_ONCE);
+  seen.links.dead = 2;
+  lasts (TL_LINK_WAIT);
+  because (MOVE, LINK_DOWN);
   move_and_return (TL_BECAUSE_NFS_HANGS);
   ck_assert (t.gave_up);
 }
