@@ -92,6 +92,20 @@ services_share (struct agent *a, const char *command)
   return run.status == 0;
 }
 
+/* Also true in doubt.  A recent unmount has no note yet. */
+static bool
+has_unmounted (const struct pool *pool)
+{
+  struct tl_mounting facts = {0};
+  struct datasets all;
+  bool has = !machine_mount_facts (pool->is.name, &all, &facts);
+
+  for (unsigned i = 0; i < all.n; i++)
+    has |= all.at[i].mount.automatic && !all.at[i].mount.mounted;
+  datasets_clear (&all);
+  return has;
+}
+
 /* zfs share -a also mounts what the administrator has unmounted, and shares
  * what the administrator has unshared.
  */
@@ -102,7 +116,8 @@ share_datasets (struct agent *a)
   bool all = true, shared = true;
 
   for (const struct pool *pool = a->pools; pool < end; pool++)
-    all = all && !pool->withholds && !pool->recalled;
+    all = all && !pool->withholds && !pool->shared &&
+          !(pool->recalled && has_unmounted (pool));
   if (all)
     return services_share (a, ZFS_SHARE);
   for (const struct pool *pool = a->pools; pool < end; pool++)

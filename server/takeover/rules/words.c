@@ -129,7 +129,7 @@ static const struct {
     [TL_BECAUSE_RESET_RECENTLY] =
         {"reset-recently",
          "the pool is unusable here again, within an hour of the last reset"},
-    [TL_BECAUSE_LINK_DOWN] = {"link-down", "a link to the clients is down"},
+    [TL_BECAUSE_LINK_DOWN] = {"link-down", "the link to the clients is down"},
     [TL_BECAUSE_BOTH_LINKS_DOWN] = {"both-links-down",
                                     "the link to the clients is down on both "
                                     "machines"},
