@@ -246,23 +246,6 @@ tl_takeover_peer_has (const struct tl_takeover *t,
   return report->quiet ? TL_NO : TL_UNKNOWN;
 }
 
-/* Two parts of the clients cannot be compared.  A release that does not tell
- * whether it would serve any export gets a move, but no reset.  The sentinel
- * knows nothing of the clients.
- */
-static enum tl_fact
-suffices (const struct tl_takeover *t, bool planned)
-{
-  const struct tl_peer_seen *peer = &t->peer;
-
-  if (!peer->partial && peer->report.reach == TL_REACH_ALL)
-    return TL_YES;
-  if (!t->served.nobody || t->goal == TL_GOAL_SENTINEL)
-    return TL_NO;
-  return planned && peer->serves_some == TL_UNKNOWN ? TL_YES
-                                                    : peer->serves_some;
-}
-
 /* An inspection finds no fault with a pool or a vdev that it does not know. */
 enum tl_fact
 takeover_peer_ready (const struct tl_takeover *t, bool planned)
@@ -272,8 +255,8 @@ takeover_peer_ready (const struct tl_takeover *t, bool planned)
 
   if (!t->peer.takes_over || !tl_takeover_peer_reports (t))
     return TL_UNKNOWN;
-  if (ready != TL_NO && suffices (t, planned) != TL_YES)
-    ready = suffices (t, planned);
+  if (ready != TL_NO && takeover_peer_suffices (t, planned) != TL_YES)
+    ready = takeover_peer_suffices (t, planned);
   for (unsigned p = 0; p < t->n_pools && ready == TL_YES; p++) {
     const struct tl_pool_facts *pool = &t->pools[p];
     const struct tl_reported_pool *known =

@@ -27,6 +27,29 @@ static const struct {
 
 /* ---- The comparison ---- */
 
+static bool
+offers_all (const struct tl_peer_seen *peer)
+{
+  return !peer->partial && peer->report.reach == TL_REACH_ALL;
+}
+
+/* Two parts of the clients cannot be compared.  A release that does not tell
+ * whether it would serve any export gets a move, but no reset.  The sentinel
+ * knows nothing of the clients.
+ */
+enum tl_fact
+takeover_peer_suffices (const struct tl_takeover *t, bool planned)
+{
+  const struct tl_peer_seen *peer = &t->peer;
+
+  if (offers_all (peer))
+    return TL_YES;
+  if (!t->served.nobody || t->goal == TL_GOAL_SENTINEL)
+    return TL_NO;
+  return planned && peer->serves_some == TL_UNKNOWN ? TL_YES
+                                                    : peer->serves_some;
+}
+
 /* Must the pools stay, whatever the peer would serve? */
 static bool
 is_tied (const struct tl_takeover *t)
@@ -77,6 +100,9 @@ is_better (const struct tl_takeover *t, enum tl_fault fault)
     return TL_YES;
   if (fault == TL_FAULT_LINK && !t->peer.takes_over)
     return t->peer.report.link_down ? TL_NO : TL_YES;
+  /* Clients may be served between two outages, so the clock only pauses. */
+  if (!t->served.nobody && !offers_all (&t->peer))
+    return TL_UNKNOWN;
   return takeover_peer_ready (t, true);
 }
 

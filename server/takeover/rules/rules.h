@@ -196,6 +196,9 @@ struct tl_decision takeover_watch (const struct tl_takeover *takeover);
 
 /* give_way.c */
 
+/* Would a peer that can import the pools serve enough of the clients? */
+enum tl_fact takeover_peer_suffices (const struct tl_takeover *t, bool planned);
+
 /* Set WAY and GAVE_UP, after SERVED.  SOUND: no service has a fault. */
 void takeover_note_way (struct tl_takeover *t, struct tl_turn *turn, bool sound,
                         uint64_t now);

@@ -200,12 +200,16 @@ END_TEST
 
 START_TEST (returning_fault_lasts)
 {
-  for (uint64_t gap = 100; gap <= 130; gap += 30) {
+  for (unsigned kind = 0; kind < 6; kind++) {
+    uint64_t gap = kind % 2 ? 130 : 100;
+
     begin_watching ();
+    t.peer.partial = kind >= 2;
     for (unsigned i = 0; i < 3; i++) {
-      seen.links.dead = 0;
+      seen.links.dead = kind >= 4;
       lasts (gap * SECOND);
-      because (NOTHING, SERVES);
+      ck_assert_int_eq (tl_takeover_next (&t).step,
+                        kind >= 4 ? TL_STEP_WAIT : TL_STEP_NOTHING);
       seen.links.dead = 2;
       lasts (TL_LINK_WAIT / 3);
     }
