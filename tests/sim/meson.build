@@ -132,6 +132,10 @@ test('sim-handed-back', twinlog_sim,
 test('sim-hung-mount', twinlog_sim,
   args: ['--machines', '--first', '4047489492000776', '--seeds', '1'],
   suite: 'sim')
+# The agent is still starting when its unit is restarted again.
+test('sim-stalled-restart', twinlog_sim,
+  args: ['--machines', '--first', '9300006082', '--seeds', '1'],
+  suite: 'sim')
 
 test('seeds', find_program('new-seeds'), args: twinlog_sim, suite: 'seeds')
 

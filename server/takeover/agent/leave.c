@@ -125,6 +125,8 @@ goal_leave (struct agent *a)
   if (goal_give (a, TL_GOAL_LEAVE) != TL_DONE)
     return TL_FAILED;
   if (!a->facts.progress.given) {
+    /* An agent that was still starting has taken it for the last stop's. */
+    services_note (a, RECORD_LEAVING, true);
     services_note (a, RECORD_STOPPED, true);
     services_note (a, RECORD_SERVED, false);
     services_note (a, RECORD_STARTED, a->facts.node.role == TL_PRIMARY);

@@ -26,10 +26,12 @@ stop_look (struct watcher *w)
   struct tl_takeover *t = &a->facts;
 
   t->leaving = machine_has_record (RECORD_LEAVING, 0);
-  if (!t->leaving || !w->leaves_at || machine_is_locked (LEAVE_LOCK))
-    w->leaves_at = w->now;
-  if (w->now >= w->leaves_at + LEFT_FOR) {
-    w->leaves_at = w->now;
+  if (!t->leaving || machine_is_locked (LEAVE_LOCK))
+    w->left_at = 0;
+  else if (!w->left_at)
+    w->left_at = machine_now (); /* this turn may have stalled */
+  else if (w->now >= w->left_at + LEFT_FOR) {
+    w->left_at = 0;
     if (!machine_is_stopping () && !machine_is_locked (LEAVE_LOCK))
       services_note (a, RECORD_LEAVING, false);
   }

@@ -136,7 +136,7 @@ struct watcher {
   struct work seeker;      /* of what holds a pool ... */
   char held_by[256];       /* ... and the last that it or a move has found */
   char lacking[POOL_NAME_SIZE]; /* a dataset that awaits its repair */
-  int64_t leaves_at;            /* RECORD_LEAVING was last confirmed */
+  int64_t left_at;              /* RECORD_LEAVING was first seen unlocked */
   bool withdrawn;               /* the services were stopped */
   int64_t withdraw_at;          /* again, if they still run without a pool */
   struct timer retry;           /* of a failed attempt */
