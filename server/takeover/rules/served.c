@@ -61,7 +61,8 @@ judge_service (const struct tl_turn *turn, struct tl_service_seen seen,
       (seen.state == TL_SERVICE_UNREACHABLE &&
        !(is->missing & 1u << TL_PART_LINK)))
     lack (is, part, !seen.partial);
-  is->faults |= (unsigned)fails << TL_FAULT_SERVICE;
+  if (fails)
+    is->faults |= 1u << TL_FAULT_SERVICE;
 }
 
 static struct tl_served

@@ -11,7 +11,7 @@
   "4 1 0:44 / /tank2 rw - zfs tank2 rw\n"                                      \
   "5 2 0:45 / /tank/.zfs/snapshot/1 rw - zfs tank@1 rw\n"
 #define SESSION "0::/user.slice/user-0.slice/session-1.scope\n"
-#define COMMAND(text) put_bytes ("/proc/812/cmdline", text, sizeof text)
+#define COMMAND(text) put_bytes ("/proc/812/cmdline", text, sizeof (text))
 
 static unsigned pauses;
 static void (*in_pause) (void);
