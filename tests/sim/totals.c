@@ -166,6 +166,7 @@ static const struct {
     {T_SERVED, "seeds that settled after every round", false},
     {T_LEFT_TO_OPERATOR, "seeds without takeover= that did not settle", false},
     {T_TRAPPED, "seeds given up, the only copy is fenced", false},
+    {T_NEEDS_OPERATOR, "seeds given up, a rule waits for an operator", false},
     {T_UNFENCED, "seeds given up, two imports without a fence", false},
     {T_WITH_RESERVATIONS, "seeds with takeover=on", false},
     {T_WITH_COMMAND, "seeds with takeover=COMMAND", false},

@@ -95,9 +95,12 @@ machine_load_keys (const char *pool, char missing[MISSING_SIZE])
     load_keys (pool, imported (pool));
 }
 
+/* Z3: what an interrupted attempt has mounted stays mounted. */
 char *
 machine_mounted (const char *pool)
 {
+  if (imported (pool) && !self.machine->serving)
+    pool_of (pool)->withdrawn &= ~imported (pool)->mounts;
   return names_of (pool, imported (pool) ? imported (pool)->mounts : 0);
 }
 

@@ -281,6 +281,40 @@ is_trapped (struct sim *sim)
   return false;
 }
 
+/* F8: a pool that leaves the volume right after a fence keeps its reservation.
+ * No agent registers on its disks any more, and they may hold the arbiter.
+ */
+static bool
+is_arbiter_abandoned (struct sim *sim)
+{
+  if (sim->machines.files || sim->machines.pools[0].log == LOG_USED ||
+      node_primary (sim, &sim->nodes[0]) || node_primary (sim, &sim->nodes[1]))
+    return false;
+  return !machines_reach_arbiter (sim, 0, true) ||
+         !machines_reach_arbiter (sim, 1, true);
+}
+
+/* T15: a key file was missing when the pool was suspended, and the standby has
+ * no requirements by which to show that it would serve any client.
+ */
+static bool
+lacks_evidence (struct sim *sim)
+{
+  for (unsigned m = 0; m < NODES; m++) {
+    const struct machine *machine = &sim->machines.of[m];
+    const json_t *own = reports_own (machine, "inspection");
+    const json_t *peer =
+        reports_own (machine_peer (sim, machine), "inspection");
+
+    if (machine->reason == TL_BECAUSE_PEER_CANNOT_HELP &&
+        guard_is_ailing (sim, machine) &&
+        json_object_get (json_object_get (own, "findings"), "key-missing") &&
+        !json_object_get (peer, "required-as"))
+      return true;
+  }
+  return false;
+}
+
 static void
 settle (struct sim *sim)
 {
@@ -316,6 +350,8 @@ settle (struct sim *sim)
     rounds_end (sim, T_LEFT_TO_OPERATOR);
   else if (is_trapped (sim))
     rounds_end (sim, T_TRAPPED);
+  else if (is_arbiter_abandoned (sim) || lacks_evidence (sim))
+    rounds_end (sim, T_NEEDS_OPERATOR);
   else
     rounds_violate (sim, "does not settle");
 }

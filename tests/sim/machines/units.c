@@ -59,6 +59,8 @@ void
 units_kill_watcher (struct sim *sim, struct machine *machine)
 {
   process_kill (systems[machine->index].watcher);
+  /* The clocks of T13 restart with the agent. */
+  memset (sim->machines.waiting, 0, sizeof sim->machines.waiting);
   machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0,
               machine->boots);
 }
