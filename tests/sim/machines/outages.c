@@ -188,10 +188,15 @@ type_key (struct sim *sim, struct machine *machine, uint64_t until)
 static void
 move (struct sim *sim, struct machine *machine, uint64_t until)
 {
-  if (is_whole (sim) && !machine->stopped)
-    units_command (sim, machine,
-                   (struct options){.program = PROGRAM_MOVE,
-                                    .force = rng_percent (&sim->rng, 30)});
+  struct options options = {.program = PROGRAM_MOVE};
+
+  if (!is_whole (sim) || machine->stopped)
+    return;
+  options.force = rng_percent (&sim->rng, 30);
+  /* It may take the pools to a machine that serves nobody: a new outage. */
+  if (options.force)
+    memset (sim->machines.waiting, 0, sizeof sim->machines.waiting);
+  units_command (sim, machine, options);
 }
 
 static void

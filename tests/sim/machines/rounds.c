@@ -294,8 +294,9 @@ is_arbiter_abandoned (struct sim *sim)
          !machines_reach_arbiter (sim, 1, true);
 }
 
-/* T15: a key file was missing when the pool was suspended, and the standby has
- * no requirements by which to show that it would serve any client.
+/* T15: a key file was missing when the pool was suspended, so the standby
+ * cannot show that it would serve all clients.  To show that it would serve
+ * any, it needs the requirements.
  */
 static bool
 lacks_evidence (struct sim *sim)
@@ -309,7 +310,8 @@ lacks_evidence (struct sim *sim)
     if (machine->reason == TL_BECAUSE_PEER_CANNOT_HELP &&
         guard_is_ailing (sim, machine) &&
         json_object_get (json_object_get (own, "findings"), "key-missing") &&
-        !json_object_get (peer, "required-as"))
+        (clients_served (sim, machine) ||
+         !json_object_get (peer, "required-as")))
       return true;
   }
   return false;
