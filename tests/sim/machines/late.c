@@ -3,6 +3,8 @@
  */
 #include "machines.h"
 
+#define AFTER_ABORT (15 * SECOND)
+
 /* G8 covers a write only if its machine holds the disk, which can abort. */
 void
 late_begin (struct sim *sim, const struct machine *machine)
@@ -40,6 +42,10 @@ late_abort (struct sim *sim, struct shared_disk *disk, int machine)
   if (rng_percent (&sim->rng, 25))
     *lands_at = 0;
   disk->aborts_until[machine] = *lands_at;
+  /* F3: a row's takeover cannot begin before the abort has ended. */
+  if (sim->machines.phase == PHASE_ROW &&
+      sim->machines.phase_until < *lands_at + AFTER_ABORT)
+    sim->machines.phase_until = *lands_at + AFTER_ABORT;
   return *lands_at ? *lands_at - sim->now : 0;
 }
 

@@ -90,15 +90,20 @@ could_serve (const struct sim *sim, const struct machine *machine)
 
 /* ---- The waits that the manual states ---- */
 
+static bool
+is_long_ago (const struct sim *sim, uint64_t then)
+{
+  return then == NEVER || sim->now + sim->machines.hours > then + HOUR + SECOND;
+}
+
 /* T4 and T15: once an hour, and only if the other volume would be served. */
 static bool
 may_restart (const struct sim *sim, const struct machine *server)
 {
   const struct machines *all = &sim->machines;
 
-  return !all->second.there &&
-         (server->reset_at == NEVER ||
-          sim->now + all->hours > server->reset_at + HOUR + SECOND);
+  return !all->second.there && is_long_ago (sim, server->reset_at) &&
+         is_long_ago (sim, server->reset_begun_at);
 }
 
 /* The brake against loops.  It does not hold for a link, which both machines
@@ -120,6 +125,18 @@ has_uncompared_key (const struct sim *sim, const struct machine *server)
          ((server->imports[0].keys | server->imports[1].keys) & KEYED);
 }
 
+bool
+live_lacks_evidence (struct sim *sim, const struct machine *server)
+{
+  const json_t *own = reports_own (server, "inspection");
+  const json_t *peer = reports_own (machine_peer (sim, server), "inspection");
+
+  return guard_is_ailing (sim, server) &&
+         json_object_get (json_object_get (own, "findings"), "key-missing") &&
+         (clients_served (sim, server) ||
+          !json_object_get (peer, "required-as"));
+}
+
 /* Those whom the standby has to get.  Two parts of the clients are not
  * compared, so a machine that serves any yields only to one that serves all.
  */
@@ -132,7 +149,9 @@ owed_by_a_move (struct sim *sim, const struct machine *server, unsigned served)
       (offered != clients_expected (sim) || has_uncompared_key (sim, server)))
     return 0;
   if (guard_is_ailing (sim, server))
-    return may_restart (sim, server) ? offered : 0;
+    return may_restart (sim, server) && !live_lacks_evidence (sim, server)
+               ? offered
+               : 0;
   if (server->held_until > sim->now || server->exports_fail_until > sim->now)
     offered =
         !served && sim->machines.moves_on_hang && may_restart (sim, server)

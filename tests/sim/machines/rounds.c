@@ -294,29 +294,6 @@ is_arbiter_abandoned (struct sim *sim)
          !machines_reach_arbiter (sim, 1, true);
 }
 
-/* T15: a key file was missing when the pool was suspended, so the standby
- * cannot show that it would serve all clients.  To show that it would serve
- * any, it needs the requirements.
- */
-static bool
-lacks_evidence (struct sim *sim)
-{
-  for (unsigned m = 0; m < NODES; m++) {
-    const struct machine *machine = &sim->machines.of[m];
-    const json_t *own = reports_own (machine, "inspection");
-    const json_t *peer =
-        reports_own (machine_peer (sim, machine), "inspection");
-
-    if (machine->reason == TL_BECAUSE_PEER_CANNOT_HELP &&
-        guard_is_ailing (sim, machine) &&
-        json_object_get (json_object_get (own, "findings"), "key-missing") &&
-        (clients_served (sim, machine) ||
-         !json_object_get (peer, "required-as")))
-      return true;
-  }
-  return false;
-}
-
 static void
 settle (struct sim *sim)
 {
@@ -352,7 +329,9 @@ settle (struct sim *sim)
     rounds_end (sim, T_LEFT_TO_OPERATOR);
   else if (is_trapped (sim))
     rounds_end (sim, T_TRAPPED);
-  else if (is_arbiter_abandoned (sim) || lacks_evidence (sim))
+  else if (is_arbiter_abandoned (sim) ||
+           live_lacks_evidence (sim, &all->of[0]) ||
+           live_lacks_evidence (sim, &all->of[1]))
     rounds_end (sim, T_NEEDS_OPERATOR);
   else
     rounds_violate (sim, "does not settle");

@@ -26,6 +26,12 @@ unsigned clients_in_reach (const struct sim *sim, const struct machine *machine,
 /* live.c */
 void live_tick (struct sim *sim);
 
+/* T15: a key file was missing when a pool of SERVER was suspended, so the
+ * standby cannot show that it would serve all clients.  To show that it would
+ * serve any, it needs the requirements.
+ */
+bool live_lacks_evidence (struct sim *sim, const struct machine *server);
+
 /* needed.c */
 void needed_tick (struct sim *sim, struct machine *machine);
 void needed_check (struct sim *sim, const struct process *process,

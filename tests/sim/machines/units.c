@@ -58,7 +58,11 @@ units_start_watcher (struct sim *sim, struct machine *machine)
 void
 units_kill_watcher (struct sim *sim, struct machine *machine)
 {
-  process_kill (systems[machine->index].watcher);
+  struct process *watcher = systems[machine->index].watcher;
+
+  if (watcher && watcher->decision.step == TL_STEP_RESET)
+    machine->reset_begun_at = sim->now + sim->machines.hours;
+  process_kill (watcher);
   /* The clocks of T13 restart with the agent. */
   memset (sim->machines.waiting, 0, sizeof sim->machines.waiting);
   machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0,
