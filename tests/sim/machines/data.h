@@ -152,12 +152,13 @@ struct machine {
   bool earlier;            /* it reports as an earlier release does */
   uint64_t records_fail_until, exports_fail_until, imports_slow_until;
   uint64_t inspection_hangs_until;
-  uint64_t typo_until;     /* the node's file has a mistake */
-  uint64_t reset_at;       /* by T4, on the wall clock; NEVER */
-  uint64_t reset_begun_at; /* ... by an agent that died before it */
-  uint64_t self_reset_at;  /* for any reason and volume; 0: never */
-  uint64_t locked_until;   /* an export needs a typed passphrase */
-  uint64_t ailing_at;      /* when one of its pools last lacked its disks */
+  uint64_t inspection_stalls_until; /* a storm's fault, which may outlast it */
+  uint64_t typo_until;              /* the node's file has a mistake */
+  uint64_t reset_at;                /* by T4, on the wall clock; NEVER */
+  uint64_t reset_begun_at;          /* ... by an agent that died before it */
+  uint64_t self_reset_at;           /* for any reason and volume; 0: never */
+  uint64_t locked_until;            /* an export needs a typed passphrase */
+  uint64_t ailing_at; /* when one of its pools last lacked its disks */
 
   /* needed.c */
   uint64_t link_down_at;        /* any of its links, for the last time */

@@ -19,7 +19,8 @@ runs_well (struct sim *sim, const struct machine *machine)
       machine->no_keys_until,          machine->namesake_until,
       machine->records_fail_until,     machine->imports_slow_until,
       machine->inspection_hangs_until, machine->locked_until,
-      machine->condition.until,        node->frozen_until};
+      machine->condition.until,        node->frozen_until,
+      machine->inspection_stalls_until};
 
   for (size_t i = 0; i < sizeof faults / sizeof *faults; i++)
     if (faults[i] > sim->now)

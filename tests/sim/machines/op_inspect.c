@@ -116,8 +116,11 @@ stall (uint64_t time)
 {
   uint64_t until = self.sim->now + time;
 
-  while (self.sim->now < until && self.machine->locked_until <= self.sim->now)
+  TRACE (self.sim, "fault: an inspection of %s stalls", self.machine->name);
+  while (self.sim->now < until && self.machine->locked_until <= self.sim->now) {
+    self.machine->inspection_stalls_until = self.sim->now + SECOND;
     process_sleep (SECOND);
+  }
 }
 
 void
