@@ -45,7 +45,8 @@ obedient_tick (struct sim *sim)
     if (machine->stopped && machine->serving)
       sim_violate (sim, "Obedient: %s serves during a stop", machine->name);
     for (unsigned p = 0; p < all->n_pools && machine->serving; p++)
-      if (machine->imports[p].exports & all->pools[p].withdrawn)
+      if (!machine->imports[p].suspended &&
+          machine->imports[p].exports & all->pools[p].withdrawn)
         sim_violate (sim, "Obedient: %s shares a dataset that was unmounted",
                      machine->name);
   }
