@@ -254,6 +254,10 @@ START_TEST (reset_must_serve_somebody)
   because (WAIT, STOPPED);
   t.leaving = true;
   because (RESET, DISKS_LOST);
+
+  begin (TL_GOAL_FOLLOW, TL_FENCE_RESERVATION, primary_of_two);
+  t.stopped = true;
+  because (WAIT, STOPPED);
 }
 END_TEST
 
