@@ -1,7 +1,6 @@
 # Real nbdkit processes to which bad things are done.  Each script has one
 # subject.
 fault_tests = [
-  'ahead',
   'arbiter_faults',
   'cables',
   'clients',

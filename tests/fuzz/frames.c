@@ -37,16 +37,6 @@ static struct {
 static unsigned n_good, n_given;
 static bool batch_open;
 
-/* The last frame's payload if that was sent ahead, behind room for a header. */
-static unsigned char joined[TL_FRAME_SIZE + TL_SMALL_MAX + LONGEST];
-static uint32_t ahead;
-
-static bool
-is_rest (const unsigned char *header)
-{
-  return header[TYPE] == TL_WRITE && (header[FLAGS] & TL_REST);
-}
-
 /* ---- In the place of the node ---- */
 
 static bool
@@ -125,7 +115,6 @@ make (struct tl_reader *in, unsigned how, unsigned char *header)
 {
   unsigned char *payload = header + TL_FRAME_SIZE, *at = header + PAYLOAD;
   uint32_t told, length;
-  uint64_t sum;
 
   fuzz_copy (in, header, PAYLOAD);
   told = (uint32_t)tl_get (in, 4);
@@ -137,13 +126,8 @@ make (struct tl_reader *in, unsigned how, unsigned char *header)
     told = length = (uint32_t)LZ4_compress_default (
         (char *)plain, (char *)payload, (int)length, LONGEST);
   }
-  if (is_rest (header)) {
-    memcpy (joined + TL_FRAME_SIZE + ahead, payload, length);
-    sum = tl_payload_checksum (joined + TL_FRAME_SIZE, ahead + length);
-  } else
-    sum = tl_payload_checksum (payload, length);
   tl_put (&at, told, 4);
-  tl_put (&at, sum ^ (how & BAD_PAYLOAD), 8);
+  tl_put (&at, tl_payload_checksum (payload, length) ^ (how & BAD_PAYLOAD), 8);
   tl_put (&at, tl_payload_checksum (header, SUM) ^ (how & BAD_HEADER), 8);
   return length;
 }
@@ -156,32 +140,11 @@ expect (const unsigned char *header, uint32_t length, bool compresses)
   struct tl_frame frame = {0};
   uint32_t travels = length;
 
-  if (is_rest (header)) {
-    struct tl_reader told = {.at = header + PAYLOAD, .left = 4};
-    unsigned char *at = joined + PAYLOAD;
-
-    if (!ahead || (header[FLAGS] & TL_COMPRESSED) ||
-        tl_get (&told, 4) != length)
-      return false;
-    header = memcpy (joined, header, PAYLOAD);
-    payload = joined + TL_FRAME_SIZE;
-    travels = length += ahead;
-    joined[FLAGS] ^= TL_REST;
-    tl_put (&at, length, 4);
-    tl_put (&at, tl_payload_checksum (payload, length), 8);
-    tl_put (&at, tl_payload_checksum (joined, SUM), 8);
-  }
-  ahead = 0;
   if (compresses ? tl_expand_decode (&frame, &travels, header, SIZE)
                  : tl_frame_decode (&frame, header, SIZE))
     return false;
   check_limits (&frame);
   HOLDS (travels == length && length <= frame.payload);
-  if (frame.type == TL_WRITE_AHEAD) {
-    memcpy (joined + TL_FRAME_SIZE, payload, length);
-    ahead = length;
-    return true;
-  }
   memcpy (good[n_good].header, header, PAYLOAD);
   if (length < frame.payload) {
     int n = LZ4_decompress_safe ((const char *)payload, (char *)plain,
@@ -238,7 +201,7 @@ fuzz_one (struct tl_reader *in)
   conn.transport.fd = fds[0];
   conn.compress = compresses ? compress : NULL;
   conn.compresses = compresses;
-  n_good = n_given = ahead = 0;
+  n_good = n_given = 0;
   while (well && in->left && n_good < FRAMES && length < STREAM) {
     unsigned char *header = stream + length;
     unsigned how = (unsigned)tl_get (in, 1);
@@ -283,30 +246,6 @@ seed (struct tl_frame frame, unsigned times, unsigned how, const void *pattern,
   seed_end ();
 }
 
-/* Writes of LENGTH bytes in two frames each, read PIECE bytes at a time. */
-static void
-seed_ahead (uint32_t length, unsigned piece)
-{
-  const struct tl_frame frames[] = {
-      {.type = TL_WRITE_AHEAD, .payload = TL_SMALL_MAX},
-      {.type = TL_WRITE,
-       .flags = TL_REST,
-       .length = length,
-       .payload = length - TL_SMALL_MAX}};
-  unsigned char header[TL_FRAME_SIZE];
-
-  seed_number (1, 1);
-  seed_number (piece - 1, 2);
-  for (unsigned i = 0; i < 6; i++) {
-    tl_frame_encode (&frames[i % 2], header);
-    seed_number (0, 1);
-    seed_bytes (header, CHECKSUM);
-    seed_number (7 - i, 2);
-    seed_bytes ("content", 7 - i);
-  }
-  seed_end ();
-}
-
 void
 fuzz_seeds (void)
 {
@@ -320,10 +259,6 @@ fuzz_seeds (void)
         1, 0, "sum", 3);
   seed ((struct tl_frame){.type = TL_REPORT, .payload = TL_REPORT_MAX}, 2, 0,
         "[", 1);
-  seed_ahead (TL_SMALL_MAX, 1);
-  /* The 32nd read ends with an ahead frame, and the buffer is compacted. */
-  seed_ahead (TL_PAYLOAD_MAX,
-              (TL_PAYLOAD_MAX + TL_SMALL_MAX + 3 * TL_FRAME_SIZE) / 32);
   frame.type = TL_WRITE;
   for (frame.length = 16; frame.length <= TL_PAYLOAD_MAX; frame.length *= 256) {
     frame.payload = frame.length;

@@ -10,7 +10,7 @@ except ImportError:
 MAGIC = 0x54574e4c
 SIZE = 64
 HELLO, WELCOME, WRITE = 1, 2, 3
-BYE, AHEAD = 15, 22
+BYE = 15
 
 
 def frame(kind, payload=b'', flags=0, session=0, view=0, sequence=0,

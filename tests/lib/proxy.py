@@ -43,8 +43,6 @@ def kind(frame):
     if is_record(frame):
         return 'record'
     number = frame[4]
-    if number == frames.AHEAD:
-        return 'ahead'
     return NAMES[number] if number < len(NAMES) else f'type {number}'
 
 

@@ -45,7 +45,6 @@ static const struct {
     [TL_REPORT] = {"report", SHAPE_SMALL},
     [TL_MIGRATE] = {"migrate", SHAPE_SMALL},
     [TL_RECORD] = {"record", SHAPE_SMALL},
-    [TL_WRITE_AHEAD] = {"ahead", SHAPE_SMALL},
 };
 
 #define TYPES (sizeof types / sizeof types[0])

@@ -38,11 +38,10 @@ enum tl_frame_type {
   TL_REPORT,   /* JSON, for the shell; only to a peer that offers the feature */
   TL_MIGRATE,  /* flags: the change of arbiter that the sender has staged; with
                 * a view: store it, and make the change */
-  TL_RECORD,   /* has the sender's arbiter the view?  sharing.c */
-  TL_WRITE_AHEAD /* the first bytes of the next write, for the shell */
+  TL_RECORD    /* has the sender's arbiter the view?  sharing.c */
 };
 
-#define TL_LAST_FRAME TL_WRITE_AHEAD
+#define TL_LAST_FRAME TL_RECORD
 
 /* Flags. */
 #define TL_FULL 1u    /* sync-begin */

@@ -110,8 +110,11 @@ piece (const struct tl_call *call, uint32_t most)
   return most - (uint32_t)(call->offset % alignment);
 }
 
-uint32_t
-tl_without_padding (const unsigned char *bytes, uint32_t length)
+/* LENGTH, less the zeroes at the end of BYTES, in steps of a cache line.  ZFS
+ * fills each log block up to 4 KiB with them.  Some bytes always stay.
+ */
+static uint32_t
+without_padding (const unsigned char *bytes, uint32_t length)
 {
   static const unsigned char zeroes[1024];
 
@@ -144,7 +147,7 @@ tl_call_cut (struct tl_call *call)
   call->request.keep = call->keep;
   call->request.epoch = call->client->epoch;
   if (call->op == TL_OP_WRITE) {
-    call->unpadded = tl_without_padding (call->payload, call->request.length);
+    call->unpadded = without_padding (call->payload, call->request.length);
     call->request.checksum =
         tl_payload_checksum (call->payload, call->unpadded);
   }

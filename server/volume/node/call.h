@@ -59,7 +59,6 @@ struct tl_call {
   uint32_t most; /* bytes of a piece that is read or written; 0: a frame's */
 
   uint32_t unpadded;       /* bytes of the piece before the zeroes at its end */
-  uint32_t ahead;          /* bytes that were sent in an ahead frame */
   bool last;               /* the piece is the last one */
   struct tl_inside inside; /* (lock) */
   struct tl_entry entry;
@@ -73,11 +72,6 @@ struct tl_call {
  * does this if nobody has.  Lock held.
  */
 void tl_call_enter (struct tl_node *node, struct tl_call *call);
-
-/* LENGTH, less the zeroes at the end of BYTES, in steps of a cache line.  ZFS
- * fills each log block up to 4 KiB with them.  Some bytes always stay.
- */
-uint32_t tl_without_padding (const unsigned char *bytes, uint32_t length);
 
 /* Make the next piece of what is left; it takes no lock. */
 void tl_call_cut (struct tl_call *call);

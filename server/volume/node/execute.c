@@ -51,7 +51,7 @@ send_small (struct tl_node *node, struct tl_conn *conn,
   if (frame.type == TL_HELLO)
     payload = tl_features_offer (&frame, payload, bytes,
                                  TL_FEATURE_REPORTS | TL_FEATURE_PADDING |
-                                     TL_FEATURE_AHEAD | TL_FEATURE_RDMA |
+                                     TL_FEATURE_RDMA |
                                      (conn->compress ? TL_FEATURE_LZ4 : 0));
   tl_queue_add (node, conn, &frame, NULL, payload);
 }
@@ -80,15 +80,13 @@ send_write (struct tl_node *node, struct tl_conn *conn,
             const struct tl_frame *whole, struct tl_call *call)
 {
   struct tl_frame frame = *whole;
-  uint32_t omitted;
 
   if (call->unpadded < frame.payload && conn->pads) {
     frame.flags |= TL_PADDED;
     frame.payload = call->unpadded;
   } else if (call->unpadded < frame.payload)
     frame.checksum = tl_payload_checksum (call->payload, frame.payload);
-  omitted = tl_ahead_omit (conn, call, &frame);
-  tl_queue_add (node, conn, &frame, call, call->payload + omitted);
+  tl_queue_add (node, conn, &frame, call, call->payload);
 }
 
 static void

@@ -9,7 +9,6 @@
 #define TL_FEATURE_LZ4 1u     /* it takes compressed frames */
 #define TL_FEATURE_REPORTS 2u /* it takes report frames */
 #define TL_FEATURE_PADDING 4u /* it takes writes with TL_PADDED */
-#define TL_FEATURE_AHEAD 32u  /* it takes ahead frames */
 #define TL_FEATURE_RDMA 64u   /* it answers offers of RDMA */
 
 /* Put FEATURES into the hello FRAME with PAYLOAD: returns what is to be sent

@@ -1,5 +1,4 @@
 node_sources += files(
-  'ahead.c',
   'cards.c',
   'collect.c',
   'compress.c',

@@ -9,7 +9,6 @@
 #define TWINLOG_NODE_MIRROR_MIRROR_H
 
 #include "config/addresses.h"
-#include "node/mirror/ahead.h"
 #include "node/mirror/compress.h"
 #include "node/mirror/payoff.h"
 #include "node/mirror/saturation.h"
@@ -57,7 +56,6 @@ struct tl_conn {
   uint64_t session_id; /* ... of this one */
   bool reports;        /* the peer takes them */
   bool pads;           /* the peer adds the zeroes at the end of a write */
-  bool joins;          /* the peer takes ahead frames */
   bool rdma;           /* the peer answers offers of RDMA */
   bool loop_reads;     /* no worker may be the reader */
   bool core_done;      /* the core knows that it is gone, or asked for it */
@@ -72,8 +70,6 @@ struct tl_conn {
   uint32_t wanted;        /* EPOLLIN, EPOLLOUT: what the loop waits for; (loop)
                            * changes it */
   uint32_t watching;      /* what the watcher was told */
-  uintptr_t sent_ahead;   /* if the last frame was an ahead frame, the address
-                           * of its write's payload; else 0 */
 
   /* (loop) */
   enum tl_phase phase;
@@ -114,9 +110,8 @@ struct tl_conn {
   bool incomplete; /* the last read ended within a write, frame or record */
   unsigned char *buffer; /* TL_RECEIVE_SIZE bytes, and a record of TLS */
   size_t begin, end;
-  uint32_t came_ahead; /* bytes before `begin` that wait for their write */
-  struct tl_sum sum;   /* of the payload that is arriving */
-  uint64_t came;       /* time when the last of it reached this machine */
+  struct tl_sum sum; /* of the payload that is arriving */
+  uint64_t came;     /* time when the last of it reached this machine */
   uint64_t waited; /* how long that had been there, when the kernel was asked */
   uint64_t ask_at; /* time, when to ask it again */
 };

@@ -52,7 +52,6 @@ static void
 append (struct tl_conn *conn, struct tl_entry *entry,
         const struct tl_frame *frame)
 {
-  conn->sent_ahead = 0;
   tl_frame_encode (frame, entry->header);
   entry->length = frame->payload;
   entry->sent = 0;
@@ -189,7 +188,6 @@ static bool
 may_compress (const struct tl_conn *conn, const struct tl_entry *entry)
 {
   return !entry->sent && tl_compress_may (entry->header) &&
-         !tl_ahead_is_rest (entry->header) &&
          tl_payoff_likely (&conn->payoff, &conn->meter, entry->length);
 }
 
@@ -345,9 +343,7 @@ send_batch (struct tl_node *node, struct tl_conn *conn, bool unlock,
 
   node->compressed_from += batch.from;
   node->compressed_to += batch.to;
-  /* The backlog behind an ahead frame says nothing about the link. */
-  if (!conn->sent_ahead)
-    tl_conn_sent (conn, n > 0 ? (size_t)n : 0, batch.from - batch.to);
+  tl_conn_sent (conn, n > 0 ? (size_t)n : 0, batch.from - batch.to);
   advance (node, conn, n > 0 ? (size_t)n : 0);
   if (n >= 0 || error == EINTR)
     return;

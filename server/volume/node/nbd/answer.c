@@ -72,7 +72,6 @@ tl_nbd_answer (struct tl_nbd_request *request)
     tl_latency_add (&node->read_latency, tl_now () - request->began);
   } else if (!request->error && request->type == TL_NBD_CMD_WRITE) {
     tl_latency_add (&node->write_latency, tl_now () - request->began);
-    tl_nbd_early_learn (request);
   } else if (!request->error && request->type == TL_NBD_CMD_BLOCK_STATUS) {
     tl_nbd_extents_end (request);
   }

@@ -40,10 +40,6 @@ struct tl_nbd_request {
   int error; /* errno value */
   bool bulk; /* a write that needs room in the window */
 
-  /* early.c */
-  bool lone;      /* a large write that found no other request */
-  uint32_t early; /* bytes that are still to be sent ahead */
-
   size_t size;         /* of this memory */
   uint32_t length;     /* of `data` */
   unsigned char *data; /* what is written, or read; behind this struct */
@@ -90,9 +86,7 @@ struct tl_nbd_client {
   size_t begin, end;
   struct tl_nbd_request *filling; /* its payload is still coming */
   uint32_t missing;               /* bytes of that payload */
-  uint32_t read_ahead;            /* limit of a read into `input`; 0: none */
-
-  unsigned slow_writes; /* in a row: early.c */
+  bool large;                     /* its last request was a large write */
 
   uint64_t asked;        /* when it had its last request */
   uint64_t asked_little; /* ... of less than TL_NBD_PIECE */
@@ -221,17 +215,6 @@ void tl_nbd_prepare (struct tl_nbd_request *request, uint32_t length);
 
 /* It is complete: have it carried out, or answer at once. */
 void tl_nbd_enter (struct tl_nbd_request *request);
-
-/* ---- early.c ---- */
-
-/* How many bytes of a new REQUEST should be sent ahead; may be 0. */
-uint32_t tl_nbd_early_plan (struct tl_nbd_request *request);
-
-/* Send them, if they are among the bytes that have ARRIVED. */
-void tl_nbd_early_send (struct tl_nbd_request *request, uint32_t arrived);
-
-/* A write has succeeded: note how fast the link was. */
-void tl_nbd_early_learn (const struct tl_nbd_request *request);
 
 /* ---- ublk.c ---- */
 

@@ -2,7 +2,6 @@ node_sources += files(
   'admit.c',
   'answer.c',
   'client.c',
-  'early.c',
   'extents.c',
   'handshake.c',
   'input.c',

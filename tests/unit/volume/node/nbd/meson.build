@@ -1,4 +1,4 @@
-foreach name : ['early', 'handshake', 'input', 'memory', 'window']
+foreach name : ['handshake', 'input', 'memory', 'window']
   unit_programs += {'node-nbd-' + name: executable('test_' + name,
     'test_' + name + '.c', dependencies: [unit_dep, node_dep])}
 endforeach
