@@ -5,6 +5,7 @@
 
 #include "lib/exit.h"
 #include "config/address.h"
+#include "resources/tcp.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -87,9 +88,11 @@ listen_at (const struct sockaddr *address, socklen_t length)
 {
   int fd = socket (address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
 
-  if (fd != -1 &&
-      (setsockopt (fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == -1 ||
-       bind (fd, address, length) == -1 || listen (fd, 4) == -1)) {
+  if (fd == -1)
+    return -1;
+  tl_tcp_avoid_pacing (fd);
+  if (setsockopt (fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == -1 ||
+      bind (fd, address, length) == -1 || listen (fd, 4) == -1) {
     close (fd);
     fd = -1;
   }
@@ -128,6 +131,7 @@ ask (const struct sockaddr *address, socklen_t length, uint32_t size, bool rdma,
   c->fd = socket (address->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (c->fd == -1)
     return false;
+  tl_tcp_avoid_pacing (c->fd);
   set_up (c->fd);
   return connect (c->fd, address, length) == 0 &&
          channel_send (c, (char *)&greeting, sizeof greeting) &&

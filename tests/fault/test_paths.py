@@ -1,7 +1,7 @@
 """mptcp=on, two cables between the machines: both carry the mirror, the loss of
 one fails no write and changes no view, and a path that the kernel has given up
 comes back as the manual says.  Where one node, one kernel or one cable only
-takes part there is one path, as with plain TCP.
+takes part there is one path, as with plain TCP.  Neither kind is paced.
 """
 
 from lib import pair
@@ -153,9 +153,26 @@ def test_kernel_without():
     both.stop()
 
 
+def test_not_paced():
+    """BBR is the machines' default, and neither end of the link has it."""
+    for mptcp in ('off', 'on'):
+        both = NetworkPair(mptcp=mptcp)
+        for space in both.spaces:
+            if space.run('sh', '-c', 'echo bbr >/proc/sys/net/ipv4/'
+                         'tcp_congestion_control', may_fail=True).returncode:
+                print('  this host does not allow BBR', flush=True)
+                return
+        both.create()
+        for space in both.spaces:
+            words = space.run('ss', '-Hti').stdout.split()
+            pair.check({'cubic', 'reno'} & set(words) and 'bbr' not in words,
+                       f'the sockets with mptcp={mptcp}: {words}')
+        both.stop()
+
+
 if __name__ == '__main__':
     requires_network()
     if not has_mptcp():
         pair.skip('the kernel has no multipath TCP, or it cannot be enabled')
     pair.main(test_each_is_cut, test_given_up, test_one_path,
-              test_kernel_without)
+              test_kernel_without, test_not_paced)

@@ -29,11 +29,28 @@
 /* What comes is read sooner, or the clock was set: microseconds. */
 #define LONGEST 60000000
 
+/* Reno is the one algorithm that every user may choose. */
+void
+tl_tcp_avoid_pacing (int fd)
+{
+  char name[16] = "";
+  socklen_t length = sizeof name;
+
+  if (getsockopt (fd, IPPROTO_TCP, TCP_CONGESTION, name, &length) == 0 &&
+      strncmp (name, "bbr", 3) == 0 &&
+      setsockopt (fd, IPPROTO_TCP, TCP_CONGESTION, "cubic", 5) == -1)
+    setsockopt (fd, IPPROTO_TCP, TCP_CONGESTION, "reno", 4);
+}
+
 int
 tl_tcp_socket (int family, bool mptcp)
 {
-  return socket (family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
-                 mptcp ? IPPROTO_MPTCP : 0);
+  int fd = socket (family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
+                   mptcp ? IPPROTO_MPTCP : 0);
+
+  if (fd != -1)
+    tl_tcp_avoid_pacing (fd);
+  return fd;
 }
 
 bool

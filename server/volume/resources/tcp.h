@@ -12,7 +12,15 @@
 struct tcp_info;
 struct tl_address;
 
-/* A stream socket that does not block, or -1 with errno.  Any thread. */
+/* Replace BBR, whose timers can cost bulk a fifth of its rate.  Its pacing
+ * stays on once it has started, so call this before FD connects or listens.
+ * Accepted sockets inherit the choice.
+ */
+void tl_tcp_avoid_pacing (int fd);
+
+/* A stream socket that neither blocks nor uses BBR, or -1 with errno.  Any
+ * thread.
+ */
 int tl_tcp_socket (int family, bool mptcp);
 
 /* Does ERROR of tl_tcp_socket say that the kernel has no multipath TCP? */
