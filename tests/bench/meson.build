@@ -1,7 +1,8 @@
 # `twinlog bench` and scripts/bench.
 
 bench_depends = integration_depends
-bench_depends += executable('bench-stream', 'stream.c', dependencies: libnbd)
+bench_depends += executable('bench-stream', 'stream.c', 'bare.c',
+  dependencies: [libnbd, resources_dep])
 
 foreach name : ['bench_command', 'bench_rdma', 'bench_installed', 'compare',
   'gain']

@@ -1,9 +1,12 @@
 """Bandwidth and CPU time on real CPUs, beside a bare mirror over TCP.
 
-The writer and the primary share one CPU, and the secondary has the other.
+The primary has one CPU, and the secondary the other.  The writer shares the
+primary's, unless it copies as the NBD driver does: that would cost the primary
+a third of its CPU.
 """
 
 import argparse
+import contextlib
 import os
 from pathlib import Path
 from typing import NamedTuple
@@ -15,14 +18,17 @@ from lib import keys, pair
 STREAM = os.path.join(pair.BUILD, 'tests/bench/bench-stream')
 # By KiB.  ZFS has at most 10 log writes in flight.
 DEPTHS = {128: 10, 4: 1}
-BASE = 'bare mirror'
-# The pair, if any, and the HOW of stream.c.
-MIRRORS = {BASE: (None, 'whole'),
-           'bare, zero-copy': (None, 'pages'),
+BASE = 'bare, zero-copy'
+# The target and the HOW of stream.c.
+MIRRORS = {BASE: ('bare', 'pages'),
+           'bare, copying': ('bare', 'whole'),
+           'relay': ('relay', 'pages'),
            'twinlog, one copy': ('plain', 'pages'),
            '  with TLS': ('TLS', 'pages'),
            'twinlog, as NBD': ('plain', 'pieces')}
 PROCESSES = ('writer', 'primary', 'secondary')
+AWAKE = '/dev/cpu_dma_latency'
+CONGESTION = Path('/proc/sys/net/ipv4/tcp_congestion_control')
 
 
 class Run(NamedTuple):
@@ -31,6 +37,7 @@ class Run(NamedTuple):
     seconds: float
     own_cpu: float
     child_cpu: float
+    relay_cpu: float = 0
 
 
 def cpus() -> tuple[int, int]:
@@ -39,7 +46,8 @@ def cpus() -> tuple[int, int]:
 
 def stream(target: str, how: str, kib: int, seconds: float) -> Run:
     first, second = cpus()
-    result = pair.run(['taskset', '-c', first, STREAM, target, how, kib << 10,
+    writer = second if how == 'pieces' else first
+    result = pair.run(['taskset', '-c', writer, STREAM, target, how, kib << 10,
                        DEPTHS[kib], seconds, second], timeout=seconds + 60)
     pair.equal(result.returncode, 0, f'bench-stream: {result.stderr}')
     writes, *times = result.stdout.split()
@@ -63,8 +71,8 @@ def start(both: pair.Pair) -> pair.Pair:
     return both
 
 
-def once(both: pair.Pair | None, how: str, kib: int,
-         seconds: float) -> dict[str, float]:
+def once(both: pair.Pair | None, how: str, kib: int, seconds: float,
+         otherwise: str = 'bare') -> dict[str, float]:
     """The rate in Gbit/s, and each process's CPU microseconds for a write."""
     if both:
         before = [cpu_seconds(node) for node in both.nodes]
@@ -73,24 +81,43 @@ def once(both: pair.Pair | None, how: str, kib: int,
             cpu_seconds(node) - old for node, old in zip(both.nodes, before))])
         pair.equal(both.a.status()['copies'], 2, 'copies after the writes')
     else:
-        run = stream('bare', how, kib, seconds)
-        spent = zip(PROCESSES[1:], (run.own_cpu, run.child_cpu))
+        run = stream(otherwise, how, kib, seconds)
+        spent = zip(PROCESSES, (run.own_cpu, run.relay_cpu, run.child_cpu)) \
+            if run.relay_cpu else \
+            zip(PROCESSES[1:], (run.own_cpu, run.child_cpu))
     return {'rate': run.writes * kib * 8192 / run.seconds / 1e9,
             **{name: cpu / run.writes * 1e6 for name, cpu in spent}}
 
 
+def start_pairs(**parameters: int) -> dict[str, pair.Pair]:
+    def new() -> pair.Pair:
+        return pair.Pair(size=peers.SIZE, **parameters)
+    return {'plain': start(new()), 'TLS': start(keys.Authority().equip(new()))}
+
+
 def measure(arguments: argparse.Namespace, figures: Figures) -> None:
-    pairs = {'plain': start(pair.Pair(size=peers.SIZE)),
-             'TLS': start(keys.Authority().equip(pair.Pair(size=peers.SIZE)))}
-    for number in range(arguments.pairs):
-        progress(f'round {number + 1}: beside a bare mirror')
-        for kib in DEPTHS:
-            for name in list(MIRRORS)[::-1 if number % 2 else 1]:
-                kind, how = MIRRORS[name]
-                for what, value in once(pairs.get(kind), how, kib,
-                                        arguments.seconds).items():
-                    figures.add((what, name, kib), value)
-    for both in pairs.values():
+    """A node's rate is that with its defaults, and its CPU time that without
+    busy-polling."""
+    polling, sleeping = start_pairs(), start_pairs(busy_poll=0)
+
+    def measure_one(name: str, kib: int) -> None:
+        kind, how = MIRRORS[name]
+        run = once(polling.get(kind), how, kib, arguments.seconds, kind)
+        if kind in sleeping:
+            run = once(sleeping[kind], how, kib, arguments.seconds) | {
+                'rate': run['rate']}
+        for what, value in run.items():
+            figures.add((what, name, kib), value)
+
+    with contextlib.ExitStack() as stack:
+        if os.access(AWAKE, os.W_OK):
+            stack.enter_context(open(AWAKE, 'wb', buffering=0)).write(bytes(4))
+        for number in range(arguments.pairs):
+            progress(f'round {number + 1}: beside a bare mirror')
+            for kib in DEPTHS:
+                for name in list(MIRRORS)[::-1 if number % 2 else 1]:
+                    measure_one(name, kib)
+    for both in (*polling.values(), *sleeping.values()):
         both.stop()
 
 
@@ -98,6 +125,9 @@ def show(figures: Figures, report: Report) -> None:
     def row(*cells: str) -> None:
         report.say('{:18}{:>7}  {:17}{:>7}{:>9}{:>11}'.format(*cells))
 
+    report.say(f'\nThe host has {CONGESTION.read_text().strip()} congestion'
+               ' control; no mirror here uses BBR.\nIdle CPUs '
+               + ('stay awake.' if os.access(AWAKE, os.W_OK) else 'may sleep.'))
     for kib in DEPTHS:
         report.say(f'\n{"CPU us for each write":>71}')
         row(f'{kib} KiB, depth {DEPTHS[kib]}', 'Gbit/s', 'ratio', *PROCESSES)
