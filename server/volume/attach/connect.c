@@ -195,7 +195,8 @@ connect_device (struct attaching *a, const struct export *export, bool own)
       .flags = export->flags,
       .request_timeout = a->agent.times.request,
       .reconnect = a->agent.times.reconnect,
-      .identifier = a->identifier};
+      .identifier = a->identifier,
+      .user_copy = a->node.knows_user_copy};
   int status = connect_ublk (a, &wanted, export, own);
 
   if (status == -1)

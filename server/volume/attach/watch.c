@@ -224,6 +224,12 @@ connect_again (struct watch *watch, const struct volume_status *node)
                          "nbd=off, or an older release");
     return;
   }
+  if (watch->ublk && !node->knows_user_copy &&
+      ublk_has_user_copy (agent->content.index)) {
+    wait_because (watch, "the node's release is too old for this ublk device: "
+                         "start the newer one, or detach and attach again");
+    return;
+  }
   if (export_open (&fresh, socket, own ? agent->control : NULL, agent->volume,
                    agent->handshake, false, why, sizeof why) != TL_DONE) {
     wait_because (watch, why);

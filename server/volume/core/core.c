@@ -97,6 +97,12 @@ tl_core_bytes_in_flight (const struct tl_core *c)
   return c->bytes_in_flight;
 }
 
+bool
+tl_core_peer_is_member (const struct tl_core *c)
+{
+  return c->peer_member;
+}
+
 uint64_t
 tl_core_changed (const struct tl_core *c)
 {

@@ -366,6 +366,11 @@ uint64_t tl_core_epoch (const struct tl_core *core);
 /* Bytes of clients' writes that the peer has yet to acknowledge. */
 uint64_t tl_core_bytes_in_flight (const struct tl_core *core);
 
+/* Is the session's peer a member?  Then a write that is sent to it does not end
+ * before its acknowledgement, unless the session ends or the role is lost.
+ */
+bool tl_core_peer_is_member (const struct tl_core *core);
+
 /* ---- What status shows ---- */
 
 enum tl_loss { TL_LOSS_UNKNOWN, TL_LOSS_NONE, TL_LOSS_POSSIBLE };

@@ -88,6 +88,12 @@ tl_call_end (struct tl_node *node, struct tl_request *request)
   struct tl_call *call = (struct tl_call *)request;
 
   call->ended = true;
+  /* Its range may be overwritten from now on.  A node that stops or loses its
+   * role still has to say so to the peer; it takes no write until it admits a
+   * new client.
+   */
+  if (call->lent && request->error != ESHUTDOWN)
+    tl_conn_recall (node);
   if (call->entry.conn && !call->entry.flying)
     tl_queue_detach (node, call); /* settles it */
   else
@@ -124,6 +130,13 @@ without_padding (const unsigned char *bytes, uint32_t length)
   return length;
 }
 
+static void
+sum (struct tl_call *call)
+{
+  call->unpadded = without_padding (call->payload, call->request.length);
+  call->request.checksum = tl_payload_checksum (call->payload, call->unpadded);
+}
+
 void
 tl_call_cut (struct tl_call *call)
 {
@@ -146,11 +159,8 @@ tl_call_cut (struct tl_call *call)
   call->request.length = piece (call, most);
   call->request.keep = call->keep;
   call->request.epoch = call->client->epoch;
-  if (call->op == TL_OP_WRITE) {
-    call->unpadded = without_padding (call->payload, call->request.length);
-    call->request.checksum =
-        tl_payload_checksum (call->payload, call->unpadded);
-  }
+  if (call->op == TL_OP_WRITE && !call->fetch)
+    sum (call);
   call->last = call->request.length == call->length;
   call->request.part = !call->last;
 }
@@ -189,9 +199,33 @@ tl_call_begin (struct tl_node *node, struct tl_call *call, uint32_t state)
   return 0;
 }
 
+/* Whatever a failed fetch leaves in the store is summed and sent, so that the
+ * copies stay equal.
+ */
+void
+tl_call_store (struct tl_node *node, struct tl_call *call)
+{
+  const struct tl_request *piece = &call->request;
+  unsigned char *to;
+
+  if (!call->fetch) {
+    tl_store_write_later (node->store, piece->offset, piece->length,
+                          call->payload, call->unpadded);
+    return;
+  }
+  to = tl_store_place (node->store, piece->offset, piece->length);
+  call->incomplete = !call->fetch (call, to);
+  call->payload = to;
+  call->placed = true;
+  node->writes_in_place++;
+  sum (call);
+}
+
 int
 tl_call_result (const struct tl_call *call)
 {
+  if (call->incomplete)
+    return EIO;
   switch (call->request.error) {
   case 0:
   case ENOSPC:

@@ -7,6 +7,7 @@
 #include "core/core.h"
 #include "node/mirror/queue.h"
 
+struct tl_call;
 struct tl_client;
 
 /* A request of a client, from its first piece to its last.  (lock) */
@@ -39,6 +40,11 @@ enum {
   TL_CALL_ENDED
 };
 
+/* Put the whole payload of CALL at TO, without waiting.  False: a part is
+ * missing.  Lock held.
+ */
+typedef bool tl_fetch (struct tl_call *call, unsigned char *to);
+
 /* A request that is carried out piece by piece.  Whoever made it keeps it until
  * `state` is TL_CALL_ENDED: then the core is done with the piece, and nothing
  * refers to its buffer.
@@ -57,6 +63,12 @@ struct tl_call {
   const unsigned char *payload; /* write: from here */
   struct tl_snapshot *snapshot;
   uint32_t most; /* bytes of a piece that is read or written; 0: a frame's */
+
+  /* A write in place, which has one piece: see nbd/in_place.c. */
+  tl_fetch *fetch; /* its payload is not read yet; or NULL */
+  bool placed;     /* `payload` is in the store */
+  bool lent;       /* ... and is sent by reference */
+  bool incomplete; /* the fetch has failed, so the write fails */
 
   uint32_t unpadded;       /* bytes of the piece before the zeroes at its end */
   bool last;               /* the piece is the last one */
@@ -86,6 +98,11 @@ int tl_call_begin (struct tl_node *node, struct tl_call *call, uint32_t state);
  * Otherwise, unless it was the last one, tl_call_cut makes the next.
  */
 int tl_call_result (const struct tl_call *call);
+
+/* TL_DO_WRITE: put the piece into the store, or leave that to tl_store_take.
+ * Lock held.
+ */
+void tl_call_store (struct tl_node *node, struct tl_call *call);
 
 /* The core is done with the request.  Lock held. */
 void tl_call_end (struct tl_node *node, struct tl_request *request);

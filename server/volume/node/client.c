@@ -37,6 +37,7 @@ tl_admit_try (struct tl_node *node, struct tl_admission *admission, char *why,
   }
   if (!must_wait (node, admission)) {
     admission->epoch = tl_core_epoch (node->core);
+    tl_conn_recall (node); /* of an earlier time as primary */
     return 1;
   }
   if (tl_now () < admission->until)

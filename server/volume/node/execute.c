@@ -74,18 +74,28 @@ send_plain (struct tl_node *node, struct tl_conn *conn,
   tl_queue_add (node, conn, &frame, NULL, NULL);
 }
 
-/* The checksum of the request is that of its bytes without the padding. */
+/* The checksum of the request is that of its bytes without the padding.  The
+ * core's frame lacks it if the write was read after the core admitted it.
+ */
 static void
 send_write (struct tl_node *node, struct tl_conn *conn,
             const struct tl_frame *whole, struct tl_call *call)
 {
   struct tl_frame frame = *whole;
 
+  frame.checksum = call->request.checksum;
   if (call->unpadded < frame.payload && conn->pads) {
     frame.flags |= TL_PADDED;
     frame.payload = call->unpadded;
   } else if (call->unpadded < frame.payload)
     frame.checksum = tl_payload_checksum (call->payload, frame.payload);
+  /* TLS and multipath TCP copy anyway.  A peer that is no member may be left
+   * behind in a session that goes on.
+   */
+  call->lent = call->placed && !conn->tls && !node->config.mptcp &&
+               tl_core_peer_is_member (node->core);
+  if (call->lent)
+    conn->lent = frame.sequence;
   tl_queue_add (node, conn, &frame, call, call->payload);
 }
 
@@ -138,8 +148,7 @@ execute (struct tl_node *node, const struct tl_event *event,
   case TL_DO_WRITE:
     /* A write enters in a step of its own worker, which takes the copy. */
     assert (event->type == TL_EV_REQUEST);
-    tl_store_write_later (node->store, call->request.offset,
-                          call->request.length, call->payload, call->unpadded);
+    tl_call_store (node, call);
     break;
   case TL_DO_READ:
     if (call->snapshot)

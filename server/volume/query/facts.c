@@ -180,6 +180,8 @@ read_device (const json_t *node, struct volume_status *s)
   s->plain_device =
       json_is_integer (plain) ? (int)json_integer_value (plain) : -1;
   s->knows_ublk = json_object_get (node, "ublk") != NULL;
+  s->knows_user_copy = json_object_get (json_object_get (node, "counters"),
+                                        "writes-in-place") != NULL;
   s->ublk_serves = status_says (node, "ublk", "serving");
   s->ublk_holds = status_says (node, "ublk", "holding");
 }

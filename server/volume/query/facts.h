@@ -49,6 +49,7 @@ struct volume_status {
   bool log_fails_on_purpose; /* by --disconnect or on-partner-loss=error */
   int plain_device;          /* of a plain nbd-client; -1: none */
   bool knows_ublk, ublk_serves, ublk_holds;
+  bool knows_user_copy; /* it can serve a device with UBLK_F_USER_COPY */
 
   struct {
     bool knows_sharing, comparing;

@@ -80,6 +80,15 @@ tl_tcp_keep_alive (int fd)
   setsockopt (fd, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof one);
 }
 
+/* See "AF_UNSPEC" in connect(2). */
+void
+tl_tcp_reset (int fd)
+{
+  const struct sockaddr nobody = {.sa_family = AF_UNSPEC};
+
+  (void)!connect (fd, &nobody, sizeof nobody);
+}
+
 void
 tl_tcp_stamp (int fd)
 {

@@ -32,6 +32,9 @@ void tl_tcp_no_delay (int fd);
 /* Probe FD while it is idle: for firewalls, and to count its working paths. */
 void tl_tcp_keep_alive (int fd);
 
+/* Drop what FD has not delivered, and reset its connection.  FD stays open. */
+void tl_tcp_reset (int fd);
+
 /* Have the kernel note when what comes on FD has come. */
 void tl_tcp_stamp (int fd);
 

@@ -130,23 +130,44 @@ tl_store_write_padded (struct tl_store *store, uint64_t offset, uint64_t length,
   }
 }
 
-void
-tl_store_write_later (struct tl_store *store, uint64_t offset, uint64_t length,
-                      const void *bytes, uint64_t given)
+/* The range has content from now on; the caller is about to copy it there. */
+static void
+begin_write (struct tl_store *store, uint64_t offset, uint64_t length)
 {
   uint64_t first = tl_block_first (offset);
   uint64_t count = tl_block_count (offset, length);
 
-  /* The journal has room for one write, which ends before the next begins. */
-  if (length < COPY_MIN || store->header.journal != NULL) {
-    tl_store_write_padded (store, offset, length, bytes, given);
-    return;
-  }
   enter_to_change (store, offset, length);
   tl_stale_overwrite (store, offset, length);
   tl_map_set (&store->allocated, first, count);
   if (store->backed.count != store->backed.blocks)
     tl_map_set (&store->backed, first, count);
+}
+
+bool
+tl_store_may_place (const struct tl_store *store)
+{
+  return store->header.journal == NULL && store->stale.count == 0;
+}
+
+unsigned char *
+tl_store_place (struct tl_store *store, uint64_t offset, uint64_t length)
+{
+  assert (tl_store_may_place (store));
+  begin_write (store, offset, length);
+  return store->base + offset;
+}
+
+void
+tl_store_write_later (struct tl_store *store, uint64_t offset, uint64_t length,
+                      const void *bytes, uint64_t given)
+{
+  /* The journal has room for one write, which ends before the next begins. */
+  if (length < COPY_MIN || store->header.journal != NULL) {
+    tl_store_write_padded (store, offset, length, bytes, given);
+    return;
+  }
+  begin_write (store, offset, length);
   store->later.offset = offset;
   store->later.length = length;
   store->later.bytes = bytes;

@@ -112,6 +112,18 @@ void tl_store_write_later (struct tl_store *store, uint64_t offset,
 void tl_store_take (struct tl_store *store, struct tl_copy *copy);
 void tl_store_copy (struct tl_store *store, struct tl_copy *copy);
 
+/* May a write be received straight into the store?  Not if the store outlives
+ * the process, whose death would tear a block; and not while it holds old bytes
+ * that a short read would expose.
+ */
+bool tl_store_may_place (const struct tl_store *store);
+
+/* Begin such a write.  The caller fills the memory that is returned, before it
+ * releases the lock.
+ */
+unsigned char *tl_store_place (struct tl_store *store, uint64_t offset,
+                               uint64_t length);
+
 /* Zero the range; memory of blocks that it covers whole is given back. */
 void tl_store_zero (struct tl_store *store, uint64_t offset, uint64_t length);
 

@@ -43,6 +43,7 @@ tl_control_status (const struct tl_control_client *client, unsigned flags)
   tl_core_status (node->core, more.now, &status);
   tl_core_facts (node->core, more.now, &more.facts);
   more.clients = node->clients;
+  more.writes_in_place = node->writes_in_place;
   more.waits = node->waits;
   more.saturation = node->saturation;
   more.resident = tl_store_resident (node->store);

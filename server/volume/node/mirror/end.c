@@ -1,5 +1,6 @@
 /* How a connection ends, on the loop thread: conn.c tells its whole way. */
 #include "node/shared.h"
+#include "resources/tcp.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -8,6 +9,23 @@
 
 #define LINGER_MS 200
 #define REPLACED_MS 2000 /* as long as the core waits for a hello */
+
+/* Even a closed socket goes on sending, and would send later content. */
+static void
+recall (struct tl_conn *conn)
+{
+  if (conn->lent)
+    tl_tcp_reset (conn->transport.fd);
+  conn->lent = 0;
+}
+
+void
+tl_conn_recall (struct tl_node *node)
+{
+  for (struct tl_conn *conn = node->conns; conn; conn = conn->next)
+    if (conn->core_done)
+      recall (conn);
+}
 
 void
 tl_conn_free (struct tl_conn *conn)
@@ -19,10 +37,10 @@ tl_conn_free (struct tl_conn *conn)
   for (link = &node->conns; *link != conn; link = &(*link)->next)
     ;
   *link = conn->next;
+  recall (conn);
   tl_unlock (node);
   close (conn->watcher);
-  close (conn->transport.fd);
-  free (conn->transport.again);
+  tl_transport_close (&conn->transport);
   tl_compress_free (conn->compress);
   tl_tls_free (conn->tls);
   XXH3_freeState (conn->sum.state);

@@ -18,6 +18,7 @@ node_sources += files(
   'receive.c',
   'renew.c',
   'saturation.c',
+  'splice.c',
   'strangers.c',
   'sum.c',
   'transport.c',

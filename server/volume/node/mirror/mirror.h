@@ -66,6 +66,8 @@ struct tl_conn {
   bool worker_reads;   /* and that is a worker: the loop leaves input to it */
   uint64_t owed;       /* time when the oldest write that is not
                         * acknowledged came, 0: there is none */
+  uint64_t lent;       /* sequence number of the last write that was sent by
+                        * reference; 0: all of those are acknowledged */
   const char *read_error; /* why a worker could not read on, or NULL */
   uint32_t wanted;        /* EPOLLIN, EPOLLOUT: what the loop waits for; (loop)
                            * changes it */
@@ -164,6 +166,11 @@ void tl_conn_replace (struct tl_conn *old, struct tl_conn *conn,
  */
 void tl_conn_linger (struct tl_conn *conn);
 void tl_conn_discard (struct tl_conn *conn);
+
+/* Reset the connections that have ended while their sockets may still refer to
+ * the store.  Lock held, any thread.
+ */
+void tl_conn_recall (struct tl_node *node);
 
 /* Its handles are closed, and nobody uses it. */
 void tl_conn_free (struct tl_conn *conn);

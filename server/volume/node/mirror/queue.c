@@ -17,7 +17,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* Of one sendmsg. */
+/* Of one sendmsg; each has two iovecs, and a bit for each in `lent`. */
 #define ENTRIES 32
 
 /* Bytes that are compressed for one sendmsg, if it is more than one frame: the
@@ -179,15 +179,19 @@ tl_queue_drop (struct tl_node *node, struct tl_conn *conn)
 struct batch {
   unsigned n;
   struct tl_entry *entries[ENTRIES];
+  uint64_t lent;     /* bit I: iovec I is sent by reference */
   bool compress;     /* some of them are worth trying */
   uint64_t from, to; /* payload bytes that were compressed, before and after */
 };
 
-/* Untouched, and of a kind that may be worth it. */
+/* Untouched, and of a kind that may be worth it.  Never from the store: the new
+ * checksum would vouch for whatever is there by now.
+ */
 static bool
 may_compress (const struct tl_conn *conn, const struct tl_entry *entry)
 {
-  return !entry->sent && tl_compress_may (entry->header) &&
+  return !entry->sent && !(entry->call && entry->call->placed) &&
+         tl_compress_may (entry->header) &&
          tl_payoff_likely (&conn->payoff, &conn->meter, entry->length);
 }
 
@@ -240,7 +244,7 @@ take_batch (struct tl_conn *conn, struct batch *batch)
 
   batch->n = 0;
   batch->compress = false;
-  batch->from = batch->to = 0;
+  batch->lent = batch->from = batch->to = 0;
   for (struct tl_entry *entry = conn->head; entry && batch->n < ENTRIES;
        entry = entry->next) {
     if (tries && may_compress (conn, entry)) {
@@ -255,7 +259,7 @@ take_batch (struct tl_conn *conn, struct batch *batch)
 }
 
 static int
-fill_iovecs (const struct batch *batch, struct iovec iovecs[2 * ENTRIES])
+fill_iovecs (struct batch *batch, struct iovec iovecs[2 * ENTRIES])
 {
   int n = 0;
 
@@ -270,6 +274,7 @@ fill_iovecs (const struct batch *batch, struct iovec iovecs[2 * ENTRIES])
     } else
       sent -= TL_FRAME_SIZE;
     if (sent < entry->length) {
+      batch->lent |= (uint64_t)(entry->call && entry->call->lent) << n;
       iovecs[n].iov_base = (void *)(uintptr_t)(entry->payload + sent);
       iovecs[n++].iov_len = entry->length - sent;
     }
@@ -331,9 +336,10 @@ send_batch (struct tl_node *node, struct tl_conn *conn, bool unlock,
   if (batch.compress)
     compress_batch (conn, &batch);
   message.msg_iovlen = (size_t)fill_iovecs (&batch, iovecs);
-  n = conn->encrypts ? tl_tls_send (conn->tls, &message, tl_transport_send,
-                                    &conn->transport)
-                     : tl_transport_send (&conn->transport, &message);
+  if (conn->encrypts)
+    n = tl_tls_send (conn->tls, &message, tl_transport_send, &conn->transport);
+  else
+    n = tl_transport_lend (&conn->transport, &message, batch.lent);
   error = errno;
   if (unlock) {
     if (copy)

@@ -5,6 +5,7 @@
 #ifndef TWINLOG_NODE_MIRROR_TRANSPORT_H
 #define TWINLOG_NODE_MIRROR_TRANSPORT_H
 
+#include "node/mirror/splice.h"
 #include "rdma/verbs.h"
 
 #include <pthread.h>
@@ -20,7 +21,8 @@ struct tl_direction {
 
 /* All 0 at first, except for the socket and the lock. */
 struct tl_transport {
-  int fd;
+  int fd; /* does not block */
+  struct tl_splice splice;
   pthread_mutex_t lock;
   struct tl_verbs *_Atomic verbs; /* NULL: TCP */
   struct tl_direction out, in;
@@ -42,7 +44,11 @@ void tl_transport_detach (struct tl_transport *t);
 /* As sendmsg that does not wait.  TRANSPORT is a struct tl_transport. */
 ssize_t tl_transport_send (void *transport, const struct msghdr *message);
 
-/* As tl_tcp_receive; WAITED may be NULL.  Only TCP may be asked to wait. */
+/* The same, but TCP takes the parts LENT by reference: see tl_splice_send. */
+ssize_t tl_transport_lend (struct tl_transport *t, const struct msghdr *message,
+                           uint64_t lent);
+
+/* As tl_tcp_receive; WAITED may be NULL. */
 ssize_t tl_transport_receive (struct tl_transport *t, void *to, size_t size,
                               int flags, uint64_t *waited);
 
@@ -52,5 +58,8 @@ bool tl_transport_is_full (struct tl_transport *t);
 
 /* End the outgoing stream behind the bytes that were sent. */
 void tl_transport_shutdown (struct tl_transport *t);
+
+/* Nobody uses it any more. */
+void tl_transport_close (struct tl_transport *t);
 
 #endif

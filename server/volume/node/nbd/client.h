@@ -39,6 +39,7 @@ struct tl_nbd_request {
   uint16_t type, flags;
   int error; /* errno value */
   bool bulk; /* a write that needs room in the window */
+  bool lone; /* its client had no other request when it came */
 
   size_t size;         /* of this memory */
   uint32_t length;     /* of `data` */
@@ -197,10 +198,12 @@ tl_nbd_drop (struct tl_nbd_list *list)
     tl_nbd_give (request);
 }
 
-/* ---- input.c ---- */
+/* ---- read.c ---- */
 
 /* Read what has come.  False: the client is gone, or must go. */
 bool tl_nbd_read (struct tl_nbd_client *client);
+
+/* ---- input.c ---- */
 
 /* Take the requests that are in the buffer already.  False: it must go. */
 bool tl_nbd_parse (struct tl_nbd_client *client);
@@ -215,6 +218,19 @@ void tl_nbd_prepare (struct tl_nbd_request *request, uint32_t length);
 
 /* It is complete: have it carried out, or answer at once. */
 void tl_nbd_enter (struct tl_nbd_request *request);
+
+/* ---- in_place.c ---- */
+
+/* Is REQUEST, which was prepared, of the kind that is written in place? */
+bool tl_nbd_suits_place (const struct tl_nbd_request *request);
+
+/* Carry out such a request, whose whole payload FETCH can get at once.  False:
+ * not now; nothing was fetched, and it has to take the ordinary path.
+ */
+bool tl_nbd_place (struct tl_nbd_request *request, tl_fetch *fetch);
+
+/* Send the last of them, which wait for others until tl_nbd_schedule. */
+void tl_nbd_send_placed (struct tl_node *node);
 
 /* ---- ublk.c ---- */
 
@@ -250,6 +266,9 @@ void tl_nbd_extents_end (struct tl_nbd_request *request);
  * time slice is over.  Sets `postponed` if more may be ready.
  */
 void tl_nbd_schedule (struct tl_node *node);
+
+/* Count REQUEST as under way, until tl_nbd_finish answers it. */
+void tl_nbd_count (struct tl_nbd_request *request);
 
 /* Answer what has ended.  False: nothing has. */
 bool tl_nbd_finish (struct tl_node *node);

@@ -3,10 +3,11 @@
  * same as for clients of nbdkit, and so is the code: node/call.h.
  *
  * server.c has the turns of the loop, and client.c the connections.  admit.c
- * runs the handshake that handshake.c defines; input.c reads requests,
- * schedule.c has them carried out, and answer.c answers them.  stall.c
- * disconnects clients that stall.  ublk.c takes a client's requests from a ublk
- * device instead of its socket.  All of it runs on the loop, save tl_nbd_ended.
+ * runs the handshake that handshake.c defines; read.c and input.c read
+ * requests, schedule.c or in_place.c has them carried out, and answer.c answers
+ * them.  stall.c disconnects clients that stall.  ublk.c takes a client's
+ * requests from a ublk device instead of its socket.  All of it runs on the
+ * loop, save tl_nbd_ended.
  *
  * It may call what the rooms share (node/shared.h), which also tells what
  * (lock) and (loop) mean.
@@ -41,7 +42,9 @@ struct tl_nbd_list {
 struct tl_window {
   struct tl_nbd_list waiting; /* of all clients, oldest first */
   unsigned passed;            /* large writes that the core has */
-  uint64_t until;             /* time after which no write begins to wait */
+  struct tl_nbd_list placed;  /* writes in place that have not ended */
+  unsigned n_placed;
+  uint64_t until; /* time after which no write begins to wait */
 };
 
 struct tl_nbd {
@@ -63,6 +66,7 @@ struct tl_nbd {
   uint64_t slice_end; /* time after which no piece begins in this iteration of
                        * the loop; 0: none has begun yet */
   bool postponed;     /* pieces may be waiting for the next iteration */
+  unsigned unsent;    /* writes in place that tl_nbd_schedule has to send */
   struct tl_nbd_memory memory;
   struct tl_window window;
   /* Times until which stall.c does not repeat these lines of the log. */

@@ -110,8 +110,8 @@ may_start (const struct tl_nbd_client *client, const struct batch *batch)
          (!batch->shared && client->node->nbd.under_way < REQUESTS);
 }
 
-static void
-start (struct batch *batch, struct tl_nbd_request *request)
+void
+tl_nbd_count (struct tl_nbd_request *request)
 {
   struct tl_nbd_client *client = request->client;
 
@@ -120,6 +120,12 @@ start (struct batch *batch, struct tl_nbd_request *request)
   client->weight += weight (request);
   client->zeroing += request->zeroing;
   client->reading += reading (request);
+}
+
+static void
+start (struct batch *batch, struct tl_nbd_request *request)
+{
+  tl_nbd_count (request);
   if (!tl_window_holds (request, batch->shared, batch->cost))
     add_piece (batch, request);
 }
@@ -149,7 +155,8 @@ take_turn (struct tl_nbd_client *client, struct batch *batch)
       start (batch, request);
   }
   until = batch->cost + TURN;
-  while (client->resumed.first && batch->cost < until)
+  while (client->resumed.first && batch->cost < until &&
+         !tl_window_guards (client->resumed.first))
     add_piece (batch, tl_nbd_pop (&client->resumed));
   return batch->cost > before;
 }
@@ -201,6 +208,7 @@ tl_nbd_schedule (struct tl_node *node)
   unsigned idle = 0;
   uint64_t now;
 
+  tl_nbd_send_placed (node);
   nbd->postponed = false;
   if (!is_anything_due (nbd))
     return;
@@ -268,7 +276,8 @@ withhold (struct tl_nbd_request *request)
 }
 
 /* End the withheld requests of clients that have left, and submit the others
- * again once the rule allows it.
+ * again once the rule allows it.  A write in place has no payload left; the
+ * core admitted it before the role was lost, and would refuse it for its epoch.
  */
 static void
 release (struct tl_node *node)
@@ -279,7 +288,8 @@ release (struct tl_node *node)
   while ((request = *at)) {
     struct tl_nbd_client *client = request->client;
 
-    if (client->phase != TL_NBD_SERVED || client->deaf) {
+    if (client->phase != TL_NBD_SERVED || client->deaf ||
+        (!withholds && request->call.placed)) {
       *at = request->next;
       end (request);
     } else if (!withholds) {
@@ -313,6 +323,8 @@ tl_nbd_finish (struct tl_node *node)
     struct tl_nbd_request *request = (struct tl_nbd_request *)call;
 
     next = call->next;
+    if (call->placed)
+      tl_window_unguard (request);
     if (goes_on (request))
       tl_nbd_add (&request->client->resumed, request);
     else if (!withhold (request))

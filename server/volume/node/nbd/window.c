@@ -2,6 +2,9 @@
  * The link keeps the order of the numbers, so a small write then waits behind
  * one window of bytes instead of behind all that the clients have sent.
  *
+ * A write or zero also waits here while it overlaps a write in place, whose
+ * range in the store is still being sent.
+ *
  * A request that waits here is under way, and its deadline runs (G4).  It needs
  * no timer: it waits only for requests in flight, whose end wakes the loop, and
  * the window is empty once the core stops waiting for the peer.
@@ -25,6 +28,11 @@
  * only one part in so many of its deadline, or a healthy peer would miss that.
  */
 #define PARTS 4
+
+/* With more writes in place in flight, the link or the peer is behind, and not
+ * this node.  Each request is compared with all of them.
+ */
+#define PLACED 64u
 
 uint64_t
 tl_window_size (const struct tl_meter *meter)
@@ -71,6 +79,24 @@ overlaps (const struct tl_nbd_list *list, const struct tl_call *call)
 }
 
 bool
+tl_window_guards (const struct tl_nbd_request *request)
+{
+  const struct tl_call *call = &request->call;
+
+  return call->op != TL_OP_READ &&
+         overlaps (&request->client->node->nbd.window.placed, call);
+}
+
+static bool
+is_full (const struct tl_nbd_request *request, uint64_t batched)
+{
+  const struct tl_window *window = &request->client->node->nbd.window;
+
+  return window->waiting.first ||
+         (request->began < window->until && !may_pass (request, batched));
+}
+
+bool
 tl_window_holds (struct tl_nbd_request *request, bool in_pieces,
                  uint64_t batched)
 {
@@ -82,11 +108,10 @@ tl_window_holds (struct tl_nbd_request *request, bool in_pieces,
     window->until = request->began + LATELY;
   request->bulk = request->type == TL_NBD_CMD_WRITE && !small && !in_pieces;
   if (request->bulk)
-    waits = window->waiting.first ||
-            (request->began < window->until && !may_pass (request, batched));
+    waits = is_full (request, batched);
   else
     waits = overlaps (&window->waiting, &request->call);
-  if (!waits) {
+  if (!waits && !tl_window_guards (request)) {
     window->passed += request->bulk;
     return false;
   }
@@ -103,7 +128,8 @@ tl_window_next (struct tl_node *node, uint64_t batched)
   struct tl_window *window = &node->nbd.window;
   const struct tl_nbd_request *request = window->waiting.first;
 
-  if (!request || (request->bulk && !may_pass (request, batched)))
+  if (!request || tl_window_guards (request) ||
+      (request->bulk && !may_pass (request, batched)))
     return NULL;
   window->passed += request->bulk;
   return tl_nbd_pop (&window->waiting);
@@ -113,4 +139,38 @@ void
 tl_window_ended (const struct tl_nbd_request *request)
 {
   request->client->node->nbd.window.passed -= request->bulk;
+}
+
+bool
+tl_window_is_open (const struct tl_nbd_request *request)
+{
+  return request->client->node->nbd.window.n_placed < PLACED &&
+         !tl_window_guards (request) && !is_full (request, 0);
+}
+
+void
+tl_window_passed (struct tl_nbd_request *request)
+{
+  struct tl_window *window = &request->client->node->nbd.window;
+
+  request->bulk = true;
+  window->passed++;
+  if (request->call.placed) {
+    tl_nbd_add (&window->placed, request);
+    window->n_placed++;
+  }
+}
+
+void
+tl_window_unguard (struct tl_nbd_request *request)
+{
+  struct tl_window *window = &request->client->node->nbd.window;
+  struct tl_nbd_request **at = &window->placed.first;
+
+  while (*at != request)
+    at = &(*at)->next;
+  *at = request->next;
+  if (!*at)
+    window->placed.end = at;
+  window->n_placed--;
 }
