@@ -14,6 +14,7 @@ fault_tests = [
   'full_disk',
   'half_open',
   'hot_restart',
+  'in_place',
   'judge',
   'kept_ram',
   'link',

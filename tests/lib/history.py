@@ -279,6 +279,14 @@ class Client:
             self.handle.shutdown()
 
 
+class Bulk(Client):
+    """Most of its requests are large enough to be written in place."""
+
+    def range(self):
+        count = self.random.choice((1, 8, 8, 16, 32))
+        return self.random.randrange(self.history.blocks - count), count
+
+
 def settle(handle, history):
     """Read the whole device and compare; nothing else may be in flight.
 

@@ -17,6 +17,12 @@ choose_range (struct client *client, struct op *op)
 {
   struct rng *rng = &client->rng;
 
+  /* Like a log that wraps around, so that only some of them overlap. */
+  if (client->test->bulk && rng_percent (rng, 85)) {
+    op->count = MOST_SECTORS;
+    op->first = (uint32_t)(client->written * MOST_SECTORS % SECTORS);
+    return;
+  }
   op->count = (uint32_t)rng_between (
       rng, 1, rng_percent (rng, 15) ? MOST_SECTORS : SECTORS_OF_BLOCK);
   op->first = (uint32_t)rng_below (rng, SECTORS - op->count + 1);
@@ -114,7 +120,7 @@ client_choose (struct client *client, struct op *op, unsigned char *bytes)
   choose_range (client, op);
   if (dice >= 95)
     op->kind = OP_ZERO;
-  else if (dice >= 40) {
+  else if (dice >= (client->test->bulk ? 10 : 40)) {
     op->kind = OP_WRITE;
     op->id = ((uint64_t)(client->index + 1) << 40) | ++client->written;
     history_fill (bytes, op->id, op->first, op->count);
@@ -140,7 +146,7 @@ client_may (const struct client *client)
 {
   uint64_t turn = now_us () / 150000 % 4;
 
-  return turn > 1 || client->index <= turn;
+  return client->test->bulk || turn > 1 || client->index <= turn;
 }
 
 /* Be let in at NODE, and go on until a request fails there. */
@@ -175,12 +181,16 @@ client_main (void *opaque)
   struct test *test = client->test;
   bool speak = test->seed % 6 == 1 || test->seed % 6 == 2;
 
-  while (!atomic_load (&test->stop)) {
+  /* With `bulk`, the second client comes now and then, and no other. */
+  while (client->index && before_long_stall_ends (test))
+    pause_ms (10);
+  while (!atomic_load (&test->stop) && (!test->bulk || client->index < 2)) {
     for (unsigned i = 0; i < 2; i++) {
       struct slot *slot = &test->slots[i];
       struct tl_node *node;
 
-      if (speak && rng_percent (&client->rng, 50)) {
+      if (test->bulk ? client->index == 0
+                     : speak && rng_percent (&client->rng, 50)) {
         nbd_visit (client, slot);
         continue;
       }
@@ -190,7 +200,7 @@ client_main (void *opaque)
       visit (client, node);
       slot_leave (slot);
     }
-    pause_ms (2);
+    pause_ms (test->bulk && client->index ? 100 : 2);
   }
   return NULL;
 }

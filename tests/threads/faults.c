@@ -230,6 +230,14 @@ faults_run (struct test *test)
   rng_seed (&rng, test->seed);
   while (now_us () < test->calm_end)
     pause_ms (10);
+  /* The peer is dropped while the socket still refers to the store. */
+  if (test->bulk) {
+    proxy_set (test->proxy, WIRE_STALLED);
+    pause_ms (LONG_STALL / 1000);
+    cut_wire (test, &rng, WIRE_CUT);
+    faults_settle (test, true, CONVERGE);
+    until += LONG_STALL;
+  }
   while (now_us () < until) {
     bool both = rng_percent (&rng, 60);
 

@@ -44,6 +44,17 @@ inside_watched (struct test *test, struct slot *slot)
   slot_leave (slot);
 }
 
+uint64_t
+inside_in_place (struct tl_node *node)
+{
+  uint64_t n;
+
+  tl_lock (node);
+  n = node->writes_in_place;
+  tl_unlock (node);
+  return n;
+}
+
 void
 inside_since (struct slot *slot, uint64_t time)
 {

@@ -38,6 +38,7 @@ usage (FILE *to)
          "  --seed S     what is done (1); threads never repeat exactly\n"
          "  --tls        the mirror has TLS\n"
          "  --spool      the nodes have spools, and at times both are stopped\n"
+         "  --bulk       one NBD client sends large writes, which go in place\n"
          "  --keep       leave the directory of the nodes behind\n"
          "\n"
          "Exit status: 0 nothing found, 1 violations, 2 wrong arguments,\n"
@@ -118,7 +119,8 @@ callers_main (void *opaque)
   while (!atomic_load (&test->stop)) {
     struct slot *slot = &test->slots[rng_below (&rng, 2)];
 
-    inside_squeeze (slot);
+    if (!before_long_stall_ends (test))
+      inside_squeeze (slot);
     inside_watched (test, slot);
     slot_call (slot, lines[rng_below (&rng, 4)], rng_percent (&rng, 50));
     pause_ms ((unsigned)rng_between (&rng, 1, 20));
@@ -254,11 +256,14 @@ run (struct test *test, const char *arbiter)
   proxy_stop (test->proxy);
 
   judge_histories (test);
+  if (test->bulk && !test->in_place)
+    violation (test, "no write went in place");
   for (unsigned i = 0; i < CLIENTS; i++)
     history_free (&test->clients[i].history);
   for (unsigned i = 0; i < sizeof names / sizeof *names; i++)
     printf ("%s%s %u", i ? ", " : "", names[i], test->counts[i]);
-  printf ("\nviolations %u\n", atomic_load (&test->violations));
+  printf ("\nwrites in place %llu\nviolations %u\n",
+          (unsigned long long)test->in_place, atomic_load (&test->violations));
   fflush (stdout);
   return atomic_load (&test->violations) ? 1 : 0;
 }
@@ -366,6 +371,7 @@ main (int argc, char *argv[])
       {"seed", required_argument, NULL, 'e'},
       {"tls", no_argument, NULL, 't'},
       {"spool", no_argument, NULL, 'p'},
+      {"bulk", no_argument, NULL, 'b'},
       {"keep", no_argument, NULL, 'k'},
       {"help", no_argument, NULL, 'h'},
       {NULL, 0, NULL, 0}};
@@ -387,6 +393,9 @@ main (int argc, char *argv[])
       break;
     case 'p':
       the_test.spool = true;
+      break;
+    case 'b':
+      the_test.bulk = true;
       break;
     case 'k':
       keep = true;

@@ -1,6 +1,6 @@
 # Two real nodes in one process, with all their threads.  Seed 1: without an
 # arbiter, 2: with one, 4: with TLS, too; 3 and 8 have spools, without a lag
-# and with one.
+# and with one; 14 has writes in place.
 twinlog_threads = executable('twinlog-threads',
   'blocks.c',
   'clients.c',
@@ -13,6 +13,7 @@ twinlog_threads = executable('twinlog-threads',
   'nbd.c',
   'proxy.c',
   'slot.c',
+  'tap.c',
   'times.c',
   'wire.c',
   dependencies: [node_dep],
@@ -25,7 +26,7 @@ test_judge = executable('test_judge', 'test_judge.c', 'blocks.c', 'history.c',
 test('threads-judge', test_judge, suite: 'threads')
 
 foreach seed, more : {'1': [], '2': [], '3': ['--spool'], '4': ['--tls'],
-    '8': ['--spool']}
+    '8': ['--spool'], '14': ['--spool', '--bulk']}
   test('threads-' + seed, twinlog_threads,
     args: more + ['--seed', seed, '--seconds', '5',
       meson.project_source_root() / 'scripts/twinlog-arbiter-file'],

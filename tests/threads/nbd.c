@@ -276,6 +276,8 @@ serve (struct client *client, int fd, bool structured)
   session->depth =
       (unsigned)(rng_percent (rng, 50) ? rng_between (rng, 1, 4)
                                        : rng_between (rng, MOST / 2, MOST));
+  if (client->test->bulk)
+    session->depth = (unsigned)rng_between (rng, 2, 6);
   if (!work (session) && now_us () < client->test->calm_end)
     violation (client->test, "a node hangs up on a client");
   close (fd);

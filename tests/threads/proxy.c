@@ -2,7 +2,7 @@
  * passed on in pieces of any length through small buffers, so that frames are
  * cut anywhere; the wire can be cut, or hold everything back.
  */
-#include "threads.h"
+#include "tap.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -25,6 +25,7 @@ struct flow {
   unsigned char bytes[BUFFER];
   size_t begin, end;
   bool ended; /* nothing more will be read */
+  struct tap tap;
 };
 
 struct pair {
@@ -34,6 +35,7 @@ struct pair {
 };
 
 struct proxy {
+  struct test *test;
   pthread_t thread;
   int wake, listen[2];
   unsigned ports[2];
@@ -149,6 +151,45 @@ accept_one (struct proxy *proxy, unsigned to)
   close (from);
 }
 
+/* Over loopback, what was sent by reference is copied only when it is read.
+ * After a reset it may have changed, so it is lost, like packets on their way.
+ */
+static bool
+was_reset (int fd)
+{
+  struct pollfd state = {.fd = fd};
+
+  return poll (&state, 1, 0) == 1 && (state.revents & POLLERR);
+}
+
+/* False: the bytes that were just read from side I do not go on. */
+static bool
+passes (struct proxy *proxy, struct pair *pair, unsigned i)
+{
+  struct flow *flow = &pair->flows[i];
+
+  if (was_reset (pair->fds[i]))
+    return false;
+  if (proxy->test->tls.mode != TL_TLS_OFF ||
+      tap_feed (&flow->tap, flow->bytes, flow->end))
+    return true;
+  violation (proxy->test, "a node has sent other bytes than it summed");
+  return false;
+}
+
+/* The wire is cut: what the nodes still send goes no further than the tap. */
+static void
+drain (struct proxy *proxy, struct pair *pair, unsigned i)
+{
+  struct flow *flow = &pair->flows[i];
+  ssize_t n;
+
+  do {
+    n = recv (pair->fds[i], flow->bytes, BUFFER, MSG_DONTWAIT);
+    flow->end = n > 0 ? (size_t)n : 0;
+  } while (n > 0 && passes (proxy, pair, i));
+}
+
 /* Move what can be moved from side I.  False where the connection broke. */
 static bool
 move (struct proxy *proxy, struct pair *pair, unsigned i)
@@ -166,9 +207,11 @@ move (struct proxy *proxy, struct pair *pair, unsigned i)
     if (n == 0) {
       flow->ended = true;
       shutdown (pair->fds[!i], SHUT_WR);
-    } else if (n > 0)
+    } else if (n > 0) {
       flow->end = (size_t)n;
-    else if (errno != EAGAIN && errno != EINTR)
+      if (!passes (proxy, pair, i))
+        return false;
+    } else if (errno != EAGAIN && errno != EINTR)
       return false;
   }
   if (flow->begin < flow->end) {
@@ -232,6 +275,8 @@ proxy_main (void *opaque)
     for (unsigned p = 0; p < PAIRS; p++) {
       struct pair *pair = &proxy->pairs[p];
 
+      for (unsigned i = 0; pair->used && wire == WIRE_CUT && i < 2; i++)
+        drain (proxy, pair, i);
       if (pair->used && (wire == WIRE_CUT || !move (proxy, pair, 0) ||
                          !move (proxy, pair, 1) ||
                          (pair->flows[0].ended && pair->flows[1].ended)))
@@ -248,6 +293,7 @@ proxy_start (struct slot slots[2], uint64_t seed)
 
   if (!proxy)
     abort ();
+  proxy->test = slots[0].test;
   rng_seed (&proxy->rng, seed + 77);
   proxy->wake = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
   for (unsigned i = 0; i < 2; i++) {

@@ -63,7 +63,7 @@ slot_open (struct slot *slot, bool kept)
       .control = slot->control,
       .nbd = slot->nbd,
       .state = slot->state,
-      .store = kept && !test->spool ? slot->store : NULL,
+      .store = kept && !test->spool && !test->bulk ? slot->store : NULL,
       .spool = test->spool ? slot->spool : NULL,
       .spool_lag = test->seed % 3 * 4000, /* many moments; 0: written through */
       .policy = test->arbiter ? TL_POLICY_ARBITER : TL_POLICY_ERROR,
@@ -150,6 +150,7 @@ slot_close (struct slot *slot, bool lose)
     pthread_cond_wait (&slot->idle, &slot->lock);
   slot->node = NULL;
   pthread_mutex_unlock (&slot->lock);
+  slot->test->in_place += inside_in_place (node);
   tl_node_close (node);
 
   if (slot->kept && lose && expendable (slot)) {

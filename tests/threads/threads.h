@@ -136,6 +136,9 @@ int slot_command (struct slot *slot, const char *line, char *text,
 void inside_squeeze (struct slot *slot);
 void inside_watched (struct test *test, struct slot *slot);
 
+/* How many writes NODE has read into its store. */
+uint64_t inside_in_place (struct tl_node *node);
+
 /* Whoever is let in finds no request inside that began before TIME, when it
  * came, except zeroes of the built-in server's other clients.
  */
@@ -205,11 +208,16 @@ bool clients_read_all (struct test *test, struct slot *slot);
 
 /* ---- The test ---- */
 
+/* Between looks at a condition. */
+void pause_ms (unsigned ms);
+uint64_t now_us (void);
+
 struct test {
   uint64_t seed;
   double seconds;
   bool arbiter; /* policy arbiter, else error */
   bool spool;   /* each node has one, and no RAM that outlives it */
+  bool bulk;    /* mostly one client, whose large writes go in place */
   const char *directory;
   char arbiter_command[400];
   struct tl_tls_config tls;
@@ -220,6 +228,7 @@ struct test {
   _Atomic bool stop; /* the clients are to end */
   _Atomic bool over; /* so is the watch */
   _Atomic unsigned violations;
+  uint64_t in_place;  /* writes, of the nodes that were closed */
   unsigned counts[9]; /* what the controller did */
 };
 
@@ -232,13 +241,20 @@ request_bound (const struct test *test)
   return DEADLINE + (test->arbiter ? GRACE : 0) + UINT64_C (10000000) * SLOW;
 }
 
+/* With `bulk`, the first fault is a stall beyond the deadline.  Until its end
+ * there is one client, and the sockets hold whole writes.
+ */
+#define LONG_STALL (DEADLINE * 3 / 2)
+
+static inline bool
+before_long_stall_ends (const struct test *test)
+{
+  return test->bulk && now_us () < test->calm_end + LONG_STALL;
+}
+
 /* Say what is wrong; the run goes on.  Any thread. */
 void violation (struct test *test, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
-
-/* Between looks at a condition. */
-void pause_ms (unsigned ms);
-uint64_t now_us (void);
 
 /* Disturb for the rest of the time, then heal.  False where that fails. */
 bool faults_run (struct test *test);

@@ -54,7 +54,7 @@ small_tests = {
     'system': '-ublk'},
   'ublk_held': {'script': 'ublk', 'functions': ['held'], 'system': '-ublk'},
   'ublk_replay': {'script': 'power_cut', 'system': '-6.12',
-    'env': {'TWINLOG_DEVICES': 'ublkb0 nbd0'}},
+    'env': {'TWINLOG_DEVICES': 'ublkb0 nbd0', 'TWINLOG_BULK_CUTS': '2'}},
   'ublk_restart': {'script': 'attach_restart', 'functions': ['pool'],
     'system': '-6.12'},
 }

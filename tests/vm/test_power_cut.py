@@ -3,6 +3,7 @@ promoted, attaches the volume and imports the pool, and every file whose fsync
 returned is there.  Then it is the other one's turn.
 
 TWINLOG_POWER_CUTS: how many (2).
+TWINLOG_BULK_CUTS: how many more, with large files that go in place (0).
 TWINLOG_DEVICES: those of a and of b, such as "ublkb0 nbd0"; by default the
 first free ones.
 """
@@ -12,20 +13,35 @@ import random
 import time
 
 from lib import pair
-from lib.pair import check
+from lib.pair import check, wait_for
 from lib.vm import storage
-from lib.vm.machines import Lab
+from lib.vm.attached import in_place
+from lib.vm.machines import SLOW, Lab
 
 # A takeover waits so long for the next word of the machine that was cut.
 DEADLINE = {'deadline': 10}
 CUTS = int(os.environ.get('TWINLOG_POWER_CUTS', '2'))
+BULK_CUTS = int(os.environ.get('TWINLOG_BULK_CUTS', '0'))
 DEVICES = {name: f'--device /dev/{device}' for name, device
            in zip('ab', os.environ.get('TWINLOG_DEVICES', '').split())}
 
 
+def write_bulk(machine, number):
+    """No transaction group comes by time, so that the files need the log."""
+    machine.run(f'echo 3600 >{storage.PARAMETERS}/zfs_txg_timeout &&'
+                ' zpool sync tank')
+    before = in_place(machine)
+    storage.write_files(machine, f'bulk{number}')
+    wait_for(lambda: in_place(machine) > before, 'writes in place', SLOW, 0.2)
+    print(f'cut {number}: {in_place(machine) - before} writes in place')
+
+
 def cut(lab, active, number):
     """One power cut of ACTIVE, at a random moment."""
-    storage.write_files(active, f'cut{number}')
+    if number > CUTS:
+        write_bulk(active, number)
+    else:
+        storage.write_files(active, f'cut{number}')
     time.sleep(random.random())
     active.power_cut()
     survivor = lab.other(active)
@@ -44,7 +60,7 @@ def test_power_cut():
     storage.attach(lab.a, DEVICES.get('a', ''))
     storage.create_pool(lab.a)
     active = lab.a
-    for number in range(1, CUTS + 1):
+    for number in range(1, CUTS + BULK_CUTS + 1):
         survivor = cut(lab, active, number)
         check(storage.pool_is_healthy(survivor), 'the pool is healthy')
         active.start()

@@ -14,9 +14,9 @@ from lib import history, judge, pair
 from lib.pair import (BLOCK, FAILED, MIB, REFUSED, TIMED_OUT, check, contains,
                       equal, wait_for)
 from lib.vm import machines, storage, targets
-from lib.vm.attached import (KEPT, agent, create_kept_pair, kernel_is_quiet,
-                             kill_node, log_of, start_log, suspend_node,
-                             write_block)
+from lib.vm.attached import (KEPT, agent, create_kept_pair, in_place,
+                             kernel_is_quiet, kill_node, log_of, start_log,
+                             suspend_node, write_block)
 from lib.vm.machines import SLOW
 from lib.vm.storage import NAME, NBDKIT_SOCKET, VOLUME, attach, detach, twinlog
 
@@ -208,7 +208,27 @@ def test_kills():
         restart()
     machine.run('! grep -i error /tmp/writes && kill $(pidof fio)')
     end_writes(machine)
+    kill_in_place(machine)
     no_kernel_warning(machine)
+
+
+def kill_in_place(machine):
+    """Without store=, the node dies while it reads writes into its RAM."""
+    for _ in range(5 * ROUNDS):
+        machine.run('udevadm settle')
+        kill_node(machine)
+        detach(machine, '--disconnect')
+        machine.run('while pidof fio; do usleep 10000; done;'
+                    f' rm /var/lib/twinlog/{VOLUME}*')
+        storage.start_node(machine)
+        twinlog(machine, f'create {VOLUME} --alone')
+        attach(machine, '--driver ublk --reconnect 600')
+        machine.spawn(f'fio --name=w --filename={NAME} --direct=1 --rw=write'
+                      ' --bs=128k --ioengine=libaio --iodepth=16'
+                      ' --iodepth_batch_submit=16 --iodepth_low=4 --time_based'
+                      ' --runtime=1d', '/tmp/writes')
+        wait_for(lambda: in_place(machine) > 100, 'writes in place', SLOW, 0.2)
+    print(f'  {in_place(machine)} writes in place', flush=True)
 
 
 def test_role_lost_and_frozen():
@@ -274,38 +294,65 @@ class Device:
             f'/tmp/bridge -s /tmp/direct.so device={NAME}')
 
 
+def work(client, count=150):
+    enough = client.completed + count
+    client.work(lambda: client.completed >= enough or client.failed)
+    equal(client.failed, 0, 'requests that failed')
+
+
+def stall_each(lab, client):
+    for machine in lab.nodes:
+        work(client)
+        machine.run('kill -STOP $(pidof nbdkit); sleep 1;'
+                    ' kill -CONT $(pidof nbdkit)')
+
+
+def cut_power(machine, client, record):
+    """Under load.  The other machine then has all that was acknowledged."""
+    other = machine.lab.other(machine)
+    no_kernel_warning(machine)
+    machine.power_cut()
+    client.work(lambda: False)
+    other.wait(f'twinlog promote {VOLUME} --fenced')
+    attach(other, '--driver ublk')
+    history.settle(Device(other).connect(), record)
+    record.judge()
+    history.nothing_lost(record)
+    print(f'{record.acknowledged} writes acknowledged, 0 lost', flush=True)
+
+
 def test_history():
+    """First on a node that restarts, then on one that writes in place."""
     lab = Lab().start()
     parameters = create_kept_pair(lab, deadline=30)
     attach(lab.a, '--driver ublk --reconnect 600')
     record = judge.Record(4 * MIB // BLOCK)
     client = history.Client(Device(lab.a), record, seed=1)
-
-    def work(count=150):
-        enough = client.completed + count
-        client.work(lambda: client.completed >= enough or client.failed)
-        equal(client.failed, 0, 'requests that failed')
-
     for _ in range(ROUNDS):
         for machine in (lab.a, lab.b, lab.a):
-            work()
+            work(client)
             kill_node(machine)
             storage.start_node(machine, **parameters)
-        for machine in lab.nodes:
-            work()
-            machine.run('kill -STOP $(pidof nbdkit); sleep 1;'
-                        ' kill -CONT $(pidof nbdkit)')
+        stall_each(lab, client)
+    client.drain()
+    kill_node(lab.b)
+    storage.start_node(lab.b, deadline=30)
     storage.await_pair(lab.a)
-    work()
-    no_kernel_warning(lab.a)
-    lab.a.power_cut()
-    client.work(lambda: False)
-    lab.b.wait(f'twinlog promote {VOLUME} --fenced')
-    attach(lab.b, '--driver ublk')
-    history.settle(Device(lab.b).connect(), record)
-    record.judge()
-    history.nothing_lost(record)
-    print(f'{record.acknowledged} writes acknowledged, 0 lost', flush=True)
+    work(client)
+    cut_power(lab.a, client, record)
+
+    lab.a.start()
+    storage.start_node(lab.a, deadline=30)
+    storage.await_pair(lab.b)
+    client = history.Bulk(Device(lab.b), record, seed=2)
+    for _ in range(ROUNDS):
+        stall_each(lab, client)
+    wait_for(lambda: work(client, 50) or in_place(lab.b) >= 20,
+             'writes in place', SLOW)
+    print(f'{in_place(lab.b)} writes in place', flush=True)
+    equal(status(lab.b)['counters']['connections'], 2, 'sessions')
+    work(client, 20)
+    cut_power(lab.b, client, record)
 
 
 if __name__ == '__main__':

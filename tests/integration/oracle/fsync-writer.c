@@ -14,7 +14,8 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#define FILE_MAX 16384
+#define SMALL_MAX 16384
+#define FILE_MAX 524288 /* with a prefix that begins with "bulk" */
 #define THREADS_MAX 64
 
 struct thread {
@@ -67,7 +68,9 @@ static const char *
 write_file (struct thread *thread, int dir, const char *key, uint64_t seed)
 {
   unsigned char data[FILE_MAX];
-  size_t size = 1 + seed % FILE_MAX;
+  size_t size =
+      1 +
+      seed % (strncmp (thread->prefix, "bulk", 4) == 0 ? FILE_MAX : SMALL_MAX);
   const char *step = NULL;
   uint64_t sum;
   int fd, error;
@@ -234,6 +237,7 @@ main (int argc, char **argv)
            "usage: fsync-writer write DIRECTORY PREFIX HISTORY THREADS "
            "[FILES PER THREAD]\n"
            "       fsync-writer verify DIRECTORY HISTORY [MILLISECONDS]\n"
+           "Files have up to 16 KiB, or 512 if PREFIX begins with bulk.\n"
            "verify prints the numbers of acknowledged and of lost files and "
            "exits 1 where any is lost, 2 where it could not compare.\n"
            "The last MILLISECONDS may be missing: then it also prints how many "

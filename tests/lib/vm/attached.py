@@ -34,6 +34,12 @@ def clients(machine):
     return json.loads(twinlog(machine, f'status {VOLUME} --json'))['clients']
 
 
+def in_place(machine):
+    """How many writes the node has read straight into its RAM."""
+    status = json.loads(twinlog(machine, f'status {VOLUME} --json'))
+    return status['counters']['writes-in-place']
+
+
 def kill_node(machine):
     machine.run('kill -9 $(pidof nbdkit) && '
                 'while pidof nbdkit; do usleep 10000; done')
