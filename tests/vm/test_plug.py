@@ -15,7 +15,7 @@ import time
 
 from lib import etcd, pair
 from lib.pair import check, contains, equal, wait_for
-from lib.vm import multipath, nfs, storage, takeover, write_through
+from lib.vm import attached, multipath, nfs, storage, takeover, write_through
 from lib.vm.machines import SLOW
 from lib.vm.site import Site
 
@@ -63,10 +63,17 @@ def cut(service, default, second_failure=False, bystanders=None, rejoin=True):
     service.load.is_unharmed(service.active)
 
 
+def writes_in_place(machine):
+    machine.run(f'dd if=/dev/urandom of={storage.DATA}/bulk bs=1M count=2'
+                f' conv=fsync && rm {storage.DATA}/bulk')
+    return attached.in_place(machine)
+
+
 def test_plug():
     service = as_printed(Site(), fresh=True)
     for machine in service.site.nodes:  # setup's cpu-latency= is in effect
         machine.wait('[ $(od -An -td4 -N4 /dev/cpu_dma_latency) = 3 ]')
+    wait_for(lambda: writes_in_place(service.active), 'writes in place', SLOW)
     cut(service, 1, rejoin=False)
 
 

@@ -115,5 +115,21 @@ START_TEST (next_process_finishes)
 }
 END_TEST
 
+/* A short read into the store would leave old bytes as content. */
+START_TEST (nothing_is_placed_before_the_scrub)
+{
+  struct tl_store *store = open_cleared (NULL);
+
+  ck_assert (!tl_store_may_place (store));
+  while (tl_store_scrub (store))
+    ;
+  ck_assert (tl_store_may_place (store));
+  *tl_store_place (store, TL_BLOCK, TL_BLOCK) = model[TL_BLOCK] = 'n';
+  tl_store_read (store, 0, SIZE, bytes);
+  ck_assert_mem_eq (bytes, model, SIZE);
+  tl_store_close (store);
+}
+END_TEST
+
 UNIT_MAIN ("stale", old_bytes_are_never_exposed, zeroed_in_pieces,
-           next_process_finishes)
+           next_process_finishes, nothing_is_placed_before_the_scrub)

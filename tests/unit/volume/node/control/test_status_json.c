@@ -57,6 +57,7 @@ fill (void)
   more.connected = "10.0.0.2:10810";
   more.nbd = "/run/x.nbd";
   more.compress = true;
+  more.writes_in_place = 7;
   more.compressed_from = UINT64_C (5) << 33;
   more.compressed_to = 12345;
   more.now = 4000000;
@@ -148,7 +149,9 @@ START_TEST (all_keys_with_their_values)
 
   ck_assert_double_eq (number_of (json_object_get (node, "counters"), "writes"),
                        11);
-  ck_assert_uint_eq (json_object_size (json_object_get (node, "counters")), 12);
+  ck_assert_uint_eq (json_object_size (json_object_get (node, "counters")), 13);
+  ck_assert_double_eq (
+      number_of (json_object_get (node, "counters"), "writes-in-place"), 7);
   ck_assert (json_is_true (json_object_get (node, "mptcp")));
   ck_assert_double_eq (number_of (node, "paths"), 2);
   ck_assert_str_eq (text_of (node, "listen"), "10.0.0.1:10810,10.0.1.1:10810");
@@ -344,6 +347,7 @@ START_TEST (volume_is_read_back)
   ck_assert (is.spool == status.spool && is.peer_spool == status.spool);
   ck_assert (is.spool_path && is.spool_ram_only && is.log_fails_on_purpose);
   ck_assert (is.plain_device == 6 && is.knows_ublk && is.ublk_holds);
+  ck_assert (is.knows_user_copy);
   ck_assert (is.arbiter.shared == TL_NO && is.arbiter.comparing);
   ck_assert (is.arbiter.seeding == TL_SEEDING_PEER && is.arbiter.reloaded == 6);
   ck_assert (is.verify.active && is.verify.interrupted);
