@@ -62,6 +62,7 @@ op_new (struct sim *sim, int client, struct node *node)
 
   memset (&op->request, 0, sizeof op->request);
   op->used = true;
+  op->lent = 0;
   op->client = client;
   op->node = node->index;
   op->invoked = op->began = sim->now;

@@ -81,6 +81,8 @@ send_frame (struct sim *sim, struct node *node, struct tl_action *action,
     break;
   case TL_PAYLOAD_REQUEST:
     payload = op_of (action->request)->bytes;
+    if (tl_core_peer_is_member (node->core))
+      node->lends = op_of (action->request)->lent = action->conn;
     if (frame->payload != action->request->length)
       sim_violate (sim, "%s sends %u of the %u bytes of a write", node->name,
                    frame->payload, action->request->length);
@@ -142,6 +144,8 @@ run_one (struct sim *sim, struct node *node, struct tl_action *action,
     send_frame (sim, node, action, event);
     break;
   case TL_DO_CLOSE:
+    if (node->lends == action->conn)
+      node->lends = 0;
     network_close (sim, node, action->conn);
     break;
   case TL_DO_DIAL:
@@ -195,6 +199,13 @@ finish (struct sim *sim, struct node *node)
                    sim_op_text (op), r->error);
       return;
     }
+    /* Rule I1: the socket of a real node might still refer to its store. */
+    if (op->lent && op->lent == node->lends && !r->landed &&
+        r->error != ESHUTDOWN) {
+      sim_violate (sim, "%s ends %s, which a connected member still owes",
+                   node->name, sim_op_text (op));
+      return;
+    }
     if (sim->tracing)
       sim_trace_done (sim, node, op);
     clients_done (sim, op);
@@ -209,6 +220,8 @@ executor_act (struct sim *sim, struct node *node, const struct tl_event *event,
 {
   struct tl_update *update = &sim->update;
 
+  if (event->type == TL_EV_CLOSED && event->closed.id == node->lends)
+    node->lends = 0;
   for (unsigned i = from; i < to && !sim->violated; i++)
     run_one (sim, node, &update->actions[i], event);
 }

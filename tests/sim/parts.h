@@ -74,6 +74,7 @@ struct op {
   uint64_t invoked;
   uint64_t began;   /* the same, but of what this is the later part of */
   uint32_t version; /* of a write or zero; 0: none */
+  uint32_t lent;    /* the connection that took the write to a member; or 0 */
   uint64_t floors[OP_SECTORS]; /* of a read: what it may not fall behind */
   struct op *next, *prev;      /* of the node's, oldest first */
   unsigned char bytes[OP_BYTES];
@@ -163,11 +164,12 @@ struct node {
   uint64_t era; /* number of the view in which it became primary */
   uint64_t stored_number, stored_id; /* of the view that it knows is stored */
   uint64_t primary_view;             /* id of that view */
-  uint32_t demoted;        /* life in which an operator demoted it, or 0 */
-  uint64_t hello_view;     /* of the peer, by its last hello */
-  uint64_t session;        /* of the last frame that it sent in one */
-  bool misled;             /* a later one was a stranger's, of another volume */
-  bool counts;             /* it had the data then, or was told a view since */
+  uint32_t demoted;    /* life in which an operator demoted it, or 0 */
+  uint64_t hello_view; /* of the peer, by its last hello */
+  uint64_t session;    /* of the last frame that it sent in one */
+  uint32_t lends;      /* `lent` of the last such write, until that is closed */
+  bool misled;         /* a later one was a stranger's, of another volume */
+  bool counts;         /* it had the data then, or was told a view since */
   uint64_t connected_view; /* id of the last view that the peer shared */
   struct op *first, *last;
   bool forcing; /* it said that it is promoted by force */

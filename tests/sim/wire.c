@@ -173,6 +173,7 @@ deliver (struct sim *sim, struct node *node, const struct end *end,
   struct tl_event event = {.type = TL_EV_FRAME};
 
   event.frame.id = end->id;
+  event.frame.came = sim->now;
   event.frame.frame = frame;
   event.frame.payload = frame->payload ? given->payload : NULL;
   if (!given->changed)
