@@ -10,7 +10,7 @@
 static bool
 open_pipe (struct tl_splice *s)
 {
-  if (!s->open && pipe2 (s->pipe, O_CLOEXEC | O_NONBLOCK) == 0) {
+  if (!s->open && !s->refused && pipe2 (s->pipe, O_CLOEXEC | O_NONBLOCK) == 0) {
     s->open = true;
     fcntl (s->pipe[1], F_SETPIPE_SZ, TL_PAYLOAD_MAX);
   }
@@ -30,11 +30,9 @@ tl_splice_close (struct tl_splice *s)
   errno = error;
 }
 
-/* Bytes that the pipe has taken, from the start of MESSAGE.  0 if vmsplice(2)
- * is refused, as in some containers.
- */
+/* Bytes that the pipe has taken, from the start of MESSAGE. */
 static size_t
-fill (const struct tl_splice *s, const struct msghdr *message, uint64_t lent)
+fill (struct tl_splice *s, const struct msghdr *message, uint64_t lent)
 {
   size_t piped = 0;
 
@@ -43,7 +41,8 @@ fill (const struct tl_splice *s, const struct msghdr *message, uint64_t lent)
     ssize_t n = lent & 1 ? vmsplice (s->pipe[1], part, 1, SPLICE_F_NONBLOCK)
                          : writev (s->pipe[1], part, 1);
 
-    if (n == -1 && lent & 1 && errno != EAGAIN)
+    s->refused = n == -1 && (errno == EPERM || errno == ENOSYS);
+    if (s->refused)
       return 0;
     piped += n > 0 ? (size_t)n : 0;
     if (n != (ssize_t)part->iov_len)

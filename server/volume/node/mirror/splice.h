@@ -12,6 +12,7 @@
 /* All 0 at first.  The pipe is empty between calls. */
 struct tl_splice {
   bool open;
+  bool refused; /* vmsplice(2) is, as in some containers */
   int pipe[2];
 };
 

@@ -9,9 +9,8 @@
 #include "node/nbd/client.h"
 #include "node/nbd/window.h"
 
-#define LEAST                                                                  \
-  (32u << 10) /* bytes; fewer are copied sooner than referred to               \
-               */
+/* Fewer bytes are cheaper to copy than to send by reference. */
+#define LEAST (32u << 10)
 
 /* Writes that have arrived together leave together: they fill their segments,
  * and share an acknowledgement.  The first write does not wait while the link

@@ -3,7 +3,9 @@
 #include "unit.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define HEADER 64
@@ -12,6 +14,17 @@
 static unsigned char frame[HEADER + PAYLOAD], got[sizeof frame];
 static struct tl_splice splice_state;
 static int ends[2];
+static unsigned refusals; /* that the kernel has left */
+
+ssize_t
+vmsplice (int fd, const struct iovec *parts, size_t n, unsigned flags)
+{
+  if (!refusals)
+    return syscall (SYS_vmsplice, fd, parts, n, flags);
+  refusals--;
+  errno = EPERM;
+  return -1;
+}
 
 static void
 open_ends (void)
@@ -80,6 +93,17 @@ START_TEST (without_a_pipe)
 }
 END_TEST
 
+START_TEST (refused_once)
+{
+  open_ends ();
+  refusals = 2;
+  carry_all ();
+  ck_assert_uint_eq (refusals, 1);
+  refusals = 0;
+  splice_state.refused = false;
+}
+END_TEST
+
 START_TEST (header_is_copied)
 {
   open_ends ();
@@ -91,4 +115,4 @@ START_TEST (header_is_copied)
 }
 END_TEST
 
-UNIT_MAIN ("splice", in_parts, without_a_pipe, header_is_copied)
+UNIT_MAIN ("splice", in_parts, without_a_pipe, refused_once, header_is_copied)
