@@ -257,7 +257,7 @@ class Machine:
         """The clients can leave it little of an emulated CPU."""
         self.run(f'udevadm settle --timeout={SLOW - 60}')
 
-    def connect(self, command):
+    def connect_command(self, command):
         """A socket to the standard input and output of a command inside."""
         script = f'{command} 2>/tmp/log'
         connection = self.lab.socket_inside()
@@ -268,7 +268,7 @@ class Machine:
     def nbd_client(self, server):
         """A libnbd handle to the command SERVER, which speaks NBD."""
         handle = pair.new_client()
-        handle.connect_socket(self.connect(server).detach())
+        handle.connect_socket(self.connect_command(server).detach())
         return handle
 
     # ---- What it says ----
