@@ -48,9 +48,9 @@ ssize_t tl_transport_send (void *transport, const struct msghdr *message);
 ssize_t tl_transport_lend (struct tl_transport *t, const struct msghdr *message,
                            uint64_t lent);
 
-/* As tl_tcp_receive; WAITED may be NULL. */
+/* As tl_tcp_receive that does not wait; WAITED may be NULL. */
 ssize_t tl_transport_receive (struct tl_transport *t, void *to, size_t size,
-                              int flags, uint64_t *waited);
+                              uint64_t *waited);
 
 /* Has RDMA input?  Would it block a send?  Neither looks at the socket. */
 bool tl_transport_has_input (struct tl_transport *t);

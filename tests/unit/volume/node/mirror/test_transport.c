@@ -132,7 +132,7 @@ receive_some (void)
   unsigned char bytes[PIECE];
   bool announced = tl_transport_has_input (ends + 1);
   ssize_t n =
-      tl_transport_receive (ends + 1, bytes, 1 + up_to (PIECE - 1), 0, NULL);
+      tl_transport_receive (ends + 1, bytes, 1 + up_to (PIECE - 1), NULL);
 
   require (n > 0 || (n == -1 && errno == EAGAIN), "an error");
   require (n > 0 || !announced, "the reader would spin");
