@@ -19,8 +19,8 @@ struct pass {
   uint64_t stamp;
   int lock;
   bool changed;
-  bool
-      unfailed; /* the last attempt has left nothing, even without its record */
+  /* The last attempt has left nothing, even without its record. */
+  bool unfailed;
   const char *owed; /* the pool's datasets that await their repair */
   int64_t end;      /* of a handover's pass; 0 in the job */
 };

@@ -238,8 +238,8 @@ struct mount_order {
 };
 
 struct mount_result {
-  char
-      *unmounted; /* or still locked; NULL if ZFS has not listed the datasets */
+  /* Or still locked; NULL if ZFS has not listed the datasets. */
+  char *unmounted;
   bool withholds; /* a dataset is noted as unmounted */
 };
 

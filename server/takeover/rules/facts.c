@@ -252,11 +252,12 @@ takeover_peer_ready (const struct tl_takeover *t, bool planned)
 {
   enum tl_fact ready =
       planned ? t->peer.ready_for_move : t->peer.ready_for_crash;
+  enum tl_fact suffices = takeover_peer_suffices (t, planned);
 
   if (!t->peer.takes_over || !tl_takeover_peer_reports (t))
     return TL_UNKNOWN;
-  if (ready != TL_NO && takeover_peer_suffices (t, planned) != TL_YES)
-    ready = takeover_peer_suffices (t, planned);
+  if (ready != TL_NO && suffices != TL_YES)
+    ready = suffices;
   for (unsigned p = 0; p < t->n_pools && ready == TL_YES; p++) {
     const struct tl_pool_facts *pool = &t->pools[p];
     const struct tl_reported_pool *known =

@@ -11,10 +11,10 @@
 #define PAUSE_HARMLESS (30 * TL_SECOND_US)
 #define NOTICES_IN (2 * TL_SECOND_US)  /* the peer, its own part of a fault */
 #define BUSY_VALID (15 * TL_SECOND_US) /* the last sign of a holder */
-#define BUSY_FOR                                                               \
-  (10 * TL_SECOND_US) /* a pool stays busy after this long ...                 \
-                       */
-#define BUSY_MOVES 2  /* ... or after so many moves */
+
+/* A pool stays busy after this long, or after so many moves. */
+#define BUSY_FOR (10 * TL_SECOND_US)
+#define BUSY_MOVES 2
 
 static const struct {
   uint64_t wait;
