@@ -193,6 +193,12 @@ is_overdue (struct waiting *client, unsigned m, bool owed, bool served)
 
 /* In a storm any operation may fail, so no machine could safely serve. */
 void
+live_restart (struct sim *sim)
+{
+  memset (sim->machines.waiting, 0, sizeof sim->machines.waiting);
+}
+
+void
 live_tick (struct sim *sim)
 {
   struct machines *all = &sim->machines;

@@ -195,7 +195,7 @@ move (struct sim *sim, struct machine *machine, uint64_t until)
   options.force = rng_percent (&sim->rng, 30);
   /* It may take the pools to a machine that serves nobody: a new outage. */
   if (options.force)
-    memset (sim->machines.waiting, 0, sizeof sim->machines.waiting);
+    live_restart (sim);
   units_command (sim, machine, options);
 }
 

@@ -89,7 +89,7 @@ repair (struct sim *sim)
   mislead_repair (sim);
   admin_repair (sim);
   outages_repair (sim);
-  memset (all->waiting, 0, sizeof all->waiting);
+  live_restart (sim);
   all->phase = PHASE_SETTLE;
   all->extended = all->hung = false;
   all->phase_until = sim->now + (all->files ? 2 : 1) * SETTLES_IN;

@@ -25,6 +25,7 @@ unsigned clients_in_reach (const struct sim *sim, const struct machine *machine,
 
 /* live.c */
 void live_tick (struct sim *sim);
+void live_restart (struct sim *sim); /* every client's wait begins again */
 
 /* T15: a key file was missing when a pool of SERVER was suspended, so the
  * standby cannot show that it would serve all clients.  To show that it would

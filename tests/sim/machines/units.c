@@ -1,5 +1,6 @@
 /* Who starts the agent: systemd, and operators with their commands. */
 #include "files.h"
+#include "service.h"
 #include "agent/run.h"
 
 #define COMMANDS_MAX 3    /* at once on a machine */
@@ -64,7 +65,7 @@ units_kill_watcher (struct sim *sim, struct machine *machine)
     machine->reset_begun_at = sim->now + sim->machines.hours;
   process_kill (watcher);
   /* The clocks of T13 restart with the agent. */
-  memset (sim->machines.waiting, 0, sizeof sim->machines.waiting);
+  live_restart (sim);
   machine_at (sim, machine, rng_below (&sim->rng, 2 * SECOND), H_AGENT, 0,
               machine->boots);
 }
