@@ -13,6 +13,7 @@ import re
 from lib import history, judge, pair
 from lib.pair import (BLOCK, FAILED, MIB, REFUSED, TIMED_OUT, check, contains,
                       equal, wait_for)
+from lib.rounds import work_until
 from lib.vm import machines, storage, targets
 from lib.vm.attached import (KEPT, agent, create_kept_pair, in_place,
                              kernel_is_quiet, kill_node, log_of, start_log,
@@ -347,8 +348,8 @@ def test_history():
     client = history.Bulk(Device(lab.b), record, seed=2)
     for _ in range(ROUNDS):
         stall_each(lab, client)
-    wait_for(lambda: work(client, 50) or in_place(lab.b) >= 20,
-             'writes in place', SLOW)
+    work_until(client, lambda: in_place(lab.b) >= 20, 'writes in place', SLOW,
+               pause=2)
     print(f'{in_place(lab.b)} writes in place', flush=True)
     equal(status(lab.b)['counters']['connections'], 2, 'sessions')
     work(client, 20)

@@ -30,14 +30,17 @@ def agent(machine):
     return int(machine.text(f'head -n 1 /run/twinlog/{VOLUME}.attach'))
 
 
+def node_status(machine):
+    return json.loads(twinlog(machine, f'status {VOLUME} --json'))
+
+
 def clients(machine):
-    return json.loads(twinlog(machine, f'status {VOLUME} --json'))['clients']
+    return node_status(machine)['clients']
 
 
 def in_place(machine):
     """How many writes the node has read straight into its RAM."""
-    status = json.loads(twinlog(machine, f'status {VOLUME} --json'))
-    return status['counters']['writes-in-place']
+    return node_status(machine)['counters']['writes-in-place']
 
 
 def kill_node(machine):
