@@ -125,6 +125,9 @@ wind (struct tl_takeover *t, enum tl_fault fault, uint64_t step)
     clock->since = 0;
   if (better == TL_NO || now > clock->better_at + RETURNS_IN)
     clock->better_for = 0;
+  /* A fault that ends before each inspection must still lead to a move. */
+  if (!clock->returned_at && clock->better_for < faults[fault].wait)
+    clock->doubted_at = now;
   duration (&clock->returned_at, has_fault (t, fault), now);
   if (!has_fault (t, fault))
     return;
@@ -227,7 +230,7 @@ is_due (const struct tl_takeover *t, enum tl_fault fault)
          is_better (t, fault) == TL_YES &&
          t->peer.age + NOTICES_IN <= t->way.now - clock->returned_at &&
          (fault == TL_FAULT_IMPORT || !t->peer.takes_over ||
-          t->peer.inspection_age <= t->way.now - clock->since);
+          t->peer.inspection_age <= t->way.now - clock->doubted_at);
 }
 
 /* A shutdown ends whatever holds a pool, or leaves it to a takeover. */

@@ -59,6 +59,7 @@ struct tl_way {
   struct tl_fault_clock {
     uint64_t since, seen_at; /* a fault that soon returns has lasted */
     uint64_t returned_at; /* its present occurrence began; 0: there is none */
+    uint64_t doubted_at;  /* the peer's inspection must be newer */
     uint64_t better_for, better_at; /* the peer would have served more */
   } clocks[TL_FAULTS];
 

@@ -113,6 +113,37 @@ START_TEST (needs_a_ready_peer)
 }
 END_TEST
 
+/* The standby may have broken when the fault returned. */
+START_TEST (each_return_needs_an_inspection)
+{
+  begin_watching ();
+  for (int occurrence = 0; occurrence < 3; occurrence++) {
+    seen.nfs.state = TL_SERVICE_UP;
+    lasts (10 * SECOND);
+    seen.nfs.state = TL_SERVICE_DOWN;
+    lasts (20 * SECOND);
+    t.peer.inspection_age = 25 * SECOND;
+    if (occurrence < 2)
+      next_is (WAIT);
+  }
+  next_is (MOVE);
+}
+END_TEST
+
+START_TEST (missing_export_moves_nothing)
+{
+  begin_watching ();
+  seen.nfs.state = TL_SERVICE_DEGRADED;
+  lasts (SECOND);
+  ck_assert_int_eq (t.served.state, TL_CLIENTS_SERVED);
+  seen.nfs.partial = true;
+  lasts (2 * TL_LOST_FOR);
+  ck_assert_int_eq (t.served.state, TL_CLIENTS_IN_PART);
+  ck_assert_uint_eq (t.served.missing, 1u << TL_PART_EXPORT);
+  ck_assert_uint_eq (t.served.faults, 0);
+}
+END_TEST
+
 static void
 move_and_return (enum tl_reason reason)
 {
@@ -342,8 +373,10 @@ START_TEST (holder_saves_the_moves)
 }
 END_TEST
 
-UNIT_MAIN ("takeover_service", states, only_an_outage_moves, needs_a_ready_peer,
-           moves_once, does_not_move_back, clock_runs_while_the_peer_is_better,
-           returning_fault_lasts, no_client_is_worse_off,
-           reset_must_serve_somebody, without_takeover_only_the_watched_link,
-           failed_move_is_repeated, busy_pool_reboots, holder_saves_the_moves)
+UNIT_MAIN ("takeover_service", each_return_needs_an_inspection,
+           missing_export_moves_nothing, states, only_an_outage_moves,
+           needs_a_ready_peer, moves_once, does_not_move_back,
+           clock_runs_while_the_peer_is_better, returning_fault_lasts,
+           no_client_is_worse_off, reset_must_serve_somebody,
+           without_takeover_only_the_watched_link, failed_move_is_repeated,
+           busy_pool_reboots, holder_saves_the_moves)
