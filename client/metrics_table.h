@@ -46,7 +46,7 @@ static const struct value {
      NULL,
      NULL,
      {{"takeover-ready", NULL}}},
-    {{"log_loss", "gauge", "Whether an accepted loss is not acknowledged yet."},
+    {{"log_loss", "gauge", "Whether a loss of writes is not acknowledged yet."},
      NULL,
      NULL,
      {{"log-loss", NULL}}},

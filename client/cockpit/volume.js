@@ -28,7 +28,7 @@ export function warnings(status) {
   const all = [
     ['suspended', 'danger', 'Requests wait or fail',
      status.suspended && (status['suspended-reason'] || 'suspended')],
-    ['log-loss', 'danger', 'A loss of writes was accepted',
+    ['log-loss', 'danger', 'A loss of writes is on record',
      status['log-loss'] && `${status['log-loss']}; check the clients’ data, ` +
        `then run twinlog acknowledge-loss ${status.name}`],
     ['address-down', 'danger', 'The floating address is down',

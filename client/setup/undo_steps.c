@@ -205,7 +205,7 @@ delete_property (const struct setup_job *job, const char *name,
         "  ", WORDS ("zfs", "set", withheld ? "canmount=noauto" : "canmount=on",
                      dataset));
   }
-  if (offline || mount)
+  if (offline || mount || strcmp (name, KNOWN_NOTE) == 0)
     setup_do (job, WORDS ("zfs", "inherit", name, dataset));
   else if (strcmp (name, STALE_NOTE) == 0)
     printf (

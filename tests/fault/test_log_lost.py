@@ -114,10 +114,11 @@ def test_alone():
     (a.root / 'fail-offline').unlink()
     a.write('more', 'logs|\n  /dev/other  UNAVAIL|5\n')
     contains(a.run(*ACCEPT, expect=FAILED), ['/dev/other is missing'], 'end')
+    equal(a.told('zfs share'), 0, 'shares without the other log')
     a.write('more', '')
     a.run(*ACCEPT, '--fenced')
-    equal((site.logs(), site.holders(), a.told('zfs share')),
-          (['OFFLINE'], {'a'}, 1), 'log, reservations and shares')
+    equal((site.logs(), site.holders(), a.told('zfs share') > 0),
+          (['OFFLINE'], {'a'}, True), 'log, reservations and shares')
 
 
 def test_failed_export():
@@ -199,7 +200,7 @@ def test_spools():
     contains(worse.run(*ACCEPT, '--force'), ["spool's last checkpoint"],
              'the loss')
     site.settle(site.other(worse))
-    equal(imports(site), [' -f'], 'the imports')
+    equal(imports(site), [' -f -N'], 'the imports')
 
 
 def test_peer_has_saved_copy():

@@ -43,14 +43,39 @@ def test_carried():
     equal(served(a), before, 'the mounts and shares after a takeover')
 
 
+def test_left_alone():
+    """Backups are not mounted for a moment, even if they are too new to be
+    noted, and a network mount gives way."""
+    site = mounts.install(prepared())
+    a, b = site.nodes
+    a.zpool('import', '-d', site.shelf, 'tank')
+    zfs(a, 'create mountpoint=/home tank/home', 'mount -a',
+        'create sharenfs=rw=* tank/adopted')
+    site.start()
+    zfs(a, 'create mountpoint=/etc tank/backup')
+    verdict(a, 'ready', [], ['left-unmounted@a'])
+    check('adopted' not in a.read('proc/self/mounts'), 'the agent mounts it')
+    a.stop_agent()
+    zfs(a, 'create mountpoint=/var/lib sharenfs=rw=* tank/new-backup',
+        'create mountpoint=/home tank/new-twin', 'create tank/new')
+    b.write('home/user/file', '')
+    b.write('proc/self/mounts', 'pair:/home /home nfs4 rw 0 0\n'
+            'far:/x /tanker nfs4 rw 0 0\n')
+    b.write('bin/umount', '#!/bin/sh\nsed -i "\\| $5 nfs|d"'
+            ' "$TWINLOG_SYSROOT/proc/self/mounts"; sleep 600\n')
+    a.power_cut()
+    pair.wait_for(b.has, 'the takeover', 2 * WAIT)
+    b.serves()
+    equal([line.split()[0] for line in served(b)],
+          ['far:/x', 'tank', 'tank/home', 'tank/new'], 'the mounts and shares')
+    b.says('tank/new-backup stays unmounted, since it would hide')
+
+
 def test_not_carried():
     site = mounts.install(prepared()).start()
     a, b = site.nodes
-    zfs(a, 'create mountpoint=/etc tank/backup', 'create tank/data',
-        'mount tank/data', 'create mountpoint=/tank/data tank/twin')
-    contains(verdict(a, 'ready', [], ['extra-mount@a'])['warnings'][0]['text'],
-             ['tank/backup at /etc, tank/twin at /tank/data;'], 'the warning')
-    zfs(a, 'set canmount=noauto tank/backup', 'set canmount=noauto tank/twin')
+    zfs(a, 'create tank/data', 'mount tank/data',
+        'create canmount=noauto mountpoint=/tank/data tank/twin')
 
     # An outdated note covers no other dataset.
     a.stop_agent()
@@ -104,14 +129,20 @@ def test_earlier_peer():
     verdict(a, 'ready')
     report = b.node.get('machine')
     b.stop_agent()
-    del report['follows-mount-notes']
 
-    def is_named():
-        b.node.ask({'command': 'report', 'report': report})
-        return a.node.get('takeover-reason') == 'export-unmounted'
-    pair.wait_for(is_named, 'the finding', WAIT, 0.5)
+    def without(key, condition, what):
+        del report[key]
+        request = {'command': 'report', 'report': report}
+        pair.wait_for(lambda: b.node.ask(request) and condition(), what, WAIT,
+                      0.5)
+    without('notes-known-datasets',
+            lambda: zfs(a, 'get twinlog:known tank') == f'tank\t{2**64 - 1}\n',
+            'every future dataset counts as known')
+    without('follows-mount-notes',
+            lambda: a.node.get('takeover-reason') == 'export-unmounted',
+            'the finding')
 
 
 if __name__ == '__main__':
-    pair.main(test_carried, test_not_carried, test_shutdown, test_write_through,
-              test_earlier_peer)
+    pair.main(test_carried, test_left_alone, test_not_carried, test_shutdown,
+              test_write_through, test_earlier_peer)

@@ -3,7 +3,7 @@ lib/agents.py.
 """
 
 from lib import confine, pair
-from lib.agents import KSTAT, POWER, WAIT, Site
+from lib.agents import KSTAT, POWER, WAIT, ZFS_WITHOUT_SHARES, Site
 from lib.pair import FAILED, REFUSED, equal
 
 
@@ -101,7 +101,7 @@ until [ -e {site.b.root}/{KSTAT}/tank ]; do sleep 0.1; done
 def test_move_is_final():
     """b serves, but a share has failed.  The agent of a starts much later."""
     site = Site(deadline=5, takeover='off').start()
-    site.b.write('bin/zfs', '#!/bin/sh\n[ "$1" != share ]\n')
+    site.b.write('bin/zfs', ZFS_WITHOUT_SHARES)
     site.a.stop_agent()
     site.a.run('pools', '--leave')
     site.b.node.wait(WAIT, next_reason='not-served')

@@ -5,7 +5,7 @@ reset.  ZFS, the disks and the kernel are stand-ins; tests/vm has the real ones.
 import signal
 
 from lib import file_disks, pair
-from lib.agents import GUID, TWINLOG, WAIT, Site
+from lib.agents import GUID, TWINLOG, WAIT, ZFS_WITHOUT_SHARES, Site
 from lib.pair import FAILED, check, equal
 
 START = 'systemctl start twinlog-serving@slog0.target'
@@ -122,7 +122,7 @@ def test_move():
     told = site.a.read('told')
     check(0 <= told.find(STOP) < told.find('zpool export tank'), told)
     site.settle(site.b)
-    site.a.write('bin/zfs', '#!/bin/sh\n[ $1 != share ]\n')
+    site.a.write('bin/zfs', ZFS_WITHOUT_SHARES)
     pair.contains(site.b.run('move', expect=FAILED), ['does not serve'],
                   'the end of a move that is not shared')
     site.settle(site.b)

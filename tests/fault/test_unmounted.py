@@ -65,8 +65,8 @@ def test_takeover():
     equal(text.count('tank/'), 3, f'datasets in {text!r}')
     contains(b.program('twinlog', 'status', 'slog0'), [text], 'the status')
     equal([b.told(f'zfs tank/{words}') for words in (
-        'noauto /tmp -o rw', 'archive /tmp -o ro', 'data', 'disk')],
-        [1, 1, 0, 0], 'the mounts')
+        'noauto /tmp -o ro', 'noauto', 'archive /tmp -o ro', 'data', 'disk')],
+        [1, 1, 1, 0, 0], 'the mounts')
     equal(site.logs(), ['ONLINE'], 'the log')
 
 
@@ -88,7 +88,7 @@ def test_move_during_a_replay():
     site, datasets = started()
     a, b = site.nodes
     for name in ('first', 'second'):
-        datasets.add(name, 'unreplayed')
+        datasets.add(name, 'unreplayed', **OPEN)
     b.write('hang-mount', '')
     a.run('move')
     pair.wait_for(lambda: b.told('mount -n'), 'a mount', WAIT)
@@ -102,6 +102,37 @@ def test_move_during_a_replay():
     equal(command.returncode, DONE, f'exit status after {said}')
     pair.wait_for(lambda: not datasets.having('unreplayed'), 'replays', WAIT)
     equal(b.told('mount -n'), 1, 'mounts on b')
+
+
+def test_after_an_export():
+    """Nothing is mounted until ZFS refuses an offline."""
+    site, datasets = started()
+    a, b = site.nodes
+    datasets.add('replica', 'unreplayed')
+    a.run('move')
+    pair.wait_for((b.root / 'listed').exists, 'a listing', WAIT)
+    pair.stays(lambda: not b.told('mount -n'), 2, 'a mount after an export')
+    a.power_cut()
+    await_logs(site, 'OFFLINE')
+
+
+def test_replay_ends_early():
+    site, _ = started()
+    a, b = site.nodes
+    message = ('{},{},9,-;WARNING: ZFS replay transaction error 22, dataset {},'
+               ' seq 0x5, txtype 22 \n').format
+    b.write('dev/kmsg', message(4, 7, 'tanker/other')
+            + message(12, 8, 'tank/user') + message(4, 9, 'tank/a b'))
+    a.power_cut()
+    loss = pair.wait_for(lambda: b.node.get('log-loss'), 'the loss', WAIT)
+    contains(loss, ['the replay of tank/a b early'], 'the loss')
+    b.serves()
+    b.run('failover', '--acknowledge-loss')
+    b.stop_agent()
+    contains(b.run('failover').splitlines()[-1], ['done'], 'a second look')
+    b.write('dev/kmsg', message(4, 10, 'tank'))
+    contains(b.run('failover').splitlines()[-1],
+             ['served, but ZFS has ended the replay of tank early'], 'the end')
 
 
 def lose_log(site):
@@ -165,5 +196,6 @@ def test_zfs_that_clears_headers():
 
 if __name__ == '__main__':
     pair.main(test_takeover, test_key_is_loaded, test_move_during_a_replay,
+              test_after_an_export, test_replay_ends_early,
               test_loss_without_a_replay, test_loss_with_a_locked_dataset,
               test_zfs_that_clears_headers)

@@ -12,14 +12,15 @@ PARTLY = 6
 SOON = ('--timeout', '2')  # where something hangs
 
 # What `zfs list` has of a file system that is not mounted, and of others.
-DATASETS = '''no	on	-	off	-	/tank/full	tank/full
-no	on	-	off	-	none	tank
-no	off	-	off	-	/tank/a	tank/a
-no	noauto	unavailable	off	-	/tank/b	tank/b
-no	on	-	off	-	legacy	tank/c
-no	on	-	off	1-e604	/tank/d	tank/d
-yes	on	-	off	-	/tank/e	tank/e
+DATASETS = '''no	on	-	off	0	/tank/full	tank/full
+no	on	-	off	0	none	tank
+no	off	-	off	0	/tank/a	tank/a
+no	noauto	unavailable	off	0	/tank/b	tank/b
+no	on	-	off	0	legacy	tank/c
+no	on	-	off	1	/tank/d	tank/d
+yes	on	-	off	0	/tank/e	tank/e
 '''
+REST = '\toff\toff\t1\t-\t-\n'  # no shares and no notes
 NOT_MOUNTED = "echo \"cannot mount '/tank/full': directory is not empty\" >&2\n"
 
 
@@ -36,13 +37,16 @@ def list_as(machine, script):
                   f'[ "${{0##*/}}" = zpool ] || {{ {script}; exit; }}')
 
 
-def not_mounting(machine, status):
-    """The import of tank ends with STATUS, and without tank/full."""
-    machine.write('import-tank',
-                  f'{NOT_MOUNTED}echo ONLINE >tank; exit {status}')
+def not_mounting(machine):
     list_as(machine, 'cat datasets')
-    machine.write('datasets', DATASETS)
-    machine.write('mount-tank/full', f'{NOT_MOUNTED}exit 1')
+    machine.write('datasets', DATASETS.replace('\n', REST))
+    for name in ('-a', 'tank/full'):
+        machine.write(f'mount-{name}', f'{NOT_MOUNTED}exit 1')
+
+
+def shared(machine):
+    """How often the command of --share has run."""
+    return machine.told('share \n')
 
 
 def test_encrypted():
@@ -52,15 +56,29 @@ def test_encrypted():
     a.write('keys', 'unavailable\tfile:///key\ttank/file\n'
                     'unavailable\tprompt\ttank/typed\n')
     a.write('datasets', ''.join(
-        f'no\ton\tunavailable\toff\t-\t/tank/{name}\ttank/{name}\n'
+        f'no\ton\tunavailable\toff\t0\t/tank/{name}\ttank/{name}{REST}'
         for name in ('file', 'typed')))
     a.write('load-key-tank/file', 'sed -i 1s/unavailable/available/ datasets')
     last = a.fail_over('--pool', 'tank', expect=PARTLY,
                        says=['tank/typed', 'key'])
     pair.check('tank/file' not in last, last)
     pair.equal([a.told(f'zfs {step}') for step in (
-        'load-key', 'load-key tank/file', 'mount', 'mount tank/file')], [1] * 4,
+        'load-key', 'load-key tank/file', 'mount')], [1] * 3,
         'keys and mounts')
+
+
+def test_key_behind_a_mount():
+    """It is loaded before anything is shared."""
+    a = Machine(lone_primary())
+    list_as(a, 'case $* in *keylocation*) cat keys ;; *) cat datasets ;; esac')
+    a.write('keys', 'unavailable\tfile:///link\ttank/secret\n')
+    a.write('datasets', f'no\ton\t-\toff\t0\t/keys\ttank/keys{REST}'
+            f'no\ton\tunavailable\toff\t0\t/secret\ttank/secret{REST}')
+    a.write('mount-tank/keys', 'sed -i 1s/no/yes/ datasets')
+    a.write('load-key-tank/secret',
+            'grep -q ^yes datasets || exit; sed -i s/unav/av/ datasets keys')
+    a.fail_over('--pool', 'tank', expect=DONE)
+    pair.equal(a.told('zfs mount -a\nzfs share -a'), 1, 'the last steps')
 
 
 def test_mount_order():
@@ -68,16 +86,14 @@ def test_mount_order():
     a = Machine(lone_primary())
     list_as(a, 'cat datasets')
     a.write('datasets', ''.join(
-        f'{mounted}\ton\t{key}\toff\t-\t{point}\ttank/{name}\n'
+        f'{mounted}\ton\t{key}\toff\t0\t{point}\ttank/{name}{REST}'
         for name, point, mounted, key in (
             ('a', '/srv/plain/in', 'no', 'available'),
             ('b', '/srv', 'no', 'available'),
             ('c', '/srv/plain', 'yes', '-'), ('d', '/srv2', 'yes', '-'))))
-    a.fail_over('--pool', 'tank', expect=DONE)
-    pair.equal([a.told('zfs unmount'),
-                a.told('zfs unmount tank/c\nzfs mount tank/b\n'
-                       'zfs mount tank/c\nzfs mount tank/a\n')], [1, 1],
-               'the order of the mounts')
+    a.fail_over('--pool', 'tank', expect=PARTLY, says=['would hide tank/c'])
+    pair.equal([a.told(f'zfs {step}') for step in (
+        'unmount', 'mount', 'mount tank/a')], [0, 1, 1], 'the mounts')
 
 
 def test_stale_shares():
@@ -85,33 +101,29 @@ def test_stale_shares():
     kept = '# of ZFS\n/own\\040pool *(rw)\n'
     a.write('proc/self/mounts', 'own /own\\040pool zfs rw 0 0\n')
     a.write('etc/exports.d/zfs.exports', f'/tank/closed *(rw)\n{kept}')
-    a.write('import-tank', 'cat etc/exports.d/zfs.exports >>told')
+    a.write('share--a', 'cat etc/exports.d/zfs.exports >>told')
     a.fail_over('--pool', 'tank', expect=DONE)
-    pair.equal([a.told(kept), a.told('closed')], [1, 0], 'shares at the import')
+    pair.equal([a.told(kept), a.told('closed')], [1, 0], 'the old shares')
 
 
 def test_not_mounted():
-    """The rest is served, whichever status zpool ends with for that."""
-    node = lone_primary()
-    for status in (1, 0):
-        a = Machine(node)
-        not_mounting(a, status)
-        a.fail_over('--pool', 'tank', expect=PARTLY, says=['/tank/full'])
-        pair.equal(a.told('share'), 1, 'shared')
-        if status == 0:
-            continue
-        # Again, and once that is mended.
+    """The rest is served."""
+    a = Machine(lone_primary())
+    not_mounting(a)
+    for attempts in (1, 2):
         a.fail_over('--pool', 'tank', expect=PARTLY, says=['tank/full'])
-        a.write('mount-tank/full', 'exit 0')
-        a.fail_over('--pool', 'tank', expect=DONE)
-        pair.equal(a.told('zfs mount'), 3, 'what was to be mounted')
+        pair.equal(shared(a), attempts, 'shared')
+    a.write('mount--a', 'exit 0')
+    a.fail_over('--pool', 'tank', expect=DONE)
+    pair.equal([a.told('zfs mount tank'), a.told('zfs mount tank/full')],
+               [2, 2], 'what was to be mounted')
 
 
 def test_imported_meanwhile():
     a = Machine(lone_primary())
     a.write('import-tank', 'echo ONLINE >tank')
     a.fail_over('--pool', 'tank', expect=DONE)
-    pair.equal(a.told('share'), 1, 'shared')
+    pair.equal(shared(a), 1, 'shared')
 
 
 def test_one_of_several():
@@ -125,12 +137,12 @@ def test_one_of_several():
         a.fail_over(*SOON, '--pool', 'tank', '--pool', 'home,data',
                     expect=PARTLY, says=['pool tank '])
         pair.check(a.has('home') and a.has('data'), 'the others are imported')
-        pair.equal(a.told('share'), 1, 'shared')
+        pair.equal(shared(a), 1, 'shared')
     # What hangs may have done its work.
     a = Machine(node)
     a.write('import-tank', 'echo ONLINE >tank; hang')
     a.fail_over(*SOON, '--pool', 'tank', expect=PARTLY, says=['not finished'])
-    pair.equal(a.told('share'), 1, 'shared')
+    pair.equal(shared(a), 1, 'shared')
     # Where it is the only one, nothing is served.
     a = Machine(node)
     a.write('import-tank', 'exit 1')
@@ -187,7 +199,8 @@ def test_names():
     a = Machine(lone_primary())
     a.fail_over('--pool=tank/', '--pool', ' home, tank', '--pool', '/data/x',
                 '--pool', 'old\N{NO-BREAK SPACE}', expect=DONE)
-    pair.equal([a.told(f'import -f -o cachefile=none -d /dev/disk/by-id {name}')
+    command = 'import -f -N -o cachefile=none -d /dev/disk/by-id'
+    pair.equal([a.told(f'{command} {name}')
                 for name in ('tank\n', 'home\n', 'data\n', 'old\n')], [1] * 4,
                'imports')
     for name in (',', '*', '/', '-m'):
@@ -215,8 +228,9 @@ def test_move():
           f'{a.directory}/other', expect=FAILED, says=['serves them again'])
     pair.equal((both.a.get('role'), a.has('tank'), a.has('home')),
                ('Primary', True, True), 'what a has taken back')
-    b.write('import-home', '')
-    not_mounting(b, 1)
+    for pool in ('tank', 'home'):
+        b.write(f'import-{pool}', '')
+    not_mounting(b)
     a.run('twinlog-move', '--pool', 'tank home', '--other',
           f'{a.directory}/other', expect=PARTLY, says=['moved', 'named above'])
     pair.equal(both.b.get('role'), 'Primary', 'role')
@@ -233,11 +247,11 @@ def test_move_back():
         a.write('export-tank', wrong)
         a.run('twinlog-move', *pools, expect=FAILED, says=['nothing has moved'])
         pair.check(a.has('home') and a.has('tank'), 'both are imported')
-    shared = a.told('share')
+    before = a.told('share')
     a.write('tank', 'SUSPENDED\n')
     a.run('twinlog-move', *pools, expect=FAILED, says=['Nothing was changed'])
     pair.equal(a.told('export home'), 2, 'exports')
-    pair.equal(a.told('share'), shared, 'shared')
+    pair.equal(a.told('share'), before, 'shared')
     # Where zpool cannot tell whether a pool is imported, it may well be.
     a.write('list-tank', 'exit 2')
     a.write('export-tank', 'exit 1')
@@ -248,7 +262,8 @@ def test_move_back():
 
 
 if __name__ == '__main__':
-    pair.main(test_encrypted, test_not_mounted, test_imported_meanwhile,
+    pair.main(test_encrypted, test_key_behind_a_mount, test_not_mounted,
+              test_imported_meanwhile,
               test_one_of_several, test_mount_order, test_stale_shares,
               test_suspended_before, test_share, test_no_answer,
               test_late_promotion, test_names, test_move, test_move_back)

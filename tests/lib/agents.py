@@ -35,6 +35,13 @@ case $1 in
   inherit) rm -f "$note" ;;
 esac
 '''
+# It has one mounted dataset, and cannot share that.
+ZFS_WITHOUT_SHARES = """#!/bin/sh
+case $* in
+  share*) exit 1 ;;
+  *createtxg*) echo yes on - off 0 /tank tank on off 1 1 - | tr ' ' '\\t' ;;
+esac
+"""
 GETENT = '''#!/bin/sh
 [ "$1" = netgroup ] || set -- hosts "$2"
 grep -sw -- "$2" "$TWINLOG_SYSROOT/etc/$1" || exit 2

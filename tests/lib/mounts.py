@@ -10,7 +10,7 @@ case $* in *twinlog:offline*) ;; *) exec mounting_zfs "$@" ;; esac
 ZPOOL = f"""#!/bin/sh
 [ "$1" != export ] || zfs unmount -a
 {file_disks.STAND_INS}/zpool "$@" || exit
-[ "$1" != import ] || zfs mount -a
+case $* in import*-N*) ;; import*) zfs mount -a ;; esac
 """
 
 

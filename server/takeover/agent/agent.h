@@ -36,10 +36,11 @@ struct pool {
   uint64_t scanned_layout; /* at first, unlike any LAYOUT */
   bool all_found;          /* by the last scan */
   bool fresh;              /* the disks were scanned after the peer was lost */
-  char *mounted;           /* machine_mounted, before an export or a share */
-  bool withholds;          /* a dataset is noted as unmounted */
-  char *unmounted; /* as in struct mount_result, after this attempt's mounts */
-  bool recalled;   /* an earlier attempt has served this import ... */
+  bool exported;           /* before this import */
+  char *mounted;           /* machine_mounted, before an export */
+  char *unmounted;         /* these two: struct mount_result of this attempt */
+  bool shared_by_mount;
+  bool recalled;        /* an earlier attempt has served this import ... */
   bool shared, started; /* ... and has shared it, and started the target */
   struct tl_pool_progress progress;
 };
@@ -81,6 +82,7 @@ struct agent {
     bool accepted; /* by this process, so no earlier one has dropped a log */
     bool dropped;  /* a log that ZFS had in use */
     char before[LOSS_SIZE];
+    char replay[LOSS_SIZE]; /* the loss by a replay that has ended early */
   } loss;
 };
 

@@ -159,6 +159,9 @@ goal_end (struct agent *a, struct tl_decision end)
     return stop (TL_DONE, "the peer is Primary and connected: nothing to do");
   attempt_say_times (a);
   loss_conclude (a);
+  /* No second run brings those writes back, so the caller must go on. */
+  if (!a->missing[0] && a->loss.replay[0])
+    return stop (TL_DONE, "the pools are served, but %s", a->loss.replay);
   if (!a->missing[0])
     return stop (TL_DONE, "done");
   if (count_usable (a) > 0 && !a->share_failed)

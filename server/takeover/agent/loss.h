@@ -36,6 +36,14 @@ bool loss_read (enum record which, char text[LOSS_SIZE]);
 /* Durably.  The empty TEXT removes the record.  False, after a message. */
 bool loss_write (enum record which, const char *text);
 
+/* Z1: record it as a loss if ZFS has ended a replay in the pools early. */
+void loss_look_at_replays (struct agent *a);
+
+/* Such as 2026-01-31T12:00:00Z. */
+struct loss_time {
+  char text[32];
+} loss_time (void);
+
 /* In the report of the connected peer, or NULL. */
 const char *loss_of_peer (const struct agent *a);
 

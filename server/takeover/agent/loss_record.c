@@ -1,7 +1,9 @@
-/* The record of an accepted loss, until an operator acknowledges it. */
+/* The record of a loss of writes, until an operator acknowledges it. */
 #include "agent/loss.h"
 
+#include <inttypes.h>
 #include <string.h>
+#include <time.h>
 
 /* Milliseconds. */
 #define REFUSE_AFTER 10000 /* a node that has just started lacks writes too */
@@ -26,6 +28,61 @@ loss_write (enum record which, const char *text)
     return true;
   inform ("cannot write %s: %m", machine_record_name (which, 0));
   return false;
+}
+
+struct loss_time
+loss_time (void)
+{
+  time_t now = machine_calendar ();
+  struct loss_time time;
+  struct tm tm;
+
+  strftime (time.text, sizeof time.text, "%FT%TZ", gmtime_r (&now, &tm));
+  return time;
+}
+
+static bool
+is_of_pools (const struct agent *a, const char *dataset)
+{
+  size_t length = strcspn (dataset, "/");
+
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    if (strlen (a->pools[p].is.name) == length &&
+        strncmp (a->pools[p].is.name, dataset, length) == 0)
+      return true;
+  return false;
+}
+
+/* An earlier loss stays in the record.  The cursor advances only with it. */
+void
+loss_look_at_replays (struct agent *a)
+{
+  char *stored = machine_load (RECORD_REPLAYS, 0), *failed, *rest;
+  uint64_t cursor = stored ? strtoull (stored, NULL, 10) : 0;
+  char names[160] = "", before[LOSS_SIZE], text[2 * LOSS_SIZE + 64];
+  unsigned n = 0;
+
+  rest = failed = machine_failed_replays (&cursor);
+  for (const char *name; (name = strsep (&rest, "\n"));)
+    if (name[0] && is_of_pools (a, name) && n++ == 0)
+      snprintf (names, sizeof names, "%s", name);
+  free (failed);
+  free (stored);
+  if (n == 0)
+    return;
+  snprintf (a->loss.replay, sizeof a->loss.replay,
+            "ZFS has ended the replay of %s%s early, so its last synchronous "
+            "writes are lost; see the kernel's log",
+            names, n > 1 ? " and others" : "");
+  inform ("%s", a->loss.replay);
+  loss_read (RECORD_LOSS, before);
+  snprintf (text, sizeof text, "found at %s: %s%s%s", loss_time ().text,
+            a->loss.replay, before[0] ? "; another was " : "", before);
+  text[LOSS_SIZE - 1] = '\0';
+  if (!loss_write (RECORD_LOSS, text))
+    return;
+  snprintf (text, sizeof text, "%" PRIu64, cursor);
+  machine_store (RECORD_REPLAYS, 0, text);
 }
 
 const char *

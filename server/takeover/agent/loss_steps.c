@@ -2,7 +2,6 @@
 #include "agent/loss.h"
 
 #include <string.h>
-#include <time.h>
 
 static void
 describe (const struct agent *a, char *text, size_t size)
@@ -22,10 +21,8 @@ static bool
 record (struct agent *a)
 {
   char text[LOSS_SIZE];
-  time_t now = machine_calendar ();
-  struct tm tm;
-  size_t used = strftime (text, sizeof text,
-                          "accepted at %FT%TZ: ", gmtime_r (&now, &tm));
+  size_t used = (size_t)snprintf (text, sizeof text,
+                                  "accepted at %s: ", loss_time ().text);
 
   describe (a, text + used, sizeof text - used);
   loss_read (RECORD_LOSS, a->loss.before);

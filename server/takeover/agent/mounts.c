@@ -1,7 +1,7 @@
 /* The watcher has a job mount the datasets that an attempt could not, and note
  * in the pools which are mounted: rules T2 and Z3 of twinlog-agent(7).
  */
-#include "agent/watcher.h"
+#include "agent/loss.h"
 
 /* Milliseconds. */
 #define LAST 15000  /* a handover starts no command for the notes after this */
@@ -11,6 +11,14 @@
 #define EVERY 60000 /* a new unmounted dataset changes no mount */
 
 #define FOLLOWS "follows-mount-notes"
+#define ADVANCES "notes-known-datasets"
+
+static struct peer_notes
+notes_of (const json_t *peer)
+{
+  return (struct peer_notes){.ignores = peer && !status_is_true (peer, FOLLOWS),
+                             .omits = peer && !status_is_true (peer, ADVANCES)};
+}
 
 /* ---- The job ---- */
 
@@ -18,7 +26,7 @@ struct pass {
   struct tl_mounting facts;
   uint64_t stamp;
   int lock;
-  bool changed;
+  bool changed, peer_omits;
   /* The last attempt has left nothing, even without its record. */
   bool unfailed;
   const char *owed; /* the pool's datasets that await their repair */
@@ -52,18 +60,28 @@ note_pool (struct pass *pass, const char *pool)
 {
   struct datasets all;
   bool listed = machine_mount_facts (pool, &all, &pass->facts), valid = true;
+  uint64_t known = all.newest;
 
   for (unsigned i = 0; listed && valid && i < all.n; i++) {
+    struct tl_mount *mount = &all.at[i].mount;
     enum tl_mount_note note;
 
-    all.at[i].mount.owed = dataset_is_in (pass->owed, all.at[i].name);
-    note = tl_mount_note (&all.at[i].mount, &pass->facts);
-    if (note == all.at[i].mount.note)
-      continue;
-    valid = is_current (pass);
-    if (valid && machine_note_mount (all.at[i].name, note, pass->lock))
+    mount->owed = dataset_is_in (pass->owed, all.at[i].name);
+    note = tl_mount_note (mount, &pass->facts);
+    valid = note == mount->note || is_current (pass);
+    if (valid && note != mount->note &&
+        machine_note_mount (all.at[i].name, note, pass->lock)) {
+      mount->note = note;
       pass->changed = true;
+    }
+    if (!tl_mount_is_known (mount))
+      known = all.known;
   }
+  /* Otherwise the datasets that such a peer creates would count as new here. */
+  if (pass->peer_omits)
+    known = UINT64_MAX;
+  if (listed && valid && known != all.known && is_current (pass))
+    machine_note_known (pool, known, pass->lock);
   datasets_clear (&all);
   return valid;
 }
@@ -123,7 +141,8 @@ run_pass (void *state)
   const struct watcher *w = state;
   struct agent *a = w->a;
   const struct noter *n = &w->noter;
-  struct pass pass = {.stamp = machine_mount_stamp ()};
+  struct pass pass = {.stamp = machine_mount_stamp (),
+                      .peer_omits = n->peer.omits};
   bool done = true;
 
   if (pass.stamp == n->stamp && !n->requested && w->now < n->due_at)
@@ -134,10 +153,11 @@ run_pass (void *state)
   pass.unfailed = !w->turn.unserved && !a->facts.owed;
   pass.facts =
       (struct tl_mounting){.settled = n->requested || pass.stamp == n->stamp,
-                           .peer_ignores = n->peer_ignores};
+                           .peer_ignores = n->peer.ignores};
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (a->pools[p].served && a->pools[p].listed && !a->pool_facts[p].suspended)
       done = visit_pool (&pass, a, &a->pools[p]) && done;
+  loss_look_at_replays (a);
   return json_pack ("{s:o, s:b, s:b}", "stamp", tl_decimal_json (pass.stamp),
                     "done", done && pass.facts.settled, "changed",
                     pass.changed);
@@ -146,9 +166,9 @@ run_pass (void *state)
 void
 mounts_note_last (const struct agent *a)
 {
-  const json_t *peer = node_peer_report (a);
-  struct pass pass = {.facts.peer_ignores =
-                          peer && !status_is_true (peer, FOLLOWS),
+  struct peer_notes peer = notes_of (node_peer_report (a));
+  struct pass pass = {.facts.peer_ignores = peer.ignores,
+                      .peer_omits = peer.omits,
                       .end = machine_now () + LAST};
 
   if (a->facts.fence == TL_FENCE_OFF || a->options.dry_run ||
@@ -198,12 +218,14 @@ mounts_turn (struct watcher *w)
   static const struct job_kind kind = {"the check of the mounts", run_pass,
                                        LOGS_LIMIT, true};
   const json_t *peer = node_peer_report (w->a);
+  struct peer_notes notes = notes_of (peer);
   struct noter *n = &w->noter;
   enum tl_fact changed = serves (w) ? machine_mounts_changed () : TL_UNKNOWN;
 
   reap (w);
-  if (peer && n->peer_ignores == status_is_true (peer, FOLLOWS)) {
-    n->peer_ignores = !n->peer_ignores;
+  if (peer &&
+      (notes.ignores != n->peer.ignores || notes.omits != n->peer.omits)) {
+    n->peer = notes;
     n->due_at = earlier (n->due_at, w->now + SETTLE);
   }
   if (!w->lacking[0])
@@ -230,4 +252,5 @@ void
 mounts_report (json_t *report)
 {
   json_object_set_new (report, FOLLOWS, json_true ());
+  json_object_set_new (report, ADVANCES, json_true ());
 }

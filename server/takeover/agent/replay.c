@@ -2,7 +2,7 @@
  * Z1 and Z2 of twinlog-agent(7).  A job does that in passes, until no
  * dataset is left.
  */
-#include "agent/watcher.h"
+#include "agent/loss.h"
 
 #include <string.h>
 
@@ -26,7 +26,8 @@ struct pass {
   int lock;
   unsigned mounted;
   bool failed;
-  int64_t listing; /* milliseconds */
+  bool insists, trusts; /* as in struct replayer */
+  int64_t listing;      /* milliseconds */
 };
 
 /* A read-only dataset gets no synchronous writes; it may be a locked backup. */
@@ -95,14 +96,22 @@ pass_pool (struct pass *pass, unsigned p)
   int64_t began = machine_now ();
   struct datasets all;
   bool listed = machine_datasets (pass->a->pools[p].is.name, &all);
+  json_t *record = served_load ();
+  bool exported =
+      !pass->insists &&
+      status_is_true (served_entry (record, &pass->a->pools[p]), "exported");
 
+  json_decref (record);
   pass->listing += machine_now () - began;
   for (struct dataset *one = all.at; listed && one < all.at + all.n; one++) {
-    enum tl_replay next;
+    enum tl_replay next, otherwise;
 
     one->facts.replayed =
         pass->before && !json_object_get (pass->before, one->guid);
+    otherwise = tl_replay_next (&one->facts);
+    one->facts.exported = exported;
     next = tl_replay_next (&one->facts);
+    pass->trusts |= next != otherwise;
     if (next == TL_REPLAY_MOUNT || next == TL_REPLAY_RESET)
       mount (pass, one, next == TL_REPLAY_RESET);
     else if (next != TL_REPLAY_DONE)
@@ -124,7 +133,8 @@ run_pass (void *state)
 {
   struct watcher *w = state;
   struct agent *a = w->a;
-  struct pass pass = {a, w->replayer.left, json_object (), .lock = -1};
+  struct pass pass = {a, w->replayer.left, json_object (), .lock = -1,
+                      .insists = w->replayer.insists};
   int64_t pause;
 
   for (unsigned p = 0; p < a->facts.n_pools; p++)
@@ -133,10 +143,11 @@ run_pass (void *state)
   if (pass.mounted > 0)
     inform ("replayed the intent log of %u unmounted dataset%s", pass.mounted,
             pass.mounted == 1 ? "" : "s");
+  loss_look_at_replays (a);
   pause = (pass.failed ? AFTER_FAILURE : PAUSE) +
           earlier (IDLE_PART * pass.listing, IDLE_MOST);
-  return json_pack ("{s:o, s:I}", "left", pass.left, "pause",
-                    (json_int_t)pause);
+  return json_pack ("{s:o, s:I, s:b}", "left", pass.left, "pause",
+                    (json_int_t)pause, "trusts", pass.trusts);
 }
 
 /* ---- The watcher ---- */
@@ -159,13 +170,16 @@ reap (struct watcher *w)
       tl_write_through_retry (&w->changer.rules);
     json_decref (r->left);
     r->left = json_incref (left);
+    r->trusts |= status_is_true (result, "trusts");
     r->due_at = w->now + number_in (result, "pause");
     report_soon (w);
   }
   json_decref (result);
 }
 
-/* Each import begins again with all datasets. */
+/* Each import begins again with all datasets.  So does a refused offline after
+ * an export, which can keep a log too.
+ */
 static void
 look_at_imports (struct watcher *w)
 {
@@ -176,8 +190,11 @@ look_at_imports (struct watcher *w)
   for (unsigned p = 0; p < t->n_pools; p++)
     if (is_usable (&t->pools[p]))
       pools += t->pools[p].guid + w->a->pools[p].serial;
-  if (pools == r->pools)
+  if (pools == r->pools &&
+      !(r->trusts && w->changer.rules.obstacle == TL_OBSTACLE_REFUSED))
     return;
+  r->insists = pools == r->pools;
+  r->trusts = false;
   json_decref (r->left);
   r->left = NULL;
   r->pools = pools;

@@ -65,12 +65,12 @@ record_pools (struct agent *a, bool shared)
 
   for (struct pool *pool = a->pools; pool < a->pools + a->facts.n_pools; pool++)
     if (pool->unmounted)
-      json_object_set_new (record, pool->is.name,
-                           json_pack ("{s:o, s:s, s:b, s:b}", "serial",
-                                      tl_decimal_json (pool->serial),
-                                      "unmounted", pool->unmounted, "shared",
-                                      shared || pool->shared, "started",
-                                      !a->start_failed));
+      json_object_set_new (
+          record, pool->is.name,
+          json_pack ("{s:o, s:s, s:b, s:b, s:b}", "serial",
+                     tl_decimal_json (pool->serial), "unmounted",
+                     pool->unmounted, "shared", shared || pool->shared,
+                     "started", !a->start_failed, "exported", pool->exported));
   a->unrecorded = !served_store (record);
 }
 
@@ -92,56 +92,28 @@ services_share (struct agent *a, const char *command)
   return run.status == 0;
 }
 
-/* Also true in doubt.  A recent unmount has no note yet. */
-static bool
-has_unmounted (const struct pool *pool)
-{
-  struct tl_mounting facts = {0};
-  struct datasets all;
-  bool has = !machine_mount_facts (pool->is.name, &all, &facts);
-
-  for (unsigned i = 0; i < all.n; i++)
-    has |= all.at[i].mount.automatic && !all.at[i].mount.mounted;
-  datasets_clear (&all);
-  return has;
-}
-
-/* zfs share -a also mounts what the administrator has unmounted, and shares
- * what the administrator has unshared.
+/* False if another attempt has to share.  With a command of the site, that
+ * alone decides.
  */
-static bool
-share_datasets (struct agent *a)
-{
-  struct pool *end = a->pools + a->facts.n_pools;
-  bool all = true, shared = true;
-
-  for (const struct pool *pool = a->pools; pool < end; pool++)
-    all = all && !pool->withholds && !pool->shared &&
-          !(pool->recalled && has_unmounted (pool));
-  if (all)
-    return services_share (a, ZFS_SHARE);
-  for (const struct pool *pool = a->pools; pool < end; pool++)
-    if (pool->unmounted && !pool->shared)
-      shared &= machine_share_mounted (pool->is.name, NULL, a->missing);
-  return shared;
-}
-
-/* False if another attempt has to share. */
 static bool
 share (struct agent *a)
 {
   const char *command = a->options.share;
-  bool own = strcmp (command, ZFS_SHARE) != 0; /* the site's */
+  bool own = strcmp (command, ZFS_SHARE) != 0, shared = true;
+  char ignored[MISSING_SIZE] = "";
 
-  /* The site's command may only start a service, which still runs. */
-  if (!own || (a->serves_again && command[0]))
-    a->share_failed = !share_datasets (a) && !own;
-  if (own && !a->keeps_stop)
+  if (own || announce (a, "sharing the mounted datasets"))
+    for (struct pool *pool = a->pools; pool < a->pools + a->facts.n_pools;
+         pool++)
+      if (pool->unmounted && !pool->shared && !pool->shared_by_mount &&
+          !(own && pool->recalled))
+        shared &= machine_share_mounted (pool->is.name, NULL,
+                                         own && !a->serves_again ? ignored
+                                                                 : a->missing);
+  if (!own)
+    a->share_failed = !shared;
+  else if (!a->keeps_stop)
     a->share_failed = !services_share (a, command);
-  /* Z3.  An import cannot leave a dataset out. */
-  for (unsigned p = 0; p < a->facts.n_pools; p++)
-    if (a->pools[p].withholds)
-      machine_unmount_noted (a->pools[p].is.name, a->pools[p].mounted);
   return !a->share_failed && !(own && a->keeps_stop);
 }
 

@@ -82,6 +82,8 @@ struct replayer {
   struct work work;
   uint64_t pools; /* the sum of their GUIDs and serials */
   bool outdated;  /* they have changed since the job began */
+  bool trusts;    /* a pass has left datasets out after an export ... */
+  bool insists;   /* ... and ZFS has refused an offline since */
   json_t *left;   /* by the last pass; NULL: there was none */
   int64_t due_at;
 };
@@ -91,7 +93,11 @@ struct noter {
   struct work work;
   uint64_t stamp; /* of the mounts, at the last pass */
   bool stirred;   /* a mount of any kind has changed since */
-  bool requested, peer_ignores;
+  bool requested;
+  struct peer_notes {
+    bool ignores; /* as in struct tl_mounting */
+    bool omits;   /* its release does not advance machine_note_known */
+  } peer;
   int64_t due_at;
   struct timer repair; /* while a dataset is missing */
 };

@@ -1,7 +1,7 @@
 /* Import, mount and export.  What fails with one pool is named in the last
  * line, and keeps no other pool from being served.
  */
-#include "agent/agent.h"
+#include "agent/loss.h"
 
 #define ENDING 100000 /* milliseconds for programs that are being stopped */
 
@@ -20,7 +20,8 @@ mount_rest (struct agent *a, unsigned p)
 
   free (pool->unmounted);
   pool->unmounted = result.unmounted;
-  pool->withholds = result.withholds;
+  pool->shared_by_mount = result.shared;
+  loss_look_at_replays (a);
 }
 
 /* T2.  Whatever else has gone since then, the administrator has taken away. */
@@ -34,6 +35,7 @@ recall (struct agent *a, unsigned p)
                    !a->pool_facts[p].log_dropped;
   if (pool->recalled) {
     pool->unmounted = allocated (strdup (text_in (entry, "unmounted")));
+    pool->exported = status_is_true (entry, "exported");
     pool->shared = status_is_true (entry, "shared");
     pool->started = status_is_true (entry, "started");
     if (pool->unmounted[0])
@@ -51,9 +53,6 @@ zfs_mount (struct agent *a, unsigned p)
     inform ("pool %s is imported already", a->pools[p].is.name);
   if (!a->options.dry_run && !recall (a, p))
     mount_rest (a, p);
-  /* Whatever its note says, a mounted dataset may have clients. */
-  if (a->pools[p].withholds && !a->pools[p].mounted)
-    a->pools[p].mounted = machine_mounted (a->pools[p].is.name);
   return TL_RESULT_DONE;
 }
 
@@ -131,8 +130,7 @@ import_ends (const struct agent *a, unsigned p)
   return lock != -1;
 }
 
-/* The exit status of zpool says little.  If a dataset could not be mounted, it
- * is 1 up to OpenZFS 2.1, and 0 from 2.2 on.
+/* The exit status of zpool says little: the pool may be here after a failure.
  */
 enum tl_result
 zfs_import (struct agent *a, struct tl_decision decision)
@@ -142,6 +140,7 @@ zfs_import (struct agent *a, struct tl_decision decision)
   const struct tl_pool_facts *facts = &a->pool_facts[p];
   enum tl_result result = TL_RESULT_FAILED;
   bool drops = decision.reason == TL_BECAUSE_LOG_LOST;
+  bool exported = facts->label == TL_LABEL_EXPORTED;
   uint64_t txg = facts->imported_txg;
   struct outcome run;
   int lock;
@@ -183,6 +182,7 @@ zfs_import (struct agent *a, struct tl_decision decision)
           a->pools[p].health);
   else {
     result = TL_RESULT_DONE;
+    a->pools[p].exported = exported && !drops;
     if (run.status == RUN_HUNG && !import_ends (a, p))
       lack (a->missing,
             "pool %s is imported, but zpool import has not finished", name);

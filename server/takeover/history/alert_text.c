@@ -118,6 +118,8 @@ loss_text (const struct alert *alert)
   if (any_says (alert, "loss", "unknown"))
     return "Unknown. If the promotion could lose writes, the node's log says "
            "so.";
+  if (any_says (alert, "loss", "none") && text_in (node, "log-loss")[0])
+    return "The log itself lost nothing.";
   if (any_says (alert, "loss", "none"))
     return "The log lost nothing. Only writes that bypass it, as with "
            "sync=disabled or an async export, can be lost; twinlog check "

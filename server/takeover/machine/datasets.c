@@ -3,11 +3,6 @@
 #include "machine/zfs/notes.h"
 #include "machine/zfs/table.h"
 
-/* Without mount.zfs, any mountpoint= and canmount= will do.  The mount ends
- * with its namespace, so /tmp is covered for nobody else.
- */
-#define MOUNT "mount -n -i -t zfs \"$1\" /tmp -o "
-
 enum {
   TYPE,
   MOUNTED,
@@ -46,6 +41,7 @@ machine_datasets (const char *pool, struct datasets *all)
         .facts = {.zvol = zvol,
                   .mounted = is (field[MOUNTED], "yes"),
                   .readonly = is (field[READONLY], "on"),
+                  .encrypted = !is (field[KEY], "-"),
                   .locked = is (field[KEY], "unavailable"),
                   .hidden = zvol && is (field[VOLMODE], "none"),
                   .unlogged = is (field[SYNC], "disabled"),
@@ -69,26 +65,16 @@ execute (const char *const *argv, int lock)
   return outcome_of (&run);
 }
 
-/* As a slave, the namespace keeps no mount that the machine removes. */
-static struct outcome
-in_private (const struct dataset *dataset, const char *script, int lock)
-{
-  return execute (WORDS ("unshare", "--mount", "--propagation", "slave", "sh",
-                         "-c", script, "sh", dataset->name),
-                  lock);
-}
-
-/* A read-only mount replays too (zfsvfs_setup of OpenZFS), but two mounts must
- * have the same mode (zpl_mount_impl).  So this has the mode of zfs mount,
- * which may run meanwhile; the other mode joins the mount of a container.
+/* A read-only mount replays too, but does not empty the delete queue, which
+ * would modify a replica (zfsvfs_setup of OpenZFS).  Two mounts must have the
+ * same mode (zpl_mount_impl), so the second only joins that of a container.
  */
 static struct outcome
 replay (const struct dataset *dataset, int lock)
 {
-  return in_private (dataset,
-                     dataset->facts.readonly ? MOUNT "ro || " MOUNT "rw"
-                                             : MOUNT "rw || " MOUNT "ro",
-                     lock);
+  return execute (
+      IN_PRIVATE (MOUNT_ON_TMP "ro || " MOUNT_ON_TMP "rw", dataset->name),
+      lock);
 }
 
 /* zil_destroy clears a header only if that has a log block.  The read-only
@@ -97,11 +83,13 @@ replay (const struct dataset *dataset, int lock)
 static struct outcome
 reset (const struct dataset *dataset, int lock)
 {
-  struct outcome end = in_private (
-      dataset, MOUNT "rw && touch -c -r /tmp /tmp && sync /tmp", lock);
+  struct outcome end = execute (
+      IN_PRIVATE (MOUNT_ON_TMP "rw && touch -c -r /tmp /tmp && sync /tmp",
+                  dataset->name),
+      lock);
 
   if (end.status == 0)
-    end = in_private (dataset, MOUNT "ro", lock);
+    end = execute (IN_PRIVATE (MOUNT_ON_TMP "ro", dataset->name), lock);
   if (end.status == 0 && dataset->facts.stale)
     end = execute (WORDS ("zfs", "inherit", STALE_NOTE, dataset->name), lock);
   return end;
@@ -117,6 +105,35 @@ machine_change_dataset (enum dataset_verb verb, const struct dataset *dataset,
     return (verb == DATASET_RESET ? reset : replay) (dataset, lock);
   snprintf (note, sizeof note, STALE_NOTE "=%s", dataset->guid);
   return execute (WORDS ("zfs", "set", note, dataset->name), lock);
+}
+
+/* The mount succeeds all the same, and only the kernel's log has a trace: see
+ * zil_replay_error.  A read of that log needs room for a whole record.
+ */
+char *
+machine_failed_replays (uint64_t *cursor)
+{
+  FILE *log = fdopen (
+      open (host_path ("/dev/kmsg"), O_RDONLY | O_NONBLOCK | O_CLOEXEC), "r");
+  char buffer[8192], line[sizeof buffer], number[24], name[256], *text = NULL;
+  size_t size;
+  FILE *names = allocated (open_memstream (&text, &size));
+
+  if (log)
+    setvbuf (log, buffer, _IOFBF, sizeof buffer);
+  while (log && fgets (line, sizeof line, log))
+    if (sscanf (line,
+                "4,%23[0-9],%*[^;];WARNING: ZFS replay transaction error "
+                "%*[^,], dataset %255[^,]",
+                number, name) == 2 &&
+        strtoull (number, NULL, 10) > *cursor) {
+      *cursor = strtoull (number, NULL, 10);
+      fprintf (names, "\n%s\n", name);
+    }
+  if (log)
+    fclose (log);
+  fclose (names);
+  return text;
 }
 
 /* See zil_claim.  A development version ends in .99. */

@@ -50,6 +50,38 @@ is (const char *field, const char *word)
   return strcmp (field, word) == 0;
 }
 
+/* keys.c: load the keys for ORDER, also from files in the datasets that are
+ * wanted in ALL.  FAILED gets the roots whose key file or URL has failed.
+ * False: a key file may become readable once other datasets are mounted.
+ */
+struct file_systems;
+enum keys_round {
+  KEYS_ONCE,
+  KEYS_FIRST, /* a key file that fails is not reported yet */
+  KEYS_SECOND /* only key files */
+};
+bool keys_load (const struct mount_order *order, const struct file_systems *all,
+                enum keys_round round, FILE *failed, char *missing);
+
+/* mounts_remote.c: neither looks at a mountpoint itself. */
+unsigned mounts_count_at (const char *point);
+void mounts_detach_remote (const struct file_systems *all);
+
+/* Run SCRIPT with its arguments in a mount namespace of its own.  As a slave,
+ * that keeps no mount that the machine removes.
+ */
+#define IN_PRIVATE(script, ...)                                                \
+  WORDS ("unshare", "--mount", "--propagation", "slave", "sh", "-c", script,   \
+         "sh", __VA_ARGS__)
+
+/* For such a script; the mode follows.  Without mount.zfs, any mountpoint= and
+ * canmount= will do.
+ */
+#define MOUNT_ON_TMP "mount -n -i -t zfs \"$1\" /tmp -o "
+
+/* A repair fails again and again, and must not keep its job waiting. */
+#define REPAIR_LIMIT 20000 /* milliseconds */
+
 /* flock with OPERATION.  FD, or -1 with errno after FD has been closed. */
 int lock_within (int fd, int operation, int64_t limit);
 

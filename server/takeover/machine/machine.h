@@ -288,8 +288,8 @@ int machine_pool_property (const char *pool, const char *property,
 bool machine_list (bool guids, struct listing *listing);
 bool machine_list_again (struct listing *listing); /* with listing_update */
 
-/* Both continue after RUN_HUNG, and after the caller's death.  The status of an
- * import does not tell whether the pool is imported.
+/* Both continue after RUN_HUNG, and after the caller's death.  An import mounts
+ * nothing, and its status does not tell whether the pool is imported.
  */
 struct outcome machine_import (const struct import_order *order);
 struct outcome machine_export (const char *pool, bool aloud, int lock);
@@ -311,7 +311,7 @@ bool machine_pool_holder (const char *pool, char who[256]);
 
 /* ---- mounts.c ---- */
 
-/* Mount what an import mounts, and what was mounted before.  The caller frees
+/* Mount what is expected, and share it if that is quick.  The caller frees
  * UNMOUNTED.  Each list of datasets is as in dataset_is_in.
  */
 struct mount_result machine_mount (const struct mount_order *order,
@@ -321,11 +321,15 @@ struct mount_result machine_mount (const struct mount_order *order,
 bool machine_share_mounted (const char *pool, const char *only,
                             char missing[MISSING_SIZE]);
 
+/* What is mounted now, to be freed. */
+char *machine_mounted (const char *pool);
+
+/* ---- keys.c ---- */
+
 /* Load the keys that need no prompt. */
 void machine_load_keys (const char *pool, char missing[MISSING_SIZE]);
 
-/* What is mounted now; and a locked dataset, or NULL.  Both are to be freed. */
-char *machine_mounted (const char *pool);
+/* To be freed; or NULL. */
 char *machine_locked_dataset (const char *pool);
 
 /* ---- mount_notes.c: for rules/mounts.h ---- */
@@ -342,14 +346,10 @@ uint64_t machine_mount_stamp (void);
 bool machine_mount_facts (const char *pool, struct datasets *all,
                           struct tl_mounting *facts);
 
-/* The command inherits LOCK. */
+/* Each command inherits LOCK. */
 bool machine_note_mount (const char *dataset, enum tl_mount_note note,
                          int lock);
-
-/* Unmount what is noted as unmounted, unless it is in KEPT, which is from
- * machine_mounted or NULL.
- */
-void machine_unmount_noted (const char *pool, const char *kept);
+void machine_note_known (const char *pool, uint64_t newest, int lock);
 
 /* ---- datasets.c: for rules/replay.h ---- */
 
@@ -357,6 +357,11 @@ void machine_unmount_noted (const char *pool, const char *kept);
 bool machine_datasets (const char *pool, struct datasets *all);
 struct outcome machine_change_dataset (enum dataset_verb verb,
                                        const struct dataset *dataset, int lock);
+
+/* The datasets of any pool whose replay ZFS has ended early since *CURSOR,
+ * which is 0 at first, and advances.  To be freed.
+ */
+char *machine_failed_replays (uint64_t *cursor);
 
 /* Does import -m leave the headers of the dropped logs?  True if unknown. */
 bool machine_keeps_headers (void);

@@ -4,6 +4,7 @@
 #include "machine/zfs/file_systems.h"
 #include "file/mounts.h"
 
+#include <inttypes.h>
 #include <poll.h>
 #include <sys/stat.h>
 #include <xxhash.h>
@@ -62,38 +63,19 @@ machine_mount_stamp (void)
   return sum;
 }
 
-/* Would zfs unmount ONE affect another mount?  It includes the descendants. */
-static bool
-has_dependent (const struct file_systems *all, const struct file_system *one)
-{
-  for (const struct file_system *f = all->at; f < all->at + all->n; f++)
-    if (f != one && f->facts.mounted &&
-        (is (f->point, one->point) || host_is_below (f->point, one->point) ||
-         host_is_below (f->name, one->name)))
-      return true;
-  return false;
-}
-
 static struct tl_mount
-facts_of (const struct file_systems *all, const struct file_system *one,
-          const json_t *table)
+facts_of (const struct file_system *one, const json_t *table)
 {
   struct tl_mount facts = one->facts;
   char real[PATH_MAX];
 
-  if (facts.manual && (facts.mounted || facts.note != TL_MOUNT_UNNOTED))
-    facts.covers = file_system_has_twin (all, one);
   if (facts.manual && facts.mounted) {
     const json_t *entry =
         json_object_get (table, realpath (one->point, real) ?: one->point);
 
     facts.in_place = is (require_text (entry, 0), one->name);
     facts.readonly = json_is_true (json_array_get (entry, 1));
-  } else if (facts.automatic && !facts.mounted)
-    facts.covers = json_object_get (table, one->point) ||
-                   file_system_has_twin (all, one) ||
-                   has_dependent (all, one) ||
-                   host_has_entries (one->point) != TL_NO;
+  }
   return facts;
 }
 
@@ -105,60 +87,47 @@ machine_mount_facts (const char *pool, struct datasets *all,
   int status = file_systems_list (pool, here.options.timeout, &listed);
   json_t *table = read_table ();
 
-  *all = (struct datasets){.text = listed.text};
-  facts->any = false;
+  *all = (struct datasets){
+      .text = listed.text, .newest = listed.newest, .known = listed.known};
+  facts->any = listed.any;
   facts->site_mounts = require_may_mount (&(struct subject){
       .volume = here.options.volume, .share = here.options.share});
-  for (unsigned i = 0; i < listed.n; i++) {
-    facts->any = facts->any || listed.at[i].facts.mounted;
+  FOR_FILE_SYSTEMS (one, &listed)
     *APPEND (all->at, all->n) =
-        (struct dataset){.name = listed.at[i].name,
-                         .mount = facts_of (&listed, &listed.at[i], table)};
-  }
+        (struct dataset){.name = one->name, .mount = facts_of (one, table)};
   free (listed.at);
   json_decref (table);
   return status == 0;
 }
 
-bool
-machine_note_mount (const char *dataset, enum tl_mount_note note, int lock)
+static bool
+change (const char *verb, const char *setting, const char *dataset, int lock)
 {
-  char setting[sizeof MOUNT_NOTE + 8] = MOUNT_NOTE;
-  struct run run = patient (WORDS (
-      "zfs", note == TL_MOUNT_UNNOTED ? "inherit" : "set", setting, dataset));
+  struct run run = patient (WORDS ("zfs", verb, setting, dataset));
 
-  if (note != TL_MOUNT_UNNOTED)
-    snprintf (setting, sizeof setting, MOUNT_NOTE "=%s",
-              mount_note_words[note]);
-  inform ("noting the state of a mount: zfs %s %s %s", run.argv[1], setting,
-          dataset);
   run.keep_fd = lock;
   run_aloud (&run);
   return outcome_of (&run).status == 0;
 }
 
-/* A dataset that stays mounted fails no takeover. */
-void
-machine_unmount_noted (const char *pool, const char *kept)
+bool
+machine_note_mount (const char *dataset, enum tl_mount_note note, int lock)
 {
-  struct file_systems all;
+  const char *verb = note == TL_MOUNT_UNNOTED ? "inherit" : "set";
+  char setting[sizeof MOUNT_NOTE + 8] = MOUNT_NOTE;
 
-  file_systems_list (pool, here.options.timeout, &all);
-  for (bool again = true; again;) {
-    again = false;
-    for (unsigned i = all.n; i-- > 0;) {
-      struct file_system *one = &all.at[i];
-      struct run run = patient (WORDS ("zfs", "unmount", one->name));
+  if (note != TL_MOUNT_UNNOTED)
+    snprintf (setting, sizeof setting, MOUNT_NOTE "=%s",
+              mount_note_words[note]);
+  inform ("noting the state of a mount: zfs %s %s %s", verb, setting, dataset);
+  return change (verb, setting, dataset, lock);
+}
 
-      if (one->facts.note != TL_MOUNT_NO || !one->facts.mounted ||
-          dataset_is_in (kept, one->name) || has_dependent (&all, one))
-        continue;
-      inform ("unmounting %s, which was not mounted before", one->name);
-      one->facts.mounted = run_aloud (&run) != 0;
-      one->facts.note = TL_MOUNT_UNNOTED;
-      run_clear (&run);
-      again = true;
-    }
-  }
-  file_systems_clear (&all);
+void
+machine_note_known (const char *pool, uint64_t newest, int lock)
+{
+  char setting[sizeof KNOWN_NOTE + 24];
+
+  snprintf (setting, sizeof setting, KNOWN_NOTE "=%" PRIu64, newest);
+  change ("set", setting, pool, lock);
 }

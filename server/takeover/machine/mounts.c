@@ -1,213 +1,266 @@
-/* The mounts and keys of the datasets of a pool. */
+/* Mounts and shares the datasets of a pool: rule Z3 of twinlog-agent(7). */
 #include "machine/here.h"
 #include "machine/zfs/file_systems.h"
-#include "machine/zfs/table.h"
 #include "serve/exports.h"
 
-#define REPAIR_LIMIT 20000 /* milliseconds */
+#define AT_ONCE 8 /* commands */
 
-/* The N COLUMNS of each dataset of POOL; the caller clears the result. */
-static struct zfs_table
-list (const char *pool, const char *columns, unsigned n)
-{
-  struct zfs_query query = {.dataset = pool,
-                            .columns = columns,
-                            .patient = true,
-                            .limit = here.options.timeout};
+/* ---- The plan ---- */
 
-  return zfs_table_read (&query, n);
-}
-
-/* The dataset is the last of three or four words. */
-static bool
-for_dataset (char *missing, const char *doing, const char *const argv[4])
-{
-  struct run run = patient (argv);
-  const char *name = argv[3] ?: argv[2];
-
-  run.without_dns = is (argv[1], "share") && services_export_later ();
-  inform ("%s %s", doing, name);
-  if (run_aloud (&run) != 0)
-    lack (missing, "%s %s failed: %s", doing, name, run.output);
-  return outcome_of (&run).status == 0;
-}
-
-/* A repair fails again and again, so it logs only its success.  A key server
- * must not keep it waiting.
+/* Replace ALL, and return the status of zfs.  FRESH is left only where it calls
+ * for a look at the mountpoint.  The first call sets *ADOPTED.
  */
-static bool
-try_dataset (char *missing, const char *doing, const char *const argv[4])
+static int
+plan (const struct mount_order *order, struct file_systems *all,
+      enum tl_fact *adopted)
 {
-  bool done = run_succeeds (REPAIR_LIMIT, argv);
+  bool unnoted;
+  int status;
 
-  if (done)
-    inform ("%s %s has succeeded", doing, argv[3] ?: argv[2]);
-  return done;
-}
-
-/* Is ROOT among NAMES, or above one of them? */
-static bool
-leads_to (const char *names, const char *root)
-{
-  char start[POOL_NAME_SIZE + 2];
-
-  snprintf (start, sizeof start, "\n%s/", root);
-  return dataset_is_in (names, root) || strstr (names, start);
-}
-
-/* FAILED, unless it is NULL, gets the roots whose key file or URL has failed.
- */
-static void
-load_keys (const char *pool, const char *only, FILE *failed, char *missing)
-{
-  struct zfs_table table = list (pool, "keystatus,keylocation,name", 3);
-
-  for (unsigned i = 0; i < table.n; i++) {
-    char **field = table.rows[i];
-    const char *const argv[] = {"zfs", "load-key", field[2], NULL};
-
-    if (is (field[0], "unavailable") && strstr (field[1], "://") &&
-        (!only || leads_to (only, field[2])) &&
-        !(only ? try_dataset : for_dataset) (missing, "loading the key of",
-                                             argv) &&
-        failed)
-      fprintf (failed, "\n%s\n", field[2]);
+  file_systems_clear (all);
+  status = file_systems_list (order->pool, here.options.timeout, all);
+  unnoted = order->follows_notes && all->known == 0 && !order->only;
+  if (*adopted == TL_UNKNOWN) {
+    *adopted = unnoted && all->any ? TL_YES : TL_NO;
+    /* Otherwise the next attempt would take these mounts for the site's. */
+    if (status == 0 && unnoted && !all->any && all->newest)
+      machine_note_known (order->pool, all->newest, -1);
   }
-  zfs_table_clear (&table);
+  FOR_FILE_SYSTEMS (one, all) {
+    enum tl_mount_plan plan = TL_PLAN_MOUNT;
+
+    one->facts.fresh &= order->follows_notes && all->known && !order->only;
+    if (!order->follows_notes)
+      one->facts.note = TL_MOUNT_UNNOTED;
+    if (!dataset_is_in (order->before, one->name))
+      plan = tl_mount_plan (&one->facts, *adopted == TL_YES);
+    one->facts.fresh = plan == TL_PLAN_IF_EMPTY;
+    one->wanted = plan != TL_PLAN_LEAVE && !one->facts.mounted &&
+                  one->mountable &&
+                  (!order->only || dataset_is_in (order->only, one->name));
+  }
+  return status;
 }
 
-void
-machine_load_keys (const char *pool, char missing[MISSING_SIZE])
+/* A dataset below UPPER that is mounted, or with SOON is wanted; or NULL. */
+static const char *
+find_lower (const struct file_systems *all, const struct file_system *upper,
+            bool soon)
 {
-  load_keys (pool, NULL, NULL, missing);
+  FOR_FILE_SYSTEMS (one, all)
+    if ((one->facts.mounted || (soon && one->wanted)) &&
+        host_is_below (one->point, upper->point))
+      return one->name;
+  return NULL;
 }
 
-/* What a failed export has unmounted, what is noted as mounted, and what an
- * import mounts.
+/* Whether zfs mount -a, and then zfs share -a, would do only what is wanted.
+ * Both cover every pool, and the second also mounts.
  */
-static bool
-is_wanted (const struct mount_order *order, const struct file_system *one)
-{
-  if (one->facts.mounted || !one->mountable ||
-      (order->only && !dataset_is_in (order->only, one->name)))
-    return false;
-  if (dataset_is_in (order->before, one->name))
-    return true;
-  if (one->facts.manual)
-    return tl_mount_is_noted (one->facts.note);
-  return one->facts.automatic && one->facts.note != TL_MOUNT_NO;
-}
+struct shortcuts {
+  bool mounts, shares;
+};
 
-static bool
-would_hide (const struct file_system *upper, const struct file_system *lower)
-{
-  return upper->wanted &&
-         (upper->unlocked || (upper->facts.manual && !upper->locked)) &&
-         lower->facts.mounted && host_is_below (lower->point, upper->point);
-}
-
-/* zfs unmount includes the descendants, wherever they are mounted. */
 static void
-want_again (struct file_system *rows, unsigned n, const char *name)
+judge_shortcuts (const struct file_system *one, struct shortcuts *may)
 {
-  for (unsigned i = 0; i < n; i++)
-    if (rows[i].facts.mounted && rows[i].point[0] == '/' &&
-        (is (rows[i].name, name) || host_is_below (rows[i].name, name)))
-      rows[i].wanted = true;
+  if (one->facts.automatic && one->mountable && !one->facts.mounted &&
+      !one->locked && (!one->wanted || one->facts.fresh)) {
+    may->mounts = false;
+    may->shares &= !one->nfs && !one->smb;
+  }
 }
 
-/* The import mounts a dataset also below one that it has left out. */
-static void
-make_way (char *missing, struct file_system *rows, unsigned n)
+static struct shortcuts
+find_shortcuts (const char *pool, const struct file_systems *all)
 {
-  for (unsigned i = n; i-- > 0;)
-    for (unsigned k = 0; k < i && !rows[i].wanted; k++)
-      if (would_hide (&rows[k], &rows[i])) {
-        for_dataset (missing, "unmounting",
-                     WORDS ("zfs", "unmount", rows[i].name));
-        want_again (rows, n, rows[i].name);
-      }
+  struct shortcuts may = {true, true};
+  struct file_systems others = {0};
+  json_t *shared = json_object ();
+
+  FOR_FILE_SYSTEMS (one, all) {
+    judge_shortcuts (one, &may);
+    if (one->wanted && (one->facts.manual || all->any) &&
+        find_lower (all, one, one->facts.manual))
+      may.mounts = false;
+  }
+  if (may.shares && machine_kernel_pools ().n > 1 &&
+      file_systems_list (NULL, SCAN_LIMIT, &others) != 0)
+    may.mounts = may.shares = false;
+  exports_read (host_path (ZFS_EXPORTS), shared);
+  FOR_FILE_SYSTEMS (one, &others)
+    if (!is (one->name, pool) && !host_is_below (one->name, pool)) {
+      judge_shortcuts (one, &may);
+      may.shares &= !one->facts.mounted || !one->nfs ||
+                    json_object_get (shared, one->point);
+    }
+  json_decref (shared);
+  file_systems_clear (&others);
+  return may;
 }
 
-static bool
-hides_any (const struct file_systems *all, const struct file_system *upper)
+/* ---- The commands ---- */
+
+static int
+run_for_all (const char *verb)
 {
-  for (unsigned i = 0; i < all->n; i++)
-    if (all->at[i].facts.mounted &&
-        host_is_below (all->at[i].point, upper->point))
-      return true;
-  return false;
+  struct run run = patient (WORDS ("zfs", verb, "-a"));
+
+  run.without_dns = services_export_later ();
+  run_aloud (&run);
+  return outcome_of (&run).status;
 }
 
-/* False if it is still owed.  No boot would mount a dataset that has both
- * canmount=noauto and a passphrase.
+/* Mount or SHARE those of the N at FIRST that are DUE, side by side.  One that
+ * succeeds is no longer WANTED.  A repair has no MISSING, and logs no failure.
  */
-static bool
-mount_one (const struct mount_order *order, const struct file_system *one,
-           bool keys_failed, char *missing)
+static void
+run_for_due (struct file_system *first, unsigned n, bool share, char *missing)
 {
-  bool owed = keys_failed || !one->facts.manual;
-  const char *const *argv = is (one->point, "legacy")
-                                ? WORDS ("mount", "--source", one->name)
-                            : one->facts.note == TL_MOUNT_READONLY
-                                ? WORDS ("zfs", "mount", "-oro", one->name)
-                                : WORDS ("zfs", "mount", one->name, NULL);
+  const char *doing = share ? "sharing" : "mounting";
+  const char *(*words)[5] = allocate (n + 1, sizeof *words);
+  struct run *runs = allocate (n + 1, sizeof *runs);
+  bool without_dns = share && services_export_later ();
 
-  if (!one->locked)
-    return (order->only ? try_dataset : for_dataset) (missing, "mounting",
-                                                      argv);
-  if (owed)
-    lack (missing, "%s is not mounted, since its key is not loaded: %s",
-          one->name, order->key_remedy);
-  else
+  for (unsigned i = 0; i < n; i++) {
+    const char **word = words[i];
+    bool legacy = is (first[i].point, "legacy");
+
+    if (!first[i].due)
+      continue;
+    *word++ = legacy ? "mount" : "zfs";
+    *word++ = legacy ? "--source" : share ? "share" : "mount";
+    if (!share && first[i].facts.note == TL_MOUNT_READONLY)
+      *word++ = "-oro";
+    *word = first[i].name;
+    runs[i] = missing ? patient (words[i])
+                      : (struct run){.argv = words[i], .limit = REPAIR_LIMIT};
+    runs[i].without_dns = without_dns;
+  }
+  run_some (runs, n, AT_ONCE);
+  for (unsigned i = 0; i < n; run_clear (&runs[i++]))
+    if (first[i].due && runs[i].status == 0) {
+      first[i].wanted = false;
+      first[i].facts.mounted = true;
+      if (!missing)
+        inform ("%s %s has succeeded", doing, first[i].name);
+    } else if (first[i].due && missing)
+      lack (missing, "%s %s failed: %s", doing, first[i].name, runs[i].output);
+  free (runs);
+  free (words);
+}
+
+/* Set DUE, and clear WANTED unless it stays owed.  No boot would mount a
+ * dataset that has both canmount=noauto and a passphrase.
+ */
+static void
+judge (const struct mount_order *order, const struct file_systems *all,
+       struct file_system *one, bool keys_failed, char *missing)
+{
+  const char *lower = all->any ? find_lower (all, one, false) : NULL;
+
+  if (one->facts.fresh && (mounts_count_at (one->point) > 0 ||
+                           host_has_entries (one->point) != TL_NO)) {
+    one->wanted = false;
+    inform ("the new dataset %s stays unmounted, since it would hide what is "
+            "in %s",
+            one->name, one->point);
+  } else if (one->locked && one->facts.manual && !keys_failed) {
+    one->wanted = false;
     inform ("%s stays unmounted, since its key is not loaded: %s", one->name,
             order->key_remedy);
-  return !owed;
+  } else if (one->locked)
+    lack (missing, "%s is not mounted, since its key is not loaded: %s",
+          one->name, order->key_remedy);
+  else if (lower)
+    lack (missing,
+          "%s is not mounted, since it would hide %s: unmount that, and then "
+          "mount both",
+          one->name, lower);
+  else
+    one->due = true;
 }
 
+/* The mountpoints of one depth do not depend on each other, unless they are
+ * equal.
+ */
 static void
-mount_wanted (const struct mount_order *order, const struct file_systems *all,
-              FILE *failed, char *missing)
+mount_singly (const struct mount_order *order, const struct file_systems *all,
+              bool keys_failed, char *missing)
 {
-  bool keys_failed = ftell (failed) > 0;
+  struct file_system *first = all->at, *end = all->at + all->n;
 
-  if (!order->only)
-    make_way (missing, all->at, all->n);
-  for (const struct file_system *one = all->at; one < all->at + all->n; one++)
-    if (one->wanted && ((order->only && hides_any (all, one)) ||
-                        !mount_one (order, one, keys_failed, missing)))
-      fprintf (failed, "\n%s\n", one->name);
+  FOR_FILE_SYSTEMS (one, all) {
+    if (one->wanted)
+      judge (order, all, one, keys_failed, missing);
+    if (one + 1 < end && one[1].depth == one->depth &&
+        !is (one[1].point, one->point))
+      continue;
+    run_for_due (first, (unsigned)(one + 1 - first), false,
+                 order->only ? NULL : missing);
+    first = one + 1;
+  }
+}
+
+/* After false, it is not known what is mounted. */
+static bool
+mount_at_once (const struct file_systems *all)
+{
+  bool any = false;
+
+  FOR_FILE_SYSTEMS (one, all)
+    if (one->wanted && one->facts.automatic && !one->locked) {
+      one->wanted = false;
+      one->facts.mounted = any = true;
+    }
+  return !any || run_for_all ("mount") == 0;
 }
 
 struct mount_result
 machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
 {
-  const char *pool = order->pool;
   struct mount_result result = {0};
-  struct file_systems all;
-  int status = file_systems_list (pool, here.options.timeout, &all);
+  struct shortcuts may = {0};
+  struct file_systems all = {0};
+  enum tl_fact adopted = TL_UNKNOWN;
+  int status = plan (order, &all, &adopted);
   bool locked = false;
   size_t size;
   FILE *failed = allocated (open_memstream (&result.unmounted, &size));
 
-  for (unsigned i = 0; i < all.n; i++)
-    locked = locked || all.at[i].locked;
+  if (status == 0)
+    mounts_detach_remote (&all);
+  FOR_FILE_SYSTEMS (one, &all)
+    locked |= one->locked;
   if (locked && order->loads_keys) {
-    load_keys (pool, order->only, failed, missing);
-    file_systems_clear (&all);
-    status = file_systems_list (pool, here.options.timeout, &all);
+    /* A key file can lie behind a link, or in another encrypted dataset. */
+    if (!keys_load (order, &all, order->only ? KEYS_ONCE : KEYS_FIRST, failed,
+                    missing)) {
+      if (plan (order, &all, &adopted) == 0)
+        mount_singly (order, &all, true, (char[MISSING_SIZE]){""});
+      keys_load (order, &all, KEYS_SECOND, failed, missing);
+    }
+    status = plan (order, &all, &adopted);
   }
-  for (unsigned i = 0; i < all.n; i++) {
-    if (!order->follows_notes || (tl_mount_is_noted (all.at[i].facts.note) &&
-                                  file_system_has_twin (&all, &all.at[i])))
-      all.at[i].facts.note = TL_MOUNT_UNNOTED;
-    all.at[i].wanted = is_wanted (order, &all.at[i]);
-    result.withholds |= all.at[i].facts.note == TL_MOUNT_NO;
+  if (status == 0 && !order->only) {
+    if (!exports_drop_stale ())
+      inform ("cannot remove old shares from " ZFS_EXPORTS ": %m");
+    may = find_shortcuts (order->pool, &all);
   }
-  mount_wanted (order, &all, failed, missing);
+  if (may.mounts && !mount_at_once (&all))
+    status = plan (order, &all, &adopted);
+  /* Without all its notes, the plan has datasets that must stay unmounted. */
+  if (status == 0)
+    mount_singly (order, &all, ftell (failed) > 0, missing);
+  FOR_FILE_SYSTEMS (one, &all)
+    if (one->wanted) {
+      fprintf (failed, "\n%s\n", one->name);
+      may.shares &= one->locked;
+    }
   fclose (failed);
+  result.shared = may.shares && status == 0 && run_for_all ("share") == 0;
   if (status != 0 && status != RUN_MISSING) {
-    lack (missing, "zfs does not list the datasets of pool %s", pool);
+    lack (missing, "zfs does not list the datasets of pool %s", order->pool);
     free (result.unmounted);
     result.unmounted = NULL;
   }
@@ -216,38 +269,35 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
 }
 
 /* zfs share refuses a dataset that is shared, and only the NFS shares are in a
- * file.  The kernel may have cached the directory below a late mount.
+ * file.  Each zfs share also applies /etc/exports.  The kernel may have cached
+ * the directory below a late mount.
  */
 bool
 machine_share_mounted (const char *pool, const char *only,
                        char missing[MISSING_SIZE])
 {
-  enum { MOUNTED, NFS, SMB, POINT, NAME, COLUMNS };
-  struct zfs_table table =
-      list (pool, "mounted,sharenfs,sharesmb,mountpoint,name", COLUMNS);
+  struct file_systems all;
+  int status = file_systems_list (pool, here.options.timeout, &all);
+  bool shared = status == 0 || status == RUN_MISSING, any = false;
   json_t *exports = json_object ();
-  bool shared = table.status == 0 || table.status == RUN_MISSING;
 
   if (!shared)
     lack (missing, "zfs does not list the datasets of pool %s", pool);
   exports_read (host_path (ZFS_EXPORTS), exports);
-  for (unsigned i = 0; i < table.n; i++) {
-    char **field = table.rows[i];
-    const char *const argv[] = {"zfs", "share", field[NAME], NULL};
-
-    if (!is (field[MOUNTED], "yes") || field[POINT][0] != '/' ||
-        (only && !dataset_is_in (only, field[NAME])) ||
-        json_object_get (exports, field[POINT]))
-      continue;
-    if (!is (field[NFS], "off"))
-      shared &= for_dataset (missing, "sharing", argv);
-    else if (!is (field[SMB], "off"))
-      try_dataset (missing, "sharing", argv);
+  for (int nfs = 0; nfs < 2; nfs++) {
+    FOR_FILE_SYSTEMS (one, &all)
+      any |= one->wanted = one->due =
+          one->facts.mounted && (nfs ? one->nfs : one->smb && !one->nfs) &&
+          (!only || dataset_is_in (only, one->name)) &&
+          !json_object_get (exports, one->point);
+    run_for_due (all.at, all.n, true, nfs ? missing : NULL);
   }
-  if (only)
-    run_succeeds (REPAIR_LIMIT, WORDS ("exportfs", "-f"));
+  FOR_FILE_SYSTEMS (one, &all)
+    shared &= !one->wanted;
+  if (only || (!any && !services_export_later ()))
+    run_succeeds (REPAIR_LIMIT, WORDS ("exportfs", only ? "-f" : "-r"));
   json_decref (exports);
-  zfs_table_clear (&table);
+  file_systems_clear (&all);
   return shared;
 }
 
@@ -255,7 +305,11 @@ machine_share_mounted (const char *pool, const char *only,
 char *
 machine_mounted (const char *pool)
 {
-  struct zfs_table table = list (pool, "mounted,name", 2);
+  struct zfs_query query = {.dataset = pool,
+                            .columns = "mounted,name",
+                            .patient = true,
+                            .limit = here.options.timeout};
+  struct zfs_table table = zfs_table_read (&query, 2);
   char *text = NULL;
   size_t size;
   FILE *names = allocated (open_memstream (&text, &size));
@@ -266,19 +320,4 @@ machine_mounted (const char *pool)
   fclose (names);
   zfs_table_clear (&table);
   return text;
-}
-
-char *
-machine_locked_dataset (const char *pool)
-{
-  struct zfs_query query = {
-      .dataset = pool, .columns = "keystatus,name", .limit = SCAN_LIMIT};
-  struct zfs_table table = zfs_table_read (&query, 2);
-  char *name = NULL;
-
-  for (unsigned i = 0; i < table.n && !name; i++)
-    if (is (table.rows[i][0], "unavailable"))
-      name = strdup (table.rows[i][1]);
-  zfs_table_clear (&table);
-  return name;
 }

@@ -1,7 +1,6 @@
 /* The imported pools, by the kernel's statistics and by zpool. */
 #include "machine/here.h"
 #include "machine/disks/label_reads.h"
-#include "serve/exports.h"
 
 #include <dirent.h>
 #include <glob.h>
@@ -110,8 +109,6 @@ machine_import (const struct import_order *order)
   const char **argv;
   unsigned n = 0;
 
-  if (!exports_drop_stale ())
-    inform ("cannot remove old shares from " ZFS_EXPORTS ": %m");
   if (order->with_volumes)
     glob ("/dev/disk/by-id/twinlog-*", 0, NULL, &logs);
   argv = allocate (
@@ -121,10 +118,9 @@ machine_import (const struct import_order *order)
   argv[n++] = "import";
   if (order->forced)
     argv[n++] = "-f";
-  if (order->without_log) {
+  if (order->without_log)
     argv[n++] = "-m";
-    argv[n++] = "-N";
-  }
+  argv[n++] = "-N";
   argv[n++] = "-o";
   argv[n++] = "cachefile=none";
   for (size_t i = 0; i < logs.gl_pathc; i++) {
@@ -145,7 +141,6 @@ machine_import (const struct import_order *order)
   argv[n] = pool->guid ? guid : pool->name;
   run.argv = argv;
   run.keep_fd = order->lock;
-  run.without_dns = services_export_later ();
   /* Until the process ends: mounts and services await transaction groups too.
    */
   scan_time_lower ();

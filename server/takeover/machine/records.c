@@ -17,7 +17,7 @@ machine_record_name (enum record record, uint64_t guid)
       [RECORD_HELD] = "held",           [RECORD_REGISTERING] = "registering",
       [RECORD_DISTURBED] = "disturbed", [RECORD_STOPPED] = "stopped",
       [RECORD_SERVED] = "served",       [RECORD_LEAVING] = "leaving",
-      [RECORD_STARTED] = "started"};
+      [RECORD_STARTED] = "started",     [RECORD_REPLAYS] = "replays"};
   const char *volume = here.options.volume;
 
   if (record == RECORD_TXG)

@@ -64,8 +64,6 @@ machine_share (const char *command)
 {
   struct run run = patient (WORDS ("sh", "-c", command));
 
-  run.without_dns =
-      strcmp (command, ZFS_SHARE) == 0 && services_export_later ();
   run_aloud (&run);
   return outcome_of (&run);
 }

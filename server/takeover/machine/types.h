@@ -90,6 +90,7 @@ enum record {
   /* These end with the boot. */
   RECORD_HELD,        /* the reservations of this machine (F8) */
   RECORD_SERIAL,      /* of an attempt's import, with the GUID of the pool */
+  RECORD_REPLAYS,     /* the cursor of machine_failed_replays */
   RECORD_SERVED,      /* the imports that are served, and what they lack */
   RECORD_REGISTERING, /* a registration was sent, and has no answer */
   RECORD_DISTURBED,   /* these two: as in struct tl_takeover */
@@ -225,14 +226,14 @@ struct import_order {
   const bool *use;   /* for each of its disks; NULL: search for them */
   bool with_volumes; /* search the twinlog devices too */
   bool forced;       /* -f */
-  bool without_log;  /* -m, and unmounted */
+  bool without_log;  /* -m */
   int lock;
 };
 
 struct mount_order {
   const char *pool;
   const char *before; /* from machine_mounted, or NULL */
-  const char *only;   /* for a repair, which is quiet and unmounts nothing */
+  const char *only;   /* for a repair, which is quiet and shares nothing */
   bool loads_keys, follows_notes;
   const char *key_remedy; /* for a dataset that stays locked */
 };
@@ -240,7 +241,7 @@ struct mount_order {
 struct mount_result {
   /* Or still locked; NULL if ZFS has not listed the datasets. */
   char *unmounted;
-  bool withholds; /* a dataset is noted as unmounted */
+  bool shared; /* machine_share_mounted would have nothing to do */
 };
 
 /* NAMES is NULL, or has each name between newlines. */
@@ -263,6 +264,7 @@ struct datasets {
   struct dataset *at;
   unsigned n;
   char *text;
+  uint64_t newest, known; /* the highest createtxg, and machine_note_known */
 };
 
 static inline void

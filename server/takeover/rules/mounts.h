@@ -15,12 +15,13 @@ enum tl_mount_note {
 };
 
 struct tl_mount {
-  bool automatic; /* an import mounts it */
+  bool automatic; /* zfs mount -a mounts it */
   bool manual;    /* only zfs mount DATASET does */
   bool mounted;
   bool in_place, readonly; /* ... at its mountpoint, and how */
   bool owed;               /* an attempt could not mount it */
-  bool covers;             /* mounting it would hide files or another mount */
+  bool has_twin;           /* another dataset has its mountpoint */
+  bool fresh;              /* it is newer than the notes */
   enum tl_mount_note note;
 };
 
@@ -36,6 +37,18 @@ struct tl_mounting {
 /* The note that a dataset should have now. */
 enum tl_mount_note tl_mount_note (const struct tl_mount *dataset,
                                   const struct tl_mounting *pool);
+
+/* Does its present note say whether a takeover should mount it? */
+bool tl_mount_is_known (const struct tl_mount *dataset);
+
+enum tl_mount_plan {
+  TL_PLAN_LEAVE,
+  TL_PLAN_MOUNT,
+  TL_PLAN_IF_EMPTY, /* unless it would hide anything */
+};
+
+/* ADOPTED: the pool has mounts, and no agent has ever noted any. */
+enum tl_mount_plan tl_mount_plan (const struct tl_mount *dataset, bool adopted);
 
 static inline bool
 tl_mount_is_noted (enum tl_mount_note note)

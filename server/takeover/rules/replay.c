@@ -16,7 +16,9 @@ tl_replay_may_be_stale (const struct tl_dataset *d)
   return (d->locked || d->hidden) && !d->readonly;
 }
 
-/* ZFS replays a zvol when it creates the device. */
+/* ZFS replays a zvol when it creates the device.  An export keeps a log only if
+ * the machine before has not replayed it, as for lack of a key.
+ */
 enum tl_replay
 tl_replay_next (const struct tl_dataset *d)
 {
@@ -26,5 +28,6 @@ tl_replay_next (const struct tl_dataset *d)
     return TL_REPLAY_DONE;
   if (d->locked || d->hidden)
     return TL_REPLAY_BLOCKED;
-  return d->zvol ? TL_REPLAY_DONE : TL_REPLAY_MOUNT;
+  return d->zvol || (d->exported && !d->encrypted) ? TL_REPLAY_DONE
+                                                   : TL_REPLAY_MOUNT;
 }

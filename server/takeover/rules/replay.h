@@ -8,11 +8,13 @@
 
 struct tl_dataset {
   bool zvol, mounted, readonly;
+  bool encrypted;
   bool locked;    /* its key is not loaded */
   bool hidden;    /* volmode=none */
   bool unlogged;  /* sync=disabled */
   bool receiving; /* a receive is incomplete */
   bool replayed;  /* known, since the import */
+  bool exported;  /* before the import, and ZFS has refused no offline since */
   bool stale;     /* its header may describe a log that was dropped */
 };
 

@@ -65,6 +65,7 @@ struct pool {
   unsigned shares;                   /* that exist */
   unsigned withdrawn;                /* by zfs unmount */
   unsigned noted;                    /* as unmounted, by the agent */
+  uint64_t known;                    /* of machine_note_known */
   const struct machine *exported_by; /* NULL once its peer has been Primary */
 
   /* With --files. */
@@ -87,6 +88,7 @@ struct import {
   bool forced, suspended, mounted;
   unsigned keys, mounts, exports; /* sets of shares */
   bool replayed;                  /* the unmounted dataset */
+  bool exported;                  /* before this import */
   bool stale;    /* the other machine has written since this one read */
   bool trusting; /* it relies on the labels alone: see guard.c */
 

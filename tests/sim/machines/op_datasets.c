@@ -62,6 +62,13 @@ machine_change_dataset (enum dataset_verb verb, const struct dataset *dataset,
                           "the command fails"};
 }
 
+/* Every replay reaches its end. */
+char *
+machine_failed_replays (uint64_t *cursor)
+{
+  return strdup ("");
+}
+
 bool
 machine_keeps_headers (void)
 {

@@ -51,7 +51,9 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
   const struct pool *pool = pool_of (order->pool);
   struct import *import;
   unsigned noted, wanted;
+  bool shares;
 
+  process_work (SECOND);
   process_act (false);
   import = imported (order->pool);
   if (!import || import->suspended) {
@@ -67,8 +69,11 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
   import->mounts |= wanted & unlocked (import);
   if (wanted & ~import->mounts)
     lack (missing, "a dataset is locked: %s", order->key_remedy);
+  shares = !order->only && noted == 0 && !process_fails (3);
+  if (shares)
+    import->exports = import->mounts;
   return (struct mount_result){names_of (order->pool, wanted & ~import->mounts),
-                               noted != 0};
+                               shares};
 }
 
 bool
@@ -95,27 +100,18 @@ machine_load_keys (const char *pool, char missing[MISSING_SIZE])
     load_keys (pool, imported (pool));
 }
 
-/* Z3: what an interrupted attempt has mounted stays mounted. */
 char *
 machine_mounted (const char *pool)
 {
-  if (imported (pool) && !self.machine->serving)
-    pool_of (pool)->withdrawn &= ~imported (pool)->mounts;
   return names_of (pool, imported (pool) ? imported (pool)->mounts : 0);
 }
 
-/* zfs share -a also mounts. */
 struct outcome
 machine_share (const char *command)
 {
   process_act (false);
-  for (unsigned p = 0; p < POOLS; p++) {
-    struct import *import = &self.machine->imports[p];
-
-    if (import->mounted && strcmp (command, ZFS_SHARE) == 0)
-      import->mounts |= self.sim->machines.pools[p].shares & unlocked (import);
-    import->exports = import->mounts;
-  }
+  for (unsigned p = 0; p < POOLS; p++)
+    self.machine->imports[p].exports = self.machine->imports[p].mounts;
   return (struct outcome){process_hangs () ? RUN_HUNG : process_fails (3), ""};
 }
 
@@ -159,6 +155,8 @@ machine_mount_facts (const char *name, struct datasets *all,
                     .note =
                         pool->noted >> i & 1 ? TL_MOUNT_NO : TL_MOUNT_UNNOTED}};
   facts->any = import && import->mounts;
+  all->newest = 1;
+  all->known = pool->known;
   return import;
 }
 
@@ -175,16 +173,9 @@ machine_note_mount (const char *dataset, enum tl_mount_note note, int lock)
   return true;
 }
 
-/* A client that finds a dataset keeps it busy. */
 void
-machine_unmount_noted (const char *pool, const char *kept)
+machine_note_known (const char *pool, uint64_t newest, int lock)
 {
-  struct import *import;
-
-  process_act (false);
-  import = imported (pool);
-  if (!import || self.machine->serving)
-    return;
-  import->mounts &= ~pool_of (pool)->noted | shares_in (kept);
-  import->exports &= import->mounts;
+  if (zfs_asked () == 0 && imported (pool))
+    pool_of (pool)->known = newest;
 }

@@ -140,7 +140,7 @@ is_complete (struct sim *sim, const struct machine *server)
 
   for (unsigned p = 0; p < all->n_pools && all->fence != TL_FENCE_OFF; p++)
     if (tl_replay_next (&all->pools[p].dataset) == TL_REPLAY_MOUNT &&
-        !server->imports[p].replayed)
+        !server->imports[p].replayed && !server->imports[p].exported)
       return false;
   return json_array_size (reports_own (&all->of[0], "pools")) == all->n_pools &&
          json_array_size (reports_own (&all->of[1], "pools")) == all->n_pools;

@@ -108,6 +108,7 @@ read_labels (struct sim *sim, struct machine *machine, unsigned p)
   TRACE (sim, "%s: the import has read the labels of pool %u, disks %#x",
          machine->name, p, import->disks);
   import->txg = newest->txg + 1;
+  import->exported = newest->host == NO_HOLDER;
   /* Labels can mislead only if the other machine has begun to take the pool. */
   import->trusting &= peer->imports[p].place != TL_POOL_AWAY ||
                       systems[peer->index].holders[LOCK_OF_VOLUME];
@@ -138,8 +139,6 @@ write_labels (struct sim *sim, struct machine *machine, unsigned p)
     suspend (sim, machine, p);
   if (ok && import->disks != (1u << sim->machines.pools[p].n) - 1)
     sim_count (sim, T_IMPORTS_DEGRADED);
-  import->mounted = ok && !import->without_log;
-  import->mounts = import->exports = import->mounted ? UNENCRYPTED : 0;
   sim->machines.pools[p].exported_by = NULL;
   zfs_forget_unnoted (&sim->machines.pools[p]);
   return true;
@@ -157,10 +156,8 @@ zfs_load (struct sim *sim, struct machine *machine, unsigned p)
     process_work (3 * SECOND);
     if (machine->imports_slow_until > sim->now)
       process_sleep (machine->imports_slow_until - sim->now);
-    if (write_labels (sim, machine, p)) {
-      process_work (SECOND); /* it mounts and shares */
+    if (write_labels (sim, machine, p))
       return true;
-    }
   }
   TRACE (sim, "%s: the import of pool %u fails", machine->name, p);
   sim_count (sim, T_IMPORTS_FAILED);

@@ -196,7 +196,8 @@ judge_unmounted (const struct requiring *r, const json_t *all,
              *point = require_text (row, MOUNTPOINT);
   enum tl_mount_note note = require_number (row, NOTE);
 
-  if (note == TL_MOUNT_NO) {
+  /* The first agent notes the mounts as it finds them. */
+  if (note == TL_MOUNT_NO || (r->m->unadopted && is_automatic (row))) {
     if (has_export (r, row))
       inspect_also (r->into, TL_FINDING_LEFT_UNMOUNTED, "%s", name);
   } else if (stays_locked (r, all,

@@ -5,7 +5,20 @@
 
 #include <string.h>
 
-enum { MOUNTED, CANMOUNT, KEY, ZONED, RECEIVING, MOUNTPOINT, NAME, COLUMNS };
+enum {
+  MOUNTED,
+  CANMOUNT,
+  KEY,
+  ZONED,
+  PARTIAL,
+  POINT,
+  NAME,
+  NFS,
+  SMB,
+  CREATED,
+  KNOWN,
+  COLUMNS
+};
 
 const char *const mount_note_words[TL_MOUNT_NOTES] = {
     [TL_MOUNT_NO] = "no", [TL_MOUNT_YES] = "yes", [TL_MOUNT_READONLY] = "ro"};
@@ -56,25 +69,26 @@ file_systems_notes (const char *pool, const struct zfs_table *listing,
   return table.status;
 }
 
-/* An unfinished incremental receive has a token too, but prevents no mount. */
 static struct file_system
 parse (char *const *field, const json_t *notes)
 {
-  bool mountable = !is (field[ZONED], "on") &&
-                   (is (field[RECEIVING], "-") || is (field[MOUNTED], "yes") ||
-                    json_object_get (notes, field[NAME]));
-  bool by_zfs = mountable && field[MOUNTPOINT][0] == '/';
-
-  return (struct file_system){
+  bool by_zfs = !is (field[ZONED], "on") && field[POINT][0] == '/';
+  struct file_system one = {
       .name = field[NAME],
-      .point = field[MOUNTPOINT],
+      .point = field[POINT],
       .locked = is (field[KEY], "unavailable"),
-      .unlocked = is (field[KEY], "available"),
-      .mountable = mountable,
+      .mountable = !is (field[ZONED], "on") && !is (field[PARTIAL], "1"),
+      .nfs = by_zfs && !is (field[NFS], "off"),
+      .smb = by_zfs && !is (field[SMB], "off"),
+      .created = strtoull (field[CREATED], NULL, 10),
       .facts = {.automatic = by_zfs && is (field[CANMOUNT], "on"),
                 .manual = by_zfs && is (field[CANMOUNT], "noauto"),
                 .mounted = is (field[MOUNTED], "yes"),
                 .note = number_in (notes, field[NAME])}};
+
+  for (const char *at = one.point; *at; at++)
+    one.depth += at[0] == '/' && at[1];
+  return one;
 }
 
 static int
@@ -82,28 +96,54 @@ by_mountpoint (const void *a, const void *b)
 {
   const struct file_system *one = a, *other = b;
 
-  return strcmp (one->point, other->point) ?: strcmp (one->name, other->name);
+  return (int)(one->depth - other->depth) ?: strcmp (one->point, other->point)
+                                          ?: strcmp (one->name, other->name);
+}
+
+/* Has another dataset the mountpoint of ONE, now or after a takeover? */
+static bool
+has_twin (const struct file_systems *all, const struct file_system *one)
+{
+  const struct file_system *f = one;
+
+  while (f > all->at && is (f[-1].point, one->point))
+    f--;
+  for (; f < all->at + all->n && is (f->point, one->point); f++)
+    if (f != one && (f->facts.mounted ||
+                     (f->facts.automatic && f->facts.note != TL_MOUNT_NO)))
+      return true;
+  return false;
 }
 
 int
 file_systems_list (const char *pool, int64_t limit, struct file_systems *all)
 {
   static const char columns[] =
-      "mounted,canmount,keystatus,zoned,"
-      "receive_resume_token,mountpoint,name," MOUNT_NOTE;
+      "mounted,canmount,keystatus,zoned,inconsistent,mountpoint,name,sharenfs,"
+      "sharesmb,createtxg," KNOWN_NOTE "," MOUNT_NOTE;
   struct zfs_query query = {
       .dataset = pool, .columns = columns, .patient = true, .limit = limit};
   struct zfs_table table = zfs_table_read (&query, COLUMNS);
   json_t *notes = json_object ();
-  int status =
-      table.status ?: file_systems_notes (pool, &table, COLUMNS, limit, notes);
+  int status = table.status;
 
-  *all = (struct file_systems){.text = table.text};
+  if (status == 0 && pool)
+    status = file_systems_notes (pool, &table, COLUMNS, limit, notes);
+  *all = (struct file_systems){
+      .known = table.n ? strtoull (table.rows[0][KNOWN], NULL, 10) : 0,
+      .text = table.text};
   table.text = NULL;
   for (unsigned i = 0; i < table.n; i++)
     *APPEND (all->at, all->n) = parse (table.rows[i], notes);
   if (all->at)
     qsort (all->at, all->n, sizeof *all->at, by_mountpoint);
+  FOR_FILE_SYSTEMS (one, all) {
+    one->facts.has_twin = one->point[0] == '/' && has_twin (all, one);
+    one->facts.fresh = one->created > all->known;
+    all->any |= one->facts.mounted;
+    if (!is (one->point, "-") && one->created > all->newest)
+      all->newest = one->created;
+  }
   json_decref (notes);
   zfs_table_clear (&table);
   return status;
@@ -114,15 +154,4 @@ file_systems_clear (struct file_systems *all)
 {
   free (all->at);
   free (all->text);
-}
-
-bool
-file_system_has_twin (const struct file_systems *all,
-                      const struct file_system *one)
-{
-  for (const struct file_system *f = all->at; f < all->at + all->n; f++)
-    if (f != one && is (f->point, one->point) &&
-        (f->facts.automatic || f->facts.mounted))
-      return true;
-  return false;
 }

@@ -14,19 +14,30 @@ extern const char *const mount_note_words[TL_MOUNT_NOTES];
 
 struct file_system {
   const char *name, *point;
-  bool locked, unlocked; /* neither: it is not encrypted */
-  bool mountable;        /* not in a container, and not partly received */
-  struct tl_mount facts; /* without IN_PLACE, READONLY and COVERS */
-  bool wanted;           /* for the caller */
+  bool locked;
+  bool mountable; /* not in a container, and not partly received */
+  bool nfs, smb;  /* ZFS shares it */
+  unsigned depth; /* of POINT */
+  uint64_t created;
+  struct tl_mount facts; /* without IN_PLACE, READONLY and OWED */
+  bool wanted, due;      /* for the caller */
 };
 
 struct file_systems {
   struct file_system *at; /* in the order of mounting */
   unsigned n;
+  uint64_t known, newest; /* KNOWN_NOTE or 0, and the highest createtxg */
+  bool any;               /* is mounted */
   char *text;
 };
 
-/* The status of zfs, which gets LIMIT as a patient program. */
+#define FOR_FILE_SYSTEMS(one, all)                                             \
+  for (struct file_system *one = (all)->at; (one) < (all)->at + (all)->n;      \
+       (one)++)
+
+/* The status of zfs, which gets LIMIT as a patient program.  A POOL of NULL
+ * lists all pools, without their notes.
+ */
 int file_systems_list (const char *pool, int64_t limit,
                        struct file_systems *all);
 void file_systems_clear (struct file_systems *all);
@@ -36,9 +47,5 @@ void file_systems_clear (struct file_systems *all);
  */
 int file_systems_notes (const char *pool, const struct zfs_table *listing,
                         unsigned column, int64_t limit, json_t *notes);
-
-/* Has another dataset the mountpoint of ONE, now or after an import? */
-bool file_system_has_twin (const struct file_systems *all,
-                           const struct file_system *one);
 
 #endif

@@ -4,6 +4,9 @@
 
 #define MOUNT_NOTE "twinlog:mounted"
 
+/* On the root: the createtxg of the newest file system that the notes cover. */
+#define KNOWN_NOTE "twinlog:known"
+
 /* The volume's name follows.  The value lists the logs that are offline. */
 #define OFFLINE_NOTE "twinlog:offline."
 

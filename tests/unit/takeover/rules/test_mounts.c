@@ -12,7 +12,7 @@ START_TEST (exceptions)
   struct tl_mounting pool = {.complete = true, .settled = true, .any = true};
 
   note_is (NO, .automatic = true);
-  note_is (UNNOTED, .automatic = true, .covers = true, .note = TL_MOUNT_NO);
+  note_is (NO, .automatic = true, .has_twin = true);
   note_is (UNNOTED, .manual = true, .note = TL_MOUNT_YES);
   note_is (UNNOTED, .manual = true, .mounted = true);
   note_is (READONLY, .manual = true, .mounted = true, .in_place = true,
@@ -35,11 +35,48 @@ START_TEST (in_doubt_only_mounts_count)
     note_is (UNNOTED, .automatic = true);
     note_is (NO, .automatic = true, .note = TL_MOUNT_NO);
     note_is (UNNOTED, .automatic = true, .mounted = true, .note = TL_MOUNT_NO);
-    note_is (UNNOTED, .manual = true, .covers = true, .note = TL_MOUNT_YES);
+    note_is (UNNOTED, .manual = true, .has_twin = true, .note = TL_MOUNT_YES);
     note_is (YES, .manual = true, .note = TL_MOUNT_YES);
     note_is (YES, .manual = true, .mounted = true, .in_place = true);
   }
 }
 END_TEST
 
-UNIT_MAIN ("mounts", exceptions, in_doubt_only_mounts_count)
+#define plan_is(expected, ...)                                                 \
+  ck_assert_int_eq (tl_mount_plan (&(struct tl_mount){__VA_ARGS__}, adopted),  \
+                    TL_PLAN_##expected)
+
+START_TEST (plans)
+{
+  bool adopted = false;
+
+  plan_is (MOUNT, .automatic = true);
+  plan_is (MOUNT, .automatic = true, .has_twin = true);
+  plan_is (LEAVE, .automatic = true, .note = TL_MOUNT_NO);
+  plan_is (IF_EMPTY, .automatic = true, .fresh = true);
+  plan_is (LEAVE, .automatic = true, .fresh = true, .has_twin = true);
+  plan_is (LEAVE, .manual = true);
+  plan_is (MOUNT, .manual = true, .fresh = true, .note = TL_MOUNT_READONLY);
+  plan_is (LEAVE, .manual = true, .has_twin = true, .note = TL_MOUNT_YES);
+  plan_is (LEAVE, .note = TL_MOUNT_YES);
+  adopted = true;
+  plan_is (LEAVE, .automatic = true);
+  plan_is (MOUNT, .manual = true, .note = TL_MOUNT_YES);
+}
+END_TEST
+
+#define is_known(...)                                                          \
+  tl_mount_is_known (&(struct tl_mount){.fresh = true, __VA_ARGS__})
+
+START_TEST (known_only_with_its_note)
+{
+  ck_assert (!is_known (.automatic = true));
+  ck_assert (is_known (.automatic = true, .note = TL_MOUNT_NO));
+  ck_assert (is_known (.automatic = true, .mounted = true));
+  ck_assert (is_known (.automatic = true, .owed = true));
+  ck_assert (is_known (.manual = true));
+}
+END_TEST
+
+UNIT_MAIN ("mounts", exceptions, in_doubt_only_mounts_count, plans,
+           known_only_with_its_note)

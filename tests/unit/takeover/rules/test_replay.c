@@ -13,6 +13,9 @@ START_TEST (replays)
 {
   next_is (MOUNT, .mounted = false);
   next_is (MOUNT, .readonly = true);
+  next_is (DONE, .exported = true);
+  next_is (MOUNT, .exported = true, .encrypted = true);
+  next_is (BLOCKED, .exported = true, .zvol = true, .hidden = true);
   next_is (DONE, .mounted = true);
   next_is (DONE, .receiving = true);
   next_is (DONE, .zvol = true);
