@@ -25,7 +25,7 @@ inspect (const struct requiring *r, const char *pool)
     if (!require_datasets (r))
       puts ("Warning: the mounts and exports are unknown, because zfs list "
             "fails; see zpool status\n");
-    require_check_exports (r); /* finds those that no file has */
+    require_check_offers (r, NULL); /* finds those that no file has */
   } else
     json_array_append_new (r->list,
                            json_pack ("[s, s+]", "mountpoint", "/", pool));
@@ -142,6 +142,9 @@ print_needs (const json_t *list)
 
     if (strcmp (kind, "host") == 0 && require_text (item, 2)[0])
       describe_host (name, require_text (item, 2), line);
+    else if (strcmp (kind, "export") == 0 && require_text (item, 4)[0])
+      snprintf (line, sizeof line, "%s must be the same link",
+                require_text (item, 4));
     else if (strcmp (kind, "export") == 0 && require_text (item, 3)[0])
       snprintf (line, sizeof line, "%s needs the same line in /etc/exports",
                 name);

@@ -29,9 +29,10 @@ setup_refuse (const struct setup_job *job, enum tl_setup_step refusal)
              "logs; remove that log first, with zpool remove",
              pool, job->other_log);
   case TL_SETUP_TAKEN:
-    GIVE_UP (
-        TL_REFUSED,
-        "the volume %s belongs to a pool already; give another name=", volume);
+    GIVE_UP (TL_REFUSED,
+             "the volume %s belongs to a pool already; give another name=, or "
+             "for NFS see " SERVE_SEVERAL_POOLS,
+             volume);
   case TL_SETUP_BAD_ARBITER:
     GIVE_UP (TL_REFUSED, "the arbiter is not usable: %s",
              control_clean (job->arbiter_problem, clean, sizeof clean));

@@ -5,7 +5,7 @@ before it is in the log, and still allow a move.
 import json
 import os
 
-from lib import agents, fresh, pair
+from lib import agents, file_disks, fresh, pair
 from lib.pair import check, contains, equal
 from lib.verdicts import prepared, run_check
 
@@ -15,7 +15,8 @@ case $* in *name,property,value,source*) exec cat "$TWINLOG_SYSROOT/get" ;; esac
 LOST = 'acknowledged writes can be lost: '
 LIO = 'sys/kernel/config/target/core'
 NVMET = 'sys/kernel/config/nvmet/subsystems/nqn/namespaces'
-DEFAULTS = {'sync': 'standard', 'sharenfs': 'off', 'sharesmb': 'off'}
+DEFAULTS = {'sync': 'standard', 'sharenfs': 'off', 'sharesmb': 'off',
+            'acltype': 'off', 'xattr': 'on', 'readonly': 'off'}
 
 
 def has_datasets(machine, datasets):
@@ -190,6 +191,57 @@ def test_targets():
     names(a, 'tgt exports tank/always through the page cache; give its'
           ' backing-store write-cache off', 'tgt exports tank/plain with',
           'tgt exports tank/files with')
+    a.write('sys/module/zfs/parameters/zvol_use_blk_mq', '1\n')
+    contains('\n'.join(named(a)), ['tgt exports tank/a b with'], 'with blk-mq')
+
+
+def test_acls():
+    a, _ = prepared().start().nodes
+    posix = {'acltype': 'posix'}
+    has_datasets(a, {'tank/home': posix, 'tank/home/heir': {},
+                     'tank/home/own': {'xattr': 'sa'},
+                     'tank/always': posix | {'sync': 'always'},
+                     'tank/replica': posix | {'readonly': 'on'},
+                     'tank/smb': {'xattr': 'sa', 'sharesmb': 'on',
+                                  'sync': 'always'}})
+
+    def advises(remedy, *datasets):
+        equal([line.partition('; run zfs set ')[2] for line in named(a)],
+              [f'{remedy} tank/{name}' for name in datasets], 'the remedies')
+    a.write('sys/module/zfs/version', '2.1.11-1\n')
+    advises('xattr=dir sync=always', 'home', 'home/own', 'smb')
+    a.write('sys/module/zfs/version', '2.3.2-2\n')
+    advises('xattr=dir sync=always', 'home', 'home/own', 'always', 'smb')
+    a.write('bin/zpool', '#!/bin/sh\ncase $* in *zilsaxattr*) exec echo enabled'
+            f' ;; esac\nexec {file_disks.STAND_INS}/zpool "$@"\n')
+    advises('')
+    a.write('sys/module/zfs/version', '2.2.7-1\n')
+    advises('xattr=sa', 'home')
+
+
+def test_servers_of_volumes():
+    """A LUN must move with its target."""
+    site = prepared().start()
+    a = site.a
+    has_datasets(a, {'tank/disk': {'zd': 0, 'sync': 'always'}})
+    for device in ('zd0', 'zd16', 'dm-1'):
+        a.write(f'dev/{device}', '')
+        a.write(f'{LIO}/iblock_0/{device}/info',
+                f'  iBlock device: {device}  readonly: 0\n')
+    wanted = ('etc/systemd/system/twinlog-serving@{}.target.wants/'
+              'rtslib-fb-targetctl.service').format
+
+    def strays():
+        return [one['text'].split(': ')[1].split(';')[0] for one in json.loads(
+            run_check(a, '--json').stdout)['takeover']['warnings']
+            if one['reason'] == 'local-export']
+    equal(strays(), [], 'with a target that no volume has')
+    unit = a.write(wanted('slog1'), '')
+    equal(strays(), ['tank/disk (LIO belongs to slog1)'], "with slog1's target")
+    contains(a.run('move', expect=pair.REFUSED), ['tank/disk (LIO'], 'the move')
+    os.unlink(unit)
+    a.write(wanted('slog0'), '')
+    equal(strays(), ['/dev/zd16 (LIO)'], 'with its own target')
 
 
 def test_without_takeover():
@@ -207,5 +259,6 @@ def test_setup():
 
 
 if __name__ == '__main__':
-    pair.main(test_properties, test_shares, test_targets,
+    pair.main(test_properties, test_shares, test_targets, test_acls,
+              test_servers_of_volumes,
               test_without_takeover, test_setup)

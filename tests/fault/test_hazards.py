@@ -112,9 +112,6 @@ def test_clients_and_exports():
     found['groups-differ@b'] = 'team, guests'
     finds(dict.fromkeys(found) | {'local-root@a': '/nfs'})
 
-    a.write('etc/exports.d/more.exports', '/tank/z guest(ro) *(rw)\n')
-    found['host-differs@a'] = ('guest (not in /etc/hosts, so *:/tank/z needs'
-                               ' DNS too)')
     b.write('etc/passwd', 'one:x:2002:100::/:\n')
     b.write('etc/group', 'team:x:3001:one,two\nguests:x:3002:two\n')
     connect(a, 'tcp6', *[('2001:db8::1', 2049, '2001:db8::3', 1)] * 2)
@@ -127,11 +124,33 @@ def test_clients_and_exports():
     contains(run_check(b).stdout, ['192.0.2.1) and more; on that'], 'check')
 
 
+def test_two_volumes():
+    """Machine a also has the servers of slog1."""
+    a, b = mounts.install(prepared()).start().nodes
+    zfs(a, 'create sharenfs=rw=* tank/data', 'share tank/data')
+    a.write('etc/twinlog/slog1.conf', 'name = slog1\nserve-nfs = /vault/nfs\n')
+    a.write('var/lib/nfs/etab', '/tank/data *(rw)\n/vault *(rw)\n')
+
+    def answer():
+        return json.loads(run_check(a, '--json').stdout)['takeover']
+    lists(answer(), {'local-export@a': '/tank/data (NFS belongs to slog1)'})
+    contains(json.dumps(answer()), ['Several pools on one volume'], 'remedy')
+    owner = a.root / 'run/twinlog-nfs/volume'
+    owner.parent.mkdir()
+    owner.symlink_to('slog1')
+    contains(a.run('move', expect=pair.REFUSED),
+             ['exports /tank/data', 'Several pools on one volume'], 'the move')
+    equal(a.told('systemctl stop'), 0, 'stops of the services')
+    owner.unlink()
+    a.run('move')
+    b.serves()
+
+
 def test_setup():
     site = mounts.install(fresh.Site())
     a, b = site.nodes
     zfs(a, 'create sharenfs=rw=render1 tank/data', 'mount -a', 'share -a',
-        'create tank/replica', 'create canmount=noauto tank/hand',
+        'create sharenfs=on tank/replica', 'create canmount=noauto tank/hand',
         'mount tank/hand')
     a.write('etc/hosts', '192.0.2.3 render1\n')
 
@@ -156,7 +175,7 @@ def test_setup():
 
     refuses(a, site.words)
     said = a.setup(*site.words, '--no-wait').partition('[y/N]')[0]
-    contains(said, ['render1 must resolve to 192.0.2.3', '  tank/replica at'],
+    contains(said, ['render1 must resolve to 192.0.2.3', '  tank/replica\n'],
              'setup')
     check('tank/hand' not in said, f'a mount that moves is named: {said}')
     refuses(b, a.for_peer())
@@ -193,5 +212,6 @@ esac
 
 
 if __name__ == '__main__':
-    pair.main(test_fstab_and_names, test_clients_and_exports, test_setup,
+    pair.main(test_fstab_and_names, test_clients_and_exports,
+              test_two_volumes, test_setup,
               test_long_answers)

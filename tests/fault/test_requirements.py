@@ -190,6 +190,29 @@ def test_exports():
     verdict(b, 'ready')
 
 
+def test_what_clients_get():
+    a, b = prepared().start().nodes
+    has_datasets(a, dataset('tank/home'))
+
+    def exports(first, second, *words):
+        a.write('etc/exports', f'/tank/home {first}\n')
+        b.write('etc/exports', f'/tank/home {second}\n')
+        names(verdict(a, 'not-ready' if words else 'ready',
+                      ['exports-differ@b'] if words else [])['problems'],
+              *words)
+    small, large, far = '192.0.2.0/28(rw)', '192.0.2.0/24', '198.51.100.0/24'
+    exports(f'{small} {large} {far}', f'{far} {small} {large}')
+    exports(f'{small} {large}', f'{large} {small}',
+            f'192.0.2.0/28, which must come before {large}')
+    exports('*(sec=krb5,rw,sec=sys,ro)', '*(sec=krb5,ro,sec=sys,ro)', 'for *')
+
+    a.write('etc/krb5.keytab', '')
+    b.write('etc/exports', a.read('etc/exports'))
+    names(verdict(a, 'not-ready', ['setup-differs@b'])['problems'], 'keytab')
+    b.write('etc/krb5.keytab', '')
+    verdict(a, 'ready')
+
+
 def test_mounts():
     a, b = prepared().start().nodes
 
@@ -352,7 +375,8 @@ def test_one_shelf():
 
 
 if __name__ == '__main__':
-    pair.main(test_features_and_importers, test_keys, test_exports, test_vdevs,
+    pair.main(test_features_and_importers, test_keys, test_exports,
+              test_what_clients_get, test_vdevs,
               test_private_paths, test_bad_requirements,
               test_mounts, test_nfs_server, test_name_taken,
               test_sizes_and_draid, test_removed_vdev, test_one_shelf)

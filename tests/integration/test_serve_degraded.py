@@ -37,6 +37,32 @@ REFUSALS = (
     ('echo 192.0.2.1 >host', 'echo \'"::1, 0.0.0.0"\' >host', 'host=', None),
     (f'echo {FLOATING[4]} >host', 'sysctl -q net.ipv4.ip_nonlocal_bind=1',
      'host=', None))
+ETAB = '/var/lib/nfs/etab'
+OWN = '/etc/exports.d/zz-twinlog.exports'
+ZFS_EXPORTS = '/etc/exports.d/zfs.exports'
+# It drops a name that does not resolve, and the rest of a file at "sqash".
+EXPORTFS = f'''#!/usr/bin/python3 -S
+import glob, os, re, socket, sys
+table, status = {{}}, 0
+ignored = os.path.exists('/run/ignored') and open('/run/ignored').read()
+for file in glob.glob('/etc/exports') + sorted(glob.glob('/etc/exports.d/*s')):
+    text = open(file).read().replace('\\\\\\n', '')
+    for path, client, options in re.findall(r'(?m)^(/.*?) +(.*)(\\(.*)', text):
+        if 'sqash' in options:
+            status = 1
+            break
+        try:
+            if client.isalpha():
+                socket.gethostbyname(client)
+        except OSError:
+            continue
+        if path != ignored:
+            table.setdefault(f'{{path}} {{client}}', options)
+with open('{ETAB}.new', 'w') as new:
+    new.writelines(f'{{key}}{{value}}\\n' for key, value in table.items())
+if os.system('cmp -s {ETAB}.new {ETAB}'):
+    os.rename('{ETAB}.new', '{ETAB}')
+sys.exit(status)'''
 SILENT = """import socket, time
 server = socket.socket(type=socket.SOCK_DGRAM)
 server.bind(('127.0.0.1', 53))
@@ -132,21 +158,80 @@ def test_without_recorders():
     pair.wait_for(lambda: server.has(RAM), 'the records move', WAIT)
 
 
+def with_exportfs():
+    server = prepared()
+    server.write('/run/bin/exportfs', EXPORTFS, 0o755)
+    sh(server, 'mkdir -p /etc/exports.d')
+    return server
+
+
+def exports(server, *entries):
+    pair.wait_for(lambda: sorted(read(server, ETAB).splitlines())
+                  == sorted(entries), f'the exports {entries}', WAIT)
+
+
 def test_bad_export():
     """The real exportfs does the same in tests/vm/test_service.py."""
-    server = prepared()
-    server.write('/run/bin/exportfs', SCRIPT + 'cat /etc/exports.d/*'
-                 ' /etc/exports | sed /sqash/Q1 >/var/lib/nfs/etab', 0o755)
-    server.write('/etc/exports', '/a *(no_root_sqash)\n/b *(rw)')
-    server.refuses('check', 'correct /etc/exports')
-    check(not server.has('/var/lib/nfs/etab'), 'the check has exported')
+    server = with_exportfs()
+    server.write('/etc/exports', '# one\n/a \\\n x.*(ro)\n/a g.*(sqash)\n'
+                 '/a *(rw)\n/b *(rw)')
+    server.refuses('check', 'line 4 of /etc/exports')
+    check(not server.has(ETAB), 'the check has exported')
     start(server)
-    reports(server, 'nfs', 'state=degraded', 'correct /etc/exports')
-    sh(server, 'sed -i s/sqash/squash/ /etc/exports')
+    kept = ('/a x.*(ro)', '/b *(rw)')
+    equal(sorted(read(server, ETAB).splitlines()), list(kept), 'at the start')
+    reports(server, 'nfs', 'state=degraded', 'partial=yes', 'line 4 of')
+    sh(server, 'sed -i /^.b/d /etc/exports')
+    exports(server, kept[0])
+    sh(server, 'sed -i s/sqash/ro/ /etc/exports')
     reports(server, 'nfs', 'state=up')
+    exports(server, kept[0], '/a g.*(ro)', '/a *(rw)')
+    check(not server.has(OWN), 'the file outlives the fault')
+
+    server.write('/etc/exports', '')
+    server.write(ZFS_EXPORTS, '/c *(sqash)\n/d *(rw)\n/e *(rw)\n')
+    sh(server, 'exportfs -r || true')
+    exports(server, '/d *(rw)', '/e *(rw)')
+    reports(server, 'nfs', 'state=degraded', 'the sharenfs of /c')
+    server.serve('stop-nfs')
+    check(not server.has(OWN), 'the file outlives the server')
+
+
+def test_judged_by_result():
+    """Only what was never there is missing."""
+    server = with_exportfs()
+    server.write('/etc/exports', '/a *(rw)\n/b *(rw)\n')
+    server.write('/run/ignored', '/b')
+    start(server)
+    reports(server, 'nfs', 'partial=yes', '/b is not exported to *')
+    server.write(ETAB, '/c *(rw)\n')
+    pair.stays(lambda: '/a' not in read(server, ETAB), 3, 'it is restored')
+    sh(server, 'rm /run/ignored; touch -d yesterday /run/twinlog-nfs/exports')
+    reports(server, 'nfs', 'state=up')
+    exports(server, '/a *(rw)', '/b *(rw)')
+    server.write(ETAB, '/a *(rw)\n')
+    pair.stays(lambda: '/b' not in read(server, ETAB), 4, 'it is restored')
+    reports(server, 'nfs', 'state=up')
+
+
+def test_newer_systems():
+    """Two pools of threads, no NFSv4.0 by default, a flush by netlink, and
+    another name for the account of rpc.statd."""
+    server = prepared()
+    server.write('/run/bin/exportfs', SCRIPT + 'ip link >>/run/links', 0o755)
+    server.write('/etc/exports', '/a *(rw)\n')
     server.serve('check')
-    equal(read(server, '/var/lib/nfs/etab'), read(server, '/etc/exports'),
-          'the exports')
+    links = read(server, '/run/links')
+    check('lo:' in links and 'eth0' not in links, f"the trial's links: {links}")
+    sh(server, f'''mkdir -p {STATE} /var/lib/nfs/statd/sm
+        chown 29:29 /var/lib/nfs/statd/sm; echo 8 8 >{NFSD}/pool_threads
+        echo 2049 192.0.2.3 700 >{STATE}/connections''')
+    start(server)
+    equal(read(server, f'{NFSD}/pool_threads'), '1 1\n', 'the first threads')
+    equal(sh(server, f'stat -c %u {STATE}/statd/sm'), '29\n', 'the owner')
+    contains(read(server, '/run/ran'), [' -V4.0\n'], 'the versions')
+    pair.wait_for(lambda: read(server, f'{NFSD}/pool_threads') == '8 8\n',
+                  'all threads', 3 * WAIT)
 
 
 def test_state_while_serving():
@@ -165,32 +250,38 @@ def test_state_while_serving():
 
 
 def test_silent_name_server():
-    server = prepared()
-    sh(server, """cd /etc; rm -f resolv.conf hosts; touch hosts
-        echo hosts: files dns >nsswitch.conf
+    server = with_exportfs()
+    sh(server, """cd /etc; rm -f resolv.conf
+        echo 192.0.2.7 guest >hosts; echo hosts: files dns >nsswitch.conf
         echo nameserver 127.0.0.1 >resolv.conf
         echo options timeout:1 attempts:1 >>resolv.conf""")
     server.start(SILENT)
-    server.write('/etc/exports', '/a guest(ro) 192.0.2.0/24(rw) fd00::/64(rw)\n'
-                 '/b admin(rw) 192.0.2.0/24(ro)\n'
-                 '/c *(crossmnt)\n/c/d guest(sec=krb5)\n')
-    # With any wait for DNS, it would take many minutes.
-    server.write('/run/bin/exportfs', SCRIPT + 'getent ahosts'
-                 f'{" guest" * 99} >/var/lib/nfs/etab; true', 0o755)
+    network = '/a 192.0.2.0/24(rw)'
+    server.write('/etc/exports', f'/a guest(ro)\n{network}\n')
     start(server)
-    reports(server, 'nfs', 'state=degraded', 'guest and others, and so')
-    ran = read(server, '/run/ran').partition('rpc.nfsd')[0]
-    contains(ran, ['-u 192.0.2.0/24:/a\n', '-u [fd00::]/64:/a\n', '-u *:/c\n'],
-             'withheld')
-    check(':/b' not in ran, f'too much is withheld: {ran}')
-    server.write('/etc/hosts', '192.0.2.7 guest\n')
-    reports(server, 'nfs', 'state=degraded', 'to admin; ')
-    contains(read(server, '/var/lib/nfs/etab'), ['192.0.2.7'], 'the exports')
-    server.write('/etc/exports', '/a guest(ro)\n')
+    exports(server, '/a guest(ro)', network)
+
+    # The addresses stand by, and the table is left alone.
+    server.write('/etc/hosts', '')
+    pair.wait_for(lambda: server.has(OWN), 'the next lookup', 60 + WAIT)
+    exports(server, '/a guest(ro)', network)
+    sh(server, f'exportfs -r && grep 192.0.2.7 {ETAB}')
+    exports(server, '/a 192.0.2.7(ro)', network)
+    reports(server, 'nfs', 'state=degraded', 'guest does', 'keeps')
+    check('partial' not in read(server, '/run/twinlog-slog0.nfs-health'),
+          'a client counts as missing')
+
+    sh(server, 'echo "/b admin(rw)" >>/etc/exports')
+    server.serve('reload-nfs')
+    exports(server, '/a 192.0.2.7(ro)', network)
+    reports(server, 'nfs', 'partial=yes', 'admin, like others, does not')
+    server.write('/etc/hosts', '192.0.2.8 guest admin\n')
     reports(server, 'nfs', 'state=up')
+    exports(server, '/a guest(ro)', '/b admin(rw)', network)
 
 
 if __name__ == '__main__':
     pair.main(test_refusals, test_state_at_start, test_state_while_serving,
               test_damaged_database, test_without_recorders,
-              test_bad_export, test_silent_name_server)
+              test_bad_export, test_judged_by_result, test_newer_systems,
+              test_silent_name_server)

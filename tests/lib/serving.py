@@ -21,7 +21,7 @@ print(flush=True)
 time.sleep(600)'''
 SM_NOTIFY = '''#!/bin/sh
 cd "$3" && echo "$5 $(getent hosts "$5" | wc -l)" sm/* sm.bak/* >/run/new &&
-  rm sm.bak/* && mv /run/new /run/notified
+  rm sm.bak/* 2>/dev/null && mv /run/new /run/notified
 '''
 # A /run and an /etc/twinlog of its own, and no NFS server in sight.
 PRIVATE = '''mount -t tmpfs -o mode=755 none /run && cd /run &&

@@ -128,6 +128,7 @@ goal_move (struct agent *a)
   const struct options *o = &a->options;
   int64_t began = machine_now ();
   enum served outcome = SERVED_THERE;
+  const char *foreign;
   int status, took;
   bool was_there;
 
@@ -140,6 +141,14 @@ goal_move (struct agent *a)
       a->node.own_findings.has[TL_FINDING_UNWRITABLE])
     return stop (TL_REFUSED, "this machine could not store the handover: see "
                              "twinlog check. Nothing was changed");
+  foreign = text_in (json_object_get (report_of_own_agent (a), "inspection"),
+                     "foreign-export");
+  if (!o->force && a->facts.node.role == TL_PRIMARY && foreign[0])
+    return stop (TL_REFUSED,
+                 "another volume's server exports %s, and its clients would "
+                 "get errors: see \"Several pools on one volume\" in "
+                 "twinlog-guide(7). Nothing was changed; --force moves anyway",
+                 foreign);
   if (o->other && !o->dry_run &&
       machine_move_there (" --take --dry-run", true) != 0)
     return stop (TL_FAILED,

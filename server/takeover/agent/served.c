@@ -158,6 +158,8 @@ describe (const struct watcher *w, enum tl_part part, char text[MISSING_SIZE])
     lack (text, "%s has no link", w->a->facts.links.first_dead);
   else if (part == TL_PART_DATASET)
     lack (text, "%s is locked or not mounted", w->lacking);
+  else if (part == TL_PART_EXPORT)
+    lack (text, "%s", w->services[SERVICE_NFS].detail);
   else
     lack (text, "%s", texts[part]);
 }

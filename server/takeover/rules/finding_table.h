@@ -275,9 +275,11 @@ FINDING (TL_FINDING_OWN_ADDRESS, "own-address", WARNING, WARNING,
          "the floating address")
 FINDING (
     TL_FINDING_LOCAL_EXPORT, "local-export", WARNING, WARNING, TL_IS_ADVISORY,
-    "an export is not on the pool, and is not served while this machine is the "
-    "standby",
-    "move its data into the pool or to another server, and remove the export")
+    "an export is not served after a move, since its data and its server do "
+    "not move together",
+    "move the data into the pool of the server's volume, or remove the export; "
+    "for a second pool, see \"Several pools on one volume\" in "
+    "twinlog-guide(7)")
 FINDING (
     TL_FINDING_HOST_DIFFERS, "host-differs", WARNING, WARNING, TL_IS_ADVISORY,
     "a client that an export names may be refused after a takeover",

@@ -78,7 +78,7 @@ enum tl_service_state {
 struct tl_service_seen {
   enum tl_service_state state;
   unsigned failures; /* of one part, in a series that has not ended */
-  bool partial;      /* one address has the fault, and another serves */
+  bool partial;      /* some clients are served, and some are not */
 };
 
 /* The clients that a machine's links lead to. */

@@ -81,6 +81,8 @@ judge (const struct tl_takeover *t, const struct tl_turn *turn,
     is.faults |= 1u << TL_FAULT_LINK;
   judge_service (turn, seen->address, TL_PART_ADDRESS, &is);
   judge_service (turn, seen->nfs, TL_PART_NFS, &is);
+  if (seen->nfs.state == TL_SERVICE_DEGRADED && seen->nfs.partial)
+    lack (&is, TL_PART_EXPORT, false);
   if (seen->lacks_dataset)
     lack (&is, TL_PART_DATASET, false);
   if (seen->lacks_dataset && t->peer.unlocks)

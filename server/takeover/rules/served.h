@@ -30,7 +30,8 @@ enum tl_part {
   TL_PART_LINK,
   TL_PART_ADDRESS,
   TL_PART_NFS,
-  TL_PART_UNIT, /* one that the site has added */
+  TL_PART_EXPORT, /* the server's table lacks one */
+  TL_PART_UNIT,   /* one that the site has added */
   TL_PARTS
 };
 

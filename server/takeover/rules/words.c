@@ -296,7 +296,8 @@ tl_part_word (enum tl_part part)
       [TL_PART_VOLUME] = "volume",   [TL_PART_POOL] = "pool",
       [TL_PART_DATASET] = "dataset", [TL_PART_SHARE] = "share",
       [TL_PART_LINK] = "link",       [TL_PART_ADDRESS] = "address",
-      [TL_PART_NFS] = "nfs",         [TL_PART_UNIT] = "unit"};
+      [TL_PART_NFS] = "nfs",         [TL_PART_EXPORT] = "export",
+      [TL_PART_UNIT] = "unit"};
 
   return words[part];
 }

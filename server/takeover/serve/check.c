@@ -1,5 +1,6 @@
 /* Whether the services could start on this machine. */
 #include "serve/nfs.h"
+#include "serve/exports.h"
 #include "lib/host.h"
 #include "lib/module.h"
 #include "lib/run.h"
@@ -263,11 +264,17 @@ check_units (struct checking *checking)
 static void
 check_degraded (struct checking *checking)
 {
-  char why[HEALTH_ADVICE_SIZE];
+  struct export_lines all = exports_lines (false);
+  char why[HEALTH_ADVICE_SIZE] = "";
 
   checking->partial = true;
-  if (serve_exports_parse (why, sizeof why) == TL_NO)
-    report (checking, "%s", why);
+  exports_try (&all);
+  FOR_EXPORT_LINES (line, &all)
+    if (line->bad && !why[0]) {
+      exports_describe (line, why, sizeof why);
+      report (checking, "%s", why);
+    }
+  exports_clear (&all);
   check_programs (checking, "nfs-kernel-server", WORDS ("nfsdcld"));
   if (serve_nfs_has_v3 ()) {
     check_programs (checking, "nfs-common", WORDS ("rpc.statd", "sm-notify"));
@@ -289,7 +296,7 @@ check_other_volumes (struct checking *checking)
   if (serve_find_nfs (dirname (directory), config->volume, other))
     report (checking,
             "%s: serve-nfs is also in %s, but a machine can serve NFS for one "
-            "volume only; remove one of the two",
+            "volume only; see " SERVE_SEVERAL_POOLS,
             config->file, other);
 }
 

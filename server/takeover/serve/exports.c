@@ -6,11 +6,10 @@
 #include "file/replace.h"
 #include "file/mounts.h"
 
-#include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
+#include <glob.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -79,17 +78,30 @@ compare (const void *a, const void *b)
   return strcmp (*(const char *const *)a, *(const char *const *)b);
 }
 
-static json_t *
-normalize (char *options)
+static bool
+is_by_flavor (const char *option)
 {
-  const char **kept = allocate (strlen (options) + 1, sizeof *kept);
-  char *text = allocate (strlen (options) + 3, 1), *end = stpcpy (text, ",");
-  json_t *result;
-  unsigned n = 0;
+  return strncmp (option, "sec=", 4) == 0 || strcmp (option, "ro") == 0 ||
+         strcmp (option, "rw") == 0 || strstr (option, "_squash");
+}
 
-  for (const char *option; (option = strsep (&options, ",)"));) {
+static json_t *
+normalize (const char *typed)
+{
+  size_t length = strlen (typed);
+  const char **kept = allocate (length + 1, sizeof *kept);
+  char *copy = allocated (strdup (typed)), *rest = copy;
+  char *text = allocate (2 * length + 5, 1), *end = stpcpy (text, ",");
+  char *rights = allocate (length + 2, 1), *last = rights;
+  unsigned n = 0, flavors = 0;
+  json_t *result;
+
+  for (const char *option; (option = strsep (&rest, ",)"));) {
     const char *undone = option;
 
+    flavors += strncmp (option, "sec=", 4) == 0;
+    if (is_by_flavor (option))
+      last = stpcpy (stpcpy (last, " "), option);
     for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
       if (strcmp (option, defaults[i][0]) == 0)
         undone = defaults[i][1];
@@ -102,9 +114,12 @@ normalize (char *options)
   qsort (kept, n, sizeof *kept, compare);
   for (unsigned i = 0; i < n; i++)
     end = stpcpy (stpcpy (end, kept[i]), ",");
+  stpcpy (end, flavors > 1 ? rights : "");
   result = json_string_nocheck (text);
   free (kept);
+  free (copy);
   free (text);
+  free (rights);
   return result;
 }
 
@@ -113,89 +128,166 @@ static void
 add_client (json_t *clients, const char *common, char *word)
 {
   char options[2 * WORD];
-  const char *client = strsep (&word, "(");
+  const char *client = strsep (&word, "("), *own = strsep (&word, ")") ?: "";
 
-  snprintf (options, sizeof options, "%s,%s", common, word ?: "");
+  snprintf (options, sizeof options, "%s%s%s", common,
+            common[0] && own[0] ? "," : "", own);
   client = client[0] ? client : "*";
   if (!json_object_get (clients, client))
-    json_object_set_new_nocheck (clients, client, normalize (options));
+    json_object_set_new_nocheck (clients, client,
+                                 json_string_nocheck (options));
 }
 
-static void
-add_line (const char **text, json_t *exports)
+static struct export_line
+parse_line (const char **text)
 {
+  const char *start = *text;
   char word[WORD], common[WORD] = "";
-  bool named = false;
-  json_t *clients;
+  bool named = !next_word (text, word);
+  struct export_line line = {.clients = json_object ()};
 
-  if (!next_word (text, word))
-    return;
   for (size_t n = strlen (word); n > 1 && word[n - 1] == '/';)
     word[--n] = '\0';
-  if (!json_object_get (exports, word))
-    json_object_set_new_nocheck (exports, word, json_object ());
-  clients = json_object_get (exports, word);
+  line.directory = allocated (strdup (word));
   while (next_word (text, word))
     if (word[0] == '-')
-      snprintf (common, sizeof common, "%s", word + 1);
+      snprintf (common + strlen (common), sizeof common - strlen (common),
+                "%s%s", common[0] ? "," : "", word + 1);
     else {
-      add_client (clients, common, word);
+      add_client (line.clients, common, word);
       named = true;
     }
   if (!named)
-    add_client (clients, common, word);
+    add_client (line.clients, common, word);
+  line.text = allocated (strndup (start, (size_t)(*text - start)));
+  return line;
+}
+
+/* A link into a pool leads nowhere until its dataset is mounted. */
+static void
+read_lines (const char *path, const char *file, struct export_lines *all)
+{
+  FILE *stream = fopen (path, "re");
+  char *text = NULL;
+  unsigned number = 1;
+  size_t size;
+
+  if (!stream && faccessat (AT_FDCWD, path, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
+    struct export_line *line = APPEND (all->at, all->n);
+
+    *line = parse_line (&(const char *){""});
+    line->file = allocated (strdup (file));
+  }
+  if (stream && getdelim (&text, &size, '\0', stream) > 0)
+    for (const char *at = text, *start; *(start = at); at += *at == '\n') {
+      if (strchr ("#\n", at[strspn (at, " \t")]))
+        at = strchrnul (at, '\n');
+      else {
+        struct export_line *line = APPEND (all->at, all->n);
+
+        *line = parse_line (&at);
+        line->file = allocated (strdup (file));
+        line->number = number;
+      }
+      for (; start <= at; start++)
+        number += *start == '\n';
+    }
+  free (text);
+  if (stream)
+    fclose (stream);
+}
+
+static int
+by_version (const void *a, const void *b)
+{
+  return strverscmp (*(const char *const *)a, *(const char *const *)b);
+}
+
+struct export_lines
+exports_lines (bool of_zfs)
+{
+  struct export_lines all = {0};
+  glob_t files = {0};
+
+  glob (host_path ("/etc/exports"), GLOB_NOCHECK, NULL, &files);
+  glob (host_path ("/etc/exports.d/*.exports"), GLOB_APPEND, NULL, &files);
+  qsort (files.gl_pathv, files.gl_pathc, sizeof *files.gl_pathv, by_version);
+  for (size_t i = 0; i < files.gl_pathc; i++) {
+    const char *file = files.gl_pathv[i] + strlen (host_root ());
+
+    if (strcmp (file, OWN_EXPORTS) != 0 &&
+        (of_zfs || strcmp (file, ZFS_EXPORTS) != 0))
+      read_lines (files.gl_pathv[i], file, &all);
+  }
+  globfree (&files);
+  return all;
 }
 
 void
-exports_find_files (glob_t *files)
+exports_clear (struct export_lines *all)
 {
-  glob (host_path ("/etc/exports"), GLOB_NOCHECK, NULL, files);
-  glob (host_path ("/etc/exports.d/*.exports"), GLOB_APPEND, NULL, files);
-  for (size_t i = 0; i < files->gl_pathc; i++)
-    if (strcmp (files->gl_pathv[i], host_path (ZFS_EXPORTS)) == 0)
-      files->gl_pathv[i][0] = '\0';
+  FOR_EXPORT_LINES (line, all) {
+    free (line->file);
+    free (line->text);
+    free (line->directory);
+    json_decref (line->clients);
+  }
+  free (all->at);
+}
+
+void
+exports_add (json_t *exports, const struct export_line *line)
+{
+  const char *client;
+  json_t *options;
+
+  json_object_foreach (line->clients, client, options) {
+    json_t *clients = json_object_get (exports, line->directory);
+
+    if (!clients)
+      json_object_set_new_nocheck (exports, line->directory,
+                                   clients = json_object ());
+    if (!json_object_get (clients, client))
+      json_object_set_new_nocheck (clients, client,
+                                   normalize (json_string_value (options)));
+  }
+}
+
+/* Uses ALL up. */
+static json_t *
+add_all (json_t *exports, struct export_lines all, bool by_real_path)
+{
+  FOR_EXPORT_LINES (line, &all) {
+    struct export_line copy = *line;
+    char real[PATH_MAX];
+
+    if (by_real_path && realpath (line->directory, real))
+      copy.directory = real;
+    exports_add (exports, &copy);
+  }
+  exports_clear (&all);
+  return exports;
 }
 
 void
 exports_read (const char *file, json_t *exports)
 {
-  FILE *stream = fopen (file, "re");
-  char *text = NULL;
-  size_t size;
+  struct export_lines all = {0};
 
-  if (!stream)
-    return;
-  if (getdelim (&text, &size, '\0', stream) > 0)
-    for (const char *at = text; *at; at += *at == '\n')
-      add_line (&at, exports);
-  free (text);
-  fclose (stream);
+  read_lines (file, file, &all);
+  add_all (exports, all, false);
 }
 
 json_t *
 exports_configured (bool of_zfs)
 {
-  json_t *exports = json_object ();
-  glob_t files = {0};
-
-  exports_find_files (&files);
-  for (size_t i = 0; i < files.gl_pathc; i++)
-    exports_read (files.gl_pathv[i], exports);
-  globfree (&files);
-  if (of_zfs)
-    exports_read (host_path (ZFS_EXPORTS), exports);
-  return exports;
+  return add_all (json_object (), exports_lines (of_zfs), false);
 }
 
-/* See client_gettype in nfs-utils.  A name from the peer may be forged. */
-bool
-exports_is_name (const char *client)
+json_t *
+exports_by_real_path (void)
 {
-  struct in_addr ip;
-
-  return strlen (client) < 256 && inet_pton (AF_INET, client, &ip) != 1 &&
-         fnmatch ("?(@)[A-Za-z0-9_]*([A-Za-z0-9_.-])", client, FNM_EXTMATCH) ==
-             0;
+  return add_all (json_object (), exports_lines (true), true);
 }
 
 static bool
@@ -218,7 +310,8 @@ copy_mounted (FILE *from, FILE *to)
   bool known;
 
   while (tl_mounts_next (&mounts))
-    json_object_set_new_nocheck (points, mounts.point, json_true ());
+    if (strcmp (mounts.type, "zfs") == 0)
+      json_object_set_new_nocheck (points, mounts.point, json_true ());
   known = tl_mounts_close (&mounts);
   while (known && getline (&line, &size, from) > 0)
     if (is_mounted (points, line))

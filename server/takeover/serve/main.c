@@ -97,7 +97,8 @@ start (int (*service) (const struct serve_config *), const char *file)
   return service (&config);
 }
 
-/* A stop needs only the name of the file. */
+/* A stop, or a reload of the exports, must work with any content of the file.
+ */
 static int
 stop (int (*service) (const struct serve_config *), const char *file)
 {
@@ -167,7 +168,7 @@ main (int argc, char **argv)
   if (strcmp (command, "start-nfs") == 0)
     return start (serve_nfs_start, file);
   if (strcmp (command, "reload-nfs") == 0)
-    return nfs_exports_apply ();
+    return stop (nfs_exports_apply, file);
   if (strcmp (command, "stop-nfs") == 0)
     return stop (serve_nfs_stop, file);
   if (strcmp (command, "start-units") == 0)

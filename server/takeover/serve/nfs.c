@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #define SLICE "/sys/fs/cgroup/system.slice"
+#define GSS_LIMIT 10000 /* milliseconds */
 
 static bool
 exists (const char *path)
@@ -46,11 +47,12 @@ claim (const struct serve_config *config)
     return serve_complain (TL_FAILED, "cannot create " SERVE_NFS_OWNER
                                       ": %m; run this as root");
   if (strcmp (read_owner (owner), config->volume) != 0)
-    return serve_complain (TL_FAILED,
-                           "%s: serve-nfs: this machine already serves NFS for "
-                           "%s, and can do so for one volume only; move one of "
-                           "the volumes to the peer",
-                           config->file, owner);
+    return serve_complain (
+        TL_FAILED,
+        "%s: serve-nfs: this machine already serves NFS for "
+        "%s, and can do so for one volume only; move one of "
+        "the volumes to the peer, and see " SERVE_SEVERAL_POOLS,
+        config->file, owner);
   if (nfs_threads_may_run ())
     return serve_complain (TL_FAILED,
                            "this machine already serves NFS for %s; see "
@@ -96,6 +98,13 @@ replace_stock_server (const struct serve_config *config)
         nfs_succeeds (
             nfs_spawn (WORDS ("systemctl", "stop", SERVE_STOCK_UNITS)))))
     return nfs_failed (config, "stopping nfs-server");
+  /* nfs-server wants these, and its stop ends the second.  A site may have
+   * masked either, and must not wait long for Kerberos.
+   */
+  if (exists (SERVE_KEYTAB))
+    run_succeeds (GSS_LIMIT,
+                  WORDS ("systemctl", "start", "auth-rpcgss-module.service",
+                         "rpc-svcgssd.service"));
   return TL_DONE;
 }
 
@@ -105,8 +114,10 @@ serve_nfs_prepare (const struct serve_config *config)
   char owner[NAME_MAX + 1];
   int status;
 
-  if (!config->nfs[0] || read_owner (owner)[0] ||
-      serve_is_pending (config->volume))
+  if (read_owner (owner)[0])
+    return TL_DONE;
+  nfs_exports_forget (); /* after a crash */
+  if (!config->nfs[0] || serve_is_pending (config->volume))
     return TL_DONE;
   status = serve_can_start_nfs (config);
   return status == TL_DONE ? replace_stock_server (config) : status;
@@ -128,19 +139,22 @@ start_prerequisites (const struct serve_config *config, bool v3)
 }
 
 /* The host name of the process that starts the threads becomes the NFSv4 server
- * owner and scope.
+ * owner and scope.  From nfs-utils 2.9.1, NFSv4.0 must be asked for.
  */
 static int
 start_threads (const struct serve_config *config, struct tl_nfs_times times)
 {
   char name[HOST_NAME_MAX + 1], grace[24];
+  bool v40 = strcmp (serve_switch ("nfsd vers4", "y"), "n") != 0 &&
+             strcmp (serve_switch ("nfsd vers4.0", "y"), "n") != 0;
 
   nfs_name_choose (config, name);
   if (unshare (CLONE_NEWUTS) == -1 || sethostname (name, strlen (name)) == -1)
     return serve_complain (TL_FAILED, "cannot name the NFS server: %m");
   nfs_times_set (times);
   snprintf (grace, sizeof grace, "%lld", (long long)times.grace);
-  return nfs_succeeds (nfs_spawn (WORDS ("rpc.nfsd", "--grace-time", grace)))
+  return nfs_succeeds (nfs_spawn (
+             WORDS ("rpc.nfsd", "--grace-time", grace, v40 ? "-V4.0" : NULL)))
              ? TL_DONE
              : nfs_failed (config, "rpc.nfsd");
 }
@@ -261,6 +275,7 @@ serve_nfs_stop (const struct serve_config *config)
     snprintf (path, sizeof path, "/proc/net/rpc/%s/flush", caches[i]);
     serve_write (path, "%lld\n", (long long)time (NULL));
   }
+  nfs_exports_forget ();
   unlink (SERVE_NFS_OWNER);
   health_remove (config->volume, SERVICE_NFS);
   signal (SIGTERM, SIG_DFL);

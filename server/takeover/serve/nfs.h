@@ -8,6 +8,8 @@
 #include "serve/rules/expiry.h"
 #include "serve/rules/lease.h"
 
+#include <jansson.h>
+
 #define NFS_THREADS "/proc/fs/nfsd/threads"
 #define NFS_PORTS "/proc/fs/nfsd/portlist"
 #define NFS_LEASE "/proc/fs/nfsd/nfsv4leasetime"
@@ -61,17 +63,40 @@ void nfs_end_daemons (unsigned parts);
 /* It succeeds without the recorders: only locks need them. */
 int nfs_start_all_daemons (const struct serve_config *config, bool v3);
 
+/* ---- nfs_hosts.c: a set is an object whose values are true ---- */
+
+#define NFS_HOSTS "hosts" /* in the directory of serve-nfs= */
+#define NFS_QUICK_DNS "RES_OPTIONS=timeout:1 attempts:5"
+#define NFS_DNS_LIMIT 40000 /* milliseconds */
+
+struct nfs_hosts {
+  json_t *names, *unresolved; /* sets */
+  json_t *known; /* the set of each name's addresses at its last good lookup */
+  bool silent;   /* exportfs would wait for a name server */
+};
+
+/* HURRY: clients are waiting. */
+struct nfs_hosts nfs_hosts_look_up (const struct serve_config *config,
+                                    bool hurry);
+void nfs_hosts_clear (struct nfs_hosts *hosts);
+
 /* ---- nfs_exports.c ---- */
 
-/* exportfs -r, without the host names that do not resolve in time.  An exit
- * status. */
-int nfs_exports_apply (void);
+/* exportfs -r, with what that would leave out.  An exit status. */
+int nfs_exports_apply (const struct serve_config *config);
 
-/* NULL, or what is wrong, with ADVICE.  It waits for nothing. */
-const char *nfs_exports_fault (char advice[HEALTH_ADVICE_SIZE]);
+/* Look the host names up, and apply the exports if a fault has begun, changed
+ * or ended.  CHANGED: the table has, or rpc.mountd has read it again.
+ */
+void nfs_exports_repair (const struct serve_config *config, bool changed);
 
-/* Wait until all those names are exported, and apply a corrected file. */
-void nfs_exports_repair (void);
+/* NULL, or what is wrong, with ADVICE.  MISSING: a client is not served.  It
+ * waits for nothing.
+ */
+const char *nfs_exports_fault (char advice[HEALTH_ADVICE_SIZE], bool *missing);
+
+/* No server of ours runs. */
+void nfs_exports_forget (void);
 
 /* ---- nfs_threads.c ---- */
 
@@ -92,6 +117,7 @@ struct nfs_known {
   ssize_t listeners;       /* the length of their list */
   ino_t instance;          /* changes with each start of the kernel's server */
   bool exports;
+  int64_t table; /* changes with the table of exports */
 };
 
 const char *nfs_daemon_name (enum nfs_part daemon);
@@ -100,6 +126,9 @@ bool nfs_daemon_runs (enum nfs_part daemon);
 
 /* End all processes of DAEMON in this unit, and wait for that. */
 void nfs_end_daemon (enum nfs_part daemon);
+
+/* It changes when exportfs or ZFS has applied the exports. */
+int64_t nfs_table_stamp (void);
 
 /* PART has just started. */
 void nfs_learn (struct nfs_known *known, enum nfs_part part);

@@ -83,7 +83,7 @@ nfs_start_daemons (const struct serve_config *config, unsigned parts)
   int status = TL_DONE;
 
   if (parts & PART (NFS_EXPORTS) && (pids[NFS_EXPORTS] = fork ()) == 0)
-    _exit (nfs_exports_apply ());
+    _exit (nfs_exports_apply (config));
   if (parts & PART (NFS_MOUNTD))
     pids[NFS_MOUNTD] = nfs_spawn (WORDS ("rpc.mountd"));
   if (parts & PART (NFS_IDMAPD))
@@ -97,9 +97,9 @@ nfs_start_daemons (const struct serve_config *config, unsigned parts)
     pids[NFS_NFSDCLD] = nfs_spawn (WORDS ("nfsdcld", "-F", "-s", cld_state));
   if (parts & PART (NFS_STATD))
     pids[NFS_STATD] = nfs_spawn (WORDS ("rpc.statd", "-L", "-P", statd_state));
-  /* One bad line must not stop the other exports. */
-  if (pids[NFS_EXPORTS] && !nfs_succeeds (pids[NFS_EXPORTS]))
-    serve_complain (TL_DONE, "some exports are missing; run exportfs -r");
+  /* A missing export is reported, and must not stop the others. */
+  if (pids[NFS_EXPORTS])
+    nfs_succeeds (pids[NFS_EXPORTS]);
   for (enum nfs_part d = 0; d < NFS_DAEMONS; d++)
     if (pids[d] &&
         !(d == NFS_NFSDCLD ? becomes_ready : nfs_succeeds) (pids[d]) &&

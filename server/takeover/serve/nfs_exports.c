@@ -1,306 +1,372 @@
-/* Applies the exports although a name server is away.
+/* Applies the exports, and judges them by the server's table.
  *
- * exportfs looks up one host name after the other, leaves out those that fail,
- * and may still exit with 0.  So the names are looked up here, side by side.
+ * exportfs leaves out a host name that does not resolve, so that its host gets
+ * the rights of its network, and all lines after a bad one.  ZFS runs it at any
+ * time, so what it would leave out goes into a file that it reads too.
  */
 #include "serve/nfs.h"
 #include "serve/exports.h"
+#include "lib/allocate.h"
 #include "lib/fields.h"
 #include "lib/run.h"
 #include "file/replace.h"
 
-#include <netdb.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
-#define QUICK "RES_OPTIONS=timeout:1 attempts:5"
-#define WITHHELD SERVE_NFS_RUN "/withheld" /* a JSON set of entries */
-#define BAD_LINE SERVE_NFS_RUN "/bad-line" /* a JSON object with the advice */
-#define AT_ONCE 64
-#define SHOWN 96 /* bytes */
+/* Each exportfs -r flushes the kernel's caches, and undoes what the
+ * administrator has exported or withdrawn by hand.  The pause doubles.
+ */
+#define RETRY_SECONDS 30
+#define RETRIES 4
 
-/* Milliseconds. */
-#define LOOKUP_LIMIT 12000
-#define EXPORT_LIMIT 40000
+/* ---- The plan ---- */
 
-#define RETRY_SECONDS 5
-
-enum { FOUND, NO_ANSWER, NO_SUCH_NAME };
-
-static const struct run quick = {.env = QUICK, .limit = LOOKUP_LIMIT},
-                        local = {.without_dns = true, .limit = LOOKUP_LIMIT},
-                        patient = {.limit = EXPORT_LIMIT};
-
-struct lookup {
-  const char *argv[2];
+struct plan {
+  struct nfs_hosts hosts;
+  struct export_lines lines;
+  bool tried; /* LINES have BAD */
+  int lock;
 };
 
-static int
-look_up (const char *const *argv)
+static struct plan
+begin (const struct serve_config *config, bool hurry)
 {
-  struct addrinfo *found;
-  int error = getaddrinfo (argv[0], NULL, &(struct addrinfo){0}, &found);
+  struct plan plan = {.hosts = nfs_hosts_look_up (config, hurry),
+                      .lock = open (SERVE_NFS_RUN, NFS_DIRECTORY)};
 
-  if (error == EAI_NONAME || error == EAI_NODATA)
-    return NO_SUCH_NAME;
-  return error == 0 ? FOUND : NO_ANSWER;
+  flock (plan.lock, LOCK_EX);
+  plan.lines = exports_lines (true);
+  return plan;
 }
 
-/* Those of NAMES that do not resolve, as in SERVE_UNRESOLVED.  After a batch
- * without any answer, the rest is not asked.
- */
+static void
+end (struct plan *plan)
+{
+  nfs_hosts_clear (&plan->hosts);
+  exports_clear (&plan->lines);
+  close (plan->lock);
+}
+
+static void
+try_lines (struct plan *plan)
+{
+  if (!plan->tried)
+    exports_try (&plan->lines);
+  plan->tried = true;
+}
+
+/* Its other lines may give the client of a bad line more than was meant. */
+static bool
+is_spoiled (const struct plan *plan, const struct export_line *line)
+{
+  FOR_EXPORT_LINES (other, &plan->lines)
+    if (other->bad && strcmp (other->directory, line->directory) == 0)
+      return true;
+  return false;
+}
+
+static void
+print_by_address (const struct plan *plan, const struct export_line *line,
+                  FILE *out)
+{
+  const char *client, *address;
+  json_t *options, *value;
+
+  json_object_foreach (line->clients, client, options)
+    if (plan->hosts.silent || json_object_get (plan->hosts.unresolved, client))
+      json_object_foreach (json_object_get (plan->hosts.known, client), address,
+                           value) {
+        for (const char *at = line->directory; *at; at++)
+          fprintf (out, isalnum (*at & 0xff) || *at == '/' ? "%c" : "\\%03o",
+                   *at & 0xff);
+        fprintf (out, " %s(%s)\n", address, json_string_value (options));
+      }
+}
+
+/* The text of OWN_EXPORTS, to be freed. */
+static char *
+own_text (const struct plan *plan)
+{
+  const char *stopped = ""; /* the file of the last bad line */
+  char *text = NULL;
+  size_t size;
+  FILE *out = allocated (open_memstream (&text, &size));
+
+  FOR_EXPORT_LINES (line, &plan->lines) {
+    bool dropped;
+
+    stopped = line->bad ? line->file : stopped;
+    dropped = strcmp (stopped, line->file) == 0;
+    if (dropped && is_spoiled (plan, line))
+      continue;
+    if (dropped)
+      fprintf (out, "%s\n", line->text);
+    print_by_address (plan, line, out);
+  }
+  fclose (out);
+  return text;
+}
+
+/* ---- The result ---- */
+
+/* Does the table lack an export for which PLAN has no explanation? */
+static bool
+find_lacking (const struct plan *plan, char advice[HEALTH_ADVICE_SIZE])
+{
+  json_t *table = json_object (), *options;
+  const char *client;
+  char real[PATH_MAX];
+
+  advice[0] = '\0';
+  exports_read (serve_nfs_table ("etab"), table);
+  FOR_EXPORT_LINES (line, &plan->lines) {
+    json_t *in_force =
+        json_object_get (table, line->directory)
+            ?: json_object_get (table, realpath (line->directory, real) ?: "");
+
+    json_object_foreach (line->clients, client, options)
+      if (!advice[0] && exports_lacks (in_force, client) &&
+          (json_object_get (plan->hosts.known, client) ||
+           !json_object_get (plan->hosts.unresolved, client)) &&
+          !is_spoiled (plan, line))
+        snprintf (advice, HEALTH_ADVICE_SIZE,
+                  "%.150s is not exported to %.80s; run exportfs -r to see why",
+                  line->directory, client);
+  }
+  json_decref (table);
+  return advice[0];
+}
+
+/* MISSING: a client is not served. */
 static json_t *
-unresolved (json_t *names, struct run how)
+fault (const char *detail, const char *advice, bool missing)
 {
-  json_t *missing = json_copy (names);
-  void *next = json_object_iter (names);
-
-  for (bool answers = true; next && answers;) {
-    struct lookup lookups[AT_ONCE];
-    struct run runs[AT_ONCE];
-    unsigned n = 0;
-
-    for (; next && n < AT_ONCE;
-         next = json_object_iter_next (names, next), n++) {
-      lookups[n] = (struct lookup){{json_object_iter_key (next)}};
-      runs[n] = how;
-      runs[n].argv = lookups[n].argv;
-      runs[n].function = look_up;
-    }
-    run_all (runs, n);
-    for (answers = false; n-- > 0; run_clear (&runs[n])) {
-      int status = runs[n].status;
-
-      answers |= how.without_dns || status == FOUND || status == NO_SUCH_NAME;
-      if (status == FOUND)
-        json_object_del (missing, lookups[n].argv[0]);
-      else
-        json_object_set_new (missing, lookups[n].argv[0],
-                             json_boolean (status != NO_SUCH_NAME));
-    }
-  }
-  return missing;
+  return json_pack ("{s:s, s:o, s:b}", "detail", detail, "advice",
+                    tl_json_string (advice), "missing", missing);
 }
 
-/* Its status.  ENTRY may be NULL. */
-static int
-exportfs (struct run run, const char *option, const char *entry)
+static json_t *
+fault_of_names (const struct plan *plan)
 {
-  run.argv = WORDS ("exportfs", option, entry);
-  run_one (&run);
-  fputs (run.output, stderr);
-  run_clear (&run);
-  return run.status;
-}
-
-static void
-store (const char *path, const json_t *object)
-{
-  char *text = json_dumps (object, 0);
-  struct tl_replacement with = {.text = text, .mode = 0666, .concurrent = true};
-
-  if (json_object_size (object) == 0)
-    unlink (path);
-  else if (text)
-    tl_file_replace (AT_FDCWD, path, &with);
-  free (text);
-}
-
-static void
-leave_out (json_t *exports, const json_t *missing, struct run how)
-{
-  json_t *entries = exports_too_wide (exports, missing), *value;
-  const char *entry;
-
-  json_object_foreach (entries, entry, value) {
-    serve_complain (TL_DONE,
-                    "%s is withheld, because it may include an "
-                    "unresolved host that has fewer rights",
-                    entry);
-    exportfs (how, "-u", entry);
-  }
-  store (WITHHELD, entries);
-  store (SERVE_UNRESOLVED, missing);
-  json_decref (entries);
-}
-
-/* The lines after a bad one stay out: they may give its host more rights. */
-static void
-note_bad_line (int status)
-{
-  char why[HEALTH_ADVICE_SIZE];
-  json_t *note = NULL;
-
-  if (status != 0 && serve_exports_parse (why, sizeof why) == TL_NO)
-    note = json_pack ("{s:s}", "advice", why)
-               ?: json_pack ("{s:s}", "advice",
-                             "correct the line that exportfs -r names");
-  store (BAD_LINE, note);
-  json_decref (note);
-}
-
-/* A name server can fail between two lookups, so they follow exportfs too. */
-int
-nfs_exports_apply (void)
-{
-  json_t *exports = exports_by_real_path (), *names = exports_names (exports);
-  json_t *remote = unresolved (names, local),
-         *missing = unresolved (remote, quick);
-  size_t n = json_object_size (remote);
-  struct run how = {.env = QUICK, .limit = n ? EXPORT_LIMIT : 0};
+  const char *name, *worst = NULL;
   char advice[HEALTH_ADVICE_SIZE];
-  int status = RUN_HUNG;
+  bool missing = false;
+  json_t *value;
 
-  if (n == 0 || json_object_size (missing) < n)
-    status = exportfs (how, "-r", NULL);
-  if (status == RUN_HUNG) {
-    how = (struct run){.without_dns = true};
-    status = exportfs (how, "-r", NULL);
-    json_object_update_missing (missing, remote);
-  } else
-    json_object_update_new (missing, unresolved (remote, quick));
-  leave_out (exports, missing, how);
-  note_bad_line (status);
-  if (nfs_exports_fault (advice))
+  json_object_foreach (plan->hosts.unresolved, name, value)
+    if (!worst || (!missing && !json_object_get (plan->hosts.known, name))) {
+      worst = name;
+      missing = !json_object_get (plan->hosts.known, name);
+    }
+  if (!worst)
+    return NULL;
+  snprintf (advice, sizeof advice,
+            "%.80s%s does not resolve, and %s; repair the name server, or add "
+            "the name to /etc/hosts on both machines, or correct the export",
+            worst,
+            json_object_size (plan->hosts.unresolved) > 1 ? ", like others,"
+                                                          : "",
+            missing ? "has at most the rights of its network"
+                    : "keeps its rights at its last known address");
+  return fault ("a host name in the exports does not resolve", advice, missing);
+}
+
+/* What is wrong, with the text of OWN_EXPORTS; or NULL. */
+static json_t *
+find_cause (const struct plan *plan)
+{
+  char advice[HEALTH_ADVICE_SIZE], *own = own_text (plan);
+  json_t *cause = NULL;
+
+  FOR_EXPORT_LINES (line, &plan->lines)
+    if (!cause && line->bad) {
+      exports_describe (line, advice, sizeof advice);
+      cause = fault ("the exports have a bad line", advice, true);
+    } else if (!cause && line->number == 0) {
+      snprintf (advice, sizeof advice,
+                "%.200s cannot be read; mount its dataset, or remove the link",
+                line->file);
+      cause = fault ("a file of exports is missing", advice, true);
+    }
+  cause = cause ?: fault_of_names (plan);
+  json_object_set_new (cause, "own", tl_json_string (own));
+  free (own);
+  return cause;
+}
+
+static void
+store (const char *path, const char *head, const char *text)
+{
+  struct tl_replacement with = {.mode = 0644, .concurrent = true};
+  char *all = allocate (strlen (head) + strlen (text) + 1, 1);
+
+  with.text = all;
+  stpcpy (stpcpy (all, head), text);
+  if (!text[0])
+    unlink (path);
+  else if (tl_file_replace (AT_FDCWD, path, &with) != TL_REPLACE_DONE)
+    serve_complain (TL_DONE, "cannot write %s: %m", path);
+  free (all);
+}
+
+static void
+store_own (const struct plan *plan)
+{
+  char *own = own_text (plan);
+
+  if (own[0])
+    mkdir ("/etc/exports.d", 0755);
+  store (OWN_EXPORTS, "# Do not edit: see twinlog-services(7).\n", own);
+  free (own);
+}
+
+/* RECORD has the "cause", any lacking "result" and its "retries", and the
+ * "table" if no exportfs has run for the fault.
+ */
+static void
+store_record (json_t *record)
+{
+  char *text = allocated (json_dumps (record, 0)), advice[HEALTH_ADVICE_SIZE];
+  bool was = access (SERVE_EXPORTS_FAULT, F_OK) == 0;
+  bool is =
+      json_object_get (record, "cause") || json_object_get (record, "result");
+
+  store (SERVE_EXPORTS_FAULT, "", is ? text : "");
+  if (nfs_exports_fault (advice, &(bool){0}))
     serve_complain (TL_DONE, "%s", advice);
-  json_decref (missing);
-  json_decref (remote);
-  json_decref (names);
-  json_decref (exports);
+  else if (was)
+    serve_complain (TL_DONE, "everything is exported now");
+  free (text);
+  json_decref (record);
+}
+
+/* The status of exportfs. */
+static int
+export_all (struct plan *plan, struct run how)
+{
+  store_own (plan);
+  how.argv = WORDS ("exportfs", "-r");
+  how.without_dns = plan->hosts.silent;
+  run_one (&how);
+  fputs (how.output, stderr);
+  run_clear (&how);
+  return how.status;
+}
+
+/* With HURRY, a name server that falls silent costs at most NFS_DNS_LIMIT. */
+static int
+apply (struct plan *plan, bool hurry, int64_t retries)
+{
+  json_t *names = plan->hosts.names,
+         *record = json_pack ("{s:I}", "retries", (json_int_t)retries);
+  struct run how = {0};
+  char advice[HEALTH_ADVICE_SIZE];
+  int status;
+
+  if (hurry && json_object_size (names) > 0)
+    how = (struct run){.env = NFS_QUICK_DNS, .limit = NFS_DNS_LIMIT};
+  status = export_all (plan, how);
+  if (status == RUN_HUNG) {
+    plan->hosts.silent = true;
+    json_object_update (plan->hosts.unresolved, names);
+    status = export_all (plan, how);
+  }
+  if (!plan->tried && (status != 0 || find_lacking (plan, advice))) {
+    try_lines (plan);
+    if (find_lacking (plan, advice))
+      status = export_all (plan, how);
+  }
+  json_object_set_new (record, "cause", find_cause (plan));
+  if (find_lacking (plan, advice))
+    json_object_set_new (record, "result",
+                         fault ("an export is missing", advice, true));
+  store_record (record);
   return status == 0 ? TL_DONE : TL_FAILED;
 }
 
-/* ---- Later ---- */
+/* The lines that OWN_EXPORTS has now must not leave the table for a moment. */
+int
+nfs_exports_apply (const struct serve_config *config)
+{
+  struct plan plan = begin (config, true);
+  int status;
 
-/* Would exportfs leave out less than BEFORE, and nobody who is served now? */
+  if (access (SERVE_EXPORTS_FAULT, F_OK) == 0)
+    try_lines (&plan);
+  status = apply (&plan, true, 0);
+  end (&plan);
+  return status;
+}
+
 static bool
-is_better (json_t *missing, const json_t *before)
+is_retry_due (const json_t *record)
 {
-  bool better = json_object_size (missing) < json_object_size (before);
-  const char *name;
-  json_t *silent;
+  int64_t retries = number_in (record, "retries");
+  struct stat last;
 
-  json_object_foreach (missing, name, silent) {
-    const json_t *was = json_object_get (before, name);
-
-    if (!was && json_is_true (silent))
-      return false;
-    better |= json_is_false (silent) && !json_is_false (was);
-  }
-  return better;
+  return json_object_get (record, "result") && retries < RETRIES &&
+         stat (SERVE_EXPORTS_FAULT, &last) == 0 &&
+         labs (time (NULL) - last.st_mtime) >= RETRY_SECONDS << retries;
 }
 
-/* exportfs -r would export the entries of WIDE for a moment. */
-static void
-export_singly (json_t *exports, const json_t *before, const json_t *missing,
-               const json_t *wide)
-{
-  json_t *entries = json_object (), *clients, *value;
-  const char *directory, *key;
-
-  json_object_foreach (exports, directory, clients)
-    json_object_foreach (clients, key, value)
-      if (json_object_get (before, key) && !json_object_get (missing, key))
-        exports_add_entry (entries, key, directory);
-  json_object_update_new (entries, exports_too_wide (exports, before));
-  json_object_foreach (entries, key, value)
-    if (!json_object_get (wide, key))
-      exportfs ((struct run){0}, key, NULL);
-  json_decref (entries);
-}
-
-static void
-try_again (json_t *exports, json_t *names, const json_t *before)
-{
-  json_t *missing = unresolved (names, patient);
-  json_t *wide = exports_too_wide (exports, missing);
-
-  if (is_better (missing, before)) {
-    if (json_object_size (wide) == 0)
-      exportfs ((struct run){0}, "-r", NULL);
-    else
-      export_singly (exports, before, missing, wide);
-    json_object_update_new (missing, unresolved (names, patient));
-    leave_out (exports, missing, (struct run){0});
-    if (json_object_size (missing) == 0)
-      serve_complain (TL_DONE, "all host names are exported now");
-  }
-  json_decref (wide);
-  json_decref (missing);
-}
-
-/* As long as nothing changes, only the missing names are asked for. */
-static void
-await_names (void)
-{
-  for (json_t *before; (before = json_load_file (SERVE_UNRESOLVED, 0, NULL));
-       sleep (RETRY_SECONDS)) {
-    json_t *still = unresolved (before, patient), *value;
-    json_t *exports = exports_by_real_path (), *names = exports_names (exports);
-    bool changed = !json_equal (still, before);
-    const char *name;
-
-    json_object_foreach (before, name, value)
-      changed |= !json_object_get (names, name);
-    if (changed)
-      try_again (exports, names, before);
-    json_decref (still);
-    json_decref (names);
-    json_decref (exports);
-    json_decref (before);
-  }
-}
-
+/* An export that has gone without any fault was withdrawn on purpose.  The
+ * table keeps a name that stops resolving, so the addresses only stand by for
+ * the next exportfs.
+ */
 void
-nfs_exports_repair (void)
+nfs_exports_repair (const struct serve_config *config, bool changed)
 {
-  char why[HEALTH_ADVICE_SIZE];
+  struct plan plan = begin (config, false);
+  json_t *record = json_load_file (SERVE_EXPORTS_FAULT, 0, NULL), *cause;
+  const json_t *before = json_object_get (record, "cause");
+  json_int_t table = nfs_table_stamp ();
+  bool untouched = record ? number_in (record, "table") == table : !changed;
+  char advice[HEALTH_ADVICE_SIZE];
+  bool differs;
 
-  await_names ();
-  if (access (BAD_LINE, F_OK) == -1)
-    return;
-  if (serve_exports_parse (why, sizeof why) == TL_YES)
-    nfs_exports_apply ();
-  else
-    sleep (RETRY_SECONDS);
-}
-
-static const char *
-fault_of_files (char advice[HEALTH_ADVICE_SIZE])
-{
-  json_t *note = json_load_file (BAD_LINE, 0, NULL);
-
-  snprintf (advice, HEALTH_ADVICE_SIZE, "%s", text_in (note, "advice"));
-  json_decref (note);
-  return advice[0] ? "the exports have a bad line" : NULL;
-}
-
-/* False if the file PATH has none. */
-static bool
-first_key (const char *path, char text[SHOWN])
-{
-  json_t *all = json_load_file (path, 0, NULL);
-
-  snprintf (text, SHOWN, "%.80s%s",
-            json_object_iter_key (json_object_iter (all)) ?: "",
-            json_object_size (all) > 1 ? " and others" : "");
-  json_decref (all);
-  return text[0];
+  if (record || (changed && find_lacking (&plan, advice)))
+    try_lines (&plan);
+  cause = find_cause (&plan);
+  differs = (cause || before) && !json_equal (cause, before) &&
+            (record || changed || text_in (cause, "own")[0]);
+  if (differs && untouched) {
+    store_own (&plan);
+    store_record (json_pack ("{s:O*, s:I}", "cause", cause, "table", table));
+  } else if (differs)
+    apply (&plan, false, 0);
+  else if (json_object_get (record, "result") && !find_lacking (&plan, advice))
+    store_record (json_pack ("{s:O*}", "cause", cause));
+  else if (is_retry_due (record))
+    apply (&plan, false, number_in (record, "retries") + 1);
+  json_decref (cause);
+  json_decref (record);
+  end (&plan);
 }
 
 const char *
-nfs_exports_fault (char advice[HEALTH_ADVICE_SIZE])
+nfs_exports_fault (char advice[HEALTH_ADVICE_SIZE], bool *missing)
 {
-  char names[SHOWN], entries[SHOWN];
-  bool withholds;
+  static char detail[HEALTH_DETAIL_SIZE];
+  json_t *record = json_load_file (SERVE_EXPORTS_FAULT, 0, NULL);
+  const json_t *worst =
+      json_object_get (record, "result") ?: json_object_get (record, "cause");
 
-  if (!first_key (SERVE_UNRESOLVED, names))
-    return fault_of_files (advice);
-  withholds = first_key (WITHHELD, entries);
-  snprintf (advice, HEALTH_ADVICE_SIZE,
-            "nothing is exported to %s%s%s; repair the name server, or add "
-            "the name to /etc/hosts on both machines, or correct the export",
-            names, withholds ? ", and so neither is " : "", entries);
-  return "a host name in the exports does not resolve";
+  snprintf (detail, sizeof detail, "%s", text_in (worst, "detail"));
+  snprintf (advice, HEALTH_ADVICE_SIZE, "%s", text_in (worst, "advice"));
+  *missing = status_is_true (worst, "missing");
+  json_decref (record);
+  return detail[0] ? detail : NULL;
+}
+
+void
+nfs_exports_forget (void)
+{
+  unlink (OWN_EXPORTS);
+  unlink (SERVE_EXPORTS_FAULT);
 }

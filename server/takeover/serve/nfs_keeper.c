@@ -18,14 +18,17 @@
 #define CALL_EVERY 5000
 #define RETRY 3000
 #define RETRY_STATE 60000
+#define EXPORTS_AT_FAULT 5000
+#define EXPORTS_EVERY 60000
 
 #define QUICK_MOVES 3 /* of the state, in one series */
 
 struct keeper {
   const struct serve_config *config;
   struct nfs_known known;
-  pid_t clients;  /* runs serve_clients */
-  pid_t exporter; /* runs nfs_exports_repair */
+  pid_t clients;              /* runs serve_clients */
+  pid_t exporter;             /* runs nfs_exports_repair */
+  int64_t table, exported_at; /* when that last began, and ended */
   pid_t job;
   enum nfs_part job_part;
   enum nfs_part part; /* the first that is lost, or NFS_PARTS */
@@ -58,9 +61,11 @@ is_recorder (enum nfs_part part)
 }
 
 static const char *
-find_defect (const struct keeper *k, char advice[HEALTH_ADVICE_SIZE])
+find_defect (const struct keeper *k, char advice[HEALTH_ADVICE_SIZE],
+             bool *missing)
 {
-  const char *defect = nfs_exports_fault (advice) ?: nfs_state_fault (advice);
+  const char *defect =
+      nfs_exports_fault (advice, missing) ?: nfs_state_fault (advice);
 
   if (defect || !k->untracked)
     return defect;
@@ -93,7 +98,7 @@ publish (const struct keeper *k)
     is.state = TL_SERVICE_DOWN;
     is.partial = k->accepted;
     detail = k->refused;
-  } else if ((degraded = find_defect (k, advice))) {
+  } else if ((degraded = find_defect (k, advice, &is.partial))) {
     health_write_degraded (k->config->volume, is, degraded, advice);
     return;
   }
@@ -144,6 +149,9 @@ end_job (struct keeper *k, bool done)
   if (!done || (k->job_part == NFS_STATE && moves_too_often (k)))
     k->retry_at[k->job_part] = clock_milliseconds () +
                                (k->job_part == NFS_STATE ? RETRY_STATE : RETRY);
+  /* rpc.mountd looks the names up when it starts. */
+  if (k->job_part == NFS_MOUNTD)
+    k->table = 0;
   if (done || k->job_part == NFS_STATE)
     nfs_learn (&k->known, k->job_part);
   /* There is no second grace period: others may have had the locks since. */
@@ -170,9 +178,10 @@ reap (struct keeper *k)
   while ((pid = waitpid (-1, &status, WNOHANG)) > 0)
     if (pid == k->job)
       end_job (k, status == 0);
-    else if (pid == k->exporter)
+    else if (pid == k->exporter) {
       k->exporter = 0;
-    else if (pid == k->clients)
+      k->exported_at = clock_milliseconds ();
+    } else if (pid == k->clients)
       start_clients (k, false);
 }
 
@@ -275,13 +284,17 @@ start_job (struct keeper *k)
 static void
 start_exporter (struct keeper *k)
 {
-  char advice[HEALTH_ADVICE_SIZE];
+  bool changed = k->table != k->known.table;
+  int64_t pause = access (SERVE_EXPORTS_FAULT, F_OK) == 0 ? EXPORTS_AT_FAULT
+                                                          : EXPORTS_EVERY;
 
-  if (k->exporter > 0 || !nfs_exports_fault (advice))
+  if (k->exporter > 0 || k->job > 0 ||
+      (!changed && clock_milliseconds () < k->exported_at + pause))
     return;
+  k->table = k->known.table;
   k->exporter = fork ();
   if (k->exporter == 0) {
-    nfs_exports_repair ();
+    nfs_exports_repair (k->config, changed);
     _exit (TL_DONE);
   }
 }

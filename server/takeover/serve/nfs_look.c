@@ -2,6 +2,7 @@
  * could be the pool's: only a part that is known to be gone is lost.
  */
 #include "serve/nfs.h"
+#include "serve/exports.h"
 #include "lib/host.h"
 
 #include <dirent.h>
@@ -220,12 +221,26 @@ fault_of_server (const struct nfs_known *known)
              : NULL;
 }
 
-static bool
-has_exports (void)
+/* ZFS applies its file at once, but a bad line may leave the table as it is. */
+int64_t
+nfs_table_stamp (void)
 {
-  struct stat table;
+  struct stat table = {0}, zfs = {0};
 
-  return stat ("/var/lib/nfs/etab", &table) == 0 && table.st_size > 0;
+  stat (serve_nfs_table ("etab"), &table);
+  stat (ZFS_EXPORTS, &zfs);
+  return table.st_mtim.tv_sec + table.st_mtim.tv_nsec + table.st_size +
+         zfs.st_mtim.tv_sec + zfs.st_mtim.tv_nsec;
+}
+
+static bool
+has_exports (struct nfs_known *known)
+{
+  struct stat table = {0};
+
+  known->table = nfs_table_stamp ();
+  stat (serve_nfs_table ("etab"), &table);
+  return table.st_size > 0;
 }
 
 void
@@ -237,7 +252,7 @@ nfs_learn (struct nfs_known *known, enum nfs_part part)
                                 .listeners = listeners (),
                                 .instance = instance ()};
   if (part == NFS_SERVER || part == NFS_EXPORTS)
-    known->exports = has_exports ();
+    known->exports = has_exports (known);
   if (part == NFS_IDMAPD)
     known->daemons[part] = find (part);
   for (unsigned i = 0; i < NFS_PROGRAMS; i++)
@@ -269,6 +284,6 @@ nfs_look (struct nfs_known *known, unsigned skip, const char **why)
   if (unregistered != NFS_PARTS)
     return unregistered;
   *why = "nothing is exported";
-  known->exports = has_exports ();
+  known->exports = has_exports (known);
   return had_exports && !known->exports ? NFS_EXPORTS : NFS_PARTS;
 }

@@ -142,7 +142,7 @@ copy_state (int from, int to)
       return false;
   return copy_file (from, to, SERVE_CONNECTIONS) &&
          copy_file (from, to, NFS_NAME) && copy_file (from, to, NFS_TIMES) &&
-         copy_file (from, to, NFS_ADDRESSES);
+         copy_file (from, to, NFS_ADDRESSES) && copy_file (from, to, NFS_HOSTS);
 }
 
 static int

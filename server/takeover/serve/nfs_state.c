@@ -2,6 +2,8 @@
  * records of rpc.statd.
  */
 #include "serve/nfs.h"
+#include "lib/host.h"
+#include "lib/run.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -16,12 +18,22 @@
 #define RECENT "recent"
 #define RECLAIM_SECONDS 300
 
+/* rpc.statd takes the owner of sm, whatever the distribution calls it. */
 const struct passwd *
 nfs_statd_user (void)
 {
-  static const struct passwd root;
+  static struct passwd owner;
+  const char *const *place =
+      WORDS (serve_setting ("statd state-directory-path", "/var/lib/nfs/statd"),
+             "/var/lib/nfs");
+  struct stat sm;
 
-  return getpwnam ("statd") ?: &root;
+  for (; *place; place++)
+    if (stat (host_path ("%s/sm", *place), &sm) == 0 && sm.st_uid != 0) {
+      owner = (struct passwd){.pw_uid = sm.st_uid, .pw_gid = sm.st_gid};
+      return &owner;
+    }
+  return getpwnam ("statd") ?: &owner;
 }
 
 int

@@ -1,4 +1,4 @@
-/* nfsd has one thread until its caches are warm.
+/* nfsd has one thread, or one for each NUMA node, until its caches are warm.
  *
  * While rpc.mountd is slow, nfsd closes the connection of a write that it
  * cannot defer.  An NFSv3 client then resends all its requests.  nfsd drops
@@ -21,42 +21,47 @@
 /* A write to NFS_THREADS would rename the server, or start a stopped one. */
 #define POOL_THREADS "/proc/fs/nfsd/pool_threads"
 #define MAX_CONNECTIONS "/proc/fs/nfsd/max_connections"
-#define RECORD SERVE_NFS_RUN "/cold" /* CONNECTIONS THREADS MAX-CONNECTIONS */
+#define RECORD                                                                 \
+  SERVE_NFS_RUN "/cold" /* CONNECTIONS MAX-CONNECTIONS THREADS... */
+#define LIST 2048       /* bytes, for the threads of each pool */
 
 /* Milliseconds. */
 #define QUIET 2000
 #define FOR_CLIENTS 10000
 #define FOR_MOUNTD 45000
 
-/* -1 unless the file has exactly one, as with a single pool of threads. */
+/* The sum of the numbers in LIST.  FEWEST gets a 1 for each. */
 static long
-number_in (const char *path)
+count_threads (const char *list, char fewest[LIST])
 {
-  char text[64], *end = text;
-  long number =
-      host_line (path, text, sizeof text) ? strtol (text, &end, 10) : -1;
+  long sum = 0;
 
-  return *end ? -1 : number;
+  fewest[0] = '\0';
+  for (char *end; sum += strtol (list, &end, 10), end != list; list = end)
+    fewest = stpcpy (fewest, *end ? "1 " : "1");
+  return sum;
 }
 
 void
 nfs_warm_begin (const struct serve_config *config)
 {
-  long threads = number_in (POOL_THREADS), most = number_in (MAX_CONNECTIONS);
+  char list[LIST], fewest[LIST], most[24];
   int state = serve_state_open (config);
   unsigned connections = nfs_count_recorded (&config->addresses, state);
-  FILE *record = connections > 0 && threads > 1 ? fopen (RECORD, "we") : NULL;
+  long threads;
 
   if (state != -1)
     close (state);
-  if (!record)
+  host_line (POOL_THREADS, list, sizeof list);
+  threads = count_threads (list, fewest);
+  if (!host_line (MAX_CONNECTIONS, most, sizeof most))
+    strcpy (most, "-1");
+  if (connections == 0 || threads <= 1 ||
+      !serve_write (RECORD, "%u %s %s\n", connections, most, list))
     return;
-  fprintf (record, "%u %ld %ld\n", connections, threads, most);
-  if (fclose (record) != 0)
-    return;
-  if (most == 0) /* the kernel's default, which depends on the threads */
+  if (strcmp (most, "0") == 0) /* the kernel's default depends on the threads */
     serve_write (MAX_CONNECTIONS, "%ld\n", (threads + 3) * 20);
-  serve_write (POOL_THREADS, "1\n");
+  serve_write (POOL_THREADS, "%s\n", fewest);
 }
 
 /* A new reader of a channel sees the requests that have no answer yet. */
@@ -95,20 +100,21 @@ is_cold (struct nfs_warming *w, const struct serve_config *config,
 bool
 nfs_warm_turn (struct nfs_warming *warming, const struct serve_config *config)
 {
-  char text[64], *rest = text;
-  long recorded, threads;
+  char text[LIST + 64], *rest = text, list[LIST], fewest[LIST];
+  long recorded, most;
 
   if (!host_line (RECORD, text, sizeof text))
     return false;
   recorded = strtol (rest, &rest, 10);
-  threads = strtol (rest, &rest, 10);
+  most = strtol (rest, &rest, 10);
   if (warming && is_cold (warming, config, recorded))
     return true;
   /* An administrator may have chosen another number meanwhile. */
-  if (number_in (POOL_THREADS) == 1 &&
-      !serve_write (POOL_THREADS, "%ld\n", threads))
+  host_line (POOL_THREADS, list, sizeof list);
+  if (count_threads (list, fewest) > 0 && strcmp (list, fewest) == 0 &&
+      !serve_write (POOL_THREADS, "%s\n", rest + (*rest == ' ')))
     return true;
-  if (strtol (rest, NULL, 10) == 0)
+  if (most == 0)
     serve_write (MAX_CONNECTIONS, "0\n");
   unlink (RECORD);
   if (warming)

@@ -22,8 +22,12 @@
 #define SERVE_NFS_RUN "/run/twinlog-nfs"
 #define SERVE_NFS_OWNER SERVE_NFS_RUN "/volume" /* a link to its name */
 
-/* A JSON object of the names that are not exported; true: without an answer. */
-#define SERVE_UNRESOLVED SERVE_NFS_RUN "/unresolved"
+/* Exists while exportfs alone would not export all that is configured. */
+#define SERVE_EXPORTS_FAULT SERVE_NFS_RUN "/exports"
+
+#define SERVE_KEYTAB "/etc/krb5.keytab"
+#define SERVE_SEVERAL_POOLS                                                    \
+  "\"Several pools on one volume\" in twinlog-guide(7)"
 
 #define SERVE_CONNECTIONS "connections" /* in the directory of serve-nfs= */
 
@@ -93,6 +97,9 @@ int serve_settings_read (bool again);
 const char *serve_setting (const char *name, const char *preset);
 const char *serve_switch (const char *name, const char *preset);
 
+/* The path of etab or rmtab, as host_path returns it. */
+const char *serve_nfs_table (const char *name);
+
 /* False only if nfs.conf turns NFSv3 off. */
 bool serve_nfs_has_v3 (void);
 bool serve_nfs_has_v4 (void);
@@ -128,11 +135,6 @@ int serve_can_start_nfs (const struct serve_config *config);
  */
 int serve_can_change (const struct serve_config *config,
                       const struct serve_addresses *before);
-
-/* ---- exports_trial.c ---- */
-
-/* Does exportfs read each file to its end?  If not, WHY has the remedy. */
-enum tl_fact serve_exports_parse (char *why, size_t size);
 
 /* ---- network.c ---- */
 

@@ -85,6 +85,14 @@ serve_switch (const char *name, const char *preset)
   return value;
 }
 
+const char *
+serve_nfs_table (const char *name)
+{
+  return host_path (
+      "%s/%s", serve_setting ("mountd state-directory-path", "/var/lib/nfs"),
+      name);
+}
+
 bool
 serve_nfs_has_v3 (void)
 {

@@ -15,10 +15,12 @@
 
 /* Append to LINES a text with its remedy for each such setting of this machine
  * and of the imported POOLS, an array of names.  NFS_STATE is serve-nfs=, or
- * NULL.  False if ZFS has not listed a pool within LIMIT; a line says so.
+ * NULL.  SERVED gets [SERVER, PATH, DATASET] for each LUN and each writable
+ * Samba share; DATASET is empty outside the pools.  False if ZFS has not listed
+ * a pool within LIMIT; a line says so.
  */
 bool acks_find (const json_t *pools, const char *nfs_state, int64_t limit,
-                json_t *lines);
+                json_t *lines, json_t *served);
 
 /* ---- acks_report.c ---- */
 

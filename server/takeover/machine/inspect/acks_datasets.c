@@ -12,6 +12,7 @@
 #include <stdarg.h>
 
 #define INHERITED "inherited from "
+#define PARAMETERS "/sys/module/zfs/parameters/"
 #define HEIRS 200 /* bytes of their names in one line */
 
 void
@@ -64,10 +65,15 @@ acks_origin (const struct search *s, const char *dataset, const char *property)
 }
 
 bool
-acks_has_own (const struct search *s, const char *dataset, const char *property)
+acks_follows_parent (const struct search *s, const char *dataset,
+                     const char *property, const json_t *parents)
 {
-  return acks_origin (s, dataset, property) == dataset &&
-         strcmp (field (s, dataset, property, 1), "default") != 0;
+  const char *slash = strrchr (dataset, '/');
+
+  return slash &&
+         json_object_getn (parents, dataset, (size_t)(slash - dataset)) &&
+         (acks_origin (s, dataset, property) != dataset ||
+          strcmp (field (s, dataset, property, 1), "default") == 0);
 }
 
 /* udev's link has a plus for each blank. */
@@ -87,10 +93,11 @@ add_zvol (const struct search *s, const char *name)
 static bool
 list (const struct search *s, const char *pool, int64_t limit)
 {
-  struct zfs_query query = {.dataset = pool,
-                            .columns = "name,property,value,source",
-                            .properties = "type,sync,sharenfs,sharesmb",
-                            .limit = limit > 0 ? limit : 1};
+  struct zfs_query query = {
+      .dataset = pool,
+      .columns = "name,property,value,source",
+      .properties = "type,sync,sharenfs,sharesmb,acltype,xattr,readonly",
+      .limit = limit > 0 ? limit : 1};
   struct zfs_table table = zfs_table_read (&query, 4);
 
   for (unsigned i = 0; i < table.n; i++) {
@@ -127,6 +134,19 @@ acks_file_system_of (const struct search *s, const char *path)
   const char *dataset = require_mount_of (path);
 
   return json_object_get (s->datasets, dataset) ? dataset : NULL;
+}
+
+const char *
+acks_note_served (const struct search *s, const char *server, const char *path)
+{
+  const char *dataset = acks_zvol_of (s, path) ?: acks_file_system_of (s, path);
+
+  if (path[0] != '/')
+    return NULL;
+  json_array_append_new (
+      s->served,
+      json_pack ("[s, o, s]", server, tl_json_string (path), dataset ?: ""));
+  return dataset;
 }
 
 /* ---- sync=always ---- */
@@ -224,6 +244,17 @@ find_disabled (const struct search *s, const char *nfs_state)
 
 /* ---- The module ---- */
 
+enum tl_fact
+acks_parameter (const char *name)
+{
+  char value[16];
+
+  if (!host_line (host_path (PARAMETERS "%s", name), value, sizeof value) ||
+      !value[0])
+    return TL_UNKNOWN;
+  return strcmp (value, "0") != 0 ? TL_YES : TL_NO;
+}
+
 /* See zfs(4). */
 static void
 find_parameters (const struct search *s)
@@ -237,27 +268,23 @@ find_parameters (const struct search *s)
       {"zil_nocacheflush", "a commit does not flush the disks' caches", false},
       {"zfs_nocacheflush", "ZFS never flushes the disks' caches", false},
       {"zfs_zil_saxattr", "ZFS does not log extended attributes", true}};
-  char path[96], value[16];
 
-  for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++) {
-    snprintf (path, sizeof path, "/sys/module/zfs/parameters/%s",
-              parameters[i].name);
-    if (host_line (host_path ("%s", path), value, sizeof value) && value[0] &&
-        (strcmp (value, "0") != 0) != parameters[i].safe)
+  for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++)
+    if (acks_parameter (parameters[i].name) ==
+        (parameters[i].safe ? TL_NO : TL_YES))
       acks_add (s,
-                "with %s=%s, %s; remove it from /etc/modprobe.d, and run echo "
-                "%d >%s",
-                parameters[i].name, value, parameters[i].effect,
-                parameters[i].safe, path);
-  }
+                "with %s=%d, %s; remove it from /etc/modprobe.d, and run echo "
+                "%d >" PARAMETERS "%s",
+                parameters[i].name, !parameters[i].safe, parameters[i].effect,
+                parameters[i].safe, parameters[i].name);
 }
 
 /* sync=standard is advised before sync=always, so that the last remedy wins. */
 bool
 acks_find (const json_t *pools, const char *nfs_state, int64_t limit,
-           json_t *lines)
+           json_t *lines, json_t *served)
 {
-  struct search s = {lines, json_object (), json_object ()};
+  struct search s = {lines, json_object (), json_object (), served};
   int64_t end = clock_milliseconds () + limit;
   bool listed = true;
 
@@ -276,6 +303,7 @@ acks_find (const json_t *pools, const char *nfs_state, int64_t limit,
     acks_of_samba (&s);
     acks_of_targets (&s);
     acks_of_tgt (&s);
+    acks_of_attributes (&s);
   }
   json_decref (s.datasets);
   json_decref (s.zvols);

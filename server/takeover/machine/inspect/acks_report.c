@@ -37,6 +37,7 @@ void
 acks_inspect (const struct subject *m, bool serves, json_t *into)
 {
   json_t *pools = json_array (), *lines = json_array (), *some = json_array ();
+  json_t *served = json_array ();
   size_t used = 0, i;
   bool complete;
   json_t *line;
@@ -44,7 +45,9 @@ acks_inspect (const struct subject *m, bool serves, json_t *into)
   for (unsigned p = 0; serves && p < m->facts->n_pools; p++)
     json_array_append_new (pools, json_string (m->pools[p]->name));
   complete = acks_find (pools, m->config ? m->config->serve_nfs : NULL,
-                        INSPECT_LIMIT, lines);
+                        INSPECT_LIMIT, lines, served);
+  if (complete)
+    inspect_servers (m, served, into);
   add_finding (m, lines, into);
   json_array_foreach (lines, i, line) {
     used += json_dumpb (line, NULL, 0, TL_JSON_FORM | JSON_ENCODE_ANY);
@@ -56,6 +59,7 @@ acks_inspect (const struct subject *m, bool serves, json_t *into)
                                   complete && used <= ROOM));
   json_decref (pools);
   json_decref (lines);
+  json_decref (served);
 }
 
 /* ---- The commands ---- */
@@ -71,9 +75,10 @@ sentence (const char *node, const char *text, char line[LINE])
 static json_t *
 find_here (const struct tl_node_config *config, json_t *pools)
 {
-  json_t *lines = json_array ();
+  json_t *lines = json_array (), *served = json_array ();
 
-  acks_find (pools, config->serve_nfs, ACKS_PATIENCE, lines);
+  acks_find (pools, config->serve_nfs, ACKS_PATIENCE, lines, served);
+  json_decref (served);
   json_decref (pools);
   return lines;
 }

@@ -16,6 +16,7 @@ struct search {
   json_t *lines;
   json_t *datasets; /* by name, parents first: {PROPERTY: [VALUE, SOURCE]} */
   json_t *zvols;    /* the name for each path of a zvol's device */
+  json_t *served;   /* as in acks_find */
 };
 
 /* ---- datasets.c ---- */
@@ -34,15 +35,22 @@ const char *acks_value (const struct search *s, const char *dataset,
 const char *acks_origin (const struct search *s, const char *dataset,
                          const char *property);
 
-/* Is PROPERTY set on DATASET itself? */
-bool acks_has_own (const struct search *s, const char *dataset,
-                   const char *property);
+/* Would DATASET inherit PROPERTY from a parent that is a key of PARENTS? */
+bool acks_follows_parent (const struct search *s, const char *dataset,
+                          const char *property, const json_t *parents);
 
 /* The zvol that has the device PATH, or the file system that has the file PATH.
  * NULL if it is not of the pools.
  */
 const char *acks_zvol_of (const struct search *s, const char *path);
 const char *acks_file_system_of (const struct search *s, const char *path);
+
+/* Add PATH to SERVED.  Its dataset, or NULL. */
+const char *acks_note_served (const struct search *s, const char *server,
+                              const char *path);
+
+/* Is this parameter of the ZFS module other than 0? */
+enum tl_fact acks_parameter (const char *name);
 
 bool acks_is_always (const struct search *s, const char *dataset);
 
@@ -56,8 +64,9 @@ bool acks_lacking (const struct search *s, const char *directory, bool below,
 void acks_need_always (const struct search *s, const char *server,
                        const char *dataset);
 
-/* ---- shares.c, targets.c ---- */
+/* ---- attributes.c, shares.c, targets.c ---- */
 
+void acks_of_attributes (const struct search *s); /* after the servers */
 void acks_of_nfs (const struct search *s);
 void acks_of_samba (const struct search *s);
 void acks_of_targets (const struct search *s);

@@ -3,6 +3,7 @@
  */
 #include "machine/inspect/acks_search.h"
 #include "serve/exports.h"
+#include "serve/serve.h"
 
 #include <glob.h>
 #include <unistd.h>
@@ -87,13 +88,14 @@ early_client (const struct search *s, const char *directory, json_t *clients,
 
 /* NAMED gets the directories, as the table in force has them. */
 static void
-find_in_file (const struct search *s, const char *file, json_t *named)
+find_in_line (const struct search *s, const struct export_line *line,
+              json_t *named)
 {
   json_t *exports = json_object (), *lacking = json_object (), *clients;
   const char *directory;
   char real[PATH_MAX];
 
-  exports_read (file, exports);
+  exports_add (exports, line);
   json_object_foreach (exports, directory, clients)
     if (early_client (s, directory, clients, lacking)) {
       json_object_set_new_nocheck (
@@ -101,7 +103,7 @@ find_in_file (const struct search *s, const char *file, json_t *named)
       acks_add (s,
                 "%.300s exports %.400s with async; change that option to sync "
                 "on both machines, and run exportfs -r",
-                file + strlen (host_root ()), directory);
+                line->file, directory);
     }
   json_decref (exports);
   json_decref (lacking);
@@ -113,7 +115,7 @@ find_in_force (const struct search *s, const json_t *named)
   json_t *exports = json_object (), *lacking = json_object (), *clients;
   const char *directory, *client;
 
-  exports_read (host_path (EXPORTS_IN_FORCE), exports);
+  exports_read (serve_nfs_table ("etab"), exports);
   json_object_foreach (exports, directory, clients)
     if (!json_object_get (named, directory) &&
         (client = early_client (s, directory, clients, lacking)) &&
@@ -130,13 +132,12 @@ void
 acks_of_nfs (const struct search *s)
 {
   json_t *named = json_object ();
-  glob_t files = {0};
+  struct export_lines lines = exports_lines (false);
 
   find_properties (s, named);
-  exports_find_files (&files);
-  for (size_t i = 0; i < files.gl_pathc; i++)
-    find_in_file (s, files.gl_pathv[i], named);
-  globfree (&files);
+  FOR_EXPORT_LINES (line, &lines)
+    find_in_line (s, line, named);
+  exports_clear (&lines);
   find_in_force (s, named);
   json_decref (named);
 }
@@ -161,6 +162,7 @@ add_share (const struct search *s, struct share *share, json_t *lacking)
     variable = strrchr (share->path, '/');
     variable[variable == share->path] = '\0';
   }
+  acks_note_served (s, "Samba", share->path);
   acks_lacking (s, share->path, true, lacking);
 }
 
@@ -217,22 +219,6 @@ add_user_shares (const struct search *s, json_t *lacking)
   globfree (&files);
 }
 
-/* Would DATASET inherit sync=always from a parent that is in LACKING? */
-static bool
-follows_parent (const struct search *s, const char *dataset,
-                const json_t *lacking)
-{
-  char *parent = allocated (strdup (dataset)), *slash = strrchr (parent, '/');
-  bool follows = slash && !acks_has_own (s, dataset, "sync");
-
-  if (follows) {
-    *slash = '\0';
-    follows = json_object_get (lacking, parent);
-  }
-  free (parent);
-  return follows;
-}
-
 void
 acks_of_samba (const struct search *s)
 {
@@ -247,7 +233,7 @@ acks_of_samba (const struct search *s)
         !acks_is_always (s, name))
       json_object_set_new_nocheck (lacking, name, json_true ());
   json_object_foreach (lacking, name, value)
-    if (!follows_parent (s, name, lacking))
+    if (!acks_follows_parent (s, name, "sync", lacking))
       acks_need_always (s, "Samba", name);
   json_decref (lacking);
 }

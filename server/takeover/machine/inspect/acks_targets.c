@@ -28,20 +28,21 @@ between (char *text, const char *before, const char *after)
   return begin + strlen (before);
 }
 
-/* TARGET writes to PATH without flushing.  If it is BUFFERED, a write to a zvol
- * waits in the page cache, where sync=always has no effect.
+/* TARGET serves PATH.  With a REMEDY, a write to a zvol waits in the page
+ * cache, where sync=always has no effect.
  */
 static void
 judge (const struct search *s, const char *target, const char *path,
-       bool buffered, const char *remedy)
+       bool flushes, const char *remedy)
 {
-  const char *zvol = acks_zvol_of (s, path);
-  const char *dataset = zvol ?: acks_file_system_of (s, path);
+  const char *dataset = acks_note_served (s, target, path);
 
-  if (zvol && buffered)
-    acks_add (s, "%s exports %s through the page cache; %s", target, zvol,
+  if (!dataset || flushes)
+    return;
+  if (remedy && acks_zvol_of (s, path))
+    acks_add (s, "%s exports %s through the page cache; %s", target, dataset,
               remedy);
-  else if (dataset && path[0])
+  else
     acks_need_always (s, target, dataset);
 }
 
@@ -54,17 +55,20 @@ static void
 judge_lio (const struct search *s, const char *backstore)
 {
   char info[PATH_MAX], device[64];
+  bool aio = strstr (attribute (backstore, "info", info), " Async: 1");
+  bool buffered = !aio && strstr (info, "  Mode: Buffered-WCE");
+  bool writable = strstr (info, "  readonly: 0\n");
 
-  attribute (backstore, "info", info);
-  if (strstr (info, " Async: 1"))
-    judge (s, "LIO", between (info, " File: ", "  Size: "), false, "");
-  else if (strstr (info, "  Mode: Buffered-WCE"))
-    judge (s, "LIO", between (info, " File: ", "  Size: "), true,
-           "use a block backstore and sync=always, or set write_back=false");
-  else if (strstr (info, "  readonly: 0\n")) {
+  if (strstr (info, " File: "))
+    judge (
+        s, "LIO", between (info, " File: ", "  Size: "), !aio && !buffered,
+        buffered
+            ? "use a block backstore and sync=always, or set write_back=false"
+            : NULL);
+  else if (strstr (info, "iBlock device: ")) {
     snprintf (device, sizeof device, "/dev/%s",
               between (info, "iBlock device: ", " "));
-    judge (s, "LIO", device, false, "");
+    judge (s, "LIO", device, !writable, NULL);
   }
 }
 
@@ -77,8 +81,11 @@ judge_nvmet (const struct search *s, const char *namespace)
     return;
   attribute (namespace, "device_path", path);
   *strchrnul (path, '\n') = '\0';
-  judge (s, "nvmet", path, attribute (namespace, "buffered_io", flag)[0] == '1',
-         "set buffered_io to 0 in its namespace, and sync=always on the zvol");
+  judge (
+      s, "nvmet", path, false,
+      attribute (namespace, "buffered_io", flag)[0] == '1'
+          ? "set buffered_io to 0 in its namespace, and sync=always on the zvol"
+          : NULL);
 }
 
 static void

@@ -139,7 +139,8 @@ add_running (json_t *luns, int64_t limit)
 }
 
 /* usr/bs_rdwr.c flushes each write if the cache is off.  usr/bs_aio.c never
- * does, but always bypasses the page cache.
+ * does, but always bypasses the page cache.  With zvol_use_blk_mq, OpenZFS
+ * before 2.2.9 and 2.3.5 ignores the flushes of a zvol.
  */
 static void
 judge (const struct search *s, const char *path, const json_t *lun)
@@ -148,11 +149,12 @@ judge (const struct search *s, const char *path, const json_t *lun)
   bool flushes = strstr (text_in (lun, "bsoflags"), "sync") ||
                  (!aio && status_says (lun, "write-cache", "off"));
   const char *zvol = acks_zvol_of (s, path);
-  const char *dataset = zvol ?: acks_file_system_of (s, path);
+  const char *dataset = acks_note_served (s, "tgt", path);
 
-  if (!dataset || flushes || status_says (lun, "readonly", "1"))
+  if (!dataset || status_says (lun, "readonly", "1") ||
+      (flushes && !(zvol && acks_parameter ("zvol_use_blk_mq") == TL_YES)))
     return;
-  if (zvol && !aio && !strstr (text_in (lun, "bsoflags"), "direct"))
+  if (zvol && !flushes && !aio && !strstr (text_in (lun, "bsoflags"), "direct"))
     acks_add (s,
               "tgt exports %s through the page cache; give its backing-store "
               "write-cache off in /etc/tgt on both machines, and restart tgt",

@@ -1,5 +1,6 @@
 /* The NFS clients that would not follow the floating addresses. */
 #include "machine/inspect/inspect.h"
+#include "serve/serve.h"
 #include "serve/connections.h"
 
 #include <arpa/inet.h>
@@ -45,7 +46,7 @@ judge (struct connection *c, void *opaque)
 static void
 add_idle (const struct search *s)
 {
-  FILE *file = fopen (host_path ("/var/lib/nfs/rmtab"), "re");
+  FILE *file = fopen (serve_nfs_table ("rmtab"), "re");
   char line[PATH_MAX];
 
   while (file && fgets (line, sizeof line, file)) {

@@ -1,25 +1,12 @@
 /* The exports that a move would leave behind, and those that it would add. */
 #include "machine/inspect/inspect.h"
 #include "serve/exports.h"
+#include "serve/health.h"
 #include "serve/serve.h"
+#include "config/registration.h"
+#include "query/volume.h"
 
-/* The exports in the list, as exports_read would return them. */
-static json_t *
-required (const struct requiring *r)
-{
-  json_t *exports = json_object ();
-  const json_t *item;
-
-  FOR_REQUIRED (r->list, "export", item) {
-    const char *directory = require_text (item, 1);
-
-    if (!json_object_get (exports, directory))
-      json_object_set_new (exports, directory, json_object ());
-    json_object_set (json_object_get (exports, directory),
-                     require_text (item, 2), json_array_get (item, 3));
-  }
-  return exports;
-}
+#include <fnmatch.h>
 
 /* Without the pools, their mount points may remain as empty directories. */
 static void
@@ -53,20 +40,6 @@ access_differs (const char *one, const char *other)
   return false;
 }
 
-/* exportfs renames and merges single hosts, but no other kind of client. */
-static bool
-may_be_renamed (const char *client, json_t *in_force)
-{
-  bool named = exports_is_name (client) || strchr (client, ':');
-  const char *other;
-  json_t *options;
-
-  json_object_foreach (in_force, other, options)
-    if (!strpbrk (other, "*?/@") && (named || exports_is_name (other)))
-      return !strpbrk (client, "*?/@");
-  return false;
-}
-
 static void
 compare_in_force (const struct requiring *r, const char *directory,
                   json_t *clients, json_t *in_force)
@@ -78,7 +51,7 @@ compare_in_force (const struct requiring *r, const char *directory,
     const char *now = string_in (in_force, client);
 
     if (now ? access_differs (json_string_value (options), now)
-            : !may_be_renamed (client, in_force) &&
+            : exports_lacks (in_force, client) &&
                   !require_is_unresolved (r, client))
       inspect_also (r->into, TL_FINDING_EXTRA_EXPORT, "%s for %s%s", directory,
                     client, now ? " with other options" : "");
@@ -105,34 +78,6 @@ find_only_on_standby (const struct requiring *r, const json_t *moving)
   json_decref (exports);
 }
 
-/* What the start of the server would withhold without a name server. */
-static void
-find_dependent (const struct requiring *r, json_t *exports)
-{
-  json_t *names = exports_names (exports), *value;
-  const char *name;
-
-  json_object_foreach (names, name, value) {
-    json_t *one = json_pack ("{s:b}", name, true);
-    json_t *wide = exports_too_wide (exports, one);
-    struct run run = {.argv =
-                          WORDS ("getent", "ahosts", name, "--no-addrconfig"),
-                      .limit = INSPECT_LIMIT,
-                      .without_dns = true};
-
-    if (json_object_size (wide) > 0) {
-      if (run_one (&run) != 0)
-        inspect_also (r->into, TL_FINDING_HOST_DIFFERS,
-                      "%s (not in /etc/hosts, so %s needs DNS too)", name,
-                      json_object_iter_key (json_object_iter (wide)));
-      run_clear (&run);
-    }
-    json_decref (wide);
-    json_decref (one);
-  }
-  json_decref (names);
-}
-
 /* The standby's etab is a leftover, since it runs no server. */
 static void
 inspect_server (const struct requiring *r, const json_t *moving)
@@ -142,28 +87,102 @@ inspect_server (const struct requiring *r, const json_t *moving)
   const char *directory;
 
   if (r->serves || r->m->unadopted)
-    exports_read (host_path (EXPORTS_IN_FORCE), in_force);
+    exports_read (serve_nfs_table ("etab"), in_force);
   json_object_foreach (exports, directory, clients)
-    if (r->serves && !inspect_exists (SERVE_UNRESOLVED) &&
+    if (r->serves && !inspect_exists (SERVE_EXPORTS_FAULT) &&
         json_object_size (in_force) > 0 && inspect_exists (directory) &&
         require_is_on_pools (r, directory))
       compare_in_force (r, directory, clients,
                         json_object_get (in_force, directory));
-  if (r->serves)
-    find_dependent (r, exports);
   json_object_update (exports, in_force);
   find_local (r, exports, moving);
   json_decref (exports);
   json_decref (in_force);
 }
 
+/* ---- Several volumes ---- */
+
+/* A move of the pools would fail the clients of a server that RUNS here. */
+static void
+name_foreign (json_t *into, const char *path, const char *server,
+              const char *volume, bool runs)
+{
+  char text[INSPECT_DETAIL];
+
+  snprintf (text, sizeof text, "%.200s (%s belongs to %.64s)", path, server,
+            volume);
+  inspect_also (into, TL_FINDING_LOCAL_EXPORT, "%s", text);
+  if (runs)
+    json_object_set_new (into, "foreign-export", tl_json_string (text));
+}
+
+static void
+find_of_other_server (const struct requiring *r)
+{
+  json_t *exports, *in_force, *clients;
+  char file[PATH_MAX], volume[NAME_MAX + 1];
+  const char *directory;
+
+  if (!serve_find_nfs (host_path (TL_CONFIG_DIRECTORY), r->m->volume, file))
+    return;
+  volume_of_file (file, volume);
+  exports = exports_by_real_path ();
+  in_force = json_object ();
+  if (health_read (volume, SERVICE_NFS, false).is.state != TL_SERVICE_OFF)
+    exports_read (serve_nfs_table ("etab"), in_force);
+  json_object_update (exports, in_force);
+  json_object_foreach (exports, directory, clients)
+    if (require_is_on_pools (r, directory))
+      name_foreign (r->into, directory, "NFS", volume,
+                    json_object_get (in_force, directory));
+  json_decref (exports);
+  json_decref (in_force);
+}
+
+/* The kernel's targets list only what they serve now.  A move finds the others
+ * by their open files.  Nothing looks through the device mapper.
+ */
+void
+inspect_servers (const struct subject *m, const json_t *served, json_t *into)
+{
+  static const struct {
+    const char *name, *units;
+    bool in_kernel;
+  } servers[] = {{"LIO", "{rtslib-fb-targetctl,target}.service", true},
+                 {"nvmet", "nvmet{,cli}.service", true},
+                 {"tgt", "tgt{,d}.service", false},
+                 {"Samba", "smb{,d}.service", false}};
+  char volume[NAME_MAX + 1];
+  const json_t *item;
+
+  for (size_t i = 0; i < sizeof servers / sizeof *servers; i++) {
+    if (!require_owner (m, servers[i].units, volume))
+      continue;
+    FOR_REQUIRED (served, servers[i].name, item) {
+      const char *path = require_text (item, 1),
+                 *dataset = require_text (item, 2);
+      bool own = strcmp (volume, m->volume) == 0;
+
+      if (!own && dataset[0])
+        name_foreign (into, dataset, servers[i].name, volume,
+                      servers[i].in_kernel);
+      else if (own && !dataset[0] && inspect_exists (path) &&
+               fnmatch ("/dev/@(dm-|mapper/)*", path, FNM_EXTMATCH) != 0)
+        inspect_also (into, TL_FINDING_LOCAL_EXPORT, "%s (%s)", path,
+                      servers[i].name);
+    }
+  }
+}
+
 void
 inspect_exports (const struct requiring *r)
 {
-  json_t *moving = required (r);
+  json_t *moving = require_exported (r);
 
   if (r->m->config && r->m->config->serve_nfs)
     inspect_server (r, moving);
+  else if (r->serves)
+    find_of_other_server (r);
   if (r->m->required)
     find_only_on_standby (r, moving);
   json_decref (moving);

@@ -55,6 +55,10 @@ void inspect_clients (const struct requiring *r);
 void inspect_exports (const struct requiring *r);
 void inspect_fstab (const struct requiring *r);
 
+/* Does each of SERVED, from acks_find, move together with its server? */
+void inspect_servers (const struct subject *m, const json_t *served,
+                      json_t *into);
+
 /* ---- importers.c ---- */
 
 void inspect_importers (const struct labelled *pool, json_t *into);

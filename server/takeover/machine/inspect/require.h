@@ -89,9 +89,11 @@ void require_exports (const struct requiring *r, json_t *shared);
  */
 void require_offers (const struct requiring *r, const json_t *keys,
                      json_t *sharenfs);
-void require_check_exports (const struct requiring *r);
 
-/* The same, and "serves-some". */
+/* The exports in LIST, as exports_read would return them. */
+json_t *require_exported (const struct requiring *r);
+
+/* Also sets "serves-some".  LACKS may be NULL. */
 void require_check_offers (const struct requiring *r, const json_t *lacks);
 
 /* ---- require_groups.c ---- */
@@ -152,6 +154,12 @@ bool require_has_hook (const struct subject *m);
 
 /* The same, but also after NFS has started. */
 bool require_may_mount (const struct subject *m);
+
+/* The VOLUME whose target wants one of UNITS, a pattern; that of M is
+ * preferred.
+ */
+bool require_owner (const struct subject *m, const char *units,
+                    char volume[NAME_MAX + 1]);
 
 /* Has the site added anything to the serving target? */
 bool require_has_units (const struct subject *m);

@@ -1,6 +1,9 @@
 /* ["export", DIRECTORY, CLIENT, OPTIONS] for each export of the pools that is
  * not stored in them.  If only exportfs was told of it, OPTIONS is empty, and
- * for a whole directory also CLIENT.
+ * for a whole directory also CLIENT.  If the line is in a file on the pools,
+ * the link to that file follows.
+ *
+ * ["keytab"] if an export admits Kerberos, and the serving machine has keys.
  *
  * ["offer", PATH, DIRECTORY, KEY] for all exports that a standby would serve if
  * it has the same three things: the way into the pools at PATH, the export of
@@ -9,6 +12,7 @@
  */
 #include "machine/inspect/require.h"
 #include "serve/exports.h"
+#include "serve/serve.h"
 #include "machine/inspect/inspect.h"
 
 #include "lib/fields.h"
@@ -57,8 +61,8 @@ add_unconfigured (const struct requiring *r, const json_t *shared)
   const char *directory;
 
   if (r->m->config && r->m->config->serve_nfs &&
-      strcmp (r->m->share, ZFS_SHARE) == 0)
-    exports_read (host_path (EXPORTS_IN_FORCE), in_force);
+      strcmp (r->m->share, ZFS_SHARE) == 0 && !inspect_exists (OWN_EXPORTS))
+    exports_read (serve_nfs_table ("etab"), in_force);
   exports_read (host_path (ZFS_EXPORTS), of_zfs);
   json_object_foreach (in_force, directory, clients)
     if (inspect_exists (directory) &&
@@ -99,11 +103,41 @@ add_below (const struct requiring *r, json_t *shared, const char *directory)
   return any;
 }
 
+/* The file of each client of each directory, or null if it is not on the pools.
+ */
+static json_t *
+find_files (const struct requiring *r, json_t *shared)
+{
+  struct export_lines lines = exports_lines (true);
+  json_t *files = json_object (), *options;
+  bool moves = false, kerberos = false;
+  const char *client;
+
+  FOR_EXPORT_LINES (line, &lines) {
+    if (line == lines.at || strcmp (line->file, line[-1].file) != 0)
+      moves = add_directory (r, shared, line->file);
+    json_object_foreach (line->clients, client, options) {
+      json_t *clients = member (files, line->directory);
+
+      kerberos |= strstr (json_string_value (options), "krb5") != NULL;
+      if (!json_object_get (clients, client))
+        json_object_set_new_nocheck (clients, client,
+                                     moves ? tl_json_string (line->file)
+                                           : json_null ());
+    }
+  }
+  if (kerberos && inspect_exists (SERVE_KEYTAB))
+    json_array_append_new (r->list, json_pack ("[s]", "keytab"));
+  exports_clear (&lines);
+  return files;
+}
+
 /* NFSv4 clients reach every export through the one with fsid=0. */
 void
 require_exports (const struct requiring *r, json_t *shared)
 {
-  json_t *exports = exports_configured (false), *clients, *value;
+  json_t *exports = exports_configured (false), *files = find_files (r, shared),
+         *clients, *value;
   const char *directory, *client;
 
   add_unconfigured (r, shared);
@@ -114,16 +148,21 @@ require_exports (const struct requiring *r, json_t *shared)
 
     json_object_foreach (clients, client, value) {
       const char *options = json_string_value (value);
+      json_t *file = json_object_get (member (files, directory), client),
+             *item = requirement (directory, client, options);
 
+      if (json_is_string (file))
+        json_array_append (item, file);
       if ((strstr (options, ",crossmnt,") &&
            add_below (r, shared, directory)) ||
           ours ||
           (r->m->config && r->m->config->serve_nfs &&
            (strstr (options, ",fsid=0,") || strstr (options, ",fsid=root,"))))
-        json_array_append_new (r->list,
-                               requirement (directory, client, options));
+        json_array_append (r->list, item);
+      json_decref (item);
     }
   }
+  json_decref (files);
   json_decref (exports);
 }
 
@@ -180,44 +219,109 @@ require_offers (const struct requiring *r, const json_t *keys, json_t *sharenfs)
   json_decref (offers);
 }
 
-/* EXPORTED gets the directories that at least one client keeps unchanged. */
-static void
-compare (const struct requiring *r, json_t *exported)
+json_t *
+require_exported (const struct requiring *r)
 {
-  json_t *exports = exports_configured (false), *met = json_object (), *clients,
-         *value;
-  const char *directory, *client;
-  const json_t *export;
+  json_t *exports = json_object ();
+  const json_t *item;
 
-  json_object_foreach (exports, directory, clients) {
-    add_to_set (met, requirement (directory, "", ""));
-    json_object_foreach (clients, client, value) {
-      add_to_set (met, requirement (directory, client, ""));
-      add_to_set (met,
-                  requirement (directory, client, json_string_value (value)));
-    }
-  }
-  FOR_REQUIRED (r->list, "export", export) {
-    char *text = allocated (json_dumps (export, 0));
-
-    client = require_text (export, 2);
-    if (json_object_get (met, text))
-      json_object_set_new (exported, require_text (export, 1), json_true ());
-    else
-      inspect_found (
-          r->into, TL_FINDING_EXPORTS_DIFFER, "%s%s%s%s",
-          require_text (export, 1), client[0] ? " for " : "", client,
-          require_text (export, 3)[0] ? "" : ", which only exportfs knows");
-    free (text);
-  }
-  json_decref (exports);
-  json_decref (met);
+  FOR_REQUIRED (r->list, "export", item)
+    json_object_set (member (exports, require_text (item, 1)),
+                     require_text (item, 2), json_array_get (item, 3));
+  return exports;
 }
 
-void
-require_check_exports (const struct requiring *r)
+/* This machine's exports as they would be after JSON. */
+static json_t *
+own_exports (void)
 {
-  compare (r, NULL);
+  json_t *typed = exports_configured (false), *exports = json_object (),
+         *clients, *options;
+  const char *directory, *client;
+
+  json_object_foreach (typed, directory, clients)
+    json_object_foreach (clients, client, options) {
+      json_t *item =
+          requirement (directory, client, json_string_value (options));
+
+      json_object_set (member (exports, require_text (item, 1)),
+                       require_text (item, 2), json_array_get (item, 3));
+      json_decref (item);
+    }
+  json_decref (typed);
+  return exports;
+}
+
+/* An earlier release sends no order of the rights. */
+static bool
+is_met (const json_t *export, const json_t *clients, const json_t *lacks)
+{
+  const char *client = require_text (export, 2),
+             *wanted = require_text (export, 3),
+             *file = require_text (export, 4),
+             *options = string_in (clients, client);
+  size_t length = strlen (wanted);
+
+  if (!options)
+    return client[0] ? file[0] && !require_nearest (lacks, file, NULL)
+                     : clients != NULL;
+  return length == 0 || (strncmp (options, wanted, length) == 0 &&
+                         (!options[length] ||
+                          (options[length] == ' ' && !strchr (wanted, ' '))));
+}
+
+/* A client that precedes that of EXPORT only here, and would win; or NULL.
+ * EARLIER has those that precede it on the serving machine.
+ */
+static const char *
+find_rival (const json_t *export, json_t *clients, const json_t *earlier,
+            const json_t *required)
+{
+  const char *client = require_text (export, 2), *other;
+  json_t *own = json_object_get (clients, client), *options;
+
+  json_object_foreach (clients, other, options)
+    if (!own || strcmp (other, client) == 0)
+      break;
+    else if (exports_overlap (other, client) && !json_equal (options, own) &&
+             json_object_get (required, other) &&
+             !json_object_get (earlier, other))
+      return other;
+  return NULL;
+}
+
+/* EXPORTED gets the directories that at least one client keeps unchanged. */
+static void
+compare (const struct requiring *r, const json_t *lacks, json_t *exported)
+{
+  json_t *exports = own_exports (), *required = require_exported (r),
+         *earlier = json_object ();
+  const json_t *export;
+
+  FOR_REQUIRED (r->list, "export", export) {
+    const char *directory = require_text (export, 1),
+               *client = require_text (export, 2);
+    json_t *clients = json_object_get (exports, directory);
+    const char *rival =
+        find_rival (export, clients, member (earlier, directory),
+                    json_object_get (required, directory));
+
+    json_object_set_new (member (earlier, directory), client, json_true ());
+    if (!is_met (export, clients, lacks))
+      inspect_found (
+          r->into, TL_FINDING_EXPORTS_DIFFER, "%s%s%s%s", directory,
+          client[0] ? " for " : "", client,
+          require_text (export, 3)[0] ? "" : ", which only exportfs knows");
+    else if (rival)
+      inspect_found (r->into, TL_FINDING_EXPORTS_DIFFER,
+                     "%s for %s, which must come before %s", directory, client,
+                     rival);
+    else
+      json_object_set_new (exported, directory, json_true ());
+  }
+  json_decref (exports);
+  json_decref (required);
+  json_decref (earlier);
 }
 
 void
@@ -227,7 +331,12 @@ require_check_offers (const struct requiring *r, const json_t *lacks)
   const json_t *offer;
   bool any = false;
 
-  compare (r, exported);
+  compare (r, lacks, exported);
+  FOR_REQUIRED (r->list, "keytab", offer)
+    if (!inspect_exists (SERVE_KEYTAB))
+      inspect_found (r->into, TL_FINDING_SETUP_DIFFERS,
+                     "the exports admit Kerberos, but " SERVE_KEYTAB
+                     " is missing; see \"Kerberos\" in twinlog-services(7)");
   FOR_REQUIRED (r->list, "offer", offer) {
     const char *path = require_text (offer, 1), *key = require_text (offer, 3),
                *directory = require_text (offer, 2);

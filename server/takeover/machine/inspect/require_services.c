@@ -23,7 +23,7 @@ static const struct {
     {"nfsd vers4.2", "y", true},     {"nfsd tcp", "y", true},
     {"nfsd udp", "n", true},         {"nfsd rdma", "n", true},
     {"nfsd port", "2049", false},    {"mountd manage-gids", "n", false},
-    {"exports rootdir", "/", false},
+    {"exports rootdir", "/", false}, {"nfsd scope", "unset", false},
 };
 
 #define SETTINGS (sizeof settings / sizeof *settings)
@@ -43,6 +43,25 @@ added_to_target (const struct subject *m, const char *kinds)
       json_object_set_new (names, basename (files.gl_pathv[i]), json_true ());
   globfree (&files);
   return names;
+}
+
+bool
+require_owner (const struct subject *m, const char *units,
+               char volume[NAME_MAX + 1])
+{
+  glob_t files = {0};
+
+  volume[0] = '\0';
+  glob (host_path (TARGET ".{wants,requires}/%s", "?*", units), GLOB_BRACE,
+        NULL, &files);
+  for (size_t i = 0; i < files.gl_pathc && strcmp (volume, m->volume); i++) {
+    const char *name = strrchr (files.gl_pathv[i], '@') + 1;
+
+    snprintf (volume, NAME_MAX + 1, "%.*s",
+              (int)(strstr (name, ".target.") - name), name);
+  }
+  globfree (&files);
+  return volume[0];
 }
 
 bool

@@ -45,4 +45,42 @@ START_TEST (everybody)
 }
 END_TEST
 
-UNIT_MAIN ("exports", one_export_typed_in_many_ways, everybody)
+START_TEST (options_in_order)
+{
+  means ("/t -rw x -async y", "{\"/t\":{\"x\":\",rw,\",\"y\":\",async,rw,\"}}");
+  means ("/t x(sec=krb5,rw,sec=sys,ro)",
+         "{\"/t\":{\"x\":\",sec=krb5, sec=krb5 rw sec=sys ro\"}}");
+  means ("/t x(sec=krb5,ro,sec=sys)",
+         "{\"/t\":{\"x\":\",sec=krb5, sec=krb5 ro sec=sys\"}}");
+}
+END_TEST
+
+START_TEST (overlaps)
+{
+  static const struct {
+    const char *one, *other;
+    bool overlap;
+  } pairs[] = {{"192.0.2.0/28", "192.0.2.0/24", true},
+               {"192.0.2.16/28", "192.0.2.0/255.255.255.0", true},
+               {"192.0.2.16/28", "192.0.2.0/255.255.255.240", false},
+               {"fd00::/16", "fd00:1::/64", true},
+               {"fd00::/64", "fd00:1::/64", false},
+               {"::/0", "192.0.2.0/24", false},
+               {"*.lab.example", "web*.EXAMPLE", true},
+               {"*.lab.example", "*.web.example", false},
+               {"db?.example", "web*", false},
+               {"*", "*.example", false},
+               {"@a", "@b", true},
+               {"@a", "192.0.2.0/24", false},
+               {"192.0.2.1", "192.0.2.0/24", false}};
+
+  for (int i = 0; i < UNIT_COUNT (pairs); i++)
+    ck_assert_msg (
+        exports_overlap (pairs[i].one, pairs[i].other) == pairs[i].overlap &&
+            exports_overlap (pairs[i].other, pairs[i].one) == pairs[i].overlap,
+        "%s and %s", pairs[i].one, pairs[i].other);
+}
+END_TEST
+
+UNIT_MAIN ("exports", one_export_typed_in_many_ways, everybody,
+           options_in_order, overlaps)
