@@ -103,7 +103,9 @@ site_tests = {
   'initiator': {},
   'iscsi': {},
   'lab': {'functions': ['takeover']},
-  'mounts': {},
+  'kerberos': {},
+  'mounts': {'functions': ['mounts']},
+  'mounts_many': {'script': 'mounts', 'functions': ['many']},
   'plug': {'functions': ['plug']},
   'rdma_rejoin': {'script': 'rdma_site', 'functions': ['rejoin']},
   'rdma_site': {'functions': ['site']},
@@ -112,6 +114,8 @@ site_tests = {
   'resize': {'functions': ['ram']},
   'through_times': {'script': 'through_cost', 'functions': ['times'],
     'env': emulated},
+  'ublk_shutdown_power_cut': {'script': 'shutdown', 'functions': ['power_cut'],
+    'system': '-6.12'},
   'ublk_resize': {'script': 'resize', 'functions': ['ram'], 'system': '-6.12'},
 }
 foreach script, functions : {
@@ -131,7 +135,7 @@ foreach script, functions : {
   'resize': ['spools'],
   'service': ['degraded', 'faults', 'moves'],
   'serving': ['busy', 'command', 'moves', 'volumes'],
-  'shutdown': ['checkpoint', 'lost_log', 'unmounted'],
+  'shutdown': ['checkpoint', 'lost_log', 'power_cut', 'unmounted'],
   'through': ['battery', 'by_hand', 'changes', 'member', 'poweroff',
     'refusals', 'second', 'stock_import'],
 }

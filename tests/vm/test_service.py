@@ -207,13 +207,13 @@ def bad_export_is_foretold(site):
     table = site.a.text('cat /var/lib/nfs/etab')
     for machine in site.nodes:
         machine.run(f'mkdir -p /etc/exports.d; echo "/tank *(sqash)" >{file}')
-        machine.wait(f'twinlog check {VOLUME} | grep "{file}:1: .*sqash"')
+        machine.wait(f'twinlog check {VOLUME} | grep "1 of {file}.*sqash"')
         machine.run(f'rm {file}')
     equal(site.a.text('cat /var/lib/nfs/etab'), table, 'the exports')
     takeover.await_ready(site.a)
 
 
-def names_are_exported_later(service):
+def names_keep_their_rights(service):
     """With its lookups, each exportfs would take ten minutes."""
     names = [f'node{number}' for number in range(30)]
     hosts = ''.join(f'192.0.2.{100 + number} {name}\n'
@@ -230,9 +230,10 @@ def names_are_exported_later(service):
     service.pull_the_plug('a power cut with a silent name server')
     new = service.active
     equal(takeover.status(new)['service']['nfs'], 'degraded', 'NFS')
-    new.run('! grep named /var/lib/nfs/etab')
+    new.run('[ $(grep -c "named.192.0.2.1..(ro" /var/lib/nfs/etab) = 30 ] &&'
+            ' grep "named.192.0.2.0/24(rw" /var/lib/nfs/etab')
     new.write('/etc/hosts', hosts)
-    new.wait('[ $(grep -c named /var/lib/nfs/etab) = 31 ]')
+    new.wait('[ $(grep -c named.node /var/lib/nfs/etab) = 30 ]')
     wait_for(lambda: takeover.status(new)['service']['nfs'] == 'up',
              'NFS is up', SLOW / 4, 1)
     new.run('echo "/tank 192.0.2.9(ro)" >>/etc/exports && systemctl restart'
@@ -251,7 +252,7 @@ def test_degraded():
         site.a.run(f'chown -R {owner} /tank/nfs-state')
         await_nfs(service, state)
         in_new_mount(site, 'touch once && flock once true', 'vers=3')
-    names_are_exported_later(service)
+    names_keep_their_rights(service)
 
 
 def test_faults():

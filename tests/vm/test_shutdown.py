@@ -16,6 +16,7 @@ from lib.vm.unmounted import has_files, write
 SAVED = f'/var/lib/twinlog/{VOLUME}.state.saved'
 KEY = 'printf %064d 7 |'
 LOAD_KEY = f'{KEY} zfs load-key tank/locked'
+BLOCK = 'dd of=/dev/zvol/tank/disk bs=4k conv=sync,fsync oflag=direct'
 DATASETS = {
     'noauto': 'canmount=noauto',
     'legacy': 'mountpoint=legacy',
@@ -84,6 +85,35 @@ def test_unmounted():
     has_files(active, DATASETS, 'first')
 
 
+def test_power_cut():
+    """Nothing but the agent replays: write-through shows that it has."""
+    site = new_site()
+    a, b = site.nodes
+    for machine in site.nodes:
+        machine.run(f'{KEY} cat >/etc/tank.key && sync /etc/tank.key')
+    a.run('zfs set keylocation=file:///etc/tank.key canmount=noauto'
+          ' tank/locked && zfs create -V 8M tank/disk &&'
+          ' zfs create -o encryption=on -o keyformat=hex'
+          ' -o keylocation=file:///etc/tank.key tank/secret && zvol_wait')
+    takeover.warnings(a)
+    # The last close of a zvol commits a transaction group.
+    a.spawn('sleep 3600 </dev/zvol/tank/disk', '/dev/null')
+    a.run(f'echo start | {BLOCK} && zpool sync')
+    names = [*DATASETS, 'secret']
+    write(a, names, 'first')
+    txg = write_through.txg(a)
+    a.run(f'echo first | {BLOCK}')
+    equal(write_through.txg(a), txg, 'the transaction group')
+    a.power_cut()
+    takeover.await_service(b)
+    b.run(f'twinlog wait {VOLUME} --for WriteThrough --timeout {SLOW // 2}')
+    equal(b.text('zfs list -H -o mounted tank/locked tank/secret'
+                 ).split(), ['no', 'yes'], 'the mounts')
+    b.run('zvol_wait && head -n 1 /dev/zvol/tank/disk | grep -ax first')
+    has_files(b, names, 'first')
+    equal(takeover.status(b)['log-loss'], '', 'the loss')
+
+
 def test_checkpoint():
     site = new_site()
     site.a.run('zpool checkpoint tank && echo kept >/tank/data/file &&'
@@ -136,4 +166,4 @@ def test_lost_log():
 
 
 if __name__ == '__main__':
-    pair.main(test_unmounted, test_checkpoint, test_lost_log)
+    pair.main(test_unmounted, test_power_cut, test_checkpoint, test_lost_log)
