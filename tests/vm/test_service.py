@@ -221,6 +221,7 @@ def names_keep_their_rights(service):
     service.active.write('/etc/hosts', hosts)
     service.active.run(f'zfs create -o sharenfs=ro={":".join(names)},'
                        'rw=@192.0.2.0/24 tank/named && zpool sync')
+    service.active.wait('grep node29 /tank/nfs-state/hosts && zpool sync')
     takeover.await_ready(service.active)
     service.standby.run(
         LISTEN % ('dns', 'LocalAddr => "127.0.0.1:53", Proto => "udp"') +
