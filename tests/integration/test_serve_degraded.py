@@ -261,11 +261,14 @@ def test_silent_name_server():
     start(server)
     exports(server, '/a guest(ro)', network)
 
-    # The addresses stand by, and the table is left alone.
+    # The addresses stand by, until an exportfs drops the name.
+    sh(server, f'rm {STATE}/hosts')
+    pair.wait_for(lambda: server.has(f'{STATE}/hosts'), 'a lookup', 60 + WAIT)
     server.write('/etc/hosts', '')
     pair.wait_for(lambda: server.has(OWN), 'the next lookup', 60 + WAIT)
     exports(server, '/a guest(ro)', network)
-    sh(server, f'exportfs -r && grep 192.0.2.7 {ETAB}')
+    contains(read(server, OWN), ['/a 192.0.2.7(ro)'], 'the own exports')
+    server.write(ETAB, f'{network}\n')
     exports(server, '/a 192.0.2.7(ro)', network)
     reports(server, 'nfs', 'state=degraded', 'guest does', 'keeps')
     check('partial' not in read(server, '/run/twinlog-slog0.nfs-health'),

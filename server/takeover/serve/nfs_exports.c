@@ -316,8 +316,8 @@ is_retry_due (const json_t *record)
 }
 
 /* An export that has gone without any fault was withdrawn on purpose.  The
- * table keeps a name that stops resolving, so the addresses only stand by for
- * the next exportfs.
+ * table keeps a name that stops resolving, so the addresses only stand by.  But
+ * any exportfs, even with -u, and a restart of rpc.mountd drop that name.
  */
 void
 nfs_exports_repair (const struct serve_config *config, bool changed)
@@ -326,11 +326,12 @@ nfs_exports_repair (const struct serve_config *config, bool changed)
   json_t *record = json_load_file (SERVE_EXPORTS_FAULT, 0, NULL), *cause;
   const json_t *before = json_object_get (record, "cause");
   json_int_t table = nfs_table_stamp ();
-  bool untouched = record ? number_in (record, "table") == table : !changed;
+  bool untouched =
+      !changed && (!record || number_in (record, "table") == table);
   char advice[HEALTH_ADVICE_SIZE];
   bool differs;
 
-  if (record || (changed && find_lacking (&plan, advice)))
+  if (!untouched && (record || find_lacking (&plan, advice)))
     try_lines (&plan);
   cause = find_cause (&plan);
   differs = (cause || before) && !json_equal (cause, before) &&
@@ -338,7 +339,7 @@ nfs_exports_repair (const struct serve_config *config, bool changed)
   if (differs && untouched) {
     store_own (&plan);
     store_record (json_pack ("{s:O*, s:I}", "cause", cause, "table", table));
-  } else if (differs)
+  } else if (differs || (changed && json_object_get (record, "table")))
     apply (&plan, false, 0);
   else if (json_object_get (record, "result") && !find_lacking (&plan, advice))
     store_record (json_pack ("{s:O*}", "cause", cause));
