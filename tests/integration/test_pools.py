@@ -73,12 +73,19 @@ def test_key_behind_a_mount():
     list_as(a, 'case $* in *keylocation*) cat keys ;; *) cat datasets ;; esac')
     a.write('keys', 'unavailable\tfile:///link\ttank/secret\n')
     a.write('datasets', f'no\ton\t-\toff\t0\t/keys\ttank/keys{REST}'
-            f'no\ton\tunavailable\toff\t0\t/secret\ttank/secret{REST}')
-    a.write('mount-tank/keys', 'sed -i 1s/no/yes/ datasets')
+            f'no\ton\tunavailable\toff\t0\t/secret\ttank/secret{REST}'
+            f'no\ton\t-\toff\t0\t/secret/in\ttank/plain{REST}')
+    a.write('proc/self/mounts', '')
+    a.write('etc/exports.d/zfs.exports', '/keys *(rw)\n')
+    a.write('mount-tank/keys', 'sed -i 1s/no/yes/ datasets\n'
+            'echo tank/keys /keys zfs rw 0 0 >proc/self/mounts')
+    a.write('share--a', 'cat etc/exports.d/zfs.exports >>told')
     a.write('load-key-tank/secret',
             'grep -q ^yes datasets || exit; sed -i s/unav/av/ datasets keys')
     a.fail_over('--pool', 'tank', expect=DONE)
-    pair.equal(a.told('zfs mount -a\nzfs share -a'), 1, 'the last steps')
+    pair.equal([a.told(text) for text in (
+        'zfs mount -a\nzfs share -a', 'mount tank/plain', '*(rw)')], [1, 0, 0],
+        'the last steps, an early mount and an old share')
 
 
 def test_mount_order():

@@ -202,6 +202,21 @@ mount_singly (const struct mount_order *order, const struct file_systems *all,
   }
 }
 
+/* A key file can lie behind a link, or in another encrypted dataset.  A mount
+ * below a locked dataset would keep that one from being mounted.
+ */
+static void
+mount_unlocked (const struct mount_order *order, const struct file_systems *all)
+{
+  char ignored[MISSING_SIZE] = "";
+
+  FOR_FILE_SYSTEMS (upper, all)
+    if (upper->wanted && upper->locked)
+      FOR_FILE_SYSTEMS (one, all)
+        one->wanted &= !host_is_below (one->point, upper->point);
+  mount_singly (order, all, true, ignored);
+}
+
 /* After false, it is not known what is mounted. */
 static bool
 mount_at_once (const struct file_systems *all)
@@ -230,23 +245,21 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
 
   if (status == 0)
     mounts_detach_remote (&all);
+  if (status == 0 && !order->only && !exports_drop_stale ())
+    inform ("cannot remove old shares from " ZFS_EXPORTS ": %m");
   FOR_FILE_SYSTEMS (one, &all)
     locked |= one->locked;
   if (locked && order->loads_keys) {
-    /* A key file can lie behind a link, or in another encrypted dataset. */
     if (!keys_load (order, &all, order->only ? KEYS_ONCE : KEYS_FIRST, failed,
                     missing)) {
       if (plan (order, &all, &adopted) == 0)
-        mount_singly (order, &all, true, (char[MISSING_SIZE]){""});
+        mount_unlocked (order, &all);
       keys_load (order, &all, KEYS_SECOND, failed, missing);
     }
     status = plan (order, &all, &adopted);
   }
-  if (status == 0 && !order->only) {
-    if (!exports_drop_stale ())
-      inform ("cannot remove old shares from " ZFS_EXPORTS ": %m");
+  if (status == 0 && !order->only)
     may = find_shortcuts (order->pool, &all);
-  }
   if (may.mounts && !mount_at_once (&all))
     status = plan (order, &all, &adopted);
   /* Without all its notes, the plan has datasets that must stay unmounted. */
