@@ -135,12 +135,19 @@ def test_earlier_peer():
         request = {'command': 'report', 'report': report}
         pair.wait_for(lambda: b.node.ask(request) and condition(), what, WAIT,
                       0.5)
-    without('notes-known-datasets',
-            lambda: zfs(a, 'get twinlog:known tank') == f'tank\t{2**64 - 1}\n',
+
+    def knows_all():
+        return zfs(a, 'get twinlog:known tank') == f'tank\t{2**64 - 1}\n'
+    without('notes-known-datasets', knows_all,
             'every future dataset counts as known')
     without('follows-mount-notes',
             lambda: a.node.get('takeover-reason') == 'export-unmounted',
             'the finding')
+    b.power_cut()
+    a.stop_agent()
+    a.follow()
+    a.says('this machine serves', 2)
+    pair.stays(knows_all, 8, 'an absent peer counts as upgraded')
 
 
 if __name__ == '__main__':

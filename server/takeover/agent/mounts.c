@@ -16,8 +16,11 @@
 static struct peer_notes
 notes_of (const json_t *peer)
 {
-  return (struct peer_notes){.ignores = peer && !status_is_true (peer, FOLLOWS),
-                             .omits = peer && !status_is_true (peer, ADVANCES)};
+  if (!peer)
+    return (struct peer_notes){.advances = TL_UNKNOWN};
+  return (struct peer_notes){
+      .ignores = !status_is_true (peer, FOLLOWS),
+      .advances = status_is_true (peer, ADVANCES) ? TL_YES : TL_NO};
 }
 
 /* ---- The job ---- */
@@ -26,7 +29,8 @@ struct pass {
   struct tl_mounting facts;
   uint64_t stamp;
   int lock;
-  bool changed, peer_omits;
+  bool changed;
+  enum tl_fact peer_advances;
   /* The last attempt has left nothing, even without its record. */
   bool unfailed;
   const char *owed; /* the pool's datasets that await their repair */
@@ -77,8 +81,10 @@ note_pool (struct pass *pass, const char *pool)
     if (!tl_mount_is_known (mount))
       known = all.known;
   }
-  /* Otherwise the datasets that such a peer creates would count as new here. */
-  if (pass->peer_omits)
+  /* Otherwise the datasets that an earlier release creates would count as new
+   * here. */
+  if (pass->peer_advances == TL_NO ||
+      (pass->peer_advances == TL_UNKNOWN && all.known == UINT64_MAX))
     known = UINT64_MAX;
   if (listed && valid && known != all.known && is_current (pass))
     machine_note_known (pool, known, pass->lock);
@@ -142,7 +148,7 @@ run_pass (void *state)
   struct agent *a = w->a;
   const struct noter *n = &w->noter;
   struct pass pass = {.stamp = machine_mount_stamp (),
-                      .peer_omits = n->peer.omits};
+                      .peer_advances = n->peer.advances};
   bool done = true;
 
   if (pass.stamp == n->stamp && !n->requested && w->now < n->due_at)
@@ -168,7 +174,7 @@ mounts_note_last (const struct agent *a)
 {
   struct peer_notes peer = notes_of (node_peer_report (a));
   struct pass pass = {.facts.peer_ignores = peer.ignores,
-                      .peer_omits = peer.omits,
+                      .peer_advances = peer.advances,
                       .end = machine_now () + LAST};
 
   if (a->facts.fence == TL_FENCE_OFF || a->options.dry_run ||
@@ -223,8 +229,8 @@ mounts_turn (struct watcher *w)
   enum tl_fact changed = serves (w) ? machine_mounts_changed () : TL_UNKNOWN;
 
   reap (w);
-  if (peer &&
-      (notes.ignores != n->peer.ignores || notes.omits != n->peer.omits)) {
+  if (peer && (notes.ignores != n->peer.ignores ||
+               notes.advances != n->peer.advances)) {
     n->peer = notes;
     n->due_at = earlier (n->due_at, w->now + SETTLE);
   }
