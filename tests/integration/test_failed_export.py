@@ -20,7 +20,9 @@ ZFS = '''#!/bin/sh
 cd {directory} || exit
 for last; do :; done
 case $1 in
-  mount | --source) touch "mounted/$last/yes" ;;
+  mount | --source)
+    [ "$last" != -a ] || last=tank
+    touch "mounted/$last/yes" ;;
   share) [ ! -e mounted/tank/yes ] || touch shared ;;
   list)
     [ "$last" = tank ] || exit 0
@@ -28,7 +30,7 @@ case $1 in
       [ -e "mounted/$name/yes" ] && mounted=yes || mounted=no
       case $* in
         *mounted,name*) echo "$mounted:$name" ;;
-        *) echo "$mounted:$canmount:-:off:-:$mountpoint:$name" ;;
+        *) echo "$mounted:$canmount:-:off:0:$mountpoint:$name:on:off:1:-:-" ;;
       esac
     done <datasets | tr : '\\t' ;;
 esac

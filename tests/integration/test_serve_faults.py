@@ -240,7 +240,7 @@ def restart(server):
     restores(server, f'echo 0 >{NFSD}/threads', 'rpc.nfsd')
     lease, grace = (int(read(server, f'{NFSD}/nfsv4{name}time'))
                     for name in ('lease', 'grace'))
-    pair.contains(read(server, '/run/ran'), [f'--grace-time {grace}\n'],
+    pair.contains(read(server, '/run/ran'), [f'--grace-time {grace} '],
                   'the option that overrides nfs.conf')
     return lease, grace
 
