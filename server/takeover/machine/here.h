@@ -71,7 +71,7 @@ void mounts_detach_remote (const struct file_systems *all);
  * that keeps no mount that the machine removes.
  */
 #define IN_PRIVATE(script, ...)                                                \
-  WORDS ("unshare", "--mount", "--propagation", "slave", "sh", "-c", script,   \
+  WORDS ("unshare", "--mount", "--propagation", "slave", "sh", "-c", (script), \
          "sh", __VA_ARGS__)
 
 /* For such a script; the mode follows.  Without mount.zfs, any mountpoint= and

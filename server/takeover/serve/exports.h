@@ -23,7 +23,7 @@ struct export_lines {
 };
 
 #define FOR_EXPORT_LINES(line, all)                                            \
-  for (struct export_line *line = (all)->at; (line) < (all)->at + (all)->n;    \
+  for (struct export_line * (line) = (all)->at; (line) < (all)->at + (all)->n; \
        (line)++)
 
 /* All but comments, as exportfs reads them, with or without those OF_ZFS. */

@@ -54,7 +54,8 @@ require_owner (const struct subject *m, const char *units,
   volume[0] = '\0';
   glob (host_path (TARGET ".{wants,requires}/%s", "?*", units), GLOB_BRACE,
         NULL, &files);
-  for (size_t i = 0; i < files.gl_pathc && strcmp (volume, m->volume); i++) {
+  for (size_t i = 0; i < files.gl_pathc && strcmp (volume, m->volume) != 0;
+       i++) {
     const char *name = strrchr (files.gl_pathv[i], '@') + 1;
 
     snprintf (volume, NAME_MAX + 1, "%.*s",

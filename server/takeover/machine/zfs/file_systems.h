@@ -32,7 +32,7 @@ struct file_systems {
 };
 
 #define FOR_FILE_SYSTEMS(one, all)                                             \
-  for (struct file_system *one = (all)->at; (one) < (all)->at + (all)->n;      \
+  for (struct file_system * (one) = (all)->at; (one) < (all)->at + (all)->n;   \
        (one)++)
 
 /* The status of zfs, which gets LIMIT as a patient program.  A POOL of NULL
