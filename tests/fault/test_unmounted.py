@@ -116,6 +116,20 @@ def test_after_an_export():
     await_logs(site, 'OFFLINE')
 
 
+def test_export_without_a_handover():
+    """The labels may be older than the other machine's last import."""
+    site = prepared()
+    a, b = site.nodes
+    Datasets(site).add('replica')
+    a.write('hang-import', '')
+    site.pair.create()
+    for machine in site.nodes:
+        machine.follow()
+    a.says('importing pool tank')
+    a.power_cut()
+    pair.wait_for(lambda: b.told('zfs tank/replica'), 'the replay', WAIT)
+
+
 def test_replay_ends_early():
     site, _ = started()
     a, b = site.nodes
@@ -196,6 +210,7 @@ def test_zfs_that_clears_headers():
 
 if __name__ == '__main__':
     pair.main(test_takeover, test_key_is_loaded, test_move_during_a_replay,
-              test_after_an_export, test_replay_ends_early,
+              test_after_an_export, test_export_without_a_handover,
+              test_replay_ends_early,
               test_loss_without_a_replay, test_loss_with_a_locked_dataset,
               test_zfs_that_clears_headers)

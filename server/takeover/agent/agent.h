@@ -36,7 +36,7 @@ struct pool {
   uint64_t scanned_layout; /* at first, unlike any LAYOUT */
   bool all_found;          /* by the last scan */
   bool fresh;              /* the disks were scanned after the peer was lost */
-  bool exported;           /* before this import */
+  bool exported;           /* before this import, for a handover */
   char *mounted;           /* machine_mounted, before an export */
   char *unmounted;         /* these two: struct mount_result of this attempt */
   bool shared_by_mount;

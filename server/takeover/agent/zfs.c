@@ -140,7 +140,9 @@ zfs_import (struct agent *a, struct tl_decision decision)
   const struct tl_pool_facts *facts = &a->pool_facts[p];
   enum tl_result result = TL_RESULT_FAILED;
   bool drops = decision.reason == TL_BECAUSE_LOG_LOST;
-  bool exported = facts->label == TL_LABEL_EXPORTED;
+  /* Without a handover, the peer may have imported it since the scan. */
+  bool exported =
+      facts->label == TL_LABEL_EXPORTED && a->facts.node.handed_over;
   uint64_t txg = facts->imported_txg;
   struct outcome run;
   int lock;
