@@ -61,6 +61,12 @@ def test_pool_leaves():
         site.stop()
 
 
+def await_move_only(machine):
+    """The standby must first learn of the last import and of the lost disk."""
+    pair.wait_for(lambda: machine.verdict() and 'move-only' in str(
+        machine.node.get('takeover-warnings')), 'a move would work', WAIT, 0.5)
+
+
 def test_one_shelf():
     site = prepared()
     a, b = site.nodes
@@ -73,10 +79,12 @@ def test_one_shelf():
     site.settle(b)
     lost.change(faults={'a': 2, 'b': 2})
     b.write(f'{KSTAT}/tank/disks', f'{kept.path}\n')
+    await_move_only(b)
     a.write('fail-import', '')
     b.run('move', expect=pair.FAILED)
     site.settle(b)
     (a.root / 'fail-import').unlink()
+    await_move_only(b)
     b.run('move')
     site.settle(a)
 
