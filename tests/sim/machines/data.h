@@ -90,6 +90,7 @@ struct import {
   bool replayed;                  /* the unmounted dataset */
   bool exported;                  /* before this import */
   bool stale;    /* the other machine has written since this one read */
+  bool stormy;   /* its load began in a storm, and may outlast that */
   bool trusting; /* it relies on the labels alone: see guard.c */
 
   /* With --files. */

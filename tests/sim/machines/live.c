@@ -25,6 +25,9 @@ runs_well (struct sim *sim, const struct machine *machine)
   for (size_t i = 0; i < sizeof faults / sizeof *faults; i++)
     if (faults[i] > sim->now)
       return false;
+  for (unsigned p = 0; p < POOLS; p++)
+    if (machine->imports[p].stormy)
+      return false;
   return machine_runs (sim, machine) && system->watcher && !system->leaves &&
          !machine->condition.unmount_hangs && node->alive && !node->halted;
 }

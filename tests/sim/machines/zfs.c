@@ -153,7 +153,9 @@ zfs_load (struct sim *sim, struct machine *machine, unsigned p)
     process_sleep (machine->imports_slow_until - sim->now);
   if (read_labels (sim, machine, p)) {
     process_act (true);
+    machine->imports[p].stormy = in_storm (sim);
     process_work (3 * SECOND);
+    machine->imports[p].stormy = false;
     if (machine->imports_slow_until > sim->now)
       process_sleep (machine->imports_slow_until - sim->now);
     if (write_labels (sim, machine, p))
