@@ -29,6 +29,9 @@ START_TEST (takes_over_as_primary)
   next_is (TAKE_OVER);
   ck_assert (ends (DONE));
   ck_assert (!ends (FAILED));
+  t.leaving = true;
+  because (WAIT, STOPPED);
+  t.leaving = false;
   t.busy = true;
   because (WAIT, BUSY);
   t.node.suspended = true;
