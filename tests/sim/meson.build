@@ -136,6 +136,10 @@ test('sim-hung-mount', twinlog_sim,
 test('sim-stalled-restart', twinlog_sim,
   args: ['--machines', '--first', '9300006082', '--seeds', '1'],
   suite: 'sim')
+# An attempt starts the services while the watcher is stopping them.
+test('sim-own-stop', twinlog_sim,
+  args: ['--machines', '--reloads', '--first', '1412993547000106', '--seeds', '1'],
+  suite: 'sim')
 
 test('seeds', find_program('new-seeds'), args: twinlog_sim, suite: 'seeds')
 

@@ -174,5 +174,10 @@ services_stop (struct agent *a, bool wait)
                  "an added service may still run, and keep the pool busy; "
                  "--force pauses the clients and tries anyway");
   machine_set_services (wait ? SERVICES_STOP : SERVICES_BEGIN_STOP);
+  /* The watcher holds no lock, so an attempt may have started them meanwhile.
+   * This stop would then pass for an administrator's.
+   */
+  if (!wait)
+    services_note (a, RECORD_STARTED, false);
   return TL_RESULT_DONE;
 }
