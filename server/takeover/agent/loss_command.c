@@ -21,15 +21,15 @@ loss_refuse (const struct agent *a)
   if (node->connected)
     return stop (TL_REFUSED,
                  "both nodes have lost the synchronous writes of the last "
-                 "seconds; to serve without them, run twinlog failover %s "
-                 "--accept-loss",
+                 "seconds; to serve without them, " TL_STOP_CLIENTS
+                 ", then run twinlog failover %s --accept-loss",
                  a->options.volume);
   return stop (
       TL_REFUSED,
       "this node must not take over: the other machine may have the "
       "last acknowledged writes, so start it or repair the link. If it "
-      "is off for good, twinlog failover %s --accept-loss --fenced "
-      "serves with the loss of those writes",
+      "is off for good, " TL_STOP_CLIENTS "; twinlog failover %s "
+      "--accept-loss --fenced then serves with the loss of those writes",
       a->options.volume);
 }
 

@@ -146,11 +146,13 @@ static const struct {
     [TL_BECAUSE_LOG_LOST] =
         {"lacks-writes",
          "both nodes have lost the last acknowledged writes; to serve without "
-         "them, run twinlog failover with --accept-loss"},
+         "them, " TL_STOP_CLIENTS ", then run twinlog failover with "
+         "--accept-loss"},
     [TL_BECAUSE_LOG_BEHIND] =
         {"restored",
          "this node was restored from its spool, which may lack the last "
-         "writes; to serve anyway, run twinlog failover with --accept-loss"},
+         "writes; to serve anyway, " TL_STOP_CLIENTS ", then run twinlog "
+         "failover with --accept-loss"},
     [TL_BECAUSE_ACCEPTS_LOSS] = {"accepts-loss",
                                  "the loss of the log is being accepted"},
     [TL_BECAUSE_POOL_LIVES] =
@@ -172,8 +174,9 @@ static const struct {
          "the peer or a spool may have more of the log: see may-promote:"},
     [TL_BECAUSE_POOLS_UNKNOWN] =
         {"pools-unknown",
-         "this machine knows no pool of the volume, or more than 8: run "
-         "twinlog failover with --accept-loss and --pool; if no pool has its "
+         "this machine knows no pool of the volume, or more than "
+         "8: " TL_STOP_CLIENTS ", then run twinlog failover with --accept-loss "
+         "and --pool; if no pool has its "
          "log here, run twinlog promote with --force"},
     [TL_BECAUSE_LOG_REMOVED] = {"log-removed",
                                 "the pool has given up its log on the volume"},

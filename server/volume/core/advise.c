@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 static const char standalone[] =
     "it is StandAlone: the last disconnect says how to resolve that first";
@@ -43,14 +44,26 @@ arbiter_decides (const struct tl_core *c)
   return c->arbiter_away || !(peer_confirms (c) || is_only_member (c));
 }
 
+/* WHY may name the command that accepts a loss in any of its sentences. */
+void
+advise_clients (char *why, size_t size)
+{
+  size_t used = strlen (why);
+
+  if (strstr (why, "--accept-loss"))
+    snprintf (why + used, size - used,
+              "; before --accept-loss, " TL_STOP_CLIENTS);
+}
+
 /* H1: what status says of a promotion. */
 void
 advise_promotion (const struct tl_core *c, struct tl_status *s)
 {
-  char *reason = s->may_promote_reason, why[256];
+  char *reason = s->may_promote_reason, why[sizeof s->may_promote_reason];
   bool may = promote_check (c, 0, reason, sizeof why) == TL_DONE;
   bool knows = !arbiter_decides (c);
 
+  advise_clients (reason, sizeof why);
   s->may_promote = knows && may;
   s->may_promote_restored =
       knows && promote_check (c, TL_RESTORED, why, sizeof why) == TL_DONE;
@@ -157,7 +170,8 @@ advise_create (const struct tl_core *c, char *why, size_t size)
               c->peer.reads ? "is still reading its spool"
                             : "holds data, but its state file is missing");
   else
-    snprintf (why, size, "the volume was not created: use create");
+    snprintf (why, size, "the volume was not created: run twinlog create %s",
+              c->volume);
 }
 
 /* A command is for the Primary, and this node is none: which is? */

@@ -20,6 +20,9 @@
 #include "sharing.h"
 #include "view.h"
 
+/* Clients that continue after a loss of writes can corrupt their files. */
+#define TL_STOP_CLIENTS "stop the clients' databases and VMs"
+
 struct tl_core;
 
 enum tl_role { TL_SECONDARY, TL_PRIMARY };
@@ -399,7 +402,7 @@ struct tl_status {
   bool suspended;  /* requests wait or fail */
   char suspended_reason[256];
   bool may_promote;
-  char may_promote_reason[256];
+  char may_promote_reason[320];
   bool may_promote_restored; /* with what the spool held */
   bool may_promote_fenced;   /* once the other machine is off */
   bool may_promote_unknown;  /* only the arbiter can say: the three are false */

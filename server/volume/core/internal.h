@@ -413,6 +413,7 @@ struct advice {
 bool advise_has_agent (const struct tl_core *c);
 struct advice advise_move (const struct tl_core *c);
 struct advice advise_restored (const struct tl_core *c);
+void advise_clients (char *why, size_t size);
 void advise_data (const struct tl_core *c, char *why, size_t size);
 void advise_word (const struct tl_core *c, char *why, size_t size);
 

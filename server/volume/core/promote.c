@@ -144,7 +144,7 @@ run_promote (struct tl_core *c)
 {
   unsigned flags = c->command.operation.flags;
   bool force = false;
-  char why[256];
+  char why[320];
   int status;
 
   if (c->role == TL_PRIMARY) {
@@ -168,6 +168,7 @@ run_promote (struct tl_core *c)
     status = promote_check (c, flags, why, sizeof why);
   }
   if (status != TL_DONE) {
+    advise_clients (why, sizeof why);
     reply (c, WAIT_RUN, status, "node %s cannot be promoted: %s", c->node, why);
     return;
   }
