@@ -14,6 +14,7 @@ const struct option_form option_table[OPTIONS] = {
     [OPTION_JSON] = {.name = "json"},
     [OPTION_ALL] = {.name = "all"},
     [OPTION_WATCH] = {.name = "watch"},
+    [OPTION_VERBOSE] = {.name = "verbose"},
     [OPTION_HISTORY] = {.name = "history"},
     [OPTION_ALONE] = {.name = "alone", .flag = true},
     [OPTION_RESTORED] = {.name = "restored", .flag = true},

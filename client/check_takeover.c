@@ -13,6 +13,7 @@
 #include "lib/fields.h"
 
 #include <string.h>
+#include <unistd.h>
 
 /* Milliseconds. */
 #define MOST 60000  /* for the inspections */
@@ -173,6 +174,8 @@ check_pair (const struct tl_node_config *config, json_t *takeover)
     json_decref (node);
     node = await_inspections (config, request, &fresh);
   }
+  show_add_headline (node);
+  json_object_set (takeover, "headline", json_object_get (node, "headline"));
   take_verdict (node, fresh, takeover);
   take_write_through (node, takeover);
   if (on)
@@ -232,6 +235,22 @@ line_of (const json_t *finding, bool named, char line[1024])
   return control_clean (named ? line : text, line, 1024);
 }
 
+/* Would the headline's status and action print the first finding again? */
+static bool
+repeats_finding (const json_t *takeover)
+{
+  const char *status =
+      text_in (json_object_get (takeover, "headline"), "status-text");
+  const json_t *first =
+      json_array_get (json_object_get (takeover, "problems"), 0)
+          ?: json_array_get (json_object_get (takeover, "warnings"), 0);
+  const char *action =
+      text_in (json_object_get (takeover, "headline"), "action-text");
+
+  return status[0] && strstr (text_in (first, "text"), status) &&
+         strstr (text_in (first, "text"), action);
+}
+
 void
 check_takeover_findings (const json_t *takeover, bool quiet)
 {
@@ -252,8 +271,19 @@ check_takeover_findings (const json_t *takeover, bool quiet)
     answer = "A crash now would be taken over";
   else if (status_says (takeover, "verdict", "unknown"))
     answer = "It is not known whether a crash now would be taken over";
-  printf ("%s%s: %s\n", margin, answer,
-          control_clean (command_word (takeover, "text"), clean, sizeof clean));
+  if (repeats_finding (takeover))
+    printf ("%s%s\n", margin,
+            text_in (json_object_get (takeover, "headline"), "text"));
+  else
+    show_headline (takeover, margin, stdout);
+  /* The text is the first problem, which a terminal shows already. */
+  if (json_array_size (json_object_get (takeover, "problems")) > 0 &&
+      isatty (STDOUT_FILENO) && isatty (STDERR_FILENO))
+    printf ("%s%s.\n", margin, answer);
+  else
+    printf (
+        "%s%s: %s\n", margin, answer,
+        control_clean (command_word (takeover, "text"), clean, sizeof clean));
 }
 
 void

@@ -26,6 +26,16 @@ command_status_question (const struct arguments *arguments)
                                                   : CONTROL_ASK_TIMEOUT};
 }
 
+void
+command_show (const struct arguments *arguments, const json_t *node,
+              FILE *stream)
+{
+  if (!arguments->given[OPTION_VERBOSE] && isatty (fileno (stream)))
+    show_brief (node, stream);
+  else
+    show_status (node, stream);
+}
+
 int
 command_status (const struct arguments *arguments)
 {
@@ -44,11 +54,12 @@ command_status (const struct arguments *arguments)
                              &node, error, sizeof error);
   if (status != TL_DONE)
     return command_complain (status, "%s", error);
+  show_add_headline (node);
   if (arguments->given[OPTION_JSON]) {
     json_dumpf (node, stdout, JSON_INDENT (2) | JSON_REAL_PRECISION (12));
     putchar ('\n');
   } else
-    show_status (node, stdout);
+    command_show (arguments, node, stdout);
   json_decref (node);
   return command_written ();
 }

@@ -64,4 +64,8 @@ struct status_question {
 struct status_question
 command_status_question (const struct arguments *arguments);
 
+/* Write the status NODE as text, briefly on a terminal. */
+void command_show (const struct arguments *arguments, const json_t *node,
+                   FILE *stream);
+
 #endif

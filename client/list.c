@@ -28,7 +28,7 @@ list_wanted (const struct arguments *arguments)
 }
 
 static void
-show (const json_t *node, FILE *stream)
+show (const struct arguments *arguments, const json_t *node, FILE *stream)
 {
   const char *error = string_in (node, "error");
 
@@ -36,7 +36,7 @@ show (const json_t *node, FILE *stream)
     fprintf (stream, "%s does not answer: %s\n", command_word (node, "name"),
              error);
   else
-    show_status (node, stream);
+    command_show (arguments, node, stream);
 }
 
 int
@@ -52,9 +52,11 @@ list_status (const struct arguments *arguments, FILE *stream)
     status = volumes_ask (volumes, &question, nodes);
   else
     command_complain (status, "%s", error);
+  for (size_t i = 0; i < json_array_size (nodes); i++)
+    show_add_headline (json_array_get (nodes, i));
   for (size_t i = 0; !json && i < json_array_size (nodes); i++) {
     fputs (i ? "\n" : "", stream);
-    show (json_array_get (nodes, i), stream);
+    show (arguments, json_array_get (nodes, i), stream);
   }
   if (json) {
     json_dumpf (nodes, stream, JSON_INDENT (2) | JSON_REAL_PRECISION (12));

@@ -2,6 +2,7 @@
 #include "arguments.h"
 #include "commands.h"
 #include "query/control.h"
+#include "show.h"
 #include "volumes.h"
 
 #include "lib/exit.h"
@@ -130,6 +131,8 @@ command_metrics (const struct arguments *arguments)
   json_t *nodes = json_array ();
   int status = ask_all (arguments, nodes), written;
 
+  for (size_t i = 0; i < json_array_size (nodes); i++)
+    show_add_headline (json_array_get (nodes, i));
   if (arguments->given[OPTION_OUTPUT])
     written = replace (arguments->value[OPTION_OUTPUT], nodes);
   else {

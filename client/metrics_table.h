@@ -18,6 +18,14 @@ static const struct value {
     const char *key, *is; /* what the label is */
   } keys[4];
 } values[] = {
+    {{"served", "gauge", "Whether the pair serves all its clients."},
+     "headline",
+     NULL,
+     {{"served", NULL}}},
+    {{"maintenance_seconds", "gauge", "Time until the maintenance ends."},
+     "headline",
+     NULL,
+     {{"maintenance-seconds", NULL}}},
     {{"view_number", "gauge",
       "The view that this node has stored, 0 before create."},
      "view",
@@ -186,6 +194,10 @@ static const struct state {
   const char *object, *key;
   const char *words[7];
 } states[] = {
+    {{"service_state", "gauge", "State of the pair's service to its clients."},
+     "headline",
+     "state",
+     {"served", "in-part", "not-served", "changing", "stopped", "unknown"}},
     {{"role", "gauge", "Role of this node."},
      NULL,
      "role",

@@ -5,10 +5,8 @@
 
 #include <stdbool.h>
 #include <string.h>
-#include <time.h>
 
-/* The text at KEY as it may be printed; NULL where there is none. */
-static const char *
+const char *
 text_at (const json_t *node, const char *key, char *buffer, size_t size)
 {
   const char *text = string_in (node, key);
@@ -132,65 +130,6 @@ show_peer (const json_t *node, FILE *stream)
   }
 }
 
-/* One of several is in use: it says which. */
-static void
-show_addresses (const json_t *node, FILE *stream)
-{
-  char one[1024], two[1024], three[128];
-  const char *listen = text_at (node, "listen", one, sizeof one);
-  const char *peer = text_at (node, "peer", two, sizeof two);
-  const char *used = text_at (node, "peer-address", three, sizeof three);
-
-  if (!listen || !peer)
-    return;
-  fprintf (stream, "    listen:%s peer:%s", listen, peer);
-  if (used && strcmp (used, peer) != 0)
-    fprintf (stream, " connected:%s", used);
-  fputc ('\n', stream);
-}
-
-static void
-show_rdma (const json_t *rdma, FILE *stream)
-{
-  char text[512];
-
-  if (text_at (rdma, "device", text, sizeof text))
-    fprintf (stream, "    replication:rdma device:%s", text);
-  else if (text_at (rdma, "reason", text, sizeof text))
-    fprintf (stream, "    replication:tcp (no RDMA: %s)", text);
-  else
-    return;
-  if (real_in (rdma, "fallbacks") > 0)
-    fprintf (stream, " fallbacks:%.0f", real_in (rdma, "fallbacks"));
-  fputc ('\n', stream);
-}
-
-static void
-show_transport (const json_t *node, FILE *stream)
-{
-  const json_t *tls = json_object_get (node, "tls");
-  const json_t *strangers = json_object_get (node, "strangers");
-  time_t expires = (time_t)real_in (tls, "expires");
-  char text[512];
-  struct tm utc;
-
-  if (!text_at (node, "transport", text, sizeof text))
-    return;
-  fprintf (stream, "    transport:%s", text);
-  if (text_at (tls, "cipher", text, sizeof text))
-    fprintf (stream, " cipher:%s%s", text,
-             status_is_true (tls, "kernel") ? " (kernel)" : "");
-  if (text_at (tls, "key", text, sizeof text))
-    fprintf (stream, " key:%s", text);
-  if (expires > 0 && gmtime_r (&expires, &utc) &&
-      strftime (text, sizeof text, "%Y-%m-%d", &utc))
-    fprintf (stream, " expires:%s", text);
-  fputc ('\n', stream);
-  if (text_at (strangers, "last", text, sizeof text))
-    fprintf (stream, "    strangers:%.0f (the last %s)\n",
-             real_in (strangers, "count"), text);
-}
-
 static void
 show_latency (const json_t *node, const char *what, FILE *stream)
 {
@@ -303,8 +242,15 @@ show_reasons (const json_t *node, bool primary, FILE *stream)
       fprintf (stream, " (%s)", reason);
     fputc ('\n', stream);
   }
-  reason = text_at (json_object_get (node, "spool"), "repair", buffer,
-                    sizeof buffer);
+}
+
+static void
+show_trouble (const json_t *node, FILE *stream)
+{
+  char buffer[512];
+  const char *reason = text_at (json_object_get (node, "spool"), "repair",
+                                buffer, sizeof buffer);
+
   if (reason)
     fprintf (stream, "  repair: %s\n", reason);
   reason = text_at (node, "arbiter-reason", buffer, sizeof buffer);
@@ -333,9 +279,7 @@ show_next (const json_t *node, FILE *stream)
 static void
 show_takeover (const json_t *node, FILE *stream)
 {
-  const json_t *warning;
   char buffer[1024];
-  size_t i;
 
   if (!json_is_boolean (json_object_get (node, "takeover-ready")) ||
       !text_at (node, "takeover-verdict", buffer, sizeof buffer))
@@ -344,17 +288,24 @@ show_takeover (const json_t *node, FILE *stream)
   if (text_at (node, "takeover-text", buffer, sizeof buffer))
     fprintf (stream, " (%s)", buffer);
   fputc ('\n', stream);
+}
+
+static void
+show_warnings (const json_t *node, FILE *stream)
+{
+  const json_t *warning;
+  char buffer[1024];
+  size_t i;
+
   json_array_foreach (json_object_get (node, "takeover-warnings"), i, warning)
     if (text_at (warning, "text", buffer, sizeof buffer))
       fprintf (stream, "  takeover-warning: %s\n", buffer);
 }
 
-void
-show_status (const json_t *node, FILE *stream)
+static void
+show_node (const json_t *node, FILE *stream)
 {
-  bool primary = strcmp (command_word (node, "role"), "Primary") == 0;
-  char one[512], two[64];
-  const char *reason;
+  char one[64], two[64];
 
   fprintf (stream, "%s", control_clean (command_word (node, "name"), one, 64));
   fprintf (stream, " node:%s",
@@ -367,6 +318,15 @@ show_status (const json_t *node, FILE *stream)
            real_in (node, "copies"));
   show_view (node, stream);
   fputc ('\n', stream);
+}
+
+static void
+show_details (const json_t *node, FILE *stream)
+{
+  bool primary = status_says (node, "role", "Primary");
+  char one[512];
+  const char *reason;
+
   show_copies (node, stream);
   show_write_through (node, "  ", stream);
   show_peer (node, stream);
@@ -379,9 +339,11 @@ show_status (const json_t *node, FILE *stream)
   show_spool (node, stream);
   show_working_arbiter (node, stream);
   show_reasons (node, primary, stream);
+  show_trouble (node, stream);
   show_services (node, "  ", stream);
   show_next (node, stream);
   show_takeover (node, stream);
+  show_warnings (node, stream);
   show_versions (node, stream);
   fprintf (stream, "  last change %s ago",
            duration (real_in (node, "seconds-since-change"), one, 64));
@@ -392,4 +354,41 @@ show_status (const json_t *node, FILE *stream)
   reason = text_at (node, "disconnect-reason", one, sizeof one);
   if (reason && real_in (node, "copies") < 2) /* it may matter still */
     fprintf (stream, "  last disconnect: %s\n", reason);
+}
+
+/* Scripts may read the first two lines by their position. */
+void
+show_status (const json_t *node, FILE *stream)
+{
+  show_node (node, stream);
+  show_headline (node, "  ", stream);
+  show_details (node, stream);
+}
+
+void
+show_brief (const json_t *node, FILE *stream)
+{
+  const json_t *headline = json_object_get (node, "headline");
+  const json_t *spool = json_object_get (node, "spool");
+  const json_t *rdma = json_object_get (node, "rdma");
+
+  show_headline (node, "", stream);
+  show_node (node, stream);
+  if (!status_is_true (headline, "served") || real_in (node, "copies") < 2 ||
+      json_is_false (json_object_get (node, "takeover-ready"))) {
+    show_details (node, stream);
+    return;
+  }
+  show_write_through (node, "  ", stream);
+  show_peer (node, stream);
+  if (text_in (rdma, "reason")[0])
+    show_rdma (rdma, stream);
+  saturated_show (node, stream);
+  if (!status_says (spool, "state", "follows") ||
+      text_in (spool, "lag-warning")[0])
+    show_spool (node, stream);
+  show_trouble (node, stream);
+  show_warnings (node, stream);
+  if (strcmp (version_of_status (node, false), version_of_status (node, true)))
+    show_versions (node, stream);
 }

@@ -8,6 +8,24 @@
 /* Write NODE, the object of `status`: lines only where they say something. */
 void show_status (const json_t *node, FILE *stream);
 
+/* The same for a terminal: the headline, and few details unless it is bad. */
+void show_brief (const json_t *node, FILE *stream);
+
+/* Give NODE, which may be NULL or an error, the key "headline". */
+void show_add_headline (json_t *node);
+
+/* Three lines for that key of OBJECT, if it is there, each after MARGIN. */
+void show_headline (const json_t *object, const char *margin, FILE *stream);
+
+/* The text at KEY as it may be printed; NULL where there is none. */
+const char *text_at (const json_t *node, const char *key, char *buffer,
+                     size_t size);
+
+/* The lines of the replication link; the second takes the key "rdma". */
+void show_addresses (const json_t *node, FILE *stream);
+void show_rdma (const json_t *rdma, FILE *stream);
+void show_transport (const json_t *node, FILE *stream);
+
 /* N bytes in a few characters, such as 1.5MiB, in BUFFER. */
 const char *show_bytes (double n, char *buffer, size_t size);
 

@@ -5,7 +5,7 @@
 #include "commands.h"
 #include "query/control.h"
 #include "query/wake.h"
-#include "status/read.h"
+#include "status/headline.h"
 
 #include "lib/exit.h"
 
@@ -27,6 +27,7 @@ enum aspect {
   SPOOLED, /* UpToDate, and the spool is in sync too if there is one */
   LINK,
   VERDICT,
+  SERVICE,
   THROUGH /* the volume is drained, or the pools' logs are back on it */
 };
 
@@ -52,6 +53,7 @@ static const struct state {
     {"Connected", LINK, TL_LINK_CONNECTED, OWN},
     {"SyncSource", LINK, TL_LINK_SYNCSOURCE, OWN},
     {"SyncTarget", LINK, TL_LINK_SYNCTARGET, OWN},
+    {"Served", SERVICE, TL_CLIENTS_SERVED, OWN},
     {READY, VERDICT, VERDICT_READY, OWN},
     {"WriteThrough", THROUGH, TL_YES, OWN},
     {"WriteBack", THROUGH, TL_NO, OWN},
@@ -126,6 +128,7 @@ value_of (const struct takeover_status *is, enum aspect aspect, bool peer)
   const struct volume_status *v = &is->volume;
   enum tl_disk disk = peer ? v->facts.peer_disk : v->facts.disk;
   enum tl_spool_state spool = peer ? v->peer_spool : v->spool;
+  struct headline headline;
 
   switch (aspect) {
   case ROLE:
@@ -141,6 +144,9 @@ value_of (const struct takeover_status *is, enum aspect aspect, bool peer)
     return (int)v->link;
   case VERDICT:
     return (int)is->verdict;
+  case SERVICE:
+    headline_of (is, clock_calendar (), &headline);
+    return (int)headline.state;
   default:
     if (is->write_through.applies != TL_YES || is->write_through.off)
       return TL_NO;
@@ -179,6 +185,13 @@ describe (const json_t *node, const char *state, char *text, size_t size)
     control_clean (string_in (node, "takeover-text")
                        ?: "the node runs an earlier release",
                    text, size);
+  if (wanted->aspect == SERVICE) {
+    struct takeover_status is = takeover_status_of (node);
+    struct headline headline;
+
+    headline_of (&is, clock_calendar (), &headline);
+    snprintf (text, size, "%s; %.180s", headline.title, headline.status);
+  }
   if (wanted->aspect == THROUGH) {
     const char *why = text_in (json_object_get (node, "write-through"), "text");
     char line[512];

@@ -33,6 +33,7 @@ watch_facts (const json_t *node)
 {
   json_t *facts = json_object ();
   const json_t *spool = json_object_get (node, "spool");
+  const json_t *headline = json_object_get (node, "headline");
   const json_t *percent = json_object_get (node, "percent-in-sync");
 
   for (size_t i = 0; i < sizeof watched / sizeof watched[0]; i++)
@@ -42,6 +43,11 @@ watch_facts (const json_t *node)
                                   json_object_get (spool, "state"),
                                   json_object_get (spool, "trouble"),
                                   json_object_get (spool, "restored")));
+  json_object_set_new (
+      facts, "headline",
+      json_pack ("[s, s, b]", text_in (headline, "state"),
+                 text_in (headline, "level"),
+                 number_in (headline, "maintenance-seconds") > 0));
   json_object_set (facts, "lag-warning",
                    json_object_get (spool, "lag-warning"));
   json_object_set (
@@ -76,7 +82,7 @@ print_node (const struct arguments *arguments, const json_t *node)
     return;
   }
   stamp (stdout);
-  show_status (node, stdout);
+  command_show (arguments, node, stdout);
 }
 
 /* How many characters a line of the terminal has; 0: there is none that could
@@ -114,6 +120,7 @@ watch_status (const struct arguments *arguments)
       break;
     }
     if (status == TL_DONE) {
+      show_add_headline (node);
       facts = watch_facts (node);
       if (!last || !json_equal (facts, last)) {
         live_hide (&live, stdout);

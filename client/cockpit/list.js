@@ -3,12 +3,12 @@ import {h} from './dom.js';
 import {latency, number} from './format.js';
 import {link, peerName, roleLabel} from './pair.js';
 import {shortVerdicts} from './verdicts.js';
-import {warnings} from './volume.js';
+import {headline, warnings} from './volume.js';
 import {card, state} from './widgets.js';
 import {rate} from './writes.js';
 
-const COLUMNS = ['Role here', 'Peer', 'Survives a crash', 'Takeover', 'Writes',
-                 'Warnings'];
+const COLUMNS = ['Clients', 'Role here', 'Peer', 'Survives a crash', 'Takeover',
+                 'Writes', 'Warnings'];
 
 /** @param {Status} status */
 function writes(status) {
@@ -27,10 +27,11 @@ function writes(status) {
 function cells(status, stale) {
   const [tone, text] = link(status);
   const [first] = warnings(status);
+  const top = headline(status, stale);
   const done = status['connection-state'].startsWith('Sync')
     ? ` ${Math.floor(status['percent-in-sync'])}%` : '';
 
-  return [roleLabel(status.role),
+  return [state(top.tone, top.title), roleLabel(status.role),
           state(tone, `${peerName(status)}: ${text}${done}`),
           ...shortVerdicts(status, stale), writes(status),
           first ? state(first.tone, first.title) : '–']

@@ -43,7 +43,15 @@ interface Settings {
   'spool-lag'?: number | null;
 }
 
+interface Headline {
+  level: string;
+  text: string;
+  'status-text': string;
+  'action-text': string;
+}
+
 interface Status {
+  headline?: Headline;
   name: string;
   node: string;
   size: number;

@@ -16,6 +16,25 @@ const WRITE_THROUGH = {
   stopping: ['info', 'Write-through is ending'],
 };
 
+/** @type {Record<string, Tone>} */
+const LEVELS = {ok: 'good', notice: 'info', critical: 'danger'};
+
+/**
+ * A stale headline must not reassure.
+ * @param {Status} status
+ * @param {boolean} stale
+ */
+export function headline(status, stale) {
+  const is = !stale && status.headline;
+
+  return is
+    ? {tone: LEVELS[is.level] || 'warning', title: is.text,
+       status: `Status: ${is['status-text']}`,
+       action: is['action-text'] && `Action: ${is['action-text']}`}
+    : {tone: /** @type {Tone} */ ('warning'), status: '', action: '',
+       title: 'It is unknown whether the clients are served'};
+}
+
 /**
  * The warnings of the status, the most urgent first.
  * @param {Status} status
@@ -66,7 +85,8 @@ export function volumeTitle(volume, obstacle) {
     return [title];
   const view = volume.view.number;
   const reason = obstacle ||
-    (volume.role === 'Primary' ? '' : 'A move starts on the primary');
+    (volume.role !== 'Primary' ? 'A move starts on the primary'
+      : volume['peer-role'] === 'Unknown' ? 'The peer is not connected' : '');
 
   return [
     title,
@@ -87,7 +107,10 @@ export function volumeCards(volume, stale) {
     return [notice('down', 'danger', 'The node gives no status', volume.error,
                    'The peer may be serving the volume. See ' +
                    'twinlog-recovery(7), "The node does not answer".')];
+  const top = headline(volume, stale);
+
   return [
+    notice('headline', top.tone, top.title, top.status, top.action),
     ...warnings(volume).map(({id, tone, title, text}) =>
       notice(id, tone, title, text)),
     pairCard(volume), crashCard(volume, stale), serviceCard(volume, stale),

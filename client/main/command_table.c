@@ -35,11 +35,14 @@ const struct command command_table[] = {
         .name = "status",
         .group = GROUP_DAILY,
         .operands = "[VOLUME]",
-        .help = "Show the roles, data states, replication link and view",
+        .help = "Show whether the clients are served, and what to do",
         .example = "slog0 --watch",
         .check = check_status,
         .run = command_status,
         .options = {{OPTION_JSON, .help = "print JSON, for programs"},
+                    {OPTION_VERBOSE,
+                     .help = "print every line, as when the output is not a "
+                             "terminal"},
                     {OPTION_ALL,
                      .help = "list every volume of this machine; the JSON "
                              "is an array even if there is only one"},
@@ -122,8 +125,9 @@ const struct command command_table[] = {
             {{OPTION_FOR,
               .help =
                   "a role, data state or connection state, such as Primary, "
-                  "UpToDate or Connected; Spooled, TakeoverReady, WriteThrough "
-                  "or WriteBack; peer:STATE for the peer's role or data state",
+                  "UpToDate or Connected; Served, Spooled, TakeoverReady, "
+                  "WriteThrough or WriteBack; peer:STATE for the peer's role "
+                  "or data state",
               .required = true},
              {OPTION_TIMEOUT,
               .help =

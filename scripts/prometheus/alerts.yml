@@ -3,6 +3,16 @@
 groups:
   - name: twinlog
     rules:
+      - alert: TwinlogNotServed
+        expr: twinlog_served == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.volume }}: clients are not served"
+          description: >-
+            twinlog status {{ $labels.volume }} says why, and what to do.
+            See twinlog-status(5), "HEADLINE".
+
       - alert: TwinlogSuspended
         expr: twinlog_suspended == 1
         for: 15s
@@ -103,24 +113,9 @@ groups:
         annotations:
           summary: "{{ $labels.volume }}: the pools were imported without their last writes"
           description: >-
-            Check the clients' data. Then run twinlog failover
-            {{ $labels.volume }} --acknowledge-loss.
+            Check the clients' data. Then run twinlog acknowledge-loss
+            {{ $labels.volume }}.
             See twinlog-recovery(7), "A loss was accepted".
-
-      - alert: TwinlogNotServed
-        expr: >-
-          twinlog_role{state="Primary"} == 1 and on (instance, volume) (
-          twinlog_address_state{state=~"down|unreachable|stopped"} == 1
-          or twinlog_nfs_state{state=~"down|stopped"} == 1
-          or twinlog_pool_info{place="away"}
-          or twinlog_pool_info{health=~"SUSPENDED|FAULTED|UNAVAIL"})
-        for: 2m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.volume }}: a pool, the address or NFS is not served"
-          description: >-
-            The service: line of twinlog status {{ $labels.volume }} says which.
-            See twinlog-services(7), "MONITORING".
 
       - alert: TwinlogServiceUnknown
         expr: >-

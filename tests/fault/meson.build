@@ -13,6 +13,7 @@ fault_tests = [
   'frozen_disk',
   'full_disk',
   'half_open',
+  'headline',
   'hot_restart',
   'in_place',
   'judge',

@@ -99,6 +99,7 @@ def test_failover():
         page.open(session)
         page.shows('#own', 'b Secondary UpToDate')
         page.shows('#peer', 'a Primary UpToDate')
+        page.shows('#headline', 'tank: served by a')
         page.shows('#survival', 'The data would survive',
                    b.node.get('survival-text'))
         page.shows('#takeover', 'machine would take over a serves',
@@ -111,6 +112,8 @@ def test_failover():
         with a.service('nfs', 'down', 'nfsd has no threads'), \
                 a.service('address', 'up'):
             page.shows('#service', 'Up NFS', 'Down: nfsd has no threads')
+            page.shows('#headline.danger', 'tank: NOT SERVED by a since',
+                       'nfsd has no threads', 'Action: on a', 'twinlog-nfs@slog0')
             page.screenshot('standby')
 
         a.write('fail-offline', '')
@@ -139,12 +142,18 @@ def test_failover():
                    'the agent has started a', 'its latest are missing')
         shows_writes(page, b.node)
         page.screenshot('taken-over')
+        page.shows('#headline', 'served by b, WITHOUT A STANDBY', 'start a')
+        page.shows('#obstacle', 'The peer is not connected')
+        page.find('#ask-to-move:disabled')
+
+        a.node.start()
+        site.pair.wait_complete(b.node, WAIT)
         ask_to_move(page)
-        page.shows('dialog', 'not possible now', 'not connected')
+        page.shows('dialog', 'not possible now', 'twinlog-pools')
         page.find('#confirm:disabled')
         page.find('#close').click()
 
-        a.boot()
+        a.follow()
         site.settle(b)
         page.shows('#takeover', 'machine would take over b serves')
         page.shows('#spool', 'b In sync', 'a In sync')
@@ -207,6 +216,7 @@ def goes_stale(page, machine):
     """The command hangs, and then fails: no verdict is shown as current."""
     machine.twinlog('exec sleep 600')
     page.shows('#stale', 'out of date')
+    page.shows('#headline', 'unknown whether the clients are served')
     page.shows('#survival', 'unknown')
     page.shows('#both', 'unknown')
     page.find('#ask-to-move:disabled')
@@ -259,6 +269,7 @@ def test_volumes():
             f'twinlog: well: {MARKUP}\ntwinlog: slow: odd \x1b'.encode()
             + b'\xff bytes\nof another nbdkit\ntwinlog: slow: the last\n')
 
+        page.shows('#volume-well', 'well: served by a')
         page.shows('#volume-well', 'Primary b: Connected Yes Off', 'attention')
         page.shows('#volume-slow', 'b: Resyncing', 'No Off')
         page.shows('#volume-stopped', 'No status', 'is nbdkit running?')

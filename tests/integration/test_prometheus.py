@@ -49,9 +49,9 @@ CASES = (
     ('TwinlogNoWriteThrough', 11, {'through.*refused': becomes(0, 1)}),
     ('TwinlogLogLoss', 10, {'log_loss': becomes(0, 1)}),
     (None, 40, {**SECONDARY, 'g_nfs_state.*stopped': '1x40'}),
-    ('TwinlogNotServed', 12, {'g_nfs_state.*stopped': becomes(0, 1)}),
-    ('TwinlogNotServed', 12, {'g_address_state.*down': becomes(0, 1)}),
-    ('TwinlogNotServed', 12, {'SUSPENDED': '_x10 1x30'}),
+    (None, 40, {'g_served': '1x9 0 1x30'}),
+    ('TwinlogNotServed', 12, {'g_served': becomes(1, 0)}),
+    ('TwinlogNotServed', 12, {**SECONDARY, 'g_served': becomes(1, 0)}),
     ('TwinlogServiceUnknown', 15, {'g_nfs_state.*unknown': becomes(0, 1)}),
     ('TwinlogNfsStateFull', 15, {'g_nfs_state.*degraded': becomes(0, 1)}),
     ('TwinlogArbiterLost', 12, {'arbiter_answers': becomes(1, 0)}),
@@ -96,8 +96,6 @@ def test_alerts():
     samples = promtool.scrape(prometheus.with_all_metrics().a)
     healthy = {name: f'{value:f}x40' for name, value in samples.items()}
     healthy[FILE] = '0+60x40'
-    pool, = (name for name in healthy if 'pool_info' in name)
-    healthy[pool.replace('ONLINE', 'SUSPENDED')] = '_x40'
     warning, = (name for name in healthy if 'takeover_finding' in name)
     healthy[warning] = '_x40'
     promtool.test([
@@ -115,7 +113,7 @@ def test_recipes():
     rows = dict(re.findall(r'^ (Twinlog\w+)  .*  (\S.*)', table, re.M))
     recipes = {}
     for alert, rule in RULES.items():
-        named = re.search(r'See (twinlog-\w+\(7\)), "(.+)"\.$',
+        named = re.search(r'See (twinlog-\w+\([57]\)), "(.+)"\.$',
                           rule['annotations']['description'])
         pair.check(named, f'{alert} names no recipe')
         page, section = named.groups()
@@ -152,7 +150,8 @@ def test_dashboard():
         checks += [gives(f'count(({query}) >= 0 unless on ({label}) vector(0)) '
                          '> bool 0', 1)
                    for label in re.findall(r'{{(\w+)}}', legend)]
-    for title, value in (('Nodes', 1), ('Copies', 2), ('Role', 1),
+    for title, value in (('Clients', 1), ('Nodes', 1), ('Copies', 2),
+                         ('Role', 1),
                          ('Writes per second', 1), ('Writes wait for', 1),
                          ('Write throughput', pair.BLOCK)):
         query = panels[title][0]['expr']

@@ -3,12 +3,11 @@
 import contextlib
 import json
 import os
-import pty
 import signal
 import subprocess
 from pathlib import Path
 
-from lib import pair
+from lib import pair, terminal
 from lib.agents import WAIT, Site
 from lib.arbiter_disks import UNKNOWN, Disks, blank
 from lib.pair import DONE, FAILED, USAGE, contains, equal
@@ -24,26 +23,14 @@ def says(machine, line, *texts, expect=DONE, more=()):
     return said
 
 
-def on_terminal(machine, *words):
-    ours, theirs = pty.openpty()
-    text = b''
-    with subprocess.Popen([pair.TWINLOG, *words], stdout=theirs,
-                          env=machine.environment()):
-        os.close(theirs)
-        with contextlib.suppress(OSError):  # EIO is the end
-            while more := os.read(ours, 4096):
-                text += more
-    os.close(ours)
-    return text.decode().replace('\r', '')
-
-
 def test_check():
     a = Site(takeover='off').a
     a.node.start()
     piped = says(a, f'check {a.config}', 'size            = ')
     equal(says(a, 'check slog0'), piped, 'by the name')
-    equal(on_terminal(a, 'check', 'slog0', '--parameters'), piped, 'on request')
-    equal(on_terminal(a, 'check', 'slog0'), piped[piped.index('\n#') + 1:],
+    equal(terminal.output(a, 'check', 'slog0', '--parameters'), piped,
+          'on request')
+    equal(terminal.output(a, 'check', 'slog0'), piped[piped.index('\n#') + 1:],
           'on a terminal')
     says(a, 'check slog0 deadline=17', '= 17')
     says(a, 'check slog9', '/etc/twinlog/slog9.conf', expect=FAILED)

@@ -74,6 +74,7 @@ def with_all_metrics():
     def ready():
         for number, node in enumerate(both.nodes):
             node.ask({'command': 'report', 'report': {
+                'clients': {'state': 'served'},
                 'address': 'up', 'nfs': 'up', 'pools': [
                     {'name': 'tank', 'place': 'here', 'health': 'ONLINE'}],
                 'view': node.get('view')['number'], 'inspection': {

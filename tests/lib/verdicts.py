@@ -11,9 +11,9 @@ SYSTEMCTL = agents.TELLS + '''[ "$1" = is-enabled ] || exit 0
 '''
 
 
-def prepared(**parameters):
+def prepared(kind=agents.Site, **parameters):
     """A site about which there is nothing to say."""
-    site = agents.Site(deadline=5, **parameters)
+    site = kind(deadline=5, **parameters)
     for machine in site.nodes:
         machine.write('bin/systemctl', SYSTEMCTL)
         machine.write('etc/hostid', machine.name * 4)

@@ -177,10 +177,14 @@ served_report (const struct watcher *w, json_t *report)
       json_array_append_new (parts, json_string (tl_part_word (part)));
       describe (w, part, text);
     }
-  json_object_set_new (report, "clients",
-                       json_pack ("{s:s, s:o, s:o, s:I, s:b}", "state",
-                                  tl_clients_word (is->state), "missing", parts,
-                                  "text", tl_json_string (text), "seconds",
-                                  (json_int_t)(lasts / TL_SECOND_US), "nobody",
-                                  is->nobody));
+  json_object_set_new (
+      report, "clients",
+      json_pack ("{s:s, s:o, s:o, s:I, s:b, s:o*}", "state",
+                 tl_clients_word (is->state), "missing", parts, "text",
+                 tl_json_string (text), "seconds",
+                 (json_int_t)(lasts / TL_SECOND_US), "nobody", is->nobody,
+                 "dataset",
+                 w->lacking[0] ? tl_json_string (w->lacking) : NULL));
+  if (tl_takeover_loss_is_known (&w->a->facts.node))
+    json_object_set_new (report, "loss-known", json_true ());
 }

@@ -1,5 +1,6 @@
 /* The faults that raise an alert if they last, and another when they end. */
 #include "history/observer.h"
+#include "status/headline.h"
 
 #include <stdio.h>
 
@@ -39,38 +40,24 @@ add_cause (char why[EVENT_TEXT], const char *cause)
     snprintf (why + used, EVENT_TEXT - used, "%s%s", used ? "; " : "", cause);
 }
 
+/* A silent agent is a finding.  Only the title of a headline has a time. */
 static enum health_of
 judge_service (const struct takeover_status *node, char why[EVENT_TEXT])
 {
   bool here = is_primary (node);
   const struct service_status *service =
       here ? &node->service : &node->peer_service;
-  struct machine_report report = serving_report (node);
+  struct headline headline;
 
-  if (view_number (node) == 0)
+  if (view_number (node) == 0 ||
+      ((here || peer_is_primary (node)) && !node->volume.facts.suspended &&
+       service->has_pool == TL_UNKNOWN))
     return UNJUDGED;
-  if (!here && !peer_is_primary (node))
-    snprintf (why, EVENT_TEXT, "this node sees no primary%s (%s)",
-              is_connected (node) ? "" : ", but its peer may be serving",
-              text_in (node->volume.json, "next-text"));
-  else if (here && node->volume.facts.suspended)
-    snprintf (why, EVENT_TEXT, "%s",
-              text_in (node->volume.json, "suspended-reason"));
-  else if (service->has_pool == TL_UNKNOWN)
-    return UNJUDGED;
-  else if (!report.served || report.hangs)
-    snprintf (why, EVENT_TEXT, "%s", report.text);
-  else if (!service->up)
-    snprintf (
-        why, EVENT_TEXT, "a pool or a service is not up (address: %s, NFS: %s)",
-        text_in (service->json, "address"), text_in (service->json, "nfs"));
-  else if (service->lacks)
-    snprintf (why, EVENT_TEXT, "%s", service->lacking);
-  else
+  headline_of (node, 0, &headline);
+  if (headline.state == TL_CLIENTS_SERVED)
     return GOOD;
+  snprintf (why, EVENT_TEXT, "%s", headline.status);
   add_cause (why, outage_finding (node).text);
-  add_cause (why, text_in (service->json, "address-text"));
-  add_cause (why, text_in (service->json, "nfs-text"));
   return BAD;
 }
 
@@ -123,8 +110,8 @@ static const struct rule {
                           "the pair has run on one machine", "protected",
                           "both machines have a copy again"},
     [CONDITION_READINESS] = {judge_readiness, 5, "not-ready",
-                             "a takeover has not been assured", "ready",
-                             "a crash would be taken over again"},
+                             "the pair has not been ready for a takeover",
+                             "ready", "a crash would be taken over again"},
 };
 
 /* Connected machines see the same faults, so only one of them speaks. */
@@ -155,22 +142,36 @@ condition_ended (struct condition *c)
 }
 
 static void
+name_outage (const struct takeover_status *node, char text[HEADLINE_TITLE])
+{
+  struct headline headline;
+
+  headline_of (node, 0, &headline);
+  if (headline.state != TL_CLIENTS_UNKNOWN)
+    snprintf (text, HEADLINE_TITLE, "%s: %s", headline.subject,
+              headline.state == TL_CLIENTS_IN_PART ? "served only in part"
+                                                   : "not served");
+}
+
+static void
 raise_alert (struct observer *o, enum condition_kind kind,
              const struct takeover_status *node, const char *why)
 {
   struct condition *c = &o->conditions[kind];
   struct status_finding first;
-  char time[32], periods[48] = "";
+  char time[32], periods[48] = "", fault[HEADLINE_TITLE];
 
-  if (kind == CONDITION_SERVICE)
+  snprintf (fault, sizeof fault, "%s", rules[kind].bad_text);
+  if (kind == CONDITION_SERVICE) {
+    name_outage (node, fault);
     lasting_cover (o, node, outage_finding (node));
-  else if (kind == CONDITION_READINESS && status_finding (node, 0, &first) &&
-           !first.warning)
+  } else if (kind == CONDITION_READINESS && status_finding (node, 0, &first) &&
+             !first.warning)
     lasting_cover (o, node, first);
   if (c->failures > 1)
     snprintf (periods, sizeof periods, ", in %u periods", c->failures);
   event_alerts (event_add (o->events, rules[kind].bad,
-                           "%s for at least %s%s: %s", rules[kind].bad_text,
+                           "%s for at least %s%s: %s", fault,
                            event_duration (c->bad_for, time), periods, why));
   condition_alerted (c, o->now);
 }

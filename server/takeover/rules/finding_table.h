@@ -16,7 +16,7 @@ FINDING (TL_FINDING_DISCONNECTED, "disconnected", PREVENTS, NONE,
          TL_IS_UNMAILED, "the nodes are not connected",
          "check the peer and the replication link")
 FINDING (TL_FINDING_NO_PRIMARY, "no-primary", PREVENTS, NONE, TL_IS_UNMAILED,
-         "neither node is Primary", "see next: in twinlog status VOLUME")
+         "neither node is Primary", "see action: in twinlog status VOLUME")
 FINDING (TL_FINDING_ONE_COPY, "one-copy", PREVENTS, NONE, TL_IS_UNMAILED,
          "only one node has every acknowledged write", "wait for the resync")
 FINDING (TL_FINDING_OLD_PEER, "old-peer", UNKNOWN, UNKNOWN, 0,

@@ -49,19 +49,28 @@ append (char *line, size_t size, const char *text, size_t length)
 }
 
 void
-tl_finding_line (enum tl_finding finding, const char *volume, const char *node,
-                 const char *detail, char *line, size_t size)
+tl_finding_remedy (enum tl_finding finding, const char *volume, char *line,
+                   size_t size)
 {
   const char *rest = tl_finding_table[finding].remedy, *name;
 
-  snprintf (line, size, "%s%s%s%s%s%s%s", node ? "on " : "", node ? node : "",
-            node ? ", " : "", tl_finding_table[finding].text,
-            detail[0] ? ": " : "", detail, rest[0] ? "; " : "");
   for (; (name = strstr (rest, VOLUME)); rest = name + strlen (VOLUME)) {
     append (line, size, rest, (size_t)(name - rest));
     append (line, size, volume, strlen (volume));
   }
   append (line, size, rest, strlen (rest));
+}
+
+void
+tl_finding_line (enum tl_finding finding, const char *volume, const char *node,
+                 const char *detail, char *line, size_t size)
+{
+  const struct tl_finding_row *row = &tl_finding_table[finding];
+
+  snprintf (line, size, "%s%s%s%s%s%s%s", node ? "on " : "", node ? node : "",
+            node ? ", " : "", row->text, detail[0] ? ": " : "", detail,
+            row->remedy[0] ? "; " : "");
+  tl_finding_remedy (finding, volume, line, size);
 }
 
 /* ---- Sets ---- */

@@ -77,6 +77,10 @@ const char *tl_finding_word (enum tl_finding finding);
 /* TL_FINDINGS if there is none. */
 enum tl_finding tl_finding_of_word (const char *word);
 
+/* Append the remedy of the table, if there is one, to LINE. */
+void tl_finding_remedy (enum tl_finding finding, const char *volume, char *line,
+                        size_t size);
+
 /* One line: the NODE, the text, the DETAIL unless it is empty, and the remedy.
  * NODE is NULL for the pair.
  */

@@ -163,7 +163,10 @@ tl_served_note (struct tl_takeover *t, struct tl_turn *turn,
   t->served = t->node.role == TL_PRIMARY
                   ? of_primary (t, turn, seen, changed_for)
                   : of_secondary (t);
-  duration (&since, t->served.missing != 0, now);
+  duration (&since,
+            t->served.missing != 0 || t->served.state == TL_CLIENTS_STOPPED ||
+                t->served.state == TL_CLIENTS_CHANGING,
+            now);
   t->served.since = since;
   takeover_note_way (
       t, turn, t->serving && is_sound (seen->address) && is_sound (seen->nfs),

@@ -51,7 +51,7 @@ struct tl_served {
   unsigned missing; /* a set of parts */
   unsigned faults;  /* 1 << FAULT for each */
   bool nobody;      /* no client is served, in whichever state */
-  uint64_t since;   /* something has been missing; 0: nothing is */
+  uint64_t since;   /* of the fault, change or stop; 0: there is none */
 };
 
 /* What a Primary remembers in order to give way.  Times are in microseconds. */

@@ -12,4 +12,6 @@ status_dep = declare_dependency(link_with: status_lib,
 
 status_read_dep = declare_dependency(dependencies: [facts_dep, status_dep],
   link_with: static_library('twinlog-status-read', 'read.c',
+    'headline.c', 'headline_no_primary.c', 'headline_primary.c',
+    'headline_served.c',
     dependencies: [facts_dep, status_dep]))

@@ -12,7 +12,6 @@ static struct service_status
 service_of (const json_t *service)
 {
   const json_t *pools = json_object_get (service, "pools"), *pool;
-  const json_t *clients = json_object_get (service, "clients");
   struct service_status is = {.json = service};
   bool any = json_array_size (pools) == 0;
   size_t i;
@@ -20,10 +19,6 @@ service_of (const json_t *service)
   json_array_foreach (pools, i, pool)
     any |= status_says (pool, "place", "here") &&
            !status_says (pool, "health", "SUSPENDED");
-  is.lacks =
-      status_says (clients, "state", tl_clients_word (TL_CLIENTS_IN_PART)) ||
-      status_says (clients, "state", tl_clients_word (TL_CLIENTS_NOT_SERVED));
-  is.lacking = text_in (clients, "text");
   is.up = any && is_up (service, "address") && is_up (service, "nfs");
   if (json_is_array (pools))
     is.has_pool = tl_report_has_pool (service) ? TL_YES : TL_NO;

@@ -11,9 +11,7 @@
 struct service_status {
   const json_t *json;
   enum tl_fact has_pool; /* TL_UNKNOWN: no agent reports */
-  bool up;    /* a pool, the address and NFS, as far as the machine has them */
-  bool lacks; /* the agent's state is in-part or not-served ... */
-  const char *lacking; /* ... for this cause */
+  bool up; /* a pool, the address and NFS, as far as the machine has them */
 };
 
 struct write_through_status {

@@ -1,5 +1,7 @@
 #include "status/report.h"
 
+#include "rules/takeover.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -85,6 +87,37 @@ tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
       .first = first};
 }
 
+static struct clients_report
+clients_of (const json_t *clients, int64_t age)
+{
+  struct clients_report is = {.reported = clients != NULL,
+                              .text = text_in (clients, "text"),
+                              .dataset = text_in (clients, "dataset")};
+  const json_t *word;
+  size_t i;
+
+  for (enum tl_clients state = 0; state < TL_CLIENTS_STATES; state++)
+    if (status_says (clients, "state", tl_clients_word (state)))
+      is.state = state;
+  json_array_foreach (json_object_get (clients, "missing"), i, word)
+    for (enum tl_part part = 0; part < TL_PARTS; part++)
+      if (strcmp (json_string_value (word) ?: "", tl_part_word (part)) == 0)
+        is.missing |= 1u << part;
+  if (is.missing || is.state == TL_CLIENTS_STOPPED ||
+      is.state == TL_CLIENTS_CHANGING)
+    is.lasts = milliseconds_in (clients, "seconds") + age + 1;
+  return is;
+}
+
+static enum tl_reason
+reason_of (const char *word)
+{
+  for (enum tl_reason reason = 0; word[0] && reason < TL_REASONS; reason++)
+    if (strcmp (word, tl_reason_word (reason)) == 0)
+      return reason;
+  return TL_BECAUSE_NONE;
+}
+
 struct machine_report
 machine_report_of (const json_t *report)
 {
@@ -98,15 +131,21 @@ machine_report_of (const json_t *report)
   const json_t *imports = json_object_get (report, "imports");
   int64_t pool = milliseconds_in (hang, "pool-seconds");
   int64_t nfs = milliseconds_in (hang, "nfs-seconds");
+  int64_t age = milliseconds_in (report, "seconds-old");
+  int64_t maintenance =
+      milliseconds_in (json_object_get (report, "maintenance"), "seconds");
 
   return (struct machine_report){
       .json = json_is_object (report) ? (json_t *)report : NULL,
-      .age = milliseconds_in (report, "seconds-old"),
+      .age = age,
       .current = status_is_true (report, "current"),
       .fresh = fresh,
       .has_step = json_object_get (report, "next") != NULL,
       .resets = status_says (report, "next", "reset"),
+      .reason = reason_of (text_in (report, "reason")),
       .view = (uint64_t)number_in (report, "view"),
+      .leaving = status_is_true (report, "leaving"),
+      .clients = clients_of (json_object_get (report, "clients"), age),
       .failed = status_is_true (report, "failed"),
       .quiet = status_is_true (report, "quiet"),
       .lists_imports = imports != NULL,
@@ -124,6 +163,8 @@ machine_report_of (const json_t *report)
       .log_loss = text_in (report, "log-loss"),
       .events = events,
       .sends_alerts = status_is_true (events, "alerts"),
+      .knows_loss = fresh && status_is_true (report, "loss-known"),
+      .maintenance = fresh && maintenance > age ? maintenance - age : 0,
       .knows_write_through = through != NULL,
       .request = decimal_in (through, "request"),
       .peer_request = decimal_in (through, "peer-request"),

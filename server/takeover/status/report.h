@@ -5,9 +5,19 @@
 #define TWINLOG_STATUS_REPORT_H
 
 #include "rules/readiness.h"
+#include "rules/served.h"
 #include "lib/fields.h"
 
 #include <jansson.h>
+
+/* The key "clients" of a report. */
+struct clients_report {
+  bool reported; /* release 0.11.0 has no such key */
+  enum tl_clients state;
+  unsigned missing; /* a set of parts */
+  int64_t lasts;    /* milliseconds; 0: unknown */
+  const char *text, *dataset;
+};
 
 /* An agent's last report, however old.  A missing text is empty. */
 struct machine_report {
@@ -16,8 +26,10 @@ struct machine_report {
   bool current;          /* the peer's has come in this session */
   bool fresh;            /* it describes the present */
   bool has_step, resets; /* what the agent does next */
+  enum tl_reason reason; /* for that; TL_BECAUSE_NONE if it is unknown here */
   uint64_t view;
-  bool tried, served, failed, quiet, link_down;
+  bool tried, served, failed, quiet, link_down, leaving;
+  struct clients_report clients;
   bool lists_imports, imports_complete;
   bool has_pools;
   bool hangs;
@@ -28,6 +40,8 @@ struct machine_report {
   /* These are set only if it is fresh. */
   const json_t *events; /* the offer of history/exchange.h, or NULL */
   bool sends_alerts;
+  bool knows_loss;     /* its node has the better copy, and that lacks writes */
+  int64_t maintenance; /* milliseconds that remain */
   bool knows_write_through;
   uint64_t request, peer_request; /* for write-through, as it has seen them */
 };

@@ -113,13 +113,15 @@ static const struct {
      "--for prime: expected Primary Secondary UpToDate Spooled Consistent "
      "Outdated "
      "Inconsistent Empty Restored StandAlone Connecting Connected SyncSource "
-     "SyncTarget TakeoverReady WriteThrough WriteBack, or peer: with a role or "
+     "SyncTarget Served TakeoverReady WriteThrough WriteBack, or peer: with a "
+     "role or "
      "disk-state"},
     {"wait --for peer:Connected --timeout 1",
      "--for peer:Connected: expected Primary Secondary UpToDate Spooled "
      "Consistent "
      "Outdated Inconsistent Empty Restored StandAlone Connecting Connected "
-     "SyncSource SyncTarget TakeoverReady WriteThrough WriteBack, or peer: "
+     "SyncSource SyncTarget Served TakeoverReady WriteThrough WriteBack, or "
+     "peer: "
      "with a role or "
      "disk-state"},
 };

@@ -255,6 +255,7 @@ START_TEST (test_list)
     return;
   }
   nodes = json_loads (text, 0, NULL);
+  ck_assert_int_eq (json_object_del (json_array_get (nodes, 0), "headline"), 0);
   expected = json_pack ("[{s:s, s:s}, {s:s, s:s}]", "name", "a", "role",
                         "Primary", "name", "b", "error",
                         "the node at ./run/twinlog/b.ctl is not running; see "

@@ -4,6 +4,7 @@
 #define UP "{'pools':[{'place':'here'}],'address':'up','nfs':'up'}"
 #define STANDBY                                                                \
   "'node':'b','peer-node':'a','role':'Secondary','peer-role':'Primary',"       \
+  "'connection-state':'Connected',"                                            \
   "'disk-state':'UpToDate','copies':2,'arbiter':true,'takeover-ready':true,"   \
   "'view':{'number':4,'primary':'a','members':['a','b']},'peer-service':" UP   \
   ",'peer-machine':{'seconds-old':0,'served':true,'events':{'alerts':true}}"
@@ -289,7 +290,7 @@ START_TEST (findings_in_other_alerts)
   pass (1, WARNS (ON ("b", "service-down")));
   pass (400, "'service':{'nfs':'down','nfs-text':'no threads'}");
   ck_assert_str_eq (alerts (), "not-served ");
-  assert_says (last_text (), "repair service-down; no threads");
+  assert_says (last_text (), "no threads; repair service-down");
   pass (400, WARNS (ON ("b", "service-down") "," CHECK));
   ck_assert_str_eq (alerts (), "not-served finding ");
 }

@@ -124,7 +124,10 @@ END_TEST
 START_TEST (text_stays_text)
 {
   const struct tl_node_config config = {.volume = "slog0", .node = "b"};
-  json_t *node = merged (json_object (), "'takeover-text':'x\\r\\n.\\nTo: y'");
+  json_t *node = merged (
+      json_object (), "'name':'slog0','node':'b','role':'Primary',"
+                      "'peer-role':'Unknown','connection-state':'Connecting',"
+                      "'peer-node':'x\\r\\n.\\nTo: y'");
   struct alert alert = {&config, a.own = json_array (), node};
   char body[4096], subject[EVENT_TEXT];
   FILE *out = fmemopen (body, sizeof body, "w");
@@ -135,9 +138,9 @@ START_TEST (text_stays_text)
   fclose (out);
   ck_assert (strstr (body, "x?Bcc: y") && strstr (body, "x??.?To: y"));
   ck_assert (strstr (body, "lost?\n  Unknown"));
-  ck_assert_str_eq (
-      alert_subject (&alert, subject),
-      "twinlog slog0 on b: took over the pools (and other events)");
+  ck_assert_str_eq (alert_subject (&alert, subject),
+                    "twinlog slog0 on b: slog0: served by b, WITHOUT A "
+                    "STANDBY; took over the pools (and other events)");
   json_decref (node);
 }
 END_TEST

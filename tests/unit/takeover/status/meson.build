@@ -1,4 +1,4 @@
-foreach name : ['report']
+foreach name : ['headline', 'report']
   unit_programs += {'status-' + name: executable('test_' + name,
-    'test_' + name + '.c', dependencies: [unit_dep, status_dep])}
+    'test_' + name + '.c', dependencies: [unit_dep, status_read_dep])}
 endforeach

@@ -1,0 +1,246 @@
+#include "status/headline_draft.h"
+
+#include "lib/say.h"
+
+#include <time.h>
+
+#define POOLS_NAMED 3
+
+/* ---- Texts ---- */
+
+/* The date is left out on the day of NOW. */
+static const char *
+clock_text (int64_t at, int64_t now, char text[32])
+{
+  time_t then = (time_t)(at / 1000), today = (time_t)(now / 1000);
+  struct tm a = {0}, b = {0};
+
+  localtime_r (&then, &a);
+  localtime_r (&today, &b);
+  strftime (text, 32,
+            a.tm_year == b.tm_year && a.tm_yday == b.tm_yday ? "%H:%M"
+                                                             : "%F %H:%M",
+            &a);
+  return text;
+}
+
+static void
+append (char *text, size_t size, const char *glue, const char *more)
+{
+  size_t used = strlen (text);
+
+  snprintf (text + used, size - used, "%s%s", used ? glue : "", more);
+}
+
+void
+draft_add_status (struct draft *d, const char *text)
+{
+  if (!strstr (d->is->status, text))
+    append (d->is->status, HEADLINE_TEXT, "; ", text);
+}
+
+void
+draft_add_since (struct draft *d, int64_t ago)
+{
+  char time[32];
+
+  if (ago > 0)
+    append (d->title, sizeof d->title, " since ",
+            clock_text (d->now - ago, d->now, time));
+}
+
+/* A remedy of the table ends the line.  Otherwise the detail ends with one. */
+void
+draft_quote (struct draft *d, struct status_finding finding)
+{
+  const char *text = finding.text, *cut = strstr (text, "; ");
+  char remedy[HEADLINE_TEXT] = "";
+  size_t length = strlen (text);
+
+  if (finding.kind < TL_FINDINGS)
+    tl_finding_remedy (finding.kind, d->volume, remedy, sizeof remedy);
+  if (remedy[0] && length >= strlen (remedy) + 2 &&
+      strcmp (text + length - strlen (remedy), remedy) == 0)
+    cut = text + length - strlen (remedy) - 2;
+  STATUS (d, "%.*s", (int)(cut ? (size_t)(cut - text) : length), text);
+  if (cut)
+    ACTION (d, "%s", cut + 2);
+  else
+    ACTION (d, "see \"FINDINGS\" in twinlog-readiness(7)");
+}
+
+bool
+draft_quote_kind (struct draft *d, enum tl_finding kind)
+{
+  struct status_finding finding;
+
+  for (size_t i = 0; status_finding (d->node, i, &finding); i++)
+    if (finding.kind == kind) {
+      draft_quote (d, finding);
+      return true;
+    }
+  return false;
+}
+
+/* ---- Actions that several states share ---- */
+
+void
+draft_start_peer (struct draft *d)
+{
+  ACTION (d,
+          "start %s; if it is up, check the replication link, and run there: "
+          "systemctl start twinlog@%s",
+          d->peer, d->volume);
+}
+
+void
+draft_repair_arbiter (struct draft *d)
+{
+  draft_add_status (d, text_in (d->json, "arbiter-reason"));
+  ACTION (d,
+          "restart neither machine, and repair what this reports on both: "
+          "twinlog arbiter status %s",
+          d->volume);
+}
+
+void
+draft_split_brain (struct draft *d)
+{
+  STATUS (d, "split brain: each node has data that its peer lacks");
+  ACTION (d, "run zpool list on both machines at once, and follow " RECIPE (
+                 "Split brain"));
+}
+
+void
+draft_wait (struct draft *d)
+{
+  ACTION (d, "wait; to follow it, run: twinlog status %s --watch", d->volume);
+}
+
+/* ---- The headline ---- */
+
+/* An old report still has the names. */
+static void
+name_subject (struct draft *d)
+{
+  const json_t *const reports[] = {d->report.json, d->node->own.json,
+                                   d->node->peer.json};
+  char *subject = d->is->subject, name[48];
+  const json_t *pool;
+  size_t i;
+
+  for (size_t r = 0; r < 3 && !subject[0] && (d->takeover || r == 0); r++)
+    json_array_foreach (json_object_get (reports[r], "pools"), i, pool)
+      if (i <= POOLS_NAMED)
+        append (subject, sizeof d->is->subject, ", ",
+                i < POOLS_NAMED
+                    ? control_clean (text_in (pool, "name"), name, sizeof name)
+                    : "...");
+  if (!subject[0])
+    control_clean (d->volume, subject, sizeof d->is->subject);
+}
+
+/* The serving machine is the one that would move or reset. */
+static void
+add_maintenance (struct draft *d)
+{
+  const struct machine_report *own = &d->node->own;
+  int64_t left =
+      d->serving ? d->report.maintenance : (own->fresh ? own->maintenance : 0);
+  char time[32];
+
+  if (left <= 0)
+    return;
+  d->is->maintenance = (left + 999) / 1000;
+  append (d->title, sizeof d->title, ", in MAINTENANCE until ",
+          clock_text (d->now + left, d->now, time));
+  draft_add_status (d, "automatic moves and resets are suspended");
+  if (d->is->level == HEADLINE_OK)
+    d->is->level = HEADLINE_NOTICE;
+  if (!d->is->action[0])
+    ACTION (d, "when the work is done, run: twinlog maintenance %s off",
+            d->volume);
+}
+
+static void
+finish (struct draft *d)
+{
+  struct headline *is = d->is;
+
+  snprintf (is->title, sizeof is->title, "%s: %s", is->subject, d->title);
+  control_clean (is->title, is->title, sizeof is->title);
+  control_clean (is->status, is->status, sizeof is->status);
+  control_clean (is->action, is->action, sizeof is->action);
+}
+
+void
+headline_of (const struct takeover_status *node, int64_t now,
+             struct headline *headline)
+{
+  const struct volume_status *volume = &node->volume;
+  struct draft d = {.node = node,
+                    .facts = &volume->facts,
+                    .json = volume->json,
+                    .volume = volume->name,
+                    .here = volume->node,
+                    .peer = text_in (volume->json, "peer-node")[0]
+                                ? volume->peer
+                                : "the peer",
+                    .takeover = volume->fence != TL_FENCE_OFF,
+                    .report = serving_report (node),
+                    .now = now,
+                    .is = headline};
+
+  *headline = (struct headline){0};
+  if (d.facts->role == TL_PRIMARY) {
+    d.serving = d.here;
+    d.standby = d.peer;
+    d.service = &node->service;
+  } else if (peer_serves (d.facts)) {
+    d.serving = d.peer;
+    d.standby = d.here;
+    d.service = &node->peer_service;
+  }
+  name_subject (&d);
+  if (d.serving)
+    draft_with_primary (&d);
+  else
+    draft_without_primary (&d);
+  add_maintenance (&d);
+  finish (&d);
+}
+
+void
+headline_of_silence (const char *volume, const char *node,
+                     struct headline *headline)
+{
+  struct draft d = {.is = headline};
+
+  *headline = (struct headline){.level = HEADLINE_WARNING};
+  control_clean (volume, headline->subject, sizeof headline->subject);
+  TITLE (&d, "UNKNOWN on %s", node);
+  STATUS (&d, "the node on %s does not answer; the other machine may serve",
+          node);
+  ACTION (&d,
+          "restart nothing before you have read the other machine's status; "
+          "on %s, run: systemctl status twinlog@%s",
+          node, volume);
+  finish (&d);
+}
+
+json_t *
+headline_json (const struct headline *headline)
+{
+  static const char *const levels[] = {"ok", "notice", "warning", "critical"};
+  json_t *served = headline->state == TL_CLIENTS_UNKNOWN
+                       ? json_null ()
+                       : json_boolean (headline->state == TL_CLIENTS_SERVED);
+
+  return json_pack ("{s:s, s:o, s:s, s:o, s:o, s:o, s:I}", "state",
+                    tl_clients_word (headline->state), "served", served,
+                    "level", levels[headline->level], "text",
+                    tl_json_string (headline->title), "status-text",
+                    tl_json_string (headline->status), "action-text",
+                    tl_json_string (headline->action), "maintenance-seconds",
+                    (json_int_t)headline->maintenance);
+}

@@ -1,0 +1,58 @@
+/* What the files that write a headline share. */
+#ifndef TWINLOG_STATUS_HEADLINE_DRAFT_H
+#define TWINLOG_STATUS_HEADLINE_DRAFT_H
+
+#include "status/headline.h"
+
+#include <stdio.h>
+
+#define RECIPE(name) "\"" name "\" in twinlog-recovery(7)"
+
+/* Each replaces a text of the draft D. */
+#define TITLE(d, ...) snprintf ((d)->title, sizeof (d)->title, __VA_ARGS__)
+#define STATUS(d, ...) snprintf ((d)->is->status, HEADLINE_TEXT, __VA_ARGS__)
+#define ACTION(d, ...) snprintf ((d)->is->action, HEADLINE_TEXT, __VA_ARGS__)
+
+struct draft {
+  const struct takeover_status *node;
+  const struct tl_node_facts *facts;
+  const json_t *json;
+  const char *volume, *here, *peer;
+  bool takeover;
+
+  /* SERVING and STANDBY are NULL if this node sees no primary. */
+  const char *serving, *standby;
+  const struct service_status *service;
+  struct machine_report report; /* of the primary, if it is fresh */
+
+  int64_t now;
+  char title[128]; /* after the subject */
+  struct headline *is;
+};
+
+/* ---- headline.c ---- */
+
+/* Add "; " and TEXT to the status, unless it is empty or there already. */
+void draft_add_status (struct draft *d, const char *text);
+
+/* Add the time of AGO milliseconds before now to the title; 0 is unknown. */
+void draft_add_since (struct draft *d, int64_t ago);
+
+/* Make FINDING's text the status, and its remedy the action. */
+void draft_quote (struct draft *d, struct status_finding finding);
+
+/* Quote the first finding of that KIND, if there is one. */
+bool draft_quote_kind (struct draft *d, enum tl_finding kind);
+
+void draft_start_peer (struct draft *d);
+void draft_repair_arbiter (struct draft *d);
+void draft_split_brain (struct draft *d);
+void draft_wait (struct draft *d);
+
+/* ---- One of these sets the state, the level and the texts ---- */
+
+void draft_without_primary (struct draft *d); /* headline_no_primary.c */
+void draft_with_primary (struct draft *d);    /* headline_primary.c */
+void draft_served (struct draft *d);          /* headline_served.c */
+
+#endif

@@ -1,0 +1,282 @@
+/* The headline of a pair with a primary, unless all clients are served. */
+#include "status/headline_draft.h"
+
+#include "rules/takeover.h"
+
+/* The characters of a dataset's name, but for the blank. */
+#define PLAIN                                                                  \
+  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-:./"
+
+/* The reasons for which the agent waits for a person. */
+static const char *const recipes[TL_REASONS] = {
+    [TL_BECAUSE_STRANGER_KEY] = "The fence fails",
+    [TL_BECAUSE_TOO_FEW_DISKS] = "The fence fails",
+    [TL_BECAUSE_FENCE_FAILS] = "The fence fails",
+    [TL_BECAUSE_PEER_MAY_REGISTER] = "The fence fails",
+    [TL_BECAUSE_ABORTING] = "The fence fails",
+    [TL_BECAUSE_LOG_IN_DOUBT] = "The fence fails",
+    [TL_BECAUSE_NO_DISKS] = "The fence fails",
+    [TL_BECAUSE_PEER_HAS_ONLY_COPY] = "The fence fails",
+    [TL_BECAUSE_OTHER_UNDECIDED] = "The fence fails",
+    [TL_BECAUSE_NO_LABEL] = "A pool is not imported",
+    [TL_BECAUSE_NOT_EXPORTED] = "A pool is not imported",
+    [TL_BECAUSE_PEER_IMPORTS] = "A pool is not imported",
+    [TL_BECAUSE_NOT_LISTED] = "A pool is not imported",
+    [TL_BECAUSE_POOL_SUSPENDED] = "The pool has lost its disks",
+    [TL_BECAUSE_UNIDENTIFIED] = "The pool has lost its disks",
+    [TL_BECAUSE_PEER_CANNOT_HELP] = "The pool has lost its disks",
+    [TL_BECAUSE_RESET_RECENTLY] = "The pool has lost its disks",
+    [TL_BECAUSE_ONLY_COPY] = "A machine cannot reset itself",
+    [TL_BECAUSE_OTHER_NOT_READY] = "A machine cannot reset itself",
+    [TL_BECAUSE_PEER_MAY_RESET] = "A machine cannot reset itself",
+    [TL_BECAUSE_EXPORTING] = "A machine hangs",
+    [TL_BECAUSE_NFS_SILENT] = "A machine hangs",
+    [TL_BECAUSE_HANG_WARNS] = "A machine hangs",
+    [TL_BECAUSE_HANG_STAYS] = "A machine hangs",
+    [TL_BECAUSE_SAME_DISKS] = "A machine hangs",
+    [TL_BECAUSE_SAME_HANG] = "A machine hangs",
+};
+
+static bool
+lacks (const struct draft *d, enum tl_part part)
+{
+  return d->report.clients.missing >> part & 1;
+}
+
+/* ---- The state ---- */
+
+/* An agent of release 0.11.0 reports only the parts. */
+static enum tl_clients
+earlier_state (const struct draft *d)
+{
+  if (d->report.served && !d->report.hangs && d->service->up)
+    return TL_CLIENTS_SERVED;
+  if (!d->report.tried)
+    return TL_CLIENTS_CHANGING;
+  return d->service->up && !d->report.hangs ? TL_CLIENTS_IN_PART
+                                            : TL_CLIENTS_NOT_SERVED;
+}
+
+static enum tl_clients
+state_of (const struct draft *d)
+{
+  enum tl_clients told = d->report.clients.state;
+
+  /* A switchover suspends the volume. */
+  if (d->facts->suspended && told != TL_CLIENTS_CHANGING)
+    return TL_CLIENTS_NOT_SERVED;
+  /* Without an agent, the volume is all that there is to serve. */
+  if (d->service->has_pool == TL_UNKNOWN)
+    return d->takeover || d->node->volume.parameters.serve_address
+               ? TL_CLIENTS_UNKNOWN
+               : TL_CLIENTS_SERVED;
+  if (!d->report.clients.reported)
+    return earlier_state (d);
+  /* The report is older than the promotion. */
+  return told == TL_CLIENTS_STANDBY ? TL_CLIENTS_CHANGING : told;
+}
+
+/* ---- Faults ---- */
+
+static void
+suspended (struct draft *d)
+{
+  STATUS (d, "the log device is suspended on %s", d->serving);
+  draft_add_status (d, text_in (d->json, "suspended-reason"));
+  if (d->facts->arbiter_fails)
+    draft_repair_arbiter (d);
+  else if (d->node->volume.spool == TL_SPOOL_FAILED ||
+           d->node->volume.peer_spool == TL_SPOOL_FAILED)
+    ACTION (d, "follow " RECIPE ("The spool has failed"));
+  else if (!d->facts->connected)
+    draft_start_peer (d);
+  else
+    draft_wait (d);
+}
+
+static void
+describe (struct draft *d)
+{
+  const json_t *service = d->service->json;
+  const struct machine_report *report = &d->report;
+
+  STATUS (d, "on %s, %s", d->serving,
+          report->clients.text[0] ? report->clients.text
+                                  : "a pool or a service is not up");
+  if (!status_says (service, "address", "up"))
+    draft_add_status (d, text_in (service, "address-text"));
+  if (!status_says (service, "nfs", "up"))
+    draft_add_status (d, text_in (service, "nfs-text"));
+  if (report->reason != TL_BECAUSE_SERVES &&
+      report->reason != TL_BECAUSE_NOT_SERVED)
+    draft_add_status (d, report->text);
+}
+
+static void
+read_log (struct draft *d, const char *unit)
+{
+  ACTION (d,
+          "on %s, repair the cause that this shows: journalctl -e -u "
+          "twinlog-%s@%s",
+          d->serving, unit, d->volume);
+}
+
+/* The name may come from the peer, and the administrator pastes it. */
+static bool
+mount_dataset (struct draft *d)
+{
+  const char *name = d->report.clients.dataset;
+  const char *quote = strchr (name, ' ') ? "'" : "";
+
+  if (!name[0] || name[0] == '-' || name[strspn (name, PLAIN " ")])
+    return false;
+  ACTION (d, "on %s, run: zfs mount -l %s%s%s", d->serving, quote, name, quote);
+  return true;
+}
+
+/* The first part that is missing is usually the cause of the others. */
+static void
+repair (struct draft *d)
+{
+  const char *recipe = recipes[d->report.reason];
+  const json_t *service = d->service->json;
+
+  if (!recipe && d->report.hangs)
+    recipe = "A machine hangs";
+  if (recipe)
+    ACTION (d, "follow \"%s\" in twinlog-recovery(7)", recipe);
+  else if (d->report.reason == TL_BECAUSE_POOL_BUSY)
+    ACTION (d, "on %s, stop the program that keeps the pool busy", d->serving);
+  else if (lacks (d, TL_PART_POOL) || lacks (d, TL_PART_SHARE))
+    read_log (d, "pools");
+  else if (lacks (d, TL_PART_LINK))
+    ACTION (d,
+            "repair that link; if %s has its own link, you can instead run on "
+            "%s: twinlog move %s",
+            d->standby, d->serving, d->volume);
+  else if (status_says (service, "nfs", "down") || lacks (d, TL_PART_NFS))
+    read_log (d, "nfs");
+  else if (status_says (service, "address", "down") ||
+           lacks (d, TL_PART_ADDRESS))
+    read_log (d, "address");
+  else if (lacks (d, TL_PART_DATASET) && mount_dataset (d))
+    return;
+  else if (!(lacks (d, TL_PART_EXPORT) &&
+             draft_quote_kind (d, TL_FINDING_NFS_DEGRADED)) &&
+           !(lacks (d, TL_PART_UNIT) &&
+             (draft_quote_kind (d, TL_FINDING_UNIT_DOWN) ||
+              draft_quote_kind (d, TL_FINDING_CHECK_FAILED))))
+    read_log (d, "pools");
+}
+
+static void
+failing (struct draft *d)
+{
+  d->is->level = HEADLINE_CRITICAL;
+  TITLE (d, "%s by %s",
+         d->is->state == TL_CLIENTS_IN_PART ? "SERVED IN PART" : "NOT SERVED",
+         d->serving);
+  draft_add_since (d, d->report.clients.lasts);
+  if (d->node->volume.link == TL_LINK_STANDALONE)
+    draft_split_brain (d);
+  else if (d->facts->suspended || lacks (d, TL_PART_VOLUME))
+    suspended (d);
+  else {
+    describe (d);
+    repair (d);
+  }
+}
+
+/* ---- The other states ---- */
+
+static void
+changing (struct draft *d)
+{
+  const struct machine_report *report = &d->report;
+
+  d->is->level = HEADLINE_NOTICE;
+  if (!report->tried) {
+    TITLE (d, "MOVING to %s", d->serving);
+    STATUS (d,
+            "clients wait while %s imports the pools and starts the "
+            "services",
+            d->serving);
+  } else if (report->moving[0] || report->leaving) {
+    TITLE (d, "MOVING from %s to %s", d->serving, d->standby);
+    STATUS (d, "clients wait while %s stops the services and exports the pools",
+            d->serving);
+    draft_add_status (d, report->moving);
+  } else {
+    TITLE (d, "MOVING or restarting on %s", d->serving);
+    STATUS (d, "clients wait while a move, a failover or a repair runs on %s",
+            d->serving);
+  }
+  draft_add_since (d, report->clients.lasts);
+  if (recipes[report->reason] || report->reason == TL_BECAUSE_PEER_BOOTS)
+    draft_add_status (d, report->text);
+  draft_wait (d);
+}
+
+/* A start of the target alone would not import an exported pool. */
+static void
+stopped (struct draft *d)
+{
+  d->is->level = HEADLINE_WARNING;
+  TITLE (d, "STOPPED on %s", d->serving);
+  draft_add_since (d, d->report.clients.lasts);
+  STATUS (d, "an administrator has stopped the services, and nothing starts "
+             "them automatically");
+  if (d->report.reason == TL_BECAUSE_STOPPED)
+    ACTION (d, "to serve again, run on %s: twinlog move %s --take", d->serving,
+            d->volume);
+  else
+    ACTION (d,
+            "to serve again, run on %s: systemctl start "
+            "twinlog-serving@%s.target",
+            d->serving, d->volume);
+}
+
+/* The primary's agent would fence a standby whose agent is silent. */
+static void
+unknown (struct draft *d)
+{
+  const struct takeover_status *node = d->node;
+  const struct service_status *other =
+      d->service == &node->service ? &node->peer_service : &node->service;
+
+  d->is->level = HEADLINE_WARNING;
+  TITLE (d, "UNKNOWN whether %s serves", d->serving);
+  if (d->service->has_pool != TL_UNKNOWN) {
+    STATUS (d, "a service on %s does not report, or a command has not finished",
+            d->serving);
+    if (!draft_quote_kind (d, TL_FINDING_SERVICE_DOWN))
+      read_log (d, "pools");
+    return;
+  }
+  STATUS (d, "%s is the primary, but its twinlog-pools does not report",
+          d->serving);
+  if (d->facts->connected && other->has_pool == TL_UNKNOWN)
+    ACTION (d, "on %s and then on %s, run: systemctl start twinlog-pools@%s",
+            d->standby, d->serving, d->volume);
+  else
+    ACTION (d, "on %s, run: systemctl start twinlog-pools@%s", d->serving,
+            d->volume);
+}
+
+void
+draft_with_primary (struct draft *d)
+{
+  d->is->state = state_of (d);
+  switch (d->is->state) {
+  case TL_CLIENTS_SERVED:
+    return draft_served (d);
+  case TL_CLIENTS_CHANGING:
+    return changing (d);
+  case TL_CLIENTS_STOPPED:
+    return stopped (d);
+  case TL_CLIENTS_UNKNOWN:
+    return unknown (d);
+  default:
+    return failing (d);
+  }
+}

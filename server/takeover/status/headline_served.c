@@ -1,0 +1,186 @@
+/* The headline of a pair that serves its clients: the most serious concern. */
+#include "status/headline_draft.h"
+
+static void
+but (struct draft *d, enum headline_level level, const char *concern)
+{
+  d->is->level = level;
+  TITLE (d, "served by %s, %s", d->serving, concern);
+}
+
+static bool
+split_brain (struct draft *d)
+{
+  if (d->node->volume.link != TL_LINK_STANDALONE)
+    return false;
+  but (d, HEADLINE_CRITICAL, "in a SPLIT BRAIN");
+  draft_split_brain (d);
+  return true;
+}
+
+static bool
+lost_writes (struct draft *d)
+{
+  const char *loss = text_in (d->json, "log-loss");
+
+  if (!loss[0])
+    return false;
+  but (d, HEADLINE_WARNING, "after a LOSS of writes");
+  STATUS (d, "a loss is on record: %s", loss);
+  ACTION (d,
+          "check the data that clients were writing, then run: twinlog "
+          "acknowledge-loss %s",
+          d->volume);
+  return true;
+}
+
+static void
+add_risk (struct draft *d)
+{
+  char text[128];
+
+  if (d->facts->drained)
+    snprintf (text, sizeof text, "write-through keeps the writes safe");
+  else
+    snprintf (text, sizeof text, "do not restart %s, which has the only copy",
+              d->serving);
+  draft_add_status (d, text);
+}
+
+static bool
+standby_is_away (struct draft *d)
+{
+  if (d->facts->connected)
+    return false;
+  but (d, HEADLINE_WARNING, "WITHOUT A STANDBY");
+  draft_add_since (d, d->node->volume.since_peer);
+  STATUS (d, "%s %s", d->peer,
+          d->facts->peer_stopped ? "has stopped its node" : "does not answer");
+  add_risk (d);
+  draft_start_peer (d);
+  return true;
+}
+
+static bool
+standby_resyncs (struct draft *d)
+{
+  if (d->facts->copies >= 2)
+    return false;
+  but (d, HEADLINE_WARNING, "during a resync");
+  STATUS (d, "%s has no complete copy yet", d->standby);
+  add_risk (d);
+  if (d->facts->arbiter_fails)
+    draft_repair_arbiter (d);
+  else
+    draft_wait (d);
+  return true;
+}
+
+static bool
+arbiter_fails (struct draft *d)
+{
+  if (!d->facts->arbiter_fails || d->takeover) /* which has findings for it */
+    return false;
+  but (d, HEADLINE_WARNING, "WITHOUT AN ARBITER");
+  draft_repair_arbiter (d);
+  return true;
+}
+
+/* An inspection that follows a start or a move is no fault. */
+static bool
+not_ready (struct draft *d)
+{
+  enum takeover_verdict verdict = d->node->verdict;
+  struct status_finding first;
+
+  if (verdict == VERDICT_READY || verdict == VERDICT_OFF ||
+      !status_finding (d->node, 0, &first))
+    return false;
+  if (verdict == VERDICT_NOT_READY)
+    but (d, HEADLINE_WARNING, "but a crash would NOT be taken over");
+  else
+    but (d,
+         first.kind == TL_FINDING_BUSY || first.kind == TL_FINDING_NOT_INSPECTED
+             ? HEADLINE_NOTICE
+             : HEADLINE_WARNING,
+         "but a takeover is not confirmed");
+  draft_quote (d, first);
+  return true;
+}
+
+static bool
+warn (struct draft *d, const char *text, const char *recipe)
+{
+  if (!text[0])
+    return false;
+  but (d, HEADLINE_WARNING, "with a warning");
+  STATUS (d, "%s", text);
+  ACTION (d, "follow \"%s\" in twinlog-recovery(7)", recipe);
+  return true;
+}
+
+static bool
+has_trouble (struct draft *d)
+{
+  const json_t *through = json_object_get (d->json, "write-through");
+  const json_t *spool = json_object_get (d->json, "spool");
+  char trouble[HEADLINE_TEXT] = "", failed[64] = "";
+
+  if (text_in (d->json, "trouble")[0])
+    snprintf (trouble, sizeof trouble, "on %s, %s", d->here,
+              text_in (d->json, "trouble"));
+  if (d->node->volume.peer_spool == TL_SPOOL_FAILED)
+    snprintf (failed, sizeof failed, "the spool of %s has failed", d->peer);
+  return (status_says (through, "state", "refused") &&
+          warn (d, text_in (through, "text"),
+                "When write-through is refused")) ||
+         warn (d, text_in (spool, "repair"), "XFS or ext4 is at risk") ||
+         warn (d, trouble, "Texts after trouble:") ||
+         warn (d, failed, "The spool has failed") ||
+         warn (d, text_in (spool, "lag-warning"), "XFS or ext4 is at risk");
+}
+
+static bool
+has_warning (struct draft *d)
+{
+  struct status_finding first;
+
+  if (!status_finding (d->node, 0, &first))
+    return warn (d, d->node->write_through.warning,
+                 "When write-through is refused");
+  but (d, HEADLINE_WARNING, "with a warning");
+  draft_quote (d, first);
+  return true;
+}
+
+/* Each machine has its own request. */
+static bool
+writes_through (struct draft *d)
+{
+  const json_t *through = json_object_get (d->json, "write-through");
+  bool here = status_is_true (through, "requested");
+
+  if (!here && !d->node->write_through.peer_requested)
+    return false;
+  but (d, HEADLINE_NOTICE, "in write-through");
+  STATUS (d, "synchronous writes are slower, as requested on %s",
+          here ? d->here : d->peer);
+  ACTION (d, "to end that, run on %s: twinlog write-through %s off",
+          here ? d->here : d->peer, d->volume);
+  return true;
+}
+
+void
+draft_served (struct draft *d)
+{
+  if (split_brain (d) || lost_writes (d) || standby_is_away (d) ||
+      standby_resyncs (d) || arbiter_fails (d) || not_ready (d) ||
+      has_trouble (d) || has_warning (d) || writes_through (d))
+    return;
+  TITLE (d, "served by %s", d->serving);
+  if (d->node->verdict == VERDICT_READY)
+    STATUS (d, "%s has a copy, and takes over if %s crashes", d->standby,
+            d->serving);
+  else
+    STATUS (d, "%s has a copy", d->standby);
+}
