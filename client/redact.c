@@ -2,6 +2,7 @@
 #include "config/table.h"
 #include "file/file.h"
 #include "lib/allocate.h"
+#include "lib/line.h"
 
 #include <ctype.h>
 #include <fnmatch.h>
@@ -251,13 +252,16 @@ write_line (json_t *secrets, const char *line, enum redact_text kind, FILE *out)
     if (kind != REDACT_LISTING || json_is_true (everywhere))
       mark_word (line + key, word, hidden + key);
   mark_patterns (line, hidden);
-  for (size_t i = 0; line[i]; i++)
-    if (!hidden[i])
-      fputc (iscntrl ((unsigned char)line[i]) && line[i] != '\t' ? '?'
-                                                                 : line[i],
-             out);
-    else if (i == 0 || !hidden[i - 1])
-      fputs (HIDDEN, out);
+  for (size_t i = 0, end; line[i]; i = end) {
+    char *part;
+
+    for (end = i + 1; line[end] && hidden[end] == hidden[i];)
+      end++;
+    part = allocated (strndup (line + i, end - i));
+    tl_one_line (part);
+    fputs (hidden[i] ? HIDDEN : part, out);
+    free (part);
+  }
   fputc ('\n', out);
   free (hidden);
 }

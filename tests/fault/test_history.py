@@ -179,8 +179,9 @@ def test_commands():
     refused('history slog9', 'neither a volume slog9')
 
     a.log_event('of another user', user=65534)
-    a.log_event('of root \x1b[2J')
-    equal([event['text'] for event in a.history()], ['of root ?[2J'], 'events')
+    a.log_event('of Müller \x1b[2J\u202e')
+    equal([event['text'] for event in a.history()], ['of Müller ?[2J?'],
+          'events')
     a.write('bin/journalctl', '#!/bin/sh\necho damaged >&2; exit 1\n')
     refused('history', 'cannot read the journal (damaged)')
 

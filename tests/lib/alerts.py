@@ -115,7 +115,8 @@ class Machine(agents.Machine):
         """Wait for it; its subject and body as one line."""
         mail = pair.wait_for(lambda: self.mails(kind),
                              f'{self.name} mails {kind}', WAIT, 0.1)[0]
-        return ' '.join(f'{mail["Subject"]} {mail.get_payload()}'.split())
+        body = mail.get_payload(decode=True).decode(mail.get_content_charset())
+        return ' '.join(f'{mail["Subject"]} {body}'.split())
 
     def configure(self, lines):
         self.write(self.config, self.read(self.config) + lines)

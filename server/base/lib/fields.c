@@ -1,18 +1,15 @@
 #include "fields.h"
+#include "line.h"
 
 json_t *
 tl_json_string (const char *text)
 {
   json_t *value = json_string (text);
   char clean[4096];
-  size_t i;
 
-  if (value)
-    return value;
-  for (i = 0; text[i] && i < sizeof clean - 1; i++)
-    clean[i] = text[i] >= ' ' && text[i] <= '~' ? text[i] : '?';
-  clean[i] = 0;
-  return json_string (clean);
+  return value
+             ?: json_string (
+                    tl_copy_printable (text, clean, sizeof clean, false));
 }
 
 uint64_t

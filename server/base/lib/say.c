@@ -1,6 +1,7 @@
 #include "say.h"
 
 #include "lib/exit.h"
+#include "lib/line.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -20,12 +21,7 @@ command_explain (int result, char *error, size_t error_size, const char *format,
 const char *
 control_clean (const char *text, char *buffer, size_t size)
 {
-  size_t i;
-
-  for (i = 0; text[i] && i < size - 1; i++)
-    buffer[i] = (unsigned char)text[i] < ' ' || text[i] == 127 ? '?' : text[i];
-  buffer[i] = '\0';
-  return buffer;
+  return tl_copy_printable (text, buffer, size, false);
 }
 
 int

@@ -10,7 +10,7 @@ int command_explain (int result, char *error, size_t error_size,
                      const char *format, ...)
     __attribute__ ((format (printf, 4, 5)));
 
-/* Copy TEXT, which came from outside, without its control characters. */
+/* Copy TEXT, which came from outside, as one line of printable UTF-8. */
 const char *control_clean (const char *text, char *buffer, size_t size);
 
 /* Say on standard error what went wrong, in one line; STATUS is returned. */

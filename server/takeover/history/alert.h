@@ -15,7 +15,7 @@ struct alert {
   const json_t *node;   /* its status now, or NULL */
 };
 
-/* ---- alert_text.c; all text is printable ASCII ---- */
+/* ---- alert_text.c; all text is printable UTF-8 ---- */
 
 const char *alert_kind (const struct alert *alert);
 const char *alert_subject (const struct alert *alert, char text[EVENT_TEXT]);

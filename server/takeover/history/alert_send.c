@@ -33,6 +33,8 @@ compose (const struct alert *alert, enum channel channel, FILE *out)
   if (channel == CHANNEL_MAIL)
     fprintf (out,
              "From: twinlog <root>\nTo: %s\nSubject: %s\n"
+             "MIME-Version: 1.0\nContent-Type: text/plain; charset=UTF-8\n"
+             "Content-Transfer-Encoding: 8bit\n"
              "Auto-Submitted: auto-generated\nX-Twinlog-Event: %s\n\n",
              alert_target (alert->config, channel),
              alert_subject (alert, subject), alert_kind (alert));

@@ -1,18 +1,14 @@
 #include "history/event.h"
 #include "core/view.h"
 #include "lib/journal.h"
+#include "lib/line.h"
 
 #include <time.h>
 
 const char *
 event_ascii (const char *text, char clean[EVENT_TEXT])
 {
-  size_t i;
-
-  for (i = 0; text[i] && i < EVENT_TEXT - 1; i++)
-    clean[i] = text[i] >= ' ' && text[i] <= '~' ? text[i] : '?';
-  clean[i] = '\0';
-  return clean;
+  return tl_copy_printable (text, clean, EVENT_TEXT, false);
 }
 
 json_t *

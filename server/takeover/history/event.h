@@ -15,7 +15,7 @@
 json_t *event_add (json_t *events, const char *kind, const char *format, ...)
     __attribute__ ((format (printf, 3, 4)));
 
-/* These return EVENT.  TEXT is cut, and reduced to printable ASCII. */
+/* These return EVENT.  TEXT is cut, and reduced to printable UTF-8. */
 json_t *event_set (json_t *event, const char *key, const char *text);
 json_t *event_alerts (json_t *event);
 

@@ -1,4 +1,5 @@
 #include "config/typed.h"
+#include "lib/line.h"
 
 #include <ctype.h>
 #include <stdint.h>
@@ -27,28 +28,6 @@ tl_typed_compare (const char *text, const char *word)
 
 /* ---- Characters ---- */
 
-/* The code of the character at *TEXT, which moves on; -1: it is not UTF-8. */
-static int32_t
-next (const char **text)
-{
-  static const int32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-  const unsigned char *c = (const unsigned char *)*text;
-  unsigned length = *c < 0x80       ? 1
-                    : *c >> 5 == 6  ? 2
-                    : *c >> 4 == 14 ? 3
-                    : *c >> 3 == 30 ? 4
-                                    : 0;
-  int32_t code = length == 1 ? *c : *c & (0x7f >> length);
-
-  for (unsigned i = 1; i < length; i++) {
-    if (c[i] >> 6 != 2)
-      return -1;
-    code = code << 6 | (c[i] & 0x3f);
-  }
-  *text += length;
-  return length && code >= least[length] ? code : -1;
-}
-
 static const struct {
   int32_t first, last;
   const char *name;
@@ -75,7 +54,7 @@ tl_typed_odd (const char *text, char *space, size_t space_size)
   bool begins = true;
 
   while (*text) {
-    int32_t code = next (&text);
+    int32_t code = tl_utf8_code (text);
 
     if (code == -1)
       return "there is a character that is not UTF-8; save or type it as UTF-8";
@@ -88,6 +67,7 @@ tl_typed_odd (const char *text, char *space, size_t space_size)
         return space;
       }
     begins = code == ' ' || code == '\t';
+    text += tl_utf8_length (*text);
   }
   return NULL;
 }

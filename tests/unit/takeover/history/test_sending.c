@@ -62,7 +62,7 @@ END_TEST
 START_TEST (strange_peer)
 {
   json_t *wanted = merged (json_object (),
-                           "'id':'1','event':'x','text':'?A=1??m','node':'a',"
+                           "'id':'1','event':'x','text':'?A=1?m','node':'a',"
                            "'volume':'slog0','time-ms':86399000,'alert':false,"
                            "'peer':true");
 
@@ -145,6 +145,37 @@ START_TEST (text_stays_text)
 }
 END_TEST
 
+START_TEST (utf8_is_kept)
+{
+  static const char *const rows[][2] = {
+      {"M\u00fcller \u65e5\U0001f4be", "M\u00fcller \u65e5\U0001f4be"},
+      {"\t\033\177\302\205\302\233", "?????"}, /* C0, DEL and C1 */
+      {"\342\200\256x\342\200\254\342\201\246\342\201\251", "?x???"}, /* bidi */
+      {"\342\200\250\357\277\277", "??"}, /* a separator, a noncharacter */
+      {"\u00fc\374r\303", "\u00fc?r?"},   /* Latin-1, and half a character */
+      {"\300\257\355\240\200", "?????"},  /* overlong, and a surrogate */
+      {"\364\220\200\200\200", "?????"},  /* beyond Unicode */
+  };
+  json_t *events = json_array (), *mixed = tl_json_string ("\u00fc\374");
+
+  for (int i = 0; i < UNIT_COUNT (rows); i++)
+    ck_assert_str_eq (
+        text_in (event_add (events, "x", "%s", rows[i][0]), "text"),
+        rows[i][1]);
+  /* The last character fits, or is left out as a whole. */
+  for (int room = 1; room <= 3; room++) {
+    int before = EVENT_TEXT - 1 - room;
+    json_t *event = event_add (events, "x", "%*s\u65e5", before, "");
+
+    ck_assert_str_eq (text_in (event, "text") + before,
+                      room == 3 ? "\u65e5" : "");
+  }
+  ck_assert_str_eq (json_string_value (mixed), "\u00fc?");
+  json_decref (mixed);
+  json_decref (events);
+}
+END_TEST
+
 START_TEST (findings_share_a_mail)
 {
   json_t *all = json_array (), *next;
@@ -159,4 +190,4 @@ START_TEST (findings_share_a_mail)
 END_TEST
 
 UNIT_MAIN ("sending", findings_share_a_mail, backlog, strange_peer, order,
-           storm, text_stays_text)
+           storm, text_stays_text, utf8_is_kept)
