@@ -4,6 +4,7 @@
 #include "lib/say.h"
 #include "names.h"
 #include "size.h"
+#include "lib/line.h"
 
 #include "lib/exit.h"
 #include "machine/pools_file.h"
@@ -199,7 +200,7 @@ examine (struct scratch *s)
   if (n != 4 || strcmp (type, "filesystem") != 0)
     return command_complain (TL_FAILED,
                              "%s is not a file system; use --pool %s",
-                             s->parent, s->pool);
+                             s->parent, SHELL_WORD (s->pool));
   if (available >> 20 < SPACE_LEAST_MIB)
     return command_complain (TL_REFUSED,
                              "%s has only %" PRIu64

@@ -79,11 +79,11 @@ def test_keys():
         machine.write('etc/key', 'wrong')
     verdict(a, 'unknown', ['key-missing@a'])
 
-    has_datasets(a, dataset('tank/p', root='tank/p', location='prompt'),
-                 dataset('tank/p/data', 'on', 'tank/p'))
+    has_datasets(a, dataset('tank/p q', root='tank/p q', location='prompt'),
+                 dataset('tank/p q/data', 'on', 'tank/p q'))
     names(verdict(a, 'not-ready', ['export-unmounted@a'],
                   ['dataset-unmounted@a'])['problems'],
-          'tank/p/data;', 'keylocation=file://FILE tank/p')
+          'tank/p q/data;', "keylocation=file://FILE 'tank/p q'")
 
 
 def test_private_paths():

@@ -6,10 +6,10 @@ from lib.verdicts import prepared, run_check, verdict
 
 ON_DISKS = "every acknowledged write is on the pool's disks"
 LOCKED = agents.TELLS + '''case $* in
-  *,readonly,*) echo unavailable on tank/r; echo unavailable off tank/s ;;
+  *,readonly,*) echo unavailable on tank/r; echo unavailable off tank/s_t ;;
   *,mounted,*)
-    echo tank/s no on off tank/s unavailable hex prompt /s on 0 off - - ;;
-esac | tr ' ' '\\t'
+    echo tank/s_t no on off tank/s_t unavailable hex prompt /s on 0 off - - ;;
+esac | tr ' _' '\\t '
 '''
 
 
@@ -32,7 +32,7 @@ def test_requests():
     check('write-through' not in says(a, 'status slog0', DONE), 'a line')
 
     a.write('bin/zfs', LOCKED)
-    check('zfs load-key tank/s' in run_check(b).stdout, 'no warning of a lock')
+    check("zfs load-key 'tank/s t'" in run_check(b).stdout, 'no warning')
     a.write('bin/zfs', agents.ZFS)
     a.write('fail-offline', '')
     a.write(f'{agents.KSTAT}/tank/checkpoint', '1.5M\n')

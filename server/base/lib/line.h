@@ -88,4 +88,32 @@ tl_one_line (char *text)
   tl_copy_printable (text, text, SIZE_MAX, true);
 }
 
+#define TL_SHELL_WORD 520 /* bytes; any name of a dataset fits */
+
+/* TEXT as one word of a command that a user can paste.  A quoted word is in
+ * WORD, and is cut if it does not fit.
+ */
+static inline const char *
+tl_shell_word (const char *text, char word[TL_SHELL_WORD])
+{
+  static const char plain[] = "abcdefghijklmnopqrstuvwxyz0123456789"
+                              "ABCDEFGHIJKLMNOPQRSTUVWXYZ@%_+=:,./-";
+  size_t used = 0;
+
+  if (text[0] && !text[strspn (text, plain)])
+    return text;
+  word[used++] = '\'';
+  for (; *text && used + 6 <= TL_SHELL_WORD; text++) {
+    size_t length = *text == '\'' ? 4 : 1;
+
+    memcpy (word + used, *text == '\'' ? "'\\''" : text, length);
+    used += length;
+  }
+  memcpy (word + used, "'", 2);
+  return word;
+}
+
+/* The same, valid until the end of the enclosing block. */
+#define SHELL_WORD(text) tl_shell_word (text, (char[TL_SHELL_WORD]){0})
+
 #endif

@@ -1,5 +1,6 @@
 /* One attempt: read the facts, ask the core, take the step, and again. */
 #include "agent/loss.h"
+#include "lib/line.h"
 
 #include <string.h>
 
@@ -10,7 +11,7 @@ static void
 skip (struct agent *a, struct tl_decision decision)
 {
   struct pool *pool = &a->pools[decision.pool];
-  const char *name = pool->is.name, *quote = strchr (name, ' ') ? "'" : "";
+  const char *name = pool->is.name;
 
   if (decision.reason == TL_BECAUSE_LOG_REMOVED) {
     inform ("pool %s is left alone: %s", name,
@@ -29,9 +30,9 @@ skip (struct agent *a, struct tl_decision decision)
   else if (decision.reason == TL_BECAUSE_NOT_EXPORTED)
     lack (a->missing,
           "pool %s was not exported by %s; once the other machine is off, run "
-          "twinlog failover %s --fenced --pool %s%s%s",
+          "twinlog failover %s --fenced --pool %s",
           name, pool->is.hostname[0] ? pool->is.hostname : "its last machine",
-          a->options.volume, quote, name, quote);
+          a->options.volume, SHELL_WORD (name));
   else
     lack (a->missing, "pool %s is not served: %s", name,
           tl_reason_text (decision.reason));

@@ -1,5 +1,6 @@
 /* A disk that has missed the takeover: rule F9 of twinlog-agent(7). */
 #include "agent/watcher.h"
+#include "lib/line.h"
 
 #include <inttypes.h>
 
@@ -38,7 +39,8 @@ name_taken (const struct agent *a)
       if (pool->leaves[i].in_fence &&
           a->pool_facts[p].stage == TL_FENCE_VERIFIED)
         inform ("%s is writable again: run zpool online %s %" PRIu64,
-                pool->disks[i].whole, pool->name, pool->disks[i].guid);
+                pool->disks[i].whole, SHELL_WORD (pool->name),
+                pool->disks[i].guid);
       else if (pool->leaves[i].found)
         all = false;
   }

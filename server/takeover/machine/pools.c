@@ -1,6 +1,7 @@
 /* The imported pools, by the kernel's statistics and by zpool. */
 #include "machine/here.h"
 #include "machine/disks/label_reads.h"
+#include "lib/line.h"
 
 #include <dirent.h>
 #include <glob.h>
@@ -198,7 +199,7 @@ machine_add_auxiliary (const char *pool, const struct disk *disk,
     inform ("adding the %s %s to pool %s again", argv[3], disk->path, pool);
     if (run_aloud (&run) != 0)
       lack (missing, "pool %s has lost a %s: run zpool add %s %s %s", pool,
-            argv[3], pool, argv[3], disk->path);
+            argv[3], SHELL_WORD (pool), argv[3], SHELL_WORD (disk->path));
     run_clear (&run);
   }
   label_clear (&read.label);

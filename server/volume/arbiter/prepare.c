@@ -1,5 +1,6 @@
 /* `init`, `add` and `erase`: only they write a header.  Rules A1 and A9. */
 #include "arbiter.h"
+#include "lib/line.h"
 
 #include <blkid.h>
 #include <errno.h>
@@ -28,7 +29,7 @@ refuse_signature (const char *volume, const char *disk, int fd)
     arbiter_fail (
         "%s belongs to a test already; if that has ended, run twinlog "
         "arbiter erase VOLUME %s --disks %s --force",
-        disk, disk, disk);
+        disk, SHELL_WORD (disk), SHELL_WORD (disk));
   if (owner && strcmp (owner, volume) != 0)
     arbiter_fail (
         "%s is an arbiter disk already, of %s; name a spare partition %s", disk,

@@ -6,6 +6,7 @@
  */
 #include "machine/inspect/acks_search.h"
 #include "machine/inspect/findings.h"
+#include "lib/line.h"
 
 static bool
 has (const struct search *s, const char *dataset, const char *property,
@@ -70,7 +71,6 @@ void
 acks_of_attributes (const struct search *s)
 {
   json_t *pools = json_object (), *losing = json_object (), *value;
-  char word[ACKS_WORD];
   const char *name;
 
   json_object_foreach (s->datasets, name, value) {
@@ -84,7 +84,7 @@ acks_of_attributes (const struct search *s)
                 "give EIO; run zfs set %s %s",
                 name,
                 logs_sa (name, pools) ? "xattr=sa" : "xattr=dir sync=always",
-                acks_quote (name, word));
+                SHELL_WORD (name));
   }
   json_decref (pools);
   json_decref (losing);

@@ -4,6 +4,7 @@
 #include "lib/clock.h"
 #include "lib/say.h"
 #include "machine/inspect/require.h"
+#include "lib/line.h"
 
 #include "lib/fields.h"
 #include "machine/zfs/table.h"
@@ -26,15 +27,6 @@ acks_add (const struct search *s, const char *format, ...)
   va_end (list);
   json_array_append_new (
       s->lines, tl_json_string (control_clean (line, clean, sizeof clean)));
-}
-
-const char *
-acks_quote (const char *text, char word[ACKS_WORD])
-{
-  if (fnmatch ("*[!A-Za-z0-9@%_+=:,./-]*", text, 0) != 0)
-    return text;
-  snprintf (word, ACKS_WORD, "'%s'", text);
-  return word;
 }
 
 /* ---- The table ---- */
@@ -190,11 +182,9 @@ void
 acks_need_always (const struct search *s, const char *server,
                   const char *dataset)
 {
-  char word[ACKS_WORD];
-
   if (!acks_is_always (s, dataset))
     acks_add (s, "%s exports %s with a write cache; run zfs set sync=always %s",
-              server, dataset, acks_quote (dataset, word));
+              server, dataset, SHELL_WORD (dataset));
 }
 
 /* ---- sync=disabled ---- */
@@ -203,7 +193,7 @@ static void
 name_disabled (const struct search *s, const char *origin, const json_t *heirs,
                bool has_state)
 {
-  char names[HEIRS + 64] = "", *end = names, word[ACKS_WORD];
+  char names[HEIRS + 64] = "", *end = names;
   size_t n = json_array_size (heirs), i;
 
   for (i = 0; i < n && end - names + strlen (require_text (heirs, i)) < HEIRS;
@@ -215,7 +205,7 @@ name_disabled (const struct search *s, const char *origin, const json_t *heirs,
   acks_add (s, "%s has sync=disabled%s%s; run zfs set sync=standard %s", origin,
             names,
             has_state ? ", so the NFS clients' locks can be lost too" : "",
-            acks_quote (origin, word));
+            SHELL_WORD (origin));
 }
 
 static void

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #define ACKS_LIMIT 20000 /* milliseconds for a program other than zfs */
-#define ACKS_WORD 520    /* a dataset's name or a short value, quoted */
 
 struct search {
   json_t *lines;
@@ -23,9 +22,6 @@ struct search {
 
 void acks_add (const struct search *s, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
-
-/* TEXT as one word of a shell. */
-const char *acks_quote (const char *text, char word[ACKS_WORD]);
 
 /* Empty if DATASET is not of the pools. */
 const char *acks_value (const struct search *s, const char *dataset,

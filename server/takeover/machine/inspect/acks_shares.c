@@ -4,6 +4,7 @@
 #include "machine/inspect/acks_search.h"
 #include "serve/exports.h"
 #include "serve/serve.h"
+#include "lib/line.h"
 
 #include <glob.h>
 #include <unistd.h>
@@ -35,14 +36,12 @@ replace_async (const char *options, char *copy)
 static void
 name_property (const struct search *s, const char *dataset, const char *safe)
 {
-  char value[ACKS_WORD], word[ACKS_WORD];
-
   if (strlen (safe) > VALUE_SHOWN || strchr (safe, '\''))
     acks_add (s, "%s has async in sharenfs; remove that option with zfs set",
               dataset);
   else
     acks_add (s, "%s has async in sharenfs; run zfs set sharenfs=%s %s",
-              dataset, acks_quote (safe, value), acks_quote (dataset, word));
+              dataset, SHELL_WORD (safe), SHELL_WORD (dataset));
 }
 
 /* NAMED gets the datasets that have such a property. */

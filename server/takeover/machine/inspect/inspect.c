@@ -3,6 +3,7 @@
 #include "status/read.h"
 #include "lib/module.h"
 #include "serve/serve.h"
+#include "lib/line.h"
 
 #include "report/report_json.h"
 #include "lib/fields.h"
@@ -19,7 +20,7 @@ inspect_offline_warning (json_t *into, const char *what, const char *name,
 
   snprintf (line, sizeof line,
             "ZFS may refuse write-through, because %s %s; %s %s", name, what,
-            remedy, name);
+            remedy, SHELL_WORD (name));
   if (!json_object_get (into, "offline-warning"))
     json_object_set_new (into, "offline-warning", tl_json_string (line));
 }

@@ -6,6 +6,7 @@
 #include "serve/exports.h"
 #include "machine/zfs/file_systems.h"
 #include "file/mounts.h"
+#include "lib/line.h"
 
 #include <unistd.h>
 
@@ -205,7 +206,8 @@ judge_unmounted (const struct requiring *r, const json_t *all,
     return;
   else if (tl_mount_is_noted (note))
     inspect_also (r->into, TL_FINDING_EXTRA_MOUNT,
-                  "%s (until zfs inherit " MOUNT_NOTE " %s)", name, name);
+                  "%s (until zfs inherit " MOUNT_NOTE " %s)", name,
+                  SHELL_WORD (name));
   else if (is_automatic (row))
     inspect_also (r->into, TL_FINDING_EXTRA_MOUNT, "%s at %s", name, point);
 }
@@ -234,7 +236,7 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
     inspect_found (r->into, finding,
                    "%s; put its key into a file on both machines, and run zfs "
                    "set keylocation=file://FILE %s",
-                   name, root);
+                   name, SHELL_WORD (root));
   else if (is (row, MOUNTPOINT, "legacy")) {
     bool hook = shared && require_has_hook (r->m);
 
@@ -246,10 +248,10 @@ judge (const struct requiring *r, const json_t *all, const json_t *row,
     return hook;
   } else if (require_number (row, NOTE) == TL_MOUNT_NO)
     inspect_found (r->into, finding, "%s; run zfs inherit " MOUNT_NOTE " %s",
-                   name, name);
+                   name, SHELL_WORD (name));
   else if (is (row, CANMOUNT, "noauto") && !is_carried (r, row))
     inspect_found (r->into, finding, "%s; run zfs set canmount=on %s", name,
-                   name);
+                   SHELL_WORD (name));
   else if (is (row, IS_MOUNTED, "yes") && !is (row, ZONED, "on") &&
            (is (row, CANMOUNT, "off") || is (row, MOUNTPOINT, "none")))
     inspect_found (r->into, TL_FINDING_DATASET_UNMOUNTED,
