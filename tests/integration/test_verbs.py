@@ -72,6 +72,19 @@ def test_check_means_the_volume():
         contains(done.stderr, ['./slog0', a.config], 'the choice')
 
 
+def test_check_of_a_pipe():
+    a = Site(takeover='off').a
+    fifo = a.root / 'fifo'
+    os.mkfifo(fifo)
+    said = says(a, f'check {fifo}', 'nothing writes to', expect=FAILED)
+    equal(len(said.splitlines()), 1, said)
+    for line in ('"$0" check <(cat "$1")', '"$0" check <(sleep 2.5; cat "$1")',
+                 '(sleep 0.2; cat "$1" >"$2") & "$0" check "$2"'):
+        done = pair.run(['bash', '-c', line, pair.TWINLOG, a.config, str(fifo)],
+                        env=a.environment())
+        contains(done.stdout + done.stderr, ['The node would start'], line)
+
+
 def test_pools():
     site = Site(deadline=3).start()
     search = ('--search', site.shelf)
@@ -283,4 +296,5 @@ if __name__ == '__main__':
               test_disk_arbiter, test_erase_refused, test_trial_on_disks,
               test_other_arbiters, test_check_means_the_volume,
               test_erase_another_pairs_disk, test_erase_before_reload,
-              test_earlier_helper_in_path, test_trial_interrupted)
+              test_earlier_helper_in_path, test_trial_interrupted,
+              test_check_of_a_pipe)

@@ -5,19 +5,36 @@
 
 #include <fcntl.h>
 #include <iconv.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* All of the file and a NUL; or NULL, and WHY. */
+#define WRITER_WAIT 2000 /* milliseconds until a FIFO must have a writer */
+
+/* All of the file and a NUL; or NULL, and WHY.  A pipe is read to its end. */
 static char *
 load (const char *path, size_t *length, char why[TL_WHY])
 {
-  int fd = tl_file_open (path, O_RDONLY, TL_FILE_SETTINGS, why);
-  char *text = fd == -1 ? NULL : tl_file_load (fd, length);
+  int fd = tl_file_open (path, O_RDONLY | O_NONBLOCK, TL_FILE_SETTINGS, why);
+  bool silent;
+  char *text;
 
-  if (fd != -1 && !text)
+  if (fd == -1)
+    return NULL;
+  silent =
+      poll (&(struct pollfd){.fd = fd, .events = POLLIN}, 1, WRITER_WAIT) == 0;
+  fcntl (fd, F_SETFL, 0);
+  text = tl_file_load (fd, length);
+  if (!text)
     tl_why_errno (why);
+  else if (silent && *length == 0) {
+    snprintf (why, TL_WHY,
+              "nothing writes to this pipe; name a regular file, or start the "
+              "writer first");
+    free (text);
+    return NULL;
+  }
   return text;
 }
 
