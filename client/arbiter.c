@@ -365,6 +365,9 @@ command_arbiter (const struct arguments *arguments)
     if (!words[1] || s->run != show || given[CONFIG])
       return command_complain (TL_USAGE, "%s", error);
   }
+  if (n > 1 && !given[CONFIG] &&
+      !(words[1] = names_resolve (words[1], error, sizeof error)))
+    return command_complain (TL_USAGE, "%s", error);
   if (n != 2U + s->takes_disk || !tl_name_valid (words[1]))
     return command_complain (TL_USAGE, "expected: twinlog arbiter %s VOLUME%s",
                              s->name, s->takes_disk ? " DEV" : "");

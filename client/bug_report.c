@@ -1,6 +1,7 @@
 /* twinlog bug-report.  It changes nothing, and opens no key file. */
 #include "arguments.h"
 #include "commands.h"
+#include "names.h"
 #include "lib/exit.h"
 #include "file/file.h"
 #include "lib/host.h"
@@ -195,9 +196,12 @@ command_bug_report (const struct arguments *arguments)
   FILE *out = stdout;
   bool failed;
 
-  if (arguments->volume)
+  if (arguments->volume && !names_is_volume (arguments->volume))
     return command_complain (TL_USAGE,
                              "bug-report covers every volume: name none");
+  if (arguments->volume)
+    command_complain (TL_DONE, "the report covers every volume, not only %s",
+                      arguments->volume);
   if (geteuid () != 0)
     return command_complain (TL_FAILED,
                              "run this as root, which can read the logs and "

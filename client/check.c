@@ -33,6 +33,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+static bool
+is_file (const char *path, struct stat *file)
+{
+  return stat (path, file) == 0 && !S_ISDIR (file->st_mode);
+}
+
 /* The file that WORD means: that of the volume WORD, or WORD itself.  If both
  * exist it is WORD, which scripts for earlier releases expect.
  */
@@ -41,13 +47,13 @@ file_of (const char *word)
 {
   const char *file = volume_file (NULL, word);
   struct stat here, usual;
-  bool is_file = stat (word, &here) == 0 && !S_ISDIR (here.st_mode);
+  bool is_here = is_file (word, &here);
 
   if (!tl_name_valid (word))
     return word;
   if (stat (file, &usual) == -1)
-    return is_file || (errno == ENOENT && strchr (word, '.')) ? word : file;
-  if (!is_file)
+    return is_here || (errno == ENOENT && strchr (word, '.')) ? word : file;
+  if (!is_here)
     return file;
   if (here.st_dev != usual.st_dev || here.st_ino != usual.st_ino)
     command_complain (TL_DONE, "checking ./%s; for the volume, name %s", word,
@@ -73,9 +79,6 @@ read_words (struct tl_parameters *parameters, const struct arguments *arguments,
       snprintf (file, sizeof file, "%s", value); /* see host_path */
       value = file;
     }
-    if (value != word && access (value, F_OK) == -1 &&
-        names_mistaken (word, error, error_size))
-      return -1;
     if (word[length] == '=') {
       snprintf (key, sizeof key, "%.*s", (int)length, word);
       value = word + length + 1;
@@ -396,19 +399,24 @@ command_check (const struct arguments *arguments)
 {
   const bool *given = arguments->given;
   struct arguments named = *arguments;
+  const char *volume = named.words[0];
   char error[NAMES_ERROR], file[PATH_MAX];
 
   if (given[OPTION_QUIET] && (given[OPTION_JSON] || given[OPTION_PARAMETERS] ||
                               given[OPTION_PROVE_FENCE]))
     return command_complain (TL_USAGE, "--quiet goes with no other option");
   if (named.n_words == 0) {
-    const char *volume = names_only_volume (error);
-
+    volume = names_only_volume (error);
     if (!volume || given[OPTION_PROVE_FENCE])
       return command_complain (TL_USAGE, "%s", error);
+    named.n_words = 1;
+  } else if (!is_file (volume, &(struct stat){0}) &&
+             !(volume = names_resolve (volume, error, sizeof error)))
+    return command_complain (TL_USAGE, "%s", error);
+  if (volume != arguments->words[0]) {
     /* A file of that name in this directory is not meant. */
     snprintf (file, sizeof file, "%s", volume_file (NULL, volume));
-    named.words[named.n_words++] = access (volume, F_OK) == 0 ? file : volume;
+    named.words[0] = access (volume, F_OK) == 0 ? file : volume;
   }
   return given[OPTION_SERVICES] ? check_services (&named) : check_node (&named);
 }

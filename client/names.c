@@ -1,10 +1,15 @@
 #include "names.h"
 #include "lib/host.h"
 #include "lib/say.h"
+#include "lib/allocate.h"
+#include "lib/fields.h"
+#include "attach/device.h"
+#include "query/status.h"
 #include "query/volume.h"
 #include "machine/pools_file.h"
 
 #include <string.h>
+#include <unistd.h>
 
 const char *
 names_only_volume (char error[NAMES_ERROR])
@@ -32,16 +37,21 @@ names_only_volume (char error[NAMES_ERROR])
   return n == 1 ? name : NULL;
 }
 
-static bool
-is_volume (const char *name)
+/* A device outlasts the file and the node of its volume. */
+bool
+names_is_volume (const char *name)
 {
+  char device[DEVICE_NAME_SIZE];
   struct volume_list list;
   bool is;
 
+  if (!tl_name_valid (name))
+    return false;
   volume_list (&list, name);
   is = list.n > 0;
   volume_list_clear (&list);
-  return is;
+  device_name_path (name, device);
+  return is || access (host_path ("%s", device), F_OK) == 0;
 }
 
 json_t *
@@ -98,16 +108,89 @@ names_unreadable (void)
   return found;
 }
 
-bool
-names_mistaken (const char *name, char *error, size_t error_size)
+static bool
+node_reports (const struct volume *volume, const char *pool)
 {
-  const char *volume =
-      name && !is_volume (name) ? names_volume_of (name) : NULL;
+  json_t *node = status_of (volume->control, volume->name, NULL), *entry;
+  bool found = false;
+  size_t i;
 
-  if (volume)
-    snprintf (error, error_size, "%s is a pool; name its volume, %s", name,
-              volume);
-  return volume != NULL;
+  json_array_foreach (
+      json_object_get (json_object_get (node, "service"), "pools"), i, entry)
+    found |= status_says (entry, "name", pool);
+  json_decref (node);
+  return found;
+}
+
+/* Setup writes the pool's name into the first line of the volume's file. */
+static bool
+was_set_up_for (const struct volume *volume, const char *pool)
+{
+  char line[512], name[256];
+
+  return volume->file[0] && host_line (volume->file, line, sizeof line) &&
+         sscanf (line, NAMES_HEAD "%*[0-9] (%255[^)]", name) == 1 &&
+         strcmp (name, pool) == 0;
+}
+
+/* Only root can read the agent's list, and a new machine has none yet. */
+static bool
+is_used_by (const struct volume *volume, const char *pool)
+{
+  struct pools_file file;
+  bool found = false;
+
+  pools_file_read (volume->name, TL_FILE_OWN, &file);
+  for (unsigned i = 0; i < file.n; i++)
+    found |= strcmp (file.pools[i].name, pool) == 0;
+  if (file.n == 0)
+    found = was_set_up_for (volume, pool) ||
+            (file.unknown && node_reports (volume, pool));
+  pools_file_clear (&file);
+  return found;
+}
+
+/* Keeps NAME until the program exits. */
+static const char *
+keep (const char *name)
+{
+  static json_t *kept;
+  json_t *copy = allocated (json_string (name));
+
+  kept = kept ?: allocated (json_array ());
+  json_array_append_new (kept, copy);
+  return json_string_value (copy);
+}
+
+const char *
+names_resolve (const char *word, char *error, size_t error_size)
+{
+  char candidates[NAMES_ERROR] = "";
+  struct volume_list list;
+  unsigned n = 0;
+
+  if (strpbrk (word, "=/") || names_is_volume (word))
+    return word;
+  volume_list (&list, NULL);
+  for (size_t i = 0; i < list.n; i++) {
+    const struct volume *v = &list.all[i];
+    size_t used = strlen (candidates);
+
+    /* Only the full list has a volume that is merely an enabled unit. */
+    if (strcmp (v->name, word) == 0) {
+      n = 0;
+      break;
+    }
+    if (v->chosen && is_used_by (v, word))
+      snprintf (candidates + used, sizeof candidates - used, "%s%s",
+                n++ ? ", " : "", v->name);
+  }
+  volume_list_clear (&list);
+  if (n <= 1)
+    return n ? keep (candidates) : word;
+  snprintf (error, error_size, "several volumes have a pool %s; name one: %s",
+            word, candidates);
+  return NULL;
 }
 
 void
@@ -116,7 +199,7 @@ names_explain (const char *name, char *error, size_t error_size)
   struct volume_list list;
   unsigned n = 0;
 
-  if (!name || is_volume (name) || names_mistaken (name, error, error_size))
+  if (!name || names_is_volume (name))
     return;
   volume_list (&list, NULL);
   for (size_t i = 0; !list.doubt[0] && i < list.n; i++)

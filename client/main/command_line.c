@@ -4,6 +4,7 @@
 #include "main/lookup.h"
 #include "lib/options.h"
 #include "lib/say.h"
+#include "names.h"
 
 #include "config/typed.h"
 #include "core/view.h"
@@ -72,9 +73,6 @@ parse_word (struct arguments *arguments, const char *word, char *error,
     return command_explain (-1, error, error_size,
                             "one volume, not two: \"%s\" and \"%s\"",
                             arguments->volume, word);
-  if (takes != TAKES_WORDS && !tl_name_valid (word))
-    return command_explain (-1, error, error_size,
-                            "\"%s\" is not the name of a volume", word);
   if (takes == TAKES_WORDS || takes == TAKES_VOLUMES) {
     if (arguments->n_words == WORDS_MAX)
       return command_explain (-1, error, error_size, "too many parameters");
@@ -109,6 +107,43 @@ settle_setting (struct arguments *arguments)
   arguments->volume = word;
   arguments->setting = NULL;
   return !word || tl_name_valid (word);
+}
+
+/* Replace a pool's name in *WORD by that of its volume.  The volume of
+ * --control may be in no list, so its name is taken as it is.
+ */
+static int
+settle_volume (const struct arguments *arguments, const char **word,
+               char *error, size_t error_size)
+{
+  const char *typed = *word;
+
+  if (!arguments->given[OPTION_CONTROL])
+    *word = names_resolve (typed, error, error_size);
+  if (!*word)
+    return -1;
+  if (*word != typed && arguments->command->overwrites)
+    return command_explain (
+        -1, error, error_size,
+        "%s is a pool, and this would overwrite its log; see twinlog %s --help",
+        typed, arguments->name);
+  if (!tl_name_valid (*word))
+    return command_explain (-1, error, error_size,
+                            "\"%s\" is not the name of a volume", typed);
+  return 0;
+}
+
+static int
+settle_volumes (struct arguments *arguments, char *error, size_t error_size)
+{
+  if (arguments->volume)
+    return settle_volume (arguments, &arguments->volume, error, error_size);
+  for (unsigned i = 0; i < arguments->n_words; i++)
+    if (arguments->command->takes == TAKES_VOLUMES &&
+        settle_volume (arguments, &arguments->words[i], error, error_size) ==
+            -1)
+      return -1;
+  return 0;
 }
 
 /* Do command and options go together? */
@@ -154,7 +189,8 @@ check (struct arguments *arguments, char *error, size_t error_size)
       (!arguments->given[OPTION_JSON] || arguments->given[OPTION_WATCH]))
     return command_explain (-1, error, error_size,
                             "--history needs --json, without --watch");
-  if (check_timeout (arguments, error, error_size) == -1)
+  if (check_timeout (arguments, error, error_size) == -1 ||
+      settle_volumes (arguments, error, error_size) == -1)
     return -1;
   return command->check ? command->check (arguments, error, error_size) : 0;
 }

@@ -201,6 +201,7 @@ const struct command command_table[] = {
     },
     {
         .name = "bench",
+        .overwrites = true,
         .group = GROUP_SETUP,
         .operands = "[VOLUME]",
         .help = "Estimate a pool's gain, or measure a temporary pair or VOLUME",
@@ -312,7 +313,7 @@ const struct command command_table[] = {
         .name = "bug-report",
         .no_control = true,
         .group = GROUP_RECOVERY,
-        .operands = "",
+        .operands = "[VOLUME]",
         .help = "Collect versions, settings and logs, without secrets",
         .example = "--output twinlog-report.txt",
         .run = command_bug_report,

@@ -37,6 +37,7 @@ struct command {
   enum command_group group;
   enum command_operands takes;
   bool no_control;      /* it covers the whole machine */
+  bool overwrites;      /* the volume, so a pool's name does not select it */
   const char *operands; /* for the help; in brackets if all are optional */
   const char *help;     /* one line */
   const char *example;  /* the words after the name */
@@ -52,7 +53,8 @@ struct command {
 extern const struct command command_table[];
 
 /* command_line.c.  0, or -1 with one line in ERROR.  The strings stay those of
- * ARGV.  OPTION_HELP or OPTION_VERSION is given if the caller is to answer it.
+ * ARGV, except that a pool is replaced by its volume.  OPTION_HELP or
+ * OPTION_VERSION is given if the caller is to answer it.
  */
 int arguments_parse (struct arguments *arguments, int argc, char **argv,
                      char *error, size_t error_size);

@@ -1,12 +1,13 @@
 /* The text of the configuration file. */
 #include "setup/setup.h"
+#include "names.h"
 
 #include "config/table.h"
 
 #include <fnmatch.h>
 
 /* The first line: a later run finds the pool's volume by it. */
-#define HEAD "# For the pool with GUID "
+#define HEAD NAMES_HEAD
 
 const struct tl_side *
 lines_of_peer (const struct tl_parameters *p, const char *node)

@@ -5,7 +5,6 @@
 #include "lib/host.h"
 #include "machine/machine.h"
 #include "arguments.h"
-#include "names.h"
 #include "query/pacemaker.h"
 
 #include <fcntl.h>
@@ -126,14 +125,10 @@ run_verb (const struct arguments *arguments, const char *verb, char **words,
   struct options o = {.control = arguments->value[OPTION_CONTROL],
                       .by_script = by_script};
   int status = options_parse (&o, verb, words);
-  char error[NAMES_ERROR];
 
   if (status != -1)
     return status;
   machine_open (&o);
-  if (o.program != PROGRAM_POOLS && !o.control && !o.config &&
-      names_mistaken (o.volume, error, sizeof error))
-    return stop (TL_UNREACHABLE, "%s", error);
   if (pacemaker_has_started (o.volume))
     return stop (TL_REFUSED,
                  "Pacemaker manages %s: move the pools with pcs or crm, and "

@@ -1,6 +1,7 @@
 /* The command lines of `twinlog failover`, `move` and `pools`. */
 #include "takeover/command.h"
 #include "agent/run.h"
+#include "lib/allocate.h"
 #include "lib/say.h"
 #include "lib/options.h"
 #include "names.h"
@@ -96,7 +97,7 @@ static const struct {
          "for what the last line names"},
     [PROGRAM_MOVE] =
         {"move", "twinlog-move", "twinlog move", "slog0 --dry-run",
-         "VOLUME [--other COMMAND | --take] [options]\n\n"
+         "[VOLUME] [--other COMMAND | --take] [options]\n\n"
          "Run on the machine that serves.  Exports the pools, gives the "
          "primary "
          "role\nto the peer, and serves the pools there.",
@@ -293,12 +294,36 @@ from_environment (const char *given, const char *name)
   return given || !value || !value[0] ? given : value;
 }
 
-/* Only a dry run may omit the volume.  CONTROL was given before the command.
+/* The other machine gets the same words, and may know neither the pool nor an
+ * only volume.  So VOLUME replaces the pool in them, or is appended.
+ */
+static void
+name_volume (struct options *o, const char *volume)
+{
+  static char **words;
+  size_t n = 0, at;
+
+  while (o->words[n])
+    n++;
+  for (at = 0; at < n && o->words[at] != o->volume;)
+    at++;
+  free (words);
+  words = memcpy (allocate (n + 2, sizeof *words), o->words, n * sizeof *words);
+  o->volume = words[at] = allocated (strdup (volume));
+  o->words = words;
+}
+
+/* Only a move or a dry run may omit the volume: a failover's options are
+ * assertions about one volume.  CONTROL was given before the command.
  */
 static int
 complete (struct options *o, const char *control)
 {
+  bool listed = !o->config && !o->control && !control;
+  bool may_omit = o->program == PROGRAM_MOVE ||
+                  (o->program == PROGRAM_FAILOVER && o->dry_run);
   char error[NAMES_ERROR];
+  const char *volume;
 
   if (o->verb == VERB_FORGET && !o->forget_pool)
     return options_refuse (o, "expected a volume, then a pool");
@@ -306,12 +331,14 @@ complete (struct options *o, const char *control)
     o->volume = from_environment (o->volume, "TWINLOG_VOLUME");
     o->control = from_environment (o->control, "TWINLOG_CONTROL");
   }
-  if (o->volume)
+  if (o->volume && (o->notify || !listed))
     return -1;
-  o->volume = names_only_volume (error);
-  if (!o->volume || !o->dry_run || o->program == PROGRAM_POOLS || o->config ||
-      o->control || control)
+  volume = o->volume ? names_resolve (o->volume, error, sizeof error)
+                     : names_only_volume (error);
+  if (!volume || (!o->volume && !(may_omit && listed)))
     return options_refuse (o, "%s", error);
+  if (volume != o->volume)
+    name_volume (o, volume);
   return -1;
 }
 

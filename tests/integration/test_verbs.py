@@ -111,20 +111,68 @@ def test_short_forms():
     says(a, 'write-through slog0', 'write-through is off', expect=USAGE)
     says(a, 'size slog0 --seconds 0', '\ntank: ')
     for machine in (a, b):
-        for verb, status in (('status', pair.UNREACHABLE), ('check', FAILED),
-                             ('move', pair.UNREACHABLE)):
-            says(machine, f'{verb} tank', 'its volume, slog0', expect=status)
+        says(machine, 'status tank', 'slog0')
+        says(machine, 'check tank', 'would be taken over')
+        says(machine, 'arbiter status tank')
+    says(a, 'write-through tank off')
+    says(a, 'failover tank --fenced --dry-run', 'dry run', more=search)
     says(a, f'--search {site.shelf} --dry-run move -- slog0',
          'twinlog-move: this was a dry run')
     says(a, 'move --dry-run', 'this was a dry run', more=search)
     says(b, 'move slog0', 'nothing moved; a serves\n', more=search)
-    for line in ('move', 'failover --fenced', 'acknowledge-loss',
+    for line in ('failover --fenced', 'acknowledge-loss',
                  'arbiter seed', 'check --prove-fence'):
         says(a, line, 'name a volume: slog0', expect=USAGE)
     a.write('etc/twinlog/slog1.conf', '')
-    for line in ('move --dry-run', 'check', 'arbiter status'):
+    for line in ('move', 'check', 'arbiter status'):
         says(a, line, 'name a volume: slog0, slog1', expect=USAGE)
     pair.check(a.has(), 'the pool has moved')
+    os.unlink(a.root / 'etc/twinlog/slog1.conf')
+    says(a, 'move', 'done, in', more=search)
+    site.settle(b)
+    b.write('var/lib/twinlog/slog0.pools', 'unreadable')
+    says(b, 'status tank', 'slog0')
+
+
+def test_pool_names():
+    """Neither a node nor an agent runs."""
+    a = Site().a
+
+    def remember(volume, *pools):
+        a.write(f'var/lib/twinlog/{volume}.pools', json.dumps({
+            'version': 1, 'key': '1', 'reset': 0,
+            'pools': [{'guid': '7', 'claim': '0', 'name': name}
+                      for name in pools]}))
+
+    def run(*words):
+        done = pair.run([pair.TWINLOG, *words], cwd=a.root, env=a.environment())
+        return done.returncode, done.stdout, done.stderr
+
+    a.write(a.config, '# For the pool with GUID 7 (new).\n' + a.read(a.config))
+    equal(run('status', 'new'), run('status', 'slog0'), 'a new machine')
+    a.write('etc/twinlog/slog1.conf', '')
+    a.write('etc/systemd/system/a.wants/twinlog@unit.service', '')
+    a.write('dev/disk/by-id/twinlog-device', '')
+    remember('slog0', 'Tank 2.0', 'twin', 'slog1', 'unit', 'device', 'etc')
+    remember('slog1', 'twin')
+    for line in ('status @', 'check @ --services', 'history @', 'metrics @ @',
+                 'write-through @ on', 'wait @ --for Primary --timeout 0',
+                 'move @', 'failover @ --fenced', 'pools drain @',
+                 'takeover move @', 'forget-pool @ x', 'arbiter status @'):
+        volume, pool, twin = (
+            run(*(word.replace('@', name) for word in line.split()))
+            for name in ('slog0', 'Tank 2.0', 'twin'))
+        equal(pool, volume, line)
+        equal((twin[0], twin[2].count('\n')), (USAGE, 1), line)
+        contains(twin[2], ['pool twin; name one: slog0, slog1'], line)
+    for name in ('slog1', 'unit', 'device', 'new'):
+        contains(run('metrics', name)[1], [f'volume="{name}"'], 'no pool')
+    equal(run('check', 'etc', '--services')[0], DONE, 'a directory')
+    contains(run('metrics', 'etc', '--control', 'x')[1], ['volume="etc"'],
+             'with --control')
+    says(a, 'bench etc --overwrite', 'would overwrite its log', expect=USAGE)
+    says(a, 'bug-report etc --output /dev/null', 'not only slog0',
+         expect=FAILED)
 
 
 def test_quiet():
@@ -142,6 +190,11 @@ def test_move_by_hand():
          " twinlog move --take 'slog0'")
     says(site.a, 'move slog0 --pool tank --other echo',
          "'twinlog-move' --take --dry-run 'slog0'")
+    # The other machine may not know which volume is meant.
+    site.a.write(site.a.config, '# For the pool with GUID 7 (tank).\n'
+                 + site.a.read(site.a.config))
+    for name in ('tank', ''):
+        says(site.a, f'move --pool tank --dry-run {name}', "'tank' 'slog0'")
 
 
 def test_notify():
@@ -297,4 +350,4 @@ if __name__ == '__main__':
               test_other_arbiters, test_check_means_the_volume,
               test_erase_another_pairs_disk, test_erase_before_reload,
               test_earlier_helper_in_path, test_trial_interrupted,
-              test_check_of_a_pipe)
+              test_check_of_a_pipe, test_pool_names)

@@ -62,7 +62,18 @@ offers "$1" bench --content "$1"
 offers "$1" status --control "$1"
 offers '' status "$1"
 
+mkdir -p "$TWINLOG_SYSROOT/var/lib/twinlog"
+printf '      "name": "%s",\n' pond 'Pond 2.0' "\$(echo run)" \
+  >"$TWINLOG_SYSROOT/var/lib/twinlog/one.pools"
+for verb in status check move failover; do
+  offers 'pond' "$verb" p
+  offers 'Pond\ 2.0' "$verb" P
+done
+offers '' status r
+offers '' bench p
+
 program=twinlog-move
+offers 'pond' p
 offers '--config --control' --con
 offers "$1" --config "$1"
 
