@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 from lib import pair, terminal
-from lib.agents import WAIT, Site
+from lib.agents import LOG, WAIT, Site
 from lib.arbiter_disks import UNKNOWN, Disks, blank
 from lib.pair import DONE, FAILED, USAGE, contains, equal
 from lib.verdicts import prepared
@@ -119,7 +119,11 @@ def test_short_forms():
     says(a, f'--search {site.shelf} --dry-run move -- slog0',
          'twinlog-move: this was a dry run')
     says(a, 'move --dry-run', 'this was a dry run', more=search)
-    says(b, 'move slog0', 'nothing moved; a serves\n', more=search)
+    (b.root / LOG).rename(b.root / 'device')  # the stand-in keeps it
+    said = says(b, 'move slog0', 'nothing moved; a serves',
+                'run twinlog move slog0 there\n', more=search)
+    pair.check('detaching' not in said, said)
+    (b.root / 'device').rename(b.root / LOG)
     for line in ('failover --fenced', 'acknowledge-loss',
                  'arbiter seed', 'check --prove-fence'):
         says(a, line, 'name a volume: slog0', expect=USAGE)

@@ -187,7 +187,9 @@ goal_move (struct agent *a)
     return stop (status, "moved in %d ms, except for what is named above",
                  took);
   if (was_there && !o->other)
-    return stop (status, "nothing moved; %s serves",
-                 command_word (a->node.json, "peer-node"));
+    return stop (status,
+                 "nothing moved; %s serves. To move the pools to this machine, "
+                 "run twinlog move %s there",
+                 command_word (a->node.json, "peer-node"), o->volume);
   return stop (status, "done, in %d ms", took);
 }

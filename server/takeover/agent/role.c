@@ -184,7 +184,10 @@ attach (struct agent *a)
 static enum tl_result
 detach (struct agent *a)
 {
-  if (!announce (a, "detaching the volume"))
+  /* A standby has no device, but may have what a device left behind. */
+  bool quiet = a->facts.node.role != TL_PRIMARY && !a->facts.device;
+
+  if (quiet ? a->options.dry_run : !announce (a, "detaching the volume"))
     return TL_RESULT_DONE;
   a->detach_tried = true; /* it may take effect after it has timed out */
   return machine_detach () ? TL_RESULT_DONE
