@@ -165,15 +165,13 @@ conclude (struct observer *o, const struct takeover_status *node,
 
   if (s->loss == TL_LOSS_UNKNOWN && report->log_loss[0])
     s->loss = TL_LOSS_POSSIBLE;
-  event = event_add (o->events, planned ? "move" : "takeover",
-                     "took over from %s%s; cause: %s; pause: %s; %s",
-                     node->volume.peer,
-                     report->served ? "" : ", but not everything is served",
-                     planned       ? "a handover"
-                     : s->cause[0] ? s->cause
-                                   : "unknown",
-                     pause ? event_duration (pause, text) : "unknown",
-                     loss_in_words (s->loss));
+  event = event_add (
+      o->events, planned ? "move" : "takeover",
+      "%s from %s%s%s%s; pause: %s; %s", planned ? "planned move" : "took over",
+      node->volume.peer, report->served ? "" : ", but not everything is served",
+      planned ? "" : "; cause: ", planned || s->cause[0] ? s->cause : "unknown",
+      pause ? event_duration (pause, text) : "unknown",
+      loss_in_words (s->loss));
   set_pause (add_facts (s, event), pause);
   if (!planned)
     event_alerts (event);

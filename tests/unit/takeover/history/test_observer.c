@@ -121,6 +121,15 @@ START_TEST (stall)
 }
 END_TEST
 
+START_TEST (planned_move)
+{
+  begin (STANDBY);
+  pass (1, PROMOTED "," SERVES "," JOINED ",'handed-over':true");
+  ck_assert_str_eq (alerts (), "");
+  assert_says (last_text (), "planned move from a; pause: ");
+}
+END_TEST
+
 START_TEST (earlier_peer_moves)
 {
   begin (STANDBY);
@@ -296,7 +305,7 @@ START_TEST (findings_in_other_alerts)
 }
 END_TEST
 
-UNIT_MAIN ("observer", takeovers, stall, earlier_peer_moves, unseen_beginning,
-           one_machine_for_days, flapping, one_machine_speaks, outages,
-           loss_is_recalled, findings_once, findings_flap,
+UNIT_MAIN ("observer", takeovers, stall, planned_move, earlier_peer_moves,
+           unseen_beginning, one_machine_for_days, flapping, one_machine_speaks,
+           outages, loss_is_recalled, findings_once, findings_flap,
            findings_of_two_machines, findings_in_other_alerts)
