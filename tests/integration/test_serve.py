@@ -273,6 +273,10 @@ def test_generator():
         server.run('sh', '-c', 'cd /run/units;'
                    ' cat $(sed -n s/^Requires=//p nfs-server*/*) /dev/null'),
         ['reload-nfs'], 'what nfs-server starts')
+    pair.contains(
+        server.run('cat', '/run/units/nfs-server.service.d/twinlog.conf'),
+        ['\nDescription=Replaced by twinlog-nfs@slog1;',
+         ' systemctl stop twinlog-serving@slog1.target\n'], 'its status')
 
 
 if __name__ == '__main__':

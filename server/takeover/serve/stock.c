@@ -67,7 +67,7 @@ serve_generate (const char *configuration, const char *output)
 {
   static const char *const units[] = {SERVE_STOCK_UNITS};
   char file[PATH_MAX], path[PATH_MAX], volume[NAME_MAX + 1];
-  char pending[PATH_MAX] = "";
+  char pending[PATH_MAX] = "", server[1024];
 
   if (!serve_find_nfs (configuration, NULL, file))
     return TL_DONE;
@@ -79,6 +79,14 @@ serve_generate (const char *configuration, const char *output)
   if (serve_is_pending (volume))
     snprintf (pending, sizeof pending,
               "ConditionPathExists=|" SERVE_PENDING "\n", volume);
+  /* The stop of an inactive unit runs nothing, and RefuseManualStop= would fail
+   * a restart and the package's scripts.  So only the status can tell.
+   */
+  snprintf (server, sizeof server,
+            "Description=Replaced by twinlog-nfs@%s; to stop NFS, run "
+            "systemctl stop twinlog-serving@%s.target\n"
+            "Requires=" EXPORTS_UNIT "\n",
+            volume, volume);
   for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
     snprintf (path, sizeof path, "%s/%s.d", output, units[i]);
     mkdir (path, 0755);
@@ -90,8 +98,8 @@ serve_generate (const char *configuration, const char *output)
                       "[Unit]\n"
                       "Documentation=man:twinlog-services(7)\n"
                       "%s%sConditionPathExists=%s!%s\n",
-                      i == 0 ? "Requires=" EXPORTS_UNIT "\n" : "", pending,
-                      pending[0] ? "|" : "", file))
+                      i == 0 ? server : "", pending, pending[0] ? "|" : "",
+                      file))
       return serve_complain (TL_FAILED, "cannot write %s: %m", path);
   }
   return TL_DONE;
