@@ -13,13 +13,10 @@
 #include "lib/clock.h"
 #include "commands.h"
 
-#include "config/parameters.h"
-#include "config/typed.h"
 #include "lib/exit.h"
 #include "config/config.h"
 #include "store/limit.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
@@ -28,14 +25,10 @@
 #include <unistd.h>
 
 #define MIB (UINT64_C (1) << 20)
-#define GROUPS 2.0           /* what five groups have, in zfs_wrlog_data_max */
-#define GROUPS_UNSEEN 2.5    /* five groups, in those two that zpool counts */
-#define LEAST (64 * MIB)     /* that ZFS takes for a log */
-#define EXAMPLE (8192 * MIB) /* where no log is named */
+#define GROUPS 2.0        /* what five groups have, in zfs_wrlog_data_max */
+#define GROUPS_UNSEEN 2.5 /* five groups, in those two that zpool counts */
 #define UNWRITTEN                                                              \
-  (8192 * MIB)     /* zfs_wrlog_data_max at most, unless it is set */
-#define SECONDS 10 /* to watch a log; two groups, if it has little to do */
-#define SECONDS_MAX 1000000000
+  (8192 * MIB)              /* zfs_wrlog_data_max at most, unless it is set */
 #define BLOCKS_ENOUGH 10000 /* to tell what the machine writes */
 #define RATIO_MOST 8.0      /* 512 bytes in a block of 4 KiB */
 
@@ -51,7 +44,7 @@ size_room (uint64_t size)
   const uint64_t lost = 9 * MIB / 2;
   uint64_t part = 512 * MIB, space;
 
-  if (size < LEAST)
+  if (size < SIZE_LEAST)
     return 0;
   space = size - lost;
   if (space / part < 16)
@@ -66,10 +59,10 @@ size_room (uint64_t size)
 uint64_t
 size_for_room (uint64_t room)
 {
-  uint64_t size = LEAST + room / LEAST * LEAST;
+  uint64_t size = SIZE_LEAST + room / SIZE_LEAST * SIZE_LEAST;
 
   while (size_room (size) < room)
-    size += LEAST;
+    size += SIZE_LEAST;
   return size;
 }
 
@@ -118,91 +111,6 @@ size_never_full (const struct size_zfs *zfs)
                                    GROUPS * size_ratio (zfs, &measured)));
 }
 
-/* ---- The line ---- */
-
-/* As people name a pool: by a dataset or its directory, too. */
-static bool
-take_pool (const char *word, char *pool, size_t size)
-{
-  size_t length;
-
-  word += word[0] == '/';
-  length = strcspn (word, "/");
-  if (!isalpha ((unsigned char)word[0]) || length >= size)
-    return false;
-  snprintf (pool, size, "%.*s", (int)length, word);
-  return true;
-}
-
-static int
-take_size (const char *word, uint64_t *size, char *error, size_t error_size)
-{
-  const struct tl_host host = {0}; /* a size needs nothing of it */
-  struct tl_parameters parameters;
-  int status;
-
-  tl_parameters_init (&parameters, &host);
-  status = tl_parameters_set (&parameters, "size", word, error, error_size);
-  *size = parameters.config.size;
-  tl_parameters_clear (&parameters);
-  if (status == -1 || *size >= LEAST)
-    return status;
-  return command_explain (-1, error, error_size,
-                          "%s: ZFS rejects a log device smaller than 64 MiB",
-                          word);
-}
-
-/* A number and its unit, which the shell has parted: 8 GiB. */
-static bool
-take_parted (const char *number, const char *unit, uint64_t *size)
-{
-  char both[64], error[256];
-
-  return unit && !number[strspn (number, "0123456789")] &&
-         (size_t)snprintf (both, sizeof both, "%s %s", number, unit) <
-             sizeof both &&
-         take_size (both, size, error, sizeof error) == 0;
-}
-
-int
-size_parse (const struct arguments *arguments, struct size_wanted *wanted,
-            char *error, size_t error_size)
-{
-  const char *seconds = arguments->value[OPTION_SECONDS];
-  uint64_t time = SECONDS * TL_TYPED_SECOND;
-
-  *wanted = (struct size_wanted){0};
-  if (seconds && !tl_typed_option_seconds (&time, seconds, 0,
-                                           SECONDS_MAX * TL_TYPED_SECOND))
-    return command_explain (-1, error, error_size,
-                            "--seconds %s: expected seconds from 0 to %d, such "
-                            "as 30, 0.5 or 500ms",
-                            seconds, SECONDS_MAX);
-  wanted->seconds = (double)time / TL_TYPED_SECOND;
-  for (unsigned i = 0; i < arguments->n_words; i++) {
-    const char *word = arguments->words[i];
-    bool is_size;
-
-    word += strspn (word, " \t\n");
-    is_size = isdigit ((unsigned char)word[0]);
-
-    if (is_size ? wanted->size != 0 : wanted->pool[0] != '\0')
-      return command_explain (-1, error, error_size,
-                              "one pool and one size, such as 8GiB: \"%s\" is "
-                              "too much",
-                              word);
-    if (is_size && take_parted (word, arguments->words[i + 1], &wanted->size))
-      i++;
-    else if (is_size) {
-      if (take_size (word, &wanted->size, error, error_size) == -1)
-        return -1;
-    } else if (!take_pool (word, wanted->pool, sizeof wanted->pool))
-      return command_explain (-1, error, error_size,
-                              "\"%s\" is neither a pool nor a size", word);
-  }
-  return 0;
-}
-
 /* ---- The answer ---- */
 
 /* What was seen of a pool's log. */
@@ -211,6 +119,7 @@ struct watched {
   uint64_t most;   /* bytes in use */
   uint64_t fallen; /* blocks that went to the disks of a pool */
   bool mixed;      /* ... and some of them may be of other pools */
+  bool idle;       /* ... or a log device was not in use, as in write-through */
 };
 
 static int
@@ -232,6 +141,7 @@ watch (const char *root, const struct size_wanted *wanted,
       return status;
     used = (uint64_t)((double)log.used * GROUPS_UNSEEN);
     watched->room = log.room;
+    watched->idle |= log.idle;
     if (watched->most < used)
       watched->most = used < log.room ? used : log.room;
     /* The sum falls when a dataset is unmounted. */
@@ -288,7 +198,9 @@ show_watched (const struct size_wanted *wanted, const struct watched *watched,
            "  blocks that found no room in a log: ",
            wanted->pool, tl_amount (watched->room, one), wanted->seconds,
            tl_amount (watched->most, two));
-  if (watched->mixed)
+  if (watched->idle)
+    fputs ("unknown\n    a log device is offline or has failed\n", stream);
+  else if (watched->mixed)
     fprintf (stream,
              "unknown\n    this ZFS counts all pools together: %" PRIu64 "\n",
              watched->fallen);
@@ -313,18 +225,49 @@ show_lines (const struct size_zfs *zfs, uint64_t room, double ratio,
     dirty = UNWRITTEN / 2;
   if (unwritten > 2 * dirty)
     unwritten = 2 * dirty;
+  fputs (
+      "The limits also throttle asynchronous writes, and every other pool.\n",
+      stream);
   fprintf (stream, "\noptions zfs zfs_dirty_data_max=%" PRIu64 "\n", dirty);
   if (!zfs->unlimited)
     fprintf (stream, "options zfs zfs_wrlog_data_max=%" PRIu64 "\n", unwritten);
 }
 
+/* A full log loses nothing, so lower limits need a reason. */
+static void
+advise (const struct size_wanted *wanted, const struct watched *watched,
+        const struct size_zfs *zfs, double ratio, FILE *stream)
+{
+  char size[TL_AMOUNT_TEXT];
+
+  if (wanted->size)
+    fprintf (stream,
+             "\nOnly if a log of %s overflows under your usual load, and\n"
+             "cannot be enlarged,",
+             tl_amount (wanted->size, size));
+  else if (watched->room && watched->fallen && !watched->mixed &&
+           !watched->idle)
+    fputs ("\nThe log has overflowed, which loses nothing but slows commits.\n"
+           "If you cannot enlarge it,",
+           stream);
+  else {
+    fputs (
+        "\nNo overflow was seen, so leave the ZFS options as they are.\n"
+        "To find one, run twinlog size POOL --seconds 10m under peak load.\n",
+        stream);
+    return;
+  }
+  fputs (" lower these limits in /etc/modprobe.d/zfs.conf\non both machines.\n",
+         stream);
+  show_lines (zfs, wanted->size ? size_room (wanted->size) : watched->room,
+              ratio, stream);
+}
+
 int
 size_report (const char *root, const struct size_wanted *wanted, FILE *stream)
 {
-  uint64_t size = wanted->size ? wanted->size : EXAMPLE;
-  uint64_t room = size_room (size);
   struct watched watched = {0};
-  char error[1024], one[TL_AMOUNT_TEXT];
+  char error[1024];
   struct size_zfs zfs;
   bool measured;
   double ratio;
@@ -342,13 +285,7 @@ size_report (const char *root, const struct size_wanted *wanted, FILE *stream)
     show_watched (wanted, &watched, stream);
   else if (wanted->pool[0])
     fprintf (stream, "%s: no log device\n", wanted->pool);
-  if (watched.room && !wanted->size) {
-    room = watched.room;
-    fprintf (stream, "\nFor this log");
-  } else
-    fprintf (stream, "\nFor a log of %s", tl_amount (size, one));
-  fprintf (stream, ", in /etc/modprobe.d/zfs.conf of both machines:\n");
-  show_lines (&zfs, room, ratio, stream);
+  advise (wanted, &watched, &zfs, ratio, stream);
   return TL_DONE;
 }
 

@@ -7,6 +7,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#define SIZE_LEAST (UINT64_C (64) << 20) /* bytes that ZFS takes for a log */
+
 struct arguments;
 
 /* The line of `twinlog size`. */
@@ -55,6 +57,7 @@ void size_read_zfs (const char *root, const char *pool, struct size_zfs *zfs);
 struct size_log {
   uint64_t room; /* 0: there is none */
   uint64_t used; /* by what ZFS has closed the books on: see size.c */
+  bool idle;     /* a log device is offline or has failed */
 };
 
 /* Ask zpool.  An exit status; where not 0, one line is in ERROR. */

@@ -8,6 +8,7 @@
 #include "store/limit.h"
 
 #include <dirent.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -165,6 +166,8 @@ parse_list (char *text, struct size_log *log)
              sscanf (line, "%*s %*s %" SCNu64 " %" SCNu64, &used, &left) == 2) {
       log->used += used;
       log->room += used + left;
+      log->idle |= fnmatch ("*[ \t]@(OFFLINE|FAULTED|UNAVAIL|REMOVED)*", line,
+                            FNM_EXTMATCH) == 0;
     }
   }
 }

@@ -103,7 +103,7 @@ setup_conclude (const struct setup_job *job)
       break;
     json_decref (verdict);
   }
-  printf ("# twinlog size %s prints the ZFS options that fit this log.\n",
+  printf ("# twinlog size %s shows, under load, if the log overflows.\n",
           job->pool);
   name_mail (job);
   check_takeover_show (verdict);

@@ -240,10 +240,8 @@ START_TEST (test_pool)
       "  in use within 0.05 s: at most 2560 MiB\n"
       "  blocks that found no room in a log: 0\n"
       "\n"
-      "For this log, in /etc/modprobe.d/zfs.conf of both machines:\n"
-      "\n"
-      "options zfs zfs_dirty_data_max=1717567488\n"
-      "options zfs zfs_wrlog_data_max=2013265920\n");
+      "No overflow was seen, so leave the ZFS options as they are.\n"
+      "To find one, run twinlog size POOL --seconds 10m under peak load.\n");
 }
 END_TEST
 
@@ -281,6 +279,8 @@ import_pool (const char *name)
   ck_assert_int_eq (mkdir (unit_path (path), 0777), 0);
 }
 
+static const char *log_health = "ONLINE";
+
 /* What `twinlog size tank` says, while the counters change. */
 static const char *
 watch_tank (void)
@@ -290,8 +290,8 @@ watch_tank (void)
 
   snprintf (text, sizeof text,
             "#!/bin/sh\n/bin/cp -r '%s/later/zfs' '%s/proc/spl/kstat'\n"
-            "printf 'logs -\\n\\tlog\\t9000000000\\t0\\t8053063680\\n'\n",
-            unit_scratch, unit_scratch);
+            "printf 'logs -\\n\\tlog\\t9000000000\\t0\\t8053063680\\t%s\\n'\n",
+            unit_scratch, unit_scratch, log_health);
   make_zpool ("", 0);
   unit_file ("bin/zpool", text);
   ck_assert_int_eq (report (unit_scratch, &wanted, text, sizeof text), TL_DONE);
@@ -326,6 +326,7 @@ START_TEST (test_other_pools)
   assert_has (text, "takes 6.5 bytes of the log (the most");
   assert_has (text, "no room in a log: unknown\n"
                     "    this ZFS counts all pools together: 7\n");
+  ck_assert_ptr_null (strstr (text, "options zfs"));
   assert_has (watch_tank (), "no room in a log: 0\n");
 
   /* Later versions count for each dataset too. */
@@ -336,6 +337,18 @@ START_TEST (test_other_pools)
   text = watch_tank ();
   assert_has (text, "takes 2.0 bytes of the log (as counted for the pool's");
   assert_has (text, "no room in a log: 3\n");
+  assert_has (text, "The log has overflowed");
+  assert_has (text, "asynchronous writes, and every other pool.\n\n"
+                    "options zfs zfs_dirty_data_max=1717567488\n"
+                    "options zfs zfs_wrlog_data_max=2013265920\n");
+
+  /* In write-through, every block goes to the disks. */
+  log_health = "OFFLINE";
+  count_blocks ("tank/objset-0x105", 10000, 10002);
+  text = watch_tank ();
+  assert_has (text, "a log device is offline");
+  ck_assert_ptr_null (strstr (text, "options zfs"));
+  log_health = "ONLINE";
 
   /* A dataset is unmounted and mounted again. */
   count_blocks ("tank/objset-0x105", 10000, 0);
@@ -375,7 +388,10 @@ START_TEST (test_no_zfs)
       "  a written byte takes 6.5 bytes of the log (the most that is to be "
       "expected)\n"
       "\n"
-      "For a log of 8192 MiB, in /etc/modprobe.d/zfs.conf of both machines:\n"
+      "Only if a log of 8192 MiB overflows under your usual load, and\n"
+      "cannot be enlarged, lower these limits in /etc/modprobe.d/zfs.conf\n"
+      "on both machines.\n"
+      "The limits also throttle asynchronous writes, and every other pool.\n"
       "\n"
       "options zfs zfs_dirty_data_max=618659840\n"
       "options zfs zfs_wrlog_data_max=618659840\n");
