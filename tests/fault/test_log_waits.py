@@ -136,7 +136,7 @@ def superseded(**settings):
     both.a.resume()
     both.a.wait(60, role='Secondary', disk_state='UpToDate')
     writers.wait(1.5)
-    both.a.says('no longer primary', 'The pool stands still')
+    both.a.says('no longer primary', 'The pool is blocked')
     return both, writers
 
 

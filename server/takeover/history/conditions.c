@@ -110,7 +110,7 @@ static const struct rule {
                           "the pair has run on one machine", "protected",
                           "both machines have a copy again"},
     [CONDITION_READINESS] = {judge_readiness, 5, "not-ready",
-                             "the pair has not been ready for a takeover",
+                             "takeover readiness has not been confirmed",
                              "ready", "a crash would be taken over again"},
 };
 

@@ -156,7 +156,7 @@ void
 keeper_stood_still (struct keeper *keeper)
 {
   if (!keeper->mute)
-    drop (keeper, "this machine has stood still");
+    drop (keeper, "this machine was frozen");
 }
 
 void

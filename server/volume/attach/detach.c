@@ -115,7 +115,7 @@ warn_of_removal (void)
                  "\"The log device is dead\" in twinlog-recovery(7)");
 }
 
-#define STANDS_STILL "see \"The pool stands still\" in twinlog-recovery(7)"
+#define SEE_BLOCKED "see \"The pool is blocked\" in twinlog-recovery(7)"
 
 static int
 refuse_in_use (const char *control, const char *volume, int index,
@@ -129,15 +129,14 @@ refuse_in_use (const char *control, const char *volume, int index,
     return command_complain (
         TL_REFUSED,
         "/dev/%s is in use: %s. To release it, run twinlog move %s; if its "
-        "requests wait, " STANDS_STILL,
+        "requests wait, " SEE_BLOCKED,
         device_word (index).text, who, volume);
   return command_complain (
       TL_REFUSED,
       "/dev/%s is in use: %s. %s it first: umount, zpool export or zpool "
       "remove; --disconnect fails its requests, and then zpool remove may hang",
       device_word (index).text, who,
-      known ? "Release"
-            : "With takeover=, " STANDS_STILL ". Otherwise release");
+      known ? "Release" : "With takeover=, " SEE_BLOCKED ". Otherwise release");
 }
 
 int

@@ -87,8 +87,8 @@ tl_hold_look (struct tl_node *node)
   if (stranded)
     tl_trouble (node, TL_AT_HELD,
                 "this node is no longer primary, and its clients' requests "
-                "wait because the peer may take over: see \"The pool stands "
-                "still\" in twinlog-recovery(7)");
+                "wait because the peer may take over: see \"The pool is "
+                "blocked\" in twinlog-recovery(7)");
   else
     tl_trouble_over (node, TL_AT_HELD, "no client waits for a takeover now");
   tl_plain_look (node, waits);
