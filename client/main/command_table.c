@@ -92,7 +92,7 @@ const struct command command_table[] = {
     },
     {
         .name = "reload",
-        .group = GROUP_DAILY,
+        .group = GROUP_SETUP,
         .operands = "[VOLUME]",
         .help = "Apply the configuration file and the keys to a running node",
         .example = "slog0",
@@ -115,7 +115,7 @@ const struct command command_table[] = {
     },
     {
         .name = "wait",
-        .group = GROUP_DAILY,
+        .group = GROUP_INSPECTION,
         .operands = "[VOLUME]",
         .help = "Wait until the node or its peer reaches a state",
         .example = "slog0 --for peer:UpToDate --timeout 60s",
@@ -136,7 +136,7 @@ const struct command command_table[] = {
     },
     {
         .name = "verify",
-        .group = GROUP_DAILY,
+        .group = GROUP_INSPECTION,
         .operands = "[VOLUME]",
         .help = "Compare both copies online, and resync blocks that differ",
         .example = "slog0",
@@ -144,7 +144,7 @@ const struct command command_table[] = {
     },
     {
         .name = "metrics",
-        .group = GROUP_DAILY,
+        .group = GROUP_INSPECTION,
         .takes = TAKES_VOLUMES,
         .operands = "[VOLUME ...]",
         .help = "Print the status as Prometheus metrics",
@@ -155,7 +155,7 @@ const struct command command_table[] = {
     },
     {
         .name = "help",
-        .group = GROUP_DAILY,
+        .group = GROUP_INSPECTION,
         .takes = TAKES_COMMAND,
         .operands = "[COMMAND]",
         .help = "List the commands, or show the options of one",
@@ -163,7 +163,7 @@ const struct command command_table[] = {
     },
     {
         .name = "setup",
-        .group = GROUP_SETUP,
+        .group = GROUP_DAILY,
         .takes = TAKES_REST,
         .help = "Give a pool a replicated log and automatic takeover",
         .run = command_setup,
@@ -248,7 +248,7 @@ const struct command command_table[] = {
     },
     {
         .name = "failover",
-        .group = GROUP_RECOVERY,
+        .group = GROUP_DAILY,
         .takes = TAKES_REST,
         .help = "Take the pools over from a machine that has failed",
         .run = command_takeover,
@@ -312,7 +312,7 @@ const struct command command_table[] = {
     {
         .name = "bug-report",
         .no_control = true,
-        .group = GROUP_RECOVERY,
+        .group = GROUP_DAILY,
         .operands = "[VOLUME]",
         .help = "Collect versions, settings and logs, without secrets",
         .example = "--output twinlog-report.txt",

@@ -16,7 +16,8 @@ struct command_option {
 #define COMMAND_OPTIONS 16 /* of one command, with the end of the list */
 
 enum command_group {
-  GROUP_DAILY,
+  GROUP_DAILY, /* all that a pair of twinlog setup usually needs */
+  GROUP_INSPECTION,
   GROUP_SETUP,
   GROUP_RECOVERY,
   GROUP_MANUAL,

@@ -89,8 +89,9 @@ show_command (const struct command *command, FILE *stream)
 static void
 show_all (FILE *stream)
 {
-  static const char *const titles[] = {[GROUP_DAILY] = "Daily use",
-                                       [GROUP_SETUP] = "Setup",
+  static const char *const titles[] = {[GROUP_DAILY] = "Everyday commands",
+                                       [GROUP_INSPECTION] = "Inspection",
+                                       [GROUP_SETUP] = "Configuration",
                                        [GROUP_RECOVERY] = "Recovery",
                                        [GROUP_MANUAL] = "Manual operation"};
 
@@ -100,6 +101,8 @@ show_all (FILE *stream)
     for (const struct command *c = command_table; c->name; c++)
       if (c->group == group)
         fprintf (stream, "  %-16s %s\n", c->name, c->help);
+    if (group == GROUP_DAILY)
+      fputs ("\nThe remaining commands are for special cases.\n", stream);
   }
   fputs ("\nOptions:\n", stream);
   for (unsigned i = 0; i < OPTIONS; i++)

@@ -98,7 +98,8 @@ END_TEST
 START_TEST (a_line_for_each_command)
 {
   static const char *const titles[] = {
-      "\nDaily use:\n", "\nSetup:\n", "\nRecovery:\n", "\nManual operation:\n"};
+      "\nEveryday commands:\n", "\nInspection:\n", "\nConfiguration:\n",
+      "\nRecovery:\n", "\nManual operation:\n"};
   const char *text = help (NULL), *line, *title;
   char name[32];
 
@@ -114,6 +115,20 @@ START_TEST (a_line_for_each_command)
     ck_assert_msg (title && line > title && line < strstr (title, "\n\n"), "%s",
                    c->name);
   }
+}
+END_TEST
+
+START_TEST (everyday_commands_come_first)
+{
+  static const char *const names[] = {
+      "\n  setup ", "\n  status ",        "\n  check ",    "\n  history ",
+      "\n  move ",  "\n  write-through ", "\n  failover ", "\n  bug-report "};
+  const char *text = help (NULL), *rest = strstr (text, "\nThe remaining");
+
+  for (int i = 0; i < UNIT_COUNT (names); i++)
+    ck_assert_msg (rest && strstr (text, names[i]) && !strstr (rest, names[i]),
+                   "%s", names[i]);
+  ck_assert_ptr_nonnull (strstr (rest, "\n  reload "));
 }
 END_TEST
 
@@ -158,4 +173,5 @@ START_TEST (each_example_parses)
 END_TEST
 
 UNIT_MAIN ("help", all_fits_80_columns, a_line_for_each_command,
-           each_command_shows_its_own_options, each_example_parses)
+           everyday_commands_come_first, each_command_shows_its_own_options,
+           each_example_parses)
