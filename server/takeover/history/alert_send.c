@@ -21,7 +21,7 @@ set_variables (const struct alert *alert)
   setenv ("TWINLOG_VOLUME", alert->config->volume, 1);
   setenv ("TWINLOG_NODE", alert->config->node, 1);
   setenv ("TWINLOG_PEER_NODE",
-          event_ascii (text_in (alert->node, "peer-node"), text), 1);
+          event_clean (text_in (alert->node, "peer-node"), text), 1);
 }
 
 /* The mailer adds Date:, Message-ID: and the domains. */
@@ -63,7 +63,7 @@ deliver (const char *const *argv, const char *name, char why[EVENT_TEXT],
   else
     snprintf (why, EVENT_TEXT, "%s exited with status %d", name, run.status);
   run.output[strcspn (run.output, "\n")] = '\0';
-  event_ascii (run.output, output);
+  event_clean (run.output, output);
   run_clear (&run);
   return run.status == 0;
 }

@@ -122,7 +122,7 @@ paragraph (FILE *out, const char *format, ...)
   char text[EVENT_TEXT], clean[EVENT_TEXT];
 
   FORMAT_INTO (text, format);
-  fprintf (out, "  %s\n", event_ascii (text, clean));
+  fprintf (out, "  %s\n", event_clean (text, clean));
 }
 
 static const char *

@@ -6,7 +6,7 @@
 #include <time.h>
 
 const char *
-event_ascii (const char *text, char clean[EVENT_TEXT])
+event_clean (const char *text, char clean[EVENT_TEXT])
 {
   return tl_copy_printable (text, clean, EVENT_TEXT, false);
 }
@@ -16,7 +16,7 @@ event_set (json_t *event, const char *key, const char *text)
 {
   char clean[EVENT_TEXT];
 
-  json_object_set_new (event, key, json_string (event_ascii (text, clean)));
+  json_object_set_new (event, key, json_string (event_clean (text, clean)));
   return event;
 }
 

@@ -28,7 +28,7 @@ size_t event_after (const json_t *list, const char *id);
 /* A new list by time, in which each machine's events keep their order. */
 json_t *events_in_order (const json_t *list);
 
-const char *event_ascii (const char *text, char clean[EVENT_TEXT]);
+const char *event_clean (const char *text, char clean[EVENT_TEXT]);
 const char *event_duration (int64_t milliseconds, char text[32]);
 const char *event_time (const json_t *event, char text[40]); /* local */
 

@@ -53,7 +53,7 @@ note_loss (struct observer *o, const struct takeover_status *node)
 {
   char loss[EVENT_TEXT];
 
-  event_ascii (node->own.log_loss, loss);
+  event_clean (node->own.log_loss, loss);
   if (!loss[0] || !is_primary (node) || strcmp (loss, o->loss) == 0)
     return;
   memcpy (o->loss, loss, sizeof loss);
@@ -68,7 +68,7 @@ observer_recall (struct observer *o, const json_t *event, int64_t age)
   if (status_is_true (event, "peer"))
     return;
   if (event_is (event, "loss"))
-    event_ascii (text_in (event, "text"), o->loss);
+    event_clean (text_in (event, "text"), o->loss);
   succession_recall (&o->succession, event);
   conditions_recall (o, event, age);
 }

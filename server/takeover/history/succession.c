@@ -258,7 +258,7 @@ succession_recall (struct succession *s, const json_t *event)
   else if (event_is (event, "promoted") || event_is (event, "handover")) {
     s->stage = STAGE_PROMOTED;
     s->handed_over = event_is (event, "handover");
-    event_ascii (text_in (event, "cause"), s->cause);
+    event_clean (text_in (event, "cause"), s->cause);
     s->loss = loss_in (event);
   }
 }

@@ -85,7 +85,7 @@ add_move (json_t *report)
   static bool left;
 
   if (status_says (report, "next", "move")) {
-    event_ascii (text_in (report, "text"), cause);
+    event_clean (text_in (report, "text"), cause);
     left = false;
   } else if (status_says (report, "reason", "peer-serves"))
     left = true;
