@@ -55,7 +55,7 @@ struct arguments {
   const struct command *command; /* NULL: none, with --help or --version */
   const char *name;              /* of the command */
   const char *volume;            /* NULL: not named */
-  const char *setting;           /* of write-through: on, off or NULL */
+  const char *setting;           /* on, off, a duration, or NULL */
   const char *words[WORDS_MAX];  /* of a command that takes several */
   unsigned n_words;
   char **rest; /* for a command that parses its own words; up to a NULL */

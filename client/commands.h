@@ -35,6 +35,9 @@ int command_check (const struct arguments *arguments);
 /* How large the log of a pool should be: size.h. */
 int command_size (const struct arguments *arguments);
 
+int check_maintenance (const struct arguments *arguments, char *error,
+                       size_t error_size);
+int command_maintenance (const struct arguments *arguments);
 int command_write_through (const struct arguments *arguments);
 int command_bug_report (const struct arguments *arguments);
 

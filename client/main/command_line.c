@@ -8,8 +8,11 @@
 
 #include "config/typed.h"
 #include "core/view.h"
+#include "query/volume.h"
 
+#include <ctype.h>
 #include <string.h>
+#include <unistd.h>
 
 #define TIMEOUT_MAX 1000000 /* seconds */
 
@@ -61,7 +64,7 @@ parse_word (struct arguments *arguments, const char *word, char *error,
     return parse_command (arguments, word, error, error_size);
   takes = arguments->command->takes;
   /* The last word is the setting. */
-  if (takes == TAKES_SETTING) {
+  if (takes == TAKES_SETTING || takes == TAKES_DURATION) {
     const char *before = arguments->setting;
 
     arguments->setting = word;
@@ -93,20 +96,31 @@ find_option (const struct command *command, enum option option)
   return NULL;
 }
 
+/* A volume's name may begin with a digit too. */
+static bool
+means_duration (const struct arguments *arguments, const char *word)
+{
+  if (arguments->volume || !tl_name_valid (word))
+    return true;
+  return isdigit ((unsigned char)word[0]) &&
+         access (volume_file (NULL, word), F_OK) != 0;
+}
+
 /* A single word other than on and off is the volume.  False: it is wrong. */
 static bool
 settle_setting (struct arguments *arguments)
 {
   const char *word = arguments->setting;
 
-  if (arguments->command->takes != TAKES_SETTING ||
-      (word && (strcmp (word, "on") == 0 || strcmp (word, "off") == 0)))
+  if (!word || strcmp (word, "on") == 0 || strcmp (word, "off") == 0 ||
+      (arguments->command->takes == TAKES_DURATION &&
+       means_duration (arguments, word)))
     return true;
   if (arguments->volume)
     return false;
   arguments->volume = word;
   arguments->setting = NULL;
-  return !word || tl_name_valid (word);
+  return tl_name_valid (word);
 }
 
 /* Replace a pool's name in *WORD by that of its volume.  The volume of

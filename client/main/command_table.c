@@ -91,6 +91,16 @@ const struct command command_table[] = {
         .run = command_takeover,
     },
     {
+        .name = "maintenance",
+        .group = GROUP_DAILY,
+        .takes = TAKES_DURATION,
+        .operands = "[VOLUME] [DURATION|off]",
+        .help = "Suspend automatic moves and resets for a time",
+        .example = "slog0 30m",
+        .check = check_maintenance,
+        .run = command_maintenance,
+    },
+    {
         .name = "reload",
         .group = GROUP_SETUP,
         .operands = "[VOLUME]",

@@ -27,10 +27,11 @@ enum command_group {
 enum command_operands {
   TAKES_VOLUME,
   TAKES_VOLUMES,
-  TAKES_SETTING, /* a volume, and then on or off */
-  TAKES_WORDS,   /* any words, and no --control */
-  TAKES_COMMAND, /* the name of another command */
-  TAKES_REST,    /* it parses its own words and options, and prints its help */
+  TAKES_SETTING,  /* a volume, and then on or off */
+  TAKES_DURATION, /* ... or a time, which the command checks */
+  TAKES_WORDS,    /* any words, and no --control */
+  TAKES_COMMAND,  /* the name of another command */
+  TAKES_REST,     /* it parses its own words and options, and prints its help */
 };
 
 struct command {

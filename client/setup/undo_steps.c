@@ -270,7 +270,8 @@ forget (const struct setup_job *job)
 
   printf ("+ delete %s and the volume's state\n", job->file);
   setup_delete (host_path ("/var/lib/twinlog/%s.", volume),
-                "{pools,admitted,loss,peer-loss,unfenced.[0-9]*}{,.new}");
+                "{pools,admitted,loss,peer-loss,maintenance,unfenced.[0-9]*}"
+                "{,.new}");
   setup_delete (host_path ("/var/lib/twinlog/%s.%" PRIu64, volume, job->guid),
                 ".txg{,.new}");
   setup_delete (host_path ("/run/twinlog-%s.", volume),

@@ -29,6 +29,7 @@ integration_tests = [
   'fs_warning',
   'hints',
   'in_force',
+  'maintenance',
   'metrics',
   'multipath',
   'nbd_own',

@@ -97,7 +97,8 @@ def removed(debian, both):
     with open(debian.path(kept[1]), 'a') as file:
         file.write('spool = /srv/spool\n')
     records = [f'/var/lib/twinlog/slog0-alpha.{suffix}'
-               for suffix in ('pools', '4711.txg', 'loss', 'peer-loss')]
+               for suffix in ('pools', '4711.txg', 'loss', 'peer-loss',
+                              'maintenance')]
     records += ['/run/twinlog-slog0-alpha.settings']
     foreign = [f'/var/lib/twinlog/slog0-alpha.{rest}'  # of other volumes
                for rest in ('2.4711.txg', 'state1.pools', 'pools.loss')]

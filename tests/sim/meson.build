@@ -24,6 +24,7 @@ sim_sources = files(
   'machines/late.c',
   'machines/live.c',
   'machines/machine.c',
+  'machines/maintenance.c',
   'machines/mislead.c',
   'machines/needed.c',
   'machines/obedient.c',

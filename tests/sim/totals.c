@@ -138,6 +138,7 @@ static const struct {
     {T_HAND_BACKS, "moves because the primary failed to serve", false},
     {T_REBOOTS, "reboots because a pool stayed busy", false},
     {T_OUTAGE_ROUNDS, "rounds of lasting outages", false},
+    {T_MAINTENANCE_ORDERS, "orders of twinlog maintenance", false},
     {T_SERVICE_STOPS, "stops of the services by an operator", false},
     {T_GIVE_BACKS, "registrations without the pool", false},
     {T_RELEASES, "reservations cleared", false},

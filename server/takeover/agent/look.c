@@ -183,6 +183,7 @@ look_all (struct watcher *w)
   reap_worker (w);
   requests_look (w);
   look_at_node (w);
+  maintenance_look (w);
   if (machine_probe_peer (&w->a->node, &t->silence))
     report_soon (w);
   /* After the node and before the pools, so that the report misses no import.

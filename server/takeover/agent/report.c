@@ -311,6 +311,7 @@ report_send (struct watcher *w, struct tl_decision next)
   inspector_report (w, report);
   services_report (w, report);
   served_report (w, report);
+  maintenance_report (a, report);
   hang_report (w, report);
   sentinel_report (w, report);
   replay_report (w, report);

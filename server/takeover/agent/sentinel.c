@@ -48,6 +48,7 @@ decide (struct agent *a, const volatile struct pulse *pulse)
   t->node = a->node.facts;
   t->n_others = a->others.n;
   report_look (a);
+  maintenance_hear (a);
   hang_configure (a);
   t->hang.uptime = machine_uptime ();
   /* A new watcher does not share the pulse, but it reports. */

@@ -177,6 +177,7 @@ struct watcher {
   bool unrecordable;   /* the last one has failed */
   char *stored;        /* the content of the claims file */
   int64_t store_at;    /* after a failure */
+  int64_t order_at;    /* the same, for RECORD_MAINTENANCE */
   int64_t report_at;
   int64_t txg_at; /* no txg is stored before, since a write has failed */
 
@@ -269,6 +270,13 @@ void stop_look (struct watcher *w);
 /* After the services and the hangs. */
 void served_look (struct watcher *w);
 void served_report (const struct watcher *w, json_t *report);
+
+/* ---- maintenance.c ---- */
+
+/* After the requests and the node.  The sentinel only hears the reports. */
+void maintenance_look (struct watcher *w);
+void maintenance_hear (struct agent *a);
+void maintenance_report (const struct agent *a, json_t *report);
 
 /* ---- hang.c and hang_report.c ---- */
 

@@ -61,6 +61,27 @@ note_loss (struct observer *o, const struct takeover_status *node)
              "possible");
 }
 
+static void
+note_maintenance (struct observer *o, const struct takeover_status *node)
+{
+  struct tl_maintenance_order order =
+      tl_report_order (json_object_get (node->own.json, TL_ORDER_KEY));
+  bool changed = o->order != 0 && order.number != o->order;
+
+  if (!node->own.fresh || !node->own.has_step)
+    return;
+  if (order.left > 0 && (!o->maintained || changed))
+    event_add (o->events, "maintenance",
+               "automatic moves and resets are suspended for %u min",
+               (unsigned)((order.left - 1) / (60 * TL_SECOND_US) + 1));
+  else if (order.left == 0 && o->maintained)
+    event_add (o->events, "maintenance-ended", "maintenance %s",
+               tl_maintenance_is_off (order.number) ? "was turned off"
+                                                    : "has expired");
+  o->maintained = order.left > 0;
+  o->order = order.number;
+}
+
 void
 observer_recall (struct observer *o, const json_t *event, int64_t age)
 {
@@ -69,6 +90,8 @@ observer_recall (struct observer *o, const json_t *event, int64_t age)
     return;
   if (event_is (event, "loss"))
     event_clean (text_in (event, "text"), o->loss);
+  if (event_is (event, "maintenance") || event_is (event, "maintenance-ended"))
+    o->maintained = event_is (event, "maintenance");
   succession_recall (&o->succession, event);
   conditions_recall (o, event, age);
 }
@@ -85,6 +108,7 @@ observer_look (struct observer *o, const struct takeover_status *node,
     note_changes (o, node);
     succession_look (o, node);
     note_loss (o, node);
+    note_maintenance (o, node);
     json_decref (o->before);
     o->before = json_incref ((json_t *)node->volume.json);
   }

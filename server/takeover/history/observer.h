@@ -55,6 +55,8 @@ struct observer {
   struct condition conditions[CONDITIONS];
   struct lasting findings[TL_FINDINGS][PLACES];
   char loss[EVENT_TEXT]; /* the last accepted one that was told */
+  bool maintained;       /* by the last event about maintenance */
+  uint64_t order;        /* ... and its number, unless it was recalled */
   unsigned changes;      /* of the redundancy, until CHANGES_END */
   int64_t changes_end;
 };

@@ -62,6 +62,7 @@ static bool
 parse (const json_t *message, struct agent_request *request)
 {
   request->pool = decimal_in (message, "pool");
+  request->seconds = (uint32_t)(milliseconds_in (message, "seconds") / 1000);
   for (request->kind = 0; request->kind < REQUEST_KINDS; request->kind++)
     if (status_says (message, "request", request_words[request->kind]))
       return number_in (message, "version") == REQUEST_VERSION;
@@ -102,8 +103,8 @@ machine_requests (struct requests *requests)
     if (!c->request.id && accepts) {
       c->fd = accept4 (listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
       accepts = c->fd != -1;
-      c->request =
-          (struct agent_request){accepts ? ++last : 0, REQUEST_KINDS, 0};
+      c->request = (struct agent_request){.id = accepts ? ++last : 0,
+                                          .kind = REQUEST_KINDS};
     }
     if (c->request.id)
       hear (c);

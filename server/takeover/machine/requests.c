@@ -24,6 +24,7 @@ const char *const request_words[REQUEST_KINDS] = {
     [REQUEST_ACCEPT_LOSS] = "accepts-loss",
     [REQUEST_ACKNOWLEDGE_LOSS] = "acknowledges-loss",
     [REQUEST_FORGET_POOL] = "forgets",
+    [REQUEST_MAINTENANCE] = "maintenance",
 };
 
 /* The descriptor of the directory keeps any path within sun_path. */
@@ -73,18 +74,34 @@ request_receive (int fd, int limit, bool *open)
   return message;
 }
 
-int
-request_send (const char *volume, enum request_kind kind, uint64_t pool)
+/* VALUE is used up. */
+static int
+send_with (const char *volume, enum request_kind kind, const char *key,
+           json_t *value)
 {
+  json_t *message = json_pack ("{s:i, s:s, s:o}", "version", REQUEST_VERSION,
+                               "request", request_words[kind], key, value);
   int fd = request_socket (volume, false);
 
-  if (fd == -1 || request_write (fd, json_pack ("{s:i, s:s, s:o}", "version",
-                                                REQUEST_VERSION, "request",
-                                                request_words[kind], "pool",
-                                                tl_decimal_json (pool))))
+  if (fd == -1)
+    json_decref (message);
+  if (fd == -1 || request_write (fd, message))
     return fd;
   close (fd);
   return -1;
+}
+
+int
+request_send (const char *volume, enum request_kind kind, uint64_t pool)
+{
+  return send_with (volume, kind, "pool", tl_decimal_json (pool));
+}
+
+int
+request_maintenance (const char *volume, uint64_t seconds)
+{
+  return send_with (volume, REQUEST_MAINTENANCE, "seconds",
+                    json_integer ((json_int_t)seconds));
 }
 
 /* ---- Requests that stand ---- */

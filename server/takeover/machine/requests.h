@@ -22,6 +22,7 @@ int request_socket (const char *volume, bool binds);
 
 /* The connection that carries the request, or -1 with errno. */
 int request_send (const char *volume, enum request_kind kind, uint64_t pool);
+int request_maintenance (const char *volume, uint64_t seconds);
 
 /* The next message within LIMIT milliseconds, or NULL.  *OPEN: more may come.
  */

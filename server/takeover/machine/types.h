@@ -86,6 +86,7 @@ enum record {
   RECORD_ADMITTED, /* the standby's admission (F7) */
   RECORD_LOSS,
   RECORD_PEER_LOSS,
+  RECORD_MAINTENANCE,
 
   /* These end with the boot. */
   RECORD_HELD,        /* the reservations of this machine (F8) */
@@ -107,6 +108,7 @@ enum request_kind {
   REQUEST_ACCEPT_LOSS,
   REQUEST_ACKNOWLEDGE_LOSS,
   REQUEST_FORGET_POOL,
+  REQUEST_MAINTENANCE,
   REQUEST_KINDS
 };
 
@@ -116,7 +118,8 @@ struct requests {
   struct agent_request {
     uint64_t id; /* never 0, and never used again */
     enum request_kind kind;
-    uint64_t pool; /* its GUID, for REQUEST_FORGET_POOL */
+    uint64_t pool;    /* its GUID, for REQUEST_FORGET_POOL */
+    uint32_t seconds; /* of REQUEST_MAINTENANCE; 0: off */
   } all[REQUESTS_MAX];
   unsigned n;
 };
@@ -180,11 +183,28 @@ node_status_verdict (const struct node_status *status)
                                    status->own.json, "inspection"))));
 }
 
-/* Set RIVAL and STRANDED, for the agent of another volume. */
+/* T16: learn from the reports of both machines, however old they are. */
+static inline void
+node_status_maintenance (const struct node_status *status,
+                         struct tl_maintenance *m)
+{
+  tl_maintenance_hear (
+      m, tl_report_order (json_object_get (status->own.json, TL_ORDER_KEY)),
+      status->own.age);
+  tl_maintenance_hear (
+      m, tl_report_order (json_object_get (status->peer.json, TL_ORDER_KEY)),
+      status->peer.age);
+}
+
+/* Set RIVAL, STRANDED and MAINTAINED, for the agent of another volume. */
 static inline void
 node_status_as_other (const struct node_status *status, bool first,
                       struct tl_node_facts *facts)
 {
+  struct tl_maintenance maintenance = {0};
+
+  node_status_maintenance (status, &maintenance);
+  facts->maintained = tl_maintenance_left (&maintenance) > 0;
   if (status->fence == TL_FENCE_OFF && status->peer_fence == TL_FENCE_OFF)
     return;
   facts->rival = tl_report_rival (status->peer.json, status->peer.age,

@@ -106,6 +106,14 @@ is_better (const struct tl_takeover *t, enum tl_fault fault)
   return takeover_peer_ready (t, true);
 }
 
+/* T16.  The return of pools that cannot be served completes their move. */
+static bool
+is_suspended (const struct tl_takeover *t, enum tl_fault fault)
+{
+  return is_maintained (t) &&
+         !(fault == TL_FAULT_IMPORT && t->moved_in == t->node.view);
+}
+
 /* ---- The clocks ---- */
 
 static bool
@@ -125,6 +133,8 @@ wind (struct tl_takeover *t, enum tl_fault fault, uint64_t step)
     clock->since = 0;
   if (better == TL_NO || now > clock->better_at + RETURNS_IN)
     clock->better_for = 0;
+  if (is_suspended (t, fault) && tl_maintenance_left (&t->maintenance) > 0)
+    clock->better_for = step = 0;
   /* A fault that ends before each inspection must still lead to a move. */
   if (!clock->returned_at && clock->better_for < faults[fault].wait)
     clock->doubted_at = now;
@@ -283,10 +293,12 @@ struct tl_decision
 takeover_give_way (const struct tl_takeover *t)
 {
   for (enum tl_fault fault = 0; fault < TL_FAULTS; fault++)
-    if (is_due (t, fault))
+    if (is_due (t, fault) && !is_suspended (t, fault))
       return leave (t, faults[fault].reason);
   if (t->served.faults == 1u << TL_FAULT_IMPORT ||
       tl_served_fault_lasts (t) < TL_BRIEF)
     return decide (TL_STEP_NOTHING, TL_BECAUSE_SERVES);
+  if (is_maintained (t))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_MAINTENANCE);
   return decide (TL_STEP_WAIT, why_it_stays (t));
 }

@@ -58,6 +58,16 @@ is_confirmed (const struct tl_takeover *t)
          peers_reset (t) == 0;
 }
 
+/* T16.  A reset ends every volume of the machine. */
+static bool
+any_is_maintained (const struct tl_takeover *t)
+{
+  for (unsigned i = 0; i < t->n_others; i++)
+    if (t->others[i].maintained)
+      return true;
+  return is_maintained (t);
+}
+
 /* A machine that has a choice gives way to one that has none. */
 static struct tl_decision
 by_choice (const struct tl_takeover *t, struct signs signs, enum tl_reason why)
@@ -65,6 +75,8 @@ by_choice (const struct tl_takeover *t, struct signs signs, enum tl_reason why)
   bool announces = t->goal == TL_GOAL_WATCH;
   bool heeded = t->peer.report.heeds_resets;
 
+  if (any_is_maintained (t))
+    return decide (TL_STEP_WAIT, TL_BECAUSE_MAINTENANCE);
   if (signs.stranded)
     return decide (TL_STEP_WAIT, TL_BECAUSE_OTHER_NOT_READY);
   if (signs.hangs && announces && why != TL_BECAUSE_DISKS_LOST)

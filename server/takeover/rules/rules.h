@@ -36,6 +36,13 @@ label_vouches (const struct tl_pool_facts *pool)
   return !pool->marked && pool->layout.txg == pool->log.txg;
 }
 
+/* T16: are the automatic moves and resets suspended? */
+static inline bool
+is_maintained (const struct tl_takeover *t)
+{
+  return tl_maintenance_within (&t->maintenance, TL_MAINTENANCE_GRACE);
+}
+
 /* For how long the condition holds.  *SINCE is when it began, or 0. */
 static inline uint64_t
 duration (uint64_t *since, bool holds, uint64_t now)

@@ -4,6 +4,7 @@
 #include "rules.h"
 
 #define CHANGE_TAKES (120 * TL_SECOND_US)
+#define SERIES_LASTS (120 * TL_SECOND_US) /* after its last failure */
 
 /* The watched link may be the uplink of every address, or of none. */
 enum tl_reach
@@ -45,11 +46,13 @@ judge_pools (const struct tl_takeover *t, struct tl_served *is)
 }
 
 /* A keeper restores a service at once, so a series of failures counts too.  A
- * move ends no conflict with another machine's address.
+ * move ends no conflict with another machine's address.  T16: the series may be
+ * the administrator's restarts.
  */
 static void
-judge_service (const struct tl_turn *turn, struct tl_service_seen seen,
-               enum tl_part part, struct tl_served *is)
+judge_service (const struct tl_takeover *t, const struct tl_turn *turn,
+               struct tl_service_seen seen, enum tl_part part,
+               struct tl_served *is)
 {
   bool fails = seen.state == TL_SERVICE_STOPPED
                    ? turn->start_failed
@@ -61,7 +64,9 @@ judge_service (const struct tl_turn *turn, struct tl_service_seen seen,
       (seen.state == TL_SERVICE_UNREACHABLE &&
        !(is->missing & 1u << TL_PART_LINK)))
     lack (is, part, !seen.partial);
-  if (fails)
+  if (fails &&
+      (seen.state == TL_SERVICE_STOPPED || seen.state == TL_SERVICE_DOWN ||
+       !tl_maintenance_within (&t->maintenance, SERIES_LASTS)))
     is->faults |= 1u << TL_FAULT_SERVICE;
 }
 
@@ -79,8 +84,8 @@ judge (const struct tl_takeover *t, const struct tl_turn *turn,
   if (t->fence != TL_FENCE_OFF ? reach != TL_REACH_ALL
                                : seen->links.watched == TL_NO)
     is.faults |= 1u << TL_FAULT_LINK;
-  judge_service (turn, seen->address, TL_PART_ADDRESS, &is);
-  judge_service (turn, seen->nfs, TL_PART_NFS, &is);
+  judge_service (t, turn, seen->address, TL_PART_ADDRESS, &is);
+  judge_service (t, turn, seen->nfs, TL_PART_NFS, &is);
   if (seen->nfs.state == TL_SERVICE_DEGRADED && seen->nfs.partial)
     lack (&is, TL_PART_EXPORT, false);
   if (seen->lacks_dataset)

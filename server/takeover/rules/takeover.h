@@ -1,5 +1,5 @@
 /* What a machine does next for a volume and the pools that have their log on
- * it: the rules F1 to F9 and T1 to T15 of twinlog-agent(7).  Pure: the agent
+ * it: the rules F1 to F9 and T1 to T16 of twinlog-agent(7).  Pure: the agent
  * in server/takeover/agent gathers the facts, asks for a decision, carries out
  * its step, and reports the result with tl_takeover_done.
  */
@@ -9,6 +9,7 @@
 #include "core/node_facts.h"
 #include "core/modes.h"
 #include "rules/hang.h"
+#include "rules/maintenance.h"
 #include "rules/served.h"
 
 #define TL_SECOND_US UINT64_C (1000000)
@@ -207,6 +208,7 @@ struct tl_takeover {
   bool gave_up;         /* the same */
   struct tl_way way;
   struct tl_hang hang;
+  struct tl_maintenance maintenance; /* also for the sentinel */
 
   struct tl_progress progress;
 };

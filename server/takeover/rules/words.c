@@ -225,6 +225,10 @@ static const struct {
         {"stopped",
          "an administrator has stopped the services; to serve again, run "
          "twinlog move with --take here"},
+    [TL_BECAUSE_MAINTENANCE] =
+        {"maintenance",
+         "this machine has a fault, but moves and resets are suspended until "
+         "30 seconds after maintenance ends: see twinlog maintenance"},
     [TL_BECAUSE_POOL_BUSY] = {"pool-busy",
                               "the other machine would serve more clients, but "
                               "a pool is busy and cannot move"},

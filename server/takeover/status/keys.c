@@ -49,6 +49,16 @@ clients_json (const json_t *clients)
                     (json_int_t)number_in (clients, "seconds"));
 }
 
+static json_t *
+maintenance_json (const json_t *maintenance)
+{
+  if (!json_is_object (maintenance))
+    return json_null ();
+  return json_pack ("{s:I, s:b}", "seconds",
+                    (json_int_t)number_in (maintenance, "seconds"), "peer",
+                    status_is_true (maintenance, "peer"));
+}
+
 /* An old report says nothing about now.  One of an earlier release has no
  * "nfs", and may omit an imported pool.
  */
@@ -68,15 +78,16 @@ service_json (const struct held_report *report)
           pools, json_pack ("{s:o, s:o, s:o}", "name", word_at (pool, "name"),
                             "place", word_at (pool, "place"), "health",
                             word_at (pool, "health")));
-  return json_pack ("{s:o, s:o, s:o, s:o, s:o, s:o, s:O?, s:O?}", "clients",
-                    clients_json (json_object_get (known, "clients")), "pools",
-                    pools, "address", word_at (known, "address"),
-                    "address-text",
-                    tl_json_string (text_in (known, "address-text")), "nfs",
-                    word_at (known, "nfs"), "nfs-text",
-                    tl_json_string (text_in (known, "nfs-text")), "nfs-grace",
-                    json_is_object (grace) ? grace : NULL, "nfs-silent",
-                    json_is_object (silent) ? silent : NULL);
+  return json_pack (
+      "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:O?, s:O?}", "clients",
+      clients_json (json_object_get (known, "clients")), "maintenance",
+      maintenance_json (json_object_get (known, "maintenance")), "pools", pools,
+      "address", word_at (known, "address"), "address-text",
+      tl_json_string (text_in (known, "address-text")), "nfs",
+      word_at (known, "nfs"), "nfs-text",
+      tl_json_string (text_in (known, "nfs-text")), "nfs-grace",
+      json_is_object (grace) ? grace : NULL, "nfs-silent",
+      json_is_object (silent) ? silent : NULL);
 }
 
 static void

@@ -70,6 +70,15 @@ tl_report_uptime (const json_t *report)
   return (uint64_t)milliseconds_in (report, "uptime-seconds") * 1000;
 }
 
+struct tl_maintenance_order
+tl_report_order (const json_t *order)
+{
+  return (struct tl_maintenance_order){
+      .number = decimal_in (order, "number"),
+      .left = (uint64_t)milliseconds_in (order, "seconds") * 1000,
+      .estimated = status_is_true (order, "estimated")};
+}
+
 struct tl_rival
 tl_report_rival (const json_t *report, uint64_t age, bool current, bool first)
 {

@@ -10,6 +10,8 @@
 
 #include <jansson.h>
 
+#define TL_ORDER_KEY "maintenance-order" /* an earlier release lacks it */
+
 /* The key "clients" of a report. */
 struct clients_report {
   bool reported; /* release 0.11.0 has no such key */
@@ -66,6 +68,9 @@ bool tl_report_has_pool (const json_t *report);
 /* T15, from the peer's REPORT about another volume; it may be NULL. */
 struct tl_rival tl_report_rival (const json_t *report, uint64_t age,
                                  bool current, bool first);
+
+/* T16, from the value of TL_ORDER_KEY; all 0 for NULL. */
+struct tl_maintenance_order tl_report_order (const json_t *order);
 
 /* Of the machine, when it made REPORT, in microseconds; 0: unknown. */
 uint64_t tl_report_uptime (const json_t *report);

@@ -57,7 +57,8 @@ struct tl_node_facts {
 
   /* Only of another volume. */
   struct tl_rival rival;
-  bool stranded; /* it is served here, and would not be taken over */
+  bool stranded;   /* it is served here, and would not be taken over */
+  bool maintained; /* twinlog maintenance lasts */
 };
 
 static inline bool

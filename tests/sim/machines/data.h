@@ -168,6 +168,8 @@ struct machine {
   uint64_t unserved_at;         /* it served no client */
   uint64_t worse_at, worse_for; /* its peer would have served more */
 
+  uint64_t maintained_at; /* it last reported maintenance; 0: never */
+
   /* In its RAM; system.h has the rest. */
   struct import imports[POOLS];
   struct condition condition;
@@ -195,6 +197,16 @@ struct second_agent {
   /* The peer's last report. */
   struct tl_rival heard;
   uint64_t heard_at, peer_reset, peer_seen;
+};
+
+/* The last twinlog maintenance: maintenance.c */
+struct order {
+  bool round;                     /* the seed has come to that round */
+  const struct machine *typed_on; /* until the agent replies */
+  uint64_t number;                /* 0: not known */
+  uint64_t ends_at, quiet_until;
+  bool knows[NODES];
+  uint64_t unaware_for[NODES];
 };
 
 /* kills.c */
@@ -253,6 +265,7 @@ struct machines {
   struct machine of[NODES];
   struct second second;
   struct kills kills;
+  struct order order;
   uint64_t serial;
   uint64_t hours; /* by which the wall clock is ahead */
 

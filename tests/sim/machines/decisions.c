@@ -161,6 +161,7 @@ overhear (struct sim *sim, struct process *process, const struct tl_takeover *t,
     files_give_up (sim, self.machine);
   needed_check (sim, process, next);
   obedient_check (sim, process, next);
+  maintenance_check (sim, process, t, next);
   if (next.step == TL_STEP_SERVE)
     check_service (sim, t);
   check_fence (sim, t, next);

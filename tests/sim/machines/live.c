@@ -149,6 +149,8 @@ owed_by_a_move (struct sim *sim, const struct machine *server, unsigned served)
 {
   unsigned offered = could_serve (sim, machine_peer (sim, server));
 
+  if (server->maintained_at && sim->now < server->maintained_at + SECOND)
+    return 0;
   if (served &&
       (offered != clients_expected (sim) || has_uncompared_key (sim, server)))
     return 0;

@@ -15,7 +15,7 @@ requests_connect (enum request_kind kind, uint64_t pool)
   {
     if (c->request.id || !self.system->watcher)
       continue;
-    *c = (struct connection){{++self.sim->machines.serial, kind, pool},
+    *c = (struct connection){{++self.sim->machines.serial, kind, pool, 0},
                              self.process,
                              json_array (),
                              false};

@@ -194,7 +194,8 @@ next_round (struct sim *sim)
   if (all->unacknowledged && !admin_sees_loss (sim))
     sim_violate (sim, "W10: files were lost, and no status says so");
   if (all->rounds-- == 0) {
-    rounds_end (sim, T_SERVED);
+    if (!maintenance_begin (sim))
+      rounds_end (sim, T_SERVED);
     return;
   }
   all->switched = all->consent = all->acknowledges = all->unacknowledged =
@@ -356,6 +357,7 @@ machines_tick (struct sim *sim)
       all->of[m].ailing_at = sim->now;
   }
   obedient_tick (sim);
+  maintenance_tick (sim);
   live_tick (sim);
   if (all->files)
     files_tick (sim);

@@ -33,6 +33,12 @@ void live_restart (struct sim *sim); /* every client's wait begins again */
  */
 bool live_lacks_evidence (struct sim *sim, const struct machine *server);
 
+/* maintenance.c.  False if the seed has no such round, or has had it. */
+bool maintenance_begin (struct sim *sim);
+void maintenance_tick (struct sim *sim);
+void maintenance_check (struct sim *sim, const struct process *process,
+                        const struct tl_takeover *t, struct tl_decision next);
+
 /* needed.c */
 void needed_tick (struct sim *sim, struct machine *machine);
 void needed_check (struct sim *sim, const struct process *process,

@@ -305,7 +305,43 @@ START_TEST (findings_in_other_alerts)
 }
 END_TEST
 
-UNIT_MAIN ("observer", takeovers, stall, planned_move, earlier_peer_moves,
-           unseen_beginning, one_machine_for_days, flapping, one_machine_speaks,
-           outages, loss_is_recalled, findings_once, findings_flap,
-           findings_of_two_machines, findings_in_other_alerts)
+static void
+order (const char *number, int seconds, size_t events)
+{
+  char changes[128];
+
+  snprintf (changes, sizeof changes,
+            "'machine':{'next':'nothing','maintenance-order':{'number':'%s',"
+            "'seconds':%d}}",
+            number, seconds);
+  pass (2, changes);
+  ck_assert_uint_eq (json_array_size (o.events), events);
+}
+
+START_TEST (maintenance)
+{
+  json_t *begun = merged (json_object (), "'event':'maintenance'");
+
+  begin (PRIMARY);
+  json_array_clear (o.events);
+  order ("0", 0, 0);
+  order ("1", 1799, 1);
+  assert_says (last_text (), "suspended for 30 min");
+  order ("1", 900, 1);
+  order ("2", 7200, 2);
+  order ("2", 0, 3);
+  assert_says (last_text (), "has expired");
+  o.order = 0; /* a restart */
+  observer_recall (&o, begun, 0);
+  order ("3", 60, 3);
+  order ("65535", 0, 4);
+  assert_says (last_text (), "was turned off");
+  ck_assert_str_eq (alerts (), "");
+  json_decref (begun);
+}
+END_TEST
+
+UNIT_MAIN ("observer", maintenance, takeovers, stall, planned_move,
+           earlier_peer_moves, unseen_beginning, one_machine_for_days, flapping,
+           one_machine_speaks, outages, loss_is_recalled, findings_once,
+           findings_flap, findings_of_two_machines, findings_in_other_alerts)

@@ -1,0 +1,122 @@
+/* The order of twinlog maintenance, in the record and in the reports: rule T16
+ * of twinlog-agent(7).
+ */
+#include "agent/watcher.h"
+
+#include <stdlib.h>
+
+#define RECORD_VERSION 1
+
+void
+maintenance_hear (struct agent *a)
+{
+  struct tl_maintenance *m = &a->facts.maintenance;
+
+  m->now = (uint64_t)machine_now () * 1000;
+  node_status_maintenance (&a->node, m);
+}
+
+static json_t *
+order_json (struct tl_maintenance m)
+{
+  m.now = (uint64_t)machine_now () * 1000;
+  return json_pack ("{s:o, s:f, s:b}", "number", tl_decimal_json (m.number),
+                    "seconds", (double)tl_maintenance_left (&m) / TL_SECOND_US,
+                    "estimated", m.estimated);
+}
+
+/* A damaged record is no order.  The peer may still know it. */
+static void
+recall (struct agent *a)
+{
+  char *text = machine_load (RECORD_MAINTENANCE, 0);
+  json_t *record = text ? json_loads (text, 0, NULL) : NULL;
+  int64_t stored_at = number_in (record, "time");
+
+  a->facts.maintenance.now = (uint64_t)machine_now () * 1000;
+  if (number_in (record, "version") == RECORD_VERSION && stored_at >= 0)
+    tl_maintenance_recall (&a->facts.maintenance, tl_report_order (record),
+                           machine_calendar () - stored_at);
+  json_decref (record);
+  free (text);
+}
+
+static void
+store (struct watcher *w)
+{
+  json_t *record = order_json (w->a->facts.maintenance);
+  char *text;
+  bool done;
+
+  json_object_update_new (record,
+                          json_pack ("{s:i, s:I}", "version", RECORD_VERSION,
+                                     "time", (json_int_t)machine_calendar ()));
+  text = json_dumps (record, JSON_COMPACT);
+  done = text && machine_store (RECORD_MAINTENANCE, 0, text);
+  if (!done && !w->order_at)
+    inform ("cannot write %s: %m", machine_record_name (RECORD_MAINTENANCE, 0));
+  w->order_at = done ? 0 : w->now + STORE_AGAIN;
+  json_decref (record);
+  free (text);
+}
+
+/* The expiry is recorded too, since the wall clock may be set back. */
+static void
+note_change (struct watcher *w, struct tl_maintenance *was)
+{
+  const struct tl_maintenance *is = &w->a->facts.maintenance;
+  bool lasts = tl_maintenance_left (is) > 0;
+
+  if (is->number != was->number || is->until != was->until ||
+      lasts != (tl_maintenance_left (was) > 0)) {
+    store (w);
+    report_soon (w);
+  } else if (w->order_at && w->now >= w->order_at)
+    store (w);
+  *was = *is;
+}
+
+void
+maintenance_look (struct watcher *w)
+{
+  struct agent *a = w->a;
+  struct tl_maintenance *m = &a->facts.maintenance, was = *m;
+
+  if (was.now == 0)
+    recall (a);
+  maintenance_hear (a);
+  note_change (w, &was);
+  for (unsigned i = 0; i < a->requests.n; i++) {
+    const struct agent_request *request = &a->requests.all[i];
+
+    if (request->kind != REQUEST_MAINTENANCE)
+      continue;
+    tl_maintenance_command (m, request->seconds * TL_SECOND_US,
+                            machine_calendar (), machine_random ());
+    note_change (w, &was);
+    machine_reply (request->id,
+                   json_pack ("{s:o, s:b}", "number",
+                              tl_decimal_json (m->number), "recorded",
+                              !w->order_at),
+                   true);
+  }
+}
+
+void
+maintenance_report (const struct agent *a, json_t *report)
+{
+  const struct tl_maintenance *m = &a->facts.maintenance;
+  struct tl_maintenance_order theirs =
+      tl_report_order (json_object_get (a->node.peer.json, TL_ORDER_KEY));
+  uint64_t left = tl_maintenance_left (m);
+
+  json_object_set_new (report, TL_ORDER_KEY, order_json (*m));
+  if (left == 0)
+    return;
+  json_object_set_new (
+      report, "maintenance",
+      json_pack ("{s:I, s:b}", "seconds",
+                 (json_int_t)((left + TL_SECOND_US - 1) / TL_SECOND_US), "peer",
+                 tl_takeover_peer_has_agent (&a->facts) &&
+                     theirs.number == m->number && theirs.left > 0));
+}
