@@ -6,6 +6,7 @@
 #include "volumes.h"
 
 #include "lib/exit.h"
+#include "lib/log.h"
 #include "file/file.h"
 #include "file/replace.h"
 
@@ -71,7 +72,8 @@ ask_all (const struct arguments *arguments, json_t *nodes)
     command_complain (status, "%s", error);
   json_array_foreach (nodes, i, node)
     if (json_object_get (node, "error"))
-      command_complain (status, "%s", command_word (node, "error"));
+      tl_log (TL_INFO, "%s",
+              command_word (node, "error")); /* the metrics say so */
   json_decref (volumes);
   return status;
 }

@@ -2,13 +2,13 @@
 #include "takeover/command.h"
 #include "agent/run.h"
 #include "lib/allocate.h"
+#include "lib/journal.h"
 #include "lib/say.h"
 #include "lib/options.h"
 #include "names.h"
 
 #include "config/typed.h"
 
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -148,14 +148,11 @@ find_subcommand (const struct options *o, const char *word)
 int
 options_refuse (const struct options *o, const char *format, ...)
 {
-  va_list list;
+  char text[JOURNAL_LINE];
 
-  fprintf (stderr, "%s: ", o->name);
-  va_start (list, format);
-  vfprintf (stderr, format, list);
-  va_end (list);
-  fputs ("; see --help\n", stderr);
-  return TL_USAGE;
+  FORMAT_INTO (text, format);
+  tl_log_open (&(struct tl_log_setup){.stderr_name = o->name});
+  return command_complain (TL_USAGE, "%s; see --help", text);
 }
 
 static int

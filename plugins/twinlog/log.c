@@ -9,13 +9,22 @@
 #include <unistd.h>
 
 /* Set before there are threads, only read afterwards. */
-static const char *log_volume = "";
-static bool to_syslog;
+static char name[128] = "twinlog";
+
+static void
+open_log (enum tl_log_route route)
+{
+  tl_log_open (&(struct tl_log_setup){.route = route,
+                                      .stderr_name = name,
+                                      .syslog_name = name,
+                                      .facility = LOG_DAEMON});
+}
 
 void
 tl_log_init (const char *volume)
 {
-  log_volume = volume;
+  snprintf (name, sizeof name, "twinlog: %s", volume);
+  open_log (TL_TO_EITHER);
 }
 
 void
@@ -23,8 +32,9 @@ tl_log_after_fork (void)
 {
   struct stat st;
 
-  to_syslog = fstat (STDERR_FILENO, &st) == -1 ||
-              (S_ISCHR (st.st_mode) && st.st_rdev == makedev (1, 3));
+  if (fstat (STDERR_FILENO, &st) == -1 ||
+      (S_ISCHR (st.st_mode) && st.st_rdev == makedev (1, 3)))
+    open_log (TL_TO_SYSLOG);
 }
 
 /* A pipe that polls as writable takes PIPE_BUF bytes without waiting; the
@@ -40,19 +50,9 @@ to_stderr (const char *text, size_t length)
 }
 
 void
-tl_log_line (void *opaque, bool error, const char *line)
+tl_log_line (void *opaque, enum tl_level level, const char *line)
 {
-  char text[1024];
-  int length;
-
-  length = snprintf (text, sizeof text, "twinlog: %s: %s\n", log_volume, line);
-  if (length >= (int)sizeof text) {
-    length = sizeof text - 1;
-    text[length - 1] = '\n';
-  }
-  if (to_syslog || !to_stderr (text, (size_t)length))
-    syslog (LOG_DAEMON | (error ? LOG_ERR : LOG_NOTICE), "%.*s", length - 1,
-            text);
+  tl_log (level, "%s", line);
 }
 
 bool
@@ -67,10 +67,9 @@ tl_log_trace (const char *line)
 void
 tl_log_percent (int percent, bool last)
 {
-  char text[160];
-  int length =
-      snprintf (text, sizeof text, "\rtwinlog: %s: preparing memory %d %%%s",
-                log_volume, percent, last ? "\n" : "");
+  char text[192];
+  int length = snprintf (text, sizeof text, "\r%s: preparing memory %d %%%s",
+                         name, percent, last ? "\n" : "");
 
   to_stderr (text, (size_t)length);
 }

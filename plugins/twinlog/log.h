@@ -2,9 +2,9 @@
 #ifndef TWINLOG_LOG_H
 #define TWINLOG_LOG_H
 
-#include <stdbool.h>
+#include "lib/log.h"
 
-/* Lines carry the name of VOLUME, which must outlive the last of them. */
+/* Lines carry the name of VOLUME. */
 void tl_log_init (const char *volume);
 
 /* After nbdkit has gone to the background, or not: where it threw standard
@@ -15,7 +15,7 @@ void tl_log_after_fork (void);
 /* Callback for a node; any thread.  It does not wait for a reader of standard
  * error that does not read; nor does the next one.
  */
-void tl_log_line (void *opaque, bool error, const char *line);
+void tl_log_line (void *opaque, enum tl_level level, const char *line);
 
 /* One of the trace: false where standard error has no room for it. */
 bool tl_log_trace (const char *line);

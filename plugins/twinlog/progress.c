@@ -67,7 +67,7 @@ tell_log (uint64_t done, uint64_t total, int percent)
   } else {
     return;
   }
-  tl_log_line (NULL, false, text);
+  tl_log (TL_INFO, "%s", text);
 }
 
 void

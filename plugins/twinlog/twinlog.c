@@ -58,13 +58,23 @@ twinlog_unload (void)
   tl_parameters_clear (&parameters);
 }
 
+/* nbdkit's own errors have no level in the journal. */
+static void
+cannot_start (const char *why)
+{
+  if (tl_log_in_journal ())
+    tl_log (TL_ERROR, "error: %s", why);
+  else
+    nbdkit_error ("%s", why);
+}
+
 static int
 twinlog_config (const char *key, const char *value)
 {
   char error[1024];
 
   if (tl_parameters_set (&parameters, key, value, error, sizeof error) == -1) {
-    nbdkit_error ("%s", error);
+    cannot_start (error);
     return -1;
   }
   return 0;
@@ -77,7 +87,7 @@ twinlog_config_complete (void)
 
   listens = nbdkit_stdio_safe ();
   if (tl_parameters_check (&parameters, error, sizeof error) == -1) {
-    nbdkit_error ("%s", error);
+    cannot_start (error);
     return -1;
   }
   return 0;
@@ -129,7 +139,7 @@ warn_of_mistakes (void)
   for (unsigned which = 0; which < TL_MISTAKES; which++)
     if (tl_parameters_mistake (&parameters, which, line + used,
                                sizeof line - used))
-      tl_log_line (NULL, false, line);
+      tl_log (TL_WARNING, "%s", line);
 }
 
 /* Errors are still seen here and the directory is still the user's; but no
@@ -151,7 +161,7 @@ twinlog_get_ready (void)
   warn_of_mistakes ();
   if (tl_node_open (&node, &config, error, sizeof error) == -1) {
     node = NULL;
-    nbdkit_error ("%s", error);
+    cannot_start (error);
     return -1;
   }
   parameters.config.size = tl_node_size (node);
@@ -170,14 +180,15 @@ twinlog_after_fork (void)
   forked = true;
   tl_log_after_fork ();
   if (tl_node_start (node, error, sizeof error) == -1) {
-    nbdkit_error ("%s", error);
+    cannot_start (error);
     goto fail;
   }
   code = tl_quit_watch (node);
   if (code) {
     tl_node_stop (node);
-    errno = code;
-    nbdkit_error ("cannot start a thread: %m");
+    snprintf (error, sizeof error, "cannot start a thread: %s",
+              strerror (code));
+    cannot_start (error);
     goto fail;
   }
   tl_manager_tell (TL_MANAGER_READY); /* the control socket answers */

@@ -94,7 +94,7 @@ name_reservations (const char *volume, struct scan *scan)
         leftover_find (keys_of_status (volume_status_of (r.status)),
                        &scan->pools[p],
                        earlier (ocf_time_left () / 8, KEYS_LIMIT) + 1, line))
-      ocf_log ("%s", line);
+      tl_log (TL_WARNING, "%s", line);
   resource_close (&r);
 }
 
@@ -192,7 +192,7 @@ monitor (const char *volume)
     return OCF_SUCCESS;
   if (attach (volume, said) != TL_DONE)
     return ocf_exit (OCF_ERR_GENERIC, "%s", said);
-  ocf_log ("the device had no agent, and has a new one");
+  tl_log (TL_WARNING, "the device had no agent, and has a new one");
   return OCF_SUCCESS;
 }
 

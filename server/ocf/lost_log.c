@@ -63,9 +63,10 @@ resource_fence_if_stuck (struct resource *r)
       !resource_ask (r) || log_is_lost (r) != TL_YES ||
       !fencing_host (r->host_map, volume_status_of (r->status).node, host))
     return;
-  ocf_log ("only the peer has the log, so the pool cannot be exported: asking "
-           "to fence %s",
-           host);
+  tl_log (TL_WARNING,
+          "only the peer has the log, so the pool cannot be exported: asking "
+          "to fence %s",
+          host);
   if (!fencing_request (host, why))
-    ocf_log ("%s is not fenced: %s", host, why);
+    tl_log (TL_WARNING, "%s is not fenced: %s", host, why);
 }

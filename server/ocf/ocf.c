@@ -126,18 +126,6 @@ ocf_exit (int status, const char *format, ...)
   return status;
 }
 
-void
-ocf_log (const char *format, ...)
-{
-  char text[1024];
-  va_list list;
-
-  va_start (list, format);
-  vsnprintf (text, sizeof text, format, list);
-  va_end (list);
-  syslog (LOG_DAEMON | LOG_NOTICE, "%s: %s", ocf_parameter ("volume"), text);
-}
-
 static int
 usage (FILE *file, const char *program, const struct ocf_action *actions)
 {
@@ -181,6 +169,8 @@ ocf_main (int argc, char **argv, const char *meta_data,
   signal (SIGCHLD, SIG_DFL);
   signal (SIGPIPE, SIG_IGN);
   openlog ("twinlog-ocf", LOG_PID, LOG_DAEMON);
+  tl_log_open (&(struct tl_log_setup){.route = TL_TO_SYSLOG,
+                                      .syslog_name = ocf_parameter ("volume")});
   timeout = milliseconds ("CRM_meta_timeout") ?: DEFAULT_TIMEOUT;
   /* The last third is for the score and the answer. */
   end = clock_milliseconds () + timeout * 2 / 3;

@@ -4,6 +4,7 @@
 #ifndef TWINLOG_OCF_OCF_H
 #define TWINLOG_OCF_OCF_H
 
+#include "lib/log.h"
 #include "lib/run.h"
 
 #include <stdbool.h>
@@ -61,8 +62,5 @@ int ocf_run (const char *const *argv, int64_t most, char said[OCF_LINE]);
 /* Give the reason for STATUS, which the cluster's status shows; STATUS. */
 int ocf_exit (int status, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
-
-/* One line for the system log. */
-void ocf_log (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
 
 #endif

@@ -163,7 +163,10 @@ command (struct resource *r, const char *name, const char *flag)
     snprintf (r->trouble, sizeof r->trouble, "%s",
               command_word (answer, "text"));
   }
-  ocf_log ("%s%s%s: %s", name, flag ? " --" : "", flag ?: "", r->trouble);
+  tl_log (status == TL_DONE      ? TL_INFO
+          : status == TL_REFUSED ? TL_NOTICE
+                                 : TL_WARNING,
+          "%s%s%s: %s", name, flag ? " --" : "", flag ?: "", r->trouble);
   json_decref (answer);
   json_decref (request);
   return status == TL_DONE;
@@ -176,7 +179,8 @@ resource_take (struct resource *r, enum tl_managed_step step)
 
   switch (step) {
   case TL_MANAGED_FENCE:
-    ocf_log ("the peer has not reconnected: asking to fence %s", r->peer);
+    tl_log (TL_WARNING, "the peer has not reconnected: asking to fence %s",
+            r->peer);
     return fencing_request (r->peer, why) ||
            command_explain (false, r->trouble, sizeof r->trouble,
                             "%s is not fenced: %s", r->peer, why);
@@ -201,7 +205,7 @@ resource_attempt (struct resource *r, enum tl_managed_step step)
   if (resource_take (r, step))
     return true;
   if (step == TL_MANAGED_FENCE) {
-    ocf_log ("%s", r->trouble);
+    tl_log (TL_WARNING, "%s", r->trouble);
     r->waits_since = 0;
   }
   return false;

@@ -73,7 +73,7 @@ finish (struct resource *r, int status)
   if (ocf_run ((const char *[]){"crm_attribute", "--promotion", change, NULL},
                ocf_time_to_finish (), said) != 0 &&
       r->started)
-    ocf_log ("cannot set the promotion score: %s", said);
+    tl_log (TL_WARNING, "cannot set the promotion score: %s", said);
   resource_close (r);
   return status;
 }

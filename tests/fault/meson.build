@@ -116,6 +116,17 @@ foreach name, functions : {
     suite: 'fault')
 endforeach
 
+foreach name, functions : {
+  'levels': ['test_parts'],
+  'levels-pair': ['test_healthy', 'test_takeover', 'test_reset'],
+}
+  test(name, python,
+    args: [files('test_levels.py'), functions],
+    env: test_environment,
+    depends: fault_depends,
+    suite: 'fault')
+endforeach
+
 # Rules that wait for 30 seconds.
 foreach name, function : {'watching': 'test_lost', 'resets': 'test_no_evidence'}
   test(name, python,

@@ -95,6 +95,9 @@ def test_failover():
     with cockpit.cockpit_files() as files:
         site = alerts.Site(deadline=5, spool=True).start()
         a, b = site.nodes
+        said = (b.root / 'said').stat()  # the session copies it to its journal
+        b.stop_agent()
+        b.follow(JOURNAL_STREAM=f'{said.st_dev}:{said.st_ino}')
         session, page = console(files, b), cockpit.Browser()
         page.open(session)
         page.shows('#own', 'b Secondary UpToDate')
@@ -127,7 +130,11 @@ def test_failover():
         page.screenshot('write-through')
         b.program('twinlog', 'write-through', 'slog0', 'off')
 
+        b.write('hang-import', '')
         a.power_cut()
+        page.shows('#events', 'importing pool')
+        page.shows('#events .state', "removing the peer's key")
+        (b.root / 'hang-import').unlink()
         b.serves()
         page.shows('#own', 'b Primary UpToDate')
         page.shows('#link', 'Disconnected')

@@ -159,6 +159,9 @@ class Node:
         give_directories(words)
         return [*confine.words(), *words]
 
+    def open_log(self):
+        return open(self.log_path, 'a')
+
     def spawn(self, arguments=None, **changes):
         """Start the process, without waiting for it to be up."""
         check(not self.running(), f'{self.name} runs already')
@@ -166,7 +169,7 @@ class Node:
         self.ends = set()
         if os.path.exists(self.socket):
             os.unlink(self.socket)
-        with open(self.log_path, 'a') as log:
+        with self.open_log() as log:
             self.process = subprocess.Popen(
                 arguments or self.arguments(**changes),
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log,

@@ -38,7 +38,7 @@ slot_make_keys (struct test *test)
 }
 
 static void
-on_log (void *opaque, bool error, const char *line)
+on_log (void *opaque, enum tl_level level, const char *line)
 {
   struct slot *slot = opaque;
 

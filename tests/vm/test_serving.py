@@ -6,15 +6,30 @@ import socket
 import threading
 
 from lib import pair
-from lib.pair import check, equal
-from lib.vm import storage, takeover
+from lib.pair import check, equal, wait_for
+from lib.vm import mail, storage, takeover
+from lib.vm.machines import SLOW
 from lib.vm.site import Site
 from lib.vm.storage import VOLUME
 from lib.vm.takeover import TOOK_OVER
 
 
+def warnings(machine):
+    """Of all boots, with the name of the unit or program."""
+    return machine.text('journalctl -q -p warning -o with-unit |'
+                        ' grep twinlog || true')
+
+
 def test_moves():
-    service = takeover.new_service()
+    site = takeover.install(Site())
+    takeover.each(site.nodes, lambda machine: machine.run(mail.JOURNAL))
+    takeover.set_up(site)
+    service = takeover.Service(site)
+    service.begin('twinlog move')
+    service.active.run(f'twinlog move {VOLUME}')
+    service.moves()
+    service.rejoins()
+
     service.begin('the agent of the active machine is stopped')
     service.active.run(f'systemctl stop twinlog-pools@{VOLUME}')
     service.moves()
@@ -27,6 +42,12 @@ def test_moves():
     service.moves()
     service.rejoins(resets=1)
     service.standby.no_unit_failed()
+
+    equal([warnings(machine) for machine in site.nodes], ['', ''],
+          'the warnings of a healthy pair')
+    service.active.run('exportfs -au')
+    wait_for(lambda: 'nothing is exported' in warnings(service.active),
+             'a warning about the exports', SLOW / 4, 2)
 
 
 def test_busy():

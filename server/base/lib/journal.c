@@ -1,31 +1,24 @@
 #include "lib/journal.h"
-#include "lib/say.h"
+#include "lib/exit.h"
 
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <syslog.h>
-#include <unistd.h>
 
-static const char *speaker, *subject;
-static bool in_journal; /* standard error is the system's log already */
-static bool in_unit;
+static bool unattended;
 
 void
-journal_begin (const char *program, const char *volume, bool unit)
+journal_begin (const char *program, const char *volume, unsigned flags)
 {
-  const char *stream = getenv ("JOURNAL_STREAM");
-  char own[64] = "";
-  struct stat st;
+  bool named = (flags & JOURNAL_UNIT) && tl_log_in_journal ();
 
-  speaker = program;
-  subject = volume;
-  in_unit = unit;
-  if (fstat (STDERR_FILENO, &st) == 0)
-    snprintf (own, sizeof own, "%ju:%ju", (uintmax_t)st.st_dev,
-              (uintmax_t)st.st_ino);
-  in_journal = stream && strcmp (stream, own) == 0;
+  unattended = flags & JOURNAL_UNATTENDED;
+  tl_log_open (&(struct tl_log_setup){.route = TL_TO_BOTH,
+                                      .stderr_name = named ? NULL : program,
+                                      .syslog_name = volume,
+                                      .one_line = true,
+                                      .dry_run = flags & JOURNAL_DRY_RUN,
+                                      .retries = true});
   openlog (program, 0, LOG_USER);
   /* The operator's terminal may go away: what was begun continues. */
   signal (SIGPIPE, SIG_IGN);
@@ -33,19 +26,15 @@ journal_begin (const char *program, const char *volume, bool unit)
   signal (SIGCHLD, SIG_DFL);
 }
 
-void
-inform (const char *format, ...)
+enum tl_level
+journal_level (int status)
 {
-  char text[JOURNAL_LINE], clean[JOURNAL_LINE];
-
-  FORMAT_INTO (text, format);
-  control_clean (text, clean, sizeof clean);
-  if (in_journal && in_unit)
-    fprintf (stderr, "%s\n", clean); /* the journal adds the name */
-  else
-    fprintf (stderr, "%s: %s\n", speaker, clean);
-  if (!in_journal)
-    syslog (LOG_NOTICE, "%s: %s", subject, clean);
+  if (status == TL_DONE)
+    return TL_INFO;
+  return unattended || (status != TL_USAGE && status != TL_REFUSED &&
+                        status != TL_UNREACHABLE)
+             ? TL_ERROR
+             : TL_NOTICE;
 }
 
 int
@@ -59,17 +48,18 @@ int
 say_output (struct run *run, const char *program)
 {
   char *text = run->stderr_apart ? run->errors : run->output;
+  enum tl_level level = run->status == 0 ? TL_INFO : TL_WARNING;
 
   for (char *line = text, *end; *line; line = end) {
     end = strchrnul (line, '\n');
-    inform ("  %.*s", (int)(end - line), line);
+    tl_log (level, "  %.*s", (int)(end - line), line);
     if (*end) {
       *end = end[1] ? ' ' : '\0';
       end++;
     }
   }
   if (run->status == RUN_HUNG)
-    inform ("%s has not finished after %d s%s", program,
+    tl_log (TL_ERROR, "%s has not finished after %d s%s", program,
             (int)(run->took / 1000),
             run->patient ? ", and is left running" : "");
   return run->status;

@@ -2,12 +2,13 @@
 #ifndef TWINLOG_LIB_JOURNAL_H
 #define TWINLOG_LIB_JOURNAL_H
 
+#include "lib/log.h"
 #include "lib/run.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
-#define JOURNAL_LINE 8192
+#define JOURNAL_LINE TL_LOG_TEXT
 
 /* TEXT gets FORMAT and the arguments after it. */
 #define FORMAT_INTO(text, format)                                              \
@@ -18,12 +19,25 @@
     va_end (list);                                                             \
   } while (0)
 
-/* PROGRAM begins each line, unless the journal adds it for the UNIT. */
-void journal_begin (const char *program, const char *volume, bool unit);
+enum {
+  JOURNAL_UNIT = 1,       /* the journal adds the program's name */
+  JOURNAL_UNATTENDED = 2, /* no operator has typed the command */
+  JOURNAL_DRY_RUN = 4
+};
 
-void inform (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
+/* Log to standard error and to syslog.  PROGRAM begins each line. */
+void journal_begin (const char *program, const char *volume, unsigned flags);
 
-/* Run a program and repeat its output, which then becomes one line. */
+#define inform(...) tl_log (TL_INFO, __VA_ARGS__)
+
+/* The level of the line that explains an exit STATUS.  The refusal of a typed
+ * command is no fault of the pair.
+ */
+enum tl_level journal_level (int status);
+
+/* Run a program and repeat its output, which then becomes one line.  The output
+ * of a program that has failed is a warning.
+ */
 int run_aloud (struct run *run);
 
 /* The same for a PROGRAM that has ended. */

@@ -2,6 +2,7 @@
 
 #include "lib/exit.h"
 #include "lib/line.h"
+#include "lib/log.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -29,11 +30,9 @@ command_complain (int status, const char *format, ...)
 {
   va_list list;
 
-  fputs ("twinlog: ", stderr);
   va_start (list, format);
-  vfprintf (stderr, format, list);
+  tl_vlog (status == TL_DONE ? TL_WARNING : TL_ERROR, format, list);
   va_end (list);
-  fputc ('\n', stderr);
   return status;
 }
 

@@ -13,7 +13,9 @@ int command_explain (int result, char *error, size_t error_size,
 /* Copy TEXT, which came from outside, as one line of printable UTF-8. */
 const char *control_clean (const char *text, char *buffer, size_t size);
 
-/* Say on standard error what went wrong, in one line; STATUS is returned. */
+/* Log what went wrong, in one line: an error, or with TL_DONE a warning. STATUS
+ * is returned.
+ */
 int command_complain (int status, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
 

@@ -89,8 +89,10 @@ struct agent {
 /* ---- say.c ---- */
 
 /* Announce a step.  False in a dry run, which must not take it. */
-bool announce (const struct agent *a, const char *format, ...)
-    __attribute__ ((format (printf, 2, 3)));
+bool announce_as (enum tl_level level, const struct agent *a,
+                  const char *format, ...)
+    __attribute__ ((format (printf, 3, 4)));
+#define announce(...) announce_as (TL_INFO, __VA_ARGS__)
 
 /* Record the FAILURE of a step; TL_RESULT_FAILED. */
 enum tl_result fail (struct agent *a, int status, const char *format, ...)

@@ -14,7 +14,7 @@ skip (struct agent *a, struct tl_decision decision)
   const char *name = pool->is.name;
 
   if (decision.reason == TL_BECAUSE_LOG_REMOVED) {
-    inform ("pool %s is left alone: %s", name,
+    tl_log (TL_NOTICE, "pool %s is left alone: %s", name,
             tl_reason_text (decision.reason));
     pool->log_removed = true;
     return;
@@ -176,7 +176,7 @@ carry_power (struct agent *a)
     *view = machine_load_power_off (a->lock, a->keys.own);
   else if (!a->options.dry_run &&
            !machine_store_power_off (a->lock, a->keys.own, *view))
-    inform ("cannot write to the lock file: %m");
+    tl_log (TL_WARNING, "cannot write to the lock file: %m");
 }
 
 struct tl_decision

@@ -87,7 +87,8 @@ claims_store (struct watcher *w)
   if (strcmp (text, w->stored) != 0)
     done = machine_store (RECORD_POOLS, 0, text);
   if (!done && !w->store_at && (w->a->node.config || errno != ENOENT))
-    inform ("cannot write %s: %m", machine_record_name (RECORD_POOLS, 0));
+    tl_log (TL_WARNING, "cannot write %s: %m",
+            machine_record_name (RECORD_POOLS, 0));
   if (!done)
     text[0] = '\0'; /* the file has the old text, or the new one */
   w->store_at = done ? 0 : w->now + STORE_AGAIN;

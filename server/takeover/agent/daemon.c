@@ -16,12 +16,13 @@ act (struct watcher *w, struct tl_decision decision)
     start_worker (w, TL_GOAL_FOLLOW);
     return;
   case TL_STEP_MOVE:
-    inform ("%s: moving the pools", tl_reason_text (decision.reason));
+    tl_log (TL_WARNING, "%s: moving the pools",
+            tl_reason_text (decision.reason));
     tl_served_note_move (&w->turn, decision.reason);
     start_worker (w, TL_GOAL_LEAVE);
     return;
   case TL_STEP_WITHDRAW:
-    inform ("%s", tl_reason_text (decision.reason));
+    tl_log (TL_WARNING, "%s", tl_reason_text (decision.reason));
     if (!w->a->facts.stopped)
       services_stop (w->a, false);
     w->withdrawn = true;
@@ -98,6 +99,14 @@ node_tells (enum tl_reason reason)
          reason == TL_BECAUSE_POOL_BUSY;
 }
 
+/* Did an administrator ask for this wait, or does it end without one? */
+static bool
+is_routine (enum tl_reason reason)
+{
+  return reason == TL_BECAUSE_STOPPED || reason == TL_BECAUSE_PEER_BOOTS ||
+         reason == TL_BECAUSE_READS_SPOOL;
+}
+
 static int
 dry_run (struct watcher *w)
 {
@@ -148,7 +157,8 @@ goal_follow (struct agent *a)
     changed = next.step != last.step || next.reason != last.reason;
     if (changed && next.step == TL_STEP_WAIT && !node_tells (next.reason) &&
         !a->facts.leaving)
-      inform ("waiting: %s", tl_reason_text (next.reason));
+      tl_log (is_routine (next.reason) ? TL_INFO : TL_WARNING, "waiting: %s",
+              tl_reason_text (next.reason));
     if (changed || w.now >= w.report_at)
       report_send (&w, next);
     tell_manager (&w, next, began);

@@ -59,7 +59,7 @@ fence_confirm (struct agent *a)
     result = fail (a, TL_FAILED, "the arbiter has another view than this node");
   /* A fence by reservations starts over, and the attempt continues. */
   if (result != TL_RESULT_DONE && a->facts.fence == TL_FENCE_RESERVATION)
-    inform ("%s", a->failure);
+    tl_log (TL_WARNING, "%s", a->failure);
   return result;
 }
 
@@ -78,8 +78,8 @@ fence_power_off (struct agent *a)
                  "command, or a comment may cut it short: see twinlog check, "
                  "or run twinlog failover --fence");
   /* The command of takeover= may contain a password. */
-  if (!announce (a, "fencing the other machine: %s",
-                 a->options.fence ? command : "the command of takeover="))
+  if (!announce_as (TL_WARNING, a, "fencing the other machine: %s",
+                    a->options.fence ? command : "the command of takeover="))
     return TL_RESULT_DONE;
   status = machine_power_off (command, a->options.fence ? 0 : POWER_LIMIT);
   if (status != 0)
@@ -101,9 +101,11 @@ fence_name_gaps (const struct agent *a, unsigned p)
     if (pool->leaves[i].in_fence || pool->leaves[i].distributed)
       continue;
     if (pool->leaves[i].found)
-      inform ("%s is outside the fence of pool %s", disk->whole, pool->name);
+      tl_log (TL_WARNING, "%s is outside the fence of pool %s", disk->whole,
+              pool->name);
     else
-      inform ("the missing disk %" PRIu64 " is outside the fence of pool %s",
+      tl_log (TL_WARNING,
+              "the missing disk %" PRIu64 " is outside the fence of pool %s",
               disk->guid, pool->name);
   }
 }
@@ -125,11 +127,21 @@ name_weak_disks (const struct labelled *pool, enum reservation_command command,
       n++;
     }
   if (first)
-    inform ("  %u of them, such as %s, %s", n, first->whole,
+    tl_log (TL_NOTICE, "  %u of them, such as %s, %s", n, first->whole,
             preempts ? "lack PREEMPT AND ABORT: a write that is stuck there "
                        "can outlast the fence"
                      : "lack APTPL: the reservation does not survive a loss of "
                        "their power");
+}
+
+/* A planned move removes the peer's key too. */
+static enum tl_level
+level_of (const struct agent *a, enum tl_step step)
+{
+  const struct tl_node_facts *node = &a->facts.node;
+  bool planned = node->handed_over || node->connected || node->peer_stopped;
+
+  return step == TL_STEP_PREEMPT && !planned ? TL_WARNING : TL_INFO;
 }
 
 bool
@@ -172,8 +184,9 @@ fence_disks (struct agent *a, struct tl_decision decision)
     keys_look_at_admission (a, false);
   if (decision.step == TL_STEP_REGISTER && !a->options.dry_run)
     release_forget (pool->guid);
-  if (doing ? announce (a, "%s %u of the %u disks of pool %s", doing, n,
-                        pool->n, pool->name)
+  if (doing ? announce_as (level_of (a, decision.step), a,
+                           "%s %u of the %u disks of pool %s", doing, n,
+                           pool->n, pool->name)
             : true)
     machine_reserve (steps[decision.step].command, a->keys, pool, use, true,
                      limit, results);
@@ -182,7 +195,7 @@ fence_disks (struct agent *a, struct tl_decision decision)
       continue;
     all = use[i] = false;
     if (doing || !watches)
-      inform ("  %s: %s", pool->disks[i].whole, pool->disks[i].why);
+      tl_log (TL_WARNING, "  %s: %s", pool->disks[i].whole, pool->disks[i].why);
   }
   if (decision.step != TL_STEP_GIVE_BACK)
     name_weak_disks (pool, steps[decision.step].command, use);

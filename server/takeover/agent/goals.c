@@ -36,7 +36,7 @@ goal_begin (struct agent *a)
   if (!node_configure (a)) {
     if (!a->node.config && !a->options.leave)
       return stop (TL_FAILED, "%s", a->failure);
-    inform ("%s%s", a->failure,
+    tl_log (TL_WARNING, "%s%s", a->failure,
             a->node.config ? "; using the file as it was before" : "");
   }
   if (by_hand && !a->node.answers)
@@ -327,7 +327,7 @@ goal_give (struct agent *a, enum tl_goal goal)
   if (end.step == TL_STEP_EXPORT)
     snprintf (a->holder, sizeof a->holder, "%.255s", failure);
   a->keeps_stop = stopped;
-  inform ("the role was not handed over; %s",
+  tl_log (TL_WARNING, "the role was not handed over; %s",
           stopped ? "the services stay stopped"
                   : "serving everything here again");
   goal_take_back (a);

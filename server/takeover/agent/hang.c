@@ -180,9 +180,9 @@ read_counters (struct watcher *w, uint64_t now)
     quick &= look_at_pool (w, p, judged, step);
   look_at_nfs (w, judged, !quick, step);
   if (h->text[0] && !hung)
-    inform ("this machine hangs: %s", h->text);
+    tl_log (TL_ERROR, "this machine hangs: %s", h->text);
   if (hung && !h->text[0] && judged)
-    inform ("the hang has ended");
+    tl_log (TL_NOTICE, "the hang has ended");
   /* The pool may be waiting for a disk that it has only just got. */
   if (!h->hushed && t->hang.pool_for >= HUSH_AFTER)
     survey_soon (w, SURVEY_POOLS);

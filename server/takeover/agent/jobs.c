@@ -30,7 +30,7 @@ work_start (struct watcher *w, struct work *work, const struct job_kind *kind)
   *work = (struct work){.kind = kind, .began = w->now};
   if (machine_start_job (&work->job, kind->function, w, kind->outwaits))
     return true;
-  inform ("cannot start a process: %m");
+  tl_log (TL_ERROR, "cannot start a process: %m");
   return false;
 }
 
@@ -43,7 +43,7 @@ work_has_ended (struct watcher *w, struct work *work, json_t **result)
     return true;
   if (!work->overdue && w->now > work->began + work->kind->limit) {
     work->overdue = true;
-    inform ("%s has not finished after %d s: see the kernel's log",
+    tl_log (TL_ERROR, "%s has not finished after %d s: see the kernel's log",
             work->kind->name, (int)(work->kind->limit / 1000));
   }
   return false;

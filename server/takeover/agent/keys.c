@@ -34,7 +34,8 @@ admit (struct agent *a)
   if (a->facts.admitted)
     a->facts.admits = a->facts.peer.report.announced;
   else
-    inform ("the peer may not reserve its disks: cannot write %s: %m",
+    tl_log (TL_WARNING,
+            "the peer may not reserve its disks: cannot write %s: %m",
             machine_record_name (RECORD_ADMITTED, 0));
   return a->facts.admitted;
 }
@@ -69,8 +70,8 @@ announce_registration (struct watcher *w)
 
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (!can_hold (w, p)) {
-      inform ("cannot reserve the disks of pool %s: %s", a->pools[p].is.name,
-              w->holder.why);
+      tl_log (TL_WARNING, "cannot reserve the disks of pool %s: %s",
+              a->pools[p].is.name, w->holder.why);
       back_off (&w->holder.announce);
       return;
     }
@@ -86,7 +87,7 @@ hold (struct watcher *w, struct tl_decision decision)
 
   w->holder.why[0] = '\0';
   if (!noted)
-    inform ("cannot reserve the disks: cannot write to /run: %m");
+    tl_log (TL_WARNING, "cannot reserve the disks: cannot write to /run: %m");
   else if (!fence_disks (a, decision) &&
            machine_now () >= began + DISK_LIMIT * 2 / 3)
     w->holder.registering_until = machine_now () + IN_FLIGHT;

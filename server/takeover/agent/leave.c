@@ -172,11 +172,12 @@ write_through_now (struct agent *a, int64_t limit, int64_t again)
   if (obstacle == TL_OBSTACLE_NONE)
     inform (WRITE_THROUGH_IS_ON);
   else if (obstacle != TL_OBSTACLE_BUSY && machine_now () >= until)
-    inform ("continuing without write-through: the change has not finished "
+    tl_log (TL_WARNING,
+            "continuing without write-through: the change has not finished "
             "within %d seconds%s%s",
             (int)(limit / 1000), news.doing[0] ? ", while " : "", news.doing);
   else
-    inform ("continuing without write-through: %s",
+    tl_log (TL_WARNING, "continuing without write-through: %s",
             logs_obstacle_text (obstacle, &news, text));
   return obstacle;
 }
@@ -233,7 +234,8 @@ goal_drain (struct agent *a)
   obstacle = logs_change (
       &(struct change){.a = a, .news = &news, .facts.goal = TL_LOGS_PAUSE});
   if (obstacle == TL_OBSTACLE_NOT_LISTED)
-    inform ("zpool status fails, or the pools have just changed: see the "
+    tl_log (TL_ERROR,
+            "zpool status fails, or the pools have just changed: see the "
             "kernel's log, and run this again");
   return obstacle == TL_OBSTACLE_NONE ? TL_DONE : TL_FAILED;
 }

@@ -42,11 +42,12 @@ submit (struct change *c, const struct log *log, struct log_order order)
   if (!pauses || order.verb == ZPOOL_SYNC)
     return false;
   if (end.status == RUN_HUNG)
-    inform ("zpool offline does not finish for pool %s: see twinlog status",
+    tl_log (TL_WARNING,
+            "zpool offline does not finish for pool %s: see twinlog status",
             order.pool);
   else
-    inform ("pool %s keeps its log: %s; export the pool if you can", order.pool,
-            end.text);
+    tl_log (TL_WARNING, "pool %s keeps its log: %s; export the pool if you can",
+            order.pool, end.text);
   return false;
 }
 
@@ -309,7 +310,8 @@ end_pause (struct change *c)
 {
   for (unsigned i = 0; i < c->facts.n; i++)
     if (c->log_facts[i].progress.taken == 1U << TL_LOGS_SYNC)
-      inform ("pool %s keeps its log, which waits or has failed: see twinlog "
+      tl_log (TL_WARNING,
+              "pool %s keeps its log, which waits or has failed: see twinlog "
               "status",
               c->logs[i].leaf->pool);
   for (unsigned i = 0; i < c->listing.n && !c->facts.device; i++) {

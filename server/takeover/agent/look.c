@@ -28,7 +28,7 @@ look_at_node (struct watcher *w)
 
   node_look (a);
   if (a->facts.fence != fence && !node_configure (a))
-    inform ("%s", a->failure);
+    tl_log (TL_WARNING, "%s", a->failure);
   w->node = *is;
   a->facts.accepts_loss = a->node.accepts_loss;
   if (!w->stored && a->keys.own)

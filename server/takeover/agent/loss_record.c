@@ -26,7 +26,7 @@ loss_write (enum record which, const char *text)
 {
   if (machine_store (which, 0, text[0] ? text : NULL))
     return true;
-  inform ("cannot write %s: %m", machine_record_name (which, 0));
+  tl_log (TL_WARNING, "cannot write %s: %m", machine_record_name (which, 0));
   return false;
 }
 
@@ -74,7 +74,7 @@ loss_look_at_replays (struct agent *a)
             "ZFS has ended the replay of %s%s early, so its last synchronous "
             "writes are lost; see the kernel's log",
             names, n > 1 ? " and others" : "");
-  inform ("%s", a->loss.replay);
+  tl_log (TL_ERROR, "%s", a->loss.replay);
   loss_read (RECORD_LOSS, before);
   snprintf (text, sizeof text, "found at %s: %s%s%s", loss_time ().text,
             a->loss.replay, before[0] ? "; another was " : "", before);
@@ -138,7 +138,8 @@ loss_turn (struct watcher *w, struct tl_decision next)
     if (loss_write (RECORD_LOSS, ""))
       inform ("acknowledged on the other machine: %s", text);
   } else if (w->now >= w->remind_at) {
-    inform ("%s; to acknowledge this, run twinlog acknowledge-loss %s", text,
+    tl_log (TL_WARNING,
+            "%s; to acknowledge this, run twinlog acknowledge-loss %s", text,
             a->options.volume);
     w->remind_at = w->now + REMIND_EVERY;
   }

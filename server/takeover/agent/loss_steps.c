@@ -66,7 +66,7 @@ loss_accept (struct agent *a, bool fenced)
 
   if (!lossless)
     describe (a, text, sizeof text);
-  if (!announce (a, "promoting this node: %s", text))
+  if (!announce_as (TL_WARNING, a, "promoting this node: %s", text))
     return TL_RESULT_DONE;
   if (!lossless && !record (a))
     return fail (a, TL_FAILED,
@@ -181,7 +181,8 @@ reset_headers (struct agent *a, unsigned p)
   struct datasets all;
   bool any = false;
 
-  inform ("resetting the intent logs of pool %s", a->pools[p].is.name);
+  tl_log (TL_WARNING, "resetting the intent logs of pool %s",
+          a->pools[p].is.name);
   machine_datasets (a->pools[p].is.name, &all);
   for (const struct dataset *one = all.at; one < all.at + all.n; one++) {
     if (!tl_replay_can_reset (&one->facts))
@@ -190,7 +191,8 @@ reset_headers (struct agent *a, unsigned p)
       any = true;
       continue;
     }
-    inform ("cannot reset the intent log of %s: %s", one->name, a->failure);
+    tl_log (TL_ERROR, "cannot reset the intent log of %s: %s", one->name,
+            a->failure);
     change (a, DATASET_NOTE_STALE, one);
   }
   datasets_clear (&all);
@@ -219,7 +221,8 @@ discard (struct agent *a, unsigned p, bool drops)
   if (faulted && keeps && reset_headers (a, p) && logs_discard (a, p))
     return true;
   if (faulted)
-    inform ("%s; the log stays faulted, and the pool writes through", refusal);
+    tl_log (TL_ERROR, "%s; the log stays faulted, and the pool writes through",
+            refusal);
   return faulted;
 }
 
@@ -230,7 +233,8 @@ loss_retire_log (struct agent *a, unsigned p)
   struct listing listing;
   bool drops, done;
 
-  if (!announce (a, "taking the lost log of pool %s offline", pool->name))
+  if (!announce_as (TL_WARNING, a, "taking the lost log of pool %s offline",
+                    pool->name))
     return TL_RESULT_DONE;
   if (!machine_list (true, &listing)) {
     lack (a->missing, "pool %s is not served: zpool status fails", pool->name);
@@ -279,7 +283,8 @@ loss_conclude (struct agent *a)
   if (a->loss.accepted && !a->loss.dropped && needed_no_log (a))
     inform ("each pool had its log offline, so nothing was lost, unless a "
             "zpool online was running at the crash");
-  inform ("the loss stays in twinlog status until you run twinlog "
+  tl_log (TL_WARNING,
+          "the loss stays in twinlog status until you run twinlog "
           "acknowledge-loss %s",
           a->options.volume);
   if (a->facts.node.mark.kind != TL_MARK_NONE)

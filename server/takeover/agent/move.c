@@ -51,7 +51,8 @@ await_agents (struct agent *a)
       break;
     if (!failed_at) {
       failed_at = machine_now ();
-      inform (
+      tl_log (
+          TL_WARNING,
           "the other machine has failed; it tries again, or returns the pools");
     } else if (machine_now () > failed_at + RETURN_WAIT)
       break;
@@ -86,7 +87,7 @@ take_there (struct agent *a)
 static enum served
 fetch_back (struct agent *a)
 {
-  inform ("the other machine has failed: moving the pools back");
+  tl_log (TL_WARNING, "the other machine has failed: moving the pools back");
   machine_move_there (a->facts.peer.earlier ? "" : " --force", false);
   a->lock = machine_lock (VOLUME_LOCK, PATIENCE);
   node_look (a);

@@ -54,5 +54,6 @@ node_look_at_others (struct agent *a)
   a->facts.others = a->others.facts;
   a->facts.n_others = a->others.n;
   if (a->others.unknown[0] && strcmp (before, a->others.unknown) != 0)
-    inform ("the state of another volume is unknown: %s", a->others.unknown);
+    tl_log (TL_WARNING, "the state of another volume is unknown: %s",
+            a->others.unknown);
 }

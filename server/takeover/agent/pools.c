@@ -188,7 +188,7 @@ pools_keep_labelled (struct agent *a, const struct scan *log)
     if (!pool->unlabelled || pool->place != TL_POOL_AWAY || pool->marked ||
         tl_takeover_remembers (&a->facts, pool))
       continue;
-    inform ("forgetting pool %s: the volume does not name it",
+    tl_log (TL_NOTICE, "forgetting pool %s: the volume does not name it",
             a->pools[p].is.name);
     pools_remove (a, p);
   }

@@ -34,7 +34,7 @@ pool_store_txg (const struct agent *a, unsigned p, uint64_t txg)
   snprintf (text, sizeof text, "%" PRIu64, txg);
   if (machine_store (RECORD_TXG, a->pools[p].is.guid, text))
     return true;
-  inform ("cannot write %s: %m", path_of (a, p));
+  tl_log (TL_WARNING, "cannot write %s: %m", path_of (a, p));
   return machine_store (RECORD_TXG, a->pools[p].is.guid, NULL);
 }
 

@@ -26,7 +26,8 @@ proof_record (struct prover *prover, uint64_t guid, enum tl_fact fences)
   json_object_del (prover->unrecorded, key);
   if (store (guid, fences == TL_YES))
     return true;
-  inform ("cannot update %s: %m", machine_record_name (RECORD_UNFENCED, guid));
+  tl_log (TL_WARNING, "cannot update %s: %m",
+          machine_record_name (RECORD_UNFENCED, guid));
   prover->unrecorded = prover->unrecorded ?: json_object ();
   json_object_set_new (prover->unrecorded, key,
                        json_boolean (fences == TL_YES));

@@ -16,7 +16,8 @@ claim_missed (struct agent *a)
     for (unsigned i = 0; i < pool->n; i++) {
       pool->leaves[i].found = tl_takeover_was_missed (&pool->leaves[i]);
       if (pool->leaves[i].found && !machine_claim_disk (&pool->disks[i])) {
-        inform ("cannot fence %s: %m; if pool %s has it open, run zpool "
+        tl_log (TL_WARNING,
+                "cannot fence %s: %m; if pool %s has it open, run zpool "
                 "offline on it",
                 pool->disks[i].path, pool->name);
         return false;
@@ -38,9 +39,9 @@ name_taken (const struct agent *a)
     for (unsigned i = 0; i < pool->n; i++)
       if (pool->leaves[i].in_fence &&
           a->pool_facts[p].stage == TL_FENCE_VERIFIED)
-        inform ("%s is writable again: run zpool online %s %" PRIu64,
-                pool->disks[i].whole, SHELL_WORD (pool->name),
-                pool->disks[i].guid);
+        tl_log (
+            TL_WARNING, "%s is writable again: run zpool online %s %" PRIu64,
+            pool->disks[i].whole, SHELL_WORD (pool->name), pool->disks[i].guid);
       else if (pool->leaves[i].found)
         all = false;
   }

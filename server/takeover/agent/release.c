@@ -117,8 +117,8 @@ clear (const struct agent *a, struct labelled *unused, json_t *note)
     if (use[i] && results[i] == TL_RESULT_DONE)
       inform ("released the reservation of %s", disk->whole);
     else if (use[i])
-      inform ("cannot release the reservation of %s: %s", disk->whole,
-              disk->why);
+      tl_log (TL_WARNING, "cannot release the reservation of %s: %s",
+              disk->whole, disk->why);
     if (results[i] == TL_RESULT_DONE || !device)
       json_object_del (note, disk->whole);
     free (device);

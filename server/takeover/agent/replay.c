@@ -71,7 +71,8 @@ mount (struct pass *pass, const struct dataset *dataset, bool resets)
     return;
   }
   if (!json_is_object (json_object_get (pass->before, dataset->guid)))
-    inform ("cannot replay the intent log of %s: %s", dataset->name, end.text);
+    tl_log (TL_WARNING, "cannot replay the intent log of %s: %s", dataset->name,
+            end.text);
   leave (pass, dataset, "cannot be mounted");
   pass->failed = true;
 }

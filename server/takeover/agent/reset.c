@@ -40,7 +40,8 @@ record (struct watcher *w)
   if (stored || machine_uptime () >= TL_UNRECORDED_AFTER)
     return true;
   if (!w->unrecordable)
-    inform ("not resetting this machine until it has run for five minutes: the "
+    tl_log (TL_ERROR,
+            "not resetting this machine until it has run for five minutes: the "
             "reset cannot be recorded");
   w->unrecordable = true;
   return false;
@@ -74,7 +75,8 @@ is_still_due (struct watcher *w, enum tl_reason reason)
 static void
 reboot (struct watcher *w)
 {
-  inform ("rebooting this machine: no client is served, and a pool stays busy: "
+  tl_log (TL_CRITICAL,
+          "rebooting this machine: no client is served, and a pool stays busy: "
           "%s",
           w->held_by);
   services_note (w->a, RECORD_LEAVING, true);
@@ -100,7 +102,8 @@ reset_machine (struct watcher *w, enum tl_reason reason)
       machine_reset ();
     return;
   }
-  inform (
+  tl_log (
+      TL_WARNING,
       "not resetting this machine: the state of a node or pool has changed");
   machine_cancel_job (&w->recorder);
   w->reset_at = last;

@@ -38,7 +38,7 @@ resize_prepare (struct agent *a)
     return;
   a->must_drain = true;
   if (!machine_request (REQUEST_RESIZE, 0)) {
-    inform ("cannot request write-through: %m");
+    tl_log (TL_WARNING, "cannot request write-through: %m");
     return;
   }
   for (; is_awaited (a) && machine_now () < until; node_look (a)) {

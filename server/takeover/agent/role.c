@@ -239,7 +239,8 @@ await_step (struct agent *a, enum tl_step step)
                        "waiting up to %d s until the peer's spool is in sync",
                        spool) &&
              !await (a, spool_is_filled, spool * INT64_C (1000)))
-    inform (
+    tl_log (
+        TL_WARNING,
         "the peer's spool is not in sync yet: until it is, the peer has the "
         "volume in RAM only");
 }

@@ -7,17 +7,18 @@ stop (int status, const char *format, ...)
   char text[JOURNAL_LINE];
 
   FORMAT_INTO (text, format);
-  inform ("%s", text);
+  tl_log (journal_level (status), "%s", text);
   return status;
 }
 
 bool
-announce (const struct agent *a, const char *format, ...)
+announce_as (enum tl_level level, const struct agent *a, const char *format,
+             ...)
 {
   char text[JOURNAL_LINE];
 
   FORMAT_INTO (text, format);
-  inform ("%s%s", a->options.dry_run ? "dry run: " : "", text);
+  tl_log (level, "%s%s", a->options.dry_run ? "dry run: " : "", text);
   return !a->options.dry_run;
 }
 

@@ -178,13 +178,14 @@ sentinel_turn (struct watcher *w)
   }
   if (s->watchdog != s->pulse->watchdog) {
     s->watchdog = s->pulse->watchdog;
-    inform ("watchdog: %s", words[s->watchdog]);
+    tl_log (s->watchdog == WATCHDOG_UNUSABLE ? TL_WARNING : TL_INFO,
+            "watchdog: %s", words[s->watchdog]);
   }
   if (s->job.id || !(s->pulse->wanted || s->was_killed) || w->now < s->start_at)
     return;
   s->start_at = w->now + TURN;
   if (!machine_start_job (&s->job, keep_watch, w, false))
-    inform ("cannot start a process: %m");
+    tl_log (TL_ERROR, "cannot start a process: %m");
 }
 
 void

@@ -102,7 +102,7 @@ look_for_holder (struct watcher *w)
     const char *holder = json_string_value (json_array_get (result, 0)) ?: "";
 
     if (holder[0] && strcmp (holder, w->held_by) != 0)
-      inform ("a pool is busy, and cannot move: %s", holder);
+      tl_log (TL_WARNING, "a pool is busy, and cannot move: %s", holder);
     if (holder[0])
       snprintf (w->held_by, sizeof w->held_by, "%s", holder);
     tl_served_note_holder (&w->a->facts.way, holder[0],

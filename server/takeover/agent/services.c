@@ -11,7 +11,8 @@ services_note (const struct agent *a, enum record record, bool set)
 {
   if (!a->options.dry_run && machine_has_record (record, 0) != set &&
       !machine_store (record, 0, set ? "" : NULL))
-    inform ("cannot update %s: %m", machine_record_name (record, 0));
+    tl_log (TL_WARNING, "cannot update %s: %m",
+            machine_record_name (record, 0));
 }
 
 /* The agent removes RECORD_STARTED before its own stops. */
@@ -51,7 +52,8 @@ served_store (json_t *record)
   bool stored = text && machine_store (RECORD_SERVED, 0, text);
 
   if (!stored)
-    inform ("cannot write %s: %m", machine_record_name (RECORD_SERVED, 0));
+    tl_log (TL_WARNING, "cannot write %s: %m",
+            machine_record_name (RECORD_SERVED, 0));
   free (text);
   json_decref (record);
   return stored;

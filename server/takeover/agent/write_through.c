@@ -42,8 +42,8 @@ ended (struct watcher *w, enum tl_obstacle obstacle)
     inform (restores ? "write-through has ended" : WRITE_THROUGH_IS_ON);
   if (is_lasting (obstacle) && (c->unrestored || !restores) &&
       strcmp (text, c->obstacle) != 0)
-    inform ("write-through cannot %s yet: %s", restores ? "end" : "begin",
-            text);
+    tl_log (TL_WARNING, "write-through cannot %s yet: %s",
+            restores ? "end" : "begin", text);
   snprintf (c->obstacle, sizeof c->obstacle, "%s", text);
   /* The readiness depends on the state of the logs. */
   if (c->news->doing[0]) {

@@ -174,7 +174,8 @@ zfs_import (struct agent *a, struct tl_decision decision)
     pool_store_txg (a, p, txg); /* the export is still the last */
   if (facts->place != TL_POOL_HERE) {
     if (!drops)
-      inform (
+      tl_log (
+          TL_WARNING,
           "do not import it with -m: that drops acknowledged writes that are "
           "only in its log");
     lack (a->missing, "pool %s is not imported: %s", name,

@@ -2,11 +2,11 @@
 #include "file/file.h"
 #include "lib/allocate.h"
 #include "lib/host.h"
+#include "lib/log.h"
 #include "lib/run.h"
 #include "query/volume.h"
 
 #include <glob.h>
-#include <syslog.h>
 #include <unistd.h>
 
 #define SOCKET "/run/systemd/journal/socket"
@@ -52,15 +52,40 @@ send_fields (const char *fields, int flags)
   return sent;
 }
 
+/* By default an alert is a warning.  The peer's events are its own warnings. */
+static enum tl_level
+level_of (const json_t *entry)
+{
+  static const struct {
+    const char *event;
+    enum tl_level level;
+  } levels[] = {
+      {"crash", TL_ERROR},      {"died", TL_ERROR},
+      {"loss", TL_ERROR},       {"node-down", TL_ERROR},
+      {"not-served", TL_ERROR}, {"reset", TL_ERROR},
+      {"stalled", TL_ERROR},    {"alert-failed", TL_WARNING},
+      {"flapping", TL_WARNING}, {"node-up", TL_NOTICE},
+      {"protected", TL_NOTICE}, {"ready", TL_NOTICE},
+      {"served", TL_NOTICE},
+  };
+  bool alert = status_is_true (entry, "alert");
+
+  if (status_is_true (entry, "peer"))
+    return alert ? TL_NOTICE : TL_INFO;
+  for (size_t i = 0; i < sizeof levels / sizeof *levels; i++)
+    if (event_is (entry, levels[i].event))
+      return levels[i].level;
+  return alert ? TL_WARNING : TL_INFO;
+}
+
 void
 archive_write (const json_t *entry)
 {
   char *data = allocated (json_dumps (entry, JSON_COMPACT)), *fields;
 
   if (asprintf (&fields, FIELDS "MESSAGE=%s: %s\nTWINLOG_DATA=%s\n",
-                status_is_true (entry, "alert") ? LOG_NOTICE : LOG_INFO,
-                text_in (entry, "volume"), text_in (entry, "node"),
-                text_in (entry, "text"), data) != -1) {
+                level_of (entry), text_in (entry, "volume"),
+                text_in (entry, "node"), text_in (entry, "text"), data) != -1) {
     send_fields (fields, 0);
     free (fields);
   }
@@ -74,7 +99,7 @@ archive_note_reset (const char *volume, const char *reason)
   char fields[1024];
 
   snprintf (fields, sizeof fields, FIELDS "MESSAGE=%s\nTWINLOG_RESET=%s\n",
-            LOG_CRIT, volume,
+            TL_CRITICAL, volume,
             reason ? "writing the journal to its disk"
                    : "the reset did not take place",
             reason ?: "");

@@ -173,7 +173,7 @@ recall (struct historian *h, bool again)
   size_t i;
 
   if (!entries)
-    inform ("cannot read the history: %s", error);
+    tl_log (TL_WARNING, "cannot read the history: %s", error);
   h->observer.now = clock_milliseconds ();
   json_array_foreach (entries, i, entry) {
     recall_entry (h, entry);

@@ -161,7 +161,7 @@ historian_start (const struct historian_order *order)
   sigset_t ends;
 
   if (child == -1) {
-    inform ("no history and no alerts: cannot start a process: %m");
+    tl_log (TL_ERROR, "no history and no alerts: cannot start a process: %m");
     return;
   }
   board = shared;

@@ -109,7 +109,7 @@ degrade (bool if_stopped)
   if (end.status == TL_USAGE)
     end.status = tell ("degrade", "--fenced", true);
   else if (end.status != TL_DONE)
-    inform ("not running degraded: %s", end.text);
+    tl_log (TL_NOTICE, "not running degraded: %s", end.text);
   return end;
 }
 

@@ -19,7 +19,11 @@ machine_open (const struct options *options)
   snprintf (here.log_device, sizeof here.log_device, "%s",
             host_path ("%s", name));
   journal_begin (options->name, options->volume,
-                 options->program == PROGRAM_POOLS);
+                 (options->program == PROGRAM_POOLS
+                      ? JOURNAL_UNIT | JOURNAL_UNATTENDED
+                      : 0) |
+                     (options->notify ? JOURNAL_UNATTENDED : 0) |
+                     (options->dry_run ? JOURNAL_DRY_RUN : 0));
 }
 
 int64_t

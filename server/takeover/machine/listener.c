@@ -45,7 +45,8 @@ keep_listening (void)
               ? st.st_ino
               : 0;
   if (!bound && !complained)
-    inform ("cannot listen at %s, so commands cannot reach this agent: %m",
+    tl_log (TL_ERROR,
+            "cannot listen at %s, so commands cannot reach this agent: %m",
             path);
   complained = !bound;
 }

@@ -162,13 +162,14 @@ judge (const struct mount_order *order, const struct file_systems *all,
   if (one->facts.fresh && (mounts_count_at (one->point) > 0 ||
                            host_has_entries (one->point) != TL_NO)) {
     one->wanted = false;
-    inform ("the new dataset %s stays unmounted, since it would hide what is "
+    tl_log (TL_WARNING,
+            "the new dataset %s stays unmounted, since it would hide what is "
             "in %s",
             one->name, one->point);
   } else if (one->locked && one->facts.manual && !keys_failed) {
     one->wanted = false;
-    inform ("%s stays unmounted, since its key is not loaded: %s", one->name,
-            order->key_remedy);
+    tl_log (TL_WARNING, "%s stays unmounted, since its key is not loaded: %s",
+            one->name, order->key_remedy);
   } else if (one->locked)
     lack (missing, "%s is not mounted, since its key is not loaded: %s",
           one->name, order->key_remedy);
@@ -246,7 +247,7 @@ machine_mount (const struct mount_order *order, char missing[MISSING_SIZE])
   if (status == 0)
     mounts_detach_remote (&all);
   if (status == 0 && !order->only && !exports_drop_stale ())
-    inform ("cannot remove old shares from " ZFS_EXPORTS ": %m");
+    tl_log (TL_WARNING, "cannot remove old shares from " ZFS_EXPORTS ": %m");
   FOR_FILE_SYSTEMS (one, &all)
     locked |= one->locked;
   if (locked && order->loads_keys) {

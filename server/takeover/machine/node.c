@@ -29,7 +29,7 @@ machine_configure (char error[1024])
   if (config && !o->control)
     o->control = config->control;
   if (config && o->follow && !o->dry_run && !in_force_record (&here.settings))
-    inform ("cannot record the node's settings in /run: %m");
+    tl_log (TL_WARNING, "cannot record the node's settings in /run: %m");
   return file_usable;
 }
 

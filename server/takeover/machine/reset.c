@@ -82,7 +82,7 @@ machine_prepare_reset (const char *reason)
 
   open_files ();
   if (poll (&output, 1, 0) == 1)
-    inform ("resetting this machine: %s", reason);
+    tl_log (TL_CRITICAL, "resetting this machine: %s", reason);
   snprintf (line, sizeof line, "<2>twinlog-pools: resetting this machine: %s\n",
             reason);
   if (write (kernel_log, line, strlen (line)) > 0)
@@ -123,7 +123,7 @@ machine_reset (void)
   open_files ();
   if (write (trigger, "b", 1) != 1 &&
       (host_root ()[0] || reboot (RB_AUTOBOOT) == -1))
-    inform ("cannot reset this machine: %m");
+    tl_log (TL_CRITICAL, "cannot reset this machine: %m");
   else
     announced = false;
 }

@@ -58,7 +58,7 @@ restore (int flags)
   for (unsigned i = 0; done && i < SCANS; i++)
     done = site[i] <= LOW || get (i) != LOW || set (i, site[i]);
   if (done && ftruncate (fd, 0) == -1)
-    inform ("cannot clear " RECORD ": %m");
+    tl_log (TL_WARNING, "cannot clear " RECORD ": %m");
   machine_unlock (fd);
 }
 

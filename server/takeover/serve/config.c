@@ -146,19 +146,6 @@ serve_find_nfs (const char *directory, const char *except, char file[PATH_MAX])
   return file[0];
 }
 
-int
-serve_complain (int status, const char *format, ...)
-{
-  char line[2 * PATH_MAX];
-  va_list arguments;
-
-  va_start (arguments, format);
-  vsnprintf (line, sizeof line, format, arguments);
-  va_end (arguments);
-  fprintf (stderr, "twinlog-serve: %s\n", line);
-  return status;
-}
-
 bool
 serve_write (const char *path, const char *format, ...)
 {

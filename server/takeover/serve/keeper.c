@@ -23,8 +23,8 @@ drop (struct keeper *keeper, const char *why)
     return;
   serve_address_remove (&keeper->address);
   keeper->dropped = true;
-  serve_complain (TL_DONE, "%s: dropped %s until no other machine has it", why,
-                  keeper->address.text);
+  tl_log (TL_INFO, "%s: dropped %s until no other machine has it", why,
+          keeper->address.text);
 }
 
 bool
@@ -81,8 +81,8 @@ restore (struct keeper *keeper, int note, int64_t now)
   keeper->dropped = false;
   keeper->doubt_until = now + DOUBT;
   keeper->repeats = 1 + REPEATS;
-  serve_complain (TL_DONE, "no other machine has %s: added it%s", address->text,
-                  keeper->held ? " again" : "");
+  tl_log (TL_INFO, "no other machine has %s: added it%s", address->text,
+          keeper->held ? " again" : "");
   keeper->held = true;
 }
 

@@ -86,7 +86,7 @@ dismiss (struct keepers *all, struct keeper *keeper)
     return false;
   *keeper = all->at[--all->n];
   if (!changed) {
-    serve_complain (TL_DONE, "%s is no longer served", old.address.text);
+    tl_log (TL_INFO, "%s is no longer served", old.address.text);
     return write_note (all, NULL);
   }
   if (!admit (all, changed, !old.dropped))

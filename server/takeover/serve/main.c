@@ -153,6 +153,8 @@ main (int argc, char **argv)
   unsigned n = option_read_all (&reader, words, 2);
   const char *file = words[1], *command = n == 2 && file[0] ? words[0] : "";
 
+  tl_log_open (
+      &(struct tl_log_setup){.stderr_name = "twinlog-serve", .retries = true});
   if (words[0][0] && strcmp (basename (argv[0]), GENERATOR) == 0)
     return serve_generate ("/etc/twinlog", words[0]);
   if (strcmp (command, "check") == 0)

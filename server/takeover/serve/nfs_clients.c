@@ -63,7 +63,7 @@ report_grace (int directory, const struct health_silent *silent, bool aloud)
   health_write_grace (&grace, silent);
   if (aloud && grace.awaited > 0) {
     health_grace_text (&grace, text);
-    serve_complain (TL_DONE, "%s", text);
+    tl_log (TL_INFO, "%s", text);
   }
   return grace.ended == TL_YES;
 }

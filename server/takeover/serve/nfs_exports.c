@@ -8,7 +8,7 @@
 #include "serve/exports.h"
 #include "lib/allocate.h"
 #include "lib/fields.h"
-#include "lib/run.h"
+#include "lib/journal.h"
 #include "file/replace.h"
 
 #include <ctype.h>
@@ -241,7 +241,7 @@ store_record (json_t *record)
   if (nfs_exports_fault (advice, &(bool){0}))
     serve_complain (TL_DONE, "%s", advice);
   else if (was)
-    serve_complain (TL_DONE, "everything is exported now");
+    tl_log (TL_INFO, "everything is exported now");
   free (text);
   json_decref (record);
 }
@@ -254,7 +254,7 @@ export_all (struct plan *plan, struct run how)
   how.argv = WORDS ("exportfs", "-r");
   how.without_dns = plan->hosts.silent;
   run_one (&how);
-  fputs (how.output, stderr);
+  say_output (&how, "exportfs");
   run_clear (&how);
   return how.status;
 }

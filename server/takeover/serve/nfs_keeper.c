@@ -236,7 +236,7 @@ look (struct keeper *k)
       health_count (&k->series[part]);
   }
   if (is_outage (k->part) && !is_outage (part))
-    serve_complain (TL_DONE, "NFS is served again");
+    tl_log (TL_INFO, "NFS is served again");
   if ((!is_outage (part) || is_recorder (part)) &&
       clock_milliseconds () >= k->call_at)
     call_addresses (k);

@@ -181,10 +181,10 @@ expire (const struct serve_config *config, const struct tl_expiry *expiry,
     return;
   flush_records (state);
   nfs_name_client (name, client.id, client.address);
-  serve_complain (TL_DONE,
-                  "expired the NFSv4 client %s after %lld s of silence; it "
-                  "held no lock",
-                  name, (long long)(server.now - client.is.renewed));
+  tl_log (TL_INFO,
+          "expired the NFSv4 client %s after %lld s of silence; it "
+          "held no lock",
+          name, (long long)(server.now - client.is.renewed));
 }
 
 /* Fills ALL and SILENT.  The text of NFS_ADDRESSES, to be freed; or NULL. */

@@ -310,10 +310,10 @@ serve_state_move (const struct serve_config *config)
     status = enter_ram (config, pool);
     if (status == TL_DONE && access (NFS_RAM "/statd/sm", F_OK) == -1)
       status = prepare_in_ram ();
-  } else if (fault == SOUND && nfs_ram_leave (pool))
-    status = serve_complain (TL_DONE, "the clients' records are in %s again",
-                             config->nfs);
-  else
+  } else if (fault == SOUND && nfs_ram_leave (pool)) {
+    tl_log (TL_INFO, "the clients' records are in %s again", config->nfs);
+    status = TL_DONE;
+  } else
     status = serve_complain (TL_FAILED, "the clients' records stay in RAM: %s",
                              advice_for (config, fault ?: fault_of_errno ()));
   if (pool != -1)

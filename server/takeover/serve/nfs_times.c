@@ -93,15 +93,15 @@ nfs_times_choose (const struct serve_config *config)
       tl_nfs_times (wanted, past.lease, past.upgraded[0]);
 
   if (times.lease < tl_nfs_times (wanted, past.lease, false).lease)
-    serve_complain (TL_DONE,
-                    "the lease is %lld s until the pool has moved, because the "
-                    "peer may have an earlier release with that grace period",
-                    (long long)times.lease);
+    tl_log (TL_INFO,
+            "the lease is %lld s until the pool has moved, because the "
+            "peer may have an earlier release with that grace period",
+            (long long)times.lease);
   if (wanted.grace > 0 && times.grace > wanted.grace)
-    serve_complain (TL_DONE,
-                    "the grace period is %lld s, because grace-time = %lld in "
-                    "nfs.conf does not cover the clients' lease",
-                    (long long)times.grace, (long long)wanted.grace);
+    tl_log (TL_INFO,
+            "the grace period is %lld s, because grace-time = %lld in "
+            "nfs.conf does not cover the clients' lease",
+            (long long)times.grace, (long long)wanted.grace);
   /* Until the grace period ends, a client may have either lease. */
   if (past.lease < times.lease || past.lease > times.grace)
     past.lease = times.lease;

@@ -9,6 +9,8 @@
 #include "config/serve_address.h"
 #include "lib/exit.h"
 #include "lib/fact.h"
+#include "lib/log.h"
+#include "lib/say.h"
 
 #include <limits.h>
 #include <net/ethernet.h>
@@ -72,9 +74,7 @@ void serve_refresh (struct serve_config *config);
 bool serve_find_nfs (const char *directory, const char *except,
                      char file[PATH_MAX]);
 
-/* Print one line on standard error, and return STATUS. */
-int serve_complain (int status, const char *format, ...)
-    __attribute__ ((format (printf, 2, 3)));
+#define serve_complain command_complain
 
 /* Replace the contents of PATH, or create it.  False with errno. */
 bool serve_write (const char *path, const char *format, ...)

@@ -2,7 +2,7 @@
 #include "serve/units.h"
 #include "lib/allocate.h"
 #include "lib/clock.h"
-#include "lib/run.h"
+#include "lib/journal.h"
 #include "serve/serve.h"
 
 #include <poll.h>
@@ -67,7 +67,7 @@ tell (const char *const *words, const struct units *units, unsigned kinds,
     return 0;
   run.argv = command (words, units, kinds, states);
   run_one (&run);
-  fputs (run.output, stderr);
+  say_output (&run, "systemctl");
   run_clear (&run);
   free ((void *)run.argv);
   return run.status;

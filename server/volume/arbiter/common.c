@@ -2,6 +2,7 @@
 #include "arbiter.h"
 
 #include "lib/line.h"
+#include "lib/log.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -20,7 +21,9 @@ arbiter_fail (const char *format, ...)
   va_end (arguments);
   tl_one_line (line);
   fflush (stdout);
-  fprintf (stderr, "%s: %s\n", program_invocation_short_name, line);
+  tl_log_open (
+      &(struct tl_log_setup){.stderr_name = program_invocation_short_name});
+  tl_log (TL_ERROR, "%s", line);
   exit (ARBITER_UNKNOWN);
 }
 

@@ -28,10 +28,10 @@ keep_lock (struct watch *watch)
                           error, sizeof error);
 
   if (made)
-    agent_say (agent, "%s was removed, and has been recreated",
+    agent_log (TL_WARNING, agent, "%s was removed, and has been recreated",
                agent->lock.path);
   if (status != TL_DONE && !watch->unlocked)
-    agent_say (agent, "%s was removed: %s", agent->lock.path, error);
+    agent_log (TL_ERROR, agent, "%s was removed: %s", agent->lock.path, error);
   watch->unlocked = status != TL_DONE;
   return status == TL_REFUSED ? status : -1;
 }
@@ -74,23 +74,25 @@ attach_run_agent (struct agent *agent)
 
   signal (SIGPIPE, SIG_IGN);
   agent->content.pid = getpid ();
-  if (!agent->foreground)
+  if (!agent->foreground) {
     openlog ("twinlog", LOG_PID, LOG_DAEMON);
+    tl_log_open (&(struct tl_log_setup){.route = TL_TO_SYSLOG});
+  }
   status = watch.ublk ? TL_DONE
                       : kernel_open (&watch.kernel, true, error, sizeof error);
   if (status != TL_DONE) {
-    agent_say (agent, "%s", error);
+    agent_log (TL_ERROR, agent, "%s", error);
     return status;
   }
   if (!lock_write (&agent->lock, &agent->content))
-    agent_say (agent, "cannot write %s: %m", agent->lock.path);
+    agent_log (TL_WARNING, agent, "cannot write %s: %m", agent->lock.path);
   agent_say (agent, "attached; the agent is process %d",
              (int)agent->content.pid);
   if (agent->foreground && !tl_manager_tell (TL_MANAGER_READY))
-    agent_say (agent, "cannot notify the service manager: %m");
+    agent_log (TL_WARNING, agent, "cannot notify the service manager: %m");
   /* This reads all libraries from the disk, and no takeover waits for that. */
   if (!agent_protect ())
-    agent_say (agent,
+    agent_log (TL_WARNING, agent,
                "warning: the system refused to protect the agent from memory "
                "pressure: the device may stall when its connection ends");
   for (status = -1; status == -1;) {

@@ -11,7 +11,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <syslog.h>
 #include <unistd.h>
 
 /* Milliseconds. */
@@ -19,7 +18,8 @@
 #define KERNEL_NOTICES 1000 /* from the end of a socket to its LINK_DEAD */
 
 void
-agent_say (const struct agent *agent, const char *format, ...)
+agent_log (enum tl_level level, const struct agent *agent, const char *format,
+           ...)
 {
   char text[1024];
   va_list list;
@@ -27,12 +27,8 @@ agent_say (const struct agent *agent, const char *format, ...)
   va_start (list, format);
   vsnprintf (text, sizeof text, format, list);
   va_end (list);
-  if (agent->foreground)
-    fprintf (stderr, "twinlog: %s: /dev/%s: %s\n", agent->volume,
-             device_word (agent->content.index).text, text);
-  else
-    syslog (LOG_DAEMON | LOG_NOTICE, "%s: /dev/%s: %s", agent->volume,
-            device_word (agent->content.index).text, text);
+  tl_log (level, "%s: /dev/%s: %s", agent->volume,
+          device_word (agent->content.index).text, text);
 }
 
 /* ---- What is seen ---- */
@@ -60,9 +56,9 @@ watch_link_ended (struct watch *watch)
   watch->late = false;
   watch->told[0] = '\0';
   if (agent->times.holds)
-    agent_say (agent, "the connection ended; requests wait");
+    agent_log (TL_WARNING, agent, "the connection ended; requests wait");
   else
-    agent_say (agent,
+    agent_log (TL_WARNING, agent,
                "the connection ended; requests wait up to %u s for another one",
                agent->reconnect);
 }
@@ -81,7 +77,7 @@ wait_because (struct watch *watch, const char *why)
   }
   if (!watch->late && waited > (int64_t)watch->agent->times.reconnect * 1000) {
     watch->late = true;
-    agent_say (watch->agent,
+    agent_log (TL_ERROR, watch->agent,
                "no connection for %u s: requests fail until there is one",
                watch->agent->reconnect);
   }
@@ -95,13 +91,13 @@ give_up (struct watch *watch, const char *why)
   const struct agent *agent = watch->agent;
   char error[256];
 
-  agent_say (agent,
+  agent_log (TL_ERROR, agent,
              "given up: %s. Requests in flight fail. Stop the device's users, "
              "and detach it",
              why);
   if (device_has (agent->content.index, agent->identifier) &&
       attach_disconnect (agent->content.index, error, sizeof error) != TL_DONE)
-    agent_say (agent, "%s", error);
+    agent_log (TL_ERROR, agent, "%s", error);
   device_name_remove (agent->volume, agent->content.index);
   return TL_REFUSED;
 }
@@ -117,8 +113,8 @@ hold_or_give_up (struct watch *watch, const struct volume_status *node,
   if (!watch->lost[0]) {
     snprintf (watch->lost, sizeof watch->lost, "%s", why);
     if (holds)
-      agent_say (
-          watch->agent,
+      agent_log (
+          TL_ERROR, watch->agent,
           "holding: %s. Requests wait, since the other machine may take over",
           why);
   }
@@ -153,7 +149,7 @@ learn (struct watch *watch, const struct volume_status *node, int64_t process)
   agent->content.known = known;
   agent->content.process = process;
   if (!lock_write (&agent->lock, &agent->content))
-    agent_say (agent, "cannot write %s: %m", agent->lock.path);
+    agent_log (TL_WARNING, agent, "cannot write %s: %m", agent->lock.path);
 }
 
 /* May the device have the connection that FRESH is?  Judged anew: the process
@@ -265,7 +261,8 @@ retime (struct watch *watch, const struct volume_status *node)
   failure = tl_nbd_set_timeouts (agent->content.index, agent->identifier,
                                  times.request, times.reconnect);
   if (failure && changed)
-    agent_say (agent, "cannot change the timeouts: %s; trying again", failure);
+    agent_log (TL_WARNING, agent,
+               "cannot change the timeouts: %s; trying again", failure);
   watch->timed = !failure;
 }
 

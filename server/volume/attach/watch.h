@@ -3,6 +3,7 @@
 #define TWINLOG_ATTACH_WATCH_H
 
 #include "attach/agent.h"
+#include "lib/log.h"
 
 enum link { LINK_UP, LINK_UNKNOWN, LINK_DOWN };
 
@@ -22,8 +23,10 @@ struct watch {
   char told[512]; /* the last reason that was logged */
 };
 
-void agent_say (const struct agent *agent, const char *format, ...)
-    __attribute__ ((format (printf, 2, 3)));
+void agent_log (enum tl_level level, const struct agent *agent,
+                const char *format, ...)
+    __attribute__ ((format (printf, 3, 4)));
+#define agent_say(...) agent_log (TL_INFO, __VA_ARGS__)
 
 void watch_link_ended (struct watch *watch);
 

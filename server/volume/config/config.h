@@ -87,7 +87,7 @@ struct tl_node_config {
   /* Lines for the operator.  Called from any thread, not with locks that the
    * callee could need.
    */
-  void (*log) (void *opaque, bool error, const char *line);
+  void (*log) (void *opaque, enum tl_level level, const char *line);
   /* As that of struct tl_store_config, in tl_node_open and tl_node_start. */
   bool (*progress) (void *opaque, uint64_t done, uint64_t total);
   /* Read the parameters again into CONFIG, as by tl_config_copy, and the KEYS

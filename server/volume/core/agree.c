@@ -289,7 +289,8 @@ agree_stored (struct tl_core *c, bool ok, const char *reason)
   /* H2: the peer compares the age that the hello has told. */
   if (c->phase == PHASE_IDLE && c->spool.found.id != 0 &&
       own_age (c).view != dated)
-    session_end (c, true, "the checkpoint dates from another view");
+    session_close (c, TL_NOTICE, true,
+                   "the checkpoint dates from another view");
 }
 
 /* The peer has stored VIEW. */

@@ -14,7 +14,7 @@ agree_trouble (struct tl_core *c, const char *what)
     return;
   snprintf (c->trouble, sizeof c->trouble, "%s", what);
   if (what[0] != '\0')
-    say (c, "%s", what);
+    say_as (c, TL_ERROR, "%s", what);
   changed (c);
 }
 

@@ -268,8 +268,9 @@ overtaken (struct tl_core *c, const struct tl_view *winner)
          " with primary %s: this copy was superseded",
          view.number, view.primary);
   session_end (c, true, "superseded at the arbiter");
-  step_down (c, text (c, "the arbiter is at view %" PRIu64 " with primary %s",
-                      view.number, view.primary));
+  step_down (c, TL_WARNING,
+             text (c, "the arbiter is at view %" PRIu64 " with primary %s",
+                   view.number, view.primary));
   switchover_over (c, TL_FAILED, "superseded at the arbiter");
   agree_adopt (c, &uuid, &view, child);
 }

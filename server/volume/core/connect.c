@@ -62,9 +62,10 @@ reconnect (struct tl_core *c, const char *why)
  * reason once between two sessions, not at every try.
  */
 void
-disconnected (struct tl_core *c, const char *reason, bool dial)
+disconnected (struct tl_core *c, enum tl_level level, const char *reason,
+              bool dial)
 {
-  uint64_t hash = tl_payload_checksum (reason, strlen (reason) + 1);
+  uint64_t hash = tl_payload_checksum (reason, strlen (reason) + 1) + level;
 
   if ((!dial && !c->peer_ended) || c->dial_reason ||
       c->disconnect_reason[0] == '\0') {
@@ -78,7 +79,7 @@ disconnected (struct tl_core *c, const char *reason, bool dial)
   memmove (&c->reasons_logged[1], &c->reasons_logged[0],
            sizeof c->reasons_logged - sizeof c->reasons_logged[0]);
   c->reasons_logged[0] = hash;
-  say (c, "no connection to the peer: %s", reason);
+  say_as (c, level, "no connection to the peer: %s", reason);
 }
 
 void
@@ -135,26 +136,36 @@ conn_up (struct tl_core *c, uint32_t id, bool dialled)
 }
 
 void
-conn_down (struct tl_core *c, uint32_t id, const char *reason)
+conn_ended (struct tl_core *c, enum tl_level level, uint32_t id,
+            const char *reason)
 {
   if (id == 0) {
     c->dialling = false;
     back_off (c);
     if (c->phase == PHASE_NONE)
-      disconnected (c, reason, true);
+      disconnected (c, level, reason, true);
   } else if (c->phase != PHASE_NONE && id == c->session) {
-    session_end (c, false, "%s", reason);
+    session_close (c, level, false, reason);
   } else if (id == c->dial) {
     c->dial = 0;
     back_off (c);
     if (c->phase == PHASE_NONE)
-      disconnected (c, reason, false);
+      disconnected (c, level, reason, false);
   } else if (id == c->accept) {
     c->accept = 0;
     c->candidate = false;
     if (c->phase == PHASE_NONE)
-      disconnected (c, reason, false);
+      disconnected (c, level, reason, false);
   }
+}
+
+/* Attempts to connect also fail while the peer starts or stops. */
+void
+conn_down (struct tl_core *c, uint32_t id, const char *reason)
+{
+  bool lost = c->phase != PHASE_NONE && id == c->session;
+
+  conn_ended (c, lost ? TL_WARNING : TL_INFO, id, reason);
 }
 
 void

@@ -143,7 +143,7 @@ stop (struct tl_core *c)
   /* A primary that has proposed a handover cannot use its own copy. */
   c->left_a_primary = c->phase == PHASE_TARGET && c->peer.role == TL_PRIMARY &&
                       c->offered_view != c->record.view.id;
-  session_end (c, true, PROCESS_ENDS);
+  session_close (c, TL_NOTICE, true, PROCESS_ENDS);
   handshake_abort (c);
   c->stopped = true;
   requests_fail (c, ESHUTDOWN);

@@ -14,6 +14,7 @@
 
 #include "change.h"
 #include "lib/exit.h"
+#include "lib/log.h"
 #include "frame.h"
 #include "kept.h"
 #include "map.h"
@@ -289,6 +290,7 @@ struct tl_action {
   int status;            /* reply: enum tl_status_code */
   const char *text;      /* reply, log, close (the reason), valid until the next
                           * step */
+  enum tl_level level;   /* log */
   bool other;            /* arbitrate: the arbiter's record may be another */
   bool create;           /* ask: the old record is «none» */
   bool renews;           /* ask: the record's count of renewals rises */

@@ -38,7 +38,7 @@ run_discard (struct tl_core *c)
                        ", and all that they have written here would be lost"))
     return;
   /* The split brain may have been found beside a session. */
-  session_end (c, true, "its data is discarded");
+  session_close (c, TL_NOTICE, true, "its data is discarded");
   agree_without_view (c, KIND_DISCARD);
   command_awaits_agreed (c);
 }
@@ -47,7 +47,7 @@ run_discard (struct tl_core *c)
 void
 discard_stored (struct tl_core *c)
 {
-  step_down (c, "its data is discarded");
+  step_down (c, TL_INFO, "its data is discarded");
   make_blank (c, TL_EMPTY);
   c->connected_view = 0;
   c->standalone = false;

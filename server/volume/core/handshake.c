@@ -79,11 +79,12 @@ answer (struct tl_core *c, uint32_t conn, const struct tl_hello *hello,
 /* ---- What they lead to ---- */
 
 void
-conn_refuse (struct tl_core *c, uint32_t id, const char *why)
+conn_refuse (struct tl_core *c, enum tl_level level, uint32_t id,
+             const char *why)
 {
   send_bye (c, id, why);
   close_conn (c, id, why);
-  conn_down (c, id, why);
+  conn_ended (c, level, id, why);
 }
 
 /* One of both has an earlier state of its memory than the other knows it to
@@ -96,7 +97,7 @@ put_back (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
 
   if (why == NULL)
     return false;
-  conn_refuse (c, id, why);
+  conn_refuse (c, TL_WARNING, id, why);
   c->past_reason = true;
   position_settle (c, hello);
   return true;
@@ -129,18 +130,19 @@ conn_hello (struct tl_core *c, uint32_t id, const struct tl_frame *f,
   }
   c->peer_ended = c->peer_stopped = false;
   if (tl_hello_decode (&hello, payload, f->payload) == -1) {
-    conn_refuse (c, id, "malformed hello");
+    conn_refuse (c, TL_WARNING, id, "malformed hello");
     return;
   }
   if (identity != NULL && strcmp (identity, hello.node) != 0) {
-    conn_refuse (c, id, "the handshake names a different node than the key");
+    conn_refuse (c, TL_WARNING, id,
+                 "the handshake names a different node than the key");
     return;
   }
   if (migrate_resumes (c, id, &hello))
     return; /* the next connection begins the session */
   why = meet_refuse (c, &hello);
   if (why != NULL) {
-    conn_refuse (c, id, why);
+    conn_refuse (c, TL_WARNING, id, why);
     return;
   }
   if (c->standalone && !split_brain (c, &hello)) {
@@ -161,7 +163,7 @@ conn_hello (struct tl_core *c, uint32_t id, const struct tl_frame *f,
     /* The dialler is to see it too. */
     if (id == c->accept)
       answer (c, id, &hello, 0);
-    conn_refuse (c, id, split_found (c, &hello));
+    conn_refuse (c, TL_WARNING, id, split_found (c, &hello));
     return;
   }
   if (waive_told (c, id, &hello) || restored_yields (c, id, &hello))
@@ -199,18 +201,18 @@ conn_welcome (struct tl_core *c, uint32_t id, const struct tl_frame *f,
   if (id != c->accept || !c->candidate)
     return;
   if (f->session != c->caller_session) {
-    conn_refuse (c, id, "welcome of another session");
+    conn_refuse (c, TL_WARNING, id, "welcome of another session");
     return;
   }
   if (f->payload > 0) {
     if (tl_hello_decode (&hello, payload, f->payload) == -1 ||
         hello.version_min < 2 || strcmp (hello.node, c->caller.node) != 0) {
-      conn_refuse (c, id, "malformed welcome");
+      conn_refuse (c, TL_WARNING, id, "malformed welcome");
       return;
     }
     why = meet_refuse (c, &hello);
     if (why != NULL) {
-      conn_refuse (c, id, why);
+      conn_refuse (c, TL_WARNING, id, why);
       return;
     }
     c->caller = hello;

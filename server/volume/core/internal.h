@@ -17,8 +17,9 @@ bool room (const struct tl_core *c, unsigned actions);
 struct tl_action *act (struct tl_core *c, enum tl_action_type type);
 const char *text (struct tl_core *c, const char *format, ...)
     __attribute__ ((format (printf, 2, 3)));
-void say (struct tl_core *c, const char *format, ...)
-    __attribute__ ((format (printf, 2, 3)));
+void say_as (struct tl_core *c, enum tl_level level, const char *format, ...)
+    __attribute__ ((format (printf, 3, 4)));
+#define say(c, ...) say_as (c, TL_INFO, __VA_ARGS__)
 void answer_token (struct tl_core *c, uint64_t token, int status,
                    const char *text);
 void reply (struct tl_core *c, enum wait wait, int status, const char *format,
@@ -47,7 +48,7 @@ void removal_stored (struct tl_core *c);
 
 /* role.c */
 void become_primary (struct tl_core *c);
-void step_down (struct tl_core *c, const char *why);
+void step_down (struct tl_core *c, enum tl_level level, const char *why);
 void run_demote (struct tl_core *c);
 void resume (struct tl_core *c);
 
@@ -182,17 +183,21 @@ bool may_accept_loss (const struct tl_core *c);
 /* connect.c */
 void close_conn (struct tl_core *c, uint32_t id, const char *reason);
 const char *reconnect (struct tl_core *c, const char *why);
-void disconnected (struct tl_core *c, const char *reason, bool dial);
+void disconnected (struct tl_core *c, enum tl_level level, const char *reason,
+                   bool dial);
 void drop_dial (struct tl_core *c, const char *reason);
 void drop_accept (struct tl_core *c, const char *reason);
 void handshake_abort (struct tl_core *c);
 void conn_up (struct tl_core *c, uint32_t id, bool dialled);
+void conn_ended (struct tl_core *c, enum tl_level level, uint32_t id,
+                 const char *reason);
 void conn_down (struct tl_core *c, uint32_t id, const char *reason);
 void consider_dial (struct tl_core *c);
 
 /* handshake.c */
 void greet (struct tl_core *c, uint32_t conn);
-void conn_refuse (struct tl_core *c, uint32_t id, const char *why);
+void conn_refuse (struct tl_core *c, enum tl_level level, uint32_t id,
+                  const char *why);
 void conn_hello (struct tl_core *c, uint32_t id, const struct tl_frame *f,
                  const void *payload, const char *identity);
 void conn_welcome (struct tl_core *c, uint32_t id, const struct tl_frame *f,
@@ -235,6 +240,8 @@ void send_view (struct tl_core *c, uint8_t type, uint8_t flags,
 void send_bye (struct tl_core *c, uint32_t conn, const char *why);
 void session_begin (struct tl_core *c, uint32_t id,
                     const struct tl_hello *hello, uint64_t session_id);
+void session_close (struct tl_core *c, enum tl_level level, bool bye,
+                    const char *reason);
 void session_end (struct tl_core *c, bool bye, const char *format, ...)
     __attribute__ ((format (printf, 3, 4)));
 uint64_t silence_ends (const struct tl_core *c);

@@ -47,7 +47,8 @@ mark_refuses_write (struct tl_core *c)
   if (!is_sealed (c))
     return false;
   if (c->refused_in != c->record.view.id)
-    say (c, "a write is refused: the volume takes none during write-through");
+    say_as (c, TL_WARNING,
+            "a write is refused: the volume takes none during write-through");
   c->refused_in = c->record.view.id;
   return true;
 }

@@ -183,8 +183,9 @@ meet (struct tl_core *c)
     /* Nothing is lost here: take what the primary has. */
     /* fall through */
   case TL_BEHIND:
-    step_down (c, text (c, "view %" PRIu64 " of node %s is newer than ours",
-                        theirs->number, c->peer.node));
+    step_down (c, TL_WARNING,
+               text (c, "view %" PRIu64 " of node %s is newer than ours",
+                     theirs->number, c->peer.node));
     agree_adopt (c, &c->peer.uuid, theirs, stays_member (c, theirs));
     c->phase = serving ? PHASE_TARGET_WAIT : PHASE_IDLE;
     return;

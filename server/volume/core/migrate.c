@@ -208,13 +208,13 @@ migrate_stage (struct tl_core *c, const struct tl_change *change)
   c->migrate.replaced = replaces && !has_record (c, change);
   if (is_sole (c) && c->agree.stage == STAGE_IDLE) {
     if (!replaces) {
-      session_end (c, true, "arbiter= has changed");
+      session_close (c, TL_NOTICE, true, "arbiter= has changed");
       handshake_abort (c);
     }
     switch_and_seed (c);
   } else if (replaces && change->forced && !is_paired (c) &&
              !c->migrate.replaced) {
-    say (c, "the arbiter is changed by force");
+    say_as (c, TL_WARNING, "the arbiter is changed by force");
     switch_over (c);
   }
 }
@@ -339,8 +339,8 @@ migrate_resumes (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
   for (unsigned i = 0; i < c->record.n_waived; i++)
     if (c->record.waived[i].number > hello->view.number)
       return false; /* the old arbiter may be beyond it */
-  session_end (c, false, "the peer reconnected");
-  conn_refuse (c, id, "the change of the arbiter is stored first");
+  session_close (c, TL_NOTICE, false, "the peer reconnected");
+  conn_refuse (c, TL_NOTICE, id, "the change of the arbiter is stored first");
   begin (c, &hello->view);
   agree_store_view (c);
   return true;

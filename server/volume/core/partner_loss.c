@@ -67,7 +67,8 @@ alone_stored (struct tl_core *c)
   uint64_t number = c->record.view.number;
 
   c->recheck = true;
-  say (c, "view %" PRIu64 ": running degraded%s", number,
-       tl_view_marked (&c->record.view) ? "" : ", this is the ONLY copy");
+  say_as (c, c->peer_stopped ? TL_NOTICE : TL_WARNING,
+          "view %" PRIu64 ": running degraded%s", number,
+          tl_view_marked (&c->record.view) ? "" : ", this is the ONLY copy");
   reply (c, WAIT_AGREED, TL_DONE, "running degraded in view %" PRIu64, number);
 }

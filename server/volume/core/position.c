@@ -139,7 +139,7 @@ position_settle (struct tl_core *c, const struct tl_hello *hello)
     kept->position = hello->seen;
     return;
   }
-  step_down (c, "its memory was rolled back to a snapshot");
+  step_down (c, TL_WARNING, "its memory was rolled back to a snapshot");
   handshake_abort (c);
   kept->incarnation = random_id (c);
   c->connected_view = c->view_without_peer = c->member_of = 0;

@@ -126,7 +126,7 @@ promote_view (struct tl_core *c, bool forced)
   c->agree.promotion = promotion_now (c, forced);
   /* A peer without a record cannot agree, and need not. */
   if (!c->config.arbiter && c->peer.view.number == 0)
-    session_end (c, true, "promoted");
+    session_close (c, TL_NOTICE, true, "promoted");
   if (accepts)
     propose_loss (c);
   else
@@ -173,8 +173,9 @@ run_promote (struct tl_core *c)
     return;
   }
   if (force) {
-    say (c, "promoted by force: acknowledged writes may be missing");
-    session_end (c, true, "promoted by force");
+    say_as (c, TL_ERROR,
+            "promoted by force: acknowledged writes may be missing");
+    session_close (c, TL_NOTICE, true, "promoted by force");
     promote_view (c, true);
     command_awaits_agreed (c);
     return;
@@ -182,7 +183,8 @@ run_promote (struct tl_core *c)
   if (!is_member (c)) {
     if (restored_counts (c) && !tl_view_marked (&c->record.view) &&
         !c->spool.found.closed && !c->spool.found.lossless)
-      say (c, "promoted with the spool's checkpoint: the last writes before "
+      say_as (c, TL_ERROR,
+              "promoted with the spool's checkpoint: the last writes before "
               "the crash may be missing");
     promote_view (c, false);
     command_awaits_agreed (c);
@@ -207,7 +209,7 @@ run_promote (struct tl_core *c)
   }
   /* Nor need one without data; the operator's word stands. */
   if (!c->config.arbiter && c->peer.data == TL_EMPTY)
-    session_end (c, true, "promoted");
+    session_close (c, TL_NOTICE, true, "promoted");
   promote_view (c, false);
   command_awaits_agreed (c);
 }
@@ -227,7 +229,8 @@ promote_unasked (struct tl_core *c, const char *reason)
       promote_check (c, 0, why, sizeof why) != TL_DONE)
     return;
   if (c->trouble[0] == '\0')
-    say (c, "%s: asking to be promoted", reason);
+    say_as (c, c->peer_stopped ? TL_NOTICE : TL_WARNING,
+            "%s: asking to be promoted", reason);
   promote_view (c, false);
 }
 
@@ -254,7 +257,7 @@ promotion_unwanted (struct tl_core *c)
 void
 promotion_stored (struct tl_core *c)
 {
-  session_end (c, true, "promoted");
+  session_close (c, TL_NOTICE, true, "promoted");
   if (c->agree.blanks) {
     make_blank (c, TL_COMPLETE);
   } else if (c->agree.forced || c->agree.succeeds ||

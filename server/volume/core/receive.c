@@ -29,7 +29,8 @@ frame_received (struct tl_core *c, const struct tl_event *event)
         why[i] = '?';
     close_conn (c, id, "bye");
     c->peer_ended = false;
-    conn_down (c, id, text (c, "the peer says: %s", why));
+    /* If the cause is a fault, the peer has logged the warning. */
+    conn_ended (c, TL_NOTICE, id, text (c, "the peer says: %s", why));
     c->peer_ended = strcmp (why, PROCESS_ENDS) == 0;
     if (in_session)
       c->peer_stopped = c->peer_ended;

@@ -45,7 +45,7 @@ restored (struct tl_core *c, const struct tl_moment *moment)
               "it was rolled back, as from a backup or a snapshot: it has "
               "checkpoint %" PRIu64 ", and had %" PRIu64 " before",
               moment->number, c->config.checkpoint.number);
-    say (c, "the spool is not valid: %s", c->spool.trouble);
+    say_as (c, TL_ERROR, "the spool is not valid: %s", c->spool.trouble);
   }
   c->spool.unsettled = true;
   changed (c);
@@ -89,12 +89,14 @@ restored_settle (struct tl_core *c)
     c->spool.found.id = ~c->record.spool;
   }
   c->spool.unsettled = false;
-  session_end (c, true, "the spool was read"); /* the next hello tells of it */
+  session_close (c, TL_NOTICE, true,
+                 "the spool was read"); /* the next hello tells of it */
   handshake_abort (c);
   if (restored_counts (c)) {
-    say (c, "restored from the spool, %s",
-         c->spool.found.closed ? "at a clean checkpoint"
-                               : "as it was shortly before the crash");
+    say_as (c, c->spool.found.closed ? TL_INFO : TL_WARNING,
+            "restored from the spool, %s",
+            c->spool.found.closed ? "at a clean checkpoint"
+                                  : "as it was shortly before the crash");
     return;
   }
   if (c->spool.found.id != 0)
@@ -128,8 +130,8 @@ restored_yields (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
   restored_gone (c);
   if (c->record.incarnation == 0 && c->record.proposal.number == 0)
     return false;
-  session_end (c, false, "the peer reconnected");
-  conn_refuse (c, id, "the restored checkpoint is discarded first");
+  session_close (c, TL_NOTICE, false, "the peer reconnected");
+  conn_refuse (c, TL_NOTICE, id, "the restored checkpoint is discarded first");
   waive_lost (c);
   return true;
 }

@@ -34,7 +34,7 @@ become_primary (struct tl_core *c)
 
 /* V7: fail all that waits before anything else is applied. */
 void
-step_down (struct tl_core *c, const char *why)
+step_down (struct tl_core *c, enum tl_level level, const char *why)
 {
   if (c->role != TL_PRIMARY)
     return;
@@ -47,7 +47,7 @@ step_down (struct tl_core *c, const char *why)
   if (c->phase == PHASE_NONE)
     handshake_abort (c); /* our hello said Primary */
   requests_fail (c, ESHUTDOWN);
-  say (c, "Secondary: %s", why);
+  say_as (c, level, "Secondary: %s", why);
 }
 
 void
@@ -63,8 +63,8 @@ run_demote (struct tl_core *c)
   if (command_blocked (c, "demote", ""))
     return;
   c->demoted = true;
-  step_down (c, "demoted");
-  session_end (c, true, "demoted");
+  step_down (c, TL_INFO, "demoted");
+  session_close (c, TL_NOTICE, true, "demoted");
   reply (c, WAIT_RUN, TL_DONE, "Secondary");
 }
 

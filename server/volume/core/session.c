@@ -121,16 +121,14 @@ session_begin (struct tl_core *c, uint32_t id, const struct tl_hello *hello,
  * acknowledged is dirty from now on.
  */
 void
-session_end (struct tl_core *c, bool bye, const char *format, ...)
+session_close (struct tl_core *c, enum tl_level level, bool bye,
+               const char *reason)
 {
   char why[200];
-  va_list args;
 
   if (c->phase == PHASE_NONE)
     return;
-  va_start (args, format);
-  vsnprintf (why, sizeof why, format, args);
-  va_end (args);
+  snprintf (why, sizeof why, "%s", reason);
 
   if (bye)
     send_bye (c, c->session, why);
@@ -147,7 +145,7 @@ session_end (struct tl_core *c, bool bye, const char *format, ...)
   c->migrate.told = c->migrate.peer_wish = 0;
   if (c->config.auto_promote || c->promotion_wanted)
     c->promote_at = c->now + c->config.deadline;
-  disconnected (c, reconnect (c, why), false);
+  disconnected (c, level, reconnect (c, why), false);
   c->past_reason = true;
   changed (c);
   requests_unsent (c);
@@ -161,6 +159,19 @@ session_end (struct tl_core *c, bool bye, const char *format, ...)
   if (c->agree.stage == STAGE_IDLE)
     switchover_over (c, TL_FAILED, why);
   agree_session_lost (c, why);
+}
+
+/* The same after a fault. */
+void
+session_end (struct tl_core *c, bool bye, const char *format, ...)
+{
+  char why[200];
+  va_list args;
+
+  va_start (args, format);
+  vsnprintf (why, sizeof why, format, args);
+  va_end (args);
+  session_close (c, TL_WARNING, bye, why);
 }
 
 /* ---- Time ---- */

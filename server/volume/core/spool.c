@@ -168,14 +168,15 @@ leave_out (struct tl_core *c, const char *why)
 {
   if (counted (c) != NULL && !c->spool.left_out) {
     c->spool.left_out = true;
-    say (c, "the spool is bypassed: %s; %s", why,
-         c->hold.facts.spool_freezes ? "writes wait until it is in sync again"
-         : c->config.spool_required
-             ? "writes fail until it is in sync again"
-             : "a crash of both machines would lose all writes from now on");
+    say_as (c, TL_ERROR, "the spool is bypassed: %s; %s", why,
+            c->hold.facts.spool_freezes
+                ? "writes wait until it is in sync again"
+            : c->config.spool_required
+                ? "writes fail until it is in sync again"
+                : "a crash of both machines would lose all writes from now on");
   } else if (strncmp (c->spool.trouble, why, sizeof c->spool.trouble - 1) !=
              0) {
-    say (c, "the spool has failed: %s", why);
+    say_as (c, TL_ERROR, "the spool has failed: %s", why);
   }
   snprintf (c->spool.trouble, sizeof c->spool.trouble, "%s", why);
   c->recheck = true;

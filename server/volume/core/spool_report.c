@@ -45,7 +45,7 @@ spool_report (struct tl_core *c)
   /* A failure has its own line. */
   warns = state == TL_SPOOL_FILLING && is_ram_only (c, state);
   if (warns && !c->spool.warned)
-    say (c, RAM_ONLY);
+    say_as (c, TL_WARNING, RAM_ONLY);
   c->spool.warned = warns;
 }
 

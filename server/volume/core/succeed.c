@@ -34,8 +34,9 @@ renewal_lost (struct tl_core *c, const struct tl_view *record)
 {
   if (!renews (c) || c->agree.stage != STAGE_IDLE || is_waived (c, record))
     return;
-  step_down (c, text (c, "the arbiter is at view %" PRIu64 " with primary %s",
-                      record->number, record->primary));
+  step_down (c, TL_WARNING,
+             text (c, "the arbiter is at view %" PRIu64 " with primary %s",
+                   record->number, record->primary));
   agree_adopt (c, &c->record.uuid, record, stays_member (c, record));
 }
 

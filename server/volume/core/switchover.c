@@ -157,7 +157,7 @@ switchover_drained (struct tl_core *c)
 void
 handover_stored (struct tl_core *c)
 {
-  step_down (c, "handed over");
+  step_down (c, TL_INFO, "handed over");
   if (c->phase == PHASE_NONE) {
     switchover_over (c, TL_FAILED,
                      "the connection ended: promote the peer there");

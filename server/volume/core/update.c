@@ -70,12 +70,14 @@ text (struct tl_core *c, const char *format, ...)
 }
 
 void
-say (struct tl_core *c, const char *format, ...)
+say_as (struct tl_core *c, enum tl_level level, const char *format, ...)
 {
+  struct tl_action *action = act (c, TL_DO_LOG);
   va_list args;
 
+  action->level = level;
   va_start (args, format);
-  act (c, TL_DO_LOG)->text = vtext (c, format, args);
+  action->text = vtext (c, format, args);
   va_end (args);
 }
 

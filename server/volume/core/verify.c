@@ -32,11 +32,11 @@ finish (struct tl_core *c, const char *how)
   c->verify.active = false;
   c->verify.ended = c->now;
   changed (c);
-  say (c,
-       "verify: %s; %" PRIu64 " of %" PRIu64 " KiB compared, %" PRIu64
-       " blocks differed",
-       how, c->verify.checked * (TL_BLOCK / 1024),
-       c->dirty.blocks * (TL_BLOCK / 1024), c->verify.different);
+  say_as (c, c->verify.different ? TL_ERROR : TL_INFO,
+          "verify: %s; %" PRIu64 " of %" PRIu64 " KiB compared, %" PRIu64
+          " blocks differed",
+          how, c->verify.checked * (TL_BLOCK / 1024),
+          c->dirty.blocks * (TL_BLOCK / 1024), c->verify.different);
 }
 
 /* The session, or the primary role, is over. */

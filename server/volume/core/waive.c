@@ -114,7 +114,7 @@ refused_for_room (struct tl_core *c, uint32_t id, const struct tl_hello *hello)
   if (!is_member (c) && !hello->member)
     return false;
   session_end (c, false, "the peer reconnected");
-  conn_refuse (c, id,
+  conn_refuse (c, TL_NOTICE, id,
                "more views are in doubt than can be remembered: repair the "
                "arbiter, and promote a node if neither is Primary");
   return true;

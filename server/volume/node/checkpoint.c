@@ -62,7 +62,7 @@ tl_checkpoint_load (struct tl_node *node)
       return known;
   }
   tl_lock (node);
-  tl_log_add (node, false,
+  tl_log_add (node, TL_WARNING,
               "warning: %s: %s; this start cannot tell whether the spool was "
               "rolled back",
               path, file ? "it is damaged" : why);
@@ -114,8 +114,8 @@ run (void *opaque)
     next = tl_now () + PAUSE;
     tl_lock (node);
     if (!ok && !failed)
-      tl_log_add (node, true, "%s; a rollback of the spool may go unnoticed",
-                  why);
+      tl_log_add (node, TL_ERROR,
+                  "%s; a rollback of the spool may go unnoticed", why);
     failed = !ok;
     c->wanted = c->wanted || (failed && !c->ending);
   }

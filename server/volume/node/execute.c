@@ -214,7 +214,7 @@ execute (struct tl_node *node, const struct tl_event *event,
       tl_control_reply (node, action->token, action->status, action->text);
     break;
   case TL_DO_LOG:
-    tl_log_add (node, false, "%s", action->text);
+    tl_log_add (node, action->level, "%s", action->text);
     break;
   }
 }

@@ -17,7 +17,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define TL_LINK 64 /* bytes of a path in /proc */
+#define TL_LINK 64      /* bytes of a path in /proc */
+#define LATE_ADDRESS 60 /* looks; at a boot, the network may need this long */
 
 /* ---- The looks; off the loop ---- */
 
@@ -52,11 +53,18 @@ look_at_addresses (struct tl_node *node)
 {
   char text[TL_TROUBLE];
 
-  if (tl_listen_missing (&node->look.listen, text, sizeof text))
-    tl_trouble (node, TL_AT_LISTEN, "%s", text);
-  else
+  if (!tl_listen_missing (&node->look.listen, text, sizeof text)) {
+    node->look.unlistened = 0;
     tl_trouble_over (node, TL_AT_LISTEN,
                      "this machine has all addresses of listen=");
+    return;
+  }
+  tl_trouble (node, TL_AT_LISTEN, "%s", text);
+  if (++node->look.unlistened == LATE_ADDRESS) {
+    tl_lock (node);
+    tl_log_add (node, TL_WARNING, "%s", text);
+    tl_unlock (node);
+  }
 }
 
 static void
@@ -127,7 +135,7 @@ take_seen (struct tl_node *node)
   if (node->look.linked) {
     tl_lock (node);
     tl_log_add (
-        node, true,
+        node, TL_WARNING,
         "%s was removed, and has been restored: find out what removed it",
         seen[TL_SEEN_SOCKET].path);
     tl_unlock (node);
@@ -154,7 +162,7 @@ take_own (struct tl_node *node, struct tl_looked *own, struct tl_bound *bound,
   tl_loop_listen (node, bound, &own->bound);
   tl_lock (node);
   node->trouble[matter][0] = 0;
-  tl_log_add (node, true,
+  tl_log_add (node, TL_WARNING,
               "%s=%s: the socket was removed, and has been recreated: find out "
               "what removed it",
               bound->key, bound->path);

@@ -92,6 +92,7 @@ struct tl_look {
   bool busy;
   uv_work_t work;
   struct tl_addresses listen;
+  unsigned unlistened; /* looks in a row that missed an address of listen= */
   bool state_gone;
   bool state_expected; /* there has to be a state file */
   int socket;          /* that of TL_SEEN_SOCKET, as a file; -1 or 0: none */

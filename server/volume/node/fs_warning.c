@@ -96,8 +96,8 @@ tl_fs_warning_update (struct tl_node *node)
   tl_core_status (node->core, tl_now (), &status);
   tl_fs_warning_make (&new, found, node->config.spool_lag, &status);
   if (new.lag[0] && strcmp (new.lag, old->lag) != 0)
-    tl_log_add (node, false, "warning: %s", new.lag);
+    tl_log_add (node, TL_WARNING, "warning: %s", new.lag);
   if (new.repair[0] && strcmp (new.repair, old->repair) != 0)
-    tl_log_add (node, false, "warning: %s", new.repair);
+    tl_log_add (node, TL_WARNING, "warning: %s", new.repair);
   *old = new;
 }

@@ -8,7 +8,7 @@
 #include <string.h>
 
 void
-tl_log_add (struct tl_node *node, bool error, const char *format, ...)
+tl_log_add (struct tl_node *node, enum tl_level level, const char *format, ...)
 {
   struct tl_log *log = &node->log_queue;
   unsigned i = (log->first + log->n) % TL_LOG_LINES;
@@ -21,7 +21,7 @@ tl_log_add (struct tl_node *node, bool error, const char *format, ...)
   va_start (arguments, format);
   vsnprintf (log->lines[i].text, TL_LOG_LINE, format, arguments);
   va_end (arguments);
-  log->lines[i].error = error;
+  log->lines[i].level = level;
   log->n++;
   tl_poke (node);
 }
@@ -34,10 +34,10 @@ tl_log_flush (struct tl_node *node)
 
   tl_lock (node);
   while (log->n || log->lost) {
-    bool error = true;
+    enum tl_level level = TL_WARNING;
 
     if (log->n) {
-      error = log->lines[log->first].error;
+      level = log->lines[log->first].level;
       strcpy (line, log->lines[log->first].text);
       log->first = (log->first + 1) % TL_LOG_LINES;
       log->n--;
@@ -47,7 +47,7 @@ tl_log_flush (struct tl_node *node)
     }
     tl_unlock (node);
     if (node->config.log)
-      node->config.log (node->config.opaque, error, line);
+      node->config.log (node->config.opaque, level, line);
     tl_lock (node);
   }
   tl_unlock (node);

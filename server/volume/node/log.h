@@ -5,6 +5,7 @@
 #define TWINLOG_NODE_LOG_H
 
 #include "lib/line.h"
+#include "lib/log.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,7 +20,7 @@ struct tl_log {
   unsigned first, n; /* (lock) a ring */
   unsigned lost;     /* (lock) lines for which there was no room */
   struct {
-    bool error;
+    enum tl_level level;
     char text[TL_LOG_LINE];
   } lines[TL_LOG_LINES];
   bool busy; /* (loop) */
@@ -27,8 +28,8 @@ struct tl_log {
 };
 
 /* Queue a line for the operator: whoever reads it may be slow.  Lock held. */
-void tl_log_add (struct tl_node *node, bool error, const char *format, ...)
-    __attribute__ ((format (printf, 3, 4)));
+void tl_log_add (struct tl_node *node, enum tl_level level, const char *format,
+                 ...) __attribute__ ((format (printf, 3, 4)));
 void tl_log_turn (struct tl_node *node);
 
 /* Hand over what is queued, on this thread.  Lock not held. */

@@ -275,7 +275,7 @@ ask_for_privileges (struct tl_node *node)
   if (flusher && spared)
     return;
   tl_lock (node);
-  tl_log_add (node, false,
+  tl_log_add (node, TL_WARNING,
               "warning: the system refused %s%s%s (CAP_SYS_RESOURCE is "
               "needed): under memory pressure this node may stall or be killed",
               flusher ? "" : "PR_SET_IO_FLUSHER",
@@ -334,7 +334,8 @@ open_default_nbd (struct tl_node *node)
   tl_socket_undo (nbd);
   nbd->path = NULL;
   tl_lock (node);
-  tl_log_add (node, false, "warning: the built-in NBD server is off: %s", why);
+  tl_log_add (node, TL_WARNING, "warning: the built-in NBD server is off: %s",
+              why);
   tl_unlock (node);
 }
 
@@ -376,7 +377,7 @@ tl_node_stop (struct tl_node *node)
   tl_lock (node);
   if (!node->over) {
     /* It also explains the error about a sleep that nbdkit has just logged. */
-    tl_log_add (node, false, "the process is exiting: stopping the node");
+    tl_log_add (node, TL_INFO, "the process is exiting: stopping the node");
     if (node->started) {
       tl_hold_probe (node);
       tl_step (node, &event);

@@ -185,7 +185,7 @@ tell (struct tl_node *node)
     tl_trouble_over (node, TL_AT_STATE, "the state file can be written");
     if (persist->removed) {
       tl_lock (node);
-      tl_log_add (node, true,
+      tl_log_add (node, TL_WARNING,
                   "state=%s: the file or its lock was removed, and has been "
                   "recreated: find out what removed it",
                   node->config.state);

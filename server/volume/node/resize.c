@@ -26,7 +26,7 @@ tl_resize_open (struct tl_node *node, struct tl_record *record, char *error,
   if (tl_resize_discard (config, record, error, error_size) == -1)
     return -1;
   tl_lock (node);
-  tl_log_add (node, false,
+  tl_log_add (node, TL_INFO,
               "the drained volume was resized from %" PRIu64 " to %" PRIu64
               " bytes",
               old, config->size);

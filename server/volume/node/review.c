@@ -13,7 +13,7 @@ static void
 warn (struct tl_node *node, const char *path, const char *what)
 {
   tl_lock (node);
-  tl_log_add (node, false, "warning: %s: %s", path, what);
+  tl_log_add (node, TL_WARNING, "warning: %s: %s", path, what);
   tl_unlock (node);
 }
 

@@ -28,10 +28,11 @@ spool_config (const struct tl_node *node, const struct tl_record *record)
 }
 
 static void
-log_line (struct tl_node *node, bool error, const char *text, const char *more)
+log_line (struct tl_node *node, enum tl_level level, const char *text,
+          const char *more)
 {
   tl_lock (node);
-  tl_log_add (node, error, "%s%s", text, more);
+  tl_log_add (node, level, "%s%s", text, more);
   tl_unlock (node);
 }
 
@@ -84,7 +85,7 @@ tl_saved_open (struct tl_node *node, const struct tl_record *record,
   saved->lingers = !record || open_copy (node, record, kept);
   if (saved->lingers)
     return 0;
-  log_line (node, false,
+  log_line (node, TL_INFO,
             "removing the saved copy, which is not current: ", saved->path);
   return tl_saved_remove (&node->config, error, error_size);
 }
@@ -245,7 +246,7 @@ tl_saved_write (struct tl_node *node)
   tl_unlock (node);
   if (due && is_needed (node, &stored, &moment)) {
     ok = write_copy (node, &stored, &moment, why) == 0;
-    log_line (node, !ok,
+    log_line (node, ok ? TL_INFO : TL_ERROR,
               ok ? "the volume is not drained, and was saved to "
                  : "the volume is not saved, so the last writes are lost "
                    "unless the peer has them; keep the peer running: ",

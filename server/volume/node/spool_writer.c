@@ -66,7 +66,7 @@ take (void *opaque, uint64_t offset, uint64_t length, const void *bytes)
       node->follow.reading = false;
     if (node->follow.reading &&
         tl_store_reserve (node->store, offset + at, part) != 0) {
-      tl_log_add (node, true, "no memory is left for the spool's data");
+      tl_log_add (node, TL_ERROR, "no memory is left for the spool's data");
       node->follow.reading = false;
     }
     goes_on = node->follow.reading;
@@ -224,7 +224,7 @@ report_unclean (struct tl_node *node, const char *why)
 {
   tl_lock (node);
   node->follow.unclean = true;
-  tl_log_add (node, true,
+  tl_log_add (node, TL_ERROR,
               "the last checkpoint failed, so the spool may lack the latest "
               "writes; keep the peer running: %s",
               why);

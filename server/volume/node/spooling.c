@@ -29,7 +29,7 @@ judge_medium (struct tl_node *node)
   if (!ram)
     return;
   tl_lock (node);
-  tl_log_add (node, false,
+  tl_log_add (node, TL_WARNING,
               "warning: spool=%s: behind a loop device, " TL_SPOOL_IN_RAM, path,
               ram);
   tl_unlock (node);

@@ -32,7 +32,8 @@ tl_trouble (struct tl_node *node, enum tl_matter matter, const char *format,
   tl_lock (node);
   if (strcmp (text, node->trouble[matter]) != 0) {
     strcpy (node->trouble[matter], text);
-    tl_log_add (node, true, "%s", text);
+    tl_log_add (node, matter == TL_AT_LISTEN ? TL_NOTICE : TL_WARNING, "%s",
+                text);
   }
   tl_unlock (node);
 }
@@ -42,7 +43,7 @@ tl_trouble_over (struct tl_node *node, enum tl_matter matter, const char *text)
 {
   tl_lock (node);
   if (node->trouble[matter][0])
-    tl_log_add (node, false, "%s", text);
+    tl_log_add (node, TL_INFO, "%s", text);
   node->trouble[matter][0] = 0;
   tl_unlock (node);
 }

@@ -3,8 +3,14 @@
 
 #define EPOCH 1700000000
 
+enum tl_level
+journal_level (int status)
+{
+  return TL_INFO;
+}
+
 void
-inform (const char *format, ...)
+tl_log (enum tl_level level, const char *format, ...)
 {
   char text[TRACE_WIDTH];
 

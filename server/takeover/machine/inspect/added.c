@@ -102,7 +102,7 @@ run_check (const struct subject *m, json_t *into)
   else if (run.status != 0)
     inspect_found (into, TL_FINDING_CHECK_FAILED, "exit status %d", run.status);
   if (run.status != 0) {
-    inform ("serve-check= has failed: %.400s",
+    tl_log (TL_WARNING, "serve-check= has failed: %.400s",
             run.output[0] ? run.output : "no output");
     json_object_set_new (into, "unit-failed", json_true ());
   }

@@ -127,7 +127,7 @@ tl_reload_end (struct tl_node *node, int status, const char *text)
   tl_reload_settle (node);
   used = reload->staged == &reading->config ||
          tl_config_shares (&node->config, &reading->config);
-  tl_log_add (node, status != TL_DONE, "reload: %s", text);
+  tl_log_add (node, status == TL_DONE ? TL_INFO : TL_ERROR, "reload: %s", text);
   tl_control_reply (node, reload->token, status, text);
   reload->token = reload->command = 0;
   reload->taken = reload->applied = reload->replied = false;

@@ -82,9 +82,9 @@ tried (struct tl_node *node, struct tl_event *event)
     if (fails)
       snprintf (trouble, TL_TROUBLE, "arbiter: %s", arbiter->call.reason);
     if (fails && !failed)
-      tl_log_add (node, true, "%s", trouble);
+      tl_log_add (node, TL_ERROR, "%s", trouble);
     else if (!fails && failed)
-      tl_log_add (node, false, "the arbiter answers");
+      tl_log_add (node, TL_INFO, "the arbiter answers");
     remember (arbiter);
     arbiter->try_at =
         arbiter->failure[0] ? tl_now () + NEXT_TRY : next_look (&node->config);

@@ -105,7 +105,7 @@ static void
 say (struct tl_node *node, const char *what, int value)
 {
   tl_lock (node);
-  tl_log_add (node, true, what, value);
+  tl_log_add (node, TL_ERROR, what, value);
   tl_unlock (node);
 }
 
@@ -244,7 +244,7 @@ put_off (struct tl_node *node)
 
   if (notify->error != notify->last_error) {
     tl_lock (node);
-    tl_log_add (node, true, "cannot run the command of notify=: %s",
+    tl_log_add (node, TL_ERROR, "cannot run the command of notify=: %s",
                 strerror (notify->error));
     tl_unlock (node);
   }

@@ -115,7 +115,7 @@ win (struct tl_conn *conn)
   if (conn == node->dial.held) {
     node->dial.plain_until = tl_now () + REMEMBER;
     tl_lock (node);
-    tl_log_add (node, false,
+    tl_log_add (node, TL_WARNING,
                 "mptcp=on: plain TCP reaches the peer, multipath TCP does not: "
                 "does a firewall drop TCP option 30? There is one path");
     tl_unlock (node);

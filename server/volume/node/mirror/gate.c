@@ -51,13 +51,13 @@ tl_gate_warn (struct tl_node *node)
     i++;
   tl_lock (node);
   if (tl_keys_mode (node->gate.keys) == TL_TLS_ON)
-    tl_log_add (node, false,
+    tl_log_add (node, TL_WARNING,
                 "warning: tls=on accepts an unauthenticated peer: remove "
                 "that setting once both nodes have their keys");
   else if (!node->gate.keys && i < node->n_given) {
     tl_address_format (&node->peer.at[i], text);
     tl_log_add (
-        node, false,
+        node, TL_WARNING,
         "warning: peer=%s is not a private address, and the replication link "
         "is unencrypted: give tls-psk=FILE, see twinlog-security(7)",
         text);
@@ -80,7 +80,7 @@ tl_gate_stranger (struct tl_node *node, const struct tl_address *address,
   if (!tl_strangers_note (strangers, address, tl_now ()))
     return;
   tl_lock (node);
-  tl_log_add (node, true, "closed a replication connection %s",
+  tl_log_add (node, TL_WARNING, "closed a replication connection %s",
               strangers->last);
   tl_unlock (node);
 }

@@ -15,10 +15,11 @@ static void
 say (struct tl_node *node, unsigned paths)
 {
   if (paths < node->paths.now)
-    tl_log_add (node, true, "replication paths: %u of %u: check the cables",
-                paths, node->paths.most);
+    tl_log_add (node, TL_WARNING,
+                "replication paths: %u of %u: check the cables", paths,
+                node->paths.most);
   else
-    tl_log_add (node, false, "replication paths: %u", paths);
+    tl_log_add (node, TL_INFO, "replication paths: %u", paths);
 }
 
 /* The other paths join right after the first one, so that a connection is

@@ -65,7 +65,7 @@ log_reason (struct tl_node *node)
 
   if ((node->config.rdma || rdma->since) &&
       strcmp (rdma->logged, rdma->reason) != 0)
-    tl_log_add (node, false, "the replication link uses TCP, not RDMA: %s",
+    tl_log_add (node, TL_NOTICE, "the replication link uses TCP, not RDMA: %s",
                 strcpy (rdma->logged, rdma->reason));
 }
 
@@ -201,7 +201,7 @@ proceed (struct tl_node *node, struct tl_conn *conn)
     rdma->reason[0] = rdma->logged[0] = '\0';
     tl_verbs_wake (rdma->verbs);
     tl_tcp_keep_alive (conn->transport.fd);
-    tl_log_add (node, false, "the replication link uses RDMA on %s",
+    tl_log_add (node, TL_INFO, "the replication link uses RDMA on %s",
                 rdma->facts.device);
   }
   if (rdma->conn)

@@ -71,7 +71,7 @@ tl_nbd_knock (struct tl_nbd_client *client, bool behind)
     tl_plain_add (node, &client->client, process_of (client));
   } else if (in == -1 && !client->refused) {
     client->refused = true;
-    tl_log_add (node, true, "client refused: %s", why);
+    tl_log_add (node, TL_NOTICE, "client refused: %s", why);
   }
   /* A request that ends wakes the loop while somebody waits. */
   if (client->phase == TL_NBD_KNOCKS)

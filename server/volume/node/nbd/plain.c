@@ -125,7 +125,7 @@ searched (uv_work_t *work, int status)
     *client = *found;
     client->searches = found->index == -1 ? found->searches - 1 : 0;
     if (found->timeout && !found->failure)
-      tl_log_add (node, false,
+      tl_log_add (node, TL_INFO,
                   "/dev/nbd%d: removed nbd-client's timeout of %u s, because "
                   "this log must wait instead of failing",
                   found->index, found->timeout);

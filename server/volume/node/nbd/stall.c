@@ -26,7 +26,7 @@ complain (struct tl_node *node, uint64_t *quiet_until, const char *text)
     return;
   *quiet_until = now + QUIET;
   tl_lock (node);
-  tl_log_add (node, true, "%s", text);
+  tl_log_add (node, TL_ERROR, "%s", text);
   tl_unlock (node);
 }
 
@@ -39,7 +39,7 @@ tl_nbd_cut_off (struct tl_nbd_client *client, const char *why)
     client->phase = TL_NBD_LEAVES;
   tl_nbd_drop (&client->answers);
   tl_lock (client->node);
-  tl_log_add (client->node, true, "disconnected an NBD client: %s", why);
+  tl_log_add (client->node, TL_ERROR, "disconnected an NBD client: %s", why);
   tl_unlock (client->node);
 }
 

@@ -29,7 +29,7 @@ open_descriptors (void)
 }
 
 static void
-ignore (void *opaque, bool error, const char *line)
+ignore (void *opaque, enum tl_level level, const char *line)
 {
 }
 

@@ -1,0 +1,115 @@
+/* server/base/lib/log.c */
+#include "lib/log.h"
+#include "unit.h"
+
+#include <errno.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+/* The linker puts this in place of clock_milliseconds. */
+int64_t __wrap_clock_milliseconds (void);
+
+static int64_t now = 1;
+
+int64_t
+__wrap_clock_milliseconds (void)
+{
+  return now;
+}
+
+static void
+redirect (void)
+{
+  ck_assert_int_ne (dup2 (memfd_create ("log", 0), STDERR_FILENO), -1);
+}
+
+static void
+open_journal (struct tl_log_setup setup)
+{
+  char stream[64];
+  struct stat st;
+
+  redirect ();
+  fstat (STDERR_FILENO, &st);
+  snprintf (stream, sizeof stream, "%ju:%ju", (uintmax_t)st.st_dev,
+            (uintmax_t)st.st_ino);
+  setenv ("JOURNAL_STREAM", stream, 1);
+  tl_log_open (&setup);
+}
+
+/* The output since the last call. */
+static const char *
+logged (void)
+{
+  static char text[256];
+
+  memset (text, 0, sizeof text);
+  ck_assert_int_ge (pread (STDERR_FILENO, text, sizeof text - 1, 0), 0);
+  ck_assert_int_eq (ftruncate (STDERR_FILENO, 0), 0);
+  lseek (STDERR_FILENO, 0, SEEK_SET);
+  return text;
+}
+
+START_TEST (each_line_has_the_level)
+{
+  open_journal ((struct tl_log_setup){.stderr_name = "name"});
+  tl_log (TL_ERROR, "one\n%s", "<7>two");
+  ck_assert_str_eq (logged (), "<3>name: one\n<3><7>two\n");
+  tl_log_open (&(struct tl_log_setup){.one_line = true});
+  tl_log (TL_INFO, "<3>one\ntwo");
+  ck_assert_str_eq (logged (), "<6><3>one?two\n");
+}
+END_TEST
+
+START_TEST (only_the_journal_gets_levels)
+{
+  open_journal ((struct tl_log_setup){0});
+  tl_log (TL_ERROR, "before");
+  redirect ();
+  tl_log (TL_ERROR, "captured");
+  ck_assert_str_eq (logged (), "captured\n");
+  close (STDERR_FILENO);
+  errno = ENOSPC;
+  tl_log (TL_ERROR, "lost");
+  ck_assert_int_eq (errno, ENOSPC);
+}
+END_TEST
+
+START_TEST (dry_run_does_not_warn)
+{
+  open_journal ((struct tl_log_setup){.dry_run = true});
+  tl_log (TL_ERROR, "a");
+  tl_log (TL_INFO, "b");
+  ck_assert_str_eq (logged (), "<5>a\n<6>b\n");
+}
+END_TEST
+
+START_TEST (lasting_fault_warns_hourly)
+{
+  pid_t child;
+
+  open_journal ((struct tl_log_setup){.retries = true});
+  child = unit_fork ();
+  if (child == 0) {
+    tl_log (TL_ERROR, "a");
+    _exit (0);
+  }
+  waitpid (child, NULL, 0);
+  tl_log (TL_ERROR, "b");
+  ck_assert_str_eq (logged (), "<3>a\n<3>b\n");
+  for (int minute = 1; minute <= 120; minute++) {
+    now += 60000;
+    tl_log (TL_ERROR, "a");
+    tl_log (TL_CRITICAL, "reset");
+    ck_assert_str_eq (logged (),
+                      minute % 60 ? "<6>a\n<2>reset\n" : "<3>a\n<2>reset\n");
+  }
+  now += 120000;
+  tl_log (TL_ERROR, "a");
+  ck_assert_str_eq (logged (), "<3>a\n");
+}
+END_TEST
+
+UNIT_MAIN ("log", each_line_has_the_level, only_the_journal_gets_levels,
+           dry_run_does_not_warn, lasting_fault_warns_hourly)
