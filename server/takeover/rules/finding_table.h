@@ -267,6 +267,11 @@ FINDING (TL_FINDING_FSTAB, "fstab", WARNING, WARNING, TL_IS_ADVISORY,
          "twinlog imports it",
          "add the option noauto to that line; to mount it with the pool, see "
          "\"WHAT A MOVE WOULD BREAK\" in twinlog-services(7)")
+FINDING (TL_FINDING_FIREWALL, "firewall", WARNING, WARNING, TL_IS_ADVISORY,
+         "the firewall admits no NFS client, so clients hang whenever this "
+         "machine serves",
+         "open that port, and for NFSv3 the others in \"Firewall ports\" in "
+         "twinlog-guide(7)")
 FINDING (TL_FINDING_OWN_ADDRESS, "own-address", WARNING, WARNING,
          TL_IS_ADVISORY,
          "an NFS client uses an address that does not move, and would hang "

@@ -20,6 +20,7 @@ services_lib = static_library('twinlog-services',
   'exports_trial.c',
   'health.c',
   'network.c',
+  'packets.c',
   'reload.c',
   'settings.c',
   'stock.c',
@@ -55,7 +56,6 @@ serve_lib = static_library('twinlog-serve',
   'nfs_tickles.c',
   'nfs_times.c',
   'nfs_warm.c',
-  'packets.c',
   dependencies: serve_needs)
 serve_dep = declare_dependency(link_with: serve_lib, dependencies: serve_needs)
 serve_main = files('main.c')

@@ -49,10 +49,11 @@ void inspect_arbiter_place (const struct subject *m, const json_t *pools,
 void inspect_added (const struct subject *m, json_t *into);
 void inspect_luns (json_t *into);
 
-/* ---- clients.c, exports.c, fstab.c: the parts of inspect_hazards ---- */
+/* ---- clients.c, exports.c, firewall.c, fstab.c: for inspect_hazards ---- */
 
 void inspect_clients (const struct requiring *r);
 void inspect_exports (const struct requiring *r);
+void inspect_firewall (const struct tl_node_config *config, json_t *into);
 void inspect_fstab (const struct requiring *r);
 
 /* Does each of SERVED, from acks_find, move together with its server? */

@@ -228,6 +228,7 @@ void
 inspect_hazards (const struct requiring *r)
 {
   inspect_fstab (r);
+  inspect_firewall (r->m->config, r->into);
   if (!r->list)
     return;
   (r->serves ? require_hosts : require_check_hosts) (r);

@@ -1,4 +1,4 @@
-foreach name : ['links', 'progress', 'scan_time']
+foreach name : ['filter', 'links', 'progress', 'scan_time']
   unit_programs += {'machine-' + name.replace('_', '-'):
     executable('test_' + name, 'test_' + name + '.c',
       dependencies: [unit_dep, machine_dep])}
