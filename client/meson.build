@@ -7,7 +7,7 @@ endif
 setup_dep = declare_dependency(dependencies: base_headers,
   include_directories: include_directories('.'),
   link_with: static_library('twinlog-setup', 'setup/rules/setup.c',
-    'setup/rules/undo.c', dependencies: base_headers))
+    'setup/rules/risks.c', 'setup/rules/undo.c', dependencies: base_headers))
 
 libm = cc.find_library('m')
 client_needs = [agent_dep, arbiter_dep, attach_dep, machine_dep, rdma_dep,
@@ -51,6 +51,7 @@ client = static_library('twinlog-client',
   'redact_words.c',
   'saturated.c',
   'setup/act.c',
+  'setup/claims.c',
   'setup/command.c',
   'setup/hazards.c',
   'setup/latency.c',
@@ -60,6 +61,7 @@ client = static_library('twinlog-client',
   'setup/nfs_dataset.c',
   'setup/pool.c',
   'setup/propose.c',
+  'setup/risks.c',
   'setup/shelf.c',
   'setup/steps.c',
   'setup/undo.c',

@@ -18,6 +18,7 @@
 
 #define MOST_WORDS 128
 #define CONNECT 15000 /* milliseconds, for a peer whose node runs */
+#define ADOPTS (1U << TL_SETUP_ADD | 1U << TL_SETUP_UNITS)
 
 static const char usage[] =
     "usage: twinlog setup POOL [options] [PARAMETER=VALUE ...]\n"
@@ -170,25 +171,23 @@ static void
 show_changes (const struct setup_job *job, unsigned changes)
 {
   printf ("Changes on %s:%s\n", job->parameters.config.node,
-          changes ? "\n" : " none.");
+          changes ? "" : " none.");
   for (enum tl_setup_step step = 0; step <= TL_SETUP_HANDOVER; step++)
     if (changes & 1U << step) {
       if (step == TL_SETUP_ADD)
         setup_create_nfs_dataset (job, true);
       setup_show_step (job, "  ", step);
     }
-  if (changes & (1U << TL_SETUP_ADD | 1U << TL_SETUP_UNITS))
-    printf ("\ntwinlog then imports and exports %s; do not do so by hand.\nA "
-            "machine that %sloses the pool's disks resets itself.\n",
-            job->pool, job->parameters.config.moves_on_hang ? "hangs or " : "");
+  if (changes & ADOPTS)
+    printf ("twinlog then imports and exports %s; do not do so by hand.\n",
+            job->pool);
   if (!(changes & (1U << TL_SETUP_ADD | 1U << TL_SETUP_HANDOVER)))
     return;
   if (job->facts.imported != TL_YES) {
     if (job->parameters.config.serve_nfs)
       puts ("This machine's nfs-server stops when the peer has answered.");
   } else if (job->parameters.config.serve_nfs)
-    puts ("Clients are served as before until the pool has its log.  Then NFS "
-          "restarts.\n" SETUP_PAUSE);
+    puts ("The last step restarts NFS: " SETUP_PAUSE);
   else
     puts ("Clients pause only while zpool adds the log, usually for under a "
           "second.");
@@ -281,12 +280,14 @@ command_setup (const struct arguments *arguments)
     return command_complain (
         TL_REFUSED,
         "twinlog is half removed here; first finish twinlog setup %s --undo",
-        job.pool);
+        SHELL_WORD (job.pool));
   setup_next (&job);
   setup_require_start (&job);
   changes = tl_setup_changes (&job.facts);
   setup_name_hazards (&job, changes);
   show_changes (&job, changes);
+  if (changes & ADOPTS)
+    setup_name_risks (&job);
   if (job.dry_run)
     return command_written ();
   if (changes && !job.yes) {

@@ -14,7 +14,7 @@ static const enum tl_finding warnings[] = {
     TL_FINDING_EXPORT_UNMOUNTED, TL_FINDING_DATASET_UNMOUNTED,
     TL_FINDING_EXTRA_MOUNT,      TL_FINDING_LEFT_UNMOUNTED,
     TL_FINDING_KEY_MISSING,      TL_FINDING_HOST_DIFFERS,
-    TL_FINDING_LOCAL_ROOT};
+    TL_FINDING_LOCAL_ROOT,       TL_FINDING_FIREWALL};
 
 /* The second machine can only assume the pool's default mount point. */
 static void
@@ -195,9 +195,12 @@ setup_name_hazards (struct setup_job *job, unsigned changes)
       .list = json_array (),
       .end = clock_milliseconds () + SETUP_LIMIT,
       .serves = imported};
+  const json_t *offer;
 
   acks_print (m.config, imported ? job->pool : NULL);
   inspect (&r, job->pool);
+  FOR_REQUIRED (r.list, "offer", offer)
+    job->exports = true;
   if (imported)
     job->hosts = hosts_of (r.list);
   else if (job->hosts)

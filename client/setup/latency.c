@@ -59,11 +59,9 @@ void
 setup_explain_latency (const struct setup_job *job)
 {
   if (job->parameters.config.limits_latency)
-    puts ("cpu-latency= shortens commits: while the log is written, no CPU of "
-          "the machine\nenters a sleep state that takes longer to leave.  "
-          "That costs power, and can\nlower the turbo clock.  To decline, give "
-          "cpu-latency=off.\n");
+    puts ("  # cpu-latency= shortens commits, but costs power; "
+          "cpu-latency=off declines it.");
   else if (!has_device ())
-    puts ("cpu-latency= stays off here, because " TL_CPU_LATENCY_PATH
-          " cannot be opened.\n");
+    puts ("  # cpu-latency= stays off here, because " TL_CPU_LATENCY_PATH
+          " cannot be opened.");
 }

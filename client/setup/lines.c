@@ -4,8 +4,6 @@
 
 #include "config/table.h"
 
-#include <fnmatch.h>
-
 /* The first line: a later run finds the pool's volume by it. */
 #define HEAD NAMES_HEAD
 
@@ -119,7 +117,6 @@ lines_head (const struct setup_job *job)
 void
 lines_print (const struct setup_job *job, const char *indent, FILE *stream)
 {
-  fprintf (stream, "%s%s", indent, lines_head (job));
   for (unsigned i = 0; i < job->lines.n; i++)
     fprintf (stream, "%s%s = %s\n", indent, job->lines.at[i].key,
              job->lines.at[i].value);
@@ -128,7 +125,7 @@ lines_print (const struct setup_job *job, const char *indent, FILE *stream)
 void
 setup_print_word (const char *prefix, const char *word)
 {
-  if (fnmatch ("*[!A-Za-z0-9@%_+=:,./-]*", word, 0) == 0)
+  if (SHELL_WORD (word) != word)
     say_quoted (stdout, prefix, word);
   else
     printf ("%s%s", prefix, word);

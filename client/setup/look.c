@@ -240,4 +240,7 @@ setup_require_start (struct setup_job *job)
     tl_node_check (config, false, NULL, complain, &problems);
   if (problems)
     exit (TL_FAILED);
+  /* For the standby, the other host would be the machine that serves. */
+  if (job->facts.imported == TL_YES)
+    setup_require_unclaimed (config);
 }

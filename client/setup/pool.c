@@ -1,6 +1,8 @@
 /* The pool, its logs, and its disks. */
 #include "setup/setup.h"
+#include "machine/pools_file.h"
 #include "machine/zfs/listing.h"
+#include "serve/serve.h"
 
 #include "file/file.h"
 
@@ -100,10 +102,48 @@ compares_sectors (void)
   return compares;
 }
 
-void
-setup_find_pool (struct setup_job *job)
+/* By the head of a file of setup, or else by the agent's record.  0: none. */
+static uint64_t
+pool_of_volume (const char *volume)
 {
-  const char *search = job->search ?: "/dev/disk/by-id";
+  uint64_t guid = lines_pool (volume_file (NULL, volume))
+                      ?: lines_pool (host_path (SETUP_UNDO, volume))
+                      ?: lines_pool (host_path (SERVE_PENDING, volume));
+  struct pools_file known;
+
+  if (guid)
+    return guid;
+  pools_file_read (volume, TL_FILE_ANY, &known);
+  if (known.n > 1)
+    GIVE_UP (TL_USAGE, "the volume %s has several pools; name one of them",
+             volume);
+  guid = known.n ? known.pools[0].guid : 0;
+  pools_file_clear (&known);
+  return guid;
+}
+
+/* For a POOL that is on no disk. */
+static bool
+take_for_volume (struct setup_job *job)
+{
+  uint64_t guid = tl_name_valid (job->pool) ? pool_of_volume (job->pool) : 0;
+
+  if (!guid || (job->guid && job->guid != guid) ||
+      (job->volume[0] && strcmp (job->volume, job->pool) != 0))
+    return false;
+  for (unsigned i = 0; i < job->scan.n; i++)
+    if (job->scan.pools[i].guid == guid) {
+      snprintf (job->volume, sizeof job->volume, "%s", job->pool);
+      job->pool = allocated (strdup (job->scan.pools[i].name));
+      job->guid = guid;
+      return true;
+    }
+  return false;
+}
+
+static void
+find_disks (struct setup_job *job, const char *search)
+{
   bool imported;
 
   setup_look_at_pool (job);
@@ -134,6 +174,16 @@ setup_find_pool (struct setup_job *job)
                job->pool);
     job->disks = pool;
   }
+}
+
+void
+setup_find_pool (struct setup_job *job)
+{
+  const char *search = job->search ?: "/dev/disk/by-id";
+
+  find_disks (job, search);
+  if (!job->disks && job->facts.imported != TL_YES && take_for_volume (job))
+    find_disks (job, search);
   if (!job->disks)
     GIVE_UP (TL_FAILED,
              "no disk in %s has the pool %s; check the name, and that both "

@@ -269,12 +269,12 @@ take_proposal (struct setup_job *job)
   propose (job);
   setup_propose_watch (job);
   setup_propose_latency (job);
-  printf ("Proposal for %s:\n\n", job->file);
+  printf ("Proposal for %s:\n", job->file);
   lines_print (job, "  ", stdout);
-  putchar ('\n');
   feed (&job->parameters, &job->lines, NULL);
   complete (job, &job->parameters);
   setup_explain_latency (job);
+  putchar ('\n');
 }
 
 static bool
@@ -313,7 +313,7 @@ correct (struct setup_job *job)
     GIVE_UP (TL_REFUSED,
              "%s has other arbiter disks; free them with twinlog setup %s "
              "--undo, and run this again",
-             job->file, job->pool);
+             job->file, SHELL_WORD (job->pool));
 }
 
 static bool

@@ -10,6 +10,7 @@
 #include "machine/disks/disks.h"
 #include "lib/allocate.h"
 #include "lib/host.h"
+#include "lib/line.h"
 #include "lib/run.h"
 #include "lib/say.h"
 #include "query/status.h"
@@ -26,11 +27,8 @@
 #define SETUP_LIMIT 60000  /* milliseconds for a program or a disk */
 #define SETUP_INTERVAL 200 /* milliseconds between two looks */
 #define SETUP_PAUSE                                                            \
-  "Reads and writes pause for some seconds.  NFSv4 and new locks can wait "    \
-  "for the\n"                                                                  \
-  "grace period, by default 90 seconds.  Locks are lost once, so first stop "  \
-  "the\n"                                                                      \
-  "programs that hold locks on the clients."
+  "clients pause for seconds, or for the grace period\n(90 s), and lose "      \
+  "their locks once, so first stop the programs that hold locks."
 #define SETUP_LINE 2048
 #define SETUP_DEVICE "/dev/disk/by-id/twinlog-%s"
 #define SETUP_UNDO "/etc/twinlog/%s.undo"
@@ -66,6 +64,7 @@ struct setup_job {
 
   struct tl_setup_facts facts;
   struct tl_record state;
+  bool exports; /* the pool is imported, and has NFS exports */
   char other_log[DISK_PATH_SIZE];
   char arbiter_problem[SETUP_LINE];
   int lock; /* a step that outlives this process keeps it */
@@ -99,7 +98,7 @@ uint64_t lines_pool (const char *file);
 /* The first line of such a file. */
 const char *lines_head (const struct setup_job *job);
 
-/* As the file, and as the command that writes the file on the peer. */
+/* As in the file, and as the command that writes the file on the peer. */
 void lines_print (const struct setup_job *job, const char *indent,
                   FILE *stream);
 void lines_print_command (const struct setup_job *job);
@@ -136,7 +135,9 @@ bool setup_unit_is (const char *question, const char *unit);
 
 /* ---- pool.c ---- */
 
-/* Set GUID, COMPARES_SECTORS and DISKS. */
+/* Set GUID, COMPARES_SECTORS and DISKS.  If POOL names no pool but a volume,
+ * this also sets VOLUME, and replaces POOL.
+ */
 void setup_find_pool (struct setup_job *job);
 
 /* The facts from IMPORTED to TAKEN.  If VOLUME is empty and the pool has its
@@ -203,6 +204,11 @@ void setup_name_by_address (struct setup_job *job,
 void setup_require_addresses (const struct setup_job *job);
 void setup_require_unused (const struct tl_node_config *config);
 
+/* ---- claims.c ---- */
+
+/* Exits if another host answers for a floating address. */
+void setup_require_unclaimed (const struct tl_node_config *config);
+
 /* ---- propose.c ---- */
 
 /* Set VOLUME to PARAMETERS, from the existing file or as a proposal. */
@@ -229,9 +235,13 @@ void setup_require_start (struct setup_job *job);
 
 /* Print what a move of the pool would break.  If any CHANGES remain, this exits
  * for a line of /etc/fstab that would stop the next boot.  With the pool, it
- * sets HOSTS.
+ * sets HOSTS and EXPORTS.
  */
 void setup_name_hazards (struct setup_job *job, unsigned changes);
+
+/* ---- risks.c: after setup_name_hazards ---- */
+
+void setup_name_risks (const struct setup_job *job);
 
 /* ---- steps.c ---- */
 

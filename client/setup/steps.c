@@ -95,6 +95,7 @@ write_lines (struct setup_job *job)
   size_t length;
   FILE *stream = allocated (open_memstream (&text, &length));
 
+  fputs (lines_head (job), stream);
   lines_print (job, "", stream);
   fclose (stream);
   if (lines_have_command (&job->lines))
@@ -114,7 +115,7 @@ require_no_volume (struct setup_job *job)
     GIVE_UP (TL_REFUSED,
              "the volume has been created meanwhile, so %s stays; run twinlog "
              "setup %s",
-             job->file, job->pool);
+             job->file, SHELL_WORD (job->pool));
 }
 
 /* The peer's setup can create the volume for as long as the node runs. */

@@ -117,7 +117,7 @@ show_changes (const struct undo *u)
   if (tl_undo_part (&u->facts) != TL_UNDO_SERVER)
     return;
   if (config->serve_nfs)
-    puts ("NFS restarts.\n" SETUP_PAUSE);
+    puts ("NFS restarts: " SETUP_PAUSE);
   if (config->serve_address)
     printf ("This machine keeps %s until its next boot.\n",
             config->serve_address);

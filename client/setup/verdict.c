@@ -104,8 +104,13 @@ setup_conclude (const struct setup_job *job)
     json_decref (verdict);
   }
   printf ("# twinlog size %s shows, under load, if the log overflows.\n",
-          job->pool);
+          SHELL_WORD (job->pool));
   name_mail (job);
+  if (ready)
+    printf ("# Setup cannot see what the clients see, so rehearse while one of "
+            "them reads:\n# run twinlog move %s on the serving machine, and "
+            "then on the other.\n",
+            job->volume);
   check_takeover_show (verdict);
   json_decref (verdict);
   if (ready)

@@ -61,6 +61,7 @@ integration_tests = [
   'serve_faults',
   'serve_several',
   'setup',
+  'setup_risks',
   'sigterm',
   'spool',
   'spool_crash',

@@ -40,11 +40,13 @@ def test_two_commands():
     b.write('etc/hostid', 'bbbb')
     is_ready(b.setup(*words))
     is_ready(a.end())
+    contains(a.read('output'), ['run twinlog move slog0 on'], 'the drill')
     equal(a.read(FILE), b.read(FILE), 'the files')
     for more in (['size=128M'], ['--nfs'], ['notify@b=true'],
                  ['--peer', f'[{site.pair.hosts[1]}]:9']):
         changes_nothing(a, [*site.short, *more], REFUSED, 'never overwritten')
-    for machine, again in ((a, site.words), (b, site.short)):
+    by_volume = ['slog0', *site.short[1:]]
+    for machine, again in ((a, site.words), (b, by_volume)):
         is_ready(changes_nothing(machine, again, 0, ': none', answer=''))
     equal([line for line in a.read('told').splitlines() if 'zpool add' in line],
           [f'zpool add -o ashift=12 tank log {a.root}/dev/disk/by-id/'

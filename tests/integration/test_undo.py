@@ -128,7 +128,8 @@ def test_each_step_undone():
         else:
             power_cycle(a, b)
         for machine in (b, a):
-            machine.setup(*site.undo)
+            name = 'slog0' if machine is a or step not in ALONE else 'tank'
+            machine.setup(name, *site.undo[1:])
         site.is_as_before(a)
     contains(a.setup(*site.undo, answer=''), ['Nothing to undo'], 'once more')
 

@@ -1,4 +1,5 @@
 /* twinlog setup, with every combination of facts. */
+#include "setup/rules/risks.h"
 #include "setup/rules/setup.h"
 #include "setup/rules/undo.h"
 
@@ -167,6 +168,38 @@ START_TEST (test_undo)
 }
 END_TEST
 
+#define R(risk) (1U << TL_RISK_##risk)
+#define SPOOL (1U << TL_OFFER_SPOOL)
+#define ACCEPT (1U << TL_OFFER_ACCEPT)
+
+START_TEST (test_risks)
+{
+  static const struct {
+    struct tl_risk_facts facts;
+    unsigned risks; /* apart from resets and the plain link */
+  } rows[] = {
+      {{.open = true}, R (LOSS) | R (OUTAGE) | SPOOL | ACCEPT},
+      {{.open = false}, R (LOSS) | R (OUTAGE)},
+      {{.open = true, .spools = true}, R (LOSS) | R (OUTAGE) | ACCEPT},
+      {{.open = true, .accepts_loss = true}, R (LOSS) | SPOOL},
+      {{.lossless = true}, R (LOSS) | R (OUTAGE)},
+      {{.open = true, .spools = true, .lossless = true}, 0},
+      {{.accepts_loss = true, .exports = true}, R (LOSS) | R (NFS_STAYS)},
+      {{.accepts_loss = true, .exports = true, .nfs_is_ours = true}, R (LOSS)},
+      {{.accepts_loss = true, .one_link = true}, R (LOSS) | R (ONE_LINK)},
+  };
+
+  for (size_t i = 0; i < UNIT_COUNT (rows); i++) {
+    struct tl_risk_facts f = rows[i].facts;
+
+    ck_assert_uint_eq (tl_setup_risks (&f),
+                       rows[i].risks | R (RESET) | R (PLAIN_LINK));
+    f.requires_tls = true;
+    ck_assert_uint_eq (tl_setup_risks (&f), rows[i].risks | R (RESET));
+  }
+}
+END_TEST
+
 int
 main (void)
 {
@@ -176,6 +209,7 @@ main (void)
   tcase_set_timeout (tcase, 0);
   tcase_add_test (tcase, test_all);
   tcase_add_test (tcase, test_undo);
+  tcase_add_test (tcase, test_risks);
   suite_add_tcase (suite, tcase);
   return unit_run_suite (suite);
 }
