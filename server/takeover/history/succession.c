@@ -114,7 +114,7 @@ promoted (struct observer *o, const struct takeover_status *node)
   if (s->handed_over)
     snprintf (s->cause, sizeof s->cause, "%.200s",
               !report->fresh ? ""
-              : !report->events
+              : !report->events && !json_object_get (report->json, "moving")
                   ? "a handover, whose reason the peer does not report"
                   : report->moving);
   s->loss = loss_of (o, node);

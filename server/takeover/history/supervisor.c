@@ -94,6 +94,8 @@ add_move (json_t *report)
     cause[0] = '\0';
   if (cause[0])
     event_set (report, "moving", cause);
+  else
+    json_object_set_new (report, "moving", json_null ());
 }
 
 /* The node would refuse a report that is too long. */

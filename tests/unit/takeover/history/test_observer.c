@@ -121,9 +121,15 @@ START_TEST (stall)
 }
 END_TEST
 
+/* An agent reports before its historian offers events. */
 START_TEST (planned_move)
 {
+  json_t *report;
+
   begin (STANDBY);
+  report = json_object_get (o.before, "peer-machine");
+  json_object_del (report, "events");
+  json_object_set_new (report, "moving", json_null ());
   pass (1, PROMOTED "," SERVES "," JOINED ",'handed-over':true");
   ck_assert_str_eq (alerts (), "");
   assert_says (last_text (), "planned move from a; pause: ");
