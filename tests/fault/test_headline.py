@@ -120,6 +120,10 @@ def test_faults():
     a.verdict()
     is_healthy(site, a)
 
+    b.program('twinlog', 'maintenance', 'tank', '2h')
+    follow(a, becomes(a, 'served', 'served by a, in MAINTENANCE until TIME'))
+    is_healthy(site, a)
+
     a.write('run/twinlog-slog0.stopped', '')
     action = becomes(b, 'stopped', 'STOPPED on a since TIME')
     contains(action, 'run on a:', 'the action')

@@ -6,7 +6,6 @@ import contextlib
 import functools
 import json
 import os
-import re
 import shutil
 import socket
 import subprocess
@@ -89,7 +88,8 @@ class Machine(alerts.Machine):
                 for entry in map(json.loads, pair.run(
                     ['journalctl', '-q', '-o', 'json'],
                     env=self.environment()).stdout.splitlines())
-                if re.match('nbdkit|twinlog', entry.get('SYSLOG_IDENTIFIER', ''))]
+                if entry.get('SYSLOG_IDENTIFIER', '').startswith(
+                    ('nbdkit', 'twinlog'))]
 
     def levels(self, text, count=1):
         """Wait for COUNT lines with TEXT; the levels of all such lines."""
@@ -147,7 +147,7 @@ def test_takeover():
     b.names(WARNING, "removing the peer's key")
     equal(b.levels('pool tank is not imported', 2)[:2], [ERROR, INFO],
           'an attempt and its repetition')
-    b.names(ERROR, 'full service has not been confirmed')
+    b.names(ERROR, 'tank: not served')
     b.names(WARNING, 'an alert is not sent yet')
     (b.root / 'fail-import').unlink()
     b.names(WARNING, 'took over from a')

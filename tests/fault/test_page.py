@@ -116,7 +116,8 @@ def test_failover():
                 a.service('address', 'up'):
             page.shows('#service', 'Up NFS', 'Down: nfsd has no threads')
             page.shows('#headline.danger', 'tank: NOT SERVED by a since',
-                       'nfsd has no threads', 'Action: on a', 'twinlog-nfs@slog0')
+                       'nfsd has no threads', 'Action: on a',
+                       'twinlog-nfs@slog0')
             page.screenshot('standby')
 
         a.write('fail-offline', '')

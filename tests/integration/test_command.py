@@ -52,6 +52,7 @@ STATUS = {
     'takeover-ready': (bool, type(None)), 'takeover-verdict': str,
     'takeover-reason': str, 'takeover-text': str, 'takeover-problems': list,
     'takeover-warnings': list, 'arbiter-disks': (dict, type(None)),
+    'headline': dict,
 }
 VIEW = {'number': int, 'id': (str, int, type(None)),
         'primary': (str, type(None)), 'members': list}

@@ -92,7 +92,8 @@ def test_remedies():
     b.setup(*a.for_peer())
     lacks(a.end(), 'until root')
     for machine in site.nodes:
-        machine.node.twinlog('wait', '--for', 'Spooled', expect=pair.DONE)
+        machine.node.twinlog('wait', '--for', 'Spooled', '--timeout', '60',
+                             expect=pair.DONE)
         contains(machine.read('etc/twinlog/slog0.conf'),
                  ['on-log-loss = accept'], 'the file')
     equal(risks(a, *site.words), '', 'risks without a change')

@@ -54,7 +54,8 @@ store (struct watcher *w)
   text = json_dumps (record, JSON_COMPACT);
   done = text && machine_store (RECORD_MAINTENANCE, 0, text);
   if (!done && !w->order_at)
-    inform ("cannot write %s: %m", machine_record_name (RECORD_MAINTENANCE, 0));
+    tl_log (TL_WARNING, "cannot write %s: %m",
+            machine_record_name (RECORD_MAINTENANCE, 0));
   w->order_at = done ? 0 : w->now + STORE_AGAIN;
   json_decref (record);
   free (text);

@@ -6,7 +6,8 @@
 
 #include <stdio.h>
 
-#define RECIPE(name) "\"" name "\" in twinlog-recovery(7)"
+#define RECIPE(name) "\"" name "\" in " RECOVERY_PAGE
+#define RECOVERY_PAGE "twinlog-recovery(7)"
 
 /* Each replaces a text of the draft D. */
 #define TITLE(d, ...) snprintf ((d)->title, sizeof (d)->title, __VA_ARGS__)

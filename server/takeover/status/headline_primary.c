@@ -9,32 +9,32 @@
 
 /* The reasons for which the agent waits for a person. */
 static const char *const recipes[TL_REASONS] = {
-    [TL_BECAUSE_STRANGER_KEY] = "The fence fails",
-    [TL_BECAUSE_TOO_FEW_DISKS] = "The fence fails",
-    [TL_BECAUSE_FENCE_FAILS] = "The fence fails",
-    [TL_BECAUSE_PEER_MAY_REGISTER] = "The fence fails",
-    [TL_BECAUSE_ABORTING] = "The fence fails",
-    [TL_BECAUSE_LOG_IN_DOUBT] = "The fence fails",
-    [TL_BECAUSE_NO_DISKS] = "The fence fails",
-    [TL_BECAUSE_PEER_HAS_ONLY_COPY] = "The fence fails",
-    [TL_BECAUSE_OTHER_UNDECIDED] = "The fence fails",
-    [TL_BECAUSE_NO_LABEL] = "A pool is not imported",
-    [TL_BECAUSE_NOT_EXPORTED] = "A pool is not imported",
-    [TL_BECAUSE_PEER_IMPORTS] = "A pool is not imported",
-    [TL_BECAUSE_NOT_LISTED] = "A pool is not imported",
-    [TL_BECAUSE_POOL_SUSPENDED] = "The pool has lost its disks",
-    [TL_BECAUSE_UNIDENTIFIED] = "The pool has lost its disks",
-    [TL_BECAUSE_PEER_CANNOT_HELP] = "The pool has lost its disks",
-    [TL_BECAUSE_RESET_RECENTLY] = "The pool has lost its disks",
-    [TL_BECAUSE_ONLY_COPY] = "A machine cannot reset itself",
-    [TL_BECAUSE_OTHER_NOT_READY] = "A machine cannot reset itself",
-    [TL_BECAUSE_PEER_MAY_RESET] = "A machine cannot reset itself",
-    [TL_BECAUSE_EXPORTING] = "A machine hangs",
-    [TL_BECAUSE_NFS_SILENT] = "A machine hangs",
-    [TL_BECAUSE_HANG_WARNS] = "A machine hangs",
-    [TL_BECAUSE_HANG_STAYS] = "A machine hangs",
-    [TL_BECAUSE_SAME_DISKS] = "A machine hangs",
-    [TL_BECAUSE_SAME_HANG] = "A machine hangs",
+    [TL_BECAUSE_STRANGER_KEY] = RECIPE ("The fence fails"),
+    [TL_BECAUSE_TOO_FEW_DISKS] = RECIPE ("The fence fails"),
+    [TL_BECAUSE_FENCE_FAILS] = RECIPE ("The fence fails"),
+    [TL_BECAUSE_PEER_MAY_REGISTER] = RECIPE ("The fence fails"),
+    [TL_BECAUSE_ABORTING] = RECIPE ("The fence fails"),
+    [TL_BECAUSE_LOG_IN_DOUBT] = RECIPE ("The fence fails"),
+    [TL_BECAUSE_NO_DISKS] = RECIPE ("The fence fails"),
+    [TL_BECAUSE_PEER_HAS_ONLY_COPY] = RECIPE ("The fence fails"),
+    [TL_BECAUSE_OTHER_UNDECIDED] = RECIPE ("The fence fails"),
+    [TL_BECAUSE_NO_LABEL] = RECIPE ("A pool is not imported"),
+    [TL_BECAUSE_NOT_EXPORTED] = RECIPE ("A pool is not imported"),
+    [TL_BECAUSE_PEER_IMPORTS] = RECIPE ("A pool is not imported"),
+    [TL_BECAUSE_NOT_LISTED] = RECIPE ("A pool is not imported"),
+    [TL_BECAUSE_POOL_SUSPENDED] = RECIPE ("The pool has lost its disks"),
+    [TL_BECAUSE_UNIDENTIFIED] = RECIPE ("The pool has lost its disks"),
+    [TL_BECAUSE_PEER_CANNOT_HELP] = RECIPE ("The pool has lost its disks"),
+    [TL_BECAUSE_RESET_RECENTLY] = RECIPE ("The pool has lost its disks"),
+    [TL_BECAUSE_ONLY_COPY] = RECIPE ("A machine cannot reset itself"),
+    [TL_BECAUSE_OTHER_NOT_READY] = RECIPE ("A machine cannot reset itself"),
+    [TL_BECAUSE_PEER_MAY_RESET] = RECIPE ("A machine cannot reset itself"),
+    [TL_BECAUSE_EXPORTING] = RECIPE ("A machine hangs"),
+    [TL_BECAUSE_NFS_SILENT] = RECIPE ("A machine hangs"),
+    [TL_BECAUSE_HANG_WARNS] = RECIPE ("A machine hangs"),
+    [TL_BECAUSE_HANG_STAYS] = RECIPE ("A machine hangs"),
+    [TL_BECAUSE_SAME_DISKS] = RECIPE ("A machine hangs"),
+    [TL_BECAUSE_SAME_HANG] = RECIPE ("A machine hangs"),
 };
 
 static bool
@@ -142,9 +142,9 @@ repair (struct draft *d)
   const json_t *service = d->service->json;
 
   if (!recipe && d->report.hangs)
-    recipe = "A machine hangs";
+    recipe = RECIPE ("A machine hangs");
   if (recipe)
-    ACTION (d, "follow \"%s\" in twinlog-recovery(7)", recipe);
+    ACTION (d, "follow %s", recipe);
   else if (d->report.reason == TL_BECAUSE_POOL_BUSY)
     ACTION (d, "on %s, stop the program that keeps the pool busy", d->serving);
   else if (lacks (d, TL_PART_POOL) || lacks (d, TL_PART_SHARE))

@@ -115,7 +115,7 @@ warn (struct draft *d, const char *text, const char *recipe)
     return false;
   but (d, HEADLINE_WARNING, "with a warning");
   STATUS (d, "%s", text);
-  ACTION (d, "follow \"%s\" in twinlog-recovery(7)", recipe);
+  ACTION (d, "follow %s", recipe);
   return true;
 }
 
@@ -133,11 +133,13 @@ has_trouble (struct draft *d)
     snprintf (failed, sizeof failed, "the spool of %s has failed", d->peer);
   return (status_says (through, "state", "refused") &&
           warn (d, text_in (through, "text"),
-                "When write-through is refused")) ||
-         warn (d, text_in (spool, "repair"), "XFS or ext4 is at risk") ||
-         warn (d, trouble, "Texts after trouble:") ||
-         warn (d, failed, "The spool has failed") ||
-         warn (d, text_in (spool, "lag-warning"), "XFS or ext4 is at risk");
+                RECIPE ("When write-through is refused"))) ||
+         warn (d, text_in (spool, "repair"),
+               RECIPE ("XFS or ext4 is at risk")) ||
+         warn (d, trouble, RECIPE ("Texts after trouble:")) ||
+         warn (d, failed, RECIPE ("The spool has failed")) ||
+         warn (d, text_in (spool, "lag-warning"),
+               RECIPE ("XFS or ext4 is at risk"));
 }
 
 static bool
@@ -147,7 +149,7 @@ has_warning (struct draft *d)
 
   if (!status_finding (d->node, 0, &first))
     return warn (d, d->node->write_through.warning,
-                 "When write-through is refused");
+                 RECIPE ("When write-through is refused"));
   but (d, HEADLINE_WARNING, "with a warning");
   draft_quote (d, first);
   return true;

@@ -31,7 +31,7 @@ trap 'rm -r "$TWINLOG_SYSROOT"' EXIT
 mkdir -p "$TWINLOG_SYSROOT"/{etc,run}/twinlog
 touch "$TWINLOG_SYSROOT"/{etc/twinlog/{example,one}.conf,run/twinlog/two.ctl}
 
-offers 'move metrics' m
+offers 'move maintenance metrics' m
 offers 'failover forget-pool forget-peer' help f
 offers '' help move ''
 offers 'status seed' arbiter s
