@@ -15,9 +15,11 @@ from lib.vm.takeover import TOOK_OVER
 
 
 def warnings(machine):
-    """Of all boots, with the name of the unit or program."""
-    return machine.text('journalctl -q -p warning -o with-unit |'
-                        ' grep twinlog || true')
+    """Of all boots, with the name of the unit or program.  rpc.statd and
+    rpc.idmapd each begin with a warning, also in their stock units."""
+    return machine.text('journalctl -q -p warning -o with-unit | grep twinlog |'
+                        " grep -vE ': (Flags: TI-RPC|Setting log level to 0)'"
+                        ' || true')
 
 
 def test_moves():
