@@ -93,9 +93,9 @@ def test_outage():
     a.boot()
     for machine in site.nodes:
         action = becomes(machine, 'not-served',
-                         'NOT SERVED by . or . since TIME or earlier')
-        equal(action, "stop the clients' databases and VMs, then run: twinlog "
-              'failover slog0 --accept-loss', 'the action')
+                         'NOT SERVED by a or b since TIME or earlier')
+        equal(action, "stop the clients' databases and VMs, then run on "
+              'either machine: twinlog failover slog0 --accept-loss', 'the action')
     contains(a.program('twinlog', 'check', '--quiet', expect=pair.FAILED),
              ['tank: NOT SERVED by', f'\naction: {action}\nA crash'], 'check')
     mailed(site, 'NOT SERVED by a or b', action)
@@ -140,7 +140,7 @@ def test_faults():
 
     b.power_cut()
     action = becomes(a, 'served', 'served by a, WITHOUT A STANDBY since TIME')
-    check(action.startswith('start b;'), action)
+    check(action.startswith('boot b;'), action)
     mailed(site, 'served by a, WITHOUT A STANDBY', action)
     b.boot()
     is_healthy(site, a)

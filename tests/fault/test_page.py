@@ -116,7 +116,7 @@ def test_failover():
                 a.service('address', 'up'):
             page.shows('#service', 'Up NFS', 'Down: nfsd has no threads')
             page.shows('#headline.danger', 'tank: NOT SERVED by a since',
-                       'nfsd has no threads', 'Action: on a',
+                       'nfsd has no threads', 'Action: twinlog retries',
                        'twinlog-nfs@slog0')
             page.screenshot('standby')
 
@@ -150,7 +150,7 @@ def test_failover():
                    'the agent has started a', 'its latest are missing')
         shows_writes(page, b.node)
         page.screenshot('taken-over')
-        page.shows('#headline', 'served by b, WITHOUT A STANDBY', 'start a')
+        page.shows('#headline', 'served by b, WITHOUT A STANDBY', 'boot a')
         page.shows('#obstacle', 'The peer is not connected')
         page.find('#ask-to-move:disabled')
 

@@ -88,9 +88,9 @@ void
 draft_start_peer (struct draft *d)
 {
   ACTION (d,
-          "start %s; if it is up, check the replication link, and run there: "
+          "boot %s; if it is up, check the replication link, and run on %s: "
           "systemctl start twinlog@%s",
-          d->peer, d->volume);
+          d->peer, d->peer, d->volume);
 }
 
 void
@@ -154,12 +154,15 @@ add_maintenance (struct draft *d)
   d->is->maintenance = (left + 999) / 1000;
   append (d->title, sizeof d->title, ", in MAINTENANCE until ",
           clock_text (d->now + left, d->now, time));
-  draft_add_status (d, "automatic moves and resets are suspended");
+  draft_add_status (
+      d, "automatic moves and resets are suspended, but takeovers are not");
   if (d->is->level == HEADLINE_OK)
     d->is->level = HEADLINE_NOTICE;
   if (!d->is->action[0])
-    ACTION (d, "when the work is done, run: twinlog maintenance %s off",
-            d->volume);
+    ACTION (
+        d,
+        "to end it sooner, run on either machine: twinlog maintenance %s off",
+        d->volume);
 }
 
 static void

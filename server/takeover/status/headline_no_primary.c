@@ -75,7 +75,9 @@ accept_loss (struct draft *d)
           "%s the last acknowledged writes, as after a power failure of both "
           "machines",
           restored ? "the spools may lack" : "both nodes have lost");
-  ACTION (d, TL_STOP_CLIENTS ", then run: twinlog failover %s --accept-loss",
+  ACTION (d,
+          TL_STOP_CLIENTS
+          ", then run on either machine: twinlog failover %s --accept-loss",
           d->volume);
 }
 
@@ -124,6 +126,7 @@ connected (struct draft *d)
   const struct tl_node_facts *facts = d->facts;
   const struct takeover_status *node = d->node;
   int64_t lasts = node->own.fresh ? node->own.clients.lasts : 0;
+  bool first = strcmp (d->here, d->peer) < 0; /* one title on both machines */
 
   if ((is_busy (&node->own) || is_busy (&node->peer)) &&
       lasts < COMMAND_TAKES) {
@@ -136,7 +139,8 @@ connected (struct draft *d)
     return;
   }
   d->is->state = TL_CLIENTS_NOT_SERVED;
-  TITLE (d, "NOT SERVED by %s or %s", d->here, d->peer);
+  TITLE (d, "NOT SERVED by %s or %s", first ? d->here : d->peer,
+         first ? d->peer : d->here);
   draft_add_since (d, lasts);
   /* The agent counts from the connection, which may follow a long outage. */
   if (lasts > 0 && !(is_current (facts->disk) && is_current (facts->peer_disk)))

@@ -116,7 +116,8 @@ static void
 read_log (struct draft *d, const char *unit)
 {
   ACTION (d,
-          "on %s, repair the cause that this shows: journalctl -e -u "
+          "twinlog retries; on %s, find the cause in this log and repair it: "
+          "journalctl -e -u "
           "twinlog-%s@%s",
           d->serving, unit, d->volume);
 }

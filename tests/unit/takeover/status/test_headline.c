@@ -34,7 +34,8 @@
   "'seconds':120" more "}}"
 #define FINDING(list, reason, text)                                            \
   "'takeover-" list "':[{'reason':'" reason "','text':'" text "'}]"
-#define ACCEPT "databases and VMs, then run: twinlog failover v --accept-loss"
+#define ACCEPT                                                                 \
+  "VMs, then run on either machine: twinlog failover v --accept-loss"
 
 /* Up to two changes of a healthy pair, and the headline that results. */
 static const struct {
@@ -42,9 +43,9 @@ static const struct {
 } rows[] = {
     {"", "", "served", "tank: served by a", ""},
     {CUT, "", "served", "tank: served by a, WITHOUT A STANDBY since 11:50",
-     "start b;"},
+     "boot b;"},
     {CUT, "'seconds-since-peer':86400", "served",
-     "tank: served by a, WITHOUT A STANDBY since 1969-12-31 12:00", "start b;"},
+     "tank: served by a, WITHOUT A STANDBY since 1969-12-31 12:00", "boot b;"},
     {"'copies':1", "", "served", "tank: served by a, during a resync", "wait"},
     {CUT, "'connection-state':'StandAlone'", "served",
      "tank: served by a, in a SPLIT BRAIN", "\"Split brain\""},
