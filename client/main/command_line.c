@@ -96,11 +96,21 @@ find_option (const struct command *command, enum option option)
   return NULL;
 }
 
+/* Of a volume, or of one of this machine's pools. */
+static bool
+is_name (const char *word)
+{
+  char error[256];
+
+  return tl_name_valid (word) ||
+         names_resolve (word, error, sizeof error) != word;
+}
+
 /* A volume's name may begin with a digit too. */
 static bool
 means_duration (const struct arguments *arguments, const char *word)
 {
-  if (arguments->volume || !tl_name_valid (word))
+  if (arguments->volume || !is_name (word))
     return true;
   return isdigit ((unsigned char)word[0]) &&
          access (volume_file (NULL, word), F_OK) != 0;
@@ -120,7 +130,7 @@ settle_setting (struct arguments *arguments)
     return false;
   arguments->volume = word;
   arguments->setting = NULL;
-  return tl_name_valid (word);
+  return is_name (word);
 }
 
 /* Replace a pool's name in *WORD by that of its volume.  The volume of

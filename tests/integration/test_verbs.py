@@ -160,6 +160,7 @@ def test_pool_names():
     remember('slog0', 'Tank 2.0', 'twin', 'slog1', 'unit', 'device', 'etc')
     remember('slog1', 'twin')
     for line in ('status @', 'check @ --services', 'history @', 'metrics @ @',
+                 'maintenance @', 'write-through @',
                  'write-through @ on', 'wait @ --for Primary --timeout 0',
                  'move @', 'failover @ --fenced', 'pools drain @',
                  'takeover move @', 'forget-pool @ x', 'arbiter status @'):
