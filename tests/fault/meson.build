@@ -118,7 +118,8 @@ endforeach
 
 foreach name, functions : {
   'levels': ['test_parts'],
-  'levels-pair': ['test_healthy', 'test_takeover', 'test_reset'],
+  'levels-pair': ['test_healthy', 'test_takeover', 'test_without_agent',
+                  'test_reset'],
 }
   test(name, python,
     args: [files('test_levels.py'), functions],

@@ -10,6 +10,8 @@ import shutil
 import socket
 import subprocess
 
+import nbd
+
 from lib import alerts, pair, spool_faults
 from lib.alerts import WAIT
 from lib.pair import DONE, FAILED, REFUSED, check, contains, equal, wait_for
@@ -154,6 +156,22 @@ def test_takeover():
     b.names(NOTICE, 'the pools are served')
 
 
+def test_without_agent():
+    site = Site(deadline=2, takeover='off', on_hang=None, arbiter=False)
+    a, b = site.nodes
+    site.pair.create()
+    b.node.terminate()
+    client = a.node.connect()
+    for _ in range(2):
+        with contextlib.suppress(nbd.Error):
+            client.pwrite(bytes(pair.BLOCK), 0)
+    equal(a.levels('clients get I/O errors'), [ERROR], 'two failed writes')
+    a.node.kill()
+    site.pair.start()
+    for machine in site.nodes:
+        machine.names(ERROR, "both nodes have lost the volume's data")
+
+
 def test_reset():
     site = Site().start()
     a, b = site.nodes
@@ -198,4 +216,5 @@ def test_parts():
 
 if __name__ == '__main__':
     spool_faults.preload()
-    pair.main(test_healthy, test_takeover, test_reset, test_parts)
+    pair.main(test_healthy, test_takeover, test_without_agent, test_reset,
+              test_parts)

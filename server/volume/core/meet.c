@@ -160,6 +160,15 @@ confirm_peer (struct tl_core *c)
   }
 }
 
+/* A view with a mark needs no data. */
+static bool
+both_are_empty (const struct tl_core *c)
+{
+  return c->kept->data == TL_EMPTY && c->peer.data == TL_EMPTY &&
+         !c->spool.reading && !c->peer.reads &&
+         !tl_view_marked (&c->record.view);
+}
+
 /* A session has begun, or the view that the peer's hello told is stored. */
 void
 meet (struct tl_core *c)
@@ -213,5 +222,9 @@ meet (struct tl_core *c)
     if (c->config.auto_promote && !serving && c->peer.data == TL_EMPTY &&
         is_member (c))
       c->promote_at = c->now;
+    if (both_are_empty (c))
+      say_as (c, TL_ERROR,
+              "both nodes have lost the volume's data; see twinlog status %s",
+              c->volume);
   }
 }

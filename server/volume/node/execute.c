@@ -220,6 +220,22 @@ execute (struct tl_node *node, const struct tl_event *event,
 }
 
 static void
+note_result (struct tl_node *node, const struct tl_request *request)
+{
+  struct tl_status status;
+
+  if (request->error == 0 && request->op == TL_OP_WRITE)
+    node->failing = false;
+  if (request->error != EIO || node->failing)
+    return;
+  tl_core_status (node->core, tl_now (), &status);
+  node->failing = status.suspended;
+  if (node->failing)
+    tl_log_add (node, TL_ERROR, "clients get I/O errors: %s",
+                status.suspended_reason);
+}
+
+static void
 step_once (struct tl_node *node, struct tl_event *event)
 {
   struct tl_update *update = &node->update;
@@ -238,6 +254,7 @@ step_once (struct tl_node *node, struct tl_event *event)
     tl_waits_add (&node->waits, request,
                   ((struct tl_call *)request)->inside.began, event->now,
                   node->config.spool != NULL);
+    note_result (node, request);
     tl_call_end (node, request);
   }
   node->wake = update->wake;

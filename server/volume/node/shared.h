@@ -116,6 +116,7 @@ struct tl_node {
   uint64_t changes; /* of the core's state or a report, for subscribers */
   struct tl_log log_queue;
   char trouble[TL_MATTERS][TL_TROUBLE]; /* empty: none */
+  bool failing; /* the log has said so, and no write has succeeded since */
   struct tl_registration registration;
   struct tl_bound control_file, nbd_file;  /* their descriptors stay the same */
   uint64_t compressed_from, compressed_to; /* payload bytes that were sent
