@@ -129,7 +129,7 @@ name_subject (struct draft *d)
   const json_t *pool;
   size_t i;
 
-  for (size_t r = 0; r < 3 && !subject[0] && (d->takeover || r == 0); r++)
+  for (size_t r = 0; r < 3 && !subject[0]; r++)
     json_array_foreach (json_object_get (reports[r], "pools"), i, pool)
       if (i <= POOLS_NAMED)
         append (subject, sizeof d->is->subject, ", ",

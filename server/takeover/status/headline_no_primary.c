@@ -52,7 +52,10 @@ alone (struct draft *d)
     draft_repair_arbiter (d);
   } else {
     draft_add_status (d, text_in (d->json, "next-text"));
-    repeat_advice (d);
+    ACTION (d,
+            "if %s is up, repair the replication link, and follow the status "
+            "there; only if it is down: on %s, %s",
+            d->peer, d->here, text_in (d->json, "may-promote-reason"));
   }
 }
 

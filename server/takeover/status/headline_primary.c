@@ -67,7 +67,8 @@ state_of (const struct draft *d)
     return TL_CLIENTS_NOT_SERVED;
   /* Without an agent, the volume is all that there is to serve. */
   if (d->service->has_pool == TL_UNKNOWN)
-    return d->takeover || d->node->volume.parameters.serve_address
+    return d->takeover || d->node->volume.parameters.serve_address ||
+                   d->node->own.has_step || d->node->peer.has_step
                ? TL_CLIENTS_UNKNOWN
                : TL_CLIENTS_SERVED;
   if (!d->report.clients.reported)
@@ -89,7 +90,10 @@ suspended (struct draft *d)
            d->node->volume.peer_spool == TL_SPOOL_FAILED)
     ACTION (d, "follow " RECIPE ("The spool has failed"));
   else if (!d->facts->connected)
-    draft_start_peer (d);
+    ACTION (d,
+            "boot %s, or repair the replication link; if it stays away, "
+            "follow \"Degrading by hand\" in nbdkit-twinlog-plugin(1)",
+            d->peer);
   else
     draft_wait (d);
 }
@@ -260,14 +264,17 @@ unknown (struct draft *d)
     ACTION (d, "on %s and then on %s, run: systemctl start twinlog-pools@%s",
             d->standby, d->serving, d->volume);
   else
-    ACTION (d, "on %s, run: systemctl start twinlog-pools@%s", d->serving,
-            d->volume);
+    ACTION (d,
+            "if that unit runs, follow " RECIPE (
+                "A machine hangs") "; "
+                                   "otherwise run on %s: systemctl start "
+                                   "twinlog-pools@%s",
+            d->serving, d->volume);
 }
 
-void
-draft_with_primary (struct draft *d)
+static void
+describe_state (struct draft *d)
 {
-  d->is->state = state_of (d);
   switch (d->is->state) {
   case TL_CLIENTS_SERVED:
     return draft_served (d);
@@ -280,4 +287,29 @@ draft_with_primary (struct draft *d)
   default:
     return failing (d);
   }
+}
+
+/* A reboot is the usual answer to a hang, and would erase the only copy. */
+static void
+add_risk (struct draft *d)
+{
+  char text[128];
+
+  if (d->facts->drained)
+    snprintf (text, sizeof text, "write-through keeps the writes safe");
+  else
+    snprintf (text, sizeof text, "do not restart %s, which %s the only copy",
+              d->serving, d->facts->suspended ? "may have" : "has");
+  draft_add_status (d, text);
+}
+
+void
+draft_with_primary (struct draft *d)
+{
+  d->is->state = state_of (d);
+  describe_state (d);
+  if (d->facts->copies < 2 && d->node->volume.link != TL_LINK_STANDALONE)
+    add_risk (d);
+  if (text_in (d->json, "log-loss")[0])
+    draft_add_status (d, "a loss is on record");
 }

@@ -34,19 +34,6 @@ lost_writes (struct draft *d)
   return true;
 }
 
-static void
-add_risk (struct draft *d)
-{
-  char text[128];
-
-  if (d->facts->drained)
-    snprintf (text, sizeof text, "write-through keeps the writes safe");
-  else
-    snprintf (text, sizeof text, "do not restart %s, which has the only copy",
-              d->serving);
-  draft_add_status (d, text);
-}
-
 static bool
 standby_is_away (struct draft *d)
 {
@@ -56,7 +43,6 @@ standby_is_away (struct draft *d)
   draft_add_since (d, d->node->volume.since_peer);
   STATUS (d, "%s %s", d->peer,
           d->facts->peer_stopped ? "has stopped its node" : "does not answer");
-  add_risk (d);
   draft_start_peer (d);
   return true;
 }
@@ -68,7 +54,6 @@ standby_resyncs (struct draft *d)
     return false;
   but (d, HEADLINE_WARNING, "during a resync");
   STATUS (d, "%s has no complete copy yet", d->standby);
-  add_risk (d);
   if (d->facts->arbiter_fails)
     draft_repair_arbiter (d);
   else
@@ -175,8 +160,8 @@ writes_through (struct draft *d)
 void
 draft_served (struct draft *d)
 {
-  if (split_brain (d) || lost_writes (d) || standby_is_away (d) ||
-      standby_resyncs (d) || arbiter_fails (d) || not_ready (d) ||
+  if (split_brain (d) || standby_is_away (d) || standby_resyncs (d) ||
+      arbiter_fails (d) || not_ready (d) || lost_writes (d) ||
       has_trouble (d) || has_warning (d) || writes_through (d))
     return;
   TITLE (d, "served by %s", d->serving);

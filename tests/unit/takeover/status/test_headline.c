@@ -46,6 +46,8 @@ static const struct {
      "boot b;"},
     {CUT, "'seconds-since-peer':86400", "served",
      "tank: served by a, WITHOUT A STANDBY since 1969-12-31 12:00", "boot b;"},
+    {CUT, "'log-loss':'x'", "served",
+     "tank: served by a, WITHOUT A STANDBY since 11:50", "boot b;"},
     {"'copies':1", "", "served", "tank: served by a, during a resync", "wait"},
     {CUT, "'connection-state':'StandAlone'", "served",
      "tank: served by a, in a SPLIT BRAIN", "\"Split brain\""},
@@ -76,6 +78,8 @@ static const struct {
      "not-served", "tank: NOT SERVED by a since 11:57", "\"The fence fails\""},
     {CUT, "'suspended':true,'arbiter-answers':false", "not-served",
      "tank: NOT SERVED by a", "restart neither machine"},
+    {CUT, "'suspended':true", "not-served", "tank: NOT SERVED by a",
+     "Degrading by hand"},
     {LACKS ("stopped", "nfs", ""), "", "stopped",
      "tank: STOPPED on a since 11:57", "start twinlog-serving@v.target"},
 
@@ -84,7 +88,11 @@ static const struct {
      "'peer-service':{'pools':null}", "unknown",
      "tank: UNKNOWN whether a serves", "on b and then on a"},
     {BLANK, CUT, "unknown",
-     "tank: NOT SERVED by a, and no contact with b since 11:50", "ADVICE"},
+     "tank: NOT SERVED by a, and no contact with b since 11:50",
+     "only if it is down: on a, ADVICE"},
+    {"'takeover':'off','machine':{'seconds-old':60,'next':'wait'}",
+     "'service':{'pools':null}", "unknown", "tank: UNKNOWN whether a serves",
+     "on a: systemctl start twinlog-pools@v"},
     {"'takeover':'off','machine':null,'service':null", "", "served",
      "v: served by a", ""},
 
@@ -111,6 +119,24 @@ static const struct {
     {DEMOTED, "'peer-machine':{'findings':{'busy':''}}", "changing",
      "tank: MOVING between a and b", "wait"},
 };
+
+START_TEST (only_copy)
+{
+  static const char *const states[] = {
+      "", LACKS ("not-served", "pool", ""), LACKS ("changing", "pool", ""),
+      LACKS ("stopped", "nfs", ""), "'service':{'pools':null}"};
+
+  for (size_t i = 0; i < sizeof states / sizeof *states; i++) {
+    json_t *node =
+        merged (merged (merged (json_object (), PAIR), CUT), states[i]);
+    struct headline is;
+
+    headline_of (typed (node), NOON, &is);
+    assert_says (is.status, "do not restart a, which has the only copy");
+    json_decref (node);
+  }
+}
+END_TEST
 
 /* An action that begins with = is complete. */
 START_TEST (states)
@@ -140,6 +166,7 @@ main (void)
   TCase *cases = tcase_create ("states");
 
   tcase_add_loop_test (cases, states, 0, UNIT_COUNT (rows));
+  tcase_add_test (cases, only_copy);
   suite_add_tcase (suite, cases);
   return unit_run_suite (suite);
 }
