@@ -13,7 +13,6 @@ fault_tests = [
   'frozen_disk',
   'full_disk',
   'half_open',
-  'headline',
   'hot_restart',
   'in_place',
   'judge',
@@ -111,6 +110,14 @@ foreach name, functions : {
 }
   test(name, python,
     args: [files('test_history.py'), functions],
+    env: test_environment,
+    depends: fault_depends,
+    suite: 'fault')
+endforeach
+
+foreach name : ['faults', 'outage']
+  test('headline-' + name, python,
+    args: [files('test_headline.py'), 'test_' + name],
     env: test_environment,
     depends: fault_depends,
     suite: 'fault')
