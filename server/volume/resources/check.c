@@ -169,6 +169,27 @@ check_new_size (const struct tl_node_config *config, bool runs, char *error,
   return -1;
 }
 
+/* A start creates the state file's directory first.  While that is missing, it
+ * stands in for a file PATH in it, which would be on the same file system.
+ */
+static const char *
+before_start (const struct tl_node_config *config, const char *path,
+              char copy[PATH_MAX])
+{
+  char state[PATH_MAX];
+  const char *directory;
+
+  if (!path)
+    return NULL;
+  snprintf (state, sizeof state, "%s", config->state);
+  snprintf (copy, PATH_MAX, "%s", path);
+  directory = dirname (copy);
+  return strcmp (directory, dirname (state)) == 0 &&
+                 access (directory, F_OK) == -1 && errno == ENOENT
+             ? directory
+             : path;
+}
+
 void
 tl_node_check (const struct tl_node_config *written, bool runs,
                const char *spool,
@@ -176,9 +197,13 @@ tl_node_check (const struct tl_node_config *written, bool runs,
 {
   struct tl_node_config present = *written;
   const struct tl_node_config *config = &present;
-  char error[1024];
+  char error[1024], spool_path[PATH_MAX], store_path[PATH_MAX];
 
   present.size = tl_resize_present (written);
+  if (!runs) {
+    present.spool = before_start (written, written->spool, spool_path);
+    present.store = before_start (written, written->store, store_path);
+  }
   if (check_addresses (config, runs, error, sizeof error) == -1)
     wrong (opaque, error);
   if (check_keys (config, error, sizeof error) == -1)
