@@ -67,16 +67,19 @@ def test_remedies():
     a, b = site.nodes
     said = a.setup(*site.words, '--no-wait').partition('[y/N]')[0]
     check(re.search(r'(?s)go wrong:\n- A power failure.*last seconds.*until '
-                    r'root.*\n- A machine resets.*hangs.*\n- Without TLS[^\n]*'
-                    r'\n[^\n]*\nMake these changes', said), said)
+                    r'root.*\n- A machine resets.*hangs.*\n- Without TLS.*after '
+                    r'the setup.\nMake these changes', said), said)
     lacks(said, 'Warning')
     lacks(risks(b, *a.for_peer()), 'spool=', 'on-log-loss=')
     spool, accept = re.findall(r'(?m)^    (\S+=\S+)  ', said)
     equal(spool, 'spool=/var/lib/twinlog/slog0.spool', 'the offer')
-    spool = 'spool=~/slog0.spool'  # the node has no root of its own
+    # The node has no root of its own, and creates the state file's directory.
+    spool, state = 'spool=~/new/slog0.spool', 'state=~/new/slog0.state'
+    site.words[site.words.index('state=~/node.state')] = state
 
     text = risks(a, *site.words, spool, 'spool-lag=2', 'on-hang=warn')
-    contains(text, ['up to 2 s', 'until root', accept], 'with a spool')
+    contains(text, ['up to 2 s', 'until root', accept, 'write-through=always'],
+             'with a spool')
     lacks(text, 'spool=', 'hangs')
     contains(risks(a, *site.words, spool.replace('=', '@a=')),
              ['last seconds'], 'with one spool')
