@@ -87,7 +87,7 @@ peer_obstacle (const struct takeover_status *is)
     return "runs an earlier release without maintenance, and still moves and "
            "resets";
   if (!is->volume.facts.connected)
-    return "is not connected, and learns of it when it returns";
+    return "is not connected, and obeys when it returns";
   return "has not confirmed, and learns of it when twinlog-pools runs there";
 }
 
@@ -108,7 +108,7 @@ show (const struct takeover_status *is, int64_t seconds, bool both)
     printf ("Automatic moves and resets are suspended on this machine; the "
             "peer %s.\n",
             peer_obstacle (is));
-  printf ("A crash is still taken over, and a fenced machine still resets.\n");
+  printf ("Takeovers are not suspended, and a fenced machine still resets.\n");
   return command_written ();
 }
 

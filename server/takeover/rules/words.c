@@ -228,7 +228,7 @@ static const struct {
     [TL_BECAUSE_MAINTENANCE] =
         {"maintenance",
          "this machine has a fault, but moves and resets are suspended until "
-         "30 seconds after maintenance ends: see twinlog maintenance"},
+         "30 seconds after maintenance ends: see twinlog status"},
     [TL_BECAUSE_POOL_BUSY] = {"pool-busy",
                               "the other machine would serve more clients, but "
                               "a pool is busy and cannot move"},

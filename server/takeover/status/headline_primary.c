@@ -112,7 +112,8 @@ describe (struct draft *d)
   if (!status_says (service, "nfs", "up"))
     draft_add_status (d, text_in (service, "nfs-text"));
   if (report->reason != TL_BECAUSE_SERVES &&
-      report->reason != TL_BECAUSE_NOT_SERVED)
+      report->reason != TL_BECAUSE_NOT_SERVED &&
+      (report->reason != TL_BECAUSE_MAINTENANCE || report->maintenance == 0))
     draft_add_status (d, report->text);
 }
 
@@ -174,6 +175,16 @@ repair (struct draft *d)
     read_log (d, "pools");
 }
 
+/* Is maintenance what keeps the pools from a standby that could serve? */
+static bool
+is_held_back (const struct draft *d)
+{
+  return d->report.maintenance > 0 && d->facts->connected &&
+         !recipes[d->report.reason] &&
+         (d->report.reason == TL_BECAUSE_MAINTENANCE ||
+          lacks (d, TL_PART_POOL));
+}
+
 static void
 failing (struct draft *d)
 {
@@ -188,7 +199,13 @@ failing (struct draft *d)
     suspended (d);
   else {
     describe (d);
-    repair (d);
+    if (is_held_back (d))
+      ACTION (d,
+              "finish your work on %s; or, so that the pools may move to %s, "
+              "run: twinlog maintenance %s off",
+              d->serving, d->standby, d->volume);
+    else
+      repair (d);
   }
 }
 

@@ -80,6 +80,10 @@ static const struct {
      "tank: NOT SERVED by a", "restart neither machine"},
     {CUT, "'suspended':true", "not-served", "tank: NOT SERVED by a",
      "Degrading by hand"},
+    {LACKS ("not-served", "pool", ""),
+     "'machine':{'maintenance':{'seconds':1800}}", "not-served",
+     "tank: NOT SERVED by a since 11:57, in MAINTENANCE until 12:30",
+     "move to b, run: twinlog maintenance v off"},
     {LACKS ("stopped", "nfs", ""), "", "stopped",
      "tank: STOPPED on a since 11:57", "start twinlog-serving@v.target"},
 
