@@ -389,6 +389,7 @@ show_brief (const json_t *node, FILE *stream)
     show_spool (node, stream);
   show_trouble (node, stream);
   show_warnings (node, stream);
-  if (strcmp (version_of_status (node, false), version_of_status (node, true)))
+  if (strcmp (version_of_status (node, false),
+              version_of_status (node, true)) != 0)
     show_versions (node, stream);
 }

@@ -95,7 +95,8 @@ def test_outage():
         action = becomes(machine, 'not-served',
                          'NOT SERVED by a or b since TIME or earlier')
         equal(action, "stop the clients' databases and VMs, then run on "
-              'either machine: twinlog failover slog0 --accept-loss', 'the action')
+              'either machine: twinlog failover slog0 --accept-loss',
+              'the action')
     contains(a.program('twinlog', 'check', '--quiet', expect=pair.FAILED),
              ['tank: NOT SERVED by', f'\naction: {action}\nA crash'], 'check')
     mailed(site, 'NOT SERVED by a or b', action)

@@ -160,7 +160,7 @@ exchange (struct tl_maintenance *a, struct tl_maintenance *b)
 }
 
 #define left_is(m, seconds)                                                    \
-  ck_assert_uint_eq (tl_maintenance_left (&m), SECOND *(seconds))
+  ck_assert_uint_eq (tl_maintenance_left (&(m)), SECOND *(seconds))
 
 START_TEST (later_order_wins)
 {
