@@ -48,8 +48,9 @@ def test_plug():
     b.configure('dedline = 3\nalert-mail = ops\n')
     b.follow()
     contains(b.mail('takeover'),
-             ['twinlog slog0 on b: took over', 'the connection to a was lost',
-              'The log lost nothing', 'Do not restart'], 'the mail')
+             ['twinlog slog0 on b: tank: served by b', '; took over the pools',
+              'the connection to a was lost', 'The log lost nothing',
+              'action: boot a'], 'the mail')
     contains(b.mail('degraded'), 'the peer is not connected', 'the mail')
     equal(b.mails('takeover')[0]['To'], 'ops', 'the recipient, despite a typo')
     b.write(b.config, b.read(b.config).replace('dedline = 3', ''))

@@ -72,7 +72,8 @@ def test_kept():
     os.kill(keeper_of(server), signal.SIGCONT)
     reports(server, 'address', 'state=unreachable',
             f'={VLAN}: eth1 sees another machine with the address\n')
-    contains(server.said(), [f'still: dropped {one}' for one in ENTRIES], 'log')
+    contains(server.said(), [f'frozen: dropped {one}' for one in ENTRIES],
+             'log')
     equal(held(server), {ONE, SIX}, 'addresses')
 
 

@@ -72,8 +72,9 @@ def events(machine, *kinds):
 def check_takeover(survivor, dead):
     """After the site's first takeover.  The recorded pause, in seconds."""
     contains(only_mail(survivor, 'takeover'),
-             [f'on {survivor.name}: took over', 'The log lost nothing',
-              f'the connection to {dead.name} was lost', 'What to do'],
+             [f'served by {survivor.name}', '; took over the pools',
+              'The log lost nothing', f'the connection to {dead.name} was lost',
+              'action: '],
              'the mail')
     check(any(event['node'] == dead.name
               for event in events(survivor, 'started')),
