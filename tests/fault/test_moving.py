@@ -76,8 +76,9 @@ def test_handover_during_import():
     a, b = site.nodes
     b.write('hang-import', '')
     a.run('pools', '--leave')
-    pair.wait_for(lambda: a.node.get('peer-machine')['pools'][0]['place']
-                  == 'importing', 'b reports its import', 2 * WAIT)
+    pair.wait_for(lambda: any(pool['place'] == 'importing' for pool in
+                              a.node.get('peer-machine')['pools']),
+                  'b reports its import', 2 * WAIT)
     b.stop_agent()
     imports = a.told('zpool import')
     b.node.ask({'command': 'switchover'})
