@@ -67,8 +67,8 @@ def test_remedies():
     a, b = site.nodes
     said = a.setup(*site.words, '--no-wait').partition('[y/N]')[0]
     check(re.search(r'(?s)go wrong:\n- A power failure.*last seconds.*until '
-                    r'root.*\n- A machine resets.*hangs.*\n- Without TLS.*after '
-                    r'the setup.\nMake these changes', said), said)
+                    r'root.*\n- A machine resets.*hangs.*\n- Without TLS.*'
+                    r'after the setup.\nMake these changes', said), said)
     lacks(said, 'Warning')
     lacks(risks(b, *a.for_peer()), 'spool=', 'on-log-loss=')
     spool, accept = re.findall(r'(?m)^    (\S+=\S+)  ', said)
