@@ -103,33 +103,19 @@ foreach name : ['agent', 'crash', 'pool', 'rival', 'verdict', 'watchdog']
     suite: 'fault')
 endforeach
 
+# A test runs these functions of the script that its first word names.
 foreach name, functions : {
+  'headline-faults': ['test_faults'],
+  'headline-outage': ['test_outage'],
   'history': ['test_plug', 'test_reset', 'test_commands', 'test_bug_report'],
   'history-more': ['test_blackout', 'test_moves', 'test_findings',
     'test_qualifying'],
-}
-  test(name, python,
-    args: [files('test_history.py'), functions],
-    env: test_environment,
-    depends: fault_depends,
-    suite: 'fault')
-endforeach
-
-foreach name : ['faults', 'outage']
-  test('headline-' + name, python,
-    args: [files('test_headline.py'), 'test_' + name],
-    env: test_environment,
-    depends: fault_depends,
-    suite: 'fault')
-endforeach
-
-foreach name, functions : {
   'levels': ['test_parts'],
   'levels-pair': ['test_healthy', 'test_takeover', 'test_without_agent',
-                  'test_reset'],
+    'test_reset'],
 }
   test(name, python,
-    args: [files('test_levels.py'), functions],
+    args: [files('test_@0@.py'.format(name.split('-')[0])), functions],
     env: test_environment,
     depends: fault_depends,
     suite: 'fault')
