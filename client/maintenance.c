@@ -4,6 +4,7 @@
 #include "arguments.h"
 #include "commands.h"
 #include "config/typed.h"
+#include "history/event.h"
 #include "lib/clock.h"
 #include "machine/requests.h"
 #include "query/control.h"
@@ -12,7 +13,6 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <time.h>
 #include <unistd.h>
 
 /* Milliseconds.  An agent may be waiting for a disk. */
@@ -71,12 +71,7 @@ seconds_left (const struct machine_report *report)
 static const char *
 end_of (int64_t seconds, char text[40])
 {
-  time_t end = time (NULL) + seconds;
-  struct tm tm = {0};
-
-  localtime_r (&end, &tm);
-  strftime (text, 40, "%F %T %z", &tm);
-  return text;
+  return event_local_time (clock_calendar () + seconds * 1000, text);
 }
 
 /* Why the peer's agent does not report this machine's order. */

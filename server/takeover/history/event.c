@@ -123,12 +123,18 @@ event_duration (int64_t milliseconds, char text[32])
 }
 
 const char *
-event_time (const json_t *event, char text[40])
+event_local_time (int64_t milliseconds, char text[40])
 {
-  time_t seconds = number_in (event, "time-ms") / 1000;
+  time_t seconds = milliseconds / 1000;
   struct tm tm = {0};
 
   localtime_r (&seconds, &tm);
   strftime (text, 40, "%F %T %z", &tm);
   return text;
+}
+
+const char *
+event_time (const json_t *event, char text[40])
+{
+  return event_local_time (number_in (event, "time-ms"), text);
 }

@@ -30,6 +30,7 @@ json_t *events_in_order (const json_t *list);
 
 const char *event_clean (const char *text, char clean[EVENT_TEXT]);
 const char *event_duration (int64_t milliseconds, char text[32]);
+const char *event_local_time (int64_t milliseconds, char text[40]);
 const char *event_time (const json_t *event, char text[40]); /* local */
 
 static inline bool

@@ -85,15 +85,6 @@ draft_quote_kind (struct draft *d, enum tl_finding kind)
 /* ---- Actions that several states share ---- */
 
 void
-draft_start_peer (struct draft *d)
-{
-  ACTION (d,
-          "boot %s; if it is up, check the replication link, and run on %s: "
-          "systemctl start twinlog@%s",
-          d->peer, d->peer, d->volume);
-}
-
-void
 draft_repair_arbiter (struct draft *d)
 {
   draft_add_status (d, text_in (d->json, "arbiter-reason"));

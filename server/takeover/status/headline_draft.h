@@ -45,7 +45,6 @@ void draft_quote (struct draft *d, struct status_finding finding);
 /* Quote the first finding of that KIND, if there is one. */
 bool draft_quote_kind (struct draft *d, enum tl_finding kind);
 
-void draft_start_peer (struct draft *d);
 void draft_repair_arbiter (struct draft *d);
 void draft_split_brain (struct draft *d);
 void draft_wait (struct draft *d);

@@ -1,6 +1,7 @@
 /* The headline of a pair with a primary, unless all clients are served. */
 #include "status/headline_draft.h"
 
+#include "lib/line.h"
 #include "rules/takeover.h"
 
 /* The characters of a dataset's name, but for the blank. */
@@ -132,11 +133,10 @@ static bool
 mount_dataset (struct draft *d)
 {
   const char *name = d->report.clients.dataset;
-  const char *quote = strchr (name, ' ') ? "'" : "";
 
   if (!name[0] || name[0] == '-' || name[strspn (name, PLAIN " ")])
     return false;
-  ACTION (d, "on %s, run: zfs mount -l %s%s%s", d->serving, quote, name, quote);
+  ACTION (d, "on %s, run: zfs mount -l %s", d->serving, SHELL_WORD (name));
   return true;
 }
 

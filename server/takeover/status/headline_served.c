@@ -43,7 +43,10 @@ standby_is_away (struct draft *d)
   draft_add_since (d, d->node->volume.since_peer);
   STATUS (d, "%s %s", d->peer,
           d->facts->peer_stopped ? "has stopped its node" : "does not answer");
-  draft_start_peer (d);
+  ACTION (d,
+          "boot %s; if it is up, check the replication link, and run on %s: "
+          "systemctl start twinlog@%s",
+          d->peer, d->peer, d->volume);
   return true;
 }
 
