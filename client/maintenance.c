@@ -23,13 +23,13 @@
 static bool
 parse_duration (const char *text, uint64_t *seconds)
 {
-  uint64_t time = 0;
+  uint64_t time = 0; /* microseconds */
   bool valid = strcmp (text, "off") == 0 ||
-               (tl_typed_option_seconds (&time, text, TL_SECOND_US,
-                                         TL_MAINTENANCE_MOST) &&
+               (tl_typed_option_seconds (&time, text, 1000 * TL_SECOND_MS,
+                                         1000 * TL_MAINTENANCE_MOST) &&
                 isalpha ((unsigned char)text[strlen (text) - 1]));
 
-  *seconds = time / TL_SECOND_US;
+  *seconds = time / (1000 * TL_SECOND_MS);
   return valid;
 }
 
@@ -63,7 +63,7 @@ is_earlier (const struct machine_report *report)
 static int64_t
 seconds_left (const struct machine_report *report)
 {
-  int64_t left = (int64_t)(order_of (report).left / 1000) - report->age;
+  int64_t left = (int64_t)order_of (report).left - report->age;
 
   return left > 0 ? (left + 500) / 1000 : 0;
 }

@@ -19,7 +19,7 @@ tl_json_age (const json_t *object)
   double seconds = json_number_value (age);
 
   return json_is_number (age) && seconds >= 0 && seconds < 1e9
-             ? (uint64_t)(seconds * 1e6)
+             ? (uint64_t)(seconds * 1e6 + 0.5) / 1000
              : UINT64_MAX / 2;
 }
 

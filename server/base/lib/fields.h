@@ -74,7 +74,7 @@ decimal_in (const json_t *object, const char *key)
   return report_number_of (json_object_get (object, key));
 }
 
-/* The "seconds-old" of OBJECT in microseconds; very old if missing or absurd.
+/* The "seconds-old" of OBJECT in milliseconds; very old if missing or absurd.
  */
 uint64_t tl_json_age (const json_t *object);
 

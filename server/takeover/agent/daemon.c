@@ -143,7 +143,7 @@ goal_follow (struct agent *a)
     /* The role may have arrived between the looks at the node and the pools. */
     if (a->facts.serving && !had_pool && a->facts.node.peer_role == TL_PRIMARY)
       look_all (&w);
-    a->facts.running_for = (uint64_t)(w.now - began) * 1000;
+    a->facts.running_for = w.now - began;
     next = decide (&w);
     idle = next.step == TL_STEP_NOTHING || next.step == TL_STEP_WAIT;
     replay_turn (&w, idle);

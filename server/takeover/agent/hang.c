@@ -3,8 +3,8 @@
  */
 #include "agent/watcher.h"
 
-#define EVERY (9 * TL_SECOND_US / 10) /* each turn of an idle watcher */
-#define HUSH_AFTER (3 * TL_SECOND_US)
+#define EVERY (9 * TL_SECOND_MS / 10) /* each turn of an idle watcher */
+#define HUSH_AFTER (3 * TL_SECOND_MS)
 #define NFS_PORT 2049
 
 /* ---- In other jobs ---- */
@@ -199,14 +199,14 @@ hang_configure (struct agent *a)
   if (!a->node.answers)
     return;
   hang->moves = a->node.moves_on_hang && a->node.fence != TL_FENCE_OFF;
-  hang->timeout = (uint64_t)a->node.hang_timeout * 1000 ?: TL_HANG_TIMEOUT;
+  hang->timeout = (uint64_t)a->node.hang_timeout ?: TL_HANG_TIMEOUT;
 }
 
 void
 hang_look (struct watcher *w, bool at_once)
 {
   struct tl_takeover *t = &w->a->facts;
-  uint64_t now = (uint64_t)machine_now () * 1000;
+  uint64_t now = machine_now ();
 
   hang_configure (w->a);
   if (at_once || now >= w->hangs.looked_at + EVERY)

@@ -42,7 +42,7 @@ add_findings (const struct watcher *w, json_t *report)
 static json_int_t
 seconds (uint64_t time)
 {
-  return (json_int_t)(time / TL_SECOND_US);
+  return (json_int_t)(time / TL_SECOND_MS);
 }
 
 void
@@ -61,7 +61,7 @@ hang_report (const struct watcher *w, json_t *report)
                                   tl_decimal_json (t->reset), "seen",
                                   tl_decimal_json (t->peer.report.reset)));
   json_object_set_new (report, "uptime-seconds",
-                       json_real ((double)machine_uptime () / TL_SECOND_US));
+                       json_real ((double)machine_uptime () / TL_SECOND_MS));
   if (t->since_reset < TL_RESET_EVERY)
     json_object_set_new (report, "reset-seconds",
                          json_integer (seconds (t->since_reset) + 1));
@@ -86,5 +86,5 @@ hang_of_report (const json_t *theirs, struct tl_peer_seen *peer)
   if (reads)
     peer->reads_disks = json_is_true (reads) ? TL_YES : TL_NO;
   peer->report.since_reset =
-      (uint64_t)number_in (theirs, "reset-seconds") * TL_SECOND_US;
+      (uint64_t)number_in (theirs, "reset-seconds") * TL_SECOND_MS;
 }

@@ -272,7 +272,7 @@ keys_look (struct watcher *w)
       !w->renewed_at)
     w->renewed_at = w->now;
   w->renewals = t->node.mark.renewals;
-  t->unrenewed_for = (uint64_t)(w->now - w->renewed_at) * 1000;
+  t->unrenewed_for = w->now - w->renewed_at;
   t->evicted = w->now < w->holder.evict.at;
   t->may_announce = w->now >= w->holder.announce.at;
   /* The standby has had its key until now. */

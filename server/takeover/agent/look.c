@@ -5,12 +5,6 @@
 #define KEYS_QUIET 10000  /* between two looks at a healthy pair's disks */
 #define KEY_TRUSTED 60000 /* an iSCSI session may have been replaced since */
 
-static uint64_t
-microseconds_since (const struct watcher *w, int64_t since)
-{
-  return since ? (uint64_t)(w->now - since) * 1000 : 0;
-}
-
 /* *SINCE is when the condition began to hold, or 0. */
 static void
 track (const struct watcher *w, int64_t *since, bool holds)
@@ -170,7 +164,7 @@ look_for_loss (struct watcher *w)
   if (lost && !w->lost_since && w->a->facts.fence != TL_FENCE_OFF)
     machine_count_inspections (true);
   track (w, &w->lost_since, lost);
-  w->a->facts.lost_for = microseconds_since (w, w->lost_since);
+  w->a->facts.lost_for = lost ? w->now - w->lost_since : 0;
 }
 
 void
@@ -215,7 +209,7 @@ look_all (struct watcher *w)
   /* A clock that was set back by more than an hour does not block T4. */
   since_reset = machine_calendar () - w->reset_at;
   t->since_reset =
-      (uint64_t)(since_reset < 0 ? -since_reset : since_reset) * TL_SECOND_US;
+      (uint64_t)(since_reset < 0 ? -since_reset : since_reset) * TL_SECOND_MS;
   if (w->now >= w->store_at)
     claims_store (w);
 }

@@ -87,7 +87,7 @@ await_change (struct agent *a, struct tl_decision *end)
 static int
 await_peer (struct agent *a)
 {
-  int64_t until = machine_now () + (int64_t)(TL_REPORT_VALID / 1000);
+  int64_t until = machine_now () + (int64_t)TL_REPORT_VALID;
 
   machine_unlock (a->lock);
   for (; !a->facts.peer.current && machine_now () < until; node_look (a))

@@ -12,16 +12,16 @@ maintenance_hear (struct agent *a)
 {
   struct tl_maintenance *m = &a->facts.maintenance;
 
-  m->now = (uint64_t)machine_now () * 1000;
+  m->now = machine_now ();
   node_status_maintenance (&a->node, m);
 }
 
 static json_t *
 order_json (struct tl_maintenance m)
 {
-  m.now = (uint64_t)machine_now () * 1000;
+  m.now = machine_now ();
   return json_pack ("{s:o, s:f, s:b}", "number", tl_decimal_json (m.number),
-                    "seconds", (double)tl_maintenance_left (&m) / TL_SECOND_US,
+                    "seconds", (double)tl_maintenance_left (&m) / TL_SECOND_MS,
                     "estimated", m.estimated);
 }
 
@@ -33,7 +33,7 @@ recall (struct agent *a)
   json_t *record = text ? json_loads (text, 0, NULL) : NULL;
   int64_t stored_at = number_in (record, "time");
 
-  a->facts.maintenance.now = (uint64_t)machine_now () * 1000;
+  a->facts.maintenance.now = machine_now ();
   if (number_in (record, "version") == RECORD_VERSION && stored_at >= 0)
     tl_maintenance_recall (&a->facts.maintenance, tl_report_order (record),
                            machine_calendar () - stored_at);
@@ -92,7 +92,7 @@ maintenance_look (struct watcher *w)
 
     if (request->kind != REQUEST_MAINTENANCE)
       continue;
-    tl_maintenance_command (m, request->seconds * TL_SECOND_US,
+    tl_maintenance_command (m, request->seconds * TL_SECOND_MS,
                             machine_calendar (), machine_random ());
     note_change (w, &was);
     machine_reply (request->id,
@@ -117,7 +117,7 @@ maintenance_report (const struct agent *a, json_t *report)
   json_object_set_new (
       report, "maintenance",
       json_pack ("{s:I, s:b}", "seconds",
-                 (json_int_t)((left + TL_SECOND_US - 1) / TL_SECOND_US), "peer",
+                 (json_int_t)((left + TL_SECOND_MS - 1) / TL_SECOND_MS), "peer",
                  tl_takeover_peer_has_agent (&a->facts) &&
                      theirs.number == m->number && theirs.left > 0));
 }

@@ -41,7 +41,7 @@ await_agents (struct agent *a)
     report = here ? a->node.own.json : node_peer_report (a);
     /* The nodes may only be reconnecting. */
     if ((here ? a->node.own.age : a->node.peer.age) >
-        (report ? PATIENCE * UINT64_C (1000) : TL_REPORT_VALID))
+        (report ? PATIENCE : TL_REPORT_VALID))
       break;
     if (!has_tried (a, report))
       continue;

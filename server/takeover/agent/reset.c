@@ -61,7 +61,7 @@ is_still_due (struct watcher *w, enum tl_reason reason)
   look_at_pools (w);
   hang_look (w, true);
   if (w->lost_since)
-    a->facts.lost_for = (uint64_t)(machine_now () - w->lost_since) * 1000;
+    a->facts.lost_for = machine_now () - w->lost_since;
   if (machine_now () >= began + FRESH)
     return false;
   next = tl_takeover_next (&a->facts);

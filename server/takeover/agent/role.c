@@ -125,7 +125,7 @@ await_inspection (struct agent *a)
     node_look (a);
     if (tl_takeover_peer_reports (&a->facts)
             ? peer->ready_for_move != TL_UNKNOWN &&
-                  peer->inspection_age < (uint64_t)took * 1000
+                  peer->inspection_age < (uint64_t)took
             : took > REPORT_WAIT)
       return;
     machine_await_node ();

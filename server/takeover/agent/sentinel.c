@@ -77,8 +77,8 @@ is_done (const struct agent *a, const volatile struct pulse *pulse,
   if (parent == PARENT_ENDED && silent_for < limit / 2)
     return true;
   return !pulse->guards || silent_for > limit + TL_SOUND_FOR ||
-         (a->node.answers && (int64_t)(a->node.own.age / 1000) + TURN <
-                                 machine_now () - *ended_at);
+         (a->node.answers &&
+          (int64_t)a->node.own.age + TURN < machine_now () - *ended_at);
 }
 
 static json_t *
@@ -89,7 +89,7 @@ keep_watch (void *state)
   struct agent *a = w->a;
   struct tl_hang *hang = &a->facts.hang;
   int64_t ended_at = 0;
-  uint64_t looked_at = (uint64_t)machine_now () * 1000;
+  uint64_t looked_at = machine_now ();
 
   pools_remove_all (a);
   a->facts =
@@ -98,8 +98,7 @@ keep_watch (void *state)
   for (unsigned seen = 0;; machine_sleep (TURN)) {
     enum tl_step step;
 
-    hang->agent_for +=
-        tl_progress_step (&looked_at, (uint64_t)machine_now () * 1000);
+    hang->agent_for += tl_progress_step (&looked_at, machine_now ());
     if (seen != pulse->beats)
       hang->agent_for = 0;
     seen = pulse->beats;
@@ -107,8 +106,7 @@ keep_watch (void *state)
     if (is_done (a, pulse, &ended_at))
       break;
     pulse->watchdog = machine_watchdog (
-        pulse->device,
-        step == TL_STEP_WAIT ? 0 : (int64_t)(hang->timeout / 1000));
+        pulse->device, step == TL_STEP_WAIT ? 0 : (int64_t)hang->timeout);
     if (step != TL_STEP_RESET)
       continue;
     machine_prepare_reset (tl_reason_text (TL_BECAUSE_AGENT_HANGS));
@@ -134,8 +132,7 @@ sentinel_beat (const struct watcher *w)
 
   if (w->sentinel.pulse)
     w->sentinel.pulse->beats++;
-  machine_keep_alive (hang->moves ? (int64_t)(tl_hang_agent_limit (hang) / 1000)
-                                  : 0);
+  machine_keep_alive (hang->moves ? (int64_t)tl_hang_agent_limit (hang) : 0);
 }
 
 /* Only the watcher can read the files that name the other volumes. */

@@ -105,8 +105,7 @@ look_for_holder (struct watcher *w)
       tl_log (TL_WARNING, "a pool is busy, and cannot move: %s", holder);
     if (holder[0])
       snprintf (w->held_by, sizeof w->held_by, "%s", holder);
-    tl_served_note_holder (&w->a->facts.way, holder[0],
-                           (uint64_t)w->now * 1000);
+    tl_served_note_holder (&w->a->facts.way, holder[0], w->now);
     json_decref (result);
   }
   if (!w->seeker.job.id && !w->a->facts.busy &&
@@ -131,7 +130,7 @@ served_look (struct watcher *w)
 
   look_at_datasets (w);
   seen.lacks_dataset = w->lacking[0];
-  tl_served_note (t, &w->turn, &seen, (uint64_t)w->now * 1000);
+  tl_served_note (t, &w->turn, &seen, w->now);
   look_for_holder (w);
   if (t->served.state != was.state || t->served.missing != was.missing)
     report_soon (w);
@@ -168,7 +167,7 @@ void
 served_report (const struct watcher *w, json_t *report)
 {
   const struct tl_served *is = &w->a->facts.served;
-  uint64_t lasts = is->since ? (uint64_t)w->now * 1000 - is->since : 0;
+  uint64_t lasts = is->since ? (uint64_t)w->now - is->since : 0;
   char text[MISSING_SIZE] = "";
   json_t *parts = json_array ();
 
@@ -182,7 +181,7 @@ served_report (const struct watcher *w, json_t *report)
       json_pack ("{s:s, s:o, s:o, s:I, s:b, s:o*}", "state",
                  tl_clients_word (is->state), "missing", parts, "text",
                  tl_json_string (text), "seconds",
-                 (json_int_t)(lasts / TL_SECOND_US), "nobody", is->nobody,
+                 (json_int_t)(lasts / TL_SECOND_MS), "nobody", is->nobody,
                  "dataset",
                  w->lacking[0] ? tl_json_string (w->lacking) : NULL));
   if (tl_takeover_loss_is_known (&w->a->facts.node))

@@ -104,8 +104,8 @@ struct noter {
 
 /* The signs of life of the pools and of NFS: hang.c. */
 struct hangs {
-  uint64_t looked_at; /* microseconds */
-  json_t *devices;    /* of each pool by its name, from the survey */
+  uint64_t looked_at;
+  json_t *devices; /* of each pool by its name, from the survey */
   struct tl_pool_progress all[POOLS_MAX]; /* of these, for nfsd */
   struct tl_nfs_progress nfs;
   unsigned port;          /* of nfsd; 0: it is not called */

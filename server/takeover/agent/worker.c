@@ -83,7 +83,7 @@ look_at_duty (struct watcher *w)
   for (unsigned p = 0; p < t->n_pools; p++)
     seen.new_pool |= is_new (w->a, p);
   t->disturbed = machine_has_record (RECORD_DISTURBED, 0);
-  tl_takeover_note_duty (t, &w->turn, seen, (uint64_t)w->now * 1000);
+  tl_takeover_note_duty (t, &w->turn, seen, w->now);
 }
 
 void
@@ -148,7 +148,7 @@ reap_worker (struct watcher *w)
       snprintf (w->held_by, sizeof w->held_by, "%s", holder);
     tl_served_note_moved (&w->a->facts.way,
                           !result || status_is_true (result, "withdrew"),
-                          holder[0], (uint64_t)w->now * 1000);
+                          holder[0], w->now);
   }
   json_decref (result);
 }

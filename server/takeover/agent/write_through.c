@@ -51,7 +51,7 @@ ended (struct watcher *w, enum tl_obstacle obstacle)
     inspector_soon (w);
   }
   *c->news = (struct logs_news){0};
-  tl_write_through_ended (&c->rules, obstacle, (uint64_t)w->now * 1000);
+  tl_write_through_ended (&c->rules, obstacle, w->now);
   report_soon (w);
 }
 
@@ -169,7 +169,7 @@ write_through_turn (struct watcher *w, bool idle)
   write_through_facts (w->a, &c->rules);
   look_at_requests (w);
   facts.busy = facts.busy || !idle;
-  goal = tl_write_through_watch (&c->rules, &facts, (uint64_t)w->now * 1000);
+  goal = tl_write_through_watch (&c->rules, &facts, w->now);
   if (c->rules.cause != TL_CAUSE_NONE && cause == TL_CAUSE_NONE &&
       !facts.node.drained)
     inform ("changing to write-through: %s", tl_cause_text (c->rules.cause));

@@ -73,7 +73,7 @@ note_maintenance (struct observer *o, const struct takeover_status *node)
   if (order.left > 0 && (!o->maintained || changed))
     event_add (o->events, "maintenance",
                "automatic moves and resets are suspended for %u min",
-               (unsigned)((order.left - 1) / (60 * TL_SECOND_US) + 1));
+               (unsigned)((order.left - 1) / (60 * TL_SECOND_MS) + 1));
   else if (order.left == 0 && o->maintained)
     event_add (o->events, "maintenance-ended", "maintenance %s",
                tl_maintenance_is_off (order.number) ? "was turned off"

@@ -44,7 +44,7 @@ machine_uptime (void)
   char text[64];
 
   host_line (host_path ("/proc/uptime"), text, sizeof text);
-  return (uint64_t)(strtod (text, NULL) * TL_SECOND_US);
+  return (uint64_t)(strtod (text, NULL) * TL_SECOND_MS);
 }
 
 uint64_t

@@ -17,7 +17,7 @@ void machine_open (const struct options *options);
 
 int64_t machine_now (void);      /* monotonic milliseconds; never 0 */
 int64_t machine_calendar (void); /* seconds */
-uint64_t machine_uptime (void);  /* microseconds; 0: unknown */
+uint64_t machine_uptime (void);  /* milliseconds; 0: unknown */
 uint64_t machine_random (void);  /* never 0 */
 void machine_sleep (int time);
 

@@ -106,7 +106,7 @@ prober_read_report (struct probe_orders *orders, const json_t *report)
   const json_t *theirs = json_object_get (report, "probes");
   struct tl_probe_facts *facts = &orders->facts;
   /* No report can arrive during the silence that it is needed for. */
-  uint64_t valid = TL_REPORT_VALID + TL_ROUNDS_LAPSE * orders->interval;
+  uint64_t valid = TL_REPORT_VALID + TL_ROUNDS_LAPSE * orders->interval / 1000;
   uint64_t age = tl_json_age (report);
 
   orders->peer[TL_NET_CLIENTS] =
@@ -121,5 +121,5 @@ prober_read_report (struct probe_orders *orders, const json_t *report)
   facts->peer_armed = status_says (json_object_get (theirs, "standby"), "by",
                                    tl_detection_word (TL_BY_SILENCE));
   orders->peer_valid_until =
-      age < valid ? clock_milliseconds () + (int64_t)(valid - age) / 1000 : 0;
+      age < valid ? clock_milliseconds () + (int64_t)(valid - age) : 0;
 }

@@ -1,8 +1,8 @@
 /* A Primary that does not serve tries to: rule T2 of twinlog-agent(7). */
 #include "rules.h"
 
-#define CHANGED_FOR TL_SECOND_US
-#define AWAY_FOR (5 * TL_SECOND_US) /* a script's next command may follow */
+#define CHANGED_FOR TL_SECOND_MS
+#define AWAY_FOR (5 * TL_SECOND_MS) /* a script's next command may follow */
 
 /* Without takeover=, imports and exports by hand are routine. */
 bool

@@ -6,14 +6,14 @@
 
 #include <string.h>
 
-#define RETURNS_IN (120 * TL_SECOND_US) /* a fault, so that it has lasted */
-#define PAUSE_FIRST (5 * TL_SECOND_US)  /* after a move */
-#define PAUSE_HARMLESS (30 * TL_SECOND_US)
-#define NOTICES_IN (2 * TL_SECOND_US)  /* the peer, its own part of a fault */
-#define BUSY_VALID (15 * TL_SECOND_US) /* the last sign of a holder */
+#define RETURNS_IN (120 * TL_SECOND_MS) /* a fault, so that it has lasted */
+#define PAUSE_FIRST (5 * TL_SECOND_MS)  /* after a move */
+#define PAUSE_HARMLESS (30 * TL_SECOND_MS)
+#define NOTICES_IN (2 * TL_SECOND_MS)  /* the peer, its own part of a fault */
+#define BUSY_VALID (15 * TL_SECOND_MS) /* the last sign of a holder */
 
 /* A pool stays busy after this long, or after so many moves. */
-#define BUSY_FOR (10 * TL_SECOND_US)
+#define BUSY_FOR (10 * TL_SECOND_MS)
 #define BUSY_MOVES 2
 
 static const struct {

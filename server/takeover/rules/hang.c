@@ -1,7 +1,7 @@
 #include "rules.h"
 
-#define BETTER_FOR (6 * TL_SECOND_US)
-#define AGENT_LEAST (30 * TL_SECOND_US) /* it may wait 15 s for a disk */
+#define BETTER_FOR (6 * TL_SECOND_MS)
+#define AGENT_LEAST (30 * TL_SECOND_MS) /* it may wait 15 s for a disk */
 
 bool
 tl_hang_of_nfs (const struct tl_hang *hang)

@@ -6,11 +6,11 @@
 #include <stdint.h>
 
 #define TL_HANG_TIMEOUT                                                        \
-  (40 * TL_SECOND_US) /* of a node without the parameter */
-#define TL_MOVE_HANGS (10 * TL_SECOND_US)
+  (40 * TL_SECOND_MS) /* of a node without the parameter */
+#define TL_MOVE_HANGS (10 * TL_SECOND_MS)
 #define TL_DOUBTFUL 15 /* timeouts, for a hang that may be work */
-#define TL_RESTART_TAKES (20 * TL_SECOND_US)     /* of the agent */
-#define TL_UNRECORDED_AFTER (300 * TL_SECOND_US) /* U5: of uptime */
+#define TL_RESTART_TAKES (20 * TL_SECOND_MS)     /* of the agent */
+#define TL_UNRECORDED_AFTER (300 * TL_SECOND_MS) /* U5: of uptime */
 
 struct tl_takeover;
 struct tl_turn;

@@ -6,7 +6,7 @@
 #include "rules.h"
 
 /* Three renewals of W5, and less than a node waits before it succeeds. */
-#define UNRENEWED (6 * TL_SECOND_US)
+#define UNRENEWED (6 * TL_SECOND_MS)
 
 static bool
 may_be_held (const struct tl_leaf *leaf)

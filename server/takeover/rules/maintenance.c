@@ -69,10 +69,10 @@ tl_maintenance_recall (struct tl_maintenance *m,
                        struct tl_maintenance_order order, int64_t seconds)
 {
   bool plausible =
-      seconds >= 0 && (uint64_t)seconds < TL_MAINTENANCE_MOST / TL_SECOND_US;
+      seconds >= 0 && (uint64_t)seconds < TL_MAINTENANCE_MOST / TL_SECOND_MS;
 
   order.estimated = true;
   tl_maintenance_hear (m, order,
-                       plausible ? (uint64_t)(seconds + 1) * TL_SECOND_US
+                       plausible ? (uint64_t)(seconds + 1) * TL_SECOND_MS
                                  : UINT64_MAX);
 }

@@ -1,5 +1,5 @@
 /* The administrator's order that suspends automatic moves and resets: rule T16
- * of twinlog-agent(7).  Pure.  Times are monotonic microseconds.
+ * of twinlog-agent(7).  Pure.  Times are monotonic.
  */
 #ifndef TWINLOG_RULES_MAINTENANCE_H
 #define TWINLOG_RULES_MAINTENANCE_H
@@ -7,10 +7,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TL_MAINTENANCE_MOST (86400 * TL_SECOND_US)
+#define TL_MAINTENANCE_MOST (86400 * TL_SECOND_MS)
 
 /* After its end, so that a repair has time to show in the facts. */
-#define TL_MAINTENANCE_GRACE (30 * TL_SECOND_US)
+#define TL_MAINTENANCE_GRACE (30 * TL_SECOND_MS)
 
 /* The newest order that a machine knows.  All 0: there has been none. */
 struct tl_maintenance {

@@ -1,7 +1,7 @@
 #include "rules/progress.h"
 #include "rules/takeover.h"
 
-#define STEP_MOST (8 * TL_SECOND_US)
+#define STEP_MOST (8 * TL_SECOND_MS)
 #define UBERBLOCK_MOST 16 /* sectors */
 #define READING 6 /* times as long: a rollback may be reading its inodes */
 
@@ -25,7 +25,7 @@ has_written (struct tl_pool_work was, struct tl_pool_work is, bool multihost,
 
   if (!multihost)
     return writes > 0;
-  return writes > 2 + is.disks * (step + step / 4) / TL_SECOND_US ||
+  return writes > 2 + is.disks * (step + step / 4) / TL_SECOND_MS ||
          is.sectors - was.sectors > writes * UBERBLOCK_MOST;
 }
 
@@ -46,7 +46,7 @@ tl_progress_of_pool (struct tl_pool_progress *pool, uint64_t txg,
     return;
   if (work.reads == was.work.reads &&
       !has_written (was.work, work, multihost, step) &&
-      cpu < TL_SECOND_US + was.idle_for / 40) {
+      cpu < 1000 * TL_SECOND_MS + 1000 * was.idle_for / 40) {
     pool->idle_for = was.idle_for + step;
     pool->cpu = cpu;
   }

@@ -1,5 +1,5 @@
 /* Does a pool or the NFS server make progress?  Rules U1 and U2 of
- * twinlog-agent(7).  Pure.  Times are in microseconds.
+ * twinlog-agent(7).  Pure.
  */
 #ifndef TWINLOG_RULES_PROGRESS_H
 #define TWINLOG_RULES_PROGRESS_H
@@ -14,7 +14,7 @@ struct tl_pool_work {
   bool known;
   unsigned disks;
   uint64_t reads, writes, sectors; /* completed; the sectors of the writes */
-  uint64_t cpu;                    /* of the threads that sync pools */
+  uint64_t cpu; /* microseconds of the threads that sync pools */
 
   /* One disk with writes in flight, from 1, and its completed requests. */
   struct tl_awaited_disk {

@@ -10,14 +10,14 @@
 #include "rules/findings.h"
 #include "rules/takeover.h"
 
-#define TL_INSPECTION_VALID (180 * TL_SECOND_US)
+#define TL_INSPECTION_VALID (180 * TL_SECOND_MS)
 
 struct tl_machine_facts {
   bool primary;
   bool distant; /* its node is not connected, so nothing is known of it */
 
-  bool reports;             /* on the present connection, if it is the peer */
-  uint64_t report_age;      /* microseconds */
+  bool reports; /* on the present connection, if it is the peer */
+  uint64_t report_age;
   struct tl_findings state; /* findings that are as old as the report */
 
   /* Its inspection is of the present view, and of its present pools. */

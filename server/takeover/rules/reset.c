@@ -7,7 +7,7 @@
  */
 #include "rules.h"
 
-#define ANSWERS (5 * TL_SECOND_US) /* an agent whose last report is newer */
+#define ANSWERS (5 * TL_SECOND_MS) /* an agent whose last report is newer */
 
 /* What the other volumes say against a reset, mostly about the peer. */
 struct signs {
@@ -139,12 +139,12 @@ without_choice (const struct tl_takeover *t, struct signs signs,
 static bool
 shows_missed_boot (const struct tl_takeover *t, uint64_t uptime, uint64_t age)
 {
-  uint64_t silence = t->node.connected ? t->node.since_peer : 0;
+  uint64_t silence_us = t->node.connected ? t->node.since_peer : 0;
 
   for (unsigned i = 0; i < t->n_others; i++)
-    if (t->others[i].connected && t->others[i].since_peer > silence)
-      silence = t->others[i].since_peer;
-  return uptime != 0 && uptime + age < silence;
+    if (t->others[i].connected && t->others[i].since_peer > silence_us)
+      silence_us = t->others[i].since_peer;
+  return uptime != 0 && uptime + age < silence_us / 1000;
 }
 
 /* The peer may boot again within a deadline.  Its new report for one volume

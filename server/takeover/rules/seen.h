@@ -126,7 +126,7 @@ struct tl_peer_seen {
   struct tl_agent_report report;
   bool earlier; /* of a release whose reports have no IMPORTS */
   bool current; /* it came on the present connection */
-  uint64_t age; /* microseconds */
+  uint64_t age;
 
   bool takes_over;  /* its node runs with takeover= */
   bool other_fence; /* it is connected, and runs without takeover=on */

@@ -3,8 +3,8 @@
  */
 #include "rules.h"
 
-#define CHANGE_TAKES (120 * TL_SECOND_US)
-#define SERIES_LASTS (120 * TL_SECOND_US) /* after its last failure */
+#define CHANGE_TAKES (120 * TL_SECOND_MS)
+#define SERIES_LASTS (120 * TL_SECOND_MS) /* after its last failure */
 
 /* The watched link may be the uplink of every address, or of none. */
 enum tl_reach

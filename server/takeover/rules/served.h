@@ -54,7 +54,7 @@ struct tl_served {
   uint64_t since;   /* of the fault, change or stop; 0: there is none */
 };
 
-/* What a Primary remembers in order to give way.  Times are in microseconds. */
+/* What a Primary remembers in order to give way.  */
 struct tl_way {
   uint64_t now;
   struct tl_fault_clock {

@@ -12,23 +12,25 @@
 #include "rules/maintenance.h"
 #include "rules/served.h"
 
-#define TL_SECOND_US UINT64_C (1000000)
-#define TL_LOST_FOR (30 * TL_SECOND_US)  /* T4 and T13 wait this long */
-#define TL_LINK_WAIT (60 * TL_SECOND_US) /* a switch's ports return in turn */
-#define TL_BRIEF (10 * TL_SECOND_US)     /* most outages end sooner */
+/* The rules and the agent count all time in milliseconds. */
+#define TL_SECOND_MS UINT64_C (1000)
+
+#define TL_LOST_FOR (30 * TL_SECOND_MS)  /* T4 and T13 wait this long */
+#define TL_LINK_WAIT (60 * TL_SECOND_MS) /* a switch's ports return in turn */
+#define TL_BRIEF (10 * TL_SECOND_MS)     /* most outages end sooner */
 #define TL_RESET_EVERY                                                         \
-  (3600 * TL_SECOND_US)                   /* T4 resets at most this often      \
+  (3600 * TL_SECOND_MS)                   /* T4 resets at most this often      \
                                            */
-#define TL_FAILED_FOR (10 * TL_SECOND_US) /* T12 waits this long */
+#define TL_FAILED_FOR (10 * TL_SECOND_MS) /* T12 waits this long */
 #define TL_FAILURES 5 /* T13: a series of so many is an outage */
-#define TL_SOUND_FOR (600 * TL_SECOND_US) /* ... and this long a recovery */
-#define TL_BOOT_WAIT (120 * TL_SECOND_US) /* W6: for a peer that boots */
+#define TL_SOUND_FOR (600 * TL_SECOND_MS) /* ... and this long a recovery */
+#define TL_BOOT_WAIT (120 * TL_SECOND_MS) /* W6: for a peer that boots */
 #define TL_BOOT_TAKES                                                          \
-  (600 * TL_SECOND_US) /* at most, until the agent starts                      \
+  (600 * TL_SECOND_MS) /* at most, until the agent starts                      \
                         */
 /* An agent reports each second, but waits up to 5 s for a disk that hangs. */
-#define TL_REPORT_VALID (15 * TL_SECOND_US)
-#define TL_REPORT_RECENT (60 * TL_SECOND_US) /* T2: of a peer that was lost */
+#define TL_REPORT_VALID (15 * TL_SECOND_MS)
+#define TL_REPORT_RECENT (60 * TL_SECOND_MS) /* T2: of a peer that was lost */
 
 /* ---- The facts ---- */
 

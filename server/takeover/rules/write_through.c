@@ -5,12 +5,12 @@
 #include "rules/probes.h"
 #include "rules.h"
 
-#define RECHECK (10 * TL_SECOND_US) /* that the logs are still offline */
-#define REPEAT (300 * TL_SECOND_US)
-#define RETRY_MOST (30 * TL_SECOND_US)
-#define REFUSED_FIRST (10 * TL_SECOND_US)
-#define REFUSED_MOST (120 * TL_SECOND_US)
-#define AGENT_LIVES (3 * TL_SECOND_US) /* the age of its last report */
+#define RECHECK (10 * TL_SECOND_MS) /* that the logs are still offline */
+#define REPEAT (300 * TL_SECOND_MS)
+#define RETRY_MOST (30 * TL_SECOND_MS)
+#define REFUSED_FIRST (10 * TL_SECOND_MS)
+#define REFUSED_MOST (120 * TL_SECOND_MS)
+#define AGENT_LIVES (3 * TL_SECOND_MS) /* the age of its last report */
 
 /* An earlier release would never bring the logs back. */
 static bool
@@ -173,7 +173,7 @@ tl_write_through_ended (struct tl_write_through *w, enum tl_obstacle obstacle,
     w->pause = clamp (2 * w->pause, REFUSED_FIRST, REFUSED_MOST);
     w->due_at = now + clamp (4 * (now - w->began), w->pause, UINT64_MAX);
   } else {
-    w->pause = clamp (2 * w->pause, TL_SECOND_US, RETRY_MOST);
+    w->pause = clamp (2 * w->pause, TL_SECOND_MS, RETRY_MOST);
     w->due_at = now + w->pause;
   }
 }

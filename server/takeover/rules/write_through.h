@@ -9,8 +9,8 @@
 
 #include "rules/takeover.h"
 
-#define TL_ONE_COPY_FOR (10 * TL_SECOND_US)   /* W1 waits this long */
-#define TL_TWO_COPIES_FOR (10 * TL_SECOND_US) /* W7 waits this long */
+#define TL_ONE_COPY_FOR (10 * TL_SECOND_MS)   /* W1 waits this long */
+#define TL_TWO_COPIES_FOR (10 * TL_SECOND_MS) /* W7 waits this long */
 
 enum tl_cause {
   TL_CAUSE_NONE,

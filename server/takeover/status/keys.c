@@ -2,9 +2,9 @@
 #include "status/keys.h"
 
 /* A machine whose agent has been silent for so long no longer says what comes
- * next; microseconds.
+ * next.
  */
-#define FRESH 5000000
+#define FRESH (5 * TL_SECOND_MS)
 
 static void
 set_next (json_t *node, const struct tl_status_input *in)

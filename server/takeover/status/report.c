@@ -67,7 +67,7 @@ tl_report_has_pool (const json_t *report)
 uint64_t
 tl_report_uptime (const json_t *report)
 {
-  return (uint64_t)milliseconds_in (report, "uptime-seconds") * 1000;
+  return (uint64_t)milliseconds_in (report, "uptime-seconds");
 }
 
 struct tl_maintenance_order
@@ -75,7 +75,7 @@ tl_report_order (const json_t *order)
 {
   return (struct tl_maintenance_order){
       .number = decimal_in (order, "number"),
-      .left = (uint64_t)milliseconds_in (order, "seconds") * 1000,
+      .left = (uint64_t)milliseconds_in (order, "seconds"),
       .estimated = status_is_true (order, "estimated")};
 }
 

@@ -51,7 +51,7 @@ struct machine_report {
 /* The result points into REPORT, which may be NULL. */
 struct machine_report machine_report_of (const json_t *report);
 
-/* Fill FACTS from a REPORT that is AGE microseconds old, and may be NULL or
+/* Fill FACTS from a REPORT that is AGE milliseconds old, and may be NULL or
  * malformed.  Its inspection is valid only if the report is of the view with
  * the number VIEW.  The fields primary, distant and reports are left to the
  * caller.
@@ -72,7 +72,7 @@ struct tl_rival tl_report_rival (const json_t *report, uint64_t age,
 /* T16, from the value of TL_ORDER_KEY; all 0 for NULL. */
 struct tl_maintenance_order tl_report_order (const json_t *order);
 
-/* Of the machine, when it made REPORT, in microseconds; 0: unknown. */
+/* Of the machine, when it made REPORT, in milliseconds; 0: unknown. */
 uint64_t tl_report_uptime (const json_t *report);
 
 #endif

@@ -16,7 +16,7 @@ struct tl_rival {
   bool announced;  /* a reset */
   bool earlier;    /* its release announces none */
   bool current;    /* it came on the present connection */
-  uint64_t age;    /* microseconds */
+  uint64_t age;    /* milliseconds, like UPTIME */
   uint64_t uptime; /* of the peer's machine at that time; 0: unknown */
   bool first;      /* the name of that volume sorts before this one's */
 };

@@ -12,7 +12,7 @@
 /* An agent's report, as a node holds it. */
 struct held_report {
   json_t *json; /* NULL: none */
-  uint64_t age; /* microseconds; very old without a report */
+  uint64_t age; /* milliseconds; very old without a report */
   bool current; /* it is not from an earlier connection */
 };
 

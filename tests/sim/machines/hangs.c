@@ -82,8 +82,8 @@ hangs_check_decision (struct sim *sim, const struct process *process,
 
   if (next.reason == TL_BECAUSE_AGENT_HANGS
           ? reported < process->node_read &&
-                reported + TL_HANG_TIMEOUT > process->node_read
-          : machine->condition.hung_for < TL_HANG_TIMEOUT / 2)
+                reported + TL_HANG_TIMEOUT * MS > process->node_read
+          : machine->condition.hung_for < TL_HANG_TIMEOUT * MS / 2)
     sim_violate (sim, "%s has not hung, and says %s", machine->name,
                  tl_reason_word (next.reason));
 }
@@ -332,7 +332,7 @@ has_said (struct sim *sim, const struct machine *server, enum tl_reason reason)
     all->said_in = node.view;
   }
   if (reason != TL_BECAUSE_SERVES && node.view > all->said_in)
-    valid += TL_HANG_TIMEOUT;
+    valid += TL_HANG_TIMEOUT * MS;
   return all->said_at + valid >= sim->now;
 }
 

@@ -30,13 +30,15 @@ machine_open (const struct options *options)
 uint64_t
 machine_uptime (void)
 {
-  return machine_up_for (self.sim, self.machine);
+  return machine_up_for (self.sim, self.machine) / MS;
 }
 
 int64_t
 machine_now (void)
 {
-  return (int64_t)((machine_uptime () - self.machine->condition.older) / MS);
+  return (int64_t)((machine_up_for (self.sim, self.machine) -
+                    self.machine->condition.older) /
+                   MS);
 }
 
 int64_t
@@ -126,7 +128,7 @@ machine_reset (void)
     sim_violate (sim, "T4: %s resets twice within an hour", machine->name);
   if (limited && recorded)
     machine->reset_at = process->calendar - SECOND;
-  else if (limited && machine_uptime () < 300 * SECOND)
+  else if (limited && machine_up_for (sim, machine) < 300 * SECOND)
     sim_violate (sim, "U5: %s resets soon after its boot, without a record",
                  machine->name);
   machine_off (sim, machine, "resets itself");

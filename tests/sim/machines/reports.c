@@ -114,7 +114,7 @@ show (struct sim *sim, struct node *node, const struct kept_report *kept,
 {
   if (kept->json && kept->life == node->life)
     *held = (struct held_report){json_incref (kept->json),
-                                 sim->now - kept->made, current};
+                                 (sim->now - kept->made) / MS, current};
 }
 
 bool

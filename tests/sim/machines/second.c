@@ -130,8 +130,8 @@ second_facts (const struct sim *sim, int m, struct tl_node_facts *facts)
     return;
   facts->presence = TL_NODE_ANSWERS;
   facts->rival = second->of[m].agent.heard;
-  facts->rival.age = sim->now - second->of[m].agent.heard_at;
-  facts->rival.current = facts->rival.age < DEADLINE;
+  facts->rival.age = (sim->now - second->of[m].agent.heard_at) / MS;
+  facts->rival.current = facts->rival.age < DEADLINE / MS;
   facts->since_peer = sim->now - second->of[m].heard;
   facts->view = 1;
   facts->arbiter = true;

@@ -46,7 +46,7 @@ second_hear (struct sim *sim, int m)
       .has_pool = peer->has_pool,
       .hangs = peer->hangs && ails_for (sim, peer) >= 10 * SECOND,
       .announced = peer->reset != 0,
-      .uptime = machine_up_for (sim, &sim->machines.of[!m]),
+      .uptime = machine_up_for (sim, &sim->machines.of[!m]) / MS,
       .first = sim->machines.second.first};
   own->heard_at = sim->now;
   own->peer_reset = peer->reset;
@@ -98,17 +98,17 @@ decide (struct sim *sim, const struct machine *machine)
                           .uptime = agent->heard.uptime,
                           .n_pools = 1,
                           .pools = {{.guid = 1, .away = true, .vdevs = 1}}},
-               .age = sim->now - agent->heard_at,
+               .age = (sim->now - agent->heard_at) / MS,
                .takes_over = true,
                .ready_for_crash = agent->heard.has_pool ? TL_NO : TL_YES,
                .reads_disks = TL_YES},
       .reset = agent->reset,
       .since_reset = NEVER,
-      .lost_for = agent->hangs ? 0 : time,
+      .lost_for = agent->hangs ? 0 : time / MS,
       .hang = {.moves = true,
                .timeout = TL_HANG_TIMEOUT,
-               .pool_for = agent->hangs ? time : 0,
-               .better_for = time}};
+               .pool_for = agent->hangs ? time / MS : 0,
+               .better_for = time / MS}};
 
   second_facts (sim, machine->index, &t.node);
   t.peer.current = t.node.connected;

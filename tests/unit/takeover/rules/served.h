@@ -13,7 +13,7 @@ static inline void
 lasts (uint64_t time)
 {
   for (uint64_t end = now + time; now < end;) {
-    now += TL_SECOND_US;
+    now += TL_SECOND_MS;
     tl_served_note (&t, &turn, &seen, now);
   }
 }
@@ -29,9 +29,9 @@ begin_watching (void)
   seen = (struct tl_served_seen){.address.state = TL_SERVICE_UP,
                                  .nfs.state = TL_SERVICE_UP,
                                  .links.addresses = 2};
-  now = 3600 * TL_SECOND_US;
+  now = 3600 * TL_SECOND_MS;
   peer_reports ();
-  lasts (TL_SECOND_US);
+  lasts (TL_SECOND_MS);
 }
 
 #endif

@@ -57,9 +57,9 @@ begin_failing (void)
   pools[0].place = TL_POOL_AWAY;
   t.serving = false;
   t.due = t.failed = t.failing = true;
-  lasts (TL_FAILED_FOR - TL_SECOND_US);
+  lasts (TL_FAILED_FOR - TL_SECOND_MS);
   next_is (TAKE_OVER);
-  lasts (TL_SECOND_US);
+  lasts (TL_SECOND_MS);
   because (MOVE, CANNOT_SERVE);
 }
 
@@ -74,7 +74,7 @@ START_TEST (failed_primary_hands_back)
     t.peer.report.imports.complete = fault != 3;
     t.importing = fault == 4;
     t.peer.report.reach = fault == 5 ? TL_REACH_NONE : TL_REACH_ALL;
-    lasts (TL_SECOND_US);
+    lasts (TL_SECOND_MS);
     next_is (TAKE_OVER);
   }
 }
@@ -88,7 +88,7 @@ START_TEST (move_is_undone)
     begin_failing ();
     pools[0].place = partly ? TL_POOL_HERE : TL_POOL_AWAY;
     t.peer.ready_for_move = partly ? TL_YES : TL_NO;
-    lasts (TL_SECOND_US);
+    lasts (TL_SECOND_MS);
     next_is (TAKE_OVER);
     t.moved_in = t.node.view;
     lasts (TL_FAILED_FOR);

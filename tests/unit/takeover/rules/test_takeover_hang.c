@@ -4,7 +4,7 @@
 #include "facts.h"
 #include "rules/progress.h"
 
-#define SECOND TL_SECOND_US
+#define SECOND TL_SECOND_MS
 
 /* After a minute in which each second adds this work on 100 disks. */
 static uint64_t
@@ -18,7 +18,7 @@ still_seconds (uint64_t writes, uint64_t sectors, uint64_t cpu, bool multihost)
                                                .disks = 100,
                                                .writes = i * writes,
                                                .sectors = i * sectors,
-                                               .cpu = i * cpu},
+                                               .cpu = i * cpu * 1000},
                          multihost, SECOND);
   return pool.still_for / SECOND;
 }
@@ -156,14 +156,14 @@ START_TEST (peer_has_booted_unnoticed)
 
     begin_with_rival (TL_GOAL_WATCH);
     other.rival.has_pool = false;
-    unaware->since_peer = 4 * SECOND;
+    unaware->since_peer = 4 * SECOND * 1000;
     next_is (RESET);
     *uptime = 2 * SECOND;
     because (WAIT, ONLY_COPY);
     t.peer.age = other.rival.age = 2 * SECOND;
     next_is (RESET);
   }
-  other.since_peer = 60 * SECOND;
+  other.since_peer = 60 * SECOND * 1000;
   because (WAIT, ONLY_COPY);
   other.connected = false;
   other.disk = TL_DISK_EMPTY;

@@ -79,9 +79,9 @@ START_TEST (registers_before_the_swap)
   next_is (GIVE_BACK);
 
   watch (marked (empty_alone (), TL_MARK_DRAINED), TL_POOL_AWAY);
-  t.unrenewed_for = 3 * TL_SECOND_US;
+  t.unrenewed_for = 3 * TL_SECOND_MS;
   next_is (WAIT);
-  t.unrenewed_for = 6 * TL_SECOND_US;
+  t.unrenewed_for = 6 * TL_SECOND_MS;
   next_is (GIVE_BACK);
 }
 END_TEST

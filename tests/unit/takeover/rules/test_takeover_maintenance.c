@@ -1,7 +1,7 @@
 /* Maintenance: rule T16 of twinlog-agent(7). */
 #include "served.h"
 
-#define SECOND TL_SECOND_US
+#define SECOND TL_SECOND_MS
 #define GRACE TL_MAINTENANCE_GRACE
 #define TODAY 1700000000
 

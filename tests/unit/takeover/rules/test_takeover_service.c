@@ -3,7 +3,7 @@
  */
 #include "served.h"
 
-#define SECOND TL_SECOND_US
+#define SECOND TL_SECOND_MS
 
 #define state_is(word, parts)                                                  \
   do {                                                                         \

@@ -10,7 +10,7 @@ static uint64_t now;
 
 #define after(seconds, expected)                                               \
   ck_assert_int_eq (                                                           \
-      tl_write_through_watch (&w, &t, now += (seconds)*TL_SECOND_US),          \
+      tl_write_through_watch (&w, &t, now += (seconds)*TL_SECOND_MS),          \
       TL_LOGS_##expected)
 #define ends(obstacle) tl_write_through_ended (&w, TL_OBSTACLE_##obstacle, now)
 
@@ -199,7 +199,7 @@ START_TEST (leaving)
 {
   begin (2);
   ck_assert (!tl_write_through_before_leaving (&w, &t));
-  t.peer.age = 3 * TL_SECOND_US;
+  t.peer.age = 3 * TL_SECOND_MS;
   ck_assert (tl_write_through_before_leaving (&w, &t));
   begin (2);
   w.stopping = true;

@@ -10,7 +10,7 @@ facts_of (const char *text, uint64_t view)
   json_t *report = json_loads (text, 0, NULL);
 
   ck_assert_ptr_nonnull (report);
-  tl_report_facts (report, TL_SECOND_US, view, &facts);
+  tl_report_facts (report, TL_SECOND_MS, view, &facts);
   json_decref (report);
   ck_assert (facts.primary);
   return facts;
@@ -24,8 +24,8 @@ START_TEST (view_and_age)
   ck_assert (facts_of (text, 7).inspected);
   ck_assert (!facts_of (text, 8).inspected);
   ck_assert (!facts_of ("{\"inspection\": {\"valid\": true}}", 0).inspected);
-  ck_assert_uint_eq (facts_of (text, 7).report_age, TL_SECOND_US);
-  ck_assert_uint_eq (facts_of (text, 7).inspection_age, 3 * TL_SECOND_US);
+  ck_assert_uint_eq (facts_of (text, 7).report_age, TL_SECOND_MS);
+  ck_assert_uint_eq (facts_of (text, 7).inspection_age, 3 * TL_SECOND_MS);
 }
 END_TEST
 
