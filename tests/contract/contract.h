@@ -89,7 +89,7 @@ same (const char *text, const char *wanted)
 
 /* host.c.  start_job returns when the job has called linger. */
 struct job start_job (job_function *function);
-json_t *linger (struct state *state);
+struct bytes linger (struct state *state);
 void kill_job (struct job job);
 struct node_status node_now (void);
 

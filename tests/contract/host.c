@@ -3,12 +3,15 @@
 
 #include <errno.h>
 
-json_t *
+struct bytes
 linger (struct state *state)
 {
+  int *result = allocate (1, sizeof *result);
+
   for (*state->shared = 1; *state->shared;)
     machine_sleep (100);
-  return json_pack ("[i]", state->copied++);
+  *result = state->copied++;
+  return (struct bytes){result, sizeof *result};
 }
 
 struct job
@@ -25,14 +28,14 @@ start_job (job_function *function)
 void
 kill_job (struct job job)
 {
-  json_t *result = NULL;
+  void *result = NULL;
 
   machine_cancel_job (&job);
   EVENTUALLY (machine_job_has_ended (&job, &result));
   EXPECT (!result && job.id == 0);
 }
 
-static json_t *
+static struct bytes
 hold_lock (void *state)
 {
   machine_lock (LOGS_LOCK, LIMIT);
@@ -43,7 +46,7 @@ void
 job_has_copy_and_result (void)
 {
   struct state state = {7, machine_shared_memory (sizeof (int))};
-  json_t *result = NULL;
+  void *result = NULL;
   struct job job;
 
   EXPECT (!*state.shared);
@@ -53,7 +56,7 @@ job_has_copy_and_result (void)
   EXPECT (!machine_job_has_ended (&job, &result));
   *state.shared = 0;
   EVENTUALLY (machine_job_has_ended (&job, &result));
-  EXPECT (json_equal (result, json_pack ("[i]", 7)) && state.copied == 1);
+  EXPECT (result && *(int *)result == 7 && state.copied == 1);
 }
 
 /* A job inherits the locks of its parent. */
@@ -77,7 +80,7 @@ job_ended_with_parent (void)
   EXPECT (machine_lock (LOGS_LOCK, LIMIT) != -1);
 }
 
-static json_t *
+static struct bytes
 request (void *state)
 {
   machine_request (REQUEST_RESIZE, 0);

@@ -161,7 +161,7 @@ export_changes_labels (void)
   EXPECT (on_volume ().txg == after.txg);
 }
 
-static json_t *
+static struct bytes
 begin_import (void *state)
 {
   contract_open (1);
@@ -327,14 +327,15 @@ forced_import_opens_log (void)
 void
 scan_counts_as_work (void)
 {
-  json_t *devices = json_pack ("{s:b}", scanned ().disks[0].path, true);
-  struct tl_pool_work before =
-      machine_pool_work (devices, (struct tl_awaited_disk){0});
+  struct pool_device device = {.needed = true};
+  struct tl_pool_work before;
   uint64_t txg;
 
+  memcpy (device.path, scanned ().disks[0].path, sizeof device.path);
+  before = machine_pool_work (&device, 1, (struct tl_awaited_disk){0});
   scanned ();
   EXPECT (before.known &&
-          machine_pool_work (devices, before.awaited).reads > before.reads);
+          machine_pool_work (&device, 1, before.awaited).reads > before.reads);
   EXPECT (machine_pending_txg ("none", &txg) == TL_UNKNOWN);
   EVENTUALLY (machine_pending_txg (POOL, &txg) == TL_YES && txg == 0);
 }

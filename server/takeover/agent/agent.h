@@ -10,6 +10,7 @@
 #ifndef TWINLOG_AGENT_AGENT_H
 #define TWINLOG_AGENT_AGENT_H
 
+#include "agent/require_send.h"
 #include "agent/run.h"
 #include "machine/machine.h"
 #include "state/mark.h"
@@ -45,6 +46,15 @@ struct pool {
   struct tl_pool_progress progress;
 };
 
+/* What identifies a pool, wherever it is: see struct pool. */
+struct pool_entry {
+  uint64_t guid, layout;
+  char name[POOL_NAME_SIZE];
+  bool marked;
+  uint64_t spares[SPARES_MAX];
+  unsigned n_spares;
+};
+
 struct agent {
   struct options options;
   struct node_status node;
@@ -55,6 +65,7 @@ struct agent {
   struct others others;
   struct pool pools[POOLS_MAX];
   struct tl_pool_facts pool_facts[POOLS_MAX];
+  struct requirements required; /* by the serving machine, of the standby */
 
   bool disks_silent; /* no keys were read, so the disks get more time */
 
@@ -194,6 +205,16 @@ struct import_lock {
   char name[160];
 } pool_import_lock (const struct agent *a, unsigned p);
 
+/* ---- pools_entry.c ---- */
+
+struct pool_entry pool_entry_of (const struct agent *a, unsigned p);
+
+/* Add or update the pool.  Its index; -1 if ENTRY is unusable. */
+int pools_add_entry (struct agent *a, const struct pool_entry *entry);
+
+/* Forget the pools that are neither here nor among the N GUIDS. */
+void pools_keep (struct agent *a, const uint64_t *guids, unsigned n);
+
 /* ---- pools_disks.c ---- */
 
 /* Take the disks of pool P out of SCAN; false if one is missing or too small.
@@ -203,6 +224,9 @@ bool pool_take_disks (struct agent *a, unsigned p, const struct scan *scan);
 /* Has the imported POOL more of them than its last scan has found? */
 bool pool_lacks_spare (const struct pool *pool);
 bool pool_lacks_vdev (const struct pool *pool, const struct listing *listing);
+
+/* Does the serving machine use a disk that the last scan has not found? */
+bool pools_lack_required_disk (struct agent *a);
 
 void pool_add_disk (struct agent *a, unsigned p, const struct disk *disk,
                     const struct tl_leaf *leaf);

@@ -9,23 +9,45 @@
 
 /* ---- In other jobs ---- */
 
+static void
+add_device (struct pool_devices *all, struct range *own,
+            const struct listed_leaf *leaf)
+{
+  struct pool_device *device = NULL;
+
+  /* A spare in use is listed twice. */
+  for (unsigned i = own->first; i < own->first + own->n; i++)
+    if (strcmp (all->devices[i].path, leaf->path) == 0)
+      device = &all->devices[i];
+  if (!device) {
+    device = APPEND (all->devices, all->n_devices);
+    *device = (struct pool_device){0};
+    snprintf (device->path, sizeof device->path, "%s", leaf->path);
+    own->n++;
+  }
+  device->needed |= leaf->open && leaf->class < VDEV_CACHE;
+}
+
 /* By zpool and not by the labels, since a slow disk may miss a scan. */
-json_t *
+struct pool_devices
 hang_devices (const struct listing *listing)
 {
-  json_t *devices = json_object ();
+  struct pool_devices all = {0};
 
-  for (unsigned i = 0; i < listing->n_pools; i++)
-    json_object_set_new (devices, listing->pools[i], json_object ());
-  for (unsigned i = 0; i < listing->n; i++) {
-    const struct listed_leaf *leaf = &listing->leaves[i];
+  for (unsigned p = 0; p < listing->n_pools; p++) {
+    struct devices_of_pool *pool = APPEND (all.pools, all.n_pools);
 
-    if (!leaf->on_volume && leaf->path[0] == '/')
-      json_object_set_new (
-          json_object_get (devices, leaf->pool), leaf->path,
-          json_boolean (leaf->open && leaf->class < VDEV_CACHE));
+    *pool = (struct devices_of_pool){.devices.first = all.n_devices};
+    snprintf (pool->name, sizeof pool->name, "%s", listing->pools[p]);
+    for (unsigned i = 0; i < listing->n; i++) {
+      const struct listed_leaf *leaf = &listing->leaves[i];
+
+      if (strcmp (leaf->pool, pool->name) == 0 && !leaf->on_volume &&
+          leaf->path[0] == '/')
+        add_device (&all, &pool->devices, leaf);
+    }
   }
-  return devices;
+  return all;
 }
 
 void
@@ -52,6 +74,27 @@ hang_inspect (const struct subject *subject, json_t *into)
 
 /* ---- The facts ---- */
 
+/* NULL unless the last survey has listed the pool NAME. */
+static const struct range *
+find_devices (const struct watcher *w, const char *name)
+{
+  const struct pool_devices *all = &w->hangs.devices;
+
+  for (unsigned p = 0; p < all->n_pools; p++)
+    if (strcmp (all->pools[p].name, name) == 0)
+      return &all->pools[p].devices;
+  return NULL;
+}
+
+static struct tl_pool_work
+count_work (const struct watcher *w, const struct range *devices,
+            struct tl_awaited_disk awaited)
+{
+  return devices ? machine_pool_work (w->hangs.devices.devices + devices->first,
+                                      devices->n, awaited)
+                 : machine_pool_work (NULL, 0, awaited);
+}
+
 /* False if NFS may be waiting for the pool.  Most groups end between two looks,
  * and their work is not counted.
  */
@@ -61,7 +104,7 @@ look_at_pool (struct watcher *w, unsigned p, bool judged, uint64_t step)
   const struct tl_pool_facts *facts = &w->a->pool_facts[p];
   struct tl_hang *hang = &w->a->facts.hang;
   struct pool *pool = &w->a->pools[p];
-  json_t *devices = json_object_get (w->hangs.devices, pool->is.name);
+  const struct range *devices = find_devices (w, pool->is.name);
   struct tl_pool_work work = {0};
   enum tl_fact history = TL_YES;
   uint64_t txg = 0;
@@ -69,9 +112,9 @@ look_at_pool (struct watcher *w, unsigned p, bool judged, uint64_t step)
   if (judged && facts->place == TL_POOL_HERE && facts->identified)
     history = machine_pending_txg (pool->is.name, &txg);
   if (txg != 0 && txg == pool->progress.txg)
-    work = machine_pool_work (devices, pool->progress.work.awaited);
+    work = count_work (w, devices, pool->progress.work.awaited);
   if (devices && history == TL_YES && w->hangs.counted_at == w->now)
-    w->hangs.uncounted |= !machine_pool_work (devices, work.awaited).known;
+    w->hangs.uncounted |= !count_work (w, devices, work.awaited).known;
   tl_progress_of_pool (&pool->progress, txg, work,
                        status_is_true (w->inspector.result, "multihost"), step);
   w->hangs.no_history |= history == TL_NO;
@@ -89,14 +132,12 @@ static bool
 is_any_pool_slow (struct watcher *w, uint64_t step)
 {
   struct tl_pool_progress *pool = w->hangs.all;
-  const json_t *devices;
-  const char *name;
   bool slow = w->listing.stamp != w->kernel.stamp;
 
-  json_object_foreach (w->hangs.devices, name, devices) {
+  for (unsigned p = 0; p < w->hangs.devices.n_pools; p++) {
     uint64_t txg;
 
-    machine_pending_txg (name, &txg);
+    machine_pending_txg (w->hangs.devices.pools[p].name, &txg);
     tl_progress_of_pool (pool, txg, (struct tl_pool_work){0}, false, step);
     slow = slow || pool->txg_for >= w->a->facts.hang.timeout / 4;
     pool += pool + 1 < w->hangs.all + POOLS_MAX;
@@ -110,9 +151,8 @@ count_reads (const struct watcher *w)
   uint64_t reads = 0;
 
   for (unsigned p = 0; p < w->a->facts.n_pools; p++)
-    reads += machine_pool_work (
-                 json_object_get (w->hangs.devices, w->a->pools[p].is.name),
-                 (struct tl_awaited_disk){0})
+    reads += count_work (w, find_devices (w, w->a->pools[p].is.name),
+                         (struct tl_awaited_disk){0})
                  .reads;
   return reads;
 }

@@ -42,7 +42,7 @@ circumstances (const struct watcher *w)
                            t->fence,
                            t->busy,
                            w->turn.primary ? 0 : t->links.dead};
-  uint64_t sum = XXH64 (node, sizeof node, w->inspector.received.digest);
+  uint64_t sum = XXH64 (node, sizeof node, w->a->required.digest);
 
   for (unsigned p = 0; p < t->n_pools; p++) {
     const struct pool *pool = &a->pools[p];
@@ -77,15 +77,26 @@ symptoms (const struct agent *a)
   return sum;
 }
 
-/* NULL if the node does not answer, since nothing was compared then. */
-static json_t *
-inspect (void *state)
+struct inspection_input {
+  int64_t requests, peer_requests;
+  bool changes_logs; /* a job of the watcher does */
+  char *cache;
+  unsigned cache_size;
+};
+
+struct inspection_text {
+  char *text;
+  unsigned size;
+};
+
+/* It fails if the node does not answer, since nothing was compared then. */
+static bool
+inspect (struct agent *a, const void *input, void *result)
 {
-  struct watcher *w = state;
-  struct agent *a = w->a;
-  const struct inspector *in = &w->inspector;
+  const struct inspection_input *in = input;
+  struct inspection_text *out = result;
   json_t *into = json_pack ("{s:{}, s:{}, s:o, s:I, s:I}", "findings", "cache",
-                            "checked", tl_decimal_json (in->received.digest),
+                            "checked", tl_decimal_json (a->required.digest),
                             "requests", (json_int_t)in->requests,
                             "peer-requests", (json_int_t)in->peer_requests);
   struct subject subject;
@@ -93,8 +104,8 @@ inspect (void *state)
   if (!node_configure (a) && a->node.config)
     inspect_found (into, TL_FINDING_FILE_INVALID, "%s", "");
   subject = pools_as_subject (a);
-  subject.required = in->received.list;
-  subject.cache = in->cache;
+  subject.required = a->required.list;
+  subject.cache = in->cache_size ? json_loads (in->cache, 0, NULL) : NULL;
   machine_inspect (&subject, into);
   hang_inspect (&subject, into);
   for (unsigned p = 0; p < a->facts.n_pools; p++)
@@ -103,23 +114,37 @@ inspect (void *state)
       inspect_found (into, TL_FINDING_NAME_TAKEN, "%s", a->pools[p].is.name);
   proof_inspect (a, into);
   /* A log is offline without a mark during each change of write-through. */
-  if ((w->changer.work.job.id || machine_is_locked (LOGS_LOCK)) &&
+  if ((in->changes_logs || machine_is_locked (LOGS_LOCK)) &&
       json_object_del (json_object_get (into, "findings"),
                        tl_finding_word (TL_FINDING_LOG_UNUSED)) == 0)
     inspect_found (into, TL_FINDING_BUSY, "a change of the logs");
-  return a->node.answers ? into : NULL;
+  out->text = json_dumps (into, 0);
+  out->size = (unsigned)strlen (out->text) + 1;
+  return a->node.answers;
 }
 
 static void
 start (struct watcher *w)
 {
-  static const struct job_kind kind = {"the inspection", inspect, MOST, false};
+  static const struct job_kind kind = {
+      .name = "the inspection",
+      .run = inspect,
+      .input = {sizeof (struct inspection_input),
+                {ARRAY (struct inspection_input, cache, cache_size)}},
+      .result = {sizeof (struct inspection_text),
+                 {ARRAY (struct inspection_text, text, size)}},
+      .limit = MOST};
   struct inspector *in = &w->inspector;
+  char *cache = json_dumps (in->cache, 0);
+  const struct inspection_input input = {
+      in->requests, in->peer_requests, w->changer.work.job.id != 0, cache,
+      cache ? (unsigned)strlen (cache) + 1 : 0};
 
   in->due_at = w->now + SOON;
   in->job_requested = in->requested;
   in->requested = in->overtaken = false;
-  work_start (w, &in->work, &kind);
+  work_start (w, &in->work, &kind, &input);
+  free (cache);
 }
 
 /* A machine that cannot list its pools any more keeps its last requirements. */
@@ -148,7 +173,7 @@ keep_findings (const struct watcher *w, json_t *result)
       in->result ?: json_object_get (w->a->node.own.json, "inspection");
   const char *role = w->turn.primary ? "primary" : "standby", *word;
   bool knows = w->turn.primary ? json_object_get (result, "requirements")
-                               : in->received.list;
+                               : w->a->required.list;
   bool keeps = !knows && status_says (last, "required-as", role) &&
                (w->turn.primary || tl_report_has_pool (peer));
   json_t *detail;
@@ -205,8 +230,12 @@ reap (struct watcher *w)
 
   if (in->overtaken || in->work.overdue || w->hangs.hushed)
     machine_cancel_job (&in->work.job);
-  if (!work_has_ended (w, &in->work, &result))
+  if (!work_has_ended (w, &in->work))
     return;
+  result = in->work.result
+               ? json_loads (((struct inspection_text *)in->work.result)->text,
+                             0, NULL)
+               : NULL;
   if (!result || in->overtaken) {
     json_decref (result);
     return;
@@ -258,7 +287,7 @@ may_start (const struct watcher *w, bool notes_change)
   if (!w->turn.primary && w->now < in->peer_first &&
       inspect_peer_owes (&a->node, in->requests))
     return false;
-  if (!require_is_complete (&in->received) ||
+  if (!require_is_complete (&w->a->required) ||
       (a->facts.n_pools > 0 && w->scan_began < in->scan_after))
     return false;
   /* Before the survey's scan, a pool would seem to have no disks. */
@@ -266,14 +295,6 @@ may_start (const struct watcher *w, bool notes_change)
     if (a->pools[p].layout != a->pools[p].scanned_layout)
       return false;
   return true;
-}
-
-bool
-inspector_lacks_disk (const struct watcher *w)
-{
-  struct subject own = pools_as_subject (w->a);
-
-  return require_lacks_disk (&own, w->inspector.received.list, 0);
 }
 
 /* An agent that has stopped reporting gets no more pieces. */
@@ -296,12 +317,13 @@ exchange_requirements (struct watcher *w)
     report_soon (w);
   /* An agent that hangs, or has restarted in a hang, cannot send them again. */
   if (!w->turn.primary && tl_report_has_pool (a->node.peer.json) &&
-      !require_is_offered (peer) && require_is_complete (&in->received))
+      !require_is_offered (peer) && require_is_complete (&w->a->required))
     return;
-  if (!require_receive (&in->received, w->turn.primary ? NULL : peer))
+  if (!require_receive (&w->a->required, w->turn.primary ? NULL : peer))
     return;
   report_soon (w);
-  if (require_is_complete (&in->received) && inspector_lacks_disk (w)) {
+  if (require_is_complete (&w->a->required) &&
+      pools_lack_required_disk (w->a)) {
     in->scan_after = w->now + 1;
     survey_soon (w, SURVEY_LUNS);
   }
@@ -354,7 +376,7 @@ inspector_report (const struct watcher *w, json_t *report)
   json_object_set_new (report, "requests", json_integer (in->requests));
   json_object_set_new (
       report, "requirements",
-      require_report (&in->own, &in->received, listener (w->a)));
+      require_report (&in->own, &w->a->required, listener (w->a)));
   mounts_report (report);
   json_object_set_new (report, "findings", json_object ());
   if (w->a->facts.fence != TL_FENCE_OFF)

@@ -165,19 +165,15 @@ keys_act (struct watcher *w, struct tl_decision decision)
 void
 keys_turn (struct watcher *w, bool idle)
 {
-  static const struct job_kind kind = {"the fence of a returned disk", refence,
-                                       PAUSE_MOST, false};
   struct holder *h = &w->holder;
-  json_t *result;
 
-  if (work_has_ended (w, &h->refencer, &result)) {
-    json_decref (result);
+  if (work_has_ended (w, &h->refencer)) {
     look_at_disks_soon (w, 0);
   } else if (idle && !h->refencer.job.id && w->keys_are_new &&
              w->now >= h->refence.at &&
              tl_takeover_would_refence (&w->a->facts)) {
     back_off (&h->refence);
-    work_start (w, &h->refencer, &kind);
+    work_start (w, &h->refencer, &refence_job, NULL);
   }
 }
 

@@ -25,6 +25,21 @@ notes_of (const json_t *peer)
 
 /* ---- The job ---- */
 
+struct mounts_input {
+  uint64_t stamp; /* these three: as in struct noter */
+  bool requested;
+  struct peer_notes peer;
+  bool due;      /* even if no dataset was mounted or unmounted */
+  bool unfailed; /* as in struct pass */
+};
+
+struct mounts_result {
+  bool skipped; /* only other file systems have changed */
+  uint64_t stamp;
+  bool done;    /* the notes describe mounts that have settled */
+  bool changed; /* a note or a mount */
+};
+
 struct pass {
   struct tl_mounting facts;
   uint64_t stamp;
@@ -140,34 +155,42 @@ visit_pool (struct pass *pass, struct agent *a, const struct pool *pool)
   return done;
 }
 
-/* The result is empty if only other file systems have changed. */
-static json_t *
-run_pass (void *state)
+static bool
+run_pass (struct agent *a, const void *input, void *result)
 {
-  const struct watcher *w = state;
-  struct agent *a = w->a;
-  const struct noter *n = &w->noter;
+  const struct mounts_input *in = input;
+  struct mounts_result *out = result;
   struct pass pass = {.stamp = machine_mount_stamp (),
-                      .peer_advances = n->peer.advances};
+                      .peer_advances = in->peer.advances,
+                      .unfailed = in->unfailed};
   bool done = true;
 
-  if (pass.stamp == n->stamp && !n->requested && w->now < n->due_at)
-    return json_object ();
+  out->skipped = pass.stamp == in->stamp && !in->requested && !in->due;
+  if (out->skipped)
+    return true;
   pass.lock = machine_lock (MOUNTS_LOCK, SETTLE);
   if (pass.lock == -1 || machine_is_locked (VOLUME_LOCK))
-    return NULL;
-  pass.unfailed = !w->turn.unserved && !a->facts.owed;
+    return false;
   pass.facts =
-      (struct tl_mounting){.settled = n->requested || pass.stamp == n->stamp,
-                           .peer_ignores = n->peer.ignores};
+      (struct tl_mounting){.settled = in->requested || pass.stamp == in->stamp,
+                           .peer_ignores = in->peer.ignores};
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (a->pools[p].served && a->pools[p].listed && !a->pool_facts[p].suspended)
       done = visit_pool (&pass, a, &a->pools[p]) && done;
   loss_look_at_replays (a);
-  return json_pack ("{s:o, s:b, s:b}", "stamp", tl_decimal_json (pass.stamp),
-                    "done", done && pass.facts.settled, "changed",
-                    pass.changed);
+  *out = (struct mounts_result){.stamp = pass.stamp,
+                                .done = done && pass.facts.settled,
+                                .changed = pass.changed};
+  return true;
 }
+
+static const struct job_kind mounts_job = {
+    .name = "the check of the mounts",
+    .run = run_pass,
+    .input = {sizeof (struct mounts_input)},
+    .result = {sizeof (struct mounts_result)},
+    .limit = LOGS_LIMIT,
+    .outwaits = true};
 
 void
 mounts_note_last (const struct agent *a)
@@ -194,18 +217,19 @@ mounts_note_last (const struct agent *a)
 static void
 reap (struct watcher *w)
 {
+  static const struct mounts_result failed;
   struct noter *n = &w->noter;
-  json_t *result;
+  const struct mounts_result *result;
 
-  if (!work_has_ended (w, &n->work, &result))
+  if (!work_has_ended (w, &n->work))
     return;
-  if (!result || json_object_size (result) > 0) {
-    n->stamp = decimal_in (result, "stamp");
-    n->due_at = w->now + (status_is_true (result, "done") ? EVERY : SETTLE);
-  }
-  if (status_is_true (result, "changed"))
+  result = n->work.result ?: &failed;
+  if (result->skipped)
+    return;
+  n->stamp = result->stamp;
+  n->due_at = w->now + (result->done ? EVERY : SETTLE);
+  if (result->changed)
     inspector_soon (w);
-  json_decref (result);
 }
 
 static bool
@@ -221,8 +245,7 @@ serves (const struct watcher *w)
 bool
 mounts_turn (struct watcher *w)
 {
-  static const struct job_kind kind = {"the check of the mounts", run_pass,
-                                       LOGS_LIMIT, true};
+
   const json_t *peer = node_peer_report (w->a);
   struct peer_notes notes = notes_of (peer);
   struct noter *n = &w->noter;
@@ -248,7 +271,14 @@ mounts_turn (struct watcher *w)
   if (!n->work.job.id && work_may_start (w) &&
       (n->requested || ((n->stirred || w->now >= n->due_at) &&
                         w->now >= n->work.began + PAUSE))) {
-    work_start (w, &n->work, &kind);
+    const struct mounts_input input = {.stamp = n->stamp,
+                                       .requested = n->requested,
+                                       .peer = n->peer,
+                                       .due = w->now >= n->due_at,
+                                       .unfailed = !w->turn.unserved &&
+                                                   !w->a->facts.owed};
+
+    work_start (w, &n->work, &mounts_job, &input);
     n->requested = n->stirred = false;
   }
   return n->work.job.id != 0;

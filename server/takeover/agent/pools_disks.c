@@ -114,3 +114,11 @@ pool_lacks_vdev (const struct pool *pool, const struct listing *listing)
              (i == 0 || leaves[i].vdev != leaves[i - 1].vdev);
   return pool->listed && found < listed;
 }
+
+bool
+pools_lack_required_disk (struct agent *a)
+{
+  struct subject own = pools_as_subject (a);
+
+  return require_lacks_disk (&own, a->required.list, 0);
+}

@@ -32,12 +32,17 @@ struct prover {
   struct round round;
   struct disk disk; /* of the round, as this machine names it */
 
-  json_t *unrecorded; /* by GUID: does that disk fence? */
+  struct disk_outcome {
+    uint64_t guid;
+    bool fences;
+  } * unrecorded;
+  unsigned n_unrecorded;
   int64_t record_at;
 
   /* On the serving machine, while a command waits. */
   uint64_t request;
-  json_t *tested; /* the keys are the disks' GUIDs */
+  uint64_t *tested; /* the disks' GUIDs */
+  unsigned n_tested;
   int64_t progress_at;
 };
 

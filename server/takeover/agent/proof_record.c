@@ -3,8 +3,6 @@
  */
 #include "agent/watcher.h"
 
-#include <inttypes.h>
-
 static bool
 store (uint64_t guid, bool fences)
 {
@@ -15,36 +13,41 @@ store (uint64_t guid, bool fences)
   return true;
 }
 
+static void
+forget (struct prover *prover, uint64_t guid)
+{
+  unsigned n = 0;
+
+  for (unsigned i = 0; i < prover->n_unrecorded; i++)
+    if (prover->unrecorded[i].guid != guid)
+      prover->unrecorded[n++] = prover->unrecorded[i];
+  prover->n_unrecorded = n;
+}
+
 bool
 proof_record (struct prover *prover, uint64_t guid, enum tl_fact fences)
 {
-  char key[32];
-
   if (fences == TL_UNKNOWN)
     return true;
-  snprintf (key, sizeof key, "%" PRIu64, guid);
-  json_object_del (prover->unrecorded, key);
+  forget (prover, guid);
   if (store (guid, fences == TL_YES))
     return true;
   tl_log (TL_WARNING, "cannot update %s: %m",
           machine_record_name (RECORD_UNFENCED, guid));
-  prover->unrecorded = prover->unrecorded ?: json_object ();
-  json_object_set_new (prover->unrecorded, key,
-                       json_boolean (fences == TL_YES));
+  *APPEND (prover->unrecorded, prover->n_unrecorded) =
+      (struct disk_outcome){guid, fences == TL_YES};
   return false;
 }
 
 void
 proof_record_again (struct prover *prover)
 {
-  void *first = json_object_iter (prover->unrecorded);
-  const char *key = json_object_iter_key (first);
+  const struct disk_outcome *first = prover->unrecorded;
 
-  if (!first || machine_now () < prover->record_at)
+  if (prover->n_unrecorded == 0 || machine_now () < prover->record_at)
     return;
-  if (store (strtoull (key, NULL, 10),
-             json_is_true (json_object_iter_value (first))))
-    json_object_del (prover->unrecorded, key);
+  if (store (first->guid, first->fences))
+    forget (prover, first->guid);
   else
     prover->record_at = machine_now () + STORE_AGAIN;
 }

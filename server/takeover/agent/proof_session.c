@@ -3,8 +3,6 @@
  */
 #include "agent/watcher.h"
 
-#include <inttypes.h>
-
 #define STALL 45000 /* milliseconds without progress */
 
 /* ---- The command ---- */
@@ -32,9 +30,7 @@ finish (struct watcher *w, const char *why)
 
   inform ("the proof of the fence has ended%s%s", why ? ": " : "", why ?: "");
   dismiss (p->request, why);
-  json_decref (p->tested);
   p->request = 0;
-  p->tested = NULL;
   look_at_disks_soon (w, 0); /* F5 removes the key of an unfinished round */
   p->round = (struct round){0};
 }
@@ -57,8 +53,10 @@ take_requests (struct watcher *w)
       continue;
     }
     inform ("proving the fence");
-    *p = (struct prover){
-        .request = id, .tested = json_object (), .progress_at = w->now};
+    p->request = id;
+    p->round = (struct round){0};
+    p->n_tested = 0;
+    p->progress_at = w->now;
   }
 }
 
@@ -98,6 +96,15 @@ begin_round (struct watcher *w, const struct labelled *pool, unsigned i)
   end_round (w);
 }
 
+static bool
+was_tested (const struct prover *p, uint64_t guid)
+{
+  for (unsigned i = 0; i < p->n_tested; i++)
+    if (p->tested[i] == guid)
+      return true;
+  return false;
+}
+
 static void
 next_round (struct watcher *w)
 {
@@ -109,13 +116,11 @@ next_round (struct watcher *w)
     if (pool->n == 0 || a->pools[p].layout != a->pools[p].scanned_layout)
       return; /* until the survey has its disks */
     for (unsigned i = 0; i < pool->n; i++) {
-      char guid[24];
+      uint64_t guid = pool->disks[i].guid;
 
-      snprintf (guid, sizeof guid, "%" PRIu64, pool->disks[i].guid);
-      if (pool->leaves[i].distributed ||
-          json_object_get (w->prover.tested, guid))
+      if (pool->leaves[i].distributed || was_tested (&w->prover, guid))
         continue;
-      json_object_set_new (w->prover.tested, guid, json_true ());
+      *APPEND (w->prover.tested, w->prover.n_tested) = guid;
       begin_round (w, pool, i);
       return;
     }

@@ -4,7 +4,8 @@
 
 #include <inttypes.h>
 
-#define CONFIRM_EVERY 10000 /* milliseconds */
+#define CONFIRM_EVERY 10000
+#define JOB_LIMIT 600000
 
 /* Afterwards, this job knows only those disks. */
 static bool
@@ -73,17 +74,19 @@ keep_claims (struct agent *a)
   }
 }
 
-json_t *
-refence (void *state)
+static bool
+run_refence (struct agent *a, const void *input, void *result)
 {
-  struct agent *a = ((struct watcher *)state)->a;
-
   a->lock = claim_missed (a) ? machine_lock (VOLUME_LOCK, KEYS_ALERT) : -1;
   if (a->lock == -1)
-    return json_array ();
+    return true;
   attempt (a, TL_GOAL_REFENCE);
   machine_unlock (a->lock);
   if (!name_taken (a))
     keep_claims (a);
-  return json_array ();
+  return true;
 }
+
+const struct job_kind refence_job = {.name = "the fence of a returned disk",
+                                     .run = run_refence,
+                                     .limit = JOB_LIMIT};

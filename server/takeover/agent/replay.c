@@ -16,32 +16,63 @@
 
 /* ---- A pass ---- */
 
-/* LEFT maps the GUID of each dataset that is not done to its obstacle: an
- * object with NAME, WHY and STALE, or null if there is nothing to report.
- */
+/* The datasets that a pass could not finish. */
+struct unreplayed {
+  struct left_dataset {
+    char guid[24];
+    char name[POOL_NAME_SIZE];
+    char why[24]; /* empty: there is nothing to report */
+    bool stale;
+  } * at;
+  unsigned n;
+};
+
+struct replay_input {
+  bool first;               /* since the import */
+  struct unreplayed before; /* by the last pass */
+  bool insists;             /* as in struct replayer */
+};
+
+struct replay_result {
+  struct unreplayed left;
+  bool trusts;   /* as in struct replayer */
+  int64_t pause; /* until the next pass */
+};
+
 struct pass {
   struct agent *a;
-  const json_t *before; /* LEFT of the last pass; NULL: this is the first */
-  json_t *left;
+  const struct replay_input *in;
+  struct replay_result *out;
   int lock;
   unsigned mounted;
   bool failed;
-  bool insists, trusts; /* as in struct replayer */
-  int64_t listing;      /* milliseconds */
+  int64_t listing; /* the time that zfs took for that */
 };
+
+static const struct left_dataset *
+find (const struct unreplayed *left, const struct dataset *dataset)
+{
+
+  for (unsigned i = 0; i < left->n; i++)
+    if (strcmp (left->at[i].guid, dataset->guid) == 0)
+      return &left->at[i];
+  return NULL;
+}
 
 /* A read-only dataset gets no synchronous writes; it may be a locked backup. */
 static void
 leave (struct pass *pass, const struct dataset *dataset, const char *why)
 {
   const struct tl_dataset *facts = &dataset->facts;
+  struct left_dataset *left = APPEND (pass->out->left.at, pass->out->left.n);
 
-  json_object_set_new (pass->left, dataset->guid,
-                       !why || (facts->readonly && !facts->stale)
-                           ? json_null ()
-                           : json_pack ("{s:s, s:s, s:b}", "name",
-                                        dataset->name, "why", why, "stale",
-                                        facts->stale));
+  *left = (struct left_dataset){0};
+  snprintf (left->guid, sizeof left->guid, "%s", dataset->guid);
+  if (!why || (facts->readonly && !facts->stale))
+    return;
+  snprintf (left->name, sizeof left->name, "%s", dataset->name);
+  snprintf (left->why, sizeof left->why, "%s", why);
+  left->stale = facts->stale;
 }
 
 /* A move takes the two locks in the other order, so one of the two sees the
@@ -58,6 +89,7 @@ may_mount (struct pass *pass)
 static void
 mount (struct pass *pass, const struct dataset *dataset, bool resets)
 {
+  const struct left_dataset *before = find (&pass->in->before, dataset);
   struct outcome end;
 
   if (!may_mount (pass)) {
@@ -70,7 +102,7 @@ mount (struct pass *pass, const struct dataset *dataset, bool resets)
     pass->mounted++;
     return;
   }
-  if (!json_is_object (json_object_get (pass->before, dataset->guid)))
+  if (!before || !before->why[0])
     tl_log (TL_WARNING, "cannot replay the intent log of %s: %s", dataset->name,
             end.text);
   leave (pass, dataset, "cannot be mounted");
@@ -99,7 +131,7 @@ pass_pool (struct pass *pass, unsigned p)
   bool listed = machine_datasets (pass->a->pools[p].is.name, &all);
   json_t *record = served_load ();
   bool exported =
-      !pass->insists &&
+      !pass->in->insists &&
       status_is_true (served_entry (record, &pass->a->pools[p]), "exported");
 
   json_decref (record);
@@ -107,12 +139,11 @@ pass_pool (struct pass *pass, unsigned p)
   for (struct dataset *one = all.at; listed && one < all.at + all.n; one++) {
     enum tl_replay next, otherwise;
 
-    one->facts.replayed =
-        pass->before && !json_object_get (pass->before, one->guid);
+    one->facts.replayed = !pass->in->first && !find (&pass->in->before, one);
     otherwise = tl_replay_next (&one->facts);
     one->facts.exported = exported;
     next = tl_replay_next (&one->facts);
-    pass->trusts |= next != otherwise;
+    pass->out->trusts |= next != otherwise;
     if (next == TL_REPLAY_MOUNT || next == TL_REPLAY_RESET)
       mount (pass, one, next == TL_REPLAY_RESET);
     else if (next != TL_REPLAY_DONE)
@@ -128,54 +159,66 @@ is_usable (const struct tl_pool_facts *pool)
   return pool->place == TL_POOL_HERE && pool->identified && !pool->suspended;
 }
 
-/* NULL if ZFS does not list a pool. */
-static json_t *
-run_pass (void *state)
+/* It fails if ZFS does not list a pool. */
+static bool
+run_pass (struct agent *a, const void *input, void *result)
 {
-  struct watcher *w = state;
-  struct agent *a = w->a;
-  struct pass pass = {a, w->replayer.left, json_object (), .lock = -1,
-                      .insists = w->replayer.insists};
-  int64_t pause;
+  struct pass pass = {a, input, result, .lock = -1};
 
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     if (is_usable (&a->pool_facts[p]) && !pass_pool (&pass, p))
-      return NULL;
+      return false;
   if (pass.mounted > 0)
     inform ("replayed the intent log of %u unmounted dataset%s", pass.mounted,
             pass.mounted == 1 ? "" : "s");
   loss_look_at_replays (a);
-  pause = (pass.failed ? AFTER_FAILURE : PAUSE) +
-          earlier (IDLE_PART * pass.listing, IDLE_MOST);
-  return json_pack ("{s:o, s:I, s:b}", "left", pass.left, "pause",
-                    (json_int_t)pause, "trusts", pass.trusts);
+  pass.out->pause = (pass.failed ? AFTER_FAILURE : PAUSE) +
+                    earlier (IDLE_PART * pass.listing, IDLE_MOST);
+  return true;
 }
 
+static const struct job_kind replay_job = {
+    .name = "the replay of unmounted datasets",
+    .run = run_pass,
+    .input = {sizeof (struct replay_input),
+              {ARRAY (struct replay_input, before.at, before.n)}},
+    .result = {sizeof (struct replay_result),
+               {ARRAY (struct replay_result, left.at, left.n)}},
+    .limit = LOGS_LIMIT,
+    .outwaits = true};
+
 /* ---- The watcher ---- */
+
+static bool
+is_same (const struct unreplayed *a, const struct unreplayed *b)
+{
+  for (unsigned i = 0; i < a->n && i < b->n; i++)
+    if (strcmp (a->at[i].guid, b->at[i].guid) != 0 ||
+        a->at[i].stale != b->at[i].stale ||
+        strcmp (a->at[i].why, b->at[i].why) != 0)
+      return false;
+  return a->n == b->n;
+}
 
 static void
 reap (struct watcher *w)
 {
   struct replayer *r = &w->replayer;
-  json_t *result, *left;
+  const struct replay_result *result;
 
-  if (!work_has_ended (w, &r->work, &result))
+  if (!work_has_ended (w, &r->work) || r->outdated)
     return;
-  left = json_object_get (result, "left");
-  if (!r->outdated && !left) {
-    r->due_at = w->now + AFTER_FAILURE;
-  } else if (!r->outdated) {
-    /* ZFS may have refused the offline because of these datasets. */
-    if (w->changer.rules.obstacle == TL_OBSTACLE_REFUSED &&
-        !json_equal (left, r->left))
-      tl_write_through_retry (&w->changer.rules);
-    json_decref (r->left);
-    r->left = json_incref (left);
-    r->trusts |= status_is_true (result, "trusts");
-    r->due_at = w->now + number_in (result, "pause");
-    report_soon (w);
-  }
-  json_decref (result);
+  result = r->work.result;
+  r->due_at = w->now + (result ? result->pause : AFTER_FAILURE);
+  if (!result)
+    return;
+  /* ZFS may have refused the offline because of these datasets. */
+  if (w->changer.rules.obstacle == TL_OBSTACLE_REFUSED &&
+      !(r->last && is_same (&result->left, &r->last->left)))
+    tl_write_through_retry (&w->changer.rules);
+  r->trusts |= result->trusts;
+  r->last = work_keep_result (&r->work, r->last);
+  report_soon (w);
 }
 
 /* Each import begins again with all datasets.  So does a refused offline after
@@ -196,8 +239,8 @@ look_at_imports (struct watcher *w)
     return;
   r->insists = pools == r->pools;
   r->trusts = false;
-  json_decref (r->left);
-  r->left = NULL;
+  free (r->last);
+  r->last = NULL;
   r->pools = pools;
   r->outdated = true;
   r->due_at = 0;
@@ -206,38 +249,40 @@ look_at_imports (struct watcher *w)
 void
 replay_turn (struct watcher *w, bool idle)
 {
-  static const struct job_kind kind = {"the replay of unmounted datasets",
-                                       run_pass, LOGS_LIMIT, true};
+
   const struct tl_takeover *t = &w->a->facts;
   struct replayer *r = &w->replayer;
+  struct replay_input input = {0};
 
   look_at_imports (w);
   reap (w);
   if (r->work.job.id || r->pools == 0 || w->now < r->due_at ||
-      (r->left && json_object_size (r->left) == 0))
+      (r->last && r->last->left.n == 0))
     return;
   if (!idle || t->fence == TL_FENCE_OFF || t->node.role != TL_PRIMARY ||
       t->node.suspended || !work_may_start (w) || t->importing || !t->tried)
     return;
   r->outdated = false;
   r->due_at = w->now + PAUSE;
-  work_start (w, &r->work, &kind);
+  input.first = !r->last;
+  input.insists = r->insists;
+  if (r->last)
+    input.before = r->last->left;
+  work_start (w, &r->work, &replay_job, &input);
 }
 
 static void
-add_finding (json_t *left, bool stale, json_t *report, enum tl_finding finding)
+add_finding (const struct unreplayed *left, bool stale, json_t *report,
+             enum tl_finding finding)
 {
   char names[360] = "", more[32] = "";
-  const json_t *entry;
-  const char *guid;
   unsigned n = 0;
 
-  json_object_foreach (left, guid, entry)
-    if (json_is_object (entry) && status_is_true (entry, "stale") == stale &&
-        n++ < NAMED)
+  for (const struct left_dataset *one = left->at; one < left->at + left->n;
+       one++)
+    if (one->why[0] && one->stale == stale && n++ < NAMED)
       snprintf (names + strlen (names), sizeof names - strlen (names),
-                "%s%s (%s)", n > 1 ? ", " : "", string_in (entry, "name"),
-                string_in (entry, "why"));
+                "%s%s (%s)", n > 1 ? ", " : "", one->name, one->why);
   if (n > NAMED)
     snprintf (more, sizeof more, " and %u more", n - NAMED);
   if (n > 0)
@@ -248,7 +293,9 @@ add_finding (json_t *left, bool stale, json_t *report, enum tl_finding finding)
 void
 replay_report (const struct watcher *w, json_t *report)
 {
+  if (!w->replayer.last)
+    return;
   if (w->a->facts.node.mark.kind == TL_MARK_NONE)
-    add_finding (w->replayer.left, false, report, TL_FINDING_UNREPLAYED);
-  add_finding (w->replayer.left, true, report, TL_FINDING_STALE_LOG);
+    add_finding (&w->replayer.last->left, false, report, TL_FINDING_UNREPLAYED);
+  add_finding (&w->replayer.last->left, true, report, TL_FINDING_STALE_LOG);
 }

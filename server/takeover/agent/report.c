@@ -11,7 +11,7 @@
 static const char *const reaches[] = {
     [TL_REACH_ALL] = "all", [TL_REACH_SOME] = "some", [TL_REACH_NONE] = "none"};
 
-json_t *
+static json_t *
 report_pool (const struct agent *a, unsigned p)
 {
   const struct pool *pool = &a->pools[p];
@@ -26,7 +26,7 @@ report_pool (const struct agent *a, unsigned p)
                     a->pool_facts[p].marked ? json_true () : NULL);
 }
 
-int
+static int
 report_take_pool (struct agent *a, const json_t *entry)
 {
   const char *name = string_in (entry, "name");
@@ -52,7 +52,7 @@ report_take_pool (struct agent *a, const json_t *entry)
   return p;
 }
 
-void
+static void
 report_keep_pools (struct agent *a, const json_t *list)
 {
   for (unsigned p = a->facts.n_pools; p-- > 0;) {

@@ -5,25 +5,49 @@
 #define RECORD_LIMIT 3000
 #define FRESH 5000
 
-static json_t *
-store (void *state)
+struct record_input {
+  char *text; /* of the pools file */
+  unsigned size;
+  bool repeated; /* the last write has failed */
+};
+
+static bool
+write_record (struct agent *a, const void *input, void *result)
 {
-  return json_pack ("[b]", claims_store (state));
+  const struct record_input *in = input;
+
+  return in->size > 0 && claims_write (a, in->text, in->repeated);
 }
 
+static bool
+start_recorder (struct watcher *w)
+{
+  static const struct job_kind kind = {
+      .name = "the record of a reset",
+      .run = write_record,
+      .input = {sizeof (struct record_input),
+                {ARRAY (struct record_input, text, size)}}};
+  /* A file that was not loaded yet must not be replaced. */
+  char *text = w->stored ? claims_format (w) : NULL;
+  bool started = work_try (
+      w, &w->recorder, &kind,
+      &(struct record_input){text, text ? (unsigned)strlen (text) + 1 : 0,
+                             w->store_at != 0});
+
+  free (text);
+  return started;
+}
+
+/* True if it has stored the record. */
 static bool
 await_recorder (struct watcher *w, int64_t limit)
 {
   int64_t until = machine_now () + limit;
-  json_t *result = NULL;
-  bool stored;
 
-  while (w->recorder.id && !machine_job_has_ended (&w->recorder, &result) &&
+  while (w->recorder.job.id && !work_has_ended (w, &w->recorder) &&
          machine_now () < until)
     machine_sleep (10);
-  stored = json_is_true (json_array_get (result, 0));
-  json_decref (result);
-  return stored;
+  return w->recorder.result != NULL;
 }
 
 /* In a job, since the system disk may hang.  False if the reset has to wait. */
@@ -34,8 +58,7 @@ record (struct watcher *w)
 
   await_recorder (w, 0);
   w->reset_at = machine_calendar ();
-  stored = !w->recorder.id &&
-           machine_start_job (&w->recorder, store, w, false) &&
+  stored = !w->recorder.job.id && start_recorder (w) &&
            await_recorder (w, RECORD_LIMIT);
   if (stored || machine_uptime () >= TL_UNRECORDED_AFTER)
     return true;
@@ -105,7 +128,7 @@ reset_machine (struct watcher *w, enum tl_reason reason)
   tl_log (
       TL_WARNING,
       "not resetting this machine: the state of a node or pool has changed");
-  machine_cancel_job (&w->recorder);
+  machine_cancel_job (&w->recorder.job);
   w->reset_at = last;
   if (limited && w->stored)
     w->stored[0] = '\0'; /* the file has the reset */

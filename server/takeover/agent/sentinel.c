@@ -81,12 +81,10 @@ is_done (const struct agent *a, const volatile struct pulse *pulse,
           (int64_t)a->node.own.age + TURN < machine_now () - *ended_at);
 }
 
-static json_t *
-keep_watch (void *state)
+static bool
+keep_watch (struct agent *a, const void *input, void *result)
 {
-  const struct watcher *w = state;
-  volatile struct pulse *pulse = w->sentinel.pulse;
-  struct agent *a = w->a;
+  volatile struct pulse *pulse = *(volatile struct pulse *const *)input;
   struct tl_hang *hang = &a->facts.hang;
   int64_t ended_at = 0;
   uint64_t looked_at = machine_now ();
@@ -114,7 +112,7 @@ keep_watch (void *state)
       machine_reset ();
   }
   machine_watchdog (pulse->device, 0);
-  return json_array ();
+  return true;
 }
 
 /* ---- In the watcher ---- */
@@ -161,16 +159,17 @@ tell (struct watcher *w, volatile struct pulse *pulse)
 void
 sentinel_turn (struct watcher *w)
 {
+  static const struct job_kind kind = {.name = "the sentinel",
+                                       .run = keep_watch,
+                                       .input = {sizeof (struct pulse *)}};
   struct sentinel *s = &w->sentinel;
-  json_t *result;
 
   if (!s->pulse)
     s->pulse = machine_shared_memory (sizeof *s->pulse);
   sentinel_beat (w);
   tell (w, s->pulse);
-  if (s->job.id && machine_job_has_ended (&s->job, &result)) {
-    s->was_killed = !result;
-    json_decref (result);
+  if (work_has_ended (w, &s->work)) {
+    s->was_killed = !s->work.result;
     s->pulse->watchdog = WATCHDOG_NONE;
   }
   if (s->watchdog != s->pulse->watchdog) {
@@ -178,11 +177,11 @@ sentinel_turn (struct watcher *w)
     tl_log (s->watchdog == WATCHDOG_UNUSABLE ? TL_WARNING : TL_INFO,
             "watchdog: %s", words[s->watchdog]);
   }
-  if (s->job.id || !(s->pulse->wanted || s->was_killed) || w->now < s->start_at)
+  if (s->work.job.id || !(s->pulse->wanted || s->was_killed) ||
+      w->now < s->start_at)
     return;
   s->start_at = w->now + TURN;
-  if (!machine_start_job (&s->job, keep_watch, w, false))
-    tl_log (TL_ERROR, "cannot start a process: %m");
+  work_start (w, &s->work, &kind, &s->pulse);
 }
 
 void

@@ -81,37 +81,36 @@ look_at_links (struct watcher *w)
   return links;
 }
 
-static json_t *
-seek_holder (void *state)
+static bool
+seek_holder (struct agent *a, const void *input, void *result)
 {
-  struct agent *a = ((struct watcher *)state)->a;
-
-  return json_pack ("[o]",
-                    tl_json_string (pools_are_held (a) ? a->holder : ""));
+  if (pools_are_held (a))
+    memcpy (result, a->holder, sizeof a->holder);
+  return true;
 }
 
 /* The search may wait behind a process that hangs, so it is a job. */
 static void
 look_for_holder (struct watcher *w)
 {
-  static const struct job_kind kind = {"the search for a pool's users",
-                                       seek_holder, PATIENCE, false};
-  json_t *result;
+  static const struct job_kind kind = {.name = "the search for a pool's users",
+                                       .run = seek_holder,
+                                       .result = {sizeof w->a->holder},
+                                       .limit = PATIENCE};
 
-  if (work_has_ended (w, &w->seeker, &result)) {
-    const char *holder = json_string_value (json_array_get (result, 0)) ?: "";
+  if (work_has_ended (w, &w->seeker)) {
+    const char *holder = w->seeker.result ?: "";
 
     if (holder[0] && strcmp (holder, w->held_by) != 0)
       tl_log (TL_WARNING, "a pool is busy, and cannot move: %s", holder);
     if (holder[0])
       snprintf (w->held_by, sizeof w->held_by, "%s", holder);
     tl_served_note_holder (&w->a->facts.way, holder[0], w->now);
-    json_decref (result);
   }
   if (!w->seeker.job.id && !w->a->facts.busy &&
       w->now >= w->seeker.began + SEEK_EVERY &&
       tl_served_seeks_holder (&w->a->facts))
-    work_start (w, &w->seeker, &kind);
+    work_start (w, &w->seeker, &kind, NULL);
 }
 
 void

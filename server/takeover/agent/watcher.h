@@ -4,9 +4,9 @@
 #ifndef TWINLOG_AGENT_WATCHER_H
 #define TWINLOG_AGENT_WATCHER_H
 
+#include "agent/jobs.h"
 #include "agent/logs.h"
 #include "agent/proof.h"
-#include "agent/require_send.h"
 #include "agent/timer.h"
 
 /* Milliseconds. */
@@ -15,21 +15,19 @@
 #define STORE_AGAIN 10000 /* after a record could not be written */
 #define IN_FLIGHT 60000   /* a command without an answer may reach its disk */
 
-/* A job gets a copy of the watcher, and returns JSON.  One that is overdue may
- * still take effect, so it counts as running until it has ended.
- */
-struct job_kind {
-  const char *name;
-  job_function *function;
-  int64_t limit;
-  bool outwaits; /* see machine_start_job */
+/* A part of an array. */
+struct range {
+  unsigned first, n;
 };
 
-struct work {
-  const struct job_kind *kind;
-  struct job job;
-  int64_t began;
-  bool overdue;
+/* The devices of all imported pools, by zpool. */
+struct pool_devices {
+  struct devices_of_pool {
+    char name[POOL_NAME_SIZE];
+    struct range devices;
+  } * pools;
+  struct pool_device *devices;
+  unsigned n_pools, n_devices;
 };
 
 struct inspector {
@@ -46,7 +44,7 @@ struct inspector {
   bool valid;
   json_t *cache; /* what one inspection leaves for the next */
 
-  struct requirements own, received;
+  struct requirements own;
   int64_t scan_after; /* the disks must be scanned from then on, first */
   int64_t peer_first; /* until then, the serving machine inspects first */
 };
@@ -84,7 +82,7 @@ struct replayer {
   bool outdated;  /* they have changed since the job began */
   bool trusts;    /* a pass has left datasets out after an export ... */
   bool insists;   /* ... and ZFS has refused an offline since */
-  json_t *left;   /* by the last pass; NULL: there was none */
+  struct replay_result *last; /* NULL: there was no pass */
   int64_t due_at;
 };
 
@@ -105,7 +103,7 @@ struct noter {
 /* The signs of life of the pools and of NFS: hang.c. */
 struct hangs {
   uint64_t looked_at;
-  json_t *devices; /* of each pool by its name, from the survey */
+  struct pool_devices devices;            /* in the last survey */
   struct tl_pool_progress all[POOLS_MAX]; /* of these, for nfsd */
   struct tl_nfs_progress nfs;
   unsigned port;          /* of nfsd; 0: it is not called */
@@ -118,7 +116,7 @@ struct hangs {
 };
 
 struct sentinel {
-  struct job job;
+  struct work work;
   volatile struct pulse *pulse; /* shared with the job */
   bool was_killed;              /* so another one has to disarm the watchdog */
   int64_t start_at, others_at;
@@ -150,7 +148,8 @@ struct watcher {
   int64_t served_at; /* the end of the last attempt that succeeded */
 
   struct work surveyor;
-  bool surveyed; /* at least once */
+  struct survey *survey; /* the last one that has listed the pools */
+  bool surveyed;         /* at least once */
   bool scan_wanted;
   bool luns_wanted;  /* look for new LUNs, if a disk is missing */
   bool survey_stale; /* an attempt ran beside it */
@@ -172,12 +171,12 @@ struct watcher {
   char link[16]; /* a watch-link= that has existed */
   struct health services[SERVICES];
 
-  int64_t reset_at;    /* seconds of the calendar: the last reset by T4 or U4 */
-  struct job recorder; /* of that */
-  bool unrecordable;   /* the last one has failed */
-  char *stored;        /* the content of the claims file */
-  int64_t store_at;    /* after a failure */
-  int64_t order_at;    /* the same, for RECORD_MAINTENANCE */
+  int64_t reset_at; /* seconds of the calendar: the last reset by T4 or U4 */
+  struct work recorder; /* of that */
+  bool unrecordable;    /* the last one has failed */
+  char *stored;         /* the content of the claims file */
+  int64_t store_at;     /* after a failure */
+  int64_t order_at;     /* the same, for RECORD_MAINTENANCE */
   int64_t report_at;
   int64_t txg_at; /* no txg is stored before, since a write has failed */
 
@@ -190,20 +189,6 @@ struct watcher {
   struct hangs hangs;
   struct sentinel sentinel;
 };
-
-/* ---- jobs.c ---- */
-
-/* False while an attempt or a change of the logs needs the CPU and the pools.
- */
-bool work_may_start (const struct watcher *w);
-
-/* False, after a message, if there is no process for it. */
-bool work_start (struct watcher *w, struct work *work,
-                 const struct job_kind *kind);
-
-/* True once for each job.  *RESULT is the caller's, and NULL after a failure.
- */
-bool work_has_ended (struct watcher *w, struct work *work, json_t **result);
 
 /* ---- pace.c ---- */
 
@@ -247,7 +232,7 @@ void keys_of_report (const json_t *theirs, struct tl_agent_report *report);
 
 /* Start the job of F9 if the watcher is IDLE, and a disk needs it. */
 void keys_turn (struct watcher *w, bool idle);
-job_function refence; /* refence.c */
+extern const struct job_kind refence_job; /* refence.c */
 
 /* ---- release.c ---- */
 
@@ -291,7 +276,7 @@ void hang_report (const struct watcher *w, json_t *report);
 void hang_of_report (const json_t *theirs, struct tl_peer_seen *peer);
 
 /* In the survey, for DEVICES; and after the inspection of SUBJECT. */
-json_t *hang_devices (const struct listing *listing);
+struct pool_devices hang_devices (const struct listing *listing);
 void hang_inspect (const struct subject *subject, json_t *into);
 
 /* ---- reset.c ---- */
@@ -317,7 +302,7 @@ void write_through_turn (struct watcher *w, bool idle);
 void write_through_report (const struct watcher *w, json_t *report);
 
 /* In the survey: has an earlier agent left a log of LISTING offline? */
-enum tl_fact write_through_survey (const struct watcher *w,
+enum tl_fact write_through_survey (struct agent *a,
                                    const struct listing *listing);
 void write_through_take_survey (struct watcher *w, enum tl_fact found);
 
@@ -367,20 +352,11 @@ void imports_of_listing (struct agent *a, const struct listing *listing,
 json_t *imports_json (const struct tl_imports *imports);
 void imports_of_json (const json_t *object, struct tl_imports *imports);
 
-/* ---- survey_disks.c: the scan of pool P, from the survey to the watcher ----
- */
-
-json_t *survey_disks_json (const struct agent *a, unsigned p);
-void survey_take_disks (struct agent *a, unsigned p, json_t *scan);
-
 /* ---- inspector.c ---- */
 
 /* Start an inspection if one is due, and take its result if one has ended. */
 void inspector_turn (struct watcher *w);
 void inspector_soon (struct watcher *w);
-
-/* Does the serving machine use a disk that the last scan has not found? */
-bool inspector_lacks_disk (const struct watcher *w);
 
 /* Add the machine's findings to its REPORT. */
 void inspector_report (const struct watcher *w, json_t *report);
@@ -392,8 +368,14 @@ void state_findings (const struct watcher *w, json_t *report);
 
 void claims_load (struct watcher *w);
 
-/* If they have changed; durably.  False if that failed. */
-bool claims_store (struct watcher *w);
+/* The content of the file, to be freed. */
+char *claims_format (const struct watcher *w);
+
+/* Store TEXT durably.  A failure is logged unless it is REPEATED. */
+bool claims_write (const struct agent *a, const char *text, bool repeated);
+
+/* Store them if they have changed. */
+void claims_store (struct watcher *w);
 
 /* ---- pools_imported.c ---- */
 
@@ -411,13 +393,6 @@ void report_borrow_pools (struct agent *a);
 /* Tell the node, and through it the peer machine, what comes NEXT. */
 void report_send (struct watcher *w, struct tl_decision next);
 void report_soon (struct watcher *w);
-
-/* A pool's GUID, name, layout and spares; and the reverse: its index, or -1. */
-json_t *report_pool (const struct agent *a, unsigned p);
-int report_take_pool (struct agent *a, const json_t *entry);
-
-/* Forget the pools that are not in LIST, unless they are on this machine. */
-void report_keep_pools (struct agent *a, const json_t *list);
 
 /* ---- resize.c ---- */
 

@@ -5,6 +5,27 @@
 #define RETRY_MOST 30000
 #define ATTEMPT_LIMIT 900000
 
+struct attempt_input {
+  enum tl_goal goal;
+  bool flees; /* a move away from a hang must reach the export (U4) */
+};
+
+struct attempt_result {
+  bool done;     /* nothing is left for another attempt */
+  bool withdrew; /* a move has stopped the services, at least for a while */
+  /* As in struct agent. */
+  enum tl_reason obstacle;
+  bool waits, start_failed, share_failed;
+  char holder[256];
+
+  /* The attempt may have learnt new pools from the log. */
+  struct attempted_pool {
+    struct pool_entry entry;
+    bool usable;
+  } * pools;
+  unsigned n_pools;
+};
+
 int
 run_worker (struct agent *a, enum tl_goal goal)
 {
@@ -16,49 +37,53 @@ run_worker (struct agent *a, enum tl_goal goal)
   return goal_serve (a);
 }
 
-/* The worker tells the watcher of the pools that the log names, and of its
- * obstacle.  A move away from a hang must reach the export (U4).
- */
-static json_t *
-work (void *state)
+static bool
+run_attempt (struct agent *a, const void *input, void *result)
 {
-  struct watcher *w = state;
-  struct agent *a = w->a;
-  json_t *list = json_array ();
+  const struct attempt_input *in = input;
+  struct attempt_result *out = result;
   int status;
 
-  a->options.force = w->turn.flees;
-  status = run_worker (a, w->worker_goal);
-  for (unsigned p = 0; p < a->facts.n_pools; p++) {
-    json_t *entry = report_pool (a, p);
-
-    json_object_set_new (entry, "usable",
-                         json_boolean (a->pool_facts[p].usable));
-    json_array_append_new (list, entry);
-  }
-  return json_pack ("{s:o, s:b, s:i, s:b, s:b, s:b, s:b, s:o}", "pools", list,
-                    "done", status != TL_FAILED, "obstacle", (int)a->obstacle,
-                    "waits", a->waits, "start-failed", a->start_failed,
-                    "share-failed", a->share_failed, "withdrew",
-                    a->serves_again || status == TL_DONE, "holder",
-                    tl_json_string (a->holder));
+  a->options.force = in->flees;
+  status = run_worker (a, in->goal);
+  *out =
+      (struct attempt_result){.done = status != TL_FAILED,
+                              .withdrew = a->serves_again || status == TL_DONE,
+                              .obstacle = a->obstacle,
+                              .waits = a->waits,
+                              .start_failed = a->start_failed,
+                              .share_failed = a->share_failed};
+  memcpy (out->holder, a->holder, sizeof out->holder);
+  for (unsigned p = 0; p < a->facts.n_pools; p++)
+    *APPEND (out->pools, out->n_pools) =
+        (struct attempted_pool){pool_entry_of (a, p), a->pool_facts[p].usable};
+  return true;
 }
 
+static const struct job_kind attempt_job = {
+    .name = "the attempt",
+    .run = run_attempt,
+    .input = {sizeof (struct attempt_input)},
+    .result = {sizeof (struct attempt_result),
+               {ARRAY (struct attempt_result, pools, n_pools)}},
+    .limit = ATTEMPT_LIMIT};
+
 static void
-read_served (struct watcher *w, const json_t *result)
+take_pools (struct watcher *w, const struct attempt_result *result)
 {
-  json_t *list = json_object_get (result, "pools"), *entry;
-  size_t i;
+  uint64_t guids[POOLS_MAX];
 
-  json_array_foreach (list, i, entry) {
-    int p = report_take_pool (w->a, entry);
+  for (unsigned i = 0; i < result->n_pools; i++) {
+    int p = pools_add_entry (w->a, &result->pools[i].entry);
 
-    if (p != -1 && status_is_true (entry, "usable"))
+    guids[i] = result->pools[i].entry.guid;
+    if (p != -1 && result->pools[i].usable)
       w->a->pools[p].served = w->a->pools[p].listed =
           w->a->pool_facts[p].identified = true;
   }
-  if (list && w->worker_goal == TL_GOAL_FOLLOW)
-    report_keep_pools (w->a, list);
+  /* Only an attempt to serve has read the log, which names all pools. */
+  if (w->worker_goal == TL_GOAL_FOLLOW)
+    pools_keep (w->a, guids, result->n_pools);
 }
 
 /* It got its log on the volume, or was imported by another process. */
@@ -89,8 +114,7 @@ look_at_duty (struct watcher *w)
 void
 start_worker (struct watcher *w, enum tl_goal goal)
 {
-  static const struct job_kind kind = {"the attempt", work, ATTEMPT_LIMIT,
-                                       false};
+  const struct attempt_input input = {goal, w->turn.flees};
   struct agent *a = w->a;
   bool recent = w->now < w->scanned_at + PATIENCE &&
                 a->facts.fence == TL_FENCE_RESERVATION;
@@ -102,7 +126,7 @@ start_worker (struct watcher *w, enum tl_goal goal)
   a->beside_survey = w->surveyor.job.id != 0;
   for (unsigned p = 0; p < a->facts.n_pools; p++)
     a->pools[p].fresh = a->pools[p].fresh && recent;
-  if (!work_start (w, &w->worker, &kind))
+  if (!work_start (w, &w->worker, &attempt_job, &input))
     return;
   w->withdrawn = w->node_changed = false;
   for (unsigned p = 0; p < a->facts.n_pools; p++) {
@@ -112,14 +136,14 @@ start_worker (struct watcher *w, enum tl_goal goal)
 }
 
 static void
-note_attempt (struct watcher *w, const json_t *result)
+note_attempt (struct watcher *w, const struct attempt_result *result)
 {
-  w->obstacle = (enum tl_reason)number_in (result, "obstacle");
-  w->turn.start_failed = status_is_true (result, "start-failed");
-  w->turn.share_failed = status_is_true (result, "share-failed");
-  w->turn.waits = status_is_true (result, "waits");
+  w->obstacle = result->obstacle;
+  w->turn.start_failed = result->start_failed;
+  w->turn.share_failed = result->share_failed;
+  w->turn.waits = result->waits;
   w->turn.tried = w->turn.primary;
-  w->turn.unserved = !status_is_true (result, "done");
+  w->turn.unserved = !result->done;
   if (!w->turn.unserved) {
     w->served_at = w->now;
     w->retry.pause = 0;
@@ -132,25 +156,25 @@ note_attempt (struct watcher *w, const json_t *result)
 void
 reap_worker (struct watcher *w)
 {
-  json_t *result;
+  /* A worker that was killed may have stopped the services. */
+  static const struct attempt_result killed = {.withdrew = true};
+  const struct attempt_result *result;
 
-  if (!work_has_ended (w, &w->worker, &result))
+  if (!work_has_ended (w, &w->worker))
     return;
-  read_served (w, result);
+  result = w->worker.result ?: &killed;
+  if (result != &killed)
+    take_pools (w, result);
   survey_soon (w, SURVEY_POOLS);
   look_at_disks_soon (w, 0);
-  if (w->worker_goal == TL_GOAL_FOLLOW)
+  if (w->worker_goal == TL_GOAL_FOLLOW) {
     note_attempt (w, result);
-  else {
-    const char *holder = text_in (result, "holder");
-
-    if (holder[0])
-      snprintf (w->held_by, sizeof w->held_by, "%s", holder);
-    tl_served_note_moved (&w->a->facts.way,
-                          !result || status_is_true (result, "withdrew"),
-                          holder[0], w->now);
+    return;
   }
-  json_decref (result);
+  if (result->holder[0])
+    memcpy (w->held_by, result->holder, sizeof w->held_by);
+  tl_served_note_moved (&w->a->facts.way, result->withdrew, result->holder[0],
+                        w->now);
 }
 
 void

@@ -55,19 +55,33 @@ ended (struct watcher *w, enum tl_obstacle obstacle)
   report_soon (w);
 }
 
-static json_t *
-change (void *state)
-{
-  struct watcher *w = state;
-  const struct changer *c = &w->changer;
-  struct change change = {
-      .a = w->a,
-      .news = c->news,
-      .yields = true,
-      .facts = {.goal = c->rules.running, .repeats = c->rules.repeats}};
+struct change_input {
+  enum tl_logs_goal goal;
+  bool repeats;
+  struct logs_news *news; /* shared */
+};
 
-  return json_pack ("[i]", (int)logs_change (&change));
+static bool
+run_change (struct agent *a, const void *input, void *result)
+{
+  const struct change_input *in = input;
+  enum tl_obstacle *obstacle = result;
+  struct change change = {.a = a,
+                          .news = in->news,
+                          .yields = true,
+                          .facts = {.goal = in->goal, .repeats = in->repeats}};
+
+  *obstacle = logs_change (&change);
+  return true;
 }
+
+static const struct job_kind change_job = {
+    .name = "the change of the logs",
+    .run = run_change,
+    .input = {sizeof (struct change_input)},
+    .result = {sizeof (enum tl_obstacle)},
+    .limit = LOGS_LIMIT,
+    .outwaits = true};
 
 static enum tl_obstacle
 obstacle_of (const struct watcher *w)
@@ -98,20 +112,19 @@ state_of (const struct watcher *w)
 }
 
 enum tl_fact
-write_through_survey (const struct watcher *w, const struct listing *listing)
+write_through_survey (struct agent *a, const struct listing *listing)
 {
-  if (w->a->facts.fence == TL_FENCE_OFF || w->changer.unrestored)
+  if (a->facts.fence == TL_FENCE_OFF)
     return TL_NO;
-  for (unsigned p = 0; p < w->a->facts.n_pools; p++) {
-    struct log_count count =
-        listing_count_logs (listing, w->a->pools[p].is.name);
+  for (unsigned p = 0; p < a->facts.n_pools; p++) {
+    struct log_count count = listing_count_logs (listing, a->pools[p].is.name);
 
     if (count.open + count.offline < count.all)
       return TL_YES;
   }
   for (unsigned i = 0; i < listing->n; i++)
     if (listing->leaves[i].class == VDEV_LOG && listing->leaves[i].offline)
-      return logs_are_noted (w->a);
+      return logs_are_noted (a);
   return TL_NO;
 }
 
@@ -148,23 +161,20 @@ look_at_requests (struct watcher *w)
 void
 write_through_turn (struct watcher *w, bool idle)
 {
-  static const struct job_kind kind = {"the change of the logs", change,
-                                       LOGS_LIMIT, true};
+
   struct changer *c = &w->changer;
   struct tl_takeover facts = w->a->facts;
   enum tl_cause cause = c->rules.cause;
   enum tl_logs_goal goal;
-  json_t *result;
 
   if (!c->news)
     c->news = machine_shared_memory (sizeof *c->news);
   c->unrestored = w->turn.primary && (c->unrestored || c->news->changes ||
                                       facts.node.mark.kind != TL_MARK_NONE);
-  if (work_has_ended (w, &c->work, &result)) {
-    ended (w, result ? (enum tl_obstacle)json_integer_value (
-                           json_array_get (result, 0))
-                     : TL_OBSTACLE_BUSY);
-    json_decref (result);
+  if (work_has_ended (w, &c->work)) {
+    const enum tl_obstacle *obstacle = c->work.result;
+
+    ended (w, obstacle ? *obstacle : TL_OBSTACLE_BUSY);
   }
   write_through_facts (w->a, &c->rules);
   look_at_requests (w);
@@ -173,7 +183,10 @@ write_through_turn (struct watcher *w, bool idle)
   if (c->rules.cause != TL_CAUSE_NONE && cause == TL_CAUSE_NONE &&
       !facts.node.drained)
     inform ("changing to write-through: %s", tl_cause_text (c->rules.cause));
-  if (goal != TL_LOGS_KEEP && !work_start (w, &c->work, &kind))
+  if (goal != TL_LOGS_KEEP &&
+      !work_start (
+          w, &c->work, &change_job,
+          &(struct change_input){c->rules.running, c->rules.repeats, c->news}))
     ended (w, TL_OBSTACLE_BUSY);
   if (c->state != state_of (w)) {
     c->state = state_of (w);

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 
 #define JOBS_MAX 16
@@ -25,6 +26,33 @@ watch_exit (pid_t child)
     exits[n_exits++] = (struct pollfd){fd, POLLIN, 0};
 }
 
+/* The size comes first, so that a result that was cut short shows. */
+static bool
+write_result (int channel, struct bytes result)
+{
+  struct iovec parts[] = {{&result.size, sizeof result.size},
+                          {result.data, result.size}};
+
+  return result.data && writev (channel, parts, 2) ==
+                            (ssize_t)(sizeof result.size + result.size);
+}
+
+static void *
+read_result (int channel)
+{
+  size_t size;
+  void *data;
+
+  if (pread (channel, &size, sizeof size, 0) != sizeof size ||
+      lseek (channel, 0, SEEK_END) != (off_t)(sizeof size + size))
+    return NULL;
+  data = malloc (size ?: 1);
+  if (data && pread (channel, data, size, sizeof size) == (ssize_t)size)
+    return data;
+  free (data);
+  return NULL;
+}
+
 bool
 machine_start_job (struct job *job, job_function *function, void *state,
                    bool outwaits)
@@ -38,8 +66,7 @@ machine_start_job (struct job *job, job_function *function, void *state,
     jobs_close ();
     if (outwaits)
       here.options.timeout = 0;
-    _exit (json_dumpfd (function (state), channel, 0) == 0 ? TL_DONE
-                                                           : TL_FAILED);
+    _exit (write_result (channel, function (state)) ? TL_DONE : TL_FAILED);
   }
   job->id = child == -1 ? 0 : child;
   watch_exit (child);
@@ -47,12 +74,13 @@ machine_start_job (struct job *job, job_function *function, void *state,
 }
 
 bool
-machine_job_has_ended (struct job *job, json_t **result)
+machine_job_has_ended (struct job *job, void **result)
 {
   if (waitpid (job->id, NULL, WNOHANG) == 0)
     return false;
   job->id = 0;
-  *result = task_result (job->channel);
+  *result = read_result (job->channel);
+  close (job->channel);
   return true;
 }
 

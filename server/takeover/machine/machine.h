@@ -62,10 +62,11 @@ enum watchdog_state machine_watchdog (int device, int64_t limit);
 /* Set *TXG as in struct tl_pool_progress.  TL_NO: ZFS keeps no history. */
 enum tl_fact machine_pending_txg (const char *pool, uint64_t *txg);
 
-/* DEVICES has the paths of a pool as keys, with true if it needs their writes.
- * The disk that was AWAITED stays so until it completes a request.
+/* Of the N DEVICES of a pool, the one that was AWAITED stays so until it
+ * completes a request.
  */
-struct tl_pool_work machine_pool_work (json_t *devices,
+struct tl_pool_work machine_pool_work (const struct pool_device *devices,
+                                       unsigned n,
                                        struct tl_awaited_disk awaited);
 
 /* What has become of the last call to the kernel's NFS server?  Unless that is
@@ -83,8 +84,10 @@ struct tl_nfs_seen machine_call_nfs (unsigned port);
 bool machine_start_job (struct job *job, job_function *function, void *state,
                         bool outwaits);
 
-/* If the job has ended, *RESULT is the caller's; NULL after a failure. */
-bool machine_job_has_ended (struct job *job, json_t **result);
+/* If the job has ended, *RESULT is the DATA that its function has returned, to
+ * be freed; NULL after a failure.
+ */
+bool machine_job_has_ended (struct job *job, void **result);
 
 /* It may take any time to end. */
 void machine_cancel_job (const struct job *job);

@@ -145,16 +145,16 @@ rank (struct tl_awaited_disk disk, struct tl_awaited_disk last)
 
 /* A device that is gone does no work. */
 struct tl_pool_work
-machine_pool_work (json_t *devices, struct tl_awaited_disk awaited)
+machine_pool_work (const struct pool_device *devices, unsigned n,
+                   struct tl_awaited_disk awaited)
 {
   uint64_t cpu =
       kernel_threads_time (WORDS ("txg_sync", "dp_sync_taskq", "z_wr_iss",
                                   "z_fr_iss", "z_metaslab", "metaslab_group"));
   struct tl_pool_work work = {.known = cpu > 0, .cpu = cpu / 1000};
-  const json_t *needed;
-  const char *path;
 
-  json_object_foreach (devices, path, needed) {
+  for (unsigned i = 0; i < n; i++) {
+    const char *path = devices[i].path;
     struct tl_awaited_disk disk;
     struct counts counts;
 
@@ -168,7 +168,7 @@ machine_pool_work (json_t *devices, struct tl_awaited_disk awaited)
     disk = (struct tl_awaited_disk){++work.disks, counts.of[READS] +
                                                       counts.of[WRITES] +
                                                       counts.of[DISCARDS]};
-    if (counts.writing && json_is_true (needed) &&
+    if (counts.writing && devices[i].needed &&
         (!work.awaited.number ||
          rank (disk, awaited) < rank (work.awaited, awaited)))
       work.awaited = disk;

@@ -69,7 +69,13 @@ struct job {
   int channel; /* private */
 };
 
-typedef json_t *job_function (void *state);
+/* Allocated bytes.  DATA is NULL after a failure. */
+struct bytes {
+  void *data;
+  size_t size;
+};
+
+typedef struct bytes job_function (void *state);
 
 #define VOLUME_LOCK "lock"
 #define LOGS_LOCK "logs"
@@ -239,6 +245,12 @@ struct pool_state {
   enum tl_fact named;
   uint64_t serial; /* changes with each import */
   char health[PROPERTY_SIZE];
+};
+
+/* A leaf vdev that is not on the volume. */
+struct pool_device {
+  char path[DISK_PATH_SIZE];
+  bool needed; /* a transaction group waits for its writes */
 };
 
 struct import_order {

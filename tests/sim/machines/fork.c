@@ -1,14 +1,14 @@
 /* What fork(2) gives a job: its own copy of all that it may read or change. */
-#include "agent/watcher.h"
+#include "agent/jobs.h"
 #include "fork.h"
 
 #define COPY(array, n) heap_copy (array, (n) * sizeof *(array))
 
 void *
-fork_copy (const void *watcher)
+fork_copy (const void *state)
 {
-  struct watcher *w = heap_copy (watcher, sizeof *w);
-  struct agent *a = w->a = COPY (w->a, 1);
+  struct job_start *start = heap_copy (state, sizeof *start);
+  struct agent *a = start->a = COPY (start->a, 1);
 
   a->facts.pools = a->pool_facts;
   a->facts.others = a->others.facts;
@@ -20,24 +20,22 @@ fork_copy (const void *watcher)
     a->pool_facts[p].leaves = is->leaves = COPY (is->leaves, is->n);
     layout->entries = COPY (layout->entries, layout->n);
   }
-  if (w->stored)
-    w->stored = COPY (w->stored, strlen (w->stored) + 1);
+  start->input.data = heap_copy (start->input.data, start->input.size);
   json_incref (a->node.own.json);
   json_incref (a->node.peer.json);
-  json_incref (w->inspector.cache);
-  json_incref (w->replayer.left);
-  w->inspector.received.list = json_copy (w->inspector.received.list);
-  return w;
+  a->required.list = json_copy (a->required.list);
+  return start;
 }
 
 /* Only what is large: the rest ends with the seed. */
 void
-fork_free (void *watcher)
+fork_free (void *state)
 {
-  struct watcher *w = watcher;
+  struct job_start *start = state;
 
-  pools_remove_all (w->a);
-  node_status_clear (&w->a->node);
-  free (w->a);
-  free (w);
+  pools_remove_all (start->a);
+  node_status_clear (&start->a->node);
+  free (start->a);
+  free (start->input.data);
+  free (start);
 }

@@ -10,7 +10,7 @@ void heap_reset (void);
 void *heap_copy (const void *memory, size_t size);
 
 /* fork.c: the state that a job gets. */
-void *fork_copy (const void *watcher);
-void fork_free (void *watcher);
+void *fork_copy (const void *state);
+void fork_free (void *state);
 
 #endif

@@ -175,7 +175,7 @@ machine_power_off (const char *command, int64_t limit)
 static int
 run_job (void *state)
 {
-  self.process->result = self.process->job (state);
+  self.process->result = self.process->job (state).data;
   fork_free (state);
   return 0;
 }
@@ -206,7 +206,7 @@ machine_start_job (struct job *job, job_function *function, void *state,
 }
 
 bool
-machine_job_has_ended (struct job *job, json_t **result)
+machine_job_has_ended (struct job *job, void **result)
 {
   struct process *child = &self.system->processes[job->channel];
 

@@ -31,12 +31,12 @@ machine_pending_txg (const char *pool, uint64_t *txg)
 
 /* A slow disk completes one request in half a minute. */
 struct tl_pool_work
-machine_pool_work (json_t *devices, struct tl_awaited_disk awaited)
+machine_pool_work (const struct pool_device *devices, unsigned n,
+                   struct tl_awaited_disk awaited)
 {
   uint64_t now = self.sim->now, trickle = now / (30 * SECOND);
-  struct tl_pool_work work = {.known = json_object_size (devices) > 0 &&
-                                       ailment () != SLOW_UNCOUNTED,
-                              .disks = (unsigned)json_object_size (devices),
+  struct tl_pool_work work = {.known = n > 0 && ailment () != SLOW_UNCOUNTED,
+                              .disks = n,
                               .reads = self.machine->condition.reads,
                               .cpu = ailment () == SLOW_CPU ? now : now / 100};
 

@@ -49,7 +49,7 @@ struct process {
   struct options options;
   bool dismissed; /* a sentinel's watcher was stopped on request */
   job_function *job;
-  json_t *result;
+  void *result;
   struct process *attach;
   uint64_t command; /* that the node has yet to answer ... */
   int answer;       /* ... and its status */

@@ -44,26 +44,26 @@ END_TEST
 START_TEST (work_of_the_disks)
 {
   struct tl_pool_work work = {0};
-  json_t *devices;
+  struct pool_device devices[] = {{.needed = true}, {.needed = true}};
 
   begin ();
-  devices = json_pack ("{s:b, s:b}", host_path ("/one"), true,
-                       host_path ("/nvme0n1p1"), true);
-  ck_assert (!machine_pool_work (devices, work.awaited).known);
+  snprintf (devices[0].path, DISK_PATH_SIZE, "%s", host_path ("/one"));
+  snprintf (devices[1].path, DISK_PATH_SIZE, "%s", host_path ("/nvme0n1p1"));
+  ck_assert (!machine_pool_work (devices, 2, work.awaited).known);
   put ("/one", "");
   put ("/sys/class/block/one-file/stat", "  1 2 3 4 5 6 7 8 9 10 11 12 13\n");
-  work = machine_pool_work (devices, work.awaited);
+  work = machine_pool_work (devices, 2, work.awaited);
   ck_assert (work.known && work.disks == 1 && work.reads == 1 + 12 &&
              work.writes == 5 && work.sectors == 7 && work.cpu == 7);
   put ("/nvme0n1p1", "");
   put ("/sys/class/block/nvme0n1p1-file/stat", "0 0 0 0 0 0 0 0 0 0 0 0 0\n");
-  ck_assert (!machine_pool_work (devices, work.awaited).known);
+  ck_assert (!machine_pool_work (devices, 2, work.awaited).known);
 
   put ("/sys/class/block/nvme0c0n1/stat", "100\n");
   put ("/sys/class/block/nvme0c1n1/stat", "200\n");
   put ("/sys/class/block/nvme0c1n11/stat", "400\n");
   put ("/sys/class/block/one-file/inflight", "       3        0\n");
-  work = machine_pool_work (devices, work.awaited);
+  work = machine_pool_work (devices, 2, work.awaited);
   ck_assert (work.known && work.reads == 313 && work.awaited.number == 0);
 
   /* A disk that works yields to one that does not. */
@@ -71,10 +71,9 @@ START_TEST (work_of_the_disks)
   put ("/sys/class/block/nvme0c0n1/inflight", "       0        1\n");
   for (unsigned i = 0; i < 4; i++) {
     put ("/sys/class/block/one-file/stat", i % 2 ? "1\n" : "2\n");
-    work = machine_pool_work (devices, work.awaited);
+    work = machine_pool_work (devices, 2, work.awaited);
     ck_assert_uint_eq (work.awaited.number, i == 0 ? 1 : 2);
   }
-  json_decref (devices);
 }
 END_TEST
 
