@@ -64,8 +64,7 @@ set_verdict (json_t *takeover, const char *verdict, const char *reason,
 static void
 add_own_warnings (const struct tl_node_config *config, json_t *takeover)
 {
-  json_t *found = json_pack ("{s:{}}", "findings"), *detail;
-  const char *word;
+  struct inspection *found = allocate (1, sizeof *found);
   struct others others;
   struct ucred who;
   char line[1024];
@@ -78,22 +77,22 @@ add_own_warnings (const struct tl_node_config *config, json_t *takeover)
     others_find (&others, config->volume, NULL);
     if (others.unknown[0])
       inspect_found (found, TL_FINDING_UNKNOWN_VOLUME, "%s", others.unknown);
-    if (number_in (found, "host-id") == 0)
+    if (found->is.host_id == 0)
       inspect_found (found, TL_FINDING_NO_HOST_ID, "%s", "");
   }
-  json_object_foreach (json_object_get (found, "findings"), word, detail) {
-    enum tl_finding finding = tl_finding_of_word (word);
+  TL_FOR_FINDINGS (finding, &found->is.found.set) {
+    const char *word = tl_finding_word (finding);
 
     if (finding == TL_FINDING_ARBITER_LOST)
       continue; /* the check of the node's start has said so */
     tl_finding_line (finding, config->volume, config->node,
-                     json_string_value (detail), line, sizeof line);
+                     found->details[finding], line, sizeof line);
     json_array_append_new (json_object_get (takeover, "warnings"),
                            json_pack ("{s:s, s:s, s:o}", "reason", word, "node",
                                       config->node, "text",
                                       tl_json_string (line)));
   }
-  json_decref (found);
+  free (found);
 }
 
 static void

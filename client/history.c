@@ -28,6 +28,14 @@ select_events (const json_t *entries)
   return ordered;
 }
 
+static bool
+records_events (const json_t *node)
+{
+  struct takeover_status is = takeover_status_of (node);
+
+  return report_events (&is.own) != NULL;
+}
+
 /* What the list may lack. */
 static void
 add_gaps (json_t *notes, const char *control, const char *volume)
@@ -38,10 +46,10 @@ add_gaps (json_t *notes, const char *control, const char *volume)
 
   if (!node)
     gap = "the node gives no status, so recent events may be missing";
-  else if (!is.own.events)
+  else if (!report_events (&is.own))
     gap = "no events are recorded here: twinlog-pools@ does not run, or was "
           "started by an earlier release";
-  else if (!is.peer.events)
+  else if (!report_events (&is.peer))
     gap = "the other machine sends no events now, so its latest are missing";
   if (gap)
     json_array_append_new (notes, json_sprintf ("%s: %s", volume, gap));
@@ -194,7 +202,7 @@ command_test_alert (const struct arguments *arguments)
     status = command_complain (TL_FAILED, "%s", error);
   else
     status = send_test (&(struct alert){&file.config, events, node});
-  if (status == TL_DONE && !takeover_status_of (node).own.events)
+  if (status == TL_DONE && !records_events (node))
     printf ("warning: real alerts need twinlog-pools@%s of this release, which "
             "does not report now\n",
             volume);

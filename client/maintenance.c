@@ -47,23 +47,16 @@ check_maintenance (const struct arguments *arguments, char *error,
                           arguments->setting);
 }
 
-static struct tl_maintenance_order
-order_of (const struct machine_report *report)
-{
-  return tl_report_order (json_object_get (report->json, TL_ORDER_KEY));
-}
-
 static bool
-is_earlier (const struct machine_report *report)
+is_earlier (const struct tl_agent_report *report)
 {
-  return report->fresh && report->has_step &&
-         !json_object_get (report->json, TL_ORDER_KEY);
+  return report_is_fresh (report) && report->has_step && !report->has_order;
 }
 
 static int64_t
-seconds_left (const struct machine_report *report)
+seconds_left (const struct tl_agent_report *report)
 {
-  int64_t left = (int64_t)order_of (report).left - report->age;
+  int64_t left = (int64_t)report->order.left - (int64_t)report->age;
 
   return left > 0 ? (left + 500) / 1000 : 0;
 }
@@ -110,15 +103,13 @@ show (const struct takeover_status *is, int64_t seconds, bool both)
 static int
 show_state (const struct takeover_status *is)
 {
-  if (!is->own.fresh || !is->own.has_step)
+  if (!report_is_fresh (&is->own) || !is->own.has_step)
     return command_complain (TL_FAILED,
                              "twinlog-pools does not report on this machine: "
                              "run systemctl start twinlog-pools@%s, or ask on "
                              "the peer",
                              is->volume.name);
-  return show (
-      is, seconds_left (&is->own),
-      status_is_true (json_object_get (is->own.json, "maintenance"), "peer"));
+  return show (is, seconds_left (&is->own), is->own.maintenance.peer);
 }
 
 /* The agent's reply, or NULL after a message. */
@@ -158,14 +149,13 @@ give_order (const char *volume, uint64_t seconds)
 static bool
 is_settled (const struct takeover_status *is, uint64_t number)
 {
-  const json_t *lasting = json_object_get (is->own.json, "maintenance");
 
-  if (order_of (&is->own).number != number)
-    return order_of (&is->own).number > number;
+  if (is->own.order.number != number)
+    return is->own.order.number > number;
   if (!is->volume.facts.connected || is_earlier (&is->peer))
     return true;
-  return lasting ? status_is_true (lasting, "peer")
-                 : order_of (&is->peer).number == number;
+  return is->own.maintenance.reported ? is->own.maintenance.peer
+                                      : is->peer.order.number == number;
 }
 
 /* The last status; NULL if the node does not answer. */
@@ -207,12 +197,12 @@ change_state (const struct arguments *arguments, const char *volume)
   number = decimal_in (reply, "number");
   node = await_peer (arguments, number);
   is = takeover_status_of (node);
-  if (order_of (&is.own).number > number)
+  if (is.own.order.number > number)
     status = command_complain (TL_FAILED,
                                "another twinlog maintenance has replaced this "
                                "one: see twinlog maintenance %s",
                                volume);
-  else if (order_of (&is.peer).number != number &&
+  else if (is.peer.order.number != number &&
            (seconds || !is_earlier (&is.peer)))
     status = command_complain (TL_FAILED, "%s on this machine; the peer %s",
                                state, peer_obstacle (&is));

@@ -53,17 +53,17 @@ static bool
 is_cut_off (struct request *r, const json_t *node)
 {
   struct takeover_status is = takeover_status_of (node);
-  struct machine_report serving = serving_report (&is);
-  bool here = !is.own.knows_write_through;
+  struct tl_agent_report serving = serving_report (&is);
+  bool here = !report_is_fresh (&is.own) || !is.own.write_through.reported;
   const char *name = here ? is.volume.node : is.volume.peer;
 
-  if (!here && serving.knows_write_through)
+  if (!here && serving.write_through.reported)
     return false;
   if (!here && is.volume.facts.peer_role != TL_PRIMARY)
     return command_explain (true, r->why, sizeof r->why,
                             "this node is not connected to a primary: run the "
                             "command on the serving machine");
-  if (here ? is.own.fresh : serving.fresh)
+  if (here ? report_is_fresh (&is.own) : report_is_fresh (&serving))
     return command_explain (true, r->why, sizeof r->why,
                             "twinlog-pools on %s runs an earlier release: see "
                             "\"Upgrading\" in twinlog-guide(7)",
@@ -80,9 +80,10 @@ judge (struct request *r, const json_t *node)
 {
   struct takeover_status status = takeover_status_of (node);
   const struct write_through_status *is = &status.write_through;
-  struct machine_report serving = serving_report (&status);
-  uint64_t seen = status.volume.facts.role == TL_PRIMARY ? serving.request
-                                                         : serving.peer_request;
+  struct tl_agent_report serving = serving_report (&status);
+  uint64_t seen = status.volume.facts.role == TL_PRIMARY
+                      ? serving.write_through.request
+                      : serving.write_through.peer_request;
   const json_t *words = json_object_get (node, KEY);
   const char *text = command_word (words, "text");
 

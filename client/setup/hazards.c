@@ -93,11 +93,10 @@ print_item (const char *text)
 }
 
 static void
-print_finding (const json_t *into, enum tl_finding finding)
+print_finding (const struct inspection *into, enum tl_finding finding)
 {
   const struct tl_finding_row *row = &tl_finding_table[finding];
-  json_t *each = json_object_get (json_object_get (into, "each"), row->word),
-         *value;
+  json_t *each = json_object_get (into->each, row->word), *value;
   const char *detail;
 
   if (!each)
@@ -164,10 +163,9 @@ print_needs (const json_t *list)
 }
 
 static void
-refuse_fstab (const struct setup_job *job, const json_t *into)
+refuse_fstab (const struct setup_job *job, const struct inspection *into)
 {
-  const char *detail = string_in (json_object_get (into, "findings"),
-                                  tl_finding_word (TL_FINDING_FSTAB));
+  const char *detail = inspect_detail (into, TL_FINDING_FSTAB);
   char line[SETUP_LINE], clean[SETUP_LINE];
 
   if (!detail)
@@ -189,12 +187,12 @@ setup_name_hazards (struct setup_job *job, unsigned changes)
                             .share = ZFS_SHARE,
                             .unadopted = changes != 0,
                             .config = &job->parameters.config};
-  const struct requiring r = {
-      .m = &m,
-      .into = json_pack ("{s:{}, s:{}, s:{}}", "findings", "each", "cache"),
-      .list = json_array (),
-      .end = clock_milliseconds () + SETUP_LIMIT,
-      .serves = imported};
+  struct inspection found = {.each = json_object ()};
+  const struct requiring r = {.m = &m,
+                              .into = &found,
+                              .list = json_array (),
+                              .end = clock_milliseconds () + SETUP_LIMIT,
+                              .serves = imported};
   const json_t *offer;
 
   acks_print (m.config, imported ? job->pool : NULL);
@@ -213,5 +211,6 @@ setup_name_hazards (struct setup_job *job, unsigned changes)
   } else
     print_finding (r.into, TL_FINDING_FSTAB);
   json_decref (r.list);
-  json_decref (r.into);
+  json_decref (found.each);
+  free (found.cache.at);
 }

@@ -97,20 +97,18 @@ undo_boot_scans (void)
 static bool
 find_importer (struct undo *u)
 {
-  json_t *into = json_pack ("{s:{}}", "findings");
-  const json_t *found = json_object_get (into, "findings");
+  struct inspection found = {0};
   const char *text;
 
-  inspect_importers (u->job->disks, into);
-  text = string_in (found, tl_finding_word (TL_FINDING_IMPORTER));
-  if (json_object_get (found, tl_finding_word (TL_FINDING_CACHEFILE)))
+  inspect_importers (u->job->disks, &found);
+  text = inspect_detail (&found, TL_FINDING_IMPORTER);
+  if (inspect_detail (&found, TL_FINDING_CACHEFILE))
     text = "/etc/zfs/zpool.cache; delete that file, and run zpool set "
            "cachefile= POOL for each pool that this machine has imported";
   else if (undo_boot_scans ())
     text = "zfs-import-scan; disable that unit, and run zpool set cachefile= "
            "POOL for each pool that this machine has imported";
   snprintf (u->importer, sizeof u->importer, "%s", text ?: "");
-  json_decref (into);
   return u->importer[0];
 }
 

@@ -143,7 +143,7 @@ is_manageable (struct resource *r)
   r->trouble[0] = '\0';
   if (pacemaker_conflicts (&rivals, keep_first, r) > 0)
     return false;
-  if (is.own.has_step && is.own.fresh)
+  if (is.own.has_step && report_is_fresh (&is.own))
     return command_explain (false, r->trouble, sizeof r->trouble,
                             "twinlog-pools runs, and Pacemaker also manages "
                             "%s: stop twinlog-pools",

@@ -160,9 +160,9 @@ node_now (void)
 }
 
 static bool
-is_our_report (struct held_report held)
+is_our_report (struct tl_agent_report held)
 {
-  return held.current && json_is_true (json_object_get (held.json, "quiet"));
+  return held.current && held.quiet == TL_YES;
 }
 
 void
@@ -180,7 +180,7 @@ node_agrees_with_arbiter (void)
   EXPECT (view.number == node.facts.view && view.id == node.view_id);
   EXPECT (memcmp (&uuid, &node.uuid, sizeof uuid) == 0);
   EXPECT (!node.own.json && !node.peer.json);
-  machine_report (json_pack ("{s:b}", "quiet", true));
+  machine_report (&(struct tl_agent_report){.quiet = TL_YES});
   EVENTUALLY (is_our_report (node_now ().own));
 }
 

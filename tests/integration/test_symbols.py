@@ -32,8 +32,7 @@ def test_agent_has_no_io():
             *server.glob('rules/*.a'), *server.glob('../volume/core/*.a')]
     known = {name for name, kind in sum(map(symbols, pure), agent)
              if kind != 'U'} | {'journal_level', 'tl_log', 'tl_decimal_json',
-                                'tl_decimal_parse', 'tl_json_age',
-                                'tl_json_string'}
+                                'tl_decimal_parse', 'tl_json_string'}
     header = Path(pair.SOURCE,
                   'server/takeover/machine/machine.h').read_text()
     called = {name for name, kind in agent if kind == 'U'} - known

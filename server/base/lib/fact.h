@@ -2,6 +2,14 @@
 #ifndef TWINLOG_LIB_FACT_H
 #define TWINLOG_LIB_FACT_H
 
+#include <stdbool.h>
+
 enum tl_fact { TL_UNKNOWN, TL_NO, TL_YES };
+
+static inline enum tl_fact
+tl_fact_of (bool holds)
+{
+  return holds ? TL_YES : TL_NO;
+}
 
 #endif

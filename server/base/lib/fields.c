@@ -12,17 +12,6 @@ tl_json_string (const char *text)
                     tl_copy_printable (text, clean, sizeof clean, false));
 }
 
-uint64_t
-tl_json_age (const json_t *object)
-{
-  const json_t *age = json_object_get (object, "seconds-old");
-  double seconds = json_number_value (age);
-
-  return json_is_number (age) && seconds >= 0 && seconds < 1e9
-             ? (uint64_t)(seconds * 1e6 + 0.5) / 1000
-             : UINT64_MAX / 2;
-}
-
 static bool
 is_time (const char *key)
 {

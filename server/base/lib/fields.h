@@ -74,10 +74,6 @@ decimal_in (const json_t *object, const char *key)
   return report_number_of (json_object_get (object, key));
 }
 
-/* The "seconds-old" of OBJECT in milliseconds; very old if missing or absurd.
- */
-uint64_t tl_json_age (const json_t *object);
-
 /* A new string from any bytes: text from a peer, a command or a user need not
  * be UTF-8.
  */

@@ -58,8 +58,9 @@ struct pool_entry {
 struct agent {
   struct options options;
   struct node_status node;
-  struct requests requests;     /* to the watcher */
-  struct reservation_keys keys; /* 0 until the node has named the volume */
+  struct tl_agent_report no_report; /* in which all is unknown */
+  struct requests requests;         /* to the watcher */
+  struct reservation_keys keys;     /* 0 until the node has named the volume */
 
   struct tl_takeover facts;
   struct others others;
@@ -122,16 +123,17 @@ void node_look (struct agent *a);
 /* Read the facts of the other volumes, and log any unknown volume. */
 void node_look_at_others (struct agent *a);
 
-/* The peer machine's report, if it came on this connection; or NULL. */
-json_t *node_peer_report (const struct agent *a);
-
 /* ---- report.c ---- */
 
 /* Read PEER of the facts from the node's status. */
 void report_look (struct agent *a);
 
-/* The report of twinlog-pools --follow on this machine; NULL if none runs. */
-const json_t *report_of_own_agent (const struct agent *a);
+/* Does twinlog-pools --follow report on this machine? */
+bool own_agent_runs (const struct agent *a);
+
+/* Its report, and that of the peer's agent on this connection; or NO_REPORT. */
+const struct tl_agent_report *report_of_own_agent (const struct agent *a);
+const struct tl_agent_report *report_of_peer (const struct agent *a);
 
 /* Do the other machine's disks suffice only for a planned move? */
 bool report_move_only (const struct agent *a);

@@ -150,7 +150,7 @@ goal_end (struct agent *a, struct tl_decision end)
   if (a->facts.progress.attached) {
     services_note (a, RECORD_STOPPED, false);
     /* The watcher does what remains, or finds that nothing does. */
-    if (a->missing[0] || !machine_report_of (report_of_own_agent (a)).served)
+    if (a->missing[0] || report_of_own_agent (a)->served != TL_YES)
       services_note (a, RECORD_DISTURBED, true);
   }
   if (end.step != TL_STEP_NOTHING)
@@ -287,9 +287,8 @@ goal_give (struct agent *a, enum tl_goal goal)
   int status;
 
   a->facts.forced = a->options.force;
-  a->facts.served.nobody = status_is_true (
-      json_object_get (report_of_own_agent (a), "clients"), "nobody");
-  a->facts.needs_agent = !a->options.other && report_of_own_agent (a);
+  a->facts.served.nobody = report_of_own_agent (a)->clients.nobody;
+  a->facts.needs_agent = !a->options.other && own_agent_runs (a);
   /* Before the list, which shows a pool only after its import. */
   a->facts.importing = machine_is_importing ();
   a->facts.listed = list_pools (a);

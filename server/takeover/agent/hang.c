@@ -51,7 +51,7 @@ hang_devices (const struct listing *listing)
 }
 
 void
-hang_inspect (const struct subject *subject, json_t *into)
+hang_inspect (const struct subject *subject, struct inspection *into)
 {
   const json_t *disk;
   bool all = true;
@@ -69,7 +69,7 @@ hang_inspect (const struct subject *subject, json_t *into)
       all = all && (leaf->found || leaf->offline || leaf->distributed ||
                     leaf->needed == 0);
     }
-  json_object_set_new (into, "reads-disks", json_boolean (all));
+  into->is.reads_disks = tl_fact_of (all);
 }
 
 /* ---- The facts ---- */
@@ -105,6 +105,7 @@ look_at_pool (struct watcher *w, unsigned p, bool judged, uint64_t step)
   struct tl_hang *hang = &w->a->facts.hang;
   struct pool *pool = &w->a->pools[p];
   const struct range *devices = find_devices (w, pool->is.name);
+  const struct inspection *inspected = w->inspector.result;
   struct tl_pool_work work = {0};
   enum tl_fact history = TL_YES;
   uint64_t txg = 0;
@@ -116,7 +117,7 @@ look_at_pool (struct watcher *w, unsigned p, bool judged, uint64_t step)
   if (devices && history == TL_YES && w->hangs.counted_at == w->now)
     w->hangs.uncounted |= !count_work (w, devices, work.awaited).known;
   tl_progress_of_pool (&pool->progress, txg, work,
-                       status_is_true (w->inspector.result, "multihost"), step);
+                       inspected && inspected->is.multihost == TL_YES, step);
   w->hangs.no_history |= history == TL_NO;
   if (pool->progress.still_for > hang->pool_for)
     hang->pool_for = pool->progress.still_for;

@@ -36,29 +36,3 @@ imports_of_listing (struct agent *a, const struct listing *listing,
   for (unsigned i = 0; i < listing->n_pools; i++)
     add (imports, identify (a, listing->pools[i]));
 }
-
-json_t *
-imports_json (const struct tl_imports *imports)
-{
-  json_t *list = json_array ();
-
-  for (unsigned i = 0; i < imports->n; i++)
-    json_array_append_new (list,
-                           json_pack ("{s:o, s:b}", "guid",
-                                      tl_decimal_json (imports->pools[i].guid),
-                                      "log", imports->pools[i].uses_log));
-  return json_pack ("{s:b, s:o}", "complete", imports->complete, "pools", list);
-}
-
-void
-imports_of_json (const json_t *object, struct tl_imports *imports)
-{
-  const json_t *list = json_object_get (object, "pools"), *entry;
-  size_t i;
-
-  *imports = (struct tl_imports){
-      .complete = json_is_array (list) && status_is_true (object, "complete")};
-  json_array_foreach (list, i, entry)
-    add (imports, (struct tl_import){decimal_in (entry, "guid"),
-                                     status_is_true (entry, "log")});
-}

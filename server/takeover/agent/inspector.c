@@ -1,7 +1,7 @@
 /* Inspects the machine in a job, so that a slow answer delays neither the
  * watcher nor its survey, and puts the findings into the report.
  */
-#include "agent/watcher.h"
+#include "agent/inspection.h"
 
 #include <string.h>
 #include <xxhash.h>
@@ -10,7 +10,6 @@
 #define EVERY 60000
 #define SOON 15000       /* ... after the findings have changed */
 #define ALERT 600000     /* ... for this long, unless there is none */
-#define MOST 120000      /* for one inspection */
 #define FOR_SURVEY 10000 /* an inspection waits for a survey that runs */
 #define QUIET 60000      /* after the peer was lost, when a takeover may run */
 
@@ -18,12 +17,12 @@ static bool
 is_requested (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
-  const json_t *peer = json_object_get (node_peer_report (w->a), "requests");
+  const struct tl_agent_report *peer = report_of_peer (w->a);
   int64_t own = in->requests, theirs = in->peer_requests;
 
   in->requests = machine_count_inspections (false);
-  if (peer)
-    in->peer_requests = json_integer_value (peer);
+  if (peer->takes_requests)
+    in->peer_requests = peer->requests;
   return own != in->requests || theirs != in->peer_requests;
 }
 
@@ -77,134 +76,61 @@ symptoms (const struct agent *a)
   return sum;
 }
 
-struct inspection_input {
-  int64_t requests, peer_requests;
-  bool changes_logs; /* a job of the watcher does */
-  char *cache;
-  unsigned cache_size;
-};
-
-struct inspection_text {
-  char *text;
-  unsigned size;
-};
-
-/* It fails if the node does not answer, since nothing was compared then. */
-static bool
-inspect (struct agent *a, const void *input, void *result)
-{
-  const struct inspection_input *in = input;
-  struct inspection_text *out = result;
-  json_t *into = json_pack ("{s:{}, s:{}, s:o, s:I, s:I}", "findings", "cache",
-                            "checked", tl_decimal_json (a->required.digest),
-                            "requests", (json_int_t)in->requests,
-                            "peer-requests", (json_int_t)in->peer_requests);
-  struct subject subject;
-
-  if (!node_configure (a) && a->node.config)
-    inspect_found (into, TL_FINDING_FILE_INVALID, "%s", "");
-  subject = pools_as_subject (a);
-  subject.required = a->required.list;
-  subject.cache = in->cache_size ? json_loads (in->cache, 0, NULL) : NULL;
-  machine_inspect (&subject, into);
-  hang_inspect (&subject, into);
-  for (unsigned p = 0; p < a->facts.n_pools; p++)
-    if (a->facts.fence != TL_FENCE_OFF &&
-        a->pool_facts[p].place == TL_POOL_AWAY && a->pools[p].checked)
-      inspect_found (into, TL_FINDING_NAME_TAKEN, "%s", a->pools[p].is.name);
-  proof_inspect (a, into);
-  /* A log is offline without a mark during each change of write-through. */
-  if ((in->changes_logs || machine_is_locked (LOGS_LOCK)) &&
-      json_object_del (json_object_get (into, "findings"),
-                       tl_finding_word (TL_FINDING_LOG_UNUSED)) == 0)
-    inspect_found (into, TL_FINDING_BUSY, "a change of the logs");
-  out->text = json_dumps (into, 0);
-  out->size = (unsigned)strlen (out->text) + 1;
-  return a->node.answers;
-}
-
 static void
 start (struct watcher *w)
 {
-  static const struct job_kind kind = {
-      .name = "the inspection",
-      .run = inspect,
-      .input = {sizeof (struct inspection_input),
-                {ARRAY (struct inspection_input, cache, cache_size)}},
-      .result = {sizeof (struct inspection_text),
-                 {ARRAY (struct inspection_text, text, size)}},
-      .limit = MOST};
   struct inspector *in = &w->inspector;
-  char *cache = json_dumps (in->cache, 0);
-  const struct inspection_input input = {
-      in->requests, in->peer_requests, w->changer.work.job.id != 0, cache,
-      cache ? (unsigned)strlen (cache) + 1 : 0};
+  const struct inspection_input input = {.requests = in->requests,
+                                         .peer_requests = in->peer_requests,
+                                         .changes_logs =
+                                             w->changer.work.job.id != 0,
+                                         .cache = in->cache};
 
   in->due_at = w->now + SOON;
   in->job_requested = in->requested;
   in->requested = in->overtaken = false;
-  work_start (w, &in->work, &kind, &input);
-  free (cache);
+  work_start (w, &in->work, &inspection_job, &input);
 }
 
-/* A machine that cannot list its pools any more keeps its last requirements. */
+/* A machine that cannot list its pools any more keeps what it has had. */
 static void
-take_private_parts (struct inspector *in, json_t *result)
+take_private_parts (struct inspector *in, const struct inspection *result)
 {
-  if (json_object_get (result, "requirements"))
-    require_set (&in->own, json_object_get (result, "requirements"));
-  if (json_object_size (json_object_get (result, "cache")) > 0) {
-    json_decref (in->cache);
-    in->cache = json_incref (json_object_get (result, "cache"));
+  if (result->requirements_size > 0)
+    require_set (&in->own, result->requirements);
+  if (result->cache.n == 0)
+    return;
+  in->cache.n = 0;
+  for (unsigned i = 0; i < result->cache.n; i++)
+    *APPEND (in->cache.at, in->cache.n) = result->cache.at[i];
+}
+
+static bool
+has_changed (const struct inspection *was, const struct inspection *is)
+{
+  for (enum tl_finding finding = 0; was && finding < TL_FINDINGS; finding++) {
+    const char *before = inspect_detail (was, finding),
+               *now = inspect_detail (is, finding);
+
+    if (before && now ? strcmp (before, now) != 0 : before != now)
+      return true;
   }
-  json_object_del (result, "requirements");
-  json_object_del (result, "cache");
-}
-
-/* Without requirements, neither machine can repeat its findings about the
- * pools.  The last ones stay, and the node keeps them for a new agent too.
- */
-static bool
-keep_findings (const struct watcher *w, json_t *result)
-{
-  const struct inspector *in = &w->inspector;
-  const json_t *peer = w->a->node.peer.json;
-  const json_t *last =
-      in->result ?: json_object_get (w->a->node.own.json, "inspection");
-  const char *role = w->turn.primary ? "primary" : "standby", *word;
-  bool knows = w->turn.primary ? json_object_get (result, "requirements")
-                               : w->a->required.list;
-  bool keeps = !knows && status_says (last, "required-as", role) &&
-               (w->turn.primary || tl_report_has_pool (peer));
-  json_t *detail;
-
-  if (knows || keeps)
-    json_object_set_new (result, "required-as", json_string (role));
-  if (!keeps)
-    return false;
-  for (const char **key = WORDS ("multihost", "serves-some"); *key; key++)
-    json_object_set (result, *key, json_object_get (last, *key));
-  json_object_foreach (json_object_get (last, "findings"), word, detail)
-    if (tl_finding_is (tl_finding_of_word (word), TL_IS_OF_POOLS))
-      json_object_set (json_object_get (result, "findings"), word, detail);
-  return true;
+  return !was;
 }
 
 static bool
-is_new (const struct inspector *in, const json_t *result,
+is_new (const struct inspector *in, const struct inspection *result,
         enum tl_finding finding)
 {
-  const char *word = tl_finding_word (finding);
-
-  return json_object_get (json_object_get (result, "findings"), word) &&
-         !json_object_get (json_object_get (in->result, "findings"), word);
+  return inspect_detail (result, finding) &&
+         !(in->result && inspect_detail (in->result, finding));
 }
 
 /* A disk that has just left its pool looks lost, until this machine has scanned
  * again, and the serving one has listed its vdevs.  A request causes both.
  */
 static bool
-asks_again (struct watcher *w, const json_t *result)
+asks_again (struct watcher *w, const struct inspection *result)
 {
   struct inspector *in = &w->inspector;
   bool doubtful =
@@ -226,31 +152,23 @@ static void
 reap (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
-  json_t *result, *findings;
+  struct inspection *result;
+  bool clean;
 
   if (in->overtaken || in->work.overdue || w->hangs.hushed)
     machine_cancel_job (&in->work.job);
-  if (!work_has_ended (w, &in->work))
+  if (!work_has_ended (w, &in->work) || !in->work.result || in->overtaken)
     return;
-  result = in->work.result
-               ? json_loads (((struct inspection_text *)in->work.result)->text,
-                             0, NULL)
-               : NULL;
-  if (!result || in->overtaken) {
-    json_decref (result);
-    return;
-  }
-  keep_findings (w, result);
+  result = in->work.result;
+  inspection_complete (w, result);
   take_private_parts (in, result);
-  findings = json_object_get (result, "findings");
-  if (!json_equal (findings, json_object_get (in->result, "findings")))
+  clean = tl_findings_next (&result->is.found.set, 0) == TL_FINDINGS;
+  if (has_changed (in->result, result))
     in->changed_at = w->now;
   in->valid = !asks_again (w, result);
-  json_decref (in->result);
-  in->result = result;
+  in->result = work_keep_result (&in->work, in->result);
   in->began = in->work.began;
-  if (in->valid && !in->requested &&
-      (json_object_size (findings) == 0 || w->now > in->changed_at + ALERT))
+  if (in->valid && !in->requested && (clean || w->now > in->changed_at + ALERT))
     in->due_at = in->began + EVERY;
   report_soon (w);
 }
@@ -298,10 +216,11 @@ may_start (const struct watcher *w, bool notes_change)
 }
 
 /* An agent that has stopped reporting gets no more pieces. */
-static const json_t *
+static const struct tl_reported_requirements *
 listener (const struct agent *a)
 {
-  return tl_takeover_peer_has_agent (&a->facts) ? node_peer_report (a) : NULL;
+  return tl_takeover_peer_has_agent (&a->facts) ? &a->node.peer.requirements
+                                                : &a->no_report.requirements;
 }
 
 static void
@@ -309,17 +228,19 @@ exchange_requirements (struct watcher *w)
 {
   struct inspector *in = &w->inspector;
   const struct agent *a = w->a;
-  const json_t *peer = node_peer_report (a);
+  const struct tl_reported_requirements *peer =
+      &report_of_peer (a)->requirements;
 
   if (!w->turn.primary || a->facts.n_pools == 0)
     require_set (&in->own, NULL);
   if (require_is_owed (&in->own, listener (a)))
     report_soon (w);
   /* An agent that hangs, or has restarted in a hang, cannot send them again. */
-  if (!w->turn.primary && tl_report_has_pool (a->node.peer.json) &&
-      !require_is_offered (peer) && require_is_complete (&w->a->required))
+  if (!w->turn.primary && report_has_pool (&a->node.peer) &&
+      peer->offered == 0 && require_is_complete (&w->a->required))
     return;
-  if (!require_receive (&w->a->required, w->turn.primary ? NULL : peer))
+  if (!require_receive (&w->a->required,
+                        w->turn.primary ? &a->no_report.requirements : peer))
     return;
   report_soon (w);
   if (require_is_complete (&w->a->required) &&
@@ -368,30 +289,21 @@ inspector_turn (struct watcher *w)
 /* ---- The report ---- */
 
 void
-inspector_report (const struct watcher *w, json_t *report)
+inspector_report (const struct watcher *w, struct report_draft *draft)
 {
   const struct inspector *in = &w->inspector;
-  json_t *inspection = json_copy (in->result);
+  struct tl_agent_report *report = &draft->is;
 
-  json_object_set_new (report, "requests", json_integer (in->requests));
-  json_object_set_new (
-      report, "requirements",
-      require_report (&in->own, &w->a->required, listener (w->a)));
-  mounts_report (report);
-  json_object_set_new (report, "findings", json_object ());
+  report->follows_notes = report->notes_known = true; /* see mounts.c */
+  report->requests = in->requests;
+  report->requirements =
+      require_report (&in->own, &w->a->required, listener (w->a));
   if (w->a->facts.fence != TL_FENCE_OFF)
-    state_findings (w, report);
+    state_findings (w, draft);
   if (!w->surveyed)
-    inspect_found (report, TL_FINDING_NOT_INSPECTED, "%s", "");
-  if (!inspection) {
-    inspection = json_pack ("{s:{}}", "findings");
-    if (!keep_findings (w, inspection)) {
-      json_decref (inspection);
-      return;
-    }
-  }
-  json_object_set_new (inspection, "valid", json_boolean (in->valid));
-  json_object_set_new (inspection, "seconds-old",
-                       json_real ((double)(w->now - in->began) / 1000));
-  json_object_set_new (report, "inspection", inspection);
+    report_found (draft, TL_FINDING_NOT_INSPECTED, "%s", "");
+  report->inspection =
+      in->result ? inspection_as_reported (in->result) : inspection_kept (w);
+  report->inspection.valid = in->valid;
+  report->inspection.age = w->now - in->began;
 }

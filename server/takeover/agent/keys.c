@@ -277,73 +277,35 @@ keys_look (struct watcher *w)
   w->peer_needs_key = t->peer.report.needs_key;
 }
 
-/* ---- The reports ---- */
+/* ---- The findings ---- */
 
-static void
-add_findings (const struct watcher *w, json_t *report)
+void
+keys_report (const struct watcher *w, struct report_draft *draft)
 {
   const struct tl_takeover *t = &w->a->facts;
   const struct holder *h = &w->holder;
   bool earlier = tl_takeover_peer_reports (t) && !tl_takeover_peer_admits (t);
 
   if (t->admitted && !w->turn.primary)
-    inspect_found (report, TL_FINDING_BUSY, "%s", "");
+    report_found (draft, TL_FINDING_BUSY, "%s", "");
   if (!h->gap[0] || !w->turn.primary || t->fence != TL_FENCE_RESERVATION ||
       t->peer.other_fence)
     return;
   if (h->gap_is_foreign)
-    inspect_found (report, TL_FINDING_NOT_HELD,
-                   "%.200s, which another machine has reserved, so that this "
-                   "one may be unable to write to it; if that lasts, see the "
-                   "log of twinlog-pools",
-                   h->gap);
+    report_found (draft, TL_FINDING_NOT_HELD,
+                  "%.200s, which another machine has reserved, so that this "
+                  "one may be unable to write to it; if that lasts, see the "
+                  "log of twinlog-pools",
+                  h->gap);
   else if (earlier)
-    inspect_found (report, TL_FINDING_NOT_HELD,
-                   "%.200s; upgrade the standby, and restart it", h->gap);
+    report_found (draft, TL_FINDING_NOT_HELD,
+                  "%.200s; upgrade the standby, and restart it", h->gap);
   else if (h->gap_matters)
-    inspect_found (report, TL_FINDING_UNRESERVED, "%.250s",
-                   h->why[0] ? h->why : h->gap);
+    report_found (draft, TL_FINDING_UNRESERVED, "%.250s",
+                  h->why[0] ? h->why : h->gap);
   else
-    inspect_found (report, TL_FINDING_NOT_HELD,
-                   "%.200s; if that lasts, see the log of twinlog-pools on "
-                   "both machines",
-                   h->gap);
-}
-
-/* Earlier releases read "registers" and "registering" in "proof". */
-void
-keys_report (const struct watcher *w, json_t *report)
-{
-  struct tl_agent_report own;
-  json_t *proof = json_object_get (report, "proof");
-
-  tl_takeover_report (&w->a->facts, &own);
-  add_findings (w, report);
-  json_object_set_new (proof, "registers",
-                       json_boolean (own.registering == TL_YES));
-  json_object_set_new (proof, "registering",
-                       json_boolean (own.registering == TL_YES));
-  if (own.needs_key != TL_UNKNOWN)
-    json_object_set_new (report, "keys",
-                         json_pack ("{s:b, s:o, s:o}", "needed",
-                                    own.needs_key == TL_YES, "announced",
-                                    tl_decimal_json (own.announced), "admits",
-                                    tl_decimal_json (own.admits)));
-}
-
-void
-keys_of_report (const json_t *theirs, struct tl_agent_report *report)
-{
-  const json_t *keys = json_object_get (theirs, "keys");
-
-  if (json_object_get (theirs, "next"))
-    report->registering =
-        status_is_true (json_object_get (theirs, "proof"), "registering")
-            ? TL_YES
-            : TL_NO;
-  if (!keys)
-    return;
-  report->needs_key = status_is_true (keys, "needed") ? TL_YES : TL_NO;
-  report->announced = decimal_in (keys, "announced");
-  report->admits = decimal_in (keys, "admits");
+    report_found (draft, TL_FINDING_NOT_HELD,
+                  "%.200s; if that lasts, see the log of twinlog-pools on "
+                  "both machines",
+                  h->gap);
 }

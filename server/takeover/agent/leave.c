@@ -8,11 +8,11 @@
 static bool
 owes_list (const struct agent *a)
 {
-  struct machine_report own = machine_report_of (report_of_own_agent (a));
+  const struct tl_agent_report *own = report_of_own_agent (a);
 
-  return own.lists_imports && a->facts.node.peer_role == TL_PRIMARY &&
-         (!own.imports_complete || !own.quiet ||
-          own.view != a->facts.node.view);
+  return own->has_imports && a->facts.node.peer_role == TL_PRIMARY &&
+         (!own->imports.complete || own->quiet != TL_YES ||
+          own->view != a->facts.node.view);
 }
 
 /* F4: with too few disks, the import needs this machine's report. */
@@ -21,8 +21,8 @@ peer_imports (const struct agent *a)
 {
   const struct tl_takeover *t = &a->facts;
 
-  return report_of_own_agent (a) && t->node.peer_role == TL_PRIMARY &&
-         tl_takeover_peer_has_agent (t) && !t->peer.report.tried;
+  return own_agent_runs (a) && t->node.peer_role == TL_PRIMARY &&
+         tl_takeover_peer_has_agent (t) && t->peer.report.tried != TL_YES;
 }
 
 static bool
@@ -43,11 +43,8 @@ must_drain (struct agent *a)
 static void
 finish_takeover (struct agent *a)
 {
-  const json_t *report;
-
   node_configure (a);
-  report = report_of_own_agent (a);
-  if (!report || machine_report_of (report).served ||
+  if (!own_agent_runs (a) || a->node.own.served == TL_YES ||
       a->facts.node.mark.kind == TL_MARK_DRAINED || !must_drain (a) ||
       !machine_is_stopping ())
     return;
@@ -72,7 +69,7 @@ awaits_successor (const struct agent *a)
   return t->fence == TL_FENCE_RESERVATION && t->node.connected &&
          (!tl_takeover_peer_reports (t) ||
           (t->node.peer_role == TL_PRIMARY && !t->peer.report.stops &&
-           !t->peer.report.tried &&
+           t->peer.report.tried != TL_YES &&
            !a->node.peer_findings.has[TL_FINDING_BUSY]));
 }
 
@@ -100,7 +97,7 @@ await_last_report (struct agent *a)
 {
   int64_t end = machine_now () + LIST_LIMIT;
 
-  while (tl_report_has_pool (report_of_own_agent (a)) && a->facts.n_pools > 0 &&
+  while (report_has_pool (report_of_own_agent (a)) && a->facts.n_pools > 0 &&
          !a->options.dry_run && machine_now () < end) {
     machine_await_node ();
     node_look (a);
@@ -120,7 +117,7 @@ goal_leave (struct agent *a)
   if (goal_begin (a) != TL_DONE)
     return TL_FAILED;
   move_only = report_move_only (a);
-  served = machine_report_of (report_of_own_agent (a)).served;
+  served = report_of_own_agent (a)->served == TL_YES;
   resize_prepare (a);
   if (goal_give (a, TL_GOAL_LEAVE) != TL_DONE)
     return TL_FAILED;

@@ -186,7 +186,7 @@ look_all (struct watcher *w)
   t->exporting = !t->busy && machine_is_locked (EXPORT_LOCK);
   t->busy |= t->exporting;
   t->importing = machine_is_importing ();
-  report_read (w);
+  report_read (w->a);
   survey_turn (w);
   look_at_mark (w);
   w->kernel = machine_kernel_pools ();

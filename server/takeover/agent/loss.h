@@ -23,11 +23,6 @@ void loss_conclude (struct agent *a);
 
 /* ---- loss_record.c: the files VOLUME.loss and VOLUME.peer-loss ---- */
 
-/* The keys with which a report passes the requests of commands on. */
-#define LOSS_ACCEPTS "accepts-loss"
-#define LOSS_ACKNOWLEDGES "acknowledges-loss"
-#define LOSS_KEY "log-loss" /* of the record in the report */
-
 /* RECORD_LOSS; or RECORD_PEER_LOSS, which keeps the alert while the other
  * machine is away.  False if there is no record.
  */
@@ -49,7 +44,7 @@ const char *loss_of_peer (const struct agent *a);
 
 /* The watcher's part, after each decision. */
 void loss_turn (struct watcher *w, struct tl_decision next);
-void loss_report (const struct agent *a, json_t *report);
+void loss_report (const struct agent *a, struct report_draft *draft);
 
 /* ---- loss_command.c: each returns an exit status ---- */
 

@@ -171,7 +171,7 @@ goal_acknowledge_loss (struct agent *a)
   node_configure (a);
   if (loss_of_peer (a))
     return acknowledge_there (a);
-  if (!node_peer_report (a) && loss_read (RECORD_PEER_LOSS, text))
+  if (!a->facts.peer.current && loss_read (RECORD_PEER_LOSS, text))
     return announce (a, "acknowledging until the other machine returns: %s",
                      text) &&
                    !loss_write (RECORD_PEER_LOSS, "")

@@ -88,7 +88,9 @@ loss_look_at_replays (struct agent *a)
 const char *
 loss_of_peer (const struct agent *a)
 {
-  return string_in (node_peer_report (a), LOSS_KEY);
+  const char *record = report_of_peer (a)->log_loss;
+
+  return record[0] ? record : NULL;
 }
 
 static void
@@ -97,7 +99,7 @@ update_copy (struct watcher *w)
   const char *record = loss_of_peer (w->a) ?: "";
   char copy[LOSS_SIZE];
 
-  if (!node_peer_report (w->a) || w->now < w->copy_at)
+  if (!w->a->facts.peer.current || w->now < w->copy_at)
     return;
   loss_read (RECORD_PEER_LOSS, copy);
   if (strcmp (copy, record) != 0 && !loss_write (RECORD_PEER_LOSS, record))
@@ -134,7 +136,7 @@ loss_turn (struct watcher *w, struct tl_decision next)
                                  loss_read (RECORD_PEER_LOSS, text))))
     return;
   if (own && tl_takeover_peer_has_agent (&a->facts) &&
-      status_is_true (node_peer_report (a), LOSS_ACKNOWLEDGES)) {
+      a->node.peer.acknowledges_loss) {
     if (loss_write (RECORD_LOSS, ""))
       inform ("acknowledged on the other machine: %s", text);
   } else if (w->now >= w->remind_at) {
@@ -146,16 +148,14 @@ loss_turn (struct watcher *w, struct tl_decision next)
 }
 
 void
-loss_report (const struct agent *a, json_t *report)
+loss_report (const struct agent *a, struct report_draft *draft)
 {
   char text[LOSS_SIZE];
 
   if (loss_read (RECORD_LOSS, text))
-    json_object_set_new (report, LOSS_KEY, tl_json_string (text));
+    draft->is.log_loss = report_text (draft, "%s", text);
   if (loss_read (RECORD_PEER_LOSS, text))
-    json_object_set_new (report, "peer-" LOSS_KEY, tl_json_string (text));
-  if (request_stands (a, REQUEST_ACCEPT_LOSS, 0))
-    json_object_set_new (report, LOSS_ACCEPTS, json_true ());
-  if (request_stands (a, REQUEST_ACKNOWLEDGE_LOSS, 0))
-    json_object_set_new (report, LOSS_ACKNOWLEDGES, json_true ());
+    draft->is.peer_log_loss = report_text (draft, "%s", text);
+  draft->is.accepts_loss = request_stands (a, REQUEST_ACCEPT_LOSS, 0);
+  draft->is.acknowledges_loss = request_stands (a, REQUEST_ACKNOWLEDGE_LOSS, 0);
 }

@@ -16,13 +16,12 @@ maintenance_hear (struct agent *a)
   node_status_maintenance (&a->node, m);
 }
 
-static json_t *
-order_json (struct tl_maintenance m)
+static struct tl_maintenance_order
+order_of (struct tl_maintenance m)
 {
   m.now = machine_now ();
-  return json_pack ("{s:o, s:f, s:b}", "number", tl_decimal_json (m.number),
-                    "seconds", (double)tl_maintenance_left (&m) / TL_SECOND_MS,
-                    "estimated", m.estimated);
+  return (struct tl_maintenance_order){m.number, tl_maintenance_left (&m),
+                                       m.estimated};
 }
 
 /* A damaged record is no order.  The peer may still know it. */
@@ -32,10 +31,13 @@ recall (struct agent *a)
   char *text = machine_load (RECORD_MAINTENANCE, 0);
   json_t *record = text ? json_loads (text, 0, NULL) : NULL;
   int64_t stored_at = number_in (record, "time");
+  struct tl_maintenance_order order = {decimal_in (record, "number"),
+                                       milliseconds_in (record, "seconds"),
+                                       status_is_true (record, "estimated")};
 
   a->facts.maintenance.now = machine_now ();
   if (number_in (record, "version") == RECORD_VERSION && stored_at >= 0)
-    tl_maintenance_recall (&a->facts.maintenance, tl_report_order (record),
+    tl_maintenance_recall (&a->facts.maintenance, order,
                            machine_calendar () - stored_at);
   json_decref (record);
   free (text);
@@ -44,15 +46,15 @@ recall (struct agent *a)
 static void
 store (struct watcher *w)
 {
-  json_t *record = order_json (w->a->facts.maintenance);
-  char *text;
-  bool done;
+  struct tl_maintenance_order order = order_of (w->a->facts.maintenance);
+  json_t *record = json_pack ("{s:o, s:f, s:b, s:i, s:I}", "number",
+                              tl_decimal_json (order.number), "seconds",
+                              (double)order.left / TL_SECOND_MS, "estimated",
+                              order.estimated, "version", RECORD_VERSION,
+                              "time", (json_int_t)machine_calendar ());
+  char *text = json_dumps (record, JSON_COMPACT);
+  bool done = text && machine_store (RECORD_MAINTENANCE, 0, text);
 
-  json_object_update_new (record,
-                          json_pack ("{s:i, s:I}", "version", RECORD_VERSION,
-                                     "time", (json_int_t)machine_calendar ()));
-  text = json_dumps (record, JSON_COMPACT);
-  done = text && machine_store (RECORD_MAINTENANCE, 0, text);
   if (!done && !w->order_at)
     tl_log (TL_WARNING, "cannot write %s: %m",
             machine_record_name (RECORD_MAINTENANCE, 0));
@@ -104,20 +106,15 @@ maintenance_look (struct watcher *w)
 }
 
 void
-maintenance_report (const struct agent *a, json_t *report)
+maintenance_report (const struct agent *a, struct tl_agent_report *report)
 {
   const struct tl_maintenance *m = &a->facts.maintenance;
-  struct tl_maintenance_order theirs =
-      tl_report_order (json_object_get (a->node.peer.json, TL_ORDER_KEY));
+  const struct tl_maintenance_order *theirs = &a->node.peer.order;
   uint64_t left = tl_maintenance_left (m);
 
-  json_object_set_new (report, TL_ORDER_KEY, order_json (*m));
-  if (left == 0)
-    return;
-  json_object_set_new (
-      report, "maintenance",
-      json_pack ("{s:I, s:b}", "seconds",
-                 (json_int_t)((left + TL_SECOND_MS - 1) / TL_SECOND_MS), "peer",
-                 tl_takeover_peer_has_agent (&a->facts) &&
-                     theirs.number == m->number && theirs.left > 0));
+  report->order = order_of (*m);
+  report->maintenance.reported = left > 0;
+  report->maintenance.left = left + TL_SECOND_MS - 1; /* rounded up */
+  report->maintenance.peer = tl_takeover_peer_has_agent (&a->facts) &&
+                             theirs->number == m->number && theirs->left > 0;
 }

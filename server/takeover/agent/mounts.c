@@ -10,17 +10,13 @@
 #define REPAIR_MOST 30000
 #define EVERY 60000 /* a new unmounted dataset changes no mount */
 
-#define FOLLOWS "follows-mount-notes"
-#define ADVANCES "notes-known-datasets"
-
 static struct peer_notes
-notes_of (const json_t *peer)
+notes_of (const struct tl_agent_report *peer)
 {
-  if (!peer)
+  if (!peer->has_step)
     return (struct peer_notes){.advances = TL_UNKNOWN};
-  return (struct peer_notes){
-      .ignores = !status_is_true (peer, FOLLOWS),
-      .advances = status_is_true (peer, ADVANCES) ? TL_YES : TL_NO};
+  return (struct peer_notes){.ignores = !peer->follows_notes,
+                             .advances = tl_fact_of (peer->notes_known)};
 }
 
 /* ---- The job ---- */
@@ -195,7 +191,7 @@ static const struct job_kind mounts_job = {
 void
 mounts_note_last (const struct agent *a)
 {
-  struct peer_notes peer = notes_of (node_peer_report (a));
+  struct peer_notes peer = notes_of (report_of_peer (a));
   struct pass pass = {.facts.peer_ignores = peer.ignores,
                       .peer_advances = peer.advances,
                       .end = machine_now () + LAST};
@@ -246,14 +242,13 @@ bool
 mounts_turn (struct watcher *w)
 {
 
-  const json_t *peer = node_peer_report (w->a);
-  struct peer_notes notes = notes_of (peer);
+  struct peer_notes notes = notes_of (report_of_peer (w->a));
   struct noter *n = &w->noter;
   enum tl_fact changed = serves (w) ? machine_mounts_changed () : TL_UNKNOWN;
 
   reap (w);
-  if (peer && (notes.ignores != n->peer.ignores ||
-               notes.advances != n->peer.advances)) {
+  if (w->a->facts.peer.current && (notes.ignores != n->peer.ignores ||
+                                   notes.advances != n->peer.advances)) {
     n->peer = notes;
     n->due_at = earlier (n->due_at, w->now + SETTLE);
   }
@@ -282,11 +277,4 @@ mounts_turn (struct watcher *w)
     n->requested = n->stirred = false;
   }
   return n->work.job.id != 0;
-}
-
-void
-mounts_report (json_t *report)
-{
-  json_object_set_new (report, FOLLOWS, json_true ());
-  json_object_set_new (report, ADVANCES, json_true ());
 }

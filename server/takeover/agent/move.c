@@ -9,20 +9,16 @@ enum served { SERVED_THERE, UNSERVED_THERE, SERVED_HERE, UNSERVED_HERE };
 
 /* Has the agent of REPORT ended an attempt in the present view? */
 static bool
-has_tried (const struct agent *a, const json_t *report)
+has_tried (const struct agent *a, const struct tl_agent_report *report)
 {
-  struct machine_report is = machine_report_of (report);
-
-  return is.tried && is.view == a->facts.node.view;
+  return report->tried == TL_YES && report->view == a->facts.node.view;
 }
 
 /* T12: will the other machine's agent return the role if it keeps failing? */
 static bool
 may_return (const struct agent *a)
 {
-  const json_t *own = report_of_own_agent (a);
-
-  return own && !machine_report_of (own).failed && a->facts.peer.current &&
+  return report_of_own_agent (a)->failed == TL_NO && a->facts.peer.current &&
          !a->facts.peer.earlier;
 }
 
@@ -33,21 +29,21 @@ await_agents (struct agent *a)
 
   inform ("waiting until the other machine serves");
   for (; machine_now () < until; machine_await_node ()) {
-    const json_t *report;
+    const struct tl_agent_report *report;
     bool here;
 
     node_look (a);
     here = a->facts.node.role == TL_PRIMARY;
-    report = here ? a->node.own.json : node_peer_report (a);
+    report = here ? &a->node.own : report_of_peer (a);
     /* The nodes may only be reconnecting. */
     if ((here ? a->node.own.age : a->node.peer.age) >
-        (report ? PATIENCE : TL_REPORT_VALID))
+        (report->json ? PATIENCE : TL_REPORT_VALID))
       break;
     if (!has_tried (a, report))
       continue;
-    if (machine_report_of (report).served)
+    if (report->served == TL_YES)
       return here ? SERVED_HERE : SERVED_THERE;
-    if (here || !a->facts.peer.report.failed || !may_return (a))
+    if (here || report->failed != TL_YES || !may_return (a))
       break;
     if (!failed_at) {
       failed_at = machine_now ();
@@ -142,8 +138,7 @@ goal_move (struct agent *a)
       a->node.own_findings.has[TL_FINDING_UNWRITABLE])
     return stop (TL_REFUSED, "this machine could not store the handover: see "
                              "twinlog check. Nothing was changed");
-  foreign = text_in (json_object_get (report_of_own_agent (a), "inspection"),
-                     "foreign-export");
+  foreign = report_of_own_agent (a)->inspection.foreign_export;
   if (!o->force && a->facts.node.role == TL_PRIMARY && foreign[0])
     return stop (TL_REFUSED,
                  "another volume's server exports %s, and its clients would "

@@ -1,15 +1,6 @@
 /* The facts of the volume's node, from its status and its settings in force. */
 #include "agent/agent.h"
 
-json_t *
-node_peer_report (const struct agent *a)
-{
-  json_t *report = a->node.peer.json;
-
-  return a->node.peer.current && json_object_get (report, "next") ? report
-                                                                  : NULL;
-}
-
 void
 node_look (struct agent *a)
 {

@@ -10,20 +10,18 @@ pool_is_given_up (const struct agent *a, unsigned p)
          request_stands (a, REQUEST_FORGET_POOL, a->pools[p].is.guid);
 }
 
-/* The pool in the agent's report, if it has no disk. */
-static const json_t *
+/* The GUID of the pool in the agent's report, if it has no disk; or 0. */
+static uint64_t
 find_missing (const struct agent *a)
 {
-  const json_t *entry;
-  size_t i;
+  const struct tl_agent_report *own = report_of_own_agent (a);
 
-  json_array_foreach (json_object_get (report_of_own_agent (a), "pools"), i,
-                      entry)
-    if (status_says (entry, "name", a->options.forget_pool) &&
-        status_is_true (entry, "marked") &&
-        status_says (entry, "place", "away") && number_in (entry, "disks") == 0)
-      return entry;
-  return NULL;
+  for (const struct tl_reported_pool *pool = own->pools;
+       pool < own->pools + own->n_pools; pool++)
+    if (strcmp (pool->name, a->options.forget_pool) == 0 && pool->marked &&
+        pool->place == TL_POOL_AWAY && pool->disks == 0)
+      return pool->guid;
+  return 0;
 }
 
 static bool
@@ -34,7 +32,7 @@ is_forgotten (const struct agent *a, uint64_t guid)
   for (unsigned i = 0; i < mark->n_pools; i++)
     if (mark->pools[i] == guid)
       return false;
-  return report_of_own_agent (a) && !find_missing (a);
+  return own_agent_runs (a) && !find_missing (a);
 }
 
 int
@@ -47,11 +45,11 @@ goal_forget_pool (struct agent *a)
   node_configure (a);
   if (!a->node.answers)
     return stop (TL_UNREACHABLE, "%s", a->node.trouble.text);
-  if (a->facts.node.role != TL_PRIMARY || !report_of_own_agent (a))
+  if (a->facts.node.role != TL_PRIMARY || !own_agent_runs (a))
     return stop (
         TL_REFUSED,
         "run this on the primary's machine, while twinlog-pools runs there");
-  guid = decimal_in (find_missing (a), "guid");
+  guid = find_missing (a);
   if (guid == 0)
     return stop (
         TL_REFUSED,

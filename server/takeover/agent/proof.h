@@ -15,6 +15,7 @@
 
 #define PROOF_LIMIT (DISK_LIMIT / 3) /* milliseconds for a command */
 
+struct report_draft;
 struct watcher;
 
 /* A round, with what people need to know about it. */
@@ -58,10 +59,11 @@ void proof_steps (struct watcher *w, bool serves);
 
 /* ---- proof_message.c ---- */
 
-void proof_report (const struct watcher *w, json_t *report);
+void proof_report (const struct watcher *w, struct report_draft *draft);
 
 /* The round in REPORT; all 0 if there is none. */
-void proof_of_report (const json_t *report, struct round *round);
+void proof_of_report (const struct tl_agent_report *report,
+                      struct round *round);
 
 /* The result of a round, for the command. */
 json_t *proof_result (const struct round *round, const char *pool,
@@ -76,6 +78,6 @@ bool proof_record (struct prover *prover, uint64_t guid, enum tl_fact fences);
 void proof_record_again (struct prover *prover);
 
 /* Add the finding to an inspection. */
-void proof_inspect (const struct agent *a, json_t *into);
+void proof_inspect (const struct agent *a, struct inspection *into);
 
 #endif

@@ -23,24 +23,22 @@ round_json (const struct round *round)
 }
 
 void
-proof_report (const struct watcher *w, json_t *report)
+proof_report (const struct watcher *w, struct report_draft *draft)
 {
   const struct prover *p = &w->prover;
 
   if (p->request)
-    inspect_found (report, TL_FINDING_BUSY, "%s", "");
-  json_object_set_new (
-      report, "proof",
-      json_pack ("{s:i, s:o*}", "version", TL_PROOF_VERSION, "round",
-                 p->round.is.id ? round_json (&p->round) : NULL));
+    report_found (draft, TL_FINDING_BUSY, "%s", "");
+  draft->is.proof_version = TL_PROOF_VERSION;
+  if (p->round.is.id)
+    draft->is.proof_round = round_json (&p->round);
 }
 
 /* Can the agent of this REPORT take part? */
 static bool
-proof_is_spoken (const json_t *report)
+proof_is_spoken (const struct tl_agent_report *report)
 {
-  return number_in (json_object_get (report, "proof"), "version") ==
-         TL_PROOF_VERSION;
+  return report->proof_version == TL_PROOF_VERSION;
 }
 
 static bool
@@ -65,7 +63,7 @@ read_paths (const json_t *paths, struct round *round)
 }
 
 void
-proof_of_report (const json_t *report, struct round *round)
+proof_of_report (const struct tl_agent_report *report, struct round *round)
 {
   json_t *id, *view, *pool, *disk, *paths, *joined_at;
   int optional, step, outcome, unrecorded;
@@ -73,10 +71,9 @@ proof_of_report (const json_t *report, struct round *round)
 
   *round = (struct round){0};
   if (!proof_is_spoken (report) ||
-      json_unpack (json_object_get (report, "proof"),
-                   "{s:[o, o, o, o, b, i, i, b, s, o, o]}", "round", &id, &view,
-                   &pool, &disk, &optional, &step, &outcome, &unrecorded, &why,
-                   &paths, &joined_at) != 0 ||
+      json_unpack (report->proof_round, "[o, o, o, o, b, i, i, b, s, o, o]",
+                   &id, &view, &pool, &disk, &optional, &step, &outcome,
+                   &unrecorded, &why, &paths, &joined_at) != 0 ||
       (unsigned)step > TL_PROOF_END || (unsigned)outcome >= TL_PROOF_OUTCOMES)
     return;
   round->is =
@@ -200,8 +197,7 @@ proof_refusal (const struct node_status *status)
     return proof_objection_text (objection);
   if (status->own.age >= TL_REPORT_VALID)
     return "twinlog-pools does not report on this machine; start it";
-  if (!proof_is_spoken (status->own.json) ||
-      !proof_is_spoken (status->peer.json))
+  if (!proof_is_spoken (&status->own) || !proof_is_spoken (&status->peer))
     return "a machine runs twinlog-pools of another release; upgrade both "
            "machines, and restart each while it is the standby";
   return NULL;

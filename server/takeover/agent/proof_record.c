@@ -53,7 +53,7 @@ proof_record_again (struct prover *prover)
 }
 
 void
-proof_inspect (const struct agent *a, json_t *into)
+proof_inspect (const struct agent *a, struct inspection *into)
 {
   if (a->facts.fence != TL_FENCE_RESERVATION)
     return;

@@ -136,7 +136,7 @@ follow_peer (struct watcher *w, bool serves)
   enum tl_proof_objection objection;
   struct round peer;
 
-  proof_of_report (node_peer_report (w->a), &peer);
+  proof_of_report (report_of_peer (w->a), &peer);
   objection =
       tl_proof_follow (&w->a->facts, serves, (uint64_t)w->now, &next, &peer.is);
   if (next.id == p->round.is.id && next.step == p->round.is.step)

@@ -272,8 +272,8 @@ replay_turn (struct watcher *w, bool idle)
 }
 
 static void
-add_finding (const struct unreplayed *left, bool stale, json_t *report,
-             enum tl_finding finding)
+add_finding (const struct unreplayed *left, bool stale,
+             struct report_draft *draft, enum tl_finding finding)
 {
   char names[360] = "", more[32] = "";
   unsigned n = 0;
@@ -286,16 +286,16 @@ add_finding (const struct unreplayed *left, bool stale, json_t *report,
   if (n > NAMED)
     snprintf (more, sizeof more, " and %u more", n - NAMED);
   if (n > 0)
-    inspect_found (report, finding, "%s%s", names, more);
+    report_found (draft, finding, "%s%s", names, more);
 }
 
 /* In a marked view, no intent log is on the volume. */
 void
-replay_report (const struct watcher *w, json_t *report)
+replay_report (const struct watcher *w, struct report_draft *draft)
 {
   if (!w->replayer.last)
     return;
   if (w->a->facts.node.mark.kind == TL_MARK_NONE)
-    add_finding (&w->replayer.last->left, false, report, TL_FINDING_UNREPLAYED);
-  add_finding (&w->replayer.last->left, true, report, TL_FINDING_STALE_LOG);
+    add_finding (&w->replayer.last->left, false, draft, TL_FINDING_UNREPLAYED);
+  add_finding (&w->replayer.last->left, true, draft, TL_FINDING_STALE_LOG);
 }

@@ -27,45 +27,41 @@ request_stands (const struct agent *a, enum request_kind kind, uint64_t pool)
 /* ---- Inspections ---- */
 
 bool
-inspect_is_offered (const struct held_report *report)
+inspect_is_offered (const struct tl_agent_report *report)
 {
-  return json_object_get (report->json, "requests") && report->current &&
-         report->age < TL_REPORT_VALID;
+  return report->takes_requests && report_is_fresh (report);
 }
 
-/* Does its agent owe an inspection for REQUEST, which is counted in KEY? */
+/* Does the agent of REPORT owe an inspection, if it has ANSWERED the request?
+ */
 static bool
-owes (const struct held_report *report, const struct held_report *other,
-      const char *key, int64_t request)
+owes (const struct tl_agent_report *report, const struct tl_agent_report *other,
+      bool answered)
 {
-  const json_t *inspection = json_object_get (report->json, "inspection");
+  uint64_t offered =
+      inspect_is_offered (other) ? other->requirements.offered : 0;
+  bool unchecked = offered != 0 && report->requirements.reported &&
+                   report->inspection.checked != offered;
 
-  return inspect_is_offered (report) &&
-         (!status_is_true (inspection, "valid") ||
-          number_in (inspection, key) < request ||
-          (inspect_is_offered (other) &&
-           require_is_unchecked (report->json, other->json)));
-}
-
-static bool
-hangs (const struct held_report *report)
-{
-  return machine_report_of (report->json).hangs;
+  /* A machine that hangs may never finish its inspection. */
+  if (!inspect_is_offered (report) || report->hang.active == TL_YES)
+    return false;
+  return !report->inspection.valid || !answered || unchecked;
 }
 
 bool
 inspect_peer_owes (const struct node_status *status, int64_t request)
 {
   return inspect_is_offered (&status->own) && status->has_peer_parameters &&
-         status->peer_fence == status->fence && !hangs (&status->peer) &&
-         owes (&status->peer, &status->own, "peer-requests", request);
+         status->peer_fence == status->fence &&
+         owes (&status->peer, &status->own,
+               status->peer.inspection.peer_requests >= request);
 }
 
-/* A machine that hangs may never finish its own. */
 bool
 inspect_is_awaited (const struct node_status *status, int64_t request)
 {
-  return (!hangs (&status->own) &&
-          owes (&status->own, &status->peer, "requests", request)) ||
+  return owes (&status->own, &status->peer,
+               status->own.inspection.requests >= request) ||
          inspect_peer_owes (status, request);
 }

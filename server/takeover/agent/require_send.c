@@ -9,51 +9,38 @@
 #define PIECE 4096       /* bytes */
 #define MOST (16u << 20) /* bytes; a longer list never becomes complete */
 
-static const json_t *
-field (const json_t *peer, const char *key)
-{
-  return json_object_get (json_object_get (peer, "requirements"), key);
-}
-
 void
-require_set (struct requirements *own, json_t *list)
+require_set (struct requirements *own, const char *text)
 {
-  char *text = json_dumps (list, JSON_COMPACT);
-
   json_decref (own->list);
-  *own = (struct requirements){json_incref (list),
-                               text ? XXH64 (text, strlen (text), 0) | 1 : 0,
-                               json_array_size (list), 0};
-  free (text);
+  *own = (struct requirements){0};
+  if (!text)
+    return;
+  own->list = json_loads (text, 0, NULL);
+  own->digest = XXH64 (text, strlen (text), 0) | 1;
+  own->total = json_array_size (own->list);
 }
 
 bool
-require_receive (struct requirements *received, const json_t *peer)
+require_receive (struct requirements *received,
+                 const struct tl_reported_requirements *peer)
 {
-  uint64_t offered = report_number_of (field (peer, "offered"));
-  const json_t *piece = field (peer, "piece");
+  uint64_t offered = peer->offered;
+  json_t *piece = peer->piece;
   bool changed = offered != received->digest;
   size_t has;
 
   if (changed) {
     json_decref (received->list);
-    *received = (struct requirements){
-        offered ? json_array () : NULL, offered,
-        (size_t)json_integer_value (field (peer, "total")), 0};
+    *received = (struct requirements){offered ? json_array () : NULL, offered,
+                                      peer->total, 0};
   }
   has = json_array_size (received->list);
-  if (json_array_size (piece) == 0 ||
-      (size_t)json_integer_value (field (peer, "from")) != has ||
+  if (json_array_size (piece) == 0 || peer->from != has ||
       has + json_array_size (piece) > received->total || received->bytes > MOST)
     return changed;
   received->bytes += json_dumpb (piece, NULL, 0, JSON_COMPACT);
-  return json_array_extend (received->list, (json_t *)piece) == 0 || changed;
-}
-
-bool
-require_is_offered (const json_t *peer)
-{
-  return report_number_of (field (peer, "offered")) != 0;
+  return json_array_extend (received->list, piece) == 0 || changed;
 }
 
 bool
@@ -62,28 +49,18 @@ require_is_complete (const struct requirements *received)
   return json_array_size (received->list) >= received->total;
 }
 
-bool
-require_is_unchecked (const json_t *report, const json_t *peer)
-{
-  const json_t *inspection = json_object_get (report, "inspection");
-  uint64_t offered = report_number_of (field (peer, "offered"));
-
-  return offered != 0 && field (report, "count") &&
-         decimal_in (inspection, "checked") != offered;
-}
-
 static size_t
-count_at_peer (const struct requirements *own, const json_t *peer)
+count_at_peer (const struct requirements *own,
+               const struct tl_reported_requirements *peer)
 {
-  return report_number_of (field (peer, "received")) == own->digest
-             ? (size_t)json_integer_value (field (peer, "count"))
-             : 0;
+  return peer->received == own->digest ? peer->count : 0;
 }
 
 bool
-require_is_owed (const struct requirements *own, const json_t *peer)
+require_is_owed (const struct requirements *own,
+                 const struct tl_reported_requirements *peer)
 {
-  return field (peer, "count") && count_at_peer (own, peer) < own->total;
+  return peer->reported && count_at_peer (own, peer) < own->total;
 }
 
 static json_t *
@@ -100,17 +77,19 @@ piece_from (const json_t *list, size_t index)
   return piece;
 }
 
-json_t *
+struct tl_reported_requirements
 require_report (const struct requirements *own,
-                const struct requirements *received, const json_t *peer)
+                const struct requirements *received,
+                const struct tl_reported_requirements *peer)
 {
   size_t from = count_at_peer (own, peer);
 
-  return json_pack ("{s:o, s:I, s:I, s:o*, s:o, s:I}", "offered",
-                    tl_decimal_json (own->digest), "total",
-                    (json_int_t)own->total, "from", (json_int_t)from, "piece",
-                    require_is_owed (own, peer) ? piece_from (own->list, from)
-                                                : NULL,
-                    "received", tl_decimal_json (received->digest), "count",
-                    (json_int_t)json_array_size (received->list));
+  return (struct tl_reported_requirements){
+      .offered = own->digest,
+      .total = own->total,
+      .from = from,
+      .piece =
+          require_is_owed (own, peer) ? piece_from (own->list, from) : NULL,
+      .received = received->digest,
+      .count = json_array_size (received->list)};
 }

@@ -1,5 +1,5 @@
 /* The requirements of machine/inspect/require.h, on their way to the standby.
- * PEER is the other machine's report, or NULL.
+ * PEER is the other machine's part of its report.
  */
 #ifndef TWINLOG_AGENT_REQUIRE_SEND_H
 #define TWINLOG_AGENT_REQUIRE_SEND_H
@@ -13,24 +13,23 @@ struct requirements {
   size_t bytes;    /* that were received */
 };
 
-/* OWN becomes LIST, which may be NULL. */
-void require_set (struct requirements *own, json_t *list);
+/* OWN becomes the list with this TEXT, which may be NULL. */
+void require_set (struct requirements *own, const char *text);
 
 /* Add the next piece to RECEIVED.  True if that has changed. */
-bool require_receive (struct requirements *received, const json_t *peer);
+bool require_receive (struct requirements *received,
+                      const struct tl_reported_requirements *peer);
 
-bool require_is_offered (const json_t *peer);
 bool require_is_complete (const struct requirements *received);
 
-/* Has the agent of REPORT yet to check what PEER offers? */
-bool require_is_unchecked (const json_t *report, const json_t *peer);
-
 /* Has the peer yet to receive a piece of OWN? */
-bool require_is_owed (const struct requirements *own, const json_t *peer);
+bool require_is_owed (const struct requirements *own,
+                      const struct tl_reported_requirements *peer);
 
-/* The object "requirements" of this machine's report. */
-json_t *require_report (const struct requirements *own,
-                        const struct requirements *received,
-                        const json_t *peer);
+/* This machine's part.  PIECE is to be freed. */
+struct tl_reported_requirements
+require_report (const struct requirements *own,
+                const struct requirements *received,
+                const struct tl_reported_requirements *peer);
 
 #endif

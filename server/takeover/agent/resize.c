@@ -8,24 +8,19 @@
 #define DRAIN_LIMIT 90000
 #define LINGER 15000 /* from the end of --leave to the end of the node */
 
-static const json_t *
-write_through_of (const json_t *report)
-{
-  return json_object_get (report, "write-through");
-}
-
 /* Can the primary's agent answer the request, and has it yet to do so? */
 static bool
 is_awaited (const struct agent *a)
 {
-  const json_t *own = write_through_of (report_of_own_agent (a));
-  const json_t *peer = write_through_of (node_peer_report (a));
+  const struct tl_reported_write_through *peer =
+      &report_of_peer (a)->write_through;
 
-  if (!own || !peer || a->facts.node.peer_role != TL_PRIMARY ||
+  if (!report_of_own_agent (a)->write_through.reported || !peer->reported ||
+      a->facts.node.peer_role != TL_PRIMARY ||
       !tl_takeover_peer_has_agent (&a->facts))
     return false;
-  return decimal_in (peer, "peer-request") == 0 ||
-         !(a->facts.node.drained || status_says (peer, "state", "refused"));
+  return peer->peer_request == 0 ||
+         !(a->facts.node.drained || peer->state == TL_THROUGH_REFUSED);
 }
 
 void

@@ -81,7 +81,7 @@ static int64_t
 request_inspections (struct agent *a)
 {
   int64_t now = machine_now ();
-  int64_t request = report_of_own_agent (a) && a->facts.fence != TL_FENCE_OFF
+  int64_t request = own_agent_runs (a) && a->facts.fence != TL_FENCE_OFF
                         ? machine_request_inspection ()
                         : -1;
 

@@ -58,6 +58,7 @@ agent_run (const struct options *options)
   a->options = *options;
   a->facts.dry_run = options->dry_run;
   node_status_clear (&a->node);
+  agent_report_decode (NULL, &a->no_report);
   status = run (a);
   pools_remove_all (a);
   node_status_clear (&a->node);

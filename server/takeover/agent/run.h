@@ -21,7 +21,7 @@ const char *options_next_pool (const char **text, char name[POOL_NAME_SIZE]);
 /* ---- requests.c: inspections ---- */
 
 /* Is REPORT from an agent that runs and takes requests? */
-bool inspect_is_offered (const struct held_report *report);
+bool inspect_is_offered (const struct tl_agent_report *report);
 
 /* Do the agents that run owe an inspection for the number REQUEST?  One that
  * began later has at least that number in "requests", or on the peer in

@@ -185,13 +185,13 @@ sentinel_turn (struct watcher *w)
 }
 
 void
-sentinel_report (const struct watcher *w, json_t *report)
+sentinel_report (const struct watcher *w, struct report_draft *draft)
 {
   enum watchdog_state state = w->sentinel.watchdog;
 
-  json_object_set_new (report, "watchdog", json_string (words[state]));
+  draft->is.watchdog = words[state];
   if (state == WATCHDOG_UNUSABLE)
-    inspect_found (report, TL_FINDING_UNWATCHED,
-                   "the watchdog is missing, has nowayout or is too quick; "
-                   "load its driver with nowayout=0, or set watchdog=off");
+    report_found (draft, TL_FINDING_UNWATCHED,
+                  "the watchdog is missing, has nowayout or is too quick; "
+                  "load its driver with nowayout=0, or set watchdog=off");
 }

@@ -123,8 +123,8 @@ served_look (struct watcher *w)
       .address = w->services[SERVICE_ADDRESS].is,
       .nfs = w->services[SERVICE_NFS].is,
       .links = look_at_links (w),
-      .unit_failed = w->inspector.valid &&
-                     status_is_true (w->inspector.result, "unit-failed"),
+      .unit_failed =
+          w->inspector.valid && w->inspector.result->is.unit_failed == TL_YES,
       .starts = w->worker.job.id && w->worker_goal == TL_GOAL_FOLLOW};
 
   look_at_datasets (w);
@@ -163,26 +163,21 @@ describe (const struct watcher *w, enum tl_part part, char text[MISSING_SIZE])
 }
 
 void
-served_report (const struct watcher *w, json_t *report)
+served_report (const struct watcher *w, struct report_draft *draft)
 {
   const struct tl_served *is = &w->a->facts.served;
   uint64_t lasts = is->since ? (uint64_t)w->now - is->since : 0;
   char text[MISSING_SIZE] = "";
-  json_t *parts = json_array ();
 
   for (enum tl_part part = 0; part < TL_PARTS; part++)
-    if (is->missing >> part & 1) {
-      json_array_append_new (parts, json_string (tl_part_word (part)));
+    if (is->missing >> part & 1)
       describe (w, part, text);
-    }
-  json_object_set_new (
-      report, "clients",
-      json_pack ("{s:s, s:o, s:o, s:I, s:b, s:o*}", "state",
-                 tl_clients_word (is->state), "missing", parts, "text",
-                 tl_json_string (text), "seconds",
-                 (json_int_t)(lasts / TL_SECOND_MS), "nobody", is->nobody,
-                 "dataset",
-                 w->lacking[0] ? tl_json_string (w->lacking) : NULL));
-  if (tl_takeover_loss_is_known (&w->a->facts.node))
-    json_object_set_new (report, "loss-known", json_true ());
+  draft->is.clients =
+      (struct tl_reported_clients){.state = is->state,
+                                   .missing = is->missing,
+                                   .nobody = is->nobody,
+                                   .state_for = lasts,
+                                   .text = report_text (draft, "%s", text),
+                                   .dataset = w->lacking};
+  draft->is.knows_loss = tl_takeover_loss_is_known (&w->a->facts.node);
 }

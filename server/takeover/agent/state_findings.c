@@ -14,47 +14,46 @@ is_independent (const struct agent *a, unsigned p)
 }
 
 static void
-add_pool_state (const struct watcher *w, json_t *report)
+add_pool_state (const struct watcher *w, struct report_draft *draft)
 {
   const struct agent *a = w->a;
   bool primary = a->facts.node.role == TL_PRIMARY;
 
   if (primary && a->facts.n_pools == 0)
-    inspect_found (report, TL_FINDING_NO_POOL, "%s", "");
+    report_found (draft, TL_FINDING_NO_POOL, "%s", "");
   for (unsigned p = 0; p < a->facts.n_pools; p++) {
     const struct tl_pool_facts *pool = &a->pool_facts[p];
     const char *name = a->pools[p].is.name;
 
     if (primary && (pool->place != TL_POOL_HERE || pool->suspended))
-      inspect_found (report, TL_FINDING_POOL_AWAY, "%s", name);
+      report_found (draft, TL_FINDING_POOL_AWAY, "%s", name);
     else if (primary && (w->turn.unserved || w->lacking[0]))
-      inspect_found (report, TL_FINDING_NOT_SERVED, "%s", w->lacking);
+      report_found (draft, TL_FINDING_NOT_SERVED, "%s", w->lacking);
     else if (!primary && pool->place != TL_POOL_AWAY && !is_independent (a, p))
-      inspect_found (report, TL_FINDING_POOL_ON_STANDBY, "%s", name);
+      report_found (draft, TL_FINDING_POOL_ON_STANDBY, "%s", name);
   }
 }
 
 void
-state_findings (const struct watcher *w, json_t *report)
+state_findings (const struct watcher *w, struct report_draft *draft)
 {
   const struct agent *a = w->a;
-  const json_t *inspected = json_object_get (w->inspector.result, "findings");
 
   if (a->facts.busy)
-    inspect_found (report, TL_FINDING_BUSY, "%s", "");
+    report_found (draft, TL_FINDING_BUSY, "%s", "");
   else if (w->surveyed)
-    add_pool_state (w, report);
+    add_pool_state (w, draft);
   if (a->facts.node.role == TL_PRIMARY && a->facts.node.suspended)
-    inspect_found (report, TL_FINDING_SUSPENDED, "%s", "");
+    report_found (draft, TL_FINDING_SUSPENDED, "%s", "");
   if (a->facts.node.arbiter_fails &&
       !(w->inspector.valid &&
-        json_object_get (inspected, tl_finding_word (TL_FINDING_NO_RECORD))))
-    inspect_found (report, TL_FINDING_ARBITER_LOST, "%s",
-                   command_word (a->node.json, "arbiter-reason"));
+        inspect_detail (w->inspector.result, TL_FINDING_NO_RECORD)))
+    report_found (draft, TL_FINDING_ARBITER_LOST, "%s",
+                  command_word (a->node.json, "arbiter-reason"));
   /* The inspection finds the links of single addresses. */
   if (a->facts.links.watched == TL_NO && a->node.config &&
       (!a->facts.links.watched_has_address ||
        tl_links_reach (&a->facts.links) == TL_REACH_NONE))
-    inspect_found (report, TL_FINDING_LINK_DOWN, "%s",
-                   a->node.config->watch_link);
+    report_found (draft, TL_FINDING_LINK_DOWN, "%s",
+                  a->node.config->watch_link);
 }

@@ -4,6 +4,7 @@
 #ifndef TWINLOG_AGENT_WATCHER_H
 #define TWINLOG_AGENT_WATCHER_H
 
+#include "agent/draft.h"
 #include "agent/jobs.h"
 #include "agent/logs.h"
 #include "agent/proof.h"
@@ -39,10 +40,10 @@ struct inspector {
   int64_t requests, peer_requests;
   uint64_t circumstances, symptoms;
 
-  json_t *result;            /* of the last one that ended */
+  struct inspection *result; /* of the last one that ended */
   int64_t began, changed_at; /* the latter: its findings */
   bool valid;
-  json_t *cache; /* what one inspection leaves for the next */
+  struct answers cache; /* what one inspection leaves for the next */
 
   struct requirements own;
   int64_t scan_after; /* the disks must be scanned from then on, first */
@@ -58,7 +59,7 @@ struct changer {
   bool unrestored;          /* a log may wait for W7 */
   bool surveyed;            /* the last survey could tell whether one does */
   char obstacle[LOGS_TEXT]; /* of the last change */
-  const char *state;
+  enum tl_through_state state;
   int64_t state_since;
 };
 
@@ -226,9 +227,7 @@ void keys_look (struct watcher *w);
 /* Take a step of those rules, if it is still due under the lock. */
 void keys_act (struct watcher *w, struct tl_decision decision);
 
-/* Add to the own REPORT, which has its "proof" already; and read the peer's. */
-void keys_report (const struct watcher *w, json_t *report);
-void keys_of_report (const json_t *theirs, struct tl_agent_report *report);
+void keys_report (const struct watcher *w, struct report_draft *draft);
 
 /* Start the job of F9 if the watcher is IDLE, and a disk needs it. */
 void keys_turn (struct watcher *w, bool idle);
@@ -243,8 +242,7 @@ void release_turn (struct watcher *w);
 
 void services_look (struct watcher *w);
 
-/* Add their states to REPORT, which has the other findings already. */
-void services_report (const struct watcher *w, json_t *report);
+void services_report (const struct watcher *w, struct report_draft *draft);
 
 /* ---- served.c ---- */
 
@@ -254,14 +252,14 @@ void stop_look (struct watcher *w);
 
 /* After the services and the hangs. */
 void served_look (struct watcher *w);
-void served_report (const struct watcher *w, json_t *report);
+void served_report (const struct watcher *w, struct report_draft *draft);
 
 /* ---- maintenance.c ---- */
 
 /* After the requests and the node.  The sentinel only hears the reports. */
 void maintenance_look (struct watcher *w);
 void maintenance_hear (struct agent *a);
-void maintenance_report (const struct agent *a, json_t *report);
+void maintenance_report (const struct agent *a, struct tl_agent_report *report);
 
 /* ---- hang.c and hang_report.c ---- */
 
@@ -271,13 +269,12 @@ void hang_configure (struct agent *a);
 /* After the services.  The counters are read if that is due, or AT_ONCE. */
 void hang_look (struct watcher *w, bool at_once);
 
-/* Add to the own REPORT, after the services; and read the peer's. */
-void hang_report (const struct watcher *w, json_t *report);
-void hang_of_report (const json_t *theirs, struct tl_peer_seen *peer);
+/* After the services, since a hang overrides the state of NFS. */
+void hang_report (const struct watcher *w, struct report_draft *draft);
 
 /* In the survey, for DEVICES; and after the inspection of SUBJECT. */
 struct pool_devices hang_devices (const struct listing *listing);
-void hang_inspect (const struct subject *subject, json_t *into);
+void hang_inspect (const struct subject *subject, struct inspection *into);
 
 /* ---- reset.c ---- */
 
@@ -291,7 +288,7 @@ void sentinel_beat (const struct watcher *w);
 
 /* Start or end the sentinel, and tell it what to guard.  Without any lock. */
 void sentinel_turn (struct watcher *w);
-void sentinel_report (const struct watcher *w, json_t *report);
+void sentinel_report (const struct watcher *w, struct report_draft *draft);
 
 /* ---- write_through.c ---- */
 
@@ -299,7 +296,7 @@ void sentinel_report (const struct watcher *w, json_t *report);
  * one that is due.
  */
 void write_through_turn (struct watcher *w, bool idle);
-void write_through_report (const struct watcher *w, json_t *report);
+void write_through_report (const struct watcher *w, struct report_draft *draft);
 
 /* In the survey: has an earlier agent left a log of LISTING offline? */
 enum tl_fact write_through_survey (struct agent *a,
@@ -313,14 +310,12 @@ void write_through_take_survey (struct watcher *w, enum tl_fact found);
  */
 void replay_turn (struct watcher *w, bool idle);
 
-/* Add the findings to REPORT, which has the others already. */
-void replay_report (const struct watcher *w, json_t *report);
+void replay_report (const struct watcher *w, struct report_draft *draft);
 
 /* ---- mounts.c ---- */
 
 /* True while a job may be changing the mounts or their notes. */
 bool mounts_turn (struct watcher *w);
-void mounts_report (json_t *report);
 
 /* ---- worker.c ---- */
 
@@ -349,8 +344,6 @@ void survey_soon (struct watcher *w, enum survey_depth depth);
 /* The volume's pools in LISTING are marked LISTED. */
 void imports_of_listing (struct agent *a, const struct listing *listing,
                          struct tl_imports *imports);
-json_t *imports_json (const struct tl_imports *imports);
-void imports_of_json (const json_t *object, struct tl_imports *imports);
 
 /* ---- inspector.c ---- */
 
@@ -358,11 +351,10 @@ void imports_of_json (const json_t *object, struct tl_imports *imports);
 void inspector_turn (struct watcher *w);
 void inspector_soon (struct watcher *w);
 
-/* Add the machine's findings to its REPORT. */
-void inspector_report (const struct watcher *w, json_t *report);
+void inspector_report (const struct watcher *w, struct report_draft *draft);
 
-/* state_findings.c: its part of that. */
-void state_findings (const struct watcher *w, json_t *report);
+/* state_findings.c: a part of that. */
+void state_findings (const struct watcher *w, struct report_draft *draft);
 
 /* ---- claims.c: the pools that the machine knows, across a reboot ---- */
 
@@ -382,10 +374,10 @@ void claims_store (struct watcher *w);
 /* Record the imports that no attempt of this machine has recorded. */
 void look_at_txgs (struct watcher *w);
 
-/* ---- report.c ---- */
+/* ---- report.c and report_send.c ---- */
 
 /* Learn the pools from the machine that serves them. */
-void report_read (struct watcher *w);
+void report_read (struct agent *a);
 
 /* A machine that knows no pool learns them from any peer. */
 void report_borrow_pools (struct agent *a);

@@ -6,8 +6,7 @@
 static uint64_t
 peer_request (const struct agent *a)
 {
-  return decimal_in (json_object_get (node_peer_report (a), "write-through"),
-                     "request");
+  return report_of_peer (a)->write_through.request;
 }
 
 void
@@ -97,18 +96,19 @@ obstacle_of (const struct watcher *w)
   return w->changer.unrestored ? rules->obstacle : TL_OBSTACLE_NONE;
 }
 
-static const char *
+static enum tl_through_state
 state_of (const struct watcher *w)
 {
   const struct changer *c = &w->changer;
 
   if (w->a->facts.node.drained)
-    return "on";
+    return TL_THROUGH_ON;
   if (c->rules.cause != TL_CAUSE_NONE)
-    return is_lasting (obstacle_of (w)) ? "refused" : "starting";
+    return is_lasting (obstacle_of (w)) ? TL_THROUGH_REFUSED
+                                        : TL_THROUGH_STARTING;
   if (c->unrestored)
-    return "stopping";
-  return c->surveyed ? "off" : "unknown";
+    return TL_THROUGH_STOPPING;
+  return c->surveyed ? TL_THROUGH_OFF : TL_THROUGH_UNKNOWN;
 }
 
 enum tl_fact
@@ -188,7 +188,7 @@ write_through_turn (struct watcher *w, bool idle)
           w, &c->work, &change_job,
           &(struct change_input){c->rules.running, c->rules.repeats, c->news}))
     ended (w, TL_OBSTACLE_BUSY);
-  if (c->state != state_of (w)) {
+  if (c->state_since == 0 || c->state != state_of (w)) {
     c->state = state_of (w);
     c->state_since = w->now;
     report_soon (w);
@@ -196,7 +196,7 @@ write_through_turn (struct watcher *w, bool idle)
 }
 
 void
-write_through_report (const struct watcher *w, json_t *report)
+write_through_report (const struct watcher *w, struct report_draft *draft)
 {
   const struct changer *c = &w->changer;
   enum tl_obstacle obstacle = obstacle_of (w);
@@ -208,13 +208,14 @@ write_through_report (const struct watcher *w, json_t *report)
   if (obstacle != TL_OBSTACLE_NONE && (is_lasting (obstacle) || !text[0]))
     text = obstacle == c->rules.obstacle ? c->obstacle
                                          : tl_obstacle_text (obstacle);
-  json_object_set_new (
-      report, "write-through",
-      json_pack ("{s:s, s:s, s:s, s:o, s:I, s:b, s:o, s:o}", "state", c->state,
-                 "cause", tl_cause_word (c->rules.cause), "obstacle",
-                 tl_obstacle_word (obstacle), "text", tl_json_string (text),
-                 "seconds", (json_int_t)(w->now - c->state_since) / 1000,
-                 "requested", c->request != 0, "request",
-                 tl_decimal_json (c->request), "peer-request",
-                 tl_decimal_json (c->peer_request)));
+  draft->is.write_through = (struct tl_reported_write_through){
+      .reported = true,
+      .state = c->state,
+      .state_for = w->now - c->state_since,
+      .cause = tl_cause_word (c->rules.cause),
+      .obstacle = tl_obstacle_word (obstacle),
+      .text = report_text (draft, "%s", text),
+      .requested = c->request != 0,
+      .request = c->request,
+      .peer_request = c->peer_request};
 }

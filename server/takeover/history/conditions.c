@@ -118,7 +118,7 @@ static const struct rule {
 bool
 conditions_peer_speaks (const struct takeover_status *node)
 {
-  if (!node->peer.sends_alerts || is_primary (node))
+  if (!report_sends_alerts (&node->peer) || is_primary (node))
     return false;
   return peer_is_primary (node) ||
          strcmp (node->volume.peer, node->volume.node) < 0;

@@ -7,14 +7,14 @@
 #define SKEW 2000      /* milliseconds; less may be a delay */
 
 static int64_t
-clock_difference (const struct machine_report *report, int64_t calendar)
+clock_difference (const struct tl_agent_report *report, int64_t calendar)
 {
-  int64_t clock = number_in (report->events, "clock-ms");
+  int64_t clock = number_in (report_events (report), "clock-ms");
   int64_t difference;
 
   if (!is_time (clock))
     return 0;
-  difference = calendar - clock - report->age;
+  difference = calendar - clock - (int64_t)report->age;
   return llabs (difference) > SKEW ? difference : 0;
 }
 
@@ -22,8 +22,9 @@ json_t *
 exchange_receive (struct exchange *x, const struct takeover_status *node,
                   int64_t now, int64_t calendar)
 {
-  const struct machine_report *report = &node->peer;
-  const json_t *next = json_object_get (report->events, "next"), *offered;
+  const struct tl_agent_report *report = &node->peer;
+  const json_t *next = json_object_get (report_events (report), "next"),
+               *offered;
   json_t *fresh = json_array ();
   size_t i;
 
@@ -57,7 +58,7 @@ exchange_receive (struct exchange *x, const struct takeover_status *node,
 json_t *
 exchange_offer (const struct exchange *x, const struct takeover_status *node)
 {
-  const json_t *theirs = node->peer.events;
+  const json_t *theirs = report_events (&node->peer);
   size_t i = event_after (x->own, text_in (theirs, "received")), bytes = 0;
   size_t n = theirs ? json_array_size (x->own) : 0;
   json_t *next = json_array ();

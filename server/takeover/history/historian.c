@@ -357,7 +357,7 @@ take_turn (struct historian *h)
   status = takeover_status_of (node);
   if (!h->usable && tl_name_valid (status.volume.node))
     snprintf (h->node, sizeof h->node, "%s", status.volume.node);
-  h->observer.setting_up = is_primary (&status) && !status.own.has_pools &&
+  h->observer.setting_up = is_primary (&status) && status.own.n_pools == 0 &&
                            serve_is_pending (h->order.volume);
   observer_look (&h->observer, &status, clock_milliseconds ());
   record_events (h, &status);

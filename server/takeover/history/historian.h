@@ -7,6 +7,7 @@
 #define TWINLOG_HISTORY_HISTORIAN_H
 
 #include "history/event.h"
+#include "rules/report.h"
 
 /* CONTROL and FILE are NULL unless the command line has them. */
 struct historian_order {
@@ -21,7 +22,8 @@ void historian_start (const struct historian_order *order);
 /* For the watcher.  These only use memory. */
 void historian_note_stop (void); /* in its handler of SIGTERM */
 void historian_note_turn (void);
-void historian_report (json_t *report);
+void
+historian_report (struct tl_agent_report *report); /* EVENTS is to be freed */
 
 /* For the historian: the OFFER for those reports, which is used up. */
 void historian_publish (json_t *offer, const char *node);

@@ -75,7 +75,8 @@ static bool
 is_told (const struct lasting *l, const struct takeover_status *node)
 {
   return l->told_here ||
-         (l->is.remind_at && (!node->peer.events || node->peer.sends_alerts));
+         (l->is.remind_at &&
+          (!report_events (&node->peer) || report_sends_alerts (&node->peer)));
 }
 
 static json_t *

@@ -64,11 +64,10 @@ note_loss (struct observer *o, const struct takeover_status *node)
 static void
 note_maintenance (struct observer *o, const struct takeover_status *node)
 {
-  struct tl_maintenance_order order =
-      tl_report_order (json_object_get (node->own.json, TL_ORDER_KEY));
+  struct tl_maintenance_order order = node->own.order;
   bool changed = o->order != 0 && order.number != o->order;
 
-  if (!node->own.fresh || !node->own.has_step)
+  if (!report_is_fresh (&node->own) || !node->own.has_step)
     return;
   if (order.left > 0 && (!o->maintained || changed))
     event_add (o->events, "maintenance",

@@ -7,32 +7,40 @@
 #define STALLED_AFTER 60000 /* milliseconds */
 
 static int64_t
-reported_at (const struct observer *o, const struct machine_report *report)
+reported_at (const struct observer *o, const struct tl_agent_report *report)
 {
-  return o->now - report->age;
+  return o->now - (report->json ? (int64_t)report->age : 0);
 }
 
 /* ---- On the standby ---- */
+
+static int64_t
+hung_for (const struct tl_agent_report *report)
+{
+  uint64_t pool = report->hang.pool_for, nfs = report->hang.nfs_for;
+
+  return (int64_t)(pool > nfs ? pool : nfs);
+}
 
 /* A hang has begun long before the peer reports it. */
 static void
 note_service (struct observer *o, const struct takeover_status *node)
 {
-  const struct machine_report *report = &node->peer;
+  const struct tl_agent_report *report = &node->peer;
   int64_t heard_at = o->now - node->volume.since_peer;
   int64_t at = reported_at (o, report);
   struct succession *s = &o->succession;
   bool served = s->peer_served;
 
   s->peer_served = false;
-  if (report->hangs)
-    s->served_at = earlier (s->served_at, at - report->hung_for);
+  if (report->hang.active == TL_YES)
+    s->served_at = earlier (s->served_at, at - hung_for (report));
   else if (!is_connected (node)) {
     if (served && node->volume.connections == o->was.connections &&
         !node->volume.facts.peer_stopped)
       s->served_at = heard_at;
   } else if (peer_is_primary (node)) {
-    s->peer_served = node->peer_service.up && !report->link_down;
+    s->peer_served = node->peer_service.up && report->link_down != TL_YES;
     if (s->peer_served)
       s->served_at = at;
     else if (node->peer_service.has_pool == TL_UNKNOWN &&
@@ -45,7 +53,7 @@ note_service (struct observer *o, const struct takeover_status *node)
 static void
 note_cause (struct observer *o, const struct takeover_status *node)
 {
-  const struct machine_report *report = &node->peer;
+  const struct tl_agent_report *report = &node->peer;
   const char *peer = node->volume.peer;
   struct succession *s = &o->succession;
 
@@ -53,7 +61,7 @@ note_cause (struct observer *o, const struct takeover_status *node)
     s->cause[0] = '\0';
   else if (s->cause[0] || o->was.facts.peer_role != TL_PRIMARY)
     return;
-  else if (report->resets)
+  else if (strcmp (report->next, tl_step_word (TL_STEP_RESET)) == 0)
     snprintf (s->cause, sizeof s->cause, "%s announced its reset: %.200s", peer,
               report->text);
   else if (node->volume.facts.peer_stopped)
@@ -78,7 +86,7 @@ loss_of (const struct observer *o, const struct takeover_status *node)
 static void
 resumed (struct observer *o, const struct takeover_status *node)
 {
-  const struct machine_report *report = &node->own;
+  const struct tl_agent_report *report = &node->own;
   enum tl_loss loss = loss_of (o, node);
 
   event_set (event_add (o->events, "resumed",
@@ -106,15 +114,15 @@ add_facts (const struct succession *s, json_t *event)
 static void
 promoted (struct observer *o, const struct takeover_status *node)
 {
-  const struct machine_report *report = &node->peer;
+  const struct tl_agent_report *report = &node->peer;
   struct succession *s = &o->succession;
 
   s->stage = STAGE_PROMOTED;
   s->handed_over = node->volume.facts.handed_over;
   if (s->handed_over)
     snprintf (s->cause, sizeof s->cause, "%.200s",
-              !report->fresh ? ""
-              : !report->events && !json_object_get (report->json, "moving")
+              !report_is_fresh (report) ? ""
+              : !report_events (report) && !report->has_moving
                   ? "a handover, whose reason the peer does not report"
                   : report->moving);
   s->loss = loss_of (o, node);
@@ -130,7 +138,7 @@ promoted (struct observer *o, const struct takeover_status *node)
 
 /* 0: unknown. */
 static int64_t
-pause_until (const struct observer *o, const struct machine_report *report)
+pause_until (const struct observer *o, const struct tl_agent_report *report)
 {
   int64_t from = o->succession.served_at, to = reported_at (o, report);
 
@@ -155,7 +163,7 @@ loss_in_words (enum tl_loss loss)
 
 static void
 conclude (struct observer *o, const struct takeover_status *node,
-          const struct machine_report *report)
+          const struct tl_agent_report *report)
 {
   struct succession *s = &o->succession;
   int64_t pause = pause_until (o, report);
@@ -168,7 +176,8 @@ conclude (struct observer *o, const struct takeover_status *node,
   event = event_add (
       o->events, planned ? "move" : "takeover",
       "%s from %s%s%s%s; pause: %s; %s", planned ? "planned move" : "took over",
-      node->volume.peer, report->served ? "" : ", but not everything is served",
+      node->volume.peer,
+      report->served == TL_YES ? "" : ", but not everything is served",
       planned ? "" : "; cause: ", planned || s->cause[0] ? s->cause : "unknown",
       pause ? event_duration (pause, text) : "unknown",
       loss_in_words (s->loss));
@@ -177,7 +186,8 @@ conclude (struct observer *o, const struct takeover_status *node,
     event_alerts (event);
   if (!s->handed_over)
     o->conditions[CONDITION_COPIES].owes_relief = true;
-  s->stage = pause && !report->nfs_off ? STAGE_GRACE : STAGE_NONE;
+  s->stage = pause && strcmp (report->services.nfs, "off") != 0 ? STAGE_GRACE
+                                                                : STAGE_NONE;
 }
 
 static void
@@ -198,12 +208,12 @@ note_stall (struct observer *o, const struct takeover_status *node)
 }
 
 static void
-await_grace (struct observer *o, const struct machine_report *report)
+await_grace (struct observer *o, const struct tl_agent_report *report)
 {
   int64_t pause = pause_until (o, report);
   char text[32];
 
-  if (!report->grace_ended)
+  if (report->services.grace.active != TL_NO)
     return;
   set_pause (event_add (o->events, "grace-ended",
                         "NFS accepts new opens and locks; their pause: %s",
@@ -216,7 +226,7 @@ void
 succession_look (struct observer *o, const struct takeover_status *node)
 {
   const char *primary = node->volume.primary;
-  const struct machine_report *report = &node->own;
+  const struct tl_agent_report *report = &node->own;
   struct succession *s = &o->succession;
 
   if (s->stage != STAGE_STANDBY && view_number (node) > 0 &&
@@ -237,8 +247,8 @@ succession_look (struct observer *o, const struct takeover_status *node)
     promoted (o, node);
   else if (o->was.facts.view > 0 && o->was.facts.role != TL_PRIMARY)
     resumed (o, node);
-  if (s->stage == STAGE_PROMOTED && report->tried &&
-      (report->served || report->has_pools) && node->service.up)
+  if (s->stage == STAGE_PROMOTED && report->tried == TL_YES &&
+      (report->served == TL_YES || report->n_pools > 0) && node->service.up)
     conclude (o, node, report);
   if (s->stage == STAGE_PROMOTED)
     note_stall (o, node);

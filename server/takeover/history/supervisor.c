@@ -2,7 +2,6 @@
  * and the memory that the three share.
  */
 #include "history/historian.h"
-#include "report/report_json.h"
 #include "history/exchange.h"
 #include "lib/clock.h"
 #include "lib/journal.h"
@@ -79,41 +78,32 @@ read_offer (void)
 
 /* The step "move" lasts for one turn, and the peer needs its cause later. */
 static void
-add_move (json_t *report)
+add_move (struct tl_agent_report *report)
 {
   static char cause[EVENT_TEXT];
   static bool left;
 
-  if (status_says (report, "next", "move")) {
-    event_clean (text_in (report, "text"), cause);
+  if (strcmp (report->next, tl_step_word (TL_STEP_MOVE)) == 0) {
+    event_clean (report->text, cause);
     left = false;
-  } else if (status_says (report, "reason", "peer-serves"))
+  } else if (report->reason == TL_BECAUSE_PEER_SERVES)
     left = true;
-  else if (status_says (report, "reason", "serves") ||
-           (left && status_is_true (report, "tried")))
+  else if (report->reason == TL_BECAUSE_SERVES ||
+           (left && report->tried == TL_YES))
     cause[0] = '\0';
-  if (cause[0])
-    event_set (report, "moving", cause);
-  else
-    json_object_set_new (report, "moving", json_null ());
+  report->has_moving = true;
+  report->moving = cause;
 }
 
-/* The node would refuse a report that is too long. */
 void
-historian_report (json_t *report)
+historian_report (struct tl_agent_report *report)
 {
-  json_t *offer;
-
   if (!board)
     return;
   add_move (report);
-  offer = read_offer ();
-  json_object_set_new (offer, "clock-ms", json_integer (clock_calendar ()));
-  json_object_set_new (report, "events", offer);
-  if (json_dumpb (report, NULL, 0, JSON_COMPACT) > TL_MACHINE_MAX) {
-    json_object_del (report, "events");
-    json_object_del (report, "moving");
-  }
+  report->events = read_offer ();
+  json_object_set_new (report->events, "clock-ms",
+                       json_integer (clock_calendar ()));
 }
 
 /* ---- In the supervisor ---- */

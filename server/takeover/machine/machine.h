@@ -178,8 +178,10 @@ void machine_other_volumes (struct others *others);
  */
 void machine_running_nodes (struct node_status *status, struct others *others);
 
-/* Give REPORT to the node, which passes it on to the peer.  It is used up. */
-void machine_report (json_t *report);
+/* Give REPORT to the node, which passes it on to the peer.  The machine adds
+ * its probes and its events.
+ */
+void machine_report (struct tl_agent_report *report);
 
 /* The arbiter's record; view 0 if it is malformed.  False with WHY. */
 bool machine_read_arbiter (struct tl_uuid *uuid, struct tl_view *view,
@@ -191,11 +193,10 @@ bool machine_read_arbiter (struct tl_uuid *uuid, struct tl_view *view,
  */
 bool machine_probe_peer (const struct node_status *status, unsigned *silence);
 
-/* Add "inspection" of twinlog-internals(7) to INTO, which has empty "findings"
- * and "cache".  The serving machine also adds its "requirements".  It takes
+/* Fill INTO.  The serving machine also lists its requirements.  It takes
  * seconds, and only once in a process.
  */
-void machine_inspect (struct subject *subject, json_t *into);
+void machine_inspect (struct subject *subject, struct inspection *into);
 
 /* ---- commands.c ---- */
 

@@ -6,6 +6,7 @@
 #include "machine/inspect/inspect.h"
 #include "machine/node_status.h"
 #include "probes/probes.h"
+#include "report/report_json.h"
 #include "state/state.h"
 
 static struct tl_parameters parameters; /* the file as it is, if FILE_USABLE */
@@ -152,15 +153,33 @@ machine_running_nodes (struct node_status *status, struct others *others)
     status->facts.presence = TL_NODE_SILENT;
 }
 
+/* The node would refuse a report that is too long, so the history waits. */
+static json_t *
+encode (struct tl_agent_report *report)
+{
+  json_t *json = agent_report_encode (report);
+
+  if (!report->has_moving ||
+      json_dumpb (json, NULL, 0, JSON_COMPACT) <= TL_MACHINE_MAX)
+    return json;
+  json_decref (json);
+  json_decref (report->events);
+  report->events = NULL;
+  report->has_moving = false;
+  return agent_report_encode (report);
+}
+
 void
-machine_report (json_t *report)
+machine_report (struct tl_agent_report *report)
 {
   char path[CONTROL_PATH_SIZE], error[1024];
   json_t *request, *answer = NULL;
 
-  prober_report (&prober, report);
+  prober_report (&prober, &report->probes);
   historian_report (report);
-  request = json_pack ("{s:s, s:o}", "command", "report", "report", report);
+  request =
+      json_pack ("{s:s, s:o}", "command", "report", "report", encode (report));
+  json_decref (report->events);
   if (volume_socket (here.options.control, here.options.volume, path, error,
                      sizeof error) == TL_DONE)
     control_ask (path, request, CONTROL_ASK_TIMEOUT, &answer, error,
@@ -207,7 +226,7 @@ machine_probe_peer (const struct node_status *status, unsigned *silence)
 }
 
 void
-machine_inspect (struct subject *subject, json_t *into)
+machine_inspect (struct subject *subject, struct inspection *into)
 {
   subject->volume = here.options.volume;
   subject->file_name = here.options.config;

@@ -4,13 +4,6 @@
 #include "status/report.h"
 #include "state/state.h"
 
-static struct held_report
-hold_report (const struct machine_report *report)
-{
-  return (struct held_report){json_incref (report->json),
-                              tl_json_age (report->json), report->current};
-}
-
 /* TL_FINDING_TWO_ARBITERS replaces the findings about the peer's arbiter. */
 static void
 read_findings (const struct takeover_status *node, struct node_status *status)
@@ -90,7 +83,8 @@ node_status_parse (json_t *node, struct node_status *status)
   status->sealed = volume->sealed;
   status->knows_marks = volume->knows_marks;
   status->takes_reports = is.takes_reports;
-  status->own = hold_report (&is.own);
-  status->own.current = true;
-  status->peer = hold_report (&is.peer);
+  status->own = is.own;
+  status->peer = is.peer;
+  json_incref (status->own.json);
+  json_incref (status->peer.json);
 }

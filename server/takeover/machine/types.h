@@ -154,8 +154,8 @@ struct node_status {
   int watchdog;         /* the number of a device, or one of the two below */
   bool spool_protects, sealed;
   bool has_peer_parameters;
-  bool takes_reports, knows_marks; /* by its release */
-  struct held_report own, peer;
+  bool takes_reports, knows_marks;  /* by its release */
+  struct tl_agent_report own, peer; /* each with a reference to its JSON */
 
   /* The problems of the other machine, and TL_FINDING_MOVE_ONLY. */
   struct tl_findings peer_findings;
@@ -175,8 +175,9 @@ node_status_clear (struct node_status *status)
   json_decref (status->own.json);
   json_decref (status->peer.json);
   json_decref (status->json);
-  *status = (struct node_status){.own.age = UINT64_MAX / 2,
-                                 .peer.age = UINT64_MAX / 2};
+  *status = (struct node_status){0};
+  agent_report_decode (NULL, &status->own);
+  status->peer = status->own;
 }
 
 static inline enum tl_fact
@@ -185,8 +186,7 @@ node_status_verdict (const struct node_status *status)
   return tl_readiness_for_reset (
       status->peer_findings,
       tl_readiness_of_serving (status->own_findings,
-                               tl_report_findings (json_object_get (
-                                   status->own.json, "inspection"))));
+                               status->own.inspection.found.set));
 }
 
 /* T16: learn from the reports of both machines, however old they are. */
@@ -194,12 +194,8 @@ static inline void
 node_status_maintenance (const struct node_status *status,
                          struct tl_maintenance *m)
 {
-  tl_maintenance_hear (
-      m, tl_report_order (json_object_get (status->own.json, TL_ORDER_KEY)),
-      status->own.age);
-  tl_maintenance_hear (
-      m, tl_report_order (json_object_get (status->peer.json, TL_ORDER_KEY)),
-      status->peer.age);
+  tl_maintenance_hear (m, status->own.order, status->own.age);
+  tl_maintenance_hear (m, status->peer.order, status->peer.age);
 }
 
 /* Set RIVAL, STRANDED and MAINTAINED, for the agent of another volume. */
@@ -213,10 +209,9 @@ node_status_as_other (const struct node_status *status, bool first,
   facts->maintained = tl_maintenance_left (&maintenance) > 0;
   if (status->fence == TL_FENCE_OFF && status->peer_fence == TL_FENCE_OFF)
     return;
-  facts->rival = tl_report_rival (status->peer.json, status->peer.age,
-                                  status->peer.current, first);
+  facts->rival = report_rival (&status->peer, first);
   facts->stranded = facts->role == TL_PRIMARY &&
-                    tl_report_has_pool (status->own.json) &&
+                    report_has_pool (&status->own) &&
                     node_status_verdict (status) != TL_YES;
 }
 

@@ -7,6 +7,7 @@
 
 #include "config/serve_address.h"
 #include "rules/probes.h"
+#include "rules/report.h"
 
 #include <jansson.h>
 #include <limits.h>
@@ -55,13 +56,15 @@ struct prober {
   int64_t start_at, news_at;
   struct probe_orders orders;
   struct probe_news news;
+  char texts[WITNESSES + 1][INET6_ADDRSTRLEN]; /* of the last report */
 };
 
 /* STATUS is the node's, or NULL.  True: the peer needs a new report. */
 bool prober_turn (struct prober *p, const json_t *status, const char *control);
 
-void prober_report (const struct prober *p, json_t *report);
-void prober_read_report (struct probe_orders *orders, const json_t *report);
+void prober_report (struct prober *p, struct tl_reported_probes *report);
+void prober_read_report (struct probe_orders *orders,
+                         const struct tl_agent_report *report);
 
 /* The facts that ORDERS and NEWS give together, now. */
 struct tl_probe_facts probe_facts (const struct probe_orders *orders,

@@ -46,22 +46,19 @@ static const struct {
                          "for a minute, with the same deadline="},
 };
 
-static json_t *
-host_json (const struct in6_addr *host)
+/* NULL if there is none.  Otherwise the result points into TEXT. */
+static const char *
+host_text (const struct in6_addr *host, char text[INET6_ADDRSTRLEN])
 {
-  char text[INET6_ADDRSTRLEN];
-
   if (IN6_IS_ADDR_UNSPECIFIED (host))
     return NULL;
-  inet_ntop (AF_INET6, host, text, sizeof text);
-  return json_string (IN6_IS_ADDR_V4MAPPED (host) ? strrchr (text, ':') + 1
-                                                  : text);
+  inet_ntop (AF_INET6, host, text, INET6_ADDRSTRLEN);
+  return IN6_IS_ADDR_V4MAPPED (host) ? strrchr (text, ':') + 1 : text;
 }
 
 static struct in6_addr
-host_of_json (const json_t *value)
+host_of_text (const char *text)
 {
-  const char *text = json_string_value (value) ?: "";
   int family = strchr (text, ':') ? AF_INET6 : AF_INET;
   struct in6_addr bytes;
 
@@ -70,56 +67,59 @@ host_of_json (const json_t *value)
 }
 
 /* How this machine would reach VERDICT. */
-static json_t *
-detection_json (const struct prober *p, const struct tl_probe_facts *facts,
-                enum tl_probe_verdict verdict)
+static struct tl_reported_detection
+detection_of (const struct prober *p, const struct tl_probe_facts *facts,
+              enum tl_probe_verdict verdict)
 {
   const struct tl_probes *probes = &p->news.probes;
   enum tl_probe_limit limit = tl_probes_limit (probes, facts, verdict);
 
-  return json_pack (
-      "{s:s, s:s, s:s}", "by",
-      tl_detection_word (tl_probes_detection (probes, facts, verdict)),
-      "reason", limits[limit].word, "text", limits[limit].text);
+  return (struct tl_reported_detection){
+      .by = tl_detection_word (tl_probes_detection (probes, facts, verdict)),
+      .reason = limits[limit].word,
+      .text = limits[limit].text};
 }
 
 void
-prober_report (const struct prober *p, json_t *report)
+prober_report (struct prober *p, struct tl_reported_probes *report)
 {
   struct tl_probe_facts facts = probe_facts (&p->orders, &p->news);
-  json_t *witnesses = json_array ();
+  struct tl_texts *witnesses = &report->witnesses;
 
-  for (unsigned i = 0; i < WITNESSES; i++)
-    json_array_append_new (witnesses, host_json (&p->news.witnesses[i]));
-  json_object_set_new (
-      report, "probes",
-      json_pack ("{s:o?, s:s, s:o, s:o, s:o}", "address",
-                 host_json (&p->news.ends.own), "ports", ports[facts.own_ports],
-                 "witnesses", witnesses, "primary",
-                 detection_json (p, &facts, TL_PEER_DEAD), "standby",
-                 detection_json (p, &facts, TL_PEER_SILENT)));
+  *report = (struct tl_reported_probes){
+      .reported = true,
+      .address = host_text (&p->news.ends.own, p->texts[WITNESSES]),
+      .ports = ports[facts.own_ports],
+      .primary = detection_of (p, &facts, TL_PEER_DEAD),
+      .standby = detection_of (p, &facts, TL_PEER_SILENT)};
+  for (unsigned i = 0; i < WITNESSES; i++) {
+    const char *text = host_text (&p->news.witnesses[i], p->texts[i]);
+
+    if (text)
+      witnesses->at[witnesses->n++] = text;
+  }
 }
 
 void
-prober_read_report (struct probe_orders *orders, const json_t *report)
+prober_read_report (struct probe_orders *orders,
+                    const struct tl_agent_report *report)
 {
-  const json_t *theirs = json_object_get (report, "probes");
+  const struct tl_reported_probes *theirs = &report->probes;
   struct tl_probe_facts *facts = &orders->facts;
   /* No report can arrive during the silence that it is needed for. */
   uint64_t valid = TL_REPORT_VALID + TL_ROUNDS_LAPSE * orders->interval / 1000;
-  uint64_t age = tl_json_age (report);
+  uint64_t age = report->age;
 
-  orders->peer[TL_NET_CLIENTS] =
-      host_of_json (json_object_get (theirs, "address"));
+  orders->peer[TL_NET_CLIENTS] = host_of_text (theirs->address);
   for (unsigned i = 0; i < WITNESSES; i++)
-    orders->peer_witnesses[i] = host_of_json (
-        json_array_get (json_object_get (theirs, "witnesses"), i));
+    orders->peer_witnesses[i] =
+        host_of_text (i < theirs->witnesses.n ? theirs->witnesses.at[i] : "");
   facts->peer_ports = TL_PORTS_TWO_CARDS;
   while (facts->peer_ports != TL_PORTS_UNKNOWN &&
-         !status_says (theirs, "ports", ports[facts->peer_ports]))
+         strcmp (theirs->ports, ports[facts->peer_ports]) != 0)
     facts->peer_ports--;
-  facts->peer_armed = status_says (json_object_get (theirs, "standby"), "by",
-                                   tl_detection_word (TL_BY_SILENCE));
+  facts->peer_armed =
+      strcmp (theirs->standby.by, tl_detection_word (TL_BY_SILENCE)) == 0;
   orders->peer_valid_until =
       age < valid ? clock_milliseconds () + (int64_t)(valid - age) : 0;
 }

@@ -82,7 +82,7 @@ read_status (struct probe_orders *orders, const json_t *status)
     orders->peer[TL_NET_LINK] = probe_host_of ((void *)&peer.storage);
     orders->zone = tl_address_zone (&peer);
   }
-  prober_read_report (orders, is.peer.json);
+  prober_read_report (orders, &is.peer);
   /* A primary with longer rounds might not reach the arbiter first. */
   orders->facts.peer_armed &=
       tl_probe_interval ((uint64_t)(theirs->deadline * 1e6)) <=

@@ -129,7 +129,7 @@ void
 tl_takeover_note_failure (struct tl_takeover *t, struct tl_turn *turn)
 {
   if (t->node.peer_role == TL_PRIMARY && tl_takeover_peer_reports (t) &&
-      t->peer.report.tried && !t->peer.report.failed)
+      takeover_peer_has_served (t))
     turn->unserved = false;
   /* An agent that starts much later does not want its move undone. */
   if (turn->tried && (!turn->unserved || t->peer.age >= TL_REPORT_VALID))
@@ -142,34 +142,52 @@ tl_takeover_note_failure (struct tl_takeover *t, struct tl_turn *turn)
   t->moved_in = turn->moved_in;
 }
 
+static struct tl_reported_pool
+report_pool (const struct tl_pool_facts *pool)
+{
+  struct tl_reported_pool is = {.guid = pool->guid,
+                                .place = pool->place,
+                                .suspended = pool->suspended,
+                                .marked = pool->marked,
+                                .imported_txg = pool->imported_txg,
+                                .vdevs = count_vdevs (pool)};
+
+  for (unsigned i = 0; i < pool->n_leaves; i++)
+    is.disks += pool->leaves[i].found;
+  return is;
+}
+
 void
 tl_takeover_report (const struct tl_takeover *t, struct tl_agent_report *report)
 {
-  *report = (struct tl_agent_report){.view = t->node.view,
-                                     .quiet = t->node.role != TL_PRIMARY &&
-                                              !t->busy && !t->importing,
-                                     .reach = tl_links_reach (&t->links),
-                                     .stops = t->leaving,
-                                     .tried = t->tried,
-                                     .failed = t->failed,
-                                     .gave_up = t->gave_up,
-                                     .imports = t->imports,
-                                     .n_pools = t->n_pools};
-  report->link_down =
-      t->links.watched == TL_NO || report->reach == TL_REACH_NONE;
-  if (t->fence == TL_FENCE_RESERVATION)
-    report->needs_key = takeover_needs_key (t) ? TL_YES : TL_NO;
-  report->announced = t->announced;
-  report->admits = t->admits;
-  report->registering = t->announced != 0 || t->registering ? TL_YES : TL_NO;
+  enum tl_reach reach = tl_links_reach (&t->links);
+  bool quiet = t->node.role != TL_PRIMARY && !t->busy && !t->importing;
+
+  *report = (struct tl_agent_report){
+      .view = t->node.view,
+      .quiet = tl_fact_of (quiet),
+      /* An earlier release imports any pool without a fence if it reads this.
+       */
+      .idle = tl_fact_of (quiet && t->imports.complete && t->imports.n == 0),
+      .tried = tl_fact_of (t->tried),
+      .failed = tl_fact_of (t->failed),
+      .gave_up = t->gave_up,
+      .stops = t->leaving,
+      .link_down =
+          tl_fact_of (t->links.watched == TL_NO || reach == TL_REACH_NONE),
+      .reach = reach,
+      .reset = t->reset,
+      .seen = t->peer.report.reset,
+      .has_keys = t->fence == TL_FENCE_RESERVATION,
+      .announced = t->announced,
+      .admits = t->admits,
+      .registering = tl_fact_of (t->announced != 0 || t->registering),
+      .imports = t->imports,
+      .n_pools = t->n_pools};
+  if (report->has_keys)
+    report->needs_key = tl_fact_of (takeover_needs_key (t));
   for (unsigned p = 0; p < t->n_pools; p++)
-    report->pools[p] = (struct tl_reported_pool){
-        .guid = t->pools[p].guid,
-        .imported_txg = t->pools[p].imported_txg,
-        .away = t->pools[p].place == TL_POOL_AWAY,
-        .suspended = t->pools[p].suspended,
-        .importing = t->pools[p].place == TL_POOL_IMPORTING,
-        .vdevs = count_vdevs (&t->pools[p])};
+    report->pools[p] = report_pool (&t->pools[p]);
 }
 
 /* ---- The other machine ---- */
@@ -184,6 +202,12 @@ bool
 tl_takeover_peer_reports (const struct tl_takeover *t)
 {
   return tl_takeover_peer_has_agent (t) && t->peer.report.view == t->node.view;
+}
+
+bool
+takeover_peer_has_served (const struct tl_takeover *t)
+{
+  return t->peer.report.tried == TL_YES && t->peer.report.failed == TL_NO;
 }
 
 static const struct tl_reported_pool *
@@ -202,7 +226,7 @@ takeover_peer_is_stuck (const struct tl_takeover *t,
   const struct tl_reported_pool *known =
       find_reported (&t->peer.report, pool->guid);
 
-  return known && (known->importing || known->suspended);
+  return known && (known->place == TL_POOL_IMPORTING || known->suspended);
 }
 
 bool
@@ -212,7 +236,7 @@ takeover_peer_imports (const struct tl_takeover *t,
   const struct tl_reported_pool *known =
       find_reported (&t->peer.report, pool->guid);
 
-  return known && known->importing;
+  return known && known->place == TL_POOL_IMPORTING;
 }
 
 /* zpool may hang beside a pool whose log waits.  Then its last list and the
@@ -224,7 +248,7 @@ peer_has_kept (const struct tl_takeover *t, const struct tl_reported_pool *pool)
   const struct tl_import *import =
       find_import (&t->peer.report.imports, pool ? pool->guid : 0);
 
-  return pool && !pool->away && import && import->uses_log &&
+  return pool && pool->place != TL_POOL_AWAY && import && import->uses_log &&
          !t->node.handed_over;
 }
 
@@ -234,16 +258,19 @@ tl_takeover_peer_has (const struct tl_takeover *t,
 {
   const struct tl_agent_report *report = &t->peer.report;
   const struct tl_reported_pool *known = find_reported (report, pool->guid);
+  /* A peer that lacks the pool may be about to import it, unless it is quiet.
+   */
+  enum tl_fact lacks = report->quiet == TL_YES ? TL_NO : TL_UNKNOWN;
 
   if (!tl_takeover_peer_reports (t) || pool->guid == 0)
     return TL_UNKNOWN;
   if (t->peer.earlier && known)
-    return !known->away ? TL_YES : report->quiet ? TL_NO : TL_UNKNOWN;
+    return known->place != TL_POOL_AWAY ? TL_YES : lacks;
   if (!report->imports.complete)
     return peer_has_kept (t, known) ? TL_YES : TL_UNKNOWN;
   if (find_import (&report->imports, pool->guid))
     return TL_YES;
-  return report->quiet ? TL_NO : TL_UNKNOWN;
+  return lacks;
 }
 
 /* An inspection finds no fault with a pool or a vdev that it does not know. */

@@ -66,12 +66,13 @@ static bool
 is_braked (const struct tl_takeover *t, enum tl_fault fault)
 {
   const struct tl_agent_report *peer = &t->peer.report;
+  bool may_fail = peer->failed != TL_NO;
 
   if (fault == TL_FAULT_LINK)
-    return peer->failed && !t->served.nobody;
+    return may_fail && !t->served.nobody;
   if (fault == TL_FAULT_IMPORT)
-    return peer->failed || (peer->gave_up && t->serving);
-  return peer->failed || peer->gave_up || t->gave_up;
+    return may_fail || (peer->gave_up && t->serving);
+  return may_fail || peer->gave_up || t->gave_up;
 }
 
 /* The report must be newer than a failed import, since an agent that hands the
@@ -99,7 +100,7 @@ is_better (const struct tl_takeover *t, enum tl_fault fault)
   if (fault == TL_FAULT_IMPORT && t->moved_in == t->node.view)
     return TL_YES;
   if (fault == TL_FAULT_LINK && !t->peer.takes_over)
-    return t->peer.report.link_down ? TL_NO : TL_YES;
+    return t->peer.report.link_down == TL_NO ? TL_YES : TL_NO;
   /* Clients may be served between two outages, so the clock only pauses. */
   if (!t->served.nobody && !offers_all (&t->peer))
     return TL_UNKNOWN;
@@ -275,7 +276,7 @@ why_it_stays (const struct tl_takeover *t)
   if (has_fault (t, TL_FAULT_LINK)) {
     if (is_tied (t))
       return TL_BECAUSE_PEER_BEHIND;
-    if (t->peer.report.link_down)
+    if (t->peer.report.link_down == TL_YES)
       return TL_BECAUSE_BOTH_LINKS_DOWN;
     if (is_braked (t, TL_FAULT_LINK))
       return TL_BECAUSE_MOVED_ONCE;

@@ -48,7 +48,7 @@ objection (const struct tl_takeover *t)
     return TL_BECAUSE_HANG_STAYS;
   if (t->peer.reads_disks == TL_NO)
     return TL_BECAUSE_SAME_DISKS;
-  if (peer->gave_up || peer->failed ||
+  if (peer->gave_up || peer->failed != TL_NO ||
       (peer->since_reset != 0 && peer->since_reset < lasts + TL_SOUND_FOR))
     return TL_BECAUSE_SAME_HANG;
   if (t->peer.reads_disks != TL_YES || !peer_would_take_over (t) || t->aborting)
@@ -142,8 +142,8 @@ takeover_sentinel (const struct tl_takeover *t)
   bool relieved =
       peer_serves (&t->node) ||
       (t->node.role == TL_PRIMARY && t->peer.report.n_pools > 0 &&
-       !t->peer.report.failed && t->peer.inspection_age < hang->agent_for &&
-       peer_would_take_over (t));
+       t->peer.report.failed == TL_NO &&
+       t->peer.inspection_age < hang->agent_for && peer_would_take_over (t));
 
   if (!hang->moves || takeover_has_only_copy (t))
     return decide (TL_STEP_WAIT, TL_BECAUSE_ONLY_COPY);

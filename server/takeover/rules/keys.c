@@ -51,7 +51,7 @@ is_needless (const struct tl_takeover *t, const struct tl_pool_facts *pool,
              const struct tl_leaf *leaf)
 {
   bool peer_fences = peer_serves (&t->node) && tl_takeover_peer_has_agent (t) &&
-                     !t->peer.report.tried;
+                     t->peer.report.tried != TL_YES;
 
   if (!is_held (leaf) || peer_fences)
     return false;

@@ -97,7 +97,7 @@ peer_may_be_ousted (const struct tl_takeover *t)
   bool may = !t->peer.current || report->view != t->node.view;
 
   for (unsigned p = 0; p < report->n_pools; p++)
-    may = may || !report->pools[p].away;
+    may = may || report->pools[p].place != TL_POOL_AWAY;
   return may && t->peer.takes_over && t->node.connected &&
          !peer_serves (&t->node);
 }

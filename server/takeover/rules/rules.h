@@ -58,6 +58,9 @@ duration (uint64_t *since, bool holds, uint64_t now)
 enum tl_fact takeover_pool_lost (const struct tl_takeover *takeover,
                                  const struct tl_pool_facts *pool);
 
+/* By its last report: has the peer's attempt to serve succeeded? */
+bool takeover_peer_has_served (const struct tl_takeover *takeover);
+
 /* POOL was scanned, and is not here.  Does it still have its log on the volume?
  */
 enum tl_fact takeover_uses_log (const struct tl_takeover *takeover,

@@ -39,6 +39,8 @@ struct tl_kernel_pools {
   uint64_t stamp; /* changes with each import and export */
 };
 
+enum tl_pool_place { TL_POOL_AWAY, TL_POOL_IMPORTING, TL_POOL_HERE };
+
 /* One look for a pool, by its name. */
 struct tl_pool_seen {
   enum tl_fact named; /* the kernel has a pool of that name */
@@ -83,61 +85,6 @@ struct tl_service_seen {
 
 /* The clients that a machine's links lead to. */
 enum tl_reach { TL_REACH_ALL, TL_REACH_SOME, TL_REACH_NONE };
-
-/* ---- Reports ---- */
-
-/* What an agent tells the peer's agent each second. */
-struct tl_agent_report {
-  uint64_t view;
-  bool quiet;     /* it is not Primary, and no attempt or import runs */
-  bool link_down; /* its watch-link=, or the link of each address */
-  enum tl_reach reach;
-  bool stops;   /* its agent is being stopped */
-  bool tried;   /* to serve, in its present turn as Primary */
-  bool failed;  /* to serve when it was Primary, and nobody has served since */
-  bool gave_up; /* as in struct tl_turn */
-  bool accepts_loss;    /* twinlog-failover --accept-loss runs there */
-  uint64_t since_reset; /* by T4 or U4; 0: not within TL_RESET_EVERY */
-  uint64_t uptime;      /* of its machine; 0: unknown */
-  /* T15: its announcement of a reset, and the last that it has seen; 0: none.
-   */
-  uint64_t reset, seen;
-  bool heeds_resets; /* by its release */
-  /* F5.  TL_UNKNOWN: it has another fence, or its release lacks F7. */
-  enum tl_fact needs_key;
-  uint64_t announced, admits; /* as in struct tl_takeover */
-  enum tl_fact registering;   /* F7: its registration may yet arrive */
-  struct tl_imports imports;
-
-  /* The volume's pools, as far as it knows them. */
-  unsigned n_pools;
-  struct tl_reported_pool {
-    uint64_t guid;
-    uint64_t imported_txg; /* as in struct tl_pool_facts */
-    bool away, suspended;
-    bool importing; /* its import has begun there, and has not finished */
-    unsigned
-        vdevs; /* top-level vdevs with data, of which it has found a disk */
-  } pools[TL_POOLS_MAX];
-};
-
-/* The peer's last report, which the node keeps after a disconnect. */
-struct tl_peer_seen {
-  struct tl_agent_report report;
-  bool earlier; /* of a release whose reports have no IMPORTS */
-  bool current; /* it came on the present connection */
-  uint64_t age;
-
-  bool takes_over;  /* its node runs with takeover= */
-  bool other_fence; /* it is connected, and runs without takeover=on */
-  /* See tl_readiness_for_reset and tl_readiness_for_move. */
-  enum tl_fact ready_for_crash, ready_for_move;
-  bool partial;             /* it would leave out a client all the same ... */
-  enum tl_fact serves_some; /* ... but not every export */
-  bool unlocks;             /* each dataset that is locked here */
-  enum tl_fact reads_disks; /* all that the pools have open here */
-  uint64_t inspection_age;
-};
 
 /* T2: what a watcher knows of its own attempts. */
 struct tl_duty_seen {

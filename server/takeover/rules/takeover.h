@@ -9,8 +9,7 @@
 #include "core/node_facts.h"
 #include "core/modes.h"
 #include "rules/hang.h"
-#include "rules/maintenance.h"
-#include "rules/served.h"
+#include "rules/report.h"
 
 /* The rules and the agent count all time in milliseconds. */
 #define TL_SECOND_MS UINT64_C (1000)
@@ -83,8 +82,6 @@ struct tl_leaf {
   enum tl_fact readable; /* TL_NO: a direct read has failed, or hangs */
   bool in_fence; /* progress: each command of this fence has succeeded on it */
 };
-
-enum tl_pool_place { TL_POOL_AWAY, TL_POOL_IMPORTING, TL_POOL_HERE };
 
 /* By the labels on the pool's own disks (T8). */
 enum tl_label { TL_LABEL_UNKNOWN, TL_LABEL_EXPORTED, TL_LABEL_ACTIVE };

@@ -215,7 +215,7 @@ takeover_watch (const struct tl_takeover *t)
     if (is_fenced (t, &t->pools[p]))
       return fenced (t, &t->pools[p]);
   /* A primary that does not serve may have the outdated import of the two. */
-  if (takeover_intrudes (t) && t->peer.report.tried && !t->peer.report.failed)
+  if (takeover_intrudes (t) && takeover_peer_has_served (t))
     return must_reset (t, TL_BECAUSE_POOL_ON_BOTH);
   if (next.step == TL_STEP_NOTHING)
     next = takeover_second_import (t, next);

@@ -7,18 +7,21 @@
 #include <stdio.h>
 
 static bool
-is_by (const json_t *way, enum tl_detection by)
+is_by (const struct tl_reported_detection *way, enum tl_detection by)
 {
-  return status_says (way, "by", tl_detection_word (by));
+  return way && strcmp (way->by, tl_detection_word (by)) == 0;
 }
 
 /* OURS: this machine is the one that would notice. */
 static json_t *
-death_json (const struct tl_status_input *in, bool of_primary, bool ours)
+death_json (const struct tl_status_input *in,
+            const struct status_reports *reports, bool of_primary, bool ours)
 {
-  const json_t *report = held_fresh (ours ? &in->own : &in->peer);
-  const json_t *way = json_object_get (json_object_get (report, "probes"),
-                                       of_primary ? "primary" : "standby");
+  const struct tl_agent_report *report = ours ? &reports->own : &reports->peer;
+  const struct tl_reported_detection *told =
+      of_primary ? &report->probes.primary : &report->probes.standby;
+  const struct tl_reported_detection *way =
+      report_is_fresh (report) && told->reported ? told : NULL;
   double deadline =
       real_in (ours ? in->parameters : in->peer_parameters, "deadline");
   double slow = of_primary ? 2 * deadline : deadline, fast;
@@ -42,18 +45,18 @@ death_json (const struct tl_status_input *in, bool of_primary, bool ours)
     snprintf (text, sizeof text, "%g s, by silence on both networks", fast);
   } else {
     snprintf (text, sizeof text, "%g s, by the deadline: %.400s", slow,
-              way ? text_in (way, "text")
+              way ? way->text
                   : "an agent does not run, or is of an earlier release");
   }
-  return json_pack (
-      "{s:s, s:f, s:o, s:o}", "by", tl_detection_word (by), "seconds",
-      by == TL_BY_DEADLINE ? slow : fast, "reason",
-      tl_json_string (way ? text_in (way, "reason") : "no-report"), "text",
-      tl_json_string (text));
+  return json_pack ("{s:s, s:f, s:o, s:o}", "by", tl_detection_word (by),
+                    "seconds", by == TL_BY_DEADLINE ? slow : fast, "reason",
+                    tl_json_string (way ? way->reason : "no-report"), "text",
+                    tl_json_string (text));
 }
 
 void
-tl_status_detection (json_t *node, const struct tl_status_input *in)
+tl_status_detection (json_t *node, const struct tl_status_input *in,
+                     const struct status_reports *reports)
 {
   const struct tl_status *status = in->status;
   bool primary = status->role == TL_PRIMARY;
@@ -61,7 +64,8 @@ tl_status_detection (json_t *node, const struct tl_status_input *in)
 
   if (in->config->fence != TL_FENCE_OFF && status->peer_known &&
       status->peer_role != status->role)
-    both = json_pack ("{s:o, s:o}", "primary", death_json (in, true, !primary),
-                      "standby", death_json (in, false, primary));
+    both = json_pack ("{s:o, s:o}", "primary",
+                      death_json (in, reports, true, !primary), "standby",
+                      death_json (in, reports, false, primary));
   json_object_set_new (node, "detection", both ?: json_null ());
 }

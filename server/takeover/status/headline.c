@@ -114,19 +114,16 @@ draft_wait (struct draft *d)
 static void
 name_subject (struct draft *d)
 {
-  const json_t *const reports[] = {d->report.json, d->node->own.json,
-                                   d->node->peer.json};
+  const struct tl_agent_report *const reports[] = {&d->report, &d->node->own,
+                                                   &d->node->peer};
   char *subject = d->is->subject, name[48];
-  const json_t *pool;
-  size_t i;
 
   for (size_t r = 0; r < 3 && !subject[0]; r++)
-    json_array_foreach (json_object_get (reports[r], "pools"), i, pool)
-      if (i <= POOLS_NAMED)
-        append (subject, sizeof d->is->subject, ", ",
-                i < POOLS_NAMED
-                    ? control_clean (text_in (pool, "name"), name, sizeof name)
-                    : "...");
+    for (unsigned i = 0; i < reports[r]->n_pools && i <= POOLS_NAMED; i++)
+      append (subject, sizeof d->is->subject, ", ",
+              i < POOLS_NAMED
+                  ? control_clean (reports[r]->pools[i].name, name, sizeof name)
+                  : "...");
   if (!subject[0])
     control_clean (d->volume, subject, sizeof d->is->subject);
 }
@@ -135,9 +132,8 @@ name_subject (struct draft *d)
 static void
 add_maintenance (struct draft *d)
 {
-  const struct machine_report *own = &d->node->own;
-  int64_t left =
-      d->serving ? d->report.maintenance : (own->fresh ? own->maintenance : 0);
+  int64_t left = (int64_t)report_maintenance_left (d->serving ? &d->report
+                                                              : &d->node->own);
   char time[32];
 
   if (left <= 0)

@@ -24,7 +24,7 @@ struct draft {
   /* SERVING and STANDBY are NULL if this node sees no primary. */
   const char *serving, *standby;
   const struct service_status *service;
-  struct machine_report report; /* of the primary, if it is fresh */
+  struct tl_agent_report report; /* of the primary, if it is fresh */
 
   int64_t now;
   char title[128]; /* after the subject */

@@ -107,20 +107,20 @@ lost_log (struct draft *d)
             silent);
     ACTION (d, "on %s, run: systemctl start twinlog-pools@%s", silent,
             d->volume);
-  } else if (!d->node->own.has_pools && !d->node->peer.has_pools) {
+  } else if (d->node->own.n_pools == 0 && d->node->peer.n_pools == 0) {
     STATUS (d, "both nodes have lost the log, and neither knows a pool");
     ACTION (d, "follow " RECIPE ("The log is lost"));
-  } else if (d->facts->may_accept_loss || d->node->peer.knows_loss)
+  } else if (d->facts->may_accept_loss ||
+             (report_is_fresh (&d->node->peer) && d->node->peer.knows_loss))
     accept_loss (d);
   else
     repeat_advice (d);
 }
 
 static bool
-is_busy (const struct machine_report *report)
+is_busy (const struct tl_agent_report *report)
 {
-  return report->fresh &&
-         tl_report_findings (report->json).has[TL_FINDING_BUSY];
+  return report_is_fresh (report) && report->found.set.has[TL_FINDING_BUSY];
 }
 
 static void
@@ -128,7 +128,8 @@ connected (struct draft *d)
 {
   const struct tl_node_facts *facts = d->facts;
   const struct takeover_status *node = d->node;
-  int64_t lasts = node->own.fresh ? node->own.clients.lasts : 0;
+  int64_t lasts =
+      report_is_fresh (&node->own) ? report_clients_since (&node->own) : 0;
   bool first = strcmp (d->here, d->peer) < 0; /* one title on both machines */
 
   if ((is_busy (&node->own) || is_busy (&node->peer)) &&

@@ -50,12 +50,14 @@ lacks (const struct draft *d, enum tl_part part)
 static enum tl_clients
 earlier_state (const struct draft *d)
 {
-  if (d->report.served && !d->report.hangs && d->service->up)
+  if (d->report.served == TL_YES && d->report.hang.active != TL_YES &&
+      d->service->up)
     return TL_CLIENTS_SERVED;
-  if (!d->report.tried)
+  if (d->report.tried != TL_YES)
     return TL_CLIENTS_CHANGING;
-  return d->service->up && !d->report.hangs ? TL_CLIENTS_IN_PART
-                                            : TL_CLIENTS_NOT_SERVED;
+  return d->service->up && d->report.hang.active != TL_YES
+             ? TL_CLIENTS_IN_PART
+             : TL_CLIENTS_NOT_SERVED;
 }
 
 static enum tl_clients
@@ -103,7 +105,7 @@ static void
 describe (struct draft *d)
 {
   const json_t *service = d->service->json;
-  const struct machine_report *report = &d->report;
+  const struct tl_agent_report *report = &d->report;
 
   STATUS (d, "on %s, %s", d->serving,
           report->clients.text[0] ? report->clients.text
@@ -114,7 +116,8 @@ describe (struct draft *d)
     draft_add_status (d, text_in (service, "nfs-text"));
   if (report->reason != TL_BECAUSE_SERVES &&
       report->reason != TL_BECAUSE_NOT_SERVED &&
-      (report->reason != TL_BECAUSE_MAINTENANCE || report->maintenance == 0))
+      (report->reason != TL_BECAUSE_MAINTENANCE ||
+       report_maintenance_left (report) == 0))
     draft_add_status (d, report->text);
 }
 
@@ -147,7 +150,7 @@ repair (struct draft *d)
   const char *recipe = recipes[d->report.reason];
   const json_t *service = d->service->json;
 
-  if (!recipe && d->report.hangs)
+  if (!recipe && d->report.hang.active == TL_YES)
     recipe = RECIPE ("A machine hangs");
   if (recipe)
     ACTION (d, "follow %s", recipe);
@@ -179,7 +182,7 @@ repair (struct draft *d)
 static bool
 is_held_back (const struct draft *d)
 {
-  return d->report.maintenance > 0 && d->facts->connected &&
+  return report_maintenance_left (&d->report) > 0 && d->facts->connected &&
          !recipes[d->report.reason] &&
          (d->report.reason == TL_BECAUSE_MAINTENANCE ||
           lacks (d, TL_PART_POOL));
@@ -192,7 +195,7 @@ failing (struct draft *d)
   TITLE (d, "%s by %s",
          d->is->state == TL_CLIENTS_IN_PART ? "SERVED IN PART" : "NOT SERVED",
          d->serving);
-  draft_add_since (d, d->report.clients.lasts);
+  draft_add_since (d, report_clients_since (&d->report));
   if (d->node->volume.link == TL_LINK_STANDALONE)
     draft_split_brain (d);
   else if (d->facts->suspended || lacks (d, TL_PART_VOLUME))
@@ -214,16 +217,16 @@ failing (struct draft *d)
 static void
 changing (struct draft *d)
 {
-  const struct machine_report *report = &d->report;
+  const struct tl_agent_report *report = &d->report;
 
   d->is->level = HEADLINE_NOTICE;
-  if (!report->tried) {
+  if (report->tried != TL_YES) {
     TITLE (d, "MOVING to %s", d->serving);
     STATUS (d,
             "clients wait while %s imports the pools and starts the "
             "services",
             d->serving);
-  } else if (report->moving[0] || report->leaving) {
+  } else if (report->moving[0] || report->stops) {
     TITLE (d, "MOVING from %s to %s", d->serving, d->standby);
     STATUS (d, "clients wait while %s stops the services and exports the pools",
             d->serving);
@@ -233,7 +236,7 @@ changing (struct draft *d)
     STATUS (d, "clients wait while a move, a failover or a repair runs on %s",
             d->serving);
   }
-  draft_add_since (d, report->clients.lasts);
+  draft_add_since (d, report_clients_since (report));
   if (recipes[report->reason] || report->reason == TL_BECAUSE_PEER_BOOTS)
     draft_add_status (d, report->text);
   draft_wait (d);
@@ -245,7 +248,7 @@ stopped (struct draft *d)
 {
   d->is->level = HEADLINE_WARNING;
   TITLE (d, "STOPPED on %s", d->serving);
-  draft_add_since (d, d->report.clients.lasts);
+  draft_add_since (d, report_clients_since (&d->report));
   STATUS (d, "an administrator has stopped the services, and nothing starts "
              "them automatically");
   if (d->report.reason == TL_BECAUSE_STOPPED)

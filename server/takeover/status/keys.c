@@ -7,13 +7,12 @@
 #define FRESH (5 * TL_SECOND_MS)
 
 static void
-set_next (json_t *node, const struct tl_status_input *in)
+set_next (json_t *node, const struct tl_status_input *in,
+          const struct tl_agent_report *own)
 {
-  const char *next = text_in (in->own.json, "next");
-  const char *reason = text_in (in->own.json, "reason");
-  const char *text = text_in (in->own.json, "text");
+  const char *next = own->next, *reason = own->reason_word, *text = own->text;
 
-  if (!next[0] || in->own.age >= FRESH) {
+  if (!next[0] || own->age >= FRESH) {
     struct tl_decision advice =
         tl_takeover_advice (in->facts, in->config->fence);
 
@@ -27,87 +26,113 @@ set_next (json_t *node, const struct tl_status_input *in)
 }
 
 static json_t *
-word_at (const json_t *object, const char *key)
+word_json (const char *word)
 {
-  const char *word = text_in (object, key);
-
   return tl_json_string (word[0] ? word : "unknown");
 }
 
 static json_t *
-clients_json (const json_t *clients)
+clients_json (const struct tl_reported_clients *clients)
 {
-  json_t *missing = json_array (), *word;
-  size_t i;
+  json_t *missing = json_array ();
 
-  json_array_foreach (json_object_get (clients, "missing"), i, word)
-    if (i < TL_PARTS && json_is_string (word))
-      json_array_append (missing, word);
-  return json_pack ("{s:o, s:o, s:o, s:I}", "state", word_at (clients, "state"),
-                    "missing", missing, "text",
-                    tl_json_string (text_in (clients, "text")), "seconds",
-                    (json_int_t)number_in (clients, "seconds"));
+  for (enum tl_part part = 0; part < TL_PARTS; part++)
+    if (clients->missing >> part & 1)
+      json_array_append_new (missing, json_string (tl_part_word (part)));
+  return json_pack ("{s:s, s:o, s:o, s:I}", "state",
+                    tl_clients_word (clients->state), "missing", missing,
+                    "text", tl_json_string (clients->text), "seconds",
+                    (json_int_t)(clients->state_for / TL_SECOND_MS));
 }
 
 static json_t *
-maintenance_json (const json_t *maintenance)
+maintenance_json (const struct tl_agent_report *report)
 {
-  if (!json_is_object (maintenance))
+  if (!report->maintenance.reported)
     return json_null ();
   return json_pack ("{s:I, s:b}", "seconds",
-                    (json_int_t)number_in (maintenance, "seconds"), "peer",
-                    status_is_true (maintenance, "peer"));
+                    (json_int_t)(report->maintenance.left / TL_SECOND_MS),
+                    "peer", report->maintenance.peer);
 }
 
-/* An old report says nothing about now.  One of an earlier release has no
- * "nfs", and may omit an imported pool.
- */
 static json_t *
-service_json (const struct held_report *report)
+pools_json (const struct tl_agent_report *report)
 {
-  const json_t *known =
-      text_in (report->json, "nfs")[0] ? held_fresh (report) : NULL;
-  json_t *pools = known ? json_array () : json_null (), *pool;
-  json_t *grace = json_object_get (known, "nfs-grace");
-  json_t *silent = json_object_get (known, "nfs-silent");
-  size_t i;
+  json_t *pools = report->json ? json_array () : json_null ();
 
-  json_array_foreach (json_object_get (known, "pools"), i, pool)
-    if (i < TL_POOLS_MAX)
-      json_array_append_new (
-          pools, json_pack ("{s:o, s:o, s:o}", "name", word_at (pool, "name"),
-                            "place", word_at (pool, "place"), "health",
-                            word_at (pool, "health")));
+  for (const struct tl_reported_pool *pool = report->pools;
+       pool < report->pools + report->n_pools; pool++)
+    json_array_append_new (
+        pools, json_pack ("{s:o, s:s, s:o}", "name", word_json (pool->name),
+                          "place", report_place_word (pool->place), "health",
+                          word_json (pool->health)));
+  return pools;
+}
+
+/* The status repeats this object of the report. */
+static json_t *
+repeat (const struct tl_agent_report *report, const char *key)
+{
+  json_t *object = json_object_get (report->json, key);
+
+  return json_is_object (object) ? json_incref (object) : json_null ();
+}
+
+static json_t *
+service_json (const struct tl_agent_report *report)
+{
+  const struct tl_reported_services *is;
+  struct tl_agent_report none;
+
+  /* An old report says nothing about now.  One of an earlier release has no
+   * "nfs", and may omit an imported pool.
+   */
+  if (!report_is_fresh (report) || !report->services.nfs[0]) {
+    agent_report_decode (NULL, &none);
+    report = &none;
+  }
+  is = &report->services;
   return json_pack (
-      "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:O?, s:O?}", "clients",
-      clients_json (json_object_get (known, "clients")), "maintenance",
-      maintenance_json (json_object_get (known, "maintenance")), "pools", pools,
-      "address", word_at (known, "address"), "address-text",
-      tl_json_string (text_in (known, "address-text")), "nfs",
-      word_at (known, "nfs"), "nfs-text",
-      tl_json_string (text_in (known, "nfs-text")), "nfs-grace",
-      json_is_object (grace) ? grace : NULL, "nfs-silent",
-      json_is_object (silent) ? silent : NULL);
+      "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "clients",
+      clients_json (&report->clients), "maintenance", maintenance_json (report),
+      "pools", pools_json (report), "address", word_json (is->address),
+      "address-text", tl_json_string (is->address_text), "nfs",
+      word_json (is->nfs), "nfs-text", tl_json_string (is->nfs_text),
+      "nfs-grace", repeat (report, "nfs-grace"), "nfs-silent",
+      repeat (report, "nfs-silent"));
 }
 
 static void
-set_services (json_t *node, const struct tl_status_input *in)
+set_services (json_t *node, const struct tl_status_input *in,
+              const struct status_reports *reports)
 {
   bool expected = in->own.json || in->peer.json || in->config->serve_address ||
                   in->config->fence != TL_FENCE_OFF;
 
   json_object_set_new (node, "service",
-                       expected ? service_json (&in->own) : json_null ());
+                       expected ? service_json (&reports->own) : json_null ());
   json_object_set_new (node, "peer-service",
-                       expected ? service_json (&in->peer) : json_null ());
+                       expected ? service_json (&reports->peer) : json_null ());
+}
+
+static void
+report_of_held (const struct held_report *held, struct tl_agent_report *report)
+{
+  agent_report_decode (held->json, report);
+  report->age = held->age;
+  report->current = held->current;
 }
 
 void
 tl_status_takeover (json_t *node, const struct tl_status_input *in)
 {
-  set_next (node, in);
-  set_services (node, in);
-  tl_status_write_through (node, in);
-  tl_status_detection (node, in);
-  tl_status_readiness (node, in);
+  struct status_reports reports;
+
+  report_of_held (&in->own, &reports.own);
+  report_of_held (&in->peer, &reports.peer);
+  set_next (node, in, &reports.own);
+  set_services (node, in, &reports);
+  tl_status_write_through (node, in, &reports);
+  tl_status_detection (node, in, &reports);
+  tl_status_readiness (node, in, &reports);
 }

@@ -10,18 +10,19 @@
 /* Add all of them to NODE.  The plugin gives this to its node. */
 void tl_status_takeover (json_t *node, const struct tl_status_input *in);
 
+/* The reports of that input. */
+struct status_reports {
+  struct tl_agent_report own, peer;
+};
+
 /* Its parts: the state of write-through and an accepted loss, how each machine
  * would notice the other's death, and whether a crash would be taken over.
  */
-void tl_status_write_through (json_t *node, const struct tl_status_input *in);
-void tl_status_detection (json_t *node, const struct tl_status_input *in);
-void tl_status_readiness (json_t *node, const struct tl_status_input *in);
-
-/* NULL if REPORT is missing, old, or from an earlier connection. */
-static inline const json_t *
-held_fresh (const struct held_report *report)
-{
-  return report->current && report->age < TL_REPORT_VALID ? report->json : NULL;
-}
+void tl_status_write_through (json_t *node, const struct tl_status_input *in,
+                              const struct status_reports *reports);
+void tl_status_detection (json_t *node, const struct tl_status_input *in,
+                          const struct status_reports *reports);
+void tl_status_readiness (json_t *node, const struct tl_status_input *in,
+                          const struct status_reports *reports);
 
 #endif

@@ -13,15 +13,17 @@ service_of (const json_t *service)
 {
   const json_t *pools = json_object_get (service, "pools"), *pool;
   struct service_status is = {.json = service};
-  bool any = json_array_size (pools) == 0;
+  bool any = json_array_size (pools) == 0, has = false;
   size_t i;
 
-  json_array_foreach (pools, i, pool)
+  json_array_foreach (pools, i, pool) {
     any |= status_says (pool, "place", "here") &&
            !status_says (pool, "health", "SUSPENDED");
+    has |= !status_says (pool, "place", "away");
+  }
   is.up = any && is_up (service, "address") && is_up (service, "nfs");
   if (json_is_array (pools))
-    is.has_pool = tl_report_has_pool (service) ? TL_YES : TL_NO;
+    is.has_pool = tl_fact_of (has);
   return is;
 }
 
@@ -69,13 +71,10 @@ struct takeover_status
 takeover_status_of (const json_t *node)
 {
   const json_t *ready = json_object_get (node, "takeover-ready");
-
-  return (struct takeover_status){
+  struct takeover_status status = {
       .volume = volume_status_of (node),
       .takes_reports = json_object_get (node, "machine") != NULL,
       .lists_findings = json_object_get (node, "takeover-problems") != NULL,
-      .own = machine_report_of (json_object_get (node, "machine")),
-      .peer = machine_report_of (json_object_get (node, "peer-machine")),
       .service = service_of (json_object_get (node, "service")),
       .peer_service = service_of (json_object_get (node, "peer-service")),
       .write_through =
@@ -86,18 +85,25 @@ takeover_status_of (const json_t *node)
       .verdict = verdict_of (text_in (node, "takeover-verdict")),
       .reason = tl_finding_of_word (command_word (node, "takeover-reason")),
   };
+
+  agent_report_decode (json_object_get (node, "machine"), &status.own);
+  agent_report_decode (json_object_get (node, "peer-machine"), &status.peer);
+  return status;
 }
 
-struct machine_report
+struct tl_agent_report
 serving_report (const struct takeover_status *status)
 {
   const struct tl_node_facts *facts = &status->volume.facts;
+  struct tl_agent_report none;
 
-  if (facts->role == TL_PRIMARY)
-    return status->own.fresh ? status->own : machine_report_of (NULL);
-  return facts->peer_role == TL_PRIMARY && status->peer.fresh
-             ? status->peer
-             : machine_report_of (NULL);
+  if (facts->role == TL_PRIMARY && report_is_fresh (&status->own))
+    return status->own;
+  if (facts->role != TL_PRIMARY && facts->peer_role == TL_PRIMARY &&
+      report_is_fresh (&status->peer))
+    return status->peer;
+  agent_report_decode (NULL, &none);
+  return none;
 }
 
 bool

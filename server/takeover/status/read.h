@@ -31,7 +31,7 @@ enum takeover_verdict {
 struct takeover_status {
   struct volume_status volume;
   bool takes_reports, lists_findings; /* an earlier release does not */
-  struct machine_report own, peer;
+  struct tl_agent_report own, peer;
   struct service_status service, peer_service;
   struct write_through_status write_through;
   enum tl_fact ready; /* TL_UNKNOWN: no takeover is configured */
@@ -50,7 +50,7 @@ struct status_finding {
 struct takeover_status takeover_status_of (const json_t *node);
 
 /* The primary's report if it is fresh, and otherwise an empty one. */
-struct machine_report serving_report (const struct takeover_status *status);
+struct tl_agent_report serving_report (const struct takeover_status *status);
 
 /* The problems come first, and then the warnings.  After the last one, the
  * result is false and FINDING is empty, with the kind TL_FINDINGS.

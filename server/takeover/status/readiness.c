@@ -15,7 +15,7 @@
 struct judging {
   const struct tl_status_input *in;
   const char *names[2];
-  const json_t *reports[2];
+  const struct tl_agent_report *reports[2];
   char conflicting[LINE / 2], differing[LINE / 2]; /* parameters */
   struct tl_pair_facts facts;
 };
@@ -83,7 +83,7 @@ compare_parameters (struct judging *j)
 
 /* The machines are in the order of their names, so both nodes list the same. */
 static void
-gather (struct judging *j)
+gather (struct judging *j, const struct status_reports *reports)
 {
   const struct tl_status_input *in = j->in;
   const struct tl_node_facts *node = in->facts;
@@ -101,18 +101,14 @@ gather (struct judging *j)
   compare_parameters (j);
   j->names[own] = in->config->node;
   j->names[peer] = in->status->peer;
-  j->reports[own] = in->own.json;
-  j->reports[peer] = in->peer.json;
-  facts->machines[own] = (struct tl_machine_facts){
-      .primary = node->role == TL_PRIMARY, .reports = in->own.current};
-  facts->machines[peer] =
-      (struct tl_machine_facts){.primary = peer_serves (node),
-                                .distant = !node->connected,
-                                .reports = in->peer.current};
-  tl_report_facts (in->own.json, in->own.age, node->view,
-                   &facts->machines[own]);
-  tl_report_facts (in->peer.json, in->peer.age, node->view,
-                   &facts->machines[peer]);
+  j->reports[own] = &reports->own;
+  j->reports[peer] = &reports->peer;
+  facts->machines[own] =
+      (struct tl_machine_facts){.primary = node->role == TL_PRIMARY};
+  facts->machines[peer] = (struct tl_machine_facts){
+      .primary = peer_serves (node), .distant = !node->connected};
+  report_facts (&reports->own, node->view, &facts->machines[own]);
+  report_facts (&reports->peer, node->view, &facts->machines[peer]);
 }
 
 /* ---- The verdict ---- */
@@ -121,11 +117,8 @@ static const char *
 detail_of (const struct judging *j, const struct tl_verdict_entry *entry,
            char counts[64])
 {
-  const char *word = tl_finding_word (entry->finding), *detail;
-  const char *key = tl_finding_is (entry->finding, TL_IS_ADVISORY)
-                        ? "advisories"
-                        : "findings";
-  const json_t *report;
+  const struct tl_agent_report *report;
+  const char *detail;
 
   if (entry->finding == TL_FINDING_PARAMETERS_CONFLICT)
     return j->conflicting;
@@ -146,11 +139,10 @@ detail_of (const struct judging *j, const struct tl_verdict_entry *entry,
     return counts;
   }
   report = j->reports[entry->machine];
-  detail = text_in (json_object_get (report, key), word);
-  if (detail[0])
+  detail = report->found.details[entry->finding];
+  if (detail && detail[0])
     return detail;
-  return text_in (json_object_get (json_object_get (report, "inspection"), key),
-                  word);
+  return report->inspection.found.details[entry->finding] ?: "";
 }
 
 static json_t *
@@ -209,19 +201,20 @@ judge (struct judging *j, json_t *node, json_t *problems, json_t *warnings)
 
 /* The numbers of this machine's last inspection, unless that is too old. */
 static json_t *
-arbiter_disks (const struct tl_status_input *in)
+arbiter_disks (const struct tl_agent_report *own)
 {
-  const json_t *inspection = json_object_get (in->own.json, "inspection");
-  json_t *disks = json_object_get (inspection, "arbiter-disks");
+  const struct tl_inspection *is = &own->inspection;
 
-  return json_is_object (disks) &&
-                 in->own.age + tl_json_age (inspection) < TL_INSPECTION_VALID
-             ? json_incref (disks)
-             : json_null ();
+  if (!is->arbiter_disks.reported ||
+      report_inspection_age (own) >= TL_INSPECTION_VALID)
+    return json_null ();
+  return json_pack ("{s:I, s:I}", "total", (json_int_t)is->arbiter_disks.total,
+                    "answering", (json_int_t)is->arbiter_disks.answering);
 }
 
 void
-tl_status_readiness (json_t *node, const struct tl_status_input *in)
+tl_status_readiness (json_t *node, const struct tl_status_input *in,
+                     const struct status_reports *reports)
 {
   const json_t *theirs = in->peer_parameters;
   json_t *problems = json_array (), *warnings = json_array ();
@@ -232,10 +225,10 @@ tl_status_readiness (json_t *node, const struct tl_status_input *in)
     set_verdict (node, json_null (), "off", "",
                  "the node runs without takeover=");
   else {
-    gather (&j);
+    gather (&j, reports);
     judge (&j, node, problems, warnings);
   }
   json_object_set_new (node, "takeover-problems", problems);
   json_object_set_new (node, "takeover-warnings", warnings);
-  json_object_set_new (node, "arbiter-disks", arbiter_disks (in));
+  json_object_set_new (node, "arbiter-disks", arbiter_disks (&reports->own));
 }

@@ -1,78 +1,70 @@
-/* Reads the report of a machine's agent.  Pure functions, any thread.  They
- * need only jansson and the core, so a program can link them without the node.
+/* The report of a machine's agent: its JSON, and what follows from it.  Pure
+ * functions, any thread.  They need only jansson and the core, so a program can
+ * link them without the node.
  */
 #ifndef TWINLOG_STATUS_REPORT_H
 #define TWINLOG_STATUS_REPORT_H
 
 #include "rules/readiness.h"
-#include "rules/served.h"
 #include "lib/fields.h"
 
 #include <jansson.h>
 
-#define TL_ORDER_KEY "maintenance-order" /* an earlier release lacks it */
+/* ---- report_encode.c, report_decode.c and report_keys.c ---- */
 
-/* The key "clients" of a report. */
-struct clients_report {
-  bool reported; /* release 0.11.0 has no such key */
-  enum tl_clients state;
-  unsigned missing; /* a set of parts */
-  int64_t lasts;    /* milliseconds; 0: unknown */
-  const char *text, *dataset;
-};
+json_t *agent_report_encode (const struct tl_agent_report *report);
 
-/* An agent's last report, however old.  A missing text is empty. */
-struct machine_report {
-  json_t *json;          /* NULL: there is none */
-  int64_t age;           /* milliseconds */
-  bool current;          /* the peer's has come in this session */
-  bool fresh;            /* it describes the present */
-  bool has_step, resets; /* what the agent does next */
-  enum tl_reason reason; /* for that; TL_BECAUSE_NONE if it is unknown here */
-  uint64_t view;
-  bool tried, served, failed, quiet, link_down, leaving;
-  struct clients_report clients;
-  bool lists_imports, imports_complete;
-  bool has_pools;
-  bool hangs;
-  int64_t hung_for; /* milliseconds */
-  bool nfs_off, grace_ended;
-  const char *text, *moving, *log_loss;
+/* REPORT points into JSON, which may be NULL or malformed. */
+void agent_report_decode (const json_t *json, struct tl_agent_report *report);
 
-  /* These are set only if it is fresh. */
-  const json_t *events; /* the offer of history/exchange.h, or NULL */
-  bool sends_alerts;
-  bool knows_loss;     /* its node has the better copy, and that lacks writes */
-  int64_t maintenance; /* milliseconds that remain */
-  bool knows_write_through;
-  uint64_t request, peer_request; /* for write-through, as it has seen them */
-};
+const char *report_place_word (unsigned place);
 
-/* The result points into REPORT, which may be NULL. */
-struct machine_report machine_report_of (const json_t *report);
+/* ---- report.c ---- */
 
-/* Fill FACTS from a REPORT that is AGE milliseconds old, and may be NULL or
- * malformed.  Its inspection is valid only if the report is of the view with
- * the number VIEW.  The fields primary, distant and reports are left to the
- * caller.
- */
-void tl_report_facts (const json_t *report, uint64_t age, uint64_t view,
-                      struct tl_machine_facts *facts);
-
-/* The findings of OBJECT, which is a report or its inspection. */
-struct tl_findings tl_report_findings (const json_t *object);
+/* Does it describe the present? */
+static inline bool
+report_is_fresh (const struct tl_agent_report *report)
+{
+  return report->current && report->age < TL_REPORT_VALID;
+}
 
 /* Has its machine a pool of the volume, or is it importing one? */
-bool tl_report_has_pool (const json_t *report);
+bool report_has_pool (const struct tl_agent_report *report);
 
-/* T15, from the peer's REPORT about another volume; it may be NULL. */
-struct tl_rival tl_report_rival (const json_t *report, uint64_t age,
-                                 bool current, bool first);
+/* The time that remains of the maintenance now; 0 unless the report is fresh.
+ */
+uint64_t report_maintenance_left (const struct tl_agent_report *report);
 
-/* T16, from the value of TL_ORDER_KEY; all 0 for NULL. */
-struct tl_maintenance_order tl_report_order (const json_t *order);
+/* How long the clients' fault, change or stop has lasted now; 0: unknown. */
+int64_t report_clients_since (const struct tl_agent_report *report);
 
-/* Of the machine, when it made REPORT, in milliseconds; 0: unknown. */
-uint64_t tl_report_uptime (const json_t *report);
+/* The offer of history/exchange.h; NULL unless the report is fresh. */
+static inline const json_t *
+report_events (const struct tl_agent_report *report)
+{
+  return report_is_fresh (report) ? report->events : NULL;
+}
+
+static inline bool
+report_sends_alerts (const struct tl_agent_report *report)
+{
+  return status_is_true (report_events (report), "alerts");
+}
+
+/* Of its inspection, now. */
+static inline uint64_t
+report_inspection_age (const struct tl_agent_report *report)
+{
+  return report->age + report->inspection.age;
+}
+
+/* Its inspection is valid only if the report is of the view with the number
+ * VIEW.  The fields primary and distant are left to the caller.
+ */
+void report_facts (const struct tl_agent_report *report, uint64_t view,
+                   struct tl_machine_facts *facts);
+
+/* T15, from the peer's REPORT about another volume. */
+struct tl_rival report_rival (const struct tl_agent_report *report, bool first);
 
 #endif

@@ -4,44 +4,58 @@
  */
 #include "status/keys.h"
 
+#include "rules/write_through.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #define KEY "write-through"
 #define LINE 1024
 
-static const json_t *
-serving_report (const struct tl_status_input *in)
+/* NULL unless it is fresh. */
+static const struct tl_agent_report *
+serving_report (const struct tl_status_input *in,
+                const struct status_reports *reports)
 {
-  if (in->facts->role == TL_PRIMARY)
-    return held_fresh (&in->own);
-  return peer_serves (in->facts) ? held_fresh (&in->peer) : NULL;
+  const struct tl_agent_report *report =
+      in->facts->role == TL_PRIMARY ? &reports->own
+      : peer_serves (in->facts)     ? &reports->peer
+                                    : NULL;
+
+  return report && report_is_fresh (report) ? report : NULL;
 }
 
 static bool
-requests (const struct held_report *report)
+requests (const struct tl_agent_report *report)
 {
-  return status_is_true (json_object_get (held_fresh (report), KEY),
-                         "requested");
+  return report_is_fresh (report) && report->write_through.requested;
+}
+
+static bool
+has_cause (const struct tl_reported_write_through *told, enum tl_cause cause)
+{
+  return strcmp (told->cause, tl_cause_word (cause)) == 0;
 }
 
 static const char *
-cause_of (const json_t *told)
+cause_of (const struct tl_reported_write_through *told)
 {
-  if (status_says (told, "cause", "peer-requested"))
-    return "requested";
-  return status_says (told, "cause", "none") ? "" : text_in (told, "cause");
+  if (has_cause (told, TL_CAUSE_PEER_REQUESTED))
+    return tl_cause_word (TL_CAUSE_REQUESTED);
+  return has_cause (told, TL_CAUSE_NONE) ? "" : told->cause;
 }
 
 /* Only one that does not pass by itself. */
 static const char *
-obstacle_of (const json_t *told)
+obstacle_of (const struct tl_reported_write_through *told)
 {
-  return status_says (told, "obstacle", "none") ||
-                 status_says (told, "obstacle", "node") ||
-                 status_says (told, "obstacle", "busy")
-             ? ""
-             : text_in (told, "obstacle");
+  static const enum tl_obstacle passing[] = {TL_OBSTACLE_NONE, TL_OBSTACLE_NODE,
+                                             TL_OBSTACLE_BUSY};
+
+  for (size_t i = 0; i < sizeof passing / sizeof *passing; i++)
+    if (strcmp (told->obstacle, tl_obstacle_word (passing[i])) == 0)
+      return "";
+  return told->obstacle;
 }
 
 static bool
@@ -52,15 +66,21 @@ was_drained (const struct tl_status_input *in)
 
 /* Of a volume that is not known to be drained. */
 static const char *
-state_of (const struct tl_status_input *in, const json_t *report)
+state_of (const struct tl_status_input *in,
+          const struct tl_agent_report *report)
 {
-  const json_t *told = json_object_get (report, KEY);
+  const struct tl_reported_write_through *told;
 
-  if (!report || was_drained (in) || status_says (told, "state", "unknown"))
+  if (!report || was_drained (in))
+    return "unknown";
+  told = &report->write_through;
+  if (!told->reported) /* its release never takes a log offline */
+    return "off";
+  if (told->state == TL_THROUGH_UNKNOWN)
     return "unknown";
   if (cause_of (told)[0])
     return obstacle_of (told)[0] ? "refused" : "starting";
-  return !told || status_says (told, "state", "off") ? "off" : "stopping";
+  return told->state == TL_THROUGH_OFF ? "off" : "stopping";
 }
 
 static void
@@ -73,15 +93,16 @@ add_clause (char line[LINE], const char *text, const char *name)
 }
 
 static json_t *
-explain (const struct tl_status_input *in, const json_t *told, bool drained)
+explain (const struct tl_status_input *in, const struct status_reports *reports,
+         const struct tl_reported_write_through *told, bool drained)
 {
   char line[LINE] = "";
 
-  if (requests (&in->own))
+  if (requests (&reports->own))
     add_clause (line, "requested on ", in->config->node);
-  if (requests (&in->peer))
+  if (requests (&reports->peer))
     add_clause (line, "requested on ", in->status->peer);
-  if (status_says (told, "cause", "one-copy"))
+  if (has_cause (told, TL_CAUSE_ONE_COPY))
     add_clause (line, "the volume has one copy", "");
   if (drained)
     add_clause (line, "every acknowledged write is on the pool's disks", "");
@@ -90,54 +111,56 @@ explain (const struct tl_status_input *in, const json_t *told, bool drained)
                 "");
   /* The report may be older than the mark. */
   if (!drained || !cause_of (told)[0])
-    add_clause (line, text_in (told, "text"), "");
+    add_clause (line, told->text, "");
   return tl_json_string (line);
 }
 
 static json_t *
-write_through_json (const struct tl_status_input *in, bool drained)
+write_through_json (const struct tl_status_input *in,
+                    const struct status_reports *reports, bool drained)
 {
-  const json_t *report = serving_report (in);
-  const json_t *told = json_object_get (report, KEY);
-  const json_t *inspection = json_object_get (report, "inspection");
+  static const struct tl_reported_write_through untold = {
+      .cause = "", .obstacle = "", .text = ""};
+  const struct tl_agent_report *report = serving_report (in, reports);
+  const struct tl_reported_write_through *told =
+      report ? &report->write_through : &untold;
   bool reached = drained && cause_of (told)[0];
 
   return json_pack (
       "{s:s, s:s, s:s, s:o, s:s, s:b, s:b}", "state",
       drained ? "on" : state_of (in, report), "cause", cause_of (told),
       "obstacle", reached ? "" : obstacle_of (told), "text",
-      explain (in, told, drained), "warning",
-      drained ? "" : text_in (inspection, "offline-warning"), "requested",
-      requests (&in->own), "peer-requested", requests (&in->peer));
+      explain (in, reports, told, drained), "warning",
+      drained || !report ? "" : report->inspection.offline_warning, "requested",
+      requests (&reports->own), "peer-requested", requests (&reports->peer));
 }
 
 /* Also from an old report: only an acknowledgement ends it.  The agent keeps a
  * copy of the record of a peer that is away.
  */
 static const char *
-accepted_loss (const struct tl_status_input *in)
+accepted_loss (const struct status_reports *reports)
 {
-  const json_t *own = in->own.json;
-  const json_t *peer = in->peer.json;
-  bool peer_tells = in->peer.current && (json_object_get (peer, "next") ||
-                                         json_object_get (peer, "log-loss"));
+  const struct tl_agent_report *own = &reports->own, *peer = &reports->peer;
+  bool peer_tells = peer->current && (peer->has_step || peer->log_loss[0]);
 
-  if (text_in (own, "log-loss")[0])
-    return text_in (own, "log-loss");
-  return peer_tells || !json_is_object (own) ? text_in (peer, "log-loss")
-                                             : text_in (own, "peer-log-loss");
+  if (own->log_loss[0])
+    return own->log_loss;
+  return peer_tells || !own->json ? peer->log_loss : own->peer_log_loss;
 }
 
 void
-tl_status_write_through (json_t *node, const struct tl_status_input *in)
+tl_status_write_through (json_t *node, const struct tl_status_input *in,
+                         const struct status_reports *reports)
 {
   bool applies = in->config->fence != TL_FENCE_OFF,
        drained = in->facts->drained;
-  const char *loss = accepted_loss (in);
+  const char *loss = accepted_loss (reports);
 
   json_object_set_new (node, KEY,
-                       applies || drained ? write_through_json (in, drained)
-                                          : json_null ());
+                       applies || drained
+                           ? write_through_json (in, reports, drained)
+                           : json_null ());
   json_object_set_new (node, "log-loss",
                        applies || loss[0] ? json_string (loss) : json_null ());
 }

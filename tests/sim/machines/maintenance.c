@@ -14,7 +14,7 @@
 static uint64_t
 reported_number (const struct machine *machine)
 {
-  return tl_report_order (reports_own (machine, TL_ORDER_KEY)).number;
+  return decimal_in (reports_own (machine, "maintenance-order"), "number");
 }
 
 /* It draws nothing unless it begins, and no other round follows it. */

@@ -3,7 +3,7 @@
 #include "state/mark.h"
 
 static void
-inspect_disks (struct subject *subject, unsigned p, json_t *into)
+inspect_disks (struct subject *subject, unsigned p, struct inspection *into)
 {
   struct labelled *pool = subject->pools[p];
   enum tl_fence fence = subject->facts->fence;
@@ -27,7 +27,7 @@ inspect_disks (struct subject *subject, unsigned p, json_t *into)
 
 /* ["share", A TAKEOVER MOUNTS ANY], ["key"], and ["locked", A FILE HELPS]. */
 static void
-require_shares (json_t *list, json_t *into)
+require_shares (json_t *list, struct inspection *into)
 {
   const struct machines *all = &self.sim->machines;
   bool typed = self.machine->locked_until > self.sim->now;
@@ -52,26 +52,23 @@ require_shares (json_t *list, json_t *into)
 }
 
 static void
-check_shares (const struct subject *subject, json_t *into)
+check_shares (const struct subject *subject, struct inspection *into)
 {
   bool there = key_is_there (self.sim, self.machine);
   const json_t *entry;
 
   FOR_REQUIRED (subject->required, "share", entry)
-    json_object_set_new (into, "serves-some",
-                         json_boolean (require_number (entry, 1)));
+    into->is.serves_some = tl_fact_of (require_number (entry, 1));
   FOR_REQUIRED (subject->required, "key", entry)
     if (!there)
       inspect_found (into, TL_FINDING_KEY_MISSING, "%s", "");
   FOR_REQUIRED (subject->required, "locked", entry)
-    json_object_set_new (
-        into, "unlocks",
-        json_boolean (there && require_number (entry, 1) &&
-                      !json_is_false (json_object_get (into, "unlocks"))));
+    into->is.unlocks = tl_fact_of (there && require_number (entry, 1) &&
+                                   into->is.unlocks != TL_NO);
 }
 
 static void
-inspect_addresses (json_t *into)
+inspect_addresses (struct inspection *into)
 {
   const struct machines *all = &self.sim->machines;
   unsigned links = links_up (self.sim, self.machine);
@@ -82,7 +79,7 @@ inspect_addresses (json_t *into)
 }
 
 static void
-list_requirements (const struct subject *subject, json_t *into)
+list_requirements (const struct subject *subject, struct inspection *into)
 {
   json_t *list = json_array ();
   struct listing all;
@@ -106,7 +103,8 @@ list_requirements (const struct subject *subject, json_t *into)
   json_array_append_new (list,
                          json_pack ("[s, s, s]", "nfs", "nfsd port", "2049"));
   require_shares (list, into);
-  json_object_set_new (into, "requirements", list);
+  inspect_set_requirements (into, list);
+  json_decref (list);
   listing_clear (&all);
 }
 
@@ -124,7 +122,7 @@ stall (uint64_t time)
 }
 
 void
-machine_inspect (struct subject *subject, json_t *into)
+machine_inspect (struct subject *subject, struct inspection *into)
 {
   const struct tl_takeover *facts = subject->facts;
   bool serves = facts->n_pools > 0;
@@ -137,8 +135,8 @@ machine_inspect (struct subject *subject, json_t *into)
     process_sleep (self.machine->inspection_hangs_until - self.sim->now);
   if (process_fails (1))
     stall (rng_below (&self.sim->rng, 200 * SECOND));
-  json_object_set_new (into, "host-id", json_integer (1 + self.machine->index));
-  json_object_set_new (json_object_get (into, "cache"), "keys", json_true ());
+  into->is.host_id = 1 + self.machine->index;
+  answers_add (&into->cache, "keys");
   if (!arbiter_answers (self.sim, self.machine))
     inspect_found (into, TL_FINDING_ARBITER_LOST, "%s", "");
   if (zfs_asked () != 0)
@@ -148,8 +146,7 @@ machine_inspect (struct subject *subject, json_t *into)
     serves = serves && facts->pools[p].place == TL_POOL_HERE &&
              !facts->pools[p].suspended;
   }
-  json_object_set_new (into, "multihost",
-                       json_boolean (serves && self.sim->machines.multihost));
+  into->is.multihost = tl_fact_of (serves && self.sim->machines.multihost);
   if (serves && !subject->required)
     list_requirements (subject, into);
   check_shares (subject, into);

@@ -122,10 +122,10 @@ machine_other_volumes (struct others *others)
 }
 
 void
-machine_report (json_t *report)
+machine_report (struct tl_agent_report *report)
 {
   if (reach (ASK_LIMIT) && !process_fails (1))
-    reports_put (self.sim, self.machine, report);
+    reports_put (self.sim, self.machine, agent_report_encode (report));
 }
 
 /* silence.c gives the nodes the verdicts of the probes. */

@@ -38,7 +38,7 @@ reports_put (struct sim *sim, struct machine *machine, json_t *report)
   json_decref (system->own.json);
   system->own =
       (struct kept_report){report, sim->now, node_of (sim, machine)->life,
-                           (uint64_t)self.process->id};
+                           .connection = (uint64_t)self.process->id};
   system->report_due = 0;
   reports_tick (sim, machine);
 }
@@ -81,7 +81,7 @@ reports_tick (struct sim *sim, struct machine *machine)
   *coming = (struct kept_report){
       machine->earlier ? as_earlier_release (system->own.json)
                        : json_incref (system->own.json),
-      system->own.made, to->life, to->status.connections};
+      system->own.made, to->life, .connection = to->status.connections};
   system->report_due = sim->now + REPEAT;
   machine_at (sim, peer, network_delay (sim), H_REPORT, 0, peer->boots);
 }
@@ -109,19 +109,25 @@ reports_arrive (struct sim *sim, struct machine *machine)
 }
 
 static void
-show (struct sim *sim, struct node *node, const struct kept_report *kept,
-      bool current, struct held_report *held)
+show (struct sim *sim, struct node *node, struct kept_report *kept,
+      bool current, struct tl_agent_report *report)
 {
-  if (kept->json && kept->life == node->life)
-    *held = (struct held_report){json_incref (kept->json),
-                                 (sim->now - kept->made) / MS, current};
+  if (!kept->json || kept->life != node->life)
+    return;
+  /* A report is read more often than it is made. */
+  if (!kept->decoded.json)
+    agent_report_decode (kept->json, &kept->decoded);
+  *report = kept->decoded;
+  json_incref (report->json);
+  report->age = (sim->now - kept->made) / MS;
+  report->current = current;
 }
 
 bool
 reports_show (struct sim *sim, const struct machine *machine,
               struct node_status *status)
 {
-  const struct system *system = &systems[machine->index];
+  struct system *system = &systems[machine->index];
   const struct tl_node_facts *is = &status->facts;
   struct node *node = node_of (sim, machine);
   struct tl_pair_facts pair = {.created = is->view != 0,
@@ -139,14 +145,10 @@ reports_show (struct sim *sim, const struct machine *machine,
         &status->peer);
   if (sim->machines.fence == TL_FENCE_OFF)
     return true;
-  tl_report_facts (status->own.json, status->own.age, is->view,
-                   &pair.machines[0]);
-  tl_report_facts (status->peer.json, status->peer.age, is->view,
-                   &pair.machines[1]);
+  report_facts (&status->own, is->view, &pair.machines[0]);
+  report_facts (&status->peer, is->view, &pair.machines[1]);
   pair.machines[0].primary = is->role == TL_PRIMARY;
-  pair.machines[0].reports = status->own.current;
   pair.machines[1].primary = is->peer_role == TL_PRIMARY;
-  pair.machines[1].reports = status->peer.current;
   pair.machines[1].distant = !is->connected;
   tl_readiness (&pair, &verdict);
   for (unsigned i = 0; i < verdict.n; i++) {
@@ -169,6 +171,7 @@ reports_say_ready (struct sim *sim, const struct machine *machine)
   struct node_status status = {0};
   bool ready;
 
+  node_status_clear (&status);
   facts_of_node (sim, machine, &status.facts);
   ready = reports_show (sim, machine, &status);
   node_status_clear (&status);

@@ -56,9 +56,11 @@ second_hear (struct sim *sim, int m)
 static struct tl_node_facts
 first_volume (struct sim *sim, const struct machine *machine)
 {
-  struct node_status status = {.fence = sim->machines.fence};
+  struct node_status status = {0};
   struct tl_node_facts facts;
 
+  node_status_clear (&status);
+  status.fence = sim->machines.fence;
   facts_of_node (sim, machine, &status.facts);
   facts = status.facts;
   if (facts.presence != TL_NODE_ANSWERS)
@@ -92,12 +94,14 @@ decide (struct sim *sim, const struct machine *machine)
       .n_others = 1,
       .pools = &pool,
       .n_pools = 1,
-      .peer = {.report = {.view = 1,
-                          .seen = agent->peer_seen,
-                          .heeds_resets = true,
-                          .uptime = agent->heard.uptime,
-                          .n_pools = 1,
-                          .pools = {{.guid = 1, .away = true, .vdevs = 1}}},
+      .peer = {.report =
+                   {.view = 1,
+                    .failed = TL_NO,
+                    .seen = agent->peer_seen,
+                    .heeds_resets = true,
+                    .uptime = agent->heard.uptime,
+                    .n_pools = 1,
+                    .pools = {{.guid = 1, .place = TL_POOL_AWAY, .vdevs = 1}}},
                .age = (sim->now - agent->heard_at) / MS,
                .takes_over = true,
                .ready_for_crash = agent->heard.has_pool ? TL_NO : TL_YES,

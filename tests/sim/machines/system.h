@@ -73,6 +73,7 @@ struct kept_report {
   uint64_t made;       /* when the agent sent it */
   uint32_t life;       /* of the node */
   uint64_t connection; /* on which it came: from the peer, or a watcher */
+  struct tl_agent_report decoded; /* once it has been read */
 };
 
 struct system {

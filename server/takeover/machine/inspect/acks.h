@@ -24,12 +24,14 @@ bool acks_find (const json_t *pools, const char *nfs_state, int64_t limit,
 
 /* ---- acks_report.c ---- */
 
+struct inspection;
 struct subject;
 
 /* Add the finding, and as many lines as a report has room for, to the
  * inspection INTO.  The pools are left out unless this machine SERVES them.
  */
-void acks_inspect (const struct subject *m, bool serves, json_t *into);
+void acks_inspect (const struct subject *m, bool serves,
+                   struct inspection *into);
 
 /* Replace that finding in the WARNINGS of a verdict by one entry for each
  * setting.  NODE is this node's status.

@@ -11,16 +11,15 @@
 #include <fnmatch.h>
 #include <glob.h>
 
-#define KEY "early-acks"
-#define ROOM 2400  /* bytes of lines in a report */
-#define DETAIL 340 /* ... and in the finding, which must not cut a command */
+#define DETAIL 340 /* bytes in the finding, which must not cut a command */
 #define LINE 1200
 #define LISTING_LIMIT 3000 /* milliseconds */
 
 /* ---- The agent ---- */
 
 static void
-add_finding (const struct subject *m, const json_t *lines, json_t *into)
+add_finding (const struct subject *m, const json_t *lines,
+             struct inspection *into)
 {
   const char *first = require_text (lines, 0);
   size_t n = json_array_size (lines);
@@ -34,10 +33,12 @@ add_finding (const struct subject *m, const json_t *lines, json_t *into)
 }
 
 void
-acks_inspect (const struct subject *m, bool serves, json_t *into)
+acks_inspect (const struct subject *m, bool serves, struct inspection *into)
 {
-  json_t *pools = json_array (), *lines = json_array (), *some = json_array ();
+  json_t *pools = json_array (), *lines = json_array ();
   json_t *served = json_array ();
+  char *end = into->early_acks;
+  unsigned *n = &into->is.early_acks.lines.n;
   size_t used = 0, i;
   bool complete;
   json_t *line;
@@ -51,12 +52,13 @@ acks_inspect (const struct subject *m, bool serves, json_t *into)
   add_finding (m, lines, into);
   json_array_foreach (lines, i, line) {
     used += json_dumpb (line, NULL, 0, TL_JSON_FORM | JSON_ENCODE_ANY);
-    if (used <= ROOM)
-      json_array_append (some, line);
+    if (used > ACKS_ROOM || *n == TL_TEXTS_MAX)
+      break;
+    end = stpcpy (end, require_text (lines, i)) + 1;
+    ++*n;
   }
-  json_object_set_new (into, KEY,
-                       json_pack ("{s:o, s:b}", "lines", some, "complete",
-                                  complete && used <= ROOM));
+  into->is.early_acks.reported = true;
+  into->is.early_acks.complete = complete && *n == json_array_size (lines);
   json_decref (pools);
   json_decref (lines);
   json_decref (served);
@@ -95,17 +97,20 @@ add_entry (json_t *warnings, const char *node, const char *text)
                            tl_json_string (sentence (node, text, line))));
 }
 
-/* NULL unless REPORT has a valid inspection of a release that lists them. */
-static const json_t *
-listed_in (const json_t *report)
+/* Has REPORT a valid inspection, of a release that lists them? */
+static bool
+lists (const struct tl_agent_report *report)
 {
-  const json_t *inspection = json_object_get (report, "inspection");
+  return report->current && report->inspection.valid &&
+         report->inspection.early_acks.reported &&
+         report_inspection_age (report) < TL_INSPECTION_VALID;
+}
 
-  return status_is_true (inspection, "valid") &&
-                 tl_json_age (report) + tl_json_age (inspection) <
-                     TL_INSPECTION_VALID
-             ? json_object_get (inspection, KEY)
-             : NULL;
+static void
+add_entries (json_t *warnings, const char *node, const struct tl_texts *lines)
+{
+  for (unsigned i = 0; i < lines->n; i++)
+    add_entry (warnings, node, lines->at[i]);
 }
 
 void
@@ -113,24 +118,27 @@ acks_expand (const struct tl_node_config *config, const json_t *node,
              json_t *warnings)
 {
   struct takeover_status is = takeover_status_of (node);
-  const json_t *own = listed_in (is.own.json);
-  const json_t *theirs = is.peer.current ? listed_in (is.peer.json) : NULL;
+  const struct tl_inspection *own = &is.own.inspection,
+                             *theirs = &is.peer.inspection;
   const char *peer = is.volume.peer;
-  json_t *lines = status_is_true (own, "complete")
-                      ? json_incref (json_object_get (own, "lines"))
-                      : find_here (config, service_working_pools (&is.service));
 
   for (size_t i = json_array_size (warnings); i-- > 0;)
     if (status_says (json_array_get (warnings, i), "reason",
                      tl_finding_word (TL_FINDING_EARLY_ACK)))
       json_array_remove (warnings, i);
-  for (size_t i = 0; i < json_array_size (lines); i++)
-    add_entry (warnings, config->node, require_text (lines, i));
-  json_decref (lines);
-  lines = json_object_get (theirs, "lines");
-  for (size_t i = 0; i < json_array_size (lines); i++)
-    add_entry (warnings, peer, require_text (lines, i));
-  if (theirs && !status_is_true (theirs, "complete"))
+  if (lists (&is.own) && own->early_acks.complete) {
+    add_entries (warnings, config->node, &own->early_acks.lines);
+  } else {
+    json_t *lines = find_here (config, service_working_pools (&is.service));
+
+    for (size_t i = 0; i < json_array_size (lines); i++)
+      add_entry (warnings, config->node, require_text (lines, i));
+    json_decref (lines);
+  }
+  if (!lists (&is.peer))
+    return;
+  add_entries (warnings, peer, &theirs->early_acks.lines);
+  if (!theirs->early_acks.complete)
     add_entry (warnings, peer,
                "this list is incomplete; run twinlog check on that machine");
 }

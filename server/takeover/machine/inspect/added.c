@@ -14,7 +14,7 @@
 
 static void
 name_units (const struct units *units, enum unit_state state, const char *is,
-            const char *remedy, json_t *into)
+            const char *remedy, struct inspection *into)
 {
   for (unsigned i = 0; i < units->n; i++) {
     const struct unit *unit = &units->at[i];
@@ -25,13 +25,13 @@ name_units (const struct units *units, enum unit_state state, const char *is,
     inspect_found (into, TL_FINDING_UNIT_DOWN, "%s %s; %s %s%s%s", unit->name,
                    is, remedy, quote, unit->name, quote);
     if (state == UNIT_FAILED)
-      json_object_set_new (into, "unit-failed", json_true ());
+      into->is.unit_failed = TL_YES;
   }
 }
 
 /* Is no iSCSI target starting or stopping? */
 static bool
-inspect_units (const struct subject *m, json_t *into)
+inspect_units (const struct subject *m, struct inspection *into)
 {
   struct units units = {0};
   bool settled = true;
@@ -85,7 +85,7 @@ supervise (const char *const *argv)
 
 /* The output may have a password, so only the journal gets it. */
 static void
-run_check (const struct subject *m, json_t *into)
+run_check (const struct subject *m, struct inspection *into)
 {
   char lock[PATH_MAX], volume[TL_NAME_SIZE + 16];
   struct run run = {.argv = WORDS (lock, m->config->serve_check),
@@ -104,13 +104,13 @@ run_check (const struct subject *m, json_t *into)
   if (run.status != 0) {
     tl_log (TL_WARNING, "serve-check= has failed: %.400s",
             run.output[0] ? run.output : "no output");
-    json_object_set_new (into, "unit-failed", json_true ());
+    into->is.unit_failed = TL_YES;
   }
   run_clear (&run);
 }
 
 void
-inspect_added (const struct subject *m, json_t *into)
+inspect_added (const struct subject *m, struct inspection *into)
 {
   if (inspect_units (m, into))
     inspect_luns (into);

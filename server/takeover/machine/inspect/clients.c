@@ -8,7 +8,7 @@
 #define NFS_PORT 2049
 
 struct search {
-  json_t *into;
+  struct inspection *into;
   json_t *seen; /* the addresses of clients: whether they have been named */
   struct serve_addresses floating;
   unsigned long port;

@@ -104,7 +104,7 @@ inspect_server (const struct requiring *r, const json_t *moving)
 
 /* A move of the pools would fail the clients of a server that RUNS here. */
 static void
-name_foreign (json_t *into, const char *path, const char *server,
+name_foreign (struct inspection *into, const char *path, const char *server,
               const char *volume, bool runs)
 {
   char text[INSPECT_DETAIL];
@@ -113,7 +113,7 @@ name_foreign (json_t *into, const char *path, const char *server,
             volume);
   inspect_also (into, TL_FINDING_LOCAL_EXPORT, "%s", text);
   if (runs)
-    json_object_set_new (into, "foreign-export", tl_json_string (text));
+    memcpy (into->foreign_export, text, sizeof text);
 }
 
 static void
@@ -143,7 +143,8 @@ find_of_other_server (const struct requiring *r)
  * by their open files.  Nothing looks through the device mapper.
  */
 void
-inspect_servers (const struct subject *m, const json_t *served, json_t *into)
+inspect_servers (const struct subject *m, const json_t *served,
+                 struct inspection *into)
 {
   static const struct {
     const char *name, *units;

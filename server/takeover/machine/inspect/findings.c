@@ -1,59 +1,118 @@
 #include "machine/inspect/findings.h"
-#include "status/report.h"
+#include "lib/allocate.h"
 
 #include <stdarg.h>
 
 #define MORE " and more"
 
 __attribute__ ((format (printf, 4, 0))) static void
-add (json_t *into, const char *word, bool joins, const char *format,
-     va_list list)
+add (struct inspection *into, enum tl_finding finding, bool joins,
+     const char *format, va_list list)
 {
-  json_t *findings = json_object_get (into, "findings");
-  json_t *each = json_object_get (into, "each");
-  const char *before = string_in (findings, word);
-  char detail[INSPECT_DETAIL], joined[2 * INSPECT_DETAIL];
+  const char *word = tl_finding_word (finding);
+  char detail[INSPECT_DETAIL], *all = into->details[finding];
+  size_t used = strlen (all);
 
   vsnprintf (detail, sizeof detail, format, list);
   detail[strcspn (detail, "\n")] = '\0';
-  if (each && !json_object_get (each, word))
-    json_object_set_new (each, word, json_object ());
-  json_object_set_new_nocheck (json_object_get (each, word), detail,
+  if (into->each && !json_object_get (into->each, word))
+    json_object_set_new (into->each, word, json_object ());
+  json_object_set_new_nocheck (json_object_get (into->each, word), detail,
                                json_true ());
-  if (before && (!joins || strstr (before, MORE)))
+  if (!into->is.found.set.has[finding])
+    memcpy (all, detail, strlen (detail) + 1);
+  else if (!joins || strstr (all, MORE))
     return;
-  if (before && snprintf (joined, sizeof joined, "%s, %s", before, detail) >
-                    (int)(INSPECT_DETAIL - sizeof MORE))
-    snprintf (joined, sizeof joined, "%s" MORE, before);
-  json_object_set_new (findings, word,
-                       tl_json_string (before ? joined : detail));
+  else if (used + strlen (", ") + strlen (detail) + sizeof MORE <=
+           INSPECT_DETAIL)
+    stpcpy (stpcpy (all + used, ", "), detail);
+  else /* a first item may have left no room for these words */
+    memcpy (all + (used < INSPECT_DETAIL - sizeof MORE
+                       ? used
+                       : INSPECT_DETAIL - sizeof MORE),
+            MORE, sizeof MORE);
+  into->is.found.set.has[finding] = true;
 }
 
 void
-inspect_found (json_t *into, enum tl_finding finding, const char *format, ...)
+inspect_found (struct inspection *into, enum tl_finding finding,
+               const char *format, ...)
 {
   va_list list;
 
   va_start (list, format);
-  add (into, tl_finding_word (finding), false, format, list);
+  add (into, finding, false, format, list);
   va_end (list);
 }
 
 void
-inspect_also (json_t *into, enum tl_finding finding, const char *format, ...)
+inspect_also (struct inspection *into, enum tl_finding finding,
+              const char *format, ...)
 {
   va_list list;
 
   va_start (list, format);
-  add (into, tl_finding_word (finding), true, format, list);
+  add (into, finding, true, format, list);
   va_end (list);
 }
 
-void
-inspect_withdraw (json_t *into, enum tl_finding finding)
+bool
+inspect_withdraw (struct inspection *into, enum tl_finding finding)
 {
-  json_object_del (json_object_get (into, "findings"),
-                   tl_finding_word (finding));
+  bool had = into->is.found.set.has[finding];
+
+  into->is.found.set.has[finding] = false;
+  return had;
+}
+
+const char *
+inspect_detail (const struct inspection *found, enum tl_finding finding)
+{
+  return found->is.found.set.has[finding] ? found->details[finding] : NULL;
+}
+
+void
+inspect_set_requirements (struct inspection *into, const json_t *list)
+{
+  into->requirements = allocated (json_dumps (list, JSON_COMPACT));
+  into->requirements_size = (unsigned)strlen (into->requirements) + 1;
+}
+
+struct tl_inspection
+inspection_as_reported (const struct inspection *found)
+{
+  struct tl_inspection is = found->is;
+  const char *line = found->early_acks;
+
+  is.reported = true;
+  is.offline_warning = found->offline_warning;
+  is.foreign_export = found->foreign_export;
+  TL_FOR_FINDINGS (finding, &is.found.set)
+    is.found.details[finding] = found->details[finding];
+  for (unsigned i = 0; i < is.early_acks.lines.n;
+       i++, line += strlen (line) + 1)
+    is.early_acks.lines.at[i] = line;
+  return is;
+}
+
+const struct cached_answer *
+answers_find (const struct answers *all, const char *question)
+{
+  for (unsigned i = 0; i < all->n; i++)
+    if (strncmp (all->at[i].question, question, sizeof all->at->question - 1) ==
+        0)
+      return &all->at[i];
+  return NULL;
+}
+
+struct cached_answer *
+answers_add (struct answers *all, const char *question)
+{
+  struct cached_answer *answer = APPEND (all->at, all->n);
+
+  *answer = (struct cached_answer){0};
+  snprintf (answer->question, sizeof answer->question, "%s", question);
+  return answer;
 }
 
 bool

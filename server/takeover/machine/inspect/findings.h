@@ -11,6 +11,36 @@
 #define VOLUMES_MAX 64
 #define INSPECT_DETAIL 400 /* bytes; all findings must fit into one report */
 
+#define ACKS_ROOM 2400 /* bytes of lines in a report */
+
+/* What a slow question has found, for the next inspection. */
+struct answers {
+  struct cached_answer {
+    char question[POOL_NAME_SIZE + 128];
+    char text[128];
+    int number;
+  } * at;
+  unsigned n;
+};
+
+/* The result, which is all 0 at first. */
+struct inspection {
+  struct tl_inspection is; /* without its texts, which follow */
+  char details[TL_FINDINGS][INSPECT_DETAIL];
+  char offline_warning[2 * INSPECT_DETAIL], foreign_export[INSPECT_DETAIL];
+  char early_acks[ACKS_ROOM]; /* each line ends with a null byte */
+
+  /* Those of the serving machine, as the JSON text that the standby gets. */
+  char *requirements;
+  unsigned requirements_size;
+  struct answers cache;
+
+  /* If it is set, it gets every detail, as a key of an object under the
+   * finding's word.
+   */
+  json_t *each;
+};
+
 /* The machine that is inspected. */
 struct subject {
   /* From the agent.  The inspection changes the leaves of the pools. */
@@ -19,7 +49,7 @@ struct subject {
   struct reservation_keys keys;
   const json_t *status; /* of the node */
   json_t *required;     /* the serving machine's list, or NULL */
-  const json_t *cache;  /* of the inspection before */
+  struct answers cache; /* of the inspection before */
 
   const char *volume, *file_name, *share, *log_device;
   bool unadopted;                             /* no agent has the pools yet */
@@ -36,21 +66,34 @@ struct others {
 
 #define INSPECT_LIMIT 20000 /* milliseconds for a program */
 
-/* Add a finding to the object "findings" of INTO, unless that has it already.
- * The format is that of its detail.
+/* Add a finding, unless INTO has it already.  The format is that of its detail.
  */
-void inspect_found (json_t *into, enum tl_finding finding, const char *format,
-                    ...) __attribute__ ((format (printf, 3, 4)));
+void inspect_found (struct inspection *into, enum tl_finding finding,
+                    const char *format, ...)
+    __attribute__ ((format (printf, 3, 4)));
 
 /* The same for a finding whose detail is a list: add an item, if it has room.
- *
- * If INTO has an object "each", both functions also put every detail there, as
- * a key of an object under the finding's word.
  */
-void inspect_also (json_t *into, enum tl_finding finding, const char *format,
-                   ...) __attribute__ ((format (printf, 3, 4)));
+void inspect_also (struct inspection *into, enum tl_finding finding,
+                   const char *format, ...)
+    __attribute__ ((format (printf, 3, 4)));
 
-void inspect_withdraw (json_t *into, enum tl_finding finding);
+/* True if INTO had it. */
+bool inspect_withdraw (struct inspection *into, enum tl_finding finding);
+
+/* NULL unless the FINDING was found. */
+const char *inspect_detail (const struct inspection *found,
+                            enum tl_finding finding);
+
+void inspect_set_requirements (struct inspection *into, const json_t *list);
+
+/* The result points into FOUND. */
+struct tl_inspection inspection_as_reported (const struct inspection *found);
+
+/* The answer to QUESTION, or NULL; and a place for a new one. */
+const struct cached_answer *answers_find (const struct answers *all,
+                                          const char *question);
+struct cached_answer *answers_add (struct answers *all, const char *question);
 
 /* ---- Requirements: see require.h ---- */
 

@@ -58,7 +58,7 @@ blocks (struct run listings[LISTINGS], const struct filter_packet *packet)
 
 /* Some of several addresses may be meant for other services. */
 void
-inspect_firewall (const struct tl_node_config *config, json_t *into)
+inspect_firewall (const struct tl_node_config *config, struct inspection *into)
 {
   struct run listings[LISTINGS] = {0};
   struct serve_addresses floating;

@@ -43,7 +43,7 @@ is_instance (const char *unit, const char *pool)
 }
 
 static void
-inspect_units (const char *pool, json_t *into)
+inspect_units (const char *pool, struct inspection *into)
 {
   glob_t links = {0};
 
@@ -74,7 +74,7 @@ names_this_host (char *nodes)
  * storage.  A section is "TYPE: ID", followed by indented properties.
  */
 static void
-inspect_proxmox (const char *pool, json_t *into)
+inspect_proxmox (const char *pool, struct inspection *into)
 {
   FILE *file = fopen (host_path ("/etc/pve/storage.cfg"), "re");
   bool on_pool = false, active = false;
@@ -109,7 +109,7 @@ inspect_proxmox (const char *pool, json_t *into)
 
 /* zfs-initramfs then imports each pool that it sees, to look for a bootfs. */
 static void
-inspect_initrd (json_t *into)
+inspect_initrd (struct inspection *into)
 {
   char line[4096];
 
@@ -121,7 +121,7 @@ inspect_initrd (json_t *into)
 }
 
 void
-inspect_importers (const struct labelled *pool, json_t *into)
+inspect_importers (const struct labelled *pool, struct inspection *into)
 {
   if (pool->guid && is_cached (pool->guid))
     inspect_found (into, TL_FINDING_CACHEFILE, "%s", pool->name);

@@ -13,16 +13,13 @@
 #include <unistd.h>
 
 void
-inspect_offline_warning (json_t *into, const char *what, const char *name,
-                         const char *remedy)
+inspect_offline_warning (struct inspection *into, const char *what,
+                         const char *name, const char *remedy)
 {
-  char line[2 * INSPECT_DETAIL];
-
-  snprintf (line, sizeof line,
-            "ZFS may refuse write-through, because %s %s; %s %s", name, what,
-            remedy, SHELL_WORD (name));
-  if (!json_object_get (into, "offline-warning"))
-    json_object_set_new (into, "offline-warning", tl_json_string (line));
+  if (!into->offline_warning[0])
+    snprintf (into->offline_warning, sizeof into->offline_warning,
+              "ZFS may refuse write-through, because %s %s; %s %s", name, what,
+              remedy, SHELL_WORD (name));
 }
 
 /* ---- The machine ---- */
@@ -70,7 +67,7 @@ is_unit (const char *unit, bool enabled)
 }
 
 static void
-inspect_units (const struct tl_node_config *config, json_t *into)
+inspect_units (const struct tl_node_config *config, struct inspection *into)
 {
   static const char *const templates[] = {"twinlog", "twinlog-pools"};
   char unit[128];
@@ -92,7 +89,7 @@ inspect_units (const struct tl_node_config *config, json_t *into)
 
 /* Only a first word without the shell's syntax is known to be a program. */
 static void
-inspect_power_command (const char *command, json_t *into)
+inspect_power_command (const char *command, struct inspection *into)
 {
   size_t length = strcspn (command, " \t;&|<>");
   char *program = allocated (strndup (command, length));
@@ -117,7 +114,8 @@ add_service_problem (void *into, const char *line, bool partial)
 }
 
 static void
-check_without_services (const struct tl_node_config *config, json_t *into)
+check_without_services (const struct tl_node_config *config,
+                        struct inspection *into)
 {
   struct serve_config none = {.file = ""};
 
@@ -126,7 +124,7 @@ check_without_services (const struct tl_node_config *config, json_t *into)
 }
 
 void
-inspect_zfs (json_t *into)
+inspect_zfs (struct inspection *into)
 {
   if (!run_succeeds (INSPECT_LIMIT, (const char *[]){"zpool", "list", "-H",
                                                      "-o", "name", NULL}))
@@ -135,7 +133,7 @@ inspect_zfs (json_t *into)
 
 /* S14.  In time, ZFS writes to every block of its log. */
 static void
-inspect_room (const struct tl_node_config *config, json_t *into)
+inspect_room (const struct tl_node_config *config, struct inspection *into)
 {
   char why[INSPECT_DETAIL];
 
@@ -145,9 +143,9 @@ inspect_room (const struct tl_node_config *config, json_t *into)
 }
 
 void
-inspect_host (const struct tl_node_config *config, json_t *into)
+inspect_host (const struct tl_node_config *config, struct inspection *into)
 {
-  json_object_set_new (into, "host-id", json_integer (inspect_host_id ()));
+  into->is.host_id = inspect_host_id ();
   if (!module_load ("nbd", INSPECT_LIMIT))
     inspect_found (into, TL_FINDING_NO_NBD, "%s", "");
   if (config->fence_command)
@@ -164,16 +162,15 @@ inspect_host (const struct tl_node_config *config, json_t *into)
 
 /* Is it usable?  STATUS is the answer of twinlog-arbiter-disk, or NULL. */
 static bool
-read_arbiter_disks (const json_t *status, json_t *into)
+read_arbiter_disks (const json_t *status, struct inspection *into)
 {
   bool usable = status_is_true (status, "usable");
   const json_t *disk;
   size_t i;
 
-  json_object_set_new (
-      into, "arbiter-disks",
-      json_pack ("{s:O, s:O}", "total", json_object_get (status, "total"),
-                 "answering", json_object_get (status, "answering")));
+  into->is.arbiter_disks.reported = json_object_get (status, "total") != NULL;
+  into->is.arbiter_disks.total = (unsigned)number_in (status, "total");
+  into->is.arbiter_disks.answering = (unsigned)number_in (status, "answering");
   json_array_foreach (json_object_get (status, "disks"), i, disk)
     if (usable && !status_is_true (disk, "answers"))
       inspect_found (into, TL_FINDING_ARBITER_DISK, "%s: %s",
@@ -187,7 +184,7 @@ read_arbiter_disks (const json_t *status, json_t *into)
 
 void
 inspect_arbiter (const struct tl_node_config *config, const struct ucred *who,
-                 bool created, json_t *into)
+                 bool created, struct inspection *into)
 {
   struct run run =
       config->arbiter_disks
@@ -229,7 +226,7 @@ add_key (char list[INSPECT_DETAIL], const char *key)
 }
 
 static void
-compare_file (const struct subject *m, json_t *into)
+compare_file (const struct subject *m, struct inspection *into)
 {
   const struct tl_node_config *file = m->file;
   const json_t *running = volume_status_of (m->status).parameters.json;
@@ -254,7 +251,7 @@ compare_file (const struct subject *m, json_t *into)
 }
 
 static void
-inspect_file (const struct subject *m, json_t *into)
+inspect_file (const struct subject *m, struct inspection *into)
 {
   if (m->file)
     compare_file (m, into);
@@ -283,18 +280,18 @@ would_wait (const struct volume_status *node)
 }
 
 static void
-inspect_volume (struct subject *m, const json_t *node, json_t *into)
+inspect_volume (struct subject *m, const json_t *node, struct inspection *into)
 {
   struct takeover_status is = takeover_status_of (node);
 
   if (m->facts->fence == TL_FENCE_COMMAND && would_wait (&is.volume))
     inspect_found (into, TL_FINDING_OTHER_VOLUME, "%s", is.volume.name);
   if (m->config->arbiter_disks && is.volume.fence == TL_FENCE_RESERVATION)
-    inspect_arbiter_place (m, json_object_get (is.own.json, "pools"), into);
+    inspect_arbiter_place (m, &is.own, into);
 }
 
 static void
-inspect_other_volumes (struct subject *m, json_t *into)
+inspect_other_volumes (struct subject *m, struct inspection *into)
 {
   json_t *nodes = json_array (), *node;
   struct others others;
@@ -313,13 +310,13 @@ inspect_other_volumes (struct subject *m, json_t *into)
 }
 
 void
-inspect_all (struct subject *m, json_t *into)
+inspect_all (struct subject *m, struct inspection *into)
 {
   /* The parser's message may quote a password. */
   if (!m->config) {
     inspect_found (into, TL_FINDING_BAD_FILE, "see twinlog check %s",
                    m->file_name ?: m->volume);
-    json_object_set_new (into, "host-id", json_integer (inspect_host_id ()));
+    into->is.host_id = inspect_host_id ();
   } else {
     struct ucred who;
 

@@ -79,7 +79,8 @@ find_unsaved (const json_t *luns, char path[INSPECT_DETAIL])
 
 /* A restart discards what is not saved, and saving discards what is missing. */
 static void
-compare_lio (const struct layout *layout, const json_t *saved, json_t *into)
+compare_lio (const struct layout *layout, const json_t *saved,
+             struct inspection *into)
 {
   const char *path, *gone = NULL, *lacking = NULL;
   json_t *luns = json_object (), *item;
@@ -139,7 +140,7 @@ find_layout (void)
 }
 
 static void
-inspect_lio (json_t *into)
+inspect_lio (struct inspection *into)
 {
   const struct layout *layout = has (LIO) ? find_layout () : NULL;
   json_t *saved;
@@ -159,7 +160,7 @@ inspect_lio (json_t *into)
 }
 
 void
-inspect_luns (json_t *into)
+inspect_luns (struct inspection *into)
 {
   char path[PATH_MAX];
 

@@ -55,7 +55,7 @@ must_be_fenced (const struct subject *m, unsigned p, unsigned i, bool others)
 
 /* A disk whose keys cannot be read would leave the fence. */
 static void
-read_keys (struct subject *m, unsigned p, json_t *into)
+read_keys (struct subject *m, unsigned p, struct inspection *into)
 {
   struct labelled *pool = m->pools[p];
   enum tl_result *results = allocate (pool->n, sizeof *results);
@@ -87,7 +87,7 @@ read_keys (struct subject *m, unsigned p, json_t *into)
 }
 
 static void
-inspect_disks (struct subject *m, json_t *into)
+inspect_disks (struct subject *m, struct inspection *into)
 {
   bool reserves = m->facts->fence == TL_FENCE_RESERVATION;
   struct scan scan = {0};
@@ -115,8 +115,8 @@ inspect_disks (struct subject *m, json_t *into)
       }
   }
   scan_clear (&scan);
-  json_object_set_new (into, "disks", json_integer (count));
-  json_object_set_new (into, "disks-digest", tl_decimal_json (digest));
+  into->is.disks = count;
+  into->is.disks_digest = digest;
 }
 
 /* A disk that works on the serving machine has not failed.  False if not even a
@@ -179,7 +179,8 @@ differs (const char *name, const char *property, const char *value)
 }
 
 static void
-inspect_properties (const struct subject *m, const char *name, json_t *into)
+inspect_properties (const struct subject *m, const char *name,
+                    struct inspection *into)
 {
   bool multihost = differs (name, "multihost", "off");
 
@@ -190,7 +191,7 @@ inspect_properties (const struct subject *m, const char *name, json_t *into)
         into, "has a checkpoint", name,
         "when you no longer need it, run zpool checkpoint -d");
   if (multihost)
-    json_object_set_new (into, "multihost", json_true ());
+    into->is.multihost = TL_YES;
   if (multihost && m->facts->fence == TL_FENCE_RESERVATION)
     inspect_found (into, TL_FINDING_MULTIHOST_ON, "%s", name);
   if (!multihost && m->facts->fence == TL_FENCE_COMMAND)
@@ -218,7 +219,7 @@ list_requirements (struct requiring *r)
   for (unsigned p = 0; p < m->facts->n_pools; p++)
     listed = listed && require_features (r, m->pools[p]->name);
   if (listed && require_datasets (r))
-    json_object_set (r->into, "requirements", r->list);
+    inspect_set_requirements (r->into, r->list);
   else
     inspect_found (r->into, TL_FINDING_NOT_INSPECTED,
                    "ZFS does not list the pools");
@@ -238,11 +239,11 @@ inspect_hazards (const struct requiring *r)
 }
 
 void
-inspect_pools (struct subject *m, json_t *into)
+inspect_pools (struct subject *m, struct inspection *into)
 {
   json_t *required = m->required, *lacks;
   bool serves = m->facts->n_pools > 0, suspended = false, movable = true;
-  struct requiring r = {m, into, required, m->cache, 0, false};
+  struct requiring r = {.m = m, .into = into, .list = required};
 
   if (m->facts->fence == TL_FENCE_OFF)
     return;
@@ -312,20 +313,19 @@ scan_neighbours (const char *path, struct scan *scan)
 }
 
 void
-inspect_arbiter_place (const struct subject *m, const json_t *pools,
-                       json_t *into)
+inspect_arbiter_place (const struct subject *m,
+                       const struct tl_agent_report *other,
+                       struct inspection *into)
 {
   char *disks = allocated (strdup (m->config->arbiter_disks)), *rest = disks;
 
   for (const char *path; (path = strsep (&rest, " "));) {
     struct scan scan = {0};
-    const json_t *pool;
-    size_t i;
 
     scan_neighbours (path, &scan);
     for (unsigned k = 0; k < scan.n; k++)
-      json_array_foreach (pools, i, pool)
-        if (decimal_in (pool, "guid") == scan.pools[k].guid)
+      for (unsigned p = 0; p < other->n_pools; p++)
+        if (other->pools[p].guid == scan.pools[k].guid)
           inspect_found (into, TL_FINDING_ARBITER_PLACE,
                          "%s is on a disk of pool %s", path,
                          scan.pools[k].name);

@@ -24,11 +24,12 @@
 /* One inspection. */
 struct requiring {
   const struct subject *m;
-  json_t *into;        /* its result */
-  json_t *list;        /* to be written, or checked */
-  const json_t *cache; /* "cache" of the result before */
-  int64_t end;         /* slow work that remains then is left to the next */
+  struct inspection *into; /* its result */
+  json_t *list;            /* to be written, or checked */
+
+  int64_t end; /* slow work that remains then is left to the next */
   bool serves; /* the pools are mounted here, and LIST is this machine's */
+  bool quiet;  /* a key file that takes too long is no finding */
 };
 
 /* A function that adds requirements returns false if ZFS does not answer.

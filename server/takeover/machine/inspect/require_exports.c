@@ -345,7 +345,7 @@ require_check_offers (const struct requiring *r, const json_t *lacks)
                   (!directory[0] || json_object_get (exported, directory)) &&
                   !(key[0] == '/' ? require_nearest (lacks, key, NULL)
                                   : json_object_get (lacks, key)));
-    json_object_set_new (r->into, "serves-some", json_boolean (any));
+    r->into->is.serves_some = tl_fact_of (any);
   }
   json_decref (exported);
 }

@@ -14,7 +14,6 @@
 #define LIMIT 6000 /* milliseconds for a name; no lookup starts later */
 #define AT_ONCE 16
 #define SHOWN 100 /* bytes of an answer */
-#define CACHE "hosts"
 
 static int
 compare (const void *a, const void *b)
@@ -103,10 +102,11 @@ resolve (json_t *answers)
 static void
 add_name (const struct requiring *r, json_t *answers, const char *client)
 {
+  const struct cached_answer *last = answers_find (&r->m->cache, client);
+
   if (exports_is_name (client))
-    json_object_set (answers, client,
-                     json_object_get (json_object_get (r->cache, CACHE), client)
-                         ?: json_null ());
+    json_object_set_new (answers, client,
+                         last ? tl_json_string (last->text) : json_null ());
 }
 
 void
@@ -124,11 +124,16 @@ require_hosts (const struct requiring *r)
       if (exports_is_name (name) && require_is_on_pools (r, directory))
         add_name (r, answers, name);
   resolve (answers);
-  json_object_foreach (answers, name, value)
+  json_object_foreach (answers, name, value) {
     json_array_append_new (r->list,
                            json_pack ("[s, s, O]", "host", name, value));
-  if (json_object_size (answers) > 0)
-    json_object_set (json_object_get (r->into, "cache"), CACHE, answers);
+    if (json_is_string (value)) {
+      struct cached_answer *answer = answers_add (&r->into->cache, name);
+
+      snprintf (answer->text, sizeof answer->text, "%s",
+                json_string_value (value));
+    }
+  }
   json_decref (answers);
   json_decref (of_zfs);
 }
@@ -136,11 +141,9 @@ require_hosts (const struct requiring *r)
 bool
 require_is_unresolved (const struct requiring *r, const char *client)
 {
-  const json_t *answers =
-      json_object_get (json_object_get (r->into, "cache"), CACHE);
+  const struct cached_answer *answer = answers_find (&r->into->cache, client);
 
-  return exports_is_name (client) &&
-         json_string_length (json_object_get (answers, client)) == 0;
+  return exports_is_name (client) && (!answer || !answer->text[0]);
 }
 
 static const char *

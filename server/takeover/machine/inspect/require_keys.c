@@ -88,9 +88,9 @@ static int
 ask (const struct requiring *r, question *function, const char *file,
      const char *word)
 {
-  json_t *cache = json_object_get (r->into, "cache");
+  struct answers *cache = &r->into->cache;
   char name[POOL_NAME_SIZE + 128];
-  const json_t *known;
+  const struct cached_answer *known;
   struct stat st;
   int answer;
 
@@ -103,13 +103,13 @@ ask (const struct requiring *r, question *function, const char *file,
   snprintf (name, sizeof name, "%d %jx %jd.%ld %s", function == try_key,
             (uintmax_t)XXH64 (file, strlen (file), st.st_ino),
             (intmax_t)st.st_ctim.tv_sec, st.st_ctim.tv_nsec, word);
-  known = json_object_get (cache, name) ?: json_object_get (r->cache, name);
-  answer = known                            ? (int)json_integer_value (known)
+  known = answers_find (cache, name) ?: answers_find (&r->m->cache, name);
+  answer = known                            ? known->number
            : clock_milliseconds () < r->end ? function (file, word)
                                             : LATER;
-  if (answer >= 0)
-    json_object_set_new (cache, name, json_integer (answer));
-  if (answer == LATER)
+  if (answer >= 0 && !answers_find (cache, name))
+    answers_add (cache, name)->number = answer;
+  if (answer == LATER && !r->quiet)
     inspect_found (r->into, TL_FINDING_NOT_INSPECTED, "the key file %s", file);
   return answer;
 }
@@ -187,13 +187,9 @@ ask_quietly (const struct requiring *r, question *function, const char *file,
              const char *word)
 {
   struct requiring quiet = *r;
-  int answer;
 
-  quiet.into =
-      json_pack ("{s:O*}", "cache", json_object_get (r->into, "cache"));
-  answer = file[0] ? ask (&quiet, function, file, word) : UNUSABLE;
-  json_decref (quiet.into);
-  return answer;
+  quiet.quiet = true;
+  return file[0] ? ask (&quiet, function, file, word) : UNUSABLE;
 }
 
 const char *
@@ -241,6 +237,6 @@ require_check_locked (const struct requiring *r, json_t *lacks)
     if (!fits)
       json_object_set_new (lacks, require_text (key, 2), json_true ());
     all = all && fits && !works;
-    json_object_set_new (r->into, "unlocks", json_boolean (all));
+    r->into->is.unlocks = tl_fact_of (all);
   }
 }

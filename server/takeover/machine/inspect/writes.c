@@ -19,7 +19,7 @@ try_write (const char *const *argv)
 /* A file system may keep its last blocks for root, so the user matters. */
 static void
 write_beside (const char *file, struct ucred who, enum tl_finding finding,
-              json_t *into)
+              struct inspection *into)
 {
   struct run run = {.argv = WORDS (file),
                     .function = try_write,
@@ -41,7 +41,7 @@ write_beside (const char *file, struct ucred who, enum tl_finding finding,
 }
 
 void
-inspect_writes (const struct tl_node_config *config, json_t *into)
+inspect_writes (const struct tl_node_config *config, struct inspection *into)
 {
   const struct {
     const char *directory;

@@ -129,10 +129,13 @@ peer_reports (void)
       .ready_for_crash = TL_YES,
       .ready_for_move = TL_YES,
       .report = {.view = t.node.view,
-                 .quiet = true,
+                 .quiet = TL_YES,
+                 .tried = TL_NO,
+                 .failed = TL_NO,
+                 .link_down = TL_NO,
                  .imports.complete = true,
                  .n_pools = 1,
-                 .pools = {{.guid = GUID, .away = true, .vdevs = 1}}}};
+                 .pools = {{.guid = GUID, .place = TL_POOL_AWAY, .vdevs = 1}}}};
 }
 
 static inline void

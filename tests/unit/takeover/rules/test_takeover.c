@@ -64,9 +64,9 @@ START_TEST (idle_peer_stays_on)
   does (AWAIT_REPORT);
   next_is (CONFIRM);
   peer_reports ();
-  t.peer.report.quiet = false;
+  t.peer.report.quiet = TL_NO;
   next_is (CONFIRM);
-  t.peer.report.quiet = true;
+  t.peer.report.quiet = TL_YES;
   next_is (IMPORT_FORCED);
 
   begin_command (primary_of_two);
@@ -84,10 +84,10 @@ handed_over_during_import (void)
   t.node.handed_over = true;
   pools[0].label = TL_LABEL_EXPORTED;
   peer_reports ();
-  t.peer.report.quiet = false;
+  t.peer.report.quiet = TL_NO;
   t.peer.report.n_pools = 1;
-  t.peer.report.pools[0] =
-      (struct tl_reported_pool){.guid = pools[0].guid, .importing = true};
+  t.peer.report.pools[0] = (struct tl_reported_pool){
+      .guid = pools[0].guid, .place = TL_POOL_IMPORTING};
 }
 
 START_TEST (handover_waits_for_the_peers_import)
@@ -110,7 +110,7 @@ START_TEST (handover_waits_for_the_peers_import)
 
   handed_over_during_import ();
   does (AWAIT_REPORT);
-  t.peer.report.pools[0].importing = false;
+  t.peer.report.pools[0].place = TL_POOL_AWAY;
   next_is (IMPORT);
   t.peer.report.pools[0].suspended = true;
   next_is (CONFIRM);

@@ -12,7 +12,7 @@ on_both (enum tl_goal goal, struct tl_node_facts node)
   begin (goal, TL_FENCE_COMMAND, node);
   pools[0].place = TL_POOL_HERE;
   peer_reports ();
-  t.peer.report.tried = true;
+  t.peer.report.tried = TL_YES;
   t.imports = t.peer.report.imports = imported;
 }
 
@@ -30,9 +30,9 @@ END_TEST
 START_TEST (reset_needs_evidence)
 {
   on_both (TL_GOAL_WATCH, secondary_of_two ());
-  t.peer.report.failed = true;
+  t.peer.report.failed = TL_YES;
   because (WAIT, POOL_ON_BOTH);
-  t.peer.report.failed = t.peer.report.tried = false;
+  t.peer.report.failed = t.peer.report.tried = TL_NO;
   because (WAIT, POOL_ON_BOTH);
   t.peer.report.view--;
   because (WAIT, POOL_ON_STANDBY);

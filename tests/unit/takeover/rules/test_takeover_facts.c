@@ -59,8 +59,7 @@ peer_imports (uint64_t guid, bool uses_log)
 
 START_TEST (report_is_about_this_pool)
 {
-  bool *const conditions[] = {&t.peer.current, &t.peer.report.quiet,
-                              &t.peer.report.imports.complete};
+  bool *const conditions[] = {&t.peer.current, &t.peer.report.imports.complete};
 
   begin (TL_GOAL_FOLLOW, TL_FENCE_COMMAND, primary_of_two);
   peer_has (UNKNOWN);
@@ -72,6 +71,9 @@ START_TEST (report_is_about_this_pool)
     peer_has (UNKNOWN);
     *conditions[i] = true;
   }
+  for (t.peer.report.quiet = TL_UNKNOWN; t.peer.report.quiet != TL_YES;
+       t.peer.report.quiet++)
+    peer_has (UNKNOWN);
   peer_imports (GUID, false);
   peer_has (YES);
   peer_reports ();
@@ -91,7 +93,7 @@ START_TEST (hung_zpool_delays_no_fence)
   peer_imports (GUID, true);
   t.peer.report.imports.complete = false;
   next_is (AWAIT_REPORT);
-  t.peer.report.pools[0].away = false;
+  t.peer.report.pools[0].place = TL_POOL_HERE;
   next_is (CONFIRM);
   t.node.handed_over = true;
   next_is (AWAIT_REPORT);
@@ -105,7 +107,7 @@ START_TEST (earlier_release_must_name_the_pool)
   t.peer.earlier = true;
   t.peer.report.imports.complete = false;
   peer_has (NO);
-  t.peer.report.pools[0].away = false;
+  t.peer.report.pools[0].place = TL_POOL_HERE;
   peer_has (YES);
   t.peer.report.n_pools = 0;
   peer_has (UNKNOWN);

@@ -337,7 +337,7 @@ END_TEST
 START_TEST (export_needs_the_report)
 {
   begin_with_half ();
-  t.peer.report.quiet = false;
+  t.peer.report.quiet = TL_NO;
   does (AWAIT_REPORT);
   because (SKIP, TOO_FEW_DISKS);
 

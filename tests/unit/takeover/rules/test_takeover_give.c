@@ -69,7 +69,7 @@ START_TEST (failed_primary_hands_back)
     begin_failing ();
     t.moved_in = t.node.view;
     t.failing = fault != 0;
-    t.peer.report.failed = fault == 1;
+    t.peer.report.failed = tl_fact_of (fault == 1);
     t.peer.age = fault == 2 ? TL_FAILED_FOR / 2 + 1 : 0;
     t.peer.report.imports.complete = fault != 3;
     t.importing = fault == 4;

@@ -101,7 +101,7 @@ START_TEST (sentinel_needs_a_successor)
     begin_hanging (TL_GOAL_SENTINEL);
     t.hang.agent_for -= fault == 0;
     t.hang.uptime -= fault == 1;
-    t.peer.report.failed = fault == 2;
+    t.peer.report.failed = tl_fact_of (fault == 2);
     t.peer.inspection_age = fault == 3 ? t.hang.agent_for : 0;
     next_is (NOTHING);
   }
@@ -228,7 +228,7 @@ START_TEST (pool_of_one_volume_on_both)
   t.n_others = 1;
   because (WAIT, PEER_MAY_RESET);
   t.n_others = 0;
-  t.peer.report.pools[0].away = false;
+  t.peer.report.pools[0].place = TL_POOL_HERE;
   because (WAIT, PEER_MAY_RESET);
   t.peer.age = 0;
   because (ANNOUNCE_RESET, FENCED);

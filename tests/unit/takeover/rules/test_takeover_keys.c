@@ -19,7 +19,7 @@ watch (struct tl_node_facts node, enum tl_pool_place place)
     return;
   peer_reports ();
   t.peer.report.needs_key = here ? TL_NO : TL_YES;
-  t.peer.report.tried = !here;
+  t.peer.report.tried = tl_fact_of (!here);
 }
 
 static struct tl_agent_report
@@ -161,9 +161,9 @@ START_TEST (releases_what_fences_nobody)
   next_is (GIVE_BACK);
   ck_assert_uint_eq (used (), 1);
   pools[0].old_key = false;
-  t.peer.report.tried = false; /* its fence runs */
+  t.peer.report.tried = TL_NO; /* its fence runs */
   next_is (NOTHING);
-  t.peer.report.tried = true;
+  t.peer.report.tried = TL_YES;
   leaves[0][1].read = false;
   next_is (NOTHING);
   set_keys (3, TL_HOLDER_SELF, true, false);

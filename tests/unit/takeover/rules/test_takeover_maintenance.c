@@ -130,12 +130,12 @@ START_TEST (ousted_machine_resets)
 
   begin_maintenance ();
   t.node = secondary_of_two ();
-  t.peer.report.tried = true;
-  t.peer.report.pools[0].away = false;
+  t.peer.report.tried = TL_YES;
+  t.peer.report.pools[0].place = TL_POOL_HERE;
   t.peer.report.imports = (struct tl_imports){true, 1, {{GUID, true}}};
   because (RESET, POOL_ON_BOTH);
 
-  t.peer.report.tried = false;
+  t.peer.report.tried = TL_NO;
   afflict (DISKS);
   because (RESET, DISKS_LOST);
   afflict (AGENT);

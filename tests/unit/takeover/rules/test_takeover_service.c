@@ -178,7 +178,7 @@ START_TEST (moves_once)
   seen.nfs.state = TL_SERVICE_DOWN;
   lasts (TL_LOST_FOR);
   because (MOVE, SERVICE_FAILS);
-  t.peer.report.failed = true;
+  t.peer.report.failed = TL_YES;
   because (WAIT, MOVED_ONCE);
   seen.nfs.state = TL_SERVICE_UP;
   seen.links.dead = 1;
@@ -214,7 +214,7 @@ START_TEST (clock_runs_while_the_peer_is_better)
   seen.links.dead = 2;
   lasts (TL_LINK_WAIT - SECOND);
   t.peer.report.reach = TL_REACH_NONE;
-  t.peer.report.link_down = true;
+  t.peer.report.link_down = TL_YES;
   lasts (SECOND);
   because (WAIT, BOTH_LINKS_DOWN);
   peer_reports ();
